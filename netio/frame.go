@@ -42,7 +42,7 @@ func (h *frameHome) Recycle(f *env.Frame) {
 	s.releases++
 	s.deliveredBytes -= h.size
 	h.conn.delivered -= h.size
-	s.bufferedBytes -= h.size
+	h.conn.count(-h.size)
 	s.memory.give(h.buffer)
 	h.buffer, h.size, h.conn = buffer{}, 0, nil
 	f.Payload = nil

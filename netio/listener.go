@@ -364,6 +364,7 @@ func (l *listener) serve(fd int, peer netip.AddrPort) {
 		shard: l.shard, door: l.door, options: l.options, home: l,
 		local: l.group.address, remote: peer, fd: fd,
 	}
+	c.limitFrames()
 	pace(fd, peer, l.group.algorithm)
 	if err := l.shard.open(c); err != nil {
 		l.left(peer)

@@ -69,6 +69,8 @@ type receiving struct {
 	largest int
 	latest  int
 	paused  bool
+	// limited is set while it is under Options.InitialFrameBytesMax.
+	limited bool
 	// waitsForRoom is set while it is in shard.waitingForRoom.
 	waitsForRoom bool
 	// resuming is set while it is on shard.resumed.
@@ -156,7 +158,8 @@ func (c *conn) mayRead() bool {
 func (c *conn) mayDeliver() bool {
 	return c.state == connOpen && !c.paused && !c.last && !c.shard.closing &&
 		c.unsent <= int64(c.options.UnsentBytesMax) &&
-		(c.copied <= copiedBytesMax || c.home == nil)
+		(c.copied <= limitedCopiedBytesMax || c.copied <= copiedBytesMax && !c.limited ||
+			c.home == nil)
 }
 
 // take cuts frames out of the stream's next bytes and delivers them. It returns
@@ -198,7 +201,8 @@ func (c *conn) takeNext(in []byte) (rest []byte) {
 	if !ok {
 		return nil
 	}
-	if size < 0 || size > c.options.FrameBytesMax {
+	if size < 0 || size > c.options.FrameBytesMax ||
+		c.limited && size > c.options.InitialFrameBytesMax {
 		c.end(env.ErrFrameTooLarge)
 		return nil
 	}
@@ -209,7 +213,7 @@ func (c *conn) takeNext(in []byte) (rest []byte) {
 			return nil
 		}
 		copy(b.bytes, rest[:size])
-		c.shard.bufferedBytes += int64(size)
+		c.count(int64(size))
 		c.deliver(b, size)
 		return rest[size:]
 	}
@@ -270,7 +274,7 @@ func (c *conn) swapBody(room int) bool {
 
 // charge sets what the body counts for in the shard's limit.
 func (c *conn) charge(bytes int64) {
-	c.shard.bufferedBytes += bytes - c.charged
+	c.count(bytes - c.charged)
 	c.charged = bytes
 }
 
@@ -278,7 +282,7 @@ func (c *conn) deliverBody() {
 	b, size := c.body, c.size
 	c.body, c.size, c.have = buffer{}, 0, 0
 	c.charge(0)
-	c.shard.bufferedBytes += int64(size)
+	c.count(int64(size))
 	c.deliver(b, size)
 }
 
@@ -302,7 +306,7 @@ func (c *conn) keep(rest []byte) {
 	}
 	c.stash, c.stashFrom = b, 0
 	c.stashTo = copy(b.bytes, rest)
-	c.shard.bufferedBytes += int64(c.stashTo)
+	c.count(int64(c.stashTo))
 }
 
 // Pause stops or resumes the delivery of frames.
@@ -355,6 +359,7 @@ func (c *conn) endOfStream() {
 func (c *conn) dropReceiving() {
 	s := c.shard
 	s.endExemption(c)
+	c.LiftFrameLimit()
 	if c.body.bytes != nil {
 		s.memory.give(c.body)
 	}
@@ -366,7 +371,7 @@ func (c *conn) dropReceiving() {
 func (c *conn) dropStash() {
 	if c.stash.bytes != nil {
 		c.shard.memory.give(c.stash)
-		c.shard.bufferedBytes -= int64(c.stashTo)
+		c.count(-int64(c.stashTo))
 	}
 	c.stash, c.stashFrom, c.stashTo = buffer{}, 0, 0
 }

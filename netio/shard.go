@@ -61,6 +61,9 @@ type Shard struct {
 	deliveredBytes int64
 	framesOut      int
 	lingers        int
+	// limitedBytes is the part of bufferedBytes that open connections under the initial frame
+	// limit hold, limitedBytesMax its bound.
+	limitedBytes, limitedBytesMax int64
 	// workLeft and sendLeft are what is left of the turn's share of receiving
 	// and sending, in bytes.
 	workLeft int
@@ -231,6 +234,9 @@ func (s *Shard) step() {
 		return // halted: nothing leaves any more; or stopped: shutDown sends
 	}
 	s.flush()
+	if s.limitedBytes > s.limitedBytesMax {
+		s.evictLimited()
+	}
 	s.sayGoodbyes()
 	s.resumeWaiting()
 	if now >= s.trimAt {

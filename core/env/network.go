@@ -20,6 +20,11 @@ var (
 	ErrFrameTooLarge = errors.New("frame length out of bounds")
 	// ErrAddressInUse: another listener has the address.
 	ErrAddressInUse = errors.New("address in use")
+	// ErrEvicted: connections under Options.InitialFrameBytesMax held more memory together
+	// than they may, and this one was among those that held the most.
+	ErrEvicted = errors.New("closed to free memory held by connections under the initial limit")
+	// ErrHandshake: the TLS handshake of Dial failed; the error that wraps it says why.
+	ErrHandshake = errors.New("TLS handshake failed")
 )
 
 // Address is host:port.
@@ -66,6 +71,39 @@ type Options struct {
 	// taken yet. A kernel has limits of its own, and may hold more or less. Zero or
 	// less: the kernel's choice, which grows with the connection's speed and distance.
 	SendBufferBytes, ReceiveBufferBytes int
+	// InitialFrameBytesMax is a lower FrameBytesMax with which accepted connections begin
+	// (sasl.server.max.receive.size), until FrameLimiter.LiftFrameLimit. Zero: none. Together
+	// they hold about InitialBufferedBytesMax; beyond it, some end with ErrEvicted.
+	InitialFrameBytesMax int
+	// TLS names the certificates and settings with which connections are encrypted: the name of
+	// a listener. Empty: plaintext. Door.Opened is called, and Dial returns, after the handshake.
+	// A simulated world encrypts nothing.
+	TLS string
+}
+
+// InitialBufferedBytesMax bounds the bytes of frames, whole or in part, of all connections of a
+// shard that are under InitialFrameBytesMax: a quarter of BufferedBytesMax at most. For worlds.
+func (o *Options) InitialBufferedBytesMax() int64 {
+	const usual = 16 << 20 // thousands of logins at once
+	most := max(usual, 2*int64(o.InitialFrameBytesMax))
+	if o.BufferedBytesMax > 0 {
+		most = min(most, o.BufferedBytesMax/4)
+	}
+	return most
+}
+
+// FrameLimiter is what a Conn is, too, in a world that has Options.InitialFrameBytesMax.
+type FrameLimiter interface {
+	// LiftFrameLimit raises the connection's limit to Options.FrameBytesMax. A frame's length is
+	// checked after Door.Received of the frame before has returned, and not during a Pause.
+	LiftFrameLimit()
+}
+
+// TLSConn is what a Conn is, too, in a world that has Options.TLS.
+type TLSConn interface {
+	// PeerSubject is the subject of the peer's verified certificate, in the form of RFC 2253.
+	// ok is false if the peer showed none, or the connection is not encrypted.
+	PeerSubject() (subject string, ok bool)
 }
 
 // Listener is an open door.

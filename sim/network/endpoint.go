@@ -57,6 +57,10 @@ type endpoint struct {
 	posted       bool
 	heldByUnsent bool
 	heldByBytes  bool
+	// limited: it is under Options.InitialFrameBytesMax.
+	limited bool
+	// buffered is its part of stack.buffered.
+	buffered int64
 }
 
 var _ env.Conn = (*endpoint)(nil)
@@ -85,6 +89,7 @@ func (n *Network) newPair(from *Stack, to *listener, toAddress env.Address, loop
 	client.hidden = true
 	server = n.newEndpoint(to.stack, to.address, clientAddress)
 	server.listener, server.options, server.door = to, to.options, to.door
+	server.limited = to.options.InitialFrameBytesMax > 0
 	client.peer, server.peer = server, client
 	client.out.to, server.out.to = server, client
 	n.scheduler.Trace.Recording.Connect(client.number, server.number, from.host.name,

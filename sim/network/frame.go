@@ -130,9 +130,13 @@ func (e *endpoint) seeEnd() bool {
 // admit makes room for a frame of a length, or holds the connection until there
 // is, or ends it if the length is out of bounds.
 func (e *endpoint) admit(length int) bool {
-	if length < 0 || length > e.options.FrameBytesMax {
+	if length < 0 || length > e.options.FrameBytesMax ||
+		e.limited && length > e.options.InitialFrameBytesMax {
 		e.say(rst)
 		e.end(env.ErrFrameTooLarge)
+		return false
+	}
+	if e.limited && !e.evictLimited(int64(length)) {
 		return false
 	}
 	s := e.stack
@@ -144,6 +148,8 @@ func (e *endpoint) admit(length int) bool {
 	}
 	s.unwait(e)
 	e.frame.frame = s.frames.take(length, s)
+	e.frame.frame.from = e
+	e.buffered += int64(length)
 	s.buffered += int64(length)
 	return true
 }
@@ -181,6 +187,7 @@ func (s *Stack) wakeWaiting() {
 type held struct {
 	frame  env.Frame
 	stack  *Stack
+	from   *endpoint
 	length int
 	buffer []byte
 }
@@ -204,6 +211,8 @@ func (h *held) Recycle(*env.Frame) {
 	spoil(h.buffer[:h.length])
 	s := h.stack
 	s.buffered -= int64(h.length)
+	h.from.buffered -= int64(h.length)
+	h.from = nil
 	s.frames.give(h)
 	s.wakeWaiting()
 }

@@ -11,7 +11,7 @@ import (
 
 // frameCases are about cutting a stream into frames.
 func frameCases() []Case {
-	return slices.Concat(pieceCases(), wholeCases(), lengthCases(), ownerCases())
+	return slices.Concat(pieceCases(), wholeCases(), lengthCases(), initialCases(), ownerCases())
 }
 
 // pieceCases are about frames that come in pieces.
