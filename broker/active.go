@@ -67,7 +67,7 @@ func (s *Shard) activePeer(for_ purpose) *peer.Peer {
 			at.peer.Close()
 		}
 		name := fmt.Sprintf("broker-%d-controller", s.node.NodeID)
-		*at = activePeer{leader, peer.New(s.world, address, name)}
+		*at = activePeer{leader, s.newControllerPeer(address, name)}
 	}
 	return at.peer
 }

@@ -99,7 +99,7 @@ func (q *questions[Q, A]) send(t *task.Task, request kmsg.Request) kmsg.Response
 		if q.peer != nil {
 			q.peer.Close()
 		}
-		q.peer = peer.New(s.world, address, fmt.Sprintf("broker-%d-transactions", s.node.NodeID))
+		q.peer = s.newBrokerPeer(address, fmt.Sprintf("broker-%d-transactions", s.node.NodeID))
 	}
 	response, err := q.peer.Ask(t, request, t.Now().Plus(questionPatience))
 	if err != nil {

@@ -60,7 +60,7 @@ func (s *Shard) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
 	q, err := quorum.Open(t, quorum.Config{World: s.world, Log: l, Journal: s.journal,
 		Machine: metadataMachine{s}, ClusterID: s.identity.clusterID, Self: self,
 		Cluster: s.node.Cluster, First: first, Sets: sets, Founds: founds,
-		WithoutLost: without})
+		WithoutLost: without, NewPeer: s.newControllerPeer})
 	s.quorum = q
 	return err
 }
@@ -121,6 +121,7 @@ func (s *Shard) registration(listeners []config.Listener) *kmsg.BrokerRegistrati
 	for _, l := range listeners {
 		one := kmsg.NewBrokerRegistrationRequestListener()
 		one.Name, one.Host, one.Port = l.Name, l.AdvertisedHost, l.AdvertisedPort
+		one.SecurityProtocol = int16(l.Protocol)
 		q.Listeners = append(q.Listeners, one)
 	}
 	for _, f := range controller.Features() {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"odradek/broker/peer"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
@@ -91,7 +90,7 @@ func (s *Shard) news(what error) {
 
 // askForCluster asks one node.
 func (s *Shard) askForCluster(t *task.Task, at env.Address, name string) (*clusterFound, error) {
-	p := peer.New(s.world, at, name)
+	p := s.newControllerPeer(at, name)
 	defer p.Close()
 	found := &clusterFound{}
 	// One kind of endpoints is known at listeners for controllers, the other one at all others.

@@ -175,7 +175,7 @@ func (f *fetcher) connect() bool {
 		if f.peer != nil {
 			f.peer.Close()
 		}
-		f.peer = peer.New(f.shard.world, address, fmt.Sprintf("broker-%d-fetcher", f.shard.node.NodeID))
+		f.peer = f.shard.newBrokerPeer(address, fmt.Sprintf("broker-%d-fetcher", f.shard.node.NodeID))
 		f.session = followSession{}
 	}
 	return true

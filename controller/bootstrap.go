@@ -117,7 +117,8 @@ func RegisterBroker(v View, registration Registration, next kafka.Offset,
 	}
 	for _, listener := range registration.Listeners {
 		broker.Endpoints = append(broker.Endpoints, record.Endpoint{Name: listener.Name,
-			Host: listener.AdvertisedHost, Port: listener.AdvertisedPort})
+			Host: listener.AdvertisedHost, Port: listener.AdvertisedPort,
+			Protocol: record.SecurityProtocol(listener.Protocol)})
 	}
 	records := []record.Record{broker}
 	for other := range v.Image.Brokers() {

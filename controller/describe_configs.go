@@ -172,7 +172,7 @@ func (d *description) describeOwn(definitions []config.Definition, overrides *im
 
 // describeBroker shows this broker's settings, or those that were set for all.
 func (d *description) describeBroker(allBrokers bool) {
-	definitions := config.Brokers()
+	definitions := slices.Concat(config.Brokers(), d.listenerSettings())
 	for i := range definitions {
 		definition := &definitions[i]
 		if !d.wanted(definition.Name) {
@@ -195,8 +195,40 @@ func (d *description) describeBroker(allBrokers bool) {
 			value = &sets[0].Value
 		}
 		d.add(definition, value, sets, definition.Update == config.ReadOnly)
+		if definition.Type == config.Password {
+			d.hideLast()
+		}
 	}
 	d.describeKept(allBrokers)
+}
+
+// listenerSettings are the definitions of what was set with a listener's prefix.
+func (d *description) listenerSettings() (definitions []config.Definition) {
+	var names []string
+	for _, entry := range d.view.Static.Entries() {
+		names = append(names, entry.Name)
+	}
+	for _, entry := range slices.Concat(
+		d.view.Image.Config(image.BrokerResource(d.view.NodeID)).Entries(),
+		d.view.Image.Config(image.ClusterResource()).Entries()) {
+		names = append(names, entry.Name)
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if definition, known := config.Broker(name); known && config.IsListenerSetting(name) {
+			definitions = append(definitions, *definition)
+		}
+	}
+	return definitions
+}
+
+// hideLast takes the values out of the setting that was added last.
+func (d *description) hideLast() {
+	entry := &d.configs[len(d.configs)-1]
+	entry.IsSensitive, entry.Value = true, nil
+	for i := range entry.ConfigSynonyms {
+		entry.ConfigSynonyms[i].Value = nil
+	}
 }
 
 // describeKept shows what was set for this broker, or for all, and is none of config.Brokers.
@@ -227,13 +259,9 @@ func (d *description) describeKept(allBrokers bool) {
 			definition = &config.Definition{Name: name}
 		}
 		d.add(definition, &sets[0].Value, sets, !known)
-		entry := &d.configs[len(d.configs)-1]
-		entry.Documentation = nil
+		d.configs[len(d.configs)-1].Documentation = nil
 		if !known {
-			entry.IsSensitive, entry.Value = true, nil
-			for i := range entry.ConfigSynonyms {
-				entry.ConfigSynonyms[i].Value = nil
-			}
+			d.hideLast()
 		}
 	}
 	order.Sort(d.configs, func(a, b kmsg.DescribeConfigsResponseResourceConfig) int {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/broker/peer"
 	"odradek/controller/raft"
 	"odradek/core/env"
 	"odradek/core/journal"
@@ -42,6 +43,8 @@ type Config struct {
 	Log     *log.Log
 	Journal *journal.Journal
 	Machine Machine
+	// NewPeer makes a client of another node's listener for controllers.
+	NewPeer func(address env.Address, clientID string) *peer.Peer
 	// ClusterID is that of the cluster; nodes of another one are refused.
 	ClusterID string
 	Self      raft.Voter

@@ -103,13 +103,13 @@ func (q *Quorum) contact(id kafka.BrokerID) *peer.Peer {
 		c := &q.contacts[i]
 		if c.id == id && c.peer.Address() != at {
 			c.peer.Close()
-			c.peer = peer.New(q.World, at, name)
+			c.peer = q.NewPeer(at, name)
 		}
 		if c.id == id {
 			return c.peer
 		}
 	}
-	q.contacts = append(q.contacts, contact{id, peer.New(q.World, at, name)})
+	q.contacts = append(q.contacts, contact{id, q.NewPeer(at, name)})
 	return q.contacts[len(q.contacts)-1].peer
 }
 

@@ -10,9 +10,11 @@ import (
 
 // console is where a command reads and writes. Tests give it buffers.
 type console struct {
-	in  io.Reader
-	out io.Writer
-	err io.Writer
+	// args is the command line, without the program's name.
+	args []string
+	in   io.Reader
+	out  io.Writer
+	err  io.Writer
 	// inTerminal, outTerminal and errTerminal say whether a person is looking: tables and
 	// progress are for people, tab-separated lines for programs.
 	inTerminal  bool

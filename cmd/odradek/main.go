@@ -44,6 +44,7 @@ func run(ctx context.Context, args []string, c *console) int {
 	if len(args) > 0 && args[0] == "help" {
 		args = append(args[1:len(args):len(args)], "--help")
 	}
+	c.args = args
 	root := newRoot(c)
 	root.SetArgs(args)
 	root.SetContext(ctx)

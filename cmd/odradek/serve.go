@@ -89,6 +89,7 @@ with the same flag again.`,
 	for _, d := range config.Brokers() {
 		addSetting(flags, &d, &given)
 	}
+	addListenerSettings(flags, c.args, &given)
 	command.SetFlagErrorFunc(serveFlagError)
 	return command
 }
@@ -150,6 +151,17 @@ func addSetting(flags *pflag.FlagSet, d *config.Definition, given *[]config.Entr
 	flag.Hidden = true
 	for _, name := range shownSettings {
 		flag.Hidden = flag.Hidden && name != d.Name
+	}
+}
+
+// addListenerSettings makes flags of the settings with a listener's prefix that a command line
+// names: no table can list them.
+func addListenerSettings(flags *pflag.FlagSet, args []string, given *[]config.Entry) {
+	for _, arg := range args {
+		name, _, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
+		if d, known := config.Broker(name); known && flags.Lookup(name) == nil {
+			addSetting(flags, d, given)
+		}
 	}
 }
 

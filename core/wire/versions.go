@@ -92,6 +92,9 @@ type API struct {
 	// Peers: the API is for the nodes of the cluster, at a listener for controllers. Clients are
 	// not told of it.
 	Peers bool
+	// Negotiated: the API is part of an exchange that a node's settings must have turned on, as a
+	// login. A client cannot ask it at any moment.
+	Negotiated bool
 	// Notes says what the versions brought, for the generated reference.
 	Notes string
 }

@@ -77,7 +77,7 @@ func anyOf(draw *chance.Stream, table []config.Definition, without []string) *co
 // drawAnySettings adds settings of nodes and topics to a run. Nodes that would not start with
 // theirs do without.
 func (s *shape) drawAnySettings(draw *chance.Stream) {
-	more := slices.Concat(s.settings, drawAny(draw, config.Brokers(), ownSettings(), s.settings))
+	more := slices.Concat(s.settings, drawAny(draw, config.General(), ownSettings(), s.settings))
 	if _, _, err := config.Load(config.Sources{Flags: more}); err == nil {
 		s.settings = more
 	}

@@ -3,6 +3,7 @@ package campaign
 import (
 	"encoding/binary"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -35,7 +36,8 @@ type prober struct {
 }
 
 func newProber(a *actor) role {
-	return &prober{actor: a, apis: wire.Table(), said: map[string]bool{}}
+	apis := slices.DeleteFunc(wire.Table(), func(api wire.API) bool { return api.Negotiated })
+	return &prober{actor: a, apis: apis, said: map[string]bool{}}
 }
 
 func (p *prober) finish(*task.Task) {}

@@ -106,7 +106,7 @@ func oddNames() []oddEntry {
 
 // drawOdd draws a setting of any kind that is just out of its limits, or in them.
 func drawOdd(draw *chance.Stream) oddEntry {
-	all := config.Brokers()
+	all := config.General()
 	d := &all[draw.Below(uint64(len(all)))]
 	r := d.Range()
 	switch d.Type {

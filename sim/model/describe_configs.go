@@ -183,7 +183,7 @@ func (d *description) describeBroker(ofAll bool) {
 	d.describeKept(ofAll)
 	isOthers := func(c kmsg.DescribeConfigsResponseResourceConfig) bool {
 		_, known := config.Broker(c.Name)
-		return (!known || d.Broker.Apache) && !d.Owns(c.Name)
+		return (!known || d.Broker.Apache || config.IsListenerSetting(c.Name)) && !d.Owns(c.Name)
 	}
 	for _, c := range d.seen {
 		if isOthers(c) {
@@ -248,7 +248,13 @@ func (d *description) add(definition *config.Definition, value *string, sets []s
 		synonym := kmsg.NewDescribeConfigsResponseResourceConfigConfigSynonym()
 		synonym.Name, synonym.Value = sets[i].Name, &sets[i].Value
 		synonym.Source = kmsg.ConfigSource(sets[i].source)
+		if definition.Type == config.Password {
+			synonym.Value = nil
+		}
 		one.ConfigSynonyms = append(one.ConfigSynonyms, synonym)
+	}
+	if definition.Type == config.Password {
+		one.IsSensitive, one.Value = true, nil
 	}
 	d.configs = append(d.configs, one)
 }

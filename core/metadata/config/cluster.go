@@ -191,9 +191,6 @@ func (l Layers) controllerListener() (Listener, error) {
 	names := l.controllerNames()
 	for _, e := range endpoints {
 		if len(names) > 0 && e.name == names[0] {
-			if err := l.checkProtocol(e.name); err != nil {
-				return Listener{}, err
-			}
 			return l.advertiseController(e)
 		}
 	}
@@ -205,8 +202,10 @@ func (l Layers) controllerListener() (Listener, error) {
 // advertiseController says where others reach this node's controller: by advertised.listeners, or
 // where it listens; if that is everywhere, at the host that clients are told.
 func (l Layers) advertiseController(e endpoint) (Listener, error) {
-	c := Listener{Name: e.name, Host: e.host, Port: e.port, AdvertisedHost: e.host,
-		AdvertisedPort: e.port}
+	c, err := l.listenerAt(e)
+	if err != nil {
+		return c, err
+	}
 	value, _, _ := l.BrokerValue(AdvertisedListeners)
 	advertised, err := parseEndpoints(AdvertisedListeners, value)
 	if err != nil {

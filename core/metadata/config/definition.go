@@ -1,6 +1,11 @@
 package config
 
-import "strings"
+import (
+	"slices"
+	"strings"
+
+	"odradek/core/order"
+)
 
 // Type is the type of a setting, numbered as DescribeConfigs does (KIP-569).
 type Type int8
@@ -14,12 +19,14 @@ const (
 	Long    Type = 5
 	Double  Type = 6
 	List    Type = 7
+	// Password is a String that is never shown.
+	Password Type = 9
 )
 
 // String is Kafka's name of the type, as its error messages have it.
 func (t Type) String() string {
 	return [...]string{Boolean: "BOOLEAN", String: "STRING", Int: "INT", Short: "SHORT", Long: "LONG",
-		Double: "DOUBLE", List: "LIST"}[t]
+		Double: "DOUBLE", List: "LIST", Password: "PASSWORD"}[t]
 }
 
 // Update says how a node's setting may change while the node runs (KIP-226).
@@ -56,6 +63,7 @@ type Definition struct {
 	check      check
 	Importance Importance
 	Update     Update
+	Scope      Scope
 	// FixedHere says why the setting is ReadOnly where Kafka's can change while the
 	// node runs, and what to do instead; empty where Kafka's cannot either.
 	FixedHere string
@@ -97,14 +105,31 @@ func Topic(name string) (definition *Definition, ok bool) {
 func Topics() []Definition { return topicDefinitions[:] }
 
 // Broker returns the definition of a node's setting; ok is false when there is
-// none of that name.
+// none of that name. The name may have a listener's prefix.
 func Broker(name string) (definition *Definition, ok bool) {
-	return find(nodeDefinitions[:], name)
+	if definition, ok = find(brokerDefinitions, name); ok {
+		return definition, true
+	}
+	return prefixed(name)
 }
 
 // Brokers returns the definitions of all of a node's settings, by name. They
 // must not be changed.
-func Brokers() []Definition { return nodeDefinitions[:] }
+func Brokers() []Definition { return brokerDefinitions }
+
+// General returns Brokers without the settings of security and quotas, which name files and
+// secrets, or keep clients out.
+func General() []Definition { return nodeDefinitions[:] }
+
+//tidy:allow package-variable a read-only table
+var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinitions(),
+	aclDefinitions(), quotaDefinitions())
+
+func byName(tables ...[]Definition) []Definition {
+	all := slices.Concat(tables...)
+	order.Sort(all, func(a, b Definition) int { return strings.Compare(a.Name, b.Name) })
+	return all
+}
 
 // find does a binary search: the tables are sorted, which a test proves.
 func find(table []Definition, name string) (*Definition, bool) {

@@ -21,6 +21,7 @@ type Listener struct {
 	AdvertisedHost string
 	// AdvertisedPort is 0 when it is the port that is really listened at.
 	AdvertisedPort uint16
+	Protocol       Protocol
 }
 
 // Address is host:port, with brackets around an IPv6 address.
@@ -107,7 +108,8 @@ func (l Layers) listeners() ([]Listener, error) {
 		if slices.Contains(controllers, e.name) {
 			continue
 		}
-		if err := l.checkProtocol(e.name); err != nil {
+		listener, err := l.listenerAt(e)
+		if err != nil {
 			return nil, err
 		}
 		for _, other := range result {
@@ -116,8 +118,6 @@ func (l Layers) listeners() ([]Listener, error) {
 					fmt.Sprintf("%s and %s have the same address", other.Name, e.name))
 			}
 		}
-		listener := Listener{Name: e.name, Host: e.host, Port: e.port,
-			AdvertisedHost: e.host, AdvertisedPort: e.port}
 		if isEverywhere(e.host) {
 			listener.Host, listener.AdvertisedHost = "", ""
 		}
@@ -128,6 +128,13 @@ func (l Layers) listeners() ([]Listener, error) {
 			"PLAINTEXT://127.0.0.1:9092")
 	}
 	return result, l.advertise(result)
+}
+
+// listenerAt makes the listener of an endpoint, advertised where it listens.
+func (l Layers) listenerAt(e endpoint) (Listener, error) {
+	protocol, err := l.protocolOf(e.name)
+	return Listener{Name: e.name, Host: e.host, Port: e.port, AdvertisedHost: e.host,
+		AdvertisedPort: e.port, Protocol: protocol}, err
 }
 
 // advertise fills in advertised.listeners.
@@ -154,31 +161,6 @@ func (l Layers) advertise(listeners []Listener) error {
 		listeners[at].AdvertisedHost, listeners[at].AdvertisedPort = e.host, e.port
 	}
 	return nil
-}
-
-// checkProtocol refuses a listener that does not speak PLAINTEXT.
-func (l Layers) checkProtocol(name string) error {
-	value, _, _ := l.BrokerValue(ListenerProtocolMap)
-	for _, pair := range splitList(value) {
-		listener, protocol, found := strings.Cut(pair, ":")
-		if !found {
-			return invalid(ListenerProtocolMap, pair, "write NAME:PROTOCOL, for example INTERNAL:PLAINTEXT")
-		}
-		if !strings.EqualFold(strings.TrimSpace(listener), name) {
-			continue
-		}
-		if protocol = strings.ToUpper(strings.TrimSpace(protocol)); protocol != "PLAINTEXT" {
-			return invalid(ListenerProtocolMap, pair, protocol+
-				" is not served yet: write "+name+":PLAINTEXT, and put a TLS proxy in front if needed")
-		}
-		return nil
-	}
-	if _, from, _ := l.BrokerValue(ListenerProtocolMap); from == FromDefault && slices.Contains(
-		l.controllerNames(), name) {
-		return nil // as in Kafka, where nobody has written a map
-	}
-	return invalid(ListenerProtocolMap, value, "it says nothing of listener "+name+": add "+
-		name+":PLAINTEXT")
 }
 
 // logDir is the one directory of log.dirs, or log.dir.

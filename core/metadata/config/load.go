@@ -60,7 +60,7 @@ func Load(sources Sources) (static *Static, warnings []string, err error) {
 		warnings = append(warnings, QuorumBootstrap+" is taken and has no effect: the node has no"+
 			" listener for controllers, or "+QuorumVoters+" names the voters")
 	}
-	return static, warnings, nil
+	return static, append(warnings, static.strayPrefixes()...), nil
 }
 
 // named puts the setting before an error in Kafka's words that leaves it out.

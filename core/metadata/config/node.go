@@ -216,7 +216,7 @@ var nodeDefinitions = [...]Definition{
 	{Name: ListenerProtocolMap, Type: String, Importance: Low,
 		Default: "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
 		Doc: "Which security protocol each listener name speaks, as NAME:PROTOCOL, separated by" +
-			" commas. A listener can only be opened with PLAINTEXT."},
+			" commas. The protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL."},
 	{Name: Listeners, Type: List, Default: "PLAINTEXT://127.0.0.1:9092", Importance: High,
 		FixedHere: "this node opens its listeners when it starts: set it where the node is started," +
 			" and start it again",

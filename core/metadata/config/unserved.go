@@ -136,7 +136,7 @@ var unservedSettings = [...]unserved{
 	{name: "ssl.", refused: true, reason: noTLS},
 	{name: "security.providers", refused: true, reason: noPlugins},
 	{name: "sasl.", refused: true, reason: noSASL},
-	{name: "listener.name.", refused: true, reason: noSASL},
+	{name: listenerPrefix, refused: true, reason: "is no setting that a listener has for itself"},
 	{name: "connections.max.reauth.ms", reason: noSASL},
 	{name: "connection.failed.authentication.delay.ms", reason: noSASL},
 	{name: "delegation.token.", refused: true, reason: noSASL},
@@ -176,9 +176,9 @@ func findUnserved(name string) (row unserved, ok bool) {
 const slipEditsMax = 2
 
 func servedNames() []string {
-	names := make([]string, len(nodeDefinitions))
-	for i := range nodeDefinitions {
-		names[i] = nodeDefinitions[i].Name
+	names := make([]string, len(brokerDefinitions))
+	for i := range brokerDefinitions {
+		names[i] = brokerDefinitions[i].Name
 	}
 	return names
 }

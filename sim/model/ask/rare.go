@@ -55,7 +55,7 @@ func Rare(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 // brokerSetting draws one of a broker's own settings, which is only validated: others would see it
 // change.
 func (a *Asker) brokerSetting() (name, value string) {
-	definitions := config.Brokers()
+	definitions := config.General()
 	d := &definitions[a.draw.Below(uint64(len(definitions)))]
 	if a.draw.OneIn(6) {
 		return oneOf(a.draw, []string{config.FollowerThrottledRate, "log.retention.m", "segment.ms"}),

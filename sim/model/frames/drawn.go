@@ -29,7 +29,7 @@ type Drawn struct {
 func (d *Drawn) Ask(count int) error {
 	apis := d.APIs
 	if len(apis) == 0 {
-		apis = wire.Table()
+		apis = slices.DeleteFunc(wire.Table(), func(api wire.API) bool { return api.Negotiated })
 	}
 	wrong := d.Transport.Wrong
 	prefixes := 0

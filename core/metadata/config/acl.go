@@ -1,0 +1,4 @@
+package config
+
+// aclDefinitions are the settings of authorization.
+func aclDefinitions() []Definition { return nil }

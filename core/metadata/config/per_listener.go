@@ -1,0 +1,98 @@
+package config
+
+import "strings"
+
+// Scope says whether listeners may have values of their own for a node's setting.
+type Scope int8
+
+// The scopes. Source: KIP-103, KIP-226.
+const (
+	// PerNode: one value for the node.
+	PerNode Scope = iota
+	// PerListener: listener.name.LISTENER.SETTING wins over SETTING.
+	PerListener
+	// PerMechanism: listener.name.LISTENER.MECHANISM.SETTING wins over both.
+	PerMechanism
+)
+
+const listenerPrefix = "listener.name."
+
+// ListenerSetting is the name of a setting for one listener.
+func ListenerSetting(listener, name string) string {
+	return listenerPrefix + strings.ToLower(listener) + "." + name
+}
+
+// MechanismSetting is the name of a setting for one SASL mechanism of one listener.
+func MechanismSetting(listener, mechanism, name string) string {
+	return ListenerSetting(listener, strings.ToLower(mechanism)+"."+name)
+}
+
+// IsListenerSetting reports whether a name has the prefix of a listener.
+func IsListenerSetting(name string) bool { return strings.HasPrefix(name, listenerPrefix) }
+
+// ListenerValue is a listener's own value of a setting, or else the node's; empty if there is
+// neither. The setting's scope must not be PerNode.
+func (l Layers) ListenerValue(listener, name string) string {
+	value, _, ok := l.BrokerValue(ListenerSetting(listener, name))
+	if !ok {
+		value, _, _ = l.BrokerValue(name)
+	}
+	return value
+}
+
+// mechanismValue is ListenerValue for a setting whose scope is PerMechanism.
+func (l Layers) mechanismValue(listener, mechanism, name string) string {
+	if value, _, ok := l.BrokerValue(MechanismSetting(listener, mechanism, name)); ok {
+		return value
+	}
+	return l.ListenerValue(listener, name)
+}
+
+// prefixed returns the definition of a setting whose name has a listener's prefix. It has no
+// default: the setting without the prefix stands in for it.
+func prefixed(name string) (*Definition, bool) {
+	_, base, ok := cutPrefix(name)
+	if !ok {
+		return nil, false
+	}
+	own := *base
+	own.Name, own.Default, own.Unset = name, "", true
+	return &own, true
+}
+
+// cutPrefix splits listener.name.OWNER.SETTING, where OWNER is a listener or LISTENER.MECHANISM.
+// Names of listeners may contain dots.
+func cutPrefix(name string) (owner string, base *Definition, ok bool) {
+	rest, ok := strings.CutPrefix(name, listenerPrefix)
+	for i := 1; ok && i < len(rest); i++ {
+		if rest[i] != '.' {
+			continue
+		}
+		if d, found := find(brokerDefinitions, rest[i+1:]); found && d.Scope != PerNode {
+			return rest[:i], d, true
+		}
+	}
+	return "", nil, false
+}
+
+// strayPrefixes are warnings about settings for listeners or mechanisms that the node does not
+// have: a mistyped prefix would otherwise leave a listener less protected without a word.
+func (s *Static) strayPrefixes() (warnings []string) {
+	value, _, _ := StaticLayers(s).BrokerValue(Listeners)
+	endpoints, _ := parseEndpoints(Listeners, value) // Load has checked them
+	needs := map[string]Scope{}
+	for _, e := range endpoints {
+		needs[strings.ToLower(e.name)] = PerListener
+		for _, mechanism := range Mechanisms() {
+			needs[strings.ToLower(e.name+"."+mechanism)] = PerMechanism
+		}
+	}
+	for _, entry := range s.entries {
+		owner, base, ok := cutPrefix(entry.Name)
+		if scope, known := needs[owner]; ok && (!known || base.Scope < scope) {
+			warnings = append(warnings, entry.Name+" has no effect: "+owner+" is not the name, in"+
+				" lower case, of one of the "+Listeners)
+		}
+	}
+	return warnings
+}
