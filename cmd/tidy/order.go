@@ -17,7 +17,7 @@ import (
 // here needs a row in docs/design.md.
 const importOrder = `
 	core/assert, core/kafka
-		< core/order, core/batch, core/pattern, core/task
+		< core/order, core/batch, core/pattern, core/task, core/acl
 		< core/env, core/compact
 		< core/wire, core/journal
 		< core/log, core/coordinator

@@ -30,9 +30,9 @@ func (i *Image) Access() iter.Seq[record.Record] { return values(i.access.all())
 func (d *Delta) setAccess(entry record.Record) (ok bool) {
 	switch r := entry.(type) {
 	case *record.AccessControlEntryRecord:
-		d.keepAccess(r, string(r.ID[:]))
+		d.addACL(r)
 	case *record.RemoveAccessControlEntryRecord:
-		d.dropAccess(record.KeyAccessControlEntry, string(r.ID[:]))
+		d.removeACL(r.ID)
 	case *record.UserScramCredentialRecord:
 		d.keepAccess(r, credentialName(r.Name, r.Mechanism))
 	case *record.RemoveUserScramCredentialRecord:

@@ -28,6 +28,7 @@ type Image struct {
 	nextProducerID kafka.ProducerID
 	partitionCount int
 	quorum         Quorum
+	acls           ACLs
 }
 
 // Provenance says up to where an image has read the log.
@@ -53,6 +54,7 @@ func Empty() *Image {
 		configs:        newTree[Resource, *Config](Resource.Compare),
 		access:         newTree[accessKey, record.Record](accessKey.compare),
 		nextProducerID: kafka.NoProducerID,
+		acls:           newACLs(),
 	}
 }
 
