@@ -32,12 +32,15 @@ type target struct {
 	bootstrap   string
 	controllers []string
 	tag         string
+	secure      bool
 }
 
 func (t *target) flags(command *cobra.Command) {
 	command.Flags().StringVar(&t.bootstrap, "bootstrap", "127.0.0.1:9092", "the broker's host:port")
 	command.Flags().StringSliceVar(&t.controllers, "controllers", nil,
 		"where the controllers of a cluster of three listen, host:port: play the scripts for one")
+	command.Flags().BoolVar(&t.secure, "secure", false,
+		"the broker has SASL and an authorizer: play the scripts for one")
 	command.Flags().StringVar(&t.tag, "tag", "",
 		"a word for the topic names, to play the scripts again on a broker that has seen them")
 }
@@ -54,6 +57,9 @@ func (t *target) transport() oracle.Transport {
 func (t *target) play(names []string, each func(name, transcript string) error) error {
 	if len(names) == 0 && len(t.controllers) > 0 {
 		names = oracle.ClusterNames()
+	}
+	if len(names) == 0 && t.secure {
+		names = oracle.SecureNames()
 	}
 	return eachScript(names, func(script oracle.Script) error {
 		transcript, err := oracle.RunAgain(script, t.tag, t.transport())

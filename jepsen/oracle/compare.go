@@ -23,6 +23,11 @@ var differencesFile string
 //go:embed settings.properties
 var Settings string
 
+// SecureSettings are added to the Settings for the scripts of SecureNames.
+//
+//go:embed secure.properties
+var SecureSettings string
+
 // Difference is one exchange that was answered otherwise than by Kafka.
 type Difference struct {
 	Script   string

@@ -9,7 +9,7 @@ import (
 )
 
 func TestKafkaAnswersAsKafka(t *testing.T) {
-	for _, name := range Names() {
+	for _, name := range append(Names(), SecureNames()...) {
 		recorded, err := Recorded(name)
 		if err != nil {
 			t.Fatal(err)
@@ -122,7 +122,7 @@ func TestAllowanceCoversOnlyItsExchange(t *testing.T) {
 func TestTranscriptsCarryNothingOfTheMachine(t *testing.T) {
 	suspicious := regexp.MustCompile(
 		`127\.0\.0\.1|\blocalhost:|/tmp/|/var/|\b1[78]\d{11}\b|:[1-6]\d{4}\b`)
-	for _, name := range Names() {
+	for _, name := range append(Names(), SecureNames()...) {
 		for _, exchange := range exchanges(mustRecorded(t, name)) {
 			for _, line := range exchange.lines {
 				if found := suspicious.FindString(line); found != "" {

@@ -30,6 +30,9 @@
 //	sync                                            wait until all metadata so far is applied
 //	close                                           end the connection from this side
 //	pause 100                                       let so many milliseconds pass
+//	b: login {User: "alice"}                        open the connection anew and authenticate it
+//	allow alice READ TOPIC $orders                  create an ACL; also deny; $ord* is a prefix
+//	revoke                                          delete all ACLs
 //
 // A body is JSON with kmsg's field names; what is not said has kmsg's default. In
 // text, "$orders" is the script's own topic orders and {v} is the version. Bytes come
@@ -53,6 +56,9 @@
 //	go run ./cmd/oracle record --bootstrap HOST:PORT --controllers HOST:PORT,HOST:PORT,HOST:PORT
 //
 // In these, a connection "active" goes to the active controller, and "standby" to another one.
+// For the scripts whose names begin with "secure-", start one node with the SecureSettings too, and
+//
+//	go run ./cmd/oracle record --secure --bootstrap 127.0.0.1:9092
 //
 // Then read the diff: it is what Kafka says. What one would not have guessed goes to
 // surprises.md. `go run ./cmd/oracle compare` tells where any other broker differs.

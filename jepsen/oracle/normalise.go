@@ -175,6 +175,7 @@ type messageRule struct {
 }
 
 var messageRules = []messageRule{
+	{regexp.MustCompile(`^Request .* needs `), always("Request <request> needs ")},
 	{regexp.MustCompile(`\b(127\.0\.0\.1|localhost):\d+`), always("<host>:<port>")},
 	{regexp.MustCompile(`\b\d{13}\b`), timeInText},
 	{regexp.MustCompile(`-9223370\d{12}\b`), always("<time>")}, // now less the greatest int64
@@ -229,6 +230,8 @@ var fixed = map[string]string{
 	"TotalBytes":             "<bytes>",
 	"UsableBytes":            "<bytes>",
 	"FinalizedFeaturesEpoch": "<epoch>",
+	"TokenID":                "<token>",
+	"HMAC":                   "<hmac>",
 	"Documentation":          "<text>",
 
 	"UpdateRaftVoterResponseCurrentLeader.LeaderEpoch":              "<epoch>",
@@ -242,6 +245,12 @@ var fixed = map[string]string{
 
 // unordered lists the arrays whose order Kafka does not promise; they are sorted.
 var unordered = map[string]bool{
+	"SASLHandshakeResponse.SupportedMechanisms":                    true,
+	"DescribeACLsResponse.Resources":                               true,
+	"DescribeACLsResponseResource.ACLs":                            true,
+	"DeleteACLsResponseResult.MatchingACLs":                        true,
+	"DescribeDelegationTokenResponse.TokenDetails":                 true,
+	"DescribeUserSCRAMCredentialsResponseResult.CredentialInfos":   true,
 	"ApiVersionsResponse.ApiKeys":                                  true,
 	"ApiVersionsResponse.SupportedFeatures":                        true,
 	"ApiVersionsResponse.FinalizedFeatures":                        true,

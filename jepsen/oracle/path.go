@@ -46,6 +46,9 @@ func remember(v reflect.Value) any {
 	if id, ok := v.Interface().([16]byte); ok {
 		return id
 	}
+	if content, ok := v.Interface().([]byte); ok {
+		return content
+	}
 	switch {
 	case v.CanInt():
 		return v.Int()

@@ -258,7 +258,8 @@ func (r *renderer) scalar(field reflect.Value, name, at string) string {
 // isAbsent spots the values that say "none", which are worth seeing: an empty
 // text, or a number below zero.
 func isAbsent(field reflect.Value) bool {
-	return field.Kind() == reflect.String && field.Len() == 0 || field.CanInt() && field.Int() < 0
+	hasLength := field.Kind() == reflect.String || field.Kind() == reflect.Slice
+	return hasLength && field.Len() == 0 || field.CanInt() && field.Int() < 0
 }
 
 func (r *renderer) scalars(field reflect.Value, name, at string) string {

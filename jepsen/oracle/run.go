@@ -27,7 +27,7 @@ func RunAgain(script Script, tag string, transport Transport) (string, error) {
 		prefix += tag + "-"
 	}
 	var foreign []string
-	for _, name := range slices.Concat(Names(), ClusterNames()) {
+	for _, name := range slices.Concat(Names(), ClusterNames(), SecureNames()) {
 		foreign = append(foreign, name+"-")
 	}
 	r := &runner{transport: transport, prefix: prefix, conns: map[string]*connection{},
@@ -88,6 +88,12 @@ func (r *runner) statement(s statement) error {
 		r.connection(s.conn).hangUp()
 	case awaitGroups:
 		return r.awaitGroups()
+	case login:
+		return r.login(s)
+	case grant:
+		return r.grant(s)
+	case revoke:
+		return r.revoke(s)
 	case pause:
 		r.transport.Pause(s.millis)
 	}

@@ -18,24 +18,25 @@ type Script struct {
 	statements []statement
 }
 
-// clusterPrefix begins the names of scripts for clusters of three.
-const clusterPrefix = "cluster-"
-
 // Names lists the scripts for one broker in the order in which they are run.
-func Names() []string { return names(false) }
+func Names() []string { return names("") }
 
 // ClusterNames lists those for clusters of three.
-func ClusterNames() []string { return names(true) }
+func ClusterNames() []string { return names("cluster-") }
 
-func names(clusters bool) []string {
+// SecureNames lists those for one broker that has the SecureSettings, too.
+func SecureNames() []string { return names("secure-") }
+
+// names lists the scripts of a class: what their names have up to the first dash.
+func names(class string) []string {
 	entries, err := fs.ReadDir(scriptFiles, "scripts")
 	if err != nil {
 		return nil // cannot be: the directory is embedded
 	}
 	var names []string
 	for _, entry := range entries {
-		if name := strings.TrimSuffix(entry.Name(), ".txt"); clusters ==
-			strings.HasPrefix(name, clusterPrefix) {
+		name := strings.TrimSuffix(entry.Name(), ".txt")
+		if name[:strings.IndexByte(name, '-')+1] == class {
 			names = append(names, name)
 		}
 	}

@@ -26,6 +26,9 @@ const (
 	hangUp                  // close: end the connection from this side
 	pause                   // pause 100: let so many milliseconds pass
 	awaitGroups             // groups: wait until the coordinators of all groups answer
+	login                   // login {User: "alice"}: open the connection anew and authenticate it
+	grant                   // allow alice READ TOPIC $orders, or deny ...: create an ACL
+	revoke                  // revoke: delete all ACLs
 )
 
 type statement struct {
@@ -120,8 +123,24 @@ func parseStatement(line string) (statement, error) {
 		parsed.millis, err = strconv.ParseInt(rest, 10, 64)
 		return parsed, err
 	}
-	return parsed, fmt.Errorf("no statement %q; there are send, post, receive, until, raw, "+
-		"let, define, topic, groups, sync, close, pause and # remarks", first)
+	return parsed, parsed.parseSecure(first, rest)
+}
+
+// parseSecure reads the statements that need a secured broker.
+func (s *statement) parseSecure(first, rest string) (err error) {
+	switch first {
+	case "login":
+		s.verb = login
+		s.body, err = parseValue(rest)
+	case "allow", "deny":
+		s.verb = grant
+	case "revoke":
+		s.verb = revoke
+	default:
+		err = fmt.Errorf("no statement %q; there are send, post, receive, until, raw, let, define, "+
+			"topic, groups, sync, close, pause, login, allow, deny, revoke and # remarks", first)
+	}
+	return err
 }
 
 func (s *statement) parseUntil(rest string) error {
@@ -246,7 +265,7 @@ func (s *statement) heads() []string {
 			lines = append(lines, s.head(version))
 		}
 		return lines
-	case receive, raw, topic, define:
+	case receive, raw, topic, define, login, grant, revoke:
 		return []string{s.head(0)}
 	}
 	return nil
