@@ -139,7 +139,9 @@ func (s *Shard) beginProduce(k ticket, held *heldRequest) {
 // collect lists the request's partitions and divides them among the shards.
 // Transactions that are not allowed are answered for each partition.
 func (p *produce) collect() {
-	forbidden := p.request.TransactionalID == nil && p.hasTransactional()
+	authorizes := p.shard.node.Authorization != nil
+	forbidden := p.request.TransactionalID == nil && p.hasTransactional() ||
+		authorizes && p.deniesTransaction()
 	for t := range p.request.Topics {
 		topic := &p.request.Topics[t]
 		if len(topic.Partitions) == 0 {
@@ -148,6 +150,8 @@ func (p *produce) collect() {
 		route, code := p.route(topic)
 		if forbidden {
 			code = kafka.ErrTransactionalIDAuthorizationFailed
+		} else if authorizes {
+			code = p.ticket.session.authorizeTopic(wire.KeyProduce, route, topic.Name, code)
 		}
 		p.response.AddTopic(topic.Name, topic.TopicID)
 		for i := range topic.Partitions {

@@ -59,6 +59,8 @@ type fetch struct {
 	waiting, woken, over bool
 	// cuts counts how often cut has had partitions read again.
 	cuts int
+	// authorizedAt is the offset of the metadata by which the entries were authorized.
+	authorizedAt kafka.Offset
 }
 
 // fetchName is how the client names an entry, and the session's memory of it.
@@ -134,6 +136,9 @@ func (f *fetch) route() {
 	for i := range f.entries {
 		e, name := &f.entries[i], &f.names[i]
 		route, code := f.routeOf(name)
+		if f.shard.node.Authorization != nil {
+			code = f.authorize(route, name.topic, code)
+		}
 		if name.member != nil && name.member.Resolve(code == kafka.None) &&
 			code == kafka.ErrUnknownTopicID {
 			code = kafka.ErrUnknownTopicOrPartition // the session has seen its name
@@ -335,6 +340,9 @@ func (f *fetch) isReady() bool {
 func (f *fetch) finish() {
 	if f.cut() {
 		return
+	}
+	if f.shard.node.Authorization != nil {
+		f.authorizeAgain()
 	}
 	f.trim()
 	f.respond()

@@ -42,6 +42,8 @@ type commit struct {
 	response kmsg.Response
 	// first is the answer to all of it, once a part was sent a second time; see arriveHome.
 	first *kmsg.OffsetCommitResponse
+	// refused are the answers for the topics that authorize took out of the request.
+	refused []kmsg.OffsetCommitResponseTopic
 }
 
 // beginCommit takes a request in. It never waits.
@@ -57,6 +59,10 @@ func (s *Shard) beginCommit(k ticket, held *heldRequest) {
 	held.frame.Release()
 	if err != nil {
 		k.hangUp()
+		return
+	}
+	if s.node.Authorization != nil {
+		c.authorize()
 		return
 	}
 	c.send()
@@ -138,6 +144,10 @@ func (c *commit) arriveHome() {
 func (c *commit) answer() {
 	response := c.response
 	c.response = nil
+	if c.refused != nil {
+		topics := append(c.refused, response.(*kmsg.OffsetCommitResponse).Topics...)
+		response, c.refused = &kmsg.OffsetCommitResponse{Topics: topics}, nil
+	}
 	c.ticket.answerKmsg(response, c.request.Version, c.correlationID)
 }
 

@@ -86,7 +86,7 @@ func (s *Shard) coordinatorOf(t *task.Task, q *request, number int8, key string,
 func (s *Shard) makeCoordinatorHome(t *task.Task, q *request, kind *coordinatorType, key string) (
 	home coordinatorHome, ok bool) {
 	if home, ok = s.coordinatorHome(kind, key); !ok {
-		s.askController(t, q.caller, kind.creation(s.view(s.image)))
+		s.askController(t, asNode(q.caller), kind.creation(s.view(s.image)))
 		home, ok = s.coordinatorHome(kind, key)
 	}
 	return home, ok

@@ -1,23 +1,27 @@
 package broker
 
 import (
-	"odradek/core/kafka"
+	"odradek/controller"
 	"odradek/core/task"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// noAuthorizer is Kafka's sentence for a change of ACLs where nobody would heed them.
-const noAuthorizer = "No Authorizer is configured."
+// aclsBesideFrom is from how many ACLs on they are searched beside the shard.
+const aclsBesideFrom = 10_000
 
-// DescribeAcls (key 29) lists who may do what. There is no authorizer, so everybody may do
-// everything, and every filter is answered with SECURITY_DISABLED: tools know that answer of
-// a Kafka without one.
+// DescribeAcls (key 29) lists the ACLs that a filter selects, as this shard has them. Without an
+// authorizer it is SECURITY_DISABLED.
 //
 // Versions: 1 prefixed patterns (KIP-290); 3 users as resources (KIP-373).
-func (s *Shard) describeACLs(*task.Task, *request, *kmsg.DescribeACLsRequest) kmsg.Response {
-	response := kmsg.NewPtrDescribeACLsResponse()
-	response.ErrorCode = int16(kafka.ErrSecurityDisabled)
-	response.ErrorMessage = kmsg.StringPtr("No Authorizer is configured on the broker")
+func (s *Shard) describeACLs(t *task.Task, q *request,
+	body *kmsg.DescribeACLsRequest) (response kmsg.Response) {
+	view := s.view(s.image)
+	describe := func() { response = controller.DescribeACLs(view, q.caller, body) }
+	if view.Image.ACLs().Len() < aclsBesideFrom {
+		describe()
+	} else {
+		s.world.Beside(t, describe)
+	}
 	return response
 }

@@ -17,9 +17,10 @@ type committers struct {
 	commits [][]byte
 }
 
-func newCommitters(t testing.TB, partitions string, guests int) *committers {
+func newCommitters(t testing.TB, partitions string, guests int,
+	settings ...config.Entry) *committers {
 	c := &committers{hall: newHall(t, 1,
-		config.Entry{Name: "offsets.topic.num.partitions", Value: partitions})}
+		append(settings, config.Entry{Name: "offsets.topic.num.partitions", Value: partitions})...)}
 	for i := range guests {
 		group := readers(i)
 		find := kmsg.NewPtrFindCoordinatorRequest()

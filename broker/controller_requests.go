@@ -42,7 +42,7 @@ func (s *Shard) askController(t *task.Task, caller *kafka.Caller,
 }
 
 // self is the caller of requests that this broker makes for itself.
-func (s *Shard) self() *kafka.Caller { return &kafka.Caller{Principal: kafka.Anonymous()} }
+func (s *Shard) self() *kafka.Caller { return asNode(&kafka.Caller{}) }
 
 // createAutomatically creates topics that a Metadata request asked for in vain, and
 // returns what to answer for each that is not there afterwards.

@@ -43,6 +43,7 @@ func (s *Shard) askCoordinator(t *task.Task, q *request, kind *coordinatorType, 
 		return kind.refuse(q.body, kafka.ErrNotCoordinator)
 	}
 	from := q.client()
+	from.Topics = q.topicFilter()
 	s.on(t, home.shard, kmsg.NameForKey(q.header.Key)+" at the coordinator",
 		func(t *task.Task, owner *Shard) {
 			response = owner.coordinate(t, kind, home.partition, from, q.body)

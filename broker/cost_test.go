@@ -34,9 +34,9 @@ type load struct {
 	offsetAt int
 }
 
-func newLoad(t testing.TB, version int16, policy string) *load {
+func newLoad(t testing.TB, version int16, policy string, settings ...config.Entry) *load {
 	l := &load{hall: newHall(t, loadPartitions,
-		config.Entry{Name: config.FlushPolicy, Value: policy})}
+		append(settings, config.Entry{Name: config.FlushPolicy, Value: policy})...)}
 	for range loadGuests {
 		l.guests = append(l.guests, l.connect())
 	}

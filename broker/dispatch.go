@@ -175,7 +175,7 @@ func (s *Shard) beginTask(k ticket, r heldRequest) {
 	q := &request{r.header, r.caller, k.session, body}
 	s.world.Loop.Spawn(kmsg.NameForKey(r.header.Key), func(t *task.Task) {
 		defer r.frame.Release()
-		response := answer(s, t, q)
+		response := s.answerAuthorized(t, q, answer)
 		if s.stopping {
 			return // it may lack what the node has given up, and the connection ends with the node
 		}

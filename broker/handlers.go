@@ -80,7 +80,7 @@ func handlers() map[int16]handler {
 		table[api.key] = api.handler
 	}
 	for _, decision := range controller.Decisions() {
-		if _, served := wire.Lookup(decision.Key); served {
+		if _, served := wire.Lookup(decision.Key); served && table[decision.Key] == nil {
 			table[decision.Key] = (*Shard).forward
 		}
 	}

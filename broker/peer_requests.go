@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"odradek/core/acl"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -65,6 +66,12 @@ func (s *Shard) beginPeerFetch(k ticket, r heldRequest) {
 		k.hangUp()
 		return
 	}
+	if s.node.Authorization != nil && !k.session.may(wire.KeyFetch, acl.Cluster, acl.ClusterName) {
+		refusal := &kmsg.FetchResponse{ErrorCode: int16(kafka.ErrClusterAuthorizationFailed)}
+		r.frame.Release()
+		k.answerKmsg(refusal, r.header.Version, r.header.CorrelationID)
+		return
+	}
 	s.world.Loop.Spawn("Fetch of the metadata", func(t *task.Task) {
 		defer r.frame.Release()
 		k.answerKmsg(s.quorum.Fetch(t, asked), r.header.Version, r.header.CorrelationID)
@@ -101,7 +108,7 @@ func (s *Shard) envelope(t *task.Task, _ *request, body *kmsg.EnvelopeRequest) k
 	}
 	caller := &kafka.Caller{Principal: principal, ClientID: string(header.ClientID),
 		Host: string(body.ClientHostAddress)}
-	answer := c.answer(t, caller, q)
+	answer := c.answerForwarded(t, caller, q)
 	if answer == nil {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"odradek/broker/authorize"
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -65,6 +66,8 @@ type session struct {
 
 	// produced and fetched are the topics that the connection named last.
 	produced, fetched *topicRoute
+	// rights remembers what the caller may produce, fetch and commit.
+	rights authorize.Connection
 
 	// softwareName and softwareVersion are what the client said of itself in
 	// ApiVersions.

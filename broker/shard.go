@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"odradek/broker/authorize"
 	"odradek/broker/coordinators"
 	"odradek/broker/fetchsession"
 	"odradek/broker/quorum"
@@ -63,6 +64,8 @@ type Shard struct {
 	// lost is Config.Lost, and tell Config.Tell.
 	lost []kafka.BrokerID
 	tell func(news error)
+	// audit logs and counts what is not authorized; see auditLog.
+	audit authorize.Audit
 	// codecs is working memory for batches that have to be taken apart.
 	codecs *batch.Codecs
 	// dropped are partitions of which this process has deleted what it found or had, as they are

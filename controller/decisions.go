@@ -24,7 +24,8 @@ type Decision struct {
 // Decisions lists the APIs whose requests the controller decides. AllocateProducerIds is
 // asked by brokers only, the others by clients.
 func Decisions() []Decision {
-	return []Decision{
+	createACLs, deleteACLs := aclDecisions()
+	return []Decision{createACLs, deleteACLs,
 		decides(CreateTopics, func(r *kmsg.CreateTopicsResponse, each func(*int16)) {
 			for i := range r.Topics {
 				each(&r.Topics[i].ErrorCode)

@@ -6,8 +6,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// Authorized operations, as bits, of one who may do everything: there is no
-// authorizer. Source: KIP-430, Kafka's AclEntry.supportedOperations.
+// Authorized operations, as bits, of one who may do everything; broker/authorize reduces
+// them. Source: KIP-430, Kafka's AclEntry.supportedOperations.
 const (
 	// ClusterOperations: create, alter, describe, cluster action, describe and
 	// alter configs, idempotent write.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/acl"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
@@ -19,7 +20,7 @@ import (
 // A cursor that names none of the topics asked for, or no partition, is
 // INVALID_REQUEST, which every topic of the request gets: the response has no
 // other place for it. Source: KIP-966.
-func DescribeTopicPartitions(v View, _ *kafka.Caller,
+func DescribeTopicPartitions(v View, caller *kafka.Caller,
 	request *kmsg.DescribeTopicPartitionsRequest) *kmsg.DescribeTopicPartitionsResponse {
 	first, firstPartition := "", kafka.Partition(0)
 	if request.Cursor != nil {
@@ -30,6 +31,7 @@ func DescribeTopicPartitions(v View, _ *kafka.Caller,
 	}
 	p := topicPage{view: v, first: first, firstPartition: firstPartition,
 		response: request.ResponseKind().(*kmsg.DescribeTopicPartitionsResponse)}
+	p.visible = v.Allows(caller, acl.Describe, acl.Topic)
 	limit := v.setting(config.MaxRequestPartitions)
 	p.remaining = int(max(1, min(limit, int64(request.ResponsePartitionLimit))))
 
@@ -82,11 +84,16 @@ type topicPage struct {
 	firstPartition kafka.Partition
 	// remaining is how many partitions still fit.
 	remaining int
+	// visible reports whether the caller may describe a topic. Others are skipped.
+	visible func(name string) bool
 }
 
 // add puts a topic on the page; topic is nil when there is none of that name. It
 // reports whether there is room for another.
 func (p *topicPage) add(name string, topic *image.Topic) (more bool) {
+	if !p.visible(name) {
+		return true
+	}
 	if p.remaining == 0 {
 		p.end(name, 0)
 		return false

@@ -40,7 +40,7 @@ func apisPage() string {
 		fmt.Fprintf(&out, "| %d | %s | %s | %d | %s |\n",
 			api.Key, api.Name, versions, api.FlexibleFrom, cell(api.Notes))
 	}
-	return out.String()
+	return out.String() + rightsTable()
 }
 
 func topicConfigsPage() string {

@@ -64,7 +64,12 @@ type Client struct {
 	ID string
 	// Host is the address it comes from, as Kafka shows it: "/127.0.0.1".
 	Host string
+	// Topics are those that the client's regular expressions may match; nil for all.
+	Topics TopicFilter
 }
+
+// TopicFilter tells which topics a client is authorized to know of.
+type TopicFilter interface{ MayDescribe(topic string) bool }
 
 // Moment is when a machine is asked.
 type Moment struct {

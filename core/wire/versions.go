@@ -234,8 +234,8 @@ var apis = [...]API{
 	},
 	KeyDescribeACLs: {
 		Name: "DescribeAcls", Min: 1, Max: 3, ServedFrom: 1, FlexibleFrom: 2,
-		Notes: "v1 patterns (KIP-290), v3 users as resources (KIP-373). SECURITY_DISABLED: " +
-			"there is no authorizer.",
+		Notes: "v1 patterns (KIP-290), v3 users as resources (KIP-373). SECURITY_DISABLED " +
+			"without an authorizer.",
 	},
 	KeyCreateACLs: {
 		Name: "CreateAcls", Min: 1, Max: 3, ServedFrom: 1, FlexibleFrom: 2,

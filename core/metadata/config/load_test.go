@@ -153,8 +153,10 @@ func TestRefusals(t *testing.T) {
 			" not needed: take it out"},
 		{"ssl.keystore.location", "x", "not served: ssl.keystore.location asks for TLS, which this" +
 			" broker does not speak: put a TLS proxy in front of it"},
-		{"authorizer.class.name", "x", "not served: authorizer.class.name asks for authorization, which" +
-			" this broker does not have"},
+		{"authorizer.class.name", "x", "authorizer.class.name=x: the only authorizer is " +
+			config.StandardAuthorizer},
+		{"super.users", "User:a", "super.users and allow.everyone.if.no.acl.found restrict nobody" +
+			" without an authorizer: set authorizer.class.name=" + config.StandardAuthorizer},
 		{"log.retention.ms", "0", "requirement failed: log.retention.ms must be unlimited (-1) or," +
 			" greater than or equal to 1"},
 		{"log.roll.hours", "0", "Invalid value 0 for configuration log.roll.hours: Value must be at" +

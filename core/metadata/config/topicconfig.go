@@ -132,6 +132,8 @@ type Node struct {
 
 	// Cluster is nil for a node that is its cluster.
 	Cluster *Cluster
+	// Authorization is nil for a node without an authorizer.
+	Authorization *Authorization
 	// Groups is what holds for groups and committed offsets.
 	Groups GroupSettings
 	// Transactions is what holds for transactions.
@@ -158,6 +160,9 @@ func (l Layers) Node() (Node, error) {
 		return Node{}, err
 	}
 	cluster, err := l.cluster()
+	if err == nil {
+		err = l.checkAuthorization(cluster != nil)
+	}
 	if err != nil {
 		return Node{}, err
 	}
@@ -186,6 +191,7 @@ func (l Layers) Node() (Node, error) {
 		RetentionCheckIntervalMs: long(RetentionCheckMs),
 		MetadataSnapshotBytes:    long(MetadataSnapshotBytes),
 		Cluster:                  cluster,
+		Authorization:            l.Authorization(),
 		Groups:                   l.GroupSettings(),
 		Transactions:             l.TransactionSettings(),
 		Cleaner:                  l.cleaner(),

@@ -34,7 +34,6 @@ const (
 	noStreams   = "is about streams groups, which this broker does not coordinate"
 	noTLS       = "asks for TLS, which this broker does not speak: put a TLS proxy in front of it"
 	noSASL      = "asks for authentication, which this broker does not have"
-	noACL       = "asks for authorization, which this broker does not have"
 	noPlugins   = "names a Java class, which this broker cannot load"
 	noRemote    = "is about remote storage, which this broker does not have"
 	noQuorum    = "is about Kafka's controller quorum, which has no such setting here"
@@ -141,9 +140,6 @@ var unservedSettings = [...]unserved{
 	{name: "connection.failed.authentication.delay.ms", reason: noSASL},
 	{name: "delegation.token.", refused: true, reason: noSASL},
 	{name: "principal.builder.class", refused: true, reason: noPlugins},
-	{name: "authorizer.class.name", refused: true, reason: noACL},
-	{name: "super.users", refused: true, reason: noACL},
-	{name: "allow.everyone.if.no.acl.found", harmless: "true", refused: true, reason: noACL},
 }
 
 // findUnserved returns the row for a name; ok is false when Kafka has no such

@@ -43,6 +43,8 @@ type Group struct {
 	refresh refresh
 	// resolving is the resolution of regular expressions that is under way, or nil.
 	resolving *resolution
+	// resolveFor has the rights of the client that made the next resolution due.
+	resolveFor coordinator.TopicFilter
 }
 
 // facts are what records have said that makes no member and no target, but is there and

@@ -29,6 +29,8 @@ type resolution struct {
 	// topics is what the node knew when it began; topics that came since are for the next.
 	topics  Topics
 	started kafka.Timestamp
+	// filter has the topics that may match; nil for all.
+	filter coordinator.TopicFilter
 	// todo are regular expressions that have not been looked at. next is the name to go on
 	// with for the first of them, and matched its topics so far.
 	todo    []string
@@ -74,6 +76,7 @@ func (s *step) changeRegex(known, updated *member) (regexChange, *fault) {
 		}
 	}
 	if s.resolveDue(before, after, fresh) {
+		s.g.resolveFor = s.Client.Topics
 		s.g.timers.start(timerResolve, "", s.Moment.Now, 0)
 	}
 	return change, nil
@@ -119,6 +122,7 @@ func (g *Group) resolve(c *Call) coordinator.Decision {
 		g.resolving = &resolution{topics: c.Topics, started: c.Moment.Wall,
 			done: order.NewMap[string, *record.ConsumerGroupRegularExpressionValue](
 				cmp.Compare[string])}
+		g.resolving.filter, g.resolveFor = g.resolveFor, nil
 		for regex := range g.counts.regexes.Entries() {
 			g.resolving.todo = append(g.resolving.todo, regex)
 		}
@@ -157,7 +161,7 @@ func (r *resolution) matchFirst(regex pattern.Pattern, work int) (left int) {
 			return 0
 		}
 		work -= regex.Size * (1 + len(name))
-		if regex.Matches(name) {
+		if regex.Matches(name) && (r.filter == nil || r.filter.MayDescribe(name)) {
 			r.matched = append(r.matched, name)
 		}
 	}

@@ -1,0 +1,56 @@
+package broker
+
+import (
+	"testing"
+
+	"odradek/core/metadata/config"
+	"odradek/core/wire"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+func withAuthorizer() []config.Entry {
+	return []config.Entry{{Name: config.AuthorizerClass, Value: config.StandardAuthorizer},
+		{Name: config.AllowIfNoACL, Value: "true"}}
+}
+
+// setACL creates an ACL about the hall's topic for everybody.
+func (h *hall) setACL(permission kmsg.ACLPermissionType, operation kmsg.ACLOperation) {
+	h.connect().ask(&kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
+		ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: hallTopic, Principal: "User:*", Host: "*",
+		ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, Operation: operation,
+		PermissionType: permission}}}, wire.KeyCreateACLs)
+}
+
+func TestAuthorizationAllocatesNothing(t *testing.T) {
+	steady := func(round func()) float64 {
+		for range 20 {
+			round()
+		}
+		return testing.AllocsPerRun(10, round)
+	}
+	l := newLoad(t, 9, config.FlushBackground, withAuthorizer()...)
+	l.setACL(kmsg.ACLPermissionTypeAllow, kmsg.ACLOperationAll)
+	steady(l.produceRound) // the indexes of new logs grow often
+	if got := steady(l.wakeRound); got > 0 || l.guests[0].spliced == 0 {
+		t.Errorf("%v allocations, %d bytes fetched", got, l.guests[0].spliced)
+	}
+	with := steady(newCommitters(t, "1", 16, withAuthorizer()...).round)
+	if without := steady(newCommitters(t, "1", 16).round); with != without {
+		t.Errorf("commits: %v allocations with an authorizer, %v without", with, without)
+	}
+}
+
+func TestAFetchThatWaitsGetsNothingAfterARevocation(t *testing.T) {
+	h := newHall(t, 1, withAuthorizer()...)
+	h.setACL(kmsg.ACLPermissionTypeAllow, kmsg.ACLOperationAll)
+	reader := h.connect()
+	reader.receive(h.fetch(0, 0))
+	h.setACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLOperationRead)
+	h.connect().receive(h.produce(13, 0))
+	h.settle()
+	if reader.answers != 1 || reader.spliced > 0 || h.shard.audit.Refusals != 1 {
+		t.Errorf("%d answers, %d bytes of records, %d refusals", reader.answers, reader.spliced,
+			h.shard.audit.Refusals)
+	}
+}

@@ -1,0 +1,132 @@
+package authorize
+
+import (
+	"bytes"
+	"encoding/json"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/controller"
+	"odradek/core/acl"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/wire"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const secret = "secret"
+
+// fill gives every list of a request one element, and makes every text the secret name.
+func fill(v reflect.Value) {
+	switch {
+	case !v.CanSet():
+	case v.Type() == reflect.TypeFor[kmsg.ConfigResourceType]():
+		v.SetInt(int64(kmsg.ConfigResourceTypeTopic))
+	case v.Kind() == reflect.String:
+		v.SetString(secret)
+	case v.Kind() == reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		fill(v.Elem())
+	case v.Kind() == reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		fill(v.Index(0))
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			fill(v.Field(i))
+		}
+	}
+}
+
+// ask returns the answer to a filled request, and what the handler saw of it: nil if not called.
+func ask(t *testing.T, key, version int16, entries []acl.Entry) (answer, handled []byte) {
+	q := kmsg.RequestForKey(key)
+	fill(reflect.ValueOf(q).Elem())
+	q.SetVersion(version)
+	q, err := wire.ParseKmsg(key, version, q.AppendTo(nil))
+	if err != nil {
+		t.Fatal(key, version, err)
+	}
+	g := Guard{Authorizer: acl.Authorizer{Entries: acl.List(entries)}, AtControllers: true,
+		Caller: &kafka.Caller{Principal: kafka.Anonymous()},
+		View:   controller.View{Image: image.Empty(), Static: &config.Static{}},
+		Audit:  &Audit{Log: func(string) {}, Now: func() kafka.Instant { return 0 }}}
+	answer, err = json.Marshal(g.Answer(q, func() kmsg.Response {
+		handled = q.AppendTo([]byte{})
+		return q.ResponseKind()
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return answer, handled
+}
+
+// Every version of every API is handled with the rights of its row, and refused without.
+func TestEveryAPIIsAuthorizedByItsRow(t *testing.T) {
+	refusal := regexp.MustCompile(`"ErrorCode":(29|30|31|53)\b`)
+	withoutHandler := []int16{wire.KeyProduce, wire.KeyFetch, wire.KeyOffsetCommit}
+	filtered := []int16{wire.KeyListGroups, wire.KeyListTransactions, wire.KeyDescribeTopicPartitions}
+	for _, api := range append(wire.Table(), wire.PeerTable()...) {
+		rights := wire.RightsOf(api.Key)
+		var entries []acl.Entry
+		for resource := acl.Topic; resource <= acl.User; resource++ {
+			if operation := rights.On(resource); operation != 0 {
+				entries = append(entries, allow(operation, resource))
+			}
+		}
+		if rights.Open != (entries == nil) {
+			t.Errorf("%s needs a row in wire's table of rights, either open or with operations", api.Name)
+		}
+		if api.Key == wire.KeyMetadata {
+			entries = append(entries, allow(acl.Create, acl.Topic))
+		}
+		for v := api.Min; v <= api.Max && !slices.Contains(withoutHandler, api.Key); v++ {
+			if answer, handled := ask(t, api.Key, v, entries); handled == nil || refusal.Match(answer) {
+				t.Errorf("%s v%d with its rights: %s", api.Name, v, answer)
+			}
+			if rights.Open || slices.Contains(filtered, api.Key) {
+				continue
+			}
+			answer, handled := ask(t, api.Key, v, nil)
+			if bytes.Contains(handled, []byte(secret)) || !refusal.Match(answer) {
+				t.Errorf("%s v%d without rights: handled %q, answered %s", api.Name, v, handled, answer)
+			}
+		}
+	}
+}
+
+func allow(operation acl.Operation, resource acl.ResourceType) acl.Entry {
+	return acl.Entry{Pattern: acl.Pattern{Resource: resource, Type: acl.Literal, Name: acl.Wildcard},
+		Principal: acl.EveryUser, Host: acl.Wildcard, Operation: operation, Permission: acl.Allow}
+}
+
+func TestTheAuditLogIsLimitedAndQuoted(t *testing.T) {
+	var lines []string
+	var now kafka.Instant
+	a := Audit{LogChanges: true, Now: func() kafka.Instant { return now },
+		Log: func(line string) { lines = append(lines, line) }}
+	hostile := "a\n\x1b[2J\u202e" + strings.Repeat("x", 30_000)
+	caller := &kafka.Caller{Principal: kafka.Principal{Name: hostile}, ClientID: hostile}
+	action := acl.Action{Operation: acl.Delete, Resource: acl.Group, Name: hostile}
+	for range refusalLinesMax + 7 {
+		a.record(caller, wire.KeyDeleteGroups, action, acl.Decision{})
+	}
+	a.record(caller, wire.KeyDeleteGroups, action, acl.Decision{Allowed: true})
+	now = now.Plus(auditWindow)
+	a.record(caller, wire.KeyDeleteGroups, action, acl.Decision{})
+	want := append(slices.Repeat([]string{"denied DELETE"}, refusalLinesMax), "more than",
+		"allowed DELETE", "7 refusals were not logged", "denied DELETE")
+	if len(lines) != len(want) || a.Refusals != refusalLinesMax+8 {
+		t.Fatalf("%d lines, %d refusals", len(lines), a.Refusals)
+	}
+	for i, line := range lines {
+		if !strings.HasPrefix(line, "audit: "+want[i]) || len(line) > 1000 ||
+			strings.ContainsAny(line, "\n\x1b\u202e") {
+			t.Errorf("line %d: %q", i, line)
+		}
+	}
+}

@@ -1,0 +1,138 @@
+package authorize
+
+import (
+	"slices"
+
+	"odradek/core/acl"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/wire"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// metadata authorizes names before they are handled, since that may create topics. Topics that are
+// listed, or found by their ids, are authorized in the answer.
+func (g *Guard) metadata(q *kmsg.MetadataRequest) kmsg.Response {
+	all := q.Topics == nil || q.Version == 0 && len(q.Topics) == 0
+	byID := slices.ContainsFunc(q.Topics, func(t kmsg.MetadataRequestTopic) bool {
+		return t.Topic == nil || !kafka.TopicID(t.TopicID).IsZero()
+	})
+	var refused []kmsg.MetadataResponseTopic
+	if !byID {
+		refused = g.takeTopicNames(q)
+	}
+	return amend(g, func(r *kmsg.MetadataResponse) {
+		if !all && len(q.Topics) == 0 {
+			r.Topics = nil // in version 0 the handler takes no names for all topics
+		}
+		take(&r.Topics, func(t kmsg.MetadataResponseTopic) bool {
+			return !all || !g.hidesTopic(*t.Topic)
+		})
+		for i := range r.Topics {
+			switch t := &r.Topics[i]; {
+			case t.Topic == nil:
+			case byID && t.ErrorCode == 0 && !g.topic(*t.Topic):
+				*t = refusedTopic(nil, t.TopicID)
+			default:
+				g.limitOperations(&t.AuthorizedOperations, acl.Topic, *t.Topic)
+			}
+		}
+		r.Topics = append(r.Topics, refused...)
+		g.limitOperations(&r.AuthorizedOperations, acl.Cluster, acl.ClusterName)
+	})
+}
+
+// takeTopicNames removes the topics that the caller may not describe, and those that would be
+// created and that it may not create. It returns their answers, one for each name.
+func (g *Guard) takeTopicNames(q *kmsg.MetadataRequest) (refused []kmsg.MetadataResponseTopic) {
+	enabled, _, _ := g.View.Layers().BrokerValue(config.AutoCreateTopicsEnable)
+	creates := enabled == "true" && (q.Version < 4 || q.AllowAutoTopicCreation)
+	creation := *g
+	creation.begin(wire.KeyCreateTopics)
+	creation.key = g.key
+	seen := map[string]bool{}
+	take(&q.Topics, func(t kmsg.MetadataRequestTopic) bool {
+		name := *t.Topic
+		if seen[name] {
+			return false
+		}
+		seen[name] = true
+		if g.topic(name) && (!creates || g.View.Image.Topic(name) != nil || creation.topic(name)) {
+			return true
+		}
+		refused = append(refused, refusedTopic(t.Topic, kafka.TopicID{}))
+		return false
+	})
+	return refused
+}
+
+func refusedTopic(name *string, id kafka.TopicID) kmsg.MetadataResponseTopic {
+	topic := kmsg.NewMetadataResponseTopic()
+	topic.Topic, topic.TopicID, topic.ErrorCode = name, id, topicDenied
+	return topic
+}
+
+// describeTopicPartitions adds the refusals to a page. The handler itself skips the topics that
+// the caller may not describe: the page's size and its cursor must not depend on them.
+func (g *Guard) describeTopicPartitions(q *kmsg.DescribeTopicPartitionsRequest) kmsg.Response {
+	if g.Authorizer.Entries == nil && !g.Authorizer.IsSuperUser(&g.who) {
+		g.handle = q.ResponseKind
+	}
+	return amend(g, func(r *kmsg.DescribeTopicPartitionsResponse) {
+		seen := map[string]bool{}
+		for i := range r.Topics {
+			seen[*r.Topics[i].Topic] = true
+			g.limitOperations(&r.Topics[i].AuthorizedOperations, acl.Topic, *r.Topics[i].Topic)
+		}
+		for _, t := range q.Topics {
+			if !seen[t.Topic] && (q.Cursor == nil || t.Topic >= q.Cursor.Topic) && !g.topic(t.Topic) {
+				topic := kmsg.NewDescribeTopicPartitionsResponseTopic()
+				topic.Topic, topic.ErrorCode = &t.Topic, topicDenied
+				r.Topics = append(r.Topics, topic)
+			}
+			seen[t.Topic] = true
+		}
+	})
+}
+
+func (g *Guard) describeCluster(q *kmsg.DescribeClusterRequest) kmsg.Response {
+	if g.AtControllers && !g.cluster() {
+		return g.refuseCluster(q)
+	}
+	return amend(g, func(r *kmsg.DescribeClusterResponse) {
+		g.limitOperations(&r.ClusterAuthorizedOperations, acl.Cluster, acl.ClusterName)
+	})
+}
+
+// The types of keys in FindCoordinator. The handler refuses others.
+const (
+	groupKey = iota
+	transactionKey
+	shareKey
+)
+
+func (g *Guard) findCoordinator(q *kmsg.FindCoordinatorRequest) kmsg.Response {
+	allowed, code, message := g.group, groupDenied, new(string)
+	switch q.CoordinatorType {
+	case groupKey:
+	case transactionKey:
+		allowed, code = g.transactionalID, idDenied
+	case shareKey:
+		allowed, code = func(string) bool { return g.cluster() }, clusterDenied
+		message = sentence(code)
+	default:
+		return g.handle()
+	}
+	if q.Version < 4 && !allowed(q.CoordinatorKey) {
+		return &kmsg.FindCoordinatorResponse{ErrorCode: code, ErrorMessage: sentence(code),
+			NodeID: int32(kafka.NoBroker), Port: -1}
+	}
+	refused := take(&q.CoordinatorKeys, allowed)
+	return amend(g, func(r *kmsg.FindCoordinatorResponse) {
+		for _, key := range refused {
+			r.Coordinators = append(r.Coordinators, kmsg.FindCoordinatorResponseCoordinator{Key: key,
+				ErrorCode: code, ErrorMessage: message, NodeID: int32(kafka.NoBroker), Port: -1})
+		}
+	})
+}

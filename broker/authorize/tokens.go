@@ -1,0 +1,20 @@
+package authorize
+
+import (
+	"odradek/core/acl"
+	"odradek/core/kafka"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// createDelegationToken only writes the audit log. The controller authorizes it, among the other
+// conditions for a token.
+func (g *Guard) createDelegationToken(*kmsg.CreateDelegationTokenRequest) kmsg.Response {
+	return amend(g, func(r *kmsg.CreateDelegationTokenResponse) {
+		code := kafka.ErrorCode(r.ErrorCode)
+		if !g.Forwarded && (code == kafka.ErrDelegationTokenAuthorizationFailed ||
+			code == kafka.None && r.PrincipalName != g.Caller.Principal.Name) {
+			g.require(acl.CreateTokens, acl.User, r.PrincipalType+":"+r.PrincipalName)
+		}
+	})
+}

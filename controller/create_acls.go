@@ -1,0 +1,112 @@
+package controller
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/acl"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+)
+
+// aclsMax bounds the ACLs of a cluster: every node has all of them in memory.
+const aclsMax = 1_000_000
+
+// CreateACLs decides a CreateAcls request, versions 1 to 3.
+//
+// Each entry is created or gets an error of its own, INVALID_REQUEST or POLICY_VIOLATION. One that
+// exists is a success without a record. A value that only filters may have makes the whole request
+// UNKNOWN_SERVER_ERROR, as in Kafka. Without an authorizer all is SECURITY_DISABLED.
+func CreateACLs(v View, _ *kafka.Caller,
+	request *kmsg.CreateACLsRequest) ([]record.Record, *kmsg.CreateACLsResponse) {
+	whole := v.checkAuthorizer()
+	if whole == nil && slices.ContainsFunc(request.Creations, isFilter) {
+		whole = &fault{code: kafka.ErrUnknownServerError}
+	}
+	var records []record.Record
+	var size recordsSize
+	faults, created := make([]*fault, len(request.Creations)), map[acl.Entry]bool{}
+	for i := 0; i < len(faults) && whole == nil; i++ {
+		e := CreatedACL(&request.Creations[i])
+		if faults[i] = checkACL(&e); faults[i] != nil || created[e] || v.hasACL(e) {
+			continue
+		}
+		if v.Image.ACLs().Len()+len(records) >= aclsMax { //sim:unreached it takes a million ACLs
+			faults[i] = faultf(kafka.ErrPolicyViolation, "There may be %d ACLs at most.", aclsMax)
+			continue
+		}
+		created[e] = true
+		records = append(records, &record.AccessControlEntryRecord{ID: randomUUID(v.Random),
+			ResourceType: int8(e.Resource), ResourceName: e.Name, PatternType: int8(e.Type),
+			Principal: e.Principal, Host: e.Host, Operation: int8(e.Operation),
+			PermissionType: int8(e.Permission)})
+		whole = size.check(records)
+	}
+	response := request.ResponseKind().(*kmsg.CreateACLsResponse)
+	for _, problem := range faults {
+		if whole != nil {
+			problem, records = whole, nil
+		}
+		result := kmsg.NewCreateACLsResponseResult()
+		if result.ErrorCode, result.ErrorMessage = problem.answer(); problem == nil {
+			result.ErrorMessage = new(string) // empty, not null, as Kafka's is
+		}
+		response.Results = append(response.Results, result)
+	}
+	return records, response
+}
+
+// CreatedACL is the entry that a part of a CreateAcls request asks for.
+func CreatedACL(c *kmsg.CreateACLsRequestCreation) acl.Entry {
+	pattern := acl.Pattern{Resource: acl.ResourceType(c.ResourceType),
+		Type: acl.PatternType(c.ResourcePatternType), Name: c.ResourceName}
+	return acl.Entry{Pattern: pattern, Principal: c.Principal, Host: c.Host,
+		Operation: acl.Operation(c.Operation), Permission: acl.Permission(c.PermissionType)}
+}
+
+// checkAuthorizer refuses a change of ACLs that nothing would apply.
+func (v View) checkAuthorizer() *fault {
+	if v.Authorizer() == nil {
+		return faultf(kafka.ErrSecurityDisabled, "No Authorizer is configured.")
+	}
+	return nil
+}
+
+func isFilter(c kmsg.CreateACLsRequestCreation) bool {
+	e := CreatedACL(&c)
+	return e.Resource == acl.AnyResource || e.Type == acl.AnyPattern || e.Type == acl.Match ||
+		e.Operation == acl.AnyOperation || e.Permission == acl.AnyPermission
+}
+
+func checkACL(e *acl.Entry) *fault {
+	const code = kafka.ErrInvalidRequest
+	switch {
+	case e.Resource == acl.Cluster && e.Name != acl.ClusterName:
+		return faultf(code, "The only valid name for the CLUSTER resource is %s", acl.ClusterName)
+	case e.Name == "":
+		return faultf(code, "Invalid empty resource name")
+	case e.Resource < acl.Topic || e.Resource > acl.User:
+		return faultf(code, "Invalid resourceType %s", e.Resource)
+	case e.Type != acl.Literal && e.Type != acl.Prefixed:
+		return faultf(code, "Invalid patternType %s", e.Type)
+	case e.Operation < acl.All || e.Operation > acl.TwoPhaseCommit:
+		return faultf(code, "Invalid operation %s", e.Operation)
+	case e.Permission != acl.Allow && e.Permission != acl.Deny:
+		return faultf(code, "Invalid permissionType %s", e.Permission)
+	case !strings.Contains(e.Principal, ":"):
+		return faultf(code, "Could not parse principal from `%s` (no colon is present separating the"+
+			" principal type from the principal name)", e.Principal)
+	case max(len(e.Name), len(e.Principal), len(e.Host)) > configValueBytesMax:
+		return faultf(code, "A name, principal or host may have %d bytes at most.", configValueBytesMax)
+	}
+	return nil
+}
+
+func (v View) hasACL(e acl.Entry) bool {
+	for first := range v.Image.ACLs().From(e) {
+		return first.Entry == e
+	}
+	return false
+}

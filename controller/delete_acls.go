@@ -1,0 +1,97 @@
+package controller
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/acl"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+)
+
+// aclsExaminedMax bounds the entries that the filters of one request are compared with, all
+// together: that is done in one step of the loop.
+const aclsExaminedMax = 4 * aclsMax
+
+// DeleteACLs decides a DeleteAcls request, versions 1 to 3.
+//
+// Each filter is answered with the entries that it deletes. It deletes none, and is
+// INVALID_REQUEST, if it has an unknown value or takes the request over a limit: 10,000 matches, or
+// aclsExaminedMax. Without an authorizer all is SECURITY_DISABLED.
+func DeleteACLs(v View, _ *kafka.Caller,
+	request *kmsg.DeleteACLsRequest) (records []record.Record, response *kmsg.DeleteACLsResponse) {
+	response = request.ResponseKind().(*kmsg.DeleteACLsResponse)
+	d := aclDeletion{view: v, disabled: v.checkAuthorizer()}
+	removed := map[record.UUID]bool{}
+	for _, f := range request.Filters {
+		found, problem := d.find(&acl.Filter{Resource: acl.ResourceType(f.ResourceType),
+			Type: acl.PatternType(f.ResourcePatternType), Name: f.ResourceName, Principal: f.Principal,
+			Host: f.Host, Operation: acl.Operation(f.Operation),
+			Permission: acl.Permission(f.PermissionType)})
+		result := kmsg.NewDeleteACLsResponseResult()
+		result.ErrorCode, result.ErrorMessage = problem.answer()
+		for _, one := range found {
+			result.MatchingACLs = append(result.MatchingACLs, kmsg.DeleteACLsResponseResultMatchingACL{
+				ResourceType: kmsg.ACLResourceType(one.Resource), ResourceName: one.Name,
+				ResourcePatternType: kmsg.ACLResourcePatternType(one.Type), Principal: one.Principal,
+				Host: one.Host, Operation: kmsg.ACLOperation(one.Operation),
+				PermissionType: kmsg.ACLPermissionType(one.Permission)})
+			if !removed[one.ID] {
+				removed[one.ID] = true
+				records = append(records, &record.RemoveAccessControlEntryRecord{ID: one.ID})
+			}
+		}
+		response.Results = append(response.Results, result)
+	}
+	return records, response
+}
+
+// aclDeletion is one request in work.
+type aclDeletion struct {
+	view     View
+	disabled *fault
+	// examined and matched count entries, over all filters so far.
+	examined, matched int
+}
+
+func (d *aclDeletion) find(f *acl.Filter) (found []*image.ACL, problem *fault) {
+	const code = kafka.ErrInvalidRequest
+	switch {
+	case d.disabled != nil:
+		return nil, d.disabled
+	case f.Resource < acl.AnyResource || f.Resource > acl.User ||
+		f.Type < acl.AnyPattern || f.Type > acl.Prefixed:
+		return nil, faultf(code, "Unknown patternFilter.")
+	case f.Operation < acl.AnyOperation || f.Operation > acl.TwoPhaseCommit ||
+		f.Permission < acl.AnyPermission || f.Permission > acl.Allow:
+		return nil, faultf(code, "Unknown entryFilter.")
+	}
+	for one := range d.view.candidateACLs(f) {
+		if d.examined++; d.examined > aclsExaminedMax {
+			return nil, faultf(code, "Too many filters for so many ACLs: send fewer at a time.")
+		}
+		if !f.Matches(&one.Entry) {
+			continue
+		}
+		if found = append(found, one); d.matched+len(found) > recordsPerRequestMax {
+			return nil, faultf(code, "One request may delete %d ACLs at most.", recordsPerRequestMax)
+		}
+	}
+	d.matched += len(found)
+	return found, nil
+}
+
+// aclDecisions are the rows of Decisions for CreateAcls and DeleteAcls.
+func aclDecisions() (create, remove Decision) {
+	create = decides(CreateACLs, func(r *kmsg.CreateACLsResponse, each func(*int16)) {
+		for i := range r.Results {
+			each(&r.Results[i].ErrorCode)
+		}
+	})
+	return create, decides(DeleteACLs, func(r *kmsg.DeleteACLsResponse, each func(*int16)) {
+		for i := range r.Results {
+			each(&r.Results[i].ErrorCode)
+			r.Results[i].MatchingACLs = nil
+		}
+	})
+}

@@ -1,0 +1,143 @@
+package wire
+
+import "odradek/core/acl"
+
+// Rights is what a caller needs for requests of one API where there is an authorizer: for each type
+// of resources the operation on those that the request names, or 0. Package broker/authorize
+// applies it. Source: Kafka, KafkaApis and ControllerApis.
+type Rights struct {
+	Cluster, TransactionalID, Group, Topic acl.Operation
+	// Instead is an operation on the cluster that is enough by itself.
+	Instead acl.Operation
+	// Open is set if the API needs none of them.
+	Open bool
+	// Notes are the special cases, for the generated reference.
+	Notes string
+}
+
+// On is the operation that is needed on resources of a type, 0 for none.
+func (r Rights) On(resource acl.ResourceType) acl.Operation {
+	switch resource {
+	case acl.Cluster:
+		return r.Cluster
+	case acl.TransactionalID:
+		return r.TransactionalID
+	case acl.Group:
+		return r.Group
+	case acl.Topic:
+		return r.Topic
+	}
+	return 0
+}
+
+// RightsOf returns the row of a key. It is the zero value if there is none: no such request is
+// answered then, except for super users.
+func RightsOf(key int16) Rights {
+	if key < 0 || int(key) >= len(rights) {
+		return Rights{}
+	}
+	return rights[key]
+}
+
+const (
+	omitted = "Lists leave out what the caller may not describe."
+	byType  = "One of these, by the type of each resource."
+	renewer = "The caller must be the token's owner, requester or renewer."
+)
+
+// rights holds the row of key k at index k.
+//
+//tidy:allow package-variable a read-only table, filled at compile time
+var rights = [...]Rights{
+	KeyProduce: {TransactionalID: acl.Write, Topic: acl.Write,
+		Notes: "The transactional id only for transactional batches."},
+	KeyFetch: {Cluster: acl.ClusterAction, Topic: acl.Read,
+		Notes: "The cluster for followers and for the metadata log, the topic for consumers."},
+	KeyListOffsets: {Topic: acl.Describe},
+	KeyMetadata: {Topic: acl.Describe,
+		Notes: omitted + " Automatic creation needs the rights of CreateTopics, too."},
+	KeyOffsetCommit: {Group: acl.Read, Topic: acl.Read},
+	KeyOffsetFetch:  {Group: acl.Describe, Topic: acl.Describe, Notes: omitted},
+	KeyFindCoordinator: {Cluster: acl.ClusterAction, TransactionalID: acl.Describe,
+		Group: acl.Describe, Notes: "One of these, by the type of the key; the cluster for share keys."},
+	KeyJoinGroup:      {Group: acl.Read},
+	KeyHeartbeat:      {Group: acl.Read},
+	KeyLeaveGroup:     {Group: acl.Read},
+	KeySyncGroup:      {Group: acl.Read},
+	KeyDescribeGroups: {Group: acl.Describe},
+	KeyListGroups:     {Group: acl.Describe, Instead: acl.Describe, Notes: omitted},
+	17:                {Open: true},
+	KeyAPIVersions:    {Open: true},
+	KeyCreateTopics: {Topic: acl.Create, Instead: acl.Create,
+		Notes: "The settings in the answer need DESCRIBE_CONFIGS on the topic."},
+	KeyDeleteTopics:  {Topic: acl.Delete, Instead: acl.Delete},
+	KeyDeleteRecords: {Topic: acl.Delete},
+	KeyInitProducerID: {Cluster: acl.IdempotentWrite, TransactionalID: acl.Write, Topic: acl.Write,
+		Notes: "The transactional id if there is one; else the cluster, or any one topic."},
+	KeyOffsetForLeaderEpoch: {Topic: acl.Describe, Instead: acl.ClusterAction},
+	KeyAddPartitionsToTxn: {Cluster: acl.ClusterAction, TransactionalID: acl.Write, Topic: acl.Write,
+		Notes: "The cluster from v4 on, the others before."},
+	KeyAddOffsetsToTxn: {TransactionalID: acl.Write, Group: acl.Read},
+	KeyEndTxn:          {TransactionalID: acl.Write},
+	KeyWriteTxnMarkers: {Cluster: acl.ClusterAction, Instead: acl.Alter},
+	KeyTxnOffsetCommit: {TransactionalID: acl.Write, Group: acl.Read, Topic: acl.Read},
+	KeyDescribeACLs:    {Cluster: acl.Describe},
+	KeyCreateACLs:      {Cluster: acl.Alter},
+	KeyDeleteACLs:      {Cluster: acl.Alter},
+	KeyDescribeConfigs: {Cluster: acl.DescribeConfigs, Group: acl.DescribeConfigs,
+		Topic: acl.DescribeConfigs, Notes: byType},
+	KeyAlterConfigs: {Cluster: acl.AlterConfigs, Group: acl.AlterConfigs,
+		Topic: acl.AlterConfigs, Notes: byType},
+	KeyAlterReplicaLogDirs: {Cluster: acl.Alter},
+	KeyDescribeLogDirs:     {Cluster: acl.Describe},
+	36:                     {Open: true},
+	KeyCreatePartitions:    {Topic: acl.Alter},
+	KeyCreateDelegationToken: {Open: true,
+		Notes: "A token for another owner needs CREATE_TOKENS on that user."},
+	KeyRenewDelegationToken:  {Open: true, Notes: renewer},
+	KeyExpireDelegationToken: {Open: true, Notes: renewer},
+	KeyDescribeDelegationToken: {Open: true,
+		Notes: "Tokens of others need DESCRIBE on the token, or DESCRIBE_TOKENS on its owner."},
+	KeyDeleteGroups: {Group: acl.Delete},
+	KeyElectLeaders: {Cluster: acl.Alter},
+	KeyIncrementalAlterConfigs: {Cluster: acl.AlterConfigs, Group: acl.AlterConfigs,
+		Topic: acl.AlterConfigs, Notes: byType},
+	KeyAlterPartitionReassignments:  {Cluster: acl.Alter},
+	KeyListPartitionReassignments:   {Cluster: acl.Describe},
+	KeyOffsetDelete:                 {Group: acl.Delete, Topic: acl.Read},
+	KeyDescribeClientQuotas:         {Cluster: acl.DescribeConfigs},
+	KeyAlterClientQuotas:            {Cluster: acl.AlterConfigs},
+	KeyDescribeUserSCRAMCredentials: {Cluster: acl.Describe},
+	KeyAlterUserSCRAMCredentials:    {Cluster: acl.Alter},
+	KeyVote:                         {Cluster: acl.ClusterAction},
+	KeyBeginQuorumEpoch:             {Cluster: acl.ClusterAction},
+	KeyEndQuorumEpoch:               {Cluster: acl.ClusterAction},
+	KeyDescribeQuorum:               {Cluster: acl.Describe},
+	KeyAlterPartition:               {Cluster: acl.ClusterAction},
+	KeyUpdateFeatures:               {Cluster: acl.Alter},
+	KeyEnvelope: {Cluster: acl.ClusterAction,
+		Notes: "That is for the sender; the client needs what its own request needs."},
+	KeyFetchSnapshot:      {Cluster: acl.ClusterAction},
+	KeyDescribeCluster:    {Cluster: acl.Alter, Notes: "Only at a listener for controllers."},
+	KeyDescribeProducers:  {Topic: acl.Read},
+	KeyBrokerRegistration: {Cluster: acl.ClusterAction},
+	KeyBrokerHeartbeat:    {Cluster: acl.ClusterAction},
+	KeyUnregisterBroker:   {Cluster: acl.Alter},
+	KeyDescribeTransactions: {TransactionalID: acl.Describe, Topic: acl.Describe,
+		Notes: "Other topics are left out."},
+	KeyListTransactions:    {TransactionalID: acl.Describe, Notes: omitted},
+	KeyAllocateProducerIDs: {Cluster: acl.ClusterAction},
+	KeyConsumerGroupHeartbeat: {Group: acl.Read, Topic: acl.Describe,
+		Notes: "Every subscribed topic; a regular expression does not match other topics."},
+	KeyConsumerGroupDescribe: {Group: acl.Describe, Topic: acl.Describe,
+		Notes: "Every topic that is assigned to a member."},
+	71:                         {Open: true},
+	72:                         {Open: true},
+	KeyListConfigResources:     {Cluster: acl.DescribeConfigs},
+	KeyDescribeTopicPartitions: {Topic: acl.Describe, Notes: omitted},
+	KeyShareGroupDescribe:      {Group: acl.Describe},
+	KeyAddRaftVoter:            {Cluster: acl.Alter},
+	KeyRemoveRaftVoter:         {Cluster: acl.Alter},
+	KeyUpdateRaftVoter:         {Cluster: acl.ClusterAction},
+	KeyStreamsGroupDescribe:    {Group: acl.Describe},
+}
