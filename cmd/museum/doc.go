@@ -1,13 +1,15 @@
 // Command museum proves that the simulator finds bugs: it plants each bug of
-// docs/breaks in a copy of this repository and runs seeds until one fails.
+// docs/breaks in a build of this repository and runs seeds until one fails.
 //
 //	go run ./cmd/museum                    # look for each bug, up to 1,000 seeds
 //	go run ./cmd/museum --known            # try the seeds in docs/breaks/seeds.txt first
-//	go run ./cmd/museum --only 03          # only the bugs whose names begin so
+//	go run ./cmd/museum --known --write    # and enter those there that are found anew
+//	go run ./cmd/museum --only 03,17       # only the bugs whose names begin so
 //
-// It prints a line for each bug: the seed that found it, after how many, and what
+// It prints a line for each bug: the seed that found it, and what
 // the run said. The exit status is 1 if a bug survives, if its patch does not
 // apply or build any more, or, with --known, if the tree without bugs fails a seed.
+// All patches that change only imports and the bodies of functions share one build.
 //
 // With --made it judges bugs that nobody chose, made by the syntax tree; see mutate.
 //
@@ -24,7 +26,7 @@
 // One program holds all bugs of a sample and is told which to have (instrument.go). Only
 // seeds that reach the changed code are run, as the others would run as ever (reach.go).
 //
-// What it must never do: touch the tree it is run in.
+// What it must never do: touch the tree it is run in, but for seeds.txt with --write.
 //
-// Read main.go, or made.go and judge.go. The page is docs/simulation.md.
+// Read planted.go, or made.go and judge.go. The page is docs/simulation.md.
 package main

@@ -99,26 +99,38 @@ func instrument(packages []*mutate.Package) (map[string][]byte, []block, error) 
 // plant returns the sources of packages with all mutations, numbered from 1, nil for those
 // that are not wanted.
 func plant(packages []*mutate.Package, mutations []*mutate.Mutation) map[string][]byte {
+	all := changes{}
+	for i, m := range mutations {
+		if m != nil {
+			all.add(m.File, i+1, m.Change())
+		}
+	}
+	return all.sources(packages)
+}
+
+// changes are those that one program holds, by file and by the number that chooses them.
+type changes map[string]map[int]mutate.Change
+
+func (all changes) add(file string, number int, c mutate.Change) {
+	if all[file] == nil {
+		all[file] = map[int]mutate.Change{}
+	}
+	all[file][number] = c
+}
+
+// sources are the files that such a program has in the place of others.
+func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 	replaced := map[string][]byte{}
 	var paths, choices []string
 	for _, p := range packages {
-		files := map[string]map[int]*mutate.Mutation{}
-		for i, m := range mutations {
-			if m == nil || m.Package != p.Path {
-				continue
-			}
-			if files[m.File] == nil {
-				files[m.File] = map[int]*mutate.Mutation{}
-			}
-			files[m.File][i+1] = m
-		}
-		if len(files) == 0 {
-			continue
-		}
 		var of string
-		for name, numbered := range files {
-			replaced[name] = p.Together(name, numbered)
-			of = filepath.Dir(name)
+		for _, name := range p.Files() {
+			if numbered := all[name]; numbered != nil {
+				replaced[name], of = p.Together(name, numbered), filepath.Dir(name)
+			}
+		}
+		if of == "" {
+			continue
 		}
 		replaced[filepath.Join(of, "museum_mutation.go")] = fmt.Appendf(nil,
 			"package %s\n\nvar %s int\n", p.Name(), mutate.Chosen)

@@ -51,9 +51,9 @@ func startProcess(ctx context.Context, binary string) (*process, error) {
 
 // run makes one run, with a mutation unless its number is zero. A process that ends
 // without an answer was ended by the broker's own code, in a way that no program can
-// recover from.
-func (p *process) run(seed uint64, most time.Duration, mutation int) (answer, error) {
-	if _, err := fmt.Fprintln(p.in, seed, most.Milliseconds(), mutation); err != nil {
+// recover from. With 0 nodes the seed says how many there are.
+func (p *process) run(seed uint64, most time.Duration, mutation, nodes int) (answer, error) {
+	if _, err := fmt.Fprintln(p.in, seed, most.Milliseconds(), mutation, nodes); err != nil {
 		return answer{}, err
 	}
 	if !p.out.Scan() {

@@ -265,10 +265,10 @@ func untouched(bool) {}
 type one struct{}
 `
 	p := check(t, source)
-	numbered := map[int]*Mutation{}
+	numbered := map[int]Change{}
 	for _, m := range p.Mutations() {
 		if m.Kind == Negate || m.Kind == ShiftBound {
-			numbered[len(numbered)+7] = m
+			numbered[len(numbered)+7] = m.Change()
 		}
 	}
 	const want = `package p
@@ -304,6 +304,34 @@ func pickMutation8[T any](a, b T, first bool) T {
 	got := string(p.Together("p.go", numbered))
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+	check(t, got+"\nvar "+Chosen+" int\n")
+}
+
+// Another version of a file shares a build only if all that differs can be switched.
+func TestCompare(t *testing.T) {
+	const source = `package p
+
+const most = 1
+
+func a(n int) string { return "a" }
+
+func b() int { return most }
+`
+	p := check(t, source)
+	for _, edit := range [][2]string{{"most = 1", "most = 2"}, {"n int", "n uint"},
+		{"func b", "func c() {}\nfunc b"}, {"return most", "return least"}, {"return most", "("}} {
+		if _, ok := p.Compare("p.go", []byte(strings.Replace(source, edit[0], edit[1], 1))); ok {
+			t.Errorf("%q for %q is accepted", edit[1], edit[0])
+		}
+	}
+	other := strings.NewReplacer("const", "import \"fmt\"\nconst", `"a"`, "fmt.Sprint(n)",
+		"return most", "return 0").Replace(source)
+	c, ok := p.Compare("p.go", []byte(other))
+	got := string(p.Together("p.go", map[int]Change{1: c, 2: c}))
+	if !ok || !strings.Contains(got, "func aMutation1(n int) string { return fmt.Sprint(n) }") ||
+		!strings.Contains(got, "func bMutation2() int { return 0 }") {
+		t.Errorf("accepted: %v\n%s", ok, got)
 	}
 	check(t, got+"\nvar "+Chosen+" int\n")
 }

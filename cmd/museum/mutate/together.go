@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"go/ast"
 	"go/token"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -19,18 +20,21 @@ type edit struct {
 	text     string
 }
 
-// Together returns the source of a file that has several mutations, by their numbers, and
-// obeys Chosen. Each mutation has a copy of its function, to which the function itself
+// Together returns the source of a file that has several changes, by their numbers, and
+// obeys Chosen. Each has a copy of the functions that it changes, to which a function
 // goes if it is chosen. So one build does for a whole sample.
-func (p *Package) Together(name string, numbered map[int]*Mutation) []byte {
-	i := slices.IndexFunc(p.files, func(f *file) bool { return f.name == name })
-	w := &walker{Package: p, file: p.files[i]}
-	numbers := make([]int, 0, len(numbered))
-	for number := range numbered {
-		numbers = append(numbers, number)
-	}
-	slices.Sort(numbers)
+func (p *Package) Together(name string, numbered map[int]Change) []byte {
+	w := p.walkerOf(name)
+	numbers := slices.Sorted(maps.Keys(numbered))
 	var edits []edit
+	for _, number := range numbers {
+		for _, one := range numbered[number].imports {
+			at := w.offset(w.file.syntax.Name.End())
+			if e := (edit{at, at, "; import " + one}); !slices.Contains(edits, e) {
+				edits = append(edits, e)
+			}
+		}
+	}
 	var copies strings.Builder
 	for _, d := range w.file.syntax.Decls {
 		function, ok := d.(*ast.FuncDecl)
@@ -40,10 +44,13 @@ func (p *Package) Together(name string, numbered map[int]*Mutation) []byte {
 		from, to := w.offset(function.Pos()), w.offset(function.End())
 		var cases strings.Builder
 		for _, number := range numbers {
-			m := numbered[number]
-			if m.File != name || m.From < from || m.To > to {
+			bodies := numbered[number].bodies
+			i := slices.IndexFunc(bodies,
+				func(m *Mutation) bool { return m.File == name && from <= m.From && m.To <= to })
+			if i < 0 {
 				continue
 			}
+			m := bodies[i]
 			if cases.Len() == 0 {
 				edits = append(edits, w.nameAll(function)...)
 			}
@@ -56,6 +63,11 @@ func (p *Package) Together(name string, numbered map[int]*Mutation) []byte {
 		}
 	}
 	return append(applyEdits(w.file.source, edits), copies.String()...)
+}
+
+func (p *Package) walkerOf(name string) *walker {
+	i := slices.IndexFunc(p.files, func(f *file) bool { return f.name == name })
+	return &walker{Package: p, file: p.files[i]}
 }
 
 func (w *walker) offset(at token.Pos) int { return w.fset.Position(at).Offset }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -27,8 +28,8 @@ func main() {
 	for {
 		var seed uint64
 		var limitMs int64
-		var mutation int
-		if n, _ := fmt.Scanln(&seed, &limitMs, &mutation); n != 3 {
+		var mutation, nodes int
+		if n, _ := fmt.Scanln(&seed, &limitMs, &mutation, &nodes); n != 4 {
 			return // the input has ended
 		}
 		choose(mutation)
@@ -37,7 +38,7 @@ func main() {
 			_ = out.Encode(row{Seed: seed, Verdict: "endless", Reason: reason, CPUMs: limitMs})
 			os.Exit(0)
 		})
-		answer := run(seed)
+		answer := run(seed, cmp.Or(nodes, campaign.NodesOf(seed)))
 		answer.CPUMs = limit.stop().Milliseconds()
 		if err := out.Encode(answer); err != nil {
 			return // nobody listens any more
@@ -46,12 +47,12 @@ func main() {
 }
 
 // run is the same run as that of `odradek sim run --seed`.
-func run(seed uint64) row {
+func run(seed uint64, nodes int) row {
 	for _, c := range counters() {
 		clear(c)
 	}
 	result := campaign.Do(sim.Config{Seed: seed, Faults: campaign.Everything(), Swarm: true,
-		Intensity: 1, Nodes: campaign.NodesOf(seed)})
+		Intensity: 1, Nodes: nodes})
 	answer := row{Seed: seed, Verdict: result.Verdict.String(), Hash: result.Report.Hash,
 		Reached: reached()}
 	if f := result.Report.Failure; f != nil {

@@ -1,0 +1,22 @@
+package main
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func TestWriteSeed(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "seeds.txt")
+	err := errors.Join(os.WriteFile(name, []byte("# note\n1-ab 5-6\n1-a 2-2\n"), 0o644),
+		writeSeed(name, "1-a", 9), writeSeed(name, "2-c", 3))
+	text, errRead := os.ReadFile(name)
+	if err != nil || errRead != nil || string(text) != "# note\n1-ab 5-6\n1-a 9-9\n2-c 3-3\n" {
+		t.Fatalf("%q: %v, %v", text, err, errRead)
+	}
+	seeds, err := readSeeds(name)
+	if err != nil || len(seeds) != 3 || seeds["1-ab"] != (seedRange{5, 6}) {
+		t.Errorf("%v, %v", seeds, err)
+	}
+}
