@@ -137,15 +137,20 @@ func (l *Log) writeFailed(err error) error {
 }
 
 // TakeRoom takes the room on the device for batches that are to be appended one after the other, of
-// so many bytes in all: env.ErrNoSpace if the disk is too full.
+// so many bytes in all: env.ErrNoSpace if the disk is too full. Where nothing can be reserved, as
+// only the room that is kept aside is left or the file system has no call for it, it makes sure
+// that so much can be written now.
 func (l *Log) TakeRoom(bytes int64) error {
 	s := l.chain.active()
 	if err := s.open(); err != nil {
 		return err
 	}
 	s.reserveAt = 0 // a disk that was full may have room again
-	if !s.reserve(bytes) {
-		return fmt.Errorf("reserve %d bytes of %s: %w", bytes, s.name, env.ErrNoSpace)
+	if s.reserve(bytes) {
+		return nil
+	}
+	if err := s.probeRoom(bytes); err != nil {
+		return l.writeFailed(err)
 	}
 	return nil
 }

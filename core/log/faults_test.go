@@ -20,6 +20,34 @@ func TestAFullDiskRefusesAnAppend(t *testing.T) {
 	}
 }
 
+// Room is refused only if a write would be, and asking for it leaves nothing in the file.
+func TestTakeRoomWithoutAReservation(t *testing.T) {
+	disk := disktest.New()
+	withLog(t, disk, tiny(), func(tt *task.Task, _ *node, l *log.Log) {
+		for _, want := range []error{nil, env.ErrNoSpace, nil} {
+			segment := ""
+			disk.Before = func(op disktest.Op) error {
+				if op.Kind == "reserve" {
+					segment = op.Name
+					return env.ErrNoSpace
+				}
+				if op.Kind == "write" {
+					return want
+				}
+				return nil
+			}
+			if err := l.TakeRoom(3000); !errors.Is(err, want) || l.Failed() != nil {
+				t.Fatalf("TakeRoom: %v, want %v; the log's failure: %v", err, want, l.Failed())
+			}
+			file, err := disk.Open(segment)
+			if err != nil || file.Size() != 0 {
+				t.Fatalf("%s is not empty: %v", segment, err)
+			}
+			file.Close()
+		}
+	})
+}
+
 func testFullDisk(t *testing.T, kind string) {
 	disk := disktest.New()
 	var want []string

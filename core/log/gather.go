@@ -113,6 +113,18 @@ func (s *segment) reserve(bytes int64) bool {
 	return true
 }
 
+// probeRoom writes so many zeros behind the last batch and cuts them off again. Unlike a
+// reservation, a write is given the room that the disk keeps aside. A crash in between leaves a
+// torn tail, which recovery cuts.
+func (s *segment) probeRoom(bytes int64) error {
+	if err := s.writeOut(); err != nil {
+		return err
+	}
+	err := s.file.WriteAt(make([]byte, bytes), kafka.Position(s.size))
+	s.reserved, s.synced = s.size, -1 // the cut must be synced, too
+	return errors.Join(err, s.file.Truncate(s.size))
+}
+
 // writeOut writes what waits. An error leaves it waiting: there was room for it, so either
 // the device has failed or, env.ErrNoSpace, the file system does not keep its promises.
 func (s *segment) writeOut() error {
