@@ -179,6 +179,9 @@ func (l *line) ask(kind Kind) Ask {
 	if l.has("orders") {
 		a.Subscribed = []kafka.TopicID{{modelTopic}}
 	}
+	if l.has("unsubscribes") {
+		a.Subscribed = []kafka.TopicID{}
+	}
 	if l.has("ms") {
 		sent, answered := l.between("ms")
 		a.Sent, a.Answered = time.Duration(sent)*time.Millisecond,

@@ -73,7 +73,7 @@ func (v *view) conflicting(r *register, a, b *zone) finding {
 type span struct{ from, to check.Event }
 
 // attended are the times at which some member certainly subscribed to a topic: it asked for
-// nothing else, or had one of its partitions.
+// nothing else, or had one of its partitions and had not unsubscribed.
 func (v *view) attended(topic kafka.TopicID) []span {
 	var certain []span
 	for _, l := range v.lives {
@@ -82,7 +82,10 @@ func (v *view) attended(topic kafka.TopicID) []span {
 		}
 	}
 	for _, t := range v.tenures {
-		if until := v.vouched(t); t.Partition.Topic == topic && until > 0 {
+		if t.Partition.Topic != topic {
+			continue
+		}
+		if until := min(v.vouched(t), v.unsubscribed(t)); until > t.Begin {
 			certain = append(certain, span{t.Begin, until})
 		}
 	}
@@ -96,6 +99,26 @@ func (v *view) attended(topic kafka.TopicID) []span {
 		}
 	}
 	return all
+}
+
+// unsubscribed is from when the member of a tenure may not subscribe to its topic, check.Never if
+// it does throughout. In a consumer group a subscription changes with the request that says so, and
+// the member keeps its partitions until it has revoked them.
+func (v *view) unsubscribed(t *Tenure) check.Event {
+	from, l := check.Never, v.byMember[t.Member]
+	if l == nil || !v.consumer {
+		return from
+	}
+	for _, a := range l.asks {
+		switch {
+		case a.Subscribed == nil:
+		case !slices.Contains(a.Subscribed, t.Partition.Topic):
+			from = min(from, a.Call)
+		case a.fine() && a.Return <= t.Begin:
+			from = check.Never
+		}
+	}
+	return from
 }
 
 // emptied says of a fetch of a register that found nothing whether the offset may have
