@@ -192,6 +192,8 @@ func (j *Judge) again(states []*Kafka, moments []past) []*Kafka {
 		}
 		j.lost = j.lost || s.isCut()
 		return s.right.all
+	case settled:
+		states = withMarkersFirst(states)
 	case restarted:
 		// The next answer tells the time.
 		next := slices.IndexFunc(moments, func(p past) bool { return p.kind == answered })
@@ -200,6 +202,28 @@ func (j *Judge) again(states []*Kafka, moments []past) []*Kafka {
 	other := &Judge{states: states}
 	_ = other.take(m)
 	return other.states
+}
+
+// withMarkersFirst adds the states in which a partition gets an end marker that is due before it
+// gets the batch of a Produce without an answer. No offset has told in which order they came.
+func withMarkersFirst(states []*Kafka) []*Kafka {
+	set := stateSet{all: states}
+	for i := 0; i < len(set.all) && len(set.all) <= againMax; i++ {
+		k := set.all[i]
+		for _, x := range k.Late {
+			if _, writes := x.Request.(*kmsg.ProduceRequest); !writes {
+				continue
+			}
+			for at, p := range k.partitionsIn(x.Request) {
+				if len(p.Log.Ending) > 0 {
+					next := copyOf(k)
+					next.partitionsIn(x.Request)[at].Log.writeNext()
+					set.add(next)
+				}
+			}
+		}
+	}
+	return set.all
 }
 
 // eachExplained goes on with each state by itself, with as little that happened by itself as can

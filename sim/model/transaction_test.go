@@ -2,8 +2,10 @@ package model
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
+	"odradek/core/batch"
 	"odradek/core/kafka"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -149,6 +151,39 @@ func TestWhatEndedATransactionMayComeOutLater(t *testing.T) {
 		}
 		if (err == nil) != legal {
 			t.Errorf("after %d questions: %v", waits, err)
+		}
+	}
+}
+
+// TestALostBatchMayFollowAnEndMarker: a batch without an answer is before the end marker that was
+// due, or behind it, and nowhere else.
+func TestALostBatchMayFollowAnEndMarker(t *testing.T) {
+	for offset, legal := range []bool{true, true, false} {
+		builder := batch.NewBuilder()
+		builder.Append(0, nil, []byte("value"))
+		b := builder.Build()
+		produce := kmsg.NewPtrProduceRequest()
+		produce.Version, produce.Acks = 3, 1
+		produce.Topics = []kmsg.ProduceRequestTopic{{Topic: "own-topic",
+			Partitions: []kmsg.ProduceRequestTopicPartition{{Records: slices.Clone(b)}}}}
+		b.SetBaseOffset(kafka.Offset(offset))
+		b.SetLeaderEpoch(0)
+		from, got := kmsg.NewFetchRequestTopicPartition(), kmsg.NewFetchResponseTopicPartition()
+		from.FetchOffset, got.HighWatermark, got.LastStableOffset = int64(offset), 2, 2
+		got.RecordBatches = b
+		fetch, answer := kmsg.NewPtrFetchRequest(), kmsg.NewPtrFetchResponse()
+		fetch.Version = 4
+		fetch.Topics = []kmsg.FetchRequestTopic{{Topic: "own-topic",
+			Partitions: []kmsg.FetchRequestTopicPartition{from}}}
+		answer.Topics = []kmsg.FetchResponseTopic{{Topic: "own-topic", Partitions: []fetched{got}}}
+
+		j := NewJudge("own-", Broker{ID: 1})
+		j.states[0].Topics = []*Topic{{Name: "own-topic", Partitions: []*Partition{{}}}}
+		err := errors.Join(j.Answered(begins(0)), j.Answered(enters(0)),
+			j.Answered(ends(0, true, kafka.None, 1)), j.Unanswered(&Exchange{Request: produce}),
+			j.Settled(), j.Answered(asked(fetch, answer)))
+		if (err == nil) != legal || j.Lost() {
+			t.Errorf("at offset %d: %v", offset, err)
 		}
 	}
 }
