@@ -123,7 +123,6 @@ func (s *Shard) reconfigureNode(next *image.Image) {
 // openTopic opens the topic's partitions that this shard owns and doesn't have. They have no
 // role until setRoles.
 func (s *Shard) openTopic(t *task.Task, next *image.Image, topic *image.Topic) {
-	settings := s.view(next).TopicConfig(topic.Name)
 	var missing, led []kafka.TopicPartition
 	for i, p := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
@@ -134,6 +133,10 @@ func (s *Shard) openTopic(t *task.Task, next *image.Image, topic *image.Topic) {
 		if p.Leader == s.node.NodeID {
 			led = append(led, id)
 		}
+	}
+	var settings config.TopicConfig
+	if len(missing) > 0 { // most changes are of leaders and ISRs, and open nothing
+		settings = s.view(next).TopicConfig(topic.Name)
 	}
 	offline := len(s.offline)
 	task.Each(t, "open a partition", len(missing), opensAtATime, func(t *task.Task, i int) {

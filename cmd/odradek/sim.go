@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/pprof"
 	"strconv"
@@ -105,7 +106,9 @@ func collectSeldom() {
 
 // profiled runs something, and writes the profiles that are wanted.
 func (r *simRun) profiled(run func() error) error {
-	if r.allocProfile != "" {
+	if r.allocProfile == "" {
+		runtime.MemProfileRate = 0
+	} else {
 		inner := run
 		run = func() error { return errors.Join(inner(), writeAllocProfile(r.allocProfile)) }
 	}

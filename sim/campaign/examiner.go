@@ -279,8 +279,8 @@ func hasCode(part reflect.Value, wanted func(kafka.ErrorCode) bool) bool {
 	case reflect.Struct:
 		for i := range part.NumField() {
 			field := part.Field(i)
-			if part.Type().Field(i).Name == "ErrorCode" && wanted(kafka.ErrorCode(field.Int())) ||
-				hasCode(field, wanted) {
+			if field.CanInt() && wanted(kafka.ErrorCode(field.Int())) &&
+				part.Type().Field(i).Name == "ErrorCode" || hasCode(field, wanted) {
 				return true
 			}
 		}

@@ -1,6 +1,9 @@
 package model
 
-import "reflect"
+import (
+	"reflect"
+	"sync"
+)
 
 // sharable is what states share, since nobody changes it.
 type sharable interface{ constant() }
@@ -52,6 +55,21 @@ func copyInto(to, from reflect.Value) {
 
 // isConstant reports whether copies may share a value of a type, or are one by assignment.
 func isConstant(t reflect.Type) bool {
+	if kind := t.Kind(); kind != reflect.Pointer && kind != reflect.Struct && kind != reflect.Slice {
+		return findConstant(t)
+	}
+	is, known := constantTypes.Load(t)
+	if !known {
+		is = findConstant(t)
+		constantTypes.Store(t, is)
+	}
+	return is.(bool)
+}
+
+// constantTypes caches findConstant for the model's types: that takes longer than the copying.
+var constantTypes sync.Map
+
+func findConstant(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Pointer:
 		return t.Implements(reflect.TypeFor[sharable]())
