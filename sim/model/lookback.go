@@ -182,7 +182,10 @@ func (j *Judge) again(states []*Kafka, moments []past) []*Kafka {
 	switch m.kind {
 	case answered:
 		if !slices.ContainsFunc(groups, func(g string) bool { return isBehind(states, m.x.Request, g) }) {
-			return eachExplained(states, m.x)
+			next := eachExplained(sameStates(states), m.x)
+			if len(next) == 0 || !readOtherTopics(states[0], next[0], groups) {
+				return next
+			}
 		}
 		s := search{x: m.x, groups: groups}
 		s.from(states)
@@ -202,6 +205,17 @@ func (j *Judge) again(states []*Kafka, moments []past) []*Kafka {
 	other := &Judge{states: states}
 	_ = other.take(m)
 	return other.states
+}
+
+// readOtherTopics reports whether a topic that one of some consumer groups reads was made, grown or
+// deleted between two states. Then it matters whether a session has ended before that: the epoch
+// that it brings accounts for the topics as they are at the time.
+func readOtherTopics(before, after *Kafka, groups []string) bool {
+	return slices.ContainsFunc(groups, func(name string) bool {
+		g := before.group(name)
+		return g != nil && g.Consumers != nil &&
+			!slices.Equal(before.allTopics(g.Consumers), after.allTopics(g.Consumers))
+	})
 }
 
 // withMarkersFirst adds the states in which a partition gets an end marker that is due before it

@@ -124,10 +124,10 @@ func (w *appending) do(records []byte) {
 	// Whether a lost request was done is open; if it was, the batch has been written.
 	otherwise := !w.x.Silent && (code != kafka.None || again != nil)
 	if w.answered {
-		otherwise = code != kafka.ErrorCode(w.seen.ErrorCode) ||
-			again != nil && again.FirstOffset != w.seen.BaseOffset
+		otherwise = !w.isAsSeen(again, code)
 	}
-	if otherwise && w.k.forgetExpired(log, kafka.ProducerID(b.ProducerID), w.k.Now) {
+	fits := func() bool { return !w.answered || w.isAsSeen(w.checkProducer(b)) }
+	if otherwise && w.k.forgetUntil(log, kafka.ProducerID(b.ProducerID), w.k.Now, fits) {
 		again, code = w.checkProducer(b)
 	}
 	if code != kafka.None {
@@ -156,6 +156,14 @@ func (w *appending) do(records []byte) {
 		log.HighWatermark = log.End // what is acknowledged can be read
 		w.k.agesAtOnce(w.topic, log, w.x.WallUntil)
 	}
+}
+
+// isAsSeen reports whether the answer agrees with what checkProducer says.
+func (w *appending) isAsSeen(again *Batch, code kafka.ErrorCode) bool {
+	if code != kafka.ErrorCode(w.seen.ErrorCode) {
+		return false
+	}
+	return again == nil || again.FirstOffset == w.seen.BaseOffset
 }
 
 // stamp gives a batch the time at which the broker has written it: some time between the question

@@ -110,6 +110,12 @@ func (l *Log) remember(b *Batch) {
 // may have been so before the producer wrote again: then the batches before that are forgotten.
 // Whose transaction is open stays.
 func (k *Kafka) forgetExpired(l *Log, id kafka.ProducerID, now kafka.Timestamp) bool {
+	return k.forgetUntil(l, id, now, func() bool { return true })
+}
+
+// forgetUntil is forgetExpired for the latest moment of expiry after which the log fits an answer.
+func (k *Kafka) forgetUntil(l *Log, id kafka.ProducerID, now kafka.Timestamp,
+	fits func() bool) bool {
 	p := l.producer(id)
 	if p == nil {
 		return false
@@ -128,8 +134,10 @@ func (k *Kafka) forgetExpired(l *Log, id kafka.ProducerID, now kafka.Timestamp) 
 			if forgotten.Forgotten = i == last; i < last {
 				forgotten.Newest = p.Newest[min(i+1, len(p.Newest)):]
 			}
-			l.know(forgotten)
-			return true
+			if l.know(forgotten); fits() {
+				return true
+			}
+			l.know(*p)
 		}
 	}
 	return false
