@@ -8,6 +8,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/quota"
 	"odradek/core/wire"
 	"odradek/replica"
 )
@@ -50,6 +51,8 @@ type produce struct {
 	away     int
 	answered bool
 	deadline kafka.Instant
+	// timed is heldRequest.timed.
+	timed *quota.Limit
 	// the list of requests that wait, for the sweep
 	prev, next *produce
 }
@@ -105,7 +108,7 @@ type produceLeg struct {
 func (s *Shard) beginProduce(k ticket, held *heldRequest) {
 	p := s.takeProduce()
 	p.ticket, p.header, p.frame = k, held.header, held.frame
-	p.answered = false
+	p.answered, p.timed = false, held.timed
 	if err := p.request.Parse(held.header.Version, held.body); err != nil {
 		s.recycleProduce(p)
 		k.hangUp()
@@ -378,6 +381,7 @@ func (p *produce) send(response *wire.ProduceResponse) {
 	if p.misdirected(response) {
 		p.tellLeaders(response)
 	}
+	response.ThrottleMillis = p.ticket.session.quota.throttleMillis()
 	s.scratch = response.AppendFrame(s.scratch[:0], header.Version, header.CorrelationID)
 	s.answerScratch(p.ticket)
 }

@@ -98,6 +98,9 @@ func (s *Shard) beginFetch(k ticket, held *heldRequest) {
 		f.refuseEach(kafka.ErrUnknownServerError) // as Kafka answers it
 		return
 	}
+	if !f.admit() {
+		return
+	}
 	if code := f.openSession(); code != kafka.None {
 		f.refuse(code)
 		return
@@ -422,6 +425,7 @@ func (f *fetch) send() {
 	s, header := f.shard, f.held.header
 	s.scratch, f.splices = f.response.AppendFrame(
 		s.scratch[:0], f.splices[:0], header.Version, header.CorrelationID)
+	f.throttle()
 	f.chunks = f.chunks[:0]
 	at := 0
 	for _, splice := range f.splices {

@@ -12,29 +12,26 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// DescribeClientQuotas (key 48) lists the quotas of users, clients and addresses. This broker
-// sets none and holds nobody to any, but a directory that was Apache Kafka's may have some: they
-// are kept for who has it next, and told as Kafka tells them. A filter that makes no sense is
-// refused in Kafka's words. Source: KIP-546.
+// DescribeClientQuotas (key 48) lists the quotas of users, clients and addresses. A filter that
+// makes no sense is refused in Kafka's words. Source: KIP-546.
 func (s *Shard) describeClientQuotas(_ *task.Task, _ *request,
 	body *kmsg.DescribeClientQuotasRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeClientQuotasResponse()
 	code, problem := checkQuotaFilter(body.Components)
 	response.ErrorCode, response.ErrorMessage = int16(code), &problem
 	if code == kafka.None {
-		response.Entries = s.quotas(body)
+		response.Entries = s.listQuotas(body)
 	}
 	return response
 }
 
-// quotas lists those that a filter picks, the ones of the same clients together.
-func (s *Shard) quotas(filter *kmsg.DescribeClientQuotasRequest) (
+// listQuotas lists those that a filter picks, the ones of the same clients together.
+func (s *Shard) listQuotas(filter *kmsg.DescribeClientQuotasRequest) (
 	entries []kmsg.DescribeClientQuotasResponseEntry) {
 	entries = []kmsg.DescribeClientQuotasResponseEntry{} // null is for errors
 	var last []record.QuotaEntity
-	for entry := range s.image.Access() {
-		quota, is := entry.(*record.ClientQuotaRecord)
-		if !is || !picks(filter, quota.Entity) {
+	for quota := range s.image.Quotas() {
+		if !picks(filter, quota.Entity) {
 			continue
 		}
 		if len(entries) == 0 || !sameClients(last, quota.Entity) {

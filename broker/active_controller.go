@@ -72,7 +72,7 @@ func (c *activeController) answer(t *task.Task, caller *kafka.Caller,
 		return response
 	}
 	decision := c.decisions[q.Key()]
-	records, response := decision.Decide(c.view(), caller, q)
+	records, response := c.decideWithinQuota(decision, caller, q)
 	err := c.propose(t, records)
 	basis := c.image.Provenance().LastOffset
 	c.end()

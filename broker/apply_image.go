@@ -64,6 +64,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	if s.image.Provenance().LastOffset < 0 || slices.ContainsFunc(changes.Configs, isBroker) {
 		s.reconfigureNode(next)
 	}
+	s.applyQuotas(t, next)
 	gone := func(c image.TopicChange) bool {
 		return c.Old != nil && (c.New == nil || c.New.ID != c.Old.ID)
 	}
@@ -114,6 +115,7 @@ func (s *Shard) reconfigureNode(next *image.Image) {
 	}
 	s.node = &node
 	s.setThrottles(next)
+	s.setAcceptRates(s.view(next).Layers())
 	s.limitConnections()
 	if s.cleaner != nil {
 		s.cleaner.SetConfig(s.cleanerConfig())

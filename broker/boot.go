@@ -70,6 +70,7 @@ func Boot(w *env.World, c Config) *Shard {
 	}
 	s := newShard(w, &node)
 	s.static = c.Static
+	s.initQuotas()
 	s.journalOptions, s.segmentsOpen, s.tell, s.lost = c.Journal, c.SegmentsOpen, c.Tell, c.Lost
 	if s.index() == 0 {
 		w.Loop.Spawn("start the node", func(t *task.Task) {

@@ -7,6 +7,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/quota"
 	"odradek/core/task"
 	"odradek/core/wire"
 
@@ -29,6 +30,7 @@ func (d *door) Opened(c env.Conn) {
 			Listener: d.listener}}
 	c.Attach(s)
 	d.shard.sessions.add(s)
+	s.limitConnectionRate()
 	if !d.shard.serving && !d.peers {
 		d.shard.early = append(d.shard.early, s)
 		s.updatePause()
@@ -62,6 +64,8 @@ type heldRequest struct {
 	frame  *env.Frame
 	// unsupported marks an ApiVersions request of an unknown version.
 	unsupported bool
+	// timed is the quota that the request's time is charged to, or nil.
+	timed *quota.Limit
 }
 
 func (s *session) receive(frame *env.Frame) {
@@ -128,9 +132,13 @@ func (s *session) mayBegin(key int16) bool {
 
 // begin works on a request whose turn has come.
 func (s *session) begin(r *heldRequest) {
+	if s.shard.quotas.rules.Has(quota.RequestTime) && s.startTiming(r) {
+		defer s.quota.stopTiming()
+	}
 	s.produces = r.header.Key == wire.KeyProduce
 	switch r.header.Key {
 	case wire.KeyProduce:
+		s.chargeProduce(r)
 		s.shard.beginProduce(s.take(), r)
 	case wire.KeyFetch:
 		if s.peers {
@@ -172,10 +180,11 @@ func (s *Shard) beginTask(k ticket, r heldRequest) {
 	}
 	answer := s.handlers[r.header.Key]
 	assert.That(answer != nil, "every API that is served has a handler")
+	k.session.exemptNode(&r, isInterBroker(body))
 	q := &request{r.header, r.caller, k.session, body}
 	s.world.Loop.Spawn(kmsg.NameForKey(r.header.Key), func(t *task.Task) {
 		defer r.frame.Release()
-		response := s.answerAuthorized(t, q, answer)
+		response := s.answerTimed(t, q, answer, r.timed)
 		if s.stopping {
 			return // it may lack what the node has given up, and the connection ends with the node
 		}
@@ -190,6 +199,7 @@ func (s *Shard) beginTask(k ticket, r heldRequest) {
 // answerKmsg encodes a response and answers with it.
 func (k ticket) answerKmsg(response kmsg.Response, version int16, correlationID int32) {
 	s := k.session.shard
+	k.session.setThrottle(response)
 	s.scratch = wire.AppendKmsgResponse(s.scratch[:0], response, version, correlationID)
 	s.answerScratch(k)
 }

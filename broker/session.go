@@ -61,6 +61,10 @@ type session struct {
 	// waiting are the connection's fetches that wait for records.
 	waiting []*fetch
 
+	// quota is nil until a quota is looked up; muted is set while one throttles the connection.
+	quota *sessionQuota
+	muted bool
+
 	// commit is the connection's OffsetCommit, nil before the first.
 	commit *commit
 
@@ -123,7 +127,8 @@ func (s *session) updatePause() {
 	if s.closed {
 		return
 	}
-	s.conn.Pause(s.full || s.holding || s.exclusive || s.ending || !s.shard.serving && !s.peers)
+	s.conn.Pause(s.full || s.holding || s.exclusive || s.ending || s.muted ||
+		!s.shard.serving && !s.peers)
 }
 
 // answer gives a request its whole response, length included. The bytes are
@@ -253,6 +258,9 @@ func (s *session) close() {
 	s.dropKept()
 	for _, f := range s.waiting {
 		f.timeIsOver()
+	}
+	if s.muted {
+		s.quota.unmute.Stop()
 	}
 }
 

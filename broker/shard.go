@@ -95,6 +95,8 @@ type Shard struct {
 	serving bool
 	early   []*session
 
+	quotas quotas
+
 	fetchSessions *fetchsession.Cache
 	sessionIDs    env.Random
 
@@ -208,13 +210,13 @@ func (s *Shard) fetchBytesMax() int64 { return int64(s.node.FetchMaxBytes) }
 func (s *Shard) receive(_ int, message any) {
 	switch m := message.(type) {
 	case *produceLeg:
-		m.begin(s)
+		s.beginLeg(m, m.produce.timed)
 	case produceLegDone:
 		m.arrive()
 	case produceLate:
 		m.arrive()
 	case *fetchLeg:
-		m.begin(s)
+		s.beginLeg(m, m.fetch.held.timed)
 	case fetchLegDone:
 		m.arrive()
 	case watchAway:
@@ -231,6 +233,8 @@ func (s *Shard) receive(_ int, message any) {
 		s.followImage(m)
 	case imageApplied:
 		s.metadataLoader.appliedBy(m)
+	case quotaReport:
+		s.quotas.buckets.Merge(m, s.world.Loop.Now())
 	case *shardCall:
 		s.runCall(m)
 	case shardCallDone:

@@ -87,6 +87,9 @@ func (g *growth) grow(request *kmsg.CreatePartitionsRequestTopic) *fault {
 	if problem != nil {
 		return problem
 	}
+	if problem := g.view.Mutations.charge(additional); problem != nil {
+		return problem
+	}
 	for i, replicas := range assignments {
 		g.records = append(g.records, newPartition(g.view.Image, topic.ID,
 			kafka.Partition(count+i), replicas, inSync(g.view.Image, replicas)))

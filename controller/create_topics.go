@@ -22,7 +22,7 @@ import (
 //
 //   - v4: -1 partitions or replicas take the defaults (KIP-464).
 //   - v5: the answer has the topic's size and configuration (KIP-525).
-//   - v6: the answer may be THROTTLING_QUOTA_EXCEEDED; there are no quotas here.
+//   - v6: the answer may be THROTTLING_QUOTA_EXCEEDED; see MutationQuota.
 //   - v7: the answer has the topic's id (KIP-516).
 //
 // Names are compared with the topics there are, not with each other: one request
@@ -131,6 +131,11 @@ func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 	if existing+len(assignments) > partitionsMax { //sim:unreached it takes 190,000 partitions
 		return faultf(kafka.ErrPolicyViolation, "There are %d partitions, and %d more would be over"+
 			" the limit of %d.", existing, len(assignments), partitionsMax)
+	}
+	if !IsInternal(topic.Topic) { // the first client of a coordinator does not pay for its topic
+		if problem := c.view.Mutations.charge(len(assignments)); problem != nil {
+			return problem
+		}
 	}
 	c.partitions += len(assignments)
 	id := newTopicID(c.view.Image, c.view.Random)

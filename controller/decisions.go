@@ -59,6 +59,11 @@ func Decisions() []Decision {
 			func(r *kmsg.AlterPartitionAssignmentsResponse, each func(*int16)) {
 				each(&r.ErrorCode)
 			}),
+		decides(AlterClientQuotas, func(r *kmsg.AlterClientQuotasResponse, each func(*int16)) {
+			for i := range r.Entries {
+				each(&r.Entries[i].ErrorCode)
+			}
+		}),
 		decides(UpdateFeatures, func(r *kmsg.UpdateFeaturesResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 			for i := range r.Results {

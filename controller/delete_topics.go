@@ -124,6 +124,10 @@ func (d *topicDeletion) delete(
 }
 
 func (d *topicDeletion) remove(name string, id kafka.TopicID) kmsg.DeleteTopicsResponseTopic {
+	partitions := d.view.Image.TopicByID(id).PartitionCount()
+	if problem := d.view.Mutations.charge(partitions); problem != nil {
+		return deletionAnswer(&name, id, problem)
+	}
 	d.records = append(d.records, &record.RemoveTopicRecord{TopicID: id})
 	return deletionAnswer(&name, id, nil)
 }

@@ -24,6 +24,8 @@ type View struct {
 	// Random is what the ids of what is made are drawn from. Requests that make nothing
 	// need none.
 	Random Random
+	// Mutations is the quota of the request that is decided, or nil.
+	Mutations *MutationQuota
 }
 
 // Layers are the places that set this node's settings now.

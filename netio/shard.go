@@ -154,6 +154,8 @@ func (s *Shard) world(seed *random) *env.World {
 		Trace:   noTrace{},
 		Beside:  s.beside,
 		Halt:    s.halt,
+
+		ReadClock: s.clock.read,
 	}
 }
 

@@ -122,7 +122,14 @@ func (p *recordsPart) answer(conn *net.TCPConn, dropped []byte) (int64, error) {
 	const partitionAt = topicAt + 2 + len(recordsTopic) + 4
 	const recordsAt = partitionAt + 4 + 2 + 8 + 8 + 8 + 4 + 4 + 4
 	var head [recordsAt]byte
-	if _, err := io.ReadFull(conn, head[:]); err != nil {
+	n, err := io.ReadAtLeast(conn, head[:], topicAt)
+	if err != nil {
+		return 0, err
+	}
+	if binary.BigEndian.Uint32(head[:]) == topicAt-4 { // no topics: throttled, or refused
+		return 0, kerr.ErrorForCode(int16(binary.BigEndian.Uint16(head[4+4+4:])))
+	}
+	if _, err := io.ReadFull(conn, head[n:]); err != nil {
 		return 0, err
 	}
 	code := int16(binary.BigEndian.Uint16(head[partitionAt+4:]))

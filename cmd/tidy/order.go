@@ -24,7 +24,7 @@ const importOrder = `
 		< replica, core/metadata/record, core/metadata/config;
 
 	core/metadata/record, core/metadata/config
-		< core/metadata/image, controller/raft
+		< core/metadata/image, controller/raft, core/quota
 		< controller;
 
 	replica, controller < broker;

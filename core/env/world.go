@@ -30,6 +30,17 @@ type World struct {
 	Verifies bool
 	// Lower is set where limits may be lower than usual; see Limit.
 	Lower func(name string, lowest, usual int) int
+	// ReadClock is set where time passes within a turn; see Precise.
+	ReadClock func() kafka.Instant
+}
+
+// Precise is Clock.Now plus the time that has passed within the turn, for measuring work. In the
+// simulator none passes.
+func (w *World) Precise() kafka.Instant {
+	if w.ReadClock == nil {
+		return w.Loop.Now()
+	}
+	return w.ReadClock() //sim:unreached it is for the real world
 }
 
 // Clock tells two times. Now is the loop's instant: monotonic, constant within

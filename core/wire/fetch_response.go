@@ -271,3 +271,13 @@ func (p *FetchResponsePartition) appendTags(dst []byte) []byte {
 	}
 	return dst
 }
+
+// SetFetchThrottle overwrites throttle_ms in a frame that FetchResponse.AppendFrame has made: it
+// depends on the frame's length.
+func SetFetchThrottle(frame []byte, version int16, millis int32) {
+	at := 4 + 4 // length, correlation id
+	if api, _ := Lookup(KeyFetch); api.Flexible(version) {
+		at++ // the header's tags
+	}
+	appendInt32(frame[:at], millis)
+}

@@ -310,11 +310,11 @@ var apis = [...]API{
 	},
 	KeyDescribeClientQuotas: {
 		Name: "DescribeClientQuotas", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 1,
-		Notes: "KIP-546. There are none.",
+		Notes: "KIP-546.",
 	},
 	KeyAlterClientQuotas: {
 		Name: "AlterClientQuotas", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 1,
-		Notes: "KIP-546. Refused: there are no quotas.",
+		Notes: "KIP-546. An ip is an address, not a host name.",
 	},
 	KeyDescribeUserSCRAMCredentials: {
 		Name: "DescribeUserScramCredentials", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,

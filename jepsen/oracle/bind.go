@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"strconv"
 )
 
 // bind writes an evaluated value into a field of a kmsg request. What a number
@@ -54,6 +55,10 @@ func bindScalar(target reflect.Value, value any) error {
 	case string:
 		if target.Kind() == reflect.String {
 			target.SetString(v)
+			return nil
+		}
+		if f, err := strconv.ParseFloat(v, 64); err == nil && target.CanFloat() {
+			target.SetFloat(f) // scripts write fractions as text
 			return nil
 		}
 	case int64:

@@ -174,6 +174,11 @@ func (r *renderer) sortKey(element reflect.Value) string {
 		case name == "MemberID" && field.Kind() == reflect.String:
 			key.WriteString(r.normal.knownMember(field.String()) + "\x00")
 			continue
+		case name == "Entity": // of a quota
+			fmt.Fprintf(&key, "%020d\x00", field.Len())
+			for _, part := range r.listOrder(element, field, name) {
+				key.WriteString(r.sortKey(field.Index(part)))
+			}
 		case field.Kind() == reflect.Pointer && !field.IsNil():
 			field = field.Elem()
 		}

@@ -107,6 +107,7 @@ func (a *actor) options() client.Options {
 	o := client.Options{World: a.world, ClientID: a.name, Stamp: a.run.record.stamp,
 		Healed:   func() bool { return a.run.calm },
 		Complain: func(sentence string) { a.complain("%s", sentence) }}
+	o.Unthrottled = true
 	if g := a.run.shape.groups; g != nil && g.letter != "" {
 		o.ClientID, o.Latin1 = a.name+g.letter, true
 	}

@@ -61,17 +61,18 @@ func (n *node) checkKafkaHadIt() {
 	if !n.unknownIsAside() {
 		n.fail("it has not set aside a log that its metadata do not know")
 	}
-	if !n.Tells("client quotas (4), SCRAM credentials (1), delegation tokens (1)") {
+	if !n.Tells("ACLs (1)") {
 		n.fail("it does not tell that it does not apply what the metadata say about access")
 	}
 	if m := n.readMetadata(); m.image != nil {
-		if kept := len(slices.Collect(m.image.Access())); kept != len(accessRecords()) {
+		kept := len(slices.DeleteFunc(slices.Collect(m.image.Access()), isGreedys))
+		if kept != len(accessRecords()) {
 			n.fail("of %d records about access it has kept %d", len(accessRecords()), kept)
 		}
 	}
 }
 
-// checkQuotas asks for the quota that Kafka has left: nobody is held to it, and it is told.
+// checkQuotas asks for the quota that Kafka has left: it is too high to throttle anybody.
 func (s *scanner) checkQuotas(t *task.Task) {
 	if !s.run.cluster.nodes[0].kafkaHadIt {
 		return
@@ -89,7 +90,7 @@ func (s *scanner) checkQuotas(t *task.Task) {
 	if len(answer.Entries) == 1 {
 		entry := answer.Entries[0]
 		if len(entry.Entity) == 1 && entry.Entity[0].Name == nil && len(entry.Values) == 2 &&
-			entry.Values[0].Key == "consumer_byte_rate" && entry.Values[0].Value == 1024 {
+			entry.Values[0].Key == "consumer_byte_rate" && entry.Values[0].Value == 1<<60 {
 			return
 		}
 	}
@@ -226,7 +227,7 @@ func (n *node) readMetadata() (m metadataFiles) {
 func accessRecords() []record.Record {
 	ann, client := "ann", "client"
 	quota := func(name string, clients ...record.QuotaEntity) record.Record {
-		return &record.ClientQuotaRecord{Entity: clients, Name: name, Value: 0x4090000000000000}
+		return &record.ClientQuotaRecord{Entity: clients, Name: name, Value: 0x43b0000000000000} // 2^60
 	}
 	return []record.Record{
 		quota("consumer_byte_rate", record.QuotaEntity{Type: "user"}),

@@ -3,6 +3,7 @@ package campaign
 import (
 	"fmt"
 	"reflect"
+	"slices"
 
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -106,6 +107,10 @@ func (d *admin) askForWhatIsNot(t *task.Task, op *chance.Stream) {
 	_, response := d.call(t, q.request)
 	if response == nil {
 		return
+	}
+	if quotas, is := response.(*kmsg.DescribeClientQuotasResponse); is {
+		quotas.Entries = slices.DeleteFunc(quotas.Entries,
+			func(e kmsg.DescribeClientQuotasResponseEntry) bool { return isGreedyID(e.Entity[0].Name) })
 	}
 	name, value := kmsg.NameForKey(q.request.Key()), reflect.ValueOf(response).Elem()
 	if code := kafka.ErrorCode(value.FieldByName("ErrorCode").Int()); code != q.want {

@@ -167,6 +167,9 @@ func (r *Run) addActors() {
 		r.watch = newWatcher(r)
 	}
 	r.addImpostor()
+	if r.shape.traits.throttles {
+		r.addActor("greedy", newGreedy)
+	}
 }
 
 // live is the whole of a run, from the first topic to the verdict.

@@ -26,6 +26,8 @@ type traits struct {
 	hasRacks bool
 	// misleads: who looks for the cluster is told of a program that is none of its nodes.
 	misleads bool
+	// throttles: a client exceeds its quotas; see greedy.go.
+	throttles bool
 	// keepsTopics: the broker deletes none, as its settings say.
 	keepsTopics bool
 	// changesDefaults: settings of all brokers and of one are changed; see defaults.go.
@@ -50,6 +52,7 @@ func (s *shape) drawTraits() {
 		movesController: s.joins && has("moves", 2),
 		hasRacks:        several && !s.anySettings && has("racks", 4),
 		misleads:        s.joins && has("misleads", 3),
+		throttles:       s.examiners == 0 && has("applies throttles", 16),
 		keepsTopics:     !several && has("keeps topics", 16),
 		changesDefaults: !several && !s.forgets() && s.examiners == 0 && has("defaults", 8)}
 	if s.traits.keepsTopics {

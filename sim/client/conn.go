@@ -39,6 +39,8 @@ type Options struct {
 	Stamp func() int64
 	// Complain is told what no broker may do. Required.
 	Complain func(sentence string)
+	// Unthrottled: the client has no quota, so a throttle time in an answer is a complaint.
+	Unthrottled bool
 }
 
 func (o *Options) complain(format string, args ...any) { o.Complain(fmt.Sprintf(format, args...)) }
@@ -269,9 +271,22 @@ func (c *Conn) take(answer []byte) {
 			kmsg.NameForKey(call.Request.Key()), call.Request.GetVersion(), err)
 		return
 	}
+	if throttle := ThrottleOf(response); throttle != 0 && c.options.Unthrottled {
+		c.options.complain("a client without a quota is throttled for %v", throttle)
+	}
 	c.moved = c.moved || moved(response)
 	call.Returned = c.options.Stamp()
 	call.future.Resolve(response, nil)
+}
+
+// ThrottleOf is the throttle time of a response.
+func ThrottleOf(response kmsg.Response) time.Duration {
+	r, ok := response.(kmsg.ThrottleResponse)
+	if !ok {
+		return 0
+	}
+	millis, _ := r.Throttle()
+	return time.Duration(millis) * time.Millisecond
 }
 
 func (c *Conn) complain(format string, args ...any) {

@@ -3,7 +3,7 @@ package model
 import "github.com/twmb/franz-go/pkg/kmsg"
 
 // answerCluster answers what is about all of a cluster: what it can do, who may do what and how
-// much of it, who belongs to it. None of these requests changes anything.
+// much of it, who belongs to it. A request whose answer is lost must have changed nothing.
 func (k *Kafka) answerCluster(x *Exchange) kmsg.Response {
 	if x.Seen == nil {
 		return nil // and nobody learns anything

@@ -1,6 +1,9 @@
 package model
 
 import (
+	"math"
+	"reflect"
+
 	"odradek/core/kafka"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -13,15 +16,14 @@ const (
 	matchesAny     = 2
 )
 
-// describeClientQuotas lists quotas: there are none. What is wrong with a filter is told, the first
-// of it.
+// describeClientQuotas lists quotas. What is wrong with a filter is told, the first of it.
 func (k *Kafka) describeClientQuotas(q *kmsg.DescribeClientQuotasRequest) kmsg.Response {
 	answer := kmsg.NewPtrDescribeClientQuotasResponse()
 	why := refuseFilter(q.Components)
 	answer.ErrorCode, answer.ErrorMessage = why.answer()
 	if why == nil {
 		answer.ErrorMessage = new(string) // empty, not null
-		answer.Entries = []kmsg.DescribeClientQuotasResponseEntry{}
+		answer.Entries = k.matchingQuotas(q)
 	}
 	return answer
 }
@@ -57,22 +59,31 @@ func refuseFilter(components []kmsg.DescribeClientQuotasRequestComponent) *refus
 	return nil
 }
 
-// alterClientQuotas sets quotas. Our broker has none and says so: who sets one must not believe
-// that it holds.
-func (k *Kafka) alterClientQuotas(q *kmsg.AlterClientQuotasRequest) kmsg.Response {
-	if k.Broker.Apache {
-		return nil
-	}
-	answer := kmsg.NewPtrAlterClientQuotasResponse()
-	for _, asked := range q.Entries {
-		one := kmsg.NewAlterClientQuotasResponseEntry()
-		one.ErrorCode, one.ErrorMessage = refuse(kafka.ErrUnsupportedVersion,
-			"This broker has no quotas.").answer()
-		for _, entity := range asked.Entity {
+// matchingQuotas lists the entities that have each component of a filter.
+func (k *Kafka) matchingQuotas(
+	q *kmsg.DescribeClientQuotasRequest) []kmsg.DescribeClientQuotasResponseEntry {
+	entries := []kmsg.DescribeClientQuotasResponseEntry{}
+	for i, quota := range k.Quotas {
+		one, matches := kmsg.NewDescribeClientQuotasResponseEntry(), 0
+		for _, part := range quota.Entity {
 			one.Entity = append(one.Entity,
-				kmsg.AlterClientQuotasResponseEntryEntity{Type: entity.Type, Name: entity.Name})
+				kmsg.DescribeClientQuotasResponseEntryEntity{Type: part.Type, Name: part.Name})
+			for _, c := range q.Components {
+				if c.EntityType == part.Type &&
+					(c.MatchType == matchesAny || reflect.DeepEqual(c.Match, part.Name)) {
+					matches++
+				}
+			}
 		}
-		answer.Entries = append(answer.Entries, one)
+		if matches < len(q.Components) || q.Strict && matches < len(quota.Entity) {
+			continue
+		}
+		if i == 0 || k.Quotas[i-1].Entity.id() != quota.Entity.id() {
+			entries = append(entries, one)
+		}
+		last := &entries[len(entries)-1]
+		last.Values = append(last.Values, kmsg.DescribeClientQuotasResponseEntryValue{Key: quota.Key,
+			Value: math.Float64frombits(quota.Bits)})
 	}
-	return answer
+	return entries
 }

@@ -21,6 +21,8 @@ type Kafka struct {
 	Groups []*Group
 	// GroupSettings are those of single groups.
 	GroupSettings []GroupSettings
+	// Quotas are those that the client has set, in order.
+	Quotas []Quota
 	// Unfollowed are names of groups that the client has lost track of: a member of them may have an
 	// id that nobody was told.
 	Unfollowed []string

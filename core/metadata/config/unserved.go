@@ -39,7 +39,7 @@ const (
 	noQuorum    = "is about Kafka's controller quorum, which has no such setting here"
 	noReplicas  = "is about replication between brokers, which has no such setting here"
 	noMetrics   = "is about Java metrics, which this broker does not have"
-	noQuotas    = "is about quotas, which this broker does not have"
+	noQuotas    = "is not a setting of quotas: they are set with `odradek quotas set`"
 	noFlushing  = "tunes Kafka's checkpoints; flush.policy says when writes reach the disk"
 	noTelemetry = "is about client metrics, which this broker does not collect"
 )
@@ -76,8 +76,6 @@ var unservedSettings = [...]unserved{
 	{name: "request.timeout.ms", reason: noQuorum},
 	{name: "max.connections.per.ip.overrides", refused: true,
 		reason: "is not served: max.connections.per.ip holds for every address"},
-	{name: "max.connection.creation.rate", harmless: "2147483647", refused: true,
-		reason: "is not served: max.connections bounds how many there are"},
 	{name: "fetch.purgatory.purge.interval.requests", reason: noThreads},
 	{name: "producer.purgatory.purge.interval.requests", reason: noThreads},
 	{name: "delete.records.purgatory.purge.interval.requests", reason: noThreads},

@@ -72,6 +72,9 @@ func (a *Asker) request(api *wire.API) kmsg.Request {
 	if join, ok := request.(*kmsg.JoinGroupRequest); ok {
 		onceEach(join)
 	}
+	if quotas, ok := request.(*kmsg.AlterClientQuotasRequest); ok {
+		quotas.ValidateOnly = true // an odd one may be for the default user, and throttle everybody
+	}
 	if end, ok := request.(*kmsg.WriteTxnMarkersRequest); ok {
 		for i := range end.Markers {
 			end.Markers[i].ProducerID = min(end.Markers[i].ProducerID, -1)

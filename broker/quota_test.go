@@ -1,0 +1,174 @@
+package broker
+
+import (
+	"testing"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/quota"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// exchangeFrame sends a frame and decodes the answer as that to a request.
+func (c *guest) exchangeFrame(frame []byte, q kmsg.Request) kmsg.Response {
+	c.hall.t.Helper()
+	c.kept = c.kept[:0]
+	c.receive(frame)
+	for i := 0; len(c.kept) == 0 && i < 1000; i++ {
+		c.hall.turn()
+	}
+	response, body := q.ResponseKind(), c.kept[8:]
+	if q.IsFlexible() {
+		body = body[1:]
+	}
+	if err := response.ReadFrom(body); err != nil {
+		c.hall.t.Fatal(err)
+	}
+	return response
+}
+
+func exchange[R kmsg.Response](c *guest, q kmsg.Request) R {
+	return c.exchangeFrame(frameOf(q, q.Key()), q).(R)
+}
+
+func (c *guest) muted() bool { return c.attached.(*session).muted }
+
+func (h *hall) setQuota(entity, name string, kind quota.Kind, value float64) {
+	h.t.Helper()
+	r := exchange[*kmsg.AlterClientQuotasResponse](h.connect(), &kmsg.AlterClientQuotasRequest{
+		Entries: []kmsg.AlterClientQuotasRequestEntry{{
+			Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: entity, Name: &name}},
+			Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: kind.String(), Value: value}}}}})
+	if r.Entries[0].ErrorCode != 0 {
+		h.t.Fatalf("%+v", r)
+	}
+}
+
+func TestFetchQuotaCountsRecordsAndOutlivesTheConnection(t *testing.T) {
+	h := newHall(t, 1)
+	c := h.connect()
+	for range 20 {
+		c.receive(h.produce(9, 0))
+	}
+	h.settle()
+	h.setQuota(quota.User, "ANONYMOUS", quota.Fetch, 1000)
+	c.receive(h.fetch(0, 0))
+	c.receive(h.fetch(0, 0))
+	if h.settle(); !c.muted() || c.spliced < 1000 || c.spliced > 2000 {
+		t.Fatalf("muted: %v, after %d bytes", c.muted(), c.spliced)
+	}
+	again := h.connect()
+	r := again.exchangeFrame(h.fetch(0, 0), &kmsg.FetchRequest{Version: 13}).(*kmsg.FetchResponse)
+	if len(r.Topics) > 0 || int64(r.ThrottleMillis) < c.spliced-1000 {
+		t.Errorf("a new connection gets %+v", r)
+	}
+	h.loop.Turn(h.Now().Plus(kafka.Milliseconds(int64(r.ThrottleMillis))))
+	if c.muted() || again.muted() {
+		t.Error("muted for longer than the throttle time")
+	}
+}
+
+func TestRequestTimeIsMeasuredAndItsThrottleCapped(t *testing.T) {
+	h := newHall(t, 1)
+	h.setQuota(quota.ClientID, "hall", quota.RequestTime, 1)
+	clock := h.Now()
+	h.shard.world.ReadClock = func() kafka.Instant {
+		clock = clock.Plus(40 * time.Millisecond)
+		return clock
+	}
+	c := h.connect()
+	for _, want := range []int32{0, 1000} { // the credit is 100 ms, a request takes 80
+		r := exchange[*kmsg.ListOffsetsResponse](c, &kmsg.ListOffsetsRequest{Version: 2, ReplicaID: -1})
+		if r.ThrottleMillis != want || c.muted() != (want > 0) {
+			t.Errorf("throttled for %d ms, not %d; muted: %v", r.ThrottleMillis, want, c.muted())
+		}
+	}
+}
+
+func TestConnectionsOverTheRateOfTheirAddressAreClosed(t *testing.T) {
+	h := newHall(t, 1)
+	h.setQuota(quota.IP, "::ffff:127.0.0.1", quota.Connections, 1)
+	var all []*guest
+	for range 20 {
+		all = append(all, h.connect())
+	}
+	h.loop.Turn(h.Now().Plus(time.Second))
+	for i, c := range all {
+		if refused := i > 10; c.closed != refused || c.muted() != refused {
+			t.Errorf("connection %d: closed %v, muted %v", i, c.closed, c.muted())
+		}
+	}
+	if h.connect().muted() {
+		t.Error("refused connections were counted")
+	}
+}
+
+func TestConnectionsOverTheRateOfTheNodeWait(t *testing.T) {
+	const rate = config.MaxConnectionCreationRate
+	for _, name := range []string{rate, config.ListenerSetting("PLAINTEXT", rate)} {
+		h := newHall(t, 1, config.Entry{Name: name, Value: "1"})
+		var all []*guest
+		for range 30 {
+			all = append(all, h.connect())
+		}
+		h.loop.Turn(h.Now().Plus(5 * time.Second))
+		for i, c := range all { // the hall has used one of a burst of ten
+			if c.muted() != (i >= 9+5) || c.closed != (i > 9+10) {
+				t.Errorf("%s, connection %d: closed %v, muted %v", name, i, c.closed, c.muted())
+			}
+		}
+	}
+}
+
+func TestMutationQuotaMutesOldVersionsAndRefusesNewOnes(t *testing.T) {
+	h := newHall(t, 1)
+	h.setQuota(quota.ClientID, "hall", quota.Mutations, 5)
+	c := h.connect()
+	grown := exchange[*kmsg.CreatePartitionsResponse](c, &kmsg.CreatePartitionsRequest{Version: 2,
+		ValidateOnly: true, Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: hallTopic, Count: 101}}})
+	if grown.Topics[0].ErrorCode != 0 || grown.ThrottleMillis != 9000 || !c.muted() {
+		t.Errorf("100 partitions with a burst of 55: %+v", grown)
+	}
+	deleted := exchange[*kmsg.DeleteTopicsResponse](h.connect(),
+		&kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{hallTopic}})
+	if deleted.Topics[0].ErrorCode != int16(kafka.ErrThrottlingQuotaExceeded) ||
+		h.shard.image.Topic(hallTopic) == nil {
+		t.Errorf("a deletion over the quota: %+v", deleted)
+	}
+}
+
+func TestQuotasAllocateNothing(t *testing.T) {
+	l := newLoad(t, 13, config.FlushBackground)
+	for _, kind := range []quota.Kind{quota.Produce, quota.Fetch, quota.RequestTime} {
+		l.setQuota(quota.ClientID, "hall", kind, 1e12)
+	}
+	round := func() { l.produceRound(); l.fetchRound(3) }
+	for range 20 {
+		round()
+	}
+	if got := testing.AllocsPerRun(20, round); got > 0 {
+		t.Errorf("%v allocations in a round", got)
+	}
+}
+
+func TestOnlyWhoMayActAsANodeIsExempt(t *testing.T) {
+	for _, kind := range []quota.Kind{quota.Fetch, quota.RequestTime} {
+		h := newHall(t, 1, withAuthorizer()...)
+		value := map[quota.Kind]float64{quota.Fetch: 1, quota.RequestTime: 1e-6}[kind]
+		h.setQuota(quota.User, "ANONYMOUS", kind, value)
+		follower := &kmsg.FetchRequest{Version: 11, ReplicaID: 2, SessionEpoch: -1}
+		if exchange[*kmsg.FetchResponse](h.connect(), follower).ThrottleMillis != 0 {
+			t.Errorf("%v throttles a follower", kind)
+		}
+		exchange[*kmsg.CreateACLsResponse](h.connect(), &kmsg.CreateACLsRequest{Version: 3,
+			Creations: []kmsg.CreateACLsRequestCreation{{ResourceType: kmsg.ACLResourceTypeCluster,
+				ResourceName: "kafka-cluster", ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
+				Principal: "User:*", Host: "*", Operation: kmsg.ACLOperationClusterAction,
+				PermissionType: kmsg.ACLPermissionTypeDeny}}})
+		if exchange[*kmsg.FetchResponse](h.connect(), follower).ThrottleMillis == 0 {
+			t.Errorf("%v does not throttle a client that poses as a follower", kind)
+		}
+	}
+}

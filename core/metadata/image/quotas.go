@@ -1,0 +1,29 @@
+package image
+
+import (
+	"iter"
+
+	"odradek/core/metadata/record"
+)
+
+// Quotas yields the client quotas, those of one entity after one another. A quota that has not
+// changed is the same pointer in later images.
+func (i *Image) Quotas() iter.Seq[*record.ClientQuotaRecord] {
+	return func(yield func(*record.ClientQuotaRecord) bool) {
+		for _, entry := range i.access.from(accessKey{kind: record.KeyClientQuota}) {
+			if quota, is := entry.(*record.ClientQuotaRecord); !is || !yield(quota) {
+				return
+			}
+		}
+	}
+}
+
+// Quota returns the quota that a record would replace or remove, or nil.
+func (i *Image) Quota(r *record.ClientQuotaRecord) *record.ClientQuotaRecord {
+	entry, _ := i.access.get(accessKey{record.KeyClientQuota, quotaName(r)})
+	quota, _ := entry.(*record.ClientQuotaRecord)
+	return quota
+}
+
+// SharesAccess reports, in constant time, that no record of Access was applied between two images.
+func (i *Image) SharesAccess(other *Image) bool { return i.access.root == other.access.root }

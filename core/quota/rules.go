@@ -1,0 +1,144 @@
+package quota
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"iter"
+	//tidy:allow banned-import it only parses and prints addresses
+	"net/netip"
+	"strings"
+
+	"odradek/core/metadata/record"
+)
+
+// The types of entities that have quotas.
+const (
+	User     = "user"
+	ClientID = "client-id"
+	IP       = "ip"
+)
+
+// Rules are the configured quotas. They never change; the zero value has none.
+type Rules struct {
+	rates map[rule]Rate
+	has   [Kinds]bool
+}
+
+// rule is an entity and a kind. The subject is a user, or for Connections an address.
+type rule struct {
+	kind            Kind
+	subject, client pattern
+}
+
+// pattern is one part of an entity: absent, the default, or a name.
+type pattern struct {
+	present, named bool
+	name           string
+}
+
+// Limit is the quota that applies to a client. It never changes, so shards may share it.
+type Limit struct {
+	Key
+	Rate Rate
+}
+
+// Key names a bucket: all clients with the same key share one quota.
+type Key struct {
+	Kind Kind
+	// Subject is a user, an address or a listener, depending on Kind. Subject and Client are empty
+	// where the quota does not tell clients apart by them.
+	Subject, Client string
+	// perClient tells the empty client id from none.
+	perClient bool
+}
+
+// NewRules indexes the quotas of the metadata. It skips those that it does not understand: another
+// broker may have written them.
+func NewRules(records iter.Seq[*record.ClientQuotaRecord]) Rules {
+	rules := Rules{rates: map[rule]Rate{}}
+	for entry := range records {
+		r, known := ruleOf(entry)
+		if rate, valid := RateOf(entry.Value); known && valid {
+			rules.rates[r], rules.has[r.kind] = rate, true
+		}
+	}
+	return rules
+}
+
+func ruleOf(entry *record.ClientQuotaRecord) (r rule, ok bool) {
+	r.kind, ok = ParseKind(entry.Name)
+	for _, part := range entry.Entity {
+		p := pattern{present: true}
+		if part.Name != nil {
+			p.named, p.name = true, *part.Name
+		}
+		switch byAddress := r.kind == Connections; {
+		case part.Type == IP && byAddress:
+			p.name, _ = Address(p.name)
+			r.subject = p
+		case part.Type == User && !byAddress:
+			r.subject = p
+		case part.Type == ClientID && !byAddress:
+			r.client = p
+		default:
+			return r, false
+		}
+	}
+	return r, ok && len(entry.Entity) > 0
+}
+
+// Address returns the canonical form of an IP address. Other text is returned as it is, with ok
+// false.
+func Address(text string) (canonical string, ok bool) {
+	address, err := netip.ParseAddr(text)
+	if err != nil {
+		return text, false
+	}
+	return address.Unmap().WithZone("").String(), true
+}
+
+// Has reports whether anybody has a quota of a kind.
+func (r *Rules) Has(kind Kind) bool { return r.has[kind] }
+
+// Find returns the quota of a user and client id, or for Connections of an address; nil if there is
+// none. The most specific rule wins: a name before the default before none, the user first.
+func (r *Rules) Find(kind Kind, subject, client string) *Limit {
+	if !r.has[kind] {
+		return nil
+	}
+	if kind == Connections {
+		subject, _ = Address(subject)
+	}
+	for _, s := range patterns(subject) {
+		for _, c := range patterns(client) {
+			rate, found := r.rates[rule{kind, s, c}]
+			if rate == Unlimited {
+				return nil
+			}
+			if found {
+				return &Limit{Key{kind, s.key(subject), c.key(client), c.present}, rate}
+			}
+		}
+	}
+	return nil
+}
+
+// patterns are those that match a name, the most specific first.
+func patterns(name string) [3]pattern {
+	return [3]pattern{{present: true, named: true, name: name}, {present: true}, {}}
+}
+
+// nameBytesMax is how much of a name a Key keeps: a client id may have 32 KB.
+const nameBytesMax = 128
+
+// key is what a Key has for a name that matches the pattern. A long name ends in its hash.
+func (p pattern) key(name string) string {
+	if !p.present {
+		return ""
+	}
+	if len(name) <= nameBytesMax {
+		return strings.Clone(name)
+	}
+	sum := sha256.Sum256([]byte(name))
+	return name[:nameBytesMax] + hex.EncodeToString(sum[:16])
+}

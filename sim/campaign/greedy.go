@@ -1,0 +1,190 @@
+package campaign
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/quota"
+	"odradek/core/task"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// floodPerConnection is how much quota each connection of a greedy client asks for at once.
+	floodPerConnection = time.Second
+	// floodSlack is by how much each connection may be ahead of the quota: two requests, what its
+	// shard has not reported, and as much again for reports that are on their way.
+	floodSlack = 2*floodCostMax + 2*quota.ReportCostMax
+	// floodLate is by how much a healed broker may be behind the quota.
+	floodLate = 3 * time.Second
+)
+
+// greedy is a client that sets a quota for a new client id, and floods a broker under that id over
+// several connections, ignoring throttle times. The broker must hold it to the quota, and must not
+// hold it below. All other clients complain if they are throttled: see client.Options.Unthrottled.
+type greedy struct {
+	*actor
+	floods int
+}
+
+func newGreedy(a *actor) role { return &greedy{actor: a} }
+
+// finish floods a healed broker, for which the bounds are tight.
+func (g *greedy) finish(t *task.Task) {
+	op := chance.New(g.run.shape.seed, "the last flood")
+	g.step(t, &op)
+}
+
+// isGreedys reports whether a record is a quota that the greedy client has set.
+func isGreedys(entry record.Record) bool {
+	r, is := entry.(*record.ClientQuotaRecord)
+	return is && isGreedyID(r.Entity[0].Name)
+}
+
+func isGreedyID(id *string) bool { return id != nil && strings.HasPrefix(*id, "greedy-") }
+
+// flood is one operation of a greedy client.
+type flood struct {
+	*greedy
+	load   floodLoad
+	entity []kmsg.AlterClientQuotasRequestEntryEntity
+	// admin alters the quota, conns are throttled by it.
+	admin *client.Conn
+	conns []*client.Conn
+	// used is the cost of all that was answered since began.
+	began kafka.Instant
+	used  time.Duration
+	// told is set once an answer had a throttle time.
+	told bool
+}
+
+func (g *greedy) step(t *task.Task, op *chance.Stream) {
+	g.floods++
+	id, loads := fmt.Sprint(g.name, "-", g.floods), floodLoads()
+	f := &flood{greedy: g, load: loads[op.Below(uint64(len(loads)))],
+		entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: quota.ClientID, Name: &id}}}
+	if op.OneIn(2) {
+		f.entity = append(f.entity, kmsg.AlterClientQuotasRequestEntryEntity{Type: quota.User})
+	}
+	to, options := g.drawBroker(op), g.options()
+	for range 3 + op.Below(3) {
+		conn, err := client.Dial(t, options, to, t.Now().Plus(client.DialPatience))
+		if err != nil {
+			return
+		}
+		defer conn.Close()
+		if _, answer := conn.Call(t, kmsg.NewPtrApiVersionsRequest()); answer == nil {
+			return
+		}
+		f.conns = append(f.conns, conn)
+		options.ClientID, options.Unthrottled = id, false
+	}
+	// The oldest connection: if it answers, all lead to the same process.
+	f.admin, f.conns = f.conns[0], f.conns[1:]
+	set := kmsg.AlterClientQuotasRequestEntryOp{Key: f.load.kind.String(), Value: f.load.value}
+	if f.alter(t, set) && f.exceed(t) && f.lift(t, op) && g.run.shape.nodes == 1 {
+		f.mutate(t)
+	}
+}
+
+// alter changes a quota, and reports whether the broker has applied that.
+func (f *flood) alter(t *task.Task, op kmsg.AlterClientQuotasRequestEntryOp) bool {
+	_, response := f.admin.Call(t, &kmsg.AlterClientQuotasRequest{Version: 1,
+		Entries: []kmsg.AlterClientQuotasRequestEntry{
+			{Entity: f.entity, Ops: []kmsg.AlterClientQuotasRequestEntryOp{op}}}})
+	if response == nil || isTransient(response) {
+		return false
+	}
+	entries := response.(*kmsg.AlterClientQuotasResponse).Entries
+	if len(entries) != 1 || entries[0].ErrorCode != 0 {
+		f.complain("a quota is refused: %+v", entries)
+		return false
+	}
+	return true
+}
+
+// exceed uses up the credit of a new client over one connection, then floods over all.
+func (f *flood) exceed(t *task.Task) bool {
+	f.began = t.Now()
+	if !f.send(t, f.conns[:1], f.load.credit) {
+		return false
+	}
+	t.Sleep(quota.ReportCostMax)
+	began, before := t.Now(), f.used
+	if !f.send(t, f.conns, floodPerConnection) {
+		return false
+	}
+	if took := t.Now().Since(began); f.admin.Sound() && took > f.used-before+floodLate {
+		f.complain("%v of %v take %v", f.used-before, f.load.kind, took)
+	}
+	if f.admin.Sound() && !f.told && f.used > t.Now().Since(f.began)+f.load.credit {
+		f.complain("a client over its %v is told no throttle time", f.load.kind)
+	}
+	return true
+}
+
+// send pipelines requests of about a cost over each connection, and checks after each answer that
+// the quota holds.
+func (f *flood) send(t *task.Task, conns []*client.Conn, cost time.Duration) bool {
+	var calls []*client.Call
+	for i := range len(conns) * int(cost/floodCost) {
+		calls = append(calls, conns[i%len(conns)].Send(f.load.request(floodCost), true))
+	}
+	for i, call := range calls {
+		response := conns[i%len(conns)].Answer(t, call, 0)
+		if response == nil {
+			return false
+		}
+		f.used += f.load.cost(call.Request, response)
+		f.told = f.told || client.ThrottleOf(response) > 0
+		took, count := t.Now().Since(f.began), time.Duration(len(f.conns))
+		allowed := took + f.load.credit
+		if !f.admin.Sound() {
+			allowed *= count // a stalled shard learns late what the others have used
+		}
+		if f.used > allowed+count*floodSlack {
+			f.complain("a client gets %v of its %v in %v, over %d connections", f.used, f.load.kind,
+				took, len(f.conns))
+			return false
+		}
+	}
+	return true
+}
+
+// lift has a connection muted for long, and removes or raises its quota: it must be served again.
+func (f *flood) lift(t *task.Task, op *chance.Stream) bool {
+	if _, response := f.conns[0].Call(t, f.load.request(5*floodLate)); response == nil {
+		return false
+	}
+	if !f.alter(t, kmsg.AlterClientQuotasRequestEntryOp{Key: f.load.kind.String(),
+		Value: 1000 * f.load.value, Remove: op.OneIn(2)}) {
+		return false
+	}
+	lifted := t.Now()
+	_, response := f.conns[0].Call(t, kmsg.NewPtrApiVersionsRequest())
+	if took := t.Now().Since(lifted); response != nil && f.admin.Sound() && took > floodLate {
+		f.complain("a connection stays muted for %v after its %v was lifted", took, f.load.kind)
+	}
+	return response != nil
+}
+
+// mutate validates the creation of two topics, of which the first exceeds the quota.
+func (f *flood) mutate(t *task.Task) {
+	if !f.alter(t, kmsg.AlterClientQuotasRequestEntryOp{Key: quota.Mutations.String(), Value: 1}) {
+		return
+	}
+	_, response := f.conns[0].Call(t, &kmsg.CreateTopicsRequest{Version: 7, ValidateOnly: true,
+		TimeoutMillis: 1000, Topics: []kmsg.CreateTopicsRequestTopic{
+			{Topic: floodTopic, NumPartitions: 13, ReplicationFactor: 1},
+			{Topic: floodTopic + "-2", NumPartitions: 1, ReplicationFactor: 1}}})
+	if r, ok := response.(*kmsg.CreateTopicsResponse); ok && (r.Topics[0].ErrorCode != 0 ||
+		r.Topics[1].ErrorCode != int16(kafka.ErrThrottlingQuotaExceeded) || r.ThrottleMillis != 2000) {
+		f.complain("13 and 1 partitions, with a quota of 11, are answered with %+v", r)
+	}
+}
