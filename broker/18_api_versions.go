@@ -38,6 +38,9 @@ func (s *Shard) apiVersions(_ *task.Task, q *request,
 		response.ErrorCode = int16(kafka.ErrRebootstrapRequired)
 		return response
 	}
+	if l := q.session.login; l != nil {
+		l.versionRequests = 0 // the handshake is next
+	}
 	response.ApiKeys = servedKeys(q.session.peers)
 	s.addFeatures(response, body.Version)
 	return response

@@ -1,34 +1,59 @@
 package broker
 
 import (
+	"slices"
+
 	"odradek/core/kafka"
+	"odradek/core/sasl"
 	"odradek/core/task"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// DescribeUserScramCredentials (key 50) lists the users who can log in by SCRAM: there are
-// none. Those who are asked for by name are RESOURCE_NOT_FOUND, each once. Source: KIP-554.
+// DescribeUserScramCredentials (key 50) lists the mechanisms of the users who are named, each once,
+// or of all users. Salts and keys are never told. Source: KIP-554.
 func (s *Shard) describeUserSCRAMCredentials(_ *task.Task, _ *request,
 	body *kmsg.DescribeUserSCRAMCredentialsRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()
 	response.ErrorMessage = new(string) // empty, as Kafka's is
-	places := map[string]int{}
+	var users []string
+	times := map[string]int{}
 	for _, user := range body.Users {
-		if place, again := places[user.Name]; again {
-			result := &response.Results[place]
-			result.ErrorCode = int16(kafka.ErrDuplicateResource)
-			result.ErrorMessage = kmsg.StringPtr("Cannot describe SCRAM credentials for the same" +
-				" user twice in a single request: " + user.Name)
-			continue
+		if times[user.Name]++; times[user.Name] == 1 {
+			users = append(users, user.Name)
 		}
-		places[user.Name] = len(response.Results)
-		result := kmsg.NewDescribeUserSCRAMCredentialsResponseResult()
-		result.User = user.Name
-		result.ErrorCode = int16(kafka.ErrResourceNotFound)
-		result.ErrorMessage = kmsg.StringPtr(
-			"Attempt to describe a user credential that does not exist: " + user.Name)
-		response.Results = append(response.Results, result)
+	}
+	if len(users) == 0 {
+		for credential := range s.image.Credentials() {
+			users = append(users, credential.Name)
+		}
+		slices.Sort(users)
+	}
+	for _, user := range slices.Compact(users) {
+		response.Results = append(response.Results, s.describeUser(user, times[user] > 1))
 	}
 	return response
+}
+
+func (s *Shard) describeUser(user string,
+	twice bool) kmsg.DescribeUserSCRAMCredentialsResponseResult {
+	result := kmsg.DescribeUserSCRAMCredentialsResponseResult{User: user, ErrorMessage: new(string)}
+	if twice {
+		result.ErrorCode = int16(kafka.ErrDuplicateResource)
+		*result.ErrorMessage = "Cannot describe SCRAM credentials for the same user twice in a single" +
+			" request: " + user
+		return result
+	}
+	for _, mechanism := range []sasl.SCRAM{sasl.SHA256, sasl.SHA512} {
+		if c := s.image.Credential(user, int8(mechanism)); c != nil {
+			result.CredentialInfos = append(result.CredentialInfos,
+				kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo{Mechanism: c.Mechanism,
+					Iterations: c.Iterations})
+		}
+	}
+	if len(result.CredentialInfos) == 0 {
+		result.ErrorCode = int16(kafka.ErrResourceNotFound)
+		*result.ErrorMessage = "Attempt to describe a user credential that does not exist: " + user
+	}
+	return result
 }

@@ -211,7 +211,7 @@ func (c *activeController) takeOffice(t *task.Task) error {
 	}
 	c.log.awaitCommitted(t)
 	c.image = c.loader.image
-	return c.propose(t, controller.Bootstrap(c.image, c.shard.node.NodeID))
+	return c.propose(t, controller.Bootstrap(c.image, c.shard.node.NodeID, c.shard.firstUsers...))
 }
 
 // register makes this node the active controller, which registers it as a broker, and has

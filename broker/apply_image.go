@@ -84,7 +84,9 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 			s.openTopic(t, next, change.New)
 		}
 	}
+	before := s.image
 	s.image, s.leaving = next, nil
+	s.reviewLogins(before)
 	s.topicVersions.note(next.Provenance().LastOffset, changes.Topics)
 	var deleted []string
 	for _, change := range changes.Topics {

@@ -9,6 +9,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+	"odradek/core/sasl"
 	"odradek/core/task"
 )
 
@@ -21,6 +23,10 @@ type Config struct {
 	// Lost are nodes that have ended for good and had a vote in the quorum. Where a majority is lost
 	// nobody can take their votes, so a node that has survived starts without them, once.
 	Lost []kafka.BrokerID
+	// FirstUsers are those with whom the cluster begins, if this node writes its first metadata.
+	FirstUsers []*record.UserScramCredentialRecord
+	// SigningKeys verify the bearer tokens of OAUTHBEARER.
+	SigningKeys sasl.KeySource
 	// Journal sizes the journals; the zero value has the defaults.
 	Journal journal.Options
 	// SegmentsOpen is how many segments a shard keeps open, beside those that it has to; 0 is any
@@ -69,7 +75,7 @@ func Boot(w *env.World, c Config) *Shard {
 		return nil
 	}
 	s := newShard(w, &node)
-	s.static = c.Static
+	s.static, s.firstUsers, s.logins.keys = c.Static, c.FirstUsers, c.SigningKeys
 	s.initQuotas()
 	s.journalOptions, s.segmentsOpen, s.tell, s.lost = c.Journal, c.SegmentsOpen, c.Tell, c.Lost
 	if s.index() == 0 {

@@ -201,7 +201,7 @@ func (s *Shard) takeOffice(t *task.Task, epoch kafka.LeaderEpoch, begun kafka.Of
 		err = c.foundQuorum(t)
 	}
 	if err == nil {
-		err = c.propose(t, controller.Bootstrap(c.image, s.node.NodeID))
+		err = c.propose(t, controller.Bootstrap(c.image, s.node.NodeID, s.firstUsers...))
 	}
 	c.end()
 	if err == nil {

@@ -1,15 +1,40 @@
 package broker
 
 import (
+	"errors"
+	"fmt"
+
 	"odradek/broker/peer"
 	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/core/sasl"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // newPeer makes a client of another node's listener. It is secured as this node's own listener of
 // that name is.
 func (s *Shard) newPeer(listener string, address env.Address, clientID string) *peer.Peer {
 	p := peer.New(s.world, address, clientID)
+	login := s.node.Cluster.BrokerLogin
+	if listener == s.node.Cluster.Controllers.Name {
+		login = s.node.Cluster.ControllerLogin
+	}
+	if login != nil {
+		p.LogIn = s.logInAt(address, *login)
+	}
 	return p
+}
+
+// logInAt logs this node in at another one. A refusal is logged: only a person can mend it.
+func (s *Shard) logInAt(address env.Address, as config.Login) peer.LogIn {
+	return func(ask func(kmsg.Request) (kmsg.Response, error)) (int64, error) {
+		sessionMs, err := sasl.Client{Login: as, Nonce: sasl.Nonce(s.logins.nonces), Ask: ask}.LogIn()
+		if errors.Is(err, sasl.ErrRefused) {
+			s.reportLogin(fmt.Errorf("this node cannot log in at %s: %w", address, err))
+		}
+		return sessionMs, err
+	}
 }
 
 // newControllerPeer makes a client of another node's listener for controllers.

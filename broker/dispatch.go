@@ -7,6 +7,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/quota"
 	"odradek/core/task"
 	"odradek/core/wire"
@@ -20,6 +21,8 @@ type door struct {
 	listener string
 	// peers: it is for other nodes of the cluster, who are let in before clients are.
 	peers bool
+	// sasl is nil where nobody has to log in.
+	sasl *config.SASL
 }
 
 // Opened implements env.Door.
@@ -28,6 +31,9 @@ func (d *door) Opened(c env.Conn) {
 		broker: kafka.NoBroker,
 		caller: &kafka.Caller{Principal: kafka.Anonymous(), Host: hostOf(c.Remote()),
 			Listener: d.listener}}
+	if d.sasl != nil {
+		s.requireLogin(d.sasl)
+	}
 	c.Attach(s)
 	d.shard.sessions.add(s)
 	s.limitConnectionRate()
@@ -69,13 +75,18 @@ type heldRequest struct {
 }
 
 func (s *session) receive(frame *env.Frame) {
+	if s.login != nil && s.login.state == exchangingBare {
+		s.receiveBare(frame)
+		return
+	}
 	request := heldRequest{frame: frame}
 	var err error
 	request.header, request.body, err = wire.ParseRequestHeader(frame.Payload)
 	header := &request.header
 	if errors.Is(err, wire.ErrUnsupportedVersion) && header.Key == wire.KeyAPIVersions {
-		request.unsupported = true
-	} else if err != nil {
+		request.unsupported, err = true, nil
+	}
+	if err != nil || s.login != nil && !s.admits(header.Key) {
 		// An answer in a layout that the client doesn't expect would only
 		// confuse it: Kafka hangs up, too.
 		frame.Release()

@@ -48,17 +48,14 @@ func handlers() map[int16]handler {
 		handles((*Shard).describeConfigs),
 		handles((*Shard).alterReplicaLogDirs),
 		handles((*Shard).describeLogDirs),
-		handles((*Shard).createDelegationToken),
-		handles((*Shard).renewDelegationToken),
-		handles((*Shard).expireDelegationToken),
-		handles((*Shard).describeDelegationToken),
+		handles((*Shard).saslHandshake),
+		handles((*Shard).saslAuthenticate),
 		handles((*Shard).deleteGroups),
 		handles((*Shard).listPartitionReassignments),
 		handles((*Shard).offsetDelete),
 		handles((*Shard).describeClientQuotas),
 		handles((*Shard).alterClientQuotas),
 		handles((*Shard).describeUserSCRAMCredentials),
-		handles((*Shard).alterUserSCRAMCredentials),
 		handles((*Shard).describeQuorum),
 		handles((*Shard).describeCluster),
 		handles((*Shard).describeProducers),
@@ -87,6 +84,9 @@ func handlers() map[int16]handler {
 	for _, key := range []int16{wire.KeyAlterPartition, wire.KeyBrokerRegistration,
 		wire.KeyBrokerHeartbeat, wire.KeyAllocateProducerIDs} {
 		table[key] = (*Shard).atController
+	}
+	for key := wire.KeyCreateDelegationToken; key <= wire.KeyDescribeDelegationToken; key++ {
+		table[key] = (*Shard).delegationTokens
 	}
 	return table
 }

@@ -82,6 +82,9 @@ func (s *Shard) listenWith(address string, d *door) (port uint16, err error) {
 		SendBufferBytes:    s.node.SocketSendBufferBytes,
 		ReceiveBufferBytes: s.node.SocketReceiveBufferBytes,
 	}
+	if d.sasl = s.node.Listener(d.listener).SASL; d.sasl != nil {
+		options.InitialFrameBytesMax = d.sasl.ReceiveBytesMax
+	}
 	l, err := s.world.Network.Listen(env.Address(address), options, d)
 	if err != nil {
 		return 0, err

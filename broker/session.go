@@ -30,6 +30,8 @@ type session struct {
 	// caller is the client, as of the last request. Who has one keeps it: what changes,
 	// changes in a copy.
 	caller *kafka.Caller
+	// login is nil unless the listener has SASL.
+	login *login
 	// slots is a ring of the requests that are not answered, in order. Its
 	// length is a power of two.
 	slots []slot
@@ -255,6 +257,9 @@ func (s *session) proceed() {
 // go; what is appended goes on to be acknowledged to nobody.
 func (s *session) close() {
 	s.closed = true
+	if s.login != nil {
+		s.login.deadline.Stop()
+	}
 	s.dropKept()
 	for _, f := range s.waiting {
 		f.timeIsOver()

@@ -16,6 +16,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
 	"odradek/core/task"
 )
 
@@ -39,6 +40,9 @@ type Shard struct {
 	node  *config.Node
 	// static is what the node was started with.
 	static *config.Static
+	// firstUsers is Config.FirstUsers.
+	firstUsers []*record.UserScramCredentialRecord
+	logins     logins
 
 	// image is the cluster's metadata as this shard has applied them: the
 	// partitions it owns are open.
@@ -192,6 +196,7 @@ func newShard(w *env.World, node *config.Node) *Shard {
 		memberIDs:        w.Random.Fork("member ids"),
 		topicIDs:         w.Random.Fork("topic ids"),
 		sessionIDs:       w.Random.Fork("fetch session ids"),
+		logins:           logins{nonces: w.Random.Fork("nonces")},
 		codecs:           new(batch.Codecs),
 	}
 	s.produceSweep = w.Loop.NewTimer(s.sweepProduces)

@@ -48,28 +48,33 @@ func Features() []record.Feature {
 // group.version is also missing in one that is older than the consumer protocol here, and in one of
 // Apache Kafka's where the protocol was not in use; this broker serves it all the same. So it is
 // with transaction.version, unless there are brokers beside this one that do not have it yet.
-func Bootstrap(img *image.Image, self kafka.BrokerID) []record.Record {
-	var features []record.Record
+// Only a new log gets the first users: one who was deleted must not come back.
+func Bootstrap(img *image.Image, self kafka.BrokerID,
+	firstUsers ...*record.UserScramCredentialRecord) []record.Record {
+	var missing []record.Record
 	level, ok := img.Feature(MetadataVersionFeature)
 	if !ok {
 		level = MetadataVersionMax
-		features = append(features,
+		missing = append(missing,
 			&record.FeatureLevelRecord{Name: MetadataVersionFeature, Level: level})
+		for _, user := range firstUsers {
+			missing = append(missing, user)
+		}
 	}
 	if _, ok := img.Feature(GroupVersionFeature); !ok && level >= metadataVersionKafka4 {
-		features = append(features,
+		missing = append(missing,
 			&record.FeatureLevelRecord{Name: GroupVersionFeature, Level: GroupVersionMax})
 	}
 	if _, ok := img.Feature(TransactionVersionFeature); !ok && level >= transactionVersionFrom &&
 		othersHave(img, self, TransactionVersionFeature) {
-		features = append(features,
+		missing = append(missing,
 			&record.FeatureLevelRecord{Name: TransactionVersionFeature, Level: TransactionVersionMax})
 	}
-	if len(features) == 0 {
+	if len(missing) == 0 {
 		return nil
 	}
 	name := "Bootstrap records"
-	records := append([]record.Record{&record.BeginTransactionRecord{Name: &name}}, features...)
+	records := append([]record.Record{&record.BeginTransactionRecord{Name: &name}}, missing...)
 	return append(records, &record.EndTransactionRecord{})
 }
 

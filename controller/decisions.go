@@ -25,7 +25,7 @@ type Decision struct {
 // asked by brokers only, the others by clients.
 func Decisions() []Decision {
 	createACLs, deleteACLs := aclDecisions()
-	return []Decision{createACLs, deleteACLs,
+	return append(credentialDecisions(), []Decision{createACLs, deleteACLs,
 		decides(CreateTopics, func(r *kmsg.CreateTopicsResponse, each func(*int16)) {
 			for i := range r.Topics {
 				each(&r.Topics[i].ErrorCode)
@@ -74,6 +74,25 @@ func Decisions() []Decision {
 			each(&r.ErrorCode)
 		}),
 		decides(AllocateProducerIDs, func(r *kmsg.AllocateProducerIDsResponse, each func(*int16)) {
+			each(&r.ErrorCode)
+		}),
+	}...)
+}
+
+func credentialDecisions() []Decision {
+	return []Decision{
+		decides(AlterCredentials, func(r *kmsg.AlterUserSCRAMCredentialsResponse, each func(*int16)) {
+			for i := range r.Results {
+				each(&r.Results[i].ErrorCode)
+			}
+		}),
+		decides(CreateToken, func(r *kmsg.CreateDelegationTokenResponse, each func(*int16)) {
+			each(&r.ErrorCode)
+		}),
+		decides(RenewToken, func(r *kmsg.RenewDelegationTokenResponse, each func(*int16)) {
+			each(&r.ErrorCode)
+		}),
+		decides(ExpireToken, func(r *kmsg.ExpireDelegationTokenResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),
 	}

@@ -31,12 +31,15 @@ var ErrGone = errors.New("the other node does not answer")
 
 // Peer is another node, at an address. It belongs to the shard that made it.
 type Peer struct {
+	// LogIn, if set, is called for each connection, and again before its session ends.
+	LogIn LogIn
+
 	world     *env.World
 	address   env.Address
 	formatter *kmsg.RequestFormatter
 	// conn is nil before the first request, and after the connection has ended.
 	conn *connection
-	// dialing is set while a task makes the connection, dialed tells others that it has ended.
+	// dialing is set while a task connects or logs in, dialed tells others that it has ended.
 	dialing bool
 	dialed  task.Signal
 }
@@ -84,7 +87,7 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 			return nil, err
 		}
 	}
-	if p.conn != nil {
+	if p.conn != nil && t.Now() < p.conn.renewAt {
 		return p.conn, nil
 	}
 	p.dialing = true
@@ -92,6 +95,9 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 		p.dialing = false
 		p.dialed.Broadcast()
 	}()
+	if c := p.conn; c != nil {
+		return c, p.logIn(t, c, deadline)
+	}
 	options := env.Options{FrameBytesMax: answerBytesMax, UnsentBytesMax: unsentBytesMax}
 	for patience := dialPatience; ; patience *= 2 {
 		c := &connection{peer: p}
@@ -104,7 +110,7 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 			return nil, err
 		}
 		c.conn, p.conn = conn, c
-		return c, nil
+		return c, p.logIn(t, c, deadline)
 	}
 }
 
@@ -115,6 +121,8 @@ type connection struct {
 	frame   []byte
 	next    int32
 	pending []*call
+	// renewAt is from when on it has to log in again before it sends.
+	renewAt kafka.Instant
 }
 
 // call is a request, and the answer to come.

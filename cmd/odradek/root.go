@@ -39,6 +39,7 @@ against any Kafka-compatible broker.`,
 	)
 	group(root,
 		inGroup(groupBroker, serveCommand(c)),
+		inGroup(groupBroker, usersCommand(c)),
 		inGroup(groupRecords, topicsCommand(c)),
 		inGroup(groupRecords, produceCommand(c)),
 		inGroup(groupRecords, consumeCommand(c)),

@@ -78,6 +78,12 @@ func runNode(ctx context.Context, c *console, o *serveOptions, static *config.St
 	}
 	r.settings = broker.Config{Static: static, ClusterID: o.clusterID, Ready: r.ready, Tell: tell,
 		Lost: lost, SegmentsOpen: int(max(2*quarter/int64(node.Shards), 1))}
+	if r.settings.FirstUsers, err = readFirstUsers(node.LogDir); err == nil {
+		r.settings.SigningKeys, err = watchSigningKeys(ctx, &node, tell)
+	}
+	if err != nil {
+		return errors.Join(err, directory.Close())
+	}
 	if err := takeLinkedStarts(node.LogDir); err != nil {
 		return errors.Join(fmt.Errorf("linked partitions: %w", err), directory.Close())
 	}

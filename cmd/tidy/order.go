@@ -24,7 +24,7 @@ const importOrder = `
 		< replica, core/metadata/record, core/metadata/config;
 
 	core/metadata/record, core/metadata/config
-		< core/metadata/image, controller/raft, core/quota
+		< core/metadata/image, core/quota, core/sasl, controller/raft
 		< controller;
 
 	replica, controller < broker;
@@ -61,6 +61,8 @@ const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kerr, github.com/twmb/franz-go/pkg/kversion
 		< jepsen/live, cmd, tests;
+	github.com/twmb/franz-go/pkg/sasl < core/sasl, cmd, tests;
+	github.com/go-jose/go-jose/v4 < core/sasl, tests;
 	github.com/anishathalye/porcupine < jepsen/check;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
 		< sim, core/env/envtest, core/assert/golden, tests;

@@ -12,6 +12,8 @@ type Caller struct {
 	ClientID string
 	// Listener is the name of the listener that the connection came in by.
 	Listener string
+	// ByToken: the caller has logged in with a delegation token of the principal's.
+	ByToken bool
 }
 
 // Principal is an identity that access is granted to, as Kafka's KafkaPrincipal.
@@ -22,4 +24,13 @@ type Principal struct {
 }
 
 // Anonymous is the principal of a connection without authentication.
-func Anonymous() Principal { return Principal{"User", "ANONYMOUS"} }
+func Anonymous() Principal { return User("ANONYMOUS") }
+
+// UserType is the type of all principals that log in.
+const UserType = "User"
+
+// User is the principal of a user's name.
+func User(name string) Principal { return Principal{UserType, name} }
+
+// String is the principal as ACLs and records have it: User:alice.
+func (p Principal) String() string { return p.Type + ":" + p.Name }

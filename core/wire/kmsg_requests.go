@@ -19,6 +19,8 @@ var requests = [...]func() kmsg.Request{
 	KeySyncGroup:                    empty[kmsg.SyncGroupRequest],
 	KeyDescribeGroups:               empty[kmsg.DescribeGroupsRequest],
 	KeyListGroups:                   empty[kmsg.ListGroupsRequest],
+	KeySASLHandshake:                empty[kmsg.SASLHandshakeRequest],
+	KeySASLAuthenticate:             empty[kmsg.SASLAuthenticateRequest],
 	KeyAPIVersions:                  empty[kmsg.ApiVersionsRequest],
 	KeyCreateTopics:                 empty[kmsg.CreateTopicsRequest],
 	KeyDeleteTopics:                 empty[kmsg.DeleteTopicsRequest],

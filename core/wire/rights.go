@@ -42,7 +42,7 @@ func RightsOf(key int16) Rights {
 const (
 	omitted = "Lists leave out what the caller may not describe."
 	byType  = "One of these, by the type of each resource."
-	renewer = "The caller must be the token's owner, requester or renewer."
+	renewer = "The caller must be the token's owner or renewer."
 )
 
 // rights holds the row of key k at index k.
@@ -66,7 +66,7 @@ var rights = [...]Rights{
 	KeySyncGroup:      {Group: acl.Read},
 	KeyDescribeGroups: {Group: acl.Describe},
 	KeyListGroups:     {Group: acl.Describe, Instead: acl.Describe, Notes: omitted},
-	17:                {Open: true},
+	KeySASLHandshake:  {Open: true},
 	KeyAPIVersions:    {Open: true},
 	KeyCreateTopics: {Topic: acl.Create, Instead: acl.Create,
 		Notes: "The settings in the answer need DESCRIBE_CONFIGS on the topic."},
@@ -90,7 +90,7 @@ var rights = [...]Rights{
 		Topic: acl.AlterConfigs, Notes: byType},
 	KeyAlterReplicaLogDirs: {Cluster: acl.Alter},
 	KeyDescribeLogDirs:     {Cluster: acl.Describe},
-	36:                     {Open: true},
+	KeySASLAuthenticate:    {Open: true},
 	KeyCreatePartitions:    {Topic: acl.Alter},
 	KeyCreateDelegationToken: {Open: true,
 		Notes: "A token for another owner needs CREATE_TOKENS on that user."},

@@ -211,6 +211,12 @@ var shapes = [...]shape{
 	KeyCreatePartitions: {
 		structs(text(), fixed(4), orNull(structs(list(fixed(4))))), fixed(4), fixed(1),
 	},
+	KeySASLHandshake: {
+		text(),
+	},
+	KeySASLAuthenticate: {
+		blob(),
+	},
 	KeyCreateDelegationToken: {
 		since(3, text()), since(3, text()), structs(text(), text()), fixed(8),
 	},

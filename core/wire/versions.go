@@ -15,6 +15,7 @@ const (
 	KeySyncGroup                    int16 = 14
 	KeyDescribeGroups               int16 = 15
 	KeyListGroups                   int16 = 16
+	KeySASLHandshake                int16 = 17
 	KeyAPIVersions                  int16 = 18
 	KeyCreateTopics                 int16 = 19
 	KeyDeleteTopics                 int16 = 20
@@ -33,6 +34,7 @@ const (
 	KeyAlterConfigs                 int16 = 33
 	KeyAlterReplicaLogDirs          int16 = 34
 	KeyDescribeLogDirs              int16 = 35
+	KeySASLAuthenticate             int16 = 36
 	KeyCreatePartitions             int16 = 37
 	KeyCreateDelegationToken        int16 = 38
 	KeyRenewDelegationToken         int16 = 39
@@ -181,6 +183,10 @@ var apis = [...]API{
 		Name: "ListGroups", Min: 0, Max: 5, ServedFrom: 0, FlexibleFrom: 3,
 		Notes: "v4 by state (KIP-518), v5 by type (KIP-848).",
 	},
+	KeySASLHandshake: {
+		Name: "SaslHandshake", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 2, Negotiated: true,
+		Notes: "KIP-43; after v0 messages come without a header, after v1 in SaslAuthenticate.",
+	},
 	KeyAPIVersions: {
 		Name: "ApiVersions", Min: 0, Max: 5, ServedFrom: 0, FlexibleFrom: 3,
 		Notes: "v3 client's name and features (KIP-511, KIP-584), v4 features from level 0 " +
@@ -262,26 +268,29 @@ var apis = [...]API{
 		Notes: "v3 top-level error (KIP-784), v4 total and usable bytes (KIP-827), v5 " +
 			"cordoned directories (KIP-1066).",
 	},
+	KeySASLAuthenticate: {
+		Name: "SaslAuthenticate", Min: 0, Max: 2, ServedFrom: 0, FlexibleFrom: 2, Negotiated: true,
+		Notes: "KIP-152; v1 the session's lifetime (KIP-368).",
+	},
 	KeyCreatePartitions: {
 		Name: "CreatePartitions", Min: 0, Max: 3, ServedFrom: 0, FlexibleFrom: 2,
 		Notes: "v3 quota error (KIP-599).",
 	},
 	KeyCreateDelegationToken: {
 		Name: "CreateDelegationToken", Min: 1, Max: 3, ServedFrom: 1, FlexibleFrom: 2,
-		Notes: "KIP-48; v3 a token for somebody else (KIP-373). Refused: there is no " +
-			"authentication.",
+		Notes: "KIP-48; v3 a token for somebody else (KIP-373).",
 	},
 	KeyRenewDelegationToken: {
 		Name: "RenewDelegationToken", Min: 1, Max: 2, ServedFrom: 1, FlexibleFrom: 2,
-		Notes: "As CreateDelegationToken.",
+		Notes: "KIP-48.",
 	},
 	KeyExpireDelegationToken: {
 		Name: "ExpireDelegationToken", Min: 1, Max: 2, ServedFrom: 1, FlexibleFrom: 2,
-		Notes: "As CreateDelegationToken.",
+		Notes: "KIP-48.",
 	},
 	KeyDescribeDelegationToken: {
 		Name: "DescribeDelegationToken", Min: 1, Max: 3, ServedFrom: 1, FlexibleFrom: 2,
-		Notes: "As CreateDelegationToken.",
+		Notes: "KIP-48.",
 	},
 	KeyDeleteGroups: {
 		Name: "DeleteGroups", Min: 0, Max: 3, ServedFrom: 0, FlexibleFrom: 2,
@@ -318,11 +327,11 @@ var apis = [...]API{
 	},
 	KeyDescribeUserSCRAMCredentials: {
 		Name: "DescribeUserScramCredentials", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-554. There are none.",
+		Notes: "KIP-554.",
 	},
 	KeyAlterUserSCRAMCredentials: {
 		Name: "AlterUserScramCredentials", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-554. Refused: there is no authentication.",
+		Notes: "KIP-554.",
 	},
 	KeyVote: {
 		Name: "Vote", Min: 0, Max: 2, ServedFrom: 0, FlexibleFrom: 0, Peers: true,
@@ -379,11 +388,11 @@ var apis = [...]API{
 	},
 	KeyDescribeTransactions: {
 		Name: "DescribeTransactions", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-664. There are none.",
+		Notes: "KIP-664.",
 	},
 	KeyListTransactions: {
 		Name: "ListTransactions", Min: 0, Max: 2, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-664; v1 by duration (KIP-994), v2 by pattern (KIP-1152). There are none.",
+		Notes: "KIP-664; v1 by duration (KIP-994), v2 by pattern (KIP-1152).",
 	},
 	KeyAllocateProducerIDs: {
 		Name: "AllocateProducerIds", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0, Peers: true,

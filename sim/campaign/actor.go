@@ -105,6 +105,7 @@ func (a *actor) complainOfLoss(format string, args ...any) {
 // options are those of the actor's connections.
 func (a *actor) options() client.Options {
 	o := client.Options{World: a.world, ClientID: a.name, Stamp: a.run.record.stamp,
+		LoginAt:  a.run.loginAt,
 		Healed:   func() bool { return a.run.calm },
 		Complain: func(sentence string) { a.complain("%s", sentence) }}
 	o.Unthrottled = true

@@ -50,7 +50,7 @@ func newNode(r *Run, id kafka.BrokerID) (n *node, err error) {
 	n.Node, err = server.Add(r.world, server.Config{Misleading: misleading,
 		ID: id, Cluster: cluster, Joins: r.shape.joins,
 		Shards: r.shape.shards, Settings: r.shape.ownSources(id), Journal: r.shape.journal,
-		SegmentsOpen: r.shape.segmentsOpen, Boots: n.boots})
+		SegmentsOpen: r.shape.segmentsOpen, Boots: n.boots, Security: r.shape.security()})
 	if err != nil {
 		return nil, err
 	}

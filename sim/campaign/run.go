@@ -155,6 +155,9 @@ func (r *Run) addActors() {
 	add(r.shape.joiners, "joiner", newJoiner)
 	add(r.shape.transactors, "transactor", newTransactor)
 	add(r.shape.transformers, "transformer", newTransformer)
+	if r.shape.traits.secured {
+		add(2, "login", newLoginClient)
+	}
 	if r.shape.takeover != 0 {
 		r.addActor("taken-reader", newTakenReader)
 	}

@@ -163,6 +163,9 @@ func (s *shape) String() string {
 	if s.takeover != 0 {
 		text += "; in the beginning Kafka has had the directory"
 	}
+	if s.traits.secured {
+		text += "; secured"
+	}
 	if s.followed {
 		text += "; a follower"
 	}

@@ -32,6 +32,8 @@ type traits struct {
 	keepsTopics bool
 	// changesDefaults: settings of all brokers and of one are changed; see defaults.go.
 	changesDefaults bool
+	// secured: there is a listener with SASL. nodesLogIn: between nodes, too. See secured.go.
+	secured, nodesLogIn bool
 }
 
 // traitsEvery is how many operations of an admin there are for each that its traits bring.
@@ -55,6 +57,9 @@ func (s *shape) drawTraits() {
 		throttles:       s.examiners == 0 && has("applies throttles", 16),
 		keepsTopics:     !several && has("keeps topics", 16),
 		changesDefaults: !several && !s.forgets() && s.examiners == 0 && has("defaults", 8)}
+	// The model knows no security, and what Kafka has left has users of its own.
+	s.traits.secured = s.examiners == 0 && s.takeover == 0 && !s.bitRot && has("secured", 6)
+	s.traits.nodesLogIn = s.traits.secured && several && has("nodes log in", 2)
 	if s.traits.keepsTopics {
 		s.settings = append(s.settings, config.Entry{Name: config.DeleteTopicEnable, Value: "false"})
 	}
@@ -77,6 +82,9 @@ func rackOf(number int) string { return fmt.Sprint("rack-", number%racks) }
 // ownSources are the settings of one broker.
 func (s *shape) ownSources(id kafka.BrokerID) config.Sources {
 	all := s.sources()
+	if s.traits.secured {
+		all.Flags = append(all.Flags, s.securedSettings()...)
+	}
 	if s.traits.hasRacks {
 		all.Flags = append(all.Flags, config.Entry{Name: config.BrokerRack, Value: rackOf(int(id))})
 	}

@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/task"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -35,6 +36,8 @@ type Options struct {
 	// Healed reports whether everything works again. A connection that is made then is sound:
 	// the broker has to answer over it. Nil is never.
 	Healed func() bool
+	// LoginAt says as whom Dial logs in at an address. Nil, and an answer of nil, is not at all.
+	LoginAt func(env.Address) *config.Login
 	// Stamp numbers calls and answers; see Call. Required.
 	Stamp func() int64
 	// Complain is told what no broker may do. Required.
@@ -99,6 +102,12 @@ func Dial(t *task.Task, o Options, to env.Address, deadline kafka.Instant) (*Con
 	}
 	c.conn = conn
 	c.sound = o.Healed != nil && o.Healed()
+	if o.LoginAt != nil && o.LoginAt(to) != nil {
+		if _, err := c.Login(t, *o.LoginAt(to)).LogIn(); err != nil {
+			c.Close()
+			return nil, fmt.Errorf("log in at %s: %w", to, err)
+		}
+	}
 	return c, nil
 }
 

@@ -38,9 +38,7 @@ func (k *Kafka) answerCluster(x *Exchange) kmsg.Response {
 	case *kmsg.AlterClientQuotasRequest:
 		return k.alterClientQuotas(q)
 	case *kmsg.DescribeUserSCRAMCredentialsRequest:
-		return k.describeUserSCRAMCredentials(q)
-	case *kmsg.AlterUserSCRAMCredentialsRequest:
-		return k.alterUserSCRAMCredentials(q)
+		return k.describeUserSCRAMCredentials(x, q)
 	case *kmsg.WriteTxnMarkersRequest:
 		return k.writeTxnMarkers(x, q)
 	}

@@ -31,6 +31,8 @@ func (k *Kafka) answerTopics(x *Exchange) kmsg.Response {
 		return k.describeLogDirs(x, q)
 	case *kmsg.AlterReplicaLogDirsRequest:
 		return k.alterReplicaLogDirs(q)
+	case *kmsg.AlterUserSCRAMCredentialsRequest:
+		return k.alterUserSCRAMCredentials(q)
 	case *kmsg.ElectLeadersRequest:
 		return k.electLeaders(x, q)
 	case *kmsg.AlterPartitionAssignmentsRequest:

@@ -23,6 +23,8 @@ type Kafka struct {
 	GroupSettings []GroupSettings
 	// Quotas are those that the client has set, in order.
 	Quotas []Quota
+	// Credentials are those of the client's own users.
+	Credentials []Credential
 	// Unfollowed are names of groups that the client has lost track of: a member of them may have an
 	// id that nobody was told.
 	Unfollowed []string

@@ -8,9 +8,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// describeUserSCRAMCredentials lists who can log in by SCRAM: nobody. Who is named is told so,
-// once, and if he is named again, that. Source: KIP-554.
-func (k *Kafka) describeUserSCRAMCredentials(
+// Credential is what can be told of a user's password. Source: KIP-554.
+type Credential struct {
+	User string
+	// Mechanism is 1 for SCRAM-SHA-256 and 2 for SCRAM-SHA-512.
+	Mechanism  int8
+	Iterations int32
+}
+
+// credential is the place of one in Credentials, or -1.
+func (k *Kafka) credential(user string, mechanism int8) int {
+	return slices.IndexFunc(k.Credentials, func(c Credential) bool {
+		return c.User == user && c.Mechanism == mechanism
+	})
+}
+
+// describeUserSCRAMCredentials lists the users who are named, each once, or all of them.
+func (k *Kafka) describeUserSCRAMCredentials(x *Exchange,
 	q *kmsg.DescribeUserSCRAMCredentialsRequest) kmsg.Response {
 	answer := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()
 	answer.ErrorMessage = new(string) // empty, not null
@@ -19,52 +33,96 @@ func (k *Kafka) describeUserSCRAMCredentials(
 		names = append(names, user.Name)
 	}
 	twice := repeated(names)
+	others := map[string]kmsg.DescribeUserSCRAMCredentialsResponseResult{}
+	if len(names) == 0 {
+		for _, c := range k.Credentials {
+			names = append(names, c.User)
+		}
+		for _, seen := range x.Seen.(*kmsg.DescribeUserSCRAMCredentialsResponse).Results {
+			if !k.Owns(seen.User) {
+				names, others[seen.User] = append(names, seen.User), seen
+			}
+		}
+		slices.Sort(names)
+	}
 	for i, name := range names {
-		if slices.Contains(names[:i], name) {
-			continue
+		one, isOthers := others[name]
+		if !isOthers {
+			one = k.describeUser(name, slices.Contains(twice, name))
 		}
-		why := refuse(kafka.ErrResourceNotFound,
-			"Attempt to describe a user credential that does not exist: %s", name)
-		if slices.Contains(twice, name) {
-			why = refuse(kafka.ErrDuplicateResource,
-				"Cannot describe SCRAM credentials for the same user twice in a single request: %s", name)
+		if !slices.Contains(names[:i], name) {
+			answer.Results = append(answer.Results, one)
 		}
-		one := kmsg.NewDescribeUserSCRAMCredentialsResponseResult()
-		one.User = name
-		one.ErrorCode, one.ErrorMessage = why.answer()
-		answer.Results = append(answer.Results, one)
 	}
 	return answer
 }
 
-// alterUserSCRAMCredentials changes who can log in: nobody can, and there is nobody to delete. Each
-// user is told what is wrong first.
+func (k *Kafka) describeUser(name string,
+	twice bool) kmsg.DescribeUserSCRAMCredentialsResponseResult {
+	one := kmsg.DescribeUserSCRAMCredentialsResponseResult{User: name, ErrorMessage: new(string)}
+	for mechanism := int8(1); mechanism <= 2 && !twice; mechanism++ {
+		if at := k.credential(name, mechanism); at >= 0 {
+			one.CredentialInfos = append(one.CredentialInfos,
+				kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo{Mechanism: mechanism,
+					Iterations: k.Credentials[at].Iterations})
+		}
+	}
+	if twice {
+		one.ErrorCode, one.ErrorMessage = refuse(kafka.ErrDuplicateResource,
+			"Cannot describe SCRAM credentials for the same user twice in a single request: %s",
+			name).answer()
+	} else if one.CredentialInfos == nil {
+		one.ErrorCode, one.ErrorMessage = refuse(kafka.ErrResourceNotFound,
+			"Attempt to describe a user credential that does not exist: %s", name).answer()
+	}
+	return one
+}
+
+// alterUserSCRAMCredentials deletes and sets credentials. Each user is told what is wrong first.
 func (k *Kafka) alterUserSCRAMCredentials(q *kmsg.AlterUserSCRAMCredentialsRequest) kmsg.Response {
+	var changes []Credential
+	var names []string
+	for _, d := range q.Deletions {
+		changes, names = append(changes, Credential{d.Name, d.Mechanism, 0}), append(names, d.Name)
+	}
+	for _, u := range q.Upsertions {
+		changes = append(changes, Credential{u.Name, u.Mechanism, u.Iterations})
+		names = append(names, u.Name)
+	}
 	answer := kmsg.NewPtrAlterUserSCRAMCredentialsResponse()
-	tell := func(name string, mechanism int8, why *refusal) {
-		for _, one := range answer.Results {
-			if one.User == name {
-				return
-			}
+	for i, c := range changes {
+		if !slices.Contains(names[:i], c.User) {
+			one := kmsg.AlterUserSCRAMCredentialsResponseResult{User: c.User}
+			again := slices.Contains(names[i+1:], c.User)
+			one.ErrorCode, one.ErrorMessage = k.alterCredential(c, i < len(q.Deletions), again).answer()
+			answer.Results = append(answer.Results, one)
 		}
-		switch {
-		case name == "":
-			why = refuse(kafka.ErrUnacceptableCredential, "Username must not be empty")
-		case mechanism != 1 && mechanism != 2: // SCRAM-SHA-256 and SCRAM-SHA-512
-			why = refuse(kafka.ErrUnsupportedSASLMechanism, "Unknown SCRAM mechanism")
-		}
-		one := kmsg.NewAlterUserSCRAMCredentialsResponseResult()
-		one.User = name
-		one.ErrorCode, one.ErrorMessage = why.answer()
-		answer.Results = append(answer.Results, one)
-	}
-	for _, deleted := range q.Deletions {
-		tell(deleted.Name, deleted.Mechanism, refuse(kafka.ErrResourceNotFound,
-			"Attempt to delete a user credential that does not exist"))
-	}
-	for _, made := range q.Upsertions {
-		tell(made.Name, made.Mechanism, refuse(kafka.ErrUnsupportedSASLMechanism,
-			"This broker has no authentication."))
 	}
 	return answer
+}
+
+func (k *Kafka) alterCredential(c Credential, deletes, namedAgain bool) *refusal {
+	switch at := k.credential(c.User, c.Mechanism); {
+	case c.User == "":
+		return refuse(kafka.ErrUnacceptableCredential, "Username must not be empty")
+	case c.Mechanism != 1 && c.Mechanism != 2:
+		return refuse(kafka.ErrUnsupportedSASLMechanism, "Unknown SCRAM mechanism")
+	case deletes && at < 0:
+		return refuse(kafka.ErrResourceNotFound,
+			"Attempt to delete a user credential that does not exist")
+	case !deletes && c.Iterations < 4096:
+		return refuse(kafka.ErrUnacceptableCredential, "Too few iterations")
+	case c.Iterations > 16384:
+		return refuse(kafka.ErrUnacceptableCredential, "Too many iterations")
+	case namedAgain:
+		return refuse(kafka.ErrDuplicateResource,
+			"A user credential cannot be altered twice in the same request")
+	case deletes:
+		k.Credentials = slices.Delete(k.Credentials, at, at+1)
+	case at >= 0:
+		k.Credentials[at] = c
+	default:
+		k.Credentials = append(k.Credentials, c)
+	}
+	return nil
 }

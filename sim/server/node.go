@@ -38,6 +38,7 @@ type Config struct {
 	Shards int
 	// Settings are the broker's, but for node.id and listeners.
 	Settings config.Sources
+	Security Security
 	// Journal sizes its journals; the zero value has the defaults.
 	Journal journal.Options
 	// SegmentsOpen is broker.Config's.
@@ -89,7 +90,7 @@ func Add(w *sim.World, c Config) (*Node, error) {
 			c.Boots(w)
 		}
 		shard := broker.Boot(w, broker.Config{Static: n.Static, Journal: c.Journal, Lost: n.Lost,
-			SegmentsOpen: c.SegmentsOpen,
+			SegmentsOpen: c.SegmentsOpen, SigningKeys: c.Security.SigningKeys,
 			Tell: func(news error) {
 				n.news = append(n.news, news.Error())
 				w.Trace.Event("tells", news.Error(), 0, 0)
@@ -139,12 +140,14 @@ func (n *Node) leading() (count int) {
 func (c *Config) identity() []config.Entry {
 	listeners := fmt.Sprintf("PLAINTEXT://%s:%d", hostOf(c.ID), port)
 	entries := []config.Entry{{Name: config.NodeID, Value: fmt.Sprint(c.ID)}}
+	if c.Security.Listener {
+		listeners += fmt.Sprintf(",%s://%s:%d", SecureListener, hostOf(c.ID), securePort)
+	}
 	if len(c.Cluster) > 0 {
 		listeners += fmt.Sprintf(",%s://%s:%d", controllers, hostOf(c.ID), c.ControllerPort)
 		entries = append(entries,
 			config.Entry{Name: config.ControllerListenerNames, Value: controllers},
-			config.Entry{Name: config.ListenerProtocolMap,
-				Value: "PLAINTEXT:PLAINTEXT," + controllers + ":PLAINTEXT"})
+			config.Entry{Name: config.ListenerProtocolMap, Value: c.Security.protocolMap()})
 		entries = append(entries, c.quorum()...)
 	}
 	return append(entries, config.Entry{Name: config.Listeners, Value: listeners})

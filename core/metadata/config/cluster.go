@@ -57,6 +57,9 @@ type Cluster struct {
 	Controllers Listener
 	// Brokers is the name of the listener by which brokers fetch from each other.
 	Brokers string
+	// ControllerLogin and BrokerLogin are how this node logs in at these two listeners of the others;
+	// nil without SASL.
+	ControllerLogin, BrokerLogin *Login
 	// HeartbeatMs is how often a broker tells the controller that it is there, and SessionMs after
 	// how long without that it is taken for gone.
 	HeartbeatMs, SessionMs int64
@@ -111,7 +114,15 @@ func (l Layers) cluster() (*Cluster, error) {
 	if c.Bootstrap, err = l.bootstrap(c.Controllers); err != nil {
 		return nil, err
 	}
-	c.Brokers, err = l.brokerListener()
+	brokers, err := l.brokerListener()
+	if err != nil {
+		return nil, err
+	}
+	c.Brokers = brokers.Name
+	if c.BrokerLogin, err = l.atStart().login(brokers, InterBrokerMechanism); err != nil {
+		return nil, err
+	}
+	c.ControllerLogin, err = l.atStart().login(c.Controllers, ControllerMechanism)
 	return c, err
 }
 
@@ -226,20 +237,25 @@ func (l Layers) advertiseController(e endpoint) (Listener, error) {
 	return c, nil
 }
 
-// brokerListener is the name of the listener that other brokers use: the one that is named for it,
-// or the first one.
-func (l Layers) brokerListener() (string, error) {
+// brokerListener is the listener that other brokers use: the one that is named for it, or the first
+// with the protocol that is named, or the first one.
+func (l Layers) brokerListener() (Listener, error) {
 	listeners, err := l.listeners()
 	if err != nil {
-		return "", err
+		return Listener{}, err
 	}
-	name, _, set := l.BrokerValue(InterBrokerListener)
-	if !set || name == "" {
-		return listeners[0].Name, nil
-	}
+	name, _, _ := l.BrokerValue(InterBrokerListener)
+	protocol, _, _ := l.BrokerValue(InterBrokerProtocol)
 	name = strings.ToUpper(name)
-	if !slices.ContainsFunc(listeners, func(other Listener) bool { return other.Name == name }) {
-		return "", invalid(InterBrokerListener, name, "it is not one of the "+Listeners+" for clients")
+	for _, one := range listeners {
+		speaks := protocol == "" || strings.EqualFold(one.Protocol.String(), protocol)
+		if one.Name == name || name == "" && speaks {
+			return one, nil
+		}
 	}
-	return name, nil
+	if name == "" {
+		return Listener{}, invalid(InterBrokerProtocol, protocol, "none of the "+Listeners+" has it")
+	}
+	return Listener{}, invalid(InterBrokerListener, name,
+		"it is not one of the "+Listeners+" for clients")
 }

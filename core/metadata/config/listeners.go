@@ -22,6 +22,8 @@ type Listener struct {
 	// AdvertisedPort is 0 when it is the port that is really listened at.
 	AdvertisedPort uint16
 	Protocol       Protocol
+	// SASL is nil unless the protocol has it.
+	SASL *SASL
 }
 
 // Address is host:port, with brackets around an IPv6 address.
@@ -133,8 +135,12 @@ func (l Layers) listeners() ([]Listener, error) {
 // listenerAt makes the listener of an endpoint, advertised where it listens.
 func (l Layers) listenerAt(e endpoint) (Listener, error) {
 	protocol, err := l.protocolOf(e.name)
-	return Listener{Name: e.name, Host: e.host, Port: e.port, AdvertisedHost: e.host,
-		AdvertisedPort: e.port, Protocol: protocol}, err
+	listener := Listener{Name: e.name, Host: e.host, Port: e.port, AdvertisedHost: e.host,
+		AdvertisedPort: e.port, Protocol: protocol}
+	if protocol.SASL() {
+		listener.SASL, err = l.atStart().sasl(e.name)
+	}
+	return listener, err
 }
 
 // advertise fills in advertised.listeners.

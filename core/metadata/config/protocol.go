@@ -50,7 +50,7 @@ func (l Layers) protocolOf(name string) (Protocol, error) {
 			return 0, invalid(ListenerProtocolMap, pair,
 				"the protocols are "+strings.Join(protocolNames(), ", "))
 		}
-		if protocol != Plaintext {
+		if protocol.TLS() {
 			return 0, invalid(ListenerProtocolMap, pair, protocol.String()+
 				" is not served yet: write "+name+":PLAINTEXT, and put a TLS proxy in front if needed")
 		}
@@ -77,13 +77,18 @@ func (l Layers) namesSecurity() bool {
 // Listener returns the listener of a name, for clients or for controllers; the zero Listener if
 // the node has none of that name.
 func (n *Node) Listener(name string) Listener {
-	if n.Cluster != nil && n.Cluster.Controllers.Name == name {
-		return n.Cluster.Controllers
-	}
-	for _, l := range n.Listeners {
+	for _, l := range n.AllListeners() {
 		if l.Name == name {
 			return l
 		}
 	}
 	return Listener{}
+}
+
+// AllListeners are those for clients, and the one for controllers if there is one.
+func (n *Node) AllListeners() []Listener {
+	if n.Cluster == nil {
+		return n.Listeners
+	}
+	return append(slices.Clip(n.Listeners), n.Cluster.Controllers)
 }

@@ -33,7 +33,6 @@ const (
 	noShare     = "is about share groups, which this broker does not coordinate"
 	noStreams   = "is about streams groups, which this broker does not coordinate"
 	noTLS       = "asks for TLS, which this broker does not speak: put a TLS proxy in front of it"
-	noSASL      = "asks for authentication, which this broker does not have"
 	noPlugins   = "names a Java class, which this broker cannot load"
 	noRemote    = "is about remote storage, which this broker does not have"
 	noQuorum    = "is about Kafka's controller quorum, which has no such setting here"
@@ -62,7 +61,6 @@ var unservedSettings = [...]unserved{
 	{name: "internal.metadata.", reason: noQuorum},
 	{name: "server.max.startup.time.ms", reason: noQuorum},
 	{name: "unclean.leader.election.interval.ms", reason: noReplicas},
-	{name: "security.inter.broker.protocol", harmless: "PLAINTEXT", refused: true, reason: noTLS},
 	{name: "initial.broker.registration.timeout.ms", reason: noQuorum},
 	{name: "early.start.listeners", reason: noQuorum},
 	{name: "num.replica.alter.log.dirs.threads", reason: noThreads},
@@ -132,11 +130,17 @@ var unservedSettings = [...]unserved{
 	{name: "telemetry.", reason: noTelemetry},
 	{name: "ssl.", refused: true, reason: noTLS},
 	{name: "security.providers", refused: true, reason: noPlugins},
-	{name: "sasl.", refused: true, reason: noSASL},
+	{name: "sasl.kerberos.", reason: "is about Kerberos, which this broker does not have"},
+	{name: "sasl.oauthbearer.scope.claim.name", reason: "is not needed: scopes grant nothing here"},
+	{name: "sasl.oauthbearer.jwks.endpoint.retry.",
+		reason: "is not needed: keys that could not be read are tried again within a minute"},
+	{name: "sasl.", refused: true,
+		reason: "is for Java classes that log in, which this broker cannot load"},
 	{name: listenerPrefix, refused: true, reason: "is no setting that a listener has for itself"},
-	{name: "connections.max.reauth.ms", reason: noSASL},
-	{name: "connection.failed.authentication.delay.ms", reason: noSASL},
-	{name: "delegation.token.", refused: true, reason: noSASL},
+	{name: "delegation.token.expiry.check.interval.ms",
+		reason: "is not needed: expired tokens are refused, and removed when new ones are made"},
+	{name: "delegation.token.", refused: true,
+		reason: "is of the past: write delegation.token.secret.key"},
 	{name: "principal.builder.class", refused: true, reason: noPlugins},
 }
 

@@ -76,8 +76,6 @@ func (a *Asker) harmless(request kmsg.Request) {
 				q.Markers[i].Topics[j].Topic = a.state.Prefix + "none"
 			}
 		}
-	case *kmsg.AlterUserSCRAMCredentialsRequest:
-		q.Upsertions = nil
 	}
 }
 

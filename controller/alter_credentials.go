@@ -1,0 +1,108 @@
+package controller
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/sasl"
+)
+
+const (
+	// credentialsFrom is the metadata.version that brought records of SCRAM, 3.5-IV2.
+	credentialsFrom = 11
+	// saltBytesMax bounds what is sent to everybody who begins a login.
+	saltBytesMax = 1024
+)
+
+// AlterCredentials decides an AlterUserScramCredentials request (KIP-554). Clients send the salted
+// password, and only keys derived from it are kept. Each user is answered once, and may be named
+// once, whatever the mechanisms.
+func AlterCredentials(v View, _ *kafka.Caller, request *kmsg.AlterUserSCRAMCredentialsRequest) (
+	[]record.Record, *kmsg.AlterUserSCRAMCredentialsResponse) {
+	changes := credentialChanges{byUser: map[string]*credentialChange{}}
+	for _, d := range request.Deletions {
+		problem := v.checkCredential(d.Name, d.Mechanism)
+		if problem == nil && v.Image.Credential(d.Name, d.Mechanism) == nil {
+			problem = faultf(kafka.ErrResourceNotFound,
+				"Attempt to delete a user credential that does not exist")
+		}
+		changes.add(d.Name, &record.RemoveUserScramCredentialRecord{Name: d.Name, Mechanism: d.Mechanism},
+			problem)
+	}
+	for i := range request.Upsertions {
+		credential, problem := v.newCredential(&request.Upsertions[i])
+		changes.add(request.Upsertions[i].Name, credential, problem)
+	}
+	var records []record.Record
+	for _, change := range changes.inOrder {
+		if change.problem == nil {
+			records = append(records, change.record)
+		}
+	}
+	tooMuch := checkRecords(records)
+	response := request.ResponseKind().(*kmsg.AlterUserSCRAMCredentialsResponse)
+	for _, change := range changes.inOrder {
+		if tooMuch != nil {
+			records, change.problem = nil, tooMuch
+		}
+		result := kmsg.AlterUserSCRAMCredentialsResponseResult{User: change.user}
+		result.ErrorCode, result.ErrorMessage = change.problem.answer()
+		response.Results = append(response.Results, result)
+	}
+	return records, response
+}
+
+// credentialChange is what a request does to one user.
+type credentialChange struct {
+	user    string
+	record  record.Record
+	problem *fault
+}
+
+type credentialChanges struct {
+	inOrder []*credentialChange
+	byUser  map[string]*credentialChange
+}
+
+// add enters a change. A user's first problem counts.
+func (c *credentialChanges) add(user string, change record.Record, problem *fault) {
+	switch earlier := c.byUser[user]; {
+	case earlier == nil:
+		c.byUser[user] = &credentialChange{user, change, problem}
+		c.inOrder = append(c.inOrder, c.byUser[user])
+	case earlier.problem == nil:
+		earlier.problem = faultf(kafka.ErrDuplicateResource,
+			"A user credential cannot be altered twice in the same request")
+	}
+}
+
+func (v View) checkCredential(user string, mechanism int8) *fault {
+	switch level, _ := v.Image.Feature(MetadataVersionFeature); {
+	case level < credentialsFrom:
+		return faultf(kafka.ErrUnsupportedVersion, "The current metadata.version does not support SCRAM")
+	case user == "":
+		return faultf(kafka.ErrUnacceptableCredential, "Username must not be empty")
+	case !sasl.SCRAM(mechanism).Valid():
+		return faultf(kafka.ErrUnsupportedSASLMechanism, "Unknown SCRAM mechanism")
+	}
+	return nil
+}
+
+func (v View) newCredential(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) (record.Record,
+	*fault) {
+	const code = kafka.ErrUnacceptableCredential
+	switch problem := v.checkCredential(u.Name, u.Mechanism); {
+	case problem != nil:
+		return nil, problem
+	case u.Iterations < sasl.IterationsMin:
+		return nil, faultf(code, "Too few iterations")
+	case u.Iterations > sasl.IterationsMax:
+		return nil, faultf(code, "Too many iterations")
+	case len(u.Salt) > saltBytesMax:
+		return nil, faultf(code, "The salt is longer than %d bytes", saltBytesMax)
+	case len(u.SaltedPassword) == 0: // anybody could log in with that
+		return nil, faultf(code, "The salted password must not be empty")
+	}
+	return sasl.SCRAM(u.Mechanism).Credential(u.Name, u.SaltedPassword, u.Salt, u.Iterations), nil
+}

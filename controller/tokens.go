@@ -1,0 +1,254 @@
+package controller
+
+import (
+	"crypto/hmac"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/acl"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+	"odradek/core/sasl"
+)
+
+// A delegation token (KIP-48) lets others log in as its owner for a while. The metadata have its id
+// and its times; its HMAC, which is the password, is derived from the id and a secret of the nodes.
+
+const (
+	// tokensFrom is the metadata.version that brought records of tokens, 3.6-IV2.
+	tokensFrom = 14
+	// tokensMax bounds the tokens that have not expired, and tokensPerRequesterMax those that one
+	// user has asked for: any user may, and finding one by its HMAC looks at all.
+	tokensMax             = 20_000
+	tokensPerRequesterMax = 5_000
+	// tokenNamesBytesMax bounds the names in one token, for the same reason.
+	tokenNamesBytesMax = 8 << 10
+	// expiredPerRequestMax is how many expired tokens are removed when a new one is made.
+	expiredPerRequestMax = 100
+)
+
+// CreateToken decides a CreateDelegationToken request. A token for somebody else takes
+// CREATE_TOKENS on that user.
+func CreateToken(v View, caller *kafka.Caller, request *kmsg.CreateDelegationTokenRequest) (
+	[]record.Record, *kmsg.CreateDelegationTokenResponse) {
+	token, code := v.newToken(caller, request)
+	records, full := v.roomForToken(caller.Principal.String())
+	if code == kafka.None && full {
+		code = kafka.ErrPolicyViolation
+	}
+	response := RefuseTokens(caller, request, code).(*kmsg.CreateDelegationTokenResponse)
+	if code != kafka.None {
+		return nil, response
+	}
+	response.IssueTimestamp = int64(token.IssueTimestamp)
+	response.ExpiryTimestamp = int64(token.ExpirationTimestamp)
+	response.MaxTimestamp = int64(token.MaxTimestamp)
+	response.TokenID, response.HMAC = token.TokenID, sasl.TokenHMAC(v.tokenSecret(), token.TokenID)
+	return append(records, token), response
+}
+
+func (v View) newToken(caller *kafka.Caller, request *kmsg.CreateDelegationTokenRequest) (
+	*record.DelegationTokenRecord, kafka.ErrorCode) {
+	owner := ownerOf(caller, request)
+	if owner != caller.Principal && !v.Allows(caller, acl.CreateTokens, acl.User)(owner.String()) {
+		return nil, kafka.ErrDelegationTokenAuthorizationFailed
+	}
+	token := &record.DelegationTokenRecord{Owner: owner.String(), IssueTimestamp: v.Wall,
+		Requester: caller.Principal.String(), TokenID: kafka.TopicID(randomUUID(v.Random)).String()}
+	users, bytes := owner.Type == kafka.UserType, len(token.Owner)+len(token.Requester)
+	for _, renewer := range request.Renewers {
+		name := kafka.User(renewer.PrincipalName).String()
+		users, bytes = users && renewer.PrincipalType == kafka.UserType, bytes+len(name)
+		token.Renewers = append(token.Renewers, name)
+	}
+	switch {
+	case !users:
+		return nil, kafka.ErrInvalidPrincipalType
+	case bytes > tokenNamesBytesMax:
+		return nil, kafka.ErrPolicyViolation
+	}
+	token.MaxTimestamp = v.in(v.atMost(config.TokenLifetimeMs, request.MaxLifetimeMillis))
+	token.ExpirationTimestamp = min(token.MaxTimestamp, v.in(v.setting(config.TokenExpiryMs)))
+	return token, v.checkTokens()
+}
+
+// roomForToken removes tokens that have expired, and reports whether too many have not.
+func (v View) roomForToken(requester string) (removals []record.Record, full bool) {
+	all, own := 0, 0
+	for token := range v.Image.Tokens() {
+		if token.ExpirationTimestamp >= v.Wall {
+			if all++; token.Requester == requester {
+				own++
+			}
+		} else if len(removals) < expiredPerRequestMax {
+			removals = append(removals, &record.RemoveDelegationTokenRecord{TokenID: token.TokenID})
+		}
+	}
+	return removals, all >= tokensMax || own >= tokensPerRequesterMax
+}
+
+// RenewToken decides a RenewDelegationToken request: the token holds for another period, but never
+// beyond its lifetime.
+func RenewToken(v View, caller *kafka.Caller, request *kmsg.RenewDelegationTokenRequest) (
+	[]record.Record, *kmsg.RenewDelegationTokenResponse) {
+	var records []record.Record
+	response := request.ResponseKind().(*kmsg.RenewDelegationTokenResponse)
+	token, code := v.ownToken(caller, request.HMAC)
+	if code == kafka.None {
+		records, response.ExpiryTimestamp, code = v.expireIn(token,
+			v.atMost(config.TokenExpiryMs, request.RenewTimeMillis))
+	}
+	response.ErrorCode = int16(code)
+	return records, response
+}
+
+// ExpireToken decides an ExpireDelegationToken request. A period below 0 removes the token.
+func ExpireToken(v View, caller *kafka.Caller, request *kmsg.ExpireDelegationTokenRequest) (
+	[]record.Record, *kmsg.ExpireDelegationTokenResponse) {
+	var records []record.Record
+	response := request.ResponseKind().(*kmsg.ExpireDelegationTokenResponse)
+	token, code := v.ownToken(caller, request.HMAC)
+	if code == kafka.None && request.ExpiryPeriodMillis < 0 {
+		records = []record.Record{&record.RemoveDelegationTokenRecord{TokenID: token.TokenID}}
+		response.ExpiryTimestamp = int64(v.Wall)
+	} else if code == kafka.None {
+		records, response.ExpiryTimestamp, code = v.expireIn(token, request.ExpiryPeriodMillis)
+	}
+	response.ErrorCode = int16(code)
+	return records, response
+}
+
+// expireIn moves the end of a token that has not ended yet.
+func (v View) expireIn(token *record.DelegationTokenRecord, periodMs int64) (
+	records []record.Record, expires int64, code kafka.ErrorCode) {
+	if token.ExpirationTimestamp < v.Wall {
+		return nil, 0, kafka.ErrDelegationTokenExpired
+	}
+	moved := *token
+	moved.ExpirationTimestamp = min(token.MaxTimestamp, v.in(periodMs))
+	return []record.Record{&moved}, int64(moved.ExpirationTimestamp), kafka.None
+}
+
+// ownToken finds a token by its HMAC, for a caller who may change it.
+func (v View) ownToken(caller *kafka.Caller, mac []byte) (*record.DelegationTokenRecord,
+	kafka.ErrorCode) {
+	if code := v.checkTokens(); code != kafka.None {
+		return nil, code
+	}
+	secret := v.tokenSecret()
+	for token := range v.Image.Tokens() {
+		if !hmac.Equal(mac, sasl.TokenHMAC(secret, token.TokenID)) {
+			continue
+		}
+		who := caller.Principal.String()
+		if who != token.Owner && !slices.Contains(token.Renewers, who) {
+			return nil, kafka.ErrDelegationTokenOwnerMismatch
+		}
+		return token, kafka.None
+	}
+	return nil, kafka.ErrDelegationTokenNotFound
+}
+
+// DescribeTokens answers a DescribeDelegationToken request with the tokens, HMACs included, that
+// the caller holds or is allowed to see.
+func DescribeTokens(v View, caller *kafka.Caller,
+	request *kmsg.DescribeDelegationTokenRequest) kmsg.Response {
+	if v.tokenSecret() == "" {
+		return RefuseTokens(caller, request, kafka.ErrDelegationTokenAuthDisabled)
+	}
+	response := request.ResponseKind().(*kmsg.DescribeDelegationTokenResponse)
+	seesToken := v.Allows(caller, acl.Describe, acl.DelegationToken)
+	seesOwner := v.Allows(caller, acl.DescribeTokens, acl.User)
+	named := map[string]bool{}
+	for _, owner := range request.Owners {
+		named[owner.PrincipalType+":"+owner.PrincipalName] = true
+	}
+	for token := range v.Image.Tokens() {
+		holders := append([]string{token.Owner, token.Requester}, token.Renewers...)
+		if request.Owners != nil &&
+			!slices.ContainsFunc(holders, func(holder string) bool { return named[holder] }) {
+			continue
+		}
+		if slices.Contains(holders, caller.Principal.String()) || seesToken(token.TokenID) ||
+			seesOwner(token.Owner) {
+			response.TokenDetails = append(response.TokenDetails, v.describeToken(token))
+		}
+	}
+	return response
+}
+
+func (v View) describeToken(
+	token *record.DelegationTokenRecord) kmsg.DescribeDelegationTokenResponseTokenDetail {
+	d := kmsg.DescribeDelegationTokenResponseTokenDetail{TokenID: token.TokenID,
+		HMAC: sasl.TokenHMAC(v.tokenSecret(), token.TokenID), IssueTimestamp: int64(token.IssueTimestamp),
+		ExpiryTimestamp: int64(token.ExpirationTimestamp), MaxTimestamp: int64(token.MaxTimestamp)}
+	d.PrincipalType, d.PrincipalName, _ = strings.Cut(token.Owner, ":")
+	d.TokenRequesterPrincipalType, d.TokenRequesterPrincipalName, _ = strings.Cut(token.Requester, ":")
+	for _, principal := range token.Renewers {
+		var renewer kmsg.DescribeDelegationTokenResponseTokenDetailRenewer
+		renewer.PrincipalType, renewer.PrincipalName, _ = strings.Cut(principal, ":")
+		d.Renewers = append(d.Renewers, renewer)
+	}
+	return d
+}
+
+// RefuseTokens answers one of the four requests about tokens with a code and nothing else.
+func RefuseTokens(caller *kafka.Caller, request kmsg.Request, code kafka.ErrorCode) kmsg.Response {
+	response := request.ResponseKind()
+	switch r := response.(type) {
+	case *kmsg.CreateDelegationTokenResponse:
+		owner := ownerOf(caller, request.(*kmsg.CreateDelegationTokenRequest))
+		r.ErrorCode, r.PrincipalType, r.PrincipalName = int16(code), owner.Type, owner.Name
+		r.TokenRequesterPrincipalType = caller.Principal.Type
+		r.TokenRequesterPrincipalName = caller.Principal.Name
+		r.IssueTimestamp, r.ExpiryTimestamp, r.MaxTimestamp = -1, -1, -1
+	case *kmsg.RenewDelegationTokenResponse:
+		r.ErrorCode, r.ExpiryTimestamp = int16(code), -1
+	case *kmsg.ExpireDelegationTokenResponse:
+		r.ErrorCode, r.ExpiryTimestamp = int16(code), -1
+	case *kmsg.DescribeDelegationTokenResponse:
+		r.ErrorCode = int16(code)
+	}
+	return response
+}
+
+func ownerOf(caller *kafka.Caller, request *kmsg.CreateDelegationTokenRequest) kafka.Principal {
+	kind, name := request.OwnerPrincipalType, request.OwnerPrincipalName
+	if kind == nil || name == nil || *name == "" {
+		return caller.Principal
+	}
+	return kafka.Principal{Type: *kind, Name: *name}
+}
+
+// checkTokens says why the cluster has no tokens, if so.
+func (v View) checkTokens() kafka.ErrorCode {
+	if v.tokenSecret() == "" {
+		return kafka.ErrDelegationTokenAuthDisabled
+	}
+	if level, _ := v.Image.Feature(MetadataVersionFeature); level < tokensFrom {
+		return kafka.ErrUnsupportedVersion
+	}
+	return kafka.None
+}
+
+func (v View) tokenSecret() string {
+	secret, _ := v.Static.Get(config.TokenSecret)
+	return secret
+}
+
+// atMost is a period that a client asks for, bounded by a setting; 0 or less asks for all of that.
+func (v View) atMost(setting string, askedMs int64) int64 {
+	if askedMs <= 0 {
+		return v.setting(setting)
+	}
+	return min(askedMs, v.setting(setting))
+}
+
+// in is the time so many milliseconds from now, or the last that there is.
+func (v View) in(periodMs int64) kafka.Timestamp {
+	return v.Wall + min(kafka.Timestamp(periodMs), math.MaxInt64-max(v.Wall, 0))
+}

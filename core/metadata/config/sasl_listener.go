@@ -1,0 +1,146 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// SASL says how the clients of one listener log in.
+type SASL struct {
+	// Mechanisms are those that are enabled, at least one.
+	Mechanisms []string
+	// SessionMs is, by mechanism, how long a login holds at most; 0 or less for no limit.
+	SessionMs map[string]int64
+	// Passwords are those of the users of PLAIN.
+	Passwords map[string]string
+	// OAuth is nil unless OAUTHBEARER is enabled.
+	OAuth *OAuth
+	// TokenSecret is empty where there are no delegation tokens.
+	TokenSecret     string
+	ReceiveBytesMax int
+	FailureDelayMs  int64
+}
+
+// OAuth says which bearer tokens are taken.
+type OAuth struct {
+	KeysURL       string
+	KeysRefreshMs int64
+	Issuer        string
+	Audiences     []string
+	SubjectClaim  string
+	ClockSkewMs   int64
+}
+
+// Login is how a node logs in at a listener of the others.
+type Login struct{ Mechanism, User, Password string }
+
+// atStart leaves out what was set while nodes ran. A directory of Apache Kafka's may have such
+// settings of SASL, and they must not let anybody in whom this node's own settings do not.
+func (l Layers) atStart() Layers { return Layers{Nothing{}, Nothing{}, l.Static} }
+
+// sasl reads the settings of a listener with SASL.
+func (l Layers) sasl(listener string) (*SASL, error) {
+	enabled := l.ListenerValue(listener, SASLMechanisms)
+	delay, _, _ := l.BrokerValue(FailedLoginDelayMs)
+	s := &SASL{SessionMs: map[string]int64{}, FailureDelayMs: number(delay),
+		ReceiveBytesMax: int(number(l.ListenerValue(listener, SASLReceiveBytes)))}
+	s.TokenSecret, _, _ = l.BrokerValue(TokenSecret)
+	for _, mechanism := range splitList(enabled) {
+		var err error
+		switch mechanism {
+		case mechanismKerberos:
+			continue
+		case MechanismPlain:
+			s.Passwords, err = l.passwords(listener)
+		case MechanismOAuthBearer:
+			s.OAuth, err = l.oauth(listener)
+		}
+		if err != nil {
+			return nil, err
+		}
+		s.Mechanisms = append(s.Mechanisms, mechanism)
+		s.SessionMs[mechanism] = number(l.mechanismValue(listener, mechanism, MaxReauthMs))
+	}
+	if len(s.Mechanisms) == 0 {
+		return nil, invalid(SASLMechanisms, enabled, "listener "+listener+" needs one of "+
+			strings.Join(Mechanisms(), ", ")+"; GSSAPI (Kerberos) is not served")
+	}
+	return s, nil
+}
+
+// loginModule is the JAAS entry of PLAIN or a SCRAM mechanism; it has no options if there is none.
+func (l Layers) loginModule(listener, mechanism string) (LoginModule, error) {
+	wanted := LoginModule{Class: "ScramLoginModule"}
+	if mechanism == MechanismPlain {
+		wanted.Class = "PlainLoginModule"
+	}
+	modules, err := ParseJAAS(l.mechanismValue(listener, mechanism, SASLJAAS))
+	if err != nil {
+		return wanted, fmt.Errorf("%s for %s at listener %s: %w", SASLJAAS, mechanism, listener, err)
+	}
+	for _, module := range modules {
+		if module.Class == wanted.Class {
+			wanted.Options = append(wanted.Options, module.Options...)
+		}
+	}
+	return wanted, nil
+}
+
+func (l Layers) passwords(listener string) (map[string]string, error) {
+	module, err := l.loginModule(listener, MechanismPlain)
+	if err != nil {
+		return nil, err
+	}
+	passwords := map[string]string{}
+	for _, option := range module.Options {
+		if user, ok := strings.CutPrefix(option.Name, "user_"); ok {
+			passwords[user] = option.Value
+		}
+	}
+	if len(passwords) == 0 {
+		return nil, fmt.Errorf(`listener %s has PLAIN and no users for it: write %s=%s required`+
+			` user_NAME="PASSWORD";`, listener, MechanismSetting(listener, MechanismPlain, SASLJAAS),
+			module.Class)
+	}
+	return passwords, nil
+}
+
+func (l Layers) oauth(listener string) (*OAuth, error) {
+	text := func(name string) string { return l.mechanismValue(listener, MechanismOAuthBearer, name) }
+	missing := slices.DeleteFunc([]string{OAuthKeysURL, OAuthIssuer, OAuthAudience},
+		func(name string) bool { return text(name) != "" })
+	if len(missing) > 0 {
+		return nil, fmt.Errorf("listener %s has OAUTHBEARER, and cannot verify tokens without %s",
+			listener, strings.Join(missing, ", "))
+	}
+	return &OAuth{KeysURL: text(OAuthKeysURL), KeysRefreshMs: number(text(OAuthKeysRefreshMs)),
+		Issuer: text(OAuthIssuer), Audiences: splitList(text(OAuthAudience)),
+		SubjectClaim: text(OAuthSubjectClaim), ClockSkewMs: 1000 * number(text(OAuthClockSkew))}, nil
+}
+
+// login reads how this node logs in at the other nodes' listeners of a name; nil without SASL.
+// setting is the one that names the mechanism.
+func (l Layers) login(listener Listener, setting string) (*Login, error) {
+	if listener.SASL == nil {
+		return nil, nil
+	}
+	mechanism, _, _ := l.BrokerValue(setting)
+	mechanism = cmp.Or(mechanism, listener.SASL.Mechanisms[0])
+	if !slices.Contains(listener.SASL.Mechanisms, mechanism) || mechanism == MechanismOAuthBearer {
+		return nil, invalid(setting, mechanism, "nodes log in by PLAIN or SCRAM, and listener "+
+			listener.Name+" must have the mechanism in "+SASLMechanisms)
+	}
+	module, err := l.loginModule(listener.Name, mechanism)
+	if err != nil {
+		return nil, err
+	}
+	login := &Login{mechanism, module.Option("username"), module.Option("password")}
+	if login.User == "" || login.Password == "" {
+		return nil, fmt.Errorf(`this node has to log in at listener %s of the others: write %s=%s`+
+			` required username="NAME" password="PASSWORD";`, listener.Name,
+			MechanismSetting(listener.Name, mechanism, SASLJAAS), module.Class)
+	}
+	return login, nil
+}

@@ -1,0 +1,70 @@
+package sasl
+
+import (
+	"context" //tidy:allow import the library's signature wants one; nothing waits on it
+	"errors"
+	"fmt"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+	library "github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/oauth"
+	plainclient "github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+)
+
+// ErrRefused is wrapped by the error of a login that the server has refused.
+var ErrRefused = errors.New("the login is refused")
+
+// Client is the client's side of a login, for nodes and simulated clients.
+type Client struct {
+	// Login has the bearer token as the password of OAUTHBEARER.
+	config.Login
+	// ByToken: user and password are those of a delegation token.
+	ByToken bool
+	Nonce   string
+	// Ask sends a request over the connection and returns its answer.
+	Ask func(kmsg.Request) (kmsg.Response, error)
+}
+
+// LogIn goes through SaslHandshake and SaslAuthenticate. It returns for how many milliseconds the
+// session holds, 0 for no limit.
+func (c Client) LogIn() (sessionMs int64, err error) {
+	answer, err := c.Ask(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: c.Mechanism})
+	if err != nil {
+		return 0, err
+	}
+	if r := answer.(*kmsg.SASLHandshakeResponse); r.ErrorCode != 0 {
+		return 0, fmt.Errorf("%w: %w: the listener has the mechanisms %q", ErrRefused,
+			kafka.ErrorCode(r.ErrorCode), r.SupportedMechanisms)
+	}
+	session, message, err := c.mechanism().Authenticate(context.Background(), "")
+	for done := false; !done && err == nil; {
+		answer, err = c.Ask(&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: message})
+		if err != nil {
+			return 0, err
+		}
+		r := answer.(*kmsg.SASLAuthenticateResponse)
+		if r.ErrorCode != 0 || string(r.SASLAuthBytes) == invalidToken {
+			return 0, fmt.Errorf("%w: user %q by %s", ErrRefused, c.User, c.Mechanism)
+		}
+		sessionMs = r.SessionLifetimeMillis
+		done, message, err = session.Challenge(r.SASLAuthBytes)
+	}
+	return sessionMs, err
+}
+
+func (c Client) mechanism() library.Mechanism {
+	auth := scram.Auth{User: c.User, Pass: c.Password, Nonce: []byte(c.Nonce), IsToken: c.ByToken}
+	switch c.Mechanism {
+	case config.MechanismSCRAM256:
+		return auth.AsSha256Mechanism()
+	case config.MechanismSCRAM512:
+		return auth.AsSha512Mechanism()
+	case config.MechanismOAuthBearer:
+		return oauth.Auth{Token: c.Password}.AsMechanism()
+	}
+	return plainclient.Auth{User: c.User, Pass: c.Password}.AsMechanism()
+}

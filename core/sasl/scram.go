@@ -1,0 +1,156 @@
+package sasl
+
+import (
+	"crypto/hmac"
+	"crypto/subtle"
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+)
+
+// scramMessageBytesMax bounds a client's message. The first one is kept until the second comes.
+const scramMessageBytesMax = 4096
+
+// scramExchange is the server's side of SCRAM:
+//
+//	client  n,[a=user],n=user,r=CLIENT[,tokenauth=true]
+//	server  r=CLIENTSERVER,s=salt,i=iterations
+//	client  c=base64(n,[a=user],),r=CLIENTSERVER,p=proof
+//	server  v=signature
+type scramExchange struct {
+	server    Server
+	mechanism SCRAM
+	// nonce is the server's, and after the first step both.
+	nonce string
+	// user is a token's id if byToken is set.
+	user    string
+	byToken bool
+	// header is the GS2 header, and said the first two messages as the proof covers them.
+	header, said string
+	salt         []byte
+}
+
+// account is what a name stands for: a stored credential, or a password that the server knows.
+type account struct {
+	identity Identity
+	stored   *record.UserScramCredentialRecord
+	password string
+}
+
+// Step implements Exchange.
+func (x *scramExchange) Step(message []byte, store Store, now kafka.Timestamp) Result {
+	if len(message) > scramMessageBytesMax {
+		return x.fail("the message has %d bytes", len(message))
+	}
+	if x.said == "" {
+		return x.first(string(message), store, now)
+	}
+	return x.final(string(message), store, now)
+}
+
+func (x *scramExchange) first(message string, store Store, now kafka.Timestamp) Result {
+	actsFor, bare, ok := cutGS2Header(message)
+	fields := strings.Split(bare, ",")
+	if !ok || len(fields) < 2 || !strings.HasPrefix(fields[0], "n=") ||
+		!strings.HasPrefix(fields[1], "r=") || fields[1] == "r=" {
+		return x.fail("the first message is malformed")
+	}
+	x.header = message[:len(message)-len(bare)]
+	x.user, x.byToken = unescapeName(fields[0][2:]), slices.Contains(fields[2:], "tokenauth=true")
+	a, problem := x.lookUp(store, now)
+	if problem != "" {
+		return x.fail("%.64q: %s", x.user, problem)
+	}
+	if actsFor != "" && actsFor != x.user {
+		return otherIdentity(x.user)
+	}
+	iterations := int32(IterationsMin)
+	if x.salt = []byte(x.nonce); a.stored != nil {
+		x.salt, iterations = a.stored.Salt, a.stored.Iterations
+	}
+	x.nonce = fields[1][2:] + x.nonce
+	reply := fmt.Sprintf("r=%s,s=%s,i=%d", x.nonce, encode(x.salt), iterations)
+	x.said = bare + "," + reply
+	return Result{Reply: []byte(reply)}
+}
+
+func (x *scramExchange) final(message string, store Store, now kafka.Timestamp) Result {
+	withoutProof, encoded, _ := strings.Cut(message, ",p=")
+	proof, err := base64.StdEncoding.DecodeString(encoded)
+	fields := strings.Split(withoutProof, ",")
+	// Older versions of librdkafka put their own nonce in front once more.
+	if err != nil || len(fields) < 2 || fields[0] != "c="+encode([]byte(x.header)) ||
+		!strings.HasPrefix(fields[1], "r=") || !strings.HasSuffix(fields[1], x.nonce) {
+		return x.fail("the final message is malformed, or of another exchange")
+	}
+	a, problem := x.lookUp(store, now) // it may have been deleted or changed since the first step
+	if problem != "" {
+		return x.fail("%.64q: %s", x.user, problem)
+	}
+	m, credential := x.mechanism, a.stored
+	if credential == nil {
+		salted := m.SaltPassword(a.password, x.salt, IterationsMin)
+		credential = m.Credential(x.user, salted, x.salt, IterationsMin)
+	}
+	said := x.said + "," + withoutProof
+	clientKey := m.mac(credential.StoredKey, said)
+	subtle.XORBytes(clientKey, clientKey, proof)
+	if len(proof) != len(clientKey) || !hmac.Equal(m.hash(clientKey), credential.StoredKey) {
+		return x.fail("wrong password for %.64q", x.user)
+	}
+	return Result{Reply: []byte("v=" + encode(m.mac(credential.ServerKey, said))),
+		Identity: &a.identity}
+}
+
+// lookUp finds the account of the user, or says why there is none.
+func (x *scramExchange) lookUp(store Store, now kafka.Timestamp) (a account, problem string) {
+	if x.byToken {
+		secret, token := x.server.Settings.TokenSecret, store.Token(x.user)
+		if secret == "" || token == nil {
+			return a, "there is no such delegation token"
+		}
+		if token.ExpirationTimestamp <= now {
+			return a, "the delegation token has expired"
+		}
+		_, owner, _ := strings.Cut(token.Owner, ":")
+		a.identity = Identity{Principal: kafka.User(owner), Expires: token.ExpirationTimestamp,
+			TokenID: token.TokenID}
+		a.password = encode(TokenHMAC(secret, token.TokenID))
+		return a, ""
+	}
+	a.identity.Principal = kafka.User(x.user)
+	if node := x.server.Node; node != nil && node.User == x.user {
+		a.password = node.Password
+		return a, ""
+	}
+	a.identity.credential = x.mechanism
+	if a.stored = store.Credential(x.user, int8(x.mechanism)); a.stored == nil {
+		return a, "there is no such user for this mechanism"
+	}
+	return a, ""
+}
+
+func (x *scramExchange) fail(cause string, args ...any) Result {
+	return fail(invalidCredentials(x.mechanism.String()), cause, args...)
+}
+
+// cutGS2Header takes "n,[a=name]," from the front of a message (RFC 5801). There is no channel
+// binding: a client that insists on it is refused.
+func cutGS2Header(message string) (actsFor, rest string, ok bool) {
+	parts := strings.SplitN(message, ",", 3)
+	if len(parts) < 3 || parts[0] != "n" && parts[0] != "y" {
+		return "", "", false
+	}
+	actsFor, named := strings.CutPrefix(parts[1], "a=")
+	return unescapeName(actsFor), parts[2], named || parts[1] == ""
+}
+
+func unescapeName(name string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(name, "=2C", ","), "=3D", "=")
+}
+
+func encode(bytes []byte) string { return base64.StdEncoding.EncodeToString(bytes) }
