@@ -9,8 +9,8 @@ import (
 )
 
 // The APIs of delegation tokens (KIP-48): CreateDelegationToken (key 38), RenewDelegationToken
-// (39), ExpireDelegationToken (40) and DescribeDelegationToken (41). For behaviour see the functions
-// of package controller.
+// (39), ExpireDelegationToken (40) and DescribeDelegationToken (41). For behaviour see
+// package controller.
 //
 // Versions: 3 of keys 38 and 41 tells the owner from who asked for the token (KIP-373).
 func (s *Shard) delegationTokens(t *task.Task, q *request) kmsg.Response {

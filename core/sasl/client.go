@@ -1,7 +1,7 @@
 package sasl
 
 import (
-	"context" //tidy:allow import the library's signature wants one; nothing waits on it
+	"context" //tidy:allow banned-import the library's signature wants one; nothing waits on it
 	"errors"
 	"fmt"
 

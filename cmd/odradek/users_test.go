@@ -1,0 +1,116 @@
+package main
+
+import (
+	"crypto/ed25519"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"odradek/core/assert/golden"
+	"odradek/core/metadata/config"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/oauth"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+)
+
+const bothListeners = "--listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0"
+
+// TestWithAuthorizer is TestAgainstBroker for a broker that has one.
+func TestWithAuthorizer(t *testing.T) {
+	golden.Scripts(t, "testdata/authorizer/*.txt", func(t *testing.T, script string) string {
+		b := startTestBroker(t, "--"+config.AuthorizerClass, config.StandardAuthorizer,
+			"--"+config.SuperUsers, "User:ANONYMOUS")
+		defer b.stop(t)
+		return b.normalise(runScript(t, script, b.runLine))
+	})
+}
+
+// logIn asks a broker with bothListeners something at the one with SASL.
+func (b *testBroker) logIn(t *testing.T, as sasl.Mechanism) error {
+	client, err := kgo.NewClient(kgo.SASL(as),
+		kgo.SeedBrokers(b.awaitSaying(t, `listens on SASL_PLAINTEXT://(\S+)`)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	return client.Ping(t.Context())
+}
+
+func TestFirstUsersLogInUntilTheyAreRemoved(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "data")
+	for _, user := range []string{"ann", "ben"} {
+		if _, said, status := runCommandAt("", false, "pw\r\n", "users", "add", user,
+			"--password-stdin", "--data", dir); status != exitDone {
+			t.Fatal(said)
+		}
+	}
+	ann, ben := scram.Auth{User: "ann", Pass: "pw"}, scram.Auth{User: "ben", Pass: "pw"}
+	b := startTestBrokerAt(t, dir, "127.0.0.1:0", bothListeners)
+	if err := b.logIn(t, ann.AsSha256Mechanism()); err != nil {
+		t.Error(err)
+	}
+	b.later(t, "users", "remove", "ann")
+	b.stop(t)
+	b = startTestBrokerAt(t, dir, "127.0.0.1:0", bothListeners)
+	defer b.stop(t)
+	if err := b.logIn(t, ann.AsSha256Mechanism()); !errors.Is(err, kerr.SaslAuthenticationFailed) {
+		t.Errorf("a first user who was removed logs in after a restart: %v", err)
+	}
+	if err := b.logIn(t, ben.AsSha512Mechanism()); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestSecretsAreNotDescribed(t *testing.T) {
+	const jaas = "listener.name.sasl_plaintext.plain.sasl.jaas.config"
+	b := startTestBroker(t, bothListeners, "--sasl.enabled.mechanisms=PLAIN",
+		"--"+jaas, `PlainLoginModule required user_a="hush";`, "--"+config.TokenSecret, "hush")
+	defer b.stop(t)
+	told := b.later(t, "configs", "describe", "broker", "1", "--json") + b.said.String()
+	if !strings.Contains(told, jaas) || strings.Contains(told, "hush") {
+		t.Error(told)
+	}
+}
+
+func TestTheIssuersNewKeyReplacesTheOld(t *testing.T) {
+	encode := base64.RawURLEncoding.EncodeToString
+	key := func(id int32) []byte { return ed25519.NewKeyFromSeed(fmt.Appendf(nil, "%32d", id)) }
+	token := func(id int32) sasl.Mechanism {
+		text := encode(fmt.Appendf(nil, `{"alg":"EdDSA","kid":"%d"}`, id)) + "." +
+			encode([]byte(`{"sub":"ann","iss":"i","aud":"a","iat":1,"exp":9000000000}`))
+		return oauth.Auth{Token: text + "." + encode(ed25519.Sign(key(id), []byte(text)))}.AsMechanism()
+	}
+	var current atomic.Int32
+	issuer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		id := current.Load()
+		fmt.Fprintf(w, `{"keys":[{"kty":"OKP","crv":"Ed25519","kid":"%d","x":%q}]}`, id,
+			encode(key(id)[32:]))
+	}))
+	defer issuer.Close()
+	b := startTestBroker(t, bothListeners, "--sasl.enabled.mechanisms=OAUTHBEARER",
+		"--"+config.OAuthKeysURL, issuer.URL, "--"+config.OAuthIssuer, "i",
+		"--"+config.OAuthAudience, "a")
+	defer b.stop(t)
+	if err := b.logIn(t, token(0)); err != nil {
+		t.Fatal(err)
+	}
+	for current.Store(1); b.logIn(t, token(1)) != nil; {
+		t.Log("the new key is not known yet")
+	}
+	if b.logIn(t, token(0)) == nil {
+		t.Error("a key that the issuer has withdrawn is taken")
+	}
+	if checkKeySetURL(&url.URL{Scheme: "http", Host: "issuer.example"}) == nil {
+		t.Error("keys would be read from another machine without TLS")
+	}
+}
