@@ -32,6 +32,7 @@ const importOrder = `
 	# The two real worlds know the seams, and neither each other nor the broker.
 	core/env, core/wire < netio;
 	core/env < diskio;
+	core/metadata/config < certs;
 
 	# The simulated world, and what judges both worlds.
 	core/kafka, core/order < jepsen/check;
@@ -39,7 +40,7 @@ const importOrder = `
 	broker, jepsen/check, jepsen/oracle < sim;
 	jepsen/check < jepsen/live;
 
-	sim, netio, diskio, jepsen/live < cmd;
+	sim, netio, diskio, certs, jepsen/live < cmd;
 
 	core/env < core/env/envtest;
 	core/assert < core/assert/golden;
@@ -50,7 +51,7 @@ const testOrder = `
 	core/assert/golden < core/compact, core/journal, core/log, core/coordinator,
 		core/metadata/record, replica, controller, jepsen, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
-	diskio < netio;
+	diskio, certs < netio;
 `
 
 // moduleOrder is where other modules may be used: "module < packages". A ^
@@ -59,7 +60,8 @@ const testOrder = `
 const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
-		github.com/twmb/franz-go/pkg/kerr, github.com/twmb/franz-go/pkg/kversion
+		github.com/twmb/franz-go/pkg/kerr, github.com/twmb/franz-go/pkg/kversion,
+		github.com/twmb/franz-go/pkg/sasl
 		< jepsen/live, cmd, tests;
 	github.com/twmb/franz-go/pkg/sasl < core/sasl, cmd, tests;
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;
@@ -67,6 +69,8 @@ const moduleOrder = `
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
 		< sim, core/env/envtest, core/assert/golden, tests;
 	github.com/klauspost/compress, github.com/pierrec/lz4/v4 < core/batch;
+	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
+		github.com/youmark/pkcs8 < certs;
 	golang.org/x/sys < netio, diskio, cmd;
 	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag,
 		github.com/VictoriaMetrics/metrics < cmd;

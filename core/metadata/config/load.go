@@ -60,6 +60,7 @@ func Load(sources Sources) (static *Static, warnings []string, err error) {
 		warnings = append(warnings, QuorumBootstrap+" is taken and has no effect: the node has no"+
 			" listener for controllers, or "+QuorumVoters+" names the voters")
 	}
+	warnings = append(warnings, static.tlsWarnings()...)
 	return static, append(warnings, static.strayPrefixes()...), nil
 }
 
@@ -106,6 +107,9 @@ func (s *Static) take(g given) (warning string, err error) {
 		return takeUnserved(g.name, g.value)
 	}
 	canonical, err := definition.Canonical(g.value)
+	if err != nil && strings.TrimSpace(g.value) == "" && isTLSSetting(g.name) {
+		return g.name + " is empty and has no effect", nil
+	}
 	if err != nil {
 		return "", err
 	}

@@ -151,8 +151,6 @@ func TestRefusals(t *testing.T) {
 			" and controller, write broker,controller"},
 		{"zookeeper.connect", "localhost", "not served: zookeeper.connect is about ZooKeeper, which is" +
 			" not needed: take it out"},
-		{"ssl.keystore.location", "x", "not served: ssl.keystore.location asks for TLS, which this" +
-			" broker does not speak: put a TLS proxy in front of it"},
 		{"authorizer.class.name", "x", "authorizer.class.name=x: the only authorizer is " +
 			config.StandardAuthorizer},
 		{"super.users", "User:a", "super.users and allow.everyone.if.no.acl.found restrict nobody" +

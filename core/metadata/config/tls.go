@@ -1,4 +1,218 @@
 package config
 
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Names of the settings of TLS.
+const (
+	SSLAllowDNChanges         = "ssl.allow.dn.changes"
+	SSLAllowSANChanges        = "ssl.allow.san.changes"
+	SSLCipherSuites           = "ssl.cipher.suites"
+	SSLClientAuth             = "ssl.client.auth"
+	SSLEnabledProtocols       = "ssl.enabled.protocols"
+	SSLEndpointIdentification = "ssl.endpoint.identification.algorithm"
+	SSLKeyLocation            = "ssl.key.location"
+	SSLKeyPassword            = "ssl.key.password"
+	SSLKeystoreChain          = "ssl.keystore.certificate.chain"
+	SSLKeystoreKey            = "ssl.keystore.key"
+	SSLKeystoreLocation       = "ssl.keystore.location"
+	SSLKeystorePassword       = "ssl.keystore.password"
+	SSLPrincipalRules         = "ssl.principal.mapping.rules"
+	SSLTruststoreCertificates = "ssl.truststore.certificates"
+	SSLTruststoreLocation     = "ssl.truststore.location"
+	SSLTruststorePassword     = "ssl.truststore.password"
+)
+
 // tlsDefinitions are the settings of TLS.
-func tlsDefinitions() []Definition { return nil }
+func tlsDefinitions() []Definition {
+	all := slices.Concat(keystoreDefinitions(), handshakeDefinitions())
+	for i := range all {
+		all[i].Scope = PerListener
+	}
+	return all
+}
+
+// keystoreDefinitions can change while the node runs.
+func keystoreDefinitions() []Definition {
+	const detected = "JKS, PKCS12 or PEM. It need not be set: the format is detected from the " +
+		"contents."
+	formats := eitherAnyCase("JKS", "PKCS12", "PEM")
+	all := []Definition{
+		{Name: SSLKeystoreLocation, Type: String,
+			Doc: "The file with the node's certificate, its issuers and its private key: PEM, PKCS#12 " +
+				"or JKS. It is read again when it changes."},
+		{Name: SSLKeyLocation, Type: String,
+			Doc: "A PEM file with the private key, where " + SSLKeystoreLocation + " has only " +
+				"certificates. Apache Kafka has no such setting."},
+		{Name: SSLKeystorePassword, Type: Password, Doc: "The password of a PKCS#12 or JKS key store."},
+		{Name: SSLKeyPassword, Type: Password,
+			Doc: "The password of a private key in PEM or JKS; without it, that of the key store."},
+		{Name: SSLKeystoreChain, Type: Password,
+			Doc: "The node's certificate and its issuers as PEM text, instead of a file."},
+		{Name: SSLKeystoreKey, Type: Password, Doc: "The private key as PEM text, instead of a file."},
+		{Name: "ssl.keystore.type", Type: String, Default: "JKS", check: formats, Doc: detected},
+		{Name: SSLTruststoreLocation, Type: String,
+			Doc: "The file with the authorities that issue the certificates of clients and other " +
+				"nodes: PEM, PKCS#12 or JKS. It is read again when it changes."},
+		{Name: SSLTruststorePassword, Type: Password,
+			Doc: "The password of a PKCS#12 or JKS trust store."},
+		{Name: SSLTruststoreCertificates, Type: Password,
+			Doc: "The trusted authorities as PEM text, instead of a file."},
+		{Name: "ssl.truststore.type", Type: String, Default: "JKS", check: formats, Doc: detected},
+	}
+	for i := range all {
+		all[i].Unset, all[i].Importance, all[i].Update = all[i].Default == "", Medium, ClusterWide
+	}
+	return all
+}
+
+func handshakeDefinitions() []Definition {
+	const java = "Has no effect: it chooses a part of Java."
+	return []Definition{
+		{Name: SSLClientAuth, Type: String, Default: "none", Importance: Medium, Update: ClusterWide,
+			check: eitherAnyCase("required", "requested", "none"),
+			Doc: "Whether clients must show a certificate, may, or are not asked. For a SASL_SSL " +
+				"listener it counts only with the listener's prefix."},
+		{Name: SSLEnabledProtocols, Type: List, Default: "TLSv1.2,TLSv1.3", Importance: Medium,
+			Update: ClusterWide, check: listOf("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"),
+			Idle: []string{"TLSv1", "TLSv1.1"},
+			Doc:  "The versions of TLS. Those before TLSv1.2 are never used."},
+		{Name: SSLCipherSuites, Type: List, Importance: Medium, Update: ClusterWide,
+			Doc: "The cipher suites, by their IANA names; empty for all secure ones. The three of " +
+				"TLSv1.3 are enabled together, if any of them is listed."},
+		{Name: SSLEndpointIdentification, Type: String, Default: "https", Importance: Low,
+			Update: ClusterWide, check: eitherAnyCase("https", ""),
+			Doc: "With https, another node's certificate must name the host that was dialled. Empty " +
+				"turns that check off."},
+		{Name: SSLPrincipalRules, Type: String, Default: "DEFAULT", Importance: Low,
+			Doc: "How the subject of a client's certificate becomes a user's name on an SSL listener: " +
+				"RULE:pattern/replacement/ with an optional L or U for the case, or DEFAULT for the " +
+				"whole subject, separated by commas. A client that no rule matches is disconnected."},
+		{Name: SSLAllowDNChanges, Type: Boolean, Default: "false", Importance: Low,
+			Doc: "Whether a certificate with another subject may replace that of a running node."},
+		{Name: SSLAllowSANChanges, Type: Boolean, Default: "false", Importance: Low,
+			Doc: "Whether a certificate that lacks some of the alternative names may replace that of a " +
+				"running node."},
+		{Name: "ssl.protocol", Type: String, Default: "TLSv1.3", Importance: Low, Inert: true,
+			Doc: "Has no effect: " + SSLEnabledProtocols + " chooses the versions."},
+		{Name: "ssl.keymanager.algorithm", Type: String, Default: "SunX509", Importance: Low,
+			Inert: true, Doc: java},
+		{Name: "ssl.trustmanager.algorithm", Type: String, Default: "PKIX", Importance: Low,
+			Inert: true, Doc: java},
+		{Name: "ssl.secure.random.implementation", Type: String, Unset: true, Importance: Low,
+			Inert: true, Doc: java},
+	}
+}
+
+// TLS is the ssl.* settings of a listener or a client. Empty is not set.
+type TLS struct {
+	// Keystore, KeyFile and Truststore are paths; the inline fields have PEM text instead.
+	Keystore, KeyFile, Truststore       string
+	InlineChain, InlineKey, InlineTrust string
+
+	KeystorePassword, KeyPassword, TruststorePassword string
+
+	ClientAuth string
+	// Protocols and CipherSuites are separated by commas.
+	Protocols, CipherSuites string
+	// AnyHost: a server's certificate need not name the host that was dialled.
+	AnyHost bool
+
+	AllowSubjectChanges, AllowNameChanges bool
+}
+
+// ReadTLS collects the settings from where value finds them, defaults included.
+func ReadTLS(value func(name string) string) TLS { //sim:unreached it has no certificates
+	return TLS{
+		Keystore: value(SSLKeystoreLocation), KeystorePassword: value(SSLKeystorePassword),
+		KeyFile: value(SSLKeyLocation), KeyPassword: value(SSLKeyPassword),
+		Truststore: value(SSLTruststoreLocation), TruststorePassword: value(SSLTruststorePassword),
+		InlineChain: value(SSLKeystoreChain), InlineKey: value(SSLKeystoreKey),
+		InlineTrust: value(SSLTruststoreCertificates), ClientAuth: value(SSLClientAuth),
+		Protocols: value(SSLEnabledProtocols), CipherSuites: value(SSLCipherSuites),
+		AnyHost:             value(SSLEndpointIdentification) == "",
+		AllowSubjectChanges: value(SSLAllowDNChanges) == "true",
+		AllowNameChanges:    value(SSLAllowSANChanges) == "true",
+	}
+}
+
+// TLS returns the settings of a listener.
+func (l Layers) TLS(listener string) TLS { //sim:unreached it has no certificates
+	t := ReadTLS(func(name string) string { return l.ListenerValue(listener, name) })
+	if protocol, _ := l.protocolOf(listener); protocol == SASLSSL { // KIP-684
+		t.ClientAuth, _, _ = l.BrokerValue(ListenerSetting(listener, SSLClientAuth))
+	}
+	return t
+}
+
+// PrincipalRules returns the rules of a listener.
+func (l Layers) PrincipalRules(listener string) (PrincipalRules, error) {
+	value := l.ListenerValue(listener, SSLPrincipalRules)
+	rules, err := ParsePrincipalRules(value)
+	if err != nil {
+		return nil, invalid(SSLPrincipalRules, value, err.Error())
+	}
+	return rules, nil
+}
+
+// TLSListeners are the names of the node's listeners with TLS, also of that for controllers.
+func (n *Node) TLSListeners() (names []string) {
+	for _, l := range n.Listeners {
+		if l.Protocol.TLS() {
+			names = append(names, l.Name)
+		}
+	}
+	if n.Cluster != nil && n.Cluster.Controllers.Protocol.TLS() {
+		names = append(names, n.Cluster.Controllers.Name)
+	}
+	return names
+}
+
+// isTLSSetting reports whether a name, with or without a listener's prefix, is one of ssl.*.
+func isTLSSetting(name string) bool {
+	if _, base, ok := cutPrefix(name); ok {
+		name = base.Name
+	}
+	return strings.HasPrefix(name, "ssl.")
+}
+
+// CheckTLSChange refuses to set one of ssl.* while a node runs, unless it is for one listener of
+// one broker: only that broker can check its files. Source: Kafka, DynamicBrokerConfig.
+func CheckTLSChange(name string, allBrokers bool) error {
+	problem := ""
+	switch {
+	case !isTLSSetting(name):
+		return nil
+	case !IsListenerSetting(name):
+		problem = "These security configs can be dynamically updated only per-listener using the " +
+			"listener prefix"
+	case allBrokers:
+		problem = "Cannot update these configs at default cluster level, broker id must be specified"
+	default:
+		return nil
+	}
+	return fmt.Errorf("%s: [%s]", problem, name)
+}
+
+// tlsWarnings are about settings that promise a protection which no listener has.
+func (s *Static) tlsWarnings() (warnings []string) {
+	l := StaticLayers(s)
+	node, _ := l.Node() // Load has checked it
+	listeners := node.TLSListeners()
+	at := slices.IndexFunc(s.entries, func(e Entry) bool { return isTLSSetting(e.Name) })
+	if at >= 0 && len(listeners) == 0 {
+		return []string{s.entries[at].Name + " has no effect, and nothing is encrypted: none of the " +
+			Listeners + " has the protocol SSL or SASL_SSL"}
+	}
+	auth, _, _ := l.BrokerValue(SSLClientAuth)
+	for _, name := range listeners {
+		if !strings.EqualFold(auth, "none") && l.TLS(name).ClientAuth == "" {
+			warnings = append(warnings, SSLClientAuth+" has no effect on listener "+name+
+				", which has SASL: set "+ListenerSetting(name, SSLClientAuth))
+		}
+	}
+	return warnings
+}

@@ -108,7 +108,7 @@ func (a *Asker) oddOfBroker() (name, value string) {
 		{"log.roll.ms", "1000000"}, {"max.connections.per.ip", "0"}, {"compression.gzip.level", "3"},
 		{"compression.gzip.level", "much"}, {"message.max.bytes", a.padded("1000000")},
 		{"log.cleanup.policy", a.padded("delete")}, {"log.cleanup.policy", a.padded("compact")},
-		{"num.io.threads", "8"}, {"ssl.keystore.location", "/here"}, {"segment.ms", "1"},
+		{"num.io.threads", "8"}, {"ssl.keystore.filename", "/here"}, {"segment.ms", "1"},
 		{"consumer.session.timeout.ms", "1"}, {"log.retention.m", "1"},
 		{"leader.replication.throttled.rate", "-1"}, {a.state.Prefix + "plugin", a.padded("any")}})
 	return one[0], one[1]

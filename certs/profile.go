@@ -1,0 +1,171 @@
+package certs
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/core/metadata/config"
+)
+
+// Profile is one set of ssl.* settings with its keys and certificates loaded. Any thread may use
+// it.
+type Profile struct {
+	sources sources
+	// server is for accepting; its ClientCAs are nil without a trust store.
+	server *tls.Config
+	// warnings are about settings that do not have their full effect.
+	warnings []string
+}
+
+// Load reads the files that settings name. Its errors name the setting at fault.
+func Load(settings config.TLS) (*Profile, error) {
+	s, err := readSources(settings)
+	if err != nil {
+		return nil, err
+	}
+	return newProfile(s)
+}
+
+func newProfile(s sources) (*Profile, error) {
+	// Without session tickets every connection proves its certificate against the present trust
+	// store. Small first records help browsers, which use part of an answer; Kafka's clients don't.
+	p := &Profile{sources: s, server: &tls.Config{SessionTicketsDisabled: true,
+		DynamicRecordSizingDisabled: true, Time: time.Now}}
+	switch strings.ToLower(s.settings.ClientAuth) {
+	case "required":
+		p.server.ClientAuth = tls.RequireAndVerifyClientCert
+	case "requested":
+		p.server.ClientAuth = tls.VerifyClientCertIfGiven
+	}
+	if err := cmp.Or(p.loadIdentities(), p.loadTrust(), p.chooseCiphers()); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+func (p *Profile) loadIdentities() (err error) {
+	s := &p.sources
+	name := cmp.Or(s.chain.name, s.key.name)
+	if name == "" {
+		return nil
+	}
+	k := &keystore{password: s.settings.KeystorePassword, withKeys: true,
+		passwordSetting: config.SSLKeystorePassword, keyPassword: s.settings.KeyPassword}
+	if err := cmp.Or(s.chain.addTo(k), s.key.addTo(k)); err != nil {
+		return err
+	}
+	if p.server.Certificates, err = k.identities(); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	return nil
+}
+
+func (p *Profile) loadTrust() error {
+	s := &p.sources
+	k := &keystore{password: s.settings.TruststorePassword,
+		passwordSetting: config.SSLTruststorePassword}
+	if err := s.trust.addTo(k); err != nil || s.trust.name == "" {
+		return err
+	}
+	if len(k.certificates) == 0 {
+		return errors.New(s.trust.name + ": it has no certificate")
+	}
+	p.server.ClientCAs = x509.NewCertPool()
+	for _, certificate := range k.certificates {
+		p.server.ClientCAs.AddCert(certificate)
+	}
+	return nil
+}
+
+// chooseCiphers enables the versions that are asked for and have one of the cipher suites.
+func (p *Profile) chooseCiphers() error {
+	const suitesOf13 = 3
+	protocols, suites := items(p.sources.settings.Protocols), items(p.sources.settings.CipherSuites)
+	known, count := tls.CipherSuites(), map[uint16]int{}
+	for _, name := range suites {
+		at := slices.IndexFunc(known, func(s *tls.CipherSuite) bool { return s.Name == name })
+		if at < 0 {
+			p.warn("%s in %s is unknown or insecure, and not used", name, config.SSLCipherSuites)
+			continue
+		}
+		p.server.CipherSuites = append(p.server.CipherSuites, known[at].ID)
+		count[slices.Max(known[at].SupportedVersions)]++
+	}
+	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
+		name := strings.Replace(tls.VersionName(version), " ", "v", 1)
+		if (len(protocols) == 0 || slices.Contains(protocols, name)) &&
+			(len(suites) == 0 || count[version] > 0) {
+			p.server.MinVersion, p.server.MaxVersion = cmp.Or(p.server.MinVersion, version), version
+		}
+	}
+	if p.server.MaxVersion == 0 {
+		return fmt.Errorf("%s and %s leave neither TLSv1.2 nor TLSv1.3 with a cipher suite",
+			config.SSLEnabledProtocols, config.SSLCipherSuites)
+	}
+	if n := count[tls.VersionTLS13]; p.server.MaxVersion == tls.VersionTLS13 && n%suitesOf13 != 0 {
+		p.warn("%s cannot narrow the suites of TLSv1.3: all three are enabled", config.SSLCipherSuites)
+	}
+	return nil
+}
+
+func (p *Profile) warn(format string, args ...any) {
+	p.warnings = append(p.warnings, fmt.Sprintf(format, args...))
+}
+
+func items(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
+
+// Client is the configuration for connecting to a host. Without a trust store, the system's
+// authorities are trusted.
+func (p *Profile) Client(host string) *tls.Config {
+	client := p.server.Clone()
+	client.ServerName = host
+	// VerifyConnection replaces the built-in check, which cannot leave out the host name alone.
+	client.InsecureSkipVerify = true
+	client.VerifyConnection = func(state tls.ConnectionState) error {
+		chain := state.PeerCertificates
+		err := p.verify(chain, x509.ExtKeyUsageServerAuth)
+		if err == nil && !p.sources.settings.AnyHost {
+			err = verifyHost(chain[0], host)
+		}
+		return err
+	}
+	return client
+}
+
+// verify checks that a chain, which is not empty, leads to the trust store.
+func (p *Profile) verify(chain []*x509.Certificate, usage x509.ExtKeyUsage) error {
+	options := x509.VerifyOptions{Roots: p.server.ClientCAs, Intermediates: x509.NewCertPool(),
+		KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: p.server.Time()}
+	for _, issuer := range chain[1:] {
+		options.Intermediates.AddCert(issuer)
+	}
+	_, err := chain[0].Verify(options)
+	return err
+}
+
+// verifyHost takes the common name of a certificate without alternative names, as Kafka's nodes do.
+func verifyHost(leaf *x509.Certificate, host string) error {
+	if len(alternativeNames(leaf)) == 0 && host != "" && net.ParseIP(host) == nil &&
+		strings.EqualFold(leaf.Subject.CommonName, host) {
+		return nil
+	}
+	return leaf.VerifyHostname(host)
+}
+
+func alternativeNames(c *x509.Certificate) []string {
+	names := slices.Concat(c.DNSNames, c.EmailAddresses)
+	for _, ip := range c.IPAddresses {
+		names = append(names, ip.String())
+	}
+	for _, uri := range c.URIs {
+		names = append(names, uri.String())
+	}
+	return names
+}

@@ -1,0 +1,82 @@
+package certs
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"syscall"
+
+	"odradek/core/metadata/config"
+)
+
+// fileBytesMax bounds a key store or trust store. All public authorities together take 250 KiB.
+const fileBytesMax = 4 << 20
+
+// sources are settings with the contents of the files that they name. Equal sources make equal
+// profiles.
+type sources struct {
+	settings          config.TLS
+	chain, key, trust source
+}
+
+// source is a file, or a setting with PEM text. The zero value is one that is not set.
+type source struct {
+	// name is for errors.
+	name string
+	data string
+}
+
+func readSources(t config.TLS) (s sources, err error) {
+	read := func(fileSetting, path, inlineSetting, inline string) source {
+		switch {
+		case err != nil || path == "" && inline == "":
+			return source{}
+		case path == "":
+			return source{inlineSetting, inline}
+		case inline != "":
+			err = fmt.Errorf("%s and %s are both set: keep one", fileSetting, inlineSetting)
+			return source{}
+		}
+		file := source{name: fileSetting + " " + path}
+		if file.data, err = readFile(path); err != nil {
+			err = fmt.Errorf("%s: %w", file.name, err)
+		}
+		return file
+	}
+	s.settings = t
+	s.chain = read(config.SSLKeystoreLocation, t.Keystore, config.SSLKeystoreChain, t.InlineChain)
+	s.key = read(config.SSLKeyLocation, t.KeyFile, config.SSLKeystoreKey, t.InlineKey)
+	s.trust = read(config.SSLTruststoreLocation, t.Truststore, config.SSLTruststoreCertificates,
+		t.InlineTrust)
+	return s, err
+}
+
+func readFile(path string) (string, error) {
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe would wait
+	var failed *fs.PathError
+	if errors.As(err, &failed) {
+		return "", failed.Err
+	}
+	defer file.Close()
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
+		return "", errors.New("it is not a regular file")
+	}
+	data, err := io.ReadAll(io.LimitReader(file, fileBytesMax+1))
+	if len(data) > fileBytesMax {
+		return "", fmt.Errorf("it is longer than %d bytes", fileBytesMax)
+	}
+	return string(data), err
+}
+
+// addTo parses a source, if it is set.
+func (s source) addTo(k *keystore) error {
+	if s.name == "" {
+		return nil
+	}
+	if err := k.parse([]byte(s.data)); err != nil {
+		return fmt.Errorf("%s: %w", s.name, err)
+	}
+	return nil
+}

@@ -1,0 +1,65 @@
+package certs
+
+import (
+	"errors"
+	"os"
+	"testing"
+	"time"
+
+	"odradek/core/metadata/config"
+)
+
+func newAuthority() *Issued { return sure(NewAuthority("ca", time.Now().Add(time.Hour))) }
+
+func issued(authority *Issued, name string, hosts ...string) string {
+	one := sure(authority.Issue(name, hosts...))
+	return one.Key + one.Certificate
+}
+
+func TestReload(t *testing.T) {
+	t.Chdir(t.TempDir())
+	ca := newAuthority()
+	write := func(path, text string) { expect(t, os.WriteFile(path, []byte(text), 0o600), "") }
+	write("ca.pem", ca.Certificate)
+	write("node.pem", issued(ca, "node", "a"))
+	static, _, err := config.Load(config.Sources{File: "listeners=SSL://a:1\n" +
+		"ssl.keystore.location=node.pem\nssl.truststore.location=ca.pem"})
+	layers := config.StaticLayers(sure(static, err))
+	node := sure(layers.Node())
+	node.Cluster = &config.Cluster{Brokers: "SSL"}
+	var logged error
+	s := sure(Open(&node, layers, func(news error) { logged = errors.Join(logged, news) }))
+	poll := func(want string) {
+		t.Helper()
+		before := sure(s.Server("SSL"))
+		logged = nil
+		s.poll()
+		expect(t, logged, want)
+		if changed := sure(s.Server("SSL")) != before; changed != (want == "reloaded") {
+			t.Errorf("%q: changed is %v", want, changed)
+		}
+	}
+	if s.poll(); sure(s.Server("SSL")) != nil {
+		t.Error("clients are served before Start")
+	}
+	s.Start()
+	s.poll()
+	expired := sure(NewAuthority("ca", time.Now().Add(-time.Minute)))
+	for _, c := range [][2]string{
+		{"", "it is empty"},
+		{issued(ca, "node", "a")[:400], "cut short"},
+		{issued(ca, "other", "a"), "subject changes"},
+		{issued(ca, "node", "b"), "lacks the name a"},
+		{issued(expired, "node", "a"), "valid only"},
+		{issued(newAuthority(), "node", "a"), "would refuse"},
+		{issued(ca, "node", "a", "b"), "reloaded"},
+	} {
+		write("node.pem", c[0])
+		poll("") // it may still be written to
+		poll(c[1])
+		poll("")
+	}
+	expect(t, os.Remove("ca.pem"), "")
+	poll("no such file")
+	expect(t, handshake(sure(s.Server("SSL")), sure(s.Client("SSL", "b"))), "")
+}

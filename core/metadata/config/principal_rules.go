@@ -1,0 +1,122 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// PrincipalRules map the subject of a certificate to a user's name. The first rule whose pattern
+// matches the whole subject decides. Source: KIP-371.
+//
+//	RULE:^CN=(.*?),OU=services$/$1/L, DEFAULT
+type PrincipalRules []principalRule
+
+// principalRule without a pattern is DEFAULT.
+type principalRule struct {
+	pattern *regexp.Regexp
+	// whole matches what pattern matches from end to end; emptyAtEnd a character behind which
+	// pattern matches the empty text.
+	whole, emptyAtEnd *regexp.Regexp
+	// template is the replacement as regexp.Expand takes it.
+	template string
+	// letterCase is "L", "U" or empty.
+	letterCase string
+}
+
+// ParsePrincipalRules reads the value of ssl.principal.mapping.rules.
+func ParsePrincipalRules(text string) (rules PrincipalRules, err error) {
+	const field = `((?:\\.|[^\\/])*)`
+	syntax := regexp.MustCompile(`^(?:DEFAULT|(RULE):` + field + `/` + field + `/([LU]?))\s*(?:,|$)`)
+	for {
+		if text = strings.TrimLeft(text, ", \t\r\n"); text == "" {
+			return rules, nil
+		}
+		parts := syntax.FindStringSubmatch(text)
+		if parts == nil {
+			return nil, fmt.Errorf("rule %d is neither DEFAULT nor RULE:pattern/replacement/ with an "+
+				"optional L or U", len(rules)+1)
+		}
+		rule := principalRule{letterCase: parts[4]}
+		if parts[1] != "" {
+			if err := rule.compile(parts[2], parts[3]); err != nil {
+				return nil, fmt.Errorf("rule %d: %w", len(rules)+1, err)
+			}
+		}
+		rules, text = append(rules, rule), text[len(parts[0]):]
+	}
+}
+
+func (r *principalRule) compile(pattern, replacement string) (err error) {
+	if r.pattern, err = regexp.Compile(pattern); err != nil {
+		return err
+	}
+	if r.whole, err = regexp.Compile(`^(?:` + pattern + `)$`); err != nil {
+		return err
+	}
+	if r.emptyAtEnd, err = regexp.Compile(`^(?s:.)(?:` + pattern + `)$`); err != nil {
+		return err
+	}
+	special := regexp.MustCompile(`\\.|\$(?:[0-9]+|\{\w+\})?`)
+	r.template = special.ReplaceAllStringFunc(replacement, func(token string) string {
+		switch {
+		case token[0] == '\\':
+			return strings.ReplaceAll(token[1:], "$", "$$")
+		case len(token) > 1 && token[1] != '{':
+			return r.numberedGroup(token[1:])
+		case r.pattern.SubexpIndex(strings.Trim(token, "${}")) < 0:
+			err = errors.New(token + ` in the replacement names no group: write \$ for a dollar sign`)
+		}
+		return token
+	})
+	return err
+}
+
+// numberedGroup translates a $ before digits: as many of them count as name a group. If none do,
+// all is literal.
+func (r *principalRule) numberedGroup(digits string) string {
+	group, used := 0, 0
+	for ; used < len(digits); used++ {
+		next := group*10 + int(digits[used]-'0')
+		if next > r.pattern.NumSubexp() {
+			break
+		}
+		group = next
+	}
+	if used == 0 {
+		return "$$" + digits
+	}
+	return fmt.Sprintf("${%d}%s", group, digits[used:])
+}
+
+// Name is the user's name for a subject in the form of RFC 2253; ok is false if no rule matches.
+func (rules PrincipalRules) Name(subject string) (name string, ok bool) {
+	for _, r := range rules {
+		if r.pattern == nil {
+			return subject, true
+		}
+		if r.whole.MatchString(subject) {
+			return r.apply(subject), true
+		}
+	}
+	return "", false
+}
+
+func (r *principalRule) apply(subject string) string {
+	name := r.pattern.ReplaceAllString(subject, r.template)
+	// Java also replaces an empty match behind one that reaches the end: RULE:.*/a/ gives aa. ACLs
+	// that were written under Kafka have that name.
+	matches := r.pattern.FindAllStringIndex(subject, -1)
+	if last := matches[len(matches)-1]; last[0] < last[1] && last[1] == len(subject) &&
+		r.emptyAtEnd.MatchString(subject[len(subject)-1:]) {
+		name += string(r.pattern.ExpandString(nil, r.template, "", nil))
+	}
+	switch r.letterCase {
+	case "L":
+		return strings.ToLower(name)
+	case "U":
+		return strings.ToUpper(name)
+	}
+	return name
+}
