@@ -50,6 +50,8 @@ type conn struct {
 	last bool
 	// place is the connection's index in shard.conns.
 	place int
+	// encryption is nil without TLS.
+	encryption *encryption
 
 	receiving
 	sending
@@ -67,6 +69,9 @@ func (s *Shard) open(c *conn) error {
 	c.token = t
 	c.place = len(s.conns)
 	s.conns = append(s.conns, c)
+	if c.encryption != nil {
+		c.encryption.begin()
+	}
 	return nil
 }
 
@@ -118,6 +123,9 @@ func (c *conn) end(cause error) {
 	linger := c.last && c.unsent == 0 && c.state == connOpen && cause == env.ErrClosed
 	c.state, c.cause = connEnded, cause
 	s.poller.forget(c.token)
+	if c.encryption != nil {
+		c.encryption.end()
+	}
 	if linger {
 		s.linger(c.fd)
 	} else {

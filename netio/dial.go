@@ -36,7 +36,7 @@ func (d *dialling) ready(uint32) {
 }
 
 // Dial opens a connection to another node. Looking a name up happens on another
-// goroutine. ErrRefused, ErrTimedOut (also of the deadline), ErrReset.
+// goroutine. ErrRefused, ErrTimedOut (also of the deadline), ErrReset, ErrHandshake.
 func (s *Shard) Dial(
 	t *task.Task, to env.Address, options env.Options, door env.Door, deadline kafka.Instant,
 ) (env.Conn, error) {
@@ -52,6 +52,11 @@ func (s *Shard) Dial(
 	c := &conn{shard: s, door: door, options: &options, remote: at, fd: fd}
 	if name, err := unix.Getsockname(fd); err == nil {
 		c.local = env.Address(addressOf(name).String())
+	}
+	if options.TLS != "" {
+		if err := s.dialTLS(t, c, to, deadline); err != nil {
+			return nil, fmt.Errorf("dial %s: %w", to, err)
+		}
 	}
 	if err := s.open(c); err != nil {
 		_ = unix.Close(fd) // never used

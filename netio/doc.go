@@ -33,6 +33,13 @@
 // away a reader is. What it does for a network, such as sending by a timer, is switched
 // off for readers on the same machine (socket.go).
 //
+// # TLS
+//
+// A handshake runs on a goroutine (tls_handshake.go), of which a listener has a bounded number
+// (tls_accept.go). Afterwards the shard encrypts and decrypts in memory (tls_conn.go), and ranges
+// of files are read in steps instead of leaving by sendfile. crypto/tls keeps a buffer of a record
+// or two for each connection.
+//
 // # Spreading connections
 //
 // Shards that listen at the same address share one listening socket. One of

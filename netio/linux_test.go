@@ -19,6 +19,8 @@ type linux struct {
 	way diskio.Way
 	// on makes a directory for a test.
 	on func(t testing.TB) string
+	// tls, when set, encrypts every connection.
+	tls netio.TLS
 }
 
 // Directory makes an empty log directory.
@@ -35,10 +37,14 @@ func (l linux) Run(t testing.TB, on envtest.Directory, bodies ...envtest.Body) {
 	running.Add(len(bodies))
 	node, err := netio.Start(netio.Config{
 		Shards: len(bodies),
+		TLS:    l.tls,
 		OpenDisk: func(s *netio.Shard) (netio.Disk, error) {
 			return directory.Disk(s)
 		},
 		Boot: func(w *env.World) {
+			if l.tls != nil {
+				w.Network = encrypted{w.Network}
+			}
 			w.Loop.Spawn("body", func(tk *task.Task) {
 				defer running.Done()
 				bodies[w.Shards.Self()](tk, w)

@@ -96,6 +96,8 @@ type listener struct {
 	watching bool
 	closed   bool
 	rest     *task.Timer
+	// handshakes is nil without TLS.
+	handshakes *handshakes
 }
 
 // Listen opens a listening socket, or joins the one that another shard of the
@@ -107,6 +109,12 @@ func (s *Shard) Listen(at env.Address, options env.Options, door env.Door) (env.
 		return nil, err
 	}
 	l := &listener{shard: s, options: &options, door: door}
+	if options.TLS != "" {
+		if s.node.tls == nil {
+			return nil, fmt.Errorf("listen at %s: %w", at, errNoTLS)
+		}
+		l.handshakes = newHandshakes(l)
+	}
 	l.rest = s.loop.NewTimer(l.watch)
 	all := &s.node.listeners
 	all.mutex.Lock()
@@ -355,23 +363,32 @@ func (l *listener) hand(fd int, peer netip.AddrPort) {
 
 // serve begins a connection on this listener's shard.
 func (l *listener) serve(fd int, peer netip.AddrPort) {
-	if l.closed || l.shard.closing {
-		l.left(peer)
-		_ = unix.Close(fd) // refused
-		return
-	}
 	c := &conn{
 		shard: l.shard, door: l.door, options: l.options, home: l,
 		local: l.group.address, remote: peer, fd: fd,
 	}
 	c.limitFrames()
 	pace(fd, peer, l.group.algorithm)
-	if err := l.shard.open(c); err != nil {
-		l.left(peer)
-		_ = unix.Close(fd) // no memory to watch it
+	if l.handshakes != nil {
+		l.handshakes.accept(c)
+	} else {
+		l.open(c)
+	}
+}
+
+// open hands a connection to the door.
+func (l *listener) open(c *conn) {
+	if l.closed || l.shard.closing || l.shard.open(c) != nil {
+		l.refuse(c.fd, c.remote)
 		return
 	}
 	l.door.Opened(c)
+}
+
+// refuse closes a connection that the door has not heard of.
+func (l *listener) refuse(fd int, peer netip.AddrPort) {
+	l.left(peer)
+	_ = unix.Close(fd) // nothing was promised on it
 }
 
 // left uncounts a connection.

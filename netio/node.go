@@ -32,6 +32,10 @@ type Config struct {
 	// Refused, when set, is told on any thread why connections are refused, once a minute at
 	// most for each reason: ErrNodeFull, ErrTooMany or ErrTooManyOfHost.
 	Refused func(why error)
+	// TLS is needed for connections with env.Options.TLS.
+	TLS TLS
+	// HandshakeFailed, when set, is told on any thread why TLS handshakes fail, at a limited rate.
+	HandshakeFailed func(why error)
 	// OpenDisk opens the shard's handle of the log directory. It is called on
 	// the shard's thread before Boot. Nil: worlds without a disk.
 	OpenDisk func(s *Shard) (Disk, error)
@@ -50,6 +54,8 @@ type Node struct {
 	shards    []*Shard
 	listeners listeners
 	refused   func(why error)
+	tls       TLS
+	failures  failures
 	running   sync.WaitGroup
 
 	mutex sync.Mutex
@@ -75,6 +81,7 @@ func Start(c Config) (*Node, error) {
 		count: c.Shards, start: time.Now(), seed: newRandom(freshSeed()), openDisk: c.OpenDisk,
 	}
 	n.listeners.most, n.refused = c.ConnectionsMax, c.Refused
+	n.tls, n.failures.report = c.TLS, c.HandshakeFailed
 	for i := range c.Shards {
 		s, err := newShard(n, i)
 		if err != nil {

@@ -90,6 +90,15 @@ func (c *conn) readable(events uint32) {
 			}
 			return
 		}
+		if c.encryption != nil {
+			n, more := c.encryption.read()
+			budget -= n
+			c.shard.workLeft -= n
+			if !more {
+				return
+			}
+			continue
+		}
 		into, direct := c.readInto(budget)
 		if into == nil {
 			c.end(errNoMemory)
@@ -320,7 +329,8 @@ func (c *conn) reconsider() {
 	if c.resuming || !c.mayDeliver() {
 		return
 	}
-	if c.stashTo > 0 || !c.isReading() || c.body.bytes != nil && c.have == c.size {
+	if c.stashTo > 0 || !c.isReading() || c.body.bytes != nil && c.have == c.size ||
+		c.encryption.pending() {
 		c.resuming = true
 		c.shard.resumed = append(c.shard.resumed, c)
 	}
@@ -341,6 +351,9 @@ func (c *conn) resume() {
 	}
 	if !c.isReading() && c.mayRead() {
 		c.watch(true)
+	}
+	if c.encryption.pending() && c.mayRead() {
+		c.encryption.read()
 	}
 }
 

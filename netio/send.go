@@ -200,6 +200,10 @@ func (p *piece) unpin() {
 // is used up.
 func (c *conn) flush() {
 	c.dirty = false
+	if c.encryption != nil {
+		c.encryption.flush()
+		return
+	}
 	for budget := int64(sendBytesPerTurnMax); c.first != nil && !c.blocked && !c.warming; {
 		if budget <= 0 {
 			c.touch()
@@ -303,15 +307,21 @@ func (c *conn) sendRange(p *piece) (sent int64) {
 		c.end(env.ErrIO)
 		return 0
 	}
-	p.position += int64(n)
-	p.left -= int64(n)
-	p.sent += int64(n)
-	if p.left == 0 {
-		c.pop()
-	} else if int64(n) < step {
+	c.advance(p, int64(n))
+	if int64(n) < step {
 		c.block() // an interruption also ends a call early: then epoll tells at once
 	}
 	return int64(n)
+}
+
+// advance drops the first n bytes of the first piece, a range of a file.
+func (c *conn) advance(p *piece, n int64) {
+	p.position += n
+	p.left -= n
+	p.sent += n
+	if p.left == 0 {
+		c.pop()
+	}
 }
 
 // isInMemory reports whether the next step of a range can be sent without waiting

@@ -54,6 +54,8 @@ type Shard struct {
 	scratchHome buffer
 	frames      []*frameHome
 	pieces      []*piece
+	// plaintext and ciphertext are the scratch of TLS connections; nil until there is one.
+	plaintext, ciphertext []byte
 	sendBuffers
 	// bufferedBytes counts frames received, whole or in part, and not yet
 	// released; deliveredBytes the whole ones of them; framesOut is their number.
@@ -350,6 +352,9 @@ func (s *Shard) shutDown() {
 	for _, slot := range s.poller.slots {
 		if l, ok := slot.handler.(*linger); ok {
 			_ = unix.Close(l.fd) // its answer was handed to the kernel
+		}
+		if h, ok := slot.handler.(*handshake); ok {
+			h.abort(env.ErrClosed)
 		}
 	}
 	if s.disk != nil {

@@ -1,6 +1,7 @@
 package envtest
 
 import (
+	"slices"
 	"testing"
 
 	"odradek/core/env"
@@ -51,12 +52,19 @@ func Cases() []Case {
 	for _, group := range [][]Case{
 		nameCases(), directoryCases(), byteCases(), vectorCases(), truncateCases(),
 		durableCases(), throughCases(), residentCases(), handleCases(),
-		frameCases(), connectCases(), closeCases(), limitCases(), sendCases(), rangeCases(),
+		NetworkCases(),
 		loopCases(), worldCases(), shardCases(),
 	} {
 		all = append(all, group...)
 	}
 	return all
+}
+
+// NetworkCases are those of Cases that are about connections.
+func NetworkCases() []Case {
+	return slices.Concat(
+		frameCases(), connectCases(), closeCases(), limitCases(), sendCases(), rangeCases(),
+	)
 }
 
 // Run runs one case on a fresh directory.

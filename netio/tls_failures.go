@@ -1,0 +1,68 @@
+package netio
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"odradek/core/env"
+)
+
+// Within failuresSpan, failuresMax failed handshakes are reported, no two of them with the same
+// listener, host and cause. A cause may quote the peer, and is cut to causeRunesMax.
+const (
+	failuresSpan  = time.Minute
+	failuresMax   = 10
+	causeRunesMax = 300
+)
+
+// failures limits the rate at which a node reports failed handshakes.
+type failures struct {
+	report func(why error)
+
+	mutex      sync.Mutex
+	since      time.Time
+	reported   []string
+	suppressed int
+}
+
+// handshakeFailed reports why a connection's handshake failed, unless enough were reported.
+func (n *Node) handshakeFailed(c *conn, err error) {
+	if n.failures.report == nil || errors.Is(err, env.ErrClosed) {
+		return
+	}
+	cause := fmt.Sprintf("%.*s", causeRunesMax, err)
+	switch {
+	case isHangUp(err) && c.home != nil:
+		cause = "the client closed the connection; it may not trust this node's certificate"
+	case isHangUp(err):
+		cause = "the other node closed the connection; its listener may not have TLS"
+	}
+	suppressed, ok := n.failures.admit(c.options.TLS+c.remote.Addr().String()+cause, time.Now())
+	if !ok {
+		return
+	}
+	if suppressed > 0 {
+		cause += fmt.Sprintf(" (%d earlier failures were not logged)", suppressed)
+	}
+	n.failures.report(fmt.Errorf("listener %s: TLS handshake with %s failed: %s", c.options.TLS,
+		c.remote, cause))
+}
+
+// admit reports whether a failure is reported, and how many were not since the last that was.
+func (f *failures) admit(key string, now time.Time) (suppressed int, ok bool) {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	if now.Sub(f.since) >= failuresSpan {
+		f.since, f.reported = now, nil
+	}
+	if len(f.reported) == failuresMax || slices.Contains(f.reported, key) {
+		f.suppressed++
+		return 0, false
+	}
+	f.reported = append(f.reported, key)
+	suppressed, f.suppressed = f.suppressed, 0
+	return suppressed, true
+}
