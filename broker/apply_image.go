@@ -116,6 +116,9 @@ func (s *Shard) reconfigureNode(next *image.Image) {
 		return
 	}
 	s.node = &node
+	if s.certificates != nil && s.index() == 0 { //sim:unreached it has no TLS
+		s.certificates.Configure(s.view(next).Layers())
+	}
 	s.setThrottles(next)
 	s.setAcceptRates(s.view(next).Layers())
 	s.limitConnections()

@@ -27,6 +27,8 @@ type Config struct {
 	FirstUsers []*record.UserScramCredentialRecord
 	// SigningKeys verify the bearer tokens of OAUTHBEARER.
 	SigningKeys sasl.KeySource
+	// Certificates is nil in a world that encrypts nothing.
+	Certificates Certificates
 	// Journal sizes the journals; the zero value has the defaults.
 	Journal journal.Options
 	// SegmentsOpen is how many segments a shard keeps open, beside those that it has to; 0 is any
@@ -76,6 +78,7 @@ func Boot(w *env.World, c Config) *Shard {
 	}
 	s := newShard(w, &node)
 	s.static, s.firstUsers, s.logins.keys = c.Static, c.FirstUsers, c.SigningKeys
+	s.certificates = c.Certificates
 	s.initQuotas()
 	s.journalOptions, s.segmentsOpen, s.tell, s.lost = c.Journal, c.SegmentsOpen, c.Tell, c.Lost
 	if s.index() == 0 {

@@ -23,6 +23,9 @@ func (s *Shard) view(now *image.Image) controller.View {
 
 // forward answers a client's request that the controller decides.
 func (s *Shard) forward(t *task.Task, q *request) kmsg.Response {
+	if s.certificates != nil && s.node.TLSListeners() != nil { //sim:unreached it has no TLS
+		return s.forwardWithTLS(t, q)
+	}
 	return s.askController(t, q.caller, q.body)
 }
 

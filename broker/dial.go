@@ -23,6 +23,7 @@ func (s *Shard) newPeer(listener string, address env.Address, clientID string) *
 	if login != nil {
 		p.LogIn = s.logInAt(address, *login)
 	}
+	p.TLS = s.tlsOf(listener)
 	return p
 }
 

@@ -17,6 +17,9 @@ import (
 
 // door is where the connections of one listener come in.
 type door struct {
+	// subjects is set for an SSL listener.
+	subjects *subjectMapper
+
 	shard    *Shard
 	listener string
 	// peers: it is for other nodes of the cluster, who are let in before clients are.
@@ -27,9 +30,14 @@ type door struct {
 
 // Opened implements env.Door.
 func (d *door) Opened(c env.Conn) {
+	principal, ok := d.principalOf(c)
+	if !ok { //sim:unreached it has no TLS
+		c.Close()
+		return
+	}
 	s := &session{shard: d.shard, conn: c, lastActive: d.shard.world.Loop.Now(), peers: d.peers,
 		broker: kafka.NoBroker,
-		caller: &kafka.Caller{Principal: kafka.Anonymous(), Host: hostOf(c.Remote()),
+		caller: &kafka.Caller{Principal: principal, Host: hostOf(c.Remote()),
 			Listener: d.listener}}
 	if d.sasl != nil {
 		s.requireLogin(d.sasl)

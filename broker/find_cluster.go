@@ -51,7 +51,8 @@ func (s *Shard) findCluster(t *task.Task) (*clusterFound, error) {
 	name := fmt.Sprintf("%d-%016x", s.node.NodeID, random.Uint64())
 	mirror := &mirror{name: []byte(name)}
 	own, err := s.world.Network.Listen(env.Address(s.node.Cluster.Controllers.Address()),
-		env.Options{FrameBytesMax: mirrorBytesMax, UnsentBytesMax: 1, BufferedBytesMax: 1 << 20}, mirror)
+		env.Options{FrameBytesMax: mirrorBytesMax, UnsentBytesMax: 1, BufferedBytesMax: 1 << 20,
+			TLS: s.tlsOf(s.node.Cluster.Controllers.Name)}, mirror)
 	if err != nil {
 		return nil, fmt.Errorf("listener %s: %w", s.node.Cluster.Controllers.Name, err)
 	}

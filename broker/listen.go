@@ -69,6 +69,9 @@ func (s *Shard) listenAt(name, address string) (port uint16, err error) {
 }
 
 func (s *Shard) listenWith(address string, d *door) (port uint16, err error) {
+	if d.subjects, err = s.newSubjectMapper(d.listener); err != nil {
+		return 0, err
+	}
 	shards := s.world.Shards.Count()
 	queued := s.node.QueuedMaxRequestBytes
 	if queued <= 0 {
@@ -78,6 +81,7 @@ func (s *Shard) listenWith(address string, d *door) (port uint16, err error) {
 		FrameBytesMax:    s.node.SocketRequestMaxBytes,
 		UnsentBytesMax:   unsentBytesMax,
 		BufferedBytesMax: queued / int64(shards),
+		TLS:              s.tlsOf(d.listener),
 
 		SendBufferBytes:    s.node.SocketSendBufferBytes,
 		ReceiveBufferBytes: s.node.SocketReceiveBufferBytes,

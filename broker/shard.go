@@ -43,6 +43,8 @@ type Shard struct {
 	// firstUsers is Config.FirstUsers.
 	firstUsers []*record.UserScramCredentialRecord
 	logins     logins
+	// certificates is Config.Certificates.
+	certificates Certificates
 
 	// image is the cluster's metadata as this shard has applied them: the
 	// partitions it owns are open.

@@ -389,6 +389,9 @@ func (a *alteration) checkBroker(result *image.Config) *fault {
 		if change.Value == nil {
 			continue
 		}
+		if err := config.CheckTLSChange(change.Name, a.resource.Name == ""); err != nil {
+			return faultf(code, "%v", err)
+		}
 		if known {
 			if _, err := definition.Canonical(*change.Value); err != nil {
 				return faultf(code, "%v", err)

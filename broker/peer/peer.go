@@ -33,6 +33,8 @@ var ErrGone = errors.New("the other node does not answer")
 type Peer struct {
 	// LogIn, if set, is called for each connection, and again before its session ends.
 	LogIn LogIn
+	// TLS is env.Options.TLS for its connections.
+	TLS string
 
 	world     *env.World
 	address   env.Address
@@ -98,7 +100,7 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 	if c := p.conn; c != nil {
 		return c, p.logIn(t, c, deadline)
 	}
-	options := env.Options{FrameBytesMax: answerBytesMax, UnsentBytesMax: unsentBytesMax}
+	options := env.Options{FrameBytesMax: answerBytesMax, UnsentBytesMax: unsentBytesMax, TLS: p.TLS}
 	for patience := dialPatience; ; patience *= 2 {
 		c := &connection{peer: p}
 		until := min(deadline, t.Now().Plus(patience))

@@ -31,7 +31,7 @@ func (b *compactionBench) phase(
 		}
 	}
 	begin := time.Now()
-	load := startSteady(ctx, besideTopic, b.beside, b.rate)
+	load := startSteady(ctx, b.connection.dial, besideTopic, b.beside, b.rate)
 	for done := false; !done && err == nil; {
 		select {
 		case <-ctx.Done():

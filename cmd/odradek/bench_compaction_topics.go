@@ -28,6 +28,7 @@ func (b *compactionBench) makeTopics(ctx context.Context) error {
 			keys++
 		}
 		b.logs = append(b.logs, &keyedLog{topic: compactionTopic, partition: int32(i), leader: leader,
+			dial:   b.connection.dial,
 			newest: make([]uint32, keys)})
 	}
 	b.beside, err = benchLeaders(ctx, b.admin, besideTopic, b.connection.timeout)

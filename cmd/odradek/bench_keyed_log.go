@@ -38,6 +38,7 @@ type keyedLog struct {
 	topic     string
 	partition int32
 	leader    string
+	dial      dialer
 	conn      *pipeline
 	producer  kafka.ProducerID
 	epoch     kafka.ProducerEpoch
@@ -73,7 +74,7 @@ func (l *keyedLog) open(ctx context.Context, client *kgo.Client) error {
 	if _, err := chance.Read(l.noise); err != nil {
 		return err
 	}
-	l.conn, err = dialPipeline(ctx, l.leader, keyedInFlight)
+	l.conn, err = dialPipeline(ctx, l.dial, l.leader, keyedInFlight)
 	return err
 }
 

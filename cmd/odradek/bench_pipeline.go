@@ -36,8 +36,10 @@ type pipeline struct {
 
 // dialPipeline connects to a broker. At most inFlight requests are under way at a time; send
 // waits for that. The pipeline fails when the context ends.
-func dialPipeline(ctx context.Context, address string, inFlight int) (*pipeline, error) {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+func dialPipeline(
+	ctx context.Context, dial dialer, address string, inFlight int,
+) (*pipeline, error) {
+	conn, err := dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}

@@ -115,7 +115,7 @@ func (b *recordsBench) run(ctx context.Context) (_ *table, err error) {
 	records, count := benchBatch(int(b.batch), b.record)
 	for i, leader := range leaders {
 		b.parts = append(b.parts, &recordsPart{partition: int32(i), leader: leader, records: records,
-			count: count})
+			dial: b.connection.dial, count: count})
 	}
 	return b.measure(ctx)
 }

@@ -33,6 +33,7 @@ const (
 type recordsPart struct {
 	partition int32
 	leader    string
+	dial      dialer
 	records   []byte
 	count     int64
 	// written is how many batches there are.
@@ -55,7 +56,7 @@ func benchBatch(batchBytes, valueBytes int) (built []byte, records int64) {
 func (p *recordsPart) write(
 	ctx context.Context, inFlight int, bytes int64, done *benchCount,
 ) error {
-	conn, err := dialPipeline(ctx, p.leader, inFlight)
+	conn, err := dialPipeline(ctx, p.dial, p.leader, inFlight)
 	if err != nil {
 		return err
 	}
@@ -74,7 +75,7 @@ func (p *recordsPart) write(
 
 // read reads the partition for a time, from the beginning again when it has come to the end.
 func (p *recordsPart) read(ctx context.Context, whole time.Duration, done *benchCount) error {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", p.leader)
+	conn, err := p.dial(ctx, p.leader)
 	if err != nil {
 		return err
 	}
@@ -88,7 +89,7 @@ func (p *recordsPart) read(ctx context.Context, whole time.Duration, done *bench
 		if _, err := conn.Write(frame); err != nil {
 			return err
 		}
-		bytes, err := p.answer(conn.(*net.TCPConn), dropped)
+		bytes, err := p.answer(conn, dropped)
 		if err != nil {
 			return err
 		}
@@ -114,7 +115,7 @@ func (p *recordsPart) fetch(offset int64) *kmsg.FetchRequest {
 }
 
 // answer reads the answer to a fetch, and returns how many bytes of whole batches it had.
-func (p *recordsPart) answer(conn *net.TCPConn, dropped []byte) (int64, error) {
+func (p *recordsPart) answer(conn net.Conn, dropped []byte) (int64, error) {
 	// length, correlation id, throttle time, error, session, one topic, its name, one partition:
 	// number, error, highWatermark, lastStableOffset, logStartOffset, no aborted transactions,
 	// preferred replica, length of the records
@@ -144,9 +145,14 @@ func (p *recordsPart) answer(conn *net.TCPConn, dropped []byte) (int64, error) {
 	return bytes / int64(len(p.records)) * int64(len(p.records)), discard(conn, rest, dropped)
 }
 
-// discard has the kernel drop what comes next: nothing is copied.
-func discard(conn *net.TCPConn, bytes int64, room []byte) error {
-	raw, err := conn.SyscallConn()
+// discard has the kernel drop what comes next: nothing is copied. With TLS it must be read.
+func discard(conn net.Conn, bytes int64, room []byte) error {
+	socket, ok := conn.(*net.TCPConn)
+	if !ok {
+		_, err := io.CopyN(io.Discard, conn, bytes)
+		return err
+	}
+	raw, err := socket.SyscallConn()
 	if err != nil {
 		return err
 	}

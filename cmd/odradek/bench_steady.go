@@ -27,7 +27,9 @@ type steadyLoad struct {
 }
 
 // startSteady begins to send, to the leaders of the partitions of a topic.
-func startSteady(ctx context.Context, topic string, leaders []string, rate int) *steadyLoad {
+func startSteady(
+	ctx context.Context, dial dialer, topic string, leaders []string, rate int,
+) *steadyLoad {
 	sending, cancel := context.WithCancel(ctx)
 	s := &steadyLoad{cancel: cancel, ended: make(chan error, steadyConnections)}
 	begin := time.Now()
@@ -36,7 +38,7 @@ func startSteady(ctx context.Context, topic string, leaders []string, rate int) 
 			// The connections take turns, so that no two send at the same time.
 			every := time.Second * steadyConnections / time.Duration(rate)
 			first := begin.Add(every * time.Duration(i) / steadyConnections)
-			p, err := dialPipeline(ctx, address, steadyInFlight)
+			p, err := dialPipeline(ctx, dial, address, steadyInFlight)
 			if err == nil {
 				err = s.send(sending, p, topic, int32(i), first, every)
 			}

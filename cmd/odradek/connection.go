@@ -23,6 +23,9 @@ type connection struct {
 	console   *console
 	bootstrap string
 	timeout   time.Duration
+	flags     securityFlags
+	// security is loaded from flags for the first client.
+	security *security
 }
 
 // connect gives a command the flags of a connection.
@@ -34,6 +37,7 @@ func connect(c *console, command *cobra.Command) *connection {
 			bootstrapVariable+", or "+bootstrapDefault+")")
 	flags.DurationVar(&k.timeout, "timeout", 10*time.Second,
 		"give up when the broker has not answered for this `TIME`")
+	k.flags.add(flags)
 	return k
 }
 
@@ -73,11 +77,19 @@ func (k *connection) client(ctx context.Context, options ...kgo.Opt) (*kgo.Clien
 	if err != nil {
 		return nil, err
 	}
+	if k.security == nil {
+		if k.security, err = k.flags.load(ctx, k.console); err != nil {
+			return nil, err
+		}
+	}
+	if k.security.login != nil {
+		options = append([]kgo.Opt{kgo.SASL(k.security.login)}, options...)
+	}
 	options = append([]kgo.Opt{
 		kgo.SeedBrokers(seeds...),
 		kgo.ClientID("odradek"),
 		kgo.SoftwareNameAndVersion("odradek", "1"),
-		kgo.DialTimeout(k.timeout),
+		kgo.Dialer(k.dialTransport),
 		kgo.RetryTimeout(k.timeout),
 		kgo.DisableClientMetrics(),
 	}, options...)
@@ -91,6 +103,11 @@ func (k *connection) client(ctx context.Context, options ...kgo.Opt) (*kgo.Clien
 		client.Close()
 		if ctx.Err() != nil {
 			return nil, errInterrupted
+		}
+		for _, seed := range seeds {
+			if mismatch := k.diagnose(ping, seed); mismatch != nil {
+				return nil, mismatch
+			}
 		}
 		return nil, &unreachable{seeds, err}
 	}

@@ -23,7 +23,11 @@ func printHelp(out io.Writer, command *cobra.Command) {
 	if flags := command.LocalNonPersistentFlags(); flags.HasAvailableFlags() {
 		fmt.Fprintf(out, "\nFlags:\n%s", flags.FlagUsagesWrapped(helpColumns))
 	}
-	if shared := command.InheritedFlags(); shared.HasAvailableFlags() && !command.HasSubCommands() {
+	shared := command.InheritedFlags()
+	if !shared.HasAvailableFlags() {
+		shared = command.PersistentFlags()
+	}
+	if shared.HasAvailableFlags() && !command.HasSubCommands() {
 		fmt.Fprintf(out, "\nConnection:\n%s", shared.FlagUsagesWrapped(helpColumns))
 	}
 	if command.HasAvailableSubCommands() {

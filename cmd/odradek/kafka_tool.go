@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -108,6 +109,7 @@ func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
 			"Apache Kafka's own from another machine")
 	}
 	brokers := f.one("bootstrap-server")
+	properties := cmp.Or(f.one("command-config"), f.one("producer.config"), f.one("consumer.config"))
 	line := translator(f)
 	for _, name := range f.names {
 		if f.values[name] != nil {
@@ -120,6 +122,9 @@ func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
 	}
 	if brokers != "" {
 		line.args = append(line.args, "--bootstrap", brokers)
+	}
+	if properties != "" {
+		line.args = append(line.args, "--command-config", properties)
 	}
 	return line, nil
 }

@@ -73,7 +73,8 @@ const (
 // sendIdempotent sends one of the producer's batches and returns its offset.
 func sendIdempotent(t *testing.T, address string, number int) (offset int64) {
 	t.Helper()
-	p, err := dialPipeline(t.Context(), address, 1)
+	k := &connection{security: &security{}}
+	p, err := dialPipeline(t.Context(), k.dial, address, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -111,10 +112,14 @@ func (o *serveOptions) sources(c *console, file string) (config.Sources, error) 
 		return config.Sources{}, usagef("%q is no id of a cluster: write letters, digits, - and _, "+
 			"as in %s", o.clusterID, "MkU3OEVBNTcwNTJENDM2Qg")
 	}
-	if o.container && file == "" {
-		return containerSources(environment(c), containerConfig)
+	variables, err := resolveSecrets(environment(c), containerSecrets)
+	if err != nil {
+		return config.Sources{}, err
 	}
-	sources := config.Sources{Environment: environment(c), FileName: file}
+	if o.container && file == "" {
+		return containerSources(variables, containerConfig)
+	}
+	sources := config.Sources{Environment: variables, FileName: file}
 	if file != "" {
 		text, _, err := readTextFile(nil, file, settingsBytesMax)
 		if err != nil {
@@ -190,7 +195,7 @@ func environment(c *console) []string {
 	}
 	for _, pair := range os.Environ() {
 		name, _, _ := strings.Cut(pair, "=")
-		known := name == "ODRADEK_BOOTSTRAP"
+		known := slices.Contains(clientVariables, name)
 		for _, f := range found {
 			known = known || strings.HasPrefix(f, name+"=")
 		}

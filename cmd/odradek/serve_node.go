@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/broker"
+	"odradek/certs"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/diskio"
@@ -42,6 +43,8 @@ type nodeRun struct {
 	began     time.Time
 	directory *diskio.Directory
 	metrics   *metricsServer
+	// certificates are those of the TLS listeners.
+	certificates *certs.Store
 	// connectionsMax leaves descriptors for everything else.
 	connectionsMax int
 	// served is set once the node has served clients.
@@ -65,6 +68,13 @@ func runNode(ctx context.Context, c *console, o *serveOptions, static *config.St
 	// could be closed, so that there are some left for those that can't.
 	quarter := int64(descriptors / 4)
 	tell := noter(c)
+	certificates, err := certs.Open(&node, config.StaticLayers(static), tell)
+	if err != nil {
+		return err
+	}
+	watching, stopWatching := context.WithCancel(ctx)
+	defer stopWatching()
+	go certificates.Watch(watching) // ends with this function
 	directory, err := openDirectory(ctx, node.LogDir, diskio.Options{FilesMax: 3 * quarter,
 		Tell: func(r diskio.Room) { tell(errors.New(r.String())) }})
 	if err != nil {
@@ -84,6 +94,7 @@ func runNode(ctx context.Context, c *console, o *serveOptions, static *config.St
 	if err != nil {
 		return errors.Join(err, directory.Close())
 	}
+	r.certificates, r.settings.Certificates = certificates, certificates
 	if err := takeLinkedStarts(node.LogDir); err != nil {
 		return errors.Join(fmt.Errorf("linked partitions: %w", err), directory.Close())
 	}
@@ -100,6 +111,7 @@ func runNode(ctx context.Context, c *console, o *serveOptions, static *config.St
 // ready is called when the node serves.
 func (r *nodeRun) ready(l []config.Listener, report broker.Report) {
 	r.served.Store(true)
+	r.certificates.Start()
 	announce(r.console, r.node, l, report, r.console.now().Sub(r.began))
 	if r.options.container {
 		fmt.Fprintf(r.console.out, containerReady, r.node.NodeID, r.node.NodeID)
@@ -121,6 +133,8 @@ func (r *nodeRun) run(ctx context.Context) (err error, stuck bool) {
 				first <- s
 			}
 		},
+		TLS:             r.certificates,
+		HandshakeFailed: r.settings.Tell,
 	})
 	if err != nil {
 		return err, false

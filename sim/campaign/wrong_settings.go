@@ -40,7 +40,7 @@ func oddListeners() []oddEntry {
 		{advertised, "OTHER://localhost:9092", ""},
 		{advertised, "PLAINTEXT://0.0.0.0:9092", ""},
 		{config.ListenerProtocolMap, "PLAINTEXT", ""},
-		{config.ListenerProtocolMap, "PLAINTEXT:SSL", ""},
+		{config.ListenerProtocolMap, "PLAINTEXT:TLS", ""},
 		{config.ListenerProtocolMap, "OTHER:PLAINTEXT", ""},
 		{config.LogDirs, "/one,/two", ""},
 		{config.Listeners, "plaintext://[::1]:9092", "plaintext://[::1]:9092"},
@@ -63,7 +63,7 @@ func oddClusters() []oddEntry {
 		{config.ControllerListenerNames, "OTHER\n" + config.QuorumVoters + "=" + two, ""},
 		{config.QuorumBootstrap, "a:9093,b" + listens, ""},
 		{config.InterBrokerListener, "OTHER" + cluster, ""},
-		{config.ListenerProtocolMap, "PLAINTEXT:PLAINTEXT,CONTROLLER:SSL\n" +
+		{config.ListenerProtocolMap, "PLAINTEXT:PLAINTEXT,CONTROLLER:TLS\n" +
 			config.ControllerListenerNames + "=CONTROLLER" + cluster, ""},
 		{config.AdvertisedListeners, "PLAINTEXT://a" + cluster, ""},
 		{config.Listeners, "CONTROLLER://a\n" + config.QuorumVoters + "=" + two, ""},

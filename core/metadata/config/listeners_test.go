@@ -67,7 +67,7 @@ func TestAddresses(t *testing.T) {
 }
 
 func TestBadListeners(t *testing.T) {
-	const names = "PLAINTEXT:PLAINTEXT,A:PLAINTEXT,B:PLAINTEXT,TLS:SSL"
+	const names = "PLAINTEXT:PLAINTEXT,A:PLAINTEXT,B:PLAINTEXT,TLS:TLS"
 	for _, c := range []struct{ listeners, advertised, want string }{
 		{"", "", "must not be empty"},
 		{"A://h:1,", "", "values must not be empty"},
@@ -84,7 +84,7 @@ func TestBadListeners(t *testing.T) {
 		{"PLAINTEXT://h:1,plaintext://h:2", "", "two listeners are called PLAINTEXT"},
 		{"A://h:1,B://h:1", "", "A and B have the same address"},
 		{"C://h:1", "", "it says nothing of listener C: add C:PLAINTEXT"},
-		{"TLS://h:1", "", "SSL is not served yet: write TLS:PLAINTEXT"},
+		{"TLS://h:1", "", "the protocols are PLAINTEXT, SSL"},
 		{"A://h:1", "B://h:1", "B is not one of the listeners"},
 		{"A://:1", "A://0.0.0.0:1", `clients cannot connect to "0.0.0.0"`},
 		{"A://:1", "A://:1", `clients cannot connect to ""`},

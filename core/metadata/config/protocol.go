@@ -50,10 +50,6 @@ func (l Layers) protocolOf(name string) (Protocol, error) {
 			return 0, invalid(ListenerProtocolMap, pair,
 				"the protocols are "+strings.Join(protocolNames(), ", "))
 		}
-		if protocol.TLS() {
-			return 0, invalid(ListenerProtocolMap, pair, protocol.String()+
-				" is not served yet: write "+name+":PLAINTEXT, and put a TLS proxy in front if needed")
-		}
 		return protocol, nil
 	}
 	if from == FromDefault && slices.Contains(l.controllerNames(), name) && !l.namesSecurity() {

@@ -32,7 +32,6 @@ const (
 	noThreads   = "sizes threads or buffers that this broker does not have"
 	noShare     = "is about share groups, which this broker does not coordinate"
 	noStreams   = "is about streams groups, which this broker does not coordinate"
-	noTLS       = "asks for TLS, which this broker does not speak: put a TLS proxy in front of it"
 	noPlugins   = "names a Java class, which this broker cannot load"
 	noRemote    = "is about remote storage, which this broker does not have"
 	noQuorum    = "is about Kafka's controller quorum, which has no such setting here"

@@ -1,0 +1,82 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"odradek/core/metadata/config"
+)
+
+// clientProperties is what the properties file of a Kafka client says of security. Its other
+// settings are for the client that it was written for.
+type clientProperties struct {
+	given       bool
+	protocol    config.Protocol
+	tls         config.TLS
+	credentials credentials
+}
+
+// librdkafkaNames are librdkafka's names for settings of the Java client.
+var librdkafkaNames = map[string]string{
+	"ssl.ca.location":          config.SSLTruststoreLocation,
+	"ssl.certificate.location": config.SSLKeystoreLocation,
+	"sasl.mechanisms":          "sasl.mechanism",
+}
+
+// readClientProperties reads a file for Java or librdkafka; without a path it says nothing.
+func readClientProperties(path string) (clientProperties, error) {
+	if path == "" {
+		return clientProperties{}, nil
+	}
+	text, _, err := readTextFile(nil, path, settingsBytesMax)
+	if err != nil {
+		return clientProperties{}, err
+	}
+	p, err := parseClientProperties(text)
+	return p, fail(path, err)
+}
+
+func parseClientProperties(text string) (p clientProperties, err error) {
+	properties, err := config.ParseProperties(text)
+	if err != nil {
+		return p, err
+	}
+	values := map[string]string{"security.protocol": "PLAINTEXT",
+		config.SSLEndpointIdentification: "https"}
+	for _, property := range properties {
+		values[cmp.Or(librdkafkaNames[property.Key], property.Key)] = strings.TrimSpace(property.Value)
+	}
+	if p.protocol, p.given = config.ParseProtocol(values["security.protocol"]); !p.given {
+		return p, errors.New("security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
+	}
+	p.tls = config.ReadTLS(func(name string) string { return values[name] })
+	p.tls.AnyHost = p.tls.AnyHost || values[config.SSLEndpointIdentification] == "none"
+	if p.protocol.SASL() {
+		p.credentials, err = credentialsIn(values)
+	}
+	return p, err
+}
+
+func credentialsIn(values map[string]string) (credentials, error) {
+	who := credentials{mechanism: values["sasl.mechanism"], user: values["sasl.username"],
+		password: values["sasl.password"]}
+	if text := values["sasl.jaas.config"]; text != "" {
+		modules, err := config.ParseJAAS(text)
+		if err == nil && len(modules) != 1 {
+			err = errors.New("it must have one login module")
+		}
+		if err != nil {
+			return who, fmt.Errorf("sasl.jaas.config: %w", err)
+		}
+		who.user, who.password = modules[0].Option("username"), modules[0].Option("password")
+		who.delegated = strings.EqualFold(modules[0].Option("tokenauth"), "true")
+	}
+	endpoint, err := url.Parse(values["sasl.oauthbearer.token.endpoint.url"])
+	if err == nil && endpoint.Scheme == "file" && who.mechanism == "OAUTHBEARER" {
+		who.password, err = readSecretFile(endpoint.Path)
+	}
+	return who, err
+}
