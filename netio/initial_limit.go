@@ -16,6 +16,7 @@ var _ env.FrameLimiter = (*conn)(nil)
 func (c *conn) limitFrames() {
 	if c.options.InitialFrameBytesMax > 0 {
 		c.limited = true
+		c.displaceable = c.shard.addDisplaceable(func() { c.end(env.ErrEvicted) })
 		c.shard.limitedBytesMax = max(c.shard.limitedBytesMax, c.options.InitialBufferedBytesMax())
 	}
 }
@@ -24,6 +25,7 @@ func (c *conn) limitFrames() {
 func (c *conn) LiftFrameLimit() {
 	if c.limited {
 		c.limited = false
+		c.shard.displaceable.Remove(c.displaceable)
 		c.shard.limitedBytes -= c.holds()
 		c.reconsider()
 	}

@@ -340,7 +340,11 @@ func (l *listener) takeRest() {
 
 // hand gives an accepted connection to the shard that shall serve it.
 func (l *listener) hand(fd int, peer netip.AddrPort) {
-	if full := l.group.owner.admit(peer.Addr()); full != nil {
+	full := l.group.owner.admit(peer.Addr())
+	if full != nil && !errors.Is(full, ErrTooManyOfHost) && l.shard.displace() {
+		full = l.group.owner.admit(peer.Addr())
+	}
+	if full != nil {
 		_ = unix.Close(fd) // there are enough
 		l.shard.node.tellRefused(full)
 		return
@@ -367,7 +371,6 @@ func (l *listener) serve(fd int, peer netip.AddrPort) {
 		shard: l.shard, door: l.door, options: l.options, home: l,
 		local: l.group.address, remote: peer, fd: fd,
 	}
-	c.limitFrames()
 	pace(fd, peer, l.group.algorithm)
 	if l.handshakes != nil {
 		l.handshakes.accept(c)
@@ -382,6 +385,7 @@ func (l *listener) open(c *conn) {
 		l.refuse(c.fd, c.remote)
 		return
 	}
+	c.limitFrames()
 	l.door.Opened(c)
 }
 

@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"container/list"
 	"encoding/binary"
 
 	"golang.org/x/sys/unix"
@@ -71,6 +72,8 @@ type receiving struct {
 	paused  bool
 	// limited is set while it is under Options.InitialFrameBytesMax.
 	limited bool
+	// displaceable is its entry in shard.displaceable while it is limited.
+	displaceable *list.Element
 	// waitsForRoom is set while it is in shard.waitingForRoom.
 	waitsForRoom bool
 	// resuming is set while it is on shard.resumed.

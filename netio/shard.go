@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"container/list"
 	"fmt"
 	"runtime"
 	"runtime/debug"
@@ -41,6 +42,8 @@ type Shard struct {
 	ended, endedNow     []*conn
 	// waitingForRoom may be read when there is room under BufferedBytesMax, oldest first.
 	waitingForRoom []*conn
+	// displaceable has connections that are not authenticated, oldest first.
+	displaceable list.List
 	// exempt is read although there is no room; see admits.
 	exempt *conn
 	// roomTimer runs while watchingRoom: some wait for room. See makeRoom.

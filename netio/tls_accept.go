@@ -44,8 +44,9 @@ const (
 var (
 	errNotTLS = errors.New("the client does not speak TLS: it needs security.protocol SSL or " +
 		"SASL_SSL")
-	errHandshakeTimedOut = fmt.Errorf("it was not completed within %v", handshakeSpan)
-	errHandshakeStalled  = errors.New("the client stalled while other handshakes were waiting")
+	errHandshakeTimedOut  = fmt.Errorf("it was not completed within %v", handshakeSpan)
+	errHandshakeStalled   = errors.New("the client stalled while other handshakes were waiting")
+	errHandshakeDisplaced = errors.New("the node is full, and a new connection took its place")
 )
 
 // handshakes are those of one listener on one shard. A connection is first
@@ -76,7 +77,8 @@ type hostQueue = list.List
 // accepted is the handshake of a connection that came in.
 type accepted struct {
 	handshake
-	queued *list.Element
+	// queued and displaceable are its entries in its host's queue and in Shard.displaceable.
+	queued, displaceable *list.Element
 }
 
 func newHandshakes(l *listener) *handshakes {
@@ -97,6 +99,7 @@ func (all *handshakes) accept(c *conn) {
 	}
 	timeout := loop.NewTimer(func() { a.abort(errHandshakeTimedOut) })
 	timeout.Set(loop.Now().Plus(handshakeSpan))
+	a.displaceable = c.shard.addDisplaceable(func() { a.abort(errHandshakeDisplaced) })
 	a.early = func(events uint32) { all.peek(a, events) }
 	a.done = func(err error) {
 		timeout.Stop()
@@ -143,6 +146,7 @@ func (all *handshakes) enqueue(a *accepted) {
 }
 
 func (all *handshakes) dequeue(a *accepted) {
+	a.conn.shard.displaceable.Remove(a.displaceable)
 	if a.queued == nil {
 		return
 	}

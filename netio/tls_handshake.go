@@ -126,7 +126,11 @@ func (h *handshake) finish(err error) {
 		err = env.ErrClosed
 	}
 	if err != nil {
-		c.shard.linger(c.fd) // a reset would overtake the alert that tells the peer why
+		if h.aborted == nil || errors.Is(err, errNotTLS) {
+			c.shard.linger(c.fd) // a reset would overtake the alert that tells the peer why
+		} else {
+			_ = unix.Close(c.fd) // the peer is told nothing
+		}
 		c.shard.node.handshakeFailed(c, err)
 	}
 	h.done(err)

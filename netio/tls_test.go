@@ -195,6 +195,39 @@ func TestStalledHandshakesMakeWay(t *testing.T) {
 	}
 }
 
+func TestAFullNodeDisplacesUnauthenticatedConnections(t *testing.T) {
+	m, options, addresses := newMutual(), roomy(), make(chan env.Address)
+	options.InitialFrameBytesMax = 100
+	node := startNodeOf(t, netio.Config{Shards: 1, TLS: m, ConnectionsMax: 3,
+		Boot: func(w *env.World) {
+			door := &doorOf{received: func(c env.Conn, f *env.Frame) {
+				if string(f.Payload) == "login" {
+					c.(env.FrameLimiter).LiftFrameLimit()
+				}
+				new(echo).Received(c, f)
+			}}
+			addresses <- sure(encrypted{w.Network}.Listen("127.0.0.1:0", options, door)).Address()
+		}})
+	address := string(<-addresses)
+	connect := func() *tls.Conn { return tls.Client(dial(t, address), m.Config) }
+	first := connect()
+	ask(t, first, "login")
+	dial(t, address)
+	ask(t, connect(), "no login")
+	aged := make(chan struct{})
+	onShard(node, 0, func() {
+		loop := node.Shard(0).Loop()
+		loop.NewTimer(func() { close(aged) }).Set(loop.Now().Plus(250 * time.Millisecond))
+	})
+	<-aged
+	ask(t, connect(), "login")
+	ask(t, connect(), "login")
+	if connect().Handshake() == nil {
+		t.Error("a fourth connection was taken")
+	}
+	ask(t, first, "still here")
+}
+
 // uncached is a file of which only what was prefetched is in memory.
 type uncached struct{ forgetful }
 

@@ -20,9 +20,9 @@ var (
 	ErrFrameTooLarge = errors.New("frame length out of bounds")
 	// ErrAddressInUse: another listener has the address.
 	ErrAddressInUse = errors.New("address in use")
-	// ErrEvicted: connections under Options.InitialFrameBytesMax held more memory together
-	// than they may, and this one was among those that held the most.
-	ErrEvicted = errors.New("closed to free memory held by connections under the initial limit")
+	// ErrEvicted: the connection was under Options.InitialFrameBytesMax, and others needed its
+	// memory or, on a real node that is full, its place among the connections.
+	ErrEvicted = errors.New("closed to make room for other connections")
 	// ErrHandshake: the TLS handshake of Dial failed; the error that wraps it says why.
 	ErrHandshake = errors.New("TLS handshake failed")
 )
