@@ -29,6 +29,7 @@ func (s *suite) cases() []testCase {
 	all = append(all, s.positionCases()...)
 	all = append(all, s.sessionCases()...)
 	all = append(all, s.groupCases()...)
+	all = append(all, s.securityCases()...)
 	all = append(all, s.hostileCases()...)
 	all = append(all, s.crashCases()...)
 	all = append(all, s.transactionCases()...)

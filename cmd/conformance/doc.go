@@ -46,6 +46,9 @@
 // Kafka again: contents, settings, groups and offsets must be the same each time. There is a
 // kafka-directory/* for each state in which Kafka can leave a directory.
 //
+// The cases security/* take clients through each protocol and SASL mechanism, with right and
+// wrong credentials, on a broker of their own.
+//
 // What it must never do: pass a case that did not run, or touch a broker's data
 // beyond topics of its own, whose names begin with conformance-.
 //

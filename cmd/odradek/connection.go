@@ -47,6 +47,9 @@ func (k *connection) seeds() ([]string, error) {
 	if text == "" {
 		text = k.console.getenv(bootstrapVariable)
 	}
+	if text == "" && k.security != nil {
+		text = k.security.bootstrap
+	}
 	if text == "" {
 		text = bootstrapDefault
 	}
@@ -73,14 +76,15 @@ func (k *connection) seeds() ([]string, error) {
 // client opens a client and makes sure that a broker answers, so that a wrong
 // address is told at once and in one sentence.
 func (k *connection) client(ctx context.Context, options ...kgo.Opt) (*kgo.Client, error) {
-	seeds, err := k.seeds()
-	if err != nil {
-		return nil, err
-	}
+	var err error
 	if k.security == nil {
 		if k.security, err = k.flags.load(ctx, k.console); err != nil {
 			return nil, err
 		}
+	}
+	seeds, err := k.seeds()
+	if err != nil {
+		return nil, err
 	}
 	if k.security.login != nil {
 		options = append([]kgo.Opt{kgo.SASL(k.security.login)}, options...)

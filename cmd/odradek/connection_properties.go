@@ -10,10 +10,11 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// clientProperties is what the properties file of a Kafka client says of security. Its other
-// settings are for the client that it was written for.
+// clientProperties is what the properties file of a Kafka client says of brokers and security. Its
+// other settings are for the client that it was written for.
 type clientProperties struct {
 	given       bool
+	bootstrap   string
 	protocol    config.Protocol
 	tls         config.TLS
 	credentials credentials
@@ -52,6 +53,7 @@ func parseClientProperties(text string) (p clientProperties, err error) {
 	if p.protocol, p.given = config.ParseProtocol(values["security.protocol"]); !p.given {
 		return p, errors.New("security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
 	}
+	p.bootstrap = values["bootstrap.servers"]
 	p.tls = config.ReadTLS(func(name string) string { return values[name] })
 	p.tls.AnyHost = p.tls.AnyHost || values[config.SSLEndpointIdentification] == "none"
 	if p.protocol.SASL() {

@@ -61,6 +61,8 @@ func (f *securityFlags) add(flags *pflag.FlagSet) {
 type security struct {
 	tls   *certs.Profile
 	login sasl.Mechanism
+	// bootstrap is the brokers that the properties file names.
+	bootstrap string
 }
 
 // credentials are what a command logs in with. For OAUTHBEARER the password is the token.
@@ -76,7 +78,7 @@ func (f *securityFlags) load(ctx context.Context, c *console) (*security, error)
 	if err != nil {
 		return nil, err
 	}
-	s := &security{}
+	s := &security{bootstrap: file.bootstrap}
 	if f.tls || f.authority+f.certificate+f.key != "" || file.protocol.TLS() {
 		if s.tls, err = certs.Load(f.overrideTLS(file.tls)); err != nil {
 			return nil, fail("set up TLS", err)

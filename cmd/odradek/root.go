@@ -39,6 +39,7 @@ against any Kafka-compatible broker.`,
 	)
 	group(root,
 		inGroup(groupBroker, serveCommand(c)),
+		inGroup(groupBroker, securityCommand(c)),
 		inGroup(groupBroker, usersCommand(c)),
 		inGroup(groupBroker, aclsCommand(c)),
 		inGroup(groupRecords, topicsCommand(c)),

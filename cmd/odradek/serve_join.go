@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/certs"
 	"odradek/core/metadata/config"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -71,12 +72,31 @@ func (o *serveOptions) joinCluster(ctx context.Context, c *console, sources conf
 	}
 	id, err := idIn(node.LogDir)
 	if errors.Is(err, fs.ErrNotExist) {
-		id, err = k.freeNodeID(ctx)
+		if k.security, err = joinSecurity(node.Cluster, layers); err == nil {
+			id, err = k.freeNodeID(ctx)
+		}
 	}
 	if err == nil {
 		add(config.NodeID, id)
 	}
 	return sources, err
+}
+
+// joinSecurity is how a node connects to the one that it joins: as to a listener for controllers.
+func joinSecurity(cluster *config.Cluster, layers config.Layers) (s *security, err error) {
+	s = &security{}
+	if cluster == nil {
+		return s, nil
+	}
+	if l := cluster.Controllers; l.Protocol.TLS() {
+		if s.tls, err = certs.Load(layers.TLS(l.Name)); err != nil {
+			return nil, fail("listener "+l.Name, err)
+		}
+	}
+	if l := cluster.ControllerLogin; l != nil {
+		s.login, err = credentials{mechanism: l.Mechanism, user: l.User, password: l.Password}.login()
+	}
+	return s, err
 }
 
 // listenersToward are listeners at this machine's own address on the way to another one.
@@ -130,6 +150,10 @@ func idIn(directory string) (string, error) {
 // not there at the time.
 func (k *connection) freeNodeID(ctx context.Context) (string, error) {
 	client, err := k.client(ctx)
+	if mismatch, ok := errors.AsType[*fault](err); ok { // its hint names flags that serve has not
+		mismatch.hint = "a node joins with the protocol, certificates and login of its own " +
+			"listener for controllers: see " + config.ListenerProtocolMap
+	}
 	if err != nil {
 		return "", err
 	}

@@ -80,6 +80,40 @@ func TestCommandsWithTLS(t *testing.T) {
 	}
 }
 
+func TestSecurityTry(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "a b")
+	says := func(want string, args ...string) {
+		t.Helper()
+		got := showRun(runProgramAt("", false, "", append([]string{"odradek"}, args...)...))
+		if !strings.Contains(got, want) {
+			t.Errorf("%q\nsaid %s\nwant %s", args, got, want)
+		}
+	}
+	says("odradek serve --config '", "security", "try", dir)
+	says("is not empty", "security", "try", dir)
+	b := startTestBrokerAt(t, dir+"/data", "127.0.0.1:0,SASL_SSL://127.0.0.1:0,SSL://127.0.0.1:0",
+		"--config", dir+"/server.properties", "--advertised.listeners", "")
+	defer b.stop(t)
+	login, mutual := b.awaitSaying(t, `on SASL_SSL://(\S+)`), b.awaitSaying(t, `on SSL://(\S+)`)
+	says("orders", "topics", "create", "orders", "-b", login, "--tls-ca", dir+"/ca.pem",
+		"--user", "admin", "--password-file", dir+"/password", "--mechanism", "scram-sha-512")
+	lists := func(want, address, file string, more ...string) {
+		t.Helper()
+		says(want, append([]string{"topics", "list", "-b", address, "--command-config",
+			filepath.Join(dir, file+".properties")}, more...)...)
+	}
+	lists("orders", login, "client")
+	lists("orders", login, "librdkafka")
+	lists("orders", mutual, "client-cert")
+	lists("requires a login", login, "client-cert")
+	lists("takes no login", mutual, "client", "--tls-cert", dir+"/client.pem")
+	lists("refused the login", login, "client", "--password-file", dir+"/ca.pem")
+	lists("among SCRAM-SHA-256, SCRAM-SHA-512", login, "client", "--mechanism", "PLAIN")
+	lists("needs a password", login, "client", "--user", "bob")
+	says("AUTHORIZATION_FAILED", "users", "list", "-b", mutual, "--tls-ca", dir+"/ca.pem",
+		"--tls-cert", dir+"/server.pem")
+}
+
 func TestTheImagesSecretVariables(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(dir+"/creds", []byte("secret\n"), 0o600); err != nil {
