@@ -183,9 +183,12 @@ func (j *Judge) again(states []*Kafka, moments []past) []*Kafka {
 	case answered:
 		if !slices.ContainsFunc(groups, func(g string) bool { return isBehind(states, m.x.Request, g) }) {
 			next := eachExplained(sameStates(states), m.x)
-			if len(next) == 0 || !readOtherTopics(states[0], next[0], groups) {
+			if len(next) == 0 || !topicsChanged(states[0], next[0], groups) {
 				return next
 			}
+			end := *m.x // the change may have come as late as its answer
+			end.Called, end.WallFrom = m.x.Returned, m.x.WallUntil
+			states = allTimes(states, groups, &end)
 		}
 		s := search{x: m.x, groups: groups}
 		s.from(states)
@@ -207,15 +210,25 @@ func (j *Judge) again(states []*Kafka, moments []past) []*Kafka {
 	return other.states
 }
 
-// readOtherTopics reports whether a topic that one of some consumer groups reads was made, grown or
-// deleted between two states. Then it matters whether a session has ended before that: the epoch
-// that it brings accounts for the topics as they are at the time.
-func readOtherTopics(before, after *Kafka, groups []string) bool {
-	return slices.ContainsFunc(groups, func(name string) bool {
-		g := before.group(name)
-		return g != nil && g.Consumers != nil &&
-			!slices.Equal(before.allTopics(g.Consumers), after.allTopics(g.Consumers))
-	})
+// topicsChanged reports whether, between two states, a topic was made, grown or deleted that one of
+// some consumer groups reads or one of some transactions writes to. Then it matters whether a
+// timeout came before that: a group's new epoch accounts for the topics as they are at the time,
+// and end markers go to the partitions that are there at the time.
+func topicsChanged(before, after *Kafka, names []string) bool {
+	var topics []string
+	for _, name := range names {
+		if g := before.group(name); g != nil && g.Consumers != nil {
+			for _, m := range g.Consumers.Members {
+				topics = append(topics, m.Topics...)
+			}
+		}
+		if t := before.transaction(name); t != nil {
+			for _, p := range t.Partitions {
+				topics = append(topics, p.Topic)
+			}
+		}
+	}
+	return !slices.Equal(before.topicsOf(topics), after.topicsOf(topics))
 }
 
 // withMarkersFirst adds the states in which a partition gets an end marker that is due before it
