@@ -118,6 +118,16 @@ func (n *Node) FailAtOneOf(places []disk.Place) {
 	})
 }
 
+// FailNextRead may have the next attempt to open or read a file in a directory fail, also when the
+// faults are over.
+func (n *Node) FailNextRead(dir string) {
+	n.world.plan.During(func() {
+		if v, fails := n.world.plan.Draw(fault.DiskErrorAtPlace, n.index); fails {
+			n.disk.FailNextRead(dir, v)
+		}
+	})
+}
+
 // FailNextStart has one of the first disk operations of the next start fail, also when the faults
 // are over. It reports false when disk.start-error is off.
 func (n *Node) FailNextStart() bool {

@@ -75,6 +75,7 @@ func (l loadTrace) Event(kind, subject string, a, b int64) {
 		switch kind {
 		case coordinators.Loads:
 			l.node.coordinatorBegins(partition)
+			l.node.mayFailLoad(partition)
 		case coordinators.Ends:
 			l.node.coordinates = slices.DeleteFunc(l.node.coordinates,
 				func(p kafka.Partition) bool { return p == partition })

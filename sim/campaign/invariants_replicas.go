@@ -81,6 +81,10 @@ func (v *invariants) lookAtLeader(r replicaSeen) {
 		v.breaks("I-Epochs", "A leader epoch of a partition has one leader.", r.on,
 			"%s-%d: it leads epoch %d, as node %d did", r.Topic, r.id.Partition, r.Epoch(), now.leader)
 	}
+	if known, _ := r.Log.EndOffsetForEpoch(r.Epoch()); known < 0 && r.Log.Failed() == nil {
+		v.breaks("I-EpochBegun", "A leader can tell where its epoch ends before it has written.", r.on,
+			"%s-%d: it leads epoch %d, which its log does not know", r.Topic, r.id.Partition, r.Epoch())
+	}
 	r.known.grow(r.Replica)
 	if all := r.FlushedByAll(); r.HighWatermark() < all {
 		v.breaks("IL-WritesAcked", "What all who are in sync have on disk is committed.", r.on,

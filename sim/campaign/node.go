@@ -32,6 +32,10 @@ type node struct {
 	// coordinates are the partitions that have a coordinator here, who may not know that there is
 	// another one by now.
 	coordinates []kafka.Partition
+	// failsLoads: the first read of each group coordinator may fail. failedLoads are the partitions
+	// for which that is decided.
+	failsLoads  bool
+	failedLoads []kafka.Partition
 }
 
 func newNode(r *Run, id kafka.BrokerID) (n *node, err error) {

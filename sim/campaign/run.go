@@ -239,6 +239,7 @@ func (r *Run) live() *Result {
 			n.fail("it starts without the journals that it needs")
 		}
 	}
+	r.runLateGroup()
 	return r.conclude()
 }
 

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"slices"
+	"strings"
 
 	"odradek/core/env"
 	"odradek/sim/chance"
@@ -14,6 +15,8 @@ type failing struct {
 	fault fault.Kind
 	// where is the place that the operation is at, nil for any.
 	where *Place
+	// readOf, unless empty, admits only looks at files whose names begin so.
+	readOf string
 	// left is how many of them there are up to the one that fails.
 	left  int
 	value uint64
@@ -44,6 +47,12 @@ func (d *Disk) FailAt(place Place, value uint64) {
 	d.fail(failing{fault: fault.DiskErrorAtPlace, where: &place, value: value}, failingAtPlace)
 }
 
+// FailNextRead has the next attempt to open or read a file in a directory fail.
+func (d *Disk) FailNextRead(dir string, value uint64) {
+	d.failing = append(d.failing,
+		failing{fault: fault.DiskErrorAtPlace, readOf: dir + "/", left: 1, value: value})
+}
+
 func (d *Disk) fail(f failing, within uint64) {
 	pick := chance.New(f.value, "start")
 	f.left = 1 + int(pick.Below(1<<pick.Below(within)))
@@ -65,6 +74,9 @@ func (d *Disk) failsNow(verb Verb, kind *fileKind, subject string) (value uint64
 	for i := range d.failing {
 		f := &d.failing[i]
 		if f.where != nil && *f.where != (Place{verb, kind.name}) {
+			continue
+		}
+		if f.readOf != "" && (verb != looks || !strings.HasPrefix(subject, f.readOf)) {
 			continue
 		}
 		if f.left--; f.left > 0 {

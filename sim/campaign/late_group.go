@@ -1,0 +1,135 @@
+package campaign
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+	"odradek/sim/fault"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Some runs of one broker end with two things that chance brings once in thousands of runs:
+//
+//   - A topic grows after a classic group has divided it, and then the group's static member comes
+//     back with the consumer protocol and the same subscription. It must get all partitions.
+//   - The broker starts again, and the first read of each group coordinator fails. The group must
+//     be served again without another start.
+const (
+	// lateGroupOneIn is how many runs with groups there are for each that ends so. All do that have
+	// the seldom fault by which the read fails.
+	lateGroupOneIn = 8
+	// lateName is that of the topic, the group, its member and the client.
+	lateName = "late-group"
+	// lateTimeoutMillis is the member's session and rebalance timeout.
+	lateTimeoutMillis = 30_000
+)
+
+// lateMember is the client of that group.
+type lateMember struct{ filler }
+
+// runLateGroup does all of it.
+func (r *Run) runLateGroup() {
+	draw := chance.New(r.shape.seed, "late groups")
+	picked := draw.OneIn(lateGroupOneIn) || r.world.Plan().On(fault.DiskErrorAtPlace)
+	if s := r.shape; s.nodes > 1 || s.groups == nil || s.bitRot || s.anySettings ||
+		r.world.Failure() != nil || r.cluster.refused() || !picked {
+		return
+	}
+	m := &lateMember{filler{actor: &actor{run: r, name: lateName, process: len(r.actors) + 2},
+		topics: map[string]*fullTopic{}}}
+	m.node = r.world.AddClient(m.name, m.boot)
+	r.await("there is another client", endPatience, func() bool { return m.client != nil })
+	m.does("a classic group becomes a consumer group", func(t *task.Task) {
+		if m.create(t, lateName); m.topics[lateName] != nil {
+			m.joinClassic(t)
+			m.grow(t, lateName)
+			m.joinAsConsumer(t)
+		}
+	})
+	if r.world.Failure() != nil {
+		return
+	}
+	n := r.cluster.nodes[0]
+	n.failsLoads = true
+	n.endBy(endsWithKill)
+	m.does("a group is served after a read has failed while it was loaded", func(t *task.Task) {
+		q := kmsg.NewPtrOffsetFetchRequest()
+		q.Version, q.Group = 5, lateName
+		askCoordinator(m, t, q, func(a *kmsg.OffsetFetchResponse) int16 { return a.ErrorCode })
+		m.client.Close()
+	})
+	n.failsLoads = false
+	r.world.DropAims()
+}
+
+// mayFailLoad is called when a group coordinator begins to read its log.
+func (n *node) mayFailLoad(partition kafka.Partition) {
+	if n.failsLoads && !slices.Contains(n.failedLoads, partition) {
+		n.failedLoads = append(n.failedLoads, partition)
+		n.FailNextRead(fmt.Sprintf("%s-%d", kafka.ConsumerOffsetsTopic, partition))
+	}
+}
+
+// joinClassic makes the group, whose only member assigns the only partition to itself.
+func (m *lateMember) joinClassic(t *task.Task) {
+	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{lateName}}
+	join := kmsg.NewPtrJoinGroupRequest()
+	join.Version, join.Group, join.InstanceID = 5, lateName, kmsg.StringPtr(lateName)
+	join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = lateTimeoutMillis, lateTimeoutMillis
+	join.ProtocolType = "consumer"
+	join.Protocols = []kmsg.JoinGroupRequestProtocol{
+		{Name: "range", Metadata: subscription.AppendTo(nil)}}
+	joined := askCoordinator(m, t, join, func(a *kmsg.JoinGroupResponse) int16 { return a.ErrorCode })
+	assignment := kmsg.ConsumerMemberAssignment{
+		Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: lateName, Partitions: []int32{0}}}}
+	sync := kmsg.NewPtrSyncGroupRequest()
+	sync.Version, sync.Group, sync.InstanceID = 3, lateName, join.InstanceID
+	sync.MemberID, sync.Generation = joined.MemberID, joined.Generation
+	sync.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{
+		{MemberID: joined.MemberID, MemberAssignment: assignment.AppendTo(nil)}}
+	askCoordinator(m, t, sync, func(a *kmsg.SyncGroupResponse) int16 { return a.ErrorCode })
+}
+
+// joinAsConsumer takes the place of the classic member. Nobody has to revoke anything, so the first
+// answer has all partitions.
+func (m *lateMember) joinAsConsumer(t *task.Task) {
+	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
+	q.Version, q.Group, q.MemberID, q.InstanceID = 1, lateName, lateName, kmsg.StringPtr(lateName)
+	q.RebalanceTimeoutMillis, q.SubscribedTopicNames = lateTimeoutMillis, []string{lateName}
+	q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
+	answer := askCoordinator(m, t, q,
+		func(a *kmsg.ConsumerGroupHeartbeatResponse) int16 { return a.ErrorCode })
+	got := 0
+	if a := answer.Assignment; a != nil && len(a.Topics) == 1 {
+		got = len(a.Topics[0].Partitions)
+	}
+	if want := m.topics[lateName].partitions; got != want {
+		m.complain("the only member of a group is assigned %d of %d partitions", got, want)
+	}
+}
+
+// askCoordinator sends a request until the group's coordinator answers; an error fails the run.
+func askCoordinator[R kmsg.Response](m *lateMember, t *task.Task, request kmsg.Request,
+	codeOf func(R) int16) R {
+	for ; ; t.Sleep(client.RetryPause) {
+		conn := m.client.Coordinator(t, lateName, 3)
+		if conn == nil {
+			continue
+		}
+		_, response := conn.Call(t, request)
+		conn.Close()
+		answer, ok := response.(R)
+		if !ok || isNoCoordinator(kafka.ErrorCode(codeOf(answer))) {
+			continue
+		}
+		if code := kafka.ErrorCode(codeOf(answer)); code != kafka.None {
+			m.complain("%s is answered with %v", kmsg.NameForKey(request.Key()), code)
+		}
+		return answer
+	}
+}
