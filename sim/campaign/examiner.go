@@ -129,6 +129,8 @@ func (e *examiner) step(t *task.Task, op *chance.Stream) {
 		calls, asked = append(calls, conn.Send(x.Request, true)), append(asked, x)
 	}
 	for i, x := range asked {
+		_, produces := x.Request.(*kmsg.ProduceRequest)
+		x.Overlapped = produces && i+1 < count && asked[i+1].Request.Key() == x.Request.Key()
 		e.returned(t, x, conn.Answer(t, calls[i], membersPatience))
 		e.take(x, conn)
 	}

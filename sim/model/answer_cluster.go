@@ -26,7 +26,7 @@ func (k *Kafka) answerCluster(x *Exchange) kmsg.Response {
 	case *kmsg.DeleteACLsRequest:
 		return k.deleteACLs(q)
 	case *kmsg.CreateDelegationTokenRequest:
-		return k.createDelegationToken()
+		return k.createDelegationToken(q)
 	case *kmsg.RenewDelegationTokenRequest:
 		return k.renewDelegationToken()
 	case *kmsg.ExpireDelegationTokenRequest:

@@ -12,10 +12,14 @@ import (
 // noTime is the time of what never happens.
 const noTime = -1
 
-func (k *Kafka) createDelegationToken() kmsg.Response {
+func (k *Kafka) createDelegationToken(q *kmsg.CreateDelegationTokenRequest) kmsg.Response {
 	answer := kmsg.NewPtrCreateDelegationTokenResponse()
 	answer.ErrorCode = int16(kafka.ErrDelegationTokenRequestNotAllowed)
 	answer.PrincipalType, answer.PrincipalName = "User", "ANONYMOUS"
+	if kind, name := q.OwnerPrincipalType, q.OwnerPrincipalName; q.Version >= 3 && kind != nil &&
+		name != nil && *name != "" {
+		answer.PrincipalType, answer.PrincipalName = *kind, *name // a refusal names the owner, too
+	}
 	answer.TokenRequesterPrincipalType, answer.TokenRequesterPrincipalName = "User", "ANONYMOUS"
 	answer.IssueTimestamp, answer.ExpiryTimestamp, answer.MaxTimestamp = noTime, noTime, noTime
 	return answer

@@ -13,6 +13,9 @@ type Exchange struct {
 	Seen kmsg.Response
 	// Silent is set if the request has no answer, and another one that came shows that it was done.
 	Silent bool
+	// Overlapped is set for a Produce that has another one right behind it on its connection. The
+	// broker may write that while this one waits for its transaction.
+	Overlapped bool
 	// Enters is set for the first half of a request without an answer: what it would write is in its
 	// transaction, and not written.
 	Enters bool

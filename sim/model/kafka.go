@@ -48,6 +48,8 @@ type Kafka struct {
 	Broken string
 	// GaveUp: the last answer is of something that is not followed any more, and any would be right.
 	GaveUp bool
+	// KeepsOwed: end markers that are owed after the next answer stay so for one more.
+	KeepsOwed bool
 }
 
 // breaks takes note of a rule that an answer breaks, "" for none. The first one counts.
@@ -77,6 +79,10 @@ func (k *Kafka) Answer(x *Exchange) kmsg.Response {
 
 // isAnswered ends what has happened while a request was answered.
 func (k *Kafka) isAnswered() {
+	if k.KeepsOwed {
+		k.KeepsOwed = false
+		return
+	}
 	for _, t := range k.Transactions {
 		for _, p := range t.Owed {
 			k.told(t, p)

@@ -68,16 +68,44 @@ func (l *Log) learnEnd(asked, heard kafka.LeaderEpoch, end kafka.Offset) {
 	if asked == kafka.NoLeaderEpoch {
 		return
 	}
+	explains := func(start kafka.Offset, later []Term) bool {
+		trial := Log{Start: start, End: l.End, Later: later}
+		epoch, at := trial.endOf(asked)
+		return epoch == heard && at == end
+	}
 	for _, start := range l.startsPossible() {
 		for _, later := range l.epochsPossible(asked, heard, start) {
-			trial := Log{Start: start, End: l.End, Later: later}
-			if epoch, at := trial.endOf(asked); epoch == heard && at == end {
+			if explains(start, later) {
 				l.startsAt(start)
 				l.Later = later
 				return
 			}
 		}
 	}
+	if later := l.endedBehindMarkers(end); later != nil && explains(l.Start, later) {
+		l.Later = later
+	}
+}
+
+// endedBehindMarkers are the later epochs if one has ended at an offset, having written nothing but
+// end markers; nil if it has written more. The client may never have heard of the process that led
+// then, and an answer about its epoch was taken to be about the present one.
+func (l *Log) endedBehindMarkers(end kafka.Offset) []Term {
+	i := l.termAt(end-1) - 1
+	if i < 0 {
+		return nil
+	}
+	for at := l.Later[i].Start; at < end; at++ {
+		if !l.mayBeOfLeaderBefore(at) {
+			return nil
+		}
+	}
+	other := Log{End: end, Later: slices.Clone(l.Later)}
+	if i == len(l.Later)-1 {
+		other.newLeader()
+	}
+	other.Later[i+1].Start = end
+	return other.Later
 }
 
 // startsPossible are the offsets at which the log may start by now.

@@ -65,11 +65,11 @@ func (s *search) from(states []*Kafka) {
 			next.Late = slices.Delete(next.Late, i, i+1)
 			ended := next.withLastEnded(x)
 			if x == s.x {
-				next.do(x)
-				s.take(next)
-				if ended != nil {
-					ended.do(x)
-					s.take(ended)
+				for _, one := range []*Kafka{next, ended, next.withMarkersOwed(x)} {
+					if one != nil {
+						one.do(x)
+						s.take(one)
+					}
 				}
 				continue
 			}

@@ -176,6 +176,20 @@ func (k *Kafka) withLastEnded(x *Exchange) *Kafka {
 	return other
 }
 
+// withMarkersOwed is the same state, in which the Produce behind this one may come to a partition
+// before an end marker that this one waits for; nil if that is not open.
+func (k *Kafka) withMarkersOwed(x *Exchange) *Kafka {
+	ids, _ := idsIn(x.Request)
+	if !x.Overlapped || !slices.ContainsFunc(k.Transactions, func(t *Transaction) bool {
+		return len(t.Owed) > 0 || t.prepared() && slices.Contains(ids, t.ID)
+	}) {
+		return nil
+	}
+	other := copyOf(k)
+	other.KeepsOwed = true
+	return other
+}
+
 // withOnlyEntered is the same state with the first half of a request without an answer done, and
 // the request still under way: what it is about to write is in its transaction. The broker may end
 // before it is written. It is nil for a request that has no such half.
