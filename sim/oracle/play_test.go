@@ -42,14 +42,19 @@ func TestAnswersAreKafkas(t *testing.T) {
 }
 
 // The same for clusters of three.
-func TestAnswersOfClustersAreKafkas(t *testing.T) {
+func TestAnswersOfClustersAreKafkas(t *testing.T) { compare(t, oracle.PlayCluster) }
+
+// The same with SASL and an authorizer.
+func TestAnswersOfSecuredBrokersAreKafkas(t *testing.T) { compare(t, oracle.PlaySecure) }
+
+func compare(t *testing.T, play func(uint64, int, func(name, transcript string) error) error) {
 	for _, shards := range []int{1, 2} {
 		t.Run(fmt.Sprintf("shards=%d", shards), func(t *testing.T) {
 			comparison, err := scripts.NewComparison()
 			if err != nil {
 				t.Fatal(err)
 			}
-			err = oracle.PlayCluster(uint64(shards), shards, func(name, transcript string) error {
+			err = play(uint64(shards), shards, func(name, transcript string) error {
 				differences, err := comparison.Add(name, transcript)
 				for _, d := range differences {
 					t.Errorf("Kafka (-) and this broker (+): %s", d)

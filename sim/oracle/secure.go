@@ -1,0 +1,25 @@
+package oracle
+
+import (
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	scripts "odradek/jepsen/oracle"
+	"odradek/sim"
+	"odradek/sim/server"
+)
+
+// PlaySecure is Play for the scripts for a broker with SASL and an authorizer.
+func PlaySecure(seed uint64, shards int, use func(name, transcript string) error) error {
+	world := sim.New(sim.Config{Seed: seed})
+	broker, err := server.Add(world, server.Config{ID: 1, Shards: shards,
+		Security: server.Security{Listener: true},
+		Settings: config.Sources{FileName: "settings", File: scripts.Settings + scripts.SecureSettings}})
+	if err != nil {
+		return err
+	}
+	return ask(world, broker.Serves, func(t *task.Task, w *env.World) error {
+		on := &transport{task: t, world: w, broker: broker.SecureAddress()}
+		return playAll(on, scripts.SecureNames(), use)
+	})
+}
