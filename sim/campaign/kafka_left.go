@@ -61,11 +61,12 @@ func (n *node) checkKafkaHadIt() {
 	if !n.unknownIsAside() {
 		n.fail("it has not set aside a log that its metadata do not know")
 	}
-	if !n.Tells("ACLs (1)") {
-		n.fail("it does not tell that it does not apply what the metadata say about access")
+	if secured := n.run.shape.traits.secured; n.Tells("ACLs (1)") == secured {
+		n.fail("it must warn of ACLs if, and only if, it has no authorizer (secured: %v)", secured)
 	}
 	if m := n.readMetadata(); m.image != nil {
-		kept := len(slices.DeleteFunc(slices.Collect(m.image.Access()), isGreedys))
+		kept := len(slices.DeleteFunc(slices.Collect(m.image.Access()),
+			func(r record.Record) bool { return isGreedys(r) || isOfSecuredClient(r) }))
 		if kept != len(accessRecords()) {
 			n.fail("of %d records about access it has kept %d", len(accessRecords()), kept)
 		}

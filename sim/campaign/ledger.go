@@ -146,7 +146,8 @@ func (l *ledger) compare(all []seen, called, returned check.Event, behind bool) 
 	for i := range all {
 		s := &all[i]
 		if s.name == kafka.ConsumerOffsetsTopic || s.name == kafka.TransactionStateTopic ||
-			s.name == transacted || s.name == derived || isExaminers(s.name) || isTaken(s.name) {
+			s.name == transacted || s.name == derived || s.name == guarded ||
+			isExaminers(s.name) || isTaken(s.name) {
 			continue // who looks for a coordinator has the one made; others look after theirs
 		}
 		t := l.byID[s.id]

@@ -102,6 +102,9 @@ func (d *admin) askForWhatIsNot(t *task.Task, op *chance.Stream) {
 		{kmsg.NewPtrListPartitionReassignmentsRequest(), kafka.None},
 		{kmsg.NewPtrUnregisterBrokerRequest(), kafka.ErrBrokerIDNotRegistered}, // broker 0
 	}
+	if d.run.shape.traits.secured {
+		questions[0].want = kafka.None // there are ACLs, and this filter matches none
+	}
 	q := questions[op.Below(uint64(len(questions)))]
 	q.request.SetVersion(min(1, q.request.MaxVersion()))
 	_, response := d.call(t, q.request)
@@ -111,6 +114,10 @@ func (d *admin) askForWhatIsNot(t *task.Task, op *chance.Stream) {
 	if quotas, is := response.(*kmsg.DescribeClientQuotasResponse); is {
 		quotas.Entries = slices.DeleteFunc(quotas.Entries,
 			func(e kmsg.DescribeClientQuotasResponseEntry) bool { return isGreedyID(e.Entity[0].Name) })
+	}
+	if users, is := response.(*kmsg.DescribeUserSCRAMCredentialsResponse); is {
+		users.Results = slices.DeleteFunc(users.Results,
+			func(r kmsg.DescribeUserSCRAMCredentialsResponseResult) bool { return isFreshUser(r.User) })
 	}
 	name, value := kmsg.NameForKey(q.request.Key()), reflect.ValueOf(response).Elem()
 	if code := kafka.ErrorCode(value.FieldByName("ErrorCode").Int()); code != q.want {

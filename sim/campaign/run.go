@@ -157,6 +157,7 @@ func (r *Run) addActors() {
 	add(r.shape.transformers, "transformer", newTransformer)
 	if r.shape.traits.secured {
 		add(2, "login", newLoginClient)
+		add(1, "rights", newRightsClient)
 	}
 	if r.shape.takeover != 0 {
 		r.addActor("taken-reader", newTakenReader)

@@ -9,6 +9,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
 	"odradek/core/sasl"
 	"odradek/sim/server"
 )
@@ -39,7 +40,11 @@ func (s *shape) securedSettings() (all []config.Entry) {
 	}
 	jaas := fmt.Sprintf("PlainLoginModule required username=%s password=%q", nodeUser,
 		passwordOf(nodeUser))
-	for _, user := range []string{nodeUser, "alice", "bob"} {
+	users := []string{nodeUser, "alice", "bob"}
+	for number := range restrictedUsers {
+		users = append(users, restrictedUser(number))
+	}
+	for _, user := range users {
 		jaas += fmt.Sprintf(" user_%s=%q", user, passwordOf(user))
 	}
 	set(config.SASLJAAS, jaas+";")
@@ -57,7 +62,7 @@ func (s *shape) securedSettings() (all []config.Entry) {
 		set(config.MechanismSetting(server.SecureListener, config.MechanismPlain, config.MaxReauthMs),
 			plainSessionMs)
 	}
-	return all
+	return append(all, authorizerSettings()...)
 }
 
 func (s *shape) security() server.Security {
@@ -78,6 +83,22 @@ func (r *Run) loginAt(to env.Address) *config.Login {
 		return nil
 	}
 	return new(plainLogin(nodeUser))
+}
+
+// isFreshUser reports whether a loginClient has added the user.
+func isFreshUser(name string) bool { return strings.HasPrefix(name, "login-") }
+
+// isOfSecuredClient reports whether a loginClient or the rightsClient has made a record.
+func isOfSecuredClient(entry record.Record) bool {
+	switch r := entry.(type) {
+	case *record.UserScramCredentialRecord:
+		return isFreshUser(r.Name)
+	case *record.DelegationTokenRecord:
+		return r.Owner == "User:alice"
+	case *record.AccessControlEntryRecord:
+		return r.Principal != "User:*"
+	}
+	return false
 }
 
 func signingKey(owner string) ed25519.PrivateKey {
