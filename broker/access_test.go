@@ -54,3 +54,17 @@ func TestAFetchThatWaitsGetsNothingAfterARevocation(t *testing.T) {
 			h.shard.audit.Refusals)
 	}
 }
+
+// BenchmarkAuthorizedProduce is BenchmarkProduce/v13/background for a client that an ACL allows.
+func BenchmarkAuthorizedProduce(b *testing.B) {
+	l := newLoad(b, 13, config.FlushBackground, withAuthorizer()...)
+	l.setACL(kmsg.ACLPermissionTypeAllow, kmsg.ACLOperationWrite)
+	for range 100 {
+		l.produceRound()
+	}
+	b.ReportAllocs()
+	b.ResetTimer()
+	for n := 0; n < b.N; n += loadGuests * loadInFlight {
+		l.produceRound()
+	}
+}
