@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
+	"unicode"
 
 	"odradek/core/env"
 )
@@ -40,7 +42,8 @@ func (n *Node) handshakeFailed(c *conn, err error) {
 	case isHangUp(err):
 		cause = "the other node closed the connection; its listener may not have TLS"
 	}
-	suppressed, ok := n.failures.admit(c.options.TLS+c.remote.Addr().String()+cause, time.Now())
+	kind := strings.Join(strings.FieldsFunc(cause, unicode.IsDigit), "") // lengths and times vary
+	suppressed, ok := n.failures.admit(c.options.TLS+c.remote.Addr().String()+kind, time.Now())
 	if !ok {
 		return
 	}

@@ -60,8 +60,7 @@ const testOrder = `
 const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
-		github.com/twmb/franz-go/pkg/kerr, github.com/twmb/franz-go/pkg/kversion,
-		github.com/twmb/franz-go/pkg/sasl
+		github.com/twmb/franz-go/pkg/kerr, github.com/twmb/franz-go/pkg/kversion
 		< jepsen/live, cmd, tests;
 	github.com/twmb/franz-go/pkg/sasl < core/sasl, cmd, tests;
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;
