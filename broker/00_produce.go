@@ -363,6 +363,9 @@ func (p *produce) legIsHome() {
 // answer sends the response: every leg is home.
 func (p *produce) answer() {
 	p.answered = true
+	if p.shard.counters != nil {
+		p.count(&p.response)
+	}
 	if p.request.Acks != 0 {
 		p.send(&p.response)
 		return

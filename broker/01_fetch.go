@@ -426,6 +426,9 @@ func (f *fetch) send() {
 	s.scratch, f.splices = f.response.AppendFrame(
 		s.scratch[:0], f.splices[:0], header.Version, header.CorrelationID)
 	f.throttle()
+	if s.counters != nil {
+		f.count()
+	}
 	f.chunks = f.chunks[:0]
 	at := 0
 	for _, splice := range f.splices {

@@ -65,6 +65,9 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 		s.reconfigureNode(next)
 	}
 	s.applyQuotas(t, next)
+	if s.counters != nil && s.index() == 0 && s.serving {
+		s.counters.changes.Count(changes.Topics, s.node.NodeID, s.controller != nil)
+	}
 	gone := func(c image.TopicChange) bool {
 		return c.Old != nil && (c.New == nil || c.New.ID != c.Old.ID)
 	}

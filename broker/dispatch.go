@@ -45,6 +45,9 @@ func (d *door) Opened(c env.Conn) {
 	c.Attach(s)
 	d.shard.sessions.add(s)
 	s.limitConnectionRate()
+	if d.shard.counters != nil {
+		d.shard.counters.opened[d.listener]++
+	}
 	if !d.shard.serving && !d.peers {
 		d.shard.early = append(d.shard.early, s)
 		s.updatePause()
@@ -154,6 +157,9 @@ func (s *session) begin(r *heldRequest) {
 	if s.shard.quotas.rules.Has(quota.RequestTime) && s.startTiming(r) {
 		defer s.quota.stopTiming()
 	}
+	if s.shard.counters != nil {
+		s.beginCounting(r.header.Key)
+	}
 	s.produces = r.header.Key == wire.KeyProduce
 	switch r.header.Key {
 	case wire.KeyProduce:
@@ -218,6 +224,9 @@ func (s *Shard) beginTask(k ticket, r heldRequest) {
 // answerKmsg encodes a response and answers with it.
 func (k ticket) answerKmsg(response kmsg.Response, version int16, correlationID int32) {
 	s := k.session.shard
+	if s.counters != nil {
+		s.counters.requests.CountErrors(response)
+	}
 	k.session.setThrottle(response)
 	s.scratch = wire.AppendKmsgResponse(s.scratch[:0], response, version, correlationID)
 	s.answerScratch(k)

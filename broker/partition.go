@@ -136,6 +136,7 @@ func (h *partition) produce(s *Shard, e *produceEntry, version, acks int16, behi
 	}
 	if !appended.Duplicate {
 		s.world.Trace.Event(Appends, h.Topic, int64(appended.BaseOffset), int64(appended.LastOffset))
+		s.countAppended(h.Partition.Topic, verdict.Batch, appended)
 		h.Log.FlushWritten()
 	}
 	outcome.BaseOffset, outcome.LogAppendTime = appended.BaseOffset, appended.LogAppendTime

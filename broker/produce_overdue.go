@@ -96,6 +96,9 @@ func (p *produce) answerUnfinished() {
 			}
 		}
 	}
+	if p.shard.counters != nil {
+		p.count(&response)
+	}
 	p.send(&response)
 }
 

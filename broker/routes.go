@@ -3,6 +3,7 @@ package broker
 import (
 	"encoding/binary"
 
+	"odradek/broker/stats"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -27,6 +28,7 @@ type topicRoute struct {
 	partitions []partitionRoute
 	// replaced is set when the topic was deleted or got another route.
 	replaced bool
+	traffic  stats.Traffic
 }
 
 // partitionRoute says which shard owns a partition; host is set on that shard
@@ -79,6 +81,9 @@ func (s *Shard) setRoute(topic *image.Topic) {
 	for i := range r.partitions {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 		r.partitions[i] = partitionRoute{shard: ownerOf(id, s.world.Shards.Count()), host: s.hosts[id]}
+	}
+	if old := s.routes.byID[topic.ID]; old != nil {
+		r.traffic = old.traffic
 	}
 	s.routes.retire(s.routes.byName[topic.Name])
 	s.routes.retire(s.routes.byID[topic.ID])

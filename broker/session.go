@@ -66,6 +66,8 @@ type session struct {
 	// quota is nil until a quota is looked up; muted is set while one throttles the connection.
 	quota *sessionQuota
 	muted bool
+	// counting is for the slot of the request that is being begun.
+	counting countedRequest
 
 	// commit is the connection's OffsetCommit, nil before the first.
 	commit *commit
@@ -90,7 +92,8 @@ type slot struct {
 	// silent requests have no answer at all (acks=0).
 	silent bool
 	// last closes the connection after this answer.
-	last bool
+	last    bool
+	counted countedRequest
 }
 
 // ticket names one request of one connection.
@@ -106,6 +109,9 @@ func (s *session) take() ticket {
 	}
 	place := &s.slots[s.next&uint64(len(s.slots)-1)]
 	place.done, place.silent, place.last = false, false, false
+	if s.shard.counters != nil {
+		place.counted, s.counting = s.counting, countedRequest{}
+	}
 	s.next++
 	if s.next-s.first >= inFlightRequestsMax {
 		s.full = true
@@ -229,6 +235,9 @@ func (p *slot) release() {
 
 func (s *session) pop() {
 	assert.That(s.first < s.next, "only a request that was taken is answered")
+	if s.shard.counters != nil {
+		s.countAnswered()
+	}
 	s.first++
 	if s.full && s.next-s.first < inFlightRequestsMax/2 {
 		s.full = false

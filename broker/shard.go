@@ -102,6 +102,8 @@ type Shard struct {
 	early   []*session
 
 	quotas quotas
+	// counters is nil without metrics.listener.
+	counters *counters
 
 	fetchSessions *fetchsession.Cache
 	sessionIDs    env.Random
@@ -204,6 +206,9 @@ func newShard(w *env.World, node *config.Node) *Shard {
 	s.produceSweep = w.Loop.NewTimer(s.sweepProduces)
 	shards := w.Shards.Count()
 	s.fetchSessions = fetchsession.NewCache((node.FetchSessionCacheSlots + shards - 1) / shards)
+	if node.MetricsListener != "" {
+		s.counters = &counters{opened: map[string]int64{}}
+	}
 	w.Shards.Receive(s.receive)
 	return s
 }

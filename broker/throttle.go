@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"odradek/broker/stats"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
@@ -65,6 +66,9 @@ func (h *partition) isHeldBack() bool {
 
 // takesIn takes in how much was copied.
 func (h *partition) takesIn(bytes int64) {
+	if c := h.shard.counters; c != nil {
+		c.traffic[stats.ReplicationBytesIn] += bytes
+	}
 	if h.isBounded() {
 		h.shard.copiesIn.pass(bytes)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/broker/stats"
 	"odradek/core/metadata/config"
 	"odradek/diskio"
 )
@@ -23,12 +25,12 @@ import (
 // after as long unless told otherwise.
 const metricsWithin = 10 * time.Second
 
-// metricsServer tells over HTTP how far a node's topics reach and how far behind them
-// its groups are, in Prometheus' text format. The names are those of kafka_exporter, so
-// that the dashboards and alerts that people have go on working.
-//
-// It asks the node as any client would, and only when it is asked itself: the broker's
-// shards do nothing for it meanwhile.
+// offsetsWithin is the part of metricsWithin for offsets and groups, which may need other brokers.
+const offsetsWithin = 8 * time.Second
+
+// metricsServer serves a node's metrics over HTTP, in Prometheus' text format: the shards' counters
+// under the names of the JMX exporter, and offsets and lag under those of kafka_exporter, so that
+// existing dashboards and alerts go on working. It asks the node only when it is scraped.
 type metricsServer struct {
 	listener net.Listener
 	server   http.Server
@@ -36,9 +38,11 @@ type metricsServer struct {
 	mutex sync.Mutex
 	// client is nil until the first look.
 	client *kgo.Client
-	// node is where the node listens; "" until it does.
-	node string
-	// room asks for the room on the disk.
+	id     int32
+	// node is zero until it has booted.
+	node      observedNode
+	latencies latencyHistory
+	// room asks for the room on the disk; it is nil until the node serves.
 	room func() (diskio.Room, bool)
 }
 
@@ -53,7 +57,7 @@ func listenForMetrics(node config.Node) (*metricsServer, error) {
 		return nil, &usageError{fmt.Sprintf("%s: %v; write HOST:PORT with a port that is free, as in "+
 			"127.0.0.1:9308", config.MetricsListener, rootCause(err))}
 	}
-	m := &metricsServer{listener: listener}
+	m := &metricsServer{listener: listener, id: int32(node.NodeID)}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", m.answer)
 	m.server = http.Server{Handler: mux, ReadHeaderTimeout: metricsWithin}
@@ -62,15 +66,25 @@ func listenForMetrics(node config.Node) (*metricsServer, error) {
 	return m, nil
 }
 
-// begin is told where the node listens and whom to ask for room, and says where the metrics
-// are. Until then there are none.
-func (m *metricsServer) begin(c *console, address string, room func() (diskio.Room, bool)) {
+// observe is told of the node after each attempt to start it.
+func (m *metricsServer) observe(change func(*observedNode)) {
 	if m == nil {
 		return
 	}
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
-	m.node, m.room = address, room
+	change(&m.node)
+}
+
+// begin is told that the node serves and whom to ask for room, and says where the metrics
+// are. Until then there are none.
+func (m *metricsServer) begin(c *console, room func() (diskio.Room, bool)) {
+	if m == nil {
+		return
+	}
+	m.mutex.Lock()
+	defer m.mutex.Unlock()
+	m.room = room
 	fmt.Fprintf(c.err, "odradek: metrics at http://%s/metrics\n", m.listener.Addr())
 }
 
@@ -105,33 +119,39 @@ func (m *metricsServer) answer(w http.ResponseWriter, r *http.Request) {
 
 // collect asks the node.
 func (m *metricsServer) collect(ctx context.Context) (*metrics.Set, error) {
-	if m.node == "" {
+	if m.room == nil || m.node.running == nil {
 		return nil, errors.New("it is starting")
 	}
 	if m.client == nil {
-		client, err := kgo.NewClient(kgo.SeedBrokers(m.node), kgo.ClientID("odradek-metrics"),
-			kgo.DisableClientMetrics(), kgo.RetryTimeout(metricsWithin), kgo.Dialer(m.dial))
+		client, err := kgo.NewClient(kgo.SeedBrokers("this-node"), kgo.ClientID("odradek-metrics"),
+			kgo.DisableClientMetrics(), kgo.RetryTimeout(time.Second), kgo.Dialer(m.node.dial))
 		if err != nil {
 			return nil, err
 		}
 		m.client = client
 	}
-	admin, set := kadm.NewClient(m.client), gauges{metrics.NewSet()}
-	set.addRoom(m.room())
-	topics, err := admin.ListTopicsWithInternal(ctx)
+	shards, err := onFirstShard(ctx, m.node, m.node.first.Snapshots)
 	if err != nil {
-		return nil, fail("ask for topics", err)
-	}
-	if err := set.addTopics(ctx, admin, topics); err != nil {
 		return nil, err
 	}
-	return set.Set, set.addGroups(ctx, m.client, admin)
+	set := gauges{metrics.NewSet()}
+	set.addSnapshots(shards, &m.latencies, time.Now())
+	set.addRoom(m.room())
+	// The counters matter most when a part of the cluster does not answer.
+	set.put(stats.One(m.addOffsets(ctx, set) == nil), "odradek_offsets_scrape_success")
+	return set.Set, nil
 }
 
-// dial connects to the node itself, whatever it advertises: that may be a name that
-// only clients elsewhere know.
-func (m *metricsServer) dial(ctx context.Context, network, _ string) (net.Conn, error) {
-	return (&net.Dialer{}).DialContext(ctx, network, m.node)
+// addOffsets adds the partitions that the node leads and the groups that it coordinates.
+func (m *metricsServer) addOffsets(ctx context.Context, set gauges) error {
+	ctx, cancel := context.WithTimeout(ctx, offsetsWithin)
+	defer cancel()
+	admin := kadm.NewClient(m.client)
+	topics, err := admin.ListTopicsWithInternal(ctx)
+	if err != nil {
+		return fail("ask for topics", err)
+	}
+	return errors.Join(set.addTopics(ctx, admin, topics, m.id), set.addGroups(ctx, m.client, admin))
 }
 
 // gauges are the values of one look.
@@ -139,6 +159,11 @@ type gauges struct{ *metrics.Set }
 
 // put sets the gauge of a name and labels, given as key, value, key, value ...
 func (g gauges) put(value int64, name string, labels ...string) {
+	g.GetOrCreateGauge(seriesText(name, labels...), nil).Set(float64(value))
+}
+
+// seriesText writes a name with its labels.
+func seriesText(name string, labels ...string) string {
 	var text strings.Builder
 	text.WriteString(name)
 	for i := 0; i < len(labels); i += 2 {
@@ -151,7 +176,7 @@ func (g gauges) put(value int64, name string, labels ...string) {
 	if len(labels) > 0 {
 		text.WriteString("}")
 	}
-	g.GetOrCreateGauge(text.String(), nil).Set(float64(value))
+	return strings.ToValidUTF8(text.String(), "\uFFFD")
 }
 
 // labelEscapes are those of Prometheus' text format.
@@ -173,7 +198,7 @@ func (g gauges) addRoom(r diskio.Room, known bool) {
 }
 
 func (g gauges) addTopics(
-	ctx context.Context, admin *kadm.Client, topics kadm.TopicDetails,
+	ctx context.Context, admin *kadm.Client, topics kadm.TopicDetails, leader int32,
 ) error {
 	if len(topics) == 0 {
 		return nil // which would ask for all
@@ -190,6 +215,9 @@ func (g gauges) addTopics(
 	for _, topic := range names {
 		g.put(int64(len(topics[topic].Partitions)), "kafka_topic_partitions", "topic", topic)
 		for _, p := range topics[topic].Partitions.Sorted() {
+			if p.Leader != leader {
+				continue
+			}
 			labels := []string{"topic", topic, "partition", strconv.Itoa(int(p.Partition))}
 			if start, known := offsetOf(starts, topic, p.Partition).(int64); known {
 				g.put(start, "kafka_topic_partition_oldest_offset", labels...)
@@ -213,6 +241,7 @@ func (g gauges) addGroups(ctx context.Context, client *kgo.Client, admin *kadm.C
 	for i := range listed {
 		names[i] = listed[i].name
 	}
+	names = slices.Compact(names) // this node has answered for each broker
 	described, err := describeGroups(ctx, admin, names)
 	if err != nil {
 		return err

@@ -8,7 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/core/metadata/config"
+
 	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // The broker itself tells how far behind each group is, under the names that dashboards
@@ -26,7 +30,8 @@ func TestMetricsTellTheLagOfGroups(t *testing.T) {
 			t.Fatal(said)
 		}
 	}
-	got := scrape(t, url, "kafka_", "__consumer_offsets")
+	got := append(scrape(t, url, "kafka_consumergroup_", "#"),
+		scrape(t, url, "kafka_topic_", "__consumer_offsets")...)
 	want := []string{
 		`kafka_consumergroup_current_offset{consumergroup="my \"own\"",topic="orders",partition="1"} 4`,
 		`kafka_consumergroup_current_offset{consumergroup="pay",topic="orders",partition="0"} 0`,
@@ -49,6 +54,61 @@ func TestMetricsTellTheLagOfGroups(t *testing.T) {
 		t.Errorf("the process tells %v", process)
 	}
 	b.stop(t)
+}
+
+// The counters of all shards add up, and the node reads its offsets although clients may not.
+func TestMetricsCountWhatClientsDo(t *testing.T) {
+	b := startTestBroker(t, "--metrics.listener", "127.0.0.1:0", "--shards", "3",
+		"--authorizer.class.name", config.StandardAuthorizer, "--allow.everyone.if.no.acl.found=true")
+	defer b.stop(t)
+	url := b.awaitSaying(t, `metrics at (\S+)`)
+	for _, line := range []string{
+		"odradek topics create orders --partitions 2",
+		"odradek topics create orders",
+		"odradek quotas set --client odradek --produce 100",
+		`printf '1\n' | odradek produce orders --partition 1`,
+		"odradek consume orders",
+		"odradek topics alter orders --partitions 3",
+	} {
+		b.runLine(t, line)
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.address))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	deny := kadm.NewACLs().Topics("orders").Deny("User:*").Operations(kadm.OpAll).
+		ResourcePatternType(kadm.ACLPatternLiteral)
+	if _, err := kadm.NewClient(client).CreateACLs(t.Context(), deny); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := kadm.NewClient(client).DeleteTopic(t.Context(), "orders"); err == nil {
+		t.Fatal("the ACL does not hold")
+	}
+	got := scrape(t, url, "", "#")
+	for _, want := range []string{
+		`kafka_controller_kafkacontroller_activecontrollercount 1`,
+		`kafka_log_log_size{topic="orders",partition="1"} 69`,
+		`kafka_network_requestmetrics_requests_total{request="Produce"} 1`,
+		`kafka_network_requestmetrics_errors_total{request="CreateTopics",` +
+			`error="TOPIC_ALREADY_EXISTS"} 1`,
+		`kafka_server_brokertopicmetrics_bytesin_total 69`,
+		`kafka_server_brokertopicmetrics_bytesout_total{topic="orders"} 69`,
+		`kafka_server_brokertopicmetrics_messagesin_total{topic="orders"} 1`,
+		`kafka_server_replicamanager_leadercount 3`,
+		`kafka_topic_partition_current_offset{topic="orders",partition="1"} 1`,
+		`odradek_offsets_scrape_success 1`,
+		`odradek_throttles_total{quota="producer_byte_rate"} 1`,
+	} {
+		if !slices.Contains(got, want) {
+			t.Errorf("no line %s", want)
+		}
+	}
+	for _, name := range []string{"authorization_denied", "journal_commits"} {
+		if len(scrape(t, url, "odradek_"+name+"_total", " 0")) != 1 {
+			t.Errorf("no %s", name)
+		}
+	}
 }
 
 // scrape returns the lines of metrics that begin with a prefix and do not contain a

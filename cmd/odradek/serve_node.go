@@ -117,7 +117,7 @@ func (r *nodeRun) ready(l []config.Listener, report broker.Report) {
 		fmt.Fprintf(r.console.out, containerReady, r.node.NodeID, r.node.NodeID)
 	}
 	notifySupervisor(r.console, "READY=1")
-	r.metrics.begin(r.console, l[0].Address(), r.directory.Room)
+	r.metrics.begin(r.console, r.directory.Room)
 }
 
 // run starts the node, and returns when it has ended: stuck if it did not in time.
@@ -131,6 +131,7 @@ func (r *nodeRun) run(ctx context.Context) (err error, stuck bool) {
 		Boot: func(w *env.World) {
 			if s := broker.Boot(w, r.settings); s != nil && w.Shards.Self() == 0 {
 				first <- s
+				r.metrics.observe(func(n *observedNode) { n.first = s })
 			}
 		},
 		TLS:             r.certificates,
@@ -139,6 +140,7 @@ func (r *nodeRun) run(ctx context.Context) (err error, stuck bool) {
 	if err != nil {
 		return err, false
 	}
+	r.metrics.observe(func(n *observedNode) { n.running = running })
 	ended := make(chan error, 1)
 	go func() { ended <- running.Wait() }() // ends with the node
 	select {

@@ -88,7 +88,7 @@ func (j *Journal) end(t *task.Task, next *journalFile, first Sequence) error {
 // number of the file that goes on. Where a full disk has no room even for blocks that were
 // given theirs, it waits: the frame is in memory, and is written again as a whole.
 func (j *Journal) put(t *task.Task, f *frame, next uint32) error {
-	at := j.current
+	at, began := j.current, t.Now()
 	blocks := f.seal(frameHeader{
 		run: j.options.Run.Number, generation: at.generation, oldest: j.oldest(), shard: j.shard,
 		next: next,
@@ -106,6 +106,7 @@ func (j *Journal) put(t *task.Task, f *frame, next uint32) error {
 		return fmt.Errorf("commit to %s at %d: %w", at.name, at.position, err)
 	}
 	at.position += int64(len(blocks))
+	j.stats.count(len(blocks), t.Now().Since(began))
 	return nil
 }
 

@@ -46,6 +46,7 @@ type Journal struct {
 	mark *frame
 	// stagedBytes is the size of what waits or is being written, padded.
 	stagedBytes int64
+	stats       Stats
 
 	// appended and committed are the last sequences staged and durable:
 	// committed <= appended.

@@ -1,0 +1,23 @@
+package journal
+
+import "time"
+
+// Stats are a journal's counters since it was opened.
+type Stats struct {
+	// Commits counts the durable writes, Bytes their length and Writing the time that they took.
+	Commits, Bytes int64
+	Writing        time.Duration
+	// StagedBytes wait for a commit now.
+	StagedBytes int64
+}
+
+// Stats returns the counters.
+func (j *Journal) Stats() Stats {
+	stats := j.stats
+	stats.StagedBytes = j.stagedBytes
+	return stats
+}
+
+func (s *Stats) count(bytes int, took time.Duration) {
+	s.Commits, s.Bytes, s.Writing = s.Commits+1, s.Bytes+int64(bytes), s.Writing+took
+}
