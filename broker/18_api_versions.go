@@ -41,19 +41,22 @@ func (s *Shard) apiVersions(_ *task.Task, q *request,
 	if l := q.session.login; l != nil {
 		l.versionRequests = 0 // the handshake is next
 	}
-	response.ApiKeys = servedKeys(q.session.peers)
+	response.ApiKeys = s.servedKeys(q.session.peers)
 	s.addFeatures(response, body.Version)
 	return response
 }
 
 // servedKeys are the APIs for clients, and at a listener for controllers those for nodes, too.
-func servedKeys(peers bool) []kmsg.ApiVersionsResponseApiKey {
+func (s *Shard) servedKeys(peers bool) []kmsg.ApiVersionsResponseApiKey {
 	var keys []kmsg.ApiVersionsResponseApiKey
 	served := wire.Table()
 	if peers {
 		served = append(served, wire.PeerTable()...)
 	}
 	for _, api := range served {
+		if wire.ForTelemetry(api.Key) && s.telemetry == nil {
+			continue
+		}
 		keys = append(keys, kmsg.ApiVersionsResponseApiKey{
 			ApiKey: api.Key, MinVersion: api.Min, MaxVersion: api.Max})
 	}

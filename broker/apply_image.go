@@ -107,6 +107,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	}
 	s.followLeaders()
 	s.reconfigure(changes.Configs)
+	s.telemetry.noteChanges(changes.Configs)
 	s.topicsDeleted(deleted)
 }
 

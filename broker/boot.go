@@ -12,6 +12,7 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/sasl"
 	"odradek/core/task"
+	"odradek/core/telemetry"
 )
 
 // Config is what a node is booted with; every shard gets the same.
@@ -34,6 +35,9 @@ type Config struct {
 	// SegmentsOpen is how many segments a shard keeps open, beside those that it has to; 0 is any
 	// number.
 	SegmentsOpen int
+	// Telemetry receives what clients push under telemetry.enable, on any thread. An error says
+	// that it is malformed.
+	Telemetry func(*telemetry.Push) error
 	// Ready, when set, is called once on shard 0 when the node serves, with the
 	// listeners as they are and a report of what the start found.
 	Ready func(listeners []config.Listener, report Report)
@@ -80,6 +84,7 @@ func Boot(w *env.World, c Config) *Shard {
 	s.static, s.firstUsers, s.logins.keys = c.Static, c.FirstUsers, c.SigningKeys
 	s.certificates = c.Certificates
 	s.initQuotas()
+	s.initTelemetry(c.Telemetry)
 	s.journalOptions, s.segmentsOpen, s.tell, s.lost = c.Journal, c.SegmentsOpen, c.Tell, c.Lost
 	if s.index() == 0 {
 		w.Loop.Spawn("start the node", func(t *task.Task) {

@@ -176,7 +176,8 @@ func (s *session) begin(r *heldRequest) {
 			s.exclusive = true
 			s.updatePause()
 		}
-		if wire.ForPeers(r.header.Key) && !s.peers {
+		if wire.ForPeers(r.header.Key) && !s.peers ||
+			wire.ForTelemetry(r.header.Key) && s.shard.telemetry == nil {
 			r.frame.Release()
 			s.take().hangUp()
 			return

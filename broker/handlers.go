@@ -61,6 +61,8 @@ func handlers() map[int16]handler {
 		handles((*Shard).describeProducers),
 		handles((*Shard).consumerGroupHeartbeat),
 		handles((*Shard).consumerGroupDescribe),
+		handles((*Shard).getTelemetrySubscriptions),
+		handles((*Shard).pushTelemetry),
 		handles((*Shard).listConfigResources),
 		handles((*Shard).describeTopicPartitions),
 		handles((*Shard).shareGroupDescribe),

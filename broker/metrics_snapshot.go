@@ -99,6 +99,10 @@ func (s *Shard) snapshotConnections(into *stats.Snapshot) {
 		into.Add(open[l.Name], prefix+"connection_count", "listener", l.Name)
 		into.Add(s.counters.opened[l.Name], prefix+"connection_creation_total", "listener", l.Name)
 	}
+	into.Add(s.logins.counts.Succeeded, prefix+"successful_authentication_total")
+	into.Add(s.logins.counts.Failed, prefix+"failed_authentication_total")
+	into.Add(s.logins.counts.Renewed, prefix+"successful_reauthentication_total")
+	into.Add(s.logins.counts.Expired, prefix+"expired_connections_killed_count")
 	into.Add(muted, "odradek_throttled_connections")
 	into.Add(int64(s.audit.Refusals), "odradek_authorization_denied_total")
 }

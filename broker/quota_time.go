@@ -22,7 +22,7 @@ const requestOverhead = 5 * time.Microsecond
 
 // startTiming begins to count a request's time, and reports whether the caller has a quota for it.
 func (s *session) startTiming(r *heldRequest) bool {
-	if r.header.Key == wire.KeyAPIVersions && s.next == 0 { // nodes ask, too, and before a login
+	if s.isSettingUp(r.header.Key) {
 		return false
 	}
 	if s.peers && s.mayActAsNode() || s.bucket(quota.RequestTime, r.caller) == nil {
@@ -31,6 +31,16 @@ func (s *session) startTiming(r *heldRequest) bool {
 	r.timed = s.quota.bindings[quota.RequestTime].limit
 	s.quota.timing, s.quota.timingSince = true, s.shard.world.Precise()
 	return true
+}
+
+// isSettingUp reports whether a request is part of opening a connection or of a login. Nodes send
+// these too, and whose they are may not be known yet.
+func (s *session) isSettingUp(key int16) bool {
+	if s.login != nil {
+		return s.login.state != loggedIn ||
+			key == wire.KeySASLHandshake && s.shard.world.Loop.Now() >= s.login.renewable
+	}
+	return key == wire.KeyAPIVersions && s.next == 0
 }
 
 // stopTiming charges the time since startTiming, unless that was done already.

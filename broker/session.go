@@ -80,6 +80,8 @@ type session struct {
 	// softwareName and softwareVersion are what the client said of itself in
 	// ApiVersions.
 	softwareName, softwareVersion string
+	// instance is nil before the first request about telemetry.
+	instance *clientInstance
 }
 
 // slot keeps one answer until it is its turn. Invariant: bytes is empty in a slot whose

@@ -104,6 +104,8 @@ type Shard struct {
 	quotas quotas
 	// counters is nil without metrics.listener.
 	counters *counters
+	// telemetry is nil without telemetry.enable.
+	telemetry *telemetryReceiver
 
 	fetchSessions *fetchsession.Cache
 	sessionIDs    env.Random

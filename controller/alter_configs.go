@@ -46,7 +46,7 @@ func AlterConfigs(v View, _ *kafka.Caller,
 // setting, INVALID_REQUEST for a broker's, UNKNOWN_TOPIC_OR_PARTITION for a topic
 // that is not there, INVALID_REQUEST for what is asked in the wrong way. A group
 // need not be there; POLICY_VIOLATION is for one too many that has settings.
-// Client metrics and loggers have nothing to set here, and are refused with
+// Loggers, and client metrics without telemetry.enable, are refused with
 // INVALID_REQUEST. Settings of brokers that nobody knows are kept, as Kafka keeps them for
 // its plug-ins, unless they are one that is not served here, or nearly one that is.
 //
@@ -196,6 +196,10 @@ func (a *alteration) check(names *names, nulls []string) *fault {
 	switch a.resource.Type {
 	case record.TopicResource, record.GroupResource:
 		return nil
+	case record.ClientMetricsResource:
+		if a.view.Layers().Telemetry() {
+			return nil
+		}
 	case record.BrokerResource:
 		return a.view.checkBrokerName(a.resource.Name, "Node id", "expected %d, but received %s")
 	}
@@ -331,6 +335,8 @@ func (a *alteration) definition(name string) (*config.Definition, bool) {
 		return config.Topic(name)
 	case record.GroupResource:
 		return config.Group(name)
+	case record.ClientMetricsResource:
+		return config.Subscription(name)
 	}
 	return config.Broker(name)
 }
@@ -350,6 +356,8 @@ func (a *alteration) checkResult() *fault {
 		return a.checkBroker(result)
 	case record.GroupResource:
 		return a.checkGroupConfig(result)
+	case record.ClientMetricsResource:
+		return a.checkSubscription(result)
 	}
 	if a.resource.Name == "" {
 		return faultf(kafka.ErrInvalidRequest, "Default topic resources are not allowed.")

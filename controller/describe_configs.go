@@ -23,7 +23,8 @@ const repeatedConfigBytesMax = 16 << 20
 //
 // Topics, groups and this broker show every setting there is, a group even if it does not
 // exist; the resource "" of type broker shows what was set for all brokers. Settings come in
-// the order of their names. Loggers and client metrics have no settings here. Errors are per
+// the order of their names. Loggers have no settings here, client metrics only with
+// telemetry.enable. Errors are per
 // resource: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, or INVALID_REQUEST for
 // another broker. A resource of a type that does not exist makes the whole request
 // INVALID_REQUEST. A resource that is named again is described again, as by Kafka, until that
@@ -127,6 +128,10 @@ func (d *description) describe() *fault {
 	case record.ClientMetricsResource:
 		if name == "" {
 			return faultf(kafka.ErrInvalidRequest, "Client metrics subscription name must not be empty")
+		}
+		if d.layers.Telemetry() {
+			own := d.view.Image.Config(image.Resource{Type: record.ClientMetricsResource, Name: name})
+			d.describeOwn(config.Subscriptions(), own, config.FromSubscription)
 		}
 		return nil
 	}

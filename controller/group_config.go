@@ -53,6 +53,8 @@ type groupBudget struct {
 	counted bool
 	groups  int
 	bytes   int
+	// subscriptions counts those to client metrics in the same way.
+	subscriptions int
 }
 
 // take counts one more group, and reports whether it is one too many.

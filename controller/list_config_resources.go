@@ -12,16 +12,13 @@ import (
 
 // ListConfigResources answers a ListConfigResources request, versions 0 to 1:
 // the resources that can be configured, by type, then name. Version 0 lists
-// client metrics, of which there are none; from version 1 on the request says
+// client metrics only; from version 1 on the request says
 // which types it wants, all when it lists none. A type that does not exist is
 // UNSUPPORTED_VERSION. Groups are those that have settings, whether they exist or
 // not. Loggers are none here. Source: KIP-1000, KIP-1142.
 func ListConfigResources(v View, _ *kafka.Caller,
 	request *kmsg.ListConfigResourcesRequest) *kmsg.ListConfigResourcesResponse {
 	response := request.ResponseKind().(*kmsg.ListConfigResourcesResponse)
-	if request.Version == 0 {
-		return response
-	}
 	for _, kind := range request.ResourceTypes {
 		if !isResourceType(record.ResourceType(kind)) {
 			response.ErrorCode = int16(kafka.ErrUnsupportedVersion)
@@ -34,6 +31,9 @@ func ListConfigResources(v View, _ *kafka.Caller,
 		response.ConfigResources = append(response.ConfigResources, resource)
 	}
 	wanted := func(kind record.ResourceType) bool {
+		if request.Version == 0 {
+			return kind == record.ClientMetricsResource
+		}
 		return len(request.ResourceTypes) == 0 ||
 			slices.Contains(request.ResourceTypes, int8(kind))
 	}
@@ -45,6 +45,11 @@ func ListConfigResources(v View, _ *kafka.Caller,
 	if wanted(record.BrokerResource) {
 		for broker := range v.Image.Brokers() {
 			add(record.BrokerResource, strconv.Itoa(int(broker.ID)))
+		}
+	}
+	if wanted(record.ClientMetricsResource) {
+		for _, resource := range v.Subscriptions() {
+			add(resource.Type, resource.Name)
 		}
 	}
 	if wanted(record.GroupResource) {

@@ -17,7 +17,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/broker/stats"
+	"odradek/cmd/odradek/clientmetrics"
 	"odradek/core/metadata/config"
+	"odradek/core/telemetry"
 	"odradek/diskio"
 )
 
@@ -34,6 +36,8 @@ const offsetsWithin = 8 * time.Second
 type metricsServer struct {
 	listener net.Listener
 	server   http.Server
+	// pushed is nil without telemetry.enable.
+	pushed *clientmetrics.Store
 
 	mutex sync.Mutex
 	// client is nil until the first look.
@@ -48,7 +52,11 @@ type metricsServer struct {
 
 // listenForMetrics takes the port of the setting, so that a wrong one ends a start
 // before it touches any data. It returns nil where none is set.
-func listenForMetrics(node config.Node) (*metricsServer, error) {
+func listenForMetrics(node config.Node, withTelemetry bool) (*metricsServer, error) {
+	if node.MetricsListener == "" && withTelemetry {
+		return nil, usagef("%s needs %s, where the metrics of clients are served",
+			config.TelemetryEnable, config.MetricsListener)
+	}
 	if node.MetricsListener == "" {
 		return nil, nil
 	}
@@ -58,9 +66,13 @@ func listenForMetrics(node config.Node) (*metricsServer, error) {
 			"127.0.0.1:9308", config.MetricsListener, rootCause(err))}
 	}
 	m := &metricsServer{listener: listener, id: int32(node.NodeID)}
+	if withTelemetry {
+		m.pushed = &clientmetrics.Store{}
+	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", m.answer)
-	m.server = http.Server{Handler: mux, ReadHeaderTimeout: metricsWithin}
+	m.server = http.Server{Handler: mux, ReadHeaderTimeout: metricsWithin,
+		WriteTimeout: 6 * metricsWithin}
 	metrics.ExposeMetadata(true)
 	go func() { _ = m.server.Serve(listener) }() // until close
 	return m, nil
@@ -115,6 +127,14 @@ func (m *metricsServer) answer(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	set.WritePrometheus(w)
 	metrics.WriteProcessMetrics(w)
+	if m.pushed != nil {
+		_ = m.pushed.WritePrometheus(w, time.Now()) // the scraper has gone
+	}
+}
+
+// receive is broker.Config.Telemetry.
+func (m *metricsServer) receive(push *telemetry.Push) error {
+	return m.pushed.Receive(push, time.Now())
 }
 
 // collect asks the node.
@@ -171,16 +191,13 @@ func seriesText(name string, labels ...string) string {
 		if i == 0 {
 			separator = "{"
 		}
-		text.WriteString(separator + labels[i] + `="` + labelEscapes.Replace(labels[i+1]) + `"`)
+		text.WriteString(separator + labels[i] + `="` + clientmetrics.EscapeLabel(labels[i+1]) + `"`)
 	}
 	if len(labels) > 0 {
 		text.WriteString("}")
 	}
-	return strings.ToValidUTF8(text.String(), "\uFFFD")
+	return text.String()
 }
-
-// labelEscapes are those of Prometheus' text format.
-var labelEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
 // addRoom adds what the log directory's file system has left, where it says so.
 func (g gauges) addRoom(r diskio.Room, known bool) {

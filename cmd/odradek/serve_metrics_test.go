@@ -82,7 +82,7 @@ func TestMetricsCountWhatClientsDo(t *testing.T) {
 	if _, err := kadm.NewClient(client).CreateACLs(t.Context(), deny); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := kadm.NewClient(client).DeleteTopic(t.Context(), "orders"); err == nil {
+	if _, err := kadm.NewClient(client).ListTopics(t.Context(), "orders"); err == nil {
 		t.Fatal("the ACL does not hold")
 	}
 	got := scrape(t, url, "", "#")

@@ -59,7 +59,7 @@ func runNode(ctx context.Context, c *console, o *serveOptions, static *config.St
 	if err != nil {
 		fmt.Fprintf(c.err, "odradek: note: the limit on open files stays as it is: %v\n", err)
 	}
-	told, err := listenForMetrics(node)
+	told, err := listenForMetrics(node, config.StaticLayers(static).Telemetry())
 	if err != nil {
 		return err
 	}
@@ -95,6 +95,7 @@ func runNode(ctx context.Context, c *console, o *serveOptions, static *config.St
 		return errors.Join(err, directory.Close())
 	}
 	r.certificates, r.settings.Certificates = certificates, certificates
+	r.settings.Telemetry = told.receive
 	if err := takeLinkedStarts(node.LogDir); err != nil {
 		return errors.Join(fmt.Errorf("linked partitions: %w", err), directory.Close())
 	}

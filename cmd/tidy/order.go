@@ -24,7 +24,7 @@ const importOrder = `
 		< replica, core/metadata/record, core/metadata/config;
 
 	core/metadata/record, core/metadata/config
-		< core/metadata/image, core/quota, core/sasl, controller/raft
+		< core/metadata/image, core/quota, core/telemetry, core/sasl, controller/raft
 		< controller;
 
 	replica, controller < broker;
@@ -72,7 +72,7 @@ const moduleOrder = `
 		github.com/youmark/pkcs8 < certs;
 	golang.org/x/sys < netio, diskio, cmd;
 	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag,
-		github.com/VictoriaMetrics/metrics < cmd;
+		github.com/VictoriaMetrics/metrics, github.com/VictoriaMetrics/easyproto < cmd;
 `
 
 // order is an importOrder, read and closed under "may import".

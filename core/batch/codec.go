@@ -114,6 +114,12 @@ func (c *Codecs) Compress(dst []byte, codec Codec, level int, src []byte) []byte
 	return nil
 }
 
+// Decompress returns what src decompresses to, at most maxBytes. Errors: ErrTooLarge, ErrCorrupt,
+// and ErrCodec for a codec that does not compress.
+func (c *Codecs) Decompress(codec Codec, src []byte, maxBytes int) ([]byte, error) {
+	return c.decompress(nil, codec, src, maxBytes)
+}
+
 // decompress appends what src decompresses to to dst. It never makes more than
 // maxBytes of it, whatever src claims: ErrTooLarge. ErrCorrupt means that src is
 // not what the codec writes, ErrCodec that no codec has that number.

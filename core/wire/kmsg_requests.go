@@ -72,6 +72,8 @@ var requests = [...]func() kmsg.Request{
 	KeyAllocateProducerIDs:          empty[kmsg.AllocateProducerIDsRequest],
 	KeyConsumerGroupHeartbeat:       empty[kmsg.ConsumerGroupHeartbeatRequest],
 	KeyConsumerGroupDescribe:        empty[kmsg.ConsumerGroupDescribeRequest],
+	KeyGetTelemetrySubscriptions:    empty[kmsg.GetTelemetrySubscriptionsRequest],
+	KeyPushTelemetry:                empty[kmsg.PushTelemetryRequest],
 	KeyListConfigResources:          empty[kmsg.ListConfigResourcesRequest],
 	KeyDescribeTopicPartitions:      empty[kmsg.DescribeTopicPartitionsRequest],
 	KeyShareGroupDescribe:           empty[kmsg.ShareGroupDescribeRequest],

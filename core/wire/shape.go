@@ -327,6 +327,12 @@ var shapes = [...]shape{
 	KeyConsumerGroupDescribe: {
 		list(text()), fixed(1),
 	},
+	KeyGetTelemetrySubscriptions: {
+		fixed(16),
+	},
+	KeyPushTelemetry: {
+		fixed(16), fixed(4), fixed(1), fixed(1), blob(),
+	},
 	KeyListConfigResources: {
 		since(1, list(fixed(1))),
 	},

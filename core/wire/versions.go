@@ -68,6 +68,8 @@ const (
 	KeyAllocateProducerIDs          int16 = 67
 	KeyConsumerGroupHeartbeat       int16 = 68
 	KeyConsumerGroupDescribe        int16 = 69
+	KeyGetTelemetrySubscriptions    int16 = 71
+	KeyPushTelemetry                int16 = 72
 	KeyListConfigResources          int16 = 74
 	KeyDescribeTopicPartitions      int16 = 75
 	KeyShareGroupDescribe           int16 = 77
@@ -406,6 +408,14 @@ var apis = [...]API{
 		Name: "ConsumerGroupDescribe", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
 		Notes: "KIP-848; v1 each member's protocol (KIP-1099).",
 	},
+	KeyGetTelemetrySubscriptions: {
+		Name: "GetTelemetrySubscriptions", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
+		Negotiated: true, Notes: "KIP-714. Advertised and served only with telemetry.enable.",
+	},
+	KeyPushTelemetry: {
+		Name: "PushTelemetry", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
+		Negotiated: true, Notes: "KIP-714. Advertised and served only with telemetry.enable.",
+	},
 	KeyListConfigResources: {
 		Name: "ListConfigResources", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
 		Notes: "v0 lists client metrics resources only (KIP-714), v1 by type (KIP-1142).",
@@ -459,6 +469,11 @@ func Lookup(key int16) (API, bool) {
 func ForPeers(key int16) bool {
 	row := lookup(key)
 	return row != nil && row.Peers
+}
+
+// ForTelemetry reports whether an API exists only on nodes that receive client metrics.
+func ForTelemetry(key int16) bool {
+	return key == KeyGetTelemetrySubscriptions || key == KeyPushTelemetry
 }
 
 // Table returns all rows for clients in the order of their keys, in a slice of the

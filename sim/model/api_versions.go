@@ -49,6 +49,9 @@ func (k *Kafka) apiVersions(x *Exchange, q *kmsg.ApiVersionsRequest) kmsg.Respon
 		return answer
 	}
 	for _, api := range wire.Table() {
+		if wire.ForTelemetry(api.Key) {
+			continue
+		}
 		answer.ApiKeys = append(answer.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: api.Key,
 			MinVersion: api.Min, MaxVersion: api.Max})
 	}

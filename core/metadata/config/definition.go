@@ -123,7 +123,7 @@ func General() []Definition { return nodeDefinitions[:] }
 
 //tidy:allow package-variable a read-only table
 var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinitions(),
-	aclDefinitions(), quotaDefinitions())
+	aclDefinitions(), quotaDefinitions(), telemetryDefinitions())
 
 func byName(tables ...[]Definition) []Definition {
 	all := slices.Concat(tables...)

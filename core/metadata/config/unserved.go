@@ -39,7 +39,7 @@ const (
 	noMetrics   = "is about Java metrics, which this broker does not have"
 	noQuotas    = "is not a setting of quotas: they are set with `odradek quotas set`"
 	noFlushing  = "tunes Kafka's checkpoints; flush.policy says when writes reach the disk"
-	noTelemetry = "is about client metrics, which this broker does not collect"
+	noTelemetry = "is not a setting of client metrics: see telemetry.enable"
 )
 
 // unservedSettings is in the order in which a name is looked up: the first row

@@ -1,0 +1,86 @@
+package broker
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/telemetry"
+	"odradek/core/wire"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// subscribe replaces a subscription with settings, given as name, value, name, value.
+func (h *hall) subscribe(name string, settings ...string) kafka.ErrorCode {
+	resource := kmsg.AlterConfigsRequestResource{ResourceType: 16, ResourceName: name}
+	for pair := range slices.Chunk(settings, 2) {
+		resource.Configs = append(resource.Configs,
+			kmsg.AlterConfigsRequestResourceConfig{Name: pair[0], Value: &pair[1]})
+	}
+	r := exchange[*kmsg.AlterConfigsResponse](h.connect(),
+		&kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{resource}})
+	return kafka.ErrorCode(r.Resources[0].ErrorCode)
+}
+
+func TestTelemetryIsNotServedUnlessEnabled(t *testing.T) {
+	h := newHall(t, 1)
+	c := h.connect()
+	c.receive(frameOf(&kmsg.PushTelemetryRequest{}, wire.KeyPushTelemetry))
+	if code := h.subscribe("all", "metrics", "*"); !c.ending || code != kafka.ErrInvalidRequest {
+		t.Errorf("hung up: %v; a subscription: %v", c.ending, code)
+	}
+}
+
+func TestTelemetry(t *testing.T) {
+	h := newHall(t, 1, config.Entry{Name: config.TelemetryEnable, Value: "true"})
+	var received []string
+	h.shard.initTelemetry(func(p *telemetry.Push) error {
+		received = append(received, string(p.Metrics))
+		return nil
+	})
+	expect := func(got, want kafka.ErrorCode) {
+		if t.Helper(); got != want {
+			t.Errorf("%v, not %v", got, want)
+		}
+	}
+	expect(h.subscribe("a", "metrics", "x", "interval.ms", "1000", "match", "client_id=h.*"), 0)
+	expect(h.subscribe("b", "metrics", "y,x"), 0)
+	expect(h.subscribe("c", "metrics", "z", "match", "client_id=h"), 0)
+	expect(h.subscribe("d", "interval.ms", "5"), kafka.ErrInvalidRequest)
+	expect(h.subscribe("d", "match", "client_id=("), kafka.ErrInvalidConfig)
+	c, told := h.connect(), &kmsg.GetTelemetrySubscriptionsResponse{}
+	get := func() *kmsg.GetTelemetrySubscriptionsResponse {
+		return exchange[*kmsg.GetTelemetrySubscriptionsResponse](c,
+			&kmsg.GetTelemetrySubscriptionsRequest{ClientInstanceID: told.ClientInstanceID})
+	}
+	push := func(after time.Duration, codec batch.Codec, text []byte, last bool) kafka.ErrorCode {
+		h.loop.Turn(h.Now().Plus(after))
+		return kafka.ErrorCode(exchange[*kmsg.PushTelemetryResponse](c, &kmsg.PushTelemetryRequest{
+			ClientInstanceID: told.ClientInstanceID, SubscriptionID: told.SubscriptionID, Terminating: last,
+			CompressionType: int8(codec), Metrics: new(batch.Codecs).Compress(nil, batch.Gzip, 0, text),
+		}).ErrorCode)
+	}
+	told = get()
+	if !slices.Equal(told.RequestedMetrics, []string{"x", "y"}) || told.PushIntervalMillis != 1000 {
+		t.Fatalf("%+v", told)
+	}
+	expect(kafka.ErrorCode(get().ErrorCode), kafka.ErrThrottlingQuotaExceeded)
+	expect(push(0, batch.Gzip, []byte("first"), false), 0)
+	expect(push(0, batch.Gzip, nil, false), kafka.ErrThrottlingQuotaExceeded)
+	expect(push(time.Second, batch.Gzip, make([]byte, 2<<20), false), kafka.ErrTelemetryTooLarge)
+	expect(push(time.Second, batch.Zstd, nil, false), kafka.ErrInvalidRecord)
+	expect(push(time.Second, 9, nil, false), kafka.ErrUnsupportedCompressionType)
+	expect(h.subscribe("b"), 0)
+	expect(push(0, batch.Gzip, nil, false), kafka.ErrUnknownSubscriptionID)
+	told, c = get(), h.connect()
+	expect(push(0, batch.Gzip, []byte("reconnected"), false), 0)
+	expect(push(0, batch.Gzip, []byte("last"), true), 0)
+	expect(push(time.Second, batch.Gzip, nil, false), kafka.ErrInvalidRequest)
+	if !slices.Equal(received, []string{"first", "reconnected", "last"}) {
+		t.Error(received)
+	}
+}

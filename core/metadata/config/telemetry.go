@@ -1,0 +1,47 @@
+package config
+
+// Names of the settings of client telemetry: two of a node, three of a subscription (KIP-714).
+const (
+	TelemetryEnable   = "telemetry.enable"
+	TelemetryMaxBytes = "telemetry.max.bytes"
+
+	SubscriptionInterval = "interval.ms"
+	SubscriptionMatch    = "match"
+	SubscriptionMetrics  = "metrics"
+)
+
+// FromSubscription is the Source of what was set for a subscription to client metrics.
+const FromSubscription Source = 7
+
+func telemetryDefinitions() []Definition {
+	return []Definition{
+		{Name: TelemetryEnable, Type: Boolean, Default: "false", Importance: Low,
+			Doc: "Whether clients may push their own metrics, which are then served at " +
+				MetricsListener + ". Set it on all nodes. Kafka has metric.reporters instead."},
+		{Name: TelemetryMaxBytes, Type: Int, Default: "1048576", Importance: Low, check: least(1),
+			Doc: "The most bytes of metrics that a client may push at once, compressed or not."},
+	}
+}
+
+// Subscriptions returns the definitions of the settings of a subscription, by name.
+func Subscriptions() []Definition {
+	return []Definition{
+		{Name: SubscriptionInterval, Type: Int, Default: "300000",
+			Doc: "How often clients push their metrics, from 100 ms to an hour."},
+		{Name: SubscriptionMatch, Type: List,
+			Doc: "Which clients push, as PROPERTY=REGEX. All have to match; none means every client."},
+		{Name: SubscriptionMetrics, Type: List,
+			Doc: "Prefixes of the names of the metrics that clients push; * stands for all."},
+	}
+}
+
+// Subscription returns the definition of one of Subscriptions; ok is false for other names.
+func Subscription(name string) (definition *Definition, ok bool) {
+	return find(Subscriptions(), name)
+}
+
+// Telemetry reports whether the node receives client metrics.
+func (l Layers) Telemetry() bool {
+	value, _, _ := l.BrokerValue(TelemetryEnable)
+	return value == "true"
+}
