@@ -33,6 +33,9 @@ func (s *Shard) AskForMetrics(to env.Address, payload []byte, done func(frame []
 		done(nil)
 		return
 	}
+	if versions, is := body.(*kmsg.ApiVersionsRequest); is {
+		versions.ClusterID = nil // it would be refused for naming another broker
+	}
 	caller := &kafka.Caller{Principal: acl.Node(), Listener: s.node.Listeners[0].Name}
 	if s.node.Cluster != nil {
 		caller.Listener = s.node.Cluster.Brokers

@@ -139,8 +139,9 @@ func TestMutationQuotaMutesOldVersionsAndRefusesNewOnes(t *testing.T) {
 	}
 }
 
-func TestQuotasAllocateNothing(t *testing.T) {
-	l := newLoad(t, 13, config.FlushBackground)
+func TestQuotasAndMetricsAllocateNothing(t *testing.T) {
+	l := newLoad(t, 13, config.FlushBackground,
+		config.Entry{Name: config.MetricsListener, Value: "127.0.0.1:0"})
 	for _, kind := range []quota.Kind{quota.Produce, quota.Fetch, quota.RequestTime} {
 		l.setQuota(quota.ClientID, "hall", kind, 1e12)
 	}

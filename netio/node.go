@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"odradek/core/env"
@@ -58,6 +59,8 @@ type Node struct {
 	failures  failures
 	running   sync.WaitGroup
 
+	handshakesSucceeded, handshakesFailed atomic.Int64
+
 	mutex sync.Mutex
 	cause error
 }
@@ -102,6 +105,11 @@ func Start(c Config) (*Node, error) {
 // Shard returns a shard, for its Post: signals, and what a starter wants of the
 // logic, have to get onto its thread.
 func (n *Node) Shard(index int) *Shard { return n.shards[index] }
+
+// Handshakes counts the TLS handshakes that have ended. Any thread may call it.
+func (n *Node) Handshakes() (succeeded, failed int64) {
+	return n.handshakesSucceeded.Load(), n.handshakesFailed.Load()
+}
 
 // Stop ends the node: every connection's door is told ErrClosed, the tasks are
 // cancelled. It returns at once; Wait returns when it is done.

@@ -132,6 +132,9 @@ func (h *handshake) finish(err error) {
 			_ = unix.Close(c.fd) // the peer is told nothing
 		}
 		c.shard.node.handshakeFailed(c, err)
+		c.shard.node.handshakesFailed.Add(1)
+	} else {
+		c.shard.node.handshakesSucceeded.Add(1)
 	}
 	h.done(err)
 }

@@ -23,7 +23,7 @@ throttled. Changes apply to open connections at once.
 A quota is for a --user, a --client id, both, or an --ip. The name '*' sets the default: each one
 without a quota of its own gets that much. The most specific quota applies.
 
-Here --user says whose quota it is; to log in, use --command-config.`,
+Here --user says whose quota it is; to log in, set $ODRADEK_USER or use --command-config.`,
 		Example: example(
 			"odradek quotas set --user alice --produce 10MB/s",
 			"odradek quotas list",

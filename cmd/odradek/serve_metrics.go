@@ -154,6 +154,9 @@ func (m *metricsServer) collect(ctx context.Context) (*metrics.Set, error) {
 	if err != nil {
 		return nil, err
 	}
+	succeeded, failed := m.node.running.Handshakes()
+	shards[0].Add(succeeded, "odradek_tls_handshakes_total", "result", "succeeded")
+	shards[0].Add(failed, "odradek_tls_handshakes_total", "result", "failed")
 	set := gauges{metrics.NewSet()}
 	set.addSnapshots(shards, &m.latencies, time.Now())
 	set.addRoom(m.room())
