@@ -12,6 +12,8 @@ import (
 type directory struct {
 	visible []entry
 	durable []entry
+	// unsynced is at least how many of the disk's changes concern it.
+	unsynced int
 }
 
 type entry struct {
@@ -70,15 +72,34 @@ func (c *change) synced(d *directory) bool {
 }
 
 // changed records a change of visible entries.
-func (d *Disk) changed(c change) { d.changes = append(d.changes, c) }
+func (d *Disk) changed(c change) {
+	d.changes = append(d.changes, c)
+	if c.from != nil {
+		c.from.unsynced++
+	}
+	if c.to != nil && c.to != c.from {
+		c.to.unsynced++
+	}
+}
+
+// concerns reports whether the change is one of a directory's entries.
+func (c *change) concerns(dir *directory) bool { return c.from == dir || c.to == dir }
 
 // syncEntries makes the first count changes durable as far as they concern dir.
 func (d *Disk) syncEntries(dir *directory, count int) {
-	kept := 0
-	for i := range d.changes {
+	// Thousands of older changes may be of directories that are never synced: they are skipped.
+	kept, found := len(d.changes), 0
+	for kept > 0 && found < dir.unsynced {
+		if kept--; d.changes[kept].concerns(dir) {
+			found++
+		}
+	}
+	dir.unsynced = found
+	for i := kept; i < len(d.changes); i++ {
 		c := &d.changes[i]
-		if i < count && (c.from == dir || c.to == dir) && c.synced(dir) {
+		if i < count && c.concerns(dir) && c.synced(dir) {
 			c.apply()
+			dir.unsynced--
 			continue
 		}
 		if kept < i {

@@ -42,13 +42,14 @@ func (k *Kafka) timePassesIn(group string, x *Exchange) []*Kafka {
 // settle lets time pass in one group until it fits what was seen of it. If it never does it stays
 // as it is. A request about many groups at once does so with each.
 func (k *Kafka) settle(group string, x *Exchange, fits func(*Group) bool) {
-	for all, i := []*Kafka{k}, 0; i < len(all) && len(all) <= statesMax; i++ {
-		if fits(all[i].group(group)) {
-			*k = *all[i]
+	set := stateSet{all: []*Kafka{k}}
+	for i := 0; i < len(set.all) && len(set.all) <= statesMax; i++ {
+		if fits(set.all[i].group(group)) {
+			*k = *set.all[i]
 			return
 		}
-		for _, next := range all[i].timePassesIn(group, x) {
-			all = add(all, next)
+		for _, next := range set.all[i].timePassesIn(group, x) {
+			set.add(next)
 		}
 	}
 }

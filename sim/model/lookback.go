@@ -255,15 +255,16 @@ func withMarkersFirst(states []*Kafka) []*Kafka {
 
 // eachExplained goes on with each state by itself, with as little that happened by itself as can
 // be.
-func eachExplained(states []*Kafka, x *Exchange) (right []*Kafka) {
+func eachExplained(states []*Kafka, x *Exchange) []*Kafka {
+	var right stateSet
 	for _, k := range states {
 		s := search{x: x}
 		s.explain([]*Kafka{k})
 		for _, next := range s.right.all {
-			right = add(right, next)
+			right.add(next)
 		}
 	}
-	return right
+	return right.all
 }
 
 // allTimes adds what the states may have become by what happens in groups, or to transactions,
@@ -271,14 +272,15 @@ func eachExplained(states []*Kafka, x *Exchange) (right []*Kafka) {
 func allTimes(states []*Kafka, groups []string, next *Exchange) []*Kafka {
 	before := *next
 	before.Returned, before.WallUntil = next.Called, next.WallFrom
-	for i := 0; i < len(states) && len(states) <= againMax; i++ {
+	set := stateSet{all: states}
+	for i := 0; i < len(set.all) && len(set.all) <= againMax; i++ {
 		for _, group := range groups {
 			named := func(t *Transaction) bool { return t.ID == group }
-			for _, k := range slices.Concat(states[i].timePassesIn(group, &before),
-				states[i].transactionsPass(&before, named)) {
-				states = add(states, k)
+			for _, k := range slices.Concat(set.all[i].timePassesIn(group, &before),
+				set.all[i].transactionsPass(&before, named)) {
+				set.add(k)
 			}
 		}
 	}
-	return states
+	return set.all
 }

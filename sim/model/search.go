@@ -180,13 +180,6 @@ func (k *Kafka) drop(x *Exchange) {
 	k.Late = slices.DeleteFunc(k.Late, func(late *Exchange) bool { return late == x })
 }
 
-// add adds a state, unless there is one like it.
-func add(states []*Kafka, k *Kafka) []*Kafka {
-	set := stateSet{all: states}
-	set.add(k)
-	return set.all
-}
-
 // stateSet has states of which no two are alike.
 type stateSet = distinct[Kafka]
 
