@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -33,8 +34,10 @@ func examined() []int16 {
 // against sim/model. Its topics and groups are its own.
 type examiner struct {
 	*actor
-	apis  []wire.API
-	judge *model.Judge
+	// loadsUntil is until when the coordinators of a broker that has started again may be loading.
+	loadsUntil kafka.Instant
+	apis       []wire.API
+	judge      *model.Judge
 	// prefixes counts the prefixes that it has used.
 	prefixes int
 	// conn is the connection that was used last, life the broker's process at its other end.
@@ -153,12 +156,17 @@ func (e *examiner) meet(conn *client.Conn, now kafka.Instant) {
 	}
 }
 
+// loadLasts is how long coordinators may take to load in a healed world: a start that a fault has
+// caused may end after the faults have.
+const loadLasts = 250 * time.Millisecond
+
 // noticeRestart tells the judge when there is another process of the broker: what the earlier one
 // has not done never will be. A process that can be reached has begun its work.
 func (e *examiner) noticeRestart(now kafka.Instant) {
 	if life := e.run.cluster.nodes[0].Incarnations(); life != e.life {
 		if e.life != 0 {
 			e.judged(e.judge.Restarted(now))
+			e.loadsUntil = now.Plus(loadLasts)
 		}
 		e.life = life
 	}
@@ -222,6 +230,7 @@ func (e *examiner) take(x *model.Exchange, conn *client.Conn) {
 	}
 	mayPass := !e.run.calm || e.run.cluster.nodes[0].WasStopped(e.life)
 	if x.Seen == nil || mayPass && isTransient(x.Seen) ||
+		x.Called < e.loadsUntil && hasCode(reflect.ValueOf(x.Seen), isLoading) ||
 		hasCode(reflect.ValueOf(x.Seen), isTimedOut) {
 		e.judged(e.judge.Unanswered(x))
 		return
@@ -260,6 +269,9 @@ func isTransient(answer kmsg.Response) bool {
 
 // isTimedOut reports whether the disk took longer than the client wanted to wait.
 func isTimedOut(code kafka.ErrorCode) bool { return code == kafka.ErrRequestTimedOut }
+
+// isLoading reports whether a coordinator still reads its log.
+func isLoading(code kafka.ErrorCode) bool { return code == kafka.ErrCoordinatorLoadInProgress }
 
 // isNoCoordinator reports whether an error says that nobody coordinates a group at the time.
 func isNoCoordinator(code kafka.ErrorCode) bool {
