@@ -173,3 +173,26 @@ func TestOnlyWhoMayActAsANodeIsExempt(t *testing.T) {
 		}
 	}
 }
+
+// What metrics and quotas add to a small Produce.
+func BenchmarkCountedProduce(b *testing.B) {
+	for _, with := range []string{"nothing", "metrics", "quota"} {
+		b.Run(with, func(b *testing.B) {
+			var settings []config.Entry
+			if with == "metrics" {
+				settings = []config.Entry{{Name: config.MetricsListener, Value: "127.0.0.1:0"}}
+			}
+			l := newLoad(b, 13, config.FlushBackground, settings...)
+			if with == "quota" {
+				l.setQuota(quota.ClientID, "hall", quota.Produce, 1e12)
+			}
+			for range 100 {
+				l.produceRound()
+			}
+			b.ResetTimer()
+			for n := 0; n < b.N; n += loadGuests * loadInFlight {
+				l.produceRound()
+			}
+		})
+	}
+}
