@@ -37,6 +37,7 @@ var checks = [...]check{
 	wire.KeyAlterConfigs:            typed((*Guard).alterConfigs),
 	wire.KeyCreatePartitions:        typed((*Guard).createPartitions),
 	wire.KeyCreateDelegationToken:   typed((*Guard).createDelegationToken),
+	wire.KeyDescribeDelegationToken: typed((*Guard).describeDelegationToken),
 	wire.KeyDeleteGroups:            typed((*Guard).deleteGroups),
 	wire.KeyIncrementalAlterConfigs: typed((*Guard).incrementalAlterConfigs),
 	wire.KeyOffsetDelete:            typed((*Guard).offsetDelete),

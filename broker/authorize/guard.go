@@ -97,6 +97,12 @@ func (g *Guard) may(operation acl.Operation, resource acl.ResourceType, name str
 	return g.Authorizer.Authorize(&g.who, action).Allowed
 }
 
+// notLoaded reports whether the caller has no rights because the node is still starting. Handlers
+// that ask the view's ACLs themselves do not know that.
+func (g *Guard) notLoaded() bool {
+	return g.Authorizer.Entries == nil && !g.Authorizer.IsSuperUser(&g.who)
+}
+
 func (g *Guard) hidesTopic(name string) bool { return !g.may(acl.Describe, acl.Topic, name) }
 
 // topicError is topic for one that is named by its id in some versions. It returns the error to

@@ -99,6 +99,16 @@ func TestEveryAPIIsAuthorizedByItsRow(t *testing.T) {
 	}
 }
 
+func TestHandlersDoNotAskACLsThatAreNotLoaded(t *testing.T) {
+	for _, key := range []int16{wire.KeyDescribeDelegationToken, wire.KeyDescribeTopicPartitions} {
+		g := Guard{Caller: &kafka.Caller{Principal: kafka.Anonymous()}}
+		g.Answer(kmsg.RequestForKey(key), func() kmsg.Response {
+			t.Errorf("%s is handled", kmsg.NameForKey(key))
+			return nil
+		})
+	}
+}
+
 func allow(operation acl.Operation, resource acl.ResourceType) acl.Entry {
 	return acl.Entry{Pattern: acl.Pattern{Resource: resource, Type: acl.Literal, Name: acl.Wildcard},
 		Principal: acl.EveryUser, Host: acl.Wildcard, Operation: operation, Permission: acl.Allow}

@@ -76,7 +76,7 @@ func refusedTopic(name *string, id kafka.TopicID) kmsg.MetadataResponseTopic {
 // describeTopicPartitions adds the refusals to a page. The handler itself skips the topics that
 // the caller may not describe: the page's size and its cursor must not depend on them.
 func (g *Guard) describeTopicPartitions(q *kmsg.DescribeTopicPartitionsRequest) kmsg.Response {
-	if g.Authorizer.Entries == nil && !g.Authorizer.IsSuperUser(&g.who) {
+	if g.notLoaded() {
 		g.handle = q.ResponseKind
 	}
 	return amend(g, func(r *kmsg.DescribeTopicPartitionsResponse) {

@@ -18,3 +18,12 @@ func (g *Guard) createDelegationToken(*kmsg.CreateDelegationTokenRequest) kmsg.R
 		}
 	})
 }
+
+// describeDelegationToken closes the connection while the ACLs are not loaded: the handler would
+// hand out the tokens of others by those on the node's disk.
+func (g *Guard) describeDelegationToken(*kmsg.DescribeDelegationTokenRequest) kmsg.Response {
+	if g.notLoaded() {
+		return nil
+	}
+	return g.handle()
+}
