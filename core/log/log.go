@@ -309,6 +309,7 @@ func (l *Log) state() state {
 		end:        place{active.base, active.size, l.logEndOffset},
 		firstDirty: l.compaction.firstDirty, swaps: l.compaction.swaps,
 		swapping: l.compaction.swapping, aborted: l.recentlyAborted,
+		segments: make([]segmentState, 0, len(l.chain.segments)),
 	}
 	for i, one := range l.chain.segments {
 		known := one.state()
