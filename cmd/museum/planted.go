@@ -106,6 +106,9 @@ func (m *museum) search(b *bug) error {
 			if with == nil {
 				return err
 			}
+			if with.Verdict == "endless" {
+				continue // the largest healthy runs come near the limits, too
+			}
 			without, err := runOnce(m.clean, with.Seed, 0, b.nodes)
 			if err != nil {
 				return err
