@@ -85,8 +85,8 @@ func (r *Run) loginAt(to env.Address) *config.Login {
 	return new(plainLogin(nodeUser))
 }
 
-// isFreshUser reports whether a loginClient has added the user.
-func isFreshUser(name string) bool { return strings.HasPrefix(name, "login-") }
+// isFreshUser reports whether a loginClient or an examiner has added the user.
+func isFreshUser(name string) bool { return strings.HasPrefix(name, "login-") || isExaminers(name) }
 
 // isOfSecuredClient reports whether a loginClient or the rightsClient has made a record.
 func isOfSecuredClient(entry record.Record) bool {
