@@ -13,7 +13,8 @@ import (
 // each by one thing that happened to a group that the request is about, or to others.
 func (k *Kafka) timePasses(x *Exchange, others []string) []*Kafka {
 	dependsOn := func(t *Transaction) bool { return k.isAboutTransaction(x.Request, t) }
-	all := slices.Concat(k.transactionsPass(x, dependsOn), k.startsPass(x), k.endsPass(x))
+	all := slices.Concat(k.transactionsPass(x, dependsOn), k.startsPass(x), k.endsPass(x),
+		k.startsFallBack(x))
 	for _, g := range k.Groups {
 		if isAbout(x.Request, g.Name) || slices.Contains(others, g.Name) {
 			all = append(all, k.timePassesIn(g.Name, x)...)

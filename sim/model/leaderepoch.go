@@ -92,13 +92,8 @@ func (l *Log) learnEnd(asked, heard kafka.LeaderEpoch, end kafka.Offset) {
 // then, and an answer about its epoch was taken to be about the present one.
 func (l *Log) endedBehindMarkers(end kafka.Offset) []Term {
 	i := l.termAt(end-1) - 1
-	if i < 0 {
+	if i < 0 || l.behindMarkers(l.Later[i].Start) < end {
 		return nil
-	}
-	for at := l.Later[i].Start; at < end; at++ {
-		if !l.mayBeOfLeaderBefore(at) {
-			return nil
-		}
 	}
 	other := Log{End: end, Later: slices.Clone(l.Later)}
 	if i == len(l.Later)-1 {
@@ -106,6 +101,29 @@ func (l *Log) endedBehindMarkers(end kafka.Offset) []Term {
 	}
 	other.Later[i+1].Start = end
 	return other.Later
+}
+
+// behindMarkers is the first offset, from one on, that has no end marker.
+func (l *Log) behindMarkers(from kafka.Offset) kafka.Offset {
+	for _, b := range l.Batches {
+		if b.FirstOffset == int64(from) && b.isMarker() {
+			from++
+		}
+	}
+	return from
+}
+
+// learnSuccessor takes in that an offset was written under the epoch after the one that the model
+// has there, if that one may have ended behind its end markers; see endedBehindMarkers.
+func (l *Log) learnSuccessor(offset kafka.Offset, seen kafka.LeaderEpoch) {
+	term := l.termAt(offset)
+	if term == 0 || term == len(l.Later) || seen <= l.Later[term-1].Most || !l.mayBe(term+1, seen) {
+		return
+	}
+	start := l.Later[term-1].Start
+	if end := min(offset, l.behindMarkers(start)); end > start {
+		l.Later[term].Start = end
+	}
 }
 
 // startsPossible are the offsets at which the log may start by now.

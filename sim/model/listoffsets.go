@@ -104,6 +104,7 @@ func (l *lookup) do(t *Topic, asked *kmsg.ListOffsetsRequestTopicPartition) {
 		for _, b := range log.Batches {
 			if b.FirstOffset == int64(start) && l.version >= 4 {
 				log.learnWriter(b, kafka.LeaderEpoch(l.seen.LeaderEpoch))
+				log.learnSuccessor(start, kafka.LeaderEpoch(l.seen.LeaderEpoch))
 			}
 		}
 		l.found(log, start, kafka.NoTimestamp, log.termAt(start))

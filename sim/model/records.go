@@ -20,6 +20,8 @@ type Log struct {
 	// StartMost is how far retention may have moved the start, StartTold what was said of it last:
 	// that comes later, when it is on disk. Below Compacted, compaction may have taken records away.
 	StartMost, StartTold, Compacted kafka.Offset
+	// StartAtRestart is what Start was at the last restart, if no answer had told it; else 0.
+	StartAtRestart kafka.Offset
 	// HighWatermark is the least that it may be: it never moves down.
 	HighWatermark kafka.Offset
 	// Later are the leader epochs after the first, which is 0 and begins with the log.
@@ -150,6 +152,7 @@ func (l *Log) epoch(term int, seen kafka.LeaderEpoch) kafka.LeaderEpoch {
 // epochAt is the epoch under which an offset was written. It may be the first that is seen of a
 // leader who began there or earlier.
 func (l *Log) epochAt(offset kafka.Offset, seen kafka.LeaderEpoch) kafka.LeaderEpoch {
+	l.learnSuccessor(offset, seen)
 	term := l.termAt(offset)
 	if term == len(l.Later) && seen > l.terms()[term].Most {
 		l.Later = append(l.Later, Term{Start: offset, Least: seen, Most: seen})

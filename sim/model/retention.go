@@ -115,6 +115,28 @@ func (l *Log) toldStart(seen kafka.Offset) kafka.Offset {
 	return seen
 }
 
+// startsFallBack are the states in which a restart has undone what retention had not yet made
+// durable. No answer had told that start, and a log never starts below one that was told.
+func (k *Kafka) startsFallBack(x *Exchange) (all []*Kafka) {
+	switch x.Request.(type) {
+	case *kmsg.FetchRequest, *kmsg.ListOffsetsRequest, *kmsg.OffsetForLeaderEpochRequest,
+		*kmsg.DeleteRecordsRequest:
+	default:
+		return nil
+	}
+	for i, t := range k.Topics {
+		for j, p := range t.Partitions {
+			if p.Log.StartTold < p.Log.Start && p.Log.Start == p.Log.StartAtRestart {
+				next := copyOf(k)
+				l := &next.Topics[i].Partitions[j].Log
+				l.Start, l.StartAtRestart = l.StartTold, 0
+				all = append(all, next)
+			}
+		}
+	}
+	return all
+}
+
 // startIsAbove reports whether retention may have taken an offset, and takes in that it has.
 func (l *Log) startIsAbove(offset kafka.Offset) bool {
 	if offset < l.Start || offset >= l.StartMost {
