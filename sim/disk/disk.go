@@ -132,6 +132,7 @@ func (d *Disk) HadAside(since kafka.Instant) bool { return d.HasAside() && d.lac
 // Squeeze hides all but some bytes of the free room, until Unsqueeze. What is kept aside
 // stays.
 func (d *Disk) Squeeze(left int64) {
+	d.Unsqueeze() // after TakeAll this brings back what is kept aside
 	d.squeezed = max(0, d.config.Total-d.used*pageSize-left-d.config.Aside)
 }
 
