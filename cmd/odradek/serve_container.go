@@ -13,6 +13,7 @@ import (
 //
 //	/mnt/shared/config/server.properties   settings, where somebody mounts them
 //	KAFKA_...                              settings that win over the file
+//	KAFKA_OPTS                             may name a JAAS file
 //	CLUSTER_ID                             of a new cluster
 //	/var/lib/kafka/data                    the data
 //	/etc/kafka/docker/run                  what starts the node
@@ -42,7 +43,39 @@ func containerSources(environment []string, file string) (config.Sources, error)
 		sources.FileName = "the container's defaults"
 		sources.File = "log.dirs=" + containerData + "\nlisteners=" + containerListeners(environment)
 	}
-	return sources, nil
+	jaas, err := containerJAAS(environment)
+	sources.Environment = append(jaas, sources.Environment...)
+	return sources, err
+}
+
+// containerJAAS turns the section KafkaServer of the JAAS file that Java is told of into the
+// variable of sasl.jaas.config, unless that is set.
+func containerJAAS(environment []string) (variables []string, err error) {
+	const variable = "KAFKA_SASL_JAAS_CONFIG="
+	path := ""
+	for _, one := range environment {
+		if strings.HasPrefix(one, variable) {
+			return nil, nil
+		}
+		if strings.HasPrefix(one, "KAFKA_OPTS=") {
+			_, path, _ = strings.Cut(one, "-Djava.security.auth.login.config=")
+		}
+	}
+	words := strings.Fields(path)
+	if len(words) == 0 {
+		return nil, nil
+	}
+	text, _, err := readTextFile(nil, words[0], settingsBytesMax)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil // as in Java, that only matters to a listener which needs it
+	}
+	if err == nil {
+		text, err = config.JAASSection(text, "KafkaServer")
+	}
+	if err != nil || text == "" {
+		return nil, fail("read "+words[0], err)
+	}
+	return []string{variable + text}, nil
 }
 
 // containerListeners is where a node listens that is not told: at the ports that it

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -112,5 +113,28 @@ func TestTheIssuersNewKeyReplacesTheOld(t *testing.T) {
 	}
 	if checkKeySetURL(&url.URL{Scheme: "http", Host: "issuer.example"}) == nil {
 		t.Error("keys would be read from another machine without TLS")
+	}
+}
+
+func TestAContainerTakesItsUsersFromTheJAASFile(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "jaas.conf")
+	if err := os.WriteFile(file, []byte(`// KafkaServer { PlainLoginModule required user_old="x"; };
+		KafkaServer{ a.PlainLoginModule required user_ann="}\";"; };
+		KafkaClient { a.PlainLoginModule required user_other="x"; };`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	sources, err := containerSources([]string{"KAFKA_LISTENERS=SASL_PLAINTEXT://:9092",
+		"KAFKA_SASL_ENABLED_MECHANISMS=PLAIN",
+		"KAFKA_OPTS=-Djava.security.auth.login.config=" + file + " -Xmx1G"}, file+".none")
+	if err != nil {
+		t.Fatal(err)
+	}
+	static, _, err := config.Load(sources)
+	if err != nil {
+		t.Fatal(err)
+	}
+	node, _ := config.StaticLayers(static).Node()
+	if users := node.Listeners[0].SASL.Passwords; len(users) != 1 || users["ann"] != `}";` {
+		t.Error(users)
 	}
 }

@@ -47,6 +47,25 @@ func ParseJAAS(text string) (modules []LoginModule, err error) {
 	return modules, nil
 }
 
+// JAASSection returns the login modules of a section of a JAAS file, NAME { ... };, as a value of
+// sasl.jaas.config; it is empty if there is no such section.
+func JAASSection(file, name string) (value string, err error) {
+	tokens, err := jaasTokens(file)
+	inside, escape := false, strings.NewReplacer(`\`, `\\`, `"`, `\"`)
+	var text strings.Builder
+	for i, token := range tokens {
+		switch {
+		case token.mark == '{' || token.mark == '}':
+			inside = token.mark == '{' && i > 0 && tokens[i-1].text == name
+		case inside && token.mark != 0:
+			text.WriteByte(token.mark)
+		case inside:
+			text.WriteString(` "` + escape.Replace(token.text) + `"`)
+		}
+	}
+	return text.String(), err
+}
+
 func parseLoginModule(tokens []jaasToken) (m LoginModule, err error) {
 	flags := []string{"required", "requisite", "sufficient", "optional"}
 	if len(tokens) < 2 || !slices.Contains(flags, strings.ToLower(tokens[1].text)) {
@@ -78,7 +97,7 @@ func jaasTokens(text string) (tokens []jaasToken, err error) {
 			_, text, _ = strings.Cut(text, "\n")
 		case strings.HasPrefix(text, "/*"):
 			_, text, _ = strings.Cut(text[2:], "*/")
-		case text[0] == '=' || text[0] == ';':
+		case strings.IndexByte("=;{}", text[0]) >= 0:
 			tokens, text = append(tokens, jaasToken{mark: text[0]}), text[1:]
 		case text[0] == '"' || text[0] == '\'':
 			var quoted string
@@ -87,7 +106,7 @@ func jaasTokens(text string) (tokens []jaasToken, err error) {
 			}
 			tokens = append(tokens, jaasToken{text: quoted})
 		default:
-			end := strings.IndexAny(text, " \t\r\n=;\"'")
+			end := strings.IndexAny(text, " \t\r\n=;{}\"'")
 			if end < 0 {
 				end = len(text)
 			}
