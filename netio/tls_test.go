@@ -12,13 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"odradek/certs"
 	"odradek/core/env"
 	"odradek/core/env/envtest"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/diskio"
 	"odradek/netio"
+	"odradek/netio/certs"
 )
 
 // encrypted is a network on which every connection has TLS.

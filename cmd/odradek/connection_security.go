@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 	"golang.org/x/term"
 
-	"odradek/certs"
 	"odradek/core/metadata/config"
+	"odradek/netio/certs"
 )
 
 // Environment variables of the commands that connect to a broker.

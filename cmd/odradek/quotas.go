@@ -97,7 +97,7 @@ named. The next most specific quota then applies.`,
 	}
 	addEntityFlags(command)
 	for _, f := range quotaFlags {
-		command.Flags().Bool(f.name, false, "remove "+f.kind.String())
+		command.Flags().Bool(f.name, false, "remove the quota "+f.kind.String())
 	}
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		entity, err := entityOf(command, true)

@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/certs"
 	"odradek/core/metadata/config"
+	"odradek/netio/certs"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/certs"
 	"odradek/core/metadata/config"
+	"odradek/netio/certs"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"odradek/broker"
-	"odradek/certs"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/diskio"
 	"odradek/netio"
+	"odradek/netio/certs"
 )
 
 // stopWithin is how long a clean stop may take before the process ends anyway:

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/certs"
+	"odradek/netio/certs"
 )
 
 // writeCertificates makes an authority with ca.pem, node.pem, alice.pem and mallory.pem in a new

@@ -18,7 +18,7 @@ func usersCommand(c *console) *cobra.Command {
 never leave this command: the cluster keeps salted keys.`,
 		Example: example(
 			"odradek users add admin --data ./odradek-data   # before the first start",
-			"odradek users add alice --password-stdin < password.txt",
+			"cat password.txt | odradek users add alice --password-stdin",
 			"odradek users list",
 			"odradek users remove alice",
 		),

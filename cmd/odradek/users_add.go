@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"unicode/utf8"
 
@@ -12,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"golang.org/x/term"
 )
 
 const (
@@ -36,7 +34,7 @@ A cluster whose listeners all have SASL needs a user before it starts for the fi
 writes into a log directory instead of asking a broker. Do that for each node it begins with.`,
 		Example: example(
 			"odradek users add alice                         # asks for the password",
-			"odradek users add alice --password-stdin < password.txt",
+			"cat password.txt | odradek users add alice --password-stdin",
 			"odradek users add admin --data ./odradek-data   # before the first start",
 		),
 		Args: wants(1, 1, "the user's name"),
@@ -50,7 +48,7 @@ writes into a log directory instead of asking a broker. Do that for each node it
 		if user == "" || len(user) > userBytesMax || !utf8.ValidString(user) {
 			return usagef("a user's name is 1 to %d bytes of UTF-8", userBytesMax)
 		}
-		password, err := newPassword(k.console, user, fromInput)
+		password, err := newPassword(command.Context(), k.console, user, fromInput)
 		if err != nil {
 			return err
 		}
@@ -82,12 +80,13 @@ func addUser(ctx context.Context, admin *kadm.Client, user, password string) err
 }
 
 // newPassword reads one line of the standard input, or asks twice at a terminal.
-func newPassword(c *console, user string, fromInput bool) (password string, err error) {
+func newPassword(ctx context.Context, c *console, user string, fromInput bool) (
+	password string, err error) {
 	switch {
 	case c.inTerminal:
 		var again string
-		if password, err = askHidden(c, "New password of "+user); err == nil {
-			again, err = askHidden(c, "Once more")
+		if password, err = promptSecret(ctx, "New password of "+user+": "); err == nil {
+			again, err = promptSecret(ctx, "Once more: ")
 		}
 		if err == nil && again != password {
 			err = errors.New("the two passwords differ")
@@ -102,11 +101,4 @@ func newPassword(c *console, user string, fromInput bool) (password string, err 
 		err = usagef("the password must be one line, and not empty")
 	}
 	return password, err
-}
-
-func askHidden(c *console, question string) (string, error) {
-	fmt.Fprintf(c.err, "%s: ", question)
-	answer, err := term.ReadPassword(int(os.Stdin.Fd()))
-	fmt.Fprintln(c.err)
-	return string(answer), err
 }

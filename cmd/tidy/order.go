@@ -32,7 +32,7 @@ const importOrder = `
 	# The two real worlds know the seams, and neither each other nor the broker.
 	core/env, core/wire < netio;
 	core/env < diskio;
-	core/metadata/config < certs;
+	core/metadata/config < netio/certs;
 
 	# The simulated world, and what judges both worlds.
 	core/kafka, core/order < jepsen/check;
@@ -40,7 +40,7 @@ const importOrder = `
 	broker, jepsen/check, jepsen/oracle < sim;
 	jepsen/check < jepsen/live;
 
-	sim, netio, diskio, certs, jepsen/live < cmd;
+	sim, netio, diskio, netio/certs, jepsen/live < cmd;
 
 	core/env < core/env/envtest;
 	core/assert < core/assert/golden;
@@ -51,7 +51,7 @@ const testOrder = `
 	core/assert/golden < core/compact, core/journal, core/log, core/coordinator,
 		core/metadata/record, replica, controller, jepsen, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
-	diskio, certs < netio;
+	diskio, netio/certs < netio;
 `
 
 // moduleOrder is where other modules may be used: "module < packages". A ^
@@ -69,7 +69,7 @@ const moduleOrder = `
 		< sim, core/env/envtest, core/assert/golden, tests;
 	github.com/klauspost/compress, github.com/pierrec/lz4/v4 < core/batch;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
-		github.com/youmark/pkcs8 < certs;
+		github.com/youmark/pkcs8 < netio/certs;
 	golang.org/x/sys < netio, diskio, cmd;
 	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag,
 		github.com/VictoriaMetrics/metrics, github.com/VictoriaMetrics/easyproto < cmd;

@@ -39,7 +39,7 @@ func (k *Kafka) describeUserSCRAMCredentials(x *Exchange,
 			names = append(names, c.User)
 		}
 		for _, seen := range x.Seen.(*kmsg.DescribeUserSCRAMCredentialsResponse).Results {
-			if !k.Owns(seen.User) {
+			if !k.Owns(seen.User) && seen.ErrorCode == 0 && len(seen.CredentialInfos) > 0 {
 				names, others[seen.User] = append(names, seen.User), seen
 			}
 		}
