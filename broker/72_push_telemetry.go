@@ -42,7 +42,7 @@ func (s *Shard) pushTelemetry(t *task.Task, q *request,
 func (r *telemetryReceiver) deliver(push *telemetry.Push, codec batch.Codec) kafka.ErrorCode {
 	var err error
 	if codec != batch.Uncompressed && len(push.Metrics) > 0 {
-		push.Metrics, err = r.codecs.Decompress(codec, push.Metrics, r.bytesMax)
+		push.Metrics, err = r.codecs.DecompressAll(codec, push.Metrics, r.bytesMax)
 	}
 	switch {
 	case errors.Is(err, batch.ErrTooLarge):

@@ -129,6 +129,7 @@ func (c *activeController) view() controller.View {
 	}
 	view := c.shard.view(c.image)
 	view.Random, view.Next = c.shard.topicIDs, c.log.end()
+	view.Wall = c.shard.world.Clock.Wall()
 	return view
 }
 

@@ -18,7 +18,7 @@ import (
 // view is what package controller works on.
 func (s *Shard) view(now *image.Image) controller.View {
 	return controller.View{ClusterID: s.identity.clusterID, NodeID: s.node.NodeID,
-		Static: s.static, Image: now, Wall: s.world.Clock.Wall()}
+		Static: s.static, Image: now}
 }
 
 // forward answers a client's request that the controller decides.

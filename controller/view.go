@@ -21,7 +21,7 @@ type View struct {
 	Image *image.Image
 	// Next is the offset that the next record of the metadata log gets.
 	Next kafka.Offset
-	// Wall is the time of this node's clock.
+	// Wall is the time of the controller's clock. Only views for decisions have it.
 	Wall kafka.Timestamp
 	// Random is what the ids of what is made are drawn from. Requests that make nothing
 	// need none.

@@ -114,9 +114,9 @@ func (c *Codecs) Compress(dst []byte, codec Codec, level int, src []byte) []byte
 	return nil
 }
 
-// Decompress returns what src decompresses to, at most maxBytes. Errors: ErrTooLarge, ErrCorrupt,
-// and ErrCodec for a codec that does not compress.
-func (c *Codecs) Decompress(codec Codec, src []byte, maxBytes int) ([]byte, error) {
+// DecompressAll returns what src decompresses to, at most maxBytes. Errors: ErrTooLarge,
+// ErrCorrupt, and ErrCodec for a codec that does not compress.
+func (c *Codecs) DecompressAll(codec Codec, src []byte, maxBytes int) ([]byte, error) {
 	return c.decompress(nil, codec, src, maxBytes)
 }
 
