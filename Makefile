@@ -127,11 +127,12 @@ docs:
 
 # The stripped binary has a limit: it is one file that people download. Each API that is
 # served brings its messages, some 50 kB with all versions, and the simulator is in it, too.
+# TLS, key stores, bearer tokens and the rest of security take about 3 MB.
 # It is built as cmd/dist builds it: who reads the metrics page needs no HTTP/2.
 size:
 	@CGO_ENABLED=0 $(GO) build -tags nethttpomithttp2 -trimpath -ldflags "-s -w" -o bin/odradek ./cmd/odradek
 	@bytes=$$(stat -c %s bin/odradek); echo "bin/odradek: $$bytes bytes"; \
-	test $$bytes -le 23000000 || { echo "over 23 MB"; exit 1; }
+	test $$bytes -le 26000000 || { echo "over 26 MB"; exit 1; }
 
 # What people install: archives, Debian packages and a container image, in dist/.
 dist:
