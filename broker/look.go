@@ -19,13 +19,21 @@ func (s *Shard) Metadata() *image.Image { return s.image }
 // first.
 func (s *Shard) Quorum() *quorum.Quorum { return s.quorum }
 
+// Replica is the shard's replica of a partition, or nil.
+func (s *Shard) Replica(id kafka.TopicPartition) *replica.Replica {
+	if host := s.hosts[id]; host != nil && !host.retired {
+		return host.Replica
+	}
+	return nil
+}
+
 // Replicas are the partitions that the shard has, and their numbers.
 func (s *Shard) Replicas() iter.Seq2[kafka.TopicPartition, *replica.Replica] {
 	return func(yield func(kafka.TopicPartition, *replica.Replica) bool) {
 		for topic := range s.image.Topics() {
 			for i := range topic.Partitions() {
 				id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-				if host := s.hosts[id]; host != nil && !host.retired && !yield(id, host.Replica) {
+				if r := s.Replica(id); r != nil && !yield(id, r) {
 					return
 				}
 			}

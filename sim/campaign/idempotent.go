@@ -273,6 +273,7 @@ func (p *idempotent) settle(one *parcel, f *flight, answer *kmsg.ProduceResponse
 	case code == kafka.None:
 		one.record.Outcome, one.record.Return = check.OK, check.Event(f.call.Returned)
 		one.record.Base = kafka.Offset(answer.BaseOffset)
+		p.checkCommitted(s, one.record.Base)
 		s.begun = s.begun || first
 		p.sawCodec(s.topic, one.bytes.Codec())
 		p.note("acked", s.topic.name, int64(s.partition), answer.BaseOffset)

@@ -1,0 +1,19 @@
+package campaign
+
+import "odradek/core/kafka"
+
+// checkCommitted looks into a broker that is alone when it has acknowledged a batch: the batch is
+// below its high watermark. From outside, an early acknowledgement only shows if the broker
+// crashes before the commit. Runs in which a restart may lose records are left out.
+func (p *idempotent) checkCommitted(s *stream, base kafka.Offset) {
+	if shape := p.run.shape; shape.nodes > 1 || shape.background || shape.bitRot {
+		return
+	}
+	for _, shard := range p.run.cluster.nodes[0].Shards() {
+		r := shard.Replica(s.topic.partition(s.partition))
+		if r != nil && r.Leads() && r.HighWatermark() <= base {
+			p.complain("%s-%d: offset %d is acknowledged, and the high watermark is %d", s.topic.name,
+				s.partition, base, r.HighWatermark())
+		}
+	}
+}
