@@ -77,13 +77,13 @@ const DefaultDecompressedMax = 4 << 30
 // never affects what comes out: each call stands for itself.
 type Codecs struct {
 	gzipReader *gzip.Reader
-	gzipWriter *gzip.Writer
-	gzipLevel  int
 	lz4Reader  *lz4.Reader
 	lz4Writer  *lz4.Writer
 	zstdReader *zstd.Decoder
-	zstdWriter *zstd.Encoder
-	zstdLevel  zstd.EncoderLevel
+	// The writers are by level, the default of gzip at 0. A new one costs megabytes, and the topics
+	// of a shard have different levels.
+	gzipWriters [gzip.BestCompression + 1]*gzip.Writer
+	zstdWriters [zstd.SpeedBestCompression + 1]*zstd.Encoder
 	// plain is where Validate and Outlines decompress to, chosen where a packer gathers what
 	// it compresses.
 	plain, chosen []byte

@@ -74,14 +74,15 @@ func (c *Codecs) compressGzip(dst []byte, level int, src []byte) []byte {
 // gzipTo begins a member.
 func (c *Codecs) gzipTo(out *appender, level int) *gzip.Writer {
 	level = gzipLevel(level)
-	if c.gzipWriter == nil || c.gzipLevel != level {
+	kept := &c.gzipWriters[max(level, 0)]
+	if *kept == nil {
 		writer, err := gzip.NewWriterLevel(out, level)
 		assert.That(err == nil, "a level within gzip's range makes a writer")
-		c.gzipWriter, c.gzipLevel = writer, level
+		*kept = writer
 	} else {
-		c.gzipWriter.Reset(out)
+		(*kept).Reset(out)
 	}
-	return c.gzipWriter
+	return *kept
 }
 
 // decompressGzip reads one gzip member or several in a row.

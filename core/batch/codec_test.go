@@ -237,3 +237,20 @@ func FuzzDecompress(f *testing.F) {
 		}
 	})
 }
+
+// Topics with different levels share a shard's codecs.
+func TestLevelsByTurnsMakeNoNewWriters(t *testing.T) {
+	src, dst := bytes.Repeat([]byte("a record "), 100), make([]byte, 0, 1000)
+	for _, codec := range []batch.Codec{batch.Gzip, batch.Zstd} {
+		var codecs batch.Codecs
+		allocations := func(first, second int) float64 {
+			return testing.AllocsPerRun(5, func() {
+				codecs.Compress(dst, codec, first, src)
+				codecs.Compress(dst, codec, second, src)
+			})
+		}
+		if one, two := max(allocations(1, 1), allocations(4, 4)), allocations(1, 4); two > one {
+			t.Errorf("%v: %v allocations with two levels, %v with one", codec, two, one)
+		}
+	}
+}

@@ -33,7 +33,7 @@ func (c *Codecs) zstdEncoder(level int) *zstd.Encoder {
 		level = zstdDefaultLevel
 	}
 	effort := zstd.EncoderLevelFromZstd(level)
-	if c.zstdWriter == nil || c.zstdLevel != effort {
+	if c.zstdWriters[effort] == nil {
 		writer, err := zstd.NewWriter(nil,
 			zstd.WithEncoderConcurrency(1), // no goroutine of the library's
 			zstd.WithEncoderLevel(effort),
@@ -41,9 +41,9 @@ func (c *Codecs) zstdEncoder(level int) *zstd.Encoder {
 			zstd.WithLowerEncoderMem(true),
 			zstd.WithZeroFrames(true))
 		assert.That(err == nil, "the options of the zstd writer are legal")
-		c.zstdWriter, c.zstdLevel = writer, effort
+		c.zstdWriters[effort] = writer
 	}
-	return c.zstdWriter
+	return c.zstdWriters[effort]
 }
 
 // streamZstd decompresses zstd frames on the way. The library then has the frame's window in
