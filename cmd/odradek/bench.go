@@ -19,10 +19,11 @@ else on the machine, and believe the ratio.`,
 			"odradek bench commits --connections 64",
 			"odradek bench transactions --producers 64",
 			"odradek bench compaction --bytes 1GiB --keys 1000000",
+			"odradek bench quota --limit 10MB",
 		),
 	}
 	return group(command, benchRecordsCommand(c), benchCommitsCommand(c),
-		benchTransactionsCommand(c), benchCompactionCommand(c))
+		benchTransactionsCommand(c), benchCompactionCommand(c), benchQuotaCommand(c))
 }
 
 // quantile is how many microseconds a share of what was measured took at most. Times are sorted.

@@ -101,35 +101,21 @@ func (b *compactionBench) check() error {
 }
 
 // run makes the topics, and removes them whatever happens.
-func (b *compactionBench) run(ctx context.Context) (_ *table, err error) {
-	if b.client, err = b.connection.client(ctx); err != nil {
-		return nil, err
-	}
-	defer b.client.Close()
-	b.admin, b.bar = kadm.NewClient(b.client), newProgress(b.console)
+func (b *compactionBench) run(ctx context.Context) (*table, error) {
+	b.bar = newProgress(b.console)
 	defer b.bar.clear()
-	if err := removeBenchTopics(ctx, b.admin, compactionTopic, besideTopic); err != nil {
-		return nil, err
-	}
-	defer func() {
-		bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), b.connection.timeout)
-		defer cancel()
-		if interrupted := ctx.Err() != nil; interrupted {
-			err = errInterrupted
-		}
-		if left := removeBenchTopics(bounded, b.admin, compactionTopic, besideTopic); err == nil {
-			err = left
-		}
-	}()
-	if err := b.makeTopics(ctx); err != nil {
-		return nil, err
-	}
-	defer func() {
-		for _, l := range b.logs {
-			err = errors.Join(err, l.close())
-		}
-	}()
-	return b.measure(ctx)
+	return withBenchTopics(ctx, b.connection, []string{compactionTopic, besideTopic},
+		func(client *kgo.Client) (*table, error) {
+			b.client, b.admin = client, kadm.NewClient(client)
+			if err := b.makeTopics(ctx); err != nil {
+				return nil, err
+			}
+			rows, err := b.measure(ctx)
+			for _, l := range b.logs {
+				err = errors.Join(err, l.close())
+			}
+			return rows, err
+		})
 }
 
 // measure fills the logs, has them compacted, and reads them back.

@@ -15,9 +15,6 @@ func (b *compactionBench) makeTopics(ctx context.Context) error {
 	if _, err := b.admin.CreateTopic(ctx, b.partitions, -1, settings, compactionTopic); err != nil {
 		return fail("make the topic "+compactionTopic, err)
 	}
-	if _, err := b.admin.CreateTopic(ctx, steadyConnections, -1, nil, besideTopic); err != nil {
-		return fail("make the topic "+besideTopic, err)
-	}
 	leaders, err := benchLeaders(ctx, b.admin, compactionTopic, b.connection.timeout)
 	if err != nil {
 		return err
@@ -31,7 +28,7 @@ func (b *compactionBench) makeTopics(ctx context.Context) error {
 			dial:   b.connection.dial,
 			newest: make([]uint32, keys)})
 	}
-	b.beside, err = benchLeaders(ctx, b.admin, besideTopic, b.connection.timeout)
+	b.beside, err = makeBenchTopic(ctx, b.admin, besideTopic, steadyConnections, b.connection.timeout)
 	return err
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -19,12 +20,16 @@ import (
 // names topics.
 const produceVersion = 9
 
+// queuedBytesMax is how many bytes of requests are worth a system call of their own.
+const queuedBytesMax = 16 << 10
+
 // pipeline is a connection over which requests go without waiting for the answers to earlier
 // ones. Answers come in the order of the requests. One goroutine sends.
 type pipeline struct {
 	conn   net.Conn
 	format *kmsg.RequestFormatter
-	frame  []byte
+	// queued are the requests that have not been written yet.
+	queued []byte
 	next   int32
 	// sent holds what is to be done with each answer that is yet to come.
 	sent chan func(answer []byte) error
@@ -67,14 +72,36 @@ func (p *pipeline) receive() {
 
 // send sends a request; answered gets its answer, on another goroutine, until it returns.
 func (p *pipeline) send(request kmsg.Request, answered func(answer []byte) error) error {
+	if err := p.queue(request, answered); err != nil {
+		return err
+	}
+	return p.flush()
+}
+
+// queue is send for a caller that has the next request ready. Small requests share a system call,
+// which would otherwise cost the client more than the request costs the broker.
+func (p *pipeline) queue(request kmsg.Request, answered func(answer []byte) error) error {
 	select {
 	case p.sent <- answered:
 	case <-p.ended:
 		return p.err
 	}
-	p.frame = p.format.AppendRequest(p.frame[:0], request, p.next)
+	// The formatter puts the length at the start of what it is given.
+	p.queued = append(p.queued, p.format.AppendRequest(p.queued[len(p.queued):], request, p.next)...)
 	p.next++
-	if _, err := p.conn.Write(p.frame); err != nil {
+	if len(p.sent) < cap(p.sent) && len(p.queued) < queuedBytesMax {
+		return nil
+	}
+	return p.flush()
+}
+
+func (p *pipeline) flush() error {
+	if len(p.queued) == 0 {
+		return nil
+	}
+	_, err := p.conn.Write(p.queued)
+	p.queued = p.queued[:0]
+	if err != nil {
 		<-p.ended // its reason comes first
 		return errors.Join(p.err, err)
 	}
@@ -83,10 +110,11 @@ func (p *pipeline) send(request kmsg.Request, answered func(answer []byte) error
 
 // finish waits for the answers that are yet to come, and closes the connection.
 func (p *pipeline) finish() error {
+	err := p.flush()
 	close(p.sent)
 	<-p.ended
 	p.stop()
-	return errors.Join(p.err, p.conn.Close())
+	return errors.Join(cmp.Or(err, p.err), p.conn.Close())
 }
 
 // produceRequest is a Produce of one batch, acknowledged by all replicas.

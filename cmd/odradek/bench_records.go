@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // recordsTopic is what `odradek bench records` writes to and reads from.
@@ -29,7 +31,6 @@ type recordsBench struct {
 	time        time.Duration
 	pid         int
 
-	admin *kadm.Client
 	bar   *progress
 	parts []*recordsPart
 }
@@ -82,42 +83,28 @@ func (b *recordsBench) check() error {
 	return nil
 }
 
-// run makes the topic, and removes it whatever happens.
-func (b *recordsBench) run(ctx context.Context) (_ *table, err error) {
-	client, err := b.connection.client(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	b.admin, b.bar = kadm.NewClient(client), newProgress(b.console)
+func (b *recordsBench) run(ctx context.Context) (*table, error) {
+	b.bar = newProgress(b.console)
 	defer b.bar.clear()
-	if err := removeBenchTopics(ctx, b.admin, recordsTopic); err != nil {
-		return nil, err
-	}
-	defer func() {
-		bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), b.connection.timeout)
-		defer cancel()
-		if interrupted := ctx.Err() != nil; interrupted {
-			err = errInterrupted
-		}
-		if left := removeBenchTopics(bounded, b.admin, recordsTopic); err == nil {
-			err = left
-		}
-	}()
-	_, err = b.admin.CreateTopic(ctx, int32(b.connections), -1, nil, recordsTopic)
-	if err != nil {
-		return nil, fail("make the topic "+recordsTopic, err)
-	}
-	leaders, err := benchLeaders(ctx, b.admin, recordsTopic, b.connection.timeout)
-	if err != nil {
-		return nil, err
-	}
+	return withBenchTopics(ctx, b.connection, []string{recordsTopic},
+		func(client *kgo.Client) (*table, error) {
+			if err := b.makeParts(ctx, kadm.NewClient(client), "odradek"); err != nil {
+				return nil, err
+			}
+			return b.measure(ctx)
+		})
+}
+
+// makeParts makes the topic, with a partition for each connection.
+func (b *recordsBench) makeParts(ctx context.Context, admin *kadm.Client, clientID string) error {
+	leaders, err := makeBenchTopic(ctx, admin, recordsTopic, b.connections, b.connection.timeout)
 	records, count := benchBatch(int(b.batch), b.record)
 	for i, leader := range leaders {
 		b.parts = append(b.parts, &recordsPart{partition: int32(i), leader: leader, records: records,
-			dial: b.connection.dial, count: count})
+			dial: b.connection.dial, count: count,
+			format: kmsg.NewRequestFormatter(kmsg.FormatterClientID(clientID))})
 	}
-	return b.measure(ctx)
+	return err
 }
 
 // measure writes and reads.

@@ -34,9 +34,10 @@ type recordsPart struct {
 	partition int32
 	leader    string
 	dial      dialer
+	format    *kmsg.RequestFormatter
 	records   []byte
 	count     int64
-	// written is how many batches there are.
+	// written is how many batches were acknowledged.
 	written int64
 }
 
@@ -60,11 +61,12 @@ func (p *recordsPart) write(
 	if err != nil {
 		return err
 	}
+	conn.format = p.format
 	request := produceRequest(recordsTopic, p.partition, p.records)
 	for size := int64(0); size < bytes && err == nil; size += int64(len(p.records)) {
-		p.written++
-		err = conn.send(request, func(answer []byte) error {
+		err = conn.queue(request, func(answer []byte) error {
 			_, err := produced(answer)
+			p.written++
 			done.bytes.Add(int64(len(p.records)))
 			done.requests.Add(1)
 			return err
@@ -81,11 +83,10 @@ func (p *recordsPart) read(ctx context.Context, whole time.Duration, done *bench
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })()
-	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID("odradek"))
 	var frame []byte
 	dropped, next := make([]byte, discardBytes), int64(0)
 	for until := time.Now().Add(whole); time.Now().Before(until); {
-		frame = format.AppendRequest(frame[:0], p.fetch(next*p.count), 0)
+		frame = p.format.AppendRequest(frame[:0], p.fetch(next*p.count), 0)
 		if _, err := conn.Write(frame); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,10 +9,42 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // leaderPoll is how often to ask again for the leaders of a new topic.
 const leaderPoll = 100 * time.Millisecond
+
+// withBenchTopics runs a bench that makes topics. They are removed before it, and after it whatever
+// happens.
+func withBenchTopics(ctx context.Context, k *connection, topics []string,
+	measure func(*kgo.Client) (*table, error)) (*table, error) {
+	client, err := k.client(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	admin := kadm.NewClient(client)
+	if err := removeBenchTopics(ctx, admin, topics...); err != nil {
+		return nil, err
+	}
+	rows, err := measure(client)
+	if ctx.Err() != nil {
+		err = errInterrupted
+	}
+	bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), k.timeout)
+	defer cancel()
+	return rows, cmp.Or(err, removeBenchTopics(bounded, admin, topics...))
+}
+
+// makeBenchTopic makes a topic, and returns the addresses of the leaders of its partitions.
+func makeBenchTopic(ctx context.Context, admin *kadm.Client, topic string, partitions int,
+	timeout time.Duration) ([]string, error) {
+	if _, err := admin.CreateTopic(ctx, int32(partitions), -1, nil, topic); err != nil {
+		return nil, fail("make the topic "+topic, err)
+	}
+	return benchLeaders(ctx, admin, topic, timeout)
+}
 
 // benchLeaders are the addresses of those who lead the partitions of a topic, as soon as all
 // have one.

@@ -1,0 +1,189 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// greedyClientID is the client id that `odradek bench quota` gives a quota.
+const greedyClientID = "odradek-bench-greedy"
+
+// quotaBench is what `odradek bench quota` was asked for.
+type quotaBench struct {
+	// greedy is the client under the quota, and has the flags that both benches know.
+	greedy       recordsBench
+	limit        byteSize
+	rate, rounds int
+	// beside are the leaders of the other client's partitions.
+	beside []string
+}
+
+// quotaPhase is what the greedy client does for a while in each round, and what was measured then.
+type quotaPhase struct {
+	name string
+	// load is what each of its connections does until the context ends.
+	load func(context.Context, *recordsPart, *benchCount) error
+	// bytes is what it got done in took.
+	bytes int64
+	took  time.Duration
+	// p50s and p99s are those of the other client's acknowledgements, in microseconds by round.
+	p50s, p99s []int64
+}
+
+func benchQuotaCommand(c *console) *cobra.Command {
+	b := &quotaBench{limit: 10_000_000,
+		greedy: recordsBench{console: c, batch: 16 << 10, record: 1024, inFlight: 5}}
+	command := &cobra.Command{
+		Use:   "quota [flags]",
+		Short: "Show what a client under a quota gets, and what it costs another one",
+		Long: `Show what a client under a quota gets, and what it costs another one. The other one writes
+small records at a steady rate (acks=all). In each round it is alone, then beside a greedy client
+that writes all it can, then beside one that reads all it can. The greedy client ignores throttle
+times, and uses up its saved quota before anything is measured.
+
+Shown are the greedy client's rate and how long the other one's acknowledgements take, as the median
+of the rounds. The topics and the quota of the client id ` + greedyClientID + ` are removed at the
+end. A quota holds for each broker by itself.`,
+		Example: example(
+			"odradek bench quota",
+			"odradek bench quota --limit 50MB --batch 1MiB --json",
+		),
+		Args: wants(0, 0, ""),
+	}
+	flags := command.Flags()
+	flags.Var(&b.limit, "limit", "the greedy client may write and read this `SIZE` a second")
+	flags.Var(&b.greedy.batch, "batch", "it writes batches of up to this `SIZE`")
+	flags.IntVar(&b.greedy.connections, "connections", 4, "it has `N` connections")
+	flags.IntVar(&b.rate, "rate", 1000, "the other client writes `N` records a second")
+	flags.IntVar(&b.rounds, "rounds", 5, "measure `N` rounds")
+	flags.DurationVar(&b.greedy.time, "time", 4*time.Second, "measure each phase for this `TIME`")
+	asJSON := jsonFlag(command)
+	b.greedy.connection = connect(c, command)
+	command.RunE = runBench(c, b.check, b.run, asJSON)
+	return command
+}
+
+func (b *quotaBench) check() error {
+	switch g := &b.greedy; {
+	case b.limit < 1 || b.rate < 1 || b.rounds < 1 || g.connections < 1 || g.time <= 0:
+		return usagef("all numbers of `odradek bench quota` are more than nothing")
+	case g.batch > benchBatchBytesMax:
+		return usagef("--batch is at most %d", benchBatchBytesMax)
+	}
+	return nil
+}
+
+func (b *quotaBench) run(ctx context.Context) (*table, error) {
+	k := b.greedy.connection
+	return withBenchTopics(ctx, k, []string{recordsTopic, besideTopic},
+		func(client *kgo.Client) (rows *table, err error) {
+			admin := kadm.NewClient(client)
+			b.beside, err = makeBenchTopic(ctx, admin, besideTopic, steadyConnections, k.timeout)
+			if err != nil {
+				return nil, err
+			}
+			if err := b.greedy.makeParts(ctx, admin, greedyClientID); err != nil {
+				return nil, err
+			}
+			if err := b.alterQuota(ctx, admin, false); err != nil {
+				return nil, err
+			}
+			rows, err = b.measure(ctx)
+			return rows, cmp.Or(err, b.alterQuota(ctx, admin, true))
+		})
+}
+
+// alterQuota sets or removes the quota, also after an interrupt.
+func (b *quotaBench) alterQuota(ctx context.Context, admin *kadm.Client, remove bool) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), b.greedy.connection.timeout)
+	defer cancel()
+	name, done := greedyClientID, fmt.Sprintf("held to %d bytes a second", int64(b.limit))
+	if remove {
+		done = "quota removed"
+	}
+	return alterQuotas(ctx, b.greedy.console, admin,
+		kadm.ClientQuotaEntity{{Type: "client-id", Name: &name}},
+		[]kadm.AlterClientQuotaOp{
+			{Key: "producer_byte_rate", Value: float64(b.limit), Remove: remove},
+			{Key: "consumer_byte_rate", Value: float64(b.limit), Remove: remove}}, done)
+}
+
+func (b *quotaBench) measure(ctx context.Context) (*table, error) {
+	phases := []*quotaPhase{
+		{name: "absent", load: func(context.Context, *recordsPart, *benchCount) error { return nil }},
+		{name: "writes", load: func(ctx context.Context, p *recordsPart, done *benchCount) error {
+			return p.write(ctx, b.greedy.inFlight, math.MaxInt64, done)
+		}},
+		{name: "reads", load: func(ctx context.Context, p *recordsPart, done *benchCount) error {
+			return p.read(ctx, math.MaxInt64, done)
+		}},
+	}
+	bar := newProgress(b.greedy.console)
+	defer bar.clear()
+	for round := range b.rounds {
+		for _, p := range phases {
+			bar.show(func() string {
+				return fmt.Sprintf("round %d of %d, greedy client %s", round+1, b.rounds, p.name)
+			})
+			if err := b.measurePhase(ctx, p); err != nil {
+				return nil, err
+			}
+		}
+	}
+	rows := &table{columns: []string{"greedy client", "bytes per second", "others p50 us",
+		"others p99 us"}}
+	for _, p := range phases {
+		slices.Sort(p.p50s)
+		slices.Sort(p.p99s)
+		rows.add(p.name, int64(float64(p.bytes)/p.took.Seconds()), p.p50s[b.rounds/2],
+			p.p99s[b.rounds/2])
+	}
+	return rows, nil
+}
+
+// measurePhase adds one round to a phase.
+func (b *quotaBench) measurePhase(ctx context.Context, p *quotaPhase) error {
+	var connections sync.WaitGroup
+	defer connections.Wait()
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	var done benchCount
+	for _, part := range b.greedy.parts {
+		connections.Go(func() { // ends with the context
+			if err := p.load(ctx, part, &done); err != nil {
+				stop(fail("be the greedy client", err))
+			}
+		})
+	}
+	wait := func(span time.Duration) {
+		select {
+		case <-ctx.Done():
+		case <-time.After(span):
+		}
+	}
+	wait(b.greedy.time / 2) // what was saved of the quota is used at once
+	before, begin := done.bytes.Load(), time.Now()
+	other := startSteady(ctx, b.greedy.connection.dial, besideTopic, b.beside, b.rate)
+	wait(b.greedy.time)
+	p.bytes += done.bytes.Load() - before
+	p.took += time.Since(begin)
+	acknowledged, err := other.end()
+	if err := cmp.Or(context.Cause(ctx), err); err != nil {
+		return err
+	}
+	if len(acknowledged) == 0 {
+		return usagef("--time is too short for one record")
+	}
+	p.p50s = append(p.p50s, quantile(acknowledged, .5))
+	p.p99s = append(p.p99s, quantile(acknowledged, .99))
+	return nil
+}

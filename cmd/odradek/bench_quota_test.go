@@ -1,0 +1,34 @@
+package main
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
+
+// Each phase is measured, and neither topics nor the quota are left behind.
+func TestBenchQuota(t *testing.T) {
+	b := startTestBroker(t)
+	defer b.stop(t)
+	out, errs, status := runCommandAt(b.address, false, "", "bench", "quota", "--rounds", "1",
+		"--time", "500ms", "--rate", "200", "--limit", "2MB", "--connections", "1", "--json")
+	lines := strings.Split(strings.TrimSpace(out), "\n")
+	if status != exitDone || len(lines) != 3 {
+		t.Fatalf("status %d, %s%s", status, out, errs)
+	}
+	for i, phase := range []string{"absent", "writes", "reads"} {
+		var row struct {
+			GreedyClient             string
+			OthersP50Us, OthersP99Us int64
+		}
+		if json.Unmarshal([]byte(lines[i]), &row) != nil || row.GreedyClient != phase ||
+			row.OthersP50Us <= 0 || row.OthersP99Us < row.OthersP50Us {
+			t.Errorf("%s: %s", phase, lines[i])
+		}
+	}
+	for _, what := range []string{"topics", "quotas"} {
+		if out, _, _ := runCommandAt(b.address, false, "", what, "list"); out != "" {
+			t.Errorf("left behind: %s", out)
+		}
+	}
+}
