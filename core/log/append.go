@@ -11,12 +11,6 @@ import (
 	"odradek/core/kafka"
 )
 
-// writebackBytes is how much is handed to write-behind at a time, a power of two: the
-// segments follow the journal in steady steps, and a sync later finds little to do.
-// Under Background there is no journal to follow, and the kernel writes when it
-// thinks fit, as it does for Kafka.
-const writebackBytes = 1 << 20
-
 // Appended is where a batch went.
 type Appended struct {
 	BaseOffset kafka.Offset
@@ -114,12 +108,15 @@ func (l *Log) put(b batch.Batch) error {
 	if aborted, ok := l.producers.apply(b); ok {
 		l.noteAborted(s, aborted)
 	}
+	if b.BaseOffset() > l.logEndOffset {
+		l.tail.clear() // the leader's compaction has left a gap
+	}
 	l.tail.add(mark{b.BaseOffset(), position}, l.flushedEndOffset)
 	l.logEndOffset = b.NextOffset()
 	assert.That(l.logEndOffset == s.next, "the log ends where its active segment does")
 	if durable {
 		l.writer.Append(journal.Data, s.base, kafka.Position(position), b, l.logEndOffset)
-		s.writeBehind()
+		l.home.writeback.advance(s, l.home.Loop.Now())
 	} else {
 		l.movesAtTurnEnd()
 	}

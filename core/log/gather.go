@@ -148,17 +148,6 @@ func (s *segment) writeOut() error {
 // forgetUnwritten is for batches that were written, or whose file goes.
 func (s *segment) forgetUnwritten() { s.spans, s.waiting = s.spans[:0], 0 }
 
-// writeBehind hands what was written to the device, in small steps: the segments
-// follow the journal steadily, and a sync later finds little to do. Only whole steps
-// go: a page on its way is locked for a while, and the next append goes on in the last.
-func (s *segment) writeBehind() {
-	end := (s.size - s.waiting) &^ (writebackBytes - 1)
-	if end > s.written {
-		s.file.StartWriteback(kafka.Position(s.written), end-s.written)
-		s.written = end
-	}
-}
-
 // giveBack returns room that the segment will not need.
 func (s *segment) giveBack() {
 	if s.reserved > s.size && s.waiting == 0 && s.open() == nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"odradek/core/env"
 	"odradek/core/journal/disktest"
@@ -170,13 +171,19 @@ func TestFlushWritten(t *testing.T) {
 	}
 }
 
-// Segments follow the journal to the device in whole steps. Where there is no journal
-// to follow, the kernel writes when it thinks fit.
+// Segments follow the journal to the device in whole steps, small ones at a low load. Where there
+// is no journal to follow, the kernel writes when it thinks fit.
 func TestWriteBehind(t *testing.T) {
 	for _, c := range []struct {
-		policy log.FlushPolicy
-		want   string
-	}{{log.Durable, "0+1048576 1048576+1048576 "}, {log.Background, ""}} {
+		policy  log.FlushPolicy
+		batches int
+		pause   time.Duration
+		want    string
+	}{
+		{log.Durable, 120, 0, "0+32768 32768+1015808 1048576+1048576 "},
+		{log.Durable, 6, 5 * time.Millisecond, "0+32768 32768+32768 65536+32768 "},
+		{log.Background, 120, 0, ""},
+	} {
 		disk := disktest.New()
 		config := log.DefaultConfig()
 		config.FlushPolicy = c.policy
@@ -189,7 +196,8 @@ func TestWriteBehind(t *testing.T) {
 		}
 		withLog(t, disk, config, func(tt *task.Task, n *node, l *log.Log) {
 			const size = 20_000
-			for range 120 {
+			for range c.batches {
+				tt.Sleep(c.pause)
 				if err := n.home.Journal.AwaitReady(tt, size, kafka.Never); err != nil {
 					t.Fatal(err)
 				}

@@ -34,6 +34,7 @@ type Home struct {
 	// files has Disk, with the files of segments that are open.
 	files     *openFiles
 	gathering gathering
+	writeback writeback
 	// moved are the logs that movesAtTurnEnd was called for in this turn;
 	// movedBefore is the list of the turn before, to be used again.
 	moved, movedBefore []*Log
@@ -58,7 +59,7 @@ func limitsOf(w *env.World) limits {
 		producersPerStep: w.Limit("producers per step", 1, producersPerStep),
 		cleanStepBytes:   w.Limit("cleaned bytes per step", 1, cleanStepBytes),
 		cleanWriteBytes:  w.Limit("cleaned bytes written at once", 1, cleanWriteBytes),
-		cleanedBytes:     w.Limit("cleaned bytes behind the device", 1, writebackBytes),
+		cleanedBytes:     w.Limit("cleaned bytes behind the device", 1, writebackBytesMax),
 		grouped:          w.Limit("segments cleaned together", 1, groupSegmentsMax),
 	}
 }

@@ -366,7 +366,7 @@ func (r *recovery) applyData(l *RecoveredLog, b batch.Batch, at place) error {
 	if err := s.append(b, DefaultConfig().IndexIntervalBytes, nil); err != nil {
 		return err
 	}
-	s.writeBehind()
+	s.writeBehind(writebackBytesMax)
 	return nil
 }
 

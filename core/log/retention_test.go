@@ -403,3 +403,24 @@ func TestRollWhenOffsetsGoTooFar(t *testing.T) {
 		}
 	})
 }
+
+// A follower that copies a compacted log has gaps in its active segment, and may lead later.
+func TestReadInAGapOfTheActiveSegment(t *testing.T) {
+	withLog(t, disktest.New(), log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
+		for _, at := range []kafka.Offset{0, 1, 4, 5, 7} {
+			b := records(1, 100, 1)
+			b.SetBaseOffset(at)
+			b.SetLeaderEpoch(4)
+			if err := l.AppendFetched(b); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for from, want := range []kafka.Offset{0, 1, 4, 4, 4, 5, 7, 7} {
+			r, err := l.ReadCold(tt, kafka.Offset(from), l.LogEndOffset(), 1, true)
+			if err != nil || r.Length == 0 || r.BaseOffset != want {
+				t.Errorf("from %d: %d bytes at %d, %v; want the batch at %d", from, r.Length,
+					r.BaseOffset, err, want)
+			}
+		}
+	})
+}

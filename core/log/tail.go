@@ -20,6 +20,7 @@ type mark struct {
 
 // tail remembers where the last batches of the active segment begin, so that
 // those who read what was just written need no index and no file. It is a ring.
+// Invariant: its batches have no gaps between them, so each ends where the next begins.
 type tail struct {
 	ring  []mark
 	first int
@@ -28,7 +29,7 @@ type tail struct {
 
 func (r *tail) at(i int) mark { return r.ring[(r.first+i)&(len(r.ring)-1)] }
 
-// clear forgets everything: another segment has become the active one.
+// clear forgets everything: the next batch does not follow the last one in the same file.
 func (r *tail) clear() { r.first, r.count = 0, 0 }
 
 // add remembers a batch. Marks below needed may be forgotten, the others only
