@@ -166,7 +166,8 @@ func (r *Replica) AwaitAcknowledged(t *task.Task, offset kafka.Offset,
 }
 
 // DeleteRecords moves the logStartOffset up to before, and waits until that is durable on every
-// replica. ErrNotLeader, task.ErrDeadline, or an error of the log.
+// replica. The LowWatermark may be told then: nobody becomes in sync who has records below it.
+// ErrNotLeader, task.ErrDeadline, or an error of the log.
 func (r *Replica) DeleteRecords(t *task.Task, before kafka.Offset,
 	deadline kafka.Instant) error {
 	assert.That(before <= r.highWatermark, "only what is committed is deleted")
@@ -178,7 +179,7 @@ func (r *Replica) DeleteRecords(t *task.Task, before kafka.Offset,
 			return err
 		}
 	}
-	r.deletedTo = max(r.deletedTo, before)
+	r.deletedTo = max(r.deletedTo, before, r.LowWatermark())
 	return nil
 }
 
