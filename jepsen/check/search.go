@@ -49,8 +49,8 @@ type Search struct {
 	// OperationsMax is how many operations are searched, 0 for all. Windows of
 	// partitions that the sweep accuses are always searched.
 	OperationsMax int
-	// Patience is how long the search of one window may take; after that it is
-	// undecided. Zero waits for ever.
+	// Patience is how long the search of one window may take, twice over; after
+	// that it is undecided. Zero waits for ever.
 	Patience time.Duration
 	// windowMin replaces windowOperationsMin where it is not 0.
 	windowMin int
@@ -94,7 +94,7 @@ func (s Search) judge(all []*view, checks []Check) (Verdict, Searched) {
 	searched := s.choose(windows)
 	for _, w := range windows {
 		if w.chosen {
-			w.result = w.search(s.Patience)
+			w.result = w.search(s)
 		}
 	}
 	compare(windows, &verdict)
@@ -103,6 +103,15 @@ func (s Search) judge(all []*view, checks []Check) (Verdict, Searched) {
 	}
 	verdict.close()
 	return verdict, searched
+}
+
+// Order looks for an order of operations that a model allows. It tries twice: a process that was
+// suspended has used up its patience without searching.
+func (s Search) Order(model porcupine.Model, all []porcupine.Operation) porcupine.CheckResult {
+	if result := porcupine.CheckOperationsTimeout(model, all, s.Patience); result != porcupine.Unknown {
+		return result
+	}
+	return porcupine.CheckOperationsTimeout(model, all, s.Patience)
 }
 
 // choose marks the windows to search.

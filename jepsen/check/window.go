@@ -3,7 +3,6 @@ package check
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"odradek/core/kafka"
 	"odradek/core/order"
@@ -221,7 +220,7 @@ func (w *window) fits() bool {
 }
 
 // search looks for an order of the operations that gives every answer.
-func (w *window) search(patience time.Duration) porcupine.CheckResult {
+func (w *window) search(s Search) porcupine.CheckResult {
 	begin := &state{end: w.begin, window: w}
 	equal := func(a, b any) bool { return a.(*state).same(b.(*state)) }
 	hash := func(s any) uint64 { return s.(*state).hash }
@@ -239,7 +238,7 @@ func (w *window) search(patience time.Duration) porcupine.CheckResult {
 			Step: func(s, input, _ any) []any { return s.(*state).possible(input.(*claim)) },
 		}).ToModel()
 	}
-	return porcupine.CheckOperationsTimeout(model, w.operations, patience)
+	return s.Order(model, w.operations)
 }
 
 // state is a log as the search has it: the last batch that was appended in the

@@ -54,7 +54,7 @@ func (v *view) second(r *register, s check.Search, verdict *check.Verdict,
 	}
 	searched.Windows++
 	searched.Operations += len(operations)
-	result := porcupine.CheckOperationsTimeout(registerModel(), operations, s.Patience)
+	result := s.Order(registerModel(), operations)
 	disagree := func(sentence string) {
 		verdict.Add(violation(check.SecondOpinion, check.SecondOpinionPromise, v.group,
 			found(nil, "%s: %s", v.partitionName(r.partition), sentence)))
