@@ -34,6 +34,9 @@ type Config struct {
 	// Nodes is how many brokers make the cluster of a campaign's run; zero counts as one. The world
 	// itself has no use for it.
 	Nodes int
+	// Workload names the clients of a campaign's run; see campaign.Workloads. The world has no use
+	// for it either.
+	Workload string
 	// Record has the report come with a Recording. It changes nothing else.
 	Record bool
 	// WatchFrom and WatchTo bound the events that are written down in full.

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/pprof"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -53,6 +54,7 @@ its disk, and how often it crashed right before, amid and after that.`,
 		Example: example(
 			"odradek sim run --seed 42                     # what happened, and the verdict",
 			"odradek sim run --seeds 1-1000                # a campaign on all cores",
+			"odradek sim run --seeds 1-99 --workload transactions",
 			"odradek sim run --seed 42 --shrink            # the few faults that make it fail",
 			"odradek sim run --seed 42 --html run.html     # a page that draws the run",
 			"odradek sim run --seed 42 --trace 5000-5100   # the events of the run one by one",
@@ -84,6 +86,8 @@ its disk, and how often it crashed right before, amid and after that.`,
 	flags.Uint32Var(&r.intensity, "intensity", 1, "multiply the chances of faults")
 	flags.IntVar(&r.nodes, "nodes", 0,
 		"have `N` brokers make the cluster of each run (default: 1, 3 or 5, by the seed)")
+	flags.StringVar(&r.workload, "workload", campaign.Mixed,
+		"which clients runs have, by `NAME`: "+strings.Join(campaign.Workloads(), ", "))
 	flags.IntVar(&r.jobs, "jobs", 0, "how many runs at a time (default: one for each core)")
 	flags.StringVar(&r.cpuProfile, "cpuprofile", "",
 		"write a profile of the runs to a file, for go tool pprof")
@@ -149,6 +153,7 @@ type simRun struct {
 	without   string
 	intensity uint32
 	nodes     int
+	workload  string
 	jobs      int
 	asJSON    *bool
 	// cpuProfile and allocProfile are files to write, or empty.
@@ -166,7 +171,11 @@ func (r *simRun) check(command *cobra.Command) (err error) {
 		return usagef("say which: --seed 42 for one run, or --seeds 1-1000 for a campaign")
 	}
 	r.config = sim.Config{Seed: r.seed, Faults: campaign.Everything(), Swarm: true,
-		Intensity: r.intensity, Nodes: r.nodesOf(r.seed)}
+		Intensity: r.intensity, Nodes: r.nodesOf(r.seed), Workload: r.workload}
+	if all := campaign.Workloads(); !slices.Contains(all, r.workload) {
+		return usagef("--workload: there is no workload %q; there are %s", r.workload,
+			strings.Join(all, ", "))
+	}
 	for _, name := range strings.FieldsFunc(r.without, func(c rune) bool { return c == ',' }) {
 		kind, known := faults.ParseKind(name)
 		if !known || kind == faults.Operation {
@@ -213,6 +222,9 @@ func (r *simRun) replay(seed uint64) string {
 	command := fmt.Sprintf("odradek sim run --seed %d", seed)
 	if r.nodes > 0 {
 		command += fmt.Sprintf(" --nodes %d", r.nodes)
+	}
+	if r.workload != campaign.Mixed {
+		command += " --workload " + r.workload
 	}
 	return command
 }

@@ -82,7 +82,7 @@ func (a *actor) live(t *task.Task) {
 			a.count++
 			a.role.step(t, &op)
 		}
-		t.Sleep(a.run.shape.think)
+		t.Sleep(a.pause())
 	}
 	a.role.finish(t)
 	a.client.Close()

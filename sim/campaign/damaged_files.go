@@ -35,7 +35,7 @@ type damage struct {
 // damageFiles damages files, one after the other.
 func (r *Run) damageFiles() {
 	draw := chance.New(r.shape.seed, "damaged files")
-	if r.shape.nodes > 1 || r.shape.bitRot || !draw.OneIn(damagedOneIn) {
+	if r.shape.nodes > 1 || r.shape.bitRot || !r.shape.mixed() || !draw.OneIn(damagedOneIn) {
 		return
 	}
 	n := r.cluster.nodes[0]

@@ -77,7 +77,7 @@ func newExaminer(a *actor) role {
 	limits := chance.New(a.run.shape.seed, "limits")
 	e.asksAtLimits = !a.run.shape.examinesRecords && limits.OneIn(3)
 	transactions := chance.New(a.run.shape.seed, "transactional ids")
-	e.transacts = transactions.OneIn(2)
+	e.transacts = transactions.OneIn(2) || !a.run.shape.mixed()
 	e.judge = model.NewJudge(e.nextPrefix(), a.run.modelBroker())
 	return e
 }

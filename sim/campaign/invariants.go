@@ -28,8 +28,9 @@ const (
 
 // invariants are what was seen of a cluster so far.
 type invariants struct {
-	run     *Run
-	glances int
+	run *Run
+	// glances counts them; lookedAfter is how many other events there had been at the last look.
+	glances, lookedAfter uint64
 	// seen are the metadata that each node had when they were looked at last.
 	seen map[kafka.BrokerID]*image.Image
 	// led is who has led the quorum in each epoch, told what each node has told others.
@@ -77,13 +78,22 @@ func (r *Run) watchInvariants() {
 func (v *invariants) forget(n *node) { delete(v.told, n.ID) }
 
 func (v *invariants) again() {
-	v.run.world.RunAt(v.run.world.Now().Plus(glanceEvery), func() {
-		if v.glances++; v.hasNews() || v.glances%lookEvery == 0 {
+	v.run.world.RunAt(v.run.world.Now().Plus(glanceEvery), v.glance)
+}
+
+// glance looks if that is due. Nodes change only by events, and between most looks there is none.
+func (v *invariants) glance() {
+	v.glances++
+	others := v.run.world.Trace().Events() - v.glances // each glance is an event, too
+	changed := others != v.lookedAfter
+	if changed && v.hasNews() || v.glances%lookEvery == 0 {
+		if changed {
 			v.look()
-			v.lookAtMajorities()
+			v.lookedAfter = others
 		}
-		v.again()
-	})
+		v.lookAtMajorities()
+	}
+	v.again()
 }
 
 // hasNews reports whether a node has other metadata than before.

@@ -25,6 +25,8 @@ type joiner struct {
 	name   string
 	left   uint64
 	groups int
+	// longBytes is the length of all long names that groups were to have.
+	longBytes int
 	// members are those who have joined, or were told an id to join with.
 	members []*joined
 	seats   []*seat
@@ -70,7 +72,7 @@ func newJoiner(a *actor) role { return &joiner{actor: a} }
 // with.
 func (s *shape) drawJoiner() {
 	draw := chance.New(s.seed, "joiner")
-	if s.groups != nil || s.examiners > 0 || s.takeover != 0 || !draw.OneIn(joinerOneIn) {
+	if !s.mixed() || s.groups != nil || s.examiners > 0 || s.takeover != 0 || !draw.OneIn(joinerOneIn) {
 		return
 	}
 	s.joiners = 1

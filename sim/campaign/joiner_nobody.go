@@ -39,9 +39,17 @@ type offsetOfNobody struct {
 // longGroupBytesMax is the longest name of a group that a request can have, nearly.
 const longGroupBytesMax = 30_000
 
-// longGroupName makes a name of which so many fit into the largest batch of the log.
+// longGroupsBytesMax bounds the long names of a run together. Each record of a group has its name,
+// and each start reads them all: hundreds of such groups take as long as a hundred other runs.
+const longGroupsBytesMax = 12 * longGroupBytesMax
+
+// longGroupName makes a name of which so many fit into the largest batch of the log, until the run
+// has had enough of them.
 func (j *joiner) longGroupName(fit int) string {
 	bytes := min(j.run.shape.messageBytesMax/fit, longGroupBytesMax)
+	if j.longBytes += bytes; j.longBytes > longGroupsBytesMax {
+		return j.name
+	}
 	return j.name + strings.Repeat("-", bytes-len(j.name))
 }
 

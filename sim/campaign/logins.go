@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -90,7 +91,7 @@ func (c *loginClient) askBehindFailure(t *task.Task, _ *chance.Stream) {
 // deleteUser adds a user, who logs in, and is deleted in the middle of a second login.
 func (c *loginClient) deleteUser(t *task.Task, op *chance.Stream) {
 	user, mechanism := c.freshUser(), sasl.SCRAM(1+op.Below(2))
-	as := config.Login{Mechanism: mechanism.String(), User: user, Password: passwordOf(user)}
+	as := config.Login{Mechanism: mechanism.String(), User: user, Password: freshPassword}
 	admin := c.mustLogIn(t, plainLogin(nodeUser), false)
 	alters := func(q kmsg.Request) bool {
 		_, response := callOver(t, admin, q)
@@ -232,10 +233,20 @@ func (c *loginClient) connect(t *task.Task) *client.Conn {
 // freshUser has the two characters that SCRAM escapes.
 func (c *loginClient) freshUser() string { return fmt.Sprintf("%s,op=%d", c.name, c.count) }
 
+// All fresh users have one password and one salt: salting takes as long as a thousand requests.
+const freshPassword, freshSalt = "fresh", "salt"
+
+var saltedPasswords = sync.OnceValue(func() map[sasl.SCRAM][]byte {
+	all := map[sasl.SCRAM][]byte{}
+	for _, m := range []sasl.SCRAM{sasl.SHA256, sasl.SHA512} {
+		all[m] = m.SaltPassword(freshPassword, []byte(freshSalt), sasl.IterationsMin)
+	}
+	return all
+})
+
 func addUser(user string, mechanism sasl.SCRAM) kmsg.Request {
-	salt := []byte(user)
 	return &kmsg.AlterUserSCRAMCredentialsRequest{
 		Upsertions: []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{{Name: user,
-			Mechanism: int8(mechanism), Iterations: sasl.IterationsMin, Salt: salt,
-			SaltedPassword: mechanism.SaltPassword(passwordOf(user), salt, sasl.IterationsMin)}}}
+			Mechanism: int8(mechanism), Iterations: sasl.IterationsMin, Salt: []byte(freshSalt),
+			SaltedPassword: saltedPasswords()[mechanism]}}}
 }

@@ -16,9 +16,9 @@ import (
 func TestEveryPlaceCanBeHit(t *testing.T) {
 	// Often is how many operations are enough for three crashes, as only one comes at a time.
 	const often = 12
-	s := drawShape(1)
+	s := drawShape(1, Mixed)
 	for s.background || s.bitRot || s.cleaner == nil {
-		s = drawShape(s.seed + 1)
+		s = drawShape(s.seed+1, Mixed)
 	}
 	s.lasts = 15 * time.Second
 	r := &Run{world: sim.New(sim.Config{Seed: s.seed, Faults: s.faults(fault.Set(0).With(

@@ -30,7 +30,7 @@ const (
 func (r *Run) passQuietly() {
 	draw := chance.New(r.shape.seed, "quiet minutes")
 	if r.world.Failure() != nil || r.cluster.refused() || r.shape.nodes > 1 || r.shape.bitRot ||
-		!draw.OneIn(quietOneIn) {
+		!r.shape.mixed() || !draw.OneIn(quietOneIn) {
 		return
 	}
 	r.scan.idles = true

@@ -104,12 +104,13 @@ type Result struct {
 
 // Do makes the run of a config. The same config gives the same result.
 func Do(c sim.Config) *Result {
-	s := drawShape(c.Seed)
+	s := drawShape(c.Seed, c.Workload)
 	s.spread(c.Nodes)
 	s.drawTraits()
 	s.drawJoiner()
 	s.drawTransactors()
 	s.drawTransformers()
+	s.drawCoordinatorTopics()
 	c.Faults = s.faults(c.Faults)
 	r := &Run{world: sim.New(c), shape: s, ledger: newLedger()}
 	r.ledger.lags = s.nodes > 1
@@ -202,8 +203,10 @@ func (r *Run) live() *Result {
 	r.healthySince = check.Event(r.record.stamp())
 	r.awaitReplicas()
 	r.loseDisk()
-	r.electUncleanly()
-	r.fillDisk()
+	if r.shape.mixed() {
+		r.electUncleanly()
+		r.fillDisk()
+	}
 	r.lookOnce()
 	if !r.shape.forgets() { // a broker that rests has nothing left to lose
 		w.RunFor(restLasts)

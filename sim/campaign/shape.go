@@ -14,6 +14,8 @@ import (
 // shape is what a run is made of, but for what happens in it: the seed decides.
 type shape struct {
 	seed uint64
+	// workload is one of Workloads.
+	workload string
 	// nodes is how many brokers there are, shards how many each begins with.
 	nodes, shards int
 	// joins: the brokers are not voters from the beginning, but for the first.
@@ -90,11 +92,11 @@ const (
 func (e ending) String() string { return [...]string{"stop", "kill", "power loss"}[e] }
 
 // drawShape decides what a run is made of.
-func drawShape(seed uint64) *shape {
+func drawShape(seed uint64, workload string) *shape {
 	draw := chance.New(seed, "campaign")
-	s := &shape{seed: seed, nodes: 1, shards: 1 + int(draw.Below(4))}
-	s.background = draw.OneIn(5)
-	s.bitRot = !s.background && draw.OneIn(8)
+	s := &shape{seed: seed, workload: workload, nodes: 1, shards: 1 + int(draw.Below(4))}
+	s.background = s.mixed() && draw.OneIn(5)
+	s.bitRot = s.mixed() && !s.background && draw.OneIn(8)
 	s.lasts = 2*time.Second + draw.Tail(2*time.Second)
 	s.think = 2*time.Millisecond + draw.Tail(8*time.Millisecond)
 	s.idempotent, s.plain = int(draw.Below(3)), int(draw.Below(3))
@@ -110,7 +112,7 @@ func drawShape(seed uint64) *shape {
 		s.probers = 1
 	}
 	if examining := draw.Fork("examiner"); len(examined()) > 0 && !s.background && !s.bitRot &&
-		examining.OneIn(3) {
+		(examining.OneIn(3) || workload == Model) {
 		s.examiners, s.examinesRecords = 1, examining.OneIn(2)
 	}
 	long := draw.Fork("long values")
@@ -127,11 +129,17 @@ func drawShape(seed uint64) *shape {
 		s.bitRotAtRest = draw.Uint64()
 	}
 	s.losesJournal = !s.bitRot && !s.forgets() && draw.OneIn(6)
+	if !s.mixed() {
+		s.thinOut()
+	}
 	compacting := draw.Fork("compaction")
 	compacted := s.drawCompaction(&compacting)
 	s.settings = append(s.drawSettings(&draw), s.cleaner...)
 	s.drawTopics(&draw)
 	s.topics = append(s.topics, compacted...)
+	if !s.mixed() {
+		return s
+	}
 	if s.drawGroups(draw.Fork("groups")); s.groups != nil {
 		s.settings = append(s.settings, s.groups.settings...)
 	}

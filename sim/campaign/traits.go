@@ -54,11 +54,11 @@ func (s *shape) drawTraits() {
 		movesController: s.joins && has("moves", 2),
 		hasRacks:        several && !s.anySettings && has("racks", 4),
 		misleads:        s.joins && has("misleads", 3),
-		throttles:       s.examiners == 0 && has("applies throttles", 16),
+		throttles:       s.mixed() && s.examiners == 0 && has("applies throttles", 16),
 		keepsTopics:     !several && has("keeps topics", 16),
 		changesDefaults: !several && !s.forgets() && s.examiners == 0 && has("defaults", 8)}
 	// The model knows no security, and what Kafka has left has users of its own.
-	s.traits.secured = s.examiners == 0 && s.takeover == 0 && !s.bitRot && has("secured", 6)
+	s.traits.secured = s.mixed() && s.examiners == 0 && s.takeover == 0 && !s.bitRot && has("secured", 6)
 	s.traits.nodesLogIn = s.traits.secured && several && has("nodes log in", 2)
 	if s.traits.keepsTopics {
 		s.settings = append(s.settings, config.Entry{Name: config.DeleteTopicEnable, Value: "false"})

@@ -66,7 +66,7 @@ type attempt struct {
 }
 
 const (
-	// transactorsOneIn is how many runs there are for each with transactors.
+	// transactorsOneIn is how many mixed runs there are for each with transactors.
 	transactorsOneIn     = 3
 	transacted           = "transacted"
 	transactedGroup      = "transacted-group"
@@ -82,10 +82,12 @@ const (
 func (s *shape) drawTransactors() {
 	draw := chance.New(s.seed, "transactors")
 	if s.background || s.bitRot || s.takeover != 0 || s.losesJournal || s.anySettings ||
-		!draw.OneIn(transactorsOneIn) {
+		s.mixed() && !draw.OneIn(transactorsOneIn) {
 		return
 	}
-	s.transactors = 1 + int(draw.Below(3))
+	if s.transactors = 1 + int(draw.Below(3)); !s.mixed() {
+		s.transactors = max(2, s.transactors)
+	}
 }
 
 func newTransactor(a *actor) role {

@@ -16,8 +16,8 @@ var spareSlabs struct {
 	list []*slab
 }
 
-// spareSlabsMax bounds what waits for the next disk: 16 MiB.
-const spareSlabsMax = 256
+// spareSlabsMax bounds what waits for the next disk: 64 MiB.
+const spareSlabsMax = 1024
 
 func takeSlab() *slab {
 	spareSlabs.Lock()

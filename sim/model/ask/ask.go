@@ -75,6 +75,13 @@ func (a *Asker) request(api *wire.API) kmsg.Request {
 	if quotas, ok := request.(*kmsg.AlterClientQuotasRequest); ok {
 		quotas.ValidateOnly = true // an odd one may be for the default user, and throttle everybody
 	}
+	if users, ok := request.(*kmsg.AlterUserSCRAMCredentialsRequest); ok {
+		for i, u := range users.Upsertions {
+			if u.Name != "" && !a.state.Owns(u.Name) { // other examiners would see that user
+				users.Upsertions[i].Name = a.state.Prefix + u.Name
+			}
+		}
+	}
 	if end, ok := request.(*kmsg.WriteTxnMarkersRequest); ok {
 		for i := range end.Markers {
 			end.Markers[i].ProducerID = min(end.Markers[i].ProducerID, -1)
