@@ -212,7 +212,7 @@ func (c *topicCreation) assign(topic *kmsg.CreateTopicsRequestTopic) ([][]kafka.
 		partitions = int32(c.view.setting(config.NumPartitions))
 	}
 	if factor == -1 {
-		factor = c.view.replicasOf(config.DefaultReplication)
+		factor = c.view.replicasOf(config.DefaultReplication, 1)
 	}
 	return c.assignByPlacer(int(partitions), int(factor))
 }

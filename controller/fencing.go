@@ -108,12 +108,12 @@ func (v View) PreferLeaders() (records []record.Record) {
 }
 
 // replicasOf is the number of replicas that a setting says for new topics. Where nobody has set it,
-// it follows the size of the cluster: three if there are as many brokers.
-func (v View) replicasOf(setting string) int16 {
+// it follows the size of the cluster: three if as many brokers have registered, or are expected.
+func (v View) replicasOf(setting string, expected int) int16 {
 	layers := v.Layers()
 	if _, source, _ := layers.BrokerValue(setting); source != config.FromDefault ||
 		!layers.Clustered() {
 		return int16(v.setting(setting))
 	}
-	return int16(max(1, min(3, v.Image.BrokerCount())))
+	return int16(min(3, max(1, expected, v.Image.BrokerCount())))
 }

@@ -28,7 +28,7 @@ func OffsetsTopicRequest(v View) *kmsg.CreateTopicsRequest { return creationOf(o
 func offsetsTopic(v View) kmsg.CreateTopicsRequestTopic {
 	settings := v.Layers().GroupSettings().Offsets
 	return internalTopic(kafka.ConsumerOffsetsTopic, settings.TopicPartitions,
-		v.replicasOf(config.OffsetsTopicReplicationFactor),
+		v.coordinatorReplicas(config.OffsetsTopicReplicationFactor),
 		setting{config.CleanupPolicy, config.CleanupCompact},
 		setting{config.CompressionType, config.CompressionProducer},
 		setting{config.SegmentBytes, strconv.Itoa(settings.TopicSegmentBytes)})
@@ -44,12 +44,19 @@ func TransactionTopicRequest(v View) *kmsg.CreateTopicsRequest {
 func transactionTopic(v View) kmsg.CreateTopicsRequestTopic {
 	settings := v.Layers().TransactionSettings()
 	return internalTopic(kafka.TransactionStateTopic, settings.TopicPartitions,
-		v.replicasOf(config.TransactionTopicReplicas),
+		v.coordinatorReplicas(config.TransactionTopicReplicas),
 		setting{config.CleanupPolicy, config.CleanupCompact},
 		setting{config.CompressionType, config.CompressionNone},
 		setting{config.MinInsyncReplicas, strconv.Itoa(int(settings.TopicMinISR))},
 		setting{config.SegmentBytes, strconv.Itoa(settings.TopicSegmentBytes)},
 		setting{config.UncleanLeaderElection, "false"})
+}
+
+// coordinatorReplicas is replicasOf for the topic of a coordinator, which the first client calls
+// into being. Voters that the settings name count before they have registered: clients ask again
+// until they have, and the topic would otherwise keep too few replicas for ever.
+func (v View) coordinatorReplicas(setting string) int16 {
+	return v.replicasOf(setting, v.Layers().StaticVoterCount())
 }
 
 // setting is one of a topic that is made.

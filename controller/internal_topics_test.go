@@ -72,3 +72,18 @@ func TestTheLargestOffsetsTopicCanBeMade(t *testing.T) {
 		t.Errorf("%d records, %s", len(records), code)
 	}
 }
+
+// The first client may come before most nodes have registered.
+func TestTheOffsetsTopicWaitsForTheVoters(t *testing.T) {
+	settings := []config.Entry{
+		{Name: config.Listeners, Value: "PLAINTEXT://a:9092,CONTROLLER://a:9093"},
+		{Name: config.QuorumVoters, Value: "1@a:9093,2@b:9093,3@c:9093"}}
+	if _, code := newNode(t, settings...).createOffsetsTopic(); code !=
+		kafka.ErrInvalidReplicationFactor {
+		t.Errorf("with one of three nodes: %s", code)
+	}
+	settings = append(settings, config.Entry{Name: config.OffsetsTopicReplicationFactor, Value: "1"})
+	if _, code := newNode(t, settings...).createOffsetsTopic(); code != kafka.None {
+		t.Errorf("where one replica is asked for: %s", code)
+	}
+}

@@ -1,6 +1,7 @@
 package campaign_test
 
 import (
+	"strings"
 	"testing"
 
 	"odradek/sim"
@@ -34,6 +35,24 @@ func TestClusters(t *testing.T) {
 			t.Errorf("%s never fired", k)
 		}
 	}
+}
+
+// Every run has transactions, on as many nodes as its seed draws.
+func TestTransactions(t *testing.T) {
+	withTransactions := func(seed uint64) sim.Config {
+		c := usual(seed)
+		c.Nodes, c.Workload = campaign.NodesOf(seed), campaign.Transactions
+		return c
+	}
+	runs := regressions(t, "transactions.txt", withTransactions)
+	for seed := range uint64(clusterSeeds) {
+		runs = append(runs, seedRun{withTransactions(seed + 1), "short"})
+	}
+	runAll(t, runs, func(r *campaign.Result) {
+		if !strings.Contains(r.Shape, "clients with transactions") {
+			t.Errorf("seed %d has no transactions: %s", r.Report.Seed, r.Shape)
+		}
+	})
 }
 
 // Several nodes make the same run again, too.

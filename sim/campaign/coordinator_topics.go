@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
 	"odradek/sim/chance"
 )
 
@@ -22,6 +24,25 @@ func (s *shape) drawCoordinatorTopics() {
 	for _, name := range []string{config.OffsetsTopicNumPartitions, config.TransactionTopicPartitions} {
 		if !slices.ContainsFunc(s.settings, func(e config.Entry) bool { return e.Name == name }) {
 			s.settings = append(s.settings, config.Entry{Name: name, Value: fmt.Sprint(1 + draw.Below(4))})
+		}
+	}
+}
+
+// checkCoordinatorTopics looks at those that were made between two images. Nobody adds replicas to
+// them later, so they must not be made with those brokers alone that happened to register first.
+func (v *invariants) checkCoordinatorTopics(n *node, before, now *image.Image) {
+	s := v.run.shape
+	if s.joins || s.anySettings {
+		return // nobody knows yet how large the cluster becomes; a setting may ask for fewer
+	}
+	for _, name := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic} {
+		made := now.Topic(name)
+		if made == nil || before.Topic(name) != nil {
+			continue
+		}
+		if p := made.Partition(0); p != nil && len(p.Replicas) < min(3, s.nodes) {
+			v.breaks("I-CoordinatorsCopied", "The topics of coordinators are made with three replicas.",
+				n, "%s has %v, in a cluster of %d", name, p.Replicas, s.nodes)
 		}
 	}
 }

@@ -153,6 +153,7 @@ func (v *invariants) lookAtImage(n *node, img *image.Image) {
 	v.images[at.LastOffset] = now
 	if at.LastOffset > v.newest.Provenance().LastOffset {
 		v.checkMoves(n, v.newest, img)
+		v.checkCoordinatorTopics(n, v.newest, img)
 		v.newest = img
 		v.checkMembership(n, img)
 	}

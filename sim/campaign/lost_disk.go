@@ -1,6 +1,8 @@
 package campaign
 
 import (
+	"slices"
+
 	"odradek/controller/raft"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -18,7 +20,7 @@ func (r *Run) loseDisk() {
 		return
 	}
 	n := r.cluster.nodes[draw.Below(uint64(r.shape.nodes))]
-	wholly := draw.OneIn(2) && !n.beginsCluster() && n.othersDecide()
+	wholly := draw.OneIn(2) && !n.beginsCluster() && n.othersDecide() && !n.hasOnlyCopy()
 	n.Kill()
 	what := ""
 	if wholly {
@@ -81,12 +83,24 @@ func (r *Run) lostVoter() *record.VoterNode {
 	return nil
 }
 
-// partitionDirs are the directories of the partitions that the node has, in order.
+// hasOnlyCopy reports whether the node has a partition that no other has.
+func (n *node) hasOnlyCopy() bool {
+	for topic := range n.run.newestImage().Topics() {
+		for _, p := range topic.Partitions() {
+			if slices.Equal(p.Replicas, []kafka.BrokerID{n.ID}) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// partitionDirs are the directories of the partitions that the node and others have, in order.
 func (n *node) partitionDirs() (dirs []string) {
 	held := map[string]bool{}
 	for topic := range n.run.newestImage().Topics() {
-		for i := range topic.Partitions() {
-			held[log.DirName(topic.Name, kafka.Partition(i))] = true
+		for i, p := range topic.Partitions() {
+			held[log.DirName(topic.Name, kafka.Partition(i))] = len(p.Replicas) > 1
 		}
 	}
 	for _, name := range n.Disk().Names("") {

@@ -141,6 +141,12 @@ func (l Layers) Clustered() bool {
 	})
 }
 
+// StaticVoterCount is how many nodes controller.quorum.voters names. Each of them is a broker, too.
+func (l Layers) StaticVoterCount() int {
+	voters, _, _ := l.BrokerValue(QuorumVoters)
+	return len(splitList(voters))
+}
+
 // controllerNames are the names of listeners for controllers, in capitals. Where nothing says any,
 // CONTROLLER is one, unless somebody has said what is spoken there: then it is for clients.
 func (l Layers) controllerNames() []string {

@@ -1,0 +1,43 @@
+package replica
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"odradek/core/kafka"
+)
+
+// Retention has moved the start beyond what somebody asks to delete, who is told that start. A
+// follower that still has records below it could lead later, and tell a lower one.
+func TestNobodyJoinsBelowAStartThatWasTold(t *testing.T) {
+	const other = 2
+	w := newWorld(t)
+	w.told = func(_, what string) {
+		if what != "deleted below 8" {
+			t.Errorf("told: %s", what)
+		}
+	}
+	r := w.replica
+	r.Assign(0, Assignment{Leader: self, Epoch: 1, Version: 1,
+		Replicas: []kafka.BrokerID{self, other}, ISR: []kafka.BrokerID{self}})
+	end, err := w.append(10)
+	if w.settle(); err != nil || r.Log.DeleteRecords(8) != nil {
+		t.Fatal("the log takes no records, or does not give them up", err)
+	}
+	w.settle()
+	w.deleteRecords("admin", 3)
+	w.settle()
+	var joined []kafka.Offset
+	for _, start := range []kafka.Offset{3, 7, 8} {
+		r.FetchedBy(0, other, 1, end, start)
+		p := r.Propose(0, time.Second, func(kafka.BrokerID, kafka.BrokerEpoch) bool { return true })
+		if p != nil {
+			joined = append(joined, start)
+			r.Refused(p)
+		}
+	}
+	if !slices.Equal(joined, []kafka.Offset{8}) {
+		t.Errorf("it joins with a log that starts at %v, want only 8", joined)
+	}
+}
