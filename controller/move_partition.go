@@ -22,8 +22,8 @@ func (v View) move(topic kafka.TopicID, id kafka.Partition, p *image.Partition,
 	replicas []kafka.BrokerID) *record.PartitionChangeRecord {
 	c := v.changeOf(topic, id, p)
 	c.adding, c.removing = nil, nil
-	had := slices.DeleteFunc(slices.Clone(p.Replicas),
-		func(id kafka.BrokerID) bool { return slices.Contains(p.AddingReplicas, id) })
+	had := settledReplicas(p)
+	had = append(had, lastHolders(p, slices.Concat(replicas, had))...)
 	for _, next := range replicas {
 		if !slices.Contains(had, next) {
 			c.adding = append(c.adding, next)
@@ -37,11 +37,29 @@ func (v View) move(topic kafka.TopicID, id kafka.Partition, p *image.Partition,
 	c.replicas = slices.Concat(replicas, c.removing)
 	c.isr = slices.DeleteFunc(slices.Clone(p.ISR),
 		func(id kafka.BrokerID) bool { return !slices.Contains(c.replicas, id) })
-	if len(c.isr) == 0 {
-		return nil // the only one in sync would be dropped before anybody has its records
-	}
 	c.directories = v.directoriesOf(p, c.replicas)
 	return c.record()
+}
+
+// settledReplicas are those that a partition had before the reassignment that goes on.
+func settledReplicas(p *image.Partition) []kafka.BrokerID {
+	return slices.DeleteFunc(slices.Clone(p.Replicas),
+		func(id kafka.BrokerID) bool { return slices.Contains(p.AddingReplicas, id) })
+}
+
+// lastHolders are the replicas that have all committed records, if none of those that stay has: an
+// earlier reassignment has added them, and the others have fallen behind. They are removed only when
+// somebody else is in sync.
+func lastHolders(p *image.Partition, stay []kafka.BrokerID) []kafka.BrokerID {
+	holders := p.ISR
+	if len(holders) == 0 { // Apache Kafka leaves it so
+		holders = slices.Concat(p.ELR, p.LastKnownELR)
+	}
+	if slices.ContainsFunc(stay, func(id kafka.BrokerID) bool { return slices.Contains(holders, id) }) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(p.Replicas),
+		func(id kafka.BrokerID) bool { return !slices.Contains(holders, id) })
 }
 
 // directoriesOf are the log directories of replicas: where they are, or the broker's first one.
@@ -66,7 +84,5 @@ func (v View) cancelReassignment(topic kafka.TopicID, id kafka.Partition, p *ima
 	if len(p.AddingReplicas)+len(p.RemovingReplicas) == 0 {
 		return nil, &fault{code: kafka.ErrNoReassignmentInProgress}
 	}
-	had := slices.DeleteFunc(slices.Clone(p.Replicas),
-		func(id kafka.BrokerID) bool { return slices.Contains(p.AddingReplicas, id) })
-	return v.move(topic, id, p, had), nil
+	return v.move(topic, id, p, settledReplicas(p)), nil
 }

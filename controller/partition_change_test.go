@@ -158,6 +158,24 @@ func TestPartitionMoves(t *testing.T) {
 	}
 }
 
+// A partition is on its way to 4 and 5, and only 4 has its records when it is sent elsewhere. It goes
+// there, and 4 stays until then.
+func TestMoveAwayFromTheOnlyReplicaInSync(t *testing.T) {
+	c := newThreeBrokers(t)
+	c.apply(&record.RegisterBrokerRecord{BrokerID: 5, BrokerEpoch: 5, LogDirs: []record.UUID{{1}}})
+	c.apply(c.view.move(kafka.TopicID{1}, 0, c.partition(), []kafka.BrokerID{4, 5}))
+	c.inSync(1, 4)
+	c.inSync(4)
+	c.apply(c.view.move(kafka.TopicID{1}, 0, c.partition(), []kafka.BrokerID{2, 3}))
+	if got := c.state(); got != "leader 4 isr [4] replicas [2 3 1 4] epochs 4 2" {
+		t.Error(got)
+	}
+	c.inSync(4, 2, 3)
+	if got := c.state(); got != "leader 2 isr [2 3] replicas [2 3] epochs 5 3" {
+		t.Error(got)
+	}
+}
+
 // Who has lost its disk comes back with another log directory, and does not lead what it has lost.
 func TestReplacedDiskIsNotInSync(t *testing.T) {
 	c := newThreeBrokers(t)
