@@ -18,8 +18,9 @@ const breaksDir = "docs/breaks"
 // bug is one of breaksDir.
 type bug struct {
 	name string
-	// nodes is how many a run must have that can show it: its patch says so, or it is one.
-	nodes int
+	// runs are those that can show it. Its patch may say "# nodes: 3" and "# workload: model"; else
+	// they have one node and the mixed workload.
+	runs runKind
 	// files are the patched sources, by their names from the root of the repository.
 	files map[string][]byte
 	// binary is the program that has the bug when it is told number.
@@ -48,16 +49,29 @@ func readBugs(dir string, prefixes []string) (bugs []*bug, err error) {
 		if err != nil {
 			return nil, err
 		}
-		b := &bug{name: strings.TrimSuffix(filepath.Base(name), ".patch"), nodes: 1}
-		if _, after, says := strings.Cut(string(text), "\n# nodes: "); says {
-			if b.nodes, err = strconv.Atoi(firstLine([]byte(after))); err != nil {
-				return nil, fmt.Errorf("%s: the number of nodes: %w", name, err)
-			}
+		b := &bug{name: strings.TrimSuffix(filepath.Base(name), ".patch")}
+		if b.runs, err = runsOf(string(text)); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		b.files, b.problem = patched(filepath.Join(dir, b.name), string(text))
 		bugs = append(bugs, b)
 	}
 	return bugs, nil
+}
+
+// runsOf reads what the head of a patch says of the runs that can show its bug.
+func runsOf(patch string) (runs runKind, err error) {
+	says := func(key, otherwise string) string {
+		if _, after, found := strings.Cut(patch, "\n# "+key+": "); found {
+			return firstLine([]byte(after))
+		}
+		return otherwise
+	}
+	if runs.nodes, err = strconv.Atoi(says("nodes", "1")); err != nil {
+		return runs, fmt.Errorf("the number of nodes: %w", err)
+	}
+	runs.workload = says("workload", "mixed")
+	return runs, nil
 }
 
 // patched applies a patch to copies of its files in a new directory, and returns them.

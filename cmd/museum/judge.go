@@ -57,7 +57,7 @@ func tryRuns(ctx context.Context, p *process, number int, runs []answer,
 	for _, clean := range runs {
 		a, err := p.run(clean.Seed,
 			slowerMost*time.Duration(clean.CPUMs)*time.Millisecond+slowerAnyway,
-			number, 0)
+			number, anyRun())
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}

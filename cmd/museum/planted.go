@@ -74,14 +74,14 @@ func (m *museum) fail(b *bug, why string) {
 // bug, or it proves nothing.
 func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
 	for seed := seeds.first; seed <= seeds.last; seed++ {
-		with, err := runOnce(b.binary, seed, b.number, b.nodes)
+		with, err := runOnce(b.binary, seed, b.number, b.runs)
 		if err != nil {
 			return false, err
 		}
 		if with.Verdict == "pass" {
 			continue
 		}
-		without, err := runOnce(m.clean, seed, 0, b.nodes)
+		without, err := runOnce(m.clean, seed, 0, b.runs)
 		if err != nil {
 			return false, err
 		}
@@ -109,13 +109,13 @@ func (m *museum) search(b *bug) error {
 			if with.Verdict == "endless" {
 				continue // the largest healthy runs come near the limits, too
 			}
-			without, err := runOnce(m.clean, with.Seed, 0, b.nodes)
+			without, err := runOnce(m.clean, with.Seed, 0, b.runs)
 			if err != nil {
 				return err
 			}
 			if without.Verdict != "pass" {
-				fmt.Fprintf(os.Stderr, "museum: seed %d with --nodes %d fails without a bug: %s\n",
-					with.Seed, b.nodes, without.said())
+				fmt.Fprintf(os.Stderr, "museum: seed %d with %v fails without a bug: %s\n",
+					with.Seed, b.runs, without.said())
 				continue
 			}
 			taken.Store(m.budget)
@@ -150,7 +150,7 @@ func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*answer, error) {
 	}
 	defer p.end()
 	for seed := taken.Add(1); seed <= m.budget; seed = taken.Add(1) {
-		a, err := p.run(seed, cleanRunMost, b.number, b.nodes)
+		a, err := p.run(seed, cleanRunMost, b.number, b.runs)
 		if err != nil {
 			return nil, err
 		}
@@ -162,13 +162,13 @@ func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*answer, error) {
 }
 
 // runOnce makes a run in a process of its own.
-func runOnce(binary string, seed uint64, number, nodes int) (answer, error) {
+func runOnce(binary string, seed uint64, number int, runs runKind) (answer, error) {
 	p, err := startProcess(context.Background(), binary)
 	if err != nil {
 		return answer{}, err
 	}
 	defer p.end()
-	return p.run(seed, cleanRunMost, number, nodes)
+	return p.run(seed, cleanRunMost, number, runs)
 }
 
 // said is why a run did not pass, in one line.

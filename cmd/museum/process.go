@@ -22,6 +22,20 @@ type answer struct {
 	Reached []byte `json:"reached,omitempty"`
 }
 
+// runKind is what sim run is told beside the seed. With 0 nodes the seed says how many there are.
+type runKind struct {
+	nodes    int
+	workload string
+}
+
+// anyRun is what sim run makes when it is told nothing.
+func anyRun() runKind { return runKind{workload: "mixed"} }
+
+// String is the flags of sim run.
+func (k runKind) String() string {
+	return fmt.Sprintf("--nodes %d --workload %s", k.nodes, k.workload)
+}
+
 // process is a running cmd/museum/seeds.
 type process struct {
 	command *exec.Cmd
@@ -51,9 +65,10 @@ func startProcess(ctx context.Context, binary string) (*process, error) {
 
 // run makes one run, with a mutation unless its number is zero. A process that ends
 // without an answer was ended by the broker's own code, in a way that no program can
-// recover from. With 0 nodes the seed says how many there are.
-func (p *process) run(seed uint64, most time.Duration, mutation, nodes int) (answer, error) {
-	if _, err := fmt.Fprintln(p.in, seed, most.Milliseconds(), mutation, nodes); err != nil {
+// recover from.
+func (p *process) run(seed uint64, most time.Duration, mutation int, k runKind) (answer, error) {
+	_, err := fmt.Fprintln(p.in, seed, most.Milliseconds(), mutation, k.nodes, k.workload)
+	if err != nil {
 		return answer{}, err
 	}
 	if !p.out.Scan() {
@@ -61,7 +76,7 @@ func (p *process) run(seed uint64, most time.Duration, mutation, nodes int) (ans
 		return answer{Seed: seed, Verdict: "died", Reason: firstLine(p.errs.Bytes())}, nil
 	}
 	var a answer
-	err := json.Unmarshal(p.out.Bytes(), &a)
+	err = json.Unmarshal(p.out.Bytes(), &a)
 	return a, err
 }
 

@@ -190,7 +190,7 @@ func (r *reach) follow(ctx context.Context, seeds <-chan uint64, answers chan<- 
 	}
 	defer p.end()
 	for seed := range seeds {
-		a, err := p.run(seed, cleanRunMost, 0, 0)
+		a, err := p.run(seed, cleanRunMost, 0, anyRun())
 		if err == nil && (a.Verdict == "died" || a.Verdict == "endless") {
 			err = fmt.Errorf("seed %d of the tree without mutations: %s", seed, a.Reason)
 		}

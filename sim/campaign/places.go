@@ -90,10 +90,18 @@ func Places() []disk.Place {
 	return all
 }
 
-// places are those that the brokers of a run can come to.
+// filesOfTransactions are the kinds of files in which transactions leave something.
+var filesOfTransactions = []string{transactionIndex, "producer snapshot", "segment",
+	"compacted segment", "journal"}
+
+// places are those that the brokers of a run can come to, and that its workload is about.
 func (s *shape) places() []disk.Place {
 	return slices.DeleteFunc(Places(), func(p disk.Place) bool {
-		return s.takeover == 0 && !s.followed && (p.File == transactionIndex || p.File == deletedByKafka)
+		if s.workload == Transactions {
+			return !slices.Contains(filesOfTransactions, p.File)
+		}
+		return s.takeover == 0 && !s.followed &&
+			(p.File == transactionIndex && s.transactors == 0 || p.File == deletedByKafka)
 	})
 }
 

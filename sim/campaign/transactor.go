@@ -259,6 +259,11 @@ func (m *transactor) transact(t *task.Task, op *chance.Stream, old bool) {
 		return
 	}
 	m.end(t, op, one, !op.OneIn(3), old)
+	if !old && m.producer != kafka.NoProducerID && op.OneIn(8) {
+		// A new client may abort what has not begun: that is decided while the last end is written.
+		t.Sleep(op.Tail(time.Millisecond))
+		m.end(t, op, m.attempt(one.Name+" and nothing"), false, old)
+	}
 }
 
 // write sends one batch until it has an outcome. It reports false if the transaction cannot go on.

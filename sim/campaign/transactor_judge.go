@@ -1,13 +1,16 @@
 package campaign
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/transactions"
+	"odradek/sim"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 
@@ -55,6 +58,33 @@ func (s *scanner) judgeTransactions(t *task.Task) {
 	if verdict := transactions.Run(h); verdict.Result == check.Fail {
 		s.run.world.FailWith(s.run.failureOf(&verdict))
 	}
+	for _, m := range s.run.transactors {
+		s.awaitComplete(t, m.id)
+	}
+}
+
+// awaitComplete waits until the coordinator has completed what is decided of a transactional id.
+// Readers need not notice if it never does, but the producer cannot go on.
+func (s *scanner) awaitComplete(t *task.Task, id string) {
+	state := "not told"
+	for until := t.Now().Plus(stablePatience); t.Now() < until; t.Sleep(scanPoll) {
+		conn := s.client.TransactionCoordinator(t, id, 4)
+		if conn == nil {
+			continue
+		}
+		_, response := conn.Call(t, &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}})
+		conn.Close()
+		answer, ok := response.(*kmsg.DescribeTransactionsResponse)
+		if !ok || hasCode(valueOf(answer), isNoCoordinator) {
+			continue
+		}
+		if state = answer.TransactionStates[0].State; !strings.HasPrefix(state, "Prepare") {
+			return
+		}
+	}
+	came := fmt.Sprintf("after %v the state of %s is %s", stablePatience, id, state)
+	s.run.world.FailWith(&sim.Failure{Who: s.name, Reason: "TL-TxnCompletes: " + came, Came: came,
+		Rule: "TL-TxnCompletes", Expected: "A transaction that is decided becomes complete."})
 }
 
 // hashed are records as the checks know them.

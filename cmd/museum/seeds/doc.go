@@ -2,8 +2,8 @@
 // and it can tell which code a run has reached.
 //
 // Standard input has a line for each run: its seed, how many milliseconds of processor
-// time it may take, the number of the mutation, 0 for none, and how many nodes it has, 0 for
-// as many as the seed says. The answer is a line of JSON; see row.
+// time it may take, the number of the mutation, 0 for none, how many nodes it has, 0 for
+// as many as the seed says, and its workload. The answer is a line of JSON; see row.
 //
 // A run that takes more time, or more memory than any run needs, ends the
 // program, with an answer that says so.

@@ -29,7 +29,8 @@ func main() {
 		var seed uint64
 		var limitMs int64
 		var mutation, nodes int
-		if n, _ := fmt.Scanln(&seed, &limitMs, &mutation, &nodes); n != 4 {
+		var workload string
+		if n, _ := fmt.Scanln(&seed, &limitMs, &mutation, &nodes, &workload); n != 5 {
 			return // the input has ended
 		}
 		choose(mutation)
@@ -38,7 +39,7 @@ func main() {
 			_ = out.Encode(row{Seed: seed, Verdict: "endless", Reason: reason, CPUMs: limitMs})
 			os.Exit(0)
 		})
-		answer := run(seed, cmp.Or(nodes, campaign.NodesOf(seed)))
+		answer := run(seed, cmp.Or(nodes, campaign.NodesOf(seed)), workload)
 		answer.CPUMs = limit.stop().Milliseconds()
 		if err := out.Encode(answer); err != nil {
 			return // nobody listens any more
@@ -47,12 +48,12 @@ func main() {
 }
 
 // run is the same run as that of `odradek sim run --seed`.
-func run(seed uint64, nodes int) row {
+func run(seed uint64, nodes int, workload string) row {
 	for _, c := range counters() {
 		clear(c)
 	}
 	result := campaign.Do(sim.Config{Seed: seed, Faults: campaign.Everything(), Swarm: true,
-		Intensity: 1, Nodes: nodes})
+		Intensity: 1, Nodes: nodes, Workload: workload})
 	answer := row{Seed: seed, Verdict: result.Verdict.String(), Hash: result.Report.Hash,
 		Reached: reached()}
 	if f := result.Report.Failure; f != nil {
