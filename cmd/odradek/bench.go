@@ -23,7 +23,8 @@ else on the machine, and believe the ratio.`,
 		),
 	}
 	return group(command, benchRecordsCommand(c), benchCommitsCommand(c),
-		benchTransactionsCommand(c), benchCompactionCommand(c), benchQuotaCommand(c))
+		benchTransactionsCommand(c), benchCommittedCommand(c), benchCompactionCommand(c),
+		benchQuotaCommand(c))
 }
 
 // quantile is how many microseconds a share of what was measured took at most. Times are sorted.

@@ -86,7 +86,7 @@ func (p *recordsPart) read(ctx context.Context, whole time.Duration, done *bench
 	var frame []byte
 	dropped, next := make([]byte, discardBytes), int64(0)
 	for until := time.Now().Add(whole); time.Now().Before(until); {
-		frame = p.format.AppendRequest(frame[:0], p.fetch(next*p.count), 0)
+		frame = p.format.AppendRequest(frame[:0], benchFetch(recordsTopic, p.partition, next*p.count), 0)
 		if _, err := conn.Write(frame); err != nil {
 			return err
 		}
@@ -103,12 +103,13 @@ func (p *recordsPart) read(ctx context.Context, whole time.Duration, done *bench
 	return nil
 }
 
-func (p *recordsPart) fetch(offset int64) *kmsg.FetchRequest {
+// benchFetch is what a consumer with default settings asks of one partition, without a session.
+func benchFetch(topicName string, number int32, offset int64) *kmsg.FetchRequest {
 	request := kmsg.NewPtrFetchRequest()
 	request.Version, request.MaxBytes, request.SessionEpoch = benchFetchVersion, 50<<20, -1
 	request.MinBytes, request.MaxWaitMillis = 1, 500
 	topic, partition := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
-	topic.Topic, partition.Partition, partition.FetchOffset = recordsTopic, p.partition, offset
+	topic.Topic, partition.Partition, partition.FetchOffset = topicName, number, offset
 	partition.PartitionMaxBytes = benchFetchBytes
 	topic.Partitions = append(topic.Partitions, partition)
 	request.Topics = append(request.Topics, topic)

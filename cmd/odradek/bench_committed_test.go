@@ -1,0 +1,33 @@
+package main
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
+
+// Both logs take several fetches, and no topic is left behind.
+func TestBenchCommitted(t *testing.T) {
+	b := startTestBroker(t)
+	defer b.stop(t)
+	out, errs, status := runCommandAt(b.address, false, "", "bench", "committed", "--rounds", "1",
+		"--time", "20ms", "--bytes", "3MiB", "--abort-every", "2", "--json")
+	lines := strings.Split(strings.TrimSpace(out), "\n")
+	if status != exitDone || len(lines) != 2 {
+		t.Fatalf("status %d, %s%s", status, out, errs)
+	}
+	for i, reader := range []string{"without transactions", "read_committed"} {
+		var row struct {
+			Reader         string
+			BytesPerSecond int64
+		}
+		if json.Unmarshal([]byte(lines[i]), &row) != nil || row.Reader != reader ||
+			row.BytesPerSecond <= 0 {
+			t.Errorf("%s: %s", reader, lines[i])
+		}
+	}
+	out, _, _ = runCommandAt(b.address, false, "", "topics", "list")
+	if strings.Contains(out, "bench") {
+		t.Errorf("left behind: %s", out)
+	}
+}
