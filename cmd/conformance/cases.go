@@ -32,6 +32,7 @@ func (s *suite) cases() []testCase {
 	all = append(all, s.securityCases()...)
 	all = append(all, s.hostileCases()...)
 	all = append(all, s.crashCases()...)
+	all = append(all, s.transactionalClientCases()...)
 	all = append(all, s.transactionCases()...)
 	all = append(all, s.directoryCases()...)
 	all = append(all, s.ownDirectoryCase())

@@ -41,7 +41,9 @@
 // fewer than some 12,000, the large groups of groups-many divide fewer partitions than
 // -partitions says, and say so.
 //
-// The cases transactions/* and kafka-directory/* start Apache Kafka itself, out of the class
+// transactions/sarama and transactions/confluent-kafka use those clients' transactional producers.
+//
+// The other transactions/* and kafka-directory/* start Apache Kafka itself, out of the class
 // path of its tools. It writes a directory, a broker of this tree goes on with that, and then
 // Kafka again: contents, settings, groups and offsets must be the same each time. There is a
 // kafka-directory/* for each state in which Kafka can leave a directory.

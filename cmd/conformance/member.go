@@ -52,6 +52,8 @@ type memberProgram struct {
 	command func(topic, group, protocol string) []string
 	// translate reads a line that it prints. It may be several events.
 	translate func(line string, topic string) []history.Event
+	// transacts is how a command begins that uses the client's transactional producer, or nil.
+	transacts []string
 }
 
 // chatter is what clients print that tells nothing: empty lines, kcat's ends of

@@ -82,6 +82,7 @@ func (s *suite) saramaMember(ctx context.Context, dir string) (*memberProgram, e
 	err := os.Mkdir(module, 0o755)
 	for name, from := range map[string]string{
 		"go.mod": "sarama.mod.txt", "go.sum": "sarama.sum.txt", "main.go": "sarama.go.txt",
+		"transactions.go": "sarama_transactions.go.txt",
 	} {
 		if err == nil {
 			err = os.Rename(filepath.Join(dir, from), filepath.Join(module, name))
@@ -94,7 +95,9 @@ func (s *suite) saramaMember(ctx context.Context, dir string) (*memberProgram, e
 	if err != nil {
 		return nil, fmt.Errorf("sarama cannot be built: %w", err)
 	}
-	return s.scripted("sarama", binary), nil
+	p := s.scripted("sarama", binary)
+	p.transacts = []string{binary, "transact"}
+	return p, nil
 }
 
 func (s *suite) confluentMember(ctx context.Context, dir string) (*memberProgram, error) {
@@ -102,7 +105,9 @@ func (s *suite) confluentMember(ctx context.Context, dir string) (*memberProgram
 		_, err := command(ctx, nil, python, "-c", "import confluent_kafka")
 		return err == nil
 	})
-	return s.scripted("confluent-kafka", python, filepath.Join(dir, "confluent.py")), err
+	p := s.scripted("confluent-kafka", python, filepath.Join(dir, "confluent.py"))
+	p.transacts = []string{python, filepath.Join(dir, "confluent_transactions.py")}
+	return p, err
 }
 
 func (s *suite) kafkaPythonMember(ctx context.Context, dir string) (*memberProgram, error) {

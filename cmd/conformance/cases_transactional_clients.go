@@ -1,0 +1,72 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// transactionalClientCases have a client's own transactional producer write four transactions. Each
+// has one record, and an offset of a group whose name is the transactional id, too:
+//
+//	"committed" 1   is committed
+//	"aborted"   2   is aborted
+//	"fenced"    3   is open when a second producer takes the id, and its commit must fail
+//	"last"      4   is committed by that one
+func (s *suite) transactionalClientCases() (all []testCase) {
+	for _, name := range []string{"sarama", "confluent-kafka"} {
+		all = append(all, testCase{"transactions/" + name, func(ctx context.Context) error {
+			programs, err := s.memberPrograms(ctx)
+			if err != nil {
+				return err
+			}
+			at := slices.IndexFunc(programs, func(p *memberProgram) bool { return p.name == name })
+			if at < 0 {
+				return fmt.Errorf("%w: %s is not here", errSkip, name)
+			}
+			topic, err := s.topic(ctx, 1)
+			if err != nil {
+				return err
+			}
+			words := slices.Concat(programs[at].transacts, []string{s.bootstrap, topic, topic})
+			if _, err := command(ctx, nil, words[0], words[1:]...); err != nil {
+				return err
+			}
+			return s.checkTransacted(ctx, topic)
+		}})
+	}
+	return all
+}
+
+// checkTransacted reads what is committed of those four transactions.
+func (s *suite) checkTransacted(ctx context.Context, topic string) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(s.bootstrap), kgo.ConsumeTopics(topic),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	var got []string
+	for !slices.Contains(got, "last") {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			return fmt.Errorf("after %q: %w", got, err)
+		}
+		fetches.EachRecord(func(r *kgo.Record) { got = append(got, string(r.Value)) })
+	}
+	offsets, err := kadm.NewClient(client).FetchOffsets(kadm.RequireStable(ctx), topic)
+	if err != nil {
+		return err
+	}
+	offset, _ := offsets.Lookup(topic, 0)
+	if len(got) != 2 || got[0] != "committed" || offset.At != 4 {
+		return fmt.Errorf("a reader gets %q, and the group's offset is %d", got, offset.At)
+	}
+	return nil
+}
