@@ -148,7 +148,7 @@ func (m *nemesis) harmNode(k fault.Kind, n *Node, pick *chance.Stream) (bool, st
 	d := 10*time.Millisecond + pick.Tail(300*time.Millisecond)
 	switch k {
 	case fault.NodeClockJump:
-		n.skew += jump(pick)
+		n.jump(jump(pick))
 		return true, "now off by " + n.skew.String()
 	case fault.DiskFull:
 		left := int64(pick.Below(1 << 20))

@@ -42,8 +42,9 @@ type Node struct {
 	process *process
 	// incarnations counts the processes so far.
 	incarnations int
-	// skew is how far the wall clock is off.
-	skew time.Duration
+	// skew is how far the wall clock is off, after all of jumps.
+	skew  time.Duration
+	jumps []Jump
 	// restarts has the node come back by itself after its process ended.
 	restarts bool
 	starting bool
@@ -94,8 +95,20 @@ func (n *Node) Wall() kafka.Timestamp {
 // JumpClock has the node's wall clock jump, outside of the plan of faults: for runs in which
 // days have to pass.
 func (n *Node) JumpClock(by time.Duration) {
-	n.skew += by
+	n.jump(by)
 	n.world.tell(n.name, "clock", "now off by "+n.skew.String(), 0, 0)
+}
+
+// Jump is what a wall clock said right before it jumped, and right after.
+type Jump struct{ From, To kafka.Timestamp }
+
+// Jumps are all that the node's wall clock has made, the first one first. They must not be changed.
+func (n *Node) Jumps() []Jump { return n.jumps }
+
+func (n *Node) jump(by time.Duration) {
+	from := n.Wall()
+	n.skew += by
+	n.jumps = append(n.jumps, Jump{From: from, To: n.Wall()})
 }
 
 // Up reports whether the node's program runs.

@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/sim"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 	"odradek/sim/fault"
@@ -48,6 +49,8 @@ type examiner struct {
 	// wall is what the broker's clock said last, aged by how much it went forward so far.
 	wall kafka.Timestamp
 	aged int64
+	// jumps counts the jumps of that clock before the present step: the judge knows of them.
+	jumps int
 	// spoils: some of the batches that it sends are wrong.
 	spoils bool
 	// asksRarities: some of its requests are from ask.Rare.
@@ -111,6 +114,7 @@ func (e *examiner) step(t *task.Task, op *chance.Stream) {
 	if conn == nil {
 		return
 	}
+	e.noticeJumps()
 	e.meet(conn, t.Now())
 	e.beginAnewIfLost()
 	if !e.coordinated {
@@ -154,6 +158,28 @@ func (e *examiner) meet(conn *client.Conn, now kafka.Instant) {
 		e.conn = conn
 		e.noticeRestart(now)
 	}
+}
+
+// noticeJumps tells the judge what the broker's clock has said when it jumped, since the last step
+// began. It may have jumped forth and back while no request was under way.
+func (e *examiner) noticeJumps() {
+	for _, jump := range e.newJumps() {
+		e.jumps++
+		e.see(jump.From)
+		e.see(jump.To)
+		e.judged(e.judge.ClockJumped(min(jump.From, jump.To), max(jump.From, jump.To)))
+	}
+}
+
+// newJumps are the jumps of the broker's clock that the judge does not know of.
+func (e *examiner) newJumps() []sim.Jump { return e.run.cluster.nodes[0].Jumps()[e.jumps:] }
+
+// see takes in the next reading of the broker's clock.
+func (e *examiner) see(wall kafka.Timestamp) {
+	if wall > e.wall && e.wall > 0 {
+		e.aged += int64(wall - e.wall)
+	}
+	e.wall = wall
 }
 
 // loadLasts is how long coordinators may take to load in a healed world: a start that a fault has
@@ -205,22 +231,22 @@ func (e *examiner) draw(op *chance.Stream, number uint64) kmsg.Request {
 
 // exchange is a request that is sent now.
 func (e *examiner) exchange(t *task.Task, request kmsg.Request) *model.Exchange {
-	wall := e.run.cluster.nodes[0].Wall()
-	if wall > e.wall && e.wall > 0 {
-		e.aged += int64(wall - e.wall)
-	}
-	e.wall = wall
+	e.see(e.run.cluster.nodes[0].Wall())
 	return &model.Exchange{Request: request, Called: t.Now(), Host: "/" + e.node.Name(),
-		ClientID: e.options().ClientID, WallFrom: wall, Aged: e.aged}
+		ClientID: e.options().ClientID, WallFrom: e.wall, Aged: e.aged}
 }
 
 // returned notes when an answer came. The broker's clock may have jumped meanwhile: what it said is
-// what it said at first and a while later, or what it says now and a while before.
+// what it said at first and a while later, what it says now and a while before, or what it said
+// between two jumps.
 func (e *examiner) returned(t *task.Task, x *model.Exchange, answer kmsg.Response) {
 	x.Seen, x.Returned = answer, t.Now()
 	wall := e.run.cluster.nodes[0].Wall()
 	while := kafka.Timestamp(x.Returned.Since(x.Called).Milliseconds())
 	x.WallFrom, x.WallUntil = min(x.WallFrom, wall-while-1), max(x.WallFrom+while+1, wall)
+	for _, jump := range e.newJumps() {
+		x.WallFrom, x.WallUntil = min(x.WallFrom, jump.To), max(x.WallUntil, jump.From)
+	}
 }
 
 // take has one answer judged.

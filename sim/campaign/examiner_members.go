@@ -32,6 +32,7 @@ func (e *examiner) stepOfMembers(t *task.Task, op *chance.Stream) {
 		}
 		conns[i] = e.members[i].Any(t)
 	}
+	e.noticeJumps()
 	e.noticeRestart(t.Now())
 	calls, asked := make([]*client.Call, len(requests)), make([]*model.Exchange, len(requests))
 	for i, conn := range conns {

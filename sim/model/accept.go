@@ -233,7 +233,7 @@ func (w *appending) outOfTime(at, now kafka.Timestamp) bool {
 func (w *appending) now(b *Batch) kafka.Timestamp {
 	at, until := w.x.WallFrom, w.x.WallUntil
 	if !w.answered {
-		until = max(until, w.k.Now)
+		until = max(until, w.k.Peak)
 	} else if told, ok := toldNow(w.seen, w.after()); ok && told >= at && told <= until {
 		return told
 	} else if kafka.ErrorCode(w.seen.ErrorCode) == kafka.ErrInvalidTimestamp {

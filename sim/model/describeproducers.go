@@ -25,7 +25,7 @@ func (k *Kafka) describeProducers(x *Exchange, q *kmsg.DescribeProducersRequest)
 			t := k.topic(asked.Topic)
 			switch at := t.partition(number); {
 			case at != nil:
-				p.ActiveProducers = k.active(&at.Log, seen.ActiveProducers, x.WallUntil)
+				p.ActiveProducers = k.active(&at.Log, seen.ActiveProducers, k.Peak)
 			case t != nil:
 				p.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 			default:

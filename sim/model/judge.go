@@ -52,6 +52,8 @@ type moment struct {
 	// of the process before: it may have come to nothing.
 	after, before kafka.Instant
 	again         bool
+	// least and most are what the broker's clock said at the two ends of a jump.
+	least, most kafka.Timestamp
 }
 
 type momentKind int
@@ -62,6 +64,7 @@ const (
 	lost
 	settled
 	restarted
+	jumped
 )
 
 // NewJudge begins with a broker that has nothing which begins with prefix.
@@ -149,6 +152,13 @@ func (j *Judge) Restarted(now kafka.Instant) error {
 	return j.judge()
 }
 
+// ClockJumped takes in that the broker's clock has jumped from one of two readings to the other.
+// No request may be under way.
+func (j *Judge) ClockJumped(least, most kafka.Timestamp) error {
+	j.moments = append(j.moments, moment{kind: jumped, least: least, most: most})
+	return j.judge()
+}
+
 // Settled takes in that no request is under way any more: what has not been done never will be.
 func (j *Judge) Settled() error {
 	j.moments = append(j.moments, moment{kind: settled})
@@ -207,8 +217,33 @@ func (j *Judge) take(m moment) error {
 			j.states[i].newLeaders(m.again)
 			j.states[i].restarted(m.after, m.before)
 		}
+	case jumped:
+		j.states = afterJump(j.states, m.least, m.most)
 	}
 	return nil
+}
+
+// afterJump are the states after the broker's clock has said two times. What was old by the later
+// one may be gone, and a request without an answer may have been done at either.
+func afterJump(states []*Kafka, least, most kafka.Timestamp) (all []*Kafka) {
+	wider := map[*Exchange]*Exchange{} // states are alike only if they share their exchanges
+	for _, k := range states {
+		next := copyOf(k)
+		next.ages(most)
+		for i, x := range next.Late {
+			if x.Seen != nil || x.Silent {
+				continue
+			}
+			if wider[x] == nil {
+				one := *x
+				one.WallFrom, one.WallUntil = min(x.WallFrom, least), max(x.WallUntil, most)
+				wider[x] = &one
+			}
+			next.Late[i] = wider[x]
+		}
+		all = append(all, next)
+	}
+	return all
 }
 
 // explain goes on with the states in which a request has the answer that came.

@@ -28,8 +28,9 @@ type Kafka struct {
 	// Unfollowed are names of groups that the client has lost track of: a member of them may have an
 	// id that nobody was told.
 	Unfollowed []string
-	// Now is the latest time of the broker's clock that the client has heard of.
-	Now kafka.Timestamp
+	// Now is the latest time of the broker's clock that the client has heard of. Peak is the latest
+	// that the clock has said, also between two requests.
+	Now, Peak kafka.Timestamp
 	// Sessions are the client's fetch sessions. SessionsLost is set when there may be others, as an
 	// answer was lost.
 	Sessions     []*Session

@@ -127,7 +127,7 @@ func (w *appending) do(records []byte) {
 		otherwise = !w.isAsSeen(again, code)
 	}
 	fits := func() bool { return !w.answered || w.isAsSeen(w.checkProducer(b)) }
-	if otherwise && w.k.forgetUntil(log, kafka.ProducerID(b.ProducerID), w.k.Now, fits) {
+	if otherwise && w.k.forgetUntil(log, kafka.ProducerID(b.ProducerID), w.k.Peak, fits) {
 		again, code = w.checkProducer(b)
 	}
 	if code != kafka.None {

@@ -26,6 +26,7 @@ import (
 
 // ages takes note of what may have disappeared by a time. It is called before settings change.
 func (k *Kafka) ages(now kafka.Timestamp) {
+	k.Peak = max(k.Peak, now)
 	for _, t := range k.Transactions {
 		t.Clock = max(t.Clock, now)
 	}

@@ -33,7 +33,7 @@ func (k *Kafka) transactionDue(i int, x *Exchange) func(*Kafka) {
 	case t.State == Ongoing && t.isOver(x):
 		return func(k *Kafka) { k.fence(x, k.Transactions[i]) }
 	case t.State != Ongoing &&
-		int64(k.Now-t.UsedWall) >= k.Setting("transactional.id.expiration.ms"):
+		int64(k.Peak-t.UsedWall) >= k.Setting("transactional.id.expiration.ms"):
 		return func(k *Kafka) { k.Transactions = slices.Delete(k.Transactions, i, i+1) }
 	}
 	return nil
