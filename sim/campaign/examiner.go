@@ -191,7 +191,7 @@ const loadLasts = 250 * time.Millisecond
 func (e *examiner) noticeRestart(now kafka.Instant) {
 	if life := e.run.cluster.nodes[0].Incarnations(); life != e.life {
 		if e.life != 0 {
-			e.judged(e.judge.Restarted(now))
+			e.judged(e.judge.Restarted(now, life-e.life))
 			e.loadsUntil = now.Plus(loadLasts)
 		}
 		e.life = life

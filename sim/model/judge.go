@@ -52,6 +52,8 @@ type moment struct {
 	// of the process before: it may have come to nothing.
 	after, before kafka.Instant
 	again         bool
+	// processes is how many have begun between those times.
+	processes int
 	// least and most are what the broker's clock said at the two ends of a jump.
 	least, most kafka.Timestamp
 }
@@ -144,10 +146,10 @@ func (j *Judge) end(x *Exchange) {
 	j.moments = append(j.moments, moment{kind: sent, x: x})
 }
 
-// Restarted takes in that the broker has begun anew by now.
-func (j *Judge) Restarted(now kafka.Instant) error {
-	j.moments = append(j.moments, moment{kind: settled},
-		moment{kind: restarted, after: j.heard, before: now, again: j.begun == j.heard})
+// Restarted takes in that the broker has begun anew by now, with some processes one after the other.
+func (j *Judge) Restarted(now kafka.Instant, processes int) error {
+	j.moments = append(j.moments, moment{kind: settled}, moment{kind: restarted, after: j.heard,
+		before: now, again: j.begun == j.heard, processes: processes})
 	j.begun = j.heard
 	return j.judge()
 }
@@ -216,6 +218,9 @@ func (j *Judge) take(m moment) error {
 			j.states[i] = copyOf(k)
 			j.states[i].newLeaders(m.again)
 			j.states[i].restarted(m.after, m.before)
+			for range m.processes {
+				j.states[i].reloadTransactions()
+			}
 		}
 	case jumped:
 		j.states = afterJump(j.states, m.least, m.most)

@@ -29,7 +29,7 @@ type End struct {
 	CoordinatorEpoch int32
 	// After is the least that the broker's clock may say by then.
 	After kafka.Timestamp
-	// Again is set for a marker that comes a second time, if at all: a coordinator that begins anew
+	// Again is set for a marker that comes once more, if at all: each coordinator that begins anew
 	// does not know which partitions were told.
 	Again bool
 }

@@ -48,7 +48,6 @@ func (k *Kafka) restarted(from, until kafka.Instant) {
 		}
 	}
 	k.Sessions, k.SessionsLost = nil, false
-	k.reloadTransactions()
 	for _, g := range k.Groups {
 		var read distinct[Group]
 		for _, one := range k.became(g, until) {

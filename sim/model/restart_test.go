@@ -36,7 +36,7 @@ func TestAMemberMayHaveBeenLostBeforeARestart(t *testing.T) {
 				}
 			}
 			now = after(now, c.millis)
-			if err := j.Restarted(now); err != nil {
+			if err := j.Restarted(now, 1); err != nil {
 				t.Fatal(err)
 			}
 			again := joinsAgain(c.generation)

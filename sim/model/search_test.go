@@ -126,7 +126,7 @@ func TestALostProduceMayBeDoneInPart(t *testing.T) {
 			if err := j.Unanswered(&Exchange{Request: q}); err != nil {
 				t.Fatal(err)
 			}
-			if err := j.Restarted(0); err != nil {
+			if err := j.Restarted(0, 1); err != nil {
 				t.Fatal(err)
 			}
 			for i, end := range c.ends {

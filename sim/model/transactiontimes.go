@@ -217,9 +217,9 @@ func (k *Kafka) withOnlyEntered(x *Exchange) *Kafka {
 	return other
 }
 
-// reloadTransactions takes in that the broker has begun anew: which epoch came before a producer's
-// is not written down, and that the last transaction is complete may be lost. Then it is ended once
-// more.
+// reloadTransactions takes in that a process of the broker has begun: which epoch came before a
+// producer's is not written down, and that the last transaction is complete may be lost. Then it is
+// ended once more.
 func (k *Kafka) reloadTransactions() {
 	for _, t := range k.Transactions {
 		t.LastEpoch = int16(kafka.NoProducerEpoch)
@@ -231,8 +231,7 @@ func (k *Kafka) reloadTransactions() {
 		}
 		for _, p := range t.Partitions {
 			at := k.topic(p.Topic).partition(p.Partition)
-			if t.prepared() && at != nil && !slices.ContainsFunc(at.Log.Ending,
-				func(e End) bool { return e.Transaction == t.ID && e.Again }) {
+			if t.prepared() && at != nil {
 				at.Log.Ending = append(at.Log.Ending, End{Transaction: t.ID, Producer: t.Producer,
 					Epoch: t.Epoch, Commit: t.State == PrepareCommit, CoordinatorEpoch: -1, Again: true})
 			}
