@@ -163,7 +163,7 @@ func (k *Kafka) completeMeanwhile(t *Transaction) {
 }
 
 // isEnded reports whether an answer says that a partition, where the producer has written within
-// its transaction, has the end marker by now.
+// its transaction, has the end marker by now. The high watermark need not have passed it.
 func (k *Kafka) isEnded(t *Transaction, p TopicPartition, seen kafka.ErrorCode) bool {
 	if t == nil || !(t.prepared() && t.has(p)) && !slices.Contains(t.Owed, p) {
 		return false
@@ -171,7 +171,7 @@ func (k *Kafka) isEnded(t *Transaction, p TopicPartition, seen kafka.ErrorCode) 
 	switch seen {
 	case kafka.ErrInvalidProducerEpoch, kafka.ErrInvalidTxnState, kafka.ErrTransactionAbortable,
 		kafka.ErrConcurrentTransactions, kafka.ErrNotEnoughReplicas:
-		k.told(t, p)
+		k.topic(p.Topic).partition(p.Partition).Log.writeEnd(t.ID)
 		return true
 	}
 	return false
