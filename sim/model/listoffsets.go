@@ -164,6 +164,9 @@ func (l *lookup) first(log *Log, in []*Batch, match func(*Batch, *kmsg.Record) b
 					log.startIsAbove(at) || at < log.Start && log.startIsAbove(b.Last()) {
 					continue
 				}
+				// The answer is about another record, and tells nothing of this one.
+				l.answer.Offset, l.answer.Timestamp = int64(at), int64(b.timeOf(r))
+				return true
 			}
 			if b.TimeUnknown {
 				b = log.learnTime(b, l.seen.Timestamp)
