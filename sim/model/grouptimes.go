@@ -14,7 +14,7 @@ import (
 func (k *Kafka) timePasses(x *Exchange, others []string) []*Kafka {
 	dependsOn := func(t *Transaction) bool { return k.isAboutTransaction(x.Request, t) }
 	all := slices.Concat(k.transactionsPass(x, dependsOn), k.startsPass(x), k.endsPass(x),
-		k.startsFallBack(x))
+		k.startsFallBack(x), k.entriesPass(x))
 	for _, g := range k.Groups {
 		if isAbout(x.Request, g.Name) || slices.Contains(others, g.Name) {
 			all = append(all, k.timePassesIn(g.Name, x)...)

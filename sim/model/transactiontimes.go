@@ -190,6 +190,25 @@ func (k *Kafka) withMarkersOwed(x *Exchange) *Kafka {
 	return other
 }
 
+// entriesPass is the state in which a request that was answered has only entered its transaction so
+// far, if the time of that may be over before the request writes.
+func (k *Kafka) entriesPass(x *Exchange) []*Kafka {
+	ids, _ := idsIn(x.Request)
+	if len(ids) == 0 || !slices.Contains(k.Late, x) {
+		return nil
+	}
+	unanswered := *x
+	unanswered.Seen = nil
+	entered := k.withOnlyEntered(&unanswered)
+	if entered == nil {
+		return nil
+	}
+	if t := entered.transaction(ids[0]); t == nil || t.State != Ongoing || !t.isOver(x) {
+		return nil
+	}
+	return []*Kafka{entered}
+}
+
 // withOnlyEntered is the same state with the first half of a request without an answer done, and
 // the request still under way: what it is about to write is in its transaction. The broker may end
 // before it is written. It is nil for a request that has no such half.
