@@ -199,15 +199,34 @@ func (j *Judge) again(states []*Kafka, moments []past) []*Kafka {
 		j.lost = j.lost || s.isCut()
 		return s.right.all
 	case settled:
-		states = withMarkersFirst(states)
+		states = lateAmidTimes(withMarkersFirst(states), groups, nextAnswered(moments))
 	case restarted:
-		// The next answer tells the time.
-		next := slices.IndexFunc(moments, func(p past) bool { return p.kind == answered })
-		states = allTimes(states, groups, moments[next].x)
+		states = allTimes(states, groups, nextAnswered(moments))
 	}
 	other := &Judge{states: states}
 	_ = other.take(m)
 	return other.states
+}
+
+// nextAnswered is the first exchange with an answer: it tells the time of the moments before it.
+func nextAnswered(moments []past) *Exchange {
+	return moments[slices.IndexFunc(moments, func(p past) bool { return p.kind == answered })].x
+}
+
+// lateAmidTimes adds what the states may have become before an exchange, if late requests are about
+// some groups or transactions: those requests and what happens there by itself, in any order.
+func lateAmidTimes(states []*Kafka, groups []string, next *Exchange) []*Kafka {
+	isAbout := func(x *Exchange) bool {
+		return slices.ContainsFunc(groups, func(g string) bool { return isBehind(states, x.Request, g) })
+	}
+	s := search{}
+	s.from(states)
+	for timed := 0; timed < len(s.reached.all) && !s.isCut(); timed++ {
+		if k := s.reached.all[timed]; slices.ContainsFunc(k.Late, isAbout) {
+			s.from(allTimes([]*Kafka{k}, groups, next))
+		}
+	}
+	return s.reached.all
 }
 
 // topicsChanged reports whether, between two states, a topic was made, grown or deleted that one of
