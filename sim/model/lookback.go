@@ -196,6 +196,7 @@ func (j *Judge) again(states []*Kafka, moments []past) []*Kafka {
 			before = len(s.reached.all)
 			s.afterTime()
 		}
+		s.withOtherLogs()
 		j.lost = j.lost || s.isCut()
 		return s.right.all
 	case settled:

@@ -75,6 +75,23 @@ func (k *Kafka) mayRetain(t *Topic, l *Log, now kafka.Timestamp) {
 	}
 }
 
+// withEndRetained is a log with as many of the end markers that are to come as let retention take
+// more of it by a time; none if they do not.
+func (k *Kafka) withEndRetained(t *Topic, l *Log, now kafka.Timestamp) []*Log {
+	if len(l.Ending) == 0 {
+		return nil
+	}
+	other := copyOf(l)
+	k.agesAtOnce(t, other, now)
+	for most := other.StartMost; len(other.Ending) > 0; {
+		other.writeNext()
+		if k.agesAtOnce(t, other, now); other.StartMost > most {
+			return []*Log{other}
+		}
+	}
+	return nil
+}
+
 // mayBeOld reports whether all that compaction must have left of a batch is from before a time.
 func (l *Log) mayBeOld(b *Batch, before int64) bool {
 	if b.TimeUnknown || b.MaxTimestamp < before {

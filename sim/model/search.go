@@ -37,6 +37,27 @@ func (s *search) explain(states []*Kafka) {
 		}
 		s.afterTime()
 	}
+	s.withOtherLogs()
+}
+
+// withOtherLogs tries what logs may have come to that no answer has shown, if nothing else explains
+// this one.
+func (s *search) withOtherLogs() {
+	tried := 0
+	for range timesMax {
+		var next stateSet
+		reached := s.reached.all
+		for ; len(s.right.all) == 0 && tried < len(reached) &&
+			len(reached)+len(next.all) <= s.most(); tried++ {
+			for _, k := range reached[tried].otherLogs(s.x) {
+				next.add(k)
+			}
+		}
+		if len(next.all) == 0 {
+			return
+		}
+		s.from(next.all)
+	}
 }
 
 // most is how many states are tried.
