@@ -190,23 +190,29 @@ func (k *Kafka) withMarkersOwed(x *Exchange) *Kafka {
 	return other
 }
 
-// entriesPass is the state in which a request that was answered has only entered its transaction so
-// far, if the time of that may be over before the request writes.
-func (k *Kafka) entriesPass(x *Exchange) []*Kafka {
+// entriesPass are the states in which a request that was answered has only had one more partition
+// enter its transaction so far, if the time of that may be over before the request goes on.
+func (k *Kafka) entriesPass(x *Exchange) (all []*Kafka) {
 	ids, _ := idsIn(x.Request)
 	if len(ids) == 0 || !slices.Contains(k.Late, x) {
 		return nil
 	}
 	unanswered := *x
 	unanswered.Seen = nil
-	entered := k.withOnlyEntered(&unanswered)
-	if entered == nil {
-		return nil
+	parts := []*Exchange{&unanswered}
+	if q, produces := x.Request.(*kmsg.ProduceRequest); produces {
+		parts = partsOfProduce(&unanswered, q)
 	}
-	if t := entered.transaction(ids[0]); t == nil || t.State != Ongoing || !t.isOver(x) {
-		return nil
+	for _, part := range parts {
+		entered := k.withOnlyEntered(part)
+		if entered == nil {
+			continue
+		}
+		if t := entered.transaction(ids[0]); t != nil && t.State == Ongoing && t.isOver(x) {
+			all = append(all, entered)
+		}
 	}
-	return []*Kafka{entered}
+	return all
 }
 
 // withOnlyEntered is the same state with the first half of a request without an answer done, and
