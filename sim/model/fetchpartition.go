@@ -59,6 +59,7 @@ func (f *fetching) partition(m *Member, seen *fetched) fetched {
 			// Whose epoch is too old may be told who leads.
 			epoch := log.epoch(len(log.Later), kafka.LeaderEpoch(seen.CurrentLeader.LeaderEpoch))
 			p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = seen.CurrentLeader.LeaderID, int32(epoch)
+			log.bound(log.Acknowledged, epoch)
 			f.answer.Brokers = f.seen.Brokers
 		}
 		return p
@@ -158,6 +159,10 @@ func (l *Log) learnDivergence(m *Member, seen *fetched) {
 		if newest := &l.Later[last]; asked <= newest.Most {
 			newest.Least = max(newest.Least, asked)
 		}
+		if epoch, _ := l.endOf(asked); epoch == asked {
+			return
+		}
+		fallthrough
 	default:
 		end := l.End
 		for i := last; i >= 0 && end >= m.Offset; i-- {

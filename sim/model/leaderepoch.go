@@ -68,6 +68,9 @@ func (l *Log) learnEnd(asked, heard kafka.LeaderEpoch, end kafka.Offset) {
 	if asked == kafka.NoLeaderEpoch {
 		return
 	}
+	if end > l.StartMost && end > l.Start { // else it may be the start, whichever epoch that has
+		l.bound(end, heard)
+	}
 	explains := func(start kafka.Offset, later []Term) bool {
 		trial := Log{Start: start, End: l.End, Later: later}
 		epoch, at := trial.endOf(asked)

@@ -99,6 +99,7 @@ func (l *lookup) do(t *Topic, asked *kmsg.ListOffsetsRequestTopicPartition) {
 			end = log.learnStable(kafka.Offset(l.seen.Offset))
 		}
 		l.found(log, end, kafka.NoTimestamp, len(log.Later))
+		log.bound(end, kafka.LeaderEpoch(l.answer.LeaderEpoch))
 	case kafka.EarliestTimestamp, kafka.EarliestLocalTimestamp:
 		start := log.toldStart(kafka.Offset(l.seen.Offset))
 		for _, b := range log.Batches {

@@ -14,7 +14,8 @@ func (k *Kafka) otherLogs(x *Exchange) (all []*Kafka) {
 			if !k.isAboutLog(x.Request, p) {
 				continue
 			}
-			for _, l := range k.withEndRetained(t, &p.Log, x.WallUntil) {
+			for _, l := range slices.Concat(k.withEndRetained(t, &p.Log, x.WallUntil),
+				p.Log.withOtherTerms(x.Seen, t, int32(j))) {
 				next := copyOf(k)
 				next.Topics[i].Partitions[j].Log = *l
 				all = append(all, next)

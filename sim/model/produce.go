@@ -154,6 +154,7 @@ func (w *appending) do(records []byte) {
 		log.Ending = slices.DeleteFunc(log.Ending,
 			func(e End) bool { return e.Again && !w.k.transaction(e.Transaction).prepared() })
 		log.HighWatermark = log.End // what is acknowledged can be read
+		log.Acknowledged = log.End
 		w.k.agesAtOnce(w.topic, log, w.x.WallUntil)
 	}
 }

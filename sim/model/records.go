@@ -26,6 +26,10 @@ type Log struct {
 	HighWatermark kafka.Offset
 	// Later are the leader epochs after the first, which is 0 and begins with the log.
 	Later []Term
+	// Bounds are what answers have shown of the epochs, whichever terms there were. Acknowledged is
+	// the end of the last batch whose Produce was answered.
+	Bounds       []Bound
+	Acknowledged kafka.Offset
 	// Producers are those that the log remembers, in the order in which they came.
 	Producers []*Producer
 	// Ending are end markers that the log gets soon, in the order in which they were decided on.
@@ -152,6 +156,7 @@ func (l *Log) epoch(term int, seen kafka.LeaderEpoch) kafka.LeaderEpoch {
 // epochAt is the epoch under which an offset was written. It may be the first that is seen of a
 // leader who began there or earlier.
 func (l *Log) epochAt(offset kafka.Offset, seen kafka.LeaderEpoch) kafka.LeaderEpoch {
+	l.bound(offset+1, seen)
 	l.learnSuccessor(offset, seen)
 	term := l.termAt(offset)
 	if term == len(l.Later) && seen > l.terms()[term].Most {
@@ -187,8 +192,10 @@ func (l *Log) checkEpoch(asked kafka.LeaderEpoch, seen kafka.ErrorCode) kafka.Er
 		last.Least = max(last.Least, asked+1)
 	case kafka.ErrUnknownLeaderEpoch:
 		last.Most = min(last.Most, asked-1)
+		l.bound(l.Acknowledged, asked-1)
 	default:
 		last.Least, last.Most = asked, asked
+		l.bound(l.Acknowledged, asked)
 	}
 	if n := len(l.Later); n > 0 {
 		l.Later[n-1] = last

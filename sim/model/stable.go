@@ -72,17 +72,22 @@ func (k *Kafka) startsPass(x *Exchange) []*Kafka {
 func toldStable(seen kmsg.Response, t *Topic, partition int32) kafka.Offset {
 	switch answer := seen.(type) {
 	case *kmsg.FetchResponse:
-		name, id := t.Name, kafka.TopicID{}
-		if answer.Version >= 13 {
-			name, id = "", t.ID
-		}
-		one, _ := told[fetched](answer, name, id, partition)
-		return kafka.Offset(one.LastStableOffset)
+		return kafka.Offset(toldFetched(answer, t, partition).LastStableOffset)
 	case *kmsg.ListOffsetsResponse:
 		one, _ := told[listedOffset](answer, t.Name, kafka.TopicID{}, partition)
 		return kafka.Offset(one.Offset)
 	}
 	return kafka.NoOffset
+}
+
+// toldFetched is what the answer to a Fetch says about a partition.
+func toldFetched(answer *kmsg.FetchResponse, t *Topic, partition int32) *fetched {
+	name, id := t.Name, kafka.TopicID{}
+	if answer.Version >= 13 {
+		name, id = "", t.ID
+	}
+	one, _ := told[fetched](answer, name, id, partition)
+	return one
 }
 
 type abortedTransaction = kmsg.FetchResponseTopicPartitionAbortedTransaction

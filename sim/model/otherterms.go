@@ -1,0 +1,139 @@
+package model
+
+import (
+	"encoding/binary"
+	"math"
+	"slices"
+
+	"odradek/core/kafka"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// The terms of a log are the fewest that explain the answers so far. There may have been more: that
+// of a process that the client has never heard of, or a new epoch that a broker got without a word.
+// An answer shows one by an offset at which the epoch changes:
+//
+//	known     |---- 4 ----------|---- 6 or more
+//	answer          4   5
+//	then      |---- 4 --|-- 5 --|---- 6 or more
+
+// Bound says that no offset below End was written under a later epoch than Epoch.
+type Bound struct {
+	End   kafka.Offset
+	Epoch kafka.LeaderEpoch
+}
+
+// bound takes note of a Bound, if an epoch was told.
+func (l *Log) bound(end kafka.Offset, epoch kafka.LeaderEpoch) {
+	if epoch < 0 {
+		return
+	}
+	at := slices.IndexFunc(l.Bounds, func(b Bound) bool { return b.Epoch == epoch })
+	if at < 0 {
+		l.Bounds = append(l.Bounds, Bound{End: end, Epoch: epoch})
+		return
+	}
+	l.Bounds[at].End = max(l.Bounds[at].End, end)
+}
+
+// withOtherTerms are the logs in which a term begins where an answer says that one does, and this
+// log has none.
+func (l *Log) withOtherTerms(seen kmsg.Response, t *Topic, partition int32) (all []*Log) {
+	for _, start := range l.termsTold(seen, t, partition) {
+		for _, begins := range []func(*Log, kafka.Offset) bool{(*Log).splitTerm, (*Log).delayTerm} {
+			other := copyOf(l)
+			if other.reaches(start); start <= other.End && begins(other, start) {
+				all = append(all, other)
+			}
+		}
+	}
+	return all
+}
+
+// termsTold are the offsets at which an answer shows the beginning of a term that the log has not.
+func (l *Log) termsTold(seen kmsg.Response, t *Topic, partition int32) []kafka.Offset {
+	var starts, ends []kafka.Offset
+	switch answer := seen.(type) {
+	case *kmsg.FetchResponse:
+		one := toldFetched(answer, t, partition)
+		starts = l.termsIn(one.RecordBatches)
+		ends = append(ends, kafka.Offset(one.DivergingEpoch.EndOffset))
+	case *kmsg.ListOffsetsResponse:
+		one, _ := told[listedOffset](answer, t.Name, kafka.TopicID{}, partition)
+		for _, b := range l.Batches {
+			if first := kafka.Offset(b.FirstOffset); b.FirstOffset <= one.Offset &&
+				kafka.Offset(one.Offset) <= b.Last() &&
+				kafka.LeaderEpoch(one.LeaderEpoch) > l.terms()[l.termAt(first)].Most {
+				starts = append(starts, first)
+			}
+		}
+	case *kmsg.OffsetForLeaderEpochResponse:
+		for mention := 0; ; mention++ {
+			one, named := toldAgain[epochEnd](answer, t.Name, kafka.TopicID{}, partition, mention)
+			if !named {
+				break
+			}
+			ends = append(ends, kafka.Offset(one.EndOffset))
+		}
+	}
+	for _, end := range ends {
+		if end > l.Start && l.terms()[l.termAt(end)].Start != end {
+			starts = append(starts, end)
+		}
+	}
+	return starts
+}
+
+// termsIn are the first offsets of those batches whose epoch is later than that of their term: than
+// the most that it may be, or than that of the batch before.
+func (l *Log) termsIn(records []byte) (starts []kafka.Offset) {
+	terms := l.terms()
+	for size := wholeBatch(records); size > 0; size = wholeBatch(records) {
+		first := kafka.Offset(binary.BigEndian.Uint64(records))
+		epoch := kafka.LeaderEpoch(binary.BigEndian.Uint32(records[12:]))
+		term := &terms[l.termAt(first)]
+		if epoch > term.Most {
+			starts = append(starts, first)
+		}
+		term.Most, records = epoch, records[size:]
+	}
+	return starts
+}
+
+// splitTerm has another term begin at an offset. It reports whether there are epochs left for that
+// one and those behind it, and whether a batch begins there.
+func (l *Log) splitTerm(start kafka.Offset) bool {
+	if slices.ContainsFunc(l.Batches,
+		func(b *Batch) bool { return kafka.Offset(b.FirstOffset) < start && start <= b.Last() }) {
+		return false
+	}
+	at := l.termAt(start)
+	next := Term{Start: start, Least: l.terms()[at].Least + 1, Most: math.MaxInt32}
+	for _, b := range l.Bounds {
+		if b.End > start {
+			next.Most = min(next.Most, b.Epoch)
+		}
+	}
+	l.Later = slices.Insert(l.Later, at, next)
+	for i := at + 1; i < len(l.Later); i++ {
+		l.Later[i].Least = max(l.Later[i].Least, l.Later[i-1].Least+1)
+	}
+	l.Later = withRecords(l.Later)
+	return !slices.ContainsFunc(l.Later, func(t Term) bool { return t.Least > t.Most })
+}
+
+// delayTerm has the term of an offset begin only there. It reports whether all that the term had
+// before are end markers that the leader before may have written.
+func (l *Log) delayTerm(start kafka.Offset) bool {
+	at := l.termAt(start) - 1
+	if at < 0 || l.Later[at].Start == start {
+		return false
+	}
+	for t := &l.Later[at]; t.Start < start; t.Start++ {
+		if !l.mayBeOfLeaderBefore(t.Start) {
+			return false
+		}
+	}
+	return true
+}
