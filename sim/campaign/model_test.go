@@ -1,0 +1,18 @@
+package campaign_test
+
+import (
+	"testing"
+
+	"odradek/sim"
+	"odradek/sim/campaign"
+)
+
+// The seeds in which the model has refused a right answer pass.
+func TestModelRegressions(t *testing.T) {
+	examined := func(seed uint64) sim.Config {
+		config := usual(seed)
+		config.Workload = campaign.Model
+		return config
+	}
+	runAll(t, regressions(t, "model.txt", examined), func(*campaign.Result) {})
+}
