@@ -146,7 +146,7 @@ func (j *Judge) end(x *Exchange) {
 	j.moments = append(j.moments, moment{kind: sent, x: x})
 }
 
-// Restarted takes in that the broker has begun anew by now, with some processes one after the other.
+// Restarted takes in that the broker has begun anew by now, once for each of some processes.
 func (j *Judge) Restarted(now kafka.Instant, processes int) error {
 	j.moments = append(j.moments, moment{kind: settled}, moment{kind: restarted, after: j.heard,
 		before: now, again: j.begun == j.heard, processes: processes})
