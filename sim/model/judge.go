@@ -52,6 +52,10 @@ type moment struct {
 	// of the process before: it may have come to nothing.
 	after, before kafka.Instant
 	again         bool
+	// processes is how many have begun between those times.
+	processes int
+	// least and most are what the broker's clock said at the two ends of a jump.
+	least, most kafka.Timestamp
 }
 
 type momentKind int
@@ -62,6 +66,7 @@ const (
 	lost
 	settled
 	restarted
+	jumped
 )
 
 // NewJudge begins with a broker that has nothing which begins with prefix.
@@ -141,11 +146,18 @@ func (j *Judge) end(x *Exchange) {
 	j.moments = append(j.moments, moment{kind: sent, x: x})
 }
 
-// Restarted takes in that the broker has begun anew by now.
-func (j *Judge) Restarted(now kafka.Instant) error {
-	j.moments = append(j.moments, moment{kind: settled},
-		moment{kind: restarted, after: j.heard, before: now, again: j.begun == j.heard})
+// Restarted takes in that the broker has begun anew by now, once for each of some processes.
+func (j *Judge) Restarted(now kafka.Instant, processes int) error {
+	j.moments = append(j.moments, moment{kind: settled}, moment{kind: restarted, after: j.heard,
+		before: now, again: j.begun == j.heard, processes: processes})
 	j.begun = j.heard
+	return j.judge()
+}
+
+// ClockJumped takes in that the broker's clock has jumped from one of two readings to the other.
+// No request may be under way.
+func (j *Judge) ClockJumped(least, most kafka.Timestamp) error {
+	j.moments = append(j.moments, moment{kind: jumped, least: least, most: most})
 	return j.judge()
 }
 
@@ -206,9 +218,37 @@ func (j *Judge) take(m moment) error {
 			j.states[i] = copyOf(k)
 			j.states[i].newLeaders(m.again)
 			j.states[i].restarted(m.after, m.before)
+			for range m.processes {
+				j.states[i].reloadTransactions()
+			}
 		}
+	case jumped:
+		j.states = afterJump(j.states, m.least, m.most)
 	}
 	return nil
+}
+
+// afterJump are the states after the broker's clock has said two times. What was old by the later
+// one may be gone, and a request without an answer may have been done at either.
+func afterJump(states []*Kafka, least, most kafka.Timestamp) (all []*Kafka) {
+	wider := map[*Exchange]*Exchange{} // states are alike only if they share their exchanges
+	for _, k := range states {
+		next := copyOf(k)
+		next.ages(most)
+		for i, x := range next.Late {
+			if x.Seen != nil || x.Silent {
+				continue
+			}
+			if wider[x] == nil {
+				one := *x
+				one.WallFrom, one.WallUntil = min(x.WallFrom, least), max(x.WallUntil, most)
+				wider[x] = &one
+			}
+			next.Late[i] = wider[x]
+		}
+		all = append(all, next)
+	}
+	return all
 }
 
 // explain goes on with the states in which a request has the answer that came.

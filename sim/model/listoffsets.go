@@ -99,6 +99,7 @@ func (l *lookup) do(t *Topic, asked *kmsg.ListOffsetsRequestTopicPartition) {
 			end = log.learnStable(kafka.Offset(l.seen.Offset))
 		}
 		l.found(log, end, kafka.NoTimestamp, len(log.Later))
+		log.bound(end, kafka.LeaderEpoch(l.answer.LeaderEpoch))
 	case kafka.EarliestTimestamp, kafka.EarliestLocalTimestamp:
 		start := log.toldStart(kafka.Offset(l.seen.Offset))
 		for _, b := range log.Batches {
@@ -164,6 +165,9 @@ func (l *lookup) first(log *Log, in []*Batch, match func(*Batch, *kmsg.Record) b
 					log.startIsAbove(at) || at < log.Start && log.startIsAbove(b.Last()) {
 					continue
 				}
+				// The answer is about another record, and tells nothing of this one.
+				l.answer.Offset, l.answer.Timestamp = int64(at), int64(b.timeOf(r))
+				return true
 			}
 			if b.TimeUnknown {
 				b = log.learnTime(b, l.seen.Timestamp)

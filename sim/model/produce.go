@@ -127,7 +127,7 @@ func (w *appending) do(records []byte) {
 		otherwise = !w.isAsSeen(again, code)
 	}
 	fits := func() bool { return !w.answered || w.isAsSeen(w.checkProducer(b)) }
-	if otherwise && w.k.forgetUntil(log, kafka.ProducerID(b.ProducerID), w.k.Now, fits) {
+	if otherwise && w.k.forgetUntil(log, kafka.ProducerID(b.ProducerID), w.k.Peak, fits) {
 		again, code = w.checkProducer(b)
 	}
 	if code != kafka.None {
@@ -154,6 +154,7 @@ func (w *appending) do(records []byte) {
 		log.Ending = slices.DeleteFunc(log.Ending,
 			func(e End) bool { return e.Again && !w.k.transaction(e.Transaction).prepared() })
 		log.HighWatermark = log.End // what is acknowledged can be read
+		log.Acknowledged = log.End
 		w.k.agesAtOnce(w.topic, log, w.x.WallUntil)
 	}
 }

@@ -33,7 +33,7 @@ func (k *Kafka) transactionDue(i int, x *Exchange) func(*Kafka) {
 	case t.State == Ongoing && t.isOver(x):
 		return func(k *Kafka) { k.fence(x, k.Transactions[i]) }
 	case t.State != Ongoing &&
-		int64(k.Now-t.UsedWall) >= k.Setting("transactional.id.expiration.ms"):
+		int64(k.Peak-t.UsedWall) >= k.Setting("transactional.id.expiration.ms"):
 		return func(k *Kafka) { k.Transactions = slices.Delete(k.Transactions, i, i+1) }
 	}
 	return nil
@@ -190,6 +190,31 @@ func (k *Kafka) withMarkersOwed(x *Exchange) *Kafka {
 	return other
 }
 
+// entriesPass are the states in which a request that was answered has only had one more partition
+// enter its transaction so far, if the time of that may be over before the request goes on.
+func (k *Kafka) entriesPass(x *Exchange) (all []*Kafka) {
+	ids, _ := idsIn(x.Request)
+	if len(ids) == 0 || !slices.Contains(k.Late, x) {
+		return nil
+	}
+	unanswered := *x
+	unanswered.Seen = nil
+	parts := []*Exchange{&unanswered}
+	if q, produces := x.Request.(*kmsg.ProduceRequest); produces {
+		parts = partsOfProduce(&unanswered, q)
+	}
+	for _, part := range parts {
+		entered := k.withOnlyEntered(part)
+		if entered == nil {
+			continue
+		}
+		if t := entered.transaction(ids[0]); t != nil && t.State == Ongoing && t.isOver(x) {
+			all = append(all, entered)
+		}
+	}
+	return all
+}
+
 // withOnlyEntered is the same state with the first half of a request without an answer done, and
 // the request still under way: what it is about to write is in its transaction. The broker may end
 // before it is written. It is nil for a request that has no such half.
@@ -217,9 +242,9 @@ func (k *Kafka) withOnlyEntered(x *Exchange) *Kafka {
 	return other
 }
 
-// reloadTransactions takes in that the broker has begun anew: which epoch came before a producer's
-// is not written down, and that the last transaction is complete may be lost. Then it is ended once
-// more.
+// reloadTransactions takes in that a process of the broker has begun: which epoch came before a
+// producer's is not written down, and that the last transaction is complete may be lost. Then it is
+// ended once more.
 func (k *Kafka) reloadTransactions() {
 	for _, t := range k.Transactions {
 		t.LastEpoch = int16(kafka.NoProducerEpoch)
@@ -231,8 +256,7 @@ func (k *Kafka) reloadTransactions() {
 		}
 		for _, p := range t.Partitions {
 			at := k.topic(p.Topic).partition(p.Partition)
-			if t.prepared() && at != nil && !slices.ContainsFunc(at.Log.Ending,
-				func(e End) bool { return e.Transaction == t.ID && e.Again }) {
+			if t.prepared() && at != nil {
 				at.Log.Ending = append(at.Log.Ending, End{Transaction: t.ID, Producer: t.Producer,
 					Epoch: t.Epoch, Commit: t.State == PrepareCommit, CoordinatorEpoch: -1, Again: true})
 			}
