@@ -99,8 +99,10 @@ func runNode(ctx context.Context, c *console, o *serveOptions, static *config.St
 	if err := takeLinkedStarts(node.LogDir); err != nil {
 		return errors.Join(fmt.Errorf("linked partitions: %w", err), directory.Close())
 	}
+	room := roomOf(directory)
 	err, stuck := r.run(ctx)
-	for !r.served.Load() && awaitRoom(ctx, directory, err, tell) {
+	for !r.served.Load() && awaitRoom(ctx, directory, room, err, tell) {
+		room = roomOf(directory)
 		err, stuck = r.run(ctx)
 	}
 	if !stuck { // else it would wait for what the disk never answers

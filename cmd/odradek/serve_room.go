@@ -16,11 +16,21 @@ const roomPoll = time.Second
 var errStartWaits = errors.New("the disk is full, and the node can't start without any room: it " +
 	"starts as soon as files are deleted or the file system grows; nothing is lost")
 
-// awaitRoom waits, after a start that ended with err for want of room, until there is more:
-// then it is worth another. False: err has another reason, or ctx has ended.
-func awaitRoom(ctx context.Context, d *diskio.Directory, err error, tell func(error)) bool {
-	before, known := d.Room()
-	if !known || !diskio.IsFull(err) {
+// roomOf is how many bytes a start may use, -1 if nobody knows.
+func roomOf(d *diskio.Directory) int64 {
+	room, known := d.Room()
+	if !known {
+		return -1
+	}
+	return room.Free + room.Aside
+}
+
+// awaitRoom waits, after a start that ended with err for want of room, until there is more than
+// before or after it: then it is worth another. False: err has another reason, or ctx has ended.
+func awaitRoom(ctx context.Context, d *diskio.Directory, before int64, err error,
+	tell func(error)) bool {
+	least := min(before, roomOf(d)) // room may have come back since the start failed
+	if least < 0 || !diskio.IsFull(err) {
 		return false
 	}
 	tell(fmt.Errorf("%w (%w)", errStartWaits, err))
@@ -30,7 +40,7 @@ func awaitRoom(ctx context.Context, d *diskio.Directory, err error, tell func(er
 			return false
 		case <-time.After(roomPoll):
 		}
-		if now, known := d.Room(); known && now.Free+now.Aside > before.Free+before.Aside {
+		if roomOf(d) > least {
 			return true
 		}
 	}

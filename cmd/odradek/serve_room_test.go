@@ -31,11 +31,15 @@ func TestAwaitRoom(t *testing.T) {
 		{fmt.Errorf("open: %w (%w)", env.ErrNoSpace, syscall.ENOSPC), true},
 	} {
 		told := ""
-		if awaitRoom(ctx, d, c.reason, func(err error) { told = err.Error() }) {
+		if awaitRoom(ctx, d, roomOf(d), c.reason, func(err error) { told = err.Error() }) {
 			t.Errorf("%v: there is more room, after no time", c.reason)
 		}
 		if waits := strings.Contains(told, "starts as soon as"); waits != c.waits {
 			t.Errorf("%v: waits %t, want %t (%s)", c.reason, waits, c.waits, told)
 		}
+	}
+	full := fmt.Errorf("open: %w (%w)", env.ErrNoSpace, syscall.ENOSPC)
+	if !awaitRoom(t.Context(), d, 0, full, func(error) {}) {
+		t.Error("room that came back right after the start had failed is not seen")
 	}
 }
