@@ -116,8 +116,8 @@ func (o *consume) run(command *cobra.Command) error {
 	if command.Flags().Changed("protocol") || command.Flags().Changed("group") {
 		return usagef("--protocol is a group's: name it with --group GROUP")
 	}
-	ctx := command.Context()
-	away := &outage{}
+	ctx, away := watchOutages(command.Context())
+	defer away.stop()
 	client, err := o.client(ctx, append(o.options(), kgo.WithHooks(away))...)
 	if err != nil {
 		return err
@@ -132,7 +132,7 @@ func (o *consume) run(command *cobra.Command) error {
 	}
 	r := &reading{consume: o, client: client, ranges: ranges, sink: sink, outage: away,
 		follow: o.follow || o.console.outTerminal && !o.untilEnd}
-	err = r.run(ctx)
+	err = away.orRefusal(r.run(ctx))
 	interrupted := errors.Is(err, errInterrupted)
 	if o.console.errTerminal || interrupted {
 		fmt.Fprintln(o.console.err, r.summary(err))

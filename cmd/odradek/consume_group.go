@@ -59,7 +59,8 @@ func (o *consume) runInGroup(command *cobra.Command, from start, sink *sink) err
 		}
 		return err
 	}
-	away := &outage{}
+	ctx, away := watchOutages(ctx)
+	defer away.stop()
 	member := &membership{topic: o.topic, mine: map[int32]*partRange{},
 		begin: func(ctx context.Context, committed map[int32]kgo.Offset) ([]*partRange, error) {
 			return o.begin(ctx, admin, from, committed)
@@ -79,7 +80,7 @@ func (o *consume) runInGroup(command *cobra.Command, from start, sink *sink) err
 	r.pause = func(partition int32) {
 		client.PauseFetchPartitions(map[string][]int32{o.topic: {partition}})
 	}
-	err = r.run(ctx)
+	err = away.orRefusal(r.run(ctx))
 	interrupted := errors.Is(err, errInterrupted)
 	if leaving := r.leave(); leaving != nil && interrupted {
 		return leaving

@@ -1,11 +1,14 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net"
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -18,6 +21,27 @@ type outage struct {
 	cause  error
 	// told is set while the person at the terminal believes that it is away.
 	told bool
+	// refusal is set when a broker has refused the login, which no other try would change. Then
+	// stop ends the command.
+	refusal error
+	stop    context.CancelFunc
+}
+
+// watchOutages returns a context for a command's work, which ends when its login is refused.
+func watchOutages(ctx context.Context) (context.Context, *outage) {
+	o := &outage{}
+	ctx, o.stop = context.WithCancel(ctx)
+	return ctx, o
+}
+
+// orRefusal is why the command has ended: the refusal of its login, or else err.
+func (o *outage) orRefusal(err error) error {
+	o.mutex.Lock()
+	defer o.mutex.Unlock()
+	if err != nil && o.refusal != nil {
+		return o.refusal
+	}
+	return err
 }
 
 var _ kgo.HookBrokerConnect = (*outage)(nil)
@@ -33,7 +57,10 @@ func (o *outage) OnBrokerConnect(
 	address := net.JoinHostPort(b.Host, fmt.Sprint(b.Port))
 	o.mutex.Lock()
 	defer o.mutex.Unlock()
-	if err != nil {
+	if errors.Is(err, kerr.SaslAuthenticationFailed) {
+		o.refusal = fail("log in at "+address, err)
+		o.stop()
+	} else if err != nil {
 		o.broker, o.cause = address, err
 	} else if address == o.broker {
 		o.cause = nil

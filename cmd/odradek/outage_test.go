@@ -72,6 +72,38 @@ func TestConsumeTellsThatTheBrokerIsGone(t *testing.T) {
 	}
 }
 
+// A client would try for ever to log in again.
+func TestConsumeEndsWhenItsUserIsRemoved(t *testing.T) {
+	b := startTestBroker(t, bothListeners)
+	defer b.stop(t)
+	for _, words := range [][]string{{"produce", "orders"},
+		{"users", "add", "ann", "--password-stdin"}} {
+		if _, said, status := runCommandAt(b.address, false, "pw\n", words...); status != exitDone {
+			t.Fatal(said)
+		}
+	}
+	said := newWatchedBuffer()
+	c := &console{in: strings.NewReader(""), out: said, err: said, now: time.Now,
+		getenv: func(name string) string { return map[string]string{"ODRADEK_PASSWORD": "pw"}[name] }}
+	secured := b.awaitSaying(t, `listens on SASL_PLAINTEXT://(\S+)`)
+	status := make(chan int, 1)
+	go func() { // ends with the refusal, or with the test
+		status <- run(t.Context(), []string{"consume", "orders", "--follow", "--user", "ann", "-b",
+			secured}, c)
+	}()
+	for !strings.Contains(said.String(), "pw\n") {
+		select {
+		case <-said.changed:
+		case s := <-status:
+			t.Fatalf("consume ended with status %d: %s", s, said.String())
+		}
+	}
+	b.later(t, "users", "remove", "ann")
+	if s := <-status; s == exitDone || !strings.Contains(said.String(), "log in at "+secured) {
+		t.Errorf("consume ended with status %d: %s", s, said.String())
+	}
+}
+
 func TestAHintIsGivenOnce(t *testing.T) {
 	gone := fail("partition 0", kerr.OffsetOutOfRange)
 	got := explain(errors.Join(gone, gone, fail("partition 1", kerr.MessageTooLarge), gone))

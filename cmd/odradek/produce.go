@@ -118,8 +118,8 @@ func (o *produce) run(command *cobra.Command) error {
 		return err
 	}
 	defer in.Close()
-	ctx := command.Context()
-	away := &outage{}
+	ctx, away := watchOutages(command.Context())
+	defer away.stop()
 	client, err := o.client(ctx, append(options, kgo.WithHooks(away))...)
 	if err != nil {
 		return err
@@ -142,7 +142,7 @@ func (o *produce) run(command *cobra.Command) error {
 	if o.quiet || o.console.inTerminal && o.file == "" {
 		w.progress.out = nil
 	}
-	err = w.run(ctx, newLineReader(in, cutter.delimiter))
+	err = away.orRefusal(w.run(ctx, newLineReader(in, cutter.delimiter)))
 	if t != nil {
 		err = t.end(o.console, err)
 	}
