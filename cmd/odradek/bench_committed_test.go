@@ -31,3 +31,10 @@ func TestBenchCommitted(t *testing.T) {
 		t.Errorf("left behind: %s", out)
 	}
 }
+
+func TestASizeThatIsNoneIsToldAsSuch(t *testing.T) {
+	_, said, status := runCommandAt("", false, "", "bench", "committed", "--bytes", "2MB")
+	if status == exitDone || !strings.Contains(said, `"2MB" is not a size`) {
+		t.Errorf("status %d, %s", status, said)
+	}
+}

@@ -21,8 +21,10 @@ const greedyClientID = "odradek-bench-greedy"
 type quotaBench struct {
 	// greedy is the client under the quota, and has the flags that both benches know.
 	greedy       recordsBench
-	limit        byteSize
 	rate, rounds int
+	// limit is its quota in bytes a second, as limitText says it.
+	limit     float64
+	limitText string
 	// beside are the leaders of the other client's partitions.
 	beside []string
 }
@@ -40,7 +42,7 @@ type quotaPhase struct {
 }
 
 func benchQuotaCommand(c *console) *cobra.Command {
-	b := &quotaBench{limit: 10_000_000,
+	b := &quotaBench{
 		greedy: recordsBench{console: c, batch: 16 << 10, record: 1024, inFlight: 5}}
 	command := &cobra.Command{
 		Use:   "quota [flags]",
@@ -55,12 +57,12 @@ of the rounds. The topics and the quota of the client id ` + greedyClientID + ` 
 end. A quota holds for each broker by itself.`,
 		Example: example(
 			"odradek bench quota",
-			"odradek bench quota --limit 50MB --batch 1MiB --json",
+			"odradek bench quota --limit 50MB/s --batch 1MiB --json",
 		),
 		Args: wants(0, 0, ""),
 	}
 	flags := command.Flags()
-	flags.Var(&b.limit, "limit", "the greedy client may write and read this `SIZE` a second")
+	flags.StringVar(&b.limitText, "limit", "10MB/s", "the greedy client's `RATE`, both ways")
 	flags.Var(&b.greedy.batch, "batch", "it writes batches of up to this `SIZE`")
 	flags.IntVar(&b.greedy.connections, "connections", 4, "it has `N` connections")
 	flags.IntVar(&b.rate, "rate", 1000, "the other client writes `N` records a second")
@@ -72,9 +74,14 @@ end. A quota holds for each broker by itself.`,
 	return command
 }
 
-func (b *quotaBench) check() error {
+func (b *quotaBench) check() (err error) {
+	limit := quotaFlags[0] // a rate of bytes
+	limit.name = "limit"
+	b.limit, err = limit.parse(b.limitText)
 	switch g := &b.greedy; {
-	case b.limit < 1 || b.rate < 1 || b.rounds < 1 || g.connections < 1 || g.time <= 0:
+	case err != nil:
+		return err
+	case b.rate < 1 || b.rounds < 1 || g.connections < 1 || g.time <= 0:
 		return usagef("all numbers of `odradek bench quota` are more than nothing")
 	case g.batch > benchBatchBytesMax:
 		return usagef("--batch is at most %d", benchBatchBytesMax)
@@ -106,15 +113,15 @@ func (b *quotaBench) run(ctx context.Context) (*table, error) {
 func (b *quotaBench) alterQuota(ctx context.Context, admin *kadm.Client, remove bool) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), b.greedy.connection.timeout)
 	defer cancel()
-	name, done := greedyClientID, fmt.Sprintf("held to %d bytes a second", int64(b.limit))
+	name, done := greedyClientID, "held to "+b.limitText
 	if remove {
 		done = "quota removed"
 	}
 	return alterQuotas(ctx, b.greedy.console, admin,
 		kadm.ClientQuotaEntity{{Type: "client-id", Name: &name}},
 		[]kadm.AlterClientQuotaOp{
-			{Key: "producer_byte_rate", Value: float64(b.limit), Remove: remove},
-			{Key: "consumer_byte_rate", Value: float64(b.limit), Remove: remove}}, done)
+			{Key: "producer_byte_rate", Value: b.limit, Remove: remove},
+			{Key: "consumer_byte_rate", Value: b.limit, Remove: remove}}, done)
 }
 
 func (b *quotaBench) measure(ctx context.Context) (*table, error) {

@@ -11,7 +11,7 @@ func TestBenchQuota(t *testing.T) {
 	b := startTestBroker(t)
 	defer b.stop(t)
 	out, errs, status := runCommandAt(b.address, false, "", "bench", "quota", "--rounds", "1",
-		"--time", "500ms", "--rate", "200", "--limit", "2MB", "--connections", "1", "--json")
+		"--time", "500ms", "--rate", "200", "--limit", "2MB/s", "--connections", "1", "--json")
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	if status != exitDone || len(lines) != 3 {
 		t.Fatalf("status %d, %s%s", status, out, errs)

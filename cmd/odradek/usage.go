@@ -62,6 +62,8 @@ func kindOf(flagType string) string {
 		return "a duration: write 500ms, 10s, 2m"
 	case "bool":
 		return "true or false"
+	case "size":
+		return "a size: write bytes, or 64KiB, 10GiB"
 	case "int32Slice":
 		return "a list of whole numbers: write 0,3"
 	}
