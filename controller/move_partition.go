@@ -48,18 +48,19 @@ func settledReplicas(p *image.Partition) []kafka.BrokerID {
 }
 
 // lastHolders are the replicas that have all committed records, if none of those that stay has: an
-// earlier reassignment has added them, and the others have fallen behind. They are removed only when
-// somebody else is in sync.
+// earlier reassignment has added them, and the others have fallen behind. They are removed only
+// when somebody else is in sync.
 func lastHolders(p *image.Partition, stay []kafka.BrokerID) []kafka.BrokerID {
 	holders := p.ISR
 	if len(holders) == 0 { // Apache Kafka leaves it so
 		holders = slices.Concat(p.ELR, p.LastKnownELR)
 	}
-	if slices.ContainsFunc(stay, func(id kafka.BrokerID) bool { return slices.Contains(holders, id) }) {
+	holds := func(id kafka.BrokerID) bool { return slices.Contains(holders, id) }
+	if slices.ContainsFunc(stay, holds) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(p.Replicas),
-		func(id kafka.BrokerID) bool { return !slices.Contains(holders, id) })
+		func(id kafka.BrokerID) bool { return !holds(id) })
 }
 
 // directoriesOf are the log directories of replicas: where they are, or the broker's first one.

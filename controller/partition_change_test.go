@@ -158,8 +158,8 @@ func TestPartitionMoves(t *testing.T) {
 	}
 }
 
-// A partition is on its way to 4 and 5, and only 4 has its records when it is sent elsewhere. It goes
-// there, and 4 stays until then.
+// A partition is on its way to 4 and 5, and only 4 has its records when it is sent elsewhere. It
+// goes there, and 4 stays until then.
 func TestMoveAwayFromTheOnlyReplicaInSync(t *testing.T) {
 	c := newThreeBrokers(t)
 	c.apply(&record.RegisterBrokerRecord{BrokerID: 5, BrokerEpoch: 5, LogDirs: []record.UUID{{1}}})

@@ -108,10 +108,11 @@ func (s Search) judge(all []*view, checks []Check) (Verdict, Searched) {
 // Order looks for an order of operations that a model allows. It tries twice: a process that was
 // suspended has used up its patience without searching.
 func (s Search) Order(model porcupine.Model, all []porcupine.Operation) porcupine.CheckResult {
-	if result := porcupine.CheckOperationsTimeout(model, all, s.Patience); result != porcupine.Unknown {
-		return result
+	result := porcupine.CheckOperationsTimeout(model, all, s.Patience)
+	if result == porcupine.Unknown {
+		result = porcupine.CheckOperationsTimeout(model, all, s.Patience)
 	}
-	return porcupine.CheckOperationsTimeout(model, all, s.Patience)
+	return result
 }
 
 // choose marks the windows to search.

@@ -21,7 +21,8 @@ func (s *shape) drawCoordinatorTopics() {
 	if s.takeover != 0 || draw.OneIn(defaultCoordinatorsOneIn) {
 		return
 	}
-	for _, name := range []string{config.OffsetsTopicNumPartitions, config.TransactionTopicPartitions} {
+	names := []string{config.OffsetsTopicNumPartitions, config.TransactionTopicPartitions}
+	for _, name := range names {
 		if !slices.ContainsFunc(s.settings, func(e config.Entry) bool { return e.Name == name }) {
 			s.settings = append(s.settings, config.Entry{Name: name, Value: fmt.Sprint(1 + draw.Below(4))})
 		}

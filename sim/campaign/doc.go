@@ -1,7 +1,7 @@
 // Package campaign runs the broker in simulated worlds and judges what its
 // clients saw.
 //
-// One run is a world with a cluster of brokers (of one, for now), a swarm of clients
+// One run is a world with a cluster of brokers, a swarm of clients
 // that are tasks and know its addresses, and the faults that the seed allows. The
 // clients write down every call and answer; when the world has healed, the brokers are
 // restarted and every partition is read once more. jepsen/check then holds the history
@@ -16,7 +16,8 @@
 // told, as an error, and what is given out is true. See shape.go.
 //
 // One run in three has consumer groups, whose members join, consume, commit, and do what
-// goes wrong with real ones; jepsen/check/groups judges them. See groups_shape.go.
+// goes wrong with real ones; jepsen/check/groups judges them. See groups_shape.go. A workload
+// narrows what runs are made of: see workload.go.
 //
 // What it must never do: read a clock, keep state between runs, or let anything
 // but the seed and the list of decisions choose what a run does. Many runs at the

@@ -72,7 +72,8 @@ func newJoiner(a *actor) role { return &joiner{actor: a} }
 // with.
 func (s *shape) drawJoiner() {
 	draw := chance.New(s.seed, "joiner")
-	if !s.mixed() || s.groups != nil || s.examiners > 0 || s.takeover != 0 || !draw.OneIn(joinerOneIn) {
+	if !s.mixed() || s.groups != nil || s.examiners > 0 || s.takeover != 0 ||
+		!draw.OneIn(joinerOneIn) {
 		return
 	}
 	s.joiners = 1

@@ -58,7 +58,8 @@ func (s *shape) drawTraits() {
 		keepsTopics:     !several && has("keeps topics", 16),
 		changesDefaults: !several && !s.forgets() && s.examiners == 0 && has("defaults", 8)}
 	// The model knows no security, and what Kafka has left has users of its own.
-	s.traits.secured = s.mixed() && s.examiners == 0 && s.takeover == 0 && !s.bitRot && has("secured", 6)
+	s.traits.secured = s.mixed() && s.examiners == 0 && s.takeover == 0 && !s.bitRot &&
+		has("secured", 6)
 	s.traits.nodesLogIn = s.traits.secured && several && has("nodes log in", 2)
 	if s.traits.keepsTopics {
 		s.settings = append(s.settings, config.Entry{Name: config.DeleteTopicEnable, Value: "false"})

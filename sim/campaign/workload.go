@@ -10,7 +10,7 @@ const (
 	// Transactions gives every run several clients with transactions, and few others. It leaves out
 	// what makes the loss of acknowledged records legal: nobody can judge a transaction then.
 	Transactions = "transactions"
-	// Model gives every run of one node an examiner that has transactions, beside those clients.
+	// Model gives every run of one node an examiner that has transactions, beside such clients.
 	Model = "model"
 )
 
