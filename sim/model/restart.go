@@ -19,13 +19,13 @@ type Restart struct {
 
 // newLeaders gives every partition a new leader epoch, when the broker has begun anew. If that was
 // again, since nobody has heard of the process in between, that one may have led nothing:
-// partitions that it was to lead have one new epoch or more as it is.
+// partitions that it was to lead have one new epoch or more as it is, unless it has written there.
 func (k *Kafka) newLeaders(again bool) {
 	for _, t := range k.Topics {
 		for _, p := range t.Partitions {
 			p.Log.recallEnds()
 			last := p.Log.terms()[len(p.Log.Later)]
-			if !again || last.Most < math.MaxInt32 {
+			if !again || last.Most < math.MaxInt32 || last.Start < p.Log.End {
 				p.Log.newLeader()
 			}
 		}
