@@ -76,7 +76,7 @@ func (l coordinatorLog) Append(b batch.Batch) (code kafka.ErrorCode, congested b
 		return kafka.ErrNotCoordinator, false
 	}
 	if b.IsTransactional() && !l.admits(b) {
-		return kafka.ErrInvalidTxnState, false // an end marker has come
+		return l.endedCode(b.ProducerID(), b.ProducerEpoch()), false
 	}
 	_, code, err := l.partition.Append(b)
 	switch {

@@ -24,7 +24,7 @@ import (
 func (s *Shard) forgetDamaged(t *task.Task, topic *image.Topic) {
 	for i, p := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		if !s.hasReplica(id, p) || !s.isDispensable(p) {
+		if !s.hasReplica(id, p) || !s.isDispensable(p) || s.hosts[id].mayBeJoining(p) {
 			continue
 		}
 		damage := s.damageOf(id)
@@ -47,6 +47,13 @@ func (s *Shard) isDispensable(p *image.Partition) bool {
 	self := s.node.NodeID
 	return s.node.Cluster != nil && p.Leader != kafka.NoBroker && p.Leader != self &&
 		!slices.Contains(p.ISR, self) && !slices.Contains(p.ELR, self)
+}
+
+// mayBeJoining reports whether the leader may have asked for this replica to be in sync, by what it
+// has fetched. That is not in the metadata until the controller has decided, and can't be decided
+// any more in a later leader epoch. A log that has failed does not fetch. h may be nil.
+func (h *partition) mayBeJoining(p *image.Partition) bool {
+	return h != nil && h.Epoch() == p.LeaderEpoch && h.Log.Failed() == nil
 }
 
 // damageOf is what is wrong with a partition's log, or was when the node started; nil for nothing.

@@ -44,11 +44,21 @@ func (h *partition) mayWrite(e *produceEntry, b batch.Batch, version int16) kafk
 	case !h.admits(b) && e.enteredIn != h.termsOver:
 		return kafka.ErrNotLeaderOrFollower // the producer sends it again, and enters anew
 	case !h.admits(b):
-		return kafka.ErrInvalidTxnState // an end marker has come
+		return h.endedCode(id, b.ProducerEpoch())
 	case version >= 12 && !h.Log.KnowsProducer(id) && b.BaseSequence() != 0:
 		return kafka.ErrOutOfOrderSequenceNumber
 	}
 	return kafka.None
+}
+
+// endedCode refuses a batch that an end marker has overtaken. If that has raised the producer's
+// epoch, as an abort for want of time does, the producer can abort and go on; INVALID_TXN_STATE
+// would end it. Source: Kafka, UnifiedLog.analyzeAndValidateProducerState.
+func (h *partition) endedCode(id kafka.ProducerID, epoch kafka.ProducerEpoch) kafka.ErrorCode {
+	if h.Log.HasLaterEpoch(id, epoch) {
+		return kafka.ErrInvalidProducerEpoch
+	}
+	return kafka.ErrInvalidTxnState
 }
 
 // entered is called when a transactional batch is in the log, which says the rest.
@@ -90,7 +100,7 @@ func (s *Shard) enter(t *task.Task, host *partition, id string, producer coordin
 	case host.termsOver != term:
 		return kafka.ErrNotLeaderOrFollower
 	case host.entrances[producer.ID] != e:
-		return kafka.ErrInvalidTxnState
+		return host.endedCode(producer.ID, producer.Epoch)
 	}
 	if e.allowed = code == kafka.None; !e.allowed {
 		delete(host.entrances, producer.ID)

@@ -104,6 +104,12 @@ func (l *Log) InTransaction(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool
 	return p != nil && p.transactionStart >= 0 && p.epoch == epoch
 }
 
+// HasLaterEpoch reports whether a producer is known by a later epoch than one.
+func (l *Log) HasLaterEpoch(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool {
+	p := l.producers.byID[id]
+	return p != nil && p.epoch > epoch
+}
+
 // KnowsProducer reports whether anything is remembered of a producer.
 func (l *Log) KnowsProducer(id kafka.ProducerID) bool { return l.producers.byID[id] != nil }
 

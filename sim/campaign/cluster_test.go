@@ -21,6 +21,11 @@ func cluster(seed uint64) sim.Config {
 // Three nodes that copy from each other keep what they have acknowledged, whichever of them end.
 func TestClusters(t *testing.T) {
 	runs := regressions(t, "clusters.txt", cluster)
+	runs = append(runs, regressions(t, "five.txt", func(seed uint64) sim.Config {
+		c := usual(seed)
+		c.Nodes = 5
+		return c
+	})...)
 	for seed := range uint64(clusterSeeds) {
 		runs = append(runs, seedRun{cluster(seed + 1), "short"})
 	}

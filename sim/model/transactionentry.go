@@ -31,7 +31,7 @@ func (w *appending) enter(b *Batch) verdict {
 	}
 	place := TopicPartition{w.topic.Name, int32(w.at.Number)}
 	if w.answered && w.seen.ErrorMessage == nil && w.k.isOvertaken(w.x, *w.transaction, place,
-		w.version >= 12, kafka.ErrorCode(w.seen.ErrorCode)) {
+		b.ProducerEpoch, w.version >= 12, kafka.ErrorCode(w.seen.ErrorCode)) {
 		return verdict{code: kafka.ErrInvalidTxnState, outright: true}
 	}
 	seen := kafka.ErrorCode(w.seen.ErrorCode)
@@ -79,15 +79,13 @@ func (t *Transaction) endsMeanwhile(x *Exchange, b *Batch) bool {
 
 // isOvertaken reports whether an answer says that the end marker of the last transaction has come
 // while the coordinator was asked. Who adds the partition may have it in the next transaction by
-// then.
-func (k *Kafka) isOvertaken(x *Exchange, id string, place TopicPartition, add bool,
+// then. A marker of a later epoch is told as INVALID_PRODUCER_EPOCH instead.
+func (k *Kafka) isOvertaken(x *Exchange, id string, place TopicPartition, epoch int16, add bool,
 	seen kafka.ErrorCode) bool {
 	t := k.transaction(id)
 	switch {
-	case seen != kafka.ErrInvalidTxnState || t == nil:
+	case seen != kafka.ErrInvalidTxnState || t == nil || t.Epoch != epoch:
 		return false
-	case t.State == Ongoing && t.isOver(x) && t.has(place):
-		return true // it is aborted
 	case t.prepared() && t.has(place):
 		k.completeMeanwhile(t)
 		return true

@@ -107,7 +107,8 @@ func (k *Kafka) enterOffsets(x *Exchange, q *kmsg.TxnOffsetCommitRequest, answer
 		}
 		k.told(t, place)
 	}
-	if answered && k.isOvertaken(x, q.TransactionalID, place, q.Version >= 5, seen) {
+	if answered &&
+		k.isOvertaken(x, q.TransactionalID, place, q.ProducerEpoch, q.Version >= 5, seen) {
 		return kafka.ErrInvalidTxnState
 	}
 	code := k.enter(x, entering{id: q.TransactionalID, producer: q.ProducerID, epoch: q.ProducerEpoch,
