@@ -214,6 +214,9 @@ func (r *simRun) nodesOf(seed uint64) int {
 	if r.nodes > 0 {
 		return r.nodes
 	}
+	if r.workload == campaign.Replication {
+		return max(3, campaign.NodesOf(seed))
+	}
 	return campaign.NodesOf(seed)
 }
 

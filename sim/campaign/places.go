@@ -40,6 +40,7 @@ var fileKinds = []fileKind{
 	{"deleted partition directory", globOf("*-delete"), verbs(disk.Rename, disk.Remove)},
 	{"stray partition directory", globOf("*-stray"), verbs(disk.Rename)},
 	{"metadata snapshot", globOf("__cluster_metadata-0/*.checkpoint*"), replacedOr(disk.Remove)},
+	{quorumState, globOf("__cluster_metadata-0/quorum-state*"), replaced},
 	{"compacted segment", globOf("*/*.log.*.cleaned"),
 		verbs(disk.Create, disk.Write, disk.Sync, disk.Remove)},
 	{"compacted index", globOf("*/*.cleaned"), verbs(disk.Create, disk.Write, disk.Sync, disk.Remove)},
@@ -56,8 +57,9 @@ var fileKinds = []fileKind{
 	{"partition directory", globOf("*-*"), verbs(disk.MakeDir, disk.SyncDir, disk.Remove)},
 }
 
-// The kinds of files that only runs with transactions have: see places.
+// The kinds of files that only some runs have: see places.
 const (
+	quorumState      = "quorum state"
 	transactionIndex = "transaction index"
 	deletedByKafka   = "file that Kafka has deleted"
 )
@@ -90,15 +92,20 @@ func Places() []disk.Place {
 	return all
 }
 
-// filesOfTransactions are the kinds of files in which transactions leave something.
-var filesOfTransactions = []string{transactionIndex, "producer snapshot", "segment",
-	"compacted segment", "journal"}
+// filesOf are the kinds of files that the narrow workloads are about.
+var filesOf = map[string][]string{
+	Transactions: {transactionIndex, "producer snapshot", "segment", "compacted segment", "journal"},
+	Replication:  {quorumState, "epoch checkpoint", "metadata snapshot"},
+}
 
 // places are those that the brokers of a run can come to, and that its workload is about.
 func (s *shape) places() []disk.Place {
 	return slices.DeleteFunc(Places(), func(p disk.Place) bool {
-		if s.workload == Transactions {
-			return !slices.Contains(filesOfTransactions, p.File)
+		if files := filesOf[s.workload]; files != nil {
+			return !slices.Contains(files, p.File)
+		}
+		if p.File == quorumState {
+			return s.nodes == 1
 		}
 		return s.takeover == 0 && !s.followed &&
 			(p.File == transactionIndex && s.transactors == 0 || p.File == deletedByKafka)

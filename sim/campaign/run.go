@@ -202,8 +202,9 @@ func (r *Run) live() *Result {
 	}
 	r.healthySince = check.Event(r.record.stamp())
 	r.awaitReplicas()
+	r.cutVotes()
 	r.loseDisk()
-	if r.shape.mixed() {
+	if r.shape.mixed() || r.shape.workload == Replication {
 		r.electUncleanly()
 		r.fillDisk()
 	}

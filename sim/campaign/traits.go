@@ -49,7 +49,7 @@ func (s *shape) drawTraits() {
 	// An examiner does not know whether a request made a topic whose answer was lost.
 	s.traits = traits{makesByUse: has("topics by use", 4) && s.examiners == 0,
 		forgetsBrokers:  several && has("forgets", 4),
-		cancelsMoves:    several && has("cancels", 4),
+		cancelsMoves:    several && (has("cancels", 4) || s.workload == Replication),
 		balances:        several && has("balances", 4),
 		movesController: s.joins && has("moves", 2),
 		hasRacks:        several && !s.anySettings && has("racks", 4),

@@ -12,10 +12,13 @@ const (
 	Transactions = "transactions"
 	// Model gives every run of one node an examiner that has transactions, beside such clients.
 	Model = "model"
+	// Replication is for clusters: a producer, a consumer, and an admin who moves partitions and
+	// calls that off.
+	Replication = "replication"
 )
 
 // Workloads are the names of all workloads.
-func Workloads() []string { return []string{Mixed, Transactions, Model} }
+func Workloads() []string { return []string{Mixed, Transactions, Model, Replication} }
 
 // mixed reports whether the run draws from all that there is.
 func (s *shape) mixed() bool { return s.workload == "" || s.workload == Mixed }
