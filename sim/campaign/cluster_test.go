@@ -26,6 +26,11 @@ func TestClusters(t *testing.T) {
 		c.Nodes = 5
 		return c
 	})...)
+	runs = append(runs, regressions(t, "replication.txt", func(seed uint64) sim.Config {
+		c := cluster(seed)
+		c.Workload = campaign.Replication
+		return c
+	})...)
 	for seed := range uint64(clusterSeeds) {
 		runs = append(runs, seedRun{cluster(seed + 1), "short"})
 	}

@@ -20,7 +20,8 @@ func (r *Run) loseDisk() {
 		return
 	}
 	n := r.cluster.nodes[draw.Below(uint64(r.shape.nodes))]
-	wholly := draw.OneIn(2) && !n.beginsCluster() && n.othersDecide() && !n.hasOnlyCopy()
+	wholly := draw.OneIn(2) && !n.beginsCluster() && n.othersDecide() && !n.hasOnlyCopy() &&
+		!n.holdsUpMajority()
 	n.Kill()
 	what := ""
 	if wholly {
@@ -62,6 +63,17 @@ func (n *node) othersDecide() bool {
 		}
 	}
 	return others > len(voters)/2
+}
+
+// holdsUpMajority reports whether the node has metadata that another one lacks, where the settings
+// name the voters. Nobody can tell its new disk from the old one then, and it would vote for that
+// other one (KIP-853).
+func (n *node) holdsUpMajority() bool {
+	own := n.Quorum()
+	return !own.Dynamic() && n.run.cluster.any(func(other *node) bool {
+		q := other.Quorum()
+		return other != n && (q == nil || q.Log.FlushedEndOffset() < own.Log.LogEndOffset())
+	})
 }
 
 // lostVoter finds a voter whose disk is gone: the node that has its id now is another one, and has
