@@ -200,6 +200,7 @@ func (r *Run) live() *Result {
 	if !r.shape.forgets() {
 		w.RunFor(recoveryMax)
 	}
+	r.awaitSlowDisks()
 	r.healthySince = check.Event(r.record.stamp())
 	r.awaitReplicas()
 	r.cutVotes()
@@ -282,6 +283,16 @@ func (r *Run) heal() {
 	r.world.Calm()
 	r.cluster.heal()
 	r.calm = true
+}
+
+// awaitSlowDisks lets operations end that were made slow before the faults ended, and what waited
+// for them.
+func (r *Run) awaitSlowDisks() {
+	for _, n := range r.cluster.nodes {
+		if until := n.Disk().SlowUntil().Plus(calmLasts); until > r.world.Now() {
+			r.world.RunUntil(until)
+		}
+	}
 }
 
 // conclude judges what the clients saw.

@@ -56,6 +56,8 @@ type Disk struct {
 	squeezed int64
 	// lacked is when what is kept aside was last found missing as hidden room came back.
 	lacked kafka.Instant
+	// slowUntil is what SlowUntil returns.
+	slowUntil kafka.Instant
 
 	mounts       []*Mount
 	operations   []*operation

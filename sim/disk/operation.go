@@ -56,9 +56,13 @@ func (d *Disk) takes(base time.Duration, pages int) time.Duration {
 	if v, slow := d.plan.Draw(fault.DiskSlowOperation, d.node); slow {
 		t *= time.Duration(10 + v%90)
 		d.plan.Fired(fault.DiskSlowOperation)
+		d.slowUntil = max(d.slowUntil, d.after(t))
 	}
 	return t + max(0, d.stallUntil.Since(d.scheduler.Now()))
 }
+
+// SlowUntil is when the last operation ends that a fault has made slow: healing does not hasten it.
+func (d *Disk) SlowUntil() kafka.Instant { return d.slowUntil }
 
 func (d *Disk) after(takes time.Duration) kafka.Instant { return d.scheduler.Now().Plus(takes) }
 

@@ -16,7 +16,7 @@ import (
 //	abort     INVALID_TXN_STATE   done     INVALID_TXN_STATE   done
 //
 // Since version 5 each end raises the epoch, and the answer has it. Who asks again has the epoch
-// before (KIP-890):
+// before (KIP-890). Apache Kafka believes that also of an end that has kept the epoch:
 //
 //	          Empty               Ongoing  CompleteCommit      CompleteAbort
 //	commit    INVALID_TXN_STATE   done     INVALID_TXN_STATE   INVALID_TXN_STATE
@@ -72,7 +72,8 @@ func (k *Kafka) endRaising(x *Exchange, t *Transaction, q *kmsg.EndTxnRequest, a
 	if k.awaits(t, answered, seen) {
 		return kafka.ErrConcurrentTransactions
 	}
-	complete := t.State == CompleteCommit || t.State == CompleteAbort
+	complete := (t.State == CompleteCommit || t.State == CompleteAbort) &&
+		(t.Raised || k.Broker.Apache)
 	switch again := complete && q.ProducerID == t.Producer && q.ProducerEpoch == t.Epoch-1; {
 	case again && t.State == ended(q.Commit):
 		return kafka.None

@@ -28,8 +28,10 @@ type Transaction struct {
 	// Epoch is the producer's. LastEpoch is the one before if the producer itself asked for this
 	// one, and else -1.
 	Epoch, LastEpoch int16
-	State            TransactionState
-	TimeoutMillis    int32
+	// Raised is set if the last end has raised the epoch.
+	Raised        bool
+	State         TransactionState
+	TimeoutMillis int32
 	// Partitions are those that get an end marker, in order. Those of __consumer_offsets are among
 	// them.
 	Partitions []TopicPartition
@@ -123,7 +125,7 @@ func (k *Kafka) decide(x *Exchange, t *Transaction, commit, raised bool) {
 	if commit {
 		t.State = PrepareCommit
 	}
-	if raised {
+	if t.Raised = raised; raised {
 		t.LastEpoch = t.Epoch
 		t.Epoch++
 	}

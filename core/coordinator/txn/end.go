@@ -82,7 +82,9 @@ func (c *Coordinator) endKeeping(v *record.Value, q *kmsg.EndTxnRequest) (*recor
 func (c *Coordinator) endRaising(v *record.Value, q *kmsg.EndTxnRequest) (*record.Value,
 	kafka.ErrorCode) {
 	id, epoch := kafka.ProducerID(q.ProducerID), kafka.ProducerEpoch(q.ProducerEpoch)
-	ended := v.State == record.CompleteCommit || v.State == record.CompleteAbort
+	// An end that kept the epoch was an old client's: who has the epoch before is its zombie.
+	ended := (v.State == record.CompleteCommit || v.State == record.CompleteAbort) &&
+		v.Version >= epochBumpVersion
 	// The producer has not heard that its last transaction was ended.
 	again := ended && (id == v.ProducerID && epoch == v.Epoch-1 && v.Epoch <= lastClientEpoch ||
 		id == v.PreviousProducerID && epoch == lastClientEpoch && v.Epoch == 0 && id != v.ProducerID)
