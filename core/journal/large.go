@@ -14,7 +14,7 @@ import (
 // long enough. As no older file can be given up before the States in it are written once more, and
 // a full disk would have no room for that, such files are kept free: one for each log whose next
 // State may want one, and one more, for States that need not be written: see ReadyForSwap. If the
-// disk is full before they are made, a State waits for room.
+// disk is full before they are made, a checkpoint waits for room: see PrepareState.
 
 // largeInUse is the size of the largest file that is in use, or 0 if all are usual ones.
 func (j *Journal) largeInUse() (size int64) {
@@ -74,6 +74,24 @@ func (j *Journal) AwaitReadyForSwap(t *task.Task, stateBytes int) error {
 	}
 }
 
+// PrepareState makes a large file if a State has grown so fast that it needs one and none is free,
+// and reports whether it has waited for that. A State that is appended without one holds up the
+// commits of all logs until there is room. env.ErrNoSpace.
+func (j *Journal) PrepareState(t *task.Task, stateBytes int) (waited bool, err error) {
+	if sizeOf(stateBytes) <= j.writers.usualMax || len(j.large) > 0 {
+		return false, nil
+	}
+	f, err := j.makeNamed(t, withMargin(sizeOf(stateBytes)+env.BlockSize))
+	if err != nil {
+		return true, fmt.Errorf("make a large journal file for shard %d: %w", j.shard, err)
+	}
+	j.large = append(j.large, f)
+	return true, nil
+}
+
+// withMargin is the size of a new file for a frame: the next State may be longer.
+func withMargin(size int64) int64 { return size + size/4/env.BlockSize*env.BlockSize }
+
 // recycleLarge keeps a large file that was given up, if the States are still such that it takes one
 // and too few are free.
 func (j *Journal) recycleLarge(f *journalFile) error {
@@ -128,7 +146,7 @@ func (j *Journal) takeLarge(t *task.Task, size int64) error {
 	}
 	for f == nil {
 		var err error
-		f, err = j.makeNamed(t, size+size/4/env.BlockSize*env.BlockSize) // the next State may be longer
+		f, err = j.makeNamed(t, withMargin(size))
 		if err != nil && !isFull(err) {
 			return err
 		}

@@ -47,13 +47,23 @@ func (l *Log) checkpoint(t *task.Task) error {
 	if err := l.syncFiles(t); err != nil {
 		return fmt.Errorf("checkpoint %s: %w", l.chain.dir, err)
 	}
+	if l.config.FlushPolicy != Background {
+		now := l.state()
+		encoded = now.encode(make([]byte, 0, l.stateSize))
+	}
+	waited, err := l.home.Journal.PrepareState(t, len(encoded))
+	if err != nil {
+		return fmt.Errorf("checkpoint %s: %w", l.chain.dir, err)
+	}
 	if l.config.FlushPolicy == Background {
 		l.freeDoomed(before.durable.base, l.journalEncoded(encoded))
 		if l.logStartOffset > before.logStartOffset {
 			l.journalStart() // it has moved meanwhile
 		}
+	} else if waited {
+		l.journalState(l.state()) // appends have gone on
 	} else {
-		l.journalState(l.state())
+		l.journalEncoded(encoded)
 	}
 	l.writer.Forget(mark)
 	return nil
