@@ -194,7 +194,7 @@ func (l *lookup) newest(log *Log) {
 		greatest, unknown := int64(math.MinInt64), false
 		for _, later := range log.Batches[from:] {
 			if unknown = unknown || later.TimeUnknown; !later.TimeUnknown {
-				greatest = max(greatest, later.MaxTimestamp)
+				greatest = max(greatest, l.newestIn(log, later))
 			}
 		}
 		if greatest >= 0 || unknown {
@@ -209,6 +209,22 @@ func (l *lookup) newest(log *Log) {
 		}
 	}
 	l.answer.Offset, l.answer.Timestamp, l.answer.LeaderEpoch = -1, -1, -1
+}
+
+// newestIn is the greatest time in a batch. Compaction has taken the records that are newer than
+// the one that was told, if it may have.
+func (l *lookup) newestIn(log *Log, b *Batch) int64 {
+	if l.seen.Offset < 0 || b.MaxTimestamp <= l.seen.Timestamp || b.Last() >= log.Compacted {
+		return b.MaxTimestamp
+	}
+	newest := int64(math.MinInt64)
+	for i := range b.Entries {
+		at := int64(b.timeOf(&b.Entries[i]))
+		if at <= l.seen.Timestamp || !log.mayBeCompacted(b, &b.Entries[i]) {
+			newest = max(newest, at)
+		}
+	}
+	return newest
 }
 
 // knownSince is the first version that knows a special time.
