@@ -107,7 +107,8 @@ func pace(fd int, peer netip.AddrPort, before string) {
 // have a size.
 func boundLocal(fd int, peer netip.AddrPort, options *env.Options) {
 	if options.SendBufferBytes <= 0 && isWithinMachine(fd, peer) {
-		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, localSendBufferBytes) // slower without
+		// The kernel brings any size within its limits: there is no error to handle.
+		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, localSendBufferBytes)
 	}
 }
 

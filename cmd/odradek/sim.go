@@ -87,7 +87,7 @@ its disk, and how often it crashed right before, amid and after that.`,
 	flags.IntVar(&r.nodes, "nodes", 0,
 		"have `N` brokers make the cluster of each run (default: 1, 3 or 5, by the seed)")
 	flags.StringVar(&r.workload, "workload", campaign.Mixed,
-		"which clients runs have, by `NAME`: "+strings.Join(campaign.Workloads(), ", "))
+		"the `NAME` of the runs' clients: "+strings.Join(campaign.Workloads(), ", "))
 	flags.IntVar(&r.jobs, "jobs", 0, "how many runs at a time (default: one for each core)")
 	flags.StringVar(&r.cpuProfile, "cpuprofile", "",
 		"write a profile of the runs to a file, for go tool pprof")
