@@ -256,7 +256,7 @@ func (e *examiner) take(x *model.Exchange, conn *client.Conn) {
 	}
 	mayPass := !e.run.calm || e.run.cluster.nodes[0].WasStopped(e.life)
 	if x.Seen == nil || mayPass && isTransient(x.Seen) ||
-		x.Called < e.loadsUntil && hasCode(reflect.ValueOf(x.Seen), isLoading) ||
+		x.Called < e.loadsUntil && meetsLoading(x) ||
 		hasCode(reflect.ValueOf(x.Seen), isTimedOut) {
 		e.judged(e.judge.Unanswered(x))
 		return
@@ -296,8 +296,15 @@ func isTransient(answer kmsg.Response) bool {
 // isTimedOut reports whether the disk took longer than the client wanted to wait.
 func isTimedOut(code kafka.ErrorCode) bool { return code == kafka.ErrRequestTimedOut }
 
-// isLoading reports whether a coordinator still reads its log.
-func isLoading(code kafka.ErrorCode) bool { return code == kafka.ErrCoordinatorLoadInProgress }
+// meetsLoading reports whether an answer says that a coordinator still reads its log. A producer
+// whose transaction cannot be asked about is told so by NOT_ENOUGH_REPLICAS.
+func meetsLoading(x *model.Exchange) bool {
+	loading := kafka.ErrCoordinatorLoadInProgress
+	if produce, is := x.Request.(*kmsg.ProduceRequest); is && produce.TransactionID != nil {
+		loading = kafka.ErrNotEnoughReplicas
+	}
+	return hasCode(reflect.ValueOf(x.Seen), func(code kafka.ErrorCode) bool { return code == loading })
+}
 
 // isNoCoordinator reports whether an error says that nobody coordinates a group at the time.
 func isNoCoordinator(code kafka.ErrorCode) bool {
