@@ -2,7 +2,12 @@ package netio
 
 import (
 	"container/list"
+	"errors"
+	"net/netip"
+	"slices"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"odradek/core/kafka"
 )
@@ -35,4 +40,62 @@ func (s *Shard) displace() bool {
 	oldest.end()
 	s.sayGoodbyes() // which frees its place
 	return true
+}
+
+// seekingMax is for how many connections of a listener other shards look for room at a time. They
+// have descriptors that no limit counts yet.
+const seekingMax = 32
+
+// take admits a connection that was just accepted, or refuses it.
+func (l *listener) take(fd int, peer netip.AddrPort) {
+	g := l.group
+	full := l.admitOrDisplace(peer)
+	switch {
+	case full == nil:
+		l.hand(fd, peer)
+	case errors.Is(full, ErrTooManyOfHost) || g.seeking.Load() >= seekingMax:
+		l.turnAway(fd, full)
+	default:
+		g.owner.mutex.Lock()
+		others := slices.DeleteFunc(slices.Clone(g.members), func(m *listener) bool { return m == l })
+		g.owner.mutex.Unlock()
+		g.seeking.Add(1)
+		l.seekRoom(others, fd, peer, full)
+	}
+}
+
+// seekRoom asks one shard after the other to displace a connection for a new one. One shard accepts
+// for all, and has only its share of the displaceable ones.
+func (l *listener) seekRoom(others []*listener, fd int, peer netip.AddrPort, full error) {
+	for i, next := range others {
+		asked := next.shard.Post(func() {
+			if full := next.admitOrDisplace(peer); full != nil {
+				next.seekRoom(others[i+1:], fd, peer, full)
+				return
+			}
+			next.group.seeking.Add(-1)
+			next.hand(fd, peer)
+		})
+		if asked {
+			return
+		}
+	}
+	l.group.seeking.Add(-1)
+	l.turnAway(fd, full)
+}
+
+// admitOrDisplace counts a connection, in the place of one of this shard if the node is full. The
+// error says why there are enough.
+func (l *listener) admitOrDisplace(peer netip.AddrPort) error {
+	full := l.group.owner.admit(peer.Addr())
+	if full != nil && !errors.Is(full, ErrTooManyOfHost) && l.shard.displace() {
+		return l.group.owner.admit(peer.Addr())
+	}
+	return full
+}
+
+// turnAway closes a connection that was not admitted.
+func (l *listener) turnAway(fd int, full error) {
+	_ = unix.Close(fd) // nothing was sent
+	l.shard.node.tellRefused(full)
 }

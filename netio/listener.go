@@ -66,6 +66,8 @@ func (all *listeners) dismiss(host netip.Addr) {
 // group is one listening socket and the shards that listen at it. One of them,
 // the acceptor, watches the socket.
 type group struct {
+	// seeking counts the connections for which other shards look for room: see seekRoom.
+	seeking   atomic.Int32
 	owner     *listeners
 	requested env.Address
 	address   env.Address
@@ -299,7 +301,7 @@ func (l *listener) ready(uint32) {
 		fd, peer, err := unix.Accept4(l.group.fd, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
 		switch {
 		case err == nil:
-			l.hand(fd, addressOf(peer))
+			l.take(fd, addressOf(peer))
 		case errors.Is(err, unix.EAGAIN):
 			return
 		case errors.Is(err, unix.EMFILE) || errors.Is(err, unix.ENFILE):
@@ -338,17 +340,8 @@ func (l *listener) takeRest() {
 	l.rest.Set(l.shard.loop.Now().Plus(acceptPause))
 }
 
-// hand gives an accepted connection to the shard that shall serve it.
+// hand gives a connection that is admitted to the shard that shall serve it.
 func (l *listener) hand(fd int, peer netip.AddrPort) {
-	full := l.group.owner.admit(peer.Addr())
-	if full != nil && !errors.Is(full, ErrTooManyOfHost) && l.shard.displace() {
-		full = l.group.owner.admit(peer.Addr())
-	}
-	if full != nil {
-		_ = unix.Close(fd) // there are enough
-		l.shard.node.tellRefused(full)
-		return
-	}
 	to := l.group.choose()
 	if to == nil {
 		l.group.owner.dismiss(peer.Addr())

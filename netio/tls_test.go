@@ -228,6 +228,39 @@ func TestAFullNodeDisplacesUnauthenticatedConnections(t *testing.T) {
 	ask(t, first, "still here")
 }
 
+func TestAConnectionOfAnyShardIsDisplaced(t *testing.T) {
+	const shards = 3
+	for silent := range shards {
+		m, addresses := newMutual(), make(chan env.Address, shards)
+		node := startNodeOf(t, netio.Config{Shards: shards, TLS: m, ConnectionsMax: shards,
+			Boot: func(w *env.World) {
+				addresses <- sure(encrypted{w.Network}.Listen("127.0.0.1:0", roomy(), new(echo))).Address()
+			}})
+		var address string
+		for range shards {
+			address = string(<-addresses)
+		}
+		connect := func() *tls.Conn { return tls.Client(dial(t, address), m.Config) }
+		for i := range shards { // one for each shard
+			if i == silent {
+				dial(t, address)
+			} else {
+				ask(t, connect(), "served")
+			}
+		}
+		aged := make(chan struct{})
+		onShard(node, 0, func() {
+			loop := node.Shard(0).Loop()
+			loop.NewTimer(func() { close(aged) }).Set(loop.Now().Plus(400 * time.Millisecond))
+		})
+		<-aged
+		ask(t, connect(), "in the place of the silent one")
+		if connect().Handshake() == nil {
+			t.Error("a connection more than allowed was taken")
+		}
+	}
+}
+
 // uncached is a file of which only what was prefetched is in memory.
 type uncached struct{ forgetful }
 
