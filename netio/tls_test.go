@@ -195,6 +195,16 @@ func TestStalledHandshakesMakeWay(t *testing.T) {
 	}
 }
 
+// letPass returns when a span has passed on the clock of the node.
+func letPass(node *netio.Node, span time.Duration) {
+	passed := make(chan struct{})
+	onShard(node, 0, func() {
+		loop := node.Shard(0).Loop()
+		loop.NewTimer(func() { close(passed) }).Set(loop.Now().Plus(span))
+	})
+	<-passed
+}
+
 func TestAFullNodeDisplacesUnauthenticatedConnections(t *testing.T) {
 	m, options, addresses := newMutual(), roomy(), make(chan env.Address)
 	options.InitialFrameBytesMax = 100
@@ -214,12 +224,7 @@ func TestAFullNodeDisplacesUnauthenticatedConnections(t *testing.T) {
 	ask(t, first, "login")
 	dial(t, address)
 	ask(t, connect(), "no login")
-	aged := make(chan struct{})
-	onShard(node, 0, func() {
-		loop := node.Shard(0).Loop()
-		loop.NewTimer(func() { close(aged) }).Set(loop.Now().Plus(250 * time.Millisecond))
-	})
-	<-aged
+	letPass(node, 250*time.Millisecond)
 	ask(t, connect(), "login")
 	ask(t, connect(), "login")
 	if connect().Handshake() == nil {
@@ -248,12 +253,7 @@ func TestAConnectionOfAnyShardIsDisplaced(t *testing.T) {
 				ask(t, connect(), "served")
 			}
 		}
-		aged := make(chan struct{})
-		onShard(node, 0, func() {
-			loop := node.Shard(0).Loop()
-			loop.NewTimer(func() { close(aged) }).Set(loop.Now().Plus(400 * time.Millisecond))
-		})
-		<-aged
+		letPass(node, 400*time.Millisecond)
 		ask(t, connect(), "in the place of the silent one")
 		if connect().Handshake() == nil {
 			t.Error("a connection more than allowed was taken")
