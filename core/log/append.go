@@ -116,7 +116,7 @@ func (l *Log) put(b batch.Batch) error {
 	assert.That(l.logEndOffset == s.next, "the log ends where its active segment does")
 	if durable {
 		l.writer.Append(journal.Data, s.base, kafka.Position(position), b, l.logEndOffset)
-		l.home.writeback.advance(s, l.home.Loop.Now())
+		l.home.writeback.advance(s, len(b), l.home.Loop.Now())
 	} else {
 		l.movesAtTurnEnd()
 	}

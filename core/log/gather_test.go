@@ -171,8 +171,8 @@ func TestFlushWritten(t *testing.T) {
 	}
 }
 
-// Segments follow the journal to the device in whole steps, small ones at a low load. Where there
-// is no journal to follow, the kernel writes when it thinks fit.
+// Segments follow the journal to the device in whole steps, small ones at a medium load. Where
+// there is no journal to follow, the kernel writes when it thinks fit.
 func TestWriteBehind(t *testing.T) {
 	for _, c := range []struct {
 		policy  log.FlushPolicy
@@ -180,8 +180,9 @@ func TestWriteBehind(t *testing.T) {
 		pause   time.Duration
 		want    string
 	}{
-		{log.Durable, 120, 0, "0+32768 32768+1015808 1048576+1048576 "},
-		{log.Durable, 6, 5 * time.Millisecond, "0+32768 32768+32768 65536+32768 "},
+		{log.Durable, 160, 0, "0+1048576 1048576+1048576 2097152+1048576 "},
+		{log.Durable, 56, 5 * time.Millisecond, "0+1048576 1048576+32768 1081344+32768 "},
+		{log.Durable, 56, 50 * time.Millisecond, "0+1048576 "},
 		{log.Background, 120, 0, ""},
 	} {
 		disk := disktest.New()

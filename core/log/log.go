@@ -72,6 +72,8 @@ func NewHome(world *env.World, j *journal.Journal) *Home {
 		files: &openFiles{Disk: world.Disk,
 			scanBytes: world.Limit("scanned bytes", batch.HeaderSize, scanBytes)},
 		limits: limitsOf(world),
+		writeback: writeback{since: world.Loop.Now(),
+			large: world.Limit("bytes of a writeback step", 4096, writebackBytesMax)},
 	}
 	h.gathering.arena = make([]byte, 0, h.limits.gatheredBytes)
 	h.Loop.AtTurnEnd(h.endTurn)

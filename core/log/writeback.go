@@ -7,28 +7,44 @@ import (
 )
 
 // Commits of the journal wait while the device writes a step of a segment: over a millisecond for a
-// large one. Small steps cost more operations, of which many devices allow only so many a second.
+// large one. Small steps cost more operations, of which many devices allow only so many a second,
+// and each delays a commit, too. So they pay only at a medium load: at a low one, large steps are
+// too rare to be felt.
 const (
-	// writebackBytesMin and writebackBytesMax are the sizes of steps, powers of two.
-	writebackBytesMin = 32 << 10
+	// writebackBytesMax is the size of a large step, which is as much as smallSteps small ones.
 	writebackBytesMax = 1 << 20
+	smallSteps        = 32
 	// smallStepInterval is the least time from any step of a shard to a small one.
 	smallStepInterval = 2 * time.Millisecond
+	// lowLoadInterval: a shard's load is low while a large step takes longer than this to fill.
+	lowLoadInterval = 500 * time.Millisecond
 )
 
 // writeback hands a shard's segments to the device steadily, so that a sync later finds little to
-// do. Steps are small at a low load, and grow with it. Under Background the kernel writes when it
-// thinks fit, as it does for Kafka.
+// do. Under Background the kernel writes when it thinks fit, as it does for Kafka.
 type writeback struct {
+	// large is the size of a large step.
+	large int
 	// smallFrom is when the next small step may be made.
 	smallFrom kafka.Instant
+	// The shard has appended so many bytes since then, less than a large step.
+	bytes int
+	since kafka.Instant
+	// lowFrom is when the load counts as low, unless another large step has filled in time.
+	lowFrom kafka.Instant
 }
 
-// advance is called after an append.
-func (w *writeback) advance(s *segment, now kafka.Instant) {
-	step := int64(writebackBytesMax)
-	if now >= w.smallFrom {
-		step = writebackBytesMin
+// advance is called after an append of so many bytes.
+func (w *writeback) advance(s *segment, bytes int, now kafka.Instant) {
+	if w.bytes += bytes; w.bytes >= w.large {
+		if now < w.since.Plus(lowLoadInterval) {
+			w.lowFrom = now.Plus(lowLoadInterval)
+		}
+		w.bytes, w.since = 0, now
+	}
+	step := int64(w.large)
+	if w.smallFrom <= now && now < w.lowFrom {
+		step /= smallSteps
 	}
 	if s.writeBehind(step) {
 		w.smallFrom = now.Plus(smallStepInterval)
@@ -38,7 +54,7 @@ func (w *writeback) advance(s *segment, now kafka.Instant) {
 // writeBehind hands what was written to the device, and reports whether that was anything. Only
 // whole steps go: a page on its way is locked for a while, and the next append goes on in the last.
 func (s *segment) writeBehind(step int64) bool {
-	end := (s.size - s.waiting) &^ (step - 1)
+	end := (s.size - s.waiting) / step * step
 	if end <= s.written {
 		return false
 	}
