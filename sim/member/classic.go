@@ -69,6 +69,9 @@ func (m *Member) join(t *task.Task, op *chance.Stream) {
 	id := m.id
 	if code == kafka.None || code == kafka.ErrMemberIDRequired {
 		id = groups.MemberID(answer.MemberID)
+		if request.MemberID == "" && !m.Record.isNew(id) {
+			m.Complain("JoinGroup gives the member id %s, and has drawn its end before", id)
+		}
 	}
 	m.answered(index, id, code, groups.Epoch(answer.Generation))
 	switch {

@@ -81,6 +81,21 @@ type Record struct {
 	// Now is the time since the run began.
 	Now        func() time.Duration
 	marks, ids int
+	// drawn are the ends of the member ids that coordinators have made.
+	drawn map[groups.MemberID]bool
+}
+
+// isNew writes down a member id that a coordinator has made, and reports whether it ends as none
+// before. What begins it is the member's name; the end is drawn at random.
+func (r *Record) isNew(id groups.MemberID) bool {
+	const drawnLength = 22
+	if r.drawn == nil {
+		r.drawn = map[groups.MemberID]bool{}
+	}
+	end := id[max(0, len(id)-drawnLength):]
+	known := r.drawn[end]
+	r.drawn[end] = true
+	return !known
 }
 
 // Claim is a partition that a member takes for its own.
