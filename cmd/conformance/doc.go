@@ -5,6 +5,7 @@
 //	go run ./cmd/conformance -bootstrap 127.0.0.1:9092  uses one that runs
 //	go run ./cmd/conformance -run 'kcat.*zstd'          some of the cases
 //	go run ./cmd/conformance -long real-input           a file of 1 GiB between all clients
+//	go run ./cmd/conformance -long exactly-once         Connect and Streams under kill -9
 //
 // The clients are kcat (librdkafka), kafka-python, franz-go and our own command
 // line. kcat and kafka-python are installed with apt-get when they are missing;
@@ -43,6 +44,17 @@
 //
 // transactions/sarama and transactions/confluent-kafka use those clients' transactional producers.
 //
+// The long check exactly-once needs the class path, with Connect and Streams in it, and javac.
+// On three nodes, a distributed Connect worker copies a growing file into a topic, and a Streams
+// application (programs/WordCount.java) counts its words, both exactly once. For -time, 30 minutes
+// unless told, one of the five processes is killed every 2 to 4 seconds and started again; an
+// application only when it has committed since its start. A read_committed reader during the run,
+// and a new one after it, must get each line once and in order, and for each word the counts 1, 2,
+// 3 and so on up to how often it was written. The check also fails when an application commits
+// nothing for two minutes, was not killed twice, or has no aborted record in its topic. One that
+// gives up by itself is started again, and counted. Data and logs stay after a failure or with
+// -keep DIR. With -at-least-once connect or streams, the check shows how it fails.
+//
 // The other transactions/* and kafka-directory/* start Apache Kafka itself, out of the class
 // path of its tools. It writes a directory, a broker of this tree goes on with that, and then
 // Kafka again: contents, settings, groups and offsets must be the same each time. There is a
@@ -58,5 +70,6 @@
 // that must not notice, and data directories that must be refused.
 //
 // Read main.go first, then cases.go; of the long check real_input.go; of groups
-// cases_groups.go, group_run.go and history/judge.go.
+// cases_groups.go, group_run.go and history/judge.go; of exactly-once exactly_once.go and
+// exactly_once_judge.go.
 package main

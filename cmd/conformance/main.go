@@ -29,6 +29,9 @@ type wishes struct {
 	json       bool
 	kills      int
 	partitions int
+	time       time.Duration
+	// atLeastOnce names the application that runs without transactions, if one does.
+	atLeastOnce string
 }
 
 // readWishes reads the command line.
@@ -45,11 +48,18 @@ func readWishes(arguments []string, errs io.Writer) (wishes, error) {
 		"as libs/* of its download\n(default $"+
 		classPathVariable+"; without it, their cases are skipped)")
 	flags.StringVar(&w.keep, "keep", "",
-		"keep what the members of groups said, in files of this `DIR`")
+		"keep what the members of groups said, and the data and logs of -long "+exactlyOnceName+
+			",\nin this `DIR`")
 	flags.StringVar(&w.long, "long", "", "run this long `CHECK` instead of the cases:\n"+
 		realInputName+", a file of real lines from each client to all others, with every codec;\n"+
 		groupsManyName+", how long a group of 1,000 members and 10,000 groups take;\n"+
-		groupsKillName+", many kills under groups of consumers")
+		groupsKillName+", many kills under groups of consumers;\n"+
+		exactlyOnceName+", Kafka Connect and Kafka Streams on three nodes, all of them killed")
+	flags.DurationVar(&w.time, "time", 30*time.Minute, "of -long "+exactlyOnceName+
+		": for how `LONG` processes are killed")
+	flags.StringVar(&w.atLeastOnce, "at-least-once", "", "of -long "+exactlyOnceName+
+		": run this `APPLICATION`, "+connectName+" or "+streamsName+
+		",\nwithout transactions, to see the check fail")
 	flags.IntVar(&w.kills, "kills", 200, "of -long "+groupsKillName+": how `MANY`")
 	flags.Var(&w.bytes, "bytes", "of -long "+realInputName+": the file's `SIZE`, as 64MiB")
 	flags.BoolVar(&w.json, "json", false, "of -long "+realInputName+
@@ -60,19 +70,9 @@ func readWishes(arguments []string, errs io.Writer) (wishes, error) {
 		return w, err // it was printed
 	}
 	w.serve = strings.Fields(*serve)
-	var err error
-	switch {
-	case len(w.serve) > 0 && w.bootstrap != "":
-		err = errors.New("-serve and -bootstrap: give one of them")
-	case flags.NArg() > 0:
+	err := w.check()
+	if flags.NArg() > 0 {
 		err = fmt.Errorf("conformance takes no arguments: drop %q", flags.Arg(0))
-	case !slices.Contains([]string{"", realInputName, groupsManyName, groupsKillName}, w.long):
-		err = fmt.Errorf("-long: there is no %q; there are %s, %s and %s", w.long, realInputName,
-			groupsManyName, groupsKillName)
-	case w.partitions < 2 || w.kills < 1:
-		err = errors.New("-partitions and -kills: at least 2 and 1")
-	case w.long != realInputName && w.json:
-		err = fmt.Errorf("-json goes with -long %s only", realInputName)
 	}
 	if err == nil {
 		if w.only, err = regexp.Compile(*only); err != nil {
@@ -83,6 +83,30 @@ func readWishes(arguments []string, errs io.Writer) (wishes, error) {
 		fmt.Fprintln(errs, err)
 	}
 	return w, err
+}
+
+// check refuses values that there are not, and flags that do not go together.
+func (w wishes) check() error {
+	long := []string{realInputName, groupsManyName, groupsKillName, exactlyOnceName}
+	switch {
+	case len(w.serve) > 0 && w.bootstrap != "":
+		return errors.New("-serve and -bootstrap: give one of them")
+	case w.long != "" && !slices.Contains(long, w.long):
+		return fmt.Errorf("-long: there is no %q; there are %s", w.long, strings.Join(long, ", "))
+	case w.partitions < 2 || w.kills < 1:
+		return errors.New("-partitions and -kills: at least 2 and 1")
+	case w.long != realInputName && w.json:
+		return fmt.Errorf("-json goes with -long %s only", realInputName)
+	case w.long == exactlyOnceName && (len(w.serve) > 0 || w.bootstrap != ""):
+		return fmt.Errorf("-long %s starts nodes of this tree: drop -serve and -bootstrap", w.long)
+	case w.time <= 0:
+		return errors.New("-time: more than 0, as 30m")
+	case w.long != exactlyOnceName && w.atLeastOnce != "":
+		return fmt.Errorf("-at-least-once goes with -long %s only", exactlyOnceName)
+	case !slices.Contains([]string{"", connectName, streamsName}, w.atLeastOnce):
+		return fmt.Errorf("-at-least-once: %s or %s", connectName, streamsName)
+	}
+	return nil
 }
 
 func main() {
@@ -120,6 +144,9 @@ func run(ctx context.Context, w wishes) error {
 		caseTime: caseTime, stamp: time.Now().UnixNano() % 1e9}
 	if s.binary, err = buildBinary(ctx, dir); err != nil {
 		return err
+	}
+	if w.long == exactlyOnceName {
+		return s.exactlyOnce(ctx, w)
 	}
 	if s.bootstrap = w.bootstrap; s.bootstrap == "" {
 		if len(w.serve) > 0 {

@@ -213,6 +213,9 @@ func TestWishes(t *testing.T) {
 		"": "", "-long real-input -bytes 64MiB -json": "", "-run kcat": "",
 		"-long everything": "there is no", "-json": "goes with", "-run (": "-run:",
 		"-bytes many": "write a number of bytes", "topic": "takes no arguments",
+		"-long exactly-once -time 2m -at-least-once streams": "", "-time 0s": "more than 0",
+		"-long exactly-once -at-least-once flink": "connect or streams",
+		"-long exactly-once -serve other":         "of this tree", "-at-least-once connect": "goes with",
 	} {
 		var errs bytes.Buffer
 		_, err := readWishes(strings.Fields(line), &errs)
