@@ -83,7 +83,7 @@ func (f *kafkaFlags) topics() kafkaToolLine {
 	case f.has("delete"):
 		return command("topics delete", topic).with(f.has("if-exists"), "--if-exists")
 	case f.has("describe"):
-		return command("topics describe", topic)
+		return command("topics describe", topic).with(len(topic) == 0, "--all")
 	}
 	return kafkaToolLine{}
 }

@@ -24,10 +24,13 @@ earliest offset, latest offset, bytes.`,
 			"odradek topics describe orders",
 			"odradek topics describe orders --json",
 		),
-		Args: wants(1, -1, "the topics to describe"),
 	}
+	all := command.Flags().BoolP("all", "a", false, "all topics, the broker's own too")
 	asJSON := jsonFlag(command)
 	command.RunE = func(command *cobra.Command, names []string) error {
+		if *all == (len(names) > 0) {
+			return usagef("name the topics to describe, or say --all: %s", command.UseLine())
+		}
 		return k.admin(command, func(ctx context.Context, admin *kadm.Client) error {
 			_, details, err := topicDetails(ctx, admin, names...)
 			if err != nil {
