@@ -78,7 +78,7 @@ func (s *suite) securityCases() (all []testCase) {
 			return b.tryAll(ctx, client, name != "kcat") // which cannot be given a signed token
 		}})
 	}
-	return all
+	return append(all, testCase{"security/under-load", s.securityUnderLoad})
 }
 
 func (s *suite) securedClient(ctx context.Context, name string) (securedClient, error) {
