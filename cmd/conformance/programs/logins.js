@@ -2,7 +2,8 @@
 const { readFileSync } = require('fs')
 const { Kafka, logLevel } = require('kafkajs')
 
-async function exchange(address, protocol, mechanism, authority, certificate, secret, topic, value) {
+async function exchange(fields) {
+  const [address, protocol, mechanism, authority, certificate, secret, topic, value] = fields
   const settings = { brokers: [address], logLevel: logLevel.NOTHING }
   if (protocol !== 'SASL_PLAINTEXT') settings.ssl = { ca: readFileSync(authority) }
   if (protocol === 'SSL') {
@@ -29,7 +30,7 @@ async function exchange(address, protocol, mechanism, authority, certificate, se
 
 async function main() {
   for (const line of readFileSync(0, 'utf8').split('\n').slice(0, -1)) {
-    console.log(await exchange(...line.split('\t')).then(
+    console.log(await exchange(line.split('\t')).then(
       value => `read ${value}`, error => `failed ${JSON.stringify(String(error))}`))
   }
 }
