@@ -21,9 +21,10 @@ const (
 	unpacedAlgorithm = "reno"
 	// segmentsPerBuffer is how many segments should fit into a send buffer. A
 	// receiver confirms every second one at once, and a single one after 40 ms:
-	// a buffer that holds no more than one, as loopback's 64 KiB are, empties no
-	// faster than that.
-	segmentsPerBuffer = 4
+	// a buffer that is too full to be written to with one segment in it empties no
+	// faster than that. Loopback has the largest segments.
+	segmentsPerBuffer    = 4
+	loopbackSegmentBytes = 64 << 10
 	// segmentBytesMin and segmentBytesMax bound what a socket is told of its
 	// segments: less than an Ethernet has would slow real networks down, and more
 	// the kernel does not take.
@@ -48,8 +49,8 @@ func setBuffers(fd int, options *env.Options) {
 	if options.ReceiveBufferBytes > 0 {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, options.ReceiveBufferBytes)
 	}
-	if most := sendBufferMax(fd, options); most/segmentsPerBuffer <= segmentBytesMax {
-		size := max(most/segmentsPerBuffer, segmentBytesMin)
+	if most := sendBufferMax(fd, options); most/segmentsPerBuffer < loopbackSegmentBytes {
+		size := min(max(most/segmentsPerBuffer, segmentBytesMin), segmentBytesMax)
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_MAXSEG, size) // slower without
 	}
 }

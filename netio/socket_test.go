@@ -98,11 +98,23 @@ func TestOnlyLocalSendBuffersAreBounded(t *testing.T) {
 // TestASendBufferHoldsSeveralSegments: with a single one, the peer would confirm
 // each after its delay.
 func TestASendBufferHoldsSeveralSegments(t *testing.T) {
-	for _, size := range []int{1, 4096, 20000, 32768, 60000, 102400, 200000} {
+	for _, size := range []int{1, 4096, 20000, 32768, 60000, 65536, 102400, 200000} {
 		p := newSocketPair(t, env.Options{SendBufferBytes: size})
+		// A segment is at most half of the largest window so far, and the first window is small.
+		must(t, unix.SetsockoptInt(p.dialling, unix.SOL_SOCKET, unix.SO_RCVBUF, 1<<20))
+		piece := make([]byte, 16<<10)
+		for range 100 {
+			n, err := unix.SendmsgN(p.accepted, piece, nil, nil, unix.MSG_DONTWAIT)
+			if err == nil {
+				_, _, err = unix.Recvfrom(p.dialling, piece[:n], unix.MSG_WAITALL)
+			}
+			if err != unix.EAGAIN {
+				must(t, err)
+			}
+		}
 		buffer := option(t, p.accepted, unix.SOL_SOCKET, unix.SO_SNDBUF)
 		segment := option(t, p.accepted, unix.IPPROTO_TCP, unix.TCP_MAXSEG)
-		if buffer/segment < 2 {
+		if buffer/segment < segmentsPerBuffer && segment > segmentBytesMin {
 			t.Errorf("SO_SNDBUF %d: a buffer of %d bytes, segments of %d", size, buffer, segment)
 		}
 	}
