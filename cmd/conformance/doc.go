@@ -60,8 +60,12 @@
 // Kafka again: contents, settings, groups and offsets must be the same each time. There is a
 // kafka-directory/* for each state in which Kafka can leave a directory.
 //
-// The cases security/* take clients through each protocol and SASL mechanism, with right and
-// wrong credentials, on a broker of their own.
+// The cases security/* have a broker of their own. They take franz-go, kcat, confluent-kafka,
+// sarama, kafka-go, kafkajs and, with the class path and javac, Kafka's own clients through each
+// protocol and SASL mechanism (kcat without OAUTHBEARER): wrong credentials must be refused as such
+// and write nothing. security/under-load replaces the broker's certificate and revokes an
+// authority, a user, a password and an ACL while producers write: no acknowledged record may be
+// missing, and none be there that was begun after its writer's revocation.
 //
 // What it must never do: pass a case that did not run, or touch a broker's data
 // beyond topics of its own, whose names begin with conformance-.
