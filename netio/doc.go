@@ -31,7 +31,7 @@
 //
 // The kernel chooses the socket buffers unless Options do, since it alone knows how far
 // away a reader is. What it does for a network, such as sending by a timer, is switched
-// off for readers on the same machine, whose send buffers are bounded (socket.go).
+// off for readers on the same machine (socket.go).
 //
 // # TLS
 //

@@ -365,7 +365,6 @@ func (l *listener) serve(fd int, peer netip.AddrPort) {
 		local: l.group.address, remote: peer, fd: fd,
 	}
 	pace(fd, peer, l.group.algorithm)
-	boundLocal(fd, peer, c.options)
 	if l.handshakes != nil {
 		l.handshakes.accept(c)
 	} else {

@@ -30,10 +30,6 @@ const (
 	// the kernel does not take.
 	segmentBytesMin = 1460
 	segmentBytesMax = 32767
-	// localSendBufferBytes bounds what waits for a peer on this machine, which no distance makes
-	// necessary. The megabytes that the kernel would choose push the queues of many connections out
-	// of the processor's cache.
-	localSendBufferBytes = 256 << 10
 	// sendBufferLimits has the smallest, first and largest size of the buffers
 	// that the kernel chooses.
 	sendBufferLimits = "/proc/sys/net/ipv4/tcp_wmem"
@@ -101,15 +97,6 @@ func pace(fd int, peer netip.AddrPort, before string) {
 	name, err := unix.GetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION)
 	if err == nil && name == unpacedAlgorithm {
 		_ = unix.SetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION, before) // it was allowed
-	}
-}
-
-// boundLocal bounds the send buffer of an accepted connection from this machine, unless its options
-// have a size.
-func boundLocal(fd int, peer netip.AddrPort, options *env.Options) {
-	if options.SendBufferBytes <= 0 && isWithinMachine(fd, peer) {
-		// The kernel brings any size within its limits: there is no error to handle.
-		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, localSendBufferBytes)
 	}
 }
 

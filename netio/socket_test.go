@@ -69,32 +69,6 @@ func TestAcceptedSocketsHaveTheBuffersOfTheirListener(t *testing.T) {
 	}
 }
 
-// A distant reader needs a buffer that grows, and who has asked for a size keeps it.
-func TestOnlyLocalSendBuffersAreBounded(t *testing.T) {
-	size := func(options env.Options, distant bool) (before, after int) {
-		p := newSocketPair(t, options)
-		if distant {
-			p.peer = netip.MustParseAddrPort("192.0.2.1:1234")
-		}
-		before = option(t, p.accepted, unix.SOL_SOCKET, unix.SO_SNDBUF)
-		boundLocal(p.accepted, p.peer, &options)
-		return before, option(t, p.accepted, unix.SOL_SOCKET, unix.SO_SNDBUF)
-	}
-	asked, kept := size(env.Options{SendBufferBytes: localSendBufferBytes}, false)
-	if _, local := size(env.Options{}, false); local != asked || kept != asked {
-		t.Errorf("a local reader has %d bytes, and one that asked for %d has %d", local, asked, kept)
-	}
-	for _, distant := range []bool{false, true} {
-		options := env.Options{}
-		if !distant {
-			options.SendBufferBytes = 20000
-		}
-		if before, after := size(options, distant); after != before {
-			t.Errorf("%+v, distant %t: from %d bytes to %d", options, distant, before, after)
-		}
-	}
-}
-
 // TestASendBufferHoldsSeveralSegments: with a single one, the peer would confirm
 // each after its delay.
 func TestASendBufferHoldsSeveralSegments(t *testing.T) {

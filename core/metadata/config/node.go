@@ -435,9 +435,8 @@ var nodeDefinitions = [...]Definition{
 	{Name: SocketSendBuffer, Type: Int, Default: "-1", Importance: High,
 		check: withinOr(limits{1, math.MaxInt32}, -1),
 		Doc: "How many bytes that a client has not confirmed yet the operating system holds for each" +
-			" connection (SO_SNDBUF). -1 lets it choose, by the connection's speed and distance, and" +
-			" is 256 KiB for clients on this machine; any number also bounds how fast a distant" +
-			" client can read."},
+			" connection (SO_SNDBUF). -1 lets it choose, by the connection's speed and distance; any" +
+			" number also bounds how fast a distant client can read."},
 	{Name: TransactionMaxTimeoutMs, Type: Int, Default: "900000", Importance: High, check: least(1),
 		Doc: "For how many milliseconds a transaction may be open at most. A producer that asks for" +
 			" more is refused."},
