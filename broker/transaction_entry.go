@@ -1,6 +1,8 @@
 package broker
 
 import (
+	"time"
+
 	"odradek/core/batch"
 	"odradek/core/coordinator"
 	"odradek/core/kafka"
@@ -108,6 +110,10 @@ func (s *Shard) enter(t *task.Task, host *partition, id string, producer coordin
 	return code
 }
 
+// enterPauseMin is the first pause before a coordinator of another broker is asked again, while it
+// ends the producer's transaction before. That takes about as long as to replicate an end marker.
+const enterPauseMin = 500 * time.Microsecond
+
 // askToEnter asks the coordinator, wherever it is.
 func (s *Shard) askToEnter(t *task.Task, host *partition, id string, producer coordinator.Producer,
 	add bool) kafka.ErrorCode {
@@ -116,7 +122,8 @@ func (s *Shard) askToEnter(t *task.Task, host *partition, id string, producer co
 	one.ProducerID, one.ProducerEpoch = int64(producer.ID), int16(producer.Epoch)
 	one.Topics = []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: host.Topic,
 		Partitions: []int32{int32(host.Partition.Partition)}}}
-	for until := t.Now().Plus(transactionPatience); ; t.Sleep(tellAgainPause) {
+	until := t.Now().Plus(transactionPatience)
+	for pause := enterPauseMin; ; pause = min(2*pause, tellAgainPause) {
 		answer := s.askCoordinatorToEnter(t, &one)
 		if answer == nil {
 			return kafka.ErrNetworkException
@@ -125,6 +132,7 @@ func (s *Shard) askToEnter(t *task.Task, host *partition, id string, producer co
 		if code != kafka.ErrConcurrentTransactions || t.Now() >= until {
 			return code
 		}
+		t.Sleep(pause)
 	}
 }
 
