@@ -24,6 +24,8 @@ type transactionBench struct {
 	producers, records, bytes int
 	partitions                int32
 	time                      time.Duration
+	// rate is how many transactions all producers begin in a second at most, 0 for any number.
+	rate int
 	// begin is when what is measured begins.
 	begin time.Time
 	// mutex guards how long each transaction took, and its commit alone.
@@ -40,7 +42,8 @@ func benchTransactionsCommand(c *console) *cobra.Command {
 other, with some records to one partition.
 
 The topic ` + benchTransactionsTopic + ` is made for it, and stays. Shown are
-the time of a whole transaction, and of its commit alone.`,
+the time of a whole transaction, and of its commit alone. Without --rate many producers keep a broker
+busy, and those times are mostly waiting for each other.`,
 		Example: example(
 			"odradek bench transactions --producers 1",
 			"odradek bench transactions --producers 64 --records 100 --json",
@@ -51,12 +54,15 @@ the time of a whole transaction, and of its commit alone.`,
 	flags.IntVar(&b.producers, "producers", 8, "`N` producers, each with a transactional id")
 	flags.IntVar(&b.records, "records", 10, "`N` records in each transaction")
 	flags.IntVar(&b.bytes, "bytes", 100, "`N` bytes in each record")
+	flags.IntVar(&b.rate, "rate", 0,
+		"begin at most `N` transactions a second, all producers together (default: no bound)")
 	flags.Int32Var(&b.partitions, "partitions", 8, "the topic gets `N` partitions if it is made")
 	flags.DurationVar(&b.time, "time", 10*time.Second, "measure for this `TIME`, after a second")
 	asJSON := jsonFlag(command)
 	b.connection = connect(c, command)
 	command.RunE = runBench(c, func() error {
-		if b.producers < 1 || b.records < 1 || b.bytes < 1 || b.partitions < 1 || b.time <= 0 {
+		if b.producers < 1 || b.records < 1 || b.bytes < 1 || b.partitions < 1 || b.time <= 0 ||
+			b.rate < 0 {
 			return usagef("all numbers of `odradek bench transactions` are more than nothing")
 		}
 		return nil
@@ -94,7 +100,7 @@ func (b *transactionBench) run(ctx context.Context) (*table, error) {
 	var all sync.WaitGroup
 	for i, client := range clients {
 		all.Go(func() { // ends with the time, or by a failure
-			if err := b.produce(ctx, client, int32(i)%b.partitions); err != nil {
+			if err := b.produce(ctx, client, i); err != nil {
 				failed <- err
 			}
 		})
@@ -130,9 +136,17 @@ func (b *transactionBench) makeTopic(ctx context.Context) error {
 }
 
 // produce has one transaction after the other until the time is over.
-func (b *transactionBench) produce(ctx context.Context, client *kgo.Client, partition int32) error {
-	records := make([]*kgo.Record, b.records)
-	for end := b.begin.Add(b.time); time.Now().Before(end); {
+func (b *transactionBench) produce(ctx context.Context, client *kgo.Client, producer int) error {
+	records, partition := make([]*kgo.Record, b.records), int32(producer)%b.partitions
+	start, end := time.Now(), b.begin.Add(b.time)
+	for turn := producer; ; turn += b.producers {
+		if b.rate > 0 { // the producers take turns
+			due := start.Add(time.Duration(turn) * time.Second / time.Duration(b.rate))
+			time.Sleep(min(time.Until(due), time.Until(end)))
+		}
+		if !time.Now().Before(end) {
+			return nil
+		}
 		for i := range records {
 			records[i] = &kgo.Record{Partition: partition, Value: make([]byte, b.bytes)}
 		}
@@ -151,7 +165,6 @@ func (b *transactionBench) produce(ctx context.Context, client *kgo.Client, part
 			b.note(time.Since(began), time.Since(written))
 		}
 	}
-	return nil
 }
 
 func (b *transactionBench) note(whole, commit time.Duration) {

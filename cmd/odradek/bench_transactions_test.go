@@ -25,3 +25,16 @@ func TestBenchTransactions(t *testing.T) {
 		t.Errorf("%d records can be read of %d transactions: %s", n, row.Transactions, errs)
 	}
 }
+
+// However fast the machine is, no more transactions are begun than --rate allows.
+func TestBenchTransactionsAtARate(t *testing.T) {
+	b := startTestBroker(t)
+	defer b.stop(t)
+	runCommandAt(b.address, false, "", "bench", "transactions",
+		"--producers", "3", "--records", "1", "--time", "500ms", "--rate", "20")
+	read, errs, _ := runCommandAt(b.address, false, "", "consume", benchTransactionsTopic,
+		"--committed", "--until-end", "--format", "x\n")
+	if n := strings.Count(read, "x"); n == 0 || n > 31 { // with the second of warming
+		t.Errorf("%d transactions at 20 a second: %s", n, errs)
+	}
+}
