@@ -42,8 +42,8 @@ func benchTransactionsCommand(c *console) *cobra.Command {
 other, with some records to one partition.
 
 The topic ` + benchTransactionsTopic + ` is made for it, and stays. Shown are
-the time of a whole transaction, and of its commit alone. Without --rate many producers keep a broker
-busy, and those times are mostly waiting for each other.`,
+the time of a whole transaction, and of its commit alone. Without --rate many producers keep a
+broker busy, and those times are mostly waiting for each other.`,
 		Example: example(
 			"odradek bench transactions --producers 1",
 			"odradek bench transactions --producers 64 --records 100 --json",
