@@ -50,7 +50,6 @@ type exactlyOnceRun struct {
 	// dir has the input, and the data and logs of all processes.
 	dir       string
 	nodes     []*live.Process
-	bootstrap []string
 	nodeKills int
 
 	connect, streams *application

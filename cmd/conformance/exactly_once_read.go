@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -13,7 +14,8 @@ import (
 
 // reader reads the topics of both applications from their start, markers included.
 func (r *exactlyOnceRun) reader(isolation kgo.IsolationLevel) (*kgo.Client, error) {
-	return kgo.NewClient(kgo.SeedBrokers(r.bootstrap...), kgo.DisableClientMetrics(),
+	return kgo.NewClient(kgo.SeedBrokers(strings.Split(r.suite.bootstrap, ",")...),
+		kgo.DisableClientMetrics(),
 		kgo.ConsumeTopics(r.connect.topic, r.streams.topic), kgo.KeepControlRecords(),
 		kgo.FetchIsolationLevel(isolation), kgo.FetchMaxWait(500*time.Millisecond),
 		kgo.MetadataMinAge(250*time.Millisecond))

@@ -31,35 +31,15 @@ func exactlyOnceSettings() []string {
 }
 
 // startCluster starts the nodes and waits until they answer.
-func (r *exactlyOnceRun) startCluster(ctx context.Context) error {
-	var members []live.Member
-	for id := 1; id <= exactlyOnceNodes; id++ {
-		clients, err := freeAddress()
-		if err != nil {
-			return err
-		}
-		peers, err := freeAddress()
-		if err != nil {
-			return err
-		}
-		members = append(members, live.Member{ID: id, Clients: clients, Peers: peers})
-		r.bootstrap = append(r.bootstrap, clients)
-	}
-	r.suite.bootstrap = strings.Join(r.bootstrap, ",")
-	for _, m := range members {
-		node := &live.Process{Binary: r.suite.binary, Self: m, Cluster: members,
-			Dir: filepath.Join(r.dir, fmt.Sprint("broker-", m.ID)), Settings: exactlyOnceSettings()}
-		r.nodes = append(r.nodes, node)
-		if err := node.Launch(); err != nil {
-			return err
-		}
-	}
+func (r *exactlyOnceRun) startCluster(ctx context.Context) (err error) {
+	r.nodes, err = live.StartCluster(ctx, r.suite.binary, r.dir, exactlyOnceNodes,
+		exactlyOnceSettings())
+	var addresses []string
 	for _, node := range r.nodes {
-		if err := node.Await(ctx); err != nil {
-			return err
-		}
+		addresses = append(addresses, node.Self.Clients)
 	}
-	return nil
+	r.suite.bootstrap = strings.Join(addresses, ",")
+	return err
 }
 
 // prepare makes the topics, the source's file, the two applications and the reader.

@@ -39,6 +39,17 @@ func newCluster(nodes int, binary, dir string, settings []string) (*cluster, err
 	return c, nil
 }
 
+// StartCluster starts so many brokers, and returns when they answer. The caller closes the
+// processes, also those that come with an error.
+func StartCluster(ctx context.Context, binary, dir string, nodes int,
+	settings []string) ([]*Process, error) {
+	c, err := newCluster(nodes, binary, dir, settings)
+	if err != nil {
+		return nil, err
+	}
+	return c.processes, c.start(ctx)
+}
+
 // elects reports whether another broker may take over what one has led.
 func (c *cluster) elects() bool { return len(c.processes) > 1 }
 
