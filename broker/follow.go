@@ -308,11 +308,10 @@ func (f *fetched) append(t *task.Task) error {
 		if b.LeaderEpoch() > f.asked.leaderEpoch {
 			return nil
 		}
-		if end := h.Log.LogEndOffset(); b.BaseOffset() < end &&
-			kafka.Offset(f.answer.LogStartOffset) >= end {
-			// This log was cut where the leader's begins, which is within a batch. Nothing that it
-			// has is there any more.
-			return f.restart(t)
+		end, start := h.Log.LogEndOffset(), kafka.Offset(f.answer.LogStartOffset)
+		if b.BaseOffset() < end && max(start, h.Log.LogStartOffset()) >= end {
+			// This log ends within the batch, and has nothing that the leader has. It begins anew.
+			return f.beginAt(t, b.BaseOffset(), max(start, b.BaseOffset()))
 		}
 		for err = journal.ErrCongested; errors.Is(err, journal.ErrCongested); {
 			if err = s.journal.AwaitReady(t, len(b), kafka.Never); err != nil {
@@ -354,8 +353,11 @@ func (f *fetched) truncate(t *task.Task) error {
 	if _, end := h.Log.EndOffsetForEpoch(theirs); end != kafka.NoOffset {
 		to = min(to, end)
 	}
+	if to < h.Log.LogStartOffset() {
+		return f.beginAt(t, to, to) // what was deleted here is not what the leader has there
+	}
 	defer h.beginCut()()
-	if err := h.Log.Truncate(t, max(to, h.Log.LogStartOffset())); err != nil {
+	if err := h.Log.Truncate(t, to); err != nil {
 		return err
 	}
 	h.LogCut()

@@ -15,24 +15,21 @@ func (f *fetched) restart(t *task.Task) error {
 	if !ok || !f.holds() {
 		return errLeaderBusy
 	}
+	return f.beginAt(t, start, from)
+}
+
+// beginAt empties the log, and has it go on at an offset. The leader is asked from another on,
+// which may be later in the same batch.
+func (f *fetched) beginAt(t *task.Task, start, from kafka.Offset) error {
 	h := f.host
 	h.leaderStart = from
 	defer h.beginCut()()
-	if start <= h.Log.LogEndOffset() {
-		if err := h.Log.Truncate(t, h.Log.LogStartOffset()); err != nil {
-			return err
-		}
-	}
-	if start > h.Log.LogEndOffset() {
-		if err := h.Log.StartAt(t, start); isFullDisk(err) {
-			h.LogCut()
-			return errLeaderBusy // a while later there may be room
-		} else if err != nil {
-			return err
-		}
-	}
+	err := h.Log.StartAt(t, start)
 	h.LogCut()
-	return nil
+	if isFullDisk(err) {
+		return errLeaderBusy // a while later there may be room
+	}
+	return err
 }
 
 // lacks is the offset from which on a follower asks: behind its log, or where the leader's begins,
@@ -80,7 +77,7 @@ func (f *fetched) baseAt(t *task.Task, offset kafka.Offset) (kafka.Offset, bool)
 	}
 	b, _, err := batch.Next(answer.Topics[0].Partitions[0].RecordBatches)
 	if err != nil {
-		return offset, true // there is none yet
+		return offset, true // none is known to be committed; see append
 	}
 	return b.BaseOffset(), true
 }

@@ -32,8 +32,10 @@ func (h *partition) asks() followAsked {
 	a := followAsked{partition: h.Partition, leaderEpoch: h.Epoch(), offset: h.lacks(),
 		logStart: h.Log.FlushedStartOffset(), lastFetchedEpoch: kafka.NoLeaderEpoch,
 		bytesMax: int32(h.shard.node.Cluster.FetchBytes)}
-	if end := h.Log.LogEndOffset(); end > h.Log.LogStartOffset() {
-		a.lastFetchedEpoch = h.Log.EpochAt(end - 1)
+	if end := h.Log.LogEndOffset(); end > 0 {
+		// A log whose records are all deleted still knows in which epoch it ends: the leader's may
+		// have gone another way before that.
+		a.lastFetchedEpoch = h.Log.EpochAt(max(end-1, h.Log.LogStartOffset()))
 	}
 	return a
 }

@@ -95,6 +95,11 @@ func (c *chain) buffer() []byte {
 // that counts is in the chain, so they go.
 func (c *chain) add(base kafka.Offset) (*segment, error) {
 	assert.That(len(c.segments) == 0 || c.end() <= base, "segments follow one another")
+	return c.addAnywhere(base)
+}
+
+// addAnywhere is add for who drops all other segments next: the new one need not follow them.
+func (c *chain) addAnywhere(base kafka.Offset) (*segment, error) {
 	if len(c.segments) > 0 {
 		if err := c.active().writeOut(); err != nil {
 			return nil, err

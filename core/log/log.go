@@ -161,7 +161,7 @@ func (l *Log) Failed() error {
 	return l.home.Journal.Failed()
 }
 
-// LogStartOffset is the first offset that can be read. It only moves up.
+// LogStartOffset is the first offset that can be read. Only StartAt moves it down.
 func (l *Log) LogStartOffset() kafka.Offset { return l.logStartOffset }
 
 // FlushedStartOffset is where the log starts for good: at or below LogStartOffset

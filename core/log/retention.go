@@ -219,7 +219,7 @@ func (l *Log) sweep(t *task.Task) {
 				return
 			}
 			t.Yield()
-			if l.closed {
+			if l.closed || len(l.doomed) == 0 { // StartAt may have removed the others
 				return
 			}
 		}

@@ -4,59 +4,106 @@ import (
 	"errors"
 	"fmt"
 
-	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 )
 
-// StartAt drops all that the log has, and has it go on at an offset behind its end: a follower
-// calls it when the leader has nothing left of what comes next. It waits until that is durable. As
-// with Truncate, nothing may be appended meanwhile. On a full disk it is ErrNoSpace and the log is
-// empty, and the same may be asked again.
+// StartAt drops all that the log has, and has it go on at an offset. A follower calls it when the
+// leader has nothing left of what comes next, or when their logs part before this one begins. It
+// waits until that is durable. As with Truncate, nothing may be appended meanwhile. On a full disk
+// it is ErrNoSpace and the log is empty, and the same may be asked again.
 //
 // Source: Kafka's UnifiedLog.truncateFullyAndStartAt.
 func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
-	assert.That(offset > l.logEndOffset, "a log goes on behind its end")
 	if err := l.Truncate(t, l.logStartOffset); err != nil {
 		return err
 	}
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
-	l.maintenance.acquire(t)
+	l.truncating = true
+	defer func() { l.truncating = false }()
+	if offset < l.chain.segments[0].base {
+		if err := l.removeAllDoomed(t); err != nil {
+			return l.startFailed(offset, err)
+		}
+	}
+	l.acquireToCut(t, max(offset, l.chain.segments[0].base))
 	defer l.maintenance.release()
 	if err := l.Failed(); err != nil {
 		return err
 	}
-	l.truncating = true
-	defer func() { l.truncating = false }()
-	s, err := l.chain.add(offset)
+	if l.chain.segments[0].base <= offset && offset < l.logStartOffset {
+		// The files still have that offset. Within a batch the log then ends where that begins.
+		l.setStart(offset)
+		if err := l.truncate(t, offset); err != nil {
+			return l.startFailed(offset, err)
+		}
+	}
+	if offset == l.logEndOffset {
+		if err := l.AwaitFlushed(t, offset, kafka.Never); err != nil {
+			return err
+		}
+		return l.home.Journal.Await(t, l.home.Journal.Appended(), kafka.Never)
+	}
+	s, err := l.chain.addAnywhere(offset)
 	if errors.Is(err, env.ErrNoSpace) {
 		return err
 	}
 	if err == nil {
-		err = l.startAt(t, offset, s)
+		err = l.startWith(t, s)
 	}
-	if err != nil {
+	return l.startFailed(offset, err)
+}
+
+// startFailed fails the journal, if there is an error.
+func (l *Log) startFailed(offset kafka.Offset, err error) error {
+	if err != nil && l.Failed() == nil {
 		err = fmt.Errorf("have %s begin at %d: %w", l.chain.dir, offset, err)
 		l.home.Journal.Fail(err)
-		return err
+	}
+	return err
+}
+
+// setStart moves logStartOffset either way. To a recovery it only moves up, so a log whose start
+// moves down is another incarnation.
+func (l *Log) setStart(offset kafka.Offset) {
+	if offset < l.logStartOffset {
+		l.incarnation = l.home.Journal.Unique()
+	}
+	l.logStartOffset, l.flushedStartOffset, l.movedStarts = offset, offset, nil
+}
+
+// removeAllDoomed removes at once the files that would go later: new ones may get their names.
+func (l *Log) removeAllDoomed(t *task.Task) error {
+	for len(l.doomed) > 0 {
+		err := l.Failed()
+		if err == nil && l.home.Journal.Committed() >= l.doomed[0].after {
+			err = l.removeDoomed()
+		} else if err == nil {
+			if err = l.checkpoint(t); err == nil {
+				err = l.home.Journal.Await(t, l.home.Journal.Appended(), kafka.Never)
+			}
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-// startAt gives an empty log another first segment, which was just made. The journal comes after
+// startWith gives an empty log another first segment, which was just made. The journal comes after
 // the new files and before the old ones go: what a crash leaves is the log before it, or after it.
-func (l *Log) startAt(t *task.Task, offset kafka.Offset, s *segment) error {
+func (l *Log) startWith(t *task.Task, s *segment) error {
 	s.created, s.jitter = l.home.Clock.Wall(), l.drawJitter()
 	if err := l.chain.sync(t); err != nil {
 		return err
 	}
-	before := l.chain.segments[:len(l.chain.segments)-1]
+	before, back := l.chain.segments[:len(l.chain.segments)-1], s.base < l.logEndOffset
 	l.chain.segments = []*segment{s}
-	l.logStartOffset, l.logEndOffset = offset, offset
-	l.flushedStartOffset, l.flushedEndOffset = offset, offset
-	l.movedStarts, l.snapshots, l.recentlyAborted = nil, nil, nil
+	l.setStart(s.base)
+	l.logEndOffset, l.flushedEndOffset = s.base, s.base
+	l.snapshots, l.recentlyAborted = nil, nil
 	l.epochs.entries, l.epochs.changed = nil, true
 	l.compaction.firstDirty = kafka.NoOffset
 	l.producers.clear()
@@ -67,12 +114,17 @@ func (l *Log) startAt(t *task.Task, offset kafka.Offset, s *segment) error {
 		return err
 	}
 	for _, old := range before {
-		if err := old.retire(); err != nil {
-			return err
-		}
-		if err := old.remove(); err != nil {
+		if err := errors.Join(old.retire(), old.remove()); err != nil {
 			return err
 		}
 	}
-	return nil
+	if !back {
+		return nil
+	}
+	// The log will come to those offsets again: their files must not come back after a crash.
+	if err := l.dropSnapshots(t, kafka.NoOffset); err != nil {
+		return err
+	}
+	l.chain.dirChanged = true
+	return l.chain.sync(t)
 }

@@ -1,6 +1,7 @@
 package log_test
 
 import (
+	"errors"
 	"testing"
 
 	"odradek/core/batch"
@@ -12,14 +13,16 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A log that is given another beginning is, after a crash at any moment, the one before or the one
-// after it, and goes on.
+// A log that is given another beginning, a later or an earlier one, is after a crash at any moment
+// the one before or the one after it, and goes on.
 func TestStartAtCrashAnywhere(t *testing.T) {
-	const offset = 1000
 	rapid.Check(t, func(t *rapid.T) {
 		config := tiny()
 		config.FlushPolicy = log.FlushPolicy(rapid.IntRange(0, 1).Draw(t, "policy"))
 		batches := rapid.IntRange(0, 30).Draw(t, "batches")
+		deleted := kafka.Offset(rapid.IntRange(0, 3*batches).Draw(t, "deleted"))
+		offset := kafka.Offset(rapid.OneOf(rapid.Just(1000), rapid.IntRange(0, int(deleted))).
+			Draw(t, "offset"))
 		keep, done := rapid.Bool().Draw(t, "kill"), false
 		disk, loop := disktest.New(), task.NewLoop(0)
 		drive(loop, rapid.IntRange(1, 400).Draw(t, "turns"), func(tt *task.Task) {
@@ -30,7 +33,7 @@ func TestStartAtCrashAnywhere(t *testing.T) {
 				}
 				tt.Yield()
 			}
-			if err := l.StartAt(tt, offset); err != nil {
+			if err := errors.Join(l.DeleteRecords(deleted), l.StartAt(tt, offset)); err != nil {
 				t.Fatal(err)
 			}
 			done = true
@@ -47,7 +50,7 @@ func TestStartAtCrashAnywhere(t *testing.T) {
 		again := task.NewLoop(0)
 		drive(again, 0, func(tt *task.Task) {
 			l := openForStart(t, tt, after, config)
-			if l.LogStartOffset() < offset {
+			if l.LogStartOffset() != offset || !done && offset <= deleted {
 				if done {
 					t.Fatalf("it begins at %d again", l.LogStartOffset())
 				}
@@ -55,6 +58,9 @@ func TestStartAtCrashAnywhere(t *testing.T) {
 					t.Fatal(err)
 				}
 				return
+			}
+			if l.LogEndOffset() > offset+1 {
+				t.Fatalf("it ends at %d: old records are back", l.LogEndOffset())
 			}
 			checkStart(t, tt, l, l.LogEndOffset())
 		})

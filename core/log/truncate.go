@@ -15,17 +15,13 @@ import (
 // appended meanwhile, and nothing read that is cut off. What was read before and
 // is still to be sent is waited for: a connection that does not take it is closed
 // after connections.max.idle.ms. An offset within a batch cuts the whole batch off;
-// one below logStartOffset leaves the log empty at that offset's place, as Kafka's
-// truncateFullyAndStartAt would.
+// one below logStartOffset means logStartOffset: StartAt can go further back.
 //
 // Source: KIP-101, KIP-279; Kafka's UnifiedLog.truncateTo.
 func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
-	for l.maintenance.acquire(t); l.isBeingSent(t, offset); l.maintenance.acquire(t) {
-		l.maintenance.release() // the journal needs checkpoints, however long this takes
-		t.Sleep(sentRetryInterval)
-	}
+	l.acquireToCut(t, max(offset, l.logStartOffset))
 	defer l.maintenance.release()
 	if err := l.Failed(); err != nil {
 		return err
@@ -46,6 +42,14 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	return nil
 }
 
+// acquireToCut takes the maintenance lock when nothing is being sent from an offset on.
+func (l *Log) acquireToCut(t *task.Task, offset kafka.Offset) {
+	for l.maintenance.acquire(t); l.isBeingSent(t, offset); l.maintenance.acquire(t) {
+		l.maintenance.release() // the journal needs checkpoints, however long this takes
+		t.Sleep(sentRetryInterval)
+	}
+}
+
 // sentRetryInterval is how long a truncation waits before it looks again whether connections
 // have sent what it cuts off. It is seldom anything, and then gone with the next packets.
 const sentRetryInterval = 10 * time.Millisecond
@@ -57,7 +61,7 @@ func (l *Log) isBeingSent(t *task.Task, offset kafka.Offset) bool {
 	if l.Failed() != nil || offset >= l.logEndOffset {
 		return false
 	}
-	to, err := l.placeOf(t, max(offset, l.logStartOffset))
+	to, err := l.placeOf(t, offset)
 	if err != nil {
 		return false
 	}

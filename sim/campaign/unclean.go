@@ -29,7 +29,8 @@ import (
 //	a comes back          and has to give up what b has never had
 //
 // Whoever leads in the end, the log has the first records and those of b, and nothing else. That
-// records are lost here is what was asked for, so the invariants leave the topic out.
+// records are lost here is what was asked for, so the invariants leave the topic out. Half of the
+// time a deletes all that it has before it goes down: then its log has to begin earlier again.
 const (
 	uncleanTopic = "unclean"
 	// uncleanOneIn is how many runs of several nodes there are for each in which that is done.
@@ -40,8 +41,11 @@ const (
 type gambler struct {
 	*actor
 	topic *topic
-	// kept is what the log must hold, batch by batch.
+	// kept is what the log must hold from an offset on, batch by batch.
 	kept []string
+	from kafka.Offset
+	// shared is where the records end that both replicas have.
+	shared kafka.Offset
 }
 
 // electUncleanly does all of it, to two nodes that the quorum can do without.
@@ -61,11 +65,14 @@ func (r *Run) electUncleanly() {
 	r.await("there is another client", endPatience, func() bool { return g.client != nil })
 	byRequest := draw.OneIn(2)
 	g.does("the topic is made", func(t *task.Task) { g.create(t, !byRequest, a.ID, b.ID) })
-	g.does("first records", func(t *task.Task) { g.write(t, 2, true) })
+	g.does("first records", func(t *task.Task) { g.shared = g.write(t, 2, true) })
 	g.awaits("both have them", func(p *image.Partition) bool { return len(p.ISR) == 2 })
 	r.world.Cut(a.Node.Node, b.Node.Node)
 	g.does("records that will be lost", func(t *task.Task) { g.write(t, 1+int(draw.Below(2)), false) })
 	g.awaits("a replica falls out of sync", func(p *image.Partition) bool { return len(p.ISR) == 1 })
+	if draw.OneIn(2) {
+		g.does("all records are deleted", g.deleteRecords)
+	}
 	a.KeepDown()
 	a.Kill()
 	if byRequest {
@@ -168,8 +175,9 @@ func (g *gambler) create(t *task.Task, unclean bool, replicas ...kafka.BrokerID)
 	}
 }
 
-// write writes some batches, which are kept or will be lost. The leader alone is to take those.
-func (g *gambler) write(t *task.Task, batches int, kept bool) {
+// write writes some batches, which are kept or will be lost. The leader alone is to take those. It
+// returns how many records they have.
+func (g *gambler) write(t *task.Task, batches int, kept bool) (records kafka.Offset) {
 	for range batches {
 		g.count++
 		b, _ := g.run.builder.Build(client.Origin{Client: uint32(g.process), Operation: g.count},
@@ -182,7 +190,20 @@ func (g *gambler) write(t *task.Task, batches int, kept bool) {
 			g.kept = append(g.kept, sentPart(b))
 		}
 		g.writeOne(t, b, acks)
+		records += b.NextOffset() - b.BaseOffset()
 	}
+	return records
+}
+
+// deleteRecords deletes all that the leader has. The other replica does not hear of it.
+func (g *gambler) deleteRecords(t *task.Task) {
+	g.kept, g.from = nil, g.shared
+	request := kmsg.NewPtrDeleteRecordsRequest()
+	request.SetVersion(2)
+	request.TimeoutMillis = 100
+	request.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: uncleanTopic,
+		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}
+	g.callLeader(t, g.topic.partition(0), request)
 }
 
 // writeOne writes a batch, and goes on until there is somebody who takes it.
@@ -229,7 +250,7 @@ func (g *gambler) elect(t *task.Task) {
 // read reads everything, and compares it with what the log must hold.
 func (g *gambler) read(t *task.Task) {
 	var found []string
-	for k := (&cursor{topic: g.topic}); len(found) < len(g.kept); {
+	for k := (&cursor{topic: g.topic, offset: g.from}); len(found) < len(g.kept); {
 		request := kmsg.NewPtrFetchRequest()
 		request.SetVersion(fetchMax)
 		request.MaxBytes, request.SessionEpoch = 1<<20, -1
