@@ -181,6 +181,7 @@ func TestWriteBehind(t *testing.T) {
 		want    string
 	}{
 		{log.Durable, 160, 0, "0+1048576 1048576+1048576 2097152+1048576 "},
+		{log.Durable, 106, 500 * time.Microsecond, "0+1048576 1048576+1048576 "},
 		{log.Durable, 56, 5 * time.Millisecond, "0+1048576 1048576+32768 1081344+32768 "},
 		{log.Durable, 56, 50 * time.Millisecond, "0+1048576 "},
 		{log.Background, 120, 0, ""},

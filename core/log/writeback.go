@@ -9,15 +9,16 @@ import (
 // Commits of the journal wait while the device writes a step of a segment: over a millisecond for a
 // large one. Small steps cost more operations, of which many devices allow only so many a second,
 // and each delays a commit, too. So they pay only at a medium load: at a low one, large steps are
-// too rare to be felt.
+// too rare to be felt, and at a high one the processor has no time to spare for small ones.
 const (
 	// writebackBytesMax is the size of a large step, which is as much as smallSteps small ones.
 	writebackBytesMax = 1 << 20
 	smallSteps        = 32
 	// smallStepInterval is the least time from any step of a shard to a small one.
 	smallStepInterval = 2 * time.Millisecond
-	// lowLoadInterval: a shard's load is low while a large step takes longer than this to fill.
-	lowLoadInterval = 500 * time.Millisecond
+	// A shard's load is medium while the time that a large step takes to fill is between these.
+	highLoadInterval = 50 * time.Millisecond
+	lowLoadInterval  = 500 * time.Millisecond
 )
 
 // writeback hands a shard's segments to the device steadily, so that a sync later finds little to
@@ -30,20 +31,21 @@ type writeback struct {
 	// The shard has appended so many bytes since then, less than a large step.
 	bytes int
 	since kafka.Instant
-	// lowFrom is when the load counts as low, unless another large step has filled in time.
-	lowFrom kafka.Instant
+	// mediumUntil is how long the load counts as medium, unless the next large step says otherwise.
+	mediumUntil kafka.Instant
 }
 
 // advance is called after an append of so many bytes.
 func (w *writeback) advance(s *segment, bytes int, now kafka.Instant) {
 	if w.bytes += bytes; w.bytes >= w.large {
-		if now < w.since.Plus(lowLoadInterval) {
-			w.lowFrom = now.Plus(lowLoadInterval)
+		w.mediumUntil = now
+		if took := now.Since(w.since); highLoadInterval <= took && took < lowLoadInterval {
+			w.mediumUntil = now.Plus(lowLoadInterval)
 		}
 		w.bytes, w.since = 0, now
 	}
 	step := int64(w.large)
-	if w.smallFrom <= now && now < w.lowFrom {
+	if w.smallFrom <= now && now < w.mediumUntil {
 		step /= smallSteps
 	}
 	if s.writeBehind(step) {
