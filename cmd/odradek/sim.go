@@ -65,7 +65,7 @@ its disk, and how often it crashed right before, amid and after that.`,
 			if err := r.check(command); err != nil {
 				return err
 			}
-			collectSeldom()
+			collectSeldom(gcPercent)
 			if command.Flags().Changed("seed") {
 				return r.profiled(r.one)
 			}
@@ -102,9 +102,9 @@ its disk, and how often it crashed right before, amid and after that.`,
 const gcPercent = 200
 
 // collectSeldom spends memory for time, unless the environment says how much.
-func collectSeldom() {
+func collectSeldom(percent int) {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
+		debug.SetGCPercent(percent)
 	}
 }
 
