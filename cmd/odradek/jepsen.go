@@ -23,9 +23,29 @@ func jepsenCommand(c *console) *cobra.Command {
 		Short: "Do harm to real broker processes, and check what clients saw",
 		Long: `Do harm to real broker processes, and check what clients saw. The simulator finds more
 faster; this shows that the same broker keeps its word on this machine.`,
-		Example: example("odradek jepsen kill --rounds 200"),
+		Example: example("odradek jepsen kill --rounds 200", "odradek jepsen failover"),
 	}
-	return group(command, jepsenKillCommand(c))
+	return group(command, jepsenKillCommand(c), jepsenFailoverCommand(c))
+}
+
+// serveArguments makes arguments of serve of what --set was given.
+func serveArguments(settings []string) (arguments []string, err error) {
+	pairs, err := pairs(settings)
+	if err != nil {
+		return nil, usagef("--set: write NAME=VALUE, as in num.partitions=4")
+	}
+	for _, pair := range pairs {
+		arguments = append(arguments, "--"+pair[0], pair[1])
+	}
+	return arguments, nil
+}
+
+// showRound tells of a round: a terminal of each, a pipe of some.
+func showRound(c *console, bar *progress, round int, line string) {
+	bar.show(func() string { return line })
+	if bar.out == nil && round%killRoundsShown == 0 {
+		fmt.Fprintln(c.err, line)
+	}
 }
 
 // killOptions are the flags of jepsen kill.
@@ -48,6 +68,8 @@ everything is read, and every acknowledged record must be there, once, unchanged
 
 With --nodes there is a cluster, of which one node is killed at a time, or several, or all; or one
 stands still until others have taken over. It is told how long partitions were without a leader.
+With --cuts one is also cut off from the others. For that all connections go through this program,
+which hides from the others that a node has ended: they take longer to replace it.
 
 With --bulk-partitions the broker has a second topic to carry, whose every partition is written
 to when it is killed, and of whose records only the number is checked: it shows how long a
@@ -68,20 +90,16 @@ A run that fails keeps its directory: the broker's data, and broker.log with wha
 			"odradek jepsen kill --rounds 20 --producers 8 --set shards=4 --set log.segment.bytes=1048576",
 			"odradek jepsen kill --rounds 200 --groups 3",
 			"odradek jepsen kill --rounds 200 --transactions 3",
-			"odradek jepsen kill --rounds 200 --nodes 3",
+			"odradek jepsen kill --rounds 200 --nodes 3 --cuts",
 			"odradek jepsen kill --rounds 20 --bulk-partitions 1000 --bulk-mib 10240 --load 2s",
 		),
 		Args: wants(0, 0, "nothing"),
 		RunE: func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
 	}
 	settings := o.addFlags(command)
-	command.PreRunE = func(*cobra.Command, []string) error {
-		pairs, err := pairs(*settings)
-		if err != nil {
-			return usagef("--set: write NAME=VALUE, as in num.partitions=4")
-		}
-		for _, pair := range pairs {
-			o.Settings = append(o.Settings, "--"+pair[0], pair[1])
+	command.PreRunE = func(*cobra.Command, []string) (err error) {
+		if o.Settings, err = serveArguments(*settings); err != nil {
+			return err
 		}
 		if err := o.bounds(); err != nil {
 			return err
@@ -101,6 +119,7 @@ func (o *killOptions) addFlags(command *cobra.Command) (settings *[]string) {
 	settings = new([]string)
 	flags.IntVar(&o.Rounds, "rounds", 50, "kill the broker `N` times")
 	flags.IntVar(&o.Nodes, "nodes", 1, "run `N` brokers, as one cluster")
+	flags.BoolVar(&o.Cuts, "cuts", false, "cut the links between the nodes of a cluster, too")
 	flags.IntVar(&o.Producers, "producers", 6,
 		"write with `N` clients; every fourth is not idempotent")
 	flags.Int32Var(&o.Partitions, "partitions", 4, "write to `N` partitions")
@@ -133,6 +152,9 @@ func (o *killOptions) bounds() error {
 	if o.Nodes < 1 || o.Nodes > clusterNodesMax {
 		return usagef("--nodes is 1 to %d", clusterNodesMax)
 	}
+	if o.Cuts && o.Nodes < 3 {
+		return usagef("--cuts needs --nodes 3 or more: the others must be a majority")
+	}
 	if o.Load <= 0 || o.Bulk.Partitions < 0 || o.bulkMiB < 0 {
 		return usagef("--load, --bulk-partitions and --bulk-mib are not negative")
 	}
@@ -152,12 +174,8 @@ func (o *killOptions) run(ctx context.Context) error {
 	}
 	bar := newProgress(o.console)
 	o.Progress = func(r live.Round) {
-		line := fmt.Sprintf("%d of %d rounds, %s acknowledged, %s",
-			r.Number, o.Rounds, plural(int64(r.Acknowledged), "record"), lastOf(r))
-		bar.show(func() string { return line })
-		if bar.out == nil && r.Number%killRoundsShown == 0 {
-			fmt.Fprintln(o.console.err, line)
-		}
+		showRound(o.console, bar, r.Number, fmt.Sprintf("%d of %d rounds, %s acknowledged, %s",
+			r.Number, o.Rounds, plural(int64(r.Acknowledged), "record"), lastOf(r)))
 	}
 	result, err := o.Kill.Run(ctx)
 	bar.clear()
@@ -215,7 +233,9 @@ var restartParts = []struct {
 	{"takeover from a killed node",
 		func(r live.Round) time.Duration { return takeover(r, r.Killed > 0) }},
 	{"takeover from a frozen node",
-		func(r live.Round) time.Duration { return takeover(r, r.Killed == 0 && !r.Stopped) }},
+		func(r live.Round) time.Duration { return takeover(r, r.Killed == 0 && !r.Stopped && !r.Cut) }},
+	{"takeover from a node that is cut off",
+		func(r live.Round) time.Duration { return takeover(r, r.Cut) }},
 	{"pause while a node is stopped and started",
 		func(r live.Round) time.Duration { return takeover(r, r.Stopped) }},
 	{"restart", func(r live.Round) time.Duration { return r.Restart }},

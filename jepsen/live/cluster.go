@@ -11,7 +11,11 @@ import (
 )
 
 // cluster is the brokers of a run, each in a process of its own.
-type cluster struct{ processes []*Process }
+type cluster struct {
+	processes []*Process
+	// relays is nil unless links can be cut.
+	relays *relays
+}
 
 // newCluster prepares brokers that keep what they have in directories below dir. Several know each
 // other, and are one cluster.
@@ -48,6 +52,22 @@ func StartCluster(ctx context.Context, binary, dir string, nodes int,
 		return nil, err
 	}
 	return c.processes, c.start(ctx)
+}
+
+// relay has all connections to the brokers go through relays. It is called before their start.
+func (c *cluster) relay() (err error) {
+	c.relays = newRelays()
+	for i, p := range c.processes {
+		m := &p.Self
+		if m.toClients, err = c.relays.add(m.ID, m.Clients); err != nil {
+			return err
+		}
+		if m.toPeers, err = c.relays.add(m.ID, m.Peers); err != nil {
+			return err
+		}
+		p.Cluster[i] = *m // all have the same list
+	}
+	return nil
 }
 
 // elects reports whether another broker may take over what one has led.
@@ -119,6 +139,9 @@ func (c *cluster) close() error {
 	var all []error
 	for _, p := range c.processes {
 		all = append(all, p.Close())
+	}
+	if c.relays != nil {
+		all = append(all, c.relays.close())
 	}
 	return errors.Join(all...)
 }

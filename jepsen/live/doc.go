@@ -14,5 +14,5 @@
 // returns are numbered in the order in which they happened, with the call's
 // number taken before the client is asked and the return's after it told.
 //
-// Read kill.go first, then workload.go. The page is docs/simulation.md.
+// Read kill.go first, then workload.go; failover.go only measures. The page is docs/simulation.md.
 package live

@@ -14,7 +14,8 @@ const (
 	// severalOneIn is in how many rounds of a cluster more than one broker may be killed at once,
 	// and takeoverOneIn in how many the next start waits until others lead. Of those, in one in
 	// freezeOneIn a broker stands still instead, and in one in stopOneIn it is stopped in order.
-	severalOneIn, takeoverOneIn, freezeOneIn, stopOneIn = 4, 2, 5, 4
+	// Where links can be cut, that is done in one in cutOneIn.
+	severalOneIn, takeoverOneIn, freezeOneIn, stopOneIn, cutOneIn = 4, 2, 5, 4, 3
 )
 
 // harm does what a round does to the brokers, and returns when all of them answer again.
@@ -30,6 +31,9 @@ func (r *killing) harm(ctx context.Context, round *Round) error {
 		r.pulse.begin()
 	}
 	began := time.Now()
+	if awaits && r.cluster.relays != nil && r.random.IntN(cutOneIn) == 0 {
+		return r.cutOff(ctx, victims[0], round)
+	}
 	if awaits && r.random.IntN(freezeOneIn) == 0 {
 		return r.freeze(ctx, victims[0], round)
 	}
@@ -72,6 +76,15 @@ func (r *killing) freeze(ctx context.Context, p *Process, round *Round) (err err
 	if thawed := p.Thaw(); err == nil {
 		err = thawed
 	}
+	return err
+}
+
+// cutOff cuts the links of a broker to the others, until they lead what it has led.
+func (r *killing) cutOff(ctx context.Context, p *Process, round *Round) (err error) {
+	round.Cut = true
+	r.cluster.relays.cutOff(p, r.cluster.processes)
+	defer r.cluster.relays.mend()
+	round.Takeover, err = r.pulse.back(ctx, time.Now())
 	return err
 }
 

@@ -46,6 +46,8 @@ type Kill struct {
 	Partitions int32
 	// Load is how long the broker lives under load at most; LoadMax if it is 0.
 	Load time.Duration
+	// Cuts has a node of a cluster also be cut off from the others.
+	Cuts bool
 	// Bulk is what else it has to carry.
 	Bulk Bulk
 	// Groups are consumer groups that read what is written.
@@ -67,9 +69,9 @@ type Round struct {
 	// Number counts from 1.
 	Number int
 	// Killed is how many brokers of a cluster were killed at once. It is 0 when one stood still
-	// instead, or was Stopped in order.
-	Killed  int
-	Stopped bool
+	// instead, was Stopped in order, or Cut off.
+	Killed       int
+	Stopped, Cut bool
 	// Takeover is for how long nobody took records for a partition that the broker led, until
 	// another one did; 0 when that was not awaited.
 	Takeover time.Duration
@@ -174,6 +176,11 @@ func (k *Kill) settings() []string {
 
 // setUp starts the brokers and makes the topic.
 func (r *killing) setUp(ctx context.Context) error {
+	if r.Cuts && r.cluster.elects() {
+		if err := r.cluster.relay(); err != nil {
+			return err
+		}
+	}
 	if err := r.cluster.start(ctx); err != nil {
 		return err
 	}

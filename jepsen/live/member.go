@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -11,6 +12,8 @@ type Member struct {
 	ID int
 	// Clients is where clients reach the node, Peers where the other nodes do, each as HOST:PORT.
 	Clients, Peers string
+	// toClients and toPeers are the addresses of relays to those, if others are to use them.
+	toClients, toPeers string
 }
 
 // Arguments are those of serve by which a node knows itself and its cluster, of which all members
@@ -22,11 +25,15 @@ func (m Member) Arguments(cluster ...Member) []string {
 		listeners += ",CONTROLLER://" + m.Peers
 		var voters []string
 		for _, other := range cluster {
-			voters = append(voters, fmt.Sprintf("%d@%s", other.ID, other.Peers))
+			voters = append(voters, fmt.Sprintf("%d@%s", other.ID, cmp.Or(other.toPeers, other.Peers)))
 		}
 		arguments = append(arguments, "--controller.listener.names", "CONTROLLER",
 			"--listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
 			"--controller.quorum.voters", strings.Join(voters, ","))
+	}
+	if m.toClients != "" {
+		arguments = append(arguments, "--advertised.listeners",
+			"PLAINTEXT://"+m.toClients+",CONTROLLER://"+m.toPeers)
 	}
 	return append(arguments, "--listeners", listeners)
 }

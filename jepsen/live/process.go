@@ -167,8 +167,9 @@ func (p *Process) Stop(ctx context.Context) error {
 	}
 	select {
 	case err := <-p.exited:
+		code := p.command.ProcessState.ExitCode()
 		p.command = nil
-		if err != nil {
+		if err != nil && code != 128+int(syscall.SIGTERM) { // as Java ends in order
 			return fmt.Errorf("the broker did not stop in order (%w) and said: %s", err, p.Said())
 		}
 		return nil
