@@ -33,8 +33,8 @@ func quantile(times []time.Duration, share float64) int64 {
 	return times[min(len(times)-1, int(share*float64(len(times))))].Microseconds()
 }
 
-// benchGCPercent has a bench collect its garbage seldom. Its heap is small, so it would do that many
-// times a second, and the pauses would count as the broker's.
+// benchGCPercent has a bench collect its garbage seldom. Its heap is small, so it would do that
+// many times a second, and the pauses would count as the broker's.
 const benchGCPercent = 800
 
 // runBench is how a bench runs: its flags are checked, it measures, and its table is printed.

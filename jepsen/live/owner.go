@@ -6,8 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 )
 
 // ownerOf tells which of some processes has the other end of a connection on the loopback, or 0.
@@ -34,27 +33,29 @@ func ownerOf(c net.Conn, pids []int) int {
 //	request  header 16 | family 1 | protocol 1 | 2 | states 4 | ports 4 | addresses 32 | 4 | cookie 8
 //	answer   header 16 | 68 | inode 4
 func inodeOf(from, to *net.TCPAddr) uint32 {
-	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, unix.NETLINK_SOCK_DIAG)
+	const sockDiagByFamily = 20
+	fd, err := syscall.Socket(syscall.AF_NETLINK, syscall.SOCK_DGRAM|syscall.SOCK_CLOEXEC,
+		syscall.NETLINK_INET_DIAG)
 	if err != nil {
 		return 0
 	}
-	defer unix.Close(fd)
+	defer syscall.Close(fd)
 	request, native := make([]byte, 72), binary.NativeEndian
 	native.PutUint32(request, uint32(len(request)))
-	native.PutUint16(request[4:], unix.SOCK_DIAG_BY_FAMILY)
-	native.PutUint16(request[6:], unix.NLM_F_REQUEST)
-	request[16], request[17] = unix.AF_INET, unix.IPPROTO_TCP
+	native.PutUint16(request[4:], sockDiagByFamily)
+	native.PutUint16(request[6:], syscall.NLM_F_REQUEST)
+	request[16], request[17] = syscall.AF_INET, syscall.IPPROTO_TCP
 	binary.BigEndian.PutUint16(request[24:], uint16(from.Port))
 	binary.BigEndian.PutUint16(request[26:], uint16(to.Port))
 	copy(request[28:], from.IP.To4())
 	copy(request[44:], to.IP.To4())
 	native.PutUint64(request[64:], 1<<64-1) // no cookie
-	if _, err := unix.Write(fd, request); err != nil {
+	if _, err := syscall.Write(fd, request); err != nil {
 		return 0
 	}
 	answer := make([]byte, 1024)
-	n, err := unix.Read(fd, answer)
-	if err != nil || n < 88 || native.Uint16(answer[4:]) != unix.SOCK_DIAG_BY_FAMILY {
+	n, err := syscall.Read(fd, answer)
+	if err != nil || n < 88 || native.Uint16(answer[4:]) != sockDiagByFamily {
 		return 0
 	}
 	return native.Uint32(answer[84:])

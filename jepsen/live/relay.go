@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"time"
 )
 
 // relays carry all connections to the nodes of a cluster, so that one node can be cut off from the
@@ -67,12 +68,8 @@ func (r *relays) carry(from net.Conn, node int, address string) {
 	defer from.Close()
 	l := &link{from: from, node: node}
 	r.await(l)
-	to, err := net.Dial("tcp", address)
-	if err != nil {
-		return
-	}
-	defer to.Close()
-	if !r.keep(to) {
+	to := r.dial(address)
+	if to == nil {
 		return
 	}
 	defer r.forget(to)
@@ -93,15 +90,30 @@ func (r *relays) carry(from net.Conn, node int, address string) {
 	back.Wait()
 }
 
-// keep has close end a connection. It reports false if that is too late.
-func (r *relays) keep(c net.Conn) bool {
-	r.mutex.Lock()
-	defer r.mutex.Unlock()
-	r.conns[c] = true
-	return !r.closed
+// dial waits until a node listens; it returns nil if the relays are closed first. A connection that
+// was accepted can't be refused any more, and clients take its end for a wrong setting.
+func (r *relays) dial(address string) net.Conn {
+	for ; ; time.Sleep(retryBackoff) {
+		c, err := net.Dial("tcp", address)
+		r.mutex.Lock()
+		closed := r.closed
+		if err == nil {
+			r.conns[c] = true
+		}
+		r.mutex.Unlock()
+		switch {
+		case closed && err == nil:
+			r.forget(c)
+			return nil
+		case closed || err == nil:
+			return c
+		}
+	}
 }
 
+// forget ends a connection that dial has made.
 func (r *relays) forget(c net.Conn) {
+	_ = c.Close() // it may have ended by itself
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	delete(r.conns, c)
