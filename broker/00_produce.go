@@ -307,7 +307,11 @@ func (leg *produceLeg) appendTo(host *partition, i int) (done bool) {
 func (leg *produceLeg) Acknowledged(tag int) {
 	e := &leg.produce.entries[tag]
 	if e.pending = false; leg.produce.request.Acks == -1 {
-		if host := leg.shard.hosts[e.id]; host != nil && host.lacksReplicas() {
+		host := e.host
+		if host == nil || host.retired {
+			host = leg.shard.hosts[e.id]
+		}
+		if host != nil && host.lacksReplicas() {
 			leg.produce.response.Partitions[tag].Fail(kafka.ErrNotEnoughReplicasAfterAppend)
 		}
 	}

@@ -95,7 +95,8 @@ func (h *partition) produce(s *Shard, e *produceEntry, version, acks int16, behi
 		outcome.Error, outcome.ErrorMessage = kafka.ErrKafkaStorageError, "the broker's disk is full"
 		return 0, true
 	}
-	verdict := h.verdictOn(s, e, version)
+	var verdict batch.Verdict
+	h.validate(s, e, version, &verdict)
 	if verdict.Deferred {
 		e.long = true
 		return 0, false
@@ -144,14 +145,15 @@ func (h *partition) produce(s *Shard, e *produceEntry, version, acks int16, behi
 	return appended.LastOffset + 1, true
 }
 
-// verdictOn says whether an entry's batch is as the topic wants it, unless somebody has looked
-// before.
-func (h *partition) verdictOn(s *Shard, e *produceEntry, version int16) batch.Verdict {
+// validate says in an empty verdict whether an entry's batch is as the topic wants it, unless
+// somebody has looked before.
+func (h *partition) validate(s *Shard, e *produceEntry, version int16, verdict *batch.Verdict) {
 	if e.verdict != nil {
-		return *e.verdict
+		*verdict = *e.verdict
+		return
 	}
 	h.rules.Now, h.rules.ProduceVersion = s.world.Clock.Wall(), version
-	return batch.Validate(e.records, &h.rules)
+	verdict.Validate(e.records, &h.rules)
 }
 
 // refuseAppend is the outcome of a batch that the log itself refuses.

@@ -47,16 +47,22 @@ import (
 //
 // Source: Kafka 4.3, ProduceRequest, UnifiedLog and LogValidator; KIP-467.
 func Validate(records []byte, r *Rules) (v Verdict) {
+	v.Validate(records, r)
+	return v
+}
+
+// Validate fills an empty verdict as the function does, without a copy.
+func (v *Verdict) Validate(records []byte, r *Rules) {
 	v.LogAppendTime = kafka.NoTimestamp
 	b, f := cutOnly(records, r.ProduceVersion)
 	if f.code != kafka.None {
 		v.refuse(f)
 		v.Outright, v.Message = true, firstFault(records)
-		return v
+		return
 	}
 	if f = checkPlace(b, r); f.code != kafka.None {
 		v.refuse(f)
-		return v
+		return
 	}
 	var s surveyor
 	var sum uint32
@@ -68,10 +74,9 @@ func Validate(records []byte, r *Rules) (v Verdict) {
 	}
 	if f = checkHeader(b, sum); f.code != kafka.None {
 		v.refuse(f)
-		return v
+		return
 	}
 	v.judge(b, &s, r.Compression.target(b.Codec()), r)
-	return v
 }
 
 // fault is what is wrong with a whole batch. The zero fault is none.

@@ -11,14 +11,14 @@ import (
 	"odradek/core/kafka"
 )
 
-// Appended is where a batch went.
+// Appended is where a batch went. With a fifth field it would be returned through memory, which
+// costs small requests 2 %.
 type Appended struct {
 	BaseOffset kafka.Offset
 	LastOffset kafka.Offset
 	// LogAppendTime is the batch's timestamp if the leader set it, else
 	// NoTimestamp. A duplicate has its first appending's timestamp.
-	LogAppendTime  kafka.Timestamp
-	LogStartOffset kafka.Offset
+	LogAppendTime kafka.Timestamp
 	// Duplicate is set when the batch was appended before, at these offsets.
 	Duplicate bool
 }
@@ -47,7 +47,7 @@ func (l *Log) Append(b batch.Batch, epoch kafka.LeaderEpoch) (Appended, kafka.Er
 		if known != nil {
 			return Appended{
 				BaseOffset: known.baseOffset(), LastOffset: known.lastOffset, Duplicate: true,
-				LogAppendTime: known.timestamp, LogStartOffset: l.flushedStartOffset,
+				LogAppendTime: known.timestamp,
 			}, kafka.None, nil
 		}
 	}
@@ -63,8 +63,7 @@ func (l *Log) Append(b batch.Batch, epoch kafka.LeaderEpoch) (Appended, kafka.Er
 		return Appended{}, kafka.None, err
 	}
 	appended := Appended{
-		BaseOffset: b.BaseOffset(), LastOffset: b.LastOffset(),
-		LogAppendTime: kafka.NoTimestamp, LogStartOffset: l.flushedStartOffset,
+		BaseOffset: b.BaseOffset(), LastOffset: b.LastOffset(), LogAppendTime: kafka.NoTimestamp,
 	}
 	if b.TimestampType() == batch.LogAppendTime {
 		appended.LogAppendTime = b.MaxTimestamp()
