@@ -177,14 +177,16 @@ func TestWriteBehind(t *testing.T) {
 	for _, c := range []struct {
 		policy  log.FlushPolicy
 		batches int
+		size    int
 		pause   time.Duration
 		want    string
 	}{
-		{log.Durable, 160, 0, "0+1048576 1048576+1048576 2097152+1048576 "},
-		{log.Durable, 106, 500 * time.Microsecond, "0+1048576 1048576+1048576 "},
-		{log.Durable, 56, 5 * time.Millisecond, "0+1048576 1048576+32768 1081344+32768 "},
-		{log.Durable, 56, 50 * time.Millisecond, "0+1048576 "},
-		{log.Background, 120, 0, ""},
+		{log.Durable, 160, 20_000, 0, "0+1048576 1048576+1048576 2097152+1048576 "},
+		{log.Durable, 106, 20_000, 500 * time.Microsecond, "0+1048576 1048576+1048576 "},
+		{log.Durable, 2100, 500, 50 * time.Microsecond, "0+1048576 "},
+		{log.Durable, 56, 20_000, 5 * time.Millisecond, "0+1048576 1048576+32768 1081344+32768 "},
+		{log.Durable, 56, 20_000, 50 * time.Millisecond, "0+1048576 "},
+		{log.Background, 120, 20_000, 0, ""},
 	} {
 		disk := disktest.New()
 		config := log.DefaultConfig()
@@ -197,13 +199,12 @@ func TestWriteBehind(t *testing.T) {
 			return nil
 		}
 		withLog(t, disk, config, func(tt *task.Task, n *node, l *log.Log) {
-			const size = 20_000
 			for range c.batches {
 				tt.Sleep(c.pause)
-				if err := n.home.Journal.AwaitReady(tt, size, kafka.Never); err != nil {
+				if err := n.home.Journal.AwaitReady(tt, c.size, kafka.Never); err != nil {
 					t.Fatal(err)
 				}
-				mustAppend(t, l, records(1, size, 1), 0)
+				mustAppend(t, l, records(1, c.size, 1), 0)
 			}
 		})
 		if got != c.want {

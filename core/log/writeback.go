@@ -9,7 +9,8 @@ import (
 // Commits of the journal wait while the device writes a step of a segment: over a millisecond for a
 // large one. Small steps cost more operations, of which many devices allow only so many a second,
 // and each delays a commit, too. So they pay only at a medium load: at a low one, large steps are
-// too rare to be felt, and at a high one the processor has no time to spare for small ones.
+// too rare to be felt, and at a high one, of bytes or of appends, the processor has no time to
+// spare for small ones.
 const (
 	// writebackBytesMax is the size of a large step, which is as much as smallSteps small ones.
 	writebackBytesMax = 1 << 20
@@ -19,6 +20,8 @@ const (
 	// A shard's load is medium while the time that a large step takes to fill is between these.
 	highLoadInterval = 50 * time.Millisecond
 	lowLoadInterval  = 500 * time.Millisecond
+	// appendInterval: the load is also high while appends follow each other faster than this.
+	appendInterval = 100 * time.Microsecond
 )
 
 // writeback hands a shard's segments to the device steadily, so that a sync later finds little to
@@ -28,21 +31,23 @@ type writeback struct {
 	large int
 	// smallFrom is when the next small step may be made.
 	smallFrom kafka.Instant
-	// The shard has appended so many bytes since then, less than a large step.
-	bytes int
-	since kafka.Instant
+	// The shard has made so many appends of so many bytes since then, less than a large step.
+	appends, bytes int
+	since          kafka.Instant
 	// mediumUntil is how long the load counts as medium, unless the next large step says otherwise.
 	mediumUntil kafka.Instant
 }
 
 // advance is called after an append of so many bytes.
 func (w *writeback) advance(s *segment, bytes int, now kafka.Instant) {
+	w.appends++
 	if w.bytes += bytes; w.bytes >= w.large {
 		w.mediumUntil = now
-		if took := now.Since(w.since); highLoadInterval <= took && took < lowLoadInterval {
+		high := max(highLoadInterval, time.Duration(w.appends)*appendInterval)
+		if took := now.Since(w.since); high <= took && took < lowLoadInterval {
 			w.mediumUntil = now.Plus(lowLoadInterval)
 		}
-		w.bytes, w.since = 0, now
+		w.appends, w.bytes, w.since = 0, 0, now
 	}
 	step := int64(w.large)
 	if w.smallFrom <= now && now < w.mediumUntil {
