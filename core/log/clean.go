@@ -83,7 +83,8 @@ type Cleaned struct {
 func (c *Cleaner) Clean(t *task.Task, l *Log, d Dirt) (Cleaned, error) {
 	assert.That(d.dirty > 0 && d.end <= d.upTo,
 		"C-NotAboveHW: what is compacted is below the highWatermark")
-	p := &pass{cleaner: c, log: l, task: t, cuts: l.compaction.cuts, from: d.from, end: d.end}
+	p := &pass{cleaner: c, log: l, task: t, cuts: l.compaction.cuts, from: d.from, end: d.end,
+		upTo: d.upTo, lastMapped: map[kafka.ProducerID]kafka.Offset{}}
 	err := p.run()
 	l.dropMade()
 	cleaned := Cleaned{From: d.from, End: p.done, Stats: p.thin.Stats,
@@ -138,6 +139,9 @@ type pass struct {
 	thin            compact.Thinning
 	// lastOffset is that of the last batch below end: its place is kept.
 	lastOffset kafka.Offset
+	// upTo is as in Dirt. lastMapped is where each producer's batches end in the dirty part.
+	upTo       kafka.Offset
+	lastMapped map[kafka.ProducerID]kafka.Offset
 	// sinceYield is how much was read and written since other tasks had their turn.
 	sinceYield int64
 	// places says of each batch at hand whether its place is kept.
@@ -195,6 +199,9 @@ func (p *pass) mapKeys() error {
 		}
 		err = p.scan(s, position, func(at int64, lot []byte) error {
 			err := p.beside(s, at, lot, func(b batch.Batch) (err error) {
+				if b.ProducerID() >= 0 && !b.IsControl() {
+					p.lastMapped[b.ProducerID()] = b.LastOffset()
+				}
 				if full || b.NextOffset() <= p.from || p.passesOver(b) {
 					return nil
 				}

@@ -146,10 +146,21 @@ func (p *pass) stays(b batch.Batch) bool {
 	if known == nil {
 		return false
 	}
-	if last := known.last(); last != nil {
-		return last.lastOffset == b.LastOffset()
+	if known.last() != nil {
+		return !b.IsControl() && p.isLastCommitted(known, b)
 	}
 	return b.IsControl() && b.ProducerEpoch() == known.epoch
+}
+
+// isLastCommitted reports whether a batch may be the last of its producer's that is committed. Later
+// ones do not count: a new leader may cut them off.
+func (p *pass) isLastCommitted(of *producer, b batch.Batch) bool {
+	for i := of.count - 1; i >= 0; i-- {
+		if last := of.batch(i).lastOffset; last < p.upTo {
+			return last == b.LastOffset()
+		}
+	}
+	return b.LastOffset() >= p.lastMapped[of.id]
 }
 
 // make begins another segment for what stays.

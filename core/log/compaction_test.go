@@ -262,6 +262,36 @@ func TestPlacesThatAreKept(t *testing.T) {
 	})
 }
 
+// What a producer has written above the highWatermark may be cut off: its last batch below stays,
+// also when more have come since than are remembered.
+func TestLastCommittedBatchIsKept(t *testing.T) {
+	for _, later := range []int{1, 6} {
+		withLog(t, disktest.New(), compacted(), func(tt *task.Task, n *node, l *log.Log) {
+			for i := range 2 + later {
+				b := batch.NewBuilder().Producer(7, 0, kafka.Sequence(i))
+				b.Append(1, []byte("a"), []byte("0"))
+				if mustAppend(t, l, b.Build(), 0); i == 1 {
+					mustAppend(t, l, keyed(5, "a=1"), 0)
+					if err := l.Roll(); err != nil {
+						t.Fatal(err)
+					}
+				}
+			}
+			flush(t, tt, l)
+			n.clock.wall += 1
+			if _, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, 3)); err != nil {
+				t.Fatal(err)
+			}
+			if err := l.Truncate(tt, 3); err != nil {
+				t.Fatal(err)
+			}
+			if got, want := told(t, tt, l), "1..1:empty 2:a=1"; got != want {
+				t.Fatalf("with %d later ones: %s, want %s", later, got, want)
+			}
+		})
+	}
+}
+
 // A batch that can't be read stops the compaction, and nothing of the log is touched.
 func TestRotIsNotCompactedAway(t *testing.T) {
 	disk := disktest.New()
