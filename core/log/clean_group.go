@@ -152,8 +152,8 @@ func (p *pass) stays(b batch.Batch) bool {
 	return b.IsControl() && b.ProducerEpoch() == known.epoch
 }
 
-// isLastCommitted reports whether a batch may be the last of its producer's that is committed. Later
-// ones do not count: a new leader may cut them off.
+// isLastCommitted reports whether a batch may be the last of its producer's that is committed.
+// Later ones do not count: a new leader may cut them off.
 func (p *pass) isLastCommitted(of *producer, b batch.Batch) bool {
 	for i := of.count - 1; i >= 0; i-- {
 		if last := of.batch(i).lastOffset; last < p.upTo {
