@@ -22,13 +22,14 @@ func (f *fetched) restart(t *task.Task) error {
 // which may be later in the same batch.
 func (f *fetched) beginAt(t *task.Task, start, from kafka.Offset) error {
 	h := f.host
-	h.leaderStart = from
+	h.leaderStart = 0
 	defer h.beginCut()()
 	err := h.Log.StartAt(t, start)
 	h.LogCut()
 	if isFullDisk(err) {
 		return errLeaderBusy // a while later there may be room
 	}
+	h.leaderStart = from // only now: to ask from there says that the log has got so far
 	return err
 }
 
