@@ -14,8 +14,8 @@ import (
 	"odradek/jepsen/live"
 )
 
-// killRoundsShown is how often a pipe gets a line of progress, in rounds.
-const killRoundsShown = 20
+// roundsShown is how often a pipe gets a line of progress, in rounds.
+const roundsShown = 20
 
 func jepsenCommand(c *console) *cobra.Command {
 	command := &cobra.Command{
@@ -43,7 +43,7 @@ func serveArguments(settings []string) (arguments []string, err error) {
 // showRound tells of a round: a terminal of each, a pipe of some.
 func showRound(c *console, bar *progress, round int, line string) {
 	bar.show(func() string { return line })
-	if bar.out == nil && round%killRoundsShown == 0 {
+	if bar.out == nil && round%roundsShown == 0 {
 		fmt.Fprintln(c.err, line)
 	}
 }

@@ -56,6 +56,9 @@ func StartCluster(ctx context.Context, binary, dir string, nodes int,
 
 // relay has all connections to the brokers go through relays. It is called before their start.
 func (c *cluster) relay() (err error) {
+	if err := checkOwners(); err != nil {
+		return err
+	}
 	c.relays = newRelays()
 	for i, p := range c.processes {
 		m := &p.Self

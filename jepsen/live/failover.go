@@ -40,7 +40,7 @@ func Harms() []Harm {
 type Failover struct {
 	// Binary takes the arguments of odradek serve; Dir is an empty directory for the nodes.
 	Binary, Dir string
-	// Nodes is at least 3. The node that is harmed has replicas of partitions that have three.
+	// Nodes is at least 3, so that the others are a majority.
 	Nodes  int
 	Harm   Harm
 	Rounds int

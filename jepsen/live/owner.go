@@ -2,6 +2,7 @@ package live
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -25,6 +26,24 @@ func ownerOf(c net.Conn, pids []int) int {
 		}
 	}
 	return 0
+}
+
+// checkOwners sees whether this kernel tells whose a connection is: else a cut would hold nothing.
+func checkOwners() error {
+	listener, err := net.Listen("tcp4", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	defer listener.Close()
+	c, err := net.Dial("tcp4", listener.Addr().String())
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if inodeOf(c.LocalAddr().(*net.TCPAddr), c.RemoteAddr().(*net.TCPAddr)) == 0 {
+		return errors.New("links can't be cut: the kernel does not answer sock_diag(7) for TCP")
+	}
+	return nil
 }
 
 // inodeOf asks the kernel for one TCP socket over IPv4; it is 0 if no process has it.
