@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -244,6 +243,6 @@ func serve(ctx context.Context, c *console, o *serveOptions, sources config.Sour
 	}
 	// Little lives on the Go heap: buffers are outside of it. A collection is
 	// rare with a heap this small, whatever it may grow to.
-	debug.SetGCPercent(400)
+	collectSeldom(400)
 	return runNode(ctx, c, o, static, node)
 }
