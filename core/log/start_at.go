@@ -24,7 +24,9 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 	l.truncating = true
 	defer func() { l.truncating = false }()
 	if offset < l.chain.segments[0].base {
-		if err := l.removeAllDoomed(t); err != nil {
+		if err := l.removeAllDoomed(t); errors.Is(err, env.ErrNoSpace) {
+			return err // a checkpoint may be refused, and has forgotten nothing then
+		} else if err != nil {
 			return l.startFailed(offset, err)
 		}
 	}

@@ -3,8 +3,11 @@ package log_test
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/journal"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -27,13 +30,8 @@ func TestStartAtCrashAnywhere(t *testing.T) {
 		disk, loop := disktest.New(), task.NewLoop(0)
 		drive(loop, rapid.IntRange(1, 400).Draw(t, "turns"), func(tt *task.Task) {
 			l := openForStart(t, tt, disk, config)
-			for range batches {
-				if _, code, err := l.Append(records(3, 1000, 1), 4); code != kafka.None || err != nil {
-					t.Fatalf("append: %v, %v", code, err)
-				}
-				tt.Yield()
-			}
-			if err := errors.Join(l.DeleteRecords(deleted), l.StartAt(tt, offset)); err != nil {
+			fillForStart(t, tt, l, batches, deleted)
+			if err := l.StartAt(tt, offset); err != nil {
 				t.Fatal(err)
 			}
 			done = true
@@ -100,4 +98,71 @@ func checkStart(t *rapid.T, tt *task.Task, l *log.Log, end kafka.Offset) {
 	if err != nil || len(got) == 0 || got[len(got)-1].BaseOffset() != end || l.EpochAt(end) != 7 {
 		t.Fatalf("%d batches, epoch %d, %v", len(got), l.EpochAt(end), err)
 	}
+}
+
+// A disk that is full from any moment on refuses the new beginning at most, which is made when
+// there is room again.
+func TestStartAtOnAFullDisk(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		config := tiny()
+		config.FlushPolicy = log.FlushPolicy(rapid.IntRange(0, 1).Draw(t, "policy"))
+		batches := rapid.IntRange(1, 30).Draw(t, "batches")
+		deleted := kafka.Offset(rapid.IntRange(0, 3*batches).Draw(t, "deleted"))
+		offset := kafka.Offset(rapid.OneOf(rapid.Just(1000), rapid.IntRange(0, int(deleted))).
+			Draw(t, "offset"))
+		room := rapid.IntRange(0, 12).Draw(t, "operations that have room")
+		// What a log says of so many needs a journal file of its own.
+		producers := rapid.SampledFrom([]int{0, 0, 0, 4000}).Draw(t, "producers")
+		disk, loop := disktest.New(), task.NewLoop(0)
+		defer loop.Close()
+		drive(loop, 0, func(tt *task.Task) {
+			l := openForStart(t, tt, disk, config)
+			for id := range producers {
+				b := batch.NewBuilder().Producer(kafka.ProducerID(id), 0, 0)
+				b.Append(1, nil, nil)
+				appendForStart(t, tt, l, b.Build())
+			}
+			fillForStart(t, tt, l, batches, deleted+kafka.Offset(producers))
+			until := tt.Now().Plus(10 * time.Second) // the journal may wait for room
+			disk.Before = func(op disktest.Op) error {
+				if op.Kind == "create" || op.Kind == "write" || op.Kind == "preallocate" {
+					if room--; room < 0 && loop.Now() < until {
+						return env.ErrNoSpace
+					}
+				}
+				return nil
+			}
+			err := l.StartAt(tt, offset)
+			disk.Before = nil
+			if errors.Is(err, env.ErrNoSpace) {
+				err = l.StartAt(tt, offset)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			checkStart(t, tt, l, l.LogEndOffset())
+		})
+	})
+}
+
+// fillForStart appends batches of three records, and deletes the records before an offset.
+func fillForStart(t *rapid.T, tt *task.Task, l *log.Log, batches int, deleted kafka.Offset) {
+	for range batches {
+		appendForStart(t, tt, l, records(3, 1000, 1))
+	}
+	if err := l.DeleteRecords(deleted); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func appendForStart(t *rapid.T, tt *task.Task, l *log.Log, b batch.Batch) {
+	_, code, err := l.Append(b, 4)
+	for errors.Is(err, journal.ErrCongested) {
+		tt.Sleep(time.Millisecond)
+		_, code, err = l.Append(b, 4)
+	}
+	if code != kafka.None || err != nil {
+		t.Fatalf("append: %v, %v", code, err)
+	}
+	tt.Yield()
 }
