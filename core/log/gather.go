@@ -35,7 +35,10 @@ const (
 	// at a time: a quarter of its size. An idle partition keeps little, and a
 	// busy one seldom asks.
 	reserveBytesMin = 64 << 10
-	reserveBytesMax = 1 << 20
+	reserveBytesMax = 8 << 20
+	// reservedBatchMin is from which size on a batch that is written at once gets its room first,
+	// too. Else ext4 books each block by itself, which is a quarter of what the write costs.
+	reservedBatchMin = 64 << 10
 )
 
 // gathering is what the turn has brought to a shard's segments.

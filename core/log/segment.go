@@ -116,6 +116,9 @@ func (s *segment) append(b batch.Batch, indexIntervalBytes int64, turn *gatherin
 	if err := s.writeOut(); err != nil {
 		return err
 	}
+	if len(b) >= reservedBatchMin {
+		s.reserve(int64(len(b))) // without it the write finds out whether there is room
+	}
 	if err := s.file.WriteAt(b, kafka.Position(s.size)); err != nil {
 		if errors.Is(err, env.ErrNoSpace) {
 			_ = s.file.Truncate(s.size) // gives back the room; it only matters to the disk's usage
