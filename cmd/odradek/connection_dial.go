@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -48,8 +47,13 @@ func (k *connection) dialTransport(ctx context.Context, network, address string)
 	if err != nil {
 		return nil, err
 	}
-	encrypted := tls.Dialer{NetDialer: tcp, Config: k.security.tls.Client(host)}
-	return encrypted.DialContext(ctx, network, address)
+	ctx, cancel := context.WithTimeout(ctx, k.timeout) // for the handshake, too
+	defer cancel()
+	conn, err := tcp.DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	return encrypt(ctx, conn, k.security.tls.Client(host))
 }
 
 // logIn authenticates a new connection. A refusal is a *fault.
