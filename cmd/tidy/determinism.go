@@ -29,6 +29,7 @@ var bannedImports = []ban{
 	{"math/rand", "env.Random, forked for the purpose"},
 	{"math/rand/", "env.Random, forked for the purpose"},
 	{"hash/maphash", "hash/fnv or hash/crc32: maphash has another seed in each process"},
+	{"compress/", "klauspost/compress, at the version of go.mod: these write other bytes in Go 1.27"},
 	{"unsafe", "encoding/binary, or a slice of the buffer"},
 	{"runtime", "nothing: the logic may not know about threads, memory or the collector"},
 	{"runtime/", "nothing: profiles and traces of the runtime belong in cmd"},

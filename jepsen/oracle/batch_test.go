@@ -99,3 +99,21 @@ func TestDescribingNeverPanics(t *testing.T) {
 		newNormaliser("test-", nil).describeBatches(content)
 	})
 }
+
+// The simulator's clients send these bytes, so a seed replays only while they stay the same: with
+// each version of Go, whose own gzip has changed. They may change with a version in go.mod.
+func TestCompressWritesTheSameBytes(t *testing.T) {
+	plain := []byte(strings.Repeat("a seed replays exactly; ", 40) + strings.Join(codecNames[:], ""))
+	var sums []uint32
+	for codec := range int64(len(codecNames)) {
+		packed, err := Compress(codec, false, plain)
+		if err != nil {
+			t.Fatal(err)
+		}
+		sums = append(sums, crc32.ChecksumIEEE(packed))
+	}
+	want := []uint32{214218463, 830853137, 1625696603, 1283636946, 1596942047}
+	if diff := cmp.Diff(want, sums); diff != "" {
+		t.Errorf("checksums by codec (-want +got):\n%s", diff)
+	}
+}
