@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // benchTransactionsTopic is what the transactions write to.
@@ -26,8 +25,10 @@ type transactionBench struct {
 	time                      time.Duration
 	// rate is how many transactions all producers begin in a second at most, 0 for any number.
 	rate int
-	// begin is when what is measured begins.
-	begin time.Time
+	// light has the producers do without a client library.
+	light bool
+	// from is when what is measured begins.
+	from time.Time
 	// mutex guards how long each transaction took, and its commit alone.
 	mutex                 sync.Mutex
 	transactions, commits []time.Duration
@@ -43,7 +44,11 @@ other, with some records to one partition.
 
 The topic ` + benchTransactionsTopic + ` is made for it, and stays. Shown are
 the time of a whole transaction, and of its commit alone. Without --rate many producers keep a
-broker busy, and those times are mostly waiting for each other.`,
+broker busy, and those times are mostly waiting for each other.
+
+The producers are franz-go's, and take about as much of the processor as Odradek does. With --light
+they take a third of that, so that it is the broker that is measured; it has to know
+transaction.version 2, as Apache Kafka does since 4.0.`,
 		Example: example(
 			"odradek bench transactions --producers 1",
 			"odradek bench transactions --producers 64 --records 100 --json",
@@ -56,6 +61,7 @@ broker busy, and those times are mostly waiting for each other.`,
 	flags.IntVar(&b.bytes, "bytes", 100, "`N` bytes in each record")
 	flags.IntVar(&b.rate, "rate", 0,
 		"begin at most `N` transactions a second, all producers together (default: no bound)")
+	flags.BoolVar(&b.light, "light", false, "send the requests without a client library")
 	flags.Int32Var(&b.partitions, "partitions", 8, "the topic gets `N` partitions if it is made")
 	flags.DurationVar(&b.time, "time", 10*time.Second, "measure for this `TIME`, after a second")
 	asJSON := jsonFlag(command)
@@ -72,35 +78,20 @@ broker busy, and those times are mostly waiting for each other.`,
 
 // run measures for the time that was asked for, after a second in which all get going.
 func (b *transactionBench) run(ctx context.Context) (*table, error) {
-	if err := b.makeTopic(ctx); err != nil {
+	producers, err := b.begin(ctx)
+	for _, p := range producers {
+		defer p.close()
+	}
+	if err != nil {
 		return nil, err
 	}
-	var clients []*kgo.Client
-	defer func() {
-		for _, client := range clients {
-			client.Close()
-		}
-	}()
-	for i := range b.producers {
-		client, err := b.connection.client(ctx,
-			kgo.TransactionalID(fmt.Sprintf("%s-%d", benchTransactionsTopic, i)),
-			kgo.DefaultProduceTopic(benchTransactionsTopic), kgo.ProducerLinger(0),
-			kgo.RecordPartitioner(kgo.ManualPartitioner()))
-		if err != nil {
-			return nil, err
-		}
-		clients = append(clients, client)
-		if _, _, err := client.ProducerID(ctx); err != nil {
-			return nil, fail("begin as a transactional producer", err)
-		}
-	}
 	const warming = time.Second
-	b.begin = time.Now().Add(warming)
+	b.from = time.Now().Add(warming)
 	failed := make(chan error, b.producers)
 	var all sync.WaitGroup
-	for i, client := range clients {
+	for i, p := range producers {
 		all.Go(func() { // ends with the time, or by a failure
-			if err := b.produce(ctx, client, i); err != nil {
+			if err := b.produce(ctx, p, i); err != nil {
 				failed <- err
 			}
 		})
@@ -114,31 +105,43 @@ func (b *transactionBench) run(ctx context.Context) (*table, error) {
 	}
 }
 
-func (b *transactionBench) makeTopic(ctx context.Context) error {
-	client, err := b.connection.client(ctx)
+// begin makes the topic, if it is not there, and the producers. Those that it returns are to be
+// closed, also after an error.
+func (b *transactionBench) begin(ctx context.Context) (producers []transactor, err error) {
+	k := b.connection
+	client, err := k.client(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer client.Close()
 	admin := kadm.NewClient(client)
 	_, err = admin.CreateTopic(ctx, b.partitions, -1, nil, benchTransactionsTopic)
 	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
-		return fail("make the topic "+benchTransactionsTopic, err)
+		return nil, fail("make the topic "+benchTransactionsTopic, err)
 	}
-	found, err := admin.ListTopics(ctx, benchTransactionsTopic)
+	leaders, err := benchLeaders(ctx, admin, benchTransactionsTopic, k.timeout)
 	if err != nil {
-		return fail("look at the topic "+benchTransactionsTopic, err)
+		return nil, err
 	}
-	if n := len(found[benchTransactionsTopic].Partitions); n > 0 {
-		b.partitions = int32(n)
+	for i := range b.producers {
+		id, partition := fmt.Sprintf("%s-%d", benchTransactionsTopic, i), int32(i%len(leaders))
+		var p transactor
+		if b.light {
+			p, err = newLightTransactor(ctx, k, client, id, partition, leaders[partition])
+		} else {
+			p, err = newLibraryTransactor(ctx, k, id, partition)
+		}
+		if err != nil {
+			return producers, fail("begin as a transactional producer", err)
+		}
+		producers = append(producers, p)
 	}
-	return nil
+	return producers, nil
 }
 
 // produce has one transaction after the other until the time is over.
-func (b *transactionBench) produce(ctx context.Context, client *kgo.Client, producer int) error {
-	records, partition := make([]*kgo.Record, b.records), int32(producer)%b.partitions
-	start, end := time.Now(), b.begin.Add(b.time)
+func (b *transactionBench) produce(ctx context.Context, p transactor, producer int) error {
+	value, start, end := make([]byte, b.bytes), time.Now(), b.from.Add(b.time)
 	for turn := producer; ; turn += b.producers {
 		if b.rate > 0 { // the producers take turns
 			due := start.Add(time.Duration(turn) * time.Second / time.Duration(b.rate))
@@ -147,21 +150,15 @@ func (b *transactionBench) produce(ctx context.Context, client *kgo.Client, prod
 		if !time.Now().Before(end) {
 			return nil
 		}
-		for i := range records {
-			records[i] = &kgo.Record{Partition: partition, Value: make([]byte, b.bytes)}
-		}
 		began := time.Now()
-		if err := client.BeginTransaction(); err != nil {
-			return err
-		}
-		if err := client.ProduceSync(ctx, records...).FirstErr(); err != nil {
+		if err := p.write(ctx, b.records, value); err != nil {
 			return err
 		}
 		written := time.Now()
-		if err := client.EndTransaction(ctx, kgo.TryCommit); err != nil {
+		if err := p.commit(ctx); err != nil {
 			return err
 		}
-		if began.After(b.begin) {
+		if began.After(b.from) {
 			b.note(time.Since(began), time.Since(written))
 		}
 	}

@@ -8,9 +8,14 @@ import (
 
 // What the bench counts is committed, and each transaction is there as a whole.
 func TestBenchTransactions(t *testing.T) {
+	t.Run("franz-go", func(t *testing.T) { testBenchTransactions(t, "--light=false") })
+	t.Run("light", func(t *testing.T) { testBenchTransactions(t, "--light") })
+}
+
+func testBenchTransactions(t *testing.T, client string) {
 	b := startTestBroker(t)
 	defer b.stop(t)
-	out, errs, status := runCommandAt(b.address, false, "", "bench", "transactions",
+	out, errs, status := runCommandAt(b.address, false, "", "bench", "transactions", client,
 		"--producers", "3", "--records", "7", "--time", "200ms", "--json")
 	var row struct{ Transactions, CommitP50Us, P50Us int64 }
 	if status != exitDone || json.Unmarshal([]byte(out), &row) != nil {
