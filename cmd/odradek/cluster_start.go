@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -40,7 +41,8 @@ func clusterStartCommand(c *console) *cobra.Command {
 		Use:   "start [flags]",
 		Short: "Run several nodes on this machine, as a cluster to try",
 		Long: `Run several nodes on this machine, each a process of its own, as a cluster to try.
-They elect an active controller and copy topics from each other: kill one, and the others go on.
+They divide its cores, elect an active controller and copy topics from each other: kill one, and
+the others go on.
 Ctrl-C stops all of them. Their data stay, and the next start goes on with them.`,
 		Example: example(
 			"odradek cluster start",
@@ -81,6 +83,10 @@ func (s *clusterStart) arguments(node int) []string {
 		s.member(node).Arguments(all...)...)
 }
 
+// cores is a node's share of the machine. With a shard for every core in each node they would
+// wait for each other, and have a journal each to flush.
+func (s *clusterStart) cores() int { return (runtime.GOMAXPROCS(0) + s.nodes - 1) / s.nodes }
+
 // run starts the nodes, tells how to reach them, and waits until all have ended.
 func (s *clusterStart) run(ctx context.Context) error {
 	self, err := os.Executable()
@@ -95,6 +101,7 @@ func (s *clusterStart) run(ctx context.Context) error {
 	var ended []error
 	for n := 1; n <= s.nodes; n++ {
 		node := exec.CommandContext(ctx, self, s.arguments(n)...)
+		node.Env = append(os.Environ(), fmt.Sprint("GOMAXPROCS=", s.cores()))
 		node.Cancel = func() error { return node.Process.Signal(syscall.SIGTERM) }
 		node.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is for this process alone
 		out, in := io.Pipe()
