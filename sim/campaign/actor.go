@@ -112,6 +112,9 @@ func (a *actor) options() client.Options {
 	if g := a.run.shape.groups; g != nil && g.letter != "" {
 		o.ClientID, o.Latin1 = a.name+g.letter, true
 	}
+	if a.run.shape.traits.throttles && a.name == heldProducer {
+		o.ClientID, o.Unthrottled = heldClientID, false
+	}
 	return o
 }
 

@@ -25,12 +25,21 @@ const (
 	floodLate = 3 * time.Second
 )
 
+// heldProducer is the actor that writes records under a quota, in runs with a greedy client: what
+// a muted connection sends is in the history, too.
+const (
+	heldProducer = "idempotent-1"
+	heldClientID = "greedy-producer"
+)
+
 // greedy is a client that sets a quota for a new client id, and floods a broker under that id over
 // several connections, ignoring throttle times. The broker must hold it to the quota, and must not
 // hold it below. All other clients complain if they are throttled: see client.Options.Unthrottled.
 type greedy struct {
 	*actor
 	floods int
+	// holds is set when heldProducer has got its quota.
+	holds bool
 }
 
 func newGreedy(a *actor) role { return &greedy{actor: a} }
@@ -65,6 +74,7 @@ type flood struct {
 }
 
 func (g *greedy) step(t *task.Task, op *chance.Stream) {
+	g.holdProducer(t)
 	g.floods++
 	id, loads := fmt.Sprint(g.name, "-", g.floods), floodLoads()
 	f := &flood{greedy: g, load: loads[op.Below(uint64(len(loads)))],
@@ -91,6 +101,19 @@ func (g *greedy) step(t *task.Task, op *chance.Stream) {
 	if f.alter(t, set) && f.exceed(t) && f.lift(t, op) && g.run.shape.nodes == 1 {
 		f.mutate(t)
 	}
+}
+
+// holdProducer gives heldProducer its quota, unless it has it: the largest batch a second, so that
+// no mute outlasts its patience.
+func (g *greedy) holdProducer(t *task.Task) {
+	if g.holds {
+		return
+	}
+	id := heldClientID
+	f := flood{greedy: g, admin: g.client.Any(t),
+		entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: quota.ClientID, Name: &id}}}
+	g.holds = f.admin != nil && f.alter(t, kmsg.AlterClientQuotasRequestEntryOp{
+		Key: quota.Produce.String(), Value: float64(g.run.shape.messageBytesMax)})
 }
 
 // alter changes a quota, and reports whether the broker has applied that.

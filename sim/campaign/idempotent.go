@@ -236,6 +236,9 @@ func (p *idempotent) land(t *task.Task) {
 		p.flights = p.flights[1:]
 		response, err := f.call.Await(t, kafka.Never)
 		answer, _ := response.(*kmsg.ProduceResponse)
+		if answer != nil && answer.ThrottleMillis > 0 {
+			p.world.Trace.Sometimes(producerThrottled, true)
+		}
 		for _, one := range f.parcels {
 			one.flying = false
 			if err != nil || answer == nil {

@@ -43,6 +43,7 @@ const (
 	brokerForgotten    = "campaign: a broker that is there is unregistered"
 	moveCancelled      = "campaign: a partition is called back on its way to other brokers"
 	nearbyRead         = "campaign: a consumer reads from the replica in its rack"
+	producerThrottled  = "campaign: a producer whose records are checked is throttled"
 	emptyBatchRead     = "campaign: a reader of a compacted topic finds an empty batch"
 )
 
@@ -86,7 +87,7 @@ func MustHappen() []string {
 		settingsReplaced, codecChanged, recordsLost, wokenByRecord, cutAfterStop, memberExpired,
 		bothProtocols, instanceFenced, rebalanceHeard, zombieRefused, staleRefused, offsetDeleted,
 		offsetKept, partitionMoved, gapRead, emptyBatchRead, fetchFilled, recoveriesCut,
-		transactionEnded, writtenElsewhere)
+		transactionEnded, writtenElsewhere, producerThrottled)
 }
 
 // codecSites are the places at which a batch of each codec was acknowledged.
