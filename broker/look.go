@@ -27,6 +27,10 @@ func (s *Shard) Replica(id kafka.TopicPartition) *replica.Replica {
 	return nil
 }
 
+// Moves counts the changes of which partitions the shard has: while it and Metadata stay the same,
+// so do Replicas.
+func (s *Shard) Moves() int { return s.hostOrder.moves }
+
 // Replicas are the partitions that the shard has, and their numbers.
 func (s *Shard) Replicas() iter.Seq2[kafka.TopicPartition, *replica.Replica] {
 	return func(yield func(kafka.TopicPartition, *replica.Replica) bool) {

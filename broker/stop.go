@@ -90,6 +90,7 @@ func (s *Shard) stop(t *task.Task) (end shardEnd) {
 		host.retired = true
 		logs = append(logs, host.Log)
 	}
+	s.hostOrder.moves++
 	if s.metadataLog != nil {
 		logs = append(logs, s.metadataLog.leader.Log)
 	}

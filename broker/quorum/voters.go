@@ -98,18 +98,18 @@ func (q *Quorum) contact(id kafka.BrokerID) *peer.Peer {
 	if !known {
 		return nil
 	}
-	name := fmt.Sprintf("quorum-%d", q.Self.ID)
+	dial := func() *peer.Peer { return q.NewPeer(at, fmt.Sprintf("quorum-%d", q.Self.ID)) }
 	for i := range q.contacts {
 		c := &q.contacts[i]
 		if c.id == id && c.peer.Address() != at {
 			c.peer.Close()
-			c.peer = q.NewPeer(at, name)
+			c.peer = dial()
 		}
 		if c.id == id {
 			return c.peer
 		}
 	}
-	q.contacts = append(q.contacts, contact{id, q.NewPeer(at, name)})
+	q.contacts = append(q.contacts, contact{id, dial()})
 	return q.contacts[len(q.contacts)-1].peer
 }
 

@@ -1,11 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"runtime"
-	"runtime/debug"
 	"runtime/pprof"
 	"slices"
 	"strconv"
@@ -69,6 +69,7 @@ its disk, and how often it crashed right before, amid and after that.`,
 			if command.Flags().Changed("seed") {
 				return r.profiled(r.one)
 			}
+			defer runtime.KeepAlive(useHugePages(cmp.Or(r.jobs, runtime.GOMAXPROCS(0))))
 			return r.profiled(func() error { return r.many(command.Context()) })
 		},
 	}
@@ -95,17 +96,6 @@ its disk, and how often it crashed right before, amid and after that.`,
 		"write a profile of what the runs allocate to a file, for go tool pprof")
 	r.asJSON = jsonFlag(command)
 	return command
-}
-
-// gcPercent lets the heap grow to three times of what is alive, where a broker would double it.
-// More costs memory, whose pages have to be made, and saves nothing.
-const gcPercent = 200
-
-// collectSeldom spends memory for time, unless the environment says how much.
-func collectSeldom(percent int) {
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(percent)
-	}
 }
 
 // profiled runs something, and writes the profiles that are wanted.

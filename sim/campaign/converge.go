@@ -22,9 +22,9 @@ func (r *Run) awaitReplicas() {
 	if r.shape.nodes < 2 || r.world.Failure() != nil {
 		return
 	}
-	why := ""
+	why, judged := "", metadataAtRest{}
 	rests := func() bool {
-		why = r.restless()
+		why = r.restless(&judged)
 		return why == "" || r.cluster.refused()
 	}
 	r.world.RunWhile(r.world.Now().Plus(convergesWithin), func() bool { return !rests() })
@@ -35,8 +35,14 @@ func (r *Run) awaitReplicas() {
 	}
 }
 
+// metadataAtRest is what restlessMetadata has said of an image: it is asked after every event.
+type metadataAtRest struct {
+	of  *image.Image
+	why string
+}
+
 // restless says what keeps the cluster from being at rest; it is empty if nothing does.
-func (r *Run) restless() string {
+func (r *Run) restless(judged *metadataAtRest) string {
 	for _, n := range r.cluster.nodes {
 		if len(n.Shards()) == 0 {
 			return n.Name() + " does not serve"
@@ -51,7 +57,18 @@ func (r *Run) restless() string {
 	if v := r.lostVoter(); v != nil && r.shape.joins {
 		return fmt.Sprintf("the disk of voter %d is gone, and it has its vote still", v.ID)
 	}
-	newest := r.newestImage()
+	if newest := r.newestImage(); newest != judged.of {
+		*judged = metadataAtRest{newest, r.restlessMetadata(newest)}
+	}
+	if judged.why != "" {
+		return judged.why
+	}
+	return r.behind()
+}
+
+// restlessMetadata names a node that is fenced, or a partition whose replicas are not where they
+// belong and in sync.
+func (r *Run) restlessMetadata(newest *image.Image) string {
 	for b := range newest.Brokers() {
 		if b.Fenced {
 			return fmt.Sprintf("node %d is fenced", b.ID)
@@ -71,7 +88,7 @@ func (r *Run) restless() string {
 			}
 		}
 	}
-	return r.behind()
+	return ""
 }
 
 // behind names a follower that does not know how far its partition's records are committed: who
@@ -107,12 +124,15 @@ func (r *Run) replicas(leading bool) iter.Seq2[kafka.TopicPartition, *replica.Re
 
 // newestImage is the newest that a node has, of those that serve.
 func (r *Run) newestImage() *image.Image {
-	newest := image.Empty()
+	var newest *image.Image
 	for _, n := range r.cluster.nodes {
-		if shards := n.Shards(); len(shards) > 0 &&
-			shards[0].Metadata().Provenance().LastOffset > newest.Provenance().LastOffset {
+		if shards := n.Shards(); len(shards) > 0 && (newest == nil ||
+			shards[0].Metadata().Provenance().LastOffset > newest.Provenance().LastOffset) {
 			newest = shards[0].Metadata()
 		}
+	}
+	if newest == nil {
+		return image.Empty()
 	}
 	return newest
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"odradek/broker"
 	"odradek/controller/raft"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -42,7 +43,18 @@ type invariants struct {
 	images    map[kafka.Offset]imageSeen
 	newest    *image.Image
 	committed map[kafka.TopicPartition]*committed
-	// replicas are those of the look under way.
+	// replicas are those of the look under way, listed those of each shard, in the order of the look.
+	replicas []replicaSeen
+	listed   []shardReplicas
+	// nextGlance is glance, as a value that is made once.
+	nextGlance func()
+}
+
+// shardReplicas are the replicas that a shard has with some metadata, after so many moves.
+type shardReplicas struct {
+	shard    *broker.Shard
+	metadata *image.Image
+	moves    int
 	replicas []replicaSeen
 }
 
@@ -70,7 +82,7 @@ func (r *Run) watchInvariants() {
 		inherited: map[kafka.LeaderEpoch]kafka.Offset{},
 		images:    map[kafka.Offset]imageSeen{}, newest: image.Empty(),
 		committed: map[kafka.TopicPartition]*committed{}}
-	r.invariants = v
+	r.invariants, v.nextGlance = v, v.glance
 	v.again()
 }
 
@@ -78,7 +90,7 @@ func (r *Run) watchInvariants() {
 func (v *invariants) forget(n *node) { delete(v.told, n.ID) }
 
 func (v *invariants) again() {
-	v.run.world.RunAt(v.run.world.Now().Plus(glanceEvery), v.glance)
+	v.run.world.RunAt(v.run.world.Now().Plus(glanceEvery), v.nextGlance)
 }
 
 // glance looks if that is due. Nodes change only by events, and between most looks there is none.
@@ -109,6 +121,7 @@ func (v *invariants) hasNews() (news bool) {
 // look looks at all nodes: first for what is true by now, then whether each of them fits.
 func (v *invariants) look() {
 	v.replicas = v.replicas[:0]
+	shards := 0
 	for _, n := range v.run.cluster.nodes {
 		if q := n.Quorum(); q != nil {
 			v.lookAtQuorum(n, q.Told())
@@ -116,16 +129,12 @@ func (v *invariants) look() {
 		}
 		for _, shard := range n.Shards() {
 			v.lookAtImage(n, shard.Metadata()) // one may be ahead of the others
-			for id, r := range shard.Replicas() {
-				if r.Topic == uncleanTopic {
-					continue
-				}
-				one := replicaSeen{r, id, n, v.committedOf(id)}
-				v.replicas = append(v.replicas, one)
-				if r.Leads() {
+			for _, one := range v.replicasOf(n, shard, shards) {
+				if v.replicas = append(v.replicas, one); one.Leads() {
 					v.lookAtLeader(one)
 				}
 			}
+			shards++
 		}
 	}
 	for _, one := range v.replicas {
@@ -133,6 +142,24 @@ func (v *invariants) look() {
 			v.lookAtJoining(one)
 		}
 	}
+}
+
+// replicasOf lists the replicas of the look's index-th shard. Most looks find the same as the last.
+func (v *invariants) replicasOf(n *node, shard *broker.Shard, index int) []replicaSeen {
+	if index == len(v.listed) {
+		v.listed = append(v.listed, shardReplicas{})
+	}
+	l := &v.listed[index]
+	if l.shard == shard && l.metadata == shard.Metadata() && l.moves == shard.Moves() {
+		return l.replicas
+	}
+	*l = shardReplicas{shard, shard.Metadata(), shard.Moves(), l.replicas[:0]}
+	for id, r := range shard.Replicas() {
+		if r.Topic != uncleanTopic {
+			l.replicas = append(l.replicas, replicaSeen{r, id, n, v.committedOf(id)})
+		}
+	}
+	return l.replicas
 }
 
 // breaks fails the run for a rule.
