@@ -98,6 +98,7 @@ func (f *fetcher) run(t *task.Task) {
 			t.Sleep(followPause)
 			continue
 		}
+		f.peer.Recycle()
 		f.asking = true
 		response, err := f.peer.Ask(t, f.request(asked), t.Now().Plus(
 			kafka.Milliseconds(s.node.Cluster.FetchWaitMs)+followPatience))

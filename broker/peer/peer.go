@@ -44,6 +44,7 @@ type Peer struct {
 	// dialing is set while a task connects or logs in, dialed tells others that it has ended.
 	dialing bool
 	dialed  task.Signal
+	answers answerBuffer
 }
 
 // New makes a peer that is asked under a name. It connects with the first request.
@@ -59,7 +60,8 @@ func (p *Peer) Address() env.Address { return p.address }
 func (p *Peer) Connected() bool { return p.conn != nil }
 
 // Ask sends a request, in the version that it has, and waits for the answer until the deadline.
-// What the answer points to is the caller's. Errors wrap ErrGone; the connection has ended then.
+// What the answer points to is the caller's, until it calls Recycle. Errors wrap ErrGone; the
+// connection has ended then.
 func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.Response, error) {
 	c, err := p.connect(t, deadline)
 	if err != nil {
@@ -74,6 +76,10 @@ func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.R
 	}
 	return response, nil
 }
+
+// Recycle says that nothing points into any answer so far: the next one may overwrite them. It is
+// for who is the peer's only user, and gets long answers.
+func (p *Peer) Recycle() { p.answers.free = true }
 
 // Close ends the connection, if there is one. Requests without an answer end with ErrGone.
 func (p *Peer) Close() {
@@ -171,7 +177,7 @@ func (c *connection) Closed(_ env.Conn, cause error) { c.end(cause) }
 
 // Received implements env.Door. Answers come in the order of their requests.
 func (c *connection) Received(_ env.Conn, frame *env.Frame) {
-	answer := append([]byte(nil), frame.Payload...) // the decoded answer points into it
+	answer := c.peer.answers.copyOf(frame.Payload) // the decoded answer points into it
 	frame.Release()
 	if len(c.pending) == 0 {
 		c.close()

@@ -1,0 +1,29 @@
+package peer
+
+import "testing"
+
+func TestAnAnswerIsOverwrittenOnlyWhenItIsFree(t *testing.T) {
+	var b answerBuffer
+	first := b.copyOf([]byte("first"))
+	second := b.copyOf([]byte("other"))
+	b.free = true
+	third := b.copyOf([]byte("third"))
+	b.copyOf([]byte("forth"))
+	if string(first) != "first" || string(third) != "third" {
+		t.Errorf("answers that were in use have become %q and %q", first, third)
+	}
+	if &second[0] != &third[0] {
+		t.Error("an answer has new memory, though the last one was free")
+	}
+}
+
+func TestALongBufferIsGivenUpAfterManyShortAnswers(t *testing.T) {
+	var b answerBuffer
+	long := b.copyOf(make([]byte, 1<<20))
+	for count := 1; count <= oversizedMax+1; count++ {
+		b.free = true
+		if kept := &b.copyOf([]byte{1})[0] == &long[0]; kept != (count <= oversizedMax) {
+			t.Fatalf("short answer %d is in the long buffer: %v", count, kept)
+		}
+	}
+}
