@@ -47,7 +47,7 @@ the time of a whole transaction, and of its commit alone. Without --rate many pr
 broker busy, and those times are mostly waiting for each other.
 
 The producers are franz-go's, and take about as much of the processor as Odradek does. With --light
-they take a third of that, so that it is the broker that is measured; it has to know
+they take under half of it, so that it is the broker that is measured; it has to know
 transaction.version 2, as Apache Kafka does since 4.0.`,
 		Example: example(
 			"odradek bench transactions --producers 1",
