@@ -68,10 +68,11 @@ func (q *Quorum) voter(id int32, directory [16]byte) raft.Voter {
 }
 
 // isAddressed reports whether a request is for this node, with the log that it has: one whose disk
-// was replaced must not speak for the one that it was.
+// was replaced must not speak for the one that it was. That holds whatever its settings say of
+// voters: its new log does not know yet that the cluster has got kraft.version 1.
 func (q *Quorum) isAddressed(id int32, directory [16]byte) bool {
 	return (id < 0 || kafka.BrokerID(id) == q.Self.ID) &&
-		q.Self.Is(raft.Voter{ID: q.Self.ID, Directory: q.voter(id, directory).Directory})
+		q.Self.Is(raft.Voter{ID: q.Self.ID, Directory: directory})
 }
 
 // check refuses what is about another cluster or another log.

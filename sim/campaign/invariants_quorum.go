@@ -40,6 +40,11 @@ func (v *invariants) lookAtQuorumLeader(n *node, q *quorum.Quorum) {
 	if _, known := v.inherited[epoch]; !known {
 		v.inherited[epoch] = committed
 	}
+	if at := v.newest.Provenance(); at.LeaderEpoch < epoch && q.Log.LogEndOffset() <= at.LastOffset {
+		v.breaks("R-LeaderCompleteness", "A leader of the quorum has all that was committed before.", n,
+			"in epoch %d its log ends at %d, and offset %d was committed in epoch %d", epoch,
+			q.Log.LogEndOffset(), at.LastOffset, at.LeaderEpoch)
+	}
 	last := q.Log.EpochAt(committed - 1)
 	if committed > v.inherited[epoch] && last >= 0 && last < epoch {
 		v.breaks("R-OwnTermCommit",

@@ -65,14 +65,17 @@ func (n *node) othersDecide() bool {
 	return others > len(voters)/2
 }
 
-// holdsUpMajority reports whether the node has metadata that another one lacks, where the settings
-// name the voters. Nobody can tell its new disk from the old one then, and it would vote for that
-// other one (KIP-853).
+// holdsUpMajority reports whether the node has metadata that another one lacks, whose settings name
+// the voters, and not its log. That one can't tell the node's new disk from the old one, and would
+// get its vote (KIP-853).
 func (n *node) holdsUpMajority() bool {
 	own := n.Quorum()
-	return !own.Dynamic() && n.run.cluster.any(func(other *node) bool {
+	return n.run.cluster.any(func(other *node) bool {
 		q := other.Quorum()
-		return other != n && (q == nil || q.Log.FlushedEndOffset() < own.Log.LogEndOffset())
+		if q == nil {
+			return !own.Dynamic()
+		}
+		return other != n && !q.Dynamic() && q.Log.FlushedEndOffset() < own.Log.LogEndOffset()
 	})
 }
 
