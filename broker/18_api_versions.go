@@ -1,7 +1,9 @@
 package broker
 
 import (
+	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/metadata/record"
 	"odradek/core/task"
 	"odradek/core/wire"
 
@@ -67,15 +69,19 @@ func (s *Shard) servedKeys(peers bool) []kmsg.ApiVersionsResponseApiKey {
 // broken (KIP-1022).
 func (s *Shard) addFeatures(response *kmsg.ApiVersionsResponse, version int16) {
 	response.FinalizedFeaturesEpoch = int64(s.image.Provenance().LastOffset)
+	var supported []record.Feature
 	if broker := s.image.Broker(s.node.NodeID); broker != nil {
-		for _, f := range broker.Features {
-			if f.Min == 0 && version < 4 {
-				continue
-			}
-			response.SupportedFeatures = append(response.SupportedFeatures,
-				kmsg.ApiVersionsResponseSupportedFeature{Name: f.Name,
-					MinVersion: f.Min, MaxVersion: f.Max})
+		supported = broker.Features
+	} else if s.node.Cluster != nil {
+		supported = clusterFeatures()
+	}
+	for _, f := range supported {
+		if f.Min == 0 && version < 4 || f.Name == controller.DurableFeature {
+			continue
 		}
+		response.SupportedFeatures = append(response.SupportedFeatures,
+			kmsg.ApiVersionsResponseSupportedFeature{Name: f.Name,
+				MinVersion: f.Min, MaxVersion: f.Max})
 	}
 	if level := s.image.Quorum().KRaftVersion; level > 0 {
 		response.FinalizedFeatures = append(response.FinalizedFeatures,

@@ -103,6 +103,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 			s.setRoute(change.New)
 			s.setRoles(t, change.New)
 			s.dropMoved(t, change.New)
+			s.disqualifyDamaged(change.New)
 		}
 	}
 	s.followLeaders()

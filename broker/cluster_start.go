@@ -124,16 +124,23 @@ func (s *Shard) registration(listeners []config.Listener) *kmsg.BrokerRegistrati
 		one.SecurityProtocol = int16(l.Protocol)
 		q.Listeners = append(q.Listeners, one)
 	}
-	for _, f := range controller.Features() {
+	features := clusterFeatures()
+	if s.node.FlushDurable {
+		features = append(features, record.Feature{Name: controller.DurableFeature, Max: 1})
+	}
+	for _, f := range features {
 		one := kmsg.NewBrokerRegistrationRequestFeature()
 		one.Name, one.MinSupportedVersion, one.MaxSupportedVersion = f.Name, f.Min, f.Max
 		q.Features = append(q.Features, one)
 	}
-	voters := kmsg.NewBrokerRegistrationRequestFeature()
-	voters.Name, voters.MaxSupportedVersion = kraftVersionFeature, kraftVersion
-	q.Features = append(q.Features, voters)
 	q.Rack, q.LogDirs = s.node.Rack, [][16]byte{s.identity.directoryID}
 	return q
+}
+
+// clusterFeatures are the ranges of levels that a node of a cluster knows.
+func clusterFeatures() []record.Feature {
+	return append(controller.ClusterFeatures(),
+		record.Feature{Name: kraftVersionFeature, Max: kraftVersion})
 }
 
 // awaitRegistration waits until the metadata here have this process's registration. If they have
@@ -203,6 +210,9 @@ func (s *Shard) takeOffice(t *task.Task, epoch kafka.LeaderEpoch, begun kafka.Of
 	if err == nil {
 		err = c.propose(t, controller.Bootstrap(c.image, s.node.NodeID, s.firstUsers...))
 	}
+	if err == nil {
+		err = c.propose(t, controller.BootstrapCluster(c.image))
+	}
 	c.end()
 	if err == nil {
 		s.world.Trace.Event("active controller", "", int64(epoch), 0)
@@ -218,14 +228,17 @@ func (s *Shard) takeOffice(t *task.Task, epoch kafka.LeaderEpoch, begun kafka.Of
 // preferEvery is how often partitions are given back to their first replicas.
 const preferEvery = 10 * time.Second
 
-// watchBrokers fences brokers that are silent, one after the other, and gives partitions back to
-// their preferred leaders.
+// watchBrokers fences brokers that are silent, one after the other, gives partitions back to their
+// preferred leaders, and has who is eligible follow the settings.
 func (c *activeController) watchBrokers(t *task.Task) {
-	prefer := t.Now().Plus(preferEvery)
+	prefer, settled := t.Now().Plus(preferEvery), image.Empty()
 	for !c.ended && !c.shard.stopping {
 		if id, silent := c.sessions.Expired(t.Now(), c.image); silent &&
 			c.act(t, func(v controller.View) []record.Record { return v.Fence(id) }) {
 			continue
+		}
+		if now := c.image; !now.SharesSettings(settled) && c.act(t, controller.View.SettleEligible) {
+			settled = now
 		}
 		if t.Now() >= prefer {
 			prefer = t.Now().Plus(preferEvery)
@@ -273,6 +286,7 @@ func (s *Shard) takePartInCluster(t *task.Task, found *log.Recovered, listeners 
 	s.image = image.Empty()
 	loader.start()
 	loader.awaitApplied(t, loader.image.Provenance().LastOffset)
+	s.awaitDisqualified(t)
 	var unfenced task.Future[struct{}]
 	s.world.Loop.Spawn("heartbeats", func(t *task.Task) {
 		s.liveInCluster(t, func() { unfenced.Resolve(struct{}{}, nil) })

@@ -19,10 +19,10 @@ func (s *Shard) hasReplica(id kafka.TopicPartition, p *image.Partition) bool {
 // cluster is alone in sync, whatever they say of brokers that are gone.
 func (s *Shard) assignmentOf(p *image.Partition) replica.Assignment {
 	a := replica.Assignment{Leader: p.Leader, Epoch: p.LeaderEpoch, Version: p.PartitionEpoch,
-		Replicas: p.Replicas, ISR: p.ISR}
+		Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR}
 	if s.node.Cluster == nil {
 		a.Replicas = []kafka.BrokerID{s.node.NodeID}
-		a.ISR = a.Replicas
+		a.ISR, a.ELR = a.Replicas, nil
 	}
 	return a
 }

@@ -93,9 +93,11 @@ type Shard struct {
 	registered kafka.BrokerEpoch
 	// caresForVote is set once the node looks after its place in the quorum.
 	caresForVote bool
-	activePeers  [purposes]activePeer
-	listeners    []env.Listener
-	sessions     sessionList
+	// disqualifying are the damaged replicas of which the controller is being told.
+	disqualifying []kafka.TopicPartition
+	activePeers   [purposes]activePeer
+	listeners     []env.Listener
+	sessions      sessionList
 	// serving is set once the node is ready; early are the connections that
 	// came before.
 	serving bool

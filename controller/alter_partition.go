@@ -21,8 +21,9 @@ import (
 //   - INELIGIBLE_REPLICA for one that is fenced, stopping, or another process by now;
 //   - NEW_LEADER_ELECTED: done, and with that another one leads.
 //
-// A leader that is not in its own list hands over, as it can't read its log. Apache Kafka has no
-// such request: there, a broker reports a whole log directory.
+// A leader that is not in its own list hands over, as it can't read its log. A replica that
+// MayBeElected says the same of its own by an empty list. Apache Kafka has no such requests: there, a
+// broker reports a whole log directory.
 //
 // Source: KIP-497, KIP-841, KIP-903; Kafka's ReplicationControlManager.
 func AlterPartition(v View, _ *kafka.Caller,
@@ -76,6 +77,10 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 		return nil, kafka.ErrNotController
 	case epoch < old.LeaderEpoch:
 		return nil, kafka.ErrFencedLeaderEpoch
+	case len(asked.NewISR)+len(asked.NewEpochISR) == 0 && MayBeElected(old, from):
+		c := v.changeOf(topic.ID, id, old)
+		c.disqualify(from)
+		return c.record(), kafka.None
 	case old.Leader != from:
 		return nil, kafka.ErrInvalidRequest
 	case version < old.PartitionEpoch:
@@ -102,7 +107,7 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 		return nil, kafka.ErrInvalidRequest
 	}
 	if !stays {
-		c.gone = from
+		c.gone, c.disqualified = from, from
 	}
 	for _, member := range asked.NewEpochISR {
 		b := v.Image.Broker(kafka.BrokerID(member.BrokerID))

@@ -12,10 +12,11 @@ import (
 // in sync. Its order is Kafka's:
 //
 //	a reassignment that can be completed is -> who leads -> the leader epoch -> who is in sync
+//	  -> who is eligible
 //
 // The leader epoch rises with each record that names a leader, also the same one. The last replica
-// in sync stays so, without a leader if need be: nobody else has all that was committed. Source:
-// Kafka, PartitionChangeBuilder.
+// in sync stays so, without a leader if need be: nobody else has all that was committed, unless
+// it is eligible. Source: Kafka, PartitionChangeBuilder.
 type partitionChange struct {
 	view  View
 	topic kafka.TopicID
@@ -25,6 +26,8 @@ type partitionChange struct {
 	isr, replicas []kafka.BrokerID
 	// gone may not lead, although the metadata do not say so yet; NoBroker for nobody.
 	gone kafka.BrokerID
+	// disqualified has lost records, and is not to be eligible; NoBroker for nobody.
+	disqualified kafka.BrokerID
 	// preferred has the first replica lead if it can; unclean anybody who is there if nobody in
 	// sync can.
 	preferred, unclean bool
@@ -41,7 +44,7 @@ func (v View) changeOf(topic kafka.TopicID, id kafka.Partition,
 	old *image.Partition) *partitionChange {
 	return &partitionChange{view: v, topic: topic, id: id, old: old, isr: old.ISR,
 		replicas: old.Replicas, gone: kafka.NoBroker, adding: old.AddingReplicas,
-		removing: old.RemovingReplicas}
+		removing: old.RemovingReplicas, disqualified: kafka.NoBroker}
 }
 
 // without drops a broker from a list.
@@ -89,9 +92,11 @@ func (c *partitionChange) record() *record.PartitionChangeRecord {
 	if !slices.Equal(c.removing, c.old.RemovingReplicas) {
 		change.RemovingReplicas = append([]kafka.BrokerID{}, c.removing...)
 	}
-	if len(c.isr) > 0 && leader != kafka.NoBroker && (len(c.old.ELR) > 0 ||
-		len(c.old.LastKnownELR) > 0) {
-		change.ELR, change.LastKnownELR = []kafka.BrokerID{}, []kafka.BrokerID{}
+	if eligible := c.eligible(unclean); !slices.Equal(eligible, c.old.ELR) {
+		change.ELR = eligible
+	}
+	if leader != kafka.NoBroker && len(c.old.LastKnownELR) > 0 {
+		change.LastKnownELR = []kafka.BrokerID{}
 	}
 	if c.directories != nil && !slices.Equal(c.directories, c.old.Directories) {
 		change.Directories = c.directories
@@ -167,6 +172,8 @@ func (c *partitionChange) elect() (leader kafka.BrokerID, unclean bool) {
 		leader = c.old.Leader
 	case first >= 0:
 		leader = c.replicas[first]
+	case c.electEligible():
+		leader = c.isr[0]
 	case c.unclean:
 		if any := slices.IndexFunc(c.replicas, c.mayLead); any >= 0 {
 			return c.replicas[any], true

@@ -94,7 +94,8 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 
 // moveDirectories are the changes when a broker comes with another log directory than it had: its
 // disk was replaced. Its replicas are empty, and out of sync until they have caught up. Where it
-// was the last in sync it stays so, in the directory that is gone: it can't lead without that.
+// was the last in sync and nobody is eligible, it stays so, in the directory that is gone: it can't
+// lead without that.
 func (v View) moveDirectories(id kafka.BrokerID, dirs []record.UUID) (records []record.Record) {
 	for topic := range v.Image.Topics() {
 		for p, old := range topic.Partitions() {
@@ -104,9 +105,7 @@ func (v View) moveDirectories(id kafka.BrokerID, dirs []record.UUID) (records []
 				continue
 			}
 			c := v.changeOf(topic.ID, kafka.Partition(p), old)
-			if rest := without(old.ISR, id); len(rest) > 0 {
-				c.isr = rest
-			} else if len(old.ISR) > 0 {
+			if !c.disqualify(id) {
 				continue
 			}
 			c.gone = id

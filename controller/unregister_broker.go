@@ -32,7 +32,8 @@ func UnregisterBroker(v View, _ *kafka.Caller,
 	}
 	unregister := &record.UnregisterBrokerRecord{BrokerID: id, BrokerEpoch: broker.Epoch}
 	if v.Layers().Clustered() {
-		return append(v.leaveAll(id), unregister), response
+		records := append(v.leaveAll(id), unregister)
+		return append(records, v.with(records).SettleEligible()...), response
 	}
 	var records []record.Record
 	for topic := range v.Image.Topics() {

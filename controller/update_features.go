@@ -62,7 +62,11 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 			reason, append([]any{level, name}, arguments...)...)
 	}
 	now, _ := v.Image.Feature(name)
-	supported := slices.IndexFunc(Features(), func(f record.Feature) bool { return f.Name == name })
+	features := Features()
+	if v.Layers().Clustered() {
+		features = ClusterFeatures()
+	}
+	supported := slices.IndexFunc(features, func(f record.Feature) bool { return f.Name == name })
 	switch {
 	case kind < upgrade || kind > unsafeDowngrade:
 		return invalid("The controller does not support the given upgrade type.")
@@ -71,7 +75,7 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 	case supported < 0:
 		return invalid("Local controller %d does not support this feature.", v.NodeID)
 	}
-	if f := Features()[supported]; level < f.Min || level > f.Max {
+	if f := features[supported]; level < f.Min || level > f.Max {
 		return invalid("Local controller %d only supports versions %d-%d", v.NodeID, f.Min, f.Max)
 	}
 	metadata, _ := v.Image.Feature(MetadataVersionFeature)
@@ -79,6 +83,10 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 	case name == TransactionVersionFeature && level == TransactionVersionMax &&
 		metadata < transactionVersionFrom:
 		return invalid("It needs metadata.version %d.", transactionVersionFrom)
+	case name == EligibleFeature && level > 0 && metadata < eligibleFrom:
+		return invalid("It needs metadata.version %d.", eligibleFrom)
+	case name == EligibleFeature && level > 0 && !othersHave(v.Image, kafka.NoBroker, name):
+		return invalid("A broker has not said that it knows what this means.")
 	case level >= now:
 		return nil
 	case kind == upgrade:
@@ -86,6 +94,8 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 			" to either safe or unsafe downgrade.")
 	case name == TransactionVersionFeature:
 		return nil // clients of all levels are served
+	case name == EligibleFeature:
+		return nil // see SettleEligible
 	case name == GroupVersionFeature:
 		return invalid("This broker has groups of the consumer protocol as long as" +
 			" group.coordinator.rebalance.protocols names it.")

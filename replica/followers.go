@@ -12,9 +12,9 @@ type Assignment struct {
 	// Leader is who leads at the Epoch, or NoBroker.
 	Leader kafka.BrokerID
 	Epoch  kafka.LeaderEpoch
-	// Replicas and ISR are as of the Version.
-	Replicas, ISR []kafka.BrokerID
-	Version       kafka.PartitionEpoch
+	// Replicas, ISR and ELR, the eligible leader replicas, are as of the Version.
+	Replicas, ISR, ELR []kafka.BrokerID
+	Version            kafka.PartitionEpoch
 }
 
 // follower is another replica, as the leader knows it by its fetches.
@@ -59,7 +59,7 @@ func (r *Replica) Assign(now kafka.Instant, a Assignment) {
 	if a.Version > r.version {
 		r.proposal = nil // whatever came of it is in the metadata, or can't be any more
 	}
-	r.isr, r.version = a.ISR, a.Version
+	r.isr, r.elr, r.version = a.ISR, a.ELR, a.Version
 	r.SetLeader(a.Leader, a.Epoch)
 	if r.role == Leader {
 		r.advance()
@@ -84,13 +84,21 @@ func (r *Replica) MayBeInSync(id kafka.BrokerID) bool {
 	return slices.Contains(r.isr, id) || r.proposal != nil && r.proposal.has(id)
 }
 
-// FlushedByAll is the least flushed end of the members of the isr, and of those who are about to
-// be. As long as one has not said, it is the highWatermark.
+// WaitsFor reports whether a leader commits only what a replica has: whoever may be elected.
+func (r *Replica) WaitsFor(id kafka.BrokerID) bool {
+	return r.MayBeInSync(id) || slices.Contains(r.elr, id)
+}
+
+// Proposed is the change of the isr of which the leader does not know what became of it, or nil.
+func (r *Replica) Proposed() *Proposal { return r.proposal }
+
+// FlushedByAll is the least flushed end of the members of the isr, of those who are about to be, and
+// of eligible ones. As long as one has not said, it is the highWatermark.
 func (r *Replica) FlushedByAll() kafka.Offset {
 	least := r.Log.FlushedEndOffset()
 	for i := range r.followers {
 		f := &r.followers[i]
-		if r.MayBeInSync(f.id) {
+		if r.WaitsFor(f.id) {
 			least = min(least, f.end)
 		}
 	}

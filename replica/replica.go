@@ -27,9 +27,10 @@ type Replica struct {
 	// deletedTo is up to where somebody may have been told that records are gone: who still has
 	// some of them can't be in sync.
 	deletedTo kafka.Offset
-	// isr are the in-sync replicas as the metadata have them, at a version.
-	isr     []kafka.BrokerID
-	version kafka.PartitionEpoch
+	// isr are the in-sync replicas as the metadata have them at a version, and elr those that may be
+	// elected without being in sync.
+	isr, elr []kafka.BrokerID
+	version  kafka.PartitionEpoch
 	// followers are the other replicas, as a leader knows them, and proposal what it has asked the
 	// controller to make of the isr: until that is known, the highWatermark waits for the members
 	// of both.
@@ -91,7 +92,7 @@ func (r *Replica) LastStableOffset() kafka.Offset { return r.Log.LastStableOffse
 func (r *Replica) LowWatermark() kafka.Offset {
 	low := r.Log.FlushedStartOffset()
 	for i := range r.followers {
-		if f := &r.followers[i]; r.MayBeInSync(f.id) {
+		if f := &r.followers[i]; r.WaitsFor(f.id) {
 			low = min(low, f.start)
 		}
 	}

@@ -157,3 +157,9 @@ func values[K, V any](pairs iter.Seq2[K, V]) iter.Seq[V] {
 		}
 	}
 }
+
+// SharesSettings reports whether two images are known to have the same settings and features, as no
+// record has touched them in between.
+func (i *Image) SharesSettings(other *Image) bool {
+	return i.configs.root == other.configs.root && i.features.root == other.features.root
+}

@@ -1,0 +1,71 @@
+package broker
+
+import (
+	"slices"
+
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// An eligible replica that is damaged or gone must not be elected, and can't be fetched again as long
+// as it might be. So its shard tells the controller, until the metadata show that. A node that
+// starts does so before it asks to be unfenced.
+
+// disqualifyDamaged begins that for a topic's replicas on this shard. The shard has the topic's
+// metadata already.
+func (s *Shard) disqualifyDamaged(topic *image.Topic) {
+	for i := range topic.Partitions() {
+		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+		if !s.isToDisqualify(id, topic.Partition(id.Partition)) || slices.Contains(s.disqualifying, id) {
+			continue
+		}
+		if s.disqualifying = append(s.disqualifying, id); len(s.disqualifying) == 1 {
+			s.world.Loop.Spawn("disqualify damaged replicas", s.disqualifyLoop)
+		}
+	}
+}
+
+// isToDisqualify reports whether this broker may be elected for a partition, which may be nil, and
+// lacks its records.
+func (s *Shard) isToDisqualify(id kafka.TopicPartition, p *image.Partition) bool {
+	return s.node.Cluster != nil && p != nil && controller.MayBeElected(p, s.node.NodeID) &&
+		s.hasReplica(id, p) && s.damageOf(id) != nil
+}
+
+// disqualifyLoop runs as long as s.disqualifying has partitions.
+func (s *Shard) disqualifyLoop(t *task.Task) {
+	for ; ; t.Sleep(alterPause) {
+		s.disqualifying = slices.DeleteFunc(s.disqualifying, func(id kafka.TopicPartition) bool {
+			return s.stopping || !s.isToDisqualify(id, s.image.Partition(id))
+		})
+		if len(s.disqualifying) == 0 {
+			return
+		}
+		q := kmsg.NewPtrAlterPartitionRequest()
+		q.Version, q.BrokerID = alterPartitionVersion, int32(s.node.NodeID)
+		q.BrokerEpoch = int64(s.brokerEpoch())
+		for _, id := range s.disqualifying {
+			p := s.image.Partition(id)
+			q.Topics = append(q.Topics, kmsg.AlterPartitionRequestTopic{TopicID: id.Topic,
+				Partitions: []kmsg.AlterPartitionRequestTopicPartition{{Partition: int32(id.Partition),
+					LeaderEpoch: int32(p.LeaderEpoch), PartitionEpoch: int32(p.PartitionEpoch)}}})
+		}
+		s.world.Trace.Event("not eligible", "", int64(len(q.Topics)), 0)
+		s.on(t, 0, "AlterPartition", func(t *task.Task, first *Shard) {
+			first.askActive(t, purposeReplicas, q, t.Now().Plus(alterPatience)) // the metadata tell
+		})
+	}
+}
+
+// awaitDisqualified waits until no shard has a replica left to disqualify.
+func (s *Shard) awaitDisqualified(t *task.Task) {
+	s.onEach(t, s.everywhere(), "await disqualified replicas", func(t *task.Task, other *Shard) {
+		for len(other.disqualifying) > 0 {
+			t.Sleep(alterPause)
+		}
+	})
+}
