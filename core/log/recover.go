@@ -375,7 +375,8 @@ func (r *recovery) applyTruncate(l *RecoveredLog, to place) error {
 	if err != nil {
 		return err
 	}
-	l.touched = true
+	// Segments that a killed process has removed are gone only from the page cache.
+	l.touched, c.dirChanged = true, true
 	if first := l.bases[0]; to.base < first {
 		// Where it was cut to has gone since: what was appended after the cut
 		// begins with the first segment there is.

@@ -2,6 +2,7 @@ package log_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"odradek/core/env"
@@ -53,5 +54,30 @@ func TestAJournalThatRotsBetweenTwoReadings(t *testing.T) {
 	}
 	if _, err := recovered(readings); !errors.Is(err, journal.ErrCorrupt) {
 		t.Errorf("recovered with %v", err)
+	}
+}
+
+// A process that cuts a log and is killed has removed segments only from the page cache. If they
+// came back with a later loss of power, they would be taken for somebody else's records.
+func TestRecoveryMakesTheRemovalsOfACutDurable(t *testing.T) {
+	disk, dir := disktest.New(), ""
+	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
+		dir = l.Dir()
+		mustAppend(t, l, records(2, 300, 1), 0)
+		err := l.Roll()
+		mustAppend(t, l, records(2, 300, 1), 0)
+		if err := errors.Join(err, l.Checkpoint(tt), l.Truncate(tt, 0)); err != nil {
+			t.Error(err)
+		}
+	})
+	again, synced := disk.Kill(), false
+	again.Before = func(op disktest.Op) error {
+		synced = synced || op.Name == dir && strings.HasPrefix(op.Kind, "sync")
+		return nil
+	}
+	var err error
+	drive(task.NewLoop(0), 0, func(tt *task.Task) { _, err = log.Recover(tt, again) })
+	if err != nil || !synced {
+		t.Errorf("recovered with %v; the directory was synced: %v", err, synced)
 	}
 }
