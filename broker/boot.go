@@ -167,6 +167,9 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 // names of directories that were set aside.
 func (s *Shard) takePart(t *task.Task, found *log.Recovered, removed []kafka.TopicID,
 	listeners []config.Listener) (aside []string, err error) {
+	if !s.isBroker() {
+		return nil, s.takePartAsController(t, found)
+	}
 	if s.node.Cluster != nil {
 		return s.takePartInCluster(t, found, listeners)
 	}

@@ -65,11 +65,12 @@ func (s *Shard) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
 	return err
 }
 
-// joinCluster takes part in the quorum and registers this broker. It returns once the metadata are
-// here up to its registration.
-func (s *Shard) joinCluster(t *task.Task, listeners []config.Listener) error {
-	if err := s.listenForPeers(); err != nil {
-		return err
+// joinQuorum begins to take part in the quorum, be it only to follow it.
+func (s *Shard) joinQuorum() error {
+	if s.node.Cluster.Roles.Controller {
+		if err := s.listenForPeers(); err != nil {
+			return err
+		}
 	}
 	s.world.Loop.Spawn("quorum", func(t *task.Task) {
 		if err := s.quorum.Run(t); err != nil {
@@ -77,6 +78,15 @@ func (s *Shard) joinCluster(t *task.Task, listeners []config.Listener) error {
 		}
 	})
 	s.world.Loop.Spawn("follow the metadata", s.followMetadata)
+	return nil
+}
+
+// joinCluster takes part in the quorum and registers this broker. It returns once the metadata are
+// here up to its registration.
+func (s *Shard) joinCluster(t *task.Task, listeners []config.Listener) error {
+	if err := s.joinQuorum(); err != nil {
+		return err
+	}
 	request := s.registration(listeners)
 	taken := t.Now().Plus(2 * kafka.Milliseconds(s.node.Cluster.SessionMs))
 	for !s.stopping {

@@ -50,13 +50,15 @@ func (s *Shard) findCluster(t *task.Task) (*clusterFound, error) {
 	random := s.world.Random.Fork("who looks for a cluster")
 	name := fmt.Sprintf("%d-%016x", s.node.NodeID, random.Uint64())
 	mirror := &mirror{name: []byte(name)}
-	own, err := s.world.Network.Listen(env.Address(s.node.Cluster.Controllers.Address()),
-		env.Options{FrameBytesMax: mirrorBytesMax, UnsentBytesMax: 1, BufferedBytesMax: 1 << 20,
-			TLS: s.tlsOf(s.node.Cluster.Controllers.Name)}, mirror)
-	if err != nil {
-		return nil, fmt.Errorf("listener %s: %w", s.node.Cluster.Controllers.Name, err)
+	if s.node.Cluster.Roles.Controller {
+		own, err := s.world.Network.Listen(env.Address(s.node.Cluster.Controllers.Address()),
+			env.Options{FrameBytesMax: mirrorBytesMax, UnsentBytesMax: 1, BufferedBytesMax: 1 << 20,
+				TLS: s.tlsOf(s.node.Cluster.Controllers.Name)}, mirror)
+		if err != nil {
+			return nil, fmt.Errorf("listener %s: %w", s.node.Cluster.Controllers.Name, err)
+		}
+		defer own.Close()
 	}
-	defer own.Close()
 	others = slices.Clone(others)
 	for began, told := t.Now(), false; !s.stopping; t.Sleep(findPause) {
 		for i := 0; i < len(others); i++ {

@@ -2,7 +2,6 @@ package broker
 
 import (
 	"fmt"
-	"slices"
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
@@ -74,16 +73,19 @@ func (c *activeController) awaitKRaftVersion(t *task.Task, q *kmsg.UpdateFeature
 	return true
 }
 
-// votersForLog are who votes, with the directories that they have registered with. The reason is
-// why that is not known.
+// votersForLog are who votes, with the directories that they have registered with, or fetch with if
+// they are no brokers. The reason is why that is not known.
 func (c *activeController) votersForLog() (voters []record.VoterNode, reason string) {
 	for _, v := range c.shard.quorum.Voters() {
 		b := c.image.Broker(v.ID)
-		if b == nil || len(b.LogDirs) == 0 || !slices.ContainsFunc(b.Features,
-			func(f record.Feature) bool { return f.Name == kraftVersionFeature && f.Max >= kraftVersion }) {
+		if b == nil {
+			v.DirectoryID = record.UUID(c.shard.quorum.DirectoryHeard(v.ID))
+		} else if len(b.LogDirs) > 0 && knowsKRaftVersion(b.Features) {
+			v.DirectoryID = b.LogDirs[0]
+		}
+		if v.KRaftMax = kraftVersion; v.DirectoryID == (record.UUID{}) {
 			return nil, fmt.Sprintf("Node %d has not said that it knows what this means.", v.ID)
 		}
-		v.DirectoryID, v.KRaftMax = b.LogDirs[0], kraftVersion
 		voters = append(voters, v)
 	}
 	return voters, ""

@@ -148,7 +148,7 @@ func (m metadataMachine) Install(t *task.Task, at raft.Position, contents []byte
 	if err := s.world.Disk.SyncDir(t, dir); err != nil {
 		return nil, err
 	}
-	s.world.Trace.Event("snapshot installed", kafka.MetadataTopic, int64(id.end), int64(len(contents)))
+	s.world.Trace.Event(SnapshotInstalled, kafka.MetadataTopic, int64(id.end), int64(len(contents)))
 	s.metadataSnapshots.newest = id
 	s.metadataLoader.replace(loaded)
 	return loaded.Quorum().Voters, nil
@@ -175,3 +175,6 @@ func (l *metadataLoader) replace(loaded *image.Image) {
 		l.publish(changes)
 	}
 }
+
+// SnapshotInstalled is an event that simulations wait for: a node has got its leader's snapshot.
+const SnapshotInstalled = "snapshot installed"

@@ -129,7 +129,9 @@ func (m *metadataSnapshots) write(t *task.Task) error {
 		return fmt.Errorf("write the metadata snapshot %s: %w", id.name(), err)
 	}
 	m.shard.world.Trace.Event("snapshot", kafka.MetadataTopic, int64(id.end), int64(len(contents)))
-	m.newest = id
+	if id.end > m.newest.end { // a leader's snapshot may have been installed meanwhile
+		m.newest = id
+	}
 	if err := history.DeleteRecords(id.end); err != nil {
 		return err
 	}

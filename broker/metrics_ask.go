@@ -36,9 +36,11 @@ func (s *Shard) AskForMetrics(to env.Address, payload []byte, done func(frame []
 	if versions, is := body.(*kmsg.ApiVersionsRequest); is {
 		versions.ClusterID = nil // it would be refused for naming another broker
 	}
-	caller := &kafka.Caller{Principal: acl.Node(), Listener: s.node.Listeners[0].Name}
+	caller := &kafka.Caller{Principal: acl.Node()}
 	if s.node.Cluster != nil {
 		caller.Listener = s.node.Cluster.Brokers
+	} else {
+		caller.Listener = s.node.Listeners[0].Name
 	}
 	q := &request{header, caller, &session{shard: s, caller: caller, conn: inProcess{}}, body}
 	s.world.Loop.Spawn("ask for metrics", func(t *task.Task) {

@@ -91,7 +91,7 @@ func (s *Shard) snapshotConnections(into *stats.Snapshot) {
 		muted += stats.One(c.muted)
 	}
 	listeners := slices.Clone(s.node.Listeners)
-	if s.node.Cluster != nil {
+	if s.node.Cluster != nil && s.node.Cluster.Roles.Controller {
 		listeners = append(listeners, s.node.Cluster.Controllers)
 	}
 	const prefix = "kafka_server_socket_server_metrics_"

@@ -11,7 +11,7 @@ import (
 
 // hasReplica reports whether this broker has a replica of a partition, and this shard owns it.
 func (s *Shard) hasReplica(id kafka.TopicPartition, p *image.Partition) bool {
-	return ownerOf(id, s.world.Shards.Count()) == s.index() &&
+	return ownerOf(id, s.world.Shards.Count()) == s.index() && s.isBroker() &&
 		slices.Contains(p.Replicas, s.node.NodeID)
 }
 

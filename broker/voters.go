@@ -83,11 +83,15 @@ func (s *Shard) votersBefore(t *task.Task, l *log.Log, from kafka.Offset) (
 	return []record.VoterNode{s.selfAsVoter()}, nil, nil
 }
 
-// wasAlone reports whether this node has been its cluster until now: its metadata have it as a
-// broker, and nobody who votes. It needs no other node to go on.
+// wasAlone reports whether this node has been its cluster until now: its metadata name nobody who
+// votes, and it has registered last as a node that is alone does. It needs no other node to go on.
+// One that has joined voters whom only their settings name has no voters in its log either.
 func (s *Shard) wasAlone(t *task.Task, l *log.Log, from kafka.Offset) (alone bool, err error) {
-	if s.metadataLoader.image.Broker(s.node.NodeID) != nil {
-		return true, nil
+	if !s.node.Cluster.Roles.Controller {
+		return false, nil
+	}
+	if b := s.metadataLoader.image.Broker(s.node.NodeID); b != nil {
+		alone = !knowsKRaftVersion(b.Features)
 	}
 	err = eachBatch(t, l, from, func(b batch.Batch) error {
 		records := b.Records(batch.Limits{})
@@ -96,12 +100,20 @@ func (s *Shard) wasAlone(t *task.Task, l *log.Log, from kafka.Offset) (alone boo
 			if err != nil {
 				return err
 			}
-			r, registers := entry.(*record.RegisterBrokerRecord)
-			alone = alone || registers && r.BrokerID == s.node.NodeID
+			if r, is := entry.(*record.RegisterBrokerRecord); is && r.BrokerID == s.node.NodeID {
+				alone = !knowsKRaftVersion(r.Features)
+			}
 		}
 		return records.Err()
 	})
 	return alone, err
+}
+
+// knowsKRaftVersion reports whether a broker has registered with that feature, as all do but one
+// that is alone.
+func knowsKRaftVersion(features []record.Feature) bool {
+	return slices.ContainsFunc(features,
+		func(f record.Feature) bool { return f.Name == kraftVersionFeature && f.Max >= kraftVersion })
 }
 
 // foundQuorum writes down who votes when the log does not say so, and ought to; and where this node
@@ -173,7 +185,11 @@ func (s *Shard) addressOf(id kafka.BrokerID) (env.Address, bool) {
 		return at, true
 	}
 	if b := s.metadataLoader.image.Broker(id); b != nil {
-		if at, ok := b.Endpoint(s.node.Cluster.Brokers); ok {
+		at, ok := b.Endpoint(s.node.Cluster.Brokers)
+		if !ok && len(b.Endpoints) > 0 { // a node that is only a controller knows no such name
+			at, ok = b.Endpoints[0], true
+		}
+		if ok {
 			return env.Address(config.JoinHostPort(at.Host, at.Port)), true
 		}
 	}

@@ -93,6 +93,12 @@ func (m *nemesis) strike(k fault.Kind, value uint64) {
 	case fault.NetworkCut, fault.NetworkCutOneWay, fault.NetworkSlowLink, fault.NetworkLate:
 		m.harmLink(k, &pick)
 		return
+	case fault.NetworkPartition:
+		m.world.plan.Settle(k, m.partition(&pick))
+		return
+	case fault.NodeRollingRestart:
+		m.world.plan.Settle(k, m.restartInTurn(&pick))
+		return
 	case fault.NodeOutage:
 		m.aimOutage(n, &pick)
 		return

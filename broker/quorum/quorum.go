@@ -71,6 +71,8 @@ type Quorum struct {
 	flushed bool
 	// contacts are the nodes that were asked for something.
 	contacts []contact
+	// directories are those that voters have named when they fetched last.
+	directories map[kafka.BrokerID]kafka.TopicID
 	// hearsay is where a leader listens, by its own word or another node's.
 	hearsay hearsay
 	// changing are nodes that are to become voters, or voters that listen elsewhere.
@@ -92,7 +94,8 @@ type question struct{ answer task.Future[*raft.Answer] }
 
 // Open makes the node's part of what is on its disk. Run begins it.
 func Open(t *task.Task, c Config) (*Quorum, error) {
-	q := &Quorum{Config: c, questions: map[int]*question{}}
+	q := &Quorum{Config: c, questions: map[int]*question{},
+		directories: map[kafka.BrokerID]kafka.TopicID{c.Self.ID: c.Self.Directory}}
 	state, err := q.loadState(t)
 	if err != nil {
 		return nil, err

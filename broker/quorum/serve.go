@@ -168,6 +168,7 @@ func (q *Quorum) Fetch(t *task.Task, asked *wire.FetchRequest) kmsg.Response {
 		return response
 	}
 	from := &asked.Topics[0].Partitions[0]
+	q.hearDirectory(asked.ReplicaID, from.ReplicaDirectoryID)
 	known := from.HighWatermark
 	if known == wire.NoHighWatermark {
 		known = kafka.NoOffset

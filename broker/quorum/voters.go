@@ -48,6 +48,18 @@ func (q *Quorum) Votes() bool {
 		func(v record.VoterNode) bool { return q.Self.Is(identityOf(v)) })
 }
 
+// hearDirectory takes in the directory that a node names in a Fetch, if it is another voter.
+func (q *Quorum) hearDirectory(id kafka.BrokerID, directory kafka.TopicID) {
+	if id != q.Self.ID &&
+		slices.ContainsFunc(q.Voters(), func(v record.VoterNode) bool { return v.ID == id }) {
+		q.directories[id] = directory
+	}
+}
+
+// DirectoryHeard is the directory of this node, or the one that a voter has named when it fetched
+// here last; zero if it has not.
+func (q *Quorum) DirectoryHeard(id kafka.BrokerID) kafka.TopicID { return q.directories[id] }
+
 // identityOf is who a voter is.
 func identityOf(v record.VoterNode) raft.Voter {
 	return raft.Voter{ID: v.ID, Directory: kafka.TopicID(v.DirectoryID)}

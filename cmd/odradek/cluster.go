@@ -13,16 +13,26 @@ func clusterCommand(c *console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "cluster",
 		Short: "Show the brokers and what they have, move that, or start a cluster to try",
+		Long: `Show the brokers and what they have, move that, or start a cluster to try. Without a command
+it is ` + "`odradek cluster health`.",
 		Example: example(
+			"odradek cluster",
 			"odradek cluster describe",
-			"odradek cluster health",
 			"odradek cluster api-versions",
 		),
 	}
 	k := connect(c, command)
-	return group(command, clusterDescribeCommand(k), clusterHealthCommand(k),
+	group(command, clusterDescribeCommand(k), clusterHealthCommand(k),
 		clusterVersionsCommand(k), clusterBalanceCommand(k), clusterDrainCommand(k),
 		clusterRemoveCommand(k), clusterRecoverCommand(k), clusterStartCommand(c))
+	unknown := command.RunE
+	command.RunE = func(command *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			return unknown(command, args)
+		}
+		return k.printHealth(command, false)
+	}
+	return command
 }
 
 func clusterDescribeCommand(k *connection) *cobra.Command {

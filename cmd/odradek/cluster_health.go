@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func clusterHealthCommand(k *connection) *cobra.Command {
@@ -18,7 +20,7 @@ func clusterHealthCommand(k *connection) *cobra.Command {
 
 For each broker: how many partitions it leads, how many it has, how many of them are behind the
 leader, how many have no leader at all, and how many nobody else has in sync: they are gone as
-long as it is.
+long as it is. At a terminal a sentence about the controllers follows.
 
 In a pipe: tab-separated id, up (true or false), host, port, and the columns of numbers in their
 order.`,
@@ -30,23 +32,35 @@ order.`,
 	}
 	asJSON := jsonFlag(command)
 	command.RunE = func(command *cobra.Command, _ []string) error {
-		return k.admin(command, func(ctx context.Context, admin *kadm.Client) error {
-			metadata, err := admin.Metadata(ctx)
-			if err != nil {
-				return fail("ask for the cluster", err)
-			}
-			h := healthOf(&metadata)
-			if err := k.console.print(h.table(), *asJSON); err != nil {
-				return err
-			}
-			if k.console.outTerminal && !*asJSON {
-				fmt.Fprintf(k.console.out, "\n%s\n", h.inWords())
-			}
-			return nil
-		})
+		return k.printHealth(command, *asJSON)
 	}
 	return command
 }
+
+func (k *connection) printHealth(command *cobra.Command, asJSON bool) error {
+	return k.both(command, func(ctx context.Context, client *kgo.Client, admin *kadm.Client) error {
+		metadata, err := admin.Metadata(ctx)
+		if err != nil {
+			return fail("ask for the cluster", err)
+		}
+		h := healthOf(&metadata)
+		if err := k.console.print(h.table(), asJSON); err != nil || asJSON || !k.console.outTerminal {
+			return err
+		}
+		fmt.Fprintf(k.console.out, "\n%s\n", h.inWords())
+		ctx, cancel := context.WithTimeout(ctx, quorumPatience)
+		defer cancel()
+		if quorum, err := describeQuorum(ctx, client); err != nil {
+			fmt.Fprintln(k.console.out, "Controllers: none has answered.")
+		} else if len(h.brokers) > 1 || len(quorum.CurrentVoters) != 1 {
+			fmt.Fprintln(k.console.out, quorumInWords(quorum))
+		}
+		return nil
+	})
+}
+
+// quorumPatience is how long the active controller may take to tell of the others.
+const quorumPatience = 3 * time.Second
 
 // brokerHealth is what a broker has, in partitions.
 type brokerHealth struct {

@@ -74,16 +74,11 @@ func mayBeRemoved(ctx context.Context, admin *kadm.Client, id kafka.BrokerID) er
 // removeVoter takes a node out of the quorum, if it votes there and the metadata say so. It returns
 // what to say about that.
 func removeVoter(ctx context.Context, client *kgo.Client, id kafka.BrokerID) (string, error) {
-	q := kmsg.NewPtrDescribeQuorumRequest()
-	topic := kmsg.NewDescribeQuorumRequestTopic()
-	topic.Topic = kafka.MetadataTopic
-	topic.Partitions = append(topic.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
-	q.Topics = append(q.Topics, topic)
-	answer, err := q.RequestWith(ctx, client)
-	if err != nil || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
-		return "", fail("ask who votes", err)
+	quorum, err := describeQuorum(ctx, client)
+	if err != nil {
+		return "", err
 	}
-	for _, v := range answer.Topics[0].Partitions[0].CurrentVoters {
+	for _, v := range quorum.CurrentVoters {
 		if v.ReplicaID != int32(id) || v.ReplicaDirectoryID == [16]byte{} {
 			continue
 		}

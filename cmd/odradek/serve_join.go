@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -37,8 +38,12 @@ func (o *serveOptions) joinCluster(ctx context.Context, c *console, sources conf
 		return sources, err
 	}
 	static, _, err := config.Load(sources)
-	if err != nil {
-		return sources, settingsFault(err)
+	if err != nil { // a node that is only a broker cannot be without controllers
+		sources.Flags = append(slices.Clip(sources.Flags),
+			config.Entry{Name: config.QuorumBootstrap, Value: strings.Join(seeds, ",")})
+		if static, _, err = config.Load(sources); err != nil {
+			return sources, settingsFault(err)
+		}
 	}
 	layers := config.StaticLayers(static)
 	set := func(name string) bool {
@@ -60,6 +65,9 @@ func (o *serveOptions) joinCluster(ctx context.Context, c *console, sources conf
 		listeners, err := listenersToward(seeds[0])
 		if err != nil {
 			return sources, err
+		}
+		if !layers.Roles().Controller {
+			listeners, _, _ = strings.Cut(listeners, ",")
 		}
 		add(config.Listeners, listeners)
 	}
@@ -167,6 +175,11 @@ func (k *connection) freeNodeID(ctx context.Context) (string, error) {
 	last := int32(0)
 	for _, b := range answer.Brokers {
 		last = max(last, b.NodeID)
+	}
+	if quorum, err := describeQuorum(ctx, client); err == nil { // controllers need not be brokers
+		for _, v := range slices.Concat(quorum.CurrentVoters, quorum.Observers) {
+			last = max(last, v.ReplicaID)
+		}
 	}
 	return strconv.Itoa(int(last) + 1), nil
 }

@@ -197,6 +197,9 @@ func stopped(clean <-chan bool) string {
 // announce says that the node serves, where, and what the start found.
 func announce(c *console, node config.Node, listeners []config.Listener, r broker.Report,
 	took time.Duration) {
+	if len(listeners) == 0 { // it is only a controller
+		listeners = node.AllListeners()
+	}
 	for _, l := range listeners {
 		fmt.Fprintf(c.err, "odradek: node %d listens on %s://%s\n", node.NodeID, l.Name, l.Address())
 	}
@@ -204,8 +207,12 @@ func announce(c *console, node config.Node, listeners []config.Listener, r broke
 		r.Topics, r.Partitions, node.LogDir, node.Shards, took.Round(time.Millisecond))
 	fmt.Fprintln(c.err, "odradek: "+restarted(r))
 	if node.Cluster != nil {
+		counted := "node"
+		if roles := node.Cluster.Roles; !roles.Broker || !roles.Controller {
+			counted = "broker"
+		}
 		fmt.Fprintf(c.err, "odradek: part of cluster %s, which has %s\n", r.ClusterID,
-			plural(int64(r.Brokers), "node"))
+			plural(int64(r.Brokers), counted))
 	}
 	for _, err := range r.Offline {
 		fmt.Fprintf(c.err, "odradek: partition offline: %v\n", err)

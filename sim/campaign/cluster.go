@@ -9,8 +9,11 @@ import (
 	"odradek/sim"
 )
 
-// cluster is the brokers of a run.
-type cluster struct{ nodes []*node }
+// cluster is the nodes of a run.
+type cluster struct {
+	// nodes are the brokers; all are these, and behind them those that are only controllers.
+	nodes, all []*node
+}
 
 // newCluster adds the brokers to the run's world. An error is one of their settings.
 func newCluster(r *Run) (*cluster, error) {
@@ -21,6 +24,14 @@ func newCluster(r *Run) (*cluster, error) {
 			return nil, err
 		}
 		c.nodes = append(c.nodes, n)
+	}
+	c.all = slices.Clone(c.nodes)
+	for _, id := range r.shape.roles.onlyControllers() {
+		n, err := newNode(r, id)
+		if err != nil {
+			return nil, err
+		}
+		c.all = append(c.all, n)
 	}
 	return c, nil
 }
@@ -41,9 +52,9 @@ func (r *Run) mayPass(code kafka.ErrorCode) bool {
 	return false
 }
 
-// Node finds a broker by the id that the metadata name; nil if there is none.
+// Node finds a node by the id that the metadata name; nil if there is none.
 func (c *cluster) Node(id kafka.BrokerID) *node {
-	for _, n := range c.nodes {
+	for _, n := range c.all {
 		if n.ID == id {
 			return n
 		}
@@ -63,14 +74,14 @@ func (c *cluster) bootstrap() []env.Address {
 // machines are the nodes as a nemesis takes them.
 func (c *cluster) machines() []*sim.Node {
 	var all []*sim.Node
-	for _, n := range c.nodes {
+	for _, n := range c.all {
 		all = append(all, n.Node.Node)
 	}
 	return all
 }
 
 // any reports whether something holds for a node.
-func (c *cluster) any(holds func(n *node) bool) bool { return slices.ContainsFunc(c.nodes, holds) }
+func (c *cluster) any(holds func(n *node) bool) bool { return slices.ContainsFunc(c.all, holds) }
 
 // refused reports whether no broker starts any more, and says why: see node.refused.
 func (c *cluster) refused() bool { return !c.any(func(n *node) bool { return !n.refused() }) }
@@ -81,7 +92,7 @@ func (c *cluster) lossExcused() bool { return c.any(func(n *node) bool { return 
 
 // heal enters that the faults are over.
 func (c *cluster) heal() {
-	for _, n := range c.nodes {
+	for _, n := range c.all {
 		n.startsAtCalm = n.Incarnations()
 	}
 }
@@ -89,7 +100,7 @@ func (c *cluster) heal() {
 // stories tells what every task of the brokers waits for.
 func (c *cluster) stories() string {
 	text := "\nwhat the brokers' tasks wait for:"
-	for _, n := range c.nodes {
+	for _, n := range c.all {
 		if last := n.LastWord(); last != nil {
 			text += fmt.Sprintf("\n  the last word of an earlier process of %s: %v", n.Name(), last)
 		}

@@ -16,95 +16,125 @@ import (
 // have what its leader has.
 const convergesWithin = 30 * time.Second
 
+// unrest is what keeps a cluster from being at rest, and the rule by which that has to end. The zero
+// value is nothing.
+type unrest struct{ rule, why string }
+
+func unrestBy(rule, format string, args ...any) unrest {
+	return unrest{rule, fmt.Sprintf(format, args...)}
+}
+
 // awaitReplicas wants a cluster to come to rest: every node serves, every replica is in sync and
-// knows what is committed, and what was to move has moved.
+// knows what is committed, and what was to move has moved. Nodes may be behind with the metadata.
 func (r *Run) awaitReplicas() {
+	var judged metadataAtRest
+	r.awaitRest("every replica is in sync, and knows what is committed",
+		func() unrest { return r.restless(&judged) })
+}
+
+// awaitRest runs a cluster until nothing keeps it from rest; look is asked after every event.
+func (r *Run) awaitRest(expected string, look func() unrest) {
 	if r.shape.nodes < 2 || r.world.Failure() != nil {
 		return
 	}
-	why, judged := "", metadataAtRest{}
+	var left unrest
 	rests := func() bool {
-		why = r.restless(&judged)
-		return why == "" || r.cluster.refused()
+		left = look()
+		return left == unrest{} || r.cluster.refused()
 	}
 	r.world.RunWhile(r.world.Now().Plus(convergesWithin), func() bool { return !rests() })
 	if !rests() && r.world.Failure() == nil {
-		r.world.FailWith(&sim.Failure{Who: "world", Reason: "IL-Converges: " + why, Rule: "IL-Converges",
-			Expected: fmt.Sprintf("Within %v after all has healed every replica is in sync, and knows"+
-				" what is committed.", convergesWithin), Came: why})
+		r.world.FailWith(&sim.Failure{Who: "world", Reason: left.rule + ": " + left.why, Rule: left.rule,
+			Expected: fmt.Sprintf("Within %v after all has healed %s.", convergesWithin, expected),
+			Came:     left.why})
 	}
 }
 
-// metadataAtRest is what restlessMetadata has said of an image: it is asked after every event.
+// metadataAtRest is what restlessMetadata has said of an image.
 type metadataAtRest struct {
-	of  *image.Image
-	why string
+	of   *image.Image
+	left unrest
 }
 
-// restless says what keeps the cluster from being at rest; it is empty if nothing does.
-func (r *Run) restless(judged *metadataAtRest) string {
-	for _, n := range r.cluster.nodes {
-		if len(n.Shards()) == 0 {
-			return n.Name() + " does not serve"
+// restless says what keeps the cluster from being at rest.
+func (r *Run) restless(judged *metadataAtRest) unrest {
+	for _, n := range r.cluster.all {
+		if len(n.Shards()) > 0 {
+			continue
 		}
+		if r.quorumLeader() == nil {
+			return noQuorumLeader()
+		}
+		return unrest{"IL-BrokerUnfences", n.Name() + " does not serve"}
 	}
 	if n := r.unregistered(); n != nil {
-		return n.Name() + " is not registered"
+		return unrest{"IL-BrokerUnfences", n.Name() + " is not registered"}
 	}
 	if why := r.misplaced(); why != "" {
-		return why
+		return unrest{"RL-ReconfigNotStuck", why}
 	}
 	if v := r.lostVoter(); v != nil && r.shape.joins {
-		return fmt.Sprintf("the disk of voter %d is gone, and it has its vote still", v.ID)
+		return unrestBy("RL-ReconfigNotStuck", "the disk of voter %d is gone, and it has its vote still",
+			v.ID)
 	}
 	if newest := r.newestImage(); newest != judged.of {
 		*judged = metadataAtRest{newest, r.restlessMetadata(newest)}
 	}
-	if judged.why != "" {
-		return judged.why
+	if judged.left != (unrest{}) {
+		return judged.left
 	}
 	return r.behind()
 }
 
 // restlessMetadata names a node that is fenced, or a partition whose replicas are not where they
 // belong and in sync.
-func (r *Run) restlessMetadata(newest *image.Image) string {
+func (r *Run) restlessMetadata(newest *image.Image) unrest {
 	for b := range newest.Brokers() {
 		if b.Fenced {
-			return fmt.Sprintf("node %d is fenced", b.ID)
+			return unrestBy("IL-BrokerUnfences", "node %d is fenced", b.ID)
 		}
 	}
 	for topic := range newest.Topics() {
 		for i, p := range topic.Partitions() {
-			if len(p.ISR) < len(p.Replicas) || len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 {
-				return fmt.Sprintf("%s-%d has replicas on %v, adding %v, removing %v, and %v are in sync",
+			if len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 {
+				return unrestBy("IL-ReassignmentCompletes",
+					"%s-%d has replicas on %v, adding %v, removing %v, and %v are in sync",
 					topic.Name, i, p.Replicas, p.AddingReplicas, p.RemovingReplicas, p.ISR)
+			}
+			if len(p.ISR) < len(p.Replicas) {
+				return unrestBy("IL-ISRReturns", "%s-%d has replicas on %v; %v are in sync, %v eligible",
+					topic.Name, i, p.Replicas, p.ISR, p.ELR)
 			}
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 			if wanted := r.ledger.assigned[id]; wanted != nil && !slices.EqualFunc(wanted, p.Replicas,
 				func(a int32, b kafka.BrokerID) bool { return a == int32(b) }) {
-				return fmt.Sprintf("%s-%d was to have replicas on %v, and has them on %v", topic.Name, i,
-					wanted, p.Replicas)
+				return unrestBy("IL-ReassignmentCompletes",
+					"%s-%d was to have replicas on %v, and has them on %v", topic.Name, i, wanted, p.Replicas)
 			}
 		}
 	}
-	return ""
+	return unrest{}
 }
 
-// behind names a follower that does not know how far its partition's records are committed: who
-// reads from it waits for them.
-func (r *Run) behind() string {
+// behind names a follower that lacks what is committed, or does not know how far that is: who reads
+// from it waits for it.
+func (r *Run) behind() unrest {
 	committed := map[kafka.TopicPartition]kafka.Offset{}
 	for id, leader := range r.replicas(true) {
 		committed[id] = leader.HighWatermark()
 	}
 	for id, follower := range r.replicas(false) {
-		if end, led := committed[id]; led && follower.HighWatermark() != end {
-			return fmt.Sprintf("%s-%d is committed up to %d, and a follower knows of %d",
-				follower.Topic, id.Partition, end, follower.HighWatermark())
+		switch end, led := committed[id]; {
+		case led && follower.Log.FlushedEndOffset() < end:
+			return unrestBy("IL-AckedFullyReplicated", "%s-%d is committed up to %d, and a follower has %d",
+				follower.Topic, id.Partition, end, follower.Log.FlushedEndOffset())
+		case led && follower.HighWatermark() != end:
+			return unrestBy("IL-FollowerCatchesUp",
+				"%s-%d is committed up to %d, and a follower knows of %d", follower.Topic, id.Partition, end,
+				follower.HighWatermark())
 		}
 	}
-	return ""
+	return unrest{}
 }
 
 // replicas are those of all nodes that lead, or those that follow.

@@ -33,7 +33,7 @@ func (s *shape) drawCoordinatorTopics() {
 // them later, so they must not be made with those brokers alone that happened to register first.
 func (v *invariants) checkCoordinatorTopics(n *node, before, now *image.Image) {
 	s := v.run.shape
-	if s.joins || s.anySettings {
+	if s.joins || s.anySettings || s.roles.brokersJoin || len(s.roles.voters) < 3 {
 		return // nobody knows yet how large the cluster becomes; a setting may ask for fewer
 	}
 	for _, name := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic} {

@@ -22,7 +22,8 @@ const (
 // as soon as it knows of its vote again. The invariants tell whether it remembers.
 func (r *Run) cutVotes() {
 	draw := chance.New(r.shape.seed, "cut votes")
-	nodes := r.cluster.nodes
+	nodes := slices.DeleteFunc(slices.Clone(r.cluster.all),
+		func(n *node) bool { return !n.IsController() })
 	leads := func(n *node) bool { return n.Quorum() != nil && n.Quorum().Leads() }
 	for range votesCut {
 		at := slices.IndexFunc(nodes, leads)

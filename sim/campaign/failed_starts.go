@@ -23,7 +23,7 @@ func (r *Run) failStarts() {
 	}
 	places := stopPlaces()
 	for range failedStarts {
-		for _, n := range r.cluster.nodes {
+		for _, n := range r.cluster.all {
 			if r.world.Failure() != nil || r.cluster.refused() || !n.FailNextStart() {
 				return
 			}

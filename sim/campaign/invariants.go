@@ -37,6 +37,11 @@ type invariants struct {
 	// led is who has led the quorum in each epoch, told what each node has told others.
 	led  map[kafka.LeaderEpoch]kafka.BrokerID
 	told map[kafka.BrokerID]raft.State
+	// logs are the nodes' metadata logs, metadata what is committed of them, and directories the ids of
+	// all log directories that there were.
+	logs        map[kafka.BrokerID]*logSeen
+	metadata    committed
+	directories []kafka.TopicID
 	// inherited is how far each leader of the quorum knew the log to be committed when it began.
 	inherited map[kafka.LeaderEpoch]kafka.Offset
 	// images are what the metadata were at an offset, and newest the latest of them.
@@ -58,18 +63,20 @@ type shardReplicas struct {
 	replicas []replicaSeen
 }
 
-// imageSeen is what tells two images from each other.
-type imageSeen struct {
-	epoch                       kafka.LeaderEpoch
-	topics, partitions, brokers int
-}
-
 // replicaSeen is a node's replica of a partition, and what is known of the partition.
 type replicaSeen struct {
 	*replica.Replica
 	id    kafka.TopicPartition
 	on    *node
 	known *committed
+	past  *replicaPast
+}
+
+// replicaPast is a replica at the last look.
+type replicaPast struct {
+	highWatermark kafka.Offset
+	// isr is nil unless it led.
+	isr []kafka.BrokerID
 }
 
 // watchInvariants begins to look at the nodes of a cluster, for the rest of the run.
@@ -79,15 +86,18 @@ func (r *Run) watchInvariants() {
 	}
 	v := &invariants{run: r, seen: map[kafka.BrokerID]*image.Image{},
 		led: map[kafka.LeaderEpoch]kafka.BrokerID{}, told: map[kafka.BrokerID]raft.State{},
-		inherited: map[kafka.LeaderEpoch]kafka.Offset{},
-		images:    map[kafka.Offset]imageSeen{}, newest: image.Empty(),
+		logs: map[kafka.BrokerID]*logSeen{}, inherited: map[kafka.LeaderEpoch]kafka.Offset{},
+		images: map[kafka.Offset]imageSeen{}, newest: image.Empty(),
 		committed: map[kafka.TopicPartition]*committed{}}
 	r.invariants, v.nextGlance = v, v.glance
 	v.again()
 }
 
 // forget: a node's disk is gone, and with it what the node has told others.
-func (v *invariants) forget(n *node) { delete(v.told, n.ID) }
+func (v *invariants) forget(n *node) {
+	delete(v.told, n.ID)
+	delete(v.logs, n.ID)
+}
 
 func (v *invariants) again() {
 	v.run.world.RunAt(v.run.world.Now().Plus(glanceEvery), v.nextGlance)
@@ -110,7 +120,7 @@ func (v *invariants) glance() {
 
 // hasNews reports whether a node has other metadata than before.
 func (v *invariants) hasNews() (news bool) {
-	for _, n := range v.run.cluster.nodes {
+	for _, n := range v.run.cluster.all {
 		if shards := n.Shards(); len(shards) > 0 && v.seen[n.ID] != shards[0].Metadata() {
 			v.seen[n.ID], news = shards[0].Metadata(), true
 		}
@@ -122,13 +132,13 @@ func (v *invariants) hasNews() (news bool) {
 func (v *invariants) look() {
 	v.replicas = v.replicas[:0]
 	shards := 0
-	for _, n := range v.run.cluster.nodes {
+	for _, n := range v.run.cluster.all {
 		if q := n.Quorum(); q != nil {
 			v.lookAtQuorum(n, q.Told())
 			v.lookAtQuorumLeader(n, q)
+			v.lookAtMetadataLog(n, q)
 		}
 		for _, shard := range n.Shards() {
-			v.lookAtImage(n, shard.Metadata()) // one may be ahead of the others
 			for _, one := range v.replicasOf(n, shard, shards) {
 				if v.replicas = append(v.replicas, one); one.Leads() {
 					v.lookAtLeader(one)
@@ -141,10 +151,12 @@ func (v *invariants) look() {
 		if v.lookAtReplica(one); one.Leads() {
 			v.lookAtJoining(one)
 		}
+		v.lookAtPast(one)
 	}
 }
 
-// replicasOf lists the replicas of the look's index-th shard. Most looks find the same as the last.
+// replicasOf lists the replicas of the look's index-th shard, and looks at its metadata if they are
+// new: one shard may be ahead of the others. Most looks find the same as the last.
 func (v *invariants) replicasOf(n *node, shard *broker.Shard, index int) []replicaSeen {
 	if index == len(v.listed) {
 		v.listed = append(v.listed, shardReplicas{})
@@ -153,10 +165,17 @@ func (v *invariants) replicasOf(n *node, shard *broker.Shard, index int) []repli
 	if l.shard == shard && l.metadata == shard.Metadata() && l.moves == shard.Moves() {
 		return l.replicas
 	}
-	*l = shardReplicas{shard, shard.Metadata(), shard.Moves(), l.replicas[:0]}
+	if l.metadata != shard.Metadata() {
+		v.lookAtImage(n, shard.Metadata())
+	}
+	before := l.replicas
+	*l = shardReplicas{shard, shard.Metadata(), shard.Moves(), make([]replicaSeen, 0, len(before))}
 	for id, r := range shard.Replicas() {
-		if r.Topic != uncleanTopic {
-			l.replicas = append(l.replicas, replicaSeen{r, id, n, v.committedOf(id)})
+		at := slices.IndexFunc(before, func(one replicaSeen) bool { return one.Replica == r })
+		if at >= 0 {
+			l.replicas, before = append(l.replicas, before[at]), before[at+1:]
+		} else if r.Topic != uncleanTopic {
+			l.replicas = append(l.replicas, replicaSeen{r, id, n, v.committedOf(id), &replicaPast{}})
 		}
 	}
 	return l.replicas
@@ -167,43 +186,4 @@ func (v *invariants) breaks(rule, expected string, n *node, came string, args ..
 	came = fmt.Sprintf(came, args...)
 	v.run.world.FailWith(&sim.Failure{Who: n.Name(), Reason: rule + ": " + came, Rule: rule,
 		Expected: expected, Came: came})
-}
-
-// lookAtImage holds a node's metadata against those that others had at the same offset.
-func (v *invariants) lookAtImage(n *node, img *image.Image) {
-	at := img.Provenance()
-	now := imageSeen{at.LeaderEpoch, img.TopicCount(), img.PartitionCount(), img.BrokerCount()}
-	if before, known := v.images[at.LastOffset]; known && before != now {
-		v.breaks("R-StateMachineSafety", "All nodes have the same metadata at an offset.", n,
-			"at offset %d it has %+v, and %+v was seen there", at.LastOffset, now, before)
-	}
-	v.images[at.LastOffset] = now
-	if at.LastOffset > v.newest.Provenance().LastOffset {
-		v.checkMoves(n, v.newest, img)
-		v.checkCoordinatorTopics(n, v.newest, img)
-		v.newest = img
-		v.checkMembership(n, img)
-	}
-}
-
-// checkMembership looks at who leads and who is in sync, by the controller's word.
-func (v *invariants) checkMembership(n *node, img *image.Image) {
-	for topic := range img.Topics() {
-		for i, p := range topic.Partitions() {
-			if p.Leader != kafka.NoBroker && !slices.Contains(p.ISR, p.Leader) {
-				v.breaks("I-LeaderInISR", "Who leads a partition is in sync.", n,
-					"%s-%d: %d leads, and %v are", topic.Name, i, p.Leader, p.ISR)
-			}
-			if b := img.Broker(p.Leader); p.Leader != kafka.NoBroker && (b == nil || b.Fenced) {
-				v.breaks("I-LeaderServes", "Who leads a partition is not fenced.", n,
-					"%s-%d: %d leads, and is fenced", topic.Name, i, p.Leader)
-			}
-			for _, id := range p.ISR {
-				if b := img.Broker(id); len(p.ISR) > 1 && (b == nil || b.Fenced) {
-					v.breaks("I-FencedNotInISR", "A node that is fenced is not in sync, unless it is the only "+
-						"one.", n, "%s-%d: %v are in sync, and %d is fenced", topic.Name, i, p.ISR, id)
-				}
-			}
-		}
-	}
 }

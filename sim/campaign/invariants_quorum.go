@@ -73,7 +73,7 @@ func (v *invariants) lookAtQuorumLeader(n *node, q *quorum.Quorum) {
 // any more: those who reach it would never look for another one. It is called between the turns of
 // the nodes: within one, a leader need not have come to look at the time.
 func (v *invariants) lookAtMajorities() {
-	for _, n := range v.run.cluster.nodes {
+	for _, n := range v.run.cluster.all {
 		if q := n.Quorum(); q != nil && q.Leads() && q.Idle() {
 			v.lookAtMajority(n, q)
 		}

@@ -4,15 +4,16 @@ import (
 	"slices"
 
 	"odradek/core/kafka"
-	"odradek/replica"
+	"odradek/core/log"
 )
 
 // committed is how far a partition's records are committed, since which offset each leader epoch
 // has written them, and who has led it.
 type committed struct {
-	end    kafka.Offset
-	epochs []epochSince
-	terms  []term
+	// start is below where a leader has deleted them.
+	start, end kafka.Offset
+	epochs     []epochSince
+	terms      []term
 }
 
 // term is who has led a partition in an epoch, and how far others had committed it before.
@@ -39,20 +40,20 @@ type epochSince struct {
 }
 
 // grow takes in how far a leader's log is committed.
-func (c *committed) grow(r *replica.Replica) {
-	end, start := r.HighWatermark(), r.Log.LogStartOffset()
+func (c *committed) grow(l *log.Log, end kafka.Offset) {
+	start := l.LogStartOffset()
 	if c.end < start {
 		c.epochs = append(c.epochs, epochSince{kafka.NoLeaderEpoch, c.end}) // it went before it was seen
 	}
 	for at := max(c.end, start); at < end; {
-		epoch := r.Log.EpochAt(at)
+		epoch := l.EpochAt(at)
 		if n := len(c.epochs); n == 0 || c.epochs[n-1].epoch != epoch {
 			c.epochs = append(c.epochs, epochSince{epoch, at})
 		}
-		_, next := r.Log.EndOffsetForEpoch(epoch)
+		_, next := l.EndOffsetForEpoch(epoch)
 		at = max(at+1, next)
 	}
-	c.end = max(c.end, end)
+	c.start, c.end = max(c.start, start), max(c.end, end)
 }
 
 // epochAt is the leader epoch that has written a record, or NoLeaderEpoch if that was not seen.
@@ -85,7 +86,7 @@ func (v *invariants) lookAtLeader(r replicaSeen) {
 		v.breaks("I-EpochBegun", "A leader can tell where its epoch ends before it has written.", r.on,
 			"%s-%d: it leads epoch %d, which its log does not know", r.Topic, r.id.Partition, r.Epoch())
 	}
-	r.known.grow(r.Replica)
+	r.known.grow(r.Log, r.HighWatermark())
 	if all := r.FlushedByAll(); r.HighWatermark() < all {
 		v.breaks("IL-WritesAcked", "What all who are in sync have on disk is committed.", r.on,
 			"%s-%d is committed up to %d, and all have it up to %d", r.Topic, r.id.Partition,
@@ -95,26 +96,37 @@ func (v *invariants) lookAtLeader(r replicaSeen) {
 	if p == nil || p.LeaderEpoch != r.Epoch() {
 		return
 	}
-	for _, member := range p.ISR {
-		if member != r.on.ID && !r.MayBeInSync(member) {
-			v.breaks("I-QuorumSuperset", "A leader waits for everybody who is in sync.", r.on,
-				"%s-%d: %v are in sync, and it does not wait for %d", r.Topic, r.id.Partition, p.ISR, member)
+	for _, member := range p.Replicas {
+		if member != r.on.ID && mayBeElected(p, member) && !r.WaitsFor(member) {
+			v.breaks("I-QuorumSuperset", "A leader waits for everybody who is in sync or eligible.", r.on,
+				"%s-%d: %v are in sync, %v eligible, and it does not wait for %d", r.Topic, r.id.Partition,
+				p.ISR, p.ELR, member)
 		}
 	}
 }
 
 // lookAtJoining makes sure that a leader takes nobody in who lacks what earlier leaders have
 // committed: it may not know yet how far that is. What it knows of the follower may be older than
-// what it has decided by, if a fetch has come late.
+// what it has decided by, if a fetch has come late. The controller refuses a process that has a
+// successor, so that one's log does not count.
 func (v *invariants) lookAtJoining(r replicaSeen) {
+	proposal := r.Proposed()
+	if proposal == nil {
+		return
+	}
 	begun := r.known.termOf(r.Epoch(), r.on.ID).begun
-	for _, other := range v.run.cluster.nodes {
-		_, end, known := r.FollowerLog(other.ID)
-		if known && end < begun && r.MayBeInSync(other.ID) && !slices.Contains(r.ISR(), other.ID) &&
-			v.endsBefore(other, r.id, begun) {
+	for _, m := range proposal.ISR {
+		if b := v.newest.Broker(m.ID); slices.Contains(r.ISR(), m.ID) || b != nil && b.Epoch > m.Process {
+			continue
+		}
+		switch _, end, known := r.FollowerLog(m.ID); {
+		case !known:
+			v.breaks("I-FollowerFetchedThisEpoch", "Who is taken in has fetched under this leader epoch.",
+				r.on, "%s-%d: it asks for %d to be in sync", r.Topic, r.id.Partition, m.ID)
+		case end < begun && v.endsBefore(v.run.cluster.Node(m.ID), r.id, begun):
 			v.breaks("I-AppliedHW", "Who is taken in has all that was committed before the leader began.",
 				r.on, "%s-%d: it asks for %d to be in sync, which has it up to %d of %d", r.Topic,
-				r.id.Partition, other.ID, end, begun)
+				r.id.Partition, m.ID, end, begun)
 		}
 	}
 }
@@ -126,17 +138,54 @@ func (v *invariants) endsBefore(n *node, id kafka.TopicPartition, offset kafka.O
 	})
 }
 
-// lookAtReplica makes sure that whoever may be elected has all that is committed.
+// lookAtReplica makes sure that whoever may be elected has all that is committed, and on disk.
 func (v *invariants) lookAtReplica(r replicaSeen) {
 	v.lookAtHistory(r)
-	end := r.Log.LogEndOffset()
-	if end >= r.known.end {
+	end, flushed := r.Log.LogEndOffset(), r.Log.FlushedEndOffset()
+	if flushed >= r.known.end {
 		return
 	}
-	if p := v.newest.Partition(r.id); p != nil && slices.Contains(p.ISR, r.on.ID) {
-		v.breaks("I-LeaderCandidateCompleteness",
-			"Every replica that is in sync has all records that are committed.", r.on,
-			"%s-%d ends at %d, and is committed up to %d", r.Topic, r.id.Partition, end, r.known.end)
+	p := v.newest.Partition(r.id)
+	if p == nil || !mayBeElected(p, r.on.ID) {
+		return
+	}
+	rule := "I-LeaderCandidateCompleteness"
+	if end >= r.known.end {
+		rule = "I-StrongISR"
+	} else if p.Leader == r.on.ID {
+		rule = "I-LeaderCompleteness"
+	}
+	v.breaks(rule, "Every replica that is in sync or eligible has all committed records on disk.",
+		r.on, "%s-%d ends at %d, on disk at %d, and is committed up to %d", r.Topic, r.id.Partition, end,
+		flushed, r.known.end)
+}
+
+// lookAtPast holds a replica against what it was at the last look.
+func (v *invariants) lookAtPast(r replicaSeen) {
+	was, now := *r.past, r.HighWatermark()
+	if *r.past = (replicaPast{highWatermark: now}); r.Leads() {
+		r.past.isr = r.ISR()
+	}
+	switch end := r.Log.LogEndOffset(); {
+	case was.highWatermark <= r.known.start && now <= was.highWatermark:
+		// It has nothing that is kept, and may begin anew.
+	case end < was.highWatermark:
+		v.breaks("I-TruncAboveHWOnly", "A replica cuts off nothing that it knows to be committed.", r.on,
+			"%s-%d ends at %d, and was committed up to %d", r.Topic, r.id.Partition, end, was.highWatermark)
+	case now < was.highWatermark:
+		v.breaks("I-TrueHWMonotonic", "What a replica knows to be committed only grows.", r.on,
+			"%s-%d is committed up to %d, and was up to %d", r.Topic, r.id.Partition, now,
+			was.highWatermark)
+	case now > was.highWatermark && was.isr != nil && r.Leads():
+		for _, other := range v.replicas {
+			if other.known == r.known && other.Log.FlushedEndOffset() < now &&
+				slices.Contains(was.isr, other.on.ID) && slices.Contains(r.ISR(), other.on.ID) &&
+				v.newest.Partition(r.id) != nil && mayBeElected(v.newest.Partition(r.id), other.on.ID) {
+				v.breaks("I-WeakISR", "A leader commits what all have whom it knows to be in sync.", r.on,
+					"%s-%d is committed up to %d, and %d has it up to %d", r.Topic, r.id.Partition, now,
+					other.on.ID, other.Log.FlushedEndOffset())
+			}
+		}
 	}
 }
 
@@ -152,6 +201,14 @@ func (v *invariants) lookAtHistory(r replicaSeen) {
 		v.breaks("I-LogMatching", "All replicas have the same committed records.", r.on,
 			"%s-%d: the record at %d is of leader epoch %d, and was committed as one of %d", r.Topic,
 			r.id.Partition, last, got, want)
+	}
+	// The newest epoch that has committed records begins at the same offset everywhere.
+	newest := r.known.epochs[len(r.known.epochs)-1]
+	if at := newest.start; newest.epoch >= 0 && at <= last && at > r.Log.LogStartOffset() &&
+		r.Log.EpochAt(at) > newest.epoch {
+		v.breaks("I-EpochCache", "All replicas know the same beginnings of leader epochs.", r.on,
+			"%s-%d: it has epoch %d at %d, where %d begins", r.Topic, r.id.Partition, r.Log.EpochAt(at), at,
+			newest.epoch)
 	}
 }
 

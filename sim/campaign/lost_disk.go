@@ -19,7 +19,7 @@ func (r *Run) loseDisk() {
 	if r.shape.nodes < 2 || r.world.Failure() != nil || r.cluster.refused() || !draw.OneIn(3) {
 		return
 	}
-	n := r.cluster.nodes[draw.Below(uint64(r.shape.nodes))]
+	n := r.cluster.all[draw.Below(uint64(len(r.cluster.all)))]
 	wholly := draw.OneIn(2) && !n.beginsCluster() && n.othersDecide() && !n.hasOnlyCopy() &&
 		!n.holdsUpMajority()
 	n.Kill()
@@ -70,9 +70,11 @@ func (n *node) othersDecide() bool {
 // get its vote (KIP-853).
 func (n *node) holdsUpMajority() bool {
 	own := n.Quorum()
-	return n.run.cluster.any(func(other *node) bool {
+	return n.IsController() && n.run.cluster.any(func(other *node) bool {
 		q := other.Quorum()
-		if q == nil {
+		if !other.IsController() {
+			return false
+		} else if q == nil {
 			return !own.Dynamic()
 		}
 		return other != n && !q.Dynamic() && q.Log.FlushedEndOffset() < own.Log.LogEndOffset()
@@ -82,7 +84,7 @@ func (n *node) holdsUpMajority() bool {
 // lostVoter finds a voter whose disk is gone: the node that has its id now is another one, and has
 // no vote before the log says so. Nil if there is none.
 func (r *Run) lostVoter() *record.VoterNode {
-	for _, leader := range r.cluster.nodes {
+	for _, leader := range r.cluster.all {
 		q := leader.Quorum()
 		if q == nil || !q.Leads() || !q.Dynamic() {
 			continue

@@ -28,6 +28,8 @@ func (c momentTrace) Event(kind, subject string, a, b int64) {
 		}
 	case broker.EndsTransaction:
 		c.node.HasWritten()
+	case broker.SnapshotInstalled:
+		c.node.run.invariants.snapshotInstalled(c.node)
 	case broker.LogIsCut, broker.VotersChange, broker.ISRChanges:
 		// A moment later a follower has fetched what it should have had or kept, or a leader has
 		// committed what it should have waited for.

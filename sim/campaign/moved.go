@@ -38,7 +38,7 @@ func (r *Run) standsWithout(one *node) bool {
 
 // misplaced names a voter that the leader of the quorum believes to listen where it does not.
 func (r *Run) misplaced() string {
-	for _, leader := range r.cluster.nodes {
+	for _, leader := range r.cluster.all {
 		q := leader.Quorum()
 		if q == nil || !q.Leads() || !q.Dynamic() {
 			continue

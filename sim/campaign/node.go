@@ -3,6 +3,7 @@ package campaign
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"odradek/broker"
 	"odradek/core/env"
@@ -40,19 +41,14 @@ type node struct {
 
 func newNode(r *Run, id kafka.BrokerID) (n *node, err error) {
 	n = &node{run: r}
-	var cluster []kafka.BrokerID
-	for other := range r.shape.nodes {
-		cluster = append(cluster, kafka.BrokerID(other+1))
-	}
-	if len(cluster) == 1 {
-		cluster = nil
-	}
+	voters := r.shape.roles.voters
+	joins := r.shape.joins || r.shape.roles.brokersJoin && !slices.Contains(voters, id)
 	misleading := env.Address("")
 	if r.shape.traits.misleads {
 		misleading = impostorAddress
 	}
 	n.Node, err = server.Add(r.world, server.Config{Misleading: misleading,
-		ID: id, Cluster: cluster, Joins: r.shape.joins,
+		ID: id, Cluster: voters, OnlyController: id >= firstControllerID, Joins: joins,
 		Shards: r.shape.shards, Settings: r.shape.ownSources(id), Journal: r.shape.journal,
 		SegmentsOpen: r.shape.segmentsOpen, Boots: n.boots, Security: r.shape.security()})
 	if err != nil {

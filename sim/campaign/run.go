@@ -209,6 +209,8 @@ func (r *Run) live() *Result {
 		r.electUncleanly()
 		r.fillDisk()
 	}
+	r.isolateVoter()
+	r.awaitAgreement()
 	r.lookOnce()
 	if !r.shape.forgets() { // a broker that rests has nothing left to lose
 		w.RunFor(restLasts)
@@ -288,7 +290,7 @@ func (r *Run) heal() {
 // awaitSlowDisks lets operations end that were made slow before the faults ended, and what waited
 // for them.
 func (r *Run) awaitSlowDisks() {
-	for _, n := range r.cluster.nodes {
+	for _, n := range r.cluster.all {
 		if until := n.Disk().SlowUntil().Plus(calmLasts); until > r.world.Now() {
 			r.world.RunUntil(until)
 		}
@@ -338,7 +340,7 @@ func (r *Run) await(what string, limit time.Duration, holds func() bool) {
 	r.world.RunWhile(until, func() bool {
 		return !holds() && !r.cluster.refused() && !r.cluster.any((*node).startsInVain)
 	})
-	for _, n := range r.cluster.nodes {
+	for _, n := range r.cluster.all {
 		if n.startsInVain() && r.world.Failure() == nil {
 			n.fail("it starts again and again: %v", n.LastWord())
 		}
@@ -384,7 +386,7 @@ func (r *Run) endBy(how ending) {
 		return
 	}
 	before := map[*node]int{}
-	for _, n := range r.cluster.nodes {
+	for _, n := range r.cluster.all {
 		before[n] = n.Incarnations()
 		n.endBy(how)
 	}

@@ -64,6 +64,7 @@ type shape struct {
 	// takeover draws what Apache Kafka has left in the log directory, 0 for nothing.
 	takeover uint64
 	traits   traits
+	roles    roles
 	// classicOnly: the brokers do not have the consumer protocol.
 	classicOnly bool
 	// followed: there is a follower, which has nothing to do with the brokers.
@@ -159,6 +160,7 @@ func (s *shape) String() string {
 		"%d consumers, %d hostile clients, %d probers, %d examiners; journal of %d files of %d bytes",
 		s.nodes, s.shards, s.idempotent, s.plain, s.consumers, s.hostiles, s.probers, s.examiners,
 		s.journal.FilesMax, s.journal.FileBytes)
+	text += s.roles.tell(s.nodes)
 	if s.background {
 		text += "; flush.policy=background"
 	}
@@ -199,6 +201,9 @@ func (s *shape) faults(allowed fault.Set) fault.Set {
 			fault.NodeCrashInRecovery, fault.NodeCrashAtPlace, fault.NodeChase, fault.DiskSyncError,
 			fault.DiskWritebackError, fault.DiskThroughError, fault.DiskSyncDirError,
 			fault.DiskStartError, fault.DiskErrorAtPlace, fault.NodeLostAtWrite)
+	}
+	if s.nodes < 2 {
+		allowed = allowed.Without(fault.NetworkPartition, fault.NodeRollingRestart)
 	}
 	if s.bitRot {
 		return allowed.With(fault.DiskBitRot)

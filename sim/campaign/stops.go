@@ -30,7 +30,7 @@ func stopPlaces() []disk.Place {
 func (r *Run) cutStops() {
 	places := stopPlaces()
 	for range stopsCut {
-		for _, n := range r.cluster.nodes {
+		for _, n := range r.cluster.all {
 			if r.world.Failure() != nil || r.shape.bitRot || !n.AimAtOneOf(places) {
 				return
 			}

@@ -72,6 +72,7 @@ func (s *shape) drawTraits() {
 		s.settings = append(s.settings,
 			config.Entry{Name: config.ReplicaSelector, Value: config.RackAwareSelector})
 	}
+	s.drawRoles()
 }
 
 // racks is how many there are.

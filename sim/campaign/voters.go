@@ -1,6 +1,8 @@
 package campaign
 
 import (
+	"slices"
+
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim/chance"
@@ -24,6 +26,11 @@ func (d *admin) changeVoters(t *task.Task, op *chance.Stream) {
 	if now == nil {
 		return
 	}
+	now.Observers = slices.DeleteFunc(now.Observers,
+		func(o kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
+			n := d.run.cluster.Node(kafka.BrokerID(o.ReplicaID))
+			return n == nil || !n.IsController()
+		})
 	add := len(now.Observers) > 0 && op.OneIn(2)
 	candidates := now.CurrentVoters
 	if add {

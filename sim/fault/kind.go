@@ -51,6 +51,8 @@ const (
 	DiskStartError
 	DiskErrorAtPlace
 	NodeLostAtWrite
+	NetworkPartition
+	NodeRollingRestart
 	// Kinds is how many there are.
 	Kinds
 )
@@ -228,4 +230,9 @@ var catalogue = [Kinds]Entry{
 	NodeLostAtWrite: {"node.lost-at-write",
 		"right after it wrote what others act on, a node goes down or is cut off from the other ones",
 		20_000, Called, false},
+	NetworkPartition: {"network.partition",
+		"the nodes are divided for a while: a minority, who leads most, a bridge or a ring",
+		400_000, Scheduled, false},
+	NodeRollingRestart: {"node.rolling-restart",
+		"one node after the other is asked to end in good order", 200_000, Scheduled, false},
 }

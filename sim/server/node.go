@@ -27,10 +27,12 @@ const (
 // Config says what a broker is.
 type Config struct {
 	ID kafka.BrokerID
-	// Cluster are all brokers of its cluster; nil if it is alone.
-	Cluster []kafka.BrokerID
+	// Cluster are all controllers of its cluster; nil if it is alone. A node that is not among them
+	// is only a broker. OnlyController says that one of them is no broker.
+	Cluster        []kafka.BrokerID
+	OnlyController bool
 	// Joins: the first of them begins the cluster, and the others join it. Otherwise all are voters
-	// from the beginning.
+	// from the beginning. A node that is only a broker may join those, too.
 	Joins bool
 	// Misleading is where those look for the cluster first that join it; "" is nowhere.
 	Misleading env.Address
@@ -138,19 +140,28 @@ func (n *Node) leading() (count int) {
 
 // identity are the settings that say who the broker is, and who the others are.
 func (c *Config) identity() []config.Entry {
-	listeners := fmt.Sprintf("PLAINTEXT://%s:%d", hostOf(c.ID), port)
+	var listeners []string
+	listen := func(name string, port uint16) {
+		listeners = append(listeners, fmt.Sprintf("%s://%s:%d", name, hostOf(c.ID), port))
+	}
 	entries := []config.Entry{{Name: config.NodeID, Value: fmt.Sprint(c.ID)}}
-	if c.Security.Listener {
-		listeners += fmt.Sprintf(",%s://%s:%d", SecureListener, hostOf(c.ID), securePort)
+	if c.OnlyController {
+		entries = append(entries, config.Entry{Name: config.ProcessRoles, Value: config.RoleController})
+	} else if listen("PLAINTEXT", port); c.Security.Listener {
+		listen(SecureListener, securePort)
 	}
 	if len(c.Cluster) > 0 {
-		listeners += fmt.Sprintf(",%s://%s:%d", controllers, hostOf(c.ID), c.ControllerPort)
+		if slices.Contains(c.Cluster, c.ID) {
+			listen(controllers, c.ControllerPort)
+		} else {
+			entries = append(entries, config.Entry{Name: config.ProcessRoles, Value: config.RoleBroker})
+		}
 		entries = append(entries,
 			config.Entry{Name: config.ControllerListenerNames, Value: controllers},
 			config.Entry{Name: config.ListenerProtocolMap, Value: c.Security.protocolMap()})
 		entries = append(entries, c.quorum()...)
 	}
-	return append(entries, config.Entry{Name: config.Listeners, Value: listeners})
+	return append(entries, config.Entry{Name: config.Listeners, Value: strings.Join(listeners, ",")})
 }
 
 // quorum are the settings that say who votes, or where to find that out.
@@ -169,6 +180,9 @@ func (c *Config) quorum() []config.Entry {
 	}
 	return []config.Entry{{Name: config.QuorumVoters, Value: strings.Join(voters, ",")}}
 }
+
+// IsController reports whether the node has that role in a cluster.
+func (n *Node) IsController() bool { return slices.Contains(n.config.Cluster, n.ID) }
 
 // Controllers is where its controller listens: the listener's name, the host and the port.
 func (n *Node) Controllers() (name, host string, at uint16) {

@@ -45,17 +45,20 @@ func (v Voter) Address() string { return JoinHostPort(v.Host, v.Port) }
 
 // Cluster is what a node's settings say of the cluster of several nodes that it is part of.
 type Cluster struct {
-	// Voters are the nodes of the quorum by id, this one among them. Without any, the metadata log
-	// says who votes (KIP-853).
+	Roles Roles
+	// Voters are the nodes of the quorum by id, this one among them if it is a controller. Without
+	// any, the metadata log says who votes (KIP-853).
 	Voters []Voter
 	// Bootstrap is where a node that has no metadata yet finds its cluster, as host:port. Without
 	// any, it begins one.
 	Bootstrap []string
 	// AutoJoin: this node becomes a voter by itself where that makes the quorum stronger.
 	AutoJoin bool
-	// Controllers is where other nodes reach this node's controller.
+	// Controllers is where other nodes reach this node's controller. It has no address on a node that
+	// is only a broker.
 	Controllers Listener
-	// Brokers is the name of the listener by which brokers fetch from each other.
+	// Brokers is the name of the listener by which brokers fetch from each other; empty on a node that
+	// is only a controller.
 	Brokers string
 	// ControllerLogin and BrokerLogin are how this node logs in at these two listeners of the others;
 	// nil without SASL.
@@ -89,18 +92,17 @@ func (l Layers) cluster() (*Cluster, error) {
 		value, _, _ := l.BrokerValue(name)
 		return number(value)
 	}
-	if self := kafka.BrokerID(long(NodeID)); len(voters) > 0 && !slices.ContainsFunc(voters,
-		func(v Voter) bool { return v.ID == self }) {
-		return nil, invalid(QuorumVoters, value, fmt.Sprintf(
-			"node.id is %d, and every node is a voter: add it, or give this node the id of one", self))
+	roles := l.Roles()
+	if err := checkVoters(roles, kafka.BrokerID(long(NodeID)), voters, value); err != nil {
+		return nil, err
 	}
-	c := &Cluster{Voters: voters, HeartbeatMs: long(BrokerHeartbeatMs),
+	c := &Cluster{Roles: roles, Voters: voters, HeartbeatMs: long(BrokerHeartbeatMs),
 		SessionMs: long(BrokerSessionMs), ElectionMs: long(QuorumElectionTimeout),
 		FetchMs: long(QuorumFetchTimeout), BackoffMs: long(QuorumElectionBackoff),
 		RetryMs: long(QuorumRetryBackoff), LagMs: long(ReplicaLagTimeMs),
 		FetchWaitMs: long(ReplicaFetchWaitMs), FetchBytes: int(long(ReplicaFetchBytes))}
 	join, _, _ := l.BrokerValue(QuorumAutoJoin)
-	c.AutoJoin = join == "true"
+	c.AutoJoin = join == "true" && roles.Controller
 	selector, _, _ := l.BrokerValue(ReplicaSelector)
 	c.NearbyReads = selector == RackAwareSelector
 	if c.SessionMs < 2*c.HeartbeatMs {
@@ -114,13 +116,19 @@ func (l Layers) cluster() (*Cluster, error) {
 	if c.Bootstrap, err = l.bootstrap(c.Controllers); err != nil {
 		return nil, err
 	}
-	brokers, err := l.brokerListener()
-	if err != nil {
-		return nil, err
+	if !roles.Controller && len(voters)+len(c.Bootstrap) == 0 {
+		return nil, invalid(ProcessRoles, RoleBroker, "a node that is only a broker needs controllers:"+
+			" name them in "+QuorumVoters+" or "+QuorumBootstrap+", or use --join")
 	}
-	c.Brokers = brokers.Name
-	if c.BrokerLogin, err = l.atStart().login(brokers, InterBrokerMechanism); err != nil {
-		return nil, err
+	if roles.Broker {
+		brokers, err := l.brokerListener()
+		if err != nil {
+			return nil, err
+		}
+		c.Brokers = brokers.Name
+		if c.BrokerLogin, err = l.atStart().login(brokers, InterBrokerMechanism); err != nil {
+			return nil, err
+		}
 	}
 	c.ControllerLogin, err = l.atStart().login(c.Controllers, ControllerMechanism)
 	return c, err
@@ -129,6 +137,9 @@ func (l Layers) cluster() (*Cluster, error) {
 // Clustered reports whether the node is part of a cluster of several, or one that others may join:
 // then it has a listener for them, and the voters are not in its settings.
 func (l Layers) Clustered() bool {
+	if roles := l.Roles(); !roles.Broker || !roles.Controller {
+		return true
+	}
 	voters, _, _ := l.BrokerValue(QuorumVoters)
 	if voters != "" {
 		return strings.Contains(voters, ",")
@@ -141,7 +152,8 @@ func (l Layers) Clustered() bool {
 	})
 }
 
-// StaticVoterCount is how many nodes controller.quorum.voters names. Each of them is a broker, too.
+// StaticVoterCount is how many nodes controller.quorum.voters names. A cluster is expected to get as
+// many brokers, at least.
 func (l Layers) StaticVoterCount() int {
 	voters, _, _ := l.BrokerValue(QuorumVoters)
 	return len(splitList(voters))
@@ -205,6 +217,9 @@ func (l Layers) controllerListener() (Listener, error) {
 	if err != nil {
 		return Listener{}, err
 	}
+	if !l.Roles().Controller {
+		return l.controllersOfOthers(endpoints)
+	}
 	names := l.controllerNames()
 	for _, e := range endpoints {
 		if len(names) > 0 && e.name == names[0] {
@@ -238,7 +253,9 @@ func (l Layers) advertiseController(e endpoint) (Listener, error) {
 		if err != nil {
 			return c, err
 		}
-		c.AdvertisedHost = cmp.Or(clients[0].AdvertisedHost, "localhost")
+		if c.AdvertisedHost = "localhost"; len(clients) > 0 {
+			c.AdvertisedHost = cmp.Or(clients[0].AdvertisedHost, c.AdvertisedHost)
+		}
 	}
 	return c, nil
 }

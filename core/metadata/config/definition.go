@@ -117,13 +117,13 @@ func Broker(name string) (definition *Definition, ok bool) {
 // must not be changed.
 func Brokers() []Definition { return brokerDefinitions }
 
-// General returns Brokers without the settings of security and quotas, which name files and
+// General returns Brokers without the settings of security, quotas and roles, which name files and
 // secrets, or keep clients out.
 func General() []Definition { return nodeDefinitions[:] }
 
 //tidy:allow package-variable a read-only table
 var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinitions(),
-	aclDefinitions(), quotaDefinitions(), telemetryDefinitions())
+	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions())
 
 func byName(tables ...[]Definition) []Definition {
 	all := slices.Concat(tables...)

@@ -125,7 +125,10 @@ func (l Layers) listeners() ([]Listener, error) {
 		}
 		result = append(result, listener)
 	}
-	if len(result) == 0 {
+	if broker := l.Roles().Broker; !broker && len(result) > 0 {
+		return nil, invalid(Listeners, value, "a node that is only a controller has none for clients:"+
+			" write CONTROLLER://host:port alone, or add broker to "+ProcessRoles)
+	} else if broker && len(result) == 0 {
 		return nil, invalid(Listeners, value, "there must be one for clients, for example "+
 			"PLAINTEXT://127.0.0.1:9092")
 	}

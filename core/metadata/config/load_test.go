@@ -147,8 +147,6 @@ func TestRefusals(t *testing.T) {
 			" one of: durable, background"},
 		{"log.dirs", "/a,/b", `Invalid value "/a,/b" for configuration log.dirs: write one directory: a` +
 			` node keeps all of its data in one`},
-		{"process.roles", "broker", "not served: process.roles must have both: a node is always broker" +
-			" and controller, write broker,controller"},
 		{"zookeeper.connect", "localhost", "not served: zookeeper.connect is about ZooKeeper, which is" +
 			" not needed: take it out"},
 		{"authorizer.class.name", "x", "authorizer.class.name=x: the only authorizer is " +

@@ -99,7 +99,8 @@ type Node struct {
 	NodeID kafka.BrokerID
 	// Rack is nil when the node has none.
 	Rack *string
-	// Listeners are where it listens, in the order they were given. At least one.
+	// Listeners are where it listens, for clients, in the order they were given: at least one, or none
+	// on a node that is only a controller.
 	Listeners []Listener
 	LogDir    string
 	// Shards is 0 for as many as there are cores.

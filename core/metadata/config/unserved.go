@@ -47,8 +47,6 @@ const (
 //
 //tidy:allow package-variable a read-only table
 var unservedSettings = [...]unserved{
-	{name: "process.roles", harmless: "broker,controller", refused: true,
-		reason: "must have both: a node is always broker and controller, write broker,controller"},
 	{name: "broker.id", refused: true, reason: "is node.id's old name: write node.id"},
 	{name: "broker.id.generation.enable", reason: "is about brokers without a node.id"},
 	{name: "zookeeper.", refused: true,

@@ -1,0 +1,67 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/core/kafka"
+)
+
+// ProcessRoles says what a node is, by a list of the roles below.
+const (
+	ProcessRoles   = "process.roles"
+	RoleBroker     = "broker"
+	RoleController = "controller"
+)
+
+// Roles are what a node of a cluster is: at least one of them.
+type Roles struct {
+	// Broker: it has partitions, and listeners for clients. Controller: it has a listener for other
+	// nodes, and may vote in the quorum. Either keeps a copy of the metadata.
+	Broker, Controller bool
+}
+
+func roleDefinitions() []Definition {
+	return []Definition{{Name: ProcessRoles, Type: List, Default: RoleBroker + "," + RoleController,
+		Importance: High, check: someOf(RoleBroker, RoleController),
+		Doc: "What the node is. A broker has partitions and serves clients; a controller may vote in" +
+			" the quorum of the metadata. A node that is only one of them is part of a cluster."}}
+}
+
+// Roles are the node's.
+func (l Layers) Roles() Roles {
+	value, _, _ := l.BrokerValue(ProcessRoles)
+	return Roles{strings.Contains(value, RoleBroker), strings.Contains(value, RoleController)}
+}
+
+// checkVoters refuses a list of voters that does not fit the node's roles.
+func checkVoters(roles Roles, self kafka.BrokerID, voters []Voter, value string) error {
+	votes := slices.ContainsFunc(voters, func(v Voter) bool { return v.ID == self })
+	switch {
+	case votes && !roles.Controller:
+		return invalid(QuorumVoters, value, fmt.Sprintf("node.id is %d, and a node that is only a broker"+
+			" has no vote: give it another id, or add controller to %s", self, ProcessRoles))
+	case !votes && roles.Controller && len(voters) > 0:
+		return invalid(QuorumVoters, value, fmt.Sprintf("node.id is %d, and every controller is a voter:"+
+			" add it, give this node the id of one, or write %s=broker", self, ProcessRoles))
+	}
+	return nil
+}
+
+// controllersOfOthers is the listener for controllers as a node knows it that is only a broker, and
+// has none: its name, and what is spoken there.
+func (l Layers) controllersOfOthers(own []endpoint) (Listener, error) {
+	names := l.controllerNames()
+	if len(names) == 0 {
+		return Listener{}, invalid(ControllerListenerNames, "", "a broker has to know what its"+
+			" controllers' listener is called: write "+ControllerListenerNames+"=CONTROLLER")
+	}
+	for _, e := range own {
+		if slices.Contains(names, e.name) {
+			return Listener{}, invalid(Listeners, e.name, "a node that is only a broker has no listener"+
+				" for controllers: take it out, or add controller to "+ProcessRoles)
+		}
+	}
+	return l.listenerAt(endpoint{name: names[0]})
+}

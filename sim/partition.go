@@ -1,0 +1,80 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/sim/chance"
+	"odradek/sim/fault"
+	"odradek/sim/schedule"
+)
+
+// Cuts of single links seldom add up to the shapes in which a cluster's nodes disagree on who is
+// there. A partition cuts several at once, between the nemesis's targets. Clients reach all of them.
+//
+//	minority    a b | c d e        bridge    a b - c - d e       ring    each hears its neighbours
+//	leader      a | b c d e                  c hears everybody           and nobody else
+
+// partition divides the targets for a while. It reports false if there are too few.
+func (m *nemesis) partition(pick *chance.Stream) bool {
+	nodes := m.shuffled(pick)
+	count := len(nodes)
+	if count < 3 {
+		return false
+	}
+	few := 1 + int(pick.Below(uint64(count-1)/2))
+	shape, apart := "a minority", func(i, j int) bool { return i < few && j >= few }
+	switch kind, leader := pick.Below(4), m.leader(); {
+	case kind == 0 && leader != nil:
+		at := slices.Index(nodes, leader)
+		nodes[0], nodes[at] = leader, nodes[0]
+		shape, apart = "who leads most", func(i, _ int) bool { return i == 0 }
+	case kind == 1 && count > 3:
+		shape, apart = "a ring", func(i, j int) bool { return j-i > 1 && j-i < count-1 }
+	case kind <= 2:
+		shape, apart = "a bridge", func(i, j int) bool { return i < count/2 && j > count/2 }
+	}
+	d := 10*time.Millisecond + pick.Tail(time.Second)
+	var names []string
+	for i, a := range nodes {
+		names = append(names, a.name)
+		for j, b := range nodes {
+			if i < j && apart(i, j) {
+				m.world.Cut(a, b)
+				m.world.faultEnds(d, func() { m.world.Mend(a, b) })
+			}
+		}
+	}
+	m.world.tell(names[0], fault.NetworkPartition.String(),
+		fmt.Sprintf("%s of %v for %v", shape, names, d), 0, 0)
+	return true
+}
+
+// restartInTurn asks one target after the other to end. The pause between two is at times too short
+// for the first to be back. It reports false if there is only one.
+func (m *nemesis) restartInTurn(pick *chance.Stream) bool {
+	if len(m.targets) < 2 {
+		return false
+	}
+	pause := 50*time.Millisecond + pick.Tail(500*time.Millisecond)
+	for i, n := range m.shuffled(pick) {
+		m.world.later(time.Duration(i)*pause, schedule.Fault, func() {
+			if !m.stopped && n.Up() && n.OnTerminate != nil {
+				m.world.tell(n.name, fault.NodeRollingRestart.String(), "", 0, 0)
+				n.OnTerminate()
+			}
+		})
+	}
+	return true
+}
+
+// shuffled are the targets in an order that is drawn.
+func (m *nemesis) shuffled(pick *chance.Stream) []*Node {
+	nodes := slices.Clone(m.targets)
+	for i := range nodes {
+		j := pick.Below(uint64(i + 1))
+		nodes[i], nodes[j] = nodes[j], nodes[i]
+	}
+	return nodes
+}
