@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// An eligible replica that is damaged or gone must not be elected, and can't be fetched again as long
-// as it might be. So its shard tells the controller, until the metadata show that. A node that
+// An eligible replica that is damaged or gone must not be elected, and can't be fetched again as
+// long as it might be. So its shard tells the controller, until the metadata show that. A node that
 // starts does so before it asks to be unfenced.
 
 // disqualifyDamaged begins that for a topic's replicas on this shard. The shard has the topic's

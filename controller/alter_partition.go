@@ -22,8 +22,8 @@ import (
 //   - NEW_LEADER_ELECTED: done, and with that another one leads.
 //
 // A leader that is not in its own list hands over, as it can't read its log. A replica that
-// MayBeElected says the same of its own by an empty list. Apache Kafka has no such requests: there, a
-// broker reports a whole log directory.
+// MayBeElected says the same of its own by an empty list. Apache Kafka has no such requests: there,
+// a broker reports a whole log directory.
 //
 // Source: KIP-497, KIP-841, KIP-903; Kafka's ReplicationControlManager.
 func AlterPartition(v View, _ *kafka.Caller,

@@ -92,8 +92,8 @@ func (r *Replica) WaitsFor(id kafka.BrokerID) bool {
 // Proposed is the change of the isr of which the leader does not know what became of it, or nil.
 func (r *Replica) Proposed() *Proposal { return r.proposal }
 
-// FlushedByAll is the least flushed end of the members of the isr, of those who are about to be, and
-// of eligible ones. As long as one has not said, it is the highWatermark.
+// FlushedByAll is the least flushed end of the members of the isr, of those who are about to be,
+// and of eligible ones. As long as one has not said, it is the highWatermark.
 func (r *Replica) FlushedByAll() kafka.Offset {
 	least := r.Log.FlushedEndOffset()
 	for i := range r.followers {

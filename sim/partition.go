@@ -11,7 +11,8 @@ import (
 )
 
 // Cuts of single links seldom add up to the shapes in which a cluster's nodes disagree on who is
-// there. A partition cuts several at once, between the nemesis's targets. Clients reach all of them.
+// there. A partition cuts several at once, between the nemesis's targets. Clients reach all of
+// them.
 //
 //	minority    a b | c d e        bridge    a b - c - d e       ring    each hears its neighbours
 //	leader      a | b c d e                  c hears everybody           and nobody else

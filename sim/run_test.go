@@ -93,7 +93,8 @@ func TestEveryKindOfFaultFires(t *testing.T) {
 			}
 		}
 		// Those are for several nodes, or for a program that says when.
-		takesMore := k == fault.NodeOutage || k == fault.NodeChase || k == fault.NodeLostAtWrite
+		takesMore := k == fault.NodeOutage || k == fault.NodeChase || k == fault.NodeLostAtWrite ||
+			k == fault.NetworkPartition || k == fault.NodeRollingRestart
 		if !fired && !k.Describe().Optional && !takesMore {
 			t.Errorf("%s never fired", k)
 		}

@@ -13,8 +13,8 @@ func clusterCommand(c *console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "cluster",
 		Short: "Show the brokers and what they have, move that, or start a cluster to try",
-		Long: `Show the brokers and what they have, move that, or start a cluster to try. Without a command
-it is ` + "`odradek cluster health`.",
+		Long: `Show the brokers and what they have, move that, or start a cluster to try. Without a
+command it is ` + "`odradek cluster health`.",
 		Example: example(
 			"odradek cluster",
 			"odradek cluster describe",

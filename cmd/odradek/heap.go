@@ -26,9 +26,9 @@ func collectSeldom(percent int) {
 }
 
 // useHugePages asks the kernel for huge pages under the heap of a campaign with so many runs at a
-// time: runs touch memory all over, and in a virtual machine a seventh of their time goes to finding
-// small pages. The caller keeps the result alive. It is never touched, and keeps the heap's size
-// steady: else the runtime gives pages back after each large run, and has them cleared again.
+// time: runs touch memory all over, and in a virtual machine a seventh of their time goes to
+// finding small pages. The caller keeps the result alive. It is never touched, and keeps the heap's
+// size steady: else the runtime gives pages back after each large run, and has them cleared again.
 func useHugePages(jobs int) (ballast []byte) {
 	size := min(jobs, ballastBytesMax/ballastBytes) * ballastBytes
 	ballast = make([]byte, size)

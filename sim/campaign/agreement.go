@@ -7,8 +7,8 @@ import (
 )
 
 // awaitAgreement wants more than awaitReplicas: the quorum has a leader whom all nodes know, all
-// that it has written is committed and everywhere, and no leader of a partition waits for an answer.
-// Other steps do not wait for that, so that they meet nodes that are behind.
+// that it has written is committed and everywhere, and no leader of a partition waits for an
+// answer. Other steps do not wait for that, so that they meet nodes that are behind.
 func (r *Run) awaitAgreement() {
 	r.awaitRest("all nodes have the same leader and the same metadata", r.disagreement)
 }
@@ -62,8 +62,8 @@ const (
 	isolationLasts = 3 * time.Second
 )
 
-// isolateVoter cuts a voter that does not lead off from all other nodes. It must not raise its epoch
-// meanwhile, or it would depose the leader when it is back. One rise may have been under way.
+// isolateVoter cuts a voter that does not lead off from all other nodes. It must not raise its
+// epoch meanwhile, or it would depose the leader when it is back. One rise may have been under way.
 func (r *Run) isolateVoter() {
 	draw := chance.New(r.shape.seed, "isolated voter")
 	if r.shape.nodes < 2 || r.world.Failure() != nil || !draw.OneIn(isolatedOneIn) {
@@ -75,16 +75,25 @@ func (r *Run) isolateVoter() {
 		return
 	}
 	before := q.Epoch()
-	for _, other := range r.cluster.all {
-		r.world.Cut(n.Node.Node, other.Node.Node)
-	}
+	r.isolate(n)
 	r.world.RunFor(isolationLasts)
 	if q.Epoch() > before+1 {
 		r.invariants.breaks("RL-PreVoteNoDisruption", "A voter that is cut off keeps its epoch.", n,
 			"it has gone from epoch %d to %d", before, q.Epoch())
 	}
+	r.connect(n)
+	r.awaitReplicas()
+}
+
+// isolate cuts a node off from all other nodes, until connect.
+func (r *Run) isolate(n *node) {
+	for _, other := range r.cluster.all {
+		r.world.Cut(n.Node.Node, other.Node.Node)
+	}
+}
+
+func (r *Run) connect(n *node) {
 	for _, other := range r.cluster.all {
 		r.world.Mend(n.Node.Node, other.Node.Node)
 	}
-	r.awaitReplicas()
 }

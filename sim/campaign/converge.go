@@ -16,8 +16,8 @@ import (
 // have what its leader has.
 const convergesWithin = 30 * time.Second
 
-// unrest is what keeps a cluster from being at rest, and the rule by which that has to end. The zero
-// value is nothing.
+// unrest is what keeps a cluster from being at rest, and the rule by which that has to end. The
+// zero value is nothing.
 type unrest struct{ rule, why string }
 
 func unrestBy(rule, format string, args ...any) unrest {

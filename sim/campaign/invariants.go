@@ -37,8 +37,8 @@ type invariants struct {
 	// led is who has led the quorum in each epoch, told what each node has told others.
 	led  map[kafka.LeaderEpoch]kafka.BrokerID
 	told map[kafka.BrokerID]raft.State
-	// logs are the nodes' metadata logs, metadata what is committed of them, and directories the ids of
-	// all log directories that there were.
+	// logs are the nodes' metadata logs, metadata what is committed of them, and directories the ids
+	// of all log directories that there were.
 	logs        map[kafka.BrokerID]*logSeen
 	metadata    committed
 	directories []kafka.TopicID

@@ -22,6 +22,10 @@ func (r *Run) loseDisk() {
 	n := r.cluster.all[draw.Below(uint64(len(r.cluster.all)))]
 	wholly := draw.OneIn(2) && !n.beginsCluster() && n.othersDecide() && !n.hasOnlyCopy() &&
 		!n.holdsUpMajority()
+	var behind, ahead *node
+	if wholly {
+		behind, ahead = r.leaveVoterBehind(n)
+	}
 	n.Kill()
 	what := ""
 	if wholly {
@@ -41,7 +45,41 @@ func (r *Run) loseDisk() {
 		}
 	}
 	r.world.Trace().Alarm(trace.Note{At: r.world.Now(), Who: n.Name(), Kind: "loses", Subject: what})
+	if behind != nil {
+		r.connect(behind)
+		r.isolate(ahead)
+		r.world.RunFor(isolationLasts)
+		r.connect(ahead)
+	}
 	r.awaitReplicas()
+}
+
+// leaveVoterBehind prepares the worst moment for one of three voters to get a new disk, in a
+// cluster that has got kraft.version 1: it cuts another voter off until that lacks committed
+// metadata. When the third one is away then, the new disk must not help that one to lead. Both are
+// nil in other clusters.
+func (r *Run) leaveVoterBehind(n *node) (behind, ahead *node) {
+	own := n.Quorum()
+	static := func(n *node) bool { return n.Quorum() == nil || !n.Quorum().Dynamic() }
+	if r.shape.workload != Replication || r.shape.joins || r.cluster.any(static) || !own.Votes() ||
+		len(own.Voters()) != 3 {
+		return nil, nil
+	}
+	for _, v := range own.Voters() {
+		if other := r.cluster.Node(v.ID); other != n && behind == nil && !other.Quorum().Leads() {
+			behind = other
+		} else if other != n {
+			ahead = other
+		}
+	}
+	if behind == nil {
+		return nil, nil
+	}
+	has := behind.Quorum().Log
+	r.isolate(behind)
+	r.world.RunWhile(r.world.Now().Plus(isolationLasts),
+		func() bool { return own.HighWatermark() <= has.LogEndOffset() })
+	return behind, ahead
 }
 
 // beginsCluster reports whether a node on an empty disk would not look for the others.

@@ -202,15 +202,7 @@ func (r *Run) live() *Result {
 	}
 	r.awaitSlowDisks()
 	r.healthySince = check.Event(r.record.stamp())
-	r.awaitReplicas()
-	r.cutVotes()
-	r.loseDisk()
-	if r.shape.mixed() || r.shape.workload == Replication {
-		r.electUncleanly()
-		r.fillDisk()
-	}
-	r.isolateVoter()
-	r.awaitAgreement()
+	r.harmOnPurpose()
 	r.lookOnce()
 	if !r.shape.forgets() { // a broker that rests has nothing left to lose
 		w.RunFor(restLasts)
@@ -249,6 +241,19 @@ func (r *Run) live() *Result {
 	}
 	r.runLateGroup()
 	return r.conclude()
+}
+
+// harmOnPurpose brings about, in a world that has healed, what chance alone seldom does.
+func (r *Run) harmOnPurpose() {
+	r.awaitReplicas()
+	r.cutVotes()
+	r.loseDisk()
+	if r.shape.mixed() || r.shape.workload == Replication {
+		r.electUncleanly()
+		r.fillDisk()
+	}
+	r.isolateVoter()
+	r.awaitAgreement()
 }
 
 // machines are those that faults happen to.

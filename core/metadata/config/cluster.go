@@ -152,8 +152,8 @@ func (l Layers) Clustered() bool {
 	})
 }
 
-// StaticVoterCount is how many nodes controller.quorum.voters names. A cluster is expected to get as
-// many brokers, at least.
+// StaticVoterCount is how many nodes controller.quorum.voters names. A cluster is expected to get
+// as many brokers, at least.
 func (l Layers) StaticVoterCount() int {
 	voters, _, _ := l.BrokerValue(QuorumVoters)
 	return len(splitList(voters))

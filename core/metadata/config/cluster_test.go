@@ -21,7 +21,8 @@ controller.listener.names=CONTROLLER
 inter.broker.listener.name=INSIDE
 broker.session.timeout.ms=9000
 `})
-	want := &config.Cluster{
+	want := &config.Cluster{Roles: config.Roles{Broker: true, Controller: true},
+
 		Voters: []config.Voter{{ID: 1, Host: "a", Port: 9093}, {ID: 2, Host: "b", Port: 9093},
 			{ID: 3, Host: "c", Port: 9093}},
 		Controllers: config.Listener{Name: "CONTROLLER", Host: "b", Port: 9093, AdvertisedHost: "b",
@@ -58,7 +59,7 @@ func TestClusterRefusals(t *testing.T) {
 	for _, c := range []struct{ file, want string }{
 		{"controller.quorum.voters=1@a:1,b:1", "write ID@host:port, for example 1@localhost:9093"},
 		{"controller.quorum.voters=1@a:1,1@b:1", "node 1 is named twice"},
-		{"controller.quorum.voters=2@a:1,3@b:1", "node.id is 1, and every node is a voter"},
+		{"controller.quorum.voters=2@a:1,3@b:1", "node.id is 1, and every controller is a voter"},
 		{"controller.quorum.voters=1@a:1,3@b:1", "need a listener for this node's controller"},
 		{"controller.quorum.voters=1@a:1,3@b:1\ncontroller.listener.names=C\n" +
 			"listeners=A://:1,C://:2\nlistener.security.protocol.map=A:PLAINTEXT,C:PLAINTEXT\n" +
