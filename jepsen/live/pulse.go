@@ -82,8 +82,9 @@ func startChanges(ctx context.Context, topic string, bootstrap []string) (*pulse
 // start has each thing asked for again and again, until the answer is an error.
 func (p *pulse) start(ctx context.Context, bootstrap []string,
 	ask func(ctx context.Context, thing int) error) (err error) {
-	p.client, err = kgo.NewClient(clientOptions(bootstrap, kgo.ProducerLinger(0),
-		kgo.RecordPartitioner(kgo.ManualPartitioner()),
+	// A node may end before its first answer, which franz-go otherwise takes for wrong TLS settings.
+	p.client, err = kgo.NewClient(clientOptions(bootstrap, kgo.AlwaysRetryEOF(),
+		kgo.ProducerLinger(0), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProduceRequestTimeout(pulsePatience), kgo.RequestTimeoutOverhead(pulsePatience),
 		kgo.ProducerBatchCompression(kgo.NoCompression()))...)
 	if err != nil {
