@@ -303,6 +303,7 @@ func logConfig(node *config.Node, settings config.TopicConfig) log.Config {
 		RetentionMs:          settings.RetentionMs,
 		Delete:               settings.CleanupDelete,
 		Compact:              settings.CleanupCompact,
+		Replicated:           node.Cluster != nil,
 		DirtyRatioMin:        int64(settings.MinCleanableDirtyRatio),
 		DeleteRetentionMs:    settings.DeleteRetentionMs,
 		MinCompactionLagMs:   settings.MinCompactionLagMs,

@@ -16,7 +16,8 @@
 // delete.retention.ms, so that who is reading learns of the deletion (KIP-534).
 //
 // A batch without records stays, empty, if the caller says that its place matters:
-// the last one of an active producer, and the last one there is.
+// the last one of an active producer, the last one there is, and in a cluster the first
+// of a leader epoch.
 //
 // What it must never do: drop a record that it could not read, or one whose key has
 // no newer record below end; move a record, or change its time; allocate by the

@@ -142,6 +142,9 @@ func (p *pass) stays(b batch.Batch) bool {
 	if b.LastOffset() >= p.lastOffset {
 		return true
 	}
+	if p.log.config.Replicated && p.beginsEpoch(b) {
+		return true
+	}
 	known := p.log.producers.byID[b.ProducerID()]
 	if known == nil {
 		return false
@@ -150,6 +153,14 @@ func (p *pass) stays(b batch.Batch) bool {
 		return !b.IsControl() && p.isLastCommitted(known, b)
 	}
 	return b.IsControl() && b.ProducerEpoch() == known.epoch
+}
+
+// beginsEpoch reports whether a batch is the first of its leader epoch. A replica that is filled
+// from a compacted log learns by it where the epoch before ends. Without it, it would later tell
+// the leader of that epoch that what it had not committed may stay.
+func (p *pass) beginsEpoch(b batch.Batch) bool {
+	before := p.log.EpochAt(b.BaseOffset() - 1)
+	return before != kafka.NoLeaderEpoch && before != b.LeaderEpoch()
 }
 
 // isLastCommitted reports whether a batch may be the last of its producer's that is committed.

@@ -262,6 +262,27 @@ func TestPlacesThatAreKept(t *testing.T) {
 	})
 }
 
+// In a cluster the first batch of a leader epoch stays, too.
+func TestTheBeginningOfAnEpochIsKept(t *testing.T) {
+	for replicated, want := range map[bool]string{false: "3:a=3", true: "1..1:empty 3:a=3"} {
+		config := compacted()
+		config.Replicated = replicated
+		withLog(t, disktest.New(), config, func(tt *task.Task, n *node, l *log.Log) {
+			for i, epoch := range []kafka.LeaderEpoch{6, 7, 7, 7} {
+				mustAppend(t, l, keyed(1, fmt.Sprint("a=", i)), epoch)
+			}
+			flush(t, tt, l)
+			if err := l.Roll(); err != nil {
+				t.Fatal(err)
+			}
+			mustClean(t, tt, n, l)
+			if got := told(t, tt, l); got != want {
+				t.Errorf("%s, want %s", got, want)
+			}
+		})
+	}
+}
+
 // What a producer has written above the highWatermark may be cut off: its last batch below stays,
 // also when more have come since than are remembered.
 func TestLastCommittedBatchIsKept(t *testing.T) {

@@ -41,6 +41,9 @@ type Config struct {
 	// Compact is whether cleanup.policy has compact: a Cleaner keeps the newest
 	// record of each key.
 	Compact bool
+	// Replicated is set where other nodes copy the log: compaction leaves them the
+	// beginning of each leader epoch.
+	Replicated bool
 	// DirtyRatioMin is min.cleanable.dirty.ratio in millionths: a log is compacted
 	// when more of it than this part is new.
 	DirtyRatioMin int64
