@@ -32,7 +32,7 @@ func (s *Shard) disqualifyDamaged(topic *image.Topic) {
 // isToDisqualify reports whether this broker may be elected for a partition, which may be nil, and
 // lacks its records.
 func (s *Shard) isToDisqualify(id kafka.TopicPartition, p *image.Partition) bool {
-	return s.node.Cluster != nil && p != nil && controller.MayBeElected(p, s.node.NodeID) &&
+	return s.node.Cluster != nil && p != nil && controller.MayDisqualify(p, s.node.NodeID) &&
 		s.hasReplica(id, p) && s.damageOf(id) != nil
 }
 

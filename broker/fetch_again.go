@@ -16,8 +16,9 @@ import (
 
 // A replica whose directory is gone, or whose files are damaged, gets everything from the leader
 // again. It may do so once nobody counts on what it has: a node that starts anew is not in sync
-// with the others, and from then on cannot be elected before it has caught up. The last replica
-// that was in sync stays offline, as an empty log in its place would be the truth for all others.
+// with the others, and once it is not eligible either (disqualify.go) it cannot be elected before
+// it has caught up. The last replica that was in sync stays offline if nobody is eligible, as an
+// empty log in its place would be the truth for all others.
 
 // forgetDamaged lets go of a topic's damaged replicas on this shard of which others have all
 // records. They are made anew when the topic is opened.

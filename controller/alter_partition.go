@@ -22,7 +22,7 @@ import (
 //   - NEW_LEADER_ELECTED: done, and with that another one leads.
 //
 // A leader that is not in its own list hands over, as it can't read its log. A replica that
-// MayBeElected says the same of its own by an empty list. Apache Kafka has no such requests: there,
+// MayDisqualify itself does so by an empty list. Apache Kafka has no such requests: there,
 // a broker reports a whole log directory.
 //
 // Source: KIP-497, KIP-841, KIP-903; Kafka's ReplicationControlManager.
@@ -77,7 +77,7 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 		return nil, kafka.ErrNotController
 	case epoch < old.LeaderEpoch:
 		return nil, kafka.ErrFencedLeaderEpoch
-	case len(asked.NewISR)+len(asked.NewEpochISR) == 0 && MayBeElected(old, from):
+	case len(asked.NewISR)+len(asked.NewEpochISR) == 0 && MayDisqualify(old, from):
 		c := v.changeOf(topic.ID, id, old)
 		c.disqualify(from)
 		return c.record(), kafka.None

@@ -111,9 +111,9 @@ func (c *partitionChange) disqualify(id kafka.BrokerID) bool {
 	return len(c.old.ELR) > 0
 }
 
-// MayBeElected reports whether a partition counts on a broker that does not lead it, and could do
+// MayDisqualify reports whether a partition counts on a broker that does not lead it, and could do
 // without: the broker is eligible, or the last one in sync beside one that is.
-func MayBeElected(p *image.Partition, id kafka.BrokerID) bool {
+func MayDisqualify(p *image.Partition, id kafka.BrokerID) bool {
 	return p.Leader != id && len(p.ELR) > 0 &&
 		(slices.Contains(p.ELR, id) || slices.Equal(p.ISR, []kafka.BrokerID{id}))
 }

@@ -8,8 +8,8 @@
 //
 // What waits for a leader ends with its role: everybody is told, and nobody hears of an
 // acknowledgement afterwards. A follower's log is a copy of the leader's. A leader moves the
-// highWatermark to what every replica in sync has on disk, and a follower hears of it with what it
-// fetches: up to there, it serves consumers, too.
+// highWatermark to what every replica in sync or eligible has on disk, and a follower hears of it
+// with what it fetches: up to there, it serves consumers, too.
 //
 // Package replica never talks to the network.
 //

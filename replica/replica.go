@@ -37,7 +37,7 @@ type Replica struct {
 	followers []follower
 	proposal  *Proposal
 	// highWatermark is the first offset not yet flushed by every member of the
-	// isr. Invariant: logStartOffset <= highWatermark <= logEndOffset; it only
+	// isr and the elr. Invariant: logStartOffset <= highWatermark <= logEndOffset; it only
 	// moves up, but for an unclean election.
 	highWatermark kafka.Offset
 
@@ -87,7 +87,7 @@ func (r *Replica) HighWatermark() kafka.Offset { return r.highWatermark }
 // below the highWatermark and, like that, only moves up, at the same moments.
 func (r *Replica) LastStableOffset() kafka.Offset { return r.Log.LastStableOffset(r.highWatermark) }
 
-// LowWatermark is the least flushed logStartOffset of the in-sync replicas: what is below it is
+// LowWatermark is the least flushed logStartOffset of those it WaitsFor: what is below it is
 // gone everywhere. Source: KIP-107.
 func (r *Replica) LowWatermark() kafka.Offset {
 	low := r.Log.FlushedStartOffset()
@@ -109,7 +109,7 @@ func (r *Replica) Append(b batch.Batch) (log.Appended, kafka.ErrorCode, error) {
 	return appended, code, err
 }
 
-// advance moves the highWatermark to the least flushed end offset of the isr and tells who waited
+// advance moves the highWatermark to FlushedByAll and tells who waited
 // for that, for what is flushed here, or for the lowWatermark. It has moved before anybody is told:
 // they may read at once.
 func (r *Replica) advance() {

@@ -137,7 +137,7 @@ func (p *pass) thinLot(s *segment, at int64, lot []byte) (changed bool, err erro
 // stays reports whether a batch stays even without records: the last one that is
 // compacted, so that a follower's log ends where this one does, and the one with the
 // last sequence of a producer, or the marker with the last epoch. Source: Kafka,
-// Cleaner.cleanInto.
+// Cleaner.cleanInto. Unlike there, one that beginsEpoch stays in a replicated log.
 func (p *pass) stays(b batch.Batch) bool {
 	if b.LastOffset() >= p.lastOffset {
 		return true
