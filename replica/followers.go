@@ -41,7 +41,7 @@ func (f *follower) forget() {
 // so.
 func (r *Replica) Assign(now kafka.Instant, a Assignment) {
 	before := r.followers
-	r.followers = nil
+	r.followers = make([]follower, 0, len(a.Replicas))
 	for _, id := range a.Replicas {
 		if id == r.self {
 			continue

@@ -43,7 +43,9 @@ const (
 
 // gathering is what the turn has brought to a shard's segments.
 type gathering struct {
-	arena []byte
+	// arena grows to bytesMax at most.
+	arena    []byte
+	bytesMax int
 	// segments have unwritten batches in the arena, or had.
 	segments []*segment
 	// pieces is what a segment's file is given, kept to be used again.
@@ -76,7 +78,7 @@ func (s *segment) gather(b batch.Batch, g *gathering) bool {
 	if len(b) > gatheredBatchMax || !s.reserve(int64(len(b))) {
 		return false
 	}
-	if len(g.arena)+len(b) > cap(g.arena) && g.writeOut() != nil {
+	if len(g.arena)+len(b) > g.bytesMax && g.writeOut() != nil {
 		return false // the error comes again
 	}
 	from := len(g.arena)

@@ -75,7 +75,7 @@ func NewHome(world *env.World, j *journal.Journal) *Home {
 		writeback: writeback{since: world.Loop.Now(),
 			large: world.Limit("bytes of a writeback step", 4096, writebackBytesMax)},
 	}
-	h.gathering.arena = make([]byte, 0, h.limits.gatheredBytes)
+	h.gathering.bytesMax = h.limits.gatheredBytes
 	h.Loop.AtTurnEnd(h.endTurn)
 	h.Loop.AtTurnEnd(h.files.closeSome)
 	return h

@@ -156,8 +156,8 @@ func (l Layers) OwnValue(own Overrides, definition *Definition) string {
 // understand: it was checked when it was set, by another version then.
 func canonicalIn(overrides Overrides, definition *Definition) (string, bool) {
 	value, ok := overrides.Get(definition.Name)
-	if !ok {
-		return "", false
+	if _, canonical := overrides.(*Static); canonical || !ok {
+		return value, ok
 	}
 	canonical, err := definition.Canonical(value)
 	return canonical, err == nil
