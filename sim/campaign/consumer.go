@@ -416,9 +416,10 @@ func (a *actor) listOver(t *task.Task, conn *client.Conn, k *cursor, at kafka.Ti
 		return nil
 	}
 	if at == kafka.LatestTimestamp && part.LeaderEpoch >= int32(epoch) &&
-		kafka.Offset(part.Offset) < committed {
-		a.complainOfLoss("%s-%d: its leader says in epoch %d that it ends at %d, and it was committed up"+
-			" to %d", k.topic.name, k.partition, part.LeaderEpoch, part.Offset, committed)
+		kafka.Offset(part.Offset) < committed && !a.run.cluster.lossExcused() {
+		a.run.breaks("R-LinRead", "A leader tells of all that was committed before it was asked.", a.name,
+			"%s-%d: its leader says in epoch %d that it ends at %d, and it was committed up to %d",
+			k.topic.name, k.partition, part.LeaderEpoch, part.Offset, committed)
 	}
 	if at == kafka.LatestTimestamp || at == kafka.EarliestTimestamp {
 		h := a.run.record.of(k.topic)

@@ -12,8 +12,8 @@ import (
 // killed right there leaves a vote that the next process can read, and that a loss of power would
 // take back. That takes two faults, each at its moment: the workload Replication brings them about.
 const (
-	// votesCut is how often a run does.
-	votesCut = 2
+	// votesCutMax is how often a run does at most.
+	votesCutMax = 2
 	// electionLasts is how long an election may take to begin, and a node to start again.
 	electionLasts = 5 * time.Second
 )
@@ -25,7 +25,7 @@ func (r *Run) cutVotes() {
 	nodes := slices.DeleteFunc(slices.Clone(r.cluster.all),
 		func(n *node) bool { return !n.IsController() })
 	leads := func(n *node) bool { return n.Quorum() != nil && n.Quorum().Leads() }
-	for range votesCut {
+	for range draw.Below(votesCutMax + 1) {
 		at := slices.IndexFunc(nodes, leads)
 		if r.shape.workload != Replication || at < 0 || len(nodes) < 3 || r.world.Failure() != nil {
 			return

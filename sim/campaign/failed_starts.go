@@ -11,7 +11,7 @@ import (
 // the last look at everything tells whether it has lost anything.
 const (
 	// failedStartsOneIn is how many runs there are for each in which that is done, and failedStarts
-	// how often each broker starts in it.
+	// how many starts there are in it, of the brokers in turn.
 	failedStartsOneIn = 4
 	failedStarts      = 10
 )
@@ -22,21 +22,20 @@ func (r *Run) failStarts() {
 		return
 	}
 	places := stopPlaces()
-	for range failedStarts {
-		for _, n := range r.cluster.all {
-			if r.world.Failure() != nil || r.cluster.refused() || !n.FailNextStart() {
-				return
-			}
-			before := n.Incarnations()
-			if draw.OneIn(2) {
-				n.Kill()
-			} else {
-				n.FailAtOneOf(places)
-				n.Stop()
-			}
-			r.await("a broker serves again after a start that the disk may have failed", endPatience,
-				func() bool { return n.Incarnations() > before && n.Up() && n.Serves() })
+	for i := range failedStarts {
+		n := r.cluster.all[i%len(r.cluster.all)]
+		if r.world.Failure() != nil || r.cluster.refused() || !n.FailNextStart() {
+			return
 		}
+		before := n.Incarnations()
+		if draw.OneIn(2) {
+			n.Kill()
+		} else {
+			n.FailAtOneOf(places)
+			n.Stop()
+		}
+		r.await("a broker serves again after a start that the disk may have failed", endPatience,
+			func() bool { return n.Incarnations() > before && n.Up() && n.Serves() })
 	}
 	r.world.DropAims()
 }

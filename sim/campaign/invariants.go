@@ -51,6 +51,9 @@ type invariants struct {
 	// replicas are those of the look under way, listed those of each shard, in the order of the look.
 	replicas []replicaSeen
 	listed   []shardReplicas
+	// restored is a node that catches up after it has got an old copy of its disk, or nil. Nobody
+	// knows of that, so it may be eligible meanwhile.
+	restored *node
 	// nextGlance is glance, as a value that is made once.
 	nextGlance func()
 }
@@ -181,9 +184,13 @@ func (v *invariants) replicasOf(n *node, shard *broker.Shard, index int) []repli
 	return l.replicas
 }
 
-// breaks fails the run for a rule.
+// breaks fails the run for a rule that a node has broken.
 func (v *invariants) breaks(rule, expected string, n *node, came string, args ...any) {
+	v.run.breaks(rule, expected, n.Name(), came, args...)
+}
+
+func (r *Run) breaks(rule, expected, who, came string, args ...any) {
 	came = fmt.Sprintf(came, args...)
-	v.run.world.FailWith(&sim.Failure{Who: n.Name(), Reason: rule + ": " + came, Rule: rule,
+	r.world.FailWith(&sim.Failure{Who: who, Reason: rule + ": " + came, Rule: rule,
 		Expected: expected, Came: came})
 }

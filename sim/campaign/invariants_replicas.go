@@ -146,7 +146,7 @@ func (v *invariants) lookAtReplica(r replicaSeen) {
 		return
 	}
 	p := v.newest.Partition(r.id)
-	if p == nil || !mayBeElected(p, r.on.ID) {
+	if p == nil || !mayBeElected(p, r.on.ID) || r.on == v.restored && !slices.Contains(p.ISR, r.on.ID) {
 		return
 	}
 	rule := "I-LeaderCandidateCompleteness"
@@ -167,8 +167,8 @@ func (v *invariants) lookAtPast(r replicaSeen) {
 		r.past.isr = r.ISR()
 	}
 	switch end := r.Log.LogEndOffset(); {
-	case was.highWatermark <= r.known.start && now <= was.highWatermark:
-		// It has nothing that is kept, and may begin anew.
+	case was.highWatermark <= r.known.start && min(now, end) <= was.highWatermark:
+		// It had nothing that is kept, and may begin anew: on the way it ends anywhere.
 	case end < was.highWatermark:
 		v.breaks("I-TruncAboveHWOnly", "A replica cuts off nothing that it knows to be committed.", r.on,
 			"%s-%d ends at %d, and was committed up to %d", r.Topic, r.id.Partition, end, was.highWatermark)

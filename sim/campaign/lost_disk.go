@@ -50,6 +50,8 @@ func (r *Run) loseDisk() {
 		r.isolate(ahead)
 		r.world.RunFor(isolationLasts)
 		r.connect(ahead)
+	} else if wholly {
+		r.needNewVoter(n)
 	}
 	r.awaitReplicas()
 }

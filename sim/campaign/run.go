@@ -19,6 +19,8 @@ const (
 	// long after that, in a world that has healed.
 	setupLasts    = time.Minute
 	setupPatience = 5 * time.Minute
+	// clusterSetupLasts is setupLasts for several nodes, which are busy while they wait.
+	clusterSetupLasts = 10 * time.Second
 	// searchOperationsMax is how many operations of a run a second opinion is
 	// sought on, and searchPatience how long one search may take on the real clock.
 	// It takes microseconds for each operation, so the patience is for what has
@@ -81,6 +83,8 @@ type Run struct {
 	follower *follower
 	// invariants are nil where a node is alone.
 	invariants *invariants
+	// oldDisk is nil in most runs; see old_disk.go.
+	oldDisk *oldDisk
 	// rested is set once the broker has had restLasts without clients.
 	rested bool
 	// healthySince is when everything must work again.
@@ -185,6 +189,7 @@ func (r *Run) live() *Result {
 	if !r.calm {
 		w.Unleash(r.machines()...)
 		r.agePeriodically()
+		r.copyDisk()
 		w.RunFor(r.shape.lasts)
 		r.heal()
 	}
@@ -197,7 +202,7 @@ func (r *Run) live() *Result {
 	r.await("the clients end", endPatience, r.allDone)
 	r.settleGroups()
 	r.restGroups()
-	if !r.shape.forgets() {
+	if !r.shape.forgets() && r.shape.nodes < 2 { // of a cluster, awaitReplicas tells
 		w.RunFor(recoveryMax)
 	}
 	r.awaitSlowDisks()
@@ -247,6 +252,7 @@ func (r *Run) live() *Result {
 func (r *Run) harmOnPurpose() {
 	r.awaitReplicas()
 	r.cutVotes()
+	r.putOldDiskBack()
 	r.loseDisk()
 	if r.shape.mixed() || r.shape.workload == Replication {
 		r.electUncleanly()
@@ -278,7 +284,11 @@ func (r *Run) setup() {
 
 // awaitOrHeal is await for what a fault may keep from coming as long as the world has not healed.
 func (r *Run) awaitOrHeal(what string, holds func() bool) {
-	r.world.RunWhile(r.world.Now().Plus(setupLasts), func() bool { return !holds() })
+	lasts := setupLasts
+	if r.shape.nodes > 1 {
+		lasts = clusterSetupLasts
+	}
+	r.world.RunWhile(r.world.Now().Plus(lasts), func() bool { return !holds() })
 	if !holds() {
 		r.heal()
 	}

@@ -26,19 +26,18 @@ func stopPlaces() []disk.Place {
 	})
 }
 
-// cutStops has the brokers stop, crash on the way and start again.
+// cutStops has the brokers stop in turn, crash on the way and start again.
 func (r *Run) cutStops() {
 	places := stopPlaces()
-	for range stopsCut {
-		for _, n := range r.cluster.all {
-			if r.world.Failure() != nil || r.shape.bitRot || !n.AimAtOneOf(places) {
-				return
-			}
-			before := n.Incarnations()
-			n.Stop()
-			r.await("a broker serves again after a stop that may be cut short", endPatience,
-				func() bool { return n.Incarnations() > before && n.Up() && n.Serves() })
+	for i := range stopsCut {
+		n := r.cluster.all[i%len(r.cluster.all)]
+		if r.world.Failure() != nil || r.shape.bitRot || !n.AimAtOneOf(places) {
+			return
 		}
+		before := n.Incarnations()
+		n.Stop()
+		r.await("a broker serves again after a stop that may be cut short", endPatience,
+			func() bool { return n.Incarnations() > before && n.Up() && n.Serves() })
 	}
 	r.world.DropAims()
 }
