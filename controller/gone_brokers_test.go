@@ -198,6 +198,23 @@ func TestMetadataVersionIsRaised(t *testing.T) {
 	}
 }
 
+// What UpdateFeatures has answered holds when the next controller starts.
+func TestALoweredTransactionVersionStays(t *testing.T) {
+	for asked, want := range []int16{2, 1} {
+		n := newNode(t)
+		q := kmsg.NewPtrUpdateFeaturesRequest()
+		q.Version, q.FeatureUpdates = 2, []kmsg.UpdateFeaturesRequestFeatureUpdate{
+			{Feature: "transaction.version", MaxVersionLevel: int16(asked), UpgradeType: 2}}
+		records, response := controller.UpdateFeatures(n.view, client(), q)
+		n.apply(t, records)
+		n.apply(t, controller.Bootstrap(n.view.Image, 1))
+		level, _ := n.view.Image.Feature("transaction.version")
+		if level != want || (response.ErrorCode == 0) != (level == int16(asked)) {
+			t.Errorf("to %d: level %d, error %d", asked, level, response.ErrorCode)
+		}
+	}
+}
+
 // A broker that registered at a metadata.version without directories tells of none, and an election
 // must not take its partitions from it.
 func TestAnElectionAfterAnUpgrade(t *testing.T) {

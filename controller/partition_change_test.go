@@ -200,3 +200,18 @@ func TestReplacedDiskIsNotInSync(t *testing.T) {
 		t.Errorf("another process beside it: %v", kafka.ErrorCode(other.ErrorCode))
 	}
 }
+
+// A directory of Apache Kafka's has features that no node here knows. They keep nobody out.
+func TestABrokerHasToKnowOnlyOurFeatures(t *testing.T) {
+	for feature, want := range map[string]kafka.ErrorCode{"share.version": kafka.None,
+		GroupVersionFeature: kafka.ErrUnsupportedVersion} {
+		c := newThreeBrokers(t)
+		c.apply(&record.FeatureLevelRecord{Name: feature, Level: 1})
+		q := kmsg.NewPtrBrokerRegistrationRequest()
+		q.Version, q.BrokerID, q.IncarnationID = 4, 4, [16]byte{9}
+		q.LogDirs = [][16]byte{{15: 200}}
+		if _, response := c.view.RegisterRequest(q, false); response.ErrorCode != int16(want) {
+			t.Errorf("%s: %v, want %v", feature, kafka.ErrorCode(response.ErrorCode), want)
+		}
+	}
+}

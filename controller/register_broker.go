@@ -80,12 +80,15 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 			}
 		}
 	}
-	for name, level := range v.Image.Features() {
+	// Metadata that were Apache Kafka's may have other features, which no node here acts on.
+	for _, feature := range ClusterFeatures() {
+		level, finalized := v.Image.Feature(feature.Name)
 		known := slices.ContainsFunc(request.Features,
 			func(f kmsg.BrokerRegistrationRequestFeature) bool {
-				return f.Name == name && f.MinSupportedVersion <= level && level <= f.MaxSupportedVersion
+				return f.Name == feature.Name && f.MinSupportedVersion <= level &&
+					level <= f.MaxSupportedVersion
 			})
-		if !known {
+		if finalized && !known {
 			return kafka.ErrUnsupportedVersion
 		}
 	}

@@ -17,10 +17,10 @@ const (
 )
 
 // UpdateFeatures decides an UpdateFeatures request, versions 0 to 2. The features there are
-// can be raised: a directory that was Apache Kafka's may have older levels. They are never
-// lowered, as this broker writes records of the newest ones; for metadata.version Kafka
-// refuses nearly all of that, too. Either all features are updated or none: the error is
-// INVALID_UPDATE_VERSION with the sentence about the first one that cannot be.
+// can be raised: a directory that was Apache Kafka's may have older levels. metadata.version
+// is never lowered, as this broker writes records of the newest one; Kafka refuses nearly all of
+// that, too. Either all features are updated or none: the error is INVALID_UPDATE_VERSION with the
+// sentence about the first one that cannot be.
 //
 //   - v1: safe and unsafe downgrades are told apart (KIP-778); a request may only validate.
 //   - v2: no results of single features (KIP-1022).
@@ -92,6 +92,9 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 	case kind == upgrade:
 		return invalid("Can't downgrade the version of this feature without setting the upgrade type" +
 			" to either safe or unsafe downgrade.")
+	case name == TransactionVersionFeature && level == 0:
+		// Level 0 can't be told from metadata that are older than the feature, which Bootstrap raises.
+		return invalid("Level 1 has clients do the same, and stays when a controller starts.")
 	case name == TransactionVersionFeature:
 		return nil // clients of all levels are served
 	case name == EligibleFeature:
