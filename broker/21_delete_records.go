@@ -14,7 +14,8 @@ import (
 // before it are gone. The move is durable before it is answered.
 //
 // Offset -1 is the highWatermark. A topic that is only compacted refuses
-// (POLICY_VIOLATION). Source: KIP-107.
+// (POLICY_VIOLATION). REQUEST_TIMED_OUT: other replicas have not followed in the request's time;
+// the records go all the same, unless another leader comes first. Source: KIP-107.
 func (s *Shard) deleteRecords(t *task.Task, _ *request,
 	body *kmsg.DeleteRecordsRequest) kmsg.Response {
 	response := kmsg.NewPtrDeleteRecordsResponse()
@@ -43,11 +44,16 @@ func (s *Shard) deleteRecords(t *task.Task, _ *request,
 			before = append(before, kafka.Offset(partition.Offset))
 		}
 	}
+	deadlines := make([]kafka.Instant, s.world.Shards.Count()) // each shard has its own clock
 	s.atPartitions(t, "DeleteRecords", ids, func(t *task.Task, host *partition,
 		code kafka.ErrorCode, i int) {
 		var start kafka.Offset
 		if host != nil {
-			start, code = host.deleteRecords(t, before[i])
+			deadline := &deadlines[host.shard.index()]
+			if *deadline == 0 {
+				*deadline = t.Now().Plus(kafka.Milliseconds(int64(body.TimeoutMillis)))
+			}
+			start, code = host.deleteRecords(t, before[i], *deadline)
 		}
 		answers[i].ErrorCode = int16(code)
 		if code == kafka.None {
@@ -77,7 +83,7 @@ func lastMentions(
 
 // deleteRecords moves one partition's logStartOffset, on the shard that owns it.
 func (h *partition) deleteRecords(
-	t *task.Task, before kafka.Offset,
+	t *task.Task, before kafka.Offset, deadline kafka.Instant,
 ) (kafka.Offset, kafka.ErrorCode) {
 	switch {
 	case h.Log.Failed() != nil:
@@ -93,11 +99,17 @@ func (h *partition) deleteRecords(
 	if before < 0 || before > h.HighWatermark() {
 		return 0, kafka.ErrOffsetOutOfRange
 	}
-	switch err := h.DeleteRecords(t, before, kafka.Never); {
+	if p := h.shard.image.Partition(h.Partition); p != nil && len(p.Replicas) == 1 {
+		deadline = kafka.Never // as in Kafka, the time is for others
+	}
+	start, err := h.DeleteRecords(t, before, deadline)
+	switch {
+	case errors.Is(err, task.ErrDeadline):
+		return 0, kafka.ErrRequestTimedOut
 	case errors.Is(err, replica.ErrNotLeader):
 		return 0, kafka.ErrNotLeaderOrFollower
 	case err != nil:
 		return 0, kafka.ErrKafkaStorageError
 	}
-	return h.LowWatermark(), kafka.None
+	return start, kafka.None
 }

@@ -41,3 +41,27 @@ func TestNobodyJoinsBelowAStartThatWasTold(t *testing.T) {
 		t.Errorf("it joins with a log that starts at %v, want only 8", joined)
 	}
 }
+
+// A fetch that was long on its way says that the follower's log starts earlier than it does.
+func TestALateFetchTakesNoToldStartBack(t *testing.T) {
+	const other = 2
+	w := newWorld(t)
+	var told []string
+	w.told = func(_, what string) { told = append(told, what) }
+	r, both := w.replica, []kafka.BrokerID{self, other}
+	r.Assign(0, Assignment{Leader: self, Epoch: 1, Version: 1, Replicas: both, ISR: both})
+	end, err := w.append(10)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, before := range []kafka.Offset{8, 0} {
+		w.settle()
+		r.FetchedBy(0, other, 1, end, 0)
+		w.deleteRecords("admin", before)
+		w.settle()
+		r.FetchedBy(0, other, 1, end, 8)
+	}
+	if w.settle(); !slices.Equal(told, []string{"deleted below 8", "deleted below 8"}) {
+		t.Errorf("told: %q", told)
+	}
+}

@@ -167,21 +167,23 @@ func (r *Replica) AwaitAcknowledged(t *task.Task, offset kafka.Offset,
 }
 
 // DeleteRecords moves the logStartOffset up to before, and waits until that is durable on every
-// replica. The LowWatermark may be told then: nobody becomes in sync who has records below it.
-// ErrNotLeader, task.ErrDeadline, or an error of the log.
+// replica. It returns the start that may be told then: nobody becomes in sync who has records below
+// it. ErrNotLeader, task.ErrDeadline, or an error of the log.
 func (r *Replica) DeleteRecords(t *task.Task, before kafka.Offset,
-	deadline kafka.Instant) error {
+	deadline kafka.Instant) (kafka.Offset, error) {
 	assert.That(before <= r.highWatermark, "only what is committed is deleted")
 	if err := r.Log.DeleteRecords(before); err != nil {
-		return err
+		return 0, err
 	}
+	// The LowWatermark may be below what was told: a fetch that comes late takes it back.
+	before = max(before, r.deletedTo)
 	if r.role != Leader || before > r.LowWatermark() {
 		if err := r.await(t, &r.waiting.deletions, before, deadline); err != nil {
-			return err
+			return 0, err
 		}
 	}
 	r.deletedTo = max(r.deletedTo, before, r.LowWatermark())
-	return nil
+	return r.deletedTo, nil
 }
 
 func (r *Replica) await(t *task.Task, q *ackQueue, offset kafka.Offset,

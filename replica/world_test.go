@@ -115,11 +115,12 @@ func (w *world) read(name string) *reader {
 // deleteRecords deletes what is below an offset, as a task that tells how that went.
 func (w *world) deleteRecords(name string, before kafka.Offset) {
 	w.loop.Spawn("delete records", func(t *task.Task) {
-		if err := w.replica.DeleteRecords(t, before, kafka.Never); err != nil {
+		start, err := w.replica.DeleteRecords(t, before, kafka.Never)
+		if err != nil {
 			w.told(name, err.Error())
 			return
 		}
-		w.told(name, fmt.Sprintf("deleted below %d", w.replica.LowWatermark()))
+		w.told(name, fmt.Sprintf("deleted below %d", start))
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"odradek/broker"
 	"odradek/core/batch"
@@ -35,6 +36,8 @@ const (
 	uncleanTopic = "unclean"
 	// uncleanOneIn is how many runs of several nodes there are for each in which that is done.
 	uncleanOneIn = 3
+	// deletionPatience is far more than the time that the client gives a deletion.
+	deletionPatience = 2 * time.Second
 )
 
 // gambler is the client of that topic.
@@ -55,6 +58,7 @@ func (r *Run) electUncleanly() {
 		!draw.OneIn(uncleanOneIn) {
 		return
 	}
+	r.awaitAgreement() // else one of the two may be about to lead the quorum
 	a, b := r.twoToSpare(&draw)
 	if a == nil {
 		return
@@ -69,8 +73,12 @@ func (r *Run) electUncleanly() {
 	g.awaits("both have them", func(p *image.Partition) bool { return len(p.ISR) == 2 })
 	r.world.Cut(a.Node.Node, b.Node.Node)
 	g.does("records that will be lost", func(t *task.Task) { g.write(t, 1+int(draw.Below(2)), false) })
+	deletes := draw.OneIn(2)
+	if deletes {
+		g.does("records are deleted while the follower is in sync", g.deleteRecords)
+	}
 	g.awaits("a replica falls out of sync", func(p *image.Partition) bool { return len(p.ISR) == 1 })
-	if draw.OneIn(2) {
+	if deletes {
 		g.does("all records are deleted", g.deleteRecords)
 	}
 	a.KeepDown()
@@ -195,7 +203,7 @@ func (g *gambler) write(t *task.Task, batches int, kept bool) (records kafka.Off
 	return records
 }
 
-// deleteRecords deletes all that the leader has. The other replica does not hear of it.
+// deleteRecords deletes all that the leader has committed. The other replica does not hear of it.
 func (g *gambler) deleteRecords(t *task.Task) {
 	g.kept, g.from = nil, g.shared
 	request := kmsg.NewPtrDeleteRecordsRequest()
@@ -203,7 +211,11 @@ func (g *gambler) deleteRecords(t *task.Task) {
 	request.TimeoutMillis = 100
 	request.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: uncleanTopic,
 		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}
+	began := t.Now()
 	g.callLeader(t, g.topic.partition(0), request)
+	if took := t.Now().Since(began); took > deletionPatience {
+		g.complain("DeleteRecords has %d ms, and is answered after %v", request.TimeoutMillis, took)
+	}
 }
 
 // writeOne writes a batch, and goes on until there is somebody who takes it.
