@@ -178,9 +178,10 @@ func (n *Node) Spawn(shard int, name string, fn func(t *task.Task, w *env.World)
 	return true
 }
 
-// startIn boots the node after a while, unless it is up by then.
+// startIn boots the node after a while, unless it is up by then. In a world that has healed it does
+// not wait for a start that was put off before.
 func (n *Node) startIn(d time.Duration) {
-	if n.starting {
+	if n.starting && !n.world.calm {
 		return
 	}
 	n.starting = true

@@ -13,7 +13,16 @@ func (r *Run) awaitAgreement() {
 	r.awaitRest("all nodes have the same leader and the same metadata", r.disagreement)
 }
 
-func noQuorumLeader() unrest { return unrest{"RL-LeaderElected", "nobody leads the quorum"} }
+// noQuorumLeader names a voter that does not know that it is one, if there is any.
+func (r *Run) noQuorumLeader() unrest {
+	for _, n := range r.cluster.all {
+		if q := n.Quorum(); q != nil && !q.Votes() && r.cluster.any(n.isVoterFor) {
+			return unrest{"RL-ObserverVotes", "nobody leads the quorum, and " + n.Name() +
+				" does not know that it has a vote"}
+		}
+	}
+	return unrest{"RL-LeaderElected", "nobody leads the quorum"}
+}
 
 // quorumLeader is the node that leads in the newest epoch in which any does; nil if none does.
 func (r *Run) quorumLeader() (leader *node) {
@@ -29,7 +38,7 @@ func (r *Run) quorumLeader() (leader *node) {
 func (r *Run) disagreement() unrest {
 	leader := r.quorumLeader()
 	if leader == nil {
-		return noQuorumLeader()
+		return r.noQuorumLeader()
 	}
 	led := leader.Quorum()
 	end := led.Log.LogEndOffset()

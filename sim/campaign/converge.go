@@ -44,6 +44,9 @@ func (r *Run) awaitRest(expected string, look func() unrest) {
 	}
 	r.world.RunWhile(r.world.Now().Plus(convergesWithin), func() bool { return !rests() })
 	if !rests() && r.world.Failure() == nil {
+		if r.quorumLeader() == nil {
+			left = r.noQuorumLeader() // the rest follows from that
+		}
 		r.world.FailWith(&sim.Failure{Who: "world", Reason: left.rule + ": " + left.why, Rule: left.rule,
 			Expected: fmt.Sprintf("Within %v after all has healed %s.", convergesWithin, expected),
 			Came:     left.why})
@@ -59,13 +62,9 @@ type metadataAtRest struct {
 // restless says what keeps the cluster from being at rest.
 func (r *Run) restless(judged *metadataAtRest) unrest {
 	for _, n := range r.cluster.all {
-		if len(n.Shards()) > 0 {
-			continue
+		if len(n.Shards()) == 0 {
+			return unrest{"IL-BrokerUnfences", n.Name() + " does not serve"}
 		}
-		if r.quorumLeader() == nil {
-			return noQuorumLeader()
-		}
-		return unrest{"IL-BrokerUnfences", n.Name() + " does not serve"}
 	}
 	if n := r.unregistered(); n != nil {
 		return unrest{"IL-BrokerUnfences", n.Name() + " is not registered"}

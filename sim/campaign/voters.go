@@ -66,13 +66,14 @@ func (d *admin) raiseKRaftVersion(t *task.Task, op *chance.Stream) {
 	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "kraft.version",
 		MaxVersionLevel: 1, UpgradeType: 1}}
 	d.run.votersInLog = true
+	// A node that has not registered or fetched yet has not said in which directory its log is.
+	known := d.run.calm && d.run.unregistered() == nil && d.run.disagreement() == unrest{}
 	_, response := d.call(t, request)
 	if answer, ok := response.(*kmsg.UpdateFeaturesResponse); ok {
 		code := kafka.ErrorCode(answer.ErrorCode)
 		d.operator.votersInLog = d.operator.votersInLog || code == kafka.None
 		d.run.scan.world.Trace.Sometimes(kraftVersionRaised, code == kafka.None)
-		// A node that has not registered yet has not said in which directory its log is.
-		if refusesChange(code) && (code != kafka.ErrInvalidUpdateVersion || d.run.calm) &&
+		if refusesChange(code) && (code != kafka.ErrInvalidUpdateVersion || known) &&
 			!d.run.isForgotten(code) {
 			d.complain("kraft.version cannot be raised: %v, %s", code, *answer.ErrorMessage)
 		}
