@@ -41,6 +41,27 @@ func TestMissingLogStaysMissing(t *testing.T) {
 	}
 }
 
+// What is left of an earlier log of the partition does not say that this one was deleted.
+func TestALogIsMissedBesideWhatIsLeftOfAnEarlierOne(t *testing.T) {
+	disk := disktest.New()
+	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
+		err := l.Remove(tt)
+		if err == nil {
+			_, err = log.Create(tt, n.home, "orders", partition(0), log.DefaultConfig())
+		}
+		if err != nil {
+			t.Error(err)
+		}
+	})
+	disk = disk.Kill()
+	removeDirectory(t, disk, "orders-0")
+	withNode(t, disk, func(_ *task.Task, n *node) {
+		if found := n.recovered; len(found.Leftovers) != 1 || len(found.Missing) != 1 {
+			t.Errorf("left over are %v, missing %v: want one of each", found.Leftovers, found.Missing)
+		}
+	})
+}
+
 // A node that can't start gives the directory back before it knows what is missing: Kafka's word
 // for a log whose directory is gone stays there.
 func TestACheckpointOfAMissingLogStays(t *testing.T) {

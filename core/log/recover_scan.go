@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"odradek/core/batch"
@@ -54,12 +55,16 @@ func (r *recovery) readDeleted(dir string) error {
 		}
 		return nil // it was partly removed already
 	}
-	name := dir[:max(0, strings.LastIndexByte(dir, '.'))]
-	if _, partition, ok := parseDirName(name); ok {
-		if l, _ := r.logs.Get(kafka.TopicPartition{Topic: id, Partition: partition}); l != nil {
-			l.deleted = l.deleted || l.Dir == ""
-		}
+	dot := strings.LastIndexByte(dir, '.')
+	_, partition, _ := parseDirName(dir[:dot])
+	l, _ := r.logs.Get(kafka.TopicPartition{Topic: id, Partition: partition})
+	if l == nil || l.Dir != "" {
+		return nil
 	}
+	// A partition may have moved away and come back. Then the number that uniqueName has put into the
+	// name is from before the log was made. Kafka's are too long for one.
+	unique, err := strconv.ParseUint(strings.TrimSuffix(dir[dot+1:], deleteSuffix), 16, 64)
+	l.deleted = l.deleted || err != nil || unique > l.state.incarnation
 	return nil
 }
 
