@@ -78,24 +78,16 @@ func (r *Run) electUncleanly() {
 		g.does("records are deleted while the follower is in sync", g.deleteRecords)
 	}
 	g.awaits("a replica falls out of sync", func(p *image.Partition) bool { return len(p.ISR) == 1 })
-	if deletes {
-		g.does("all records are deleted", g.deleteRecords)
+	// a may have been fenced, or b may have come to lead the quorum: then b has led by now.
+	if t := r.newestImage().Topic(uncleanTopic); t != nil && t.Partition(0).Leader == a.ID &&
+		t.Partition(0).LeaderEpoch == 0 {
+		if deletes {
+			g.does("all records are deleted", g.deleteRecords)
+		}
+		g.replaceLeader(a, b, byRequest, 1+int(draw.Below(3)))
+	} else {
+		r.world.Mend(a.Node.Node, b.Node.Node)
 	}
-	a.KeepDown()
-	a.Kill()
-	if byRequest {
-		g.awaits("nobody leads", func(p *image.Partition) bool { return p.Leader == kafka.NoBroker })
-		g.does("the other one is elected", g.elect)
-	}
-	g.awaits("the other one leads", func(p *image.Partition) bool { return p.Leader == b.ID })
-	g.does("other records", func(t *task.Task) { g.write(t, 1+int(draw.Below(3)), true) })
-	r.world.Mend(a.Node.Node, b.Node.Node)
-	a.ComeBack()
-	r.awaitReplicas()
-	g.does("all is read", g.read)
-	b.endBy(endsWithStop)
-	r.awaitReplicas()
-	g.does("all is read again", g.read)
 	g.does("the topic is deleted", g.delete)
 	r.await("nobody knows the topic any more", endPatience, func() bool {
 		return !r.cluster.any(func(n *node) bool {
@@ -104,6 +96,26 @@ func (r *Run) electUncleanly() {
 			})
 		})
 	})
+}
+
+// replaceLeader has a go down, and b lead and take some batches, until a is back.
+func (g *gambler) replaceLeader(a, b *node, byRequest bool, batches int) {
+	r := g.run
+	a.KeepDown()
+	a.Kill()
+	if byRequest {
+		g.awaits("nobody leads", func(p *image.Partition) bool { return p.Leader == kafka.NoBroker })
+		g.does("the other one is elected", g.elect)
+	}
+	g.awaits("the other one leads", func(p *image.Partition) bool { return p.Leader == b.ID })
+	g.does("other records", func(t *task.Task) { g.write(t, batches, true) })
+	r.world.Mend(a.Node.Node, b.Node.Node)
+	a.ComeBack()
+	r.awaitReplicas()
+	g.does("all is read", g.read)
+	b.endBy(endsWithStop)
+	r.awaitReplicas()
+	g.does("all is read again", g.read)
 }
 
 // twoToSpare draws two nodes of which neither is the active controller, and without the first of
