@@ -23,6 +23,10 @@ func (s *Shard) assignmentOf(p *image.Partition) replica.Assignment {
 	if s.node.Cluster == nil {
 		a.Replicas = []kafka.BrokerID{s.node.NodeID}
 		a.ISR, a.ELR = a.Replicas, nil
+	} else if !slices.Contains(p.Replicas, s.node.NodeID) {
+		// It is about to be dropped, and must not fetch: if it is added again meanwhile, the leader
+		// would take it for in sync.
+		a.Leader = kafka.NoBroker
 	}
 	return a
 }
