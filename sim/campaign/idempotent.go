@@ -64,9 +64,9 @@ type parcel struct {
 	// toldBy; nil when it did not.
 	told   int64
 	toldBy *client.Conn
-	// toldIn is the partition's leader epoch at that time.
-	toldIn kafka.LeaderEpoch
-	since  kafka.Instant
+	// sentIn is the partition's leader epoch when it was sent last, toldIn when it was sent that time.
+	sentIn, toldIn kafka.LeaderEpoch
+	since          kafka.Instant
 }
 
 // flight is a request under way.
@@ -208,6 +208,7 @@ func (p *idempotent) launch(t *task.Task, op *chance.Stream) bool {
 		}
 		one.flying = true
 		request.add(s.topic, s.partition, one.bytes)
+		one.sentIn = p.run.leaderEpoch(s.topic.partition(s.partition))
 		f.parcels = append(f.parcels, one)
 	}
 	f.call, f.deadline = f.conn.Send(request.pick(op), true), f.conn.Deadline(t)
@@ -289,8 +290,7 @@ func (p *idempotent) settle(one *parcel, f *flight, answer *kmsg.ProduceResponse
 		return
 	case code == kafka.ErrRequestTimedOut && answer.BaseOffset >= 0:
 		// It was appended, and stays there at least as long as the broker runs and leads.
-		one.told, one.toldBy = answer.BaseOffset, f.conn
-		one.toldIn = p.run.leaderEpoch(s.topic.partition(s.partition))
+		one.told, one.toldBy, one.toldIn = answer.BaseOffset, f.conn, one.sentIn
 	case code == kafka.ErrOutOfOrderSequenceNumber && first:
 		if s.begun && s.topic.ending == check.Never && !p.mayBeUnknown(one) {
 			p.complainOfLoss("%s-%d: producer %d sends sequence %d, all before it is acknowledged, "+
