@@ -277,7 +277,10 @@ func (d *admin) deleteRecords(t *task.Task, op *chance.Stream) {
 	group.Partitions = append(group.Partitions, one)
 	request.Topics = append(request.Topics, group)
 	called := d.run.record.stamp()
-	call, response := d.callLeader(t, target.partition(partition), request)
+	id := target.partition(partition)
+	conn := d.client.Leader(t, id)
+	epoch := d.run.leaderEpoch(id)
+	call, response := callOver(t, conn, request)
 	o := d.run.record.operation(d.process, called)
 	h := d.run.record.of(target)
 	answer, ok := response.(*kmsg.DeleteRecordsResponse)
@@ -286,9 +289,13 @@ func (d *admin) deleteRecords(t *task.Task, op *chance.Stream) {
 		part := &answer.Topics[0].Partitions[0]
 		start = kafka.Offset(part.LowWatermark)
 		o.Outcome, o.Return = d.deleteOutcome(target, kafka.ErrorCode(part.ErrorCode), call)
+		if o.Outcome == check.OK && !d.run.hasLedSince(conn.Broker(), id, epoch) {
+			// Who has been replaced, and has nothing to delete, tells the start that it knows.
+			o.Outcome, o.Return = check.Unknown, check.Never
+		}
 	}
 	h.Deletes = append(h.Deletes, check.DeleteRecords{Operation: o,
-		Partition: target.partition(partition), Before: before, LogStart: start})
+		Partition: id, Before: before, LogStart: start})
 }
 
 func (d *admin) deleteOutcome(target *topic, code kafka.ErrorCode,

@@ -146,7 +146,8 @@ func (v *invariants) lookAtReplica(r replicaSeen) {
 		return
 	}
 	p := v.newest.Partition(r.id)
-	if p == nil || !mayBeElected(p, r.on.ID) || r.on == v.restored && !slices.Contains(p.ISR, r.on.ID) {
+	if p == nil || !mayBeElected(p, r.on.ID) ||
+		r.on == v.restored && !slices.Contains(p.ISR, r.on.ID) {
 		return
 	}
 	rule := "I-LeaderCandidateCompleteness"
@@ -206,11 +207,30 @@ func (v *invariants) lookAtHistory(r replicaSeen) {
 	newest := r.known.epochs[len(r.known.epochs)-1]
 	if at := newest.start; newest.epoch >= 0 && at <= last && at > r.Log.LogStartOffset() &&
 		r.Log.EpochAt(at) > newest.epoch {
-		v.breaks("I-EpochCache", "All replicas know the same beginnings of leader epochs.", r.on,
-			"%s-%d: it has epoch %d at %d, where %d begins", r.Topic, r.id.Partition, r.Log.EpochAt(at), at,
-			newest.epoch)
+		v.breaks("I-EpochCache", sameEpochs, r.on, "%s-%d: it has epoch %d at %d, where %d begins",
+			r.Topic, r.id.Partition, r.Log.EpochAt(at), at, newest.epoch)
 	}
 }
+
+// lookAtEpochs holds all leader epochs of all replicas against those that were seen to be committed,
+// which is too much for every look. A replica that takes an epoch for longer than it was lets
+// others keep what they have written in it too late.
+func (v *invariants) lookAtEpochs() {
+	v.look()
+	for _, r := range v.replicas {
+		for _, one := range r.known.epochs {
+			if one.epoch < 0 || one.start <= r.Log.LogStartOffset() || one.start >= r.HighWatermark() {
+				continue
+			}
+			if got := r.Log.EpochAt(one.start); got >= 0 && got != one.epoch {
+				v.breaks("I-EpochCache", sameEpochs, r.on, "%s-%d: it has epoch %d at %d, where %d begins",
+					r.Topic, r.id.Partition, got, one.start, one.epoch)
+			}
+		}
+	}
+}
+
+const sameEpochs = "All replicas know the same beginnings of leader epochs."
 
 // leaderKnows is up to where a partition is committed, and the leader epoch since which that is so:
 // who leads it under this epoch or a later one can't tell of an earlier end.
@@ -229,4 +249,14 @@ func (r *Run) leaderEpoch(id kafka.TopicPartition) kafka.LeaderEpoch {
 	}
 	_, epoch := r.invariants.leaderKnows(id)
 	return epoch
+}
+
+// hasLedSince reports whether a broker leads a partition by the newest metadata, in an epoch that
+// it had before.
+func (r *Run) hasLedSince(who kafka.BrokerID, id kafka.TopicPartition, e kafka.LeaderEpoch) bool {
+	if r.invariants == nil {
+		return true
+	}
+	p := r.invariants.newest.Partition(id)
+	return p != nil && p.Leader == who && p.LeaderEpoch == e
 }

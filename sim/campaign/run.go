@@ -260,6 +260,9 @@ func (r *Run) harmOnPurpose() {
 	}
 	r.isolateVoter()
 	r.awaitAgreement()
+	if r.invariants != nil && r.world.Failure() == nil {
+		r.invariants.lookAtEpochs()
+	}
 }
 
 // machines are those that faults happen to.
