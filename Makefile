@@ -3,6 +3,7 @@
 #
 # SEEDS=1-200     which simulator seeds `make seeds` runs
 # SEED=42         one of them, told as a story
+# ROUNDS=0-49     which of them `make cluster-seeds` runs, by two thousand
 # MINUTES=10      how long `make soak` looks for new failures
 # BYTES=1GiB      the file of `make real-input`
 # FUZZTIME=10s    how long each fuzz target runs
@@ -10,6 +11,7 @@
 
 SEEDS    ?= 1-200
 SEED     ?= 42
+ROUNDS   ?= 0-49
 MINUTES  ?= 10
 FUZZTIME ?= 10s
 BYTES    ?= 1GiB
@@ -25,7 +27,7 @@ THREADED := $(wildcard netio diskio jepsen/live cmd/odradek)
 # Packages whose tests have golden files and the flag -rewrite.
 GOLDEN := $(sort $(dir $(shell grep -rlE 'Bool."rewrite"|core/assert/golden"' --include=*_test.go .)))
 
-.PHONY: all fmt lint test race seeds seed soak fuzz golden museum conformance real-input restart full-disk power-loss bench docs ci size dist
+.PHONY: all fmt lint test race seeds cluster-seeds seed soak fuzz golden museum conformance real-input restart full-disk power-loss bench docs ci size dist
 
 all: fmt lint test
 
@@ -55,6 +57,17 @@ seeds:
 	@for n in 1 2; do sed 's/"wall_ms":[0-9.]*,*//' bin/seeds-$$n.jsonl | sort > bin/seeds-$$n.sorted; done
 	@cmp bin/seeds-1.sorted bin/seeds-2.sorted
 	@echo "seeds $(SEEDS): $$(wc -l < bin/seeds-1.sorted) passed twice with equal hashes"
+
+# Clusters with every fault, in rounds of 2,000 seeds. All fifty take some hours on two cores.
+cluster-seeds:
+	@$(GO) build -o bin/odradek ./cmd/odradek
+	@for round in $$(seq $(subst -, ,$(ROUNDS))); do at=$$((round * 2000)); \
+		for part in "1200 3 replication" "500 3 mixed" "100 3 transactions" "100 5 replication" "100 5 mixed"; do \
+			set -- $$part; seeds=$$((at + 1))-$$((at + $$1)); at=$$((at + $$1)); \
+			echo "seeds $$seeds: $$3 on $$2 nodes"; \
+			bin/odradek sim run --seeds $$seeds --nodes $$2 --workload $$3 || exit 1; \
+		done; \
+	done
 
 seed:
 	$(ODRADEK) sim run --seed $(SEED)

@@ -212,9 +212,9 @@ func (v *invariants) lookAtHistory(r replicaSeen) {
 	}
 }
 
-// lookAtEpochs holds all leader epochs of all replicas against those that were seen to be committed,
-// which is too much for every look. A replica that takes an epoch for longer than it was lets
-// others keep what they have written in it too late.
+// lookAtEpochs holds all leader epochs of all replicas against those that were seen to be
+// committed, which is too much for every look. A replica that takes an epoch for longer than it was
+// lets others keep what they have written in it too late.
 func (v *invariants) lookAtEpochs() {
 	v.look()
 	for _, r := range v.replicas {
