@@ -131,9 +131,10 @@ func (v *invariants) lookAtJoining(r replicaSeen) {
 	}
 }
 
-// endsBefore reports whether a node has less of a partition on disk than up to an offset.
+// endsBefore reports whether a node has less of a partition on disk than up to an offset. What one
+// has that is down, nobody can see.
 func (v *invariants) endsBefore(n *node, id kafka.TopicPartition, offset kafka.Offset) bool {
-	return !slices.ContainsFunc(v.replicas, func(r replicaSeen) bool {
+	return len(n.Shards()) > 0 && !slices.ContainsFunc(v.replicas, func(r replicaSeen) bool {
 		return r.on == n && r.id == id && r.Log.FlushedEndOffset() >= offset
 	})
 }
