@@ -107,7 +107,7 @@ func Topics() []Definition { return topicDefinitions[:] }
 // Broker returns the definition of a node's setting; ok is false when there is
 // none of that name. The name may have a listener's prefix.
 func Broker(name string) (definition *Definition, ok bool) {
-	if definition, ok = brokerIndex[name]; ok {
+	if definition, ok = find(brokerDefinitions, name); ok {
 		return definition, true
 	}
 	return prefixed(name)
@@ -124,19 +124,6 @@ func General() []Definition { return nodeDefinitions[:] }
 //tidy:allow package-variable a read-only table
 var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinitions(),
 	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions())
-
-// brokerIndex finds them faster than a search: a node reads all its settings at each change.
-//
-//tidy:allow package-variable a read-only table
-var brokerIndex = indexOf(brokerDefinitions)
-
-func indexOf(table []Definition) map[string]*Definition {
-	index := make(map[string]*Definition, len(table))
-	for i := range table {
-		index[table[i].Name] = &table[i]
-	}
-	return index
-}
 
 func byName(tables ...[]Definition) []Definition {
 	all := slices.Concat(tables...)
