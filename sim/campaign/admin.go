@@ -290,7 +290,7 @@ func (d *admin) deleteRecords(t *task.Task, op *chance.Stream) {
 		start = kafka.Offset(part.LowWatermark)
 		o.Outcome, o.Return = d.deleteOutcome(target, kafka.ErrorCode(part.ErrorCode), call)
 		if o.Outcome == check.OK && !d.run.hasLedSince(conn.Broker(), id, epoch) {
-			// Who has been replaced, and has nothing to delete, tells the start that it knows.
+			// It may have been replaced before it answered, and then tells the start that it knows.
 			o.Outcome, o.Return = check.Unknown, check.Never
 		}
 	}
