@@ -228,6 +228,7 @@ func (q *Quorum) fetchSnapshot(t *task.Task, e *raft.Install) (contents []byte, 
 		m.MaxBytes = int32(q.World.Limit("bytes of a part of a snapshot", 256, snapshotBytesMax))
 		p := kmsg.NewFetchSnapshotRequestTopicPartition()
 		p.CurrentLeaderEpoch, p.Position = int32(q.Epoch()), int64(len(contents))
+		p.ReplicaDirectoryID = q.Self.Directory
 		p.SnapshotID.EndOffset, p.SnapshotID.Epoch = int64(e.Snapshot.End), int32(e.Snapshot.Epoch)
 		topic := kmsg.NewFetchSnapshotRequestTopic()
 		topic.Topic = kafka.MetadataTopic
@@ -245,6 +246,8 @@ func (q *Quorum) fetchSnapshot(t *task.Task, e *raft.Install) (contents []byte, 
 		if part.ErrorCode != 0 || part.Position != int64(len(contents)) || len(part.Bytes) == 0 {
 			return nil, errForeignAnswer
 		}
+		q.events.Put(&raft.SnapshotPart{Peer: raft.Voter{ID: e.Leader},
+			Epoch: kafka.LeaderEpoch(p.CurrentLeaderEpoch)})
 		if contents = append(contents, part.Bytes...); int64(len(contents)) >= part.Size {
 			return contents, nil
 		}

@@ -273,6 +273,8 @@ func (q *Quorum) FetchSnapshot(t *task.Task, body *kmsg.FetchSnapshotRequest) km
 		p.Size = int64(len(contents))
 		rest := contents[asked.Position:]
 		p.Bytes = rest[:min(len(rest), max(int(body.MaxBytes), 0), snapshotBytesMax)]
+		q.events.Put(&raft.SnapshotPart{Peer: q.voter(body.ReplicaID, asked.ReplicaDirectoryID),
+			Epoch: kafka.LeaderEpoch(asked.CurrentLeaderEpoch)})
 	}
 	topic := kmsg.NewFetchSnapshotResponseTopic()
 	topic.Topic = kafka.MetadataTopic

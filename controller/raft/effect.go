@@ -5,7 +5,7 @@ import (
 )
 
 // Event is what has happened: one of Asked, Answered, Failed, Flushed, Appended, VotersAppended,
-// Change, Resign, or nil when time has passed.
+// SnapshotPart, Change, Resign, or nil when time has passed.
 type Event interface{ event() }
 
 // Asked: a request has come. Tag names it in the Reply.
@@ -45,6 +45,14 @@ type VotersAppended struct {
 	Voters []Voter
 }
 
+// SnapshotPart: a part of a snapshot was given to a peer, or has come from one, in an epoch. Each
+// of the two counts as a sign of the other, as a Fetch does: a large snapshot takes longer than they
+// wait for one.
+type SnapshotPart struct {
+	Peer  Voter
+	Epoch kafka.LeaderEpoch
+}
+
 // Change asks a leader to add a voter, to remove one, or to write the voters down again as
 // something else about one has changed. Tag names it in the Reply, which comes when the change is
 // committed.
@@ -59,6 +67,7 @@ func (*Failed) event()         {}
 func (Flushed) event()         {}
 func (Appended) event()        {}
 func (*VotersAppended) event() {}
+func (*SnapshotPart) event()   {}
 func (*Change) event()         {}
 func (Resign) event()          {}
 

@@ -170,6 +170,8 @@ func (n *Node) Step(now kafka.Instant, event Event) []Effect {
 			l.pending.end = e.At + 1
 			l.settleChange(n)
 		}
+	case *SnapshotPart:
+		n.snapshotPart(e)
 	case *Change:
 		if l, leads := n.role.(*leader); leads {
 			l.change(n, e)

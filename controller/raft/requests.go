@@ -69,6 +69,27 @@ func (n *Node) answered(e *Answered) {
 	}
 }
 
+// snapshotPart keeps a leader and a follower together while a snapshot is on its way. Else a leader
+// that needs this follower for its majority would resign before the end, and so would each next one.
+func (n *Node) snapshotPart(e *SnapshotPart) {
+	if e.Epoch != n.state.Epoch {
+		return
+	}
+	switch role := n.role.(type) {
+	case *leader:
+		for i := range role.followers {
+			if f := &role.followers[i]; f.voter.Is(e.Peer) {
+				f.heard = n.now
+			}
+		}
+	case *follower:
+		if e.Peer.ID == n.state.Leader {
+			role.heardUntil = n.now.Plus(n.Timing.Fetch)
+			role.hear(n)
+		}
+	}
+}
+
 // mayVote is the rule for a vote of a node without a leader: one in an epoch, and only for a log
 // that has all which this one has.
 func (n *Node) mayVote(q *Vote) bool {
