@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"odradek/core/kafka"
@@ -133,7 +134,7 @@ type look struct {
 	what     string
 	from, to kafka.Offset
 	records  []Record
-	// bound is the high watermark as it was told.
+	// bound is the high watermark as it was told, where that says what is committed.
 	bound kafka.Offset
 }
 
@@ -141,9 +142,14 @@ type look struct {
 func (v *view) looks() []look {
 	var all []look
 	for _, f := range v.fetches {
+		bound := f.HighWatermark
+		if v.rules.StaleFetch {
+			// A replica that is behind may have copied what another one has compacted.
+			bound = math.MaxInt64
+		}
 		if n := len(f.Records); n > 0 {
 			all = append(all, look{f.Operation, "fetch", max(f.Offset, f.LogStart),
-				f.Records[n-1].Offset + 1, f.Records, f.HighWatermark})
+				f.Records[n-1].Offset + 1, f.Records, bound})
 		}
 	}
 	for _, s := range v.scans {
