@@ -69,6 +69,9 @@ func (b Batch) Check() error {
 	return nil
 }
 
+// SizeInHeader is the length of the whole batch, by its header alone.
+func (b Batch) SizeInHeader() int64 { return PrefixSize + b.lengthField() }
+
 // lengthField is the length that the header holds: all but the prefix.
 func (b Batch) lengthField() int64 {
 	return int64(int32(binary.BigEndian.Uint32(b[lengthAt:])))

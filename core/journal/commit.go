@@ -18,6 +18,10 @@ func (j *Journal) commitLoop(t *task.Task) {
 			return
 		}
 		f := j.nextFrame()
+		if err := j.syncSegments(t, f); err != nil {
+			j.Fail(err)
+			return
+		}
 		if err := j.write(t, f); err != nil {
 			j.Fail(err)
 			return
@@ -116,6 +120,7 @@ func (j *Journal) publish(f *frame) {
 	j.committed = f.last()
 	assert.That(j.committed <= j.appended, "what is committed was appended")
 	j.stagedBytes -= int64(padded(f.used))
+	j.bypassedBytes -= f.bypassedBytes
 	j.unsealed = f.events > 0
 	for _, touched := range f.touched {
 		if touched.writer.owner != nil {

@@ -5,7 +5,7 @@
 // its segment's page cache, from where readers get it, and into the journal,
 // which makes it durable together with everything else that came meanwhile.
 // The segments follow lazily, and at boot the journal is replayed for what
-// they lack.
+// they lack. Of a large batch it gets only the header: bypass.go.
 //
 // What it must never do: acknowledge before WriteThrough returned nil; try a
 // failed write or sync again (the pages may be gone: the journal stops for
@@ -93,6 +93,7 @@
 //
 //   - committed <= appended; both only rise; Owner.Flushed is told nothing that
 //     is not committed.
+//   - a frame with a Header is written only after its segment was synced.
 //   - a used file is given up only when every log that may need it has a newer
 //     State; the State is durable before a frame says so, and such a frame is
 //     durable before the file is overwritten.

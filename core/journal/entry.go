@@ -28,6 +28,8 @@ const (
 	LogStart Kind = 3
 	// Delete ends a log.
 	Delete Kind = 4
+	// Header is the header of a batch that is durable at a position of a segment: bypass.go.
+	Header Kind = 5
 )
 
 // Entry is one durable event.
@@ -35,7 +37,7 @@ type Entry struct {
 	Kind Kind
 	// Log is what the event happened to.
 	Log kafka.TopicPartition
-	// Base and Position locate the event: for Data, the base offset of the
+	// Base and Position locate the event: for Data and Header, the base offset of the
 	// segment and the byte in it. Other kinds give them a meaning of their own.
 	Base     kafka.Offset
 	Position kafka.Position

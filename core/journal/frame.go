@@ -114,6 +114,9 @@ type frame struct {
 	crc    uint32
 	// touched are the logs that have entries in the frame, each with its end.
 	touched []touch
+	// syncs are the segments with the batches of its Header entries, bypassedBytes their size.
+	syncs         []Syncer
+	bypassedBytes int64
 }
 
 type touch struct {
@@ -126,7 +129,8 @@ func (f *frame) begin(number uint64, first Sequence, most int) {
 	f.used, f.number, f.first, f.most = frameHeaderSize, number, first, most
 	f.entries, f.events, f.crc = 0, 0, 0
 	clear(f.touched)
-	f.touched = f.touched[:0]
+	clear(f.syncs)
+	f.touched, f.syncs, f.bypassedBytes = f.touched[:0], f.syncs[:0], 0
 }
 
 // fits reports whether an entry with so much data goes in.

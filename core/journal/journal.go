@@ -46,7 +46,9 @@ type Journal struct {
 	mark *frame
 	// stagedBytes is the size of what waits or is being written, padded.
 	stagedBytes int64
-	stats       Stats
+	// bypassedBytes is the size of the batches of which that has only the headers.
+	bypassedBytes int64
+	stats         Stats
 
 	// appended and committed are the last sequences staged and durable:
 	// committed <= appended.
@@ -226,7 +228,7 @@ func (j *Journal) roomFor(size int64) error {
 	if size > j.options.FileBytes/2 {
 		return ErrTooLarge
 	}
-	if j.stagedBytes+size > j.options.StagedBytesMax {
+	if j.stagedBytes+j.bypassedBytes+size > j.options.StagedBytesMax {
 		return ErrCongested
 	}
 	if j.room(size) < j.stagedBytes+size+j.reserve() {

@@ -114,7 +114,7 @@ func (l *Log) put(b batch.Batch) error {
 	l.logEndOffset = b.NextOffset()
 	assert.That(l.logEndOffset == s.next, "the log ends where its active segment does")
 	if durable {
-		l.writer.Append(journal.Data, s.base, kafka.Position(position), b, l.logEndOffset)
+		l.journalBatch(s, kafka.Position(position), b)
 		l.home.writeback.advance(s, len(b), l.home.Loop.Now())
 	} else {
 		l.movesAtTurnEnd()

@@ -57,8 +57,10 @@ type crashTest struct {
 	// fullEvery makes the disk refuse every so many-th write to a log's files,
 	// once the logs are open; 0 none.
 	fullEvery int
-	ops       []int
-	epoch     kafka.LeaderEpoch
+	// bypassFrom is the size from which batches bypass the journal.
+	bypassFrom int
+	ops        []int
+	epoch      kafka.LeaderEpoch
 }
 
 // The law of the log: crash anywhere, and what comes back is what was flushed,
@@ -87,6 +89,7 @@ func crashAnywhere(t *rapid.T, policy log.FlushPolicy, keep bool) {
 		c.models = append(c.models, &model{sequences: map[kafka.ProducerID]kafka.Sequence{}})
 	}
 	c.fullEvery = rapid.SampledFrom([]int{0, 0, 7, 50}).Draw(t, "full")
+	c.bypassFrom = rapid.SampledFrom([]int{math.MaxInt, 2_000, 100}).Draw(t, "bypass")
 	disk := disktest.New()
 	for round := range rapid.IntRange(1, 3).Draw(t, "rounds") {
 		c.epoch = kafka.LeaderEpoch(round)
@@ -105,6 +108,7 @@ func (c *crashTest) run(disk *disktest.Disk, turns int) *disktest.Disk {
 		if err != nil {
 			c.t.Fatalf("boot: %v", err)
 		}
+		n.home.BypassFrom(c.bypassFrom)
 		logs := make([]*log.Log, len(c.models))
 		for i := range logs {
 			if logs[i], err = c.open(tt, n, i); err != nil {

@@ -121,6 +121,7 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 	}
 	active.jitter = l.drawJitter()
 	l.durable = l.pointNow()
+	l.allowBypass() // the run's base has the State
 	l.writer.Expect(found.stateBytes)
 	if known.policy != config.FlushPolicy {
 		// Recovery must know whether the journal has this log's entries.

@@ -6,7 +6,7 @@
 // shard's journal (package journal), which makes it durable together with
 // everything else of the shard. The segments are synced lazily; a State in the
 // journal then says how far, and Recover at the next boot gives them what they
-// lack.
+// lack. A large batch is synced in its segment at once instead: bypass.go.
 //
 // What it must never do: wait in Append, Read or DeleteRecords; acknowledge
 // what is not flushed; cut off or serve bytes of a committed batch that is
@@ -51,7 +51,8 @@
 //   - offsets rise within a segment and from one to the next; an offset is
 //     never given twice, unless Truncate took it back.
 //   - what is below the durable point is durable in the files; what is not is
-//     in the journal's entries behind syncedSequence.
+//     in the journal's entries behind syncedSequence, or was synced before its
+//     Header was committed.
 //   - an append that fails leaves the log as it was.
 //
 // Read log.go first, then append.go, read.go, checkpoint.go and recover.go. The page is

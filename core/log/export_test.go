@@ -12,3 +12,6 @@ func (l *Log) DeleteRecordsAndWait(t *task.Task, before kafka.Offset) error {
 	}
 	return l.home.Journal.Await(t, l.home.Journal.Appended(), kafka.Never)
 }
+
+// BypassFrom has batches bypass the journal from a size on.
+func (h *Home) BypassFrom(bytes int) { h.limits.bypassedBytes = bytes }

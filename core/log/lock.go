@@ -7,7 +7,7 @@ import (
 )
 
 // lock keeps the tasks apart that change a log and wait in the middle of it:
-// checkpoints, truncation, closing. Appends and reads don't wait and need none.
+// checkpoints, truncation, closing, syncs. Appends and reads don't wait and need none.
 type lock struct {
 	held bool
 	free task.Signal

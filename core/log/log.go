@@ -50,6 +50,7 @@ type Home struct {
 type limits struct {
 	gatheredBytes, segmentsPerStep, producersPerStep       int
 	cleanStepBytes, cleanWriteBytes, cleanedBytes, grouped int
+	bypassedBytes                                          int
 }
 
 func limitsOf(w *env.World) limits {
@@ -61,6 +62,7 @@ func limitsOf(w *env.World) limits {
 		cleanWriteBytes:  w.Limit("cleaned bytes written at once", 1, cleanWriteBytes),
 		cleanedBytes:     w.Limit("cleaned bytes behind the device", 1, writebackBytesMax),
 		grouped:          w.Limit("segments cleaned together", 1, groupSegmentsMax),
+		bypassedBytes:    w.Limit("bytes that bypass the journal", batch.HeaderSize, bypassedBytesMin),
 	}
 }
 
@@ -123,6 +125,7 @@ type Log struct {
 	// syncedSequence and durable are as in state.
 	syncedSequence journal.Sequence
 	durable        point
+	bypass         bypass
 	maintenance    lock
 	// truncating forbids appends while a truncation is made durable.
 	truncating bool
@@ -329,5 +332,6 @@ func (l *Log) journalState(s state) journal.Sequence {
 
 func (l *Log) journalEncoded(bytes []byte) journal.Sequence {
 	l.stateSize = len(bytes) + len(bytes)/8
+	l.allowBypass()
 	return l.writer.Append(journal.State, 0, 0, bytes, l.logEndOffset)
 }

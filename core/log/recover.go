@@ -71,6 +71,9 @@ type RecoveredLog struct {
 	// newest is the log's newest entry that did something to its files: it is
 	// pending when it is above state.syncedSequence.
 	newest journal.Sequence
+	// bypassed is its newest Header entry, and bypassedTo where that batch ends in its segment.
+	bypassed   journal.Sequence
+	bypassedTo int64
 	// bases are the base offsets of the log's segments, and start is its
 	// logStartOffset, when all of the journal is taken into account.
 	bases []kafka.Offset
@@ -277,6 +280,12 @@ func (r *recovery) survey(e journal.Entry) error {
 			}
 			l.bases = append(l.bases, known.base)
 		}
+	case journal.Header:
+		_, size, err := headerOf(&e)
+		if err != nil {
+			return err
+		}
+		l.newest, l.bypassed, l.bypassedTo = e.Sequence, e.Sequence, int64(e.Position)+size
 	case journal.Data:
 		l.newest = e.Sequence
 		if n := len(l.bases); n == 0 || l.bases[n-1] < e.Base {
@@ -290,6 +299,9 @@ func (r *recovery) survey(e journal.Entry) error {
 		if len(l.bases) == 0 {
 			l.bases = append(l.bases, first)
 		}
+	default:
+		return fmt.Errorf("%w: log %v: entry %d is of kind %d, which this version does not know",
+			journal.ErrCorrupt, e.Log, e.Sequence, e.Kind)
 	}
 	return nil
 }
@@ -331,6 +343,16 @@ func (r *recovery) apply(e journal.Entry) error {
 			l.Err = r.applyData(l, b, place{e.Base, int64(e.Position), b.BaseOffset()})
 		}
 		l.live.end = place{e.Base, int64(e.Position) + int64(len(b)), b.NextOffset()}
+	case journal.Header:
+		header, size, err := headerOf(&e)
+		if err != nil {
+			return err
+		}
+		l.live.note(header)
+		if pending && e.Base >= l.bases[0] {
+			l.Err = r.applyHeader(l, header, size, place{e.Base, int64(e.Position), header.BaseOffset()})
+		}
+		l.live.end = place{e.Base, int64(e.Position) + size, header.NextOffset()}
 	}
 	if l.Err != nil && isDisk(l.Err) {
 		return l.Err
@@ -357,10 +379,8 @@ func (r *recovery) applyData(l *RecoveredLog, b batch.Batch, at place) error {
 		}
 		s.created = b.MaxTimestamp()
 	}
-	if at.base != s.base || at.position != s.size || at.offset < s.next {
-		return fmt.Errorf("%w: %s: the journal has offset %d at %d of segment %d, "+
-			"but the files end at %d of segment %d with offset %d", ErrCorrupt, l.Dir,
-			at.offset, at.position, at.base, s.size, s.base, s.next)
+	if err := s.mustEndAt(l.Dir, at); err != nil {
+		return err
 	}
 	l.touched = true
 	if err := s.append(b, DefaultConfig().IndexIntervalBytes, nil); err != nil {
@@ -400,6 +420,9 @@ func (r *recovery) open(l *RecoveredLog) (*chain, error) {
 		if known.base == at.base {
 			at.segment.abortedEntries = known.abortedEntries
 			known = at.segment
+			if l.bypassed > l.state.syncedSequence {
+				s.bypassedTo = l.bypassedTo
+			}
 		}
 		s.restore(known)
 		c.segments = append(c.segments, s)

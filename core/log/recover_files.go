@@ -129,3 +129,13 @@ func openIndexes(s *segment) (whole bool, err error) {
 	}
 	return whole, nil
 }
+
+// mustEndAt refuses a batch of the journal that does not follow the last one of the files.
+func (s *segment) mustEndAt(dir string, at place) error {
+	if at.base != s.base || at.position != s.size || at.offset < s.next {
+		return fmt.Errorf("%w: %s: the journal has offset %d at %d of segment %d, "+
+			"but the files end at %d of segment %d with offset %d", ErrCorrupt, dir,
+			at.offset, at.position, at.base, s.size, s.base, s.next)
+	}
+	return nil
+}

@@ -55,6 +55,12 @@ type segment struct {
 	// size.
 	synced  int64
 	written int64
+	// syncing is held during a sync of the log file, and syncFailed is the error of one. The kernel
+	// tells a failure once: of two syncs at a time, the other would succeed.
+	syncing    lock
+	syncFailed error
+	// bypassedTo is, during a recovery, up to where the file has batches that the journal has not.
+	bypassedTo int64
 	// readers are tasks that wait for the disk on the segment; retired means
 	// that the last of them closes the files.
 	readers int
@@ -121,7 +127,8 @@ func (s *segment) append(b batch.Batch, indexIntervalBytes int64, turn *gatherin
 	}
 	if err := s.file.WriteAt(b, kafka.Position(s.size)); err != nil {
 		if errors.Is(err, env.ErrNoSpace) {
-			_ = s.file.Truncate(s.size) // gives back the room; it only matters to the disk's usage
+			// This gives back the room; it only matters to the disk's usage.
+			_ = s.file.Truncate(max(s.size, s.bypassedTo))
 			s.reserved = s.size
 		}
 		return fmt.Errorf("append to %s at %d: %w", s.name, s.size, err)
@@ -132,6 +139,11 @@ func (s *segment) append(b batch.Batch, indexIntervalBytes int64, turn *gatherin
 
 // note takes a batch into the sizes, indexes and timestamps.
 func (s *segment) note(b batch.Batch, indexIntervalBytes int64) {
+	s.noteHeader(b, int64(len(b)), indexIntervalBytes)
+}
+
+// noteHeader is note for a batch of so many bytes, of which the header is enough.
+func (s *segment) noteHeader(b batch.Batch, size, indexIntervalBytes int64) {
 	timestamp := newestOf(b)
 	if s.size == 0 {
 		s.firstTimestamp = timestamp
@@ -144,8 +156,8 @@ func (s *segment) note(b batch.Batch, indexIntervalBytes int64) {
 		s.times.add(s.maxTimestamp, s.maxTimestampOffset)
 		s.sinceEntry = 0
 	}
-	s.sinceEntry += int64(len(b))
-	s.size += int64(len(b))
+	s.sinceEntry += size
+	s.size += size
 	s.next = b.NextOffset()
 }
 
@@ -266,12 +278,15 @@ func (s *segment) sync(t *task.Task) error {
 
 // syncBatches makes the log file durable as far as it was written.
 func (s *segment) syncBatches(t *task.Task) error {
-	size := s.size
-	if s.synced >= size {
-		return nil
+	s.syncing.acquire(t)
+	defer s.syncing.release()
+	size := s.size - s.waiting
+	if s.syncFailed != nil || s.synced >= size {
+		return s.syncFailed
 	}
 	if err := s.file.Sync(t); err != nil {
-		return fmt.Errorf("sync %s: %w", s.name, err)
+		s.syncFailed = fmt.Errorf("sync %s: %w", s.name, err)
+		return s.syncFailed
 	}
 	s.synced = max(s.synced, min(size, s.size))
 	return nil

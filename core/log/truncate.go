@@ -69,9 +69,9 @@ func (l *Log) isBeingSent(t *task.Task, offset kafka.Offset) bool {
 }
 
 func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
-	if l.config.FlushPolicy == Background {
+	if l.config.FlushPolicy == Background || l.bypass.last > l.syncedSequence {
 		// The state below must be that of the durable point: nothing else would
-		// tell what the producers were there.
+		// tell what the producers were there, or give back a batch that has bypassed the journal.
 		if err := l.syncFiles(t); err != nil {
 			return err
 		}
@@ -103,7 +103,9 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	if err != nil {
 		return err
 	}
-	if err := l.home.Journal.Await(t, l.journalState(cut), kafka.Never); err != nil {
+	l.bypass.cut = l.journalState(cut)
+	l.bypass.base = kafka.NoOffset
+	if err := l.home.Journal.Await(t, l.bypass.cut, kafka.Never); err != nil {
 		return err
 	}
 	l.syncedSequence, l.durable = cut.syncedSequence, cut.durable

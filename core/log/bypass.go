@@ -1,0 +1,101 @@
+package log
+
+import (
+	"fmt"
+
+	"odradek/core/assert"
+	"odradek/core/batch"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// A batch in the journal reaches the device twice. For a large one that costs more than a sync of
+// its segment, so the journal gets only its header, and syncs the segment before it commits that:
+//
+//	segment   | a | B B B B B B B B | c |      synced first
+//	journal   | a | header of B | c |          committed then
+//
+// Recovery cannot write such a batch again, so nothing that it replays may touch it:
+//
+//   - It makes anew the segments behind the durable point. So only the segment that has the durable
+//     point of the newest State is bypassed into. A roll brings a checkpoint.
+//   - It replays a cut, and the batches that were cut off. So nothing is bypassed between a cut and
+//     the next checkpoint, and a cut begins with a sync of the files if something was before it.
+
+// bypassedBytesMin is from which size on a batch bypasses the journal. docs/measurements.md has the
+// cross-over.
+const bypassedBytesMin = 256 << 10
+
+// bypass says whether a log's large batches may bypass the journal.
+type bypass struct {
+	// base is that of the segment for which they may, or NoOffset.
+	base kafka.Offset
+	// last is the entry of the last batch that has, cut that of the last cut.
+	last, cut journal.Sequence
+}
+
+// journalBatch appends the entry of a batch that was written to the active segment.
+func (l *Log) journalBatch(s *segment, position kafka.Position, b batch.Batch) {
+	// Recovery needs the record of a control batch, too.
+	if len(b) >= l.home.limits.bypassedBytes && s.waiting == 0 && !b.IsControl() {
+		if s.base == l.bypass.base {
+			l.bypass.last = l.writer.AppendHeader(journal.Bypassed{
+				Segment: s, Base: s.base, Position: position,
+				Header: b[:batch.HeaderSize], Bytes: len(b),
+			}, l.logEndOffset)
+			return
+		}
+		if l.syncedSequence < l.bypass.cut {
+			l.writer.RequestCheckpoint()
+		}
+	}
+	l.writer.Append(journal.Data, s.base, position, b, l.logEndOffset)
+}
+
+// allowBypass is called when the journal has a State with the log's durable point.
+func (l *Log) allowBypass() {
+	if l.syncedSequence >= l.bypass.cut {
+		l.bypass.base = l.durable.base
+	}
+}
+
+// Sync implements journal.Syncer.
+func (s *segment) Sync(t *task.Task) error {
+	assert.That(!s.retired, "a segment is given up only after its entries were committed")
+	s.acquire()
+	defer s.release()
+	return s.syncBatches(t)
+}
+
+// headerOf checks the data of a Header entry, and returns the length of its batch.
+func headerOf(e *journal.Entry) (header batch.Batch, size int64, err error) {
+	header = batch.Batch(e.Data)
+	if len(header) == batch.HeaderSize {
+		if size = header.SizeInHeader(); size >= batch.HeaderSize && !header.IsControl() {
+			return header, size, nil
+		}
+	}
+	return nil, 0, fmt.Errorf("%w: log %v: entry %d is not the header of a batch of records",
+		journal.ErrCorrupt, e.Log, e.Sequence)
+}
+
+// applyHeader takes in a batch that is in its segment already. Like all that is durable there, it is
+// not read.
+func (r *recovery) applyHeader(l *RecoveredLog, header batch.Batch, size int64, at place) error {
+	c, err := r.open(l)
+	if err != nil {
+		return err
+	}
+	s := c.active()
+	if err := s.mustEndAt(l.Dir, at); err != nil {
+		return err
+	}
+	if s.file.Size() < at.position+size {
+		return fmt.Errorf("%w: %s has %d bytes, %d are known to have been durable",
+			ErrCorrupt, s.name, s.file.Size(), at.position+size)
+	}
+	l.touched = true
+	s.noteHeader(header, size, DefaultConfig().IndexIntervalBytes)
+	return nil
+}
