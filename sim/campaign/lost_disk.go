@@ -52,6 +52,7 @@ func (r *Run) loseDisk() {
 		r.connect(ahead)
 	} else if wholly {
 		r.needNewVoter(n)
+		r.needSnapshot(n)
 	}
 	r.awaitReplicas()
 }
