@@ -45,9 +45,8 @@ type VotersAppended struct {
 	Voters []Voter
 }
 
-// SnapshotPart: a part of a snapshot was given to a peer, or has come from one, in an epoch. Each
-// of the two counts as a sign of the other, as a Fetch does: a large snapshot takes longer than they
-// wait for one.
+// SnapshotPart: a part of a snapshot was given to a peer, or has come from one, in an epoch. It
+// counts as a Fetch does, on both sides: a large snapshot takes longer than they wait for one.
 type SnapshotPart struct {
 	Peer  Voter
 	Epoch kafka.LeaderEpoch

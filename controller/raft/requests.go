@@ -70,7 +70,7 @@ func (n *Node) answered(e *Answered) {
 }
 
 // snapshotPart keeps a leader and a follower together while a snapshot is on its way. Else a leader
-// that needs this follower for its majority would resign before the end, and so would each next one.
+// that needs this follower for its majority would resign before the end, like each next one.
 func (n *Node) snapshotPart(e *SnapshotPart) {
 	if e.Epoch != n.state.Epoch {
 		return

@@ -80,9 +80,9 @@ func headerOf(e *journal.Entry) (header batch.Batch, size int64, err error) {
 		journal.ErrCorrupt, e.Log, e.Sequence)
 }
 
-// applyHeader takes in a batch that is in its segment already. Like all that is durable there, it is
-// not read.
-func (r *recovery) applyHeader(l *RecoveredLog, header batch.Batch, size int64, at place) error {
+// applyHeader takes in a batch that is in its segment already. Like all that is durable there,
+// it is not read.
+func (r *recovery) applyHeader(l *RecoveredLog, header batch.Batch, at place) error {
 	c, err := r.open(l)
 	if err != nil {
 		return err
@@ -91,11 +91,11 @@ func (r *recovery) applyHeader(l *RecoveredLog, header batch.Batch, size int64, 
 	if err := s.mustEndAt(l.Dir, at); err != nil {
 		return err
 	}
-	if s.file.Size() < at.position+size {
+	if end := at.position + header.SizeInHeader(); s.file.Size() < end {
 		return fmt.Errorf("%w: %s has %d bytes, %d are known to have been durable",
-			ErrCorrupt, s.name, s.file.Size(), at.position+size)
+			ErrCorrupt, s.name, s.file.Size(), end)
 	}
 	l.touched = true
-	s.noteHeader(header, size, DefaultConfig().IndexIntervalBytes)
+	s.note(header, DefaultConfig().IndexIntervalBytes)
 	return nil
 }

@@ -350,7 +350,7 @@ func (r *recovery) apply(e journal.Entry) error {
 		}
 		l.live.note(header)
 		if pending && e.Base >= l.bases[0] {
-			l.Err = r.applyHeader(l, header, size, place{e.Base, int64(e.Position), header.BaseOffset()})
+			l.Err = r.applyHeader(l, header, place{e.Base, int64(e.Position), header.BaseOffset()})
 		}
 		l.live.end = place{e.Base, int64(e.Position) + size, header.NextOffset()}
 	}

@@ -137,14 +137,9 @@ func (s *segment) append(b batch.Batch, indexIntervalBytes int64, turn *gatherin
 	return nil
 }
 
-// note takes a batch into the sizes, indexes and timestamps.
+// note takes a batch into the sizes, indexes and timestamps. Its header is enough.
 func (s *segment) note(b batch.Batch, indexIntervalBytes int64) {
-	s.noteHeader(b, int64(len(b)), indexIntervalBytes)
-}
-
-// noteHeader is note for a batch of so many bytes, of which the header is enough.
-func (s *segment) noteHeader(b batch.Batch, size, indexIntervalBytes int64) {
-	timestamp := newestOf(b)
+	timestamp, size := newestOf(b), b.SizeInHeader()
 	if s.size == 0 {
 		s.firstTimestamp = timestamp
 	}
