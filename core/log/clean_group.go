@@ -157,10 +157,10 @@ func (p *pass) stays(b batch.Batch) bool {
 
 // beginsEpoch reports whether a batch is the first of its leader epoch. A replica that is filled
 // from a compacted log learns by it where the epoch before ends. Without it, it would later tell
-// the leader of that epoch that what it had not committed may stay.
+// the leader of that epoch that what it had not committed may stay. That holds for the first epoch
+// which this log knows, too: others may know earlier ones.
 func (p *pass) beginsEpoch(b batch.Batch) bool {
-	before := p.log.EpochAt(b.BaseOffset() - 1)
-	return before != kafka.NoLeaderEpoch && before != b.LeaderEpoch()
+	return b.LeaderEpoch() > 0 && p.log.EpochAt(b.BaseOffset()-1) != b.LeaderEpoch()
 }
 
 // isLastCommitted reports whether a batch may be the last of its producer's that is committed.

@@ -264,11 +264,19 @@ func TestPlacesThatAreKept(t *testing.T) {
 
 // In a cluster the first batch of a leader epoch stays, too.
 func TestTheBeginningOfAnEpochIsKept(t *testing.T) {
-	for replicated, want := range map[bool]string{false: "3:a=3", true: "1..1:empty 3:a=3"} {
+	for _, c := range []struct {
+		replicated bool
+		first      kafka.LeaderEpoch
+		want       string
+	}{
+		{false, 6, "3:a=3"},
+		{true, 6, "0..0:empty 1..1:empty 3:a=3"},
+		{true, 0, "1..1:empty 3:a=3"}, // no epoch ends where 0 begins
+	} {
 		config := compacted()
-		config.Replicated = replicated
+		config.Replicated = c.replicated
 		withLog(t, disktest.New(), config, func(tt *task.Task, n *node, l *log.Log) {
-			for i, epoch := range []kafka.LeaderEpoch{6, 7, 7, 7} {
+			for i, epoch := range []kafka.LeaderEpoch{c.first, 7, 7, 7} {
 				mustAppend(t, l, keyed(1, fmt.Sprint("a=", i)), epoch)
 			}
 			flush(t, tt, l)
@@ -276,8 +284,8 @@ func TestTheBeginningOfAnEpochIsKept(t *testing.T) {
 				t.Fatal(err)
 			}
 			mustClean(t, tt, n, l)
-			if got := told(t, tt, l); got != want {
-				t.Errorf("%s, want %s", got, want)
+			if got := told(t, tt, l); got != c.want {
+				t.Errorf("%s, want %s", got, c.want)
 			}
 		})
 	}

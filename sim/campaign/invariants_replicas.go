@@ -215,15 +215,17 @@ func (v *invariants) lookAtHistory(r replicaSeen) {
 
 // lookAtEpochs holds all leader epochs of all replicas against those that were seen to be
 // committed, which is too much for every look. A replica that takes an epoch for longer than it was
-// lets others keep what they have written in it too late.
+// lets others keep what they have written in it too late, and so does one that does not know where
+// its first epoch begins.
 func (v *invariants) lookAtEpochs() {
 	v.look()
 	for _, r := range v.replicas {
 		for _, one := range r.known.epochs {
-			if one.epoch < 0 || one.start <= r.Log.LogStartOffset() || one.start >= r.HighWatermark() {
+			start := r.Log.LogStartOffset()
+			if one.epoch <= 0 || start > 0 && one.start <= start || one.start >= r.HighWatermark() {
 				continue
 			}
-			if got := r.Log.EpochAt(one.start); got >= 0 && got != one.epoch {
+			if got := r.Log.EpochAt(one.start); got != one.epoch {
 				v.breaks("I-EpochCache", sameEpochs, r.on, "%s-%d: it has epoch %d at %d, where %d begins",
 					r.Topic, r.id.Partition, got, one.start, one.epoch)
 			}
