@@ -103,7 +103,7 @@ func (s *step) joinClassic(q *kmsg.JoinGroupRequest, id string,
 			p.targetEpoch, p.target = s.g.assignmentEpoch, s.g.targetOf(updated)
 			updated = s.reconcile(updated, p, held)
 		}
-		s.becomeClassic(nil, updated, stale)
+		s.becomeClassic(nil, updated, stale || !s.g.classicHaveTargets())
 	} else {
 		s.retarget(known, updated, &p)
 		updated = s.reconcile(updated, p, held)

@@ -51,6 +51,17 @@ func (g *Group) downgradesFor(s *Settings, instance *string) bool {
 		s.MigrationPolicy.Downgrade() && g.members.Len() <= s.ClassicMaxSize
 }
 
+// classicHaveTargets reports whether every classic member has what it shall have. A classic group
+// takes that for granted, and would never tell one that has not. Kafka does not look.
+func (g *Group) classicHaveTargets() bool {
+	for _, m := range g.members.Entries() {
+		if m.classic() && (m.epoch < g.assignmentEpoch || m.state != Stable) {
+			return false
+		}
+	}
+	return true
+}
+
 // becomeClassic writes that there is no consumer group of that id any more, and nothing else
 // of this step: its members are handed over as they are after it. joining takes the place
 // of the one that has its instance id.
