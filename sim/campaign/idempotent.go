@@ -292,7 +292,9 @@ func (p *idempotent) settle(one *parcel, f *flight, answer *kmsg.ProduceResponse
 		// It was appended, and stays there at least as long as the broker runs and leads.
 		one.told, one.toldBy, one.toldIn = answer.BaseOffset, f.conn, one.sentIn
 	case code == kafka.ErrOutOfOrderSequenceNumber && first:
-		if s.begun && s.topic.ending == check.Never && !p.mayBeUnknown(one) {
+		// A leader that does not know that it was deposed lacks what the next one has acknowledged.
+		leads := p.run.hasLedSince(f.conn.Broker(), s.topic.partition(s.partition), one.sentIn)
+		if leads && s.begun && s.topic.ending == check.Never && !p.mayBeUnknown(one) {
 			p.complainOfLoss("%s-%d: producer %d sends sequence %d, all before it is acknowledged, "+
 				"and is told that it is out of order: the broker forgot it", s.topic.name,
 				s.partition, p.id, one.bytes.BaseSequence())

@@ -165,6 +165,9 @@ func (s *scanner) scanPartition(t *task.Task, op *chance.Stream, k *cursor) bool
 		if fine && len(got.Batches) == 0 && k.topic.retention {
 			return false // what is asked for is being deleted
 		}
+		if s.run.shape.nodes > 1 && fine && kafka.Offset(part.HighWatermark) <= k.offset {
+			return false // a new leader, which does not know yet how much is committed
+		}
 		if !fine || len(got.Batches) == 0 {
 			s.nothing(k, fine)
 			return true
