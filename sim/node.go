@@ -2,6 +2,7 @@ package sim
 
 import (
 	"strconv"
+	"slices"
 	"time"
 
 	"odradek/core/assert"
@@ -113,6 +114,13 @@ func (n *Node) jump(by time.Duration) {
 
 // Up reports whether the node's program runs.
 func (n *Node) Up() bool { return n.process != nil }
+
+// Doomed reports whether the node's process has ended in the middle of this turn. It runs on until
+// the turn is over, and nothing that it does has an effect.
+func (n *Node) Doomed() bool {
+	return n.Up() &&
+		slices.ContainsFunc(n.process.shards, func(s *shard) bool { return s.lane.Gone() })
+}
 
 // Shards is how many shards the node has, or will have when it comes up.
 func (n *Node) Shards() int { return n.shards }

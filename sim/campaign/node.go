@@ -9,6 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/sim/server"
 	"odradek/sim/trace"
 )
@@ -92,11 +93,20 @@ func (n *node) fail(format string, args ...any) {
 
 // judgeHalt has a run fail whose broker ends for want of room: a full disk refuses writes and
 // nothing else. Only a start may be in vain: with more shards than before, as a journal takes
-// more than is kept aside, or when nothing was.
+// more than is kept aside, or when nothing was. So does one that takes its own doing for a fault.
 func (n *node) judgeHalt(reason error) {
 	starts := errors.Is(reason, journal.ErrNoRoom) || !n.Disk().HadAside(n.booted)
 	if errors.Is(reason, env.ErrNoSpace) && (errors.Is(reason, broker.ErrLogDirectory) || !starts) {
 		n.fail("it ends as the disk is full: %v", reason)
+	}
+	if !n.Up() || n.Doomed() {
+		return // its calls have no effect any more, and may fail in any way
+	}
+	// No fault takes a file from under a process that runs, or closes one.
+	for _, own := range []error{env.ErrNotExist, env.ErrExist, env.ErrClosed, log.ErrClosed} {
+		if errors.Is(reason, broker.ErrLogDirectory) && errors.Is(reason, own) {
+			n.fail("it ends, and nothing is wrong with its disk: %v", reason)
+		}
 	}
 }
 
