@@ -26,8 +26,8 @@ func (l *Log) Checkpoint(t *task.Task) error {
 	}
 }
 
-// errLeaving ends a checkpoint of a log that is being removed.
-var errLeaving = errors.New("the log is being removed")
+// errLeaving ends a sync of the files of a log that is being removed.
+var errLeaving = fmt.Errorf("%w: it is being removed", ErrClosed)
 
 func (l *Log) checkpoint(t *task.Task) error {
 	l.maintenance.acquire(t)

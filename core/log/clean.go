@@ -94,6 +94,8 @@ func (c *Cleaner) Clean(t *task.Task, l *Log, d Dirt) (Cleaned, error) {
 	}
 	err = fmt.Errorf("compact %s from %d: %w", l.chain.dir, d.from, err)
 	switch {
+	case l.chain.leaving && !errors.Is(err, env.ErrIO):
+		return cleaned, ErrInterrupted // its files may have lost their names
 	case errors.Is(err, errUnreadable):
 		l.compaction.uncleanable = fmt.Errorf("%w: %w", ErrUncleanable, err)
 		return cleaned, l.compaction.uncleanable

@@ -58,9 +58,9 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 	return l.startFailed(offset, err)
 }
 
-// startFailed fails the journal, if there is an error.
+// startFailed fails the journal, if there is an error and the log is to stay.
 func (l *Log) startFailed(offset kafka.Offset, err error) error {
-	if err != nil && l.Failed() == nil {
+	if err != nil && l.Failed() == nil && !errors.Is(err, errLeaving) {
 		err = fmt.Errorf("have %s begin at %d: %w", l.chain.dir, offset, err)
 		l.home.Journal.Fail(err)
 	}

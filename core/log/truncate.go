@@ -1,6 +1,7 @@
 package log
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -36,7 +37,9 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	defer func() { l.truncating = false }()
 	if err := l.truncate(t, max(offset, l.logStartOffset)); err != nil {
 		err = fmt.Errorf("truncate %s to %d: %w", l.chain.dir, offset, err)
-		l.home.Journal.Fail(err)
+		if !errors.Is(err, errLeaving) {
+			l.home.Journal.Fail(err)
+		}
 		return err
 	}
 	return nil
@@ -126,6 +129,8 @@ func (l *Log) placeOf(t *task.Task, offset kafka.Offset) (place, error) {
 	if offset >= s.next {
 		return place{s.base, s.size, s.next}, nil
 	}
+	s.acquire() // else its file may be closed, as one at rest, while this waits for it
+	defer s.release()
 	w := walker{segment: s, task: t, scratch: make([]byte, scratchBytes)}
 	position, err := s.positionBefore(&w, max(offset, s.base))
 	if err != nil {
