@@ -281,6 +281,9 @@ func (s *Shard) diskFailed(err error) {
 	if s.broken != nil || isFullDisk(err) {
 		return
 	}
+	if s.stopping && errors.Is(err, log.ErrClosed) {
+		return // the stop has closed it, and something was still under way
+	}
 	s.broken = err
 	s.world.Trace.Event("disk failed", err.Error(), int64(s.index()), 0)
 	s.world.Halt(fmt.Errorf("%w: %w", ErrLogDirectory, err))
