@@ -16,18 +16,8 @@ import (
 func (s *Shard) placeLogs(t *task.Task, found *log.Recovered, removed []kafka.TopicID) (
 	aside []string, err error) {
 	exists := func(id kafka.TopicPartition) bool { return s.image.Partition(id) != nil }
-	found.ForgetMissing(exists)
-	for _, known := range found.Logs {
-		if known.Partition.Topic == kafka.MetadataTopicID() || exists(known.Partition) {
-			continue
-		}
-		dir, err := s.dropUnknown(t, known, slices.Contains(removed, known.Partition.Topic))
-		if err != nil {
-			return nil, err
-		}
-		if dir != "" {
-			aside = append(aside, dir)
-		}
+	if aside, err = s.dropOthers(t, found, exists, removed); err != nil {
+		return nil, err
 	}
 	namesakes := false
 	for topic := range s.image.Topics() {
@@ -45,6 +35,30 @@ func (s *Shard) placeLogs(t *task.Task, found *log.Recovered, removed []kafka.To
 		err = found.RewriteRecoveryPoints(t, s.world.Disk)
 	}
 	return aside, err
+}
+
+// dropOthers gives up the logs that were found, or missed, and that this node is not to have. It
+// returns the new names of directories that were set aside.
+func (s *Shard) dropOthers(t *task.Task, found *log.Recovered,
+	has func(id kafka.TopicPartition) bool, removed []kafka.TopicID) (aside []string, err error) {
+	found.ForgetMissing(has)
+	stays := func(id kafka.TopicPartition) bool {
+		return id.Topic == kafka.MetadataTopicID() || has(id)
+	}
+	for _, known := range found.Logs {
+		if stays(known.Partition) {
+			continue
+		}
+		dir, err := s.dropUnknown(t, known, slices.Contains(removed, known.Partition.Topic))
+		if err != nil {
+			return nil, err
+		}
+		if dir != "" {
+			aside = append(aside, dir)
+		}
+	}
+	found.ForgetLogs(stays)
+	return aside, nil
 }
 
 // dropUnknown deletes the log of a topic that was removed just before the node went down: a

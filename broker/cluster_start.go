@@ -287,7 +287,7 @@ func (s *Shard) takePartInCluster(t *task.Task, found *log.Recovered, listeners 
 	loader := s.metadataLoader
 	for before := (*image.Image)(nil); before != loader.image; {
 		now := loader.image
-		more, err := s.placeInCluster(t, found, before, now)
+		more, err := s.placeInCluster(t, found, now)
 		if err != nil {
 			return nil, err
 		}
@@ -307,29 +307,13 @@ func (s *Shard) takePartInCluster(t *task.Task, found *log.Recovered, listeners 
 }
 
 // placeInCluster is placeLogs for a node whose partitions others have, too: one that is not here is
-// fetched from them. before is the image by which it was done last, nil at first.
-func (s *Shard) placeInCluster(t *task.Task, found *log.Recovered, before, now *image.Image) (
+// fetched from them.
+func (s *Shard) placeInCluster(t *task.Task, found *log.Recovered, now *image.Image) (
 	aside []string, err error) {
-	has := func(img *image.Image, id kafka.TopicPartition) bool {
-		p := img.Partition(id)
+	return s.dropOthers(t, found, func(id kafka.TopicPartition) bool {
+		p := now.Partition(id)
 		return p != nil && slices.Contains(p.Replicas, s.node.NodeID)
-	}
-	found.ForgetMissing(func(id kafka.TopicPartition) bool { return has(now, id) })
-	for _, known := range found.Logs {
-		if known.Partition.Topic == kafka.MetadataTopicID() || has(now, known.Partition) ||
-			before != nil && !has(before, known.Partition) {
-			continue
-		}
-		removed := slices.Contains(s.metadataLoader.removed, known.Partition.Topic)
-		dir, err := s.dropUnknown(t, known, removed)
-		if err != nil {
-			return nil, err
-		}
-		if dir != "" {
-			aside = append(aside, dir)
-		}
-	}
-	return aside, nil
+	}, s.metadataLoader.removed)
 }
 
 // clusterIDOf is the id of the cluster if the log directory is new. Where the settings name the

@@ -39,6 +39,12 @@ func (r *Recovered) Miss(topic string, partition kafka.TopicPartition, format st
 	r.Missing = append(r.Missing, partition)
 }
 
+// ForgetLogs forgets the logs that were removed or set aside instead of being opened. If this node
+// gets such a partition again, it begins anew.
+func (r *Recovered) ForgetLogs(stays func(partition kafka.TopicPartition) bool) {
+	r.Logs = slices.DeleteFunc(r.Logs, func(l *RecoveredLog) bool { return !stays(l.Partition) })
+}
+
 // ForgetMissing forgets the missing logs that nobody knows any more: there is nothing to
 // be missed of a topic that does not exist.
 func (r *Recovered) ForgetMissing(exists func(partition kafka.TopicPartition) bool) {
