@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"strconv"
 	"slices"
+	"strconv"
 	"time"
 
 	"odradek/core/assert"

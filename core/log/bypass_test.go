@@ -168,21 +168,6 @@ func TestAFailedSyncOfABypassedBatchFailsTheJournal(t *testing.T) {
 	mustRecover(t, disk, nil)
 }
 
-// The sync that such a cut begins with ends early when the log is removed.
-func TestRemoveDuringACutLeavesTheJournalWell(t *testing.T) {
-	withLog(t, disktest.New(), log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
-		n.home.BypassFrom(bypassFrom)
-		for range 2 { // the second has an entry in the index, which the commit does not sync
-			mustAppend(t, l, records(1, 30_000, 1), 0)
-		}
-		n.loop.Spawn("remove", func(tt *task.Task) { _ = l.Remove(tt) })
-		err := l.Truncate(tt, 0)
-		if !errors.Is(err, log.ErrClosed) || n.home.Journal.Failed() != nil {
-			t.Errorf("Truncate: %v; the journal: %v", err, n.home.Journal.Failed())
-		}
-	})
-}
-
 // recoverOnly recovers a disk, and begins no run.
 func recoverOnly(disk *disktest.Disk) (err error) {
 	loop := task.NewLoop(0)

@@ -27,7 +27,7 @@ func (l *Log) Checkpoint(t *task.Task) error {
 }
 
 // errLeaving ends a sync of the files of a log that is being removed.
-var errLeaving = fmt.Errorf("%w: it is being removed", ErrClosed)
+var errLeaving = errors.New("the log is being removed")
 
 func (l *Log) checkpoint(t *task.Task) error {
 	l.maintenance.acquire(t)

@@ -58,9 +58,9 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 	return l.startFailed(offset, err)
 }
 
-// startFailed fails the journal, if there is an error and the log is to stay.
+// startFailed fails the journal, if there is an error.
 func (l *Log) startFailed(offset kafka.Offset, err error) error {
-	if err != nil && l.Failed() == nil && !errors.Is(err, errLeaving) {
+	if err != nil && l.Failed() == nil {
 		err = fmt.Errorf("have %s begin at %d: %w", l.chain.dir, offset, err)
 		l.home.Journal.Fail(err)
 	}

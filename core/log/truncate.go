@@ -1,7 +1,6 @@
 package log
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -13,7 +12,7 @@ import (
 
 // Truncate cuts off everything from offset on, and waits until that is durable:
 // a follower calls it when the new leader's log goes another way. Nothing may be
-// appended meanwhile, and nothing read that is cut off. What was read before and
+// appended meanwhile, nothing read that is cut off, and the log not removed. What was read and
 // is still to be sent is waited for: a connection that does not take it is closed
 // after connections.max.idle.ms. An offset within a batch cuts the whole batch off;
 // one below logStartOffset means logStartOffset: StartAt can go further back.
@@ -37,9 +36,7 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	defer func() { l.truncating = false }()
 	if err := l.truncate(t, max(offset, l.logStartOffset)); err != nil {
 		err = fmt.Errorf("truncate %s to %d: %w", l.chain.dir, offset, err)
-		if !errors.Is(err, errLeaving) {
-			l.home.Journal.Fail(err)
-		}
+		l.home.Journal.Fail(err)
 		return err
 	}
 	return nil
