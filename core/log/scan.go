@@ -103,7 +103,7 @@ func (r *batchReader) at(position int64) (batch.Batch, error) {
 		want = r.step
 	}
 	if have := r.have(position); len(have) >= batch.HeaderSize {
-		want = max(want, batchSize(batch.Batch(have)))
+		want = max(want, batch.Batch(have).SizeInHeader())
 	}
 	if err := r.fill(position, int(min(want, r.end-position))); err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func (r *batchReader) at(position int64) (batch.Batch, error) {
 	if len(have) < batch.HeaderSize {
 		return nil, batch.ErrShort
 	}
-	size := batchSize(batch.Batch(have))
+	size := batch.Batch(have).SizeInHeader()
 	if size > r.end-position {
 		return nil, batch.ErrShort
 	}

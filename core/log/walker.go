@@ -54,7 +54,7 @@ func (w *walker) at(position int64) (header, error) {
 	}
 	b := batch.Batch(w.scratch[position-w.from:][:batch.HeaderSize])
 	h := header{base: b.BaseOffset(), next: b.NextOffset(), epoch: b.LeaderEpoch(),
-		timestamp: newestOf(b), size: batchSize(b)}
+		timestamp: newestOf(b), size: b.SizeInHeader()}
 	switch {
 	case b.Magic() != batch.MagicV2:
 		return h, w.corrupt(position, "no batch begins here")
@@ -85,14 +85,6 @@ func (w *walker) fill(position int64) error {
 
 func (w *walker) corrupt(position int64, what string) error {
 	return fmt.Errorf("%w: %s at %d: %s", ErrCorrupt, w.segment.name, position, what)
-}
-
-// batchSize is a batch's whole length as its header says, for bytes that may
-// end after the header.
-func batchSize(b batch.Batch) int64 {
-	_ = b[batch.HeaderSize-1]
-	length := int32(uint32(b[8])<<24 | uint32(b[9])<<16 | uint32(b[10])<<8 | uint32(b[11]))
-	return batch.PrefixSize + int64(length)
 }
 
 // isCold reports whether waiting would help.
