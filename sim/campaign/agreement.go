@@ -3,6 +3,7 @@ package campaign
 import (
 	"time"
 
+	"odradek/core/kafka"
 	"odradek/sim/chance"
 )
 
@@ -22,6 +23,16 @@ func (r *Run) noQuorumLeader() unrest {
 		}
 	}
 	return unrest{"RL-LeaderElected", "nobody leads the quorum"}
+}
+
+// allHaveFetched reports whether every voter has fetched from the leader, which there must be.
+func (r *Run) allHaveFetched() bool {
+	for _, f := range r.quorumLeader().Quorum().Followers() {
+		if f.End == kafka.NoOffset {
+			return false
+		}
+	}
+	return true
 }
 
 // quorumLeader is the node that leads in the newest epoch in which any does; nil if none does.

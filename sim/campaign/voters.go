@@ -67,7 +67,8 @@ func (d *admin) raiseKRaftVersion(t *task.Task, op *chance.Stream) {
 		MaxVersionLevel: 1, UpgradeType: 1}}
 	d.run.votersInLog = true
 	// A node that has not registered or fetched yet has not said in which directory its log is.
-	known := d.run.calm && d.run.unregistered() == nil && d.run.disagreement() == unrest{}
+	known := d.run.calm && d.run.unregistered() == nil && d.run.disagreement() == unrest{} &&
+		d.run.allHaveFetched()
 	_, response := d.call(t, request)
 	if answer, ok := response.(*kmsg.UpdateFeaturesResponse); ok {
 		code := kafka.ErrorCode(answer.ErrorCode)
