@@ -59,7 +59,7 @@ func (s *Shard) votersBefore(t *task.Task, l *log.Log, from kafka.Offset) (
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", ErrMetadataLog, err)
 	}
-	if first = s.metadataLoader.image.Quorum().Voters; len(first) > 0 || len(sets) > 0 {
+	if first = s.metadataLoader.image.Quorum().Voters; len(first) > 0 {
 		return first, sets, nil
 	}
 	cluster := s.node.Cluster
@@ -67,8 +67,12 @@ func (s *Shard) votersBefore(t *task.Task, l *log.Log, from kafka.Offset) (
 		first = append(first, record.VoterNode{Voter: record.Voter{ID: v.ID},
 			Endpoints: []record.Endpoint{{Name: cluster.Controllers.Name, Host: v.Host, Port: v.Port}}})
 	}
+	// The record that first says who votes may be cut off yet, and then somebody has to be asked.
+	if len(first) == 0 && len(sets) > 0 {
+		first = sets[0].Nodes
+	}
 	if len(first) > 0 {
-		return first, nil, nil
+		return first, sets, nil
 	}
 	alone, err := s.wasAlone(t, l, from)
 	if err == nil && !alone && s.joins == nil {
