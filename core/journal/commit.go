@@ -10,7 +10,8 @@ import (
 )
 
 // commitLoop is the committer: whenever the disk is free it takes everything
-// that has come meanwhile and makes it durable with one write. There is no
+// that has come meanwhile and makes it durable with one write, after a sync of
+// the segments whose batches have bypassed the journal. There is no
 // time window: at low load a commit holds one entry, at high load hundreds.
 func (j *Journal) commitLoop(t *task.Task) {
 	for {

@@ -117,7 +117,7 @@ type Options struct {
 	FilesMax int
 	// CommitBytes is the size of a staging buffer, and so of a usual commit.
 	CommitBytes int
-	// StagedBytesMax bounds what waits to be committed.
+	// StagedBytesMax bounds what waits to be committed, with the batches that bypass the journal.
 	StagedBytesMax int64
 }
 

@@ -93,7 +93,8 @@ func (n *node) fail(format string, args ...any) {
 
 // judgeHalt has a run fail whose broker ends for want of room: a full disk refuses writes and
 // nothing else. Only a start may be in vain: with more shards than before, as a journal takes
-// more than is kept aside, or when nothing was. So does one that takes its own doing for a fault.
+// more than is kept aside, or when nothing was. A run fails, too, whose broker ends for a file that
+// is missing or closed.
 func (n *node) judgeHalt(reason error) {
 	starts := errors.Is(reason, journal.ErrNoRoom) || !n.Disk().HadAside(n.booted)
 	if errors.Is(reason, env.ErrNoSpace) && (errors.Is(reason, broker.ErrLogDirectory) || !starts) {
