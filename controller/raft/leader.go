@@ -67,8 +67,12 @@ func (n *Node) Followers() (all []Progress) {
 	if !leads {
 		return nil
 	}
-	for i, f := range slices.Concat(l.followers, l.observers) {
-		all = append(all, Progress{f.voter, i >= len(l.followers), f.end, f.heard, f.caughtUp})
+	all = slices.Grow(all, len(l.followers)+len(l.observers))
+	for _, f := range l.followers {
+		all = append(all, Progress{f.voter, false, f.end, f.heard, f.caughtUp})
+	}
+	for _, f := range l.observers {
+		all = append(all, Progress{f.voter, true, f.end, f.heard, f.caughtUp})
 	}
 	return all
 }

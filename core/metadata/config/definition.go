@@ -97,7 +97,8 @@ const (
 // Topic returns the definition of a topic's setting; ok is false when there is
 // none of that name.
 func Topic(name string) (definition *Definition, ok bool) {
-	return find(topicDefinitions[:], name)
+	definition, ok = topicIndex[name]
+	return definition, ok
 }
 
 // Topics returns the definitions of all of a topic's settings, by name. They
@@ -107,7 +108,7 @@ func Topics() []Definition { return topicDefinitions[:] }
 // Broker returns the definition of a node's setting; ok is false when there is
 // none of that name. The name may have a listener's prefix.
 func Broker(name string) (definition *Definition, ok bool) {
-	if definition, ok = find(brokerDefinitions, name); ok {
+	if definition, ok = brokerIndex[name]; ok {
 		return definition, true
 	}
 	return prefixed(name)
@@ -124,6 +125,19 @@ func General() []Definition { return nodeDefinitions[:] }
 //tidy:allow package-variable a read-only table
 var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinitions(),
 	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions())
+
+// All settings of a node and of a topic are looked up whenever one of them changes.
+//
+//tidy:allow package-variable read-only tables
+var brokerIndex, topicIndex = indexOf(brokerDefinitions), indexOf(topicDefinitions[:])
+
+func indexOf(table []Definition) map[string]*Definition {
+	index := make(map[string]*Definition, len(table))
+	for i := range table {
+		index[table[i].Name] = &table[i]
+	}
+	return index
+}
 
 func byName(tables ...[]Definition) []Definition {
 	all := slices.Concat(tables...)

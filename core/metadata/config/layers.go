@@ -1,9 +1,7 @@
 package config
 
 import (
-	"slices"
 	"strconv"
-	"strings"
 
 	"odradek/core/assert"
 )
@@ -49,12 +47,13 @@ type Static struct {
 
 // Get returns what a setting was set to at the start.
 func (s *Static) Get(name string) (value string, ok bool) {
-	at, found := slices.BinarySearchFunc(s.entries, name,
-		func(e Entry, name string) int { return strings.Compare(e.Name, name) })
-	if !found {
-		return "", false
+	// Faster than a binary search: few are set, and few of those have a name of this length.
+	for i := range s.entries {
+		if s.entries[i].Name == name {
+			return s.entries[i].Value, true
+		}
 	}
-	return s.entries[at].Value, true
+	return "", false
 }
 
 // Entries returns what was set, by name. It must not be changed.

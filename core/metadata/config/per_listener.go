@@ -68,7 +68,7 @@ func cutPrefix(name string) (owner string, base *Definition, ok bool) {
 		if rest[i] != '.' {
 			continue
 		}
-		if d, found := find(brokerDefinitions, rest[i+1:]); found && d.Scope != PerNode {
+		if d, found := brokerIndex[rest[i+1:]]; found && d.Scope != PerNode {
 			return rest[:i], d, true
 		}
 	}
