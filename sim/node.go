@@ -49,6 +49,9 @@ type Node struct {
 	// restarts has the node come back by itself after its process ended.
 	restarts bool
 	starting bool
+	// staysDown is set when the last process ended while the node was kept down. A start that was
+	// put off after an earlier end, and was overtaken, may still be due then.
+	staysDown bool
 	// failsStart has the disk fail the next start, if the plan draws it.
 	failsStart bool
 	lastWord   error
@@ -199,7 +202,9 @@ func (n *Node) startIn(d time.Duration) {
 // Act is the node's start.
 func (n *Node) Act(*schedule.Event) {
 	n.starting = false
-	n.Start()
+	if !n.staysDown {
+		n.Start()
+	}
 }
 
 // Start boots the node if it is down.
@@ -277,7 +282,7 @@ func (n *Node) end(host, disk func()) {
 	if p == nil {
 		return
 	}
-	n.process = nil
+	n.process, n.staysDown = nil, !n.restarts
 	n.world.Trace().Recording.End(n.world.Now(), n.name)
 	for _, s := range p.shards {
 		s.lane.Kill()

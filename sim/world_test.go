@@ -107,6 +107,23 @@ func TestPanicWhileUnwindingFailsTheRun(t *testing.T) {
 	}
 }
 
+// Seed 96678 of replication on 3 nodes: such a start ended an election that needed the node down.
+func TestAnOvertakenStartLeavesANodeDown(t *testing.T) {
+	w := sim.New(sim.Config{Seed: 1})
+	n := w.AddNode("n", 1, func(*env.World) {})
+	w.RunFor(time.Second)
+	w.RunAt(w.Now(), func() {
+		n.Kill()
+		n.Start() // sooner than its supervisor
+		n.KeepDown()
+		n.Kill()
+	})
+	if w.RunFor(time.Hour); n.Up() {
+		t.Error("it has come back by itself")
+	}
+	w.Close()
+}
+
 // A crash in the middle of a turn: what the program does after it does not
 // count, and its panics don't either.
 func TestNothingCountsAfterTheCrash(t *testing.T) {
