@@ -109,12 +109,16 @@ func (v *view) checkMemberEpochs(l *life) []finding {
 }
 
 // checkGenerations sees that no member of a group of the classic protocol is told of an
-// older generation than one that was synchronised before it asked.
+// older generation than one that was synchronised before it asked. JoinGroup writes nothing, so a
+// coordinator that has been replaced unawares may answer it; the SyncGroup after it fails.
 func (v *view) checkGenerations() []finding {
 	var all []finding
 	best := v.synchronised()
 	for _, a := range v.asks {
 		if a.Outcome != check.OK || a.Code != kafka.None || a.Kind == Leaves {
+			continue
+		}
+		if a.Kind == Joins && v.history.duringLoading(a) {
 			continue
 		}
 		if s := best.before(a.Call); s != nil && a.Told < s.Told {

@@ -94,13 +94,17 @@ func views(h *History) []*view {
 // asWhatItProves is a question as it came, or without an answer if nobody may have looked at it: a
 // Heartbeat that a coordinator was sent while it read its log.
 func (h *History) asWhatItProves(a *Ask) *Ask {
-	if a.Kind != Beats || a.Consumer || a.Outcome != check.OK || !slices.ContainsFunc(h.Loading,
-		func(l Loading) bool { return a.Call < l.To && l.From < a.Return }) {
+	if a.Kind != Beats || a.Consumer || a.Outcome != check.OK || !h.duringLoading(a) {
 		return a
 	}
 	unheard := *a
 	unheard.Outcome, unheard.Return = check.Unknown, check.Never
 	return &unheard
+}
+
+func (h *History) duringLoading(a *Ask) bool {
+	return slices.ContainsFunc(h.Loading,
+		func(l Loading) bool { return a.Call < l.To && l.From < a.Return })
 }
 
 // derive works out who was a member when.
