@@ -62,6 +62,34 @@ func TestALogIsMissedBesideWhatIsLeftOfAnEarlierOne(t *testing.T) {
 	})
 }
 
+// unlistable is a disk on which one directory cannot be listed.
+type unlistable struct {
+	*disktest.Disk
+	dir string
+}
+
+func (d unlistable) List(name string) ([]env.Entry, error) {
+	if name == d.dir {
+		return nil, env.ErrIO
+	}
+	return d.Disk.List(name)
+}
+
+// Seed 13430 on 3 nodes: the name was given twice, and the second removal stopped the node.
+func TestTheNameOfALeftoverThatCannotBeListedIsNotFree(t *testing.T) {
+	disk := unlistable{disktest.New(), "orders-0.unfinished0-delete"}
+	if err := errors.Join(disk.MakeDir("orders-0"), disk.MakeDir(disk.dir)); err != nil {
+		t.Fatal(err)
+	}
+	loop := task.NewLoop(0)
+	defer loop.Close()
+	drive(loop, 0, func(tt *task.Task) {
+		if _, err := log.Recover(tt, disk); !errors.Is(err, env.ErrIO) {
+			t.Errorf("%v, want the error of the disk", err)
+		}
+	})
+}
+
 // A node that can't start gives the directory back before it knows what is missing: Kafka's word
 // for a log whose directory is gone stays there.
 func TestACheckpointOfAMissingLogStays(t *testing.T) {

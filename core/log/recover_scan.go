@@ -124,8 +124,12 @@ func (r *recovery) hasNoData(dir string) (bool, error) {
 func (r *recovery) doom(dir string) error {
 	for n := 0; ; n++ {
 		doomed := fmt.Sprintf("%s.unfinished%d%s", dir, n, deleteSuffix)
-		if _, err := r.disk.List(doomed); err == nil {
+		_, err := r.disk.List(doomed)
+		if err == nil {
 			continue // an earlier start got no further
+		}
+		if !errors.Is(err, env.ErrNotExist) {
+			return err
 		}
 		r.found.Leftovers = append(r.found.Leftovers, doomed)
 		return r.disk.Rename(dir, doomed)
