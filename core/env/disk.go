@@ -28,6 +28,9 @@ var (
 // are its multiples.
 const BlockSize = 4096
 
+// NameBytesMax is the longest name of a file or directory, on every file system there is.
+const NameBytesMax = 255
+
 // Disk is one log directory. Names are relative to it, with slashes; the empty
 // name is the directory itself.
 type Disk interface {

@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"fmt"
+	"strings"
 
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -20,6 +21,8 @@ const (
 	partitionsMax = 8
 	// adminTimeoutMillis is how long the broker itself may take to answer.
 	adminTimeoutMillis = 1000
+	// longNamesOneIn is how many runs of one node there are for each with the longest names.
+	longNamesOneIn = 4
 )
 
 // admin is the one client that changes metadata. Since it does one thing after
@@ -101,12 +104,23 @@ func (d *admin) createTopic(t *task.Task, op *chance.Stream) {
 	if d.endingTopics() >= endingTopicsMax {
 		return
 	}
-	name := fmt.Sprintf("brief-%d", op.Below(uint64(d.names)+1))
+	name := d.endingName(int(op.Below(uint64(d.names) + 1)))
 	if old := d.run.ledger.named(name); old != nil && old.ended == check.Never {
 		d.names++
-		name = fmt.Sprintf("brief-%d", d.names)
+		name = d.endingName(d.names)
 	}
 	d.createEnding(t, op, name)
+}
+
+// endingName is the name of a topic that will end. In some runs it is as long as may be, which
+// leaves no room for what a node adds to the name of a directory. That takes no cluster.
+func (d *admin) endingName(number int) string {
+	name := fmt.Sprintf("brief-%d", number)
+	draw := chance.New(d.run.shape.seed, "long names")
+	if d.run.shape.nodes > 1 || !draw.OneIn(longNamesOneIn) {
+		return name
+	}
+	return strings.Repeat("o", kafka.TopicNameMax-len(name)) + name
 }
 
 // endingTopics counts those that may be there and will be deleted.

@@ -116,6 +116,9 @@ func (d *Disk) walk(name string) (*directory, string, error) {
 	dir := d.root
 	for {
 		first, rest, more := strings.Cut(name, "/")
+		if len(first) > env.NameBytesMax {
+			return nil, "", env.ErrIO
+		}
 		if !more {
 			return dir, name, nil
 		}

@@ -3,6 +3,7 @@ package envtest
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/core/env"
 )
@@ -201,6 +202,12 @@ func makeDirCases() []Case {
 			s.Want(s.disk().MakeDir("d"), env.ErrExist)
 			s.close(s.file("a", ""))
 			s.Want(s.disk().MakeDir("a"), env.ErrExist)
+		}),
+		one("a name has a longest length", func(s *Scene) {
+			longest := strings.Repeat("n", env.NameBytesMax)
+			s.Must(s.disk().MakeDir(longest))
+			s.Want(s.disk().MakeDir(longest+"n"), env.ErrIO)
+			s.Want(s.disk().Rename(longest, longest+"n"), env.ErrIO)
 		}),
 		one("make a directory needs its parent", func(s *Scene) {
 			s.Want(s.disk().MakeDir("d/e"), env.ErrNotExist)
