@@ -187,9 +187,8 @@ func (l *Log) journalDeletion(t *task.Task) (journal.Sequence, error) {
 // uniqueName is a name that the log's directory never had, for one that is no longer a
 // partition's: Kafka's for directories of deleted logs, and for those that it cannot place.
 func (l *Log) uniqueName(end string) string {
-	suffix := fmt.Sprintf("-%d.%032x%s", l.partition.Partition, l.home.Journal.Unique(), end)
-	const nameMax = 255 // of a file, on every file system there is
-	return l.topic[:min(len(l.topic), nameMax-len(suffix))] + suffix
+	return extendedDirName(l.topic, l.partition.Partition,
+		fmt.Sprintf(".%032x%s", l.home.Journal.Unique(), end))
 }
 
 func (l *Log) removeLater(t *task.Task, dir string) {

@@ -90,6 +90,20 @@ func TestTheNameOfALeftoverThatCannotBeListedIsNotFree(t *testing.T) {
 	})
 }
 
+func TestTheNameOfALeftoverIsNotTooLong(t *testing.T) {
+	disk, topic := disktest.New(), strings.Repeat("o", kafka.TopicNameMax)
+	if err := disk.MakeDir(topic + "-12"); err != nil {
+		t.Fatal(err)
+	}
+	withNode(t, disk, func(_ *task.Task, n *node) {
+		const end = "-12.unfinished0-delete"
+		want := []string{topic[:env.NameBytesMax-len(end)] + end}
+		if !slices.Equal(n.recovered.Leftovers, want) {
+			t.Errorf("left over are %v, want %v", n.recovered.Leftovers, want)
+		}
+	})
+}
+
 // A node that can't start gives the directory back before it knows what is missing: Kafka's word
 // for a log whose directory is gone stays there.
 func TestACheckpointOfAMissingLogStays(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/core/env"
 	"odradek/core/kafka"
 )
 
@@ -58,6 +59,13 @@ func parseName(name, suffix string) (kafka.Offset, bool) {
 // DirName is the name of a partition's directory.
 func DirName(topic string, partition kafka.Partition) string {
 	return topic + "-" + strconv.Itoa(int(partition))
+}
+
+// extendedDirName is the name of a partition's directory with something behind it. The topic's name
+// is cut where that needs the room.
+func extendedDirName(topic string, partition kafka.Partition, extension string) string {
+	suffix := fmt.Sprintf("-%d%s", partition, extension)
+	return topic[:min(len(topic), env.NameBytesMax-len(suffix))] + suffix
 }
 
 // parseDirName reads what DirName wrote. A topic's name may have dashes in it.

@@ -122,8 +122,9 @@ func (r *recovery) hasNoData(dir string) (bool, error) {
 
 // doom renames a directory so that it is removed.
 func (r *recovery) doom(dir string) error {
+	topic, partition, _ := parseDirName(dir)
 	for n := 0; ; n++ {
-		doomed := fmt.Sprintf("%s.unfinished%d%s", dir, n, deleteSuffix)
+		doomed := extendedDirName(topic, partition, fmt.Sprintf(".unfinished%d%s", n, deleteSuffix))
 		_, err := r.disk.List(doomed)
 		if err == nil {
 			continue // an earlier start got no further
