@@ -116,7 +116,7 @@ func (d *admin) createTopic(t *task.Task, op *chance.Stream) {
 // leaves no room for what a node adds to the name of a directory. That takes no cluster.
 func (d *admin) endingName(number int) string {
 	name := fmt.Sprintf("brief-%d", number)
-	draw := chance.New(d.run.shape.seed, "long names")
+	draw := chance.New(d.run.shape.seed, "topic names")
 	if d.run.shape.nodes > 1 || !draw.OneIn(longNamesOneIn) {
 		return name
 	}
