@@ -15,6 +15,9 @@ type fileKind struct {
 	verbs []disk.Verb
 }
 
+// metadataSnapshot is a kind of file at which crashes are aimed by name.
+const metadataSnapshot = "metadata snapshot"
+
 // otherFile is the kind of files that have none yet.
 const otherFile = "other"
 
@@ -39,7 +42,7 @@ var fileKinds = []fileKind{
 	{"file of a deleted partition", globOf("*-delete/*"), verbs(disk.Remove)},
 	{"deleted partition directory", globOf("*-delete"), verbs(disk.Rename, disk.Remove)},
 	{"stray partition directory", globOf("*-stray"), verbs(disk.Rename)},
-	{"metadata snapshot", globOf("__cluster_metadata-0/*.checkpoint*"), replacedOr(disk.Remove)},
+	{metadataSnapshot, globOf("__cluster_metadata-0/*.checkpoint*"), replacedOr(disk.Remove)},
 	{quorumState, globOf("__cluster_metadata-0/quorum-state*"), replaced},
 	{"compacted segment", globOf("*/*.log.*.cleaned"),
 		verbs(disk.Create, disk.Write, disk.Sync, disk.Remove)},
@@ -95,7 +98,7 @@ func Places() []disk.Place {
 // filesOf are the kinds of files that the narrow workloads are about.
 var filesOf = map[string][]string{
 	Transactions: {transactionIndex, "producer snapshot", "segment", "compacted segment", "journal"},
-	Replication:  {quorumState, "epoch checkpoint", "metadata snapshot"},
+	Replication:  {quorumState, "epoch checkpoint", metadataSnapshot},
 }
 
 // places are those that the brokers of a run can come to, and that its workload is about.

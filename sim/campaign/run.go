@@ -259,6 +259,7 @@ func (r *Run) harmOnPurpose() {
 		r.fillDisk()
 	}
 	r.isolateVoter()
+	r.cutInstall()
 	r.awaitAgreement()
 	if r.invariants != nil && r.world.Failure() == nil {
 		r.invariants.lookAtEpochs()
