@@ -17,8 +17,6 @@ import (
 // name that a loss of power would take back, and a log that may reach beyond the snapshot with
 // records that were never committed. The workload Replication brings that about.
 const (
-	// cutInstallOneIn is how many runs with small snapshots there are for each in which it does.
-	cutInstallOneIn = 2
 	// vainPartitions make more records than the others write until they have a snapshot.
 	vainPartitions = 100
 	// vainTimeoutMillis ends the request long before the node is connected again.
@@ -30,13 +28,12 @@ func (r *Run) cutInstall() {
 	draw := chance.New(r.shape.seed, "cut install")
 	n := r.quorumLeader()
 	if r.shape.workload != Replication || r.world.Failure() != nil || n == nil ||
-		!n.othersDecide() || r.lostVoter() != nil || !r.shape.snapshotsOften() ||
-		!draw.OneIn(cutInstallOneIn) {
+		!n.othersDecide() || r.lostVoter() != nil || !r.shape.snapshotsOften() {
 		return
 	}
 	shared := n.Quorum().Log.LogEndOffset()
 	r.isolate(n)
-	if slices.Contains(r.cluster.nodes, n) && draw.OneIn(2) {
+	if slices.Contains(r.cluster.nodes, n) {
 		r.proposeInVain(n)
 	}
 	other := func() bool {
@@ -90,7 +87,8 @@ func (r *Run) proposeInVain(n *node) {
 // before it takes part in the quorum.
 func (r *Run) losePowerAtCut(n *node, before int) {
 	cuts := false
-	n.Disk().AimAt(disk.Place{Verb: disk.Create, File: "segment"}, disk.After, func() { cuts = true })
+	n.Disk().AimAt(disk.Place{Verb: disk.Create, File: "segment"}, disk.After,
+		func() { cuts = true })
 	r.world.RunWhile(r.world.Now().Plus(electionLasts), func() bool {
 		return !cuts && (n.Incarnations() == before || n.Quorum() == nil)
 	})
