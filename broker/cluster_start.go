@@ -40,11 +40,8 @@ func (s *Shard) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
 	}
 	s.metadataLog = &metadataLog{shard: s, committed: s.metadataCommitted,
 		leader: replica.New(kafka.MetadataTopic, l, id, s.node.NodeID)}
-	if loader.next > l.LogEndOffset() {
-		// The snapshot came from a leader, and a crash kept the log from going on behind it.
-		if err := l.StartAt(t, loader.next); err != nil {
-			return err
-		}
+	if err := quorum.FinishInstall(t, s.world.Disk, l, metadataMachine{s}.Snapshot()); err != nil {
+		return err
 	}
 	s.metadataLog.committedTo = loader.next
 	first, sets, err := s.votersBefore(t, l, loader.next)

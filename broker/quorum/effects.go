@@ -107,27 +107,3 @@ func (q *Quorum) send(e *raft.Send) {
 		q.events.Put(&raft.Answered{From: e.To, Request: e.Request, Answer: answer})
 	})
 }
-
-// install gets a snapshot from the leader, and puts it in the place of the log. If that fails the
-// next answer of a leader asks for it again.
-func (q *Quorum) install(t *task.Task, e *raft.Install) error {
-	defer q.events.Put(raft.Flushed{})
-	contents, err := q.fetchSnapshot(t, e)
-	if err != nil || e.Snapshot.End <= q.Log.LogEndOffset() && q.Machine.Snapshot() == e.Snapshot {
-		return nil
-	}
-	voters, err := q.Machine.Install(t, e.Snapshot, contents)
-	if err != nil {
-		return err
-	}
-	if voters != nil {
-		q.VotersAppended(e.Snapshot.End-1, voters)
-	}
-	if e.Snapshot.End > q.Log.LogEndOffset() {
-		return q.Log.StartAt(t, e.Snapshot.End)
-	}
-	if err := q.Log.Truncate(t, e.Snapshot.End); err != nil {
-		return err
-	}
-	return q.Log.DeleteRecords(e.Snapshot.End)
-}
