@@ -13,8 +13,8 @@ import (
 )
 
 // A voter that gets a snapshot first gives the file its name, then syncs the directory, and then
-// gives up its log. A process that is killed after the first leaves the rest to the next one, with a
-// name that a loss of power would take back, and a log that may reach beyond the snapshot with
+// gives up its log. A process that is killed after the first leaves the rest to the next one, with
+// a name that a loss of power would take back, and a log that may reach the snapshot's end with
 // records that were never committed. The workload Replication brings that about.
 const (
 	// vainPartitions make more records than the others write until they have a snapshot.
