@@ -111,7 +111,8 @@ func (n *node) coordinatorBegins(partition kafka.Partition) {
 }
 
 // loadingBegins notes that a coordinator reads its log, or has been replaced by another one that
-// does: what either of them answers to a Heartbeat proves nothing.
+// does: what either of them answers to a Heartbeat proves nothing, and neither does the
+// generation that it tells in JoinGroup.
 func (n *node) loadingBegins(partition kafka.Partition) {
 	n.loadingEnds(partition)
 	record := n.run.groupRecord

@@ -224,7 +224,8 @@ type Rules struct {
 
 // Loading is a time in which a coordinator knew of no member, or did not know that another one had
 // taken over, as its process stood still. It then answers each Heartbeat of the classic protocol
-// without error, as Kafka does, so that members wait instead of joining anew.
+// without error, as Kafka does, so that members wait instead of joining anew. One that was replaced
+// may answer JoinGroup, too, with a generation that is over.
 type Loading struct{ From, To check.Event }
 
 // History is what members did and saw. The order within the slices does not matter.
