@@ -13,6 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
 	"odradek/core/task"
 	"odradek/replica"
 
@@ -43,7 +44,9 @@ const (
 type fetcher struct {
 	shard  *Shard
 	leader kafka.BrokerID
-	peer   *peer.Peer
+	// peer asks the leader, where its registration says that it is.
+	peer         *peer.Peer
+	registration *image.Broker
 	// followed are the partitions that the broker led, in order, after so many moves of the shard's.
 	followed []*partition
 	moves    int
@@ -167,10 +170,14 @@ func (f *fetcher) connect() bool {
 	if b == nil {
 		return false
 	}
+	if f.peer != nil && b == f.registration {
+		return true
+	}
 	at, ok := b.Endpoint(f.shard.node.Cluster.Brokers)
 	if !ok {
 		return false
 	}
+	f.registration = b
 	address := env.Address(config.JoinHostPort(at.Host, at.Port))
 	if f.peer == nil || f.peer.Address() != address {
 		if f.peer != nil {

@@ -186,6 +186,15 @@ func ratioOf(canonical string) Ratio {
 // wholeOf is a canonical decimal times a number, without its fraction; one that is too
 // large or too small becomes the nearest int64.
 func wholeOf(canonical string, times int64) int64 {
+	// Most are short, as 0.5, and need no large numbers.
+	whole, fraction, _ := strings.Cut(canonical, ".")
+	if digits, err := strconv.ParseInt(whole+fraction, 10, 32); err == nil && times <= math.MaxInt32 {
+		scaled := digits * times
+		for range len(fraction) {
+			scaled /= 10
+		}
+		return scaled
+	}
 	number, ok := parseDecimal(canonical)
 	assert.That(ok, "a canonical decimal is a decimal")
 	scaled := new(big.Int).Mul(number.Num(), big.NewInt(times))
