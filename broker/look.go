@@ -27,6 +27,10 @@ func (s *Shard) Replica(id kafka.TopicPartition) *replica.Replica {
 	return nil
 }
 
+// LastTurn is when the shard's loop has last run, by its own clock: while that stays the same, so
+// does all that the shard has.
+func (s *Shard) LastTurn() kafka.Instant { return s.world.Loop.Now() }
+
 // Moves counts the changes of which partitions the shard has: while it and Metadata stay the same,
 // so do Replicas.
 func (s *Shard) Moves() int { return s.hostOrder.moves }

@@ -10,6 +10,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/replica"
 	"odradek/sim"
+	"odradek/sim/chance"
 )
 
 // convergesWithin is how long after the last fault, and the last client, every replica may take to
@@ -27,7 +28,7 @@ func unrestBy(rule, format string, args ...any) unrest {
 // awaitReplicas wants a cluster to come to rest: every node serves, every replica is in sync and
 // knows what is committed, and what was to move has moved. Nodes may be behind with the metadata.
 func (r *Run) awaitReplicas() {
-	var judged metadataAtRest
+	var judged restJudged
 	r.awaitRest("every replica is in sync, and knows what is committed",
 		func() unrest { return r.restless(&judged) })
 }
@@ -53,14 +54,15 @@ func (r *Run) awaitRest(expected string, look func() unrest) {
 	}
 }
 
-// metadataAtRest is what restlessMetadata has said of an image.
-type metadataAtRest struct {
-	of   *image.Image
-	left unrest
+// restJudged is what restlessMetadata has said of an image, and behind after some turns.
+type restJudged struct {
+	of           *image.Image
+	turns        uint64
+	left, behind unrest
 }
 
 // restless says what keeps the cluster from being at rest.
-func (r *Run) restless(judged *metadataAtRest) unrest {
+func (r *Run) restless(judged *restJudged) unrest {
 	for _, n := range r.cluster.all {
 		if len(n.Shards()) == 0 {
 			return unrest{"IL-BrokerUnfences", n.Name() + " does not serve"}
@@ -77,12 +79,25 @@ func (r *Run) restless(judged *metadataAtRest) unrest {
 			v.ID)
 	}
 	if newest := r.newestImage(); newest != judged.of {
-		*judged = metadataAtRest{newest, r.restlessMetadata(newest)}
+		judged.of, judged.left = newest, r.restlessMetadata(newest)
 	}
 	if judged.left != (unrest{}) {
 		return judged.left
 	}
-	return r.behind()
+	if turns := r.lastTurns(); turns != judged.turns {
+		judged.turns, judged.behind = turns, r.behind()
+	}
+	return judged.behind
+}
+
+// lastTurns is a number that changes when a shard has run: most events are not such turns.
+func (r *Run) lastTurns() (digest uint64) {
+	for _, n := range r.cluster.nodes {
+		for _, shard := range n.Shards() {
+			digest = chance.Combine(digest, uint64(shard.LastTurn()))
+		}
+	}
+	return digest
 }
 
 // restlessMetadata names a node that is fenced, or a partition whose replicas are not where they

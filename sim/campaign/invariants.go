@@ -25,6 +25,8 @@ const (
 	lookEvery   = 10
 	// timerLateMax is how much later than it was set for a timer may be seen to.
 	timerLateMax = 5 * time.Millisecond
+	// unknownTurn stands for a shard's last turn where one may be under way.
+	unknownTurn = kafka.Never
 )
 
 // invariants are what was seen of a cluster so far.
@@ -64,6 +66,9 @@ type shardReplicas struct {
 	metadata *image.Image
 	moves    int
 	replicas []replicaSeen
+	// turn is the shard's last one at the last look, and newest what its leaders were held against.
+	turn   kafka.Instant
+	newest *image.Image
 }
 
 // replicaSeen is a node's replica of a partition, and what is known of the partition.
@@ -80,6 +85,18 @@ type replicaPast struct {
 	highWatermark kafka.Offset
 	// isr is nil unless it led.
 	isr []kafka.BrokerID
+	// facts are what it was judged by. settled is set when two looks in a row have had the same: the
+	// second had the first for its past, so a third would find nothing new.
+	facts   replicaFacts
+	settled bool
+}
+
+// replicaFacts are all that the rules for one replica depend on, but for I-AppliedHW.
+type replicaFacts struct {
+	turn       kafka.Instant
+	newest     *image.Image
+	restored   *node
+	start, end kafka.Offset
 }
 
 // watchInvariants begins to look at the nodes of a cluster, for the rest of the run.
@@ -113,7 +130,7 @@ func (v *invariants) glance() {
 	changed := others != v.lookedAfter
 	if changed && v.hasNews() || v.glances%lookEvery == 0 {
 		if changed {
-			v.look()
+			v.lookAtAll((*broker.Shard).LastTurn)
 			v.lookedAfter = others
 		}
 		v.lookAtMajorities()
@@ -131,8 +148,14 @@ func (v *invariants) hasNews() (news bool) {
 	return news
 }
 
-// look looks at all nodes: first for what is true by now, then whether each of them fits.
+// look looks at all nodes at any moment, also amid a shard's turn.
 func (v *invariants) look() {
+	v.lookAtAll(func(*broker.Shard) kafka.Instant { return unknownTurn })
+}
+
+// lookAtAll looks first for what is true by now, then whether each node fits. Most shards have not
+// run since the last look: lastTurn tells.
+func (v *invariants) lookAtAll(lastTurn func(*broker.Shard) kafka.Instant) {
 	v.replicas = v.replicas[:0]
 	shards := 0
 	for _, n := range v.run.cluster.all {
@@ -142,19 +165,42 @@ func (v *invariants) look() {
 			v.lookAtMetadataLog(n, q)
 		}
 		for _, shard := range n.Shards() {
-			for _, one := range v.replicasOf(n, shard, shards) {
-				if v.replicas = append(v.replicas, one); one.Leads() {
-					v.lookAtLeader(one)
-				}
-			}
+			v.replicas = append(v.replicas, v.replicasOf(n, shard, shards)...)
+			v.lookAtLeaders(&v.listed[shards], lastTurn(shard))
 			shards++
 		}
 	}
-	for _, one := range v.replicas {
+	for i := range shards {
+		v.lookAtReplicas(&v.listed[i])
+	}
+}
+
+// lookAtLeaders looks at the replicas that lead on a shard, unless nothing is new about them.
+func (v *invariants) lookAtLeaders(l *shardReplicas, turn kafka.Instant) {
+	if turn != unknownTurn && turn == l.turn && l.newest == v.newest {
+		return
+	}
+	l.turn, l.newest = turn, v.newest
+	for _, one := range l.replicas {
+		if one.Leads() {
+			v.lookAtLeader(one)
+		}
+	}
+}
+
+// lookAtReplicas looks at those of a shard's replicas about which something may be new.
+func (v *invariants) lookAtReplicas(l *shardReplicas) {
+	for _, one := range l.replicas {
+		facts := replicaFacts{l.turn, v.newest, v.restored, one.known.start, one.known.end}
+		same := l.turn != unknownTurn && facts == one.past.facts
+		if same && one.past.settled {
+			continue
+		}
 		if v.lookAtReplica(one); one.Leads() {
 			v.lookAtJoining(one)
 		}
 		v.lookAtPast(one)
+		one.past.facts, one.past.settled = facts, same && !(one.Leads() && one.Proposed() != nil)
 	}
 }
 
@@ -172,7 +218,8 @@ func (v *invariants) replicasOf(n *node, shard *broker.Shard, index int) []repli
 		v.lookAtImage(n, shard.Metadata())
 	}
 	before := l.replicas
-	*l = shardReplicas{shard, shard.Metadata(), shard.Moves(), make([]replicaSeen, 0, len(before))}
+	*l = shardReplicas{shard: shard, metadata: shard.Metadata(), moves: shard.Moves(),
+		replicas: make([]replicaSeen, 0, len(before))}
 	for id, r := range shard.Replicas() {
 		at := slices.IndexFunc(before, func(one replicaSeen) bool { return one.Replica == r })
 		if at >= 0 {

@@ -23,6 +23,8 @@ type Host struct {
 	stacks    []*Stack
 	groups    []*group
 	endpoints []*endpoint
+	// links lead to other hosts, by their nodes; each is made when it is first needed.
+	links []*link
 	// limits bound what came in; nil before the program said so.
 	limits *env.ConnectionLimits
 }

@@ -32,16 +32,13 @@ type Network struct {
 	config    Config
 	noise     chance.Stream
 	hosts     []*Host
-	links     map[[2]int]*link
 	buffers   bufferPool
 	endpoints uint64
 }
 
 // New makes a network without hosts.
 func New(s *schedule.Scheduler, plan *fault.Plan, c Config, noise chance.Stream) *Network {
-	return &Network{
-		scheduler: s, plan: plan, config: c, noise: noise, links: map[[2]int]*link{},
-	}
+	return &Network{scheduler: s, plan: plan, config: c, noise: noise}
 }
 
 // link is one direction between two hosts.
@@ -52,11 +49,13 @@ type link struct {
 }
 
 func (n *Network) link(from, to *Host) *link {
-	key := [2]int{from.node, to.node}
-	l := n.links[key]
+	for len(from.links) <= to.node {
+		from.links = append(from.links, nil)
+	}
+	l := from.links[to.node]
 	if l == nil {
 		l = &link{noise: n.noise.ForkNumber("link", uint64(from.node)<<32|uint64(to.node))}
-		n.links[key] = l
+		from.links[to.node] = l
 	}
 	return l
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"odradek/broker"
@@ -55,8 +56,9 @@ type Config struct {
 // Node is a machine that runs a broker.
 type Node struct {
 	*sim.Node
-	ID     kafka.BrokerID
-	config Config
+	ID      kafka.BrokerID
+	config  Config
+	address env.Address
 	// Static are the settings that it starts with, and Lost the nodes that it gives up.
 	Static *config.Static
 	Lost   []kafka.BrokerID
@@ -75,7 +77,7 @@ type Node struct {
 
 // Add adds a machine to a world; its broker boots at once. An error is one of the settings.
 func Add(w *sim.World, c Config) (*Node, error) {
-	n := &Node{ID: c.ID, config: c}
+	n := &Node{ID: c.ID, config: c, address: env.Address(fmt.Sprint(hostOf(c.ID), ":", port))}
 	if err := n.MoveController(c.ControllerPort); err != nil {
 		return nil, err
 	}
@@ -189,12 +191,12 @@ func (n *Node) Controllers() (name, host string, at uint16) {
 	return controllers, n.host(), n.config.ControllerPort
 }
 
-func hostOf(id kafka.BrokerID) string { return fmt.Sprint("broker-", id) }
+func hostOf(id kafka.BrokerID) string { return "broker-" + strconv.Itoa(int(id)) }
 
 func (n *Node) host() string { return hostOf(n.ID) }
 
 // Address is where the broker listens.
-func (n *Node) Address() env.Address { return env.Address(fmt.Sprint(n.host(), ":", port)) }
+func (n *Node) Address() env.Address { return n.address }
 
 // PeersAddress is where it listens for other brokers of its cluster, and as a controller.
 func (n *Node) PeersAddress() env.Address {
