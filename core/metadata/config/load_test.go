@@ -227,7 +227,8 @@ func TestCleanerSettings(t *testing.T) {
 			t.Errorf("%s: %d, want %d", value, node.Cleaner.BytesPerSecondMax, want)
 		}
 	}
-	factors := map[string]config.Ratio{"0.25": 250_000, "7": 1_000_000, "-1": 0}
+	factors := map[string]config.Ratio{"0.25": 250_000, "7": 1_000_000, "-1": 0, "25e-2": 250_000,
+		"0.1234569": 123_456, "2147.483648": 1_000_000, "0.0000009": 0, "-0.5": 0}
 	for value, want := range factors {
 		node, _ := load(t, config.Sources{Flags: []config.Entry{
 			{Name: config.CleanerLoadFactor, Value: value}}})
