@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"strings"
 
 	"odradek/core/assert"
@@ -115,8 +116,15 @@ func (w *World) failFor(broken rule, who, reason string) {
 
 // FailWith is Fail for a checker that tells which rule was broken. It sets the failure's time.
 func (w *World) FailWith(f *Failure) {
-	f.At = w.Now()
-	w.fail(f)
+	if w.Enforces(f.Rule) {
+		f.At = w.Now()
+		w.fail(f)
+	}
+}
+
+// Enforces reports whether a rule that is broken fails the run; see Config.Rules.
+func (w *World) Enforces(rule string) bool {
+	return len(w.config.Rules) == 0 || rule == ruleWorld.name || slices.Contains(w.config.Rules, rule)
 }
 
 func (f *Failure) breaks(r rule) { f.Rule, f.Expected = r.name, r.expected }

@@ -37,6 +37,10 @@ type Config struct {
 	// Workload names the clients of a campaign's run; see campaign.Workloads. The world has no use
 	// for it either.
 	Workload string
+	// Rules, if there are any, are the only ones by which a checker fails the run: it goes on after
+	// another was broken. That shows whether a rule notices a bug that others notice sooner. A panic
+	// and a world that does not heal end the run all the same.
+	Rules []string
 	// Record has the report come with a Recording. It changes nothing else.
 	Record bool
 	// WatchFrom and WatchTo bound the events that are written down in full.

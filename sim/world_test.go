@@ -90,6 +90,19 @@ func TestPanicsFailTheRun(t *testing.T) {
 	}
 }
 
+func TestOnlyTheRulesGivenFailTheRun(t *testing.T) {
+	w := sim.New(sim.Config{Seed: 9, Rules: []string{"second"}})
+	w.FailWith(&sim.Failure{Rule: "first"})
+	w.Fail("client", "a wrong answer")
+	if f := w.Failure(); f != nil {
+		t.Fatalf("it fails by %s", f.Rule)
+	}
+	w.FailWith(&sim.Failure{Rule: "second"})
+	if f := w.Failure(); f == nil || f.Rule != "second" {
+		t.Errorf("it fails with %v", f)
+	}
+}
+
 func TestPanicWhileUnwindingFailsTheRun(t *testing.T) {
 	w := sim.New(sim.Config{Seed: 1})
 	n := w.AddNode("n", 1, func(w *env.World) {

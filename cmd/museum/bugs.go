@@ -19,7 +19,7 @@ const breaksDir = "docs/breaks"
 type bug struct {
 	name string
 	// runs are those that can show it. Its patch may say "# nodes: 3" and "# workload: model"; else
-	// they have one node and the mixed workload.
+	// they have one node and the mixed workload. With "# rules: A, B" one of those has to find it.
 	runs runKind
 	// files are the patched sources, by their names from the root of the repository.
 	files map[string][]byte
@@ -71,6 +71,7 @@ func runsOf(patch string) (runs runKind, err error) {
 		return runs, fmt.Errorf("the number of nodes: %w", err)
 	}
 	runs.workload = says("workload", "mixed")
+	runs.rules = strings.ReplaceAll(says("rules", ""), " ", "")
 	return runs, nil
 }
 

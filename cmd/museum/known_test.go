@@ -20,3 +20,16 @@ func TestWriteSeed(t *testing.T) {
 		t.Errorf("%v, %v", seeds, err)
 	}
 }
+
+func TestABugCountsAsFoundOnlyByItsRules(t *testing.T) {
+	runs, err := runsOf("# A bug.\n# nodes: 3\n# rules: I-One, I-Two\n--- a/x.go\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for rule, want := range map[string]bool{"I-One": true, "I-Two": true, "I-On": false, "": false} {
+		failed := answer{Verdict: "fail", Rule: rule}
+		if runs.finds(failed) != want || !runs.withAllRules().finds(failed) {
+			t.Errorf("a failure by %q: found is not %v", rule, want)
+		}
+	}
+}

@@ -78,10 +78,10 @@ func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if with.Verdict == "pass" {
+		if !b.runs.finds(with) {
 			continue
 		}
-		without, err := runOnce(m.clean, seed, 0, b.runs)
+		without, err := runOnce(m.clean, seed, 0, b.runs.withAllRules())
 		if err != nil {
 			return false, err
 		}
@@ -106,10 +106,10 @@ func (m *museum) search(b *bug) error {
 			if with == nil {
 				return err
 			}
-			if with.Verdict == "endless" {
+			if with.Verdict == "endless" || !b.runs.finds(*with) {
 				continue // the largest healthy runs come near the limits, too
 			}
-			without, err := runOnce(m.clean, with.Seed, 0, b.runs)
+			without, err := runOnce(m.clean, with.Seed, 0, b.runs.withAllRules())
 			if err != nil {
 				return err
 			}
@@ -142,7 +142,8 @@ func (m *museum) search(b *bug) error {
 	return err
 }
 
-// nextFailure runs seeds that nobody has taken until one fails; nil when the budget is used up.
+// nextFailure runs seeds that nobody has taken until one finds a bug or ends the process; nil when
+// the budget is used up.
 func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*answer, error) {
 	p, err := startProcess(context.Background(), b.binary)
 	if err != nil {
@@ -154,7 +155,7 @@ func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*answer, error) {
 		if err != nil {
 			return nil, err
 		}
-		if a.Verdict != "pass" {
+		if b.runs.finds(a) || a.ended() {
 			return &a, nil
 		}
 	}
@@ -170,6 +171,9 @@ func runOnce(binary string, seed uint64, number int, runs runKind) (answer, erro
 	defer p.end()
 	return p.run(seed, cleanRunMost, number, runs)
 }
+
+// ended reports whether a run was the last of its process.
+func (a *answer) ended() bool { return a.Verdict == "endless" || a.Verdict == "died" }
 
 // said is why a run did not pass, in one line.
 func (a *answer) said() string {

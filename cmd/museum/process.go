@@ -3,12 +3,15 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -18,6 +21,7 @@ type answer struct {
 	Verdict string `json:"verdict"`
 	Reason  string `json:"reason,omitempty"`
 	Hash    string `json:"hash"`
+	Rule    string `json:"rule,omitempty"`
 	CPUMs   int64  `json:"cpu_ms"`
 	Reached []byte `json:"reached,omitempty"`
 }
@@ -26,7 +30,18 @@ type answer struct {
 type runKind struct {
 	nodes    int
 	workload string
+	// rules are the only ones that count, with commas between them; "" for all.
+	rules string
 }
+
+// finds reports whether a run has failed, and by a rule that counts.
+func (k runKind) finds(a answer) bool {
+	return a.Verdict != "pass" &&
+		(k.rules == "" || slices.Contains(strings.Split(k.rules, ","), a.Rule))
+}
+
+// withAllRules is the same kind of run, in which every rule counts.
+func (k runKind) withAllRules() runKind { return runKind{nodes: k.nodes, workload: k.workload} }
 
 // anyRun is what sim run makes when it is told nothing.
 func anyRun() runKind { return runKind{workload: "mixed"} }
@@ -67,7 +82,8 @@ func startProcess(ctx context.Context, binary string) (*process, error) {
 // without an answer was ended by the broker's own code, in a way that no program can
 // recover from.
 func (p *process) run(seed uint64, most time.Duration, mutation int, k runKind) (answer, error) {
-	_, err := fmt.Fprintln(p.in, seed, most.Milliseconds(), mutation, k.nodes, k.workload)
+	_, err := fmt.Fprintln(p.in, seed, most.Milliseconds(), mutation, k.nodes, k.workload,
+		cmp.Or(k.rules, "all"))
 	if err != nil {
 		return answer{}, err
 	}

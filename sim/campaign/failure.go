@@ -15,6 +15,14 @@ func (r *Run) recordCalls() {
 	r.record.stamped = func() { r.world.Trace().Recording.Stamp(r.world.Now()) }
 }
 
+// enforced is a verdict without the violations of rules that the run does not enforce.
+func (r *Run) enforced(verdict check.Verdict) (left check.Verdict) {
+	verdict.Violations = slices.DeleteFunc(verdict.Violations,
+		func(v check.Violation) bool { return !r.world.Enforces(v.Check) })
+	left.Add(verdict)
+	return left
+}
+
 // failureOf is a verdict as the run's failure: it tells of the first violation.
 func (r *Run) failureOf(verdict *check.Verdict) *sim.Failure {
 	first := &verdict.Violations[0]

@@ -338,6 +338,7 @@ func (r *Run) conclude() *Result {
 		if r.cluster.lossExcused() {
 			verdict = excuse(verdict)
 		}
+		verdict = r.enforced(verdict)
 		result.Verdict, result.Open = verdict.Result, verdict.Open
 		if verdict.Result == check.Fail {
 			w.FailWith(r.failureOf(&verdict))

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"odradek/sim"
@@ -17,6 +18,7 @@ type row struct {
 	// Verdict is pass, fail or undecided; endless for a run that was ended.
 	Verdict string `json:"verdict"`
 	Reason  string `json:"reason,omitempty"`
+	Rule    string `json:"rule,omitempty"`
 	Hash    string `json:"hash"`
 	CPUMs   int64  `json:"cpu_ms"`
 	// Reached has a bit for each counter, the lowest first, in a build with coverage.
@@ -29,8 +31,8 @@ func main() {
 		var seed uint64
 		var limitMs int64
 		var mutation, nodes int
-		var workload string
-		if n, _ := fmt.Scanln(&seed, &limitMs, &mutation, &nodes, &workload); n != 5 {
+		var workload, rules string
+		if n, _ := fmt.Scanln(&seed, &limitMs, &mutation, &nodes, &workload, &rules); n != 6 {
 			return // the input has ended
 		}
 		choose(mutation)
@@ -39,7 +41,12 @@ func main() {
 			_ = out.Encode(row{Seed: seed, Verdict: "endless", Reason: reason, CPUMs: limitMs})
 			os.Exit(0)
 		})
-		answer := run(seed, cmp.Or(nodes, campaign.NodesOf(seed)), workload)
+		c := sim.Config{Seed: seed, Faults: campaign.Everything(), Swarm: true, Intensity: 1,
+			Nodes: cmp.Or(nodes, campaign.NodesOf(seed)), Workload: workload}
+		if rules != "all" {
+			c.Rules = strings.Split(rules, ",")
+		}
+		answer := run(c)
 		answer.CPUMs = limit.stop().Milliseconds()
 		if err := out.Encode(answer); err != nil {
 			return // nobody listens any more
@@ -48,16 +55,15 @@ func main() {
 }
 
 // run is the same run as that of `odradek sim run --seed`.
-func run(seed uint64, nodes int, workload string) row {
+func run(config sim.Config) row {
 	for _, c := range counters() {
 		clear(c)
 	}
-	result := campaign.Do(sim.Config{Seed: seed, Faults: campaign.Everything(), Swarm: true,
-		Intensity: 1, Nodes: nodes, Workload: workload})
-	answer := row{Seed: seed, Verdict: result.Verdict.String(), Hash: result.Report.Hash,
+	result := campaign.Do(config)
+	answer := row{Seed: config.Seed, Verdict: result.Verdict.String(), Hash: result.Report.Hash,
 		Reached: reached()}
 	if f := result.Report.Failure; f != nil {
-		answer.Reason = f.Error()
+		answer.Reason, answer.Rule = f.Error(), f.Rule
 	} else if len(result.Open) > 0 {
 		answer.Reason = result.Open[0]
 	}
