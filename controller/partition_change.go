@@ -119,6 +119,8 @@ func (c *partitionChange) losesReplica() bool {
 }
 
 // complete ends a reassignment once those that are added are in sync, and somebody is who stays.
+// One that leaves fewer replicas waits for all of them, or it could leave too few in sync to take
+// records (KAFKA-15665). Others do not wait for an old replica that is away (KAFKA-19975).
 func (c *partitionChange) complete() {
 	if len(c.adding)+len(c.removing) == 0 {
 		return
@@ -130,7 +132,8 @@ func (c *partitionChange) complete() {
 			return
 		}
 	}
-	if len(stay) == 0 {
+	shrinks := len(c.adding) < len(c.removing)
+	if len(stay) == 0 || shrinks && len(stay) < len(c.replicas)-len(c.removing) {
 		return
 	}
 	if len(c.removing) > 0 {

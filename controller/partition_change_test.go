@@ -158,6 +158,32 @@ func TestPartitionMoves(t *testing.T) {
 	}
 }
 
+// 2 is behind when the partition is to be on 1 and 2 only. 3 stays until 2 has caught up: 1 would
+// be the only one in sync.
+func TestMoveToFewerReplicasWaitsForAll(t *testing.T) {
+	c := newThreeBrokers(t)
+	c.inSync(1, 3)
+	c.apply(c.view.move(kafka.TopicID{1}, 0, c.partition(), []kafka.BrokerID{1, 2}))
+	if got := c.state(); got != "leader 1 isr [1 3] replicas [1 2 3] epochs 2 0" {
+		t.Error(got)
+	}
+	c.inSync(1, 2, 3)
+	if got := c.state(); got != "leader 1 isr [1 2] replicas [1 2] epochs 3 1" {
+		t.Error(got)
+	}
+}
+
+// 2 is behind, and need not catch up for 4 to take the place of 3.
+func TestMoveDoesNotWaitForAnOldReplica(t *testing.T) {
+	c := newThreeBrokers(t)
+	c.inSync(1, 3)
+	c.apply(c.view.move(kafka.TopicID{1}, 0, c.partition(), []kafka.BrokerID{1, 2, 4}))
+	c.inSync(1, 3, 4)
+	if got := c.state(); got != "leader 1 isr [1 4] replicas [1 2 4] epochs 3 1" {
+		t.Error(got)
+	}
+}
+
 // A partition is on its way to 4 and 5, and only 4 has its records when it is sent elsewhere. It
 // goes there, and 4 stays until then.
 func TestMoveAwayFromTheOnlyReplicaInSync(t *testing.T) {
