@@ -19,6 +19,15 @@ func (s *Shard) Metadata() *image.Image { return s.image }
 // first.
 func (s *Shard) Quorum() *quorum.Quorum { return s.quorum }
 
+// DecidesFrom is up to which offset the active controller has read the metadata log; false if the
+// shard is not the active controller.
+func (s *Shard) DecidesFrom() (kafka.Offset, bool) {
+	if s.controller == nil || s.controller.ended {
+		return kafka.NoOffset, false
+	}
+	return s.metadataLoader.next, true
+}
+
 // Replica is the shard's replica of a partition, or nil.
 func (s *Shard) Replica(id kafka.TopicPartition) *replica.Replica {
 	if host := s.hosts[id]; host != nil && !host.retired {

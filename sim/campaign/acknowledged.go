@@ -2,11 +2,15 @@ package campaign
 
 import "odradek/core/kafka"
 
-// checkCommitted looks into a broker that is alone when it has acknowledged a batch: the batch is
-// below its high watermark. From outside, an early acknowledgement only shows if the broker
-// crashes before the commit. Runs in which a restart may lose records are left out.
+// checkCommitted looks into the brokers when one has acknowledged a batch: the batch is below the
+// high watermark. From outside, an early acknowledgement only shows if the broker crashes before
+// the commit. Runs in which a restart may lose records are left out.
 func (p *idempotent) checkCommitted(s *stream, base kafka.Offset) {
-	if shape := p.run.shape; shape.nodes > 1 || shape.background || shape.bitRot {
+	if v := p.run.invariants; v != nil {
+		v.lookAtAcknowledged(s.topic.partition(s.partition), base)
+		return
+	}
+	if shape := p.run.shape; shape.background || shape.bitRot {
 		return
 	}
 	for _, shard := range p.run.cluster.nodes[0].Shards() {

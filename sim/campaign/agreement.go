@@ -66,6 +66,11 @@ func (r *Run) disagreement() unrest {
 			}
 		}
 	}
+	return r.unanswered()
+}
+
+// unanswered names a leader that waits for the controller to change who is in sync.
+func (r *Run) unanswered() unrest {
 	for id, one := range r.replicas(true) {
 		if p := one.Proposed(); p != nil {
 			return unrestBy("IL-AlterPartitionResolves", "the leader of %s-%d asks for %v to be in sync",

@@ -65,6 +65,17 @@ func TestTransactions(t *testing.T) {
 	})
 }
 
+// Leaders change at the worst moments, and nothing that is committed is lost.
+func TestFailover(t *testing.T) {
+	var runs []seedRun
+	for seed := range uint64(clusterSeeds) {
+		c := cluster(seed + 1)
+		c.Workload = campaign.Failover
+		runs = append(runs, seedRun{c, "short"})
+	}
+	runAll(t, runs, func(*campaign.Result) {})
+}
+
 // Several nodes make the same run again, too.
 func TestSameClusterSameRun(t *testing.T) {
 	if _, d := sim.RunTwice(campaign.Runner, cluster(500)); d != nil {

@@ -321,6 +321,9 @@ func (a *actor) read(on *topic, partition int32, bytes []byte) (got client.Fetch
 		a.world.Trace.Sometimes(tombstonesRead, tombstone)
 	}
 	a.sawCompaction(on, &got)
+	if v, n := a.run.invariants, len(got.Batches); v != nil && n > 0 {
+		v.lookAtRead(a.name, on.partition(partition), got.Batches[n-1])
+	}
 	return got, true
 }
 

@@ -9,7 +9,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/replica"
-	"odradek/sim"
 	"odradek/sim/chance"
 )
 
@@ -48,10 +47,32 @@ func (r *Run) awaitRest(expected string, look func() unrest) {
 		if r.quorumLeader() == nil {
 			left = r.noQuorumLeader() // the rest follows from that
 		}
-		r.world.FailWith(&sim.Failure{Who: "world", Reason: left.rule + ": " + left.why, Rule: left.rule,
-			Expected: fmt.Sprintf("Within %v after all has healed %s.", convergesWithin, expected),
-			Came:     left.why})
+		expected = fmt.Sprintf("Within %v after all has healed %s.", convergesWithin, expected)
+		// What is found first need not be all that is wrong.
+		for _, one := range []unrest{left, r.restlessMetadata(r.newestImage()), r.unwritable(),
+			r.lagging(), r.unanswered()} {
+			if one != (unrest{}) {
+				r.breaks(one.rule, expected, "world", "%s", one.why)
+			}
+		}
 	}
+}
+
+// unwritable names a partition that takes no records, as its leader does not serve.
+func (r *Run) unwritable() unrest {
+	led := map[kafka.TopicPartition]bool{}
+	for id := range r.replicas(true) {
+		led[id] = true
+	}
+	for topic := range r.newestImage().Topics() {
+		for i, p := range topic.Partitions() {
+			if !led[kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}] {
+				return unrestBy("IL-WritesAcked", "%d is to lead %s-%d, and nobody does", p.Leader,
+					topic.Name, i)
+			}
+		}
+	}
+	return unrest{}
 }
 
 // restJudged is what restlessMetadata has said of an image, and behind after some turns.
@@ -130,25 +151,49 @@ func (r *Run) restlessMetadata(newest *image.Image) unrest {
 	return unrest{}
 }
 
-// behind names a follower that lacks what is committed, or does not know how far that is: who reads
-// from it waits for it.
+// behind names a follower that lacks what is committed, or does not know how far that is.
 func (r *Run) behind() unrest {
-	committed := map[kafka.TopicPartition]kafka.Offset{}
-	for id, leader := range r.replicas(true) {
-		committed[id] = leader.HighWatermark()
-	}
-	for id, follower := range r.replicas(false) {
-		switch end, led := committed[id]; {
-		case led && follower.Log.FlushedEndOffset() < end:
+	for id, f := range r.followers() {
+		if has := f.Log.FlushedEndOffset(); has < f.committed {
 			return unrestBy("IL-AckedFullyReplicated", "%s-%d is committed up to %d, and a follower has %d",
-				follower.Topic, id.Partition, end, follower.Log.FlushedEndOffset())
-		case led && follower.HighWatermark() != end:
+				f.Topic, id.Partition, f.committed, has)
+		}
+	}
+	return r.lagging()
+}
+
+// lagging names a follower that does not know how far its partition is committed: who reads from
+// it waits for it.
+func (r *Run) lagging() unrest {
+	for id, f := range r.followers() {
+		if f.HighWatermark() != f.committed {
 			return unrestBy("IL-FollowerCatchesUp",
-				"%s-%d is committed up to %d, and a follower knows of %d", follower.Topic, id.Partition, end,
-				follower.HighWatermark())
+				"%s-%d is committed up to %d, and a follower knows of %d", f.Topic, id.Partition,
+				f.committed, f.HighWatermark())
 		}
 	}
 	return unrest{}
+}
+
+// followerOf is a follower, and how far its leader has committed.
+type followerOf struct {
+	*replica.Replica
+	committed kafka.Offset
+}
+
+// followers are those of all nodes whose partitions have a leader.
+func (r *Run) followers() iter.Seq2[kafka.TopicPartition, followerOf] {
+	return func(yield func(kafka.TopicPartition, followerOf) bool) {
+		committed := map[kafka.TopicPartition]kafka.Offset{}
+		for id, leader := range r.replicas(true) {
+			committed[id] = leader.HighWatermark()
+		}
+		for id, follower := range r.replicas(false) {
+			if end, led := committed[id]; led && !yield(id, followerOf{follower, end}) {
+				return
+			}
+		}
+	}
 }
 
 // replicas are those of all nodes that lead, or those that follow.

@@ -83,6 +83,10 @@ type replicaSeen struct {
 // replicaPast is a replica at the last look.
 type replicaPast struct {
 	highWatermark kafka.Offset
+	// epoch is the last one under which it was seen to follow.
+	epoch kafka.LeaderEpoch
+	// caughtUp is set once it was seen to have all that was committed then.
+	caughtUp bool
 	// isr is nil unless it led.
 	isr []kafka.BrokerID
 	// facts are what it was judged by. settled is set when two looks in a row have had the same: the
@@ -200,6 +204,7 @@ func (v *invariants) lookAtReplicas(l *shardReplicas) {
 			v.lookAtJoining(one)
 		}
 		v.lookAtPast(one)
+		v.lookAtRemoved(one, l.metadata)
 		one.past.facts, one.past.settled = facts, same && !(one.Leads() && one.Proposed() != nil)
 	}
 }

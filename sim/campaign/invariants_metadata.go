@@ -88,6 +88,10 @@ func (v *invariants) checkSuccession(n *node, before, now *image.Image) {
 					"%s-%d: %d leads; %v were in sync, and %v eligible", topic.Name, i, p.Leader, was.ISR,
 					was.ELR)
 			}
+			if b := now.Broker(p.Leader); b != nil && b.Fenced && !slices.Contains(was.ISR, b.ID) {
+				v.breaks("I-FencedNotInISR", "A node that is fenced does not come to be in sync.", n,
+					"%s-%d: %v were in sync, and %d is, which is fenced", topic.Name, i, was.ISR, b.ID)
+			}
 		}
 	}
 }

@@ -45,6 +45,7 @@ func (v *invariants) lookAtQuorumLeader(n *node, q *quorum.Quorum) {
 			"in epoch %d its log ends at %d, and offset %d was committed in epoch %d", epoch,
 			q.Log.LogEndOffset(), at.LastOffset, at.LeaderEpoch)
 	}
+	v.lookAtController(n, q)
 	last := q.Log.EpochAt(committed - 1)
 	if committed > v.inherited[epoch] && last >= 0 && last < epoch {
 		v.breaks("R-OwnTermCommit",
@@ -66,6 +67,22 @@ func (v *invariants) lookAtQuorumLeader(n *node, q *quorum.Quorum) {
 	if pending > 1 && last == epoch {
 		v.breaks("R-OnePendingReconfig", "Who votes changes one time after the other.", n,
 			"%d changes are not committed", pending)
+	}
+}
+
+// lookAtController makes sure that a leader of the quorum decides only when it has read all that
+// earlier ones have written.
+func (v *invariants) lookAtController(n *node, q *quorum.Quorum) {
+	if len(n.Shards()) == 0 {
+		return
+	}
+	next, decides := n.Shards()[0].DecidesFrom()
+	if !decides || next >= q.Log.LogEndOffset() {
+		return
+	}
+	if epoch := q.Log.EpochAt(next); epoch >= 0 && epoch < q.Epoch() {
+		v.breaks("R-ReplayBeforeDeciding", "The active controller has read all that others decided.", n,
+			"it decides in epoch %d, and has not read offset %d of epoch %d", q.Epoch(), next, epoch)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/core/metadata/image"
 )
 
 // committed is how far a partition's records are committed, since which offset each leader epoch
@@ -83,9 +84,10 @@ func (v *invariants) lookAtLeader(r replicaSeen) {
 			"%s-%d: it leads epoch %d, as node %d did", r.Topic, r.id.Partition, r.Epoch(), now.leader)
 	}
 	if known, _ := r.Log.EndOffsetForEpoch(r.Epoch()); known < 0 && r.Log.Failed() == nil {
-		v.breaks("I-EpochBegun", "A leader can tell where its epoch ends before it has written.", r.on,
+		v.breaks("I-EpochCache", "A leader can tell where its epoch ends before it has written.", r.on,
 			"%s-%d: it leads epoch %d, which its log does not know", r.Topic, r.id.Partition, r.Epoch())
 	}
+	v.lookAtCommitted(r)
 	r.known.grow(r.Log, r.HighWatermark())
 	if all := r.FlushedByAll(); r.HighWatermark() < all {
 		v.breaks("IL-WritesAcked", "What all who are in sync have on disk is committed.", r.on,
@@ -140,32 +142,50 @@ func (v *invariants) endsBefore(n *node, id kafka.TopicPartition, offset kafka.O
 }
 
 // lookAtReplica makes sure that whoever may be elected has all that is committed, and on disk.
+// Several rules say a part of that, and one fault may break them all.
 func (v *invariants) lookAtReplica(r replicaSeen) {
 	v.lookAtHistory(r)
 	end, flushed := r.Log.LogEndOffset(), r.Log.FlushedEndOffset()
 	if flushed >= r.known.end {
+		r.past.caughtUp = true
 		return
 	}
+	p := v.electable(r)
+	if p == nil {
+		return
+	}
+	breaks := func(rule, expected string) {
+		v.breaks(rule, expected, r.on, "%s-%d ends at %d, on disk at %d, and is committed up to %d",
+			r.Topic, r.id.Partition, end, flushed, r.known.end)
+	}
+	if end < r.known.end && p.Leader == r.on.ID {
+		breaks("I-LeaderCompleteness", "A partition's leader has all committed records.")
+	}
+	if slices.Contains(p.ISR, r.on.ID) {
+		breaks("I-StrongISR", "Every replica that is in sync has all committed records on disk.")
+	}
+	breaks("I-LeaderCandidateCompleteness",
+		"Every replica that is in sync or eligible has all committed records on disk.")
+	if !r.past.caughtUp {
+		breaks("I-UncleanExclusion", "A replica that is opened without all committed records is neither "+
+			"in sync nor eligible until it has them.")
+	}
+}
+
+// electable is a replica's partition by the newest metadata, or nil if these keep it from leading.
+func (v *invariants) electable(r replicaSeen) *image.Partition {
 	p := v.newest.Partition(r.id)
 	if p == nil || !mayBeElected(p, r.on.ID) ||
 		r.on == v.restored && !slices.Contains(p.ISR, r.on.ID) {
-		return
+		return nil
 	}
-	rule := "I-LeaderCandidateCompleteness"
-	if end >= r.known.end {
-		rule = "I-StrongISR"
-	} else if p.Leader == r.on.ID {
-		rule = "I-LeaderCompleteness"
-	}
-	v.breaks(rule, "Every replica that is in sync or eligible has all committed records on disk.",
-		r.on, "%s-%d ends at %d, on disk at %d, and is committed up to %d", r.Topic, r.id.Partition, end,
-		flushed, r.known.end)
+	return p
 }
 
 // lookAtPast holds a replica against what it was at the last look.
 func (v *invariants) lookAtPast(r replicaSeen) {
 	was, now := *r.past, r.HighWatermark()
-	if *r.past = (replicaPast{highWatermark: now}); r.Leads() {
+	if r.past.highWatermark, r.past.isr = now, nil; r.Leads() {
 		r.past.isr = r.ISR()
 	}
 	switch end := r.Log.LogEndOffset(); {
@@ -200,7 +220,7 @@ func (v *invariants) lookAtHistory(r replicaSeen) {
 	}
 	got, want := r.Log.EpochAt(last), r.known.epochAt(last)
 	if got != want && got >= 0 && want >= 0 {
-		v.breaks("I-LogMatching", "All replicas have the same committed records.", r.on,
+		v.breaks("I-LogMatching", sameRecords, r.on,
 			"%s-%d: the record at %d is of leader epoch %d, and was committed as one of %d", r.Topic,
 			r.id.Partition, last, got, want)
 	}
@@ -216,7 +236,8 @@ func (v *invariants) lookAtHistory(r replicaSeen) {
 // lookAtEpochs holds all leader epochs of all replicas against those that were seen to be
 // committed, which is too much for every look. A replica that takes an epoch for longer than it was
 // lets others keep what they have written in it too late, and so does one that does not know where
-// its first epoch begins.
+// its first epoch begins. One that has kept a record of its own before the next epoch has the
+// others' last record all the same.
 func (v *invariants) lookAtEpochs() {
 	v.look()
 	for _, r := range v.replicas {
@@ -224,6 +245,12 @@ func (v *invariants) lookAtEpochs() {
 			start := r.Log.LogStartOffset()
 			if one.epoch <= 0 || start > 0 && one.start <= start || one.start >= r.HighWatermark() {
 				continue
+			}
+			if got, want := r.Log.EpochAt(one.start-1), r.known.epochAt(one.start-1); got != want &&
+				got >= 0 && want >= 0 {
+				v.breaks("I-LogMatching", sameRecords, r.on,
+					"%s-%d: the record at %d is of leader epoch %d, and was committed as one of %d", r.Topic,
+					r.id.Partition, one.start-1, got, want)
 			}
 			if got := r.Log.EpochAt(one.start); got != one.epoch {
 				v.breaks("I-EpochCache", sameEpochs, r.on, "%s-%d: it has epoch %d at %d, where %d begins",
@@ -233,7 +260,10 @@ func (v *invariants) lookAtEpochs() {
 	}
 }
 
-const sameEpochs = "All replicas know the same beginnings of leader epochs."
+const (
+	sameRecords = "All replicas have the same committed records."
+	sameEpochs  = "All replicas know the same beginnings of leader epochs."
+)
 
 // leaderKnows is up to where a partition is committed, and the leader epoch since which that is so:
 // who leads it under this epoch or a later one can't tell of an earlier end.

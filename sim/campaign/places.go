@@ -99,6 +99,7 @@ func Places() []disk.Place {
 var filesOf = map[string][]string{
 	Transactions: {transactionIndex, "producer snapshot", "segment", "compacted segment", "journal"},
 	Replication:  {quorumState, "epoch checkpoint", metadataSnapshot},
+	Failover:     {"epoch checkpoint"},
 }
 
 // places are those that the brokers of a run can come to, and that its workload is about.

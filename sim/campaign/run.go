@@ -258,6 +258,7 @@ func (r *Run) harmOnPurpose() {
 		r.electUncleanly()
 		r.fillDisk()
 	}
+	r.failOver()
 	r.isolateVoter()
 	r.cutInstall()
 	r.awaitAgreement()

@@ -42,7 +42,7 @@ func (s *shape) spread(nodes int) {
 		s.strangers = 1
 	}
 	joins := chance.New(s.seed, "joins")
-	s.joins = joins.OneIn(3)
+	s.joins = joins.OneIn(3) && s.workload != Failover
 	// A follower must not be behind for as long as tombstones stay.
 	s.tombstonesStay = true
 	for i := range s.topics {

@@ -36,6 +36,9 @@ func (s *shape) drawRoles() {
 		}
 		s.strangers = 0 // one expects a controller on every node
 	}
+	if s.workload == Failover { // links between brokers are cut, and the metadata go on
+		both, all, s.strangers = 0, 1, 0
+	}
 	for i := 0; i < all && s.nodes > 1; i++ {
 		id := kafka.BrokerID(1 + i)
 		if i >= both {

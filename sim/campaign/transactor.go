@@ -82,7 +82,8 @@ const (
 func (s *shape) drawTransactors() {
 	draw := chance.New(s.seed, "transactors")
 	if s.background || s.bitRot || s.takeover != 0 || s.losesJournal || s.anySettings ||
-		s.workload == Replication || s.mixed() && !draw.OneIn(transactorsOneIn) {
+		s.workload == Replication || s.workload == Failover ||
+		s.mixed() && !draw.OneIn(transactorsOneIn) {
 		return
 	}
 	if s.transactors = 1 + int(draw.Below(3)); !s.mixed() {

@@ -1,16 +1,11 @@
 package campaign
 
 import (
-	"fmt"
-	"math"
 	"slices"
 	"time"
 
-	"odradek/broker"
 	"odradek/core/batch"
-	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
 	"odradek/jepsen/check"
@@ -42,8 +37,7 @@ const (
 
 // gambler is the client of that topic.
 type gambler struct {
-	*actor
-	topic *topic
+	*topicOwner
 	// kept is what the log must hold from an offset on, batch by batch.
 	kept []string
 	from kafka.Offset
@@ -63,12 +57,9 @@ func (r *Run) electUncleanly() {
 	if a == nil {
 		return
 	}
-	g := &gambler{actor: &actor{run: r, name: "gambler", process: len(r.actors) + 2},
-		topic: &topic{name: uncleanTopic}}
-	g.node = r.world.AddClient(g.name, g.boot)
-	r.await("there is another client", endPatience, func() bool { return g.client != nil })
+	g := &gambler{topicOwner: r.addTopicOwner("gambler", uncleanTopic)}
 	byRequest := draw.OneIn(2)
-	g.does("the topic is made", func(t *task.Task) { g.create(t, !byRequest, a.ID, b.ID) })
+	g.does("the topic is made", func(t *task.Task) { g.create(t, !byRequest, 1, a, b) })
 	g.does("first records", func(t *task.Task) { g.shared = g.write(t, 2, true) })
 	g.awaits("both have them", func(p *image.Partition) bool { return len(p.ISR) == 2 })
 	r.world.Cut(a.Node.Node, b.Node.Node)
@@ -88,14 +79,7 @@ func (r *Run) electUncleanly() {
 	} else {
 		r.world.Mend(a.Node.Node, b.Node.Node)
 	}
-	g.does("the topic is deleted", g.delete)
-	r.await("nobody knows the topic any more", endPatience, func() bool {
-		return !r.cluster.any(func(n *node) bool {
-			return len(n.Shards()) == 0 || slices.ContainsFunc(n.Shards(), func(s *broker.Shard) bool {
-				return s.Metadata().Topic(uncleanTopic) != nil
-			})
-		})
-	})
+	g.end()
 }
 
 // replaceLeader has a go down, and b lead and take some batches, until a is back.
@@ -134,82 +118,18 @@ func (r *Run) twoToSpare(draw *chance.Stream) (a, b *node) {
 	return spare[first], spare[(first+1)%len(spare)]
 }
 
-// does has a client do something, and waits for its end.
-func (a *actor) does(what string, do func(t *task.Task)) {
-	if a.run.world.Failure() != nil {
-		return
-	}
-	done := false
-	a.node.Spawn(0, what, func(t *task.Task, _ *env.World) {
-		do(t)
-		done = true
-	})
-	a.run.await(what, endPatience, func() bool { return done })
-}
-
-// awaits waits until something holds for the partition.
-func (g *gambler) awaits(what string, holds func(p *image.Partition) bool) {
-	g.run.await(what, endPatience, func() bool {
-		t := g.run.newestImage().Topic(uncleanTopic)
-		return t != nil && holds(t.Partition(0))
-	})
-}
-
-// ask sends a request to some broker until it is answered.
-func (g *gambler) ask(t *task.Task, request kmsg.Request) kmsg.Response {
-	for {
-		if _, answer := g.call(t, request); answer != nil {
-			return answer
-		}
-		t.Sleep(client.RetryPause)
-	}
-}
-
-func (g *gambler) create(t *task.Task, unclean bool, replicas ...kafka.BrokerID) {
-	request := kmsg.NewPtrCreateTopicsRequest()
-	request.SetVersion(7)
-	request.TimeoutMillis = adminTimeoutMillis
-	one := kmsg.NewCreateTopicsRequestTopic()
-	one.Topic, one.NumPartitions, one.ReplicationFactor = uncleanTopic, -1, -1
-	one.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{
-		{Replicas: []int32{int32(replicas[0]), int32(replicas[1])}}}
-	for _, s := range [][2]string{{config.UncleanLeaderElection, fmt.Sprint(unclean)},
-		{config.MinInsyncReplicas, "1"}, {config.RetentionMs, "-1"},
-		{"message.timestamp.type", "CreateTime"}, {config.CompressionType, config.CompressionProducer},
-		{"message.timestamp.after.max.ms", fmt.Sprint(math.MaxInt64)}} {
-		one.Configs = append(one.Configs,
-			kmsg.CreateTopicsRequestTopicConfig{Name: s[0], Value: kmsg.StringPtr(s[1])})
-	}
-	request.Topics = append(request.Topics, one)
-	for g.topic.id.IsZero() {
-		answer := &g.ask(t, request).(*kmsg.CreateTopicsResponse).Topics[0]
-		switch code := kafka.ErrorCode(answer.ErrorCode); {
-		case code == kafka.ErrTopicAlreadyExists:
-			g.topic.id = g.run.newestImage().Topic(uncleanTopic).ID // the answer was lost
-		case code != kafka.None && !g.run.mayPass(code):
-			g.complain("topic %s is refused with %v", uncleanTopic, code)
-			return
-		default:
-			g.topic.id = answer.TopicID
-		}
-	}
-}
-
 // write writes some batches, which are kept or will be lost. The leader alone is to take those. It
 // returns how many records they have.
 func (g *gambler) write(t *task.Task, batches int, kept bool) (records kafka.Offset) {
 	for range batches {
-		g.count++
-		b, _ := g.run.builder.Build(client.Origin{Client: uint32(g.process), Operation: g.count},
-			client.Shape{Records: 1 + int(g.count%3), ValueBytes: 30, Timestamp: g.world.Clock.Wall()},
-			client.Anonymous())
-		b = slices.Clone(b)
-		acks := int16(1)
+		b, acks := g.nextBatch(), int16(1)
 		if kept {
 			acks = check.AcksAll
 			g.kept = append(g.kept, sentPart(b))
 		}
-		g.writeOne(t, b, acks)
+		if !g.writeOne(t, b, acks) {
+			g.complain("topic %s takes no records in time", uncleanTopic)
+		}
 		records += b.NextOffset() - b.BaseOffset()
 	}
 	return records
@@ -227,26 +147,6 @@ func (g *gambler) deleteRecords(t *task.Task) {
 	g.callLeader(t, g.topic.partition(0), request)
 	if took := t.Now().Since(began); took > deletionPatience {
 		g.complain("DeleteRecords has %d ms, and is answered after %v", request.TimeoutMillis, took)
-	}
-}
-
-// writeOne writes a batch, and goes on until there is somebody who takes it.
-func (g *gambler) writeOne(t *task.Task, b batch.Batch, acks int16) {
-	request := newProduceRequest(acks)
-	request.add(g.topic, 0, b)
-	request.SetVersion(produceWithID)
-	for {
-		_, response := g.callLeader(t, g.topic.partition(0), &request.ProduceRequest)
-		if answer, ok := response.(*kmsg.ProduceResponse); ok {
-			switch code := kafka.ErrorCode(produceAnswer(answer, g.topic, 0).ErrorCode); {
-			case code == kafka.None:
-				return
-			case !g.run.mayPass(code):
-				g.complain("topic %s takes no records: %v", uncleanTopic, code)
-				return
-			}
-		}
-		t.Sleep(client.RetryPause)
 	}
 }
 
@@ -300,21 +200,5 @@ func (g *gambler) read(t *task.Task) {
 	if !slices.Equal(found, g.kept) {
 		g.complain("after an unclean election the log has %d batches, and %d were to stay: "+
 			"they are not the same", len(found), len(g.kept))
-	}
-}
-
-func (g *gambler) delete(t *task.Task) {
-	request := kmsg.NewPtrDeleteTopicsRequest()
-	request.SetVersion(6)
-	request.TimeoutMillis = adminTimeoutMillis
-	request.Topics = append(request.Topics, kmsg.DeleteTopicsRequestTopic{TopicID: g.topic.id})
-	for {
-		answer := g.ask(t, request).(*kmsg.DeleteTopicsResponse)
-		switch kafka.ErrorCode(answer.Topics[0].ErrorCode) {
-		case kafka.None, kafka.ErrUnknownTopicID:
-			g.client.Close()
-			return
-		}
-		t.Sleep(client.RetryPause)
 	}
 }

@@ -15,10 +15,13 @@ const (
 	// Replication is for clusters: a producer, a consumer, and an admin who moves partitions and
 	// calls that off.
 	Replication = "replication"
+	// Failover is for clusters, too: after few faults, the leader of a partition changes at the worst
+	// moments. See failover.go.
+	Failover = "failover"
 )
 
 // Workloads are the names of all workloads.
-func Workloads() []string { return []string{Mixed, Transactions, Model, Replication} }
+func Workloads() []string { return []string{Mixed, Transactions, Model, Replication, Failover} }
 
 // mixed reports whether the run draws from all that there is.
 func (s *shape) mixed() bool { return s.workload == "" || s.workload == Mixed }
@@ -28,6 +31,9 @@ func (s *shape) mixed() bool { return s.workload == "" || s.workload == Mixed }
 func (s *shape) thinOut() {
 	s.idempotent, s.plain, s.consumers, s.hostiles, s.probers = 1, 0, 1, 0, 0
 	s.longValues, s.losesJournal = false, false
+	if s.workload == Failover {
+		s.lasts /= 8
+	}
 	if s.workload != Model {
 		s.examiners, s.examinesRecords = 0, false
 	}
