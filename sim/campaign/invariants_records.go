@@ -11,11 +11,11 @@ import (
 // tell it at the moment, and also where the record is committed a little later and no client would
 // ever know.
 
-// lookAtCommitted holds a leader's log against the last record that is committed, if one of an
-// earlier epoch has written it.
+// lookAtCommitted holds a leader's log against the last record that is committed, if an earlier
+// epoch has written it. A leader that was replaced need not have what its successors commit.
 func (v *invariants) lookAtCommitted(r replicaSeen) {
 	last := r.known.end - 1
-	if last < r.Log.LogStartOffset() {
+	if last < r.Log.LogStartOffset() || r.known.by > r.Epoch() {
 		return
 	}
 	want := r.known.epochAt(last)

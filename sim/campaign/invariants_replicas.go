@@ -13,8 +13,10 @@ import (
 type committed struct {
 	// start is below where a leader has deleted them.
 	start, end kafka.Offset
-	epochs     []epochSince
-	terms      []term
+	// by is the leader epoch in which the last of them were committed.
+	by     kafka.LeaderEpoch
+	epochs []epochSince
+	terms  []term
 }
 
 // term is who has led a partition in an epoch, and how far others had committed it before.
@@ -88,6 +90,9 @@ func (v *invariants) lookAtLeader(r replicaSeen) {
 			"%s-%d: it leads epoch %d, which its log does not know", r.Topic, r.id.Partition, r.Epoch())
 	}
 	v.lookAtCommitted(r)
+	if r.HighWatermark() > r.known.end {
+		r.known.by = r.Epoch()
+	}
 	r.known.grow(r.Log, r.HighWatermark())
 	if all := r.FlushedByAll(); r.HighWatermark() < all {
 		v.breaks("IL-WritesAcked", "What all who are in sync have on disk is committed.", r.on,
