@@ -25,6 +25,8 @@
 //
 // One program holds all bugs of a sample and is told which to have (instrument.go). Only
 // seeds that reach the changed code are run, as the others would run as ever (reach.go).
+// Bugs that seldom change a run are tried together (trial.go). What takes long are those that
+// change every run and are not found; --differing 50 gives them up early.
 //
 // What it must never do: touch the tree it is run in, but for seeds.txt with --write.
 //

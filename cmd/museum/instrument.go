@@ -122,6 +122,12 @@ func (all changes) add(file string, number int, c mutate.Change) {
 func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 	replaced := map[string][]byte{}
 	var paths, choices []string
+	greatest := 0
+	for _, numbered := range all {
+		for number := range numbered {
+			greatest = max(greatest, number)
+		}
+	}
 	for _, p := range packages {
 		var of string
 		for _, name := range p.Files() {
@@ -133,8 +139,8 @@ func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 			continue
 		}
 		replaced[filepath.Join(of, "museum_mutation.go")] = fmt.Appendf(nil,
-			"package %s\n\nvar %s int\n", p.Name(), mutate.Chosen)
-		choices = append(choices, fmt.Sprintf("p%d.%s = mutation", len(paths), mutate.Chosen))
+			"package %s\n\nvar %s [%d]bool\n", p.Name(), mutate.Chosen, greatest+1)
+		choices = append(choices, fmt.Sprintf("p%d.%s[mutation] = on", len(paths), mutate.Chosen))
 		paths = append(paths, p.Path)
 	}
 	replaced[builtFile] = built(paths, nil, choices)
@@ -150,7 +156,7 @@ func built(paths, counters, choices []string) []byte {
 	}
 	fmt.Fprintf(&b, ")\n\nfunc counters() [][]uint32 {\n\treturn [][]uint32{\n%s\n}\n}\n",
 		strings.Join(counters, "\n"))
-	fmt.Fprintf(&b, "\nfunc choose(mutation int) {\n%s\n}\n", strings.Join(choices, "\n"))
+	fmt.Fprintf(&b, "\nfunc choose(mutation int, on bool) {\n%s\n}\n", strings.Join(choices, "\n"))
 	return b.Bytes()
 }
 

@@ -3,75 +3,107 @@ package main
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
-
-	"odradek/cmd/museum/mutate"
 )
 
 const (
 	// seedsAtOnce is how many seeds are looked at before the next: of these, those that
-	// reach the mutation are run, the cheapest first.
+	// reach a mutation are run, the cheapest first.
 	seedsAtOnce = 100
-	// A run may take so many times the processor time of the same run without the
+	// A run may take so many times the processor time of the same run without a
 	// mutation, and a while more, before it is taken for endless.
 	slowerMost, slowerAnyway = 10, 5 * time.Second
 )
 
-// judge runs the simulator on a mutation, up to a seed, from where it was left.
-func (s *sample) judge(ctx context.Context, number int, m *mutate.Mutation,
-	j *judgement) error {
-	if s.judged(j) {
-		return nil
-	}
-	began, before := time.Now(), j.Seconds
-	p, err := startProcess(ctx, s.binary)
-	if err != nil {
-		return err
-	}
-	defer p.end()
-	for !j.Found && j.Seeds < s.budget {
-		to := min(j.Seeds+seedsAtOnce, s.budget)
-		if err := s.reach.learn(ctx, j.Seeds+1, to); err != nil {
+// judgeAll runs the simulator on mutations, each from the seed at which it was left.
+func (s *sample) judgeAll(ctx context.Context, all []*candidate) error {
+	for to := uint64(0); to < s.budget; {
+		from := to + 1
+		to = min(to+seedsAtOnce, s.budget)
+		open := slices.DeleteFunc(slices.Clone(all),
+			func(c *candidate) bool { return s.judged(c.judgement) || c.Seeds >= to })
+		if len(open) == 0 {
+			continue
+		}
+		if err := s.reach.learn(ctx, from, to); err != nil {
 			return err
 		}
-		runs := s.reach.reaching(m, j.Seeds+1, to)
-		slices.SortFunc(runs, func(a, b answer) int {
-			return cmp.Or(cmp.Compare(a.CPUMs, b.CPUMs), cmp.Compare(a.Seed, b.Seed))
-		})
-		if err := tryRuns(ctx, p, number, runs, j); err != nil {
+		if err := s.runTrials(ctx, s.trials(open, from, to)); err != nil {
 			return err
 		}
-		j.Seeds = to
-		j.Seconds = before + time.Since(began).Seconds()
-		if err := s.save(j); err != nil {
-			return err
+		for _, c := range open {
+			if !s.givenUp(c.judgement) {
+				c.Seeds = to
+			}
+			if err := s.save(c.judgement); err != nil {
+				return err
+			}
+			if s.judged(c.judgement) {
+				s.told(c.judgement, len(all))
+			}
 		}
 	}
 	return nil
 }
 
-// tryRuns makes runs with a mutation until one fails.
-func tryRuns(ctx context.Context, p *process, number int, runs []answer,
-	j *judgement) error {
-	for _, clean := range runs {
-		a, err := p.run(clean.Seed,
-			slowerMost*time.Duration(clean.CPUMs)*time.Millisecond+slowerAnyway,
-			number, anyRun())
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if err != nil {
-			return err
-		}
-		j.Runs++
-		if a.Hash != clean.Hash {
-			j.Differed++
-		}
-		if a.Verdict != "pass" {
-			j.Found, j.Seed, j.Rule = true, a.Seed, a.Verdict+": "+summary(a.Reason)
-			return nil
+// trials are the seeds of [from, to] that reach any of some mutations, the cheapest first.
+func (s *sample) trials(open []*candidate, from, to uint64) []*trial {
+	bySeed := map[uint64]*trial{}
+	for _, c := range open {
+		for _, clean := range s.reach.reaching(c.mutation, max(from, c.Seeds+1), to) {
+			if bySeed[clean.Seed] == nil {
+				bySeed[clean.Seed] = &trial{clean: clean, lock: &s.lock}
+			}
+			bySeed[clean.Seed].reached = append(bySeed[clean.Seed].reached, c)
 		}
 	}
-	return nil
+	return slices.SortedFunc(maps.Values(bySeed), func(a, b *trial) int {
+		return cmp.Or(cmp.Compare(a.clean.CPUMs, b.clean.CPUMs), cmp.Compare(a.clean.Seed, b.clean.Seed))
+	})
+}
+
+// runTrials runs several trials at a time.
+func (s *sample) runTrials(ctx context.Context, trials []*trial) error {
+	var taken atomic.Int64
+	return inParallel(s.jobs, func() error {
+		r := &runner{ctx: ctx, binary: s.binary}
+		defer r.end()
+		for i := taken.Add(1) - 1; i < int64(len(trials)); i = taken.Add(1) - 1 {
+			if err := trials[i].judge(r.run, s.judged); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// runner makes runs with mutations, in a new process after one that has ended the last.
+type runner struct {
+	ctx     context.Context
+	binary  string
+	process *process
+}
+
+// run makes a run again, with some mutations.
+func (r *runner) run(clean answer, numbers []int) (a answer, err error) {
+	if r.process == nil {
+		if r.process, err = startProcess(r.ctx, r.binary); err != nil {
+			return a, err
+		}
+	}
+	most := slowerMost*time.Duration(clean.CPUMs)*time.Millisecond + slowerAnyway
+	if a, err = r.process.run(clean.Seed, most, anyRun(), numbers...); a.ended() {
+		r.end()
+	}
+	return a, cmp.Or(r.ctx.Err(), err)
+}
+
+func (r *runner) end() {
+	if r.process != nil {
+		r.process.end()
+		r.process = nil
+	}
 }

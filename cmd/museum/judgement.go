@@ -35,8 +35,6 @@ type judgement struct {
 	// Tested are the packages whose tests were run, Test the first that failed.
 	Tested []string `json:"tested,omitempty"`
 	Test   string   `json:"test,omitempty"`
-
-	Seconds float64 `json:"seconds"`
 }
 
 // newJudgement is that of a mutation about which nothing is known yet.
@@ -47,6 +45,20 @@ func newJudgement(m *mutate.Mutation, source []byte) *judgement {
 	sum := sha256.Sum256([]byte(j.Patch))
 	j.ID = hex.EncodeToString(sum[:6])
 	return j
+}
+
+// enter takes in what a run has come to with the mutation.
+func (j *judgement) enter(clean, a answer) {
+	if j.Found {
+		return // by a run that went on at the same time
+	}
+	j.Runs++
+	if a.Hash != clean.Hash {
+		j.Differed++
+	}
+	if a.Verdict != "pass" {
+		j.Found, j.Seed, j.Rule = true, a.Seed, a.Verdict+": "+summary(a.Reason)
+	}
 }
 
 // String says in a line what became of a mutation.
@@ -69,6 +81,5 @@ func (j *judgement) reason() string {
 	case j.Differed == 0:
 		return fmt.Sprintf("%d of %d seeds reach it, and nothing at all differs", j.Runs, j.Seeds)
 	}
-	return fmt.Sprintf("%d of %d seeds reach it, %d differ, and nobody complains", j.Runs,
-		j.Seeds, j.Differed)
+	return fmt.Sprintf("%d of %d runs that reach it differ, and nobody complains", j.Differed, j.Runs)
 }

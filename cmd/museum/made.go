@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -10,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -22,22 +22,22 @@ var mutatedCode = []string{"./core/...", "./broker/...", "./replica/...", "./con
 // sample is a sample of mutations that is judged.
 type sample struct {
 	// The flags.
-	count  int
-	draw   uint64
-	budget uint64
-	jobs   int
-	only   string
-	tests  bool
-	out    string
+	count     int
+	draw      uint64
+	budget    uint64
+	differing int
+	jobs      int
+	only      string
+	tests     bool
+	out       string
 
 	dir     string
 	sources map[string][]byte
 	reach   *reach
 	// binary makes runs with any of the mutations.
 	binary string
-	others *otherTests
 
-	// lock guards results and what is printed.
+	// lock guards the judgements, results and what is printed.
 	lock    sync.Mutex
 	results *os.File
 	done    int
@@ -81,11 +81,16 @@ func (s *sample) visit() (err error) {
 	if s.binary, err = s.build(packages, mutations, judgements); err != nil {
 		return err
 	}
-	s.others = &otherTests{}
+	var all []*candidate
+	for i, m := range mutations {
+		all = append(all, &candidate{judgements[i], m, i + 1})
+	}
 	began := time.Now()
-	err = s.judgeAll(ctx, mutations, judgements)
+	if err = s.judgeAll(ctx, all); err == nil && s.tests {
+		err = s.testSurvivors(ctx, all)
+	}
 	fmt.Printf("\n%d mutations in %v\n", s.done, time.Since(began).Round(time.Second))
-	printTable(os.Stdout, judgements, s.budget)
+	printTable(os.Stdout, judgements, s.judged)
 	printSurvivors(os.Stdout, judgements)
 	return err
 }
@@ -107,7 +112,14 @@ func (s *sample) build(packages []*mutate.Package, mutations []*mutate.Mutation,
 }
 
 // judged reports whether the simulator has nothing left to do for a mutation.
-func (s *sample) judged(j *judgement) bool { return j.Found || j.Seeds >= s.budget }
+func (s *sample) judged(j *judgement) bool {
+	return j.Found || j.Seeds >= s.budget || s.givenUp(j)
+}
+
+// givenUp reports whether a mutation has changed so many runs unnoticed that no more are made.
+func (s *sample) givenUp(j *judgement) bool {
+	return !j.Found && s.differing > 0 && j.Differed >= s.differing
+}
 
 // chosen are the packages that --only names.
 func (s *sample) chosen(packages []*mutate.Package) (chosen []*mutate.Package) {
@@ -146,44 +158,26 @@ func (s *sample) resume(mutations []*mutate.Mutation) ([]*judgement, error) {
 	return all, err
 }
 
-// judgeAll judges several mutations at a time.
-func (s *sample) judgeAll(ctx context.Context, mutations []*mutate.Mutation,
-	judgements []*judgement) error {
-	next := make(chan int, len(mutations))
-	for i := range mutations {
-		next <- i
-	}
-	close(next)
-	errs := make(chan error, s.jobs)
-	for range s.jobs {
-		go func() {
-			for i := range next {
-				if err := s.judgeWhole(ctx, i+1, mutations[i], judgements[i]); err != nil {
-					errs <- fmt.Errorf("%s: %w", mutations[i], err)
-					return
-				}
-				s.told(judgements[i], len(mutations))
+// testSurvivors has the other tests judge what the simulator has not found.
+func (s *sample) testSurvivors(ctx context.Context, all []*candidate) error {
+	var taken atomic.Int64
+	others := &otherTests{}
+	return inParallel(s.jobs, func() error {
+		for i := taken.Add(1) - 1; i < int64(len(all)); i = taken.Add(1) - 1 {
+			c := all[i]
+			if c.Found || c.Tested != nil {
+				continue
 			}
-			errs <- nil
-		}()
-	}
-	var all error
-	for range s.jobs {
-		all = errors.Join(all, <-errs)
-	}
-	return all
-}
-
-// judgeWhole has the simulator judge a mutation and, if it finds nothing, the tests.
-func (s *sample) judgeWhole(ctx context.Context, number int, m *mutate.Mutation,
-	j *judgement) error {
-	if err := s.judge(ctx, number, m, j); err != nil || j.Found || !s.tests || j.Tested != nil {
-		return err
-	}
-	if err := s.others.judge(ctx, s.dir, m, s.sources[m.File], j); err != nil {
-		return err
-	}
-	return s.save(j)
+			if err := others.judge(ctx, s.dir, c.mutation, s.sources[c.File], c.judgement); err != nil {
+				return fmt.Errorf("%s: %w", c.mutation, err)
+			}
+			fmt.Println(c.judgement)
+			if err := s.save(c.judgement); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 func (s *sample) save(j *judgement) error {

@@ -148,7 +148,7 @@ func TestTable(t *testing.T) {
 		{Kind: mutate.DropCall, Package: "broker", Runs: 400, Seeds: 500},
 		{Kind: mutate.DropCall, Package: "broker", Runs: 400, Seeds: 500, Differed: 1},
 		{Kind: mutate.DropCall, Package: "replica", Seeds: 100},
-	}, 500)
+	}, (&sample{budget: 500}).judged)
 	const want = `
                                             found within runs     by  by nothing
                                       made     10   100  1500  tests    all unreached no change

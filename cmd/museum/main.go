@@ -19,6 +19,8 @@ func main() {
 	s := &sample{}
 	flag.IntVar(&s.count, "made", 0, "judge so many bugs made by a machine")
 	flag.Uint64Var(&s.draw, "draw", 1, "with --made: which sample to draw")
+	flag.IntVar(&s.differing, "differing", 0,
+		"with --made: give a mutation up when it has changed so many runs unnoticed (default: never)")
 	flag.IntVar(&s.jobs, "jobs", 0, "how many runs at a time (default: one for each core)")
 	flag.BoolVar(&s.tests, "tests", false, "with --made: run other tests on what survives")
 	flag.StringVar(&s.out, "out", "", "with --made: the file of results, from which it goes on")

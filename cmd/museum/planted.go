@@ -151,7 +151,7 @@ func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*answer, error) {
 	}
 	defer p.end()
 	for seed := taken.Add(1); seed <= m.budget; seed = taken.Add(1) {
-		a, err := p.run(seed, cleanRunMost, b.number, b.runs)
+		a, err := p.run(seed, cleanRunMost, b.runs, b.number)
 		if err != nil {
 			return nil, err
 		}
@@ -169,7 +169,7 @@ func runOnce(binary string, seed uint64, number int, runs runKind) (answer, erro
 		return answer{}, err
 	}
 	defer p.end()
-	return p.run(seed, cleanRunMost, number, runs)
+	return p.run(seed, cleanRunMost, runs, number)
 }
 
 // ended reports whether a run was the last of its process.

@@ -78,11 +78,15 @@ func startProcess(ctx context.Context, binary string) (*process, error) {
 	return p, p.command.Start()
 }
 
-// run makes one run, with a mutation unless its number is zero. A process that ends
+// run makes one run, with some mutations; the number zero is none. A process that ends
 // without an answer was ended by the broker's own code, in a way that no program can
 // recover from.
-func (p *process) run(seed uint64, most time.Duration, mutation int, k runKind) (answer, error) {
-	_, err := fmt.Fprintln(p.in, seed, most.Milliseconds(), mutation, k.nodes, k.workload,
+func (p *process) run(seed uint64, most time.Duration, k runKind, numbers ...int) (answer, error) {
+	mutations := "0"
+	for _, number := range numbers {
+		mutations += fmt.Sprint(",", number)
+	}
+	_, err := fmt.Fprintln(p.in, seed, most.Milliseconds(), mutations, k.nodes, k.workload,
 		cmp.Or(k.rules, "all"))
 	if err != nil {
 		return answer{}, err

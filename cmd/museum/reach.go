@@ -190,8 +190,8 @@ func (r *reach) follow(ctx context.Context, seeds <-chan uint64, answers chan<- 
 	}
 	defer p.end()
 	for seed := range seeds {
-		a, err := p.run(seed, cleanRunMost, 0, anyRun())
-		if err == nil && (a.Verdict == "died" || a.Verdict == "endless") {
+		a, err := p.run(seed, cleanRunMost, anyRun())
+		if err == nil && a.ended() {
 			err = fmt.Errorf("seed %d of the tree without mutations: %s", seed, a.Reason)
 		}
 		if err != nil {

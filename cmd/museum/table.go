@@ -42,9 +42,9 @@ func (t *tally) add(j *judgement) {
 	}
 }
 
-// printTable prints what became of the mutations, by kind and by package. Those that were
-// not judged up to the budget and not found are left out, and counted.
-func printTable(out io.Writer, judgements []*judgement, budget uint64) {
+// printTable prints what became of the mutations, by kind and by package. Those that are
+// not judged yet are left out, and counted.
+func printTable(out io.Writer, judgements []*judgement, judged func(*judgement) bool) {
 	kinds, packages := map[string]*tally{}, map[string]*tally{}
 	whole, open := &tally{}, 0
 	add := func(to map[string]*tally, name string, j *judgement) {
@@ -54,7 +54,7 @@ func printTable(out io.Writer, judgements []*judgement, budget uint64) {
 		to[name].add(j)
 	}
 	for _, j := range judgements {
-		if !j.Found && j.Seeds < budget {
+		if !judged(j) {
 			open++
 			continue
 		}
@@ -95,7 +95,7 @@ func (t *tally) print(out io.Writer, name string) {
 // is the same program or a hole.
 func printSurvivors(out io.Writer, judgements []*judgement) {
 	for _, j := range judgements {
-		if !j.Found && j.Test == "" && j.Seeds > 0 {
+		if !j.Found && j.Test == "" && (j.Seeds > 0 || j.Runs > 0) {
 			fmt.Fprintf(out, "\n%s:%d: %s in %s (%s)\n%s\n%s", j.File, j.Line, j.Kind, j.Function,
 				j.ID, j.reason(), j.Patch)
 		}

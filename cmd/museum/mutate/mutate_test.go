@@ -273,13 +273,13 @@ type one struct{}
 	}
 	const want = `package p
 
-func (o *one) sum(museumParameter0 int, all ...int) (n int) { switch MuseumMutation {` +
-		` case 7: return o.sumMutation7(museumParameter0, all...); };
+func (o *one) sum(museumParameter0 int, all ...int) (n int) { switch {` +
+		` case MuseumMutation[7]: return o.sumMutation7(museumParameter0, all...); };
 	return all[0] + 1
 }
 
-func pick[T any](a, b T, first bool) T { switch MuseumMutation {` +
-		` case 8: return pickMutation8[T](a, b, first); };
+func pick[T any](a, b T, first bool) T { switch {` +
+		` case MuseumMutation[8]: return pickMutation8[T](a, b, first); };
 	if first {
 		return a
 	}
@@ -305,7 +305,7 @@ func pickMutation8[T any](a, b T, first bool) T {
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	check(t, got+"\nvar "+Chosen+" int\n")
+	check(t, got+"\nvar "+Chosen+" [1000]bool\n")
 }
 
 // Another version of a file shares a build only if all that differs can be switched.
@@ -333,5 +333,5 @@ func b() int { return most }
 		!strings.Contains(got, "func bMutation2() int { return 0 }") {
 		t.Errorf("accepted: %v\n%s", ok, got)
 	}
-	check(t, got+"\nvar "+Chosen+" int\n")
+	check(t, got+"\nvar "+Chosen+" [1000]bool\n")
 }

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// Chosen is the variable of each package that says which mutation is in force: the
-// number of one, or zero for none.
+// Chosen is the variable of each package that says which mutations are in force: an array of bool, by
+// their numbers. Of two in one function only the one with the lower number has an effect.
 const Chosen = "MuseumMutation"
 
 // edit replaces the bytes [from, to) of a source.
@@ -54,12 +54,12 @@ func (p *Package) Together(name string, numbered map[int]Change) []byte {
 			if cases.Len() == 0 {
 				edits = append(edits, w.nameAll(function)...)
 			}
-			fmt.Fprintf(&cases, " case %d: %s;", number, w.handOver(function, number))
+			fmt.Fprintf(&cases, " case %s[%d]: %s;", Chosen, number, w.handOver(function, number))
 			copies.WriteString("\n" + w.copied(function, m, number) + "\n")
 		}
 		if cases.Len() > 0 {
 			open := w.offset(function.Body.Lbrace) + 1
-			edits = append(edits, edit{open, open, " switch " + Chosen + " {" + cases.String() + " };"})
+			edits = append(edits, edit{open, open, " switch {" + cases.String() + " };"})
 		}
 	}
 	return append(applyEdits(w.file.source, edits), copies.String()...)

@@ -6,5 +6,5 @@ package main
 // counters are above zero for each block of code that was reached.
 func counters() [][]uint32 { return nil }
 
-// choose puts a mutation in force; zero stands for none.
-func choose(int) {}
+// choose puts a mutation in force, or ends that; zero stands for none.
+func choose(int, bool) {}

@@ -2,9 +2,9 @@
 // and it can tell which code a run has reached.
 //
 // Standard input has a line for each run: its seed, how many milliseconds of processor
-// time it may take, the number of the mutation, 0 for none, how many nodes it has, 0 for
-// as many as the seed says, its workload, and the rules that count, with commas between them, or
-// "all". The answer is a line of JSON; see row.
+// time it may take, the numbers of its mutations or 0, how many nodes it has, 0 for as many as
+// the seed says, its workload, and the rules that count or "all". Lists have commas. The answer is
+// a line of JSON; see row.
 //
 // A run that takes more time, or more memory than any run needs, ends the
 // program, with an answer that says so.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -30,12 +31,12 @@ func main() {
 	for {
 		var seed uint64
 		var limitMs int64
-		var mutation, nodes int
-		var workload, rules string
-		if n, _ := fmt.Scanln(&seed, &limitMs, &mutation, &nodes, &workload, &rules); n != 6 {
+		var nodes int
+		var mutations, workload, rules string
+		if n, _ := fmt.Scanln(&seed, &limitMs, &mutations, &nodes, &workload, &rules); n != 6 {
 			return // the input has ended
 		}
-		choose(mutation)
+		chooseAll(mutations, true)
 		limit := startLimit(time.Duration(limitMs)*time.Millisecond, func(reason string) {
 			// This is the last thing that happens, so there is nobody to tell of an error.
 			_ = out.Encode(row{Seed: seed, Verdict: "endless", Reason: reason, CPUMs: limitMs})
@@ -47,10 +48,22 @@ func main() {
 			c.Rules = strings.Split(rules, ",")
 		}
 		answer := run(c)
+		chooseAll(mutations, false)
 		answer.CPUMs = limit.stop().Milliseconds()
 		if err := out.Encode(answer); err != nil {
 			return // nobody listens any more
 		}
+	}
+}
+
+// chooseAll is choose for numbers with commas between them.
+func chooseAll(numbers string, on bool) {
+	for one := range strings.SplitSeq(numbers, ",") {
+		number, err := strconv.Atoi(one)
+		if err != nil {
+			panic(err) // the museum has written it
+		}
+		choose(number, on)
 	}
 }
 
