@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// Chosen is the variable of each package that says which mutations are in force: an array of bool, by
-// their numbers. Of two in one function only the one with the lower number has an effect.
+// Chosen is the variable of each package that says which mutations are in force: an array of bool,
+// by their numbers. Of two in one function only the one with the lower number has an effect.
 const Chosen = "MuseumMutation"
 
 // edit replaces the bytes [from, to) of a source.
