@@ -67,11 +67,14 @@ func TestTransactions(t *testing.T) {
 
 // Leaders change at the worst moments, and nothing that is committed is lost.
 func TestFailover(t *testing.T) {
-	var runs []seedRun
-	for seed := range uint64(clusterSeeds) {
-		c := cluster(seed + 1)
+	failover := func(seed uint64) sim.Config {
+		c := cluster(seed)
 		c.Workload = campaign.Failover
-		runs = append(runs, seedRun{c, "short"})
+		return c
+	}
+	runs := regressions(t, "failover.txt", failover)
+	for seed := range uint64(clusterSeeds) {
+		runs = append(runs, seedRun{failover(seed + 1), "short"})
 	}
 	runAll(t, runs, func(*campaign.Result) {})
 }

@@ -1,6 +1,8 @@
 package campaign
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"odradek/core/batch"
@@ -60,6 +62,8 @@ type parcel struct {
 	flying bool
 	// doubtful: some time that it was sent may have had an effect.
 	doubtful bool
+	// overtaker is the first batch behind it that was acknowledged, or nil.
+	overtaker *produced
 	// told is where the broker said that it is when it timed out on a connection,
 	// toldBy; nil when it did not.
 	told   int64
@@ -264,6 +268,14 @@ func (p *idempotent) mayBeUnknown(one *parcel) bool {
 		p.run.record.losesStart(s.topic, s.topic.partition(s.partition))
 }
 
+// wentInLate reports whether an acknowledged batch is behind a later one in the log, at a leader
+// that may not have known of that: see losesStart. To this leader the later one is still to come.
+func (p *idempotent) wentInLate(one *parcel) bool {
+	s := one.stream
+	return one.overtaker != nil && one.overtaker.Base < one.record.Base && p.run.shape.nodes > 1 &&
+		p.run.record.losesStart(s.topic, s.topic.partition(s.partition))
+}
+
 // settle takes in what the broker says of one batch.
 func (p *idempotent) settle(one *parcel, f *flight, answer *kmsg.ProduceResponseTopicPartition) {
 	s := one.stream
@@ -278,7 +290,10 @@ func (p *idempotent) settle(one *parcel, f *flight, answer *kmsg.ProduceResponse
 		one.record.Outcome, one.record.Return = check.OK, check.Event(f.call.Returned)
 		one.record.Base = kafka.Offset(answer.BaseOffset)
 		p.checkCommitted(s, one.record.Base)
-		s.begun = s.begun || first
+		s.begun = (s.begun || first) && !p.wentInLate(one)
+		for _, earlier := range s.unacked[:max(0, slices.Index(s.unacked, one))] {
+			earlier.overtaker = cmp.Or(earlier.overtaker, one.record)
+		}
 		p.sawCodec(s.topic, one.bytes.Codec())
 		p.note("acked", s.topic.name, int64(s.partition), answer.BaseOffset)
 		if one.toldBy == f.conn && one.told != answer.BaseOffset &&

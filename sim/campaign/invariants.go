@@ -188,6 +188,9 @@ func (v *invariants) lookAtLeaders(l *shardReplicas, turn kafka.Instant) {
 	for _, one := range l.replicas {
 		if one.Leads() {
 			v.lookAtLeader(one)
+		} else if one.past.isr != nil {
+			// It may have deleted records after the last look, and while it still led.
+			one.known.start = max(one.known.start, one.Log.LogStartOffset())
 		}
 	}
 }
