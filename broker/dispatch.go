@@ -190,6 +190,15 @@ func (s *session) begin(r *heldRequest) {
 	}
 }
 
+// elementsMax is how many array elements a request of an API may have. Nodes keep to that in what
+// they ask each other: it would be refused however often they ask.
+func (s *Shard) elementsMax(key int16) int {
+	if key == wire.KeyAlterPartition {
+		return s.world.Limit("elements of an AlterPartition", 12, wire.KmsgElementsMax)
+	}
+	return wire.KmsgElementsMax
+}
+
 // beginTask answers a request by a task of its own.
 func (s *Shard) beginTask(k ticket, r heldRequest) {
 	if r.unsupported {
@@ -198,7 +207,8 @@ func (s *Shard) beginTask(k ticket, r heldRequest) {
 		r.frame.Release()
 		return
 	}
-	body, err := wire.ParseKmsg(r.header.Key, r.header.Version, r.body)
+	body, err := wire.ParseKmsgWithin(r.header.Key, r.header.Version, r.body,
+		s.elementsMax(r.header.Key))
 	if err != nil {
 		r.frame.Release()
 		k.hangUp()

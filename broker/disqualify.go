@@ -48,7 +48,7 @@ func (s *Shard) disqualifyLoop(t *task.Task) {
 		q := kmsg.NewPtrAlterPartitionRequest()
 		q.Version, q.BrokerID = alterPartitionVersion, int32(s.node.NodeID)
 		q.BrokerEpoch = int64(s.brokerEpoch())
-		for _, id := range s.disqualifying {
+		for _, id := range s.disqualifying[:min(len(s.disqualifying), s.alteredAtOnce(0))] {
 			p := s.image.Partition(id)
 			q.Topics = append(q.Topics, kmsg.AlterPartitionRequestTopic{TopicID: id.Topic,
 				Partitions: []kmsg.AlterPartitionRequestTopicPartition{{Partition: int32(id.Partition),

@@ -1,18 +1,20 @@
 package broker
 
 import (
+	"slices"
 	"time"
 
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/core/wire"
 	"odradek/replica"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // The leaders of a shard's partitions ask the controller to add followers that have caught up to
-// those in sync, and to drop those that lag. One request is under way at a time, with all that
-// there is to ask. What came of it the metadata tell, as they tell it to everybody.
+// those in sync, and to drop those that lag. One request is under way at a time, with as much
+// as fits. What came of it the metadata tell, as they tell it to everybody.
 
 const (
 	alterPartitionVersion = 3
@@ -20,6 +22,8 @@ const (
 	alterPause = 50 * time.Millisecond
 	// alterPatience is how long its answer may take.
 	alterPatience = 5 * time.Second
+	// alteredMax is how many partitions it names at most: the controller decides them in one turn.
+	alteredMax = 10_000
 )
 
 // ISRChanges is an event that simulations wait for: a leader asks for a change of who is in sync.
@@ -65,10 +69,22 @@ func (s *Shard) isrLoop(t *task.Task) {
 				asked = append(asked, proposed{host, p})
 			}
 		}
-		if len(asked) > 0 && !s.propose(t, asked) {
-			t.Sleep(alterPause)
+		members := 0
+		for _, one := range asked {
+			members = max(members, len(one.proposal.ISR))
+		}
+		for part := range slices.Chunk(asked, s.alteredAtOnce(members)) {
+			if !s.propose(t, part) {
+				t.Sleep(alterPause)
+			}
 		}
 	}
+}
+
+// alteredAtOnce is how many partitions one AlterPartition may name, with so many in sync for each.
+// A partition takes two elements more: its own, and one for its topic.
+func (s *Shard) alteredAtOnce(members int) int {
+	return max(1, min(alteredMax, s.elementsMax(wire.KeyAlterPartition)/(2+members)))
 }
 
 // proposed is a change that the controller is asked for.

@@ -43,7 +43,7 @@ func TestParseKmsgReadsWhatKmsgWrites(t *testing.T) {
 				snapshot.ClusterID = nil // in a tag, which is left as it came
 			}
 			body := request.AppendTo(nil)
-			walked, err := shapes[api.Key].walk(version, api.Flexible(version), body)
+			walked, err := shapes[api.Key].walk(version, api.Flexible(version), body, KmsgElementsMax)
 			want := decodeTexts(request).AppendTo(nil)
 			if err != nil || !bytes.Equal(walked, want) {
 				t.Fatalf("walked over %x: %x, %v", body, walked, err)

@@ -363,9 +363,10 @@ type walker struct {
 	reader
 	version  int16
 	flexible bool
-	elements int
-	tags     int
-	crowded  bool
+	// room is how many more array elements there may be.
+	room    int
+	tags    int
+	crowded bool
 	// rewritten is what becomes of data[:copied], where a string has been decoded.
 	rewritten []byte
 	copied    int
@@ -374,8 +375,8 @@ type walker struct {
 // walk goes over a body and returns the request without what is behind it, ErrMalformed or
 // ErrTooLarge. The request is the body's own bytes, and nothing is allocated, unless a
 // string has to be decoded: see DecodeText.
-func (s shape) walk(version int16, flexible bool, body []byte) (request []byte, err error) {
-	w := walker{reader: reader{data: body}, version: version, flexible: flexible}
+func (s shape) walk(version int16, flexible bool, body []byte, elements int) ([]byte, error) {
+	w := walker{reader: reader{data: body}, version: version, flexible: flexible, room: elements}
 	w.object(s)
 	switch {
 	case w.crowded:
@@ -445,8 +446,7 @@ func (w *walker) array(f *field) {
 		w.fail()
 		return
 	}
-	w.elements += max(count, 0)
-	if w.elements > KmsgElementsMax {
+	if w.room -= max(count, 0); w.room < 0 {
 		w.crowded = true
 		w.fail()
 		return
