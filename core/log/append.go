@@ -103,7 +103,7 @@ func (l *Log) put(b batch.Batch) error {
 	if err := s.append(b, l.config.IndexIntervalBytes, &l.home.gathering); err != nil {
 		return l.writeFailed(err)
 	}
-	l.epochs.assign(b.LeaderEpoch(), b.BaseOffset())
+	l.epochs.extend(l.logEndOffset, b.LeaderEpoch(), b.BaseOffset())
 	if aborted, ok := l.producers.apply(b); ok {
 		l.noteAborted(s, aborted)
 	}

@@ -54,6 +54,16 @@ func (e *epochs) assign(epoch kafka.LeaderEpoch, offset kafka.Offset) {
 	}
 }
 
+// extend takes note of a batch that comes behind a log's end. Where compaction has left a gap
+// between the two, an epoch that had only begun at the end is forgotten all the same: the gap is of
+// the epoch before it.
+func (e *epochs) extend(end kafka.Offset, epoch kafka.LeaderEpoch, offset kafka.Offset) {
+	if n := len(e.entries); n > 1 && e.entries[n-1].Epoch < epoch && e.entries[n-1].Start >= end {
+		e.entries = e.entries[:n-1]
+	}
+	e.assign(epoch, offset)
+}
+
 // latest is the newest epoch, or NoLeaderEpoch.
 func (e *epochs) latest() kafka.LeaderEpoch {
 	if len(e.entries) == 0 {

@@ -58,3 +58,15 @@ func TestEpochsAreCut(t *testing.T) {
 		}
 	}
 }
+
+// A leader of epoch 14 writes nothing. As a follower it gets the next batch, at 427, from a log in
+// which 424 to 426 of epoch 13 are compacted away.
+func TestAnEpochWithoutRecordsHasNoGap(t *testing.T) {
+	var e epochs
+	e.extend(0, 13, 0)
+	e.begin(14, 424)
+	e.extend(424, 16, 427)
+	if epoch, end := e.endOf(13, 428); epoch != 13 || end != 427 || e.at(426) != 13 {
+		t.Errorf("epoch %d ends at %d, in %v", epoch, end, e.entries)
+	}
+}

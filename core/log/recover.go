@@ -338,7 +338,7 @@ func (r *recovery) apply(e journal.Entry) error {
 		if err := b.Check(); err != nil {
 			return fmt.Errorf("%w: %s: %w", journal.ErrCorrupt, l.Dir, err)
 		}
-		l.live.note(b)
+		l.live.note(b, l.live.end.offset)
 		if pending && e.Base >= l.bases[0] {
 			l.Err = r.applyData(l, b, place{e.Base, int64(e.Position), b.BaseOffset()})
 		}
@@ -348,7 +348,7 @@ func (r *recovery) apply(e journal.Entry) error {
 		if err != nil {
 			return err
 		}
-		l.live.note(header)
+		l.live.note(header, l.live.end.offset)
 		if pending && e.Base >= l.bases[0] {
 			l.Err = r.applyHeader(l, header, place{e.Base, int64(e.Position), header.BaseOffset()})
 		}
@@ -358,12 +358,6 @@ func (r *recovery) apply(e journal.Entry) error {
 		return l.Err
 	}
 	return nil
-}
-
-func assignEpoch(entries []epochStart, b batch.Batch) []epochStart {
-	e := epochs{entries: entries}
-	e.assign(b.LeaderEpoch(), b.BaseOffset())
-	return e.entries
 }
 
 // applyData puts a batch where it was.

@@ -253,8 +253,8 @@ func (r *recovery) scanSegment(l *RecoveredLog, s *segment) (whole bool, err err
 		if err != nil || b.BaseOffset() < s.next {
 			return false, s.file.Truncate(s.size)
 		}
+		l.live.note(b, s.next)
 		s.note(b, DefaultConfig().IndexIntervalBytes)
-		l.live.note(b)
 	}
 	return true, nil
 }
@@ -374,8 +374,8 @@ func (r *recovery) scanSegmentKeeping(
 			}
 			return false, s.file.Truncate(s.size)
 		}
+		l.live.note(b, s.next)
 		s.note(b, DefaultConfig().IndexIntervalBytes)
-		l.live.note(b)
 	}
 	return true, nil
 }

@@ -18,12 +18,14 @@ import (
 // has ever written a transaction to the log directory.
 const transactionTopic = "__transaction_state"
 
-// note takes in a batch that is behind all others.
-func (s *state) note(b batch.Batch) {
+// note takes in a batch that is behind all others, which end at an offset.
+func (s *state) note(b batch.Batch, end kafka.Offset) {
 	if aborted, ok := s.producers.apply(b); ok {
 		s.aborted = append(s.aborted, aborted)
 	}
-	s.epochs = assignEpoch(s.epochs, b)
+	e := epochs{entries: s.epochs}
+	e.extend(end, b.LeaderEpoch(), b.BaseOffset())
+	s.epochs = e.entries
 }
 
 // openTransactionIndex cuts a segment's .txnindex to the entries that it durably has. It
