@@ -132,8 +132,12 @@ func recordsOf(b Batch, window int) (list []string) {
 	records := b.Records(Limits{Codecs: &Codecs{window: window}})
 	for records.Next() {
 		r := records.Record()
-		list = append(list, fmt.Sprintf("%d %d %s %s %s", r.OffsetDelta, r.TimestampDelta,
-			brief(r.Key), brief(r.Value), brief(r.Headers[0].Value)))
+		line := fmt.Sprintf("%d %d %s %s", r.OffsetDelta, r.TimestampDelta, brief(r.Key),
+			brief(r.Value))
+		for _, h := range r.Headers { // damage may leave a sound record with none, or with several
+			line += " " + brief(h.Value)
+		}
+		list = append(list, line)
 	}
 	return append(list, fmt.Sprint("sound: ", records.Err() == nil))
 }
