@@ -10,10 +10,13 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A node that is only a controller takes part in the quorum and keeps the metadata. It does not
 // register as a broker, so it sends no heartbeats, gets no partitions, and no client hears of it.
+// It registers as a controller, so that no feature gets a level that it does not know.
 
 // isBroker reports whether the node has that role.
 func (s *Shard) isBroker() bool { return s.node.Cluster == nil || s.node.Cluster.Roles.Broker }
@@ -37,6 +40,7 @@ func (s *Shard) takePartAsController(t *task.Task, found *log.Recovered) error {
 			loader.start()
 			loader.awaitApplied(t, loader.image.Provenance().LastOffset)
 			s.world.Loop.Spawn("await kraft.version", s.careForVoteLater)
+			s.world.Loop.Spawn("register as a controller", s.stayRegisteredAsController)
 			return nil
 		}
 		_ = s.metadataLog.moved.Wait(t, t.Now().Plus(registrationPause), "the first metadata")
@@ -49,4 +53,31 @@ func (s *Shard) careForVoteLater(t *task.Task) {
 	for s.careForVote(); !s.caresForVote && !s.stopping; s.careForVote() {
 		t.Sleep(kafka.Milliseconds(s.node.Cluster.FetchMs))
 	}
+}
+
+// stayRegisteredAsController registers this process, and again whenever the metadata have another
+// one of the node: a request of the process before it may come late. Source: KIP-919.
+func (s *Shard) stayRegisteredAsController(t *task.Task) {
+	q := s.controllerRegistration()
+	for ; !s.stopping; t.Sleep(kafka.Milliseconds(s.node.Cluster.FetchMs)) {
+		known := s.metadataLoader.image.Controller(s.node.NodeID)
+		if known == nil || known.IncarnationID != q.IncarnationID {
+			s.askActive(t, purposeLife, q, t.Now().Plus(registrationPatience)) // the metadata will tell
+		}
+	}
+}
+
+// controllerRegistration is what such a node says of itself.
+func (s *Shard) controllerRegistration() *kmsg.ControllerRegistrationRequest {
+	q := kmsg.NewPtrControllerRegistrationRequest()
+	q.ControllerID = int32(s.node.NodeID)
+	q.IncarnationID = controller.RandomUUID(s.world.Random.Fork("incarnation"))
+	l := s.node.Cluster.Controllers
+	q.Listeners = []kmsg.ControllerRegistrationRequestListener{{Name: l.Name, Host: l.AdvertisedHost,
+		Port: l.AdvertisedPort, SecurityProtocol: int16(l.Protocol)}}
+	for _, f := range clusterFeatures() {
+		q.Features = append(q.Features, kmsg.ControllerRegistrationRequestFeature{Name: f.Name,
+			MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max})
+	}
+	return q
 }

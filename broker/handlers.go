@@ -84,7 +84,7 @@ func handlers() map[int16]handler {
 		}
 	}
 	for _, key := range []int16{wire.KeyAlterPartition, wire.KeyBrokerRegistration,
-		wire.KeyBrokerHeartbeat, wire.KeyAllocateProducerIDs} {
+		wire.KeyBrokerHeartbeat, wire.KeyAllocateProducerIDs, wire.KeyControllerRegistration} {
 		table[key] = (*Shard).atController
 	}
 	for key := wire.KeyCreateDelegationToken; key <= wire.KeyDescribeDelegationToken; key++ {

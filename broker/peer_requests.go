@@ -16,9 +16,9 @@ import (
 
 // Requests of other nodes: Vote (52), BeginQuorumEpoch (53), EndQuorumEpoch (54), FetchSnapshot
 // (59) and Fetch of the metadata log are the quorum's; AlterPartition (56), BrokerRegistration
-// (62), BrokerHeartbeat (63), UpdateRaftVoter (82) and AllocateProducerIds (67) are for the active
-// controller, and so is what clients ask of a node that is none, in an Envelope (58). They come in
-// at the listener for controllers, which shard 0 has alone.
+// (62), BrokerHeartbeat (63), AllocateProducerIds (67), ControllerRegistration (70) and
+// UpdateRaftVoter (82) are for the active controller, and so is what clients ask of a node that is
+// none, in an Envelope (58). They come in at the listener for controllers, which shard 0 has alone.
 
 // listenForPeers opens the listener for controllers, and lets everybody in at once.
 func (s *Shard) listenForPeers() error {

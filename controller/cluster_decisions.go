@@ -7,7 +7,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Decisions lists the APIs by which the brokers of a cluster speak to the active controller, beside
+// Decisions lists the APIs by which the nodes of a cluster speak to the active controller, beside
 // those of the package's Decisions. now tells the time.
 func (s *Sessions) Decisions(now func() kafka.Instant) []Decision {
 	return []Decision{
@@ -22,10 +22,13 @@ func (s *Sessions) Decisions(now func() kafka.Instant) []Decision {
 			[]record.Record, *kmsg.BrokerHeartbeatResponse) {
 			return v.Heartbeat(s, now(), q)
 		}, func(r *kmsg.BrokerHeartbeatResponse, each func(*int16)) { each(&r.ErrorCode) }),
+		decides(RegisterController, func(r *kmsg.ControllerRegistrationResponse, each func(*int16)) {
+			each(&r.ErrorCode)
+		}),
 	}
 }
 
-// Refuse answers a request of a broker's with an error of the whole.
+// Refuse answers a request of a node's with an error of the whole.
 func Refuse(request kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 	response := request.ResponseKind()
 	switch r := response.(type) {
@@ -37,6 +40,10 @@ func Refuse(request kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 		r.ErrorCode = int16(code)
 	case *kmsg.AllocateProducerIDsResponse:
 		r.ErrorCode = int16(code)
+	case *kmsg.ControllerRegistrationResponse:
+		if r.ErrorCode = int16(code); code == kafka.ErrNotController {
+			r.ErrorMessage = kmsg.StringPtr("This is not the correct controller for this cluster.")
+		}
 	default:
 		return nil
 	}

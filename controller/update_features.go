@@ -87,6 +87,8 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 		return invalid("It needs metadata.version %d.", eligibleFrom)
 	case name == EligibleFeature && level > 0 && !othersHave(v.Image, kafka.NoBroker, name):
 		return invalid("A broker has not said that it knows what this means.")
+	case level != now && v.whoLacks(name, level) != "":
+		return invalid("%s", v.whoLacks(name, level))
 	case level >= now:
 		return nil
 	case kind == upgrade:

@@ -32,6 +32,8 @@ func (g *Guard) refuseCluster(q kmsg.Request) kmsg.Response {
 		r.ErrorCode, r.ErrorMessage = clusterDenied, sentence(clusterDenied)
 	case *kmsg.RemoveRaftVoterResponse:
 		r.ErrorCode, r.ErrorMessage = clusterDenied, sentence(clusterDenied)
+	case *kmsg.ControllerRegistrationResponse:
+		r.ErrorCode, r.ErrorMessage = clusterDenied, sentence(clusterDenied)
 	case *kmsg.DescribeLogDirsResponse:
 		r.ErrorCode = clusterDenied
 	case *kmsg.DescribeClientQuotasResponse:

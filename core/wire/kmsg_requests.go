@@ -72,6 +72,7 @@ var requests = [...]func() kmsg.Request{
 	KeyAllocateProducerIDs:          empty[kmsg.AllocateProducerIDsRequest],
 	KeyConsumerGroupHeartbeat:       empty[kmsg.ConsumerGroupHeartbeatRequest],
 	KeyConsumerGroupDescribe:        empty[kmsg.ConsumerGroupDescribeRequest],
+	KeyControllerRegistration:       empty[kmsg.ControllerRegistrationRequest],
 	KeyGetTelemetrySubscriptions:    empty[kmsg.GetTelemetrySubscriptionsRequest],
 	KeyPushTelemetry:                empty[kmsg.PushTelemetryRequest],
 	KeyListConfigResources:          empty[kmsg.ListConfigResourcesRequest],

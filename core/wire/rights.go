@@ -131,6 +131,7 @@ var rights = [...]Rights{
 		Notes: "Every subscribed topic; a regular expression does not match other topics."},
 	KeyConsumerGroupDescribe: {Group: acl.Describe, Topic: acl.Describe,
 		Notes: "Every topic that is assigned to a member."},
+	KeyControllerRegistration:    {Cluster: acl.ClusterAction},
 	KeyGetTelemetrySubscriptions: {Open: true},
 	KeyPushTelemetry:             {Open: true},
 	KeyListConfigResources:       {Cluster: acl.DescribeConfigs},

@@ -327,6 +327,10 @@ var shapes = [...]shape{
 	KeyConsumerGroupDescribe: {
 		list(text()), fixed(1),
 	},
+	KeyControllerRegistration: {
+		fixed(4), fixed(16), fixed(1), structs(text(), text(), fixed(2), fixed(2)),
+		structs(text(), fixed(2), fixed(2)),
+	},
 	KeyGetTelemetrySubscriptions: {
 		fixed(16),
 	},

@@ -68,6 +68,7 @@ const (
 	KeyAllocateProducerIDs          int16 = 67
 	KeyConsumerGroupHeartbeat       int16 = 68
 	KeyConsumerGroupDescribe        int16 = 69
+	KeyControllerRegistration       int16 = 70
 	KeyGetTelemetrySubscriptions    int16 = 71
 	KeyPushTelemetry                int16 = 72
 	KeyListConfigResources          int16 = 74
@@ -407,6 +408,10 @@ var apis = [...]API{
 	KeyConsumerGroupDescribe: {
 		Name: "ConsumerGroupDescribe", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
 		Notes: "KIP-848; v1 each member's protocol (KIP-1099).",
+	},
+	KeyControllerRegistration: {
+		Name: "ControllerRegistration", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0, Peers: true,
+		Notes: "KIP-919.",
 	},
 	KeyGetTelemetrySubscriptions: {
 		Name: "GetTelemetrySubscriptions", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,

@@ -129,6 +129,11 @@ func (r *Run) restlessMetadata(newest *image.Image) unrest {
 			return unrestBy("IL-BrokerUnfences", "node %d is fenced", b.ID)
 		}
 	}
+	for _, id := range r.shape.roles.onlyControllers() {
+		if newest.Controller(id) == nil {
+			return unrestBy("IL-BrokerUnfences", "controller %d is not registered", id)
+		}
+	}
 	for topic := range newest.Topics() {
 		for i, p := range topic.Partitions() {
 			if len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 {

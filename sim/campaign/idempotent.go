@@ -47,7 +47,8 @@ type stream struct {
 	partition int32
 	next      kafka.Sequence
 	// begun: the first batch was acknowledged. Until then the broker takes any
-	// sequence for the first one, as Kafka does, so a later batch may overtake.
+	// sequence for the first one, as Kafka does, so a later batch may overtake. A
+	// batch that went in late resets it, see wentInLate.
 	begun bool
 	// unacked are the batches without a final outcome, in order.
 	unacked []*parcel

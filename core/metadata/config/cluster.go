@@ -78,6 +78,13 @@ type Cluster struct {
 	NearbyReads bool
 }
 
+// Voters are the voters that the settings name, which were checked when they were loaded.
+func (l Layers) Voters() []Voter {
+	value, _, _ := l.BrokerValue(QuorumVoters)
+	voters, _ := parseVoters(value)
+	return voters
+}
+
 // cluster is nil for a node that is its cluster.
 func (l Layers) cluster() (*Cluster, error) {
 	if !l.Clustered() {

@@ -122,6 +122,12 @@ func (i *Image) Brokers() iter.Seq[*Broker] { return values(i.brokers.all()) }
 // BrokerCount is how many brokers are registered.
 func (i *Image) BrokerCount() int { return i.brokers.len() }
 
+// Controller returns the registration of a controller, or nil.
+func (i *Image) Controller(id kafka.BrokerID) *record.RegisterControllerRecord {
+	controller, _ := i.controllers.get(id)
+	return controller
+}
+
 // Controllers yields every registered controller in the order of ids.
 func (i *Image) Controllers() iter.Seq[*record.RegisterControllerRecord] {
 	return values(i.controllers.all())

@@ -1,0 +1,83 @@
+package controller_test
+
+import (
+	"strings"
+	"testing"
+
+	"odradek/controller"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// newOlderCluster is node 1 of the voters 1 to 3, with transaction.version at level 1.
+func newOlderCluster(t *testing.T) *node {
+	n := newNode(t, config.Entry{Name: config.QuorumVoters, Value: "1@a:9093,2@b:9093,3@c:9093"},
+		config.Entry{Name: config.Listeners, Value: "PLAINTEXT://a:9092,CONTROLLER://a:9093"},
+		config.Entry{Name: "controller.listener.names", Value: "CONTROLLER"})
+	n.apply(t, []record.Record{
+		&record.FeatureLevelRecord{Name: controller.TransactionVersionFeature, Level: 1}})
+	return n
+}
+
+// registerController has a process of a controller say up to where it knows transaction.version.
+// It returns how many records that took.
+func (n *node) registerController(t *testing.T, id int32, process byte, upTo int16) int {
+	q := kmsg.NewPtrControllerRegistrationRequest()
+	q.ControllerID, q.IncarnationID = id, [16]byte{process}
+	q.Features = []kmsg.ControllerRegistrationRequestFeature{
+		{Name: controller.TransactionVersionFeature, MaxSupportedVersion: upTo}}
+	records, response := controller.RegisterController(n.view, client(), q)
+	if response.ErrorCode != 0 {
+		t.Fatalf("controller %d is refused with %d", id, response.ErrorCode)
+	}
+	n.apply(t, records)
+	return len(records)
+}
+
+// wantUpgrade checks why transaction.version cannot be raised to 2; "" is that it can.
+func (n *node) wantUpgrade(t *testing.T, refusal string) {
+	t.Helper()
+	q := kmsg.NewPtrUpdateFeaturesRequest()
+	q.Version, q.FeatureUpdates = 2, []kmsg.UpdateFeaturesRequestFeatureUpdate{
+		{Feature: controller.TransactionVersionFeature, MaxVersionLevel: 2, UpgradeType: 1}}
+	records, response := controller.UpdateFeatures(n.view, client(), q)
+	got := ""
+	if response.ErrorCode != 0 {
+		got = *response.ErrorMessage
+	}
+	if !strings.HasSuffix(got, refusal) || (len(records) == 1) != (refusal == "") {
+		t.Errorf("%d records and %q, want %q", len(records), got, refusal)
+	}
+}
+
+func TestALevelWaitsForEveryVoter(t *testing.T) {
+	n := newOlderCluster(t)
+	n.registerController(t, 9, 1, 0) // it has no vote
+	n.registerController(t, 1, 1, 0) // it has become a broker since
+	n.wantUpgrade(t, "")
+	n.registerController(t, 2, 1, 0)
+	n.wantUpgrade(t, "Controller 2 does not support this feature.")
+	n.registerController(t, 2, 2, 1)
+	n.wantUpgrade(t, "Controller 2 only supports versions 0-1")
+	n.registerController(t, 2, 3, 2)
+	n.wantUpgrade(t, "")
+}
+
+func TestALevelWaitsForEveryBroker(t *testing.T) {
+	n := newOlderCluster(t)
+	n.apply(t, []record.Record{&record.RegisterBrokerRecord{BrokerID: 4, BrokerEpoch: 70,
+		Features: []record.Feature{{Name: controller.TransactionVersionFeature, Max: 1}}}})
+	n.wantUpgrade(t, "Broker 4 only supports versions 0-1")
+	n.apply(t, []record.Record{&record.UnregisterBrokerRecord{BrokerID: 4, BrokerEpoch: 70}})
+	n.wantUpgrade(t, "")
+}
+
+func TestAControllerThatAsksAgainIsRegisteredOnce(t *testing.T) {
+	n := newOlderCluster(t)
+	first, again := n.registerController(t, 2, 1, 2), n.registerController(t, 2, 1, 2)
+	if first != 1 || again != 0 {
+		t.Errorf("%d records, and then %d", first, again)
+	}
+}

@@ -1,0 +1,36 @@
+package controller
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+)
+
+// RegisterController decides a ControllerRegistration request, version 0, by which a controller
+// tells where it listens and which levels of features it knows. The newest one of an id counts. A
+// node that is a broker, too, sends none: its registration as a broker says as much.
+//
+// Source: KIP-919.
+func RegisterController(v View, _ *kafka.Caller, request *kmsg.ControllerRegistrationRequest) (
+	[]record.Record, *kmsg.ControllerRegistrationResponse) {
+	response := request.ResponseKind().(*kmsg.ControllerRegistrationResponse)
+	response.ErrorMessage = kmsg.StringPtr("") // as Kafka's is
+	id := kafka.BrokerID(request.ControllerID)
+	if before := v.Image.Controller(id); before != nil &&
+		before.IncarnationID == record.UUID(request.IncarnationID) {
+		return nil, response // the answer was lost
+	}
+	controller := &record.RegisterControllerRecord{ControllerID: id,
+		IncarnationID: request.IncarnationID}
+	for _, listener := range request.Listeners {
+		controller.Endpoints = append(controller.Endpoints, record.Endpoint{Name: listener.Name,
+			Host: listener.Host, Port: listener.Port,
+			Protocol: record.SecurityProtocol(listener.SecurityProtocol)})
+	}
+	for _, f := range request.Features {
+		controller.Features = append(controller.Features, record.Feature{Name: f.Name,
+			Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion})
+	}
+	return []record.Record{controller}, response
+}
