@@ -50,6 +50,8 @@ type produce struct {
 	// away is how many legs have not come back.
 	away     int
 	answered bool
+	// again is set for its second try, see cameEarly.
+	again    bool
 	deadline kafka.Instant
 	// timed is heldRequest.timed.
 	timed *quota.Limit
@@ -68,6 +70,8 @@ type produceEntry struct {
 	// pending is set until the batch is acknowledged or refused. If it has been
 	// appended, the rest of its outcome is known already.
 	pending bool
+	// led is set once it has found its partition led by this node: before that nothing is appended.
+	led bool
 	// roomWanted is not zero when nothing was done since the journal has no room:
 	// the bytes to wait for.
 	roomWanted int
@@ -108,7 +112,7 @@ type produceLeg struct {
 func (s *Shard) beginProduce(k ticket, held *heldRequest) {
 	p := s.takeProduce()
 	p.ticket, p.header, p.frame = k, held.header, held.frame
-	p.answered, p.timed = false, held.timed
+	p.answered, p.again, p.timed = false, false, held.timed
 	if err := p.request.Parse(held.header.Version, held.body); err != nil {
 		s.recycleProduce(p)
 		k.hangUp()
@@ -116,6 +120,11 @@ func (s *Shard) beginProduce(k ticket, held *heldRequest) {
 	}
 	p.collect()
 	p.deadline = s.world.Loop.Now().Plus(time.Duration(p.request.TimeoutMillis) * time.Millisecond)
+	s.sendLegs(p)
+}
+
+// sendLegs has each shard begin its part of a request.
+func (s *Shard) sendLegs(p *produce) {
 	p.away = 1 // keeps the answer back until every leg has been sent
 	for i := range p.legs {
 		if len(p.legs[i].entries) > 0 {
@@ -191,7 +200,7 @@ func (p *produce) collect() {
 // topics: its tools that repair them.
 const adminClientID = "__admin_client"
 
-// addEntry lengthens the list of entries by one, which is empty: recycleProduce
+// addEntry lengthens the list of entries by one, which is empty: forgetEntries
 // has cleared it. Appending a whole entry would move it through memory twice.
 func (p *produce) addEntry() *produceEntry {
 	n := len(p.entries)
@@ -357,6 +366,10 @@ func (p *produce) legIsHome() {
 	if p.away > 0 {
 		return
 	}
+	if !p.answered && p.cameEarly() {
+		p.shard.produceAgain(p)
+		return
+	}
 	if !p.answered {
 		p.answer()
 	}
@@ -420,13 +433,18 @@ func (s *Shard) takeProduce() *produce {
 func (s *Shard) recycleProduce(p *produce) {
 	p.frame.Release()
 	p.frame, p.header, p.ticket = nil, wire.RequestHeader{}, ticket{}
+	p.forgetEntries()
+	if len(s.idleProduces) < idleRequestsMax && cap(p.entries) <= keptEntriesMax {
+		s.idleProduces = append(s.idleProduces, p)
+	}
+}
+
+// forgetEntries undoes collect.
+func (p *produce) forgetEntries() {
 	p.response.Reset()
 	clear(p.entries)
 	p.entries = p.entries[:0]
 	for i := range p.legs {
 		p.legs[i].entries = p.legs[i].entries[:0]
-	}
-	if len(s.idleProduces) < idleRequestsMax && cap(p.entries) <= keptEntriesMax {
-		s.idleProduces = append(s.idleProduces, p)
 	}
 }

@@ -22,6 +22,16 @@ import (
 // (KIP-734); 8, 9, 11 tiered storage.
 func (s *Shard) listOffsets(t *task.Task, _ *request,
 	body *kmsg.ListOffsetsRequest) kmsg.Response {
+	response := s.listOffsetsNow(t, body)
+	if s.listedEarly(response) {
+		s.awaitReceivedMetadata(t)
+		return s.listOffsetsNow(t, body)
+	}
+	return response
+}
+
+func (s *Shard) listOffsetsNow(t *task.Task,
+	body *kmsg.ListOffsetsRequest) *kmsg.ListOffsetsResponse {
 	response := kmsg.NewPtrListOffsetsResponse()
 	var ids []kafka.TopicPartition
 	var asked []kmsg.ListOffsetsRequestTopicPartition

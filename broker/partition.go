@@ -86,6 +86,7 @@ func (h *partition) produce(s *Shard, e *produceEntry, version, acks int16, behi
 		outcome.Error = kafka.ErrNotLeaderOrFollower
 		return 0, true
 	}
+	e.led = true
 	if acks == -1 && h.lacksReplicas() {
 		outcome.Error = kafka.ErrNotEnoughReplicas
 		return 0, true

@@ -1,0 +1,80 @@
+package server_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/client"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A client that has made a topic at one node goes to its leader at once, and does not ask twice.
+func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
+	c, done := newCluster(t, 3, false), false
+	c.world.RunFor(5 * time.Second)
+	c.world.AddClient("hasty", func(w *env.World) {
+		w.Loop.Spawn("use new topics", func(on *task.Task) {
+			of := c.client(w)
+			defer of.Close()
+			of.Any(on)
+			for round := range 60 {
+				maker, leader := kafka.BrokerID(1+round%3), kafka.BrokerID(1+round/3%3)
+				name, to := fmt.Sprint("new-", round), of.Broker(on, leader)
+				_, made := of.Broker(on, maker).Call(on, creation(name, leader))
+				if code := made.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode; code != 0 {
+					t.Errorf("%s is not made: %v", name, kafka.ErrorCode(code))
+				}
+				if code := firstUse(on, w, to, name, round%2 == 0); code != kafka.None {
+					t.Errorf("%s, made at node %d: its leader %d answers %v", name, maker, leader, code)
+				}
+			}
+			begin := on.Now()
+			code := firstUse(on, w, of.Broker(on, 1), "never-made", true)
+			if took := on.Now().Since(begin); code != kafka.ErrUnknownTopicOrPartition ||
+				took > 100*time.Millisecond {
+				t.Errorf("a topic that nobody has made: %v after %v", code, took)
+			}
+			done = true
+		})
+	})
+	if c.world.RunFor(10 * time.Second); !done {
+		t.Error("the client is not done")
+	}
+	c.end()
+}
+
+// creation asks for a topic of one partition with one replica.
+func creation(name string, on kafka.BrokerID) *kmsg.CreateTopicsRequest {
+	q := kmsg.NewPtrCreateTopicsRequest()
+	q.Version, q.TimeoutMillis = 7, 10_000
+	q.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: -1, ReplicationFactor: -1,
+		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{
+			{Replicas: []int32{int32(on)}}}}}
+	return q
+}
+
+// firstUse writes to a topic's partition 0, or asks where it ends.
+func firstUse(on *task.Task, w *env.World, to *client.Conn, name string,
+	writes bool) kafka.ErrorCode {
+	if !writes {
+		q, p := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopicPartition()
+		q.Version, p.Timestamp = 4, -1
+		q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: name,
+			Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}
+		_, answer := to.Call(on, q)
+		return kafka.ErrorCode(answer.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].ErrorCode)
+	}
+	records, _ := new(client.Builder).Build(client.Origin{Client: 2}, client.Shape{Records: 1,
+		ValueBytes: 10, Timestamp: w.Clock.Wall()}, client.Anonymous())
+	q := kmsg.NewPtrProduceRequest()
+	q.Version, q.Acks, q.TimeoutMillis = 9, 1, 5000
+	q.Topics = []kmsg.ProduceRequestTopic{{Topic: name,
+		Partitions: []kmsg.ProduceRequestTopicPartition{{Records: records}}}}
+	_, answer := to.Call(on, q)
+	return kafka.ErrorCode(answer.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
+}
