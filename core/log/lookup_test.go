@@ -164,3 +164,36 @@ func TestEpochsWithoutABatch(t *testing.T) {
 		}
 	})
 }
+
+// Nor does it after a restart, if the next batch came behind a gap of compaction, in the same
+// segment or in the next.
+func TestAGapIsOfTheEpochBeforeItAfterARestart(t *testing.T) {
+	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
+		for _, config := range []log.Config{log.DefaultConfig(), tiny()} {
+			disk := disktest.New()
+			config.FlushPolicy = policy
+			withLog(t, disk, config, func(tt *task.Task, _ *node, l *log.Log) {
+				mustAppend(t, l, records(2, 6000, 1), 4)
+				l.BeginEpoch(5)
+				if err := l.Checkpoint(tt); err != nil {
+					t.Fatal(err)
+				}
+				b := records(2, 6000, 1)
+				b.SetBaseOffset(7)
+				b.SetLeaderEpoch(6)
+				if err := l.AppendFetched(b); err != nil {
+					t.Fatal(err)
+				}
+				if err := l.AwaitFlushed(tt, 9, kafka.Never); err != nil {
+					t.Fatal(err)
+				}
+			})
+			withLog(t, disk.Kill(), config, func(_ *task.Task, _ *node, l *log.Log) {
+				if epoch, end := l.EndOffsetForEpoch(4); epoch != 4 || end != 7 {
+					t.Errorf("policy %v, segments of %d bytes: epoch %d ends at %d", policy,
+						config.SegmentBytes, epoch, end)
+				}
+			})
+		}
+	}
+}
