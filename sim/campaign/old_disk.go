@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/controller/raft"
+	"odradek/core/kafka"
 	"odradek/sim/chance"
 	"odradek/sim/trace"
 )
@@ -45,7 +46,7 @@ func (r *Run) putOldDiskBack() {
 	r.awaitAgreement()
 	n := r.oldDisk.of
 	if r.world.Failure() != nil || r.cluster.refused() || !n.othersDecide() || n.hasOnlyCopy() ||
-		slices.ContainsFunc(r.cluster.all, n.hasMoreMetadataThan) {
+		n.isLastInSync() || slices.ContainsFunc(r.cluster.all, n.hasMoreMetadataThan) {
 		return
 	}
 	n.Kill()
@@ -56,6 +57,19 @@ func (r *Run) putOldDiskBack() {
 	r.invariants.restored = n
 	r.awaitReplicas()
 	r.invariants.restored = nil
+}
+
+// isLastInSync reports whether a partition counts on the node alone. A cluster may have seemed at
+// rest by metadata that its nodes have only now got beyond.
+func (n *node) isLastInSync() bool {
+	for topic := range n.run.newestImage().Topics() {
+		for _, p := range topic.Partitions() {
+			if slices.Equal(p.ISR, []kafka.BrokerID{n.ID}) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // hasMoreMetadataThan reports whether the node may have metadata that another has not on disk.
