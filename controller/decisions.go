@@ -52,13 +52,8 @@ func Decisions() []Decision {
 					each(&r.Resources[i].ErrorCode)
 				}
 			}),
-		decides(ElectLeaders, func(r *kmsg.ElectLeadersResponse, each func(*int16)) {
-			each(&r.ErrorCode)
-		}),
-		decides(AlterPartitionReassignments,
-			func(r *kmsg.AlterPartitionAssignmentsResponse, each func(*int16)) {
-				each(&r.ErrorCode)
-			}),
+		decides(ElectLeaders, electionCodes),
+		decides(AlterPartitionReassignments, reassignmentCodes),
 		decides(AlterClientQuotas, func(r *kmsg.AlterClientQuotasResponse, each func(*int16)) {
 			for i := range r.Entries {
 				each(&r.Entries[i].ErrorCode)
@@ -77,6 +72,24 @@ func Decisions() []Decision {
 			each(&r.ErrorCode)
 		}),
 	}...)
+}
+
+func electionCodes(r *kmsg.ElectLeadersResponse, each func(*int16)) {
+	each(&r.ErrorCode)
+	for _, topic := range r.Topics {
+		for i := range topic.Partitions {
+			each(&topic.Partitions[i].ErrorCode)
+		}
+	}
+}
+
+func reassignmentCodes(r *kmsg.AlterPartitionAssignmentsResponse, each func(*int16)) {
+	each(&r.ErrorCode)
+	for _, topic := range r.Topics {
+		for i := range topic.Partitions {
+			each(&topic.Partitions[i].ErrorCode)
+		}
+	}
 }
 
 func credentialDecisions() []Decision {

@@ -1,6 +1,7 @@
 package controller_test
 
 import (
+	"reflect"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -52,4 +53,39 @@ func TestWhatIsNotWrittenIsNoSuccess(t *testing.T) {
 	if len(requests) > 0 {
 		t.Errorf("nobody decides %v", requests)
 	}
+}
+
+// Clients look at different error codes of an answer, and ElectLeaders 0 has none for the whole.
+func TestAFailureIsInEveryPartOfAnAnswer(t *testing.T) {
+	for _, decision := range controller.Decisions() {
+		response := kmsg.ResponseForKey(decision.Key)
+		whole := reflect.ValueOf(response).Elem()
+		eachPart(whole, func(part reflect.Value) {
+			for _, field := range part.Fields() {
+				if isListOfParts(field) {
+					field.Set(reflect.MakeSlice(field.Type(), 2, 2))
+				}
+			}
+		})
+		decision.Fail(response, kafka.ErrKafkaStorageError)
+		eachPart(whole, func(part reflect.Value) {
+			if code := part.FieldByName("ErrorCode"); code.IsValid() && code.IsZero() {
+				t.Errorf("%s speaks of success", part.Type().Name())
+			}
+		})
+	}
+}
+
+// eachPart visits a structure, and then those in its lists.
+func eachPart(part reflect.Value, visit func(reflect.Value)) {
+	visit(part)
+	for _, field := range part.Fields() {
+		for i := 0; isListOfParts(field) && i < field.Len(); i++ {
+			eachPart(field.Index(i), visit)
+		}
+	}
+}
+
+func isListOfParts(field reflect.Value) bool {
+	return field.Kind() == reflect.Slice && field.Type().Elem().Kind() == reflect.Struct
 }

@@ -71,6 +71,9 @@ func (d *admin) elect(t *task.Task, op *chance.Stream, target *topic, partition 
 		return
 	}
 	switch code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode); {
+	case code == kafka.None && answer.ErrorCode != 0:
+		d.complain("%s-%d is said to have a new leader, by a request that has failed with %v",
+			target.name, partition, kafka.ErrorCode(answer.ErrorCode))
 	case code == kafka.ErrElectionNotNeeded, code == kafka.ErrPreferredLeaderNotAvailable:
 	case refusesChange(code) && !d.run.mayPass(code):
 		d.complainOfLoss("%s-%d cannot have its preferred leader: %v", target.name, partition, code)
