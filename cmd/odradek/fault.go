@@ -13,6 +13,7 @@ import (
 	"odradek/core/env"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // errInterrupted ends a command that a signal asked to stop before it was done.
@@ -105,8 +106,16 @@ func said(err error) string {
 		return fmt.Sprintf("%s (%s)", code.Description, code.Message)
 	case errors.Is(err, context.DeadlineExceeded):
 		return "the broker did not answer in time"
+	case isUnanswered(err):
+		return "the broker closed the connection without an answer"
 	}
 	return err.Error()
+}
+
+// isUnanswered reports whether a connection was closed at its first request. The client takes that
+// for a wrong security setting, but a command has already tried those when it connected.
+func isUnanswered(err error) bool {
+	return errors.As(err, new(*kgo.ErrFirstReadEOF)) && !errors.As(err, new(*unreachable))
 }
 
 // rootCause is the innermost part of a connection error that says something.
@@ -174,6 +183,10 @@ func hintFor(err error) string {
 	var code *kerr.Error
 	if errors.As(err, &code) {
 		return hints[code]
+	}
+	if isUnanswered(err) {
+		return "it may have stopped, or the controller has changed; " +
+			"a change that was asked for may have been made all the same"
 	}
 	if errors.Is(err, env.ErrAddressInUse) {
 		return "another program listens there, perhaps another broker; --listeners names another address"

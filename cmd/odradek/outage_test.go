@@ -104,6 +104,14 @@ func TestConsumeEndsWhenItsUserIsRemoved(t *testing.T) {
 	}
 }
 
+func TestAClosedConnectionIsNotBlamedOnALogin(t *testing.T) {
+	got := explain(fail("create topics", &kgo.ErrFirstReadEOF{}))
+	if !strings.HasPrefix(got, "create topics: the broker closed the connection without") ||
+		!strings.Contains(got, "may have been made all the same") {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestAHintIsGivenOnce(t *testing.T) {
 	gone := fail("partition 0", kerr.OffsetOutOfRange)
 	got := explain(errors.Join(gone, gone, fail("partition 1", kerr.MessageTooLarge), gone))
