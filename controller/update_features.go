@@ -79,7 +79,7 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 		return invalid("Local controller %d only supports versions %d-%d", v.NodeID, f.Min, f.Max)
 	}
 	metadata, _ := v.Image.Feature(MetadataVersionFeature)
-	switch {
+	switch lacking := v.whoLacks(name, level); {
 	case name == TransactionVersionFeature && level == TransactionVersionMax &&
 		metadata < transactionVersionFrom:
 		return invalid("It needs metadata.version %d.", transactionVersionFrom)
@@ -87,8 +87,8 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 		return invalid("It needs metadata.version %d.", eligibleFrom)
 	case name == EligibleFeature && level > 0 && !othersHave(v.Image, kafka.NoBroker, name):
 		return invalid("A broker has not said that it knows what this means.")
-	case level != now && v.whoLacks(name, level) != "":
-		return invalid("%s", v.whoLacks(name, level))
+	case level != now && lacking != "":
+		return invalid("%s", lacking)
 	case level >= now:
 		return nil
 	case kind == upgrade:

@@ -6,6 +6,7 @@ import (
 	"odradek/controller/raft"
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/sim/chance"
 	"odradek/sim/trace"
@@ -143,9 +144,14 @@ func (r *Run) lostVoter() *record.VoterNode {
 
 // hasOnlyCopy reports whether the node has a partition that no other has.
 func (n *node) hasOnlyCopy() bool {
+	return n.isAloneAmong(func(p *image.Partition) []kafka.BrokerID { return p.Replicas })
+}
+
+// isAloneAmong reports whether the node is all of a list of brokers, of any partition.
+func (n *node) isAloneAmong(brokers func(*image.Partition) []kafka.BrokerID) bool {
 	for topic := range n.run.newestImage().Topics() {
 		for _, p := range topic.Partitions() {
-			if slices.Equal(p.Replicas, []kafka.BrokerID{n.ID}) {
+			if slices.Equal(brokers(p), []kafka.BrokerID{n.ID}) {
 				return true
 			}
 		}

@@ -5,6 +5,7 @@ import (
 
 	"odradek/controller/raft"
 	"odradek/core/kafka"
+	"odradek/core/metadata/image"
 	"odradek/sim/chance"
 	"odradek/sim/trace"
 )
@@ -62,14 +63,7 @@ func (r *Run) putOldDiskBack() {
 // isLastInSync reports whether a partition counts on the node alone. A cluster may have seemed at
 // rest by metadata that its nodes have only now got beyond.
 func (n *node) isLastInSync() bool {
-	for topic := range n.run.newestImage().Topics() {
-		for _, p := range topic.Partitions() {
-			if slices.Equal(p.ISR, []kafka.BrokerID{n.ID}) {
-				return true
-			}
-		}
-	}
-	return false
+	return n.isAloneAmong(func(p *image.Partition) []kafka.BrokerID { return p.ISR })
 }
 
 // hasMoreMetadataThan reports whether the node may have metadata that another has not on disk.
