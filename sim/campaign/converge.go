@@ -28,9 +28,11 @@ func unrestBy(rule, format string, args ...any) unrest {
 // knows what is committed, and what was to move has moved. Nodes may be behind with the metadata.
 func (r *Run) awaitReplicas() {
 	var judged restJudged
-	r.awaitRest("every replica is in sync, and knows what is committed",
-		func() unrest { return r.restless(&judged) })
+	r.awaitRest(allInSync, func() unrest { return r.restless(&judged) })
 }
+
+// allInSync is what awaitReplicas expects.
+const allInSync = "every replica is in sync, and knows what is committed"
 
 // awaitRest runs a cluster until nothing keeps it from rest; look is asked after every event.
 func (r *Run) awaitRest(expected string, look func() unrest) {

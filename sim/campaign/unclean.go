@@ -95,11 +95,31 @@ func (g *gambler) replaceLeader(a, b *node, byRequest bool, batches int) {
 	g.does("other records", func(t *task.Task) { g.write(t, batches, true) })
 	r.world.Mend(a.Node.Node, b.Node.Node)
 	a.ComeBack()
-	r.awaitReplicas()
+	if again := g.awaitReturn(a, b); again && !byRequest {
+		return // b's records are lost in their turn, as the topic allows
+	}
 	g.does("all is read", g.read)
 	b.endBy(endsWithStop)
 	r.awaitReplicas()
 	g.does("all is read again", g.read)
+}
+
+// awaitReturn waits until a is back and all replicas are in sync. It reports whether there was a
+// second unclean election meanwhile: b was fenced before a had caught up. Heartbeats can be late
+// for a second after a cut is mended.
+func (g *gambler) awaitReturn(a, b *node) (again bool) {
+	var judged restJudged
+	back := false
+	g.run.awaitRest(allInSync, func() unrest {
+		newest := g.run.newestImage()
+		if t := newest.Topic(uncleanTopic); t != nil && !back {
+			isr := t.Partition(0).ISR
+			back = slices.Contains(isr, a.ID)
+			again = back && len(isr) == 1 && newest.Broker(b.ID).Fenced
+		}
+		return g.run.restless(&judged)
+	})
+	return again
 }
 
 // twoToSpare draws two nodes of which neither is the active controller, and without the first of
