@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"reflect"
 	"slices"
 
 	"odradek/core/metadata/config"
@@ -17,6 +18,7 @@ import (
 // a name that a loss of power would take back, and a log that may reach the snapshot's end with
 // records that were never committed. The workload Replication brings that about.
 const (
+	vainTopic = "vain"
 	// vainPartitions make more records than the others write until they have a snapshot.
 	vainPartitions = 100
 	// vainTimeoutMillis ends the request long before the node is connected again.
@@ -40,7 +42,11 @@ func (r *Run) cutInstall() {
 		leader := r.quorumLeader()
 		return leader != nil && leader != n && leader.Quorum().HighWatermark() > shared
 	}
-	r.await("another node leads the quorum", endPatience, other)
+	late := r.world.Now().Plus(endPatience / 2)
+	r.await("another node leads the quorum", endPatience, func() bool {
+		return other() || r.world.Now() > late && n.knowsVotersAlone()
+	})
+	r.ledger.vainMayBeMade = !other() // n may lead again, and commit what it has written
 	lacks := func() bool { return other() && r.quorumLeader().Quorum().Log.LogStartOffset() > shared }
 	r.world.RunWhile(r.world.Now().Plus(isolationLasts), func() bool { return !lacks() })
 	r.connect(n)
@@ -54,6 +60,16 @@ func (r *Run) cutInstall() {
 		}
 	}
 	r.awaitReplicas()
+}
+
+// knowsVotersAlone reports whether no other node has got the node's last change of voters. The
+// others may be unable to elect then: one of them has a new address, say, and the shorter log.
+func (n *node) knowsVotersAlone() bool {
+	own := n.Quorum()
+	return own != nil && !n.run.cluster.any(func(other *node) bool {
+		q := other.Quorum()
+		return other != n && q != nil && reflect.DeepEqual(q.Voters(), own.Voters())
+	})
 }
 
 // snapshotsOften reports whether the loss of a node changes enough metadata for a snapshot.
@@ -73,7 +89,7 @@ func (r *Run) proposeInVain(n *node) {
 		request.SetVersion(7)
 		request.TimeoutMillis = vainTimeoutMillis
 		one := kmsg.NewCreateTopicsRequestTopic()
-		one.Topic, one.NumPartitions, one.ReplicationFactor = "vain", vainPartitions, 1
+		one.Topic, one.NumPartitions, one.ReplicationFactor = vainTopic, vainPartitions, 1
 		request.Topics = append(request.Topics, one)
 		conn, err := client.Dial(t, a.options(), n.Address(), t.Now().Plus(client.DialPatience))
 		if err == nil {

@@ -20,6 +20,8 @@ type ledger struct {
 	// assigned are the replicas that partitions were given last; nil since an answer did not come, as
 	// the request may have its effect at any time.
 	assigned map[kafka.TopicPartition][]int32
+	// vainMayBeMade is set when no other leader has replaced the one that cutInstall cut off.
+	vainMayBeMade bool
 }
 
 // topic is one topic that somebody asked for. A name that is used again is
@@ -147,7 +149,7 @@ func (l *ledger) compare(all []seen, called, returned check.Event, behind bool) 
 		s := &all[i]
 		if s.name == kafka.ConsumerOffsetsTopic || s.name == kafka.TransactionStateTopic ||
 			s.name == transacted || s.name == derived || s.name == guarded ||
-			isExaminers(s.name) || isTaken(s.name) {
+			isExaminers(s.name) || isTaken(s.name) || s.name == vainTopic && l.vainMayBeMade {
 			continue // who looks for a coordinator has the one made; others look after theirs
 		}
 		t := l.byID[s.id]
