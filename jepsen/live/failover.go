@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -83,7 +81,7 @@ func (f Failover) Run(ctx context.Context) (rounds []Paused, err error) {
 		return nil, err
 	}
 	defer r.admin.Close()
-	if err := r.awaitWhole(ctx); err != nil {
+	if err := r.cluster.awaitWhole(ctx, r.admin); err != nil {
 		return nil, err
 	}
 	if r.records, err = startPulse(ctx, r.admin, r.cluster.bootstrap()); err != nil {
@@ -108,7 +106,7 @@ func (f Failover) Run(ctx context.Context) (rounds []Paused, err error) {
 
 // round harms a node, and has it come back.
 func (r *failing) round(ctx context.Context, number int) (Paused, error) {
-	if err := r.awaitWhole(ctx); err != nil {
+	if err := r.cluster.awaitWhole(ctx, r.admin); err != nil {
 		return Paused{}, err
 	}
 	if _, err := r.back(ctx); err != nil {
@@ -131,7 +129,7 @@ func (r *failing) round(ctx context.Context, number int) (Paused, error) {
 		undo = func() error { r.cluster.relays.mend(); return nil }
 	case Restarted:
 		if err = p.Stop(ctx); err == nil {
-			err = errors.Join(r.cluster.start(ctx), r.awaitWhole(ctx))
+			err = errors.Join(r.cluster.start(ctx), r.cluster.awaitWhole(ctx, r.admin))
 		}
 	}
 	if err != nil {
@@ -178,34 +176,4 @@ func (r *failing) activeController(ctx context.Context) (int32, error) {
 		return leader > 0
 	})
 	return leader, err
-}
-
-// awaitWhole waits until each node says that all nodes serve and all replicas are in sync.
-func (r *failing) awaitWhole(ctx context.Context) error {
-	lacks := func(p kmsg.MetadataResponseTopicPartition) bool { return len(p.ISR) < len(p.Replicas) }
-	return until(ctx, "all replicas are in sync", func(ctx context.Context) bool {
-		if _, err := kadm.NewClient(r.admin).ListBrokers(ctx); err != nil { // the client learns of them
-			return false
-		}
-		for _, p := range r.cluster.processes {
-			answer, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, r.admin.Broker(p.Self.ID))
-			if err != nil || len(answer.Brokers) < r.Nodes || slices.ContainsFunc(answer.Topics,
-				func(t kmsg.MetadataResponseTopic) bool { return slices.ContainsFunc(t.Partitions, lacks) }) {
-				return false
-			}
-		}
-		return true
-	})
-}
-
-// until waits until something holds, for as long as a step may take.
-func until(ctx context.Context, what string, holds func(context.Context) bool) error {
-	ctx, cancel := context.WithTimeout(ctx, stepWithin)
-	defer cancel()
-	for !holds(ctx) {
-		if !sleep(ctx, retryBackoff) {
-			return fmt.Errorf("wait until %s: %w", what, ctx.Err())
-		}
-	}
-	return nil
 }

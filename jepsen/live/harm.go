@@ -23,11 +23,11 @@ func (r *killing) harm(ctx context.Context, round *Round) error {
 	victims := r.cluster.draw(r.random)
 	awaits := r.cluster.elects() && r.random.IntN(takeoverOneIn) == 0
 	if awaits {
-		leader, err := r.pulse.leader(ctx)
+		leader, err := r.replaceableLeader(ctx)
 		if err != nil {
 			return err
 		}
-		victims = []*Process{r.cluster.processes[leader-1]}
+		victims = []*Process{leader}
 		r.pulse.begin()
 	}
 	began := time.Now()
@@ -64,6 +64,19 @@ func (r *killing) harm(ctx context.Context, round *Round) error {
 		round.Recovery, err = victims[0].Recovery()
 	}
 	return err
+}
+
+// replaceableLeader is a broker that leads, once others can take over. After all were killed it may
+// be alone in sync for a moment, and then its partitions rightly wait for it.
+func (r *killing) replaceableLeader(ctx context.Context) (*Process, error) {
+	if err := r.cluster.awaitWhole(ctx, r.admin); err != nil {
+		return nil, err
+	}
+	leader, err := r.pulse.leader(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return r.cluster.processes[leader-1], nil
 }
 
 // freeze has a broker stand still until others lead what it has led.

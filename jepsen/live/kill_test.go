@@ -3,6 +3,7 @@ package live
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -57,6 +58,40 @@ func killRounds(t *testing.T, k Kill) {
 		t.Errorf("%d rounds, %d acknowledged, %d read, %d commits: the run did not do its work",
 			len(result.Rounds), result.Acknowledged, result.Read, result.Commits)
 	}
+}
+
+// A round that waits for others to lead does not begin while a replica is out of sync.
+func TestTakeoverIsAwaitedOnlyOfReplicasInSync(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it builds and starts a broker")
+	}
+	ctx := t.Context()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	brokers, err := newCluster(3, buildBroker(t), t.TempDir(), nil)
+	must(err)
+	defer func() { must(brokers.close()) }()
+	r := &killing{Kill: Kill{Partitions: 1}, cluster: brokers}
+	must(r.setUp(ctx))
+	defer r.admin.Close()
+	defer r.pulse.stop()
+	must(brokers.awaitWhole(ctx, r.admin))
+
+	brokers.processes[2].Kill()
+	short, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	_, err = r.replaceableLeader(short)
+	if want := "wait until all replicas are in sync: the time is up"; fmt.Sprint(err) != want {
+		t.Errorf("with a node down: got %v, want %s", err, want)
+	}
+
+	must(brokers.start(ctx))
+	_, err = r.replaceableLeader(ctx)
+	must(err)
 }
 
 // TestParseRecovery: a line of serve, among others.

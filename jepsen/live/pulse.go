@@ -156,7 +156,7 @@ func (p *pulse) back(ctx context.Context, after time.Time) (longest time.Duratio
 		select {
 		case <-p.moved:
 		case <-ctx.Done():
-			return 0, fmt.Errorf("nobody answers for %s-%d: %w", p.topic, away, ctx.Err())
+			return 0, notAwaited(ctx, fmt.Sprintf("somebody answers for %s-%d", p.topic, away))
 		}
 	}
 }
