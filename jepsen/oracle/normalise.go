@@ -282,6 +282,7 @@ var unordered = map[string]bool{
 	"DescribeClientQuotasResponseEntry.Entity":                     true,
 	"DescribeClientQuotasResponseEntry.Values":                     true,
 	"DescribeClusterResponse.Brokers":                              true,
+	"DescribeQuorumResponseTopicPartition.CurrentVoters":           true,
 	"DescribeLogDirsResponse.Dirs":                                 true,
 	"DescribeLogDirsResponseDir.Topics":                            true,
 	"DescribeLogDirsResponseDirTopic.Partitions":                   true,

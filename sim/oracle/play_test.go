@@ -41,20 +41,22 @@ func TestAnswersAreKafkas(t *testing.T) {
 	}
 }
 
-// The same for clusters of three.
-func TestAnswersOfClustersAreKafkas(t *testing.T) { compare(t, oracle.PlayCluster) }
+// The same for clusters of three, whichever node leads the quorum: with seed 3 it is not the first.
+func TestAnswersOfClustersAreKafkas(t *testing.T) { compare(t, oracle.PlayCluster, 1, 2, 3) }
 
 // The same with SASL and an authorizer.
-func TestAnswersOfSecuredBrokersAreKafkas(t *testing.T) { compare(t, oracle.PlaySecure) }
+func TestAnswersOfSecuredBrokersAreKafkas(t *testing.T) { compare(t, oracle.PlaySecure, 1, 2) }
 
-func compare(t *testing.T, play func(uint64, int, func(name, transcript string) error) error) {
-	for _, shards := range []int{1, 2} {
-		t.Run(fmt.Sprintf("shards=%d", shards), func(t *testing.T) {
+func compare(t *testing.T, play func(uint64, int, func(name, transcript string) error) error,
+	seeds ...uint64) {
+	for i, seed := range seeds {
+		shards := 1 + i%2
+		t.Run(fmt.Sprintf("seed=%d,shards=%d", seed, shards), func(t *testing.T) {
 			comparison, err := scripts.NewComparison()
 			if err != nil {
 				t.Fatal(err)
 			}
-			err = play(uint64(shards), shards, func(name, transcript string) error {
+			err = play(seed, shards, func(name, transcript string) error {
 				differences, err := comparison.Add(name, transcript)
 				for _, d := range differences {
 					t.Errorf("Kafka (-) and this broker (+): %s", d)
