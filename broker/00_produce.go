@@ -26,8 +26,8 @@ import (
 //
 // The first batch of a transaction waits until its coordinator has said that the partition is in
 // it: see transaction_entry.go. A transactional batch is TRANSACTIONAL_ID_AUTHORIZATION_FAILED if
-// the request names no transactional id. A request for partitions that are just being made is tried
-// twice: see await_new_topic.go.
+// the request names no transactional id. A request for partitions that are just being made may be
+// tried twice: see await_new_topic.go.
 //
 // Versions: 3 batch format v2 only; 7 zstd (KIP-110); 8 per-record errors (KIP-467); 10 who leads,
 // if another broker does (KIP-951); 12 the partition enters the transaction by itself (KIP-890); 13

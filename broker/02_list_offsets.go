@@ -16,7 +16,7 @@ import (
 // Strict: the answer is true of the moment it is given. "Latest" is the
 // highWatermark (the lastStableOffset with read_committed). There is no tiered
 // storage, so the earliest local offset is the earliest of all, and nothing is
-// tiered or waits for it. A request for a partition that is just being made is
+// tiered or waits for it. A request for a partition that is just being made may be
 // tried twice: see await_new_topic.go.
 //
 // Versions: 2 isolation level; 4 leader epochs (KIP-320); 7 largest timestamp

@@ -24,7 +24,7 @@ import (
 //	a goes down           b leads, and takes others instead
 //	a comes back          and has to give up what b has never had
 //
-// Whoever leads in the end, the log has the first records and those of b, and nothing else. That
+// Unless b is replaced uncleanly too, the log ends with the first records, b's, and no others. That
 // records are lost here is what was asked for, so the invariants leave the topic out. Half of the
 // time a deletes all that it has before it goes down: then its log has to begin earlier again.
 const (
