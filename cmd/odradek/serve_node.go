@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -132,6 +133,9 @@ func (r *nodeRun) run(ctx context.Context) (err error, stuck bool) {
 		Refused:        func(why error) { r.settings.Tell(refusal(why)) },
 		OpenDisk:       func(s *netio.Shard) (netio.Disk, error) { return r.directory.Disk(s) },
 		Boot: func(w *env.World) {
+			w.Log = func(level env.Level, message string, attrs ...any) {
+				slog.Log(ctx, slog.Level(level), message, attrs...)
+			}
 			if s := broker.Boot(w, r.settings); s != nil && w.Shards.Self() == 0 {
 				first <- s
 				r.metrics.observe(func(n *observedNode) { n.first = s })

@@ -32,6 +32,8 @@ type World struct {
 	Lower func(name string, lowest, usual int) int
 	// ReadClock is set where time passes within a turn; see Precise.
 	ReadClock func() kafka.Instant
+	// Log receives events for the operator. It may be nil.
+	Log Log
 }
 
 // Precise is Clock.Now plus the time that has passed within the turn, for measuring work. In the
