@@ -1,0 +1,188 @@
+package broker
+
+import (
+	"errors"
+	"fmt"
+
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+	"odradek/replica"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// take takes in an answer, and waits until what came is on disk. It reports false if the leader is
+// to be left alone for a moment.
+func (f *fetcher) take(t *task.Task, answer *kmsg.FetchResponse) bool {
+	s, fine := f.shard, true
+	var grown []fetched
+	for i := range answer.Topics {
+		topic := &answer.Topics[i]
+		for j := range topic.Partitions {
+			p := &topic.Partitions[j]
+			id := kafka.TopicPartition{Topic: topic.TopicID, Partition: kafka.Partition(p.Partition)}
+			host, from := s.hosts[id], f.session.of(id)
+			if from == nil {
+				continue
+			}
+			if host == nil {
+				from.passOver()
+				continue
+			}
+			one := fetched{f, host, from, p}
+			if err := one.take(t); errors.Is(err, errLeaderBusy) {
+				fine = false
+			} else if err != nil {
+				s.followFailed(host, err)
+			} else if len(p.RecordBatches) > 0 {
+				grown = append(grown, one)
+			} else if p.DivergingEpoch.Epoch < 0 {
+				// Else the log was cut, and may still part from the leader's: that knows no epochs from
+				// before its beginning.
+				host.Followed(kafka.Offset(p.HighWatermark))
+			}
+		}
+	}
+	for _, one := range grown {
+		onDisk(t, []*partition{one.host})
+		if one.holds() {
+			one.host.Followed(kafka.Offset(one.answer.HighWatermark))
+		} else {
+			one.asked.passOver()
+		}
+	}
+	return fine
+}
+
+// followFailed decides what an error of a follower's log means: as that of a leader's, but for a
+// log that was closed or removed meanwhile.
+func (s *Shard) followFailed(host *partition, err error) {
+	if !host.retired && !errors.Is(err, log.ErrClosed) {
+		s.diskFailed(fmt.Errorf("follow %s-%d: %w", host.Topic, host.Partition.Partition, err))
+	}
+}
+
+// errLeaderBusy: the leader does not serve the partition now.
+var errLeaderBusy = errors.New("the leader does not serve the partition")
+
+// fetched is what a leader has answered about one partition.
+type fetched struct {
+	fetcher *fetcher
+	host    *partition
+	asked   *followAsked
+	answer  *kmsg.FetchResponseTopicPartition
+}
+
+// holds reports whether the answer is still about this log: it ends where it did, and the leader is
+// the same (KAFKA-18991).
+func (f *fetched) holds() bool {
+	h := f.host
+	return !h.retired && h.Role() == replica.Follower && h.Epoch() == f.asked.leaderEpoch
+}
+
+func (f *fetched) take(t *task.Task) error {
+	h := f.host
+	if !f.holds() || h.lacks() != f.asked.offset {
+		f.asked.passOver()
+		return nil
+	}
+	switch code := kafka.ErrorCode(f.answer.ErrorCode); {
+	case code == kafka.ErrOffsetOutOfRange:
+		return f.restart(t)
+	case code != kafka.None:
+		return errLeaderBusy
+	case f.answer.DivergingEpoch.Epoch >= 0:
+		f.asked.passOver() // where the leader's log begins, for one
+		return f.truncate(t)
+	}
+	h.takesIn(int64(len(f.answer.RecordBatches)))
+	if err := f.append(t); err != nil || !f.holds() {
+		f.asked.passOver()
+		return err
+	}
+	if start := kafka.Offset(f.answer.LogStartOffset); start > h.Log.LogStartOffset() {
+		err := h.Log.DeleteRecords(min(start, h.Log.LogEndOffset()))
+		h.LogCut()
+		return err
+	}
+	return nil
+}
+
+// append appends the leader's batches as they are. One of a later epoch than was asked about is of
+// another leader, and what comes before it may have been cut off there (KAFKA-18723).
+func (f *fetched) append(t *task.Task) error {
+	h, s := f.host, f.fetcher.shard
+	for rest := f.answer.RecordBatches; len(rest) > 0; {
+		b, more, err := batch.Next(rest)
+		if errors.Is(err, batch.ErrShort) {
+			return nil // the last one did not fit
+		}
+		if err == nil {
+			err = b.Check()
+		}
+		if err != nil {
+			return errLeaderBusy // damaged on its way: it is fetched again
+		}
+		if b.LeaderEpoch() > f.asked.leaderEpoch {
+			return nil
+		}
+		end, start := h.Log.LogEndOffset(), kafka.Offset(f.answer.LogStartOffset)
+		if b.BaseOffset() < end && max(start, h.Log.LogStartOffset()) >= end {
+			// This log ends within the batch, and has nothing that the leader has. It begins anew.
+			return f.beginAt(t, b.BaseOffset(), max(start, b.BaseOffset()))
+		}
+		for err = journal.ErrCongested; errors.Is(err, journal.ErrCongested); {
+			if err = s.journal.AwaitReady(t, len(b), kafka.Never); err != nil {
+				return err
+			}
+			if !f.holds() {
+				return nil
+			}
+			err = h.Log.AppendFetched(b)
+		}
+		if errors.Is(err, env.ErrNoSpace) {
+			return errLeaderBusy // there may be room later
+		}
+		if err != nil {
+			return err
+		}
+		rest = more
+	}
+	return nil
+}
+
+// Events that simulations wait for.
+const (
+	// Appends: a leader has appended a producer's batch, from one offset to another.
+	Appends = "append"
+	// EndsTransaction: a leader has appended an end marker to a partition, at an offset.
+	EndsTransaction = "transaction ends"
+	// LogIsCut: a follower has cut off what its leader does not have. With it come the partition, and
+	// where the log ends now.
+	LogIsCut = "log is cut"
+)
+
+// truncate cuts off what the leader does not have: from where its epoch ends, or where that of this
+// log does, whichever comes first. Source: KIP-101, KIP-279.
+func (f *fetched) truncate(t *task.Task) error {
+	h := f.host
+	theirs := kafka.LeaderEpoch(f.answer.DivergingEpoch.Epoch)
+	to := min(kafka.Offset(f.answer.DivergingEpoch.EndOffset), h.Log.LogEndOffset())
+	if _, end := h.Log.EndOffsetForEpoch(theirs); end != kafka.NoOffset {
+		to = min(to, end)
+	}
+	if to < h.Log.LogStartOffset() {
+		return f.beginAt(t, to, to) // what was deleted here is not what the leader has there
+	}
+	defer h.beginCut()()
+	if err := h.Log.Truncate(t, to); err != nil {
+		return err
+	}
+	h.LogCut()
+	f.fetcher.shard.world.Trace.Event(LogIsCut, h.Topic, int64(h.Partition.Partition), int64(to))
+	return nil
+}
