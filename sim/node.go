@@ -9,6 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/logging"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
 	"odradek/sim/network"
@@ -61,6 +62,8 @@ type Node struct {
 type process struct {
 	shards []*shard
 	pipes  [][]*pipe
+	// logger is created by Node.Logger.
+	logger *logging.Handler
 }
 
 // AddNode adds a machine that boots a program with some shards at once. It
@@ -253,7 +256,7 @@ func (n *Node) newShard(index int) *shard {
 	s.stack = n.host.Stack(lane)
 	s.world = env.World{
 		Loop: lane.Loop, Clock: s, Random: &random{s.random}, Network: s.stack,
-		Disk: n.disk.Mount(lane), Shards: s, Trace: s, Halt: s.halt, Verifies: true,
+		Disk: n.disk.Mount(lane), Shards: s, Trace: s, Halt: s.halt, Verifies: true, Log: s.log,
 	}
 	another := life.Fork("beside")
 	s.world.Beside = func(t *task.Task, work func()) {
@@ -283,6 +286,9 @@ func (n *Node) end(host, disk func()) {
 		return
 	}
 	n.process, n.staysDown = nil, !n.restarts
+	if p.logger != nil {
+		p.logger.Flush()
+	}
 	n.world.Trace().Recording.End(n.world.Now(), n.name)
 	for _, s := range p.shards {
 		s.lane.Kill()

@@ -43,6 +43,8 @@ type Config struct {
 	Rules []string
 	// Record has the report come with a Recording. It changes nothing else.
 	Record bool
+	// Log adds the log of every node to the report's Story. It changes nothing else.
+	Log bool
 	// WatchFrom and WatchTo bound the events that are written down in full.
 	WatchFrom, WatchTo uint64
 }

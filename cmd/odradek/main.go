@@ -53,6 +53,10 @@ func run(ctx context.Context, args []string, c *console) int {
 	switch {
 	case err == nil:
 		return exitDone
+	case errors.Is(err, errLogged) && errors.As(err, &wrong):
+		return exitUsage
+	case errors.Is(err, errLogged):
+		return exitFailed
 	case errors.As(err, &wrong):
 		fmt.Fprintf(c.err, "odradek: %s\n", wrong.sentence)
 		fmt.Fprintf(c.err, "Run `%s --help` for what it takes.\n", command.CommandPath())

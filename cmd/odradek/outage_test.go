@@ -130,7 +130,7 @@ func TestServeSaysThatTheAddressIsTaken(t *testing.T) {
 	want := "odradek: listener PLAINTEXT: listen at " + b.address + ": address in use\n" +
 		"hint: another program listens there, perhaps another broker; " +
 		"--listeners names another address\n"
-	if status != exitFailed || said != want {
+	if status != exitFailed || !strings.HasSuffix(said, want) {
 		t.Errorf("status %d, got %q, want %q", status, said, want)
 	}
 }

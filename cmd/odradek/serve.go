@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"odradek/core/env"
 	"odradek/core/metadata/config"
 )
 
@@ -217,13 +218,18 @@ func printSettings(c *console) {
 }
 
 // serve runs a broker until the context ends or it gives up.
-func serve(ctx context.Context, c *console, o *serveOptions, sources config.Sources) error {
+func serve(ctx context.Context, c *console, o *serveOptions, sources config.Sources) (err error) {
 	static, warnings, err := config.Load(sources)
-	for _, w := range warnings {
-		fmt.Fprintf(c.err, "odradek: note: %s\n", w)
-	}
 	if err != nil {
+		for _, w := range warnings {
+			fmt.Fprintf(c.err, "odradek: note: %s\n", w)
+		}
 		return settingsFault(err)
+	}
+	log := openNodeLog(c, config.StaticLayers(static))
+	defer func() { err = log.close(err) }()
+	for _, w := range warnings {
+		log.Log(env.LevelWarn, "note: "+w)
 	}
 	node, err := config.StaticLayers(static).Node()
 	if err != nil {
@@ -244,5 +250,5 @@ func serve(ctx context.Context, c *console, o *serveOptions, sources config.Sour
 	// Little lives on the Go heap: buffers are outside of it. A collection is
 	// rare with a heap this small, whatever it may grow to.
 	collectSeldom(400)
-	return runNode(ctx, c, o, static, node)
+	return runNode(ctx, c, log, o, static, node)
 }

@@ -90,14 +90,14 @@ func (m *metricsServer) observe(change func(*observedNode)) {
 
 // begin is told that the node serves and whom to ask for room, and says where the metrics
 // are. Until then there are none.
-func (m *metricsServer) begin(c *console, room func() (diskio.Room, bool)) {
+func (m *metricsServer) begin(log *nodeLog, room func() (diskio.Room, bool)) {
 	if m == nil {
 		return
 	}
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	m.room = room
-	fmt.Fprintf(c.err, "odradek: metrics at http://%s/metrics\n", m.listener.Addr())
+	log.milestone("metrics at http://%s/metrics", m.listener.Addr())
 }
 
 // close ends every answer that is on its way.

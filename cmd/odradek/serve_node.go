@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"odradek/broker"
@@ -25,19 +22,10 @@ const stopWithin = 30 * time.Second
 // that listen, journals, directories that are synced.
 const otherDescriptors = 256
 
-// noter returns a function that tells a person of news. Any thread may call it.
-func noter(c *console) func(news error) {
-	var telling sync.Mutex
-	return func(news error) {
-		telling.Lock()
-		defer telling.Unlock()
-		fmt.Fprintf(c.err, "odradek: note: %v\n", news)
-	}
-}
-
 // nodeRun is a broker on the real network and disk.
 type nodeRun struct {
 	console   *console
+	log       *nodeLog
 	options   *serveOptions
 	node      config.Node
 	settings  broker.Config
@@ -48,17 +36,16 @@ type nodeRun struct {
 	certificates *certs.Store
 	// connectionsMax leaves descriptors for everything else.
 	connectionsMax int
-	// served is set once the node has served clients.
-	served atomic.Bool
 }
 
 // runNode runs a broker on the real network and disk until ctx ends.
-func runNode(ctx context.Context, c *console, o *serveOptions, static *config.Static,
+func runNode(ctx context.Context, c *console, log *nodeLog, o *serveOptions, static *config.Static,
 	node config.Node) error {
 	began := c.now()
+	log.Log(env.LevelInfo, "starting", "version", version(), "node", node.NodeID)
 	descriptors, err := diskio.RaiseDescriptorLimit()
 	if err != nil {
-		fmt.Fprintf(c.err, "odradek: note: the limit on open files stays as it is: %v\n", err)
+		log.Log(env.LevelWarn, "cannot raise the limit on open files", "error", err)
 	}
 	told, err := listenForMetrics(node, config.StaticLayers(static).Telemetry())
 	if err != nil {
@@ -68,7 +55,7 @@ func runNode(ctx context.Context, c *console, o *serveOptions, static *config.St
 	// A quarter is for connections, and a few of them for everything else. Half are for segments that
 	// could be closed, so that there are some left for those that can't.
 	quarter := int64(descriptors / 4)
-	tell := noter(c)
+	tell := log.Notice
 	certificates, err := certs.Open(&node, config.StaticLayers(static), tell)
 	if err != nil {
 		return err
@@ -77,11 +64,11 @@ func runNode(ctx context.Context, c *console, o *serveOptions, static *config.St
 	defer stopWatching()
 	go certificates.Watch(watching) // ends with this function
 	directory, err := openDirectory(ctx, node.LogDir, diskio.Options{FilesMax: 3 * quarter,
-		Tell: func(r diskio.Room) { tell(errors.New(r.String())) }})
+		Tell: log.diskSpace})
 	if err != nil {
 		return err
 	}
-	r := &nodeRun{console: c, options: o, node: node, began: began, directory: directory,
+	r := &nodeRun{console: c, log: log, options: o, node: node, began: began, directory: directory,
 		metrics: told, connectionsMax: int(max(quarter-otherDescriptors, quarter/2))}
 	lost, err := nodeNumbers(o.lost)
 	if err != nil {
@@ -102,7 +89,7 @@ func runNode(ctx context.Context, c *console, o *serveOptions, static *config.St
 	}
 	room := roomOf(directory)
 	err, stuck := r.run(ctx)
-	for !r.served.Load() && awaitRoom(ctx, directory, room, err, tell) {
+	for !log.served.Load() && awaitRoom(ctx, directory, room, err, tell) {
 		room = roomOf(directory)
 		err, stuck = r.run(ctx)
 	}
@@ -114,14 +101,14 @@ func runNode(ctx context.Context, c *console, o *serveOptions, static *config.St
 
 // ready is called when the node serves.
 func (r *nodeRun) ready(l []config.Listener, report broker.Report) {
-	r.served.Store(true)
+	r.log.served.Store(true)
 	r.certificates.Start()
-	announce(r.console, r.node, l, report, r.console.now().Sub(r.began))
+	r.log.announce(r.node, l, report, r.console.now().Sub(r.began))
 	if r.options.container {
-		fmt.Fprintf(r.console.out, containerReady, r.node.NodeID, r.node.NodeID)
+		r.log.announceContainer(r.console, r.node)
 	}
-	notifySupervisor(r.console, "READY=1")
-	r.metrics.begin(r.console, r.directory.Room)
+	notifySupervisor(r.console, r.log.Log, "READY=1")
+	r.metrics.begin(r.log, r.directory.Room)
 }
 
 // run starts the node, and returns when it has ended: stuck if it did not in time.
@@ -133,9 +120,7 @@ func (r *nodeRun) run(ctx context.Context) (err error, stuck bool) {
 		Refused:        func(why error) { r.settings.Tell(refusal(why)) },
 		OpenDisk:       func(s *netio.Shard) (netio.Disk, error) { return r.directory.Disk(s) },
 		Boot: func(w *env.World) {
-			w.Log = func(level env.Level, message string, attrs ...any) {
-				slog.Log(ctx, slog.Level(level), message, attrs...)
-			}
+			w.Log = r.log.Log
 			if s := broker.Boot(w, r.settings); s != nil && w.Shards.Self() == 0 {
 				first <- s
 				r.metrics.observe(func(n *observedNode) { n.first = s })
@@ -155,14 +140,14 @@ func (r *nodeRun) run(ctx context.Context) (err error, stuck bool) {
 		return lastWords(err), false
 	case <-ctx.Done():
 	}
-	return stopNode(r.console, running, first, ended)
+	return r.stop(running, first, ended)
 }
 
-// stopNode ends a node. It is stuck if that takes longer than stopWithin.
-func stopNode(c *console, running *netio.Node, first <-chan *broker.Shard, ended <-chan error,
+// stop ends the node. It is stuck if that takes longer than stopWithin.
+func (r *nodeRun) stop(running *netio.Node, first <-chan *broker.Shard, ended <-chan error,
 ) (err error, stuck bool) {
-	fmt.Fprintln(c.err, "odradek: stopping ...")
-	notifySupervisor(c, "STOPPING=1")
+	r.log.milestone("stopping ...")
+	notifySupervisor(r.console, r.log.Log, "STOPPING=1")
 	clean := make(chan bool, 1)
 	select {
 	case s := <-first:
@@ -178,7 +163,7 @@ func stopNode(c *console, running *netio.Node, first <-chan *broker.Shard, ended
 	select {
 	case err := <-ended:
 		if err == nil {
-			fmt.Fprintln(c.err, "odradek: "+stopped(clean))
+			r.log.milestone("%s", stopped(clean))
 		}
 		return lastWords(err), false
 	case <-time.After(stopWithin):
@@ -196,39 +181,6 @@ func stopped(clean <-chan bool) string {
 	default:
 	}
 	return "stopped cleanly"
-}
-
-// announce says that the node serves, where, and what the start found.
-func announce(c *console, node config.Node, listeners []config.Listener, r broker.Report,
-	took time.Duration) {
-	if len(listeners) == 0 { // it is only a controller
-		listeners = node.AllListeners()
-	}
-	for _, l := range listeners {
-		fmt.Fprintf(c.err, "odradek: node %d listens on %s://%s\n", node.NodeID, l.Name, l.Address())
-	}
-	fmt.Fprintf(c.err, "odradek: %d topics, %d partitions in %s, %d shards, ready after %v\n",
-		r.Topics, r.Partitions, node.LogDir, node.Shards, took.Round(time.Millisecond))
-	fmt.Fprintln(c.err, "odradek: "+restarted(r))
-	if node.Cluster != nil {
-		counted := "node"
-		if roles := node.Cluster.Roles; !roles.Broker || !roles.Controller {
-			counted = "broker"
-		}
-		fmt.Fprintf(c.err, "odradek: part of cluster %s, which has %s\n", r.ClusterID,
-			plural(int64(r.Brokers), counted))
-	}
-	for _, err := range r.Offline {
-		fmt.Fprintf(c.err, "odradek: partition offline: %v\n", err)
-	}
-	for _, dir := range r.Strays {
-		fmt.Fprintf(c.err, "odradek: directory %s is left alone: its partition.metadata "+
-			"can't be read, or names the partition of another one\n", dir)
-	}
-	for _, dir := range r.Aside {
-		fmt.Fprintf(c.err, "odradek: the metadata do not know the partition in %s: its directory "+
-			"was set aside under this name, with all records\n", dir)
-	}
 }
 
 // restarted says where the time of a start went. Package live reads it.

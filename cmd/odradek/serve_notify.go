@@ -2,8 +2,9 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"net"
+
+	"odradek/core/env"
 )
 
 // notifyVariable names the socket of whoever wants to be told.
@@ -12,7 +13,7 @@ const notifyVariable = "NOTIFY_SOCKET"
 // notifySupervisor tells systemd, or whoever started this process in its way, what state
 // the node is in: a service that needs the broker is started once it serves. Without
 // the variable nobody asks. Source: sd_notify(3).
-func notifySupervisor(c *console, state string) {
+func notifySupervisor(c *console, log env.Log, state string) {
 	name := c.getenv(notifyVariable)
 	if name == "" {
 		return
@@ -23,6 +24,6 @@ func notifySupervisor(c *console, state string) {
 		err = errors.Join(err, socket.Close())
 	}
 	if err != nil {
-		fmt.Fprintf(c.err, "odradek: note: NOTIFY_SOCKET could not be told %s: %v\n", state, err)
+		log.Warn("cannot write to NOTIFY_SOCKET", "state", state, "error", err)
 	}
 }

@@ -246,7 +246,9 @@ func parseRange(flag, text string) (first, last uint64, err error) {
 
 // one runs one seed and tells about it.
 func (r *simRun) one() error {
-	row := r.do(r.config)
+	logged := r.config
+	logged.Log = r.explain
+	row := r.do(logged)
 	if *r.asJSON {
 		r.printJSON(row)
 	} else {

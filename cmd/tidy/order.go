@@ -42,6 +42,7 @@ const importOrder = `
 
 	sim, netio, diskio, netio/certs, jepsen/live < cmd;
 
+	core/env < internal/logging < sim;
 	core/env < core/env/envtest;
 	core/assert < core/assert/golden;
 `

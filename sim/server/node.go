@@ -98,6 +98,9 @@ func Add(w *sim.World, c Config) (*Node, error) {
 			Tell: func(news error) {
 				n.news = append(n.news, news.Error())
 				w.Trace.Event("tells", news.Error(), 0, 0)
+				if logger := n.Logger(); logger != nil {
+					logger.Notice(news)
+				}
 			},
 			Ready: func(_ []config.Listener, report broker.Report) {
 				n.serves = true

@@ -25,6 +25,7 @@ type Trace struct {
 	noted  uint64
 	notes  notes
 	alarms notes
+	logged notes
 
 	watchFrom, watchTo uint64
 	lines              []string
@@ -37,6 +38,7 @@ func New(seed uint64, name func(kind uint16, lane int32) string) *Trace {
 	return &Trace{
 		hash: mix(0x6F64726164656B00, seed), namer: name,
 		notes: notes{limit: storyMax}, alarms: notes{limit: alarmsMax},
+		logged: notes{limit: loggedMax},
 	}
 }
 

@@ -16,6 +16,9 @@ const storyMax = 512
 // alarmsMax is how many of the latest alarms are kept. A run has few.
 const alarmsMax = 2048
 
+// loggedMax is how many of the latest log lines are kept.
+const loggedMax = 100_000
+
 // Note is one thing that happened, as a node's own trace or the world tells it.
 type Note struct {
 	At kafka.Instant
@@ -73,6 +76,12 @@ func (t *Trace) Alarm(n Note) {
 	t.take(&t.alarms, n)
 }
 
+// Log keeps a line of a node's log for the story. It does not enter the hash.
+func (t *Trace) Log(n Note) {
+	n.Order = t.noted
+	t.logged.add(n)
+}
+
 func (t *Trace) take(r *notes, n Note) {
 	t.Text(n.Who)
 	t.Text(n.Kind)
@@ -96,11 +105,11 @@ func (r *notes) sorted() []Note {
 	return slices.Concat(r.ring[r.next:], r.ring[:r.next])
 }
 
-// Story tells the alarms and the last notes in one line each, oldest first.
+// Story tells the alarms, the log and the last notes in one line each, oldest first.
 func (t *Trace) Story(lastNotes int) []string {
 	recent := t.Notes()
 	recent = recent[max(0, len(recent)-lastNotes):]
-	all := slices.Concat(t.Alarms(), recent)
+	all := slices.Concat(t.Alarms(), recent, t.logged.sorted())
 	order.SortStable(all, func(a, b Note) int {
 		if a.At != b.At {
 			return int(min(1, max(-1, a.At-b.At)))

@@ -36,6 +36,9 @@ func fromEnvironment(variables []string) []given {
 			setting := strings.ToLower(strings.ReplaceAll(rest, "_", "."))
 			ours = append(ours, given{name: setting, value: value, place: place})
 		}
+		if _, ok := ParseLogLevel(strings.ToUpper(value)); ok && name == "KAFKA_LOG4J_ROOT_LOGLEVEL" {
+			kafkas = append(kafkas, given{name: LoggerLevel, value: strings.ToUpper(value), place: place})
+		}
 		rest, ok := strings.CutPrefix(name, KafkaEnvironmentPrefix)
 		if ok && !slices.Contains(kafkaImageVariables[:], name) {
 			setting := strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(rest))

@@ -1,0 +1,38 @@
+package config
+
+import "odradek/core/env"
+
+// Names of the settings of the node's own log. Kafka configures Log4j in a separate file.
+const (
+	LoggerFormat = "logger.format"
+	LoggerLevel  = "logger.level"
+)
+
+func loggerDefinitions() []Definition {
+	return []Definition{
+		{Name: LoggerFormat, Type: String, Default: "text", Importance: Low,
+			check: either("text", "json"),
+			Doc:   "The format of the log on stderr: \"text\", or \"json\" for one object per line."},
+		{Name: LoggerLevel, Type: String, Default: "INFO", Importance: Low,
+			check: either("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"),
+			Doc: "The lowest level that is logged. At run time it is the logger \"root\" of the" +
+				" entity type broker-loggers."},
+	}
+}
+
+// ParseLogLevel returns the level that one of Log4j's names stands for.
+func ParseLogLevel(name string) (level env.Level, ok bool) {
+	switch name {
+	case "TRACE", "DEBUG":
+		return env.LevelDebug, true
+	case "INFO":
+		return env.LevelInfo, true
+	case "WARN":
+		return env.LevelWarn, true
+	case "ERROR":
+		return env.LevelError, true
+	case "FATAL":
+		return env.LevelError + 1, true
+	}
+	return env.LevelInfo, false
+}
