@@ -232,23 +232,21 @@ func (s *Shard) takeOffice(t *task.Task, epoch kafka.LeaderEpoch, begun kafka.Of
 	}
 }
 
-// preferEvery is how often partitions are given back to their first replicas.
-const preferEvery = 10 * time.Second
-
-// watchBrokers fences brokers that are silent, one after the other, gives partitions back to their
-// preferred leaders, and has who is eligible follow the settings.
+// watchBrokers fences brokers whose sessions have expired, one at a time, elects preferred leaders,
+// and applies changed settings to the ELR and to leaderless partitions.
 func (c *activeController) watchBrokers(t *task.Task) {
-	prefer, settled := t.Now().Plus(preferEvery), image.Empty()
+	prefer, settled := c.shard.view(c.image).NextLeaderRebalance(t.Now()), image.Empty()
 	for !c.ended && !c.shard.stopping {
 		if id, silent := c.sessions.Expired(t.Now(), c.image); silent &&
 			c.act(t, func(v controller.View) []record.Record { return v.Fence(id) }) {
 			continue
 		}
-		if now := c.image; !now.SharesSettings(settled) && c.act(t, controller.View.SettleEligible) {
+		if now := c.image; !now.SharesSettings(settled) && c.act(t, controller.View.SettleEligible) &&
+			c.act(t, controller.View.ElectUnclean) {
 			settled = now
 		}
 		if t.Now() >= prefer {
-			prefer = t.Now().Plus(preferEvery)
+			prefer = c.shard.view(c.image).NextLeaderRebalance(t.Now())
 			c.act(t, controller.View.PreferLeaders)
 		}
 		look := kafka.Milliseconds(c.shard.node.Cluster.SessionMs) / 16

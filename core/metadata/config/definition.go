@@ -124,7 +124,8 @@ func General() []Definition { return nodeDefinitions[:] }
 
 //tidy:allow package-variable a read-only table
 var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinitions(),
-	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions())
+	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions(),
+	leaderRebalanceDefinitions())
 
 // All settings of a node and of a topic are looked up whenever one of them changes.
 //
