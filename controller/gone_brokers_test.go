@@ -7,6 +7,7 @@ import (
 
 	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 
@@ -235,5 +236,21 @@ func TestAnElectionAfterAnUpgrade(t *testing.T) {
 		if code := kafka.ErrorCode(p.ErrorCode); code != kafka.ErrPreferredLeaderNotAvailable {
 			t.Errorf("partition %d: %v", p.Partition, code)
 		}
+	}
+}
+
+func TestAControllerUnregistersItsFormerBrokerRole(t *testing.T) {
+	n := newNode(t)
+	var err error
+	n.view.Static, _, err = config.Load(config.Sources{Flags: []config.Entry{
+		{Name: config.ProcessRoles, Value: config.RoleController},
+		{Name: config.Listeners, Value: "CONTROLLER://a:9093"}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	records, response := controller.UnregisterBroker(n.view, client(),
+		&kmsg.UnregisterBrokerRequest{BrokerID: 1})
+	if n.apply(t, records); response.ErrorCode != 0 || n.view.Image.Broker(1) != nil {
+		t.Errorf("broker 1 is still registered: %v", kafka.ErrorCode(response.ErrorCode))
 	}
 }

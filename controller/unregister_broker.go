@@ -10,8 +10,9 @@ import (
 // UnregisterBroker decides an UnregisterBroker request, version 0: a broker that is gone for good
 // is forgotten. It is in sync with nothing any more, unless it is the last that was, and what it
 // led another one leads that is in sync, or nobody. Where this node is its cluster, such ones are
-// in a directory that was Apache Kafka's, and have led nothing since the start. This node cannot be
-// without itself: INVALID_REQUEST. Who is not known is BROKER_ID_NOT_REGISTERED. Source: KIP-631.
+// in a directory that was Apache Kafka's, and have led nothing since the start. The active
+// controller cannot be unregistered while it has the broker role: INVALID_REQUEST. An unknown
+// broker is BROKER_ID_NOT_REGISTERED. Source: KIP-631.
 func UnregisterBroker(v View, _ *kafka.Caller,
 	request *kmsg.UnregisterBrokerRequest) ([]record.Record, *kmsg.UnregisterBrokerResponse) {
 	response := request.ResponseKind().(*kmsg.UnregisterBrokerResponse)
@@ -22,7 +23,7 @@ func UnregisterBroker(v View, _ *kafka.Caller,
 	case broker == nil:
 		problem = faultf(kafka.ErrBrokerIDNotRegistered,
 			"Broker ID %d is not currently registered", request.BrokerID)
-	case id == v.NodeID:
+	case id == v.NodeID && v.Layers().Roles().Broker:
 		problem = faultf(kafka.ErrInvalidRequest,
 			"Broker %d cannot be unregistered: it is the node that answers", request.BrokerID)
 	}
