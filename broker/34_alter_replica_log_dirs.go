@@ -1,7 +1,10 @@
 package broker
 
 import (
+	"slices"
+
 	"odradek/core/kafka"
+	"odradek/core/metadata/image"
 	"odradek/core/task"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -10,7 +13,7 @@ import (
 // AlterReplicaLogDirs (key 34) moves partitions between the log directories of a broker. A
 // node has one: a partition that is to go there is there already, any other directory is
 // LOG_DIR_NOT_FOUND. A partition that is named again goes where it is named last, and a topic
-// without partitions is not answered.
+// without partitions is not answered. A partition without a replica here is REPLICA_NOT_AVAILABLE.
 // Source: KIP-113.
 func (s *Shard) alterReplicaLogDirs(_ *task.Task, _ *request,
 	body *kmsg.AlterReplicaLogDirsRequest) kmsg.Response {
@@ -57,8 +60,17 @@ func (s *Shard) moveToDir(p namedPartition, dir string) kafka.ErrorCode {
 	if dir != s.node.LogDir {
 		return kafka.ErrLogDirNotFound
 	}
-	if _, known := s.partitionNamed(p.topic, kafka.Partition(p.partition)); !known {
+	id, known := s.partitionNamed(p.topic, kafka.Partition(p.partition))
+	if !known {
 		return kafka.ErrUnknownTopicOrPartition
 	}
+	if s.isElsewhere(s.image.Partition(id)) {
+		return kafka.ErrReplicaNotAvailable
+	}
 	return kafka.None
+}
+
+// isElsewhere reports whether only other brokers of the cluster have replicas of a partition.
+func (s *Shard) isElsewhere(p *image.Partition) bool {
+	return s.node.Cluster != nil && p != nil && !slices.Contains(p.Replicas, s.node.NodeID)
 }

@@ -25,7 +25,7 @@ func (s *Shard) describeLogDirs(t *task.Task, _ *request,
 	var topics []int
 	places := map[kafka.TopicID]int{}
 	add := func(topic *image.Topic, p kafka.Partition) {
-		if topic.Partition(p) == nil {
+		if topic.Partition(p) == nil || s.isElsewhere(topic.Partition(p)) {
 			return
 		}
 		place, again := places[topic.ID]

@@ -1,18 +1,49 @@
 package broker
 
 import (
+	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/metadata/image"
 	"odradek/core/task"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// ListPartitionReassignments (key 46) lists partitions that are on the move:
-// with one broker there are none. Topics that don't exist are passed over in
-// silence, as Kafka does. Source: KIP-455.
-func (s *Shard) listPartitionReassignments(*task.Task, *request,
-	*kmsg.ListPartitionReassignmentsRequest) kmsg.Response {
-	response := kmsg.NewPtrListPartitionReassignmentsResponse()
-	response.ErrorCode = int16(kafka.None)
-	return response
+// ListPartitionReassignments (key 46) lists the reassignments in progress. Tools take an empty list
+// to mean that a reassignment has completed, so a broker with stale metadata must not respond: it
+// first catches up with the quorum leader, or fails with REQUEST_TIMED_OUT. Source: KIP-455.
+func (s *Shard) listPartitionReassignments(t *task.Task, q *request,
+	body *kmsg.ListPartitionReassignmentsRequest) kmsg.Response {
+	current := s.image
+	if s.node.Cluster != nil {
+		current = s.committedImage(t, q.caller)
+	}
+	if current == nil {
+		return controller.ErrorResponse(q.caller, body, kafka.ErrRequestTimedOut,
+			kmsg.StringPtr("This node could not catch up with the active controller."))
+	}
+	return controller.ListPartitionReassignments(s.view(current), q.caller, body)
+}
+
+// committedImage returns a metadata image that reaches the quorum leader's high watermark, or nil
+// after a timeout.
+func (s *Shard) committedImage(t *task.Task, caller *kafka.Caller) (current *image.Image) {
+	body := kmsg.NewPtrDescribeQuorumRequest()
+	body.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
+		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
+	q := &request{caller: caller, session: &session{}, body: body}
+	described := describedMetadataLog(s.describeQuorum(t, q, body))
+	if described == nil || described.ErrorCode != 0 {
+		return nil
+	}
+	s.on(t, 0, "catch up with the quorum leader", func(t *task.Task, first *Shard) {
+		deadline := t.Now().Plus(describePatience)
+		for ; t.Now() < deadline && !first.stopping; t.Sleep(registrationPause) {
+			if first.metadataLoader.next >= kafka.Offset(described.HighWatermark) {
+				current = first.metadataLoader.image
+				return
+			}
+		}
+	})
+	return current
 }

@@ -40,6 +40,7 @@ func (s *Shard) askActive(t *task.Task, for_ purpose, q kmsg.Request,
 		}
 		s.quorum.AwaitMove(t, min(deadline, t.Now().Plus(time.Second)))
 	}
+	s.disconnectFormerLeaders()
 	if s.quorum.Leads() {
 		return s.decideHere(t, s.self(), q)
 	}
@@ -52,6 +53,16 @@ func (s *Shard) askActive(t *task.Task, for_ purpose, q kmsg.Request,
 		return nil
 	}
 	return response
+}
+
+// disconnectFormerLeaders fails the requests that still wait for a replaced quorum leader, which
+// may hang or be unreachable. It runs with each heartbeat.
+func (s *Shard) disconnectFormerLeaders() {
+	for _, at := range s.activePeers {
+		if at.peer != nil && at.id != s.quorum.Leader() {
+			at.peer.Close()
+		}
+	}
 }
 
 // activePeer is the node that leads the quorum.

@@ -31,12 +31,12 @@ func (s *Shard) forward(t *task.Task, q *request) kmsg.Response {
 
 // askController has the controller decide a request, and brings its answer when that is
 // true for whoever asks next: a client that creates a topic and produces to it at once
-// finds it. It is nil when the node is stopping.
+// finds it. It is nil when a single node is stopping.
 func (s *Shard) askController(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) (response kmsg.Response) {
 	s.on(t, 0, kmsg.NameForKey(q.Key())+" at the controller", func(t *task.Task, first *Shard) {
 		if first.quorum != nil {
-			response = first.sendOn(t, caller, q)
+			response = first.forwardToController(t, caller, q)
 			return
 		}
 		response = first.controller.answer(t, caller, q)

@@ -1,32 +1,11 @@
 package broker
 
 import (
-	"time"
-
 	"odradek/core/kafka"
 	"odradek/core/task"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
-
-// describePatience is how long the leader of the quorum may take to tell about it.
-const describePatience = 5 * time.Second
-
-// atLeaderOfQuorum has whoever leads the quorum answer a client's request: nobody else knows how
-// far the others are, or may change who votes. If that is this node, here answers.
-func (s *Shard) atLeaderOfQuorum(t *task.Task, q *request,
-	here func(t *task.Task, first *Shard, q *request) kmsg.Response) (response kmsg.Response) {
-	s.on(t, 0, "ask the leader of the quorum", func(t *task.Task, first *Shard) {
-		if first.quorum.Leads() {
-			asked := *q
-			asked.session = &session{peers: true}
-			response = here(t, first, &asked)
-			return
-		}
-		response = first.askActive(t, purposeClients, q.body, t.Now().Plus(describePatience))
-	})
-	return response
-}
 
 // quorumNodes are the voters, and where their controllers listen.
 func (s *Shard) quorumNodes(t *task.Task) (nodes []kmsg.DescribeQuorumResponseNode) {

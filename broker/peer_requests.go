@@ -2,8 +2,6 @@ package broker
 
 import (
 	"encoding/binary"
-	"errors"
-	"time"
 
 	"odradek/core/acl"
 	"odradek/core/env"
@@ -117,77 +115,6 @@ func (s *Shard) envelope(t *task.Task, _ *request, body *kmsg.EnvelopeRequest) k
 	response.UnknownTags.Set(metadataTag,
 		binary.BigEndian.AppendUint64(nil, uint64(c.image.Provenance().LastOffset)))
 	return response
-}
-
-// sendOnPatience is how long a client's request may take to find the active controller, and the
-// metadata to come here that the answer speaks of.
-const sendOnPatience = 20 * time.Second
-
-// sendOn has the active controller decide a client's request, wherever it is. Nil means that nobody
-// knows what became of it.
-func (s *Shard) sendOn(t *task.Task, caller *kafka.Caller, q kmsg.Request) kmsg.Response {
-	until := t.Now().Plus(sendOnPatience)
-	for t.Now() < until && !s.stopping {
-		if c := s.controller; c != nil {
-			return c.answer(t, caller, q)
-		}
-		e := kmsg.NewPtrEnvelopeRequest()
-		format := kmsg.NewRequestFormatter(kmsg.FormatterClientID(caller.ClientID))
-		e.RequestData = format.AppendRequest(nil, q, 0)[4:]
-		e.RequestPrincipal = appendPrincipal(caller.Principal)
-		e.ClientHostAddress = []byte(caller.Host)
-		if s.quorum.Leader() == s.node.NodeID {
-			t.Sleep(registrationPause) // it is about to be the active controller
-			continue
-		}
-		answer, _ := s.askActive(t, purposeClients, e, until).(*kmsg.EnvelopeResponse)
-		switch {
-		case answer == nil:
-			return nil
-		case kafka.ErrorCode(answer.ErrorCode) == kafka.ErrNotController:
-			t.Sleep(registrationPause)
-		case answer.ErrorCode != 0:
-			return nil
-		default:
-			response, err := s.opened(t, q, answer)
-			if err != nil {
-				return nil
-			}
-			return response
-		}
-	}
-	return nil
-}
-
-var errEnvelope = errors.New("the answer in an envelope can't be read")
-
-// opened takes the answer out of an envelope, and waits until the metadata that it speaks of are
-// here.
-func (s *Shard) opened(t *task.Task, q kmsg.Request, answer *kmsg.EnvelopeResponse) (kmsg.Response,
-	error) {
-	body := answer.ResponseData
-	if len(body) < 5 {
-		return nil, errEnvelope
-	}
-	if body = body[4:]; q.IsFlexible() {
-		body = body[1:]
-	}
-	response := q.ResponseKind()
-	response.SetVersion(q.GetVersion())
-	if err := response.ReadFrom(body); err != nil {
-		return nil, err
-	}
-	upTo := kafka.NoOffset
-	answer.UnknownTags.Each(func(tag uint32, value []byte) {
-		if tag == metadataTag && len(value) == 8 {
-			upTo = kafka.Offset(binary.BigEndian.Uint64(value))
-		}
-	})
-	until := t.Now().Plus(sendOnPatience)
-	for !s.metadataLoader.isApplied(upTo) && t.Now() < until && !s.stopping {
-		_ = s.metadataLoader.moved.Wait(t, until, "the metadata that a client was told of")
-	}
-	return response, nil
 }
 
 var _ env.Door = (*door)(nil)

@@ -39,7 +39,7 @@ func DescribeCluster(v View, caller *kafka.Caller,
 	}
 	response.EndpointType = brokerEndpoints
 	response.ClusterID = v.ClusterID
-	// This node has the controller; what it is asked to do, it does itself.
+	// Every broker forwards to the active controller, which clients may be unable to reach.
 	response.ControllerID = int32(v.NodeID)
 	if request.IncludeClusterAuthorizedOperations {
 		response.ClusterAuthorizedOperations = ClusterOperations

@@ -286,10 +286,17 @@ func isTransient(answer kmsg.Response) bool {
 		switch code {
 		case kafka.ErrNotLeaderOrFollower, kafka.ErrLeaderNotAvailable, kafka.ErrRequestTimedOut,
 			kafka.ErrCoordinatorLoadInProgress, kafka.ErrCoordinatorNotAvailable,
-			kafka.ErrNotCoordinator, kafka.ErrKafkaStorageError:
+			kafka.ErrNotCoordinator, kafka.ErrNotController, kafka.ErrKafkaStorageError:
 			return true
 		}
 		return false
+	})
+}
+
+// lostController reports whether a broker failed to get the active controller's response.
+func (r *Run) lostController(response kmsg.Response) bool {
+	return r.shape.nodes > 1 && hasCode(reflect.ValueOf(response), func(code kafka.ErrorCode) bool {
+		return code == kafka.ErrNotController || code == kafka.ErrRequestTimedOut
 	})
 }
 

@@ -206,6 +206,9 @@ func (f *flood) mutate(t *task.Task) {
 		TimeoutMillis: 1000, Topics: []kmsg.CreateTopicsRequestTopic{
 			{Topic: floodTopic, NumPartitions: 13, ReplicationFactor: 1},
 			{Topic: floodTopic + "-2", NumPartitions: 1, ReplicationFactor: 1}}})
+	if response != nil && f.run.lostController(response) {
+		return
+	}
 	if r, ok := response.(*kmsg.CreateTopicsResponse); ok && (r.Topics[0].ErrorCode != 0 ||
 		r.Topics[1].ErrorCode != int16(kafka.ErrThrottlingQuotaExceeded) || r.ThrottleMillis != 2000) {
 		f.complain("13 and 1 partitions, with a quota of 11, are answered with %+v", r)

@@ -25,6 +25,9 @@ func (d *admin) deleteInVain(t *task.Task, op *chance.Stream, kept *topic) {
 		want = kafka.ErrInvalidRequest // the other one came later
 	}
 	_, response := d.call(t, request)
+	if response != nil && d.run.lostController(response) {
+		return
+	}
 	answer, ok := response.(*kmsg.DeleteTopicsResponse)
 	if ok && (len(answer.Topics) != 1 || kafka.ErrorCode(answer.Topics[0].ErrorCode) != want) {
 		d.complain("topics are not deleted, and DeleteTopics v%d of %s is answered with %+v",

@@ -1,0 +1,13 @@
+package peer
+
+import (
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// Connect opens and authenticates the connection, unless it is open. Ask does so itself; a caller
+// uses Connect to distinguish a request that was never sent from one whose outcome is unknown.
+func (p *Peer) Connect(t *task.Task, deadline kafka.Instant) error {
+	_, err := p.connect(t, deadline)
+	return err
+}

@@ -1,0 +1,210 @@
+package server_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/sim"
+	"odradek/sim/client"
+	"odradek/sim/server"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// adminScript drives an idle cluster of three nodes, one request at a time.
+type adminScript struct {
+	t       *testing.T
+	world   *sim.World
+	nodes   []*server.Node
+	clients int
+}
+
+func newAdminScript(t *testing.T, settings ...config.Entry) *adminScript {
+	s := &adminScript{t: t, world: sim.New(sim.Config{Seed: 1})}
+	ids := []kafka.BrokerID{1, 2, 3}
+	for _, id := range ids {
+		n, err := server.Add(s.world, server.Config{ID: id, Cluster: ids, Shards: 2,
+			Settings: config.Sources{Flags: settings}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.nodes = append(s.nodes, n)
+	}
+	t.Cleanup(func() {
+		if report := s.world.Close(); report.Failure != nil {
+			t.Error(report)
+		}
+	})
+	s.world.RunFor(5 * time.Second)
+	return s
+}
+
+// call sends a request to a node. A closed connection fails the test.
+func (s *adminScript) call(n *server.Node, q kmsg.Request) (response kmsg.Response) {
+	s.t.Helper()
+	s.clients++
+	s.world.AddClient(fmt.Sprint("admin-", s.clients), func(w *env.World) {
+		w.Loop.Spawn("call", func(t *task.Task) {
+			options := client.Options{World: w, Stamp: func() int64 { return 1 },
+				Healed: func() bool { return true }, Complain: func(text string) { s.t.Error(text) }}
+			if conn, err := client.Dial(t, options, n.Address(), t.Now().Plus(time.Second)); err == nil {
+				_, response = conn.Call(t, q)
+				conn.Close()
+			}
+		})
+	})
+	s.world.RunWhile(s.world.Now().Plus(time.Minute), func() bool { return response == nil })
+	if response == nil {
+		s.t.Fatalf("no response to %s", kmsg.NameForKey(q.Key()))
+	}
+	return response
+}
+
+func (s *adminScript) create(n *server.Node, topic string, replicas ...int32) kafka.ErrorCode {
+	s.t.Helper()
+	r := s.call(n, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 30_000,
+		Topics: []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: -1, ReplicationFactor: -1,
+			ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}}}})
+	return kafka.ErrorCode(r.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
+}
+
+// roles returns the active controller and the two other nodes.
+func (s *adminScript) roles() (active, a, b *server.Node) {
+	i := int(s.nodes[0].Quorum().Leader()) - 1
+	return s.nodes[i], s.nodes[(i+1)%3], s.nodes[(i+2)%3]
+}
+
+func (s *adminScript) kill(n *server.Node, thenWait time.Duration) {
+	n.KeepDown()
+	n.Kill()
+	s.world.RunFor(thenWait)
+}
+
+func (s *adminScript) partition(n *server.Node, topic string) *image.Partition {
+	return n.Shards()[0].Metadata().Topic(topic).Partition(0)
+}
+
+func TestForwardingOutlivesTheController(t *testing.T) {
+	for name, test := range map[string]struct {
+		fault func(s *adminScript, active, other *server.Node)
+		want  kafka.ErrorCode
+	}{
+		"killed before the request is sent": {
+			func(s *adminScript, active, _ *server.Node) { s.kill(active, 5*time.Millisecond) }, kafka.None},
+		"hangs with the request": {
+			func(_ *adminScript, active, _ *server.Node) { active.Pause() }, kafka.ErrNotController},
+		"majority lost": {func(s *adminScript, active, other *server.Node) {
+			s.kill(active, 0)
+			s.kill(other, time.Second)
+		}, kafka.ErrRequestTimedOut},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newAdminScript(t)
+			active, via, other := s.roles()
+			s.create(via, "before", 1, 2, 3)
+			test.fault(s, active, other)
+			if got := s.create(via, "during", int32(via.ID)); got != test.want {
+				t.Errorf("CreateTopics: %v, want %v", got, test.want)
+			}
+			list := s.call(via, &kmsg.ListPartitionReassignmentsRequest{})
+			code := kafka.ErrorCode(list.(*kmsg.ListPartitionReassignmentsResponse).ErrorCode)
+			if (code == kafka.None) == (test.want == kafka.ErrRequestTimedOut) {
+				t.Errorf("ListPartitionReassignments: %v", code)
+			}
+		})
+	}
+}
+
+func TestReassignmentIsListedUntilCancelled(t *testing.T) {
+	s := newAdminScript(t)
+	active, via, dead := s.roles()
+	from, to := []int32{int32(via.ID)}, []int32{int32(dead.ID)}
+	s.create(via, "orders", from...)
+	s.create(via, "untouched", from...)
+	s.kill(dead, 3*time.Second)
+	for _, target := range [][]int32{to, nil} {
+		s.call(active, &kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: 1000,
+			Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: "orders",
+				Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: target}}}}})
+		for _, filter := range [][]kmsg.ListPartitionReassignmentsRequestTopic{nil,
+			{{Topic: "orders", Partitions: []int32{-1, 0, 7}}, {Topic: "unknown", Partitions: []int32{0}}}} {
+			response := s.call(via, &kmsg.ListPartitionReassignmentsRequest{Topics: filter})
+			r := response.(*kmsg.ListPartitionReassignmentsResponse)
+			if r.ErrorCode != 0 || len(r.Topics) != len(target) {
+				t.Fatalf("target %v, filter %v: %+v", target, filter, r)
+			}
+			for _, topic := range r.Topics {
+				if p := topic.Partitions[0]; len(topic.Partitions) != 1 || len(p.Replicas) != 2 ||
+					!slices.Equal(p.AddingReplicas, to) || !slices.Equal(p.RemovingReplicas, from) {
+					t.Errorf("filter %v: %+v", filter, topic)
+				}
+			}
+		}
+	}
+}
+
+func TestLeaderRebalanceFollowsItsSettings(t *testing.T) {
+	for _, test := range []struct {
+		name, value string
+		leader      kafka.BrokerID
+	}{
+		{config.AutoLeaderRebalance, "true", 1},
+		{config.AutoLeaderRebalance, "false", 2},
+		{config.LeaderImbalanceCheckSeconds, "300", 2},
+	} {
+		s := newAdminScript(t, config.Entry{Name: test.name, Value: test.value})
+		s.create(s.nodes[1], "orders", 1, 2)
+		s.kill(s.nodes[0], 5*time.Second)
+		s.nodes[0].ComeBack()
+		s.world.RunFor(30 * time.Second)
+		if p := s.partition(s.nodes[1], "orders"); p.Leader != test.leader || len(p.ISR) != 2 {
+			t.Errorf("%s=%s: leader %d, ISR %v", test.name, test.value, p.Leader, p.ISR)
+		}
+	}
+}
+
+func TestEnablingUncleanElectionEndsAnOutage(t *testing.T) {
+	s := newAdminScript(t)
+	active, a, b := s.roles()
+	s.create(active, "orders", int32(a.ID), int32(b.ID))
+	s.kill(b, 5*time.Second)
+	s.kill(a, 0)
+	b.ComeBack()
+	s.world.RunFor(15 * time.Second)
+	if leader := s.partition(active, "orders").Leader; leader != kafka.NoBroker {
+		t.Fatalf("broker %d leads without the last ISR member", leader)
+	}
+	s.call(active, &kmsg.IncrementalAlterConfigsRequest{
+		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",
+			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+				{Name: config.UncleanLeaderElection, Value: new("true")}}}}})
+	s.world.RunFor(time.Second)
+	if leader := s.partition(active, "orders").Leader; leader != b.ID {
+		t.Errorf("leader %d, want %d", leader, b.ID)
+	}
+}
+
+func TestLogDirsOmitReplicasOfOtherBrokers(t *testing.T) {
+	s := newAdminScript(t)
+	s.create(s.nodes[0], "orders", 2)
+	described := s.call(s.nodes[0], &kmsg.DescribeLogDirsRequest{Version: 2})
+	dir := described.(*kmsg.DescribeLogDirsResponse).Dirs[0]
+	if len(dir.Topics) != 0 {
+		t.Errorf("DescribeLogDirs: %+v", dir.Topics)
+	}
+	altered := s.call(s.nodes[0], &kmsg.AlterReplicaLogDirsRequest{Version: 2,
+		Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{Dir: dir.Dir,
+			Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: "orders", Partitions: []int32{0}}}}}})
+	code := altered.(*kmsg.AlterReplicaLogDirsResponse).Topics[0].Partitions[0].ErrorCode
+	if kafka.ErrorCode(code) != kafka.ErrReplicaNotAvailable {
+		t.Errorf("AlterReplicaLogDirs: %v", kafka.ErrorCode(code))
+	}
+}
