@@ -17,6 +17,9 @@ FUZZTIME ?= 10s
 BYTES    ?= 1GiB
 GIB      ?= 10
 
+# The last released commit, from which `make upgrade` upgrades.
+RELEASED ?= 5a57095
+
 GO      ?= go
 ODRADEK := $(GO) run ./cmd/odradek
 
@@ -27,7 +30,7 @@ THREADED := $(wildcard netio diskio jepsen/live cmd/odradek)
 # Packages whose tests have golden files and the flag -rewrite.
 GOLDEN := $(sort $(dir $(shell grep -rlE 'Bool."rewrite"|core/assert/golden"' --include=*_test.go .)))
 
-.PHONY: all fmt lint test race seeds cluster-seeds seed soak fuzz golden museum conformance real-input restart full-disk power-loss bench docs ci size dist
+.PHONY: all fmt lint test race seeds cluster-seeds seed soak fuzz golden museum conformance upgrade real-input restart full-disk power-loss bench docs ci size dist
 
 all: fmt lint test
 
@@ -119,6 +122,14 @@ museum:
 conformance:
 	$(GO) run ./cmd/conformance
 
+# A rolling upgrade from the released version under load, with crashes in each mix of versions.
+upgrade:
+	@$(GO) build -o bin/odradek ./cmd/odradek
+	@tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; git archive $(RELEASED) | tar -xC "$$tree" && \
+		$(GO) build -C "$$tree" -o "$(CURDIR)/bin/odradek-released" ./cmd/odradek
+	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
+		--upgrade-from bin/odradek-released
+
 # The long check: BYTES of real lines between all clients, with every codec.
 real-input:
 	$(GO) run ./cmd/conformance -long real-input -bytes $(BYTES)
@@ -152,4 +163,4 @@ size:
 dist:
 	$(GO) run ./cmd/dist
 
-ci: lint size test race seeds museum conformance
+ci: lint size test race seeds museum conformance upgrade

@@ -91,6 +91,7 @@ A run that fails keeps its directory: the broker's data, and broker.log with wha
 			"odradek jepsen kill --rounds 200 --groups 3",
 			"odradek jepsen kill --rounds 200 --transactions 3",
 			"odradek jepsen kill --rounds 200 --nodes 3 --cuts",
+			"odradek jepsen kill --rounds 20 --nodes 3 --upgrade-from ./odradek-old",
 			"odradek jepsen kill --rounds 20 --bulk-partitions 1000 --bulk-mib 10240 --load 2s",
 		),
 		Args: wants(0, 0, "nothing"),
@@ -120,6 +121,8 @@ func (o *killOptions) addFlags(command *cobra.Command) (settings *[]string) {
 	flags.IntVar(&o.Rounds, "rounds", 50, "kill the broker `N` times")
 	flags.IntVar(&o.Nodes, "nodes", 1, "run `N` brokers, as one cluster")
 	flags.BoolVar(&o.Cuts, "cuts", false, "cut the links between the nodes of a cluster, too")
+	flags.StringVar(&o.UpgradeFrom, "upgrade-from", "",
+		"start the cluster with this older `BINARY`, and upgrade it node by node during the run")
 	flags.IntVar(&o.Producers, "producers", 6,
 		"write with `N` clients; every fourth is not idempotent")
 	flags.Int32Var(&o.Partitions, "partitions", 4, "write to `N` partitions")

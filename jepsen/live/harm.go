@@ -20,6 +20,9 @@ const (
 
 // harm does what a round does to the brokers, and returns when all of them answer again.
 func (r *killing) harm(ctx context.Context, round *Round) error {
+	if p := r.dueForUpgrade(round.Number); p != nil {
+		return r.upgrade(ctx, p, round)
+	}
 	victims := r.cluster.draw(r.random)
 	awaits := r.cluster.elects() && r.random.IntN(takeoverOneIn) == 0
 	if awaits {

@@ -62,6 +62,9 @@ type Kill struct {
 	LosePower func() error
 	// Progress, when not nil, is called after each round, on one goroutine.
 	Progress func(Round)
+	// UpgradeFrom, if set, is an older binary with which the cluster starts. Its nodes change to
+	// Binary one by one, which requires at least 3 Nodes and as many Rounds.
+	UpgradeFrom string
 }
 
 // Round is one kill and the start after it.
@@ -132,8 +135,11 @@ type killing struct {
 // Run does the run. An error means that it could not be brought to its end; what
 // the clients saw is in the verdict.
 func (k Kill) Run(ctx context.Context) (*Killed, error) {
+	if k.UpgradeFrom != "" && (k.Nodes < 3 || k.Rounds < k.Nodes) {
+		return nil, errors.New("a rolling upgrade requires at least 3 nodes, and a round for each")
+	}
 	began := time.Now()
-	brokers, err := newCluster(max(k.Nodes, 1), k.Binary, k.Dir, k.settings())
+	brokers, err := newCluster(max(k.Nodes, 1), cmp.Or(k.UpgradeFrom, k.Binary), k.Dir, k.settings())
 	if err != nil {
 		return nil, err
 	}
