@@ -40,6 +40,8 @@ type Report struct {
 	Story []string
 	// Recording is the run in full, if Config asked for it.
 	Recording *trace.Recording
+	// flags are the other flags that a replay needs.
+	flags string
 }
 
 // FaultCount is a line of the fault ledger.
@@ -65,7 +67,7 @@ func (w *World) Close() *Report {
 		Checkpoints: w.Trace().Checkpoints(), Events: w.Trace().Events(),
 		Simulated: time.Duration(w.Now()), Decisions: w.plan.Made(),
 		Sites: w.sites.sorted(), Story: w.Trace().Story(storyNotes),
-		Watched: w.Trace().Watched(), Places: w.reached,
+		Watched: w.Trace().Watched(), Places: w.reached, flags: w.config.flags(),
 	}
 	r.Recording = w.Trace().Recording
 	r.Recording.Close()
@@ -78,6 +80,17 @@ func (w *World) Close() *Report {
 		}
 	}
 	return r
+}
+
+// flags are the workload and the intensity as flags of "sim run", unless they are the defaults.
+func (c *Config) flags() (flags string) {
+	if c.Workload != "" {
+		flags += " --workload " + c.Workload
+	}
+	if c.Intensity > 1 {
+		flags += fmt.Sprintf(" --intensity %d", c.Intensity)
+	}
+	return flags
 }
 
 // placesReached adds up what the disks of all nodes have seen.
@@ -131,8 +144,8 @@ func (r *Report) String() string {
 		fmt.Fprintf(&b, "  %-26s planned %d, fired %d\n", f.Kind, f.Planned, f.Fired)
 	}
 	if r.Failure != nil {
-		fmt.Fprintf(&b, "%s\nreplay it with: odradek sim run --nodes %d --seed %d\n",
-			r.Failure, r.Nodes, r.Seed)
+		fmt.Fprintf(&b, "%s\nreplay it with: odradek sim run --nodes %d --seed %d%s\n",
+			r.Failure, r.Nodes, r.Seed, r.flags)
 		for _, line := range r.Story {
 			fmt.Fprintf(&b, "  %s\n", line)
 		}

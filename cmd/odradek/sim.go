@@ -219,6 +219,12 @@ func (r *simRun) replay(seed uint64) string {
 	if r.workload != campaign.Mixed {
 		command += " --workload " + r.workload
 	}
+	if r.without != "" {
+		command += " --without " + r.without
+	}
+	if r.intensity > 1 {
+		command += fmt.Sprintf(" --intensity %d", r.intensity)
+	}
 	return command
 }
 
