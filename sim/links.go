@@ -1,6 +1,11 @@
 package sim
 
-import "time"
+import (
+	"time"
+
+	"odradek/sim/fault"
+	"odradek/sim/schedule"
+)
 
 // Cut has two nodes hear nothing of each other until Mend.
 func (w *World) Cut(a, b *Node) {
@@ -26,3 +31,19 @@ func (w *World) Slow(a, b *Node, factor int) { w.network.Slow(a.index, b.index, 
 
 // Latency is how long bytes take at least from one node to another, unless the link is slow.
 func (w *World) Latency() time.Duration { return w.config.Network.Latency }
+
+// Relieve ends the current outage early without ending the faults: it mends one cut of each link,
+// and starts the nodes that are waiting to restart, with healed disks.
+func (w *World) Relieve() {
+	w.tell("", "relief", "cut links are mended, crashed nodes restart", 0, 0)
+	for i, n := range w.nodes {
+		for _, other := range w.nodes[:i] {
+			w.Mend(n, other)
+		}
+		if n.restarts && !n.Up() {
+			n.disk.Heal()
+			n.disk.DropFailing(fault.DiskErrorAtPlace)
+			w.scheduler.After(0, schedule.Start, n, nil, uint64(n.index), 0)
+		}
+	}
+}

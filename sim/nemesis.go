@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"odradek/core/assert"
+	"odradek/core/kafka"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 	"odradek/sim/schedule"
@@ -14,11 +15,12 @@ import (
 // moments; at each of them the plan is asked whether the fault happens, and the
 // value it answers says to whom and how. Leaving one decision out moves no other.
 type nemesis struct {
-	world   *World
-	targets []*Node
-	noise   chance.Stream
-	stopped bool
-	stalls  []*stall
+	world     *World
+	targets   []*Node
+	noise     chance.Stream
+	stopped   bool
+	stalls    []*stall
+	timelines []*timeline
 }
 
 // period is how far apart the moments of one kind are, on average.
@@ -47,6 +49,7 @@ func (w *World) Unleash(targets ...*Node) {
 	for _, k := range fault.All() {
 		if k.Describe().Moment == fault.Scheduled && w.plan.On(k) {
 			t := &timeline{nemesis: m, kind: k, noise: m.noise.ForkNumber("timeline", uint64(k))}
+			m.timelines = append(m.timelines, t)
 			t.next()
 		}
 	}
@@ -57,10 +60,28 @@ type timeline struct {
 	nemesis *nemesis
 	kind    fault.Kind
 	noise   chance.Stream
+	// due is the next moment.
+	due kafka.Instant
+}
+
+// NextFault is the next instant at which a scheduled fault may fire, or kafka.Never. It ignores
+// faults that wait for a place on the disk.
+func (w *World) NextFault() kafka.Instant {
+	next := kafka.Never
+	if w.nemesis == nil || w.nemesis.stopped {
+		return next
+	}
+	for _, t := range w.nemesis.timelines {
+		if t.kind != fault.NodeCrashAtPlace && t.kind != fault.DiskErrorAtPlace {
+			next = min(next, t.due)
+		}
+	}
+	return next
 }
 
 func (t *timeline) next() {
 	wait := 10*time.Millisecond + t.noise.Tail(every(t.kind))
+	t.due = t.nemesis.world.Now().Plus(wait)
 	t.nemesis.world.scheduler.After(wait, schedule.Fault, t, nil, uint64(t.kind), 0)
 }
 

@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"fmt"
+	"time"
 
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -82,7 +83,7 @@ func (a *actor) live(t *task.Task) {
 			a.count++
 			a.role.step(t, &op)
 		}
-		t.Sleep(a.pause())
+		t.Sleep(a.run.paced(a.pause()))
 	}
 	a.role.finish(t)
 	a.client.Close()
@@ -108,7 +109,7 @@ func (a *actor) options() client.Options {
 		LoginAt:  a.run.loginAt,
 		Healed:   func() bool { return a.run.calm },
 		Complain: func(sentence string) { a.complain("%s", sentence) }}
-	o.Unthrottled = true
+	o.Unthrottled, o.Timeouts, o.Observe = true, a.timeouts(), a.observe
 	if g := a.run.shape.groups; g != nil && g.letter != "" {
 		o.ClientID, o.Latin1 = a.name+g.letter, true
 	}
@@ -116,6 +117,11 @@ func (a *actor) options() client.Options {
 		o.ClientID, o.Unthrottled = heldClientID, false
 	}
 	return o
+}
+
+// observe is called with every response that the actor receives.
+func (a *actor) observe(call *client.Call, response kmsg.Response, latency time.Duration) {
+	a.run.noteProgress(response)
 }
 
 // call asks some broker; a nil response means that nobody knows what became of the request.

@@ -35,11 +35,20 @@ func TestClusters(t *testing.T) {
 		runs = append(runs, seedRun{cluster(seed + 1), "short"})
 	}
 	fired := map[fault.Kind]int64{}
+	var all campaign.Activity
 	runAll(t, runs, func(r *campaign.Result) {
+		all.Intervals += r.Activity.Intervals
+		all.BusyIntervals += r.Activity.BusyIntervals
+		all.Faults += r.Activity.Faults
+		all.BusyFaults += r.Activity.BusyFaults
 		for _, f := range r.Report.Faults {
 			fired[f.Kind] += f.Fired
 		}
 	})
+	// Without pacing both shares are about 25%.
+	if 100*all.BusyIntervals <= 40*all.Intervals || 100*all.BusyFaults <= 50*all.Faults {
+		t.Errorf("want acknowledged writes in 40%% of the intervals and at 50%% of the faults: %+v", all)
+	}
 	for _, k := range []fault.Kind{fault.NodeOutage, fault.NodeChase, fault.NetworkLate} {
 		if fired[k] == 0 {
 			t.Errorf("%s never fired", k)

@@ -356,7 +356,7 @@ func (a *actor) liveInGroup(t *task.Task, c *groupClient) {
 			a.count++
 			c.step(t, &op)
 		}
-		t.Sleep(a.run.shape.think)
+		t.Sleep(a.run.paced(a.run.shape.think))
 	}
 	for a.run.phase != phaseOver {
 		c.goOn(t)

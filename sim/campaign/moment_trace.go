@@ -5,6 +5,7 @@ import (
 	"odradek/broker/coordinators"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/replica"
 )
 
 // momentTrace waits for moments at which brokers are worth to be looked at, or to be harmed.
@@ -17,6 +18,8 @@ type momentTrace struct {
 func (c momentTrace) Event(kind, subject string, a, b int64) {
 	c.Trace.Event(kind, subject, a, b)
 	switch kind {
+	case replica.Leader.String():
+		c.node.run.hurry()
 	case broker.Appends:
 		c.node.HasNews()
 		if subject == transacted || subject == derived {

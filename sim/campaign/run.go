@@ -85,6 +85,7 @@ type Run struct {
 	invariants *invariants
 	// oldDisk is nil in most runs; see old_disk.go.
 	oldDisk *oldDisk
+	pace    pace
 	// rested is set once the broker has had restLasts without clients.
 	rested bool
 	// healthySince is when everything must work again.
@@ -102,6 +103,8 @@ type Result struct {
 	Shape string
 	// Operations is how many operations the history has.
 	Operations int
+	// Activity is how busy the clients were while faults fired.
+	Activity Activity
 	// Searched is how much of the history had a second opinion.
 	Searched check.Searched
 }
@@ -190,7 +193,7 @@ func (r *Run) live() *Result {
 		w.Unleash(r.machines()...)
 		r.agePeriodically()
 		r.copyDisk()
-		w.RunFor(r.shape.lasts)
+		r.runFaults()
 		r.heal()
 	}
 	w.RunFor(calmLasts)
@@ -280,6 +283,7 @@ func (r *Run) machines() []*sim.Node {
 // world has not healed, such as a page of the journal that cannot be read: then it
 // heals before anything else has happened.
 func (r *Run) setup() {
+	r.paceSetup()
 	r.awaitOrHeal("the first topics are made", func() bool { return r.made })
 	if r.shape.takeover != 0 && r.world.Failure() == nil {
 		r.takeOver()
@@ -320,7 +324,7 @@ func (r *Run) awaitSlowDisks() {
 // conclude judges what the clients saw.
 func (r *Run) conclude() *Result {
 	w, s := r.world, r.shape
-	result := &Result{Shape: s.String(), Operations: r.record.operations}
+	result := &Result{Shape: s.String(), Operations: r.record.operations, Activity: r.pace.Activity}
 	if w.Failure() == nil {
 		search := check.Search{Seed: s.seed, OperationsMax: searchOperationsMax,
 			Patience: searchPatience}

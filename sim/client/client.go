@@ -143,13 +143,17 @@ func (c *Client) connect(t *task.Task, b *broker) *Conn {
 
 // dial opens a connection that the client does not keep.
 func (c *Client) dial(t *task.Task, id kafka.BrokerID, address env.Address) *Conn {
-	conn, err := Dial(t, c.options, address, t.Now().Plus(DialPatience))
+	dial, request := DialPatience, Patience
+	if c.options.Timeouts != nil && !c.options.healed() {
+		dial, request = c.options.Timeouts()
+	}
+	conn, err := Dial(t, c.options, address, t.Now().Plus(dial))
 	if err != nil {
 		c.outdated = true
 		t.Sleep(RetryPause)
 		return nil
 	}
-	conn.broker = id
+	conn.broker, conn.timeout = id, request
 	return conn
 }
 

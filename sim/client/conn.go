@@ -44,7 +44,15 @@ type Options struct {
 	Complain func(sentence string)
 	// Unthrottled: the client has no quota, so a throttle time in an answer is a complaint.
 	Unthrottled bool
+	// Timeouts, if set, chooses the timeouts of each connection that a Client opens before the world
+	// has healed. They replace DialPatience and Patience.
+	Timeouts func() (dial, request time.Duration)
+	// Observe, if set, is called with every response and the time since the broker could start on its
+	// request: since it was sent, or since the previous response on the connection if that is later.
+	Observe func(call *Call, response kmsg.Response, latency time.Duration)
 }
+
+func (o *Options) healed() bool { return o.Healed != nil && o.Healed() }
 
 func (o *Options) complain(format string, args ...any) { o.Complain(fmt.Sprintf(format, args...)) }
 
@@ -66,6 +74,10 @@ type Conn struct {
 	// sound: it was made in a healed world. An older one may have gone silent, and nobody is
 	// told.
 	sound bool
+	// timeout bounds the wait for a response until the world has healed.
+	timeout time.Duration
+	// waitingSince is when the oldest pending call became the oldest.
+	waitingSince kafka.Instant
 	// moved: an answer has said that another broker leads a partition.
 	moved bool
 	// frame is where requests are encoded.
@@ -94,14 +106,14 @@ func Dial(t *task.Task, o Options, to env.Address, deadline kafka.Instant) (*Con
 		name = strings.ReplaceAll(name, Unreadable, letters[0])
 	}
 	c := &Conn{options: o, formatter: kmsg.NewRequestFormatter(kmsg.FormatterClientID(name)),
-		broker: kafka.NoBroker}
+		broker: kafka.NoBroker, timeout: Patience}
 	limits := env.Options{FrameBytesMax: frameBytesMax, UnsentBytesMax: frameBytesMax}
 	conn, err := o.World.Network.Dial(t, to, limits, (*door)(c), deadline)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", to, err)
 	}
 	c.conn = conn
-	c.sound = o.Healed != nil && o.Healed()
+	c.sound = o.healed()
 	if o.LoginAt != nil && o.LoginAt(to) != nil {
 		if _, err := c.Login(t, *o.LoginAt(to)).LogIn(); err != nil {
 			c.Close()
@@ -130,6 +142,9 @@ func (c *Conn) Send(r kmsg.Request, expectAnswer bool) *Call {
 		return call
 	}
 	c.frame = c.encode(r, call.correlation)
+	if len(c.pending) == 0 {
+		c.waitingSince = c.options.World.Loop.Now()
+	}
 	if expectAnswer {
 		c.pending = append(c.pending, call)
 	}
@@ -172,7 +187,10 @@ func (c *Conn) Deadline(t *task.Task) kafka.Instant {
 	if c.sound {
 		return t.Now().Plus(soundPatience)
 	}
-	return t.Now().Plus(Patience)
+	if c.options.healed() {
+		return t.Now().Plus(Patience)
+	}
+	return t.Now().Plus(c.timeout)
 }
 
 // Call sends a request and waits for the answer; see Answer.
@@ -285,6 +303,11 @@ func (c *Conn) take(answer []byte) {
 	}
 	c.moved = c.moved || moved(response)
 	call.Returned = c.options.Stamp()
+	now := c.options.World.Loop.Now()
+	if c.options.Observe != nil {
+		c.options.Observe(call, response, now.Since(c.waitingSince))
+	}
+	c.waitingSince = now
 	call.future.Resolve(response, nil)
 }
 

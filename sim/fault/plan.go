@@ -40,13 +40,14 @@ type Plan struct {
 	chances [Kinds]uint32
 	asked   [][Kinds]uint32 // by node+1
 	// replay, when not nil, holds the decisions to make; replayed are their kinds.
-	replay   map[place]uint64
-	replayed Set
-	byTime   map[place][]Decision // nth is always 0
-	clock    func() kafka.Instant
-	made     []Decision
-	ledger   [Kinds]Tally
-	calm     bool
+	replay    map[place]uint64
+	replayed  Set
+	byTime    map[place][]Decision // nth is always 0
+	clock     func() kafka.Instant
+	made      []Decision
+	ledger    [Kinds]Tally
+	calm      bool
+	suspended Set
 }
 
 // seldomOneIn is how many seeds there are for each that has the kinds that are Seldom.
@@ -119,7 +120,11 @@ func (p *Plan) On(k Kind) bool { return p.chances[k] > 0 || p.replayed.Has(k) }
 
 // Calm ends all faults: from now on every answer but Operation's is "nothing",
 // and what clients do goes on. The end of a run checks a world that has healed.
-func (p *Plan) Calm() { p.calm = true }
+func (p *Plan) Calm() { p.calm, p.suspended = true, 0 }
+
+// Suspend stops the plan from choosing these kinds until the next call, or Calm. A replay ignores
+// it: its list already lacks the suspended faults, and shrinking must not suppress the others.
+func (p *Plan) Suspend(kinds Set) { p.suspended = kinds }
 
 // During has one thing happen as if the faults had not ended: what is asked for in
 // it is drawn as ever.
@@ -164,6 +169,9 @@ func (p *Plan) Asked(k Kind, node int) uint32 {
 func (p *Plan) answer(d Decision) uint64 {
 	if p.replay != nil {
 		return p.replayedAnswer(d)
+	}
+	if p.suspended.Has(d.Kind) {
+		return 0
 	}
 	key := uint64(d.Kind)<<56 | uint64(uint32(d.Node+1))<<32 | uint64(d.Nth)
 	r := chance.Combine(p.seed, key)
