@@ -43,39 +43,8 @@ func containerSources(environment []string, file string) (config.Sources, error)
 		sources.FileName = "the container's defaults"
 		sources.File = "log.dirs=" + containerData + "\nlisteners=" + containerListeners(environment)
 	}
-	jaas, err := containerJAAS(environment)
-	sources.Environment = append(jaas, sources.Environment...)
-	return sources, err
-}
-
-// containerJAAS turns the section KafkaServer of the JAAS file that Java is told of into the
-// variable of sasl.jaas.config, unless that is set.
-func containerJAAS(environment []string) (variables []string, err error) {
-	const variable = "KAFKA_SASL_JAAS_CONFIG="
-	path := ""
-	for _, one := range environment {
-		if strings.HasPrefix(one, variable) {
-			return nil, nil
-		}
-		if strings.HasPrefix(one, "KAFKA_OPTS=") {
-			_, path, _ = strings.Cut(one, "-Djava.security.auth.login.config=")
-		}
-	}
-	words := strings.Fields(path)
-	if len(words) == 0 {
-		return nil, nil
-	}
-	text, _, err := readTextFile(nil, words[0], settingsBytesMax)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil // as in Java, that only matters to a listener which needs it
-	}
-	if err == nil {
-		text, err = config.JAASSection(text, "KafkaServer")
-	}
-	if err != nil || text == "" {
-		return nil, fail("read "+words[0], err)
-	}
-	return []string{variable + text}, nil
+	sources.JAAS = readJAASFile(environment)
+	return sources, nil
 }
 
 // containerListeners is where a node listens that is not told: at the ports that it

@@ -84,7 +84,8 @@ type Server struct {
 	// Keys verify bearer tokens; without them all are refused.
 	Keys KeySource
 	// Node, if set, is a SCRAM user who needs no stored credential: nodes have to log in at the
-	// listener for controllers before they have any metadata.
+	// listener for controllers before they have any metadata. A stored credential of that name is
+	// accepted too, so that the password can change node by node.
 	Node *config.Login
 }
 
@@ -93,7 +94,7 @@ type Server struct {
 func (s Server) Begin(mechanism, nonce string) Exchange {
 	switch mechanism {
 	case config.MechanismPlain:
-		return plain(s.Settings.Passwords)
+		return plain{s.Settings.Passwords, s.Settings.Latin1Passwords}
 	case config.MechanismOAuthBearer:
 		return &bearer{settings: s.Settings.OAuth, keys: s.Keys}
 	}

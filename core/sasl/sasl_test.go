@@ -65,7 +65,11 @@ func newServer(t testing.TB) Server {
 
 // logIn has franz-go's client log in, and returns as whom, or "".
 func logIn(t *testing.T, as config.Login, byToken bool) (user string) {
-	x := newServer(t).Begin(as.Mechanism, "server")
+	return logInAt(t, newServer(t), as, byToken)
+}
+
+func logInAt(t *testing.T, server Server, as config.Login, byToken bool) (user string) {
+	x := server.Begin(as.Mechanism, "server")
 	ask := func(q kmsg.Request) (kmsg.Response, error) {
 		message, is := q.(*kmsg.SASLAuthenticateRequest)
 		if !is {
@@ -111,6 +115,40 @@ func TestPasswords(t *testing.T) {
 		as := config.Login{Mechanism: c.mechanism, User: c.user, Password: c.password}
 		if got := logIn(t, as, c.byToken); got != c.want {
 			t.Errorf("%+v: logged in as %q", c, got)
+		}
+	}
+}
+
+func TestNodeAcceptsItsOwnAndTheStoredPassword(t *testing.T) {
+	server := newServer(t)
+	server.Node.User = "user"
+	for password, want := range map[string]string{"own": "user", "pencil": "user", "other": ""} {
+		as := config.Login{Mechanism: "SCRAM-SHA-256", User: "user", Password: password}
+		if got := logInAt(t, server, as, false); got != want {
+			t.Errorf("%s: logged in as %q", password, got)
+		}
+	}
+}
+
+func TestPlainPasswordThatIsNotASCII(t *testing.T) {
+	for written, want := range map[string]string{
+		"süß": "süß sÃ¼Ã\u009f ", "s\xfc\xdf": "süß s\xfc\xdf ", `s\u00fc\u00df`: "süß "} {
+		static, _, err := config.Load(config.Sources{File: `listeners=SASL_PLAINTEXT://:1
+			sasl.enabled.mechanisms=PLAIN
+			sasl.jaas.config=PlainLoginModule required user_ann="` + written + `";`})
+		if err != nil {
+			t.Fatal(err)
+		}
+		node, _ := config.StaticLayers(static).Node()
+		accepted := ""
+		for _, password := range []string{"süß", "sÃ¼Ã\u009f", "s\xfc\xdf", "s??"} {
+			as := config.Login{Mechanism: "PLAIN", User: "ann", Password: password}
+			if logInAt(t, Server{Settings: node.Listeners[0].SASL}, as, false) != "" {
+				accepted += password + " "
+			}
+		}
+		if accepted != want {
+			t.Errorf("%q in the file accepts %q, want %q", written, accepted, want)
 		}
 	}
 }

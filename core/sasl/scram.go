@@ -32,9 +32,10 @@ type scramExchange struct {
 	// header is the GS2 header, and said the first two messages as the proof covers them.
 	header, said string
 	salt         []byte
+	iterations   int32
 }
 
-// account is what a name stands for: a stored credential, or a password that the server knows.
+// account is what a name stands for: a stored credential, a password that the server knows, or both.
 type account struct {
 	identity Identity
 	stored   *record.UserScramCredentialRecord
@@ -68,12 +69,12 @@ func (x *scramExchange) first(message string, store Store, now kafka.Timestamp) 
 	if actsFor != "" && actsFor != x.user {
 		return otherIdentity(x.user)
 	}
-	iterations := int32(IterationsMin)
+	x.iterations = IterationsMin
 	if x.salt = []byte(x.nonce); a.stored != nil {
-		x.salt, iterations = a.stored.Salt, a.stored.Iterations
+		x.salt, x.iterations = a.stored.Salt, a.stored.Iterations
 	}
 	x.nonce = fields[1][2:] + x.nonce
-	reply := fmt.Sprintf("r=%s,s=%s,i=%d", x.nonce, encode(x.salt), iterations)
+	reply := fmt.Sprintf("r=%s,s=%s,i=%d", x.nonce, encode(x.salt), x.iterations)
 	x.said = bare + "," + reply
 	return Result{Reply: []byte(reply)}
 }
@@ -91,19 +92,30 @@ func (x *scramExchange) final(message string, store Store, now kafka.Timestamp) 
 	if problem != "" {
 		return x.fail("%.64q: %s", x.user, problem)
 	}
-	m, credential := x.mechanism, a.stored
-	if credential == nil {
-		salted := m.SaltPassword(a.password, x.salt, IterationsMin)
-		credential = m.Credential(x.user, salted, x.salt, IterationsMin)
+	m, said := x.mechanism, x.said+","+withoutProof
+	var credential *record.UserScramCredentialRecord
+	if a.password != "" {
+		salted := m.SaltPassword(a.password, x.salt, x.iterations)
+		credential = m.Credential(x.user, salted, x.salt, x.iterations)
 	}
-	said := x.said + "," + withoutProof
-	clientKey := m.mac(credential.StoredKey, said)
-	subtle.XORBytes(clientKey, clientKey, proof)
-	if len(proof) != len(clientKey) || !hmac.Equal(m.hash(clientKey), credential.StoredKey) {
-		return x.fail("wrong password for %.64q", x.user)
+	if !m.verifyProof(credential, said, proof) {
+		credential, a.identity.credential = a.stored, m
+		if !m.verifyProof(credential, said, proof) {
+			return x.fail("wrong password for %.64q", x.user)
+		}
 	}
 	return Result{Reply: []byte("v=" + encode(m.mac(credential.ServerKey, said))),
 		Identity: &a.identity}
+}
+
+// verifyProof checks a client's proof against a credential, which may be nil.
+func (m SCRAM) verifyProof(c *record.UserScramCredentialRecord, said string, proof []byte) bool {
+	if c == nil {
+		return false
+	}
+	clientKey := m.mac(c.StoredKey, said)
+	subtle.XORBytes(clientKey, clientKey, proof)
+	return len(proof) == len(clientKey) && hmac.Equal(m.hash(clientKey), c.StoredKey)
 }
 
 // lookUp finds the account of the user, or says why there is none.
@@ -125,10 +137,8 @@ func (x *scramExchange) lookUp(store Store, now kafka.Timestamp) (a account, pro
 	a.identity.Principal = kafka.User(x.user)
 	if node := x.server.Node; node != nil && node.User == x.user {
 		a.password = node.Password
-		return a, ""
 	}
-	a.identity.credential = x.mechanism
-	if a.stored = store.Credential(x.user, int8(x.mechanism)); a.stored == nil {
+	if a.stored = store.Credential(x.user, int8(x.mechanism)); a.stored == nil && a.password == "" {
 		return a, "there is no such user for this mechanism"
 	}
 	return a, ""

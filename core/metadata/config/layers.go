@@ -43,6 +43,7 @@ type Entry struct {
 type Static struct {
 	// entries are in the order of their names, each name once.
 	entries []Entry
+	jaas    jaasSources
 }
 
 // Get returns what a setting was set to at the start.

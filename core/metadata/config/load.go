@@ -17,6 +17,8 @@ type Sources struct {
 	Environment []string
 	// Flags are the settings given on the command line, in their order.
 	Flags []Entry
+	// JAAS has the login modules of listeners whose settings have none.
+	JAAS JAASFile
 }
 
 // Load puts together what a node is started with. Flags win over environment
@@ -30,7 +32,8 @@ func Load(sources Sources) (static *Static, warnings []string, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	static = &Static{}
+	static = &Static{jaas: jaasSources{unreadable: sources.JAAS.Err != nil}}
+	static.jaas.sections, static.jaas.err = sources.JAAS.serverSections()
 	var problems []error
 	for _, g := range given {
 		warning, problem := static.take(g)
@@ -60,7 +63,7 @@ func Load(sources Sources) (static *Static, warnings []string, err error) {
 		warnings = append(warnings, QuorumBootstrap+" is taken and has no effect: the node has no"+
 			" listener for controllers, or "+QuorumVoters+" names the voters")
 	}
-	warnings = append(warnings, static.tlsWarnings()...)
+	warnings = slices.Concat(warnings, static.tlsWarnings(), static.jaasWarnings())
 	return static, append(warnings, static.strayPrefixes()...), nil
 }
 
@@ -78,6 +81,8 @@ type given struct {
 	name  string
 	value string
 	place string
+	// latin1 is the value as Apache Kafka reads it; empty where it has no such source.
+	latin1 string
 	// optional: a name that means nothing is passed over with a warning.
 	optional bool
 }
@@ -89,11 +94,17 @@ func (s Sources) gather() ([]given, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.FileName, err)
 	}
-	for _, p := range properties {
+	asJava, _ := parseLines(Latin1(s.File)) // the same lines: the syntax is all ASCII
+	for i, p := range properties {
 		place := fmt.Sprintf("%s line %d", s.FileName, p.Line)
-		all = append(all, given{name: p.Key, value: p.Value, place: place})
+		all = append(all, given{name: p.Key, value: p.Value, latin1: asJava[i].Value, place: place})
 	}
-	all = append(all, fromEnvironment(s.Environment)...)
+	for _, g := range fromEnvironment(s.Environment) {
+		if g.optional { // Kafka's image writes its variables to a properties file
+			g.latin1 = Latin1(g.value)
+		}
+		all = append(all, g)
+	}
 	for _, flag := range s.Flags {
 		all = append(all, given{name: flag.Name, value: flag.Value, place: "flag --" + flag.Name})
 	}
@@ -114,6 +125,7 @@ func (s *Static) take(g given) (warning string, err error) {
 		return "", err
 	}
 	s.set(g.name, canonical)
+	s.jaas.keepLatin1(g)
 	if definition.Inert && (definition.Unset || canonical != definition.Default) {
 		return g.name + " is taken and has no effect. " + definition.Doc, nil
 	}

@@ -29,7 +29,10 @@ func ParseProperties(text string) ([]Property, error) {
 		return nil, fmt.Errorf("the file has %d bytes; a properties file has at most %d",
 			len(text), propertiesBytesMax)
 	}
-	var properties []Property
+	return parseLines(text)
+}
+
+func parseLines(text string) (properties []Property, err error) {
 	lines := splitLines(text)
 	for at := 0; at < len(lines); at++ {
 		line := trimBlanks(lines[at])

@@ -15,6 +15,9 @@ type SASL struct {
 	SessionMs map[string]int64
 	// Passwords are those of the users of PLAIN.
 	Passwords map[string]string
+	// Latin1Passwords are accepted too: the same users as Apache Kafka reads them from a properties
+	// file. Nil unless that differs.
+	Latin1Passwords map[string]string
 	// OAuth is nil unless OAUTHBEARER is enabled.
 	OAuth *OAuth
 	// TokenSecret is empty where there are no delegation tokens.
@@ -53,7 +56,7 @@ func (l Layers) sasl(listener string) (*SASL, error) {
 		case mechanismKerberos:
 			continue
 		case MechanismPlain:
-			s.Passwords, err = l.passwords(listener)
+			s.Passwords, s.Latin1Passwords, err = l.passwords(listener)
 		case MechanismOAuthBearer:
 			s.OAuth, err = l.oauth(listener)
 		}
@@ -70,41 +73,26 @@ func (l Layers) sasl(listener string) (*SASL, error) {
 	return s, nil
 }
 
-// loginModule is the JAAS entry of PLAIN or a SCRAM mechanism; it has no options if there is none.
-func (l Layers) loginModule(listener, mechanism string) (LoginModule, error) {
-	wanted := LoginModule{Class: "ScramLoginModule"}
-	if mechanism == MechanismPlain {
-		wanted.Class = "PlainLoginModule"
-	}
-	modules, err := ParseJAAS(l.mechanismValue(listener, mechanism, SASLJAAS))
+// passwords returns the users of PLAIN, in both readings.
+func (l Layers) passwords(listener string) (users, latin1 map[string]string, err error) {
+	context, err := l.jaasContext(listener, MechanismPlain)
 	if err != nil {
-		return wanted, fmt.Errorf("%s for %s at listener %s: %w", SASLJAAS, mechanism, listener, err)
+		return nil, nil, err
 	}
-	for _, module := range modules {
-		if module.Class == wanted.Class {
-			wanted.Options = append(wanted.Options, module.Options...)
-		}
-	}
-	return wanted, nil
-}
-
-func (l Layers) passwords(listener string) (map[string]string, error) {
-	module, err := l.loginModule(listener, MechanismPlain)
-	if err != nil {
-		return nil, err
-	}
-	passwords := map[string]string{}
-	for _, option := range module.Options {
-		if user, ok := strings.CutPrefix(option.Name, "user_"); ok {
-			passwords[user] = option.Value
-		}
-	}
-	if len(passwords) == 0 {
-		return nil, fmt.Errorf(`listener %s has PLAIN and no users for it: write %s=%s required`+
+	users = context.users()
+	// A section of the JAAS file may be meant for the listener's other mechanisms, and a node that is
+	// only a broker is only a client of the controller listener.
+	optional := context.setting == "" && l.ListenerValue(listener, SASLMechanisms) != MechanismPlain ||
+		!l.Roles().Controller && slices.Contains(l.controllerNames(), listener)
+	if len(users) == 0 && !optional {
+		return nil, nil, fmt.Errorf(`listener %s has PLAIN and no users for it: write %s=%s required`+
 			` user_NAME="PASSWORD";`, listener, MechanismSetting(listener, MechanismPlain, SASLJAAS),
-			module.Class)
+			simpleName(plainModule))
 	}
-	return passwords, nil
+	if modules, _ := parseJAASValue(l.jaasSources().latin1[context.setting]); len(modules) > 0 {
+		latin1 = jaasContext{modules: modules}.users()
+	}
+	return users, latin1, nil
 }
 
 func (l Layers) oauth(listener string) (*OAuth, error) {
@@ -132,15 +120,19 @@ func (l Layers) login(listener Listener, setting string) (*Login, error) {
 		return nil, invalid(setting, mechanism, "nodes log in by PLAIN or SCRAM, and listener "+
 			listener.Name+" must have the mechanism in "+SASLMechanisms)
 	}
-	module, err := l.loginModule(listener.Name, mechanism)
+	context, err := l.jaasContext(listener.Name, mechanism)
 	if err != nil {
 		return nil, err
 	}
-	login := &Login{mechanism, module.Option("username"), module.Option("password")}
+	login, class := &Login{Mechanism: mechanism}, scramModule
+	if mechanism == MechanismPlain {
+		class = plainModule
+	}
+	login.User, login.Password = context.credentials(class)
 	if login.User == "" || login.Password == "" {
 		return nil, fmt.Errorf(`this node has to log in at listener %s of the others: write %s=%s`+
 			` required username="NAME" password="PASSWORD";`, listener.Name,
-			MechanismSetting(listener.Name, mechanism, SASLJAAS), module.Class)
+			MechanismSetting(listener.Name, mechanism, SASLJAAS), simpleName(class))
 	}
 	return login, nil
 }

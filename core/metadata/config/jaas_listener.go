@@ -1,0 +1,167 @@
+package config
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// The login modules that are understood.
+const (
+	plainModule = "org.apache.kafka.common.security.plain.PlainLoginModule"
+	scramModule = "org.apache.kafka.common.security.scram.ScramLoginModule"
+)
+
+// jaasSources is what a node has of JAAS beyond its settings.
+type jaasSources struct {
+	// sections are those of the JAAS file, and err is why there are none.
+	sections []jaasSection
+	err      error
+	// unreadable: err is about opening the file, not about its contents.
+	unreadable bool
+	// latin1 has, by setting, how Apache Kafka reads a sasl.jaas.config that is not ASCII.
+	latin1 map[string]string
+}
+
+// keepLatin1 records the second reading of a setting, or forgets that of the value it overrides.
+func (j *jaasSources) keepLatin1(g given) {
+	delete(j.latin1, g.name)
+	if strings.HasSuffix(g.name, SASLJAAS) && g.latin1 != g.value {
+		if j.latin1 == nil {
+			j.latin1 = map[string]string{}
+		}
+		j.latin1[g.name] = g.latin1
+	}
+}
+
+// jaasContext is the login modules that apply to one mechanism of one listener.
+type jaasContext struct {
+	modules []jaasModule
+	// setting is where they come from; empty for the JAAS file.
+	setting string
+}
+
+func (l Layers) jaasSources() jaasSources {
+	if static, ok := l.Static.(*Static); ok {
+		return static.jaas
+	}
+	return jaasSources{}
+}
+
+// jaasContext chooses one of these, and never merges them:
+//
+//	listener.name.LISTENER.MECHANISM.sasl.jaas.config
+//	section LISTENER.KafkaServer, else KafkaServer, of the JAAS file
+//	listener.name.LISTENER.sasl.jaas.config, else sasl.jaas.config (Kafka ignores both)
+func (l Layers) jaasContext(listener, mechanism string) (c jaasContext, err error) {
+	own := MechanismSetting(listener, mechanism, SASLJAAS)
+	for _, c.setting = range []string{own, ListenerSetting(listener, SASLJAAS), SASLJAAS} {
+		if text, _, ok := l.BrokerValue(c.setting); ok {
+			if c.modules, err = parseJAASValue(text); err != nil {
+				return c, fmt.Errorf("%s for %s at listener %s: %w", SASLJAAS, mechanism, listener, err)
+			}
+			break
+		}
+	}
+	if c.setting == own {
+		return c, nil
+	}
+	file, name := l.jaasSources(), strings.ToLower(listener)+"."+jaasServer
+	if len(modulesOf(file.sections, name)) == 0 {
+		name = jaasServer
+	}
+	section := jaasContext{modules: modulesOf(file.sections, name)}
+	if len(section.modules) == 0 {
+		if len(c.modules) > 0 && file.unreadable {
+			return c, nil
+		}
+		return c, file.err
+	}
+	// Either choice could admit users whom the operator believes to be overridden.
+	if users := c.users(); mechanism == MechanismPlain && len(users) > 0 &&
+		(name == jaasServer || c.setting != SASLJAAS) && !maps.Equal(users, section.users()) {
+		return c, fmt.Errorf("%s and section %s of the JAAS file give listener %s different PLAIN"+
+			" users: remove one of them, or rename the setting to %s", c.setting, name, listener, own)
+	}
+	return section, nil
+}
+
+// ofClass returns the modules of one of Kafka's classes. If there are none, the package may differ
+// or be left out.
+func (c jaasContext) ofClass(class string) []jaasModule {
+	exact := slices.ContainsFunc(c.modules, func(m jaasModule) bool { return m.class == class })
+	return slices.DeleteFunc(slices.Clone(c.modules), func(m jaasModule) bool {
+		return simpleName(m.class) != simpleName(class) ||
+			exact && m.class != class && m.class != simpleName(class)
+	})
+}
+
+// users are the passwords of PLAIN. The first module that names a user wins, and within a module
+// the last option.
+func (c jaasContext) users() map[string]string {
+	passwords := map[string]string{}
+	for _, module := range slices.Backward(c.ofClass(plainModule)) {
+		for _, option := range module.options {
+			if user, ok := strings.CutPrefix(option.Name, "user_"); ok {
+				passwords[user] = option.Value
+			}
+		}
+	}
+	return passwords
+}
+
+// credentials are the first user name and password in a module of the class, or else of the other
+// one: in Java all modules fill one subject.
+func (c jaasContext) credentials(class string) (user, password string) {
+	for _, m := range slices.Concat(c.ofClass(class), c.ofClass(plainModule), c.ofClass(scramModule)) {
+		module := LoginModule{Options: m.options}
+		if user = module.Option("username"); user != "" {
+			return user, module.Option("password")
+		}
+	}
+	return "", ""
+}
+
+// jaasWarnings are about sections and settings that do not mean what they seem to.
+func (s *Static) jaasWarnings() (warnings []string) {
+	node, _ := StaticLayers(s).Node() // Load has checked it
+	listeners := node.Listeners
+	if node.Cluster != nil {
+		listeners = append(slices.Clip(listeners), node.Cluster.Controllers)
+	}
+	used := []string{jaasServer}
+	for _, l := range listeners {
+		if l.SASL == nil {
+			continue
+		}
+		used = append(used, strings.ToLower(l.Name)+"."+jaasServer)
+		if l.SASL.Latin1Passwords != nil {
+			warnings = append(warnings, "a PLAIN user or password of listener "+l.Name+" is not ASCII."+
+				` Java reads properties as ISO 8859-1, so that reading is accepted too; \uXXXX escapes in`+
+				" a properties file have one meaning")
+		}
+	}
+	if s.jaas.err != nil && len(used) > 1 {
+		warnings = append(warnings, s.jaas.err.Error()+"; the file is not used")
+	}
+	for _, section := range s.jaas.sections {
+		if !slices.Contains(used, section.name) {
+			warnings = append(warnings, "section "+section.name+" of the JAAS file has no effect: this"+
+				" node reads "+strings.Join(used, ", "))
+		} else if _, set := s.Get(SASLJAAS); set && len(section.modules) > 0 {
+			warnings = append(warnings, "section "+section.name+" of the JAAS file overrides "+SASLJAAS)
+		}
+	}
+	return warnings
+}
+
+// Latin1 decodes the bytes of a text as ISO 8859-1, which is how Java reads a properties file.
+func Latin1(text string) string {
+	decoded := make([]byte, 0, len(text))
+	for i := range len(text) {
+		decoded = utf8.AppendRune(decoded, rune(text[i]))
+	}
+	return string(decoded)
+}
