@@ -73,6 +73,7 @@ func (c *activeController) answer(t *task.Task, caller *kafka.Caller,
 	}
 	decision := c.decisions[q.Key()]
 	records, response := c.decideWithinQuota(decision, caller, q)
+	c.logUnclean(q, records)
 	err := c.propose(t, records)
 	basis := c.image.Provenance().LastOffset
 	c.end()
@@ -130,6 +131,7 @@ func (c *activeController) view() controller.View {
 	view := c.shard.view(c.image)
 	view.Random, view.Next = c.shard.topicIDs, c.log.end()
 	view.Wall = c.shard.world.Clock.Wall()
+	view.Sessions, view.Now = c.sessions, c.shard.world.Loop.Now()
 	return view
 }
 
@@ -156,6 +158,7 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 		return errCeded
 	}
 	if err := c.log.propose(t, level, records); err != nil {
+		c.shard.diskWatch.appendFailed = isFullDisk(err)
 		return err
 	}
 	assert.That(c.log.end() == end, "only the active controller writes to the metadata log")

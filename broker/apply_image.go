@@ -104,6 +104,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 			s.setRoles(t, change.New)
 			s.dropMoved(t, change.New)
 			s.disqualifyDamaged(change.New)
+			s.beginRecovery(change.New)
 		}
 	}
 	s.followLeaders()

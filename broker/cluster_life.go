@@ -23,6 +23,9 @@ func (s *Shard) tellController(t *task.Task, stop bool) *kmsg.BrokerHeartbeatRes
 	q := kmsg.NewPtrBrokerHeartbeatRequest()
 	q.Version, q.BrokerID, q.BrokerEpoch = 1, int32(s.node.NodeID), int64(s.registered)
 	q.CurrentMetadataOffset, q.WantShutdown = int64(s.metadataLoader.appliedEverywhere()), stop
+	if s.world.Disk.Full() {
+		controller.ReportFullDisk(q)
+	}
 	interval := kafka.Milliseconds(s.node.Cluster.HeartbeatMs)
 	response, _ := s.askActive(t, purposeLife, q, t.Now().Plus(max(interval,
 		time.Second))).(*kmsg.BrokerHeartbeatResponse)

@@ -84,7 +84,11 @@ func (s *Shard) joinCluster(t *task.Task, listeners []config.Listener) error {
 	if err := s.joinQuorum(); err != nil {
 		return err
 	}
-	request := s.registration(listeners)
+	return s.registerWithEpoch(t, s.registration(listeners))
+}
+
+// sendRegistration retries until the active controller has assigned a broker epoch.
+func (s *Shard) sendRegistration(t *task.Task, request *kmsg.BrokerRegistrationRequest) error {
 	taken := t.Now().Plus(2 * kafka.Milliseconds(s.node.Cluster.SessionMs))
 	for !s.stopping {
 		response, _ := s.askActive(t, purposeLife, request,
@@ -96,7 +100,7 @@ func (s *Shard) joinCluster(t *task.Task, listeners []config.Listener) error {
 		switch code {
 		case kafka.None:
 			s.registered = kafka.BrokerEpoch(response.BrokerEpoch)
-			return s.awaitRegistration(t)
+			return nil
 		case kafka.ErrDuplicateBrokerRegistration:
 			// It may be this node's last process, which the controller has not missed yet.
 			if t.Now() >= taken {
@@ -131,7 +135,7 @@ func (s *Shard) registration(listeners []config.Listener) *kmsg.BrokerRegistrati
 		one.SecurityProtocol = int16(l.Protocol)
 		q.Listeners = append(q.Listeners, one)
 	}
-	features := clusterFeatures()
+	features := append(clusterFeatures(), record.Feature{Name: controller.RecoveryFeature, Max: 1})
 	if s.node.FlushDurable {
 		features = append(features, record.Feature{Name: controller.DurableFeature, Max: 1})
 	}
@@ -249,6 +253,7 @@ func (c *activeController) watchBrokers(t *task.Task) {
 			prefer = c.shard.view(c.image).NextLeaderRebalance(t.Now())
 			c.act(t, controller.View.PreferLeaders)
 		}
+		c.watchDisks(t)
 		look := kafka.Milliseconds(c.shard.node.Cluster.SessionMs) / 16
 		at := t.Now().Plus(look)
 		t.SleepUntil(at)

@@ -116,6 +116,10 @@ func (f *fetched) take(t *task.Task) error {
 // another leader, and what comes before it may have been cut off there (KAFKA-18723).
 func (f *fetched) append(t *task.Task) error {
 	h, s := f.host, f.fetcher.shard
+	if h.savesSpace() {
+		f.asked.passOver()
+		return nil
+	}
 	for rest := f.answer.RecordBatches; len(rest) > 0; {
 		b, more, err := batch.Next(rest)
 		if errors.Is(err, batch.ErrShort) {

@@ -47,6 +47,8 @@ type partition struct {
 	followed kafka.LeaderEpoch
 	// leaderStart is where the leader's log began when this one had to begin anew.
 	leaderStart kafka.Offset
+	// nextFullFetch is when a follower with a full disk fetches again.
+	nextFullFetch kafka.Instant
 	// cutting is set while the log is being cut: its role must not change meanwhile, or somebody
 	// might append. cut is notified then.
 	cutting bool

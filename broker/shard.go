@@ -93,6 +93,9 @@ type Shard struct {
 	registered kafka.BrokerEpoch
 	// caresForVote is set once the node looks after its place in the quorum.
 	caresForVote bool
+	diskWatch    diskWatch
+	// reportsLogs is set while reportLogs runs.
+	reportsLogs bool
 	// disqualifying are the damaged replicas of which the controller is being told.
 	disqualifying []kafka.TopicPartition
 	activePeers   [purposes]activePeer

@@ -61,7 +61,7 @@ func (h *partition) isBounded() bool {
 
 // isHeldBack reports whether this broker's replica has to wait before it copies more.
 func (h *partition) isHeldBack() bool {
-	return h.isBounded() && !h.shard.copiesIn.open(h.shard.world.Loop.Now())
+	return h.isBounded() && !h.shard.copiesIn.open(h.shard.world.Loop.Now()) || h.skipsFetch()
 }
 
 // takesIn takes in how much was copied.

@@ -18,12 +18,12 @@ import (
 //   - NOT_CONTROLLER: the leader knows of epochs that this controller does not (KAFKA-14154);
 //   - FENCED_LEADER_EPOCH, INVALID_REQUEST for who does not lead, INVALID_UPDATE_VERSION;
 //   - INVALID_REQUEST for replicas that cannot be in sync;
-//   - INELIGIBLE_REPLICA for one that is fenced, stopping, or another process by now;
+//   - INELIGIBLE_REPLICA for one that is fenced, stopping, out of space, or another process by now;
 //   - NEW_LEADER_ELECTED: done, and with that another one leads.
 //
 // A leader that is not in its own list hands over, as it can't read its log. A replica that
 // MayDisqualify itself does so by an empty list. Apache Kafka has no such requests: there,
-// a broker reports a whole log directory.
+// a broker reports a whole log directory. An entry with a LogReport is for unclean recovery.
 //
 // Source: KIP-497, KIP-841, KIP-903; Kafka's ReplicationControlManager.
 func AlterPartition(v View, _ *kafka.Caller,
@@ -72,11 +72,14 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 		return nil, kafka.ErrUnknownTopicOrPartition
 	}
 	epoch, version := kafka.LeaderEpoch(asked.LeaderEpoch), kafka.PartitionEpoch(asked.PartitionEpoch)
+	report, reports := logReportOf(asked)
 	switch {
 	case epoch > old.LeaderEpoch || version > old.PartitionEpoch:
 		return nil, kafka.ErrNotController
 	case epoch < old.LeaderEpoch:
 		return nil, kafka.ErrFencedLeaderEpoch
+	case reports:
+		return v.changeOf(topic.ID, id, old).recoverPartition(from, report), kafka.None
 	case len(asked.NewISR)+len(asked.NewEpochISR) == 0 && MayDisqualify(old, from):
 		c := v.changeOf(topic.ID, id, old)
 		c.disqualify(from)
@@ -87,13 +90,7 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 		return nil, kafka.ErrInvalidUpdateVersion
 	}
 	c := v.changeOf(topic.ID, id, old)
-	c.isr = nil
-	for _, member := range asked.NewISR {
-		c.isr = append(c.isr, kafka.BrokerID(member))
-	}
-	for _, member := range asked.NewEpochISR {
-		c.isr = append(c.isr, kafka.BrokerID(member.BrokerID))
-	}
+	c.isr = requestedISR(asked)
 	stays := slices.Contains(c.isr, from)
 	for i, member := range c.isr {
 		if !slices.Contains(old.Replicas, member) || slices.Contains(c.isr[:i], member) ||
@@ -116,6 +113,9 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 			return nil, kafka.ErrIneligibleReplica
 		}
 	}
+	if c.rejectsFullJoiners() {
+		return nil, kafka.ErrIneligibleReplica
+	}
 	c.recovered = !recovering
 	change := c.record()
 	if !stays && (change == nil || change.Leader == kafka.NoBroker) {
@@ -125,6 +125,16 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 		return change, kafka.ErrNewLeaderElected
 	}
 	return change, kafka.None
+}
+
+func requestedISR(asked *kmsg.AlterPartitionRequestTopicPartition) (isr []kafka.BrokerID) {
+	for _, member := range asked.NewISR {
+		isr = append(isr, kafka.BrokerID(member))
+	}
+	for _, member := range asked.NewEpochISR {
+		isr = append(isr, kafka.BrokerID(member.BrokerID))
+	}
+	return isr
 }
 
 // fillAltered tells how a partition is after a change, or is if there was none. The epochs follow

@@ -27,8 +27,8 @@ const (
 	EligibleFeature = "eligible.leader.replicas.version"
 	// eligibleFrom is the metadata.version from which on that may be, 4.0-IV1.
 	eligibleFrom = 23
-	// DurableFeature is registered by a broker that has on disk what it acknowledges. Only such a one
-	// is eligible: any other may have less after a crash. It is never finalized.
+	// DurableFeature is registered by a broker that has on disk what it acknowledges. A crash does
+	// not cost it its eligibility. It is never finalized.
 	DurableFeature = "odradek.durable.acknowledgements"
 )
 
@@ -37,11 +37,17 @@ func ClusterFeatures() []record.Feature {
 	return append([]record.Feature{{Name: EligibleFeature, Min: 0, Max: 1}}, Features()...)
 }
 
-// BootstrapCluster returns what a new cluster begins with, after Bootstrap. One in which a broker
-// has registered stays as it is: a person may have turned the feature off.
+// BootstrapCluster enables the ELR, after Bootstrap, in a new cluster and in one that grows from a
+// standalone node. Once a broker has registered the feature, an operator may have turned it off.
 func BootstrapCluster(img *image.Image) []record.Record {
-	if _, on := img.Feature(EligibleFeature); on || img.BrokerCount() > 0 {
+	level, known := img.Feature(MetadataVersionFeature)
+	if _, on := img.Feature(EligibleFeature); on || known && level < eligibleFrom {
 		return nil
+	}
+	for b := range img.Brokers() {
+		if (View{Image: img}).hasFeature(b.ID, EligibleFeature) {
+			return nil
+		}
 	}
 	return []record.Record{&record.FeatureLevelRecord{Name: EligibleFeature, Level: 1}}
 }
@@ -55,7 +61,8 @@ func (c *partitionChange) eligible(unclean bool) []kafka.BrokerID {
 	for _, id := range slices.Concat(c.old.ELR, c.old.ISR) {
 		// Where Apache Kafka has left nobody in sync, its word about the others holds.
 		if c.mayBeEligible(id) && !slices.Contains(c.isr, id) &&
-			(len(c.isr) == 0 || c.view.isDurable(id)) {
+			(len(c.isr) == 0 || c.view.hasFeature(id, DurableFeature) ||
+				c.view.hasFeature(id, RecoveryFeature)) {
 			next = append(next, id)
 		}
 	}
@@ -68,21 +75,26 @@ func (c *partitionChange) lacksReplicas() bool {
 	if level == 0 || len(c.isr) == len(c.replicas) {
 		return false
 	}
+	return len(c.isr) < c.minISR() && c.view.Layers().Clustered()
+}
+
+// minISR is the topic's min.insync.replicas.
+func (c *partitionChange) minISR() int {
 	layers := c.view.Layers()
 	own := c.view.Image.Config(image.TopicResource(c.view.Image.TopicByID(c.topic).Name))
 	wanted, _ := strconv.Atoi(layers.TopicValue(own, config.MinInsyncReplicas)) // it is canonical
-	return len(c.isr) < wanted && layers.Clustered()
+	return wanted
 }
 
 func (c *partitionChange) mayBeEligible(id kafka.BrokerID) bool {
 	return id != c.disqualified && slices.Contains(c.replicas, id)
 }
 
-// isDurable reports whether a broker is registered, with DurableFeature.
-func (v View) isDurable(id kafka.BrokerID) bool {
+// hasFeature reports whether a broker is registered with a feature.
+func (v View) hasFeature(id kafka.BrokerID, name string) bool {
 	b := v.Image.Broker(id)
 	return b != nil && slices.ContainsFunc(b.Features,
-		func(f record.Feature) bool { return f.Name == DurableFeature })
+		func(f record.Feature) bool { return f.Name == name })
 }
 
 // electEligible makes the first eligible replica that can lead the only one in sync, and reports
@@ -101,6 +113,9 @@ func (c *partitionChange) electEligible() bool {
 // sync, an eligible one takes its place; disqualify reports false if there is none.
 func (c *partitionChange) disqualify(id kafka.BrokerID) bool {
 	c.disqualified = id
+	if NeedsRecovery(c.old) {
+		return !slices.Contains(c.old.LastKnownELR, id)
+	}
 	if rest := without(c.isr, id); len(rest) > 0 || len(c.isr) == 0 {
 		c.isr = rest
 		return true

@@ -31,6 +31,8 @@ type partitionChange struct {
 	// preferred has the first replica lead if it can; unclean anybody who is there if nobody in
 	// sync can.
 	preferred, unclean bool
+	// needsSpace keeps brokers with a full disk from leading.
+	needsSpace bool
 	// directories, if not nil, are where the replicas are.
 	directories []record.UUID
 	// recovered: the leader has made up for what an unclean election may have lost.
@@ -58,7 +60,7 @@ func without(list []kafka.BrokerID, id kafka.BrokerID) []kafka.BrokerID {
 // Source: Kafka, DirectoryId.isOnline.
 func (c *partitionChange) mayLead(id kafka.BrokerID) bool {
 	b := c.view.Image.Broker(id)
-	if b == nil || !b.Active() || id == c.gone {
+	if b == nil || !b.Active() || id == c.gone || c.avoidsFull(id) {
 		return false
 	}
 	at := c.old.Directory(id)
@@ -162,8 +164,9 @@ func (c *partitionChange) elect() (leader kafka.BrokerID, unclean bool) {
 	inSync := c.isr
 	if len(inSync) == 0 { // Apache Kafka leaves it so, with the eligible ones beside it
 		inSync = c.old.ELR
-		if len(inSync) == 0 && len(c.old.LastKnownELR) == 1 {
-			inSync = c.old.LastKnownELR
+		if len(inSync) == 0 && len(c.old.LastKnownELR) == 1 &&
+			!c.view.hasFeature(c.old.LastKnownELR[0], RecoveryFeature) {
+			inSync = c.old.LastKnownELR // it cannot take part in unclean recovery
 		}
 	}
 	can := func(id kafka.BrokerID) bool { return slices.Contains(inSync, id) && c.mayLead(id) }
@@ -178,6 +181,9 @@ func (c *partitionChange) elect() (leader kafka.BrokerID, unclean bool) {
 	case c.electEligible():
 		leader = c.isr[0]
 	case c.unclean:
+		if best := c.mostComplete(); best != kafka.NoBroker {
+			return best, true
+		}
 		if any := slices.IndexFunc(c.replicas, c.mayLead); any >= 0 {
 			return c.replicas[any], true
 		}

@@ -20,7 +20,7 @@ import (
 //   - INVALID_REGISTRATION: log directories that cannot be, or are another broker's;
 //   - UNSUPPORTED_VERSION: a feature is finalized at a level that the broker does not know.
 //
-// Source: KIP-631, KIP-858; Kafka's ClusterControlManager.
+// Source: KIP-631, KIP-858, KIP-966; Kafka's ClusterControlManager.
 func (v View) RegisterRequest(request *kmsg.BrokerRegistrationRequest, live bool) (
 	[]record.Record, *kmsg.BrokerRegistrationResponse) {
 	response := request.ResponseKind().(*kmsg.BrokerRegistrationResponse)
@@ -42,6 +42,9 @@ func (v View) RegisterRequest(request *kmsg.BrokerRegistrationRequest, live bool
 	var records []record.Record
 	if before != nil && !before.Fenced {
 		records = v.leaveAll(id)
+	}
+	if v.RestartsUncleanly(request) {
+		records = append(records, v.with(records).excludeUnclean(id, dirs)...)
 	}
 	broker := &record.RegisterBrokerRecord{BrokerID: id, IncarnationID: request.IncarnationID,
 		BrokerEpoch: kafka.BrokerEpoch(v.Next), Rack: request.Rack, Fenced: true, LogDirs: dirs}

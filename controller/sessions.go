@@ -16,6 +16,9 @@ import (
 type Sessions struct {
 	timeout time.Duration
 	brokers []session
+	// These change only within a decision, so another decision may read them on a worker thread.
+	diskFull   map[kafka.BrokerID]bool
+	recoveries map[kafka.TopicPartition]*recovery
 }
 
 type session struct {
@@ -36,7 +39,8 @@ type session struct {
 // new controller at once, and the one who is silent may be the last controller, for which the
 // others have waited already.
 func NewSessions(now kafka.Instant, timeout time.Duration, img *image.Image) *Sessions {
-	s := &Sessions{timeout: timeout}
+	s := &Sessions{timeout: timeout, diskFull: map[kafka.BrokerID]bool{},
+		recoveries: map[kafka.TopicPartition]*recovery{}}
 	for b := range img.Brokers() {
 		if !b.Fenced {
 			s.of(b.ID, b.Epoch).heard = now.Plus(-timeout / 2)
@@ -129,6 +133,7 @@ func (v View) Heartbeat(s *Sessions, now kafka.Instant, request *kmsg.BrokerHear
 		response.ErrorCode = int16(kafka.ErrStaleBrokerEpoch)
 		return nil, response
 	}
+	s.noteDisk(request)
 	at := s.of(b.ID, b.Epoch)
 	at.heard, at.metadata = now, kafka.Offset(request.CurrentMetadataOffset)
 	response.IsCaughtUp = at.metadata >= kafka.Offset(b.Epoch)

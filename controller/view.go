@@ -28,6 +28,10 @@ type View struct {
 	Random Random
 	// Mutations is the quota of the request that is decided, or nil.
 	Mutations *MutationQuota
+	// Sessions has what brokers have reported, and Now is the controller's monotonic time. Only
+	// views for decisions in a cluster have them.
+	Sessions *Sessions
+	Now      kafka.Instant
 }
 
 // Layers are the places that set this node's settings now.

@@ -32,6 +32,7 @@ var fileKinds = []fileKind{
 		verbs(disk.Create, disk.Preallocate, disk.Sync, disk.WriteThrough, disk.Remove)},
 	{"journal base", globOf("journal/base*"), replacedOr(disk.Remove)},
 	{"journal note", globOf("odradek.journal-needed*"), replacedOr(disk.Remove)},
+	{brokerEpochFile, globOf("odradek.broker-epoch*"), replacedOr(disk.Remove)},
 	{"log states", globOf("odradek.log-states*"), replacedOr(disk.Remove)},
 	{"meta.properties", globOf("meta.properties*"), replacedOr(disk.Remove)},
 	{"recovery point checkpoint", globOf("recovery-point-offset-checkpoint*"),
@@ -63,6 +64,7 @@ var fileKinds = []fileKind{
 // The kinds of files that only some runs have: see places.
 const (
 	quorumState      = "quorum state"
+	brokerEpochFile  = "broker epoch"
 	transactionIndex = "transaction index"
 	deletedByKafka   = "file that Kafka has deleted"
 )
@@ -108,7 +110,7 @@ func (s *shape) places() []disk.Place {
 		if files := filesOf[s.workload]; files != nil {
 			return !slices.Contains(files, p.File)
 		}
-		if p.File == quorumState {
+		if p.File == quorumState || p.File == brokerEpochFile {
 			return s.nodes == 1
 		}
 		return s.takeover == 0 && !s.followed &&

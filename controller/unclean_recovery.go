@@ -1,0 +1,158 @@
+package controller
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+)
+
+// When the last member of the ISR and the ELR restarts uncleanly, no replica is known to have all
+// committed records. LastKnownELR names that last candidate. Every replica then reports its log
+// until there is a leader, and the controller elects the most complete one. It always waits for
+// the last candidate, and for the other replicas up to RecoveryTimeout.
+//
+// Source: KIP-966, "Unclean Recovery". Apache Kafka 4.3 elects the last candidate instead.
+
+// RecoveryTimeout is long enough for machines that boot together after a power outage.
+const RecoveryTimeout = time.Minute
+
+// logReportTag is the tagged field of an AlterPartition partition that holds a LogReport.
+const (
+	logReportTag   = 10_000
+	logReportBytes = 4 + 3*8
+)
+
+// LogReport describes a replica's log for unclean recovery.
+type LogReport struct {
+	// LastEpoch is the leader epoch of the last record, and EpochStart its first offset.
+	LastEpoch  kafka.LeaderEpoch
+	EpochStart kafka.Offset
+	// The log has [Start, End). End is NoOffset if the log is missing or corrupt.
+	Start, End kafka.Offset
+}
+
+// AttachTo adds the report to an entry of an AlterPartition request.
+func (r LogReport) AttachTo(p *kmsg.AlterPartitionRequestTopicPartition) {
+	value := binary.BigEndian.AppendUint32(nil, uint32(r.LastEpoch))
+	for _, offset := range []kafka.Offset{r.EpochStart, r.Start, r.End} {
+		value = binary.BigEndian.AppendUint64(value, uint64(offset))
+	}
+	p.UnknownTags.Set(logReportTag, value)
+}
+
+func logReportOf(p *kmsg.AlterPartitionRequestTopicPartition) (r LogReport, found bool) {
+	p.UnknownTags.Each(func(tag uint32, value []byte) {
+		if tag != logReportTag || len(value) < logReportBytes {
+			return
+		}
+		offset := func(at int) kafka.Offset { return kafka.Offset(binary.BigEndian.Uint64(value[at:])) }
+		r, found = LogReport{LastEpoch: kafka.LeaderEpoch(binary.BigEndian.Uint32(value)),
+			EpochStart: offset(4), Start: offset(12), End: offset(20)}, true
+	})
+	return r, found
+}
+
+// NeedsRecovery reports whether a partition has no leader and an empty ISR and ELR.
+func NeedsRecovery(p *image.Partition) bool {
+	return p.Leader == kafka.NoBroker && len(p.ISR)+len(p.ELR) == 0
+}
+
+// recovery holds the reports for one partition. Logs do not grow while there is no leader, so a
+// report is valid until the leader epoch or its broker's epoch changes.
+type recovery struct {
+	epoch    kafka.LeaderEpoch
+	deadline kafka.Instant
+	reports  map[kafka.BrokerID]replicaReport
+}
+
+type replicaReport struct {
+	LogReport
+	broker  kafka.BrokerID
+	process kafka.BrokerEpoch
+}
+
+// recoverPartition stores a report, and returns the election once enough replicas have reported.
+func (c *partitionChange) recoverPartition(from kafka.BrokerID,
+	report LogReport) *record.PartitionChangeRecord {
+	v, id := c.view, kafka.TopicPartition{Topic: c.topic, Partition: c.id}
+	if v.Sessions == nil || !NeedsRecovery(c.old) {
+		return nil
+	}
+	r := v.Sessions.recoveries[id]
+	if r == nil || r.epoch != c.old.LeaderEpoch {
+		r = &recovery{epoch: c.old.LeaderEpoch, deadline: v.Now.Plus(RecoveryTimeout),
+			reports: map[kafka.BrokerID]replicaReport{}}
+		v.Sessions.recoveries[id] = r
+	}
+	r.reports[from] = replicaReport{report, from, v.Image.Broker(from).Epoch}
+	for _, replica := range c.replicas {
+		got, reported := c.reportOf(replica)
+		if slices.Contains(c.old.LastKnownELR, replica) && (!reported || got.End < 0) {
+			return nil // it may have the only copy of some records
+		}
+		// A broker of an older version never reports.
+		expected := v.Image.Broker(replica) == nil || v.hasFeature(replica, RecoveryFeature)
+		if !reported && expected && v.Now < r.deadline {
+			return nil
+		}
+	}
+	c.unclean = c.mostComplete() != kafka.NoBroker
+	change := c.record()
+	delete(v.Sessions.recoveries, id)
+	return change
+}
+
+// reportOf returns the valid report of a replica that can lead.
+func (c *partitionChange) reportOf(id kafka.BrokerID) (replicaReport, bool) {
+	if c.view.Sessions == nil || !c.mayLead(id) {
+		return replicaReport{}, false
+	}
+	r := c.view.Sessions.recoveries[kafka.TopicPartition{Topic: c.topic, Partition: c.id}]
+	if r == nil || r.epoch != c.old.LeaderEpoch {
+		return replicaReport{}, false
+	}
+	report, found := r.reports[id]
+	return report, found && report.process == c.view.Image.Broker(id).Epoch
+}
+
+// mostComplete is the replica with the best reported log, or NoBroker. The last candidate wins a
+// tie.
+func (c *partitionChange) mostComplete() kafka.BrokerID {
+	var reports []replicaReport
+	deleted := kafka.Offset(0)
+	for _, id := range slices.Concat(c.old.LastKnownELR, c.replicas) {
+		if r, ok := c.reportOf(id); ok && r.End >= 0 && slices.Contains(c.replicas, id) {
+			reports, deleted = append(reports, r), max(deleted, r.Start)
+		}
+	}
+	if len(reports) == 0 {
+		return kafka.NoBroker
+	}
+	// A crash only shortens the last candidate's log, so records that conflict with it were never
+	// committed, even if their epoch is higher. That does not hold for an old copy of a disk, which
+	// is what an unclean restart of a durable broker means.
+	if last := reports[0]; slices.Contains(c.old.LastKnownELR, last.broker) &&
+		last.Start < last.End && !c.view.hasFeature(last.broker, DurableFeature) {
+		reports = slices.DeleteFunc(reports, func(r replicaReport) bool {
+			return r.LastEpoch > last.LastEpoch && r.EpochStart < last.End
+		})
+	}
+	// An empty log has no epoch, and is no worse than one that has only deleted records.
+	epoch := func(r replicaReport) kafka.LeaderEpoch {
+		if r.End <= deleted {
+			return kafka.NoLeaderEpoch
+		}
+		return r.LastEpoch
+	}
+	return slices.MaxFunc(reports, func(a, b replicaReport) int {
+		return cmp.Or(cmp.Compare(epoch(a), epoch(b)), cmp.Compare(a.End, b.End),
+			cmp.Compare(a.Start, b.Start))
+	}).broker
+}

@@ -1,0 +1,71 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+)
+
+// A registering broker sends the epoch of its previous registration if its log directory has all
+// records that it acknowledged under that epoch. Otherwise the restart is unclean, and the broker
+// leaves every ISR and ELR. Source: KIP-966.
+const (
+	// UncleanEpoch is the PreviousBrokerEpoch of a broker that knows it may have lost records. No
+	// registration has it: the first record of the metadata log is a leader change.
+	UncleanEpoch kafka.BrokerEpoch = 0
+	// RecoveryFeature is registered by a broker that sends PreviousBrokerEpoch and takes part in
+	// unclean recovery. It is never finalized.
+	RecoveryFeature = "odradek.unclean.recovery"
+)
+
+// RestartsUncleanly reports whether a registering broker may have lost acknowledged records.
+func (v View) RestartsUncleanly(request *kmsg.BrokerRegistrationRequest) bool {
+	id, previous := kafka.BrokerID(request.BrokerID), kafka.BrokerEpoch(request.PreviousBrokerEpoch)
+	before := v.Image.Broker(id)
+	switch {
+	case before == nil:
+		return previous == UncleanEpoch
+	case previous < 0:
+		// Older versions neither store nor send the epoch. The flush policy that counts is that of
+		// the previous process.
+		return !v.hasFeature(id, DurableFeature)
+	}
+	// The directory is newer than the metadata after the loss of a majority of the voters.
+	return previous < before.Epoch
+}
+
+// excludeUnclean returns the records that remove a broker from every ISR and ELR. A partition left
+// with neither begins unclean recovery. moveDirectories handles replicas whose directory is gone.
+func (v View) excludeUnclean(id kafka.BrokerID, dirs []record.UUID) (records []record.Record) {
+	level, _ := v.Image.Feature(MetadataVersionFeature)
+	for topic := range v.Image.Topics() {
+		for p, old := range topic.Partitions() {
+			if at := old.Directory(id); len(old.Replicas) == 1 || !isCandidate(old, id) ||
+				at.IsAssigned() && !slices.Contains(dirs, at) {
+				continue
+			}
+			c := v.changeOf(topic.ID, kafka.Partition(p), old)
+			c.gone = id
+			last := !c.disqualify(id) && level >= eligibleFrom
+			if last {
+				c.isr = []kafka.BrokerID{}
+			}
+			if change := c.record(); change != nil {
+				if last {
+					change.LastKnownELR = []kafka.BrokerID{id}
+				}
+				records = append(records, change)
+			}
+		}
+	}
+	return records
+}
+
+// isCandidate reports whether a broker is in the ISR or the ELR.
+func isCandidate(p *image.Partition, id kafka.BrokerID) bool {
+	return slices.Contains(p.ISR, id) || slices.Contains(p.ELR, id)
+}
