@@ -21,6 +21,8 @@ type bug struct {
 	// runs are those that can show it. Its patch may say "# nodes: 3" and "# workload: model"; else
 	// they have one node and the mixed workload. With "# rules: A, B" one of those has to find it.
 	runs runKind
+	// test is what follows "# test: " in its patch: a package and a test that replaces the seed.
+	test string
 	// files are the patched sources, by their names from the root of the repository.
 	files map[string][]byte
 	// binary is the program that has the bug when it is told number.
@@ -53,6 +55,7 @@ func readBugs(dir string, prefixes []string) (bugs []*bug, err error) {
 		if b.runs, err = runsOf(string(text)); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
+		b.test = header(string(text), "test", "")
 		b.files, b.problem = patched(filepath.Join(dir, b.name), string(text))
 		bugs = append(bugs, b)
 	}
@@ -61,18 +64,20 @@ func readBugs(dir string, prefixes []string) (bugs []*bug, err error) {
 
 // runsOf reads what the head of a patch says of the runs that can show its bug.
 func runsOf(patch string) (runs runKind, err error) {
-	says := func(key, otherwise string) string {
-		if _, after, found := strings.Cut(patch, "\n# "+key+": "); found {
-			return firstLine([]byte(after))
-		}
-		return otherwise
-	}
-	if runs.nodes, err = strconv.Atoi(says("nodes", "1")); err != nil {
+	if runs.nodes, err = strconv.Atoi(header(patch, "nodes", "1")); err != nil {
 		return runs, fmt.Errorf("the number of nodes: %w", err)
 	}
-	runs.workload = says("workload", "mixed")
-	runs.rules = strings.ReplaceAll(says("rules", ""), " ", "")
+	runs.workload = header(patch, "workload", "mixed")
+	runs.rules = strings.ReplaceAll(header(patch, "rules", ""), " ", "")
 	return runs, nil
+}
+
+// header returns the value of a line "# key: value" of a patch.
+func header(patch, key, otherwise string) string {
+	if _, after, found := strings.Cut(patch, "\n# "+key+": "); found {
+		return firstLine([]byte(after))
+	}
+	return otherwise
 }
 
 // patched applies a patch to copies of its files in a new directory, and returns them.

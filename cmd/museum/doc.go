@@ -10,6 +10,7 @@
 // the run said. The exit status is 1 if a bug survives, if its patch does not
 // apply or build any more, or, with --known, if the tree without bugs fails a seed.
 // All patches that change only imports and the bodies of functions share one build.
+// A bug that seeds find too rarely names a directed test instead; see directed.go.
 //
 // With --made it judges bugs that nobody chose, made by the syntax tree; see mutate.
 //

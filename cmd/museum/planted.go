@@ -48,6 +48,8 @@ func (m *museum) visit(prefixes []string) error {
 			if b := bugs[i]; b.problem != nil {
 				told[i] = true
 				m.fail(b, summary(b.problem.Error()))
+			} else if b.test != "" {
+				told[i], err = true, m.tryTest(dir, b)
 			} else if known, has := seeds[b.name]; has && m.known {
 				told[i], err = m.tryKnown(b, known)
 			}

@@ -15,3 +15,13 @@ func (l *Log) DeleteRecordsAndWait(t *task.Task, before kafka.Offset) error {
 
 // BypassFrom has batches bypass the journal from a size on.
 func (h *Home) BypassFrom(bytes int) { h.limits.bypassedBytes = bytes }
+
+// CloseIdleFiles closes what the home would close if it had too many files open.
+func (l *Log) CloseIdleFiles() {
+	for _, s := range l.chain.segments {
+		s.rest()
+	}
+}
+
+// SyncFiles makes the segments durable, after which they can be closed.
+func (l *Log) SyncFiles(t *task.Task) error { return l.syncFiles(t) }

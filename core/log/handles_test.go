@@ -89,3 +89,24 @@ func TestALogAtRestHasOneFileOpen(t *testing.T) {
 		check("searched")
 	})
 }
+
+func TestTruncationKeepsItsSegmentOpen(t *testing.T) {
+	withLog(t, disktest.New(), log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
+		for range 3 {
+			mustAppend(t, l, records(1, 10, 1000), 0)
+		}
+		err, done := l.SyncFiles(tt), false
+		n.disk.Cold = true
+		n.loop.Spawn("close idle files", func(closer *task.Task) {
+			for ; !done; closer.Yield() {
+				l.CloseIdleFiles()
+			}
+		})
+		if err == nil {
+			err = l.Truncate(tt, 1)
+		}
+		if done = true; err != nil || l.LogEndOffset() != 1 {
+			t.Errorf("the log ends at %d: %v", l.LogEndOffset(), err)
+		}
+	})
+}

@@ -75,6 +75,15 @@ func (s *adminScript) create(n *server.Node, topic string, replicas ...int32) ka
 	return kafka.ErrorCode(r.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
 }
 
+// reassign moves partition 0 of a topic. Without replicas it cancels the reassignment.
+func (s *adminScript) reassign(n *server.Node, topic string, replicas ...int32) {
+	s.t.Helper()
+	s.call(n, &kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: 1000,
+		AllowReplicationFactorChange: true,
+		Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic,
+			Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: replicas}}}}})
+}
+
 // roles returns the active controller and the two other nodes.
 func (s *adminScript) roles() (active, a, b *server.Node) {
 	i := int(s.nodes[0].Quorum().Leader()) - 1
@@ -130,9 +139,7 @@ func TestReassignmentIsListedUntilCancelled(t *testing.T) {
 	s.create(via, "untouched", from...)
 	s.kill(dead, 3*time.Second)
 	for _, target := range [][]int32{to, nil} {
-		s.call(active, &kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: 1000,
-			Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: "orders",
-				Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: target}}}}})
+		s.reassign(active, "orders", target...)
 		for _, filter := range [][]kmsg.ListPartitionReassignmentsRequestTopic{nil,
 			{{Topic: "orders", Partitions: []int32{-1, 0, 7}}, {Topic: "unknown", Partitions: []int32{0}}}} {
 			response := s.call(via, &kmsg.ListPartitionReassignmentsRequest{Topics: filter})
@@ -147,6 +154,24 @@ func TestReassignmentIsListedUntilCancelled(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestAPartitionReturnsAfterItsLogWasSetAside(t *testing.T) {
+	s := newAdminScript(t)
+	stays, away, _ := s.roles()
+	s.create(away, "orders", int32(stays.ID), int32(away.ID))
+	s.kill(away, 3*time.Second)
+	s.reassign(stays, "orders", int32(stays.ID))
+	away.ComeBack()
+	s.world.RunFor(10 * time.Second)
+	s.reassign(stays, "orders", int32(stays.ID), int32(away.ID))
+	s.world.RunFor(5 * time.Second)
+	s.reassign(stays, "orders", int32(away.ID))
+	s.world.RunFor(5 * time.Second)
+	_, ok := away.Disk().Contents("orders-0/partition.metadata")
+	if p := s.partition(stays, "orders"); p.Leader != away.ID || away.LastWord() != nil || !ok {
+		t.Errorf("leader %d, halted by %v, directory: %v", p.Leader, away.LastWord(), ok)
 	}
 }
 
