@@ -60,4 +60,5 @@ func (h *partition) epochEnd(q kmsg.OffsetForLeaderEpochRequestTopicPartition,
 		epoch, end = asked, h.Log.LogStartOffset()
 	}
 	answer.LeaderEpoch, answer.EndOffset = int32(epoch), int64(end)
+	h.reportExpiredEnd(&q.UnknownTags, &answer.UnknownTags)
 }

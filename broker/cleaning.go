@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/replica"
 )
 
 // cleanerPauseMin is the least that the cleaner sleeps when it has found nothing to do:
@@ -47,13 +48,18 @@ func (s *Shard) cleanDirtiest(t *task.Task) bool {
 		return false
 	}
 	size := host.Log.SizeBytes()
-	cleaned, err := s.cleaner.Clean(t, host.Log, dirt)
+	cleaned, err := s.cleaner.CleanReplica(t, host.Log, dirt, host.HoldsTombstones)
 	if err != nil {
 		s.cleaningFailed(host, err)
 		return false
 	}
 	s.world.Trace.Event("compacted", host.Topic, int64(cleaned.From), int64(cleaned.End))
 	s.world.Trace.Sometimes("cleaner: a pass makes the log smaller", host.Log.SizeBytes() < size)
+	if lagging := host.OutOfSync(); len(lagging) > 0 && host.Leads() && host.Log.HoldsExpired() {
+		s.world.Log.Warn("keeping expired tombstones and transaction markers for an out-of-sync replica",
+			"topic", host.Topic, "partition", host.Partition.Partition, "broker", lagging[0],
+			"remedy", "let the broker catch up, or reassign its replicas with `odradek cluster drain`")
+	}
 	return cleaned.End > cleaned.From
 }
 
@@ -62,8 +68,11 @@ func (s *Shard) cleanDirtiest(t *task.Task) bool {
 func (s *Shard) dirtiest() (found *partition, most log.Dirt, err error) {
 	now := s.world.Clock.Wall()
 	for _, host := range s.inOrder() {
-		if host.retired || !host.Leads() {
+		if host.retired || host.cutting || host.Role() == replica.Offline {
 			continue
+		}
+		if host.Log.HoldsExpired() && !host.HoldsTombstones() {
+			host.Log.ReleaseExpired()
 		}
 		if err := host.Log.RollForCompaction(now); err != nil {
 			return host, most, err

@@ -151,7 +151,8 @@ func (h *partition) look(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	upTo := limits.end(h)
 	e.outcome = fetchOutcome{mark: limits.mark(h), highWatermark: h.HighWatermark(),
 		lastStableOffset: h.LastStableOffset(), logStartOffset: h.Log.FlushedStartOffset()}
-	if limits.rack != "" && h.sendsElsewhere(e, limits.rack) || h.diverges(e) {
+	if limits.rack != "" && h.sendsElsewhere(e, limits.rack) ||
+		h.divergesInGap(e, limits) || h.diverges(e) {
 		return
 	}
 	if e.offset < h.Log.LogStartOffset() || e.offset > h.Log.LogEndOffset() {

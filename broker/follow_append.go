@@ -139,6 +139,9 @@ func (f *fetched) append(t *task.Task) error {
 			// This log ends within the batch, and has nothing that the leader has. It begins anew.
 			return f.beginAt(t, b.BaseOffset(), max(start, b.BaseOffset()))
 		}
+		if ok, err := f.admit(t, b); !ok {
+			return err
+		}
 		for err = journal.ErrCongested; errors.Is(err, journal.ErrCongested); {
 			if err = s.journal.AwaitReady(t, len(b), kafka.Never); err != nil {
 				return err
@@ -181,6 +184,9 @@ func (f *fetched) truncate(t *task.Task) error {
 	}
 	if to < h.Log.LogStartOffset() {
 		return f.beginAt(t, to, to) // what was deleted here is not what the leader has there
+	}
+	if f.cannotTruncate(to) {
+		return f.replicateAgain(t, "it diverges from the leader's log within compacted offsets")
 	}
 	defer h.beginCut()()
 	if err := h.Log.Truncate(t, to); err != nil {

@@ -23,6 +23,7 @@ func (f *fetched) restart(t *task.Task) error {
 func (f *fetched) beginAt(t *task.Task, start, from kafka.Offset) error {
 	h := f.host
 	h.leaderStart = 0
+	h.ForgetHighWatermark()
 	defer h.beginCut()()
 	err := h.Log.StartAt(t, start)
 	h.LogCut()

@@ -3,6 +3,7 @@ package broker
 import (
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/replica"
 )
 
 // retentionLoop drops what partitions no longer have to keep, every
@@ -12,7 +13,7 @@ func (s *Shard) retentionLoop(t *task.Task) {
 		t.Sleep(kafka.Milliseconds(s.node.RetentionCheckIntervalMs))
 		s.openAgain(t)
 		for _, host := range s.inOrder() {
-			if host.retired || !host.Leads() || host.Log.Failed() != nil {
+			if host.retired || host.Log.Failed() != nil {
 				continue
 			}
 			if err := s.retain(t, host); err != nil {
@@ -26,8 +27,14 @@ func (s *Shard) retentionLoop(t *task.Task) {
 }
 
 func (s *Shard) retain(t *task.Task, host *partition) error {
-	for !host.retired && host.Leads() {
-		more, err := host.Log.RetentionStep(s.world.Clock.Wall(), host.HighWatermark())
+	for !host.retired && host.Role() != replica.Offline {
+		// A follower takes its log start from the leader. It only expires producers, whose last
+		// batches and markers compaction would otherwise keep forever.
+		upTo := kafka.NoOffset
+		if host.Leads() {
+			upTo = host.HighWatermark()
+		}
+		more, err := host.Log.RetentionStep(s.world.Clock.Wall(), upTo)
 		if err != nil || !more {
 			return err
 		}

@@ -14,6 +14,7 @@
 // its key's newest and no tombstone whose time is over. A tombstone is given its
 // time when a pass first finds it to be its key's newest: from then on it stays for
 // delete.retention.ms, so that who is reading learns of the deletion (KIP-534).
+// It stays longer while a replica may need it (Thinning.Hold).
 //
 // A batch without records stays, empty, if the caller says that its place matters:
 // the last one of an active producer, the last one there is, and in a cluster the first

@@ -31,6 +31,17 @@ type Thinning struct {
 	DeleteRetentionMs int64
 	// Work is working memory.
 	Work *Work
+	// Hold keeps tombstones and markers past their delete horizon. It may change between batches.
+	Hold bool
+	// Replicated says that batches from FirstDirty on may carry another replica's delete horizon.
+	// It is set again, because this log's readers could see the deleted records until now.
+	Replicated bool
+	FirstDirty kafka.Offset
+
+	// Held is set once Hold has kept a record. ExpiredEnd is the offset after the last batch from
+	// which a tombstone or a marker has expired.
+	Held       bool
+	ExpiredEnd kafka.Offset
 
 	Stats Stats
 	// Transactions are to Expect what was aborted before the batches come.
@@ -95,16 +106,39 @@ func (t *Thinning) control(b batch.Batch) (batch.Batch, error) {
 	if aborted != nil {
 		t.Left = append(t.Left, *aborted)
 	}
+	if b.HasDeleteHorizon() && t.mayBeCopied(b) {
+		return t.withHorizon(b)
+	}
 	if !ofNothing {
 		return b, nil
 	}
 	horizon, begun := b.DeleteHorizon()
-	if begun && t.Now >= horizon {
+	if begun && t.Now >= horizon && t.expire(b) {
 		return nil, nil
 	}
 	if begun {
 		return b, nil
 	}
+	return t.withHorizon(b)
+}
+
+// mayBeCopied reports whether a batch's delete horizon may be another replica's.
+func (t *Thinning) mayBeCopied(b batch.Batch) bool {
+	return t.Replicated && b.LastOffset() >= t.FirstDirty
+}
+
+// expire reports whether to remove a tombstone or marker whose horizon has passed, and records it.
+func (t *Thinning) expire(b batch.Batch) bool {
+	if t.Hold {
+		t.Held = true
+		return false
+	}
+	t.ExpiredEnd = b.NextOffset()
+	return true
+}
+
+// withHorizon is a marker with a delete horizon that counts from now.
+func (t *Thinning) withHorizon(b batch.Batch) (batch.Batch, error) {
 	w := t.Work
 	outlines := b.Outlines(&w.codecs, batch.DefaultDecompressedMax)
 	w.selected.Clear()
@@ -126,6 +160,7 @@ func (t *Thinning) data(b batch.Batch) (batch.Batch, error) {
 		return b, nil // as it is, without a look at its records
 	}
 	horizon, begun := b.DeleteHorizon()
+	begun = begun && !t.mayBeCopied(b)
 	over := begun && t.Now >= horizon
 	w := t.Work
 	w.selected.Clear()
@@ -171,7 +206,7 @@ func (t *Thinning) keeps(
 	if offset < t.Keys.newest(f) {
 		return false, false
 	}
-	return !o.Tombstone || !over, o.Tombstone
+	return !o.Tombstone || !over || !t.expire(b), o.Tombstone
 }
 
 // horizon is the delete horizon of what is found to be due now.

@@ -82,7 +82,11 @@ func (l *Log) AppendFetched(b batch.Batch) error {
 		return fmt.Errorf("append %s at %d, a batch from %d: %w",
 			l.chain.dir, l.logEndOffset, b.BaseOffset(), ErrBadFollow)
 	}
-	return l.put(b)
+	gap, err := l.LeavesGap(b), l.put(b)
+	if gap && err == nil {
+		l.compaction.noteFetched(b.NextOffset())
+	}
+	return err
 }
 
 // put writes a stamped batch to the active segment and to the journal. All that

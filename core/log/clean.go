@@ -81,10 +81,16 @@ type Cleaned struct {
 // the compacted copy now, and nothing is wrong with the log; others wrap env.ErrIO, the
 // log directory has failed. In each case the log is whole.
 func (c *Cleaner) Clean(t *task.Task, l *Log, d Dirt) (Cleaned, error) {
+	return c.CleanReplica(t, l, d, func() bool { return false })
+}
+
+// CleanReplica is Clean for a log that has other replicas. No tombstone or transaction marker
+// leaves the log while hold returns true, even if the pass began earlier. hold must not wait.
+func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (Cleaned, error) {
 	assert.That(d.dirty > 0 && d.end <= d.upTo,
 		"C-NotAboveHW: what is compacted is below the highWatermark")
 	p := &pass{cleaner: c, log: l, task: t, cuts: l.compaction.cuts, from: d.from, end: d.end,
-		upTo: d.upTo, lastMapped: map[kafka.ProducerID]kafka.Offset{}}
+		upTo: d.upTo, lastMapped: map[kafka.ProducerID]kafka.Offset{}, hold: hold}
 	err := p.run()
 	l.dropMade()
 	cleaned := Cleaned{From: d.from, End: p.done, Stats: p.thin.Stats,
@@ -132,6 +138,7 @@ type pass struct {
 	log     *Log
 	task    *task.Task
 	cuts    int
+	hold    func() bool
 	// from and end are as in Dirt; end comes down when the map is full. done is how far
 	// the log is compacted.
 	from, end, done kafka.Offset
@@ -180,11 +187,13 @@ func (p *pass) run() error {
 	}
 	p.keysSeen, p.keyBytes = p.keys.Keys(), p.keys.Bytes()
 	p.thin = compact.Thinning{Keys: p.keys, End: p.end, Now: c.home.Clock.Wall(),
-		DeleteRetentionMs: l.config.DeleteRetentionMs, Work: &c.work}
+		DeleteRetentionMs: l.config.DeleteRetentionMs, Work: &c.work,
+		Replicated: l.config.Replicated, FirstDirty: l.compaction.firstDirty}
 	if err := p.rewrite(); err != nil {
 		return err
 	}
 	p.done = p.end
+	l.compaction.held, l.compaction.released = p.thin.Held, false
 	return nil
 }
 

@@ -112,7 +112,7 @@ func (p *pass) thinLot(s *segment, at int64, lot []byte) (changed bool, err erro
 		assert.That(err == nil, "a lot has whole batches")
 		places = append(places, p.stays(b))
 	}
-	p.places = places
+	p.places, p.thin.Hold = places, p.hold()
 	c := p.cleaner
 	c.left = c.left[:0]
 	err = p.beside(s, at, lot, func(b batch.Batch) error {

@@ -53,11 +53,13 @@ type compaction struct {
 	uncleanable error
 	// putOffUntil is when the log may be compacted again, after a read that failed.
 	putOffUntil kafka.Instant
+	replication
 }
 
 // cut takes note that the log now ends at an offset.
 func (c *compaction) cut(end kafka.Offset) {
 	c.cuts++
+	c.truncate(end)
 	c.firstDirty = min(c.firstDirty, end)
 }
 
@@ -109,6 +111,9 @@ func (l *Log) Dirt(now kafka.Timestamp, upTo kafka.Offset) Dirt {
 	d.from = l.compaction.firstDirty
 	if d.from < l.logStartOffset || d.from > l.logEndOffset {
 		d.from = l.logStartOffset
+	}
+	if l.compaction.released { // a pass needs something dirty
+		d.from, d.overdue = max(d.from-1, l.logStartOffset), true
 	}
 	d.end = d.from
 	for i, s := range l.chain.segments[:len(l.chain.segments)-1] {

@@ -102,6 +102,10 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 	l.epochs.entries, l.producers = known.epochs, known.producers
 	l.hasEpochs = found.hasEpochs
 	l.compaction.firstDirty, l.compaction.swaps = known.firstDirty, known.swaps
+	l.compaction.expiredEnd = l.logEndOffset
+	if known.firstDirty <= l.logEndOffset {
+		l.compaction.compactedEnd = known.firstDirty
+	}
 	for i := range known.segments {
 		s := newSegment(home.files, l.chain.dir, known.segments[i].base)
 		s.restore(known.segments[i])

@@ -16,6 +16,7 @@ import (
 //
 // Source: Kafka's UnifiedLog.truncateFullyAndStartAt.
 func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
+	l.compaction.resets++
 	if err := l.Truncate(t, l.logStartOffset); err != nil {
 		return err
 	}
@@ -107,7 +108,7 @@ func (l *Log) startWith(t *task.Task, s *segment) error {
 	l.logEndOffset, l.flushedEndOffset = s.base, s.base
 	l.snapshots, l.recentlyAborted = nil, nil
 	l.epochs.entries, l.epochs.changed = nil, true
-	l.compaction.firstDirty = kafka.NoOffset
+	l.compaction.cut(kafka.NoOffset)
 	l.producers.clear()
 	l.tail.clear()
 	l.reads.clear()

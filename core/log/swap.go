@@ -119,6 +119,9 @@ func (l *Log) beginSwap(
 	if group[len(group)-1].base >= l.durable.base {
 		return 0, ErrInterrupted // the log was cut, and has grown again
 	}
+	if p.thin.ExpiredEnd > 0 && p.hold() {
+		return 0, ErrInterrupted // a replica has fallen behind during the pass
+	}
 	// From here on the names mean other files: whoever still reads the old ones has to
 	// have them open.
 	for _, s := range group {
@@ -132,6 +135,7 @@ func (l *Log) beginSwap(
 		l.compaction.swapping = append(l.compaction.swapping, s.base)
 	}
 	l.compaction.firstDirty = firstDirty
+	l.compaction.noteSwap(p)
 	behind := l.chain.endOf(slices.Index(l.chain.segments, group[len(group)-1]))
 	l.recentlyAborted = dropAborted(l.recentlyAborted, group[0].base, behind)
 	before.aborted = dropAborted(before.aborted, group[0].base, behind)

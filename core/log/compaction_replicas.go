@@ -1,0 +1,71 @@
+package log
+
+import (
+	"odradek/core/batch"
+	"odradek/core/kafka"
+)
+
+// replication is what a log tracks so that compaction cannot make its replicas differ. None of it
+// is stored: after a restart the log assumes that anything may have expired. The protocol that uses
+// it is described in broker/follow_compacted.go.
+type replication struct {
+	expiredEnd, compactedEnd kafka.Offset
+	// held is set when a pass kept expired tombstones or markers for a replica, and released when
+	// another pass is due to remove them.
+	held, released bool
+	// verifiedIn is the leader epoch of the last MarkVerified, if verified is set.
+	verifiedIn kafka.LeaderEpoch
+	verified   bool
+	resets     int
+}
+
+// noteFetched records that a fetched batch, which ends at an offset, had missing records in or
+// before it. Any of them may have been a tombstone.
+func (r *replication) noteFetched(end kafka.Offset) {
+	r.expiredEnd, r.compactedEnd = max(r.expiredEnd, end), max(r.compactedEnd, end)
+}
+
+// noteSwap records the effect of a pass whose segments become part of the log.
+func (r *replication) noteSwap(p *pass) {
+	r.expiredEnd, r.compactedEnd = max(r.expiredEnd, p.thin.ExpiredEnd), max(r.compactedEnd, p.end)
+	p.thin.ExpiredEnd = 0
+}
+
+// truncate records that the log now ends at an offset.
+func (r *replication) truncate(end kafka.Offset) {
+	r.expiredEnd, r.compactedEnd = min(r.expiredEnd, end), min(r.compactedEnd, end)
+	r.verified = false
+}
+
+// ExpiredEndOffset is an offset at and above which no tombstone or transaction marker has expired
+// from this log, or from a log that it was copied from.
+func (l *Log) ExpiredEndOffset() kafka.Offset { return l.compaction.expiredEnd }
+
+// CompactedEndOffset is the offset up to which the log is known to be compacted.
+func (l *Log) CompactedEndOffset() kafka.Offset { return l.compaction.compactedEnd }
+
+// LeavesGap reports whether records are missing between the log's end and the end of a fetched
+// batch, which means that compaction has removed them.
+func (l *Log) LeavesGap(b batch.Batch) bool {
+	return b.NextOffset()-l.logEndOffset > kafka.Offset(b.RecordCount())
+}
+
+// MarkVerified records that the leader of an epoch still has every tombstone and transaction marker
+// that this log needs. A truncation revokes it.
+func (l *Log) MarkVerified(epoch kafka.LeaderEpoch) {
+	l.compaction.verified, l.compaction.verifiedIn = true, epoch
+}
+
+// IsVerified reports whether MarkVerified is in effect for an epoch.
+func (l *Log) IsVerified(epoch kafka.LeaderEpoch) bool {
+	return l.compaction.verified && l.compaction.verifiedIn == epoch
+}
+
+// HoldsExpired reports whether the last pass kept expired tombstones or markers for a replica.
+func (l *Log) HoldsExpired() bool { return l.compaction.held }
+
+// ReleaseExpired makes a log that HoldsExpired due for another pass, even without new records.
+func (l *Log) ReleaseExpired() { l.compaction.released = l.compaction.held }
+
+// Resets counts the calls of StartAt since the log was opened.
+func (l *Log) Resets() int { return l.compaction.resets }

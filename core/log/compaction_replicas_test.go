@@ -1,0 +1,121 @@
+package log_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"odradek/core/batch"
+	"odradek/core/journal/disktest"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+// withReplicatedLog runs a test on a log whose tombstones expire at their second pass.
+func withReplicatedLog(t *testing.T, test func(*task.Task, *node, *log.Log)) {
+	config := compacted()
+	config.Replicated, config.DeleteRetentionMs = true, 0
+	withLog(t, disktest.New(), config, test)
+}
+
+// deleteKey leaves a tombstone at offset 1 that expires at the next pass, which is due.
+func deleteKey(t *testing.T, tt *task.Task, n *node, l *log.Log) {
+	mustAppend(t, l, keyed(1000, "gone=1"), 0)
+	mustAppend(t, l, keyed(1000, "gone"), 0)
+	fillCompacted(t, tt, l, 2)
+	mustClean(t, tt, n, l)
+	fillCompacted(t, tt, l, 2)
+}
+
+func wantTombstone(t *testing.T, tt *task.Task, l *log.Log, want bool) {
+	t.Helper()
+	if got := told(t, tt, l); strings.Contains(got, "1:gone ") != want {
+		t.Errorf("log is %q; want a tombstone: %v", got, want)
+	}
+	if end := l.ExpiredEndOffset(); (end <= 1) != want {
+		t.Errorf("ExpiredEndOffset is %d; want a tombstone: %v", end, want)
+	}
+}
+
+func TestHeldTombstoneExpiresOnReleaseWithoutNewRecords(t *testing.T) {
+	withReplicatedLog(t, func(tt *task.Task, n *node, l *log.Log) {
+		dirt := func() log.Dirt { return l.Dirt(n.clock.wall, l.FlushedEndOffset()) }
+		deleteKey(t, tt, n, l)
+		if _, err := newCleaner(n).CleanReplica(tt, l, dirt(), func() bool { return true }); err != nil {
+			t.Fatal(err)
+		}
+		wantTombstone(t, tt, l, true)
+		if !l.HoldsExpired() || dirt().Due() {
+			t.Fatalf("holds: %v, due: %v", l.HoldsExpired(), dirt().Due())
+		}
+		if l.ReleaseExpired(); !dirt().Due() {
+			t.Fatal("no pass is due after the release")
+		}
+		mustClean(t, tt, n, l)
+		wantTombstone(t, tt, l, false)
+		if l.HoldsExpired() || dirt().Due() {
+			t.Errorf("holds: %v, due: %v", l.HoldsExpired(), dirt().Due())
+		}
+	})
+}
+
+func TestHoldThatBeginsDuringAPassKeepsTheTombstone(t *testing.T) {
+	withReplicatedLog(t, func(tt *task.Task, n *node, l *log.Log) {
+		deleteKey(t, tt, n, l)
+		calls := 0
+		_, err := newCleaner(n).CleanReplica(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()),
+			func() bool { calls++; return calls > 1 })
+		if !errors.Is(err, log.ErrInterrupted) {
+			t.Errorf("the pass ends with %v", err)
+		}
+		wantTombstone(t, tt, l, true)
+	})
+}
+
+// A reader may have seen the value, so one pass must not remove both it and its tombstone.
+func TestCopiedDeleteHorizonIsSetAgain(t *testing.T) {
+	var tombstone batch.Batch
+	withReplicatedLog(t, func(tt *task.Task, n *node, l *log.Log) {
+		deleteKey(t, tt, n, l)
+		batches, err := contents(tt, l)
+		if err != nil || !batches[0].HasDeleteHorizon() {
+			t.Fatalf("no delete horizon: %v", err)
+		}
+		tombstone = batches[0]
+	})
+	withReplicatedLog(t, func(tt *task.Task, n *node, l *log.Log) {
+		mustAppend(t, l, keyed(1000, "gone=1"), 0)
+		if err := l.AppendFetched(tombstone); err != nil {
+			t.Fatal(err)
+		}
+		for _, stays := range []bool{true, false} {
+			fillCompacted(t, tt, l, 2)
+			mustClean(t, tt, n, l)
+			wantTombstone(t, tt, l, stays)
+		}
+	})
+}
+
+func TestFetchedGapsCountAsExpiredUntilTruncated(t *testing.T) {
+	withReplicatedLog(t, func(tt *task.Task, _ *node, l *log.Log) {
+		for _, c := range []struct {
+			b          batch.Batch
+			base, want kafka.Offset
+		}{
+			{keyed(1000, "a=1"), 0, 0}, {keyed(1000, "b=1"), 2, 3}, {keyed(1000, "c=1"), 3, 3},
+			{keyed(1000, "d").Emptied(), 4, 5},
+		} {
+			c.b.SetBaseOffset(c.base)
+			if err := l.AppendFetched(c.b); err != nil || l.ExpiredEndOffset() != c.want {
+				t.Errorf("after offset %d: %d, %v; want %d", c.base, l.ExpiredEndOffset(), err, c.want)
+			}
+		}
+		if l.MarkVerified(7); !l.IsVerified(7) || l.IsVerified(8) {
+			t.Error("a verification is not for exactly its epoch")
+		}
+		if err := l.Truncate(tt, 1); err != nil || l.IsVerified(7) || l.ExpiredEndOffset() != 1 {
+			t.Errorf("truncated: %v, verified: %v, end: %d", err, l.IsVerified(7), l.ExpiredEndOffset())
+		}
+	})
+}
