@@ -83,6 +83,7 @@ type replicaSeen struct {
 // replicaPast is a replica at the last look.
 type replicaPast struct {
 	highWatermark kafka.Offset
+	resets        int
 	// epoch is the last one under which it was seen to follow.
 	epoch kafka.LeaderEpoch
 	// caughtUp is set once it was seen to have all that was committed then.

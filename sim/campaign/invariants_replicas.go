@@ -193,7 +193,10 @@ func (v *invariants) lookAtPast(r replicaSeen) {
 	if r.past.highWatermark, r.past.isr = now, nil; r.Leads() {
 		r.past.isr = r.ISR()
 	}
+	r.past.resets = r.Log.Resets()
 	switch end := r.Log.LogEndOffset(); {
+	case was.resets != r.past.resets && v.electable(r) == nil:
+		// It re-replicates its log, which no election depends on.
 	case was.highWatermark <= r.known.start && min(now, end) <= was.highWatermark:
 		// It had nothing that is kept, and may begin anew: on the way it ends anywhere.
 	case end < was.highWatermark:

@@ -261,7 +261,9 @@ func (r *Run) harmOnPurpose() {
 		r.electUncleanly()
 		r.fillDisk()
 	}
+	r.compareReplicas()
 	r.failOver()
+	r.raceExpiry()
 	r.isolateVoter()
 	r.cutInstall()
 	r.awaitAgreement()

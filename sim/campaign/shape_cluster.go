@@ -33,25 +33,16 @@ func (s *shape) spread(nodes int) {
 	s.examiners, s.probers, s.takeover, s.followed = 0, 0, 0, false
 	s.settings = slices.DeleteFunc(s.settings,
 		func(e config.Entry) bool {
-			return e.Name == config.FlushPolicy || e.Name == "log.cleaner.delete.retention.ms"
+			return e.Name == config.FlushPolicy
 		})
-	s.settings = append(s.settings, config.Entry{Name: config.MinInsyncReplicas, Value: "2"},
-		config.Entry{Name: "log.cleaner.delete.retention.ms", Value: forever})
+	s.settings = append(s.settings, config.Entry{Name: config.MinInsyncReplicas, Value: "2"})
 	s.settings = append(s.settings, drawClusterTimes(chance.New(s.seed, "cluster"))...)
 	if strange := chance.New(s.seed, "stranger"); strange.OneIn(strangerOneIn) {
 		s.strangers = 1
 	}
 	joins := chance.New(s.seed, "joins")
 	s.joins = joins.OneIn(3) && s.workload != Failover
-	// A follower must not be behind for as long as tombstones stay.
-	s.tombstonesStay = true
-	for i := range s.topics {
-		for j := range s.topics[i].settings {
-			if one := &s.topics[i].settings[j]; one.Name == config.DeleteRetentionMs {
-				one.Value = forever
-			}
-		}
-	}
+	s.prepareExpiry()
 }
 
 // drawClusterTimes draws how patient the brokers are with each other. In half of the runs, where

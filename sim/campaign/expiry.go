@@ -1,0 +1,238 @@
+package campaign
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/core/log"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/sim/chance"
+)
+
+// Half of the runs of the workload Failover continue with a compacted partition whose tombstones
+// and transaction markers reach their delete horizon while a replica is away.
+
+const (
+	// expiryBackoff is log.cleaner.backoff.ms in these runs, and the time between two segments.
+	expiryBackoff = 50 * time.Millisecond
+	// expiryPasses is how many passes let a marker expire: one removes its transaction's records,
+	// one sets its horizon and one removes it. The rest is margin.
+	expiryPasses = 6
+)
+
+// expiry is that scenario. At the start of a case a leads, and a, b and c are in the ISR.
+type expiry struct {
+	*failover
+	producer expiryProducer
+	// keys counts the keys that newKey has returned.
+	keys int
+}
+
+func (s *shape) racesExpiry() bool {
+	draw := chance.New(s.seed, "races expiry")
+	return s.workload == Failover && s.nodes >= 3 && draw.OneIn(2)
+}
+
+// prepareExpiry gives the scenario a cleaner that runs often.
+func (s *shape) prepareExpiry() {
+	if !s.racesExpiry() {
+		return
+	}
+	isBackoff := func(e config.Entry) bool { return e.Name == config.CleanerBackoffMs }
+	s.settings = append(slices.DeleteFunc(s.settings, isBackoff),
+		config.Entry{Name: config.CleanerBackoffMs, Value: fmt.Sprint(expiryBackoff.Milliseconds())})
+}
+
+// raceExpiry runs two cases, and compares the replicas after each.
+func (r *Run) raceExpiry() {
+	if !r.shape.racesExpiry() || r.world.Failure() != nil {
+		return
+	}
+	r.awaitAgreement()
+	e := &expiry{failover: &failover{topicOwner: r.addTopicOwner("deleter", failoverTopic),
+		draw: chance.New(r.shape.seed, "expiry")}}
+	e.a, e.b, e.c = r.cluster.nodes[0], r.cluster.nodes[1], r.cluster.nodes[2]
+	e.does("the compacted topic is created", e.createCompacted)
+	e.awaits("the topic is known", func(*image.Partition) bool { return true })
+	cases := []func(){e.stayDown, e.pauseAfterFill, e.leaveAndReturn, e.changeLeaderDuringFill,
+		e.startInGap}
+	for range 2 {
+		e.write(e.newKey())
+		if r.awaitReplicas(); r.world.Failure() == nil && e.elect(e.a) {
+			cases[e.draw.Below(uint64(len(cases)))]()
+		}
+		e.write(e.newKey())
+		if r.compareReplicas(); r.world.Failure() == nil {
+			r.invariants.lookAtEpochs()
+		}
+		e.a, e.b, e.c = e.c, e.a, e.b
+	}
+	e.awaitExpiry()
+	r.compareReplicas()
+	e.awaitPass()
+	e.end()
+}
+
+// deleteDuring replicates a value and an open transaction, and calls leave. Then it deletes the
+// key, ends the transaction and has the log compacted until both could have expired.
+func (e *expiry) deleteDuring(leave func()) {
+	deleted, transactional, commit := e.newKey(), e.newKey(), e.draw.OneIn(3)
+	e.write(deleted)
+	e.beginTransaction(transactional)
+	e.run.awaitReplicas()
+	leave()
+	e.produce(deleted, nil)
+	e.endTransaction(commit)
+	if commit {
+		e.write(transactional)
+	}
+	// The producer's last batch and its marker never expire.
+	e.beginTransaction(e.newKey())
+	e.endTransaction(!commit)
+	e.compact(expiryPasses)
+}
+
+// stayDown restarts c after the delete horizon, in some runs under another leader. The others have
+// held what it needs, so it keeps its log.
+func (e *expiry) stayDown() {
+	e.deleteDuring(func() { e.takeDown(e.c) })
+	if e.draw.OneIn(2) {
+		e.elect(e.b)
+	}
+	e.c.ComeBack()
+	e.run.awaitReplicas()
+	if r := e.replicaOn(e.c); r != nil && r.Log.Resets() > 0 && e.run.world.Failure() == nil {
+		e.run.breaks("I-TombstonesHeld", "A replica that was only down keeps its compacted log.",
+			e.c.Name(), "it re-replicates %s-0", failoverTopic)
+	}
+}
+
+// pauseAfterFill pauses c in the leader epoch in which it was filled: it relies on the leader.
+func (e *expiry) pauseAfterFill() {
+	e.loseLog(e.c)
+	resume := func() {}
+	e.deleteDuring(func() { resume = e.c.Pause() })
+	resume()
+}
+
+// leaveAndReturn unassigns c while it is down, so that nothing is held for it, and assigns it again
+// before it can delete its log. In some runs the leader restarts, and forgets what has expired.
+func (e *expiry) leaveAndReturn() {
+	e.deleteDuring(func() {
+		e.takeDown(e.c)
+		e.assign(e.a, e.b)
+	})
+	if e.draw.OneIn(2) {
+		e.takeDown(e.a)
+		e.a.ComeBack()
+		e.awaitInSync(e.a)
+	}
+	e.elect(e.a) // which assigns all three
+	e.c.ComeBack()
+}
+
+// changeLeaderDuringFill has c copy one part of the log from a and the rest from b.
+func (e *expiry) changeLeaderDuringFill() {
+	key := e.newKey()
+	e.write(key)
+	e.compact(1)
+	e.produce(key, nil)
+	e.compact(int(e.draw.Below(expiryPasses)))
+	e.slow(e.a, e.c)
+	e.loseLog(e.c)
+	e.within(stepPatience, func() bool {
+		r := e.replicaOn(e.c)
+		return r != nil && r.Log.LogEndOffset() > r.Log.LogStartOffset()
+	})
+	e.elect(e.b)
+	e.run.world.Slow(e.a.Node.Node, e.c.Node.Node, 0)
+}
+
+// startInGap leaves a with uncommitted records at offsets that b then writes and compacts. The log
+// start moves into that gap, and c, which is filled afterwards, leads when a returns.
+func (e *expiry) startInGap() {
+	const overwrites = 4
+	e.write(e.newKey())
+	e.run.awaitReplicas()
+	gap := e.run.invariants.committedOf(e.topic.partition(0)).end + 2
+	e.cut(e.a, e.b)
+	e.cut(e.a, e.c)
+	for range overwrites - 1 + e.draw.Below(3) {
+		e.writeUncommitted(e.a)
+	}
+	e.takeDown(e.a)
+	e.run.world.Mend(e.a.Node.Node, e.b.Node.Node)
+	e.run.world.Mend(e.a.Node.Node, e.c.Node.Node)
+	for range overwrites {
+		e.write("overwritten")
+	}
+	e.compact(expiryPasses / 2)
+	e.deleteRecords(gap)
+	e.awaitInSync(e.b)
+	e.loseLog(e.c)
+	e.awaitInSync(e.c)
+	e.elect(e.c)
+	e.a.ComeBack()
+}
+
+// awaitExpiry checks that every replica, leader or not, removes its tombstones and markers once all
+// are in the ISR.
+func (e *expiry) awaitExpiry() {
+	r := e.run
+	if r.cluster.any(func(n *node) bool { return len(n.Jumps()) > 0 }) {
+		return // a horizon may have been set by a clock that is days ahead
+	}
+	deadline := r.world.Now().Plus(convergesWithin)
+	for _, n := range []*node{e.a, e.b, e.c} {
+		for ; r.world.Failure() == nil && e.expirableOn(n) > 0; e.compact(1) {
+			if r.world.Now() > deadline {
+				r.breaks("IL-TombstonesExpire", "Tombstones and markers expire while the ISR is complete.",
+					n.Name(), "%s-0 still has %d", failoverTopic, e.expirableOn(n))
+			}
+		}
+	}
+}
+
+func (e *expiry) expirableOn(n *node) int {
+	if r := e.replicaOn(n); r != nil {
+		if s := (replicaSeen{Replica: r, on: n}).replay(r.Log.LogStartOffset()); s != nil {
+			return s.expirable
+		}
+	}
+	return 0
+}
+
+// awaitPass returns at about the time of the next pass, for the topic's deletion to interrupt it.
+func (e *expiry) awaitPass() {
+	e.compact(1)
+	e.write(e.newKey())
+	e.run.world.RunFor(e.draw.Between(0, expiryBackoff))
+}
+
+// compact rolls a segment for each of several passes.
+func (e *expiry) compact(passes int) {
+	for range passes {
+		e.write(e.newKey())
+		e.run.world.RunFor(2 * expiryBackoff)
+	}
+}
+
+// loseLog restarts a node without the partition's directory.
+func (e *expiry) loseLog(n *node) {
+	e.takeDown(n)
+	n.Disk().RemoveAll(log.DirName(failoverTopic, 0))
+	n.ComeBack()
+}
+
+func (e *expiry) awaitInSync(n *node) {
+	e.awaits("the replica is in the ISR", func(p *image.Partition) bool {
+		return slices.Contains(p.ISR, n.ID) && e.replicaOn(n) != nil
+	})
+}
+
+func (e *expiry) newKey() string {
+	e.keys++
+	return fmt.Sprint("key-", e.keys)
+}
