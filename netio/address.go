@@ -1,7 +1,6 @@
 package netio
 
 import (
-	"context"
 	"fmt"
 	"net"
 	"net/netip"
@@ -26,25 +25,13 @@ func splitAddress(at env.Address) (host string, port uint16, err error) {
 	return host, uint16(number), nil
 }
 
-// resolve finds the IP address of a host, IPv4 first. It may wait for the name
-// service unless the host is a literal address.
-func resolve(ctx context.Context, host string) (netip.Addr, error) {
-	if literal, err := netip.ParseAddr(host); err == nil {
-		return literal.Unmap(), nil
-	}
-	found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+// localAddress is the local end of a connected socket.
+func localAddress(fd int) env.Address {
+	name, err := unix.Getsockname(fd)
 	if err != nil {
-		return netip.Addr{}, fmt.Errorf("look up host %q: %w", host, err)
+		return ""
 	}
-	for _, a := range found {
-		if a.Unmap().Is4() {
-			return a.Unmap(), nil
-		}
-	}
-	if len(found) == 0 {
-		return netip.Addr{}, fmt.Errorf("host %q has no address", host)
-	}
-	return found[0], nil
+	return env.Address(addressOf(name).String())
 }
 
 // sockaddr is an address as the kernel wants it, with the socket's family.

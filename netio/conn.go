@@ -150,7 +150,24 @@ func (c *conn) sayGoodbye() {
 	c.door.Closed(c, c.cause)
 }
 
-// Local is the address of the listener it came in by.
+// InTransit implements env.TransferConn.
+func (c *conn) InTransit() (sending, receiving int64) {
+	if c.state == connEnded {
+		return 0, 0
+	}
+	queued, _ := unix.IoctlGetUint32(c.fd, unix.SIOCOUTQ) // 0 if the kernel does not report it
+	return c.unsent + int64(queued), int64(c.have)
+}
+
+// ServerName implements env.NamedConn.
+func (c *conn) ServerName() string {
+	if c.encryption == nil {
+		return ""
+	}
+	return c.encryption.tls.ConnectionState().ServerName
+}
+
+// Local is this end's address. It is never a wildcard.
 func (c *conn) Local() env.Address { return c.local }
 
 // Remote is the peer's address.

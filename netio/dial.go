@@ -1,10 +1,10 @@
 package netio
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/netip"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -13,126 +13,148 @@ import (
 	"odradek/core/task"
 )
 
-// dialling is a socket that is being connected.
-type dialling struct {
-	task.Future[struct{}]
-	shard *Shard
-	fd    int
-	token token
-	over  bool
-}
+// attemptDelay is how long an address may stay silent before the next address of the same name is
+// tried in parallel. Source: RFC 8305.
+const attemptDelay = 150 * time.Millisecond
 
-// ready is called when the socket is connected or has failed.
-func (d *dialling) ready(uint32) {
-	if d.over {
-		return
-	}
-	d.over = true
-	var err error
-	if errno := pendingError(d.fd); errno != 0 {
-		err = causeOf(errno)
-	}
-	d.Resolve(struct{}{}, err)
-}
-
-// Dial opens a connection to another node. Looking a name up happens on another
-// goroutine. ErrRefused, ErrTimedOut (also of the deadline), ErrReset, ErrHandshake.
+// Dial opens a connection to the first address of a host that accepts one. Names are looked up on
+// another goroutine. ErrRefused, ErrTimedOut (also of the deadline), ErrReset, ErrHandshake.
 func (s *Shard) Dial(
 	t *task.Task, to env.Address, options env.Options, door env.Door, deadline kafka.Instant,
 ) (env.Conn, error) {
-	at, err := s.find(t, to, deadline)
+	won, err := s.connect(t, to, &options, deadline)
 	if err != nil {
 		return nil, fmt.Errorf("dial %s: %w", to, err)
 	}
-	fd, tok, err := s.connect(t, at, &options, deadline)
-	if err != nil {
-		return nil, fmt.Errorf("dial %s: %w", to, err)
-	}
-	s.poller.remove(tok, fd)
-	c := &conn{shard: s, door: door, options: &options, remote: at, fd: fd}
-	if name, err := unix.Getsockname(fd); err == nil {
-		c.local = env.Address(addressOf(name).String())
-	}
+	c := &conn{shard: s, door: door, options: &options, remote: won.at, fd: won.fd,
+		local: localAddress(won.fd)}
 	if options.TLS != "" {
 		if err := s.dialTLS(t, c, to, deadline); err != nil {
+			s.node.resolver.demote(to, won.at)
 			return nil, fmt.Errorf("dial %s: %w", to, err)
 		}
 	}
 	if err := s.open(c); err != nil {
-		_ = unix.Close(fd) // never used
+		_ = unix.Close(c.fd) // never used
 		return nil, fmt.Errorf("dial %s: %w", to, err)
 	}
 	return c, nil
 }
 
-// connect waits until a socket is connected. On an error, or when the task is
-// cancelled, nothing is left of it.
-func (s *Shard) connect(
-	t *task.Task, at netip.AddrPort, options *env.Options, deadline kafka.Instant,
-) (fd int, tok token, err error) {
-	sa, family := sockaddr(at)
-	made, err := unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return -1, tok, err
-	}
-	setBuffers(made, options)
-	if at.Addr().IsLoopback() {
-		unpace(made)
-	}
-	d := &dialling{shard: s, fd: made}
-	connected, watched := false, false
-	defer func() { // also when the task is cancelled in the midst of it
-		if !connected {
-			d.over = true
-			if watched {
-				s.poller.forget(d.token)
-			}
-			_ = unix.Close(made) // never used
-		}
-	}()
-	if err = unix.Connect(made, sa); err != nil && !errors.Is(err, unix.EINPROGRESS) {
-		var errno unix.Errno
-		if errors.As(err, &errno) {
-			err = causeOf(errno)
-		}
-		return -1, tok, err
-	}
-	if d.token, err = s.poller.add(made, unix.EPOLLOUT, d); err != nil {
-		return -1, tok, err
-	}
-	watched = true
-	if _, err = d.Await(t, deadline, "a connection to be made"); err != nil {
-		if errors.Is(err, task.ErrDeadline) {
-			err = env.ErrTimedOut
-		}
-		return -1, tok, err
-	}
-	connected = true
-	return made, d.token, nil
+// dialling is the connection attempts of one Dial.
+type dialling struct {
+	shard    *Shard
+	attempts []*attempt
+	// pending counts the attempts in flight; changed is notified when one ends.
+	pending int
+	changed task.Signal
+	won     *attempt
+	err     error
 }
 
-// find turns host:port into an address; a name is looked up elsewhere.
-func (s *Shard) find(t *task.Task, to env.Address, deadline kafka.Instant) (netip.AddrPort, error) {
-	host, port, err := splitAddress(to)
+// attempt is a socket that is being connected to one address.
+type attempt struct {
+	of      *dialling
+	at      netip.AddrPort
+	fd      int
+	token   token
+	watched bool
+}
+
+// connect waits until a socket is connected. All other sockets are closed, also when the task is
+// cancelled.
+func (s *Shard) connect(
+	t *task.Task, to env.Address, options *env.Options, deadline kafka.Instant,
+) (won *attempt, err error) {
+	untried, err := s.find(t, to, deadline)
 	if err != nil {
-		return netip.AddrPort{}, err
+		return nil, err
 	}
-	if host == "" {
-		host = "localhost"
-	}
-	if literal, err := netip.ParseAddr(host); err == nil {
-		return netip.AddrPortFrom(literal.Unmap(), port), nil
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	answer := new(task.Future[netip.Addr])
-	go func() { // ends with the look-up, which cancel cuts short
-		ip, err := resolve(ctx, host)
-		s.Post(func() { answer.Resolve(ip, err) })
+	d := &dialling{shard: s}
+	defer func() {
+		for _, a := range d.attempts {
+			if a != won {
+				a.close()
+				s.node.resolver.demote(to, a.at)
+			}
+		}
 	}()
-	ip, err := answer.Await(t, deadline, "a host name to be looked up")
-	if errors.Is(err, task.ErrDeadline) {
-		err = env.ErrTimedOut
+	for d.won == nil {
+		until := deadline
+		switch {
+		case len(untried) == 0 && d.pending == 0:
+			return nil, d.err
+		case t.Now() >= deadline:
+			return nil, env.ErrTimedOut
+		case len(untried) > 0:
+			err := d.start(untried[0], options)
+			if untried = untried[1:]; err != nil {
+				d.failed(err)
+				continue
+			}
+			until = min(deadline, t.Now().Plus(attemptDelay))
+		}
+		_ = d.changed.Wait(t, until, "a connection to be made") // the loop checks the deadline
 	}
-	return netip.AddrPortFrom(ip, port), err
+	return d.won, nil
+}
+
+// start begins an attempt.
+func (d *dialling) start(at netip.AddrPort, options *env.Options) error {
+	sa, family := sockaddr(at)
+	fd, err := unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	a := &attempt{of: d, at: at, fd: fd}
+	d.attempts = append(d.attempts, a)
+	setBuffers(fd, options)
+	if at.Addr().IsLoopback() {
+		unpace(fd)
+	}
+	if err = unix.Connect(fd, sa); err != nil && !errors.Is(err, unix.EINPROGRESS) {
+		if errno, ok := errors.AsType[unix.Errno](err); ok {
+			err = causeOf(errno)
+		}
+		return err
+	}
+	if a.token, err = d.shard.poller.add(fd, unix.EPOLLOUT, a); err != nil {
+		return err
+	}
+	a.watched = true
+	d.pending++
+	return nil
+}
+
+// failed records an attempt's error. A refusal takes precedence: it comes from the peer, while
+// another address may only be of a family that this machine cannot route.
+func (d *dialling) failed(err error) {
+	if d.err == nil || errors.Is(err, env.ErrRefused) {
+		d.err = err
+	}
+}
+
+// ready is called when the socket is connected or has failed.
+func (a *attempt) ready(uint32) {
+	if !a.watched {
+		return
+	}
+	d := a.of
+	d.shard.poller.remove(a.token, a.fd)
+	a.watched = false
+	d.pending--
+	if errno := pendingError(a.fd); errno != 0 {
+		d.failed(causeOf(errno))
+	} else if d.won == nil {
+		d.won = a
+	}
+	d.changed.Broadcast()
+}
+
+func (a *attempt) close() {
+	if a.watched {
+		a.watched = false
+		a.of.shard.poller.forget(a.token)
+	}
+	_ = unix.Close(a.fd) // never used
 }

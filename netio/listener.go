@@ -1,7 +1,6 @@
 package netio
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -72,6 +71,8 @@ type group struct {
 	requested env.Address
 	address   env.Address
 	fd        int
+	// wildcard is set if it listens at every address of the machine.
+	wildcard bool
 	// algorithm is what controls congestion on connections from other machines; ""
 	// when it is the same on all.
 	algorithm string
@@ -133,7 +134,7 @@ func (s *Shard) Listen(at env.Address, options env.Options, door env.Door) (env.
 		}
 	}
 	g := &group{owner: all, requested: at}
-	if err := g.open(host, port, &options); err != nil {
+	if err := g.open(&s.node.resolver, host, port, &options); err != nil {
 		return nil, fmt.Errorf("listen at %s: %w", at, err)
 	}
 	all.groups = append(all.groups, g)
@@ -143,18 +144,21 @@ func (s *Shard) Listen(at env.Address, options env.Options, door env.Door) (env.
 	return l, nil
 }
 
-// open makes the socket. An empty host is every address of both families.
-func (g *group) open(host string, port uint16, options *env.Options) error {
-	ip := netip.IPv6Unspecified()
+// open makes the socket. An empty host is every address of both families. Of a name's addresses it
+// takes the first that this machine has.
+func (g *group) open(names *resolver, host string, port uint16, options *env.Options) (err error) {
+	candidates := []netip.Addr{netip.IPv6Unspecified(), netip.IPv4Unspecified()}
 	if host != "" {
-		var err error
-		if ip, err = resolve(context.Background(), host); err != nil {
+		if candidates, err = names.resolve(host); err != nil {
 			return err
 		}
 	}
-	fd, err := g.listen(netip.AddrPortFrom(ip, port), options)
-	if err != nil && host == "" && !errors.Is(err, env.ErrAddressInUse) {
-		fd, err = g.listen(netip.AddrPortFrom(netip.IPv4Unspecified(), port), options)
+	var fd int
+	for _, ip := range candidates {
+		fd, err = g.listen(netip.AddrPortFrom(ip, port), options)
+		if err == nil || errors.Is(err, env.ErrAddressInUse) {
+			break
+		}
 	}
 	if err != nil {
 		return err
@@ -164,7 +168,7 @@ func (g *group) open(host string, port uint16, options *env.Options) error {
 		_ = unix.Close(fd) // never used
 		return err
 	}
-	g.fd = fd
+	g.fd, g.wildcard = fd, addressOf(name).Addr().IsUnspecified()
 	g.address = env.Address(addressOf(name).String())
 	g.spare, _ = unix.Open("/dev/null", unix.O_RDONLY|unix.O_CLOEXEC, 0) // -1: none spare
 	return nil
@@ -363,6 +367,9 @@ func (l *listener) serve(fd int, peer netip.AddrPort) {
 	c := &conn{
 		shard: l.shard, door: l.door, options: l.options, home: l,
 		local: l.group.address, remote: peer, fd: fd,
+	}
+	if l.group.wildcard {
+		c.local = localAddress(fd)
 	}
 	pace(fd, peer, l.group.algorithm)
 	if l.handshakes != nil {

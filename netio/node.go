@@ -54,6 +54,7 @@ type Node struct {
 	openDisk  func(s *Shard) (Disk, error)
 	shards    []*Shard
 	listeners listeners
+	resolver  resolver
 	refused   func(why error)
 	tls       TLS
 	failures  failures
@@ -84,6 +85,7 @@ func Start(c Config) (*Node, error) {
 		count: c.Shards, start: time.Now(), seed: newRandom(freshSeed()), openDisk: c.OpenDisk,
 	}
 	n.listeners.most, n.refused = c.ConnectionsMax, c.Refused
+	n.resolver.lookup, n.resolver.names = systemLookup, map[env.Address]*resolvedName{}
 	n.tls, n.failures.report = c.TLS, c.HandshakeFailed
 	for i := range c.Shards {
 		s, err := newShard(n, i)

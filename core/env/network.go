@@ -141,7 +141,7 @@ type Conn interface {
 	Close()
 	// CloseAfterSend ends the connection once everything queued has left.
 	CloseAfterSend()
-	// Local is the address of the listener it came in by; Remote the peer's.
+	// Local is this end's address, a specific one also under a wildcard listener; Remote the peer's.
 	Local() Address
 	Remote() Address
 	// Attach keeps the owner's state of the connection; Attached returns it.

@@ -1,0 +1,25 @@
+package env
+
+// TransferConn is implemented by a Conn that can report the progress of a large frame.
+type TransferConn interface {
+	// InTransit returns the bytes given to Send that the peer has not acknowledged, and the bytes
+	// received of a frame that is still incomplete. It may cost a system call.
+	InTransit() (sending, receiving int64)
+}
+
+// NamedConn is implemented by a Conn in a world that has Options.TLS.
+type NamedConn interface {
+	// ServerName is the host name that the client sent in its TLS handshake (SNI), or "".
+	ServerName() string
+}
+
+// Resolver is implemented by a Network that caches the addresses of host names. No method waits.
+type Resolver interface {
+	// Prefetch resolves a name in the background unless a recent result is cached, so that a later
+	// Dial does not wait for the name service.
+	Prefetch(to Address)
+	// Addresses returns the cached addresses of a name, in the order in which Dial tries them.
+	Addresses(to Address) []Address
+	// Demote makes later dials of a name try one of its addresses, a Conn.Remote, last.
+	Demote(to, remote Address)
+}

@@ -1,0 +1,88 @@
+package netio
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// machineLookupTimeout bounds each of the two steps in which MachineHost uses the name service.
+const machineLookupTimeout = 3 * time.Second
+
+// MachineHost returns the host by which other machines most likely reach this one. That is its
+// canonical name, as in Apache Kafka, if the name resolves to one of its network interfaces or if
+// needsName is set, as certificates require. Otherwise it is the local address on the route to one
+// of the peers (host:port), or that of the first interface. It blocks, and is meant for startup.
+func MachineHost(ctx context.Context, peers []string, needsName bool) string {
+	name, resolved := machineName(ctx)
+	if needsName {
+		return name
+	}
+	return chooseHost(name, resolved, interfaceAddresses(), routeSources(ctx, peers))
+}
+
+// chooseHost is the rule of MachineHost. own are the addresses that other machines can reach.
+func chooseHost(name string, resolved, own, routed []netip.Addr) string {
+	isOwn := func(ip netip.Addr) bool { return slices.Contains(own, ip.Unmap()) }
+	if slices.ContainsFunc(resolved, isOwn) {
+		return name
+	}
+	for _, ip := range slices.Concat(routed, own) {
+		if isOwn(ip) {
+			return ip.Unmap().String()
+		}
+	}
+	return "localhost"
+}
+
+// machineName returns the canonical host name and its addresses, if it has any.
+func machineName(ctx context.Context) (name string, resolved []netip.Addr) {
+	ctx, cancel := context.WithTimeout(ctx, machineLookupTimeout)
+	defer cancel()
+	name, err := os.Hostname()
+	if err != nil {
+		return "localhost", nil
+	}
+	if resolved, err = systemLookup(ctx, name); err != nil {
+		return name, nil
+	}
+	full, err := net.DefaultResolver.LookupCNAME(ctx, name)
+	if err == nil && strings.HasPrefix(full, name+".") {
+		name = strings.TrimSuffix(full, ".")
+	}
+	return name, resolved
+}
+
+// interfaceAddresses lists the routable addresses of the running interfaces, IPv4 first.
+func interfaceAddresses() (own []netip.Addr) {
+	links, _ := net.Interfaces() // none with an error
+	for _, link := range links {
+		addresses, _ := link.Addrs() // likewise
+		for _, a := range addresses {
+			prefix, err := netip.ParsePrefix(a.String())
+			if err == nil && link.Flags&net.FlagRunning != 0 && prefix.Addr().IsGlobalUnicast() {
+				own = append(own, prefix.Addr())
+			}
+		}
+	}
+	slices.SortStableFunc(own, func(a, b netip.Addr) int { return a.BitLen() - b.BitLen() })
+	return own
+}
+
+// routeSources returns the local addresses on the routes to peers. Connecting a UDP socket sends
+// nothing.
+func routeSources(ctx context.Context, peers []string) (sources []netip.Addr) {
+	ctx, cancel := context.WithTimeout(ctx, machineLookupTimeout)
+	defer cancel()
+	for _, peer := range peers {
+		if c, err := new(net.Dialer).DialContext(ctx, "udp", peer); err == nil {
+			sources = append(sources, c.LocalAddr().(*net.UDPAddr).AddrPort().Addr())
+			_ = c.Close() // never used
+		}
+	}
+	return sources
+}
