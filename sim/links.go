@@ -29,6 +29,18 @@ func (w *World) MendOneWay(from, to *Node) { w.network.Mend(from.index, to.index
 // Slow makes everything between two nodes factor times slower; 0 ends that.
 func (w *World) Slow(a, b *Node, factor int) { w.network.Slow(a.index, b.index, factor) }
 
+// LimitBandwidth bounds the bytes per second between two nodes, in each direction; 0 ends that.
+func (w *World) LimitBandwidth(a, b *Node, bytesPerSecond int64) {
+	w.network.LimitBandwidth(a.index, b.index, bytesPerSecond)
+	w.network.LimitBandwidth(b.index, a.index, bytesPerSecond)
+}
+
+// PointName makes new connections from a node to the name of a second one reach a third, as a stale
+// DNS record does. Pointing the name at its own node ends that. Open connections stay.
+func (w *World) PointName(from, of, at *Node) {
+	w.network.PointName(from.index, of.index, at.index)
+}
+
 // Latency is how long bytes take at least from one node to another, unless the link is slow.
 func (w *World) Latency() time.Duration { return w.config.Network.Latency }
 

@@ -22,6 +22,8 @@ import (
 type topicOwner struct {
 	*actor
 	topic *topic
+	// settings are further settings of the topic, as name and value.
+	settings [][2]string
 }
 
 // addTopicOwner adds the client; its topic is still to be made.
@@ -86,10 +88,10 @@ func (o *topicOwner) create(t *task.Task, unclean bool, minISR int, replicas ...
 	one.Topic, one.NumPartitions, one.ReplicationFactor = o.topic.name, -1, -1
 	one.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{
 		{Replicas: idsOf(replicas)}}
-	for _, s := range [][2]string{{config.UncleanLeaderElection, fmt.Sprint(unclean)},
+	for _, s := range append([][2]string{{config.UncleanLeaderElection, fmt.Sprint(unclean)},
 		{config.MinInsyncReplicas, fmt.Sprint(minISR)}, {config.RetentionMs, "-1"},
 		{"message.timestamp.type", "CreateTime"}, {config.CompressionType, config.CompressionProducer},
-		{"message.timestamp.after.max.ms", fmt.Sprint(math.MaxInt64)}} {
+		{"message.timestamp.after.max.ms", fmt.Sprint(math.MaxInt64)}}, o.settings...) {
 		one.Configs = append(one.Configs,
 			kmsg.CreateTopicsRequestTopicConfig{Name: s[0], Value: kmsg.StringPtr(s[1])})
 	}

@@ -88,6 +88,9 @@ func (n *Network) newPair(from *Stack, to *listener, toAddress env.Address, loop
 	client = n.newEndpoint(from, clientAddress, toAddress)
 	client.hidden = true
 	server = n.newEndpoint(to.stack, to.address, clientAddress)
+	if host, _, _ := split(to.address); isAny(host) { // Listen has checked it
+		server.local = toAddress
+	}
 	server.listener, server.options, server.door = to, to.options, to.door
 	server.limited = to.options.InitialFrameBytesMax > 0
 	client.peer, server.peer = server, client
@@ -118,6 +121,14 @@ func (e *endpoint) boundWindow() {
 			e.out.window = min(e.out.window, size)
 		}
 	}
+}
+
+// InTransit implements env.TransferConn.
+func (e *endpoint) InTransit() (sending, receiving int64) {
+	if e.state == ended {
+		return 0, 0
+	}
+	return e.unsent + int64(e.out.bytes), int64(e.frame.filled)
 }
 
 // Send queues chunks.

@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -169,7 +170,7 @@ func (n *Network) hostNamed(name string, from *Host) *Host {
 	}
 	for _, h := range n.hosts {
 		if h.name == name {
-			return h
+			return cmp.Or(n.link(from, h).resolvesTo, h)
 		}
 	}
 	return nil

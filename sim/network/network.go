@@ -46,6 +46,10 @@ type link struct {
 	cuts  int
 	slow  int // how many times slower than usual, 0 for not
 	noise chance.Stream
+	// bandwidth is in bytes per second, 0 for no limit.
+	bandwidth int64
+	// resolvesTo, if set, is the host that the sender reaches by the receiver's name.
+	resolvesTo *Host
 }
 
 func (n *Network) link(from, to *Host) *link {
@@ -138,6 +142,11 @@ func (n *Network) Slow(a, b, factor int) bool {
 	return true
 }
 
+// PointName makes the name of one node resolve, on node from, to another or to itself again.
+func (n *Network) PointName(from, of, at int) {
+	n.link(n.hosts[from], n.hosts[of]).resolvesTo = n.hosts[at]
+}
+
 // Delay has what one node sends another over one of their connections arrive only after a while. It
 // reports whether there is one.
 func (n *Network) Delay(from, to int, pick uint64, d time.Duration) bool {
@@ -154,7 +163,7 @@ func (n *Network) Delay(from, to int, pick uint64, d time.Duration) bool {
 	return true
 }
 
-// Heal ends every cut, delay and slowness.
+// Heal ends every cut, delay, slowness, bandwidth limit and stale name.
 func (n *Network) Heal() {
 	for _, h := range n.hosts {
 		for _, e := range h.endpoints {
@@ -164,7 +173,7 @@ func (n *Network) Heal() {
 	for _, from := range n.hosts {
 		for _, to := range n.hosts {
 			l := n.link(from, to)
-			l.slow = 0
+			l.slow, l.bandwidth, l.resolvesTo = 0, 0, nil
 			if l.cuts > 0 {
 				l.cuts = 1
 				n.Mend(from.node, to.node)

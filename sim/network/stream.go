@@ -45,6 +45,8 @@ type stream struct {
 	delayed bool
 	// silent streams lose everything and tell nobody.
 	silent bool
+	// busyUntil is when its last segment has passed a link with a bandwidth limit.
+	busyUntil kafka.Instant
 }
 
 func (s *stream) flight() int { return len(s.segments) - s.first }
@@ -140,7 +142,7 @@ const segmentMax = 64 << 10
 func (e *endpoint) leave() {
 	n := e.network()
 	for e.unsent > 0 && e.state != ended && !e.broken {
-		room := min(e.out.window-e.out.bytes, segmentMax)
+		room := min(e.out.window-e.out.bytes, e.segmentBytes())
 		if room <= 0 {
 			break
 		}
@@ -179,6 +181,10 @@ func (e *endpoint) transmit(p []byte) {
 	}
 	e.out.bytes += len(p)
 	latency := n.latency(e.host, e.peer.host)
+	if n.link(e.host, e.peer.host).bandwidth > 0 {
+		e.out.push(segment{data: p}, latency+e.serialize(len(p)))
+		return
+	}
 	if v, splits := n.plan.Draw(fault.NetworkSplit, e.host.node); splits {
 		n.plan.Settle(fault.NetworkSplit, len(p) > 1)
 		if len(p) > 1 {

@@ -1,0 +1,48 @@
+package network
+
+import (
+	"time"
+
+	"odradek/sim/schedule"
+)
+
+// A link with a bandwidth limit carries one segment of each stream at a time, and streams that send
+// at the same time share it equally.
+const (
+	// segmentsPerSecond sizes the segments of such a link, so that frames arrive gradually.
+	segmentsPerSecond = 100
+	segmentMin        = 256
+)
+
+// LimitBandwidth bounds the bytes per second that one node sends another; 0 ends that.
+func (n *Network) LimitBandwidth(from, to int, bytesPerSecond int64) {
+	n.link(n.hosts[from], n.hosts[to]).bandwidth = bytesPerSecond
+}
+
+// segmentBytes is how many bytes may leave in one segment now.
+func (e *endpoint) segmentBytes() int {
+	n := e.network()
+	bandwidth := n.link(e.host, e.peer.host).bandwidth
+	if bandwidth == 0 {
+		return segmentMax
+	}
+	if e.out.busyUntil > n.scheduler.Now() {
+		return 0
+	}
+	return int(min(max(bandwidth/segmentsPerSecond, segmentMin), segmentMax))
+}
+
+// serialize occupies the link with a segment, and returns for how long.
+func (e *endpoint) serialize(bytes int) time.Duration {
+	n, sharing := e.network(), 1
+	for _, other := range e.host.endpoints {
+		if other != e && other.peer.host == e.peer.host && other.out.busyUntil >= n.scheduler.Now() {
+			sharing++
+		}
+	}
+	bandwidth := n.link(e.host, e.peer.host).bandwidth
+	d := time.Duration(int64(bytes*sharing) * int64(time.Second) / bandwidth)
+	e.out.busyUntil = n.scheduler.Now().Plus(d)
+	n.scheduler.After(d, schedule.Window, (*window)(e), e.laneOf(), e.number, 0)
+	return d
+}
