@@ -56,6 +56,8 @@ type produce struct {
 	deadline kafka.Instant
 	// timed is heldRequest.timed.
 	timed *quota.Limit
+	// sample is the bytes that it stands for in the connection's produceWindow.
+	sample int64
 	// the list of requests that wait, for the sweep
 	prev, next *produce
 }
@@ -120,6 +122,7 @@ func (s *Shard) beginProduce(k ticket, held *heldRequest) {
 		return
 	}
 	p.collect()
+	p.sample = k.session.enterWindow(len(held.body))
 	p.deadline = s.world.Loop.Now().Plus(time.Duration(p.request.TimeoutMillis) * time.Millisecond)
 	s.sendLegs(p)
 }
@@ -381,6 +384,7 @@ func (p *produce) legIsHome() {
 // answer sends the response: every leg is home.
 func (p *produce) answer() {
 	p.answered = true
+	p.leaveWindowWhenReplicated()
 	if p.shard.counters != nil {
 		p.count(&p.response)
 	}

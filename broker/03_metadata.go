@@ -2,6 +2,7 @@ package broker
 
 import (
 	"odradek/controller"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
@@ -233,6 +234,10 @@ func (s *Shard) reachableBroker(q *session, id kafka.BrokerID) (reachableBroker,
 		return reachableBroker{}, false
 	}
 	endpoint, ok := b.Endpoint(q.caller.Listener)
+	if id == s.node.NodeID && s.node.Cluster != nil && s.image.BrokerCount() == 1 &&
+		s.node.Listener(q.caller.Listener).AdvertisedHost == "" {
+		endpoint.Host = "" // the registered host is a default, and the client has one that works
+	}
 	return reachableBroker{id: int32(b.ID), host: q.reachable(endpoint.Host),
 		port: int32(endpoint.Port), rack: b.Rack}, ok
 }
@@ -243,6 +248,9 @@ func (s *Shard) reachableBroker(q *session, id kafka.BrokerID) (reachableBroker,
 func (s *session) reachable(host string) string {
 	if host != "" {
 		return host
+	}
+	if named, ok := s.conn.(env.NamedConn); ok && named.ServerName() != "" {
+		return named.ServerName() // the certificate is valid for it, and rarely for the address
 	}
 	return hostOf(s.conn.Local())
 }

@@ -79,6 +79,7 @@ func (s *Shard) activePeer(for_ purpose) *peer.Peer {
 		}
 		name := fmt.Sprintf("broker-%d-controller", s.node.NodeID)
 		*at = activePeer{leader, s.newControllerPeer(address, name)}
+		at.peer.Expect(s.identity.clusterID, leader)
 	}
 	return at.peer
 }

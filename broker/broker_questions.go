@@ -100,6 +100,7 @@ func (q *questions[Q, A]) send(t *task.Task, request kmsg.Request) kmsg.Response
 			q.peer.Close()
 		}
 		q.peer = s.newBrokerPeer(address, fmt.Sprintf("broker-%d-transactions", s.node.NodeID))
+		q.peer.Expect(s.identity.clusterID, q.to)
 	}
 	response, err := q.peer.Ask(t, request, t.Now().Plus(questionPatience))
 	if err != nil {

@@ -3,11 +3,13 @@ package broker
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"odradek/broker/peer"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/sasl"
+	"odradek/core/task"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -46,4 +48,30 @@ func (s *Shard) newControllerPeer(address env.Address, clientID string) *peer.Pe
 // newBrokerPeer makes a client of another node's inter-broker listener.
 func (s *Shard) newBrokerPeer(address env.Address, clientID string) *peer.Peer {
 	return s.newPeer(s.node.Cluster.Brokers, address, clientID)
+}
+
+// prefetchInterval is how soon the name of a new node is resolved.
+const prefetchInterval = time.Second
+
+// prefetchNames keeps the names of all voters and brokers resolved, on shard 0. A failover connects
+// nodes that had no connection before, and must not wait for the name service.
+//
+//sim:unreached the simulated network caches no names
+func (s *Shard) prefetchNames(t *task.Task) {
+	names := s.world.Network.(env.Resolver)
+	for ; !s.stopping; t.Sleep(prefetchInterval) {
+		if s.quorum == nil || s.image == nil {
+			continue
+		}
+		for _, v := range s.quorum.Voters() {
+			if at, ok := s.quorum.AddressOf(v); ok && v.ID != s.node.NodeID {
+				names.Prefetch(at)
+			}
+		}
+		for b := range s.image.Brokers() {
+			if at, ok := s.brokerAddress(b.ID); ok && b.ID != s.node.NodeID {
+				names.Prefetch(at)
+			}
+		}
+	}
 }

@@ -29,7 +29,7 @@ const (
 	followVersion = 18
 	// followBytesMax is how much one answer has, but for its first batch.
 	followBytesMax = 10 << 20
-	// followPatience is how much longer than it may wait an answer may take.
+	// followPatience is how much longer than its maximum wait a fetch may go without progress.
 	followPatience = 2 * time.Second
 	// followPause is how long a leader is left alone that did not answer, or says that it does not
 	// lead.
@@ -66,7 +66,7 @@ func (s *Shard) followLeaders() {
 		at := slices.IndexFunc(s.fetchers, func(f *fetcher) bool { return f.leader == host.Leader() })
 		if at >= 0 {
 			if f := s.fetchers[at]; f.asking {
-				f.peer.Close()
+				f.peer.Interrupt()
 			}
 			continue
 		}
@@ -180,6 +180,7 @@ func (f *fetcher) connect() bool {
 			f.peer.Close()
 		}
 		f.peer = f.shard.newBrokerPeer(address, fmt.Sprintf("broker-%d-fetcher", f.shard.node.NodeID))
+		f.peer.Expect(f.shard.identity.clusterID, f.leader)
 		f.session = followSession{}
 	}
 	return true
@@ -192,7 +193,7 @@ func (f *fetcher) request(asked []followAsked) *kmsg.FetchRequest {
 	q.Version = followVersion
 	q.ReplicaState.ID, q.ReplicaState.Epoch = int32(s.node.NodeID), int64(s.brokerEpoch())
 	q.MaxWaitMillis, q.MinBytes = int32(s.node.Cluster.FetchWaitMs), 1
-	q.MaxBytes = followBytesMax
+	q.MaxBytes = int32(f.peer.ResponseBytes(followBytesMax))
 	f.session.ask(q, asked)
 	return q
 }

@@ -23,6 +23,9 @@ const (
 // comes in waits until serve. It fills in the ports that are really open.
 func (s *Shard) listen(t *task.Task) ([]config.Listener, error) {
 	s.limitConnections()
+	if _, caches := s.world.Network.(env.Resolver); caches && s.node.Cluster != nil {
+		s.world.Loop.Spawn("resolve the names of peers", s.prefetchNames)
+	}
 	listeners := append([]config.Listener(nil), s.node.Listeners...)
 	for i := range listeners {
 		l := &listeners[i]
@@ -34,6 +37,7 @@ func (s *Shard) listen(t *task.Task) ([]config.Listener, error) {
 		if l.AdvertisedPort == 0 {
 			l.AdvertisedPort = port
 		}
+		s.advertiseWildcard(l)
 	}
 	errs := make([]error, s.world.Shards.Count())
 	s.onEach(t, s.everywhere(), "listen", func(_ *task.Task, other *Shard) {
@@ -52,6 +56,18 @@ func (s *Shard) listen(t *task.Task) ([]config.Listener, error) {
 		}
 	}
 	return listeners, nil
+}
+
+// advertiseWildcard gives a wildcard listener a host by which other nodes reach it.
+func (s *Shard) advertiseWildcard(l *config.Listener) {
+	if l.AdvertisedHost != "" || s.node.Cluster == nil {
+		return
+	}
+	l.AdvertisedHost = config.StaticLayers(s.static).WildcardHost(s.node.Cluster)
+	if l.AdvertisedHost != "" {
+		s.world.Log.Info("advertising a default host; advertised.listeners overrides it",
+			"listener", l.Name, "address", config.JoinHostPort(l.AdvertisedHost, l.AdvertisedPort))
+	}
 }
 
 // limitConnections tells the network how many connections the node takes: at the

@@ -75,6 +75,7 @@ func (s *Shard) askOtherBroker(t *task.Task, to env.Address, q kmsg.Request) kms
 			continue
 		}
 		p := s.newBrokerPeer(to, fmt.Sprintf("broker-%d-metrics", s.node.NodeID))
+		p.Expect(s.identity.clusterID, broker.ID)
 		defer p.Close()
 		response, _ := p.Ask(t, q, t.Now().Plus(offsetsPatience)) // nil with an error
 		return response

@@ -39,9 +39,11 @@ func (s *Shard) endQuorumEpoch(t *task.Task, _ *request,
 	return s.quorum.EndEpoch(t, body)
 }
 
-func (s *Shard) fetchSnapshot(t *task.Task, _ *request,
+func (s *Shard) fetchSnapshot(t *task.Task, q *request,
 	body *kmsg.FetchSnapshotRequest) kmsg.Response {
-	return s.quorum.FetchSnapshot(t, body)
+	response := s.quorum.FetchSnapshot(t, body)
+	s.quorum.WatchTransfer(q.session.conn, kafka.BrokerID(body.ReplicaID), response)
+	return response
 }
 
 // atController answers a broker's request if this node is the active controller. Nobody sends it
@@ -72,7 +74,9 @@ func (s *Shard) beginPeerFetch(k ticket, r heldRequest) {
 	}
 	s.world.Loop.Spawn("Fetch of the metadata", func(t *task.Task) {
 		defer r.frame.Release()
-		k.answerKmsg(s.quorum.Fetch(t, asked), r.header.Version, r.header.CorrelationID)
+		response := s.quorum.Fetch(t, asked)
+		s.quorum.WatchTransfer(k.session.conn, asked.ReplicaID, response)
+		k.answerKmsg(response, r.header.Version, r.header.CorrelationID)
 	})
 }
 

@@ -80,6 +80,7 @@ func (p *produce) answerIfOverdue(now kafka.Instant) {
 // own, as theirs goes on.
 func (p *produce) answerUnfinished() {
 	p.answered = true
+	p.leaveWindow()
 	var response wire.ProduceResponse
 	for t := range p.request.Topics {
 		topic := &p.request.Topics[t]

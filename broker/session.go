@@ -66,6 +66,8 @@ type session struct {
 	// quota is nil until a quota is looked up; muted is set while one throttles the connection.
 	quota *sessionQuota
 	muted bool
+	// window holds back a producer that outruns replication.
+	window produceWindow
 	// counting is for the slot of the request that is being begun.
 	counting countedRequest
 
@@ -137,7 +139,7 @@ func (s *session) updatePause() {
 	if s.closed {
 		return
 	}
-	s.conn.Pause(s.full || s.holding || s.exclusive || s.ending || s.muted ||
+	s.conn.Pause(s.full || s.holding || s.exclusive || s.ending || s.muted || s.window.full ||
 		!s.shard.serving && !s.peers)
 }
 

@@ -30,6 +30,7 @@ type follower struct {
 	// time.
 	caughtUp, fetched kafka.Instant
 	leaderEnd         kafka.Offset
+	progress
 }
 
 func (f *follower) forget() {
@@ -38,7 +39,7 @@ func (f *follower) forget() {
 
 // Assign gives the replica what follows from the metadata: its role, and for a leader who is in
 // sync. Members of the isr count as caught up when a leader begins: they have had no chance to say
-// so.
+// so. So does a follower that joins it.
 func (r *Replica) Assign(now kafka.Instant, a Assignment) {
 	before := r.followers
 	r.followers = make([]follower, 0, len(a.Replicas))
@@ -51,7 +52,7 @@ func (r *Replica) Assign(now kafka.Instant, a Assignment) {
 		if at := slices.IndexFunc(before, func(f follower) bool { return f.id == id }); at >= 0 {
 			f = before[at]
 		}
-		if a.Epoch > r.epoch {
+		if a.Epoch > r.epoch || slices.Contains(a.ISR, id) && !slices.Contains(r.isr, id) {
 			f.caughtUp = now
 		}
 		r.followers = append(r.followers, f)
@@ -118,6 +119,7 @@ func (r *Replica) FetchedBy(now kafka.Instant, id kafka.BrokerID, process kafka.
 	case f.leaderEnd != kafka.NoOffset && offset >= f.leaderEnd:
 		f.caughtUp = max(f.caughtUp, f.fetched)
 	}
+	f.trackProgress(now, offset, end)
 	f.process, f.end, f.start, f.fetched, f.leaderEnd = process, offset, start, now, end
 	r.advance()
 }
@@ -164,7 +166,7 @@ func (r *Replica) Propose(now kafka.Instant, lag time.Duration,
 		is := slices.Contains(r.isr, f.id)
 		stays := is
 		switch {
-		case is && f.end != end && now >= f.caughtUp.Plus(lag):
+		case is && f.end != end && f.lags(now, lag):
 			stays = false
 		case !is && f.end != kafka.NoOffset && f.end >= max(r.highWatermark, r.began) &&
 			f.start >= r.deletedTo:

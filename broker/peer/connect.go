@@ -9,5 +9,8 @@ import (
 // uses Connect to distinguish a request that was never sent from one whose outcome is unknown.
 func (p *Peer) Connect(t *task.Task, deadline kafka.Instant) error {
 	_, err := p.connect(t, deadline)
+	if err != nil {
+		p.logFailure(t.Now(), err)
+	}
 	return err
 }

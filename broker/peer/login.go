@@ -1,6 +1,8 @@
 package peer
 
 import (
+	"time"
+
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -14,7 +16,7 @@ type LogIn func(ask func(kmsg.Request) (kmsg.Response, error)) (sessionMs int64,
 
 // logIn logs a connection in, for the first time or again, and closes it if that fails. Nobody else
 // sends over it meanwhile.
-func (p *Peer) logIn(t *task.Task, c *connection, deadline kafka.Instant) error {
+func (p *Peer) logIn(t *task.Task, c *connection, timeout time.Duration) error {
 	c.renewAt = kafka.Never
 	if p.LogIn == nil {
 		return nil
@@ -27,11 +29,8 @@ func (p *Peer) logIn(t *task.Task, c *connection, deadline kafka.Instant) error 
 	}()
 	var asked kafka.Instant
 	sessionMs, err := p.LogIn(func(q kmsg.Request) (kmsg.Response, error) {
-		if p.conn != c { // it has ended behind the last answer
-			return nil, env.ErrClosed
-		}
 		asked = t.Now()
-		return c.send(p.formatter, q).answer.Await(t, deadline, "a login at "+string(p.address))
+		return c.roundTrip(t, q, timeout)
 	})
 	if sessionMs > 0 {
 		c.renewAt = asked.Plus(kafka.Milliseconds(sessionMs) / 4 * 3)

@@ -29,12 +29,19 @@ const (
 // or not, or may be done later.
 var ErrGone = errors.New("the other node does not answer")
 
+// errInterrupted marks the requests of a connection that this node has closed.
+var errInterrupted = errors.New("interrupted")
+
 // Peer is another node, at an address. It belongs to the shard that made it.
 type Peer struct {
 	// LogIn, if set, is called for each connection, and again before its session ends.
 	LogIn LogIn
 	// TLS is env.Options.TLS for its connections.
 	TLS string
+	// OnProgress, if set, is called when more of an incomplete response has arrived. Requests check
+	// for that several times within their timeout, and at least every ProgressInterval if it is set.
+	OnProgress       func()
+	ProgressInterval time.Duration
 
 	world     *env.World
 	address   env.Address
@@ -45,12 +52,22 @@ type Peer struct {
 	dialing bool
 	dialed  task.Signal
 	answers answerBuffer
+	// clusterID and id are those of Expect; id is NoBroker without it.
+	clusterID string
+	id        kafka.BrokerID
+	lazy      bool
+	// dialAt is the earliest time for the next connection.
+	dialAt        kafka.Instant
+	responseBytes int
+	// outage is nil while requests succeed.
+	outage *outage
 }
 
 // New makes a peer that is asked under a name. It connects with the first request.
 func New(world *env.World, address env.Address, name string) *Peer {
-	return &Peer{world: world, address: address,
-		formatter: kmsg.NewRequestFormatter(kmsg.FormatterClientID(name))}
+	return &Peer{world: world, address: address, id: kafka.NoBroker,
+		responseBytes: responseBytesInitial,
+		formatter:     kmsg.NewRequestFormatter(kmsg.FormatterClientID(name))}
 }
 
 // Address is where the peer is.
@@ -59,21 +76,26 @@ func (p *Peer) Address() env.Address { return p.address }
 // Connected reports whether there is a connection now.
 func (p *Peer) Connected() bool { return p.conn != nil }
 
-// Ask sends a request, in the version that it has, and waits for the answer until the deadline.
-// What the answer points to is the caller's, until it calls Recycle. Errors wrap ErrGone; the
-// connection has ended then.
+// Ask sends a request, in the version that it has, and waits for the response. The time until the
+// deadline is a timeout on lack of progress: it restarts with each step of connecting, and while a
+// large request or response is moving. What the response points to is the caller's, until it calls
+// Recycle. Errors wrap ErrGone; the connection has ended then.
 func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.Response, error) {
+	timeout := deadline.Since(t.Now())
 	c, err := p.connect(t, deadline)
 	if err != nil {
+		p.logFailure(t.Now(), err)
 		return nil, fmt.Errorf("%w: connect to %s: %w", ErrGone, p.address, err)
 	}
-	call := c.send(p.formatter, q)
-	response, err := call.answer.Await(t, deadline, "an answer to "+kmsg.NameForKey(q.Key()))
+	response, err := c.roundTrip(t, q, timeout)
 	if err != nil {
 		// An answer that came late would be taken for another's.
 		c.close()
-		return nil, fmt.Errorf("%w: %s to %s: %w", ErrGone, kmsg.NameForKey(q.Key()), p.address, err)
+		err = fmt.Errorf("%s to %s: %w", kmsg.NameForKey(q.Key()), p.address, err)
+		p.logFailure(t.Now(), err)
+		return nil, fmt.Errorf("%w: %w", ErrGone, err)
 	}
+	p.responded(c, timeout)
 	return response, nil
 }
 
@@ -90,10 +112,14 @@ func (p *Peer) Close() {
 
 // connect returns the connection, and makes it if there is none.
 func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error) {
+	timeout := deadline.Since(t.Now())
 	for p.dialing {
 		if err := p.dialed.Wait(t, deadline, "a connection to "+string(p.address)); err != nil {
 			return nil, err
 		}
+	}
+	if c := p.conn; c != nil && t.Now() >= c.expiresAt && len(c.pending) == 0 {
+		c.close()
 	}
 	if p.conn != nil && t.Now() < p.conn.renewAt {
 		return p.conn, nil
@@ -104,11 +130,14 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 		p.dialed.Broadcast()
 	}()
 	if c := p.conn; c != nil {
-		return c, p.logIn(t, c, deadline)
+		return c, p.logIn(t, c, timeout)
+	}
+	if t.Now() < p.dialAt {
+		t.SleepUntil(min(p.dialAt, deadline))
 	}
 	options := env.Options{FrameBytesMax: answerBytesMax, UnsentBytesMax: unsentBytesMax, TLS: p.TLS}
 	for patience := dialPatience; ; patience *= 2 {
-		c := &connection{peer: p}
+		c := &connection{peer: p, expiresAt: kafka.Never}
 		until := min(deadline, t.Now().Plus(patience))
 		conn, err := p.world.Network.Dial(t, p.address, options, c, until)
 		if errors.Is(err, env.ErrTimedOut) && t.Now() < deadline {
@@ -118,7 +147,12 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 			return nil, err
 		}
 		c.conn, p.conn = conn, c
-		return c, p.logIn(t, c, deadline)
+		if p.id != kafka.NoBroker && !p.lazy {
+			if err := p.verify(t, c, timeout); err != nil {
+				return nil, err
+			}
+		}
+		return c, p.logIn(t, c, timeout)
 	}
 }
 
@@ -131,13 +165,18 @@ type connection struct {
 	pending []*call
 	// renewAt is from when on it has to log in again before it sends.
 	renewAt kafka.Instant
+	// expiresAt is when it is replaced, see unverifiedLifetime.
+	expiresAt kafka.Instant
+	// responded is set by its first response to Ask, served once that is of the expected node.
+	responded, served bool
 }
 
 // call is a request, and the answer to come.
 type call struct {
-	request     kmsg.Request
-	correlation int32
-	answer      task.Future[kmsg.Response]
+	request       kmsg.Request
+	correlation   int32
+	answer        task.Future[kmsg.Response]
+	responseBytes int
 }
 
 func (c *connection) send(formatter *kmsg.RequestFormatter, q kmsg.Request) *call {
@@ -151,13 +190,16 @@ func (c *connection) send(formatter *kmsg.RequestFormatter, q kmsg.Request) *cal
 
 func (c *connection) close() {
 	c.conn.Close()
-	c.end(env.ErrClosed)
+	c.end(fmt.Errorf("%w: %w", errInterrupted, env.ErrClosed))
 }
 
 // end lets everybody know who waits. The peer makes another connection when it is asked again.
 func (c *connection) end(cause error) {
 	if c.peer.conn == c {
 		c.peer.conn = nil
+		if names, ok := c.peer.world.Network.(env.Resolver); ok && !c.served {
+			names.Demote(c.peer.address, c.conn.Remote())
+		}
 	}
 	if cause == nil {
 		cause = env.ErrClosed
@@ -191,6 +233,7 @@ func (c *connection) Received(_ env.Conn, frame *env.Frame) {
 		return
 	}
 	c.pending = c.pending[1:]
+	first.responseBytes = len(answer)
 	first.answer.Resolve(response, nil)
 }
 
@@ -212,6 +255,10 @@ func decode(to *call, answer []byte) (kmsg.Response, error) {
 	}
 	response := to.request.ResponseKind()
 	response.SetVersion(to.request.GetVersion())
+	if to.request.Key() == apiVersions && len(body) >= 2 &&
+		kafka.ErrorCode(binary.BigEndian.Uint16(body)) == kafka.ErrUnsupportedVersion {
+		response.SetVersion(0)
+	}
 	if err := response.ReadFrom(body); err != nil {
 		return nil, fmt.Errorf("%w: %w", errAnswer, err)
 	}

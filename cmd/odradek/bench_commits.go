@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"time"
 
@@ -98,7 +99,7 @@ func (b *commitBench) coordinator(
 		err := found.Error()
 		if err == nil {
 			one := found[group]
-			return fmt.Sprintf("%s:%d", one.Host, one.Port), nil
+			return net.JoinHostPort(one.Host, fmt.Sprint(one.Port)), nil
 		}
 		if !errors.Is(err, kerr.CoordinatorNotAvailable) || time.Now().After(patience) {
 			return "", err

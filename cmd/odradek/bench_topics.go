@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -69,7 +70,7 @@ func leadersNow(ctx context.Context, admin *kadm.Client, topic string) ([]string
 	for _, p := range metadata.Topics[topic].Partitions.Sorted() {
 		for _, broker := range metadata.Brokers {
 			if broker.NodeID == p.Leader {
-				leaders = append(leaders, fmt.Sprintf("%s:%d", broker.Host, broker.Port))
+				leaders = append(leaders, net.JoinHostPort(broker.Host, fmt.Sprint(broker.Port)))
 			}
 		}
 	}

@@ -59,7 +59,7 @@ func (k *connection) seeds() ([]string, error) {
 		if seed == "" {
 			continue
 		}
-		if !strings.Contains(seed, ":") {
+		if !strings.Contains(seed, ":") || strings.HasSuffix(seed, "]") {
 			seed += ":" + portDefault
 		}
 		if host, port, err := net.SplitHostPort(seed); err != nil || host == "" || port == "" {

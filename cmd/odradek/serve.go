@@ -250,5 +250,5 @@ func serve(ctx context.Context, c *console, o *serveOptions, sources config.Sour
 	// Little lives on the Go heap: buffers are outside of it. A collection is
 	// rare with a heap this small, whatever it may grow to.
 	collectSeldom(400)
-	return runNode(ctx, c, log, o, static, node)
+	return runNode(ctx, c, log, o, withMachineHost(ctx, static, node), node)
 }

@@ -239,7 +239,7 @@ func (l Layers) controllerListener() (Listener, error) {
 }
 
 // advertiseController says where others reach this node's controller: by advertised.listeners, or
-// where it listens; if that is everywhere, at the host that clients are told.
+// where it listens; if that is everywhere, see wildcardControllerHost.
 func (l Layers) advertiseController(e endpoint) (Listener, error) {
 	c, err := l.listenerAt(e)
 	if err != nil {
@@ -251,7 +251,7 @@ func (l Layers) advertiseController(e endpoint) (Listener, error) {
 		return c, err
 	}
 	for _, a := range advertised {
-		if a.name == e.name && !isEverywhere(a.host) {
+		if a.name == e.name && (a.host == "" || !isEverywhere(a.host)) {
 			c.AdvertisedHost, c.AdvertisedPort = a.host, a.port
 		}
 	}
@@ -260,9 +260,7 @@ func (l Layers) advertiseController(e endpoint) (Listener, error) {
 		if err != nil {
 			return c, err
 		}
-		if c.AdvertisedHost = "localhost"; len(clients) > 0 {
-			c.AdvertisedHost = cmp.Or(clients[0].AdvertisedHost, c.AdvertisedHost)
-		}
+		c.AdvertisedHost = l.wildcardControllerHost(clients)
 	}
 	return c, nil
 }

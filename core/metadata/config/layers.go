@@ -43,7 +43,9 @@ type Entry struct {
 type Static struct {
 	// entries are in the order of their names, each name once.
 	entries []Entry
-	jaas    jaasSources
+	// machineHost is nil without WithMachineHost.
+	machineHost func() string
+	jaas        jaasSources
 }
 
 // Get returns what a setting was set to at the start.

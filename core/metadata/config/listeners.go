@@ -17,7 +17,8 @@ type Listener struct {
 	Port uint16
 	// AdvertisedHost is what clients are to connect to. It is empty when the
 	// node listens at every address and advertised.listeners is not set: then
-	// the address by which a client came is right for that client.
+	// the address by which a client came is right for that client. In a cluster, see
+	// Layers.WildcardHost.
 	AdvertisedHost string
 	// AdvertisedPort is 0 when it is the port that is really listened at.
 	AdvertisedPort uint16
@@ -95,7 +96,7 @@ func parseEndpoints(setting, value string) ([]endpoint, error) {
 }
 
 // isEverywhere reports whether a host stands for every address of the machine.
-func isEverywhere(host string) bool { return host == "" || host == "0.0.0.0" || host == "::" }
+func isEverywhere(host string) bool { return strings.Trim(host, "0.:") == "" }
 
 // listeners puts together listeners, advertised.listeners and the protocol map.
 func (l Layers) listeners() ([]Listener, error) {
@@ -115,13 +116,10 @@ func (l Layers) listeners() ([]Listener, error) {
 			return nil, err
 		}
 		for _, other := range result {
-			if e.port != 0 && e.port == other.Port && e.host == other.Host {
+			if e.port != 0 && e.port == other.Port && listener.Host == other.Host {
 				return nil, invalid(Listeners, value,
 					fmt.Sprintf("%s and %s have the same address", other.Name, e.name))
 			}
-		}
-		if isEverywhere(e.host) {
-			listener.Host, listener.AdvertisedHost = "", ""
 		}
 		result = append(result, listener)
 	}
@@ -140,6 +138,9 @@ func (l Layers) listenerAt(e endpoint) (Listener, error) {
 	protocol, err := l.protocolOf(e.name)
 	listener := Listener{Name: e.name, Host: e.host, Port: e.port, AdvertisedHost: e.host,
 		AdvertisedPort: e.port, Protocol: protocol}
+	if isEverywhere(e.host) {
+		listener.Host, listener.AdvertisedHost = "", ""
+	}
 	if protocol.SASL() {
 		listener.SASL, err = l.atStart().sasl(e.name)
 	}
@@ -163,7 +164,7 @@ func (l Layers) advertise(listeners []Listener) error {
 			return invalid(AdvertisedListeners, value,
 				e.name+" is not one of the "+Listeners+": add it there, or take it out here")
 		}
-		if isEverywhere(e.host) {
+		if e.host != "" && isEverywhere(e.host) {
 			return invalid(AdvertisedListeners, value, fmt.Sprintf(
 				"clients cannot connect to %q: write the name or address they can reach", e.host))
 		}

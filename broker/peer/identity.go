@@ -1,0 +1,89 @@
+package peer
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// identityVersion is the first ApiVersions that names the expected node (KIP-1242).
+	identityVersion = 5
+	// wrongNodeBackoff is the pause before an address that led to another node is dialed again.
+	wrongNodeBackoff = 200 * time.Millisecond
+	// unverifiedLifetime is how long a connection is used if the peer is too old to confirm its
+	// identity. Reconnecting resolves the name again.
+	unverifiedLifetime = 30 * time.Second
+)
+
+// ErrWrongNode is wrapped by the error of a request that was not sent, because the node at the
+// address has another node ID or cluster ID than Expect named.
+var ErrWrongNode = errors.New("another node listens at this address")
+
+// Expect makes every new connection verify the peer's identity before it carries credentials or
+// requests. Addresses move between nodes, and a connection to the wrong one would never break.
+// It returns p.
+func (p *Peer) Expect(clusterID string, id kafka.BrokerID) *Peer {
+	p.clusterID, p.id = clusterID, id
+	return p
+}
+
+// ExpectLazily is Expect for requests that are safe to send to any node. The first one on a
+// connection is not delayed, and its response is returned; the check follows it.
+func (p *Peer) ExpectLazily(clusterID string, id kafka.BrokerID) *Peer {
+	p.lazy = true
+	return p.Expect(clusterID, id)
+}
+
+// responded accounts for a response that Ask returns.
+func (p *Peer) responded(c *connection, timeout time.Duration) {
+	if c.responded {
+		return
+	}
+	if c.responded = true; !p.lazy {
+		c.served = true
+		p.logSuccess(p.world.Loop.Now())
+		return
+	}
+	p.world.Loop.Spawn("verify a peer", func(t *task.Task) {
+		if err := p.verify(t, c, timeout); err != nil {
+			p.logFailure(t.Now(), err)
+			return
+		}
+		c.served = true
+		p.logSuccess(t.Now())
+	})
+}
+
+// verify checks the identity on a new connection, and closes the connection if that fails.
+func (p *Peer) verify(t *task.Task, c *connection, timeout time.Duration) error {
+	done := false
+	defer func() { // also when the task is cancelled
+		if !done {
+			c.close()
+		}
+	}()
+	q := kmsg.NewPtrApiVersionsRequest()
+	q.Version, q.ClientSoftwareName, q.ClientSoftwareVersion = identityVersion, "odradek", "peer"
+	q.ClusterID, q.NodeID = &p.clusterID, int32(p.id)
+	response, err := c.roundTrip(t, q, timeout)
+	if err != nil {
+		return err
+	}
+	switch kafka.ErrorCode(response.(*kmsg.ApiVersionsResponse).ErrorCode) {
+	case kafka.None:
+	case kafka.ErrRebootstrapRequired:
+		p.dialAt = t.Now().Plus(wrongNodeBackoff)
+		return fmt.Errorf("%w: %s is not node %d of cluster %s", ErrWrongNode, c.conn.Remote(), p.id,
+			p.clusterID)
+	default:
+		c.expiresAt = t.Now().Plus(unverifiedLifetime)
+	}
+	done = true
+	return nil
+}

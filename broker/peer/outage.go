@@ -1,0 +1,54 @@
+package peer
+
+import (
+	"errors"
+	"time"
+
+	"odradek/core/kafka"
+)
+
+// outageLogInterval is how often a peer that stays unreachable is logged again.
+const outageLogInterval = 30 * time.Second
+
+// outage is a period in which all requests to a peer fail.
+type outage struct {
+	since, loggedAt kafka.Instant
+	wrongNode       bool
+}
+
+// logFailure logs the start of an outage, its continuation, and the first ErrWrongNode in it.
+func (p *Peer) logFailure(now kafka.Instant, err error) {
+	if errors.Is(err, errInterrupted) {
+		return
+	}
+	wrongNode := errors.Is(err, ErrWrongNode)
+	if o := p.outage; o == nil {
+		p.outage = &outage{since: now}
+	} else if now.Since(o.loggedAt) < outageLogInterval && (o.wrongNode || !wrongNode) {
+		return
+	}
+	p.outage.loggedAt, p.outage.wrongNode = now, wrongNode
+	if wrongNode {
+		p.world.Log.Warn("peer address leads to another node", p.logAttrs("error", err, "remedy",
+			"if this persists, check DNS, advertised.listeners, controller.quorum.voters and the"+
+				" cluster ID of both nodes")...)
+		return
+	}
+	p.world.Log.Warn("peer is unreachable", p.logAttrs("error", err)...)
+}
+
+// logSuccess logs the end of an outage, if there is one.
+func (p *Peer) logSuccess(now kafka.Instant) {
+	if o := p.outage; o != nil {
+		p.outage = nil
+		p.world.Log.Info("peer is reachable again",
+			p.logAttrs("after", now.Since(o.since).Round(time.Millisecond))...)
+	}
+}
+
+func (p *Peer) logAttrs(more ...any) (attrs []any) {
+	if p.id != kafka.NoBroker {
+		attrs = append(attrs, "broker", p.id)
+	}
+	return append(append(attrs, "address", string(p.address)), more...)
+}

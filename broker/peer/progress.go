@@ -1,0 +1,93 @@
+package peer
+
+import (
+	"fmt"
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/task"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// checksPerTimeout is how often within its timeout a request checks for progress.
+	checksPerTimeout = 8
+	// sendingUnit is the unit in which sent bytes count as progress. A small request that a dead
+	// peer never acknowledges must not extend its own timeout.
+	sendingUnit = 4 << 10
+	// responseChecks is how many progress intervals the transfer of a response should take.
+	responseChecks = 3
+	// responseBytesMin and responseBytesInitial are the least and the first ResponseBytes.
+	responseBytesMin     = 16 << 10
+	responseBytesInitial = 1 << 20
+)
+
+// roundTrip sends a request and waits for the response, until neither has moved for the timeout.
+func (c *connection) roundTrip(t *task.Task, q kmsg.Request, timeout time.Duration) (
+	kmsg.Response, error) {
+	p := c.peer
+	if p.conn != c { // it was closed after the previous response
+		return nil, env.ErrClosed
+	}
+	sent, deadline := c.send(p.formatter, q), t.Now().Plus(timeout)
+	interval := timeout / checksPerTimeout
+	if p.ProgressInterval > 0 {
+		interval = min(interval, p.ProgressInterval)
+	}
+	interval = max(interval, time.Millisecond)
+	reason := "an answer to " + kmsg.NameForKey(q.Key())
+	var sendingBefore, receivingBefore int64
+	for checks := 0; ; {
+		_, _ = sent.answer.Await(t, min(deadline, t.Now().Plus(interval)), reason) // Done tells
+		if sent.answer.Done() {
+			p.adaptResponseBytes(sent.responseBytes, checks)
+			return sent.answer.Await(t, deadline, reason)
+		}
+		sending, receiving := c.inTransit()
+		if receiving > 0 {
+			checks++
+		}
+		if receiving > receivingBefore && p.OnProgress != nil {
+			p.OnProgress()
+		}
+		if sending /= sendingUnit; sending != sendingBefore || receiving != receivingBefore {
+			sendingBefore, receivingBefore, deadline = sending, receiving, t.Now().Plus(timeout)
+		}
+		if t.Now() >= deadline {
+			return nil, fmt.Errorf("no progress for %v: %w", timeout.Round(time.Millisecond),
+				task.ErrDeadline)
+		}
+	}
+}
+
+func (c *connection) inTransit() (sending, receiving int64) {
+	if conn, ok := c.conn.(env.TransferConn); ok {
+		sending, receiving = conn.InTransit()
+	}
+	return sending, receiving
+}
+
+// Interrupt is Close, unless a response is arriving: it ends a long poll without discarding a
+// transfer.
+func (p *Peer) Interrupt() {
+	if c := p.conn; c != nil {
+		if _, receiving := c.inTransit(); receiving == 0 {
+			c.close()
+		}
+	}
+}
+
+// ResponseBytes is how many bytes to request, up to most, so that a response takes only a few
+// progress intervals on this link. The peer takes the next request as its sign of life.
+func (p *Peer) ResponseBytes(most int) int { return min(most, p.responseBytes) }
+
+// adaptResponseBytes accounts for a response that was found incomplete by a number of checks.
+func (p *Peer) adaptResponseBytes(size, checks int) {
+	switch {
+	case checks > responseChecks:
+		p.responseBytes = max(responseBytesMin, size/checks*responseChecks)
+	case checks <= responseChecks/2:
+		p.responseBytes = max(p.responseBytes, 2*size)
+	}
+}
