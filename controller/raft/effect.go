@@ -70,7 +70,7 @@ func (*SnapshotPart) event()   {}
 func (*Change) event()         {}
 func (Resign) event()          {}
 
-// Effect is something to do: one of Save, Truncate, Store, Install, Send, Reply, Lead,
+// Effect is something to do: one of Save, Truncate, Store, Install, Send, Reply, Reject, Lead,
 // AppendVoters, Cede and Commit. Effects are carried out in order. What is sent has to wait until
 // a Save before it is on disk; everything else goes on meanwhile.
 type Effect interface{ effect() }
@@ -105,6 +105,12 @@ type Reply struct {
 	Answer *Answer
 }
 
+// Reject reports that a response of the leader contradicts this node's log and was not applied.
+type Reject struct {
+	Leader kafka.BrokerID
+	Reason string
+}
+
 // Lead: the node leads an epoch. It begins with a LeaderChange record, which is to be appended now.
 type Lead struct{ Epoch kafka.LeaderEpoch }
 
@@ -123,6 +129,7 @@ func (*Store) effect()        {}
 func (*Install) effect()      {}
 func (*Send) effect()         {}
 func (*Reply) effect()        {}
+func (*Reject) effect()       {}
 func (*Lead) effect()         {}
 func (*AppendVoters) effect() {}
 func (*Cede) effect()         {}

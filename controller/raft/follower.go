@@ -78,9 +78,16 @@ func (f *follower) answered(n *Node, e *Answered) {
 	if !ok || e.From != n.state.Leader || e.Answer.Code != kafka.None {
 		return
 	}
+	stale := f.changing || q.Last != n.Log.Durable()
+	if reason := n.violation(e.Answer); reason != "" && !stale {
+		// The leader does not count as heard, so the voters elect another.
+		n.link(e.From).rests = n.now.Plus(n.Timing.Retry)
+		n.do(&Reject{e.From, reason})
+		return
+	}
 	f.heardUntil = n.now.Plus(n.Timing.Fetch)
 	f.hear(n)
-	if f.changing || q.Last != n.Log.Durable() {
+	if stale {
 		return
 	}
 	switch a := e.Answer; {
@@ -94,15 +101,20 @@ func (f *follower) answered(n *Node, e *Answered) {
 	}
 }
 
-// truncate cuts off what the leader does not have: from where the leader's epoch ends, or where
-// that of this log does, whichever comes first (KIP-101).
-func (f *follower) truncate(n *Node, diverging Position) {
+// divergesAt is the first offset that the leader does not have: where the leader's epoch ends, or
+// where that of this log does, whichever comes first (KIP-101).
+func (n *Node) divergesAt(diverging Position) kafka.Offset {
 	to := min(diverging.End, n.Log.End())
 	epoch, end := n.Log.EndOf(diverging.Epoch)
 	if epoch == kafka.NoLeaderEpoch {
 		end = n.Log.Start()
 	}
-	to = min(to, end)
+	return min(to, end)
+}
+
+// truncate removes what the leader does not have. The response has no violation.
+func (f *follower) truncate(n *Node, diverging Position) {
+	to := n.divergesAt(diverging)
 	assert.That(to >= n.highWatermark, "what is committed is never truncated")
 	f.changing = true
 	n.forgetVoters(to)

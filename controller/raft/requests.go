@@ -5,6 +5,10 @@ import "odradek/core/kafka"
 // asked answers a request, or keeps a Fetch for later. A higher epoch counts before anything else
 // does, also that of a Vote which is not granted.
 func (n *Node) asked(e *Asked) {
+	if !plausible(e.Request.epoch(), leaderBy(e.Request)) {
+		n.reply(e.Tag, kafka.ErrInvalidRequest)
+		return
+	}
 	if e.Request.epoch() > n.state.Epoch {
 		n.enter(e.Request.epoch(), leaderBy(e.Request))
 	}
@@ -54,6 +58,10 @@ func (n *Node) reply(tag int, code kafka.ErrorCode) {
 func (n *Node) answered(e *Answered) {
 	l := n.link(e.From)
 	l.busy = false
+	if !plausible(e.Answer.Epoch, e.Answer.Leader) {
+		l.rests = n.now.Plus(n.Timing.Retry)
+		return
+	}
 	if e.Answer.Code != kafka.None {
 		l.rests = n.now.Plus(n.Timing.Retry)
 	}
