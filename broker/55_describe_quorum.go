@@ -31,6 +31,7 @@ func (s *Shard) describeQuorum(t *task.Task, q *request,
 		topic.Partitions = []kmsg.DescribeQuorumResponseTopicPartition{s.describeMetadataLog(t)}
 		response.Topics = append(response.Topics, topic)
 		response.Nodes = s.quorumNodes(t) // whoever leads: nodes that look for the cluster ask any voter
+		s.reserveNodeID(&body.UnknownTags, &response.UnknownTags)
 		return response
 	}
 	for _, asked := range body.Topics {

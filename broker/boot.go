@@ -98,8 +98,7 @@ func Boot(w *env.World, c Config) *Shard {
 
 // start is the life of a node until it serves. It runs on shard 0.
 func (s *Shard) start(t *task.Task, c *Config) error {
-	identity, err := loadMetaProperties(t, s.world, s.node.NodeID,
-		func() (string, error) { return s.clusterIDOf(t, c) })
+	identity, err := s.identify(t, c.ClusterID)
 	if err != nil {
 		return err
 	}

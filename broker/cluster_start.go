@@ -3,7 +3,6 @@ package broker
 import (
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"slices"
 	"time"
 
@@ -50,20 +49,21 @@ func (s *Shard) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
 	}
 	founds := len(first) == 1 && len(sets) == 0 && s.joins == nil &&
 		len(loader.image.Quorum().Voters) == 0 && len(s.node.Cluster.Voters) == 0
-	self, without := raft.Voter{ID: s.node.NodeID, Directory: s.identity.directoryID}, false
-	if len(s.node.Cluster.Voters) == 0 {
-		first, sets, without = s.withoutLost(t, first, sets)
+	self := raft.Voter{ID: s.node.NodeID, Directory: s.identity.directoryID}
+	first, forked := s.withoutLost(first), s.identity.member.forkEpoch
+	for i := range sets {
+		sets[i].Nodes = s.withoutLost(sets[i].Nodes)
 	}
 	q, err := quorum.Open(t, quorum.Config{World: s.world, Log: l, Journal: s.journal,
 		Machine: metadataMachine{s}, ClusterID: s.identity.clusterID, Self: self,
 		Cluster: s.node.Cluster, First: first, Sets: sets, Founds: founds,
-		WithoutLost: without, NewPeer: s.newControllerPeer})
+		WithoutLost: forked > 0, EpochMin: forked, NewPeer: s.newControllerPeer})
 	s.quorum = q
 	return err
 }
 
 // joinQuorum begins to take part in the quorum, be it only to follow it.
-func (s *Shard) joinQuorum() error {
+func (s *Shard) joinQuorum(t *task.Task) error {
 	if s.node.Cluster.Roles.Controller {
 		if err := s.listenForPeers(); err != nil {
 			return err
@@ -75,13 +75,14 @@ func (s *Shard) joinQuorum() error {
 		}
 	})
 	s.world.Loop.Spawn("follow the metadata", s.followMetadata)
+	s.guardMembership(t)
 	return nil
 }
 
 // joinCluster takes part in the quorum and registers this broker. It returns once the metadata are
 // here up to its registration.
 func (s *Shard) joinCluster(t *task.Task, listeners []config.Listener) error {
-	if err := s.joinQuorum(); err != nil {
+	if err := s.joinQuorum(t); err != nil {
 		return err
 	}
 	return s.registerWithEpoch(t, s.registration(listeners))
@@ -314,30 +315,4 @@ func (s *Shard) placeInCluster(t *task.Task, found *log.Recovered, now *image.Im
 		p := now.Partition(id)
 		return p != nil && slices.Contains(p.Replicas, s.node.NodeID)
 	}, s.metadataLoader.removed)
-}
-
-// clusterIDOf is the id of the cluster if the log directory is new. Where the settings name the
-// nodes, these come to the same one without having spoken: it follows from who they are. Other
-// nodes ask.
-func (s *Shard) clusterIDOf(t *task.Task, c *Config) (string, error) {
-	if s.node.Cluster == nil {
-		return c.ClusterID, nil
-	}
-	if len(s.node.Cluster.Voters) == 0 {
-		var err error
-		if s.joins, err = s.findCluster(t); err != nil || s.joins == nil {
-			return c.ClusterID, err
-		}
-		return s.joins.id, nil
-	}
-	if c.ClusterID != "" {
-		return c.ClusterID, nil
-	}
-	h := fnv.New128a()
-	for _, v := range s.node.Cluster.Voters {
-		fmt.Fprintf(h, "%d@%s,", v.ID, v.Address())
-	}
-	id := kafka.TopicID(h.Sum(nil))
-	id[0] &= 0x7f // it does not begin with a dash
-	return id.String(), nil
 }

@@ -30,7 +30,7 @@ func (s *Shard) takePartAsController(t *task.Task, found *log.Recovered) error {
 				" broker to %s, and move them away first", known.Dir, config.ProcessRoles)
 		}
 	}
-	if err := s.joinQuorum(); err != nil {
+	if err := s.joinQuorum(t); err != nil {
 		return err
 	}
 	loader := s.metadataLoader

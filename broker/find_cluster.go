@@ -7,8 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"odradek/broker/peer"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
 
@@ -38,12 +40,11 @@ var errNobody = errors.New("it has no listener for controllers, so nobody can jo
 
 // errTaken: a node that is up has this one's number. It may be what this node was, before its disk
 // was replaced; then it will be missed soon.
-var errTaken = errors.New("another node that is up has its number, and each needs its own")
+var errTaken = errors.New("a running node has this ID; set a unique node.id")
 
-// findCluster asks the nodes of controller.quorum.bootstrap.servers for their cluster until one of
+// findCluster asks the nodes at some addresses for their cluster until one of
 // them tells. It is nil if there are none but this one: then it begins a cluster.
-func (s *Shard) findCluster(t *task.Task) (*clusterFound, error) {
-	others := s.node.Cluster.Bootstrap
+func (s *Shard) findCluster(t *task.Task, others []string) (*clusterFound, error) {
 	if len(others) == 0 {
 		return nil, nil
 	}
@@ -51,11 +52,9 @@ func (s *Shard) findCluster(t *task.Task) (*clusterFound, error) {
 	name := fmt.Sprintf("%d-%016x", s.node.NodeID, random.Uint64())
 	mirror := &mirror{name: []byte(name)}
 	if s.node.Cluster.Roles.Controller {
-		own, err := s.world.Network.Listen(env.Address(s.node.Cluster.Controllers.Address()),
-			env.Options{FrameBytesMax: mirrorBytesMax, UnsentBytesMax: 1, BufferedBytesMax: 1 << 20,
-				TLS: s.tlsOf(s.node.Cluster.Controllers.Name)}, mirror)
+		own, err := s.listenBeforeQuorum(mirror)
 		if err != nil {
-			return nil, fmt.Errorf("listener %s: %w", s.node.Cluster.Controllers.Name, err)
+			return nil, err
 		}
 		defer own.Close()
 	}
@@ -84,6 +83,80 @@ func (s *Shard) findCluster(t *task.Task) (*clusterFound, error) {
 	return nil, errors.New("the node was stopped before it found its cluster")
 }
 
+// listenBeforeQuorum opens the controller listener of a node that has no cluster yet.
+func (s *Shard) listenBeforeQuorum(door env.Door) (env.Listener, error) {
+	l := s.node.Cluster.Controllers
+	own, err := s.world.Network.Listen(env.Address(l.Address()), env.Options{TLS: s.tlsOf(l.Name),
+		FrameBytesMax: mirrorBytesMax, UnsentBytesMax: 1, BufferedBytesMax: 1 << 20}, door)
+	if err != nil {
+		return nil, fmt.Errorf("listener %s: %w", l.Name, err)
+	}
+	return own, nil
+}
+
+// bootstrapServers are where this node finds the voters while its log does not name them.
+func (s *Shard) bootstrapServers() []string {
+	if at := s.identity.member.rejoin; at != "" {
+		return append(slices.Clip(s.node.Cluster.Bootstrap), at)
+	}
+	return s.node.Cluster.Bootstrap
+}
+
+// checkClusterID refuses to join a cluster with a directory of another one.
+func (s *Shard) checkClusterID(id string) error {
+	if id == s.identity.clusterID {
+		return nil
+	}
+	return fmt.Errorf("%w: it belongs to cluster %s, but --join (%s) leads to cluster %s. To join, "+
+		"start with an empty log directory; to keep this data, remove or correct the setting",
+		ErrMembership, s.identity.clusterID, config.QuorumBootstrap, id)
+}
+
+// checkBootstrapCluster fails if all bootstrap servers that respond are of other clusters.
+func (s *Shard) checkBootstrapCluster(t *task.Task) (responded bool, mismatch error) {
+	for _, at := range s.node.Cluster.Bootstrap {
+		p := s.newControllerPeer(env.Address(at), "cluster-id-check")
+		cluster, err := requestCluster(t, p)
+		p.Close()
+		if err == nil && cluster.ClusterID != "" {
+			if responded, mismatch = true, s.checkClusterID(cluster.ClusterID); mismatch == nil {
+				break
+			}
+		}
+	}
+	return responded, mismatch
+}
+
+// watchBootstrapCluster retries that check until a server responds. A mismatch does not stop a
+// running member: the other node may be the wrong one.
+func (s *Shard) watchBootstrapCluster(t *task.Task) {
+	for t.Sleep(findPatience); !s.stopping; t.Sleep(findQuietly) {
+		responded, err := s.checkBootstrapCluster(t)
+		if err != nil {
+			s.world.Log.Error("the bootstrap servers belong to another cluster", "error", err)
+		}
+		if responded {
+			return
+		}
+	}
+}
+
+// requestCluster sends DescribeCluster for brokers and, at a controller listener, for controllers.
+func requestCluster(t *task.Task, p *peer.Peer) (cluster *kmsg.DescribeClusterResponse, _ error) {
+	for kind := int8(1); kind <= 2; kind++ {
+		q := kmsg.NewPtrDescribeClusterRequest()
+		q.Version, q.EndpointType = 1, kind
+		answer, err := p.Ask(t, q, t.Now().Plus(findPatience))
+		if err != nil {
+			return nil, err
+		}
+		if cluster = answer.(*kmsg.DescribeClusterResponse); cluster.ClusterID != "" {
+			break
+		}
+	}
+	return cluster, nil
+}
+
 // news tells whoever runs the node.
 func (s *Shard) news(what error) {
 	if s.tell != nil {
@@ -95,21 +168,14 @@ func (s *Shard) news(what error) {
 func (s *Shard) askForCluster(t *task.Task, at env.Address, name string) (*clusterFound, error) {
 	p := s.newControllerPeer(at, name)
 	defer p.Close()
-	found := &clusterFound{}
-	// One kind of endpoints is known at listeners for controllers, the other one at all others.
-	for kind := int8(1); kind <= 2 && found.id == ""; kind++ {
-		q := kmsg.NewPtrDescribeClusterRequest()
-		q.Version, q.EndpointType = 1, kind
-		answer, err := p.Ask(t, q, t.Now().Plus(findPatience))
-		if err != nil {
-			return nil, err
-		}
-		cluster := answer.(*kmsg.DescribeClusterResponse)
-		found.id = cluster.ClusterID
-		for i := range cluster.Brokers {
-			if cluster.Brokers[i].NodeID == int32(s.node.NodeID) && kind == 1 {
-				return nil, fmt.Errorf("%w: node.id %d", errTaken, s.node.NodeID)
-			}
+	cluster, err := requestCluster(t, p)
+	if err != nil {
+		return nil, err
+	}
+	found := &clusterFound{id: cluster.ClusterID}
+	for i := range cluster.Brokers {
+		if cluster.Brokers[i].NodeID == int32(s.node.NodeID) && cluster.EndpointType == 1 {
+			return nil, fmt.Errorf("node.id %d: %w", s.node.NodeID, errTaken)
 		}
 	}
 	answer, err := p.Ask(t, describeQuorumRequest(), t.Now().Plus(findPatience))
@@ -128,6 +194,10 @@ func (s *Shard) askForCluster(t *task.Task, at env.Address, name string) (*clust
 	}
 	if len(found.voters) == 0 || found.id == "" {
 		return nil, errors.New("it has no cluster yet")
+	}
+	if len(s.otherIDs(voterIDs(found.voters))) == 0 {
+		return nil, fmt.Errorf("node.id %d is its only voter: set a unique node.id or, if that voter's "+
+			"disk is lost, restart a surviving node with --lost-voters %[1]d", s.node.NodeID)
 	}
 	return found, nil
 }

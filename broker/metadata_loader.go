@@ -79,6 +79,9 @@ func (s *Shard) openMetadata(t *task.Task, found *log.Recovered) (
 	}
 	loader := newMetadataLoader(s, snapshot)
 	if s.node.Cluster != nil {
+		if err := s.checkMembership(t, l, snapshot); err != nil {
+			return nil, err
+		}
 		return nil, s.openAsVoter(t, loader, l, id)
 	}
 	err = eachBatch(t, l, from, func(b batch.Batch) error {
@@ -88,12 +91,13 @@ func (s *Shard) openMetadata(t *task.Task, found *log.Recovered) (
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMetadataLog, err)
 	}
-	if voters := loader.image.Quorum().Voters; len(voters) > 1 {
-		s.news(fmt.Errorf("this node is one of %d voters of a cluster, and starts alone: it has no"+
-			" listener for controllers. If the others run, stop it and give it that listener again",
-			len(voters)))
+	if s.mayBeMember(loader.image) {
+		if err := s.checkMembership(t, l, snapshot); err != nil {
+			return nil, err
+		}
 	}
-	epoch := max(l.LastLeaderEpoch(), loader.image.Provenance().LeaderEpoch, 0) + 1
+	epoch := 1 + max(l.LastLeaderEpoch(), loader.image.Provenance().LeaderEpoch,
+		s.identity.member.forkEpoch)
 	s.metadataLoader = loader
 	s.metadataSnapshots = &metadataSnapshots{shard: s, bytes: l.SizeBytes()}
 	s.metadataLog = &metadataLog{shard: s, committed: s.metadataCommitted,

@@ -138,7 +138,7 @@ func (m metadataMachine) Install(t *task.Task, at raft.Position, contents []byte
 	id := snapshotID{at.End, at.Epoch}
 	loaded, err := parseSnapshot(contents, id)
 	if err != nil {
-		return nil, fmt.Errorf("%w: snapshot %s of the leader: %w", ErrMetadataLog, id.name(), err)
+		return nil, fmt.Errorf("%w %s: %w", quorum.ErrSnapshot, id.name(), err)
 	}
 	dir := s.metadataLog.leader.Log.Dir()
 	name := dir + "/" + id.name()

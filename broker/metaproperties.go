@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -17,7 +18,7 @@ import (
 // two brokers.
 const metaPropertiesName = "meta.properties"
 
-// metaPropertiesBytesMax bounds what is read of it: four short lines.
+// metaPropertiesBytesMax bounds what is read of it: a few short lines.
 const metaPropertiesBytesMax = 64 << 10
 
 // metaProperties identify a log directory. Source: Kafka, MetaProperties v1.
@@ -25,6 +26,27 @@ type metaProperties struct {
 	clusterID   string
 	directoryID kafka.TopicID
 	nodeID      kafka.BrokerID
+	// member is current on shard 0 only. Text is the file as it was at startup.
+	member membership
+	text   string
+}
+
+// formattedByKafka reports whether kafka-storage has written the file: it adds a date comment.
+func (m *metaProperties) formattedByKafka() bool {
+	return !strings.HasPrefix(m.text, "#\ncluster.id=")
+}
+
+// identify loads or creates the identity of the log directory, before its logs are recovered.
+func (s *Shard) identify(t *task.Task, clusterID string) (metaProperties, error) {
+	m, err := loadMetaProperties(t, s.world, s.node.NodeID,
+		func() (string, membership, error) { return s.chooseCluster(t, clusterID) })
+	if err == nil {
+		err = s.checkRecordedPeers(m.member)
+	}
+	if err == nil && m.formattedByKafka() {
+		err = log.AdoptFormatted(t, s.world.Disk)
+	}
+	return m, err
 }
 
 // ErrMetaProperties is wrapped by every complaint about the file.
@@ -33,17 +55,17 @@ var ErrMetaProperties = errors.New("the log directory's meta.properties can't be
 // loadMetaProperties reads the file, or writes one for a new directory, with the cluster id that
 // is given, or a new one if that is empty.
 func loadMetaProperties(t *task.Task, w *env.World, nodeID kafka.BrokerID,
-	clusterID func() (string, error)) (metaProperties, error) {
+	clusterID func() (string, membership, error)) (metaProperties, error) {
 	file, err := w.Disk.Open(metaPropertiesName)
 	if errors.Is(err, env.ErrNotExist) {
 		if err := checkUnused(w.Disk); err != nil {
 			return metaProperties{}, err
 		}
-		id, err := clusterID()
+		id, member, err := clusterID()
 		if err != nil {
 			return metaProperties{}, err
 		}
-		return createMetaProperties(t, w, nodeID, id)
+		return createMetaProperties(t, w, nodeID, id, member)
 	}
 	if err != nil {
 		return metaProperties{}, fmt.Errorf("open %s: %w", metaPropertiesName, err)
@@ -62,9 +84,13 @@ func loadMetaProperties(t *task.Task, w *env.World, nodeID kafka.BrokerID,
 		return m, err
 	}
 	if m.nodeID != nodeID {
+		settings := ""
+		if len(m.member.peers) > 0 {
+			settings = " and its cluster settings (--config or --join)"
+		}
 		return m, fmt.Errorf("%w: it belongs to node.id %d, and this node is %d; "+
-			"give this node its own log.dirs, or start it with --node.id %d",
-			ErrMetaProperties, m.nodeID, nodeID, m.nodeID)
+			"give this node its own log.dirs, or start it with --node.id %d%s",
+			ErrMetaProperties, m.nodeID, nodeID, m.nodeID, settings)
 	}
 	return m, nil
 }
@@ -86,23 +112,28 @@ func checkUnused(disk env.Disk) error {
 }
 
 func createMetaProperties(
-	t *task.Task, w *env.World, nodeID kafka.BrokerID, clusterID string,
+	t *task.Task, w *env.World, nodeID kafka.BrokerID, clusterID string, member membership,
 ) (metaProperties, error) {
 	ids := w.Random.Fork("cluster and directory ids")
 	m := metaProperties{clusterID: drawID(ids).String(), directoryID: drawID(ids), nodeID: nodeID}
 	if clusterID != "" {
 		m.clusterID = clusterID
 	}
-	text := fmt.Sprintf("#\ncluster.id=%s\ndirectory.id=%s\nnode.id=%d\nversion=1\n",
+	m.member = member
+	m.text = fmt.Sprintf("#\ncluster.id=%s\ndirectory.id=%s\nnode.id=%d\nversion=1\n",
 		m.clusterID, m.directoryID, m.nodeID)
-	err := env.ReplaceFile(t, w.Disk, metaPropertiesName, metaPropertiesName+".tmp", []byte(text))
+	return m, writeMetaProperties(t, w.Disk, m.text+member.String())
+}
+
+func writeMetaProperties(t *task.Task, disk env.Disk, text string) error {
+	err := env.ReplaceFile(t, disk, metaPropertiesName, metaPropertiesName+".tmp", []byte(text))
 	if err == nil {
-		err = w.Disk.SyncDir(t, "")
+		err = disk.SyncDir(t, "")
 	}
 	if err != nil {
-		return m, fmt.Errorf("write %s: %w", metaPropertiesName, err)
+		return fmt.Errorf("write %s: %w", metaPropertiesName, err)
 	}
-	return m, nil
+	return nil
 }
 
 // drawID makes a random id that is neither Kafka's reserved ones nor begins
@@ -123,7 +154,7 @@ func drawID(random env.Random) kafka.TopicID {
 }
 
 func parseMetaProperties(text string) (metaProperties, error) {
-	var m metaProperties
+	m := metaProperties{text: text}
 	properties, err := config.ParseProperties(text)
 	if err != nil {
 		return m, fmt.Errorf("%w: %w", ErrMetaProperties, err)
@@ -147,6 +178,9 @@ func parseMetaProperties(text string) (metaProperties, error) {
 	m.nodeID = kafka.BrokerID(id)
 	if m.directoryID, err = kafka.ParseTopicID(values["directory.id"]); err != nil {
 		return m, fmt.Errorf("%w: directory.id: %w", ErrMetaProperties, err)
+	}
+	if m.member, err = parseMembership(values); err != nil {
+		return m, fmt.Errorf("%w: %s*: %w", ErrMetaProperties, membershipPrefix, err)
 	}
 	return m, nil
 }

@@ -88,6 +88,8 @@ type Shard struct {
 	// the broker epoch of this process, and activePeers lead, or have led, to the active
 	// controller.
 	quorum *quorum.Quorum
+	// reservedIDs are those that this node has given to joining nodes.
+	reservedIDs []reservedID
 	// joins is the cluster that a new node joins.
 	joins      *clusterFound
 	registered kafka.BrokerEpoch

@@ -62,11 +62,7 @@ func (s *Shard) votersBefore(t *task.Task, l *log.Log, from kafka.Offset) (
 	if first = s.metadataLoader.image.Quorum().Voters; len(first) > 0 {
 		return first, sets, nil
 	}
-	cluster := s.node.Cluster
-	for _, v := range cluster.Voters {
-		first = append(first, record.VoterNode{Voter: record.Voter{ID: v.ID},
-			Endpoints: []record.Endpoint{{Name: cluster.Controllers.Name, Host: v.Host, Port: v.Port}}})
-	}
+	first = s.listedVoters()
 	// The record that first says who votes may be cut off yet, and then somebody has to be asked.
 	if len(first) == 0 && len(sets) > 0 {
 		first = sets[0].Nodes
@@ -75,8 +71,10 @@ func (s *Shard) votersBefore(t *task.Task, l *log.Log, from kafka.Offset) (
 		return first, sets, nil
 	}
 	alone, err := s.wasAlone(t, l, from)
-	if err == nil && !alone && s.joins == nil {
-		s.joins, err = s.findCluster(t)
+	if err == nil && !alone && s.joins == nil && s.identity.member.forkEpoch == 0 {
+		if s.joins, err = s.findCluster(t, s.bootstrapServers()); s.joins != nil {
+			err = s.checkClusterID(s.joins.id)
+		}
 	}
 	if err != nil {
 		return nil, nil, err
@@ -91,7 +89,7 @@ func (s *Shard) votersBefore(t *task.Task, l *log.Log, from kafka.Offset) (
 // votes, and it has registered last as a node that is alone does. It needs no other node to go on.
 // One that has joined voters whom only their settings name has no voters in its log either.
 func (s *Shard) wasAlone(t *task.Task, l *log.Log, from kafka.Offset) (alone bool, err error) {
-	if !s.node.Cluster.Roles.Controller {
+	if !s.node.Cluster.Roles.Controller || s.identity.member.origin == originJoined {
 		return false, nil
 	}
 	if b := s.metadataLoader.image.Broker(s.node.NodeID); b != nil {
@@ -135,8 +133,15 @@ func (c *activeController) foundQuorum(t *task.Task) error {
 	if moved >= 0 {
 		voters[moved] = self
 	}
+	for i := range voters { // survivors of a static quorum
+		if v := &voters[i]; v.DirectoryID == (record.UUID{}) {
+			v.DirectoryID, v.KRaftMax = record.UUID(q.DirectoryHeard(v.ID)), kraftVersion
+		}
+	}
+	// The snapshot at offset 0, in which kafka-storage puts the initial voters, is not replicated.
+	replicated := len(q.Sets) > 0 || c.shard.metadataSnapshots.newest.end > 0
 	switch {
-	case !known:
+	case !known || !replicated:
 		return c.log.proposeVoters(t, &record.KRaftVersion{Level: kraftVersion},
 			&record.Voters{Voters: voters})
 	case moved >= 0 || c.shard.givesUpVoters(c.loader.image.Quorum().Voters):
@@ -245,7 +250,7 @@ func (s *Shard) keepPlaceInQuorum(t *task.Task) {
 		case s.quorum.Leader() == kafka.NoBroker || s.quorum.Leads():
 		case s.quorum.Votes():
 			s.tellWhereItListens(t)
-		case s.node.Cluster.AutoJoin:
+		case s.node.Cluster.AutoJoin || s.identity.member.rejoin != "" && s.node.Cluster.Roles.Controller:
 			if now := s.askForVoters(t); now != nil {
 				s.offerVote(t, now)
 			}

@@ -42,6 +42,8 @@ func (q *Quorum) carryOut(t *task.Task, effect raft.Effect) error {
 			return err
 		}
 		q.Appended(e.Epoch)
+	case *raft.Reject:
+		q.logRejected(e.Leader, e.Reason)
 	case *raft.Cede:
 		q.Machine.Ceded(e.Epoch)
 	case *raft.Commit:
@@ -98,7 +100,7 @@ func (q *Quorum) send(e *raft.Send) {
 		if fetch, is := e.Request.(*raft.Fetch); is {
 			wait = fetch.MaxWait + answerPatience
 		}
-		answer, err := q.exchange(t, to, e, t.Now().Plus(wait))
+		answer, err := q.exchangeWithin(t, to, e, t.Now().Plus(wait))
 		if err != nil {
 			q.events.Put(&raft.Failed{To: e.To, Request: e.Request,
 				Refused: errors.Is(err, env.ErrRefused)})

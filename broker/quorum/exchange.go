@@ -65,12 +65,21 @@ func (q *Quorum) exchange(t *task.Task, to *peer.Peer, e *raft.Send, deadline ka
 	case *kmsg.FetchResponse:
 		answer.Code = kafka.ErrorCode(r.ErrorCode)
 		for i := range r.Brokers {
+			if q.isFork(leaderEpochIn(r)) && !q.isOrphan() {
+				break
+			}
 			b := &r.Brokers[i]
 			q.hear(config.Voter{ID: kafka.BrokerID(b.NodeID), Host: b.Host, Port: uint16(b.Port)},
 				leaderEpochIn(r), false)
 		}
 		if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
-			return answer, takeFetched(answer, &r.Topics[0].Partitions[0])
+			if err = takeFetched(answer, &r.Topics[0].Partitions[0]); err == nil {
+				err = checkBatches(e.Request, answer)
+			}
+			if err != nil {
+				q.logRejected(e.To, err)
+			}
+			return answer, err
 		}
 	}
 	if answer.Code == kafka.None {

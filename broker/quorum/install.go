@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"errors"
 	"fmt"
 
 	"odradek/controller/raft"
@@ -19,10 +20,15 @@ func (q *Quorum) install(t *task.Task, e *raft.Install) error {
 		return nil
 	}
 	voters, err := q.Machine.Install(t, e.Snapshot, contents)
+	if errors.Is(err, ErrSnapshot) {
+		q.logRejected(e.Leader, err)
+		t.Sleep(kafka.Milliseconds(q.Cluster.RetryMs))
+		return nil
+	}
 	if err != nil {
 		return err
 	}
-	if voters != nil {
+	if len(voters) > 0 {
 		q.VotersAppended(e.Snapshot.End-1, voters)
 	}
 	return beginBehind(t, q.Log, e.Snapshot)

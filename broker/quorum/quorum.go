@@ -57,6 +57,8 @@ type Config struct {
 	Founds bool
 	// WithoutLost: a person has given up other voters, so this node may be the only one left.
 	WithoutLost bool
+	// EpochMin is the ForkEpoch of this node's latest fork, or 0.
+	EpochMin kafka.LeaderEpoch
 }
 
 // Quorum is this node's part in the quorum. It belongs to one shard.
@@ -75,6 +77,11 @@ type Quorum struct {
 	directories map[kafka.BrokerID]kafka.TopicID
 	// hearsay is where a leader listens, by its own word or another node's.
 	hearsay hearsay
+	// fetched is when a leader last served a Fetch of this node, or when the node started.
+	fetched kafka.Instant
+	// outsiders and misaddressed are as in Outsider and Misaddressed.
+	outsiders    map[kafka.BrokerID]bool
+	misaddressed int
 	// changing are nodes that are to become voters, or voters that listen elsewhere.
 	changing []record.VoterNode
 	// questions are the requests of other nodes that were not answered, by tag.
@@ -95,8 +102,13 @@ type question struct{ answer task.Future[*raft.Answer] }
 // Open makes the node's part of what is on its disk. Run begins it.
 func Open(t *task.Task, c Config) (*Quorum, error) {
 	q := &Quorum{Config: c, questions: map[int]*question{},
+		fetched: t.Now(), outsiders: map[kafka.BrokerID]bool{},
 		directories: map[kafka.BrokerID]kafka.TopicID{c.Self.ID: c.Self.Directory}}
 	state, err := q.loadState(t)
+	if err == nil && state.Epoch < c.EpochMin {
+		state = raft.State{Epoch: c.EpochMin, Leader: kafka.NoBroker, Voted: raft.NoVoter()}
+		err = q.saveState(t, state)
+	}
 	if err != nil {
 		return nil, err
 	}

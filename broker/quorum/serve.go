@@ -13,12 +13,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// foreign refuses a node of another cluster. Who does not say which one it means is trusted.
-func (q *Quorum) foreign(id *string) bool { return id != nil && *id != q.ClusterID }
-
 // Vote answers a Vote request.
 func (q *Quorum) Vote(t *task.Task, body *kmsg.VoteRequest) kmsg.Response {
 	response := kmsg.NewPtrVoteResponse()
+	if len(body.Topics) == 1 && len(body.Topics[0].Partitions) == 1 {
+		q.noteAddressee(body.VoterID, body.Topics[0].Partitions[0].VoterDirectoryID)
+	}
 	if code := q.check(body.ClusterID, len(body.Topics) == 1 && len(body.Topics[0].Partitions) == 1 &&
 		body.Topics[0].Topic == kafka.MetadataTopic &&
 		body.Topics[0].Partitions[0].Partition == 0); code != kafka.None {
@@ -26,6 +26,10 @@ func (q *Quorum) Vote(t *task.Task, body *kmsg.VoteRequest) kmsg.Response {
 		return response
 	}
 	asked := &body.Topics[0].Partitions[0]
+	if q.rejectsElection(asked.CandidateID, asked.CandidateEpoch) {
+		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
+		return response
+	}
 	p := kmsg.NewVoteResponseTopicPartition()
 	p.LeaderID, p.LeaderEpoch = int32(q.Leader()), int32(q.Epoch())
 	if !isPossible(asked) {
@@ -89,6 +93,9 @@ func (q *Quorum) check(cluster *string, valid bool) kafka.ErrorCode {
 // BeginEpoch answers a BeginQuorumEpoch request.
 func (q *Quorum) BeginEpoch(t *task.Task, body *kmsg.BeginQuorumEpochRequest) kmsg.Response {
 	response := kmsg.NewPtrBeginQuorumEpochResponse()
+	if len(body.Topics) == 1 && len(body.Topics[0].Partitions) == 1 {
+		q.noteAddressee(body.VoterID, body.Topics[0].Partitions[0].VoterDirectoryID)
+	}
 	if code := q.check(body.ClusterID, len(body.Topics) == 1 && len(body.Topics[0].Partitions) == 1 &&
 		body.Topics[0].Topic == kafka.MetadataTopic &&
 		body.Topics[0].Partitions[0].Partition == 0); code != kafka.None {
@@ -96,6 +103,10 @@ func (q *Quorum) BeginEpoch(t *task.Task, body *kmsg.BeginQuorumEpochRequest) km
 		return response
 	}
 	asked := &body.Topics[0].Partitions[0]
+	if q.rejectsElection(asked.LeaderID, asked.LeaderEpoch) {
+		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
+		return response
+	}
 	// The leader may have become a voter by a record that this node has yet to fetch from it.
 	for i := range body.LeaderEndpoints {
 		at := &body.LeaderEndpoints[i]
@@ -131,6 +142,10 @@ func (q *Quorum) EndEpoch(t *task.Task, body *kmsg.EndQuorumEpochRequest) kmsg.R
 		return response
 	}
 	asked := &body.Topics[0].Partitions[0]
+	if q.rejectsElection(asked.LeaderID, asked.LeaderEpoch) {
+		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
+		return response
+	}
 	end := &raft.End{Epoch: kafka.LeaderEpoch(asked.LeaderEpoch),
 		Leader: kafka.BrokerID(asked.LeaderID)}
 	for _, id := range asked.PreferredSuccessors {
@@ -158,7 +173,7 @@ func (q *Quorum) EndEpoch(t *task.Task, body *kmsg.EndQuorumEpochRequest) kmsg.R
 // Fetch answers a Fetch of the metadata log, which it may keep for a while.
 func (q *Quorum) Fetch(t *task.Task, asked *wire.FetchRequest) kmsg.Response {
 	response := kmsg.NewPtrFetchResponse()
-	if asked.ClusterID != nil && string(asked.ClusterID) != q.ClusterID {
+	if asked.ClusterID != nil && q.foreign(kmsg.StringPtr(string(asked.ClusterID))) {
 		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
 		return response
 	}
@@ -168,6 +183,11 @@ func (q *Quorum) Fetch(t *task.Task, asked *wire.FetchRequest) kmsg.Response {
 		return response
 	}
 	from := &asked.Topics[0].Partitions[0]
+	if (from.FetchOffset > 0 || from.CurrentLeaderEpoch > q.Epoch()) &&
+		q.rejectsFork(asked.ReplicaID, from.CurrentLeaderEpoch) {
+		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
+		return response
+	}
 	q.hearDirectory(asked.ReplicaID, from.ReplicaDirectoryID)
 	known := from.HighWatermark
 	if known == wire.NoHighWatermark {

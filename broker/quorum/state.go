@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -50,22 +51,42 @@ func (q *Quorum) loadState(t *task.Task) (raft.State, error) {
 	if err := q.World.Disk.SyncDir(t, q.Log.Dir()); err != nil {
 		return raft.State{}, fmt.Errorf("sync the directory of %s: %w", name, err)
 	}
-	file, err := q.World.Disk.Open(name)
+	saved, err := ReadSaved(t, q.World.Disk, q.Log.Dir())
+	if err != nil {
+		return raft.State{}, err
+	}
+	return saved.State, q.mayBegin(saved.State, saved.Voters)
+}
+
+// Saved is the content of quorum-state.
+type Saved struct {
+	State raft.State
+	// Voters are those of controller.quorum.voters when the file was written.
+	Voters []kafka.BrokerID
+	// Ours is set if Apache Kafka cannot have written it: in version 0 it puts clusterId first.
+	Ours bool
+}
+
+// ReadSaved reads quorum-state in the directory of a metadata log. Without the file it returns the
+// state of a new node.
+func ReadSaved(t *task.Task, disk env.Disk, dir string) (Saved, error) {
+	name := dir + "/" + stateName
+	file, err := disk.Open(name)
 	if errors.Is(err, env.ErrNotExist) {
-		return raft.StateOfNew(), nil
+		return Saved{State: raft.StateOfNew()}, nil
 	}
 	if err != nil {
-		return raft.State{}, fmt.Errorf("open %s: %w", name, err)
+		return Saved{}, fmt.Errorf("open %s: %w", name, err)
 	}
 	defer file.Close()
 	text := make([]byte, min(file.Size(), stateBytesMax))
 	n, err := file.ReadAt(t, text, 0)
 	if err != nil {
-		return raft.State{}, fmt.Errorf("read %s: %w", name, err)
+		return Saved{}, fmt.Errorf("read %s: %w", name, err)
 	}
 	var s stateFile
 	if err := json.Unmarshal(text[:n], &s); err != nil || s.DataVersion > 1 {
-		return raft.State{}, fmt.Errorf("%w: %s has version %d: %w", ErrState, name, s.DataVersion, err)
+		return Saved{}, fmt.Errorf("%w: %s has version %d: %w", ErrState, name, s.DataVersion, err)
 	}
 	state := raft.State{Epoch: kafka.LeaderEpoch(s.LeaderEpoch), Leader: kafka.BrokerID(s.LeaderID),
 		Voted: raft.NoVoter()}
@@ -73,11 +94,16 @@ func (q *Quorum) loadState(t *task.Task) (raft.State, error) {
 		state.Voted = raft.Voter{ID: kafka.BrokerID(s.VotedID)}
 		if s.VotedDirectoryID != nil {
 			if state.Voted.Directory, err = kafka.ParseTopicID(*s.VotedDirectoryID); err != nil {
-				return raft.State{}, fmt.Errorf("%w: votedDirectoryId in %s: %w", ErrState, name, err)
+				return Saved{}, fmt.Errorf("%w: votedDirectoryId in %s: %w", ErrState, name, err)
 			}
 		}
 	}
-	return state, q.mayBegin(state, s.CurrentVoters)
+	saved := Saved{State: state,
+		Ours: s.DataVersion == 0 && bytes.Contains(text, []byte(`,"clusterId"`))}
+	for _, v := range s.CurrentVoters {
+		saved.Voters = append(saved.Voters, kafka.BrokerID(v.VoterID))
+	}
+	return saved, nil
 }
 
 // ErrOthers: a node that has been one of several is about to begin a cluster of its own.
@@ -85,7 +111,7 @@ var ErrOthers = errors.New("this node was part of a cluster, and its settings do
 
 // mayBegin refuses a node that would be the only voter of a new cluster, as nothing says otherwise,
 // and has had other voters, or a leader.
-func (q *Quorum) mayBegin(state raft.State, before []stateVoter) error {
+func (q *Quorum) mayBegin(state raft.State, before []kafka.BrokerID) error {
 	alone := q.Founds && !q.WithoutLost
 	switch {
 	case alone && len(before) > 1:

@@ -151,6 +151,9 @@ func VotersIn(b batch.Batch) ([]record.VoterNode, error) {
 			return nil, err
 		}
 		if voters, is := control.(*record.Voters); is {
+			if len(voters.Voters) == 0 {
+				return nil, fmt.Errorf("%w: an empty voter set", record.ErrMalformed)
+			}
 			return voters.Voters, nil
 		}
 	}

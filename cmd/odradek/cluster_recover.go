@@ -20,9 +20,9 @@ func clusterRecoverCommand(k *connection) *cobra.Command {
 		Long: `Show which partitions lose something with nodes that are gone for good: those that no other
 node has, and those of which the others lack the latest records. Without --execute nothing changes.
 
-A cluster that has lost the majority of its voters decides nothing any more. Stop the node that was
-up last, and start it once with --lost-voters and the numbers of the lost ones: it leads from then
-on, by the metadata that it has. What the others did after it had ended it can't know, nor tell.
+A cluster that has lost the majority of its voters cannot change its metadata. Restart each
+surviving voter once with its usual settings and --lost-voters. They continue from the metadata
+that they have, and the lost nodes can only return with empty log directories.
 Then --execute has partitions led by nodes that lack their latest records, where nobody has them:
 what these nodes don't have is lost from that moment on.
 

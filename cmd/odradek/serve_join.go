@@ -9,14 +9,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"odradek/core/metadata/config"
 	"odradek/netio/certs"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Ports of a node that joins a cluster and does not say others: those that a single node has.
@@ -74,14 +71,18 @@ func (o *serveOptions) joinCluster(ctx context.Context, c *console, sources conf
 	if set(config.NodeID) {
 		return sources, nil
 	}
+	if static, _, err = config.Load(sources); err != nil { // now with its listeners
+		return sources, settingsFault(err)
+	}
+	layers = config.StaticLayers(static)
 	node, err := layers.Node()
 	if err != nil {
 		return sources, settingsFault(err)
 	}
-	id, err := idIn(node.LogDir)
+	id, err := propertyIn(node.LogDir, config.NodeID)
 	if errors.Is(err, fs.ErrNotExist) {
 		if k.security, err = joinSecurity(node.Cluster, layers); err == nil {
-			id, err = k.freeNodeID(ctx)
+			id, err = k.chooseNodeID(ctx, &node)
 		}
 	}
 	if err == nil {
@@ -135,8 +136,8 @@ func listenersToward(other string) (string, error) {
 		config.JoinHostPort(host, uint16(joinControllersPort+shift))), nil
 }
 
-// idIn is the node.id that a log directory belongs to.
-func idIn(directory string) (string, error) {
+// propertyIn is a value of a log directory's meta.properties.
+func propertyIn(directory, key string) (string, error) {
 	text, err := os.ReadFile(filepath.Join(directory, "meta.properties"))
 	if err != nil {
 		return "", err
@@ -145,41 +146,11 @@ func idIn(directory string) (string, error) {
 	if err != nil {
 		return "", fail("read meta.properties", err)
 	}
-	id := ""
+	value := ""
 	for _, p := range properties {
-		if p.Key == config.NodeID {
-			id = p.Value
+		if p.Key == key {
+			value = p.Value
 		}
 	}
-	return id, nil
-}
-
-// freeNodeID is the number behind those that the nodes of a cluster have, also of those that are
-// not there at the time.
-func (k *connection) freeNodeID(ctx context.Context) (string, error) {
-	client, err := k.client(ctx)
-	if mismatch, ok := errors.AsType[*fault](err); ok { // its hint names flags that serve has not
-		mismatch.hint = "a node joins with the protocol, certificates and login of its own " +
-			"listener for controllers: see " + config.ListenerProtocolMap
-	}
-	if err != nil {
-		return "", err
-	}
-	defer client.Close()
-	q := kmsg.NewPtrDescribeClusterRequest()
-	q.IncludeFencedBrokers = true
-	answer, err := q.RequestWith(ctx, client)
-	if err != nil {
-		return "", fail("ask for the nodes of the cluster", err)
-	}
-	last := int32(0)
-	for _, b := range answer.Brokers {
-		last = max(last, b.NodeID)
-	}
-	if quorum, err := describeQuorum(ctx, client); err == nil { // controllers need not be brokers
-		for _, v := range slices.Concat(quorum.CurrentVoters, quorum.Observers) {
-			last = max(last, v.ReplicaID)
-		}
-	}
-	return strconv.Itoa(int(last) + 1), nil
+	return value, nil
 }

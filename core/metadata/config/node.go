@@ -120,8 +120,8 @@ var nodeDefinitions = [...]Definition{
 	{Name: QuorumVoters, Type: List, Unset: true, Importance: High,
 		Doc: "The nodes of the cluster as ID@host:port of their listeners for controllers, separated by" +
 			" commas, the same on all of them. It holds until kraft.version is 1. Not set: the metadata" +
-			" say who votes, so that nodes can join and leave. With one node: that is its cluster, and" +
-			" nobody can join it."},
+			" say who votes, so that nodes can join and leave. The node IDs in the list cannot" +
+			" change once the cluster has run."},
 	{Name: DefaultReplication, Type: Int, Default: "1", Importance: Medium,
 		check: least(1),
 		Doc:   "How many replicas a topic gets that does not say."},

@@ -1,0 +1,115 @@
+package quorum
+
+import (
+	"errors"
+	"slices"
+
+	"odradek/broker/peer"
+	"odradek/controller/raft"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// A node that continues without a majority of its voters forks the metadata history. Raft cannot
+// reconcile the two branches: the higher epoch would overwrite the other, and equal epochs would
+// hide different records. So a fork skips millions of epochs, and nodes whose epochs are that far
+// apart are of different generations and reject each other. The epoch is durable and part of every
+// message, so this needs neither a high watermark nor a new field.
+
+// generationGap is the distance between epochs from which they are of different generations.
+const generationGap = 1 << 20
+
+// orphanTimeouts is for how many fetch timeouts an observer must have had no leader before it
+// follows a later generation.
+const orphanTimeouts = 5
+
+// ForkEpoch is the epoch at which a fork begins. Rank, from 0, separates the forks that different
+// survivors make of one quorum.
+func ForkEpoch(last kafka.LeaderEpoch, rank int) kafka.LeaderEpoch {
+	return last + kafka.LeaderEpoch(2*generationGap*(1+rank))
+}
+
+// isFork reports whether a peer's epoch is of another generation. An empty log has no history to
+// protect, and may enter a later one.
+func (q *Quorum) isFork(epoch kafka.LeaderEpoch) bool {
+	ahead := int64(epoch) - int64(q.Epoch())
+	return epoch >= 0 && ahead <= -generationGap || ahead >= generationGap && q.Log.LogEndOffset() > 0
+}
+
+// rejectsFork is isFork, and logs a fork. A request from one gets INCONSISTENT_CLUSTER_ID, which
+// carries no epoch: Apache Kafka would follow a higher one.
+func (q *Quorum) rejectsFork(from kafka.BrokerID, epoch kafka.LeaderEpoch) bool {
+	if !q.isFork(epoch) {
+		return false
+	}
+	if epoch < q.Epoch() {
+		q.World.Log.Warn("rejected a node whose metadata predates the recovery of this quorum",
+			"broker", from, "epoch", epoch,
+			"remedy", "if it is a lost voter, restart it with an empty log directory")
+	} else {
+		q.World.Log.Error("rejected a node that forked the metadata by --lost-voters or a takeover",
+			"broker", from, "epoch", epoch, "remedy", "keep one side and restart the nodes of the other "+
+				"with empty log directories; a surviving voter needs the same --lost-voters instead")
+	}
+	return true
+}
+
+// isOrphan reports whether this node is an observer that has lost its quorum.
+func (q *Quorum) isOrphan() bool {
+	isSelf := func(v record.VoterNode) bool { return q.Self.Is(identityOf(v)) }
+	// A removal that is not committed may still be truncated.
+	uncertain := len(q.Sets) > 0 && q.Sets[len(q.Sets)-1].From >= q.HighWatermark()
+	return !q.Votes() && !(uncertain && q.everVoted(isSelf)) &&
+		q.World.Loop.Now().Since(q.fetched) >= orphanTimeouts*kafka.Milliseconds(q.Cluster.FetchMs)
+}
+
+// everVoted reports whether any known voter set has a matching voter.
+func (q *Quorum) everVoted(match func(record.VoterNode) bool) bool {
+	return slices.ContainsFunc(q.First, match) || slices.ContainsFunc(q.Sets,
+		func(s VoterSet) bool { return slices.ContainsFunc(s.Nodes, match) })
+}
+
+var errOtherQuorum = errors.New("the peer belongs to another quorum")
+
+// exchangeWithin is exchange, and fails if the peer is of another cluster or generation.
+func (q *Quorum) exchangeWithin(t *task.Task, to *peer.Peer, e *raft.Send,
+	deadline kafka.Instant) (*raft.Answer, error) {
+	answer, err := q.exchange(t, to, e, deadline)
+	rejected := err == nil && answer.Code == kafka.ErrInconsistentClusterID
+	if rejected {
+		// Any generation responds to the Fetch of an empty log with its epoch.
+		answer, err = q.exchange(t, to, &raft.Send{To: e.To, Request: &raft.Fetch{From: q.Self}},
+			deadline)
+	}
+	if err != nil {
+		return nil, err
+	}
+	_, fetched := e.Request.(*raft.Fetch)
+	fetched = fetched && answer.Code == kafka.None
+	switch {
+	case answer.Code == kafka.ErrInconsistentClusterID:
+		q.World.Log.Error("a controller rejects this node's cluster ID", "broker", e.To,
+			"address", to.Address(), "cluster_id", q.ClusterID, "remedy", clusterIDRemedy)
+	case answer.Epoch > q.Epoch() && q.isFork(answer.Epoch) && q.isOrphan():
+		q.World.Log.Warn("following a recovered quorum", "broker", e.To, "epoch", answer.Epoch)
+		return answer, nil
+	case q.rejectsFork(e.To, answer.Epoch), rejected:
+	case fetched && answer.Leader != e.To:
+		q.World.Log.Warn("another node responds at a voter's address", "broker", e.To,
+			"address", to.Address(), "leader", answer.Leader)
+		answer.Code = kafka.ErrNotLeaderOrFollower
+		return answer, nil
+	default:
+		if fetched {
+			q.fetched = t.Now()
+		}
+		delete(q.outsiders, e.To)
+		return answer, nil
+	}
+	q.outsiders[e.To] = true
+	return nil, errOtherQuorum
+}
+
+// Outsider reports whether a node's last response came from another cluster or generation.
+func (q *Quorum) Outsider(id kafka.BrokerID) bool { return q.outsiders[id] }

@@ -1,0 +1,119 @@
+package main
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"odradek/broker"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// joinRetryBackoff is the pause while the cluster to join is starting or electing a leader.
+const joinRetryBackoff = 200 * time.Millisecond
+
+var errNoQuorumLeader = errors.New("the quorum has no leader")
+
+// chooseNodeID returns the ID for a joining node with an empty directory.
+func (k *connection) chooseNodeID(ctx context.Context, node *config.Node) (string, error) {
+	for deadline := time.Now().Add(k.timeout); ; {
+		id, err := k.requestNodeID(ctx, node)
+		_, down := errors.AsType[*unreachable](err)
+		if !down && !errors.Is(err, errNoQuorumLeader) || time.Now().After(deadline) {
+			return strconv.Itoa(int(id)), err
+		}
+		select {
+		case <-ctx.Done():
+			return "", errInterrupted
+		case <-time.After(joinRetryBackoff):
+		}
+	}
+}
+
+// requestNodeID returns the ID that is registered with this node's address, because then its disk
+// was replaced. Otherwise it reserves one above all IDs in use, those of stopped nodes included.
+func (k *connection) requestNodeID(ctx context.Context, node *config.Node) (int32, error) {
+	client, err := k.client(ctx)
+	if mismatch, ok := errors.AsType[*fault](err); ok { // its hint names flags that serve has not
+		mismatch.hint = "a node joins with the protocol, certificates and login of its own " +
+			"listener for controllers: see " + config.ListenerProtocolMap
+	}
+	if err != nil {
+		return 0, err
+	}
+	defer client.Close()
+	q := kmsg.NewPtrDescribeClusterRequest()
+	q.IncludeFencedBrokers = true
+	cluster, err := q.RequestWith(ctx, client)
+	if err != nil {
+		return 0, fail("describe the cluster", err)
+	}
+	last := int32(0)
+	for _, b := range cluster.Brokers {
+		if last = max(last, b.NodeID); advertises(node, b.Host, uint16(b.Port)) {
+			return b.NodeID, nil
+		}
+	}
+	quorum, err := requestQuorum(ctx, client, nil) // controllers need not be brokers
+	if err != nil || quorum == nil {
+		return last + 1, err
+	}
+	for _, voter := range quorum.Nodes {
+		for _, l := range voter.Listeners {
+			if advertises(node, l.Host, l.Port) {
+				return voter.NodeID, nil
+			}
+		}
+	}
+	state := &quorum.Topics[0].Partitions[0]
+	for _, v := range slices.Concat(state.CurrentVoters, state.Observers) {
+		last = max(last, v.ReplicaID)
+	}
+	id := last + 1
+	quorum, err = requestQuorum(ctx, client, binary.BigEndian.AppendUint32(nil, uint32(id)))
+	if quorum != nil {
+		quorum.UnknownTags.Each(func(tag uint32, value []byte) {
+			if tag == broker.NodeIDTag && len(value) == 4 {
+				id = int32(binary.BigEndian.Uint32(value))
+			}
+		})
+	}
+	return id, err
+}
+
+// requestQuorum sends DescribeQuorum, with broker.NodeIDTag unless reserve is nil. The response is
+// nil if the node lacks the permission.
+func requestQuorum(ctx context.Context, client *kgo.Client, reserve []byte) (
+	*kmsg.DescribeQuorumResponse, error) {
+	q := kmsg.NewPtrDescribeQuorumRequest()
+	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
+		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
+	if reserve != nil {
+		q.UnknownTags.Set(broker.NodeIDTag, reserve)
+	}
+	r, err := q.RequestWith(ctx, client)
+	if err == nil && kafka.ErrorCode(r.ErrorCode) == kafka.ErrClusterAuthorizationFailed {
+		return nil, nil
+	}
+	if err != nil || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 ||
+		r.Topics[0].Partitions[0].ErrorCode != 0 {
+		return nil, errors.Join(errNoQuorumLeader, err)
+	}
+	return r, nil
+}
+
+// advertises reports whether an address is one of the node's.
+func advertises(node *config.Node, host string, port uint16) bool {
+	return host != "" && !net.ParseIP(host).IsUnspecified() &&
+		slices.ContainsFunc(node.AllListeners(), func(l config.Listener) bool {
+			return l.AdvertisedHost == host && l.AdvertisedPort == port
+		})
+}

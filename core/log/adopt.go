@@ -1,0 +1,38 @@
+package log
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// AdoptFormatted completes a metadata directory in which kafka-storage has left only the snapshot
+// with the initial voters, so that Recover finds an empty log there. Others stay as they are.
+func AdoptFormatted(t *task.Task, disk env.Disk) error {
+	const first = "00000000000000000000"
+	dir := DirName(kafka.MetadataTopic, 0)
+	entries, err := disk.List(dir)
+	if errors.Is(err, env.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	var names []string
+	for _, entry := range entries {
+		if !strings.HasSuffix(entry.Name, ".tmp") {
+			names = append(names, entry.Name)
+		}
+	}
+	if !slices.Equal(names, []string{first + "-0000000000.checkpoint"}) {
+		return nil
+	}
+	err = replaceFile(t, disk, dir+"/"+metadataName, encodeMetadata(kafka.MetadataTopicID()))
+	if err != nil {
+		return err
+	}
+	return disk.SyncDir(t, dir)
+}
