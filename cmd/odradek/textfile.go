@@ -1,21 +1,18 @@
 package main
 
 import (
-	"bytes"
-	"encoding/binary"
 	"fmt"
 	"io"
 	"os"
-	"strings"
-	"unicode/utf16"
-	"unicode/utf8"
+
+	"odradek/core/metadata/config"
 )
 
 // Byte-order marks, with which editors say how a file is encoded.
 const (
-	markUTF8         = "\xef\xbb\xbf"
-	markLittleEndian = "\xff\xfe"
-	markBigEndian    = "\xfe\xff"
+	markUTF8         = config.MarkUTF8
+	markLittleEndian = config.MarkLittleEndian
+	markBigEndian    = config.MarkBigEndian
 )
 
 // readTextFile reads a text that a person has saved, in whatever encoding and with whatever
@@ -47,46 +44,5 @@ func readTextFile(in io.Reader, path string, bytesMax int64) (text, about string
 	return text, about, nil
 }
 
-// decodeText gives a file's text, with \n at each line's end and without a byte-order mark.
-// Bytes of an encoding that no mark tells stay as they are: they can be part of a path.
-func decodeText(raw []byte) (string, error) {
-	text, marked := string(raw), true
-	switch {
-	case bytes.HasPrefix(raw, []byte(markUTF8)):
-		text = text[len(markUTF8):]
-	case bytes.HasPrefix(raw, []byte(markLittleEndian)):
-		text = decodeUTF16(raw[2:], binary.LittleEndian)
-	case bytes.HasPrefix(raw, []byte(markBigEndian)):
-		text = decodeUTF16(raw[2:], binary.BigEndian)
-	case len(raw) > 1 && raw[0] != 0 && raw[1] == 0:
-		text = decodeUTF16(raw, binary.LittleEndian)
-	case len(raw) > 1 && raw[0] == 0 && raw[1] != 0:
-		text = decodeUTF16(raw, binary.BigEndian)
-	default:
-		marked = false
-	}
-	text = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
-	if at := strings.IndexByte(text, 0); at >= 0 {
-		return "", fmt.Errorf("line %d has a zero byte: it is no text, or in an encoding that is"+
-			" not read", lineAt(text, at))
-	}
-	if at := strings.IndexRune(text, utf8.RuneError); marked && at >= 0 {
-		return "", fmt.Errorf("line %d has a character that is broken", lineAt(text, at))
-	}
-	return text, nil
-}
-
-// decodeUTF16 reads characters of two bytes; half a one at the end is broken.
-func decodeUTF16(raw []byte, order binary.ByteOrder) string {
-	units := make([]uint16, 0, len(raw)/2+1)
-	for ; len(raw) > 1; raw = raw[2:] {
-		units = append(units, order.Uint16(raw))
-	}
-	if len(raw) > 0 {
-		units = append(units, utf8.RuneError)
-	}
-	return string(utf16.Decode(units))
-}
-
-// lineAt is the number of the line that a byte of a text is in.
-func lineAt(text string, at int) int { return 1 + strings.Count(text[:at], "\n") }
+// decodeText returns the text of a file in any of the encodings that editors use.
+func decodeText(raw []byte) (string, error) { return config.DecodeText(raw) }

@@ -6,14 +6,14 @@ import (
 	"crypto"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/asn1"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
-	jks "github.com/pavlo-v-chernykh/keystore-go/v4"
-	"github.com/youmark/pkcs8"
 	"software.sslmate.com/src/go-pkcs12"
 
 	"odradek/core/metadata/config"
@@ -21,11 +21,14 @@ import (
 
 // What tells the formats apart.
 const (
-	pemBegin = "-----BEGIN "
-	jksMagic = "\xfe\xed\xfe\xed"
+	pemBegin   = "-----BEGIN "
+	jksMagic   = "\xfe\xed\xfe\xed"
+	jceksMagic = "\xce\xce\xce\xce"
 	// derSequence begins a PKCS#12 file, and a single certificate.
 	derSequence = 0x30
 )
+
+const convertToJKS = "convert it with `keytool -importkeystore -deststoretype JKS`"
 
 // keystore collects the contents of a key store or trust store.
 type keystore struct {
@@ -37,6 +40,8 @@ type keystore struct {
 
 	keys         []crypto.Signer
 	certificates []*x509.Certificate
+	// skipped has the reason for each certificate of a trust store that Go cannot use.
+	skipped []error
 }
 
 // parse adds the contents of a file, in whichever format it has.
@@ -46,17 +51,24 @@ func (k *keystore) parse(data []byte) (err error) {
 			err = fmt.Errorf("it is damaged: %v", cause)
 		}
 	}()
+	text, err := config.DecodeText(data)
+	if err != nil {
+		text = string(data)
+	}
 	switch {
 	case len(data) == 0:
 		return errors.New("it is empty")
 	case bytes.HasPrefix(data, []byte(jksMagic)):
 		return k.parseJKS(data)
-	case bytes.Contains(data, []byte(pemBegin)):
-		return k.parsePEM(string(data))
+	case bytes.HasPrefix(data, []byte(jceksMagic)):
+		return errors.New("JCEKS is not supported: " + convertToJKS)
+	case strings.Contains(text, pemBegin):
+		return k.parsePEM(text)
 	case data[0] != derSequence:
 		return errors.New("it is not in PEM, PKCS#12 or JKS format")
-	case k.addCertificate(data) == nil:
-		return nil
+	}
+	if _, err := x509.ParseCertificate(data); err == nil {
+		return k.addCertificate(data)
 	}
 	return k.parsePKCS12(data)
 }
@@ -99,7 +111,7 @@ func (k *keystore) parsePEMKey(block *pem.Block) (any, error) {
 	case password == "":
 		return nil, errors.New("the private key is encrypted: set " + config.SSLKeyPassword)
 	}
-	key, err := pkcs8.ParsePKCS8PrivateKey(block.Bytes, []byte(password))
+	key, err := decryptPKCS8(block.Bytes, password)
 	if err != nil {
 		return nil, fmt.Errorf("the private key cannot be decrypted (%w): check %s; %s", err,
 			config.SSLKeyPassword, convert)
@@ -118,56 +130,48 @@ func (k *keystore) parsePKCS12(data []byte) error {
 	case errors.Is(err, pkcs12.ErrIncorrectPassword):
 		return errors.New(k.passwordSetting + " is missing or wrong")
 	case err != nil && !k.withKeys:
-		return trustErr
+		return fmt.Errorf("%w: %s", trustErr, convertToJKS)
 	case err != nil:
-		return err
+		return k.parsePKCS12Keys(data, err)
 	}
 	k.certificates = append(append(k.certificates, leaf), others...)
 	return k.addKey(key, nil)
 }
 
-func (k *keystore) parseJKS(data []byte) error {
-	store := jks.New(jks.WithOrderedAliases(), jks.WithCaseExactAliases())
-	if err := store.Load(bytes.NewReader(data), []byte(k.password)); err != nil {
-		return fmt.Errorf("%s is missing or wrong, or the file is damaged (%w)", k.passwordSetting, err)
+// parsePKCS12Keys reads a store with several keys. cause is why it is not one with a single key.
+func (k *keystore) parsePKCS12Keys(data []byte, cause error) error {
+	//lint:ignore SA1019 nothing else returns several keys; their wrong PEM label is not used
+	blocks, err := pkcs12.ToPEM(data, k.password)
+	if err != nil {
+		return fmt.Errorf("%w: %s", cause, convertToJKS)
 	}
-	for _, alias := range store.Aliases() {
-		if err := k.addJKSEntry(store, alias); err != nil {
-			return fmt.Errorf("entry %q: %w", alias, err)
+	for _, block := range blocks {
+		if block.Type == "CERTIFICATE" {
+			err = k.addCertificate(block.Bytes)
+		} else if err = k.addKey(x509.ParsePKCS1PrivateKey(block.Bytes)); err != nil {
+			err = k.addKey(x509.ParseECPrivateKey(block.Bytes))
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (k *keystore) addJKSEntry(store jks.KeyStore, alias string) error {
-	if trusted, err := store.GetTrustedCertificateEntry(alias); err == nil {
-		return k.addCertificate(trusted.Certificate.Content)
-	}
-	chain, err := store.GetPrivateKeyEntryCertificateChain(alias)
-	if err != nil || len(chain) == 0 {
-		return err
-	}
-	if !k.withKeys { // Java trusts a key's own certificate, and not its issuers
-		return k.addCertificate(chain[0].Content)
-	}
-	for _, certificate := range chain {
-		if err := k.addCertificate(certificate.Content); err != nil {
-			return err
-		}
-	}
-	entry, err := store.GetPrivateKeyEntry(alias, []byte(cmp.Or(k.keyPassword, k.password)))
-	if err != nil {
-		return fmt.Errorf("%s is missing or wrong (%w)", config.SSLKeyPassword, err)
-	}
-	return k.addKey(x509.ParsePKCS8PrivateKey(entry.PrivateKey))
-}
-
+// addCertificate skips an authority that is complete but unusable, as one with an unsupported curve:
+// it must not take the rest of a bundle with it.
 func (k *keystore) addCertificate(der []byte) error {
 	certificate, err := x509.ParseCertificate(der)
 	if err == nil {
 		k.certificates = append(k.certificates, certificate)
+		return nil
 	}
-	return err
+	if _, truncated := asn1.Unmarshal(der, &asn1.RawValue{}); truncated != nil || k.withKeys {
+		return err
+	}
+	k.skipped = append(k.skipped,
+		fmt.Errorf("certificate %d is skipped: %w", len(k.certificates)+len(k.skipped)+1, err))
+	return nil
 }
 
 // addKey takes the results of a function that parses a key.
@@ -184,16 +188,24 @@ func (k *keystore) addKey(key any, err error) error {
 }
 
 // identities pairs each key with its certificate and that one's issuers, in whichever order the
-// store has them.
+// store has them. Expired certificates that were left beside their successors are not used.
 func (k *keystore) identities() (all []tls.Certificate, err error) {
 	if len(k.keys) == 0 {
 		return nil, errors.New("there is no private key: add it, or name its file in " +
 			config.SSLKeyLocation)
 	}
+	now := time.Now()
+	var valid, others []*x509.Certificate
+	for _, c := range k.certificates {
+		if !now.Before(c.NotBefore) && !now.After(c.NotAfter) {
+			valid = append(valid, c)
+		} else {
+			others = append(others, c)
+		}
+	}
 	for _, key := range k.keys {
-		public := key.Public().(interface{ Equal(crypto.PublicKey) bool })
-		rest := slices.Clone(k.certificates)
-		at := slices.IndexFunc(rest, func(c *x509.Certificate) bool { return public.Equal(c.PublicKey) })
+		rest := slices.Concat(valid, others)
+		at := indexOfKey(rest, key)
 		if at < 0 {
 			return nil, errors.New("no certificate matches the private key")
 		}
@@ -201,12 +213,30 @@ func (k *keystore) identities() (all []tls.Certificate, err error) {
 		for at >= 0 {
 			last := rest[at]
 			identity.Certificate = append(identity.Certificate, last.Raw)
-			rest = slices.DeleteFunc(rest, last.Equal)
+			rest = slices.DeleteFunc(rest, func(c *x509.Certificate) bool {
+				return c.Equal(last) || supersedes(last, c, now)
+			})
 			at = slices.IndexFunc(rest, func(c *x509.Certificate) bool {
 				return bytes.Equal(c.RawSubject, last.RawIssuer) && last.CheckSignatureFrom(c) == nil
 			})
 		}
 		all = append(all, identity)
 	}
-	return all, nil
+	return slices.DeleteFunc(slices.Clone(all), func(old tls.Certificate) bool {
+		return slices.ContainsFunc(all, func(c tls.Certificate) bool {
+			return supersedes(c.Leaf, old.Leaf, now)
+		})
+	}), nil
+}
+
+// supersedes reports whether old has expired, and c is a later certificate of its subject.
+func supersedes(c, old *x509.Certificate, now time.Time) bool {
+	return now.After(old.NotAfter) && c.NotAfter.After(old.NotAfter) &&
+		bytes.Equal(c.RawSubject, old.RawSubject)
+}
+
+// indexOfKey finds the first certificate for a key, or returns -1.
+func indexOfKey(all []*x509.Certificate, key crypto.Signer) int {
+	public := key.Public().(interface{ Equal(crypto.PublicKey) bool })
+	return slices.IndexFunc(all, func(c *x509.Certificate) bool { return public.Equal(c.PublicKey) })
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"time"
@@ -75,7 +74,10 @@ func (p *Profile) loadTrust() error {
 		return err
 	}
 	if len(k.certificates) == 0 {
-		return errors.New(s.trust.name + ": it has no certificate")
+		return errors.Join(errors.New(s.trust.name+": it has no certificate"), errors.Join(k.skipped...))
+	}
+	for _, reason := range k.skipped {
+		p.warn("%s: %v", s.trust.name, reason)
 	}
 	p.server.ClientCAs = x509.NewCertPool()
 	for _, certificate := range k.certificates {
@@ -129,10 +131,9 @@ func (p *Profile) Client(host string) *tls.Config {
 	// VerifyConnection replaces the built-in check, which cannot leave out the host name alone.
 	client.InsecureSkipVerify = true
 	client.VerifyConnection = func(state tls.ConnectionState) error {
-		chain := state.PeerCertificates
-		err := p.verify(chain, x509.ExtKeyUsageServerAuth)
+		chains, err := p.verify(state.PeerCertificates, x509.ExtKeyUsageServerAuth)
 		if err == nil && !p.sources.settings.AnyHost {
-			err = verifyHost(chain[0], host)
+			err = verifyHost(chains[0], host)
 		}
 		return err
 	}
@@ -140,23 +141,14 @@ func (p *Profile) Client(host string) *tls.Config {
 }
 
 // verify checks that a chain, which is not empty, leads to the trust store.
-func (p *Profile) verify(chain []*x509.Certificate, usage x509.ExtKeyUsage) error {
+func (p *Profile) verify(chain []*x509.Certificate, usage x509.ExtKeyUsage) (
+	verified [][]*x509.Certificate, err error) {
 	options := x509.VerifyOptions{Roots: p.server.ClientCAs, Intermediates: x509.NewCertPool(),
 		KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: p.server.Time()}
 	for _, issuer := range chain[1:] {
 		options.Intermediates.AddCert(issuer)
 	}
-	_, err := chain[0].Verify(options)
-	return err
-}
-
-// verifyHost takes the common name of a certificate without alternative names, as Kafka's nodes do.
-func verifyHost(leaf *x509.Certificate, host string) error {
-	if len(alternativeNames(leaf)) == 0 && host != "" && net.ParseIP(host) == nil &&
-		strings.EqualFold(leaf.Subject.CommonName, host) {
-		return nil
-	}
-	return leaf.VerifyHostname(host)
+	return chain[0].Verify(options)
 }
 
 func alternativeNames(c *x509.Certificate) []string {

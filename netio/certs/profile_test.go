@@ -81,7 +81,7 @@ func TestErrorsNameTheSetting(t *testing.T) {
 		"set ssl.key.password":             {Keystore: "encrypted.pem"},
 		"check ssl.key.password":           {Keystore: "encrypted.pem", KeyPassword: "x"},
 		"p12: ssl.keystore.password is":    {Keystore: "keys.p12"},
-		"jks: ssl.truststore.password is":  {Truststore: "trust.jks"},
+		"jks: ssl.truststore.password is":  {Truststore: "trust.jks", TruststorePassword: "x"},
 		"ssl.key.password is missing":      {Keystore: "keys.jks", KeystorePassword: "secret"},
 		"both set":                         {Keystore: "keys.p12", InlineChain: whole},
 		"cut short":                        {InlineChain: whole[:len(whole)-40]},

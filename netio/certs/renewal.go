@@ -75,10 +75,10 @@ func (p *Profile) checkReplaces(old *Profile, betweenNodes bool) error {
 func (p *Profile) checkTrustsItself() error {
 	chain, err := x509.ParseCertificates(bytes.Join(p.server.Certificates[0].Certificate, nil))
 	if err == nil {
-		err = p.verify(chain, x509.ExtKeyUsageServerAuth)
+		_, err = p.verify(chain, x509.ExtKeyUsageServerAuth)
 	}
 	if err == nil && p.server.ClientAuth != tls.NoClientCert {
-		err = p.verify(chain, x509.ExtKeyUsageClientAuth)
+		_, err = p.verify(chain, x509.ExtKeyUsageClientAuth)
 	}
 	return err
 }

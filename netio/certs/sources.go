@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"strings"
 	"syscall"
 
 	"odradek/core/metadata/config"
@@ -35,6 +36,9 @@ func readSources(t config.TLS) (s sources, err error) {
 			return source{}
 		case path == "":
 			return source{inlineSetting, inline}
+		case strings.Contains(path, pemBegin): // errors quote a path, and this may be a key
+			err = fmt.Errorf("%s is PEM text, not a path: use %s", fileSetting, inlineSetting)
+			return source{}
 		case inline != "":
 			err = fmt.Errorf("%s and %s are both set: keep one", fileSetting, inlineSetting)
 			return source{}

@@ -16,3 +16,16 @@ keytool -importkeystore -srckeystore keys.p12 -srcstorepass secret -srcalias bro
 keytool -importcert -noprompt -file root.pem -storepass secret -keystore trust.p12
 keytool -importcert -noprompt -file root.pem -storepass secret -keystore trust.jks -storetype JKS
 rm ./*.key ./*.crt
+for scheme in SHA1-3DES SHA1-RC4-128 SHA1-RC4-40 MD5-DES; do
+	openssl pkcs8 -topk8 -provider legacy -provider default -v1 PBE-$scheme -in pkcs1.pem -passout pass:key-secret
+done >pbes1.pem
+{
+	openssl req -x509 -days 36500 -key pkcs1.pem -subj /CN=negative -set_serial -5
+	openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:secp256k1 -keyout odd.key -subj /CN=curve
+	cat root.pem
+} >bundle.pem
+rm odd.key
+LC_ALL=C.UTF-8 keytool -importkeystore -srckeystore keys.p12 -srcstorepass secret -srcalias broker \
+	-destkeystore unicode.jks -deststoretype JKS -deststorepass 'secret§' -destkeypass 'secret€'
+cp keys.p12 two.p12
+keytool -genkeypair -keystore two.p12 -storepass secret -alias second -keyalg EC -dname CN=second -validity 36500

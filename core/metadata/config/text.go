@@ -1,0 +1,61 @@
+package config
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// Byte-order marks, with which editors say how a file is encoded.
+const (
+	MarkUTF8         = "\xef\xbb\xbf"
+	MarkLittleEndian = "\xff\xfe"
+	MarkBigEndian    = "\xfe\xff"
+)
+
+// DecodeText gives a file's text, with \n at each line's end and without a byte-order mark.
+// Bytes of an encoding that no mark tells stay as they are: they can be part of a path.
+func DecodeText(raw []byte) (string, error) {
+	text, marked := string(raw), true
+	switch {
+	case bytes.HasPrefix(raw, []byte(MarkUTF8)):
+		text = text[len(MarkUTF8):]
+	case bytes.HasPrefix(raw, []byte(MarkLittleEndian)):
+		text = decodeUTF16(raw[2:], binary.LittleEndian)
+	case bytes.HasPrefix(raw, []byte(MarkBigEndian)):
+		text = decodeUTF16(raw[2:], binary.BigEndian)
+	case len(raw) > 1 && raw[0] != 0 && raw[1] == 0:
+		text = decodeUTF16(raw, binary.LittleEndian)
+	case len(raw) > 1 && raw[0] == 0 && raw[1] != 0:
+		text = decodeUTF16(raw, binary.BigEndian)
+	default:
+		marked = false
+	}
+	text = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
+	if at := strings.IndexByte(text, 0); at >= 0 {
+		return "", fmt.Errorf("line %d has a zero byte: it is no text, or in an encoding that is"+
+			" not read", lineAt(text, at))
+	}
+	if at := strings.IndexRune(text, utf8.RuneError); marked && at >= 0 {
+		return "", fmt.Errorf("line %d has a character that is broken", lineAt(text, at))
+	}
+	return text, nil
+}
+
+// decodeUTF16 reads characters of two bytes; half a one at the end is broken.
+func decodeUTF16(raw []byte, order binary.ByteOrder) string {
+	units := make([]uint16, 0, len(raw)/2+1)
+	for ; len(raw) > 1; raw = raw[2:] {
+		units = append(units, order.Uint16(raw))
+	}
+	if len(raw) > 0 {
+		units = append(units, utf8.RuneError)
+	}
+	return string(utf16.Decode(units))
+}
+
+// lineAt is the number of the line that a byte of a text is in.
+func lineAt(text string, at int) int { return 1 + strings.Count(text[:at], "\n") }

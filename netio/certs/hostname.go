@@ -1,0 +1,54 @@
+package certs
+
+import (
+	"crypto/x509"
+	"fmt"
+	"net"
+	"path"
+	"slices"
+	"strings"
+)
+
+// verifyHost checks that a verified chain is for a host, by Java's rules: the common name counts if
+// no alternative name is a DNS name, and a wildcard may be part of the first label. An IP address
+// needs an alternative name.
+func verifyHost(chain []*x509.Certificate, host string) error {
+	leaf := chain[0]
+	err := leaf.VerifyHostname(host)
+	if err == nil || host == "" || net.ParseIP(host) != nil {
+		return err
+	}
+	names := leaf.DNSNames
+	if len(names) == 0 {
+		names = []string{leaf.Subject.CommonName}
+		err = fmt.Errorf("x509: certificate is valid for %q, not %s", names[0], host)
+	}
+	host = strings.ToLower(strings.TrimSuffix(host, "."))
+	if !slices.ContainsFunc(names, func(name string) bool { return matchesHost(name, host) }) {
+		return err
+	}
+	// Verify applies name constraints only to the names that VerifyHostname accepts.
+	within := func(domain string) bool {
+		domain = strings.ToLower(domain)
+		return domain == "" || host == domain ||
+			strings.HasSuffix(host, "."+strings.TrimPrefix(domain, "."))
+	}
+	for _, issuer := range chain[1:] {
+		permitted := issuer.PermittedDNSDomains
+		if len(permitted) > 0 && !slices.ContainsFunc(permitted, within) ||
+			slices.ContainsFunc(issuer.ExcludedDNSDomains, within) {
+			return fmt.Errorf("x509: %s may not issue certificates for %s", issuer.Subject, host)
+		}
+	}
+	return nil
+}
+
+func matchesHost(name, host string) bool {
+	pattern, domain, _ := strings.Cut(strings.ToLower(name), ".")
+	label, hostDomain, _ := strings.Cut(host, ".")
+	if domain == "" || strings.ContainsAny(pattern, `?[\`) {
+		return strings.EqualFold(name, host)
+	}
+	matched, _ := path.Match(pattern, label) // a pattern with only stars is well-formed
+	return matched && domain == hostDomain
+}
