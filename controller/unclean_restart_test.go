@@ -1,0 +1,127 @@
+package controller
+
+import (
+	"fmt"
+	"testing"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+func (c *threeBrokers) registerWith(id kafka.BrokerID, features ...string) {
+	r := &record.RegisterBrokerRecord{BrokerID: id, BrokerEpoch: kafka.BrokerEpoch(id),
+		LogDirs: []record.UUID{{15: 100 + byte(id)}}}
+	for _, name := range features {
+		r.Features = append(r.Features, record.Feature{Name: name, Max: 1})
+	}
+	c.apply(r)
+}
+
+func TestWhichRestartsAreUnclean(t *testing.T) {
+	const durable, background, unregistered = 2, 3, 9
+	c := withEligible(t, durable)
+	for name, test := range map[string]struct {
+		broker   int32
+		previous int64
+		unclean  bool
+	}{
+		"matching epoch":                 {background, 3, false},
+		"old disk":                       {durable, 1, true},
+		"disk newer than the metadata":   {durable, 7, false},
+		"older version, was durable":     {durable, -1, false},
+		"older version, was not durable": {background, -1, true},
+		"journals removed":               {durable, 0, true},
+		"unregistered, complete":         {unregistered, 5, false},
+		"unregistered, crashed":          {unregistered, 0, true},
+	} {
+		// The flush policy of the new process says nothing about what the old one lost.
+		q := &kmsg.BrokerRegistrationRequest{BrokerID: test.broker, PreviousBrokerEpoch: test.previous,
+			Features: []kmsg.BrokerRegistrationRequestFeature{{Name: DurableFeature}}}
+		if got := c.view.RestartsUncleanly(q); got != test.unclean {
+			t.Errorf("%s: unclean is %v", name, got)
+		}
+	}
+}
+
+// inRecovery is a partition whose last candidate, broker 1, has restarted uncleanly.
+func inRecovery(t *testing.T, features ...string) *threeBrokers {
+	c := newThreeBrokers(t)
+	c.apply(&record.FeatureLevelRecord{Name: MetadataVersionFeature, Level: MetadataVersionMax})
+	c.view.Sessions = NewSessions(0, 0, c.view.Image)
+	c.registerWith(1, features...)
+	c.registerWith(2, RecoveryFeature) // broker 3 is of an older version
+	c.inSync(1)
+	c.do("ends", 1)
+	c.apply(c.view.excludeUnclean(1, c.view.Image.Broker(1).LogDirs)...)
+	c.do("returns", 1)
+	return c
+}
+
+func TestUncleanRecoveryComparesLogs(t *testing.T) {
+	for name, test := range map[string]struct {
+		last, other LogReport
+		oldDisk     bool
+		leader      kafka.BrokerID
+	}{
+		"tie":                       {LogReport{1, 0, 0, 9}, LogReport{1, 0, 0, 9}, false, 1},
+		"longer":                    {LogReport{1, 0, 0, 5}, LogReport{1, 0, 0, 9}, false, 2},
+		"longer, of an older epoch": {LogReport{2, 4, 0, 5}, LogReport{1, 0, 0, 9}, false, 1},
+		"continued in a new epoch":  {LogReport{1, 0, 0, 5}, LogReport{2, 5, 0, 6}, false, 2},
+		"diverged":                  {LogReport{1, 0, 0, 5}, LogReport{2, 4, 0, 6}, false, 1},
+		"diverged from an old disk": {LogReport{1, 0, 0, 5}, LogReport{2, 4, 0, 6}, true, 2},
+		"all records deleted":       {LogReport{-1, -1, 9, 9}, LogReport{1, 0, 0, 9}, false, 1},
+		"other is corrupt":          {LogReport{1, 0, 0, 5}, LogReport{End: -1}, false, 1},
+		"last candidate is corrupt": {LogReport{End: -1}, LogReport{1, 0, 0, 5}, false, -1},
+	} {
+		c := inRecovery(t, RecoveryFeature)
+		if test.oldDisk {
+			c.registerWith(1, RecoveryFeature, DurableFeature)
+		}
+		for i, report := range []LogReport{test.last, test.other} {
+			p := kmsg.AlterPartitionRequestTopicPartition{LeaderEpoch: int32(c.partition().LeaderEpoch)}
+			report.AttachTo(&p)
+			change, _ := c.view.alterPartition(kafka.BrokerID(i+1), c.view.Image.Topic("t"), &p)
+			if change != nil {
+				c.apply(change)
+			}
+		}
+		if got := c.partition().Leader; got != test.leader {
+			t.Errorf("%s: leader %d, want %d", name, got, test.leader)
+		}
+	}
+}
+
+func TestLastCandidateOfAnOlderVersionIsElected(t *testing.T) {
+	if c := inRecovery(t); c.partition().Leader != 1 {
+		t.Error(c.state())
+	}
+}
+
+func TestClusterGrownFromOneNodeGetsTheELR(t *testing.T) {
+	c := newThreeBrokers(t)
+	if len(BootstrapCluster(c.view.Image)) != 1 {
+		t.Error("the feature stays off")
+	}
+	if c.registerWith(1, EligibleFeature); len(BootstrapCluster(c.view.Image)) != 0 {
+		t.Error("an operator cannot turn the feature off")
+	}
+}
+
+func TestFullCoordinatorHandsOverAndKeepsMinISR(t *testing.T) {
+	c, id, all := newThreeBrokers(t), kafka.TopicID{2}, []kafka.BrokerID{1, 2, 3}
+	c.apply(&record.TopicRecord{Name: kafka.TransactionStateTopic, TopicID: id},
+		&record.PartitionRecord{TopicID: id, Replicas: all, ISR: all, Leader: 1,
+			Directories: c.partition().Directories},
+		&record.ConfigRecord{ResourceType: record.TopicResource, Value: kmsg.StringPtr("3"),
+			ResourceName: kafka.TransactionStateTopic, Name: config.MinInsyncReplicas})
+	c.view.Sessions = &Sessions{diskFull: map[kafka.BrokerID]bool{1: true, 2: true, 3: false}}
+	c.apply(c.view.RelieveFullBrokers()...)
+	c.apply(c.view.PreferLeaders()...)
+	p := c.view.Image.Partition(kafka.TopicPartition{Topic: id})
+	if got := fmt.Sprint(p.Leader, p.ISR, c.partition().ISR); got != "3 [1 2 3] [3]" {
+		t.Errorf("leader and ISR of the internal topic, ISR of the other: %s", got)
+	}
+}

@@ -1,0 +1,242 @@
+package server_test
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/controller"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/sim"
+	"odradek/sim/client"
+	"odradek/sim/disk"
+	"odradek/sim/server"
+)
+
+// replicaSet is a cluster of three brokers with one partition, driven step by step. With a
+// dedicated controller, any number of them can be down.
+type replicaSet struct {
+	*cluster
+	all    []*server.Node
+	driver *sim.Node
+	// first is the preferred leader.
+	first, second, third *server.Node
+}
+
+func newReplicaSet(t *testing.T, policy, minISR string, voters ...kafka.BrokerID) *replicaSet {
+	s := &replicaSet{cluster: &cluster{t: t, world: sim.New(sim.Config{Seed: 1}),
+		acknowledged: map[kafka.Offset]uint32{}}}
+	t.Cleanup(func() {
+		if report := s.world.Close(); report.Failure != nil {
+			t.Error(report)
+		}
+	})
+	ids := append([]kafka.BrokerID{1, 2, 3}, voters...)
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		n, err := server.Add(s.world, server.Config{ID: id, Cluster: voters, OnlyController: id > 3,
+			Shards: 1, Settings: config.Sources{Flags: []config.Entry{
+				{Name: config.FlushPolicy, Value: policy}, {Name: config.MinInsyncReplicas, Value: minISR}}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.KeepDown()
+		n.Disk().FileKind = func(name string) string { return strings.TrimSuffix(name, ".new") }
+		s.all = append(s.all, n)
+	}
+	s.nodes, s.driver = s.all[:3], s.world.AddClient("client", func(*env.World) {})
+	s.world.RunFor(3 * time.Second)
+	s.do(s.create)
+	s.world.RunFor(time.Second)
+	replicas := s.partition().Replicas
+	s.first, s.second, s.third = s.all[replicas[0]-1], s.all[replicas[1]-1], s.all[replicas[2]-1]
+	s.commit()
+	return s
+}
+
+func newReplicaSetWithControllers(t *testing.T, policy, minISR string) *replicaSet {
+	return newReplicaSet(t, policy, minISR, 4, 5, 6)
+}
+
+func (s *replicaSet) do(step func(*task.Task, *client.Client)) {
+	s.t.Helper()
+	done := false
+	s.driver.Spawn(0, "step", func(on *task.Task, w *env.World) {
+		of := s.client(w)
+		step(on, of)
+		of.Close()
+		done = true
+	})
+	if s.world.RunWhile(s.world.Now().Plus(5*time.Second), func() bool { return !done }); !done {
+		s.t.Fatalf("the client makes no progress: %+v", s.partition())
+	}
+}
+
+// commit writes one record with acks=all.
+func (s *replicaSet) commit() {
+	s.t.Helper()
+	s.do(func(on *task.Task, of *client.Client) {
+		n := uint32(len(s.acknowledged))
+		b, _ := new(client.Builder).Build(client.Origin{Client: 1, Operation: n},
+			client.Shape{Records: 1, ValueBytes: 100, Timestamp: s.driver.Wall()}, client.Anonymous())
+		for {
+			if offset, ok := s.produce(on, of, b); ok {
+				s.acknowledged[offset] = n
+				return
+			}
+		}
+	})
+}
+
+func (s *replicaSet) controller() *server.Node {
+	return s.all[slices.IndexFunc(s.all,
+		func(n *server.Node) bool { return n.Quorum() != nil && n.Quorum().Leads() })]
+}
+
+func (s *replicaSet) partition() *image.Partition {
+	return s.controller().Shards()[0].Metadata().Partition(s.topic)
+}
+
+// steps lets the cluster settle after each step.
+func (s *replicaSet) steps(steps ...func()) {
+	for _, step := range steps {
+		step()
+		s.world.RunFor(3 * time.Second)
+	}
+}
+
+// expect checks the leader, nil for none, and the size of the ISR.
+func (s *replicaSet) expect(leader *server.Node, isr int) {
+	s.t.Helper()
+	id := kafka.NoBroker
+	if leader != nil {
+		id = leader.ID
+	}
+	if p := s.partition(); p.Leader != id || len(p.ISR) != isr {
+		s.t.Fatalf("leader %d, ISR %v, ELR %v; want leader %d and an ISR of %d", p.Leader, p.ISR, p.ELR,
+			id, isr)
+	}
+}
+
+// crashBackToNow returns a crash in which the node loses the records that it gets from now on.
+func crashBackToNow(n *server.Node) func() {
+	const segment = "orders-0/00000000000000000000.log"
+	flushed, _ := n.Disk().Contents(segment)
+	return func() {
+		n.Kill()
+		n.Disk().Put(segment, bytes.Clone(flushed))
+	}
+}
+
+// backUpDisk copies a node's files, and returns the function that restores them.
+func backUpDisk(n *server.Node) func() {
+	d, files := n.Disk(), map[string][]byte{}
+	for _, name := range d.Names("") {
+		if content, isFile := d.Contents(name); isFile {
+			files[name] = content
+			continue
+		}
+		for _, inner := range d.Names(name) {
+			files[name+"/"+inner], _ = d.Contents(name + "/" + inner)
+		}
+	}
+	return func() {
+		for _, name := range d.Names("") {
+			d.RemoveAll(name)
+		}
+		for _, name := range slices.Sorted(maps.Keys(files)) {
+			d.Put(name, files[name])
+		}
+	}
+}
+
+func TestUncleanRestartWaitsForTheELR(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushBackground, "2")
+	crash := crashBackToNow(s.first)
+	s.steps(s.commit, s.second.Stop, s.third.Stop, crash, s.first.Start)
+	s.expect(nil, 1)
+	s.steps(s.third.Start)
+	s.do(s.readAll)
+}
+
+func TestWholeClusterCrashElectsTheLongestLog(t *testing.T) {
+	for complete := range 3 {
+		for _, minISR := range []string{"1", "2"} {
+			t.Run(fmt.Sprint(complete, "/", minISR), func(t *testing.T) {
+				s := newReplicaSet(t, config.FlushBackground, minISR, 1, 2, 3)
+				crashes := []func(){crashBackToNow(s.all[0]), crashBackToNow(s.all[1]),
+					crashBackToNow(s.all[2])}
+				crashes[complete] = s.all[complete].Kill
+				s.commit()
+				for _, crash := range crashes {
+					crash()
+				}
+				s.steps(s.all[0].Start, s.all[1].Start, s.all[2].Start)
+				s.do(s.readAll)
+			})
+		}
+	}
+}
+
+func TestUncleanRecoveryStopsWaitingForALostReplica(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushBackground, "1")
+	crash := crashBackToNow(s.first)
+	s.steps(s.commit, s.second.Kill, s.third.Kill, crash, s.first.Start, s.third.Start)
+	s.expect(nil, 0)
+	s.steps(s.controller().Kill) // the reports are lost with it
+	s.world.RunFor(controller.RecoveryTimeout)
+	s.do(s.readAll)
+}
+
+func TestOldDiskOfTheLastISRMemberIsDetected(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
+	s.steps(s.first.Stop)
+	restore := backUpDisk(s.first)
+	s.steps(s.first.Start, s.commit, s.second.Stop, s.third.Stop, s.first.Stop, restore, s.first.Start)
+	s.expect(nil, 0)
+	s.steps(s.second.Start, s.third.Start)
+	s.do(s.readAll)
+}
+
+// The last ISR member leads again at once, wherever a crash interrupts its registration.
+func TestDurableCrashKeepsEligibility(t *testing.T) {
+	const file = "odradek.broker-epoch"
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
+	n := s.first
+	s.steps(s.second.Stop, s.third.Stop)
+	for _, moment := range []disk.Moment{disk.Before, disk.After} {
+		for write := range 2 {
+			s.steps(n.PowerLoss)
+			place := disk.Place{Verb: disk.Rename, File: file}
+			crash := func() { n.Doom(true) }
+			if write == 0 {
+				n.Disk().AimAt(place, moment, crash)
+			}
+			before, _ := n.Disk().Contents(file)
+			n.Start()
+			if write == 1 {
+				s.world.RunWhile(s.world.Now().Plus(time.Second), func() bool {
+					now, _ := n.Disk().Contents(file)
+					return bytes.Equal(now, before)
+				})
+				n.Disk().AimAt(place, moment, crash)
+			}
+			if s.world.RunFor(3 * time.Second); n.Up() {
+				t.Fatalf("no crash %v write %d", moment, write)
+			}
+			s.steps(n.Start)
+			s.expect(n, 1)
+		}
+	}
+	// The directory of an older version has no such file.
+	s.steps(n.Kill, func() { n.Disk().RemoveAll(file) }, n.Start)
+	s.expect(n, 1)
+}
