@@ -38,6 +38,8 @@ type Node struct {
 	OnTerminate func()
 	// Leading, when set, tells for how many things others follow the node.
 	Leading func() int
+	// KeepsCache, when set, reports whether a power loss now leaves the page cache intact.
+	KeepsCache func() bool
 	// hasNews, when set, is called by HasNews.
 	hasNews func()
 
@@ -276,6 +278,10 @@ func (n *Node) Kill() {
 
 // PowerLoss ends the node's process and its kernel.
 func (n *Node) PowerLoss() {
+	if n.KeepsCache != nil && n.KeepsCache() {
+		n.end(n.host.PowerLoss, n.disk.Kill)
+		return
+	}
 	n.end(n.host.PowerLoss, n.disk.PowerLoss)
 }
 

@@ -53,8 +53,8 @@ type invariants struct {
 	// replicas are those of the look under way, listed those of each shard, in the order of the look.
 	replicas []replicaSeen
 	listed   []shardReplicas
-	// restored is a node that catches up after it has got an old copy of its disk, or nil. Nobody
-	// knows of that, so it may be eligible meanwhile.
+	// restored is a node that catches up from an undetectable old copy of its disk, or nil. It may
+	// be in the ELR meanwhile.
 	restored *node
 	// nextGlance is glance, as a value that is made once.
 	nextGlance func()

@@ -83,7 +83,7 @@ func (v *invariants) checkSuccession(n *node, before, now *image.Image) {
 			// Who is taken in may lead by the same change, when that ends a move.
 			if p.PartitionEpoch == was.PartitionEpoch+1 && p.Leader != kafka.NoBroker &&
 				!mayBeElected(was, p.Leader) && len(was.RemovingReplicas) == 0 &&
-				topic.Name != uncleanTopic {
+				topic.Name != uncleanTopic && !v.mayRecover(was) {
 				v.breaks("I-UncleanExclusion", "Who is elected was in sync, or eligible.", n,
 					"%s-%d: %d leads; %v were in sync, and %v eligible", topic.Name, i, p.Leader, was.ISR,
 					was.ELR)
@@ -118,7 +118,7 @@ func (v *invariants) checkMembership(n *node, img *image.Image) {
 						"one.", n, "%s-%d: %v are in sync, and %d is fenced", topic.Name, i, p.ISR, id)
 				}
 			}
-			if len(p.ISR) == 0 {
+			if len(p.ISR) == 0 && !v.mayRecover(p) {
 				v.breaks("I-MinISRRecoveryQuorum", "Some replica is always known to have everything.", n,
 					"%s-%d has none in sync", topic.Name, i)
 			}

@@ -55,6 +55,7 @@ func newNode(r *Run, id kafka.BrokerID) (n *node, err error) {
 	if err != nil {
 		return nil, err
 	}
+	n.KeepsCache = n.keepsCache
 	n.checkSources()
 	n.checkOddSettings()
 	n.Disk().Spare = unguarded

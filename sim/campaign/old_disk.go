@@ -11,9 +11,10 @@ import (
 )
 
 // Somebody copies a node's disk while it runs, and puts the copy back later: a backup is restored,
-// or a virtual machine goes back to a snapshot. The node can't tell. It has the same identity, and
+// or a virtual machine goes back to a snapshot. The node has the same identity, and
 // records, votes and metadata of the past, among them what was cut off or deleted since. It has to
-// get the present from the others, so that is done when they have all of it.
+// get the present from the others, so that is done when they have all of it. The controller detects the
+// copy by its broker epoch, unless it was taken from the durable broker's last process.
 
 // oldDiskOneIn is how many runs of several nodes there are for each in which a disk is copied.
 const oldDiskOneIn = 4
@@ -22,6 +23,9 @@ const oldDiskOneIn = 4
 type oldDisk struct {
 	of    *node
 	files map[string][]byte
+	// process is the incarnation that was running.
+	process  int
+	restored bool
 }
 
 // copyDisk has a disk copied at some moment while faults are on.
@@ -34,7 +38,7 @@ func (r *Run) copyDisk() {
 	r.world.RunAt(r.world.Now().Plus(draw.Between(0, r.shape.lasts)), func() {
 		// With a disk on which it is the only voter it would be a cluster of its own.
 		if q := n.Quorum(); q != nil && n.Serves() && (!q.Votes() || len(q.Voters()) > 2) {
-			r.oldDisk = &oldDisk{n, n.copyFiles()}
+			r.oldDisk = &oldDisk{of: n, files: n.copyFiles(), process: n.Incarnations()}
 		}
 	})
 }
@@ -46,8 +50,10 @@ func (r *Run) putOldDiskBack() {
 	}
 	r.awaitAgreement()
 	n := r.oldDisk.of
+	detectable := n.Incarnations() > r.oldDisk.process && n.Serves() || r.shape.durability.background
+	recoverable := !n.isLastInSync() || detectable && r.behind() == unrest{}
 	if r.world.Failure() != nil || r.cluster.refused() || !n.othersDecide() || n.hasOnlyCopy() ||
-		n.isLastInSync() || slices.ContainsFunc(r.cluster.all, n.hasMoreMetadataThan) {
+		!recoverable || slices.ContainsFunc(r.cluster.all, n.hasMoreMetadataThan) {
 		return
 	}
 	n.Kill()
@@ -55,7 +61,9 @@ func (r *Run) putOldDiskBack() {
 	r.world.Trace().Alarm(trace.Note{At: r.world.Now(), Who: n.Name(), Kind: "gets back",
 		Subject: "an old copy of its disk"})
 	r.invariants.told[n.ID], r.invariants.logs[n.ID] = raft.State{}, &logSeen{}
-	r.invariants.restored = n
+	if r.oldDisk.restored = true; !detectable {
+		r.invariants.restored = n
+	}
 	r.awaitReplicas()
 	r.invariants.restored = nil
 }

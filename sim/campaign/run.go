@@ -260,6 +260,7 @@ func (r *Run) harmOnPurpose() {
 	if r.shape.mixed() || r.shape.workload == Replication {
 		r.electUncleanly()
 		r.fillDisk()
+		r.fillLeaderDisk()
 	}
 	r.compareReplicas()
 	r.failOver()

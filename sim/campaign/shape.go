@@ -13,6 +13,9 @@ import (
 
 // shape is what a run is made of, but for what happens in it: the seed decides.
 type shape struct {
+	// durability is the zero value for a single node.
+	durability durability
+
 	seed uint64
 	// workload is one of Workloads.
 	workload string
@@ -160,7 +163,7 @@ func (s *shape) String() string {
 		"%d consumers, %d hostile clients, %d probers, %d examiners; journal of %d files of %d bytes",
 		s.nodes, s.shards, s.idempotent, s.plain, s.consumers, s.hostiles, s.probers, s.examiners,
 		s.journal.FilesMax, s.journal.FileBytes)
-	text += s.roles.tell(s.nodes)
+	text += s.roles.tell(s.nodes) + s.durability.String()
 	if s.background {
 		text += "; flush.policy=background"
 	}
@@ -196,6 +199,7 @@ func (s *shape) String() string {
 
 // faults are those of the allowed kinds that a run of this shape may have.
 func (s *shape) faults(allowed fault.Set) fault.Set {
+	allowed = s.durability.faults(allowed)
 	if s.background {
 		allowed = allowed.Without(fault.NodePowerLoss, fault.NodeOutage, fault.NodeCrashInIO,
 			fault.NodeCrashInRecovery, fault.NodeCrashAtPlace, fault.NodeChase, fault.DiskSyncError,

@@ -23,7 +23,7 @@ func NodesOf(seed uint64) int {
 }
 
 // spread has the run's brokers be a cluster of several. What only one that is alone goes through is
-// left out: a power loss under flush.policy=background, bits that flip, journals that are gone, and
+// left out: the loss of acknowledged records, bits that flip, journals that are gone, and
 // the model, which knows one broker.
 func (s *shape) spread(nodes int) {
 	if nodes < 2 {
@@ -35,7 +35,7 @@ func (s *shape) spread(nodes int) {
 		func(e config.Entry) bool {
 			return e.Name == config.FlushPolicy
 		})
-	s.settings = append(s.settings, config.Entry{Name: config.MinInsyncReplicas, Value: "2"})
+	s.drawDurability()
 	s.settings = append(s.settings, drawClusterTimes(chance.New(s.seed, "cluster"))...)
 	if strange := chance.New(s.seed, "stranger"); strange.OneIn(strangerOneIn) {
 		s.strangers = 1
