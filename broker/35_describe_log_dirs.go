@@ -19,6 +19,9 @@ func (s *Shard) describeLogDirs(t *task.Task, _ *request,
 	dir := kmsg.NewDescribeLogDirsResponseDir()
 	dir.Dir = s.node.LogDir
 	free, total := s.world.Disk.Space()
+	if s.world.Disk.Full() {
+		free = 0 // what is left is not usable for records
+	}
 	dir.TotalBytes, dir.UsableBytes = total, free
 
 	var ids []kafka.TopicPartition

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -26,6 +27,8 @@ type clusterMove struct {
 	limit    byteSize
 	execute  bool
 	asJSON   *bool
+	// allowFewer permits a lower replication factor.
+	allowFewer bool
 }
 
 // movesInAPipe says what is printed.
@@ -65,6 +68,10 @@ func clusterDrainCommand(k *connection) *cobra.Command {
 		Long: `Move all partitions of a node to the others. Nothing else moves. New topics may still be
 given to it, so stop it then, and take it out with odradek cluster remove.
 
+The node may be dead: its partitions are replicated from their leaders. Those without a leader stay,
+and the command fails after moving the rest. It refuses to lower a replication factor unless
+--allow-fewer-replicas is given.
+
 Without --execute nothing is moved: it shows what would be.
 
 ` + movesInAPipe,
@@ -89,6 +96,8 @@ func (o *clusterMove) register(command *cobra.Command) {
 	flags.BoolVar(&o.execute, "execute", false, "do it: move the partitions")
 	flags.IntVar(&o.atOnce, "at-once", 10, "move `N` partitions at a time")
 	flags.Var(&o.limit, "limit", "have each node copy so much a second at most, as 50MiB")
+	flags.BoolVar(&o.allowFewer, "allow-fewer-replicas", false,
+		"lower the replication factor where too few brokers are available")
 	o.asJSON = jsonFlag(command)
 }
 
@@ -112,71 +121,45 @@ func (o *clusterMove) run(ctx context.Context) error {
 	defer client.Close()
 	admin := kadm.NewClient(client)
 	admin.SetTimeoutMillis(int32(o.timeout.Milliseconds()))
-	moves, err := o.plan(ctx, admin)
+	layout, err := o.readLayout(ctx, client, admin)
 	if err != nil {
 		return err
 	}
-	if len(moves) == 0 {
-		fmt.Fprintln(o.console.err, "there is nothing to move")
-		return nil
+	plan, err := o.plan(&layout)
+	if err != nil {
+		return err
 	}
-	if err := o.show(moves); err != nil {
+	if len(plan.moves) == 0 {
+		if len(plan.leaderless) == 0 {
+			fmt.Fprintln(o.console.err, "there is nothing to move")
+		}
+		return plan.incomplete()
+	}
+	if err := o.show(plan.moves); err != nil {
+		return err
+	}
+	if err := o.checkReplication(&plan); err != nil {
 		return err
 	}
 	if !o.execute {
 		fmt.Fprintln(o.console.err, "nothing was moved: --execute does it")
-		return nil
+		return plan.incomplete()
 	}
-	return (&movement{clusterMove: o, admin: admin, waiting: moves}).run(ctx)
+	if err := (&movement{clusterMove: o, admin: admin, waiting: plan.moves}).run(ctx); err != nil {
+		return err
+	}
+	return plan.incomplete()
 }
 
-// plan asks what there is, and says what moves.
-func (o *clusterMove) plan(ctx context.Context, admin *kadm.Client) ([]balance.Move, error) {
-	metadata, err := admin.Metadata(ctx)
-	if err != nil {
-		return nil, fail("ask for the cluster", err)
-	}
-	wishes := balance.Wishes{Replicas: o.replicas, Needed: o.leaves != kafka.NoBroker}
-	known := o.leaves == kafka.NoBroker
-	for _, b := range metadata.Brokers {
-		if kafka.BrokerID(b.NodeID) == o.leaves {
-			known = true
-			continue
-		}
-		n := balance.Node{ID: kafka.BrokerID(b.NodeID)}
-		if b.Rack != nil {
-			n.Rack = *b.Rack
-		}
-		wishes.Nodes = append(wishes.Nodes, n)
-	}
-	if !known {
-		return nil, &fault{sentence: fmt.Sprintf("node %d is not there", o.leaves),
-			hint: "`odradek cluster health` shows the nodes, and what those have that are down"}
-	}
-	if len(wishes.Nodes) == 0 {
-		return nil, &fault{sentence: "there is no other node that could take over"}
-	}
-	sizes, err := sizesOf(ctx, admin)
-	if err != nil {
-		return nil, err
-	}
-	var partitions []balance.Partition
-	for _, topic := range metadata.Topics.Sorted() {
-		for _, p := range topic.Partitions.Sorted() {
-			one := balance.Partition{Topic: p.Topic, Number: p.Partition,
-				Bytes: sizes[fmt.Sprint(p.Topic, "-", p.Partition)]}
-			for _, id := range p.Replicas {
-				one.Replicas = append(one.Replicas, kafka.BrokerID(id))
-			}
-			partitions = append(partitions, one)
-		}
-	}
-	return balance.Plan(partitions, wishes), nil
-}
-
-// sizesOf is how large each partition is, where it is largest.
-func sizesOf(ctx context.Context, admin *kadm.Client) (map[string]int64, error) {
+// sizesOf is how large each partition is, where it is largest. The broker that leaves need not
+// respond: it may be dead and not fenced yet.
+func sizesOf(ctx context.Context, admin *kadm.Client, leaves kafka.BrokerID) (
+	map[string]int64, error) {
 	dirs, err := admin.DescribeAllLogDirs(ctx, nil)
+	if failed, ok := errors.AsType[*kadm.ShardErrors](err); ok && len(failed.Errs) == 1 &&
+		leaves != kafka.NoBroker && dirs[int32(leaves)] == nil {
+		err = nil
+	}
 	if err != nil {
 		return nil, fail("ask how large the partitions are", err)
 	}

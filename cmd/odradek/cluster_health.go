@@ -3,13 +3,12 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func clusterHealthCommand(k *connection) *cobra.Command {
@@ -22,8 +21,12 @@ For each broker: how many partitions it leads, how many it has, how many of them
 leader, how many have no leader at all, and how many nobody else has in sync: they are gone as
 long as it is. At a terminal a sentence about the controllers follows.
 
-In a pipe: tab-separated id, up (true or false), host, port, and the columns of numbers in their
-order.`,
+Every broker is contacted and has 3 seconds to respond, or --timeout if that is given. The exit
+status is 1 if the quorum has no leader, a broker or voter is down or unreachable, a disk is full,
+or a partition has no leader. The disk and quorum checks need Describe on the cluster.
+
+In a pipe: tab-separated id, up (true or false), host, port, the columns of numbers in their order,
+disk full, and for the whole cluster quorum and healthy.`,
 		Example: example(
 			"odradek cluster health",
 			"odradek cluster health --json | jq 'select(.behind > 0)'",
@@ -38,34 +41,62 @@ order.`,
 }
 
 func (k *connection) printHealth(command *cobra.Command, asJSON bool) error {
-	return k.both(command, func(ctx context.Context, client *kgo.Client, admin *kadm.Client) error {
-		metadata, err := admin.Metadata(ctx)
-		if err != nil {
-			return fail("ask for the cluster", err)
-		}
-		h := healthOf(&metadata)
-		if err := k.console.print(h.table(), asJSON); err != nil || asJSON || !k.console.outTerminal {
-			return err
-		}
-		fmt.Fprintf(k.console.out, "\n%s\n", h.inWords())
-		ctx, cancel := context.WithTimeout(ctx, quorumPatience)
-		defer cancel()
-		if quorum, err := describeQuorum(ctx, client); err != nil {
-			fmt.Fprintln(k.console.out, "Controllers: none has answered.")
-		} else if len(h.brokers) > 1 || len(quorum.CurrentVoters) != 1 {
-			fmt.Fprintln(k.console.out, quorumInWords(quorum))
-		}
-		return nil
-	})
+	client, err := k.firstResponding(command.Context())
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(command.Context(), k.timeout)
+	defer cancel()
+	metadata, err := metadataFrom(ctx, client.SeedBrokers()[0])
+	if err != nil {
+		return err
+	}
+	h, timeout := healthOf(metadata), probeTimeout
+	for _, id := range registeredBrokers(ctx, client.SeedBrokers()[0]) {
+		h.broker(id)
+	}
+	if command.Flags().Changed("timeout") {
+		timeout = k.timeout
+	}
+	if h.probe(command.Context(), client, timeout); command.Context().Err() != nil {
+		return errInterrupted
+	}
+	return h.print(k.console, asJSON)
 }
 
-// quorumPatience is how long the active controller may take to tell of the others.
-const quorumPatience = 3 * time.Second
+// print returns an error if the cluster is unhealthy.
+func (h *health) print(c *console, asJSON bool) error {
+	rows, inWords := h.table(), c.outTerminal && !asJSON
+	if inWords {
+		rows.drop("quorum", "healthy")
+	}
+	if err := c.print(rows, asJSON); err != nil {
+		return err
+	}
+	if inWords && !h.quorum.lost {
+		fmt.Fprintf(c.out, "\n%s\n", h.inWords())
+	}
+	if q := h.quorum.state; inWords && q != nil && (len(h.brokers) > 1 || len(q.CurrentVoters) != 1) {
+		fmt.Fprintln(c.out, quorumInWords(q))
+	}
+	if h.quorum == (quorumProbe{}) {
+		fmt.Fprintln(c.err, "odradek: note: checking the quorum and disks needs Describe on the cluster")
+	}
+	if problems := h.problems(); len(problems) > 0 {
+		return &fault{sentence: "the cluster is unhealthy:\n  " + strings.Join(problems, "\n  ")}
+	}
+	return nil
+}
 
 // brokerHealth is what a broker has, in partitions.
 type brokerHealth struct {
-	at                                    *kadm.BrokerDetail // nil if it is not up
+	at                                    *kadm.BrokerDetail // nil if it is fenced
 	leads, has, behind, leaderless, alone int
+	// These are set by probe. diskFull is a bool, or nil if unknown.
+	unreachable error
+	diskFull    any
+	quorum      quorumProbe
 }
 
 // health is what the metadata say of all brokers and partitions.
@@ -74,6 +105,7 @@ type health struct {
 	// partitions is how many there are; the lists name those that lack something.
 	partitions                int
 	leaderless, behind, alone []string
+	quorum                    quorumProbe
 }
 
 func (h *health) broker(id int32) *brokerHealth {
@@ -123,21 +155,25 @@ func (h *health) add(name string, p *kadm.PartitionDetail) {
 	}
 }
 
+func (h *health) ids() []int32 { return slices.Sorted(maps.Keys(h.brokers)) }
+
 func (h *health) table() *table {
 	rows := &table{columns: []string{
-		"id", "up", "host", "port", "leads", "has", "behind", "leaderless", "alone"}}
-	ids := make([]int32, 0, len(h.brokers))
-	for id := range h.brokers {
-		ids = append(ids, id)
+		"id", "up", "host", "port", "leads", "has", "behind", "leaderless", "alone",
+		"disk full", "quorum", "healthy"}}
+	var quorum any
+	if h.quorum != (quorumProbe{}) {
+		quorum = !h.quorum.lost
 	}
-	slices.Sort(ids)
-	for _, id := range ids {
+	healthy := len(h.problems()) == 0
+	for _, id := range h.ids() {
 		b := h.brokers[id]
 		var host, port any
 		if b.at != nil {
 			host, port = b.at.Host, b.at.Port
 		}
-		rows.add(id, b.at != nil, host, port, b.leads, b.has, b.behind, b.leaderless, b.alone)
+		rows.add(id, b.at != nil && b.unreachable == nil, host, port, b.leads, b.has, b.behind,
+			b.leaderless, b.alone, b.diskFull, quorum, healthy)
 	}
 	return rows
 }
@@ -146,6 +182,9 @@ func (h *health) table() *table {
 func (h *health) inWords() string {
 	count := plural(int64(h.partitions), "partition")
 	if len(h.leaderless)+len(h.behind)+len(h.alone) == 0 {
+		if len(h.problems()) > 0 {
+			return count + ": each has a leader."
+		}
 		return count + ": each has a leader, and any one broker may end."
 	}
 	lines := []string{count + ", of which"}

@@ -24,7 +24,9 @@ func TestHealth(t *testing.T) {
 	}
 	h := healthOf(metadata)
 	var out strings.Builder
-	h.table().writeAligned(&out)
+	rows := h.table()
+	rows.drop("disk full", "quorum", "healthy")
+	rows.writeAligned(&out)
 	out.WriteString(h.inWords())
 	want := strings.TrimPrefix(`
 ID   UP    HOST   PORT   LEADS   HAS   BEHIND   LEADERLESS   ALONE

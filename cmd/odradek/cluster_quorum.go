@@ -16,13 +16,17 @@ import (
 // quorumState is who votes, who leads, and how far each node has the metadata.
 type quorumState = kmsg.DescribeQuorumResponseTopicPartition
 
-func describeQuorum(ctx context.Context, client *kgo.Client) (*quorumState, error) {
+func describeQuorumRequest() *kmsg.DescribeQuorumRequest {
 	q := kmsg.NewPtrDescribeQuorumRequest()
 	topic := kmsg.NewDescribeQuorumRequestTopic()
 	topic.Topic = kafka.MetadataTopic
 	topic.Partitions = append(topic.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
 	q.Topics = append(q.Topics, topic)
-	answer, err := q.RequestWith(ctx, client)
+	return q
+}
+
+func describeQuorum(ctx context.Context, client *kgo.Client) (*quorumState, error) {
+	answer, err := describeQuorumRequest().RequestWith(ctx, client)
 	if err == nil && (len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1) {
 		err = errors.New("the answer does not name the metadata log")
 	}
@@ -35,14 +39,24 @@ func describeQuorum(ctx context.Context, client *kgo.Client) (*quorumState, erro
 // silentMillis is how much longer ago than the leader's present a voter has fetched that is gone.
 const silentMillis = 5000
 
+// silentVoters are those that do not fetch from the leader.
+func silentVoters(q *quorumState) (ids []int32) {
+	now := int64(0)
+	for _, v := range q.CurrentVoters {
+		now = max(now, v.LastFetchTimestamp)
+	}
+	for _, v := range q.CurrentVoters {
+		if v.ReplicaID != q.LeaderID && (now-v.LastFetchTimestamp > silentMillis || v.LogEndOffset < 0) {
+			ids = append(ids, v.ReplicaID)
+		}
+	}
+	return ids
+}
+
 // quorumInWords names the controllers, and says whether one more of them may end.
 func quorumInWords(q *quorumState) string {
 	if q.ErrorCode != 0 || len(q.CurrentVoters) == 0 {
 		return "Controllers: none is active."
-	}
-	now := int64(0)
-	for _, v := range q.CurrentVoters {
-		now = max(now, v.LastFetchTimestamp)
 	}
 	voters := slices.Clone(q.CurrentVoters)
 	slices.SortFunc(voters, func(a, b kmsg.DescribeQuorumResponseTopicPartitionReplicaState) int {
@@ -55,7 +69,7 @@ func quorumInWords(q *quorumState) string {
 		switch {
 		case v.ReplicaID == q.LeaderID:
 			name += " (active)"
-		case now-v.LastFetchTimestamp > silentMillis || v.LogEndOffset < 0:
+		case slices.Contains(silentVoters(q), v.ReplicaID):
 			name += " (silent)"
 			up--
 		}
