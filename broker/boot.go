@@ -44,6 +44,8 @@ type Config struct {
 	// Tell, when set, is called on any shard with what a person should know of while
 	// the node goes on: that a partition can't be compacted any more, and why.
 	Tell func(news error)
+	// SetLogLevel, when set, is called on shard 0 when an operator changes the level of World.Log.
+	SetLogLevel func(env.Level)
 }
 
 // Report is what a start found in the log directory.
@@ -83,11 +85,12 @@ func Boot(w *env.World, c Config) *Shard {
 	s := newShard(w, &node)
 	s.static, s.firstUsers, s.logins.keys = c.Static, c.FirstUsers, c.SigningKeys
 	s.certificates = c.Certificates
+	s.logging.setLevel = c.SetLogLevel
 	s.initQuotas()
 	s.initTelemetry(c.Telemetry)
 	s.journalOptions, s.segmentsOpen, s.tell, s.lost = c.Journal, c.SegmentsOpen, c.Tell, c.Lost
 	if s.index() == 0 {
-		w.Loop.Spawn("start the node", func(t *task.Task) {
+		w.Loop.Spawn(startTask, func(t *task.Task) {
 			if err := s.start(t, &c); err != nil {
 				w.Halt(err)
 			}
@@ -102,6 +105,7 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 	if err != nil {
 		return err
 	}
+	s.logging.identified = true
 	found, err := log.Recover(t, s.world.Disk)
 	if err != nil {
 		return err

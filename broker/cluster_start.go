@@ -244,6 +244,7 @@ func (c *activeController) watchBrokers(t *task.Task) {
 	for !c.ended && !c.shard.stopping {
 		if id, silent := c.sessions.Expired(t.Now(), c.image); silent &&
 			c.act(t, func(v controller.View) []record.Record { return v.Fence(id) }) {
+			c.shard.world.Log.Warn("broker session expired without a heartbeat", "broker", id)
 			continue
 		}
 		if now := c.image; !now.SharesSettings(settled) && c.act(t, controller.View.SettleEligible) &&

@@ -65,7 +65,7 @@ func (s *Shard) createAutomatically(t *task.Task, q *request, names []string,
 
 func (s *Shard) describeConfigs(_ *task.Task, q *request,
 	body *kmsg.DescribeConfigsRequest) kmsg.Response {
-	return controller.DescribeConfigs(s.view(s.image), q.caller, body)
+	return s.addLogLevel(body, controller.DescribeConfigs(s.view(s.image), q.caller, body))
 }
 
 func (s *Shard) listConfigResources(_ *task.Task, q *request,

@@ -182,6 +182,9 @@ func (f *fetched) truncate(t *task.Task) error {
 	if _, end := h.Log.EndOffsetForEpoch(theirs); end != kafka.NoOffset {
 		to = min(to, end)
 	}
+	h.shard.world.Log.Warn("truncating records that the leader does not have", "topic", h.Topic,
+		"partition", h.Partition.Partition, "leader", h.Leader(),
+		"from", h.Log.LogEndOffset(), "to", to)
 	if to < h.Log.LogStartOffset() {
 		return f.beginAt(t, to, to) // what was deleted here is not what the leader has there
 	}

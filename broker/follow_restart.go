@@ -22,6 +22,8 @@ func (f *fetched) restart(t *task.Task) error {
 // which may be later in the same batch.
 func (f *fetched) beginAt(t *task.Task, start, from kafka.Offset) error {
 	h := f.host
+	h.shard.world.Log.Info("discarding the local log to follow the leader", "topic", h.Topic,
+		"partition", h.Partition.Partition, "offset", start)
 	h.leaderStart = 0
 	h.ForgetHighWatermark()
 	defer h.beginCut()()

@@ -26,7 +26,7 @@ func (s *Shard) newGroupMachine(c *coordinators.Coordinator) coordinator.Machine
 		Settings:    func() group.Settings { return groupSettings(&s.node.Groups) },
 		Random:      s.memberIDs,
 		Topics:      func() group.Topics { return groupTopics{s.image, s.topicVersions} },
-		GroupConfig: s.groupConfig, Fits: c.Fits, Trace: s.world.Trace,
+		GroupConfig: s.groupConfig, Fits: c.Fits, Trace: s.world.Trace, Log: s.world.Log,
 		BatchBytesMax: c.Log.BatchBytesMax})
 }
 

@@ -46,6 +46,7 @@ func handlers() map[int16]handler {
 		handles((*Shard).createACLs),
 		handles((*Shard).deleteACLs),
 		handles((*Shard).describeConfigs),
+		handles((*Shard).incrementalAlterConfigs),
 		handles((*Shard).alterReplicaLogDirs),
 		handles((*Shard).describeLogDirs),
 		handles((*Shard).saslHandshake),

@@ -115,6 +115,7 @@ func (s *Shard) metadataCommitted(b batch.Batch) {
 		s.world.Halt(fmt.Errorf("%w: %w", ErrMetadataLog, err))
 		return
 	}
+	l.logChanges(before, changes)
 	if l.publishing && l.image != before {
 		l.publish(changes)
 	}

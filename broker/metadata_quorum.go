@@ -70,6 +70,7 @@ func (m metadataMachine) Leads(t *task.Task, epoch kafka.LeaderEpoch) error {
 // Ceded implements quorum.Machine.
 func (m metadataMachine) Ceded(epoch kafka.LeaderEpoch) {
 	m.shard.world.Trace.Event("leads the quorum no more", "", int64(epoch), 0)
+	m.shard.world.Log.Info("this node no longer leads the quorum", "epoch", epoch)
 	if c := m.shard.controller; c != nil {
 		c.ended = true
 		m.shard.controller = nil
@@ -150,6 +151,7 @@ func (m metadataMachine) Install(t *task.Task, at raft.Position, contents []byte
 	}
 	s.world.Trace.Event(SnapshotInstalled, kafka.MetadataTopic, int64(id.end), int64(len(contents)))
 	s.metadataSnapshots.newest = id
+	s.world.Log.Info("metadata snapshot installed", "offset", id.end, "bytes", len(contents))
 	s.metadataLoader.replace(loaded)
 	return loaded.Quorum().Voters, nil
 }

@@ -14,7 +14,7 @@ import (
 const throttledClientsMax = 1000
 
 // Snapshots collects the metrics of all shards, and then calls done. It is called on the thread
-// of shard 0, of a node that serves and has metrics.listener set.
+// of shard 0, of a node that has metrics.listener set.
 func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 	s.world.Loop.Spawn("metrics", func(t *task.Task) {
 		all := make([]stats.Snapshot, s.world.Shards.Count())
@@ -22,10 +22,12 @@ func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 			into := &all[shard.index()]
 			shard.counters.requests.AddTo(into)
 			shard.counters.traffic.AddTo(into)
-			shard.snapshotTopics(t, into)
 			shard.snapshotConnections(into)
 			shard.snapshotQuotas(into)
-			shard.snapshotJournal(into)
+			if shard.serving {
+				shard.snapshotTopics(t, into)
+				shard.snapshotJournal(into)
+			}
 		})
 		s.snapshotCluster(t, &all[0])
 		done(all)
@@ -36,6 +38,7 @@ func (s *Shard) snapshotCluster(t *task.Task, into *stats.Snapshot) {
 	s.counters.changes.AddTo(into)
 	if q := s.quorum; q != nil {
 		into.Add(int64(q.Leader()), "kafka_server_raftmetrics_current_leader")
+		into.Add(stats.One(q.HasLeader()), "odradek_quorum_has_leader")
 		into.Add(int64(q.Epoch()), "kafka_server_raftmetrics_current_epoch")
 		into.Add(int64(q.HighWatermark()), "kafka_server_raftmetrics_high_watermark")
 	}

@@ -68,8 +68,9 @@ type Shard struct {
 	// cleaner compacts its logs; nil before the node serves, or where it is disabled.
 	cleaner *log.Cleaner
 	// lost is Config.Lost, and tell Config.Tell.
-	lost []kafka.BrokerID
-	tell func(news error)
+	lost    []kafka.BrokerID
+	tell    func(news error)
+	logging logging
 	// audit logs and counts what is not authorized; see auditLog.
 	audit authorize.Audit
 	// codecs is working memory for batches that have to be taken apart.

@@ -21,7 +21,7 @@ func (s *Shard) Stop(done func(clean bool)) {
 		return
 	}
 	s.stopAsked = true
-	s.world.Loop.Spawn("stop the node", func(t *task.Task) { done(s.stopAll(t)) })
+	s.world.Loop.Spawn(stopTask, func(t *task.Task) { done(s.stopAll(t)) })
 }
 
 // stopAll stops all shards. If each could close all it has, Kafka's files hold

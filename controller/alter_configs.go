@@ -46,7 +46,7 @@ func AlterConfigs(v View, _ *kafka.Caller,
 // setting, INVALID_REQUEST for a broker's, UNKNOWN_TOPIC_OR_PARTITION for a topic
 // that is not there, INVALID_REQUEST for what is asked in the wrong way. A group
 // need not be there; POLICY_VIOLATION is for one too many that has settings.
-// Loggers, and client metrics without telemetry.enable, are refused with
+// Loggers (see ValidateLoggers), and client metrics without telemetry.enable, are refused with
 // INVALID_REQUEST. Settings of brokers that nobody knows are kept, as Kafka keeps them for
 // its plug-ins, unless they are one that is not served here, or nearly one that is.
 //
@@ -157,14 +157,7 @@ func (a *alteration) replace(settings []kmsg.AlterConfigsRequestResourceConfig) 
 
 // change applies operations one by one.
 func (a *alteration) change(settings []kmsg.IncrementalAlterConfigsRequestResourceConfig) *fault {
-	names, nulls := newNames(len(settings)), []string(nil)
-	for _, setting := range settings {
-		names.add(setting.Name)
-		if setting.Value == nil && setting.Op != kmsg.IncrementalAlterConfigOpDelete {
-			nulls = append(nulls, setting.Name)
-		}
-	}
-	if problem := a.check(names, nulls); problem != nil {
+	if problem := a.check(changedKeys(settings)); problem != nil {
 		return problem
 	}
 	for _, setting := range settings {
@@ -184,14 +177,33 @@ func (a *alteration) change(settings []kmsg.IncrementalAlterConfigsRequestResour
 	return a.checkResult()
 }
 
-// check refuses what is wrong whatever the values are.
-func (a *alteration) check(names *names, nulls []string) *fault {
+// changedKeys returns the keys of some changes, and those that lack a value.
+func changedKeys(settings []kmsg.IncrementalAlterConfigsRequestResourceConfig) (*names, []string) {
+	names, nulls := newNames(len(settings)), []string(nil)
+	for _, setting := range settings {
+		names.add(setting.Name)
+		if setting.Value == nil && setting.Op != kmsg.IncrementalAlterConfigOpDelete {
+			nulls = append(nulls, setting.Name)
+		}
+	}
+	return names, nulls
+}
+
+func checkKeys(names *names, nulls []string) *fault {
 	const code = kafka.ErrInvalidRequest
 	if len(names.twice) > 0 {
 		return faultf(code, "Error due to duplicate config keys")
 	}
 	if len(nulls) > 0 {
 		return faultf(code, "Null value not supported for : %s", strings.Join(nulls, ", "))
+	}
+	return nil
+}
+
+// check refuses what is wrong whatever the values are.
+func (a *alteration) check(names *names, nulls []string) *fault {
+	if problem := checkKeys(names, nulls); problem != nil {
+		return problem
 	}
 	switch a.resource.Type {
 	case record.TopicResource, record.GroupResource:

@@ -15,7 +15,7 @@ import (
 // client metrics only; from version 1 on the request says
 // which types it wants, all when it lists none. A type that does not exist is
 // UNSUPPORTED_VERSION. Groups are those that have settings, whether they exist or
-// not. Loggers are none here. Source: KIP-1000, KIP-1142.
+// not. Source: KIP-1000, KIP-1142.
 func ListConfigResources(v View, _ *kafka.Caller,
 	request *kmsg.ListConfigResourcesRequest) *kmsg.ListConfigResourcesResponse {
 	response := request.ResponseKind().(*kmsg.ListConfigResourcesResponse)
@@ -42,9 +42,11 @@ func ListConfigResources(v View, _ *kafka.Caller,
 			add(record.TopicResource, topic.Name)
 		}
 	}
-	if wanted(record.BrokerResource) {
+	for _, kind := range []record.ResourceType{record.BrokerResource, record.BrokerLoggerResource} {
 		for broker := range v.Image.Brokers() {
-			add(record.BrokerResource, strconv.Itoa(int(broker.ID)))
+			if wanted(kind) {
+				add(kind, strconv.Itoa(int(broker.ID)))
+			}
 		}
 	}
 	if wanted(record.ClientMetricsResource) {

@@ -38,7 +38,7 @@ var errEnded = errors.New("the coordinator has ended")
 // come back.
 func (c *Coordinator) load(t *task.Task) {
 	machine := c.NewMachine(c)
-	records := int64(0)
+	records, began := int64(0), t.Now()
 	err := c.Log.EachBatch(t, func(b batch.Batch) error {
 		if c.ended {
 			return errEnded
@@ -53,11 +53,17 @@ func (c *Coordinator) load(t *task.Task) {
 	if err != nil {
 		c.refusal = kafka.ErrCoordinatorNotAvailable
 		c.world.Trace.Event("coordinator can't be loaded", err.Error(), int64(c.Partition), 0)
+		c.world.Log.Warn("coordinator failed to load; retrying", "topic", c.Topic,
+			"partition", c.Partition, "error", err)
 		t.Sleep(retryPause)
 		return
 	}
 	c.machine, c.refusal = machine, kafka.None
 	c.world.Trace.Event(Loaded, c.Topic, int64(c.Partition), records)
+	if records > 0 {
+		c.world.Log.Info("coordinator loaded", "topic", c.Topic, "partition", c.Partition,
+			"records", records, "took", t.Now().Since(began))
+	}
 	c.loaded.Broadcast()
 	if c.step(t, machine.Loaded) != kafka.None && c.machine == nil {
 		t.Sleep(retryPause)

@@ -150,6 +150,7 @@ func (q *Quorum) Run(t *task.Task) error {
 		}
 		q.told = q.node.State()
 		if q.told != before {
+			q.logElection(before)
 			q.moved.Broadcast()
 		}
 		if len(q.ahead) > 0 {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -30,7 +31,7 @@ func configsCommand(c *console) *cobra.Command {
 
 // resource is what settings belong to: a topic, a broker, or all brokers.
 type resource struct {
-	kind    string // topic, broker or brokers
+	kind    string // topic, broker, brokers or broker-logger
 	topic   string
 	brokers []int32 // none for all
 }
@@ -44,11 +45,13 @@ func parseResource(args []string) (resource, []string, error) {
 			usagef("name what the settings belong to: topic NAME, broker ID, or brokers")
 	case args[0] == "brokers":
 		return resource{kind: "brokers"}, args[1:], nil
-	case args[0] != "topic" && args[0] != "broker":
+	case args[0] != "topic" && args[0] != "broker" && args[0] != loggerKind:
 		return resource{}, nil, usagef("%q has no settings: write topic NAME, broker ID, or brokers",
 			args[0])
 	case len(args) == 1 && args[0] == "broker":
 		return resource{}, nil, usagef("which broker? Write broker ID, or brokers for all")
+	case len(args) == 1 && args[0] == loggerKind:
+		return resource{}, nil, usagef("which broker? Write broker-logger ID")
 	case len(args) == 1:
 		return resource{}, nil, usagef("which topic? Write topic NAME")
 	case args[0] == "topic":
@@ -59,15 +62,15 @@ func parseResource(args []string) (resource, []string, error) {
 		return resource{}, nil,
 			usagef("%q is not a broker's id: write a number, as `odradek cluster describe` shows", args[1])
 	}
-	return resource{kind: "broker", brokers: []int32{int32(id)}}, args[2:], nil
+	return resource{kind: args[0], brokers: []int32{int32(id)}}, args[2:], nil
 }
 
 func (r resource) String() string {
 	switch r.kind {
 	case "topic":
 		return "topic " + r.topic
-	case "broker":
-		return "broker " + strconv.Itoa(int(r.brokers[0]))
+	case "broker", loggerKind:
+		return r.kind + " " + strconv.Itoa(int(r.brokers[0]))
 	}
 	return "all brokers"
 }
@@ -75,7 +78,7 @@ func (r resource) String() string {
 func configsDescribeCommand(k *connection) *cobra.Command {
 	var all bool
 	command := &cobra.Command{
-		Use:   "describe (topic NAME | broker ID | brokers) [PART-OF-A-NAME] [flags]",
+		Use:   "describe (topic NAME | broker ID | brokers | broker-logger ID) [PART-OF-A-NAME] [flags]",
 		Short: "Show the settings of a topic, a broker or all brokers",
 		Long: `Show the settings that were made for a topic, a broker or all brokers, and where each comes
 from. With --all or part of a name, also those that have their default.
@@ -98,8 +101,8 @@ In a pipe: tab-separated name, value, source.`,
 			return usagef("%q is one argument too many", rest[1])
 		}
 		part := strings.Join(rest, "")
-		return k.admin(command, func(ctx context.Context, admin *kadm.Client) error {
-			configs, err := describeResource(ctx, admin, of)
+		return k.both(command, func(ctx context.Context, client *kgo.Client, admin *kadm.Client) error {
+			configs, err := describeResource(ctx, client, admin, of)
 			if err != nil {
 				return err
 			}
@@ -140,6 +143,8 @@ func sourceName(source kmsg.ConfigSource) string {
 		return "all brokers, changed while running"
 	case kmsg.ConfigSourceStaticBrokerConfig:
 		return "broker, at its start"
+	case kmsg.ConfigSourceDynamicBrokerLoggerConfig:
+		return "broker, until it restarts"
 	case kmsg.ConfigSourceDefaultConfig:
 		return "default"
 	}
@@ -147,9 +152,9 @@ func sourceName(source kmsg.ConfigSource) string {
 }
 
 func describeResource(
-	ctx context.Context, admin *kadm.Client, of resource,
+	ctx context.Context, client *kgo.Client, admin *kadm.Client, of resource,
 ) ([]kadm.Config, error) {
-	if of.kind == "broker" {
+	if len(of.brokers) > 0 {
 		if err := brokerExists(ctx, admin, of.brokers[0]); err != nil {
 			return nil, err
 		}
@@ -161,6 +166,8 @@ func describeResource(
 			return nil, err
 		}
 		answers, err = admin.DescribeTopicConfigs(ctx, of.topic)
+	} else if of.kind == loggerKind {
+		answers, err = describeLogger(ctx, client, of.brokers[0])
 	} else {
 		answers, err = admin.DescribeBrokerConfigs(ctx, of.brokers...)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 type configsAlter struct {
@@ -19,7 +20,7 @@ type configsAlter struct {
 func configsAlterCommand(k *connection) *cobra.Command {
 	o := &configsAlter{connection: k}
 	command := &cobra.Command{
-		Use:   "alter (topic NAME | broker ID | brokers) [NAME=VALUE...] [flags]",
+		Use:   "alter (topic NAME | broker ID | brokers | broker-logger ID) [NAME=VALUE...] [flags]",
 		Short: "Change settings of a topic, a broker or all brokers",
 		Long: `Change settings of a topic, a broker or all brokers. Settings that are not named stay
 as they are; all of one call change together or not at all.`,
@@ -28,6 +29,7 @@ as they are; all of one call change together or not at all.`,
 			"odradek configs alter topic orders --unset retention.ms",
 			"odradek configs alter topic orders --append cleanup.policy=compact",
 			"odradek configs alter brokers log.retention.ms=86400000",
+			"odradek configs alter broker-logger 1 root=DEBUG",
 		),
 		RunE: o.run,
 	}
@@ -72,13 +74,13 @@ func (o *configsAlter) run(command *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	return o.admin(command, func(ctx context.Context, admin *kadm.Client) error {
-		if of.kind == "broker" {
+	return o.both(command, func(ctx context.Context, client *kgo.Client, admin *kadm.Client) error {
+		if len(of.brokers) > 0 {
 			if err := brokerExists(ctx, admin, of.brokers[0]); err != nil {
 				return err
 			}
 		}
-		answers, err := o.alter(ctx, admin, of, changes)
+		answers, err := o.alter(ctx, client, admin, of, changes)
 		if err != nil {
 			return fail("change the settings of "+of.String(), err)
 		}
@@ -97,9 +99,12 @@ func (o *configsAlter) run(command *cobra.Command, args []string) error {
 }
 
 func (o *configsAlter) alter(
-	ctx context.Context, admin *kadm.Client, of resource, changes []kadm.AlterConfig,
+	ctx context.Context, client *kgo.Client, admin *kadm.Client, of resource,
+	changes []kadm.AlterConfig,
 ) (kadm.AlterConfigsResponses, error) {
 	switch {
+	case of.kind == loggerKind:
+		return o.alterLogger(ctx, client, of.brokers[0], changes)
 	case of.kind == "topic" && o.dryRun:
 		return admin.ValidateAlterTopicConfigs(ctx, changes, of.topic)
 	case of.kind == "topic":

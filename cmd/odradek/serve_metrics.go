@@ -4,23 +4,28 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/VictoriaMetrics/metrics"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/broker"
 	"odradek/broker/stats"
 	"odradek/cmd/odradek/clientmetrics"
 	"odradek/core/metadata/config"
 	"odradek/core/telemetry"
 	"odradek/diskio"
+	"odradek/netio/certs"
 )
 
 // metricsWithin is how long one look at the metrics may take; Prometheus gives up
@@ -38,21 +43,22 @@ type metricsServer struct {
 	server   http.Server
 	// pushed is nil without telemetry.enable.
 	pushed *clientmetrics.Store
+	log    *nodeLog
+	// These are set as startup proceeds. A scrape delays neither that nor a health probe.
+	node         atomic.Pointer[observedNode]
+	directory    atomic.Pointer[diskio.Directory]
+	certificates atomic.Pointer[certs.Store]
 
 	mutex sync.Mutex
 	// client is nil until the first look.
-	client *kgo.Client
-	id     int32
-	// node is zero until it has booted.
-	node      observedNode
+	client    *kgo.Client
+	id        int32
 	latencies latencyHistory
-	// room asks for the room on the disk; it is nil until the node serves.
-	room func() (diskio.Room, bool)
 }
 
 // listenForMetrics takes the port of the setting, so that a wrong one ends a start
 // before it touches any data. It returns nil where none is set.
-func listenForMetrics(node config.Node, withTelemetry bool) (*metricsServer, error) {
+func listenForMetrics(log *nodeLog, node config.Node, withTelemetry bool) (*metricsServer, error) {
 	if node.MetricsListener == "" && withTelemetry {
 		return nil, usagef("%s needs %s, where the metrics of clients are served",
 			config.TelemetryEnable, config.MetricsListener)
@@ -65,39 +71,35 @@ func listenForMetrics(node config.Node, withTelemetry bool) (*metricsServer, err
 		return nil, &usageError{fmt.Sprintf("%s: %v; write HOST:PORT with a port that is free, as in "+
 			"127.0.0.1:9308", config.MetricsListener, rootCause(err))}
 	}
-	m := &metricsServer{listener: listener, id: int32(node.NodeID)}
+	m := &metricsServer{listener: listener, log: log, id: int32(node.NodeID)}
 	if withTelemetry {
 		m.pushed = &clientmetrics.Store{}
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", m.answer)
+	mux.HandleFunc("GET /healthz", m.healthz)
+	mux.HandleFunc("GET /readyz", m.readyz)
 	m.server = http.Server{Handler: mux, ReadHeaderTimeout: metricsWithin,
-		WriteTimeout: 6 * metricsWithin}
+		WriteTimeout: 6 * metricsWithin, ErrorLog: slog.NewLogLogger(log, slog.LevelWarn)}
+	log.milestone("metrics at http://%s/metrics", listener.Addr())
 	metrics.ExposeMetadata(true)
 	go func() { _ = m.server.Serve(listener) }() // until close
 	return m, nil
 }
 
-// observe is told of the node after each attempt to start it.
-func (m *metricsServer) observe(change func(*observedNode)) {
-	if m == nil {
-		return
+// observe sets the node whose shards run; nil if none do.
+func (m *metricsServer) observe(n *observedNode) {
+	if m != nil {
+		m.node.Store(n)
 	}
-	m.mutex.Lock()
-	defer m.mutex.Unlock()
-	change(&m.node)
 }
 
-// begin is told that the node serves and whom to ask for room, and says where the metrics
-// are. Until then there are none.
-func (m *metricsServer) begin(log *nodeLog, room func() (diskio.Room, bool)) {
-	if m == nil {
-		return
+// attach sets the sources of the metrics that need no shard.
+func (m *metricsServer) attach(directory *diskio.Directory, certificates *certs.Store) {
+	if m != nil {
+		m.directory.Store(directory)
+		m.certificates.Store(certificates)
 	}
-	m.mutex.Lock()
-	defer m.mutex.Unlock()
-	m.room = room
-	log.milestone("metrics at http://%s/metrics", m.listener.Addr())
 }
 
 // close ends every answer that is on its way.
@@ -127,6 +129,7 @@ func (m *metricsServer) answer(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	set.WritePrometheus(w)
 	metrics.WriteProcessMetrics(w)
+	metrics.WriteFDMetrics(w)
 	if m.pushed != nil {
 		_ = m.pushed.WritePrometheus(w, time.Now()) // the scraper has gone
 	}
@@ -139,34 +142,45 @@ func (m *metricsServer) receive(push *telemetry.Push) error {
 
 // collect asks the node.
 func (m *metricsServer) collect(ctx context.Context) (*metrics.Set, error) {
-	if m.room == nil || m.node.running == nil {
-		return nil, errors.New("it is starting")
+	set, n := gauges{metrics.NewSet()}, m.node.Load()
+	set.put(1, "odradek_build_info", "version", version(), "go_version", runtime.Version())
+	set.put(stats.One(n.notReady(ctx) == ""), "odradek_ready")
+	if directory := m.directory.Load(); directory != nil {
+		set.addRoom(directory.Room())
 	}
-	if m.client == nil {
-		client, err := kgo.NewClient(kgo.SeedBrokers("this-node"), kgo.ClientID("odradek-metrics"),
-			kgo.DisableClientMetrics(), kgo.RetryTimeout(time.Second), kgo.Dialer(m.node.dial))
-		if err != nil {
-			return nil, err
+	if certificates := m.certificates.Load(); certificates != nil {
+		for _, e := range certificates.Expiries() {
+			set.put(e.NotAfter.Unix(), "odradek_tls_certificate_expiry_timestamp_seconds",
+				"listener", e.Listener)
 		}
-		m.client = client
 	}
-	shards, err := onFirstShard(ctx, m.node, m.node.first.Snapshots)
+	if n == nil || n.shards.stalled(stallTicksUnready) != "" {
+		return set.Set, nil
+	}
+	shards, err := onFirstShard(ctx, n, (*broker.Shard).Snapshots)
 	if err != nil {
 		return nil, err
 	}
-	succeeded, failed := m.node.running.Handshakes()
+	succeeded, failed := n.running.Handshakes()
 	shards[0].Add(succeeded, "odradek_tls_handshakes_total", "result", "succeeded")
 	shards[0].Add(failed, "odradek_tls_handshakes_total", "result", "failed")
-	set := gauges{metrics.NewSet()}
 	set.addSnapshots(shards, &m.latencies, time.Now())
-	set.addRoom(m.room())
 	// The counters matter most when a part of the cluster does not answer.
-	set.put(stats.One(m.addOffsets(ctx, set) == nil), "odradek_offsets_scrape_success")
+	set.put(stats.One(m.log.served.Load() && m.addOffsets(ctx, n, set) == nil),
+		"odradek_offsets_scrape_success")
 	return set.Set, nil
 }
 
 // addOffsets adds the partitions that the node leads and the groups that it coordinates.
-func (m *metricsServer) addOffsets(ctx context.Context, set gauges) error {
+func (m *metricsServer) addOffsets(ctx context.Context, n *observedNode, set gauges) error {
+	if m.client == nil {
+		client, err := kgo.NewClient(kgo.SeedBrokers("this-node"), kgo.ClientID("odradek-metrics"),
+			kgo.DisableClientMetrics(), kgo.RetryTimeout(time.Second), kgo.Dialer(n.dial))
+		if err != nil {
+			return err
+		}
+		m.client = client
+	}
 	ctx, cancel := context.WithTimeout(ctx, offsetsWithin)
 	defer cancel()
 	admin := kadm.NewClient(m.client)

@@ -19,14 +19,19 @@ import (
 // observedNode is the node whose metrics are served.
 type observedNode struct {
 	running *netio.Node
-	first   *broker.Shard
+	shards  watchdog
 }
 
 // onFirstShard calls ask on the thread of shard 0, and waits for what it gives to done.
-func onFirstShard[T any](ctx context.Context, n observedNode, ask func(done func(T))) (T, error) {
+func onFirstShard[T any](ctx context.Context, n *observedNode,
+	ask func(first *broker.Shard, done func(T))) (T, error) {
 	var none T
 	answer := make(chan T, 1)
-	if !n.running.Shard(0).Post(func() { ask(func(value T) { answer <- value }) }) {
+	if !n.running.Shard(0).Post(func() {
+		if first := n.shards[0].shard; first != nil {
+			ask(first, func(value T) { answer <- value })
+		}
+	}) {
 		return none, errors.New("it has stopped")
 	}
 	select {
@@ -38,7 +43,7 @@ func onFirstShard[T any](ctx context.Context, n observedNode, ask func(done func
 }
 
 // dial makes a connection within the process, whose requests go to Shard.AskForMetrics.
-func (n observedNode) dial(_ context.Context, _, address string) (net.Conn, error) {
+func (n *observedNode) dial(_ context.Context, _, address string) (net.Conn, error) {
 	client, server := net.Pipe()
 	go func() { // ends with the connection
 		defer server.Close()
@@ -49,7 +54,7 @@ func (n observedNode) dial(_ context.Context, _, address string) (net.Conn, erro
 }
 
 // relay answers one request.
-func (n observedNode) relay(conn net.Conn, to env.Address) error {
+func (n *observedNode) relay(conn net.Conn, to env.Address) error {
 	var length uint32
 	if err := binary.Read(conn, binary.BigEndian, &length); err != nil {
 		return err
@@ -60,8 +65,8 @@ func (n observedNode) relay(conn net.Conn, to env.Address) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), metricsWithin)
 	defer cancel()
-	frame, err := onFirstShard(ctx, n, func(done func([]byte)) {
-		n.first.AskForMetrics(to, payload, done)
+	frame, err := onFirstShard(ctx, n, func(first *broker.Shard, done func([]byte)) {
+		first.AskForMetrics(to, payload, done)
 	})
 	if frame == nil {
 		return errors.Join(errNoAnswer, err)

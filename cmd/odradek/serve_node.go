@@ -47,7 +47,7 @@ func runNode(ctx context.Context, c *console, log *nodeLog, o *serveOptions, sta
 	if err != nil {
 		log.Log(env.LevelWarn, "cannot raise the limit on open files", "error", err)
 	}
-	told, err := listenForMetrics(node, config.StaticLayers(static).Telemetry())
+	told, err := listenForMetrics(log, node, config.StaticLayers(static).Telemetry())
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,8 @@ func runNode(ctx context.Context, c *console, log *nodeLog, o *serveOptions, sta
 		return errors.Join(err, directory.Close())
 	}
 	r.certificates, r.settings.Certificates = certificates, certificates
-	r.settings.Telemetry = told.receive
+	r.settings.Telemetry, r.settings.SetLogLevel = told.receive, log.SetLevel
+	told.attach(directory, certificates)
 	if err := takeLinkedStarts(node.LogDir); err != nil {
 		return errors.Join(fmt.Errorf("linked partitions: %w", err), directory.Close())
 	}
@@ -108,12 +109,11 @@ func (r *nodeRun) ready(l []config.Listener, report broker.Report) {
 		r.log.announceContainer(r.console, r.node)
 	}
 	notifySupervisor(r.console, r.log.Log, "READY=1")
-	r.metrics.begin(r.log, r.directory.Room)
 }
 
 // run starts the node, and returns when it has ended: stuck if it did not in time.
 func (r *nodeRun) run(ctx context.Context) (err error, stuck bool) {
-	first := make(chan *broker.Shard, 1)
+	first, shards := make(chan *broker.Shard, 1), make(watchdog, r.node.Shards)
 	running, err := netio.Start(netio.Config{
 		Shards:         r.node.Shards,
 		ConnectionsMax: r.connectionsMax,
@@ -121,9 +121,14 @@ func (r *nodeRun) run(ctx context.Context) (err error, stuck bool) {
 		OpenDisk:       func(s *netio.Shard) (netio.Disk, error) { return r.directory.Disk(s) },
 		Boot: func(w *env.World) {
 			w.Log = r.log.Log
-			if s := broker.Boot(w, r.settings); s != nil && w.Shards.Self() == 0 {
+			s := broker.Boot(w, r.settings)
+			if s == nil {
+				return
+			}
+			watched := &shards[w.Shards.Self()]
+			watched.shard, watched.monitor = s, broker.NewMonitor(s)
+			if w.Shards.Self() == 0 {
 				first <- s
-				r.metrics.observe(func(n *observedNode) { n.first = s })
 			}
 		},
 		TLS:             r.certificates,
@@ -132,7 +137,11 @@ func (r *nodeRun) run(ctx context.Context) (err error, stuck bool) {
 	if err != nil {
 		return err, false
 	}
-	r.metrics.observe(func(n *observedNode) { n.running = running })
+	r.metrics.observe(&observedNode{running, shards})
+	defer r.metrics.observe(nil)
+	watching, stopWatching := context.WithCancel(context.Background()) // also during shutdown
+	defer stopWatching()
+	go shards.run(watching, r.log.Log, running)
 	ended := make(chan error, 1)
 	go func() { ended <- running.Wait() }() // ends with the node
 	select {

@@ -71,10 +71,10 @@ func (h *Handler) Notice(notice error) {
 	text := notice.Error()
 	word, _, _ := strings.Cut(text, " ")
 	if word == "audit:" {
-		h.Always(env.LevelInfo, text)
+		h.Always(env.LevelInfo, "note: "+text)
 	} else if slog.LevelWarn >= h.level.Level() {
 		class := strings.TrimRight(truncate(word), "0123456789") + " ..."
-		h.limited(class, h.record(env.LevelWarn, text, nil))
+		h.limited(class, h.record(env.LevelWarn, "note: "+text, nil))
 	}
 }
 

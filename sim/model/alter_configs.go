@@ -124,7 +124,7 @@ func (a *alteration) alter(r resource, changes []change) *refusal {
 	case ofClientMetrics:
 		return refuse(code, "Client metrics have no configuration: this broker does not collect them")
 	case ofLogger:
-		return refuse(code, "Loggers have no configuration: this broker has no log levels")
+		return a.alterLogger(r.name, changes)
 	}
 	return refuse(code, "Unknown resource type %d", r.kind)
 }

@@ -79,6 +79,7 @@ func (d *description) describe() *refusal {
 		if name == "" {
 			return refuse(kafka.ErrInvalidRequest, "Broker id must not be empty")
 		}
+		d.describeLogger()
 		return d.refuseBroker(name, "Broker id", "expected %d but received %s")
 	case ofClientMetrics:
 		if name == "" {

@@ -34,9 +34,7 @@ func (k *Kafka) listConfigResources(x *Exchange, q *kmsg.ListConfigResourcesRequ
 		add(ofTopic, t.Name)
 	}
 	add(ofBroker, strconv.Itoa(int(k.Broker.ID)))
-	if k.Broker.Apache {
-		add(ofLogger, strconv.Itoa(int(k.Broker.ID)))
-	}
+	add(ofLogger, strconv.Itoa(int(k.Broker.ID)))
 	for _, g := range k.GroupSettings {
 		add(ofGroup, g.Group)
 	}

@@ -65,6 +65,8 @@ type Node struct {
 	// first is shard 0 of the present process, serves whether that has begun to serve.
 	first  *broker.Shard
 	serves bool
+	// firstMonitor is the monitor of first.
+	firstMonitor *broker.Monitor
 	// shards are all of the present process.
 	shards []*broker.Shard
 	// cutShort is how many processes in a row have ended before they served.
@@ -108,6 +110,7 @@ func Add(w *sim.World, c Config) (*Node, error) {
 					w.Trace.Event("is offline", err.Error(), 0, 0)
 				}
 			}})
+		n.monitor(w, shard)
 		if n.shards = append(n.shards, shard); first {
 			n.first = shard
 		}

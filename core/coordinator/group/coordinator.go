@@ -60,6 +60,8 @@ type Options struct {
 	// BatchBytesMax is the partition's max.message.bytes. Nil: it takes any batch.
 	BatchBytesMax func() int
 	Trace         env.Trace
+	// Log receives rebalances and their causes. It may be nil.
+	Log env.Log
 }
 
 // Topics is what the coordinator asks of the image.

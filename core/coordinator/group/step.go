@@ -49,7 +49,8 @@ func (s *Step) fits(d coordinator.Decision) bool {
 // classic is the step for a group of the classic protocol, until it is asked for again.
 func (s *Step) classic() *classic.Step {
 	s.ofClassic = classic.Step{Moment: s.Moment, From: s.From, Ticket: s.Ticket,
-		Settings: s.Settings.Classic, Random: s.coordinator.options.Random,
+		Settings: s.Settings.Classic,
+		Random:   s.coordinator.options.Random, Log: s.coordinator.options.Log,
 		Trace: s.coordinator.options.Trace, Fits: s.coordinator.options.Fits, Decision: s.Decision}
 	return &s.ofClassic
 }

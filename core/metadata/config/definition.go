@@ -125,6 +125,7 @@ func General() []Definition { return nodeDefinitions[:] }
 //tidy:allow package-variable a read-only table
 var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinitions(),
 	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions(),
+	loggerDefinitions(),
 	leaderRebalanceDefinitions())
 
 // All settings of a node and of a topic are looked up whenever one of them changes.

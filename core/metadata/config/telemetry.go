@@ -14,13 +14,13 @@ const (
 const FromSubscription Source = 7
 
 func telemetryDefinitions() []Definition {
-	return append(loggerDefinitions(), []Definition{
+	return []Definition{
 		{Name: TelemetryEnable, Type: Boolean, Default: "false", Importance: Low,
 			Doc: "Whether clients may push their own metrics, which are then served at " +
 				MetricsListener + ". Set it on all nodes. Kafka has metric.reporters instead."},
 		{Name: TelemetryMaxBytes, Type: Int, Default: "1048576", Importance: Low, check: least(1),
 			Doc: "The most bytes of metrics that a client may push at once, compressed or not."},
-	}...)
+	}
 }
 
 // Subscriptions returns the definitions of the settings of a subscription, by name.

@@ -39,7 +39,7 @@ func (g *Group) Begin(s *Step) {
 	}
 	unsettled := g.state == Stable && value.CurrentStateTimestamp == kafka.NoTimestamp
 	if unsettled || len(g.members) > int(s.Settings.GroupMaxSize) {
-		g.prepareRebalance(s)
+		g.prepareRebalance(s, "coordinator loaded")
 	}
 }
 

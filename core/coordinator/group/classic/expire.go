@@ -40,10 +40,11 @@ func (g *Group) sessionDue(s *Step, t *timer.Timer) {
 		return
 	}
 	s.Decision.Volatile = true
+	s.Log.Warn("group member timed out", "group", g.id, "member", m.memberID, "address", m.clientHost)
 	g.remove(s, m.memberID)
 	switch {
 	case g.state == Stable || g.state == CompletingRebalance:
-		g.rebalance(s)
+		g.rebalance(s, "session timeout")
 	case g.allJoined():
 		g.completeJoin(s)
 	}
@@ -56,5 +57,5 @@ func (g *Group) syncDue(s *Step) {
 		return
 	}
 	g.removeWhere(s, func(m *member) bool { return m.owesSync })
-	g.prepareRebalance(s)
+	g.prepareRebalance(s, "SyncGroup timeout")
 }

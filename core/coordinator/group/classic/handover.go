@@ -85,7 +85,7 @@ func TakeOver(id string, timers *timer.Queue, s *Step, generation kafka.Generati
 	}
 	s.Decision.Write(g.record())
 	if rebalance {
-		g.prepareRebalance(s)
+		g.prepareRebalance(s, "downgrade to the classic protocol")
 	}
 	return g
 }

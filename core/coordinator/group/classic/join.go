@@ -124,7 +124,7 @@ func (g *Group) rejoin(s *Step, q *kmsg.JoinGroupRequest, m *member) {
 		return
 	}
 	g.update(s, q, m, protocols)
-	g.rebalance(s)
+	g.rebalance(s, "member rejoined")
 }
 
 // update notes what a member says in its JoinGroup, and that it waits.
@@ -166,7 +166,7 @@ func (g *Group) addAndRebalance(s *Step, q *kmsg.JoinGroupRequest, memberID stri
 	}
 	g.add(m)
 	g.timers.Start(&m.session, s.after(newMemberJoinTimeoutMs))
-	g.rebalance(s)
+	g.rebalance(s, "member joined")
 }
 
 // joinResponse tells a member of the present generation; the leader is told of all

@@ -22,7 +22,7 @@ func (g *Group) Leave(s *Step, members []kmsg.LeaveGroupRequestMember) []kafka.E
 	s.Decision.Volatile = true
 	switch g.state {
 	case Stable, CompletingRebalance:
-		g.rebalance(s)
+		g.rebalance(s, "member left")
 	case PreparingRebalance:
 		g.maybeCompleteJoin(s)
 	}

@@ -21,17 +21,19 @@ type initialDelay struct {
 
 // rebalance begins a rebalance; if one has begun, it ends if this was the last member
 // it waited for.
-func (g *Group) rebalance(s *Step) {
+func (g *Group) rebalance(s *Step, cause string) {
 	if g.state == PreparingRebalance {
 		g.maybeCompleteJoin(s)
 		return
 	}
-	g.prepareRebalance(s)
+	g.prepareRebalance(s, cause)
 }
 
 // prepareRebalance asks all members to join. Those that wait for their assignment are
 // told at once, the others by their next heartbeat.
-func (g *Group) prepareRebalance(s *Step) {
+func (g *Group) prepareRebalance(s *Step, cause string) {
+	s.Log.Info("group rebalance started", "group", g.id, "generation", g.generation,
+		"cause", cause, "client_id", s.From.ID)
 	s.Decision.Volatile = true
 	if g.state == CompletingRebalance {
 		for _, m := range g.members {
@@ -112,6 +114,8 @@ func (g *Group) completeJoin(s *Step) {
 		return
 	}
 	g.generation++
+	s.Log.Info("group rebalanced", "group", g.id, "generation", g.generation,
+		"members", len(g.members))
 	if len(g.members) == 0 {
 		g.protocol = nil
 		g.subscribe()

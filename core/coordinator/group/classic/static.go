@@ -29,7 +29,7 @@ func (g *Group) replaceStatic(s *Step, q *kmsg.JoinGroupRequest, old *member, ne
 	}
 	// In CompletingRebalance, too: the leader may already divide among members of which one
 	// no longer is.
-	g.rebalance(s)
+	g.rebalance(s, "static member replaced")
 }
 
 // succeed gives a member's place to one with another id.

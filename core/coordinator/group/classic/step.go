@@ -20,6 +20,7 @@ type Step struct {
 	Settings Settings
 	Random   env.Random
 	Trace    env.Trace
+	Log      env.Log
 	// Fits reports whether records can be written in one batch; nil: any can.
 	Fits func(...record.Record) bool
 	// Decision is added to.

@@ -108,5 +108,5 @@ func (g *Group) refuseDivision(s *Step) {
 			g.prolong(s, m)
 		}
 	}
-	g.prepareRebalance(s)
+	g.prepareRebalance(s, "assignment could not be stored")
 }

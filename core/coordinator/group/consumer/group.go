@@ -89,6 +89,15 @@ type Call struct {
 	// Hashes are the caller's, of these Topics and earlier ones.
 	Hashes *TopicHashes
 	Random env.Random
+	// Log may be nil. It is a pointer so that Call is comparable.
+	Log *env.Log
+}
+
+func (c *Call) log() env.Log {
+	if c.Log == nil {
+		return nil //sim:unreached a broker always has one
+	}
+	return *c.Log
 }
 
 // Exists reports whether any record says something of the group. One that does not exist

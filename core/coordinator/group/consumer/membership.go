@@ -194,6 +194,7 @@ func (s *step) fence(members []*member) {
 	for _, m := range members {
 		change.members(m, -1)
 	}
+	s.logRebalance("member left or timed out")
 	s.write(s.g.epochRecord(s.g.epoch+1, change.hash(s.Call)))
 }
 

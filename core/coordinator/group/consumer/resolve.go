@@ -199,6 +199,7 @@ func (s *step) resolved(done *order.Map[string, *record.ConsumerGroupRegularExpr
 	}
 	hash := change.hash(s.Call)
 	if bump || hash != s.g.metadataHash {
+		s.logRebalance("topics matching a regular expression changed")
 		s.write(s.g.epochRecord(s.g.epoch+1, hash))
 		s.g.refresh = refresh{true, s.Topics.Version(), s.g.epoch + 1}
 	}

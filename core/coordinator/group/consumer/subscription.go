@@ -24,6 +24,12 @@ func (r *refresh) due(g *Group, topics Topics) bool {
 	return !r.seen || r.version != topics.Version() || g.epoch < r.epoch
 }
 
+// logRebalance logs why the step raises the group epoch.
+func (s *step) logRebalance(cause string) {
+	s.log().Info("group rebalance started", "group", s.g.id, "epoch", s.g.epoch+1, "cause", cause,
+		"client_id", s.Client.ID)
+}
+
 // changeSubscription compares the topics that the group is subscribed to after the step
 // with what its epoch accounts for, and raises the epoch if they are others, or anyhow
 // when bump is set. It returns the group epoch after the step.
@@ -38,6 +44,11 @@ func (s *step) changeSubscription(bump bool, known, updated *member) kafka.Membe
 	epoch := s.g.epoch
 	if bump || hash != s.g.metadataHash {
 		epoch++
+		if known == nil {
+			s.logRebalance("member joined")
+		} else {
+			s.logRebalance("subscription or topic metadata changed")
+		}
 		s.write(s.g.epochRecord(epoch, hash))
 	}
 	s.g.refresh = refresh{true, s.Topics.Version(), epoch}

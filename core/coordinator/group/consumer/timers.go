@@ -140,6 +140,7 @@ func (g *Group) Expire(c *Call) (coordinator.Decision, *Downgrade) {
 			break
 		}
 		if m, found := g.members.Get(t.member); found && m.missed(t.kind, epoch) {
+			c.log().Warn("group member timed out", "group", g.id, "member", m.id)
 			gone = append(gone, m)
 			bytes += 3*(len(g.id)+len(m.id)) + len(m.regex())
 		}

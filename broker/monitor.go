@@ -1,0 +1,242 @@
+package broker
+
+import (
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/wire"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// longWait is after how long a wait is logged, and waitReminder how often again while it lasts.
+	longWait     = 5 * time.Second
+	waitReminder = 30 * time.Second
+)
+
+// Names of the tasks that start and stop a node.
+const (
+	startTask = "start the node"
+	stopTask  = "stop the node"
+)
+
+// Monitor logs the cause of a shard's long waits. It samples the shard's state and changes none of
+// it, so it costs the data path nothing and does not alter a simulated run. Its methods are called
+// on the shard's thread, between tasks.
+type Monitor struct {
+	shard *Shard
+	// checked is the time of the previous Check.
+	checked kafka.Instant
+	// requests has the names of the tasks that handle requests.
+	requests map[string]bool
+
+	lifecycle, quorum, fenced      wait
+	journal, journalSpace          wait
+	metadataCommit, metadataReplay wait
+	partitions                     partitionWaits
+}
+
+// NewMonitor returns a monitor for a shard that Boot has returned.
+func NewMonitor(s *Shard) *Monitor {
+	m := &Monitor{shard: s, checked: s.world.Loop.Now(), requests: map[string]bool{}}
+	for _, api := range append(wire.Table(), wire.PeerTable()...) {
+		m.requests[kmsg.NameForKey(api.Key)] = true
+	}
+	m.Check()
+	return m
+}
+
+// Check takes a sample. Call it about once a second.
+func (m *Monitor) Check() {
+	s := m.shard
+	if s.index() == 0 {
+		m.checkLifecycle()
+	}
+	if !s.stopping {
+		m.checkQuorum()
+		m.checkMetadata()
+		m.checkRequests()
+		m.partitions.check(s)
+	}
+	m.checkJournal()
+	m.checked = s.world.Loop.Now()
+}
+
+// NotReady returns why clients should not be directed to the node, or "" if it is ready. It is
+// for the monitor of shard 0.
+func (m *Monitor) NotReady() string {
+	s := m.shard
+	switch {
+	case s.stopAsked:
+		return "shutting down: " + s.shutdownStage()
+	case !s.serving:
+		return "starting: " + s.startupStage()
+	case m.quorum.logged && !s.quorum.HasLeader():
+		return "no quorum leader"
+	case s.isFenced():
+		return "fenced by the controller"
+	}
+	return ""
+}
+
+func (s *Shard) isFenced() bool {
+	b := s.image.Broker(s.node.NodeID)
+	return s.quorum != nil && s.isBroker() && (b == nil || b.Fenced)
+}
+
+// startupStage is what a node that does not serve yet is doing.
+func (s *Shard) startupStage() string {
+	switch {
+	case s.found == nil && !s.logging.identified:
+		return "reading meta.properties or contacting the nodes to join"
+	case s.found == nil:
+		return "replaying the journal and recovering logs"
+	case s.metadataLoader == nil:
+		return "opening the journal and the metadata log"
+	case s.quorum == nil:
+		return "opening partitions"
+	case !s.quorum.HasLeader():
+		return "waiting for a quorum leader"
+	case s.isBroker() && s.registered < 0:
+		return "registering with the active controller"
+	case !s.metadataLoader.publishing:
+		return "catching up with the metadata log"
+	case s.metadataLoader.appliedEverywhere() < 0:
+		return "opening partitions"
+	}
+	return "waiting for the controller to unfence this broker"
+}
+
+func (s *Shard) shutdownStage() string {
+	if s.stopping {
+		return "flushing and closing logs"
+	}
+	return "waiting for the controller to move leadership to other nodes"
+}
+
+func (m *Monitor) checkLifecycle() {
+	s := m.shard
+	if !m.lifecycle.due(s.world, s.stopAsked || !s.serving) {
+		return
+	}
+	message, name, stage := "startup is waiting", startTask, s.startupStage()
+	if s.stopAsked {
+		message, name, stage = "shutdown is waiting", stopTask, s.shutdownStage()
+	}
+	attrs := []any{"cause", stage}
+	for _, w := range s.world.Loop.Waits(0) {
+		if w.Task == name {
+			attrs = append(attrs, "blocked_on", w.Reason)
+		}
+	}
+	m.lifecycle.log(s.world, message, attrs...)
+}
+
+func (m *Monitor) checkQuorum() {
+	s, q := m.shard, m.shard.quorum
+	if q == nil {
+		return
+	}
+	if m.quorum.due(s.world, !q.HasLeader()) {
+		var voters []kafka.BrokerID
+		for _, v := range q.Voters() {
+			voters = append(voters, v.ID)
+		}
+		m.quorum.log(s.world, "no quorum leader", "voters", voters, "epoch", q.Epoch(),
+			"remedy", "start a majority of the voters and check that this node can reach them")
+	}
+	if m.fenced.due(s.world, s.serving && !s.stopAsked && s.isFenced()) {
+		m.fenced.log(s.world, "this broker is fenced",
+			"cause", "the controller receives no heartbeats, or this broker's metadata lags")
+	}
+}
+
+func (m *Monitor) checkMetadata() {
+	s, loader := m.shard, m.shard.metadataLoader
+	if loader == nil || !s.serving {
+		return
+	}
+	applied := loader.appliedEverywhere()
+	if m.metadataReplay.stalled(s.world, applied < loader.image.Provenance().LastOffset,
+		int64(applied)) {
+		m.metadataReplay.log(s.world, "metadata is not applied yet", "offset", applied,
+			"cause", "a shard is opening, truncating or deleting partitions")
+	}
+	committed := s.metadataLog.committedEnd()
+	if m.metadataCommit.stalled(s.world, s.controller != nil && committed < s.metadataLog.end(),
+		int64(committed)) {
+		m.metadataCommit.log(s.world, "metadata is not committed yet", "offset", committed,
+			"cause", "a majority of the voters has not flushed it")
+	}
+}
+
+func (m *Monitor) checkJournal() {
+	s, j := m.shard, m.shard.journal
+	if j == nil {
+		return
+	}
+	if m.journal.stalled(s.world, j.Committed() < j.Appended(), int64(j.Committed())) {
+		m.journal.log(s.world, "journal commit is waiting for the disk", "shard", s.index(),
+			"staged_bytes", j.Stats().StagedBytes, "disk_full", s.world.Disk.Full())
+	}
+	if m.journalSpace.stalled(s.world, len(s.delayed) > 0, int64(j.Appended())) {
+		m.journalSpace.log(s.world, "appends are waiting for journal space", "shard", s.index(),
+			"appends", len(s.delayed), "disk_full", s.world.Disk.Full())
+	}
+}
+
+// checkRequests logs each request that has reached longWait since the previous check.
+func (m *Monitor) checkRequests() {
+	world := m.shard.world
+	elapsed := world.Loop.Now().Since(m.checked)
+	for _, w := range world.Loop.Waits(longWait) {
+		if !m.requests[w.Task] || w.Age-elapsed >= longWait {
+			continue
+		}
+		log, reason := world.Log.Warn, w.Reason
+		if w.Task == kmsg.JoinGroup.Name() {
+			log, reason = world.Log.Info, "the other members of the group"
+		}
+		log("request is waiting", "request", w.Task, "blocked_on", reason, "waited", w.Age)
+	}
+}
+
+// wait tracks one condition over successive samples.
+type wait struct {
+	active, logged bool
+	since, next    kafka.Instant
+	// message is what was logged, and position the argument of the last call of stalled.
+	message  string
+	position int64
+}
+
+// due takes a sample and reports whether to call log. It logs the end of a wait that was logged.
+func (w *wait) due(world *env.World, waiting bool) bool {
+	now := world.Loop.Now()
+	if !waiting {
+		if w.logged {
+			world.Log.Info("wait ended", "event", w.message, "waited", now.Since(w.since))
+		}
+		w.active, w.logged = false, false
+	} else if !w.active {
+		w.active, w.since, w.next = true, now, now.Plus(longWait)
+	}
+	return w.active && now >= w.next
+}
+
+// stalled is due for a queue that need never be empty: progress ends the wait.
+func (w *wait) stalled(world *env.World, pending bool, position int64) bool {
+	if position != w.position {
+		w.position = position
+		w.due(world, false)
+	}
+	return w.due(world, pending)
+}
+
+func (w *wait) log(world *env.World, message string, attrs ...any) {
+	now := world.Loop.Now()
+	w.logged, w.message, w.next = true, message, now.Plus(waitReminder)
+	world.Log.Warn(message, append([]any{"waited", now.Since(w.since)}, attrs...)...)
+}

@@ -1,0 +1,92 @@
+package broker
+
+import (
+	"slices"
+
+	"odradek/core/kafka"
+)
+
+// partitionWaits finds partitions whose high watermark is stuck or whose coordinator takes long to
+// load. Each check scans hostsPerTurn partitions and follows at most as many, so its cost does not
+// grow with their number.
+type partitionWaits struct {
+	cursor   int
+	waits    []partitionWait
+	followed map[*partition]bool
+}
+
+// partitionWait lasts until the coordinator is loaded and the high watermark has reached offset.
+type partitionWait struct {
+	wait
+	host   *partition
+	epoch  kafka.LeaderEpoch
+	offset kafka.Offset
+}
+
+func (p *partitionWaits) check(s *Shard) {
+	p.waits = slices.DeleteFunc(p.waits, func(w partitionWait) bool {
+		if w.lasts(s) {
+			return false
+		}
+		delete(p.followed, w.host)
+		return true
+	})
+	p.scan(s)
+	for i := range p.waits {
+		if w := &p.waits[i]; w.due(s.world, true) {
+			w.explain(s)
+		}
+	}
+}
+
+func (p *partitionWaits) scan(s *Shard) {
+	if p.followed == nil {
+		p.followed = map[*partition]bool{}
+	}
+	list, added := s.hostOrder.list, s.hostOrder.added // inOrder would sort them
+	for range min(len(list)+len(added), hostsPerTurn-len(p.waits)) {
+		var host *partition
+		if p.cursor = (p.cursor + 1) % (len(list) + len(added)); p.cursor < len(list) {
+			host = list[p.cursor]
+		} else {
+			host = added[p.cursor-len(list)]
+		}
+		if host.retired || !host.Leads() || p.followed[host] {
+			continue
+		}
+		w := partitionWait{host: host, epoch: host.Epoch(), offset: host.Log.LogEndOffset()}
+		if w.lasts(s) {
+			p.waits, p.followed[host] = append(p.waits, w), true
+		}
+	}
+}
+
+func (w *partitionWait) lasts(s *Shard) bool {
+	h := w.host
+	if h.retired || !h.Leads() || h.Epoch() != w.epoch {
+		return false
+	}
+	c := s.coordinators[h.Partition]
+	return h.HighWatermark() < w.offset || c != nil && c.Machine() == nil
+}
+
+func (w *partitionWait) explain(s *Shard) {
+	h := w.host
+	attrs := []any{"topic", h.Topic, "partition", h.Partition.Partition}
+	switch {
+	case h.HighWatermark() >= w.offset:
+		w.log(s.world, "coordinator is still loading", append(attrs, "bytes", h.Log.SizeBytes())...)
+	case h.Log.FlushedEndOffset() < w.offset:
+		w.log(s.world, "acknowledgements are waiting for the local disk", attrs...)
+	default:
+		var lagging []kafka.BrokerID
+		for b := range s.image.Brokers() {
+			if _, end, known := h.FollowerLog(b.ID); h.HasFollower(b.ID) && h.WaitsFor(b.ID) &&
+				(!known || end < w.offset) {
+				lagging = append(lagging, b.ID)
+			}
+		}
+		w.log(s.world, "acknowledgements are waiting for followers",
+			append(attrs, "followers", lagging, "isr", h.ISR(), "offset", h.HighWatermark())...)
+	}
+}

@@ -1,0 +1,53 @@
+package model
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/kafka"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// The model knows the logger "root". It does not track its level, which any restart resets.
+
+var logLevels = []string{"DEBUG", "ERROR", "FATAL", "INFO", "TRACE", "WARN"}
+
+func (a *alteration) alterLogger(name string, changes []change) *refusal {
+	const code = kafka.ErrInvalidRequest
+	id, err := strconv.ParseInt(name, 10, 32)
+	if err != nil {
+		return refuse(code, "Node id must be an integer, but it is: %s", name)
+	}
+	if id != int64(a.Broker.ID) {
+		return refuse(code, "Unexpected node id. Expected %d, but received %d", a.Broker.ID, id)
+	}
+	for _, c := range changes {
+		deletes := c.op == kmsg.IncrementalAlterConfigOpDelete
+		switch {
+		case !deletes && c.op != kmsg.IncrementalAlterConfigOpSet:
+			return refuse(code, "%s operation is not allowed for the BROKER_LOGGER resource", c.op)
+		case c.name != "root":
+			return refuse(kafka.ErrInvalidConfig, "Logger %s does not exist!", c.name)
+		case deletes:
+			return refuse(code, "Removing the log level of the root logger is not allowed")
+		case !slices.Contains(logLevels, *c.value):
+			return refuse(kafka.ErrInvalidConfig, "Cannot set the log level of root to %s as it is not a "+
+				"supported log level. Valid log levels are %s", *c.value, strings.Join(logLevels, ", "))
+		}
+	}
+	return nil
+}
+
+func (d *description) describeLogger() {
+	if names := d.asked.ConfigNames; len(names) > 0 && !slices.Contains(names, "root") {
+		return
+	}
+	level := new("INFO")
+	if len(d.seen) > 0 && d.seen[0].Value != nil && slices.Contains(logLevels, *d.seen[0].Value) {
+		level = d.seen[0].Value
+	}
+	d.configs = []kmsg.DescribeConfigsResponseResourceConfig{{Name: "root", Value: level,
+		Source: kmsg.ConfigSourceDynamicBrokerLoggerConfig, Documentation: new("")}}
+}

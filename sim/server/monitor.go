@@ -1,0 +1,32 @@
+package server
+
+import (
+	"time"
+
+	"odradek/broker"
+	"odradek/core/env"
+)
+
+// monitor runs a shard's broker.Monitor about once a second. It uses turns that happen anyway,
+// since a timer would change the run.
+func (n *Node) monitor(w *env.World, shard *broker.Shard) {
+	if shard == nil {
+		return
+	}
+	m, checked := broker.NewMonitor(shard), w.Loop.Now()
+	if w.Shards.Self() == 0 {
+		n.firstMonitor = m
+	}
+	w.Loop.AtTurnEnd(func() {
+		if now := w.Loop.Now(); now.Since(checked) >= time.Second {
+			checked = now
+			m.Check()
+			if logger := n.Logger(); logger != nil {
+				logger.Tick()
+			}
+		}
+	})
+}
+
+// NotReady is what /readyz of the running broker would report; "" means ready.
+func (n *Node) NotReady() string { return n.firstMonitor.NotReady() }
