@@ -69,7 +69,7 @@ func (s *Shard) disconnectFormerLeaders() {
 func (s *Shard) activePeer(for_ purpose) *peer.Peer {
 	leader := s.quorum.Leader()
 	address, ok := s.quorum.Address(leader)
-	if !ok {
+	if !ok || s.quorum.Outsider(leader) {
 		return nil
 	}
 	at := &s.activePeers[for_]

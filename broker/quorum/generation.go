@@ -111,5 +111,8 @@ func (q *Quorum) exchangeWithin(t *task.Task, to *peer.Peer, e *raft.Send,
 	return nil, errOtherQuorum
 }
 
-// Outsider reports whether a node's last response came from another cluster or generation.
-func (q *Quorum) Outsider(id kafka.BrokerID) bool { return q.outsiders[id] }
+// Outsider reports whether a leader may be of another cluster or generation: its last response
+// said so, or this process only knows it from quorum-state and has not fetched yet.
+func (q *Quorum) Outsider(id kafka.BrokerID) bool {
+	return q.outsiders[id] || q.HighWatermark() == kafka.NoOffset
+}

@@ -239,10 +239,7 @@ func serve(ctx context.Context, c *console, o *serveOptions, sources config.Sour
 		return usagef("a node that joins needs a listener for the others: add CONTROLLER://host:port to "+
 			"%s, and name it in %s", config.Listeners, config.ControllerListenerNames)
 	}
-	if len(o.lost) > 0 && (node.Cluster == nil || len(node.Cluster.Voters) > 0) {
-		return usagef("--lost-voters is for a node whose metadata say who votes: leave the lost nodes "+
-			"out of %s, if that has them", config.QuorumVoters)
-	}
+	static, node = o.singleVoter(log.Log, static, node)
 	if node.Shards == 0 {
 		// Not NumCPU: a container may use less than the machine has, and Go knows its quota.
 		node.Shards = runtime.GOMAXPROCS(0)

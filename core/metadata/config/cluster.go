@@ -149,7 +149,8 @@ func (l Layers) Clustered() bool {
 	}
 	voters, _, _ := l.BrokerValue(QuorumVoters)
 	if voters != "" {
-		return strings.Contains(voters, ",")
+		static, _ := l.Static.(*Static)
+		return strings.Contains(voters, ",") || static != nil && static.quorum
 	}
 	value, _, _ := l.BrokerValue(Listeners)
 	names := l.controllerNames()

@@ -43,6 +43,8 @@ type Entry struct {
 type Static struct {
 	// entries are in the order of their names, each name once.
 	entries []Entry
+	// quorum is set by WithQuorum.
+	quorum bool
 	// machineHost is nil without WithMachineHost.
 	machineHost func() string
 	jaas        jaasSources

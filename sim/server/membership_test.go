@@ -1,0 +1,259 @@
+package server_test
+
+import (
+	"errors"
+	"regexp"
+	"testing"
+	"time"
+
+	"odradek/broker"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/sim"
+	"odradek/sim/server"
+)
+
+// members is a cluster without clients.
+type members struct {
+	*testing.T
+	world *sim.World
+	node  map[kafka.BrokerID]*server.Node
+}
+
+func nodeIDs(ids ...kafka.BrokerID) []kafka.BrokerID { return ids }
+
+func newMembers(t *testing.T) *members {
+	m := &members{t, sim.New(sim.Config{Seed: 1, Log: true}), map[kafka.BrokerID]*server.Node{}}
+	t.Cleanup(func() {
+		if report := m.world.Close(); report.Failure != nil {
+			t.Error(report)
+		}
+	})
+	return m
+}
+
+// eachQuorum runs a test on a static and a dynamic quorum of voters 1 to 3, with broker 4.
+func eachQuorum(t *testing.T, test func(m *members, dynamic bool)) {
+	for name, dynamic := range map[string]bool{"static": false, "dynamic": true} {
+		t.Run(name, func(t *testing.T) {
+			m := newMembers(t)
+			m.add(dynamic, nodeIDs(1, 2, 3), 1, 2, 3, 4)
+			m.agree(3, 1, 2, 3, 4)
+			test(m, dynamic)
+		})
+	}
+}
+
+func (m *members) add(joins bool, voters []kafka.BrokerID, ids ...kafka.BrokerID) {
+	for _, id := range ids {
+		n, err := server.Add(m.world, server.Config{ID: id, Cluster: voters, Joins: joins, Shards: 1})
+		if err != nil {
+			m.Fatal(err)
+		}
+		m.node[id] = n
+	}
+}
+
+func (m *members) stop(ids ...kafka.BrokerID) {
+	for _, id := range ids {
+		m.node[id].KeepDown()
+		m.node[id].Kill()
+	}
+}
+
+func (m *members) start(ids ...kafka.BrokerID) {
+	for _, id := range ids {
+		m.node[id].ComeBack()
+	}
+}
+
+func (m *members) wipe(id kafka.BrokerID) {
+	for _, name := range m.node[id].Disk().Names("") {
+		m.node[id].Disk().RemoveAll(name)
+	}
+}
+
+func (m *members) editProperties(id kafka.BrokerID, pattern, replacement string) {
+	text, _ := m.node[id].Disk().Contents("meta.properties")
+	m.node[id].Disk().Put("meta.properties",
+		regexp.MustCompile(pattern).ReplaceAll(text, []byte(replacement)))
+}
+
+func (m *members) configure(id kafka.BrokerID, joins bool, voters ...kafka.BrokerID) func() {
+	restore, err := m.node[id].Reconfigure(
+		func(c *server.Config) { c.Cluster, c.Joins = voters, joins })
+	if err != nil {
+		m.Fatal(err)
+	}
+	return restore
+}
+
+// agree expects the nodes to serve in one quorum of so many voters, and returns its epoch.
+func (m *members) agree(voters int, ids ...kafka.BrokerID) kafka.LeaderEpoch {
+	m.Helper()
+	m.world.RunFor(12 * time.Second)
+	first := m.node[ids[0]].Quorum()
+	for _, id := range ids {
+		n := m.node[id]
+		q := n.Quorum()
+		if q == nil || !n.Serves() {
+			m.Fatalf("node %d does not serve: %v %v", id, n.LastWord(), n.Stories())
+		}
+		if q.ClusterID != first.ClusterID || q.Epoch() != first.Epoch() || len(q.Voters()) != voters ||
+			q.HighWatermark() != first.HighWatermark() {
+			m.Fatalf("node %d is in epoch %d at offset %d with voters %v; node %d in epoch %d at %d", id,
+				q.Epoch(), q.HighWatermark(), q.Voters(), ids[0], first.Epoch(), first.HighWatermark())
+		}
+	}
+	return first.Epoch()
+}
+
+// refuses starts a stopped node once, and expects it to exit without serving.
+func (m *members) refuses(id kafka.BrokerID) {
+	m.Helper()
+	n := m.node[id]
+	n.Start()
+	m.world.RunWhile(m.world.Now().Plus(10*time.Second), n.Up)
+	if n.Up() || n.Serves() || !errors.Is(n.LastWord(), broker.ErrMembership) {
+		m.Fatalf("node %d: up %v, served %v, error %v", id, n.Up(), n.Serves(), n.LastWord())
+	}
+}
+
+func TestMemberDoesNotStartAlone(t *testing.T) {
+	eachQuorum(t, func(m *members, dynamic bool) {
+		for _, id := range nodeIDs(2, 4) {
+			m.stop(id)
+			restore := m.configure(id, false)
+			m.refuses(id)
+			m.editProperties(id, `odradek\..*\n`, "") // as an earlier release leaves it
+			m.refuses(id)
+			if !dynamic {
+				m.configure(id, true, id)
+				m.refuses(id)
+				m.configure(id, false, id)
+				m.refuses(id)
+				m.configure(id, false, 1, 2, 3, 4, 5)
+				m.refuses(id)
+			}
+			restore()
+			m.start(id)
+		}
+		m.agree(3, 1, 2, 3, 4)
+	})
+}
+
+// The lost voters return freshly restarted, so they know no high watermark.
+func TestForkAndOriginalStayApart(t *testing.T) {
+	eachQuorum(t, func(m *members, _ bool) {
+		m.stop(1, 2, 3)
+		m.node[1].Lost = nodeIDs(2, 3)
+		m.start(1)
+		fork := m.agree(1, 1, 4)
+		m.start(2, 3)
+		if original := m.agree(3, 2, 3); original >= fork || m.agree(1, 1, 4) != fork {
+			m.Fatalf("the original quorum is in epoch %d, the fork began in %d", original, fork)
+		}
+		m.stop(2, 3)
+		for _, id := range nodeIDs(2, 3) {
+			m.wipe(id)
+			m.configure(id, true, 1, 2, 3)
+		}
+		m.start(2, 3)
+		m.agree(3, 1, 2, 3, 4)
+		m.stop(1, 2, 3) // a forgotten --lost-voters must not give up the replacements
+		m.start(1)
+		m.world.RunFor(5 * time.Second)
+		m.start(2, 3)
+		m.agree(3, 1, 2, 3, 4)
+	})
+}
+
+func TestTwoOfFiveVotersRecover(t *testing.T) {
+	for _, dynamic := range []bool{false, true} {
+		m, all := newMembers(t), nodeIDs(1, 2, 3, 4, 5)
+		m.add(dynamic, all, all...)
+		m.agree(5, all...)
+		m.stop(all...)
+		m.node[2].Lost, m.node[4].Lost = nodeIDs(1, 3, 5), nodeIDs(1, 3, 5)
+		m.start(2, 4)
+		m.agree(2, 2, 4)
+		m.start(1, 3, 5)
+		m.agree(5, 1, 3, 5)
+		m.agree(2, 2, 4)
+	}
+}
+
+func TestFirstNodeOnNewDisk(t *testing.T) {
+	m := newMembers(t)
+	m.add(true, nodeIDs(1, 2, 3), 1, 2, 3)
+	m.agree(3, 1, 2, 3)
+	m.stop(1)
+	m.wipe(1)
+	m.start(1)
+	if m.agree(3, 1, 2, 3); !m.node[1].Quorum().Votes() {
+		t.Fatal("the new disk has not replaced the old one as a voter")
+	}
+	m.stop(1, 2, 3) // now it cannot know
+	m.wipe(1)
+	m.start(1)
+	m.agree(1, 1)
+	m.node[1].KeepDown()
+	m.start(2, 3)
+	if m.agree(3, 2, 3); m.node[1].Up() {
+		t.Fatal("node 1 continues as a second cluster")
+	}
+	m.refuses(1)
+}
+
+func TestSingleNodeKeepsItsHistory(t *testing.T) {
+	m := newMembers(t)
+	m.add(true, nodeIDs(9), 9)
+	m.add(false, nil, 1)
+	m.agree(1, 9)
+	m.stop(1)
+	m.configure(1, true, 9, 1) // --join to another cluster
+	m.refuses(1)
+	m.configure(1, false, 1, 2, 3)
+	m.refuses(1)
+	m.configure(1, false, 1)
+	m.start(1)
+	m.add(false, nodeIDs(1), 2)
+	m.agree(1, 1, 2)
+	m.stop(1)
+	m.configure(1, false, 1, 3, 4)
+	m.refuses(1)
+}
+
+// The directories are as kafka-storage format --initial-controllers leaves them.
+func TestInitialControllers(t *testing.T) {
+	m, ids := newMembers(t), nodeIDs(1, 2, 3)
+	m.add(true, ids, ids...)
+	m.stop(ids...)
+	voters := &record.Voters{}
+	for _, id := range ids {
+		name, host, port := m.node[id].Controllers()
+		voters.Voters = append(voters.Voters, record.VoterNode{KRaftMax: 1,
+			Voter:     record.Voter{ID: id, DirectoryID: record.UUID{byte(id)}},
+			Endpoints: []record.Endpoint{{Name: name, Host: host, Port: port}}})
+	}
+	b := batch.NewBuilder().Control()
+	for _, c := range []record.Control{&record.SnapshotHeader{}, &record.KRaftVersion{Level: 1},
+		voters, &record.SnapshotFooter{}} {
+		b.Append(1, record.AppendControlKey(nil, c), record.AppendControl(nil, c))
+	}
+	snapshot := b.Build()
+	for _, id := range ids {
+		m.wipe(id)
+		m.configure(id, true, id%3+1, id)
+		disk := m.node[id].Disk()
+		disk.Put("__cluster_metadata-0/00000000000000000000-0000000000.checkpoint", snapshot)
+		disk.Put("meta.properties", []byte("version=1\ncluster.id=formatted\nnode.id="+
+			string(rune('0'+id))+"\ndirectory.id="+kafka.TopicID{byte(id)}.String()))
+	}
+	m.start(ids...)
+	m.add(true, ids, 4)
+	if m.agree(3, 1, 2, 3, 4); len(m.node[4].Quorum().Sets) == 0 {
+		t.Error("the initial voters were not replicated")
+	}
+}
