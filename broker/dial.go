@@ -3,6 +3,7 @@ package broker
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"odradek/broker/peer"
@@ -74,4 +75,20 @@ func (s *Shard) prefetchNames(t *task.Task) {
 			}
 		}
 	}
+}
+
+// namesSeveralHosts reports whether a name that was dialed has several addresses of one family.
+// Reaching this node by such a name does not mean that there is no other node behind it.
+func (s *Shard) namesSeveralHosts(at env.Address) bool {
+	var ipv4, ipv6 int
+	if names, ok := s.world.Network.(env.Resolver); ok { //sim:unreached it caches no names
+		for _, address := range names.Addresses(at) {
+			if strings.HasPrefix(string(address), "[") {
+				ipv6++
+			} else {
+				ipv4++
+			}
+		}
+	}
+	return max(ipv4, ipv6) > 1
 }

@@ -66,7 +66,7 @@ func (s *Shard) findCluster(t *task.Task, others []string) (*clusterFound, error
 			if err == nil {
 				return found, nil
 			}
-			if mirror.seen {
+			if mirror.seen && !s.namesSeveralHosts(env.Address(others[i])) {
 				others = slices.Delete(others, i, i+1) // that is this node
 				i--
 				continue

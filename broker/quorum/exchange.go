@@ -34,7 +34,12 @@ var errForeignAnswer = errors.New("the answer is about something else")
 // exchange asks another node.
 func (q *Quorum) exchange(t *task.Task, to *peer.Peer, e *raft.Send, deadline kafka.Instant) (
 	*raft.Answer, error) {
-	response, err := to.Ask(t, q.message(e.To, e.Request), deadline)
+	request := q.message(e.To, e.Request)
+	if fetch, is := request.(*kmsg.FetchRequest); is {
+		fetch.MaxBytes = int32(to.ResponseBytes(int(fetch.MaxBytes)))
+		fetch.Topics[0].Partitions[0].PartitionMaxBytes = fetch.MaxBytes
+	}
+	response, err := to.Ask(t, request, deadline)
 	if err != nil {
 		return nil, err
 	}
@@ -234,7 +239,8 @@ func (q *Quorum) fetchSnapshot(t *task.Task, e *raft.Install) (contents []byte, 
 		m := kmsg.NewPtrFetchSnapshotRequest()
 		m.Version, m.ClusterID = fetchSnapshotVersion, &q.ClusterID
 		m.ReplicaID = int32(q.Self.ID)
-		m.MaxBytes = int32(q.World.Limit("bytes of a part of a snapshot", 256, snapshotBytesMax))
+		most := q.World.Limit("bytes of a part of a snapshot", 256, snapshotBytesMax)
+		m.MaxBytes = int32(from.ResponseBytes(most))
 		p := kmsg.NewFetchSnapshotRequestTopicPartition()
 		p.CurrentLeaderEpoch, p.Position = int32(q.Epoch()), int64(len(contents))
 		p.ReplicaDirectoryID = q.Self.Directory

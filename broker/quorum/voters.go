@@ -110,18 +110,17 @@ func (q *Quorum) contact(id kafka.BrokerID) *peer.Peer {
 	if !known {
 		return nil
 	}
-	dial := func() *peer.Peer { return q.NewPeer(at, fmt.Sprintf("quorum-%d", q.Self.ID)) }
 	for i := range q.contacts {
 		c := &q.contacts[i]
 		if c.id == id && c.peer.Address() != at {
 			c.peer.Close()
-			c.peer = dial()
+			c.peer = q.dial(id, at)
 		}
 		if c.id == id {
 			return c.peer
 		}
 	}
-	q.contacts = append(q.contacts, contact{id, dial()})
+	q.contacts = append(q.contacts, contact{id, q.dial(id, at)})
 	return q.contacts[len(q.contacts)-1].peer
 }
 
