@@ -23,7 +23,7 @@ const repeatedConfigBytesMax = 16 << 20
 //
 // Topics, groups and this broker show every setting there is, a group even if it does not
 // exist; the resource "" of type broker shows what was set for all brokers. Settings come in
-// the order of their names. Loggers have no settings here, client metrics only with
+// the order of their names. The broker adds its log level. Client metrics have settings only with
 // telemetry.enable. Errors are per
 // resource: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, or INVALID_REQUEST for
 // another broker. A resource of a type that does not exist makes the whole request

@@ -87,7 +87,8 @@ func (o *clusterMove) plan(l *clusterLayout) (plan movePlan, err error) {
 		default:
 			plan.moves = append(plan.moves, balance.Move{Partition: p, To: to})
 			if len(to) < len(p.Replicas) {
-				plan.reduced = append(plan.reduced, fmt.Sprintf("%s (%d to %d)", name, len(p.Replicas), len(to)))
+				plan.reduced = append(plan.reduced,
+					fmt.Sprintf("%s (%d to %d)", name, len(p.Replicas), len(to)))
 			}
 		}
 	}

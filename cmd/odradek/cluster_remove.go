@@ -65,8 +65,7 @@ func mayBeRemoved(ctx context.Context, admin *kadm.Client, id kafka.BrokerID) er
 	}
 	if b := healthOf(&metadata).brokers[int32(id)]; b != nil {
 		return &fault{sentence: fmt.Sprintf("node %d has %s", id, plural(int64(b.has), "partition")),
-			hint: "start it again and drain it, or give others its partitions by " +
-				"`kafka-reassign-partitions.sh`"}
+			hint: fmt.Sprintf("`odradek cluster drain %d --execute` moves them, also while it is down", id)}
 	}
 	return nil
 }

@@ -13,6 +13,9 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/metadata/config"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func expectText(t *testing.T, got string, parts ...string) {
@@ -118,4 +121,28 @@ func TestTheWatchdogNoticesAStalledShard(t *testing.T) {
 	if queued[0](); lines != 1 || len(queued) != 1 || d.stalled(0) != "" {
 		t.Errorf("%d lines, %d checks, %q after the stall", lines, len(queued), d.stalled(0))
 	}
+}
+
+func TestLoggersAndTopicsInOneRequest(t *testing.T) {
+	b := startTestBroker(t)
+	defer b.stop(t)
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.address))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	const topic, logger = kmsg.ConfigResourceTypeTopic, kmsg.ConfigResourceTypeBrokerLogger
+	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	q.Resources = []kmsg.IncrementalAlterConfigsRequestResource{
+		{ResourceType: topic, ResourceName: "a"}, {ResourceType: logger, ResourceName: "1"},
+		{ResourceType: logger, ResourceName: "2"}, {ResourceType: topic, ResourceName: "b"}}
+	response, err := q.RequestWith(t.Context(), client.SeedBrokers()[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := ""
+	for _, r := range response.Resources {
+		got += fmt.Sprintf("%s=%d ", r.ResourceName, r.ErrorCode)
+	}
+	expectText(t, got, "a=3 1=0 2=42 b=3")
 }

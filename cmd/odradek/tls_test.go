@@ -40,8 +40,10 @@ func TestCommandsWithTLS(t *testing.T) {
 	settings := []string{"--listeners", "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0",
 		"--ssl.keystore.location", old + "/node.pem", "--ssl.truststore.location", old + "/ca.pem",
 		"--listener.name.ssl.ssl.client.auth", "required",
-		"--ssl.principal.mapping.rules", "RULE:CN=(alice)/$1/"}
+		"--ssl.principal.mapping.rules", "RULE:CN=(alice)/$1/", "--metrics.listener", "127.0.0.1:0"}
 	b := startTestBroker(t, settings...)
+	expectText(t, httpStatusAndBody(t, b.awaitSaying(t, `metrics at (\S+)`)),
+		`odradek_tls_certificate_expiry_timestamp_seconds{listener="SSL"}`)
 	says := func(line, want string) {
 		t.Helper()
 		line = strings.NewReplacer("OLD", old, "NEXT", next,

@@ -54,8 +54,8 @@ func TestAFailoverIsLoggedWithoutChangingTheRun(t *testing.T) {
 		return c.world.Close()
 	}
 	report := run(true)
-	expectLogged(t, report, "quorum leader elected", "topic created topic=orders", "WARN +broker fenced",
-		"partition leader changed topic=orders partition=0", "ISR expanded")
+	expectLogged(t, report, "quorum leader elected", "topic created topic=orders",
+		"WARN +broker fenced", "partition leader changed topic=orders partition=0", "ISR expanded")
 	if strings.Contains(strings.Join(report.Story, ""), "waited=") {
 		t.Errorf("a long wait is logged: %q", report.Story)
 	}
@@ -89,7 +89,8 @@ func TestALostQuorumIsLoggedAndUnready(t *testing.T) {
 	expect("")
 	expectLogged(t, c.world.Close(), `no quorum leader .* voters="\[1 2 3\]"`,
 		`waiting for followers .* topic=orders partition=0 followers="\[\d \d\]"`,
-		`startup is waiting .* cause="waiting for a quorum leader"`, `wait ended event="no quorum leader"`)
+		`startup is waiting .* cause="waiting for a quorum leader"`,
+		`wait ended event="no quorum leader"`)
 }
 
 func TestAStalledDiskIsLogged(t *testing.T) {
