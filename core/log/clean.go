@@ -1,6 +1,7 @@
 package log
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -279,11 +280,15 @@ func (p *pass) scan(
 	r := batchReader{file: s.file, end: s.size, task: p.task, buf: p.cleaner.buffer,
 		step: max(p.cleaner.config.ReadBytes, cleanReadBytesMin)}
 	defer func() { p.cleaner.buffer = r.buf }()
-	for at := position; at < r.end; {
+	for at, next := position, s.base; at < r.end; {
 		if _, err := r.at(at); err != nil {
 			return unreadOr(scanError(s.name, at, err))
 		}
 		lot := wholeBatches(r.have(at))
+		var err error
+		if next, err = p.log.checkPlaces(s, mark{next, at}, lot); err != nil {
+			return cmp.Or(p.check(), unreadOr(err))
+		}
 		if err := visit(at, lot); err != nil {
 			return err
 		}

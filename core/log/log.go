@@ -44,6 +44,8 @@ type Home struct {
 	// waitsForRoom is set while a task waits to end a turn again.
 	waitsForRoom bool
 	limits       limits
+	// verifyBuffer is reused by verifications; nil while one has it.
+	verifyBuffer []byte
 }
 
 // limits are how much is done at once.
@@ -147,6 +149,7 @@ type Log struct {
 	moves bool
 
 	compaction compaction
+	integrity  integrity
 
 	onFlushed []*flushSubscriber
 	flushed   task.Signal

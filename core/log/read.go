@@ -47,7 +47,8 @@ func (r *Range) ReadAll(t *task.Task) ([]byte, error) {
 // logEndOffset.
 // env.ErrCold: it would have to wait; ReadCold does. env.ErrNoSpace: no more files may
 // be open just now, and nothing is wrong with the log. env.ErrIO: the disk did not let it read, and
-// may the next time. Others: the log's failure.
+// may the next time. ErrCorrupt: a header is invalid, or the offset is in a known Corruption.
+// Others: the log's failure.
 func (l *Log) Read(
 	offset, upTo kafka.Offset, maxBytes int, atLeastOne bool,
 ) (Range, error) {
@@ -70,11 +71,7 @@ func (l *Log) Read(
 	if i := l.tail.find(offset); i >= 0 {
 		return l.readTail(i, &q)
 	}
-	r, err := l.readSegments(&q)
-	if errors.Is(err, ErrCorrupt) {
-		l.goOffline(err)
-	}
-	return r, err
+	return l.readSegments(&q)
 }
 
 // query is what a read asks for.
@@ -138,6 +135,9 @@ func (l *Log) readSegments(q *query) (Range, error) {
 }
 
 func (l *Log) readSegment(s *segment, q *query) (Range, error) {
+	if c := s.corruptionFrom(q.offset); c != nil && c.Offset <= q.offset {
+		return Range{}, c
+	}
 	w := walker{segment: s, scratch: l.chain.buffer()}
 	first, size, err := l.locate(s, &w, q.offset)
 	if err != nil {
@@ -185,12 +185,13 @@ func (l *Log) locate(s *segment, w *walker, offset kafka.Offset) (mark, header, 
 // slow and right.
 func (s *segment) positionBefore(w *walker, offset kafka.Offset) (int64, error) {
 	position, err := s.offsets.before(w.task, offset)
-	if err != nil || position == 0 {
-		return 0, err
+	intact := s.intactFrom(offset).position
+	if err != nil || position <= intact {
+		return intact, err
 	}
 	begins, err := s.beginsBefore(w, position, offset)
 	if err != nil || !begins {
-		return 0, err
+		return intact, err
 	}
 	return position, nil
 }
@@ -209,11 +210,15 @@ func (s *segment) beginsBefore(w *walker, position int64, offset kafka.Offset) (
 func (l *Log) reach(s *segment, w *walker, first mark, q *query) (mark, error) {
 	limit := first.position + q.maxBytes
 	end := mark{s.next, s.size}
+	c := s.corruptionFrom(q.offset)
+	if c != nil {
+		end, limit = mark{c.Offset, c.Position}, min(limit, c.Position)
+	}
 	if end.position <= limit && end.base <= q.upTo {
 		return end, nil
 	}
 	at := first
-	if s == l.chain.active() {
+	if s == l.chain.active() && c == nil {
 		if k := l.tail.floor(limit, q.upTo, end); k >= 0 {
 			return l.tail.boundary(k, end), nil
 		}
@@ -222,7 +227,7 @@ func (l *Log) reach(s *segment, w *walker, first mark, q *query) (mark, error) {
 	if err != nil {
 		return mark{}, err
 	}
-	if known > at.position {
+	if known > at.position && known < end.position {
 		begins, err := s.beginsBefore(w, known, q.upTo)
 		if err != nil {
 			return mark{}, err
@@ -231,7 +236,7 @@ func (l *Log) reach(s *segment, w *walker, first mark, q *query) (mark, error) {
 			at.position = known
 		}
 	}
-	for at.position < s.size {
+	for at.position < end.position {
 		h, err := w.at(at.position)
 		if err != nil {
 			return mark{}, err

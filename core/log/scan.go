@@ -20,7 +20,7 @@ type scanned struct {
 }
 
 // scan visits every batch from a position to the segment's size, checking each.
-// The batches are valid during the visit only.
+// The batches are valid during the visit only. Known corruption in deleted records is skipped.
 func (s *segment) scan(t *task.Task, from int64, visit func(scanned) error) error {
 	s.acquire()
 	defer s.release()
@@ -29,6 +29,12 @@ func (s *segment) scan(t *task.Task, from int64, visit func(scanned) error) erro
 	}
 	r := batchReader{file: s.file, end: s.size, task: t, step: int64(s.disk.scanBytes)}
 	for at := from; at < r.end; {
+		if c := s.corruptionAt(at); c != nil && c.deleted {
+			at = c.after().position
+			continue
+		} else if c != nil {
+			return c
+		}
 		b, err := r.at(at)
 		if err == nil {
 			err = b.Check()

@@ -65,6 +65,8 @@ type segment struct {
 	// that the last of them closes the files.
 	readers int
 	retired bool
+	// corrupt are the ranges known to be corrupt, in order.
+	corrupt []*Corruption
 }
 
 func newSegment(disk *openFiles, dir string, base kafka.Offset) *segment {
@@ -198,6 +200,7 @@ func (s *segment) truncate(
 		return fmt.Errorf("truncate %s to %d: %w", s.name, position, err)
 	}
 	s.reserved = position
+	s.dropCorruption(position)
 	s.synced, s.written = -1, min(s.written, position) // the cut itself must be synced, too
 	return s.reload(t, position, offset, scratch)
 }
@@ -210,14 +213,14 @@ func (s *segment) reload(t *task.Task, position int64, next kafka.Offset, scratc
 	if err := s.times.reloadLast(t); err != nil {
 		return err
 	}
-	from := int64(0)
+	from, w := int64(0), walker{segment: s, task: t, scratch: scratch}
 	if n := s.times.count(); n > 0 {
 		timestamp, offset, err := s.times.at(t, n-1)
 		if err != nil {
 			return err
 		}
 		s.maxTimestamp, s.maxTimestampOffset = timestamp, offset
-		if from, err = s.offsets.before(t, offset); err != nil {
+		if from, err = s.positionBefore(&w, offset); err != nil {
 			return err
 		}
 	}
@@ -228,8 +231,11 @@ func (s *segment) reload(t *task.Task, position int64, next kafka.Offset, scratc
 		}
 		s.sinceEntry = position - last
 	}
-	w := walker{segment: s, task: t, scratch: scratch}
 	for at := from; at < position; {
+		if c := s.corruptionAt(at); c != nil {
+			at = c.after().position
+			continue
+		}
 		h, err := w.at(at)
 		if err != nil {
 			return err
@@ -250,6 +256,9 @@ func (s *segment) loadFirstTimestamp(t *task.Task, scratch []byte) error {
 	}
 	w := walker{segment: s, task: t, scratch: scratch}
 	h, err := w.at(0)
+	if errors.Is(err, ErrCorrupt) && s.corruptionAt(0) != nil {
+		return nil
+	}
 	s.firstTimestamp = h.timestamp
 	return err
 }

@@ -1,6 +1,7 @@
 package log
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -16,6 +17,8 @@ import (
 // is still to be sent is waited for: a connection that does not take it is closed
 // after connections.max.idle.ms. An offset within a batch cuts the whole batch off;
 // one below logStartOffset means logStartOffset: StartAt can go further back.
+//
+// ErrCorrupt: a batch that stays is corrupt; unless the log has failed, it is unchanged.
 //
 // Source: KIP-101, KIP-279; Kafka's UnifiedLog.truncateTo.
 func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
@@ -34,9 +37,12 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	}
 	l.truncating = true
 	defer func() { l.truncating = false }()
+	end := l.logEndOffset
 	if err := l.truncate(t, max(offset, l.logStartOffset)); err != nil {
 		err = fmt.Errorf("truncate %s to %d: %w", l.chain.dir, offset, err)
-		l.home.Journal.Fail(err)
+		if !errors.Is(err, ErrCorrupt) || l.logEndOffset != end {
+			l.home.Journal.Fail(err)
+		}
 		return err
 	}
 	return nil
@@ -86,6 +92,10 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	// First the journal: were the files cut first, a crash would leave a log
 	// that lacks what its newest State says is durable.
 	before := l.state()
+	if err := l.rebuildProducers(t, to.offset); err != nil {
+		l.producers = before.producers
+		return err
+	}
 	if err := l.dropSnapshots(t, to.offset); err != nil {
 		return err
 	}
@@ -96,9 +106,6 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	l.compaction.cut(to.offset)
 	l.recentlyAborted = dropAborted(l.recentlyAborted, to.offset, math.MaxInt64)
 	l.epochs.cutEnd(to.offset)
-	if err := l.rebuildProducers(t, to.offset); err != nil {
-		return err
-	}
 	cut, err := l.cutState(t, before, to)
 	if err != nil {
 		return err
@@ -123,6 +130,9 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 // placeOf finds the batch that holds offset.
 func (l *Log) placeOf(t *task.Task, offset kafka.Offset) (place, error) {
 	s := l.chain.segments[l.chain.find(offset)]
+	if c := s.corruptionFrom(offset); c != nil && c.Offset == offset {
+		return place{s.base, c.Position, offset}, nil
+	}
 	if offset >= s.next {
 		return place{s.base, s.size, s.next}, nil
 	}
@@ -205,12 +215,18 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 			continue
 		}
 		err := s.scan(t, 0, func(b scanned) error {
+			if s.corruptionAt(b.position-1) != nil && b.batch.BaseOffset() > from {
+				l.producers.clear() // the scan skipped deleted batches
+			}
 			if b.batch.BaseOffset() >= from && b.batch.NextOffset() <= end {
 				_, _ = l.producers.apply(b.batch) // the .txnindex files have what was aborted
 			}
+			if b.batch.NextOffset() >= end {
+				return errStop // what is truncated may be corrupt
+			}
 			return nil
 		})
-		if err != nil {
+		if err != nil && err != errStop {
 			return err
 		}
 	}

@@ -10,9 +10,8 @@ import (
 	"odradek/core/task"
 )
 
-// ErrCorrupt: the bytes of a log are not what was written. The log is offline:
-// nothing is cut and nothing is served, until a person or another replica has
-// made up for it.
+// ErrCorrupt: the bytes of a log are not what was written. A log that recovery finds corrupt is
+// offline. Corruption that is found later only affects its own range: see Corruption.
 var ErrCorrupt = errors.New("corrupt log")
 
 // scratchBytes is how much of a segment is read to look at headers: about the
@@ -41,6 +40,11 @@ type header struct {
 	size      int64
 }
 
+func readHeader(b batch.Batch) header {
+	return header{base: b.BaseOffset(), next: b.NextOffset(), epoch: b.LeaderEpoch(),
+		timestamp: newestOf(b), size: b.SizeInHeader()}
+}
+
 // at reads the header of the batch that begins at position.
 func (w *walker) at(position int64) (header, error) {
 	s := w.segment
@@ -53,8 +57,7 @@ func (w *walker) at(position int64) (header, error) {
 		}
 	}
 	b := batch.Batch(w.scratch[position-w.from:][:batch.HeaderSize])
-	h := header{base: b.BaseOffset(), next: b.NextOffset(), epoch: b.LeaderEpoch(),
-		timestamp: newestOf(b), size: b.SizeInHeader()}
+	h := readHeader(b)
 	switch {
 	case b.Magic() != batch.MagicV2:
 		return h, w.corrupt(position, "no batch begins here")

@@ -1,0 +1,175 @@
+package log_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/core/batch"
+	"odradek/core/journal/disktest"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+// rotting is a replicated log of 12 batches of 3 records, in leader epochs 1 to 3.
+type rotting struct {
+	*testing.T
+	task    *task.Task
+	disk    *disktest.Disk
+	log     *log.Log
+	batches []batch.Batch
+}
+
+func withRotting(t *testing.T, body func(r *rotting)) {
+	config := log.DefaultConfig()
+	config.Replicated, config.IndexIntervalBytes = true, 300
+	withLog(t, disktest.New(), config, func(tt *task.Task, n *node, l *log.Log) {
+		r := &rotting{T: t, task: tt, disk: n.disk, log: l}
+		for i := range 12 {
+			r.batches = append(r.batches, records(3, 60, kafka.Timestamp(1000+10*i)))
+			mustAppend(t, l, r.batches[i], kafka.LeaderEpoch(1+i/4))
+		}
+		r.must(l.Checkpoint(tt))
+		body(r)
+	})
+}
+
+func (r *rotting) must(err error) {
+	r.Helper()
+	if err != nil {
+		r.Fatal(err)
+	}
+}
+
+// edit changes a file in place, and returns its new content.
+func (r *rotting) edit(name string, change func([]byte)) []byte {
+	file, err := r.disk.Open(name)
+	r.must(err)
+	defer file.Close()
+	content := make([]byte, file.Size())
+	_, err = file.ReadAt(r.task, content, 0)
+	r.must(err)
+	if change != nil {
+		change(content)
+		r.must(file.WriteAt(content, 0))
+	}
+	return content
+}
+
+func (r *rotting) flip(number, bit int) {
+	r.edit(firstSegment, func(b []byte) { b[number*len(r.batches[0])+bit/8] ^= 1 << (bit % 8) })
+}
+
+func (r *rotting) scrub() (indexes []string) {
+	for scrub := r.log.NewScrub(0); !scrub.Done(); {
+		done, err := scrub.Step(r.task, 500)
+		r.must(err)
+		indexes = append(indexes, done.Indexes...)
+	}
+	return indexes
+}
+
+// expectOnly expects that exactly the batches from first to last are corrupt and unreadable, and
+// that a copy of them repairs the log.
+func (r *rotting) expectOnly(what string, first, last int) {
+	all := r.log.Corruptions()
+	if len(all) != 1 || int(all[0].Offset) != 3*first || int(all[0].End) != 3*last+3 {
+		r.Fatalf("%s: found %v", what, all)
+	}
+	for i := range r.batches {
+		got, err := r.log.ReadCold(r.task, kafka.Offset(3*i), 36, 1<<20, true)
+		if i < first && got.NextOffset != all[0].Offset || i > last && got.NextOffset != 36 ||
+			errors.Is(err, log.ErrCorrupt) != (first <= i && i <= last) {
+			r.Fatalf("%s: batch %d reads up to %d: %v", what, i, got.NextOffset, err)
+		}
+	}
+	r.must(r.log.Repair(r.task, all[0], r.batches[first:last+1]))
+	if !bytes.Equal(r.edit(firstSegment, nil), slices.Concat(r.batches...)) {
+		r.Fatalf("%s: the repaired file differs", what)
+	}
+}
+
+func TestEveryFlippedBitIsLocatedAndRepaired(t *testing.T) {
+	withRotting(t, func(r *rotting) {
+		for _, number := range []int{0, 5, 6, 11} {
+			for bit := range 8 * (batch.HeaderSize + 2) {
+				what := fmt.Sprintf("batch %d, bit %d", number, bit)
+				r.flip(number, bit)
+				r.scrub()
+				r.expectOnly("scrub: "+what, number, number)
+				r.flip(number, bit)
+				_, err := r.log.Verify(r.task, kafka.Offset(3*number+2), 1)
+				r.must(err)
+				r.expectOnly("read: "+what, number, number)
+			}
+		}
+	})
+}
+
+func TestZeroedRangeEndsAtAnIndexEntry(t *testing.T) {
+	withRotting(t, func(r *rotting) {
+		size := len(r.batches[0])
+		r.edit(firstSegment, func(b []byte) { clear(b[size+70 : 4*size+30]) })
+		r.scrub()
+		r.expectOnly("zeros", 1, 5)
+	})
+}
+
+func TestRepairRejectsOtherBatches(t *testing.T) {
+	withRotting(t, func(r *rotting) {
+		r.flip(5, 600)
+		r.scrub()
+		diverged, corrupt := slices.Clone(r.batches[5]), slices.Clone(r.batches[5])
+		diverged.SetLeaderEpoch(3)
+		corrupt[80]++
+		for i, copies := range [][]batch.Batch{nil, {r.batches[4]}, {r.batches[6]}, {diverged},
+			{corrupt}} {
+			err := r.log.Repair(r.task, r.log.Corruptions()[0], copies)
+			if !errors.Is(err, log.ErrDifferentCopy) {
+				t.Errorf("copy %d: %v", i, err)
+			}
+		}
+	})
+}
+
+func TestTruncationSurvivesCorruption(t *testing.T) {
+	withRotting(t, func(r *rotting) {
+		r.flip(5, 8*16)
+		if err := r.log.Truncate(r.task, 30); !errors.Is(err, log.ErrCorrupt) ||
+			r.log.Failed() != nil || r.log.LogEndOffset() != 36 {
+			t.Fatalf("after the corrupt batch: %v, failed: %v", err, r.log.Failed())
+		}
+		r.scrub()
+		r.must(r.log.Truncate(r.task, 15))
+		r.flip(0, 8*16)
+		r.must(r.log.DeleteRecords(3))
+		r.scrub()
+		r.must(r.log.Truncate(r.task, 9))
+		if left, err := contents(r.task, r.log); len(left) != 2 || len(r.log.Corruptions()) > 0 {
+			t.Errorf("%d batches, %v, %v", len(left), err, r.log.Corruptions())
+		}
+	})
+}
+
+func TestScrubCorrectsIndexes(t *testing.T) {
+	for suffix, size := range map[string]int{".index": 8, ".timeindex": 12} {
+		withRotting(t, func(r *rotting) {
+			name := strings.TrimSuffix(firstSegment, ".log") + suffix
+			good := r.edit(name, nil)
+			for at := range good {
+				r.edit(name, func(b []byte) { b[at] ^= 0x40 })
+				if got := r.scrub(); !slices.Equal(got, []string{name}) ||
+					!bytes.Equal(r.edit(name, nil), good) || len(r.log.Corruptions()) > 0 {
+					t.Fatalf("byte %d of %s: corrected %v", at, name, got)
+				}
+			}
+			if got := r.scrub(); len(got) > 0 || len(good) < 3*size {
+				t.Errorf("an intact index of %d bytes: corrected %v", len(good), got)
+			}
+		})
+	}
+}
