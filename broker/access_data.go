@@ -49,6 +49,9 @@ func (p *produce) deniesTransaction() bool {
 func (f *fetch) authorize(route *topicRoute, name []byte, found kafka.ErrorCode) kafka.ErrorCode {
 	s := f.ticket.session
 	f.authorizedAt = f.shard.image.Provenance().LastOffset
+	if f.request.ReplicaID == repairReplicaID && s.mayActAsNode() {
+		return found
+	}
 	if f.request.ReplicaID < 0 {
 		return s.authorizeTopic(wire.KeyFetch, route, name, found)
 	}

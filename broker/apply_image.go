@@ -126,6 +126,7 @@ func (s *Shard) reconfigureNode(next *image.Image) {
 		s.certificates.Configure(s.view(next).Layers())
 	}
 	s.setThrottles(next)
+	s.configureScrub(s.view(next).Layers())
 	s.setAcceptRates(s.view(next).Layers())
 	s.limitConnections()
 	if s.cleaner != nil {
@@ -161,6 +162,7 @@ func (s *Shard) openTopic(t *task.Task, next *image.Image, topic *image.Topic) {
 		}
 		if failed := host.Log.Failed(); errors.Is(failed, log.ErrCorrupt) {
 			s.goesOffline(topic, id, failed) // its host answers for it
+			host.readFailed(failed)
 		}
 		s.addHost(id, host)
 	})

@@ -146,6 +146,7 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 	s.onEach(t, s.everywhere(), "serve", func(_ *task.Task, other *Shard) {
 		offline[other.index()], other.offlineReported = other.offline, true
 		other.serve()
+		other.configureScrub(other.view(other.image).Layers())
 		other.world.Loop.Spawn("retention", other.retentionLoop)
 		other.world.Loop.Spawn("retention of offsets", other.groupCleanupLoop)
 		other.world.Loop.Spawn("retention of transactional ids", other.transactionCleanupLoop)

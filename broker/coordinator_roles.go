@@ -61,7 +61,9 @@ func (l coordinatorLog) LogEndOffset() kafka.Offset { return l.Log.LogEndOffset(
 
 // EachBatch implements coordinators.Log.
 func (l coordinatorLog) EachBatch(t *task.Task, fn func(batch.Batch) error) error {
-	return eachBatch(t, l.Log, l.Log.LogStartOffset(), fn)
+	err := eachBatchRead(t, l.Log, l.readVerified, l.Log.LogStartOffset(), l.Log.LogEndOffset(), fn)
+	l.readFailed(err)
+	return err
 }
 
 // AwaitRoom implements coordinators.Log.

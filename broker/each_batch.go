@@ -24,12 +24,19 @@ func eachBatch(t *task.Task, l *log.Log, from kafka.Offset, fn func(batch.Batch)
 // eachBatchUpTo is eachBatch for what is below an offset.
 func eachBatchUpTo(t *task.Task, l *log.Log, from, end kafka.Offset,
 	fn func(batch.Batch) error) error {
+	return eachBatchRead(t, l, l.ReadCold, from, end, fn)
+}
+
+// eachBatchRead is eachBatchUpTo with another function in place of the log's ReadCold.
+func eachBatchRead(t *task.Task, l *log.Log,
+	read func(*task.Task, kafka.Offset, kafka.Offset, int, bool) (log.Range, error),
+	from, end kafka.Offset, fn func(batch.Batch) error) error {
 	for offset := from; ; t.Yield() {
 		offset = max(offset, l.LogStartOffset())
 		if offset >= end {
 			return nil
 		}
-		records, err := l.ReadCold(t, offset, end, loadBytesMax, true)
+		records, err := read(t, offset, end, loadBytesMax, true)
 		if offset < l.LogStartOffset() {
 			continue // the start has moved while it was looked for
 		}

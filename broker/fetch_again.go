@@ -6,64 +6,63 @@ import (
 	"slices"
 	"time"
 
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
 	"odradek/core/task"
-	"odradek/replica"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A replica whose directory is gone, or whose files are damaged, gets everything from the leader
-// again. It may do so once nobody counts on what it has: a node that starts anew is not in sync
-// with the others, and once it is not eligible either (disqualify.go) it cannot be elected before
-// it has caught up. The last replica that was in sync stays offline if nobody is eligible, as an
-// empty log in its place would be the truth for all others.
+// A replica whose directory is missing, or whose log cannot be repaired in place, re-replicates the
+// leader's log. It first leaves the ISR and the ELR (disqualify.go), so that it cannot be elected
+// before it has caught up. The last ISR member stays as it is if the ELR is empty: an empty log in
+// its place would truncate all other replicas.
 
-// forgetDamaged lets go of a topic's damaged replicas on this shard of which others have all
-// records. They are made anew when the topic is opened.
-func (s *Shard) forgetDamaged(t *task.Task, topic *image.Topic) {
+// resignTimeout is how long a follower stops fetching while it tries to leave the ISR.
+const resignTimeout = 2 * time.Second
+
+// forgetDamaged releases a topic's replicas on this shard whose directories are missing and whose
+// records other brokers have. They are created when the topic is opened.
+func (s *Shard) forgetDamaged(_ *task.Task, topic *image.Topic) {
 	for i, p := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		if !s.hasReplica(id, p) || !s.isDispensable(p) || s.hosts[id].mayBeJoining(p) {
+		if s.hosts[id] != nil || !s.hasReplica(id, p) || !s.isDispensable(p) {
 			continue
 		}
-		damage := s.damageOf(id)
-		if damage == nil {
-			continue
+		if damage := s.damageOf(id); damage != nil {
+			if _, hasFiles := s.found.Find(id); !hasFiles {
+				s.startsOver(topic, id, damage)
+			}
 		}
-		if err := s.removeDamaged(t, id); err != nil {
-			s.diskFailed(err)
-			return
-		}
-		s.dropped[id] = true
-		s.world.Trace.Event("fetched again", topic.Name, int64(i), int64(p.Leader))
-		s.news(fmt.Errorf("%s-%d is fetched again from broker %d: %w", topic.Name, i, p.Leader, damage))
 	}
 }
 
-// isDispensable reports whether nobody counts on this broker's replica of a partition, and another
-// broker leads it.
+// startsOver records that a replica restarts with an empty log.
+func (s *Shard) startsOver(topic *image.Topic, id kafka.TopicPartition, damage error) {
+	leader := topic.Partition(id.Partition).Leader
+	s.dropped[id] = true
+	s.repairs.replaced++
+	s.world.Trace.Event("fetched again", topic.Name, int64(id.Partition), int64(leader))
+	s.news(fmt.Errorf("%s-%d is fetched again from broker %d: %w", topic.Name, id.Partition, leader,
+		damage))
+}
+
+// isDispensable reports whether this broker is in neither the ISR nor the ELR of a partition, and
+// another broker leads it.
 func (s *Shard) isDispensable(p *image.Partition) bool {
 	self := s.node.NodeID
 	return s.node.Cluster != nil && p.Leader != kafka.NoBroker && p.Leader != self &&
 		!slices.Contains(p.ISR, self) && !slices.Contains(p.ELR, self)
 }
 
-// mayBeJoining reports whether the leader may have asked for this replica to be in sync, by what it
-// has fetched. That is not in the metadata until the controller has decided, and can't be decided
-// any more in a later leader epoch. A log that has failed does not fetch. h may be nil.
-func (h *partition) mayBeJoining(p *image.Partition) bool {
-	return h != nil && h.Epoch() == p.LeaderEpoch && h.Log.Failed() == nil
-}
-
-// damageOf is what is wrong with a partition's log, or was when the node started; nil for nothing.
+// damageOf returns why a partition's whole log is unusable, or nil.
 func (s *Shard) damageOf(id kafka.TopicPartition) error {
-	if host := s.hosts[id]; host != nil {
-		return host.damaged()
-	}
 	var damage error
-	if s.found != nil && !s.dropped[id] {
+	if host := s.hosts[id]; host != nil {
+		damage = host.Log.Failed()
+	} else if s.found != nil && !s.dropped[id] {
 		damage = s.found.WhyMissing(id)
 		if known, ok := s.found.Find(id); ok {
 			damage = known.Err
@@ -75,50 +74,110 @@ func (s *Shard) damageOf(id kafka.TopicPartition) error {
 	return damage
 }
 
-// damaged is what keeps others from this replica's records, nil for nothing.
-func (h *partition) damaged() error {
-	if failed := h.Log.Failed(); errors.Is(failed, log.ErrCorrupt) {
-		return failed
+// replicateAgain replaces the replica by an empty one, if the leader's whole log is readable.
+func (r *repair) replicateAgain(t *task.Task) error {
+	h := r.host
+	leader := h.Leader()
+	from, ok := r.source(leader)
+	if !ok {
+		return errors.New("no other broker leads the partition")
 	}
-	return h.damage
+	defer from.Close()
+	start, end, err := r.probe(t, from)
+	if err != nil {
+		return fmt.Errorf("verify the log of leader %d: %w", leader, err)
+	}
+	// The replica leaves the ISR first, so that it is not elected during a long verification.
+	h.health.resigning = true
+	defer func() { h.health.resigning = false }()
+	if !r.leaveISR(t) {
+		return errors.New("the controller did not remove the replica from the ISR")
+	}
+	if err := r.readAll(t, from, start, end); err != nil {
+		return fmt.Errorf("verify the log of leader %d: %w", leader, err)
+	}
+	r.replace(t, leader)
+	return nil
 }
 
-// readFailed takes in that records could not be read. A node that has the only copy tries again
-// each time that somebody asks; in a cluster the leader hands over to a replica that is in sync.
-func (h *partition) readFailed(err error) {
-	if h.damage != nil || !errors.Is(err, env.ErrIO) && !errors.Is(err, log.ErrCorrupt) {
+// probe returns the leader's committed offsets, if it can read the offset that is most likely to
+// fail. So a corrupt leader's log is not read again and again.
+func (r *repair) probe(t *task.Task, leader repairSource) (start, end kafka.Offset, err error) {
+	if start, err = leader.logStart(t); err != nil {
+		return 0, 0, err
+	}
+	if all := r.host.Log.Corruptions(); len(all) > 0 && r.blockedAt == kafka.NoOffset {
+		r.blockedAt = all[0].Offset
+	}
+	_, end, err = leader.fetch(t, max(start, r.blockedAt), 1)
+	if errors.Is(err, kafka.ErrOffsetOutOfRange) {
+		r.blockedAt = start
+	} else if err == nil && end < r.host.HighWatermark() && r.host.Log.Failed() == nil {
+		err = fmt.Errorf("its high watermark is only %d", end)
+	}
+	return start, end, err
+}
+
+// readAll reads a range of the leader's log, which the leader verifies as it responds.
+func (r *repair) readAll(t *task.Task, leader repairSource, offset, end kafka.Offset) error {
+	for offset < end && !r.ended() {
+		r.blockedAt = offset
+		batches, _, err := leader.fetch(t, offset, scrubStepBytes)
+		if err != nil {
+			return err
+		} else if len(batches) == 0 {
+			return fmt.Errorf("no records at offset %d", offset)
+		}
+		offset = batches[len(batches)-1].NextOffset()
+	}
+	return nil
+}
+
+// leaveISR waits until the replica, which has stopped fetching, cannot be elected. The leader
+// may propose it for the ISR while the epoch of its last fetch lasts. An offline log never fetched.
+func (r *repair) leaveISR(t *task.Task) bool {
+	h, s := r.host, r.host.shard
+	fetchedIn := h.Epoch()
+	for until := t.Now().Plus(resignTimeout); t.Now() < until && !r.ended(); t.Sleep(alterPause) {
+		p := s.image.Partition(h.Partition)
+		if p != nil && s.isDispensable(p) && (p.LeaderEpoch > fetchedIn || h.Log.Failed() != nil) {
+			return true
+		}
+		r.resign(t, until)
+	}
+	return false
+}
+
+// resign asks the controller to remove this follower from the ISR and the ELR, in a new leader
+// epoch. The metadata shows the result.
+func (r *repair) resign(t *task.Task, deadline kafka.Instant) {
+	h, s := r.host, r.host.shard
+	q := kmsg.NewPtrAlterPartitionRequest()
+	q.Version, q.BrokerID = alterPartitionVersion, int32(s.node.NodeID)
+	q.BrokerEpoch = int64(s.brokerEpoch())
+	q.Topics = []kmsg.AlterPartitionRequestTopic{{TopicID: h.Partition.Topic,
+		Partitions: []kmsg.AlterPartitionRequestTopicPartition{{
+			Partition: int32(h.Partition.Partition), LeaderEpoch: int32(h.Epoch()),
+			LeaderRecoveryState: int8(record.Recovering)}}}}
+	s.on(t, 0, "AlterPartition", func(t *task.Task, first *Shard) {
+		first.askActive(t, purposeReplicas, q, deadline)
+	})
+}
+
+// replace deletes the log and opens an empty one, if the metadata allows that now.
+func (r *repair) replace(t *task.Task, leader kafka.BrokerID) {
+	h, s := r.host, r.host.shard
+	s.beginChangingPartitions(t)
+	defer s.endChangingPartitions()
+	p, damage := s.image.Partition(h.Partition), h.damaged()
+	if r.ended() || p == nil || damage == nil || p.Leader != leader || !s.isDispensable(p) {
 		return
 	}
-	h.damage = err
-	h.shard.news(fmt.Errorf("%s-%d cannot be read: %w", h.Topic, h.Partition.Partition, err))
-	if h.shard.node.Cluster != nil {
-		h.shard.lookAtISR(h)
-	}
-}
-
-// propose is the change of the isr that this replica asks for, nil for none.
-func (h *partition) propose(s *Shard, now kafka.Instant, lag time.Duration) *replica.Proposal {
-	if h.damaged() != nil {
-		if p := h.HandOver(); p != nil {
-			return p
-		}
-	}
-	return h.Propose(now, lag, s.mayJoin)
-}
-
-// removeDamaged removes what is left of a damaged log.
-func (s *Shard) removeDamaged(t *task.Task, id kafka.TopicPartition) error {
-	if host := s.hosts[id]; host != nil {
-		s.drop(t, host)
-		return nil
-	}
-	known, ok := s.found.Find(id)
-	if !ok {
-		return nil
-	}
-	l, err := log.Open(t, s.logs, known, log.DefaultConfig())
-	if err != nil {
-		return err
-	}
-	return l.Remove(t)
+	topic := s.image.TopicByID(h.Partition.Topic)
+	s.startsOver(topic, h.Partition, damage)
+	s.drop(t, h)
+	s.openTopic(t, s.image, topic)
+	s.setRoute(topic)
+	s.setRoles(t, topic)
+	s.followLeaders()
 }

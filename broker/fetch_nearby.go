@@ -21,6 +21,7 @@ func (f *fetch) allowNearby(limits *fetchLimits) {
 	if cluster == nil || limits.follower != kafka.NoBroker || f.held.header.Version < nearbySince {
 		return
 	}
+	limits.repairs = f.request.ReplicaID == repairReplicaID
 	if limits.anyReplica = true; cluster.NearbyReads {
 		limits.rack = string(f.request.RackID)
 	}

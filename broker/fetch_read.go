@@ -108,6 +108,8 @@ type fetchLimits struct {
 	// not know.
 	anyReplica bool
 	rack       string
+	// repairs is set for a peer that reads in order to repair its replica.
+	repairs bool
 }
 
 // end is the bound of what may be read of a partition: a follower gets everything that there is.
@@ -179,14 +181,15 @@ func (h *partition) look(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	}
 	records, err := h.Log.Read(e.offset, upTo, bytesMax, atLeastOne)
 	switch {
-	case errors.Is(err, env.ErrCold):
+	case errors.Is(err, env.ErrCold) || isUnlocated(err) && h.shard.verifiesReads():
 		e.outcome.cold = true
 	case err != nil:
-		h.readFailed(err)
+		h.verified(e.offset, e.offset+1, err)
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 	default:
 		e.outcome.found(records, upTo, e.bytesMax, limits)
-		if e.outcome.cold = !h.resident(records); !e.outcome.cold {
+		e.outcome.cold = !h.resident(records) || h.mustVerify(e, &limits, upTo)
+		if !e.outcome.cold {
 			h.gives(limits.follower, records.Length)
 		}
 	}
@@ -226,7 +229,7 @@ func (h *partition) lookAgain(t *task.Task, e *fetchEntry, limits fetchLimits, a
 	e.outcome.highWatermark, e.outcome.lastStableOffset = h.HighWatermark(), h.LastStableOffset()
 	e.outcome.mark = limits.mark(h)
 	e.outcome.drop()
-	records, err := h.Log.ReadCold(t, e.offset, upTo, bytesMax, atLeastOne)
+	records, err := h.readVerified(t, e.offset, upTo, bytesMax, atLeastOne)
 	if err == nil && records.Length > 0 {
 		e.outcome.records = records
 		e.outcome.pin()
@@ -247,7 +250,7 @@ func (h *partition) lookAgain(t *task.Task, e *fetchEntry, limits fetchLimits, a
 	case errors.Is(err, log.ErrOutOfRange):
 		e.outcome = failedFetch(kafka.ErrOffsetOutOfRange)
 	case err != nil:
-		h.readFailed(err)
+		h.verified(e.offset, e.offset+1, err)
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 	default:
 		h.gives(limits.follower, records.Length)

@@ -20,10 +20,13 @@ import (
 func (f *fetcher) take(t *task.Task, answer *kmsg.FetchResponse) bool {
 	s, fine := f.shard, true
 	var grown []fetched
+	received := 0
 	for i := range answer.Topics {
 		topic := &answer.Topics[i]
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
+			first := received == 0
+			received += len(p.RecordBatches)
 			id := kafka.TopicPartition{Topic: topic.TopicID, Partition: kafka.Partition(p.Partition)}
 			host, from := s.hosts[id], f.session.of(id)
 			if from == nil {
@@ -33,10 +36,11 @@ func (f *fetcher) take(t *task.Task, answer *kmsg.FetchResponse) bool {
 				from.passOver()
 				continue
 			}
-			one := fetched{f, host, from, p}
+			one := fetched{f, host, from, p, first}
 			if err := one.take(t); errors.Is(err, errLeaderBusy) {
 				fine = false
 			} else if err != nil {
+				from.passOver()
 				s.followFailed(host, err)
 			} else if len(p.RecordBatches) > 0 {
 				grown = append(grown, one)
@@ -58,10 +62,20 @@ func (f *fetcher) take(t *task.Task, answer *kmsg.FetchResponse) bool {
 	return fine
 }
 
-// followFailed decides what an error of a follower's log means: as that of a leader's, but for a
-// log that was closed or removed meanwhile.
+// followFailed handles an error in applying a response. Only a failure of this node's own disk
+// stops the node.
 func (s *Shard) followFailed(host *partition, err error) {
-	if !host.retired && !errors.Is(err, log.ErrClosed) {
+	switch {
+	case host.retired || errors.Is(err, log.ErrClosed):
+	case errors.Is(err, errLeaderStorage):
+		host.pauseFetching()
+	case errors.Is(err, errBadResponse), errors.Is(err, log.ErrBadFollow),
+		errors.Is(err, journal.ErrTooLarge):
+		host.rejectResponse(err)
+	case errors.Is(err, log.ErrCorrupt) && host.Log.Failed() == nil:
+		host.readFailed(err) // the truncation is retried after the repair
+		host.pauseFetching()
+	default:
 		s.diskFailed(fmt.Errorf("follow %s-%d: %w", host.Topic, host.Partition.Partition, err))
 	}
 }
@@ -69,12 +83,17 @@ func (s *Shard) followFailed(host *partition, err error) {
 // errLeaderBusy: the leader does not serve the partition now.
 var errLeaderBusy = errors.New("the leader does not serve the partition")
 
+// errLeaderStorage: the leader cannot read its log at the fetch offset.
+var errLeaderStorage = errors.New("the leader cannot read its log")
+
 // fetched is what a leader has answered about one partition.
 type fetched struct {
 	fetcher *fetcher
 	host    *partition
 	asked   *followAsked
 	answer  *kmsg.FetchResponseTopicPartition
+	// first is set if no partition before it in the response has records.
+	first bool
 }
 
 // holds reports whether the answer is still about this log: it ends where it did, and the leader is
@@ -93,8 +112,12 @@ func (f *fetched) take(t *task.Task) error {
 	switch code := kafka.ErrorCode(f.answer.ErrorCode); {
 	case code == kafka.ErrOffsetOutOfRange:
 		return f.restart(t)
+	case code == kafka.ErrKafkaStorageError:
+		return errLeaderStorage
 	case code != kafka.None:
 		return errLeaderBusy
+	case f.answer.DivergingEpoch.Epoch >= 0 && f.answer.DivergingEpoch.EndOffset < 0:
+		return badResponse("the logs diverge at offset %d", f.answer.DivergingEpoch.EndOffset)
 	case f.answer.DivergingEpoch.Epoch >= 0:
 		f.asked.passOver() // where the leader's log begins, for one
 		return f.truncate(t)
@@ -123,16 +146,22 @@ func (f *fetched) append(t *task.Task) error {
 	for rest := f.answer.RecordBatches; len(rest) > 0; {
 		b, more, err := batch.Next(rest)
 		if errors.Is(err, batch.ErrShort) {
+			if f.first && len(rest) == len(f.answer.RecordBatches) {
+				return badResponse("the first batch is incomplete") // KIP-74
+			}
 			return nil // the last one did not fit
 		}
 		if err == nil {
 			err = b.Check()
 		}
 		if err != nil {
-			return errLeaderBusy // damaged on its way: it is fetched again
+			return badResponse("%v", err)
 		}
 		if b.LeaderEpoch() > f.asked.leaderEpoch {
-			return nil
+			return badResponse("a batch has the future leader epoch %d", b.LeaderEpoch())
+		}
+		if err := f.checkHeader(b, more); err != nil {
+			return err
 		}
 		end, start := h.Log.LogEndOffset(), kafka.Offset(f.answer.LogStartOffset)
 		if b.BaseOffset() < end && max(start, h.Log.LogStartOffset()) >= end {

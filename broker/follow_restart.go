@@ -24,6 +24,9 @@ func (f *fetched) beginAt(t *task.Task, start, from kafka.Offset) error {
 	h := f.host
 	h.shard.world.Log.Info("discarding the local log to follow the leader", "topic", h.Topic,
 		"partition", h.Partition.Partition, "offset", start)
+	if start < 0 {
+		return badResponse("the log starts at offset %d", start)
+	}
 	h.leaderStart = 0
 	h.ForgetHighWatermark()
 	defer h.beginCut()()

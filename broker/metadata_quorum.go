@@ -96,13 +96,14 @@ func (s *Shard) followMetadata(t *task.Task) {
 			continue
 		}
 		upTo := log.committedTo
-		err := eachBatchUpTo(t, log.leader.Log, loader.next, upTo, func(b batch.Batch) error {
+		l := log.leader.Log
+		err := eachBatchRead(t, l, s.readMetadata, loader.next, upTo, func(b batch.Batch) error {
 			if b.BaseOffset() >= loader.next { // else a snapshot has come meanwhile
 				s.metadataCommitted(b)
 			}
 			return nil
 		})
-		if err != nil && log.leader.Log.Failed() != nil {
+		if err != nil && (l.Failed() != nil || s.broken != nil) {
 			s.diskFailed(err)
 			return
 		}
@@ -129,6 +130,9 @@ func (m metadataMachine) ReadSnapshot(t *task.Task, at raft.Position) ([]byte, e
 	defer file.Close()
 	contents := make([]byte, file.Size())
 	n, err := file.ReadAt(t, contents, 0)
+	if err == nil {
+		err = m.shard.checkSnapshot(t, id, contents[:n])
+	}
 	return contents[:n], err
 }
 

@@ -27,6 +27,7 @@ func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 			if shard.serving {
 				shard.snapshotTopics(t, into)
 				shard.snapshotJournal(into)
+				shard.snapshotIntegrity(into)
 			}
 		})
 		s.snapshotCluster(t, &all[0])

@@ -27,8 +27,8 @@ type partition struct {
 	throttled config.Throttled
 	// compactOnly topics are never cut from the front.
 	compactOnly bool
-	// damage is why records could not be read, if that has happened.
-	damage error
+	// health is what is known about corruption; see repair.go.
+	health health
 	// retired is set when the partition was deleted.
 	retired bool
 	// deferred counts the partition's batches in the shard's list of that name.

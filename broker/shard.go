@@ -67,6 +67,8 @@ type Shard struct {
 	segmentsOpen   int
 	// cleaner compacts its logs; nil before the node serves, or where it is disabled.
 	cleaner *log.Cleaner
+	scrub   scrubber
+	repairs repairs
 	// lost is Config.Lost, and tell Config.Tell.
 	lost    []kafka.BrokerID
 	tell    func(news error)

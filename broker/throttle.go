@@ -61,6 +61,9 @@ func (h *partition) isBounded() bool {
 
 // isHeldBack reports whether this broker's replica has to wait before it copies more.
 func (h *partition) isHeldBack() bool {
+	if h.isPaused() {
+		return true
+	}
 	return h.isBounded() && !h.shard.copiesIn.open(h.shard.world.Loop.Now()) || h.skipsFetch()
 }
 

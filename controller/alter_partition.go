@@ -80,6 +80,8 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 		return nil, kafka.ErrFencedLeaderEpoch
 	case reports:
 		return v.changeOf(topic.ID, id, old).recoverPartition(from, report), kafka.None
+	case resigns(from, old, asked):
+		return v.changeOf(topic.ID, id, old).resign(from), kafka.None
 	case len(asked.NewISR)+len(asked.NewEpochISR) == 0 && MayDisqualify(old, from):
 		c := v.changeOf(topic.ID, id, old)
 		c.disqualify(from)

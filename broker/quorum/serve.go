@@ -255,6 +255,9 @@ func (q *Quorum) read(t *task.Task, from kafka.Offset, bytesMax int) ([]byte, er
 	if from >= end {
 		return nil, nil
 	}
+	if err := q.verify(t, from, bytesMax); err != nil {
+		return nil, err
+	}
 	found, err := q.Log.ReadCold(t, from, end, bytesMax, true)
 	if err != nil || found.Length == 0 {
 		return nil, err

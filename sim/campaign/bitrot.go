@@ -103,15 +103,16 @@ func truthful(name string) bool {
 	return false
 }
 
-// excuse takes the violations out of a verdict that a loss explains.
+// excuse takes the violations out of a verdict that a loss explains. What is undecided stays so.
 func excuse(verdict check.Verdict) check.Verdict {
 	verdict.Violations = slices.DeleteFunc(verdict.Violations, func(v check.Violation) bool {
 		return !truthful(v.Check)
 	})
-	verdict.Open = nil
 	verdict.Result = check.Pass
 	if len(verdict.Violations) > 0 {
 		verdict.Result = check.Fail
+	} else if len(verdict.Open) > 0 {
+		verdict.Result = check.Undecided
 	}
 	return verdict
 }

@@ -300,7 +300,8 @@ func (c *consumer) take(t *task.Task, call *client.Call, k *cursor,
 func (a *actor) read(on *topic, partition int32, bytes []byte) (got client.Fetched, fine bool) {
 	got, err := a.run.reader.ReadAll(bytes)
 	if err != nil {
-		if !a.run.shape.bitRot || !errors.Is(err, batch.ErrCorrupt) {
+		detected := errors.Is(err, batch.ErrCorrupt) || errors.Is(err, client.ErrPartial)
+		if !detected || !a.run.mayBeCorrupt(on.partition(partition)) {
 			a.complain("%s-%d: what a fetch gave cannot be read: %v", on.name, partition, err)
 		}
 		return got, false

@@ -85,7 +85,9 @@ type Run struct {
 	invariants *invariants
 	// oldDisk is nil in most runs; see old_disk.go.
 	oldDisk *oldDisk
-	pace    pace
+	// flips are the bits that flipped on the disks of a cluster; see bitrot_cluster.go.
+	flips []flip
+	pace  pace
 	// rested is set once the broker has had restLasts without clients.
 	rested bool
 	// healthySince is when everything must work again.
@@ -192,6 +194,7 @@ func (r *Run) live() *Result {
 	if !r.calm {
 		w.Unleash(r.machines()...)
 		r.agePeriodically()
+		r.rotPeriodically()
 		r.copyDisk()
 		r.runFaults()
 		r.heal()
@@ -254,6 +257,7 @@ func (r *Run) live() *Result {
 // harmOnPurpose brings about, in a world that has healed, what chance alone seldom does.
 func (r *Run) harmOnPurpose() {
 	r.awaitReplicas()
+	r.corruptReplicas()
 	r.cutVotes()
 	r.putOldDiskBack()
 	r.loseDisk()

@@ -84,6 +84,7 @@ func rackOf(number int) string { return fmt.Sprint("rack-", number%racks) }
 // ownSources are the settings of one broker.
 func (s *shape) ownSources(id kafka.BrokerID) config.Sources {
 	all := s.sources()
+	all.Flags = append(all.Flags, s.scrubSettings()...)
 	if s.traits.secured {
 		all.Flags = append(all.Flags, s.securedSettings()...)
 	}

@@ -126,7 +126,7 @@ func General() []Definition { return nodeDefinitions[:] }
 var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinitions(),
 	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions(),
 	loggerDefinitions(),
-	leaderRebalanceDefinitions())
+	scrubDefinitions(), leaderRebalanceDefinitions())
 
 // All settings of a node and of a topic are looked up whenever one of them changes.
 //

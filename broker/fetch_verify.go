@@ -1,0 +1,91 @@
+package broker
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+// Records leave by sendfile, so the broker does not see them. It verifies them first only where
+// corruption is likely or would spread, which leaves out readers that keep up:
+//
+//   - the range has to be read from disk;
+//   - the reader is a follower outside the ISR, or a peer that repairs its replica;
+//   - the reader fetches the same offset again, as it does after rejecting a batch.
+
+// rereadAfter is how long a reader has to stay at an offset before its records are verified. It
+// also bounds how often that happens.
+const rereadAfter = 50 * time.Millisecond
+
+// lastRead is the offset at which a reader was last sent records, and since when.
+type lastRead struct {
+	// reader is a follower, or NoBroker for all consumers. Those have two entries, so that consumers
+	// at the end of the log do not hide one that lags.
+	reader kafka.BrokerID
+	lags   bool
+	offset kafka.Offset
+	since  kafka.Instant
+}
+
+// verifiesReads reports whether fetches verify records at all. A single node has no replica to
+// protect, so disabling the scrub disables this too.
+func (s *Shard) verifiesReads() bool {
+	return s.node.Cluster != nil || s.scrub.config.BytesPerSecond > 0
+}
+
+// mustVerify reports whether the records that a fetch has found in memory need verification.
+func (h *partition) mustVerify(e *fetchEntry, limits *fetchLimits, upTo kafka.Offset) bool {
+	if e.outcome.records.Length == 0 || !h.shard.verifiesReads() {
+		return false
+	}
+	follows := limits.follower != kafka.NoBroker
+	if limits.repairs || follows && !slices.Contains(h.ISR(), limits.follower) {
+		return true
+	}
+	this := lastRead{limits.follower, !follows && e.outcome.records.NextOffset < upTo, e.offset,
+		h.shard.world.Loop.Now()}
+	for i := range h.health.reads {
+		last := &h.health.reads[i]
+		if last.reader != this.reader || last.lags != this.lags {
+			continue
+		}
+		again := last.offset == this.offset
+		if again && this.since < last.since.Plus(rereadAfter) {
+			return false
+		}
+		*last = this
+		return again
+	}
+	h.health.reads = append(h.health.reads, this)
+	return false
+}
+
+// readVerified is ReadCold after verification: the range ends before the first corrupt batch.
+func (h *partition) readVerified(t *task.Task, offset, upTo kafka.Offset, bytesMax int,
+	atLeastOne bool) (log.Range, error) {
+	for h.shard.verifiesReads() && h.Log.Failed() == nil && !h.cutting {
+		_, err := h.Log.Verify(t, offset, bytesMax)
+		if errors.Is(err, log.ErrInterrupted) {
+			t.Sleep(time.Millisecond)
+			continue
+		}
+		if h.verified(offset, offset+1, err); err != nil {
+			return log.Range{}, err
+		}
+		break
+	}
+	return h.Log.ReadCold(t, offset, upTo, bytesMax, atLeastOne)
+}
+
+// isUnlocated reports whether a read has met corruption whose extent is not yet known.
+func isUnlocated(err error) bool {
+	if !errors.Is(err, log.ErrCorrupt) {
+		return false
+	}
+	var located *log.Corruption
+	return !errors.As(err, &located)
+}

@@ -1,0 +1,34 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+)
+
+// resigns reports whether a follower announces that it will delete its corrupt log: it sends an
+// empty ISR with the recovery state RECOVERING. Another broker must be the leader.
+func resigns(from kafka.BrokerID, p *image.Partition,
+	asked *kmsg.AlterPartitionRequestTopicPartition) bool {
+	return len(asked.NewISR)+len(asked.NewEpochISR) == 0 &&
+		record.LeaderRecoveryState(asked.LeaderRecoveryState) == record.Recovering &&
+		p.Leader != from && p.Leader != kafka.NoBroker && slices.Contains(p.Replicas, from)
+}
+
+// resign removes a follower from the ISR and the ELR. It starts a new leader epoch, so that the
+// leader discards the follower's fetch position and cannot add it back before it has caught up.
+func (c *partitionChange) resign(id kafka.BrokerID) *record.PartitionChangeRecord {
+	c.disqualify(id)
+	change := c.record()
+	if change == nil {
+		change = record.NewPartitionChange(c.topic, c.id)
+	}
+	if change.Leader == record.LeaderUnchanged {
+		change.Leader = c.old.Leader
+	}
+	return change
+}

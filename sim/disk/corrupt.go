@@ -1,0 +1,26 @@
+package disk
+
+// Corrupt flips the bits of mask in one byte of a file, on the device and in the page cache. Unlike
+// with FlipBit, reads see the change at once. It reports false if the byte does not exist or the
+// file is being synced.
+func (d *Disk) Corrupt(name string, position int64, mask byte) bool {
+	e, _, err := d.lookup(name)
+	if err != nil || e.file == nil || position >= e.file.size {
+		return false
+	}
+	n, i := e.file, int(position/pageSize)
+	if n.cache[i] == nil || n.flags[i]&lying != 0 || n.syncs > 0 {
+		return false
+	}
+	flipped := func(old *page) *page {
+		g := d.pages.copyOf(old)
+		g.data[position%pageSize] ^= mask
+		d.pages.drop(old)
+		return g
+	}
+	n.cache[i] = flipped(n.cache[i])
+	if position < n.durableSize && n.platter[i] != nil {
+		n.platter[i] = flipped(n.platter[i])
+	}
+	return true
+}

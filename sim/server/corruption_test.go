@@ -1,0 +1,225 @@
+package server_test
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/sim"
+	"odradek/sim/client"
+	"odradek/sim/server"
+)
+
+const (
+	rottingSegment = "orders-0/00000000000000000000.log"
+	rottingBatches = 20
+)
+
+// rotting is an idle cluster with one partition of equally large batches, all synced to disk.
+type rotting struct {
+	*cluster
+	intact []byte
+	logged strings.Builder
+}
+
+func newRotting(t *testing.T, settings ...config.Entry) *rotting {
+	r := &rotting{cluster: &cluster{t: t, world: sim.New(sim.Config{Seed: 1})}}
+	ids := []kafka.BrokerID{1, 2, 3}
+	for _, id := range ids {
+		n, err := server.Add(r.world, server.Config{ID: id, Cluster: ids, Shards: 1,
+			Settings: config.Sources{Flags: settings}, Boots: func(w *env.World) {
+				w.Log = func(_ env.Level, message string, attrs ...any) {
+					fmt.Fprintln(&r.logged, id, message, attrs)
+				}
+			}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.nodes = append(r.nodes, n)
+	}
+	t.Cleanup(func() {
+		if report := r.world.Close(); report.Failure != nil || t.Failed() {
+			t.Errorf("%s\n%s", report, r.logged.String())
+		}
+	})
+	r.asClient("writer", func(on *task.Task, of *client.Client) {
+		for r.topic.Topic.IsZero() {
+			r.create(on, of)
+		}
+		b := batch.NewBuilder()
+		b.Append(-1, nil, make([]byte, 20_000))
+		records := b.Build()
+		for last := kafka.Offset(0); last < rottingBatches-1; {
+			last, _ = r.produce(on, of, records)
+		}
+	})
+	for _, n := range r.nodes {
+		before := n.Incarnations()
+		n.Stop()
+		r.await("a restart", func() bool { return n.Incarnations() > before && r.converged() })
+	}
+	r.world.RunFor(2 * time.Second)
+	r.intact, _ = r.leader().Disk().Contents(rottingSegment)
+	return r
+}
+
+func (r *rotting) asClient(name string, body func(*task.Task, *client.Client)) {
+	done := false
+	r.world.AddClient(name, func(w *env.World) {
+		w.Loop.Spawn(name, func(on *task.Task) {
+			of := r.client(w)
+			defer of.Close()
+			body(on, of)
+			done = true
+		})
+	})
+	r.await(name, func() bool { return done })
+}
+
+func (r *rotting) await(what string, holds func() bool) {
+	r.t.Helper()
+	for i := 0; !holds(); i++ {
+		if r.world.RunFor(200 * time.Millisecond); i == 200 {
+			r.t.Fatalf("timeout waiting for %s", what)
+		}
+	}
+}
+
+// converged reports whether all nodes serve, are in the ISR and have the original bytes.
+func (r *rotting) converged() bool {
+	for _, n := range r.nodes {
+		stored, _ := n.Disk().Contents(rottingSegment)
+		if !n.Up() || !n.Serves() || len(n.Shards()[0].Metadata().Partition(r.topic).ISR) < 3 ||
+			r.intact != nil && !bytes.Equal(stored, r.intact) {
+			return false
+		}
+	}
+	return true
+}
+
+func (r *rotting) flip(n *server.Node, number, at int) {
+	r.t.Helper()
+	if !n.Disk().Corrupt(rottingSegment, int64(number*len(r.intact)/rottingBatches+at), 1) {
+		r.t.Fatal("the batch is not on disk")
+	}
+}
+
+func (r *rotting) count(text string) int { return strings.Count(r.logged.String(), text) }
+
+func (r *rotting) follower() *server.Node { return r.nodes[int(r.leader().ID)%3] }
+
+func TestNewFollowerOfCorruptLeader(t *testing.T) {
+	for field, at := range map[string]int{"base offset": 7, "high base offset": 1, "length": 10,
+		"leader epoch": 15, "magic": 16, "record": 200} {
+		t.Run(field, func(t *testing.T) {
+			r := newRotting(t)
+			follower := r.follower()
+			r.flip(r.leader(), 5, at)
+			follower.Kill()
+			follower.Disk().RemoveAll("orders-0")
+			r.await("the repair", r.converged)
+			if r.count("handing over leadership of a corrupt") != 1 || r.count("rejected a fetch") > 0 {
+				t.Error("the leader must hand over once, and send nothing corrupt")
+			}
+		})
+	}
+}
+
+func TestConsumerRetryTriggersRepair(t *testing.T) {
+	r := newRotting(t)
+	r.flip(r.leader(), 5, 200)
+	r.asClient("consumer", func(on *task.Task, of *client.Client) {
+		for range 2 {
+			r.fetch(on, reach(func() *client.Conn { return of.Leader(on, r.topic) }), 5, "")
+			on.Sleep(100 * time.Millisecond)
+		}
+	})
+	r.await("the repair", r.converged)
+}
+
+// Each replica has the only intact copy of one batch, and no replica has one of batch 15.
+func TestRepairKeepsTheLastCopy(t *testing.T) {
+	r := newRotting(t, config.Entry{Name: config.ScrubIntervalMs, Value: "1000"})
+	for i, n := range r.nodes {
+		r.flip(n, 2+2*i, 9)
+		r.flip(n, 2+2*((i+1)%3), 300)
+		r.flip(n, 15, 100)
+	}
+	r.intact[15*len(r.intact)/rottingBatches+100] ^= 1
+	r.world.RunFor(time.Minute)
+	r.await("the repair of all other batches", r.converged)
+	if r.count("delete-records orders --partition 0 --before 16") != 3 ||
+		r.count("handing over leadership of a corrupt") > 12 {
+		t.Error("each node must log the remedy once, and leadership must settle")
+	}
+}
+
+// The follower's log is offline after a restart, and has the only intact copy of batch 2.
+func TestOfflineLogStaysWhileTheLeaderIsCorrupt(t *testing.T) {
+	r := newRotting(t)
+	follower, half := r.follower(), r.intact[:len(r.intact)/2]
+	follower.Kill()
+	for _, n := range r.nodes {
+		r.flip(n, 2, 100)
+	}
+	follower.Disk().Put(rottingSegment, half)
+	r.world.RunFor(15 * time.Second)
+	if stored, _ := follower.Disk().Contents(rottingSegment); !bytes.Equal(stored, half) {
+		t.Fatal("the follower deleted its log")
+	}
+	restored := r.leader()
+	restored.Kill()
+	restored.Disk().Put(rottingSegment, r.intact)
+	r.await("the repair", r.converged)
+}
+
+// A pass takes 10 seconds, and the node never runs for more than 4.
+func TestScrubResumesAfterRestarts(t *testing.T) {
+	r := newRotting(t, config.Entry{Name: config.ScrubBytesPerSecond, Value: "65536"})
+	n := r.follower()
+	n.Kill()
+	n.Disk().RemoveAll("odradek.scrub-0")
+	r.flip(n, rottingBatches-1, 100)
+	restarts := 0
+	for ; restarts < 20 && r.count("found a corrupt batch") == 0; restarts++ {
+		r.await("a restart", func() bool { return n.Up() && n.Serves() })
+		r.world.RunFor(4 * time.Second)
+		n.Kill()
+	}
+	if restarts < 2 || restarts == 20 {
+		t.Errorf("the scrub reached the last batch after %d restarts", restarts)
+	}
+}
+
+func TestNewVoterOfCorruptMetadata(t *testing.T) {
+	const dir = kafka.MetadataTopic + "-0"
+	for suffix, snapshotBytes := range map[string]string{".log": "10000000", ".checkpoint": "500"} {
+		t.Run(suffix, func(t *testing.T) {
+			r := newRotting(t, config.Entry{Name: config.MetadataSnapshotBytes, Value: snapshotBytes})
+			for _, n := range r.nodes[:2] {
+				for _, name := range n.Disk().Names(dir) {
+					if strings.HasSuffix(name, suffix) {
+						r.await("writeback", func() bool { return n.Disk().Corrupt(dir+"/"+name, 70, 1) })
+					}
+				}
+			}
+			n := r.nodes[2]
+			n.Kill()
+			before := n.Incarnations()
+			for _, name := range n.Disk().Names("") {
+				n.Disk().RemoveAll(name)
+			}
+			r.await("the new disk to catch up", r.converged)
+			if n.Incarnations() != before+1 || r.count("replacing corrupt metadata") == 0 {
+				t.Errorf("%d starts: %v", n.Incarnations()-before, n.LastWord())
+			}
+		})
+	}
+}
