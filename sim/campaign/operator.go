@@ -119,6 +119,10 @@ func (d *admin) askForWhatIsNot(t *task.Task, op *chance.Stream) {
 		users.Results = slices.DeleteFunc(users.Results,
 			func(r kmsg.DescribeUserSCRAMCredentialsResponseResult) bool { return isFreshUser(r.User) })
 	}
+	if moves, is := response.(*kmsg.ListPartitionReassignmentsResponse); is {
+		moves.Topics = slices.DeleteFunc(moves.Topics, // Apache Kafka left this one unfinished
+			func(m kmsg.ListPartitionReassignmentsResponseTopic) bool { return m.Topic == spreadTopic })
+	}
 	name, value := kmsg.NameForKey(q.request.Key()), reflect.ValueOf(response).Elem()
 	if code := kafka.ErrorCode(value.FieldByName("ErrorCode").Int()); code != q.want {
 		d.complain("%s is answered with %v, and not with %v", name, code, q.want)

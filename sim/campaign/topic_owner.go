@@ -69,10 +69,10 @@ func (o *topicOwner) awaits(what string, holds func(p *image.Partition) bool) {
 	})
 }
 
-// ask sends a request to some broker until it is answered.
+// ask sends a request to some broker until the controller has responded.
 func (o *topicOwner) ask(t *task.Task, request kmsg.Request) kmsg.Response {
 	for {
-		if _, answer := o.call(t, request); answer != nil {
+		if _, answer := o.call(t, request); answer != nil && !o.run.lostController(answer) {
 			return answer
 		}
 		t.Sleep(client.RetryPause)
