@@ -92,7 +92,6 @@ func (s *Shard) cleaningFailed(host *partition, err error) {
 	switch {
 	case err == nil || errors.Is(err, log.ErrInterrupted) || s.stopping:
 	case errors.Is(err, log.ErrUncleanable) || errors.Is(err, log.ErrPutOff):
-		host.readFailed(err)
 		s.world.Trace.Event("can't be compacted", host.Topic, int64(host.Partition.Partition), 0)
 		if s.tell != nil {
 			s.tell(err)

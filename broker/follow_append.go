@@ -221,6 +221,9 @@ func (f *fetched) truncate(t *task.Task) error {
 		return f.replicateAgain(t, "it diverges from the leader's log within compacted offsets")
 	}
 	defer h.beginCut()()
+	// A corrupt base offset near the cut would make it remove too much.
+	_, err := h.Log.Verify(t, to, 1)
+	h.verified(to, to+1, err)
 	if err := h.Log.Truncate(t, to); err != nil {
 		return err
 	}

@@ -98,6 +98,9 @@ func (h *partition) damaged() error {
 // readFailed handles a read error at an unknown offset: the whole log is verified, unless it is
 // already known to be corrupt.
 func (h *partition) readFailed(err error) {
+	if !errors.Is(err, env.ErrIO) && !errors.Is(err, log.ErrCorrupt) {
+		return
+	}
 	if h.damaged() != nil {
 		err = nil
 	}

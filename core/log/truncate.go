@@ -221,7 +221,7 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 			if b.batch.BaseOffset() >= from && b.batch.NextOffset() <= end {
 				_, _ = l.producers.apply(b.batch) // the .txnindex files have what was aborted
 			}
-			if b.batch.NextOffset() >= end {
+			if b.batch.NextOffset() == end {
 				return errStop // what is truncated may be corrupt
 			}
 			return nil

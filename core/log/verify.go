@@ -205,8 +205,8 @@ func (v *verifier) advance(from kafka.Offset, maxBytes int64) error {
 }
 
 // bytesAt returns at least need bytes from a position on. They are valid until the next call.
-func (v *verifier) bytesAt(position, need int64) ([]byte, error) {
-	if in := position - v.windowAt; in >= 0 && in+need <= int64(len(v.window)) {
+func (v *verifier) bytesAt(position int64, need int) ([]byte, error) {
+	if in := position - v.windowAt; in >= 0 && in+int64(need) <= int64(len(v.window)) {
 		return v.window[in:], nil
 	}
 	if v.read > 0 {
@@ -223,7 +223,7 @@ func (v *verifier) bytesAt(position, need int64) ([]byte, error) {
 		return nil, ErrInterrupted
 	case err != nil:
 		return nil, fmt.Errorf("read %s at %d: %w", v.segment.name, position, err)
-	case int64(n) < need:
+	case n < need:
 		return nil, errShortFile
 	}
 	v.window, v.windowAt, v.read = v.window[:n], position, v.read+int64(n)
@@ -320,7 +320,7 @@ func (v *verifier) isolate(h header, cause error) error {
 			position, h = position+h.size, next // either of the two batches may be wrong
 		}
 	}
-	end, err := v.nextIntact(position, h.size)
+	end, err := v.nextIntact(position, h)
 	if err != nil || !v.log.holds(&v.cursor) {
 		return errors.Join(err, interruptedIf(err == nil))
 	}
@@ -336,9 +336,9 @@ func (v *verifier) isolate(h header, cause error) error {
 
 // nextIntact finds an intact batch after a corrupt one that claims a size: by that size, by that
 // size with one bit flipped, or by the offset index. It returns the segment's end if there is none.
-func (v *verifier) nextIntact(position, size int64) (mark, error) {
-	length := uint32(size - batch.PrefixSize)
-	candidates := []int64{position + size}
+func (v *verifier) nextIntact(position int64, corrupt header) (mark, error) {
+	length := uint32(corrupt.size - batch.PrefixSize)
+	candidates := []int64{position + corrupt.size}
 	for bit := range 32 {
 		candidates = append(candidates, position+batch.PrefixSize+int64(length^1<<bit))
 	}

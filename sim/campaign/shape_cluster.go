@@ -23,7 +23,7 @@ func NodesOf(seed uint64) int {
 }
 
 // spread has the run's brokers be a cluster of several. What only one that is alone goes through is
-// left out: the loss of acknowledged records, bits that flip, journals that are gone, and
+// left out: the loss of acknowledged records, bit rot in any file, journals that are gone, and
 // the model, which knows one broker.
 func (s *shape) spread(nodes int) {
 	if nodes < 2 {

@@ -223,3 +223,53 @@ func TestNewVoterOfCorruptMetadata(t *testing.T) {
 		})
 	}
 }
+
+// ISR followers are sent new batches unverified. Here one is corrupt before they have fetched it.
+func TestFollowersRejectACorruptResponse(t *testing.T) {
+	for _, at := range []int{0, 7, 8, 11, 12, 15, 16, 17, 65} {
+		t.Run(fmt.Sprint("byte ", at), func(t *testing.T) {
+			r := newRotting(t)
+			leader, starts := r.leader(), 0
+			for _, n := range r.nodes {
+				if starts += n.Incarnations(); n != leader {
+					n.Disk().StallUntil(r.world.Now().Plus(700 * time.Millisecond))
+				}
+			}
+			b := batch.NewBuilder()
+			b.Append(-1, nil, make([]byte, 20_000))
+			records := b.Build()
+			for _, name := range []string{"first", "second"} {
+				r.intact, _ = leader.Disk().Contents(rottingSegment)
+				r.world.AddClient(name, func(w *env.World) {
+					w.Loop.Spawn(name, func(on *task.Task) { r.produce(on, r.client(w), records) })
+				})
+				r.world.RunFor(200 * time.Millisecond)
+			}
+			leader.Disk().Corrupt(rottingSegment, int64(len(r.intact)+at), 0x80)
+			r.await("the truncation of the unacknowledged batch", r.converged)
+			for _, n := range r.nodes {
+				starts -= n.Incarnations()
+			}
+			if rejected := r.count("rejected a fetch"); starts != 0 || rejected == 0 || rejected > 4 {
+				t.Errorf("%d restarts, %d rejected responses", -starts, rejected)
+			}
+		})
+	}
+}
+
+// An index that is too short cannot be corrected in place.
+func TestRepairByReplicatingAgain(t *testing.T) {
+	r := newRotting(t, config.Entry{Name: config.ScrubBytesPerSecond, Value: "0"})
+	n, index := r.leader(), strings.TrimSuffix(rottingSegment, "log")+"index"
+	before, starts := n.Shards()[0].Replica(r.topic), n.Incarnations()
+	n.Disk().Put(index, nil)
+	r.asClient("consumer", func(on *task.Task, of *client.Client) {
+		r.fetch(on, reach(func() *client.Conn { return of.Leader(on, r.topic) }), 5, "")
+	})
+	r.await("a new replica", func() bool {
+		return r.converged() && n.Shards()[0].Replica(r.topic) != before
+	})
+	if n.Incarnations() != starts {
+		t.Error("the node halted:", n.LastWord())
+	}
+}
