@@ -91,7 +91,8 @@ func Boot(w *env.World, c Config) *Shard {
 	s.journalOptions, s.segmentsOpen, s.tell, s.lost = c.Journal, c.SegmentsOpen, c.Tell, c.Lost
 	if s.index() == 0 {
 		w.Loop.Spawn(startTask, func(t *task.Task) {
-			if err := s.start(t, &c); err != nil {
+			// A shutdown makes an unfinished startup fail, and then ends the process itself.
+			if err := s.start(t, &c); err != nil && !s.stopping {
 				w.Halt(err)
 			}
 		})
