@@ -27,10 +27,10 @@ func (s *Shard) retentionLoop(t *task.Task) {
 }
 
 func (s *Shard) retain(t *task.Task, host *partition) error {
-	for !host.retired && host.Role() != replica.Offline {
-		// A follower takes its log start from the leader. It only expires producers, whose last
-		// batches and markers compaction would otherwise keep forever.
-		upTo := kafka.NoOffset
+	for !host.retired && !host.cutting && host.Role() != replica.Offline {
+		// A follower takes its log start from the leader. It deletes only an active segment that lies
+		// below it, and expires producers, whose last batches and markers compaction would keep forever.
+		upTo := host.Log.LogStartOffset()
 		if host.Leads() {
 			upTo = host.HighWatermark()
 		}
