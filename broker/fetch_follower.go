@@ -32,6 +32,7 @@ func (h *partition) fetched(e *fetchEntry, limits fetchLimits) {
 	}
 	// The fetch may have moved it: the follower learns that at once.
 	e.outcome.highWatermark, e.outcome.lastStableOffset = h.HighWatermark(), h.LastStableOffset()
+	e.outcome.stuck = h.OwesLogStart(limits.follower)
 }
 
 // watchFor watches what a fetch of these limits waits for.

@@ -123,7 +123,7 @@ func (l *fetchLimits) end(h *partition) kafka.Offset {
 // mark is what moves when there may be more to read.
 func (l *fetchLimits) mark(h *partition) kafka.Offset {
 	if l.follower != kafka.NoBroker {
-		return h.Log.LogEndOffset()
+		return h.Log.LogEndOffset() + h.Log.FlushedStartOffset() // on a leader both only grow
 	}
 	return h.HighWatermark()
 }

@@ -48,6 +48,7 @@ type fetcher struct {
 	moves    int
 	// session is kept as long as the connection.
 	session followSession
+	poll    commitPoll
 	// asking is set while a fetch is under way: one that waits is broken off when there is another
 	// partition to ask for.
 	asking bool
@@ -109,6 +110,7 @@ func (f *fetcher) run(t *task.Task) {
 		if !f.session.answered(answer) || !f.take(t, answer) {
 			t.Sleep(followPause)
 		}
+		f.awaitLogStarts(t, followed)
 	}
 	if f.peer != nil {
 		f.peer.Close()
@@ -192,7 +194,7 @@ func (f *fetcher) request(asked []followAsked) *kmsg.FetchRequest {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version = followVersion
 	q.ReplicaState.ID, q.ReplicaState.Epoch = int32(s.node.NodeID), int64(s.brokerEpoch())
-	q.MaxWaitMillis, q.MinBytes = int32(s.node.Cluster.FetchWaitMs), 1
+	q.MaxWaitMillis, q.MinBytes = int32(f.maxWaitMs()), 1
 	q.MaxBytes = int32(f.peer.ResponseBytes(followBytesMax))
 	f.session.ask(q, asked)
 	return q

@@ -25,6 +25,8 @@ type follower struct {
 	// end is up to where it has the log on disk, NoOffset before its first fetch under this leader
 	// epoch; start is where its log begins.
 	end, start kafka.Offset
+	// sentStart is the last log start offset for which its fetch was completed early.
+	sentStart kafka.Offset
 	// caughtUp is when it had all that this log had last. fetched is when it asked last, and
 	// leaderEnd where this log ended then: who comes that far with the next fetch had all at that
 	// time.

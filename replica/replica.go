@@ -27,6 +27,8 @@ type Replica struct {
 	// deletedTo is up to where somebody may have been told that records are gone: who still has
 	// some of them can't be in sync.
 	deletedTo kafka.Offset
+	// announcedStart is the log start offset for which followers were woken last.
+	announcedStart kafka.Offset
 	// isr are the in-sync replicas as the metadata have them at a version, and elr those that may be
 	// elected without being in sync.
 	isr, elr []kafka.BrokerID
@@ -120,6 +122,7 @@ func (r *Replica) advance() {
 	moved := r.highWatermark > before
 	r.waiting.deletions.release(r.LowWatermark())
 	r.waiting.flushes.release(own)
+	r.announceLogStart()
 	if moved {
 		r.waiting.acks.release(r.highWatermark)
 		r.waiting.watches.tell()

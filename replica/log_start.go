@@ -1,0 +1,23 @@
+package replica
+
+import "odradek/core/kafka"
+
+// announceLogStart wakes the waiting fetches of followers when the durable log start has moved.
+func (r *Replica) announceLogStart() {
+	if start := r.Log.FlushedStartOffset(); start != r.announcedStart {
+		r.announcedStart = start
+		r.waiting.followerWatches.tell()
+	}
+}
+
+// OwesLogStart reports whether a follower's fetch should complete now, to deliver a log start offset
+// that the follower lacks. It is true once for each offset, so a follower that cannot apply it does
+// not spin.
+func (r *Replica) OwesLogStart(id kafka.BrokerID) bool {
+	f, start := r.follower(id), r.Log.FlushedStartOffset()
+	if f == nil || f.start >= start || f.sentStart == start {
+		return false
+	}
+	f.sentStart = start
+	return true
+}
