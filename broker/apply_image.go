@@ -128,6 +128,7 @@ func (s *Shard) reconfigureNode(next *image.Image) {
 	s.setThrottles(next)
 	s.configureScrub(s.view(next).Layers())
 	s.setAcceptRates(s.view(next).Layers())
+	s.overrideConnectionLimits(s.view(next).Layers())
 	s.limitConnections()
 	if s.cleaner != nil {
 		s.cleaner.SetConfig(s.cleanerConfig())

@@ -7,6 +7,7 @@ import (
 	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
@@ -74,6 +75,9 @@ func (s *Shard) leaveCluster(t *task.Task) {
 		return
 	}
 	heard, until := t.Now(), t.Now().Plus(leavePatience)
+	if enabled, _ := s.static.Get(config.ControlledShutdown); enabled == "false" {
+		until = t.Now()
+	}
 	for s.registered >= 0 && t.Now() < until && t.Now().Since(heard) < controllerPatience {
 		if response := s.tellController(t, true); response != nil {
 			heard = t.Now()

@@ -27,7 +27,7 @@ import (
 const (
 	// followVersion is the newest Fetch, with topic ids.
 	followVersion = 18
-	// followBytesMax is how much one answer has, but for its first batch.
+	// followBytesMax is the default of replica.fetch.response.max.bytes.
 	followBytesMax = 10 << 20
 	// followPatience is how much longer than its maximum wait a fetch may go without progress.
 	followPatience = 2 * time.Second
@@ -40,6 +40,7 @@ const (
 type fetcher struct {
 	shard  *Shard
 	leader kafka.BrokerID
+	sizes  config.ReplicaFetch
 	// peer asks the leader, where its registration says that it is.
 	peer         *peer.Peer
 	registration *image.Broker
@@ -71,7 +72,8 @@ func (s *Shard) followLeaders() {
 			}
 			continue
 		}
-		f := &fetcher{shard: s, leader: host.Leader()}
+		f := &fetcher{shard: s, leader: host.Leader(),
+			sizes: config.StaticLayers(s.static).ReplicaFetch()}
 		s.fetchers = append(s.fetchers, f)
 		s.world.Loop.Spawn(fmt.Sprint("follow broker ", f.leader), f.run)
 	}
@@ -195,7 +197,7 @@ func (f *fetcher) request(asked []followAsked) *kmsg.FetchRequest {
 	q.Version = followVersion
 	q.ReplicaState.ID, q.ReplicaState.Epoch = int32(s.node.NodeID), int64(s.brokerEpoch())
 	q.MaxWaitMillis, q.MinBytes = int32(f.maxWaitMs()), 1
-	q.MaxBytes = int32(f.peer.ResponseBytes(followBytesMax))
+	q.MaxBytes = int32(f.peer.ResponseBytes(int(f.sizes.ResponseBytes)))
 	f.session.ask(q, asked)
 	return q
 }

@@ -22,6 +22,7 @@ const (
 // listen opens every listener on every shard, with the doors still closed: what
 // comes in waits until serve. It fills in the ports that are really open.
 func (s *Shard) listen(t *task.Task) ([]config.Listener, error) {
+	s.overrideConnectionLimits(s.view(s.image).Layers())
 	s.limitConnections()
 	if _, caches := s.world.Network.(env.Resolver); caches && s.node.Cluster != nil {
 		s.world.Loop.Spawn("resolve the names of peers", s.prefetchNames)
@@ -98,6 +99,7 @@ func (s *Shard) listenWith(address string, d *door) (port uint16, err error) {
 		UnsentBytesMax:   unsentBytesMax,
 		BufferedBytesMax: queued / int64(shards),
 		TLS:              s.tlsOf(d.listener),
+		Listener:         d.listener,
 
 		SendBufferBytes:    s.node.SocketSendBufferBytes,
 		ReceiveBufferBytes: s.node.SocketReceiveBufferBytes,

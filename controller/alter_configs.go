@@ -409,6 +409,9 @@ func (a *alteration) checkBroker(result *image.Config) *fault {
 		if change.Value == nil {
 			continue
 		}
+		if err := a.view.Static.CheckDynamicValue(change.Name, *change.Value); err != nil {
+			return faultf(code, "%v", err)
+		}
 		if err := config.CheckTLSChange(change.Name, a.resource.Name == ""); err != nil {
 			return faultf(code, "%v", err)
 		}

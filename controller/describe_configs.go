@@ -200,7 +200,7 @@ func (d *description) describeBroker(allBrokers bool) {
 			value = &sets[0].Value
 		}
 		d.add(definition, value, sets, definition.Update == config.ReadOnly)
-		if definition.Type == config.Password {
+		if d.view.Static.Sensitive(definition) {
 			d.hideLast()
 		}
 	}

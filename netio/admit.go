@@ -2,8 +2,11 @@ package netio
 
 import (
 	"errors"
+	"fmt"
 	"net/netip"
 	"time"
+
+	"odradek/core/env"
 )
 
 // Why a connection is refused: see Config.Refused.
@@ -13,28 +16,48 @@ var (
 	// ErrTooMany and ErrTooManyOfHost: env.ConnectionLimits allow no more.
 	ErrTooMany       = errors.New("there are as many connections as are allowed")
 	ErrTooManyOfHost = errors.New("a host has as many connections as it is allowed")
+	errListenerFull  = fmt.Errorf("%w at a listener", ErrTooMany)
 )
 
 // refusedTellPause is how often Config.Refused is called for the same reason: who is refused tries
 // again, and again.
 const refusedTellPause = time.Minute
 
+// OverrideConnectionLimits implements env.ConnectionOverrider.
+func (s *Shard) OverrideConnectionLimits(overrides env.ConnectionOverrides) {
+	all := &s.node.listeners
+	all.mutex.Lock()
+	defer all.mutex.Unlock()
+	all.overrides = overrides
+}
+
+// isOwnLimit reports whether a connection exceeds the limit of its host or listener. Displacing an
+// arbitrary other connection would not help it.
+func isOwnLimit(full error) bool {
+	return errors.Is(full, ErrTooManyOfHost) || errors.Is(full, errListenerFull)
+}
+
 // admit counts a connection from a host. The error says why there are enough.
-func (all *listeners) admit(host netip.Addr) error {
+func (all *listeners) admit(listener string, host netip.Addr) error {
 	all.mutex.Lock()
 	defer all.mutex.Unlock()
 	if all.most > 0 && all.count >= all.most {
 		return ErrNodeFull
 	}
-	if l := all.limits; l != nil && all.count >= l.Max {
-		return ErrTooMany
-	}
-	if l := all.limits; l != nil && all.fromHost[host] >= l.PerHostMax {
-		return ErrTooManyOfHost
+	if all.limits != nil {
+		switch limits, listenerMax := all.overrides.Apply(*all.limits, listener, host.String()); {
+		case all.atListener[listener] >= listenerMax:
+			return errListenerFull
+		case all.count >= limits.Max:
+			return ErrTooMany
+		case all.fromHost[host] >= limits.PerHostMax:
+			return ErrTooManyOfHost
+		}
 	}
 	if all.fromHost == nil {
-		all.fromHost = map[netip.Addr]int{}
+		all.fromHost, all.atListener = map[netip.Addr]int{}, map[string]int{}
 	}
+	all.atListener[listener]++
 	all.count++
 	all.fromHost[host]++
 	return nil

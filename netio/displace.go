@@ -2,7 +2,6 @@ package netio
 
 import (
 	"container/list"
-	"errors"
 	"net/netip"
 	"slices"
 	"time"
@@ -53,7 +52,7 @@ func (l *listener) take(fd int, peer netip.AddrPort) {
 	switch {
 	case full == nil:
 		l.hand(fd, peer)
-	case errors.Is(full, ErrTooManyOfHost) || g.seeking.Load() >= seekingMax:
+	case isOwnLimit(full) || g.seeking.Load() >= seekingMax:
 		l.turnAway(fd, full)
 	default:
 		g.owner.mutex.Lock()
@@ -87,9 +86,9 @@ func (l *listener) seekRoom(others []*listener, fd int, peer netip.AddrPort, ful
 // admitOrDisplace counts a connection, in the place of one of this shard if the node is full. The
 // error says why there are enough.
 func (l *listener) admitOrDisplace(peer netip.AddrPort) error {
-	full := l.group.owner.admit(peer.Addr())
-	if full != nil && !errors.Is(full, ErrTooManyOfHost) && l.shard.displace() {
-		return l.group.owner.admit(peer.Addr())
+	full := l.group.owner.admit(l.options.Listener, peer.Addr())
+	if full != nil && !isOwnLimit(full) && l.shard.displace() {
+		return l.group.owner.admit(l.options.Listener, peer.Addr())
 	}
 	return full
 }

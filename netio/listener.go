@@ -33,12 +33,15 @@ type listeners struct {
 	mutex  sync.Mutex
 	groups []*group
 	// limits bound what came in at all of them; nil before anybody said so.
-	limits *env.ConnectionLimits
+	limits    *env.ConnectionLimits
+	overrides env.ConnectionOverrides
 	// most is Config.ConnectionsMax.
 	most int
 	// count is how many connections there are, and fromHost how many from each host.
 	count    int
 	fromHost map[netip.Addr]int
+	// atListener counts them by env.Options.Listener.
+	atListener map[string]int
 	// told is when Config.Refused was last called for each reason.
 	told map[error]time.Time
 }
@@ -52,11 +55,12 @@ func (s *Shard) LimitConnections(limits env.ConnectionLimits) {
 }
 
 // dismiss uncounts a connection from a host.
-func (all *listeners) dismiss(host netip.Addr) {
+func (all *listeners) dismiss(listener string, host netip.Addr) {
 	all.mutex.Lock()
 	defer all.mutex.Unlock()
 	assert.That(all.count > 0 && all.fromHost[host] > 0, "what ends was counted")
 	all.count--
+	all.atListener[listener]--
 	if all.fromHost[host]--; all.fromHost[host] == 0 {
 		delete(all.fromHost, host)
 	}
@@ -348,7 +352,7 @@ func (l *listener) takeRest() {
 func (l *listener) hand(fd int, peer netip.AddrPort) {
 	to := l.group.choose()
 	if to == nil {
-		l.group.owner.dismiss(peer.Addr())
+		l.group.owner.dismiss(l.options.Listener, peer.Addr())
 		_ = unix.Close(fd) // nobody listens any more
 		return
 	}
@@ -398,5 +402,5 @@ func (l *listener) refuse(fd int, peer netip.AddrPort) {
 // left uncounts a connection.
 func (l *listener) left(peer netip.AddrPort) {
 	l.count.Add(-1)
-	l.group.owner.dismiss(peer.Addr())
+	l.group.owner.dismiss(l.options.Listener, peer.Addr())
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"odradek/core/metadata/config"
+	"odradek/diskio/providers"
 )
 
 // clientProperties is what the properties file of a Kafka client says of brokers and security. Its
@@ -50,6 +51,9 @@ func parseClientProperties(text string) (p clientProperties, err error) {
 	for _, property := range properties {
 		values[cmp.Or(librdkafkaNames[property.Key], property.Key)] = strings.TrimSpace(property.Value)
 	}
+	if err := resolveClientSettings(values); err != nil {
+		return p, err
+	}
 	if p.protocol, p.given = config.ParseProtocol(values["security.protocol"]); !p.given {
 		return p, errors.New("security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
 	}
@@ -60,6 +64,24 @@ func parseClientProperties(text string) (p clientProperties, err error) {
 		p.credentials, err = credentialsIn(values)
 	}
 	return p, err
+}
+
+// resolveClientSettings replaces references to config providers in the settings that are used.
+func resolveClientSettings(values map[string]string) error {
+	resolver, err := providers.New(values)
+	if err != nil {
+		return err
+	}
+	for name, value := range values {
+		switch group, _, _ := strings.Cut(name, "."); group {
+		case "bootstrap", "security", "ssl", "sasl":
+			if value, err = resolver.Resolve(value); err != nil {
+				return fmt.Errorf("%s: %w", name, err)
+			}
+			values[name] = strings.TrimSpace(value)
+		}
+	}
+	return nil
 }
 
 func credentialsIn(values map[string]string) (credentials, error) {

@@ -14,6 +14,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/metadata/config"
+	"odradek/diskio/providers"
 )
 
 // shownSettings are those that a newcomer may want; the help lists them, and
@@ -68,7 +69,7 @@ with the same flag again.`,
 			if err != nil {
 				return err
 			}
-			sources.Flags = given
+			sources.Flags, sources.Providers = given, providers.New
 			if o.join != "" {
 				if sources, err = o.joinCluster(command.Context(), c, sources); err != nil {
 					return err
@@ -119,7 +120,7 @@ func (o *serveOptions) sources(c *console, file string) (config.Sources, error) 
 	if o.container && file == "" {
 		return containerSources(variables, containerConfig)
 	}
-	sources := config.Sources{Environment: variables, FileName: file}
+	sources := config.Sources{Environment: variables, FileName: file, JAAS: readJAASFile(variables)}
 	if file != "" {
 		text, _, err := readTextFile(nil, file, settingsBytesMax)
 		if err != nil {
@@ -159,12 +160,16 @@ func addSetting(flags *pflag.FlagSet, d *config.Definition, given *[]config.Entr
 	}
 }
 
-// addListenerSettings makes flags of the settings with a listener's prefix that a command line
-// names: no table can list them.
+// addListenerSettings makes flags of the listener settings, provider settings and aliases that a
+// command line names: no table can list them.
 func addListenerSettings(flags *pflag.FlagSet, args []string, given *[]config.Entry) {
 	for _, arg := range args {
 		name, _, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
-		if d, known := config.Broker(name); known && flags.Lookup(name) == nil {
+		d, known := config.Broker(name)
+		if strings.HasPrefix(arg, "--"+config.Providers+".") || config.IsAlias(name) {
+			d, known = &config.Definition{Name: name}, true
+		}
+		if known && flags.Lookup(name) == nil {
 			addSetting(flags, d, given)
 		}
 	}
@@ -200,7 +205,8 @@ func environment(c *console) []string {
 			known = known || strings.HasPrefix(f, name+"=")
 		}
 		ours := strings.HasPrefix(name, config.EnvironmentPrefix)
-		if ours && !known || strings.HasPrefix(name, config.KafkaEnvironmentPrefix) {
+		if ours && !known || strings.HasPrefix(name, config.KafkaEnvironmentPrefix) ||
+			slices.Contains(javaOptionVariables, name) {
 			found = append(found, pair) // refused or passed over, with what to write instead
 		}
 	}

@@ -88,11 +88,24 @@ func (k *signingKeys) read(ctx context.Context) error {
 	if err == nil {
 		keys, err = sasl.ParseKeys(text)
 	}
+	if quoting := (*url.Error)(nil); errors.As(err, &quoting) {
+		err = quoting.Err
+	}
 	if err != nil {
-		return fmt.Errorf("%s=%s: %w", config.OAuthKeysURL, k.url, err)
+		return fmt.Errorf("%s=%s: %w", config.OAuthKeysURL, withoutCredentials(k.url), err)
 	}
 	k.current.Store(keys)
 	return nil
+}
+
+// withoutCredentials is a URL for the log: without user, password and query.
+func withoutCredentials(address string) string {
+	at, err := url.Parse(address)
+	if err != nil {
+		return "(malformed)"
+	}
+	at.User, at.RawQuery = nil, ""
+	return at.String()
 }
 
 func readKeySet(ctx context.Context, address string) ([]byte, error) {

@@ -32,7 +32,7 @@ const importOrder = `
 	# The two real worlds know the seams, and neither each other nor the broker.
 	core/env, core/wire < netio;
 	core/env < diskio;
-	core/metadata/config < netio/certs;
+	core/metadata/config < netio/certs, diskio/providers;
 
 	# The simulated world, and what judges both worlds.
 	core/kafka, core/order < jepsen/check;
@@ -40,7 +40,7 @@ const importOrder = `
 	broker, jepsen/check, jepsen/oracle < sim;
 	jepsen/check < jepsen/live;
 
-	sim, netio, diskio, netio/certs, jepsen/live < cmd;
+	sim, netio, diskio, netio/certs, diskio/providers, jepsen/live < cmd;
 
 	core/env < internal/logging < sim;
 	core/env < core/env/envtest;

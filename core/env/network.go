@@ -79,6 +79,8 @@ type Options struct {
 	// a listener. Empty: plaintext. Door.Opened is called, and Dial returns, after the handshake.
 	// A simulated world encrypts nothing.
 	TLS string
+	// Listener is the name by which ConnectionOverrides refer to a listener.
+	Listener string
 }
 
 // InitialBufferedBytesMax bounds the bytes of frames, whole or in part, of all connections of a

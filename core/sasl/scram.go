@@ -35,7 +35,7 @@ type scramExchange struct {
 	iterations   int32
 }
 
-// account is what a name stands for: a stored credential, a password that the server knows, or both.
+// account is what a name stands for: a stored credential, a password the server knows, or both.
 type account struct {
 	identity Identity
 	stored   *record.UserScramCredentialRecord

@@ -60,7 +60,8 @@ func TestExpiredCertificatesAreNotChosen(t *testing.T) {
 	expect(t, handshake(p.server, p.Client("a")), "")
 	l := &listener{name: "SSL"}
 	l.profile.Store(p)
-	if got := (&Store{listeners: []*listener{l}}).Expiries(); !got[0].NotAfter.Equal(node.parsed.NotAfter) {
+	got := (&Store{listeners: []*listener{l}}).Expiries()
+	if !got[0].NotAfter.Equal(node.parsed.NotAfter) {
 		t.Error(got)
 	}
 }

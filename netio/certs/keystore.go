@@ -158,7 +158,7 @@ func (k *keystore) parsePKCS12Keys(data []byte, cause error) error {
 	return nil
 }
 
-// addCertificate skips an authority that is complete but unusable, as one with an unsupported curve:
+// addCertificate skips an authority that is complete but unusable, as with an unsupported curve:
 // it must not take the rest of a bundle with it.
 func (k *keystore) addCertificate(der []byte) error {
 	certificate, err := x509.ParseCertificate(der)

@@ -122,13 +122,12 @@ func (d *dial) Act(*schedule.Event) {
 		d.answer(env.ErrRefused, host)
 		return
 	}
-	full := host.isFull(s.host)
 	var server *endpoint
 	d.conn, server = n.newPair(s, l, d.to, loopback)
 	d.conn.options, d.conn.door = d.options, d.door
 	d.conn.boundWindow()
 	server.boundWindow()
-	if full {
+	if host.isFull(server) {
 		server.listener = nil // it does not count
 		server.say(fin)
 		server.state = ended

@@ -27,7 +27,8 @@ type Host struct {
 	// links lead to other hosts, by their nodes; each is made when it is first needed.
 	links []*link
 	// limits bound what came in; nil before the program said so.
-	limits *env.ConnectionLimits
+	limits    *env.ConnectionLimits
+	overrides env.ConnectionOverrides
 }
 
 // firstEphemeral is where free ports are looked for.
@@ -208,7 +209,9 @@ func (h *Host) Boot() {
 	}
 }
 
-func (h *Host) forget() { h.stacks, h.groups, h.limits = nil, nil, nil }
+func (h *Host) forget() {
+	h.stacks, h.groups, h.limits, h.overrides = nil, nil, nil, env.ConnectionOverrides{}
+}
 
 // LimitConnections implements env.Network.
 func (s *Stack) LimitConnections(limits env.ConnectionLimits) {
@@ -217,22 +220,34 @@ func (s *Stack) LimitConnections(limits env.ConnectionLimits) {
 	}
 }
 
-// isFull reports whether no further connection from a host is let in.
-func (h *Host) isFull(from *Host) bool {
+// OverrideConnectionLimits implements env.ConnectionOverrider.
+func (s *Stack) OverrideConnectionLimits(overrides env.ConnectionOverrides) {
+	if !s.lane.Gone() {
+		s.host.overrides = overrides
+	}
+}
+
+// isFull reports whether a new connection exceeds a limit.
+func (h *Host) isFull(server *endpoint) bool {
 	if h.limits == nil {
 		return false
 	}
-	all, same := 0, 0
+	from, name, remote := server.peer.host, server.listener.options.Listener, string(server.remote)
+	all, same, here := 0, 0, 0
 	for _, e := range h.endpoints {
-		if e.listener == nil {
+		if e.listener == nil || e == server {
 			continue // it went out, or was never let in
 		}
 		all++
+		if e.listener.options.Listener == name {
+			here++
+		}
 		if e.peer.host == from {
 			same++
 		}
 	}
-	return all >= h.limits.Max || same >= h.limits.PerHostMax
+	limits, hereMax := h.overrides.Apply(*h.limits, name, remote[:strings.LastIndexByte(remote, ':')])
+	return all >= limits.Max || same >= limits.PerHostMax || here >= hereMax
 }
 
 // linger draws whether what the process sent last arrives long after its death.

@@ -124,6 +124,7 @@ func General() []Definition { return nodeDefinitions[:] }
 
 //tidy:allow package-variable a read-only table
 var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinitions(),
+	providerDefinitions(), replicationDefinitions(), connectionDefinitions(),
 	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions(),
 	loggerDefinitions(),
 	scrubDefinitions(), leaderRebalanceDefinitions())

@@ -103,8 +103,8 @@ func JAASSection(file, name string) (value string, err error) {
 	return text.String(), err
 }
 
-// ExpandProperties replaces ${name} by a Java system property, and ${/} by a slash. ${{text}} and an
-// unclosed ${ stay. It fails if a property is undefined, or if nothing is left of the value.
+// ExpandProperties replaces ${name} by a Java system property, and ${/} by a slash. ${{text}} and
+// an unclosed ${ stay. It fails if a property is undefined, or if nothing is left of the value.
 func ExpandProperties(value string, properties map[string]string) (string, error) {
 	var out strings.Builder
 	for rest := value; rest != ""; {

@@ -93,7 +93,8 @@ func FuzzJAAS(f *testing.F) {
 		sections, _ := parseJAASFile(text)
 		for _, section := range sections {
 			printed, _ := JAASSection(text, section.name)
-			if again, err := parseJAASValue(printed); err != nil || !reflect.DeepEqual(again, section.modules) {
+			again, err := parseJAASValue(printed)
+			if err != nil || !reflect.DeepEqual(again, section.modules) {
 				t.Errorf("%q is read as %q (%v), want %q", printed, again, err, section.modules)
 			}
 		}

@@ -66,8 +66,8 @@ func cutWord(text string) (word, rest string, err error) {
 	return word, rest, nil
 }
 
-// cutQuoted takes a quoted string from the front of text. As in Java, the end of the line closes it,
-// and the escapes are those of one letter and octal ones, but not \u.
+// cutQuoted takes a quoted string from the front of text. As in Java, the end of the line closes
+// it, and the escapes are those of one letter and octal ones, but not \u.
 func cutQuoted(text string) (quoted, rest string, err error) {
 	var out strings.Builder
 	for i := 1; i < len(text); i++ {

@@ -48,6 +48,8 @@ type Static struct {
 	// machineHost is nil without WithMachineHost.
 	machineHost func() string
 	jaas        jaasSources
+	// provided names the settings whose values came from a config provider.
+	provided []string
 }
 
 // Get returns what a setting was set to at the start.

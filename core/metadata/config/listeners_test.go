@@ -87,7 +87,6 @@ func TestBadListeners(t *testing.T) {
 		{"TLS://h:1", "", "the protocols are PLAINTEXT, SSL"},
 		{"A://h:1", "B://h:1", "B is not one of the listeners"},
 		{"A://:1", "A://0.0.0.0:1", `clients cannot connect to "0.0.0.0"`},
-		{"A://:1", "A://:1", `clients cannot connect to ""`},
 		{"A://:1", "A", "write NAME://host:port"},
 	} {
 		flags := []config.Entry{{Name: "listener.security.protocol.map", Value: names},

@@ -19,6 +19,8 @@ type Sources struct {
 	Flags []Entry
 	// JAAS has the login modules of listeners whose settings have none.
 	JAAS JAASFile
+	// Providers creates the config providers from the settings, if config.providers is set.
+	Providers func(settings map[string]string) (Resolver, error)
 }
 
 // Load puts together what a node is started with. Flags win over environment
@@ -29,6 +31,9 @@ type Sources struct {
 // cannot be taken, each saying what to write instead.
 func Load(sources Sources) (static *Static, warnings []string, err error) {
 	given, err := sources.gather()
+	if err == nil {
+		given, warnings, err = sources.resolve(given)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -41,18 +46,19 @@ func Load(sources Sources) (static *Static, warnings []string, err error) {
 			warning, problem = passed, nil
 		}
 		if problem != nil {
-			problems = append(problems, fmt.Errorf("%s: %w", g.place, problem))
+			problems = append(problems, fmt.Errorf("%s: %w", g.place, redact(problem, g)))
 		}
 		if warning != "" {
 			warnings = append(warnings, g.place+": "+warning)
 		}
 	}
+	problems = append(problems, static.takeAliases(given)...)
 	if len(problems) == 0 {
 		if _, err := StaticLayers(static).Node(); err != nil {
-			problems = append(problems, err)
+			problems = append(problems, redact(err, given...))
 		}
 		if err := CheckBroker(StaticLayers(static)); err != nil {
-			problems = append(problems, named(err))
+			problems = append(problems, redact(named(err), given...))
 		}
 	}
 	if len(problems) > 0 {
@@ -83,6 +89,8 @@ type given struct {
 	place string
 	// latin1 is the value as Apache Kafka reads it; empty where it has no such source.
 	latin1 string
+	// unresolved is what was written, if the value came from a config provider.
+	unresolved string
 	// optional: a name that means nothing is passed over with a warning.
 	optional bool
 }
@@ -115,7 +123,7 @@ func (s Sources) gather() ([]given, error) {
 func (s *Static) take(g given) (warning string, err error) {
 	definition, known := Broker(g.name)
 	if !known {
-		return takeUnserved(g.name, g.value)
+		return takeUnserved(g)
 	}
 	canonical, err := definition.Canonical(g.value)
 	if err != nil && strings.TrimSpace(g.value) == "" && isTLSSetting(g.name) {
@@ -126,6 +134,9 @@ func (s *Static) take(g given) (warning string, err error) {
 	}
 	s.set(g.name, canonical)
 	s.jaas.keepLatin1(g)
+	if g.unresolved != "" {
+		s.provided = append(s.provided, g.name)
+	}
 	if definition.Inert && (definition.Unset || canonical != definition.Default) {
 		return g.name + " is taken and has no effect. " + definition.Doc, nil
 	}
@@ -150,6 +161,10 @@ func (s *Static) set(name, value string) {
 // CheckBroker checks what one setting of a node cannot say alone. Source:
 // Kafka, KafkaConfig.validateValues.
 func CheckBroker(l Layers) error {
+	hosts, err := l.HostLimits()
+	if err != nil {
+		return err
+	}
 	bounds := []struct {
 		name    string
 		allowed func(value int64) bool
@@ -166,7 +181,7 @@ func CheckBroker(l Layers) error {
 			"must be unlimited (-1) or, greater than or equal to 1"},
 		{CleanerDedupeBufferSize, func(v int64) bool { return v > 1<<20 },
 			"must be at least 1MB per cleaner thread."},
-		{MaxConnectionsPerIP, func(v int64) bool { return v != 0 },
+		{MaxConnectionsPerIP, func(v int64) bool { return v != 0 || len(hosts) > 0 },
 			"can be set to zero only if max.connections.per.ip.overrides property is set."},
 	}
 	for _, bound := range bounds {

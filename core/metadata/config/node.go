@@ -338,9 +338,10 @@ var nodeDefinitions = [...]Definition{
 		Doc: "The file.delete.delay.ms of topics that have none of their own."},
 	{Name: MaxConnections, Type: Int, Default: "2147483647", Importance: Medium,
 		Update: ClusterWide,
-		check:  least(1),
-		Doc: "How many connections the node keeps at once; a further one is closed at once. Changed" +
-			" while it runs, it holds for those that come; those that are open stay."},
+		check:  least(1), Scope: PerListener,
+		Doc: "How many connections the node keeps at once; a further one is closed, and open ones stay." +
+			" A listener's own value applies in addition. The node's does not apply to the controller" +
+			" listener, nor to the inter-broker listener if there are others."},
 	{Name: MaxConnectionsPerIP, Type: Int, Default: "2147483647", Importance: Medium,
 		Update: ClusterWide,
 		check:  least(0),

@@ -95,8 +95,9 @@ func oauthDefinitions() []Definition {
 		{Name: OAuthSubjectClaim, Type: String, Default: "sub", Importance: Low, Scope: PerMechanism,
 			check: check{kind: notEmpty}, Doc: "The claim of a bearer token that names the user."},
 		{Name: "sasl.server.callback.handler.class", Type: String, Unset: true, Importance: Low,
-			Scope: PerMechanism, check: either("", oauthValidator),
-			Doc: "Not needed. Only Kafka's own validator of bearer tokens may be named."},
+			Scope: PerMechanism, check: either("", oauthValidator,
+				kafkaSecurity+"plain.internals.PlainServerCallbackHandler"),
+			Doc: "Not needed. Only Kafka's own handlers for bearer tokens and PLAIN may be named."},
 	}
 }
 

@@ -1,0 +1,38 @@
+package env
+
+import (
+	"math"
+	"slices"
+)
+
+// ConnectionOverrides refine ConnectionLimits. Listeners are named by Options.Listener.
+type ConnectionOverrides struct {
+	// ListenerMax bounds the connections of single listeners, in addition.
+	ListenerMax map[string]int
+	// HostMax replaces ConnectionLimits.PerHostMax for some IP addresses, in canonical form.
+	HostMax map[string]int
+	// Exempt listeners accept connections beyond ConnectionLimits.Max.
+	Exempt []string
+}
+
+// ConnectionOverrider is implemented by a Network that supports ConnectionOverrides.
+type ConnectionOverrider interface {
+	// OverrideConnectionLimits replaces the overrides for new connections. They apply once
+	// LimitConnections was called, and must not be changed afterwards.
+	OverrideConnectionLimits(overrides ConnectionOverrides)
+}
+
+// Apply returns the limits for a new connection from a host, and that of its listener. For worlds.
+func (o *ConnectionOverrides) Apply(limits ConnectionLimits, listener, host string) (
+	_ ConnectionLimits, listenerMax int) {
+	if slices.Contains(o.Exempt, listener) {
+		limits.Max = math.MaxInt
+	}
+	if most, set := o.HostMax[host]; set {
+		limits.PerHostMax = most
+	}
+	if most, set := o.ListenerMax[listener]; set {
+		return limits, most
+	}
+	return limits, math.MaxInt
+}

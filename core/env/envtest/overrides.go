@@ -1,0 +1,39 @@
+package envtest
+
+import (
+	"strings"
+
+	"odradek/core/env"
+)
+
+// overriddenLimits lifts the node's and the host's limit, and sets one for the listener.
+func overriddenLimits(s *Scene) {
+	network, supported := s.World.Network.(env.ConnectionOverrider)
+	if !supported {
+		return
+	}
+	options := roomy()
+	options.Listener = "A"
+	p := s.connect(options)
+	remote := string(p.accepted.Remote())
+	hosts := map[string]int{remote[:strings.LastIndexByte(remote, ':')]: 3}
+	s.World.Network.LimitConnections(env.ConnectionLimits{Max: 1, PerHostMax: 1})
+	for _, refusing := range []env.ConnectionOverrides{
+		{Exempt: []string{"A"}},
+		{Exempt: []string{"B"}, HostMax: hosts},
+		{Exempt: []string{"A"}, HostMax: hosts, ListenerMax: map[string]int{"A": 1}},
+	} {
+		network.OverrideConnectionLimits(refusing)
+		s.closedOrReset(p.client.awaitEnd(p.dial()))
+	}
+	network.OverrideConnectionLimits(env.ConnectionOverrides{Exempt: []string{"A"}, HostMax: hosts,
+		ListenerMax: map[string]int{"A": 2, "B": 1}})
+	for opened := 2; opened <= 3; opened++ { // a connection that ends frees its place
+		next := p.dial()
+		p.server.awaitOpened(opened)
+		s.closedOrReset(p.client.awaitEnd(p.dial()))
+		next.Close()
+		s.Must(p.server.awaitEnd(p.server.opened[opened-1]))
+	}
+	p.done()
+}

@@ -1,0 +1,41 @@
+package config
+
+// Names of settings that tune replication and shutdown. Source: Kafka 4.3.
+const (
+	ControlledShutdown        = "controlled.shutdown.enable"
+	ReplicaFetchMinBytes      = "replica.fetch.min.bytes"
+	ReplicaFetchResponseBytes = "replica.fetch.response.max.bytes"
+)
+
+func replicationDefinitions() []Definition {
+	return []Definition{
+		{Name: ControlledShutdown, Type: Boolean, Default: "true", Importance: Medium,
+			Doc: "Whether a broker moves its leaderships to other brokers before it stops."},
+		{Name: ReplicaFetchMinBytes, Type: Int, Default: "1", Importance: High, check: least(0),
+			Doc: "How many bytes a follower's fetch waits for, up to " + ReplicaFetchWaitMs + ". Larger" +
+				" values mean fewer requests and slower acks=all."},
+		{Name: ReplicaFetchResponseBytes, Type: Int, Default: "10485760", Importance: Medium,
+			check: least(0),
+			Doc: "The most bytes that a follower requests in one fetch, over all partitions. A larger" +
+				" first batch is still returned. Values above 128 MiB count as 128 MiB."},
+	}
+}
+
+// replicaResponseBytesMax keeps a response well within the largest frame that a node reads.
+const replicaResponseBytesMax = 128 << 20
+
+// ReplicaFetch tunes the requests of a follower.
+type ReplicaFetch struct {
+	MinBytes, ResponseBytes int32
+}
+
+// ReplicaFetch returns the settings, each at least 1 so that a follower never spins.
+func (l Layers) ReplicaFetch() ReplicaFetch {
+	positive := func(name string) int64 {
+		value, _ := l.Integer(name)
+		return max(value, 1)
+	}
+	response := min(positive(ReplicaFetchResponseBytes), replicaResponseBytesMax)
+	return ReplicaFetch{MinBytes: int32(min(positive(ReplicaFetchMinBytes), response)),
+		ResponseBytes: int32(response)}
+}

@@ -1,0 +1,198 @@
+package config
+
+import "strings"
+
+// Reasons that several settings share.
+const (
+	noThreads   = "sizes threads or buffers that this broker does not have"
+	noShare     = "is about share groups, which this broker does not coordinate"
+	noStreams   = "is about streams groups, which this broker does not coordinate"
+	noPlugins   = "names a Java class, which this broker cannot load: remove it"
+	noRemote    = "is about remote storage, which this broker does not have"
+	noMetrics   = "is about Java metrics: metrics.listener serves this broker's"
+	noQuotas    = "is not a setting of quotas: they are set with `odradek quotas set`"
+	noFlushing  = "tunes Kafka's checkpoints; flush.policy says when writes reach the disk"
+	noTelemetry = "is not a setting of client metrics: see telemetry.enable"
+	noZooKeeper = "is about ZooKeeper, which is not needed: take it out"
+	noTimeout   = "is not needed: requests between nodes time out when they stop making progress"
+	noDeadline  = "limits startup; here a node waits for its quorum indefinitely, and logs why"
+	noOAuth     = "configures a node as an OAUTHBEARER client; nodes authenticate by SCRAM or PLAIN"
+	noSuchName  = "is not listed by `odradek serve --settings`"
+	oneLogDir   = "is about several log directories: a node has one"
+	onlyDynamic = "is only a dynamic setting: use `odradek configs alter broker`"
+	bySnapshots = "is not needed: " + MetadataSnapshotBytes + " bounds the metadata log"
+	unfinished  = "asks for what is not finished in Kafka itself"
+	ofClients   = "is a setting of clients"
+	removed     = "was removed from Apache Kafka"
+)
+
+const kafkaSecurity = "org.apache.kafka.common.security."
+
+// unservedSettings is searched for the exact name, and then for the first prefix that fits.
+//
+//tidy:allow package-variable a read-only table
+var unservedSettings = [...]unserved{
+	// Load handles these three itself; the rows are for dynamic changes.
+	{name: brokerID, refused: true, reason: "is node.id's old name, and is read only at startup"},
+	{name: metadataLogDir, refused: true, reason: "is read only at startup"},
+	{name: Providers + ".", refused: true, reason: "is read only at startup"},
+
+	{name: "broker.id.generation.enable", reason: removed + ": --join chooses a free node.id"},
+	{name: "zookeeper.connect", refused: true, reason: noZooKeeper},
+	{name: "zookeeper.metadata.migration.enable", harmless: "false", refused: true,
+		reason: noZooKeeper},
+	{name: "zookeeper.", reason: noZooKeeper},
+
+	// The quorum and the metadata log.
+	{name: "controller.quorum.append.linger.ms",
+		reason: "is not needed: records that arrive during a flush share the next one"},
+	{name: "controller.quorum.fetch.", reason: "sizes metadata fetches, which are at most 1 MiB here"},
+	{name: "controller.quorum.request.timeout.ms", reason: noTimeout},
+	{name: "controller.socket.timeout.ms", reason: noTimeout},
+	{name: "controller.performance.", reason: noMetrics},
+	{name: "controller.", reason: noSuchName},
+	{name: "metadata.max.idle.interval.ms",
+		reason: "is not needed: an idle controller writes no records"},
+	{name: "metadata.log.", reason: bySnapshots},
+	{name: "metadata.max.retention.", reason: bySnapshots},
+	{name: "metadata.", reason: noSuchName},
+	{name: "internal.metadata.", reason: "is for Apache Kafka's own tests"},
+	{name: "server.max.startup.time.ms", reason: noDeadline},
+	{name: "initial.broker.registration.timeout.ms", reason: noDeadline},
+	{name: "early.start.listeners",
+		reason: "is fixed: only the controller listener serves before the metadata is loaded"},
+	{name: "request.timeout.ms", reason: noTimeout},
+
+	// Replication and leadership.
+	{name: "unclean.leader.election.interval.ms",
+		reason: "is not needed: an unclean election takes place as soon as it is allowed"},
+	{name: "num.replica.fetchers",
+		reason: "is not needed: each shard has its own fetcher for each leader, see " + Shards},
+	{name: "replica.fetch.backoff.ms", reason: "is fixed: a follower retries after 20 ms"},
+	{name: "replica.socket.timeout.ms", reason: noTimeout},
+	{name: "replica.socket.receive.buffer.bytes",
+		reason: "is not needed: the kernel sizes a follower's buffer for its link"},
+	{name: "replica.high.watermark.checkpoint.interval.ms", reason: noFlushing},
+	{name: "replica.alter.log.dirs.", reason: oneLogDir},
+	{name: "replica.", reason: noSuchName},
+	{name: "replication.quota.", reason: "is fixed: a replication throttle has a window of 1 second"},
+	{name: LeaderThrottledRate, reason: onlyDynamic},
+	{name: FollowerThrottledRate, reason: onlyDynamic},
+	{name: "leader.imbalance.", reason: removed},
+	{name: "controlled.shutdown.", reason: removed},
+	{name: "follower.fetch.last.tiered.offset.enable", reason: noRemote},
+
+	{name: "num.replica.alter.log.dirs.threads", reason: oneLogDir},
+	{name: "alter.log.dirs.", reason: oneLogDir},
+	{name: "log.dir.failure.timeout.ms", reason: oneLogDir + ", and stops at once if it fails"},
+	{name: "cordoned.log.dirs", refused: true,
+		reason: "is not supported: `odradek cluster drain` moves the replicas off a node"},
+
+	{name: "num.network.threads", reason: noThreads},
+	{name: "num.io.threads", reason: noThreads},
+	{name: "num.recovery.threads.per.data.dir", reason: noThreads},
+	{name: "background.threads", reason: noThreads},
+	{name: "socket.connection.setup.", reason: "is not needed: connect timeouts are built in"},
+	{name: "socket.listen.backlog.size", reason: "is fixed: 4096, or net.core.somaxconn if lower"},
+	{name: "socket.", reason: noSuchName},
+	{name: "queued.max.requests",
+		reason: "counts requests: " + QueuedMaxRequestBytes + " bounds them"},
+	{name: "fetch.purgatory.purge.interval.requests", reason: noThreads},
+	{name: "producer.purgatory.purge.interval.requests", reason: noThreads},
+	{name: "delete.records.purgatory.purge.interval.requests", reason: noThreads},
+	{name: "share.", reason: noShare},
+	{name: "group.share.", reason: noShare},
+	{name: "group.streams.", reason: noStreams},
+	{name: "group.coordinator.threads", reason: noThreads},
+	{name: "group.coordinator.background.threads", reason: noThreads},
+	{name: "group.coordinator.cached.buffer.max.bytes", reason: noThreads},
+	{name: "offsets.load.buffer.size", reason: noThreads},
+	{name: "transaction.state.log.load.buffer.size", reason: noThreads},
+	{name: "transaction.abort.timed.out.transaction.cleanup.interval.ms",
+		reason: "is not needed: a transaction is aborted when its time is over"},
+	{name: "transaction.two.phase.commit.enable", harmless: "false",
+		reason: unfinished},
+	{name: "producer.id.expiration.check.interval.ms",
+		reason: "is not needed: producers are looked after with the retention of their partitions"},
+	{name: "add.partitions.to.txn.",
+		reason: "is not needed: a producer's request waits for the end of its last transaction"},
+	{name: "unstable.", harmless: "false", refused: true, reason: unfinished},
+	{name: "log.cleaner.threads", reason: "sizes threads: here each shard has one cleaner"},
+	{name: "log.flush.", reason: noFlushing},
+	{name: "log.initial.task.delay.ms", reason: "delays work that begins here when it is due"},
+	{name: "log.message.format.version", reason: "is of the past: there is one message format"},
+	{name: "log.message.timestamp.difference.max.ms", refused: true,
+		reason: "is of the past: write log.message.timestamp.before.max.ms and" +
+			" log.message.timestamp.after.max.ms"},
+	{name: "inter.broker.protocol.version", reason: "is of the past: there is metadata.version"},
+	{name: "remote.log.storage.system.enable", harmless: "false", refused: true, reason: noRemote},
+	{name: "remote.", reason: noRemote},
+	{name: "quota.", reason: noQuotas},
+	{name: "client.quota.callback.class", refused: true, reason: noPlugins},
+	{name: "create.topic.policy.class.name", refused: true, reason: noPlugins},
+	{name: "alter.config.policy.class.name", refused: true, reason: noPlugins},
+	{name: "metric.reporters", reason: noMetrics},
+	{name: "metrics.", reason: noMetrics},
+	{name: "kafka.metrics.", reason: noMetrics},
+	{name: "auto.include.jmx.reporter", reason: noMetrics},
+	{name: "telemetry.", reason: noTelemetry},
+
+	// Security: what could make a listener stricter is refused, never ignored.
+	{name: "ssl.provider", harmless: "SunJSSE", refused: true, reason: noPlugins},
+	{name: "ssl.engine.factory.class", harmless: kafkaSecurity + "ssl.DefaultSslEngineFactory",
+		refused: true, reason: noPlugins},
+	{name: "ssl.client.authentication", harmless: "none,NONE", refused: true,
+		reason: "is not a setting of brokers: write " + SSLClientAuth},
+	{name: "ssl.", refused: true, guessed: true,
+		reason: "is not among the settings of TLS: `odradek serve --settings` lists all of them"},
+	{name: "security.providers", refused: true, reason: noPlugins},
+	{name: "sasl.mechanism", reason: ofClients + ": see " + SASLMechanisms},
+	{name: "sasl.kerberos.", reason: "is about Kerberos, which this broker does not have"},
+	{name: "sasl.oauthbearer.scope.claim.name", reason: "is not needed: scopes grant nothing here"},
+	{name: "sasl.oauthbearer.jwks.endpoint.retry.",
+		reason: "is not needed: keys that could not be read are tried again within a minute"},
+	{name: "sasl.oauthbearer.jwt.validator.class", refused: true, reason: noPlugins,
+		harmless: kafkaSecurity + "oauthbearer.DefaultJwtValidator," +
+			kafkaSecurity + "oauthbearer.BrokerJwtValidator"},
+	{name: "sasl.oauthbearer.jwt.retriever.class", reason: noOAuth},
+	{name: "sasl.oauthbearer.assertion.", reason: noOAuth},
+	{name: "sasl.oauthbearer.client.", reason: noOAuth},
+	{name: "sasl.oauthbearer.scope", reason: noOAuth},
+	{name: "sasl.oauthbearer.token.endpoint.url", reason: noOAuth},
+	{name: "sasl.client.callback.handler.class", refused: true, reason: noPlugins},
+	{name: "sasl.login.callback.handler.class", refused: true, reason: noPlugins,
+		harmless: kafkaSecurity + "oauthbearer.OAuthBearerLoginCallbackHandler"},
+	{name: "sasl.login.class", refused: true, reason: noPlugins},
+	{name: "sasl.login.", reason: noOAuth},
+	{name: "sasl.", refused: true, guessed: true, reason: noSuchName},
+	{name: listenerPrefix, refused: true, reason: "is no setting that a listener has for itself"},
+	{name: "delegation.token.expiry.check.interval.ms",
+		reason: "is not needed: expired tokens are refused, and removed when new ones are made"},
+	{name: "delegation.token.", refused: true,
+		reason: "is of the past: write delegation.token.secret.key"},
+	{name: "principal.builder.class", refused: true,
+		harmless: kafkaSecurity + "authenticator.DefaultKafkaPrincipalBuilder",
+		reason:   noPlugins + ", and use " + SSLPrincipalRules},
+}
+
+// whyForeign is the reason to ignore a name that is common in brokers' files, though Apache Kafka
+// does not know it either; empty for other names.
+func whyForeign(name string) string {
+	switch name {
+	case "security.protocol", "bootstrap.servers", "client.id", "max.request.size",
+		"max.partition.fetch.bytes":
+		return ofClients
+	case "port", "host.name", "advertised.port", "advertised.host.name":
+		return removed + ": see " + Listeners + " and " + AdvertisedListeners
+	case "reserved.broker.max.id", "offsets.commit.required.acks", "control.plane.listener.name",
+		"log.message.downconversion.enable":
+		return removed
+	}
+	switch {
+	case strings.HasPrefix(name, "password.encoder."):
+		return removed
+	case strings.HasPrefix(name, "confluent."), strings.HasPrefix(name, "cruise.control."):
+		return "configures a plug-in that this broker does not have"
+	}
+	return ""
+}
