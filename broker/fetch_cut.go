@@ -51,12 +51,14 @@ func (leg *fetchLeg) readLess(s *Shard) (cold bool) {
 			continue
 		}
 		e := &leg.fetch.entries[i]
+		dropped := e.outcome.bytes()
 		e.outcome.drop()
 		host := leg.host(e)
 		if host == nil {
 			e.outcome = failedFetch(s.absentCode(e.id))
 			continue
 		}
+		host.SentTo(left.follower, -dropped)
 		host.look(e, left, false)
 		cold = cold || e.outcome.cold
 		left.bytesLeft -= e.outcome.bytes()

@@ -84,6 +84,7 @@ func (h *partition) holdsBack(follower kafka.BrokerID) bool {
 
 // gives takes in how much a follower gets.
 func (h *partition) gives(follower kafka.BrokerID, bytes int64) {
+	h.SentTo(follower, bytes)
 	if bytes > 0 && h.bounds(follower) {
 		h.shard.copiesOut.pass(bytes)
 	}

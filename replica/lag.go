@@ -6,15 +6,18 @@ import (
 	"odradek/core/kafka"
 )
 
-// backlogLagFactor is how many times replica.lag.time.max.ms a follower may lag as long as its log
-// keeps growing. Backpressure holds producers meanwhile, so it can drain the backlog that a burst
+// backlogLagFactor is how many times replica.lag.time.max.ms a follower may lag as long as it
+// advances. Backpressure holds producers meanwhile, so it can drain the backlog that a burst
 // or a sudden loss of bandwidth has left.
 const backlogLagFactor = 3
 
 // progress tracks a follower that never reaches the end of a busy leader's log.
 type progress struct {
-	// advanced is when its fetch offset last rose.
+	// advanced is when its fetch last confirmed everything that it was sent. That includes a
+	// partition that waits its turn while others fill the responses.
 	advanced kafka.Instant
+	// unconfirmed counts the bytes sent since its fetch offset last rose.
+	unconfirmed int64
 	// target was the leader's logEndOffset at targetAt. It stays until the follower reaches it,
 	// however many fetches that takes.
 	target   kafka.Offset
@@ -23,8 +26,11 @@ type progress struct {
 
 // trackProgress accounts for a fetch, before f.end is updated.
 func (f *follower) trackProgress(now kafka.Instant, offset, leaderEnd kafka.Offset) {
+	if offset > f.end {
+		f.unconfirmed = 0
+	}
 	if f.end != kafka.NoOffset {
-		if offset > f.end {
+		if f.unconfirmed <= 0 {
 			f.advanced = now
 		}
 		if offset < f.target {
@@ -33,6 +39,14 @@ func (f *follower) trackProgress(now kafka.Instant, offset, leaderEnd kafka.Offs
 		f.caughtUp = max(f.caughtUp, f.targetAt)
 	}
 	f.target, f.targetAt = leaderEnd, now
+}
+
+// SentTo accounts for records in a response to a follower. Negative bytes take back what did not
+// fit into the response after all.
+func (r *Replica) SentTo(id kafka.BrokerID, bytes int64) {
+	if f := r.follower(id); f != nil {
+		f.unconfirmed += bytes
+	}
 }
 
 // lags reports whether a follower that is not at the log's end has to leave the ISR.
