@@ -196,6 +196,8 @@ func (r *Run) live() *Result {
 		r.agePeriodically()
 		r.rotPeriodically()
 		r.copyDisk()
+		r.limitLinks()
+		r.misdirect()
 		r.runFaults()
 		r.heal()
 	}
@@ -269,6 +271,8 @@ func (r *Run) harmOnPurpose() {
 	r.compareReplicas()
 	r.failOver()
 	r.raceExpiry()
+	r.saturateLink()
+	r.changeAddresses()
 	r.isolateVoter()
 	r.cutInstall()
 	r.awaitAgreement()

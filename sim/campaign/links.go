@@ -1,0 +1,129 @@
+package campaign
+
+import (
+	"slices"
+	"time"
+
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// Some cluster runs have bandwidth limits between their nodes for as long as faults fire. They have
+// too little data to saturate a link for long, so some also do that on purpose after healing.
+const (
+	limitedLinksOneIn  = 6
+	saturatedLinkOneIn = 6
+	// saturatedBandwidth is in bytes per second, and bulkBatchBytes the size of a batch sent over it.
+	saturatedBandwidth = 64 << 10
+	bulkBatchBytes     = 8 << 10
+	// backlogBatches take several timeouts of a fetch to cross the link.
+	backlogBatches = 6 * saturatedBandwidth / bulkBatchBytes
+	// overload is how many times the bandwidth the producer offers.
+	overload = 4
+	// defaultLag is the default of replica.lag.time.max.ms.
+	defaultLag = 10 * time.Second
+)
+
+// limitLinks limits about half of the links between nodes to between 8 KiB/s and 1 MiB/s.
+func (r *Run) limitLinks() {
+	draw := chance.New(r.shape.seed, "limited links")
+	if !draw.OneIn(limitedLinksOneIn) {
+		return
+	}
+	for i, a := range r.cluster.all {
+		for _, b := range r.cluster.all[:i] {
+			if draw.OneIn(2) {
+				r.world.LimitBandwidth(a.Node.Node, b.Node.Node, 8<<10<<draw.Below(8))
+			}
+		}
+	}
+}
+
+// saturatedLink is a partition whose leader, a, has a slow link to its follower b.
+type saturatedLink struct{ failover }
+
+// saturateLink has a follower catch up over a slow link, and then stay in the ISR under a producer
+// that is faster than the link. It needs the default timeouts: with the short ones, followers leave
+// the ISR on any link.
+func (r *Run) saturateLink() {
+	draw, nodes := chance.New(r.shape.seed, "saturated link"), r.cluster.nodes
+	if len(nodes) < 3 || !draw.OneIn(saturatedLinkOneIn) || r.world.Failure() != nil ||
+		slices.ContainsFunc(r.shape.settings,
+			func(e config.Entry) bool { return e.Name == config.ReplicaLagTimeMs }) {
+		return
+	}
+	r.awaitReplicas()
+	first := draw.Below(3)
+	l := &saturatedLink{failover{topicOwner: r.addTopicOwner("bulk", "bulk"),
+		a: nodes[first], b: nodes[(first+1)%3], c: nodes[(first+2)%3]}}
+	l.settings = [][2]string{{"segment.bytes", "4194304"}, {"max.message.bytes", "1048576"},
+		{"segment.ms", forever}, {"retention.bytes", "-1"}}
+	l.does("the topic is created", func(t *task.Task) { l.create(t, false, 2, l.a, l.b, l.c) })
+	l.commit()
+	r.awaitReplicas()
+	r.world.LimitBandwidth(l.a.Node.Node, l.b.Node.Node, saturatedBandwidth)
+	l.catchUp()
+	l.overload(int16(draw.Below(3)) - 1)
+	r.world.LimitBandwidth(l.a.Node.Node, l.b.Node.Node, 0)
+	l.end()
+	r.awaitReplicas()
+}
+
+func (l *saturatedLink) bulkBatch() batch.Batch {
+	l.count++
+	b, _ := l.run.builder.Build(client.Origin{Client: uint32(l.process), Operation: l.count},
+		client.Shape{Records: 1, ValueBytes: bulkBatchBytes, Timestamp: l.world.Clock.Wall()},
+		client.Anonymous())
+	return slices.Clone(b)
+}
+
+// catchUp restarts the follower with a backlog.
+func (l *saturatedLink) catchUp() {
+	l.b.KeepDown()
+	l.b.Kill()
+	l.does("a backlog is written", func(t *task.Task) {
+		for range backlogBatches {
+			l.writeOne(t, l.bulkBatch(), check.AcksLeader)
+		}
+	})
+	l.b.ComeBack()
+	l.run.awaitReplicas()
+	l.run.awaitAgreement()
+}
+
+// overload produces faster than the link carries, without waiting for responses.
+func (l *saturatedLink) overload(acks int16) {
+	r, leader := l.run, l.replicaOn(l.a)
+	if r.world.Failure() != nil || leader == nil || !leader.Leads() {
+		return
+	}
+	until, done := r.world.Now().Plus(2*defaultLag), false
+	l.node.Spawn(0, "overload", func(t *task.Task, _ *env.World) {
+		for conn := l.client.Broker(t, l.a.ID); conn != nil && r.world.Now() < until; {
+			request := newProduceRequest(acks)
+			request.add(l.topic, 0, l.bulkBatch())
+			request.SetVersion(produceWithID)
+			request.TimeoutMillis = 30_000
+			conn.Send(&request.ProduceRequest, acks != 0)
+			t.Sleep(time.Second * bulkBatchBytes / saturatedBandwidth / overload)
+		}
+		l.client.Close()
+		done = true
+	})
+	const backlogMax = kafka.Offset(defaultLag / time.Second * saturatedBandwidth / bulkBatchBytes)
+	r.await("the producer ends", endPatience, func() bool {
+		backlog := leader.Log.LogEndOffset() - leader.HighWatermark()
+		if !slices.Contains(leader.ISR(), l.b.ID) || backlog > backlogMax {
+			r.invariants.breaks("IL-Backpressure", "A follower on a saturated link stays in the ISR, "+
+				"and within replica.lag.time.max.ms of its leader.", l.b,
+				"with acks=%d the ISR is %v and %d batches are unreplicated", acks, leader.ISR(), backlog)
+		}
+		return done
+	})
+}
