@@ -196,7 +196,7 @@ func (f *fetcher) request(asked []followAsked) *kmsg.FetchRequest {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version = followVersion
 	q.ReplicaState.ID, q.ReplicaState.Epoch = int32(s.node.NodeID), int64(s.brokerEpoch())
-	q.MaxWaitMillis, q.MinBytes = int32(f.maxWaitMs()), 1
+	q.MaxWaitMillis, q.MinBytes = int32(f.maxWaitMs()), f.sizes.MinBytes
 	q.MaxBytes = int32(f.peer.ResponseBytes(int(f.sizes.ResponseBytes)))
 	f.session.ask(q, asked)
 	return q
