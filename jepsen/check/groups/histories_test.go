@@ -220,3 +220,19 @@ func TestScriptsAreRead(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+// A loading coordinator excuses a stale heartbeat in its own groups only.
+func TestLoadingExcusesOnlyItsGroups(t *testing.T) {
+	for group, want := range map[Group]check.Result{"g": check.Pass, "other": check.Fail} {
+		h := parseHistory(t, `syncs m1 id=1 at=1..2 asked=1 told=1
+owns m1 at=2.. p=0 epoch=1
+syncs m2 id=2 at=3..4 asked=2 told=2
+owns m2 at=4.. p=0 epoch=2
+beats m1 id=3 at=6..7 asked=1 told=1
+beats m2 id=4 at=13..14 asked=2 told=2`)
+		h.Coordinators = map[Group]Coordinator{group: {Loading: []Loading{{5, 12}}}}
+		if got := Run(h).Result; got != want {
+			t.Errorf("the coordinator of %q loads: got %v, want %v", group, got, want)
+		}
+	}
+}

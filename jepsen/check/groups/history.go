@@ -228,6 +228,12 @@ type Rules struct {
 // may answer JoinGroup, too, with a generation that is over.
 type Loading struct{ From, To check.Event }
 
+// Coordinator has the loads of one group's coordinator. Its fields are as in History.
+type Coordinator struct {
+	Reloads []check.Event
+	Loading []Loading
+}
+
 // History is what members did and saw. The order within the slices does not matter.
 type History struct {
 	Rules        Rules
@@ -248,6 +254,9 @@ type History struct {
 	Reloads []check.Event
 	// Loading are the times in which a coordinator read its log.
 	Loading []Loading
+	// Coordinators has the loads that concern a single group. Reloads and Loading apply to all groups,
+	// for an observer that cannot tell coordinators apart.
+	Coordinators map[Group]Coordinator
 	// Names of topics make violations readable.
 	Names map[kafka.TopicID]string
 }

@@ -205,7 +205,7 @@ func (v *view) ended(c *Commit) *Ask {
 		over := a.Outcome == check.OK && a.Kind == Leaves && a.Code == kafka.None ||
 			a.Outcome == check.Failed && (a.Code == kafka.ErrUnknownMemberID ||
 				a.Code == kafka.ErrFencedInstanceID)
-		over = over && (a.Consumer || !v.history.reloaded(a.Call, c.Return))
+		over = over && (a.Consumer || !v.history.reloaded(a.Group, a.Call, c.Return))
 		switch {
 		case over && a.Return < c.Call && end == nil:
 			end = a
@@ -216,9 +216,11 @@ func (v *view) ended(c *Commit) *Ask {
 	return end
 }
 
-// reloaded reports whether a coordinator may have read its log between two events.
-func (h *History) reloaded(from, to check.Event) bool {
-	return slices.ContainsFunc(h.Reloads, func(at check.Event) bool { return from < at && at < to })
+// reloaded reports whether a group's coordinator may have read its log between two events.
+func (h *History) reloaded(group Group, from, to check.Event) bool {
+	between := func(at check.Event) bool { return from < at && at < to }
+	return slices.ContainsFunc(h.Reloads, between) ||
+		slices.ContainsFunc(h.Coordinators[group].Reloads, between)
 }
 
 func checkCommitBeforeRevoke(v *view) []finding {

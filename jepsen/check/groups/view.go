@@ -103,8 +103,9 @@ func (h *History) asWhatItProves(a *Ask) *Ask {
 }
 
 func (h *History) duringLoading(a *Ask) bool {
-	return slices.ContainsFunc(h.Loading,
-		func(l Loading) bool { return a.Call < l.To && l.From < a.Return })
+	overlaps := func(l Loading) bool { return a.Call < l.To && l.From < a.Return }
+	return slices.ContainsFunc(h.Loading, overlaps) ||
+		slices.ContainsFunc(h.Coordinators[a.Group].Loading, overlaps)
 }
 
 // derive works out who was a member when.
