@@ -19,7 +19,7 @@ type commitPoll struct {
 
 // maxWaitMs is how long the leader may hold the next fetch. A leader completes a fetch for new
 // records but not for a new high watermark. So where consumers read from followers, a follower with
-// uncommitted records polls; otherwise they would see the last record replica.fetch.wait.max.ms late.
+// uncommitted records polls; otherwise they see the last record replica.fetch.wait.max.ms late.
 func (f *fetcher) maxWaitMs() int64 {
 	cluster := f.shard.node.Cluster
 	if !cluster.NearbyReads {
@@ -40,7 +40,7 @@ func (f *fetcher) maxWaitMs() int64 {
 	return f.poll.waitMs
 }
 
-// awaitLogStarts waits until new log start offsets are durable, so that the next fetch reports them.
+// awaitLogStarts waits until new log start offsets are durable, so the next fetch reports them.
 // A DeleteRecords request at the leader waits for that.
 func (f *fetcher) awaitLogStarts(t *task.Task, followed []*partition) {
 	if slices.ContainsFunc(followed, func(h *partition) bool {

@@ -10,7 +10,7 @@ func (r *Replica) announceLogStart() {
 	}
 }
 
-// OwesLogStart reports whether a follower's fetch should complete now, to deliver a log start offset
+// OwesLogStart reports whether a follower's fetch must complete now to deliver a log start offset
 // that the follower lacks. It is true once for each offset, so a follower that cannot apply it does
 // not spin.
 func (r *Replica) OwesLogStart(id kafka.BrokerID) bool {

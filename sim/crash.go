@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/core/kafka"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
@@ -39,12 +40,17 @@ func (n *Node) aim(k fault.Kind, value uint64) {
 	w.aims = append(w.aims, a)
 	after := w.Now().Plus(pick.Tail(aimedWithinTime))
 	count := 1 + int(pick.Below(aimedWithinOperations))
+	n.crashInIO(a, after, count, power)
+}
+
+// crashInIO crashes the node at its count-th disk operation after an instant.
+func (n *Node) crashInIO(a *aim, after kafka.Instant, count int, power bool) {
 	n.disk.AimCrash(after, count, func(in time.Duration) {
 		if in == 0 {
 			n.hit(a, power)
 			return
 		}
-		w.later(in, schedule.Fault, func() { n.hit(a, power) })
+		n.world.later(in, schedule.Fault, func() { n.hit(a, power) })
 	})
 }
 
@@ -217,6 +223,7 @@ func (w *World) void() {
 	for _, n := range w.nodes {
 		n.disk.DropFailing(fault.DiskStartError)
 		n.disk.DropFailing(fault.DiskErrorAtPlace)
+		n.disk.DropFailing(fault.NodeAfterTransition)
 	}
 	for _, a := range w.aims {
 		if !a.over {

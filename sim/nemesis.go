@@ -21,6 +21,8 @@ type nemesis struct {
 	stopped   bool
 	stalls    []*stall
 	timelines []*timeline
+	// transitions are those that programs have reported, by name.
+	transitions map[string]occurrences
 }
 
 // period is how far apart the moments of one kind are, on average.
@@ -44,7 +46,8 @@ func every(k fault.Kind) time.Duration {
 // any two nodes of the world.
 func (w *World) Unleash(targets ...*Node) {
 	assert.That(len(targets) > 0, "a nemesis has somebody to harm")
-	m := &nemesis{world: w, targets: targets, noise: w.noise.Fork("nemesis")}
+	m := &nemesis{world: w, targets: targets, noise: w.noise.Fork("nemesis"),
+		transitions: map[string]occurrences{}}
 	w.nemesis = m
 	for _, k := range fault.All() {
 		if k.Describe().Moment == fault.Scheduled && w.plan.On(k) {
@@ -336,3 +339,6 @@ func (w *World) Calm() {
 		}
 	}
 }
+
+// ResetSilentConnections resets the half-open connections that faults have left. Calm does not.
+func (w *World) ResetSilentConnections() { w.network.ResetSilent() }

@@ -94,7 +94,7 @@ func TestEveryKindOfFaultFires(t *testing.T) {
 		}
 		// Those are for several nodes, or for a program that says when.
 		takesMore := k == fault.NodeOutage || k == fault.NodeChase || k == fault.NodeLostAtWrite ||
-			k == fault.NetworkPartition || k == fault.NodeRollingRestart
+			k == fault.NetworkPartition || k == fault.NodeRollingRestart || k == fault.NodeAfterTransition
 		if !fired && !k.Describe().Optional && !takesMore {
 			t.Errorf("%s never fired", k)
 		}

@@ -122,6 +122,10 @@ func (a *actor) options() client.Options {
 // observe is called with every response that the actor receives.
 func (a *actor) observe(call *client.Call, response kmsg.Response, latency time.Duration) {
 	a.run.noteProgress(response)
+	if a.run.calmWatch != nil {
+		a.checkLatency(call, latency)
+		a.checkLeaderErrors(call, response, latency)
+	}
 }
 
 // call asks some broker; a nil response means that nobody knows what became of the request.

@@ -68,6 +68,11 @@ func (d *admin) setup(t *task.Task) {
 
 // step does one thing.
 func (d *admin) step(t *task.Task, op *chance.Stream) {
+	if watch := d.run.calmWatch; watch != nil && watch.adminRests {
+		d.deleteRecords(t, op)
+		d.describeTopics(t, op)
+		return
+	}
 	if d.stepOfTraits(t, op) {
 		return
 	}

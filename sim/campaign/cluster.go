@@ -36,12 +36,23 @@ func newCluster(r *Run) (*cluster, error) {
 	return c, nil
 }
 
-// mayPass reports whether an error is one that a client of several brokers meets, asks again after,
-// and then does not meet: another one leads, or the metadata are on their way.
+// mayPass reports whether a client of a cluster has to tolerate an error. In a calm period it
+// tolerates only those that its own stale metadata or a topic's replica count can cause, and
+// checkLeaderErrors verifies that cause.
 func (r *Run) mayPass(code kafka.ErrorCode) bool {
-	if r.shape.nodes < 2 {
+	if r.shape.nodes < 2 || !isTransientInCluster(code) {
 		return false
 	}
+	switch code {
+	case kafka.ErrUnknownTopicOrPartition, kafka.ErrUnknownTopicID, kafka.ErrNotLeaderOrFollower,
+		kafka.ErrNotEnoughReplicas:
+		return true
+	}
+	return !r.calmFor(respondsWithin)
+}
+
+// isTransientInCluster reports whether a change of leader, ISR or metadata can cause an error.
+func isTransientInCluster(code kafka.ErrorCode) bool {
 	switch code {
 	case kafka.ErrUnknownTopicOrPartition, kafka.ErrUnknownTopicID, kafka.ErrNotEnoughReplicas,
 		kafka.ErrNotEnoughReplicasAfterAppend, kafka.ErrOffsetNotAvailable, kafka.ErrLeaderNotAvailable,

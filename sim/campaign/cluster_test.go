@@ -49,7 +49,8 @@ func TestClusters(t *testing.T) {
 	if 100*all.BusyIntervals <= 40*all.Intervals || 100*all.BusyFaults <= 50*all.Faults {
 		t.Errorf("want acknowledged writes in 40%% of the intervals and at 50%% of the faults: %+v", all)
 	}
-	for _, k := range []fault.Kind{fault.NodeOutage, fault.NodeChase, fault.NetworkLate} {
+	for _, k := range []fault.Kind{fault.NodeOutage, fault.NodeChase, fault.NetworkLate,
+		fault.NodeAfterTransition} {
 		if fired[k] == 0 {
 			t.Errorf("%s never fired", k)
 		}

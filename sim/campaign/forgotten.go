@@ -15,6 +15,7 @@ func (d *admin) forgetBroker(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrUnregisterBrokerRequest()
 	request.BrokerID = 1 + int32(op.Below(uint64(d.run.shape.nodes)))
 	d.run.forgot = true // the answer may be lost, and the request arrive some day
+	d.run.cluster.Node(kafka.BrokerID(request.BrokerID)).causes.unregistered = true
 	_, response := d.call(t, request)
 	answer, ok := response.(*kmsg.UnregisterBrokerResponse)
 	if !ok {

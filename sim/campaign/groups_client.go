@@ -81,7 +81,8 @@ func (l loadTrace) Event(kind, subject string, a, b int64) {
 				func(p kafka.Partition) bool { return p == partition })
 			l.node.loadingEnds(partition)
 		case coordinators.Loaded:
-			record.Reloads = append(record.Reloads, record.Event())
+			loads := l.node.run.loadsOf(partition)
+			loads.Reloads = append(loads.Reloads, record.Event())
 			l.node.loadingEnds(partition)
 		}
 	}
@@ -103,7 +104,7 @@ func (n *node) coordinatorBegins(partition kafka.Partition) {
 		return
 	}
 	for _, before := range n.run.cluster.nodes {
-		if slices.Contains(before.coordinates, partition) {
+		if before.Up() && slices.Contains(before.coordinates, partition) {
 			before.loadingBegins(partition)
 		}
 	}
@@ -115,9 +116,9 @@ func (n *node) coordinatorBegins(partition kafka.Partition) {
 // generation that it tells in JoinGroup.
 func (n *node) loadingBegins(partition kafka.Partition) {
 	n.loadingEnds(partition)
-	record := n.run.groupRecord
-	n.loading = append(n.loading, loadingPart{partition, len(record.Loading)})
-	record.Loading = append(record.Loading, groups.Loading{From: record.Event(), To: check.Never})
+	record, loads := n.run.groupRecord, n.run.loadsOf(partition)
+	n.loading = append(n.loading, loadingPart{partition, len(loads.Loading)})
+	loads.Loading = append(loads.Loading, groups.Loading{From: record.Event(), To: check.Never})
 }
 
 // loadingEnds notes that coordinators do not read their logs any more: of one partition, or of all
@@ -128,9 +129,29 @@ func (n *node) loadingEnds(partitions ...kafka.Partition) {
 		if len(partitions) > 0 && !slices.Contains(partitions, l.partition) {
 			return false
 		}
-		record.Loading[l.at].To = record.Event()
+		n.run.loadsOf(l.partition).Loading[l.at].To = record.Event()
 		return true
 	})
+}
+
+// loadsOf returns the loads of the coordinators of a partition of __consumer_offsets.
+func (r *Run) loadsOf(partition kafka.Partition) *groups.Coordinator {
+	if r.loads[partition] == nil {
+		r.loads[partition] = &groups.Coordinator{}
+	}
+	return r.loads[partition]
+}
+
+// coordinatorsByGroup gives each group the loads of its own partition.
+func (r *Run) coordinatorsByGroup() map[groups.Group]groups.Coordinator {
+	all := map[groups.Group]groups.Coordinator{}
+	for _, g := range r.groups {
+		// Every partition has had a coordinator, so this is their number.
+		if count := int32(len(r.loads)); count > 0 {
+			all[g.shape.id] = *r.loadsOf(kafka.Partition(takenPartition(string(g.shape.id), count)))
+		}
+	}
+	return all
 }
 
 // addGroups adds the clients of all groups, and who looks after them.
@@ -138,7 +159,7 @@ func (r *Run) addGroups() {
 	if r.shape.groups == nil {
 		return
 	}
-	r.groupRecord = r.newGroupRecord()
+	r.groupRecord, r.loads = r.newGroupRecord(), map[kafka.Partition]*groups.Coordinator{}
 	for _, shape := range r.shape.groups.groups {
 		g := &group{shape: shape}
 		r.groups = append(r.groups, g)

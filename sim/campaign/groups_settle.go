@@ -327,7 +327,7 @@ func (w *watcher) unread(t *task.Task, op *chance.Stream, observer *member.Membe
 func (r *Run) judgeGroups(search check.Search) (check.Verdict, check.Searched) {
 	r.seeGroups()
 	h := &r.groupRecord.History
-	h.Names = r.record.kept.Names
+	h.Names, h.Coordinators = r.record.kept.Names, r.coordinatorsByGroup()
 	for _, shape := range r.shape.topics {
 		h.Topics = append(h.Topics, groups.Topic{ID: r.ledger.named(shape.name).id,
 			Partitions: shape.partitions})

@@ -50,6 +50,8 @@ type stream struct {
 	// sequence for the first one, as Kafka does, so a later batch may overtake. A
 	// batch that went in late resets it, see wentInLate.
 	begun bool
+	// acknowledged is the base offset of the batch that was acknowledged last.
+	acknowledged kafka.Offset
 	// unacked are the batches without a final outcome, in order.
 	unacked []*parcel
 }
@@ -135,7 +137,7 @@ func (p *idempotent) make(t *task.Task, op *chance.Stream) {
 		client.Producer{ID: p.id, Epoch: p.epoch, Sequence: s.next})
 	s.next = s.next.Plus(int32(len(contents)))
 	record := p.run.record.produce(p.process, 0, target, partition, contents)
-	record.ProducerID = p.id
+	record.ProducerID, record.previous = p.id, s.acknowledged
 	record.Call = check.Never
 	s.unacked = append(s.unacked, &parcel{stream: s, bytes: bytes, record: record, since: t.Now()})
 	p.unacked++
@@ -219,6 +221,7 @@ func (p *idempotent) launch(t *task.Task, op *chance.Stream) bool {
 	f.call, f.deadline = f.conn.Send(request.pick(op), true), f.conn.Deadline(t)
 	for _, one := range f.parcels {
 		one.record.Sends++
+		p.run.delivers(one.record, f.conn, f.call)
 		if one.record.Call == check.Never {
 			one.record.Call = check.Event(f.call.Called)
 		}
@@ -262,19 +265,16 @@ func (p *idempotent) land(t *task.Task) {
 	}
 }
 
-// mayBeUnknown reports whether a leader may not know a batch that is sent again: see losesStart.
+// mayBeUnknown reports whether a leader may not know a batch that is sent again: see mayLackState.
 func (p *idempotent) mayBeUnknown(one *parcel) bool {
-	s := one.stream
-	return p.run.shape.nodes > 1 && one.doubtful &&
-		p.run.record.losesStart(s.topic, s.topic.partition(s.partition))
+	return one.doubtful && p.run.record.mayLackState(one.record)
 }
 
 // wentInLate reports whether an acknowledged batch is behind a later one in the log, at a leader
-// that may not have known of that: see losesStart. To this leader the later one is still to come.
+// that may not have known of that: see mayLackState. To this leader the later one is still to come.
 func (p *idempotent) wentInLate(one *parcel) bool {
-	s := one.stream
-	return one.overtaker != nil && one.overtaker.Base < one.record.Base && p.run.shape.nodes > 1 &&
-		p.run.record.losesStart(s.topic, s.topic.partition(s.partition))
+	return one.overtaker != nil && one.overtaker.Base < one.record.Base &&
+		p.run.record.mayLackState(one.record)
 }
 
 // settle takes in what the broker says of one batch.
@@ -290,6 +290,7 @@ func (p *idempotent) settle(one *parcel, f *flight, answer *kmsg.ProduceResponse
 	case code == kafka.None:
 		one.record.Outcome, one.record.Return = check.OK, check.Event(f.call.Returned)
 		one.record.Base = kafka.Offset(answer.BaseOffset)
+		s.acknowledged = one.record.Base
 		p.checkCommitted(s, one.record.Base)
 		s.begun = (s.begun || first) && !p.wentInLate(one)
 		for _, earlier := range s.unacked[:max(0, slices.Index(s.unacked, one))] {

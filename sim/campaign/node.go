@@ -22,6 +22,7 @@ type node struct {
 	startsAtCalm int
 	// booted is when its process began to start.
 	booted kafka.Instant
+	causes haltCauses
 	// endCorrupt is set by recoveryBegins.
 	endCorrupt bool
 	// journalGone is set once somebody has removed the journals, kafkaHadIt once Apache Kafka has
@@ -66,7 +67,7 @@ func newNode(r *Run, id kafka.BrokerID) (n *node, err error) {
 // boots is called on every shard before the broker boots there.
 func (n *node) boots(w *env.World) {
 	if w.Shards.Self() == 0 {
-		n.booted = n.run.world.Now()
+		n.booted, n.causes.errorsAtBoot = n.run.world.Now(), n.Disk().Harm().Errors
 		w.Trace.Sometimes(recoveriesCut, n.CutShort() >= 5)
 		n.recoveryBegins()
 		n.mayMove()
@@ -80,6 +81,7 @@ func (n *node) boots(w *env.World) {
 	if n.run.shape.nodes > 1 || n.run.shape.transactors > 0 {
 		w.Trace = momentTrace{w.Trace, n}
 	}
+	w.Trace = transitionTrace{w.Trace, n}
 	halt := w.Halt
 	w.Halt = func(reason error) {
 		n.judgeHalt(reason)
@@ -104,6 +106,7 @@ func (n *node) judgeHalt(reason error) {
 	if !n.Up() || n.Doomed() {
 		return // its calls have no effect any more, and may fail in any way
 	}
+	n.checkHaltCause(reason)
 	// No fault takes a file from under a process that runs, or closes one.
 	for _, own := range []error{env.ErrNotExist, env.ErrExist, env.ErrClosed, log.ErrClosed} {
 		if errors.Is(reason, broker.ErrLogDirectory) && errors.Is(reason, own) {

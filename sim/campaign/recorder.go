@@ -1,8 +1,6 @@
 package campaign
 
 import (
-	"slices"
-
 	"odradek/core/kafka"
 	"odradek/jepsen/check"
 	"odradek/sim"
@@ -20,6 +18,8 @@ type recorder struct {
 	// thinned and passing are those of compacted topics, without retention and with it.
 	thinned, passing check.History
 	produces         []*produced
+	// terms are the leaderships of each partition in a cluster; see producer_state.go.
+	terms map[kafka.TopicPartition][]leadership
 	// calls are the operations by their IDs, for the story of a run that is recorded: then
 	// stamped is called at each stamp. Otherwise both are nil.
 	calls   map[int]sim.Call
@@ -30,6 +30,10 @@ type recorder struct {
 type produced struct {
 	check.Produce
 	topic *topic
+	// previous is the base offset of the last batch that an idempotent producer knew to be in the
+	// partition when it created this one, or 0. deliveries are its attempts to send this one.
+	previous   kafka.Offset
+	deliveries []delivery
 }
 
 // stamp numbers calls and answers.
@@ -70,15 +74,6 @@ func (r *recorder) of(t *topic) *check.History {
 		return &r.retained
 	}
 	return &r.kept
-}
-
-// losesStart reports whether records at the beginning of a partition are deleted. A replica that
-// has copied such a log does not know the producers whose last batches were there. When it leads,
-// it takes a batch again that is sent again, or refuses it as out of order. So it is with Kafka.
-func (r *recorder) losesStart(t *topic, p kafka.TopicPartition) bool {
-	return t.retention || slices.ContainsFunc(r.of(t).Deletes, func(d check.DeleteRecords) bool {
-		return d.Partition == p && d.Outcome != check.Failed
-	})
 }
 
 // produce begins the history of a batch.
@@ -125,8 +120,8 @@ func (r *recorder) judge(
 			continue // it never left
 		}
 		sent := p.Produce
-		if l.lags && sent.Sends > 1 && r.losesStart(p.topic, sent.Partition) {
-			sent.ProducerID = kafka.NoProducerID // see losesStart
+		if sent.Sends > 1 && r.mayLackState(p) {
+			sent.ProducerID = kafka.NoProducerID
 		}
 		h := r.of(p.topic)
 		h.Produces = append(h.Produces, sent)

@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/jepsen/check"
+	"odradek/jepsen/check/groups"
 	"odradek/jepsen/check/transactions"
 	"odradek/sim"
 	"odradek/sim/client"
@@ -53,6 +54,8 @@ type Run struct {
 	groupRecord *member.Record
 	phase       phase
 	watch       *watcher
+	// loads are the loads of the group coordinators, by partition.
+	loads map[kafka.Partition]*groups.Coordinator
 	// producerIDs are all that were given away.
 	producerIDs []kafka.ProducerID
 	actors      []*actor
@@ -88,6 +91,8 @@ type Run struct {
 	// flips are the bits that flipped on the disks of a cluster; see bitrot_cluster.go.
 	flips []flip
 	pace  pace
+	// calmWatch is nil unless calm periods are being checked; see calm.go.
+	calmWatch *calmWatch
 	// rested is set once the broker has had restLasts without clients.
 	rested bool
 	// healthySince is when everything must work again.
@@ -120,7 +125,7 @@ func Do(c sim.Config) *Result {
 	s.drawTransactors()
 	s.drawTransformers()
 	s.drawCoordinatorTopics()
-	c.Faults = s.faults(c.Faults)
+	c.Faults = s.faults(s.limitTransitions(c.Faults))
 	r := &Run{world: sim.New(c), shape: s, ledger: newLedger()}
 	r.ledger.lags = s.nodes > 1
 	coders := spareCoders.Get().(*coders)
@@ -201,7 +206,7 @@ func (r *Run) live() *Result {
 		r.runFaults()
 		r.heal()
 	}
-	w.RunFor(calmLasts)
+	r.runHealed()
 	if r.shape.forgets() {
 		// Partitions have recovered by then, and there are writes to be lost.
 		w.RunFor(recoveryMax)
@@ -253,6 +258,7 @@ func (r *Run) live() *Result {
 		}
 	}
 	r.runLateGroup()
+	r.checkTimeliness()
 	return r.conclude()
 }
 

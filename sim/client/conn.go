@@ -96,6 +96,7 @@ type Call struct {
 	// was sent and the answer came; Returned is 0 while there is none.
 	Called, Returned int64
 	correlation      int32
+	conn             *Conn
 	future           task.Future[kmsg.Response]
 }
 
@@ -136,7 +137,7 @@ func (c *Conn) Err() error { return c.err }
 // (Produce with acks=0); its call is never answered.
 func (c *Conn) Send(r kmsg.Request, expectAnswer bool) *Call {
 	c.correlation++
-	call := &Call{Request: r, correlation: c.correlation, Called: c.options.Stamp()}
+	call := &Call{Request: r, conn: c, correlation: c.correlation, Called: c.options.Stamp()}
 	if c.err != nil {
 		call.future.Resolve(nil, c.err)
 		return call
@@ -235,6 +236,9 @@ var awaited = func() []string {
 	}
 	return reasons
 }()
+
+// Conn is the connection that the request was sent on.
+func (call *Call) Conn() *Conn { return call.conn }
 
 // Done reports whether Await would return at once.
 func (call *Call) Done() bool { return call.future.Done() }

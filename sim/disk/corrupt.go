@@ -18,6 +18,7 @@ func (d *Disk) Corrupt(name string, position int64, mask byte) bool {
 		d.pages.drop(old)
 		return g
 	}
+	d.harm.Flips++
 	n.cache[i] = flipped(n.cache[i])
 	if position < n.durableSize && n.platter[i] != nil {
 		n.platter[i] = flipped(n.platter[i])

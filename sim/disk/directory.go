@@ -212,6 +212,7 @@ func (d *Disk) rename(from, to string) error {
 // RemoveAll removes what has a name and everything in it, durably: somebody does
 // that while no program runs. It reports whether there was anything.
 func (d *Disk) RemoveAll(name string) bool {
+	d.harm.Edits++
 	e, dir, err := d.lookup(name)
 	if err != nil {
 		return false

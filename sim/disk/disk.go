@@ -69,6 +69,7 @@ type Disk struct {
 	// struck is what the crash that is about to come is counted as; see countCrash.
 	struck  *uint64
 	crashes int
+	harm    Harm
 	kinds   []*fileKind
 	// kindsByName are the kinds of the names that were asked for.
 	kindsByName map[string]*fileKind
@@ -286,6 +287,7 @@ func (d *Disk) FlipBit(value uint64) bool {
 	d.pages.drop(n.platter[i])
 	n.platter[i] = g
 	n.flags[i] |= lying
+	d.harm.Flips++
 	d.flipped = append(d.flipped,
 		FlippedBit{n.label, kafka.Position(at), n.lastThrough.covers(int64(at))})
 	return true

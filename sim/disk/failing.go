@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/env"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 	"odradek/sim/trace"
@@ -47,6 +46,11 @@ func (d *Disk) FailAt(place Place, value uint64) {
 	d.fail(failing{fault: fault.DiskErrorAtPlace, where: &place, value: value}, failingAtPlace)
 }
 
+// FailSoon has one of the next few operations fail, as the effect of a planned fault.
+func (d *Disk) FailSoon(by fault.Kind, value uint64) {
+	d.fail(failing{fault: by, value: value}, failingAtPlace)
+}
+
 // FailNextRead has the next attempt to open or read a file in a directory fail.
 func (d *Disk) FailNextRead(dir string, value uint64) {
 	d.failing = append(d.failing,
@@ -87,7 +91,7 @@ func (d *Disk) failsNow(verb Verb, kind *fileKind, subject string) (value uint64
 		d.plan.Fired(by)
 		d.scheduler.Trace.Alarm(trace.Note{At: d.scheduler.Now(), Who: d.name, Kind: by.String(),
 			Subject: subject})
-		return value, env.ErrIO
+		return value, d.injectedError()
 	}
 	return 0, nil
 }

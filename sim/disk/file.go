@@ -104,7 +104,7 @@ func (f *file) write(p []byte, position int64) error {
 		m.disk.alarm(fault.DiskWriteError, f.node)
 		_, _ = f.node.write(p[:v%uint64(len(p)+1)], position) // the rest is lost anyway
 		f.size = f.node.size
-		return env.ErrIO
+		return m.disk.injectedError()
 	}
 	if m.disk.strikeAt(&f.node.kind.places[Write], Amid) {
 		p = p[:m.disk.noise.Below(uint64(len(p)))]
@@ -148,7 +148,7 @@ func (f *file) load(t *task.Task, position, length int64, reason string) error {
 		return err
 	}
 	if n.has(first, end, bad) {
-		return env.ErrIO
+		return d.injectedError()
 	}
 	if !n.has(first, end, cold) && !d.noise.OneIn(warmWaitsOneIn) {
 		return nil
@@ -177,7 +177,7 @@ func (f *file) readFault(first, end int) error {
 	if _, fails := d.plan.Draw(fault.DiskReadError, d.node); fails {
 		d.plan.Fired(fault.DiskReadError)
 		d.alarm(fault.DiskReadError, f.node)
-		return env.ErrIO
+		return d.injectedError()
 	}
 	v, fails := d.plan.Draw(fault.DiskReadErrorLatent, d.node)
 	if !fails {

@@ -107,7 +107,7 @@ func (m *Mount) refuses(verb Verb, name string) error {
 	d.plan.Fired(fault.DiskDirectoryError)
 	d.scheduler.Trace.Alarm(trace.Note{At: d.scheduler.Now(), Who: d.name,
 		Kind: fault.DiskDirectoryError.String(), Subject: name})
-	return env.ErrIO
+	return d.injectedError()
 }
 
 func (m *Mount) say(what Verb, name string) {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim/fault"
@@ -155,7 +154,7 @@ func (o *operation) fail(d *Disk, file *fileKind, kind fault.Kind) {
 		return
 	}
 	if v, fails := d.plan.Draw(kind, d.node); fails {
-		o.fails, o.failure = env.ErrIO, v
+		o.fails, o.failure = d.injectedError(), v
 		d.plan.Fired(kind)
 		d.alarm(kind, o.file)
 	}

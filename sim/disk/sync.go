@@ -3,7 +3,6 @@ package disk
 import (
 	"time"
 
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
@@ -197,7 +196,7 @@ func (o *operation) tear(value uint64) {
 func (f *file) failedSince() error {
 	if f.node.failures != f.told {
 		f.told = f.node.failures
-		return env.ErrIO
+		return f.mount.disk.injectedError()
 	}
 	return nil
 }

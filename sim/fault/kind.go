@@ -53,6 +53,7 @@ const (
 	NodeLostAtWrite
 	NetworkPartition
 	NodeRollingRestart
+	NodeAfterTransition
 	// Kinds is how many there are.
 	Kinds
 )
@@ -235,4 +236,7 @@ var catalogue = [Kinds]Entry{
 		400_000, Scheduled, false},
 	NodeRollingRestart: {"node.rolling-restart",
 		"one node after the other is asked to end in good order", 200_000, Scheduled, false},
+	NodeAfterTransition: {"node.after-transition",
+		"a crash, stall, partition or disk fault right after a state transition, such as a new epoch",
+		200_000, Called, false},
 }

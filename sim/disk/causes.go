@@ -1,0 +1,23 @@
+package disk
+
+import "odradek/core/env"
+
+// Harm counts what has been done to a disk, so that a checker can tell whether a program's failure
+// has a cause.
+type Harm struct {
+	// Errors counts the injected I/O errors that operations have returned.
+	Errors int
+	// Edits counts the files and directories that were replaced or removed from outside.
+	Edits int
+	// Flips counts the corrupted bytes.
+	Flips int
+}
+
+// Harm returns the totals since the disk was created.
+func (d *Disk) Harm() Harm { return d.harm }
+
+// injectedError counts an I/O error and returns it.
+func (d *Disk) injectedError() error {
+	d.harm.Errors++
+	return env.ErrIO
+}

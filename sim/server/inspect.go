@@ -1,0 +1,31 @@
+package server
+
+import (
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/replica"
+)
+
+// Replica returns the node's replica of a partition, or nil. Unlike Shards it also works during
+// startup.
+func (n *Node) Replica(topic string, partition kafka.Partition) *replica.Replica {
+	for _, shard := range n.shards {
+		if !n.Up() || shard == nil {
+			continue
+		}
+		if t := shard.Metadata().Topic(topic); t != nil {
+			if r := shard.Replica(kafka.TopicPartition{Topic: t.ID, Partition: partition}); r != nil {
+				return r
+			}
+		}
+	}
+	return nil
+}
+
+// AddFlags overrides settings from the node's next start on. An error means that they are invalid.
+func (n *Node) AddFlags(flags ...config.Entry) error {
+	n.config.Settings.Flags = slices.Concat(n.config.Settings.Flags, flags)
+	return n.MoveController(n.config.ControllerPort)
+}

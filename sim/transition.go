@@ -1,0 +1,117 @@
+package sim
+
+import (
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/sim/chance"
+	"odradek/sim/fault"
+	"odradek/sim/schedule"
+)
+
+// The window after a state transition, in which a node has acted on new state that is not yet
+// durable or known to its peers, lasts microseconds. Faults at random times almost never hit it.
+// So a program reports its transitions by name, each run targets a few of the names, and a fault
+// follows the transition at once, a few disk operations later, or within a network round trip.
+const (
+	// targetedOneIn is the share of names that a run targets.
+	targetedOneIn = 4
+	// eagerTransitions is how many occurrences of a name are all candidates. Later ones become
+	// rarer, so that frequent transitions do not crowd out the others.
+	eagerTransitions = 3
+	// A fault follows within up to 1<<transitionStepBits disk operations, or within up to
+	// 1<<transitionDelayBits microseconds. Every order of magnitude is equally likely.
+	transitionStepBits  = 4
+	transitionDelayBits = 14
+	// peerOneIn is how often the fault hits a random node instead of the one that made the transition.
+	peerOneIn = 5
+)
+
+// occurrences counts the transitions of one name. Those at the same instant count once.
+type occurrences struct {
+	count uint64
+	last  kafka.Instant
+}
+
+// Transition reports that the node's program has just changed state. A fault may follow: see
+// fault.NodeAfterTransition. The name is a constant, such as "coordinator loaded".
+func (n *Node) Transition(name string) {
+	w := n.world
+	if w.nemesis == nil || w.calm || !w.plan.On(fault.NodeAfterTransition) || !n.Up() ||
+		!w.nemesis.isCandidate(name) || n.Doomed() {
+		return
+	}
+	value, happens := w.plan.Draw(fault.NodeAfterTransition, n.index)
+	if !happens {
+		return
+	}
+	pick := chance.New(value, "transition")
+	victim := n
+	if targets := w.nemesis.targets; pick.OneIn(peerOneIn) {
+		victim = targets[pick.Below(uint64(len(targets)))]
+	}
+	victim.harmAfter(" after \""+name+"\" on "+n.name, &pick)
+}
+
+// isCandidate counts a transition and reports whether the plan decides on a fault for it.
+func (m *nemesis) isCandidate(name string) bool {
+	lot := chance.Combine(m.world.config.Seed, chance.Text(name))
+	if lot%targetedOneIn != 0 {
+		return false
+	}
+	seen := m.transitions[name]
+	if seen.last == m.world.Now() {
+		return false
+	}
+	seen = occurrences{seen.count + 1, m.world.Now()}
+	m.transitions[name] = seen
+	return chance.Combine(lot, seen.count)%seen.count < eagerTransitions
+}
+
+// harmAfter injects the fault. It imitates another kind, and only one that the run allows.
+func (n *Node) harmAfter(where string, pick *chance.Stream) {
+	w, allowed := n.world, n.world.config.Faults
+	effects := [...]fault.Kind{fault.NodeCrashInIO, fault.NodeCrashInIO, fault.NodeCrashInIO,
+		fault.NodeKill, fault.NodePowerLoss, fault.NodeOutage, fault.NodeTerminate, fault.NodePause,
+		fault.NodeShardStall, fault.NetworkPartition, fault.DiskStall, fault.DiskFull,
+		fault.DiskErrorAtPlace}
+	effect := effects[pick.Below(uint64(len(effects)))]
+	if !allowed.Has(effect) || effect == fault.NodeCrashInIO && n.disk.Aimed() {
+		w.plan.Void(fault.NodeAfterTransition)
+		return
+	}
+	if effect == fault.DiskErrorAtPlace {
+		n.disk.FailSoon(fault.NodeAfterTransition, pick.Uint64())
+		return
+	}
+	a := &aim{kind: fault.NodeAfterTransition, where: where}
+	w.aims = append(w.aims, a)
+	if effect == fault.NodeCrashInIO {
+		steps := 1 + pick.Below(1<<pick.Below(transitionStepBits+1))
+		n.crashInIO(a, w.Now(), int(steps), allowed.Has(fault.NodePowerLoss) && !pick.OneIn(3))
+		return
+	}
+	delay := time.Duration(pick.Below(1<<pick.Below(transitionDelayBits+1))) * time.Microsecond
+	w.later(delay, schedule.Fault, func() {
+		if a.over {
+			return
+		}
+		a.over = true
+		fired := n.suffer(effect, pick)
+		if w.plan.Settle(a.kind, fired); fired {
+			w.tell(n.name, a.kind.String(), effect.String()+where, 0, 0)
+		}
+	})
+}
+
+// suffer applies the effect of a kind to the node now, and reports whether there was any.
+func (n *Node) suffer(effect fault.Kind, pick *chance.Stream) bool {
+	switch effect {
+	case fault.NodeOutage:
+		return n.world.nemesis.outage()
+	case fault.NetworkPartition:
+		return n.cutOff(10*time.Millisecond + pick.Tail(time.Second))
+	}
+	fired, _ := n.world.nemesis.harmNode(effect, n, pick)
+	return fired
+}
