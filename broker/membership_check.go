@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/broker/quorum"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
@@ -18,9 +17,9 @@ import (
 var ErrMembership = errors.New("the settings do not match the log directory")
 
 func errStartedAlone(peers []kafka.BrokerID) error {
-	return fmt.Errorf("%w: %w (other nodes: %s). Start it with its usual --config, --join or %s, "+
-		"and its controller listener. Only if the others are permanently lost, add --lost-voters %[3]s",
-		ErrMembership, quorum.ErrOthers, joinIDs(peers), config.QuorumVoters)
+	return fmt.Errorf("%w: it belongs to a cluster (other nodes: %s). Start it with its usual "+
+		"--config, --join or %s, and its controller listener. Only if the others are permanently "+
+		"lost, add --lost-voters %[2]s", ErrMembership, joinIDs(peers), config.QuorumVoters)
 }
 
 // checkRecordedPeers refuses a member without cluster settings before any file is changed.

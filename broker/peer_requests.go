@@ -103,8 +103,11 @@ func (s *Shard) envelope(t *task.Task, _ *request, body *kmsg.EnvelopeRequest) k
 		response.ErrorCode = int16(kafka.ErrNotController)
 		return response
 	}
-	q, err := wire.ParseKmsg(header.Key, header.Version, inner)
-	if _, decided := c.decisions[header.Key]; err != nil || !decided {
+	var q kmsg.Request
+	if _, decided := c.decisions[header.Key]; decided { // ParseKmsg does not know all other keys
+		q, err = wire.ParseKmsg(header.Key, header.Version, inner)
+	}
+	if q == nil || err != nil {
 		response.ErrorCode = int16(kafka.ErrInvalidRequest)
 		return response
 	}

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"fmt"
 	"slices"
 
 	"odradek/core/kafka"
@@ -40,6 +41,10 @@ func (s *Shard) setRoles(t *task.Task, topic *image.Topic) {
 			continue
 		}
 		host.awaitCut(t)
+		if err := host.checkAssignment(s.assignmentOf(p)); err != nil {
+			s.world.Halt(err)
+			return
+		}
 		host.replicas = len(p.Replicas)
 		led := host.Leads()
 		host.Assign(s.world.Loop.Now(), s.assignmentOf(p))
@@ -54,4 +59,15 @@ func (s *Shard) setRoles(t *task.Task, topic *image.Topic) {
 			s.leaderBegins(host)
 		}
 	}
+}
+
+// checkAssignment fails if the metadata contradicts what this replica has acted on. A snapshot of a
+// quorum that was recovered from an outdated voter can do so.
+func (h *partition) checkAssignment(a replica.Assignment) error {
+	if a.Epoch > h.Epoch() || a.Epoch == h.Epoch() && a.Leader == h.Leader() {
+		return nil
+	}
+	return fmt.Errorf("the quorum's metadata has diverged from this node's: %s-%d has leader %d in "+
+		"epoch %d after leader %d in epoch %d; restart this node with an empty log directory",
+		h.Topic, h.Partition.Partition, a.Leader, a.Epoch, h.Leader(), h.Epoch())
 }

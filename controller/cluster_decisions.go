@@ -10,7 +10,7 @@ import (
 // Decisions lists the APIs by which the nodes of a cluster speak to the active controller, beside
 // those of the package's Decisions. now tells the time.
 func (s *Sessions) Decisions(now func() kafka.Instant) []Decision {
-	return []Decision{
+	return checkingPeers([]Decision{
 		decides(AlterPartition, func(r *kmsg.AlterPartitionResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),
@@ -25,7 +25,7 @@ func (s *Sessions) Decisions(now func() kafka.Instant) []Decision {
 		decides(RegisterController, func(r *kmsg.ControllerRegistrationResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),
-	}
+	})
 }
 
 // Refuse answers a request of a node's with an error of the whole.

@@ -127,7 +127,7 @@ func strangeEnvelope(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrEnvelopeRequest()
 	q.RequestPrincipal = []byte("\x00\x00\x05User\x02a\x00\x00")
 	q.ClientHostAddress = []byte("localhost")
-	inner := kmsg.Request(kmsg.NewPtrFetchRequest())
+	inner := kmsg.Request(&kmsg.FetchRequest{Version: 11})
 	if op.OneIn(2) {
 		inner = kmsg.NewPtrCreateTopicsRequest()
 	}
