@@ -86,9 +86,11 @@ func (r *Run) leaveVoterBehind(n *node) (behind, ahead *node) {
 	return behind, ahead
 }
 
-// beginsCluster reports whether a node on an empty disk would not look for the others.
+// beginsCluster reports whether a node on an empty disk cannot find its cluster: the first node
+// relies on the requests that a voter receives, and does not trust them in a secured cluster.
 func (n *node) beginsCluster() bool {
-	return n.run.shape.joins && n.ID == n.run.cluster.nodes[0].ID
+	return n.run.shape.joins && n.ID == n.run.cluster.nodes[0].ID &&
+		(n.run.shape.traits.secured || n.Quorum() == nil || !n.Quorum().Votes())
 }
 
 // othersDecide reports whether the other voters are a majority. A new disk makes a node another
