@@ -3,11 +3,13 @@ package campaign
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/core/task"
 	"odradek/sim/chance"
 )
 
@@ -56,6 +58,11 @@ func (r *Run) raceExpiry() {
 	e.a, e.b, e.c = r.cluster.nodes[0], r.cluster.nodes[1], r.cluster.nodes[2]
 	e.does("the compacted topic is created", e.createCompacted)
 	e.awaits("the topic is known", func(*image.Partition) bool { return true })
+	// The log's first batch is not of epoch 0, and is compacted.
+	r.awaitReplicas()
+	e.elect(e.b)
+	e.write("first")
+	e.write("first")
 	cases := []func(){e.stayDown, e.pauseAfterFill, e.leaveAndReturn, e.changeLeaderDuringFill,
 		e.startInGap}
 	for range 2 {
@@ -71,7 +78,7 @@ func (r *Run) raceExpiry() {
 	}
 	e.awaitExpiry()
 	r.compareReplicas()
-	e.awaitPass()
+	e.keepCleanersBusy()
 	e.end()
 }
 
@@ -204,11 +211,19 @@ func (e *expiry) expirableOn(n *node) int {
 	return 0
 }
 
-// awaitPass returns at about the time of the next pass, for the topic's deletion to interrupt it.
-func (e *expiry) awaitPass() {
-	e.compact(1)
-	e.write(e.newKey())
-	e.run.world.RunFor(e.draw.Between(0, expiryBackoff))
+// keepCleanersBusy writes segments that cannot be merged. Passes get long, and the topic's deletion
+// interrupts them.
+func (e *expiry) keepCleanersBusy() {
+	e.does("segments get small", func(t *task.Task) {
+		e.configure(t, [][2]string{{config.SegmentIndexBytes, "16"}, {"index.interval.bytes", "0"}})
+	})
+	for range 20 {
+		e.write(e.newKey())
+	}
+	e.within(2*expiryBackoff, func() bool {
+		return slices.ContainsFunc(e.a.Disk().Names(log.DirName(failoverTopic, 0)),
+			func(name string) bool { return strings.HasSuffix(name, ".cleaned") })
+	})
 }
 
 // compact rolls a segment for each of several passes.

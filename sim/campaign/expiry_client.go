@@ -28,11 +28,15 @@ type expiryProducer struct {
 
 func (e *expiry) createCompacted(t *task.Task) {
 	e.create(t, false, 1, e.a, e.b, e.c)
+	e.configure(t, [][2]string{{config.CleanupPolicy, "compact,delete"}, {config.SegmentMs, "20"},
+		{config.RetentionBytes, "-1"}, {config.MinCleanableDirtyRatio, "0"},
+		{config.MinCompactionLagMs, "0"}, {config.DeleteRetentionMs, "10"}})
+}
+
+func (e *expiry) configure(t *task.Task, settings [][2]string) {
 	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceName: failoverTopic,
 		ResourceType: kmsg.ConfigResourceType(record.TopicResource)}
-	for _, s := range [][2]string{{config.CleanupPolicy, "compact,delete"}, {config.SegmentMs, "20"},
-		{config.RetentionBytes, "-1"}, {config.MinCleanableDirtyRatio, "0"},
-		{config.MinCompactionLagMs, "0"}, {config.DeleteRetentionMs, "10"}} {
+	for _, s := range settings {
 		resource.Configs = append(resource.Configs,
 			kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: s[0], Value: &s[1]})
 	}
