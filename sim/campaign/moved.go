@@ -15,7 +15,8 @@ func controllerPorts() [2]uint16 { return [...]uint16{9093, 9094} }
 // (KIP-853). The first node stays: the others' settings name it.
 func (n *node) mayMove() {
 	r := n.run
-	if !r.shape.traits.movesController || int(n.ID) != r.shape.nodes || !r.standsWithout(n) {
+	if !r.shape.traits.movesController || int(n.ID) != r.shape.nodes || !r.standsWithout(n) ||
+		n.causes.misconfigured {
 		return
 	}
 	draw := chance.New(r.shape.seed, "moves")

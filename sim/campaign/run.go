@@ -279,6 +279,7 @@ func (r *Run) harmOnPurpose() {
 	r.raceExpiry()
 	r.saturateLink()
 	r.changeAddresses()
+	r.startMisconfigured()
 	r.isolateVoter()
 	r.cutInstall()
 	r.awaitAgreement()
