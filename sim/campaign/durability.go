@@ -95,3 +95,25 @@ func (v *invariants) mayRecover(p *image.Partition) bool {
 	return v.run.shape.durability.background ||
 		old != nil && old.restored && old.of.ID == p.LastKnownELR[0]
 }
+
+// killToLoseData kills the node, and reports whether the cluster must survive the loss of its data.
+// With the default min.insync.replicas it need not if the node ends up as the last ISR member:
+// only an operator may give up what that alone might have had.
+func (n *node) killToLoseData() bool {
+	r := n.run
+	if !r.shape.durability.defaultMinISR || !n.othersDecide() {
+		n.Kill()
+		return true
+	}
+	n.KeepDown()
+	n.Kill()
+	fenced := func() bool { b := r.newestImage().Broker(n.ID); return b == nil || b.Fenced }
+	r.world.RunWhile(r.world.Now().Plus(isolationLasts), func() bool { return !fenced() })
+	r.world.RunAt(r.world.Now(), n.ComeBack)
+	return fenced() && !n.isAloneAmong(func(p *image.Partition) []kafka.BrokerID {
+		if len(p.Replicas) == 1 {
+			return nil // such a replica is never taken away
+		}
+		return p.ISR
+	})
+}

@@ -24,10 +24,13 @@ func (r *Run) loseDisk() {
 	wholly := draw.OneIn(2) && !n.beginsCluster() && n.othersDecide() && !n.hasOnlyCopy() &&
 		!n.holdsUpMajority()
 	var behind, ahead *node
-	if wholly {
+	if wholly && !r.shape.durability.defaultMinISR {
 		behind, ahead = r.leaveVoterBehind(n)
 	}
-	n.Kill()
+	if !n.killToLoseData() {
+		r.awaitReplicas()
+		return
+	}
 	what := ""
 	if wholly {
 		r.invariants.forget(n)

@@ -13,8 +13,8 @@ import (
 // Somebody copies a node's disk while it runs, and puts the copy back later: a backup is restored,
 // or a virtual machine goes back to a snapshot. The node has the same identity, and
 // records, votes and metadata of the past, among them what was cut off or deleted since. It has to
-// get the present from the others, so that is done when they have all of it. The controller detects the
-// copy by its broker epoch, unless it was taken from the durable broker's last process.
+// get the present from the others, so that is done when they have all of it.
+// The broker epoch reveals the copy, unless it is from a durable broker's last process.
 
 // oldDiskOneIn is how many runs of several nodes there are for each in which a disk is copied.
 const oldDiskOneIn = 4
