@@ -56,8 +56,8 @@ type produce struct {
 	deadline kafka.Instant
 	// timed is heldRequest.timed.
 	timed *quota.Limit
-	// sample is the bytes that it stands for in the connection's produceWindow.
-	sample int64
+	// sample is its part in the connection's produceWindow.
+	sample windowSample
 	// the list of requests that wait, for the sweep
 	prev, next *produce
 }

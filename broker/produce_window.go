@@ -49,31 +49,39 @@ type produceWindow struct {
 
 func (w *produceWindow) size() int64 { return windowBytesMin + w.replicated }
 
-// enterWindow counts a request, and returns the bytes that it stands for: 0 unless it is a sample.
-func (s *session) enterWindow(bytes int) (sample int64) {
+// windowSample is a request that is followed until it is replicated; zero for other requests.
+type windowSample struct {
+	bytes   int64
+	entered kafka.Instant
+}
+
+// enterWindow counts a request.
+func (s *session) enterWindow(bytes int) (sample windowSample) {
 	if s.shard.node.Cluster == nil {
-		return 0
+		return sample
 	}
 	w := &s.window
 	// The distance varies, so that a client that cycles through partitions has all of them sampled.
 	distance := w.size() / (samplesPerWindow + w.samples%7)
 	if w.unsampled += int64(bytes); w.unsampled < distance {
-		return 0
+		return sample
 	}
-	sample, w.unsampled = w.unsampled, 0
+	sample, w.unsampled = windowSample{w.unsampled, s.shard.world.Loop.Now()}, 0
 	w.samples++
-	s.moveWindow(sample, 0)
+	s.moveWindow(sample.bytes, windowSample{})
 	return sample
 }
 
 // moveWindow accounts for bytes that have entered or left the window, and pauses or resumes.
-func (s *session) moveWindow(entered, left int64) {
+func (s *session) moveWindow(entered int64, left windowSample) {
 	w, now := &s.window, s.shard.world.Loop.Now()
 	horizon := min(kafka.Milliseconds(s.shard.node.Cluster.LagMs)/horizonsPerLag, horizonMax)
 	elapsed := now.Since(w.updated)
 	w.replicated -= w.replicated * int64(min(elapsed, horizon)) / int64(horizon)
-	w.replicated, w.updated = min(w.replicated+left, windowBytesMax), now
-	w.unreplicated += entered - left
+	// Of a sample that took longer than the horizon, only a part was replicated within it.
+	recent := left.bytes * int64(horizon) / int64(max(horizon, now.Since(left.entered)))
+	w.replicated, w.updated = min(w.replicated+recent, windowBytesMax), now
+	w.unreplicated += entered - left.bytes
 	if w.full {
 		w.paused += elapsed
 	}
@@ -93,7 +101,7 @@ func (s *session) moveWindow(entered, left int64) {
 
 // leaveWindow takes a request out of the window at once.
 func (p *produce) leaveWindow() {
-	if p.sample > 0 {
+	if p.sample.bytes > 0 {
 		p.ticket.session.moveWindow(0, p.sample)
 	}
 }
@@ -106,7 +114,7 @@ type appendedBatch struct {
 
 // leaveWindowWhenReplicated is leaveWindow once the ISR has the batches. Every leg is home.
 func (p *produce) leaveWindowWhenReplicated() {
-	if p.sample == 0 || p.request.Acks == -1 {
+	if p.sample.bytes == 0 || p.request.Acks == -1 {
 		p.leaveWindow()
 		return
 	}

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"time"
 
 	"odradek/core/kafka"
@@ -8,8 +9,9 @@ import (
 
 // backlogLagFactor is how many times replica.lag.time.max.ms a follower may lag as long as it
 // advances. Backpressure holds producers meanwhile, so it can drain the backlog that a burst
-// or a sudden loss of bandwidth has left.
-const backlogLagFactor = 3
+// or a sudden loss of bandwidth has left. By default that is half of a producer's
+// delivery.timeout.ms: a slower follower would make writes fail.
+const backlogLagFactor = 6
 
 // progress tracks a follower that never reaches the end of a busy leader's log.
 type progress struct {
@@ -18,27 +20,39 @@ type progress struct {
 	advanced kafka.Instant
 	// unconfirmed counts the bytes sent since its fetch offset last rose.
 	unconfirmed int64
-	// target was the leader's logEndOffset at targetAt. It stays until the follower reaches it,
-	// however many fetches that takes.
-	target   kafka.Offset
-	targetAt kafka.Instant
+	// targets are past ends of the leader's log that it has yet to reach, oldest first.
+	targets []target
 }
+
+// target is the leader's logEndOffset at an instant.
+type target struct {
+	end kafka.Offset
+	at  kafka.Instant
+}
+
+// Targets are at least targetInterval apart, which is the precision of a follower's lag, and at
+// most targetsMax.
+const (
+	targetInterval = time.Second
+	targetsMax     = 64
+)
 
 // trackProgress accounts for a fetch, before f.end is updated.
 func (f *follower) trackProgress(now kafka.Instant, offset, leaderEnd kafka.Offset) {
-	if offset > f.end {
-		f.unconfirmed = 0
+	if f.end == kafka.NoOffset {
+		f.unconfirmed, f.targets = 0, nil
+	} else if offset > f.end || f.unconfirmed <= 0 {
+		f.unconfirmed, f.advanced = 0, now
 	}
-	if f.end != kafka.NoOffset {
-		if f.unconfirmed <= 0 {
-			f.advanced = now
-		}
-		if offset < f.target {
-			return
-		}
-		f.caughtUp = max(f.caughtUp, f.targetAt)
+	for len(f.targets) > 0 && f.targets[0].end <= offset {
+		f.caughtUp = max(f.caughtUp, f.targets[0].at)
+		f.targets = slices.Delete(f.targets, 0, 1)
 	}
-	f.target, f.targetAt = leaderEnd, now
+	n := len(f.targets)
+	if offset < leaderEnd && n < targetsMax &&
+		(n == 0 || now.Since(f.targets[n-1].at) >= targetInterval) {
+		f.targets = append(f.targets, target{leaderEnd, now})
+	}
 }
 
 // SentTo accounts for records in a response to a follower. Negative bytes take back what did not

@@ -16,16 +16,17 @@ func TestWhenAFollowerLags(t *testing.T) {
 		appended  kafka.Offset
 		lagsAfter int
 	}{
-		{"keeps a constant distance", 1, 100, 100},
-		{"falls behind", 1, 1, 30},
-		{"waits for its turn", 0, 0, 30},
+		{"stays 55 s behind", 1, 100, 100},
+		{"falls behind", 1, 1, 60},
+		{"waits for its turn", 0, 0, 60},
 		{"appends nothing that it is sent", 1, 0, 10},
 	} {
 		r := &Replica{followers: []follower{{id: 2, end: kafka.NoOffset}}}
 		f, second := &r.followers[0], 0
 		for ; second < 100; second++ {
-			now, offset := kafka.Instant(second)*kafka.Instant(time.Second), kafka.Offset(second)*c.appended
-			f.trackProgress(now, offset, kafka.Offset(500+100*second))
+			now := kafka.Instant(second) * kafka.Instant(time.Second)
+			offset := kafka.Offset(second) * c.appended
+			f.trackProgress(now, offset, kafka.Offset(5500+100*second))
 			f.end = offset
 			if r.SentTo(f.id, c.sent); f.lags(now, 10*time.Second) {
 				break
