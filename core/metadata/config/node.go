@@ -416,7 +416,8 @@ var nodeDefinitions = [...]Definition{
 		Doc: "For how many milliseconds a node's question for new records may wait at another one."},
 	{Name: ReplicaLagTimeMs, Type: Long, Default: "10000", Importance: High, check: least(1),
 		Doc: "After how many milliseconds a replica that does not catch up is no longer in sync, so" +
-			" that writes do not wait for it. Kafka's default is 30000."},
+			" that writes do not wait for it; six times as many while it makes progress." +
+			" Kafka's default is 30000."},
 	{Name: ReplicaSelector, Type: String, Unset: true, Importance: Medium,
 		check: either(RackAwareSelector),
 		Doc: "Which replica consumers read from. With " + RackAwareSelector + " it is one in the rack" +
