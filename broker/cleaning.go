@@ -50,6 +50,7 @@ func (s *Shard) cleanDirtiest(t *task.Task) bool {
 	size := host.Log.SizeBytes()
 	cleaned, err := s.cleaner.CleanReplica(t, host.Log, dirt, host.HoldsTombstones)
 	if err != nil {
+		host.readFailed(err)
 		s.cleaningFailed(host, err)
 		return false
 	}

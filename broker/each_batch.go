@@ -37,6 +37,12 @@ func eachBatchRead(t *task.Task, l *log.Log,
 			return nil
 		}
 		records, err := read(t, offset, end, loadBytesMax, true)
+		if isUnlocated(err) {
+			// The corrupt header may be before the offset. Once located, it is skipped.
+			if _, failed := l.Verify(t, offset, loadBytesMax); failed == nil {
+				records, err = read(t, offset, end, loadBytesMax, true)
+			}
+		}
 		if offset < l.LogStartOffset() {
 			continue // the start has moved while it was looked for
 		}

@@ -210,6 +210,9 @@ func (r *repair) attempt(t *task.Task, number int) error {
 	if h.Log.Failed() != nil || errors.Is(err, log.ErrDifferentCopy) ||
 		number >= patchAttempts && (err != nil || r.unreadable != nil) {
 		failed := r.replicateAgain(t)
+		if err != nil && failed != nil {
+			return fmt.Errorf("%w; re-replicate: %w", err, failed)
+		}
 		return cmp.Or(err, failed)
 	}
 	return err

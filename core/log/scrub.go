@@ -40,13 +40,13 @@ func (c *Scrub) Offset() kafka.Offset { return c.next }
 
 // Done reports whether nothing is left to verify.
 func (c *Scrub) Done() bool {
-	return c.log.Failed() != nil || c.next >= c.end || c.log.chain.from(c.next) == nil
+	return c.log.Failed() != nil || c.next >= c.end || c.log.chain.batchesFrom(c.next) == nil
 }
 
 // Step verifies about maxBytes; it must not be called once Done. What is corrupt appears in
 // Corruptions. After a read error the scrub continues with the next segment.
 func (c *Scrub) Step(t *task.Task, maxBytes int) (Scrubbed, error) {
-	l, s := c.log, c.log.chain.from(c.next)
+	l, s := c.log, c.log.chain.batchesFrom(c.next)
 	if c.at.segment != s || !l.holds(&c.at) {
 		c.audit = nil
 	}

@@ -198,6 +198,9 @@ func (l *Log) cutState(t *task.Task, before state, to place) (state, error) {
 // newest snapshot at or below it says, the batches behind that, and what is still known of
 // those before.
 func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
+	if l.topic == kafka.MetadataTopic {
+		return nil // it has no producers, and batches that a snapshot has replaced may be corrupt
+	}
 	known := l.producers
 	l.producers.clear()
 	from, err := l.loadSnapshot(t, end)

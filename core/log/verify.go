@@ -96,7 +96,7 @@ func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 	if l.Failed() != nil || l.truncating {
 		return ErrInterrupted
 	}
-	s := l.chain.from(from)
+	s := l.chain.batchesFrom(from)
 	if s == nil {
 		v.cursor = cursor{mark: mark{base: from}}
 		return nil
@@ -119,6 +119,17 @@ func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 		}
 	}
 	return v.advance(from, maxBytes)
+}
+
+// batchesFrom returns the segment that Read uses for an offset, or nil. It skips segments that
+// compaction has emptied.
+func (c *chain) batchesFrom(offset kafka.Offset) *segment {
+	for _, s := range c.segments[c.find(offset):] {
+		if s.next > offset && s.size > 0 {
+			return s
+		}
+	}
+	return nil
 }
 
 // seek moves to a boundary at or before an offset. It starts after an intact batch, so that a batch
