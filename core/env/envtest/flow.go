@@ -124,7 +124,7 @@ func boundCases() []Case {
 			p.done()
 		}),
 		one("a connection limit for one host, and one that changes", changedLimits),
-		one("connection limits of single listeners and hosts", overriddenLimits),
+		one("a connection limit of a single listener or host", overriddenLimits),
 	}
 }
 
