@@ -59,7 +59,7 @@ func (s *Shard) checkMembership(t *task.Task, l *log.Log, snapshot *image.Image)
 		brokers := slices.DeleteFunc(s.otherIDs(past.brokers),
 			func(id kafka.BrokerID) bool { return m.hasLost(id) || slices.Contains(s.lost, id) })
 		if len(brokers) > 0 && !past.fromKafka && !past.registeredAlone() {
-			return errStartedAlone(brokers)
+			return errStartedAlone(s.otherIDs(append(brokers, s.lost...)))
 		}
 		m.peers = nil
 	default:

@@ -257,3 +257,26 @@ func TestInitialControllers(t *testing.T) {
 		t.Error("the initial voters were not replicated")
 	}
 }
+
+// An earlier release let a member run alone, and recorded nothing.
+func TestUnrecordedForkCannotReturn(t *testing.T) {
+	eachQuorum(t, func(m *members, _ bool) {
+		m.stop(1, 2, 3)
+		n, restore := m.node[3], m.configure(3, false)
+		runAlone := func() {
+			n.Start()
+			if m.world.RunFor(3 * time.Second); !n.Serves() {
+				m.Fatal(n.LastWord())
+			}
+			n.Kill()
+		}
+		n.Lost = nodeIDs(1, 2, 4)
+		runAlone()
+		n.Lost = nil
+		m.editProperties(3, `odradek\..*\n`, "")
+		restore()
+		m.refuses(3)
+		m.configure(3, false)
+		runAlone()
+	})
+}
