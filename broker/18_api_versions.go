@@ -76,7 +76,8 @@ func (s *Shard) addFeatures(response *kmsg.ApiVersionsResponse, version int16) {
 		supported = clusterFeatures()
 	}
 	for _, f := range supported {
-		if f.Min == 0 && version < 4 || f.Name == controller.DurableFeature {
+		if f.Min == 0 && version < 4 || f.Name == controller.DurableFeature ||
+			f.Name == controller.RecoveryFeature {
 			continue
 		}
 		response.SupportedFeatures = append(response.SupportedFeatures,
