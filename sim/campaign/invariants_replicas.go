@@ -193,6 +193,10 @@ func (v *invariants) lookAtPast(r replicaSeen) {
 	if r.past.highWatermark, r.past.isr = now, nil; r.Leads() {
 		r.past.isr = r.ISR()
 	}
+	if v.run.shape.durability.background && was.highWatermark == 0 {
+		// A leader may have deleted committed records between the last look and a power loss.
+		r.known.start = max(r.known.start, min(r.Log.LogStartOffset(), r.known.end))
+	}
 	r.past.resets = r.Log.Resets()
 	switch end := r.Log.LogEndOffset(); {
 	case was.resets != r.past.resets && v.electable(r) == nil:
