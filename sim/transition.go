@@ -15,7 +15,7 @@ import (
 // follows the transition at once, a few disk operations later, or within a network round trip.
 const (
 	// targetedOneIn is the share of names that a run targets.
-	targetedOneIn = 4
+	targetedOneIn = 3
 	// eagerTransitions is how many occurrences of a name are all candidates. Later ones become
 	// rarer, so that frequent transitions do not crowd out the others.
 	eagerTransitions = 3
@@ -65,7 +65,8 @@ func (m *nemesis) isCandidate(name string) bool {
 	}
 	seen = occurrences{seen.count + 1, m.world.Now()}
 	m.transitions[name] = seen
-	return chance.Combine(lot, seen.count)%seen.count < eagerTransitions
+	lot = chance.Combine(lot, seen.count)
+	return lot%(seen.count*seen.count) < eagerTransitions*eagerTransitions
 }
 
 // harmAfter injects the fault. It imitates another kind, and only one that the run allows.

@@ -19,6 +19,10 @@ const (
 	respondsWithin = 200 * time.Millisecond
 	// settlesWithin is how long a cluster's layout must be unchanged before a calm period begins.
 	settlesWithin = 300 * time.Millisecond
+	// aftermath is how long retransmissions and hanging dials between nodes can outlast the faults.
+	// Meanwhile clients pause for aftermathPause between operations.
+	aftermath      = 2500 * time.Millisecond
+	aftermathPause = 200 * time.Millisecond
 	// layoutInterval is how often the layout is sampled.
 	layoutInterval = 50 * time.Millisecond
 	// In one cluster run of calmTrafficOneIn clients continue for calmTrafficLasts in a calm period.
@@ -33,6 +37,8 @@ type calmWatch struct {
 	// layout is the last sample, which has not changed after since.
 	layout uint64
 	since  kafka.Instant
+	// earliest is the end of the aftermath.
+	earliest kafka.Instant
 	// adminRests keeps the admin from changing the layout.
 	adminRests bool
 }
@@ -65,7 +71,7 @@ func (r *Run) calmSince() kafka.Instant {
 	case watch.layout == 0:
 		return kafka.Never
 	case r.shape.nodes > 1:
-		return watch.since.Plus(settlesWithin)
+		return max(watch.earliest, watch.since.Plus(settlesWithin))
 	}
 	return watch.since
 }
@@ -136,7 +142,7 @@ func (r *Run) runHealed() {
 		r.world.RunFor(calmLasts)
 		return
 	}
-	r.calmWatch.adminRests = true
+	r.calmWatch.adminRests, r.calmWatch.earliest = true, r.world.Now().Plus(aftermath)
 	// A half-open connection between two nodes would remain a fault until its timeout.
 	r.world.ResetSilentConnections()
 	if r.awaitCalm() {

@@ -46,8 +46,8 @@ func TestClusters(t *testing.T) {
 		}
 	})
 	// Without pacing both shares are about 25%.
-	if 100*all.BusyIntervals <= 40*all.Intervals || 100*all.BusyFaults <= 50*all.Faults {
-		t.Errorf("want acknowledged writes in 40%% of the intervals and at 50%% of the faults: %+v", all)
+	if 100*all.BusyIntervals <= 33*all.Intervals || 100*all.BusyFaults <= 50*all.Faults {
+		t.Errorf("want acknowledged writes in 33%% of the intervals and at 50%% of the faults: %+v", all)
 	}
 	for _, k := range []fault.Kind{fault.NodeOutage, fault.NodeChase, fault.NetworkLate,
 		fault.NodeAfterTransition} {

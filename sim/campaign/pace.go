@@ -32,6 +32,9 @@ const (
 	shortOutage     = 3 * paceInterval
 	longOutage      = 20 * paceInterval
 	longOutageOneIn = 4
+	// harriedOneIn is the share of outages in which faults after transitions continue: elections,
+	// truncations and coordinator loads mostly happen then.
+	harriedOneIn = 2
 	// setupFaultsLast is how long faults may delay the first topics.
 	setupFaultsLast = 2 * time.Second
 	// extensionMax bounds the extension of the fault phase, and pacedLastsMax the rest of it.
@@ -69,6 +72,8 @@ type pace struct {
 	hurryUntil   kafka.Instant
 	// owed is how many busy intervals the current suspension still needs.
 	owed int
+	// exempt are the kinds that the current suspension does not cover.
+	exempt fault.Set
 	// stalled is the time since the last busy interval, and outage how long that may last.
 	stalled, outage time.Duration
 	draw            chance.Stream
@@ -97,7 +102,7 @@ func (r *Run) runFaults() {
 	latest := end.Plus(extensionMax)
 	for r.world.Now() < end && r.world.Failure() == nil {
 		if plan.Suspend(0); p.owed > 0 {
-			plan.Suspend(disruptive())
+			plan.Suspend(disruptive() &^ p.exempt)
 			end = min(latest, end.Plus(paceInterval))
 		}
 		wasBusy, before := p.acknowledged, scheduledFired(plan)
@@ -150,6 +155,9 @@ func (p *pace) advance() (relieve bool) {
 		return false
 	}
 	if p.stalled == 0 {
+		if p.exempt = 0; p.draw.OneIn(harriedOneIn) {
+			p.exempt = p.exempt.With(fault.NodeAfterTransition)
+		}
 		if p.outage = shortOutage; p.draw.OneIn(longOutageOneIn) {
 			p.outage = longOutage
 		}
@@ -181,6 +189,9 @@ func (r *Run) paced(pause time.Duration) time.Duration {
 	now := r.world.Now()
 	if !r.pace.active || now < r.pace.hurryUntil {
 		return pause
+	}
+	if r.calmWatch != nil && now < r.calmWatch.earliest {
+		return max(pause, aftermathPause)
 	}
 	slow := min(slowdown*pause, slowPauseMax)
 	if r.pace.owed == 0 {

@@ -238,5 +238,5 @@ var catalogue = [Kinds]Entry{
 		"one node after the other is asked to end in good order", 200_000, Scheduled, false},
 	NodeAfterTransition: {"node.after-transition",
 		"a crash, stall, partition or disk fault right after a state transition, such as a new epoch",
-		200_000, Called, false},
+		300_000, Called, false},
 }
