@@ -143,14 +143,17 @@ func (r *repair) leaveISR(t *task.Task) bool {
 		if p != nil && s.isDispensable(p) && (p.LeaderEpoch > fetchedIn || h.Log.Failed() != nil) {
 			return true
 		}
-		r.resign(t, until)
+		if !r.resign(t) {
+			break
+		}
 	}
 	return false
 }
 
 // resign asks the controller to remove this follower from the ISR and the ELR, in a new leader
-// epoch. The metadata shows the result.
-func (r *repair) resign(t *task.Task, deadline kafka.Instant) {
+// epoch. The metadata shows the result. It reports false if the controller rejects the request, as
+// one of an older version does.
+func (r *repair) resign(t *task.Task) bool {
 	h, s := r.host, r.host.shard
 	q := kmsg.NewPtrAlterPartitionRequest()
 	q.Version, q.BrokerID = alterPartitionVersion, int32(s.node.NodeID)
@@ -159,9 +162,13 @@ func (r *repair) resign(t *task.Task, deadline kafka.Instant) {
 		Partitions: []kmsg.AlterPartitionRequestTopicPartition{{
 			Partition: int32(h.Partition.Partition), LeaderEpoch: int32(h.Epoch()),
 			LeaderRecoveryState: int8(record.Recovering)}}}}
+	var response kmsg.Response
 	s.on(t, 0, "AlterPartition", func(t *task.Task, first *Shard) {
-		first.askActive(t, purposeReplicas, q, deadline)
+		response = first.askActive(t, purposeReplicas, q, t.Now().Plus(resignTimeout))
 	})
+	answer, ok := response.(*kmsg.AlterPartitionResponse)
+	return !ok || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 ||
+		kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode) != kafka.ErrInvalidRequest
 }
 
 // replace deletes the log and opens an empty one, if the metadata allows that now.
