@@ -95,13 +95,16 @@ const (
 
 func (e ending) String() string { return [...]string{"stop", "kill", "power loss"}[e] }
 
+// lastsMax bounds the fault phase: minutes of busy clients take gigabytes of history.
+const lastsMax = 30 * time.Second
+
 // drawShape decides what a run is made of.
 func drawShape(seed uint64, workload string) *shape {
 	draw := chance.New(seed, "campaign")
 	s := &shape{seed: seed, workload: workload, nodes: 1, shards: 1 + int(draw.Below(4))}
 	s.background = s.mixed() && draw.OneIn(5)
 	s.bitRot = s.mixed() && !s.background && draw.OneIn(8)
-	s.lasts = 2*time.Second + draw.Tail(2*time.Second)
+	s.lasts = min(2*time.Second+draw.Tail(2*time.Second), lastsMax)
 	s.think = 2*time.Millisecond + draw.Tail(8*time.Millisecond)
 	s.idempotent, s.plain = int(draw.Below(3)), int(draw.Below(3))
 	if s.idempotent+s.plain == 0 {
