@@ -161,6 +161,7 @@ func (f *fetch) route() {
 		if code != kafka.None {
 			e.outcome = failedFetch(code)
 			e.outcome.unread = code != kafka.ErrNotLeaderOrFollower
+			f.hurryFollower()
 			continue
 		}
 		e.id = kafka.TopicPartition{Topic: route.id, Partition: name.partition}

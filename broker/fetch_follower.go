@@ -43,3 +43,11 @@ func (h *partition) watchFor(w *replica.Watch, limits fetchLimits) {
 	}
 	h.Watch(w)
 }
+
+// hurryFollower shortens the wait of a follower's fetch that names an unknown partition. The
+// follower may have applied a new topic first, and writes to that topic wait for its next fetch.
+func (f *fetch) hurryFollower() {
+	if f.request.ReplicaID >= 0 && f.shard.node.Cluster != nil {
+		f.deadline = min(f.deadline, f.shard.world.Loop.Now().Plus(followPause))
+	}
+}
