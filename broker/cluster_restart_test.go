@@ -72,3 +72,16 @@ func TestUncommittedVotersHaveAFallback(t *testing.T) {
 		t.Errorf("voters after a truncation: %v", first)
 	}
 }
+
+// The install is emptying the log at that moment. Deleting records from it would stop the node.
+func TestOwnSnapshotYieldsToAnInstalledOne(t *testing.T) {
+	h := newHall(t, 1)
+	m, l := h.shard.metadataSnapshots, h.shard.metadataLog.leader.Log
+	installed, written := snapshotID{l.LogEndOffset() + 10, 9}, false
+	m.newest = installed
+	h.loop.Spawn("write a snapshot", func(on *task.Task) { written = m.write(on) == nil })
+	h.settle()
+	if !written || m.newest != installed || l.LogStartOffset() != 0 {
+		t.Errorf("written: %v, newest %v, log start %d", written, m.newest, l.LogStartOffset())
+	}
+}

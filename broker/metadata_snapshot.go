@@ -129,9 +129,10 @@ func (m *metadataSnapshots) write(t *task.Task) error {
 		return fmt.Errorf("write the metadata snapshot %s: %w", id.name(), err)
 	}
 	m.shard.world.Trace.Event("snapshot", kafka.MetadataTopic, int64(id.end), int64(len(contents)))
-	if id.end > m.newest.end { // a leader's snapshot may have been installed meanwhile
-		m.newest = id
+	if id.end < m.newest.end || id.end > history.LogEndOffset() {
+		return nil // a leader's snapshot has arrived meanwhile, and its install replaces the log
 	}
+	m.newest = id
 	if err := history.DeleteRecords(id.end); err != nil {
 		return err
 	}
