@@ -25,6 +25,8 @@ type session struct {
 	id    kafka.BrokerID
 	epoch kafka.BrokerEpoch
 	heard kafka.Instant
+	// silent is set while a broker that this controller found unfenced has not contacted it.
+	silent bool
 	// asking counts the heartbeats that wait for an answer: who waits can't send the next one.
 	asking int
 	// metadata is up to where the broker has applied the metadata.
@@ -43,7 +45,8 @@ func NewSessions(now kafka.Instant, timeout time.Duration, img *image.Image) *Se
 		recoveries: map[kafka.TopicPartition]*recovery{}}
 	for b := range img.Brokers() {
 		if !b.Fenced {
-			s.of(b.ID, b.Epoch).heard = now.Plus(-timeout / 2)
+			inherited := s.of(b.ID, b.Epoch)
+			inherited.heard, inherited.silent = now.Plus(-timeout/2), true
 		}
 	}
 	return s
@@ -66,7 +69,7 @@ func (s *Sessions) of(id kafka.BrokerID, epoch kafka.BrokerEpoch) *session {
 // controller may have much to decide before.
 func (s *Sessions) Hears(now kafka.Instant, q *kmsg.BrokerHeartbeatRequest) {
 	if b := s.known(q); b != nil {
-		b.heard = now
+		b.heard, b.silent = now, false
 		b.asking++
 	}
 }
@@ -103,6 +106,29 @@ func (s *Sessions) Live(now kafka.Instant, id kafka.BrokerID) bool {
 	return slices.ContainsFunc(s.brokers, func(b session) bool {
 		return b.id == id && now < b.heard.Plus(s.timeout)
 	})
+}
+
+// defersRegistration reports whether a restarted broker must retry, because this controller is new
+// and another unfenced broker has neither contacted it nor been fenced yet. Registering removes a
+// broker from its ISRs. After an outage of the whole cluster, the brokers that return would
+// otherwise leave a dead one as the last ISR member, and its partitions without a leader.
+func (s *Sessions) defersRegistration(now kafka.Instant, img *image.Image,
+	q *kmsg.BrokerRegistrationRequest) bool {
+	before := img.Broker(kafka.BrokerID(q.BrokerID))
+	if before == nil || before.Fenced || len(q.LogDirs) == 0 ||
+		!slices.Contains(before.LogDirs, record.UUID(q.LogDirs[0])) {
+		return false
+	}
+	own := s.of(before.ID, before.Epoch)
+	own.silent = false
+	defers := slices.ContainsFunc(s.brokers, func(other session) bool {
+		b := img.Broker(other.id)
+		return other.silent && b != nil && b.Epoch == other.epoch && !b.Fenced
+	})
+	if defers {
+		own.heard = now // the silent broker must expire first
+	}
+	return defers
 }
 
 // Expired is a broker that is not fenced and was not heard of for too long. It is one at a time:

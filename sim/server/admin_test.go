@@ -195,6 +195,24 @@ func TestLeaderRebalanceFollowsItsSettings(t *testing.T) {
 	}
 }
 
+func TestTwoOfThreeServeAfterATotalOutage(t *testing.T) {
+	for lost := range 3 {
+		s := newAdminScript(t)
+		s.create(s.nodes[0], "orders", 1, 2, 3)
+		s.world.RunFor(time.Second)
+		survivors := []*server.Node{s.nodes[(lost+1)%3], s.nodes[(lost+2)%3]}
+		s.kill(s.nodes[lost], 0)
+		for _, n := range survivors {
+			s.world.Cut(n.Node, s.nodes[lost].Node) // it does not even refuse connections
+			n.PowerLoss()
+		}
+		s.world.RunFor(20 * time.Second)
+		if p := s.partition(survivors[0], "orders"); p.Leader == kafka.NoBroker || len(p.ISR) != 2 {
+			t.Errorf("without node %d: leader %d, ISR %v", lost+1, p.Leader, p.ISR)
+		}
+	}
+}
+
 func TestEnablingUncleanElectionEndsAnOutage(t *testing.T) {
 	s := newAdminScript(t)
 	active, a, b := s.roles()
