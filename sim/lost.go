@@ -13,6 +13,9 @@ const (
 	// was written is not on the disk yet.
 	lostWithin     = 3 * time.Millisecond
 	lostSoonWithin = 100 * time.Microsecond
+	// unreplicatedFor is how long a node of a cluster may be cut off from its peers before it is lost:
+	// long enough to respond to clients about a write that no follower will ever have.
+	unreplicatedFor = 10 * time.Millisecond
 )
 
 // HasWritten is for the node's program to say that it has just written what others act on as soon
@@ -33,7 +36,12 @@ func (n *Node) HasWritten() {
 	}
 	a := &aim{kind: fault.NodeLostAtWrite}
 	w.aims = append(w.aims, a)
-	w.later(time.Duration(pick.Below(uint64(within))), schedule.Fault, func() {
+	delay := time.Duration(pick.Below(uint64(within)))
+	if len(w.nemesis.targets) > 2 && pick.OneIn(2) {
+		delay = unreplicatedFor
+		n.cutOff(delay + lostSoonWithin)
+	}
+	w.later(delay, schedule.Fault, func() {
 		if !a.over {
 			a.over = true
 			w.plan.Settle(a.kind, n.lose(&pick))
