@@ -31,7 +31,7 @@ func newAdminScript(t *testing.T, settings ...config.Entry) *adminScript {
 	ids := []kafka.BrokerID{1, 2, 3}
 	for _, id := range ids {
 		n, err := server.Add(s.world, server.Config{ID: id, Cluster: ids, Shards: 2,
-			Settings: config.Sources{Flags: settings}})
+			Settings: config.Sources{Flags: settings}, Boots: smallSnapshotParts})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -44,6 +44,15 @@ func newAdminScript(t *testing.T, settings ...config.Entry) *adminScript {
 	})
 	s.world.RunFor(5 * time.Second)
 	return s
+}
+
+func smallSnapshotParts(w *env.World) {
+	w.Lower = func(name string, lowest, usual int) int {
+		if name == "bytes of a part of a snapshot" {
+			return lowest
+		}
+		return usual
+	}
 }
 
 // call sends a request to a node. A closed connection fails the test.
@@ -210,6 +219,22 @@ func TestTwoOfThreeServeAfterATotalOutage(t *testing.T) {
 		if p := s.partition(survivors[0], "orders"); p.Leader == kafka.NoBroker || len(p.ISR) != 2 {
 			t.Errorf("without node %d: leader %d, ISR %v", lost+1, p.Leader, p.ISR)
 		}
+	}
+}
+
+func TestALongSnapshotTransferKeepsTheQuorumLeader(t *testing.T) {
+	s := newAdminScript(t, config.Entry{Name: config.MetadataSnapshotBytes, Value: "2000"})
+	leader, behind, other := s.roles()
+	s.kill(behind, time.Second)
+	for i := range 100 {
+		s.create(leader, fmt.Sprint("topic-", i), int32(leader.ID))
+	}
+	s.world.Slow(leader.Node, behind.Node, int(50*time.Millisecond/s.world.Latency()))
+	behind.ComeBack()
+	s.world.RunWhile(s.world.Now().Plus(time.Minute), func() bool { return behind.Quorum() == nil })
+	s.kill(other, time.Minute)
+	if len(behind.Shards()) == 0 {
+		t.Error("the voter that needs the snapshot never serves")
 	}
 }
 
