@@ -17,6 +17,8 @@ import (
 const (
 	// respondsWithin is how long a response may take beyond the wait that its request asks for.
 	respondsWithin = 200 * time.Millisecond
+	// replicatesByteWithin extends that for a Produce that queues behind a burst: 5 MB/s.
+	replicatesByteWithin = 200 * time.Nanosecond
 	// settlesWithin is how long a cluster's layout must be unchanged before a calm period begins.
 	settlesWithin = 300 * time.Millisecond
 	// aftermath is how long retransmissions and hanging dials between nodes can outlast the faults.
@@ -41,6 +43,34 @@ type calmWatch struct {
 	earliest kafka.Instant
 	// adminRests keeps the admin from changing the layout.
 	adminRests bool
+	produced   []producedBytes
+}
+
+// producedBytes is the size of a Produce request and the time of its response.
+type producedBytes struct {
+	at    kafka.Instant
+	bytes int
+}
+
+// queueing records a completed Produce, and returns the time that followers may have needed for
+// what all clients produced while it waited, or just before.
+func (r *Run) queueing(request *kmsg.ProduceRequest, latency time.Duration) (d time.Duration) {
+	watch, done := r.calmWatch, producedBytes{at: r.world.Now()}
+	if watch == nil || r.shape.nodes < 2 {
+		return 0
+	}
+	for _, topic := range request.Topics {
+		for _, p := range topic.Partitions {
+			done.bytes += len(p.Records)
+		}
+	}
+	watch.produced = append(watch.produced, done)
+	for _, one := range watch.produced {
+		if done.at.Since(one.at) <= latency+respondsWithin {
+			d += time.Duration(one.bytes) * replicatesByteWithin
+		}
+	}
+	return d
 }
 
 // watchCalm enables the checks of calm periods until stop is called.
@@ -157,6 +187,8 @@ func (a *actor) checkLatency(call *client.Call, latency time.Duration) {
 	switch request := call.Request.(type) {
 	case *kmsg.FetchRequest:
 		due += time.Duration(max(0, request.MaxWaitMillis)) * time.Millisecond
+	case *kmsg.ProduceRequest:
+		due += a.run.queueing(request, latency)
 	case *kmsg.JoinGroupRequest, *kmsg.SyncGroupRequest:
 		return // they wait for other members; the checks of groups bound that
 	}

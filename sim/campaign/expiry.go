@@ -172,6 +172,9 @@ func (e *expiry) startInGap() {
 	e.takeDown(e.a)
 	e.run.world.Mend(e.a.Node.Node, e.b.Node.Node)
 	e.run.world.Mend(e.a.Node.Node, e.c.Node.Node)
+	if isr := e.partition().ISR; len(isr) == 1 && isr[0] == e.a.ID {
+		return // a very short lag limit has left no replica that could take over
+	}
 	for range overwrites {
 		e.write("overwritten")
 	}
