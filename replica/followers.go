@@ -185,11 +185,11 @@ func (r *Replica) Propose(now kafka.Instant, lag time.Duration,
 	return r.proposal
 }
 
-// HandOver returns the proposal by which a leader whose log is damaged leaves the others in sync,
-// one of whom leads then. It is nil if there are none, or the controller is being asked for
-// something.
+// HandOver returns the proposal by which a leader with a corrupt log leaves the ISR to its other
+// members. It is nil if there are none, or while another proposal is unresolved: that one may have
+// added a follower, for which the leader must keep waiting.
 func (r *Replica) HandOver() *Proposal {
-	if r.role != Leader || r.proposal != nil && r.proposal.asked {
+	if r.role != Leader || r.proposal != nil {
 		return nil
 	}
 	var members []Member
