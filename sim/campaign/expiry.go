@@ -173,7 +173,8 @@ func (e *expiry) startInGap() {
 	e.run.world.Mend(e.a.Node.Node, e.b.Node.Node)
 	e.run.world.Mend(e.a.Node.Node, e.c.Node.Node)
 	if isr := e.partition().ISR; len(isr) == 1 && isr[0] == e.a.ID {
-		return // a very short lag limit has left no replica that could take over
+		e.a.ComeBack() // a very short lag limit has left no replica that could take over
+		return
 	}
 	for range overwrites {
 		e.write("overwritten")
