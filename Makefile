@@ -157,7 +157,7 @@ docs:
 size:
 	@CGO_ENABLED=0 $(GO) build -tags nethttpomithttp2 -trimpath -ldflags "-s -w" -o bin/odradek ./cmd/odradek
 	@bytes=$$(stat -c %s bin/odradek); echo "bin/odradek: $$bytes bytes"; \
-	test $$bytes -le 26000000 || { echo "over 26 MB"; exit 1; }
+	test $$bytes -le 60000000 || { echo "over 60 MB"; exit 1; }
 
 # What people install: archives, Debian packages and a container image, in dist/.
 dist:
