@@ -31,7 +31,7 @@ const (
 )
 
 func (s *shape) clusterRot() rot {
-	if s.nodes < 2 || s.workload == Failover {
+	if s.nodes < 2 || s.workload == Failover || s.noFlips {
 		return noRot
 	}
 	draw := chance.New(s.seed, "cluster bit rot")

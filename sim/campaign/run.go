@@ -125,6 +125,9 @@ func Do(c sim.Config) *Result {
 	s.drawTransactors()
 	s.drawTransformers()
 	s.drawCoordinatorTopics()
+	if !c.Faults.Has(fault.DiskBitRot) {
+		s.noFlips, s.bitRotAtRest = true, 0
+	}
 	c.Faults = s.faults(s.limitTransitions(c.Faults))
 	r := &Run{world: sim.New(c), shape: s, ledger: newLedger()}
 	r.ledger.lags = s.nodes > 1
@@ -438,5 +441,5 @@ func (r *Run) endBy(how ending) {
 	})
 }
 
-// Everything are the faults of a usual run.
-func Everything() fault.Set { return fault.Everything() }
+// Everything are the faults of a usual run. Only some shapes use bit rot.
+func Everything() fault.Set { return fault.Everything().With(fault.DiskBitRot) }

@@ -36,6 +36,8 @@ type shape struct {
 	bitRot bool
 	// bitRotAtRest picks a bit that flips while nobody does anything, 0 for none.
 	bitRotAtRest uint64
+	// noFlips is set if the run's configuration excludes fault.DiskBitRot.
+	noFlips bool
 	// losesJournal: somebody removes the broker's journals before the last start. After a clean
 	// stop there are none, and Apache Kafka has had the directory.
 	losesJournal bool
@@ -213,7 +215,7 @@ func (s *shape) faults(allowed fault.Set) fault.Set {
 		allowed = allowed.Without(fault.NetworkPartition, fault.NodeRollingRestart)
 	}
 	if s.bitRot {
-		return allowed.With(fault.DiskBitRot)
+		return allowed
 	}
 	if s.examiners > 0 {
 		allowed = faultsOfExaminers(allowed).Without(fault.DiskDirectoryError, fault.DiskStartError,
