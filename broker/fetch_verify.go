@@ -14,6 +14,7 @@ import (
 // corruption is likely or would spread, which leaves out readers that keep up:
 //
 //   - the range has to be read from disk;
+//   - a consumer reads a range of a closed segment that was not verified recently;
 //   - the reader is a follower outside the ISR, or a peer that repairs its replica;
 //   - the reader fetches the same offset again, as it does after rejecting a batch.
 
@@ -46,8 +47,11 @@ func (h *partition) mustVerify(e *fetchEntry, limits *fetchLimits, upTo kafka.Of
 	if limits.repairs || follows && !slices.Contains(h.ISR(), limits.follower) {
 		return true
 	}
-	this := lastRead{limits.follower, !follows && e.outcome.records.NextOffset < upTo, e.offset,
-		h.shard.world.Loop.Now()}
+	next, now := e.outcome.records.NextOffset, h.shard.world.Loop.Now()
+	if !follows && h.Log.NoteRead(e.offset, next, now) {
+		return true
+	}
+	this := lastRead{limits.follower, !follows && next < upTo, e.offset, now}
 	for i := range h.health.reads {
 		last := &h.health.reads[i]
 		if last.reader != this.reader || last.lags != this.lags {
@@ -68,7 +72,7 @@ func (h *partition) mustVerify(e *fetchEntry, limits *fetchLimits, upTo kafka.Of
 func (h *partition) readVerified(t *task.Task, offset, upTo kafka.Offset, bytesMax int,
 	atLeastOne bool) (log.Range, error) {
 	for h.shard.verifiesReads() && h.Log.Failed() == nil && !h.cutting {
-		_, err := h.Log.Verify(t, offset, bytesMax)
+		end, err := h.Log.Verify(t, offset, bytesMax)
 		if errors.Is(err, log.ErrInterrupted) {
 			t.Sleep(time.Millisecond)
 			continue
@@ -76,6 +80,7 @@ func (h *partition) readVerified(t *task.Task, offset, upTo kafka.Offset, bytesM
 		if h.verified(offset, offset+1, err); err != nil {
 			return log.Range{}, err
 		}
+		h.Log.NoteVerifiedRead(offset, end, t.Now())
 		break
 	}
 	return h.Log.ReadCold(t, offset, upTo, bytesMax, atLeastOne)

@@ -31,6 +31,8 @@ type segment struct {
 	size       int64
 	// next is the offset behind the last batch; base when there is none.
 	next kafka.Offset
+	// reads decides which reads are verified.
+	reads verifiedReads
 
 	offsets offsetIndex
 	times   timeIndex

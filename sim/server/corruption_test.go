@@ -144,6 +144,34 @@ func TestConsumerRetryTriggersRepair(t *testing.T) {
 	r.await("the repair", r.converged)
 }
 
+// One fetch is enough, although the segment is in the page cache and was verified earlier.
+func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {
+	r := newRotting(t, config.Entry{Name: "log.segment.bytes", Value: "1048576"},
+		config.Entry{Name: config.ScrubBytesPerSecond, Value: "0"})
+	r.asClient("roller", func(on *task.Task, of *client.Client) {
+		b := batch.NewBuilder()
+		b.Append(-1, nil, make([]byte, 700_000))
+		r.produce(on, of, b.Build())
+	})
+	offset := kafka.Offset(5)
+	consume := func(on *task.Task, of *client.Client) {
+		r.fetch(on, reach(func() *client.Conn { return of.Leader(on, r.topic) }), offset, "")
+	}
+	l := r.leader().Shards()[0].Replica(r.topic).Log
+	r.asClient("first", consume)
+	if l.NoteRead(5, 6, 0) || l.NoteRead(rottingBatches, rottingBatches+1, 0) {
+		t.Error("a verified range and the active segment must not need verification")
+	}
+	if !l.NoteRead(4, 6, 0) {
+		t.Error("a partly verified range must need verification")
+	}
+	offset++ // a repeated offset would be verified anyway
+	r.flip(r.leader(), 6, 200)
+	r.world.RunFor(61 * time.Second)
+	r.asClient("second", consume)
+	r.await("the repair", r.converged)
+}
+
 // Each replica has the only intact copy of one batch, and no replica has one of batch 15.
 func TestRepairKeepsTheLastCopy(t *testing.T) {
 	r := newRotting(t, config.Entry{Name: config.ScrubIntervalMs, Value: "1000"})
