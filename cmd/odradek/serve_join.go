@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/netio/certs"
 )
@@ -25,24 +27,31 @@ const (
 	joinPortMax  = 9992
 )
 
-// join completes the settings of a machine that joins a running cluster. What a person has set
+// joinCluster completes the settings of a machine that joins a running cluster. What a person has set
 // stays as it is.
 func (o *serveOptions) joinCluster(ctx context.Context, c *console, sources config.Sources) (
 	config.Sources, error) {
 	k := &connection{console: c, bootstrap: o.join, timeout: 10 * time.Second}
-	seeds, err := k.seeds()
-	if err != nil {
-		return sources, err
-	}
+	seeds, invalid := k.seeds()
 	static, _, err := config.Load(sources)
 	if err != nil { // a node that is only a broker cannot be without controllers
 		sources.Flags = append(slices.Clip(sources.Flags),
 			config.Entry{Name: config.QuorumBootstrap, Value: strings.Join(seeds, ",")})
 		if static, _, err = config.Load(sources); err != nil {
-			return sources, settingsFault(err)
+			return sources, cmp.Or(invalid, settingsFault(err))
 		}
 	}
 	layers := config.StaticLayers(static)
+	log := openNodeLog(c, layers)
+	if err = invalid; err == nil {
+		sources, err = k.joinSettings(ctx, log.Log, seeds, sources, layers)
+	}
+	return sources, log.close(err)
+}
+
+// joinSettings adds the quorum's address, listeners and a node ID, unless layers has them.
+func (k *connection) joinSettings(ctx context.Context, log env.Log, seeds []string,
+	sources config.Sources, layers config.Layers) (config.Sources, error) {
 	set := func(name string) bool {
 		_, from, _ := layers.BrokerValue(name)
 		return from == config.FromStart
@@ -71,7 +80,8 @@ func (o *serveOptions) joinCluster(ctx context.Context, c *console, sources conf
 	if set(config.NodeID) {
 		return sources, nil
 	}
-	if static, _, err = config.Load(sources); err != nil { // now with its listeners
+	static, _, err := config.Load(sources) // now with its listeners
+	if err != nil {
 		return sources, settingsFault(err)
 	}
 	layers = config.StaticLayers(static)
@@ -82,7 +92,7 @@ func (o *serveOptions) joinCluster(ctx context.Context, c *console, sources conf
 	id, err := propertyIn(node.LogDir, config.NodeID)
 	if errors.Is(err, fs.ErrNotExist) {
 		if k.security, err = joinSecurity(node.Cluster, layers); err == nil {
-			id, err = k.chooseNodeID(ctx, &node)
+			id, err = k.chooseNodeID(ctx, log, &node)
 		}
 	}
 	if err == nil {

@@ -4,12 +4,12 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"net"
 	"slices"
 	"strconv"
 	"time"
 
 	"odradek/broker"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 
@@ -23,12 +23,16 @@ const joinRetryBackoff = 200 * time.Millisecond
 var errNoQuorumLeader = errors.New("the quorum has no leader")
 
 // chooseNodeID returns the ID for a joining node with an empty directory.
-func (k *connection) chooseNodeID(ctx context.Context, node *config.Node) (string, error) {
-	for deadline := time.Now().Add(k.timeout); ; {
+func (k *connection) chooseNodeID(ctx context.Context, log env.Log, node *config.Node) (
+	string, error) {
+	for deadline, first := time.Now().Add(k.timeout), true; ; first = false {
 		id, err := k.requestNodeID(ctx, node)
 		_, down := errors.AsType[*unreachable](err)
 		if !down && !errors.Is(err, errNoQuorumLeader) || time.Now().After(deadline) {
 			return strconv.Itoa(int(id)), err
+		}
+		if first {
+			log.Warn("cannot join the cluster yet; retrying", "address", k.bootstrap, "error", said(err))
 		}
 		select {
 		case <-ctx.Done():
@@ -57,10 +61,13 @@ func (k *connection) requestNodeID(ctx context.Context, node *config.Node) (int3
 		return 0, fail("describe the cluster", err)
 	}
 	last := int32(0)
+	var brokers, voters []nodeAddress
 	for _, b := range cluster.Brokers {
-		if last = max(last, b.NodeID); advertises(node, b.Host, uint16(b.Port)) {
-			return b.NodeID, nil
-		}
+		last = max(last, b.NodeID)
+		brokers = append(brokers, nodeAddress{b.NodeID, b.Host, uint16(b.Port)})
+	}
+	if id, ok := registeredID(ctx, node, brokers, lookupHost); ok {
+		return id, nil
 	}
 	quorum, err := requestQuorum(ctx, client, nil) // controllers need not be brokers
 	if err != nil || quorum == nil {
@@ -68,10 +75,11 @@ func (k *connection) requestNodeID(ctx context.Context, node *config.Node) (int3
 	}
 	for _, voter := range quorum.Nodes {
 		for _, l := range voter.Listeners {
-			if advertises(node, l.Host, l.Port) {
-				return voter.NodeID, nil
-			}
+			voters = append(voters, nodeAddress{voter.NodeID, l.Host, l.Port})
 		}
+	}
+	if id, ok := registeredID(ctx, node, voters, lookupHost); ok {
+		return id, nil
 	}
 	state := &quorum.Topics[0].Partitions[0]
 	for _, v := range slices.Concat(state.CurrentVoters, state.Observers) {
@@ -108,12 +116,4 @@ func requestQuorum(ctx context.Context, client *kgo.Client, reserve []byte) (
 		return nil, errors.Join(errNoQuorumLeader, err)
 	}
 	return r, nil
-}
-
-// advertises reports whether an address is one of the node's.
-func advertises(node *config.Node, host string, port uint16) bool {
-	return host != "" && !net.ParseIP(host).IsUnspecified() &&
-		slices.ContainsFunc(node.AllListeners(), func(l config.Listener) bool {
-			return l.AdvertisedHost == host && l.AdvertisedPort == port
-		})
 }

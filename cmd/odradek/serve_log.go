@@ -70,7 +70,7 @@ func everySecond(ctx context.Context, do func()) {
 func (l *nodeLog) close(err error) error {
 	defer l.stop()
 	l.Flush()
-	logged := err != nil && (l.json || l.served.Load())
+	logged := err != nil && !errors.Is(err, errInterrupted) && (l.json || l.served.Load())
 	if logged {
 		for line := range strings.SplitSeq("node failed: "+explain(err), "\n") {
 			l.Always(env.LevelError, line)
