@@ -88,12 +88,7 @@ func runNode(ctx context.Context, c *console, log *nodeLog, o *serveOptions, sta
 	if err := takeLinkedStarts(node.LogDir); err != nil {
 		return errors.Join(fmt.Errorf("linked partitions: %w", err), directory.Close())
 	}
-	room := roomOf(directory)
-	err, stuck := r.run(ctx)
-	for !log.served.Load() && awaitRoom(ctx, directory, room, err, tell) {
-		room = roomOf(directory)
-		err, stuck = r.run(ctx)
-	}
+	err, stuck := r.runWithSpace(ctx)
 	if !stuck { // else it would wait for what the disk never answers
 		_ = directory.Close() // all that matters was synced
 	}

@@ -2,12 +2,15 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"strings"
+	"os"
 	"syscall"
 	"testing"
+	"time"
 
 	"odradek/core/env"
+	"odradek/core/metadata/config"
 	"odradek/diskio"
 )
 
@@ -31,15 +34,35 @@ func TestAwaitRoom(t *testing.T) {
 		{fmt.Errorf("open: %w (%w)", env.ErrNoSpace, syscall.ENOSPC), true},
 	} {
 		told := ""
-		if awaitRoom(ctx, d, roomOf(d), c.reason, func(err error) { told = err.Error() }) {
+		if awaitRoom(ctx, d, roomOf(d), c.reason, func(_ int64, err error) { told = err.Error() }) {
 			t.Errorf("%v: there is more room, after no time", c.reason)
 		}
-		if waits := strings.Contains(told, "starts as soon as"); waits != c.waits {
+		if waits := told != ""; waits != c.waits {
 			t.Errorf("%v: waits %t, want %t (%s)", c.reason, waits, c.waits, told)
 		}
 	}
 	full := fmt.Errorf("open: %w (%w)", env.ErrNoSpace, syscall.ENOSPC)
-	if !awaitRoom(t.Context(), d, 0, full, func(error) {}) {
+	if !awaitRoom(t.Context(), d, 0, full, func(int64, error) {}) {
 		t.Error("room that came back right after the start had failed is not seen")
 	}
+}
+
+func TestAWaitForSpaceRepeatsHowMuchIsNeeded(t *testing.T) {
+	dir, now := t.TempDir(), time.Now()
+	if err := errors.Join(os.Mkdir(dir+"/journal", 0o700),
+		os.WriteFile(dir+"/journal/0-1", nil, 0o600),
+		os.Truncate(dir+"/journal/0-1", 64<<20)); err != nil {
+		t.Fatal(err)
+	}
+	var lines []string
+	w := &spaceWait{node: &config.Node{LogDir: dir, Shards: 2}, now: func() time.Time { return now },
+		log: func(_ env.Level, _ string, attrs ...any) { lines = append(lines, fmt.Sprint(attrs)) }}
+	for range 61 {
+		w.report(61<<20, env.ErrNoSpace)
+		now = now.Add(time.Second)
+	}
+	if len(lines) != 3 {
+		t.Fatalf("want 3 lines in 61 seconds, got %q", lines)
+	}
+	expectText(t, lines[2], "needed_bytes 201326592", "at least 131", "starts as soon as")
 }

@@ -54,6 +54,9 @@ func parseFileName(name string) (shard uint32, n int, ok bool) {
 	return uint32(s), int(number), err == nil
 }
 
+// StartBytes is the disk space that one shard's journal needs to open with default options.
+const StartBytes = filesMin * defaultFileBytes
+
 // openFiles takes over what files earlier runs left to the shard, and makes as
 // many as it takes to start. What is in them does not count: Begin said so.
 func (j *Journal) openFiles(t *task.Task) error {
