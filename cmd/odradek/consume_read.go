@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -94,6 +95,12 @@ func (r *reading) poll(ctx context.Context) error {
 	var failed error
 	idle := true
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+		if isCorruptBatch(p.Err) {
+			r.take(p.Partition, p.Records) // those before the batch
+			if part := r.byID[p.Partition]; r.enough() || part != nil && part.done {
+				return
+			}
+		}
 		if p.Err != nil {
 			failed = r.judge(p, failed)
 			return
@@ -118,7 +125,31 @@ func (r *reading) judge(p kgo.FetchTopicPartition, before error) error {
 	if before != nil || errors.Is(p.Err, context.DeadlineExceeded) {
 		return before
 	}
+	if isCorruptBatch(p.Err) {
+		return r.corruptBatch(p)
+	}
 	return fail(fmt.Sprintf("read %s partition %d", r.topic, p.Partition), p.Err)
+}
+
+// isCorruptBatch recognizes the client's CRC and length checks, whose errors have no type.
+func isCorruptBatch(err error) bool {
+	return err != nil && (strings.HasPrefix(err.Error(), "encoded crc ") ||
+		strings.HasPrefix(err.Error(), "encoded length "))
+}
+
+// corruptBatch names the first offset that could not be read, and the remedy.
+func (r *reading) corruptBatch(p kgo.FetchTopicPartition) error {
+	where := "the first offset fetched"
+	if n := len(p.Records); n > 0 {
+		where = fmt.Sprint("offset ", p.Records[n-1].Offset+1)
+	} else if part := r.byID[p.Partition]; part != nil && part.next >= 0 {
+		where = fmt.Sprint("offset ", part.next)
+	}
+	return &fault{cause: p.Err,
+		sentence: fmt.Sprintf("read %s partition %d: the batch at %s is corrupt: %v", r.topic,
+			p.Partition, where, p.Err),
+		hint: "retry; if it persists, lower log.scrub.interval.ms briefly so that the broker repairs " +
+			"the batch from a replica, or skip it with --partition and a later --offset"}
 }
 
 // take writes the records of a partition that are in its range.
