@@ -29,6 +29,8 @@ type clusterMove struct {
 	asJSON   *bool
 	// allowFewer permits a lower replication factor.
 	allowFewer bool
+	// limitGiven distinguishes --limit 0 from no flag.
+	limitGiven bool
 }
 
 // movesInAPipe says what is printed.
@@ -95,7 +97,9 @@ func (o *clusterMove) register(command *cobra.Command) {
 	flags := command.Flags()
 	flags.BoolVar(&o.execute, "execute", false, "do it: move the partitions")
 	flags.IntVar(&o.atOnce, "at-once", 10, "move `N` partitions at a time")
-	flags.Var(&o.limit, "limit", "have each node copy so much a second at most, as 50MiB")
+	flags.Var(&o.limit, "limit",
+		"have each node copy so much a second at most, as 50MiB; 0 removes a limit")
+	command.PreRun = func(*cobra.Command, []string) { o.limitGiven = flags.Changed("limit") }
 	flags.BoolVar(&o.allowFewer, "allow-fewer-replicas", false,
 		"lower the replication factor where too few brokers are available")
 	o.asJSON = jsonFlag(command)
@@ -129,13 +133,20 @@ func (o *clusterMove) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	m := &movement{clusterMove: o, admin: admin, waiting: plan.moves, sizes: layout.sizes}
+	m.inheritLimit(ctx, layout.metadata.Topics.Names(), plan.resumed > 0)
 	if len(plan.moves) == 0 {
+		if o.execute && m.inherited {
+			if err := m.lift(ctx); err != nil {
+				return err
+			}
+		}
 		if len(plan.leaderless) == 0 {
 			fmt.Fprintln(o.console.err, "there is nothing to move")
 		}
 		return plan.incomplete()
 	}
-	if err := o.show(plan.moves); err != nil {
+	if err := o.show(plan.moves, layout.sizes); err != nil {
 		return err
 	}
 	if err := o.checkReplication(&plan); err != nil {
@@ -145,16 +156,16 @@ func (o *clusterMove) run(ctx context.Context) error {
 		fmt.Fprintln(o.console.err, "nothing was moved: --execute does it")
 		return plan.incomplete()
 	}
-	if err := (&movement{clusterMove: o, admin: admin, waiting: plan.moves}).run(ctx); err != nil {
+	if err := m.run(ctx); err != nil {
 		return err
 	}
 	return plan.incomplete()
 }
 
-// sizesOf is how large each partition is, where it is largest. The broker that leaves need not
+// sizesOf is how large each replica is. The broker that leaves need not
 // respond: it may be dead and not fenced yet.
 func sizesOf(ctx context.Context, admin *kadm.Client, leaves kafka.BrokerID) (
-	map[string]int64, error) {
+	replicaSizes, error) {
 	dirs, err := admin.DescribeAllLogDirs(ctx, nil)
 	if failed, ok := errors.AsType[*kadm.ShardErrors](err); ok && len(failed.Errs) == 1 &&
 		leaves != kafka.NoBroker && dirs[int32(leaves)] == nil {
@@ -163,22 +174,25 @@ func sizesOf(ctx context.Context, admin *kadm.Client, leaves kafka.BrokerID) (
 	if err != nil {
 		return nil, fail("ask how large the partitions are", err)
 	}
-	sizes := map[string]int64{}
+	sizes := replicaSizes{}
 	dirs.Each(func(d kadm.DescribedLogDir) {
 		d.Topics.Each(func(p kadm.DescribedLogDirPartition) {
 			name := fmt.Sprint(p.Topic, "-", p.Partition)
-			sizes[name] = max(sizes[name], p.Size)
+			if sizes[name] == nil {
+				sizes[name] = map[int32]int64{}
+			}
+			sizes[name][d.Broker] = p.Size
 		})
 	})
 	return sizes, nil
 }
 
-func (o *clusterMove) show(moves []balance.Move) error {
+func (o *clusterMove) show(moves []balance.Move, sizes replicaSizes) error {
 	rows := &table{columns: []string{"topic", "partition", "from", "to", "copied"}}
 	total := int64(0)
 	for i := range moves {
 		m := &moves[i]
-		bytes := m.Bytes * int64(len(m.New()))
+		bytes := sizes.remaining(*m)
 		total += bytes
 		rows.add(m.Topic, m.Number, nodesText(m.Replicas), nodesText(m.To), byteSize(bytes))
 	}
@@ -207,6 +221,10 @@ type movement struct {
 	done           int
 	// topics are those that the partitions are of.
 	topics []string
+	// inherited is set if this run removes the limit of an earlier one.
+	inherited          bool
+	sizes              replicaSizes
+	sizedAt, printedAt time.Time
 }
 
 func (m *movement) run(ctx context.Context) error {
@@ -221,6 +239,7 @@ func (m *movement) run(ctx context.Context) error {
 	progress := newProgress(m.console)
 	defer progress.clear()
 	all := len(m.waiting)
+	m.sizedAt, m.printedAt = m.console.now(), m.console.now()
 	for m.done < all {
 		if err := m.begin(ctx); err != nil {
 			return m.interrupted(ctx, err)
@@ -238,7 +257,8 @@ func (m *movement) run(ctx context.Context) error {
 			m.done++
 			return true
 		})
-		progress.show(func() string { return fmt.Sprintf("%d of %d partitions have moved", m.done, all) })
+		m.refreshSizes(ctx)
+		m.report(progress, all)
 		select {
 		case <-ctx.Done():
 		case <-time.After(progressEvery):

@@ -53,8 +53,8 @@ func (k *connection) printHealth(command *cobra.Command, asJSON bool) error {
 		return err
 	}
 	h, timeout := healthOf(metadata), probeTimeout
-	for _, id := range registeredBrokers(ctx, client.SeedBrokers()[0]) {
-		h.broker(id)
+	for _, b := range registeredBrokers(ctx, client.SeedBrokers()[0]) {
+		h.broker(b.NodeID).registered = &b
 	}
 	if command.Flags().Changed("timeout") {
 		timeout = k.timeout
@@ -92,6 +92,7 @@ func (h *health) print(c *console, asJSON bool) error {
 // brokerHealth is what a broker has, in partitions.
 type brokerHealth struct {
 	at                                    *kadm.BrokerDetail // nil if it is fenced
+	registered                            *kadm.BrokerDetail // nil if unknown
 	leads, has, behind, leaderless, alone int
 	// These are set by probe. diskFull is a bool, or nil if unknown.
 	unreachable error
@@ -171,6 +172,8 @@ func (h *health) table() *table {
 		var host, port any
 		if b.at != nil {
 			host, port = b.at.Host, b.at.Port
+		} else if b.registered != nil {
+			host, port = b.registered.Host, b.registered.Port
 		}
 		rows.add(id, b.at != nil && b.unreachable == nil, host, port, b.leads, b.has, b.behind,
 			b.leaderless, b.alone, b.diskFull, quorum, healthy)

@@ -3,24 +3,71 @@ package main
 import (
 	"context"
 	"fmt"
+	"strconv"
 
 	"odradek/core/metadata/config"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
+// inheritLimit reports a limit that is in force. A run that resumes moves or has --limit takes it
+// over and removes it at the end. Any other run leaves it: an operator may have set it.
+func (m *movement) inheritLimit(ctx context.Context, topics []string, resumed bool) {
+	limit, throttled := activeLimit(ctx, m.admin, topics)
+	if len(throttled) == 0 {
+		return
+	}
+	outcome := "it stays until a run with --execute --limit 0"
+	if m.limitGiven {
+		outcome = "--limit replaces it"
+	} else if resumed {
+		m.limit, outcome = limit, "it is removed after the moves, and --limit changes it"
+	}
+	if m.limitGiven || resumed {
+		m.inherited, m.topics = true, throttled
+	}
+	fmt.Fprintf(m.console.err, "a limit of %s/s is in force: %s\n", limit, outcome)
+}
+
+// activeLimit reads what bound sets. It finds nothing without the permission to describe configs,
+// which moving partitions does not require.
+func activeLimit(ctx context.Context, admin *kadm.Client, topics []string) (
+	limit byteSize, throttled []string) {
+	defaults, _ := admin.DescribeBrokerConfigs(ctx)
+	for _, r := range defaults {
+		for _, c := range r.Configs {
+			if c.Key == config.FollowerThrottledRate {
+				rate, _ := strconv.ParseInt(c.MaybeValue(), 10, 64)
+				limit = byteSize(rate)
+			}
+		}
+	}
+	if limit <= 0 {
+		return 0, nil
+	}
+	described, _ := admin.DescribeTopicConfigs(ctx, topics...)
+	for _, r := range described {
+		for _, c := range r.Configs {
+			if c.Key == config.FollowerThrottledReplicas && c.MaybeValue() == "*" {
+				throttled = append(throttled, r.Name)
+			}
+		}
+	}
+	return limit, throttled
+}
+
 // bound has every node copy the topics that move at the limited rate, and lift ends that: both by
 // the settings that Kafka's own tool uses.
 func (m *movement) bound(ctx context.Context) error {
 	if m.limit <= 0 {
-		return nil
+		return m.lift(ctx)
 	}
 	rate, all := fmt.Sprint(int64(m.limit)), "*"
 	return m.throttle(ctx, kadm.SetConfig, &rate, &all)
 }
 
 func (m *movement) lift(ctx context.Context) error {
-	if m.limit <= 0 {
+	if m.limit <= 0 && !m.inherited {
 		return nil
 	}
 	return m.throttle(ctx, kadm.DeleteConfig, nil, nil)

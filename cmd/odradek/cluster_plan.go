@@ -17,12 +17,14 @@ type clusterLayout struct {
 	metadata    kadm.Metadata
 	registered  []int32
 	reassigning kadm.ListPartitionReassignmentsResponses
-	sizes       map[string]int64
+	sizes       replicaSizes
 }
 
 // movePlan is what balance or drain would do.
 type movePlan struct {
 	moves []balance.Move
+	// resumed counts the moves that are in flight already.
+	resumed int
 	// reduced names the moves that lower the replication factor. leaderless names the partitions
 	// that should move and cannot, since there is no leader to replicate from.
 	reduced, leaderless []string
@@ -33,7 +35,7 @@ func (o *clusterMove) readLayout(ctx context.Context, client *kgo.Client, admin 
 	if l.metadata, err = admin.Metadata(ctx); err != nil {
 		return l, fail("ask for the cluster", err)
 	}
-	l.registered = registeredBrokers(ctx, client)
+	l.registered = registeredBrokers(ctx, client).NodeIDs()
 	l.reassigning, err = admin.ListPartitionReassignments(ctx, l.metadata.Topics.TopicsSet())
 	if err != nil {
 		return l, fail("list reassignments", err)
@@ -85,7 +87,17 @@ func (o *clusterMove) plan(l *clusterLayout) (plan movePlan, err error) {
 		case now.Leader < 0:
 			plan.leaderless = append(plan.leaderless, name)
 		default:
-			plan.moves = append(plan.moves, balance.Move{Partition: p, To: to})
+			move := balance.Move{Partition: p, To: to}
+			if r, inFlight := l.reassigning[p.Topic][p.Number]; inFlight {
+				plan.resumed++
+				move.Replicas = nil
+				for _, id := range now.Replicas {
+					if !slices.Contains(r.AddingReplicas, id) {
+						move.Replicas = append(move.Replicas, kafka.BrokerID(id))
+					}
+				}
+			}
+			plan.moves = append(plan.moves, move)
 			if len(to) < len(p.Replicas) {
 				plan.reduced = append(plan.reduced,
 					fmt.Sprintf("%s (%d to %d)", name, len(p.Replicas), len(to)))
@@ -100,7 +112,7 @@ func (l *clusterLayout) partitions() (all []balance.Partition) {
 	for _, topic := range l.metadata.Topics.Sorted() {
 		for _, p := range topic.Partitions.Sorted() {
 			one := balance.Partition{Topic: p.Topic, Number: p.Partition,
-				Bytes: l.sizes[fmt.Sprint(p.Topic, "-", p.Partition)]}
+				Bytes: l.sizes.largest(p.Topic, p.Partition)}
 			for _, id := range p.Replicas {
 				if !slices.Contains(l.reassigning[p.Topic][p.Partition].RemovingReplicas, id) {
 					one.Replicas = append(one.Replicas, kafka.BrokerID(id))

@@ -64,3 +64,34 @@ func TestHealthDoesNotTrustStaleMetadata(t *testing.T) {
 		"broker 1 is unreachable", "disk of broker 2 is full")
 	expectText(t, out.String(), `"id":1,"up":false`, `"diskFull":true,"quorum":false,"healthy":false`)
 }
+
+func TestAResumedDrainShowsWhatRemains(t *testing.T) {
+	layout := &clusterLayout{sizes: replicaSizes{"a-0": {1: 900, 2: 200}},
+		metadata: kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}},
+			Topics: kadm.TopicDetails{"a": {Topic: "a",
+				Partitions: kadm.PartitionDetails{0: {Topic: "a", Leader: 1, Replicas: []int32{2, 1}}}}}},
+		reassigning: kadm.ListPartitionReassignmentsResponses{
+			"a": {0: {AddingReplicas: []int32{2}, RemovingReplicas: []int32{1}}}}}
+	var out strings.Builder
+	c := &console{out: &out, err: &out, now: time.Now}
+	o := &clusterMove{connection: &connection{console: c}, leaves: 1, asJSON: new(false)}
+	plan, err := o.plan(layout)
+	if err != nil || plan.resumed != 1 || o.show(plan.moves, layout.sizes) != nil {
+		t.Fatal(plan, err)
+	}
+	(&movement{clusterMove: o, moves: plan.moves, sizes: layout.sizes}).report(newProgress(c), 1)
+	expectText(t, out.String(), "a\t0\t1\t2\t700", "0 of 1 partitions have moved, 700 B to copy")
+}
+
+func TestALeftoverLimitIsReportedAndRemoved(t *testing.T) {
+	b := startTestBroker(t, append(withControllers(t),
+		"--controller.quorum.voters", "1@127.0.0.1:1")...)
+	b.runLine(t, "odradek topics create a -c follower.replication.throttled.replicas=*")
+	b.runLine(t, "odradek configs alter brokers follower.replication.throttled.rate=500")
+	expectText(t, b.runLine(t, "odradek cluster balance --execute"), "500 B/s is in force")
+	expectText(t, b.runLine(t, "odradek cluster balance --limit 0"), "in force")
+	expectText(t, b.runLine(t, "odradek cluster balance --limit 0 --execute"), "in force")
+	if out := b.runLine(t, "odradek cluster balance"); strings.Contains(out, "in force") {
+		t.Error(out)
+	}
+}

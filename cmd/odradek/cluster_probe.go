@@ -92,15 +92,15 @@ func metadataFrom(ctx context.Context, broker kmsg.Requestor) (*kadm.Metadata, e
 }
 
 // registeredBrokers includes fenced brokers, where the cluster can list them.
-func registeredBrokers(ctx context.Context, broker kmsg.Requestor) (ids []int32) {
+func registeredBrokers(ctx context.Context, broker kmsg.Requestor) (all kadm.BrokerDetails) {
 	q := kmsg.NewPtrDescribeClusterRequest()
 	q.IncludeFencedBrokers = true
 	if response, err := q.RequestWith(ctx, broker); err == nil {
 		for _, b := range response.Brokers {
-			ids = append(ids, b.NodeID)
+			all = append(all, kadm.BrokerDetail{NodeID: b.NodeID, Host: b.Host, Port: b.Port})
 		}
 	}
-	return ids
+	return all
 }
 
 // probe asks all unfenced brokers at once about their disks and the quorum.

@@ -155,7 +155,7 @@ func describeResource(
 	ctx context.Context, client *kgo.Client, admin *kadm.Client, of resource,
 ) ([]kadm.Config, error) {
 	if len(of.brokers) > 0 {
-		if err := brokerExists(ctx, admin, of.brokers[0]); err != nil {
+		if err := brokerExists(ctx, client, of.brokers[0]); err != nil {
 			return nil, err
 		}
 	}
@@ -185,12 +185,16 @@ func describeResource(
 	return configs, nil
 }
 
-func brokerExists(ctx context.Context, admin *kadm.Client, id int32) error {
-	metadata, err := admin.BrokerMetadata(ctx)
+func brokerExists(ctx context.Context, client *kgo.Client, id int32) error {
+	metadata, err := kadm.NewClient(client).BrokerMetadata(ctx)
 	if err != nil {
 		return fail("ask for the brokers", err)
 	}
 	if !slices.Contains(metadata.Brokers.NodeIDs(), id) {
+		if slices.Contains(registeredBrokers(ctx, client).NodeIDs(), id) {
+			return &fault{sentence: fmt.Sprintf("broker %d is registered, but down or fenced", id),
+				hint: "`odradek cluster health` shows the state of each broker"}
+		}
 		return &fault{sentence: fmt.Sprintf("there is no broker %d", id),
 			hint: "`odradek cluster describe` shows the brokers"}
 	}

@@ -2,10 +2,12 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -76,7 +78,7 @@ func (o *configsAlter) run(command *cobra.Command, args []string) error {
 	}
 	return o.both(command, func(ctx context.Context, client *kgo.Client, admin *kadm.Client) error {
 		if len(of.brokers) > 0 {
-			if err := brokerExists(ctx, admin, of.brokers[0]); err != nil {
+			if err := brokerExists(ctx, client, of.brokers[0]); err != nil {
 				return err
 			}
 		}
@@ -86,7 +88,7 @@ func (o *configsAlter) run(command *cobra.Command, args []string) error {
 		}
 		for _, answer := range answers {
 			if answer.Err != nil {
-				return refused("change the settings of "+of.String(), answer.Err, answer.ErrMessage)
+				return alterRefused(of, answer)
 			}
 		}
 		done := "changed"
@@ -113,4 +115,17 @@ func (o *configsAlter) alter(
 		return admin.ValidateAlterBrokerConfigs(ctx, changes, of.brokers...)
 	}
 	return admin.AlterBrokerConfigs(ctx, changes, of.brokers...)
+}
+
+// alterRefused is the broker's error, with a hint that fits the kind of resource.
+func alterRefused(of resource, answer kadm.AlterConfigsResponse) error {
+	err := refused("change the settings of "+of.String(), answer.Err, answer.ErrMessage)
+	if of.kind == "topic" || !errors.Is(err, kerr.InvalidConfig) {
+		return err
+	}
+	hint := "`odradek serve --settings` lists the settings of a broker"
+	if of.kind == loggerKind {
+		hint = "set root to DEBUG, INFO, WARN or ERROR"
+	}
+	return &fault{sentence: err.Error(), hint: hint, cause: answer.Err}
 }

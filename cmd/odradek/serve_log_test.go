@@ -43,7 +43,8 @@ func TestTheLogIsJSONAndItsLevelChanges(t *testing.T) {
 		"--metrics.listener", "127.0.0.1:0", "--offsets.topic.num.partitions", "1")
 	b.address = strings.TrimSuffix(b.address, `"}`)
 	b.runLine(t, "odradek topics create quiet")
-	expectText(t, b.runLine(t, "odradek configs alter broker-logger 1 root=LOUD"), "exit status 1")
+	expectText(t, b.runLine(t, "odradek configs alter broker-logger 1 root=LOUD"), "exit status 1",
+		"hint: set root to")
 	b.runLine(t, "odradek configs alter broker-logger 1 root=INFO")
 	b.runLine(t, "odradek configs alter broker-logger 1 root=ERROR --dry-run")
 	expectText(t, b.runLine(t, "odradek configs describe broker-logger 1"), "root\tINFO")
