@@ -131,7 +131,9 @@ func (c *activeController) suspect(id kafka.BrokerID) {
 
 // replace has others take over from a broker whose process has ended, unless it has begun anew.
 func (c *activeController) replace(t *task.Task, gone *image.Broker) {
-	c.shard.world.Log.Warn("broker refuses connections", "broker", gone.ID)
+	if !gone.InControlledShutdown {
+		c.shard.world.Log.Warn("broker refuses connections", "broker", gone.ID)
+	}
 	c.shard.world.Trace.Event("broker is gone", "", int64(gone.ID), int64(gone.Epoch))
 	c.act(t, func(v controller.View) []record.Record {
 		if now := v.Image.Broker(gone.ID); now == nil || now.Epoch != gone.Epoch {

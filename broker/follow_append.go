@@ -213,7 +213,8 @@ func (f *fetched) truncate(t *task.Task) error {
 	}
 	h.shard.world.Log.Warn("truncating records that the leader does not have", "topic", h.Topic,
 		"partition", h.Partition.Partition, "leader", h.Leader(),
-		"from", h.Log.LogEndOffset(), "to", to)
+		"from", h.Log.LogEndOffset(), "to", to,
+		"note", "none was acknowledged with acks=all, unless the leader election was unclean")
 	if to < h.Log.LogStartOffset() {
 		return f.beginAt(t, to, to) // what was deleted here is not what the leader has there
 	}

@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/task"
 	"odradek/core/wire"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -128,7 +129,7 @@ func (m *Monitor) checkLifecycle() {
 	attrs := []any{"cause", stage}
 	for _, w := range s.world.Loop.Waits(0) {
 		if w.Task == name {
-			attrs = append(attrs, "blocked_on", w.Reason)
+			attrs = append(attrs, "blocked_on", blockedOn(w))
 		}
 	}
 	m.lifecycle.log(s.world, message, attrs...)
@@ -187,6 +188,14 @@ func (m *Monitor) checkJournal() {
 	}
 }
 
+// blockedOn describes a wait for an operator. Requests and startup sleep between retries.
+func blockedOn(w task.Wait) string {
+	if w.Reason != task.Sleeping {
+		return w.Reason
+	}
+	return "a retry: the controller or another node is unavailable"
+}
+
 // checkRequests logs each request that has reached longWait since the previous check.
 func (m *Monitor) checkRequests() {
 	world := m.shard.world
@@ -195,7 +204,7 @@ func (m *Monitor) checkRequests() {
 		if !m.requests[w.Task] || w.Age-elapsed >= longWait {
 			continue
 		}
-		log, reason := world.Log.Warn, w.Reason
+		log, reason := world.Log.Warn, blockedOn(w)
 		if w.Task == kmsg.JoinGroup.Name() {
 			log, reason = world.Log.Info, "the other members of the group"
 		}

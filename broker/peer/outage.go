@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"odradek/core/env"
 	"odradek/core/kafka"
 )
 
@@ -14,6 +15,7 @@ const outageLogInterval = 30 * time.Second
 type outage struct {
 	since, loggedAt kafka.Instant
 	wrongNode       bool
+	logged          bool
 }
 
 // logFailure logs the start of an outage, its continuation, and the first ErrWrongNode in it.
@@ -24,10 +26,13 @@ func (p *Peer) logFailure(now kafka.Instant, err error) {
 	wrongNode := errors.Is(err, ErrWrongNode)
 	if o := p.outage; o == nil {
 		p.outage = &outage{since: now}
-	} else if now.Since(o.loggedAt) < outageLogInterval && (o.wrongNode || !wrongNode) {
+		if errors.Is(err, env.ErrClosed) && !wrongNode {
+			return // either node may be shutting down: only a failed retry shows an outage
+		}
+	} else if o.logged && now.Since(o.loggedAt) < outageLogInterval && (o.wrongNode || !wrongNode) {
 		return
 	}
-	p.outage.loggedAt, p.outage.wrongNode = now, wrongNode
+	p.outage.loggedAt, p.outage.wrongNode, p.outage.logged = now, wrongNode, true
 	if wrongNode {
 		p.world.Log.Warn("peer address leads to another node", p.logAttrs("error", err, "remedy",
 			"if this persists, check DNS, advertised.listeners, controller.quorum.voters and the"+
@@ -39,8 +44,9 @@ func (p *Peer) logFailure(now kafka.Instant, err error) {
 
 // logSuccess logs the end of an outage, if there is one.
 func (p *Peer) logSuccess(now kafka.Instant) {
-	if o := p.outage; o != nil {
-		p.outage = nil
+	o := p.outage
+	p.outage = nil
+	if o != nil && o.logged {
 		p.world.Log.Info("peer is reachable again",
 			p.logAttrs("after", now.Since(o.since).Round(time.Millisecond))...)
 	}

@@ -118,13 +118,16 @@ func (t *Task) Sleep(d time.Duration) {
 	t.SleepUntil(t.loop.now.Plus(d))
 }
 
+// Sleeping is the Reason of a Wait in Sleep or SleepUntil.
+const Sleeping = "a sleep"
+
 // SleepUntil waits for an instant.
 func (t *Task) SleepUntil(at kafka.Instant) {
 	if at <= t.loop.now {
 		t.Yield()
 		return
 	}
-	t.waitsFor = "a sleep"
+	t.waitsFor = Sleeping
 	t.park(at)
 }
 

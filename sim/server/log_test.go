@@ -100,3 +100,20 @@ func TestAStalledDiskIsLogged(t *testing.T) {
 	expectLogged(t, c.world.Close(), "WARN +journal commit is waiting for the disk",
 		`wait ended event="journal commit`)
 }
+
+func TestOnlyAnUnplannedStopWarnsOfTheISR(t *testing.T) {
+	for level, stop := range map[string]func(*server.Node){
+		"INFO": (*server.Node).Stop, "WARN": (*server.Node).Kill} {
+		c := newLoggedCluster(t, true)
+		follower := c.nodes[int(c.leader().ID)%len(c.nodes)]
+		follower.KeepDown()
+		stop(follower)
+		c.world.RunFor(12 * time.Second)
+		report := c.world.Close()
+		expectLogged(t, report, level+" +ISR shrank")
+		noise := regexp.MustCompile(`WARN +(ISR shrank|broker refuses|peer is unr.*: closed)`)
+		if line := noise.FindString(strings.Join(report.Story, "\n")); level == "INFO" && line != "" {
+			t.Errorf("a controlled shutdown logs %s", line)
+		}
+	}
+}

@@ -20,10 +20,13 @@ type Writer struct {
 	// Active is set on the active controller, which logs all partitions. Other nodes log those of
 	// which they have a replica.
 	Active bool
+	// after is the image that Write is logging.
+	after *image.Image
 }
 
 // Write logs the changes between two images.
 func (w Writer) Write(before, after *image.Image, changes image.Changes) {
+	w.after = after
 	for _, id := range changes.Brokers {
 		w.broker(before.Broker(id), after.Broker(id))
 	}
@@ -131,10 +134,28 @@ func (w Writer) leadership(topic string, index int, old, p *image.Partition) {
 		log(message, "topic", topic, "partition", index, "leader", p.Leader,
 			"previous", old.Leader, "epoch", p.LeaderEpoch, "isr", p.ISR)
 	} else if !containsAll(p.ISR, old.ISR) {
-		w.Log.Warn("ISR shrank", "topic", topic, "partition", index, "from", old.ISR, "to", p.ISR)
+		log := w.Log.Warn
+		if w.plannedShrink(old, p) {
+			log = w.Log.Info
+		}
+		log("ISR shrank", "topic", topic, "partition", index, "from", old.ISR, "to", p.ISR)
 	} else if len(p.ISR) > len(old.ISR) {
 		w.Log.Info("ISR expanded", "topic", topic, "partition", index, "from", old.ISR, "to", p.ISR)
 	}
+}
+
+// plannedShrink reports whether each replica that left the ISR was reassigned or is in controlled
+// shutdown.
+func (w Writer) plannedShrink(old, p *image.Partition) bool {
+	for _, id := range old.ISR {
+		if slices.Contains(p.ISR, id) || !slices.Contains(p.Replicas, id) {
+			continue
+		}
+		if b := w.after.Broker(id); b == nil || !b.InControlledShutdown {
+			return false
+		}
+	}
+	return true
 }
 
 func (w Writer) reassignment(topic string, index int, old, p *image.Partition) {
