@@ -27,7 +27,7 @@ const (
 	joinPortMax  = 9992
 )
 
-// joinCluster completes the settings of a machine that joins a running cluster. What a person has set
+// joinCluster completes the settings of a machine that joins a cluster. What a person has set
 // stays as it is.
 func (o *serveOptions) joinCluster(ctx context.Context, c *console, sources config.Sources) (
 	config.Sources, error) {
