@@ -188,6 +188,7 @@ func (s *Shard) openPartition(t *task.Task, topic string, id kafka.TopicPartitio
 		followed: kafka.NoLeaderEpoch}
 	if s.node.Cluster != nil {
 		h.ForgetHighWatermark()
+		h.Restore(s.watermarks.loaded[id])
 	}
 	h.rules.Codecs = s.codecs
 	h.rules.DecompressedMax, h.rules.AtOnce = batch.DefaultDecompressedMax, true

@@ -158,6 +158,9 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 			other.world.Loop.Spawn("in-sync replicas", other.isrLoop)
 		}
 	})
+	if s.checkpointsWatermarks() {
+		s.world.Loop.Spawn("high watermark checkpoint", s.watermarksLoop)
+	}
 	for _, errs := range offline {
 		report.Offline = append(report.Offline, errs...)
 	}
@@ -200,6 +203,7 @@ func (s *Shard) giveBack(t *task.Task, found *log.Recovered) error {
 // openJournals has every shard open its journal for the new run, and take note
 // of the logs that were found.
 func (s *Shard) openJournals(t *task.Task, found *log.Recovered, identity metaProperties) error {
+	checkpoints := s.loadWatermarks(t)
 	salt := s.world.Random.Fork("journal run").Uint64()
 	run, err := found.Begin(t, s.world.Disk, salt, s.world.Shards.Count())
 	if err != nil {
@@ -207,7 +211,7 @@ func (s *Shard) openJournals(t *task.Task, found *log.Recovered, identity metaPr
 	}
 	errs := make([]error, s.world.Shards.Count())
 	s.onEach(t, s.everywhere(), "open journal", func(t *task.Task, other *Shard) {
-		other.identity, other.found = identity, found
+		other.identity, other.found, other.watermarks.loaded = identity, found, checkpoints
 		options := other.journalOptions
 		options.Run = run
 		j, err := journal.Open(t, other.world.Disk, other.world.Loop, other.index(), options)

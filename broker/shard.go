@@ -69,6 +69,8 @@ type Shard struct {
 	cleaner *log.Cleaner
 	scrub   scrubber
 	repairs repairs
+	// watermarks is the checkpoint of the high watermarks.
+	watermarks watermarks
 	// lost is Config.Lost, and tell Config.Tell.
 	lost    []kafka.BrokerID
 	tell    func(news error)

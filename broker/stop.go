@@ -37,6 +37,9 @@ func (s *Shard) stopAll(t *task.Task) (clean bool) {
 	s.onEach(t, s.everywhere(), "stop", func(t *task.Task, other *Shard) {
 		ends[other.index()] = other.stop(t)
 	})
+	if s.storeWatermarks(t) != nil {
+		return false
+	}
 	var logs []log.Left
 	for _, end := range ends {
 		if !end.clean {

@@ -58,7 +58,7 @@ func (r *Run) addFollower() {
 			w.Loop.Spawn("follow", func(t *task.Task) { w.Halt(f.follow(t, w)) })
 		}
 	})
-	f.node.Disk().FileKind, f.node.Places = fileKindOf, Places()
+	f.node.Disk().FileKind, f.node.Places = fileKindOf, followerPlaces()
 }
 
 // follow is the machine's program. It ends with an error of the disk.

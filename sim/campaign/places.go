@@ -33,6 +33,7 @@ var fileKinds = []fileKind{
 	{"journal base", globOf("journal/base*"), replacedOr(disk.Remove)},
 	{"journal note", globOf("odradek.journal-needed*"), replacedOr(disk.Remove)},
 	{brokerEpochFile, globOf("odradek.broker-epoch*"), replacedOr(disk.Remove)},
+	{watermarksFile, globOf("odradek.high-watermarks*"), replacedOr(disk.Remove)},
 	{"log states", globOf("odradek.log-states*"), replacedOr(disk.Remove)},
 	{"meta.properties", globOf("meta.properties*"), replacedOr(disk.Remove)},
 	{"recovery point checkpoint", globOf("recovery-point-offset-checkpoint*"),
@@ -65,6 +66,7 @@ var fileKinds = []fileKind{
 const (
 	quorumState      = "quorum state"
 	brokerEpochFile  = "broker epoch"
+	watermarksFile   = "high watermark checkpoint"
 	transactionIndex = "transaction index"
 	deletedByKafka   = "file that Kafka has deleted"
 )
@@ -110,7 +112,7 @@ func (s *shape) places() []disk.Place {
 		if files := filesOf[s.workload]; files != nil {
 			return !slices.Contains(files, p.File)
 		}
-		if p.File == quorumState || p.File == brokerEpochFile {
+		if p.File == quorumState || p.File == brokerEpochFile || p.File == watermarksFile {
 			return s.nodes == 1
 		}
 		return s.takeover == 0 && !s.followed &&
@@ -166,4 +168,9 @@ func CountPlaces(reached []disk.Reached) PlacesHit {
 	}
 	slices.Sort(h.Unnamed)
 	return h
+}
+
+// followerPlaces omits the high watermark checkpoint, which the simulated follower never writes.
+func followerPlaces() []disk.Place {
+	return slices.DeleteFunc(Places(), func(p disk.Place) bool { return p.File == watermarksFile })
 }
