@@ -34,6 +34,7 @@ var fileKinds = []fileKind{
 	{"journal note", globOf("odradek.journal-needed*"), replacedOr(disk.Remove)},
 	{brokerEpochFile, globOf("odradek.broker-epoch*"), replacedOr(disk.Remove)},
 	{watermarksFile, globOf("odradek.high-watermarks*"), replacedOr(disk.Remove)},
+	{scrubFile, globOf("odradek.scrub-*"), replacedOr(disk.Remove)},
 	{"log states", globOf("odradek.log-states*"), replacedOr(disk.Remove)},
 	{"meta.properties", globOf("meta.properties*"), replacedOr(disk.Remove)},
 	{"recovery point checkpoint", globOf("recovery-point-offset-checkpoint*"),
@@ -67,6 +68,7 @@ const (
 	quorumState      = "quorum state"
 	brokerEpochFile  = "broker epoch"
 	watermarksFile   = "high watermark checkpoint"
+	scrubFile        = "scrub position"
 	transactionIndex = "transaction index"
 	deletedByKafka   = "file that Kafka has deleted"
 )
@@ -112,7 +114,7 @@ func (s *shape) places() []disk.Place {
 		if files := filesOf[s.workload]; files != nil {
 			return !slices.Contains(files, p.File)
 		}
-		if p.File == quorumState || p.File == brokerEpochFile || p.File == watermarksFile {
+		if slices.Contains([]string{quorumState, brokerEpochFile, watermarksFile, scrubFile}, p.File) {
 			return s.nodes == 1
 		}
 		return s.takeover == 0 && !s.followed &&
@@ -170,7 +172,8 @@ func CountPlaces(reached []disk.Reached) PlacesHit {
 	return h
 }
 
-// followerPlaces omits the high watermark checkpoint, which the simulated follower never writes.
+// followerPlaces omits the files that the simulated follower never writes.
 func followerPlaces() []disk.Place {
-	return slices.DeleteFunc(Places(), func(p disk.Place) bool { return p.File == watermarksFile })
+	return slices.DeleteFunc(Places(),
+		func(p disk.Place) bool { return p.File == watermarksFile || p.File == scrubFile })
 }
