@@ -19,6 +19,9 @@ const (
 	respondsWithin = 200 * time.Millisecond
 	// replicatesByteWithin extends that for a Produce that queues behind a burst: 5 MB/s.
 	replicatesByteWithin = 200 * time.Nanosecond
+	// With journal files of tinyJournalBytes, a few batches fill the journal, and a request may also
+	// have to wait for a checkpoint of all logs.
+	tinyJournalBytes = 64 << 10
 	// settlesWithin is how long a cluster's layout must be unchanged before a calm period begins.
 	settlesWithin = 300 * time.Millisecond
 	// aftermath is how long retransmissions and hanging dials between nodes can outlast the faults.
@@ -184,6 +187,9 @@ func (r *Run) runHealed() {
 // checkLatency fails the run for a late response in a calm period.
 func (a *actor) checkLatency(call *client.Call, latency time.Duration) {
 	due := respondsWithin
+	if a.run.shape.journal.FileBytes <= tinyJournalBytes {
+		due += respondsWithin
+	}
 	switch request := call.Request.(type) {
 	case *kmsg.FetchRequest:
 		due += time.Duration(max(0, request.MaxWaitMillis)) * time.Millisecond
