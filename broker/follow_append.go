@@ -165,7 +165,7 @@ func (f *fetched) append(t *task.Task) error {
 		}
 		end, start := h.Log.LogEndOffset(), kafka.Offset(f.answer.LogStartOffset)
 		if b.BaseOffset() < end && max(start, h.Log.LogStartOffset()) >= end {
-			// This log ends within the batch, and has nothing that the leader has. It begins anew.
+			// This log ends within the batch, and has nothing that the leader has. Discard it.
 			return f.beginAt(t, b.BaseOffset(), max(start, b.BaseOffset()))
 		}
 		if ok, err := f.admit(t, b); !ok {

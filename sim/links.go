@@ -44,7 +44,7 @@ func (w *World) PointName(from, of, at *Node) {
 // Latency is how long bytes take at least from one node to another, unless the link is slow.
 func (w *World) Latency() time.Duration { return w.config.Network.Latency }
 
-// Relieve ends the current outage early without ending the faults: it mends one cut of each link,
+// Relieve ends the current outage early without ending the faults: it heals one cut of each link,
 // and starts the nodes that are waiting to restart, with healed disks.
 func (w *World) Relieve() {
 	w.tell("", "relief", "cut links are mended, crashed nodes restart", 0, 0)
