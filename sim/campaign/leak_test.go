@@ -17,11 +17,14 @@ func TestRunsLeaveNothingBehind(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return runtime.NumGoroutine(), m.HeapAlloc
 	}
-	campaign.Do(usual(1))
-	before, heapBefore := measure()
-	for seed := range uint64(10) {
-		campaign.Do(usual(seed + 20))
+	runSeeds := func() {
+		for seed := range uint64(10) {
+			campaign.Do(usual(seed + 20))
+		}
 	}
+	runSeeds() // the disks' cache of spare pages grows to what the largest of these runs needs
+	before, heapBefore := measure()
+	runSeeds()
 	after, heapAfter := measure()
 	if after > before {
 		t.Errorf("%d goroutines before, %d after", before, after)
