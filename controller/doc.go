@@ -1,27 +1,25 @@
-// Package controller is the cluster's brain: it decides what becomes of
-// requests that change or ask for metadata.
+// Package controller implements the controller's logic for requests that read or change cluster
+// metadata.
 //
-// Every decision is a function
+// Each request is handled by a decision function of the form
 //
 //	func CreateTopics(v View, caller, request) (records, response)
 //
-// that looks at a View (the image and the configuration) and returns the records
-// to be written and the answer to be given once they are committed. It changes
-// nothing: only image.Delta.Apply does, when the records come back. A request
-// that was only to be validated, or that failed, has no records. The records of
-// one request must be committed together or not at all. Decisions is the table of
-// them: who has a request, its caller and that table needs nothing else to decide,
-// on whatever node the request came in.
+// It reads a View (the metadata image and the configuration) and returns the records to append
+// and the response to send once they are committed. It has no side effects: state changes only
+// when image.Delta.Apply applies the records. A failed or validate-only request produces no
+// records. The records of one request must be committed atomically. Decisions is the table of
+// these functions; it needs no state from the node that received the request.
 //
-// The caller decides requests one after the other, each on the image that has
-// all records before it, committed or not; otherwise two requests could both
-// create one topic. Answers wait for the commit.
+// The caller must process requests serially, each against an image that includes all earlier
+// records, committed or not. Otherwise two requests could create the same topic. Responses are
+// held until the records are committed.
 //
-// Error codes and messages are Kafka 4.3's; testdata holds what it answered to
-// the same requests. Where this package differs, the file says so.
+// Error codes and messages follow Kafka 4.3, whose responses to the same requests are recorded
+// in testdata. Differences are noted in the file concerned.
 //
-// It never does I/O, has no clock, and its random numbers come in.
+// The package performs no I/O and reads no clock. The caller supplies random numbers.
 //
-// Read view.go, decisions.go and create_topics.go first. The page is
-// docs/architecture.md. Source: KIP-500, KIP-631.
+// Read view.go, decisions.go and create_topics.go first. See docs/architecture.md. Sources:
+// KIP-500, KIP-631.
 package controller

@@ -1,19 +1,22 @@
-// Package replica is a broker's replica of one partition: its log, the role that the broker has
-// for the partition, how far what was written may be shown and acknowledged, and who waits for
-// that.
+// Package replica implements a broker's replica of one partition: its log, its role (leader or
+// follower), the ISR, the high watermark, and the requests waiting for it to advance.
 //
 //	metadata log -> SetLeader -> role: leader, follower or offline, at a leader epoch
 //	Append -> log -> flushed -> highWatermark -> acknowledgements, fetches
-//	DeleteRecords -> logStartOffset -> flushed -> lowWatermark -> whoever asked for it
+//	DeleteRecords -> logStartOffset -> flushed -> lowWatermark -> DeleteRecords response
 //
-// What waits for a leader ends with its role: everybody is told, and nobody hears of an
-// acknowledgement afterwards. A follower's log is a copy of the leader's. A leader moves the
-// highWatermark to what every replica in sync or eligible has on disk, and a follower hears of it
-// with what it fetches: up to there, it serves consumers, too.
+// The leader advances the high watermark to the offset that every replica in the ISR and the
+// ELR (eligible leader replicas) has flushed. A follower replicates the leader's log, learns
+// the high watermark from Fetch responses, and can serve consumers up to it. When a replica
+// loses leadership, all waiting requests are woken, and none is acknowledged afterwards.
 //
-// Package replica never talks to the network.
+// The package performs no network I/O.
 //
-// Invariants (also on the fields they bind): logStartOffset <= highWatermark <= logEndOffset; the
-// highWatermark only moves up, but for an unclean election; an acknowledgement is given for offsets
-// below the highWatermark only, and by a leader only. Read role.go first, then replica.go.
+// # Invariants
+//
+//   - logStartOffset <= highWatermark <= logEndOffset.
+//   - The high watermark never decreases, except after an unclean leader election.
+//   - Only a leader acknowledges writes, and only offsets below the high watermark.
+//
+// Read role.go first, then replica.go.
 package replica

@@ -1,18 +1,16 @@
-// Command docs keeps the documentation true: it writes the pages of
-// docs/reference that follow from the code, and finds links, commands, packages
-// and symbols named in the Markdown files that do not exist.
+// Command docs generates the pages of docs/reference from the code, and checks that the links,
+// paths, packages and symbols named in Markdown files exist.
 //
-//	go run ./cmd/docs            writes the pages again, prints what is broken
-//	go run ./cmd/docs -stories   tells the stories of seeds on the pages anew, too
-//	go test ./cmd/docs           fails if a page is stale or something is broken
+//	go run ./cmd/docs            regenerates the pages and prints broken references
+//	go run ./cmd/docs -stories   also regenerates the embedded simulation stories
+//	go test ./cmd/docs           fails if a page is stale or a reference is broken
 //
-// A symbol is named in code quotes with its package: `log.Log`,
-// `task.(*Task).Sleep`, `core/env.File.WriteThrough`. A lower-case one is
-// checked when it is called: `journal.replay()`. Go files name pages in their
-// package comments; those must exist, too.
+// A symbol is written in backticks with its package: `log.Log`, `task.(*Task).Sleep`,
+// `core/env.File.WriteThrough`. An unexported symbol is checked only if it is written as a
+// call: `journal.replay()`. Pages named in Go comments must also exist.
 //
-// What it must never do: change a page that a person wrote, but for the blocks
-// after a mark `<!-- story of seed 42 -->`, when it is told to; see stories.go.
+// The command never modifies other pages, except that -stories replaces the code block after a
+// marker such as `<!-- story of seed 42 -->`; see stories.go.
 //
 // Read main.go first.
 package main

@@ -1,12 +1,12 @@
-// Package balance plans which partitions move between nodes, so that each has an equal part of
-// them: after a node has come, or before one goes.
+// Package balance plans partition reassignments that spread replicas evenly across nodes, after
+// a node is added or before one is removed.
 //
-//	partitions as they are, Wishes --> Plan --> moves, for AlterPartitionReassignments
+//	current assignment, Wishes --> Plan --> moves for AlterPartitionReassignments
 //
-// What it must never do: ask a cluster, or change one.
+// It never queries or modifies a cluster.
 //
-// Invariants: a partition never has fewer replicas than before, nor two on one node; a plan for
-// what a plan leads to is empty.
+// Invariants: a plan never lowers a partition's replication factor or places two of its
+// replicas on one node. Planning again after a plan has been applied yields an empty plan.
 //
-// The page is docs/cluster.md.
+// See docs/cluster.md.
 package balance

@@ -1,34 +1,35 @@
-// Package raft decides who leads the metadata log, and how far it is committed: the protocol of
-// Kafka's KRaft (KIP-595, KIP-996) as a pure kernel.
+// Package raft implements leader election and commitment for the metadata log: Kafka's KRaft
+// protocol (KIP-595, KIP-996) as a pure state machine.
 //
-// A Node is told what has happened, by Step, and answers with what is to be done: state to save,
-// records to store, requests and answers to send. It has no clock, disk or network, and looks at
-// its log only to know where its epochs end.
+// Node.Step takes an event and returns effects for the caller to perform: state to persist,
+// records to store, and requests and responses to send. A Node has no clock, disk or network,
+// and consults its log only for the end offsets of epochs.
 //
 //	now, event --> Node.Step --> effects, in this order: save, truncate, store, send
 //
-// Followers pull: whoever has a leader asks it for records with Fetch, and says by that how far its
-// own log goes. What a majority of the voters has on disk is committed.
+// Replication is pull-based. A follower sends Fetch requests to the leader, and the fetch
+// offset reports the follower's log end offset. A record is committed once a majority of the
+// voters has it on disk.
 //
 //	Unattached --> Prospective --> Candidate --> Leader --> Resigned
 //	     '------------- Follower <-----'
 //
-// A node that hears nothing from a leader first asks whether it could win (Prospective), so that
-// one which was cut off does not depose a leader that everybody else hears. The whole table is in
-// transitions.go.
+// A node that loses contact with the leader sends a pre-vote (Prospective) before it starts an
+// election, so a partitioned node cannot depose a leader that the other voters still reach.
+// transitions.go has the full transition table.
 //
 // # Invariants
 //
-//   - There is one leader in an epoch at most.
-//   - A vote and an epoch are on disk before anybody is told.
-//   - The high watermark only rises, and no log is truncated below it.
+//   - An epoch has at most one leader.
+//   - A vote or epoch is durable before any message reveals it.
+//   - The high watermark never decreases, and no log is truncated below it.
 //   - A leader has every record that was committed before its epoch.
 //
-// Nodes are tested by scripts that read as a story (testdata), and by chance, with every message
-// late, lost or twice and every node crashing, while all invariants are checked after each step.
+// The tests are scripts in testdata and randomized runs that delay, drop and duplicate messages
+// and crash nodes. All invariants are checked after every step.
 //
-// What it must never do: wait, draw numbers but from the Random it is given, or know what the
-// records mean.
+// The package never blocks or interprets records, and takes random numbers only from the Random
+// it is given.
 //
-// Read message.go, then node.go, follower.go and leader.go. The page is docs/cluster.md.
+// Read message.go, then node.go, follower.go and leader.go. See docs/cluster.md.
 package raft

@@ -1,12 +1,12 @@
-// Package acl decides whether a principal may do an operation on a resource, by the rules of
-// Kafka's StandardAuthorizer (KIP-801), and says which entry decided.
+// Package acl decides whether a principal may perform an operation on a resource, following
+// Kafka's StandardAuthorizer (KIP-801), and reports which ACL determined the result.
 //
-// It must never read a request, wait, or keep state: the entries are in an Index that belongs to
-// the caller. The metadata image has one, and List makes one from a slice.
+// It never parses requests, blocks or keeps state. The ACLs are in an Index that the caller
+// owns: the metadata image provides one, and List builds one from a slice.
 //
-// Invariants: a decision depends on the set of entries, not on the order in which they were made.
-// It searches the index a few times for each pattern that covers the resource, however many
-// entries there are.
+// Invariants: a decision depends on the set of ACLs, not on their creation order. It takes a
+// few index lookups for each pattern that matches the resource, regardless of the number of
+// ACLs.
 //
-// Read authorizer.go first. docs/authorization.md teaches it.
+// Read authorizer.go first. See docs/authorization.md.
 package acl

@@ -1,7 +1,8 @@
-// Package assert states what must be true of our own code, always on.
+// Package assert checks internal invariants. Assertions are always enabled, including in
+// production.
 //
-// Three kinds of failure are never mixed: a client's mistake is answered with a
-// Kafka error code, the world's mistake (disk, link) is a decision that loses
-// nothing, and our own mistake ends here, in a panic that names the sentence
-// that did not hold. It must never be used for input that somebody else wrote.
+// The code keeps three kinds of failure apart. An invalid request gets a Kafka error code. A
+// disk or network failure is handled without losing data. A bug fails an assertion, which
+// panics with a message stating the condition that should have held. Never use an assertion to
+// validate external input.
 package assert

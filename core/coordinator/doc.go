@@ -1,20 +1,20 @@
-// Package coordinator is the contract between a coordinator and the broker that runs it.
+// Package coordinator defines the interface between a coordinator and the broker that runs it.
 //
-// A coordinator keeps the state of some keys (groups, later transactional ids) in one
-// partition of an internal topic: __consumer_offsets, later __transaction_state. What it does
-// is decided by a Machine, which is pure. It is asked (a request, a time-out), and comes to a
-// Decision: records to be written, and answers to be given once they are durable. The runtime
-// in broker/coordinators owns the log, the clock and those who wait.
+// A coordinator stores the state of a set of keys (group IDs or transactional IDs) in one
+// partition of an internal topic (__consumer_offsets or __transaction_state). Its logic is a
+// Machine, a pure state machine. For each request or timeout, the Machine produces a Decision:
+// records to append, and responses to send once the records are durable. The runtime in
+// broker/coordinators owns the log, the clock and the pending requests.
 //
 //	requests --> Handle --+
-//	time-outs -> Expire --+--> Decision{Records, Answers} --> log --> Apply
+//	timeouts --> Expire --+--> Decision{Records, Answers} --> log --> Apply
 //	                                                           |
-//	                                                           +--> answers, when durable
+//	                                                           +--> responses, once durable
 //
-// Invariants: what the log tells of a machine's state changes by Apply alone, and the same way
-// while the log is replayed as when a decision was written. So a machine that is loaded from
-// the log, compacted or not, has the state of the one that wrote it.
+// Invariant: persistent state changes only in Apply, which behaves the same during replay as
+// during normal operation. A machine loaded from the log, compacted or not, therefore has the
+// state of the machine that wrote it.
 //
-// The machines are in the packages below this one: group is the first. Read machine.go, then
-// decision.go. Source: Kafka's CoordinatorShard and CoordinatorRuntime (KIP-848).
+// The subpackages group and txn implement Machine. Read machine.go, then decision.go. Sources:
+// Kafka's CoordinatorShard and CoordinatorRuntime (KIP-848).
 package coordinator

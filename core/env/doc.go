@@ -1,25 +1,23 @@
-// Package env is everything that broker logic may ask of the world: a clock,
-// randomness, a network, a disk, the other shards of its node, and a trace.
+// Package env defines the interfaces between broker logic and its environment: clock, random
+// numbers, network, disk, the node's other shards, and tracing.
 //
-// The logic is written against these interfaces only. The seeded simulator
-// (package sim) implements them over one heap of events; netio and diskio
-// implement them over epoll, sendfile, io_uring and fsync. The suite in
-// core/env/envtest runs the same bodies against both: where they differ, the
-// simulator is wrong.
+// Broker logic uses only these interfaces. The deterministic simulator (package sim) implements
+// them with one event queue. Packages netio and diskio implement them with system calls: on
+// Linux, epoll, sendfile, io_uring and fsync. Package envtest runs the same conformance tests
+// against both; any difference is a bug in the simulator.
 //
-// # The rules both worlds keep
+// # Rules for every implementation
 //
-//   - Every call is made on the shard's own thread, and every callback comes on
-//     it, between tasks: a callback must not wait, but may spawn a task.
-//   - A call that takes a *task.Task may wait. A call that doesn't returns at
-//     once: it touches the kernel's memory (page cache, directory cache), never
-//     the platter.
-//   - Nothing is durable until File.Sync or File.WriteThrough (a file's bytes)
-//     or Disk.SyncDir (the entries of a directory) returned nil.
-//   - A Sync, SyncDir or WriteThrough that failed must not be tried again: the
-//     pages it should have written may be gone. The caller fences the disk.
-//   - kill -9 keeps what was written; power loss keeps of the bytes that were
-//     not synced any subset, in any order, torn anywhere.
+//   - All calls and callbacks run on the shard's thread. Callbacks run between tasks; they must
+//     not block, but may spawn a task.
+//   - A call that takes a *task.Task may block that task. Any other call returns immediately:
+//     it accesses kernel memory (page cache, directory cache), never the storage device.
+//   - File contents are durable only after File.Sync or File.WriteThrough returns nil, and
+//     directory entries only after Disk.SyncDir does.
+//   - A failed Sync, SyncDir or WriteThrough must not be retried, because the kernel may have
+//     dropped the dirty pages. The caller fences the disk.
+//   - Written data survives kill -9. After a power loss, any subset of the unsynced writes may
+//     survive, in any order and torn at any point.
 //
-// Read world.go first, then disk.go and network.go. The page is docs/simulation.md.
+// Read world.go first, then disk.go and network.go. See docs/simulation.md.
 package env

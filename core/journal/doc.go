@@ -1,39 +1,41 @@
-// Package journal is the one durable order of events of a shard.
+// Package journal implements a shard's write-ahead log, with group commit.
 //
-// Making 4 KiB durable in each of 32 segment files costs thirty-two flushes;
-// making the same bytes durable in one file costs one. So an append goes to
-// its segment's page cache, from where readers get it, and into the journal,
-// which makes it durable together with everything else that came meanwhile.
-// The segments follow lazily, and at boot the journal is replayed for what
-// they lack. Of a large batch it gets only the header: bypass.go.
+// Making 4 KiB durable in each of 32 segment files takes 32 flushes; making the same bytes
+// durable in one file takes one. An append is therefore written both to its segment's page
+// cache, which serves reads, and to the journal, which commits it together with all concurrent
+// appends. Segments are synced lazily, and startup replays the journal to restore what they
+// lack. For a large batch only the header is journaled; see bypass.go.
 //
-// What it must never do: acknowledge before WriteThrough returned nil; try a
-// failed write or sync again (the pages may be gone: the journal stops for
-// good); take a recycled block for a new one; cut off a damaged commit that
-// has others behind it; wait in Append; grow while the disk is full.
+// The journal must never:
+//
+//   - acknowledge an entry before WriteThrough returns nil;
+//   - retry a failed write or sync (the pages may be lost, so it fails permanently);
+//   - mistake a stale block of a recycled file for a new one;
+//   - truncate a corrupt commit that is followed by other commits;
+//   - block in Append, or grow while the disk is full.
 //
 // # Files
 //
-//	journal/base     what the run began with: one State for each log
-//	journal/0-1      shard 0's files, preallocated and recycled; the numbers
-//	journal/0-2      say nothing about their order, the generations inside do
-//	journal/1-1      shard 1's
+//	journal/base     the State of each log at the start of the run
+//	journal/0-1      shard 0's files, preallocated and recycled; ordered by the
+//	journal/0-2      generation stored inside, not by name
+//	journal/1-1      shard 1's files
 //	odradek.journal-needed
-//	                 outside of the directory, while a node serves: names the run,
-//	                 so that the journal's absence is noticed
+//	                 exists while the node runs; identifies the run, so that a missing
+//	                 journal directory is detected
 //	odradek.log-states
-//	                 outside, too, while no node runs: what a run that was stopped in
-//	                 good order has left of each log, in the format of a base
+//	                 exists after a clean shutdown; the final State of each log, in the
+//	                 format of the base file
 //
-// A run that is stopped in good order leaves no directory journal: states.go. Then Apache
-// Kafka can start on the log directory, and after a crash it refuses to, as it knows no
-// directory of that name.
+// A clean shutdown removes the journal directory (states.go), so Apache Kafka can start on the
+// log directory. After a crash Kafka refuses to start, because it does not recognize that
+// directory.
 //
-// A run lasts from one recovery to the next. Begin writes the base of the next
-// run in one step (write, sync, rename, sync of the directory); from then on
-// the journals of the run before count no more, and their files are recycled.
+// A run lasts from one recovery to the next. Begin writes the next run's base file atomically
+// (write, sync, rename, sync the directory). The previous run's journal files are then obsolete
+// and are recycled.
 //
-//	          give up: every log that needs the file syncs
+//	          release: every log that needs the file syncs
 //	          its segments and appends a State
 //	   +------------------------------------------------------+
 //	   v                                                      |
@@ -41,8 +43,8 @@
 //
 // # Frames
 //
-// A group commit is one frame: a header, entries, zeros up to a whole block.
-// All integers are little-endian, as nobody else reads them.
+// Each group commit writes one frame: a header, entries, and zero padding to a block boundary.
+// The format is private, and its integers are little-endian.
 //
 //	block 0                                      block n
 //	+--------+-------+-------+--- ... ---+-------+---------+----------+
@@ -65,41 +67,38 @@
 //	                                      36 entries     uint32
 //	                                      40 zeros, 60 crc uint32 of the rest
 //
-// A block belongs to the journal's present use of a file only if run, shard,
-// generation and sequence are the ones expected and the checksum is right
-// under the run's salt. The salt is random and never leaves the disk, so that
-// no client can put bytes into a record that pass for a frame.
+// A frame is current only if its run, shard, generation and sequence have the expected values
+// and its checksum, seeded with the run's salt, matches. The salt is random and never sent to
+// clients, so a client cannot craft a record that looks like a frame.
 //
-// A frame without entries and with a next ends a file: next is the number in the
-// name of the file that goes on. It is durable before that file is begun.
+// A frame with no entries and a nonzero next field ends a file; next is the number in the name
+// of the following file. This frame is durable before that file is written.
 //
-// # What ends a journal
+// # Torn writes and corruption
 //
-// One commit is under way at a time. So after a crash only the last frame can
-// be torn, and nobody was told of it: it is left out. Any newer frame behind a
-// damaged one, and any generation or sequence that is missing, means that
-// something durable was damaged: ErrCorrupt, and nothing is cut.
+// Only one commit is in flight at a time. After a crash only the last frame can be torn; it was
+// never acknowledged, so replay discards it. A newer frame after an invalid one, or a gap in
+// generations or sequences, means that durable data is corrupt. Replay then returns ErrCorrupt
+// and truncates nothing.
 //
-// Damage to the very last frame looks as if it had been torn. So after a second
-// of quiet, and when the journal is closed, a frame with Nothing in it seals the
-// one before. What can't be told apart is damage to a frame that was not sealed
-// yet when the node crashed.
+// Corruption of the last frame looks like a torn write. After one idle second, and on close,
+// the journal therefore seals that frame by appending another with a Nothing entry. Only
+// corruption of a frame that was still unsealed at a crash goes undetected.
 //
-// A start reads the files that hold what is needed, the rest of the newest one,
-// and of all others only the first block: where no mark says that another file
-// goes on, there is nothing newer to be found.
+// Startup reads the files with needed entries, the remainder of the newest file, and only the
+// first block of the others: without an end frame that names a following file, there are no
+// newer entries.
 //
 // # Invariants
 //
-//   - committed <= appended; both only rise; Owner.Flushed is told nothing that
-//     is not committed.
-//   - a frame with a Header is written only after its segment was synced.
-//   - a used file is given up only when every log that may need it has a newer
-//     State; the State is durable before a frame says so, and such a frame is
-//     durable before the file is overwritten.
-//   - there is always room left for those States: Ready refuses data before.
-//   - giving files up makes room, whatever the size of the States: room.go.
+//   - committed <= appended, and neither decreases. Owner.Flushed reports only committed
+//     entries.
+//   - A frame with a Header entry is written only after the batch's segment is synced.
+//   - A used file is released only when every log that may need it has a newer State. The State
+//     is durable before a frame records the release, and that frame is durable before the file
+//     is overwritten.
+//   - Space is always reserved for those States: Ready rejects data first.
+//   - Releasing files always frees space, whatever the size of the States; see room.go.
 //
-// Read journal.go first, then commit.go, files.go, room.go and replay.go. The page is
-// docs/storage.md.
+// Read journal.go first, then commit.go, files.go, room.go and replay.go. See docs/storage.md.
 package journal

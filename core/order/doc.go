@@ -1,13 +1,12 @@
-// Package order holds containers whose order is defined: what Go's map is not.
+// Package order provides containers with a deterministic iteration order.
 //
-// State, output and the order of events must be the same in every run of a
-// seed, so nothing in the deterministic half ranges over a map. A Map keeps its
-// keys sorted and yields them in that order; a Heap gives out its least element
-// and breaks ties by nothing but the order it was given. Sort is for lists of
-// structs: it keeps the program small.
+// State, output and event order must be identical in every run of a seed, so deterministic code
+// never ranges over a Go map. Map iterates in key order. Heap returns its smallest element and
+// uses no tie-breaker beyond the given ordering. Sort sorts slices of structs while keeping the
+// binary small.
 //
-// What they must never do: depend on addresses, on hashing, or on anything but
-// the calls made to them. Neither may be changed while it is being ranged over.
+// Their behaviour depends only on the calls made to them, never on addresses or hashing. A
+// container must not be modified during iteration.
 //
 // Read map.go first.
 package order

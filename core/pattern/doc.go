@@ -1,7 +1,9 @@
-// Package pattern has the regular expressions that clients send. They are in RE2's syntax and match
-// in linear time, but a few bytes of one may ask for gigabytes, so their size is bounded.
+// Package pattern compiles regular expressions sent by clients. They use RE2 syntax and match
+// in linear time, but a short expression can compile to gigabytes, so the compiled size is
+// limited.
 //
-// Invariant: what Compile takes costs no more for each byte of a name than its Size says.
+// Invariant: for an expression that Compile accepts, Size bounds the matching cost per input
+// byte.
 //
 // Read Compile in pattern.go.
 package pattern

@@ -1,12 +1,11 @@
-// Package quota decides which quota applies to a client, and for how long the client is throttled.
+// Package quota determines which quota applies to a client and computes throttle times.
 //
 // Rules holds the configured quotas and resolves a client to a Limit, with Kafka's precedence.
-// Buckets holds what each Limit has used. A Bucket is a token bucket kept as one instant: the time
-// at which all use so far is paid for at the quota's rate.
+// Buckets tracks the usage of each Limit. A Bucket is a token bucket stored as one instant: the
+// time at which all usage so far is repaid at the quota's rate.
 //
-// The package has no clock, never waits and computes with integers only. Its memory is bounded
-// whatever names clients send.
+// The package reads no clock, never blocks and uses only integer arithmetic. Its memory is
+// bounded regardless of the names that clients send.
 //
-// Read bucket.go first. docs/quotas.md describes the behaviour. Source: KIP-13, KIP-55, KIP-124,
-// KIP-599, KIP-612.
+// Read bucket.go first. See docs/quotas.md. Sources: KIP-13, KIP-55, KIP-124, KIP-599, KIP-612.
 package quota

@@ -1,18 +1,18 @@
-// Package task runs code that waits, written straight down, on a
-// single-threaded loop: no goroutine, no lock, no channel.
+// Package task runs sequential, blocking-style code on a single-threaded event loop, without
+// goroutines, locks or channels.
 //
-// A Task is a stackful coroutine (iter.Pull) on its shard's Loop. It runs until
-// it waits; nothing else on that loop runs meanwhile; what wakes it is always
-// an event of the loop: a deadline, a Signal, a Future, a Queue. The world
-// drives the loop with Turn and asks NextDeadline when the next one is due, so
-// the same code runs in the seeded simulator and over a real epoll loop.
+// A Task is a stackful coroutine (iter.Pull) on its shard's Loop. Scheduling is cooperative: a
+// task runs until it blocks, and nothing else on the loop runs in the meantime. Only a loop
+// event wakes it: a deadline, a Signal, a Future or a Queue. The environment drives the loop by
+// calling Turn, and NextDeadline reports when the next turn is due. The same code therefore
+// runs in the simulator and on a real epoll loop.
 //
-// What it must never do: read a clock, start a goroutine, or let the order in
-// which tasks run depend on anything but the order of the calls made to it.
+// The package never reads a clock or starts a goroutine. The order in which tasks run depends
+// only on the order of calls into the package.
 //
-// Invariants: at most one task of a loop runs at a time; a task waits at one
-// place at a time; a task that is cancelled runs its defers and nothing else;
-// tasks that became ready run in the order in which they became ready.
+// Invariants: at most one task per loop runs at a time. A task has at most one pending wait. A
+// cancelled task runs only its deferred functions. Tasks run in the order in which they became
+// ready.
 //
-// Read loop.go first. The page is docs/simulation.md.
+// Read loop.go first. See docs/simulation.md.
 package task

@@ -1,7 +1,7 @@
-// Package telemetry decides which metrics a client is asked to push, and how often (KIP-714).
+// Package telemetry determines which metrics a client should push, and how often (KIP-714).
 //
-// It reads subscriptions from their settings and matches them against a client. It never looks
-// into what is pushed, and has no clock.
+// It parses subscriptions from their settings and matches them against a client. It does not
+// decode the pushed metrics or read a clock.
 //
-// Read subscription.go first. docs/metrics.md describes the behaviour.
+// Read subscription.go first. See docs/metrics.md.
 package telemetry

@@ -1,10 +1,11 @@
-// Package logging is the log/slog handler of a node, real or simulated. It formats events as text
-// or JSON, filters them by level and limits repeats. Queue decouples it from a slow stderr.
+// Package logging provides the log/slog handler of a real or simulated node. It formats events
+// as text or JSON, filters them by level and rate-limits repeats. Queue decouples it from a
+// slow stderr.
 //
-// Invariants: one event is one line, whatever its text contains; memory is bounded; every event
-// that is suppressed or dropped is counted in a later line.
+// Invariants: each event is one line, whatever its text contains. Memory is bounded. Every
+// suppressed or dropped event is counted in a later line.
 //
-// What it must never do: make a caller wait for output, or read a clock other than Options.Now.
+// It never blocks a caller on output, and reads no clock other than Options.Now.
 //
-// Read handler.go first, then limit.go. The page is docs/logging.md.
+// Read handler.go first, then limit.go. See docs/logging.md.
 package logging

@@ -1,8 +1,7 @@
-// Package golden is for tests whose expectation is a file in testdata: what the test gets is
-// compared with the file, or written to it when the test is run with -rewrite. Then read the
-// diff.
+// Package golden compares test output with a golden file in testdata. Run the test with
+// -rewrite to update the file, then review the diff.
 //
-// What it must never do: be imported by anything but tests.
+// Only tests may import it.
 //
 // Read golden.go.
 package golden

@@ -1,22 +1,21 @@
-// Package group is the coordinator of groups: it says who is a member, who reads which
-// partition, and how far each group has read.
+// Package group implements the group coordinator, which manages group membership, partition
+// assignments and committed offsets.
 //
-// A Coordinator holds the groups of one partition of __consumer_offsets. It is a
-// coordinator.Machine, which says how it is asked and what becomes of its decisions. Beside
-// Handle and Expire it is asked to CleanUp, and about TopicsDeleted.
+// A Coordinator holds the groups of one __consumer_offsets partition and implements
+// coordinator.Machine. In addition to Handle and Expire, the broker calls CleanUp and
+// TopicsDeleted.
 //
-// What is in the log of a group changes by Apply alone. Beside it, a group has what is in no
-// record: who waits for a rebalance, and until when. A decision that has changed that is
-// Volatile.
+// Persistent group state changes only in Apply. A group also has in-memory state, such as the
+// requests waiting for a rebalance and their deadlines. A decision that changes this state is
+// marked Volatile.
 //
-// The two kinds of groups, of the classic protocol and of KIP-848, are behind the
-// interface Group; committed offsets are in package offset and know of neither.
+// Classic groups and consumer groups (KIP-848) both implement the Group interface. Package
+// offset stores committed offsets independently of the group type.
 //
-// Invariants: a coordinator that is loaded from the records written so far, whether
-// compacted or not, has stored what the live one has (law_test.go); every ticket is
-// answered once; a group that has offsets is there.
+// Invariants: a coordinator loaded from the records written so far, compacted or not, has the
+// same persistent state as the live one (law_test.go). Every ticket gets exactly one response.
+// Committed offsets always belong to an existing group.
 //
-// Read coordinator.go first, then group.go. The page is docs/groups.md. Source: Kafka's
-// GroupCoordinatorService, GroupMetadataManager and OffsetMetadataManager; KIP-848 for
-// the shape.
+// Read coordinator.go first, then group.go. See docs/groups.md. Sources: Kafka's
+// GroupCoordinatorService, GroupMetadataManager and OffsetMetadataManager; KIP-848.
 package group

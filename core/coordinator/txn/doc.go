@@ -1,25 +1,23 @@
-// Package txn coordinates transactions: it knows, for each transactional id, which producer has it,
-// which partitions its present transaction has written to, and what becomes of that.
+// Package txn implements the transaction coordinator. For each transactional ID it tracks the
+// producer, the partitions in the current transaction, and the transaction state.
 //
-//	InitProducerId --> Empty --add--> Ongoing --EndTxn--> PrepareCommit --told--> CompleteCommit
+//	InitProducerId --> Empty --add--> Ongoing --EndTxn--> PrepareCommit -markers-> CompleteCommit
 //	                     ^               |                                            |     |
-//	                     |               +--EndTxn, or its time is over--> PrepareAbort ... |
+//	                     |               +------EndTxn or timeout--------> PrepareAbort ... |
 //	                     +----------------------- InitProducerId ---------------------------+
 //
-// The record of Prepare is the decision. Once it is durable, each partition gets an end marker, and
-// when all have theirs, the record of Complete says so. A coordinator that is loaded anew tells the
-// partitions of every transaction that it finds prepared once more: a marker that comes twice does
-// no harm.
+// The Prepare record decides the outcome. Once it is durable, a transaction marker is written
+// to each partition, followed by the Complete record. After loading, a coordinator resends the
+// markers of every prepared transaction; duplicate markers are harmless.
 //
-// A producer that was replaced must not do anything any more. So each new one has a later epoch,
-// and since transaction.version 2 (KIP-890) each transaction has one of its own: a request that was
-// long under way cannot end the next transaction in place of its own. Which rules hold is said by
-// the version of a request, not by the cluster: old clients work beside new ones.
+// Each new producer instance gets a higher epoch, which fences its predecessor. With
+// transaction.version 2 (KIP-890) the epoch also increases with every transaction, so a delayed
+// request cannot end the next transaction. The request version, not the cluster's feature
+// level, selects the protocol, so old and new clients can coexist.
 //
-// Invariants: an id goes from state to state as in the picture alone; what a record says of a
-// producer's epoch never falls while the producer id stays; nothing is decided on an id while its
-// partitions are being told.
+// Invariants: state transitions follow the diagram. The persisted epoch of a producer ID never
+// decreases. No request changes a transactional ID while its markers are being written.
 //
-// Read coordinator.go, then end.go, which has both tables. Source: KIP-98, KIP-360, KIP-890;
-// Kafka's TransactionCoordinator and TransactionMetadata.
+// Read coordinator.go, then end.go, which has the EndTxn tables of both protocols. Sources:
+// KIP-98, KIP-360, KIP-890; Kafka's TransactionCoordinator and TransactionMetadata.
 package txn

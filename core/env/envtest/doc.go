@@ -1,16 +1,13 @@
-// Package envtest is the conformance suite of core/env: one set of bodies that
-// every world must pass. The simulator and the Linux world each implement a
-// Harness and call Suite from a test; where the two differ, the simulator is
-// wrong.
+// Package envtest is the conformance suite that every implementation of core/env must pass. The
+// simulator and the real backends each implement Harness and call Suite from a test. Any
+// difference between them is a bug in the simulator.
 //
-// A case checks only what core/env promises. It must never depend on how long
-// something takes (a generous bound turns a hang into a failure), on the size
-// of a kernel's buffers, or on a choice that core/env leaves open. Crashes and
-// faults are not here: only the simulator can make them on purpose.
+// A test case checks only what core/env guarantees. It must not depend on timing (a generous
+// timeout turns a hang into a failure), on kernel buffer sizes or on unspecified behaviour.
+// Crashes and faults are not covered, because only the simulator can inject them.
 //
-// Invariants: a case starts on an empty directory and leaves nothing open; a
-// body touches only its own shard's state, since on Linux the shards of a node
-// are threads.
+// Invariants: a case starts with an empty directory and closes everything it opens. A test body
+// accesses only its own shard's state, because real shards are separate threads.
 //
-// Read harness.go first. The page is docs/simulation.md.
+// Read harness.go first. See docs/simulation.md.
 package envtest

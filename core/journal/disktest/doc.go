@@ -1,14 +1,12 @@
-// Package disktest is a small disk in memory for the tests of the packages that
-// store: it knows a page cache and a platter, and what a kill and a power loss
-// leave of them.
+// Package disktest provides an in-memory disk for testing the storage packages. It models the
+// page cache and stable storage, and the effects of a process kill and a power loss.
 //
-// It is for tests only, and it is no simulator: it has no time, no latency and
-// one shard. The faults that need a whole node live in package sim.
+// It is for tests only, and has a single shard, no clock and no latency. Faults that involve a
+// whole node belong in package sim.
 //
-// What it promises is what core/env promises and no more: after PowerLoss a
-// block that was not synced is old, new, or torn by sectors; a file that was
-// not synced has its old length or its new one; of the changes to a directory
-// since its last SyncDir a prefix has survived.
+// It guarantees no more than core/env does. After PowerLoss, an unsynced block is old, new or
+// torn at sector boundaries; an unsynced file has its old or its new length; and a prefix of
+// the directory changes since the last SyncDir survives.
 //
-// Read disk.go first, then crash.go. The page is docs/storage.md.
+// Read disk.go first, then crash.go. See docs/storage.md.
 package disktest

@@ -1,29 +1,27 @@
-// Package config is what can be configured: the settings of topics and of
-// nodes, their types, defaults, limits and meaning, and how a value is found
-// when several places may set it.
+// Package config defines the topic, group and node settings: their types, defaults, valid
+// values, descriptions and precedence.
 //
-// The names are Kafka's own where Kafka has the setting. A node's settings come
-// from, strongest first:
+// Settings that exist in Kafka have Kafka's names. A node's static configuration comes from
+// these sources, highest precedence first:
 //
 //	flags            --num.partitions 4
 //	environment      ODRADEK_NUM_PARTITIONS=4
 //	file             num.partitions=4          (Java's properties format)
 //	default
 //
-// and while it runs, some can be changed through the metadata log (KIP-226). A
-// topic's setting is the first of
+// Some settings can also be changed at runtime through the metadata log (KIP-226). The
+// precedence for a topic setting is
 //
-//	the topic's own   >  this broker's  >  all brokers'  >  what the node was
-//	started with  >  default
+//	topic override > dynamic per-broker > dynamic cluster-wide > static > default
 //
-// where the last four are about another name, the synonym: a topic's
-// retention.ms follows a node's log.retention.ms. A group's settings are found the
-// same way, and are brought within the node's limits. Each definition is a row of a
-// table; the tables also feed DescribeConfigs and the reference pages.
+// The last four use the broker-level name of the setting, its synonym: a topic's retention.ms
+// defaults to log.retention.ms. Group settings are resolved in the same way and then clamped to
+// the node's limits. Each setting is a row in a table, which also supplies DescribeConfigs and
+// the reference pages.
 //
-// The package never does I/O: text comes in as arguments. It knows nothing of
-// requests: package controller turns its errors into answers.
+// The package performs no I/O and handles no requests. Callers pass in text, and package
+// controller converts errors into responses.
 //
-// Read definition.go first, then topic.go and node.go, then layers.go; groups.go has the
-// settings of groups as plain data. The page is docs/architecture.md.
+// Read definition.go first, then topic.go, node.go and layers.go. groups.go has the group
+// settings as plain data. See docs/architecture.md.
 package config

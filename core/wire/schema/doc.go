@@ -1,9 +1,9 @@
-// Package schema reads and writes the records that Apache Kafka keeps in its own topics:
-// __cluster_metadata, __consumer_offsets, __transaction_state. Their bytes are those of its
+// Package schema implements the field encoding of the records in Kafka's internal topics:
+// __cluster_metadata, __consumer_offsets and __transaction_state. It is the encoding of the
 // protocol's versioned messages.
 //
-// A record states its layout once, as a function that walks a Coder through its fields in
-// their order. The Coder reads each field or writes it, so the two cannot disagree:
+// A record declares its layout once, as a function that passes each field to a Coder in order.
+// The Coder either reads or writes the field, so decoding and encoding cannot disagree:
 //
 //	func (r *TopicRecord) fields(c *schema.Coder, version int16) {
 //		c.Text(&r.Name)
@@ -11,21 +11,22 @@
 //		c.Tags()
 //	}
 //
-// Integers are big-endian. Lengths come in two encodings:
+// Integers are big-endian. Lengths have two encodings:
 //
 //	             string           bytes, array     null   end of a structure
 //	classic      int16            int32            -1     nothing
 //	compact      uvarint, plus 1  uvarint, plus 1  0      tagged fields
 //
-// The tagged fields that end a structure of the compact encoding, in ascending order:
+// In the compact encoding a structure ends with its tagged fields, in ascending tag order:
 //
 //	+-------+      +-----+--------+-------+
 //	| count | then | tag | length | bytes | count times, all numbers uvarints
 //	+-------+      +-----+--------+-------+
 //
-// It knows no record, never panics on bad bytes, and allocates for a string or an array only
-// after its length was checked against the bytes that are there. What is read shares no memory
-// with the bytes. Requests and responses are package wire's, where each nanosecond counts.
+// The package defines no record types and never panics on malformed input. It checks the length
+// of a string or array against the remaining bytes before allocating. Decoded values do not
+// alias the input. Requests and responses, which are performance-critical, are handled by
+// package wire.
 //
-// Read coder.go first. Source: Kafka's protocol guide, KIP-482.
+// Read coder.go first. Sources: the Kafka protocol guide, KIP-482.
 package schema

@@ -1,23 +1,23 @@
-// Package assign is the assignors that run on the broker (KIP-848): which member of a
-// group shall have which partitions in the end.
+// Package assign implements the server-side assignors of KIP-848, which compute a group's
+// target assignment.
 //
-// Uniform, the default, gives every member about the same number of partitions and moves
-// as few as it can. Range cuts each topic into consecutive ranges, so that members who
-// subscribe to topics of equal size get the same partition numbers of each.
+// Uniform, the default, gives every member about the same number of partitions and moves as few
+// as possible. Range splits each topic into consecutive ranges, so a member subscribed to
+// topics with equal partition counts gets the same partition numbers of each.
 //
-// An assignor is pure: members with their subscriptions and present targets in, targets
-// out, and equal input gives equal output in every run. It knows nothing of epochs, of
-// who has what at the moment, or of how a partition gets from one member to another.
+// An assignor is a deterministic, pure function from the members' subscriptions and current
+// targets to new targets. It does not deal with epochs, current ownership or reconciliation.
 //
-// Neither assignor looks at racks. Apache Kafka 4.3 does not either: the first KIP-848
-// assignors did, and it was taken out again; what is left of racks is that they are part
-// of the group's metadata hash, so that a replica which moves has the group assigned
-// anew.
+// As in Apache Kafka 4.3, neither assignor is rack-aware. Racks are still part of the group's
+// metadata hash, so moving a replica to another rack triggers a new assignment.
 //
-// Laws, tested by rapid: every partition of every topic that somebody is subscribed to is
-// in exactly one member's target, and only a subscriber's; uniform is balanced within one
-// if all have one subscription, and moves no partition without need; range gives equal
-// ranges of topics of equal size.
+// Invariants, checked by property tests:
+//
+//   - Every partition of a subscribed topic is assigned to exactly one member, which subscribes
+//     to that topic.
+//   - With identical subscriptions, Uniform's partition counts differ by at most one. It moves
+//     no partition unnecessarily.
+//   - Range assigns identical ranges for topics with equal partition counts.
 //
 // Read set.go first, then uniform.go. Source: KIP-848, "Assignment Process".
 package assign

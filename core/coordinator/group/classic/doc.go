@@ -1,29 +1,29 @@
-// Package classic is the group protocol that all clients speak: members join, one of
-// them divides the partitions among all, and whoever comes or goes makes all join again.
+// Package classic implements the classic group protocol, which all clients support. Members
+// join, the group leader computes the assignment, and any membership change triggers a
+// rebalance in which all members rejoin.
 //
-// A Group is the state machine of one group. It is asked (Join, Sync, Heartbeat, Leave,
-// Expired), and says in a decision what shall be written and answered.
+// Group is the state machine of one group. Join, Sync, Heartbeat, Leave and Expired add records
+// and responses to a decision.
 //
-//	         a member joins                  all have joined, or time is up
+//	         a member joins                  all have joined, or timeout
 //	+-------+              +---------------------+            +---------------------+
 //	| Empty | -----------> | PreparingRebalance  | ---------> | CompletingRebalance |
 //	+-------+              +---------------------+            +---------------------+
 //	    ^                    |      ^      ^                     |         | the leader
 //	    +--------------------+      |      +---------------------+         v has synced
-//	      nobody has joined         |       a member comes or goes     +--------+
+//	      no member has joined      |       a member joins or leaves   +--------+
 //	                                +--------------------------------- | Stable |
 //	                                                                   +--------+
 //
-// What is in the log of a group is its last generation: one record, written when the
-// leader has divided, when nobody is left, and when a static member came back under
-// another id. Who waits for a rebalance is in no record: a group that is loaded is
-// Stable as it was last written, or Empty, and its members find out by themselves.
+// Only the latest generation is persisted, as one record. It is written when the leader sends
+// the assignment, when the group becomes empty, and when a static member rejoins with a new
+// member ID. A rebalance in progress is not persisted: a loaded group is Empty, or Stable in
+// its last written generation, and members rejoin as needed.
 //
-// Invariants: the states follow each other as in the picture (state.go); every request
-// that waits belongs to a member, and is answered when the member goes; the group's
-// leader is a member; every protocol that is chosen is supported by all members.
+// Invariants: state transitions follow the diagram (state.go). Every pending request belongs to
+// a member and is completed if that member is removed. The group leader is a member. All
+// members support the selected protocol.
 //
-// Read group.go first, then join.go and rebalance.go. The page is docs/groups.md.
-// Source: Kafka's ClassicGroup; KIP-62, KIP-134, KIP-345, KIP-394, KIP-559, KIP-800,
-// KIP-814.
+// Read group.go first, then join.go and rebalance.go. See docs/groups.md. Sources: Kafka's
+// ClassicGroup; KIP-62, KIP-134, KIP-345, KIP-394, KIP-559, KIP-800, KIP-814.
 package classic

@@ -1,37 +1,37 @@
-// Package consumer is a group of the consumer protocol (KIP-848): the broker divides the
-// partitions, and each member reconciles itself with what it is told in its heartbeats.
+// Package consumer implements the consumer group protocol (KIP-848). The coordinator computes a
+// target assignment, and each member converges on it through heartbeats.
 //
-// Three epochs tell how far everybody is. The group epoch rises when something happens
-// that a division depends on: members, subscriptions, topics. The assignment epoch says
-// for which group epoch the target assignment was computed. Each member has an epoch of
-// its own, and reaches the assignment's by giving up first what it shall no longer have,
-// and then taking what others have given up:
+// Three epochs track progress. The group epoch increases when the members, subscriptions or
+// subscribed topics change. The assignment epoch is the group epoch for which the target
+// assignment was computed. Each member has a member epoch. It reaches the assignment epoch by
+// revoking the partitions that it loses, and then acquires its new partitions as other members
+// release them:
 //
-//	                     +--------- has to give up some ---------+
-//	                     v                                       |
-//	              UnrevokedPartitions --- gave them up --->+     |
-//	                     ^                                 |     |
-//	has to give up some  |                                 v     |
-//	  Stable ------------+---- all it shall have is free ----> Stable
-//	     |                                                 |     ^
-//	     +-- others still have some --> UnreleasedPartitions ----+ they gave them up
+//	                   +------- must revoke partitions --------+
+//	                   v                                       |
+//	            UnrevokedPartitions ----- revoked ------>+     |
+//	                   ^                                 |     |
+//	      must revoke  |                                 v     |
+//	Stable ------------+---- all new partitions are free --> Stable
+//	   |                                                 |     ^
+//	   +-- some are still owned ----> UnreleasedPartitions ----+ released
 //
-// All of a group is in records, and Apply is the only thing that changes it. What a
-// record says holds whatever came before, so that a group is loaded from its log in any
-// state that compaction may leave it in. Beside the records there are only time-outs:
-// when who has to be heard of again. They begin anew when a group was loaded.
+// All group state is persisted in records and changes only in Apply. Each record is valid
+// regardless of the records before it, so a group can be loaded from any compacted form of its
+// log. Only the timers are not persisted; they restart when the group is loaded.
 //
-// A group whose members came from the classic protocol is one too: its classic members
-// go on with JoinGroup, SyncGroup and Heartbeat (classic_*.go) until they are replaced.
-// Upgrade makes it, and a Downgrade is what is left when the last of the others goes.
+// A group can be migrated online from the classic protocol. Its classic members continue to use
+// JoinGroup, SyncGroup and Heartbeat (classic_*.go) until they are replaced. Upgrade converts a
+// classic group, and a Downgrade describes the classic group that remains when the last
+// consumer-protocol member leaves.
 //
-// Invariants (Verify): no two members have a partition, assigned or pending revocation, at a time
-// (G-SingleOwner); a member's epoch never is above the assignment epoch, which never is
-// above the group epoch; a member is given only what nobody has.
+// Invariants (Verify): a partition is owned, as assigned or pending revocation, by at most one
+// member (G-SingleOwner). Member epoch <= assignment epoch <= group epoch. A member is assigned
+// only unowned partitions.
 //
-// Read group.go first, then heartbeat.go, which is the order of a heartbeat's steps. One
-// role a file: validate (what a request must say), membership (who is in), subscription
-// and regex (what for), target (who shall have what), reconcile (who has what), timers,
-// describe, commit. Source: KIP-848, KIP-1101, KIP-1251, KIP-1263; Kafka 4.3,
-// GroupMetadataManager, ConsumerGroup, CurrentAssignmentBuilder.
+// Read group.go first, then heartbeat.go, which lists the steps of a heartbeat. Each subject
+// has its own file: validate, membership, subscription, regex, target (the target assignment),
+// reconcile (the current assignment), timers, describe and commit. Sources: KIP-848, KIP-1101,
+// KIP-1251, KIP-1263; Kafka 4.3's GroupMetadataManager, ConsumerGroup and
+// CurrentAssignmentBuilder.
 package consumer

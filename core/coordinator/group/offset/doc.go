@@ -1,17 +1,16 @@
-// Package offset is how far the groups of one partition of __consumer_offsets have
-// read: the committed offsets, and the APIs that commit, fetch, delete and expire them.
+// Package offset stores the committed offsets of the groups in one __consumer_offsets
+// partition, and implements offset commit, fetch, deletion and expiration.
 //
-// A Store changes by Apply, ApplyOpen and End alone. Commit, Fetch, Delete and Expire look at
-// it and say what is to be answered and written; whether whoever asks may is asked of the
-// group first, by the caller.
+// Only Apply, ApplyOpen and End modify a Store. Commit, Fetch, Delete and Expire read it and
+// produce records and responses. The caller must first validate the request against the group.
 //
-// Offsets of open transactions (KIP-98, KIP-447) are in a second table, which ApplyOpen fills.
-// When the transaction is committed they go into the first, unless what is there was applied
-// after them: see transactions.go.
+// ApplyOpen keeps the pending offsets of open transactions (KIP-98, KIP-447) in a second table.
+// When the transaction commits they replace the committed offsets, except those applied later;
+// see transactions.go.
 //
-// Invariants: a group without offsets takes no room; what is written under a key is what
-// the last record of that key says.
+// Invariants: a group without offsets uses no memory. The value stored for a key is that of the
+// key's last record.
 //
-// Read store.go first, then commit.go. Source: Kafka's OffsetMetadataManager; KIP-211,
+// Read store.go first, then commit.go. Sources: Kafka's OffsetMetadataManager; KIP-211,
 // KIP-320, KIP-496, KIP-709, KIP-848.
 package offset

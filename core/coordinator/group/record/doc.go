@@ -1,22 +1,21 @@
-// Package record is the records of __consumer_offsets, in Kafka's own formats: what
-// groups there are, who is in them, and how far each has read.
+// Package record encodes and decodes the records of __consumer_offsets: group metadata, members
+// and committed offsets.
 //
-// It encodes and decodes, and knows nothing of what the records mean to a coordinator.
-// What it writes is what Apache Kafka 4.3 writes, byte for byte, so that its tools read
-// our directories and ours read its.
+// It does not interpret them. The encoding is byte-identical to that of Apache Kafka 4.3, so
+// each system's tools can read the other's log directories.
 //
-// A record's key begins with the kind and its value with a version, both int16:
+// A key starts with the record kind and a value with a version, both int16:
 //
 //	key    +------+--------+--------+     value  +---------+--------+--------+
 //	       | kind | field  |  ...   |            | version | field  |  ...   |
 //	       +------+--------+--------+            +---------+--------+--------+
 //
-// Package schema reads and writes the fields. Keys are never in its compact encoding;
-// values of commits and classic groups are from version 4 on, those of KIP-848 always.
+// Package schema reads and writes the fields. Keys never use the compact encoding. Offset
+// commit and classic group values use it from version 4, and KIP-848 values always do.
 //
-// Invariants: what Parse takes is written so that it reads the same; Parse neither
-// panics nor allocates more than a small multiple of the bytes it is given.
+// Invariants: every record that Parse accepts survives a round trip. Parse never panics, and
+// allocates at most a small multiple of its input size.
 //
-// Read record.go first. Source: the message definitions of Kafka's group-coordinator
-// module; KIP-848.
+// Read record.go first. Sources: the message definitions of Kafka's group-coordinator module;
+// KIP-848.
 package record

@@ -1,13 +1,12 @@
-// Package timer is what a coordinator waits for: sessions that end, rebalances that are
-// over. It holds deadlines and says which has come; it does not know the time.
+// Package timer tracks a coordinator's deadlines, such as session and rebalance timeouts, and
+// reports which have expired. It reads no clock.
 //
-// A member's session is put off with every heartbeat, a hundred times for each time it
-// ends. So a Timer that is put off is only marked: its place in the heap is looked at
-// again when it gets to the top. Setting one costs nothing then, and taking one out a
-// logarithm.
+// Every heartbeat extends a session, so extensions are far more common than expirations.
+// Extending a Timer therefore only records the new deadline; its heap entry is repositioned
+// when it reaches the top. An extension costs O(1), and removing the top entry O(log n).
 //
-// Invariants: a Timer that is set has a place in the heap that is not after its
-// deadline; of the places only the one that the Timer remembers counts.
+// Invariants: an active Timer has a heap entry no later than its deadline. Only the entry that
+// the Timer refers to is valid; any others are stale.
 //
 // Read timer.go first.
 package timer

@@ -1,8 +1,8 @@
-// Package record is the records of __transaction_state, as Apache Kafka writes them: what a
-// coordinator knows of each transactional id.
+// Package record encodes and decodes the records of __transaction_state, which hold the state
+// of each transactional ID, in Apache Kafka's format.
 //
-// Invariant: what Append writes, Parse reads, and what Kafka wrote is read as Kafka reads it.
+// Invariant: Parse decodes whatever Append encodes, and decodes Kafka's records as Kafka does.
 //
-// Read record.go. Source: Kafka, TransactionLogKey.json and TransactionLogValue.json; KIP-98,
+// Read record.go. Sources: Kafka's TransactionLogKey.json and TransactionLogValue.json; KIP-98,
 // KIP-890.
 package record
