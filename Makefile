@@ -17,7 +17,7 @@ FUZZTIME ?= 10s
 BYTES    ?= 1GiB
 GIB      ?= 10
 
-# The last released commit, from which `make upgrade` upgrades.
+# The last released commit, the baseline of `make api` and `make upgrade`.
 RELEASED ?= 5a57095
 
 GO      ?= go
@@ -30,7 +30,7 @@ THREADED := $(wildcard netio diskio jepsen/live cmd/odradek)
 # Packages whose tests have golden files and the flag -rewrite.
 GOLDEN := $(sort $(dir $(shell grep -rlE 'Bool."rewrite"|core/assert/golden"' --include=*_test.go .)))
 
-.PHONY: all fmt lint test race seeds cluster-seeds seed soak fuzz golden museum conformance upgrade real-input restart full-disk power-loss bench docs ci size dist
+.PHONY: all fmt lint api test race seeds cluster-seeds seed soak fuzz golden museum conformance upgrade real-input restart full-disk power-loss bench docs ci size dist
 
 all: fmt lint test
 
@@ -43,6 +43,18 @@ lint:
 	$(GO) vet ./...
 	$(GO) tool -modfile=tools.mod staticcheck ./...
 	$(GO) run ./cmd/tidy
+
+# Fails if the exported Go API has changed incompatibly since RELEASED, unless the change is listed
+# in docs/api-exceptions.txt. apidiff itself exits with 0 whatever it finds.
+api:
+	@$(GO) build -modfile=tools.mod -o bin/apidiff golang.org/x/exp/cmd/apidiff
+	@set -e; tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; \
+		git archive -o "$$tree/source.tar" $(RELEASED); cd "$$tree"; tar -xf source.tar; \
+		GOFLAGS="$$GOFLAGS -trimpath" "$(CURDIR)/bin/apidiff" -m -w "$(CURDIR)/bin/released.api" odradek
+	@bin/apidiff -m -incompatible bin/released.api odradek > bin/api-changes.txt
+	@grep -vxFf docs/api-exceptions.txt bin/api-changes.txt; test $$? = 1 || \
+		{ echo "the Go API is incompatible with $(RELEASED)"; exit 1; }
+	@echo "the Go API is compatible with $(RELEASED)"
 
 test:
 	$(GO) test ./...
@@ -163,4 +175,4 @@ size:
 dist:
 	$(GO) run ./cmd/dist
 
-ci: lint size test race seeds museum conformance upgrade
+ci: lint api size test race seeds museum conformance upgrade
