@@ -66,9 +66,11 @@ type aside struct {
 }
 
 // keepAside takes the room, if there is any, and looks after it until close.
-func keepAside(root int, tell func(Room)) *aside {
-	a := findAside(root, tell)
-	a.running.Go(a.look) // ends with close
+func keepAside(root int, options Options) *aside {
+	a := findAside(root, options.Tell)
+	if !options.NoReserve {
+		a.running.Go(a.look) // ends with close
+	}
 	return a
 }
 

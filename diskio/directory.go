@@ -59,6 +59,9 @@ type Options struct {
 	ShortReads bool
 	// Tell, when set, is called by any thread when the disk is full and when it has room again.
 	Tell func(Room)
+	// NoReserve skips the reserve file that keeps metadata writable on a full disk. It is for
+	// short-lived directories.
+	NoReserve bool
 }
 
 // Directory is a log directory that this process has locked. Its methods may be
@@ -79,6 +82,9 @@ type Directory struct {
 
 	mutex    sync.Mutex
 	reactors map[*task.Loop]Reactor
+	// held are the files whose descriptors are open, and buffers the mappings of Disk.Buffer.
+	held    map[*File]bool
+	buffers [][]byte
 }
 
 // Open makes the log directory if it is missing and takes its lock. Errors are
@@ -101,8 +107,8 @@ func Open(path string, options Options) (*Directory, error) {
 	copies := unix.Fstatfs(root, &stat) == nil && stat.Type == unix.BTRFS_SUPER_MAGIC
 	return &Directory{
 		path: path, options: options, root: root, lock: lock, copiesOnWrite: copies,
-		workers: newWorkers(), reclaimer: newReclaimer(), aside: keepAside(root, options.Tell),
-		reactors: map[*task.Loop]Reactor{},
+		workers: newWorkers(), reclaimer: newReclaimer(), aside: keepAside(root, options),
+		reactors: map[*task.Loop]Reactor{}, held: map[*File]bool{},
 	}, nil
 }
 
@@ -137,7 +143,25 @@ func (d *Directory) Close() error {
 	d.aside.close()
 	d.workers.close()
 	d.reclaimer.close()
+	for f := range d.held { // pinned by messages between shards that were never delivered
+		f.holds.Store(1)
+		f.letGo()
+	}
+	for _, buffer := range d.buffers {
+		unmapBuffer(buffer)
+	}
 	return errors.Join(unix.Close(d.root), unix.Close(d.lock))
+}
+
+// setHeld records whether a file's descriptor is open.
+func (d *Directory) setHeld(f *File, held bool) {
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	if held {
+		d.held[f] = true
+	} else {
+		delete(d.held, f)
+	}
 }
 
 // reactorOf finds the thread a task lives on: not always that of the file's

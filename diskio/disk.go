@@ -99,6 +99,7 @@ func (d *Disk) open(name, verb string, flags int) (env.File, error) {
 	f := &File{disk: d, name: name, fd: fd, place: len(d.files)}
 	f.size.Store(stat.Size)
 	f.holds.Store(1)
+	d.directory.setHeld(f, true)
 	d.files = append(d.files, f)
 	d.directory.files.Add(1)
 	return f, nil
@@ -259,10 +260,14 @@ func (d *Disk) SyncDir(t *task.Task, dir string) error {
 	return nil
 }
 
-// Buffer returns page-aligned memory outside the Go heap.
+// Buffer returns page-aligned memory outside the Go heap. It is valid until Directory.Close.
 func (d *Disk) Buffer(size int) []byte {
 	assert.That(size > 0 && size%env.BlockSize == 0, "a buffer is made of whole blocks")
-	return mapBuffer(size)
+	buffer := mapBuffer(size)
+	d.directory.mutex.Lock()
+	defer d.directory.mutex.Unlock()
+	d.directory.buffers = append(d.directory.buffers, buffer)
+	return buffer
 }
 
 // Space is the room left for us and in all, in bytes; zeros if the file system

@@ -55,6 +55,7 @@ func (f *File) letGo() {
 	if f.holds.Add(-1) > 0 {
 		return
 	}
+	f.disk.directory.setHeld(f, false)
 	if f.direct > 0 {
 		_ = unix.Close(f.direct) // everything went through it already
 	}

@@ -66,8 +66,7 @@ func cachePages(fd int, position, length int64) (int64, unix.Errno) {
 	return int64(counts.Cache), errno
 }
 
-// mapBuffer returns page-aligned memory that the collector does not know. It is
-// never given back.
+// mapBuffer returns page-aligned memory that the collector does not know.
 func mapBuffer(size int) []byte {
 	start, err := unix.MmapPtr(-1, 0, nil, uintptr(size), unix.PROT_READ|unix.PROT_WRITE,
 		unix.MAP_PRIVATE|unix.MAP_ANON)
@@ -77,4 +76,8 @@ func mapBuffer(size int) []byte {
 		_ = unix.Madvise(memory, unix.MADV_HUGEPAGE) // small pages serve as well
 	}
 	return memory
+}
+
+func unmapBuffer(memory []byte) {
+	_ = unix.MunmapPtr(unsafe.Pointer(unsafe.SliceData(memory)), uintptr(len(memory))) // cannot fail
 }

@@ -96,12 +96,16 @@ func (l *lane) empty() bool {
 type waker struct {
 	asleep  atomic.Bool
 	eventfd int
+	// closing keeps a late wake from writing to a descriptor number that has been reused.
+	closing sync.RWMutex
 }
 
 // wake is called by any thread, after it put something where the shard looks.
 func (w *waker) wake() {
 	if w.asleep.Load() && w.asleep.CompareAndSwap(true, false) {
+		w.closing.RLock()
 		rawWake(w.eventfd)
+		w.closing.RUnlock()
 	}
 }
 

@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"runtime"
@@ -27,6 +28,8 @@ type Disk interface {
 type Config struct {
 	// Shards is how many threads serve it, 1 or more.
 	Shards int
+	// KeepGOMAXPROCS stops Start from calling RaiseGOMAXPROCS. The node works at any value.
+	KeepGOMAXPROCS bool
 	// ConnectionsMax is how many accepted connections the node has at once, whatever
 	// LimitConnections allows: the rest of the process needs descriptors, too. 0: any.
 	ConnectionsMax int
@@ -59,6 +62,8 @@ type Node struct {
 	tls       TLS
 	failures  failures
 	running   sync.WaitGroup
+	// helpers are the goroutines that shards start for computations and TLS handshakes.
+	helpers sync.WaitGroup
 
 	handshakesSucceeded, handshakesFailed atomic.Int64
 
@@ -75,17 +80,15 @@ func Start(c Config) (*Node, error) {
 	if c.Boot == nil {
 		return nil, errors.New("a node needs something to boot")
 	}
-	// A shard's thread may hold its P while it waits in the kernel for a moment;
-	// the collector, the disk's workers and signals need one beside them, and so does a
-	// computation beside each shard.
-	if most := 2*c.Shards + 1; runtime.GOMAXPROCS(0) < most {
-		runtime.GOMAXPROCS(most)
+	if !c.KeepGOMAXPROCS {
+		RaiseGOMAXPROCS(c.Shards)
 	}
 	n := &Node{
 		count: c.Shards, start: time.Now(), seed: newRandom(freshSeed()), openDisk: c.OpenDisk,
 	}
 	n.listeners.most, n.refused = c.ConnectionsMax, c.Refused
 	n.resolver.lookup, n.resolver.names = systemLookup, map[env.Address]*resolvedName{}
+	n.resolver.ctx, n.resolver.cancel = context.WithCancel(context.Background())
 	n.tls, n.failures.report = c.TLS, c.HandshakeFailed
 	for i := range c.Shards {
 		s, err := newShard(n, i)
@@ -93,6 +96,7 @@ func Start(c Config) (*Node, error) {
 			for _, made := range n.shards {
 				made.release()
 			}
+			n.Release()
 			return nil, fmt.Errorf("start shard %d: %w", i, err)
 		}
 		n.shards = append(n.shards, s)
@@ -102,6 +106,15 @@ func Start(c Config) (*Node, error) {
 		go s.run(c.Boot) // ends with Stop, Halt or a failure; Wait joins it
 	}
 	return n, nil
+}
+
+// RaiseGOMAXPROCS raises GOMAXPROCS to the value at which a node with the given number of shards is
+// fastest. A shard holds its P during short system calls, so its background computation needs a
+// second one, and the garbage collector, the disk workers and signal handling share one more.
+func RaiseGOMAXPROCS(shards int) {
+	if wanted := 2*shards + 1; runtime.GOMAXPROCS(0) < wanted {
+		runtime.GOMAXPROCS(wanted)
+	}
 }
 
 // Shard returns a shard, for its Post: signals, and what a starter wants of the
@@ -121,7 +134,27 @@ func (n *Node) Stop() { n.stopAll() }
 // after World.Halt, *Failure after a panic, or the error of opening the disk.
 func (n *Node) Wait() error {
 	n.running.Wait()
-	return n.failure()
+	n.resolver.cancel()
+	n.resolver.running.Wait()
+	n.helpers.Wait()
+	// Not earlier: other shards and helpers may still be reading a stopped shard's frames.
+	n.mutex.Lock()
+	defer n.mutex.Unlock()
+	for _, s := range n.shards {
+		s.memory.close()
+	}
+	return n.cause
+}
+
+// Release unmaps the buffers of frames that were never released, which Wait leaves readable. Call
+// it after Wait has returned. No frame of the node may be used afterwards.
+func (n *Node) Release() {
+	n.mutex.Lock()
+	defer n.mutex.Unlock()
+	for _, s := range n.shards {
+		s.memory.inUse = 0
+		s.memory.close()
+	}
 }
 
 func (n *Node) stopAll() {

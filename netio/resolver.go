@@ -37,6 +37,10 @@ type resolver struct {
 	lookup func(ctx context.Context, host string) ([]netip.Addr, error)
 	mutex  sync.Mutex
 	names  map[env.Address]*resolvedName
+	// cancel aborts the lookups in running when the node has stopped.
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
 }
 
 // resolvedName is the state of one host:port, guarded by resolver.mutex.
@@ -71,7 +75,7 @@ func (r *resolver) refresh(to env.Address, maxAge time.Duration) resolvedName {
 	}
 	if name.done == nil && time.Since(name.finished) >= maxAge {
 		name.started, name.done = time.Now(), make(chan struct{})
-		go r.update(name, cmp.Or(host, "localhost"), port) // ends within lookupTimeout
+		r.running.Go(func() { r.update(name, cmp.Or(host, "localhost"), port) })
 	}
 	state := *name
 	state.addresses = slices.Clone(name.addresses)
@@ -101,7 +105,7 @@ func (r *resolver) resolve(host string) ([]netip.Addr, error) {
 	if literal, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{literal.Unmap()}, nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	ctx, cancel := context.WithTimeout(r.ctx, lookupTimeout)
 	defer cancel()
 	found, err := r.lookup(ctx, host)
 	if err != nil {
@@ -141,10 +145,10 @@ func (s *Shard) find(t *task.Task, to env.Address, deadline kafka.Instant) (
 	}
 	if done := name.done; done != nil && deadline > t.Now() {
 		finished := new(task.Future[struct{}])
-		go func() { // ends with the lookup
+		s.node.helpers.Go(func() { // ends with the lookup
 			<-done
 			s.Post(func() { finished.Resolve(struct{}{}, nil) })
-		}()
+		})
 		_, _ = finished.Await(t, deadline, "a host name to be looked up") // the state tells
 		name = s.node.resolver.refresh(to, nameMaxAge)
 	}

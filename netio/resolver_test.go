@@ -102,13 +102,13 @@ func TestDialTriesEveryAddress(t *testing.T) {
 
 func TestDialSurvivesTheNameService(t *testing.T) {
 	results := make(chan []netip.Addr, 1)
-	defer close(results)
 	withNames(t, func() ([]netip.Addr, error) {
 		if found := <-results; found != nil {
 			return found, nil
 		}
 		return nil, &net.DNSError{IsTimeout: true}
 	}, func(tk *task.Task, s *Shard) {
+		defer close(results) // Wait joins the lookups
 		port := listenOn(s, "127.0.0.2:0", &localsDoor{})
 		listenOn(s, "127.0.0.3"+port, &localsDoor{})
 		name := "peer.test" + port

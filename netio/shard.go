@@ -119,7 +119,10 @@ func newShard(n *Node, index int) (*Shard, error) {
 
 // release gives up the descriptors of a shard that does not run.
 func (s *Shard) release() {
+	s.waker.closing.Lock()
 	_ = unix.Close(s.waker.eventfd) // an eventfd holds nothing
+	s.waker.eventfd = -1
+	s.waker.closing.Unlock()
 	s.poller.close()
 }
 
@@ -169,13 +172,19 @@ func (s *Shard) world(seed *random) *env.World {
 func (s *Shard) beside(t *task.Task, work func()) {
 	var ended task.Signal
 	over := false
-	go func() { // ends with the work
+	s.node.helpers.Go(func() {
+		defer func() {
+			if value := recover(); value != nil {
+				s.node.fail(&Failure{Shard: s.index, Value: value, Stack: debug.Stack()})
+				s.node.stopAll()
+			}
+		}()
 		work()
 		s.Post(func() { // else the shard has ended, and nobody waits
 			over = true
 			ended.Broadcast()
 		})
-	}()
+	})
 	for !over {
 		// Without a deadline the wait only ends by the broadcast.
 		_ = ended.Wait(t, kafka.Never, "a computation beside the shard")
@@ -364,7 +373,6 @@ func (s *Shard) shutDown() {
 		s.disk.Close()
 	}
 	s.memory.give(s.scratchHome)
-	s.memory.close()
 	s.release()
 }
 
@@ -377,6 +385,9 @@ func (s *Shard) closeLoop() {
 
 // nameThread sets the name that ps and top show.
 func nameThread(name string) {
+	if unix.Gettid() == unix.Getpid() {
+		return // the name of the main thread is the name of the process
+	}
 	bytes := append([]byte("odradek/"+name), 0)
 	_ = unix.Prctl(unix.PR_SET_NAME, uintptr(unsafe.Pointer(&bytes[0])), 0, 0, 0) // cosmetic
 }

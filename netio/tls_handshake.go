@@ -88,7 +88,7 @@ func (h *handshake) start(config *tls.Config, processor chan struct{}) {
 	} else {
 		e.tls = tls.Client(transport{e}, config)
 	}
-	go func() { // ends with the handshake, which abort cuts short
+	c.shard.node.helpers.Go(func() { // ends with the handshake, which abort cuts short
 		h.processor <- struct{}{}
 		err := e.tls.Handshake()
 		if state := e.tls.ConnectionState(); err == nil && len(state.VerifiedChains) > 0 {
@@ -100,7 +100,7 @@ func (h *handshake) start(config *tls.Config, processor chan struct{}) {
 		if !c.shard.Post(func() { c.encryption = e; h.finish(err) }) {
 			_ = unix.Close(c.fd) // the shard has ended
 		}
-	}()
+	})
 }
 
 // abort ends the handshake: at once, or when its goroutine has noticed.
