@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// repository is what the checks look at.
+// repository holds the files and symbols to check, and the problems found.
 type repository struct {
 	root     string
 	markdown []string // files, relative to the root, with slashes
@@ -19,7 +19,7 @@ type repository struct {
 	problems []string
 }
 
-// check returns what is broken, in order of files and lines.
+// check returns all broken references, ordered by file and line.
 func check(root string) ([]string, error) {
 	r, err := open(root)
 	if err != nil {
@@ -87,8 +87,7 @@ var (
 	quotedCode = regexp.MustCompile("`([^`]+)`")
 )
 
-// checkMarkdown looks at the links and the quoted code of a file, outside of
-// code blocks.
+// checkMarkdown checks the links and inline code of a file, skipping code blocks.
 func (r *repository) checkMarkdown(file string) error {
 	lines, err := r.lines(file)
 	if err != nil {
@@ -104,10 +103,10 @@ func (r *repository) checkMarkdown(file string) error {
 			continue
 		}
 		for _, match := range quotedCode.FindAllStringSubmatch(line, -1) {
-			if problem := r.symbols.judge(match[1]); problem != "" {
+			if problem := r.symbols.check(match[1]); problem != "" {
 				r.problem(file, i+1, "%s", problem)
 			} else if isPath(match[1]) && !r.exists(match[1]) {
-				r.problem(file, i+1, "there is no %s", match[1])
+				r.problem(file, i+1, "%s does not exist", match[1])
 			}
 		}
 		for _, match := range link.FindAllStringSubmatch(quotedCode.ReplaceAllString(line, ""), -1) {
@@ -117,7 +116,7 @@ func (r *repository) checkMarkdown(file string) error {
 	return nil
 }
 
-// isPath reports whether quoted code names a file or directory of ours.
+// isPath reports whether inline code looks like a path in this repository.
 func isPath(text string) bool {
 	if strings.ContainsAny(text, " *<>{}$()") {
 		return false
@@ -134,7 +133,7 @@ func isPath(text string) bool {
 	return false
 }
 
-// checkLink follows a link to a file, and to a heading in it.
+// checkLink checks that a link's target file and heading exist.
 func (r *repository) checkLink(file string, line int, target string) {
 	if strings.Contains(target, "://") || strings.HasPrefix(target, "mailto:") {
 		return
@@ -146,7 +145,7 @@ func (r *repository) checkLink(file string, line int, target string) {
 		name = filepath.ToSlash(filepath.Join(filepath.Dir(file), name))
 	}
 	if !r.exists(name) {
-		r.problem(file, line, "the link %s leads nowhere", target)
+		r.problem(file, line, "broken link %s: no such file", target)
 		return
 	}
 	if anchor == "" || filepath.Ext(name) != ".md" {
@@ -156,11 +155,11 @@ func (r *repository) checkLink(file string, line int, target string) {
 	if err != nil || !slices.ContainsFunc(lines, func(l string) bool {
 		return strings.HasPrefix(l, "#") && headingAnchor(l) == anchor
 	}) {
-		r.problem(file, line, "the link %s leads to no heading of %s", target, name)
+		r.problem(file, line, "broken link %s: no such heading in %s", target, name)
 	}
 }
 
-// headingAnchor is the anchor that a heading gets when it is shown.
+// headingAnchor returns the anchor of a rendered heading.
 func headingAnchor(heading string) string {
 	text := strings.ToLower(strings.TrimSpace(strings.TrimLeft(heading, "#")))
 	var out strings.Builder
@@ -177,7 +176,7 @@ func headingAnchor(heading string) string {
 
 var pageName = regexp.MustCompile(`docs/[A-Za-z0-9_/-]+\.md`)
 
-// checkMentions looks at the documents that the comments of a Go file name.
+// checkMentions checks that the pages named in a Go file's comments exist.
 func (r *repository) checkMentions(file string) error {
 	lines, err := r.lines(file)
 	if err != nil {
@@ -190,7 +189,7 @@ func (r *repository) checkMentions(file string) error {
 		}
 		for _, name := range pageName.FindAllString(line[comment:], -1) {
 			if !r.exists(name) {
-				r.problem(file, i+1, "there is no %s; docs/README.md lists the pages", name)
+				r.problem(file, i+1, "%s does not exist; docs/README.md lists the pages", name)
 			}
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestDocumentation is the gate: nothing in the Markdown files is broken.
+// TestDocumentation checks all references in the repository's Markdown files.
 func TestDocumentation(t *testing.T) {
 	root, err := findRoot()
 	if err != nil {
@@ -25,7 +25,7 @@ func TestDocumentation(t *testing.T) {
 	}
 }
 
-// TestReferenceIsCurrent: the generated pages say what the code says.
+// TestReferenceIsCurrent checks that the generated pages match the code.
 func TestReferenceIsCurrent(t *testing.T) {
 	root, err := findRoot()
 	if err != nil {
@@ -43,9 +43,9 @@ func TestReferenceIsCurrent(t *testing.T) {
 	}
 }
 
-// TestCheckFindsWhatIsBroken runs the checks on a small repository where
-// everything that can be wrong is.
-func TestCheckFindsWhatIsBroken(t *testing.T) {
+// TestCheckFindsBrokenLinks runs the checks on a small repository with every kind of broken
+// reference.
+func TestCheckFindsBrokenLinks(t *testing.T) {
 	root := t.TempDir()
 	for name, text := range map[string]string{
 		"go.mod": "module odradek\n",
@@ -79,11 +79,11 @@ func TestCheckFindsWhatIsBroken(t *testing.T) {
 		page + ":8: core/log has no Log.Prepend",
 		page + ":8: core/log has no redo",
 		page + ":8: core/log has no Door.Closed",
-		page + ":8: there is no core/log/gone.go",
-		page + ":9: the link gone.md leads nowhere",
-		page + ":9: the link #nowhere leads to no heading of " + page,
-		page + ":9: the link README.md#nowhere leads to no heading of docs/README.md",
-		"core/log/log.go:12: there is no docs/lost.md; docs/README.md lists the pages",
+		page + ":8: core/log/gone.go does not exist",
+		page + ":9: broken link gone.md: no such file",
+		page + ":9: broken link #nowhere: no such heading in " + page,
+		page + ":9: broken link README.md#nowhere: no such heading in docs/README.md",
+		"core/log/log.go:12: docs/lost.md does not exist; docs/README.md lists the pages",
 	}
 	slices.Sort(want)
 	slices.Sort(got)
@@ -92,8 +92,8 @@ func TestCheckFindsWhatIsBroken(t *testing.T) {
 	}
 }
 
-// TestStories: a story that has changed is a problem, unless only its times have;
-// telling it anew leaves everything around it as it was.
+// TestStories checks that a changed story is reported unless only its times differ, and that
+// regenerating it preserves the rest of the page.
 func TestStories(t *testing.T) {
 	root := t.TempDir()
 	page := "# Page\n\n<!-- story of seed 7 -->\n```\n1s broker dies\n```\n\nafter\n\n" +
@@ -102,28 +102,28 @@ func TestStories(t *testing.T) {
 	if err := os.WriteFile(path, []byte(page), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	told := []string{"  2s  broker  dies"}
+	story := []string{"  2s  broker  dies"}
 	problems := func() []string {
 		r, err := open(root)
 		if err == nil {
-			err = r.checkStories("page.md", func(uint64) []string { return told })
+			err = r.checkStories("page.md", func(uint64) []string { return story })
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 		return r.problems
 	}
-	lost := "page.md:10: after this mark a block has to follow, with the story of a seed"
+	lost := "page.md:10: a story marker must be followed by a code block"
 	if diff := cmp.Diff([]string{lost}, problems()); diff != "" {
 		t.Errorf("only times differ (-want +got):\n%s", diff)
 	}
-	told = append(told, "3s broker starts")
-	stale := "page.md:5: seed 7 tells another story now: run `go run ./cmd/docs -stories`, " +
-		"and see whether it still shows what the page says"
+	story = append(story, "3s broker starts")
+	stale := "page.md:5: the story of seed 7 is stale: run `go run ./cmd/docs -stories` and check " +
+		"that it still matches the surrounding text"
 	if diff := cmp.Diff([]string{lost, stale}, problems()); diff != "" {
-		t.Errorf("a line more (-want +got):\n%s", diff)
+		t.Errorf("extra line (-want +got):\n%s", diff)
 	}
-	if err := writeStories(root, func(uint64) []string { return told }); err != nil {
+	if err := writeStories(root, func(uint64) []string { return story }); err != nil {
 		t.Fatal(err)
 	}
 	got, err := os.ReadFile(path)
@@ -132,10 +132,10 @@ func TestStories(t *testing.T) {
 	}
 	want := strings.Replace(page, "1s broker dies", "  2s  broker  dies\n3s broker starts", 1)
 	if diff := cmp.Diff(want, string(got)); diff != "" {
-		t.Errorf("told anew (-want +got):\n%s", diff)
+		t.Errorf("regenerated page (-want +got):\n%s", diff)
 	}
 	lost = strings.Replace(lost, ":10:", ":11:", 1)
 	if diff := cmp.Diff([]string{lost}, problems()); diff != "" {
-		t.Errorf("and then (-want +got):\n%s", diff)
+		t.Errorf("problems after regenerating (-want +got):\n%s", diff)
 	}
 }

@@ -8,10 +8,10 @@ import (
 )
 
 func main() {
-	stories := flag.Bool("stories", false, "tell the stories of seeds on the pages anew")
+	stories := flag.Bool("stories", false, "regenerate the simulation stories embedded in the pages")
 	flag.Parse()
 	if flag.NArg() > 0 {
-		fmt.Fprintf(os.Stderr, "docs takes no arguments: drop %q\n", flag.Arg(0))
+		fmt.Fprintf(os.Stderr, "docs: unexpected argument %q\n", flag.Arg(0))
 		os.Exit(2)
 	}
 	root, err := findRoot()
@@ -38,7 +38,7 @@ func main() {
 	}
 }
 
-// findRoot is the directory of go.mod, at or above the working directory.
+// findRoot returns the nearest directory with a go.mod, at or above the working directory.
 func findRoot() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {

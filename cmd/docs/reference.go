@@ -29,39 +29,39 @@ func pages() []page {
 func apisPage() string {
 	var out strings.Builder
 	out.WriteString(generatedNote + "# APIs\n\n" +
-		"What a broker answers, from the table in `core/wire/versions.go`. Versions are inclusive;\n" +
+		"The APIs that a broker supports, from `core/wire/versions.go`. Version ranges are inclusive;\n" +
 		"*flexible* is the first version with compact encodings and tagged fields (KIP-482).\n\n" +
-		"| key | API | versions | flexible | what the versions brought |\n|--:|---|---|--:|---|\n")
+		"| key | API | versions | flexible | version notes |\n|--:|---|---|--:|---|\n")
 	for _, api := range wire.Table() {
 		versions := fmt.Sprintf("%d–%d", api.Min, api.Max)
 		if api.ServedFrom != api.Min {
-			versions += fmt.Sprintf(", answered from %d", api.ServedFrom)
+			versions += fmt.Sprintf(", supported from %d", api.ServedFrom)
 		}
 		fmt.Fprintf(&out, "| %d | %s | %s | %d | %s |\n",
 			api.Key, api.Name, versions, api.FlexibleFrom, cell(api.Notes))
 	}
-	return out.String() + rightsTable()
+	return out.String() + permissionsTable()
 }
 
 func topicConfigsPage() string {
-	return generatedNote + "# Settings of a topic\n\n" +
-		"Set them with `odradek topics create NAME --config NAME=VALUE`, change them with\n" +
-		"`odradek configs alter topic NAME NAME=VALUE`. A topic that does not set one follows the\n" +
-		"broker's setting in the last column.\n\n" +
-		settingsTable(config.Topics(), "follows", synonyms)
+	return generatedNote + "# Topic settings\n\n" +
+		"Set them with `odradek topics create NAME --config NAME=VALUE` and change them with\n" +
+		"`odradek configs alter topic NAME NAME=VALUE`. A topic without an override uses the\n" +
+		"broker setting in the last column.\n\n" +
+		settingsTable(config.Topics(), "broker setting", synonyms)
 }
 
 func groupConfigsPage() string {
-	return generatedNote + "# Settings of a consumer group\n\n" +
-		"They hold for groups of the consumer protocol (KIP-848). Set them with\n\n" +
+	return generatedNote + "# Consumer group settings\n\n" +
+		"These apply to groups that use the consumer protocol (KIP-848). Set them with\n\n" +
 		"    kafka-configs --entity-type groups --entity-name GROUP" +
 		" --alter --add-config NAME=VALUE\n\n" +
-		"The group need not exist yet. A group that does not set one follows the broker's setting in\n" +
-		"the last column, and the broker's `min` and `max` of that setting bound it.\n\n" +
-		settingsTable(config.Groups(), "follows", synonyms)
+		"The group need not exist yet. A group without an override uses the broker setting in the\n" +
+		"last column. The corresponding `min` and `max` broker settings limit the value.\n\n" +
+		settingsTable(config.Groups(), "broker setting", synonyms)
 }
 
-// synonyms are the settings that one follows.
+// synonyms lists the broker settings that supply a setting's default.
 func synonyms(d config.Definition) string {
 	var names []string
 	for _, s := range d.Synonyms {
@@ -71,15 +71,15 @@ func synonyms(d config.Definition) string {
 }
 
 func brokerConfigsPage() string {
-	return generatedNote + "# Settings of a broker\n\n" +
+	return generatedNote + "# Broker settings\n\n" +
 		"Set them in a properties file (`odradek serve --config FILE`), as flags of the same name, or\n" +
-		"in the environment. Those that can change while the broker runs are changed with\n" +
+		"in the environment. Dynamic settings can be changed without a restart, using\n" +
 		"`odradek configs alter broker ID NAME=VALUE`.\n\n" +
-		settingsTable(config.Brokers(), "changes", func(d config.Definition) string {
+		settingsTable(config.Brokers(), "update mode", func(d config.Definition) string {
 			if d.Update == config.ClusterWide {
-				return "while running"
+				return "dynamic"
 			}
-			return "at the next start"
+			return "restart"
 		})
 }
 
@@ -87,7 +87,7 @@ func settingsTable(
 	all []config.Definition, last string, of func(config.Definition) string,
 ) string {
 	var out strings.Builder
-	fmt.Fprintf(&out, "| name | type | default | meaning | %s |\n|---|---|---|---|---|\n", last)
+	fmt.Fprintf(&out, "| name | type | default | description | %s |\n|---|---|---|---|---|\n", last)
 	for _, d := range all {
 		value := "`" + d.Default + "`"
 		if d.Unset || d.Default == "" {
@@ -95,7 +95,7 @@ func settingsTable(
 		}
 		meaning := cell(d.Doc)
 		if d.Inert {
-			meaning = "*Kept and shown, without effect.* " + meaning
+			meaning = "*Accepted but ignored.* " + meaning
 		}
 		fmt.Fprintf(&out, "| `%s` | %s | %s | %s | %s |\n",
 			d.Name, strings.ToLower(d.Type.String()), value, meaning, of(d))
@@ -105,10 +105,10 @@ func settingsTable(
 
 func faultsPage() string {
 	var out strings.Builder
-	out.WriteString(generatedNote + "# Faults of the simulated world\n\n" +
-		"Every way in which the simulator goes wrong. Each seed switches about half of the kinds off;\n" +
-		"a run reports how often each one fired. *Optional* kinds are off unless asked for by name.\n\n" +
-		"| kind | what happens | |\n|---|---|---|\n")
+	out.WriteString(generatedNote + "# Simulated faults\n\n" +
+		"The faults that the simulator can inject. Each seed disables about half of the kinds, and a\n" +
+		"run reports how often each one fired. *Optional* kinds must be enabled by name.\n\n" +
+		"| kind | effect | |\n|---|---|---|\n")
 	for _, kind := range fault.All() {
 		entry := kind.Describe()
 		optional := ""
@@ -120,7 +120,7 @@ func faultsPage() string {
 	return out.String()
 }
 
-// cell keeps a text inside its cell of a table.
+// cell escapes text for a Markdown table cell.
 func cell(text string) string {
 	return strings.NewReplacer("|", "\\|", "\n", " ").Replace(text)
 }

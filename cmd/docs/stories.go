@@ -13,15 +13,15 @@ import (
 	"odradek/sim/campaign"
 )
 
-// A page shows what happened in a seed, up to the moment the faults end:
+// A page can embed the story of a seed, up to the end of fault injection:
 //
 //	<!-- story of seed 42 -->
 //	```
 //	2.557s  broker   node.crash-in-io kill
 //	```
 //
-// Such a block is compared with the run of this tree. Times may differ, as they do
-// after any change of the broker; what happened, to whom and in which order may not.
+// The block is compared with a run of the current code. Times may differ, because any change to the
+// broker shifts them; the events and their order must match.
 
 var storyMark = regexp.MustCompile(`^<!-- story of seed (\d+) -->$`)
 
@@ -33,7 +33,7 @@ type excerpt struct {
 	from, to int
 }
 
-// excerpts finds the stories of a file; a mark without a block is a problem.
+// excerpts returns the stories of a file, and reports each marker without a code block.
 func (r *repository) excerpts(file string) ([]excerpt, []string, error) {
 	lines, err := r.lines(file)
 	if err != nil {
@@ -51,7 +51,7 @@ func (r *repository) excerpts(file string) ([]excerpt, []string, error) {
 			end = slices.Index(lines[i+2:], fence)
 		}
 		if err != nil || end < 0 {
-			r.problem(file, i+1, "after this mark a block has to follow, with the story of a seed")
+			r.problem(file, i+1, "a story marker must be followed by a code block")
 			continue
 		}
 		all = append(all, excerpt{seed, i + 2, i + 2 + end})
@@ -59,44 +59,45 @@ func (r *repository) excerpts(file string) ([]excerpt, []string, error) {
 	return all, lines, nil
 }
 
-// storyOf is what happened in a seed until the faults ended.
+// storyOf runs a seed and returns its story up to the end of fault injection.
 func storyOf(seed uint64) []string {
 	result := campaign.Do(sim.Config{Seed: seed, Faults: campaign.Everything(), Swarm: true,
 		Nodes: campaign.NodesOf(seed)})
 	story := result.Report.Story
 	for i, line := range story {
-		if strings.HasPrefix(happened(line), "world calm ") {
+		if strings.HasPrefix(withoutTime(line), "world calm ") {
 			return story[:i+1]
 		}
 	}
 	return story
 }
 
-// happened is a line of a story without its time.
-func happened(line string) string {
+// withoutTime removes the time from a line of a story.
+func withoutTime(line string) string {
 	fields := strings.Fields(line)
 	return strings.Join(fields[min(1, len(fields)):], " ")
 }
 
-// checkStories compares the stories of a file.
-func (r *repository) checkStories(file string, told func(seed uint64) []string) error {
+// checkStories reports the stories of a file that differ from a new run.
+func (r *repository) checkStories(file string, story func(seed uint64) []string) error {
 	all, lines, err := r.excerpts(file)
 	if err != nil {
 		return err
 	}
 	for _, e := range all {
-		want := told(e.seed)
+		want := story(e.seed)
 		got := lines[e.from:e.to]
-		if !slices.EqualFunc(got, want, func(a, b string) bool { return happened(a) == happened(b) }) {
-			r.problem(file, e.from+1, "seed %d tells another story now: run `go run ./cmd/docs "+
-				"-stories`, and see whether it still shows what the page says", e.seed)
+		sameEvent := func(a, b string) bool { return withoutTime(a) == withoutTime(b) }
+		if !slices.EqualFunc(got, want, sameEvent) {
+			r.problem(file, e.from+1, "the story of seed %d is stale: run `go run ./cmd/docs -stories` "+
+				"and check that it still matches the surrounding text", e.seed)
 		}
 	}
 	return nil
 }
 
-// writeStories tells the stories of all Markdown files anew.
-func writeStories(root string, told func(seed uint64) []string) error {
+// writeStories regenerates the stories in all Markdown files.
+func writeStories(root string, story func(seed uint64) []string) error {
 	r, err := open(root)
 	if err != nil {
 		return err
@@ -107,7 +108,7 @@ func writeStories(root string, told func(seed uint64) []string) error {
 			return err
 		}
 		for _, e := range slices.Backward(all) {
-			lines = slices.Replace(lines, e.from, e.to, told(e.seed)...)
+			lines = slices.Replace(lines, e.from, e.to, story(e.seed)...)
 		}
 		if len(all) == 0 {
 			continue

@@ -20,8 +20,8 @@ type symbols struct {
 
 func newSymbols() *symbols { return &symbols{map[string]map[string]bool{}} }
 
-// add reads the declarations of a Go file. Test files are left out, and what
-// does not parse: the compiler says that better.
+// add reads the declarations of a Go file. It skips test files, and files with syntax errors, which
+// the compiler reports.
 func (s *symbols) add(root, file string) error {
 	if strings.HasSuffix(file, "_test.go") {
 		return nil
@@ -93,13 +93,13 @@ func receiver(of ast.Expr) string {
 	return name
 }
 
-// symbolForm is pkg.Name, pkg.Type.Name or pkg.(*Type).Name, perhaps called.
+// symbolForm matches pkg.Name, pkg.Type.Name or pkg.(*Type).Name, with optional parentheses.
 var symbolForm = regexp.MustCompile(
 	`^([a-z][a-z0-9/]*)\.\(?\*?([A-Za-z]\w*)\)?(?:\.([A-Za-z]\w*))?(\(\))?$`)
 
-// judge says what is wrong with quoted code that looks like a symbol of one of
-// our packages; "" if nothing is, or if it is something else.
-func (s *symbols) judge(text string) string {
+// check returns an error message if text looks like a symbol of a package in this repository but is
+// not declared there. Otherwise it returns "".
+func (s *symbols) check(text string) string {
 	match := symbolForm.FindStringSubmatch(text)
 	if match == nil {
 		return ""
@@ -121,7 +121,7 @@ func (s *symbols) judge(text string) string {
 	return fmt.Sprintf("%s has no %s", strings.Join(dirs, ", "), name)
 }
 
-// directories are the packages that a name or path may mean.
+// directories returns the packages that match a name or path.
 func (s *symbols) directories(name string) []string {
 	var dirs []string
 	for dir := range s.names {

@@ -8,13 +8,14 @@ import (
 	"odradek/core/wire"
 )
 
-// rightsTable is the section of the page of APIs that says what each needs.
-func rightsTable() string {
+// permissionsTable returns the section of apis.md that lists the ACLs each API requires.
+func permissionsTable() string {
 	var out strings.Builder
-	out.WriteString("\n## Rights\n\n" +
-		"What a caller needs where there is an [authorizer](../authorization.md), from the table in\n" +
-		"`core/wire/rights.go`. The APIs at the end are served at listeners for controllers only.\n\n" +
-		"| key | API | cluster | transactional id | group | topic | or instead, on the cluster |" +
+	out.WriteString("\n## Permissions\n\n" +
+		"The ACL operations that each API requires when an [authorizer](../authorization.md) is\n" +
+		"enabled, from `core/wire/rights.go`. The APIs at the end are available only on the\n" +
+		"controller listener.\n\n" +
+		"| key | API | cluster | transactional ID | group | topic | alternative on the cluster |" +
 		" notes |\n|--:|---|---|---|---|---|---|---|\n")
 	for _, api := range append(wire.Table(), wire.PeerTable()...) {
 		r := wire.RightsOf(api.Key)
