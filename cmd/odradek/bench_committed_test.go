@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"odradek/cmd/odradek/internal/clierr"
 )
 
 // Both logs take several fetches, and no topic is left behind.
@@ -13,7 +15,7 @@ func TestBenchCommitted(t *testing.T) {
 	out, errs, status := runCommandAt(b.address, false, "", "bench", "committed", "--rounds", "1",
 		"--time", "20ms", "--bytes", "3MiB", "--abort-every", "2", "--json")
 	lines := strings.Split(strings.TrimSpace(out), "\n")
-	if status != exitDone || len(lines) != 2 {
+	if status != clierr.ExitOK || len(lines) != 2 {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
 	for i, reader := range []string{"without transactions", "read_committed"} {
@@ -33,8 +35,8 @@ func TestBenchCommitted(t *testing.T) {
 }
 
 func TestASizeThatIsNoneIsToldAsSuch(t *testing.T) {
-	_, said, status := runCommandAt("", false, "", "bench", "committed", "--bytes", "2MB")
-	if status == exitDone || !strings.Contains(said, `"2MB" is not a size`) {
-		t.Errorf("status %d, %s", status, said)
+	_, output, status := runCommandAt("", false, "", "bench", "committed", "--bytes", "2MB")
+	if status == clierr.ExitOK || !strings.Contains(output, `"2MB" is not a size`) {
+		t.Errorf("status %d, %s", status, output)
 	}
 }

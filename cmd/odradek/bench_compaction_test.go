@@ -1,13 +1,11 @@
 package main
 
 import (
-	"encoding/binary"
 	"encoding/json"
-	"os"
 	"strings"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kgo"
+	"odradek/cmd/odradek/internal/clierr"
 )
 
 // The whole bench against a broker: it ends, leaves each key once, and nothing behind.
@@ -23,7 +21,7 @@ func TestBenchCompaction(t *testing.T) {
 		P50Us   int
 	}
 	lines := strings.Split(out, "\n")
-	if status != exitDone || len(lines) != 3 || json.Unmarshal([]byte(lines[0]), &before) != nil ||
+	if status != clierr.ExitOK || len(lines) != 3 || json.Unmarshal([]byte(lines[0]), &before) != nil ||
 		json.Unmarshal([]byte(lines[1]), &after) != nil {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
@@ -34,43 +32,5 @@ func TestBenchCompaction(t *testing.T) {
 	}
 	if out, _, _ := runCommandAt(b.address, false, "", "topics", "list"); out != "" {
 		t.Errorf("left behind: %s", out)
-	}
-}
-
-// What is read back has to be the newest of its key, once, and of all keys.
-func TestWhatACompactedLogMustHave(t *testing.T) {
-	record := func(key uint64, number uint32) *kgo.Record {
-		return &kgo.Record{Key: binary.BigEndian.AppendUint64(nil, key),
-			Value: binary.BigEndian.AppendUint32(nil, number)}
-	}
-	l := &keyedLog{newest: []uint32{7, 9}}
-	if err := l.see(record(0, 3)); err == nil {
-		t.Error("an older value is taken for the newest")
-	}
-	if err := l.see(record(0, 7)); err != nil {
-		t.Error(err)
-	}
-	if err := l.see(record(0, 7)); err == nil {
-		t.Error("a key may be there twice")
-	}
-	if err := l.missing(); err == nil {
-		t.Error("a lost key is not missed")
-	}
-	if err := l.see(record(1, 9)); err != nil || l.missing() != nil {
-		t.Error(err, l.missing())
-	}
-}
-
-func TestUsageOfAProcess(t *testing.T) {
-	u, err := usageOf(os.Getpid())
-	if err != nil || u.memory < 1<<20 {
-		t.Errorf("%+v, %v", u, err)
-	}
-	ticks, err := ticksOf("17 (a) b) S 1 2 3 4 5 6 7 8 9 10 230 45 0 0 20")
-	if err != nil || ticks != 275 {
-		t.Errorf("%d ticks, %v", ticks, err)
-	}
-	if _, err := ticksOf("17 (a) S 1"); err == nil {
-		t.Error("half a line is believed")
 	}
 }

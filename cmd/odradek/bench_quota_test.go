@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"odradek/cmd/odradek/internal/clierr"
 )
 
 // Each phase is measured, and neither topics nor the quota are left behind.
@@ -13,7 +15,7 @@ func TestBenchQuota(t *testing.T) {
 	out, errs, status := runCommandAt(b.address, false, "", "bench", "quota", "--rounds", "1",
 		"--time", "500ms", "--rate", "200", "--limit", "2MB/s", "--connections", "1", "--json")
 	lines := strings.Split(strings.TrimSpace(out), "\n")
-	if status != exitDone || len(lines) != 3 {
+	if status != clierr.ExitOK || len(lines) != 3 {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
 	for i, phase := range []string{"absent", "writes", "reads"} {

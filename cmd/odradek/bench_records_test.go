@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"odradek/cmd/odradek/internal/clierr"
 )
 
 // The whole bench against a broker: all is written and read, and nothing is left behind.
@@ -24,7 +26,7 @@ func TestBenchRecords(t *testing.T) {
 	}
 	var write, read row
 	lines := strings.Split(out, "\n")
-	if status != exitDone || len(lines) != 3 || json.Unmarshal([]byte(lines[0]), &write) != nil ||
+	if status != clierr.ExitOK || len(lines) != 3 || json.Unmarshal([]byte(lines[0]), &write) != nil ||
 		json.Unmarshal([]byte(lines[1]), &read) != nil {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
@@ -35,16 +37,5 @@ func TestBenchRecords(t *testing.T) {
 	}
 	if out, _, _ := runCommandAt(b.address, false, "", "topics", "list"); out != "" {
 		t.Errorf("left behind: %s", out)
-	}
-}
-
-// A batch takes as much room as it may, and always has a record.
-func TestBenchBatch(t *testing.T) {
-	for _, c := range []struct{ batch, value, records int }{
-		{10, 100, 1}, {1000, 100, 8}, {1 << 20, 1024, 1014}} {
-		built, records := benchBatch(c.batch, c.value)
-		if records != int64(c.records) || c.batch > 10 && len(built) > c.batch {
-			t.Errorf("%d records in %d bytes for %+v", records, len(built), c)
-		}
 	}
 }

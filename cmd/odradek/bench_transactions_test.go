@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"odradek/cmd/odradek/internal/clierr"
 )
 
 // What the bench counts is committed, and each transaction is there as a whole.
@@ -18,13 +20,13 @@ func testBenchTransactions(t *testing.T, client string) {
 	out, errs, status := runCommandAt(b.address, false, "", "bench", "transactions", client,
 		"--producers", "3", "--records", "7", "--time", "200ms", "--json")
 	var row struct{ Transactions, CommitP50Us, P50Us int64 }
-	if status != exitDone || json.Unmarshal([]byte(out), &row) != nil {
+	if status != clierr.ExitOK || json.Unmarshal([]byte(out), &row) != nil {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
 	if row.Transactions < 3 || row.CommitP50Us <= 0 || row.P50Us < row.CommitP50Us {
 		t.Errorf("%s", out)
 	}
-	read, errs, _ := runCommandAt(b.address, false, "", "consume", benchTransactionsTopic,
+	read, errs, _ := runCommandAt(b.address, false, "", "consume", "odradek-bench-transactions",
 		"--committed", "--until-end", "--format", "x\n")
 	if n := strings.Count(read, "x"); n%7 != 0 || int64(n) < 7*row.Transactions {
 		t.Errorf("%d records can be read of %d transactions: %s", n, row.Transactions, errs)
@@ -37,7 +39,7 @@ func TestBenchTransactionsAtARate(t *testing.T) {
 	defer b.stop(t)
 	runCommandAt(b.address, false, "", "bench", "transactions",
 		"--producers", "3", "--records", "1", "--time", "500ms", "--rate", "20")
-	read, errs, _ := runCommandAt(b.address, false, "", "consume", benchTransactionsTopic,
+	read, errs, _ := runCommandAt(b.address, false, "", "consume", "odradek-bench-transactions",
 		"--committed", "--until-end", "--format", "x\n")
 	if n := strings.Count(read, "x"); n == 0 || n > 31 { // with the second of warming
 		t.Errorf("%d transactions at 20 a second: %s", n, errs)

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"odradek/core/assert/golden"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,6 +10,11 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/core/assert/golden"
 )
 
 // TestAgainstBroker runs the scripts of testdata/broker against a broker of this
@@ -21,7 +25,7 @@ func TestAgainstBroker(t *testing.T) {
 	golden.Scripts(t, "testdata/broker/*.txt", func(t *testing.T, script string) string {
 		b := startTestBroker(t)
 		defer b.stop(t)
-		return b.normalise(runScript(t, script, b.runLine))
+		return b.normalize(runScript(t, script, b.runLine))
 	})
 }
 
@@ -29,7 +33,7 @@ func TestAgainstBroker(t *testing.T) {
 type testBroker struct {
 	dir     string
 	address string
-	said    *watchedBuffer
+	log     *watchedBuffer
 	cancel  context.CancelFunc
 	status  chan int
 }
@@ -49,33 +53,33 @@ func startTestBrokerAt(t testing.TB, dir, address string, settings ...string) *t
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	b := &testBroker{dir: dir, cancel: cancel,
-		said: newWatchedBuffer(), status: make(chan int, 1)}
+		log: newWatchedBuffer(), status: make(chan int, 1)}
 	t.Cleanup(cancel)
-	c := &console{in: strings.NewReader(""), out: b.said, err: b.said,
-		getenv: func(name string) string {
-			return map[string]string{notifyVariable: os.Getenv(notifyVariable)}[name]
-		}, now: time.Now}
+	c := &console.Console{In: strings.NewReader(""), Out: b.log, Err: b.log,
+		Getenv: func(name string) string {
+			return map[string]string{"NOTIFY_SOCKET": os.Getenv("NOTIFY_SOCKET")}[name]
+		}, Now: time.Now}
 	// One shard, since the shard of a connection shows in its producer ids; and no waiting
 	// for further members of a group.
 	args := append([]string{"serve", "--listeners", "PLAINTEXT://" + address, "--log.dirs", b.dir,
 		"--shards", "1", "--group.initial.rebalance.delay.ms", "0"}, settings...)
 	go func() { b.status <- run(ctx, args, c) }() // ends with cancel
-	b.address = b.awaitSaying(t, `listens on PLAINTEXT://(\S+)`)
+	b.address = b.awaitLog(t, `listens on PLAINTEXT://(\S+)`)
 	return b
 }
 
-// awaitSaying waits until the broker has said something, and returns the part in
+// awaitLog waits until the broker has said something, and returns the part in
 // parentheses.
-func (b *testBroker) awaitSaying(t testing.TB, pattern string) string {
+func (b *testBroker) awaitLog(t testing.TB, pattern string) string {
 	t.Helper()
 	for {
-		if match := regexp.MustCompile(pattern).FindStringSubmatch(b.said.String()); match != nil {
+		if match := regexp.MustCompile(pattern).FindStringSubmatch(b.log.String()); match != nil {
 			return match[1]
 		}
 		select {
-		case <-b.said.changed:
+		case <-b.log.changed:
 		case status := <-b.status:
-			t.Fatalf("serve ended with status %d: %s", status, b.said.String())
+			t.Fatalf("serve ended with status %d: %s", status, b.log.String())
 		}
 	}
 }
@@ -85,8 +89,8 @@ func (b *testBroker) stop(t testing.TB) {
 	t.Helper()
 	b.cancel()
 	status := <-b.status
-	if said := b.said.String(); status != exitDone || !strings.Contains(said, "stopped cleanly") {
-		t.Errorf("serve ended with status %d: %s", status, said)
+	if output := b.log.String(); status != clierr.ExitOK || !strings.Contains(output, "stopped cleanly") {
+		t.Errorf("serve ended with status %d: %s", status, output)
 	}
 }
 
@@ -98,7 +102,7 @@ func (b *testBroker) runLine(t *testing.T, line string) string {
 			t.Fatalf("a script feeds commands by printf 'TEXT', not %q", text)
 		}
 		var err error
-		if stdin, err = unescape(words[1]); err != nil {
+		if stdin, err = cmdline.Unescape(words[1]); err != nil {
 			t.Fatal(err)
 		}
 		line = command
@@ -114,8 +118,8 @@ func (b *testBroker) runLine(t *testing.T, line string) string {
 	return showRun(runProgramAt(b.address, terminal, stdin, words...))
 }
 
-// normalise replaces what differs from run to run.
-func (b *testBroker) normalise(text string) string {
+// normalize replaces what differs from run to run.
+func (b *testBroker) normalize(text string) string {
 	text = strings.ReplaceAll(text, b.dir, "DATA")
 	text = strings.ReplaceAll(text, b.address, "HOST:PORT")
 	_, port, _ := strings.Cut(b.address, ":")

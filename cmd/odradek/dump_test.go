@@ -6,8 +6,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/console"
 )
 
 const sampleDir = "testdata/kafka/sample-0"
@@ -68,7 +72,7 @@ func TestDumpFindsDamage(t *testing.T) {
 	} {
 		dir := copySample(t, c.file, c.change)
 		_, stderr, status := runCommand(false, "", "dump-log", "--verify", dir)
-		if status != exitFailed || !strings.Contains(stderr, c.want) {
+		if status != clierr.ExitFailed || !strings.Contains(stderr, c.want) {
 			t.Errorf("%s: exit status %d, got\n%s\nwant %s", c.name, status, stderr, c.want)
 		}
 	}
@@ -81,7 +85,7 @@ func TestDumpFindsOffsets(t *testing.T) {
 	})
 	_, stderr, status := runCommand(false, "", "dump-log", "--verify", dir)
 	want := "at byte 286: offset 2, but offsets below 6 came before it"
-	if status != exitFailed || !strings.Contains(stderr, want) {
+	if status != clierr.ExitFailed || !strings.Contains(stderr, want) {
 		t.Errorf("exit status %d, got\n%s\nwant %s", status, stderr, want)
 	}
 }
@@ -100,7 +104,7 @@ func TestDumpReservedRoom(t *testing.T) {
 		}
 	}
 	stdout, stderr, status := runCommand(false, "", "dump-log", "--verify", dir)
-	if status != exitDone || !strings.Contains(stdout, "2.3 KiB of reserved room at the end") {
+	if status != clierr.ExitOK || !strings.Contains(stdout, "2.3 KiB of reserved room at the end") {
 		t.Errorf("exit status %d\n%s%s", status, stdout, stderr)
 	}
 }
@@ -132,7 +136,7 @@ func TestDumpNeverPanics(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, stderr, status := runCommand(false, "", "dump-log", "--records", path)
-		if status != exitDone && stderr == "" {
+		if status != clierr.ExitOK && stderr == "" {
 			t.Fatalf("exit status %d without a word", status)
 		}
 	})
@@ -164,11 +168,10 @@ func TestDumpOfNodeNamesAPartition(t *testing.T) {
 		want     string
 	}{{node, true, hint}, {node, false, ""}, {partition, true, ""}} {
 		var out, errors bytes.Buffer
-		asJSON := false
-		d := &dump{console: &console{out: &out, err: &errors, errTerminal: c.terminal},
-			asJSON: &asJSON}
-		if err := d.run([]string{c.dir}); err != nil || out.Len() == 0 {
-			t.Errorf("%s: %v, %d bytes of output", c.dir, err, out.Len())
+		status := run(t.Context(), []string{"dump-log", c.dir},
+			&console.Console{Out: &out, Err: &errors, ErrTerminal: c.terminal, Now: time.Now})
+		if status != clierr.ExitOK || out.Len() == 0 {
+			t.Errorf("%s: status %d, %d bytes of output", c.dir, status, out.Len())
 		}
 		if errors.String() != c.want {
 			t.Errorf("%s, terminal %v: %q, want %q", c.dir, c.terminal, &errors, c.want)

@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/console"
 )
 
 // follower is `odradek consume --group`, run inside the test's process.
@@ -25,8 +28,8 @@ func startFollower(
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
 	f := &follower{said: newWatchedBuffer(), cancel: cancel, status: make(chan int, 1)}
-	c := &console{in: strings.NewReader(""), out: out, err: f.said,
-		getenv: func(string) string { return "" }, now: time.Now}
+	c := &console.Console{In: strings.NewReader(""), Out: out, Err: f.said,
+		Getenv: func(string) string { return "" }, Now: time.Now}
 	args = append([]string{"consume", "--follow", "--bootstrap", b.address}, args...)
 	go func() { // ends with cancel
 		f.status <- run(ctx, args, c)
@@ -58,7 +61,7 @@ func (w *watchedBuffer) awaitLines(t *testing.T, lines int, by ...*follower) {
 func (f *follower) stop(t *testing.T) {
 	t.Helper()
 	f.cancel()
-	if status := <-f.status; status != exitDone {
+	if status := <-f.status; status != clierr.ExitOK {
 		t.Errorf("consume ended with status %d: %s", status, f.said.String())
 	}
 }
@@ -66,9 +69,9 @@ func (f *follower) stop(t *testing.T) {
 // at runs a command that must succeed, and returns what it printed.
 func (b *testBroker) at(t *testing.T, stdin string, args ...string) string {
 	t.Helper()
-	out, said, status := runCommandAt(b.address, false, stdin, args...)
-	if status != exitDone {
-		t.Fatalf("%s: status %d: %s", strings.Join(args, " "), status, said)
+	out, output, status := runCommandAt(b.address, false, stdin, args...)
+	if status != clierr.ExitOK {
+		t.Fatalf("%s: status %d: %s", strings.Join(args, " "), status, output)
 	}
 	return out
 }
@@ -76,7 +79,7 @@ func (b *testBroker) at(t *testing.T, stdin string, args ...string) string {
 // Two members share a topic. One is interrupted while records come: it commits and
 // leaves, the other goes on where it was, and each record is read once.
 func TestGroupSharesATopic(t *testing.T) {
-	for _, protocol := range []string{protocolClassic, protocolConsumer} {
+	for _, protocol := range []string{"classic", "consumer"} {
 		t.Run(protocol, func(t *testing.T) { shareATopic(t, protocol) })
 	}
 }
@@ -103,14 +106,14 @@ func shareATopic(t *testing.T, protocol string) {
 	b.awaitShares(t, 2, 2)
 	produce(400, 800)
 	read.awaitLines(t, 800, one, two)
-	out, said, status := runCommandAt(b.address, false, "", "groups", "reset-offsets", "g",
+	out, output, status := runCommandAt(b.address, false, "", "groups", "reset-offsets", "g",
 		"--all-topics", "--to", "earliest", "--execute")
-	if status != exitFailed || !strings.Contains(said, "stop the members first") {
-		t.Errorf("an active group was reset: status %d: %s%s", status, out, said)
+	if status != clierr.ExitFailed || !strings.Contains(output, "stop the members first") {
+		t.Errorf("an active group was reset: status %d: %s%s", status, out, output)
 	}
-	_, said, status = runCommandAt(b.address, false, "", "groups", "delete", "g")
-	if status != exitFailed || !strings.Contains(said, "NON_EMPTY_GROUP") {
-		t.Errorf("an active group was deleted: status %d: %s", status, said)
+	_, output, status = runCommandAt(b.address, false, "", "groups", "delete", "g")
+	if status != clierr.ExitFailed || !strings.Contains(output, "NON_EMPTY_GROUP") {
+		t.Errorf("an active group was deleted: status %d: %s", status, output)
 	}
 	one.stop(t)
 	produce(800, 1200)
@@ -199,9 +202,9 @@ func TestGroupOfAProtocolThatIsOff(t *testing.T) {
 	b.stop(t)
 	b = startTestBrokerAt(t, b.dir, b.address, "--group.coordinator.rebalance.protocols", "classic")
 	defer b.stop(t)
-	_, said, status := runCommandAt(b.address, false, "", "groups", "describe", "g")
-	if status == exitDone || !strings.Contains(said, "g speaks the consumer protocol") ||
-		!strings.Contains(said, "group.coordinator.rebalance.protocols must name it") {
-		t.Errorf("status %d: %s", status, said)
+	_, output, status := runCommandAt(b.address, false, "", "groups", "describe", "g")
+	if status == clierr.ExitOK || !strings.Contains(output, "g speaks the consumer protocol") ||
+		!strings.Contains(output, "group.coordinator.rebalance.protocols must name it") {
+		t.Errorf("status %d: %s", status, output)
 	}
 }

@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/console"
 )
 
 func eachCommand(root *cobra.Command, visit func(command *cobra.Command)) {
@@ -19,7 +22,7 @@ func eachCommand(root *cobra.Command, visit func(command *cobra.Command)) {
 // TestEveryCommandHasAnExampleThatParses: an example that does not work is worse
 // than none.
 func TestEveryCommandHasAnExampleThatParses(t *testing.T) {
-	eachCommand(newRoot(newConsole()), func(command *cobra.Command) {
+	eachCommand(newRoot(console.New()), func(command *cobra.Command) {
 		if command.Short == "" || strings.HasSuffix(command.Short, ".") {
 			t.Errorf("%s: Short is a phrase without full stop, got %q", command.CommandPath(), command.Short)
 		}
@@ -51,7 +54,7 @@ func parses(t *testing.T, of string, words []string) string {
 			break
 		}
 	}
-	command, rest, err := newRoot(newConsole()).Find(words)
+	command, rest, err := newRoot(console.New()).Find(words)
 	if err != nil {
 		t.Errorf("%s: example %q: %v", of, words, err)
 		return ""
@@ -68,7 +71,7 @@ func parses(t *testing.T, of string, words []string) string {
 }
 
 func TestEveryFlagIsExplained(t *testing.T) {
-	eachCommand(newRoot(newConsole()), func(command *cobra.Command) {
+	eachCommand(newRoot(console.New()), func(command *cobra.Command) {
 		for _, line := range strings.Split(command.Flags().FlagUsages(), "\n") {
 			if strings.HasPrefix(strings.TrimSpace(line), "-") && len(strings.Fields(line)) < 4 {
 				t.Errorf("%s: flag without explanation: %q", command.CommandPath(), line)
@@ -77,15 +80,9 @@ func TestEveryFlagIsExplained(t *testing.T) {
 	})
 }
 
-func TestNearest(t *testing.T) {
-	known := []string{"topics", "produce", "consume", "offsets", "configs", "bootstrap", "partitions"}
-	for given, want := range map[string]string{
-		"topcis": "topics", "topic": "topics", "prod": "produce", "consum": "consume",
-		"partition": "partitions", "boostrap": "bootstrap", "xyz": "", "": "", "c": "",
-		"cofnigs": "configs",
-	} {
-		if got := nearest(given, known); got != want {
-			t.Errorf("%q: got %q, want %q", given, got, want)
-		}
+func TestMessagesShowNames(t *testing.T) {
+	_, output, status := runCommand(true, "", "serve", "--config", "no\x1b[2J such\rfile")
+	if status == clierr.ExitOK || !strings.Contains(output, `no\x1b[2J such\rfile`) {
+		t.Errorf("status %d, %q", status, output)
 	}
 }

@@ -75,15 +75,15 @@ func withControllers(t *testing.T) []string {
 }
 
 // moveAll has every partition be where it is told, and nowhere else.
-func moveAll(t *testing.T, admin *kadm.Client, to ...int32) {
+func moveAll(t *testing.T, adm *kadm.Client, to ...int32) {
 	t.Helper()
-	topics, err := admin.ListTopicsWithInternal(t.Context())
+	topics, err := adm.ListTopicsWithInternal(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	var moves kadm.AlterPartitionAssignmentsReq
 	topics.EachPartition(func(p kadm.PartitionDetail) { moves.Assign(p.Topic, p.Partition, to) })
-	answers, err := admin.AlterPartitionAssignments(t.Context(), moves)
+	answers, err := adm.AlterPartitionAssignments(t.Context(), moves)
 	if err == nil {
 		err = answers.Error()
 	}
@@ -91,7 +91,7 @@ func moveAll(t *testing.T, admin *kadm.Client, to ...int32) {
 		t.Fatal(err)
 	}
 	for moved := false; !moved; {
-		if topics, err = admin.ListTopicsWithInternal(t.Context()); err != nil {
+		if topics, err = adm.ListTopicsWithInternal(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		moved = true

@@ -129,10 +129,10 @@ func (b *testBroker) mustRunLine(t *testing.T, line string) string {
 
 // startReleased runs the broker of the other program.
 func startReleased(t *testing.T, dir string) (*testBroker, *os.Process) {
-	b := &testBroker{dir: dir, said: newWatchedBuffer(), status: make(chan int, 1)}
+	b := &testBroker{dir: dir, log: newWatchedBuffer(), status: make(chan int, 1)}
 	c := exec.Command(*releasedProgram, "serve", "--listeners", "PLAINTEXT://127.0.0.1:0",
 		"--log.dirs", dir, "--shards", "2")
-	c.Stdout, c.Stderr = b.said, b.said
+	c.Stdout, c.Stderr = b.log, b.log
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +141,7 @@ func startReleased(t *testing.T, dir string) (*testBroker, *os.Process) {
 		_ = c.Wait() // the status has it
 		b.status <- c.ProcessState.ExitCode()
 	}()
-	b.address = b.awaitSaying(t, `listens on PLAINTEXT://(\S+)`)
+	b.address = b.awaitLog(t, `listens on PLAINTEXT://(\S+)`)
 	return b, c.Process
 }
 
@@ -150,7 +150,7 @@ func (b *testBroker) interrupt(t *testing.T, process *os.Process) {
 		t.Fatal(err)
 	}
 	if status := <-b.status; status != 0 {
-		t.Fatalf("it ended with status %d: %s", status, b.said)
+		t.Fatalf("it ended with status %d: %s", status, b.log)
 	}
 }
 

@@ -14,8 +14,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
@@ -73,21 +75,26 @@ const (
 // sendIdempotent sends one of the producer's batches and returns its offset.
 func sendIdempotent(t *testing.T, address string, number int) (offset int64) {
 	t.Helper()
-	k := &connection{security: &security{}}
-	p, err := dialPipeline(t.Context(), k.dial, address, 1)
+	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.MaxVersions(kversion.V3_0_0()))
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer client.Close()
 	b := batch.NewBuilder().Producer(4711, 3, kafka.Sequence(number))
 	b.Append(idempotentTime, []byte("once"), fmt.Append(nil, number))
-	err = p.send(produceRequest(idempotentTopic, 0, b.Build()), func(answer []byte) (err error) {
-		offset, err = produced(answer)
-		return err
-	})
-	if err = errors.Join(err, p.finish()); err != nil {
+	request := kmsg.NewPtrProduceRequest()
+	request.Acks, request.TimeoutMillis = -1, 30_000
+	request.Topics = []kmsg.ProduceRequestTopic{{Topic: idempotentTopic,
+		Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build()}}}}
+	response, err := request.RequestWith(t.Context(), client.SeedBrokers()[0])
+	if err != nil {
 		t.Fatal(err)
 	}
-	return offset
+	partition := response.Topics[0].Partitions[0]
+	if err := kerr.ErrorForCode(partition.ErrorCode); err != nil {
+		t.Fatal(err)
+	}
+	return partition.BaseOffset
 }
 
 // answersOf are a broker's topics, settings, offsets, records and groups, as sorted lines.

@@ -2,6 +2,27 @@ package main
 
 import (
 	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/acls"
+	"odradek/cmd/odradek/internal/bench"
+	"odradek/cmd/odradek/internal/cluster"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/configs"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/consume"
+	"odradek/cmd/odradek/internal/dump"
+	"odradek/cmd/odradek/internal/groups"
+	"odradek/cmd/odradek/internal/jepsen"
+	"odradek/cmd/odradek/internal/logdirs"
+	"odradek/cmd/odradek/internal/offsets"
+	"odradek/cmd/odradek/internal/produce"
+	"odradek/cmd/odradek/internal/quotas"
+	"odradek/cmd/odradek/internal/security"
+	"odradek/cmd/odradek/internal/serve"
+	"odradek/cmd/odradek/internal/sim"
+	"odradek/cmd/odradek/internal/topics"
+	"odradek/cmd/odradek/internal/transactions"
+	"odradek/cmd/odradek/internal/users"
 )
 
 // The groups of commands in the root's help.
@@ -15,20 +36,20 @@ const (
 func init() { cobra.EnableCommandSorting = false }
 
 // newRoot builds the whole tree of commands. A new command is a line here.
-func newRoot(c *console) *cobra.Command {
+func newRoot(c *console.Console) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "odradek",
 		Short: "A durable, Kafka-compatible log broker",
 		Long: `Odradek is a durable, Kafka-compatible log broker in one binary, with tools that work
 against any Kafka-compatible broker.`,
-		Example: example(
+		Example: cmdline.Examples(
 			"odradek serve                                 # a broker, data in ./odradek-data",
 			"odradek topics create orders --partitions 3   # make a topic",
 			"odradek produce orders --file orders.log      # each line of the file becomes a record",
 			"odradek consume orders                        # read it back, then wait for more",
 			"odradek consume orders --offset -10 | sort    # the last ten of each partition",
 		),
-		Version:       version(),
+		Version:       cmdline.Version(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
@@ -37,32 +58,32 @@ against any Kafka-compatible broker.`,
 		&cobra.Group{ID: groupRecords, Title: "Topics and records"},
 		&cobra.Group{ID: groupInside, Title: "Look inside"},
 	)
-	group(root,
-		inGroup(groupBroker, serveCommand(c)),
-		inGroup(groupBroker, securityCommand(c)),
-		inGroup(groupBroker, usersCommand(c)),
-		inGroup(groupBroker, aclsCommand(c)),
-		inGroup(groupRecords, topicsCommand(c)),
-		inGroup(groupRecords, produceCommand(c)),
-		inGroup(groupRecords, consumeCommand(c)),
-		inGroup(groupRecords, offsetsCommand(c)),
-		inGroup(groupRecords, groupsCommand(c)),
-		inGroup(groupRecords, transactionsCommand(c)),
-		inGroup(groupRecords, configsCommand(c)),
-		inGroup(groupRecords, quotasCommand(c)),
-		inGroup(groupRecords, deleteRecordsCommand(c)),
-		inGroup(groupInside, clusterCommand(c)),
-		inGroup(groupInside, logDirsCommand(c)),
-		inGroup(groupInside, dumpLogCommand(c)),
-		inGroup(groupInside, simCommand(c)),
-		inGroup(groupInside, jepsenCommand(c)),
-		inGroup(groupInside, benchCommand(c)),
+	cmdline.Group(root,
+		inGroup(groupBroker, serve.Command(c)),
+		inGroup(groupBroker, security.Command(c)),
+		inGroup(groupBroker, users.Command(c)),
+		inGroup(groupBroker, acls.Command(c)),
+		inGroup(groupRecords, topics.Command(c)),
+		inGroup(groupRecords, produce.Command(c)),
+		inGroup(groupRecords, consume.Command(c)),
+		inGroup(groupRecords, offsets.Command(c)),
+		inGroup(groupRecords, groups.Command(c)),
+		inGroup(groupRecords, transactions.Command(c)),
+		inGroup(groupRecords, configs.Command(c)),
+		inGroup(groupRecords, quotas.Command(c)),
+		inGroup(groupRecords, offsets.DeleteRecordsCommand(c)),
+		inGroup(groupInside, cluster.Command(c)),
+		inGroup(groupInside, logdirs.Command(c)),
+		inGroup(groupInside, dump.Command(c)),
+		inGroup(groupInside, sim.Command(c)),
+		inGroup(groupInside, jepsen.Command(c)),
+		inGroup(groupInside, bench.Command(c)),
 	)
-	root.SetOut(c.out)
-	root.SetErr(c.err)
-	root.SetIn(c.in)
-	root.SetFlagErrorFunc(flagError)
-	root.SetHelpFunc(func(command *cobra.Command, _ []string) { printHelp(c.out, command) })
+	root.SetOut(c.Out)
+	root.SetErr(c.Err)
+	root.SetIn(c.In)
+	root.SetFlagErrorFunc(cmdline.FlagError)
+	root.SetHelpFunc(func(command *cobra.Command, _ []string) { cmdline.PrintHelp(c.Out, command) })
 	root.SetHelpCommand(&cobra.Command{Hidden: true})
 	root.CompletionOptions.HiddenDefaultCmd = true
 	return root

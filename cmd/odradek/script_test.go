@@ -4,10 +4,13 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"odradek/core/assert/golden"
 	"strings"
 	"testing"
 	"time"
+
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/core/assert/golden"
 )
 
 // TestScripts runs the command lines of testdata/*.txt and compares what they
@@ -95,11 +98,11 @@ func runProgramAt(
 	bootstrap string, terminal bool, stdin string, line ...string,
 ) (stdout, stderr string, status int) {
 	var out, err bytes.Buffer
-	c := &console{in: strings.NewReader(stdin), out: &out, err: &err, outTerminal: terminal,
-		getenv: func(name string) string {
-			return map[string]string{bootstrapVariable: bootstrap}[name]
+	c := &console.Console{In: strings.NewReader(stdin), Out: &out, Err: &err, OutTerminal: terminal,
+		Getenv: func(name string) string {
+			return map[string]string{connection.BootstrapVariable: bootstrap}[name]
 		},
-		now: func() time.Time { return time.Date(2026, 1, 31, 18, 0, 0, 0, time.UTC) },
+		Now: func() time.Time { return time.Date(2026, 1, 31, 18, 0, 0, 0, time.UTC) },
 	}
 	status = runProgram(context.Background(), line, c)
 	return out.String(), err.String(), status

@@ -8,26 +8,27 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/core/metadata/config"
-
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/core/metadata/config"
 )
 
 // The broker itself tells how far behind each group is, under the names that dashboards
 // know.
 func TestMetricsTellTheLagOfGroups(t *testing.T) {
 	b := startTestBroker(t, "--metrics.listener", "127.0.0.1:0")
-	url := b.awaitSaying(t, `metrics at (\S+)`)
+	url := b.awaitLog(t, `metrics at (\S+)`)
 	for _, line := range []string{
 		"odradek topics create orders --partitions 2",
 		`printf '1\n2\n3\n4\n5\n' | odradek produce orders --partition 1`,
 		"odradek consume orders --group pay --max 2",
 		`odradek groups reset-offsets 'my "own"' --topic orders:1 --to 4 --execute`,
 	} {
-		if said := b.runLine(t, line); strings.Contains(said, "odradek: ") {
-			t.Fatal(said)
+		if output := b.runLine(t, line); strings.Contains(output, "odradek: ") {
+			t.Fatal(output)
 		}
 	}
 	got := append(scrape(t, url, "kafka_consumergroup_", "#"),
@@ -61,7 +62,7 @@ func TestMetricsCountWhatClientsDo(t *testing.T) {
 	b := startTestBroker(t, "--metrics.listener", "127.0.0.1:0", "--shards", "3",
 		"--authorizer.class.name", config.StandardAuthorizer, "--allow.everyone.if.no.acl.found=true")
 	defer b.stop(t)
-	url := b.awaitSaying(t, `metrics at (\S+)`)
+	url := b.awaitLog(t, `metrics at (\S+)`)
 	for _, line := range []string{
 		"odradek topics create orders --partitions 2",
 		"odradek topics create orders",
@@ -137,10 +138,10 @@ func TestMetricsListenerThatIsTaken(t *testing.T) {
 	}
 	defer taken.Close()
 	for _, address := range []string{taken.Addr().String(), "nowhere"} {
-		_, said, status := runCommand(false, "", "serve", "--log.dirs", t.TempDir()+"/data",
+		_, output, status := runCommand(false, "", "serve", "--log.dirs", t.TempDir()+"/data",
 			"--metrics.listener", address)
-		if status != exitUsage || !strings.Contains(said, "metrics.listener: ") {
-			t.Errorf("%s: status %d, %s", address, status, said)
+		if status != clierr.ExitUsage || !strings.Contains(output, "metrics.listener: ") {
+			t.Errorf("%s: status %d, %s", address, status, output)
 		}
 	}
 }

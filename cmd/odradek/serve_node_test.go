@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"odradek/cmd/odradek/internal/clierr"
 )
 
 // A directory that is named like a partition's and does not say whose it is holds records
@@ -20,7 +22,7 @@ func TestServeNamesStrayDirectories(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := startTestBrokerAt(t, dir, "127.0.0.1:0")
-	if got := b.awaitSaying(t, `directory (\S+) is left alone`); got != "orders-0" {
+	if got := b.awaitLog(t, `directory (\S+) is left alone`); got != "orders-0" {
 		t.Errorf("%s is named", got)
 	}
 	b.stop(t)
@@ -29,9 +31,9 @@ func TestServeNamesStrayDirectories(t *testing.T) {
 // What was changed while a node ran holds after it has started again.
 func TestChangedSettingsHoldAfterARestart(t *testing.T) {
 	b := startTestBroker(t)
-	if _, said, status := runCommandAt(b.address, false, "", "configs", "alter", "broker", "1",
-		"max.connections=1"); status != exitDone {
-		t.Fatal(said)
+	if _, output, status := runCommandAt(b.address, false, "", "configs", "alter", "broker", "1",
+		"max.connections=1"); status != clierr.ExitOK {
+		t.Fatal(output)
 	}
 	b.stop(t)
 	b = restartTestBroker(t, b)

@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/console"
 )
 
 // leaveOpen writes a record to partition 0 of a topic in a transaction, and does not end it.
@@ -31,12 +34,12 @@ func (b *testBroker) leaveOpen(t *testing.T, topic, id string) {
 // later runs a command that must succeed, an hour from now, and returns what it printed.
 func (b *testBroker) later(t *testing.T, args ...string) string {
 	t.Helper()
-	var out, said bytes.Buffer
-	c := &console{in: strings.NewReader(""), out: &out, err: &said,
-		getenv: func(string) string { return "" },
-		now:    func() time.Time { return time.Now().Add(time.Hour) }}
-	if status := run(t.Context(), append(args, "--bootstrap", b.address), c); status != exitDone {
-		t.Fatalf("%s: status %d: %s", strings.Join(args, " "), status, said.String())
+	var out, output bytes.Buffer
+	c := &console.Console{In: strings.NewReader(""), Out: &out, Err: &output,
+		Getenv: func(string) string { return "" },
+		Now:    func() time.Time { return time.Now().Add(time.Hour) }}
+	if status := run(t.Context(), append(args, "--bootstrap", b.address), c); status != clierr.ExitOK {
+		t.Fatalf("%s: status %d: %s", strings.Join(args, " "), status, output.String())
 	}
 	return out.String()
 }
@@ -44,9 +47,9 @@ func (b *testBroker) later(t *testing.T, args ...string) string {
 // refuses runs a command that must fail and say something.
 func (b *testBroker) refuses(t *testing.T, want string, args ...string) {
 	t.Helper()
-	out, said, status := runCommandAt(b.address, false, "", args...)
-	if status != exitFailed || !strings.Contains(said, want) {
-		t.Errorf("%s: status %d: %s%s, want %q", strings.Join(args, " "), status, out, said, want)
+	out, output, status := runCommandAt(b.address, false, "", args...)
+	if status != clierr.ExitFailed || !strings.Contains(output, want) {
+		t.Errorf("%s: status %d: %s%s, want %q", strings.Join(args, " "), status, out, output, want)
 	}
 }
 
@@ -121,9 +124,9 @@ func TestInterruptedProduceAborts(t *testing.T) {
 	defer lines.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	said := newWatchedBuffer()
-	c := &console{in: in, out: io.Discard, err: said, getenv: func(string) string { return "" },
-		now: time.Now}
+	output := newWatchedBuffer()
+	c := &console.Console{In: in, Out: io.Discard, Err: output, Getenv: func(string) string { return "" },
+		Now: time.Now}
 	status := make(chan int, 1)
 	go func() { // ends with cancel
 		status <- run(ctx, []string{"produce", "orders", "--transactional", "one", "--bootstrap",
@@ -135,14 +138,14 @@ func TestInterruptedProduceAborts(t *testing.T) {
 	for b.at(t, "", "transactions", "list", "--state", "ongoing") == "" {
 		select {
 		case got := <-status:
-			t.Fatalf("produce ended with status %d: %s", got, said.String())
+			t.Fatalf("produce ended with status %d: %s", got, output.String())
 		default:
 		}
 	}
 	cancel()
-	if got := <-status; got != exitInterrupted ||
-		!strings.Contains(said.String(), "the transaction is aborted") {
-		t.Errorf("status %d: %s", got, said.String())
+	if got := <-status; got != clierr.ExitInterrupted ||
+		!strings.Contains(output.String(), "the transaction is aborted") {
+		t.Errorf("status %d: %s", got, output.String())
 	}
 	b.at(t, "after\n", "produce", "orders")
 	if got := b.at(t, "", "consume", "orders", "--committed"); got != "after\n" {

@@ -7,21 +7,20 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"net/url"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
-
-	"odradek/core/assert/golden"
-	"odradek/core/metadata/config"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/core/assert/golden"
+	"odradek/core/metadata/config"
 )
 
 const bothListeners = "--listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0"
@@ -32,14 +31,14 @@ func TestWithAuthorizer(t *testing.T) {
 		b := startTestBroker(t, "--"+config.AuthorizerClass, config.StandardAuthorizer,
 			"--"+config.SuperUsers, "User:ANONYMOUS")
 		defer b.stop(t)
-		return b.normalise(runScript(t, script, b.runLine))
+		return b.normalize(runScript(t, script, b.runLine))
 	})
 }
 
 // logIn asks a broker with bothListeners something at the one with SASL.
 func (b *testBroker) logIn(t *testing.T, as sasl.Mechanism) error {
 	client, err := kgo.NewClient(kgo.SASL(as),
-		kgo.SeedBrokers(b.awaitSaying(t, `listens on SASL_PLAINTEXT://(\S+)`)))
+		kgo.SeedBrokers(b.awaitLog(t, `listens on SASL_PLAINTEXT://(\S+)`)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,9 +49,9 @@ func (b *testBroker) logIn(t *testing.T, as sasl.Mechanism) error {
 func TestFirstUsersLogInUntilTheyAreRemoved(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	for _, user := range []string{"ann", "ben"} {
-		if _, said, status := runCommandAt("", false, "pw\r\n", "users", "add", user,
-			"--password-stdin", "--data", dir); status != exitDone {
-			t.Fatal(said)
+		if _, output, status := runCommandAt("", false, "pw\r\n", "users", "add", user,
+			"--password-stdin", "--data", dir); status != clierr.ExitOK {
+			t.Fatal(output)
 		}
 	}
 	ann, ben := scram.Auth{User: "ann", Pass: "pw"}, scram.Auth{User: "ben", Pass: "pw"}
@@ -77,7 +76,7 @@ func TestSecretsAreNotDescribed(t *testing.T) {
 	b := startTestBroker(t, bothListeners, "--sasl.enabled.mechanisms=PLAIN",
 		"--"+jaas, `PlainLoginModule required user_a="hush";`, "--"+config.TokenSecret, "hush")
 	defer b.stop(t)
-	told := b.later(t, "configs", "describe", "broker", "1", "--json") + b.said.String()
+	told := b.later(t, "configs", "describe", "broker", "1", "--json") + b.log.String()
 	if !strings.Contains(told, jaas) || strings.Contains(told, "hush") {
 		t.Error(told)
 	}
@@ -110,31 +109,5 @@ func TestTheIssuersNewKeyReplacesTheOld(t *testing.T) {
 	}
 	if b.logIn(t, token(0)) == nil {
 		t.Error("a key that the issuer has withdrawn is taken")
-	}
-	if checkKeySetURL(&url.URL{Scheme: "http", Host: "issuer.example"}) == nil {
-		t.Error("keys would be read from another machine without TLS")
-	}
-}
-
-func TestAContainerTakesItsUsersFromTheJAASFile(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "jaas.conf")
-	if err := os.WriteFile(file, []byte(`// KafkaServer { PlainLoginModule required user_old="x"; };
-		KafkaServer{ a.PlainLoginModule required user_ann="}\";"; };
-		KafkaClient { a.PlainLoginModule required user_other="x"; };`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	sources, err := containerSources([]string{"KAFKA_LISTENERS=SASL_PLAINTEXT://:9092",
-		"KAFKA_SASL_ENABLED_MECHANISMS=PLAIN",
-		"KAFKA_OPTS=-Djava.security.auth.login.config=" + file + " -Xmx1G"}, file+".none")
-	if err != nil {
-		t.Fatal(err)
-	}
-	static, _, err := config.Load(sources)
-	if err != nil {
-		t.Fatal(err)
-	}
-	node, _ := config.StaticLayers(static).Node()
-	if users := node.Listeners[0].SASL.Passwords; len(users) != 1 || users["ann"] != `}";` {
-		t.Error(users)
 	}
 }

@@ -43,6 +43,9 @@ const importOrder = `
 	sim, netio, diskio, netio/certs, diskio/providers, jepsen/live < cmd;
 
 	core/env < internal/logging < sim;
+	core/wire, internal/units < internal/admin < cmd;
+	internal/editdistance < core/metadata/config;
+	internal/loopback < jepsen/live;
 	core/env < core/env/envtest;
 	core/assert < core/assert/golden;
 `
@@ -62,7 +65,7 @@ const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kerr, github.com/twmb/franz-go/pkg/kversion
-		< jepsen/live, cmd, tests;
+		< jepsen/live, internal/admin, cmd, tests;
 	github.com/twmb/franz-go/pkg/sasl < core/sasl, cmd, tests;
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;
 	github.com/anishathalye/porcupine < jepsen/check;

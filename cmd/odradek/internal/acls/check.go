@@ -1,0 +1,111 @@
+package acls
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/core/acl"
+	"odradek/core/metadata/config"
+	"odradek/internal/units"
+)
+
+func aclsCheckCommand(k *connection.Connector) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "check" + aclUse,
+		Short: "Say whether a user may do something, and why",
+		Long: `Say whether a user may do something, and which ACL or setting decides that. The exit status
+is 1 if anything is refused. ACLs for single hosts only count with --host.
+
+In a pipe: tab-separated operation, resource, name, allowed, reason.`,
+		Example: cmdline.Examples(
+			"odradek acls check alice write orders",
+			"odradek acls check alice all orders --group mail   # each operation",
+		),
+	}
+	flags, asJSON := addACLFlags(command), console.JSONFlag(command)
+	command.RunE = func(command *cobra.Command, args []string) error {
+		asked, err := flags.entries(args, acl.Allow)
+		if err != nil {
+			return err
+		}
+		actions, err := actionsOf(asked)
+		if err != nil {
+			return err
+		}
+		return k.WithClients(command, func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
+			authorizer, err := copyAuthorizer(ctx, k.Console, client, adm)
+			if err != nil {
+				return err
+			}
+			who, refusals := acl.NewSubject(principalOf(args[0]), asked[0].Host), int64(0)
+			rows := &console.Table{Columns: []string{"operation", "resource", "name", "allowed", "reason"}}
+			for _, a := range actions {
+				decision := authorizer.Authorize(&who, a)
+				rows.Add(a.Operation.String(), a.Resource.String(), a.Name, decision.Allowed, decision.Why())
+				if !decision.Allowed {
+					refusals++
+				}
+			}
+			if err := k.Console.Print(rows, *asJSON); err != nil || refusals == 0 {
+				return err
+			}
+			return fmt.Errorf("%s is refused %s", args[0], units.Plural(refusals, "operation"))
+		})
+	}
+	return command
+}
+
+// actionsOf are the single operations on single resources that entries stand for.
+func actionsOf(entries []acl.Entry) (actions []acl.Action, err error) {
+	for _, e := range entries {
+		if e.Type == acl.Prefixed || e.Name == acl.Wildcard {
+			return nil, clierr.Usagef("name single resources to check, without *")
+		}
+		for _, operation := range e.Resource.Operations() {
+			if e.Operation == acl.All || e.Operation == operation {
+				actions = append(actions, acl.Action{Operation: operation, Resource: e.Resource, Name: e.Name})
+			}
+		}
+	}
+	return actions, nil
+}
+
+// copyAuthorizer makes an authorizer with the cluster's ACLs and one broker's settings: the
+// protocol has no request that asks for somebody else's rights.
+func copyAuthorizer(ctx context.Context, c *console.Console, client *kgo.Client,
+	adm *kadm.Client) (*acl.Authorizer, error) {
+	entries, err := listACLs(ctx, client)
+	if err != nil {
+		return nil, err
+	}
+	cluster, err := adm.BrokerMetadata(ctx)
+	if err != nil {
+		return nil, clierr.Wrap("ask for the brokers", err)
+	}
+	brokers := cluster.Brokers.NodeIDs()
+	described, err := adm.DescribeBrokerConfigs(ctx, brokers[:min(1, len(brokers))]...)
+	if err != nil {
+		return nil, clierr.Wrap("ask for "+config.SuperUsers, err)
+	}
+	settings := map[string]string{}
+	for _, broker := range described {
+		for _, setting := range broker.Configs {
+			settings[setting.Key] = setting.MaybeValue()
+		}
+	}
+	if settings[config.AllowIfNoACL] == "" {
+		fmt.Fprintf(c.Err, "odradek: note: the broker does not tell %s and %s; they count as not set\n",
+			config.SuperUsers, config.AllowIfNoACL)
+	}
+	return &acl.Authorizer{Entries: acl.List(entries), Settings: acl.Settings{
+		SuperUsers:   acl.ParseSuperUsers(settings[config.SuperUsers]),
+		AllowIfNoACL: settings[config.AllowIfNoACL] == "true"}}, nil
+}

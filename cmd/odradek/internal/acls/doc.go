@@ -1,0 +1,2 @@
+// Package acls implements `odradek acls`: list, add, remove and check ACLs.
+package acls

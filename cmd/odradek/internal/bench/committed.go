@@ -1,0 +1,249 @@
+package bench
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/core/batch"
+	"odradek/internal/units"
+)
+
+const (
+	// committedTopic is the topic of `odradek bench committed` that is written in transactions.
+	committedTopic = "odradek-bench-committed"
+	// committedValueBytes is the size of its records' values.
+	committedValueBytes = 1024
+)
+
+// committedBench is what `odradek bench committed` was asked for.
+type committedBench struct {
+	console                     *console.Console
+	connection                  *connection.Connector
+	bytes                       units.ByteSize
+	records, abortEvery, rounds int
+	time                        time.Duration
+}
+
+// readLog is a partition that is read again and again, with the same fetches each time.
+type readLog struct {
+	topic         string
+	transactional bool
+	conn          net.Conn
+	fetches       []plannedFetch
+	// rates are the bytes a second of each round.
+	rates []float64
+}
+
+// plannedFetch is a request as it is sent, and how long its answer was the first time.
+type plannedFetch struct {
+	frame       []byte
+	answerBytes int64
+}
+
+func benchCommittedCommand(c *console.Console) *cobra.Command {
+	b := &committedBench{console: c, bytes: 64 << 20}
+	command := &cobra.Command{
+		Use:   "committed [flags]",
+		Short: "Show what transactions cost a reader",
+		Long: `Show what transactions cost a reader. The same batches are written to two topics, to one of
+them each in a transaction. Then the two are read by turns, that one with read_committed. The reader
+has the kernel drop what comes, so that the broker is measured.
+
+Shown is the median of the rounds. The topics are removed at the end.`,
+		Example: cmdline.Examples(
+			"odradek bench committed",
+			"odradek bench committed --records 10 --bytes 16MiB --abort-every 2",
+		),
+		Args: cmdline.Args(0, 0, ""),
+	}
+	flags := command.Flags()
+	flags.Var(&b.bytes, "bytes", "write this `SIZE` to each topic")
+	flags.IntVar(&b.records, "records", 100, "`N` records of 1 KiB in each transaction")
+	flags.IntVar(&b.abortEvery, "abort-every", 10, "abort one transaction in `N`; 0 aborts none")
+	flags.IntVar(&b.rounds, "rounds", 15, "measure `N` rounds")
+	flags.DurationVar(&b.time, "time", 200*time.Millisecond, "read each topic for this `TIME` a round")
+	asJSON := console.JSONFlag(command)
+	b.connection = connection.Register(c, command)
+	command.RunE = runBench(c, func() error {
+		if b.bytes < 1 || b.records < 1 || b.rounds < 1 || b.time <= 0 || b.abortEvery < 0 {
+			return clierr.Usagef("the numbers of `odradek bench committed` are more than nothing")
+		}
+		return nil
+	}, b.run, asJSON)
+	return command
+}
+
+func (b *committedBench) run(ctx context.Context) (*console.Table, error) {
+	logs := []*readLog{{topic: recordsTopic}, {topic: committedTopic, transactional: true}}
+	return withBenchTopics(ctx, b.connection, []string{recordsTopic, committedTopic},
+		func(client *kgo.Client) (*console.Table, error) {
+			bar := console.NewProgress(b.console)
+			defer bar.Clear()
+			for _, l := range logs {
+				leaders, err := makeBenchTopic(ctx, kadm.NewClient(client), l.topic, 1, b.connection.Timeout)
+				if err != nil {
+					return nil, err
+				}
+				end, err := b.write(ctx, l, bar)
+				if err != nil {
+					return nil, clierr.Wrap("write to "+l.topic, err)
+				}
+				if l.conn, err = b.connection.Dial(ctx, leaders[0]); err != nil {
+					return nil, err
+				}
+				defer l.conn.Close()
+				defer context.AfterFunc(ctx, func() { l.conn.SetDeadline(time.Unix(1, 0)) })()
+				if err := l.plan(end); err != nil {
+					return nil, clierr.Wrap("read "+l.topic, err)
+				}
+			}
+			return b.measure(logs, bar)
+		})
+}
+
+// write fills a topic, and returns the offset behind its last record or end marker.
+func (b *committedBench) write(ctx context.Context, l *readLog, bar *console.Progress) (int64, error) {
+	options := []kgo.Opt{kgo.DefaultProduceTopic(l.topic), kgo.ManualFlushing(),
+		kgo.MaxBufferedRecords(b.records), kgo.ProducerBatchCompression(kgo.NoCompression())}
+	if l.transactional {
+		options = append(options, kgo.TransactionalID(l.topic))
+	}
+	client, err := b.connection.NewClient(ctx, options...)
+	if err != nil {
+		return 0, err
+	}
+	defer client.Close()
+	value, end := make([]byte, committedValueBytes), int64(0)
+	count := max(1, int(b.bytes)/committedValueBytes/b.records)
+	for n := 1; n <= count && err == nil; n++ {
+		bar.Show(func() string { return fmt.Sprintf("%s: %d of %d batches", l.topic, n, count) })
+		if l.transactional {
+			if err := client.BeginTransaction(); err != nil {
+				return 0, err
+			}
+		}
+		first := kgo.AbortingFirstErrPromise(client)
+		for range b.records {
+			client.Produce(ctx, &kgo.Record{Value: value}, first.Promise())
+		}
+		if end += int64(b.records); client.Flush(ctx) != nil {
+			return 0, ctx.Err()
+		}
+		if err = first.Err(); err == nil && l.transactional {
+			end++
+			err = client.EndTransaction(ctx, b.abortEvery == 0 || n%b.abortEvery != 0)
+		}
+	}
+	return end, err
+}
+
+// plan reads the log once, as a consumer does, and notes the fetches. The last end marker may come
+// after its commit is answered, so only answers of a log that is whole count.
+func (l *readLog) plan(end int64) error {
+	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID("odradek"))
+	for offset := int64(0); offset < end; {
+		request := benchFetch(l.topic, 0, offset)
+		if l.transactional {
+			request.IsolationLevel = 1
+		}
+		frame := format.AppendRequest(nil, request, 0)
+		if _, err := l.conn.Write(frame); err != nil {
+			return err
+		}
+		answer, err := readAnswer(l.conn, nil)
+		if err != nil {
+			return err
+		}
+		p, err := onlyFetched(answer)
+		if err != nil {
+			return err
+		}
+		if p.LastStableOffset >= end {
+			l.fetches = append(l.fetches, plannedFetch{frame, int64(len(answer))})
+			offset = offsetBehind(p.RecordBatches, offset)
+		}
+	}
+	return nil
+}
+
+// onlyFetched is the partition of the answer to a benchFetch.
+func onlyFetched(answer []byte) (*kmsg.FetchResponseTopicPartition, error) {
+	response := &kmsg.FetchResponse{Version: benchFetchVersion}
+	if err := response.ReadFrom(answer[min(4, len(answer)):]); err != nil { // the correlation id
+		return nil, err
+	}
+	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+		return nil, clierr.ErrMissingResult
+	}
+	p := &response.Topics[0].Partitions[0]
+	return p, kerr.ErrorForCode(p.ErrorCode)
+}
+
+// offsetBehind is the offset behind the whole batches of some records that were fetched from one.
+func offsetBehind(records []byte, from int64) int64 {
+	for {
+		b, rest, err := batch.Next(records)
+		if err != nil {
+			return from
+		}
+		from, records = int64(b.NextOffset()), rest
+	}
+}
+
+func (b *committedBench) measure(logs []*readLog, bar *console.Progress) (*console.Table, error) {
+	dropped := make([]byte, discardBytes)
+	for round := range b.rounds {
+		bar.Show(func() string { return fmt.Sprintf("round %d of %d", round+1, b.rounds) })
+		for _, l := range logs {
+			if err := l.read(b.time, dropped); err != nil {
+				return nil, clierr.Wrap("read "+l.topic, err)
+			}
+		}
+	}
+	rows := &console.Table{Columns: []string{"reader", "bytes per second", "percent"}}
+	for i, name := range []string{"without transactions", "read_committed"} {
+		slices.Sort(logs[i].rates)
+		rate := logs[i].rates[b.rounds/2]
+		rows.Add(name, int64(rate), int64(100*rate/logs[0].rates[b.rounds/2]+.5))
+	}
+	return rows, nil
+}
+
+// read adds a round.
+func (l *readLog) read(whole time.Duration, dropped []byte) error {
+	var length [4]byte
+	bytes, begin := int64(0), time.Now()
+	for i := 0; i == 0 || time.Since(begin) < whole; i++ {
+		next := l.fetches[i%len(l.fetches)]
+		if _, err := l.conn.Write(next.frame); err != nil {
+			return err
+		}
+		if _, err := io.ReadFull(l.conn, length[:]); err != nil {
+			return err
+		}
+		if size := int64(binary.BigEndian.Uint32(length[:])); size != next.answerBytes {
+			return fmt.Errorf("an answer has %d bytes, and had %d before", size, next.answerBytes)
+		}
+		if err := discard(l.conn, next.answerBytes, dropped); err != nil {
+			return err
+		}
+		bytes += next.answerBytes
+	}
+	l.rates = append(l.rates, float64(bytes)/time.Since(begin).Seconds())
+	return nil
+}

@@ -1,0 +1,65 @@
+package bench
+
+import (
+	"context"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/internal/units"
+)
+
+// makeTopics makes the topics, and finds the leaders of their partitions. Nothing is compacted
+// before the settings are altered.
+func (b *compactionBench) makeTopics(ctx context.Context) error {
+	settings := map[string]*string{
+		"cleanup.policy": kmsg.StringPtr("compact"), "min.cleanable.dirty.ratio": kmsg.StringPtr("1")}
+	if _, err := b.admin.CreateTopic(ctx, b.partitions, -1, settings, compactionTopic); err != nil {
+		return clierr.Wrap("make the topic "+compactionTopic, err)
+	}
+	leaders, err := benchLeaders(ctx, b.admin, compactionTopic, b.connection.Timeout)
+	if err != nil {
+		return err
+	}
+	for i, leader := range leaders {
+		keys := b.keys / int64(len(leaders))
+		if int64(i) < b.keys%int64(len(leaders)) {
+			keys++
+		}
+		b.logs = append(b.logs, &keyedLog{topic: compactionTopic, partition: int32(i), leader: leader,
+			dial:   b.connection.Dial,
+			newest: make([]uint32, keys)})
+	}
+	b.beside, err = makeBenchTopic(ctx, b.admin, besideTopic, steadyConnections, b.connection.Timeout)
+	return err
+}
+
+// alter changes a setting of the topic that is compacted.
+func (b *compactionBench) alter(ctx context.Context, name, value string) error {
+	answers, err := b.admin.AlterTopicConfigs(ctx,
+		[]kadm.AlterConfig{{Op: kadm.SetConfig, Name: name, Value: &value}}, compactionTopic)
+	if err == nil {
+		_, err = answers.On(compactionTopic, func(answer *kadm.AlterConfigsResponse) error {
+			return answer.Err
+		})
+	}
+	return clierr.Wrap("change "+name+" of "+compactionTopic, err)
+}
+
+// size is that of the topic's logs, with all their replicas.
+func (b *compactionBench) size(ctx context.Context) (units.ByteSize, error) {
+	set := kadm.TopicsSet{}
+	for _, l := range b.logs {
+		set.Add(compactionTopic, l.partition)
+	}
+	dirs, err := b.admin.DescribeAllLogDirs(ctx, set)
+	if err != nil {
+		return 0, clierr.Wrap("ask for the size of "+compactionTopic, err)
+	}
+	size := int64(0)
+	for _, dir := range dirs.Sorted() {
+		size += dir.Size()
+	}
+	return units.ByteSize(size), nil
+}

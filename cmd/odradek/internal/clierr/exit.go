@@ -1,0 +1,39 @@
+package clierr
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"syscall"
+)
+
+// Exit statuses.
+const (
+	ExitOK          = 0
+	ExitFailed      = 1
+	ExitUsage       = 2
+	ExitInterrupted = 130 // 128 + SIGINT, as shells count
+)
+
+// Report prints the error, if any, that a command returned, and returns the exit status.
+func Report(stderr io.Writer, commandPath string, err error) int {
+	var wrong *UsageError
+	switch {
+	case err == nil:
+		return ExitOK
+	case errors.Is(err, ErrLogged) && errors.As(err, &wrong):
+		return ExitUsage
+	case errors.Is(err, ErrLogged):
+		return ExitFailed
+	case errors.As(err, &wrong):
+		fmt.Fprintf(stderr, "odradek: %s\n", wrong.Message)
+		fmt.Fprintf(stderr, "Run `%s --help` for what it takes.\n", commandPath)
+		return ExitUsage
+	case errors.Is(err, ErrInterrupted):
+		return ExitInterrupted
+	case errors.Is(err, syscall.EPIPE):
+		return ExitOK // the reader of our output has seen enough
+	}
+	fmt.Fprintf(stderr, "odradek: %s\n", Format(err))
+	return ExitFailed
+}

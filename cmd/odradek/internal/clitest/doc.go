@@ -1,0 +1,3 @@
+// Package clitest holds the fixtures and assertions that the tests of several command packages
+// share.
+package clitest

@@ -1,0 +1,116 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/units"
+)
+
+// Command returns `odradek cluster`.
+func Command(c *console.Console) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "cluster",
+		Short: "Show the brokers and what they have, move that, or start a cluster to try",
+		Long: `Show the brokers and what they have, move that, or start a cluster to try. Without a
+command it is ` + "`odradek cluster health`.",
+		Example: cmdline.Examples(
+			"odradek cluster",
+			"odradek cluster describe",
+			"odradek cluster api-versions",
+		),
+	}
+	k := connection.Register(c, command)
+	cmdline.Group(command, clusterDescribeCommand(k), clusterHealthCommand(k),
+		clusterVersionsCommand(k), clusterBalanceCommand(k), clusterDrainCommand(k),
+		clusterRemoveCommand(k), clusterRecoverCommand(k), clusterStartCommand(c))
+	unknown := command.RunE
+	command.RunE = func(command *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			return unknown(command, args)
+		}
+		return printHealth(k, command, false)
+	}
+	return command
+}
+
+func clusterDescribeCommand(k *connection.Connector) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "describe [flags]",
+		Short: "Show the cluster's id, controller and brokers",
+		Long: `Show the cluster's id, controller and brokers.
+
+In a pipe: tab-separated id, host, port, rack, controller (true or false).`,
+		Example: cmdline.Examples(
+			"odradek cluster describe",
+			"odradek cluster describe --bootstrap broker1:9092,broker2:9092 --json",
+		),
+		Args: cmdline.Args(0, 0, "nothing"),
+	}
+	asJSON := console.JSONFlag(command)
+	command.RunE = func(command *cobra.Command, _ []string) error {
+		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
+			metadata, err := adm.BrokerMetadata(ctx)
+			if err != nil {
+				return clierr.Wrap("ask for the cluster", err)
+			}
+			rows := &console.Table{Columns: []string{"id", "host", "port", "rack", "controller"}}
+			for _, b := range metadata.Brokers {
+				var rack any
+				if b.Rack != nil {
+					rack = *b.Rack
+				}
+				rows.Add(b.NodeID, b.Host, b.Port, rack, b.NodeID == metadata.Controller)
+			}
+			if k.Console.OutTerminal && !*asJSON {
+				fmt.Fprintf(k.Console.Out, "cluster %s, %s\n\n", metadata.Cluster,
+					units.Plural(int64(len(metadata.Brokers)), "broker"))
+			}
+			return k.Console.Print(rows, *asJSON)
+		})
+	}
+	return command
+}
+
+func clusterVersionsCommand(k *connection.Connector) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "api-versions [flags]",
+		Short: "Show the versions of each API that each broker serves",
+		Long: `Show the versions of each API that each broker serves.
+
+In a pipe: tab-separated broker, key, API, lowest and highest version.`,
+		Example: cmdline.Examples(
+			"odradek cluster api-versions",
+			"odradek cluster api-versions --json | grep Fetch",
+		),
+		Args: cmdline.Args(0, 0, "nothing"),
+	}
+	asJSON := console.JSONFlag(command)
+	command.RunE = func(command *cobra.Command, _ []string) error {
+		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
+			brokers, err := adm.ApiVersions(ctx)
+			if err != nil {
+				return clierr.Wrap("ask for API versions", err)
+			}
+			rows := &console.Table{Columns: []string{"broker", "key", "api", "min", "max"}}
+			for _, b := range brokers.Sorted() {
+				if b.Err != nil {
+					return clierr.Wrap(fmt.Sprintf("ask broker %d for API versions", b.NodeID), b.Err)
+				}
+				b.EachKeySorted(func(key, lowest, highest int16) {
+					rows.Add(b.NodeID, key, kmsg.NameForKey(key), lowest, highest)
+				})
+			}
+			return k.Console.Print(rows, *asJSON)
+		})
+	}
+	return command
+}

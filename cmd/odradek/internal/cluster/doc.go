@@ -1,0 +1,3 @@
+// Package cluster implements `odradek cluster`: health checks, partition reassignment, node
+// removal, disaster recovery and a local trial cluster.
+package cluster

@@ -1,0 +1,87 @@
+package cluster
+
+import (
+	"fmt"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/clitest"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/core/kafka"
+)
+
+// Brokers 1 and 2 are up, 3 and 4 are dead.
+func TestPlansWithDeadBrokers(t *testing.T) {
+	partitions := kadm.PartitionDetails{}
+	for i, replicas := range [][]int32{{1, 3}, {1, 2, 3}, {3}, {1, 4}, {1, 2, 3}} {
+		p := kadm.PartitionDetail{Topic: "a", Partition: int32(i), Leader: 1, Replicas: replicas}
+		if replicas[0] != 1 {
+			p.Leader = -1
+		}
+		partitions[p.Partition] = p
+	}
+	layout := &clusterLayout{
+		metadata: kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}},
+			Topics: kadm.TopicDetails{"a": {Topic: "a", Partitions: partitions}}},
+		reassigning: kadm.ListPartitionReassignmentsResponses{"a": {4: {RemovingReplicas: []int32{3}}}}}
+	for leaves, want := range map[kafka.BrokerID]string{3: "014", kafka.NoBroker: "0134"} {
+		var said strings.Builder
+		o := &clusterMove{Connector: &connection.Connector{Console: &console.Console{Err: &said}}, leaves: leaves,
+			execute: true}
+		plan, err := o.plan(layout)
+		moved := ""
+		for _, m := range plan.moves {
+			moved += fmt.Sprint(m.Number)
+		}
+		if err != nil || moved != want {
+			t.Errorf("without %d partitions %s move, want %s: %v", leaves, moved, want, err)
+		}
+		clitest.ExpectText(t, fmt.Sprint(plan.incomplete()), "1 partition without a leader: a-2")
+		clitest.ExpectText(t, fmt.Sprint(o.checkReplication(&plan)), "1 partition: a-1 (3 to 2)")
+		if o.allowFewer = true; o.checkReplication(&plan) != nil {
+			t.Error("--allow-fewer-replicas is ignored")
+		}
+		clitest.ExpectText(t, said.String(), "warning")
+	}
+}
+
+func TestHealthDoesNotTrustStaleMetadata(t *testing.T) {
+	hung := clitest.SilentListener(t).Addr().(*net.TCPAddr)
+	client, err := kgo.NewClient(kgo.SeedBrokers(hung.String()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	h := healthOf(&kadm.Metadata{
+		Brokers: kadm.BrokerDetails{{NodeID: 1, Host: "127.0.0.1", Port: int32(hung.Port)}}})
+	h.probe(t.Context(), client, 20*time.Millisecond)
+	*h.broker(2) = brokerHealth{at: &kadm.BrokerDetail{}, diskFull: true}
+	var out strings.Builder
+	clitest.ExpectText(t, fmt.Sprint(h.print(&console.Console{Out: &out}, true)), "quorum has no leader",
+		"broker 1 is unreachable", "disk of broker 2 is full")
+	clitest.ExpectText(t, out.String(), `"id":1,"up":false`, `"diskFull":true,"quorum":false,"healthy":false`)
+}
+
+func TestAResumedDrainShowsWhatRemains(t *testing.T) {
+	layout := &clusterLayout{sizes: replicaSizes{"a-0": {1: 900, 2: 200}},
+		metadata: kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}},
+			Topics: kadm.TopicDetails{"a": {Topic: "a",
+				Partitions: kadm.PartitionDetails{0: {Topic: "a", Leader: 1, Replicas: []int32{2, 1}}}}}},
+		reassigning: kadm.ListPartitionReassignmentsResponses{
+			"a": {0: {AddingReplicas: []int32{2}, RemovingReplicas: []int32{1}}}}}
+	var out strings.Builder
+	c := &console.Console{Out: &out, Err: &out, Now: time.Now}
+	o := &clusterMove{Connector: &connection.Connector{Console: c}, leaves: 1, asJSON: new(false)}
+	plan, err := o.plan(layout)
+	if err != nil || plan.resumed != 1 || o.show(plan.moves, layout.sizes) != nil {
+		t.Fatal(plan, err)
+	}
+	(&movement{clusterMove: o, moves: plan.moves, sizes: layout.sizes}).report(console.NewProgress(c), 1)
+	clitest.ExpectText(t, out.String(), "a\t0\t1\t2\t700", "0 of 1 partitions have moved, 700 B to copy")
+}

@@ -1,0 +1,65 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"odradek/cmd/odradek/internal/console"
+	"odradek/controller/balance"
+	"odradek/internal/units"
+)
+
+const (
+	// sizesInterval is the pause between two requests for replica sizes, and their timeout.
+	sizesInterval = 2 * time.Second
+	// pipeProgressInterval is the time between progress lines when stderr is no terminal.
+	pipeProgressInterval = 10 * time.Second
+)
+
+// replicaSizes are bytes by partition name and broker.
+type replicaSizes map[string]map[int32]int64
+
+func (s replicaSizes) largest(topic string, partition int32) (bytes int64) {
+	for _, size := range s[fmt.Sprint(topic, "-", partition)] {
+		bytes = max(bytes, size)
+	}
+	return bytes
+}
+
+// remaining is how many bytes the new replicas still have to fetch.
+func (s replicaSizes) remaining(moves ...balance.Move) (bytes int64) {
+	for _, m := range moves {
+		for _, id := range m.New() {
+			bytes += s.largest(m.Topic, m.Number) - s[fmt.Sprint(m.Topic, "-", m.Number)][int32(id)]
+		}
+	}
+	return bytes
+}
+
+// refreshSizes keeps the previous sizes after an error: they only serve the progress line.
+func (m *movement) refreshSizes(ctx context.Context) {
+	if m.Console.Now().Sub(m.sizedAt) < sizesInterval {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, sizesInterval)
+	defer cancel()
+	if sizes, err := sizesOf(ctx, m.admin, m.leaves); err == nil {
+		m.sizes = sizes
+	}
+	m.sizedAt = m.Console.Now()
+}
+
+// report redraws the progress line at a terminal, and prints it periodically elsewhere.
+func (m *movement) report(line *console.Progress, all int) {
+	text := func() string {
+		return fmt.Sprintf("%d of %d partitions have moved, %s to copy", m.done, all,
+			units.ByteSize(m.sizes.remaining(m.moves...)+m.sizes.remaining(m.waiting...)))
+	}
+	if m.Console.ErrTerminal {
+		line.Show(text)
+	} else if now := m.Console.Now(); now.Sub(m.printedAt) >= pipeProgressInterval {
+		m.printedAt = now
+		fmt.Fprintln(m.Console.Err, text())
+	}
+}

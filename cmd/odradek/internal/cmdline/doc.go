@@ -1,0 +1,3 @@
+// Package cmdline holds the command-line conventions of odradek: the help layout, argument
+// checks, spelling suggestions and parsers for flag values.
+package cmdline

@@ -1,0 +1,198 @@
+package connection
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/console"
+)
+
+const (
+	bootstrapDefault  = "127.0.0.1:9092"
+	BootstrapVariable = "ODRADEK_BOOTSTRAP"
+	portDefault       = "9092"
+)
+
+// Connector says which broker a command talks to, and how patiently.
+type Connector struct {
+	Console   *console.Console
+	Bootstrap string
+	Timeout   time.Duration
+	flags     securityFlags
+	// Security is loaded from flags for the first client.
+	Security *Security
+}
+
+// Register gives a command the flags of a connection.
+func Register(c *console.Console, command *cobra.Command) *Connector {
+	k := &Connector{Console: c}
+	flags := command.PersistentFlags()
+	flags.StringVarP(&k.Bootstrap, "bootstrap", "b", "",
+		"brokers to ask first, `HOST:PORT`, several with commas\n(default $"+
+			BootstrapVariable+", or "+bootstrapDefault+")")
+	flags.DurationVar(&k.Timeout, "timeout", 10*time.Second,
+		"give up when the broker has not answered for this `TIME`")
+	k.flags.add(flags)
+	return k
+}
+
+// Seeds are the addresses to ask first.
+func (k *Connector) Seeds() ([]string, error) {
+	text := k.Bootstrap
+	if text == "" {
+		text = k.Console.Getenv(BootstrapVariable)
+	}
+	if text == "" && k.Security != nil {
+		text = k.Security.bootstrap
+	}
+	if text == "" {
+		text = bootstrapDefault
+	}
+	var seeds []string
+	for _, seed := range strings.Split(text, ",") {
+		seed = strings.TrimSpace(seed)
+		if seed == "" {
+			continue
+		}
+		if !strings.Contains(seed, ":") || strings.HasSuffix(seed, "]") {
+			seed += ":" + portDefault
+		}
+		if host, port, err := net.SplitHostPort(seed); err != nil || host == "" || port == "" {
+			return nil, clierr.Usagef("%q is not an address: write HOST:PORT, as in %s", seed, bootstrapDefault)
+		}
+		seeds = append(seeds, seed)
+	}
+	if len(seeds) == 0 {
+		return nil, clierr.Usagef("the list of brokers is empty: write HOST:PORT, as in %s", bootstrapDefault)
+	}
+	return seeds, nil
+}
+
+// NewClient opens a client and makes sure that a broker answers, so that a wrong
+// address is told at once and in one sentence.
+func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Client, error) {
+	var err error
+	if k.Security == nil {
+		if k.Security, err = k.flags.load(ctx, k.Console); err != nil {
+			return nil, err
+		}
+	}
+	seeds, err := k.Seeds()
+	if err != nil {
+		return nil, err
+	}
+	if k.Security.SASL != nil {
+		options = append([]kgo.Opt{kgo.SASL(k.Security.SASL)}, options...)
+	}
+	options = append([]kgo.Opt{
+		kgo.SeedBrokers(seeds...),
+		kgo.ClientID("odradek"),
+		kgo.SoftwareNameAndVersion("odradek", "1"),
+		kgo.Dialer(k.dialTransport),
+		kgo.RetryTimeout(k.Timeout),
+		kgo.DisableClientMetrics(),
+	}, options...)
+	client, err := kgo.NewClient(options...)
+	if err != nil {
+		return nil, clierr.Usagef("%v", err)
+	}
+	ping, cancel := context.WithTimeout(ctx, k.Timeout)
+	defer cancel()
+	if err := client.Ping(ping); err != nil {
+		client.Close()
+		if ctx.Err() != nil {
+			return nil, clierr.ErrInterrupted
+		}
+		for _, seed := range seeds {
+			if mismatch := k.Diagnose(ping, seed); mismatch != nil {
+				return nil, mismatch
+			}
+		}
+		return nil, &clierr.UnreachableError{Seeds: seeds, Cause: err}
+	}
+	return client, nil
+}
+
+// WithAdmin runs body with an administrative client. The context it gets ends with
+// the command's, or after the time-out.
+func (k *Connector) WithAdmin(
+	command *cobra.Command, body func(ctx context.Context, adm *kadm.Client) error,
+) error {
+	return k.WithClients(command, func(ctx context.Context, _ *kgo.Client, adm *kadm.Client) error {
+		return body(ctx, adm)
+	})
+}
+
+// WithClients is admin for a command that also needs requests of which the administrative
+// client does not show all.
+func (k *Connector) WithClients(
+	command *cobra.Command,
+	body func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error,
+) error {
+	client, err := k.NewClient(command.Context())
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(command.Context(), 3*k.Timeout)
+	defer cancel()
+	adm := kadm.NewClient(client)
+	adm.SetTimeoutMillis(int32(k.Timeout.Milliseconds()))
+	err = body(ctx, client, adm)
+	if err != nil && command.Context().Err() != nil {
+		return clierr.ErrInterrupted
+	}
+	return err
+}
+
+// FirstResponding returns a client whose only seed is the bootstrap broker that responded first.
+func (k *Connector) FirstResponding(ctx context.Context) (first *kgo.Client, err error) {
+	if k.Security, err = k.flags.load(ctx, k.Console); err != nil {
+		return nil, err
+	}
+	seeds, err := k.Seeds()
+	if err != nil {
+		return nil, err
+	}
+	type result struct {
+		client *kgo.Client
+		err    error
+	}
+	results := make(chan result)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for _, seed := range seeds {
+		one := *k
+		one.Bootstrap = seed
+		go func() { // ends with the timeout
+			client, err := one.NewClient(ctx)
+			select {
+			case results <- result{client, err}:
+			case <-ctx.Done():
+				if client != nil {
+					client.Close()
+				}
+			}
+		}()
+	}
+	for range seeds {
+		select {
+		case <-ctx.Done():
+			return nil, clierr.ErrInterrupted
+		case r := <-results:
+			if r.err == nil {
+				return r.client, nil
+			}
+			err = errors.Join(err, r.err)
+		}
+	}
+	return nil, err
+}

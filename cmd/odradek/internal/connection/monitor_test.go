@@ -1,0 +1,35 @@
+package connection
+
+import (
+	"net"
+	"syscall"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func TestOutageIsToldOnce(t *testing.T) {
+	o := &Monitor{}
+	one := kgo.BrokerMetadata{NodeID: 1, Host: "a", Port: 9092}
+	seed := kgo.BrokerMetadata{NodeID: -2147483648, Host: "b", Port: 9092}
+	refused := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+	connect := func(b kgo.BrokerMetadata, err error) { o.OnBrokerConnect(b, 0, nil, err) }
+	for _, step := range []struct {
+		broker kgo.BrokerMetadata
+		err    error
+		want   string
+	}{
+		{one, nil, ""},
+		{seed, refused, ""},
+		{one, refused, "no broker answers at a:9092: connection refused; trying again"},
+		{one, refused, ""},
+		{kgo.BrokerMetadata{NodeID: 2, Host: "c", Port: 9092}, nil, ""},
+		{one, nil, "the broker at a:9092 answers again"},
+		{one, nil, ""},
+	} {
+		connect(step.broker, step.err)
+		if got := o.news(); got != step.want {
+			t.Errorf("%s, %v: got %q, want %q", step.broker.Host, step.err, got, step.want)
+		}
+	}
+}

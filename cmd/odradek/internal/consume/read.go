@@ -1,0 +1,197 @@
+package consume
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/units"
+)
+
+// idleWait is how long nothing may come before the end of a partition is looked
+// at more closely: see skipGap.
+const idleWait = 500 * time.Millisecond
+
+// partRange is what is to be read of a partition: [next, end).
+type partRange struct {
+	topicID   [16]byte
+	partition int32
+	leader    int32
+	next      int64
+	end       int64
+	done      bool
+
+	// As a member of a group: epoch is the leader's at next, or -1; marked is what was
+	// marked to be committed last, or -1.
+	epoch  int32
+	marked int64
+}
+
+// reading is one run of consume.
+type reading struct {
+	*consume
+	client *kgo.Client
+	ranges []*partRange
+	sink   *sink
+	outage *connection.Monitor
+	follow bool
+
+	// pause stops the client from fetching a partition.
+	pause   func(partition int32)
+	byID    map[int32]*partRange
+	open    int // partitions that are not done
+	records int64
+	bytes   int64
+}
+
+// run reads until every partition is at its end, or for ever when following.
+func (r *reading) run(ctx context.Context) (err error) {
+	defer func() { err = errors.Join(err, r.sink.out.Flush()) }()
+	r.byID = map[int32]*partRange{}
+	offsets := map[int32]kgo.Offset{}
+	for _, p := range r.ranges {
+		if p.next < p.end || r.follow {
+			r.byID[p.partition] = p
+			offsets[p.partition] = kgo.NewOffset().At(p.next)
+		}
+	}
+	r.open = len(offsets)
+	if r.open == 0 || r.most == 0 {
+		return nil
+	}
+	r.pause = func(partition int32) {
+		r.client.PauseFetchPartitions(map[string][]int32{r.topic: {partition}})
+	}
+	r.client.AddConsumePartitions(map[string]map[int32]kgo.Offset{r.topic: offsets})
+	line := console.NewProgress(r.Console)
+	if r.Console.OutTerminal {
+		line.Disable() // the records themselves are what moves
+	}
+	defer line.Clear()
+	for r.open > 0 && !r.enough() {
+		if err := r.poll(ctx); err != nil {
+			return err
+		}
+		r.outage.Report(r.Console, line)
+		line.Show(func() string {
+			return fmt.Sprintf("%s, %s", units.Plural(r.records, "record"), units.ByteSize(r.bytes))
+		})
+	}
+	return nil
+}
+
+func (r *reading) enough() bool { return r.most >= 0 && r.records >= r.most }
+
+// poll writes what came, and flushes it when nothing more is at hand.
+func (r *reading) poll(ctx context.Context) error {
+	wait, cancel := context.WithTimeout(ctx, idleWait)
+	defer cancel()
+	fetches := r.client.PollFetches(wait)
+	if ctx.Err() != nil {
+		return clierr.ErrInterrupted
+	}
+	var failed error
+	idle := true
+	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+		if isCorruptBatch(p.Err) {
+			r.take(p.Partition, p.Records) // those before the batch
+			if part := r.byID[p.Partition]; r.enough() || part != nil && part.done {
+				return
+			}
+		}
+		if p.Err != nil {
+			failed = r.judge(p, failed)
+			return
+		}
+		idle = idle && len(p.Records) == 0
+		r.take(p.Partition, p.Records)
+	})
+	if failed != nil {
+		return failed
+	}
+	if err := r.sink.out.Flush(); err != nil {
+		return err
+	}
+	if idle && !r.follow {
+		return r.skipGaps(ctx)
+	}
+	return nil
+}
+
+// judge keeps the first error that is not the end of the wait.
+func (r *reading) judge(p kgo.FetchTopicPartition, before error) error {
+	if before != nil || errors.Is(p.Err, context.DeadlineExceeded) {
+		return before
+	}
+	if isCorruptBatch(p.Err) {
+		return r.corruptBatch(p)
+	}
+	return clierr.Wrap(fmt.Sprintf("read %s partition %d", r.topic, p.Partition), p.Err)
+}
+
+// isCorruptBatch recognizes the client's CRC and length checks, whose errors have no type.
+func isCorruptBatch(err error) bool {
+	return err != nil && (strings.HasPrefix(err.Error(), "encoded crc ") ||
+		strings.HasPrefix(err.Error(), "encoded length "))
+}
+
+// corruptBatch names the first offset that could not be read, and the remedy.
+func (r *reading) corruptBatch(p kgo.FetchTopicPartition) error {
+	where := "the first offset fetched"
+	if n := len(p.Records); n > 0 {
+		where = fmt.Sprint("offset ", p.Records[n-1].Offset+1)
+	} else if part := r.byID[p.Partition]; part != nil && part.next >= 0 {
+		where = fmt.Sprint("offset ", part.next)
+	}
+	return &clierr.Error{Cause: p.Err,
+		Message: fmt.Sprintf("read %s partition %d: the batch at %s is corrupt: %v", r.topic,
+			p.Partition, where, p.Err),
+		Hint: "retry; if it persists, lower log.scrub.interval.ms briefly so that the broker repairs " +
+			"the batch from a replica, or skip it with --partition and a later --offset"}
+}
+
+// take writes the records of a partition that are in its range.
+func (r *reading) take(partition int32, records []*kgo.Record) {
+	p := r.byID[partition]
+	for _, record := range records {
+		if p == nil || p.done || r.enough() {
+			return
+		}
+		if !r.follow && record.Offset >= p.end {
+			r.finish(p)
+			return
+		}
+		p.next, p.epoch = record.Offset+1, record.LeaderEpoch
+		if !record.Attrs.IsControl() {
+			r.sink.record(record)
+			r.records++
+			r.bytes += int64(len(record.Key) + len(record.Value))
+		}
+		if !r.follow && p.next >= p.end {
+			r.finish(p)
+		}
+	}
+}
+
+// finish marks a partition read to its end and stops fetching from it.
+func (r *reading) finish(p *partRange) {
+	p.done = true
+	r.open--
+	r.pause(p.partition)
+}
+
+func (r *reading) summary(err error) string {
+	text := fmt.Sprintf("%s (%s) read from %s of %s", units.Plural(r.records, "record"), units.ByteSize(r.bytes),
+		units.Plural(int64(len(r.ranges)), "partition"), r.topic)
+	if errors.Is(err, clierr.ErrInterrupted) && !r.follow {
+		return "interrupted: " + text
+	}
+	return text
+}

@@ -1,0 +1,26 @@
+package consume
+
+import (
+	"encoding/binary"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/clitest"
+)
+
+// The error comes from the client library, so a change of its text fails this test.
+func TestACorruptBatchIsLocated(t *testing.T) {
+	batch := (&kmsg.RecordBatch{FirstOffset: 40, Magic: 2, CRC: 1}).AppendTo(nil)
+	binary.BigEndian.PutUint32(batch[8:], uint32(len(batch)-12))
+	var p kgo.FetchTopicPartition
+	p.FetchPartition, _ = kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Partition: 3},
+		&kmsg.FetchResponseTopicPartition{Partition: 3, RecordBatches: batch},
+		kgo.DefaultDecompressor(), nil)
+	r := &reading{consume: &consume{topic: "a"}, byID: map[int32]*partRange{3: {next: 40}}}
+	clitest.ExpectText(t, clierr.Format(r.judge(p, nil)), "a partition 3", "offset 40 is corrupt", "hint: retry")
+	p.Records = []*kgo.Record{{Offset: 44}}
+	clitest.ExpectText(t, clierr.Format(r.judge(p, nil)), "offset 45 is corrupt")
+}

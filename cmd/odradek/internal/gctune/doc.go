@@ -1,0 +1,3 @@
+// Package gctune tunes the garbage collector and the heap. Its settings apply to the whole
+// process, so only commands may use it.
+package gctune

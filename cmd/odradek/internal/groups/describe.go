@@ -1,0 +1,288 @@
+package groups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/admin"
+	"odradek/internal/units"
+)
+
+type groupsDescribe struct {
+	*connection.Connector
+	all     bool
+	offsets bool
+	members bool
+	state   bool
+	asJSON  *bool
+}
+
+func groupsDescribeCommand(k *connection.Connector) *cobra.Command {
+	o := &groupsDescribe{Connector: k}
+	command := &cobra.Command{
+		Use:   "describe GROUP... [flags]",
+		Short: "Show a group's lag, members, assignments and state",
+		Long: `Show a group's state, its members and what they read, and of each partition the committed
+offset, the end and the lag between them. --offsets, --members and --state show one of these.
+
+A consumer group (KIP-848) has epochs: the group's goes up with each change of members or topics,
+the assignment's follows when the partitions are divided anew, a member's when it has taken its
+part over. Until then its target differs from what it reads.
+
+In a pipe: tab-separated group, topic, partition, committed, end, lag, member, client, host; with
+--members group, member, instance, client, host, protocol, epoch, partitions, assigned, target,
+subscribed; with --state group, type, state, assignor, coordinator, host, port, members, epoch,
+assignment epoch, lag. --json alone prints one object per group with all of it.`,
+		Example: cmdline.Examples(
+			"odradek groups describe payments",
+			"odradek groups describe payments invoices --members",
+			"odradek groups describe --all --state",
+			"odradek groups describe payments | awk -F '\\t' '$6 > 1000'    # partitions far behind",
+			"odradek groups describe payments --json",
+		),
+		RunE: o.run,
+	}
+	flags := command.Flags()
+	flags.BoolVarP(&o.all, "all", "a", false, "all groups of consumers")
+	flags.BoolVar(&o.offsets, "offsets", false, "only offsets and lag")
+	flags.BoolVar(&o.members, "members", false, "only members and assignments")
+	flags.BoolVar(&o.state, "state", false, "only a line about each group")
+	o.asJSON = console.JSONFlag(command)
+	return command
+}
+
+func (o *groupsDescribe) run(command *cobra.Command, names []string) error {
+	if o.all == (len(names) > 0) {
+		return clierr.Usagef("name the groups to describe, or say --all: %s", command.UseLine())
+	}
+	if o.offsets && o.members || o.offsets && o.state || o.members && o.state {
+		return clierr.Usagef("--offsets, --members and --state exclude each other")
+	}
+	return o.WithClients(command, func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
+		if o.all {
+			listed, err := ListGroups(ctx, client, GroupFilter{types: []string{"Classic", "Consumer"}})
+			if err != nil {
+				return clierr.Wrap("list groups", err)
+			}
+			for _, g := range listed {
+				names = append(names, g.Name)
+			}
+		}
+		described, err := DescribeGroups(ctx, adm, names)
+		if err != nil {
+			return err
+		}
+		var groups []*describedGroup
+		var failed error
+		for _, name := range names {
+			if err := described[name].Err; err != nil {
+				failed = errors.Join(failed,
+					groupFault(ctx, client, "ask for group "+name, name, err, ""))
+				continue
+			}
+			groups = append(groups, described[name])
+		}
+		if len(groups) == 0 && failed != nil {
+			return failed
+		}
+		return errors.Join(o.print(groups), failed)
+	})
+}
+
+func (o *groupsDescribe) print(groups []*describedGroup) error {
+	forPeople := o.Console.OutTerminal && !*o.asJSON
+	empty := "no groups; `odradek groups list` shows those there are"
+	switch {
+	case o.state:
+		return o.Console.Print(groupStateRows(groups, empty), *o.asJSON)
+	case o.offsets || o.members || !forPeople && !*o.asJSON:
+		return o.printRows(groups)
+	case *o.asJSON:
+		return o.Console.Print(groupObjects(groups), true)
+	case len(groups) == 0:
+		return o.Console.Print(&console.Table{Empty: empty}, false)
+	}
+	for i, g := range groups {
+		if i > 0 {
+			fmt.Fprintln(o.Console.Out)
+		}
+		fmt.Fprintf(o.Console.Out, "%s\n", g.head())
+		members, partitions := memberRows(g), partitionRows(g)
+		partitions.Drop("client", "host") // which stand with the members
+		for _, rows := range []*console.Table{members, partitions} {
+			rows.Drop("group")
+			hideReached(rows)
+			rows.DropEmptyColumns()
+			if len(rows.Rows) == 0 {
+				continue
+			}
+			fmt.Fprintln(o.Console.Out)
+			if err := o.Console.Print(rows, false); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// printRows prints the rows of one section, of all groups.
+func (o *groupsDescribe) printRows(groups []*describedGroup) error {
+	section, empty := partitionRows, "no committed offsets, and no member that reads"
+	if o.members {
+		section, empty = memberRows, "no members"
+	}
+	all := section(&describedGroup{})
+	all.Empty = empty
+	for _, g := range groups {
+		all.Rows = append(all.Rows, section(g).Rows...)
+	}
+	if o.Console.OutTerminal && !*o.asJSON {
+		hideReached(all)
+		all.DropEmptyColumns()
+	}
+	return o.Console.Print(all, *o.asJSON)
+}
+
+// head is what a person reads above the tables of a group.
+func (g *describedGroup) head() string {
+	kind := "classic group"
+	if g.kind == "Consumer" {
+		kind = "consumer group"
+	}
+	head := fmt.Sprintf("%s: %s, %s", console.Escape(g.name), kind, g.state)
+	if g.protocol != "consumer" && g.protocol != "" {
+		head += ", protocol " + console.Escape(g.protocol)
+	}
+	head += ", " + units.Plural(int64(len(g.Members)), "member")
+	if lag, known := g.lag().(int64); known {
+		head += ", lag " + units.Count(lag)
+	}
+	head += fmt.Sprintf("\n  coordinator %d at %s:%d", g.coordinator.NodeID, g.coordinator.Host,
+		g.coordinator.Port)
+	if g.assignor != "" {
+		head += ", assignor " + console.Escape(g.assignor)
+	}
+	if g.epoch >= 0 {
+		head += fmt.Sprintf(", group epoch %d, assignment epoch %d", g.epoch, g.assignmentEpoch)
+	}
+	return head
+}
+
+func groupStateRows(groups []*describedGroup, empty string) *console.Table {
+	rows := &console.Table{Columns: []string{"group", "type", "state", "assignor", "coordinator", "host",
+		"port", "members", "epoch", "assignment epoch", "lag"}, Empty: empty}
+	for _, g := range groups {
+		rows.Add(g.name, g.kind, g.state, orNil(g.assignor), g.coordinator.NodeID, g.coordinator.Host,
+			g.coordinator.Port, len(g.Members), console.NonNegative(int64(g.epoch)), console.NonNegative(int64(g.assignmentEpoch)),
+			g.lag())
+	}
+	return rows
+}
+
+func orNil(text string) any {
+	if text == "" {
+		return nil
+	}
+	return text
+}
+
+func memberRows(g *describedGroup) *console.Table {
+	rows := &console.Table{Columns: []string{"group", "member", "instance", "client", "host", "protocol",
+		"epoch", "partitions", "assigned", "target", "subscribed"}}
+	for _, m := range g.Members {
+		var target any
+		if m.target != nil {
+			target = m.target
+		}
+		rows.Add(g.name, m.id, m.instance, m.client, m.host, m.kind, m.epoch, m.assigned.Count(),
+			m.assigned, target, m.subscribed)
+	}
+	return rows
+}
+
+// hideReached leaves out the targets that are reached: a person looks for the others.
+func hideReached(t *console.Table) {
+	assigned, target := slices.Index(t.Columns, "assigned"), slices.Index(t.Columns, "target")
+	if target < 0 {
+		return
+	}
+	for _, row := range t.Rows {
+		if console.FormatTerminal(row[assigned]) == console.FormatTerminal(row[target]) {
+			row[target] = nil
+		}
+	}
+}
+
+func partitionRows(g *describedGroup) *console.Table {
+	rows := &console.Table{Columns: []string{"group", "topic", "partition", "committed", "end", "lag",
+		"member", "client", "host"}}
+	for _, p := range g.Partitions {
+		var member, client, host any
+		if p.member != nil {
+			member, client, host = p.member.id, p.member.client, p.member.host
+		}
+		rows.Add(g.name, p.Topic, p.Partition, p.Committed, p.end, p.Lag, member, client, host)
+	}
+	return rows
+}
+
+// jsonMember is a member of a group in --json.
+type jsonMember struct {
+	Member     string           `json:"member"`
+	Instance   any              `json:"instance"`
+	Client     string           `json:"client"`
+	Host       string           `json:"host"`
+	Rack       any              `json:"rack"`
+	Protocol   string           `json:"protocol"`
+	Epoch      any              `json:"epoch"`
+	Assigned   admin.Assignment `json:"assigned"`
+	Target     admin.Assignment `json:"target"` // null in a classic group
+	Subscribed []string         `json:"subscribed"`
+}
+
+// jsonGroupOffset is a partition of a group in --json.
+type jsonGroupOffset struct {
+	Topic       string `json:"topic"`
+	Partition   int32  `json:"partition"`
+	Committed   any    `json:"committed"`
+	LeaderEpoch any    `json:"leaderEpoch"`
+	Metadata    string `json:"metadata"`
+	End         any    `json:"end"`
+	Lag         any    `json:"lag"`
+	Member      any    `json:"member"`
+}
+
+// groupObjects are the groups with all that is known, an object each.
+func groupObjects(groups []*describedGroup) *console.Table {
+	rows := &console.Table{Columns: []string{"group", "type", "state", "protocol", "assignor", "coordinator",
+		"host", "port", "epoch", "assignment epoch", "lag", "members", "offsets"}}
+	for _, g := range groups {
+		members, offsets := []jsonMember{}, []jsonGroupOffset{}
+		for _, m := range g.Members {
+			members = append(members, jsonMember{m.id, m.instance, m.client, m.host, m.rack, m.kind,
+				m.epoch, m.assigned, m.target, m.subscribed})
+		}
+		for _, p := range g.Partitions {
+			offset := jsonGroupOffset{p.Topic, p.Partition, p.Committed, p.leaderEpoch, p.metadata, p.end,
+				p.Lag, nil}
+			if p.member != nil {
+				offset.Member = p.member.id
+			}
+			offsets = append(offsets, offset)
+		}
+		rows.Add(g.name, g.kind, g.state, g.protocol, orNil(g.assignor), g.coordinator.NodeID,
+			g.coordinator.Host, g.coordinator.Port, console.NonNegative(int64(g.epoch)),
+			console.NonNegative(int64(g.assignmentEpoch)), g.lag(), members, offsets)
+	}
+	return rows
+}

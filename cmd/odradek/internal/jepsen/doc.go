@@ -1,0 +1,3 @@
+// Package jepsen implements `odradek jepsen`: fault injection tests against real broker
+// processes.
+package jepsen

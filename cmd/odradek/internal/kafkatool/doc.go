@@ -1,0 +1,3 @@
+// Package kafkatool translates the command lines of Apache Kafka's shell tools into odradek
+// commands.
+package kafkatool

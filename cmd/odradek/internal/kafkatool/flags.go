@@ -1,0 +1,207 @@
+package kafkatool
+
+import "strings"
+
+// kafkaTranslator finds what makes a command line of a tool's flags.
+func kafkaTranslator(tool string) func(*kafkaFlags) kafkaToolLine {
+	switch tool {
+	case "kafka-topics":
+		return (*kafkaFlags).topics
+	case "kafka-configs":
+		return (*kafkaFlags).configs
+	case "kafka-consumer-groups":
+		return (*kafkaFlags).consumerGroups
+	case "kafka-console-producer":
+		return (*kafkaFlags).consoleProducer
+	case "kafka-console-consumer":
+		return (*kafkaFlags).consoleConsumer
+	case "kafka-get-offsets":
+		return func(f *kafkaFlags) kafkaToolLine {
+			line := command("offsets", f.all("topic"), "--partition", f.one("partitions"))
+			line.columns = []int{0, 1, 3}
+			return line
+		}
+	case "kafka-broker-api-versions":
+		return func(*kafkaFlags) kafkaToolLine { return command("cluster api-versions", nil) }
+	case "kafka-log-dirs":
+		return func(f *kafkaFlags) kafkaToolLine {
+			f.has("describe")
+			return command("log-dirs", strings.Split(f.one("topic-list"), ","))
+		}
+	}
+	return nil
+}
+
+// command makes a command line of words, arguments, and flags with their values; flags
+// without a value are left out.
+func command(words string, args []string, flags ...string) kafkaToolLine {
+	line := kafkaToolLine{args: strings.Fields(words)}
+	for _, arg := range args {
+		if arg != "" {
+			line.args = append(line.args, arg)
+		}
+	}
+	for i := 0; i < len(flags); i += 2 {
+		if flags[i+1] != "" {
+			line.args = append(line.args, flags[i], flags[i+1])
+		}
+	}
+	return line
+}
+
+// with adds a switch.
+func (l kafkaToolLine) with(is bool, name string) kafkaToolLine {
+	if is {
+		l.args = append(l.args, name)
+	}
+	return l
+}
+
+// each adds a flag for each of its values.
+func (l kafkaToolLine) each(name string, values []string) kafkaToolLine {
+	for _, value := range values {
+		l.args = append(l.args, name, value)
+	}
+	return l
+}
+
+func (f *kafkaFlags) topics() kafkaToolLine {
+	topic := f.all("topic")
+	switch {
+	case f.has("list"):
+		line := command("topics list", topic).with(!f.has("exclude-internal"), "--all")
+		line.columns = []int{0}
+		return line
+	case f.has("create"):
+		return command("topics create", topic, "--partitions", f.one("partitions"),
+			"--replicas", f.one("replication-factor")).each("--config", f.all("config")).
+			with(f.has("if-not-exists"), "--if-not-exists")
+	case f.has("alter"):
+		return command("topics alter", topic, "--partitions", f.one("partitions"))
+	case f.has("delete"):
+		return command("topics delete", topic).with(f.has("if-exists"), "--if-exists")
+	case f.has("describe"):
+		return command("topics describe", topic).with(len(topic) == 0, "--all")
+	}
+	return kafkaToolLine{}
+}
+
+// configs takes --entity-type topics --entity-name NAME and its like, or --topic NAME.
+func (f *kafkaFlags) configs() kafkaToolLine {
+	kind, name := strings.TrimSuffix(f.one("entity-type"), "s"), f.one("entity-name")
+	if topic := f.one("topic"); topic != "" {
+		kind, name = "topic", topic
+	}
+	if f.has("entity-default") || kind == "broker" && name == "" {
+		kind, name = "brokers", ""
+	}
+	switch {
+	case f.has("describe"):
+		return command("configs describe", []string{kind, name})
+	case f.has("alter"):
+		changes := splitKafkaConfigs(f.one("add-config"))
+		return command("configs alter", append([]string{kind, name}, changes...)).
+			each("--unset", splitKafkaConfigs(f.one("delete-config")))
+	}
+	return kafkaToolLine{}
+}
+
+// splitKafkaConfigs splits a=1,b=[x,y],c=2 at the commas outside of brackets, and takes
+// the brackets away.
+func splitKafkaConfigs(text string) []string {
+	var all []string
+	var one strings.Builder
+	inside := false
+	for _, c := range text {
+		switch {
+		case c == '[' || c == ']':
+			inside = c == '['
+		case c == ',' && !inside:
+			all = append(all, one.String())
+			one.Reset()
+		default:
+			one.WriteRune(c)
+		}
+	}
+	if one.Len() > 0 {
+		all = append(all, one.String())
+	}
+	return all
+}
+
+func (f *kafkaFlags) consumerGroups() kafkaToolLine {
+	groups := f.all("group")
+	switch {
+	case f.has("list"):
+		line := command("groups list", nil)
+		line.columns = []int{0}
+		return line
+	case f.has("describe"):
+		f.has("verbose")
+		return command("groups describe", groups).with(f.has("all-groups"), "--all").
+			with(f.has("members"), "--members").with(f.has("state"), "--state").
+			with(f.has("offsets"), "--offsets")
+	case f.has("delete"):
+		return command("groups delete", groups)
+	case f.has("delete-offsets"):
+		return command("groups delete-offsets", groups).each("--topic", f.all("topic"))
+	case f.has("reset-offsets"):
+		line := command("groups reset-offsets", groups, "--to-offset", f.one("to-offset"),
+			"--to-datetime", f.one("to-datetime"), "--shift-by", f.one("shift-by"),
+			"--by-duration", f.one("by-duration"), "--from-file", f.one("from-file"))
+		for _, name := range []string{"all-topics", "to-earliest", "to-latest", "to-current",
+			"dry-run", "execute"} {
+			line = line.with(f.has(name), "--"+name)
+		}
+		return line.each("--topic", f.all("topic"))
+	}
+	return kafkaToolLine{}
+}
+
+// properties are the --property NAME=VALUE of the console tools, which Kafka 4.2 has
+// renamed.
+func (f *kafkaFlags) properties(renamed string) map[string]string {
+	set := map[string]string{}
+	for _, pair := range append(f.all("property"), f.all(renamed)...) {
+		name, value, _ := strings.Cut(pair, "=")
+		set[name] = value
+	}
+	return set
+}
+
+func (f *kafkaFlags) consoleProducer() kafkaToolLine {
+	set := f.properties("reader-property")
+	separator := ""
+	if set["parse.key"] == "true" {
+		separator = `\t`
+		if set["key.separator"] != "" {
+			separator = set["key.separator"]
+		}
+	}
+	return command("produce", f.all("topic"), "--key-separator", separator,
+		"--null", set["null.marker"], "--codec", f.one("compression-codec"),
+		"--acks", f.one("request-required-acks"))
+}
+
+func (f *kafkaFlags) consoleConsumer() kafkaToolLine {
+	set := f.properties("formatter-property")
+	format := `%s\n`
+	if set["print.key"] == "true" {
+		separator := `\t`
+		if set["key.separator"] != "" {
+			separator = strings.ReplaceAll(set["key.separator"], "%", "%%")
+		}
+		format = `%k` + separator + format
+	}
+	group, offset := f.one("group"), f.one("offset")
+	ends := f.one("timeout-ms") != "" // when nothing more is there
+	switch {
+	case f.has("from-beginning"):
+		offset = "earliest"
+	case offset == "":
+		offset = "latest"
+	}
+	return command("consume", f.all("topic"), "--offset", offset, "--partition", f.one("partition"),
+		"--group", group, "--max", f.one("max-messages"), "--format", format).with(!ends, "--follow").
+		with(ends, "--until-end")
+}

@@ -1,0 +1,98 @@
+package logdirs
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/selection"
+	"odradek/internal/units"
+)
+
+// Command returns `odradek log-dirs`.
+func Command(c *console.Console) *cobra.Command {
+	var partitions bool
+	command := &cobra.Command{
+		Use:   "log-dirs [TOPIC...] [flags]",
+		Short: "Show the brokers' log directories and what is in them",
+		Long: `Show the brokers' log directories: how much they hold, how much room is left. With
+--partitions or topics, show the size of each partition.
+
+In a pipe: tab-separated broker, directory, partitions, bytes, free bytes, total bytes, error; with
+--partitions broker, directory, topic, partition, bytes, lag.`,
+		Example: cmdline.Examples(
+			"odradek log-dirs",
+			"odradek log-dirs orders               # each partition of a topic",
+			"odradek log-dirs --partitions --json",
+		),
+	}
+	asJSON := console.JSONFlag(command)
+	command.Flags().BoolVarP(&partitions, "partitions", "p", false, "a line for each partition")
+	k := connection.Register(c, command)
+	command.RunE = func(command *cobra.Command, topics []string) error {
+		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
+			var set kadm.TopicsSet // nil asks for everything
+			if len(topics) > 0 {
+				_, details, err := selection.Topics(ctx, adm, topics...)
+				if err != nil {
+					return err
+				}
+				set = kadm.TopicsSet{}
+				for _, d := range details {
+					set.Add(d.Topic, d.Partitions.Numbers()...)
+				}
+			}
+			dirs, err := adm.DescribeAllLogDirs(ctx, set)
+			if err != nil {
+				return clierr.Wrap("ask for log directories", err)
+			}
+			if partitions || len(topics) > 0 {
+				return c.Print(partitionSizes(dirs), *asJSON)
+			}
+			return c.Print(directorySizes(dirs), *asJSON)
+		})
+	}
+	return command
+}
+
+func directorySizes(dirs kadm.DescribedAllLogDirs) *console.Table {
+	rows := &console.Table{
+		Columns: []string{"broker", "directory", "partitions", "size", "free", "total", "error"},
+		Empty:   "no log directories",
+	}
+	for _, dir := range dirs.Sorted() {
+		held, failed := 0, any(nil)
+		dir.Topics.Each(func(kadm.DescribedLogDirPartition) { held++ })
+		if dir.Err != nil {
+			failed = clierr.Message(dir.Err)
+		}
+		rows.Add(dir.Broker, dir.Dir, held, units.ByteSize(dir.Size()),
+			maybeSize(dir.UsableBytes), maybeSize(dir.TotalBytes), failed)
+	}
+	return rows
+}
+
+func maybeSize(n int64) any {
+	if n < 0 {
+		return nil
+	}
+	return units.ByteSize(n)
+}
+
+func partitionSizes(dirs kadm.DescribedAllLogDirs) *console.Table {
+	rows := &console.Table{
+		Columns: []string{"broker", "directory", "topic", "partition", "size", "lag"},
+		Empty:   "no partitions",
+	}
+	for _, dir := range dirs.Sorted() {
+		for _, p := range dir.Topics.Sorted() {
+			rows.Add(p.Broker, p.Dir, p.Topic, p.Partition, units.ByteSize(p.Size), p.OffsetLag)
+		}
+	}
+	return rows
+}

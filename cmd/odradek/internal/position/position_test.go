@@ -1,0 +1,38 @@
+package position
+
+import (
+	"testing"
+	"time"
+)
+
+func TestStart(t *testing.T) {
+	now := time.UnixMilli(1_000_000)
+	for _, c := range []struct {
+		text               string
+		first, end, byTime int64
+		want               int64
+		wrong              bool
+	}{
+		{text: "earliest", first: 5, end: 9, want: 5},
+		{text: "latest", first: 5, end: 9, want: 9},
+		{text: "7", first: 5, end: 9, want: 7},
+		{text: "9", first: 5, end: 9, want: 9},
+		{text: "4", first: 5, end: 9, wrong: true},
+		{text: "10", first: 5, end: 9, wrong: true},
+		{text: "-3", first: 5, end: 9, want: 6},
+		{text: "-30", first: 5, end: 9, want: 5},
+		{text: "-0", first: 5, end: 9, want: 9},
+		{text: "@-1s", first: 5, end: 9, byTime: 8, want: 8},
+		{text: "@-1s", first: 5, end: 9, byTime: -1, want: 9},
+	} {
+		from, err := Parse(c.text, now)
+		if err != nil {
+			t.Errorf("%s: %v", c.text, err)
+			continue
+		}
+		got, err := from.Resolve(c.first, c.end, c.byTime)
+		if (err != nil) != c.wrong || !c.wrong && got != c.want {
+			t.Errorf("%s of [%d, %d): got %d, %v, want %d", c.text, c.first, c.end, got, err, c.want)
+		}
+	}
+}

@@ -1,0 +1,107 @@
+package produce
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/core/metadata/config"
+)
+
+// The records of a file are its bytes, whatever they are; who did not expect that is told.
+func TestProduceTellsOfByteOrderMarks(t *testing.T) {
+	for start, want := range map[string]string{
+		config.MarkUTF8 + "a": "part of the first record", config.MarkLittleEndian: "UTF-16", config.MarkBigEndian: "UTF-16",
+		"a\n": "", "": "", "\xef\xbb": "",
+	} {
+		path := filepath.Join(t.TempDir(), "records")
+		if err := os.WriteFile(path, []byte(start), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var said strings.Builder
+		o := &produce{file: path, Connector: &connection.Connector{Console: &console.Console{Err: &said}}}
+		in, size, err := o.open()
+		if err != nil || size != int64(len(start)) {
+			t.Fatal(size, err)
+		}
+		if rest, err := io.ReadAll(in); string(rest) != start || err != nil {
+			t.Errorf("%q is read as %q, %v", start, rest, err)
+		}
+		in.Close()
+		if !strings.Contains(said.String(), want) || want == "" && said.Len() > 0 {
+			t.Errorf("%q: said %q, want %s", start, said.String(), want)
+		}
+	}
+}
+
+func TestCut(t *testing.T) {
+	type want struct{ key, value string }
+	null := "<null>"
+	show := func(b []byte) string {
+		if b == nil {
+			return null
+		}
+		return string(b)
+	}
+	for _, c := range []struct {
+		separator, null, line string
+		want                  want
+		wrong                 bool
+	}{
+		{line: "a:b", want: want{null, "a:b"}},
+		{line: "", want: want{null, ""}},
+		{separator: ":", line: "a:b:c", want: want{"a", "b:c"}},
+		{separator: ":", line: ":", want: want{"", ""}},
+		{separator: ":", line: "a", wrong: true},
+		{separator: `\t`, line: "a\tb", want: want{"a", "b"}},
+		{separator: ":", null: "NULL", line: "NULL:NULL", want: want{null, null}},
+		{separator: ":", null: "NULL", line: "NULLS:", want: want{"NULLS", ""}},
+		{null: "NULL", line: "NULL", want: want{null, null}},
+	} {
+		cutter, err := (&produce{separator: c.separator, null: c.null, delimiter: `\n`}).cutter()
+		if err != nil {
+			t.Fatal(err)
+		}
+		var record kgo.Record
+		err = cutter.cut([]byte(c.line), &record)
+		got := want{show(record.Key), show(record.Value)}
+		if (err != nil) != c.wrong || !c.wrong && got != c.want {
+			t.Errorf("%q: got %v, %v, want %v", c.line, got, err, c.want)
+		}
+	}
+}
+
+func TestSummaries(t *testing.T) {
+	now := time.UnixMilli(0)
+	w := &writer{topic: "orders", now: func() time.Time { return now.Add(2 * time.Second) },
+		started: now, written: map[int32]*span{}}
+	s := newSlab(w, 1)
+	s.records = s.records[:3]
+	for i, offset := range []int64{10, 11} {
+		s.records[i] = kgo.Record{Value: []byte("12345"), Offset: offset}
+		s.promise(&s.records[i], nil)
+	}
+	want := "2 records (10 B) written to orders, partition 0 offsets 10 to 11, in 2s (5 B/s)"
+	if got := w.summary(nil); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	s.promise(&s.records[2], kerr.MessageTooLarge)
+	if w.failed == nil || !strings.HasPrefix(w.failed.Error(), "line 3 (0 B): ") || !w.stopped() {
+		t.Errorf("got %v", w.failed)
+	}
+	if got := clierr.Format(w.failed); !strings.Contains(got, "\nhint: raise max.message.bytes") {
+		t.Errorf("got %q", got)
+	}
+	if got := w.summary(clierr.ErrInterrupted); got != "interrupted: "+want {
+		t.Errorf("got %q", got)
+	}
+}

@@ -1,0 +1,262 @@
+package produce
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/units"
+)
+
+// slabRecords is how many records are allocated at once.
+const slabRecords = 1024
+
+// writer sends lines to a topic. Its reader runs on a goroutine of its own,
+// since a terminal or a pipe may block for ever; it ends with the process.
+type writer struct {
+	client    *kgo.Client
+	cutter    *cutter
+	topic     string
+	partition int32
+	progress  *console.Progress
+	console   *console.Console
+	outage    *connection.Monitor
+	now       func() time.Time
+	started   time.Time
+	size      int64 // of the input, 0 when not known
+	// transaction is the one that the records are in, or nil.
+	transaction *transaction
+
+	mutex    sync.Mutex
+	records  int64 // acknowledged
+	bytes    int64 // of their values and keys
+	written  map[int32]*span
+	failed   error
+	stopping bool
+}
+
+// span is the range of offsets written to a partition, both inclusive.
+type span struct{ first, last int64 }
+
+// slab is records that were allocated together, so that the line of one that
+// failed can be found without keeping a number in each.
+type slab struct {
+	records []kgo.Record
+	line    int64 // of the first
+	promise func(*kgo.Record, error)
+}
+
+// run sends every line and waits until each is acknowledged or has failed.
+func (w *writer) run(ctx context.Context, lines *lineReader) error {
+	w.written = map[int32]*span{}
+	done := make(chan error, 1)
+	go func() { done <- w.send(lines) }()
+	ticker := time.NewTicker(console.ProgressInterval)
+	defer ticker.Stop()
+	defer w.progress.Clear()
+	for {
+		select {
+		case err := <-done:
+			return w.finish(ctx, err)
+		case <-ctx.Done():
+			return w.finish(ctx, clierr.ErrInterrupted)
+		case <-ticker.C:
+			w.look()
+			if w.transaction != nil && w.stopped() {
+				return w.finish(ctx, nil) // the next line may be long in coming
+			}
+		}
+	}
+}
+
+// send hands line after line to the client, until the input ends or a record
+// failed.
+func (w *writer) send(lines *lineReader) error {
+	var s *slab
+	for {
+		line, err := lines.next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return &clierr.Error{Message: fmt.Sprintf("read line %d: %v", lines.lines+1, err), Cause: err}
+		}
+		if s == nil || len(s.records) == cap(s.records) {
+			if w.stopped() {
+				return nil
+			}
+			s = newSlab(w, lines.lines)
+		}
+		s.records = s.records[:len(s.records)+1]
+		record := &s.records[len(s.records)-1]
+		if err := w.cutter.cut(line, record); err != nil {
+			return &clierr.Error{Message: fmt.Sprintf("line %d: %v", lines.lines, err)}
+		}
+		if w.partition >= 0 {
+			record.Partition = w.partition
+		}
+		if !w.produce(record, s.promise) {
+			return nil
+		}
+	}
+}
+
+// produce hands a record to the client. It returns false when no more are wanted, which a
+// transaction knows of each: what comes after a failure is written for nothing.
+func (w *writer) produce(record *kgo.Record, promise func(*kgo.Record, error)) bool {
+	if w.transaction != nil {
+		return !w.stopped() && w.transaction.produce(record, promise)
+	}
+	w.client.Produce(context.Background(), record, promise)
+	return true
+}
+
+func newSlab(w *writer, line int64) *slab {
+	s := &slab{records: make([]kgo.Record, 0, slabRecords), line: line}
+	s.promise = func(record *kgo.Record, err error) { w.acknowledged(s, record, err) }
+	return s
+}
+
+// acknowledged is called by the client when a record was acknowledged or failed.
+func (w *writer) acknowledged(s *slab, record *kgo.Record, err error) {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	if err != nil {
+		if w.failed == nil {
+			w.failed, w.stopping = s.fault(record, err), true
+		}
+		return
+	}
+	w.records++
+	w.bytes += int64(len(record.Key) + len(record.Value))
+	at := w.written[record.Partition]
+	if at == nil {
+		at = &span{first: record.Offset}
+		w.written[record.Partition] = at
+	}
+	at.last = record.Offset
+}
+
+// fault names the line of a record that failed.
+func (s *slab) fault(record *kgo.Record, err error) error {
+	for i := range s.records {
+		if &s.records[i] == record {
+			return clierr.Wrap(fmt.Sprintf("line %d (%s)", s.line+int64(i), units.ByteSize(len(record.Value))), err)
+		}
+	}
+	return clierr.Wrap("a line", err)
+}
+
+func (w *writer) stopped() bool {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	return w.stopping
+}
+
+// finish waits for what was sent, unless that is in a transaction that will be aborted. A record
+// that failed is the reason to tell, whatever else happened.
+func (w *writer) finish(ctx context.Context, err error) error {
+	if w.transaction == nil || err == nil && !w.stopped() {
+		err = w.flushed(ctx, err)
+	}
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	w.stopping = true
+	if w.failed != nil {
+		return w.failed
+	}
+	return err
+}
+
+// flushed waits for what was sent, after an interruption not for long.
+func (w *writer) flushed(ctx context.Context, err error) error {
+	flush := context.Background()
+	if errors.Is(err, clierr.ErrInterrupted) {
+		w.mutex.Lock()
+		w.stopping = true
+		w.mutex.Unlock()
+		limited, cancel := context.WithTimeout(flush, flushAtInterrupt)
+		defer cancel()
+		flush = limited
+	} else {
+		limited, cancel := context.WithCancel(flush)
+		defer cancel()
+		defer context.AfterFunc(ctx, cancel)() // a signal while flushing
+		flush = limited
+	}
+	if flushed := w.flush(flush); flushed != nil && err == nil {
+		err = clierr.ErrInterrupted
+	}
+	return err
+}
+
+// flush waits for all records, drawing the progress.
+func (w *writer) flush(ctx context.Context) error {
+	done := make(chan error, 1)
+	go func() { done <- w.client.Flush(ctx) }()
+	ticker := time.NewTicker(console.ProgressInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-ticker.C:
+			w.look()
+		}
+	}
+}
+
+// look shows what a person wants to know meanwhile.
+func (w *writer) look() {
+	w.outage.Report(w.console, w.progress)
+	w.progress.Show(w.line)
+}
+
+// line is the progress line.
+func (w *writer) line() string {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	text := fmt.Sprintf("%s, %s, %s", units.Plural(w.records, "record"), units.ByteSize(w.bytes),
+		units.Rate(w.bytes, w.now().Sub(w.started)))
+	if w.size > 0 {
+		// Newlines are in the file and not in the records.
+		text += fmt.Sprintf(", %d%%", min(100, (w.bytes+w.records)*100/w.size))
+	}
+	return text
+}
+
+// summary is what the command says at its end.
+func (w *writer) summary(err error) string {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	took := w.now().Sub(w.started)
+	text := fmt.Sprintf("%s (%s) written to %s", units.Plural(w.records, "record"), units.ByteSize(w.bytes),
+		w.topic)
+	if len(w.written) > 1 {
+		text += fmt.Sprintf(", to %d partitions,", len(w.written))
+	}
+	for partition, at := range w.written {
+		if len(w.written) == 1 && at.first >= 0 {
+			text += fmt.Sprintf(", partition %d offsets %d to %d,", partition, at.first, at.last)
+		}
+	}
+	text += fmt.Sprintf(" in %s (%s)", units.Elapsed(took), units.Rate(w.bytes, took))
+	if w.transaction != nil {
+		text += "; the transaction is " + w.transaction.outcome
+	}
+	switch {
+	case errors.Is(err, clierr.ErrInterrupted):
+		return "interrupted: " + text
+	case err != nil:
+		return "failed: " + text
+	}
+	return text
+}

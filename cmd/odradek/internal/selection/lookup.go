@@ -1,0 +1,102 @@
+package selection
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/internal/admin"
+)
+
+// Expand checks that topics and partitions exist, and lists them in full.
+func Expand(
+	ctx context.Context, adm *kadm.Client, selections []admin.TopicPartitions,
+) ([]admin.TopicPartitions, error) {
+	var names []string
+	for _, s := range selections {
+		names = append(names, s.Topic)
+	}
+	_, details, err := Topics(ctx, adm, names...)
+	if err != nil {
+		return nil, err
+	}
+	byName := map[string]kadm.TopicDetail{}
+	for _, d := range details {
+		byName[d.Topic] = d
+	}
+	var out []admin.TopicPartitions
+	for _, s := range selections {
+		numbers, err := Partitions(byName[s.Topic], s.Partitions)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, admin.TopicPartitions{s.Topic, numbers})
+	}
+	return out, nil
+}
+
+// Topics fetches the metadata of topics that must exist. With no names it
+// fetches all topics.
+func Topics(
+	ctx context.Context, adm *kadm.Client, names ...string,
+) (kadm.Metadata, []kadm.TopicDetail, error) {
+	metadata, err := adm.Metadata(ctx, names...)
+	if err != nil {
+		return metadata, nil, clierr.Wrap("ask for topics", err)
+	}
+	details := metadata.Topics.Sorted()
+	for _, d := range details {
+		if errors.Is(d.Err, kerr.UnknownTopicOrPartition) {
+			return metadata, nil, UnknownTopic(ctx, adm, d.Topic,
+				fmt.Sprintf("`odradek topics create %s` makes it", d.Topic))
+		}
+		if d.Err != nil && len(names) > 0 {
+			return metadata, nil, clierr.Wrap("topic "+d.Topic, d.Err)
+		}
+	}
+	return metadata, details, nil
+}
+
+// ErrUnknownTopic is what UnknownTopic's errors wrap.
+var ErrUnknownTopic = errors.New("there is no such topic")
+
+// UnknownTopic is the error for a topic that does not exist, with the name of
+// one that does if it looks like a slip. otherwise says what else to do.
+func UnknownTopic(ctx context.Context, adm *kadm.Client, name, otherwise string) error {
+	f := &clierr.Error{
+		Message: fmt.Sprintf("there is no topic %q", name),
+		Hint:    otherwise,
+		Cause:   ErrUnknownTopic,
+	}
+	if all, err := adm.ListTopics(ctx); err == nil {
+		if best := cmdline.Suggest(name, all.Names()); best != "" {
+			f.Hint = fmt.Sprintf("did you mean %s? Otherwise %s", best, f.Hint)
+		}
+	}
+	return f
+}
+
+// Partitions checks that the partitions asked for exist; none asked for
+// means all of them.
+func Partitions(detail kadm.TopicDetail, wanted []int32) ([]int32, error) {
+	all := detail.Partitions.Numbers()
+	if len(wanted) == 0 {
+		return all, nil
+	}
+	for _, p := range wanted {
+		if !slices.Contains(all, p) {
+			return nil, &clierr.Error{
+				Message: fmt.Sprintf("topic %s has no partition %d", detail.Topic, p),
+				Hint:    fmt.Sprintf("it has partitions 0 to %d", len(all)-1),
+			}
+		}
+	}
+	slices.Sort(wanted)
+	return slices.Compact(wanted), nil
+}

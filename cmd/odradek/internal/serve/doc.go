@@ -1,0 +1,2 @@
+// Package serve implements `odradek serve`: run a node.
+package serve

@@ -1,0 +1,49 @@
+package serve
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// Partitions that are linked from another log directory bring what that says of deleted records.
+func TestLinkedPartitionsBringTheirStarts(t *testing.T) {
+	here, other := t.TempDir(), t.TempDir()
+	for _, link := range []string{"far-0", "far-a-12", "further-1"} {
+		if err := os.Mkdir(filepath.Join(other, link), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Symlink(filepath.Join(other, link), filepath.Join(here, link)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Symlink("nowhere", filepath.Join(here, "lost-0")); err != nil {
+		t.Fatal(err)
+	}
+	write := func(dir, text string) {
+		if err := os.WriteFile(filepath.Join(dir, startsName), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write(other, "0\n4\nfar 0 7\nfar-a 12 8\nfurther 1 5\nnot-linked 0 9\n")
+	for own, want := range map[string]string{
+		"":                              "0\n3\nfar 0 7\nfar-a 12 8\nfurther 1 5\n",
+		"0\n2\nfurther 1 6\nnear 0 2\n": "0\n4\nfar 0 7\nfar-a 12 8\nfurther 1 6\nnear 0 2\n",
+		"0\n3\nfar 0 7\nfar-a 12 8\nfurther 1 5\n": "0\n3\nfar 0 7\nfar-a 12 8\nfurther 1 5\n",
+	} {
+		write(here, own)
+		if err := takeLinkedStarts(here); err != nil {
+			t.Fatal(err)
+		}
+		got, err := os.ReadFile(filepath.Join(here, startsName))
+		if diff := cmp.Diff(want, string(got)); diff != "" || err != nil {
+			t.Errorf("%q: %v %s", own, err, diff)
+		}
+	}
+	write(other, "0\n4\nfar 0 7\n")
+	if err := takeLinkedStarts(here); err == nil {
+		t.Error("a file that was cut off was taken")
+	}
+}

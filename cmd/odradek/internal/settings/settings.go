@@ -1,0 +1,109 @@
+package settings
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/internal/units"
+)
+
+// Flags are configuration values given as key=value, and keys to go back to
+// their defaults.
+type Flags struct {
+	Set   []string
+	Unset []string
+}
+
+// ParsePairs splits key=value; the value may be empty and may contain =.
+func ParsePairs(list []string) ([][2]string, error) {
+	var out [][2]string
+	for _, text := range list {
+		key, value, ok := strings.Cut(text, "=")
+		key = strings.TrimSpace(key)
+		if !ok || key == "" {
+			return nil, clierr.Usagef("%q is not a setting: write NAME=VALUE, as in retention.ms=3600000", text)
+		}
+		out = append(out, [2]string{key, value})
+	}
+	return out, nil
+}
+
+// Changes are the settings as what AlterConfigs takes.
+func (s Flags) Changes() ([]kadm.AlterConfig, error) {
+	given, err := ParsePairs(s.Set)
+	if err != nil {
+		return nil, err
+	}
+	var out []kadm.AlterConfig
+	for _, pair := range given {
+		if err := RejectUnit(pair[0], pair[1]); err != nil {
+			return nil, err
+		}
+		out = append(out, kadm.AlterConfig{Op: kadm.SetConfig, Name: pair[0], Value: &pair[1]})
+	}
+	for _, key := range s.Unset {
+		if strings.Contains(key, "=") {
+			return nil, clierr.Usagef("--unset takes names without values, not %q", key)
+		}
+		out = append(out, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: key})
+	}
+	return out, nil
+}
+
+// Values are the settings as what CreateTopics takes.
+func (s Flags) Values() (map[string]*string, error) {
+	given, err := ParsePairs(s.Set)
+	if err != nil {
+		return nil, err
+	}
+	out := map[string]*string{}
+	for _, pair := range given {
+		if err := RejectUnit(pair[0], pair[1]); err != nil {
+			return nil, err
+		}
+		out[pair[0]] = &pair[1]
+	}
+	return out, nil
+}
+
+// RejectUnit refuses a value like 7d or 1GiB for a setting that is a plain number, and names
+// the number to write instead. The setting's name ends in the unit it counts. What is neither
+// a length of time nor a size is left to the broker, which says what is wrong with it.
+func RejectUnit(name, value string) error {
+	if _, err := strconv.ParseFloat(value, 64); err == nil {
+		return nil
+	}
+	unit := name[strings.LastIndexByte(name, '.')+1:]
+	if unit == "bytes" {
+		var size units.ByteSize
+		if size.Set(value) != nil {
+			return nil
+		}
+		return plainNumber(name, "bytes", value, int64(size))
+	}
+	for _, u := range []struct {
+		ending, plural string
+		length         time.Duration
+	}{
+		{"ms", "milliseconds", time.Millisecond},
+		{"seconds", "seconds", time.Second},
+		{"minutes", "minutes", time.Minute},
+		{"hours", "hours", time.Hour},
+	} {
+		if unit != u.ending {
+			continue
+		}
+		if length, err := units.ParseDuration(value); err == nil && length%u.length == 0 {
+			return plainNumber(name, u.plural, value, int64(length/u.length))
+		}
+	}
+	return nil
+}
+
+func plainNumber(name, unit, value string, number int64) error {
+	return clierr.Usagef("%s is a number of %s: write %s=%d for %s", name, unit, name, number, value)
+}

@@ -1,0 +1,2 @@
+// Package sim implements `odradek sim`: run, replay and inspect deterministic simulations.
+package sim

@@ -1,0 +1,3 @@
+// Package textfile reads size-limited text files in the encodings and line endings that editors
+// produce.
+package textfile

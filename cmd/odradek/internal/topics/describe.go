@@ -1,0 +1,129 @@
+package topics
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/selection"
+	"odradek/core/kafka"
+	"odradek/internal/units"
+)
+
+func topicsDescribeCommand(k *connection.Connector) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "describe TOPIC... [flags]",
+		Short: "Show partitions, replicas, offsets, sizes and settings",
+		Long: `Show a topic's partitions, replicas, offsets, sizes and settings.
+
+In a pipe: tab-separated topic, partition, leader, leader epoch, replicas, in-sync replicas,
+earliest offset, latest offset, bytes.`,
+		Example: cmdline.Examples(
+			"odradek topics describe orders",
+			"odradek topics describe orders --json",
+		),
+	}
+	all := command.Flags().BoolP("all", "a", false, "all topics, the broker's own too")
+	asJSON := console.JSONFlag(command)
+	command.RunE = func(command *cobra.Command, names []string) error {
+		if *all == (len(names) > 0) {
+			return clierr.Usagef("name the topics to describe, or say --all: %s", command.UseLine())
+		}
+		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
+			_, details, err := selection.Topics(ctx, adm, names...)
+			if err != nil {
+				return err
+			}
+			for i, d := range details {
+				rows := describePartitions(ctx, adm, d)
+				if k.Console.OutTerminal && !*asJSON {
+					if i > 0 {
+						fmt.Fprintln(k.Console.Out)
+					}
+					settings := overriddenSettings(ctx, adm, d.Topic)
+					fmt.Fprintf(k.Console.Out, "%s\n\n", describeHead(d, settings))
+				}
+				if err := k.Console.Print(rows, *asJSON); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	}
+	return command
+}
+
+// describeHead is what a person reads above the partitions.
+func describeHead(d kadm.TopicDetail, settings []string) string {
+	head := fmt.Sprintf("%s: %s, %s each, id %s", d.Topic,
+		units.Plural(int64(len(d.Partitions)), "partition"),
+		units.Plural(int64(d.Partitions.NumReplicas()), "replica"), kafka.TopicID(d.ID))
+	if len(settings) > 0 {
+		head += "\n" + strings.Join(settings, "\n")
+	}
+	return head
+}
+
+// overriddenSettings are the settings of the topic itself, as NAME=VALUE.
+func overriddenSettings(ctx context.Context, adm *kadm.Client, topic string) []string {
+	described, err := adm.DescribeTopicConfigs(ctx, topic)
+	if err != nil {
+		return nil
+	}
+	var out []string
+	for _, resource := range described {
+		for _, config := range resource.Configs {
+			if config.Source == kmsg.ConfigSourceDynamicTopicConfig {
+				out = append(out, "  "+console.Escape(config.Key+"="+config.MaybeValue()))
+			}
+		}
+	}
+	return out
+}
+
+// describePartitions gathers the rows. Offsets and sizes that cannot be had now
+// are left out: a partition without a leader is when one wants to see the rest.
+func describePartitions(
+	ctx context.Context, adm *kadm.Client, d kadm.TopicDetail,
+) *console.Table {
+	earliest, _ := adm.ListStartOffsets(ctx, d.Topic)
+	latest, _ := adm.ListEndOffsets(ctx, d.Topic)
+	set := kadm.TopicsSet{}
+	set.Add(d.Topic, d.Partitions.Numbers()...)
+	dirs, _ := adm.DescribeAllLogDirs(ctx, set)
+	rows := &console.Table{Columns: []string{
+		"topic", "partition", "leader", "epoch", "replicas", "in sync", "earliest", "latest", "size",
+	}}
+	for _, p := range d.Partitions.Sorted() {
+		rows.Add(d.Topic, p.Partition, p.Leader, p.LeaderEpoch, p.Replicas, p.ISR,
+			OffsetCell(earliest, d.Topic, p.Partition), OffsetCell(latest, d.Topic, p.Partition),
+			sizeAt(dirs, p))
+	}
+	return rows
+}
+
+func OffsetCell(offsets kadm.ListedOffsets, topic string, partition int32) any {
+	o, ok := offsets.Lookup(topic, partition)
+	if !ok || o.Err != nil || o.Offset < 0 {
+		return nil
+	}
+	return o.Offset
+}
+
+// sizeAt is the size of the leader's copy.
+func sizeAt(dirs kadm.DescribedAllLogDirs, p kadm.PartitionDetail) any {
+	for _, dir := range dirs[p.Leader] {
+		if found, ok := dir.Topics.Lookup(p.Topic, p.Partition); ok && !found.IsFuture {
+			return units.ByteSize(found.Size)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,2 @@
+// Package topics implements `odradek topics`: create, list, describe, alter and delete topics.
+package topics

@@ -1,0 +1,54 @@
+package topics
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/selection"
+	"odradek/core/kafka"
+)
+
+func topicsListCommand(k *connection.Connector) *cobra.Command {
+	var all bool
+	command := &cobra.Command{
+		Use:   "list [PART-OF-A-NAME] [flags]",
+		Short: "List topics, with their partitions and replicas",
+		Long: `List topics, with their partitions and replicas.
+
+In a pipe: tab-separated name, partitions, replicas, id.`,
+		Example: cmdline.Examples(
+			"odradek topics list",
+			"odradek topics list order      # those with order in their name",
+			"odradek topics list | cut -f1  # names only",
+		),
+		Args: cmdline.Args(0, 1, "part of a name"),
+	}
+	asJSON := console.JSONFlag(command)
+	command.Flags().BoolVarP(&all, "all", "a", false, "also internal topics, as __consumer_offsets")
+	command.RunE = func(command *cobra.Command, args []string) error {
+		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
+			_, details, err := selection.Topics(ctx, adm)
+			if err != nil {
+				return err
+			}
+			part := strings.Join(args, "")
+			rows := &console.Table{
+				Columns: []string{"topic", "partitions", "replicas", "id"},
+				Empty:   "no topics; `odradek topics create NAME` makes one",
+			}
+			for _, d := range details {
+				if strings.Contains(d.Topic, part) && (all || !d.IsInternal) {
+					rows.Add(d.Topic, len(d.Partitions), d.Partitions.NumReplicas(), kafka.TopicID(d.ID).String())
+				}
+			}
+			return k.Console.Print(rows, *asJSON)
+		})
+	}
+	return command
+}

@@ -1,0 +1,30 @@
+package topics
+
+import (
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+)
+
+// Command returns `odradek topics`.
+func Command(c *console.Console) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "topics",
+		Short: "Create, list, describe, alter and delete topics",
+		Example: cmdline.Examples(
+			"odradek topics create orders --partitions 3",
+			"odradek topics list",
+			"odradek topics describe orders",
+		),
+	}
+	k := connection.Register(c, command)
+	return cmdline.Group(command,
+		topicsCreateCommand(k),
+		topicsListCommand(k),
+		topicsDescribeCommand(k),
+		topicsAlterCommand(k),
+		topicsDeleteCommand(k),
+	)
+}

@@ -1,0 +1,3 @@
+// Package transactions implements `odradek transactions`: list, describe and abort transactions,
+// and find hanging ones.
+package transactions

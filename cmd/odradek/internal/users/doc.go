@@ -1,0 +1,2 @@
+// Package users implements `odradek users`: manage SCRAM users.
+package users

@@ -1,0 +1,2 @@
+// Package units formats and parses sizes, counts, rates, durations and timestamps.
+package units
