@@ -52,109 +52,141 @@ type Failover struct {
 // partition, and of changes of a setting.
 type Paused struct{ Records, Changes time.Duration }
 
-// failing is a Failover in the making.
-type failing struct {
+// failoverRun is the state of a running Failover.
+type failoverRun struct {
 	Failover
-	cluster          *cluster
-	admin            *kgo.Client
-	records, changes *pulse
+	cluster *cluster
+	admin   *kgo.Client
 }
 
-// Run does the run. It is an error if a record is refused for good, or a cluster does not recover.
+// Run measures the cluster's recovery time with a client that retries almost at once; see
+// [Failover.Compare] for ordinary clients. It returns an error if a record fails permanently or the
+// cluster does not recover.
 func (f Failover) Run(ctx context.Context) (rounds []Paused, err error) {
-	r := &failing{Failover: f}
-	if r.cluster, err = newCluster(f.Nodes, f.Binary, f.Dir, f.Settings); err != nil {
+	err = f.withCluster(ctx, func(ctx context.Context, r *failoverRun) error {
+		records, err := startRecordsProbe(ctx, r.cluster.bootstrap())
+		if err != nil {
+			return err
+		}
+		defer records.stop()
+		changes, err := startConfigProbe(ctx, r.cluster.bootstrap())
+		if err != nil {
+			return err
+		}
+		defer changes.stop()
+		return r.eachRound(func(number int) (Paused, error) {
+			paused, err := r.round(ctx, number, records, changes)
+			rounds = append(rounds, paused)
+			return paused, err
+		})
+	})
+	if err != nil {
 		return nil, err
+	}
+	return rounds, nil
+}
+
+// withCluster starts the cluster, creates probeTopic, calls measure and kills the cluster.
+func (f Failover) withCluster(ctx context.Context,
+	measure func(context.Context, *failoverRun) error) (err error) {
+	r := &failoverRun{Failover: f}
+	if r.cluster, err = newCluster(f.Nodes, f.Binary, f.Dir, f.Settings); err != nil {
+		return err
 	}
 	defer func() { err = errors.Join(err, r.cluster.close()) }()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if f.Harm == LeaderCutOff {
 		if err := r.cluster.relay(); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if err := r.cluster.start(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	if r.admin, err = kgo.NewClient(clientOptions(r.cluster.bootstrap())...); err != nil {
-		return nil, err
+		return err
 	}
 	defer r.admin.Close()
 	if err := r.cluster.awaitWhole(ctx, r.admin); err != nil {
-		return nil, err
+		return err
 	}
-	if r.records, err = startPulse(ctx, r.admin, r.cluster.bootstrap()); err != nil {
-		return nil, err
+	if err := createProbeTopic(ctx, r.admin); err != nil {
+		return err
 	}
-	defer r.records.stop()
-	if r.changes, err = startChanges(ctx, r.records.topic, r.cluster.bootstrap()); err != nil {
-		return nil, err
-	}
-	defer r.changes.stop()
-	for number := 1; number <= f.Rounds; number++ {
-		paused, err := r.round(ctx, number)
-		if err = errors.Join(err, r.cluster.ended()); err != nil {
-			return nil, fmt.Errorf("round %d: %w", number, err)
-		}
-		if rounds = append(rounds, paused); f.Progress != nil {
-			f.Progress(number, paused)
-		}
-	}
-	return rounds, nil
+	return measure(ctx, r)
 }
 
-// round harms a node, and has it come back.
-func (r *failing) round(ctx context.Context, number int) (Paused, error) {
+// eachRound runs the rounds and reports progress, until one fails or a broker exits unexpectedly.
+func (r *failoverRun) eachRound(round func(number int) (Paused, error)) error {
+	for number := 1; number <= r.Rounds; number++ {
+		paused, err := round(number)
+		if err = errors.Join(err, r.cluster.ended()); err != nil {
+			return fmt.Errorf("round %d: %w", number, err)
+		}
+		if r.Progress != nil {
+			r.Progress(number, paused)
+		}
+	}
+	return nil
+}
+
+// round injects the fault and heals it once both probes have recovered.
+func (r *failoverRun) round(ctx context.Context, number int,
+	records, changes *probe) (Paused, error) {
+	awaitProbes := func() (paused Paused, err error) {
+		now := time.Now()
+		if paused.Records, err = records.await(ctx, now); err == nil {
+			paused.Changes, err = changes.await(ctx, now)
+		}
+		return paused, err
+	}
 	if err := r.cluster.awaitWhole(ctx, r.admin); err != nil {
 		return Paused{}, err
 	}
-	if _, err := r.back(ctx); err != nil {
+	if _, err := awaitProbes(); err != nil {
 		return Paused{}, err
 	}
-	p, err := r.victim(ctx, number)
+	victim, err := r.victim(ctx, number)
 	if err != nil {
 		return Paused{}, err
 	}
-	r.records.begin()
-	r.changes.begin()
-	undo := func() error { return r.cluster.start(ctx) }
+	records.reset()
+	changes.reset()
+	heal, err := r.inject(ctx, victim)
+	if err != nil {
+		return Paused{}, err
+	}
+	paused, err := awaitProbes()
+	return paused, errors.Join(err, heal())
+}
+
+// inject applies the fault to a node, and returns a function that heals it.
+func (r *failoverRun) inject(ctx context.Context, p *Process) (heal func() error, err error) {
+	heal = func() error { return r.cluster.start(ctx) }
 	switch r.Harm {
 	case LeaderKilled, ControllerKilled:
 		p.Kill()
 	case LeaderFrozen:
-		err, undo = p.Freeze(), p.Thaw
+		heal, err = p.Thaw, p.Freeze()
 	case LeaderCutOff:
 		r.cluster.relays.cutOff(p, r.cluster.processes)
-		undo = func() error { r.cluster.relays.mend(); return nil }
+		heal = func() error { r.cluster.relays.mend(); return nil }
 	case Restarted:
 		if err = p.Stop(ctx); err == nil {
 			err = errors.Join(r.cluster.start(ctx), r.cluster.awaitWhole(ctx, r.admin))
 		}
 	}
-	if err != nil {
-		return Paused{}, err
-	}
-	paused, err := r.back(ctx)
-	return paused, errors.Join(err, undo())
-}
-
-// back waits until records and changes that are sent from now on are acknowledged.
-func (r *failing) back(ctx context.Context) (paused Paused, err error) {
-	now := time.Now()
-	if paused.Records, err = r.records.back(ctx, now); err == nil {
-		paused.Changes, err = r.changes.back(ctx, now)
-	}
-	return paused, err
+	return heal, err
 }
 
 // victim is the node that a round harms.
-func (r *failing) victim(ctx context.Context, number int) (p *Process, err error) {
+func (r *failoverRun) victim(ctx context.Context, number int) (p *Process, err error) {
 	id := int32(1 + (number-1)%r.Nodes)
 	if r.Harm == ControllerKilled {
 		id, err = r.activeController(ctx)
 	} else if r.Harm != Restarted {
-		id, err = r.records.leader(ctx)
+		id, err = probeLeader(ctx, r.admin)
 	}
 	if err != nil {
 		return nil, err
@@ -162,7 +194,7 @@ func (r *failing) victim(ctx context.Context, number int) (p *Process, err error
 	return r.cluster.processes[id-1], nil
 }
 
-func (r *failing) activeController(ctx context.Context) (int32, error) {
+func (r *failoverRun) activeController(ctx context.Context) (int32, error) {
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata",
 		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}

@@ -31,7 +31,7 @@ func (r *killing) harm(ctx context.Context, round *Round) error {
 			return err
 		}
 		victims = []*Process{leader}
-		r.pulse.begin()
+		r.probe.reset()
 	}
 	began := time.Now()
 	if awaits && r.cluster.relays != nil && r.random.IntN(cutOneIn) == 0 {
@@ -47,7 +47,7 @@ func (r *killing) harm(ctx context.Context, round *Round) error {
 	round.Killed = len(victims)
 	if awaits {
 		var err error
-		if round.Takeover, err = r.pulse.back(ctx, began); err != nil {
+		if round.Takeover, err = r.probe.await(ctx, began); err != nil {
 			return err
 		}
 	}
@@ -75,7 +75,7 @@ func (r *killing) replaceableLeader(ctx context.Context) (*Process, error) {
 	if err := r.cluster.awaitWhole(ctx, r.admin); err != nil {
 		return nil, err
 	}
-	leader, err := r.pulse.leader(ctx)
+	leader, err := probeLeader(ctx, r.probe.client)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (r *killing) freeze(ctx context.Context, p *Process, round *Round) (err err
 	if err := p.Freeze(); err != nil {
 		return err
 	}
-	round.Takeover, err = r.pulse.back(ctx, began)
+	round.Takeover, err = r.probe.await(ctx, began)
 	if thawed := p.Thaw(); err == nil {
 		err = thawed
 	}
@@ -100,7 +100,7 @@ func (r *killing) cutOff(ctx context.Context, p *Process, round *Round) (err err
 	round.Cut = true
 	r.cluster.relays.cutOff(p, r.cluster.processes)
 	defer r.cluster.relays.mend()
-	round.Takeover, err = r.pulse.back(ctx, time.Now())
+	round.Takeover, err = r.probe.await(ctx, time.Now())
 	return err
 }
 
@@ -120,7 +120,7 @@ func (r *killing) restartInOrder(ctx context.Context, p *Process, round *Round) 
 	}
 	round.Restart = time.Since(starts)
 	var err error
-	if round.Takeover, err = r.pulse.back(ctx, time.Now()); err != nil {
+	if round.Takeover, err = r.probe.await(ctx, time.Now()); err != nil {
 		return err
 	}
 	round.Recovery, err = p.Recovery()

@@ -124,11 +124,11 @@ type killing struct {
 	recorder recorder
 	random   *rand.Rand
 	admin    *kgo.Client
-	// bulk, groups and transactions are nil when there are none, pulse when there is one broker.
+	// bulk, groups and transactions are nil when there are none, probe when there is one broker.
 	bulk         *bulk
 	groups       *consumption
 	transactions *transacting
-	pulse        *pulse
+	probe        *probe
 	result       Killed
 }
 
@@ -201,7 +201,10 @@ func (r *killing) setUp(ctx context.Context) error {
 	}
 	r.recorder.history.Names = map[kafka.TopicID]string{r.topic.id: r.topic.name}
 	if r.cluster.elects() {
-		if r.pulse, err = startPulse(ctx, r.admin, r.cluster.bootstrap()); err != nil {
+		if err := createProbeTopic(ctx, r.admin); err != nil {
+			return err
+		}
+		if r.probe, err = startRecordsProbe(ctx, r.cluster.bootstrap()); err != nil {
 			r.admin.Close()
 			return err
 		}
@@ -279,8 +282,8 @@ func (r *killing) underLoad(ctx context.Context) error {
 	}
 	stopReading()
 	readers.Wait()
-	if r.pulse != nil {
-		r.pulse.stop()
+	if r.probe != nil {
+		r.probe.stop()
 	}
 	if err != nil {
 		return err

@@ -78,7 +78,7 @@ func TestTakeoverIsAwaitedOnlyOfReplicasInSync(t *testing.T) {
 	r := &killing{Kill: Kill{Partitions: 1}, cluster: brokers}
 	must(r.setUp(ctx))
 	defer r.admin.Close()
-	defer r.pulse.stop()
+	defer r.probe.stop()
 	must(brokers.awaitWhole(ctx, r.admin))
 
 	brokers.processes[2].Kill()

@@ -20,7 +20,7 @@ func (r *killing) upgrade(ctx context.Context, p *Process, round *Round) error {
 	if err := r.cluster.awaitWhole(ctx, r.admin); err != nil {
 		return err
 	}
-	r.pulse.begin()
+	r.probe.reset()
 	p.Binary = r.Binary
 	if err := r.restartInOrder(ctx, p, round); err != nil {
 		return err
