@@ -10,41 +10,40 @@ import (
 )
 
 const (
-	// bulkRecordBytes is the size of a bulk record: with it a load of all
-	// partitions leaves each of them something to recover at every kill.
+	// bulkRecordBytes is the size of a bulk record, chosen so that every partition has data to recover
+	// after each kill.
 	bulkRecordBytes = 8 << 10
 	// fillRecordBytes is the size of the records that fill the partitions.
 	fillRecordBytes = 256 << 10
-	// bulkBufferedBytes bounds what the client has under way.
+	// bulkBufferedBytes limits the bytes that the client buffers or has in flight.
 	bulkBufferedBytes = 64 << 20
 )
 
-// Bulk is what a broker has beside the topic that is checked record by record:
-// many partitions with much in them, all of them written to when it is killed.
+// Bulk configures background load: a large topic whose partitions are all being written when the
+// broker is killed. Only its end offsets are checked.
 type Bulk struct {
-	// Partitions is how many partitions it has; 0 for no bulk.
+	// Partitions is the topic's partition count; 0 disables the load.
 	Partitions int32
 	// Bytes is how much is written to them before the first kill.
 	Bytes int64
 }
 
-// bulk writes to its topic, and knows how far each partition was acknowledged.
+// bulk produces to the bulk topic and tracks the acknowledged offsets.
 type bulk struct {
 	Bulk
 	name     string
 	client   *kgo.Client
 	recorder *recorder
-	// ends are the offsets behind the last acknowledged record; the mutex guards
-	// them.
+	// mutex guards ends, which holds the offset after each partition's last acknowledged record.
 	mutex sync.Mutex
 	ends  []int64
 }
 
-// newBulk makes the topic.
+// newBulk creates the bulk topic and its client.
 func newBulk(
 	ctx context.Context, of Bulk, r *recorder, admin *kgo.Client, bootstrap []string,
 ) (*bulk, error) {
-	made, err := kadm.NewClient(admin).CreateTopic(ctx, of.Partitions, -1, nil, "bulk")
+	created, err := kadm.NewClient(admin).CreateTopic(ctx, of.Partitions, -1, nil, "bulk")
 	if err != nil {
 		return nil, fmt.Errorf("create the bulk topic: %w", err)
 	}
@@ -55,7 +54,7 @@ func newBulk(
 	if err != nil {
 		return nil, err
 	}
-	return &bulk{Bulk: of, name: made.Topic, client: client, recorder: r,
+	return &bulk{Bulk: of, name: created.Topic, client: client, recorder: r,
 		ends: make([]int64, of.Partitions)}, nil
 }
 
@@ -84,14 +83,13 @@ func (b *bulk) produce(ctx context.Context, partition int32, value []byte) {
 		defer b.mutex.Unlock()
 		if err == nil {
 			b.ends[partition] = max(b.ends[partition], record.Offset+1)
-		} else if broken(err) {
-			b.recorder.breaks(fmt.Sprintf("the bulk producer was told: %v", err))
+		} else if isBrokerError(err) {
+			b.recorder.addViolation(fmt.Sprintf("the bulk producer received an unexpected error: %v", err))
 		}
 	})
 }
 
-// check asks the broker whether it has everything that it acknowledged. run has
-// ended.
+// check verifies that the broker has every acknowledged offset. Call it after run has returned.
 func (b *bulk) check(ctx context.Context, admin *kgo.Client) error {
 	listed, err := kadm.NewClient(admin).ListEndOffsets(ctx, b.name)
 	if err != nil {
@@ -100,7 +98,7 @@ func (b *bulk) check(ctx context.Context, admin *kgo.Client) error {
 	return b.compare(listed)
 }
 
-// compare holds the ends of the partitions against what was acknowledged.
+// compare records a violation for each partition that ends before its acknowledged offset.
 func (b *bulk) compare(listed kadm.ListedOffsets) error {
 	for partition, end := range b.ends {
 		got, ok := listed.Lookup(b.name, int32(partition))
@@ -108,7 +106,8 @@ func (b *bulk) compare(listed kadm.ListedOffsets) error {
 			return got.Err
 		}
 		if !ok || got.Offset < end {
-			b.recorder.breaks(fmt.Sprintf("bulk partition %d ends at %d, %d was acknowledged",
+			b.recorder.addViolation(fmt.Sprintf("bulk partition %d has end offset %d, but records were "+
+				"acknowledged up to end offset %d",
 				partition, got.Offset, end))
 		}
 	}

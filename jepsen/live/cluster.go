@@ -10,15 +10,14 @@ import (
 	"sync"
 )
 
-// cluster is the brokers of a run, each in a process of its own.
+// cluster holds the broker processes of a run.
 type cluster struct {
 	processes []*Process
-	// relays is nil unless links can be cut.
+	// relays is nil unless network partitions are enabled.
 	relays *relays
 }
 
-// newCluster prepares brokers that keep what they have in directories below dir. Several know each
-// other, and are one cluster.
+// newCluster configures a cluster whose brokers store their data under dir, without starting it.
 func newCluster(nodes int, binary, dir string, settings []string) (*cluster, error) {
 	c := &cluster{}
 	var members []Member
@@ -43,8 +42,8 @@ func newCluster(nodes int, binary, dir string, settings []string) (*cluster, err
 	return c, nil
 }
 
-// StartCluster starts so many brokers, and returns when they answer. The caller closes the
-// processes, also those that come with an error.
+// StartCluster starts a cluster and returns when every broker responds. The caller must close the
+// returned processes, even if there is an error.
 func StartCluster(ctx context.Context, binary, dir string, nodes int,
 	settings []string) ([]*Process, error) {
 	c, err := newCluster(nodes, binary, dir, settings)
@@ -54,7 +53,7 @@ func StartCluster(ctx context.Context, binary, dir string, nodes int,
 	return c.processes, c.start(ctx)
 }
 
-// relay has all connections to the brokers go through relays. It is called before their start.
+// relay routes all connections to the brokers through relays. Call it before start.
 func (c *cluster) relay() (err error) {
 	if err := checkOwners(); err != nil {
 		return err
@@ -68,15 +67,15 @@ func (c *cluster) relay() (err error) {
 		if m.toPeers, err = c.relays.add(m.ID, m.Peers); err != nil {
 			return err
 		}
-		p.Cluster[i] = *m // all have the same list
+		p.Cluster[i] = *m // all processes share this slice
 	}
 	return nil
 }
 
-// elects reports whether another broker may take over what one has led.
-func (c *cluster) elects() bool { return len(c.processes) > 1 }
+// replicated reports whether leadership can move to another broker.
+func (c *cluster) replicated() bool { return len(c.processes) > 1 }
 
-// start runs all brokers that do not run, and returns when they answer.
+// start launches the brokers that are not running, and returns when all respond.
 func (c *cluster) start(ctx context.Context) error {
 	for _, p := range c.processes {
 		if p.command == nil {
@@ -93,13 +92,13 @@ func (c *cluster) start(ctx context.Context) error {
 	return nil
 }
 
-// restart kills all brokers at once, and starts them.
+// restart kills all brokers simultaneously and starts them again.
 func (c *cluster) restart(ctx context.Context) error {
 	kill(c.processes)
 	return c.start(ctx)
 }
 
-// kill kills brokers at once.
+// kill kills the brokers simultaneously.
 func kill(all []*Process) {
 	var group sync.WaitGroup
 	for _, p := range all {
@@ -108,7 +107,7 @@ func kill(all []*Process) {
 	group.Wait()
 }
 
-// bootstrap is what clients know of the cluster: where its brokers listen.
+// bootstrap returns the client addresses of the brokers.
 func (c *cluster) bootstrap() []string {
 	var all []string
 	for _, p := range c.processes {
@@ -117,8 +116,8 @@ func (c *cluster) bootstrap() []string {
 	return all
 }
 
-// draw picks one broker, and now and then several or all.
-func (c *cluster) draw(random *rand.Rand) []*Process {
+// chooseVictims returns one random broker, or occasionally several or all.
+func (c *cluster) chooseVictims(random *rand.Rand) []*Process {
 	count := 1
 	if random.IntN(severalOneIn) == 0 {
 		count += random.IntN(len(c.processes))
@@ -128,8 +127,8 @@ func (c *cluster) draw(random *rand.Rand) []*Process {
 	return all[:count]
 }
 
-// ended tells whether a broker ended by itself, and why.
-func (c *cluster) ended() error {
+// exitError returns an error if a broker has exited unexpectedly.
+func (c *cluster) exitError() error {
 	var all []error
 	for _, p := range c.processes {
 		all = append(all, p.Ended())

@@ -1,18 +1,17 @@
-// Package live runs real broker processes under real clients, does harm to
-// them, and holds what the clients saw against jepsen/check.
+// Package live runs real broker processes with real clients, injects faults, and checks the
+// clients' history with jepsen/check.
 //
-// The simulator finds the order of events that breaks a broker; this package
-// shows that the same broker keeps its word where the clock, the scheduler, the
-// file system and the clients are not ours. A run is not reproducible: what it
-// prints is a verdict and figures, and when it fails it keeps the data directory
-// and what the broker said.
+// The simulator searches for event orders that break the broker. This package tests the same
+// guarantees with the real clock, scheduler, file system and client libraries. Runs are not
+// reproducible: each yields a verdict and measurements, and a failed run leaves the brokers' data
+// directories and logs for inspection.
 //
-// What it must never do: touch a broker that it did not start, or take an
-// operation for failed that may have had an effect.
+// The package must never touch a broker that it did not start, or record an operation as failed if
+// it may have taken effect.
 //
-// Invariants: each record that is produced has contents of its own; calls and
-// returns are numbered in the order in which they happened, with the call's
-// number taken before the client is asked and the return's after it told.
+// Invariants: every produced record is unique. Calls and returns are numbered in real-time order: a
+// call before the client library is invoked, and a return after it has reported the result.
 //
-// Read kill.go first, then workload.go; failover.go only measures. The page is docs/simulation.md.
+// Read kill.go first, then workload.go. failover.go measures downtime and checks no history. See
+// docs/simulation.md.
 package live

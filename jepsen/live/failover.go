@@ -10,46 +10,46 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Harm is what a Failover does to a node.
+// Harm is the fault that a Failover injects.
 type Harm string
 
-// The harms. All but the last two befall the leader of a partition.
+// The faults. The first three target a partition leader.
 const (
 	// LeaderKilled is kill -9.
 	LeaderKilled Harm = "kill"
-	// LeaderFrozen is SIGSTOP, until others lead.
+	// LeaderFrozen pauses the leader with SIGSTOP until it has been replaced.
 	LeaderFrozen Harm = "freeze"
-	// LeaderCutOff cuts its links to all other nodes, until those lead. Clients still reach it.
+	// LeaderCutOff partitions the leader from the other nodes until it has been replaced. Clients can
+	// still reach it.
 	LeaderCutOff Harm = "cut"
 	// ControllerKilled is kill -9 of the active controller.
 	ControllerKilled Harm = "controller"
-	// Restarted stops and starts each node in its turn, as for a new version.
+	// Restarted is a rolling restart: each round shuts down the next node cleanly and starts it.
 	Restarted Harm = "restart"
 )
 
-// Harms are all of them.
+// Harms returns all faults.
 func Harms() []Harm {
 	return []Harm{LeaderKilled, LeaderFrozen, LeaderCutOff, ControllerKilled, Restarted}
 }
 
-// Failover is a run that measures for how long a cluster takes no records and no changes of its
-// metadata when a node is harmed. It asks only what any Kafka answers. Each round begins when all
-// replicas are in sync.
+// Failover measures how long a cluster is unavailable for writes and metadata changes after a
+// fault. It uses only standard Kafka APIs. Each round begins when all ISRs are full.
 type Failover struct {
 	// Binary takes the arguments of odradek serve; Dir is an empty directory for the nodes.
 	Binary, Dir string
-	// Nodes is at least 3, so that the others are a majority.
+	// Nodes must be at least 3, so that a majority survives the fault.
 	Nodes  int
 	Harm   Harm
 	Rounds int
-	// Settings are further arguments of serve.
+	// Settings are additional arguments for odradek serve.
 	Settings []string
 	// Progress, when not nil, is called after each round, on one goroutine.
 	Progress func(round int, paused Paused)
 }
 
-// Paused is the longest time of a round from one acknowledgement to the next: of the records of any
-// partition, and of changes of a setting.
+// Paused holds a round's longest intervals between two acknowledgements: for records on any
+// partition, and for topic configuration changes.
 type Paused struct{ Records, Changes time.Duration }
 
 // failoverRun is the state of a running Failover.
@@ -108,7 +108,7 @@ func (f Failover) withCluster(ctx context.Context,
 		return err
 	}
 	defer r.admin.Close()
-	if err := r.cluster.awaitWhole(ctx, r.admin); err != nil {
+	if err := r.cluster.awaitFullISR(ctx, r.admin); err != nil {
 		return err
 	}
 	if err := createProbeTopic(ctx, r.admin); err != nil {
@@ -121,7 +121,7 @@ func (f Failover) withCluster(ctx context.Context,
 func (r *failoverRun) eachRound(round func(number int) (Paused, error)) error {
 	for number := 1; number <= r.Rounds; number++ {
 		paused, err := round(number)
-		if err = errors.Join(err, r.cluster.ended()); err != nil {
+		if err = errors.Join(err, r.cluster.exitError()); err != nil {
 			return fmt.Errorf("round %d: %w", number, err)
 		}
 		if r.Progress != nil {
@@ -141,7 +141,7 @@ func (r *failoverRun) round(ctx context.Context, number int,
 		}
 		return paused, err
 	}
-	if err := r.cluster.awaitWhole(ctx, r.admin); err != nil {
+	if err := r.cluster.awaitFullISR(ctx, r.admin); err != nil {
 		return Paused{}, err
 	}
 	if _, err := awaitProbes(); err != nil {
@@ -170,17 +170,17 @@ func (r *failoverRun) inject(ctx context.Context, p *Process) (heal func() error
 	case LeaderFrozen:
 		heal, err = p.Thaw, p.Freeze()
 	case LeaderCutOff:
-		r.cluster.relays.cutOff(p, r.cluster.processes)
-		heal = func() error { r.cluster.relays.mend(); return nil }
+		r.cluster.relays.isolate(p, r.cluster.processes)
+		heal = func() error { r.cluster.relays.heal(); return nil }
 	case Restarted:
 		if err = p.Stop(ctx); err == nil {
-			err = errors.Join(r.cluster.start(ctx), r.cluster.awaitWhole(ctx, r.admin))
+			err = errors.Join(r.cluster.start(ctx), r.cluster.awaitFullISR(ctx, r.admin))
 		}
 	}
 	return heal, err
 }
 
-// victim is the node that a round harms.
+// victim returns the node that a round targets.
 func (r *failoverRun) victim(ctx context.Context, number int) (p *Process, err error) {
 	id := int32(1 + (number-1)%r.Nodes)
 	if r.Harm == ControllerKilled {
@@ -200,11 +200,11 @@ func (r *failoverRun) activeController(ctx context.Context) (int32, error) {
 		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
 	var leader int32
 	err := until(ctx, "a controller is active", func(ctx context.Context) bool {
-		answer, err := request.RequestWith(ctx, r.admin)
-		if err != nil || len(answer.Topics) != 1 || answer.Topics[0].Partitions[0].ErrorCode != 0 {
+		response, err := request.RequestWith(ctx, r.admin)
+		if err != nil || len(response.Topics) != 1 || response.Topics[0].Partitions[0].ErrorCode != 0 {
 			return false
 		}
-		leader = answer.Topics[0].Partitions[0].LeaderID
+		leader = response.Topics[0].Partitions[0].LeaderID
 		return leader > 0
 	})
 	return leader, err

@@ -74,7 +74,7 @@ func (f Failover) Compare(ctx context.Context, clients []Client,
 // compareRound starts the clients, injects the fault and heals it once all have recovered.
 func (r *failoverRun) compareRound(ctx context.Context, number int, clients []Client,
 	warmUp time.Duration) (result Comparison, err error) {
-	if err := r.cluster.awaitWhole(ctx, r.admin); err != nil {
+	if err := r.cluster.awaitFullISR(ctx, r.admin); err != nil {
 		return result, err
 	}
 	probes := make([]*probe, len(clients))

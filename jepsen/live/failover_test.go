@@ -2,17 +2,47 @@ package live
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"testing"
 )
 
-// A node that is cut off while clients still reach it is replaced, and comes back in sync.
-func TestCutOffLeaderIsReplaced(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds and starts a broker")
-	}
+// A leader that is partitioned from its peers but not from clients is replaced, and later rejoins
+// the ISR.
+func TestIsolatedLeaderIsReplaced(t *testing.T) {
+	t.Parallel()
 	f := Failover{Binary: buildBroker(t), Dir: t.TempDir(), Nodes: 3, Harm: LeaderCutOff, Rounds: 2}
 	rounds, err := f.Run(context.Background())
 	if err != nil || len(rounds) != f.Rounds {
 		t.Fatalf("%d rounds, %v", len(rounds), err)
+	}
+}
+
+func TestCompareMeasuresEveryClient(t *testing.T) {
+	t.Parallel()
+	clients := []Client{FranzGoTuned}
+	if run("python3", "-c", "import confluent_kafka") == nil {
+		clients = append(clients, LibrdkafkaTuned)
+	}
+	f := Failover{Binary: buildBroker(t), Dir: t.TempDir(), Nodes: 3, Harm: LeaderKilled, Rounds: 1}
+	rounds, err := f.Compare(t.Context(), clients, 0)
+	if err != nil || len(rounds) != 1 || rounds[0].NewLeader == 0 {
+		t.Fatalf("Compare = %v, %v", rounds, err)
+	}
+	for _, client := range clients {
+		if rounds[0].Pauses[client] == 0 {
+			t.Errorf("no pause was measured for %s", client)
+		}
+	}
+}
+
+func TestDeliveryReports(t *testing.T) {
+	results := []chan error{make(chan error, 1), make(chan error, 1)}
+	err := readDeliveryReports(strings.NewReader("1 timed out\n0 \n2 \n"), results)
+	if err == nil {
+		t.Error("a report for an unknown partition was accepted")
+	}
+	if got := fmt.Sprint(<-results[0], <-results[1]); got != "<nil> timed out" {
+		t.Errorf("results: %s", got)
 	}
 }

@@ -20,19 +20,19 @@ import (
 )
 
 var smallDisk = flag.String("small-disk", "",
-	"an empty `DIR` on a file system of its own of some 700 MiB, which TestFullDisk fills")
+	"an empty `DIR` on a dedicated file system of about 700 MiB, which TestFullDisk fills")
 
 const (
 	// largeBytes and smallBytes are the sizes of the records that fill a disk.
 	largeBytes = 200_000
 	smallBytes = 100
-	// ballastBytes are in a file that is removed when there is to be room again.
+	// ballastBytes is the size of a file that the test deletes to free space.
 	ballastBytes = 64 << 20
-	// roomWithin is how soon a broker takes records when there is room again. Btrfs tells of
-	// the room of removed files when it commits, every 30 seconds.
-	roomWithin = 45 * time.Second
-	// stepsWithin bounds each step of the test.
-	stepsWithin = 60 * time.Second
+	// freeSpaceTimeout is how soon the broker must accept records after space is freed. Btrfs reports
+	// freed space only when it commits, every 30 seconds.
+	freeSpaceTimeout = 45 * time.Second
+	// diskStepTimeout limits each step of the test.
+	diskStepTimeout = 60 * time.Second
 )
 
 // fullDisk is a broker on a small disk, and what it has acknowledged.
@@ -43,14 +43,14 @@ type fullDisk struct {
 	admin   *kadm.Client
 	// acknowledged are the records of each topic by offset.
 	acknowledged map[string]map[int64]check.Hash
-	// first is the least offset that DeleteRecords has left.
+	// first is each topic's log start offset after DeleteRecords.
 	first map[string]int64
 	// committed is the last offset that the group committed.
 	committed int64
 }
 
-// TestFullDisk: a full disk refuses records, and nothing else; room is used when there is some,
-// without a restart; nothing acknowledged is lost.
+// A broker on a full disk rejects only Produce requests, resumes without a restart when space is
+// freed, and loses no acknowledged record.
 func TestFullDisk(t *testing.T) {
 	if *smallDisk == "" {
 		t.Skip("it needs a small disk: see -small-disk, and make full-disk")
@@ -65,9 +65,9 @@ func TestFullDisk(t *testing.T) {
 	}
 	t.Log("records fill the disk")
 	d.fill()
-	d.goesOn("dropped")
-	t.Log("a topic was deleted, which gives room")
-	d.recovers()
+	d.checkOtherRequests("dropped")
+	t.Log("deleting a topic frees space")
+	d.awaitWritable()
 	d.fill()
 
 	t.Log("kill -9 on a full disk")
@@ -79,24 +79,24 @@ func TestFullDisk(t *testing.T) {
 	d.start()
 	d.check()
 
-	t.Log("another program takes what is left")
+	t.Log("another program uses the remaining space")
 	hog := filepath.Join(*smallDisk, "hog")
-	d.take(hog)
-	d.goesOn("late")
-	d.take(hog + "2")
+	d.exhaust(hog)
+	d.checkOtherRequests("late")
+	d.exhaust(hog + "2")
 	d.process.Kill()
-	d.take(hog + "3")
-	d.startWithout(hog + "2")
+	d.exhaust(hog + "3")
+	d.startWithoutSpace(hog + "2")
 	d.check()
 	d.stop()
 	d.start()
 	d.check()
 
-	t.Log("there is room again")
+	t.Log("space is freed")
 	for _, name := range []string{hog, hog + "2", hog + "3", ballast} {
 		d.must(os.RemoveAll(name))
 	}
-	d.recovers()
+	d.awaitWritable()
 	d.process.Kill()
 	d.start()
 	d.check()
@@ -104,7 +104,7 @@ func TestFullDisk(t *testing.T) {
 
 func newFullDisk(t *testing.T) *fullDisk {
 	d := &fullDisk{T: t, acknowledged: map[string]map[int64]check.Hash{}, first: map[string]int64{}}
-	// What the broker prints goes to another disk.
+	// The broker's output goes to another disk.
 	data := filepath.Join(*smallDisk, "data")
 	d.must(os.Mkdir(data, 0o755))
 	d.process = &Process{Binary: buildBroker(t), Dir: t.TempDir(),
@@ -130,8 +130,8 @@ func (d *fullDisk) must(err error) {
 	}
 }
 
-func (d *fullDisk) within() context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), stepsWithin)
+func (d *fullDisk) stepContext() context.Context {
+	ctx, cancel := context.WithTimeout(context.Background(), diskStepTimeout)
 	d.Cleanup(cancel)
 	return ctx
 }
@@ -139,41 +139,41 @@ func (d *fullDisk) within() context.Context {
 // start starts the broker, and waits until it serves.
 func (d *fullDisk) start() {
 	d.Helper()
-	took, err := d.process.Start(d.within())
+	took, err := d.process.Start(d.stepContext())
 	d.must(err)
 	d.Logf("started in %v", took.Round(time.Millisecond))
 	if d.client != nil {
 		return
 	}
-	// A refusal is to be seen, not tried again.
+	// Disable retries so that the test sees errors.
 	d.client, err = kgo.NewClient(clientOptions([]string{d.process.Self.Clients},
 		kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.ProducerLinger(0))...)
 	d.must(err)
 	d.admin = kadm.NewClient(d.client)
 }
 
-// startWithout starts the broker where there is no room at all. If it can't do without, it says
-// so, and starts once a file is gone.
-func (d *fullDisk) startWithout(file string) {
+// startWithoutSpace starts the broker on a completely full disk. If it needs space, it must log
+// that and start once the file is deleted.
+func (d *fullDisk) startWithoutSpace(file string) {
 	d.Helper()
 	d.must(d.process.Launch())
-	for ctx := d.within(); sleep(ctx, retryBackoff); {
-		if answers(d.process.Self.Clients) == nil {
-			d.Log("started without any room")
+	for ctx := d.stepContext(); sleep(ctx, retryBackoff); {
+		if ping(d.process.Self.Clients) == nil {
+			d.Log("started without free space")
 			return
 		}
 		d.must(d.process.Ended())
 		if strings.Contains(d.process.Said(), "starts as soon as") {
-			d.Log("the start waits for room")
+			d.Log("startup is waiting for free space")
 			d.must(os.Remove(file))
-			d.must(d.process.Await(d.within()))
+			d.must(d.process.Await(d.stepContext()))
 			return
 		}
 	}
-	d.Fatal("the broker neither starts nor says why")
+	d.Fatal("the broker neither started nor logged a reason")
 }
 
-// stop stops the broker as a person does.
+// stop shuts the broker down with SIGTERM.
 func (d *fullDisk) stop() {
 	d.Helper()
 	began := time.Now()
@@ -185,7 +185,7 @@ func (d *fullDisk) stop() {
 
 func (d *fullDisk) create(name string) {
 	d.Helper()
-	_, err := d.admin.CreateTopic(d.within(), 1, 1, nil, name)
+	_, err := d.admin.CreateTopic(d.stepContext(), 1, 1, nil, name)
 	d.must(err)
 	d.acknowledged[name] = map[int64]check.Hash{}
 }
@@ -198,7 +198,7 @@ func (d *fullDisk) produce(name string, size, count int) error {
 		_, _ = rand.Read(value) // it never fails
 		records = append(records, &kgo.Record{Topic: name, Value: value})
 	}
-	results := d.client.ProduceSync(d.within(), records...)
+	results := d.client.ProduceSync(d.stepContext(), records...)
 	for _, r := range results {
 		if r.Err == nil {
 			d.acknowledged[name][r.Record.Offset] = hashOf(r.Record)
@@ -207,7 +207,7 @@ func (d *fullDisk) produce(name string, size, count int) error {
 	return results.FirstErr()
 }
 
-// fill writes large records, then small ones, until they are refused.
+// fill produces large records, then small ones, until they are rejected.
 func (d *fullDisk) fill() {
 	d.Helper()
 	for _, size := range []int{largeBytes, smallBytes} {
@@ -216,14 +216,14 @@ func (d *fullDisk) fill() {
 			err = d.produce("kept", size, 20)
 		}
 		if !errors.Is(err, kerr.KafkaStorageError) {
-			d.Fatalf("a full disk refuses records with %v", err)
+			d.Fatalf("produce to a full disk: got %v, want KAFKA_STORAGE_ERROR", err)
 		}
 	}
 	d.Logf("%d records in all", len(d.acknowledged["kept"]))
 }
 
-// take takes all that is left, as another program.
-func (d *fullDisk) take(name string) {
+// exhaust fills the remaining space with a file, as another program might.
+func (d *fullDisk) exhaust(name string) {
 	d.Helper()
 	f, err := os.Create(name)
 	d.must(err)
@@ -241,41 +241,41 @@ func (d *fullDisk) take(name string) {
 	d.Logf("another program took %d KiB (%v)", total>>10, err)
 }
 
-// goesOn does everything but producing, and deletes a topic.
-func (d *fullDisk) goesOn(topic string) {
+// checkOtherRequests verifies that fetches, offset commits, DeleteRecords and DeleteTopics work.
+func (d *fullDisk) checkOtherRequests(topic string) {
 	d.Helper()
 	d.check()
 	for range 20 {
 		d.committed++
 		offsets := kadm.Offsets{}
 		offsets.AddOffset("kept", 0, d.committed, -1)
-		committed, err := d.admin.CommitOffsets(d.within(), "group", offsets)
+		committed, err := d.admin.CommitOffsets(d.stepContext(), "group", offsets)
 		d.must(err)
 		d.must(committed.Error())
 	}
 	d.first["cut"] += 3
 	cut := kadm.Offsets{}
 	cut.AddOffset("cut", 0, d.first["cut"], -1)
-	deleted, err := d.admin.DeleteRecords(d.within(), cut)
+	deleted, err := d.admin.DeleteRecords(d.stepContext(), cut)
 	d.must(err)
 	d.must(deleted.Error())
-	_, err = d.admin.DeleteTopic(d.within(), topic)
+	_, err = d.admin.DeleteTopic(d.stepContext(), topic)
 	d.must(err)
 	delete(d.acknowledged, topic)
 	d.check()
 }
 
-// recovers waits until records are taken again, and writes some.
-func (d *fullDisk) recovers() {
+// awaitWritable waits until the broker accepts records again, and produces some.
+func (d *fullDisk) awaitWritable() {
 	d.Helper()
 	began := time.Now()
 	for d.produce("kept", smallBytes, 1) != nil {
-		if time.Since(began) > roomWithin {
-			d.Fatal("records are refused although there is room")
+		if time.Since(began) > freeSpaceTimeout {
+			d.Fatal("records are rejected although there is free space")
 		}
 		sleep(context.Background(), retryBackoff)
 	}
-	d.Logf("records are taken again after %v", time.Since(began).Round(time.Millisecond))
+	d.Logf("records are accepted again after %v", time.Since(began).Round(time.Millisecond))
 	d.must(d.produce("kept", largeBytes, 20))
 }
 
@@ -284,7 +284,7 @@ func (d *fullDisk) check() {
 	d.Helper()
 	for name, want := range d.acknowledged {
 		r := &recorder{}
-		d.must(scan(d.within(), 1, &topic{name: name, partitions: 1}, r,
+		d.must(scan(d.stepContext(), 1, &topic{name: name, partitions: 1}, r,
 			[]string{d.process.Self.Clients}))
 		got := r.history.Scans[0]
 		if int64(got.LogStart) != d.first[name] {
@@ -303,9 +303,9 @@ func (d *fullDisk) check() {
 	if d.committed == 0 {
 		return
 	}
-	offsets, err := d.admin.FetchOffsets(d.within(), "group")
+	offsets, err := d.admin.FetchOffsets(d.stepContext(), "group")
 	d.must(err)
 	if at, _ := offsets.Lookup("kept", 0); at.At != d.committed {
-		d.Errorf("the group committed %d, and finds %d", d.committed, at.At)
+		d.Errorf("the group committed offset %d, but OffsetFetch returned %d", d.committed, at.At)
 	}
 }

@@ -17,32 +17,32 @@ import (
 )
 
 const (
-	// sessionTimeout is how long a member of a group may be silent. It is short, so that
-	// members who are gone are noticed between two kills; heartbeats are a fifth of it.
+	// sessionTimeout is the group session timeout. It is short so that dead members expire between two
+	// kills.
 	sessionTimeout    = 1500 * time.Millisecond
 	heartbeatInterval = sessionTimeout / 5
 	// rebalanceTimeout is how long a rebalance waits for a member.
 	rebalanceTimeout = 3 * time.Second
-	// pollRecordsMax is how many records a member takes before it commits.
+	// pollRecordsMax limits the records that a member consumes between commits.
 	pollRecordsMax = 500
-	// memberLivesMax is how long a member lives at most until the next takes its place.
-	memberLivesMax = 4 * time.Second
-	// committedPoll is how often the committed offsets of a group are asked for.
+	// memberLifetimeMax limits how long a member runs before it is replaced.
+	memberLifetimeMax = 4 * time.Second
+	// committedPoll is the interval between fetches of a group's committed offsets.
 	committedPoll = 40 * time.Millisecond
-	// settleWithin is how long the groups may take, at the end, to read everything.
-	settleWithin = time.Minute
+	// settleTimeout is how long the groups have to catch up at the end of the run.
+	settleTimeout = time.Minute
 )
 
-// Groups are consumer groups that read what is written, while the broker is killed.
+// Groups configures consumer groups that read the topic while brokers are killed.
 type Groups struct {
-	// Count is how many there are: the first divides cooperatively, the second eagerly, the
-	// third by the consumer protocol (KIP-848), and so on.
+	// Count is the number of groups. They cycle through cooperative rebalancing, eager rebalancing and
+	// the consumer protocol (KIP-848).
 	Count int
-	// Members is how many members each has.
+	// Members is the number of members in each group.
 	Members int
 }
 
-// groupSettings are the broker's, so that groups live as fast as the kills come.
+// groupSettings returns broker settings that let groups rebalance between two kills.
 func groupSettings() []string {
 	millis := func(d time.Duration) string { return fmt.Sprint(d.Milliseconds()) }
 	return []string{
@@ -55,16 +55,15 @@ func groupSettings() []string {
 	}
 }
 
-// consumption is the groups of a run at work.
-type consumption struct {
+// groupWorkload runs the consumer groups.
+type groupWorkload struct {
 	Groups
-	topic    *topic
-	recorder *recorder
-	// bootstrap are some addresses of the cluster.
+	topic     *topic
+	recorder  *recorder
 	bootstrap []string
 	admin     *kadm.Client
 	process   int
-	// steady is closed when members are to stay, until the run is over.
+	// steady is closed to stop replacing members.
 	steady chan struct{}
 	stop   context.CancelFunc
 	wait   sync.WaitGroup
@@ -72,39 +71,40 @@ type consumption struct {
 
 func groupName(index int) groups.Group { return groups.Group(fmt.Sprintf("group-%d", index+1)) }
 
-// startGroups begins the consumption. The processes of its clients are numbered from one.
+// startGroups starts the groups. Their clients get consecutive process numbers, starting at
+// process.
 func startGroups(ctx context.Context, of Groups, t *topic, r *recorder, admin *kgo.Client,
-	bootstrap []string, process int, seed uint64) *consumption {
+	bootstrap []string, process int, seed uint64) *groupWorkload {
 	ctx, stop := context.WithCancel(ctx)
-	c := &consumption{Groups: of, topic: t, recorder: r, bootstrap: bootstrap, process: process,
+	c := &groupWorkload{Groups: of, topic: t, recorder: r, bootstrap: bootstrap, process: process,
 		admin: kadm.NewClient(admin), steady: make(chan struct{}), stop: stop}
 	r.consumed.Names = r.history.Names
 	for i := range of.Count {
-		c.wait.Go(func() { c.ask(ctx, i) })
+		c.wait.Go(func() { c.pollOffsets(ctx, i) })
 		for j := range of.Members {
-			m := &groupMember{consumption: c, group: i, process: process + of.Count + i*of.Members + j,
+			m := &groupMember{groupWorkload: c, group: i, process: process + of.Count + i*of.Members + j,
 				random: rand.New(rand.NewPCG(seed, uint64(1000+i*of.Members+j)))}
 			if j == 0 {
 				m.instance = fmt.Sprintf("%s-static", groupName(i))
 			}
-			c.wait.Go(func() { m.live(ctx) })
+			c.wait.Go(func() { m.run(ctx) })
 		}
 	}
 	return c
 }
 
-// ask asks for a group's committed offsets over and over.
-func (c *consumption) ask(ctx context.Context, group int) {
+// pollOffsets fetches a group's committed offsets repeatedly.
+func (c *groupWorkload) pollOffsets(ctx context.Context, group int) {
 	for sleep(ctx, committedPoll) {
-		if _, err := c.committed(ctx, group); err != nil && broken(err) && !awaits(err) {
-			c.recorder.breaks(fmt.Sprintf("%s: OffsetFetch is answered with %v", groupName(group), err))
+		if _, err := c.committed(ctx, group); err != nil && isBrokerError(err) && !retriable(err) {
+			c.recorder.addViolation(fmt.Sprintf("%s: OffsetFetch failed: %v", groupName(group), err))
 		}
 	}
 }
 
-// committed asks once, and records the answer.
-func (c *consumption) committed(ctx context.Context, group int) ([]groups.Value, error) {
-	ctx, cancel := context.WithTimeout(ctx, stepWithin)
+// committed fetches a group's committed offsets and records the response.
+func (c *groupWorkload) committed(ctx context.Context, group int) ([]groups.Value, error) {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	call := c.recorder.now()
 	all, err := c.admin.FetchOffsets(ctx, string(groupName(group)))
@@ -121,25 +121,25 @@ func (c *consumption) committed(ctx context.Context, group int) ([]groups.Value,
 			values[p] = groups.Value{Offset: kafka.Offset(one.At), Metadata: one.Metadata}
 		}
 	}
-	c.recorder.toldCommitted(c.process+group, call, groupName(group), c.topic, values)
+	c.recorder.offsetsFetched(c.process+group, call, groupName(group), c.topic, values)
 	return values, nil
 }
 
-// settle waits until every group has committed everything that there is.
-func (c *consumption) settle(ctx context.Context) error {
+// settle waits until every group has committed the end offset of every partition.
+func (c *groupWorkload) settle(ctx context.Context) error {
 	close(c.steady)
 	var ends kadm.ListedOffsets
-	err := persist(ctx, func() (err error) {
+	err := retryRequest(ctx, func() (err error) {
 		ends, err = c.admin.ListEndOffsets(ctx, c.topic.name)
 		return errors.Join(err, ends.Error())
 	})
 	if err != nil {
-		return fmt.Errorf("list the ends of %s: %w", c.topic.name, err)
+		return fmt.Errorf("list the end offsets of %s: %w", c.topic.name, err)
 	}
 	began := time.Now()
 	for group := range c.Count {
-		s := groups.Settlement{Group: groupName(group), Settled: -1, Finished: -1, Bound: settleWithin}
-		for time.Since(began) < settleWithin && s.Finished < 0 {
+		s := groups.Settlement{Group: groupName(group), Settled: -1, Finished: -1, Bound: settleTimeout}
+		for time.Since(began) < settleTimeout && s.Finished < 0 {
 			values, err := c.committed(ctx, group)
 			s.Story = fmt.Sprintf("%v, %v", values, err)
 			left := err != nil
@@ -162,15 +162,15 @@ func (c *consumption) settle(ctx context.Context) error {
 	return nil
 }
 
-// close ends the members.
-func (c *consumption) close() {
+// close stops the members.
+func (c *groupWorkload) close() {
 	c.stop()
 	c.wait.Wait()
 }
 
-// groupMember is a client that consumes in a group: one member after another.
+// groupMember is a client process that joins a group as a succession of members.
 type groupMember struct {
-	*consumption
+	*groupWorkload
 	group    int
 	process  int
 	instance string
@@ -179,34 +179,34 @@ type groupMember struct {
 
 	client *kgo.Client
 	mutex  sync.Mutex
-	// conns are the client's connections; gone: there are to be no more.
-	conns []net.Conn
-	gone  bool
+	// conns are the client's connections. New ones fail once disconnected is set.
+	conns        []net.Conn
+	disconnected bool
 }
 
-// live lives as one member after another.
-func (m *groupMember) live(ctx context.Context) {
+// run runs one member after another until ctx is done.
+func (m *groupMember) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		life, cancel := context.WithTimeout(ctx, m.lasts())
-		m.once(life)
+		life, cancel := context.WithTimeout(ctx, m.lifetime())
+		m.runSession(life)
 		cancel()
 	}
 }
 
-// lasts is how long the next member lives: until the end of the run, once all is steady.
-func (m *groupMember) lasts() time.Duration {
+// lifetime returns how long the next member runs. Once steady is closed, it outlasts the run.
+func (m *groupMember) lifetime() time.Duration {
 	select {
 	case <-m.steady:
-		return 2 * settleWithin
+		return 2 * settleTimeout
 	default:
-		return time.Duration(m.random.Int64N(int64(memberLivesMax)))
+		return time.Duration(m.random.Int64N(int64(memberLifetimeMax)))
 	}
 }
 
-// once is the life of one member. Half of them end without a word.
-func (m *groupMember) once(ctx context.Context) {
+// runSession runs one member. Half of the members exit without leaving the group.
+func (m *groupMember) runSession(ctx context.Context) {
 	m.mutex.Lock()
-	m.conns, m.gone = nil, false
+	m.conns, m.disconnected = nil, false
 	m.mutex.Unlock()
 	balancer := kgo.Balancers([]kgo.GroupBalancer{
 		kgo.CooperativeStickyBalancer(), kgo.RangeBalancer(), kgo.StickyBalancer()}[m.group%3])
@@ -214,7 +214,7 @@ func (m *groupMember) once(ctx context.Context) {
 		kgo.ConsumeTopics(m.topic.name), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.SessionTimeout(sessionTimeout),
 		kgo.HeartbeatInterval(heartbeatInterval), kgo.RebalanceTimeout(rebalanceTimeout),
-		kgo.RequestRetries(0), kgo.Dialer(m.dial), kgo.AdjustFetchOffsetsFn(m.starts),
+		kgo.RequestRetries(0), kgo.Dialer(m.dial), kgo.AdjustFetchOffsetsFn(m.recordStartOffsets),
 		kgo.OnPartitionsRevoked(func(ctx context.Context, client *kgo.Client, _ map[string][]int32) {
 			m.commit(ctx, client.UncommittedOffsets())
 		}))
@@ -226,7 +226,7 @@ func (m *groupMember) once(ctx context.Context) {
 	}
 	client, err := kgo.NewClient(options...)
 	if err != nil {
-		m.recorder.breaks(err.Error())
+		m.recorder.addViolation(err.Error())
 		return
 	}
 	m.client = client
@@ -234,47 +234,47 @@ func (m *groupMember) once(ctx context.Context) {
 		m.poll(ctx)
 	}
 	if m.random.IntN(2) == 0 {
-		m.vanish()
+		m.disconnect()
 	}
 	client.CloseAllowingRebalance()
 }
 
-// dial connects to a broker, as long as the client is to be there.
+// dial connects to a broker unless the member has been disconnected.
 func (m *groupMember) dial(ctx context.Context, network, host string) (net.Conn, error) {
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, network, host)
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
-	if err == nil && m.gone {
+	if err == nil && m.disconnected {
 		return nil, errors.Join(net.ErrClosed, conn.Close())
 	}
 	m.conns = append(m.conns, conn)
 	return conn, err
 }
 
-// vanish cuts the client off, so that its leaving is not heard.
-func (m *groupMember) vanish() {
+// disconnect closes the client's connections, so that it cannot leave the group cleanly.
+func (m *groupMember) disconnect() {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
-	m.gone = true
+	m.disconnected = true
 	for _, conn := range m.conns {
 		if conn != nil {
-			_ = conn.Close() // it may be closed already, which is what is wanted
+			_ = conn.Close() // it may be closed already
 		}
 	}
 }
 
-// starts records where the member begins to read.
-func (m *groupMember) starts(_ context.Context, all map[string]map[int32]kgo.Offset) (
+// recordStartOffsets records the offsets at which the member starts consuming.
+func (m *groupMember) recordStartOffsets(_ context.Context, all map[string]map[int32]kgo.Offset) (
 	map[string]map[int32]kgo.Offset, error) {
 	for p, offset := range all[m.topic.name] {
 		at := max(0, offset.EpochOffset().Offset)
-		m.recorder.starts(groupName(m.group), m.topic.partition(p), kafka.Offset(at))
+		m.recorder.consumptionStarted(groupName(m.group), m.topic.partition(p), kafka.Offset(at))
 	}
 	return all, nil
 }
 
-// poll takes some records, and commits them.
+// poll consumes some records and commits their offsets.
 func (m *groupMember) poll(ctx context.Context) {
 	defer m.client.AllowRebalance()
 	fetches := m.client.PollRecords(ctx, pollRecordsMax)
@@ -284,7 +284,7 @@ func (m *groupMember) poll(ctx context.Context) {
 			return
 		}
 		first, last := p.Records[0], p.Records[len(p.Records)-1]
-		m.recorder.took(groupName(m.group), m.topic.partition(p.Partition),
+		m.recorder.recordsConsumed(groupName(m.group), m.topic.partition(p.Partition),
 			kafka.Offset(first.Offset), kafka.Offset(last.Offset)+1)
 		offsets[m.topic.name][p.Partition] = kgo.EpochOffset{Epoch: -1, Offset: last.Offset + 1}
 	})

@@ -19,44 +19,41 @@ import (
 )
 
 const (
-	// loadMin bounds how long a broker lives under load between two kills: it
-	// answers the first clients.
+	// loadMin is the shortest time under load between two kills, enough to serve the first requests.
 	loadMin = 20 * time.Millisecond
-	// LoadMax is how long it lives at most, if the run does not say otherwise: it
-	// rolls a few segments.
+	// LoadMax is the default for Kill.Load, enough to roll a few segments.
 	LoadMax = 400 * time.Millisecond
-	// segmentBytes makes every round cross segments: the smallest that a topic
-	// may have.
+	// segmentBytes is the smallest valid segment.bytes, so that every round rolls segments.
 	segmentBytes = "1048576"
-	// stepWithin bounds each question of the run's own, over restarts.
-	stepWithin = 2 * time.Minute
+	// stepTimeout limits each step of the harness, including retries across restarts.
+	stepTimeout = 2 * time.Minute
 )
 
-// Kill is a run that kills brokers under load, again and again.
+// Kill is a test that repeatedly kills brokers under load.
 type Kill struct {
-	// Nodes is how many brokers there are, as one cluster; 0 is one, too.
+	// Nodes is the number of brokers in the cluster; 0 means 1.
 	Nodes int
-	// Binary is the odradek to run, Dir an empty directory for the broker.
+	// Binary is the path of the odradek executable. Dir is an empty directory for the brokers.
 	Binary, Dir string
-	// Rounds is how often the broker is killed and started.
+	// Rounds is the number of faults to inject.
 	Rounds int
-	// Producers is how many clients write. Every fourth is not idempotent.
+	// Producers is the number of producers. Every fourth is not idempotent.
 	Producers int
-	// Partitions is how many partitions they write to.
+	// Partitions is the partition count of their topic.
 	Partitions int32
-	// Load is how long the broker lives under load at most; LoadMax if it is 0.
+	// Load is the longest time under load between two faults; 0 means LoadMax.
 	Load time.Duration
-	// Cuts has a node of a cluster also be cut off from the others.
+	// Cuts enables network partitions that isolate one node of a cluster.
 	Cuts bool
-	// Bulk is what else it has to carry.
+	// Bulk adds background load.
 	Bulk Bulk
-	// Groups are consumer groups that read what is written.
+	// Groups adds consumer groups that read the producers' topic.
 	Groups Groups
-	// Transactions are further clients, which write to topics of their own.
+	// Transactions adds transactional clients, which use separate topics.
 	Transactions Transactions
-	// Seed draws when the broker is killed. It does not make a run repeatable.
+	// Seed seeds the choice of faults and records. It does not make a run reproducible.
 	Seed uint64
-	// Settings are further arguments of serve.
+	// Settings are additional arguments for odradek serve.
 	Settings []string
 	// LosePower, when not nil, is Process.LosePower of the broker.
 	LosePower func() error
@@ -67,44 +64,44 @@ type Kill struct {
 	UpgradeFrom string
 }
 
-// Round is one kill and the start after it.
+// Round describes one fault and the recovery from it.
 type Round struct {
 	// Number counts from 1.
 	Number int
-	// Killed is how many brokers of a cluster were killed at once. It is 0 when one stood still
-	// instead, was Stopped in order, or Cut off.
+	// Killed is the number of brokers killed at once. It is 0 if a broker was instead paused, shut
+	// down cleanly (Stopped) or partitioned from the others (Cut).
 	Killed       int
 	Stopped, Cut bool
-	// Takeover is for how long nobody took records for a partition that the broker led, until
-	// another one did; 0 when that was not awaited.
+	// Takeover is how long the broker's partitions were unavailable for writes before new leaders took
+	// over. It is 0 if the round did not wait for that.
 	Takeover time.Duration
-	// InRecovery is how many starts were killed before the one that lived.
+	// InRecovery is the number of additional kills during startup.
 	InRecovery int
-	// Restart is the time from the start of the process to its first answer.
+	// Restart is the time from launching the process to its first response.
 	Restart time.Duration
-	// Recovery is where that time went, by the broker's own account.
+	// Recovery is the breakdown of that time from the broker's log.
 	Recovery Recovery
 	// Acknowledged counts records since the beginning of the run.
 	Acknowledged int
 }
 
-// Killed is what a run came to.
+// Killed is the result of Kill.Run.
 type Killed struct {
 	Verdict check.Verdict
 	Rounds  []Round
-	// Acknowledged records must all be there, Unknown ones may.
+	// Acknowledged counts the records that must be in the log, and Unknown those that may be.
 	Acknowledged, Unknown int
-	// Commits is how many commits of offsets were acknowledged.
+	// Commits is the number of acknowledged offset commits.
 	Commits int
 	// Ended counts the transactions.
 	Ended Ended
 	// Read is how many records the final scan found.
 	Read int
-	// Took is the time of the whole run.
+	// Took is the duration of the run.
 	Took time.Duration
 }
 
-// Times returns one figure of all rounds that have it, in ascending order.
+// Times returns the positive values of a per-round duration, in ascending order.
 func (k *Killed) Times(of func(Round) time.Duration) []time.Duration {
 	var all []time.Duration
 	for _, r := range k.Rounds {
@@ -116,24 +113,24 @@ func (k *Killed) Times(of func(Round) time.Duration) []time.Duration {
 	return all
 }
 
-// killing is a run in the making.
-type killing struct {
+// killRun is the state of a running Kill.
+type killRun struct {
 	Kill
 	cluster  *cluster
 	topic    *topic
 	recorder recorder
 	random   *rand.Rand
 	admin    *kgo.Client
-	// bulk, groups and transactions are nil when there are none, probe when there is one broker.
+	// bulk, groups and transactions are nil if not configured; probe is nil for a single broker.
 	bulk         *bulk
-	groups       *consumption
-	transactions *transacting
+	groups       *groupWorkload
+	transactions *transactionWorkload
 	probe        *probe
 	result       Killed
 }
 
-// Run does the run. An error means that it could not be brought to its end; what
-// the clients saw is in the verdict.
+// Run runs the test. It returns an error if the run could not be completed. Violations are reported
+// in the verdict.
 func (k Kill) Run(ctx context.Context) (*Killed, error) {
 	if k.UpgradeFrom != "" && (k.Nodes < 3 || k.Rounds < k.Nodes) {
 		return nil, errors.New("a rolling upgrade requires at least 3 nodes, and a round for each")
@@ -143,8 +140,9 @@ func (k Kill) Run(ctx context.Context) (*Killed, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &killing{Kill: k, random: rand.New(rand.NewPCG(k.Seed, 0)), cluster: brokers}
-	r.recorder.history.Rules = check.Rules{StaleFetch: brokers.elects(), Elections: brokers.elects()}
+	r := &killRun{Kill: k, random: rand.New(rand.NewPCG(k.Seed, 0)), cluster: brokers}
+	r.recorder.history.Rules = check.Rules{StaleFetch: brokers.replicated(),
+		Elections: brokers.replicated()}
 	for _, p := range r.cluster.processes {
 		p.LosePower = k.LosePower
 	}
@@ -158,7 +156,7 @@ func (k Kill) Run(ctx context.Context) (*Killed, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.result.Verdict = r.recorder.judge()
+	r.result.Verdict = r.recorder.verdict()
 	r.result.Acknowledged, r.result.Unknown = r.recorder.counts()
 	r.result.Commits, r.result.Ended = r.recorder.commitsAcknowledged, r.recorder.ended()
 	for _, s := range r.recorder.history.Scans {
@@ -168,7 +166,7 @@ func (k Kill) Run(ctx context.Context) (*Killed, error) {
 	return &r.result, nil
 }
 
-// settings are the arguments of serve.
+// settings returns the additional arguments for odradek serve.
 func (k *Kill) settings() []string {
 	var all []string
 	if k.Groups.Count > 0 || k.Transactions.Transformers > 0 {
@@ -180,9 +178,9 @@ func (k *Kill) settings() []string {
 	return append(all, k.Settings...)
 }
 
-// setUp starts the brokers and makes the topic.
-func (r *killing) setUp(ctx context.Context) error {
-	if r.Cuts && r.cluster.elects() {
+// setUp starts the brokers and creates the topics.
+func (r *killRun) setUp(ctx context.Context) error {
+	if r.Cuts && r.cluster.replicated() {
 		if err := r.cluster.relay(); err != nil {
 			return err
 		}
@@ -195,13 +193,14 @@ func (r *killing) setUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.topic, err = r.makeTopic(ctx, "kill"); err != nil {
+	if r.topic, err = r.createTopic(ctx, "kill"); err != nil {
 		r.admin.Close()
 		return err
 	}
 	r.recorder.history.Names = map[kafka.TopicID]string{r.topic.id: r.topic.name}
-	if r.cluster.elects() {
+	if r.cluster.replicated() {
 		if err := createProbeTopic(ctx, r.admin); err != nil {
+			r.admin.Close()
 			return err
 		}
 		if r.probe, err = startRecordsProbe(ctx, r.cluster.bootstrap()); err != nil {
@@ -222,23 +221,23 @@ func (r *killing) setUp(ctx context.Context) error {
 	return err
 }
 
-// makeTopic makes a topic for clients to write to.
-func (r *killing) makeTopic(ctx context.Context, name string) (*topic, error) {
+// createTopic creates a workload topic with small segments.
+func (r *killRun) createTopic(ctx context.Context, name string) (*topic, error) {
 	bytes := segmentBytes
-	made, err := kadm.NewClient(r.admin).CreateTopic(ctx, r.Partitions, -1,
+	created, err := kadm.NewClient(r.admin).CreateTopic(ctx, r.Partitions, -1,
 		map[string]*string{"segment.bytes": &bytes}, name)
 	if err != nil {
-		return nil, fmt.Errorf("create a topic: %w", err)
+		return nil, fmt.Errorf("create topic %s: %w", name, err)
 	}
-	return &topic{name: made.Topic, id: kafka.TopicID(made.ID), partitions: r.Partitions}, nil
+	return &topic{name: created.Topic, id: kafka.TopicID(created.ID), partitions: r.Partitions}, nil
 }
 
-// underLoad does the rounds while clients work, and the final scan.
-func (r *killing) underLoad(ctx context.Context) error {
+// underLoad runs the rounds under the client workload, and then the final scan.
+func (r *killRun) underLoad(ctx context.Context) error {
 	reading, stopReading := context.WithCancel(ctx)
 	defer stopReading()
-	producing, giveUp := context.WithCancel(ctx)
-	defer giveUp()
+	producing, cancelProducers := context.WithCancel(ctx)
+	defer cancelProducers()
 	stop := make(chan struct{})
 	var producers, readers sync.WaitGroup
 	for i := range r.Producers {
@@ -269,16 +268,16 @@ func (r *killing) underLoad(ctx context.Context) error {
 	}
 	err = r.rounds(ctx)
 	close(stop)
-	patience := time.AfterFunc(stepWithin, giveUp)
+	deadline := time.AfterFunc(stepTimeout, cancelProducers)
 	if err != nil {
-		giveUp()
+		cancelProducers()
 	}
 	producers.Wait()
 	if r.transactions != nil {
 		r.transactions.wait()
 	}
-	if !patience.Stop() && err == nil {
-		err = fmt.Errorf("producers did not end within %v", stepWithin)
+	if !deadline.Stop() && err == nil {
+		err = fmt.Errorf("the producers did not stop within %v", stepTimeout)
 	}
 	stopReading()
 	readers.Wait()
@@ -291,9 +290,9 @@ func (r *killing) underLoad(ctx context.Context) error {
 	return r.settle(ctx)
 }
 
-// settle looks at what there is when all clients have ended.
-func (r *killing) settle(ctx context.Context) error {
-	// What the page cache and the running brokers know must not help.
+// settle records the final state after the producers have stopped.
+func (r *killRun) settle(ctx context.Context) error {
+	// Restart first, so that state held only in memory cannot hide a loss.
 	if err := r.cluster.restart(ctx); err != nil {
 		return err
 	}
@@ -309,42 +308,42 @@ func (r *killing) settle(ctx context.Context) error {
 		r.groups.close()
 	}
 	if r.transactions != nil {
-		if err := r.ask(ctx, r.transactions.settle); err != nil {
+		if err := r.retry(ctx, r.transactions.settle); err != nil {
 			return err
 		}
 	}
-	return r.ask(ctx, func(ctx context.Context) error {
+	return r.retry(ctx, func(ctx context.Context) error {
 		return scan(ctx, r.Producers+3, r.topic, &r.recorder, r.cluster.bootstrap())
 	})
 }
 
-// ask does what asks the brokers for something, again while a cluster elects leaders.
-func (r *killing) ask(ctx context.Context, do func(ctx context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, stepWithin)
+// retry calls do, and retries retriable errors while a cluster elects leaders.
+func (r *killRun) retry(ctx context.Context, do func(ctx context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	for {
 		err := do(ctx)
-		if err == nil || !r.cluster.elects() || !kerr.IsRetriable(err) || !sleep(ctx, retryBackoff) {
+		if err == nil || !r.cluster.replicated() || !kerr.IsRetriable(err) || !sleep(ctx, retryBackoff) {
 			return err
 		}
 	}
 }
 
-// rounds kills a broker and starts it, again and again.
-func (r *killing) rounds(ctx context.Context) error {
+// rounds injects one fault per round and records the end offsets after each.
+func (r *killRun) rounds(ctx context.Context) error {
 	longest := cmp.Or(r.Load, LoadMax)
 	for number := 1; number <= r.Rounds; number++ {
 		if !sleep(ctx, loadMin+rand.N(max(1, longest-loadMin))) {
 			return ctx.Err()
 		}
-		if err := r.cluster.ended(); err != nil {
+		if err := r.cluster.exitError(); err != nil {
 			return fmt.Errorf("round %d: %w", number, err)
 		}
 		round := Round{Number: number}
-		err := r.harm(ctx, &round)
+		err := r.injectFault(ctx, &round)
 		if err == nil {
-			err = r.ask(ctx, func(ctx context.Context) error {
-				return list(ctx, r.Producers+2, r.topic, &r.recorder, r.admin)
+			err = r.retry(ctx, func(ctx context.Context) error {
+				return listEndOffsets(ctx, r.Producers+2, r.topic, &r.recorder, r.admin)
 			})
 		}
 		if err != nil {
@@ -359,7 +358,7 @@ func (r *killing) rounds(ctx context.Context) error {
 	return nil
 }
 
-// sleep waits, unless ctx ends.
+// sleep waits for d. It returns false if ctx is done first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -18,22 +17,9 @@ import (
 	"odradek/jepsen/check"
 )
 
-// buildBroker builds the broker of this tree.
-func buildBroker(t *testing.T) (binary string) {
-	t.Helper()
-	binary = filepath.Join(t.TempDir(), "odradek")
-	build := exec.Command("go", "build", "-o", binary, "odradek/cmd/odradek")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build the broker: %v\n%s", err, out)
-	}
-	return binary
-}
-
-// TestKillRounds: the broker of this tree keeps its word over some kills, alone and in a cluster.
+// A single node and a cluster both pass every check across several faults.
 func TestKillRounds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds and starts a broker")
-	}
+	t.Parallel()
 	binary := buildBroker(t)
 	for name, k := range map[string]Kill{
 		"alone":     {Bulk: Bulk{Partitions: 20, Bytes: 1 << 20}, Groups: Groups{Count: 3, Members: 2}},
@@ -41,7 +27,10 @@ func TestKillRounds(t *testing.T) {
 	} {
 		k.Binary, k.Dir, k.Settings = binary, filepath.Join(t.TempDir(), "run"), []string{"--shards", "2"}
 		k.Rounds, k.Producers, k.Partitions, k.Seed = 3, 4, 3, 1
-		t.Run(name, func(t *testing.T) { killRounds(t, k) })
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			killRounds(t, k)
+		})
 	}
 }
 
@@ -55,16 +44,14 @@ func killRounds(t *testing.T, k Kill) {
 	}
 	if len(result.Rounds) != 3 || result.Acknowledged == 0 || result.Read == 0 ||
 		result.Commits == 0 {
-		t.Errorf("%d rounds, %d acknowledged, %d read, %d commits: the run did not do its work",
+		t.Errorf("%d rounds, %d acknowledged, %d read, %d commits: the workload made no progress",
 			len(result.Rounds), result.Acknowledged, result.Read, result.Commits)
 	}
 }
 
-// A round that waits for others to lead does not begin while a replica is out of sync.
-func TestTakeoverIsAwaitedOnlyOfReplicasInSync(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds and starts a broker")
-	}
+// A round that waits for new leaders does not begin until all ISRs are full.
+func TestTakeoverWaitsForFullISR(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	must := func(err error) {
 		t.Helper()
@@ -75,17 +62,17 @@ func TestTakeoverIsAwaitedOnlyOfReplicasInSync(t *testing.T) {
 	brokers, err := newCluster(3, buildBroker(t), t.TempDir(), nil)
 	must(err)
 	defer func() { must(brokers.close()) }()
-	r := &killing{Kill: Kill{Partitions: 1}, cluster: brokers}
+	r := &killRun{Kill: Kill{Partitions: 1}, cluster: brokers}
 	must(r.setUp(ctx))
 	defer r.admin.Close()
 	defer r.probe.stop()
-	must(brokers.awaitWhole(ctx, r.admin))
+	must(brokers.awaitFullISR(ctx, r.admin))
 
 	brokers.processes[2].Kill()
 	short, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_, err = r.replaceableLeader(short)
-	if want := "wait until all replicas are in sync: the time is up"; fmt.Sprint(err) != want {
+	if want := "wait until all replicas are in sync: timed out"; fmt.Sprint(err) != want {
 		t.Errorf("with a node down: got %v, want %s", err, want)
 	}
 
@@ -94,7 +81,7 @@ func TestTakeoverIsAwaitedOnlyOfReplicasInSync(t *testing.T) {
 	must(err)
 }
 
-// TestParseRecovery: a line of serve, among others.
+// The recovery line is found among other log lines.
 func TestParseRecovery(t *testing.T) {
 	text := "odradek: 2 topics\nodradek: journal: 193.6 MiB of 2 shards replayed in 259.5ms, " +
 		"1,005 logs made whole in 1.2s, opened in 97ms\nodradek: partition offline: x\n"
@@ -105,30 +92,30 @@ func TestParseRecovery(t *testing.T) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 	if _, err := parseRecovery([]byte(text[:40])); err == nil {
-		t.Error("a line that is not whole yet was taken for one")
+		t.Error("an incomplete line was accepted")
 	}
 }
 
-// TestBulkThatIsGone: a partition that ends before what was acknowledged is found.
-func TestBulkThatIsGone(t *testing.T) {
+// A partition that ends before its acknowledged offset is a violation.
+func TestBulkDetectsLostRecords(t *testing.T) {
 	r := &recorder{}
 	b := &bulk{name: "bulk", recorder: r, ends: []int64{3, 5}}
 	listed := func(first, second int64) kadm.ListedOffsets {
 		return kadm.ListedOffsets{"bulk": {0: {Offset: first}, 1: {Partition: 1, Offset: second}}}
 	}
-	if err := b.compare(listed(3, 6)); err != nil || len(r.broken) != 0 {
-		t.Errorf("%v, %v", err, r.broken)
+	if err := b.compare(listed(3, 6)); err != nil || len(r.violations) != 0 {
+		t.Errorf("%v, %v", err, r.violations)
 	}
-	if err := b.compare(listed(3, 4)); err != nil || len(r.broken) != 1 {
-		t.Errorf("%v, %v", err, r.broken)
+	if err := b.compare(listed(3, 4)); err != nil || len(r.violations) != 1 {
+		t.Errorf("%v, %v", err, r.violations)
 	}
 }
 
-// TestBrokerThatEnds: a broker that cannot start is told with its own words.
-func TestBrokerThatEnds(t *testing.T) {
+// Start returns an error if the broker exits during startup.
+func TestStartReportsBrokerExit(t *testing.T) {
 	p := &Process{Binary: "/bin/sh", Dir: t.TempDir()}
 	_, err := p.Start(context.Background())
-	if err == nil || !strings.Contains(err.Error(), "the broker ended") {
+	if err == nil || !strings.Contains(err.Error(), "the broker exited") {
 		t.Errorf("got %v", err)
 	}
 	if err := p.Close(); err != nil {
@@ -136,7 +123,7 @@ func TestBrokerThatEnds(t *testing.T) {
 	}
 }
 
-// finalScan records that these are a partition's records.
+// finalScan records the final contents of partition 0.
 func finalScan(r *recorder, of *topic, records []*kgo.Record) {
 	s := check.Scan{Partition: of.partition(0), End: kafka.Offset(len(records))}
 	for i, record := range records {
@@ -146,16 +133,16 @@ func finalScan(r *recorder, of *topic, records []*kgo.Record) {
 	r.scanned(3, r.now(), s)
 }
 
-// TestJudge: the recorder's history fails for what each kind of client can see.
-func TestJudge(t *testing.T) {
+// The verdict reflects the anomalies that each kind of client can observe.
+func TestVerdict(t *testing.T) {
 	id := kafka.TopicID{1}
 	topic := &topic{name: "t", id: id, partitions: 1}
 	first := &kgo.Record{Topic: "t", Key: []byte("1"), Value: []byte("a")}
 	second := &kgo.Record{Topic: "t", Key: []byte("1"), Value: []byte("b"), Offset: 1}
 	written := func(r *recorder) {
 		p := &producer{process: 1, topic: topic, recorder: r, producerID: 7}
-		p.answered(r.now(), first, nil)
-		p.answered(r.now(), second, nil)
+		p.recordOutcome(r.now(), first, nil)
+		p.recordOutcome(r.now(), second, nil)
 	}
 	end := func(r *recorder, records ...*kgo.Record) { finalScan(r, topic, records) }
 	for _, c := range []struct {
@@ -169,43 +156,43 @@ func TestJudge(t *testing.T) {
 		{"written twice", check.Fail, func(r *recorder) { written(r); end(r, first, second, second) }},
 		{"unknown and there", check.Pass, func(r *recorder) {
 			p := &producer{process: 1, topic: topic, recorder: r, producerID: kafka.NoProducerID}
-			p.answered(r.now(), first, errors.New("connection reset"))
+			p.recordOutcome(r.now(), first, errors.New("connection reset"))
 			end(r, first)
 		}},
 		{"unknown and not there", check.Pass, func(r *recorder) {
 			p := &producer{process: 1, topic: topic, recorder: r, producerID: kafka.NoProducerID}
-			p.answered(r.now(), first, errors.New("connection reset"))
+			p.recordOutcome(r.now(), first, errors.New("connection reset"))
 			end(r)
 		}},
-		{"the producer is told of a loss", check.Fail, func(r *recorder) {
+		{"the producer detects data loss", check.Fail, func(r *recorder) {
 			written(r)
 			p := &producer{process: 2, topic: topic, recorder: r, producerID: 8}
-			p.answered(r.now(), &kgo.Record{Topic: "t"}, kerr.OutOfOrderSequenceNumber)
+			p.recordOutcome(r.now(), &kgo.Record{Topic: "t"}, kerr.OutOfOrderSequenceNumber)
 			end(r, first, second)
 		}},
-		{"the reader saw another", check.Fail, func(r *recorder) {
+		{"the reader sees a different record", check.Fail, func(r *recorder) {
 			written(r)
 			reads := &reader{process: 2, topic: topic, recorder: r, next: make([]int64, 1)}
-			reads.take(kgo.FetchPartition{HighWatermark: 2, Records: []*kgo.Record{second}})
+			reads.record(kgo.FetchPartition{HighWatermark: 2, Records: []*kgo.Record{second}})
 			end(r, first, second)
 		}},
-		{"the reader is told of a loss", check.Fail, func(r *recorder) {
+		{"the reader detects data loss", check.Fail, func(r *recorder) {
 			written(r)
 			reads := &reader{process: 2, topic: topic, recorder: r, next: make([]int64, 1)}
-			reads.take(kgo.FetchPartition{Err: &kgo.ErrDataLoss{}})
+			reads.record(kgo.FetchPartition{Err: &kgo.ErrDataLoss{}})
 			end(r, first, second)
 		}},
-		{"the broker is away", check.Pass, func(r *recorder) {
+		{"the broker is down", check.Pass, func(r *recorder) {
 			written(r)
 			reads := &reader{process: 2, topic: topic, recorder: r, next: make([]int64, 1)}
-			reads.take(kgo.FetchPartition{Err: errors.New("closed during negotiation")})
+			reads.record(kgo.FetchPartition{Err: errors.New("closed during negotiation")})
 			end(r, first, second)
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := &recorder{}
 			c.run(r)
-			if got := r.judge(); got.Result != c.want {
+			if got := r.verdict(); got.Result != c.want {
 				t.Errorf("got %v, want %v", got, c.want)
 			}
 		})

@@ -6,18 +6,19 @@ import (
 	"strings"
 )
 
-// Member is a node of a cluster as whoever starts all of its nodes knows it.
+// Member holds the ID and addresses of a cluster node.
 type Member struct {
 	// ID is its node.id.
 	ID int
-	// Clients is where clients reach the node, Peers where the other nodes do, each as HOST:PORT.
+	// Clients is the address of the client listener and Peers that of the controller listener, each as
+	// HOST:PORT.
 	Clients, Peers string
-	// toClients and toPeers are the addresses of relays to those, if others are to use them.
+	// toClients and toPeers, if set, are the relay addresses to advertise instead.
 	toClients, toPeers string
 }
 
-// Arguments are those of serve by which a node knows itself and its cluster, of which all members
-// are voters. One that is alone has no cluster, and needs no Peers.
+// Arguments returns the odradek serve arguments for this node in a cluster whose members are all
+// voters. For a single node, omit cluster; Peers is then unused.
 func (m Member) Arguments(cluster ...Member) []string {
 	listeners := "PLAINTEXT://" + m.Clients
 	arguments := []string{"--node.id", fmt.Sprint(m.ID)}

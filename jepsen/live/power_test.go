@@ -22,13 +22,13 @@ var (
 // imageBytes holds the journals and some topics.
 const imageBytes = "1500M"
 
-// imageDisk is a disk that can lose power: a file system in an image, in a file of btrfs.
+// imageDisk simulates power loss with a file system image stored on btrfs.
 type imageDisk struct {
 	image string
 	mount string
 }
 
-// run runs a program of the system.
+// run runs an external command.
 func run(name string, arguments ...string) error {
 	if out, err := exec.Command(name, arguments...).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s %q: %w: %s", name, arguments, err, out)
@@ -50,8 +50,8 @@ func newImageDisk(dir, mount string) (*imageDisk, error) {
 
 func (d *imageDisk) attach() error { return run("mount", "-o", "loop", d.image, d.mount) }
 
-// lose leaves the disk as the device had it at one moment: btrfs clones a file as a whole.
-// What the kernel was still to write is in the file system that is thrown away.
+// lose replaces the image with an atomic btrfs clone of it, which lacks the dirty pages of the
+// mounted file system.
 func (d *imageDisk) lose() error {
 	then := d.image + ".then"
 	if err := run("cp", "--reflink=always", d.image, then); err != nil {
@@ -66,9 +66,9 @@ func (d *imageDisk) lose() error {
 	return d.attach()
 }
 
-// detach waits for the kernel, which closes files of a killed process after that has ended.
+// detach retries the unmount, because the kernel closes a killed process's files asynchronously.
 func (d *imageDisk) detach() error {
-	ctx, cancel := context.WithTimeout(context.Background(), readyWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), readyTimeout)
 	defer cancel()
 	for {
 		err := run("umount", d.mount)
@@ -78,8 +78,8 @@ func (d *imageDisk) detach() error {
 	}
 }
 
-// TestPowerLoss: real processes lose nothing acknowledged when the power fails under load.
-// The broker is built for reads that end early, as on Linux 5.9 and 5.10.
+// A power loss under load loses no acknowledged record. The broker is built to get short reads, as
+// on Linux 5.9 and 5.10.
 func TestPowerLoss(t *testing.T) {
 	result := losePower(t, *powerLosses)
 	if result.Verdict.Result != check.Pass || result.Acknowledged == 0 || result.Commits == 0 {
@@ -87,16 +87,16 @@ func TestPowerLoss(t *testing.T) {
 	}
 }
 
-// TestPowerLossIsOne: what was never synced is gone, and found to be. A broker that
-// acknowledges what is in memory shows it.
-func TestPowerLossIsOne(t *testing.T) {
+// The harness discards unsynced data and detects the loss, given a broker that acknowledges before
+// flushing.
+func TestPowerLossDiscardsUnsyncedData(t *testing.T) {
 	result := losePower(t, 3, "--flush.policy", "background")
 	if result.Verdict.Result != check.Fail {
 		t.Errorf("nothing was lost: %v", result.Verdict)
 	}
 }
 
-// losePower runs a broker under load that loses power so often.
+// losePower runs a broker under load through the given number of power losses.
 func losePower(t *testing.T, losses int, settings ...string) *Killed {
 	if *powerDisk == "" {
 		t.Skip("it needs btrfs and root: see -power-disk, and make power-loss")

@@ -161,7 +161,7 @@ func (p *probe) reset() {
 // await waits until every loop has an acknowledgement for a request sent after the given time, and
 // returns the longest pause since reset.
 func (p *probe) await(ctx context.Context, after time.Time) (longest time.Duration, err error) {
-	ctx, cancel := context.WithTimeout(ctx, stepWithin)
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	for {
 		pending := -1
@@ -183,7 +183,7 @@ func (p *probe) await(ctx context.Context, after time.Time) (longest time.Durati
 		select {
 		case <-p.progressed:
 		case <-ctx.Done():
-			return 0, notAwaited(ctx, fmt.Sprintf("%s-%d is available", probeTopic, pending))
+			return 0, waitError(ctx, fmt.Sprintf("%s-%d is available", probeTopic, pending))
 		}
 	}
 }

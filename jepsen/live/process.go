@@ -16,34 +16,33 @@ import (
 )
 
 const (
-	// readyWithin is how long a broker may take until it answers. A start is a
-	// second and the replay of a journal; more than this is a broker that hangs.
-	readyWithin = 60 * time.Second
-	// readyPoll is how often a starting broker is asked: it bounds the error of
-	// the times that are reported.
+	// readyTimeout limits startup. Startup takes about a second plus journal replay, so a broker that
+	// exceeds it has hung.
+	readyTimeout = 60 * time.Second
+	// readyPoll is the polling interval during startup, and the resolution of the reported times.
 	readyPoll = time.Millisecond
-	// answerWithin bounds one question to a starting broker.
-	answerWithin = 5 * time.Second
-	// saidBytesMax is how much of the broker's last words an error quotes.
-	saidBytesMax = 2000
+	// pingTimeout limits one request to a starting broker.
+	pingTimeout = 5 * time.Second
+	// logTailBytes is how much of the broker's log an error quotes.
+	logTailBytes = 2000
 )
 
-// Process is a broker in a process of its own, on a port of the loopback. It is
-// started and killed any number of times; its data stay.
+// Process is a broker process that listens on loopback. It can be started and killed repeatedly,
+// and keeps its data.
 type Process struct {
-	// Binary is the odradek to run.
+	// Binary is the path of the odradek executable.
 	Binary string
-	// Dir gets the data directory, data, and what the broker prints, broker.log. It is made
-	// when it is not there.
+	// Dir holds the data directory (data) and the broker's output (broker.log). It is created if
+	// necessary.
 	Dir string
-	// Self says where the broker listens; a free port is taken where it says nothing. Cluster are
-	// the members of its cluster, none if it is alone.
+	// Self holds the broker's addresses; an empty client address selects a free port. Cluster lists
+	// all members, and is empty for a single node.
 	Self    Member
 	Cluster []Member
-	// Settings are further arguments of serve.
+	// Settings are additional arguments for odradek serve.
 	Settings []string
-	// LosePower, when not nil, is called before each start after a Kill: it takes from the
-	// broker's disk what was not synced.
+	// LosePower, if not nil, is called before the first start after each Kill. It must discard
+	// unsynced data from the broker's disk.
 	LosePower func() error
 
 	command *exec.Cmd
@@ -51,21 +50,21 @@ type Process struct {
 	// killed is set from a Kill to the next start.
 	killed bool
 	log    *os.File
-	// began is where the present broker's words begin in the log.
-	began int64
+	// logStart is the position in the log at which the current process's output begins.
+	logStart int64
 }
 
-// DataDir is the broker's log directory.
+// DataDir returns the broker's log directory.
 func (p *Process) DataDir() string { return filepath.Join(p.Dir, "data") }
 
-// Launch runs the broker without waiting until it answers.
+// Launch starts the broker without waiting for it to respond.
 func (p *Process) Launch() error {
 	if err := p.prepare(); err != nil {
 		return err
 	}
 	if p.killed && p.LosePower != nil {
 		if err := p.LosePower(); err != nil {
-			return fmt.Errorf("lose power: %w", err)
+			return fmt.Errorf("simulate a power loss: %w", err)
 		}
 	}
 	p.killed = false
@@ -73,11 +72,11 @@ func (p *Process) Launch() error {
 		p.Self.Arguments(p.Cluster...)...)
 	p.command = exec.Command(p.Binary, append(arguments, p.Settings...)...)
 	p.command.Stdout, p.command.Stderr = p.log, p.log
-	said, err := p.log.Seek(0, io.SeekEnd)
+	position, err := p.log.Seek(0, io.SeekEnd)
 	if err != nil {
 		return err
 	}
-	p.began = said
+	p.logStart = position
 	if err := p.command.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", p.Binary, err)
 	}
@@ -115,7 +114,7 @@ func freeAddress() (string, error) {
 	return free.Addr().String(), free.Close()
 }
 
-// Start runs the broker and waits until it answers; it tells how long that took.
+// Start launches the broker, waits until it responds, and returns the elapsed time.
 func (p *Process) Start(ctx context.Context) (time.Duration, error) {
 	began := time.Now()
 	if err := p.Launch(); err != nil {
@@ -127,21 +126,22 @@ func (p *Process) Start(ctx context.Context) (time.Duration, error) {
 	return time.Since(began), nil
 }
 
-// Await waits until a broker that was launched answers.
+// Await waits until a launched broker responds.
 func (p *Process) Await(ctx context.Context) error {
-	deadline := time.After(readyWithin)
+	deadline := time.After(readyTimeout)
 	for {
-		err := answers(p.Self.Clients)
+		err := ping(p.Self.Clients)
 		if err == nil {
 			return nil
 		}
 		select {
 		case ended := <-p.exited:
 			p.command = nil
-			return fmt.Errorf("the broker ended (%v) and said: %s", ended, p.Said())
+			return fmt.Errorf("the broker exited during startup (%v); its log ends with: %s",
+				ended, p.Said())
 		case <-deadline:
-			return fmt.Errorf("the broker does not answer after %v (%w) and said: %s",
-				readyWithin, err, p.Said())
+			return fmt.Errorf("the broker did not respond within %v (%w); its log ends with: %s",
+				readyTimeout, err, p.Said())
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(readyPoll):
@@ -149,18 +149,18 @@ func (p *Process) Await(ctx context.Context) error {
 	}
 }
 
-// Kill ends the broker as kill -9 does, and returns when it is gone.
+// Kill sends SIGKILL to the broker and waits for it to exit.
 func (p *Process) Kill() {
 	if p.command == nil {
 		return
 	}
-	// An error means that it has ended already, which is what is wanted.
+	// An error means that the process has already exited.
 	_ = p.command.Process.Kill()
 	<-p.exited
 	p.command, p.killed = nil, true
 }
 
-// Stop ends the broker in order, and returns when it has ended.
+// Stop sends SIGTERM to the broker and waits for a clean shutdown.
 func (p *Process) Stop(ctx context.Context) error {
 	if err := p.command.Process.Signal(syscall.SIGTERM); err != nil {
 		return err
@@ -169,22 +169,23 @@ func (p *Process) Stop(ctx context.Context) error {
 	case err := <-p.exited:
 		code := p.command.ProcessState.ExitCode()
 		p.command = nil
-		if err != nil && code != 128+int(syscall.SIGTERM) { // as Java ends in order
-			return fmt.Errorf("the broker did not stop in order (%w) and said: %s", err, p.Said())
+		if err != nil && code != 128+int(syscall.SIGTERM) { // the JVM's status after SIGTERM
+			return fmt.Errorf("the broker did not shut down cleanly (%w); its log ends with: %s",
+				err, p.Said())
 		}
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("a broker that is stopped goes on: %w", ctx.Err())
+		return fmt.Errorf("wait for the broker to shut down: %w", ctx.Err())
 	}
 }
 
-// Freeze has the broker stand still until Thaw.
+// Freeze pauses the broker with SIGSTOP.
 func (p *Process) Freeze() error { return p.command.Process.Signal(syscall.SIGSTOP) }
 
-// Thaw has the broker go on.
+// Thaw resumes the broker with SIGCONT.
 func (p *Process) Thaw() error { return p.command.Process.Signal(syscall.SIGCONT) }
 
-// Ended tells, without waiting, whether the broker ended by itself, and why.
+// Ended returns an error if the broker has exited unexpectedly. It does not block.
 func (p *Process) Ended() error {
 	if p.command == nil {
 		return nil
@@ -192,13 +193,13 @@ func (p *Process) Ended() error {
 	select {
 	case err := <-p.exited:
 		p.command = nil
-		return fmt.Errorf("the broker ended by itself (%v) and said: %s", err, p.Said())
+		return fmt.Errorf("the broker exited unexpectedly (%v); its log ends with: %s", err, p.Said())
 	default:
 		return nil
 	}
 }
 
-// Close kills the broker and lets go of its log.
+// Close kills the broker and closes its log file.
 func (p *Process) Close() error {
 	p.Kill()
 	if p.log == nil {
@@ -207,28 +208,28 @@ func (p *Process) Close() error {
 	return p.log.Close()
 }
 
-// Said is the end of what the broker printed.
+// Said returns the tail of the broker's output.
 func (p *Process) Said() string {
 	text, err := os.ReadFile(filepath.Join(p.Dir, "broker.log"))
 	if err != nil {
 		return err.Error()
 	}
-	if len(text) > saidBytesMax {
-		text = text[len(text)-saidBytesMax:]
+	if len(text) > logTailBytes {
+		text = text[len(text)-logTailBytes:]
 	}
 	return strings.TrimSpace(string(text))
 }
 
-// answers asks a broker for its API versions.
+// ping sends an ApiVersions request and waits for the response.
 //
 //	length 4 | api key 2 (18) | version 2 (0) | correlation id 4 | client id 2 (null)
-func answers(address string) error {
-	c, err := net.DialTimeout("tcp", address, answerWithin)
+func ping(address string) error {
+	c, err := net.DialTimeout("tcp", address, pingTimeout)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	if err := c.SetDeadline(time.Now().Add(answerWithin)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(pingTimeout)); err != nil {
 		return err
 	}
 	request := []byte{0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 7, 0xff, 0xff}
@@ -240,7 +241,7 @@ func answers(address string) error {
 		return err
 	}
 	if binary.BigEndian.Uint32(head[4:]) != 7 {
-		return errors.New("the answer has another request's correlation id")
+		return errors.New("the ApiVersions response has the wrong correlation ID")
 	}
 	return nil
 }

@@ -12,15 +12,15 @@ import (
 	"odradek/jepsen/check"
 )
 
-// reader follows every partition from its beginning, and records what it saw.
+// reader consumes every partition from offset 0 and records what it reads.
 type reader struct {
 	process  int
 	topic    *topic
 	recorder *recorder
 	client   *kgo.Client
 	next     []int64
-	// calls are when the last poll and the one before it began: what a poll
-	// gives may have been asked for by the client during the one before.
+	// last and before are the call events of the last two polls. The client prefetches, so a poll may
+	// return records that were requested during the previous one.
 	last, before check.Event
 }
 
@@ -47,7 +47,7 @@ func (r *reader) run(ctx context.Context) {
 	}
 }
 
-// poll takes what there is, and records it.
+// poll records the result of one poll.
 func (r *reader) poll(ctx context.Context) {
 	begin := r.recorder.now()
 	fetches := r.client.PollFetches(ctx)
@@ -55,14 +55,16 @@ func (r *reader) poll(ctx context.Context) {
 		return
 	}
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-		r.take(p.FetchPartition)
+		r.record(p.FetchPartition)
 	})
 	r.before, r.last = r.last, begin
 }
 
-func (r *reader) take(p kgo.FetchPartition) {
-	if broken(p.Err) {
-		r.recorder.breaks(fmt.Sprintf("reader %d of partition %d at %d was told: %v",
+func (r *reader) record(p kgo.FetchPartition) {
+	if isBrokerError(p.Err) {
+		r.recorder.addViolation(fmt.Sprintf(
+			"consumer %d of partition %d received an unexpected error at "+
+				"offset %d: %v",
 			r.process, p.Partition, r.next[p.Partition], p.Err))
 	}
 	if p.Err != nil || len(p.Records) == 0 {
@@ -82,17 +84,18 @@ func (r *reader) take(p kgo.FetchPartition) {
 	r.recorder.fetched(r.process, r.before, f)
 }
 
-// list asks where every partition ends, as one process.
-func list(ctx context.Context, process int, t *topic, r *recorder, client *kgo.Client) error {
+// listEndOffsets records the end offset of every partition.
+func listEndOffsets(ctx context.Context, process int, t *topic, r *recorder,
+	client *kgo.Client) error {
 	var ends kadm.ListedOffsets
 	var call check.Event
-	err := persist(ctx, func() (err error) {
+	err := retryRequest(ctx, func() (err error) {
 		call = r.now()
 		ends, err = kadm.NewClient(client).ListEndOffsets(ctx, t.name)
 		return errors.Join(err, ends.Error())
 	})
 	if err != nil {
-		return fmt.Errorf("list the ends of %s: %w", t.name, err)
+		return fmt.Errorf("list the end offsets of %s: %w", t.name, err)
 	}
 	ends.Each(func(end kadm.ListedOffset) {
 		r.listed(process, call, check.ListOffsets{
@@ -101,8 +104,7 @@ func list(ctx context.Context, process int, t *topic, r *recorder, client *kgo.C
 	return nil
 }
 
-// scan reads every partition from its start to its end; all producers have
-// ended.
+// scan reads every partition in full. All producers must have stopped.
 func scan(ctx context.Context, process int, t *topic, r *recorder, bootstrap []string) error {
 	client, err := kgo.NewClient(clientOptions(bootstrap)...)
 	if err != nil {
@@ -115,14 +117,14 @@ func scan(ctx context.Context, process int, t *topic, r *recorder, bootstrap []s
 		err = starts.Error()
 	}
 	if err != nil {
-		return fmt.Errorf("list the starts of %s: %w", t.name, err)
+		return fmt.Errorf("list the start offsets of %s: %w", t.name, err)
 	}
 	ends, err := admin.ListEndOffsets(ctx, t.name)
 	if err == nil {
 		err = ends.Error()
 	}
 	if err != nil {
-		return fmt.Errorf("list the ends of %s: %w", t.name, err)
+		return fmt.Errorf("list the end offsets of %s: %w", t.name, err)
 	}
 	for p := range t.partitions {
 		call := r.now()
@@ -146,7 +148,7 @@ func readAll(ctx context.Context, t *topic, p int32, client *kgo.Client, s *chec
 	for next := s.LogStart; next < s.End; {
 		fetches := client.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
-			return fmt.Errorf("read %s-%d at %d: %w", t.name, p, next, err)
+			return fmt.Errorf("read %s-%d at offset %d: %w", t.name, p, next, err)
 		}
 		fetches.EachRecord(func(record *kgo.Record) {
 			next = kafka.Offset(record.Offset) + 1

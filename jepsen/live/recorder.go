@@ -9,29 +9,26 @@ import (
 	"odradek/jepsen/check/transactions"
 )
 
-// recorder writes the history of a run. Its methods may be called by all
-// clients at once.
+// recorder collects the history of a run. It is safe for concurrent use.
 type recorder struct {
 	mutex      sync.Mutex
 	events     check.Event
 	operations int
 	history    check.History
-	// consumed is what consumer groups did, and commitsAcknowledged how many of their
-	// commits were answered with yes.
+	// consumed is the history of the consumer groups.
 	consumed            groups.History
 	commitsAcknowledged int
-	// transacted is what clients with transactions did, and clients counts those.
+	// transacted is the history of the transactional clients, and clients is their number.
 	transacted transactions.History
 	clients    int
-	// acknowledged counts the produces that were answered with yes, failed
-	// those of which nobody knows.
+	// acknowledged and unknown count the produced records by outcome.
 	acknowledged, unknown int
-	// broken are promises that a client noticed to be broken by itself, such as
-	// an idempotent producer that was told of a lost record.
-	broken []string
+	// violations are those that a client detected directly, such as data loss reported to an
+	// idempotent producer.
+	violations []string
 }
 
-// now numbers a call or a return.
+// now returns the next event number, for a call or a return.
 func (r *recorder) now() check.Event {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -39,7 +36,7 @@ func (r *recorder) now() check.Event {
 	return r.events
 }
 
-// operation is one that was called then and is answered now. The mutex is held.
+// operation returns a successful operation that completes now. The caller holds the mutex.
 func (r *recorder) operation(process int, call check.Event) check.Operation {
 	r.events++
 	r.operations++
@@ -54,7 +51,7 @@ func (r *recorder) produced(process int, call check.Event, p check.Produce, err 
 	p.Operation = r.operation(process, call)
 	r.acknowledged++
 	if err != nil {
-		// It may have been written, or be written yet.
+		// The record may have been written, or may still be.
 		p.Outcome, p.Return, p.Base = check.Unknown, check.Never, kafka.NoOffset
 		r.acknowledged--
 		r.unknown++
@@ -83,29 +80,29 @@ func (r *recorder) scanned(process int, call check.Event, s check.Scan) {
 	r.history.Scans = append(r.history.Scans, s)
 }
 
-// breaks records what a client found to be broken.
-func (r *recorder) breaks(sentence string) {
+// addViolation records a violation that a client detected.
+func (r *recorder) addViolation(message string) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	r.broken = append(r.broken, sentence)
+	r.violations = append(r.violations, message)
 }
 
-// counts are how many produces were acknowledged, and of how many nobody knows.
+// counts returns the number of acknowledged records and of records with an unknown outcome.
 func (r *recorder) counts() (acknowledged, unknown int) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	return r.acknowledged, r.unknown
 }
 
-// judge holds the history against every check. All clients have ended.
-func (r *recorder) judge() check.Verdict {
+// verdict runs every check on the history. All clients must have stopped.
+func (r *recorder) verdict() check.Verdict {
 	verdict := check.Run(&r.history)
-	verdict.Add(r.judgeGroups())
+	verdict.Add(r.checkGroups())
 	verdict.Add(transactions.Run(&r.transacted))
-	for _, sentence := range r.broken {
+	for _, message := range r.violations {
 		verdict.Result = check.Fail
 		verdict.Violations = append(verdict.Violations,
-			check.Violation{Check: "client", Sentence: sentence})
+			check.Violation{Check: "client", Sentence: message})
 	}
 	return verdict
 }

@@ -8,37 +8,35 @@ import (
 	"time"
 )
 
-// Recovery is where the time of a start went, by the broker's own account.
+// Recovery is the breakdown of startup time that the broker logs.
 type Recovery struct {
-	// JournalBytes is how much journal there was to replay, as the broker writes
-	// it.
+	// JournalBytes is the size of the replayed journal, as formatted by the broker.
 	JournalBytes string
 	// Replay, Logs and Opening are the parts of broker.Report.
 	Replay, Logs, Opening time.Duration
 }
 
-// String tells it in half a line.
+// String returns a one-line summary.
 func (r Recovery) String() string {
-	return fmt.Sprintf("%s of journal in %v, logs in %v, opened in %v",
+	return fmt.Sprintf("%s of journal replayed in %v, logs recovered in %v, opened in %v",
 		r.JournalBytes, r.Replay, r.Logs, r.Opening)
 }
 
-// recovered finds the line in which serve says so.
-var recovered = regexp.MustCompile(
+// recoveryLine matches the log line with the breakdown.
+var recoveryLine = regexp.MustCompile(
 	`journal: (\S+ \S+) of .* replayed in (\S+), .* made whole in (\S+), opened in (\S+)\n`)
 
-// saidWithin is how long the broker may take to say what it says at its start,
-// once it answers: a moment.
-const saidWithin = 10 * time.Second
+// recoveryLineTimeout is how long after its first response the broker may take to log that line.
+const recoveryLineTimeout = 10 * time.Second
 
-// Recovery is what the present broker, which answers, says of its start.
+// Recovery returns the startup breakdown of the running broker.
 func (p *Process) Recovery() (r Recovery, err error) {
-	for began := time.Now(); time.Since(began) < saidWithin; time.Sleep(readyPoll) {
+	for began := time.Now(); time.Since(began) < recoveryLineTimeout; time.Sleep(readyPoll) {
 		var text []byte
 		if text, err = os.ReadFile(filepath.Join(p.Dir, "broker.log")); err != nil {
 			return r, err
 		}
-		if r, err = parseRecovery(text[min(p.began, int64(len(text))):]); err == nil {
+		if r, err = parseRecovery(text[min(p.logStart, int64(len(text))):]); err == nil {
 			return r, nil
 		}
 	}
@@ -46,9 +44,9 @@ func (p *Process) Recovery() (r Recovery, err error) {
 }
 
 func parseRecovery(text []byte) (r Recovery, err error) {
-	found := recovered.FindSubmatch(text)
+	found := recoveryLine.FindSubmatch(text)
 	if found == nil {
-		return r, fmt.Errorf("the broker does not say how long its start took: %q", text)
+		return r, fmt.Errorf("the broker's log has no line with recovery times: %q", text)
 	}
 	r.JournalBytes = string(found[1])
 	for i, part := range []*time.Duration{&r.Replay, &r.Logs, &r.Opening} {

@@ -7,23 +7,23 @@ import (
 	"time"
 )
 
-// relays carry all connections to the nodes of a cluster, so that one node can be cut off from the
-// others without privileges. Clients go on reaching it. What is sent over a cut link waits until
-// the link is mended, as it does while TCP sends it again.
+// relays proxies all connections to a cluster's nodes, so that one node can be partitioned from the
+// others without root privileges. Clients can still reach it. Data sent across the partition is
+// delayed until it heals, as it would be by TCP retransmission.
 //
-//	node 2 --> relay of node 1 --> node 1        held while node 1 or node 2 is cut off
-//	client --> relay of node 1 --> node 1        never held
+//	node 2 --> relay of node 1 --> node 1        blocked while node 1 or node 2 is isolated
+//	client --> relay of node 1 --> node 1        never blocked
 type relays struct {
 	listeners []net.Listener
 	running   sync.WaitGroup
 
 	mutex sync.Mutex
-	// cut is the node that is cut off, or 0; pid is its process.
-	cut, pid int
-	// cuts counts them; changed is told when one ends.
-	cuts    int
-	changed *sync.Cond
-	// pids are the processes of all nodes during a cut.
+	// isolated is the ID of the isolated node, or 0, and pid is its process ID.
+	isolated, pid int
+	// generation counts the network partitions; changed is signalled when one heals.
+	generation int
+	changed    *sync.Cond
+	// pids are the process IDs of all nodes during a network partition.
 	pids   []int
 	conns  map[net.Conn]bool
 	closed bool
@@ -35,20 +35,20 @@ func newRelays() *relays {
 	return r
 }
 
-// add makes a relay to a listener of a node, and returns its address.
+// add starts a relay to a node's listener and returns the relay's address.
 func (r *relays) add(node int, to string) (string, error) {
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		return "", err
 	}
 	r.listeners = append(r.listeners, listener)
-	r.running.Go(func() { // ends with the listener
+	r.running.Go(func() { // exits when the listener closes
 		for {
 			from, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			r.running.Go(func() { r.carry(from, node, to) }) // ends with either connection
+			r.running.Go(func() { r.proxy(from, node, to) }) // exits when either side closes
 		}
 	})
 	return listener.Addr().String(), nil
@@ -58,13 +58,13 @@ func (r *relays) add(node int, to string) (string, error) {
 type link struct {
 	from net.Conn
 	node int
-	// held says whether the cut of that number holds it up.
-	cut  int
-	held bool
+	// blocked caches whether the network partition of that generation affects this link.
+	generation int
+	blocked    bool
 }
 
-// carry passes on what comes from either side, until one ends.
-func (r *relays) carry(from net.Conn, node int, address string) {
+// proxy copies data in both directions until either side closes.
+func (r *relays) proxy(from net.Conn, node int, address string) {
 	defer from.Close()
 	l := &link{from: from, node: node}
 	r.await(l)
@@ -72,13 +72,13 @@ func (r *relays) carry(from net.Conn, node int, address string) {
 	if to == nil {
 		return
 	}
-	defer r.forget(to)
+	defer r.release(to)
 	pass := func(into, out net.Conn) {
 		defer into.Close()
 		buffer := make([]byte, 32<<10)
 		for {
 			n, err := out.Read(buffer)
-			r.await(l) // the end of a connection does not cross a cut either
+			r.await(l) // a close does not cross the partition either
 			if _, failed := into.Write(buffer[:n]); err != nil || failed != nil {
 				return
 			}
@@ -90,8 +90,9 @@ func (r *relays) carry(from net.Conn, node int, address string) {
 	back.Wait()
 }
 
-// dial waits until a node listens; it returns nil if the relays are closed first. A connection that
-// was accepted can't be refused any more, and clients take its end for a wrong setting.
+// dial retries until the node listens, or returns nil if the relays are closed first. The relay has
+// already accepted the client's connection, and clients treat an immediate close as a configuration
+// error.
 func (r *relays) dial(address string) net.Conn {
 	for ; ; time.Sleep(retryBackoff) {
 		c, err := net.Dial("tcp", address)
@@ -103,7 +104,7 @@ func (r *relays) dial(address string) net.Conn {
 		r.mutex.Unlock()
 		switch {
 		case closed && err == nil:
-			r.forget(c)
+			r.release(c)
 			return nil
 		case closed || err == nil:
 			return c
@@ -111,59 +112,60 @@ func (r *relays) dial(address string) net.Conn {
 	}
 }
 
-// forget ends a connection that dial has made.
-func (r *relays) forget(c net.Conn) {
-	_ = c.Close() // it may have ended by itself
+// release closes a connection returned by dial.
+func (r *relays) release(c net.Conn) {
+	_ = c.Close() // it may be closed already
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	delete(r.conns, c)
 }
 
-// await waits while a link is cut.
+// await blocks while the link crosses a network partition.
 func (r *relays) await(l *link) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	for r.cut != 0 {
-		if l.cut != r.cuts {
+	for r.isolated != 0 {
+		if l.generation != r.generation {
 			caller := ownerOf(l.from, r.pids)
-			l.cut, l.held = r.cuts, caller != 0 && (caller == r.pid) != (l.node == r.cut)
+			l.generation = r.generation
+			l.blocked = caller != 0 && (caller == r.pid) != (l.node == r.isolated)
 		}
-		if !l.held {
+		if !l.blocked {
 			return
 		}
 		r.changed.Wait()
 	}
 }
 
-// cutOff cuts the links between one node and all others.
-func (r *relays) cutOff(one *Process, all []*Process) {
+// isolate partitions one node from all others.
+func (r *relays) isolate(one *Process, all []*Process) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	r.cut, r.pid, r.pids = one.Self.ID, one.command.Process.Pid, nil
+	r.isolated, r.pid, r.pids = one.Self.ID, one.command.Process.Pid, nil
 	for _, p := range all {
 		r.pids = append(r.pids, p.command.Process.Pid)
 	}
-	r.cuts++
+	r.generation++
 }
 
-// mend ends a cut.
-func (r *relays) mend() {
+// heal removes the network partition.
+func (r *relays) heal() {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	r.cut = 0
+	r.isolated = 0
 	r.changed.Broadcast()
 }
 
-// close ends the relays and all that they carry.
+// close stops the relays and closes their connections.
 func (r *relays) close() (err error) {
 	for _, listener := range r.listeners {
 		err = errors.Join(err, listener.Close())
 	}
-	r.mend()
+	r.heal()
 	r.mutex.Lock()
 	r.closed = true
 	for c := range r.conns {
-		_ = c.Close() // it may have ended by itself
+		_ = c.Close() // it may be closed already
 	}
 	r.mutex.Unlock()
 	r.running.Wait()

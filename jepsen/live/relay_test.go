@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// This process plays node 2, and then a client, of a node 1 that sends back what it gets.
-func TestRelayHoldsOnlyLinksBetweenNodes(t *testing.T) {
+// Node 1 is an echo server. The test process acts first as node 2 and then as a client.
+func TestRelayBlocksOnlyLinksBetweenNodes(t *testing.T) {
 	echo, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer echo.Close()
-	go func() { // ends with the relays
+	go func() { // exits when the relays close
 		if c, err := echo.Accept(); err == nil {
 			_, _ = io.Copy(c, c)
 		}
@@ -43,24 +43,24 @@ func TestRelayHoldsOnlyLinksBetweenNodes(t *testing.T) {
 		all  []*Process
 		held bool
 	}{
-		{"who is called is cut off", one, []*Process{one, two, three}, true},
-		{"who calls is cut off", two, []*Process{one, two, three}, true},
-		{"a third one is cut off", three, []*Process{one, two, three}, false},
-		{"a client calls", one, []*Process{one, three}, false},
+		{"the destination is isolated", one, []*Process{one, two, three}, true},
+		{"the source is isolated", two, []*Process{one, two, three}, true},
+		{"a third node is isolated", three, []*Process{one, two, three}, false},
+		{"the source is a client", one, []*Process{one, three}, false},
 	} {
-		r.cutOff(step.cut, step.all)
+		r.isolate(step.cut, step.all)
 		_, _ = c.Write([]byte{7}) // a failure shows below
 		if step.held {
 			_ = c.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
 			if _, err := c.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-				t.Fatalf("%s: it is not held: %v", step.name, err)
+				t.Fatalf("%s: the link is not blocked: %v", step.name, err)
 			}
-			r.mend()
+			r.heal()
 		}
 		_ = c.SetReadDeadline(time.Now().Add(time.Minute))
 		if _, err := c.Read(make([]byte, 1)); err != nil {
 			t.Fatalf("%s: %v", step.name, err)
 		}
-		r.mend()
+		r.heal()
 	}
 }

@@ -17,72 +17,73 @@ import (
 )
 
 const (
-	// transactionTimeout is how long a transaction may stay open that nobody ends. It is longer than
-	// a cluster is without a leader, so that few are aborted that somebody would have ended.
+	// transactionTimeout is the clients' transaction.timeout.ms. It exceeds the failover time, so that
+	// few active transactions expire.
 	transactionTimeout = 10 * time.Second
-	// endsWithin is how long it may take, at the end, until no transaction is open.
-	endsWithin = 30 * time.Second
-	// transformers is the group that reads records of transactions and writes others.
+	// openTransactionsTimeout is how long transactions may stay open at the end of the run.
+	openTransactionsTimeout = 30 * time.Second
+	// transformers is the ID of the consume-transform-produce group.
 	transformers = "transformers"
 )
 
-// Transactions are clients with transactions, that work while brokers are killed.
+// Transactions configures transactional clients that run while brokers are killed.
 type Transactions struct {
-	// Producers is how many write at a time. The first is replaced again and again, by another client
-	// with its transactional id, while it works.
+	// Producers is the number of concurrent producers. The first is repeatedly fenced by a new client
+	// with the same transactional ID.
 	Producers int
-	// Transformers is how many members a group has that reads what those write, and writes a record
-	// for each.
+	// Transformers is the number of members in a group that consumes the producers' records and
+	// produces one record for each.
 	Transformers int
 }
 
-// transactionSettings are the broker's: a small coordinator has less to read at each start.
+// transactionSettings returns broker settings that shorten coordinator loading at startup.
 func transactionSettings() []string {
 	return []string{"--transaction.state.log.num.partitions", "5"}
 }
 
-// transacting is the clients with transactions at work.
-type transacting struct {
+// transactionWorkload runs the transactional clients.
+type transactionWorkload struct {
 	Transactions
-	// written is what producers write to, derived what the transformers do.
+	// written is the producers' output topic, and derived the transformers'.
 	written, derived *topic
 	recorder         *recorder
 	bootstrap        []string
 	admin            *kadm.Client
 	seed             uint64
-	// clients end when stop is closed, and follows is the reader of what is committed.
-	clients, follows sync.WaitGroup
+	// clients exit when stop is closed, and the read_committed readers on stopReaders.
+	clients, readers sync.WaitGroup
 	stop             <-chan struct{}
-	endFollowing     context.CancelFunc
+	stopReaders      context.CancelFunc
 }
 
-// startTransactions makes the topics and begins the work, which goes on until stop is closed.
-func (r *killing) startTransactions(ctx context.Context, stop <-chan struct{}) error {
-	x := &transacting{Transactions: r.Transactions, recorder: &r.recorder, seed: r.Seed, stop: stop,
+// startTransactions creates the topics and starts the clients, which run until stop is closed.
+func (r *killRun) startTransactions(ctx context.Context, stop <-chan struct{}) error {
+	x := &transactionWorkload{Transactions: r.Transactions, recorder: &r.recorder, seed: r.Seed,
+		stop:      stop,
 		bootstrap: r.cluster.bootstrap(), admin: kadm.NewClient(r.admin)}
 	var err error
-	if x.written, err = r.makeTopic(ctx, "transacted"); err != nil {
+	if x.written, err = r.createTopic(ctx, "transacted"); err != nil {
 		return err
 	}
-	if x.derived, err = r.makeTopic(ctx, "transformed"); err != nil {
+	if x.derived, err = r.createTopic(ctx, "transformed"); err != nil {
 		return err
 	}
 	x.recorder.transacted.Names = map[kafka.TopicID]string{
 		x.written.id: x.written.name, x.derived.id: x.derived.name}
 	following, end := context.WithCancel(ctx)
-	x.endFollowing = end
+	x.stopReaders = end
 	for _, t := range []*topic{x.written, x.derived} {
-		f, err := newFollower(r.recorder.newClient(), t, &r.recorder, x.bootstrap)
+		f, err := newCommittedReader(r.recorder.newClient(), t, &r.recorder, x.bootstrap)
 		if err != nil {
 			end()
 			return err
 		}
-		x.follows.Go(func() { f.run(following) })
+		x.readers.Go(func() { f.run(following) })
 	}
 	for i := range x.Producers {
-		write := x.writeAlone
+		write := x.produceExclusively
 		if i == 0 {
-			write = x.writeReplaced
+			write = x.produceWithFencing
 		}
 		x.clients.Go(func() { write(ctx, fmt.Sprint("transactor-", i+1)) })
 	}
@@ -93,13 +94,13 @@ func (r *killing) startTransactions(ctx context.Context, stop <-chan struct{}) e
 	return nil
 }
 
-// random draws for one client.
-func (x *transacting) random(client int) *rand.Rand {
+// random returns a client's random number generator.
+func (x *transactionWorkload) random(client int) *rand.Rand {
 	return rand.New(rand.NewPCG(x.seed, uint64(2000+client)))
 }
 
-// stopped reports whether the clients are to end.
-func (x *transacting) stopped() bool {
+// stopped reports whether the clients should exit.
+func (x *transactionWorkload) stopped() bool {
 	select {
 	case <-x.stop:
 		return true
@@ -108,15 +109,15 @@ func (x *transacting) stopped() bool {
 	}
 }
 
-// wait returns when all clients have ended.
-func (x *transacting) wait() {
+// wait returns when all clients have exited.
+func (x *transactionWorkload) wait() {
 	x.clients.Wait()
-	x.endFollowing()
-	x.follows.Wait()
+	x.stopReaders()
+	x.readers.Wait()
 }
 
-// settle records what there is when all clients have ended, and no transaction is open.
-func (x *transacting) settle(ctx context.Context) error {
+// settle records the final state once all clients have exited and no transaction is open.
+func (x *transactionWorkload) settle(ctx context.Context) error {
 	scans, err := x.scan(ctx, x.written, func(*kgo.Record) {})
 	if err != nil {
 		return err
@@ -125,7 +126,7 @@ func (x *transacting) settle(ctx context.Context) error {
 	more, err := x.scan(ctx, x.derived, func(r *kgo.Record) {
 		from, err := derivedFrom(r.Value)
 		if err != nil {
-			x.recorder.breaks(err.Error())
+			x.recorder.addViolation(err.Error())
 		}
 		derived[r.Partition] = append(derived[r.Partition], from)
 	})
@@ -142,17 +143,17 @@ func (x *transacting) settle(ctx context.Context) error {
 	return nil
 }
 
-// scan reads what is committed in a topic, and shows each record.
-func (x *transacting) scan(ctx context.Context, t *topic, show func(*kgo.Record)) (
+// scan reads the committed records of a topic and calls visit for each.
+func (x *transactionWorkload) scan(ctx context.Context, t *topic, visit func(*kgo.Record)) (
 	[]transactions.Scan, error) {
-	stable, ends, err := x.awaitEnds(ctx, t)
+	stable, ends, err := x.awaitStableOffsets(ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	var all []transactions.Scan
 	for p := range t.partitions {
 		s := transactions.Scan{Partition: t.partition(p), Stable: stable[p], End: ends[p]}
-		if err := readCommitted(ctx, t, x.bootstrap, &s, show); err != nil {
+		if err := readCommitted(ctx, t, x.bootstrap, &s, visit); err != nil {
 			return nil, err
 		}
 		all = append(all, s)
@@ -160,12 +161,11 @@ func (x *transacting) scan(ctx context.Context, t *topic, show func(*kgo.Record)
 	return all, nil
 }
 
-// progress is how far the transformers have come in each partition, and what they have written of
-// it.
-func (x *transacting) progress(ctx context.Context, derived [][]check.Record) (
+// progress returns the transformers' committed offset and output for each partition.
+func (x *transactionWorkload) progress(ctx context.Context, derived [][]check.Record) (
 	[]transactions.Progress, error) {
 	var committed kadm.OffsetResponses
-	err := persist(ctx, func() (err error) {
+	err := retryRequest(ctx, func() (err error) {
 		if committed, err = x.admin.FetchOffsets(kadm.RequireStable(ctx), transformers); err == nil {
 			err = committed.Error()
 		}
@@ -186,13 +186,14 @@ func (x *transacting) progress(ctx context.Context, derived [][]check.Record) (
 	return all, nil
 }
 
-// awaitEnds waits until readers of committed records get as far as all others, and tells how far
-// either get in each partition.
-func (x *transacting) awaitEnds(ctx context.Context, t *topic) (stable, ends []kafka.Offset,
+// awaitStableOffsets waits until each partition's last stable offset reaches its high watermark,
+// for at most openTransactionsTimeout, and returns both offsets.
+func (x *transactionWorkload) awaitStableOffsets(ctx context.Context,
+	t *topic) (stable, ends []kafka.Offset,
 	err error) {
 	for began := time.Now(); ; {
 		var committed, all kadm.ListedOffsets
-		err := persist(ctx, func() (err error) {
+		err := retryRequest(ctx, func() (err error) {
 			if committed, err = x.admin.ListCommittedOffsets(ctx, t.name); err != nil {
 				return err
 			}
@@ -200,7 +201,7 @@ func (x *transacting) awaitEnds(ctx context.Context, t *topic) (stable, ends []k
 			return errors.Join(err, committed.Error(), all.Error())
 		})
 		if err != nil {
-			return nil, nil, fmt.Errorf("list the ends of %s: %w", t.name, err)
+			return nil, nil, fmt.Errorf("list the end offsets of %s: %w", t.name, err)
 		}
 		open := false
 		stable, ends = make([]kafka.Offset, t.partitions), make([]kafka.Offset, t.partitions)
@@ -210,7 +211,7 @@ func (x *transacting) awaitEnds(ctx context.Context, t *topic) (stable, ends []k
 			stable[p], ends[p] = kafka.Offset(one.Offset), kafka.Offset(end.Offset)
 			open = open || stable[p] < ends[p]
 		}
-		if !open || time.Since(began) > endsWithin {
+		if !open || time.Since(began) > openTransactionsTimeout {
 			return stable, ends, nil
 		}
 		if !sleep(ctx, committedPoll) {
@@ -219,11 +220,11 @@ func (x *transacting) awaitEnds(ctx context.Context, t *topic) (stable, ends []k
 	}
 }
 
-// persist asks until there is an answer: connections from before a restart are dead.
-func persist(ctx context.Context, ask func() error) error {
+// retryRequest retries connection errors, which follow every restart, and retriable Kafka errors.
+func retryRequest(ctx context.Context, request func() error) error {
 	for {
-		err := ask()
-		if err == nil || broken(err) && !awaits(err) || !sleep(ctx, committedPoll) {
+		err := request()
+		if err == nil || isBrokerError(err) && !retriable(err) || !sleep(ctx, committedPoll) {
 			return err
 		}
 	}

@@ -13,11 +13,9 @@ import (
 	"odradek/jepsen/check"
 )
 
-// TestTransactionsThroughKills: transactions stay whole while the broker of this tree is killed.
+// Transactions stay atomic while the broker is killed.
 func TestTransactionsThroughKills(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds and starts a broker")
-	}
+	t.Parallel()
 	k := Kill{Binary: buildBroker(t), Dir: filepath.Join(t.TempDir(), "run"), Rounds: 3, Producers: 1,
 		Partitions: 3, Load: time.Second, Seed: 1, Settings: []string{"--shards", "2"},
 		Transactions: Transactions{Producers: 3, Transformers: 2}}
@@ -32,8 +30,8 @@ func TestTransactionsThroughKills(t *testing.T) {
 	t.Logf("%+v in %v", result.Ended, result.Took)
 }
 
-// TestWhatCommitsComeTo: what a client is told of its commit says what must become of the records.
-func TestWhatCommitsComeTo(t *testing.T) {
+// The result of a commit determines the transaction's outcome in the history.
+func TestCommitOutcomes(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		committed bool
@@ -42,15 +40,15 @@ func TestWhatCommitsComeTo(t *testing.T) {
 	}{
 		{"committed", true, nil, check.OK},
 		{"aborted instead", false, nil, check.Failed},
-		{"never asked for", false, kerr.OperationNotAttempted, check.Failed},
-		{"no answer", false, errors.New("connection reset"), check.Unknown},
-		{"refused, perhaps after an answer that was lost", false, kerr.ProducerFenced, check.Unknown},
+		{"not attempted", false, kerr.OperationNotAttempted, check.Failed},
+		{"no response", false, errors.New("connection reset"), check.Unknown},
+		{"rejected, possibly after a lost response", false, kerr.ProducerFenced, check.Unknown},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := &recorder{}
-			number := r.begins(1, "payments", 7, 0)
-			r.asksForCommit(number)
-			r.endsTransaction(number, c.committed, c.err)
+			number := r.transactionBegun(1, "payments", 7, 0)
+			r.commitRequested(number)
+			r.transactionEnded(number, c.committed, c.err)
 			if got := r.transacted.Transactions[number].Outcome; got != c.want {
 				t.Errorf("got %v, want %v", got, c.want)
 			}
@@ -58,8 +56,8 @@ func TestWhatCommitsComeTo(t *testing.T) {
 	}
 }
 
-// TestDerivedRecordsTell: a record that was made from another one says from which.
-func TestDerivedRecordsTell(t *testing.T) {
+// A derived record is unique and identifies its input.
+func TestDerivedRecordIdentifiesInput(t *testing.T) {
 	from := &kgo.Record{Key: []byte("1"), Value: []byte("1/1 a"), Partition: 2, Offset: 17}
 	f := &transformer{producer: producer{process: 3, topic: &topic{name: "transformed"}}}
 	first, second := f.derive(from), f.derive(from)
@@ -68,9 +66,9 @@ func TestDerivedRecordsTell(t *testing.T) {
 	}
 	got, err := derivedFrom(first.Value)
 	if err != nil || got.Offset != 17 || got.Hash != hashOf(from) {
-		t.Errorf("%q says it is from %+v, %v", first.Value, got, err)
+		t.Errorf("derivedFrom(%q) = %+v, %v", first.Value, got, err)
 	}
 	if _, err := derivedFrom([]byte("1/1 a")); err == nil {
-		t.Error("a record that is from none says from which")
+		t.Error("derivedFrom accepted a record that is not derived")
 	}
 }

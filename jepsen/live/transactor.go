@@ -14,33 +14,32 @@ import (
 )
 
 const (
-	// transactorLivesMax is how long a client has a transactional id at most until the next one takes
-	// it.
-	transactorLivesMax = 3 * time.Second
-	// transactionRecordsMax is how many records a transaction has at most: some partitions have
-	// several, and some none.
+	// transactorLifetimeMax limits how long a client runs before its successor fences it.
+	transactorLifetimeMax = 3 * time.Second
+	// transactionRecordsMax limits the records in a transaction, so that some partitions get several
+	// and others none.
 	transactionRecordsMax = 10
-	// Of the transactions, one in abortsOneIn is aborted though nothing went wrong, and one in
-	// leavesOneIn is left open by a client that is gone.
+	// One in abortsOneIn transactions is aborted deliberately, and one in leavesOneIn is left open by
+	// a client that exits.
 	abortsOneIn, leavesOneIn = 5, 50
-	// abortTries is how often a client asks for an abort before it is given up.
+	// abortTries is the number of abort attempts before a client is discarded.
 	abortTries = 3
 )
 
-// writeReplaced has one client after another write with a transactional id. Each works until it is
-// fenced by the next, or all are to end.
-func (x *transacting) writeReplaced(ctx context.Context, id string) {
+// produceWithFencing runs a succession of clients with the same transactional ID. Each runs until
+// the next one fences it or the workload stops.
+func (x *transactionWorkload) produceWithFencing(ctx context.Context, id string) {
 	defer x.release(ctx, id)
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	for !x.stopped() && sleep(ctx, retryBackoff) {
 		c, err := x.newTransactor(id)
 		if err != nil {
-			x.recorder.breaks(err.Error())
+			x.recorder.addViolation(err.Error())
 			return
 		}
 		over := make(chan struct{})
-		lives := time.Duration(c.random.Int64N(int64(transactorLivesMax)))
+		lifetime := time.Duration(c.random.Int64N(int64(transactorLifetimeMax)))
 		clients.Go(func() {
 			defer close(over)
 			c.run(ctx, x.stopped)
@@ -48,31 +47,31 @@ func (x *transacting) writeReplaced(ctx context.Context, id string) {
 		select {
 		case <-over:
 		case <-x.stop:
-		case <-time.After(lives):
+		case <-time.After(lifetime):
 		}
 	}
 }
 
-// writeAlone has a client write, and another one with an id of its own when that cannot go on.
-func (x *transacting) writeAlone(ctx context.Context, name string) {
+// produceExclusively runs one client at a time, each with a new transactional ID.
+func (x *transactionWorkload) produceExclusively(ctx context.Context, name string) {
 	for number := 1; !x.stopped() && sleep(ctx, retryBackoff); number++ {
 		c, err := x.newTransactor(fmt.Sprintf("%s-%d", name, number))
 		if err != nil {
-			x.recorder.breaks(err.Error())
+			x.recorder.addViolation(err.Error())
 			return
 		}
-		c.alone = true
+		c.exclusive = true
 		c.run(ctx, x.stopped)
 		x.release(ctx, c.id)
 	}
 }
 
-// release aborts what the last client with an id has left open, so that readers need not wait until
-// its time is over.
-func (x *transacting) release(ctx context.Context, id string) {
+// release aborts any open transaction of a transactional ID, so that consumers need not wait for
+// its timeout.
+func (x *transactionWorkload) release(ctx context.Context, id string) {
 	client, err := kgo.NewClient(transactionalOptions(x.bootstrap, id)...)
 	if err != nil {
-		x.recorder.breaks(err.Error())
+		x.recorder.addViolation(err.Error())
 		return
 	}
 	defer client.Close()
@@ -83,17 +82,17 @@ func (x *transacting) release(ctx context.Context, id string) {
 	}
 }
 
-// transactor is a client that writes in transactions.
+// transactor is a transactional producer.
 type transactor struct {
 	producer
 	id string
-	// alone: no other client ever has the id.
-	alone bool
-	// began is when the client began its last transaction. The broker did not know of it before.
+	// exclusive is set if no other client ever uses the ID.
+	exclusive bool
+	// began is when the client began its last transaction. The broker's timeout cannot start earlier.
 	began time.Time
 }
 
-func (x *transacting) newTransactor(id string) (*transactor, error) {
+func (x *transactionWorkload) newTransactor(id string) (*transactor, error) {
 	client, err := kgo.NewClient(transactionalOptions(x.bootstrap, id)...)
 	if err != nil {
 		return nil, err
@@ -103,7 +102,7 @@ func (x *transacting) newTransactor(id string) (*transactor, error) {
 		recorder: x.recorder, random: x.random(process), client: client}}, nil
 }
 
-// transactionalOptions are those of each client with a transactional id.
+// transactionalOptions returns the options shared by all transactional clients.
 func transactionalOptions(bootstrap []string, id string, more ...kgo.Opt) []kgo.Opt {
 	return clientOptions(bootstrap, append(more, kgo.TransactionalID(id),
 		kgo.TransactionTimeout(transactionTimeout), kgo.ProducerLinger(0),
@@ -111,73 +110,75 @@ func transactionalOptions(bootstrap []string, id string, more ...kgo.Opt) []kgo.
 		kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 }
 
-// run has transactions until the client cannot go on, or is to end.
+// run runs transactions until the client fails or is stopped.
 func (c *transactor) run(ctx context.Context, stopped func() bool) {
 	defer c.client.Close()
-	// A record that was sent waits for its answer, whatever its context says.
+	// An in-flight record ignores its context; only closing the client cancels it.
 	defer context.AfterFunc(ctx, c.client.Close)()
 	for !stopped() && ctx.Err() == nil && c.transact(ctx) {
 	}
 }
 
-// transact has one transaction, and reports whether the client can go on.
+// transact runs one transaction and reports whether the client can continue.
 func (c *transactor) transact(ctx context.Context) bool {
 	if err := c.client.BeginTransaction(); err != nil {
-		c.told(err) // of the last transaction
+		c.checkError(err) // from the previous transaction
 		return false
 	}
 	c.began = time.Now()
-	t, err := c.begins(ctx, c.id)
+	t, err := c.recordBegin(ctx, c.id)
 	if err != nil {
-		// No coordinator answers, or another client has the id, which the next beginning tells.
+		// The coordinator is unavailable, or the client is fenced, which the next BeginTransaction
+		// reports.
 		return c.abort(ctx) && sleep(ctx, retryBackoff)
 	}
 	var records []*kgo.Record
 	for range 1 + c.random.IntN(transactionRecordsMax) {
 		records = append(records, c.record())
 	}
-	c.recorder.sends(t, c.topic, records)
+	c.recorder.recordsSent(t, c.topic, records)
 	err = c.client.ProduceSync(ctx, records...).FirstErr()
-	c.told(err)
+	c.checkError(err)
 	if c.random.IntN(leavesOneIn) == 0 {
 		return false
 	}
 	if err != nil || c.random.IntN(abortsOneIn) == 0 {
 		return c.abort(ctx)
 	}
-	c.recorder.asksForCommit(t)
+	c.recorder.commitRequested(t)
 	err = c.client.EndTransaction(ctx, kgo.TryCommit)
-	c.recorder.endsTransaction(t, err == nil, err)
-	c.told(err)
+	c.recorder.transactionEnded(t, err == nil, err)
+	c.checkError(err)
 	return err == nil || c.abort(ctx)
 }
 
-// abort ends the transaction, of which nobody may know any more whether it is open.
+// abort aborts a transaction that may or may not still be open, and reports whether it succeeded.
 func (c *transactor) abort(ctx context.Context) bool {
 	for range abortTries {
 		err := c.client.EndTransaction(ctx, kgo.TryAbort)
 		if err == nil {
 			return true
 		}
-		c.told(err)
+		c.checkError(err)
 	}
 	return false
 }
 
-// told looks at what the client was told. If nobody else has its id, and its time is not over, then
-// nobody but itself ends its transaction, and it must not be told that somebody has.
-func (c *transactor) told(err error) {
-	if c.alone && time.Since(c.began) < transactionTimeout &&
+// checkError records unexpected errors. If the transactional ID is exclusive and the transaction
+// has not timed out, only this client can end it, so an invalid state is a violation.
+func (c *transactor) checkError(err error) {
+	if c.exclusive && time.Since(c.began) < transactionTimeout &&
 		(errors.Is(err, kerr.InvalidTxnState) || errors.Is(err, kerr.InvalidProducerIDMapping)) {
-		c.recorder.breaks(fmt.Sprintf("%s has its transactional id for itself, and was told: %v", c.id,
+		c.recorder.addViolation(fmt.Sprintf("the only producer with transactional ID %s received an "+
+			"unexpected error: %v", c.id,
 			err))
 	}
-	c.recorder.toldInTransaction(c.id, err)
+	c.recorder.checkTransactionError(c.id, err)
 }
 
-// fences reports whether an error tells a client that it has lost its transaction: another one has
-// its transactional id, the time was over, or its group goes on without it.
-func fences(err error) bool {
+// transactionLost reports whether err means that the client was fenced, its transaction timed out,
+// or its group rebalanced without it.
+func transactionLost(err error) bool {
 	for _, one := range []error{kerr.ProducerFenced, kerr.InvalidProducerEpoch, kerr.InvalidTxnState,
 		kerr.TransactionAbortable, kerr.InvalidProducerIDMapping, kerr.OperationNotAttempted,
 		kerr.UnknownMemberID, kerr.IllegalGeneration, kerr.StaleMemberEpoch,
@@ -189,19 +190,20 @@ func fences(err error) bool {
 	return false
 }
 
-// toldInTransaction records an error if no client with transactions may be told it.
-func (r *recorder) toldInTransaction(id string, err error) {
-	if broken(err) && !awaits(err) && !fences(err) {
-		r.breaks(fmt.Sprintf("%s was told: %v", id, err))
+// checkTransactionError records a violation if no transactional client should receive err.
+func (r *recorder) checkTransactionError(id string, err error) {
+	if isBrokerError(err) && !retriable(err) && !transactionLost(err) {
+		r.addViolation(fmt.Sprintf("%s received an unexpected error: %v", id, err))
 	}
 }
 
-// begins records that the client begins a transaction, once it has an epoch for it.
-func (p *producer) begins(ctx context.Context, transactionalID string) (number int, err error) {
+// recordBegin obtains the producer ID and epoch, and records the start of a transaction.
+func (p *producer) recordBegin(ctx context.Context,
+	transactionalID string) (number int, err error) {
 	id, epoch, err := p.client.ProducerID(ctx)
 	if err != nil {
 		return 0, err
 	}
-	return p.recorder.begins(p.process, transactionalID, kafka.ProducerID(id),
+	return p.recorder.transactionBegun(p.process, transactionalID, kafka.ProducerID(id),
 		kafka.ProducerEpoch(epoch)), nil
 }

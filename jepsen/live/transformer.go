@@ -12,34 +12,33 @@ import (
 	"odradek/jepsen/check"
 )
 
-// transformsMax is how many records a transformer takes at most for one transaction.
+// transformsMax limits the records that a transformer consumes in one transaction.
 const transformsMax = 50
 
-// transform has one member after another of the group of transformers, all with one transactional
-// id.
-func (x *transacting) transform(ctx context.Context, id string) {
+// transform runs a succession of transformers with the same transactional ID.
+func (x *transactionWorkload) transform(ctx context.Context, id string) {
 	defer x.release(ctx, id)
 	for !x.stopped() && sleep(ctx, retryBackoff) {
 		f, err := x.newTransformer(id)
 		if err != nil {
-			x.recorder.breaks(err.Error())
+			x.recorder.addViolation(err.Error())
 			return
 		}
-		lives := time.Duration(f.random.Int64N(int64(memberLivesMax)))
-		f.run(ctx, time.Now().Add(lives), x.stopped)
+		lifetime := time.Duration(f.random.Int64N(int64(memberLifetimeMax)))
+		f.run(ctx, time.Now().Add(lifetime), x.stopped)
 	}
 }
 
-// transformer reads, transforms and writes, and commits what it has read in the same transaction.
+// transformer consumes, transforms and produces, and commits its offsets in the same transaction.
 type transformer struct {
 	producer
 	id string
-	// from is what it reads.
+	// from is the input topic.
 	from    *topic
 	session *kgo.GroupTransactSession
 }
 
-func (x *transacting) newTransformer(id string) (*transformer, error) {
+func (x *transactionWorkload) newTransformer(id string) (*transformer, error) {
 	session, err := kgo.NewGroupTransactSession(transactionalOptions(x.bootstrap, id,
 		kgo.ConsumerGroup(transformers), kgo.ConsumeTopics(x.written.name),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
@@ -54,7 +53,7 @@ func (x *transacting) newTransformer(id string) (*transformer, error) {
 		client: session.Client()}}, nil
 }
 
-// run has transactions for some time, or until the client cannot go on, or is to end.
+// run runs transactions until the deadline, or until the client fails or is stopped.
 func (f *transformer) run(ctx context.Context, until time.Time, stopped func() bool) {
 	defer f.session.Close()
 	defer context.AfterFunc(ctx, f.session.Close)()
@@ -62,60 +61,60 @@ func (f *transformer) run(ctx context.Context, until time.Time, stopped func() b
 	}
 }
 
-// transform has one transaction if there is something to read, and reports whether the client can
-// go on.
+// transform runs one transaction if there is input, and reports whether the client can continue.
 func (f *transformer) transform(ctx context.Context) bool {
-	polling, cancel := context.WithTimeout(ctx, patience)
+	polling, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	fetches := f.session.PollRecords(polling, 1+f.random.IntN(transformsMax))
-	fetches.EachError(func(_ string, _ int32, err error) { f.recorder.toldInTransaction(f.id, err) })
+	fetches.EachError(func(_ string, _ int32, err error) {
+		f.recorder.checkTransactionError(f.id, err)
+	})
 	if fetches.NumRecords() == 0 {
 		return true
 	}
 	if err := f.session.Begin(); err != nil {
-		f.recorder.toldInTransaction(f.id, err)
+		f.recorder.checkTransactionError(f.id, err)
 		return false
 	}
-	t, err := f.begins(ctx, f.id)
+	t, err := f.recordBegin(ctx, f.id)
 	if err != nil {
 		_, err = f.session.End(ctx, kgo.TryAbort)
 		return err == nil
 	}
 	var records []*kgo.Record
 	fetches.EachRecord(func(r *kgo.Record) { records = append(records, f.derive(r)) })
-	f.recorder.sends(t, f.topic, records)
+	f.recorder.recordsSent(t, f.topic, records)
 	err = f.session.ProduceSync(ctx, records...).FirstErr()
-	f.recorder.toldInTransaction(f.id, err)
+	f.recorder.checkTransactionError(f.id, err)
 	if err != nil || f.random.IntN(abortsOneIn) == 0 {
 		_, err = f.session.End(ctx, kgo.TryAbort)
-		f.recorder.toldInTransaction(f.id, err)
+		f.recorder.checkTransactionError(f.id, err)
 		return err == nil
 	}
-	f.recorder.asksForCommit(t)
+	f.recorder.commitRequested(t)
 	committing := kgo.PreTxnCommitFnContext(ctx, func(q *kmsg.TxnOffsetCommitRequest) error {
-		f.recorder.commitsOffsets(t, f.from, q)
+		f.recorder.offsetsSent(t, f.from, q)
 		return nil
 	})
 	committed, err := f.session.End(committing, kgo.TryCommit)
-	f.recorder.endsTransaction(t, committed, err)
-	f.recorder.toldInTransaction(f.id, err)
+	f.recorder.transactionEnded(t, committed, err)
+	f.recorder.checkTransactionError(f.id, err)
 	return err == nil
 }
 
-// derive makes a record from another one. Its contents are its own, and say what it is from; see
-// derivedFrom.
+// derive returns a unique output record that identifies its input record; see derivedFrom.
 func (f *transformer) derive(from *kgo.Record) *kgo.Record {
 	f.written++
 	return &kgo.Record{Topic: f.topic.name, Partition: from.Partition,
 		Value: fmt.Appendf(nil, "%d %d %d/%d", from.Offset, hashOf(from), f.process, f.written)}
 }
 
-// derivedFrom tells what record another one was made from.
+// derivedFrom returns the input record that an output value identifies.
 func derivedFrom(value []byte) (from check.Record, err error) {
 	var offset int64
 	var hash uint64
 	if _, err := fmt.Sscan(string(value), &offset, &hash); err != nil {
-		return from, fmt.Errorf("a derived record has %q: %w", value, err)
+		return from, fmt.Errorf("parse derived record %q: %w", value, err)
 	}
 	return check.Record{Offset: kafka.Offset(offset), Hash: check.Hash(hash)}, nil
 }

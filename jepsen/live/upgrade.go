@@ -4,7 +4,7 @@ import "context"
 
 // dueForUpgrade returns the node that a round upgrades, or nil. The upgrades are spread over the
 // rounds, so that each mix of versions also goes through the faults of the rounds between them.
-func (r *killing) dueForUpgrade(round int) *Process {
+func (r *killRun) dueForUpgrade(round int) *Process {
 	nodes := r.cluster.processes
 	for i, p := range nodes {
 		if p.Binary != r.Binary && round > (i+1)*r.Rounds/(len(nodes)+1) {
@@ -16,14 +16,14 @@ func (r *killing) dueForUpgrade(round int) *Process {
 
 // upgrade is one step of a rolling upgrade: it waits for full ISRs, restarts a node with the new
 // binary, and waits until that node has caught up.
-func (r *killing) upgrade(ctx context.Context, p *Process, round *Round) error {
-	if err := r.cluster.awaitWhole(ctx, r.admin); err != nil {
+func (r *killRun) upgrade(ctx context.Context, p *Process, round *Round) error {
+	if err := r.cluster.awaitFullISR(ctx, r.admin); err != nil {
 		return err
 	}
 	r.probe.reset()
 	p.Binary = r.Binary
-	if err := r.restartInOrder(ctx, p, round); err != nil {
+	if err := r.restartCleanly(ctx, p, round); err != nil {
 		return err
 	}
-	return r.cluster.awaitWhole(ctx, r.admin)
+	return r.cluster.awaitFullISR(ctx, r.admin)
 }

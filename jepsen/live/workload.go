@@ -16,23 +16,22 @@ import (
 )
 
 const (
-	// burstRecordsMax is how many records a producer has under way at most: a
-	// few batches, so that a kill finds some of them in every stage.
+	// burstRecordsMax limits a producer's in-flight records. It allows a few batches, so that a kill
+	// catches some at every stage.
 	burstRecordsMax = 64
-	// valueBytesMax makes batches of a few bytes and of some disk blocks.
+	// valueBytesMax yields batches from a few bytes to several disk blocks.
 	valueBytesMax = 2000
-	// retryBackoff is how soon a client comes back: a broker that starts must
-	// meet impatient clients.
+	// retryBackoff is short so that requests reach a broker while it is still starting.
 	retryBackoff = 10 * time.Millisecond
-	// patience is how long a client waits for an answer: a broker that stands still closes no
-	// connection, and meanwhile another one leads.
-	patience = time.Second
-	// plainSendsMax is how often a client without retries may have sent a
-	// record: kgo repeats a request whose connection was dead when it wrote it.
+	// requestTimeout is short because a paused broker keeps its connections open after losing
+	// leadership.
+	requestTimeout = time.Second
+	// plainSendsMax is how often a client without retries may send a record: kgo resends a request
+	// that it wrote to a dead connection.
 	plainSendsMax = 2
 )
 
-// topic is what the clients work on.
+// topic identifies a workload topic.
 type topic struct {
 	name       string
 	id         kafka.TopicID
@@ -43,14 +42,14 @@ func (t *topic) partition(number int32) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: t.id, Partition: kafka.Partition(number)}
 }
 
-// clientOptions are those of every client, which knows some addresses of the cluster.
+// clientOptions returns the options shared by the workload's clients.
 func clientOptions(bootstrap []string, more ...kgo.Opt) []kgo.Opt {
 	return append([]kgo.Opt{
 		kgo.SeedBrokers(bootstrap...),
 		kgo.ClientID("odradek-jepsen"),
 		kgo.DisableClientMetrics(),
 		kgo.MetadataMinAge(retryBackoff),
-		kgo.RequestTimeoutOverhead(patience), kgo.ProduceRequestTimeout(patience),
+		kgo.RequestTimeoutOverhead(requestTimeout), kgo.ProduceRequestTimeout(requestTimeout),
 		kgo.RetryBackoffFn(func(int) time.Duration { return retryBackoff }),
 	}, more...)
 }
@@ -67,8 +66,8 @@ type producer struct {
 	written    int
 }
 
-// newProducer opens a client: an idempotent one retries until it is told, the
-// other never retries, so that a record whose fate is unknown stays so.
+// newProducer creates a producer. An idempotent one retries until it gets a response. Any other
+// never retries, which leaves records with an unknown outcome in the history.
 func newProducer(ctx context.Context, process int, t *topic, r *recorder, seed uint64,
 	bootstrap []string, idempotent bool) (*producer, error) {
 	codecs := []kgo.CompressionCodec{kgo.NoCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()}
@@ -92,18 +91,17 @@ func newProducer(ctx context.Context, process int, t *topic, r *recorder, seed u
 		id, _, err := client.ProducerID(ctx)
 		if err != nil {
 			client.Close()
-			return nil, fmt.Errorf("producer %d gets no producer id: %w", process, err)
+			return nil, fmt.Errorf("initialize the producer ID of producer %d: %w", process, err)
 		}
 		p.producerID = kafka.ProducerID(id)
 	}
 	return p, nil
 }
 
-// run produces until stop is closed. It returns after the last burst was
-// answered, or ctx ended.
+// run produces until stop is closed and the last burst has completed, or until ctx is done.
 func (p *producer) run(ctx context.Context, stop <-chan struct{}) {
 	defer p.client.Close()
-	// An idempotent record that was sent waits for its answer, whatever its context says.
+	// An in-flight idempotent record ignores its context; only closing the client cancels it.
 	defer context.AfterFunc(ctx, p.client.Close)()
 	for {
 		select {
@@ -125,18 +123,18 @@ func (p *producer) burst(ctx context.Context) {
 		record := p.record()
 		call := p.recorder.now()
 		p.client.Produce(ctx, record, func(record *kgo.Record, err error) {
-			p.answered(call, record, err)
-			failed = failed || err != nil // kgo calls one after the other
+			p.recordOutcome(call, record, err)
+			failed = failed || err != nil // kgo runs callbacks serially
 			group.Done()
 		})
 	}
 	group.Wait()
 	if failed {
-		time.Sleep(retryBackoff) // nobody is there: don't fill memory with it
+		time.Sleep(retryBackoff) // do not fill the history while the broker is down
 	}
 }
 
-// record has contents that no other record has.
+// record returns a unique record.
 func (p *producer) record() *kgo.Record {
 	p.written++
 	value := fmt.Appendf(make([]byte, 0, valueBytesMax+32), "%d/%d ", p.process, p.written)
@@ -151,10 +149,11 @@ func (p *producer) record() *kgo.Record {
 	}
 }
 
-func (p *producer) answered(call check.Event, record *kgo.Record, err error) {
+func (p *producer) recordOutcome(call check.Event, record *kgo.Record, err error) {
 	idempotent := p.producerID != kafka.NoProducerID
-	if idempotent && broken(err) {
-		p.recorder.breaks(fmt.Sprintf("idempotent producer %d was told: %v", p.process, err))
+	if idempotent && isBrokerError(err) {
+		p.recorder.addViolation(fmt.Sprintf("idempotent producer %d received an unexpected error: %v",
+			p.process, err))
 	}
 	sends := plainSendsMax
 	if idempotent {
@@ -172,10 +171,10 @@ func (p *producer) answered(call check.Event, record *kgo.Record, err error) {
 
 func hashOf(r *kgo.Record) check.Hash { return check.HashOf(r.Key, r.Value) }
 
-// broken reports whether an error says that the broker broke a promise, rather
-// than that it was away: the broker's own refusal, or a loss that the client saw.
-func broken(err error) bool {
-	var refusal *kerr.Error
+// isBrokerError reports whether err is a Kafka error code or detected data loss, as opposed to a
+// connection failure.
+func isBrokerError(err error) bool {
+	var kafkaErr *kerr.Error
 	var loss *kgo.ErrDataLoss
-	return errors.As(err, &refusal) || errors.As(err, &loss)
+	return errors.As(err, &kafkaErr) || errors.As(err, &loss)
 }

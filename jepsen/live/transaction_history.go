@@ -13,7 +13,7 @@ import (
 	"odradek/jepsen/check/transactions"
 )
 
-// newClient numbers a client with transactions, or a reader of them.
+// newClient returns a process number for a transactional producer or read_committed consumer.
 func (r *recorder) newClient() int {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -21,9 +21,8 @@ func (r *recorder) newClient() int {
 	return r.clients
 }
 
-// begins records that a client begins a transaction, for which it has been given a producer id and
-// an epoch. It returns the transaction's place in the history.
-func (r *recorder) begins(process int, id string, producer kafka.ProducerID,
+// transactionBegun records the start of a transaction and returns its index in the history.
+func (r *recorder) transactionBegun(process int, id string, producer kafka.ProducerID,
 	epoch kafka.ProducerEpoch) int {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -35,8 +34,8 @@ func (r *recorder) begins(process int, id string, producer kafka.ProducerID,
 	return len(r.transacted.Transactions) - 1
 }
 
-// sends records what a transaction is about to write.
-func (r *recorder) sends(transaction int, to *topic, records []*kgo.Record) {
+// recordsSent records what a transaction is about to produce.
+func (r *recorder) recordsSent(transaction int, to *topic, records []*kgo.Record) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	t := &r.transacted.Transactions[transaction]
@@ -46,8 +45,8 @@ func (r *recorder) sends(transaction int, to *topic, records []*kgo.Record) {
 	}
 }
 
-// commitsOffsets records what a transaction is about to commit for the transformers.
-func (r *recorder) commitsOffsets(transaction int, of *topic, q *kmsg.TxnOffsetCommitRequest) {
+// offsetsSent records the group offsets that a transaction is about to commit.
+func (r *recorder) offsetsSent(transaction int, of *topic, q *kmsg.TxnOffsetCommitRequest) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	t := &r.transacted.Transactions[transaction]
@@ -60,9 +59,9 @@ func (r *recorder) commitsOffsets(transaction int, of *topic, q *kmsg.TxnOffsetC
 	}
 }
 
-// asksForCommit records that a client is about to ask for the commit. Until there is an answer,
-// nobody knows what becomes of it.
-func (r *recorder) asksForCommit(transaction int) {
+// commitRequested records that a client is about to commit. The outcome is unknown until the
+// response arrives.
+func (r *recorder) commitRequested(transaction int) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.events++
@@ -70,9 +69,9 @@ func (r *recorder) asksForCommit(transaction int) {
 	t.Call, t.Outcome = r.events, check.Unknown
 }
 
-// endsTransaction records what a client was told of its commit. If there was neither a commit nor
-// an error, the transaction was aborted instead: its group had gone on without the client.
-func (r *recorder) endsTransaction(transaction int, committed bool, err error) {
+// transactionEnded records the outcome of a commit. If committed is false and err is nil, the
+// client aborted instead because its group had rebalanced.
+func (r *recorder) transactionEnded(transaction int, committed bool, err error) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.events++
@@ -92,7 +91,7 @@ func (r *recorder) readCommitted(process int, read transactions.Read) {
 	r.transacted.Reads = append(r.transacted.Reads, read)
 }
 
-// settledTransactions records what there is in the end.
+// settledTransactions records the final state.
 func (r *recorder) settledTransactions(scans []transactions.Scan,
 	progress []transactions.Progress) {
 	r.mutex.Lock()
@@ -104,9 +103,9 @@ func (r *recorder) settledTransactions(scans []transactions.Scan,
 	r.transacted.Progress = progress
 }
 
-// Ended is how many transactions ended in which way, as their clients know it.
+// Ended counts transactions by the outcome that their clients observed.
 type Ended struct {
-	// Committed and Aborted ones are certain. Of an Unknown one, all records must be there, or none.
+	// An Unknown transaction may have committed or aborted, but must be atomic.
 	Committed, Aborted, Unknown int
 }
 

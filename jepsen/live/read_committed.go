@@ -11,8 +11,8 @@ import (
 	"odradek/jepsen/check/transactions"
 )
 
-// follower reads what is committed in a topic from its beginning, and records what it saw.
-type follower struct {
+// committedReader consumes a topic from offset 0 with read_committed and records what it reads.
+type committedReader struct {
 	process  int
 	topic    *topic
 	recorder *recorder
@@ -20,19 +20,20 @@ type follower struct {
 	next     []kafka.Offset
 }
 
-func newFollower(process int, t *topic, r *recorder, bootstrap []string) (*follower, error) {
+func newCommittedReader(process int, t *topic, r *recorder,
+	bootstrap []string) (*committedReader, error) {
 	starts := map[int32]kgo.Offset{}
 	for p := range t.partitions {
 		starts[p] = kgo.NewOffset().At(0)
 	}
-	client, err := newCommittedReader(t, starts, bootstrap)
-	return &follower{process: process, topic: t, recorder: r, client: client,
+	client, err := newCommittedClient(t, starts, bootstrap)
+	return &committedReader{process: process, topic: t, recorder: r, client: client,
 		next: make([]kafka.Offset, t.partitions)}, err
 }
 
-// newCommittedReader makes a client that reads committed records only. It is given the end markers,
-// too, so that it knows how far it has come.
-func newCommittedReader(t *topic, starts map[int32]kgo.Offset, bootstrap []string) (*kgo.Client,
+// newCommittedClient returns a read_committed consumer. It keeps transaction markers, so that the
+// caller can track its position.
+func newCommittedClient(t *topic, starts map[int32]kgo.Offset, bootstrap []string) (*kgo.Client,
 	error) {
 	return kgo.NewClient(clientOptions(bootstrap, kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.KeepControlRecords(),
@@ -40,21 +41,23 @@ func newCommittedReader(t *topic, starts map[int32]kgo.Offset, bootstrap []strin
 }
 
 // run reads until ctx ends.
-func (f *follower) run(ctx context.Context) {
+func (f *committedReader) run(ctx context.Context) {
 	defer f.client.Close()
 	for ctx.Err() == nil {
 		fetches := f.client.PollFetches(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		fetches.EachPartition(func(p kgo.FetchTopicPartition) { f.take(p.FetchPartition) })
+		fetches.EachPartition(func(p kgo.FetchTopicPartition) { f.record(p.FetchPartition) })
 	}
 }
 
-func (f *follower) take(p kgo.FetchPartition) {
+func (f *committedReader) record(p kgo.FetchPartition) {
 	from := f.next[p.Partition]
-	if broken(p.Err) {
-		f.recorder.breaks(fmt.Sprintf("a reader of what is committed in %s-%d was told at %d: %v",
+	if isBrokerError(p.Err) {
+		f.recorder.addViolation(fmt.Sprintf(
+			"a read_committed consumer of %s-%d received an unexpected error "+
+				"at offset %d: %v",
 			f.topic.name, p.Partition, from, p.Err))
 	}
 	if p.Err != nil || len(p.Records) == 0 {
@@ -65,7 +68,7 @@ func (f *follower) take(p kgo.FetchPartition) {
 		From: from, To: f.next[p.Partition], Records: committedRecords(p.Records)})
 }
 
-// committedRecords leaves out the end markers.
+// committedRecords converts records for the checker, omitting transaction markers.
 func committedRecords(all []*kgo.Record) []check.Record {
 	var records []check.Record
 	for _, r := range all {
@@ -76,17 +79,17 @@ func committedRecords(all []*kgo.Record) []check.Record {
 	return records
 }
 
-// readCommitted reads all that is committed in a partition into s, and shows each record. While a
-// transaction is open nobody says where the last record before it is, so that it then waits in vain
-// for a moment.
+// readCommitted reads the committed records of a partition into s and calls visit for each. If a
+// transaction is still open, the offset of the last readable record is unknown, so the read ends
+// with a short timeout instead.
 func readCommitted(ctx context.Context, t *topic, bootstrap []string, s *transactions.Scan,
-	show func(*kgo.Record)) error {
-	number, wait := int32(s.Partition.Partition), stepWithin
+	visit func(*kgo.Record)) error {
+	number, wait := int32(s.Partition.Partition), stepTimeout
 	if s.Stable < s.End {
-		wait = 2 * patience
+		wait = 2 * requestTimeout
 	}
 	start := map[int32]kgo.Offset{number: kgo.NewOffset().At(0)}
-	client, err := newCommittedReader(t, start, bootstrap)
+	client, err := newCommittedClient(t, start, bootstrap)
 	if err != nil {
 		return err
 	}
@@ -100,7 +103,7 @@ func readCommitted(ctx context.Context, t *topic, bootstrap []string, s *transac
 			return nil
 		}
 		if err := fetches.Err(); err != nil {
-			return fmt.Errorf("read what is committed in %s-%d at %d: %w", t.name, number, next, err)
+			return fmt.Errorf("read committed records of %s-%d at offset %d: %w", t.name, number, next, err)
 		}
 		fetches.EachPartition(func(p kgo.FetchTopicPartition) {
 			s.Records = append(s.Records, committedRecords(p.Records)...)
@@ -108,7 +111,7 @@ func readCommitted(ctx context.Context, t *topic, bootstrap []string, s *transac
 		fetches.EachRecord(func(r *kgo.Record) {
 			next = kafka.Offset(r.Offset) + 1
 			if !r.Attrs.IsControl() {
-				show(r)
+				visit(r)
 			}
 		})
 	}

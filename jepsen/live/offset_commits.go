@@ -15,8 +15,8 @@ import (
 	"odradek/jepsen/check/groups"
 )
 
-// commit commits offsets, and records what becomes of it. The request is sent once: a
-// commit that is sent again may take effect twice, and could not be told from itself.
+// commit commits offsets and records the outcome. It does not retry: a retried commit may take
+// effect twice, and the checker could not distinguish the two.
 func (m *groupMember) commit(ctx context.Context, offsets map[string]map[int32]kgo.EpochOffset) {
 	ctx, cancel := context.WithTimeout(ctx, rebalanceTimeout)
 	defer cancel()
@@ -30,25 +30,26 @@ func (m *groupMember) commit(ctx context.Context, offsets map[string]map[int32]k
 				request.Topics[i].Partitions[j].Metadata = &mark
 			}
 		}
-		call, index = m.recorder.commits(m.process, groupName(m.group), m.topic, request)
+		call, index = m.recorder.commitSent(m.process, groupName(m.group), m.topic, request)
 		return nil
 	})
 	m.client.CommitOffsetsSync(ctx, offsets, func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest,
-		answer *kmsg.OffsetCommitResponse, err error) {
+		response *kmsg.OffsetCommitResponse, err error) {
 		if err == nil && call != 0 {
-			m.recorder.committed(index, answer)
+			m.recorder.committed(index, response)
 		}
 	})
 }
 
-// awaits reports whether an error is one that a client waits and asks again after.
-func awaits(err error) bool {
-	var refusal *kerr.Error
-	return errors.As(err, &refusal) && refusal.Retriable
+// retriable reports whether err is a retriable Kafka error.
+func retriable(err error) bool {
+	var kafkaErr *kerr.Error
+	return errors.As(err, &kafkaErr) && kafkaErr.Retriable
 }
 
-// commits records that a commit is being sent; indices are those of its partitions.
-func (r *recorder) commits(process int, group groups.Group, t *topic,
+// commitSent records the call of an OffsetCommit. It returns the history index of each partition's
+// commit.
+func (r *recorder) commitSent(process int, group groups.Group, t *topic,
 	request *kmsg.OffsetCommitRequest) (call check.Event, indices []int) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -68,14 +69,14 @@ func (r *recorder) commits(process int, group groups.Group, t *topic,
 	return r.events, indices
 }
 
-// committed records the answer to a commit.
-func (r *recorder) committed(indices []int, answer *kmsg.OffsetCommitResponse) {
+// committed records an OffsetCommit response.
+func (r *recorder) committed(indices []int, response *kmsg.OffsetCommitResponse) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.events++
 	codes := map[int32]kafka.ErrorCode{}
-	for i := range answer.Topics {
-		for _, one := range answer.Topics[i].Partitions {
+	for i := range response.Topics {
+		for _, one := range response.Topics[i].Partitions {
 			codes[one.Partition] = kafka.ErrorCode(one.ErrorCode)
 		}
 	}
@@ -94,8 +95,7 @@ func (r *recorder) committed(indices []int, answer *kmsg.OffsetCommitResponse) {
 	}
 }
 
-// doubtful reports whether an error leaves open whether a commit had an effect. What is
-// not listed proves that it had none.
+// doubtful reports whether a commit that failed with this code may still have taken effect.
 func doubtful(code kafka.ErrorCode) bool {
 	switch code {
 	case kafka.ErrUnknownServerError, kafka.ErrRequestTimedOut, kafka.ErrCoordinatorNotAvailable,
@@ -105,8 +105,8 @@ func doubtful(code kafka.ErrorCode) bool {
 	return false
 }
 
-// toldCommitted records what an OffsetFetch of all partitions was told.
-func (r *recorder) toldCommitted(process int, call check.Event, group groups.Group, t *topic,
+// offsetsFetched records an OffsetFetch response for all partitions.
+func (r *recorder) offsetsFetched(process int, call check.Event, group groups.Group, t *topic,
 	values []groups.Value) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -116,7 +116,7 @@ func (r *recorder) toldCommitted(process int, call check.Event, group groups.Gro
 	}
 }
 
-func (r *recorder) starts(group groups.Group, p kafka.TopicPartition, at kafka.Offset) {
+func (r *recorder) consumptionStarted(group groups.Group, p kafka.TopicPartition, at kafka.Offset) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.events++
@@ -124,7 +124,8 @@ func (r *recorder) starts(group groups.Group, p kafka.TopicPartition, at kafka.O
 		Group: group, Member: "a client", Partition: p, At: r.events, Offset: at})
 }
 
-func (r *recorder) took(group groups.Group, p kafka.TopicPartition, from, to kafka.Offset) {
+func (r *recorder) recordsConsumed(group groups.Group, p kafka.TopicPartition, from,
+	to kafka.Offset) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.events++
@@ -138,16 +139,16 @@ func (r *recorder) settled(s groups.Settlement) {
 	r.consumed.Settlements = append(r.consumed.Settlements, s)
 }
 
-// judgeGroups holds what groups did against every invariant.
-func (r *recorder) judgeGroups() check.Verdict {
+// checkGroups checks the history of the consumer groups against every invariant.
+func (r *recorder) checkGroups() check.Verdict {
 	verdict, _ := groups.RunSearched(&r.consumed, check.Search{OperationsMax: groupSearchMax,
-		Patience: groupSearchPatience})
+		Patience: groupSearchTimeout})
 	return verdict
 }
 
 const (
-	// groupSearchMax is how many operations on committed offsets a second opinion is sought
-	// on, and groupSearchPatience how long one search may take.
-	groupSearchMax      = 20_000
-	groupSearchPatience = 30 * time.Second
+	// groupSearchMax limits the offset operations that the linearizability search covers, and
+	// groupSearchTimeout the duration of one search.
+	groupSearchMax     = 20_000
+	groupSearchTimeout = 30 * time.Second
 )

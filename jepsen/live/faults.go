@@ -1,0 +1,127 @@
+package live
+
+import (
+	"context"
+	"time"
+)
+
+const (
+	// killsInRecovery sets the probability, 1 in N, that a broker is killed again during startup.
+	killsInRecovery = 5
+	// recoveryMax is the longest delay before such a kill.
+	recoveryMax = 15 * time.Millisecond
+	// Probabilities, as 1 in N, for a round in a cluster. severalOneIn: several brokers may be killed
+	// at once. takeoverOneIn: the round waits for new leaders before it heals the fault. Such a round
+	// may replace the kill with a pause (freezeOneIn), a controlled shutdown (stopOneIn) or, if
+	// enabled, a network partition (cutOneIn).
+	severalOneIn, takeoverOneIn, freezeOneIn, stopOneIn, cutOneIn = 4, 2, 5, 4, 3
+)
+
+// injectFault applies a round's fault, and returns when all brokers respond again.
+func (r *killRun) injectFault(ctx context.Context, round *Round) error {
+	if p := r.dueForUpgrade(round.Number); p != nil {
+		return r.upgrade(ctx, p, round)
+	}
+	victims := r.cluster.chooseVictims(r.random)
+	awaitTakeover := r.cluster.replicated() && r.random.IntN(takeoverOneIn) == 0
+	if awaitTakeover {
+		leader, err := r.replaceableLeader(ctx)
+		if err != nil {
+			return err
+		}
+		victims = []*Process{leader}
+		r.probe.reset()
+	}
+	began := time.Now()
+	if awaitTakeover && r.cluster.relays != nil && r.random.IntN(cutOneIn) == 0 {
+		return r.isolate(ctx, victims[0], round)
+	}
+	if awaitTakeover && r.random.IntN(freezeOneIn) == 0 {
+		return r.freeze(ctx, victims[0], round)
+	}
+	if awaitTakeover && r.random.IntN(stopOneIn) == 0 {
+		return r.restartCleanly(ctx, victims[0], round)
+	}
+	kill(victims)
+	round.Killed = len(victims)
+	if awaitTakeover {
+		var err error
+		if round.Takeover, err = r.probe.await(ctx, began); err != nil {
+			return err
+		}
+	}
+	for r.random.IntN(killsInRecovery) == 0 {
+		round.InRecovery++
+		for _, p := range victims {
+			if err := p.Launch(); err != nil {
+				return err
+			}
+		}
+		sleep(ctx, time.Duration(r.random.Int64N(int64(recoveryMax))))
+		kill(victims)
+	}
+	starts := time.Now()
+	err := r.cluster.start(ctx)
+	if round.Restart = time.Since(starts); err == nil {
+		round.Recovery, err = victims[0].Recovery()
+	}
+	return err
+}
+
+// replaceableLeader waits for full ISRs and returns a partition leader. After all brokers were
+// killed, a leader may briefly be the only ISR member, and then no other replica may replace it.
+func (r *killRun) replaceableLeader(ctx context.Context) (*Process, error) {
+	if err := r.cluster.awaitFullISR(ctx, r.admin); err != nil {
+		return nil, err
+	}
+	leader, err := probeLeader(ctx, r.probe.client)
+	if err != nil {
+		return nil, err
+	}
+	return r.cluster.processes[leader-1], nil
+}
+
+// freeze pauses a broker until its partitions have new leaders.
+func (r *killRun) freeze(ctx context.Context, p *Process, round *Round) (err error) {
+	began := time.Now()
+	if err := p.Freeze(); err != nil {
+		return err
+	}
+	round.Takeover, err = r.probe.await(ctx, began)
+	if thawed := p.Thaw(); err == nil {
+		err = thawed
+	}
+	return err
+}
+
+// isolate partitions a broker from the others until its partitions have new leaders.
+func (r *killRun) isolate(ctx context.Context, p *Process, round *Round) (err error) {
+	round.Cut = true
+	r.cluster.relays.isolate(p, r.cluster.processes)
+	defer r.cluster.relays.heal()
+	round.Takeover, err = r.probe.await(ctx, time.Now())
+	return err
+}
+
+// restartCleanly shuts a broker down cleanly and starts it again. Takeover is the longest pause
+// during both steps.
+func (r *killRun) restartCleanly(ctx context.Context, p *Process, round *Round) error {
+	round.Stopped = true
+	if err := p.Stop(ctx); err != nil {
+		return err
+	}
+	starts := time.Now()
+	if err := p.Launch(); err != nil {
+		return err
+	}
+	if err := p.Await(ctx); err != nil {
+		return err
+	}
+	round.Restart = time.Since(starts)
+	var err error
+	if round.Takeover, err = r.probe.await(ctx, time.Now()); err != nil {
+		return err
+	}
+	round.Recovery, err = p.Recovery()
+	return err
+}
