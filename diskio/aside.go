@@ -114,14 +114,13 @@ func (a *aside) lookOnce() time.Duration {
 
 // room is what the file system says; false if it doesn't.
 func (a *aside) room() (Room, bool) {
-	var stat unix.Statfs_t
-	if err := unix.Fstatfs(a.root, &stat); err != nil || stat.Blocks == 0 {
+	free, total := spaceOf(a.root)
+	if total == 0 {
 		return Room{}, false
 	}
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
-	return Room{Free: int64(stat.Bavail) * stat.Bsize, Total: int64(stat.Blocks) * stat.Bsize,
-		Aside: a.held, Full: a.full.Load()}, true
+	return Room{Free: free, Total: total, Aside: a.held, Full: a.full.Load()}, true
 }
 
 // wanted is how much is kept aside of a disk.
@@ -163,18 +162,18 @@ func (a *aside) take(size int64) error {
 		return err
 	}
 	var stat unix.Stat_t
-	err = retry(func() error { return unix.Fallocate(fd, 0, 0, size) })
+	err = retry(func() error { return allocate(fd, 0, size) })
 	if err == nil {
 		err = unix.Fstat(fd, &stat)
 	}
-	if errors.Is(err, unix.EOPNOTSUPP) || err == nil && stat.Blocks*512 < size {
+	if errors.Is(err, errors.ErrUnsupported) || err == nil && stat.Blocks*512 < size {
 		err = fillWithNoise(fd, size)
 	}
 	if err == nil {
-		err = retry(func() error { return unix.Fsync(fd) })
+		err = retry(func() error { return syncFile(fd) })
 	}
 	if err == nil {
-		err = retry(func() error { return unix.Fsync(a.root) })
+		err = retry(func() error { return syncFile(a.root) })
 	}
 	err = errors.Join(err, unix.Close(fd))
 	if err != nil {
@@ -226,7 +225,7 @@ func (a *aside) again(err error, tries *int) bool {
 	case 1:
 		return a.release()
 	case 2:
-		return retry(func() error { return unix.Syncfs(a.root) }) == nil
+		return retry(func() error { return commitFreedSpace(a.root) }) == nil
 	}
 	return false
 }

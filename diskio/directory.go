@@ -103,10 +103,8 @@ func Open(path string, options Options) (*Directory, error) {
 		_ = unix.Close(root) // nothing was written through it
 		return nil, err
 	}
-	var stat unix.Statfs_t
-	copies := unix.Fstatfs(root, &stat) == nil && stat.Type == unix.BTRFS_SUPER_MAGIC
 	return &Directory{
-		path: path, options: options, root: root, lock: lock, copiesOnWrite: copies,
+		path: path, options: options, root: root, lock: lock, copiesOnWrite: isBtrfs(root),
 		workers: newWorkers(), reclaimer: newReclaimer(), aside: keepAside(root, options),
 		reactors: map[*task.Loop]Reactor{}, held: map[*File]bool{},
 	}, nil
@@ -184,24 +182,16 @@ func (d *Directory) unregister(r Reactor) {
 	delete(d.reactors, r.Loop())
 }
 
+// descriptorsMax is the default of fs.nr_open on Linux.
+const descriptorsMax = 1 << 20
+
 // RaiseDescriptorLimit allows this process as many open files as it may have,
 // and returns how many those are: connections and segments each need one, indexes
 // only while they are used. A privileged process also lifts its own ceiling.
 func RaiseDescriptorLimit() (uint64, error) {
-	const plenty = 1 << 20 // the usual ceiling of the kernel, fs.nr_open
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		return 0, fmt.Errorf("read the limit of open files: %w", err)
 	}
-	if limit.Max < plenty {
-		lifted := unix.Rlimit{Cur: plenty, Max: plenty}
-		if unix.Setrlimit(unix.RLIMIT_NOFILE, &lifted) == nil {
-			return plenty, nil
-		}
-	}
-	limit.Cur = limit.Max
-	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		return 0, fmt.Errorf("raise the limit of open files to %d: %w", limit.Max, err)
-	}
-	return limit.Cur, nil
+	return raiseLimit(limit)
 }

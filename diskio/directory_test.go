@@ -211,48 +211,6 @@ func TestErrorsMeanWhatTheySay(t *testing.T) {
 	}
 }
 
-// TestAFullDisk fills a file system of two megabytes, if it may mount one.
-func TestAFullDisk(t *testing.T) {
-	dir := t.TempDir()
-	if err := unix.Mount("none", dir, "tmpfs", 0, "size=2m"); err != nil {
-		t.Skipf("may not mount a small file system: %v", err)
-	}
-	defer func() { must(t, unix.Unmount(dir, 0)) }()
-	onDisk(t, dir, WayBest, func(tk *task.Task, d *Disk) {
-		made, err := d.Create("a")
-		must(t, err)
-		large := make([]byte, 3<<20)
-		for what, err := range map[string]error{
-			"WriteAt":     made.WriteAt(large, 0),
-			"WriteVector": made.WriteVector([][]byte{large[:5], large[5:]}, 0),
-			"Preallocate": made.Preallocate(64 << 20),
-		} {
-			if !errors.Is(err, env.ErrNoSpace) {
-				t.Errorf("%s of too much returned %v", what, err)
-			}
-		}
-		if free, _ := d.Space(); free > 1<<20 {
-			t.Errorf("%d bytes free on a full disk", free)
-		}
-		must(t, made.Truncate(0))
-		must(t, made.WriteAt(large[:4096], 0))
-		must(t, made.Sync(tk))
-		must(t, made.Close())
-	})
-}
-
-func TestTheDescriptorLimitIsRaised(t *testing.T) {
-	limit, err := RaiseDescriptorLimit()
-	if err != nil || limit < 64 {
-		t.Fatalf("%d, %v", limit, err)
-	}
-	var now unix.Rlimit
-	must(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &now))
-	if now.Cur != limit {
-		t.Fatalf("the limit is %d, said to be %d", now.Cur, limit)
-	}
-}
-
 // A directory that has as many files open as it may makes no more, and that is no
 // failure: when one was closed, there is room.
 func TestNoMoreFilesThanMayBeOpen(t *testing.T) {
@@ -285,4 +243,25 @@ func TestNoMoreFilesThanMayBeOpen(t *testing.T) {
 	if _, err := disk.Create("more"); err != nil {
 		t.Errorf("a file within the limit: %v", err)
 	}
+}
+
+// The test holds on case-sensitive and case-insensitive file systems.
+func TestANameInAnotherCaseIsNotReportedAsExisting(t *testing.T) {
+	dir := t.TempDir()
+	onDisk(t, dir, WayBest, func(_ *task.Task, d *Disk) {
+		must(t, d.MakeDir("orders-0"))
+		if err := d.MakeDir("orders-0"); !errors.Is(err, env.ErrExist) {
+			t.Errorf("same name: %v", err)
+		}
+		if err := d.checkExactName("Orders-0"); err != errCaseConflict {
+			t.Errorf("checkExactName: %v", err)
+		}
+		var want error
+		if _, err := os.Stat(filepath.Join(dir, "Orders-0")); err == nil {
+			want = errCaseConflict
+		}
+		if err := d.MakeDir("Orders-0"); !errors.Is(err, want) || errors.Is(err, env.ErrExist) {
+			t.Errorf("other case: %v, want %v", err, want)
+		}
+	})
 }

@@ -1,6 +1,7 @@
 package diskio
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -21,26 +22,19 @@ const vectorsMax = 256
 type Disk struct {
 	directory *Directory
 	reactor   Reactor
-	// ring is nil where the kernel has no io_uring for us.
-	ring *ring
+	backend
 	// commits is set once something was written through: somebody waits for the device.
 	commits bool
 	// files are the open handles, so that Close can close them.
 	files []*File
-	// vectors are the arguments of pwritev, kept so that no call allocates.
-	vectors [vectorsMax]unix.Iovec
 }
 
 // Disk makes the directory's handle for one shard. It is called on its thread.
 func (d *Directory) Disk(r Reactor) (*Disk, error) {
 	disk := &Disk{directory: d, reactor: r}
 	if d.options.Way <= WayRing {
-		if ring, err := newRing(); err == nil { // else the kernel has none for us
-			if err := r.Watch(ring.eventfd, ring.reap); err != nil {
-				ring.close()
-				return nil, err
-			}
-			disk.ring = ring
+		if err := disk.openRing(); err != nil {
+			return nil, err
 		}
 	}
 	d.register(r)
@@ -50,9 +44,7 @@ func (d *Directory) Disk(r Reactor) (*Disk, error) {
 // Close waits for writes under way and closes the files that are still open.
 // The shard's tasks have ended before.
 func (d *Disk) Close() {
-	if d.ring != nil {
-		d.ring.close()
-	}
+	d.closeRing()
 	for len(d.files) > 0 {
 		_ = d.files[len(d.files)-1].Close() // nobody is left to tell
 	}
@@ -137,14 +129,8 @@ func (d *Disk) Remove(name string) error {
 		return fmt.Errorf("remove %q: %w", name, err)
 	}
 	root := d.directory.root
-	held, heldErr := openBeneath(root, name, unix.O_PATH|unix.O_NOFOLLOW)
-	err := d.directory.aside.withRoom(func() error {
-		err := unix.Unlinkat(root, pathOf(name), 0)
-		if errors.Is(err, unix.EISDIR) {
-			err = unix.Unlinkat(root, pathOf(name), unix.AT_REMOVEDIR)
-		}
-		return err
-	})
+	held, heldErr := openBeneath(root, name, openToHold|unix.O_NOFOLLOW)
+	err := d.directory.aside.withRoom(func() error { return unlink(root, pathOf(name)) })
 	if heldErr == nil {
 		d.directory.closeElsewhere(held)
 	}
@@ -152,6 +138,18 @@ func (d *Disk) Remove(name string) error {
 		return fmt.Errorf("remove %s: %w", name, meaning(err))
 	}
 	return nil
+}
+
+// unlink removes a file or an empty directory. Unlinking a directory fails with EISDIR on Linux and
+// with EPERM on macOS.
+func unlink(root int, name string) error {
+	err := unix.Unlinkat(root, name, 0)
+	if errors.Is(err, unix.EISDIR) || errors.Is(err, unix.EPERM) {
+		if err := unix.Unlinkat(root, name, unix.AT_REMOVEDIR); !errors.Is(err, unix.ENOTDIR) {
+			return err
+		}
+	}
+	return err
 }
 
 // closeElsewhere closes a descriptor on a worker: the last one of a file that
@@ -169,6 +167,9 @@ func (d *Disk) MakeDir(name string) error {
 		err = meaning(d.directory.aside.withRoom(func() error {
 			return unix.Mkdirat(d.directory.root, pathOf(name), directoryMode)
 		}))
+	}
+	if errors.Is(err, env.ErrExist) && name != "" {
+		err = cmp.Or(d.checkExactName(name), err)
 	}
 	if err != nil {
 		return fmt.Errorf("make directory %s: %w", name, err)
@@ -199,7 +200,7 @@ func (d *Disk) List(dir string) ([]env.Entry, error) {
 			err = nil // removed meanwhile by another shard
 			continue
 		}
-		kind := stat.Mode & unix.S_IFMT
+		kind := uint32(stat.Mode) & unix.S_IFMT
 		if err == nil && kind == unix.S_IFLNK {
 			kind = linkedKind(fd, name)
 		}
@@ -247,17 +248,21 @@ func (d *Disk) SyncDir(t *task.Task, dir string) error {
 	fd, err := d.openDir(dir)
 	if errors.Is(err, env.ErrNoSpace) {
 		err = d.directory.elsewhere(t, "everything to be synced", func(*worker) error {
-			return final(retry(func() error { return unix.Syncfs(d.directory.root) }))
+			return syncWithoutDescriptor(d.directory.root, dir)
 		})
 	} else if err == nil {
 		err = d.directory.elsewhere(t, "a directory to be synced", func(*worker) error {
-			return final(errors.Join(retry(func() error { return unix.Fsync(fd) }), unix.Close(fd)))
+			return syncAndClose(fd)
 		})
 	}
 	if err != nil {
 		return fmt.Errorf("sync directory %s: %w", dir, err)
 	}
 	return nil
+}
+
+func syncAndClose(dir int) error {
+	return final(errors.Join(retry(func() error { return syncFile(dir) }), unix.Close(dir)))
 }
 
 // Buffer returns page-aligned memory outside the Go heap. It is valid until Directory.Close.
@@ -272,12 +277,14 @@ func (d *Disk) Buffer(size int) []byte {
 
 // Space is the room left for us and in all, in bytes; zeros if the file system
 // does not say.
-func (d *Disk) Space() (free, total int64) {
+func (d *Disk) Space() (free, total int64) { return spaceOf(d.directory.root) }
+
+func spaceOf(fd int) (free, total int64) {
 	var stat unix.Statfs_t
-	if err := unix.Fstatfs(d.directory.root, &stat); err != nil {
+	if err := unix.Fstatfs(fd, &stat); err != nil {
 		return 0, 0
 	}
-	return int64(stat.Bavail) * stat.Bsize, int64(stat.Blocks) * stat.Bsize
+	return int64(stat.Bavail) * int64(stat.Bsize), int64(stat.Blocks) * int64(stat.Bsize)
 }
 
 // Full reports whether the room is used up but for what is kept aside.

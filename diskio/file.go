@@ -162,8 +162,7 @@ func (d *Disk) gather(pieces [][]byte, skip int) (count, total int) {
 		if count == vectorsMax {
 			break
 		}
-		d.vectors[count].Base = &p[0]
-		d.vectors[count].SetLen(len(p))
+		d.setVector(count, p)
 		count++
 		total += len(p)
 	}
@@ -186,9 +185,6 @@ func (f *File) Truncate(size int64) error {
 	return nil
 }
 
-// noCopyOnWrite is FS_NOCOW_FL. Source: include/uapi/linux/fs.h.
-const noCopyOnWrite = 0x00800000
-
 // Preallocate makes the file at least size bytes long, with room on the device for all of
 // them. The new blocks are written with zeros in the background, ahead of
 // WriteThrough: see zero.go.
@@ -203,10 +199,10 @@ func (f *File) Preallocate(size int64) error {
 	if before == 0 && f.disk.directory.copiesOnWrite {
 		// Else each write takes new room, which a full disk does not have. The journal has
 		// checksums of its own. A hint: an error leaves the file as it is.
-		_ = unix.IoctlSetPointerInt(f.fd, unix.FS_IOC_SETFLAGS, noCopyOnWrite)
+		disableCopyOnWrite(f.fd)
 	}
-	err := retry(func() error { return unix.Fallocate(f.fd, 0, 0, size) })
-	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.ENOSYS) {
+	err := retry(func() error { return allocate(f.fd, before, size) })
+	if errors.Is(err, errors.ErrUnsupported) {
 		err = f.fillWithZeros(before, size)
 	}
 	if err != nil {
@@ -223,11 +219,9 @@ func (f *File) Reserve(position kafka.Position, length int64) error {
 		return f.fault("reserve", position, env.ErrClosed)
 	}
 	assert.That(int64(position) <= f.Size(), "room is reserved from the file's end on")
-	err := retry(func() error {
-		return unix.Fallocate(f.fd, unix.FALLOC_FL_KEEP_SIZE, int64(position), length)
-	})
-	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.ENOSYS) {
-		err = env.ErrNoSpace // nobody promises that there is any
+	err := retry(func() error { return allocateKeepingSize(f.fd, int64(position), length) })
+	if errors.Is(err, errors.ErrUnsupported) {
+		err = fmt.Errorf("%w (%w)", env.ErrNoSpace, errors.ErrUnsupported)
 	}
 	if err != nil {
 		return f.fault("reserve", position, err)
@@ -255,15 +249,7 @@ func (f *File) StartWriteback(position kafka.Position, length int64) {
 	if f.closed || length <= 0 {
 		return
 	}
-	f.hold()
-	queued := f.disk.directory.workers.hint(func(*worker) {
-		// A failure will show when the file is synced.
-		_ = unix.SyncFileRange(f.fd, int64(position), length, unix.SYNC_FILE_RANGE_WRITE)
-		f.letGo()
-	})
-	if !queued {
-		f.letGo()
-	}
+	f.startWriteback(int64(position), length)
 }
 
 // Sync makes everything written to the file so far durable.
@@ -274,7 +260,7 @@ func (f *File) Sync(t *task.Task) error {
 	f.hold()
 	err := f.disk.directory.elsewhere(t, "a file to be synced", func(*worker) error {
 		defer f.letGo()
-		return final(retry(func() error { return unix.Fdatasync(f.fd) }))
+		return final(retry(func() error { return syncData(f.fd) }))
 	})
 	if err != nil {
 		return f.fault("sync", 0, err)

@@ -24,11 +24,7 @@ func takeLock(root int, path string) (int, error) {
 	}
 	err = unix.Flock(fd, unix.LOCK_EX|unix.LOCK_NB)
 	if err == nil {
-		whole := unix.Flock_t{Type: unix.F_WRLCK, Whence: 0}
-		err = unix.FcntlFlock(uintptr(fd), unix.F_OFD_SETLK, &whole)
-		if errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENOLCK) {
-			err = nil // this file system has no record locks: flock must do
-		}
+		err = excludeRecordLocks(fd)
 	}
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
 		err = &InUseError{Path: path, PID: holder(fd)}

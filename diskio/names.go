@@ -2,9 +2,15 @@ package diskio
 
 import (
 	"errors"
+	"fmt"
+	"os"
+	"path"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"odradek/core/env"
 )
 
 // errName refuses names that lead out of the log directory or to files of our own.
@@ -50,37 +56,13 @@ func openBeneath(root int, name string, flags int) (int, error) {
 	if !errors.Is(err, unix.EXDEV) || !below && flags&unix.O_DIRECTORY == 0 {
 		return fd, err
 	}
-	linked, err := openPlain(root, first, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	linked, err := openPlain(root, first, openToHold|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return -1, err
 	}
 	fd, err = openUnlinked(linked, rest, flags)
 	_ = unix.Close(linked) // it was only a place to start from
 	return fd, err
-}
-
-// openUnlinked opens a name below root, and fails with EXDEV where it leads elsewhere.
-func openUnlinked(root int, name string, flags int) (int, error) {
-	flags |= unix.O_CLOEXEC
-	var mode uint64
-	if flags&unix.O_CREAT != 0 {
-		mode = fileMode
-	}
-	how := unix.OpenHow{
-		Flags: uint64(flags), Mode: mode,
-		Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_MAGICLINKS,
-	}
-	for {
-		fd, err := unix.Openat2(root, pathOf(name), &how)
-		switch {
-		case errors.Is(err, unix.EINTR) || errors.Is(err, unix.EAGAIN):
-			continue // EAGAIN: a rename elsewhere disturbed the walk
-		case errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM):
-			// An old kernel, or a filter of system calls that does not know it.
-			return openPlain(root, name, flags, uint32(mode))
-		}
-		return fd, err
-	}
 }
 
 func openPlain(root int, name string, flags int, mode uint32) (int, error) {
@@ -90,4 +72,30 @@ func openPlain(root int, name string, flags int, mode uint32) (int, error) {
 			return fd, err
 		}
 	}
+}
+
+// errCaseConflict wraps env.ErrNoSpace, which tells callers that nothing was changed and that a
+// retry may succeed.
+var errCaseConflict = fmt.Errorf("%w for a name that differs from an existing one only in case: "+
+	"the file system is case-insensitive; use another topic name or a case-sensitive volume",
+	env.ErrNoSpace)
+
+// checkExactName verifies that a name which the file system reports as existing has an entry with
+// the same spelling. On a case-insensitive file system, env.ErrExist for Orders-0 would otherwise
+// make the caller move the live partition orders-0 away as a stray directory.
+func (d *Disk) checkExactName(name string) error {
+	dir, base := path.Split(name)
+	fd, err := d.openDir(strings.TrimSuffix(dir, "/"))
+	if err != nil {
+		return err
+	}
+	parent := os.NewFile(uintptr(fd), dir)
+	names, err := parent.Readdirnames(-1)
+	if err = errors.Join(err, parent.Close()); err != nil {
+		return meaning(err)
+	}
+	if !slices.Contains(names, base) {
+		return errCaseConflict
+	}
+	return nil
 }

@@ -88,10 +88,7 @@ func (r *reactor) end(disk *Disk) {
 	r.ended = true
 	r.mutex.Unlock()
 	r.loop.Close()
-	if disk.ring != nil {
-		one := []byte{1, 0, 0, 0, 0, 0, 0, 0}
-		_, _ = unix.Write(disk.ring.eventfd, one)
-	}
+	wakeWatchers(disk)
 	r.watches.Wait()
 	disk.Close()
 }

@@ -208,41 +208,10 @@ func (f *File) warm(t *task.Task, position kafka.Position, length int64) error {
 	f.hold()
 	err := f.disk.directory.elsewhere(t, "cold bytes of the disk", func(w *worker) error {
 		defer f.letGo()
-		if length >= aheadBytesMin {
-			// All of it at once, and what follows while this is looked at. A hint.
-			_ = unix.Fadvise(f.fd, int64(position), 2*length, unix.FADV_WILLNEED)
-		}
-		err := sendToNull(f.fd, int64(position), length)
-		if errors.Is(err, unix.EINVAL) || errors.Is(err, errNoNull) {
-			err = w.readOver(f.fd, int64(position), length)
-		}
-		return err
+		return w.load(f.fd, int64(position), length)
 	})
 	if err != nil {
 		return f.fault("read", position, err)
-	}
-	return nil
-}
-
-// errNoNull: this system has no /dev/null for us, as in some containers.
-var errNoNull = errors.New("no /dev/null")
-
-// sendToNull waits until a range is in memory, without a copy of it: the pages are
-// handed to a device that drops them. EINVAL when the file system cannot do that.
-func sendToNull(fd int, position, length int64) error {
-	null, err := unix.Open("/dev/null", unix.O_WRONLY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return errNoNull
-	}
-	defer func() { _ = unix.Close(null) }() // it holds nothing
-	for end := position + length; position < end; {
-		n, err := unix.Sendfile(null, fd, &position, int(end-position))
-		if errors.Is(err, unix.EINTR) {
-			continue
-		}
-		if err != nil || n == 0 {
-			return err
-		}
 	}
 	return nil
 }

@@ -21,13 +21,6 @@ func letters(length int) []byte {
 	return p
 }
 
-// evict throws a file's pages out of memory, where the system does as it is
-// asked.
-func evict(f *File) {
-	_ = unix.Fdatasync(f.fd)
-	_ = unix.Fadvise(f.fd, 0, 0, unix.FADV_DONTNEED)
-}
-
 // TestEveryWayToReadGivesTheSameBytes reads cold and warm, around the ends and
 // past them, as new and as old kernels do.
 func TestEveryWayToReadGivesTheSameBytes(t *testing.T) {
@@ -68,58 +61,6 @@ func everyWayToRead(t *testing.T, o Options) {
 				from := min(at, len(want))
 				if !bytes.Equal(p[:n], want[from:min(len(want), from+len(p))]) {
 					t.Errorf("%+v: %s at %d: %d bytes, or others", o, name, at, n)
-				}
-			}
-		}
-	})
-}
-
-func TestColdIsToldFromResident(t *testing.T) {
-	for _, short := range []bool{false, true} {
-		coldAndResident(t, Options{ShortReads: short})
-	}
-}
-
-func coldAndResident(t *testing.T, o Options) {
-	onDiskWith(t, t.TempDir(), o, func(tk *task.Task, d *Disk) {
-		made, err := d.Create("a")
-		must(t, err)
-		f := made.(*File)
-		const size = 1 << 20
-		must(t, f.WriteAt(letters(size), 0))
-		if !f.Resident(0, size) || !f.probe(0, size) || !f.Resident(size, 10) || !f.Resident(0, 0) {
-			t.Error("what was just written is said to be cold")
-		}
-		evict(f)
-		if _, err := f.ReadNow(make([]byte, 10), 5000); !errors.Is(err, env.ErrCold) {
-			t.Skipf("this file system keeps its pages, or cannot tell: %v", err)
-		}
-		if f.Resident(0, size) || f.probe(0, size) {
-			t.Error("what was thrown out is said to be in memory")
-		}
-		must(t, f.Prefetch(tk, 0, size))
-		if !f.Resident(0, size) || !f.probe(0, size) {
-			t.Error("what was brought in is said to be cold")
-		}
-	})
-}
-
-// TestPrefetchWaitsForWhatIsOnItsWay: pages that the kernel reads ahead have their places
-// before they have their bytes.
-func TestPrefetchWaitsForWhatIsOnItsWay(t *testing.T) {
-	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
-		made, err := d.Create("a")
-		must(t, err)
-		f := made.(*File)
-		const size, length = 1 << 20, 4096
-		must(t, f.WriteAt(letters(size), 0))
-		for range 5 {
-			evict(f)
-			must(t, unix.Fadvise(f.fd, 0, size, unix.FADV_WILLNEED))
-			for at := kafka.Position(size - length); at > 0; at -= 256 << 10 {
-				must(t, f.Prefetch(tk, at, length))
-				if _, err := f.ReadNow(make([]byte, length), at); err != nil {
-					t.Fatalf("prefetched, and yet at %d: %v", at, err)
 				}
 			}
 		}
@@ -231,59 +172,4 @@ func TestReadingOnBringsInMoreAndMore(t *testing.T) {
 			t.Errorf("%d bytes at once", got)
 		}
 	}
-}
-
-// TestBothWaysToBringARangeIntoMemory has each of them read a cold range up to the
-// end of the file and past it, and report a descriptor that cannot be read.
-func TestBothWaysToBringARangeIntoMemory(t *testing.T) {
-	onDisk(t, t.TempDir(), WayBest, func(_ *task.Task, d *Disk) {
-		made, err := d.Create("a")
-		must(t, err)
-		f := made.(*File)
-		must(t, f.WriteAt(letters(3<<20), 0))
-		for name, load := range waysToLoad() {
-			evict(f)
-			must(t, load(f.fd, 4097, 1<<20))
-			for !f.Resident(4097, 1<<20) { // when memory is short, pages may be gone again
-				must(t, load(f.fd, 4097, 1<<20))
-			}
-			must(t, load(f.fd, 2<<20, 9<<20))
-			must(t, load(f.fd, 4<<20, 1))
-			if load(-1, 0, 1) == nil {
-				t.Errorf("%s: no error for a descriptor that is none", name)
-			}
-		}
-	})
-}
-
-func waysToLoad() map[string]func(fd int, position, length int64) error {
-	return map[string]func(fd int, position, length int64) error{
-		"to null": sendToNull, "by copy": new(worker).readOver}
-}
-
-// BenchmarkLoad is what it costs to find out that a range is in memory: by looking,
-// and by the two ways that also wait for it.
-func BenchmarkLoad(b *testing.B) {
-	const size = 8 << 20
-	onDisk(b, b.TempDir(), WayBest, func(_ *task.Task, d *Disk) {
-		made, err := d.Create("a")
-		must(b, err)
-		f := made.(*File)
-		must(b, f.WriteAt(letters(size), 0))
-		ways := waysToLoad()
-		ways["look"] = func(_ int, position, length int64) error {
-			if !f.Resident(kafka.Position(position), length) {
-				return env.ErrCold
-			}
-			return nil
-		}
-		for name, load := range ways {
-			b.Run(name, func(b *testing.B) {
-				b.SetBytes(size)
-				for range b.N {
-					must(b, load(f.fd, 0, size))
-				}
-			})
-		}
-	})
 }

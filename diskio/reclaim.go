@@ -1,7 +1,6 @@
 package diskio
 
 import (
-	"fmt"
 	"sync"
 	"time"
 
@@ -52,24 +51,6 @@ func (r *reclaimer) free(fd int) {
 	if !large || !r.queue(fd) {
 		_ = unix.Close(fd) // nothing is written on close of a local file
 	}
-}
-
-// soleOwner reports whether nobody else has a file open, neither here nor in another
-// process: then its descriptor, which is open for writing, may cut it. A lease for writing is
-// only given to who is alone, and nobody can open a removed file any more.
-func soleOwner(fd int) (writable int, alone bool) {
-	flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
-	if err == nil && flags&unix.O_PATH != 0 {
-		writable, err = unix.Open(fmt.Sprintf("/proc/self/fd/%d", fd), unix.O_RDWR|unix.O_CLOEXEC, 0)
-		if err == nil {
-			_ = unix.Close(fd) // it only named the file
-			fd = writable
-		}
-	}
-	if err == nil {
-		_, err = unix.FcntlInt(uintptr(fd), unix.F_SETLEASE, unix.F_WRLCK)
-	}
-	return fd, err == nil
 }
 
 // queue reports whether a descriptor will be looked after.

@@ -2,7 +2,6 @@ package diskio
 
 import (
 	"errors"
-	"fmt"
 
 	"golang.org/x/sys/unix"
 
@@ -65,39 +64,6 @@ func (f *File) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	return nil
 }
 
-// throughIts writes by the file's way.
-func (f *File) throughIts(t *task.Task, p []byte, position int64) error {
-	if f.way == WayRing {
-		return f.disk.ring.write(t, f, p, position)
-	}
-	return f.throughWorker(t, p, position)
-}
-
-// chooseWay opens the file a second time, past the page cache, if it can.
-func (f *File) chooseWay() {
-	f.way = max(f.disk.directory.options.Way, WayRing)
-	if f.disk.ring == nil {
-		f.way = max(f.way, WayDirect)
-	}
-	if f.way == WayCached {
-		return
-	}
-	// The descriptor's own name in /proc leads to the file whatever has become
-	// of its name in the directory.
-	flags := unix.O_RDWR | unix.O_DIRECT | unix.O_CLOEXEC
-	if f.disk.directory.copiesOnWrite {
-		f.way, f.synced = WayDirect, true
-	} else {
-		flags |= unix.O_DSYNC
-	}
-	direct, err := unix.Open(fmt.Sprintf("/proc/self/fd/%d", f.fd), flags, 0)
-	if err != nil {
-		f.way = WayCached
-		return
-	}
-	f.direct = direct
-}
-
 // throughWorker writes and waits for the device on a worker.
 func (f *File) throughWorker(t *task.Task, p []byte, position int64) error {
 	f.hold()
@@ -110,7 +76,7 @@ func (f *File) throughWorker(t *task.Task, p []byte, position int64) error {
 		if err := writeAll(fd, p, position); err != nil || !synced {
 			return err
 		}
-		return retry(func() error { return unix.Fdatasync(fd) })
+		return retry(func() error { return syncData(fd) })
 	})
 }
 

@@ -49,11 +49,11 @@ func (l *load) ask(c env.Conn) {
 
 // threadCPU is what the calling thread has used.
 func threadCPU() time.Duration {
-	var usage unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_THREAD, &usage); err != nil {
+	var used unix.Timespec
+	if err := unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &used); err != nil {
 		return 0
 	}
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	return time.Duration(used.Nano())
 }
 
 // onShard runs fn on a shard's thread and waits for it.

@@ -39,7 +39,7 @@ type conn struct {
 	local    env.Address
 	remote   netip.AddrPort
 	attached any
-	fd       int
+	fd       socket
 	token    token
 	// watched are the epoll events asked for now.
 	watched uint32
@@ -59,9 +59,8 @@ type conn struct {
 
 // open begins to serve a connected socket.
 func (s *Shard) open(c *conn) error {
-	_ = unix.SetsockoptInt(c.fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1) // slower without
-	_ = unix.SetsockoptInt(c.fd, unix.SOL_SOCKET, unix.SO_KEEPALIVE, 1) // as Kafka does
-	c.watched = unix.EPOLLIN | unix.EPOLLRDHUP
+	configureSocket(c.fd)
+	c.watched = eventRead | eventPeerClosed
 	t, err := s.poller.add(c.fd, c.watched, c)
 	if err != nil {
 		return err
@@ -77,11 +76,11 @@ func (s *Shard) open(c *conn) error {
 
 // ready takes the socket's epoll events.
 func (c *conn) ready(events uint32) {
-	if events&unix.EPOLLOUT != 0 && c.blocked {
+	if events&eventWrite != 0 && c.blocked {
 		c.blocked = false
 		c.touch()
 	}
-	if events&(unix.EPOLLIN|unix.EPOLLRDHUP|unix.EPOLLHUP|unix.EPOLLERR) != 0 {
+	if events&(eventRead|eventPeerClosed|eventFailed) != 0 {
 		c.readable(events)
 	}
 }
@@ -90,10 +89,10 @@ func (c *conn) ready(events uint32) {
 func (c *conn) watch(reading bool) {
 	var events uint32
 	if reading {
-		events |= unix.EPOLLIN | unix.EPOLLRDHUP
+		events |= eventRead | eventPeerClosed
 	}
 	if c.blocked {
-		events |= unix.EPOLLOUT
+		events |= eventWrite
 	}
 	if events != c.watched && c.state != connEnded {
 		c.watched = events
@@ -102,7 +101,7 @@ func (c *conn) watch(reading bool) {
 }
 
 // isReading reports whether epoll is asked for the peer's bytes.
-func (c *conn) isReading() bool { return c.watched&unix.EPOLLIN != 0 }
+func (c *conn) isReading() bool { return c.watched&eventRead != 0 }
 
 // Close ends the connection at once; Door.Closed follows at the turn's end.
 func (c *conn) Close() { c.end(env.ErrClosed) }
@@ -122,14 +121,14 @@ func (c *conn) end(cause error) {
 	s := c.shard
 	linger := c.last && c.unsent == 0 && c.state == connOpen && cause == env.ErrClosed
 	c.state, c.cause = connEnded, cause
-	s.poller.forget(c.token)
+	s.poller.unregister(c.token)
 	if c.encryption != nil {
 		c.encryption.end()
 	}
 	if linger {
 		s.linger(c.fd)
 	} else {
-		_ = unix.Close(c.fd) // the bytes are the kernel's or the peer's: nothing to lose
+		closeSocket(c.fd)
 	}
 	c.dropReceiving()
 	c.dropSending()
@@ -155,8 +154,7 @@ func (c *conn) InTransit() (sending, receiving int64) {
 	if c.state == connEnded {
 		return 0, 0
 	}
-	queued, _ := unix.IoctlGetUint32(c.fd, unix.SIOCOUTQ) // 0 if the kernel does not report it
-	return c.unsent + int64(queued), int64(c.have)
+	return c.unsent + int64(unacknowledged(c.fd)), int64(c.have)
 }
 
 // ServerName implements env.NamedConn.
@@ -190,13 +188,4 @@ func causeOf(errno unix.Errno) error {
 		return env.ErrRefused
 	}
 	return fmt.Errorf("%w: %w", env.ErrReset, errno)
-}
-
-// pendingError is the error the kernel keeps for a socket.
-func pendingError(fd int) unix.Errno {
-	value, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_ERROR)
-	if err != nil {
-		return unix.ECONNRESET
-	}
-	return unix.Errno(value)
 }

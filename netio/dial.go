@@ -35,7 +35,7 @@ func (s *Shard) Dial(
 		}
 	}
 	if err := s.open(c); err != nil {
-		_ = unix.Close(c.fd) // never used
+		closeSocket(c.fd)
 		return nil, fmt.Errorf("dial %s: %w", to, err)
 	}
 	return c, nil
@@ -54,11 +54,10 @@ type dialling struct {
 
 // attempt is a socket that is being connected to one address.
 type attempt struct {
-	of      *dialling
-	at      netip.AddrPort
-	fd      int
-	token   token
-	watched bool
+	of *dialling
+	at netip.AddrPort
+	fd socket
+	connector
 }
 
 // connect waits until a socket is connected. All other sockets are closed, also when the task is
@@ -99,33 +98,6 @@ func (s *Shard) connect(
 	return d.won, nil
 }
 
-// start begins an attempt.
-func (d *dialling) start(at netip.AddrPort, options *env.Options) error {
-	sa, family := sockaddr(at)
-	fd, err := unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return err
-	}
-	a := &attempt{of: d, at: at, fd: fd}
-	d.attempts = append(d.attempts, a)
-	setBuffers(fd, options)
-	if at.Addr().IsLoopback() {
-		unpace(fd)
-	}
-	if err = unix.Connect(fd, sa); err != nil && !errors.Is(err, unix.EINPROGRESS) {
-		if errno, ok := errors.AsType[unix.Errno](err); ok {
-			err = causeOf(errno)
-		}
-		return err
-	}
-	if a.token, err = d.shard.poller.add(fd, unix.EPOLLOUT, a); err != nil {
-		return err
-	}
-	a.watched = true
-	d.pending++
-	return nil
-}
-
 // failed records an attempt's error. A refusal takes precedence: it comes from the peer, while
 // another address may only be of a family that this machine cannot route.
 func (d *dialling) failed(err error) {
@@ -134,27 +106,33 @@ func (d *dialling) failed(err error) {
 	}
 }
 
-// ready is called when the socket is connected or has failed.
-func (a *attempt) ready(uint32) {
-	if !a.watched {
-		return
+// start begins an attempt.
+func (d *dialling) start(at netip.AddrPort, options *env.Options) error {
+	a := &attempt{of: d, at: at}
+	d.attempts = append(d.attempts, a)
+	if err := a.connect(options); err != nil {
+		return err
 	}
+	d.pending++
+	return nil
+}
+
+// finish records the result of an attempt.
+func (a *attempt) finish(err error) {
 	d := a.of
-	d.shard.poller.remove(a.token, a.fd)
-	a.watched = false
 	d.pending--
-	if errno := pendingError(a.fd); errno != 0 {
-		d.failed(causeOf(errno))
+	if err != nil {
+		d.failed(err)
 	} else if d.won == nil {
 		d.won = a
 	}
 	d.changed.Broadcast()
 }
 
-func (a *attempt) close() {
-	if a.watched {
-		a.watched = false
-		a.of.shard.poller.forget(a.token)
+// connectError translates the result of a connect call.
+func connectError(err error) error {
+	if errno, ok := errors.AsType[unix.Errno](err); ok {
+		return causeOf(errno)
 	}
-	_ = unix.Close(a.fd) // never used
+	return err
 }

@@ -5,9 +5,7 @@ import (
 	"net"
 	"os"
 	"strconv"
-	"strings"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -79,8 +77,8 @@ func TestDialsThatFail(t *testing.T) {
 	closed := l.Addr().String()
 	_ = l.Close()
 	dialling(t, func(tk *task.Task, w *env.World) {
-		// The resolver has sockets of its own.
-		_, err := w.Network.Dial(tk, "no.such.host.invalid:1", roomy(), new(doorOf), kafka.Never)
+		// The resolver rejects this name without sending a query.
+		_, err := w.Network.Dial(tk, "no..host:1", roomy(), new(doorOf), kafka.Never)
 		if err == nil {
 			t.Error("a host that is not there was dialled")
 		}
@@ -103,75 +101,29 @@ func TestDialsThatFail(t *testing.T) {
 	})
 }
 
-// TestADialThatNobodyAnswers fills a listener's queue, so that the kernel does
-// not answer; the deadline ends the wait, and so does cancelling the task.
-func TestADialThatNobodyAnswers(t *testing.T) {
-	deaf, err := deafListener(t)
-	if err != nil {
-		t.Skipf("no listener that does not answer: %v", err)
-	}
-	dialling(t, func(tk *task.Task, w *env.World) {
-		before := sockets(t)
-		deadline := tk.Now().Plus(20 * time.Millisecond)
-		_, err := w.Network.Dial(tk, deaf, roomy(), new(doorOf), deadline)
-		if !errors.Is(err, env.ErrTimedOut) {
-			t.Errorf("dial returned %v", err)
-		}
-		h := tk.Loop().Spawn("cancelled", func(tk *task.Task) {
-			_, err := w.Network.Dial(tk, deaf, roomy(), new(doorOf), kafka.Never)
-			t.Errorf("a cancelled dial returned %v", err)
-		})
-		tk.Yield()
-		h.Cancel()
-		tk.Yield()
-		if after := sockets(t); after > before {
-			t.Errorf("%d sockets before, %d after", before, after)
-		}
-	})
-}
-
-// sockets counts this process's open sockets.
-func sockets(t *testing.T) int {
-	entries, err := os.ReadDir("/proc/self/fd")
-	if err != nil {
-		t.Skipf("no /proc: %v", err)
-	}
-	count := 0
-	for _, e := range entries {
-		target, err := os.Readlink("/proc/self/fd/" + e.Name())
-		if err == nil && strings.HasPrefix(target, "socket:") {
+// sockets counts the open sockets of this process.
+func sockets(t *testing.T) (count int) {
+	t.Helper()
+	for _, mode := range descriptors(t) {
+		if mode == unix.S_IFSOCK {
 			count++
 		}
 	}
 	return count
 }
 
-// deafListener listens and never accepts; its queue is full.
-func deafListener(t *testing.T) (env.Address, error) {
-	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return "", err
-	}
-	t.Cleanup(func() { _ = unix.Close(fd) })
-	at := &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}
-	if err := errors.Join(unix.Bind(fd, at), unix.Listen(fd, 0)); err != nil {
-		return "", err
-	}
-	name, err := unix.Getsockname(fd)
-	if err != nil {
-		return "", err
-	}
-	port := name.(*unix.SockaddrInet4).Port
-	for range 4 {
-		c, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
-		if err != nil {
-			return "", err
-		}
-		t.Cleanup(func() { _ = unix.Close(c) })
-		err = unix.Connect(c, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}, Port: port})
-		if err != nil && !errors.Is(err, unix.EINPROGRESS) {
-			return "", err
+// descriptors returns the file type of each open descriptor.
+func descriptors(t *testing.T) (types []int) {
+	dir := sure(os.Open("/dev/fd"))
+	defer dir.Close()
+	for _, name := range sure(dir.Readdirnames(-1)) {
+		var stat unix.Stat_t
+		if unix.Fstat(sure(strconv.Atoi(name)), &stat) == nil {
+			types = append(types, int(stat.Mode&unix.S_IFMT))
 		}
 	}
-	return env.Address(net.JoinHostPort("127.0.0.1", strconv.Itoa(port))), nil
+	if len(types) == 0 {
+		t.Error("/dev/fd is empty")
+	}
+	return types
 }

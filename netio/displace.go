@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"odradek/core/kafka"
 )
 
@@ -46,7 +44,7 @@ func (s *Shard) displace() bool {
 const seekingMax = 32
 
 // take admits a connection that was just accepted, or refuses it.
-func (l *listener) take(fd int, peer netip.AddrPort) {
+func (l *listener) take(fd socket, peer netip.AddrPort) {
 	g := l.group
 	full := l.admitOrDisplace(peer)
 	switch {
@@ -65,7 +63,7 @@ func (l *listener) take(fd int, peer netip.AddrPort) {
 
 // seekRoom asks one shard after the other to displace a connection for a new one. One shard accepts
 // for all, and has only its share of the displaceable ones.
-func (l *listener) seekRoom(others []*listener, fd int, peer netip.AddrPort, full error) {
+func (l *listener) seekRoom(others []*listener, fd socket, peer netip.AddrPort, full error) {
 	for i, next := range others {
 		asked := next.shard.Post(func() {
 			if full := next.admitOrDisplace(peer); full != nil {
@@ -94,7 +92,7 @@ func (l *listener) admitOrDisplace(peer netip.AddrPort) error {
 }
 
 // turnAway closes a connection that was not admitted.
-func (l *listener) turnAway(fd int, full error) {
-	_ = unix.Close(fd) // nothing was sent
+func (l *listener) turnAway(fd socket, full error) {
+	closeSocket(fd)
 	l.shard.node.tellRefused(full)
 }

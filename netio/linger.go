@@ -22,24 +22,24 @@ const (
 // closes when the peer does.
 type linger struct {
 	shard *Shard
-	fd    int
+	fd    socket
 	token token
 	timer *task.Timer
 }
 
-func (s *Shard) linger(fd int) {
+func (s *Shard) linger(fd socket) {
 	if s.lingers >= lingersMax || s.closing {
-		_ = unix.Close(fd) // everything was handed to the kernel
+		closeSocket(fd)
 		return
 	}
 	l := &linger{shard: s, fd: fd}
-	_ = unix.EpollCtl(s.poller.epoll, unix.EPOLL_CTL_DEL, fd, nil) // was watched as a conn
-	t, err := s.poller.add(fd, unix.EPOLLIN|unix.EPOLLRDHUP, l)
-	if err != nil || unix.Shutdown(fd, unix.SHUT_WR) != nil {
+	s.poller.detach(fd)
+	t, err := s.poller.add(fd, eventRead|eventPeerClosed, l)
+	if err != nil || shutdownWrite(fd) != nil {
 		if err == nil {
-			s.poller.forget(t)
+			s.poller.unregister(t)
 		}
-		_ = unix.Close(fd) // the peer is gone already
+		closeSocket(fd)
 		return
 	}
 	l.token = t
@@ -59,6 +59,6 @@ func (l *linger) ready(uint32) {
 
 func (l *linger) close() {
 	l.shard.lingers--
-	l.shard.poller.forget(l.token)
-	_ = unix.Close(l.fd) // nothing of it is ours any more
+	l.shard.poller.unregister(l.token)
+	closeSocket(l.fd)
 }

@@ -9,17 +9,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/task"
 )
 
 const (
-	// backlogMax is how many connections the kernel holds for us; it caps the
-	// value at net.core.somaxconn.
-	backlogMax = 4096
 	// acceptsPerTurnMax bounds how many connections one turn accepts, so that a
 	// storm of them does not keep the shard from its requests.
 	acceptsPerTurnMax = 64
@@ -74,15 +69,9 @@ type group struct {
 	owner     *listeners
 	requested env.Address
 	address   env.Address
-	fd        int
+	listenSocket
 	// wildcard is set if it listens at every address of the machine.
 	wildcard bool
-	// algorithm is what controls congestion on connections from other machines; ""
-	// when it is the same on all.
-	algorithm string
-	// spare is a descriptor given up when none are left, to accept and refuse
-	// a connection that would otherwise stay in the queue for ever.
-	spare int
 	// The rest is guarded by owner.mutex.
 	members  []*listener
 	acceptor *listener
@@ -157,9 +146,9 @@ func (g *group) open(names *resolver, host string, port uint16, options *env.Opt
 			return err
 		}
 	}
-	var fd int
+	var bound netip.AddrPort
 	for _, ip := range candidates {
-		fd, err = g.listen(netip.AddrPortFrom(ip, port), options)
+		bound, err = g.listen(netip.AddrPortFrom(ip, port), options)
 		if err == nil || errors.Is(err, env.ErrAddressInUse) {
 			break
 		}
@@ -167,48 +156,8 @@ func (g *group) open(names *resolver, host string, port uint16, options *env.Opt
 	if err != nil {
 		return err
 	}
-	name, err := unix.Getsockname(fd)
-	if err != nil {
-		_ = unix.Close(fd) // never used
-		return err
-	}
-	g.fd, g.wildcard = fd, addressOf(name).Addr().IsUnspecified()
-	g.address = env.Address(addressOf(name).String())
-	g.spare, _ = unix.Open("/dev/null", unix.O_RDONLY|unix.O_CLOEXEC, 0) // -1: none spare
+	g.wildcard, g.address = bound.Addr().IsUnspecified(), env.Address(bound.String())
 	return nil
-}
-
-func (g *group) listen(at netip.AddrPort, options *env.Options) (int, error) {
-	sa, family := sockaddr(at)
-	fd, err := unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return -1, err
-	}
-	setBuffers(fd, options)
-	g.algorithm = unpace(fd)
-	// A restarted broker takes its port again although old connections linger.
-	err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1)
-	if err == nil && family == unix.AF_INET6 {
-		both := 1
-		if at.Addr().IsUnspecified() {
-			both = 0
-		}
-		err = unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, both)
-	}
-	if err == nil {
-		err = unix.Bind(fd, sa)
-	}
-	if err == nil {
-		err = unix.Listen(fd, backlogMax)
-	}
-	if err != nil {
-		_ = unix.Close(fd) // never used
-		if errors.Is(err, unix.EADDRINUSE) {
-			err = env.ErrAddressInUse
-		}
-		return -1, err
-	}
-	return fd, nil
 }
 
 func (g *group) has(s *Shard) bool {
@@ -254,10 +203,7 @@ func (g *group) leave(l *listener) {
 	g.members = slices.DeleteFunc(g.members, func(other *listener) bool { return other == l })
 	if len(g.members) == 0 {
 		all.groups = slices.DeleteFunc(all.groups, func(other *group) bool { return other == g })
-		_ = unix.Close(g.fd) // a listening socket holds nothing of ours
-		if g.spare >= 0 {
-			_ = unix.Close(g.spare) // /dev/null
-		}
+		g.close()
 		return
 	}
 	if g.acceptor == l {
@@ -288,7 +234,7 @@ func (l *listener) watch() {
 	if l.closed || l.watching {
 		return
 	}
-	t, err := l.shard.poller.add(l.group.fd, unix.EPOLLIN, l)
+	t, err := l.group.addTo(l.shard.poller, l)
 	if err != nil {
 		l.rest.Set(l.shard.loop.Now().Plus(acceptPause))
 		return
@@ -299,61 +245,16 @@ func (l *listener) watch() {
 func (l *listener) unwatch() {
 	if l.watching {
 		l.watching = false
-		l.shard.poller.remove(l.token, l.group.fd)
+		l.group.removeFrom(l.shard.poller, l.token)
 	}
-}
-
-// ready accepts what waits.
-func (l *listener) ready(uint32) {
-	for range acceptsPerTurnMax {
-		fd, peer, err := unix.Accept4(l.group.fd, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
-		switch {
-		case err == nil:
-			l.take(fd, addressOf(peer))
-		case errors.Is(err, unix.EAGAIN):
-			return
-		case errors.Is(err, unix.EMFILE) || errors.Is(err, unix.ENFILE):
-			if !l.refuseOne() {
-				l.takeRest()
-				return
-			}
-		case errors.Is(err, unix.ENOBUFS) || errors.Is(err, unix.ENOMEM):
-			l.takeRest()
-			return
-		}
-		// Other errors are those of a connection that died in the queue.
-	}
-}
-
-// refuseOne takes one connection out of the queue when no descriptor is left,
-// by giving the spare one up for a moment.
-func (l *listener) refuseOne() bool {
-	g := l.group
-	if g.spare < 0 {
-		return false
-	}
-	_ = unix.Close(g.spare) // /dev/null
-	fd, _, err := unix.Accept4(g.fd, unix.SOCK_CLOEXEC)
-	if err == nil {
-		_ = unix.Close(fd) // refused
-	}
-	g.spare, _ = unix.Open("/dev/null", unix.O_RDONLY|unix.O_CLOEXEC, 0) // -1: rest instead
-	return err == nil
-}
-
-// takeRest stops accepting for a moment: the queue stays readable, and epoll
-// would report it again and again.
-func (l *listener) takeRest() {
-	l.unwatch()
-	l.rest.Set(l.shard.loop.Now().Plus(acceptPause))
 }
 
 // hand gives a connection that is admitted to the shard that shall serve it.
-func (l *listener) hand(fd int, peer netip.AddrPort) {
+func (l *listener) hand(fd socket, peer netip.AddrPort) {
 	to := l.group.choose()
 	if to == nil {
 		l.group.owner.dismiss(l.options.Listener, peer.Addr())
-		_ = unix.Close(fd) // nobody listens any more
+		closeSocket(fd)
 		return
 	}
 	if to.shard == l.shard {
@@ -362,12 +263,12 @@ func (l *listener) hand(fd int, peer netip.AddrPort) {
 	}
 	if !to.shard.Post(func() { to.serve(fd, peer) }) {
 		to.left(peer)
-		_ = unix.Close(fd) // the shard has ended
+		closeSocket(fd)
 	}
 }
 
 // serve begins a connection on this listener's shard.
-func (l *listener) serve(fd int, peer netip.AddrPort) {
+func (l *listener) serve(fd socket, peer netip.AddrPort) {
 	c := &conn{
 		shard: l.shard, door: l.door, options: l.options, home: l,
 		local: l.group.address, remote: peer, fd: fd,
@@ -375,7 +276,7 @@ func (l *listener) serve(fd int, peer netip.AddrPort) {
 	if l.group.wildcard {
 		c.local = localAddress(fd)
 	}
-	pace(fd, peer, l.group.algorithm)
+	l.group.tune(fd, peer)
 	if l.handshakes != nil {
 		l.handshakes.accept(c)
 	} else {
@@ -394,9 +295,9 @@ func (l *listener) open(c *conn) {
 }
 
 // refuse closes a connection that the door has not heard of.
-func (l *listener) refuse(fd int, peer netip.AddrPort) {
+func (l *listener) refuse(fd socket, peer netip.AddrPort) {
 	l.left(peer)
-	_ = unix.Close(fd) // nothing was promised on it
+	closeSocket(fd)
 }
 
 // left uncounts a connection.

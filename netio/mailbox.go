@@ -94,18 +94,14 @@ func (l *lane) empty() bool {
 // waker ends a shard's sleep. Only the first of many callers makes a system
 // call, and none does while the shard is awake.
 type waker struct {
-	asleep  atomic.Bool
-	eventfd int
-	// closing keeps a late wake from writing to a descriptor number that has been reused.
-	closing sync.RWMutex
+	asleep atomic.Bool
+	interrupter
 }
 
 // wake is called by any thread, after it put something where the shard looks.
 func (w *waker) wake() {
 	if w.asleep.Load() && w.asleep.CompareAndSwap(true, false) {
-		w.closing.RLock()
-		rawWake(w.eventfd)
-		w.closing.RUnlock()
+		w.interrupt()
 	}
 }
 

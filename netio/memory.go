@@ -2,9 +2,8 @@ package netio
 
 import (
 	"math/bits"
+	"os"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"odradek/core/assert"
 )
@@ -175,7 +174,7 @@ func (m *memory) chunkWith(order int) *chunk {
 	if mapped == nil {
 		return nil
 	}
-	_ = unix.Madvise(mapped, unix.MADV_HUGEPAGE) // a kernel without them serves small pages
+	adviseHugePages(mapped)
 	c := &chunk{bytes: mapped}
 	for o := orderMin; o <= orderMax; o++ {
 		c.free[o] = make([]uint64, max(1, chunkBytes>>o>>6))
@@ -198,7 +197,7 @@ func (m *memory) takeLarge(size int) buffer {
 		}
 	}
 	const roundTo = 1 << 20
-	mapped := mapMemory((size+roundTo-1)&^(roundTo-1), 4096)
+	mapped := mapMemory((size+roundTo-1)&^(roundTo-1), os.Getpagesize())
 	if mapped != nil {
 		m.inUse++
 	}

@@ -111,8 +111,9 @@ func Start(c Config) (*Node, error) {
 // RaiseGOMAXPROCS raises GOMAXPROCS to the value at which a node with the given number of shards is
 // fastest. A shard holds its P during short system calls, so its background computation needs a
 // second one, and the garbage collector, the disk workers and signal handling share one more.
+// With the portable backend it does nothing.
 func RaiseGOMAXPROCS(shards int) {
-	if wanted := 2*shards + 1; runtime.GOMAXPROCS(0) < wanted {
+	if wanted := 2*shards + 1; rawSystemCalls && runtime.GOMAXPROCS(0) < wanted {
 		runtime.GOMAXPROCS(wanted)
 	}
 }

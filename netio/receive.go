@@ -86,7 +86,7 @@ func (c *conn) readable(events uint32) {
 	budget := readBytesPerTurnMax
 	for c.shard.workLeft > 0 && (budget > 0 || budget > -finishBytesMax && c.missesMuch()) {
 		if !c.mayRead() {
-			if events&(unix.EPOLLERR|unix.EPOLLHUP) != 0 && c.state != connEnded {
+			if events&eventFailed != 0 && c.state != connEnded {
 				c.end(causeOf(pendingError(c.fd)))
 			} else if c.isReading() {
 				c.watch(false)

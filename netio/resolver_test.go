@@ -2,13 +2,11 @@ package netio
 
 import (
 	"context"
-	"errors"
 	"net"
 	"net/netip"
+	"runtime"
 	"testing"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -66,74 +64,11 @@ func expectDial(t *testing.T, tk *task.Task, s *Shard, to, want env.Address) {
 	}
 }
 
-// dropPackets opens a listener whose accept queue is full.
-func dropPackets(t *testing.T, at env.Address) {
-	sa, family := sockaddr(netip.MustParseAddrPort(string(at)))
-	for i := range 5 {
-		fd, err := unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
-		if i == 0 {
-			err = errors.Join(err, unix.Bind(fd, sa), unix.Listen(fd, 0))
-		} else if err == nil {
-			err = unix.Connect(fd, sa)
-		}
-		if err != nil && !errors.Is(err, unix.EINPROGRESS) {
-			t.Error(err)
-		}
-		t.Cleanup(func() { _ = unix.Close(fd) })
-	}
-}
-
-func TestDialTriesEveryAddress(t *testing.T) {
-	withNames(t, func() ([]netip.Addr, error) {
-		return ips("127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5"), nil
-	}, func(tk *task.Task, s *Shard) {
-		port := listenOn(s, "127.0.0.4:0", &localsDoor{})
-		dropPackets(t, "127.0.0.2"+port)
-		name := "peer.test" + port
-		expectDial(t, tk, s, name, "127.0.0.4"+port)
-		if order := s.Addresses(name); order[0] != "127.0.0.4"+port {
-			t.Errorf("the next dial tries %v", order)
-		}
-		listenOn(s, "127.0.0.5"+port, &localsDoor{})
-		s.Demote(name, "127.0.0.4"+port)
-		expectDial(t, tk, s, name, "127.0.0.5"+port)
-	})
-}
-
-func TestDialSurvivesTheNameService(t *testing.T) {
-	results := make(chan []netip.Addr, 1)
-	withNames(t, func() ([]netip.Addr, error) {
-		if found := <-results; found != nil {
-			return found, nil
-		}
-		return nil, &net.DNSError{IsTimeout: true}
-	}, func(tk *task.Task, s *Shard) {
-		defer close(results) // Wait joins the lookups
-		port := listenOn(s, "127.0.0.2:0", &localsDoor{})
-		listenOn(s, "127.0.0.3"+port, &localsDoor{})
-		name := "peer.test" + port
-		// respond ends the running lookup, and starts one that hangs.
-		respond := func(found []netip.Addr) {
-			done := s.node.resolver.refresh(name, 0).done
-			results <- found
-			<-done
-			s.node.resolver.refresh(name, 0)
-		}
-		_, err := s.Dial(tk, name, env.Options{}, &localsDoor{}, tk.Now().Plus(time.Millisecond))
-		if !errors.Is(err, env.ErrTimedOut) {
-			t.Errorf("before the first result: %v", err)
-		}
-		respond(ips("127.0.0.2"))
-		expectDial(t, tk, s, name, "127.0.0.2"+port)
-		respond(nil)
-		expectDial(t, tk, s, name, "127.0.0.2"+port)
-		respond(ips("127.0.0.3"))
-		expectDial(t, tk, s, name, "127.0.0.3"+port)
-	})
-}
-
 func TestWildcardListenerReportsTheDialedAddress(t *testing.T) {
-	hosts := []env.Address{"127.0.0.11"}
+	hosts := []env.Address{"127.0.0.1"}
+	if runtime.GOOS == "linux" {
+		hosts = append(hosts, "127.0.0.11")
+	}
 	if l, err := net.Listen("tcp", "[::1]:0"); err == nil && l.Close() == nil {
 		hosts = append(hosts, "[::1]")
 	}

@@ -231,7 +231,7 @@ func (c *conn) flush() {
 // flushed is called when nothing waits to leave.
 func (c *conn) flushed() {
 	c.lagged = false
-	if c.watched&unix.EPOLLOUT != 0 {
+	if c.watched&eventWrite != 0 {
 		c.watch(c.isReading())
 	}
 	if c.last {
@@ -245,24 +245,11 @@ func (c *conn) sendPieces() (sent int64) {
 	count, total := 0, 0
 	p := c.first
 	for ; p != nil && count < vectorsMax && (p.file == nil || c.inline(p)); p = p.next {
-		s.vectors[count].Base = &p.buffer.bytes[p.from]
-		s.vectors[count].SetLen(p.to - p.from)
+		s.setVector(count, p.buffer.bytes[p.from:p.to])
 		count++
 		total += p.to - p.from
 	}
-	flags := unix.MSG_NOSIGNAL | unix.MSG_DONTWAIT
-	if p != nil {
-		flags |= unix.MSG_MORE // what follows should share the segment
-	}
-	var n int
-	var errno unix.Errno
-	if count == 1 {
-		n, errno = rawSend(c.fd, c.first.buffer.bytes[c.first.from:c.first.to], flags)
-	} else {
-		s.message.Iov = &s.vectors[0]
-		s.message.SetIovlen(count)
-		n, errno = rawSendMessage(c.fd, &s.message, flags)
-	}
+	n, errno := s.sendVectors(c.fd, count, p != nil)
 	if !c.accepted(errno) {
 		return 0
 	}
@@ -295,9 +282,7 @@ func (c *conn) sendRange(p *piece) (sent int64) {
 		c.warm(p, step)
 		return 0
 	}
-	s := c.shard
-	s.position = p.position
-	n, errno := rawSendfile(c.fd, p.file.Descriptor(), &s.position, int(step))
+	n, errno := c.shard.sendFile(c.fd, p.file.Descriptor(), p.position, int(step))
 	if !c.accepted(errno) {
 		return 0
 	}
@@ -410,12 +395,4 @@ func (c *conn) dropSending() {
 		c.pop()
 	}
 	c.unsent, c.copied = 0, 0
-}
-
-// sendBuffers are a shard's arguments for sendmsg and sendfile: kept, so that no
-// call allocates.
-type sendBuffers struct {
-	vectors  [vectorsMax]unix.Iovec
-	message  unix.Msghdr
-	position int64
 }

@@ -3,13 +3,9 @@ package netio
 import (
 	"container/list"
 	"fmt"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"sync/atomic"
-	"unsafe"
-
-	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -99,12 +95,7 @@ func newShard(n *Node, index int) (*Shard, error) {
 	for range n.count {
 		s.mail.incoming = append(s.mail.incoming, newLane())
 	}
-	s.waker.eventfd, err = unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
-	if err != nil {
-		p.close()
-		return nil, fmt.Errorf("make an eventfd: %w", err)
-	}
-	if err := s.Watch(s.waker.eventfd, func() {}); err != nil {
+	if err := s.waker.open(p); err != nil {
 		s.release()
 		return nil, err
 	}
@@ -117,12 +108,9 @@ func newShard(n *Node, index int) (*Shard, error) {
 	return s, nil
 }
 
-// release gives up the descriptors of a shard that does not run.
+// release closes the descriptors of a shard that is not running.
 func (s *Shard) release() {
-	s.waker.closing.Lock()
-	_ = unix.Close(s.waker.eventfd) // an eventfd holds nothing
-	s.waker.eventfd = -1
-	s.waker.closing.Unlock()
+	s.waker.close()
 	s.poller.close()
 }
 
@@ -136,8 +124,7 @@ func (s *Shard) Index() int { return s.index }
 // triggered: ready need not read it empty). It is for eventfds; they are
 // watched until they are closed.
 func (s *Shard) Watch(fd int, ready func()) error {
-	_, err := s.poller.add(fd, unix.EPOLLIN|unix.EPOLLET, handlerFunc(ready))
-	return err
+	return s.poller.addDescriptor(fd, handlerFunc(ready))
 }
 
 // Post runs fn on the shard's thread, between tasks. Any thread may call it. It
@@ -202,8 +189,7 @@ func (s *Shard) halt(reason error) {
 // run is the shard's thread. It returns when the node stops, and reports a
 // panic as the node's failure.
 func (s *Shard) run(boot func(w *env.World)) {
-	runtime.LockOSThread() // never unlocked: the thread ends with the shard
-	nameThread(fmt.Sprintf("shard-%d", s.index))
+	dedicateThread(s.index)
 	defer s.node.running.Done()
 	defer s.shutDown()
 	defer s.catch()
@@ -363,7 +349,7 @@ func (s *Shard) shutDown() {
 	}
 	for _, slot := range s.poller.slots {
 		if l, ok := slot.handler.(*linger); ok {
-			_ = unix.Close(l.fd) // its answer was handed to the kernel
+			closeSocket(l.fd)
 		}
 		if h, ok := slot.handler.(*handshake); ok {
 			h.abort(env.ErrClosed)
@@ -381,13 +367,4 @@ func (s *Shard) shutDown() {
 func (s *Shard) closeLoop() {
 	defer s.catch()
 	s.loop.Close()
-}
-
-// nameThread sets the name that ps and top show.
-func nameThread(name string) {
-	if unix.Gettid() == unix.Getpid() {
-		return // the name of the main thread is the name of the process
-	}
-	bytes := append([]byte("odradek/"+name), 0)
-	_ = unix.Prctl(unix.PR_SET_NAME, uintptr(unsafe.Pointer(&bytes[0])), 0, 0, 0) // cosmetic
 }

@@ -10,8 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"odradek/core/env"
 	"odradek/core/task"
 )
@@ -119,12 +117,12 @@ func (all *handshakes) accept(c *conn) {
 // peek looks at what a client has sent before its handshake runs, and leaves it in the socket.
 func (all *handshakes) peek(a *accepted, events uint32) {
 	head := a.conn.shard.scratch[:helloBytesMin]
-	n, _, err := unix.Recvfrom(a.conn.fd, head, unix.MSG_PEEK)
-	some := err == nil && n > 0
-	closed := events&(unix.EPOLLRDHUP|unix.EPOLLHUP|unix.EPOLLERR) != 0
+	n := peekSocket(a.conn.fd, head)
+	some := n > 0
+	closed := events&(eventPeerClosed|eventFailed) != 0
 	switch {
 	case some && head[0] != recordHandshake:
-		_, _ = rawSend(a.conn.fd, []byte(alertNotTLS), unix.MSG_NOSIGNAL) // it is closed anyway
+		_, _ = rawWrite(a.conn.fd, []byte(alertNotTLS)) // it is closed anyway
 		a.abort(errNotTLS)
 	case closed && some:
 		a.abort(io.EOF)

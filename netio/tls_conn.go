@@ -79,7 +79,7 @@ func (e *encryption) begin() {
 func (e *encryption) end() {
 	if e.outPlain == 0 {
 		_ = e.tls.CloseWrite() // the connection ends either way
-		_, _ = rawSend(e.conn.fd, e.out.bytes[e.outFrom:e.outTo], unix.MSG_NOSIGNAL)
+		_, _ = rawWrite(e.conn.fd, e.out.bytes[e.outFrom:e.outTo])
 	}
 	e.dropOut()
 }

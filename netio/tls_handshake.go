@@ -61,8 +61,8 @@ type handshake struct {
 
 // watch has the shard report the socket's events, and end the handshake when the shard ends.
 func (h *handshake) watch() (err error) {
-	const events = unix.EPOLLIN | unix.EPOLLOUT | unix.EPOLLRDHUP | unix.EPOLLET
-	_ = unix.SetsockoptInt(h.conn.fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1) // slower without
+	const events = eventRead | eventWrite | eventPeerClosed | edgeTriggered
+	configureSocket(h.conn.fd)
 	h.token, err = h.conn.shard.poller.add(h.conn.fd, events, h)
 	return err
 }
@@ -98,7 +98,7 @@ func (h *handshake) start(config *tls.Config, processor chan struct{}) {
 		<-h.processor
 		e.handshake = nil
 		if !c.shard.Post(func() { c.encryption = e; h.finish(err) }) {
-			_ = unix.Close(c.fd) // the shard has ended
+			closeSocket(c.fd)
 		}
 	})
 }
@@ -129,7 +129,7 @@ func (h *handshake) finish(err error) {
 		if h.aborted == nil || errors.Is(err, errNotTLS) {
 			c.shard.linger(c.fd) // a reset would overtake the alert that tells the peer why
 		} else {
-			_ = unix.Close(c.fd) // the peer is told nothing
+			closeSocket(c.fd)
 		}
 		c.shard.node.handshakeFailed(c, err)
 		c.shard.node.handshakesFailed.Add(1)
@@ -162,7 +162,7 @@ func (h *handshake) read(into []byte) (int, error) {
 // write is called by the goroutine.
 func (h *handshake) write(bytes []byte) (sent int, err error) {
 	for sent < len(bytes) && err == nil {
-		n, errno := rawSend(h.conn.fd, bytes[sent:], unix.MSG_NOSIGNAL)
+		n, errno := rawWrite(h.conn.fd, bytes[sent:])
 		if errno == 0 {
 			sent += n
 		} else {
@@ -209,13 +209,13 @@ func (s *Shard) dialTLS(t *task.Task, c *conn, to env.Address, deadline kafka.In
 		err = h.watch()
 	}
 	if err != nil {
-		_ = unix.Close(c.fd) // never used
+		closeSocket(c.fd)
 		return err
 	}
 	defer func() {
 		h.abort(env.ErrClosed)
 		if succeeded && !taken {
-			_ = unix.Close(c.fd) // nobody waits for it any more
+			closeSocket(c.fd)
 		}
 	}()
 	h.start(config, make(chan struct{}, 1))

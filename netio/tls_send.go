@@ -3,8 +3,6 @@ package netio
 import (
 	"errors"
 
-	"golang.org/x/sys/unix"
-
 	"odradek/core/env"
 	"odradek/core/kafka"
 )
@@ -99,7 +97,7 @@ func (c *conn) readRange(p *piece, into []byte) (int, error) {
 // send hands the ciphertext to the socket, with one call.
 func (e *encryption) send() {
 	c := e.conn
-	n, errno := rawSend(c.fd, e.out.bytes[e.outFrom:e.outTo], unix.MSG_NOSIGNAL)
+	n, errno := rawWrite(c.fd, e.out.bytes[e.outFrom:e.outTo])
 	if !c.accepted(errno) {
 		return
 	}

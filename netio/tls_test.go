@@ -75,7 +75,7 @@ func listeningTLS(t testing.TB, m mutual, door env.Door) (address string, failur
 }
 
 func TestTheNetworkCasesWithTLS(t *testing.T) {
-	world := linux{way: diskio.WayCached, on: inMemory, tls: newMutual()}
+	world := harness{way: diskio.WayCached, on: inMemory, tls: newMutual()}
 	for _, c := range envtest.NetworkCases() {
 		if strings.HasPrefix(c.Name, "a connection limit") {
 			continue // they expect Dial to succeed for a connection that is then closed
@@ -165,7 +165,7 @@ func TestDialWithTLSFails(t *testing.T) {
 	stranger, _ := listeningTLS(t, newMutual(), new(echo))
 	silent := sure(net.Listen("tcp", "127.0.0.1:0"))
 	defer silent.Close()
-	world := linux{way: diskio.WayCached, on: inMemory, tls: newMutual()}
+	world := harness{way: diskio.WayCached, on: inMemory, tls: newMutual()}
 	world.Run(t, world.Directory(t), func(tk *task.Task, w *env.World) {
 		try := func(to string, span time.Duration, want error) {
 			_, err := w.Network.Dial(tk, env.Address(to), roomy(), new(echo), tk.Now().Plus(span))
@@ -273,7 +273,7 @@ func (f *uncached) ReadNow(p []byte, position kafka.Position) (int, error) {
 
 func TestAColdFileLeavesEncrypted(t *testing.T) {
 	content := framed(bytes.Repeat([]byte("0123456"), 1<<19))
-	world := linux{way: diskio.WayCached, on: inMemory, tls: newMutual()}
+	world := harness{way: diskio.WayCached, on: inMemory, tls: newMutual()}
 	world.Run(t, world.Directory(t), func(tk *task.Task, w *env.World) {
 		cold := &uncached{forgetful{File: sure(w.Disk.Create("cold")).(*diskio.File)}}
 		defer cold.Close()

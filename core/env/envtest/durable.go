@@ -117,18 +117,18 @@ func reserveCases() []Case {
 	return []Case{
 		one("reserve room behind the end", func(s *Scene) {
 			f := s.file("a", "head")
-			s.Must(f.Reserve(4, 100000))
+			s.reserve(f, 4, 100000)
 			s.holds(f, "head")
 			s.write(f, "tail", 4)
 			s.holds(f, "headtail")
-			s.Must(f.Reserve(8, 1))
+			s.reserve(f, 8, 1)
 			s.Must(f.Truncate(8))
 			s.close(f)
 			s.stored("a", "headtail")
 		}),
 		one("reserve room in an empty file", func(s *Scene) {
 			f := s.create("a")
-			s.Must(f.Reserve(0, 1<<20))
+			s.reserve(f, 0, 1<<20)
 			s.holds(f, "")
 			s.write(f, "x", 5000)
 			s.holds(f, zeros(5000)+"x")
@@ -138,7 +138,7 @@ func reserveCases() []Case {
 		}),
 		restarted("reserved room is no part of a file after a restart", func(s *Scene) {
 			f := s.file("a", "head")
-			s.Must(f.Reserve(4, 100000))
+			s.reserve(f, 4, 100000)
 			s.close(f)
 		}, func(s *Scene) { s.stored("a", "head") }),
 	}

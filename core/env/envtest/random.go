@@ -5,10 +5,10 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"odradek/core/env"
 	"odradek/core/kafka"
-
-	"pgregory.net/rapid"
 )
 
 // stepsMax is how many operations one random sequence has at most.
@@ -221,7 +221,7 @@ func (m *diskModel) onFile(s *Scene, name string, o openFile, op operation) bool
 			*content = grown(*content, op.position)
 		}
 	case opReserve:
-		s.Must(o.file.Reserve(kafka.Position(o.file.Size()), int64(op.length+1)))
+		s.reserve(o.file, kafka.Position(o.file.Size()), int64(op.length+1))
 	case opSync:
 		s.Must(o.file.Sync(s.T))
 	case opRead:

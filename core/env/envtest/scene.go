@@ -104,6 +104,16 @@ func (s *Scene) write(f env.File, content string, at kafka.Position) {
 	s.Must(f.WriteAt([]byte(content), at))
 }
 
+// reserve calls Reserve, which may fail only on a disk that supports no reservations at all.
+func (s *Scene) reserve(f env.File, at kafka.Position, length int64) {
+	s.tb.Helper()
+	if err := f.Reserve(at, length); errors.Is(err, errors.ErrUnsupported) {
+		s.Want(err, env.ErrNoSpace)
+	} else {
+		s.Must(err)
+	}
+}
+
 func (s *Scene) close(files ...env.File) {
 	s.tb.Helper()
 	for _, f := range files {

@@ -1,6 +1,10 @@
+//go:build !portable
+
 package netio
 
 import (
+	"fmt"
+	"runtime"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -56,44 +60,26 @@ func rawEpollModify(epoll, fd int, event *unix.EpollEvent) unix.Errno {
 	return errno
 }
 
-func rawWake(eventfd int) {
-	one := uint64(1)
-	_, _, _ = unix.RawSyscall(unix.SYS_WRITE, uintptr(eventfd),
-		uintptr(unsafe.Pointer(&one)), 8) // fails only if the counter is full: awake anyway
+// rawSystemCalls reports that a shard holds its P during system calls.
+const rawSystemCalls = true
+
+const mapFlags = unix.MAP_PRIVATE | unix.MAP_ANON | unix.MAP_NORESERVE
+
+func adviseHugePages(memory []byte) {
+	_ = unix.Madvise(memory, unix.MADV_HUGEPAGE) // small pages work too
 }
 
-// mapMemory returns size bytes of zeroed memory outside the Go heap, aligned to
-// align, a power of two not under the page size; nil when there is none.
-func mapMemory(size, align int) []byte {
-	const pageBytes = 4096
-	room := uintptr(size)
-	if align > pageBytes {
-		room += uintptr(align)
-	}
-	start, err := unix.MmapPtr(-1, 0, nil, room, unix.PROT_READ|unix.PROT_WRITE,
-		unix.MAP_PRIVATE|unix.MAP_ANON|unix.MAP_NORESERVE)
-	if err != nil {
-		return nil
-	}
-	head := -uintptr(start) & uintptr(align-1)
-	if align <= pageBytes {
-		head = 0
-	}
-	if tail := room - head - uintptr(size); tail > 0 {
-		_ = unix.MunmapPtr(unsafe.Add(start, head+uintptr(size)), tail) // ours: cannot fail
-	}
-	if head > 0 {
-		_ = unix.MunmapPtr(start, head) // ours: cannot fail
-	}
-	return unsafe.Slice((*byte)(unsafe.Add(start, head)), size)
+// dedicateThread gives the calling shard an OS thread of its own.
+func dedicateThread(shard int) {
+	runtime.LockOSThread() // never unlocked: the thread exits with the shard
+	nameThread(fmt.Sprintf("shard-%d", shard))
 }
 
-func unmapMemory(memory []byte) {
-	_ = unix.MunmapPtr(unsafe.Pointer(unsafe.SliceData(memory)), uintptr(len(memory))) // ours
-}
-
-// offset is where in the chunk a buffer begins.
-func (c *chunk) offset(bytes []byte) int {
-	return int(uintptr(unsafe.Pointer(unsafe.SliceData(bytes))) -
-		uintptr(unsafe.Pointer(unsafe.SliceData(c.bytes))))
+// nameThread sets the name that ps and top show.
+func nameThread(name string) {
+	if unix.Gettid() == unix.Getpid() {
+		return // the name of the main thread is the name of the process
+	}
+	bytes := append([]byte("odradek/"+name), 0)
+	_ = unix.Prctl(unix.PR_SET_NAME, uintptr(unsafe.Pointer(&bytes[0])), 0, 0, 0) // cosmetic
 }

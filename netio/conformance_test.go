@@ -14,8 +14,8 @@ import (
 	"odradek/netio"
 )
 
-// linux is the envtest.Harness of the real network and the real disk.
-type linux struct {
+// harness is the envtest.Harness of the real network and the real disk.
+type harness struct {
 	way diskio.Way
 	// on makes a directory for a test.
 	on func(t testing.TB) string
@@ -24,12 +24,13 @@ type linux struct {
 }
 
 // Directory makes an empty log directory.
-func (l linux) Directory(t testing.TB) envtest.Directory { return l.on(t) }
+func (h harness) Directory(t testing.TB) envtest.Directory { return h.on(t) }
 
 // Run boots a node and runs a body on each shard.
-func (l linux) Run(t testing.TB, on envtest.Directory, bodies ...envtest.Body) {
+func (h harness) Run(t testing.TB, on envtest.Directory, bodies ...envtest.Body) {
 	t.Helper()
-	directory, err := diskio.Open(on.(string), diskio.Options{Way: l.way})
+	// Allocating the reserve file would dominate each of these hundreds of starts.
+	directory, err := diskio.Open(on.(string), diskio.Options{Way: h.way, NoReserve: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,12 +38,12 @@ func (l linux) Run(t testing.TB, on envtest.Directory, bodies ...envtest.Body) {
 	running.Add(len(bodies))
 	node, err := netio.Start(netio.Config{
 		Shards: len(bodies),
-		TLS:    l.tls,
+		TLS:    h.tls,
 		OpenDisk: func(s *netio.Shard) (netio.Disk, error) {
 			return directory.Disk(s)
 		},
 		Boot: func(w *env.World) {
-			if l.tls != nil {
+			if h.tls != nil {
 				w.Network = encrypted{w.Network}
 			}
 			w.Loop.Spawn("body", func(tk *task.Task) {
@@ -96,11 +97,11 @@ func temporary(t testing.TB) string { return t.TempDir() }
 func TestTheConformanceSuite(t *testing.T) {
 	t.Run("best", func(t *testing.T) {
 		t.Parallel()
-		envtest.Suite(t, linux{on: temporary})
+		envtest.Suite(t, harness{on: temporary})
 	})
 	t.Run("no direct access, in memory", func(t *testing.T) {
 		t.Parallel()
-		envtest.Suite(t, linux{way: diskio.WayCached, on: inMemory})
+		envtest.Suite(t, harness{way: diskio.WayCached, on: inMemory})
 	})
 }
 
@@ -108,7 +109,7 @@ func TestTheConformanceSuite(t *testing.T) {
 func inMemory(t testing.TB) string {
 	dir, err := os.MkdirTemp("/dev/shm", "netio-test-")
 	if err != nil {
-		t.Skipf("no file system in memory: %v", err)
+		return t.TempDir()
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	return dir

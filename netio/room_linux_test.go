@@ -1,3 +1,5 @@
+//go:build !portable
+
 package netio
 
 import (
@@ -53,7 +55,7 @@ func TestWhoHoldsWhatOthersWaitForIsEnded(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.workLeft = workPerTurnMax
-		c.readable(unix.EPOLLIN)
+		c.readable(eventRead)
 	}
 	send(modest, asks, 100)
 	send(hoarder, hoards, 2<<10)
@@ -73,7 +75,7 @@ func TestWhoHoldsWhatOthersWaitForIsEnded(t *testing.T) {
 	}
 	door.frames[1].Release() // as its owner does when it hears of the end
 	s.resumeWaiting()
-	modest.readable(unix.EPOLLIN)
+	modest.readable(eventRead)
 	if len(door.frames) != 3 || s.bufferedBytes != 100 || modest.holds() != 100 {
 		t.Errorf("%d frames came in, %d bytes are held", len(door.frames), s.bufferedBytes)
 	}

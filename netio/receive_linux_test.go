@@ -1,3 +1,5 @@
+//go:build !portable
+
 package netio
 
 import (
@@ -51,7 +53,7 @@ func TestATurnEndsBehindALargeFrame(t *testing.T) {
 	}
 	for turn, want := range []int{first, first + second} {
 		s.workLeft = workPerTurnMax
-		c.readable(unix.EPOLLIN)
+		c.readable(eventRead)
 		if door.bytes != want {
 			t.Errorf("%d bytes of frames after turn %d, want %d", door.bytes, turn+1, want)
 		}

@@ -1,3 +1,5 @@
+//go:build !portable
+
 package netio
 
 import (
@@ -20,9 +22,10 @@ type socketPair struct {
 func newSocketPair(t testing.TB, options env.Options) *socketPair {
 	t.Helper()
 	p := &socketPair{group: &group{}}
-	fd, err := p.group.listen(netip.MustParseAddrPort("127.0.0.1:0"), &options)
+	_, err := p.group.listen(netip.MustParseAddrPort("127.0.0.1:0"), &options)
 	must(t, err)
-	t.Cleanup(func() { _ = unix.Close(fd) })
+	t.Cleanup(p.group.close)
+	fd := p.group.fd
 	at, err := unix.Getsockname(fd)
 	must(t, err)
 	p.dialling, err = unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)

@@ -1,0 +1,239 @@
+//go:build !portable
+
+package diskio
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// wakeWatchers unblocks the goroutine of reactor.Watch.
+func wakeWatchers(disk *Disk) {
+	if disk.ring != nil {
+		_, _ = unix.Write(disk.ring.eventfd, []byte{1, 0, 0, 0, 0, 0, 0, 0})
+	}
+}
+
+// evict throws a file's pages out of memory, where the system does as it is
+// asked.
+func evict(f *File) {
+	_ = unix.Fdatasync(f.fd)
+	_ = unix.Fadvise(f.fd, 0, 0, unix.FADV_DONTNEED)
+}
+
+func TestColdIsToldFromResident(t *testing.T) {
+	for _, short := range []bool{false, true} {
+		coldAndResident(t, Options{ShortReads: short})
+	}
+}
+
+func coldAndResident(t *testing.T, o Options) {
+	onDiskWith(t, t.TempDir(), o, func(tk *task.Task, d *Disk) {
+		made, err := d.Create("a")
+		must(t, err)
+		f := made.(*File)
+		const size = 1 << 20
+		must(t, f.WriteAt(letters(size), 0))
+		if !f.Resident(0, size) || !f.probe(0, size) || !f.Resident(size, 10) || !f.Resident(0, 0) {
+			t.Error("what was just written is said to be cold")
+		}
+		evict(f)
+		if _, err := f.ReadNow(make([]byte, 10), 5000); !errors.Is(err, env.ErrCold) {
+			t.Skipf("this file system keeps its pages, or cannot tell: %v", err)
+		}
+		if f.Resident(0, size) || f.probe(0, size) {
+			t.Error("what was thrown out is said to be in memory")
+		}
+		must(t, f.Prefetch(tk, 0, size))
+		if !f.Resident(0, size) || !f.probe(0, size) {
+			t.Error("what was brought in is said to be cold")
+		}
+	})
+}
+
+// TestPrefetchWaitsForWhatIsOnItsWay: pages that the kernel reads ahead have their places
+// before they have their bytes.
+func TestPrefetchWaitsForWhatIsOnItsWay(t *testing.T) {
+	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
+		made, err := d.Create("a")
+		must(t, err)
+		f := made.(*File)
+		const size, length = 1 << 20, 4096
+		must(t, f.WriteAt(letters(size), 0))
+		for range 5 {
+			evict(f)
+			must(t, unix.Fadvise(f.fd, 0, size, unix.FADV_WILLNEED))
+			for at := kafka.Position(size - length); at > 0; at -= 256 << 10 {
+				must(t, f.Prefetch(tk, at, length))
+				if _, err := f.ReadNow(make([]byte, length), at); err != nil {
+					t.Fatalf("prefetched, and yet at %d: %v", at, err)
+				}
+			}
+		}
+	})
+}
+
+// TestBothWaysToBringARangeIntoMemory has each of them read a cold range up to the
+// end of the file and past it, and report a descriptor that cannot be read.
+func TestBothWaysToBringARangeIntoMemory(t *testing.T) {
+	onDisk(t, t.TempDir(), WayBest, func(_ *task.Task, d *Disk) {
+		made, err := d.Create("a")
+		must(t, err)
+		f := made.(*File)
+		must(t, f.WriteAt(letters(3<<20), 0))
+		for name, load := range waysToLoad() {
+			evict(f)
+			must(t, load(f.fd, 4097, 1<<20))
+			for !f.Resident(4097, 1<<20) { // when memory is short, pages may be gone again
+				must(t, load(f.fd, 4097, 1<<20))
+			}
+			must(t, load(f.fd, 2<<20, 9<<20))
+			must(t, load(f.fd, 4<<20, 1))
+			if load(-1, 0, 1) == nil {
+				t.Errorf("%s: no error for a descriptor that is none", name)
+			}
+		}
+	})
+}
+
+func waysToLoad() map[string]func(fd int, position, length int64) error {
+	return map[string]func(fd int, position, length int64) error{
+		"to null": sendToNull, "by copy": new(worker).readOver}
+}
+
+// BenchmarkLoad is what it costs to find out that a range is in memory: by looking,
+// and by the two ways that also wait for it.
+func BenchmarkLoad(b *testing.B) {
+	const size = 8 << 20
+	onDisk(b, b.TempDir(), WayBest, func(_ *task.Task, d *Disk) {
+		made, err := d.Create("a")
+		must(b, err)
+		f := made.(*File)
+		must(b, f.WriteAt(letters(size), 0))
+		ways := waysToLoad()
+		ways["look"] = func(_ int, position, length int64) error {
+			if !f.Resident(kafka.Position(position), length) {
+				return env.ErrCold
+			}
+			return nil
+		}
+		for name, load := range ways {
+			b.Run(name, func(b *testing.B) {
+				b.SetBytes(size)
+				for range b.N {
+					must(b, load(f.fd, 0, size))
+				}
+			})
+		}
+	})
+}
+
+// TestAShortCountIsGoneOnWith tells the ring that the device took one block of
+// four.
+func TestAShortCountIsGoneOnWith(t *testing.T) {
+	onDisk(t, t.TempDir(), WayRing, func(tk *task.Task, d *Disk) {
+		f := create(t, d, "a", 4*env.BlockSize)
+		p := d.Buffer(4 * env.BlockSize)
+		must(t, f.WriteThrough(tk, p, 0))
+		if skipWithout(t, f, WayRing) {
+			return
+		}
+		for i := range p {
+			p[i] = byte(1 + i/env.BlockSize)
+		}
+		r := d.ring
+		w := r.writes[r.free[len(r.free)-1]]
+		r.free = r.free[:len(r.free)-1]
+		r.busy++
+		w.file, w.p, w.position, w.done, w.left = f, p, 0, false, true
+		f.hold()
+		r.end(w, env.BlockSize)
+		for r.busy > 0 {
+			tk.Yield()
+			r.reap()
+		}
+		want := slices.Concat(make([]byte, env.BlockSize), p[env.BlockSize:])
+		if got := content(t, tk, f); !bytes.Equal(got, want) {
+			t.Error("the rest was not written where it belongs")
+		}
+		if len(r.free) != ringEntries {
+			t.Errorf("%d of %d slots are free", len(r.free), ringEntries)
+		}
+	})
+}
+
+// TestMoreWritesThanSlots has more tasks write through than the ring takes, and
+// some of them cancelled.
+func TestMoreWritesThanSlots(t *testing.T) {
+	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
+		const writers = 3 * ringEntries
+		f := create(t, d, "a", writers*env.BlockSize)
+		done := 0
+		var handles []task.Handle
+		for i := range writers {
+			handles = append(handles, tk.Loop().Spawn("writer", func(tk *task.Task) {
+				p := d.Buffer(env.BlockSize)
+				p[0] = byte(i)
+				must(t, f.WriteThrough(tk, p, kafka.Position(i*env.BlockSize)))
+				done++
+			}))
+		}
+		tk.Yield()
+		cancelled := 0
+		for i := 0; i < writers; i += 5 {
+			if handles[i].Alive() {
+				handles[i].Cancel()
+				cancelled++
+			}
+		}
+		for done < writers-cancelled {
+			tk.Sleep(100 * time.Microsecond)
+		}
+		got := content(t, tk, f)
+		for i := 1; i < writers; i++ {
+			if i%5 != 0 && got[i*env.BlockSize] != byte(i) {
+				t.Errorf("block %d holds %d", i, got[i*env.BlockSize])
+			}
+		}
+	})
+}
+
+func TestADirectoryIsSyncedWithoutADescriptor(t *testing.T) {
+	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
+		must(t, d.MakeDir("topic-0"))
+		create(t, d, "topic-0/file", 0)
+		lowest, err := unix.Dup(0)
+		must(t, err)
+		must(t, unix.Close(lowest))
+		var limit unix.Rlimit
+		must(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
+		must(t, unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: uint64(lowest), Max: limit.Max}))
+		_, openErr := d.Open("topic-0/file")
+		err = d.SyncDir(tk, "topic-0")
+		must(t, unix.Setrlimit(unix.RLIMIT_NOFILE, &limit))
+		if openErr == nil || err != nil {
+			t.Errorf("open: %v, which was to fail; sync: %v", openErr, err)
+		}
+	})
+}
+
+func TestTheDescriptorLimitIsRaised(t *testing.T) {
+	limit, err := RaiseDescriptorLimit()
+	if err != nil || limit < 64 {
+		t.Fatalf("%d, %v", limit, err)
+	}
+	var now unix.Rlimit
+	must(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &now))
+	if now.Cur != limit {
+		t.Fatalf("the limit is %d, said to be %d", now.Cur, limit)
+	}
+}

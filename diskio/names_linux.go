@@ -1,0 +1,36 @@
+//go:build !portable
+
+package diskio
+
+import (
+	"errors"
+
+	"golang.org/x/sys/unix"
+)
+
+// openUnlinked opens a name below root, and fails with EXDEV where it leads elsewhere.
+func openUnlinked(root int, name string, flags int) (int, error) {
+	flags |= unix.O_CLOEXEC
+	var mode uint64
+	if flags&unix.O_CREAT != 0 {
+		mode = fileMode
+	}
+	how := unix.OpenHow{
+		Flags: uint64(flags), Mode: mode,
+		Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_MAGICLINKS,
+	}
+	for {
+		fd, err := unix.Openat2(root, pathOf(name), &how)
+		switch {
+		case errors.Is(err, unix.EINTR) || errors.Is(err, unix.EAGAIN):
+			continue // EAGAIN: a rename elsewhere disturbed the walk
+		case errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM):
+			// An old kernel, or a filter of system calls that does not know it.
+			return openPlain(root, name, flags, uint32(mode))
+		}
+		return fd, err
+	}
+}
+
+// openToHold is the open flag for a descriptor that only refers to a file.
+const openToHold = unix.O_PATH

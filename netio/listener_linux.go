@@ -1,0 +1,129 @@
+//go:build !portable
+
+package netio
+
+import (
+	"errors"
+	"net/netip"
+
+	"golang.org/x/sys/unix"
+
+	"odradek/core/env"
+)
+
+// backlogMax is the length of the accept queue. The kernel caps it at net.core.somaxconn.
+const backlogMax = 4096
+
+// listenSocket is a listening socket.
+type listenSocket struct {
+	fd int
+	// algorithm is the congestion control for remote peers, or "" if local peers use the same.
+	algorithm string
+	// spare is closed when the process runs out of descriptors, in order to accept and reject a
+	// connection that would otherwise stay queued. It is -1 if it could not be opened.
+	spare int
+}
+
+// listen opens the socket and returns the bound address.
+func (s *listenSocket) listen(at netip.AddrPort, options *env.Options) (netip.AddrPort, error) {
+	sa, family := sockaddr(at)
+	fd, err := unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return at, err
+	}
+	setBuffers(fd, options)
+	s.algorithm = unpace(fd)
+	// A restarted broker takes its port again although old connections linger.
+	err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1)
+	if err == nil && family == unix.AF_INET6 {
+		v6Only := 1
+		if at.Addr().IsUnspecified() {
+			v6Only = 0
+		}
+		err = unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, v6Only)
+	}
+	if err == nil {
+		err = unix.Bind(fd, sa)
+	}
+	if err == nil {
+		err = unix.Listen(fd, backlogMax)
+	}
+	if err == nil {
+		sa, err = unix.Getsockname(fd)
+	}
+	if err != nil {
+		_ = unix.Close(fd) // never used
+		if errors.Is(err, unix.EADDRINUSE) {
+			err = env.ErrAddressInUse
+		}
+		return at, err
+	}
+	s.fd, s.spare = fd, openSpare()
+	return addressOf(sa), nil
+}
+
+func openSpare() int {
+	fd, _ := unix.Open("/dev/null", unix.O_RDONLY|unix.O_CLOEXEC, 0) // -1 after an error
+	return fd
+}
+
+func (s *listenSocket) close() {
+	closeSocket(s.fd)
+	if s.spare >= 0 {
+		_ = unix.Close(s.spare) // /dev/null
+	}
+}
+
+func (s *listenSocket) addTo(p *poller, h handler) (token, error) {
+	return p.add(s.fd, eventRead, h)
+}
+
+func (s *listenSocket) removeFrom(p *poller, t token) { p.remove(t, s.fd) }
+
+// tune adapts an accepted socket to its peer.
+func (s *listenSocket) tune(fd socket, peer netip.AddrPort) { pace(fd, peer, s.algorithm) }
+
+// ready accepts what waits.
+func (l *listener) ready(uint32) {
+	for range acceptsPerTurnMax {
+		fd, peer, err := unix.Accept4(l.group.fd, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
+		switch {
+		case err == nil:
+			l.take(fd, addressOf(peer))
+		case errors.Is(err, unix.EAGAIN):
+			return
+		case errors.Is(err, unix.EMFILE) || errors.Is(err, unix.ENFILE):
+			if !l.refuseOne() {
+				l.takeRest()
+				return
+			}
+		case errors.Is(err, unix.ENOBUFS) || errors.Is(err, unix.ENOMEM):
+			l.takeRest()
+			return
+		}
+		// Other errors are those of a connection that died in the queue.
+	}
+}
+
+// refuseOne takes one connection out of the queue when no descriptor is left,
+// by giving the spare one up for a moment.
+func (l *listener) refuseOne() bool {
+	g := l.group
+	if g.spare < 0 {
+		return false
+	}
+	_ = unix.Close(g.spare) // /dev/null
+	fd, _, err := unix.Accept4(g.fd, unix.SOCK_CLOEXEC)
+	if err == nil {
+		_ = unix.Close(fd) // refused
+	}
+	g.spare = openSpare()
+	return err == nil
+}
+
+// takeRest stops accepting for a moment: the queue stays readable, and epoll
+// would report it again and again.
+func (l *listener) takeRest() {
+	l.unwatch()
+	l.rest.Set(l.shard.loop.Now().Plus(acceptPause))
+}

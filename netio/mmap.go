@@ -1,0 +1,44 @@
+package netio
+
+import (
+	"os"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// mapMemory returns size bytes of zeroed memory outside the Go heap, aligned to
+// align, a power of two not under the page size; nil when there is none.
+func mapMemory(size, align int) []byte {
+	pageBytes := os.Getpagesize()
+	room := uintptr(size)
+	if align > pageBytes {
+		room += uintptr(align)
+	}
+	start, err := unix.MmapPtr(-1, 0, nil, room, unix.PROT_READ|unix.PROT_WRITE,
+		mapFlags)
+	if err != nil {
+		return nil
+	}
+	head := -uintptr(start) & uintptr(align-1)
+	if align <= pageBytes {
+		head = 0
+	}
+	if tail := room - head - uintptr(size); tail > 0 {
+		_ = unix.MunmapPtr(unsafe.Add(start, head+uintptr(size)), tail) // ours: cannot fail
+	}
+	if head > 0 {
+		_ = unix.MunmapPtr(start, head) // ours: cannot fail
+	}
+	return unsafe.Slice((*byte)(unsafe.Add(start, head)), size)
+}
+
+func unmapMemory(memory []byte) {
+	_ = unix.MunmapPtr(unsafe.Pointer(unsafe.SliceData(memory)), uintptr(len(memory))) // ours
+}
+
+// offset is where in the chunk a buffer begins.
+func (c *chunk) offset(bytes []byte) int {
+	return int(uintptr(unsafe.Pointer(unsafe.SliceData(bytes))) -
+		uintptr(unsafe.Pointer(unsafe.SliceData(c.bytes))))
+}

@@ -1,0 +1,155 @@
+//go:build !portable
+
+package netio
+
+import (
+	"fmt"
+	"sync"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"odradek/core/assert"
+)
+
+// eventsPerPoll is the maximum number of events from one epoll_wait. It bounds the work of a turn.
+const eventsPerPoll = 512
+
+// Readiness events. eventFailed is always reported. Events are level-triggered by default.
+const (
+	eventRead       = unix.EPOLLIN
+	eventWrite      = unix.EPOLLOUT
+	eventPeerClosed = unix.EPOLLRDHUP
+	eventFailed     = unix.EPOLLHUP | unix.EPOLLERR
+	edgeTriggered   = unix.EPOLLET
+)
+
+// poller is the epoll instance of a shard.
+type poller struct {
+	registry
+	epoll  int
+	events []unix.EpollEvent
+	// millisOnly is set if epoll_pwait2 is missing (before Linux 5.11) or blocked by seccomp.
+	millisOnly bool
+}
+
+func newPoller() (*poller, error) {
+	epoll, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	if err != nil {
+		return nil, fmt.Errorf("create epoll instance: %w", err)
+	}
+	return &poller{epoll: epoll, events: make([]unix.EpollEvent, eventsPerPoll)}, nil
+}
+
+func (p *poller) close() { _ = unix.Close(p.epoll) } // holds no data
+
+// add starts delivering the given events of fd to h.
+func (p *poller) add(fd socket, events uint32, h handler) (token, error) {
+	t := p.register(h)
+	event := unix.EpollEvent{Events: events, Fd: t.slot, Pad: t.generation}
+	if err := unix.EpollCtl(p.epoll, unix.EPOLL_CTL_ADD, fd, &event); err != nil {
+		p.unregister(t)
+		return t, fmt.Errorf("add descriptor to epoll: %w", err)
+	}
+	return t, nil
+}
+
+// addDescriptor implements Shard.Watch.
+func (p *poller) addDescriptor(fd int, h handler) error {
+	_, err := p.add(fd, eventRead|edgeTriggered, h)
+	return err
+}
+
+// change replaces the requested events.
+func (p *poller) change(t token, fd socket, events uint32) {
+	event := unix.EpollEvent{Events: events, Fd: t.slot, Pad: t.generation}
+	errno := rawEpollModify(p.epoll, fd, &event)
+	assert.That(errno == 0, "epoll_ctl modifies a registered descriptor")
+}
+
+// detach allows an unregistered socket to be added again.
+func (p *poller) detach(fd socket) {
+	_ = unix.EpollCtl(p.epoll, unix.EPOLL_CTL_DEL, fd, nil) // fails only if already detached
+}
+
+// event returns an event of the last poll or sleep.
+func (p *poller) event(i int) (token, uint32) {
+	e := &p.events[i]
+	return token{e.Fd, e.Pad}, e.Events
+}
+
+// poll returns how many events are ready now.
+func (p *poller) poll() int {
+	n, errno := rawEpollWait(p.epoll, p.events)
+	if errno != 0 {
+		return 0 // EINTR: the next poll has them
+	}
+	return n
+}
+
+// sleep waits for events until the span has passed. It is a plain system call:
+// the Go scheduler may take the P meanwhile, so that the collector and other
+// goroutines go on, also when there is only one P. Measured against a raw call,
+// which would hold the P, it makes no difference here; a raw one would need a
+// runtime.Gosched after each interruption, and io_uring interrupts the sleep at
+// every completion: that doubled the cost of a commit.
+func (p *poller) sleep(span time.Duration) int {
+	n, errno := p.wait(span)
+	if !p.millisOnly && (errno == unix.ENOSYS || errno == unix.EPERM) {
+		p.millisOnly = true
+		n, errno = p.wait(span)
+	}
+	if errno == unix.EINTR {
+		return 0
+	}
+	assert.That(errno == 0, "epoll_wait on our own epoll set works")
+	return n
+}
+
+func (p *poller) wait(span time.Duration) (int, unix.Errno) {
+	events := uintptr(unsafe.Pointer(unsafe.SliceData(p.events)))
+	if span == forever || p.millisOnly {
+		millis := -1
+		if span != forever {
+			millis = int(min((span+time.Millisecond-1)/time.Millisecond, 1<<30))
+		}
+		n, _, errno := unix.Syscall6(unix.SYS_EPOLL_PWAIT, uintptr(p.epoll), events,
+			uintptr(len(p.events)), uintptr(millis), 0, 0)
+		return int(n), errno
+	}
+	limit := unix.NsecToTimespec(int64(span))
+	n, _, errno := unix.Syscall6(unix.SYS_EPOLL_PWAIT2, uintptr(p.epoll), events,
+		uintptr(len(p.events)), uintptr(unsafe.Pointer(&limit)), 0, 0)
+	return int(n), errno
+}
+
+// interrupter lets any thread interrupt a poller's sleep.
+type interrupter struct {
+	eventfd int
+	// closing keeps a late interrupt from writing to a descriptor number that has been reused.
+	closing sync.RWMutex
+}
+
+// open connects to a poller. The caller calls close even after an error.
+func (i *interrupter) open(p *poller) (err error) {
+	if i.eventfd, err = unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC); err != nil {
+		return fmt.Errorf("create eventfd: %w", err)
+	}
+	return p.addDescriptor(i.eventfd, handlerFunc(func() {}))
+}
+
+func (i *interrupter) interrupt() {
+	one := uint64(1)
+	i.closing.RLock()
+	_, _, _ = unix.RawSyscall(unix.SYS_WRITE, uintptr(i.eventfd),
+		uintptr(unsafe.Pointer(&one)), 8) // fails only if the shard is awake or has stopped
+	i.closing.RUnlock()
+}
+
+func (i *interrupter) close() {
+	i.closing.Lock()
+	defer i.closing.Unlock()
+	_ = unix.Close(i.eventfd) // holds no data
+	i.eventfd = -1
+}
