@@ -95,6 +95,7 @@ func stories(node *netio.Node, shards int) string {
 func temporary(t testing.TB) string { return t.TempDir() }
 
 func TestTheConformanceSuite(t *testing.T) {
+	t.Parallel()
 	t.Run("best", func(t *testing.T) {
 		t.Parallel()
 		envtest.Suite(t, harness{on: temporary})

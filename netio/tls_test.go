@@ -75,6 +75,7 @@ func listeningTLS(t testing.TB, m mutual, door env.Door) (address string, failur
 }
 
 func TestTheNetworkCasesWithTLS(t *testing.T) {
+	t.Parallel()
 	world := harness{way: diskio.WayCached, on: inMemory, tls: newMutual()}
 	for _, c := range envtest.NetworkCases() {
 		if strings.HasPrefix(c.Name, "a connection limit") {
@@ -182,7 +183,6 @@ func TestStalledHandshakesMakeWay(t *testing.T) {
 	const handshakesMax, more = 512, 100
 	m := newMutual()
 	address, failures := listeningTLS(t, m, new(echo))
-	before := runtime.NumGoroutine()
 	for range handshakesMax + more {
 		sure(dial(t, address).Write([]byte{22, 3, 1, 0, 1, 1}))
 	}
@@ -190,8 +190,10 @@ func TestStalledHandshakesMakeWay(t *testing.T) {
 		t.Errorf("reported %q", got)
 	}
 	ask(t, tls.Client(dial(t, address), m.Config), "served")
-	if grown := runtime.NumGoroutine() - before; grown > handshakesMax+more/2 {
-		t.Errorf("%d goroutines for handshakes", grown)
+	stacks := make([]byte, 16<<20)
+	running := bytes.Count(stacks[:runtime.Stack(stacks, true)], []byte("netio.(*handshake).wait("))
+	if running == 0 || running > handshakesMax {
+		t.Errorf("%d goroutines for handshakes", running)
 	}
 }
 
@@ -206,6 +208,7 @@ func letPass(node *netio.Node, span time.Duration) {
 }
 
 func TestAFullNodeDisplacesUnauthenticatedConnections(t *testing.T) {
+	t.Parallel()
 	m, options, addresses := newMutual(), roomy(), make(chan env.Address)
 	options.InitialFrameBytesMax = 100
 	node := startNodeOf(t, netio.Config{Shards: 1, TLS: m, ConnectionsMax: 3,
@@ -234,6 +237,7 @@ func TestAFullNodeDisplacesUnauthenticatedConnections(t *testing.T) {
 }
 
 func TestAConnectionOfAnyShardIsDisplaced(t *testing.T) {
+	t.Parallel()
 	const shards = 3
 	for silent := range shards {
 		m, addresses := newMutual(), make(chan env.Address, shards)
