@@ -37,6 +37,7 @@ type output struct {
 
 	mutex   sync.Mutex
 	writer  io.Writer
+	next    slog.Handler // replaces writer if set
 	format  *formatter
 	limiter limiter
 }
@@ -45,6 +46,12 @@ type output struct {
 // block; see Queue.
 func New(w io.Writer, o Options) *Handler {
 	return &Handler{output: &output{now: o.Now, writer: w, format: newFormatter(o)}}
+}
+
+// Forward returns a handler that filters and rate-limits like New's, and then passes each record
+// to next, which must not block.
+func Forward(next slog.Handler, now func() time.Time) *Handler {
+	return &Handler{output: &output{now: now, next: next, format: newFormatter(Options{})}}
 }
 
 // SetLevel sets the lowest level that is logged. DEBUG and below also lift the rate limit.
@@ -142,5 +149,20 @@ func (h *Handler) limited(class string, r slog.Record) {
 }
 
 func (h *Handler) write(r slog.Record) {
-	_, _ = h.writer.Write(h.format.line(r)) // there is nowhere to report the error
+	if h.next == nil {
+		_, _ = h.writer.Write(h.format.line(r)) // there is nowhere to report the error
+		return
+	}
+	if !h.next.Enabled(context.Background(), r.Level) {
+		return
+	}
+	// Values may point into a shard's buffers, and next may keep the record.
+	detached := slog.NewRecord(r.Time, r.Level, r.Message, 0)
+	for a := range r.Attrs {
+		if a = h.format.replace(nil, a); a.Value.Kind() == slog.KindAny {
+			a.Value = slog.StringValue(a.Value.String())
+		}
+		detached.AddAttrs(a)
+	}
+	_ = h.next.Handle(context.Background(), detached) // likewise
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,6 +22,8 @@ type Sources struct {
 	JAAS JAASFile
 	// Providers creates the config providers from the settings, if config.providers is set.
 	Providers func(settings map[string]string) (Resolver, error)
+	// FlagPrefix precedes the name of one of Flags in messages. The default is "flag --".
+	FlagPrefix string
 }
 
 // Load puts together what a node is started with. Flags win over environment
@@ -114,7 +117,8 @@ func (s Sources) gather() ([]given, error) {
 		all = append(all, g)
 	}
 	for _, flag := range s.Flags {
-		all = append(all, given{name: flag.Name, value: flag.Value, place: "flag --" + flag.Name})
+		place := cmp.Or(s.FlagPrefix, "flag --") + flag.Name
+		all = append(all, given{name: flag.Name, value: flag.Value, place: place})
 	}
 	return all, nil
 }
