@@ -72,6 +72,8 @@ const moduleOrder = `
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
 		< sim, core/env/envtest, core/assert/golden, tests;
 	github.com/klauspost/compress, github.com/pierrec/lz4/v4 < core/batch;
+	github.com/dchest/siphash < core/compact;
+	github.com/zeebo/xxh3 < core/coordinator;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
 		github.com/youmark/pkcs8 < netio/certs;
 	golang.org/x/sys < netio, diskio, cmd;
