@@ -20,17 +20,17 @@ type Difference struct {
 
 // Error tells the difference.
 func (d *Difference) Error() string {
-	text := fmt.Sprintf("two runs of one seed part in window %d (events %d to %d)",
+	text := fmt.Sprintf("two runs of the same seed diverge in window %d (events %d to %d)",
 		d.Window, d.Window*trace.Window, (d.Window+1)*trace.Window)
 	for i := range max(len(d.One), len(d.Two)) {
-		text += fmt.Sprintf("\n  one: %s\n  two: %s", lineAt(d.One, i), lineAt(d.Two, i))
+		text += fmt.Sprintf("\n  run 1: %s\n  run 2: %s", lineAt(d.One, i), lineAt(d.Two, i))
 	}
 	return text
 }
 
 func lineAt(lines []string, i int) string {
 	if i >= len(lines) {
-		return "(nothing)"
+		return "(no event)"
 	}
 	return lines[i]
 }

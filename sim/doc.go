@@ -1,28 +1,26 @@
-// Package sim is the simulated world: any program that is written against
-// core/env runs in it, on nodes of some shards, over a network and disks that
-// fail as the seed says. The same seed gives the same run, event for event.
+// Package sim is a deterministic simulator for programs written against core/env. It runs them on
+// sharded nodes with a simulated network and disks, and injects faults chosen by a seed. The same
+// seed produces the same run, event for event.
 //
-// A World has one heap of events (sim/schedule), one plan of faults (sim/fault),
-// one trace (sim/trace), a network (sim/network) and a disk a node (sim/disk). A
-// Node outlives its processes: kill -9, a power loss or Halt ends one, a restart
-// boots the next on the same disk, perhaps with another number of shards.
+// A World has an event queue (sim/schedule), a fault plan (sim/fault), a trace (sim/trace), a
+// network (sim/network) and one disk per node (sim/disk). A Node outlives its processes: after
+// kill -9, a power loss or Halt, it restarts on the same disk, possibly with a different shard
+// count.
 //
 //	w := sim.New(sim.Config{Seed: 42, Faults: fault.Everything(), Swarm: true})
-//	broker := w.AddNode("broker", 2, boot)     // boot runs once a shard
-//	w.AddClient("client-1", work)              // one shard, never harmed itself
-//	w.Unleash(broker)                          // faults over time
+//	broker := w.AddNode("broker", 2, boot)     // boot runs once per shard
+//	w.AddClient("client-1", work)              // one shard; never crashed
+//	w.Unleash(broker)                          // start injecting faults
 //	w.RunFor(time.Minute)
-//	w.Calm()                                   // heal, restart, and let it settle
+//	w.Calm()                                   // end faults and restart nodes
 //	w.RunFor(10 * time.Second)
-//	report := w.Close()                        // verdict, hash, faults, story
+//	report := w.Close()                        // verdict, hash, faults, event log
 //
-// A panic in a program, an assertion above all, fails the run with a story; it
-// never ends the process. A failed run's decisions shrink (Shrink) to the few
-// that matter.
+// A panic or failed assertion in a simulated program fails the run without terminating the
+// simulator. Shrink reduces a failed run to the decisions needed to reproduce it.
 //
-// What it must never do: let anything but the seed, or the list of decisions
-// that is replayed, choose what happens. No clock, no goroutine, no map order,
-// no floating point.
+// A run must depend only on its seed or on a replayed decision list, never on the system clock,
+// goroutine scheduling, map order or floating point.
 //
-// Read world.go first, then node.go and nemesis.go. The page is docs/simulation.md.
+// Start with world.go, then node.go and nemesis.go. See docs/simulation.md.
 package sim

@@ -45,13 +45,13 @@ type rule struct{ name, expected string }
 // The rules that the world itself knows.
 var (
 	ruleAssertion = rule{"assertion-holds", ""}
-	rulePanic     = rule{"no-panic", "No program panics, whatever happens to it."}
-	ruleLeak      = rule{"nothing-left-open", "When all programs have ended, no file and no " +
-		"connection of theirs is open."}
-	ruleWorld = rule{"world-heals", "When all faults are over, everything works again within " +
+	rulePanic     = rule{"no-panic", "No process panics under any fault."}
+	ruleLeak      = rule{"nothing-left-open", "After all processes exit, no file or " +
+		"connection remains open."}
+	ruleWorld = rule{"world-heals", "After faults end, the system recovers within " +
 		"minutes."}
-	ruleAnswer = rule{"sound-answer", "A broker answers its clients as Kafka's protocol says, and " +
-		"by what it has told them before."}
+	ruleAnswer = rule{"sound-answer", "A broker's responses follow the Kafka protocol and are " +
+		"consistent with its earlier responses."}
 )
 
 // Error is the reason with its place.

@@ -45,7 +45,7 @@ func every(k fault.Kind) time.Duration {
 // Unleash begins the faults over time on some nodes; links are harmed between
 // any two nodes of the world.
 func (w *World) Unleash(targets ...*Node) {
-	assert.That(len(targets) > 0, "a nemesis has somebody to harm")
+	assert.That(len(targets) > 0, "fault injection has at least one target node")
 	m := &nemesis{world: w, targets: targets, noise: w.noise.Fork("nemesis"),
 		transitions: map[string]occurrences{}}
 	w.nemesis = m

@@ -107,10 +107,10 @@ func (w *World) endAll() {
 	for _, n := range w.nodes {
 		w.guard(n.Kill)
 		if open := n.disk.Open(); open > 0 {
-			w.failFor(ruleLeak, n.name, fmt.Sprintf("%d files are open after the end", open))
+			w.failFor(ruleLeak, n.name, fmt.Sprintf("%d files are still open after the run", open))
 		}
 		if open := n.host.Connections(); open > 0 {
-			w.failFor(ruleLeak, n.name, fmt.Sprintf("%d connections are open after the end", open))
+			w.failFor(ruleLeak, n.name, fmt.Sprintf("%d connections are still open after the run", open))
 		}
 	}
 }

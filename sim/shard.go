@@ -45,7 +45,7 @@ func (s *shard) halt(reason error) {
 		return
 	}
 	s.node.lastWord = reason
-	text := "no reason"
+	text := trace.NoError
 	if reason != nil {
 		text = reason.Error()
 	}

@@ -49,7 +49,7 @@ func TestHaltEndsTheProcessAndItComesBack(t *testing.T) {
 		t.Fatalf("last word %v", n.LastWord())
 	}
 	r := pass(t, w)
-	if story := strings.Join(r.Story, "\n"); !strings.Contains(story, "halts enough") {
+	if story := strings.Join(r.Story, "\n"); !strings.Contains(story, "halts: enough") {
 		t.Fatalf("story:\n%s", story)
 	}
 }

@@ -65,7 +65,7 @@ func storyOf(seed uint64) []string {
 		Nodes: campaign.NodesOf(seed)})
 	story := result.Report.Story
 	for i, line := range story {
-		if strings.HasPrefix(withoutTime(line), "world calm ") {
+		if strings.HasPrefix(withoutTime(line), "world fault injection ends") {
 			return story[:i+1]
 		}
 	}

@@ -1,13 +1,11 @@
-// Package chance draws the simulator's random numbers: counter-based streams
-// of integers that are named by a seed and a purpose.
+// Package chance provides the simulator's random numbers as counter-based integer streams, keyed
+// by a seed and a purpose.
 //
-// A stream's n-th number is a function of its key and n alone, so one place
-// drawing more numbers never shifts what another place draws. There is no
-// floating point anywhere: a rounding that differs between processors would
-// split one seed into two runs.
+// A stream's nth value depends only on its key and n, so consuming more values from one stream
+// never affects another. The package avoids floating point, whose rounding can differ between
+// CPUs.
 //
-// What it must never do: read anything but its key, or share state between
-// streams.
+// Streams must not share state or read any input other than their key.
 //
-// Read chance.go. The page is docs/simulation.md.
+// Start with chance.go. See docs/simulation.md.
 package chance

@@ -22,7 +22,7 @@ const frameBytesMax = 128 << 20
 
 // ErrGone is wrapped by the error of a call whose connection ended before its
 // answer came: the request may have had its effect or not, or may have it later.
-var ErrGone = errors.New("the connection ended")
+var ErrGone = errors.New("connection closed")
 
 // Options make a connection.
 type Options struct {
@@ -118,7 +118,7 @@ func Dial(t *task.Task, o Options, to env.Address, deadline kafka.Instant) (*Con
 	if o.LoginAt != nil && o.LoginAt(to) != nil {
 		if _, err := c.Login(t, *o.LoginAt(to)).LogIn(); err != nil {
 			c.Close()
-			return nil, fmt.Errorf("log in at %s: %w", to, err)
+			return nil, fmt.Errorf("authenticate to %s: %w", to, err)
 		}
 	}
 	return c, nil
@@ -218,7 +218,7 @@ func (c *Conn) Answer(t *task.Task, call *Call, extra time.Duration) kmsg.Respon
 // GiveUp ends the connection, as the answer to a call has not come in time.
 func (c *Conn) GiveUp(call *Call) {
 	if c.sound {
-		c.options.complain("a healed broker does not answer %s", kmsg.NameForKey(call.Request.Key()))
+		c.options.complain("no response to %s after faults ended", kmsg.NameForKey(call.Request.Key()))
 	}
 	c.Close()
 }
@@ -232,7 +232,7 @@ func (call *Call) Await(t *task.Task, deadline kafka.Instant) (kmsg.Response, er
 var awaited = func() []string {
 	reasons := make([]string, kmsg.MaxKey+1)
 	for key := range reasons {
-		reasons[key] = "an answer to " + kmsg.NameForKey(int16(key))
+		reasons[key] = "a response to " + kmsg.NameForKey(int16(key))
 	}
 	return reasons
 }()
@@ -287,18 +287,18 @@ func (d *door) Received(_ env.Conn, frame *env.Frame) {
 // take gives an answer to the oldest call: a broker answers in order.
 func (c *Conn) take(answer []byte) {
 	if len(answer) < 4 || len(c.pending) == 0 {
-		c.complain("an answer of %d bytes came to no request", len(answer))
+		c.complain("unsolicited response of %d bytes", len(answer))
 		return
 	}
 	call := c.pending[0]
 	c.pending = c.pending[1:]
 	if got := int32(binary.BigEndian.Uint32(answer)); got != call.correlation {
-		c.complain("the answer to request %d came where that to %d was due", got, call.correlation)
+		c.complain("response has correlation ID %d, expected %d", got, call.correlation)
 		return
 	}
 	response, err := decode(call.Request, answer[4:])
 	if err != nil {
-		c.complain("the answer to %s v%d cannot be decoded: %v",
+		c.complain("cannot decode %s v%d response: %v",
 			kmsg.NameForKey(call.Request.Key()), call.Request.GetVersion(), err)
 		return
 	}
@@ -333,7 +333,7 @@ func (c *Conn) complain(format string, args ...any) {
 // apiVersions is the API whose answers never have a flexible header (KIP-511).
 const apiVersions = 18
 
-var errHeaderTags = errors.New("its header has tags, which nobody defined")
+var errHeaderTags = errors.New("unexpected tagged fields in the response header")
 
 func decode(r kmsg.Request, body []byte) (kmsg.Response, error) {
 	if r.IsFlexible() && r.Key() != apiVersions {

@@ -40,7 +40,7 @@ func (c *Client) coordinator(t *task.Task, kind int8, key string, version int16)
 		Port: answer.Port, ErrorCode: answer.ErrorCode}
 	if version >= findManyCoordinators {
 		if len(answer.Coordinators) != 1 {
-			c.options.complain("FindCoordinator of one group is answered for %d",
+			c.options.complain("FindCoordinator for one group returned %d entries",
 				len(answer.Coordinators))
 			return nil
 		}
@@ -52,7 +52,7 @@ func (c *Client) coordinator(t *task.Task, kind int8, key string, version int16)
 	case kafka.ErrCoordinatorNotAvailable, kafka.ErrCoordinatorLoadInProgress,
 		kafka.ErrNotCoordinator, kafka.ErrRequestTimedOut:
 	default:
-		c.options.complain("FindCoordinator is answered with %v", code)
+		c.options.complain("FindCoordinator returned unexpected error %v", code)
 	}
 	t.Sleep(RetryPause)
 	return nil

@@ -35,7 +35,7 @@ func (c *Content) Hash() check.Hash {
 }
 
 // ErrPartial: the bytes end within a batch, though this broker sends whole ones.
-var ErrPartial = errors.New("the records end within a batch")
+var ErrPartial = errors.New("truncated record batch")
 
 // Fetched is what a fetch gave: batches, of which some may be without records, and the
 // records of those that are not control batches.
@@ -76,7 +76,7 @@ func (r *Reader) ReadAll(records []byte) (Fetched, error) {
 	for len(records) > 0 {
 		b, rest, err := batch.Next(records)
 		if errors.Is(err, batch.ErrShort) {
-			return *f, fmt.Errorf("%w: %d bytes are left", ErrPartial, len(records))
+			return *f, fmt.Errorf("%w: %d bytes remain", ErrPartial, len(records))
 		}
 		if err == nil {
 			err = b.Check()

@@ -1,20 +1,18 @@
-// Package coverage tells which statements no simulated run has reached.
+// Package coverage reports the statements that no simulated run has reached.
 //
-// It takes the profile of a program that was built with coverage, and the sources, and gives a
-// line for each package and one for each gap: statements that follow each other and were never
-// reached. What a run cannot reach says so where it stands, with the reason:
+// From a coverage profile and the source files it produces a summary per package and a list of
+// gaps, which are sequences of unreached statements. A directive exempts code that the simulator
+// cannot reach:
 //
-//	if runtimeIsReal { //sim:unreached a simulated world has no kernel
+//	if runtimeIsReal { //sim:unreached the simulator has no kernel
 //		...
 //	}
 //
-// The comment stands at the end of the line that opens a block, or alone on the line before it,
-// and holds for the whole block. A reason without a gap is stale, and is listed as well.
+// The directive applies to a whole block. It goes at the end of the opening line, or alone on the
+// preceding line. A directive without a gap is reported as stale. Blocks that start with
+// assert.Unreachable are not counted, since reaching one fails the run.
 //
-// A block that begins with assert.Unreachable is counted neither way: that it is never reached is
-// what it says, and a run that gets there fails.
+// The package neither runs programs nor sets coverage targets.
 //
-// What it must never do: run anything, or decide what ought to be reached.
-//
-// Read report.go first. The page is docs/simulation.md.
+// Start with report.go. See docs/simulation.md.
 package coverage

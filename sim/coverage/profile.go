@@ -18,8 +18,8 @@ type Block struct {
 	Reached              bool
 }
 
-// ErrProfile is returned for what is not a profile of coverage.
-var ErrProfile = errors.New("not a profile of coverage")
+// ErrProfile is returned for what is invalid coverage profile.
+var ErrProfile = errors.New("invalid coverage profile")
 
 // ReadProfile reads what `go tool covdata textfmt` writes, for the packages of a module. The
 // blocks come in the profile's order, which is that of the files and lines.

@@ -37,11 +37,11 @@ func (d *Disk) Put(name string, contents []byte) {
 		d.link(d.root, entry{name: name[:len(name)-len(lastPart(name))-1], dir: &directory{}})
 		dir, last, err = d.walk(name)
 	}
-	assert.That(err == nil, "files are put into the root or a directory there")
+	assert.That(err == nil, "the file is in the root or a direct subdirectory")
 	d.numbers++
 	n := &inode{disk: d, number: d.numbers, label: name, kind: d.kindOf(name)}
 	_, err = n.write(contents, 0)
-	assert.That(err == nil, "files are put where there is room")
+	assert.That(err == nil, "the disk has space for the file")
 	n.settle(n.freeze(nil))
 	n.settleSize(n.size)
 	d.link(dir, entry{name: last, file: n})

@@ -617,7 +617,7 @@ func TestCuttingAPinnedRangeIsCaught(t *testing.T) {
 	})
 	l.world.RunFor(time.Second)
 	f := l.world.Failure()
-	if f == nil || !strings.Contains(f.Reason, "no pinned range of a file is cut off") {
+	if f == nil || !strings.Contains(f.Reason, "a pinned file range is never truncated") {
 		t.Fatalf("failure: %v", f)
 	}
 	l.world.Close()

@@ -1,25 +1,20 @@
-// Package disk is the simulated disk: core/env's Disk and File over one model
-// of a device that can lose, tear and refuse.
+// Package disk implements env.Disk and env.File on a simulated device that can lose, tear and fail
+// writes.
 //
-// Each file has a page cache and a platter, both arrays of 4 KiB pages that are
-// shared until one of them is written, and a list of dirty pages. Each
-// directory has the entries a program sees and the entries that are durable,
-// and the disk keeps the changes between the two in order. From these follow
+// Each file has a page cache, durable contents (the platter) and a list of dirty pages. The cache
+// and the platter share 4 KiB pages copy-on-write. Each directory has visible entries, durable
+// entries and an ordered list of unsynced changes. The model behaves as follows:
 //
-//   - kill -9: the page cache stays, write-throughs in flight tear;
-//   - power loss: of the dirty pages any subset reaches the platter, in any order,
-//     torn between sectors; of the directory changes any subset; then the page
-//     cache is what the platter holds;
-//   - a failed sync: its pages are clean but not on the platter, reads still show
-//     them until they are evicted, and the next sync says that all is well;
-//   - a cold page: a read that finds it waits for the device.
+//   - After kill -9 the page cache survives, but in-flight write-throughs can be torn.
+//   - A power loss persists any subset of the dirty pages, possibly torn at sector boundaries,
+//     and any subset of the directory changes. The page cache is discarded.
+//   - A failed sync marks its pages clean without persisting them. Reads return them until they
+//     are evicted, and the next sync succeeds.
+//   - A read of an uncached page waits for the device.
 //
-// A Sync makes durable what was written before it began, not what came
-// meanwhile: its pages are frozen when it starts. A program that takes it for
-// more is caught.
+// Sync persists only the data written before it started, which exposes programs that assume more.
+// Unsynced data must reach the platter only through a power loss or a writeback that the fault
+// plan can fail.
 //
-// What it must never do: move bytes to the platter that nobody synced, other
-// than in a power loss or a write-behind that the plan of faults could refuse.
-//
-// Read page.go, then inode.go, sync.go and crash.go. The page is docs/storage.md.
+// Start with page.go, then inode.go, sync.go and crash.go. See docs/storage.md.
 package disk

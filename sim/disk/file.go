@@ -250,7 +250,7 @@ func (f *file) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	}
 	m, n := f.mount, f.node
 	assert.That(len(p)%env.BlockSize == 0 && position%env.BlockSize == 0,
-		"a write-through is some whole blocks")
+		"a write-through is block-aligned")
 	assert.That(int64(position)+int64(len(p)) <= n.size, "a write-through lies within the file")
 	place := &n.kind.places[WriteThrough]
 	if !m.begins(place) {
@@ -296,7 +296,7 @@ func (f *file) Reserve(position kafka.Position, length int64) error {
 	if f.closed {
 		return env.ErrClosed
 	}
-	assert.That(int64(position) <= f.size, "room is reserved from the file's end on")
+	assert.That(int64(position) <= f.size, "a reservation starts at or before the end of the file")
 	place := &f.node.kind.places[Reserve]
 	if !f.mount.begins(place) {
 		return nil

@@ -155,14 +155,14 @@ func (n *inode) truncate(size int64) {
 		n.resize(size)
 		return
 	}
-	assert.That(n.pinnedEnd() <= size, "no pinned range of a file is cut off")
+	assert.That(n.pinnedEnd() <= size, "a pinned file range is never truncated")
 	keep := pagesOf(size)
 	for i := keep; i < len(n.cache); i++ {
 		n.cut(i)
 	}
 	if rest := size % pageSize; rest != 0 && n.cache[keep-1] != nil {
 		g, err := n.writable(keep-1, false)
-		assert.That(err == nil, "a page that is there needs no room")
+		assert.That(err == nil, "an existing page needs no new space")
 		clear(g.data[rest:])
 	}
 	n.resize(size)

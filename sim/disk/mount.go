@@ -59,7 +59,7 @@ func (d *Disk) closeAll() {
 func (m *Mount) hang(t *task.Task) {
 	for {
 		if m.never.Wait(t, kafka.Never, "its own end") != nil {
-			assert.Unreachable("a wait without a deadline has none")
+			assert.Unreachable("a wait without a deadline never times out")
 		}
 	}
 }
@@ -259,7 +259,7 @@ func (m *Mount) SyncDir(t *task.Task, name string) error {
 
 // Buffer returns memory for WriteThrough.
 func (m *Mount) Buffer(size int) []byte {
-	assert.That(size%env.BlockSize == 0, "a buffer is some whole blocks")
+	assert.That(size%env.BlockSize == 0, "the buffer size is a multiple of the block size")
 	return make([]byte, size)
 }
 

@@ -40,7 +40,7 @@ func (d Decision) String() string {
 }
 
 // ErrDecision is returned for a line that is not a decision.
-var ErrDecision = errors.New("not a decision")
+var ErrDecision = errors.New("invalid fault decision")
 
 // ParseDecision reads what String writes.
 func ParseDecision(line string) (Decision, error) {

@@ -1,22 +1,18 @@
-// Package fault decides what goes wrong in a simulated run.
+// Package fault decides which faults are injected into a simulated run.
 //
-// Every fault that might happen is asked for with Plan.Draw at the place where
-// it might: (kind, node, how often this kind was asked for on this node). The
-// answer is nothing, nearly always, or a number that says how the fault looks.
-// A run is therefore a sparse list of decisions, those that were not "nothing":
-// the list replays without the seed's luck, and a failing list shrinks by
-// leaving decisions out. What clients do is drawn the same way, as the kind
-// Operation, so that a list of operations shrinks too.
+// Each injection point calls Plan.Draw. The decision is identified by fault kind, node and
+// occurrence number, and is either "no fault" or a value that parameterizes the fault. A run is
+// therefore a sparse list of decisions, which can be replayed, or shrunk by removing entries.
+// Client operations are decisions too, of kind Operation, so they shrink in the same way.
 //
-// Each seed is a swarm: about half of the kinds are fully off, since a run in
-// which everything goes a little wrong explores nothing.
+// With swarm testing, each seed disables about half of the kinds, because runs that concentrate on
+// a few kinds reach deeper states.
 //
-// Every decision is entered in a ledger as planned, and whoever acts on it
-// enters it as fired, or as void when there was nothing left to hit. A kind
-// whose planned and fired + void differ is a fault that the simulator lost.
+// Each decision is counted as planned, and later as fired or, if it had no target, as void. If
+// planned differs from fired plus void, the simulator has dropped a fault.
 //
-// What it must never do: draw in an order that depends on anything but the
-// order of calls, or know what a fault does.
+// Decisions must depend only on the plan and the order of calls. Other packages implement the
+// faults' effects.
 //
-// Read kind.go first, then plan.go. The page is docs/simulation.md.
+// Start with kind.go, then plan.go. See docs/simulation.md.
 package fault

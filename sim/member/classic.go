@@ -70,7 +70,7 @@ func (m *Member) join(t *task.Task, op *chance.Stream) {
 	if code == kafka.None || code == kafka.ErrMemberIDRequired {
 		id = groups.MemberID(answer.MemberID)
 		if request.MemberID == "" && !m.Record.isNew(id) {
-			m.Complain("JoinGroup gives the member id %s, and has drawn its end before", id)
+			m.Complain("JoinGroup returned member ID %s, which reuses an earlier random suffix", id)
 		}
 	}
 	m.answered(index, id, code, groups.Epoch(answer.Generation))
@@ -83,7 +83,7 @@ func (m *Member) join(t *task.Task, op *chance.Stream) {
 	case code == kafka.ErrGroupMaxSizeReached:
 		t.Sleep(retryPause)
 	case !m.refused(t, code):
-		m.Complain("JoinGroup v%d is answered with %v", request.Version, code)
+		m.Complain("JoinGroup v%d returned unexpected error %v", request.Version, code)
 	}
 }
 
@@ -169,7 +169,7 @@ func (m *Member) sync(t *task.Task, op *chance.Stream, joined *kmsg.JoinGroupRes
 	// A group that has changed its kind since takes the member's first protocol for chosen.
 	changed := code == kafka.ErrInconsistentGroupProtocol && m.Migrates
 	if !changed && !m.refused(t, code) {
-		m.Complain("SyncGroup v%d is answered with %v", request.Version, code)
+		m.Complain("SyncGroup v%d returned unexpected error %v", request.Version, code)
 	}
 }
 
@@ -177,7 +177,7 @@ func (m *Member) sync(t *task.Task, op *chance.Stream, joined *kmsg.JoinGroupRes
 func (m *Member) adopt(t *task.Task, op *chance.Stream, assignment []byte) {
 	given, err := parseAssignment(assignment)
 	if err != nil {
-		m.Complain("SyncGroup gives an assignment that cannot be read: %v", err)
+		m.Complain("SyncGroup returned a malformed assignment: %v", err)
 		return
 	}
 	wanted := map[kafka.TopicPartition]bool{}
@@ -185,7 +185,7 @@ func (m *Member) adopt(t *task.Task, op *chance.Stream, assignment []byte) {
 	for _, one := range given {
 		topic, known := m.topicNamed(one.topic)
 		if !known {
-			m.Complain("SyncGroup gives a partition of %s, to which nobody subscribes", one.topic)
+			m.Complain("SyncGroup assigned a partition of unsubscribed topic %s", one.topic)
 			return
 		}
 		p := kafka.TopicPartition{Topic: topic.ID, Partition: one.partition}
@@ -251,7 +251,7 @@ func (m *Member) beat(t *task.Task, op *chance.Stream) {
 	code := kafka.ErrorCode(answer.ErrorCode)
 	m.answered(index, m.id, code, m.epoch)
 	if code != kafka.None && !m.refused(t, code) {
-		m.Complain("Heartbeat v%d is answered with %v", request.Version, code)
+		m.Complain("Heartbeat v%d returned unexpected error %v", request.Version, code)
 	}
 }
 
@@ -276,13 +276,13 @@ func (m *Member) leaveClassic(t *task.Task, op *chance.Stream) {
 	code := kafka.ErrorCode(answer.ErrorCode)
 	if code == kafka.None && request.Version >= 3 {
 		if len(answer.Members) != 1 {
-			m.Complain("LeaveGroup of one member is answered for %d", len(answer.Members))
+			m.Complain("LeaveGroup for one member returned %d entries", len(answer.Members))
 			return
 		}
 		code = kafka.ErrorCode(answer.Members[0].ErrorCode)
 	}
 	m.answered(index, m.id, code, m.epoch)
 	if code != kafka.None && !m.refused(t, code) {
-		m.Complain("LeaveGroup v%d is answered with %v", request.Version, code)
+		m.Complain("LeaveGroup v%d returned unexpected error %v", request.Version, code)
 	}
 }

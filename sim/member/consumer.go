@@ -184,7 +184,7 @@ func (m *Member) heard(t *task.Task, index int, request *kmsg.ConsumerGroupHeart
 			m.consumer.unsure = true
 		}
 		if !m.refused(t, code) {
-			m.Complain("ConsumerGroupHeartbeat is answered with %v", code)
+			m.Complain("ConsumerGroupHeartbeat returned unexpected error %v", code)
 		}
 		return
 	}
@@ -226,7 +226,7 @@ func (m *Member) assigned(a *kmsg.ConsumerGroupHeartbeatResponseAssignment) []ka
 	var all []kafka.TopicPartition
 	for _, topic := range a.Topics {
 		if _, known := m.topicWith(topic.TopicID); !known {
-			m.Complain("ConsumerGroupHeartbeat gives a topic to which nobody subscribes")
+			m.Complain("ConsumerGroupHeartbeat assigned an unsubscribed topic")
 			return nil
 		}
 		for _, partition := range topic.Partitions {
@@ -254,6 +254,6 @@ func (m *Member) leaveConsumer(t *task.Task, op *chance.Stream) {
 	code := kafka.ErrorCode(answer.ErrorCode)
 	m.answered(index, m.id, code, groups.Epoch(answer.MemberEpoch))
 	if code != kafka.None && !m.refused(t, code) {
-		m.Complain("leaving by ConsumerGroupHeartbeat is answered with %v", code)
+		m.Complain("ConsumerGroupHeartbeat (leave) returned unexpected error %v", code)
 	}
 }

@@ -87,6 +87,6 @@ func (m *Member) deleted(t *task.Task, indices []int, code kafka.ErrorCode, retu
 	case kafka.ErrCoordinatorLoadInProgress:
 		t.Sleep(retryPause)
 	default:
-		m.Complain("a deletion is answered with %v", code)
+		m.Complain("DeleteGroups or OffsetDelete returned unexpected error %v", code)
 	}
 }

@@ -33,7 +33,7 @@ func (m *Member) describeClassic(t *task.Task, op *chance.Stream) *groups.Descri
 		return nil
 	}
 	if len(answer.Groups) != 1 {
-		m.Complain("DescribeGroups of one group is answered for %d", len(answer.Groups))
+		m.Complain("DescribeGroups for one group returned %d entries", len(answer.Groups))
 		return nil
 	}
 	one := &answer.Groups[0]
@@ -49,7 +49,7 @@ func (m *Member) describeClassic(t *task.Task, op *chance.Stream) *groups.Descri
 		}
 		given, err := parseAssignment(member.MemberAssignment)
 		if err != nil {
-			m.Complain("DescribeGroups gives an assignment that cannot be read: %v", err)
+			m.Complain("DescribeGroups returned a malformed assignment: %v", err)
 			return nil
 		}
 		for _, p := range given {
@@ -70,10 +70,10 @@ func (m *Member) described(t *task.Task, code kafka.ErrorCode) bool {
 	case kafka.ErrGroupIDNotFound:
 	case kafka.ErrUnknownMemberID, kafka.ErrIllegalGeneration, kafka.ErrFencedMemberEpoch,
 		kafka.ErrRebalanceInProgress, kafka.ErrFencedInstanceID:
-		m.Complain("a description is refused with %v", code)
+		m.Complain("describing the group returned unexpected error %v", code)
 	default:
 		if !m.refused(t, code) {
-			m.Complain("a description is refused with %v", code)
+			m.Complain("describing the group returned unexpected error %v", code)
 		}
 	}
 	return false
@@ -97,7 +97,7 @@ func (m *Member) describeConsumer(t *task.Task, op *chance.Stream) *groups.Descr
 		return nil
 	}
 	if len(answer.Groups) != 1 {
-		m.Complain("ConsumerGroupDescribe of one group is answered for %d", len(answer.Groups))
+		m.Complain("ConsumerGroupDescribe for one group returned %d entries", len(answer.Groups))
 		return nil
 	}
 	one := &answer.Groups[0]

@@ -72,7 +72,7 @@ func (m *Member) divide(joined *kmsg.JoinGroupResponse) []kmsg.SyncGroupRequestG
 		one := &joined.Members[i]
 		metadata := kmsg.NewConsumerMemberMetadata()
 		if err := metadata.ReadFrom(one.ProtocolMetadata); err != nil {
-			m.Complain("JoinGroup gives the leader a subscription that cannot be read: %v", err)
+			m.Complain("JoinGroup returned a malformed subscription to the group leader: %v", err)
 			return nil
 		}
 		p := &peer{id: one.MemberID, topics: metadata.Topics,

@@ -169,7 +169,7 @@ func (m *Member) settle(t *task.Task, c *committing, response kmsg.Response) {
 		// A partition may be so new that its coordinator has not heard of it.
 	default:
 		if !m.refused(t, worst) {
-			m.Complain("OffsetCommit v%d is answered with %v", answer.Version, worst)
+			m.Complain("OffsetCommit v%d returned unexpected error %v", answer.Version, worst)
 		}
 	}
 }
@@ -180,7 +180,7 @@ func (m *Member) committed(c *committing, answer *kmsg.OffsetCommitResponse) kaf
 	for i, claim := range c.claims {
 		code, found := committedCode(answer, claim)
 		if !found {
-			m.Complain("the answer to OffsetCommit leaves out partition %d of %s", claim.Partition,
+			m.Complain("OffsetCommit response omits partition %d of %s", claim.Partition,
 				claim.Topic.Name)
 			return kafka.None
 		}
@@ -260,7 +260,7 @@ func (m *Member) Committed(t *task.Task, op *chance.Stream,
 	for _, p := range wanted {
 		value, code, found := m.committedValue(answer, p)
 		if !found {
-			m.Complain("the answer to OffsetFetch v%d leaves out a partition", request.Version)
+			m.Complain("OffsetFetch v%d response omits a partition", request.Version)
 			return nil, kafka.None
 		}
 		switch code {
@@ -271,7 +271,7 @@ func (m *Member) Committed(t *task.Task, op *chance.Stream,
 			m.next = 0
 		default:
 			if !m.refused(t, code) {
-				m.Complain("OffsetFetch v%d is answered with %v", request.Version, code)
+				m.Complain("OffsetFetch v%d returned unexpected error %v", request.Version, code)
 			}
 		}
 		return nil, code

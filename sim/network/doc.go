@@ -1,22 +1,18 @@
-// Package network is the simulated network: core/env's Network over streams of
-// bytes that take time, arrive in pieces, break and go silent.
+// Package network implements env.Network with simulated byte streams that can be delayed,
+// fragmented, reset or silently dropped.
 //
-// A connection is two endpoints and a stream each way. What a program sends is
-// queued at its endpoint, leaves when its turn ends and the window lets it, and
-// is then on its way: only now are file ranges read. On arrival it waits in the
-// receiver's kernel until the program takes it, which Pause and the limits of
-// env.Options may forbid; that closes the window, and the sender's bytes wait.
+// A connection has two endpoints and one stream in each direction. Sent data is queued until the
+// sender's turn ends and the flow-control window permits transmission; file ranges are read only
+// then. Data stays in the receiver's kernel buffer until the program reads it. Pause and the
+// limits in env.Options stop those reads, which closes the window and applies backpressure.
 //
-// A host is a node's kernel and outlives its processes: kill -9 ends
-// connections with a last word to the peer, a power loss without one, and bytes
-// that were on their way arrive all the same.
+// A host represents a node's kernel and outlives its processes. Peers see their connections close
+// after kill -9, but receive no notification after a power loss. In both cases, data in flight is
+// still delivered.
 //
-// Invariants: the bytes of a stream arrive in order, or not at all; Closed is the
-// last call for a connection and comes once; every range is unpinned when it
-// left or its connection ended.
+// Invariants: a stream's bytes arrive in order or not at all; Closed is called once, as a
+// connection's last callback; a file range is unpinned when it is transmitted or its connection
+// closes; a Door is called only during its lane's turn.
 //
-// What it must never do: call a Door outside its lane's turn.
-//
-// Read endpoint.go first, then stream.go, frame.go, dial.go and host.go. The page is
-// docs/architecture.md.
+// Start with endpoint.go, then stream.go, frame.go, dial.go and host.go. See docs/simulation.md.
 package network

@@ -350,7 +350,7 @@ func (e *endpoint) tellSender() {
 
 // close is the end of the endpoint's life.
 func (e *endpoint) close() {
-	assert.That(e.state == ending, "an endpoint is told of its end once")
+	assert.That(e.state == ending, "an endpoint is notified of its closure once")
 	e.state = ended
 	e.unlist()
 	e.door.Closed(e, e.cause)

@@ -112,7 +112,7 @@ func (s *Stack) Listen(at env.Address, o env.Options, door env.Door) (env.Listen
 		return nil, err
 	}
 	if !isLoopback(name) && !isAny(name) && name != s.host.name {
-		return nil, fmt.Errorf("listen at %s: not an address of %s", at, s.host.name)
+		return nil, fmt.Errorf("listen on %s: not an address of %s", at, s.host.name)
 	}
 	if port == 0 {
 		port = s.host.freePort()

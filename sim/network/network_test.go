@@ -277,7 +277,7 @@ func TestAddresses(t *testing.T) {
 		} {
 			_, err := w.Network.Listen(c.at, options(), &l.atClient)
 			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-				l.t.Errorf("listen at %s: %v, want %q", c.at, err, c.want)
+				l.t.Errorf("listen on %s: %v, want %q", c.at, err, c.want)
 			}
 		}
 	})

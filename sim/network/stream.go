@@ -206,7 +206,7 @@ func (e *endpoint) transmit(p []byte) {
 // hears of it if it waits for room.
 func (s *stream) taken(bytes int) {
 	s.bytes -= bytes
-	assert.That(s.bytes >= 0, "no more bytes are taken than left")
+	assert.That(s.bytes >= 0, "no more bytes are received than were sent")
 }
 
 // openWindow lets a waiting sender know that there is room, after a while.

@@ -1,15 +1,12 @@
-// Package oracle plays the request scripts of package jepsen/oracle against this
-// broker in a simulated world without faults. Its test compares the transcripts
-// with Apache Kafka's, in seconds and without a port, a process or a disk.
+// Package oracle runs the request scripts of jepsen/oracle against a simulated broker without
+// faults. Its tests compare the transcripts with Apache Kafka's and need no real port, process or
+// disk.
 //
-// The scripts' client uses none of the broker's codecs, and nothing here does: a
-// Transport hands bytes to the simulated network and takes frames from it.
+// Neither this package nor the script client uses the broker's codecs: a Transport exchanges raw
+// frames with the simulated network. Comparing responses is left to jepsen/oracle.
 //
-// What it must never do: judge an answer. jepsen/oracle does, with its list of
-// differences.
+// Invariants: the same seed produces the same transcripts, and for any seed they match Kafka's
+// except for the listed differences.
 //
-// Invariant: the same seed gives the same transcripts; any seed gives transcripts
-// that do not differ from Kafka's but as listed.
-//
-// Read play.go first, then transport.go. The page is docs/simulation.md.
+// Start with play.go, then transport.go. See docs/simulation.md.
 package oracle

@@ -76,7 +76,7 @@ func ask(world *sim.World, serve func() bool, do func(t *task.Task, w *env.World
 	case err != nil:
 		return err
 	case !ended:
-		return fmt.Errorf("the client is not done after %v", patience)
+		return fmt.Errorf("the client timed out after %v", patience)
 	}
 	return nil
 }

@@ -1,15 +1,15 @@
-// Package page draws a recorded run: one HTML file without anything from elsewhere, to zoom, pan
-// and search, with a lane for each node.
+// Package page renders a recorded run as a self-contained HTML timeline with one lane per node,
+// which can be zoomed, panned and searched.
 //
-// Write puts the page together from page.html, page.css and the scripts beside it, and the run's
-// events as JSON. The scripts are one program in four files:
+// Write combines page.html, page.css, the run's events as JSON, and four scripts that share a
+// scope:
 //
-//	model.js    the events, an index by time, search
-//	view.js     which part of the time is seen, and where things are
-//	draw.js     the canvas
-//	page.js     the panel, the mouse, fingers and keys
+//	model.js    events, time index and search
+//	view.js     visible time range and layout
+//	draw.js     canvas rendering
+//	page.js     side panel; mouse, touch and keyboard input
 //
-// What it must never do: load anything, or depend on the broker.
+// The page must not load external resources, and the package must not depend on the broker.
 //
-// Read data.go first, then model.js. The page is docs/simulation.md.
+// Start with data.go, then model.js. See docs/simulation.md.
 package page

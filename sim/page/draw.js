@@ -162,7 +162,7 @@ function drawNames(messages, disk) {
   if (messages.length <= NAMED) {
     for (const i of messages) {
       const [x, y, x2, y2] = endsOf(i);
-      write(textOf(i).replace("answer to ", ""), x + (x2 - x) * 0.45 + 6, y + (y2 - y) * 0.45,
+      write(textOf(i).replace("response to ", ""), x + (x2 - x) * 0.45 + 6, y + (y2 - y) * 0.45,
         lost[i] ? colours.lost : failed[i] ? colours.fault :
           kind[i] === QUESTION ? colours.question : colours.answer);
     }

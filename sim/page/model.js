@@ -5,7 +5,7 @@ const count = run.from.length;
 
 // Kinds of events, as package story numbers them.
 const QUESTION = 0, ANSWER = 1, DISK = 2, NOTE = 3, FAULT = 4, PROCESS = 5, FAILURE = 6;
-const kindNames = ["request", "answer", "disk", "note", "fault", "process", "failure"];
+const kindNames = ["request", "response", "disk", "trace event", "fault", "process", "failure"];
 
 const from = new Float64Array(count);
 const until = new Float64Array(count);

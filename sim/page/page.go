@@ -37,7 +37,7 @@ type Run struct {
 func Write(w io.Writer, run *Run) error {
 	events, err := json.Marshal(newData(run)) // "<" is escaped, so no text can end the script
 	if err != nil {
-		return fmt.Errorf("the events of seed %d: %w", run.Report.Seed, err)
+		return fmt.Errorf("encode events of seed %d: %w", run.Report.Seed, err)
 	}
 	scripts := read("model.js") + read("view.js") + read("draw.js") + read("page.js")
 	_, err = strings.NewReplacer(

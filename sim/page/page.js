@@ -20,7 +20,7 @@ function tellTitle() {
 function tellStory() {
   if (!run.story) return;
   const { rule, expected, came, about, lines } = run.story;
-  const title = element("h2", "Broken: " + rule + (about ? " on " + about : ""));
+  const title = element("h2", "Rule violated: " + rule + (about ? " on " + about : ""));
   title.className = "fail";
   const list = element("ol", ...lines.map((line, n) => {
     const when = element("small", timeText(line.at, 1e5) + "  " + (line.node || "world"));
@@ -29,7 +29,7 @@ function tellStory() {
     button.onclick = () => pick(line.events.at(-1), true);
     return element("li", button);
   }));
-  find("story").replaceChildren(title, table([["Expected", expected], ["Came", came]]), list);
+  find("story").replaceChildren(title, table([["Expected", expected], ["Observed", came]]), list);
   find("story").hidden = false;
 }
 
@@ -43,13 +43,13 @@ function pick(i, bring) {
   find("hint").hidden = true;
   find("event").hidden = i < 0;
   if (i >= 0) {
-    const rows = [["At", timeText(from[i], 1e3)]];
+    const rows = [["Time", timeText(from[i], 1e3)]];
     if (isMessage(i)) {
       rows.push(["From", nodeOf(i)], ["To", run.nodes[run.to[i]]], ["Arrived", lost[i] ? "never" :
         timeText(until[i], 1e3) + ", after " + lengthText(until[i] - from[i])]);
     } else {
       rows.push(["Node", nodeOf(i)]);
-      if (until[i] > from[i]) rows.push(["Lasted", lengthText(until[i] - from[i])]);
+      if (until[i] > from[i]) rows.push(["Duration", lengthText(until[i] - from[i])]);
     }
     const parts = [element("h2", textOf(i)), table(rows)];
     if (detailOf(i)) parts.push(element("pre", detailOf(i)));
@@ -63,7 +63,7 @@ function pick(i, bring) {
 
 function pairButton(pair) {
   const button = element("button", kind[pair] === ANSWER ?
-    textOf(pair).replace("answer to", "Answer to") : "Asked by " + textOf(pair));
+    textOf(pair).replace("response to", "Response to") : "Request: " + textOf(pair));
   button.type = "button";
   button.style = "margin-top: 8px; text-align: left";
   button.onclick = () => pick(pair, true);
@@ -71,8 +71,8 @@ function pairButton(pair) {
 }
 
 function tellLegend() {
-  const groups = [["messages", "question", "Requests"], ["messages", "answer", "Answers"],
-    ["disk", "sync", "Disk"], ["notes", "note", "Notes"], ["faults", "fault", "Faults"]];
+  const groups = [["messages", "question", "Requests"], ["messages", "answer", "Responses"],
+    ["disk", "sync", "Disk"], ["notes", "note", "Trace events"], ["faults", "fault", "Faults"]];
   const buttons = groups.map(([group, colour, name]) => {
     const line = element("i");
     line.style.background = "var(--" + colour + ")";
@@ -209,7 +209,7 @@ function nextMatch(by) {
 
 function tellMatches(at) {
   const text = find("words").value.trim();
-  find("match-count").textContent = !text ? "" : !matches.length ? "nothing found" :
+  find("match-count").textContent = !text ? "" : !matches.length ? "no matches" :
     (at ? at + " of " : "") + matches.length + (at ? "" : " found");
 }
 

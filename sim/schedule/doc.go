@@ -1,17 +1,14 @@
-// Package schedule is the simulator's clock: one heap of events ordered by
-// (time, sequence), and the lanes on which nodes run.
+// Package schedule provides the simulator's clock and its event queue, a heap ordered by time and
+// sequence number.
 //
-// An event belongs to the world: a network or a disk acts in it, as a kernel
-// or a device would. What it has to tell a program it posts to a Lane, which is
-// one shard's thread: the lane hands over what was posted to it, turns its
-// task.Loop, and sleeps until the next post or deadline. A lane that is busy or
-// stalled lets posts wait, so a slow shard sees them together.
+// The simulated network and disks act in events and post their results to a Lane, which models one
+// shard's thread. A lane delivers its posts, runs one turn of its task.Loop, and sleeps until the
+// next post or deadline. Posts accumulate while a lane is busy or stalled, so a slow shard
+// receives them in batches.
 //
-// Invariants: time never goes back; events of one instant act in the order in
-// which they were made; a lane runs alone; nothing is posted to a dead lane's
-// program. In the steady state no event allocates.
+// Invariants: time is monotonic; simultaneous events run in creation order; one lane runs at a
+// time; a dead lane receives no posts; events do not allocate in the steady state. The scheduler
+// must not interpret an event's contents.
 //
-// What it must never do: know what an event is about.
-//
-// Read scheduler.go first, then lane.go. The page is docs/simulation.md.
+// Start with scheduler.go, then lane.go. See docs/simulation.md.
 package schedule

@@ -24,7 +24,7 @@ const (
 func (k Kind) String() string {
 	names := [...]string{
 		Wake: "wake", Mail: "mail", Arrive: "bytes arrive", Leave: "bytes leave",
-		Window: "window opens", Dialled: "dial arrives", DialEnds: "dial is answered",
+		Window: "window opens", Dialled: "dial arrives", DialEnds: "dial completes",
 		DiskDone: "disk operation done", WriteBehind: "write-behind", Fault: "fault",
 		FaultEnds: "fault ends", Start: "node starts", Test: "test",
 	}

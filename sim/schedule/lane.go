@@ -146,7 +146,7 @@ func (l *Lane) Kill() {
 	if l.state == dead {
 		return
 	}
-	assert.That(l.scheduler.running == nil, "a lane is not killed from inside one")
+	assert.That(l.scheduler.running == nil, "a lane is killed only while no lane is running")
 	l.state = dead
 	l.scheduler.Unset(l.wake)
 	l.inbox, l.spare, l.AfterTurn = nil, nil, nil

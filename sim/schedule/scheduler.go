@@ -89,7 +89,7 @@ func (s *Scheduler) Next() kafka.Instant {
 
 // Advance moves the time to an instant before which nothing is due.
 func (s *Scheduler) Advance(to kafka.Instant) {
-	assert.That(s.Next() >= to, "time does not pass over an event")
+	assert.That(s.Next() >= to, "the clock never skips a pending event")
 	s.now = max(s.now, to)
 }
 
@@ -177,7 +177,7 @@ func (s *Scheduler) push(e *Event, at kafka.Instant) {
 
 func (s *Scheduler) remove(e *Event) {
 	i, last := int(e.index), len(s.heap)-1
-	assert.That(s.heap[i].event == e, "an event knows its place in the heap")
+	assert.That(s.heap[i].event == e, "an event's heap index is correct")
 	moved := s.heap[last]
 	s.heap[last] = slot{}
 	s.heap = s.heap[:last]

@@ -1,8 +1,8 @@
-// Package server runs the broker on nodes of a simulated world: the very program that
-// `odradek serve` runs, with the settings that it reads.
+// Package server runs the broker on simulated nodes, with the same code and settings as `odradek
+// serve`.
 //
-// What it must never do: judge what the broker does. Who adds a node may look at each of
-// its processes, and puts its own checks between the broker and the world.
+// It does not check the broker's behaviour. Callers can inspect each process and wrap its
+// env.World with their own checks.
 //
-// Read node.go. The page is docs/simulation.md.
+// Start with node.go. See docs/simulation.md.
 package server

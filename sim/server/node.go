@@ -128,7 +128,7 @@ func (n *Node) MoveController(to uint16) error {
 	settings.Flags = append(c.identity(), settings.Flags...)
 	static, _, err := config.Load(settings)
 	if err != nil {
-		return fmt.Errorf("the settings of broker %d: %w", c.ID, err)
+		return fmt.Errorf("configure broker %d: %w", c.ID, err)
 	}
 	n.Static = static
 	return nil

@@ -1,11 +1,10 @@
-// Package story retells a recorded run for a person: what was said over the network, in words
-// instead of bytes, and the few events that led to a failure.
+// Package story describes a recorded run in readable form. It decodes network messages and selects
+// the events that explain a failure.
 //
-// Events turns a recording into a list that a page can draw; Of picks from it what matters for a
-// failure. Messages are decoded by the fields that Kafka's messages have, whichever they are, so
-// that a new API is told of without a line here.
+// Events converts a recording into a timeline, and Of selects the entries relevant to a failure.
+// Messages are summarized by reflection on Kafka's field names, so a new API needs no code here.
 //
-// What it must never do: run while the run goes on, or judge it.
+// The package is used only after a run has ended and must not affect its verdict.
 //
-// Read event.go first, then message.go and pick.go. The page is docs/simulation.md.
+// Start with event.go, then message.go and pick.go. See docs/simulation.md.
 package story

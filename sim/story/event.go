@@ -129,7 +129,7 @@ func diskEvent(o *trace.DiskOperation) Event {
 		e.Text += fmt.Sprintf(": %d bytes", o.Bytes)
 	}
 	if o.Failed {
-		e.Text += ", which fails"
+		e.Text += " (failed)"
 	}
 	return e
 }
@@ -145,11 +145,7 @@ func short(text string) string { return longer.ReplaceAllString(text, "$1$2") }
 
 func noteEvent(n *trace.RecordedNote) Event {
 	e := Event{Kind: Note, From: n.At, Until: n.At, Node: nodeOf(n.Who), Pair: -1,
-		Text: short(strings.TrimSpace(n.Kind + " " + n.Subject))}
-	if n.A != 0 || n.B != 0 {
-		e.Text += fmt.Sprintf(" (%d, %d)", n.A, n.B)
-	}
-	e.note = &n.Note
+		Text: short(n.Text()), note: &n.Note}
 	if !n.Alarm {
 		return e
 	}

@@ -22,7 +22,7 @@ func (p *picker) textOf(i int) string {
 	case Fault:
 		text = faultText(e)
 	case Failure:
-		text = "the run fails: " + p.failure.Rule
+		text = "rule violated: " + p.failure.Rule
 	}
 	if len(text) > textMax {
 		text = strings.ToValidUTF8(text[:textMax], "") + "..."
@@ -39,9 +39,9 @@ func (p *picker) exchange(i int) string {
 	}
 	switch {
 	case e.Until == kafka.Never:
-		text += " -> lost on the way"
+		text += " -> request lost"
 	case e.Pair < 0:
-		text += " -> never answered"
+		text += " -> no response"
 	default:
 		answer := &p.events[e.Pair]
 		said := p.partOf(answer)
@@ -49,11 +49,11 @@ func (p *picker) exchange(i int) string {
 			said = strings.TrimSpace(strings.TrimPrefix(said, subject))
 		}
 		if said == "" {
-			said = "answered"
+			said = "response sent"
 		}
 		text += " -> " + said
 		if answer.Until == kafka.Never {
-			text += ", but the answer is lost"
+			text += " (response lost)"
 		}
 	}
 	if label := p.labels[i]; label != "" {
@@ -82,27 +82,15 @@ func (e *Event) partAbout(subject string) string {
 	return ""
 }
 
-// faultText says what a fault is, for somebody who does not know its name.
+// faultText returns the text of a fault with a short description after its name.
 func faultText(e *Event) string {
 	n := e.note
-	switch n.Kind {
-	case "starts":
-		return fmt.Sprintf("starts again (process %d, %d shards)", n.A, n.B)
-	case "halts":
-		return "ends by itself: " + n.Subject
-	case "calm":
-		return "all faults end, and what they harmed is mended"
-	}
 	kind, known := fault.ParseKind(n.Kind)
 	if !known {
 		return e.Text
 	}
 	doc, _, _ := strings.Cut(kind.Describe().Doc, ":")
-	text := n.Kind + " (" + doc + ")"
-	if n.Subject != "" {
-		text += " " + short(n.Subject)
-	}
-	return text
+	return n.Kind + " (" + doc + ")" + strings.TrimPrefix(e.Text, n.Kind)
 }
 
 // String tells the story in some 15 lines.
@@ -110,9 +98,9 @@ func (s *Story) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Rule:      %s", s.Rule)
 	if s.About != "" {
-		fmt.Fprintf(&b, ", broken on %s", s.About)
+		fmt.Fprintf(&b, ", violated on %s", s.About)
 	}
-	fmt.Fprintf(&b, "\nExpected:  %s\nCame:      %s\n\n", s.Expected, s.Came)
+	fmt.Fprintf(&b, "\nExpected:  %s\nObserved:  %s\n\n", s.Expected, s.Came)
 	for _, line := range s.Lines {
 		node := line.Node
 		if node == "" {

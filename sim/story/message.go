@@ -36,7 +36,7 @@ func messages(r *trace.Recording) []Event {
 	// An answer may have been recorded before its request, which can be lost on the way back.
 	for i := range r.Messages {
 		m := &r.Messages[i]
-		all[i] = decoded{of: m, question: -1, name: "bytes that are no request"}
+		all[i] = decoded{of: m, question: -1, name: "malformed request"}
 		if m.Answer {
 			continue
 		}
@@ -53,7 +53,7 @@ func messages(r *trace.Recording) []Event {
 	}
 	for i := range r.Messages {
 		if m := &r.Messages[i]; m.Answer {
-			all[i].name = "answer"
+			all[i].name = "response"
 			if len(m.Payload) >= 4 {
 				at := call{m.Connection, int32(binary.BigEndian.Uint32(m.Payload))}
 				all[i].readAnswer(requests[at], asked, at)
@@ -135,7 +135,7 @@ func (d *decoded) readAnswer(request kmsg.Request, asked map[call]int, at call) 
 		return
 	}
 	d.question = asked[at]
-	d.name = "answer to " + apiName(request)
+	d.name = "response to " + apiName(request)
 	body := d.of.Payload[4:]
 	if request.IsFlexible() && request.Key() != apiVersions && len(body) > 0 {
 		body = body[1:]

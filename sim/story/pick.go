@@ -243,7 +243,7 @@ func (p *picker) pick() []Line {
 	for i, c := range shown {
 		lines[i] = c.Line
 		if n := len(c.Events); n > 1 {
-			lines[i].Text += fmt.Sprintf(" (the last of %d times)", n)
+			lines[i].Text += fmt.Sprintf(" (last of %d occurrences)", n)
 		}
 	}
 	return lines

@@ -30,7 +30,7 @@ func TestRecordingChangesNothing(t *testing.T) {
 	}
 }
 
-func TestEventsTellWhatWasSaid(t *testing.T) {
+func TestEventsAreOrderedAndPaired(t *testing.T) {
 	r, events := recorded(t)
 	if nodes := story.Nodes(r.Recording); nodes[0] != "broker-1" || len(nodes) < 5 {
 		t.Errorf("the nodes are %q", nodes)
@@ -52,7 +52,7 @@ func TestEventsTellWhatWasSaid(t *testing.T) {
 		}
 	}
 	if seen[story.Answer]*10 < seen[story.Question]*8 {
-		t.Errorf("%d answers to %d questions", seen[story.Answer], seen[story.Question])
+		t.Errorf("%d responses to %d requests", seen[story.Answer], seen[story.Question])
 	}
 }
 
@@ -65,7 +65,7 @@ func acknowledged(events []story.Event) int {
 }
 
 // A failure that is about one produce is told with it, what ended the broker, and little else.
-func TestStoryHasWhatMatters(t *testing.T) {
+func TestStorySelectsRelevantEvents(t *testing.T) {
 	r, events := recorded(t)
 	at := acknowledged(events)
 	if at < 0 {
@@ -78,18 +78,18 @@ func TestStoryHasWhatMatters(t *testing.T) {
 		About: e.Subjects[0],
 		Calls: []sim.Call{{Operation: 7, Client: e.Node, Called: int64(stamp)}}}
 	text := story.Of(r, events).String()
-	for _, part := range []string{"kept, broken on " + e.Subjects[0], r.Failure.Expected,
+	for _, part := range []string{"kept, violated on " + e.Subjects[0], r.Failure.Expected,
 		r.Failure.Came, "produce 7: Produce v", "-> at offset"} {
 		if !strings.Contains(text, part) {
 			t.Errorf("%q is missing in\n%s", part, text)
 		}
 	}
 	if lines := strings.Count(text, "\n"); lines > 16 {
-		t.Errorf("%d lines are no short story:\n%s", lines, text)
+		t.Errorf("report is too long (%d lines):\n%s", lines, text)
 	}
 	// Without an operation it tells what led to the end, the broker's crash above all.
 	r.Failure.Calls, r.Failure.About = nil, ""
-	if text = story.Of(r, events).String(); !strings.Contains(text, "broker-1          starts again") {
-		t.Errorf("nothing of the broker's crash in\n%s", text)
+	if text = story.Of(r, events).String(); !strings.Contains(text, "broker-1          restarts") {
+		t.Errorf("the broker's restart is missing from\n%s", text)
 	}
 }

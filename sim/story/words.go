@@ -30,12 +30,12 @@ func (p *part) String() string {
 func words() map[string]string {
 	return map[string]string{
 		"FetchOffset": "from offset %v", "BaseOffset": "at offset %v", "Offset": "offset %v",
-		"HighWatermark": "high watermark %v", "LowWatermark": "log starts at %v",
-		"LogStartOffset": "log starts at %v",
-		"EndOffset":      "ends at offset %v", "Leader": "led by broker %v", "Acks": "acks=%v",
+		"HighWatermark": "high watermark %v", "LowWatermark": "low watermark %v",
+		"LogStartOffset": "log start offset %v",
+		"EndOffset":      "end offset %v", "Leader": "leader %v", "Acks": "acks=%v",
 		"Generation": "generation %v", "MemberEpoch": "member epoch %v", "MemberID": "member %v",
 		"ProducerID": "producer %v", "SessionID": "session %v", "NumPartitions": "%v partitions",
-		"Count": "%v partitions", "NodeID": "broker %v", "CoordinatorKey": "of %v",
+		"Count": "%v partitions", "NodeID": "broker %v", "CoordinatorKey": "key %v",
 		"InstanceID": "instance %v", "Metadata": "metadata %v",
 	}
 }
@@ -182,9 +182,9 @@ func (p *part) tellField(name string, field reflect.Value, word string) {
 		}
 		switch field.Int() {
 		case latest:
-			p.facts = append(p.facts, "the end")
+			p.facts = append(p.facts, "latest offset")
 		case earliest:
-			p.facts = append(p.facts, "the start")
+			p.facts = append(p.facts, "earliest offset")
 		}
 		return
 	}
@@ -225,7 +225,7 @@ func (p *part) tellRecords(bytes []byte) {
 		return
 	}
 	if first > 0 || last >= kafka.Offset(records) {
-		p.facts[len(p.facts)-1] += fmt.Sprintf(" at %d to %d", first, last)
+		p.facts[len(p.facts)-1] += fmt.Sprintf(" at offsets %d to %d", first, last)
 	} else if sequence >= 0 {
 		p.facts[len(p.facts)-1] += fmt.Sprintf(" from sequence %d", sequence)
 	}

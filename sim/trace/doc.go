@@ -1,13 +1,11 @@
-// Package trace takes in what happens in a run: a rolling hash over every
-// event, checkpoints of it that let a difference between two runs be found, and
-// a story of what a person would want to know.
+// Package trace records a simulated run: a rolling hash of all events, hash checkpoints for
+// locating where two runs diverge, and a readable event log (Story).
 //
-// The hash is a fast one of 64 bits; Sum closes the run with SHA-256 over all
-// checkpoints. Nothing is formatted while a run goes on: the story keeps
-// structured notes, and text is made when somebody reads it. Only a window of
-// events that somebody asked for (Watch) is written down in full.
+// The rolling hash is a fast 64-bit hash; Sum computes SHA-256 over its checkpoints. Events are
+// stored as structured notes and formatted on demand, so the displayed wording does not affect the
+// hash. Only the events selected by Watch are formatted during the run.
 //
-// What it must never do: influence the run.
+// Tracing must not influence the run.
 //
-// Read hash.go first, then story.go. The page is docs/simulation.md.
+// Start with hash.go, then story.go. See docs/simulation.md.
 package trace

@@ -31,20 +31,13 @@ type Note struct {
 	A, B    int64
 }
 
-// String is one line of a story.
+// String formats the note as a line with its time and node.
 func (n Note) String() string {
 	who := n.Who
 	if who == "" {
 		who = "world"
 	}
-	line := fmt.Sprintf("%12s  %-12s %s", time.Duration(n.At), who, n.Kind)
-	if n.Subject != "" {
-		line += " " + n.Subject
-	}
-	if n.A != 0 || n.B != 0 {
-		line += fmt.Sprintf(" (%d, %d)", n.A, n.B)
-	}
-	return line
+	return fmt.Sprintf("%12s  %-12s %s", time.Duration(n.At), who, n.Text())
 }
 
 // notes is a ring of the latest notes.
@@ -91,7 +84,8 @@ func (t *Trace) take(r *notes, n Note) {
 	n.Order = t.noted
 	r.add(n)
 	if t.Watching() {
-		t.lines = append(t.lines, "             note "+n.String())
+		// Show every hashed field, since these lines are compared to locate a divergence.
+		t.Say("note %s: %s %s (%d, %d)", n.Who, n.Kind, n.Subject, n.A, n.B)
 	}
 }
 

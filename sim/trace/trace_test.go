@@ -68,7 +68,7 @@ func TestStoryKeepsAlarmsAndTheLatestNotes(t *testing.T) {
 	tr.Alarm(trace.Note{At: 20000, Kind: "failure", Subject: "lost"})
 	story := tr.Story(3)
 	got := strings.Join(story, "\n")
-	wanted := []string{"node.kill", "append (9997, 0)", "append (9999, 0)", "failure lost"}
+	wanted := []string{"node.kill", "offsets 9997 to", "offsets 9999 to", "failure lost"}
 	for _, want := range wanted {
 		if !strings.Contains(got, want) {
 			t.Fatalf("%q is missing in:\n%s", want, got)

@@ -1,7 +1,7 @@
-// Package clienttest is the other end of a connection for tests of clients: a program in a
-// simulated world that takes in requests, and answers them as a test says.
+// Package clienttest provides a simulated server for client tests. It decodes requests and sends
+// the responses that the test supplies.
 //
-// What it must never do: use the broker's codecs. It reads and writes with kmsg, as clients do.
+// It must use kmsg, as the clients do, and never the broker's codecs.
 //
-// Read serve.go. The page is docs/simulation.md.
+// Start with serve.go. See docs/simulation.md.
 package clienttest
