@@ -18,3 +18,27 @@ func RegisteredBrokers(ctx context.Context, broker kmsg.Requestor) (all kadm.Bro
 	}
 	return all
 }
+
+// metadataFrom returns the brokers, leaders, replicas and ISRs that one broker knows.
+func metadataFrom(ctx context.Context, broker kmsg.Requestor) (*kadm.Metadata, error) {
+	response, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, broker)
+	if err != nil {
+		return nil, wrap("ask for the cluster", err)
+	}
+	m := &kadm.Metadata{Topics: kadm.TopicDetails{}}
+	for _, b := range response.Brokers {
+		m.Brokers = append(m.Brokers, kadm.BrokerDetail{NodeID: b.NodeID, Host: b.Host, Port: b.Port})
+	}
+	for _, t := range response.Topics {
+		if t.Topic == nil {
+			continue
+		}
+		topic := kadm.TopicDetail{Topic: *t.Topic, Partitions: kadm.PartitionDetails{}}
+		for _, p := range t.Partitions {
+			topic.Partitions[p.Partition] = kadm.PartitionDetail{Topic: topic.Topic,
+				Partition: p.Partition, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR}
+		}
+		m.Topics[topic.Topic] = topic
+	}
+	return m, nil
+}

@@ -78,3 +78,15 @@ func AssignmentOf(set kadm.TopicsSet) Assignment {
 	}
 	return out
 }
+
+func (a Assignment) topics() (names []string) {
+	for _, t := range a {
+		names = append(names, t.Topic)
+	}
+	return names
+}
+
+type partitionKey struct {
+	topic     string
+	partition int32
+}

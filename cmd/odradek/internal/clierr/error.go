@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"io/fs"
 	"strings"
+
+	"odradek/internal/admin"
 )
 
 // ErrInterrupted ends a command that a signal asked to stop before it was done.
 var ErrInterrupted = errors.New("interrupted")
 
-// ErrMissingResult is about a thing that a broker's answer left out.
-var ErrMissingResult = errors.New("the broker did not say anything about it")
+// ErrMissingResult means that a response omits a resource that the request named.
+var ErrMissingResult = admin.ErrMissingResult
 
 // Error is a failure with what a person can do about it.
 type Error struct {

@@ -1,6 +1,7 @@
 package clierr
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/admin"
 )
 
 // Format is the sentence and, on a second line, the hint for an error.
@@ -52,10 +55,13 @@ func hintOnce(parts []string) []string {
 // Message is what an error says, without the noise around it.
 func Message(err error) string {
 	var f *Error
+	var request *admin.Error
 	var code *kerr.Error
 	switch {
 	case errors.As(err, &f):
 		return f.Message
+	case errors.As(err, &request):
+		return request.Op + ": " + cmp.Or(request.Detail, Message(request.Err))
 	case errors.As(err, &code):
 		return fmt.Sprintf("%s (%s)", code.Description, code.Message)
 	case errors.Is(err, context.DeadlineExceeded):

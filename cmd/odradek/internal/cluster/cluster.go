@@ -37,7 +37,7 @@ command it is ` + "`odradek cluster health`.",
 		if len(args) > 0 {
 			return unknown(command, args)
 		}
-		return printHealth(k, command, false)
+		return runHealth(k, command, false)
 	}
 	return command
 }

@@ -3,12 +3,12 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
@@ -17,6 +17,9 @@ import (
 	"odradek/internal/admin"
 	"odradek/internal/units"
 )
+
+// probeTimeout is how long a broker may take to respond, unless --timeout is given.
+const probeTimeout = 3 * time.Second
 
 func clusterHealthCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
@@ -42,12 +45,12 @@ disk full, and for the whole cluster quorum and healthy.`,
 	}
 	asJSON := console.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, _ []string) error {
-		return printHealth(k, command, *asJSON)
+		return runHealth(k, command, *asJSON)
 	}
 	return command
 }
 
-func printHealth(k *connection.Connector, command *cobra.Command, asJSON bool) error {
+func runHealth(k *connection.Connector, command *cobra.Command, asJSON bool) error {
 	client, err := k.FirstResponding(command.Context())
 	if err != nil {
 		return err
@@ -55,144 +58,77 @@ func printHealth(k *connection.Connector, command *cobra.Command, asJSON bool) e
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(command.Context(), k.Timeout)
 	defer cancel()
-	metadata, err := metadataFrom(ctx, client.SeedBrokers()[0])
+	h, err := admin.ReadHealth(ctx, client.SeedBrokers()[0])
 	if err != nil {
 		return err
 	}
-	h, timeout := healthOf(metadata), probeTimeout
-	for _, b := range admin.RegisteredBrokers(ctx, client.SeedBrokers()[0]) {
-		h.broker(b.NodeID).registered = &b
-	}
+	timeout := probeTimeout
 	if command.Flags().Changed("timeout") {
 		timeout = k.Timeout
 	}
-	if h.probe(command.Context(), client, timeout); command.Context().Err() != nil {
+	if h.Probe(command.Context(), client, timeout); command.Context().Err() != nil {
 		return clierr.ErrInterrupted
 	}
-	return h.print(k.Console, asJSON)
+	return printHealth(h, k.Console, asJSON)
 }
 
 // print returns an error if the cluster is unhealthy.
-func (h *health) print(c *console.Console, asJSON bool) error {
-	rows, inWords := h.table(), c.OutTerminal && !asJSON
+func printHealth(h *admin.Health, c *console.Console, asJSON bool) error {
+	rows, inWords := healthTable(h), c.OutTerminal && !asJSON
 	if inWords {
 		rows.Drop("quorum", "healthy")
 	}
 	if err := c.Print(rows, asJSON); err != nil {
 		return err
 	}
-	if inWords && !h.quorum.lost {
-		fmt.Fprintf(c.Out, "\n%s\n", h.inWords())
+	if inWords && !h.Quorum.Lost {
+		fmt.Fprintf(c.Out, "\n%s\n", partitionSummary(h))
 	}
-	if q := h.quorum.state; inWords && q != nil && (len(h.brokers) > 1 || len(q.CurrentVoters) != 1) {
+	if q := h.Quorum.State; inWords && q != nil && (len(h.Brokers) > 1 || len(q.CurrentVoters) != 1) {
 		fmt.Fprintln(c.Out, quorumInWords(q))
 	}
-	if h.quorum == (quorumProbe{}) {
+	if h.Quorum == (admin.QuorumProbe{}) {
 		fmt.Fprintln(c.Err, "odradek: note: checking the quorum and disks needs Describe on the cluster")
 	}
-	if problems := h.problems(); len(problems) > 0 {
+	var problems []string
+	for _, p := range h.Problems() {
+		if p.Cause != nil {
+			p.Summary += " (" + clierr.RootCause(p.Cause) + ")"
+		}
+		problems = append(problems, p.Summary)
+	}
+	if len(problems) > 0 {
 		return &clierr.Error{Message: "the cluster is unhealthy:\n  " + strings.Join(problems, "\n  ")}
 	}
 	return nil
 }
 
-// brokerHealth is what a broker has, in partitions.
-type brokerHealth struct {
-	at                                    *kadm.BrokerDetail // nil if it is fenced
-	registered                            *kadm.BrokerDetail // nil if unknown
-	leads, has, behind, leaderless, alone int
-	// These are set by probe. diskFull is a bool, or nil if unknown.
-	unreachable error
-	diskFull    any
-	quorum      quorumProbe
-}
-
-// health is what the metadata say of all brokers and partitions.
-type health struct {
-	brokers map[int32]*brokerHealth
-	// partitions is how many there are; the lists name those that lack something.
-	partitions                int
-	leaderless, behind, alone []string
-	quorum                    quorumProbe
-}
-
-func (h *health) broker(id int32) *brokerHealth {
-	if h.brokers[id] == nil {
-		h.brokers[id] = &brokerHealth{}
-	}
-	return h.brokers[id]
-}
-
-func healthOf(metadata *kadm.Metadata) *health {
-	h := &health{brokers: map[int32]*brokerHealth{}}
-	for i := range metadata.Brokers {
-		h.broker(metadata.Brokers[i].NodeID).at = &metadata.Brokers[i]
-	}
-	for _, topic := range metadata.Topics.Sorted() {
-		for _, p := range topic.Partitions.Sorted() {
-			h.add(fmt.Sprintf("%s-%d", p.Topic, p.Partition), &p)
-		}
-	}
-	return h
-}
-
-func (h *health) add(name string, p *kadm.PartitionDetail) {
-	h.partitions++
-	for _, id := range p.Replicas {
-		b := h.broker(id)
-		b.has++
-		switch {
-		case p.Leader < 0:
-			b.leaderless++
-		case !slices.Contains(p.ISR, id):
-			b.behind++
-		case len(p.ISR) == 1:
-			b.alone++
-		}
-	}
-	switch {
-	case p.Leader < 0:
-		h.leaderless = append(h.leaderless, name)
-		return
-	case len(p.ISR) < len(p.Replicas):
-		h.behind = append(h.behind, name)
-	}
-	h.broker(p.Leader).leads++
-	if len(p.ISR) == 1 {
-		h.alone = append(h.alone, name)
-	}
-}
-
-func (h *health) ids() []int32 { return slices.Sorted(maps.Keys(h.brokers)) }
-
-func (h *health) table() *console.Table {
+func healthTable(h *admin.Health) *console.Table {
 	rows := &console.Table{Columns: []string{
 		"id", "up", "host", "port", "leads", "has", "behind", "leaderless", "alone",
 		"disk full", "quorum", "healthy"}}
 	var quorum any
-	if h.quorum != (quorumProbe{}) {
-		quorum = !h.quorum.lost
+	if h.Quorum != (admin.QuorumProbe{}) {
+		quorum = !h.Quorum.Lost
 	}
-	healthy := len(h.problems()) == 0
-	for _, id := range h.ids() {
-		b := h.brokers[id]
+	healthy := len(h.Problems()) == 0
+	for _, id := range h.BrokerIDs() {
+		b := h.Brokers[id]
 		var host, port any
-		if b.at != nil {
-			host, port = b.at.Host, b.at.Port
-		} else if b.registered != nil {
-			host, port = b.registered.Host, b.registered.Port
+		if b.Endpoint != nil {
+			host, port = b.Endpoint.Host, b.Endpoint.Port
 		}
-		rows.Add(id, b.at != nil && b.unreachable == nil, host, port, b.leads, b.has, b.behind,
-			b.leaderless, b.alone, b.diskFull, quorum, healthy)
+		rows.Add(id, b.Up(), host, port, b.Leaders, b.Replicas, b.OutOfSync,
+			b.Offline, b.SingleISR, console.Optional(b.DiskFull), quorum, healthy)
 	}
 	return rows
 }
 
 // inWords says what there is to worry about.
-func (h *health) inWords() string {
-	count := units.Plural(int64(h.partitions), "partition")
-	if len(h.leaderless)+len(h.behind)+len(h.alone) == 0 {
-		if len(h.problems()) > 0 {
+func partitionSummary(h *admin.Health) string {
+	count := units.Plural(int64(h.Partitions), "partition")
+	if len(h.Offline)+len(h.UnderReplicated)+len(h.SingleISR) == 0 {
+		if len(h.Problems()) > 0 {
 			return count + ": each has a leader."
 		}
 		return count + ": each has a leader, and any one broker may end."
@@ -203,9 +139,9 @@ func (h *health) inWords() string {
 			lines = append(lines, fmt.Sprintf("  %d %s: %s", len(names), what, someOf(names)))
 		}
 	}
-	say(h.leaderless, "without a leader")
-	say(h.behind, "with a replica that is behind")
-	say(h.alone, "in sync on one broker only, and gone as long as that is")
+	say(h.Offline, "without a leader")
+	say(h.UnderReplicated, "with a replica that is behind")
+	say(h.SingleISR, "in sync on one broker only, and gone as long as that is")
 	return strings.Join(lines, "\n")
 }
 
@@ -218,4 +154,33 @@ func someOf(names []string) string {
 	}
 	return console.Escape(strings.Join(names[:namesMax], ", ")) + fmt.Sprintf(" and %d more",
 		len(names)-namesMax)
+}
+
+// quorumInWords names the controllers, and says whether one more of them may end.
+func quorumInWords(q *admin.QuorumState) string {
+	if q.ErrorCode != 0 || len(q.CurrentVoters) == 0 {
+		return "Controllers: none is active."
+	}
+	voters := slices.Clone(q.CurrentVoters)
+	slices.SortFunc(voters, func(a, b kmsg.DescribeQuorumResponseTopicPartitionReplicaState) int {
+		return int(a.ReplicaID - b.ReplicaID)
+	})
+	var names []string
+	up := len(voters)
+	for _, v := range voters {
+		name := fmt.Sprint(v.ReplicaID)
+		switch {
+		case v.ReplicaID == q.LeaderID:
+			name += " (active)"
+		case slices.Contains(admin.StaleVoters(q), v.ReplicaID):
+			name += " (silent)"
+			up--
+		}
+		names = append(names, name)
+	}
+	outlook := "any one of them may end"
+	if up-1 <= len(voters)/2 {
+		outlook = "if one more ends, nothing is elected, created or changed"
+	}
+	return fmt.Sprintf("Controllers: %s; %s.", strings.Join(names, ", "), outlook)
 }

@@ -1,13 +1,20 @@
 package cluster
 
 import (
+	"fmt"
+	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/admin"
 )
 
 func TestHealth(t *testing.T) {
@@ -24,14 +31,14 @@ func TestHealth(t *testing.T) {
 			2: partition(2, -1, []int32{3}, []int32{3}),
 		}}},
 	}
-	h := healthOf(metadata)
+	h := admin.HealthOf(metadata)
 	var out strings.Builder
-	rows := h.table()
+	rows := healthTable(h)
 	rows.Drop("disk full", "quorum", "healthy")
 	if err := (&console.Console{Out: &out, OutTerminal: true}).Print(rows, false); err != nil {
 		t.Fatal(err)
 	}
-	out.WriteString(h.inWords())
+	out.WriteString(partitionSummary(h))
 	want := strings.TrimPrefix(`
 ID   UP    HOST   PORT   LEADS   HAS   BEHIND   LEADERLESS   ALONE
  1   yes   one    9092       2     2        0            0       1
@@ -44,4 +51,37 @@ ID   UP    HOST   PORT   LEADS   HAS   BEHIND   LEADERLESS   ALONE
 	if diff := cmp.Diff(want, out.String()); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
+}
+
+func TestQuorumInWords(t *testing.T) {
+	for fetched, want := range map[int64]string{
+		9000: "Controllers: 1, 2 (active), 3; any one of them may end.",
+		1000: "Controllers: 1, 2 (active), 3 (silent); if one more ends, nothing is elected, created" +
+			" or changed.",
+	} {
+		got := quorumInWords(&admin.QuorumState{LeaderID: 2,
+			CurrentVoters: []kmsg.DescribeQuorumResponseTopicPartitionReplicaState{
+				{ReplicaID: 2, LastFetchTimestamp: 10_000}, {ReplicaID: 1, LastFetchTimestamp: 9900},
+				{ReplicaID: 3, LastFetchTimestamp: fetched}}})
+		if got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestHealthDoesNotTrustStaleMetadata(t *testing.T) {
+	hung := clitest.SilentListener(t).Addr().(*net.TCPAddr)
+	client, err := kgo.NewClient(kgo.SeedBrokers(hung.String()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	h := admin.HealthOf(&kadm.Metadata{
+		Brokers: kadm.BrokerDetails{{NodeID: 1, Host: "127.0.0.1", Port: int32(hung.Port)}}})
+	h.Probe(t.Context(), client, 20*time.Millisecond)
+	h.Brokers[2] = &admin.BrokerHealth{Unfenced: true, DiskFull: new(true)}
+	var out strings.Builder
+	clitest.ExpectText(t, fmt.Sprint(printHealth(h, &console.Console{Out: &out}, true)), "quorum has no leader",
+		"broker 1 is unreachable", "disk of broker 2 is full")
+	clitest.ExpectText(t, out.String(), `"id":1,"up":false`, `"diskFull":true,"quorum":false,"healthy":false`)
 }

@@ -51,7 +51,7 @@ func (o *clusterMove) readLayout(ctx context.Context, client *kgo.Client, adm *k
 func (o *clusterMove) wishes(l *clusterLayout) (balance.Wishes, error) {
 	wishes := balance.Wishes{Replicas: o.replicas, Needed: o.leaves != kafka.NoBroker}
 	if wishes.Needed && !slices.Contains(l.registered, int32(o.leaves)) &&
-		healthOf(&l.metadata).brokers[int32(o.leaves)] == nil {
+		admin.HealthOf(&l.metadata).Brokers[int32(o.leaves)] == nil {
 		return wishes, &clierr.Error{Message: fmt.Sprintf("node %d is not there", o.leaves),
 			Hint: "`odradek cluster health` shows the nodes, and what those have that are down"}
 	}

@@ -2,13 +2,11 @@ package cluster
 
 import (
 	"fmt"
-	"net"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/cmd/odradek/internal/connection"
@@ -49,23 +47,6 @@ func TestPlansWithDeadBrokers(t *testing.T) {
 		}
 		clitest.ExpectText(t, said.String(), "warning")
 	}
-}
-
-func TestHealthDoesNotTrustStaleMetadata(t *testing.T) {
-	hung := clitest.SilentListener(t).Addr().(*net.TCPAddr)
-	client, err := kgo.NewClient(kgo.SeedBrokers(hung.String()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	h := healthOf(&kadm.Metadata{
-		Brokers: kadm.BrokerDetails{{NodeID: 1, Host: "127.0.0.1", Port: int32(hung.Port)}}})
-	h.probe(t.Context(), client, 20*time.Millisecond)
-	*h.broker(2) = brokerHealth{at: &kadm.BrokerDetail{}, diskFull: true}
-	var out strings.Builder
-	clitest.ExpectText(t, fmt.Sprint(h.print(&console.Console{Out: &out}, true)), "quorum has no leader",
-		"broker 1 is unreachable", "disk of broker 2 is full")
-	clitest.ExpectText(t, out.String(), `"id":1,"up":false`, `"diskFull":true,"quorum":false,"healthy":false`)
 }
 
 func TestAResumedDrainShowsWhatRemains(t *testing.T) {

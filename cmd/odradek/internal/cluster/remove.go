@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/kafka"
+	"odradek/internal/admin"
 	"odradek/internal/units"
 )
 
@@ -67,8 +68,8 @@ func mayBeRemoved(ctx context.Context, adm *kadm.Client, id kafka.BrokerID) erro
 				Hint: fmt.Sprintf("`odradek cluster drain %d --execute`, then stop it", id)}
 		}
 	}
-	if b := healthOf(&metadata).brokers[int32(id)]; b != nil {
-		return &clierr.Error{Message: fmt.Sprintf("node %d has %s", id, units.Plural(int64(b.has), "partition")),
+	if b := admin.HealthOf(&metadata).Brokers[int32(id)]; b != nil {
+		return &clierr.Error{Message: fmt.Sprintf("node %d has %s", id, units.Plural(int64(b.Replicas), "partition")),
 			Hint: fmt.Sprintf("`odradek cluster drain %d --execute` moves them, also while it is down", id)}
 	}
 	return nil
@@ -77,7 +78,7 @@ func mayBeRemoved(ctx context.Context, adm *kadm.Client, id kafka.BrokerID) erro
 // removeVoter takes a node out of the quorum, if it votes there and the metadata say so. It returns
 // what to say about that.
 func removeVoter(ctx context.Context, client *kgo.Client, id kafka.BrokerID) (string, error) {
-	quorum, err := describeQuorum(ctx, client)
+	quorum, err := admin.DescribeQuorum(ctx, client)
 	if err != nil {
 		return "", err
 	}

@@ -225,3 +225,11 @@ func NonNegative(n int64) any {
 	}
 	return n
 }
+
+// Optional returns *value as a table cell, or an empty cell if value is nil.
+func Optional[T any](value *T) any {
+	if value == nil {
+		return nil
+	}
+	return *value
+}

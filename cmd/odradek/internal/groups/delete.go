@@ -103,7 +103,7 @@ func deleteOffsets(
 	for _, s := range selections {
 		found := false
 		for _, p := range committed.Partitions {
-			if p.Committed != nil && s.Holds(p.Topic, p.Partition) {
+			if p.Committed >= 0 && s.Holds(p.Topic, p.Partition) {
 				set.Add(p.Topic, p.Partition)
 				found = true
 			}

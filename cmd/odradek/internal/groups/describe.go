@@ -70,7 +70,7 @@ func (o *groupsDescribe) run(command *cobra.Command, names []string) error {
 	}
 	return o.WithClients(command, func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
 		if o.all {
-			listed, err := ListGroups(ctx, client, GroupFilter{types: []string{"Classic", "Consumer"}})
+			listed, err := admin.ListGroups(ctx, client, admin.GroupFilter{Types: []string{"Classic", "Consumer"}})
 			if err != nil {
 				return clierr.Wrap("list groups", err)
 			}
@@ -78,11 +78,11 @@ func (o *groupsDescribe) run(command *cobra.Command, names []string) error {
 				names = append(names, g.Name)
 			}
 		}
-		described, err := DescribeGroups(ctx, adm, names)
+		described, err := admin.DescribeGroups(ctx, adm, names)
 		if err != nil {
 			return err
 		}
-		var groups []*describedGroup
+		var groups []*admin.Group
 		var failed error
 		for _, name := range names {
 			if err := described[name].Err; err != nil {
@@ -99,7 +99,7 @@ func (o *groupsDescribe) run(command *cobra.Command, names []string) error {
 	})
 }
 
-func (o *groupsDescribe) print(groups []*describedGroup) error {
+func (o *groupsDescribe) print(groups []*admin.Group) error {
 	forPeople := o.Console.OutTerminal && !*o.asJSON
 	empty := "no groups; `odradek groups list` shows those there are"
 	switch {
@@ -116,7 +116,7 @@ func (o *groupsDescribe) print(groups []*describedGroup) error {
 		if i > 0 {
 			fmt.Fprintln(o.Console.Out)
 		}
-		fmt.Fprintf(o.Console.Out, "%s\n", g.head())
+		fmt.Fprintf(o.Console.Out, "%s\n", groupHeading(g))
 		members, partitions := memberRows(g), partitionRows(g)
 		partitions.Drop("client", "host") // which stand with the members
 		for _, rows := range []*console.Table{members, partitions} {
@@ -136,12 +136,12 @@ func (o *groupsDescribe) print(groups []*describedGroup) error {
 }
 
 // printRows prints the rows of one section, of all groups.
-func (o *groupsDescribe) printRows(groups []*describedGroup) error {
+func (o *groupsDescribe) printRows(groups []*admin.Group) error {
 	section, empty := partitionRows, "no committed offsets, and no member that reads"
 	if o.members {
 		section, empty = memberRows, "no members"
 	}
-	all := section(&describedGroup{})
+	all := section(&admin.Group{})
 	all.Empty = empty
 	for _, g := range groups {
 		all.Rows = append(all.Rows, section(g).Rows...)
@@ -154,37 +154,37 @@ func (o *groupsDescribe) printRows(groups []*describedGroup) error {
 }
 
 // head is what a person reads above the tables of a group.
-func (g *describedGroup) head() string {
+func groupHeading(g *admin.Group) string {
 	kind := "classic group"
-	if g.kind == "Consumer" {
+	if g.Type == "Consumer" {
 		kind = "consumer group"
 	}
-	head := fmt.Sprintf("%s: %s, %s", console.Escape(g.name), kind, g.state)
-	if g.protocol != "consumer" && g.protocol != "" {
-		head += ", protocol " + console.Escape(g.protocol)
+	head := fmt.Sprintf("%s: %s, %s", console.Escape(g.Name), kind, g.State)
+	if g.Protocol != "consumer" && g.Protocol != "" {
+		head += ", protocol " + console.Escape(g.Protocol)
 	}
 	head += ", " + units.Plural(int64(len(g.Members)), "member")
-	if lag, known := g.lag().(int64); known {
+	if lag := g.Lag(); lag >= 0 {
 		head += ", lag " + units.Count(lag)
 	}
-	head += fmt.Sprintf("\n  coordinator %d at %s:%d", g.coordinator.NodeID, g.coordinator.Host,
-		g.coordinator.Port)
-	if g.assignor != "" {
-		head += ", assignor " + console.Escape(g.assignor)
+	head += fmt.Sprintf("\n  coordinator %d at %s:%d", g.Coordinator.NodeID, g.Coordinator.Host,
+		g.Coordinator.Port)
+	if g.Assignor != "" {
+		head += ", assignor " + console.Escape(g.Assignor)
 	}
-	if g.epoch >= 0 {
-		head += fmt.Sprintf(", group epoch %d, assignment epoch %d", g.epoch, g.assignmentEpoch)
+	if g.Epoch >= 0 {
+		head += fmt.Sprintf(", group epoch %d, assignment epoch %d", g.Epoch, g.AssignmentEpoch)
 	}
 	return head
 }
 
-func groupStateRows(groups []*describedGroup, empty string) *console.Table {
+func groupStateRows(groups []*admin.Group, empty string) *console.Table {
 	rows := &console.Table{Columns: []string{"group", "type", "state", "assignor", "coordinator", "host",
 		"port", "members", "epoch", "assignment epoch", "lag"}, Empty: empty}
 	for _, g := range groups {
-		rows.Add(g.name, g.kind, g.state, orNil(g.assignor), g.coordinator.NodeID, g.coordinator.Host,
-			g.coordinator.Port, len(g.Members), console.NonNegative(int64(g.epoch)), console.NonNegative(int64(g.assignmentEpoch)),
-			g.lag())
+		rows.Add(g.Name, g.Type, g.State, orNil(g.Assignor), g.Coordinator.NodeID, g.Coordinator.Host,
+			g.Coordinator.Port, len(g.Members), console.NonNegative(int64(g.Epoch)), console.NonNegative(int64(g.AssignmentEpoch)),
+			console.NonNegative(g.Lag()))
 	}
 	return rows
 }
@@ -196,16 +196,16 @@ func orNil(text string) any {
 	return text
 }
 
-func memberRows(g *describedGroup) *console.Table {
+func memberRows(g *admin.Group) *console.Table {
 	rows := &console.Table{Columns: []string{"group", "member", "instance", "client", "host", "protocol",
 		"epoch", "partitions", "assigned", "target", "subscribed"}}
 	for _, m := range g.Members {
 		var target any
-		if m.target != nil {
-			target = m.target
+		if m.Target != nil {
+			target = m.Target
 		}
-		rows.Add(g.name, m.id, m.instance, m.client, m.host, m.kind, m.epoch, m.assigned.Count(),
-			m.assigned, target, m.subscribed)
+		rows.Add(g.Name, m.ID, console.Optional(m.InstanceID), m.ClientID, m.Host, m.Type,
+			console.Optional(m.Epoch), m.Assigned.Count(), m.Assigned, target, m.Subscribed)
 	}
 	return rows
 }
@@ -223,15 +223,16 @@ func hideReached(t *console.Table) {
 	}
 }
 
-func partitionRows(g *describedGroup) *console.Table {
+func partitionRows(g *admin.Group) *console.Table {
 	rows := &console.Table{Columns: []string{"group", "topic", "partition", "committed", "end", "lag",
 		"member", "client", "host"}}
 	for _, p := range g.Partitions {
 		var member, client, host any
-		if p.member != nil {
-			member, client, host = p.member.id, p.member.client, p.member.host
+		if p.Member != nil {
+			member, client, host = p.Member.ID, p.Member.ClientID, p.Member.Host
 		}
-		rows.Add(g.name, p.Topic, p.Partition, p.Committed, p.end, p.Lag, member, client, host)
+		rows.Add(g.Name, p.Topic, p.Partition, console.NonNegative(p.Committed),
+			console.NonNegative(p.End), console.NonNegative(p.Lag), member, client, host)
 	}
 	return rows
 }
@@ -239,12 +240,12 @@ func partitionRows(g *describedGroup) *console.Table {
 // jsonMember is a member of a group in --json.
 type jsonMember struct {
 	Member     string           `json:"member"`
-	Instance   any              `json:"instance"`
+	Instance   *string          `json:"instance"`
 	Client     string           `json:"client"`
 	Host       string           `json:"host"`
-	Rack       any              `json:"rack"`
+	Rack       *string          `json:"rack"`
 	Protocol   string           `json:"protocol"`
-	Epoch      any              `json:"epoch"`
+	Epoch      *int32           `json:"epoch"`
 	Assigned   admin.Assignment `json:"assigned"`
 	Target     admin.Assignment `json:"target"` // null in a classic group
 	Subscribed []string         `json:"subscribed"`
@@ -263,26 +264,28 @@ type jsonGroupOffset struct {
 }
 
 // groupObjects are the groups with all that is known, an object each.
-func groupObjects(groups []*describedGroup) *console.Table {
+func groupObjects(groups []*admin.Group) *console.Table {
 	rows := &console.Table{Columns: []string{"group", "type", "state", "protocol", "assignor", "coordinator",
 		"host", "port", "epoch", "assignment epoch", "lag", "members", "offsets"}}
 	for _, g := range groups {
 		members, offsets := []jsonMember{}, []jsonGroupOffset{}
 		for _, m := range g.Members {
-			members = append(members, jsonMember{m.id, m.instance, m.client, m.host, m.rack, m.kind,
-				m.epoch, m.assigned, m.target, m.subscribed})
+			members = append(members, jsonMember{m.ID, m.InstanceID, m.ClientID, m.Host, m.Rack, m.Type,
+				m.Epoch, m.Assigned, m.Target, m.Subscribed})
 		}
 		for _, p := range g.Partitions {
-			offset := jsonGroupOffset{p.Topic, p.Partition, p.Committed, p.leaderEpoch, p.metadata, p.end,
-				p.Lag, nil}
-			if p.member != nil {
-				offset.Member = p.member.id
+			offset := jsonGroupOffset{Topic: p.Topic, Partition: p.Partition, Metadata: p.Metadata,
+				Committed:   console.NonNegative(p.Committed),
+				LeaderEpoch: console.NonNegative(int64(p.LeaderEpoch)),
+				End:         console.NonNegative(p.End), Lag: console.NonNegative(p.Lag)}
+			if p.Member != nil {
+				offset.Member = p.Member.ID
 			}
 			offsets = append(offsets, offset)
 		}
-		rows.Add(g.name, g.kind, g.state, g.protocol, orNil(g.assignor), g.coordinator.NodeID,
-			g.coordinator.Host, g.coordinator.Port, console.NonNegative(int64(g.epoch)),
-			console.NonNegative(int64(g.assignmentEpoch)), g.lag(), members, offsets)
+		rows.Add(g.Name, g.Type, g.State, g.Protocol, orNil(g.Assignor), g.Coordinator.NodeID,
+			g.Coordinator.Host, g.Coordinator.Port, console.NonNegative(int64(g.Epoch)),
+			console.NonNegative(int64(g.AssignmentEpoch)), console.NonNegative(g.Lag()), members, offsets)
 	}
 	return rows
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -53,13 +54,13 @@ func unknownGroup(ctx context.Context, client *kgo.Client, name string) error {
 		Hint:    "`odradek groups list` shows the groups",
 		Cause:   errUnknownGroup,
 	}
-	listed, err := ListGroups(ctx, client, GroupFilter{})
+	listed, err := admin.ListGroups(ctx, client, admin.GroupFilter{})
 	if err != nil {
 		return f
 	}
 	var known []string
 	for _, g := range listed {
-		if g.Name == name && g.kind == "Consumer" {
+		if g.Name == name && g.Type == "Consumer" {
 			f.Message = fmt.Sprintf("%s speaks the consumer protocol, which the broker does not serve",
 				name)
 			f.Hint = "group.coordinator.rebalance.protocols must name it; Apache Kafka also needs " +
@@ -67,7 +68,7 @@ func unknownGroup(ctx context.Context, client *kgo.Client, name string) error {
 			return f
 		}
 		if g.Name == name {
-			f.Message = fmt.Sprintf("%s is a %s group, and no group of consumers", name, g.kind)
+			f.Message = fmt.Sprintf("%s is a %s group, and no group of consumers", name, g.Type)
 			f.Hint = "these commands show groups of the classic and the consumer protocol"
 			return f
 		}
@@ -113,4 +114,18 @@ func (s *selectionFlags) parse() ([]admin.TopicPartitions, error) {
 		return nil, clierr.Usagef("say of which topics: --topic TOPIC, --topic TOPIC:0,2 or --all-topics")
 	}
 	return selection.ParseTopicFlags(s.topics)
+}
+
+// mustDescribe is admin.DescribeGroups for one group that must exist.
+func mustDescribe(
+	ctx context.Context, client *kgo.Client, adm *kadm.Client, name string,
+) (*admin.Group, error) {
+	described, err := admin.DescribeGroups(ctx, adm, []string{name})
+	if err != nil {
+		return nil, err
+	}
+	if err := described[name].Err; err != nil {
+		return nil, groupFault(ctx, client, "ask for group "+name, name, err, "")
+	}
+	return described[name], nil
 }

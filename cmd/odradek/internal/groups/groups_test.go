@@ -31,27 +31,27 @@ func TestResetRule(t *testing.T) {
 	}
 	for _, c := range []struct {
 		flags string
-		want  resetRule
+		want  admin.ResetRule
 		wrong string
 	}{
-		{flags: "--to earliest", want: resetRule{kind: resetToEarliest}},
-		{flags: "--to latest", want: resetRule{kind: resetToLatest}},
-		{flags: "--to current", want: resetRule{kind: resetToCurrent}},
-		{flags: "--to 4711", want: resetRule{resetToOffset, 4711}},
-		{flags: "--to -10", want: resetRule{resetToTail, 10}},
-		{flags: "--to @-2h", want: resetRule{resetToTime, at("2026-01-31T16:00:00Z")}},
-		{flags: "--to @2026-01-01", want: resetRule{resetToTime, at("2026-01-01")}},
-		{flags: "--shift-by 5", want: resetRule{resetByShift, 5}},
-		{flags: "--shift-by -5", want: resetRule{resetByShift, -5}},
-		{flags: "--by-duration 2h", want: resetRule{resetToTime, at("2026-01-31T16:00:00Z")}},
-		{flags: "--by-duration P1DT1H", want: resetRule{resetToTime, at("2026-01-30T17:00:00Z")}},
-		{flags: "--to-earliest", want: resetRule{kind: resetToEarliest}},
-		{flags: "--to-latest", want: resetRule{kind: resetToLatest}},
-		{flags: "--to-current", want: resetRule{kind: resetToCurrent}},
-		{flags: "--to-offset 7", want: resetRule{resetToOffset, 7}},
+		{flags: "--to earliest", want: admin.ResetRule{Kind: admin.ResetToEarliest}},
+		{flags: "--to latest", want: admin.ResetRule{Kind: admin.ResetToLatest}},
+		{flags: "--to current", want: admin.ResetRule{Kind: admin.ResetToCurrent}},
+		{flags: "--to 4711", want: admin.ResetRule{Kind: admin.ResetToOffset, Value: 4711}},
+		{flags: "--to -10", want: admin.ResetRule{Kind: admin.ResetToTail, Value: 10}},
+		{flags: "--to @-2h", want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-31T16:00:00Z")}},
+		{flags: "--to @2026-01-01", want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-01")}},
+		{flags: "--shift-by 5", want: admin.ResetRule{Kind: admin.ResetByShift, Value: 5}},
+		{flags: "--shift-by -5", want: admin.ResetRule{Kind: admin.ResetByShift, Value: -5}},
+		{flags: "--by-duration 2h", want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-31T16:00:00Z")}},
+		{flags: "--by-duration P1DT1H", want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-30T17:00:00Z")}},
+		{flags: "--to-earliest", want: admin.ResetRule{Kind: admin.ResetToEarliest}},
+		{flags: "--to-latest", want: admin.ResetRule{Kind: admin.ResetToLatest}},
+		{flags: "--to-current", want: admin.ResetRule{Kind: admin.ResetToCurrent}},
+		{flags: "--to-offset 7", want: admin.ResetRule{Kind: admin.ResetToOffset, Value: 7}},
 		{flags: "--to-datetime 2026-01-02T03:04:05.678",
-			want: resetRule{resetToTime, at("2026-01-02T03:04:05.678Z")}},
-		{flags: "--from-file f", want: resetRule{kind: resetFromFile}},
+			want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-02T03:04:05.678Z")}},
+		{flags: "--from-file f", want: admin.ResetRule{Kind: admin.ResetToListed}},
 		{flags: "", wrong: "say where to"},
 		{flags: "--to earliest --shift-by 5", wrong: "--to and --shift-by exclude each other"},
 		{flags: "--to noon", wrong: `--to: "noon" is neither an offset`},
@@ -61,7 +61,7 @@ func TestResetRule(t *testing.T) {
 		{flags: "--by-duration soon", wrong: `--by-duration: "soon" is no length of time`},
 	} {
 		command := groupsResetOffsetsCommand(&connection.Connector{Console: console.New()})
-		var got resetRule
+		var got admin.ResetRule
 		o := &groupsReset{}
 		command.ResetFlags()
 		o.register(command)
@@ -76,44 +76,6 @@ func TestResetRule(t *testing.T) {
 		case c.wrong != "" && (!errors.As(err, &wrong) || !strings.HasPrefix(wrong.Message, c.wrong)):
 			t.Errorf("%s: got %v, %v, want %s", c.flags, got, err, c.wrong)
 		}
-	}
-}
-
-func TestResetResolves(t *testing.T) {
-	s := resetSituation{first: 10, end: 50, byTime: 30, committed: 20}
-	none := resetSituation{first: 10, end: 50, byTime: -1, committed: -1}
-	for _, c := range []struct {
-		rule resetRule
-		at   resetSituation
-		want int64
-		note string
-	}{
-		{resetRule{kind: resetToEarliest}, s, 10, ""},
-		{resetRule{kind: resetToLatest}, s, 50, ""},
-		{resetRule{kind: resetToCurrent}, s, 20, ""},
-		{resetRule{kind: resetToCurrent}, none, 50, "nothing is committed; taking the end, 50"},
-		{resetRule{resetToOffset, 15}, s, 15, ""},
-		{resetRule{resetToOffset, 50}, s, 50, ""},
-		{resetRule{resetToOffset, 51}, s, 50, "offset 51 is past the end; taking the end, 50"},
-		{resetRule{resetToOffset, 9}, s, 10, "offset 9 is before the first; taking the first, 10"},
-		{resetRule{resetFromFile, 33}, s, 33, ""},
-		{resetRule{resetToTail, 5}, s, 45, ""},
-		{resetRule{resetToTail, 500}, s, 10, ""},
-		{resetRule{resetToTime, 1}, s, 30, ""},
-		{resetRule{resetToTime, 1}, none, 50, ""},
-		{resetRule{resetByShift, 5}, s, 25, ""},
-		{resetRule{resetByShift, -5}, s, 15, ""},
-		{resetRule{resetByShift, -500}, s, 10, "offset -480 is before the first; taking the first, 10"},
-		{resetRule{resetByShift, 1<<63 - 1}, s, 50,
-			"offset 9223372036854775807 is past the end; taking the end, 50"},
-	} {
-		got, note, err := c.rule.resolve(c.at)
-		if err != nil || got != c.want || note != c.note {
-			t.Errorf("%v: got %d, %q, %v, want %d, %q", c.rule, got, note, err, c.want, c.note)
-		}
-	}
-	if got, _, err := (resetRule{resetByShift, 1}).resolve(none); err == nil {
-		t.Errorf("a shift from nothing came to %d", got)
 	}
 }
 

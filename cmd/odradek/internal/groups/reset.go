@@ -24,7 +24,7 @@ type groupsReset struct {
 	group     string
 	selection selectionFlags
 	flags     resetFlags
-	rule      resetRule
+	rule      admin.ResetRule
 	export    string
 	execute   bool
 	dryRun    bool
@@ -107,7 +107,7 @@ func (o *groupsReset) run(command *cobra.Command) error {
 	}
 	var selections []admin.TopicPartitions
 	var plan []plannedOffset
-	if rule.kind == resetFromFile {
+	if rule.Kind == admin.ResetToListed {
 		if o.selection.all || len(o.selection.topics) > 0 {
 			return clierr.Usagef("--from-file says which partitions: leave out --topic and --all-topics")
 		}
@@ -141,19 +141,19 @@ func (o *groupsReset) run(command *cobra.Command) error {
 // that does not exist has none of both.
 func (o *groupsReset) inactive(
 	ctx context.Context, client *kgo.Client, adm *kadm.Client,
-) (*describedGroup, error) {
+) (*admin.Group, error) {
 	g, err := mustDescribe(ctx, client, adm, o.group)
 	if errors.Is(err, errUnknownGroup) {
 		var missing *clierr.Error
 		errors.As(err, &missing)
 		fmt.Fprintf(o.Console.Err, "%s yet: a reset makes it\nhint: %s\n", missing.Message, missing.Hint)
-		return &describedGroup{name: o.group}, nil
+		return &admin.Group{Name: o.group}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	if g.active() {
-		return nil, o.busy(g.state, len(g.Members))
+	if g.Active() {
+		return nil, o.busy(g.State, len(g.Members))
 	}
 	return g, nil
 }
@@ -170,16 +170,16 @@ func (o *groupsReset) busy(state string, members int) error {
 }
 
 // show prints what the reset does, or writes it to a file.
-func (o *groupsReset) show(resets []offsetReset) error {
+func (o *groupsReset) show(resets []admin.OffsetReset) error {
 	var plan []plannedOffset
 	rows := &console.Table{Columns: []string{"topic", "partition", "committed", "new", "end", "lag"},
 		Empty: "no partitions: the group has committed nothing"}
 	for _, r := range resets {
-		if r.note != "" {
-			fmt.Fprintf(o.Console.Err, "%s partition %d: %s\n", r.topic, r.partition, r.note)
+		if r.Note != "" {
+			fmt.Fprintf(o.Console.Err, "%s partition %d: %s\n", r.Topic, r.Partition, r.Note)
 		}
-		plan = append(plan, plannedOffset{r.topic, r.partition, r.offset})
-		rows.Add(r.topic, r.partition, console.NonNegative(r.committed), r.offset, r.end, r.end-r.offset)
+		plan = append(plan, plannedOffset{r.Topic, r.Partition, r.Offset})
+		rows.Add(r.Topic, r.Partition, console.NonNegative(r.Committed), r.Offset, r.End, r.End-r.Offset)
 	}
 	if o.export != "-" {
 		if err := o.Console.Print(rows, *o.asJSON); err != nil {
@@ -194,14 +194,14 @@ func (o *groupsReset) show(resets []offsetReset) error {
 
 // commit makes the new offsets the group's.
 func (o *groupsReset) commit(
-	ctx context.Context, client *kgo.Client, adm *kadm.Client, resets []offsetReset,
+	ctx context.Context, client *kgo.Client, adm *kadm.Client, resets []admin.OffsetReset,
 ) error {
 	if len(resets) == 0 {
 		return nil
 	}
 	offsets := kadm.Offsets{}
 	for _, r := range resets {
-		offsets.AddOffset(r.topic, r.partition, r.offset, -1)
+		offsets.AddOffset(r.Topic, r.Partition, r.Offset, -1)
 	}
 	answers, err := adm.CommitOffsets(ctx, o.group, offsets)
 	if err != nil {

@@ -36,7 +36,7 @@ func Expand(
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, admin.TopicPartitions{s.Topic, numbers})
+		out = append(out, admin.TopicPartitions{Topic: s.Topic, Partitions: numbers})
 	}
 	return out, nil
 }

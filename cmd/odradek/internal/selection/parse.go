@@ -33,7 +33,7 @@ func ParseTopicFlags(texts []string) ([]admin.TopicPartitions, error) {
 		i := slices.IndexFunc(out, func(t admin.TopicPartitions) bool { return t.Topic == topic })
 		switch {
 		case i < 0:
-			out = append(out, admin.TopicPartitions{topic, partitions})
+			out = append(out, admin.TopicPartitions{Topic: topic, Partitions: partitions})
 		case out[i].Partitions == nil || partitions == nil:
 			out[i].Partitions = nil
 		default:

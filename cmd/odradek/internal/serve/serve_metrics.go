@@ -24,11 +24,10 @@ import (
 	"odradek/cmd/odradek/clientmetrics"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/cmd/odradek/internal/groups"
-	"odradek/cmd/odradek/internal/topics"
 	"odradek/core/metadata/config"
 	"odradek/core/telemetry"
 	"odradek/diskio"
+	"odradek/internal/admin"
 	"odradek/netio/certs"
 )
 
@@ -257,10 +256,10 @@ func (g gauges) addTopics(
 				continue
 			}
 			labels := []string{"topic", topic, "partition", strconv.Itoa(int(p.Partition))}
-			if start, known := topics.OffsetCell(starts, topic, p.Partition).(int64); known {
+			if start := admin.ListedOffset(starts, topic, p.Partition); start >= 0 {
 				g.put(start, "kafka_topic_partition_oldest_offset", labels...)
 			}
-			if end, known := topics.OffsetCell(ends, topic, p.Partition).(int64); known {
+			if end := admin.ListedOffset(ends, topic, p.Partition); end >= 0 {
 				g.put(end, "kafka_topic_partition_current_offset", labels...)
 			}
 		}
@@ -271,7 +270,7 @@ func (g gauges) addTopics(
 // addGroups adds what each group has committed and how far that is from the end. A
 // partition of which nothing is committed has neither.
 func (g gauges) addGroups(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
-	listed, err := groups.ListGroups(ctx, client, groups.GroupFilter{})
+	listed, err := admin.ListGroups(ctx, client, admin.GroupFilter{})
 	if err != nil {
 		return clierr.Wrap("list groups", err)
 	}
@@ -280,7 +279,7 @@ func (g gauges) addGroups(ctx context.Context, client *kgo.Client, adm *kadm.Cli
 		names[i] = listed[i].Name
 	}
 	names = slices.Compact(names) // this node has answered for each broker
-	described, err := groups.DescribeGroups(ctx, adm, names)
+	described, err := admin.DescribeGroups(ctx, adm, names)
 	if err != nil {
 		return err
 	}
@@ -293,10 +292,10 @@ func (g gauges) addGroups(ctx context.Context, client *kgo.Client, adm *kadm.Cli
 		for _, p := range group.Partitions {
 			labels := []string{"consumergroup", name, "topic", p.Topic,
 				"partition", strconv.Itoa(int(p.Partition))}
-			if committed, known := p.Committed.(int64); known {
+			if committed := p.Committed; committed >= 0 {
 				g.put(committed, "kafka_consumergroup_current_offset", labels...)
 			}
-			if lag, known := p.Lag.(int64); known {
+			if lag := p.Lag; lag >= 0 {
 				g.put(lag, "kafka_consumergroup_lag", labels...)
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/core/kafka"
+	"odradek/internal/admin"
 	"odradek/internal/units"
 )
 
@@ -104,18 +105,11 @@ func describePartitions(
 	}}
 	for _, p := range d.Partitions.Sorted() {
 		rows.Add(d.Topic, p.Partition, p.Leader, p.LeaderEpoch, p.Replicas, p.ISR,
-			OffsetCell(earliest, d.Topic, p.Partition), OffsetCell(latest, d.Topic, p.Partition),
+			console.NonNegative(admin.ListedOffset(earliest, d.Topic, p.Partition)),
+			console.NonNegative(admin.ListedOffset(latest, d.Topic, p.Partition)),
 			sizeAt(dirs, p))
 	}
 	return rows
-}
-
-func OffsetCell(offsets kadm.ListedOffsets, topic string, partition int32) any {
-	o, ok := offsets.Lookup(topic, partition)
-	if !ok || o.Err != nil || o.Offset < 0 {
-		return nil
-	}
-	return o.Offset
 }
 
 // sizeAt is the size of the leader's copy.

@@ -79,13 +79,13 @@ func (o *transactionsAbort) run(command *cobra.Command, args []string) error {
 
 // mark writes an abort marker to the partition's leader.
 func (o *transactionsAbort) mark(ctx context.Context, adm *kadm.Client) error {
-	place := []admin.TopicPartitions{{o.topic, []int32{o.partition}}}
+	place := []admin.TopicPartitions{{Topic: o.topic, Partitions: []int32{o.partition}}}
 	if _, err := selection.Expand(ctx, adm, place); err != nil {
 		return err
 	}
 	set := kadm.TopicsSet{}
 	set.Add(o.topic, o.partition)
-	open, err := openTransactions(ctx, adm, set)
+	open, err := admin.OpenTransactions(ctx, adm, set)
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func (o *transactionsAbort) mark(ctx context.Context, adm *kadm.Client) error {
 func (o *transactionsAbort) checkHangs(
 	ctx context.Context, adm *kadm.Client, open kadm.DescribedProducer,
 ) error {
-	known, err := coordinatedTransactions(ctx, adm, []kadm.DescribedProducer{open})
+	known, err := admin.TransactionsByProducer(ctx, adm, []kadm.DescribedProducer{open})
 	if err != nil {
 		return err
 	}

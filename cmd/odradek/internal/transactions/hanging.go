@@ -3,13 +3,10 @@ package transactions
 import (
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
@@ -64,9 +61,14 @@ last written.`,
 					"coordinator epoch", "last written"},
 				Empty: "no transaction hangs",
 			}
-			found, err := findHanging(ctx, adm, selections, func(t kadm.DescribedProducer) bool {
+			partitions, err := selection.Expand(ctx, adm, selections)
+			if err != nil {
+				return err
+			}
+			oldEnough := func(t kadm.DescribedProducer) bool {
 				return olderThan == 0 || k.Console.Now().UnixMilli()-t.LastTimestamp > olderThan.Milliseconds()
-			})
+			}
+			found, err := admin.FindHangingTransactions(ctx, adm, partitions, oldEnough)
 			for _, t := range found {
 				rows.Add(t.Topic, t.Partition, t.CurrentTxnStartOffset, t.ProducerID, t.ProducerEpoch,
 					console.NonNegative(int64(t.CoordinatorEpoch)), units.Timestamp(t.LastTimestamp))
@@ -78,101 +80,4 @@ last written.`,
 		})
 	}
 	return command
-}
-
-// findHanging finds the hanging transactions of some partitions, or of all if none are named. With
-// an error there may be more.
-func findHanging(
-	ctx context.Context, adm *kadm.Client, selections []admin.TopicPartitions,
-	wanted func(kadm.DescribedProducer) bool,
-) ([]kadm.DescribedProducer, error) {
-	partitions, err := selection.Expand(ctx, adm, selections)
-	if err != nil {
-		return nil, err
-	}
-	set := kadm.TopicsSet{}
-	for _, t := range partitions {
-		set.Add(t.Topic, t.Partitions...)
-	}
-	open, failed := openTransactions(ctx, adm, set)
-	open = slices.DeleteFunc(open, func(t kadm.DescribedProducer) bool { return !wanted(t) })
-	known, err := coordinatedTransactions(ctx, adm, open)
-	if err != nil {
-		return nil, errors.Join(failed, err)
-	}
-	open = slices.DeleteFunc(open, func(t kadm.DescribedProducer) bool {
-		return known[t.ProducerID].Topics.Lookup(t.Topic, t.Partition)
-	})
-	if len(open) == 0 {
-		return nil, failed
-	}
-	// One that ended while the coordinators were asked does not hang.
-	set = kadm.TopicsSet{}
-	for _, t := range open {
-		set.Add(t.Topic, t.Partition)
-	}
-	still, err := openTransactions(ctx, adm, set)
-	open = slices.DeleteFunc(open, func(t kadm.DescribedProducer) bool {
-		return !slices.ContainsFunc(still, func(s kadm.DescribedProducer) bool {
-			return s.Topic == t.Topic && s.Partition == t.Partition && s.ProducerID == t.ProducerID &&
-				s.CurrentTxnStartOffset == t.CurrentTxnStartOffset
-		})
-	})
-	return open, errors.Join(failed, err)
-}
-
-// openTransactions asks the leaders of partitions, or of all if the set is empty, for the producers
-// that have a transaction open there. With an error there may be more.
-func openTransactions(
-	ctx context.Context, adm *kadm.Client, set kadm.TopicsSet,
-) ([]kadm.DescribedProducer, error) {
-	described, err := adm.DescribeProducers(ctx, set)
-	failed := clierr.Wrap("ask for producers", err)
-	var open []kadm.DescribedProducer
-	for _, p := range described.SortedPartitions() {
-		if p.Err != nil {
-			about := fmt.Sprintf("ask for the producers of %s partition %d", p.Topic, p.Partition)
-			failed = errors.Join(failed, clierr.WrapResponse(about, p.Err, p.ErrMessage))
-		}
-		for _, producer := range p.ActiveProducers.Sorted() {
-			if producer.CurrentTxnStartOffset >= 0 {
-				open = append(open, producer)
-			}
-		}
-	}
-	return open, failed
-}
-
-// coordinatedTransactions asks the coordinators what they know of some producers, by producer id.
-// Their transactions name the partitions that will still get an end marker.
-func coordinatedTransactions(
-	ctx context.Context, adm *kadm.Client, open []kadm.DescribedProducer,
-) (map[int64]kadm.DescribedTransaction, error) {
-	if len(open) == 0 {
-		return nil, nil
-	}
-	var producers []int64
-	for _, t := range open {
-		producers = append(producers, t.ProducerID)
-	}
-	slices.Sort(producers)
-	listed, err := adm.ListTransactions(ctx, slices.Compact(producers), nil)
-	if err != nil {
-		return nil, clierr.Wrap("ask the coordinators for transactions", err)
-	}
-	known := map[int64]kadm.DescribedTransaction{}
-	if len(listed) == 0 {
-		return known, nil
-	}
-	described, err := adm.DescribeTransactions(ctx, listed.TransactionalIDs()...)
-	if err != nil {
-		return nil, clierr.Wrap("ask the coordinators for transactions", err)
-	}
-	for _, t := range described.Sorted() {
-		if t.Err != nil && !errors.Is(t.Err, kerr.TransactionalIDNotFound) {
-			return nil, clierr.Wrap("ask for transactional id "+t.TxnID, t.Err)
-		}
-		known[t.ProducerID] = t
-	}
-	return known, nil
 }

@@ -2,10 +2,7 @@ package transactions
 
 import (
 	"context"
-	"regexp"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -15,18 +12,11 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/coordinator/txn/record"
+	"odradek/internal/admin"
 )
 
-// transactionFilter says which transactional ids to list; nothing is all.
-type transactionFilter struct {
-	part   string
-	states []string
-	// longerThan leaves only open transactions that began longer ago.
-	longerThan time.Duration
-}
-
 func transactionsListCommand(k *connection.Connector) *cobra.Command {
-	var filter transactionFilter
+	var filter admin.TransactionFilter
 	command := &cobra.Command{
 		Use:   "list [PART-OF-AN-ID] [flags]",
 		Short: "List transactional ids, with the states of their transactions",
@@ -44,21 +34,21 @@ In a pipe: tab-separated transactional id, producer id, state, coordinator.`,
 	}
 	asJSON := console.JSONFlag(command)
 	flags := command.Flags()
-	flags.StringSliceVar(&filter.states, "state", nil,
+	flags.StringSliceVar(&filter.States, "state", nil,
 		"only ids in these `STATES`: empty, ongoing, prepare-commit,\n"+
 			"prepare-abort, complete-commit, complete-abort")
-	flags.DurationVar(&filter.longerThan, "longer-than", 0,
+	flags.DurationVar(&filter.LongerThan, "longer-than", 0,
 		"only transactions that are open for longer than this `TIME`")
 	command.RunE = func(command *cobra.Command, args []string) (err error) {
-		if filter.states, err = cmdline.ParseEnums("--state", filter.states, record.States()); err != nil {
+		if filter.States, err = cmdline.ParseEnums("--state", filter.States, record.States()); err != nil {
 			return err
 		}
-		if filter.longerThan < 0 {
-			return clierr.Usagef("--longer-than is a time that has passed, as 10m, not %v", filter.longerThan)
+		if filter.LongerThan < 0 {
+			return clierr.Usagef("--longer-than is a time that has passed, as 10m, not %v", filter.LongerThan)
 		}
-		filter.part = strings.Join(args, "")
+		filter.IDContains = strings.Join(args, "")
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			listed, err := listTransactions(ctx, adm, filter, k.Console.Now())
+			listed, err := admin.ListTransactions(ctx, adm, filter, k.Console.Now())
 			if err != nil {
 				return err
 			}
@@ -73,49 +63,4 @@ In a pipe: tab-separated transactional id, producer id, state, coordinator.`,
 		})
 	}
 	return command
-}
-
-// listTransactions asks every broker for the ids that it coordinates, and puts them in order.
-func listTransactions(
-	ctx context.Context, adm *kadm.Client, filter transactionFilter, now time.Time,
-) ([]kadm.ListedTransaction, error) {
-	pattern := ""
-	if filter.part != "" {
-		pattern = "(?s).*" + regexp.QuoteMeta(filter.part) + ".*"
-	}
-	found, err := adm.ListTransactionsByTxPattern(ctx, nil, filter.states, pattern)
-	if err != nil {
-		return nil, clierr.Wrap("list transactions", err)
-	}
-	// A broker without version 2 of the API has not got the pattern.
-	listed := slices.DeleteFunc(found.Sorted(), func(t kadm.ListedTransaction) bool {
-		return !strings.Contains(t.TxnID, filter.part)
-	})
-	if filter.longerThan == 0 {
-		return listed, nil
-	}
-	return openLongerThan(ctx, adm, listed, now.Add(-filter.longerThan).UnixMilli())
-}
-
-// openLongerThan leaves the transactions that are open and began before a time. The API's own
-// filter is not in old brokers, and lets ids pass that have no transaction.
-func openLongerThan(
-	ctx context.Context, adm *kadm.Client, listed []kadm.ListedTransaction, before int64,
-) ([]kadm.ListedTransaction, error) {
-	listed = slices.DeleteFunc(listed, func(t kadm.ListedTransaction) bool { return !isOpen(t.State) })
-	if len(listed) == 0 {
-		return nil, nil
-	}
-	var ids []string
-	for _, t := range listed {
-		ids = append(ids, t.TxnID)
-	}
-	described, err := adm.DescribeTransactions(ctx, ids...)
-	if err != nil {
-		return nil, clierr.Wrap("ask when transactions began", err)
-	}
-	return slices.DeleteFunc(listed, func(t kadm.ListedTransaction) bool {
-		d := described[t.TxnID]
-		return d.Err != nil || !isOpen(d.State) || d.StartTimestamp >= before
-	}), nil
 }

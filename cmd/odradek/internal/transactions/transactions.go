@@ -73,13 +73,3 @@ func unknownTransactionalID(ctx context.Context, adm *kadm.Client, id string) er
 	}
 	return f
 }
-
-// isOpen reports whether an id in this state has a transaction whose end is not yet in all of its
-// partitions.
-func isOpen(state string) bool {
-	switch state {
-	case "Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence":
-		return true
-	}
-	return false
-}

@@ -1,0 +1,32 @@
+package admin
+
+import (
+	"cmp"
+	"errors"
+)
+
+// ErrMissingResult means that a response omits a resource that the request named.
+var ErrMissingResult = errors.New("missing from the broker's response")
+
+// Error is a failed request. Its parts are separate so that each front end can word the cause.
+type Error struct {
+	// Op names the operation and its object, such as "describe group payments".
+	Op  string
+	Err error
+	// Detail is the error message in the response, if there is one.
+	Detail string
+}
+
+// Error returns the operation followed by the broker's message or the cause.
+func (e *Error) Error() string { return e.Op + ": " + cmp.Or(e.Detail, e.Err.Error()) }
+
+// Unwrap returns the cause.
+func (e *Error) Unwrap() error { return e.Err }
+
+// wrap returns an *Error, or nil if err is nil.
+func wrap(op string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return &Error{Op: op, Err: err}
+}

@@ -1,0 +1,151 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/units"
+)
+
+// Health is the state of a cluster's brokers, partitions and controller quorum.
+type Health struct {
+	Brokers map[int32]*BrokerHealth
+	// Partitions is the total number of partitions.
+	Partitions int
+	// Offline partitions have no leader, UnderReplicated ones have a replica outside the ISR, and
+	// SingleISR ones have one in-sync replica. Names have the form TOPIC-PARTITION.
+	Offline, UnderReplicated, SingleISR []string
+	// Quorum is set by Probe.
+	Quorum QuorumProbe
+}
+
+// BrokerHealth is the state of one broker.
+type BrokerHealth struct {
+	// Endpoint is nil if the broker is known only from replica lists.
+	Endpoint *kadm.BrokerDetail
+	// Unfenced is set if the Metadata response lists the broker.
+	Unfenced bool
+	// Replicas counts the replicas on the broker. The others count those that are leaders, are
+	// outside the ISR, have no leader, and are the only member of the ISR.
+	Replicas, Leaders, OutOfSync, Offline, SingleISR int
+
+	// Probe sets the remaining fields. DiskFull is nil if unknown.
+	Unreachable error
+	DiskFull    *bool
+	Quorum      QuorumProbe
+}
+
+// Up reports whether the broker is unfenced and has not failed a probe.
+func (b *BrokerHealth) Up() bool { return b.Unfenced && b.Unreachable == nil }
+
+// ReadHealth returns the health of the cluster according to the metadata of one broker, including
+// fenced brokers. The metadata can be stale; Probe verifies it.
+func ReadHealth(ctx context.Context, broker kmsg.Requestor) (*Health, error) {
+	metadata, err := metadataFrom(ctx, broker)
+	if err != nil {
+		return nil, err
+	}
+	h := HealthOf(metadata)
+	for _, registered := range RegisteredBrokers(ctx, broker) {
+		b := h.broker(registered.NodeID)
+		b.Endpoint = cmp.Or(b.Endpoint, &registered)
+	}
+	return h, nil
+}
+
+// HealthOf summarizes metadata without sending a request.
+func HealthOf(metadata *kadm.Metadata) *Health {
+	h := &Health{Brokers: map[int32]*BrokerHealth{}}
+	for _, b := range metadata.Brokers {
+		h.Brokers[b.NodeID] = &BrokerHealth{Endpoint: &b, Unfenced: true}
+	}
+	for _, topic := range metadata.Topics.Sorted() {
+		for _, p := range topic.Partitions.Sorted() {
+			h.add(fmt.Sprintf("%s-%d", p.Topic, p.Partition), &p)
+		}
+	}
+	return h
+}
+
+// BrokerIDs returns the keys of Brokers in ascending order.
+func (h *Health) BrokerIDs() []int32 { return slices.Sorted(maps.Keys(h.Brokers)) }
+
+// Problem is one reason why a cluster is unhealthy.
+type Problem struct {
+	Summary string
+	// Cause is the error of a failed probe, or nil.
+	Cause error
+}
+
+// Problems returns the reasons why the cluster is unhealthy. A healthy cluster has none.
+func (h *Health) Problems() (all []Problem) {
+	add := func(cause error, format string, args ...any) {
+		all = append(all, Problem{fmt.Sprintf(format, args...), cause})
+	}
+	if h.Quorum.Lost {
+		add(nil, "the quorum has no leader, so the partition counts may be stale")
+	}
+	for _, id := range h.BrokerIDs() {
+		switch b := h.Brokers[id]; {
+		case !b.Unfenced:
+			add(nil, "broker %d is down or fenced", id)
+		case b.Unreachable != nil:
+			add(b.Unreachable, "broker %d is unreachable", id)
+		case b.hasFullDisk():
+			add(nil, "the disk of broker %d is full", id)
+		case b.Quorum.Lost && !h.Quorum.Lost:
+			add(nil, "broker %d cannot reach the quorum leader", id)
+		}
+	}
+	if h.Quorum.State != nil {
+		for _, id := range StaleVoters(h.Quorum.State) {
+			add(nil, "voter %d is not fetching from the quorum leader", id)
+		}
+	}
+	if n := len(h.Offline); n > 0 {
+		add(nil, "%s without a leader", units.Plural(int64(n), "partition"))
+	}
+	return all
+}
+
+func (b *BrokerHealth) hasFullDisk() bool { return b.DiskFull != nil && *b.DiskFull }
+
+func (h *Health) broker(id int32) *BrokerHealth {
+	if h.Brokers[id] == nil {
+		h.Brokers[id] = &BrokerHealth{}
+	}
+	return h.Brokers[id]
+}
+
+func (h *Health) add(name string, p *kadm.PartitionDetail) {
+	h.Partitions++
+	for _, id := range p.Replicas {
+		b := h.broker(id)
+		b.Replicas++
+		switch {
+		case p.Leader < 0:
+			b.Offline++
+		case !slices.Contains(p.ISR, id):
+			b.OutOfSync++
+		case len(p.ISR) == 1:
+			b.SingleISR++
+		}
+	}
+	switch {
+	case p.Leader < 0:
+		h.Offline = append(h.Offline, name)
+		return
+	case len(p.ISR) < len(p.Replicas):
+		h.UnderReplicated = append(h.UnderReplicated, name)
+	}
+	h.broker(p.Leader).Leaders++
+	if len(p.ISR) == 1 {
+		h.SingleISR = append(h.SingleISR, name)
+	}
+}

@@ -1,0 +1,119 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+// GroupPartition is a partition that has a committed offset or is assigned to a member.
+type GroupPartition struct {
+	Topic     string
+	Partition int32
+	// Committed and its LeaderEpoch are -1 if absent.
+	Committed   int64
+	LeaderEpoch int32
+	Metadata    string
+	End         int64   // -1 if unavailable
+	Lag         int64   // -1 if Committed or End is
+	Member      *Member // nil if unassigned
+}
+
+// Lag returns the total lag in records, or -1 if it is unknown. Partitions without a committed
+// offset do not count, because the consumer's reset policy decides where they start.
+func (g *Group) Lag() (total int64) {
+	for _, p := range g.Partitions {
+		if p.Committed < 0 {
+			continue
+		}
+		if p.Lag < 0 {
+			return -1
+		}
+		total += p.Lag
+	}
+	return total
+}
+
+// ListedOffset returns the offset of a partition, or -1 if it is missing or has an error.
+func ListedOffset(offsets kadm.ListedOffsets, topic string, partition int32) int64 {
+	o, ok := offsets.Lookup(topic, partition)
+	if !ok || o.Err != nil || o.Offset < 0 {
+		return -1
+	}
+	return o.Offset
+}
+
+// addOffsets fills in the Partitions of the groups that have no error.
+func addOffsets(ctx context.Context, adm *kadm.Client, groups map[string]*Group) error {
+	var names []string
+	for _, name := range slices.Sorted(maps.Keys(groups)) {
+		if groups[name].Err == nil {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	fetched := adm.FetchManyOffsets(ctx, names...)
+	topics := kadm.TopicsSet{}
+	for _, name := range names {
+		if err := fetched[name].Err; err != nil {
+			return wrap("fetch the offsets of group "+name, err)
+		}
+		groups[name].setPartitions(fetched[name].Fetched)
+		for _, p := range groups[name].Partitions {
+			topics.Add(p.Topic)
+		}
+	}
+	if len(topics) == 0 {
+		return nil // kadm would list every topic
+	}
+	// A partial result is useful: only offline partitions lack an end offset.
+	ends, err := adm.ListEndOffsets(ctx, topics.Topics()...)
+	if err != nil && len(ends) == 0 {
+		return wrap("list end offsets", err)
+	}
+	for _, name := range names {
+		groups[name].setLag(ends)
+	}
+	return nil
+}
+
+// setPartitions merges the committed offsets with the assignments of the members.
+func (g *Group) setPartitions(committed kadm.OffsetResponses) {
+	found := map[partitionKey]GroupPartition{}
+	for _, o := range committed.Sorted() {
+		if o.Err == nil && o.At >= 0 {
+			found[partitionKey{o.Topic, o.Partition}] = GroupPartition{Topic: o.Topic,
+				Partition: o.Partition, Committed: o.At, LeaderEpoch: o.LeaderEpoch, Metadata: o.Metadata}
+		}
+	}
+	for i := range g.Members {
+		for _, t := range g.Members[i].Assigned {
+			for _, partition := range t.Partitions {
+				p, ok := found[partitionKey{t.Topic, partition}]
+				if !ok {
+					p = GroupPartition{Topic: t.Topic, Partition: partition, Committed: -1, LeaderEpoch: -1}
+				}
+				p.Member = &g.Members[i]
+				found[partitionKey{t.Topic, partition}] = p
+			}
+		}
+	}
+	g.Partitions = slices.SortedFunc(maps.Values(found), func(a, b GroupPartition) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+}
+
+func (g *Group) setLag(ends kadm.ListedOffsets) {
+	for i := range g.Partitions {
+		p := &g.Partitions[i]
+		p.End, p.Lag = ListedOffset(ends, p.Topic, p.Partition), -1
+		if p.End >= 0 && p.Committed >= 0 {
+			p.Lag = max(0, p.End-p.Committed)
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// ResetRequest is the input of PlanReset.
+type ResetRequest struct {
+	// Group supplies the committed offsets.
+	Group *Group
+	// Partitions must list every partition explicitly.
+	Partitions Assignment
+	Rule       ResetRule
+	// Offsets are the new offsets for ResetToListed.
+	Offsets kadm.Offsets
+}
+
+// OffsetReset is the planned reset of one partition.
+type OffsetReset struct {
+	Topic     string
+	Partition int32
+	Committed int64 // -1 if there is none
+	Offset    int64 // the new offset
+	End       int64
+	// Note explains why Offset differs from the requested offset.
+	Note string
+	// Err is set if the rule does not apply to this partition. Offset is then invalid.
+	Err error
+}
+
+// PlanReset computes the new offset of each partition. It commits nothing.
+func PlanReset(ctx context.Context, adm *kadm.Client, r ResetRequest) ([]OffsetReset, error) {
+	if len(r.Partitions) == 0 {
+		return nil, nil // kadm would list every topic
+	}
+	logs, err := listLogOffsets(ctx, adm, r.Partitions.topics(), r.Rule)
+	if err != nil {
+		return nil, err
+	}
+	committed := map[partitionKey]int64{}
+	for _, p := range r.Group.Partitions {
+		committed[partitionKey{p.Topic, p.Partition}] = p.Committed
+	}
+	var plan []OffsetReset
+	for _, t := range r.Partitions {
+		for _, partition := range t.Partitions {
+			p, err := logs.lookup(t.Topic, partition)
+			if err != nil {
+				return nil, err
+			}
+			if offset, ok := committed[partitionKey{t.Topic, partition}]; ok {
+				p.committed = offset
+			}
+			rule := r.Rule
+			if rule.Kind == ResetToListed {
+				rule.Value = r.Offsets[t.Topic][partition].At
+			}
+			reset := OffsetReset{Topic: t.Topic, Partition: partition, Committed: p.committed, End: p.end}
+			reset.Offset, reset.Note, reset.Err = rule.resolve(p)
+			plan = append(plan, reset)
+		}
+	}
+	return plan, nil
+}
+
+// ExistingPartitions returns the partitions of a group whose topics still exist, and the names of
+// the topics that have been deleted.
+func ExistingPartitions(
+	ctx context.Context, adm *kadm.Client, g *Group,
+) (existing Assignment, deleted []string, err error) {
+	if len(g.Partitions) == 0 {
+		return nil, nil, nil
+	}
+	set := kadm.TopicsSet{}
+	for _, p := range g.Partitions {
+		set.Add(p.Topic, p.Partition)
+	}
+	metadata, err := adm.Metadata(ctx, set.Topics()...)
+	if err != nil {
+		return nil, nil, wrap("fetch topic metadata", err)
+	}
+	for _, t := range AssignmentOf(set) {
+		if errors.Is(metadata.Topics[t.Topic].Err, kerr.UnknownTopicOrPartition) {
+			deleted = append(deleted, t.Topic)
+		} else {
+			existing = append(existing, t)
+		}
+	}
+	return existing, deleted, nil
+}
+
+// logOffsets holds the ListOffsets responses that a reset needs.
+type logOffsets struct{ start, end, byTime kadm.ListedOffsets }
+
+func listLogOffsets(
+	ctx context.Context, adm *kadm.Client, topics []string, rule ResetRule,
+) (l logOffsets, err error) {
+	if l.start, err = adm.ListStartOffsets(ctx, topics...); err != nil {
+		return l, wrap("list start offsets", err)
+	}
+	if l.end, err = adm.ListEndOffsets(ctx, topics...); err != nil {
+		return l, wrap("list end offsets", err)
+	}
+	l.byTime = l.end
+	if rule.Kind == ResetToTime {
+		l.byTime, err = adm.ListOffsetsAfterMilli(ctx, rule.Value, topics...)
+	}
+	return l, wrap("list offsets by timestamp", err)
+}
+
+func (l logOffsets) lookup(topic string, partition int32) (partitionOffsets, error) {
+	var at [3]int64
+	for i, listed := range []kadm.ListedOffsets{l.start, l.end, l.byTime} {
+		found, ok := listed.Lookup(topic, partition)
+		if !ok || found.Err != nil {
+			return partitionOffsets{}, wrap(fmt.Sprintf("%s partition %d", topic, partition),
+				cmp.Or(found.Err, ErrMissingResult))
+		}
+		at[i] = found.Offset
+	}
+	return partitionOffsets{start: at[0], end: at[1], byTime: at[2], committed: -1}, nil
+}
