@@ -14,6 +14,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"odradek/internal/loopback"
 )
 
 // secured is a broker that `odradek security try` has set up, with a listener for each protocol.
@@ -218,7 +220,7 @@ func (s *suite) newSecured(ctx context.Context) (b *secured, err error) {
 	}
 	listeners := "PLAINTEXT://{address}"
 	for _, protocol := range []string{"SSL", "SASL_PLAINTEXT", "SASL_SSL"} {
-		if b.addresses[protocol], err = freeAddress(); err != nil {
+		if b.addresses[protocol], err = loopback.FreeAddress(); err != nil {
 			return nil, err
 		}
 		listeners += "," + protocol + "://" + b.addresses[protocol]

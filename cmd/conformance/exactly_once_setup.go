@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/loopback"
 	"odradek/jepsen/live"
 )
 
@@ -53,7 +54,7 @@ func (r *exactlyOnceRun) prepare(ctx context.Context, atLeastOnce string) error 
 	if err != nil {
 		return err
 	}
-	rest, err := freeAddress()
+	rest, err := loopback.FreeAddress()
 	if err != nil {
 		return err
 	}

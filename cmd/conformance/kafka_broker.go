@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"odradek/internal/loopback"
 )
 
 // kafkaProperties are those of one node of Apache Kafka that is broker and controller, with a
@@ -60,7 +62,7 @@ func (c *javaClient) newKafka(ctx context.Context, dir string, setup kafkaSetup)
 	if b.log, err = os.Create(filepath.Join(dir, "kafka.log")); err != nil {
 		return nil, err
 	}
-	controller, err := freeAddress()
+	controller, err := loopback.FreeAddress()
 	if err != nil {
 		return nil, err
 	}

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/loopback"
 )
 
 // command runs a program and returns what it printed.
@@ -89,23 +91,13 @@ func startBroker(ctx context.Context, binary, dir string) (*broker, error) {
 }
 
 func newBroker(serve []string, dir string) (*broker, error) {
-	address, err := freeAddress()
+	address, err := loopback.FreeAddress()
 	if err != nil {
 		return nil, err
 	}
 	b := &broker{serve: serve, ready: readyTime, dir: dir, address: address}
 	b.log, err = os.Create(filepath.Join(dir, "broker.log"))
 	return b, err
-}
-
-// freeAddress finds a port of the loopback. It is free now, and nearly surely still a moment
-// later.
-func freeAddress() (string, error) {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	return free.Addr().String(), free.Close()
 }
 
 // start runs the broker and waits until it answers.

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,6 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/loopback"
 )
 
 // A data directory that the released program wrote can be the first node of a cluster: others join
@@ -66,12 +66,11 @@ func exceptOfOneNode(answers string) string {
 // withControllers are listeners of a node that others can join.
 func withControllers(t *testing.T) []string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := loopback.FreeAddress()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return []string{"--listeners", fmt.Sprintf("PLAINTEXT://127.0.0.1:0,CONTROLLER://%s", l.Addr())}
+	return []string{"--listeners", "PLAINTEXT://127.0.0.1:0,CONTROLLER://" + address}
 }
 
 // moveAll has every partition be where it is told, and nowhere else.

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+
+	"odradek/internal/loopback"
 )
 
 // cluster holds the broker processes of a run.
@@ -25,7 +27,7 @@ func newCluster(nodes int, binary, dir string, settings []string) (*cluster, err
 		m := Member{ID: i + 1}
 		for _, address := range []*string{&m.Clients, &m.Peers} {
 			var err error
-			if *address, err = freeAddress(); err != nil {
+			if *address, err = loopback.FreeAddress(); err != nil {
 				return nil, err
 			}
 		}

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"odradek/internal/loopback"
 )
 
 const (
@@ -94,7 +96,7 @@ func (p *Process) prepare() (err error) {
 		p.Self.ID = 1
 	}
 	if p.Self.Clients == "" {
-		if p.Self.Clients, err = freeAddress(); err != nil {
+		if p.Self.Clients, err = loopback.FreeAddress(); err != nil {
 			return err
 		}
 	}
@@ -103,15 +105,6 @@ func (p *Process) prepare() (err error) {
 	}
 	p.log, err = os.Create(filepath.Join(p.Dir, "broker.log"))
 	return err
-}
-
-// freeAddress is a port of the loopback that is free now, and nearly surely still a moment later.
-func freeAddress() (string, error) {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	return free.Addr().String(), free.Close()
 }
 
 // Start launches the broker, waits until it responds, and returns the elapsed time.

@@ -1,6 +1,10 @@
 package config
 
-import "slices"
+import (
+	"slices"
+
+	"odradek/internal/editdistance"
+)
 
 // Names of the rates at which partitions are copied.
 const (
@@ -64,5 +68,5 @@ func isSlip(name string) bool {
 	near, ok := Nearest(name, slices.DeleteFunc(servedNames(), func(served string) bool {
 		return max(len(served)-len(name), len(name)-len(served)) > slipEditsMax
 	}))
-	return ok && distance(name, near) <= slipEditsMax
+	return ok && editdistance.Between(name, near) <= slipEditsMax
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/internal/editdistance"
 )
 
 // FlagError turns pflag's errors into sentences with a suggestion.
@@ -101,7 +102,7 @@ func Args(least, most int, what string) cobra.PositionalArgs {
 func Suggest(given string, known []string) string {
 	best, bestDistance := "", 1+max(1, len(given)/3)
 	for _, word := range known {
-		d := distance(given, word)
+		d := editdistance.Between(given, word)
 		if len(given) >= 3 && strings.HasPrefix(word, given) {
 			d = 1
 		}
@@ -110,30 +111,4 @@ func Suggest(given string, known []string) string {
 		}
 	}
 	return best
-}
-
-// distance counts the insertions, deletions, replacements and swaps of
-// neighbours that make b of a.
-func distance(a, b string) int {
-	var before []int
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := 1; i <= len(a); i++ {
-		next := make([]int, len(b)+1)
-		next[0] = i
-		for j := 1; j <= len(b); j++ {
-			cost := 1
-			if a[i-1] == b[j-1] {
-				cost = 0
-			}
-			next[j] = min(row[j]+1, next[j-1]+1, row[j-1]+cost)
-			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				next[j] = min(next[j], before[j-2]+1)
-			}
-		}
-		before, row = row, next
-	}
-	return row[len(b)]
 }

@@ -1,0 +1,2 @@
+// Package loopback picks loopback addresses for servers whose port must be known before they start.
+package loopback
