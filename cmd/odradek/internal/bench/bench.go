@@ -2,6 +2,8 @@ package bench
 
 import (
 	"context"
+	"errors"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -50,4 +52,20 @@ func runBench(c *console.Console, check func() error, measure func(context.Conte
 		}
 		return c.Print(rows, *asJSON)
 	}
+}
+
+// awaitWorkers waits for the results of n workers, updating the progress line meanwhile.
+func awaitWorkers(results <-chan error, n int, bar *console.Progress, status func() string) error {
+	ticker := time.NewTicker(console.ProgressInterval)
+	defer ticker.Stop()
+	var errs []error
+	for len(errs) < n {
+		select {
+		case err := <-results:
+			errs = append(errs, err)
+		case <-ticker.C:
+			bar.Show(status)
+		}
+	}
+	return errors.Join(errs...)
 }

@@ -158,19 +158,10 @@ func (b *commitBench) run(ctx context.Context) (*console.Table, error) {
 func (b *commitBench) show(load *commitLoad, ended <-chan error) error {
 	bar := console.NewProgress(b.console)
 	defer bar.Clear()
-	ticker := time.NewTicker(console.ProgressInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case err := <-ended:
-			return err
-		case <-ticker.C:
-			bar.Show(func() string {
-				return fmt.Sprintf("%v of %v, %s", max(0, time.Since(load.begin)).Round(time.Second),
-					b.time, units.Plural(load.count.Load(), "commit"))
-			})
-		}
-	}
+	return awaitWorkers(ended, 1, bar, func() string {
+		return fmt.Sprintf("%v of %v, %s", max(0, time.Since(load.begin)).Round(time.Second), b.time,
+			units.Plural(load.count.Load(), "commit"))
+	})
 }
 
 func (b *commitBench) request(i int) *kmsg.OffsetCommitRequest {

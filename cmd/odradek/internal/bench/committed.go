@@ -2,16 +2,12 @@ package bench
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
-	"io"
-	"net"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -19,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/rawconn"
 	"odradek/core/batch"
 	"odradek/internal/units"
 )
@@ -43,7 +40,7 @@ type committedBench struct {
 type readLog struct {
 	topic         string
 	transactional bool
-	conn          net.Conn
+	conn          *rawconn.Conn
 	fetches       []plannedFetch
 	// rates are the bytes a second of each round.
 	rates []float64
@@ -51,7 +48,7 @@ type readLog struct {
 
 // plannedFetch is a request as it is sent, and how long its answer was the first time.
 type plannedFetch struct {
-	frame       []byte
+	request     *kmsg.FetchRequest
 	answerBytes int64
 }
 
@@ -107,7 +104,6 @@ func (b *committedBench) run(ctx context.Context) (*console.Table, error) {
 					return nil, err
 				}
 				defer l.conn.Close()
-				defer context.AfterFunc(ctx, func() { l.conn.SetDeadline(time.Unix(1, 0)) })()
 				if err := l.plan(end); err != nil {
 					return nil, clierr.Wrap("read "+l.topic, err)
 				}
@@ -155,17 +151,15 @@ func (b *committedBench) write(ctx context.Context, l *readLog, bar *console.Pro
 // plan reads the log once, as a consumer does, and notes the fetches. The last end marker may come
 // after its commit is answered, so only answers of a log that is whole count.
 func (l *readLog) plan(end int64) error {
-	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID("odradek"))
 	for offset := int64(0); offset < end; {
 		request := benchFetch(l.topic, 0, offset)
 		if l.transactional {
 			request.IsolationLevel = 1
 		}
-		frame := format.AppendRequest(nil, request, 0)
-		if _, err := l.conn.Write(frame); err != nil {
+		if err := l.conn.Send(request); err != nil {
 			return err
 		}
-		answer, err := readAnswer(l.conn, nil)
+		answer, err := l.conn.Receive()
 		if err != nil {
 			return err
 		}
@@ -174,24 +168,11 @@ func (l *readLog) plan(end int64) error {
 			return err
 		}
 		if p.LastStableOffset >= end {
-			l.fetches = append(l.fetches, plannedFetch{frame, int64(len(answer))})
+			l.fetches = append(l.fetches, plannedFetch{request, int64(len(answer))})
 			offset = offsetBehind(p.RecordBatches, offset)
 		}
 	}
 	return nil
-}
-
-// onlyFetched is the partition of the answer to a benchFetch.
-func onlyFetched(answer []byte) (*kmsg.FetchResponseTopicPartition, error) {
-	response := &kmsg.FetchResponse{Version: benchFetchVersion}
-	if err := response.ReadFrom(answer[min(4, len(answer)):]); err != nil { // the correlation id
-		return nil, err
-	}
-	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return nil, clierr.ErrMissingResult
-	}
-	p := &response.Topics[0].Partitions[0]
-	return p, kerr.ErrorForCode(p.ErrorCode)
 }
 
 // offsetBehind is the offset behind the whole batches of some records that were fetched from one.
@@ -206,11 +187,10 @@ func offsetBehind(records []byte, from int64) int64 {
 }
 
 func (b *committedBench) measure(logs []*readLog, bar *console.Progress) (*console.Table, error) {
-	dropped := make([]byte, discardBytes)
 	for round := range b.rounds {
 		bar.Show(func() string { return fmt.Sprintf("round %d of %d", round+1, b.rounds) })
 		for _, l := range logs {
-			if err := l.read(b.time, dropped); err != nil {
+			if err := l.read(b.time); err != nil {
 				return nil, clierr.Wrap("read "+l.topic, err)
 			}
 		}
@@ -225,22 +205,19 @@ func (b *committedBench) measure(logs []*readLog, bar *console.Progress) (*conso
 }
 
 // read adds a round.
-func (l *readLog) read(whole time.Duration, dropped []byte) error {
-	var length [4]byte
+func (l *readLog) read(whole time.Duration) error {
 	bytes, begin := int64(0), time.Now()
 	for i := 0; i == 0 || time.Since(begin) < whole; i++ {
 		next := l.fetches[i%len(l.fetches)]
-		if _, err := l.conn.Write(next.frame); err != nil {
+		if err := l.conn.Send(next.request); err != nil {
 			return err
 		}
-		if _, err := io.ReadFull(l.conn, length[:]); err != nil {
+		size, err := l.conn.Skim(nil)
+		if err != nil {
 			return err
 		}
-		if size := int64(binary.BigEndian.Uint32(length[:])); size != next.answerBytes {
+		if size != next.answerBytes {
 			return fmt.Errorf("an answer has %d bytes, and had %d before", size, next.answerBytes)
-		}
-		if err := discard(l.conn, next.answerBytes, dropped); err != nil {
-			return err
 		}
 		bytes += next.answerBytes
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/cmd/odradek/internal/rawconn"
 	"odradek/core/env"
 )
 
@@ -32,12 +33,8 @@ type committer struct {
 	took []time.Duration
 }
 
-// Where the correlation id stands, in a request's frame and in an answer without its length.
-const (
-	requestNumberAt    = 8
-	answerNumberAt     = 0
-	correlationIDBytes = 4
-)
+// correlationIDPosition is the position of the correlation ID in a request frame.
+const correlationIDPosition = 8
 
 // newCommitter makes a request of which every offset is written over before it is sent.
 func newCommitter(request *kmsg.OffsetCommitRequest) *committer {
@@ -47,7 +44,7 @@ func newCommitter(request *kmsg.OffsetCommitRequest) *committer {
 	for p := range partitions {
 		partitions[p].Offset = mark(p)
 	}
-	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID("odradek"))
+	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID(rawconn.ClientID))
 	c.frame = format.AppendRequest(nil, request, 0)
 	from := 0
 	for p := range partitions {
@@ -61,7 +58,7 @@ func newCommitter(request *kmsg.OffsetCommitRequest) *committer {
 // commit sends the next commit.
 func (c *committer) commit() {
 	c.number++
-	binary.BigEndian.PutUint32(c.frame[requestNumberAt:], uint32(c.number))
+	binary.BigEndian.PutUint32(c.frame[correlationIDPosition:], uint32(c.number))
 	for _, at := range c.offsetsAt {
 		binary.BigEndian.PutUint64(c.frame[at:], uint64(c.number))
 	}
@@ -73,18 +70,18 @@ func (c *committer) commit() {
 // answered takes the answer to the commit that was sent last. An error says that it does not
 // acknowledge every partition.
 func (c *committer) answered(answer []byte) error {
-	if len(answer) < correlationIDBytes ||
-		int32(binary.BigEndian.Uint32(answer[answerNumberAt:])) != c.number {
+	if len(answer) < rawconn.CorrelationIDBytes ||
+		int32(binary.BigEndian.Uint32(answer)) != c.number {
 		return errors.New("an answer to another request")
 	}
-	answer = answer[correlationIDBytes:]
-	if c.acknowledgement != nil && bytes.Equal(answer, c.acknowledgement) {
+	body := answer[rawconn.CorrelationIDBytes:]
+	if c.acknowledgement != nil && bytes.Equal(body, c.acknowledgement) {
 		return nil
 	}
 	if err := acknowledged(answer, len(c.offsetsAt)); err != nil {
 		return err
 	}
-	c.acknowledgement = slices.Clone(answer)
+	c.acknowledgement = slices.Clone(body)
 	return nil
 }
 
@@ -93,10 +90,7 @@ func (c *committer) answered(answer []byte) error {
 func acknowledged(answer []byte, partitions int) error {
 	response := kmsg.NewPtrOffsetCommitResponse()
 	response.Version = commitVersion
-	if len(answer) < 1 {
-		return errors.New("an answer without a header")
-	}
-	if err := response.ReadFrom(answer[1:]); err != nil { // behind the header's tags: none
+	if err := rawconn.Decode(answer, response); err != nil {
 		return err
 	}
 	count := 0

@@ -180,21 +180,10 @@ func (b *compactionBench) fill(ctx context.Context) error {
 		}
 		go func() { ended <- l.fill(int64(b.bytes)/int64(len(b.logs)), b.valueBytes, &written) }()
 	}
-	ticker := time.NewTicker(console.ProgressInterval)
-	defer ticker.Stop()
-	var errs []error
-	for len(errs) < len(b.logs) {
-		select {
-		case err := <-ended:
-			errs = append(errs, err)
-		case <-ticker.C:
-			b.bar.Show(func() string {
-				return fmt.Sprintf("filling: %v of %v, %s", units.ByteSize(written.Load()), b.bytes,
-					units.Rate(written.Load(), time.Since(begin)))
-			})
-		}
-	}
-	return errors.Join(errs...)
+	return awaitWorkers(ended, len(b.logs), b.bar, func() string {
+		return fmt.Sprintf("filling: %v of %v, %s", units.ByteSize(written.Load()), b.bytes,
+			units.Rate(written.Load(), time.Since(begin)))
+	})
 }
 
 // roll ends the active segments, which are never compacted: what comes after the canaries is in

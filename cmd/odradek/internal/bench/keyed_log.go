@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/rawconn"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 )
@@ -27,8 +27,6 @@ const (
 	keySize = 8
 	// numberSize is that of a record's number, with which its value begins.
 	numberSize = 4
-	// fetchVersion is the newest version of Fetch that names topics.
-	fetchVersion = 12
 )
 
 // canaryKey is that of records that are not among the numbered ones.
@@ -41,7 +39,7 @@ type keyedLog struct {
 	partition int32
 	leader    string
 	dial      connection.Dialer
-	conn      *pipeline
+	conn      *rawconn.Pipeline
 	producer  kafka.ProducerID
 	epoch     kafka.ProducerEpoch
 	// records is how many were written; noise is what values are made of.
@@ -76,7 +74,10 @@ func (l *keyedLog) open(ctx context.Context, client *kgo.Client) error {
 	if _, err := chance.Read(l.noise); err != nil {
 		return err
 	}
-	l.conn, err = dialPipeline(ctx, l.dial, l.leader, keyedInFlight)
+	conn, err := l.dial(ctx, l.leader)
+	if err == nil {
+		l.conn = rawconn.NewPipeline(conn, keyedInFlight)
+	}
 	return err
 }
 
@@ -100,7 +101,7 @@ func (l *keyedLog) fill(bytes int64, valueBytes int, written *atomic.Int64) erro
 			binary.BigEndian.PutUint32(value, uint32(number))
 			b.Append(now, key[:], value)
 		}
-		made, err := l.put(b, nil)
+		made, err := l.put(b)
 		if err != nil {
 			return err
 		}
@@ -114,77 +115,45 @@ func (l *keyedLog) batch() *batch.Builder {
 	return batch.NewBuilder().Producer(l.producer, l.epoch, kafka.Sequence(0).Plus(int32(l.records)))
 }
 
-// put sends a batch, and returns its size. at, if it is not nil, gets the batch's offset.
-func (l *keyedLog) put(b *batch.Builder, at func(offset int64)) (int64, error) {
+// put sends a batch without waiting for the response, and returns its size.
+func (l *keyedLog) put(b *batch.Builder) (int64, error) {
 	built := b.Build()
 	l.records += int64(b.Count())
-	return int64(len(built)), l.conn.send(produceRequest(l.topic, l.partition, built),
-		func(answer []byte) error {
-			offset, err := produced(answer)
-			if err == nil && at != nil {
-				at(offset)
-			}
+	return int64(len(built)), l.conn.Send(produceRequest(l.topic, l.partition, built),
+		func(frame []byte) error {
+			_, err := produced(frame)
 			return err
 		})
 }
 
-// putCanary writes a record that is not numbered, waits, and returns its offset.
-func (l *keyedLog) putCanary() (int64, error) {
+// putCanary writes a record with canaryKey and returns its offset.
+func (l *keyedLog) putCanary() (offset int64, err error) {
 	b := l.batch()
 	b.Append(kafka.Timestamp(time.Now().UnixMilli()), []byte(canaryKey), []byte{})
-	offset := make(chan int64, 1)
-	if _, err := l.put(b, func(at int64) { offset <- at }); err != nil {
-		return 0, err
-	}
-	select {
-	case at := <-offset:
-		l.end = at + 1
-		return at, nil
-	case <-l.conn.ended:
-		return 0, l.conn.err
-	}
-}
-
-// compacted reports whether the canary is gone.
-func (l *keyedLog) compacted() (bool, error) {
-	request := kmsg.NewPtrFetchRequest()
-	request.Version, request.MaxBytes, request.SessionEpoch = fetchVersion, keyedBatchBytes, -1
-	topic, partition := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
-	topic.Topic, partition.Partition, partition.FetchOffset = l.topic, l.partition, l.canary
-	partition.PartitionMaxBytes = keyedBatchBytes
-	topic.Partitions = append(topic.Partitions, partition)
-	request.Topics = append(request.Topics, topic)
-	gone := make(chan bool, 1)
-	err := l.conn.send(request, func(answer []byte) error {
-		there, err := l.hasCanary(answer)
-		if err == nil {
-			gone <- !there
-		}
+	l.records++
+	err = l.conn.Call(produceRequest(l.topic, l.partition, b.Build()), func(frame []byte) (err error) {
+		offset, err = produced(frame)
 		return err
 	})
-	if err != nil {
-		return false, err
-	}
-	select {
-	case is := <-gone:
-		return is, nil
-	case <-l.conn.ended:
-		return false, l.conn.err
-	}
+	l.end = offset + 1
+	return offset, err
+}
+
+// compacted reports whether compaction has removed the canary.
+func (l *keyedLog) compacted() (bool, error) {
+	request, present := benchFetch(l.topic, l.partition, l.canary), true
+	request.MaxBytes = keyedBatchBytes
+	err := l.conn.Call(request, func(frame []byte) (err error) {
+		present, err = l.hasCanary(frame)
+		return err
+	})
+	return !present, err
 }
 
 // hasCanary looks for the canary in the answer to a Fetch from its offset on.
 func (l *keyedLog) hasCanary(answer []byte) (bool, error) {
-	response := kmsg.NewPtrFetchResponse()
-	response.Version = fetchVersion
-	if err := readResponse(answer, response); err != nil {
-		return false, err
-	}
-	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return false, clierr.ErrMissingResult
-	}
-	p := &response.Topics[0].Partitions[0]
-	if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
+	p, err := onlyFetched(answer)
+	if err != nil {
 		return false, err
 	}
 	b, _, err := batch.Next(p.RecordBatches)
@@ -233,5 +202,5 @@ func (l *keyedLog) close() error {
 	if l.conn == nil {
 		return nil
 	}
-	return l.conn.finish()
+	return l.conn.Close()
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"odradek/cmd/odradek/internal/rawconn"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -23,9 +24,6 @@ type commitLoad struct {
 	count atomic.Int64
 	halt  func(reason error)
 }
-
-// answerBytesMax is more than the answer about the partitions of any topic.
-const answerBytesMax = 16 << 20
 
 // run commits until the context ends. Committer i talks to the broker at where[i].
 func (l *commitLoad) run(ctx context.Context, where []string) error {
@@ -50,7 +48,8 @@ func (l *commitLoad) run(ctx context.Context, where []string) error {
 
 // connect opens a committer's connection and sends its first commit.
 func (l *commitLoad) connect(t *task.Task, w *env.World, i int, to env.Address) {
-	options := env.Options{FrameBytesMax: answerBytesMax, UnsentBytesMax: answerBytesMax}
+	options := env.Options{FrameBytesMax: rawconn.ResponseBytesMax,
+		UnsentBytesMax: rawconn.ResponseBytesMax}
 	conn, err := w.Network.Dial(t, to, options, l, kafka.Never)
 	if err != nil {
 		l.halt(err)

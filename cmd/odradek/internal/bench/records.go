@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -10,12 +9,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/rawconn"
 	"odradek/internal/units"
 )
 
@@ -94,7 +93,7 @@ func (b *recordsBench) run(ctx context.Context) (*console.Table, error) {
 	defer b.bar.Clear()
 	return withBenchTopics(ctx, b.connection, []string{recordsTopic},
 		func(client *kgo.Client) (*console.Table, error) {
-			if err := b.makeParts(ctx, kadm.NewClient(client), "odradek"); err != nil {
+			if err := b.makeParts(ctx, kadm.NewClient(client), rawconn.ClientID); err != nil {
 				return nil, err
 			}
 			return b.measure(ctx)
@@ -108,7 +107,7 @@ func (b *recordsBench) makeParts(ctx context.Context, adm *kadm.Client, clientID
 	for i, leader := range leaders {
 		b.parts = append(b.parts, &recordsPart{partition: int32(i), leader: leader, records: records,
 			dial: b.connection.Dial, count: count,
-			format: kmsg.NewRequestFormatter(kmsg.FormatterClientID(clientID))})
+			clientID: clientID})
 	}
 	return err
 }
@@ -152,21 +151,11 @@ func (b *recordsBench) phase(ctx context.Context, rows *console.Table, name stri
 	for _, p := range b.parts {
 		go func() { ended <- do(ctx, p, done) }() // ends with what it does, or the context
 	}
-	ticker := time.NewTicker(console.ProgressInterval)
-	defer ticker.Stop()
-	var errs []error
-	for len(errs) < len(b.parts) {
-		select {
-		case err := <-ended:
-			errs = append(errs, err)
-		case <-ticker.C:
-			b.bar.Show(func() string {
-				bytes := done.bytes.Load()
-				return fmt.Sprintf("%s: %v, %s", name, units.ByteSize(bytes), units.Rate(bytes, time.Since(begin)))
-			})
-		}
-	}
-	if err := errors.Join(errs...); err != nil {
+	err = awaitWorkers(ended, len(b.parts), b.bar, func() string {
+		bytes := done.bytes.Load()
+		return fmt.Sprintf("%s: %v, %s", name, units.ByteSize(bytes), units.Rate(bytes, time.Since(begin)))
+	})
+	if err != nil {
 		return err
 	}
 	took := time.Since(begin).Seconds()

@@ -8,6 +8,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/rawconn"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 )
@@ -40,9 +41,9 @@ func startSteady(
 			// The connections take turns, so that no two send at the same time.
 			every := time.Second * steadyConnections / time.Duration(rate)
 			first := begin.Add(every * time.Duration(i) / steadyConnections)
-			p, err := dialPipeline(ctx, dial, address, steadyInFlight)
+			conn, err := dial(ctx, address)
 			if err == nil {
-				err = s.send(sending, p, topic, int32(i), first, every)
+				err = s.send(sending, rawconn.NewPipeline(conn, steadyInFlight), topic, int32(i), first, every)
 			}
 			s.ended <- err
 		}()
@@ -51,19 +52,19 @@ func startSteady(
 }
 
 // send sends one record after the other until the context ends.
-func (s *steadyLoad) send(ctx context.Context, p *pipeline, topic string, partition int32,
+func (s *steadyLoad) send(ctx context.Context, p *rawconn.Pipeline, topic string, partition int32,
 	at time.Time, every time.Duration) (err error) {
 	for ; err == nil; at = at.Add(every) {
 		select {
 		case <-ctx.Done():
-			return p.finish()
+			return p.Close()
 		case <-time.After(time.Until(at)):
 		}
 		records := batch.NewBuilder()
 		records.Append(kafka.Timestamp(time.Now().UnixMilli()), nil, make([]byte, steadyBytes))
 		request := produceRequest(topic, partition, records.Build())
 		sent := time.Now()
-		err = p.send(request, func(answer []byte) error {
+		err = p.Send(request, func(answer []byte) error {
 			s.took[partition] = append(s.took[partition], time.Since(sent))
 			_, err := produced(answer)
 			return err

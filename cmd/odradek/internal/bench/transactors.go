@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/rawconn"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 )
@@ -81,7 +81,7 @@ type lightTransactor struct {
 	producer            int64
 	epoch               int16
 	patience            time.Duration
-	leader, coordinator *asker
+	leader, coordinator *rawconn.Conn
 	builder             *batch.Builder
 }
 
@@ -107,12 +107,12 @@ func newLightTransactor(ctx context.Context, k *connection.Connector, client *kg
 	if found.Err != nil {
 		return nil, found.Err
 	}
-	if p.leader, err = dialAsker(ctx, k, leader); err != nil {
+	if p.leader, err = k.Dial(ctx, leader); err != nil {
 		return nil, err
 	}
-	p.coordinator, err = dialAsker(ctx, k, net.JoinHostPort(found.Host, fmt.Sprint(found.Port)))
+	p.coordinator, err = k.Dial(ctx, net.JoinHostPort(found.Host, fmt.Sprint(found.Port)))
 	if err != nil {
-		p.leader.close()
+		p.leader.Close()
 		return nil, err
 	}
 	return p, nil
@@ -139,7 +139,10 @@ func (p *lightTransactor) write(_ context.Context, records int, value []byte) er
 	request := produceRequest(benchTransactionsTopic, p.partition, b.Build())
 	request.Version, request.TransactionID = transactionalProduceVersion, &p.id
 	return p.askAgain(func() error {
-		answer, err := p.leader.ask(request)
+		if err := p.leader.Send(request); err != nil {
+			return err
+		}
+		answer, err := p.leader.Receive()
 		if err == nil {
 			_, err = produced(answer) // versions 9 to 12 are answered alike
 		}
@@ -151,11 +154,8 @@ func (p *lightTransactor) commit(context.Context) error {
 	request := &kmsg.EndTxnRequest{Version: endTxnVersion, TransactionalID: p.id,
 		ProducerID: p.producer, ProducerEpoch: p.epoch, Commit: true}
 	return p.askAgain(func() error {
-		ended := &kmsg.EndTxnResponse{Version: endTxnVersion}
-		answer, err := p.coordinator.ask(request)
-		if err == nil {
-			err = readResponse(answer, ended)
-		}
+		ended := &kmsg.EndTxnResponse{}
+		err := p.coordinator.RoundTrip(request, ended)
 		if err == nil {
 			err = kerr.ErrorForCode(ended.ErrorCode)
 		}
@@ -167,40 +167,6 @@ func (p *lightTransactor) commit(context.Context) error {
 }
 
 func (p *lightTransactor) close() {
-	p.leader.close()
-	p.coordinator.close()
-}
-
-// asker is a connection with one request under way at a time. It fails when its context ends.
-type asker struct {
-	conn          net.Conn
-	in            *bufio.Reader
-	format        *kmsg.RequestFormatter
-	frame, answer []byte
-	stop          func() bool
-}
-
-func dialAsker(ctx context.Context, k *connection.Connector, address string) (*asker, error) {
-	conn, err := k.Dial(ctx, address)
-	if err != nil {
-		return nil, err
-	}
-	return &asker{conn: conn, in: bufio.NewReader(conn),
-		format: kmsg.NewRequestFormatter(kmsg.FormatterClientID("odradek")),
-		stop:   context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })}, nil
-}
-
-// ask returns the answer, which is good until the next request.
-func (a *asker) ask(request kmsg.Request) (answer []byte, err error) {
-	a.frame = a.format.AppendRequest(a.frame[:0], request, 0)
-	if _, err := a.conn.Write(a.frame); err != nil {
-		return nil, err
-	}
-	a.answer, err = readAnswer(a.in, a.answer)
-	return a.answer, err
-}
-
-func (a *asker) close() {
-	a.stop()
-	a.conn.Close()
+	p.leader.Close()
+	p.coordinator.Close()
 }

@@ -13,18 +13,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/rawconn"
 )
 
 // Diagnose connects step by step to a broker that a client could not use, to find out whether their
 // security settings differ: a broker mostly just closes such a connection. Nil if it finds nothing.
 func (k *Connector) Diagnose(ctx context.Context, address string) error {
-	conn, err := k.dialTransport(ctx, "tcp", address)
+	transport, err := k.dialTransport(ctx, "tcp", address)
 	if err != nil {
 		return k.transportFault(address, err)
 	}
+	conn := rawconn.New(ctx, transport)
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	err = exchange(conn, &kmsg.ApiVersionsRequest{}, &kmsg.ApiVersionsResponse{})
+	err = conn.RoundTrip(&kmsg.ApiVersionsRequest{}, &kmsg.ApiVersionsResponse{})
 	if k.Security.TLS != nil && isClosedByPeer(err) {
 		return &clierr.Error{Message: address + " closed the connection after the TLS handshake", Cause: err,
 			Hint: "it may not accept this client's certificate; its log says why"}
@@ -51,7 +52,7 @@ func (k *Connector) transportFault(address string, err error) error {
 	f := &clierr.Error{Message: "TLS with " + address + ": " + err.Error(), Cause: err}
 	var op *net.OpError
 	switch {
-	case errors.Is(err, errAlert):
+	case errors.Is(err, rawconn.ErrTLSAlert):
 		f.Message, f.Hint = address+" requires TLS", "give --tls, --tls-ca FILE or --command-config FILE"
 	case k.Security.TLS == nil:
 		return nil

@@ -2,10 +2,7 @@ package connection
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
-	"fmt"
-	"io"
 	"net"
 	"strings"
 	"time"
@@ -14,29 +11,29 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/rawconn"
 )
 
-// exchangeBytesMax bounds an answer of exchange.
-const exchangeBytesMax = 1 << 20
-
-// errAlert: what came instead of an answer begins like a TLS alert.
-var errAlert = errors.New("the broker answered with a TLS alert")
-
 // Dialer connects to a broker and logs in, for commands that write requests themselves.
-type Dialer func(ctx context.Context, address string) (net.Conn, error)
+type Dialer func(ctx context.Context, address string) (*rawconn.Conn, error)
 
-// Dial is a dialer, once client has succeeded.
-func (k *Connector) Dial(ctx context.Context, address string) (net.Conn, error) {
-	conn, err := k.dialTransport(ctx, "tcp", address)
-	if err != nil || k.Security.SASL == nil {
-		return conn, err
+// Dial opens an authenticated connection that is closed when ctx is done. NewClient must have
+// succeeded first, because it loads the security settings.
+func (k *Connector) Dial(ctx context.Context, address string) (*rawconn.Conn, error) {
+	transport, err := k.dialTransport(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
 	}
-	conn.SetDeadline(time.Now().Add(k.Timeout))
+	conn := rawconn.New(ctx, transport)
+	if k.Security.SASL == nil {
+		return conn, nil
+	}
+	transport.SetDeadline(time.Now().Add(k.Timeout))
 	if err := k.logIn(ctx, conn, address); err != nil {
 		conn.Close()
 		return nil, err
 	}
-	return conn, conn.SetDeadline(time.Time{})
+	return conn, transport.SetDeadline(time.Time{})
 }
 
 // dialTransport connects, with TLS if that was asked for.
@@ -59,7 +56,7 @@ func (k *Connector) dialTransport(ctx context.Context, network, address string) 
 }
 
 // logIn authenticates a new connection. A refusal is a *fault.
-func (k *Connector) logIn(ctx context.Context, conn net.Conn, address string) error {
+func (k *Connector) logIn(ctx context.Context, conn *rawconn.Conn, address string) error {
 	login := k.Security.SASL
 	offer, err := askMechanisms(conn, login.Name())
 	if err != nil {
@@ -77,7 +74,7 @@ func (k *Connector) logIn(ctx context.Context, conn net.Conn, address string) er
 	for done := false; err == nil && !done; {
 		var answer kmsg.SASLAuthenticateResponse
 		request := &kmsg.SASLAuthenticateRequest{Version: 1, SASLAuthBytes: message}
-		if err := exchange(conn, request, &answer); err != nil {
+		if err := conn.RoundTrip(request, &answer); err != nil {
 			return err
 		}
 		if err = kerr.ErrorForCode(answer.ErrorCode); err == nil {
@@ -94,33 +91,7 @@ func (k *Connector) logIn(ctx context.Context, conn net.Conn, address string) er
 	return nil
 }
 
-func askMechanisms(conn net.Conn, wanted string) (offer kmsg.SASLHandshakeResponse, err error) {
-	err = exchange(conn, &kmsg.SASLHandshakeRequest{Version: 1, Mechanism: wanted}, &offer)
+func askMechanisms(conn *rawconn.Conn, wanted string) (offer kmsg.SASLHandshakeResponse, err error) {
+	err = conn.RoundTrip(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: wanted}, &offer)
 	return offer, err
-}
-
-// exchange sends a request of a version without tagged fields, and reads its answer.
-func exchange(conn net.Conn, request kmsg.Request, answer kmsg.Response) error {
-	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID("odradek"))
-	if _, err := conn.Write(format.AppendRequest(nil, request, 0)); err != nil {
-		return err
-	}
-	const correlationBytes = 4
-	var head [4]byte
-	if _, err := io.ReadFull(conn, head[:]); err != nil {
-		return err
-	}
-	if string(head[:2]) == "\x15\x03" {
-		return errAlert
-	}
-	size := binary.BigEndian.Uint32(head[:])
-	if size < correlationBytes || size > exchangeBytesMax {
-		return fmt.Errorf("an answer of %d bytes", size)
-	}
-	frame := make([]byte, size)
-	if _, err := io.ReadFull(conn, frame); err != nil {
-		return err
-	}
-	answer.SetVersion(request.GetVersion())
-	return answer.ReadFrom(frame[correlationBytes:])
 }
