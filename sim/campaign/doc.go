@@ -1,28 +1,31 @@
-// Package campaign runs the broker in simulated worlds and judges what its
-// clients saw.
+// Package campaign runs the broker in the simulator and checks what its clients observe.
 //
-// One run is a world with a cluster of brokers, a swarm of clients
-// that are tasks and know its addresses, and the faults that the seed allows. The
-// clients write down every call and answer; when the world has healed, the brokers are
-// restarted and every partition is read once more. jepsen/check then holds the history
-// against what a log promises, and the ledger of topics against what the metadata says.
-// In the end, when nothing else happens, a consumer waits for one more record: see wake.go.
+// A run consists of one or more nodes, a set of clients and the faults that its seed enables. The
+// clients record every request and response. When the faults have ended, scripted scenarios run,
+// all nodes restart and every partition is read back. Package jepsen/check then checks the history.
+// A workload, such as Transactions, restricts runs to one subject.
 //
-// A run fails if a promise was broken, a program panicked, something leaked, or a
-// healed broker did not answer. It is undecided if the history does not say
-// enough, which is no pass.
+// A run fails if a guarantee is violated, a program panics, a resource leaks or a healthy broker
+// does not respond. It is undecided, which is not a pass, if the history is inconclusive. Where a
+// fault makes data loss legal, the broker must report the loss and must never return wrong data.
 //
-// Where a fault makes loss legal, the promise is another one: what is lost is
-// told, as an error, and what is given out is true. See shape.go.
+// Only the seed and the list of decisions may determine a run: no real clock, and no state from an
+// earlier run. Runs on different goroutines share nothing.
 //
-// One run in three has consumer groups, whose members join, consume, commit, and do what
-// goes wrong with real ones; jepsen/check/groups judges them. See groups_shape.go. A workload
-// narrows what runs are made of: see workload.go.
+// This package only composes the packages in internal/:
 //
-// What it must never do: read a clock, keep state between runs, or let anything
-// but the seed and the list of decisions choose what a run does. Many runs at the
-// same time, each on a goroutine of its own, share nothing.
+//	shape, crashpoints            the configuration that a seed selects
+//	history, coverage, reserved   the recorded operations, expected topics and coverage sites
+//	rpc, metadatalog              request builders, error classes, offline metadata edits
+//	harness                       world, nodes, actors and failure reporting
+//	invariants                    continuous checks of the nodes' internal state
+//	clients, admin                producers, consumers, the scanner and the admin client
+//	consumergroups, txn, takeover workloads with their own state and checks
+//	badinput, groupfuzz           invalid and unusual requests
+//	modelcheck, quotas, security  clients that check each response as it arrives
+//	scenarios, corruption         scripted failures
+//	timeliness, truncation        deadlines on idle brokers; log truncation under disk faults
 //
-// Read run.go first, then shape.go, cluster.go, node.go and actor.go. The page is
-// docs/simulation.md.
+// To add a workload, implement harness.Workload in a new package and add it in Run.addClients;
+// internal/txn/workload.go is an example. Read run.go and phases.go first. See docs/simulation.md.
 package campaign

@@ -6,6 +6,8 @@ import (
 
 	"odradek/jepsen/check"
 	"odradek/sim"
+	"odradek/sim/campaign/internal/crashpoints"
+	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
 )
@@ -16,25 +18,20 @@ import (
 func TestEveryPlaceCanBeHit(t *testing.T) {
 	// Often is how many operations are enough for three crashes, as only one comes at a time.
 	const often = 12
-	s := drawShape(1, Mixed)
-	for s.background || s.bitRot || s.cleaner == nil {
-		s = drawShape(s.seed+1, Mixed)
+	s := shape.Draw(1, shape.Mixed)
+	for s.BackgroundFlush || s.BitRot || s.CleanerSettings == nil {
+		s = shape.Draw(s.Seed+1, shape.Mixed)
 	}
-	s.lasts = 15 * time.Second
-	r := &Run{world: sim.New(sim.Config{Seed: s.seed, Faults: s.faults(fault.Set(0).With(
-		fault.DiskLostPages, fault.DiskLostEntries, fault.DiskTornPages, fault.DiskTornThrough))}),
-		shape: s, ledger: newLedger()}
-	var err error
-	if r.cluster, err = newCluster(r); err != nil {
+	s.FaultDuration = 15 * time.Second
+	run, err := compose(sim.Config{Seed: s.Seed, Faults: s.Faults(fault.Set(0).With(
+		fault.DiskLostPages, fault.DiskLostEntries, fault.DiskTornPages, fault.DiskTornThrough))}, s)
+	if err != nil {
 		t.Fatal(err)
 	}
-	coders := spareCoders.Get().(*coders)
-	defer coders.giveBack()
-	r.builder, r.reader = &coders.builder, &coders.reader
-	r.addActors()
-	n := r.cluster.nodes[0]
+	r := run.harness
+	n := r.Cluster.Brokers[0]
 	crashes := 0
-	for _, place := range Places() {
+	for _, place := range crashpoints.All() {
 		for _, moment := range []disk.Moment{disk.Before, disk.Amid, disk.After} {
 			if moment == disk.Amid && !place.Verb.Lasts() {
 				continue
@@ -42,13 +39,13 @@ func TestEveryPlaceCanBeHit(t *testing.T) {
 			n.Disk().AimAt(place, moment, func() {
 				crashes++
 				n.Doom(crashes%2 == 0)
-				r.world.RunAt(r.world.Now().Plus(time.Millisecond), n.Start)
+				r.World.RunAt(r.World.Now().Plus(time.Millisecond), n.Start)
 			})
 		}
 	}
 	var reached []disk.Reached
-	r.world.RunAt(r.world.Now().Plus(s.lasts), func() { reached = n.Disk().Reached() })
-	result := r.live()
+	r.World.RunAt(r.World.Now().Plus(s.FaultDuration), func() { reached = n.Disk().Reached() })
+	result := run.execute()
 	if result.Verdict != check.Pass {
 		t.Fatalf("%v\n%v", result.Report, result.Open)
 	}

@@ -1,0 +1,370 @@
+package admin
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+const (
+	// endingTopicsMax is how many topics that are made and deleted there may be
+	// at a time.
+	endingTopicsMax = 4
+	// partitionsMax is how many partitions a topic grows to.
+	partitionsMax = 8
+	// longNamesOneIn is how many runs of one node there are for each with the longest names.
+	longNamesOneIn = 4
+)
+
+// admin is the one client that changes metadata. Since it does one thing after
+// another, the ledger follows from its answers.
+type admin struct {
+	*harness.Actor
+	names int
+	// used is how many topics were to be made by their first use.
+	used     int
+	operator operator
+	defaults defaults
+	// forgot is set once it has sent UnregisterBroker for a running broker.
+	forgot bool
+}
+
+// New returns the admin role. A run has exactly one, which also creates the initial topics.
+func New(a *harness.Actor) harness.Role {
+	d := &admin{Actor: a, operator: operator{broker: kafka.NoBroker}}
+	a.Prepare = d.setup
+	return d
+}
+
+func (d *admin) Finish(*task.Task) {}
+
+// setup makes the first topics; it goes on until they are there.
+func (d *admin) setup(t *task.Task) {
+	for _, shape := range d.Run.Shape.Topics {
+		var made *history.Topic
+		for made == nil || made.ID.IsZero() {
+			if made == nil {
+				made = d.Run.Ledger.Add(shape.Name, shape.Partitions, check.Event(d.Run.Recorder.Stamp()))
+				made.Retention, made.Compacted = shape.Retention, shape.Compacted
+				for _, entry := range shape.Settings {
+					s := made.Setting(entry.Name)
+					s.Value, s.Since = entry.Value, check.Never
+				}
+			}
+			d.Count++
+			op := chance.New(uint64(d.Count), "setup")
+			d.create(t, &op, made)
+			if made.ID.IsZero() {
+				clients.CheckTopics(d.Actor, t, &op)
+			}
+		}
+	}
+	d.Run.TopicsCreated, d.Run.Ready = true, d.Run.Shape.Takeover == 0
+}
+
+// Step does one thing.
+func (d *admin) Step(t *task.Task, op *chance.Stream) {
+	if d.Run.LayoutFrozen() {
+		d.deleteRecords(t, op)
+		clients.CheckTopics(d.Actor, t, op)
+		return
+	}
+	if d.stepOfTraits(t, op) {
+		return
+	}
+	switch kind := op.Below(32); {
+	case kind < 3:
+		d.createTopic(t, op)
+	case kind < 5:
+		if doomed := d.ending(op); doomed != nil && d.Run.Shape.Traits.DeletionDisabled {
+			d.deleteInVain(t, op, doomed)
+		} else if doomed != nil {
+			d.deleteTopic(t, doomed)
+			d.makeAgain(t, op, doomed)
+		}
+	case kind < 7:
+		d.createPartitions(t, op)
+	case kind < 11:
+		d.alterConfigs(t, op)
+	case kind < 15:
+		d.deleteRecords(t, op)
+	case kind < 20:
+		clients.CheckTopics(d.Actor, t, op)
+	case kind < 24:
+		describeConfigs(d.Actor, t, op)
+	case kind < 28:
+		sendQuery(d.Actor, t, op)
+	default:
+		d.operate(t, op)
+	}
+}
+
+// createTopic makes a topic that will end, maybe under a name that was used
+// before.
+func (d *admin) createTopic(t *task.Task, op *chance.Stream) {
+	if d.endingTopics() >= endingTopicsMax {
+		return
+	}
+	name := d.endingName(int(op.Below(uint64(d.names) + 1)))
+	if old := d.Run.Ledger.Named(name); old != nil && old.Deleted == check.Never {
+		d.names++
+		name = d.endingName(d.names)
+	}
+	d.createEnding(t, op, name)
+}
+
+// endingName is the name of a topic that will end. In some runs it is as long as may be, which
+// leaves no room for what a node adds to the name of a directory. That takes no cluster.
+func (d *admin) endingName(number int) string {
+	name := fmt.Sprintf("brief-%d", number)
+	draw := chance.New(d.Run.Shape.Seed, "topic names")
+	if d.Run.Shape.Nodes > 1 || !draw.OneIn(longNamesOneIn) {
+		return name
+	}
+	return strings.Repeat("o", kafka.TopicNameMax-len(name)) + name
+}
+
+// endingTopics counts those that may be there and will be deleted.
+func (d *admin) endingTopics() (living int) {
+	for _, other := range d.Run.Ledger.Topics {
+		if other.Temporary && !other.AutoCreated && other.Deleted == check.Never && !other.Rejected {
+			living++
+		}
+	}
+	return living
+}
+
+// createEnding makes a topic that will end under a name that is free.
+func (d *admin) createEnding(t *task.Task, op *chance.Stream, name string) *history.Topic {
+	made := d.Run.Ledger.Add(name, 1+int32(op.Below(3)), check.Event(d.Run.Recorder.Stamp()))
+	made.Temporary = true
+	for _, entry := range shape.DrawSegments(op) {
+		made.Setting(entry.Name).Value = entry.Value
+		made.Setting(entry.Name).Since = check.Never
+	}
+	d.create(t, op, made)
+	return made
+}
+
+// create asks for a topic and enters the answer.
+func (d *admin) create(t *task.Task, op *chance.Stream, made *history.Topic) {
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.SetVersion(7)
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	one := kmsg.NewCreateTopicsRequestTopic()
+	one.Topic, one.NumPartitions, one.ReplicationFactor = made.Name, made.Partitions,
+		int16(d.Run.Shape.Nodes)
+	for _, s := range made.Settings {
+		config := kmsg.NewCreateTopicsRequestTopicConfig()
+		config.Name, config.Value = s.Name, kmsg.StringPtr(s.Value)
+		one.Configs = append(one.Configs, config)
+	}
+	request.Topics = append(request.Topics, one)
+	call, response := d.Call(t, request)
+	answer, ok := response.(*kmsg.CreateTopicsResponse)
+	if !ok || len(answer.Topics) != 1 {
+		return
+	}
+	switch code := kafka.ErrorCode(answer.Topics[0].ErrorCode); {
+	case code == kafka.None:
+		d.created(made, answer.Topics[0].TopicID, check.Event(call.Returned))
+	case code == kafka.ErrTopicAlreadyExists && !made.Temporary:
+		// An earlier attempt, of the setup, had its effect.
+	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
+		d.FailOnLoss("topic %s is refused with %v", made.Name, code)
+	}
+}
+
+func (d *admin) created(made *history.Topic, id kafka.TopicID, now check.Event) {
+	if wrong := d.Run.Ledger.Confirm(made, id, now); wrong != "" {
+		d.FailOnLoss("%s", wrong)
+	}
+	for _, s := range made.Settings {
+		s.Since = min(s.Since, now)
+	}
+	made.PartitionsSince, made.Created = now, now
+}
+
+// ending draws a topic that may be deleted, or nil.
+func (d *admin) ending(op *chance.Stream) *history.Topic {
+	var list []*history.Topic
+	for _, other := range d.Run.Ledger.Topics {
+		if other.Temporary && !other.AutoCreated && other.Deleted == check.Never && !other.ID.IsZero() {
+			list = append(list, other)
+		}
+	}
+	if len(list) == 0 {
+		return nil
+	}
+	return list[op.Below(uint64(len(list)))]
+}
+
+// makeAgain makes a topic of the same name at once, and deletes that too, some times: so scripts
+// empty a topic. A node that hears of it late has to keep them apart.
+func (d *admin) makeAgain(t *task.Task, op *chance.Stream, doomed *history.Topic) {
+	if d.Run.Shape.Nodes < 2 || !op.OneIn(2) {
+		return
+	}
+	for range 1 + op.Below(4) {
+		if doomed.Deleted == check.Never {
+			return
+		}
+		doomed = d.createEnding(t, op, doomed.Name)
+		if doomed.ID.IsZero() {
+			return
+		}
+		d.deleteTopic(t, doomed)
+	}
+}
+
+// deleteTopic deletes a topic, by its id.
+func (d *admin) deleteTopic(t *task.Task, doomed *history.Topic) {
+	request := kmsg.NewPtrDeleteTopicsRequest()
+	request.SetVersion(6)
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	one := kmsg.NewDeleteTopicsRequestTopic()
+	one.TopicID = doomed.ID
+	request.Topics = append(request.Topics, one)
+	doubted := doomed.DeleteSent != check.Never
+	doomed.DeleteSent = min(doomed.DeleteSent, check.Event(d.Run.Recorder.Stamp()))
+	call, response := d.Call(t, request)
+	answer, ok := response.(*kmsg.DeleteTopicsResponse)
+	if !ok || len(answer.Topics) != 1 {
+		return
+	}
+	switch code := kafka.ErrorCode(answer.Topics[0].ErrorCode); {
+	case code == kafka.None, code == kafka.ErrUnknownTopicID && doubted:
+		doomed.Deleted = check.Event(call.Returned)
+	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
+		d.FailOnLoss("the deletion of topic %s is refused with %v", doomed.Name, code)
+	}
+}
+
+// createPartitions gives a topic more partitions.
+func (d *admin) createPartitions(t *task.Task, op *chance.Stream) {
+	target, _ := d.DrawPartition(op)
+	if target == nil || target.PartitionsMax >= partitionsMax || target.Temporary {
+		return
+	}
+	wanted := target.PartitionsMax + 1
+	request := kmsg.NewPtrCreatePartitionsRequest()
+	request.SetVersion(rpc.DrawVersion(op, 0, 3))
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	one := kmsg.NewCreatePartitionsRequestTopic()
+	one.Topic, one.Count = target.Name, wanted
+	request.Topics = append(request.Topics, one)
+	target.PartitionsMax = wanted
+	call, response := d.Call(t, request)
+	answer, ok := response.(*kmsg.CreatePartitionsResponse)
+	if !ok || len(answer.Topics) != 1 {
+		return
+	}
+	switch code := kafka.ErrorCode(answer.Topics[0].ErrorCode); {
+	case code == kafka.None:
+		target.Partitions, target.PartitionsSince = wanted, check.Event(call.Returned)
+	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
+		d.FailOnLoss("%d partitions of %s are refused with %v", wanted, target.Name, code)
+	}
+}
+
+// deleteRecords moves the start of a partition.
+func (d *admin) deleteRecords(t *task.Task, op *chance.Stream) {
+	target, partition := d.DrawPartition(op)
+	if target == nil || target.Temporary {
+		return
+	}
+	before := kafka.NoOffset
+	if !op.OneIn(4) {
+		k := &clients.Cursor{Topic: target, Partition: partition}
+		end := clients.ListOffset(d.Actor, t, k, kafka.LatestTimestamp, 1)
+		if end == nil {
+			return
+		}
+		before = kafka.Offset(op.Below(uint64(end.Offset) + 1))
+	}
+	request := kmsg.NewPtrDeleteRecordsRequest()
+	request.SetVersion(rpc.DrawVersion(op, 0, 2))
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	group := kmsg.NewDeleteRecordsRequestTopic()
+	group.Topic = target.Name
+	one := kmsg.NewDeleteRecordsRequestTopicPartition()
+	one.Partition, one.Offset = partition, int64(before)
+	group.Partitions = append(group.Partitions, one)
+	request.Topics = append(request.Topics, group)
+	called := d.Run.Recorder.Stamp()
+	id := target.Partition(partition)
+	conn := d.Client.Leader(t, id)
+	epoch := d.Run.LeaderEpoch(id)
+	call, response := rpc.Call(t, conn, request)
+	o := d.Run.Recorder.Operation(d.Process, called)
+	h := d.Run.Recorder.Of(target)
+	answer, ok := response.(*kmsg.DeleteRecordsResponse)
+	start := kafka.NoOffset
+	if ok && len(answer.Topics) == 1 && len(answer.Topics[0].Partitions) == 1 {
+		part := &answer.Topics[0].Partitions[0]
+		start = kafka.Offset(part.LowWatermark)
+		o.Outcome, o.Return = d.deleteOutcome(target, kafka.ErrorCode(part.ErrorCode), call)
+		if o.Outcome == check.OK && !d.Run.HasLedSince(conn.Broker(), id, epoch) {
+			// It may have been replaced before it answered, and then tells the start that it knows.
+			o.Outcome, o.Return = check.Unknown, check.Never
+		}
+	}
+	h.Deletes = append(h.Deletes, check.DeleteRecords{Operation: o,
+		Partition: id, Before: before, LogStart: start})
+}
+
+func (d *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
+	call *client.Call) (check.Outcome, check.Event) {
+	switch {
+	case code == kafka.None:
+		return check.OK, check.Event(call.Returned)
+	case code == kafka.ErrPolicyViolation && target.Compacted && !target.Retention:
+		return check.Failed, check.Event(call.Returned) // only compaction removes something there
+	case code == kafka.ErrOffsetOutOfRange:
+		// Legal: the end may have been told by nobody but a broker that was killed.
+		return check.Failed, check.Event(call.Returned)
+	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
+		d.FailOnLoss("DeleteRecords of %s is refused with %v", target.Name, code)
+	}
+	return check.Unknown, check.Never
+}
+
+// traitsEvery is how many operations of an admin there are for each that its traits bring.
+const traitsEvery = 10
+
+// stepOfTraits does what the run's traits bring, now and then; it reports whether it did.
+func (d *admin) stepOfTraits(t *task.Task, op *chance.Stream) bool {
+	draw := op.Fork("traits")
+	if !draw.OneIn(traitsEvery) {
+		return false
+	}
+	has := d.Run.Shape.Traits
+	var jobs []func(*task.Task, *chance.Stream)
+	for _, one := range []struct {
+		has bool
+		job func(*task.Task, *chance.Stream)
+	}{{has.AutoCreatesTopics, d.useTopic}, {has.UnregistersBrokers, d.forgetBroker},
+		{has.CancelsReassignments, d.cancelMove}, {has.Balances, d.balance},
+		{has.AltersBrokerConfigs, d.changeDefault}} {
+		if one.has {
+			jobs = append(jobs, one.job)
+		}
+	}
+	if len(jobs) == 0 {
+		return false
+	}
+	jobs[draw.Below(uint64(len(jobs)))](t, &draw)
+	return true
+}

@@ -1,0 +1,68 @@
+package admin
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+)
+
+// useTriesMax is how often a client asks for a topic that is to be made by that.
+const useTriesMax = 20
+
+// usedTopicsMax is how many topics are made by their first use.
+const usedTopicsMax = 3
+
+// useTopic asks for a topic that is not there, as a producer does, until it is: with the brokers'
+// defaults.
+func (d *admin) useTopic(t *task.Task, op *chance.Stream) {
+	if d.used++; d.used > usedTopicsMax {
+		return
+	}
+	made := d.Run.Ledger.Add(fmt.Sprintf("used-%d", d.used), 1, check.Event(d.Run.Recorder.Stamp()))
+	made.Temporary, made.AutoCreated = true, true
+	for tries := 0; tries < useTriesMax && made.ID.IsZero() && !d.Run.Stopping; tries++ {
+		request := kmsg.NewPtrMetadataRequest()
+		request.SetVersion(rpc.DrawVersion(op, 10, 13))
+		request.AllowAutoTopicCreation = true
+		one := kmsg.NewMetadataRequestTopic()
+		one.Topic = &made.Name
+		request.Topics = append(request.Topics, one)
+		call, response := d.Call(t, request)
+		if answer, ok := response.(*kmsg.MetadataResponse); ok && len(answer.Topics) == 1 {
+			d.tookToUse(made, &answer.Topics[0], check.Event(call.Returned), tries == 0)
+		}
+		t.Sleep(d.Run.Shape.ThinkTime)
+	}
+}
+
+// tookToUse takes the answer about a topic that was to be made. Who asks again may be told by a
+// shard that has heard of the topic before the others.
+func (d *admin) tookToUse(made *history.Topic, answer *kmsg.MetadataResponseTopic, now check.Event,
+	first bool) {
+	code := kafka.ErrorCode(answer.ErrorCode)
+	switch {
+	case code == kafka.ErrUnknownTopicOrPartition: // ask again
+	case code != kafka.None:
+		if !d.Run.Tolerates(code) {
+			d.FailOnLoss("topic %s is not made by its first use: %v", made.Name, code)
+		}
+	case len(answer.Partitions) != 1 || len(answer.Partitions[0].Replicas) != d.Run.Shape.Nodes:
+		d.Fail("topic %s was made by its first use, with the partitions %+v", made.Name,
+			answer.Partitions)
+	case first:
+		d.created(made, answer.TopicID, now)
+	default:
+		if wrong := d.Run.Ledger.Confirm(made, answer.TopicID, now); wrong != "" {
+			d.FailOnLoss("%s", wrong)
+		}
+	}
+	d.Run.Sometimes(coverage.TopicAutoCreated, code == kafka.None)
+}

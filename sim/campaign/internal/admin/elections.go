@@ -1,0 +1,74 @@
+package admin
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+)
+
+// electLeader has a partition be led by its first replica, if that can.
+func (d *admin) electLeader(t *task.Task, op *chance.Stream) {
+	if target, partition := d.DrawPartition(op); target != nil && !target.Temporary {
+		d.elect(t, op, target, partition)
+	}
+}
+
+// bounce has a partition be led by one of its replicas after the other, while clients go on. A new
+// leader knows least of what is committed, and the others may have what it lacks. So it is asked
+// again and again where the records end, until it answers.
+func (d *admin) bounce(t *task.Task, op *chance.Stream) {
+	target, partition := d.DrawPartition(op)
+	if target == nil || target.Temporary {
+		return
+	}
+	nodes := uint64(d.Run.Shape.Nodes)
+	first := op.Below(nodes)
+	for range 2 + op.Below(4) {
+		first += 1 + op.Below(nodes-1)
+		var replicas []int32
+		for i := range nodes {
+			replicas = append(replicas, 1+int32((first+i)%nodes))
+		}
+		broker := d.Client.Any(t)
+		if broker == nil {
+			return
+		}
+		d.assign(t, op, broker, target, partition, replicas)
+		election := broker.Send(rpc.PreferredElection(op, target, partition), true)
+		next := d.Client.Broker(t, kafka.BrokerID(replicas[0]))
+		k := &clients.Cursor{Topic: target, Partition: partition}
+		for tries := 0; tries < bounceTries && next != nil && next.Err() == nil &&
+			clients.ListOffsetOn(d.Actor, t, next, k, kafka.LatestTimestamp, listWithEpoch) == nil; tries++ {
+			t.Yield()
+		}
+		broker.Answer(t, election, 0)
+	}
+}
+
+const (
+	// bounceTries is how often a new leader is asked.
+	bounceTries = 20
+	// listWithEpoch is the first version of ListOffsets whose answer tells the leader's epoch.
+	listWithEpoch = 4
+)
+
+func (d *admin) elect(t *task.Task, op *chance.Stream, target *history.Topic, partition int32) {
+	_, response := d.Call(t, rpc.PreferredElection(op, target, partition))
+	answer, ok := response.(*kmsg.ElectLeadersResponse)
+	if !ok || len(answer.Topics) != 1 {
+		return
+	}
+	switch code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode); {
+	case code == kafka.None && answer.ErrorCode != 0:
+		d.Fail("%s-%d is said to have a new leader, by a request that has failed with %v",
+			target.Name, partition, kafka.ErrorCode(answer.ErrorCode))
+	case code == kafka.ErrElectionNotNeeded, code == kafka.ErrPreferredLeaderNotAvailable:
+	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
+		d.FailOnLoss("%s-%d cannot have its preferred leader: %v", target.Name, partition, code)
+	}
+}

@@ -1,0 +1,116 @@
+package admin
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// reassign sends a partition where it is or, where there are several brokers, to any of them.
+func (d *admin) reassign(t *task.Task, op *chance.Stream) {
+	target, partition := d.DrawPartition(op)
+	if target == nil || target.Temporary {
+		return
+	}
+	if leader := d.Client.Leader(t, target.Partition(partition)); leader != nil {
+		d.assign(t, op, leader, target, partition, d.drawReplicas(op, leader.Broker()))
+	}
+}
+
+// assign asks a broker to have some replicas of a partition.
+func (d *admin) assign(t *task.Task, op *chance.Stream, broker *client.Conn, target *history.Topic,
+	partition int32, replicas []int32) {
+	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	request.SetVersion(rpc.DrawVersion(op, 0, 1))
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	topic := kmsg.NewAlterPartitionAssignmentsRequestTopic()
+	topic.Topic = target.Name
+	topic.Partitions = []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
+		{Partition: partition, Replicas: replicas}}
+	request.Topics = append(request.Topics, topic)
+	id := target.Partition(partition)
+	before, known := d.Run.Ledger.Assigned[id]
+	d.Run.Ledger.Assigned[id] = nil
+	_, response := rpc.Call(t, broker, request)
+	answer, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
+	if !ok {
+		return
+	}
+	code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode)
+	certain := !known || before != nil
+	switch {
+	case code == kafka.None && certain:
+		d.Run.Ledger.Assigned[id] = replicas
+	case rpc.RejectsChange(code) && known:
+		d.Run.Ledger.Assigned[id] = before
+	case rpc.RejectsChange(code):
+		delete(d.Run.Ledger.Assigned, id)
+	}
+	if rpc.RejectsChange(code) && !d.Run.Tolerates(code) && !d.isForgotten(code) {
+		d.FailOnLoss("%s-%d cannot stay where it is: %v", target.Name, partition, code)
+	}
+}
+
+// drawReplicas draws who is to have a partition: the broker that leads it or, where there are
+// several, any of them in any order.
+func (d *admin) drawReplicas(op *chance.Stream, leader kafka.BrokerID) []int32 {
+	nodes := d.Run.Shape.Nodes
+	if nodes < 2 {
+		return []int32{int32(leader)}
+	}
+	var all []int32
+	first := op.Below(uint64(nodes))
+	for i := range 2 + op.Below(uint64(nodes)-1) {
+		all = append(all, 1+int32((first+i)%uint64(nodes)))
+	}
+	return all
+}
+
+// cancelMove sends a partition to other brokers and calls it back at once, as an operator does who
+// has mistaken them. What was to be added has to go, and nothing may be on its way in the end: see
+// harness.Run.ReplicaBlocker.
+func (d *admin) cancelMove(t *task.Task, op *chance.Stream) {
+	target, partition := d.DrawPartition(op)
+	if target == nil || target.Temporary {
+		return
+	}
+	broker := d.Client.Any(t)
+	if broker == nil {
+		return
+	}
+	d.assign(t, op, broker, target, partition, d.drawReplicas(op, broker.Broker()))
+	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	request.SetVersion(rpc.DrawVersion(op, 0, 1))
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	topic := kmsg.NewAlterPartitionAssignmentsRequestTopic()
+	topic.Topic = target.Name
+	topic.Partitions = []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: partition}}
+	request.Topics = append(request.Topics, topic)
+	id := target.Partition(partition)
+	sent, known := d.Run.Ledger.Assigned[id]
+	d.Run.Ledger.Assigned[id] = nil // the answer may be lost, and the request arrive some day
+	_, response := rpc.Call(t, broker, request)
+	answer, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
+	if !ok {
+		return
+	}
+	code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode)
+	d.Run.Sometimes(coverage.ReassignmentCancelled, code == kafka.None)
+	switch {
+	case code == kafka.None && sent != nil:
+		delete(d.Run.Ledger.Assigned, id) // it stays where it has been, wherever that was
+	case rpc.RejectsChange(code) && known:
+		d.Run.Ledger.Assigned[id] = sent
+	case rpc.RejectsChange(code):
+		delete(d.Run.Ledger.Assigned, id)
+	}
+	if rpc.RejectsChange(code) && code != kafka.ErrNoReassignmentInProgress && !d.Run.Tolerates(code) {
+		d.FailOnLoss("%s-%d cannot be called back: %v", target.Name, partition, code)
+	}
+}

@@ -1,0 +1,143 @@
+package admin
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+)
+
+// settable are the configurations that the admin changes while records are
+// written, and the values it gives them.
+func settable(op *chance.Stream) (name, value string) {
+	switch op.Below(6) {
+	case 0:
+		return "segment.ms", []string{"100", "1000", "604800000"}[op.Below(3)]
+	case 1:
+		return "message.timestamp.type", []string{"CreateTime", "LogAppendTime"}[op.Below(2)]
+	case 2:
+		return "compression.type", []string{"producer", "gzip", "zstd", "uncompressed"}[op.Below(4)]
+	case 3:
+		return "index.interval.bytes", []string{"0", "100", "4096"}[op.Below(3)]
+	case 4:
+		return "segment.index.bytes", []string{"12", "64", "10485760"}[op.Below(3)]
+	}
+	return "file.delete.delay.ms", []string{"0", "100", "60000"}[op.Below(3)]
+}
+
+// alterConfigs changes the configurations of a topic that stays, in one of the two
+// ways that Kafka has: one setting at a time, or all of them at once.
+func (d *admin) alterConfigs(t *task.Task, op *chance.Stream) {
+	target, _ := d.DrawPartition(op)
+	if target == nil || target.Temporary {
+		return
+	}
+	name, value := settable(op)
+	if other := op.Fork("any settings"); d.Run.Shape.RandomSettings && other.OneIn(2) {
+		if drawn := shape.DrawRandomSettings(&other, config.Topics(), shape.ReservedTopicSettings(),
+			nil); len(drawn) > 0 {
+			name, value = drawn[0].Name, drawn[0].Value
+		}
+	}
+	switch how := op.Fork("how"); how.Below(6) {
+	case 0, 1:
+		d.replaceSettings(t, &how, target, kmsg.AlterConfigsRequestResourceConfig{
+			Name: name, Value: &value})
+	case 2:
+		d.changeSetting(t, &how, target.Setting(name), "", target)
+	default:
+		d.changeSetting(t, &how, target.Setting(name), value, target)
+	}
+}
+
+// changeSetting sets one configuration, or takes it back if the value is "".
+func (d *admin) changeSetting(t *task.Task, op *chance.Stream, s *history.Setting, value string,
+	target *history.Topic) {
+	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	request.SetVersion(rpc.DrawVersion(op, 0, 1))
+	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
+	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, target.Name
+	one := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
+	one.Name, one.Value = s.Name, &value
+	if value == "" {
+		one.Op, one.Value = kmsg.IncrementalAlterConfigOpDelete, nil
+	}
+	resource.Configs = append(resource.Configs, one)
+	request.Resources = append(request.Resources, resource)
+	undo := s.BeginChange(value)
+	call, response := d.Call(t, request)
+	answer, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
+	if !ok || len(answer.Resources) != 1 {
+		return
+	}
+	switch code := kafka.ErrorCode(answer.Resources[0].ErrorCode); {
+	case code == kafka.None:
+		undo()
+		s.Set(value, check.Event(call.Returned))
+		d.World.Trace.Sometimes(coverage.SettingDeleted, value == "")
+	case rpc.RejectsChange(code):
+		d.FailOnLoss("%s=%s of %s is refused with %v", s.Name, value, target.Name, code)
+	}
+}
+
+// replaceSettings gives a topic one configuration, takes back what may be taken
+// back, and says the rest again: AlterConfigs replaces them all.
+func (d *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history.Topic,
+	one kmsg.AlterConfigsRequestResourceConfig) {
+	request := kmsg.NewPtrAlterConfigsRequest()
+	request.SetVersion(rpc.DrawVersion(op, 0, 2))
+	resource := kmsg.NewAlterConfigsRequestResource()
+	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, target.Name
+	resource.Configs = append(resource.Configs, one)
+	target.Setting(one.Name)
+	values, undo := make([]string, len(target.Settings)), make([]func(), len(target.Settings))
+	for i, s := range target.Settings {
+		switch {
+		case s.Name == one.Name:
+			values[i] = *one.Value
+		case s.Value != "" && (keptAlways(s.Name) || op.OneIn(2)):
+			values[i] = s.Value
+			again := kmsg.NewAlterConfigsRequestResourceConfig()
+			again.Name, again.Value = s.Name, &values[i]
+			resource.Configs = append(resource.Configs, again)
+		}
+		undo[i] = s.BeginChange(values[i])
+	}
+	request.Resources = append(request.Resources, resource)
+	loose := target.MayBeReset
+	target.MayBeReset = true
+	call, response := d.Call(t, request)
+	answer, ok := response.(*kmsg.AlterConfigsResponse)
+	if !ok || len(answer.Resources) != 1 {
+		return
+	}
+	target.MayBeReset = loose
+	switch code := kafka.ErrorCode(answer.Resources[0].ErrorCode); {
+	case code == kafka.None:
+		takenBack := false
+		for i, s := range target.Settings {
+			takenBack = takenBack || s.Value != "" && values[i] == ""
+			undo[i]()
+			s.Set(values[i], check.Event(call.Returned))
+		}
+		d.World.Trace.Sometimes(coverage.SettingsReplaced, takenBack)
+	case rpc.RejectsChange(code):
+		d.FailOnLoss("AlterConfigs of %s is refused with %v", target.Name, code)
+	}
+}
+
+// keptAlways are the settings by which records stay or go: what the history of a
+// topic is held against must not change on the way.
+func keptAlways(name string) bool {
+	return slices.Contains([]string{config.RetentionMs, config.RetentionBytes, config.CleanupPolicy,
+		config.DeleteRetentionMs}, name)
+}

@@ -1,0 +1,146 @@
+package admin
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+)
+
+// changeVoters takes a node's vote in the quorum, whoever it is, or gives one to a node that has
+// none. A node whose vote was taken asks for it again by itself when that strengthens the quorum.
+// So who votes changes all the time, with every fault in the midst of it.
+func (d *admin) changeVoters(t *task.Task, op *chance.Stream) {
+	if !d.Run.Shape.DynamicQuorum && op.OneIn(3) {
+		if other := op.Fork("another level"); other.OneIn(3) {
+			d.askForOtherLevel(t, &other)
+			return
+		}
+		d.raiseKRaftVersion(t, op)
+		return
+	}
+	now := d.voters(t)
+	if now == nil {
+		return
+	}
+	now.Observers = slices.DeleteFunc(now.Observers,
+		func(o kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
+			n := d.Run.Cluster.Node(kafka.BrokerID(o.ReplicaID))
+			return n == nil || !n.IsController()
+		})
+	add := len(now.Observers) > 0 && op.OneIn(2)
+	candidates := now.CurrentVoters
+	if add {
+		candidates = now.Observers
+	}
+	one := candidates[op.Below(uint64(len(candidates)))]
+	voter, directory := one.ReplicaID, one.ReplicaDirectoryID
+	if add {
+		request := kmsg.NewPtrAddRaftVoterRequest()
+		request.SetVersion(rpc.DrawVersion(op, 0, 1))
+		request.TimeoutMillis = rpc.AdminTimeoutMillis
+		request.VoterID, request.VoterDirectoryID = voter, directory
+		at := kmsg.NewAddRaftVoterRequestListener()
+		at.Name, at.Host, at.Port = d.Run.Cluster.Node(kafka.BrokerID(voter)).Controllers()
+		request.Listeners = append(request.Listeners, at)
+		if _, answer := d.Call(t, request); answer != nil {
+			d.judgeChange(voter, answer.(*kmsg.AddRaftVoterResponse).ErrorCode)
+		}
+		return
+	}
+	request := kmsg.NewPtrRemoveRaftVoterRequest()
+	request.VoterID, request.VoterDirectoryID = voter, directory
+	if _, answer := d.Call(t, request); answer != nil {
+		d.judgeChange(voter, answer.(*kmsg.RemoveRaftVoterResponse).ErrorCode)
+	}
+}
+
+// raiseKRaftVersion has the log say who votes, instead of the settings.
+func (d *admin) raiseKRaftVersion(t *task.Task, op *chance.Stream) {
+	request := kmsg.NewPtrUpdateFeaturesRequest()
+	request.SetVersion(rpc.DrawVersion(op, 1, 2))
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "kraft.version",
+		MaxVersionLevel: 1, UpgradeType: 1}}
+	d.Run.Cluster.KRaftUpgradeRequested = true
+	// A node that has not registered or fetched yet has not said in which directory its log is.
+	known := d.Run.Healed && d.Run.Unregistered() == nil &&
+		d.Run.QuorumBlocker() == harness.Blocker{} && d.Run.AllVotersFetched()
+	_, response := d.Call(t, request)
+	if answer, ok := response.(*kmsg.UpdateFeaturesResponse); ok {
+		code := kafka.ErrorCode(answer.ErrorCode)
+		d.operator.votersInLog = d.operator.votersInLog || code == kafka.None
+		d.Run.Sometimes(coverage.KRaftVersionRaised, code == kafka.None)
+		if rpc.RejectsChange(code) && (code != kafka.ErrInvalidUpdateVersion || known) &&
+			!d.isForgotten(code) {
+			d.Fail("kraft.version cannot be raised: %v, %s", code, *answer.ErrorMessage)
+		}
+	}
+}
+
+// askForOtherLevel asks for a kraft.version that there is not, or for the lowest one, which a log
+// has until it says who votes.
+func (d *admin) askForOtherLevel(t *task.Task, op *chance.Stream) {
+	level := 2 * int16(op.Below(2))
+	request := kmsg.NewPtrUpdateFeaturesRequest()
+	request.SetVersion(rpc.DrawVersion(op, 1, 2))
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "kraft.version",
+		MaxVersionLevel: level, UpgradeType: 3}}
+	mayBe, mustBe := level == 0 && !d.operator.votersInLog, level == 0 &&
+		!d.Run.Cluster.KRaftUpgradeRequested
+	_, response := d.Call(t, request)
+	answer, ok := response.(*kmsg.UpdateFeaturesResponse)
+	if !ok {
+		return
+	}
+	switch code := kafka.ErrorCode(answer.ErrorCode); {
+	case code == kafka.None && mayBe, code == kafka.ErrInvalidUpdateVersion && !mustBe:
+	case code == kafka.None, rpc.RejectsChange(code) && !d.isForgotten(code):
+		d.Fail("kraft.version %d is answered with %v", level, code)
+	}
+}
+
+// voters asks who votes; nil if nobody can tell.
+func (d *admin) voters(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition {
+	request := kmsg.NewPtrDescribeQuorumRequest()
+	request.SetVersion(2) // the first that tells the voters' directories
+	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
+		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
+	_, response := d.Call(t, request)
+	answer, ok := response.(*kmsg.DescribeQuorumResponse)
+	if !ok || answer.ErrorCode != 0 {
+		return nil
+	}
+	now := &answer.Topics[0].Partitions[0]
+	if now.ErrorCode != 0 {
+		return nil
+	}
+	if len(now.CurrentVoters) == 0 {
+		d.Fail("node %d leads a quorum in which nobody votes", now.LeaderID)
+		return nil
+	}
+	return now
+}
+
+// judgeChange takes the answer to a change of the voters. It may be refused for what has happened
+// since the question who votes, and as the settings may say who does.
+func (d *admin) judgeChange(node int32, answer int16) {
+	code := kafka.ErrorCode(answer)
+	d.Run.Sometimes(coverage.VotersChanged, code == kafka.None)
+	switch {
+	case !d.Run.Shape.DynamicQuorum:
+		if code == kafka.None && !d.Run.Cluster.KRaftUpgradeRequested {
+			d.Fail("the settings say who votes, and the vote of node %d was changed", node)
+		}
+	case code == kafka.ErrVoterNotFound, code == kafka.ErrDuplicateVoter:
+	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
+		d.Fail("the vote of node %d cannot be changed: %v", node, code)
+	}
+}

@@ -1,0 +1,78 @@
+package badinput
+
+import (
+	"encoding/binary"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/server"
+)
+
+// Where a new node is to look for its cluster may be another program by now. In some runs the first
+// address that it is given is that of one which answers, and not what was asked. The node has to go
+// on to the next address.
+
+// fakeControllerAddress is where that program listens.
+const fakeControllerAddress env.Address = "impostor:9093"
+
+// fakeController answers everybody wrongly. It implements env.Door.
+type fakeController struct{ draw chance.Stream }
+
+// AddFakeController adds the program to a run whose nodes are told of it.
+func AddFakeController(r *harness.Run) {
+	if !r.Shape.Traits.FakeController {
+		return
+	}
+	door := &fakeController{chance.New(r.Shape.Seed, "impostor")}
+	r.World.AddClient("impostor", func(w *env.World) {
+		options := env.Options{FrameBytesMax: 1 << 20, UnsentBytesMax: 1 << 20}
+		if _, err := w.Network.Listen(fakeControllerAddress, options, door); err != nil {
+			r.World.Fail("impostor", err.Error())
+		}
+	})
+}
+
+// Opened implements env.Door.
+func (i *fakeController) Opened(env.Conn) {}
+
+// Closed implements env.Door.
+func (i *fakeController) Closed(env.Conn, error) {}
+
+// Received implements env.Door.
+func (i *fakeController) Received(c env.Conn, frame *env.Frame) {
+	defer frame.Release()
+	key, version := binary.BigEndian.Uint16(frame.Payload), binary.BigEndian.Uint16(frame.Payload[2:])
+	correlation := binary.BigEndian.Uint32(frame.Payload[4:])
+	response := kmsg.RequestForKey(int16(key)).ResponseKind()
+	response.SetVersion(int16(version))
+	answer := binary.BigEndian.AppendUint32(nil, correlation)
+	answer = response.AppendTo(append(answer, 0)) // without tags in its header
+	times := 1
+	switch i.draw.Below(5) {
+	case 0:
+		answer[3]++ // of another request
+	case 1:
+		answer = answer[:4]
+	case 2:
+		answer = answer[:len(answer)-1]
+	case 3:
+		answer = answer[:2]
+	default:
+		times = 2
+	}
+	whole := append(binary.BigEndian.AppendUint32(nil, uint32(len(answer))), answer...)
+	for range times {
+		c.Send([]env.Chunk{{Bytes: whole}})
+	}
+}
+
+// Configure puts the fake controller first in the bootstrap list, in runs that have one.
+func Configure(s *shape.Shape, c *server.Config) {
+	if s.Traits.FakeController {
+		c.Misleading = fakeControllerAddress
+	}
+}

@@ -1,0 +1,137 @@
+package badinput
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/core/wire"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// fakePeer speaks to brokers as one of them does, and is none: it belongs to another cluster, is
+// years behind, or has the wrong log. It must be told so, and harm nobody.
+type fakePeer struct{ *harness.Actor }
+
+// NewFakePeer returns the role of a client that sends invalid inter-node requests.
+func NewFakePeer(a *harness.Actor) harness.Role {
+	a.ExpectsErrors = true
+	return &fakePeer{a}
+}
+
+func (s *fakePeer) Finish(*task.Task) {}
+
+func (s *fakePeer) Step(t *task.Task, op *chance.Stream) {
+	nodes := s.Run.Cluster.Brokers
+	n := nodes[op.Below(uint64(len(nodes)))]
+	if curious := op.Fork("curious"); curious.OneIn(20) {
+		s.askWhatIsServed(t, n)
+		return
+	}
+	request := s.draw(op, n)
+	if request == nil {
+		return
+	}
+	switch {
+	case op.OneIn(8):
+		frame := rpc.Frame(request)
+		frame = frame[:len(frame)-1-int(op.Below(4))]
+		mustHangUp(s.Actor, t, n.PeersAddress(), request, frame, "without its end")
+		return
+	case op.OneIn(8) && wire.ForPeers(request.Key()) && n.Up() && n.Serves():
+		mustHangUp(s.Actor, t, n.Address(), request, rpc.Frame(request), "that is not for clients")
+		return
+	}
+	life, epoch, ready := n.Incarnations(), quorumEpoch(n), n.Up() && n.Serves()
+	led := leadsQuorum(n)
+	conn, err := client.Dial(t, s.Options(), n.PeersAddress(), t.Now().Plus(client.DialPatience))
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+	_, answer := conn.Call(t, request)
+	if answer == nil {
+		// Who looks for a cluster to join tells nothing, and who is the active controller no longer
+		// can't say what has become of a request.
+		if conn.Sound() && ready && n.Up() && n.Incarnations() == life && quorumEpoch(n) == epoch &&
+			leadsQuorum(n) == led {
+			s.Fail("the broker hangs up on a strange %s", kmsg.NameForKey(request.Key()))
+		}
+		return
+	}
+	if !refuses(reflect.ValueOf(answer)) {
+		s.Fail("the broker takes a strange %s: %+v", kmsg.NameForKey(request.Key()), request)
+	}
+}
+
+// askWhatIsServed asks which APIs there are where the nodes speak with each other: those for
+// clients, and those for nodes.
+func (s *fakePeer) askWhatIsServed(t *task.Task, n *harness.Node) {
+	conn, err := client.Dial(t, s.Options(), n.PeersAddress(), t.Now().Plus(client.DialPatience))
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+	q := kmsg.NewPtrApiVersionsRequest()
+	q.SetVersion(3)
+	q.ClientSoftwareName, q.ClientSoftwareVersion = "stranger", "1"
+	_, response := conn.Call(t, q)
+	answer, answered := response.(*kmsg.ApiVersionsResponse)
+	if !answered {
+		return
+	}
+	served := func(key int16) bool {
+		return slices.ContainsFunc(answer.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
+			return k.ApiKey == key
+		})
+	}
+	if answer.ErrorCode != 0 || !served(wire.KeyProduce) || !served(wire.KeyVote) {
+		s.Fail("where nodes speak with each other, there are the APIs %+v", answer)
+	}
+}
+
+// quorumEpoch is the epoch of the quorum that a node knows of; 0 if it is down.
+func quorumEpoch(n *harness.Node) kafka.LeaderEpoch {
+	if q := n.Quorum(); q != nil {
+		return q.Epoch()
+	}
+	return 0
+}
+
+// leadsQuorum reports whether a node leads it. It may cease to within an epoch.
+func leadsQuorum(n *harness.Node) bool {
+	q := n.Quorum()
+	return q != nil && q.Leads()
+}
+
+// refuses reports whether a part of an answer has an error code.
+func refuses(part reflect.Value) bool {
+	switch part.Kind() {
+	case reflect.Pointer:
+		return !part.IsNil() && refuses(part.Elem())
+	case reflect.Slice:
+		for i := range part.Len() {
+			if refuses(part.Index(i)) {
+				return true
+			}
+		}
+	case reflect.Struct:
+		for i := range part.NumField() {
+			if name := part.Type().Field(i).Name; strings.HasSuffix(name, "ErrorCode") {
+				if part.Field(i).Int() != 0 {
+					return true
+				}
+			} else if name != "UnknownTags" && refuses(part.Field(i)) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,261 @@
+package badinput
+
+import (
+	"math"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+)
+
+const (
+	// nobody is a broker that there is not, and otherCluster a cluster that this one is not.
+	nobody       = math.MaxInt32
+	otherCluster = "another-cluster-it-is"
+)
+
+// draw is a request that a node has to refuse; nil if there is none at the moment.
+func (s *fakePeer) draw(op *chance.Stream, to *harness.Node) kmsg.Request {
+	switch op.Below(8) {
+	case 0:
+		return strangeVote(op)
+	case 1:
+		return strangeEpoch(op)
+	case 2:
+		return strangeFetch(op)
+	case 3:
+		return strangeSnapshot(op)
+	case 4:
+		return strangeEnvelope(op)
+	case 5:
+		return s.strangeRegistration(op, to)
+	case 6:
+		return s.strangeVoter(op, to)
+	}
+	return s.strangeChange(op)
+}
+
+// mistaken draws what a request to the quorum is wrong in: its cluster, its topic or, if fits is
+// set, nothing of that.
+func mistaken(op *chance.Stream) (cluster *string, topic string, fits bool) {
+	switch op.Below(4) {
+	case 0:
+		return kmsg.StringPtr(otherCluster), kafka.MetadataTopic, false
+	case 1:
+		return nil, "another-topic", false
+	}
+	return nil, kafka.MetadataTopic, true
+}
+
+func strangeVote(op *chance.Stream) kmsg.Request {
+	q := kmsg.NewPtrVoteRequest()
+	q.SetVersion(rpc.DrawVersion(op, 0, 2))
+	var fits bool
+	topic, p := kmsg.NewVoteRequestTopic(), kmsg.NewVoteRequestTopicPartition()
+	q.ClusterID, topic.Topic, fits = mistaken(op)
+	p.CandidateID, p.CandidateEpoch = nobody, 1
+	if fits && q.Version > 0 && op.OneIn(2) {
+		q.VoterID = nobody // whom it is for
+	} else if fits {
+		p.LastOffsetEpoch = 2 // which comes after the one that it stands in
+	}
+	topic.Partitions = append(topic.Partitions, p)
+	q.Topics = append(q.Topics, topic)
+	return q
+}
+
+// strangeEpoch is of a leader whose epoch is long over.
+func strangeEpoch(op *chance.Stream) kmsg.Request {
+	if op.OneIn(2) {
+		q := kmsg.NewPtrBeginQuorumEpochRequest()
+		q.SetVersion(rpc.DrawVersion(op, 0, 1))
+		topic := kmsg.NewBeginQuorumEpochRequestTopic()
+		p := kmsg.NewBeginQuorumEpochRequestTopicPartition()
+		q.ClusterID, topic.Topic, _ = mistaken(op)
+		p.LeaderID = nobody
+		at := kmsg.NewBeginQuorumEpochRequestLeaderEndpoint()
+		at.Name, at.Host, at.Port = "CONTROLLER", "nowhere", 1
+		q.LeaderEndpoints = append(q.LeaderEndpoints, at)
+		topic.Partitions = append(topic.Partitions, p)
+		q.Topics = append(q.Topics, topic)
+		return q
+	}
+	q := kmsg.NewPtrEndQuorumEpochRequest()
+	q.SetVersion(rpc.DrawVersion(op, 0, 1))
+	topic, p := kmsg.NewEndQuorumEpochRequestTopic(), kmsg.NewEndQuorumEpochRequestTopicPartition()
+	q.ClusterID, topic.Topic, _ = mistaken(op)
+	p.LeaderID, p.PreferredSuccessors = nobody, []int32{nobody}
+	topic.Partitions = append(topic.Partitions, p)
+	q.Topics = append(q.Topics, topic)
+	return q
+}
+
+// strangeFetch is for the metadata log.
+func strangeFetch(op *chance.Stream) kmsg.Request {
+	q := kmsg.NewPtrFetchRequest()
+	q.SetVersion(rpc.DrawVersion(op, 13, 17))
+	topic, p := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
+	topic.TopicID = kafka.MetadataTopicID()
+	switch op.Below(3) {
+	case 0:
+		q.ClusterID = kmsg.StringPtr(otherCluster)
+	case 1:
+		p.FetchOffset = -1
+	default:
+		return q // for nothing
+	}
+	topic.Partitions = append(topic.Partitions, p)
+	q.Topics = append(q.Topics, topic)
+	return q
+}
+
+func strangeSnapshot(op *chance.Stream) kmsg.Request {
+	q := kmsg.NewPtrFetchSnapshotRequest()
+	q.SetVersion(rpc.DrawVersion(op, 0, 1))
+	topic, p := kmsg.NewFetchSnapshotRequestTopic(), kmsg.NewFetchSnapshotRequestTopicPartition()
+	q.ClusterID, topic.Topic, _ = mistaken(op)
+	p.SnapshotID.Epoch, p.SnapshotID.EndOffset = 1, math.MaxInt64
+	topic.Partitions = append(topic.Partitions, p)
+	q.Topics = append(q.Topics, topic)
+	return q
+}
+
+// strangeEnvelope has a request in it that no broker sends on.
+func strangeEnvelope(op *chance.Stream) kmsg.Request {
+	q := kmsg.NewPtrEnvelopeRequest()
+	q.RequestPrincipal = []byte("\x00\x00\x05User\x02a\x00\x00")
+	q.ClientHostAddress = []byte("localhost")
+	inner := kmsg.Request(&kmsg.FetchRequest{Version: 11})
+	if op.OneIn(2) {
+		inner = kmsg.NewPtrCreateTopicsRequest()
+	}
+	q.RequestData = rpc.Frame(inner)[4:]
+	switch {
+	case inner.Key() == 1:
+	case op.OneIn(2):
+		q.RequestData = q.RequestData[:op.Below(uint64(len(q.RequestData)))]
+	default:
+		q.RequestPrincipal = q.RequestPrincipal[:op.Below(uint64(len(q.RequestPrincipal)-1))]
+	}
+	return q
+}
+
+// strangeRegistration is of a broker that may not register, or has no epoch.
+func (s *fakePeer) strangeRegistration(op *chance.Stream, to *harness.Node) kmsg.Request {
+	quorum := to.Quorum()
+	if quorum == nil {
+		return nil
+	}
+	switch op.Below(4) {
+	case 0:
+		q := kmsg.NewPtrBrokerHeartbeatRequest()
+		q.BrokerID, q.BrokerEpoch = 1, -7
+		return q
+	case 1:
+		q := kmsg.NewPtrAllocateProducerIDsRequest()
+		q.BrokerID, q.BrokerEpoch = 1, -7
+		return q
+	}
+	q := kmsg.NewPtrBrokerRegistrationRequest()
+	q.SetVersion(rpc.DrawVersion(op, 2, 4))
+	q.BrokerID, q.IncarnationID, q.ClusterID = nobody, [16]byte{1}, quorum.ClusterID
+	switch one := [16]byte{7}; op.Below(5) { // and it knows no feature
+	case 0:
+		q.ClusterID = otherCluster
+	case 1:
+		q.LogDirs = [][16]byte{{}}
+	case 2:
+		q.LogDirs = [][16]byte{one, one}
+	case 3:
+		q.LogDirs = [][16]byte{one}
+		for broker := range s.metadata().Brokers() {
+			q.LogDirs[0] = broker.LogDirs[0]
+		}
+	}
+	return q
+}
+
+// strangeVoter asks for a vote that there is not, or in an epoch that is not.
+func (s *fakePeer) strangeVoter(op *chance.Stream, to *harness.Node) kmsg.Request {
+	quorum := to.Quorum()
+	if quorum == nil {
+		return nil
+	}
+	if op.OneIn(3) {
+		q := kmsg.NewPtrAddRaftVoterRequest()
+		q.VoterID, q.VoterDirectoryID, q.TimeoutMillis = nobody, [16]byte{1}, rpc.AdminTimeoutMillis
+		return q // it listens nowhere
+	}
+	q := kmsg.NewPtrUpdateRaftVoterRequest()
+	q.VoterID, q.VoterDirectoryID = nobody, [16]byte{1}
+	q.CurrentLeaderEpoch = int32(quorum.Epoch())
+	q.KRaftVersionFeature.MaxSupportedVersion = 1
+	switch op.Below(6) {
+	case 0:
+		q.ClusterID = kmsg.StringPtr(otherCluster)
+	case 1:
+		q.CurrentLeaderEpoch--
+	case 2:
+		q.CurrentLeaderEpoch += 1000
+	case 3:
+		q.VoterID = -1
+	default:
+		at := kmsg.NewUpdateRaftVoterRequestListener()
+		at.Name, at.Host, at.Port = to.Controllers()
+		q.Listeners = append(q.Listeners, at)
+	}
+	return q
+}
+
+// strangeChange is of a leader that says who is in sync with it, and can't be right.
+func (s *fakePeer) strangeChange(op *chance.Stream) kmsg.Request {
+	q := kmsg.NewPtrAlterPartitionRequest()
+	q.SetVersion(rpc.DrawVersion(op, 2, 3))
+	for topic := range s.metadata().Topics() {
+		for number, p := range topic.Partitions() {
+			leader := s.metadata().Broker(p.Leader)
+			if leader == nil {
+				continue
+			}
+			q.BrokerID, q.BrokerEpoch = int32(leader.ID), int64(leader.Epoch)
+			asked, change := kmsg.NewAlterPartitionRequestTopic(),
+				kmsg.NewAlterPartitionRequestTopicPartition()
+			asked.TopicID, change.Partition = topic.ID, int32(number)
+			change.LeaderEpoch, change.PartitionEpoch = int32(p.LeaderEpoch), int32(p.PartitionEpoch)
+			spoilChange(op, q, &asked, &change)
+			asked.Partitions = append(asked.Partitions, change)
+			q.Topics = append(q.Topics, asked)
+			return q
+		}
+	}
+	return nil
+}
+
+// spoilChange has a change that would be right, but for its list of who is in sync, be wrong.
+func spoilChange(op *chance.Stream, q *kmsg.AlterPartitionRequest,
+	topic *kmsg.AlterPartitionRequestTopic, change *kmsg.AlterPartitionRequestTopicPartition) {
+	switch op.Below(7) {
+	case 0:
+		q.BrokerEpoch = -7
+	case 1:
+		topic.TopicID = [16]byte{1}
+	case 2:
+		change.Partition = math.MaxInt32
+	case 3:
+		change.LeaderEpoch += 1000
+	case 4:
+		change.LeaderEpoch, change.LeaderRecoveryState = -1, 1
+	case 5:
+		change.NewISR = []int32{nobody}
+		member := kmsg.NewAlterPartitionRequestTopicPartitionNewEpochISR()
+		member.BrokerID = nobody
+		change.NewEpochISR = append(change.NewEpochISR, member)
+	}
+}
+
+// metadata are the newest that a node has.
+func (s *fakePeer) metadata() *image.Image { return s.Run.Commits.LatestImage() }

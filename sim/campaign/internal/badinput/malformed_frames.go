@@ -1,0 +1,97 @@
+package badinput
+
+import (
+	"encoding/binary"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// frameFuzzer is a client that does what no client should: it sends rubbish, frames
+// that are cut or announce gibibytes, and asks without ever reading. What it
+// is told is of no interest; what others are told is.
+type frameFuzzer struct{ *harness.Actor }
+
+// NewFrameFuzzer returns the role of a client that sends malformed frames or stops reading.
+func NewFrameFuzzer(a *harness.Actor) harness.Role {
+	a.ExpectsDelays = true
+	return &frameFuzzer{a}
+}
+
+func (h *frameFuzzer) Finish(*task.Task) {}
+
+// Step opens a connection, misbehaves on it, and leaves.
+func (h *frameFuzzer) Step(t *task.Task, op *chance.Stream) {
+	options := h.Options()
+	options.Complain = func(string) {} // rubbish may be answered by rubbish
+	conn, err := client.Dial(t, options, h.DrawBroker(op), t.Now().Plus(client.DialPatience))
+	if err != nil {
+		return
+	}
+	switch op.Below(5) {
+	case 0:
+		conn.SendRaw(rubbish(op, 1+int(op.Below(300))))
+	case 1:
+		conn.SendRaw(binary.BigEndian.AppendUint32(nil, uint32(1<<31-1-op.Below(1<<20))))
+	case 2:
+		frame := kmsg.NewRequestFormatter().AppendRequest(nil, h.drawRequest(op), 1)
+		conn.SendRaw(frame[:op.Below(uint64(len(frame)))])
+	case 3:
+		frame := kmsg.NewRequestFormatter().AppendRequest(nil, h.drawRequest(op), 1)
+		for range 1 + op.Below(4) {
+			frame[4+op.Below(uint64(len(frame)-4))] ^= byte(1 << op.Below(8))
+		}
+		conn.SendRaw(frame)
+	default:
+		h.neverRead(op, conn)
+	}
+	t.Sleep(time.Duration(op.Below(uint64(200 * time.Millisecond))))
+	conn.Close()
+}
+
+// neverRead asks for everything there is, many times, and reads nothing.
+func (h *frameFuzzer) neverRead(op *chance.Stream, conn *client.Conn) {
+	conn.Pause(true)
+	usable := h.Run.Ledger.Usable()
+	for range 1 + op.Below(30) {
+		request := kmsg.NewPtrFetchRequest()
+		request.SetVersion(clients.FetchVersionMax)
+		request.MaxBytes, request.SessionEpoch = 50<<20, -1
+		for _, target := range usable {
+			clients.AddFetch(request, &clients.Cursor{Topic: target}, 1<<20)
+		}
+		conn.Send(request, true)
+	}
+}
+
+// rubbish is a frame of random bytes, with a length that is right.
+func rubbish(op *chance.Stream, size int) []byte {
+	p := binary.BigEndian.AppendUint32(nil, uint32(size))
+	for range size {
+		p = append(p, byte(op.Uint64()))
+	}
+	return p
+}
+
+// drawRequest is a request that changes nothing as long as it is whole: what a
+// flipped bit makes of it cannot be known.
+func (h *frameFuzzer) drawRequest(op *chance.Stream) kmsg.Request {
+	if op.OneIn(2) {
+		request := kmsg.NewPtrMetadataRequest()
+		request.SetVersion(rpc.DrawVersion(op, 4, 13))
+		return request
+	}
+	request := kmsg.NewPtrFetchRequest()
+	request.SetVersion(rpc.DrawVersion(op, clients.FetchVersionMin, clients.FetchVersionMax))
+	for _, target := range h.Run.Ledger.Usable() {
+		clients.AddFetch(request, &clients.Cursor{Topic: target}, 1000)
+	}
+	return request
+}

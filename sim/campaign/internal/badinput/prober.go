@@ -1,0 +1,213 @@
+package badinput
+
+import (
+	"encoding/binary"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/core/wire"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// cutPatience is how long a healed broker may take to hang up on a request that is none.
+const cutPatience = time.Second
+
+// hangUpPoll is how often the prober looks whether it has.
+const hangUpPoll = 20 * time.Millisecond
+
+// prober is a client that asks for nothing in particular, of every API and in every version
+// that the broker advertises: each must have its answer, in the version's own encoding, however
+// long its texts are. A request that ends too early, or has a text that is longer than may be,
+// must end the connection, and harm nobody else.
+type prober struct {
+	*harness.Actor
+	apis []wire.API
+	// said are the odd texts of earlier requests, as they are read: groups have such names since.
+	said map[string]bool
+}
+
+// NewProber returns the role of a client that sends edge-case requests of every API.
+func NewProber(a *harness.Actor) harness.Role {
+	apis := slices.DeleteFunc(wire.Table(), func(api wire.API) bool { return api.Negotiated })
+	return &prober{Actor: a, apis: apis, said: map[string]bool{}}
+}
+
+func (p *prober) Finish(*task.Task) {}
+
+func (p *prober) Step(t *task.Task, op *chance.Stream) {
+	if crowd := op.Fork("crowded"); crowd.OneIn(crowdedOneIn) {
+		if crowd.OneIn(4) {
+			p.askForMany(t)
+			return
+		}
+		request, versionMin := crowded(&crowd)
+		request.SetVersion(max(versionMin, p.versionOf(&crowd, request)))
+		mustHangUp(p.Actor, t, p.DrawBroker(&crowd), request, rpc.Frame(request),
+			"that names more than it may")
+		return
+	}
+	if inner := op.Fork("internal topic"); inner.OneIn(laterOneIn) {
+		p.writeInternally(t, &inner)
+		return
+	}
+	if texts := op.Fork("odd texts"); texts.OneIn(oddTextsOneIn) {
+		p.askOddly(t, &texts)
+		return
+	}
+	if early := op.Fork("a later client"); early.OneIn(laterOneIn) {
+		p.askAsLater(t, &early)
+		return
+	}
+	api := p.apis[op.Below(uint64(len(p.apis)))]
+	request := rpc.EmptyRequest(api.Key)
+	request.SetVersion(rpc.DrawVersion(op, api.ServedFrom, api.Max))
+	if op.OneIn(4) {
+		frame := rpc.Frame(request)
+		frame = frame[:len(frame)-1-int(op.Below(uint64(len(frame)-4)))]
+		mustHangUp(p.Actor, t, p.DrawBroker(op), request, frame, "without its end")
+		return
+	}
+	if op.OneIn(3) && lengthen(op, request, api.Flexible(request.GetVersion())) {
+		mustHangUp(p.Actor, t, p.DrawBroker(op), request, rpc.Frame(request),
+			"with a text that is too long")
+		return
+	}
+	conn := p.Client.Any(t)
+	if conn == nil {
+		return
+	}
+	asked := p.Run.Cluster.Node(conn.Broker())
+	if asked == nil {
+		return // it is known by its address alone
+	}
+	life := asked.Incarnations()
+	_, response := conn.Call(t, request)
+	if response == nil {
+		if conn.Sound() && asked.Up() && asked.Incarnations() == life {
+			p.Fail("the broker hangs up on a harmless %s v%d", kmsg.NameForKey(request.Key()),
+				request.GetVersion())
+		}
+	}
+	invalid := func(s string) bool { return !utf8.ValidString(s) }
+	if text := findText(reflect.ValueOf(response), invalid); text != "" {
+		p.Fail("the answer to %s v%d has the text %.20q, which is not UTF-8",
+			kmsg.NameForKey(request.Key()), request.GetVersion(), text)
+	}
+}
+
+// laterOneIn is how seldom the prober is a client from the future.
+const laterOneIn = 20
+
+// askAsLater asks what is served, in a version that is not: who does has to be told which are.
+func (p *prober) askAsLater(t *task.Task, op *chance.Stream) {
+	request := kmsg.NewPtrApiVersionsRequest()
+	own, _ := wire.Lookup(request.Key())
+	request.SetVersion(rpc.DrawVersion(op, own.Max+1, own.Max+9))
+	_, response := p.Call(t, request)
+	answer, ok := response.(*kmsg.ApiVersionsResponse)
+	if ok && (kafka.ErrorCode(answer.ErrorCode) != kafka.ErrUnsupportedVersion ||
+		len(answer.ApiKeys) == 0 || answer.ApiKeys[0].MaxVersion != own.Max) {
+		p.Fail("a client that speaks ApiVersions v%d is told %+v", request.Version, answer)
+	}
+}
+
+// lengthen has a request name what there is not, in all of its texts, one of which is as long
+// as may be or, if it is compact, tooLong.
+func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (tooLong bool) {
+	// Both are refused before their texts are looked at unless they have a time-out.
+	switch q := request.(type) {
+	case *kmsg.ConsumerGroupHeartbeatRequest:
+		q.RebalanceTimeoutMillis = 1000
+	case *kmsg.JoinGroupRequest:
+		q.SessionTimeoutMillis, q.RebalanceTimeoutMillis = 10_000, 1000
+	}
+	texts := fillTexts(op, reflect.ValueOf(request).Elem())
+	if len(texts) == 0 {
+		return false
+	}
+	length := wire.TextBytesMax
+	if tooLong = compact && op.OneIn(2); tooLong {
+		length++
+	}
+	texts[op.Below(uint64(len(texts)))].SetString(strings.Repeat("x", length))
+	// Not every version has every text.
+	return tooLong && len(rpc.Frame(request)) > length
+}
+
+// fillTexts sets the texts of a part of a request, and returns them. Of what may be null about
+// half is. A list has one element if that has texts, else none.
+func fillTexts(op *chance.Stream, part reflect.Value) (texts []reflect.Value) {
+	switch part.Kind() {
+	case reflect.String:
+		part.SetString("!\xe9") // no topic can have that name, and it is not UTF-8
+		return []reflect.Value{part}
+	case reflect.Pointer:
+		if op.OneIn(2) {
+			part.Set(reflect.New(part.Type().Elem()))
+			return fillTexts(op, part.Elem())
+		}
+	case reflect.Slice:
+		part.Set(reflect.MakeSlice(part.Type(), 1, 1))
+		if texts = fillTexts(op, part.Index(0)); len(texts) == 0 {
+			part.SetLen(0)
+		}
+	case reflect.Struct:
+		for i := range part.NumField() {
+			if field := part.Field(i); field.CanSet() {
+				texts = append(texts, fillTexts(op, field)...)
+			}
+		}
+	}
+	return texts
+}
+
+// findText returns the first string of a message that matches, or "".
+func findText(part reflect.Value, match func(string) bool) (text string) {
+	switch part.Kind() {
+	case reflect.String:
+		if match(part.String()) {
+			return part.String()
+		}
+	case reflect.Pointer:
+		return findText(part.Elem(), match)
+	case reflect.Slice:
+		for i := 0; i < part.Len() && text == "" && part.Index(0).Kind() != reflect.Uint8; i++ {
+			text = findText(part.Index(i), match)
+		}
+	case reflect.Struct:
+		for i := 0; i < part.NumField() && text == ""; i++ {
+			text = findText(part.Field(i), match)
+		}
+	}
+	return text
+}
+
+// mustHangUp sends a frame, with the length that it has, which is a request but for a fault.
+func mustHangUp(a *harness.Actor, t *task.Task, to env.Address, request kmsg.Request, frame []byte,
+	fault string) {
+	conn, err := client.Dial(t, a.Options(), to, t.Now().Plus(client.DialPatience))
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
+	conn.SendRaw(frame)
+	for until := t.Now().Plus(cutPatience); conn.Err() == nil && t.Now() < until; {
+		t.Sleep(hangUpPoll)
+	}
+	if conn.Err() == nil && conn.Sound() {
+		a.Fail("the broker takes a %s v%d %s", kmsg.NameForKey(request.Key()),
+			request.GetVersion(), fault)
+	}
+}

@@ -1,0 +1,118 @@
+package badinput
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/core/wire"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// crowdedOneIn is how seldom the prober names more than a request may: a mebibyte of nothing takes
+// as long as hundreds of other questions.
+const crowdedOneIn = 60
+
+// crowded is a request that names more than one may, and is well-formed otherwise: many topics, or
+// many partitions of one, or fields that nobody knows. versionMin is the first version that has
+// room for it.
+func crowded(op *chance.Stream) (request kmsg.Request, versionMin int16) {
+	topics, partitions := wire.RequestEntriesMax+1, 0
+	if op.OneIn(2) {
+		topics, partitions = 1, wire.RequestEntriesMax
+	}
+	switch op.Below(6) {
+	case 0:
+		q := kmsg.NewPtrProduceRequest()
+		q.Topics = make([]kmsg.ProduceRequestTopic, topics)
+		q.Topics[0].Partitions = make([]kmsg.ProduceRequestTopicPartition, partitions)
+		return q, 0
+	case 1:
+		q := kmsg.NewPtrFetchRequest()
+		q.Topics = make([]kmsg.FetchRequestTopic, topics)
+		q.Topics[0].Partitions = make([]kmsg.FetchRequestTopicPartition, partitions)
+		return q, 0
+	case 2:
+		q := kmsg.NewPtrOffsetCommitRequest()
+		q.Topics = make([]kmsg.OffsetCommitRequestTopic, topics+wire.KmsgElementsMax)
+		if topics == 1 {
+			q.Topics = q.Topics[:1]
+			q.Topics[0].Partitions = make([]kmsg.OffsetCommitRequestTopicPartition, wire.KmsgElementsMax)
+		}
+		return q, 0
+	case 3:
+		q := kmsg.NewPtrFetchRequest()
+		q.ForgottenTopics = make([]kmsg.FetchRequestForgottenTopic, topics)
+		q.ForgottenTopics[0].Partitions = make([]int32, partitions)
+		return q, 7
+	case 4:
+		q := kmsg.NewPtrMetadataRequest()
+		for tag := range uint32(wire.UnknownTagsMax + 1) {
+			q.UnknownTags.Set(tag, nil)
+		}
+		return q, 9
+	}
+	q := kmsg.NewPtrMetadataRequest()
+	q.Topics = make([]kmsg.MetadataRequestTopic, wire.KmsgElementsMax+1)
+	for i := range q.Topics {
+		q.Topics[i].Topic = new(string)
+	}
+	return q, 0
+}
+
+// writeInternally writes to the topic of groups, which only brokers and their tools may.
+func (p *prober) writeInternally(t *task.Task, op *chance.Stream) {
+	b, _ := p.Run.Builder.Build(client.Origin{}, client.Shape{Records: 1, ValueBytes: 20, Keys: true,
+		Timestamp: p.World.Clock.Wall()}, client.Anonymous())
+	q := rpc.NewProduce(check.AcksAll)
+	q.Add(&history.Topic{Name: kafka.ConsumerOffsetsTopic}, 0, b)
+	q.SetVersion(rpc.DrawVersion(op, rpc.ProduceVersionMin, rpc.ProduceWithID-1))
+	_, response := p.Call(t, &q.ProduceRequest)
+	answer, answered := response.(*kmsg.ProduceResponse)
+	if !answered {
+		return
+	}
+	switch code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode); code {
+	case kafka.ErrInvalidTopicException, kafka.ErrUnknownTopicOrPartition: // nobody had a group yet
+	default:
+		p.Fail("who writes to %s is told %v", kafka.ConsumerOffsetsTopic, code)
+	}
+}
+
+// manyPartitions are more than anybody asks for at once, and fewer than one may.
+const manyPartitions = 10_000
+
+// askForMany asks for many partitions of a topic that there is not: each has its answer.
+func (p *prober) askForMany(t *task.Task) {
+	q := kmsg.NewPtrFetchRequest()
+	q.SetVersion(clients.FetchVersionMin)
+	one := kmsg.NewFetchRequestTopic()
+	one.Topic, one.Partitions = "!", make([]kmsg.FetchRequestTopicPartition, manyPartitions)
+	for i := range one.Partitions {
+		one.Partitions[i].Partition = int32(i)
+	}
+	q.Topics = append(q.Topics, one)
+	_, response := p.Call(t, q)
+	answer, answered := response.(*kmsg.FetchResponse)
+	if !answered {
+		return
+	}
+	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != manyPartitions {
+		p.Fail("a Fetch of %d partitions is answered for others", manyPartitions)
+	}
+}
+
+// versionOf draws a version of a request that is served.
+func (p *prober) versionOf(op *chance.Stream, request kmsg.Request) int16 {
+	for _, api := range p.apis {
+		if api.Key == request.Key() {
+			return rpc.DrawVersion(op, api.ServedFrom, api.Max)
+		}
+	}
+	return 0
+}

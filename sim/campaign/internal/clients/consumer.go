@@ -1,0 +1,265 @@
+package clients
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// Consumer reads: it follows some partitions, seeks, and asks where they begin
+// and end.
+type Consumer struct {
+	*harness.Actor
+	cursors []*Cursor
+	session session
+}
+
+// NewConsumer returns the role of a consumer outside of any group.
+func NewConsumer(a *harness.Actor) harness.Role {
+	a.ShortTimeouts = true
+	yieldToTransactions(a)
+	return &Consumer{Actor: a}
+}
+
+// Finish implements harness.Role.
+func (c *Consumer) Finish(*task.Task) {}
+
+// Step does one operation.
+func (c *Consumer) Step(t *task.Task, op *chance.Stream) {
+	if len(c.cursors) == 0 || len(c.cursors) < 8 && op.OneIn(10) {
+		c.follow(op)
+	}
+	if len(c.cursors) == 0 {
+		return
+	}
+	if full := op.Fork("full"); c.Run.Healed && full.OneIn(3) && c.fetchFull(t, &full) {
+		return
+	}
+	switch kind := op.Below(20); {
+	case kind < 2:
+		c.list(t, op, c.draw(op))
+	case kind < 3:
+		c.askEpoch(t, op, c.draw(op))
+	case kind < 4:
+		c.seek(op, c.draw(op))
+	case kind < 10:
+		c.fetch(t, op, c.some(op))
+	default:
+		c.fetchInSession(t, op)
+	}
+}
+
+// follow takes one more partition on.
+func (c *Consumer) follow(op *chance.Stream) {
+	target, partition := c.DrawPartition(op)
+	if target == nil {
+		return
+	}
+	for _, k := range c.cursors {
+		if k.Topic == target && k.Partition == partition {
+			return
+		}
+	}
+	c.cursors = append(c.cursors, &Cursor{Topic: target, Partition: partition})
+}
+
+func (c *Consumer) draw(op *chance.Stream) *Cursor {
+	return c.cursors[op.Below(uint64(len(c.cursors)))]
+}
+
+// some draws a few cursors, each once.
+func (c *Consumer) some(op *chance.Stream) []*Cursor {
+	from, count := op.Below(uint64(len(c.cursors))), 1+op.Below(uint64(len(c.cursors)))
+	var list []*Cursor
+	for i := range count {
+		list = append(list, c.cursors[(from+i)%uint64(len(c.cursors))])
+	}
+	return list
+}
+
+// seek moves a cursor somewhere.
+func (c *Consumer) seek(op *chance.Stream, k *Cursor) {
+	switch op.Below(3) {
+	case 0:
+		k.Offset = 0
+	case 1:
+		k.Offset = kafka.Offset(op.Below(uint64(k.Offset) + 1))
+	default:
+		k.Offset += kafka.Offset(op.Below(4))
+	}
+}
+
+// drop leaves a partition whose topic has ended.
+func (c *Consumer) drop(k *Cursor) {
+	for i := range c.cursors {
+		if c.cursors[i] == k {
+			c.cursors = append(c.cursors[:i], c.cursors[i+1:]...)
+			c.forgetSession()
+			return
+		}
+	}
+}
+
+// fetch reads from some partitions without a session.
+func (c *Consumer) fetch(t *task.Task, op *chance.Stream, cursors []*Cursor) {
+	if c.fetchNearby(t, op, cursors[0]) {
+		return
+	}
+	if near := op.Fork("near"); c.Run.Shape.Nodes > 1 && near.OneIn(3) {
+		// Any replica may answer, and who has none says so.
+		id := kafka.BrokerID(1 + near.Below(uint64(c.Run.Shape.Nodes)))
+		c.FetchWith(t, op, c.Client.Broker(t, id), c.DrawFetch(op, cursors[:1]), cursors[:1])
+		return
+	}
+	conn := LeaderConn(c.Actor, t, cursors[0])
+	cursors, _ = SplitByLeader(c.Actor, conn, cursors)
+	c.FetchWith(t, op, conn, c.DrawFetch(op, cursors), cursors)
+}
+
+// FetchWith reads from some partitions, which have one leader, with a request that was drawn.
+func (c *Consumer) FetchWith(t *task.Task, op *chance.Stream, conn *client.Conn,
+	request *kmsg.FetchRequest, cursors []*Cursor) {
+	for _, k := range cursors {
+		AddFetch(request, k, DrawPartitionBytes(op))
+	}
+	call, response := rpc.Call(t, conn, request)
+	answer, ok := response.(*kmsg.FetchResponse)
+	if !ok {
+		return
+	}
+	if answer.ErrorCode != 0 {
+		c.Fail("Fetch v%d without a session is answered with %v", request.Version,
+			kafka.ErrorCode(answer.ErrorCode))
+		return
+	}
+	for _, k := range cursors {
+		part := FetchResult(answer, k)
+		if part == nil {
+			c.Fail("the answer to Fetch leaves out %s-%d", k.Topic.Name, k.Partition)
+			return
+		}
+		c.take(t, call, k, part)
+	}
+}
+
+// DrawFetch draws everything of a fetch but its partitions.
+func (c *Consumer) DrawFetch(op *chance.Stream, cursors []*Cursor) *kmsg.FetchRequest {
+	request := kmsg.NewPtrFetchRequest()
+	low := int16(FetchVersionMin)
+	for _, k := range cursors {
+		if k.Topic.Temporary {
+			low = fetchWithID
+		}
+	}
+	request.SetVersion(rpc.DrawVersion(op, low, FetchVersionMax))
+	request.MaxWaitMillis = int32(op.Below(300))
+	request.MinBytes = int32(op.Below(3)) * int32(op.Below(500))
+	request.MaxBytes = 50 << 20
+	if op.OneIn(3) {
+		request.MaxBytes = int32(op.Below(5000))
+	}
+	request.IsolationLevel = int8(op.Below(2))
+	request.SessionEpoch = -1
+	c.tellRack(op, request)
+	return request
+}
+
+// take takes in what a fetch gave of one partition.
+func (c *Consumer) take(t *task.Task, call *client.Call, k *Cursor,
+	part *kmsg.FetchResponseTopicPartition) {
+	code := kafka.ErrorCode(part.ErrorCode)
+	if c.Run.Tolerates(code) {
+		return
+	}
+	switch code {
+	case kafka.None:
+	case kafka.ErrOffsetOutOfRange:
+		c.reset(t, k)
+		return
+	case kafka.ErrUnknownTopicID, kafka.ErrUnknownTopicOrPartition:
+		if k.mustBeKnown(call) {
+			c.FailOnLoss("%s-%d: Fetch is answered with %v", k.Topic.Name, k.Partition, code)
+		}
+		c.drop(k)
+		return
+	case kafka.ErrKafkaStorageError, kafka.ErrNotLeaderOrFollower:
+		checkStorageError(c.Actor, k.Topic, k.Partition, call)
+		return
+	default:
+		c.Fail("%s-%d: Fetch is answered with %v", k.Topic.Name, k.Partition, code)
+		return
+	}
+	if part.PreferredReadReplica >= 0 {
+		c.sentNearby(k, part)
+		return
+	}
+	got, fine := DecodeRecords(c.Actor, k.Topic, k.Partition, part.RecordBatches)
+	if !fine {
+		return
+	}
+	f := check.Fetch{Operation: c.Run.Recorder.Done(c.Process, call),
+		Partition: k.Topic.Partition(k.Partition), Offset: k.Offset,
+		Records:       history.Records(got.Records),
+		HighWatermark: kafka.Offset(part.HighWatermark), LogStart: kafka.Offset(part.LogStartOffset)}
+	if call.Request.GetVersion() < 5 {
+		f.LogStart = kafka.NoOffset
+	}
+	h := c.Run.Recorder.Of(k.Topic)
+	h.Fetches = append(h.Fetches, f)
+	k.Offset = max(k.Offset, got.Next(k.Offset))
+}
+
+// reset finds where a partition begins, or ends, after an offset was out of range.
+func (c *Consumer) reset(t *task.Task, k *Cursor) {
+	if k.Topic.Temporary {
+		k.Offset = 0 // ListOffsets cannot name it for sure
+		return
+	}
+	if l := ListOffset(c.Actor, t, k, kafka.EarliestTimestamp, 1); l != nil {
+		overtaken := k.Offset < kafka.Offset(l.Offset)
+		c.World.Trace.Sometimes(coverage.ReaderOvertaken, overtaken)
+		if overtaken {
+			k.Offset, k.BelowLogStart = kafka.Offset(l.Offset), true
+			return
+		}
+	}
+	if l := ListOffset(c.Actor, t, k, kafka.LatestTimestamp, 1); l != nil {
+		k.Offset = kafka.Offset(l.Offset)
+	}
+}
+
+// list asks where a partition begins or ends, or for an offset by time.
+func (c *Consumer) list(t *task.Task, op *chance.Stream, k *Cursor) {
+	if k.Topic.Temporary {
+		return
+	}
+	at := []kafka.Timestamp{kafka.LatestTimestamp, kafka.EarliestTimestamp, kafka.MaxTimestamp,
+		c.World.Clock.Wall() - kafka.Timestamp(op.Below(2000))}[op.Below(4)]
+	low := int16(1)
+	if at == kafka.MaxTimestamp {
+		low = 7
+	}
+	ListOffset(c.Actor, t, k, at, rpc.DrawVersion(op, low, 11))
+}
+
+// askEpoch asks where a leader epoch ends.
+func (c *Consumer) askEpoch(t *task.Task, op *chance.Stream, k *Cursor) {
+	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
+	request.SetVersion(rpc.DrawVersion(op, 2, 4))
+	request.ReplicaID = -1
+	group := kmsg.NewOffsetForLeaderEpochRequestTopic()
+	group.Topic = k.Topic.Name
+	one := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
+	one.Partition, one.CurrentLeaderEpoch, one.LeaderEpoch = k.Partition, -1, int32(op.Below(5))
+	group.Partitions = append(group.Partitions, one)
+	request.Topics = append(request.Topics, group)
+	rpc.Call(t, LeaderConn(c.Actor, t, k), request)
+}

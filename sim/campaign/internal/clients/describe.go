@@ -1,0 +1,102 @@
+package clients
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+)
+
+// CheckTopics asks for all topics and compares them with the ledger.
+func CheckTopics(a *harness.Actor, t *task.Task, op *chance.Stream) {
+	request := kmsg.NewPtrMetadataRequest()
+	request.SetVersion(rpc.DrawVersion(op, 10, 13))
+	request.AllowAutoTopicCreation = false
+	behind := shardsAreBehind(a.Run)
+	called := check.Event(a.Run.Recorder.Stamp())
+	call, response := a.Call(t, request)
+	answer, ok := response.(*kmsg.MetadataResponse)
+	if !ok {
+		return
+	}
+	all := make([]history.ListedTopic, 0, len(answer.Topics))
+	for i := range answer.Topics {
+		one := &answer.Topics[i]
+		if one.ErrorCode != 0 || one.Topic == nil {
+			a.Fail("Metadata of all topics lists one with %v", kafka.ErrorCode(one.ErrorCode))
+			return
+		}
+		all = append(all, history.ListedTopic{Name: *one.Topic, ID: one.TopicID,
+			Partitions: int32(len(one.Partitions))})
+	}
+	wrong := a.Run.Ledger.Compare(all, called, check.Event(call.Returned), behind)
+	if wrong != "" {
+		a.FailOnLoss("Metadata: %s", wrong)
+	}
+}
+
+// shardsAreBehind reports whether some shards of a broker have taken in more of the metadata than
+// others: one that makes partitions has to wait for its disk.
+func shardsAreBehind(r *harness.Run) bool {
+	for _, n := range r.Cluster.Brokers {
+		for _, shard := range n.Shards() {
+			if shard.Metadata().Provenance() != n.Shards()[0].Metadata().Provenance() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// CheckTopicConfigs compares a topic's DescribeConfigs response with the ledger.
+func CheckTopicConfigs(a *harness.Actor, t *task.Task, op *chance.Stream, target *history.Topic) {
+	request := kmsg.NewPtrDescribeConfigsRequest()
+	request.SetVersion(rpc.DrawVersion(op, 1, 4))
+	resource := kmsg.NewDescribeConfigsRequestResource()
+	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, target.Name
+	request.Resources = append(request.Resources, resource)
+	called := check.Event(a.Run.Recorder.Stamp())
+	if a.Run.Ledger.MayBeStale {
+		called = 0
+	}
+	_, response := a.Call(t, request)
+	answer, ok := response.(*kmsg.DescribeConfigsResponse)
+	if !ok {
+		return
+	}
+	if a.Run.Ledger.MayBeStale && len(answer.Resources) == 1 &&
+		kafka.ErrorCode(answer.Resources[0].ErrorCode) == kafka.ErrUnknownTopicOrPartition {
+		return // the broker has not heard of the topic yet
+	}
+	if len(answer.Resources) != 1 || answer.Resources[0].ErrorCode != 0 {
+		a.FailOnLoss("DescribeConfigs of %s is not answered", target.Name)
+		return
+	}
+	for _, s := range target.Settings {
+		for i := range answer.Resources[0].Configs {
+			c := &answer.Resources[0].Configs[i]
+			if c.Name != s.Name || c.Value == nil {
+				continue
+			}
+			if s.Value == "" {
+				checkDefault(a, target, s, c.Source, called)
+			} else if !s.Allows(*c.Value, called) {
+				a.FailOnLoss("%s of %s is %s, and was set to %s", s.Name, target.Name, *c.Value, s.Value)
+			}
+		}
+	}
+}
+
+// checkDefault sees that a setting that was taken back is no longer the topic's own.
+func checkDefault(a *harness.Actor, target *history.Topic, s *history.Setting,
+	source kmsg.ConfigSource, called check.Event) {
+	own := source == kmsg.ConfigSourceDynamicTopicConfig
+	if own && called >= s.Since && !s.MayBeReset && len(s.Possible) == 0 {
+		a.FailOnLoss("%s of %s was taken back, and is still the topic's own", s.Name, target.Name)
+	}
+}

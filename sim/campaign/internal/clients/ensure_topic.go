@@ -1,0 +1,53 @@
+package clients
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
+)
+
+// EnsureTopic creates a topic with unlimited retention unless it exists, and stores its ID in id.
+// It reports whether that succeeded. The topic is not added to the ledger.
+func EnsureTopic(a *harness.Actor, t *task.Task, name string, partitions int32, policy string,
+	id *kafka.TopicID) bool {
+	q := kmsg.NewPtrCreateTopicsRequest()
+	q.SetVersion(7)
+	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	one := kmsg.NewCreateTopicsRequestTopic()
+	one.Topic, one.NumPartitions, one.ReplicationFactor = name, partitions, int16(a.Run.Shape.Nodes)
+	for _, entry := range [][2]string{{"cleanup.policy", policy}, {"retention.ms", "-1"},
+		{"retention.bytes", "-1"}, {"max.message.bytes", "1048588"}, {"segment.ms", "300"},
+		{"min.cleanable.dirty.ratio", "0.0"}, {"delete.retention.ms", shape.Forever},
+		{"message.timestamp.type", "LogAppendTime"}} {
+		setting := kmsg.NewCreateTopicsRequestTopicConfig()
+		setting.Name, setting.Value = entry[0], &entry[1]
+		one.Configs = append(one.Configs, setting)
+	}
+	q.Topics = append(q.Topics, one)
+	_, response := a.Call(t, q)
+	answer, ok := response.(*kmsg.CreateTopicsResponse)
+	if !ok || len(answer.Topics) != 1 {
+		return false
+	}
+	code := kafka.ErrorCode(answer.Topics[0].ErrorCode)
+	return (code == kafka.None || code == kafka.ErrTopicAlreadyExists) && findTopic(a, t, name, id)
+}
+
+func findTopic(a *harness.Actor, t *task.Task, name string, id *kafka.TopicID) bool {
+	q := kmsg.NewPtrMetadataRequest()
+	q.SetVersion(12)
+	one := kmsg.NewMetadataRequestTopic()
+	one.Topic = &name
+	q.Topics = append(q.Topics, one)
+	_, response := a.Call(t, q)
+	answer, ok := response.(*kmsg.MetadataResponse)
+	if !ok || len(answer.Topics) != 1 || answer.Topics[0].ErrorCode != 0 {
+		return false
+	}
+	*id = answer.Topics[0].TopicID
+	return true
+}

@@ -1,0 +1,166 @@
+package clients
+
+import (
+	"errors"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// Versions of Fetch, and of what consumers need beside it.
+const (
+	FetchVersionMin = 4
+	fetchSessions   = 7
+	fetchWithID     = 13
+	FetchVersionMax = 18
+)
+
+// Cursor is where a consumer reads a partition.
+type Cursor struct {
+	Topic     *history.Topic
+	Partition int32
+	Offset    kafka.Offset
+	// BelowLogStart: records that were to be read are deleted.
+	BelowLogStart bool
+	// told is the offset that the session was told last, if member.
+	told   kafka.Offset
+	member bool
+	// near is the replica that its leader has named to read from, 0 for none.
+	near kafka.BrokerID
+}
+
+// mustBeKnown reports whether every shard of a broker that is alone has to know a partition when it
+// gets a request: its making was acknowledged before, and nobody deletes it.
+func (k *Cursor) mustBeKnown(call *client.Call) bool {
+	return k.Topic.DeleteSent == check.Never && k.Partition < k.Topic.Partitions &&
+		max(k.Topic.Created, k.Topic.PartitionsSince) < check.Event(call.Called)
+}
+
+// LeaderConn returns the connection to the leader of a partition, or nil.
+func LeaderConn(a *harness.Actor, t *task.Task, k *Cursor) *client.Conn {
+	return a.Client.Leader(t, k.Topic.Partition(k.Partition))
+}
+
+// SplitByLeader divides some partitions into those that one request may name which goes over a
+// connection, and the rest. Without a connection that is all of them.
+func SplitByLeader(a *harness.Actor, conn *client.Conn, all []*Cursor) (here, rest []*Cursor) {
+	for _, k := range all {
+		if conn == nil || a.Client.Leads(conn, k.Topic.Partition(k.Partition)) {
+			here = append(here, k)
+		} else {
+			rest = append(rest, k)
+		}
+	}
+	return here, rest
+}
+
+// DrawPartitionBytes chooses a fetch's size limit for one partition.
+func DrawPartitionBytes(op *chance.Stream) int32 {
+	if op.OneIn(3) {
+		return int32(op.Below(3000))
+	}
+	return 1 << 20
+}
+
+// AddFetch adds a cursor's partition and offset to a request.
+func AddFetch(request *kmsg.FetchRequest, k *Cursor, bytesMax int32) {
+	one := kmsg.NewFetchRequestTopicPartition()
+	one.Partition, one.FetchOffset, one.PartitionMaxBytes = k.Partition, int64(k.Offset), bytesMax
+	for i := range request.Topics {
+		if request.Topics[i].TopicID == k.Topic.ID {
+			request.Topics[i].Partitions = append(request.Topics[i].Partitions, one)
+			return
+		}
+	}
+	group := kmsg.NewFetchRequestTopic()
+	group.Topic, group.TopicID = k.Topic.Name, k.Topic.ID
+	group.Partitions = append(group.Partitions, one)
+	request.Topics = append(request.Topics, group)
+}
+
+// FetchResult finds a partition's part of an answer, or nil.
+func FetchResult(r *kmsg.FetchResponse, k *Cursor) *kmsg.FetchResponseTopicPartition {
+	for i := range r.Topics {
+		group := &r.Topics[i]
+		if r.Version >= fetchWithID && kafka.TopicID(group.TopicID) != k.Topic.ID ||
+			r.Version < fetchWithID && group.Topic != k.Topic.Name {
+			continue
+		}
+		for j := range group.Partitions {
+			if group.Partitions[j].Partition == k.Partition {
+				return &group.Partitions[j]
+			}
+		}
+	}
+	return nil
+}
+
+// DecodeRecords decodes records and looks at what the history has no place for. The result lasts
+// until the next call, whoever makes it.
+func DecodeRecords(a *harness.Actor, on *history.Topic, partition int32,
+	bytes []byte) (got client.Fetched, fine bool) {
+	got, err := a.Run.Reader.ReadAll(bytes)
+	if err != nil {
+		detected := errors.Is(err, batch.ErrCorrupt) || errors.Is(err, client.ErrPartial)
+		if !detected || !a.Run.MayBeCorrupt(on.Partition(partition)) {
+			a.Fail("%s-%d: what a fetch gave cannot be read: %v", on.Name, partition, err)
+		}
+		return got, false
+	}
+	all := got.Records
+	headers, tombstone := false, false
+	for i := range all {
+		r := &all[i]
+		headers, tombstone = headers || r.Headers, tombstone || r.Tombstone
+		if !r.LogAppendTime && r.Timestamp != r.Own {
+			a.Fail("%s-%d: the timestamp of offset %d was %d and is %d", on.Name, partition,
+				r.Offset, r.Own, r.Timestamp)
+			return got, false
+		}
+	}
+	if len(all) > 0 {
+		a.World.Trace.Sometimes(coverage.HeadersRead, headers)
+		a.World.Trace.Sometimes(coverage.TombstonesRead, tombstone)
+	}
+	sawCompaction(a, on, &got)
+	if v, n := a.Run.Commits, len(got.Batches); v != nil && n > 0 {
+		v.CheckRead(a.Name, on.Partition(partition), got.Batches[n-1])
+	}
+	return got, true
+}
+
+// sawCompaction counts what a fetch of a compacted topic shows of compaction.
+func sawCompaction(a *harness.Actor, on *history.Topic, got *client.Fetched) {
+	if !on.Compacted || len(got.Batches) == 0 {
+		return
+	}
+	gap, empty := false, false
+	for i, b := range got.Batches {
+		empty = empty || b.RecordCount() == 0
+		gap = gap || int64(b.RecordCount()) <= int64(b.LastOffsetDelta()) ||
+			i > 0 && b.BaseOffset() > got.Batches[i-1].NextOffset()
+	}
+	a.World.Trace.Sometimes(coverage.GapRead, gap)
+	a.World.Trace.Sometimes(coverage.EmptyBatchRead, empty)
+}
+
+// checkStorageError sees whether a partition may be unreadable.
+func checkStorageError(a *harness.Actor, on *history.Topic, partition int32, call *client.Call) {
+	if a.Run.Shape.Nodes > 1 {
+		return // another broker has it
+	}
+	healthy := a.Run.HealthySince > 0 && check.Event(call.Called) > a.Run.HealthySince
+	if healthy && !a.Run.Shape.BitRot && on.DeleteSent == check.Never {
+		a.Fail("%s-%d: %s says that a healed disk does not work", on.Name, partition,
+			kmsg.NameForKey(call.Request.Key()))
+	}
+}

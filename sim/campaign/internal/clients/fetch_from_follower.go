@@ -1,0 +1,46 @@
+package clients
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+)
+
+// tellRack has a request say where the consumer is, in runs with racks, so that a leader may send
+// it to a replica there (KIP-392).
+func (c *Consumer) tellRack(op *chance.Stream, request *kmsg.FetchRequest) {
+	if draw := op.Fork("rack"); c.Run.Shape.Traits.HasRacks && draw.OneIn(2) {
+		request.Rack = shape.RackOf(c.Process)
+	}
+}
+
+// sentNearby takes an answer that names another replica to read from. It has no records, and the
+// replica is in the consumer's rack.
+func (c *Consumer) sentNearby(k *Cursor, part *kmsg.FetchResponseTopicPartition) {
+	near := part.PreferredReadReplica
+	if shape.RackOf(int(near)) != shape.RackOf(c.Process) || len(part.RecordBatches) > 0 {
+		c.Fail("%s-%d: a consumer in %s is sent to broker %d, with %d bytes of records",
+			k.Topic.Name, k.Partition, shape.RackOf(c.Process), near, len(part.RecordBatches))
+	}
+	k.near = kafka.BrokerID(near)
+}
+
+// fetchNearby reads from the replica that a leader has named, once; it reports whether there is
+// one.
+func (c *Consumer) fetchNearby(t *task.Task, op *chance.Stream, k *Cursor) bool {
+	if k.near == 0 {
+		return false
+	}
+	conn := c.Client.Broker(t, k.near)
+	k.near = 0
+	only := []*Cursor{k}
+	request := c.DrawFetch(op, only)
+	before := k.Offset
+	c.FetchWith(t, op, conn, request, only)
+	c.Run.Sometimes(coverage.FollowerRead, k.Offset > before)
+	return true
+}

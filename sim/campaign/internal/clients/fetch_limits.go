@@ -1,0 +1,152 @@
+package clients
+
+import (
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// fullWait is the max_wait of a fetch that has no reason to wait: longer than anything
+// else takes in a healed world.
+const fullWait = 20 * time.Second
+
+// fetchBytesSmall is the broker's own limit in some runs, and more than any limit that
+// fetchFull draws.
+const fetchBytesSmall = 4096
+
+// fetchFull asks for less than there is, of some partitions, and for an answer of at least
+// as much as that or more. Whatever its limits are, such a fetch must not wait, and must
+// give whole batches for as long as they fit.
+func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (asked bool) {
+	var cursors []*Cursor
+	for _, k := range c.some(op) {
+		if !k.Topic.Temporary && !k.Topic.Retention && !k.Topic.Compacted {
+			cursors = append(cursors, k)
+		}
+	}
+	if len(cursors) == 0 {
+		return true
+	}
+	conn := LeaderConn(c.Actor, t, cursors[0])
+	if conn == nil || !conn.Sound() {
+		return false
+	}
+	cursors, _ = SplitByLeader(c.Actor, conn, cursors)
+	there, total := c.there(t, conn, cursors)
+	if total == 0 {
+		return true
+	}
+	request := c.DrawFetch(op, cursors)
+	request.IsolationLevel, request.Rack = 0, "" // a replica nearby is another one
+	request.MaxWaitMillis = int32(fullWait.Milliseconds())
+	request.MaxBytes = 1 + int32(op.Below(uint64(min(total, fetchBytesSmall))))
+	request.MinBytes = request.MaxBytes
+	if op.OneIn(2) {
+		request.MinBytes = 1 << 30
+	}
+	counted := 0
+	for i, k := range cursors {
+		there[i].bytesMax = 1 << 20
+		if op.OneIn(2) {
+			there[i].bytesMax = 1 + int(op.Below(2*uint64(len(there[i].batches))))
+		}
+		AddFetch(request, k, int32(there[i].bytesMax))
+		counted += min(len(there[i].batches), there[i].bytesMax)
+	}
+	begun := t.Now()
+	call, response := rpc.Call(t, conn, request)
+	answer, ok := response.(*kmsg.FetchResponse)
+	if !ok {
+		return true
+	}
+	waited := t.Now().Since(begun) >= fullWait && counted >= int(request.MaxBytes)
+	c.World.Trace.Sometimes(coverage.FetchFilled, counted >= int(request.MaxBytes))
+	untouched := true
+	for i, k := range cursors {
+		part := FetchResult(answer, k)
+		if part == nil {
+			c.Fail("the answer to Fetch leaves out %s-%d", k.Topic.Name, k.Partition)
+			return true
+		}
+		there[i].given = part
+		// What somebody has deleted meanwhile may be waited for.
+		untouched = untouched && part.ErrorCode == 0 && kafka.Offset(part.LogStartOffset) <= k.Offset
+	}
+	if untouched && waited {
+		c.Fail("a Fetch v%d of at least %d and at most %d bytes waits, though %d are there of "+
+			"%d partitions", request.Version, request.MinBytes, request.MaxBytes, counted, len(cursors))
+	}
+	if untouched {
+		c.checkFill(answer, int(request.MaxBytes), there)
+	}
+	for i, k := range cursors {
+		c.take(t, call, k, there[i].given)
+	}
+	return true
+}
+
+// fetchShare is what a partition had for a fetch, and what it gave.
+type fetchShare struct {
+	batches  []byte
+	bytesMax int
+	given    *kmsg.FetchResponseTopicPartition
+}
+
+// there is what a fetch without limits finds at once, of each cursor, and its size in all.
+func (c *Consumer) there(t *task.Task, conn *client.Conn, cursors []*Cursor) (there []fetchShare,
+	total int) {
+	request := kmsg.NewPtrFetchRequest()
+	request.SetVersion(FetchVersionMax)
+	request.MaxBytes, request.SessionEpoch = 50<<20, -1
+	for _, k := range cursors {
+		AddFetch(request, k, 1<<20)
+	}
+	_, response := rpc.Call(t, conn, request)
+	answer, ok := response.(*kmsg.FetchResponse)
+	if !ok {
+		return nil, 0
+	}
+	for _, k := range cursors {
+		var one fetchShare
+		if part := FetchResult(answer, k); part != nil {
+			one.batches = part.RecordBatches
+		}
+		there, total = append(there, one), total+len(one.batches)
+	}
+	return there, total
+}
+
+// checkFill sees whether the first partition of an answer that gave less than it had could
+// have given one more batch.
+func (c *Consumer) checkFill(answer *kmsg.FetchResponse, bytesMax int, there []fetchShare) {
+	left := bytesMax
+	for i := range answer.Topics {
+		for j := range answer.Topics[i].Partitions {
+			part := &answer.Topics[i].Partitions[j]
+			at := slices.IndexFunc(there, func(p fetchShare) bool { return p.given == part })
+			if at < 0 || part.ErrorCode != 0 {
+				return
+			}
+			given, had := len(part.RecordBatches), there[at].batches
+			if given < len(had) {
+				next, _, err := batch.Next(had[given:])
+				if err == nil && given+len(next) <= min(left, there[at].bytesMax) {
+					c.Fail("a Fetch of at most %d bytes gives %d bytes of partition %d of %s, and has "+
+						"room for the next %d", bytesMax, given, part.Partition, answer.Topics[i].Topic,
+						len(next))
+				}
+				return
+			}
+			left -= given
+		}
+	}
+}

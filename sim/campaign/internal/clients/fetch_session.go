@@ -1,0 +1,113 @@
+package clients
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// session is a consumer's side of an incremental fetch session (KIP-227).
+type session struct {
+	id, epoch int32
+	// broker is who has it: the session is about partitions that this one leads.
+	broker kafka.BrokerID
+	// withIDs says whether the session names topics by id.
+	withIDs bool
+}
+
+// fetchInSession reads from all partitions that one broker leads, naming only what
+// has changed since the last time.
+func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
+	request := c.DrawFetch(op, c.cursors)
+	s := &c.session
+	fresh := s.id == 0 || op.OneIn(20)
+	conn, cursors := c.sessionBroker(t, op, fresh)
+	if conn == nil {
+		c.forgetSession()
+		return
+	}
+	if fresh {
+		if s.broker != conn.Broker() {
+			c.forgetSession()
+		}
+		*s = session{id: s.id, broker: conn.Broker()}
+		request.SetVersion(max(request.Version, fetchSessions))
+		s.withIDs = request.Version >= fetchWithID
+	} else if s.withIDs {
+		request.SetVersion(max(request.Version, fetchWithID))
+	} else if request.Version >= fetchWithID || request.Version < fetchSessions {
+		request.SetVersion(rpc.DrawVersion(op, fetchSessions, fetchWithID-1))
+	}
+	request.SessionID, request.SessionEpoch = s.id, s.epoch
+	for _, k := range cursors {
+		if k.Topic.Temporary && !s.withIDs {
+			// It can't be named in this session: begin another one next time.
+			c.forgetSession()
+			return
+		}
+		if fresh || !k.member || k.told != k.Offset {
+			AddFetch(request, k, DrawPartitionBytes(op))
+			k.told, k.member = k.Offset, true
+		}
+	}
+	call, response := conn.Call(t, request)
+	answer, ok := response.(*kmsg.FetchResponse)
+	if !ok {
+		c.forgetSession()
+		return
+	}
+	switch code := kafka.ErrorCode(answer.ErrorCode); code {
+	case kafka.None:
+	case kafka.ErrFetchSessionIDNotFound, kafka.ErrInvalidFetchSessionEpoch,
+		kafka.ErrFetchSessionTopicIDError:
+		c.forgetSession()
+		return
+	default:
+		c.Fail("Fetch v%d in a session is answered with %v", request.Version, code)
+		return
+	}
+	s.id = answer.SessionID
+	s.epoch = max(1, s.epoch+1)
+	for _, k := range cursors {
+		if part := FetchResult(answer, k); part != nil {
+			c.take(t, call, k, part)
+		} else if fresh {
+			c.Fail("the answer to a full Fetch leaves out %s-%d", k.Topic.Name, k.Partition)
+			return
+		}
+	}
+	if s.id == 0 {
+		c.forgetSession()
+	}
+}
+
+// sessionBroker returns the connection to the broker that has the session, or is to have a new
+// one, and the partitions that it leads. There is none if a partition of the session has moved.
+func (c *Consumer) sessionBroker(t *task.Task, op *chance.Stream,
+	fresh bool) (*client.Conn, []*Cursor) {
+	if fresh {
+		some := op.Fork("leader")
+		conn := LeaderConn(c.Actor, t, c.draw(&some))
+		here, _ := SplitByLeader(c.Actor, conn, c.cursors)
+		return conn, here
+	}
+	conn := c.Client.Broker(t, c.session.broker)
+	here, rest := SplitByLeader(c.Actor, conn, c.cursors)
+	if slices.ContainsFunc(rest, func(k *Cursor) bool { return k.member }) {
+		return nil, nil
+	}
+	return conn, here
+}
+
+func (c *Consumer) forgetSession() {
+	c.session = session{}
+	for _, k := range c.cursors {
+		k.member = false
+	}
+}

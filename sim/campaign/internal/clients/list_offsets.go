@@ -1,0 +1,73 @@
+package clients
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/client"
+)
+
+// ListOffset asks a partition's leader one question of ListOffsets and enters what it proves.
+func ListOffset(a *harness.Actor, t *task.Task, k *Cursor, at kafka.Timestamp,
+	version int16) *kmsg.ListOffsetsResponseTopicPartition {
+	return ListOffsetOn(a, t, LeaderConn(a, t, k), k, at, version)
+}
+
+// ListOffsetOn is ListOffset for who leads a partition, or may be about to.
+func ListOffsetOn(a *harness.Actor, t *task.Task, conn *client.Conn, k *Cursor, at kafka.Timestamp,
+	version int16) *kmsg.ListOffsetsResponseTopicPartition {
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.SetVersion(version)
+	request.ReplicaID = -1
+	group := kmsg.NewListOffsetsRequestTopic()
+	group.Topic = k.Topic.Name
+	one := kmsg.NewListOffsetsRequestTopicPartition()
+	one.Partition, one.Timestamp = k.Partition, int64(at)
+	group.Partitions = append(group.Partitions, one)
+	request.Topics = append(request.Topics, group)
+	committed, epoch := kafka.Offset(0), kafka.LeaderEpoch(0)
+	if v := a.Run.Commits; v != nil {
+		committed, epoch = v.Committed(k.Topic.Partition(k.Partition))
+	}
+	call, response := rpc.Call(t, conn, request)
+	answer, ok := response.(*kmsg.ListOffsetsResponse)
+	if !ok {
+		return nil
+	}
+	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
+		a.Fail("the answer to ListOffsets is about something else")
+		return nil
+	}
+	part := &answer.Topics[0].Partitions[0]
+	switch kafka.ErrorCode(part.ErrorCode) {
+	case kafka.None:
+	case kafka.ErrKafkaStorageError, kafka.ErrNotLeaderOrFollower:
+		checkStorageError(a, k.Topic, k.Partition, call)
+		return nil
+	default:
+		code := kafka.ErrorCode(part.ErrorCode)
+		unknown := code == kafka.ErrUnknownTopicOrPartition
+		if k.Topic.DeleteSent == check.Never && k.Partition < k.Topic.Partitions &&
+			!a.Run.Tolerates(code) && (!unknown || k.mustBeKnown(call)) {
+			a.FailOnLoss("%s-%d: ListOffsets is answered with %v", k.Topic.Name, k.Partition, code)
+		}
+		return nil
+	}
+	if at == kafka.LatestTimestamp && part.LeaderEpoch >= int32(epoch) &&
+		kafka.Offset(part.Offset) < committed && !a.Run.Cluster.LossAllowed() {
+		a.Run.Violation("R-LinRead", "A leader tells of all that was committed before it was asked.",
+			a.Name, "%s-%d: its leader says in epoch %d that it ends at %d, and it was committed up to %d",
+			k.Topic.Name, k.Partition, part.LeaderEpoch, part.Offset, committed)
+	}
+	if at == kafka.LatestTimestamp || at == kafka.EarliestTimestamp {
+		h := a.Run.Recorder.Of(k.Topic)
+		h.Lists = append(h.Lists, check.ListOffsets{Operation: a.Run.Recorder.Done(a.Process, call),
+			Partition: k.Topic.Partition(k.Partition), Earliest: at == kafka.EarliestTimestamp,
+			Offset: kafka.Offset(part.Offset)})
+	}
+	return part
+}

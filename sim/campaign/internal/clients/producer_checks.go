@@ -1,0 +1,64 @@
+package clients
+
+import (
+	"slices"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+)
+
+// checkProducerID sees that no producer id is given twice.
+func (p *Producers) checkProducerID(a *harness.Actor, id kafka.ProducerID) {
+	if slices.Contains(p.ids, id) {
+		a.FailOnLoss("producer id %d is given twice", id)
+	}
+	p.ids = append(p.ids, id)
+}
+
+// checkRefusal sees whether a batch may be refused in such a way.
+func checkRefusal(r *harness.Run, a *harness.Actor, t *history.Topic, b batch.Batch, called int64,
+	code kafka.ErrorCode) {
+	if r.Tolerates(code) {
+		return
+	}
+	switch code {
+	case kafka.ErrInvalidTimestamp, kafka.ErrOutOfOrderSequenceNumber:
+		return
+	case kafka.ErrMessageTooLarge:
+		// Only its size as it is kept counts, however many records it holds.
+		packsAnew := slices.ContainsFunc(r.Shape.Settings,
+			func(e config.Entry) bool { return e.Name == config.CompressionType })
+		if len(b) > r.Shape.MessageBytesMax || packsAnew || t.Overrides(config.CompressionType) {
+			return
+		}
+	case kafka.ErrUnknownTopicOrPartition, kafka.ErrUnknownTopicID:
+		if t.DeleteSent != check.Never || check.Event(called) <= max(t.Created, t.PartitionsSince) {
+			return
+		}
+	}
+	a.FailOnLoss("%s: a sound batch of %d bytes is refused with %v", t.Name, len(b), code)
+}
+
+// checkCommitted looks into the brokers when one has acknowledged a batch: the batch is below the
+// high watermark. From outside, an early acknowledgement only shows if the broker crashes before
+// the commit. Runs in which a restart may lose records are left out.
+func (p *idempotentProducer) checkCommitted(s *partitionQueue, base kafka.Offset) {
+	if v := p.Run.Commits; v != nil {
+		v.CheckAcknowledged(s.topic.Partition(s.partition), base)
+		return
+	}
+	if shape := p.Run.Shape; shape.BackgroundFlush || shape.BitRot {
+		return
+	}
+	for _, shard := range p.Run.Cluster.Brokers[0].Shards() {
+		r := shard.Replica(s.topic.Partition(s.partition))
+		if r != nil && r.Leads() && r.HighWatermark() <= base {
+			p.Fail("%s-%d: offset %d is acknowledged, and the high watermark is %d", s.topic.Name,
+				s.partition, base, r.HighWatermark())
+		}
+	}
+}

@@ -1,0 +1,375 @@
+package clients
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+const (
+	// inFlightMax is how many requests an idempotent producer may have open: the
+	// broker remembers so many batches of each producer.
+	inFlightMax = 5
+	// unackedMax bounds what waits to be sent or acknowledged.
+	unackedMax = 12
+	// deliveryPatience is how long a batch is sent again before its producer
+	// gives up, and with it its producer id.
+	deliveryPatience = 15 * time.Second
+)
+
+// idempotentProducer is a producer as Kafka's clients are by default: batches of a
+// partition are numbered, several requests are under way at a time, and a batch
+// whose outcome is not known is sent again, byte for byte and in order, until it
+// is. A producer that has to give a batch up takes a new id.
+type idempotentProducer struct {
+	*harness.Actor
+	shared  *Producers
+	id      kafka.ProducerID
+	epoch   kafka.ProducerEpoch
+	streams []*partitionQueue
+	flights []*inFlightRequest
+	unacked int
+	// broken: no more batches under this id.
+	broken bool
+}
+
+// partitionQueue is what a producer sends to one partition.
+type partitionQueue struct {
+	topic     *history.Topic
+	partition int32
+	next      kafka.Sequence
+	// begun: the first batch was acknowledged. Until then the broker takes any
+	// sequence for the first one, as Kafka does, so a later batch may overtake. A
+	// batch that went in late resets it, see wentInLate.
+	begun bool
+	// acknowledged is the base offset of the batch that was acknowledged last.
+	acknowledged kafka.Offset
+	// unacked are the batches without a final outcome, in order.
+	unacked []*pendingBatch
+}
+
+// pendingBatch is a batch on its way.
+type pendingBatch struct {
+	stream *partitionQueue
+	bytes  batch.Batch
+	record *history.Produced
+	// flying: it is in a request that has no answer.
+	flying bool
+	// doubtful: some time that it was sent may have had an effect.
+	doubtful bool
+	// overtaker is the first batch behind it that was acknowledged, or nil.
+	overtaker *history.Produced
+	// told is where the broker said that it is when it timed out on a connection,
+	// toldBy; nil when it did not.
+	told   int64
+	toldBy *client.Conn
+	// sentIn is the partition's leader epoch when it was sent last, toldIn when it was sent that time.
+	sentIn, toldIn kafka.LeaderEpoch
+	since          kafka.Instant
+}
+
+// inFlightRequest is a request under way.
+type inFlightRequest struct {
+	conn     *client.Conn
+	call     *client.Call
+	parcels  []*pendingBatch
+	deadline kafka.Instant
+}
+
+// NewIdempotent returns the role of an idempotent producer.
+func (p *Producers) NewIdempotent(a *harness.Actor) harness.Role {
+	a.ShortTimeouts = true
+	yieldToTransactions(a)
+	return &idempotentProducer{Actor: a, shared: p, id: kafka.NoProducerID}
+}
+
+// Step makes some batches, and moves everything a bit further.
+func (p *idempotentProducer) Step(t *task.Task, op *chance.Stream) {
+	if p.id == kafka.NoProducerID && !p.begin(t, op) {
+		return
+	}
+	for range 1 + op.Below(3) {
+		if p.unacked < unackedMax && !p.broken {
+			p.make(t, op)
+		}
+	}
+	p.advance(t, op)
+}
+
+// Finish sends until everything has an outcome, in a healed world.
+func (p *idempotentProducer) Finish(t *task.Task) {
+	op := chance.New(uint64(p.Process), "finish")
+	for p.unacked > 0 {
+		p.advance(t, &op)
+		t.Sleep(p.Run.Shape.ThinkTime)
+	}
+}
+
+// begin gets a producer id.
+func (p *idempotentProducer) begin(t *task.Task, op *chance.Stream) bool {
+	request := kmsg.NewPtrInitProducerIDRequest()
+	request.SetVersion(rpc.DrawVersion(op, 0, 5))
+	_, response := p.Call(t, request)
+	answer, ok := response.(*kmsg.InitProducerIDResponse)
+	if !ok || answer.ErrorCode != 0 {
+		return false
+	}
+	p.id, p.epoch = kafka.ProducerID(answer.ProducerID), kafka.ProducerEpoch(answer.ProducerEpoch)
+	p.streams, p.broken = nil, false
+	p.shared.checkProducerID(p.Actor, p.id)
+	return true
+}
+
+// make makes a batch for some partition.
+func (p *idempotentProducer) make(t *task.Task, op *chance.Stream) {
+	target, partition := p.DrawPartition(op)
+	if target == nil {
+		return
+	}
+	s := p.stream(target, partition)
+	p.Count++
+	shape := p.shared.drawBatch(p.Actor, op, target)
+	bytes, contents := p.Run.Builder.Build(
+		client.Origin{Client: uint32(p.Process), Operation: p.Count}, shape,
+		client.Producer{ID: p.id, Epoch: p.epoch, Sequence: s.next})
+	s.next = s.next.Plus(int32(len(contents)))
+	record := p.Run.Recorder.Produce(p.Process, 0, target, partition, contents)
+	record.ProducerID, record.Previous = p.id, s.acknowledged
+	record.Call = check.Never
+	s.unacked = append(s.unacked, &pendingBatch{stream: s, bytes: bytes, record: record,
+		since: t.Now()})
+	p.unacked++
+}
+
+func (p *idempotentProducer) stream(target *history.Topic, partition int32) *partitionQueue {
+	for _, s := range p.streams {
+		if s.topic == target && s.partition == partition {
+			return s
+		}
+	}
+	s := &partitionQueue{topic: target, partition: partition}
+	p.streams = append(p.streams, s)
+	return s
+}
+
+// advance takes in the answers that are there, and sends what may be sent.
+func (p *idempotentProducer) advance(t *task.Task, op *chance.Stream) {
+	p.land(t)
+	if p.broken && len(p.flights) == 0 {
+		p.giveUp()
+		return
+	}
+	for !p.broken && p.hasWaiting() && len(p.flights) < inFlightMax {
+		if !p.launch(t, op) {
+			return
+		}
+	}
+	if len(p.flights) > 0 && (p.broken || p.Run.Stopping || op.OneIn(3)) {
+		// Waiting has no deadline of its own: land looks at the flight's.
+		_, _ = p.flights[0].call.Await(t, min(p.flights[0].deadline, t.Now().Plus(50*time.Millisecond)))
+		p.land(t)
+	}
+}
+
+func (p *idempotentProducer) hasWaiting() bool {
+	for _, s := range p.streams {
+		if s.waiting() != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// waiting is the first batch of a stream that is not under way, or nil.
+func (s *partitionQueue) waiting() *pendingBatch {
+	for _, one := range s.unacked {
+		if !one.flying {
+			return one
+		}
+	}
+	return nil
+}
+
+// launch sends one request with a batch of some partitions, which have one leader. It reports
+// false if that cannot be reached.
+func (p *idempotentProducer) launch(t *task.Task, op *chance.Stream) bool {
+	request := rpc.NewProduce(check.AcksAll)
+	f := &inFlightRequest{}
+	partitions := 1 + int(op.Below(4))
+	from := int(op.Below(uint64(len(p.streams))))
+	for i := range p.streams {
+		s := p.streams[(from+i)%len(p.streams)]
+		one := s.waiting()
+		if one == nil || len(f.parcels) == partitions {
+			continue
+		}
+		on := s.topic.Partition(s.partition)
+		if f.conn == nil {
+			if f.conn = p.Client.Leader(t, on); f.conn == nil {
+				return false
+			}
+		} else if !p.Client.Leads(f.conn, on) {
+			continue
+		}
+		one.flying = true
+		request.Add(s.topic, s.partition, one.bytes)
+		one.sentIn = p.Run.LeaderEpoch(s.topic.Partition(s.partition))
+		f.parcels = append(f.parcels, one)
+	}
+	f.call, f.deadline = f.conn.Send(request.Finish(op), true), f.conn.Deadline(t)
+	for _, one := range f.parcels {
+		one.record.Sends++
+		delivers(p.Run, one.record, f.conn, f.call)
+		if one.record.Call == check.Never {
+			one.record.Call = check.Event(f.call.Called)
+		}
+	}
+	p.flights = append(p.flights, f)
+	return true
+}
+
+// land takes in every answer that has come, and gives up connections whose
+// answers do not come.
+func (p *idempotentProducer) land(t *task.Task) {
+	for len(p.flights) > 0 {
+		f := p.flights[0]
+		if !f.call.Done() {
+			if t.Now() < f.deadline {
+				break
+			}
+			f.conn.GiveUp(f.call) // every call of the connection is done now
+			continue
+		}
+		p.flights = p.flights[1:]
+		response, err := f.call.Await(t, kafka.Never)
+		answer, _ := response.(*kmsg.ProduceResponse)
+		if answer != nil && answer.ThrottleMillis > 0 {
+			p.World.Trace.Sometimes(coverage.ProducerThrottled, true)
+		}
+		for _, one := range f.parcels {
+			one.flying = false
+			if err != nil || answer == nil {
+				one.doubtful = true
+				continue
+			}
+			p.settle(one, f, rpc.ProduceResult(answer, one.stream.topic, one.stream.partition))
+		}
+	}
+	for _, s := range p.streams {
+		if len(s.unacked) > 0 && t.Now() > s.unacked[0].since.Plus(deliveryPatience) &&
+			(!p.Run.Healed || p.Run.Shape.BitRot) {
+			p.broken = true
+		}
+	}
+}
+
+// mayBeUnknown reports whether a leader may not know a batch that is sent again: see MayLackState.
+func (p *idempotentProducer) mayBeUnknown(one *pendingBatch) bool {
+	return one.doubtful && p.Run.Recorder.MayLackState(one.record)
+}
+
+// wentInLate reports whether an acknowledged batch is behind a later one in the log, at a leader
+// that may not have known of that: see MayLackState. To this leader the later one is still to come.
+func (p *idempotentProducer) wentInLate(one *pendingBatch) bool {
+	return one.overtaker != nil && one.overtaker.Base < one.record.Base &&
+		p.Run.Recorder.MayLackState(one.record)
+}
+
+// settle takes in what the broker says of one batch.
+func (p *idempotentProducer) settle(one *pendingBatch, f *inFlightRequest,
+	answer *kmsg.ProduceResponseTopicPartition) {
+	s := one.stream
+	if answer == nil {
+		p.Fail("the answer to Produce leaves out partition %d of %s", s.partition, s.topic.Name)
+		return
+	}
+	code := kafka.ErrorCode(answer.ErrorCode)
+	first := len(s.unacked) > 0 && s.unacked[0] == one
+	switch {
+	case code == kafka.None:
+		one.record.Outcome, one.record.Return = check.OK, check.Event(f.call.Returned)
+		one.record.Base = kafka.Offset(answer.BaseOffset)
+		s.acknowledged = one.record.Base
+		p.checkCommitted(s, one.record.Base)
+		s.begun = (s.begun || first) && !p.wentInLate(one)
+		for _, earlier := range s.unacked[:max(0, slices.Index(s.unacked, one))] {
+			earlier.overtaker = cmp.Or(earlier.overtaker, one.record)
+		}
+		sawCodec(p.Actor, s.topic, one.bytes.Codec())
+		p.TraceEvent("acked", s.topic.Name, int64(s.partition), answer.BaseOffset)
+		if one.toldBy == f.conn && one.told != answer.BaseOffset &&
+			one.toldIn == p.Run.LeaderEpoch(s.topic.Partition(s.partition)) {
+			p.Fail("%s-%d: a batch that timed out was told to be at offset %d, and is acknowledged "+
+				"at %d", s.topic.Name, s.partition, one.told, answer.BaseOffset)
+		}
+		p.drop(one)
+		return
+	case code == kafka.ErrRequestTimedOut && answer.BaseOffset >= 0:
+		// It was appended, and stays there at least as long as the broker runs and leads.
+		one.told, one.toldBy, one.toldIn = answer.BaseOffset, f.conn, one.sentIn
+	case code == kafka.ErrOutOfOrderSequenceNumber && first:
+		// A leader that does not know that it was deposed lacks what the next one has acknowledged.
+		leads := p.Run.HasLedSince(f.conn.Broker(), s.topic.Partition(s.partition), one.sentIn)
+		if leads && s.begun && s.topic.DeleteSent == check.Never && !p.mayBeUnknown(one) {
+			p.FailOnLoss("%s-%d: producer %d sends sequence %d, all before it is acknowledged, "+
+				"and is told that it is out of order: the broker forgot it", s.topic.Name,
+				s.partition, p.id, one.bytes.BaseSequence())
+		}
+		p.broken = true
+	case code == kafka.ErrOutOfOrderSequenceNumber:
+		// What comes before it has to be sent again first.
+	case rpc.RejectsProduce(code):
+		checkRefusal(p.Run, p.Actor, s.topic, one.bytes, f.call.Called, code)
+		p.broken = true
+	case !rpc.IsRetriableProduce(code):
+		p.Fail("%s-%d: Produce is answered with %v", s.topic.Name, s.partition, code)
+	}
+	one.doubtful = one.doubtful || !rpc.RejectsProduce(code)
+}
+
+// drop takes a batch with an outcome out of its stream.
+func (p *idempotentProducer) drop(one *pendingBatch) {
+	s := one.stream
+	for i := range s.unacked {
+		if s.unacked[i] == one {
+			s.unacked = append(s.unacked[:i], s.unacked[i+1:]...)
+			p.unacked--
+			return
+		}
+	}
+}
+
+// giveUp leaves what has no outcome, and the producer id with it.
+func (p *idempotentProducer) giveUp() {
+	for _, s := range p.streams {
+		for _, one := range s.unacked {
+			if !one.doubtful {
+				one.record.Outcome = check.Failed
+			}
+		}
+	}
+	p.streams, p.unacked, p.broken = nil, 0, false
+	p.id = kafka.NoProducerID
+}
+
+// delivers records that a batch was sent in a request.
+func delivers(r *harness.Run, p *history.Produced, conn *client.Conn, call *client.Call) {
+	for _, n := range r.Cluster.Brokers {
+		if r.Shape.Nodes > 1 && (conn.Broker() == n.ID || conn.Broker() == kafka.NoBroker) {
+			p.SentTo(n.ID, n.Incarnations(), call)
+		}
+	}
+}

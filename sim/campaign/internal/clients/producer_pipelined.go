@@ -1,0 +1,49 @@
+package clients
+
+import (
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// Some libraries send on and on without waiting for an answer. A broker reads only so many requests
+// of one connection ahead. Groups would take long to read all that.
+const (
+	// pipelinedRequests is how many an impatient producer has under way: more than a broker reads.
+	pipelinedRequests = 1100
+	// pipelinedOneIn is how seldom a producer without idempotence is impatient.
+	pipelinedOneIn = 300
+)
+
+// pipeline sends many small batches over one connection at once, each once.
+func (p *plainProducer) pipeline(t *task.Task, op *chance.Stream) {
+	target, partition := p.DrawPartition(op)
+	if target == nil {
+		return
+	}
+	conn := p.Client.Leader(t, target.Partition(partition))
+	if conn == nil {
+		return
+	}
+	all := make([]*plainBatch, pipelinedRequests)
+	calls := make([]*client.Call, pipelinedRequests)
+	for i := range all {
+		p.Count++
+		b, contents := p.Run.Builder.Build(
+			client.Origin{Client: uint32(p.Process), Operation: p.Count},
+			client.Shape{Records: 1, ValueBytes: 20, Keys: true, Few: target.Compacted,
+				Timestamp: p.World.Clock.Wall()}, client.Anonymous())
+		record := p.Run.Recorder.Produce(p.Process, 0, target, partition, contents)
+		record.Call = check.Never
+		all[i] = &plainBatch{topic: target, partition: partition, bytes: b, record: record}
+		request := rpc.NewProduce(check.AcksAll)
+		request.Add(target, partition, b)
+		calls[i] = conn.Send(request.Finish(op), true)
+		p.begin(calls[i], all[i:i+1])
+	}
+	for i, call := range calls {
+		p.await(t, conn, call, all[i:i+1])
+	}
+}

@@ -1,0 +1,167 @@
+package clients
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// sendsMax is how often a plain producer sends a batch at most.
+const sendsMax = 4
+
+// plainProducer is a producer without idempotence: what it sends again may be in the
+// log twice.
+type plainProducer struct {
+	*harness.Actor
+	shared *Producers
+}
+
+// NewPlain returns the role of a producer without idempotence.
+func (p *Producers) NewPlain(a *harness.Actor) harness.Role {
+	a.ShortTimeouts = true
+	return &plainProducer{Actor: a, shared: p}
+}
+
+func (p *plainProducer) Finish(*task.Task) {}
+
+// plainBatch is a batch that a plain producer is sending.
+type plainBatch struct {
+	topic     *history.Topic
+	partition int32
+	bytes     batch.Batch
+	record    *history.Produced
+	// doubtful: some time that it was sent may have had an effect.
+	doubtful bool
+}
+
+func (s *plainBatch) on() kafka.TopicPartition { return s.topic.Partition(s.partition) }
+
+// Step sends some batches, each to another partition, and again what may not be there.
+func (p *plainProducer) Step(t *task.Task, op *chance.Stream) {
+	if many := op.Fork("pipelined"); p.Run.Shape.Groups == nil && many.OneIn(pipelinedOneIn) {
+		p.pipeline(t, &many)
+		return
+	}
+	acks := []int16{check.AcksAll, check.AcksAll, check.AcksLeader, check.AcksNone}[op.Below(4)]
+	if acks == check.AcksLeader && p.Run.Shape.Nodes > 1 {
+		acks = check.AcksAll // what only the leader has is not committed, and may be lost with it
+	}
+	var all []*plainBatch
+	for range 1 + op.Below(3) {
+		target, partition := p.DrawPartition(op)
+		if target == nil || slices.ContainsFunc(all, func(s *plainBatch) bool {
+			return s.topic == target && s.partition == partition
+		}) {
+			continue
+		}
+		p.Count++
+		b, contents := p.Run.Builder.Build(
+			client.Origin{Client: uint32(p.Process), Operation: p.Count},
+			p.shared.drawBatch(p.Actor, op, target), client.Anonymous())
+		record := p.Run.Recorder.Produce(p.Process, 0, target, partition, contents)
+		record.Call = check.Never
+		if acks == check.AcksNone {
+			record.Acks = acks
+		}
+		all = append(all, &plainBatch{topic: target, partition: partition, bytes: b, record: record})
+	}
+	for sends := 1; len(all) > 0 && sends <= sendsMax; sends++ {
+		all = p.send(t, op, acks, all)
+	}
+}
+
+// send sends batches once, one request to each leader, and returns what is to be sent again.
+func (p *plainProducer) send(t *task.Task, op *chance.Stream, acks int16,
+	all []*plainBatch) (again []*plainBatch) {
+	for len(all) > 0 {
+		conn := p.Client.Leader(t, all[0].on())
+		if conn == nil {
+			return append(again, all...)
+		}
+		request := rpc.NewProduce(acks)
+		var here, rest []*plainBatch
+		for _, one := range all {
+			if !p.Client.Leads(conn, one.on()) {
+				rest = append(rest, one)
+				continue
+			}
+			request.Add(one.topic, one.partition, one.bytes)
+			here = append(here, one)
+		}
+		call := conn.Send(request.Finish(op), acks != check.AcksNone)
+		p.begin(call, here)
+		if acks != check.AcksNone {
+			again = append(again, p.await(t, conn, call, here)...)
+		}
+		all = rest
+	}
+	return again
+}
+
+// begin enters that batches were sent.
+func (p *plainProducer) begin(call *client.Call, all []*plainBatch) {
+	for _, one := range all {
+		one.record.Sends++
+		if one.record.Call == check.Never {
+			one.record.Call = check.Event(call.Called)
+		}
+	}
+}
+
+// await takes in the answer to a request, and returns what is to be sent again.
+func (p *plainProducer) await(t *task.Task, conn *client.Conn, call *client.Call,
+	all []*plainBatch) (again []*plainBatch) {
+	response := conn.Answer(t, call, 0)
+	if response == nil {
+		for _, one := range all {
+			one.doubtful = true
+		}
+		return all
+	}
+	answer := response.(*kmsg.ProduceResponse)
+	for _, one := range all {
+		if p.settle(one, call, rpc.ProduceResult(answer, one.topic, one.partition)) {
+			again = append(again, one)
+		}
+	}
+	return again
+}
+
+// settle takes in what the broker says of one batch, and reports whether to send
+// it again.
+func (p *plainProducer) settle(one *plainBatch, call *client.Call,
+	answer *kmsg.ProduceResponseTopicPartition) (again bool) {
+	if answer == nil {
+		p.Fail("the answer to Produce leaves out partition %d of %s", one.partition, one.topic.Name)
+		return false
+	}
+	code := kafka.ErrorCode(answer.ErrorCode)
+	switch {
+	case code == kafka.None:
+		one.record.Outcome, one.record.Return = check.OK, check.Event(call.Returned)
+		one.record.Base = kafka.Offset(answer.BaseOffset)
+		sawCodec(p.Actor, one.topic, one.bytes.Codec())
+		p.TraceEvent("acked", one.topic.Name, int64(one.partition), answer.BaseOffset)
+		return false
+	case rpc.RejectsProduce(code):
+		checkRefusal(p.Run, p.Actor, one.topic, one.bytes, call.Called, code)
+		if !one.doubtful {
+			one.record.Outcome, one.record.Return = check.Failed, check.Event(call.Returned)
+		}
+		return false
+	case !rpc.IsRetriableProduce(code):
+		p.Fail("%s-%d: Produce is answered with %v", one.topic.Name, one.partition, code)
+	}
+	one.doubtful = true
+	return true
+}

@@ -1,0 +1,93 @@
+package clients
+
+import (
+	"time"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+const (
+	// longBytes is how long some values are, which compress to next to nothing: more than a
+	// broker looks at in one turn, which is 4 MiB.
+	longBytes = 4<<20 + 64<<10
+	// longPause is how long a run is without such values after each. One takes as much of the
+	// processor as hundreds of other operations.
+	longPause = time.Second
+)
+
+// Producers is the state that the producers of a run share. The zero value is ready to use.
+type Producers struct {
+	// ids are the producer IDs that brokers have assigned.
+	ids []kafka.ProducerID
+	// lastLong is when the last long value was built, or 0.
+	lastLong kafka.Instant
+}
+
+// drawBatch draws what a batch looks like. Most are small; a few are so large
+// that they fill a good part of a journal file, and some are over the limit.
+func (p *Producers) drawBatch(a *harness.Actor, op *chance.Stream,
+	target *history.Topic) client.Shape {
+	s := client.Shape{
+		Records: 1 + int(op.Below(4)), ValueBytes: 20 + int(op.Below(200)),
+		Keys: op.OneIn(2), Headers: op.OneIn(4), Noisy: op.OneIn(2),
+		Timestamp: a.World.Clock.Wall() - kafka.Timestamp(op.Below(50)),
+	}
+	if op.OneIn(3) {
+		s.Codec = batch.Codec(op.Below(5))
+	}
+	switch {
+	case op.OneIn(12):
+		s.Records, s.ValueBytes = 1+int(op.Below(40)), 20+int(op.Below(400))
+	case op.OneIn(40):
+		s.Records, s.ValueBytes = 1, a.Run.Shape.MessageBytesMax/2+int(op.Below(
+			uint64(a.Run.Shape.MessageBytesMax)))
+		s.Noisy = true
+	}
+	more := op.Fork("more")
+	s.NullValues = more.OneIn(16)
+	if long := op.Fork("long"); p.mayBeLong(a.Run) && long.OneIn(50) {
+		p.lastLong = a.Run.World.Now()
+		s.Records, s.ValueBytes, s.Noisy = 1+int(long.Below(2)), longBytes, false
+		s.Codec = batch.Codec(1 + long.Below(4))
+	}
+	s.Few = target.Compacted
+	return s
+}
+
+// mayBeLong reports whether it is time for a long value again.
+func (p *Producers) mayBeLong(r *harness.Run) bool {
+	return r.Shape.LongValues &&
+		(p.lastLong == 0 || r.World.Now() >= p.lastLong.Plus(longPause))
+}
+
+// bystanderPace is how many times as long that producer and consumer pause under Transactions.
+const bystanderPace = 8
+
+// yieldToTransactions slows an actor down under the Transactions workload.
+func yieldToTransactions(a *harness.Actor) {
+	if a.Run.Shape.Workload == shape.Transactions {
+		a.ThinkTime *= bystanderPace
+	}
+}
+
+// sawCodec counts how an acknowledged batch was compressed when it was sent.
+func sawCodec(a *harness.Actor, on *history.Topic, codec batch.Codec) {
+	a.World.Trace.Sometimes(coverage.CodecSites()[codec], true)
+	wanted := ""
+	for _, s := range on.Settings {
+		if s.Name == config.CompressionType && len(s.Possible) == 0 && !s.MayBeReset {
+			wanted = s.Value
+		}
+	}
+	kept := wanted == "" || wanted == config.CompressionProducer || wanted == codec.String() ||
+		wanted == config.CompressionNone && codec == batch.Uncompressed
+	a.World.Trace.Sometimes(coverage.CodecChanged, !kept)
+}

@@ -1,0 +1,245 @@
+package clients
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// Scanner reads everything there is, in a world that has healed.
+type Scanner struct {
+	*harness.Actor
+	// wanted is set while everything is to be read once more.
+	wanted bool
+	// waits is set while it is to wait for a record; see scanner_long_poll.go.
+	waits bool
+	// idles is set while it is to be quiet; see scanner_idle.go.
+	idles  bool
+	rounds int
+	// before and after run on the scanner's task, around the topics of each scan.
+	before, after ScanStep
+}
+
+// ScanStep is an additional part of a scan. It sends its requests through a.
+type ScanStep func(t *task.Task, op *chance.Stream, a *harness.Actor)
+
+// NewScanner adds the scanner to a run. Each scan calls before, reads all topics and calls after.
+func NewScanner(r *harness.Run, before, after ScanStep) *Scanner {
+	s := &Scanner{before: before, after: after}
+	s.Actor = r.AddAuxiliary("scanner", s.live)
+	return s
+}
+
+// Scan reads every partition once and records the result in the history.
+func (s *Scanner) Scan() {
+	s.wanted = true
+	s.Run.Await("everything was read once", harness.StepTimeout, func() bool { return !s.wanted })
+}
+
+func (s *Scanner) live(t *task.Task) {
+	for {
+		for !s.wanted {
+			if s.waits {
+				s.reach(t)
+				s.waitForRecords(t)
+				s.Client.Close()
+				s.waits = false
+			}
+			if s.idles {
+				s.reach(t)
+				s.beQuiet(t)
+				s.Client.Close()
+				s.idles = false
+			}
+			t.Sleep(harness.PollInterval)
+		}
+		s.rounds++
+		op := chance.New(uint64(s.rounds), "scan")
+		s.reach(t)
+		CheckTopics(s.Actor, t, &op)
+		s.before(t, &op, s.Actor)
+		for _, one := range s.Run.Ledger.Topics {
+			if !one.ID.IsZero() {
+				s.scanTopic(t, &op, one)
+			}
+		}
+		s.after(t, &op, s.Actor)
+		s.Client.Close()
+		s.wanted = false
+	}
+}
+
+// reach waits until the cluster can be spoken to.
+func (s *Scanner) reach(t *task.Task) {
+	for s.Client.Any(t) == nil {
+		continue
+	}
+}
+
+func (s *Scanner) scanTopic(t *task.Task, op *chance.Stream, target *history.Topic) {
+	if target.DeleteSent != check.Never && !s.present(t, target) {
+		for partition := range target.PartitionsMax {
+			h := s.Run.Recorder.Of(target)
+			h.Gone = append(h.Gone, target.Partition(partition))
+		}
+		return
+	}
+	for partition := range target.Partitions {
+		k := &Cursor{Topic: target, Partition: partition}
+		for tries := 0; !s.scanPartition(t, op, k); tries++ {
+			if tries == ScanRetries {
+				s.Fail("%s-%d: its log start moves on and on", target.Name, partition)
+				return
+			}
+			t.Sleep(harness.PollInterval)
+		}
+	}
+	if !target.Temporary {
+		CheckTopicConfigs(s.Actor, t, op, target)
+	}
+}
+
+// ScanRetries is how often a partition's start may move away under a scan.
+const ScanRetries = 20
+
+// present reports whether a topic that may have been deleted is there.
+func (s *Scanner) present(t *task.Task, target *history.Topic) bool {
+	request := kmsg.NewPtrMetadataRequest()
+	request.SetVersion(12)
+	one := kmsg.NewMetadataRequestTopic()
+	one.TopicID = target.ID
+	request.Topics = append(request.Topics, one)
+	_, response := s.Call(t, request)
+	answer, ok := response.(*kmsg.MetadataResponse)
+	return ok && len(answer.Topics) == 1 && answer.Topics[0].ErrorCode == 0
+}
+
+// scanPartition reads a partition from its start to its end; it reports false if
+// the start moved meanwhile.
+func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool {
+	called := s.Run.Recorder.Stamp()
+	start := ListOffset(s.Actor, t, k, kafka.EarliestTimestamp, 1)
+	end := ListOffset(s.Actor, t, k, kafka.LatestTimestamp, 1)
+	if start == nil || end == nil {
+		s.gone(k)
+		return true
+	}
+	scan := check.Scan{Operation: s.Run.Recorder.Operation(s.Process, called),
+		Partition: k.Topic.Partition(k.Partition),
+		LogStart:  kafka.Offset(start.Offset), End: kafka.Offset(end.Offset)}
+	if s.Run.Idled && k.Topic.RetainsNothing() && scan.LogStart < scan.End {
+		s.FailOnLoss("%s-%d: it has retention.bytes=0, and still begins at %d and ends at %d",
+			k.Topic.Name, k.Partition, scan.LogStart, scan.End)
+	}
+	k.Offset = scan.LogStart
+	if k.Topic.Compacted {
+		scan.Batches = []check.Batch{}
+	}
+	var all []client.Read
+	for k.Offset < scan.End {
+		request := kmsg.NewPtrFetchRequest()
+		request.SetVersion(rpc.DrawVersion(op, fetchWithID, FetchVersionMax))
+		request.MaxBytes, request.SessionEpoch = 50<<20, -1
+		AddFetch(request, k, 1<<20)
+		call, response := s.CallLeader(t, scan.Partition, request)
+		answer, ok := response.(*kmsg.FetchResponse)
+		if !ok {
+			return true // the complaint is made
+		}
+		part := FetchResult(answer, k)
+		switch {
+		case part != nil && kafka.ErrorCode(part.ErrorCode) == kafka.ErrOffsetOutOfRange:
+			return !k.Topic.Retention
+		case part == nil || part.ErrorCode != 0:
+			checkStorageError(s.Actor, k.Topic, k.Partition, call)
+			s.gone(k)
+			return true
+		}
+		got, fine := DecodeRecords(s.Actor, k.Topic, k.Partition, part.RecordBatches)
+		some := got.Records
+		if fine && len(got.Batches) == 0 && k.Topic.Retention {
+			return false // what is asked for is being deleted
+		}
+		if s.Run.Shape.Nodes > 1 && fine && kafka.Offset(part.HighWatermark) <= k.Offset {
+			return false // a new leader, which does not know yet how much is committed
+		}
+		if !fine || len(got.Batches) == 0 {
+			s.nothing(k, fine)
+			return true
+		}
+		if k.Topic.Compacted {
+			scan.Batches = append(scan.Batches, heads(got.Batches, k.Offset, scan.End)...)
+		}
+		for len(some) > 0 && some[0].Offset < k.Offset {
+			some = some[1:] // batches are sent whole
+		}
+		all = append(all, some...)
+		k.Offset = got.Next(k.Offset)
+	}
+	for len(all) > 0 && all[len(all)-1].Offset >= scan.End {
+		all = all[:len(all)-1] // a request that its client had given up came in meanwhile
+	}
+	scan.Records, scan.Outcome = history.Records(all), check.OK
+	scan.Return = check.Event(s.Run.Recorder.Stamp())
+	h := s.Run.Recorder.Of(k.Topic)
+	h.Scans = append(h.Scans, scan)
+	s.checkTimes(t, op, k, all, scan.LogStart)
+	return true
+}
+
+// nothing is a fetch that gave no record where there should be some.
+func (s *Scanner) nothing(k *Cursor, fine bool) {
+	if fine {
+		s.FailOnLoss("%s-%d: there is nothing at offset %d, below the end", k.Topic.Name,
+			k.Partition, k.Offset)
+	}
+	s.gone(k)
+}
+
+// gone enters that a partition cannot be read: legal only where bits rot.
+func (s *Scanner) gone(k *Cursor) {
+	h := s.Run.Recorder.Of(k.Topic)
+	h.Gone = append(h.Gone, k.Topic.Partition(k.Partition))
+}
+
+// checkTimes asks for the offsets of some timestamps of what was read.
+func (s *Scanner) checkTimes(t *task.Task, op *chance.Stream, k *Cursor, all []client.Read,
+	start kafka.Offset) {
+	if len(all) == 0 || k.Topic.Retention || k.Topic.Temporary || k.Topic.Compacted {
+		return // what was read may be gone by now
+	}
+	for range 2 {
+		at := all[op.Below(uint64(len(all)))].Timestamp
+		want := kafka.NoOffset
+		for i := range all {
+			if all[i].Timestamp >= at {
+				want = all[i].Offset
+				break
+			}
+		}
+		got := ListOffset(s.Actor, t, k, at, rpc.DrawVersion(op, 1, 11))
+		if got != nil && kafka.Offset(got.Offset) != want && start == 0 {
+			s.FailOnLoss("%s-%d: the first offset from time %d on is %d, and ListOffsets says %d",
+				k.Topic.Name, k.Partition, at, want, got.Offset)
+		}
+	}
+}
+
+// heads are the batches of [from, end) as the history has them.
+func heads(batches []batch.Batch, from, end kafka.Offset) (all []check.Batch) {
+	for _, b := range batches {
+		if b.LastOffset() >= from && b.LastOffset() < end {
+			all = append(all, check.Batch{Base: b.BaseOffset(), Last: b.LastOffset(),
+				ProducerID: b.ProducerID(), Control: b.IsControl(), Transactional: b.IsTransactional()})
+		}
+	}
+	return all
+}

@@ -1,0 +1,132 @@
+package clients
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// Some of what a broker keeps for its clients goes only when they have been quiet for minutes, and
+// clients never are. So at the end of some runs a quarter of an hour passes with one client alone.
+
+// quietOneIn is how many runs of one node there are for each that ends so.
+const quietOneIn = 8
+
+const (
+	// sessionLasts is for how long a fetch session is safe from others. Source: KIP-227.
+	sessionLasts = 2 * time.Minute
+	// idleLasts is how long a connection may be idle by default, and until the broker looks.
+	idleLasts = 10 * time.Minute * 5 / 4
+)
+
+// CheckIdleTimeouts has the scanner see what minutes of silence do.
+func (s *Scanner) CheckIdleTimeouts() {
+	r := s.Run
+	draw := chance.New(r.Shape.Seed, "quiet minutes")
+	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || r.Shape.Nodes > 1 || r.Shape.BitRot ||
+		!r.Shape.IsMixed() || !draw.OneIn(quietOneIn) {
+		return
+	}
+	s.idles = true
+	r.Await("a client was quiet", 2*idleLasts, func() bool { return !s.idles })
+}
+
+// beQuiet sees who loses a fetch session or a connection, and who does not.
+func (s *Scanner) beQuiet(t *task.Task) {
+	quiet, busy := s.dial(t), s.dial(t)
+	if quiet == nil || busy == nil {
+		return
+	}
+	defer quiet.Close()
+	defer busy.Close()
+	s.fetchIn(t, quiet, 0, -1, 1)
+	t.Sleep(sessionLasts) // now all that others have left may go
+	s.crowdSessions(t, busy)
+	for passed := time.Duration(0); passed < idleLasts; passed += idleLasts / 4 {
+		t.Sleep(idleLasts / 4)
+		s.fetchIn(t, busy, 0, -1, 1)
+	}
+	if !s.Run.Cluster.Brokers[0].Up() || !busy.Sound() {
+		return
+	}
+	if busy.Err() != nil || quiet.Err() == nil {
+		s.Fail("after %v the connection of a quiet client has ended with %v, another with %v",
+			idleLasts, quiet.Err(), busy.Err())
+	}
+}
+
+func (s *Scanner) dial(t *task.Task) *client.Conn {
+	conn, err := client.Dial(t, s.Options(), s.Run.Cluster.Brokers[0].Address(),
+		t.Now().Plus(client.DialPatience))
+	if err != nil {
+		return nil
+	}
+	return conn
+}
+
+// crowdSessions begins as many fetch sessions as there may be, of one partition each. After a while
+// another one takes the place of the first, but only if it has more partitions.
+func (s *Scanner) crowdSessions(t *task.Task, conn *client.Conn) {
+	var all []int32
+	for {
+		id, _ := s.fetchIn(t, conn, 0, 0, 1)
+		if id == 0 {
+			break
+		}
+		all = append(all, id)
+	}
+	slots := 0
+	for _, entry := range s.Run.Shape.Settings {
+		if entry.Name == config.FetchSessionCacheSlots {
+			slots, _ = strconv.Atoi(entry.Value) // the run has written it
+		}
+	}
+	if (len(all) > 0) != (slots > 0) || len(all) > slots {
+		s.Fail("there are %d fetch sessions, and %s is %d", len(all), config.FetchSessionCacheSlots,
+			slots)
+	}
+	if len(all) == 0 {
+		return
+	}
+	t.Sleep(sessionLasts / 2)
+	for _, id := range all {
+		if _, code := s.fetchIn(t, conn, id, 1, 0); code != kafka.None {
+			s.Fail("a fetch session that is in use goes on with %v", code)
+		}
+	}
+	t.Sleep(sessionLasts / 2)
+	small, _ := s.fetchIn(t, conn, 0, 0, 1)
+	large, _ := s.fetchIn(t, conn, 0, 0, 2)
+	_, code := s.fetchIn(t, conn, all[0], 2, 0)
+	if small != 0 || large == 0 || code != kafka.ErrFetchSessionIDNotFound {
+		s.Fail("of two new fetch sessions the small one is %d, the large one %d, and the first "+
+			"goes on with %v", small, large, code)
+	}
+	if next, _ := s.fetchIn(t, conn, large, 0, 1); next == 0 {
+		s.Fail("a fetch session that is begun anew is none any more")
+	}
+}
+
+// fetchIn fetches some partitions in an epoch of a session, and returns the session's id.
+func (s *Scanner) fetchIn(t *task.Task, conn *client.Conn, session, epoch int32, partitions int32) (
+	id int32, code kafka.ErrorCode) {
+	request := kmsg.NewPtrFetchRequest()
+	request.SetVersion(FetchVersionMax)
+	request.MaxBytes, request.SessionID, request.SessionEpoch = 1, session, epoch
+	for partition := range partitions {
+		AddFetch(request, &Cursor{Topic: s.Run.Ledger.Topics[0], Partition: partition}, 1)
+	}
+	_, response := conn.Call(t, request)
+	answer, ok := response.(*kmsg.FetchResponse)
+	if !ok {
+		return 0, kafka.ErrNetworkException
+	}
+	return answer.SessionID, kafka.ErrorCode(answer.ErrorCode)
+}

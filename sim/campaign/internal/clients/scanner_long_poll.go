@@ -1,0 +1,117 @@
+package clients
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// A consumer at the end of a partition is told of a record when the record comes, and not when
+// something else happens to the broker or the consumer's time is over. While many clients are
+// busy nobody would notice: so it is tried last, when all is quiet.
+const (
+	// waitsFor is how long the consumer would wait, and wokenWithin how much later than the
+	// producer it may hear of the record.
+	waitsFor    = 5 * time.Second
+	wokenWithin = 10 * time.Millisecond
+	// waitsMax is how often it is tried: any one answer may be long on its way.
+	waitsMax = 3
+)
+
+// CheckLongPoll has the scanner wait for a record and write it.
+func (s *Scanner) CheckLongPoll() {
+	r := s.Run
+	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || r.Shape.BitRot {
+		return
+	}
+	s.waits = true
+	r.Await("who waits for a record was answered", harness.StepTimeout, func() bool {
+		return !s.waits
+	})
+}
+
+// waitForRecords sees whether a consumer that waits is told in time.
+func (s *Scanner) waitForRecords(t *task.Task) {
+	target := s.Run.Ledger.Permanent()
+	if target == nil {
+		return
+	}
+	k, late := &Cursor{Topic: target}, time.Duration(0)
+	end := ListOffset(s.Actor, t, k, kafka.LatestTimestamp, 1)
+	if end == nil {
+		return
+	}
+	k.Offset = kafka.Offset(end.Offset)
+	for range waitsMax {
+		var told bool
+		if late, told = s.waitForRecord(t, k); !told {
+			return // the broker has ended, or the complaint is made
+		}
+		if late <= wokenWithin {
+			s.World.Trace.Sometimes(coverage.WokenByRecord, true)
+			return
+		}
+	}
+	s.Fail("%s-0: who waits for a record hears of it %v after it was acknowledged", target.Name,
+		late)
+}
+
+// waitForRecord waits for a record at the end of a partition, writes it as another client, and
+// returns how much later than its acknowledgement it came.
+func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, told bool) {
+	conn := s.Client.Leader(t, k.Topic.Partition(0))
+	if conn == nil {
+		return 0, false
+	}
+	request := kmsg.NewPtrFetchRequest()
+	request.SetVersion(FetchVersionMax)
+	request.MaxBytes, request.MinBytes, request.SessionEpoch = 1<<20, 1, -1
+	request.MaxWaitMillis = int32(waitsFor.Milliseconds())
+	AddFetch(request, k, 1<<20)
+	waiting, reader := conn.Send(request, true), s.Client
+	defer reader.Close()
+	t.Sleep(harness.PollInterval)
+	s.Client = s.NewClient()
+	if !s.writeOne(t, k) {
+		return 0, false
+	}
+	written := t.Now()
+	answer, ok := conn.Answer(t, waiting, 0).(*kmsg.FetchResponse)
+	if !ok {
+		return 0, false
+	}
+	part := FetchResult(answer, k)
+	return t.Now().Since(written), part != nil && part.ErrorCode == 0
+}
+
+// writeOne writes a record, and moves the cursor behind it. The history does not have it: nothing
+// is read after this.
+func (s *Scanner) writeOne(t *task.Task, k *Cursor) bool {
+	s.Count++
+	b, _ := s.Run.Builder.Build(client.Origin{Client: uint32(s.Process), Operation: s.Count},
+		client.Shape{Records: 1, ValueBytes: 20, Keys: true, Few: k.Topic.Compacted,
+			Timestamp: s.World.Clock.Wall()}, client.Anonymous())
+	request := rpc.NewProduce(check.AcksAll)
+	request.Add(k.Topic, 0, b)
+	op := chance.New(uint64(s.rounds), "write one")
+	_, response := s.CallLeader(t, k.Topic.Partition(0), request.Finish(&op))
+	answer, ok := response.(*kmsg.ProduceResponse)
+	if !ok {
+		return false
+	}
+	part := rpc.ProduceResult(answer, k.Topic, 0)
+	if part == nil || part.ErrorCode != 0 {
+		return false
+	}
+	k.Offset = kafka.Offset(part.BaseOffset) + 1
+	return true
+}

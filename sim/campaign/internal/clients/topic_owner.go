@@ -1,0 +1,151 @@
+package clients
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/client"
+)
+
+// TopicOwner is a client with a topic of one partition that nobody else uses. It does one thing
+// after the other as the run tells it to, when all has healed; no history is kept of that.
+type TopicOwner struct {
+	*harness.Actor
+	Topic *history.Topic
+	// Settings are further settings of the topic, as name and value.
+	Settings [][2]string
+}
+
+// AddTopicOwner adds the client; its topic is still to be made.
+func AddTopicOwner(r *harness.Run, name, topicName string) *TopicOwner {
+	return &TopicOwner{Actor: r.AddScripted(name), Topic: &history.Topic{Name: topicName}}
+}
+
+// Close deletes the topic.
+func (o *TopicOwner) Close() {
+	r := o.Run
+	o.Do("the topic is deleted", o.Delete)
+	r.Await("nobody knows the topic any more", harness.StepTimeout, func() bool {
+		return !r.Cluster.Any(func(n *harness.Node) bool {
+			return len(n.Shards()) == 0 || slices.ContainsFunc(n.Shards(), func(s *broker.Shard) bool {
+				return s.Metadata().Topic(o.Topic.Name) != nil
+			})
+		})
+	})
+}
+
+// Await waits until something holds for the partition.
+func (o *TopicOwner) Await(what string, holds func(p *image.Partition) bool) {
+	o.Run.Await(what, harness.StepTimeout, func() bool {
+		t := o.Run.NewestImage().Topic(o.Topic.Name)
+		return t != nil && holds(t.Partition(0))
+	})
+}
+
+// CallController sends a request to some broker until the controller has responded.
+func (o *TopicOwner) CallController(t *task.Task, request kmsg.Request) kmsg.Response {
+	for {
+		if _, answer := o.Call(t, request); answer != nil && !o.Run.LostController(answer) {
+			return answer
+		}
+		t.Sleep(client.RetryPause)
+	}
+}
+
+// Create makes the topic on some nodes, of which the first leads.
+func (o *TopicOwner) Create(t *task.Task, unclean bool, minISR int, replicas ...*harness.Node) {
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.SetVersion(7)
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	one := kmsg.NewCreateTopicsRequestTopic()
+	one.Topic, one.NumPartitions, one.ReplicationFactor = o.Topic.Name, -1, -1
+	one.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{
+		{Replicas: NodeIDs(replicas)}}
+	for _, s := range append([][2]string{{config.UncleanLeaderElection, fmt.Sprint(unclean)},
+		{config.MinInsyncReplicas, fmt.Sprint(minISR)}, {config.RetentionMs, "-1"},
+		{"message.timestamp.type", "CreateTime"}, {config.CompressionType, config.CompressionProducer},
+		{"message.timestamp.after.max.ms", fmt.Sprint(math.MaxInt64)}}, o.Settings...) {
+		one.Configs = append(one.Configs,
+			kmsg.CreateTopicsRequestTopicConfig{Name: s[0], Value: kmsg.StringPtr(s[1])})
+	}
+	request.Topics = append(request.Topics, one)
+	for o.Topic.ID.IsZero() {
+		answer := &o.CallController(t, request).(*kmsg.CreateTopicsResponse).Topics[0]
+		switch code := kafka.ErrorCode(answer.ErrorCode); {
+		case code == kafka.ErrTopicAlreadyExists:
+			o.Topic.ID = o.Run.NewestImage().Topic(o.Topic.Name).ID // the answer was lost
+		case code != kafka.None && !o.Run.Tolerates(code):
+			o.Fail("topic %s is refused with %v", o.Topic.Name, code)
+			return
+		default:
+			o.Topic.ID = answer.TopicID
+		}
+	}
+}
+
+// NodeIDs returns the IDs of nodes as requests encode them.
+func NodeIDs(nodes []*harness.Node) (ids []int32) {
+	for _, n := range nodes {
+		ids = append(ids, int32(n.ID))
+	}
+	return ids
+}
+
+// NextBatch makes a batch of a few records.
+func (o *TopicOwner) NextBatch() batch.Batch {
+	o.Count++
+	b, _ := o.Run.Builder.Build(client.Origin{Client: uint32(o.Process), Operation: o.Count},
+		client.Shape{Records: 1 + int(o.Count%3), ValueBytes: 30, Timestamp: o.World.Clock.Wall()},
+		client.Anonymous())
+	return slices.Clone(b)
+}
+
+// WriteBatch writes a batch, and goes on until there is somebody who takes it. It reports false if
+// that one's followers did not have it in time.
+func (o *TopicOwner) WriteBatch(t *task.Task, b batch.Batch, acks int16) bool {
+	request := rpc.NewProduce(acks)
+	request.Add(o.Topic, 0, b)
+	request.SetVersion(rpc.ProduceWithID)
+	for {
+		_, response := o.CallLeader(t, o.Topic.Partition(0), &request.ProduceRequest)
+		if answer, ok := response.(*kmsg.ProduceResponse); ok {
+			switch code := kafka.ErrorCode(rpc.ProduceResult(answer, o.Topic, 0).ErrorCode); {
+			case code == kafka.None, code == kafka.ErrRequestTimedOut:
+				return code == kafka.None
+			case !o.Run.Tolerates(code):
+				o.Fail("topic %s takes no records: %v", o.Topic.Name, code)
+				return true
+			}
+		}
+		t.Sleep(client.RetryPause)
+	}
+}
+
+// Delete retries DeleteTopics until it succeeds, and closes the client's connections.
+func (o *TopicOwner) Delete(t *task.Task) {
+	request := kmsg.NewPtrDeleteTopicsRequest()
+	request.SetVersion(6)
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	request.Topics = append(request.Topics, kmsg.DeleteTopicsRequestTopic{TopicID: o.Topic.ID})
+	for {
+		answer := o.CallController(t, request).(*kmsg.DeleteTopicsResponse)
+		switch kafka.ErrorCode(answer.Topics[0].ErrorCode) {
+		case kafka.None, kafka.ErrUnknownTopicID:
+			o.Client.Close()
+			return
+		}
+		t.Sleep(client.RetryPause)
+	}
+}

@@ -1,0 +1,88 @@
+package consumergroups
+
+import (
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/jepsen/check"
+	"odradek/jepsen/check/groups"
+	"odradek/sim/campaign/internal/coverage"
+)
+
+// Check holds what members wrote down against every invariant.
+func (w *Workload) Check(search check.Search) (check.Verdict, check.Searched) {
+	r := w.run
+	w.seeGroups()
+	h := &w.groupRecord.History
+	h.Names, h.Coordinators = r.Recorder.WithoutRetention.Names, w.coordinatorsByGroup()
+	for _, shape := range r.Shape.Topics {
+		h.Topics = append(h.Topics, groups.Topic{ID: r.Ledger.Named(shape.Name).ID,
+			Partitions: shape.Partitions})
+	}
+	final := map[kafka.TopicPartition]check.Scan{}
+	for _, s := range slices.Concat(r.Recorder.WithoutRetention.Scans,
+		r.Recorder.WithRetention.Scans) {
+		final[s.Partition] = s // the last one stays
+	}
+	for i := range h.Settlements {
+		s := &h.Settlements[i]
+		if i < len(h.Settlements)/2 {
+			continue // more may have been written since
+		}
+		for _, g := range w.groups {
+			if g.shape.ID == s.Group {
+				s.Ends = w.endsOf(g, final)
+			}
+		}
+	}
+	return groups.RunSearched(h, search)
+}
+
+// endsOf is what there was to read for a group in the end.
+func (w *Workload) endsOf(g *group, final map[kafka.TopicPartition]check.Scan) []groups.End {
+	var all []groups.End
+	for _, topic := range w.groupTopics(g) {
+		for partition := range w.run.Ledger.ByID[topic.ID].PartitionsMax {
+			s, scanned := final[w.run.Ledger.ByID[topic.ID].Partition(partition)]
+			if scanned {
+				all = append(all, groups.End{Partition: s.Partition, LogStart: s.LogStart, End: s.End})
+			}
+		}
+	}
+	return all
+}
+
+// seeGroups counts what the members of groups have met.
+func (w *Workload) seeGroups() {
+	sometimes := w.run.Sometimes
+	h := &w.groupRecord.History
+	for i := range h.Asks {
+		code := h.Asks[i].Code
+		sometimes(coverage.MemberExpired, code == kafka.ErrUnknownMemberID)
+		sometimes(coverage.MemberFenced, code == kafka.ErrFencedMemberEpoch)
+		sometimes(coverage.RebalanceInProgress, code == kafka.ErrRebalanceInProgress)
+	}
+	for i := range h.Commits {
+		code := h.Commits[i].Code
+		sometimes(coverage.InstanceFenced, code == kafka.ErrFencedInstanceID)
+		sometimes(coverage.ZombieCommitRejected, code == kafka.ErrUnknownMemberID)
+		sometimes(coverage.StaleCommitRejected, code == kafka.ErrIllegalGeneration ||
+			code == kafka.ErrStaleMemberEpoch)
+	}
+	for i := range h.Deletes {
+		sometimes(coverage.OffsetDeleted, h.Deletes[i].Outcome == check.OK)
+		sometimes(coverage.OffsetKept, h.Deletes[i].Outcome == check.Failed)
+	}
+	for i := range h.Starts {
+		sometimes(coverage.PartitionMoved, h.Starts[i].Offset > 0)
+	}
+	type speaking struct {
+		group    groups.Group
+		consumer bool
+	}
+	until := map[speaking]check.Event{}
+	for _, t := range h.Tenures { // in the order of their beginnings
+		sometimes(coverage.BothProtocols, until[speaking{t.Group, !t.Consumer}] > t.Begin)
+		until[speaking{t.Group, t.Consumer}] = max(until[speaking{t.Group, t.Consumer}], t.End)
+	}
+}

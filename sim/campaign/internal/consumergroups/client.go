@@ -1,0 +1,219 @@
+package consumergroups
+
+import (
+	"time"
+
+	"odradek/core/task"
+	"odradek/jepsen/check/groups"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/chance"
+	"odradek/sim/member"
+)
+
+// groupClient is a client that consumes in a group: one member after another.
+type groupClient struct {
+	*clients.Consumer
+	shared   *Workload
+	group    *group
+	instance groups.InstanceID
+	member   *member.Member
+	// refreshed is the member that knows that it has to do everything right.
+	refreshed *member.Member
+	// returns: it comes back after the broker's last start.
+	returns bool
+	polls   uint32
+	lives   uint32
+}
+
+// Step does one thing while there are faults: now and then something that no client
+// should do, and real ones do.
+func (c *groupClient) Step(t *task.Task, op *chance.Stream) {
+	if c.shared.phase != phaseWork || c.member == nil || c.member.Dead() {
+		c.poll(t, op)
+		return
+	}
+	m := c.member
+	switch op.Below(256) {
+	case 0, 1: // its process is killed
+		c.end(t, op, false)
+		t.Sleep(op.Between(0, c.group.shape.Session))
+	case 2, 3:
+		c.end(t, op, true)
+		t.Sleep(op.Between(0, c.group.shape.Session/2))
+	case 4, 5, 6: // it works on a record for too long, and commits as if nothing had been
+		t.Sleep(op.Between(c.group.shape.Session, 2*c.group.shape.Session))
+		m.CommitAll(t, op)
+	case 7, 8, 9:
+		m.CommitTwice(t, op)
+	case 10, 11, 12, 13:
+		m.CommitPast(t, op)
+	case 14, 15, 16, 17:
+		m.Describe(t, op)
+	case 18:
+		c.resubscribe(op)
+	case 19, 20: // it comes back in place of itself, as after a crash that nobody noticed
+		old := c.member
+		c.begin()
+		c.poll(t, op)
+		old.CommitAll(t, op)
+		old.Drop()
+	case 21, 22, 23:
+		m.CommitStale(t, op)
+	case 24, 25, 27, 28:
+		m.Deafen(1 + int(op.Below(3)))
+	case 29, 30, 31:
+		m.Dawdle(10 + int(op.Below(60)))
+	case 26:
+		c.deleteOffset(t, op)
+	default:
+		c.poll(t, op)
+	}
+}
+
+// deleteOffset has an offset of the group deleted: by an admin, who need not know better.
+func (c *groupClient) deleteOffset(t *task.Task, op *chance.Stream) {
+	topics := c.shared.groupTopics(c.group)
+	topic := c.Run.Ledger.ByID[topics[op.Below(uint64(len(topics)))].ID]
+	c.member.DeleteOffset(t, op, topic.Partition(int32(op.Below(uint64(topic.Partitions)))))
+}
+
+func (c *groupClient) Finish(*task.Task) {}
+
+// goOn is what a client does when it is to do nothing wrong any more: it consumes, or ends
+// its member, as the phase says.
+func (c *groupClient) goOn(t *task.Task) {
+	switch c.shared.phase {
+	case phaseWork, phaseSettle:
+	case phaseReturn:
+		if !c.returns {
+			return
+		}
+	default:
+		if c.member != nil {
+			op := c.next()
+			c.end(t, &op, op.OneIn(2))
+		}
+		return
+	}
+	op := c.next()
+	if c.member != nil && c.refreshed != c.member {
+		c.member.Subscribe(c.shared.groupTopics(c.group))
+		c.member.Refresh()
+		c.refreshed = c.member
+	}
+	c.poll(t, &op)
+}
+
+// next makes the draws of a poll that is no decision of the plan: in a healed world, a
+// member that does not poll is a failure of its own.
+func (c *groupClient) next() chance.Stream {
+	c.polls++
+	return chance.New(uint64(c.Process)<<32|uint64(c.polls), "poll")
+}
+
+// begin begins a member's life.
+func (c *groupClient) begin() {
+	shape := &c.group.shape
+	c.lives++
+	protocol := shape.Protocol
+	choice := chance.New(uint64(c.Process)<<32|uint64(c.lives), "protocol")
+	if shape.Migrates && choice.OneIn(2) {
+		protocol = member.Consumer
+	}
+	c.member = member.New(member.Options{World: c.World, Process: c.Process,
+		Protocol: protocol, Migrates: shape.Migrates, Regex: shape.Regex,
+		Group: shape.ID, Instance: c.instance, Name: c.Name + c.shared.groupRecord.Letter,
+		All: c.shared.groupTopics(c.group), Session: shape.Session, Rebalance: shape.Rebalance,
+		Heartbeat: shape.Heartbeat, Record: c.shared.groupRecord, Client: c.Client,
+		Complain: c.Fail, Trace: c.World.Trace})
+}
+
+// end ends it, in order or not.
+func (c *groupClient) end(t *task.Task, op *chance.Stream, inOrder bool) {
+	if inOrder {
+		c.member.Leave(t, op)
+	} else {
+		c.member.Drop()
+	}
+	c.member = nil
+	c.Client.Close()
+}
+
+// resubscribe has the member ask for other topics of its group.
+func (c *groupClient) resubscribe(op *chance.Stream) {
+	all := c.shared.groupTopics(c.group)
+	from := op.Below(uint64(len(all)))
+	c.member.Subscribe(all[from:])
+}
+
+// commitOneIn is how often, one poll in so many, a member commits.
+const commitOneIn = 4
+
+// poll is one round of a consumer's loop: see to the membership, read, commit.
+func (c *groupClient) poll(t *task.Task, op *chance.Stream) {
+	if c.member == nil || c.member.Dead() {
+		c.begin()
+	}
+	m := c.member
+	m.Poll(t, op)
+	m.Begin(t, op)
+	if c.member != m || m.Dead() || len(m.Claims()) == 0 {
+		return
+	}
+	c.readClaims(t, op)
+	if op.OneIn(commitOneIn) {
+		m.CommitAll(t, op)
+	}
+}
+
+// groupFetchWait is how long a member's fetch may wait at most: it has heartbeats to send.
+const groupFetchWait = 20 * time.Millisecond
+
+// readClaims reads on in every claim.
+func (c *groupClient) readClaims(t *task.Task, op *chance.Stream) {
+	type reading struct {
+		claim  *member.Claim
+		cursor *clients.Cursor
+	}
+	var all []reading
+	var cursors []*clients.Cursor
+	for _, claim := range c.member.Claims() {
+		if !claim.Started {
+			continue
+		}
+		k := &clients.Cursor{Topic: c.Run.Ledger.ByID[claim.Topic.ID], Partition: int32(claim.Partition),
+			Offset: claim.Offset}
+		all, cursors = append(all, reading{claim, k}), append(cursors, k)
+	}
+	if len(all) == 0 {
+		return
+	}
+	for len(cursors) > 0 {
+		conn := clients.LeaderConn(c.Consumer.Actor, t, cursors[0])
+		here, rest := clients.SplitByLeader(c.Consumer.Actor, conn, cursors)
+		request := c.DrawFetch(op, here)
+		request.MaxWaitMillis = min(request.MaxWaitMillis, int32(groupFetchWait.Milliseconds()))
+		c.FetchWith(t, op, conn, request, here)
+		cursors = rest
+	}
+	for _, one := range all {
+		if one.cursor.Offset != one.claim.Offset {
+			// What one leader has deleted the next may still have.
+			skipped := one.cursor.BelowLogStart && !c.Run.Ledger.MayBeStale
+			c.member.Take(one.claim, one.cursor.Offset, skipped)
+		}
+	}
+}
+
+// consume is the client's loop. It outlasts the other actors, because the group has to read
+// everything that they have written.
+func (c *groupClient) consume(t *task.Task) {
+	c.Operate(t)
+	for c.shared.phase != phaseOver {
+		c.goOn(t)
+		t.Sleep(c.ThinkTime)
+	}
+	if c.member != nil {
+		c.member.Drop()
+	}
+}

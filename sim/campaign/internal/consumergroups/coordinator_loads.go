@@ -1,0 +1,130 @@
+package consumergroups
+
+import (
+	"slices"
+
+	"odradek/broker/coordinators"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/jepsen/check"
+	"odradek/jepsen/check/groups"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+)
+
+// coordinatorHost tracks the group coordinators on one broker.
+type coordinatorHost struct {
+	shared *Workload
+	node   *harness.Node
+	// loading are the partitions whose coordinators are loading.
+	loading []activeLoad
+	// coordinates are the partitions that have a coordinator here, possibly a deposed one.
+	coordinates []kafka.Partition
+}
+
+// trackCoordinators records every load of a group coordinator.
+func (w *Workload) trackCoordinators() {
+	nodes := w.run.Cluster.All
+	for _, n := range nodes {
+		w.hosts = append(w.hosts, &coordinatorHost{shared: w, node: n})
+	}
+	w.run.OnBoot(func(n *harness.Node, world *env.World) {
+		host := w.hosts[slices.Index(nodes, n)]
+		if world.Shards.Self() == 0 {
+			host.loadingEnds()
+			host.coordinates = nil
+		}
+		world.Trace = loadTrace{world.Trace, host}
+	})
+}
+
+// loadTrace notes when a coordinator reads its log anew.
+type loadTrace struct {
+	env.Trace
+	node *coordinatorHost
+}
+
+// Event implements env.Trace.
+func (l loadTrace) Event(kind, subject string, a, b int64) {
+	if subject == kafka.ConsumerOffsetsTopic {
+		record, partition := l.node.shared.groupRecord, kafka.Partition(a)
+		switch kind {
+		case coordinators.Loads:
+			l.node.coordinatorBegins(partition)
+		case coordinators.Ends:
+			l.node.coordinates = slices.DeleteFunc(l.node.coordinates,
+				func(p kafka.Partition) bool { return p == partition })
+			l.node.loadingEnds(partition)
+		case coordinators.Loaded:
+			loads := l.node.shared.loadsOf(partition)
+			loads.Reloads = append(loads.Reloads, record.Event())
+			l.node.loadingEnds(partition)
+		}
+	}
+	l.Trace.Event(kind, subject, a, b)
+}
+
+// activeLoad is a partition whose coordinator reads its log, and where the record of the groups
+// has that.
+type activeLoad struct {
+	partition kafka.Partition
+	at        int
+}
+
+// coordinatorBegins notes that a coordinator reads its log: a new one, whom those before it have
+// yet to hear of, or one that reads it again.
+func (n *coordinatorHost) coordinatorBegins(partition kafka.Partition) {
+	n.loadingBegins(partition)
+	if slices.Contains(n.coordinates, partition) {
+		return
+	}
+	for _, before := range n.shared.hosts {
+		if before.node.Up() && slices.Contains(before.coordinates, partition) {
+			before.loadingBegins(partition)
+		}
+	}
+	n.coordinates = append(n.coordinates, partition)
+}
+
+// loadingBegins notes that a coordinator reads its log, or has been replaced by another one that
+// does: what either of them answers to a Heartbeat proves nothing, and neither does the
+// generation that it tells in JoinGroup.
+func (n *coordinatorHost) loadingBegins(partition kafka.Partition) {
+	n.loadingEnds(partition)
+	record, loads := n.shared.groupRecord, n.shared.loadsOf(partition)
+	n.loading = append(n.loading, activeLoad{partition, len(loads.Loading)})
+	loads.Loading = append(loads.Loading, groups.Loading{From: record.Event(), To: check.Never})
+}
+
+// loadingEnds notes that coordinators do not read their logs any more: of one partition, or of all
+// when the process has ended.
+func (n *coordinatorHost) loadingEnds(partitions ...kafka.Partition) {
+	record := n.shared.groupRecord
+	n.loading = slices.DeleteFunc(n.loading, func(l activeLoad) bool {
+		if len(partitions) > 0 && !slices.Contains(partitions, l.partition) {
+			return false
+		}
+		n.shared.loadsOf(l.partition).Loading[l.at].To = record.Event()
+		return true
+	})
+}
+
+// loadsOf returns the loads of the coordinators of a partition of __consumer_offsets.
+func (w *Workload) loadsOf(partition kafka.Partition) *groups.Coordinator {
+	if w.loads[partition] == nil {
+		w.loads[partition] = &groups.Coordinator{}
+	}
+	return w.loads[partition]
+}
+
+// coordinatorsByGroup gives each group the loads of its own partition.
+func (w *Workload) coordinatorsByGroup() map[groups.Group]groups.Coordinator {
+	all := map[groups.Group]groups.Coordinator{}
+	for _, g := range w.groups {
+		// Every partition has had a coordinator, so this is their number.
+		if count := int32(len(w.loads)); count > 0 {
+			all[g.shape.ID] = *w.loadsOf(kafka.Partition(rpc.GroupPartition(string(g.shape.ID), count)))
+		}
+	}
+	return all
+}

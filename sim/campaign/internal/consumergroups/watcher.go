@@ -1,0 +1,247 @@
+package consumergroups
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check/groups"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/chance"
+	"odradek/sim/member"
+)
+
+// In a healed world every group has to come to rest, and to read everything. It has to do
+// so twice: when the faults are over, and, with some of its members gone, when the broker
+// has been started for the last time. In between, its members leave, or just go.
+
+// watcher looks after the groups in a healed world.
+type watcher struct {
+	*harness.Actor
+	shared *Workload
+	// job is what it is to do; nil when it is done.
+	job   func(t *task.Task)
+	looks uint32
+}
+
+// settlePoll is how often the watcher looks whether a group has come to rest.
+const settlePoll = 20 * time.Millisecond
+
+// serve is the watcher's task: it runs one job after another.
+func (w *watcher) serve(t *task.Task) {
+	for {
+		for w.job == nil {
+			t.Sleep(harness.PollInterval)
+		}
+		w.job(t)
+		w.Client.Close()
+		w.job = nil
+	}
+}
+
+// do has the watcher do a job.
+func (w *Workload) do(what string, job func(t *task.Task)) {
+	w.watch.job = job
+	w.run.Await(what, harness.StepTimeout, func() bool { return w.watch.job == nil })
+}
+
+func (w *watcher) next() chance.Stream {
+	w.looks++
+	return chance.New(uint64(w.looks), "look")
+}
+
+// observer is somebody who asks about a group, and is not in it.
+func (w *watcher) observer(g *group) *member.Member {
+	return member.New(member.Options{World: w.World, Process: w.Process, Protocol: g.shape.Protocol,
+		Group: g.shape.ID, All: w.shared.groupTopics(g), Record: w.shared.groupRecord,
+		Client: w.Client, Complain: w.Fail, Trace: w.World.Trace})
+}
+
+// tidyUp deletes some offsets, and some groups, as an admin does who finds nobody in them.
+// Some members are still expected back, so not everything that is asked for happens.
+func (w *watcher) tidyUp(t *task.Task) {
+	for _, g := range w.shared.groups {
+		op := w.next()
+		observer := w.observer(g)
+		partitions := w.count(t, &op, observer)
+		switch kind := op.Below(6); {
+		case len(partitions) == 0:
+		case kind < 2:
+			observer.DeleteOffset(t, &op, partitions[op.Below(uint64(len(partitions)))])
+		case kind < 3:
+			observer.DeleteGroup(t, &op, partitions)
+		}
+		observer.Drop()
+	}
+}
+
+// load asks for committed offsets until the coordinator tells them.
+func (w *watcher) load(t *task.Task, g *group, began time.Duration) {
+	record := w.shared.groupRecord
+	l := groups.Load{Group: g.shape.ID, Began: began, Answered: -1,
+		Bound: g.shape.SettleBound()}
+	observer := w.observer(g)
+	defer observer.Drop()
+	for l.Answered < 0 && record.Now() <= began+l.Bound {
+		op := w.next()
+		counts := w.count(t, &op, observer)
+		values, code := observer.Committed(t, &op, counts)
+		if len(counts) > 0 && values != nil {
+			l.Answered = record.Now()
+			break
+		}
+		l.Code = code
+		t.Sleep(settlePoll)
+	}
+	record.Loads = append(record.Loads, l)
+}
+
+// count lists the partitions of a group's topics; none if the broker does not say.
+func (w *watcher) count(t *task.Task, op *chance.Stream,
+	observer *member.Member) []kafka.TopicPartition {
+	var all []kafka.TopicPartition
+	for _, topic := range observer.CountPartitions(t, op) {
+		known := w.Run.Ledger.Named(topic.Topic)
+		for partition := range topic.Count {
+			all = append(all, known.Partition(partition))
+		}
+	}
+	return all
+}
+
+// settling is a group that is watched until it is at rest and has read everything.
+type settling struct {
+	groups.Settlement
+	group    *group
+	observer *member.Member
+}
+
+// settle watches all groups, one look at each after the other.
+func (w *watcher) settle(t *task.Task) {
+	record := w.shared.groupRecord
+	healed := record.Now()
+	var all []*settling
+	for _, g := range w.shared.groups {
+		all = append(all, &settling{group: g, observer: w.observer(g), Settlement: groups.Settlement{
+			Group: g.shape.ID, Healed: healed, Settled: -1, Finished: -1,
+			Bound: g.shape.SettleBound()}})
+	}
+	for left := all; len(left) > 0; t.Sleep(settlePoll) {
+		left = slices.DeleteFunc(slices.Clone(left), func(s *settling) bool {
+			w.look(t, s)
+			return s.Finished >= 0 || record.Now() > healed+s.Bound
+		})
+	}
+	for _, s := range all {
+		s.observer.Drop()
+		record.Settlements = append(record.Settlements, s.Settlement)
+	}
+}
+
+// look looks at a group once.
+func (w *watcher) look(t *task.Task, s *settling) {
+	op := w.next()
+	partitions := w.count(t, &op, s.observer)
+	if s.Settled < 0 {
+		s.Story = w.unrest(s.observer.Describe(t, &op), s.group, partitions)
+		if s.Story == "" && len(partitions) > 0 {
+			s.Settled = w.shared.groupRecord.Now()
+			s.Bound += time.Duration(recordsLeft(w.Run, partitions)) * timePerRecord
+		}
+	}
+	if s.Settled >= 0 {
+		s.Story = w.unread(t, &op, s.observer, partitions)
+		if s.Story == "" {
+			s.Finished = w.shared.groupRecord.Now()
+		}
+	}
+}
+
+// timePerRecord is what a member may need for each record, at the most: it fetches few at a time,
+// and commits between. Who has lost its committed offsets reads all there is.
+const timePerRecord = 10 * time.Millisecond
+
+// recordsLeft is how many records some partitions have.
+func recordsLeft(r *harness.Run, partitions []kafka.TopicPartition) (count int64) {
+	for _, n := range r.Cluster.Brokers {
+		for _, shard := range n.Shards() {
+			for id, replica := range shard.Replicas() {
+				if replica.Leads() && slices.Contains(partitions, id) {
+					count += int64(replica.HighWatermark() - replica.Log.LogStartOffset())
+				}
+			}
+		}
+	}
+	return count
+}
+
+// unrest says why a group is not at rest, or "".
+func (w *watcher) unrest(d *groups.Description, g *group,
+	partitions []kafka.TopicPartition) string {
+	if d == nil {
+		return "nobody describes it"
+	}
+	if d.State != "Stable" {
+		return fmt.Sprintf("it is %s: %+v", d.State, d.Members)
+	}
+	owners := map[kafka.TopicPartition]groups.MemberID{}
+	for i := range d.Members {
+		for _, p := range d.Members[i].Assigned {
+			owners[p] = d.Members[i].Member
+		}
+	}
+	living := 0
+	for _, c := range g.clients {
+		if w.shared.phase == phaseReturn && !c.returns {
+			continue
+		}
+		living++
+		if c.member == nil || !c.member.AtRest() {
+			return c.Name + " is not at rest"
+		}
+		if !slices.ContainsFunc(d.Members, func(m groups.Described) bool {
+			return m.Member == c.member.ID()
+		}) {
+			return fmt.Sprintf("%s, as %s, is none of %+v", c.Name, c.member.ID(), d.Members)
+		}
+		for _, claim := range c.member.Claims() {
+			p := kafka.TopicPartition{Topic: claim.Topic.ID, Partition: claim.Partition}
+			if owners[p] != c.member.ID() {
+				return fmt.Sprintf("%s claims partition %d of %s, and the coordinator gives it to %q",
+					c.Name, claim.Partition, claim.Topic.Name, owners[p])
+			}
+			delete(owners, p)
+			partitions = slices.DeleteFunc(slices.Clone(partitions),
+				func(other kafka.TopicPartition) bool { return other == p })
+		}
+	}
+	switch {
+	case living != len(d.Members):
+		return fmt.Sprintf("%d members are alive, and it has %+v", living, d.Members)
+	case len(owners) > 0 || len(partitions) > 0:
+		return fmt.Sprintf("nobody claims %v and %v", owners, partitions)
+	}
+	return ""
+}
+
+// unread says what of a group's partitions was not read and committed, or "".
+func (w *watcher) unread(t *task.Task, op *chance.Stream, observer *member.Member,
+	partitions []kafka.TopicPartition) string {
+	values, code := observer.Committed(t, op, partitions)
+	if values == nil || len(partitions) == 0 {
+		return fmt.Sprintf("nobody tells what is committed: %v", code)
+	}
+	for i, p := range partitions {
+		topic := w.Run.Ledger.ByID[p.Topic]
+		end := clients.ListOffset(w.Actor, t,
+			&clients.Cursor{Topic: topic, Partition: int32(p.Partition)}, kafka.LatestTimestamp, 1)
+		if end == nil || max(0, values[i].Offset) != kafka.Offset(end.Offset) {
+			return fmt.Sprintf("%s-%d: %d is committed, and the end is %+v", topic.Name, p.Partition,
+				values[i].Offset, end)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,195 @@
+package consumergroups
+
+import (
+	"fmt"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/jepsen/check/groups"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/client"
+	"odradek/sim/member"
+)
+
+// Workload is the consumer groups of a run. It implements harness.Workload.
+type Workload struct {
+	harness.NopWorkload
+	run    *harness.Run
+	groups []*group
+	// groupRecord is the history that the members write.
+	groupRecord *member.Record
+	phase       phase
+	watch       *watcher
+	hosts       []*coordinatorHost
+	// loads are the loads of the group coordinators, by partition.
+	loads map[kafka.Partition]*groups.Coordinator
+}
+
+// Add adds the members of all groups to a run whose shape has groups. The caller must also
+// call AddWatcher.
+func Add(r *harness.Run) *Workload {
+	w := &Workload{run: r}
+	w.addGroups()
+	w.trackCoordinators()
+	if letter := r.Shape.Groups.Suffix; letter != "" {
+		r.OnOptions(func(a *harness.Actor, o *client.Options) {
+			o.ClientID, o.Latin1 = a.Name+letter, true
+		})
+	}
+	return w
+}
+
+// AddWatcher adds the auxiliary client that inspects the groups after the faults.
+func (w *Workload) AddWatcher() {
+	w.watch = &watcher{shared: w}
+	w.watch.Actor = w.run.AddAuxiliary("watcher", w.watch.serve)
+}
+
+// Start begins the clock jumps that expire committed offsets.
+func (w *Workload) Start() { w.agePeriodically() }
+
+// AfterHeal waits until every group is stable and has consumed everything, then stops the members.
+func (w *Workload) AfterHeal() {
+	w.phase = phaseSettle
+	w.settleGroups()
+	w.restGroups()
+}
+
+// phase is what the members of groups do.
+type phase uint8
+
+const (
+	// phaseWork: they consume, and do everything that real clients do wrong.
+	phaseWork phase = iota
+	// phaseSettle: they consume, and do nothing wrong.
+	phaseSettle
+	// phaseRest: they are gone, in order or not.
+	phaseRest
+	// phaseReturn: some of them are back.
+	phaseReturn
+	// phaseOver: they end.
+	phaseOver
+)
+
+// group is a consumer group of a run, and its clients.
+type group struct {
+	shape   shape.Group
+	clients []*groupClient
+}
+
+// addGroups adds the clients of all groups.
+func (w *Workload) addGroups() {
+	w.groupRecord, w.loads = w.newGroupRecord(), map[kafka.Partition]*groups.Coordinator{}
+	for _, spec := range w.run.Shape.Groups.Groups {
+		g := &group{shape: spec}
+		w.groups = append(w.groups, g)
+		for i, instance := range spec.Instances {
+			w.run.AddActor(fmt.Sprintf("%s-member-%d", spec.Name, i+1), func(a *harness.Actor) harness.Role {
+				c := &groupClient{shared: w, Consumer: &clients.Consumer{Actor: a}, group: g,
+					instance: groups.InstanceID(instance), returns: i == 0 || i%2 == 0}
+				a.Loop, a.ShortTimeouts = c.consume, true
+				g.clients = append(g.clients, c)
+				return c
+			})
+		}
+	}
+}
+
+// groupTopics are the topics that a group reads.
+func (w *Workload) groupTopics(g *group) []member.Topic {
+	var all []member.Topic
+	for _, index := range g.shape.Topics {
+		t := w.run.Ledger.Named(w.run.Shape.Topics[index].Name)
+		all = append(all, member.Topic{Name: t.Name, ID: t.ID})
+	}
+	return all
+}
+
+// newGroupRecord makes what the members of a run write to.
+func (w *Workload) newGroupRecord() *member.Record {
+	r := w.run
+	return &member.Record{
+		History: groups.History{Rules: groups.Rules{Expires: r.Shape.Groups.OffsetsExpire,
+			Vanishes: r.Shape.Groups.MayBeDeleted()}},
+		Operation: func(process int, called int64) check.Operation {
+			return r.Recorder.Operation(process, called)
+		},
+		Event:  func() check.Event { return check.Event(r.Recorder.Stamp()) },
+		Letter: r.Shape.Groups.Suffix,
+		Now:    func() time.Duration { return r.World.Now().Since(0) },
+	}
+}
+
+// retention is offsets.retention.minutes of groups whose offsets expire: the least there is.
+const retention = time.Minute
+
+// agePeriodically has the brokers' clocks jump over the retention of committed offsets, again
+// and again until all faults are over: what keeps an offset then is that it is in use.
+func (w *Workload) agePeriodically() {
+	r := w.run
+	if !r.Shape.Groups.OffsetsExpire {
+		return
+	}
+	r.World.RunAt(r.World.Now().Plus(r.Shape.Groups.ClockJumpInterval), func() {
+		if !r.Healed {
+			for _, n := range r.Cluster.Brokers {
+				n.JumpClock(retention + time.Second)
+			}
+			w.agePeriodically()
+		}
+	})
+}
+
+// settleGroups waits until every group has come to rest.
+func (w *Workload) settleGroups() {
+	if w.run.World.Failure() != nil {
+		return
+	}
+	w.do("the groups are watched", w.watch.settle)
+}
+
+// restGroups has all members go.
+func (w *Workload) restGroups() {
+	w.phase = phaseRest
+	w.run.Await("the members of groups are gone", harness.StepTimeout, func() bool {
+		return w.everyGroupClient(func(c *groupClient) bool { return c.member == nil })
+	})
+	w.do("what groups leave behind is tidied up", w.watch.tidyUp)
+}
+
+// AfterRestart has groups go on after the broker's last start: the coordinator has to load
+// them, and to notice who is gone.
+func (w *Workload) AfterRestart() {
+	if w.run.World.Failure() != nil {
+		return
+	}
+	began := w.groupRecord.Now()
+	for _, g := range w.groups {
+		w.do(g.shape.Name+" is loaded", func(t *task.Task) { w.watch.load(t, g, began) })
+	}
+	w.phase = phaseReturn
+	w.settleGroups()
+}
+
+// Stop ends the clients of groups.
+func (w *Workload) Stop() {
+	w.phase = phaseOver
+	w.run.Await("the members of groups end", harness.StepTimeout, func() bool {
+		return w.everyGroupClient(func(c *groupClient) bool { return c.Done })
+	})
+}
+
+func (w *Workload) everyGroupClient(holds func(c *groupClient) bool) bool {
+	for _, g := range w.groups {
+		for _, c := range g.clients {
+			if !holds(c) {
+				return false
+			}
+		}
+	}
+	return true
+}

@@ -1,0 +1,183 @@
+package corruption
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/trace"
+)
+
+// In a cluster, bits flip only where another replica has an intact copy. So nothing may be lost,
+// and every flip has to be repaired. Bits flip among all other faults, and again after healing
+// (bit_rot_repair.go), where they also hit base offsets, leader epochs and the metadata log.
+
+// BitRot flips bits in the replicas of a cluster and checks that they are repaired.
+type BitRot struct {
+	run *harness.Run
+	// flips are the corrupt batches that are not known to be repaired.
+	flips []flip
+}
+
+// NewBitRot returns the scenario for a run.
+func NewBitRot(r *harness.Run) *BitRot { return &BitRot{run: r} }
+
+// Pending implements harness.InjectedCorruption.
+func (s *BitRot) Pending() bool { return len(s.flips) > 0 }
+
+// Affects implements harness.InjectedCorruption.
+func (s *BitRot) Affects(id kafka.TopicPartition) bool {
+	return slices.ContainsFunc(s.flips, func(f flip) bool { return f.id == id })
+}
+
+// storedBatch is a batch on a node's disk.
+type storedBatch struct {
+	batch.Batch
+	file     string
+	position int
+}
+
+// flip is a batch in which a bit has flipped, with its corrupt bytes.
+type flip struct {
+	storedBatch
+	on *harness.Node
+	id kafka.TopicPartition
+	// base and next are the true offsets.
+	base, next kafka.Offset
+	// at and mask are the bit in the file.
+	at   int64
+	mask byte
+}
+
+// logOf is the node's open log of a partition or of the metadata, or nil.
+func logOf(n *harness.Node, id kafka.TopicPartition) *log.Log {
+	if q := n.Quorum(); q != nil && id.Topic == kafka.MetadataTopicID() {
+		return q.Log
+	}
+	for _, shard := range n.Shards() {
+		if one := shard.Replica(id); one != nil && one.Log.Failed() == nil {
+			return one.Log
+		}
+	}
+	return nil
+}
+
+// storedBatches parses the segment files of a log, each up to its first corrupt batch.
+func storedBatches(n *harness.Node, id kafka.TopicPartition) (all []storedBatch) {
+	l := logOf(n, id)
+	if l == nil {
+		return nil
+	}
+	for _, name := range n.Disk().Names(l.Dir()) {
+		base, err := strconv.ParseInt(strings.TrimSuffix(name, ".log"), 10, 64)
+		if err != nil || kafka.Offset(base) >= l.LogEndOffset() {
+			continue
+		}
+		file := l.Dir() + "/" + name
+		content, _ := n.Disk().Contents(file)
+		for at := 0; ; {
+			b, _, err := batch.Next(content[at:])
+			if err != nil || b.Check() != nil {
+				break
+			}
+			if b.BaseOffset() >= l.LogStartOffset() {
+				all = append(all, storedBatch{b, file, at})
+			}
+			at += len(b)
+		}
+	}
+	return all
+}
+
+// remains reports whether the corrupt batch is still part of the node's log.
+func (f *flip) remains() bool {
+	if l := logOf(f.on, f.id); l != nil && l.LogStartOffset() >= f.next {
+		return false
+	}
+	content, _ := f.on.Disk().Contents(f.file)
+	return len(content) > f.position && bytes.HasPrefix(content[f.position:], f.Batch)
+}
+
+// flipBit flips a bit of a batch, in half of the cases in its header. Unless anywhere is set, it
+// spares the base offset and the leader epoch, which a consumer cannot check.
+func (s *BitRot) flipBit(n *harness.Node, id kafka.TopicPartition, b storedBatch, anywhere bool,
+	draw *chance.Stream) bool {
+	const beforeCRC = 17
+	at := draw.Below(uint64([...]int{beforeCRC, beforeCRC, batch.HeaderSize, len(b.Batch),
+		len(b.Batch), len(b.Batch)}[draw.Below(6)]))
+	mask := byte(1) << draw.Below(8)
+	if !anywhere && harness.OutsideChecksum(b.file, b.Batch, kafka.Position(at)) {
+		at = harness.LeaderEpochEnd
+	}
+	f := flip{b, n, id, b.BaseOffset(), b.NextOffset(), int64(b.position) + int64(at), mask}
+	f.Batch = slices.Clone(b.Batch)
+	f.Batch[at] ^= mask
+	if f.movesWithinGap() || !n.Disk().Corrupt(b.file, f.at, mask) {
+		return false
+	}
+	r := n.Run
+	s.flips = append(s.flips, f)
+	r.World.Trace().Alarm(trace.Note{At: r.World.Now(), Who: n.Name(), Kind: "bit flips",
+		Subject: fmt.Sprintf("%s, byte %d of the batch at offset %d", b.file, at, f.base)})
+	return true
+}
+
+// movesWithinGap reports whether the flip moves a batch within a gap that compaction has left.
+// Kafka's format has nothing by which to detect that.
+func (f *flip) movesWithinGap() bool {
+	from, end := min(f.base, f.BaseOffset()), max(f.next, f.NextOffset())
+	if f.BaseOffset() == f.base || from < 0 || end > logOf(f.on, f.id).LogEndOffset() {
+		return false
+	}
+	return !slices.ContainsFunc(storedBatches(f.on, f.id), func(b storedBatch) bool {
+		return b.BaseOffset() != f.base && b.BaseOffset() < end && b.NextOffset() > from
+	})
+}
+
+// Start flips bits until the faults end, in one replica of a partition at a time.
+func (s *BitRot) Start() {
+	r := s.run
+	if r.Shape.ClusterRot() != shape.RotScrubbed {
+		return
+	}
+	draw := chance.New(r.Shape.Seed, "flips among faults")
+	var next func()
+	next = func() {
+		if !r.Healed {
+			s.rotOnce(&draw)
+			r.World.RunAt(r.World.Now().Plus(50*time.Millisecond+draw.Tail(100*time.Millisecond)), next)
+		}
+	}
+	next()
+}
+
+func (s *BitRot) rotOnce(draw *chance.Stream) {
+	r := s.run
+	if len(r.Ledger.Topics) == 0 {
+		return
+	}
+	t := r.Ledger.Topics[draw.Below(uint64(len(r.Ledger.Topics)))]
+	id := t.Partition(int32(draw.Below(uint64(max(t.Partitions, 1)))))
+	p := r.NewestImage().Partition(id)
+	if p == nil || len(p.ISR) < 2 ||
+		slices.ContainsFunc(s.flips, func(f flip) bool { return f.id == id && f.remains() }) {
+		return
+	}
+	n := r.Cluster.Node(p.ISR[draw.Below(uint64(len(p.ISR)))])
+	committed, _ := r.Commits.Committed(id)
+	all := slices.DeleteFunc(storedBatches(n, id), func(b storedBatch) bool {
+		return b.NextOffset() > min(committed, logOf(n, id).SyncedEndOffset())
+	})
+	if len(all) > 0 {
+		s.flipBit(n, id, all[draw.Below(uint64(len(all)))], false, draw)
+	}
+}

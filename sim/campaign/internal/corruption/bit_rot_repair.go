@@ -1,0 +1,181 @@
+package corruption
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+)
+
+// AfterHeal flips bits in a healed cluster, and expects every replica to end with the bytes
+// that it had before. With a scrub, all replicas of a partition are corrupt at once, in different
+// batches. Without one the leader is corrupt, and a follower has to replicate its whole log.
+func (s *BitRot) AfterHeal() {
+	r := s.run
+	if r.Shape.ClusterRot() == shape.NoRot || r.Cluster.RefusesToStart() {
+		return
+	}
+	s.awaitRepairs()
+	draw := chance.New(r.Shape.Seed, "corrupt replicas")
+	for range 2 {
+		id, before := drawReplicated(r, &draw)
+		if r.World.Failure() != nil || len(before) == 0 {
+			return
+		}
+		if r.Shape.ClusterRot() == shape.RotScrubbed {
+			s.corruptAll(id, before, &draw)
+			s.corruptMetadata(&draw)
+		} else {
+			s.corruptLeader(id, before, &draw)
+		}
+		s.awaitRepairs()
+		expectBatches(r, id, before)
+	}
+}
+
+// drawReplicated chooses a partition with three replicas or more, and returns its leader's batches.
+func drawReplicated(r *harness.Run, draw *chance.Stream) (kafka.TopicPartition, []storedBatch) {
+	var ids []kafka.TopicPartition
+	for id, leader := range r.Replicas(true) {
+		if p := r.NewestImage().Partition(id); p != nil && len(p.ISR) > 2 &&
+			p.Leader != kafka.NoBroker && leader.HighWatermark() > leader.Log.LogStartOffset() {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) == 0 {
+		return kafka.TopicPartition{}, nil
+	}
+	id := ids[draw.Below(uint64(len(ids)))]
+	committed, _ := r.Commits.Committed(id)
+	leader := r.Cluster.Node(r.NewestImage().Partition(id).Leader)
+	return id, slices.DeleteFunc(storedBatches(leader, id),
+		func(b storedBatch) bool { return b.NextOffset() > committed })
+}
+
+// flipOneOf tries to flip a bit in one of some batches.
+func (s *BitRot) flipOneOf(n *harness.Node, id kafka.TopicPartition, all []storedBatch,
+	draw *chance.Stream) bool {
+	for range min(len(all), 8) {
+		if s.flipBit(n, id, all[draw.Below(uint64(len(all)))], true, draw) {
+			return true
+		}
+	}
+	return false
+}
+
+// corruptAll flips a different batch in each replica. Replicas that were compacted differently can
+// only be repaired from one that is wholly intact, so a compacted partition keeps one.
+func (s *BitRot) corruptAll(id kafka.TopicPartition, before []storedBatch, draw *chance.Stream) {
+	r := s.run
+	members, end := r.NewestImage().Partition(id).ISR, before[len(before)-1].NextOffset()
+	if mayBeCompacted(r, id) {
+		members = members[:len(members)-1]
+	}
+	for _, member := range members {
+		n := r.Cluster.Node(member)
+		s.flipOneOf(n, id, slices.DeleteFunc(storedBatches(n, id), func(b storedBatch) bool {
+			return b.NextOffset() > end ||
+				slices.ContainsFunc(s.flips, func(f flip) bool { return f.base == b.BaseOffset() })
+		}), draw)
+	}
+}
+
+func mayBeCompacted(r *harness.Run, id kafka.TopicPartition) bool {
+	return !slices.ContainsFunc(r.Ledger.Topics,
+		func(t *history.Topic) bool { return t.ID == id.Topic && !t.Compacted })
+}
+
+// corruptMetadata flips a bit in a metadata record that a node has applied.
+func (s *BitRot) corruptMetadata(draw *chance.Stream) {
+	id := kafka.TopicPartition{Topic: kafka.MetadataTopicID()}
+	n := s.run.Cluster.All[draw.Below(uint64(len(s.run.Cluster.All)))]
+	if shards := n.Shards(); len(shards) > 0 {
+		s.flipOneOf(n, id, slices.DeleteFunc(storedBatches(n, id), func(b storedBatch) bool {
+			return b.LastOffset() > shards[0].Metadata().Provenance().LastOffset
+		}), draw)
+	}
+}
+
+// corruptLeader flips a bit in the leader's log, and deletes a follower's.
+func (s *BitRot) corruptLeader(id kafka.TopicPartition, before []storedBatch, draw *chance.Stream) {
+	r := s.run
+	p := r.NewestImage().Partition(id)
+	leader := r.Cluster.Node(p.Leader)
+	follower := r.Cluster.Node(p.ISR[(slices.Index(p.ISR, p.Leader)+1)%len(p.ISR)])
+	if !s.flipOneOf(leader, id, before, draw) {
+		return
+	}
+	follower.Kill()
+	follower.Disk().RemoveAll(logOf(leader, id).Dir())
+	r.AwaitReplicas()
+	// If the leader has changed for another reason, nothing has read the batch, and nothing will.
+	f, now := s.flips[0], r.NewestImage().Partition(id)
+	if l := logOf(leader, id); l != nil && now != nil && now.LeaderEpoch > p.LeaderEpoch &&
+		f.remains() && len(l.Corruptions()) == 0 {
+		r.Await("the unread bit flips back", harness.StepTimeout, func() bool {
+			return !f.remains() || leader.Disk().Corrupt(f.file, f.at, f.mask)
+		})
+	}
+}
+
+// awaitRepairs expects every flipped batch to be repaired or deleted, and the cluster to converge.
+func (s *BitRot) awaitRepairs() {
+	r := s.run
+	for until := r.World.Now().Plus(harness.ConvergenceTimeout); r.World.Failure() == nil; {
+		s.flips = slices.DeleteFunc(s.flips, func(f flip) bool { return !f.remains() })
+		if len(s.flips) == 0 {
+			break
+		}
+		if f := s.flips[0]; r.World.Now() >= until {
+			r.Violation("IL-CorruptionRepaired", "A corrupt batch is repaired from another replica.",
+				f.on.Name(), "%s still has a corrupt batch at offset %d", f.file, f.base)
+			return
+		}
+		r.World.RunFor(100 * time.Millisecond)
+	}
+	r.AwaitConvergence("no replica is being repaired", func() harness.Blocker {
+		for _, leading := range []bool{true, false} {
+			for _, one := range r.Replicas(leading) {
+				if all := one.Log.Corruptions(); len(all) > 0 {
+					return harness.Blocker{Rule: "IL-CorruptionRepaired", Reason: all[0].Error()}
+				}
+			}
+		}
+		return harness.Blocker{}
+	})
+	r.World.RunFor(harness.SettleTime) // a hand-over may be in flight
+	r.AwaitReplicas()
+}
+
+// expectBatches expects each replica to have the batches that the leader had before the flips.
+// Of a compacted log, the final scan checks the records.
+func expectBatches(r *harness.Run, id kafka.TopicPartition, before []storedBatch) {
+	for _, n := range r.Cluster.Brokers {
+		l := logOf(n, id)
+		if l == nil || mayBeCompacted(r, id) || r.World.Failure() != nil {
+			continue
+		}
+		var stored []byte
+		for _, name := range n.Disk().Names(l.Dir()) {
+			if strings.HasSuffix(name, ".log") {
+				content, _ := n.Disk().Contents(l.Dir() + "/" + name)
+				stored = append(stored, content...)
+			}
+		}
+		for _, want := range before {
+			if _, rest, found := bytes.Cut(stored, want.Batch); found {
+				stored = rest
+			} else if want.BaseOffset() >= l.LogStartOffset() {
+				r.Violation("I-RepairKeepsRecords", "A repair loses and changes no batch.", n.Name(),
+					"%s lacks the batch at offset %d", l.Dir(), want.BaseOffset())
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,101 @@
+package corruption
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"odradek/core/batch"
+	"odradek/core/log"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// After a stop in good order a broker knows where each log ends. If somebody writes to one then and
+// leaves what the broker has noted, the note is wrong, and what was written would be cut off as the
+// rest of a crash. So the broker must refuse to start, and say what to remove; after that it has to
+// serve what the files hold, with what was written meanwhile.
+
+const (
+	// writtenElsewhereOneIn is in how many of the runs that may have it somebody does so.
+	writtenElsewhereOneIn = 6
+	// logStates is what a broker has noted of its logs when it was stopped.
+	logStates = "odradek.log-states"
+)
+
+// AppendExternally stops the broker, has somebody else append a record, and reads everything again.
+func AppendExternally(r *harness.Run, scan *clients.Scanner) {
+	draw := chance.New(r.Shape.Seed, "written elsewhere")
+	if len(r.Cluster.Brokers) > 1 || r.Shape.BitRot || r.Shape.LosesJournal || r.Shape.Takeover != 0 ||
+		r.Shape.Groups != nil || r.BeforePowerLoss != nil || r.World.Failure() != nil ||
+		!draw.OneIn(writtenElsewhereOneIn) {
+		return
+	}
+	n := r.Cluster.Brokers[0]
+	n.Stop()
+	n.AwaitDown()
+	if r.World.Failure() != nil || !appendByHand(r, n, scan.Process) {
+		return
+	}
+	r.Await("the broker refuses a log that somebody else has written to", harness.StepTimeout,
+		func() bool { return !n.Up() && errors.Is(n.LastWord(), log.ErrForeign) })
+	if r.World.Failure() != nil {
+		return
+	}
+	if !strings.Contains(n.LastWord().Error(), "remove "+logStates+" ") {
+		n.Fail("it does not say what to remove: %v", n.LastWord())
+		return
+	}
+	n.Disk().RemoveAll(logStates)
+	r.Sometimes(coverage.ExternalAppend, true)
+	scan.Scan()
+}
+
+// appendByHand appends a record to the first log that has some and keeps them, and enters it as
+// acknowledged. It reports false if there is no such log.
+func appendByHand(r *harness.Run, n *harness.Node, process int) bool {
+	for _, t := range r.Ledger.Usable() {
+		if t.Temporary || t.Retention || t.Compacted || t.DeleteSent != check.Never {
+			continue
+		}
+		for partition := range t.Partitions {
+			name, bytes, last := lastBatch(n, fmt.Sprint(t.Name, "-", partition))
+			if last == nil {
+				continue
+			}
+			b, contents := r.Builder.Build(client.Origin{Client: uint32(process)},
+				client.Shape{Records: 1, ValueBytes: 20, Timestamp: n.Wall()}, client.Anonymous())
+			b.SetBaseOffset(last.NextOffset())
+			b.SetLeaderEpoch(last.LeaderEpoch())
+			n.Disk().Put(name, append(bytes, b...))
+			record := r.Recorder.Produce(process, r.Recorder.Stamp(), t, partition, contents)
+			record.Sends, record.Outcome, record.Base = 1, check.OK, last.NextOffset()
+			record.Return = check.Event(r.Recorder.Stamp())
+			return true
+		}
+	}
+	return false
+}
+
+// lastBatch finds the last segment of a log, what it holds, and its last batch: nil if it is empty.
+func lastBatch(n *harness.Node, dir string) (name string, bytes []byte, last batch.Batch) {
+	for _, file := range n.Disk().Names(dir) { // they sort by offset
+		if strings.HasSuffix(file, ".log") {
+			name = dir + "/" + file
+		}
+	}
+	bytes, _ = n.Disk().Contents(name)
+	for rest := bytes; len(rest) > 0; {
+		b, more, err := batch.Next(rest)
+		if err != nil {
+			n.Fail("%s after a clean stop: %v", name, err)
+			return name, bytes, nil
+		}
+		last, rest = b, more
+	}
+	return name, bytes, last
+}

@@ -1,0 +1,146 @@
+package corruption
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/crashpoints"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/chance"
+)
+
+// A broker that was killed has more to read when it starts, and more that can be wrong: journals,
+// logs that they continue, States. So half of the damage comes after a kill, to any file, be it one
+// of a common kind or a rare one. What is right then depends on what was hit. But the broker has to
+// start, or to say what keeps it from that; and where it says nothing, no record may be gone.
+
+// anyDamage draws something that is done to a file of any kind.
+func anyDamage(files map[string][]byte, draw *chance.Stream) damage {
+	kinds := map[string][]string{}
+	for name := range files {
+		kinds[crashpoints.FileKindOf(name)] = append(kinds[crashpoints.FileKindOf(name)], name)
+	}
+	names := kinds[oneKind(kinds, draw)]
+	slices.Sort(names)
+	name := names[draw.Below(uint64(len(names)))]
+	how, change := drawDamage(draw, files[name])
+	return damage{what: how + " " + name, do: func(n *harness.Node) {
+		if change == nil {
+			n.Disk().RemoveAll(name)
+			return
+		}
+		n.Disk().Put(name, change)
+	}}
+}
+
+// oneKind draws a kind, each as likely as the others.
+func oneKind(kinds map[string][]string, draw *chance.Stream) string {
+	all := make([]string, 0, len(kinds))
+	for kind := range kinds {
+		all = append(all, kind)
+	}
+	slices.Sort(all)
+	return all[draw.Below(uint64(len(all)))]
+}
+
+// drawDamage says what is done to a file, and what it holds then; nil if it is gone.
+func drawDamage(draw *chance.Stream, whole []byte) (how string, damaged []byte) {
+	damaged = bytes.Clone(whole)
+	if len(whole) == 0 {
+		return "something in the empty", []byte{1}
+	}
+	at := int(draw.Below(uint64(len(whole))))
+	if draw.OneIn(3) {
+		at = int(draw.Below(uint64(min(len(whole), 64)))) // where a file says what it is
+	}
+	switch draw.Below(8) {
+	case 0:
+		return "without", nil
+	case 1:
+		return "nothing in", []byte{}
+	case 2:
+		return fmt.Sprintf("the first %d bytes of", at), damaged[:at]
+	case 3:
+		return "bytes behind", append(damaged, bytes.Repeat([]byte{0xff}, 1+at%100)...)
+	case 4:
+		clear(damaged[at:min(at+512, len(damaged))])
+		return fmt.Sprintf("nothing from byte %d of", at), damaged
+	}
+	damaged[at] ^= 1 << draw.Below(8)
+	return fmt.Sprintf("another byte %d of", at), damaged
+}
+
+// ends are up to where the partitions have records that must not go without a word. What is not
+// synced may: damage to it looks as if a power loss had torn it.
+func ends(r *harness.Run) map[kafka.TopicPartition]kafka.Offset {
+	all := map[kafka.TopicPartition]kafka.Offset{}
+	for id, one := range r.Replicas(true) {
+		all[id] = one.HighWatermark()
+		if r.Shape.BackgroundFlush {
+			all[id] = min(all[id], one.Log.SyncedEndOffset())
+		}
+	}
+	return all
+}
+
+// fallsBehind names a partition that is served, and has lost records without a word; "" if there is
+// none. Whoever asks for the last one has to get it, or an error.
+func fallsBehind(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset) (wrong string) {
+	ids := make([]kafka.TopicPartition, 0, len(before))
+	for id, one := range r.Replicas(true) {
+		if one.Log.Failed() != nil {
+			continue // it is offline, and was told of
+		}
+		if end := one.HighWatermark(); end < before[id] {
+			return fmt.Sprintf("partition %d of %v ended at %d, and now it does at %d", id.Partition,
+				id.Topic, before[id], end)
+		}
+		if before[id] > one.Log.LogStartOffset() {
+			ids = append(ids, id)
+		}
+	}
+	done := len(ids) == 0
+	if done {
+		return ""
+	}
+	var reader *harness.Actor
+	reader = r.AddAuxiliary("last-records", func(t *task.Task) {
+		for _, id := range ids {
+			if wrong = lastRecord(reader, t, id, before[id]-1); wrong != "" {
+				break
+			}
+		}
+		reader.Client.Close()
+		done = true
+	})
+	r.Await("the last records are read", harness.StepTimeout, func() bool { return done })
+	return wrong
+}
+
+// lastRecord asks for the last record of a partition, and says what is wrong with the answer.
+func lastRecord(a *harness.Actor, t *task.Task, id kafka.TopicPartition, at kafka.Offset) string {
+	request := kmsg.NewPtrFetchRequest()
+	request.SetVersion(clients.FetchVersionMax)
+	request.MaxBytes, request.SessionEpoch = 1<<20, -1
+	topic, part := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
+	topic.TopicID, part.Partition = id.Topic, int32(id.Partition)
+	part.FetchOffset, part.PartitionMaxBytes = int64(at), 1
+	topic.Partitions = append(topic.Partitions, part)
+	request.Topics = append(request.Topics, topic)
+	_, response := a.Call(t, request)
+	answer, ok := response.(*kmsg.FetchResponse)
+	if !ok || answer.ErrorCode != 0 || len(answer.Topics) != 1 {
+		return ""
+	}
+	if got := &answer.Topics[0].Partitions[0]; got.ErrorCode == 0 && len(got.RecordBatches) == 0 {
+		return fmt.Sprintf("nothing is read at offset %d of partition %d of %v, its last one", at,
+			id.Partition, id.Topic)
+	}
+	return ""
+}

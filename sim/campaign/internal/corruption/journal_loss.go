@@ -1,0 +1,77 @@
+package corruption
+
+import (
+	"strings"
+
+	"odradek/core/env"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+)
+
+// A journal can also be lost in part: one of its files, all of a shard's, or the base that they
+// continue. Some files hold nothing that is needed any more. So the broker may start, and then
+// nothing may be missing that it has acknowledged; or it says that a file is, and does not start.
+
+// cutJournal removes a part of the journals of a broker that has crashed, in half of the runs in
+// which they get lost. It reports false if there are none, or if all of them are to go.
+func cutJournal(n *harness.Node) bool {
+	draw := chance.New(n.Run.Shape.Seed, "part of the journals")
+	names := n.Disk().Names("journal")
+	if len(names) == 0 || draw.OneIn(2) {
+		return false
+	}
+	lost := names[draw.Below(uint64(len(names)))]
+	switch draw.Below(4) {
+	case 0:
+		lost = "base"
+	case 1:
+		lost, _, _ = strings.Cut(lost, "-")
+		lost += "-"
+	case 2:
+		lost = fullest(n, names)
+	}
+	for _, name := range names {
+		if name == lost || strings.HasSuffix(lost, "-") && strings.HasPrefix(name, lost) {
+			n.Disk().RemoveAll("journal/" + name)
+		}
+	}
+	n.JournalIncomplete = true
+	return true
+}
+
+// fullest is the journal file that most was written to.
+func fullest(n *harness.Node, names []string) (fullest string) {
+	most := -1
+	for _, name := range names {
+		bytes, _ := n.Disk().Contents("journal/" + name)
+		written := 0
+		for at := 0; at < len(bytes); at += env.BlockSize {
+			if bytes[at] != 0 { // where a frame may begin
+				written++
+			}
+		}
+		if written > most {
+			fullest, most = name, written
+		}
+	}
+	return fullest
+}
+
+// LoseJournal waits for a node to exit and removes some or all of its journal files. It reports
+// false if there were none, as after a clean shutdown.
+func LoseJournal(n *harness.Node) bool {
+	n.AwaitDown()
+	if cutJournal(n) {
+		return true
+	}
+	n.JournalRemoved = n.Disk().RemoveAll("journal")
+	return n.JournalRemoved
+}
+
+// CheckJournalLoss fails the run if a node that crashed has started without its journal.
+func CheckJournalLoss(n *harness.Node) {
+	if n.JournalRemoved && n.Run.Shape.Shutdown != shape.CleanShutdown && !n.RefusesToStart() {
+		n.Fail("it starts without the journals that it needs")
+	}
+}

@@ -1,0 +1,115 @@
+package corruption
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/metadatalog"
+)
+
+// damagedMetadata are records that no metadata log of Apache Kafka has, or none that this version
+// can follow. To pass one over would be to serve what is not so.
+func damagedMetadata(n *harness.Node) []damage {
+	m := metadatalog.Read(n)
+	if m.Image == nil {
+		return nil
+	}
+	nobody, some := kafka.TopicID{0xda, 0xed}, kafka.TopicID{}
+	name := ""
+	for topic := range m.Image.Topics() {
+		some, name = topic.ID, topic.Name
+	}
+	const stranger = kafka.BrokerID(math.MaxInt32)
+	var all []damage
+	for _, records := range [][]record.Record{
+		{&record.RemoveTopicRecord{TopicID: nobody}},
+		{&record.PartitionRecord{TopicID: nobody}},
+		{&record.PartitionChangeRecord{TopicID: nobody}},
+		{&record.TopicRecord{TopicID: nobody}},
+		{&record.TopicRecord{Name: name, TopicID: nobody}},
+		{&record.TopicRecord{Name: "another", TopicID: some}},
+		{&record.TopicRecord{Name: "another", TopicID: nobody},
+			&record.PartitionRecord{TopicID: nobody, PartitionID: -1}},
+		{&record.TopicRecord{Name: "another", TopicID: nobody},
+			&record.PartitionRecord{TopicID: nobody, PartitionID: 1}, &record.BeginTransactionRecord{}},
+		{&record.ClearELRRecord{TopicName: "another"}},
+		{&record.FenceBrokerRecord{BrokerID: stranger}},
+		{&record.UnregisterBrokerRecord{BrokerID: n.ID, BrokerEpoch: -7}},
+		{&record.ProducerIDsRecord{BrokerID: n.ID, NextProducerID: math.MinInt64}},
+		{&record.EndTransactionRecord{}}, {&record.AbortTransactionRecord{}},
+		{&record.BeginTransactionRecord{}, &record.BeginTransactionRecord{}},
+	} {
+		all = append(all, alienMetadata(n, records[len(records)-1].Key().String(), func() {
+			files := metadatalog.Read(n)
+			metadatalog.Append(n, &files, records)
+		}))
+	}
+	good := record.Append(nil, &record.RemoveTopicRecord{TopicID: some})
+	for _, value := range append(malformedRecords(), nil, []byte{1}, good[:len(good)-1],
+		append(good[:len(good):len(good)], 0), []byte{9, 0, 0, 0}, []byte{1, 99, 0, 0},
+		[]byte{1, 0, 99, 0}, []byte{1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff}) {
+		all = append(all, alienMetadata(n, fmt.Sprintf("%x", value), func() {
+			files := metadatalog.Read(n)
+			b := batch.NewBuilder()
+			b.Append(1, nil, value)
+			metadatalog.AppendBatch(n, &files, b)
+		}))
+	}
+	return append(all, damagedControls(n)...)
+}
+
+// malformedRecords are of known kinds, and each has one field that cannot be: a text or a list that
+// is null, or longer than the record, a boolean of 2, tagged fields that do not fit.
+func malformedRecords() (all [][]byte) {
+	const fieldsAt, flagAt, replicasAt = 3, 3 + 4, 3 + 4 + 16
+	topic := record.Append(nil, &record.TopicRecord{Name: "another"})
+	nameEnds := fieldsAt + 1 + len("another")
+	partition := record.Append(nil, &record.PartitionRecord{})
+	broker := record.Append(nil, &record.RegisterBrokerRecord{})
+	with := func(good []byte, from, to int, bytes ...byte) {
+		all = append(all, slices.Concat(good[:from], bytes, good[to:]))
+	}
+	with(topic, fieldsAt, nameEnds, 0)
+	with(topic, fieldsAt, nameEnds, 0xff, 0xff, 0x7f)
+	with(topic, fieldsAt, nameEnds, 0xff, 0xff, 0xff, 0xff, 0x7f)
+	with(topic, len(topic)-1, len(topic), 2, 1, 0, 0, 0) // tags that are not in order
+	with(topic, len(topic)-1, len(topic), 1, 0, 99)
+	with(partition, replicasAt, replicasAt+1, 0)
+	with(partition, replicasAt, replicasAt+1, 99)
+	with(partition, len(partition)-1, len(partition), 1, 0, 0)
+	with(broker, flagAt, flagAt+1, 2)
+	with(broker, len(broker)-1, len(broker), 1, 0, 2, 1, 0) // a list, and one byte more
+	return all
+}
+
+// damagedControls are control records, of the quorum itself, that this version cannot follow.
+func damagedControls(n *harness.Node) (all []damage) {
+	leader := record.AppendControl(nil, &record.LeaderChange{LeaderID: n.ID})
+	for _, one := range []struct{ key, value []byte }{
+		{nil, nil}, {[]byte{0, 0, 0}, nil}, {[]byte{0, 0, 0, 99}, nil},
+		{[]byte{0, 0, 0, 2}, []byte{0, 99}}, {[]byte{0, 0, 0, 2}, leader[:len(leader)-1]},
+		{[]byte{0, 0, 0, 2}, append(leader[:len(leader):len(leader)], 0)},
+	} {
+		all = append(all, alienMetadata(n, fmt.Sprintf("control %x=%x", one.key, one.value), func() {
+			files := metadatalog.Read(n)
+			b := batch.NewBuilder().Control()
+			b.Append(1, one.key, one.value)
+			metadatalog.AppendBatch(n, &files, b)
+		}))
+	}
+	return all
+}
+
+// alienMetadata is a metadata log that another program has gone on with.
+func alienMetadata(n *harness.Node, what string, do func()) damage {
+	return damage{what: "the metadata log goes on with " + what, names: "metadata", refuse: true,
+		do: func(n *harness.Node) {
+			n.Disk().Put(".kafka_cleanshutdown", []byte(`{"version":0,"brokerEpoch":3}`))
+			do()
+		}}
+}

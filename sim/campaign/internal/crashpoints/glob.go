@@ -1,0 +1,50 @@
+package crashpoints
+
+import "strings"
+
+// glob is a pattern of a path, as path.Match reads it, that has nothing but text, stars and at most
+// one slash. Disks ask for each file that is made or renamed, which path.Match is too slow for.
+type glob struct {
+	// directory is empty for a path without a slash.
+	directory, base []string
+}
+
+// globOf cuts a pattern into what stands between its stars.
+func globOf(pattern string) glob {
+	directory, base, nested := strings.Cut(pattern, "/")
+	if !nested {
+		return glob{base: strings.Split(pattern, "*")}
+	}
+	return glob{strings.Split(directory, "*"), strings.Split(base, "*")}
+}
+
+func (g *glob) matches(path string) bool {
+	directory, base, nested := strings.Cut(path, "/")
+	if !nested {
+		return g.directory == nil && hasInOrder(path, g.base)
+	}
+	return g.directory != nil && !strings.Contains(base, "/") && hasInOrder(base, g.base) &&
+		hasInOrder(directory, g.directory)
+}
+
+// hasInOrder reports whether a name begins with the first part, ends with the last one, and has the
+// others in between, in order.
+func hasInOrder(name string, parts []string) bool {
+	first, last := parts[0], parts[len(parts)-1]
+	if len(parts) == 1 {
+		return name == first
+	}
+	if len(name) < len(first)+len(last) || name[:len(first)] != first ||
+		name[len(name)-len(last):] != last {
+		return false
+	}
+	name = name[len(first) : len(name)-len(last)]
+	for _, part := range parts[1 : len(parts)-1] {
+		at := strings.Index(name, part)
+		if at < 0 {
+			return false
+		}
+		name = name[at+len(part):]
+	}
+	return true
+}

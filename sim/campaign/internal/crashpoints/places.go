@@ -1,0 +1,114 @@
+package crashpoints
+
+import (
+	"slices"
+
+	"odradek/sim/disk"
+)
+
+// fileKind is a kind of file or directory that brokers change.
+type fileKind struct {
+	name string
+	// form is what its path looks like.
+	form glob
+	// verbs are the operations that brokers do to files of the kind.
+	verbs []disk.Verb
+}
+
+// MetadataSnapshot is a kind of file at which crashes are aimed by name.
+const MetadataSnapshot = "metadata snapshot"
+
+// otherFile is the kind of files that have none yet.
+const otherFile = "other"
+
+// replaced are the operations of env.ReplaceFile: the new file is of the old one's kind.
+var replaced = []disk.Verb{disk.Create, disk.Write, disk.Sync, disk.Rename}
+
+// fileKinds are the kinds; a path is of the first one that it looks like.
+var fileKinds = []fileKind{
+	{"log directory", globOf(""), verbs(disk.SyncDir)},
+	{"journal directory", globOf("journal"), verbs(disk.MakeDir, disk.SyncDir, disk.Remove)},
+	{"journal", globOf("journal/*-*"),
+		verbs(disk.Create, disk.Preallocate, disk.Sync, disk.WriteThrough, disk.Remove)},
+	{"journal base", globOf("journal/base*"), replacedOr(disk.Remove)},
+	{"journal note", globOf("odradek.journal-needed*"), replacedOr(disk.Remove)},
+	{BrokerEpochFile, globOf("odradek.broker-epoch*"), replacedOr(disk.Remove)},
+	{WatermarksFile, globOf("odradek.high-watermarks*"), replacedOr(disk.Remove)},
+	{ScrubFile, globOf("odradek.scrub-*"), replacedOr(disk.Remove)},
+	{"log states", globOf("odradek.log-states*"), replacedOr(disk.Remove)},
+	{"meta.properties", globOf("meta.properties*"), replacedOr(disk.Remove)},
+	{"recovery point checkpoint", globOf("recovery-point-offset-checkpoint*"),
+		replacedOr(disk.Remove)},
+	{"log start checkpoint", globOf("log-start-offset-checkpoint*"), replacedOr(disk.Remove)},
+	{"cleaner checkpoint", globOf("cleaner-offset-checkpoint*"), replacedOr(disk.Remove)},
+	{"clean shutdown mark", globOf(".kafka_cleanshutdown*"), replacedOr(disk.Remove)},
+	{"file of a deleted partition", globOf("*-delete/*"), verbs(disk.Remove)},
+	{"deleted partition directory", globOf("*-delete"), verbs(disk.Rename, disk.Remove)},
+	{"stray partition directory", globOf("*-stray"), verbs(disk.Rename)},
+	{MetadataSnapshot, globOf("__cluster_metadata-0/*.checkpoint*"), replacedOr(disk.Remove)},
+	{QuorumState, globOf("__cluster_metadata-0/quorum-state*"), replaced},
+	{"compacted segment", globOf("*/*.log.*.cleaned"),
+		verbs(disk.Create, disk.Write, disk.Sync, disk.Remove)},
+	{"compacted index", globOf("*/*.cleaned"), verbs(disk.Create, disk.Write, disk.Sync, disk.Remove)},
+	{"segment", globOf("*/*.log"),
+		verbs(disk.Create, disk.Reserve, disk.Write, disk.StartWriteback, disk.Sync, disk.Truncate,
+			disk.Rename, disk.Remove)},
+	{TransactionIndex, globOf("*/*.txnindex"), ofIndexes},
+	{DeletedByKafka, globOf("*/*.deleted"), verbs(disk.Remove)},
+	{"offset index", globOf("*/*.index"), ofIndexes},
+	{"time index", globOf("*/*.timeindex"), ofIndexes},
+	{"producer snapshot", globOf("*/*.snapshot*"), replacedOr(disk.Remove)},
+	{"epoch checkpoint", globOf("*/leader-epoch-checkpoint*"), replacedOr(disk.Remove)},
+	{"partition metadata", globOf("*/partition.metadata*"), replacedOr(disk.Remove)},
+	{"partition directory", globOf("*-*"), verbs(disk.MakeDir, disk.SyncDir, disk.Remove)},
+}
+
+// The kinds of files that only some runs have: see places.
+const (
+	QuorumState      = "quorum state"
+	BrokerEpochFile  = "broker epoch"
+	WatermarksFile   = "high watermark checkpoint"
+	ScrubFile        = "scrub position"
+	TransactionIndex = "transaction index"
+	DeletedByKafka   = "file that Kafka has deleted"
+)
+
+// ofIndexes are the operations on a segment's indexes.
+var ofIndexes = verbs(disk.Create, disk.Write, disk.Sync, disk.Truncate, disk.Rename, disk.Remove)
+
+func verbs(list ...disk.Verb) []disk.Verb { return list }
+
+func replacedOr(more ...disk.Verb) []disk.Verb { return slices.Concat(replaced, more) }
+
+// FileKindOf names the kind of what has a path.
+func FileKindOf(name string) string {
+	for i := range fileKinds {
+		if k := &fileKinds[i]; k.form.matches(name) {
+			return k.name
+		}
+	}
+	return otherFile
+}
+
+// All are where a broker makes something durable or gives it up: where crashes are aimed at.
+func All() []disk.Place {
+	var all []disk.Place
+	for _, k := range fileKinds {
+		for _, v := range k.verbs {
+			all = append(all, disk.Place{Verb: v, File: k.name})
+		}
+	}
+	return all
+}
+
+// putAway are the kinds of files that a stop in good order writes or removes.
+var putAway = []string{"log states", "recovery point checkpoint", "log start checkpoint",
+	"cleaner checkpoint", "clean shutdown mark", "journal directory", "journal", "journal base",
+	"journal note"}
+
+// AtShutdown returns the crash points that a clean shutdown reaches.
+func AtShutdown() []disk.Place {
+	return slices.DeleteFunc(All(), func(p disk.Place) bool {
+		return !slices.Contains(putAway, p.File)
+	})
+}

@@ -1,0 +1,222 @@
+package harness
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+	"odradek/sim/fault"
+)
+
+// Role is what an actor does.
+type Role interface {
+	// Step does one operation, as op draws it.
+	Step(t *task.Task, op *chance.Stream)
+	// Finish ends what is under way, when no more operations come.
+	Finish(t *task.Task)
+}
+
+// Actor is a client: a node with one task that does an operation after another.
+type Actor struct {
+	Run     *Run
+	Name    string
+	Process int
+	Node    *sim.Node
+	World   *env.World
+	Client  *client.Client
+	role    Role
+	Done    bool
+	// Count counts the actor's operations, for what makes records distinct.
+	Count uint32
+
+	// The role's constructor may set the remaining fields.
+
+	// Prepare runs before the actor waits for the run to be ready.
+	Prepare func(*task.Task)
+	// Loop replaces the default of calling Operate and then the role's Finish.
+	Loop func(*task.Task)
+	// ThinkTime is the pause between two operations.
+	ThinkTime time.Duration
+	// ShortTimeouts gives most connections a short request timeout in a paced run.
+	ShortTimeouts bool
+	// ExpectsDelays exempts the actor from the latency check: it is throttled or stops reading.
+	ExpectsDelays bool
+	// ExpectsErrors exempts the actor from the check for transient errors: its requests are invalid.
+	ExpectsErrors bool
+}
+
+// AddActor adds a client; make gives it its role.
+func (r *Run) AddActor(name string, make func(a *Actor) Role) {
+	a := &Actor{Run: r, Name: name, Process: len(r.actors) + 1, ThinkTime: r.Shape.ThinkTime}
+	if len(r.auxiliaries) > 0 {
+		a.Process++ // skip the number of the first auxiliary client
+	}
+	a.role = make(a)
+	r.actors = append(r.actors, a)
+	a.Node = r.World.AddClient(name, func(w *env.World) {
+		a.boot(w)
+		w.Loop.Spawn(name, a.live)
+	})
+}
+
+// AddActors adds count clients, named name-1, name-2 and so on.
+func (r *Run) AddActors(count int, name string, newRole func(*Actor) Role) {
+	for i := range count {
+		r.AddActor(fmt.Sprintf("%s-%d", name, i+1), newRole)
+	}
+}
+
+// AddAuxiliary adds a client that runs one task of its own instead of planned operations.
+func (r *Run) AddAuxiliary(name string, main func(*task.Task)) *Actor {
+	a := &Actor{Run: r, Name: name, Process: len(r.actors) + len(r.auxiliaries) + 1}
+	r.auxiliaries = append(r.auxiliaries, a)
+	a.Node = r.World.AddClient(name, func(w *env.World) {
+		a.boot(w)
+		w.Loop.Spawn(name, main)
+	})
+	return a
+}
+
+// AddScripted adds a client that a scenario drives with Do, and waits until it has booted.
+func (r *Run) AddScripted(name string) *Actor {
+	a := &Actor{Run: r, Name: name, Process: len(r.actors) + 2}
+	a.Node = r.World.AddClient(name, a.boot)
+	r.Await("there is another client", StepTimeout, func() bool { return a.Client != nil })
+	return a
+}
+
+// Actors returns the clients that AddActor has added, in order.
+func (r *Run) Actors() []*Actor { return r.actors }
+
+// boot gives an actor its world.
+func (a *Actor) boot(w *env.World) {
+	a.World, a.Run.sites = w, w.Trace
+	a.Client = a.NewClient()
+}
+
+// NewClient makes a client of the cluster, which knows its addresses.
+func (a *Actor) NewClient() *client.Client {
+	return client.New(a.Options(), a.Run.Cluster.bootstrap()...)
+}
+
+// live is an actor's task.
+func (a *Actor) live(t *task.Task) {
+	if a.Prepare != nil {
+		a.Prepare(t)
+	}
+	for !a.Run.Ready {
+		t.Sleep(a.Run.Shape.ThinkTime)
+	}
+	if a.Loop != nil {
+		a.Loop(t)
+	} else {
+		a.Operate(t)
+		a.role.Finish(t)
+		a.Client.Close()
+	}
+	a.Done = true
+}
+
+// Operate runs the role's operations until the run is stopping. Each operation is a decision of the
+// plan, so omitting one from a replay changes no other.
+func (a *Actor) Operate(t *task.Task) {
+	for !a.Run.Stopping {
+		value, wanted := a.Run.World.Plan().Draw(fault.Operation, a.Node.Index())
+		if wanted {
+			op := chance.New(value, "operation")
+			a.Count++
+			a.role.Step(t, &op)
+		}
+		t.Sleep(a.Run.paced(a.ThinkTime))
+	}
+}
+
+// Fail fails the run.
+func (a *Actor) Fail(format string, args ...any) {
+	a.Run.World.Fail(a.Name, fmt.Sprintf(format, args...))
+}
+
+// FailOnLoss fails the run for something that is not there any more, unless
+// that may be; see Cluster.LossAllowed.
+func (a *Actor) FailOnLoss(format string, args ...any) {
+	if !a.Run.Cluster.LossAllowed() {
+		a.Fail(format, args...)
+	}
+}
+
+// Options are those of the actor's connections.
+func (a *Actor) Options() client.Options {
+	o := client.Options{World: a.World, ClientID: a.Name, Stamp: a.Run.Recorder.Stamp,
+		Healed:   func() bool { return a.Run.Healed },
+		Complain: func(sentence string) { a.Fail("%s", sentence) }}
+	o.Unthrottled, o.Timeouts, o.Observe = true, a.timeouts(), a.observe
+	for _, hook := range a.Run.hooks.options {
+		hook(a, &o)
+	}
+	return o
+}
+
+// observe is called with every response that the actor receives.
+func (a *Actor) observe(call *client.Call, response kmsg.Response, latency time.Duration) {
+	a.Run.noteProgress(response)
+	for _, hook := range a.Run.hooks.response {
+		hook(a, call, response, latency)
+	}
+}
+
+// Call asks some broker; a nil response means that nobody knows what became of the request.
+func (a *Actor) Call(t *task.Task, request kmsg.Request) (*client.Call, kmsg.Response) {
+	return rpc.Call(t, a.Client.Any(t), request)
+}
+
+// CallLeader asks the leader of a partition.
+func (a *Actor) CallLeader(t *task.Task, p kafka.TopicPartition,
+	request kmsg.Request) (*client.Call, kmsg.Response) {
+	return rpc.Call(t, a.Client.Leader(t, p), request)
+}
+
+// DrawBroker draws a broker's address, for who speaks to it in a way that no client does.
+func (a *Actor) DrawBroker(op *chance.Stream) env.Address {
+	nodes := a.Run.Cluster.Brokers
+	return nodes[op.Below(uint64(len(nodes)))].Address()
+}
+
+// TraceEvent tells the run's story what the actor saw.
+func (a *Actor) TraceEvent(kind, subject string, x, y int64) {
+	a.World.Trace.Event(kind, subject, x, y)
+}
+
+// DrawPartition draws a partition to write to or read from; nil when there is none.
+func (a *Actor) DrawPartition(op *chance.Stream) (*history.Topic, int32) {
+	usable := a.Run.Ledger.Usable()
+	if len(usable) == 0 {
+		return nil, 0
+	}
+	t := usable[op.Below(uint64(len(usable)))]
+	return t, int32(op.Below(uint64(max(1, t.Partitions))))
+}
+
+// Do has a client do something, and waits for its end.
+func (a *Actor) Do(what string, do func(t *task.Task)) {
+	if a.Run.World.Failure() != nil {
+		return
+	}
+	done := false
+	a.Node.Spawn(0, what, func(t *task.Task, _ *env.World) {
+		do(t)
+		done = true
+	})
+	a.Run.Await(what, StepTimeout, func() bool { return done })
+}
+
+// PollInterval is how often an auxiliary client polls for work or retries a request.
+const PollInterval = 10 * time.Millisecond

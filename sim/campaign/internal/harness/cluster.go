@@ -1,0 +1,116 @@
+package harness
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/sim"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/server"
+)
+
+// Cluster is the nodes of a run.
+type Cluster struct {
+	// Brokers are the brokers; All are these, and behind them those that are only controllers.
+	Brokers, All []*Node
+	// KRaftUpgradeRequested is set once a client has requested kraft.version=1, whatever the outcome.
+	KRaftUpgradeRequested bool
+}
+
+// newCluster adds the brokers to the run's world. An error is one of their settings.
+func newCluster(r *Run, configure []func(*shape.Shape, *server.Config)) (*Cluster, error) {
+	c := &Cluster{}
+	for i := range r.Shape.Nodes {
+		n, err := newNode(r, kafka.BrokerID(i+1), configure)
+		if err != nil {
+			return nil, err
+		}
+		c.Brokers = append(c.Brokers, n)
+	}
+	c.All = slices.Clone(c.Brokers)
+	for _, id := range r.Shape.Roles.OnlyControllers() {
+		n, err := newNode(r, id, configure)
+		if err != nil {
+			return nil, err
+		}
+		c.All = append(c.All, n)
+	}
+	return c, nil
+}
+
+// Node finds a node by the id that the metadata name; nil if there is none.
+func (c *Cluster) Node(id kafka.BrokerID) *Node {
+	for _, n := range c.All {
+		if n.ID == id {
+			return n
+		}
+	}
+	return nil
+}
+
+// bootstrap is what clients know of the cluster.
+func (c *Cluster) bootstrap() []env.Address {
+	var all []env.Address
+	for _, n := range c.Brokers {
+		all = append(all, n.Address())
+	}
+	return all
+}
+
+// Machines are the nodes as a nemesis takes them.
+func (c *Cluster) Machines() []*sim.Node {
+	var all []*sim.Node
+	for _, n := range c.All {
+		all = append(all, n.Node.Node)
+	}
+	return all
+}
+
+// Any reports whether something holds for a node.
+func (c *Cluster) Any(holds func(n *Node) bool) bool { return slices.ContainsFunc(c.All, holds) }
+
+// RefusesToStart reports whether no broker starts any more, and says why: see Node.RefusesToStart.
+func (c *Cluster) RefusesToStart() bool {
+	return !c.Any(func(n *Node) bool { return !n.RefusesToStart() })
+}
+
+// LossAllowed reports whether acknowledged records may be gone without a word, since a broker
+// could not know that it lacks them: see Node.recoveryBegins.
+func (c *Cluster) LossAllowed() bool { return c.Any(func(n *Node) bool { return n.endCorrupt }) }
+
+// heal enters that the faults are over.
+func (c *Cluster) heal() {
+	for _, n := range c.All {
+		n.StartsAtHeal = n.Incarnations()
+	}
+}
+
+// TaskDump tells what every task of the brokers waits for.
+func (c *Cluster) TaskDump() string {
+	text := "\nwhat the brokers' tasks wait for:"
+	for _, n := range c.All {
+		if last := n.LastWord(); last != nil {
+			text += fmt.Sprintf("\n  the last word of an earlier process of %s: %v", n.Name(), last)
+		}
+		for _, story := range n.Stories() {
+			text += "\n  " + story
+		}
+	}
+	return text
+}
+
+// Isolate cuts a node off from all other nodes, until connect.
+func (r *Run) Isolate(n *Node) {
+	for _, other := range r.Cluster.All {
+		r.World.Cut(n.Node.Node, other.Node.Node)
+	}
+}
+
+// Reconnect restores the links that Isolate has cut.
+func (r *Run) Reconnect(n *Node) {
+	for _, other := range r.Cluster.All {
+		r.World.Mend(n.Node.Node, other.Node.Node)
+	}
+}

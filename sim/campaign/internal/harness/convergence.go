@@ -1,0 +1,247 @@
+package harness
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/replica"
+	"odradek/sim/chance"
+)
+
+// ConvergenceTimeout is how long after the last fault, and the last client, every replica may take
+// to have what its leader has.
+const ConvergenceTimeout = 30 * time.Second
+
+// Blocker is what keeps a cluster from being at rest, and the rule by which that has to end. The
+// zero value is nothing.
+type Blocker struct{ Rule, Reason string }
+
+// Blockerf returns a Blocker with a formatted reason.
+func Blockerf(rule, format string, args ...any) Blocker {
+	return Blocker{rule, fmt.Sprintf(format, args...)}
+}
+
+// AwaitReplicas wants a cluster to come to rest: every node serves, every replica is in sync and
+// knows what is committed, and what was to move has moved. Nodes may be behind with the metadata.
+func (r *Run) AwaitReplicas() {
+	var judged BlockerCache
+	r.AwaitConvergence(AllInSync, func() Blocker { return r.ReplicaBlocker(&judged) })
+}
+
+// AllInSync is what AwaitReplicas expects.
+const AllInSync = "every replica is in sync, and knows what is committed"
+
+// AwaitConvergence runs a cluster until nothing keeps it from rest; look is asked after every
+// event.
+func (r *Run) AwaitConvergence(expected string, look func() Blocker) {
+	if r.Shape.Nodes < 2 || r.World.Failure() != nil {
+		return
+	}
+	var left Blocker
+	rests := func() bool {
+		left = look()
+		return left == Blocker{} || r.Cluster.RefusesToStart()
+	}
+	r.World.RunWhile(r.World.Now().Plus(ConvergenceTimeout), func() bool { return !rests() })
+	if !rests() && r.World.Failure() == nil {
+		if r.QuorumLeader() == nil {
+			left = r.noQuorumLeader() // the rest follows from that
+		}
+		expected = fmt.Sprintf("Within %v after all has healed %s.", ConvergenceTimeout, expected)
+		// What is found first need not be all that is wrong.
+		for _, one := range []Blocker{left, r.metadataBlocker(r.NewestImage()), r.unwritable(),
+			r.lagging(), r.unanswered()} {
+			if one != (Blocker{}) {
+				r.Violation(one.Rule, expected, "world", "%s", one.Reason)
+			}
+		}
+	}
+}
+
+// unwritable names a partition that takes no records, as its leader does not serve.
+func (r *Run) unwritable() Blocker {
+	led := map[kafka.TopicPartition]bool{}
+	for id := range r.Replicas(true) {
+		led[id] = true
+	}
+	for topic := range r.NewestImage().Topics() {
+		for i, p := range topic.Partitions() {
+			if !led[kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}] {
+				return Blockerf("IL-WritesAcked", "%d is to lead %s-%d, and nobody does", p.Leader,
+					topic.Name, i)
+			}
+		}
+	}
+	return Blocker{}
+}
+
+// BlockerCache is what metadataBlocker has said of an image, and behind after some turns.
+type BlockerCache struct {
+	of           *image.Image
+	turns        uint64
+	left, behind Blocker
+}
+
+// ReplicaBlocker says what keeps the cluster from being at rest.
+func (r *Run) ReplicaBlocker(judged *BlockerCache) Blocker {
+	for _, n := range r.Cluster.All {
+		if len(n.Shards()) == 0 {
+			return Blocker{"IL-BrokerUnfences", n.Name() + " does not serve"}
+		}
+	}
+	if n := r.Unregistered(); n != nil {
+		return Blocker{"IL-BrokerUnfences", n.Name() + " is not registered"}
+	}
+	if why := r.misplaced(); why != "" {
+		return Blocker{"RL-ReconfigNotStuck", why}
+	}
+	if v := r.LostVoter(); v != nil && r.Shape.DynamicQuorum {
+		return Blockerf("RL-ReconfigNotStuck", "the disk of voter %d is gone, and it has its vote still",
+			v.ID)
+	}
+	if newest := r.NewestImage(); newest != judged.of {
+		judged.of, judged.left = newest, r.metadataBlocker(newest)
+	}
+	if judged.left != (Blocker{}) {
+		return judged.left
+	}
+	if turns := r.lastTurns(); turns != judged.turns {
+		judged.turns, judged.behind = turns, r.Unreplicated()
+	}
+	return judged.behind
+}
+
+// lastTurns is a number that changes when a shard has run: most events are not such turns.
+func (r *Run) lastTurns() (digest uint64) {
+	for _, n := range r.Cluster.Brokers {
+		for _, shard := range n.Shards() {
+			digest = chance.Combine(digest, uint64(shard.LastTurn()))
+		}
+	}
+	return digest
+}
+
+// metadataBlocker names a node that is fenced, or a partition whose replicas are not where they
+// belong and in sync.
+func (r *Run) metadataBlocker(newest *image.Image) Blocker {
+	for b := range newest.Brokers() {
+		if b.Fenced {
+			return Blockerf("IL-BrokerUnfences", "node %d is fenced", b.ID)
+		}
+	}
+	for _, id := range r.Shape.Roles.OnlyControllers() {
+		if newest.Controller(id) == nil {
+			return Blockerf("IL-BrokerUnfences", "controller %d is not registered", id)
+		}
+	}
+	for topic := range newest.Topics() {
+		for i, p := range topic.Partitions() {
+			if len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 {
+				return Blockerf("IL-ReassignmentCompletes",
+					"%s-%d has replicas on %v, adding %v, removing %v, and %v are in sync",
+					topic.Name, i, p.Replicas, p.AddingReplicas, p.RemovingReplicas, p.ISR)
+			}
+			if len(p.ISR) < len(p.Replicas) {
+				return Blockerf("IL-ISRReturns", "%s-%d has replicas on %v; %v are in sync, %v eligible",
+					topic.Name, i, p.Replicas, p.ISR, p.ELR)
+			}
+			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+			if wanted := r.Ledger.Assigned[id]; wanted != nil && !slices.EqualFunc(wanted, p.Replicas,
+				func(a int32, b kafka.BrokerID) bool { return a == int32(b) }) {
+				return Blockerf("IL-ReassignmentCompletes",
+					"%s-%d was to have replicas on %v, and has them on %v", topic.Name, i, wanted, p.Replicas)
+			}
+		}
+	}
+	return Blocker{}
+}
+
+// Unreplicated names a follower that lacks what is committed, or does not know how far that is.
+func (r *Run) Unreplicated() Blocker {
+	for id, f := range r.followers() {
+		if has := f.Log.FlushedEndOffset(); has < f.committed {
+			return Blockerf("IL-AckedFullyReplicated", "%s-%d is committed up to %d, and a follower has %d",
+				f.Topic, id.Partition, f.committed, has)
+		}
+	}
+	return r.lagging()
+}
+
+// lagging names a follower that does not know how far its partition is committed: who reads from
+// it waits for it.
+func (r *Run) lagging() Blocker {
+	for id, f := range r.followers() {
+		if f.HighWatermark() != f.committed {
+			return Blockerf("IL-FollowerCatchesUp",
+				"%s-%d is committed up to %d, and a follower knows of %d", f.Topic, id.Partition,
+				f.committed, f.HighWatermark())
+		}
+	}
+	return Blocker{}
+}
+
+// followerOf is a follower, and how far its leader has committed.
+type followerOf struct {
+	*replica.Replica
+	committed kafka.Offset
+}
+
+// followers are those of all nodes whose partitions have a leader.
+func (r *Run) followers() iter.Seq2[kafka.TopicPartition, followerOf] {
+	return func(yield func(kafka.TopicPartition, followerOf) bool) {
+		committed := map[kafka.TopicPartition]kafka.Offset{}
+		for id, leader := range r.Replicas(true) {
+			committed[id] = leader.HighWatermark()
+		}
+		for id, follower := range r.Replicas(false) {
+			if end, led := committed[id]; led && !yield(id, followerOf{follower, end}) {
+				return
+			}
+		}
+	}
+}
+
+// Replicas are those of all nodes that lead, or those that follow.
+func (r *Run) Replicas(leading bool) iter.Seq2[kafka.TopicPartition, *replica.Replica] {
+	return func(yield func(kafka.TopicPartition, *replica.Replica) bool) {
+		for _, n := range r.Cluster.Brokers {
+			for _, shard := range n.Shards() {
+				for id, one := range shard.Replicas() {
+					if one.Leads() == leading && !yield(id, one) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// NewestImage is the newest that a node has, of those that serve.
+func (r *Run) NewestImage() *image.Image {
+	var newest *image.Image
+	for _, n := range r.Cluster.Brokers {
+		if shards := n.Shards(); len(shards) > 0 && (newest == nil ||
+			shards[0].Metadata().Provenance().LastOffset > newest.Provenance().LastOffset) {
+			newest = shards[0].Metadata()
+		}
+	}
+	if newest == nil {
+		return image.Empty()
+	}
+	return newest
+}
+
+// Unregistered names a broker that the cluster does not know.
+func (r *Run) Unregistered() *Node {
+	newest := r.NewestImage()
+	for _, n := range r.Cluster.Brokers {
+		if newest.Broker(n.ID) == nil {
+			return n
+		}
+	}
+	return nil
+}

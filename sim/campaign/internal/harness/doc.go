@@ -1,0 +1,6 @@
+// Package harness provides what all parts of a run share: the simulated world, the nodes, the
+// actors that host clients, the history, fault pacing, waits for convergence and failure reporting.
+//
+// It must not import a client, scenario or invariant, or hold state for one. These attach through
+// Role, Workload and the callbacks in hooks.go. Read run.go first, then actor.go and node.go.
+package harness

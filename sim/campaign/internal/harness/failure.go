@@ -1,0 +1,63 @@
+package harness
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"odradek/jepsen/check"
+	"odradek/sim"
+)
+
+// recordCalls has the run's recording take in when operations were called and answered.
+func (r *Run) recordCalls() {
+	r.Recorder.KeepCalls(func() { r.World.Trace().Recording.Stamp(r.World.Now()) })
+}
+
+// FailureOf is a verdict as the run's failure: it tells of the first violation.
+func (r *Run) FailureOf(verdict *check.Verdict) *sim.Failure {
+	first := &verdict.Violations[0]
+	f := &sim.Failure{Who: "check", Reason: verdict.String(), Rule: first.Check,
+		Expected: first.Expected, Came: first.Came, About: first.About}
+	if r.Recorder.Calls == nil {
+		return f
+	}
+	r.Recorder.FillProduceCalls()
+	if r.BeforePowerLoss != nil {
+		r.BeforePowerLoss.FillProduceCalls()
+	}
+	concerned := slices.Clone(first.Operations)
+	for _, match := range operationNamed.FindAllStringSubmatch(first.Came, -1) {
+		if id, err := strconv.Atoi(match[1]); err == nil && !slices.Contains(concerned, id) {
+			concerned = append(concerned, id)
+		}
+	}
+	for _, id := range concerned {
+		if call, known := r.Recorder.Calls[id]; known {
+			call.Client = r.clientOf(call.Process)
+			f.Calls = append(f.Calls, call)
+		}
+	}
+	return f
+}
+
+// operationNamed finds operations that a violation tells of without being about them.
+var operationNamed = regexp.MustCompile(`\b(?:operation|produce|fetch|scan|commit) (\d+)`)
+
+// clientOf is the name of a process, "" for one that never spoke to a broker.
+func (r *Run) clientOf(process int) string {
+	for _, a := range slices.Concat(r.actors, r.auxiliaries) {
+		if a.Process == process {
+			return a.Name
+		}
+	}
+	return ""
+}
+
+// Violation fails the run because a node or client has violated a named rule.
+func (r *Run) Violation(rule, expected, who, came string, args ...any) {
+	came = fmt.Sprintf(came, args...)
+	r.World.FailWith(&sim.Failure{Who: who, Reason: rule + ": " + came, Rule: rule,
+		Expected: expected, Came: came})
+}

@@ -1,0 +1,48 @@
+package harness
+
+import (
+	"errors"
+
+	"odradek/broker"
+	"odradek/core/env"
+)
+
+// A broker that halts is restarted, and clients may never notice. So every halt needs a cause that
+// the run has injected into that node.
+
+// HaltCauses are the causes that the node's disk does not record.
+type HaltCauses struct {
+	// errorsAtBoot is how many I/O errors the disk had returned to earlier processes.
+	errorsAtBoot int
+	// Unregistered is set once an admin has sent UnregisterBroker for the node.
+	Unregistered bool
+	// Misconfigured is set while a scenario starts the node in a way that it has to refuse.
+	Misconfigured bool
+}
+
+// checkHaltCause fails the run unless an injected fault explains the halt.
+func (n *Node) checkHaltCause(reason error) {
+	if !n.hasHaltCause(reason) {
+		n.Run.Violation("halt-has-cause", "A broker halts only because of an injected fault.", n.Name(),
+			"it halts without an injected cause: %v", reason)
+	}
+}
+
+func (n *Node) hasHaltCause(reason error) bool {
+	harm := n.Disk().Harm()
+	switch {
+	case reason == nil:
+		return n.WasStopped(n.Incarnations())
+	case n.HaltCauses.Misconfigured:
+		return true
+	case broker.IsUnregistered(reason):
+		return n.HaltCauses.Unregistered
+	case errors.Is(reason, env.ErrNoSpace):
+		return true // judgeHalt has the rule for a full disk
+	case errors.Is(reason, env.ErrIO) && harm.Errors > n.HaltCauses.errorsAtBoot:
+		return true // the error alone proves nothing: the journal reports every failure as ErrIO
+	case harm.Edits > 0 && !n.Serves():
+		return true // the scenario that edited the directory judges the refusal
+	}
+	return tellsOfCorruption(reason) && (harm.Edits > 0 || harm.Flips > 0)
+}

@@ -1,0 +1,211 @@
+package harness
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+	"odradek/sim/fault"
+)
+
+// Faults arrive faster than a cluster recovers, and a fault that hits a cluster without traffic
+// tests little. So most cluster runs are paced:
+//
+//   - When writes stall, new faults are suspended until writes have succeeded for a while. The
+//     fault phase is extended by that time, and most such outages are cut short.
+//   - Most connections have short timeouts, so clients move on from a dead broker.
+//   - Clients run at full speed just before a fault and just after a leader change, and more slowly
+//     in between, which bounds the cost of a run.
+const (
+	// paceInterval is the resolution at which progress is measured.
+	paceInterval = 100 * time.Millisecond
+	// resumeAfter is how many intervals with acknowledged writes end a suspension.
+	resumeAfter = 4
+	// suspendAfter is how long writes stall before faults are suspended. Until then faults overlap.
+	suspendAfter = 2 * paceInterval
+	// An outage is ended after one of these times. The long one outlasts the default timeouts.
+	shortOutage     = 3 * paceInterval
+	longOutage      = 20 * paceInterval
+	longOutageOneIn = 4
+	// harriedOneIn is the share of outages in which faults after transitions continue: elections,
+	// truncations and coordinator loads mostly happen then.
+	harriedOneIn = 2
+	// setupFaultsLast is how long faults may delay the first topics.
+	setupFaultsLast = 2 * time.Second
+	// extensionMax bounds the extension of the fault phase, and pacedLastsMax the rest of it.
+	extensionMax  = 2 * time.Second
+	pacedLastsMax = 5 * time.Second
+	// hurryBefore and hurryAfter are the periods at full speed; slowdown multiplies other pauses, up
+	// to slowPauseMax.
+	hurryBefore  = 15 * time.Millisecond
+	hurryAfter   = 15 * time.Millisecond
+	slowdown     = 10
+	slowPauseMax = 60 * time.Millisecond
+	// shortRequestTimeout exceeds the longest wait of a consumer's fetch. One connection in
+	// patientOneIn keeps client.Patience, and so receives the late responses of a deposed leader.
+	shortDialTimeout    = 50 * time.Millisecond
+	shortRequestTimeout = 350 * time.Millisecond
+	patientOneIn        = 6
+)
+
+// Activity measures how busy the clients of a run were during its fault phase.
+type Activity struct {
+	// Intervals is the length of the phase in units of 100 ms. BusyIntervals counts those in which a
+	// write was acknowledged.
+	Intervals, BusyIntervals int
+	// Faults counts the scheduled faults that fired, BusyFaults those in a busy interval or the next.
+	Faults, BusyFaults int
+}
+
+// pace is the state of the fault phase.
+type pace struct {
+	Activity
+	// active is set from the start of the fault phase of a paced run.
+	active bool
+	// acknowledged is set once a write has succeeded in the current interval.
+	acknowledged bool
+	hurryUntil   kafka.Instant
+	// owed is how many busy intervals the current suspension still needs.
+	owed int
+	// exempt are the kinds that the current suspension does not cover.
+	exempt fault.Set
+	// stalled is the time since the last busy interval, and outage how long that may last.
+	stalled, outage time.Duration
+	draw            chance.Stream
+}
+
+// PaceSetup suspends the faults if they keep the first topics from being created. Otherwise the
+// world would have to heal, and the run would have no fault phase.
+func (r *Run) PaceSetup() {
+	if r.Shape.IsPaced() {
+		r.Shape.FaultDuration = min(r.Shape.FaultDuration, pacedLastsMax)
+		r.World.RunWhile(r.World.Now().Plus(setupFaultsLast), func() bool { return !r.TopicsCreated })
+		r.World.Plan().Suspend(disruptive())
+	}
+}
+
+// RunFaults runs the fault phase.
+func (r *Run) RunFaults() {
+	p, plan := &r.pace, r.World.Plan()
+	p.active, p.draw = r.Shape.IsPaced(), chance.New(r.Shape.Seed, "outages")
+	end := r.World.Now().Plus(r.Shape.FaultDuration)
+	latest := end.Plus(extensionMax)
+	for r.World.Now() < end && r.World.Failure() == nil {
+		if plan.Suspend(0); p.owed > 0 {
+			plan.Suspend(disruptive() &^ p.exempt)
+			end = min(latest, end.Plus(paceInterval))
+		}
+		wasBusy, before := p.acknowledged, scheduledFired(plan)
+		p.acknowledged = false
+		r.World.RunUntil(min(end, r.World.Now().Plus(paceInterval)))
+		p.count(scheduledFired(plan)-before, wasBusy)
+		if p.active && p.advance() {
+			r.World.Relieve()
+		}
+	}
+}
+
+// disruptive are the kinds that a suspension covers: all but the effects of a crash.
+func disruptive() fault.Set {
+	kinds := fault.Set(0).With(fault.NodeCrashInRecovery, fault.DiskStartError)
+	for _, k := range fault.All() {
+		if k.Describe().Moment != fault.Crashing {
+			kinds = kinds.With(k)
+		}
+	}
+	return kinds
+}
+
+// scheduledFired counts the faults of the nemesis that have fired.
+func scheduledFired(plan *fault.Plan) (fired int) {
+	for k := range fault.Kinds {
+		if k.Describe().Moment == fault.Scheduled {
+			fired += int(plan.Tally(k).Fired)
+		}
+	}
+	return fired
+}
+
+// count records the interval that has just ended.
+func (p *pace) count(faults int, wasBusy bool) {
+	p.Intervals++
+	p.Faults += faults
+	if p.acknowledged {
+		p.BusyIntervals++
+	}
+	if p.acknowledged || wasBusy {
+		p.BusyFaults += faults
+	}
+}
+
+// advance updates the suspension after an interval, and reports whether to end the outage now.
+func (p *pace) advance() (relieve bool) {
+	if p.acknowledged {
+		p.owed, p.stalled = max(0, p.owed-1), 0
+		return false
+	}
+	if p.stalled == 0 {
+		if p.exempt = 0; p.draw.OneIn(harriedOneIn) {
+			p.exempt = p.exempt.With(fault.NodeAfterTransition)
+		}
+		if p.outage = shortOutage; p.draw.OneIn(longOutageOneIn) {
+			p.outage = longOutage
+		}
+	}
+	if p.stalled += paceInterval; p.stalled >= suspendAfter {
+		p.owed = resumeAfter
+	}
+	return p.stalled%p.outage == 0
+}
+
+// noteProgress records a response that acknowledges a write.
+func (r *Run) noteProgress(response kmsg.Response) {
+	produce, ok := response.(*kmsg.ProduceResponse)
+	if !ok {
+		return
+	}
+	for i := range produce.Topics {
+		for j := range produce.Topics[i].Partitions {
+			r.pace.acknowledged = r.pace.acknowledged || produce.Topics[i].Partitions[j].ErrorCode == 0
+		}
+	}
+}
+
+// hurry has clients run at full speed for a moment.
+func (r *Run) hurry() { r.pace.hurryUntil = r.World.Now().Plus(hurryAfter) }
+
+// paced stretches a client's pause, unless a fault or a leader change is near.
+func (r *Run) paced(pause time.Duration) time.Duration {
+	now := r.World.Now()
+	if !r.pace.active || now < r.pace.hurryUntil {
+		return pause
+	}
+	if r.steady != nil && now < r.steady.earliest {
+		return max(pause, aftermathPause)
+	}
+	slow := min(slowdown*pause, slowPauseMax)
+	if r.pace.owed == 0 {
+		slow = min(slow, r.World.NextFault().Since(now)-hurryBefore)
+	}
+	return max(pause, slow)
+}
+
+// timeouts is client.Options.Timeouts for the actor.
+func (a *Actor) timeouts() func() (dial, request time.Duration) {
+	if !a.Run.Shape.IsPaced() {
+		return nil
+	}
+	draw := chance.New(a.Run.Shape.Seed, "timeouts of "+a.Name)
+	return func() (dial, request time.Duration) {
+		if a.ShortTimeouts && !draw.OneIn(patientOneIn) {
+			return shortDialTimeout, shortRequestTimeout
+		}
+		return shortDialTimeout, client.Patience
+	}
+}
+
+// Activity returns how busy the clients were during the fault phase.
+func (r *Run) Activity() Activity { return r.pace.Activity }

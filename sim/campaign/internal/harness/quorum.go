@@ -1,0 +1,131 @@
+package harness
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/controller/raft"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+)
+
+// AwaitQuorum wants more than AwaitReplicas: the quorum has a leader whom all nodes know, all
+// that it has written is committed and everywhere, and no leader of a partition waits for an
+// answer. Other steps do not wait for that, so that they meet nodes that are behind.
+func (r *Run) AwaitQuorum() {
+	r.AwaitConvergence("all nodes have the same leader and the same metadata", r.QuorumBlocker)
+}
+
+// noQuorumLeader names a voter that does not know that it is one, if there is any.
+func (r *Run) noQuorumLeader() Blocker {
+	for _, n := range r.Cluster.All {
+		if q := n.Quorum(); q != nil && !q.Votes() && r.Cluster.Any(n.IsVoterFor) {
+			return Blocker{"RL-ObserverVotes", "nobody leads the quorum, and " + n.Name() +
+				" does not know that it has a vote"}
+		}
+	}
+	return Blocker{"RL-LeaderElected", "nobody leads the quorum"}
+}
+
+// AllVotersFetched reports whether every voter has fetched from the leader, which there must be.
+func (r *Run) AllVotersFetched() bool {
+	for _, f := range r.QuorumLeader().Quorum().Followers() {
+		if f.End == kafka.NoOffset {
+			return false
+		}
+	}
+	return true
+}
+
+// QuorumLeader is the node that leads in the newest epoch in which any does; nil if none does.
+func (r *Run) QuorumLeader() (leader *Node) {
+	for _, n := range r.Cluster.All {
+		if q := n.Quorum(); q != nil && q.Leads() &&
+			(leader == nil || q.Epoch() > leader.Quorum().Epoch()) {
+			leader = n
+		}
+	}
+	return leader
+}
+
+// QuorumBlocker returns what AwaitQuorum would still have to wait for.
+func (r *Run) QuorumBlocker() Blocker {
+	leader := r.QuorumLeader()
+	if leader == nil {
+		return r.noQuorumLeader()
+	}
+	led := leader.Quorum()
+	end := led.Log.LogEndOffset()
+	if led.HighWatermark() < end {
+		return Blocker{"RL-WritesResolved", leader.Name() + " does not commit what it has written"}
+	}
+	for _, n := range r.Cluster.All {
+		if q := n.Quorum(); q == nil || q.Leader() != leader.ID || q.Epoch() != led.Epoch() {
+			return Blocker{"RL-NotStuckProspective", n.Name() + " does not follow the quorum's leader"}
+		}
+		for _, shard := range n.Shards() {
+			if shard.Metadata().Provenance().LastOffset != end-1 {
+				return Blocker{"IL-MetadataConverges", n.Name() + " does not have the newest metadata"}
+			}
+		}
+	}
+	return r.unanswered()
+}
+
+// unanswered names a leader that waits for the controller to change who is in sync.
+func (r *Run) unanswered() Blocker {
+	for id, one := range r.Replicas(true) {
+		if p := one.Proposed(); p != nil {
+			return Blockerf("IL-AlterPartitionResolves", "the leader of %s-%d asks for %v to be in sync",
+				one.Topic, id.Partition, p.ISR)
+		}
+	}
+	return Blocker{}
+}
+
+// misplaced names a voter that the leader of the quorum believes to listen where it does not.
+func (r *Run) misplaced() string {
+	for _, leader := range r.Cluster.All {
+		q := leader.Quorum()
+		if q == nil || !q.Leads() || !q.Dynamic() {
+			continue
+		}
+		for _, v := range q.Voters() {
+			name, host, port := r.Cluster.Node(v.ID).Controllers()
+			want := record.Endpoint{Name: name, Host: host, Port: port}
+			if len(v.Endpoints) != 1 || v.Endpoints[0] != want {
+				return fmt.Sprintf("node %d listens at %v, and the log says %v", v.ID, want, v.Endpoints)
+			}
+		}
+	}
+	return ""
+}
+
+// LostVoter finds a voter whose disk is gone: the node that has its id now is another one, and has
+// no vote before the log says so. Nil if there is none.
+func (r *Run) LostVoter() *record.VoterNode {
+	for _, leader := range r.Cluster.All {
+		q := leader.Quorum()
+		if q == nil || !q.Leads() || !q.Dynamic() {
+			continue
+		}
+		for _, v := range q.Voters() {
+			n := r.Cluster.Node(v.ID)
+			if own := n.Quorum(); own != nil &&
+				!own.Self.Is(raft.Voter{ID: v.ID, Directory: kafka.TopicID(v.DirectoryID)}) {
+				return &v
+			}
+		}
+	}
+	return nil
+}
+
+// IsVoterFor reports whether another node, which may be nil, has this one and its present disk
+// among the voters.
+func (n *Node) IsVoterFor(other *Node) bool {
+	own := n.Quorum()
+	return own != nil && other != nil && other.Quorum() != nil &&
+		slices.ContainsFunc(other.Quorum().Voters(), func(v record.VoterNode) bool {
+			return own.Self.Is(raft.Voter{ID: v.ID, Directory: kafka.TopicID(v.DirectoryID)})
+		})
+}

@@ -1,0 +1,179 @@
+package harness
+
+import (
+	"fmt"
+	"time"
+
+	"odradek/core/env"
+	"odradek/jepsen/check"
+	"odradek/sim"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/client"
+	"odradek/sim/server"
+)
+
+// Run is the state that all clients, scenarios and invariants of one run share.
+type Run struct {
+	World    *sim.World
+	Shape    *shape.Shape
+	Cluster  *Cluster
+	Ledger   *history.Ledger
+	Recorder history.Recorder
+	// BeforePowerLoss is the history before a power loss that was allowed to drop records, or nil.
+	BeforePowerLoss *history.Recorder
+	// Builder builds the batches of all clients, and reader decodes the batches that they fetch.
+	Builder *client.Builder
+	Reader  *client.Reader
+	// Commits tracks what the cluster has committed. It is nil for a single node.
+	Commits CommitTracker
+	// Corruption reports the corruption that was injected into a cluster's replicas.
+	Corruption InjectedCorruption
+
+	// TopicsCreated is set once the initial topics exist, and Ready once clients may start.
+	TopicsCreated, Ready bool
+	// Healed is set once fault injection has ended.
+	Healed bool
+	// Stopping tells the actors to start no more operations.
+	Stopping bool
+	// Idled is set once the brokers have been idle long enough to finish their housekeeping.
+	Idled bool
+	// HealthySince is the event after which every request must succeed, or 0.
+	HealthySince check.Event
+
+	// actors draw their operations from the plan; auxiliaries run tasks of their own.
+	actors, auxiliaries []*Actor
+	hooks               hooks
+	coders              *coders
+	// sites is any client's trace: coverage sites are counted per world.
+	sites env.Trace
+	pace  pace
+	// steady is nil unless steady periods are being tracked.
+	steady *steadyWatch
+}
+
+// New creates a world and the nodes of a shape. The configure functions edit each node's
+// configuration. It fails if a node rejects its settings; otherwise the caller must call Release.
+func New(c sim.Config, s *shape.Shape, configure ...func(*shape.Shape, *server.Config)) (*Run,
+	error) {
+	r := &Run{World: sim.New(c), Shape: s, Ledger: history.NewLedger(s.Nodes > 1)}
+	if c.Record {
+		r.recordCalls()
+	}
+	var err error
+	if r.Cluster, err = newCluster(r, configure); err != nil {
+		return nil, err
+	}
+	r.coders = spareCoders.Get().(*coders)
+	r.Builder, r.Reader = &r.coders.builder, &r.coders.reader
+	return r, nil
+}
+
+// Release returns the run's buffers for reuse by the next run.
+func (r *Run) Release() { r.coders.giveBack() }
+
+// Sometimes counts a coverage site, for code that does not run on a client.
+func (r *Run) Sometimes(site string, hit bool) { r.sites.Sometimes(site, hit) }
+
+const (
+	// setupLasts is how long the first topics may take under the faults that the
+	// disk and the network draw, which are on from the start; setupPatience is how
+	// long after that, in a world that has healed.
+	setupLasts    = time.Minute
+	setupPatience = 5 * time.Minute
+	// ClusterSetupTime is setupLasts for several nodes, which are busy while they wait.
+	ClusterSetupTime = 10 * time.Second
+	// SettleTime is how long clients go on in a world that has healed.
+	SettleTime = 500 * time.Millisecond
+	// StepTimeout is how long what follows may take in a healed world.
+	StepTimeout = 5 * time.Minute
+)
+
+// AwaitOrHeal is await for what a fault may keep from coming as long as the world has not healed.
+func (r *Run) AwaitOrHeal(what string, holds func() bool) {
+	lasts := setupLasts
+	if r.Shape.Nodes > 1 {
+		lasts = ClusterSetupTime
+	}
+	r.World.RunWhile(r.World.Now().Plus(lasts), func() bool { return !holds() })
+	if !holds() {
+		r.Heal()
+	}
+	r.Await(what, setupPatience, holds)
+}
+
+// Heal ends the faults.
+func (r *Run) Heal() {
+	r.World.Calm()
+	r.Cluster.heal()
+	r.Healed = true
+}
+
+// AwaitSlowDisks lets operations end that were made slow before the faults ended, and what waited
+// for them.
+func (r *Run) AwaitSlowDisks() {
+	for _, n := range r.Cluster.All {
+		if until := n.Disk().SlowUntil().Plus(SettleTime); until > r.World.Now() {
+			r.World.RunUntil(until)
+		}
+	}
+}
+
+// Await lets the world run until something holds. A failure of the disk is the
+// broker's to recover from, so what is awaited must come.
+func (r *Run) Await(what string, limit time.Duration, holds func() bool) {
+	until := r.World.Now().Plus(limit)
+	r.World.RunWhile(until, func() bool {
+		return !holds() && !r.Cluster.RefusesToStart() && !r.Cluster.Any((*Node).crashLoops)
+	})
+	for _, n := range r.Cluster.All {
+		if n.crashLoops() && r.World.Failure() == nil {
+			n.Fail("it starts again and again: %v", n.LastWord())
+		}
+		if n.RefusesToStart() {
+			n.KeepDown()
+		}
+	}
+	if r.World.Failure() != nil || holds() || r.Cluster.RefusesToStart() {
+		return
+	}
+	r.World.Fail("world", fmt.Sprintf("after %v it is still not so that %s", limit, what))
+}
+
+// AllDone reports whether every actor has finished, except those with a loop of their own.
+func (r *Run) AllDone() bool {
+	for _, a := range r.actors {
+		if !a.Done && a.Loop == nil {
+			return false
+		}
+	}
+	return true
+}
+
+// CheckLeaks looks for what brokers without clients still hold.
+func (r *Run) CheckLeaks() {
+	for _, n := range r.Cluster.Brokers {
+		if r.World.Failure() == nil {
+			n.checkLeaks()
+		}
+	}
+}
+
+// RestartAll shuts down all nodes and waits for them to restart. If after is not nil, it is called
+// for each node once its shutdown has begun.
+func (r *Run) RestartAll(how shape.Shutdown, after func(*Node)) {
+	if r.World.Failure() != nil {
+		return
+	}
+	before := map[*Node]int{}
+	for _, n := range r.Cluster.All {
+		before[n] = n.Incarnations()
+		n.Restart(how)
+		if after != nil {
+			after(n)
+		}
+	}
+	r.Await("the brokers start again", StepTimeout, func() bool {
+		return !r.Cluster.Any(func(n *Node) bool { return n.Incarnations() <= before[n] })
+	})
+}

@@ -1,0 +1,54 @@
+package harness
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/rpc"
+)
+
+// Tolerates reports whether a client of a cluster has to tolerate an error. In a calm period it
+// tolerates only those that its own stale metadata or a topic's replica count can cause, and
+// checkLeaderErrors verifies that cause.
+func (r *Run) Tolerates(code kafka.ErrorCode) bool {
+	if r.Shape.Nodes < 2 || !rpc.IsTransientInCluster(code) {
+		return false
+	}
+	switch code {
+	case kafka.ErrUnknownTopicOrPartition, kafka.ErrUnknownTopicID, kafka.ErrNotLeaderOrFollower,
+		kafka.ErrNotEnoughReplicas:
+		return true
+	}
+	return !r.SteadyFor(LatencyMax)
+}
+
+// LostController reports whether a broker failed to get the active controller's response.
+func (r *Run) LostController(response kmsg.Response) bool {
+	return r.Shape.Nodes > 1 && rpc.HasCode(response, func(code kafka.ErrorCode) bool {
+		return code == kafka.ErrNotController || code == kafka.ErrRequestTimedOut
+	})
+}
+
+// MayBeCorrupt reports whether a consumer may be sent a batch that fails its CRC.
+func (r *Run) MayBeCorrupt(id kafka.TopicPartition) bool {
+	return r.Shape.BitRot || r.Corruption.Affects(id)
+}
+
+// LeaderEpoch is a partition's by the newest metadata; 0 where a broker is alone.
+func (r *Run) LeaderEpoch(id kafka.TopicPartition) kafka.LeaderEpoch {
+	if r.Commits == nil {
+		return 0
+	}
+	_, epoch := r.Commits.Committed(id)
+	return epoch
+}
+
+// HasLedSince reports whether a broker leads a partition by the newest metadata, in an epoch that
+// it had before.
+func (r *Run) HasLedSince(who kafka.BrokerID, id kafka.TopicPartition, e kafka.LeaderEpoch) bool {
+	if r.Commits == nil {
+		return true
+	}
+	p := r.Commits.LatestImage().Partition(id)
+	return p != nil && p.Leader == who && p.LeaderEpoch == e
+}

@@ -1,0 +1,158 @@
+package invariants
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/replica"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// Each replica compacts on its own schedule, so their records differ. What a read_committed
+// consumer builds from them must not.
+
+// effectiveState is the result of replaying a replica's log.
+type effectiveState struct {
+	// latest is each key's newest committed record.
+	latest map[string]keyVersion
+	// open are the records of each producer's transaction that has no marker.
+	open map[kafka.ProducerID][]keyVersion
+	// expirable counts the tombstones, and the markers of transactions that have no batch left.
+	expirable int
+}
+
+type keyVersion struct {
+	key    string
+	offset kafka.Offset
+	// live is false for a tombstone.
+	live bool
+}
+
+func (k keyVersion) String() string {
+	if !k.live {
+		return "no value"
+	}
+	return fmt.Sprint("the value at offset ", k.offset)
+}
+
+// CompareReplicas checks each compacted partition's followers against its leader.
+func (v *Checker) CompareReplicas() {
+	if v.run.AwaitReplicas(); v.run.World.Failure() != nil {
+		return
+	}
+	v.Check()
+	for _, leader := range v.replicas {
+		for _, other := range v.replicas {
+			if leader.Leads() && other.id == leader.id && other.on != leader.on &&
+				other.HighWatermark() == leader.HighWatermark() &&
+				max(leader.Log.CompactedEndOffset(), other.Log.CompactedEndOffset()) > 0 {
+				v.compareStates(leader, other)
+			}
+		}
+	}
+}
+
+func (v *Checker) compareStates(leader, other observedReplica) {
+	start := max(leader.Log.LogStartOffset(), other.Log.LogStartOffset())
+	want, got := leader.replay(start), other.replay(start)
+	if want == nil || got == nil {
+		return
+	}
+	differs := func(what string, got, want any) {
+		v.violation("I-CompactedState", "All replicas agree on each key's value and on each "+
+			"transaction's outcome.", other.on, "%s-%d, %s: it has %v, the leader has %v", other.Topic,
+			other.id.Partition, what, got, want)
+	}
+	keys := slices.AppendSeq(slices.Collect(maps.Keys(want.latest)), maps.Keys(got.latest))
+	slices.Sort(keys)
+	for _, key := range keys {
+		if a, b := got.latest[key], want.latest[key]; a != b && (a.live || b.live) {
+			differs(fmt.Sprintf("key %q", key), a, b)
+			return
+		}
+	}
+	if !maps.EqualFunc(got.open, want.open, slices.Equal) {
+		differs("open transactions", got.open, want.open)
+	}
+	// A replica that was filled later does not know of transactions below the log start.
+	if a, b := other.LastStableOffset(), leader.LastStableOffset(); a != b && start == 0 {
+		differs("last stable offset", a, b)
+	}
+}
+
+// replay reads a replica's segment files from an offset up to its high watermark, in no simulated
+// time, so no compaction interferes. It returns nil if a fault has corrupted them.
+func (r observedReplica) replay(start kafka.Offset) *effectiveState {
+	s := &effectiveState{latest: map[string]keyVersion{}, open: map[kafka.ProducerID][]keyVersion{}}
+	disk := r.on.Disk()
+	if r.Log.Failed() != nil || len(disk.FlippedBits()) > 0 {
+		return nil
+	}
+	for _, name := range disk.Names(r.Log.Dir()) {
+		if !strings.HasSuffix(name, ".log") {
+			continue
+		}
+		for rest, _ := disk.Contents(r.Log.Dir() + "/" + name); len(rest) > 0; {
+			b, more, err := batch.Next(rest)
+			if err != nil || b.Check() != nil {
+				return nil
+			}
+			if rest = more; b.LastOffset() >= start && b.LastOffset() < r.HighWatermark() {
+				s.apply(b, start)
+			}
+		}
+	}
+	return s
+}
+
+func (s *effectiveState) apply(b batch.Batch, start kafka.Offset) {
+	if b.IsControl() {
+		if _, kind, ok := batch.ReadEnd(b); ok {
+			s.endTransaction(b.ProducerID(), kind)
+		}
+		return
+	}
+	var versions []keyVersion
+	for records := b.Records(batch.Limits{}); records.Next(); {
+		if one := records.Record(); one.Key != nil && b.Offset(one) >= start {
+			versions = append(versions, keyVersion{string(one.Key), b.Offset(one), one.Value != nil})
+		}
+	}
+	if b.IsTransactional() {
+		s.open[b.ProducerID()] = append(s.open[b.ProducerID()], versions...)
+	} else {
+		s.commit(versions)
+	}
+}
+
+func (s *effectiveState) endTransaction(id kafka.ProducerID, kind batch.ControlType) {
+	if versions, found := s.open[id]; !found {
+		s.expirable++
+	} else if kind == batch.Commit {
+		s.commit(versions)
+	}
+	delete(s.open, id)
+}
+
+func (s *effectiveState) commit(versions []keyVersion) {
+	for _, one := range versions {
+		if one.offset >= s.latest[one.key].offset {
+			s.latest[one.key] = one
+		}
+		if !one.live {
+			s.expirable++
+		}
+	}
+}
+
+// CountExpirable counts the tombstones and the markers of empty transactions in a node's replica.
+func CountExpirable(n *harness.Node, r *replica.Replica) int {
+	if s := (observedReplica{Replica: r, on: n}).replay(r.Log.LogStartOffset()); s != nil {
+		return s.expirable
+	}
+	return 0
+}

@@ -1,0 +1,47 @@
+package invariants
+
+import (
+	"slices"
+
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// keepsCache reports whether the node's page cache may hold the last copy of committed records.
+func (v *Checker) keepsCache(n *harness.Node) bool {
+	if !n.Run.Shape.Durability.BackgroundFlush {
+		return false
+	}
+	newest := v.newest
+	for _, other := range n.Run.Cluster.Brokers {
+		for _, shard := range other.Shards() {
+			if img := shard.Metadata(); img.Provenance().LastOffset > newest.Provenance().LastOffset {
+				newest = img
+			}
+		}
+	}
+	survives := func(id kafka.BrokerID) bool {
+		return id != n.ID && len(n.Run.Cluster.Node(id).Shards()) > 0
+	}
+	for topic := range newest.Topics() {
+		for _, p := range topic.Partitions() {
+			if slices.Contains(p.Replicas, n.ID) && !slices.ContainsFunc(p.ISR, survives) &&
+				!slices.ContainsFunc(p.ELR, survives) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// mayRecover reports whether a partition is in unclean recovery for a reason. The crash of a broker
+// with flush.policy=durable is none.
+func (v *Checker) mayRecover(p *image.Partition) bool {
+	if !controller.NeedsRecovery(p) || len(p.LastKnownELR) != 1 {
+		return false
+	}
+	return v.run.Shape.Durability.BackgroundFlush ||
+		v.rolledBack != nil && v.rolledBack.ID == p.LastKnownELR[0]
+}

@@ -1,0 +1,155 @@
+package invariants
+
+import (
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/chance"
+)
+
+// imageSummary is what tells two images from each other.
+type imageSummary struct {
+	epoch                       kafka.LeaderEpoch
+	topics, partitions, brokers int
+	// digest is of who has, leads and is in sync with each partition, and of the brokers' states.
+	digest uint64
+}
+
+func summarizeImage(img *image.Image) imageSummary {
+	seen := imageSummary{epoch: img.Provenance().LeaderEpoch, topics: img.TopicCount(),
+		partitions: img.PartitionCount(), brokers: img.BrokerCount()}
+	add := func(number int64) { seen.digest = chance.Combine(seen.digest, uint64(number)) }
+	for b := range img.Brokers() {
+		if add(int64(b.Epoch)); b.Active() {
+			add(1)
+		}
+	}
+	for topic := range img.Topics() {
+		for _, p := range topic.Partitions() {
+			add(int64(p.LeaderEpoch)<<40 + int64(p.PartitionEpoch)<<16 + int64(p.Leader))
+			for _, list := range [...][]kafka.BrokerID{p.Replicas, p.ISR, p.ELR} {
+				folded := int64(0)
+				for _, id := range list {
+					folded = folded<<8 + int64(id)
+				}
+				add(folded)
+			}
+		}
+	}
+	return seen
+}
+
+// lookAtImage holds a node's metadata against those that others had at the same offset.
+func (v *Checker) lookAtImage(n *harness.Node, img *image.Image) {
+	at, now := img.Provenance(), summarizeImage(img)
+	before, known := v.images[at.LastOffset]
+	if known && before != now {
+		rule := "R-StateMachineSafety"
+		if before.epoch != now.epoch {
+			rule = "I-MetadataLogMatching"
+		} else if before.digest = now.digest; before == now {
+			rule = "R-ReplayDeterministic"
+		}
+		v.violation(rule, "All nodes have the same metadata at an offset.", n,
+			"at offset %d it has %+v, and %+v was seen there", at.LastOffset, now, v.images[at.LastOffset])
+	}
+	v.images[at.LastOffset] = now
+	if at.LastOffset > v.newest.Provenance().LastOffset {
+		v.checkMoves(n, v.newest, img)
+		v.checkCoordinatorTopics(n, v.newest, img)
+		v.checkSuccession(n, v.newest, img)
+		v.newest = img
+		v.checkMembership(n, img)
+	}
+}
+
+// checkSuccession looks at how epochs and leaders have changed between two images.
+func (v *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
+	const rise = "The epochs of brokers, partitions and their leaders only rise."
+	for b := range now.Brokers() {
+		if was := before.Broker(b.ID); was != nil && b.Epoch < was.Epoch {
+			v.violation("I-Epochs", rise, n, "broker %d has epoch %d, and had %d", b.ID, b.Epoch, was.Epoch)
+		}
+	}
+	for topic := range now.Topics() {
+		old := before.TopicByID(topic.ID)
+		for i := 0; old != nil && old != topic && i < old.PartitionCount(); i++ {
+			p, was := topic.Partitions()[i], old.Partitions()[i]
+			if p.PartitionEpoch < was.PartitionEpoch || p.LeaderEpoch < was.LeaderEpoch ||
+				p.LeaderEpoch == was.LeaderEpoch && p.Leader != was.Leader {
+				v.violation("I-Epochs", rise, n, "%s-%d is %+v, and was %+v", topic.Name, i, *p, *was)
+			}
+			// Who is taken in may lead by the same change, when that ends a move.
+			if p.PartitionEpoch == was.PartitionEpoch+1 && p.Leader != kafka.NoBroker &&
+				!mayBeElected(was, p.Leader) && len(was.RemovingReplicas) == 0 &&
+				topic.Name != UncleanTopic && !v.mayRecover(was) {
+				v.violation("I-UncleanExclusion", "Who is elected was in sync, or eligible.", n,
+					"%s-%d: %d leads; %v were in sync, and %v eligible", topic.Name, i, p.Leader, was.ISR,
+					was.ELR)
+			}
+			if b := now.Broker(p.Leader); b != nil && b.Fenced && !slices.Contains(was.ISR, b.ID) {
+				v.violation("I-FencedNotInISR", "A node that is fenced does not come to be in sync.", n,
+					"%s-%d: %v were in sync, and %d is, which is fenced", topic.Name, i, was.ISR, b.ID)
+			}
+		}
+	}
+}
+
+func mayBeElected(p *image.Partition, id kafka.BrokerID) bool {
+	return slices.Contains(p.ISR, id) || slices.Contains(p.ELR, id)
+}
+
+// checkMembership looks at who leads, is in sync and is eligible, by the controller's word.
+func (v *Checker) checkMembership(n *harness.Node, img *image.Image) {
+	for topic := range img.Topics() {
+		for i, p := range topic.Partitions() {
+			if p.Leader != kafka.NoBroker && !slices.Contains(p.ISR, p.Leader) {
+				v.violation("I-LeaderInISR", "Who leads a partition is in sync.", n,
+					"%s-%d: %d leads, and %v are", topic.Name, i, p.Leader, p.ISR)
+			}
+			if b := img.Broker(p.Leader); p.Leader != kafka.NoBroker && (b == nil || b.Fenced) {
+				v.violation("I-LeaderServes", "Who leads a partition is not fenced.", n,
+					"%s-%d: %d leads, and is fenced", topic.Name, i, p.Leader)
+			}
+			for _, id := range p.ISR {
+				if b := img.Broker(id); len(p.ISR) > 1 && (b == nil || b.Fenced) {
+					v.violation("I-FencedNotInISR", "A node that is fenced is not in sync, unless it is the only "+
+						"one.", n, "%s-%d: %v are in sync, and %d is fenced", topic.Name, i, p.ISR, id)
+				}
+			}
+			if len(p.ISR) == 0 && !v.mayRecover(p) {
+				v.violation("I-MinISRRecoveryQuorum", "Some replica is always known to have everything.", n,
+					"%s-%d has none in sync", topic.Name, i)
+			}
+			for _, id := range p.ELR {
+				// A run wants two in sync, but may have drawn another number for transactions.
+				enough := len(p.ISR) > 1 && topic.Name != kafka.TransactionStateTopic
+				if slices.Contains(p.ISR, id) || !slices.Contains(p.Replicas, id) || enough {
+					v.violation("I-ELRShape", "Replicas are eligible that are not in sync, while too few are.", n,
+						"%s-%d: of %v, %v are in sync and %v eligible", topic.Name, i, p.Replicas, p.ISR, p.ELR)
+				}
+			}
+		}
+	}
+}
+
+// checkCoordinatorTopics looks at those that were made between two images. Nobody adds replicas to
+// them later, so they must not be made with those brokers alone that happened to register first.
+func (v *Checker) checkCoordinatorTopics(n *harness.Node, before, now *image.Image) {
+	s := v.run.Shape
+	if s.DynamicQuorum || s.RandomSettings || s.Roles.BrokersJoin || len(s.Roles.Voters) < 3 {
+		return // nobody knows yet how large the cluster becomes; a setting may ask for fewer
+	}
+	for _, name := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic} {
+		made := now.Topic(name)
+		if made == nil || before.Topic(name) != nil {
+			continue
+		}
+		if p := made.Partition(0); p != nil && len(p.Replicas) < min(3, s.Nodes) {
+			v.violation("I-CoordinatorsCopied", "The topics of coordinators are made with three replicas.",
+				n, "%s has %v, in a cluster of %d", name, p.Replicas, s.Nodes)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package invariants
+
+import (
+	"slices"
+
+	"odradek/broker/quorum"
+	"odradek/controller/raft"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// observedLog is what was seen of a node's metadata log on its present disk.
+type observedLog struct {
+	// process is the node's part in the quorum at the last look, and committed how far that knew the
+	// log to be.
+	process   *quorum.Quorum
+	committed kafka.Offset
+	// kept is how much of what is committed it has ever had on disk.
+	kept kafka.Offset
+}
+
+// lookAtMetadataLog holds a node's metadata log against what it was, and against the others'.
+func (v *Checker) lookAtMetadataLog(n *harness.Node, q *quorum.Quorum) {
+	was := v.logs[n.ID]
+	if was == nil {
+		was = &observedLog{}
+		v.logs[n.ID] = was
+		v.lookAtIdentity(n, q.Self)
+	}
+	start, end := q.Log.LogStartOffset(), q.Log.LogEndOffset()
+	committed := q.HighWatermark()
+	if was.process != q {
+		was.process, was.committed = q, kafka.NoOffset
+	}
+	switch snapshot := q.Machine.Snapshot().End; {
+	case committed < was.committed:
+		v.violation("R-CommitMonotonic", "What a process knows to be committed only grows.", n,
+			"it is %d, and was %d", committed, was.committed)
+	case max(end, snapshot) < was.kept:
+		v.violation("R-NoTruncBelowHW", "A node never gives up metadata that it knows to be committed.",
+			n, "its log ends at %d, and it had committed records up to %d", end, was.kept)
+	case snapshot < start:
+		v.violation("R-SnapshotCoversStart", "A snapshot has all that is before the log's start.", n,
+			"its log begins at %d, and its snapshot ends at %d", start, snapshot)
+	}
+	if committed > was.committed && committed <= end { // else it is about to append them
+		v.lookAtCommit(n, q, committed)
+	}
+	was.committed, was.kept = committed, max(was.kept, min(committed, q.Log.FlushedEndOffset()))
+	// A follower may have got the last set with a snapshot, and missed those between.
+	if last := len(q.Sets) - 1; last > 0 && q.Leads() &&
+		q.Log.EpochAt(q.Sets[last].From) == q.Epoch() {
+		v.lookAtVoters(n, q.Sets[last-1].Nodes, q.Sets[last].Nodes)
+	}
+}
+
+// lookAtIdentity is called when a node is first seen with a disk.
+func (v *Checker) lookAtIdentity(n *harness.Node, self raft.Voter) {
+	if slices.Contains(v.directories, self.Directory) {
+		v.violation("R-IdentityNotReused", "Each new log directory has an id of its own.", n,
+			"it has %v, as another one had", self.Directory)
+	}
+	v.directories = append(v.directories, self.Directory)
+}
+
+// lookAtCommit is called when a node knows more to be committed than before.
+func (v *Checker) lookAtCommit(n *harness.Node, q *quorum.Quorum, committed kafka.Offset) {
+	got, want := q.Log.EpochAt(committed-1), v.metadata.epochAt(committed-1)
+	if committed <= v.metadata.end && got != want && got >= 0 && want >= 0 {
+		v.violation("R-LogMatching", "All nodes have the same committed metadata.", n,
+			"the record at %d is of epoch %d, and was committed as one of %d", committed-1, got, want)
+	}
+	if !q.Leads() || committed <= v.metadata.end {
+		return
+	}
+	v.metadata.grow(q.Log, committed)
+	if last := len(q.Sets) - 1; last >= 0 && q.Sets[last].From >= committed {
+		return // other voters may have committed it
+	}
+	voters, have := q.Voters(), 0
+	for _, voter := range voters {
+		// What a node has that is down, or that has another disk by now, nobody can see.
+		id := raft.Voter{ID: voter.ID, Directory: kafka.TopicID(voter.DirectoryID)}
+		other := v.run.Cluster.Node(voter.ID).Quorum()
+		if other == nil || !other.Self.Is(id) || other.Log.FlushedEndOffset() >= committed {
+			have++
+		}
+	}
+	rule := "R-FlushBeforeAck"
+	if !q.Votes() {
+		rule = "R-NonVoterLeaderNotCounted"
+	}
+	if have <= len(voters)/2 {
+		v.violation(rule, "What the quorum commits is on the disks of a majority of its voters.", n,
+			"it has committed up to %d, which %d of %d voters have", committed, have, len(voters))
+	}
+}
+
+// lookAtVoters compares two sets of voters that follow each other.
+func (v *Checker) lookAtVoters(n *harness.Node, before, now []record.VoterNode) {
+	both := 0
+	for _, one := range now {
+		if slices.ContainsFunc(before, func(old record.VoterNode) bool { return old.ID == one.ID }) {
+			both++
+		}
+	}
+	if len(before)+len(now)-2*both > 1 {
+		v.violation("R-VoterOverlap", "One voter comes or goes at a time, so majorities overlap.", n,
+			"%d voters have become %d, and %d are the same", len(before), len(now), both)
+	}
+}
+
+// snapshotInstalled is called when a node has got another's snapshot.
+func (v *Checker) snapshotInstalled(n *harness.Node) {
+	if q := n.Quorum(); q != nil && q.Leads() {
+		v.violation("R-LeaderNeverLoadsSnapshot", "A leader of the quorum keeps its own log.", n,
+			"it has installed a snapshot in epoch %d", q.Epoch())
+	}
+}

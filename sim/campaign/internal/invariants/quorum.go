@@ -1,0 +1,117 @@
+package invariants
+
+import (
+	"slices"
+
+	"odradek/broker/quorum"
+	"odradek/controller/raft"
+	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// lookAtQuorum holds what a node has told others of epochs and votes against what it and others
+// have told before.
+func (v *Checker) lookAtQuorum(n *harness.Node, now raft.State) {
+	leads := now.Leader == n.ID
+	if other, known := v.led[now.Epoch]; leads && known && other != n.ID {
+		v.violation("R-ElectionSafety", "An epoch of the quorum has one leader at most.", n,
+			"it leads epoch %d, as node %d did", now.Epoch, other)
+	} else if leads {
+		v.led[now.Epoch] = n.ID
+	}
+	before := v.told[n.ID]
+	switch {
+	case now.Epoch < before.Epoch:
+		v.violation("R-EpochMonotonic", "A node never goes back to an earlier epoch of the quorum.", n,
+			"it is in epoch %d, and was in %d", now.Epoch, before.Epoch)
+	case now.Epoch == before.Epoch && before.Epoch > 0 && before.Voted != raft.NoVoter() &&
+		!now.Voted.Is(before.Voted) && now.Leader == kafka.NoBroker:
+		v.violation("R-VotePersist", "A node has one vote in an epoch, and remembers whom it gave it.", n,
+			"in epoch %d it has voted for %d, and now for %d", now.Epoch, before.Voted.ID, now.Voted.ID)
+	}
+	v.told[n.ID] = now
+}
+
+// lookAtQuorumLeader holds against a leader of the quorum what it commits, and whom it has vote.
+func (v *Checker) lookAtQuorumLeader(n *harness.Node, q *quorum.Quorum) {
+	if !q.Leads() {
+		return
+	}
+	epoch, committed := q.Epoch(), q.HighWatermark()
+	if _, known := v.inherited[epoch]; !known {
+		v.inherited[epoch] = committed
+	}
+	if at := v.newest.Provenance(); at.LeaderEpoch < epoch && q.Log.LogEndOffset() <= at.LastOffset {
+		v.violation("R-LeaderCompleteness", "A leader of the quorum has all that was committed before.",
+			n, "in epoch %d its log ends at %d, and offset %d was committed in epoch %d", epoch,
+			q.Log.LogEndOffset(), at.LastOffset, at.LeaderEpoch)
+	}
+	v.lookAtController(n, q)
+	last := q.Log.EpochAt(committed - 1)
+	if committed > v.inherited[epoch] && last >= 0 && last < epoch {
+		v.violation("R-OwnTermCommit",
+			"A leader of the quorum commits what others wrote only with a record of its own.", n,
+			"in epoch %d it has committed up to %d, which is of epoch %d", epoch, committed, last)
+	}
+	pending := 0
+	for _, set := range q.Sets {
+		if set.From < committed {
+			continue
+		}
+		if pending++; last >= 0 && last < epoch && q.Log.EpochAt(set.From) == epoch {
+			v.violation("R-ReconfigAfterOwnCommit",
+				"A leader of the quorum changes who votes when it has committed something itself.", n,
+				"in epoch %d it has appended such a change, and has committed up to %d, which is of epoch %d",
+				epoch, committed, last)
+		}
+	}
+	if pending > 1 && last == epoch {
+		v.violation("R-OnePendingReconfig", "Who votes changes one time after the other.", n,
+			"%d changes are not committed", pending)
+	}
+}
+
+// lookAtController makes sure that a leader of the quorum decides only when it has read all that
+// earlier ones have written.
+func (v *Checker) lookAtController(n *harness.Node, q *quorum.Quorum) {
+	if len(n.Shards()) == 0 {
+		return
+	}
+	next, decides := n.Shards()[0].DecidesFrom()
+	if !decides || next >= q.Log.LogEndOffset() {
+		return
+	}
+	if epoch := q.Log.EpochAt(next); epoch >= 0 && epoch < q.Epoch() {
+		v.violation("R-ReplayBeforeDeciding", "The active controller has read all that others decided.",
+			n, "it decides in epoch %d, and has not read offset %d of epoch %d", q.Epoch(), next, epoch)
+	}
+}
+
+// lookAtMajorities makes sure that a leader of the quorum gives up when a majority does not ask it
+// any more: those who reach it would never look for another one. It is called between the turns of
+// the nodes: within one, a leader need not have come to look at the time.
+func (v *Checker) lookAtMajorities() {
+	for _, n := range v.run.Cluster.All {
+		if q := n.Quorum(); q != nil && q.Leads() && q.Idle() {
+			v.lookAtMajority(n, q)
+		}
+	}
+}
+
+func (v *Checker) lookAtMajority(n *harness.Node, q *quorum.Quorum) {
+	patience := 3*kafka.Milliseconds(q.Cluster.FetchMs)/2 + timerLateMax
+	now, hear, voters, followers := q.World.Loop.Now(), 0, q.Voters(), q.Followers()
+	for _, voter := range voters {
+		if voter.ID == n.ID || slices.ContainsFunc(followers, func(f raft.Progress) bool {
+			return f.Voter.ID == voter.ID && !f.Observer && now < f.Heard.Plus(patience)
+		}) {
+			hear++
+		}
+	}
+	if hear <= len(voters)/2 {
+		v.violation("RL-CheckQuorum",
+			"A leader of the quorum gives up when no majority asks it any more.",
+			n, "it leads epoch %d, and of %d voters %d have asked it for %v", q.Epoch(), len(voters), hear,
+			patience)
+	}
+}

@@ -1,0 +1,56 @@
+package invariants
+
+import (
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/replica"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// checkMoves looks at partitions that were moved between two images: their old replicas may be
+// deleted only when the new ones have everything, and enough are left in sync (KAFKA-15665).
+func (v *Checker) checkMoves(n *harness.Node, before, now *image.Image) {
+	for topic := range now.Topics() {
+		old := before.TopicByID(topic.ID)
+		if old == nil {
+			continue
+		}
+		for i, p := range topic.Partitions() {
+			was := old.Partition(kafka.Partition(i))
+			if was == nil || p.PartitionEpoch != was.PartitionEpoch+1 {
+				continue // more has happened since
+			}
+			if fewer := len(p.Replicas) < len(was.Replicas)-len(was.AddingReplicas); fewer &&
+				len(p.ISR) == 1 && len(p.Replicas) > 1 && len(was.ISR) > 1 {
+				v.violation("IL-WritesAcked", "A move to fewer replicas leaves enough in sync to take records.",
+					n,
+					"%s-%d has moved to %v, of which %v are in sync; %v were", topic.Name, i, p.Replicas, p.ISR,
+					was.ISR)
+			}
+			had := func(id kafka.BrokerID) bool {
+				return slices.Contains(was.Replicas, id) && !slices.Contains(was.AddingReplicas, id)
+			}
+			for _, id := range p.Replicas {
+				if !had(id) && !slices.Contains(p.AddingReplicas, id) && !slices.Contains(p.ISR, id) {
+					v.violation("I-MovesInSync", "A partition has moved when its new replicas are in sync.", n,
+						"%s-%d has moved to %v, of which %v are in sync", topic.Name, i, p.Replicas, p.ISR)
+				}
+			}
+		}
+	}
+}
+
+// lookAtRemoved makes sure that a replica which knows that it has moved away fetches no more. It is
+// about to delete its log, and if it is added again meanwhile, its leader takes it for in sync.
+func (v *Checker) lookAtRemoved(r observedReplica, own *image.Image) {
+	if r.Role() != replica.Follower || r.Epoch() == r.past.epoch {
+		return
+	}
+	r.past.epoch = r.Epoch()
+	if p := own.Partition(r.id); p.LeaderEpoch == r.Epoch() && !slices.Contains(p.Replicas, r.on.ID) {
+		v.violation("I-RemovedIsOffline", "A replica that has moved away follows nobody.", r.on,
+			"%s-%d is on %v, and it follows %d", r.Topic, r.id.Partition, p.Replicas, r.Leader())
+	}
+}

@@ -1,0 +1,81 @@
+package invariants
+
+import (
+	"slices"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+)
+
+// The history tells at the end of a run whether a record was lost, or shown too early. These rules
+// tell it at the moment, and also where the record is committed a little later and no client would
+// ever know.
+
+// lookAtCommitted holds a leader's log against the last record that is committed, if an earlier
+// epoch has written it. A leader that was replaced need not have what its successors commit.
+func (v *Checker) lookAtCommitted(r observedReplica) {
+	last := r.known.end - 1
+	if last < r.Log.LogStartOffset() || r.known.by > r.Epoch() {
+		return
+	}
+	want := r.known.epochAt(last)
+	if want < 0 || want >= r.Epoch() {
+		return
+	}
+	ends, got := r.Log.LogEndOffset() <= last, r.Log.EpochAt(last)
+	if !ends && got == r.Epoch() {
+		v.violation("I-OffsetUnique", "An offset that is committed is never given again.", r.on,
+			"%s-%d: it has written at %d in epoch %d, which was committed in epoch %d", r.Topic,
+			r.id.Partition, last, got, want)
+	}
+	if ends || got >= 0 && got != want {
+		v.violation("I-NoCommittedLost", "What is committed is in the log of every later leader.", r.on,
+			"%s-%d: it leads epoch %d without the record that epoch %d has written at %d", r.Topic,
+			r.id.Partition, r.Epoch(), want, last)
+	}
+}
+
+// CheckAcknowledged is called when a client is told that all replicas have a batch.
+func (v *Checker) CheckAcknowledged(id kafka.TopicPartition, last kafka.Offset) {
+	if r := v.lacking(id, last); r != nil {
+		v.violation("I-AckImpliesCommitted", "What is acknowledged with acks=all is committed.", r.on,
+			"%s-%d: offset %d is acknowledged, and it has it on disk up to %d", r.Topic, id.Partition, last,
+			r.Log.FlushedEndOffset())
+	}
+}
+
+// CheckRead is called with the last batch that a consumer is given.
+func (v *Checker) CheckRead(who string, id kafka.TopicPartition, b batch.Batch) {
+	last := b.LastOffset()
+	if r := v.lacking(id, last); r != nil {
+		v.violation("I-ReadBelowHW", "A consumer is given only what is committed.", r.on,
+			"%s-%d: offset %d was read, and it has it on disk up to %d", r.Topic, id.Partition, last,
+			r.Log.FlushedEndOffset())
+	}
+	if known := v.committed[id]; known != nil && last < known.end {
+		if want := known.epochAt(last); want >= 0 && want != b.LeaderEpoch() {
+			v.run.Violation("I-ConsistentRead", "What a consumer is given at an offset is what stays there.",
+				who, "offset %d of partition %d is of leader epoch %d, and was committed as one of %d", last,
+				id.Partition, b.LeaderEpoch(), want)
+		}
+	}
+}
+
+// lacking is a replica that may be elected and proves that an offset is not committed, or nil. Who
+// has committed it may have ended before that was seen, so no high watermark need tell of it.
+func (v *Checker) lacking(id kafka.TopicPartition, offset kafka.Offset) *observedReplica {
+	known := v.committed[id]
+	if known == nil || offset < known.end ||
+		slices.ContainsFunc(v.replicas, func(r observedReplica) bool {
+			return r.known == known && r.Leads() && offset < r.HighWatermark()
+		}) {
+		return nil
+	}
+	v.Check()
+	for i, r := range v.replicas {
+		if r.known == known && r.Log.FlushedEndOffset() <= offset && v.electable(r) != nil {
+			return &v.replicas[i]
+		}
+	}
+	return nil
+}

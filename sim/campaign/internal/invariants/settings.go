@@ -1,0 +1,188 @@
+package invariants
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"odradek/core/metadata/config"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/chance"
+)
+
+// CheckSettings checks how each node parses valid, unusual and invalid settings.
+func CheckSettings(r *harness.Run) {
+	for _, n := range r.Cluster.All {
+		checkSources(n)
+		checkOddSettings(n)
+	}
+}
+
+// checkSources makes sure that the broker has the settings that it was given.
+func checkSources(n *harness.Node) {
+	plain, _, err := config.Load(config.Sources{Flags: n.Run.Shape.Settings})
+	if err != nil {
+		n.Fail("its settings are taken from several places, and not as flags: %v", err)
+		return
+	}
+	for _, want := range plain.Entries() {
+		if !slices.Contains(n.Static.Entries(), want) {
+			n.Fail("it was given %s=%s, and has another value", want.Name, want.Value)
+		}
+	}
+}
+
+// People make mistakes in settings, and write them in ways that mean the same. In some runs a node
+// is given wrong settings before its first start. It must refuse each, and name it, or somebody
+// looks for hours for why nothing works. Others are odd and right, and must mean what they say.
+
+// wrongSettingsOneIn is how many runs there are for each that has such settings.
+const wrongSettingsOneIn = 4
+
+// settingCase is a setting, and what it means; want is "" if it must be refused.
+type settingCase struct{ name, value, want string }
+
+// withoutEffect is what a setting means that Apache Kafka has, and that is taken and does nothing.
+const withoutEffect = "nothing"
+
+// oddListeners are addresses as people write them.
+func oddListeners() []settingCase {
+	const advertised = config.AdvertisedListeners
+	return []settingCase{
+		{config.Listeners, "localhost:9092", ""},
+		{config.Listeners, "PLAINTEXT://localhost", ""},
+		{config.Listeners, "PLAINTEXT://localhost:kafka", ""},
+		{config.Listeners, "PLAINTEXT://::1:9092", ""},
+		{config.Listeners, "PLAINTEXT://[localhost]:9092", ""},
+		{config.Listeners, "PLAINTEXT://a host:9092", ""},
+		{config.Listeners, "PLAINTEXT://a:1,plaintext://b:2", ""},
+		{config.Listeners, "PLAINTEXT://a:1,TOO://a:1\n" + config.ListenerProtocolMap +
+			"=PLAINTEXT:PLAINTEXT,TOO:PLAINTEXT", ""},
+		{config.Listeners, "CONTROLLER://localhost:9093", ""},
+		{advertised, "OTHER://localhost:9092", ""},
+		{advertised, "PLAINTEXT://0.0.0.0:9092", ""},
+		{config.ListenerProtocolMap, "PLAINTEXT", ""},
+		{config.ListenerProtocolMap, "PLAINTEXT:TLS", ""},
+		{config.ListenerProtocolMap, "OTHER:PLAINTEXT", ""},
+		{config.LogDirs, "/one,/two", ""},
+		{config.Listeners, "plaintext://[::1]:9092", "plaintext://[::1]:9092"},
+		{advertised, "PLAINTEXT://example.com:9092", "PLAINTEXT://example.com:9092"},
+	}
+}
+
+// oddClusters are settings of a cluster, most of which do not fit each other. A value may go on
+// with more lines.
+func oddClusters() []settingCase {
+	const two = "1@a:9093,2@b:9093"
+	const listens = "\nlisteners=PLAINTEXT://a:9092,CONTROLLER://a:9093"
+	const cluster = "\n" + config.QuorumVoters + "=" + two + listens
+	return []settingCase{
+		{config.QuorumVoters, "a:9093,b:9093", ""},
+		{config.QuorumVoters, "1@a:9093,1@b:9093", ""},
+		{config.QuorumVoters, "1@a:9093,2@b", ""},
+		{config.QuorumVoters, "8@a:9093,9@b:9093" + listens, ""},
+		{config.BrokerSessionMs, "1\n" + config.QuorumVoters + "=" + two + listens, ""},
+		{config.ControllerListenerNames, "OTHER\n" + config.QuorumVoters + "=" + two, ""},
+		{config.QuorumBootstrap, "a:9093,b" + listens, ""},
+		{config.InterBrokerListener, "OTHER" + cluster, ""},
+		{config.ListenerProtocolMap, "PLAINTEXT:PLAINTEXT,CONTROLLER:TLS\n" +
+			config.ControllerListenerNames + "=CONTROLLER" + cluster, ""},
+		{config.AdvertisedListeners, "PLAINTEXT://a" + cluster, ""},
+		{config.Listeners, "CONTROLLER://a\n" + config.QuorumVoters + "=" + two, ""},
+		{config.InterBrokerListener, "PLAINTEXT" + cluster, "PLAINTEXT"},
+		{config.AdvertisedListeners, "PLAINTEXT://a:1,CONTROLLER://b:2" + cluster,
+			"PLAINTEXT://a:1,CONTROLLER://b:2"},
+		{config.QuorumVoters, two + "\nlisteners=PLAINTEXT://0.0.0.0:9092,CONTROLLER://0.0.0.0:9093", two},
+		{config.QuorumBootstrap, "a:9093", withoutEffect},
+		{config.QuorumVoters, two + listens, two},
+		{config.QuorumBootstrap, "a:9093,[::1]:9093" + listens, "a:9093,[::1]:9093"},
+	}
+}
+
+// oddTimes are settings that are in their own limits, and not in those that others set.
+func oddTimes() []settingCase {
+	const ratio = "log.cleaner.min.cleanable.ratio"
+	return []settingCase{
+		{"log.roll.ms", "0", ""}, {"log.retention.ms", "0", ""}, {"log.retention.minutes", "0", ""},
+		{config.CleanerDedupeBufferSize, "1", ""}, {config.MaxConnectionsPerIP, "0", ""},
+		{config.ConsumerSessionTimeoutMs, "1", ""}, {config.GroupRebalanceProtocols, "consumer", ""},
+		{config.NodeID, `\u12`, ""}, {config.NodeID, `\u12xy`, ""}, {config.NodeID, `\u0037\t`, "7"},
+		{config.NodeID, `\f7\r\n`, "7"}, {config.NodeID, `7\`, "7"}, {config.LogDir, "", ""},
+		{config.GroupRebalanceProtocols, "", ""},
+		{config.GroupRebalanceProtocols, "classic,share", "classic,share"},
+		{config.CleanerIOBytesPerSecond, "1e20", "1.0E20"},
+		{ratio, "-0.5", ""}, {ratio, "1.5", ""}, {ratio, "5e-1", "0.5"},
+	}
+}
+
+// oddNames are names that mean nothing, or something else.
+func oddNames() []settingCase {
+	return []settingCase{
+		{"num.partitons", "3", ""}, {"retention.ms", "1", ""}, {config.GroupSessionTimeoutMs, "1", ""},
+		{"what.nobody.has.ever.heard.of", "1", ""}, {"authorizer.class.name", "kafka.Authorizer", ""},
+		{"a" + strings.Repeat(".name", 30), "1", ""}, {"leader.replication.throttled.replicas", "*", ""},
+		{"num.io.threads", "8", withoutEffect}, {"socket.any", "8", withoutEffect},
+		{"unstable.api.versions.enable", "false", withoutEffect},
+	}
+}
+
+// drawOdd draws a setting of any kind that is just out of its limits, or in them.
+func drawOdd(draw *chance.Stream) settingCase {
+	all := config.General()
+	d := &all[draw.Below(uint64(len(all)))]
+	r := d.Range()
+	switch d.Type {
+	case config.Boolean:
+		return []settingCase{{d.Name, "yes", ""}, {d.Name, " TRUE ", "true"}}[draw.Below(2)]
+	case config.Double:
+		return []settingCase{{d.Name, "half", ""}, {d.Name, "1e", ""}}[draw.Below(2)]
+	case config.Int, config.Long, config.Short:
+		switch {
+		case draw.OneIn(3):
+			return settingCase{d.Name, "many", ""}
+		case r.Low > math.MinInt64 && r.Or != r.Low-1:
+			return settingCase{d.Name, fmt.Sprint(r.Low - 1), ""}
+		}
+		return settingCase{d.Name, "9223372036854775808", ""}
+	}
+	if len(r.Texts) > 0 {
+		return settingCase{d.Name, "nothing of that", ""}
+	}
+	return settingCase{config.NodeID, " 7 ", "7"}
+}
+
+// checkOddSettings gives a node some settings that are wrong or odd, one at a time.
+func checkOddSettings(n *harness.Node) {
+	draw := chance.New(n.Run.Shape.Seed, "odd settings")
+	if !draw.OneIn(wrongSettingsOneIn) {
+		return
+	}
+	for _, odd := range slices.Concat(oddListeners(), oddClusters(), oddTimes(), oddNames(),
+		[]settingCase{drawOdd(&draw), drawOdd(&draw), drawOdd(&draw), drawOdd(&draw)}) {
+		if wrong := odd.judge(); wrong != "" {
+			n.Fail("given %s=%s, %s", odd.name, odd.value, wrong)
+		}
+	}
+}
+
+// judge says what is wrong with what a node makes of a setting, or "".
+func (o *settingCase) judge() string {
+	static, _, err := config.Load(config.Sources{FileName: "server.properties",
+		File: o.name + "=" + o.value})
+	switch {
+	case o.want == "" && err == nil:
+		return "it starts, and that is wrong"
+	case o.want == "" && !strings.Contains(err.Error(), o.name) &&
+		!strings.Contains(err.Error(), "server.properties: line 1: "): // it can't be read at all
+		return fmt.Sprintf("it refuses to start, and does not say why: %v", err)
+	case o.want == "", o.want == withoutEffect && err == nil:
+		return ""
+	case err != nil:
+		return fmt.Sprintf("it refuses to start: %v", err)
+	}
+	if value, _ := static.Get(o.name); value != o.want {
+		return fmt.Sprintf("it takes that for %q", value)
+	}
+	return ""
+}

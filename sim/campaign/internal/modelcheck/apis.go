@@ -1,0 +1,51 @@
+package modelcheck
+
+import (
+	"slices"
+
+	"odradek/core/wire"
+)
+
+// examined are the keys of the APIs that an examiner asks for: those whose answers sim/model knows.
+func examined() []int16 {
+	return slices.Concat(examinedTopics(), examinedRecords(), examinedGroups())
+}
+
+// examinedTopics are the APIs of topics, settings and the cluster that an examiner can judge.
+func examinedTopics() []int16 {
+	return []int16{
+		wire.KeyCreateTopics, wire.KeyDeleteTopics, wire.KeyCreatePartitions, wire.KeyMetadata,
+		wire.KeyDescribeTopicPartitions,
+
+		wire.KeyAlterConfigs, wire.KeyIncrementalAlterConfigs, wire.KeyDescribeConfigs,
+		wire.KeyListConfigResources,
+
+		wire.KeyDescribeLogDirs, wire.KeyAlterReplicaLogDirs, wire.KeyElectLeaders,
+		wire.KeyAlterPartitionReassignments, wire.KeyListPartitionReassignments,
+
+		wire.KeyAPIVersions, wire.KeyUpdateFeatures, wire.KeyDescribeCluster, wire.KeyUnregisterBroker,
+		wire.KeyDescribeQuorum, wire.KeyAddRaftVoter, wire.KeyRemoveRaftVoter,
+
+		wire.KeyDescribeACLs, wire.KeyCreateACLs, wire.KeyDeleteACLs,
+		wire.KeyCreateDelegationToken, wire.KeyRenewDelegationToken, wire.KeyExpireDelegationToken,
+		wire.KeyDescribeDelegationToken,
+		wire.KeyDescribeClientQuotas, wire.KeyAlterClientQuotas,
+		wire.KeyDescribeUserSCRAMCredentials, wire.KeyAlterUserSCRAMCredentials,
+
+		wire.KeyWriteTxnMarkers, wire.KeyListTransactions, wire.KeyDescribeTransactions,
+	}
+}
+
+// examinedRecords are the APIs of records and producers of which an examiner knows the answers.
+func examinedRecords() []int16 {
+	return []int16{wire.KeyProduce, wire.KeyFetch, wire.KeyListOffsets, wire.KeyDeleteRecords,
+		wire.KeyInitProducerID, wire.KeyOffsetForLeaderEpoch, wire.KeyDescribeProducers}
+}
+
+// examinedGroups are the APIs of groups and their offsets of which an examiner knows the answers.
+func examinedGroups() []int16 {
+	return []int16{wire.KeyFindCoordinator, wire.KeyOffsetCommit, wire.KeyOffsetFetch,
+		wire.KeyOffsetDelete, wire.KeyDeleteGroups, wire.KeyListGroups, wire.KeyDescribeGroups,
+		wire.KeyJoinGroup, wire.KeySyncGroup, wire.KeyHeartbeat, wire.KeyLeaveGroup,
+		wire.KeyConsumerGroupHeartbeat, wire.KeyConsumerGroupDescribe}
+}

@@ -1,0 +1,279 @@
+package modelcheck
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/core/wire"
+	"odradek/sim"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/reserved"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+	"odradek/sim/model"
+	"odradek/sim/model/ask"
+)
+
+// burstMax is how many requests an examiner has under way at most.
+const burstMax = 8
+
+// examinerGivesUp is the site at which too many answers were lost to tell what is right.
+const examinerGivesUp = "an examiner begins anew"
+
+// modelClient is a client that asks for everything, in every version, and has every answer held
+// against sim/model. Its topics and groups are its own.
+type modelClient struct {
+	*harness.Actor
+	// loadsUntil is until when the coordinators of a broker that has started again may be loading.
+	loadsUntil kafka.Instant
+	apis       []wire.API
+	judge      *model.Judge
+	// prefixes counts the prefixes that it has used.
+	prefixes int
+	// conn is the connection that was used last, life the broker's process at its other end.
+	conn *client.Conn
+	life int
+	// coordinated is set when there is a coordinator of groups: before, nobody does what they ask.
+	coordinated bool
+	// wall is what the broker's clock said last, aged by how much it went forward so far.
+	wall kafka.Timestamp
+	aged int64
+	// jumps counts the jumps of that clock before the present step: the judge knows of them.
+	jumps int
+	// spoils: some of the batches that it sends are wrong.
+	spoils bool
+	// asksRarities: some of its requests are from ask.Rare.
+	asksRarities bool
+	// asksAtLimits: some are from ask.Limits.
+	asksAtLimits bool
+	// transacts: some are from ask.Transactions.
+	transacts bool
+	// members are clients of their own for members of groups: their requests wait for each other.
+	members []*client.Client
+}
+
+// New returns the role of the client whose responses are checked against the model.
+func New(a *harness.Actor) harness.Role {
+	a.Run.Ledger.Ignore(reserved.IsModelName)
+	spoiling := chance.New(a.Run.Shape.Seed, "wrong batches")
+	e := &modelClient{Actor: a, spoils: spoiling.OneIn(2)}
+	keys := examined()
+	if a.Run.Shape.ModelRecordsOnly {
+		keys = examinedRecords()
+	}
+	for _, api := range wire.Table() {
+		if slices.Contains(keys, api.Key) {
+			e.apis = append(e.apis, api)
+		}
+	}
+	draw := chance.New(a.Run.Shape.Seed, "rarities")
+	e.asksRarities = !a.Run.Shape.ModelRecordsOnly && draw.OneIn(2)
+	limits := chance.New(a.Run.Shape.Seed, "limits")
+	e.asksAtLimits = !a.Run.Shape.ModelRecordsOnly && limits.OneIn(3)
+	transactions := chance.New(a.Run.Shape.Seed, "transactional ids")
+	e.transacts = transactions.OneIn(2) || !a.Run.Shape.IsMixed()
+	e.judge = model.NewJudge(e.nextPrefix(), modelBroker(a.Run))
+	return e
+}
+
+func (e *modelClient) Finish(*task.Task) {}
+
+// asks reports whether the examiner asks for an API.
+func (e *modelClient) asks(key int16) bool {
+	return slices.ContainsFunc(e.apis, func(api wire.API) bool { return api.Key == key })
+}
+
+// nextPrefix begins names that nobody has used.
+func (e *modelClient) nextPrefix() string {
+	e.prefixes++
+	return fmt.Sprintf("%s-%d-", e.Name, e.prefixes)
+}
+
+// modelBroker is what the model may know of the broker.
+func modelBroker(r *harness.Run) model.Broker {
+	n := r.Cluster.Brokers[0]
+	b := model.Broker{ID: n.ID}
+	for _, entry := range n.Static.Entries() {
+		b.Static = append(b.Static, model.Setting{Name: entry.Name, Value: entry.Value})
+	}
+	return b
+}
+
+// Step sends some requests at once, and has their answers judged in order.
+func (e *modelClient) Step(t *task.Task, op *chance.Stream) {
+	conn := e.Client.Any(t)
+	if conn == nil {
+		return
+	}
+	e.noticeJumps()
+	e.meet(conn, t.Now())
+	e.beginAnewIfLost()
+	if !e.coordinated {
+		e.findCoordinator(t, conn)
+		return
+	}
+	if e.asks(wire.KeyJoinGroup) && op.OneIn(membersEvery) {
+		e.stepOfMembers(t, op)
+		return
+	}
+	count := 1
+	if op.OneIn(4) {
+		count += int(op.Below(burstMax))
+	}
+	var calls []*client.Call
+	var asked []*model.Exchange
+	for i := range count {
+		x := e.exchange(t, e.draw(op, uint64(i)))
+		calls, asked = append(calls, conn.Send(x.Request, true)), append(asked, x)
+	}
+	for i, x := range asked {
+		_, produces := x.Request.(*kmsg.ProduceRequest)
+		x.Overlapped = produces && i+1 < count && asked[i+1].Request.Key() == x.Request.Key()
+		e.returned(t, x, conn.Answer(t, calls[i], rpc.RebalanceWait))
+		e.take(x, conn)
+	}
+	e.beginAnewIfLost()
+}
+
+// beginAnewIfLost goes on with other names when too much is possible.
+func (e *modelClient) beginAnewIfLost() {
+	if e.judge.Lost() {
+		e.judge.Anew(e.nextPrefix())
+	}
+	e.World.Trace.Sometimes(examinerGivesUp, e.prefixes > 1)
+}
+
+// meet tells the judge when a connection is the first one to another process of the broker.
+func (e *modelClient) meet(conn *client.Conn, now kafka.Instant) {
+	if conn != e.conn {
+		e.conn = conn
+		e.noticeRestart(now)
+	}
+}
+
+// noticeJumps tells the judge what the broker's clock has said when it jumped, since the last step
+// began. It may have jumped forth and back while no request was under way.
+func (e *modelClient) noticeJumps() {
+	for _, jump := range e.newJumps() {
+		e.jumps++
+		e.see(jump.From)
+		e.see(jump.To)
+		e.judged(e.judge.ClockJumped(min(jump.From, jump.To), max(jump.From, jump.To)))
+	}
+}
+
+// newJumps are the jumps of the broker's clock that the judge does not know of.
+func (e *modelClient) newJumps() []sim.Jump { return e.Run.Cluster.Brokers[0].Jumps()[e.jumps:] }
+
+// see takes in the next reading of the broker's clock.
+func (e *modelClient) see(wall kafka.Timestamp) {
+	if wall > e.wall && e.wall > 0 {
+		e.aged += int64(wall - e.wall)
+	}
+	e.wall = wall
+}
+
+// loadLasts is how long coordinators may take to load in a healed world: a start that a fault has
+// caused may end after the faults have.
+const loadLasts = 250 * time.Millisecond
+
+// noticeRestart tells the judge when there is another process of the broker: what the earlier one
+// has not done never will be. A process that can be reached has begun its work.
+func (e *modelClient) noticeRestart(now kafka.Instant) {
+	if life := e.Run.Cluster.Brokers[0].Incarnations(); life != e.life {
+		if e.life != 0 {
+			e.judged(e.judge.Restarted(now, life-e.life))
+			e.loadsUntil = now.Plus(loadLasts)
+		}
+		e.life = life
+	}
+}
+
+// draw draws the request of a number among those of a step. If topics are not what is asked for,
+// there have to be some first.
+func (e *modelClient) draw(op *chance.Stream, number uint64) kmsg.Request {
+	state := e.judge.Some()
+	one := op.ForkNumber("transactions", number)
+	if e.transacts && len(state.Topics) > 0 && one.OneIn(3) {
+		return ask.Transactions(&one, state)
+	}
+	if limits := op.Fork("limits"); e.asksAtLimits && limits.OneIn(16) {
+		return ask.Limits(&limits, state)
+	}
+	if rare := op.Fork("rare"); e.asksRarities && rare.OneIn(4) {
+		return ask.Rare(&rare, state)
+	}
+	if len(state.Topics) == 0 && !e.asks(wire.KeyCreateTopics) {
+		return ask.Topics(op, state)
+	}
+	request := ask.Request(op, state, &e.apis[op.Below(uint64(len(e.apis)))])
+	if produce, is := request.(*kmsg.ProduceRequest); is && produce.Acks == 0 {
+		produce.Acks = 1 // nobody would tell whether it survives a crash
+	}
+	if produce, is := request.(*kmsg.ProduceRequest); is && e.spoils {
+		wrong := op.Fork("wrong batches")
+		ask.Spoil(&wrong, produce)
+	}
+	return request
+}
+
+// exchange is a request that is sent now.
+func (e *modelClient) exchange(t *task.Task, request kmsg.Request) *model.Exchange {
+	e.see(e.Run.Cluster.Brokers[0].Wall())
+	return &model.Exchange{Request: request, Called: t.Now(), Host: "/" + e.Node.Name(),
+		ClientID: e.Options().ClientID, WallFrom: e.wall, Aged: e.aged}
+}
+
+// returned notes when an answer came. The broker's clock may have jumped meanwhile: what it said is
+// what it said at first and a while later, what it says now and a while before, or what it said
+// between two jumps.
+func (e *modelClient) returned(t *task.Task, x *model.Exchange, answer kmsg.Response) {
+	x.Seen, x.Returned = answer, t.Now()
+	wall := e.Run.Cluster.Brokers[0].Wall()
+	while := kafka.Timestamp(x.Returned.Since(x.Called).Milliseconds())
+	x.WallFrom, x.WallUntil = min(x.WallFrom, wall-while-1), max(x.WallFrom+while+1, wall)
+	for _, jump := range e.newJumps() {
+		x.WallFrom, x.WallUntil = min(x.WallFrom, jump.To), max(x.WallUntil, jump.From)
+	}
+}
+
+// take has one answer judged.
+func (e *modelClient) take(x *model.Exchange, conn *client.Conn) {
+	if x.Seen != nil && rpc.HasCode(x.Seen, rpc.IsNoCoordinator) {
+		e.coordinated = false // a list of groups would be empty, and say nothing of that
+	}
+	mayPass := !e.Run.Healed || e.Run.Cluster.Brokers[0].WasStopped(e.life)
+	if x.Seen == nil || mayPass && rpc.IsTransient(x.Seen) ||
+		x.Called < e.loadsUntil && meetsLoading(x) ||
+		rpc.HasCode(x.Seen, isTimedOut) {
+		e.judged(e.judge.Unanswered(x))
+		return
+	}
+	e.judged(e.judge.Answered(x))
+}
+
+// judged tells what was found wrong.
+func (e *modelClient) judged(wrong error) {
+	if wrong != nil {
+		e.Fail("the answer to %v", wrong)
+	}
+}
+
+// isTimedOut reports whether the disk took longer than the client wanted to wait.
+func isTimedOut(code kafka.ErrorCode) bool { return code == kafka.ErrRequestTimedOut }
+
+// meetsLoading reports whether an answer says that a coordinator still reads its log. A producer
+// whose transaction cannot be asked about is told so by NOT_ENOUGH_REPLICAS.
+func meetsLoading(x *model.Exchange) bool {
+	loading := kafka.ErrCoordinatorLoadInProgress
+	if produce, is := x.Request.(*kmsg.ProduceRequest); is && produce.TransactionID != nil {
+		loading = kafka.ErrNotEnoughReplicas
+	}
+	return rpc.HasCode(x.Seen, func(code kafka.ErrorCode) bool { return code == loading })
+}

@@ -1,0 +1,69 @@
+package modelcheck
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+	"odradek/sim/model"
+	"odradek/sim/model/ask"
+)
+
+const (
+	// membersEvery is how many steps of an examiner there are for each in which several members of a
+	// group speak at the same time.
+	membersEvery = 4
+)
+
+// stepOfMembers has members of a group say something at the same time, each over a connection of
+// its own, and waits for all answers.
+func (e *modelClient) stepOfMembers(t *task.Task, op *chance.Stream) {
+	requests := ask.Members(op, e.judge.Some())
+	conns := make([]*client.Conn, len(requests))
+	for i := range requests {
+		if i == len(e.members) {
+			e.members = append(e.members, e.NewClient())
+		}
+		conns[i] = e.members[i].Any(t)
+	}
+	e.noticeJumps()
+	e.noticeRestart(t.Now())
+	calls, asked := make([]*client.Call, len(requests)), make([]*model.Exchange, len(requests))
+	for i, conn := range conns {
+		if conn == nil {
+			continue
+		}
+		asked[i] = e.exchange(t, requests[i])
+		e.judge.Sent(asked[i])
+		calls[i] = conn.Send(requests[i], true)
+	}
+	for i, x := range asked {
+		if x == nil {
+			continue
+		}
+		e.returned(t, x, conns[i].Answer(t, calls[i], rpc.RebalanceWait))
+		e.take(x, conns[i])
+	}
+}
+
+// findCoordinator asks for the coordinator of groups, which the first who asks calls into being,
+// and for that of transactions if the examiner has any.
+func (e *modelClient) findCoordinator(t *task.Task, conn *client.Conn) {
+	q := kmsg.NewPtrFindCoordinatorRequest()
+	q.CoordinatorKey = e.Name
+	e.coordinated = isFound(conn.Call(t, q))
+	if e.coordinated && e.transacts {
+		q = kmsg.NewPtrFindCoordinatorRequest()
+		q.Version, q.CoordinatorKey, q.CoordinatorType = 1, e.Name, 1
+		e.coordinated = isFound(conn.Call(t, q))
+	}
+}
+
+// isFound reports whether an answer to FindCoordinator names one.
+func isFound(_ *client.Call, answer kmsg.Response) bool {
+	found, ok := answer.(*kmsg.FindCoordinatorResponse)
+	return ok && found.ErrorCode == int16(kafka.None)
+}

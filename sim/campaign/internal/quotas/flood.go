@@ -1,0 +1,228 @@
+package quotas
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/quota"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+const (
+	// floodPerConnection is how much quota each connection of a greedy client asks for at once.
+	floodPerConnection = time.Second
+	// floodSlack is by how much each connection may be ahead of the quota: two requests, what its
+	// shard has not reported, and as much again for reports that are on their way.
+	floodSlack = 2*floodCostMax + 2*quota.ReportCostMax
+	// floodLate is by how much a healed broker may be behind the quota.
+	floodLate = 3 * time.Second
+)
+
+// heldProducer is the actor that writes records under a quota, in runs with a greedy client: what
+// a muted connection sends is in the history, too.
+const (
+	heldProducer = "idempotent-1"
+	heldClientID = "greedy-producer"
+)
+
+// flooder is a client that sets a quota for a new client id, and floods a broker under that id over
+// several connections, ignoring throttle times. The broker must hold it to the quota, and must not
+// hold it below. All other clients complain if they are throttled: see client.Options.Unthrottled.
+type flooder struct {
+	*harness.Actor
+	floods int
+	// holds is set when heldProducer has got its quota.
+	holds bool
+}
+
+// Add adds the flooding client and puts one producer under a quota, in runs with that trait.
+// The producers must have been added.
+func Add(r *harness.Run) {
+	if !r.Shape.Traits.Throttles {
+		return
+	}
+	for _, a := range r.Actors() {
+		if a.Name == heldProducer {
+			a.ExpectsDelays = true
+		}
+	}
+	r.OnOptions(func(a *harness.Actor, o *client.Options) {
+		if a.Name == heldProducer {
+			o.ClientID, o.Unthrottled = heldClientID, false
+		}
+	})
+	r.AddActor("greedy", func(a *harness.Actor) harness.Role {
+		a.ExpectsDelays = true
+		return &flooder{Actor: a}
+	})
+}
+
+// Finish floods a healed broker, for which the bounds are tight.
+func (g *flooder) Finish(t *task.Task) {
+	op := chance.New(g.Run.Shape.Seed, "the last flood")
+	g.Step(t, &op)
+}
+
+// flood is one operation of a greedy client.
+type flood struct {
+	*flooder
+	load   floodLoad
+	entity []kmsg.AlterClientQuotasRequestEntryEntity
+	// admin alters the quota, conns are throttled by it.
+	admin *client.Conn
+	conns []*client.Conn
+	// used is the cost of all that was answered since began.
+	began kafka.Instant
+	used  time.Duration
+	// told is set once an answer had a throttle time.
+	told bool
+}
+
+func (g *flooder) Step(t *task.Task, op *chance.Stream) {
+	g.holdProducer(t)
+	g.floods++
+	id, loads := fmt.Sprint(g.Name, "-", g.floods), floodLoads()
+	f := &flood{flooder: g, load: loads[op.Below(uint64(len(loads)))],
+		entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: quota.ClientID, Name: &id}}}
+	if op.OneIn(2) {
+		f.entity = append(f.entity, kmsg.AlterClientQuotasRequestEntryEntity{Type: quota.User})
+	}
+	to, options := g.DrawBroker(op), g.Options()
+	for range 3 + op.Below(3) {
+		conn, err := client.Dial(t, options, to, t.Now().Plus(client.DialPatience))
+		if err != nil {
+			return
+		}
+		defer conn.Close()
+		if _, answer := conn.Call(t, kmsg.NewPtrApiVersionsRequest()); answer == nil {
+			return
+		}
+		f.conns = append(f.conns, conn)
+		options.ClientID, options.Unthrottled = id, false
+	}
+	// The oldest connection: if it answers, all lead to the same process.
+	f.admin, f.conns = f.conns[0], f.conns[1:]
+	set := kmsg.AlterClientQuotasRequestEntryOp{Key: f.load.kind.String(), Value: f.load.value}
+	if f.alter(t, set) && f.exceed(t) && f.lift(t, op) && g.Run.Shape.Nodes == 1 {
+		f.mutate(t)
+	}
+}
+
+// holdProducer gives heldProducer its quota, unless it has it: the largest batch a second, so that
+// no mute outlasts its patience.
+func (g *flooder) holdProducer(t *task.Task) {
+	if g.holds {
+		return
+	}
+	id := heldClientID
+	f := flood{flooder: g, admin: g.Client.Any(t),
+		entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: quota.ClientID, Name: &id}}}
+	g.holds = f.admin != nil && f.alter(t, kmsg.AlterClientQuotasRequestEntryOp{
+		Key: quota.Produce.String(), Value: float64(g.Run.Shape.MessageBytesMax)})
+}
+
+// alter changes a quota, and reports whether the broker has applied that.
+func (f *flood) alter(t *task.Task, op kmsg.AlterClientQuotasRequestEntryOp) bool {
+	_, response := f.admin.Call(t, &kmsg.AlterClientQuotasRequest{Version: 1,
+		Entries: []kmsg.AlterClientQuotasRequestEntry{
+			{Entity: f.entity, Ops: []kmsg.AlterClientQuotasRequestEntryOp{op}}}})
+	if response == nil || rpc.IsTransient(response) {
+		return false
+	}
+	entries := response.(*kmsg.AlterClientQuotasResponse).Entries
+	if len(entries) != 1 || entries[0].ErrorCode != 0 {
+		f.Fail("a quota is refused: %+v", entries)
+		return false
+	}
+	return true
+}
+
+// exceed uses up the credit of a new client over one connection, then floods over all.
+func (f *flood) exceed(t *task.Task) bool {
+	f.began = t.Now()
+	if !f.send(t, f.conns[:1], f.load.credit) {
+		return false
+	}
+	t.Sleep(quota.ReportCostMax)
+	began, before := t.Now(), f.used
+	if !f.send(t, f.conns, floodPerConnection) {
+		return false
+	}
+	if took := t.Now().Since(began); f.admin.Sound() && took > f.used-before+floodLate {
+		f.Fail("%v of %v take %v", f.used-before, f.load.kind, took)
+	}
+	if f.admin.Sound() && !f.told && f.used > t.Now().Since(f.began)+f.load.credit {
+		f.Fail("a client over its %v is told no throttle time", f.load.kind)
+	}
+	return true
+}
+
+// send pipelines requests of about a cost over each connection, and checks after each answer that
+// the quota holds.
+func (f *flood) send(t *task.Task, conns []*client.Conn, cost time.Duration) bool {
+	var calls []*client.Call
+	for i := range len(conns) * int(cost/floodCost) {
+		calls = append(calls, conns[i%len(conns)].Send(f.load.request(floodCost), true))
+	}
+	for i, call := range calls {
+		response := conns[i%len(conns)].Answer(t, call, 0)
+		if response == nil {
+			return false
+		}
+		f.used += f.load.cost(call.Request, response)
+		f.told = f.told || client.ThrottleOf(response) > 0
+		took, count := t.Now().Since(f.began), time.Duration(len(f.conns))
+		allowed := took + f.load.credit
+		if !f.admin.Sound() {
+			allowed *= count // a stalled shard learns late what the others have used
+		}
+		if f.used > allowed+count*floodSlack {
+			f.Fail("a client gets %v of its %v in %v, over %d connections", f.used, f.load.kind,
+				took, len(f.conns))
+			return false
+		}
+	}
+	return true
+}
+
+// lift has a connection muted for long, and removes or raises its quota: it must be served again.
+func (f *flood) lift(t *task.Task, op *chance.Stream) bool {
+	if _, response := f.conns[0].Call(t, f.load.request(5*floodLate)); response == nil {
+		return false
+	}
+	if !f.alter(t, kmsg.AlterClientQuotasRequestEntryOp{Key: f.load.kind.String(),
+		Value: 1000 * f.load.value, Remove: op.OneIn(2)}) {
+		return false
+	}
+	lifted := t.Now()
+	_, response := f.conns[0].Call(t, kmsg.NewPtrApiVersionsRequest())
+	if took := t.Now().Since(lifted); response != nil && f.admin.Sound() && took > floodLate {
+		f.Fail("a connection stays muted for %v after its %v was lifted", took, f.load.kind)
+	}
+	return response != nil
+}
+
+// mutate validates the creation of two topics, of which the first exceeds the quota.
+func (f *flood) mutate(t *task.Task) {
+	if !f.alter(t, kmsg.AlterClientQuotasRequestEntryOp{Key: quota.Mutations.String(), Value: 1}) {
+		return
+	}
+	_, response := f.conns[0].Call(t, &kmsg.CreateTopicsRequest{Version: 7, ValidateOnly: true,
+		TimeoutMillis: 1000, Topics: []kmsg.CreateTopicsRequestTopic{
+			{Topic: floodTopic, NumPartitions: 13, ReplicationFactor: 1},
+			{Topic: floodTopic + "-2", NumPartitions: 1, ReplicationFactor: 1}}})
+	if response != nil && f.Run.LostController(response) {
+		return
+	}
+	if r, ok := response.(*kmsg.CreateTopicsResponse); ok && (r.Topics[0].ErrorCode != 0 ||
+		r.Topics[1].ErrorCode != int16(kafka.ErrThrottlingQuotaExceeded) || r.ThrottleMillis != 2000) {
+		f.Fail("13 and 1 partitions, with a quota of 11, are answered with %+v", r)
+	}
+}

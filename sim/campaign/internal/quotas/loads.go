@@ -1,0 +1,66 @@
+package quotas
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/quota"
+)
+
+const (
+	// floodTopic does not exist: refused requests count for a quota, and stay out of the history.
+	floodTopic = "flood"
+	// floodByte is what a byte costs. A request of a flood costs from floodCost to floodCostMax.
+	floodByte               = 100 * time.Microsecond
+	floodCost, floodCostMax = 40 * time.Millisecond, 50 * time.Millisecond
+)
+
+// floodLoad is a quota and the requests that use it up. A cost is the time in which the quota
+// allows something.
+type floodLoad struct {
+	kind  quota.Kind
+	value float64
+	// credit is what a new client may use at once.
+	credit time.Duration
+	// request makes one of about a cost, where requests can differ in that.
+	request func(cost time.Duration) kmsg.Request
+	// cost is what an exchange has cost at least.
+	cost func(kmsg.Request, kmsg.Response) time.Duration
+}
+
+func floodLoads() []floodLoad {
+	const bytesPerSecond = float64(time.Second / floodByte)
+	return []floodLoad{
+		{quota.Produce, bytesPerSecond, time.Second, floodProduce,
+			func(q kmsg.Request, _ kmsg.Response) time.Duration {
+				return time.Duration(len(q.AppendTo(nil))) * floodByte
+			}},
+		{quota.Fetch, bytesPerSecond, time.Second, floodFetch,
+			func(_ kmsg.Request, r kmsg.Response) time.Duration {
+				return time.Duration(len(r.AppendTo(nil))) * floodByte
+			}},
+		// No time passes within a simulated turn, so a request is charged its overhead of 5 µs.
+		{quota.RequestTime, 0.0125, 10 * time.Second,
+			func(time.Duration) kmsg.Request { return &kmsg.ListOffsetsRequest{Version: 2, ReplicaID: -1} },
+			func(kmsg.Request, kmsg.Response) time.Duration { return floodCost }},
+	}
+}
+
+func floodProduce(cost time.Duration) kmsg.Request {
+	return &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 1000,
+		Topics: []kmsg.ProduceRequestTopic{{Topic: floodTopic,
+			Partitions: []kmsg.ProduceRequestTopicPartition{{Records: make([]byte, cost/floodByte)}}}}}
+}
+
+func floodFetch(cost time.Duration) kmsg.Request {
+	const partitionBytes = 37 // in the response
+	q, topic := kmsg.NewPtrFetchRequest(), kmsg.FetchRequestTopic{Topic: floodTopic}
+	for i := range int32(cost/floodByte/partitionBytes) + 1 {
+		p := kmsg.NewFetchRequestTopicPartition()
+		p.Partition = i
+		topic.Partitions = append(topic.Partitions, p)
+	}
+	q.Version, q.Topics = 12, append(q.Topics, topic)
+	return q
+}

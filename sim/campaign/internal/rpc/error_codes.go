@@ -1,0 +1,121 @@
+package rpc
+
+import (
+	"reflect"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+)
+
+// RejectsProduce reports whether an error proves that the batch is not in the log and
+// will not be. What is not listed leaves it open: the batch may have been appended
+// before the error came about. Getting this table wrong makes every check lie; see
+// docs/simulation.md.
+func RejectsProduce(code kafka.ErrorCode) bool {
+	switch code {
+	case kafka.ErrCorruptMessage, kafka.ErrUnknownTopicOrPartition, kafka.ErrUnknownTopicID,
+		kafka.ErrMessageTooLarge, kafka.ErrRecordListTooLarge, kafka.ErrInvalidRecord,
+		kafka.ErrInvalidTimestamp, kafka.ErrUnsupportedCompressionType,
+		kafka.ErrInvalidRequiredAcks, kafka.ErrInvalidProducerEpoch,
+		kafka.ErrOutOfOrderSequenceNumber, kafka.ErrInvalidProducerIDMapping,
+		kafka.ErrInvalidTxnState, kafka.ErrNotEnoughReplicas, kafka.ErrInvalidTopicException,
+		kafka.ErrUnsupportedForMessageFormat, kafka.ErrInvalidRequest:
+		return true
+	}
+	return false
+}
+
+// IsRetriableProduce reports whether a real client sends a batch again after an
+// error. Source: Kafka's RetriableException.
+func IsRetriableProduce(code kafka.ErrorCode) bool {
+	switch code {
+	case kafka.ErrRequestTimedOut, kafka.ErrNotLeaderOrFollower, kafka.ErrKafkaStorageError,
+		kafka.ErrNotEnoughReplicas, kafka.ErrNotEnoughReplicasAfterAppend,
+		kafka.ErrNetworkException, kafka.ErrLeaderNotAvailable, kafka.ErrCorruptMessage,
+		kafka.ErrUnknownServerError:
+		return true
+	}
+	return false
+}
+
+// RejectsChange reports whether an error of an API that changes metadata, or
+// deletes records, proves that nothing was changed.
+func RejectsChange(code kafka.ErrorCode) bool {
+	switch code {
+	case kafka.ErrUnknownServerError, kafka.ErrRequestTimedOut, kafka.ErrKafkaStorageError,
+		kafka.ErrNetworkException, kafka.ErrNotLeaderOrFollower, kafka.ErrNotController,
+		kafka.ErrBrokerNotAvailable:
+		return false
+	}
+	return code != kafka.None
+}
+
+// IsRetriableInTxn reports whether a transactional producer asks again after an error.
+func IsRetriableInTxn(code kafka.ErrorCode) bool {
+	switch code {
+	case kafka.ErrConcurrentTransactions, kafka.ErrNotCoordinator, kafka.ErrCoordinatorNotAvailable,
+		kafka.ErrCoordinatorLoadInProgress, kafka.ErrUnknownTopicOrPartition:
+		return true
+	}
+	return IsRetriableProduce(code)
+}
+
+// IsTransientInCluster reports whether a change of leader, ISR or metadata can cause an error.
+func IsTransientInCluster(code kafka.ErrorCode) bool {
+	switch code {
+	case kafka.ErrUnknownTopicOrPartition, kafka.ErrUnknownTopicID, kafka.ErrNotEnoughReplicas,
+		kafka.ErrNotEnoughReplicasAfterAppend, kafka.ErrOffsetNotAvailable, kafka.ErrLeaderNotAvailable,
+		kafka.ErrInvalidReplicationFactor, kafka.ErrNotLeaderOrFollower,
+		kafka.ErrUnknownLeaderEpoch, kafka.ErrFencedLeaderEpoch:
+		return true
+	}
+	return false
+}
+
+// IsTransient reports whether an answer has an error that only says that the broker cannot do
+// something at the time: after a start, or when the disk was too slow.
+func IsTransient(answer kmsg.Response) bool {
+	return HasCode(answer, func(code kafka.ErrorCode) bool {
+		switch code {
+		case kafka.ErrNotLeaderOrFollower, kafka.ErrLeaderNotAvailable, kafka.ErrRequestTimedOut,
+			kafka.ErrCoordinatorLoadInProgress, kafka.ErrCoordinatorNotAvailable,
+			kafka.ErrNotCoordinator, kafka.ErrNotController, kafka.ErrKafkaStorageError:
+			return true
+		}
+		return false
+	})
+}
+
+// IsNoCoordinator reports whether an error says that nobody coordinates a group at the time.
+func IsNoCoordinator(code kafka.ErrorCode) bool {
+	return code == kafka.ErrNotCoordinator || code == kafka.ErrCoordinatorLoadInProgress ||
+		code == kafka.ErrCoordinatorNotAvailable
+}
+
+// HasCode reports whether a response contains a wanted error code at any depth.
+func HasCode(response kmsg.Response, wanted func(kafka.ErrorCode) bool) bool {
+	return containsCode(reflect.ValueOf(response), wanted)
+}
+
+func containsCode(part reflect.Value, wanted func(kafka.ErrorCode) bool) bool {
+	switch part.Kind() {
+	case reflect.Pointer:
+		return !part.IsNil() && containsCode(part.Elem(), wanted)
+	case reflect.Slice:
+		for i := 0; i < part.Len() && part.Type().Elem().Kind() == reflect.Struct; i++ {
+			if containsCode(part.Index(i), wanted) {
+				return true
+			}
+		}
+	case reflect.Struct:
+		for i := range part.NumField() {
+			field := part.Field(i)
+			if field.CanInt() && wanted(kafka.ErrorCode(field.Int())) &&
+				part.Type().Field(i).Name == "ErrorCode" || containsCode(field, wanted) {
+				return true
+			}
+		}
+	}
+	return false
+}

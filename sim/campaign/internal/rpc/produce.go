@@ -1,0 +1,81 @@
+package rpc
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// Versions of Produce: zstd needs one, naming topics by id another.
+const (
+	ProduceVersionMin = 3
+	produceZstd       = 7
+	ProduceWithID     = 13
+)
+
+// Produce puts batches into a request, in a version that all of them can
+// be sent with. Topics that may end are named by id: the name may mean another
+// one by then.
+type Produce struct {
+	kmsg.ProduceRequest
+	versionMin int16
+}
+
+// NewProduce returns a request without batches.
+func NewProduce(acks int16) *Produce {
+	p := &Produce{ProduceRequest: kmsg.NewProduceRequest(), versionMin: ProduceVersionMin}
+	p.Acks = acks
+	p.TimeoutMillis = int32(client.Patience.Milliseconds()) / 2
+	return p
+}
+
+// Add adds a batch for a partition.
+func (p *Produce) Add(t *history.Topic, partition int32, b batch.Batch) {
+	if t.Temporary {
+		p.versionMin = ProduceWithID
+	}
+	if b.Codec() == batch.Zstd {
+		p.versionMin = max(p.versionMin, produceZstd)
+	}
+	one := kmsg.NewProduceRequestTopicPartition()
+	one.Partition, one.Records = partition, b
+	for i := range p.Topics {
+		if p.Topics[i].TopicID == t.ID {
+			p.Topics[i].Partitions = append(p.Topics[i].Partitions, one)
+			return
+		}
+	}
+	group := kmsg.NewProduceRequestTopic()
+	group.Topic, group.TopicID = t.Name, t.ID
+	group.Partitions = append(group.Partitions, one)
+	p.Topics = append(p.Topics, group)
+}
+
+// Finish settles the version.
+func (p *Produce) Finish(op *chance.Stream) kmsg.Request {
+	p.SetVersion(DrawVersion(op, p.versionMin, ProduceWithID))
+	return &p.ProduceRequest
+}
+
+// ProduceResult finds a partition's part of an answer, or nil.
+func ProduceResult(
+	r *kmsg.ProduceResponse, t *history.Topic, partition int32,
+) *kmsg.ProduceResponseTopicPartition {
+	for i := range r.Topics {
+		group := &r.Topics[i]
+		if r.Version >= ProduceWithID && kafka.TopicID(group.TopicID) != t.ID ||
+			r.Version < ProduceWithID && group.Topic != t.Name {
+			continue
+		}
+		for j := range group.Partitions {
+			if group.Partitions[j].Partition == partition {
+				return &group.Partitions[j]
+			}
+		}
+	}
+	return nil
+}

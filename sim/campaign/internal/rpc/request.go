@@ -1,0 +1,74 @@
+package rpc
+
+import (
+	"time"
+	"unicode/utf16"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/task"
+	"odradek/core/wire"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// AdminTimeoutMillis is how long the broker itself may take to answer.
+const AdminTimeoutMillis = 1000
+
+// RebalanceWait is how much longer than others a request may take that waits for members.
+const RebalanceWait = 10 * time.Second
+
+// Call asks over a connection, or nobody if that is nil.
+func Call(t *task.Task, conn *client.Conn, request kmsg.Request) (*client.Call, kmsg.Response) {
+	if conn == nil {
+		return &client.Call{Request: request}, nil
+	}
+	return conn.Call(t, request)
+}
+
+// DrawVersion draws a version in [low, high].
+func DrawVersion(op *chance.Stream, low, high int16) int16 {
+	return low + int16(op.Below(uint64(high-low)+1))
+}
+
+// EmptyRequest asks for nothing, but for an answer.
+func EmptyRequest(key int16) kmsg.Request {
+	switch key {
+	case wire.KeyProduce:
+		request := kmsg.NewPtrProduceRequest()
+		request.Acks = -1
+		return request
+	case wire.KeyFetch:
+		return kmsg.NewPtrFetchRequest()
+	}
+	return wire.EmptyRequest(key)
+}
+
+// Frame encodes a request with its length prefix and header.
+func Frame(request kmsg.Request) []byte {
+	return kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)
+}
+
+// PreferredElection asks for a partition to be led by its first replica.
+func PreferredElection(op *chance.Stream, target *history.Topic,
+	partition int32) *kmsg.ElectLeadersRequest {
+	request := kmsg.NewPtrElectLeadersRequest()
+	request.SetVersion(DrawVersion(op, 0, 2))
+	request.TimeoutMillis = AdminTimeoutMillis
+	request.Topics = []kmsg.ElectLeadersRequestTopic{
+		{Topic: target.Name, Partitions: []int32{partition}}}
+	return request
+}
+
+// GroupPartition is where Kafka keeps a group. Source: Kafka, Utils.abs(groupId.hashCode()).
+func GroupPartition(id string, partitions int32) int32 {
+	hash := int32(0)
+	for _, unit := range utf16.Encode([]rune(id)) {
+		hash = 31*hash + int32(unit)
+	}
+	if hash == -hash {
+		return 0 // the least number, too
+	}
+	return max(hash, -hash) % partitions
+}

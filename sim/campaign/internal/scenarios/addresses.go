@@ -1,0 +1,59 @@
+package scenarios
+
+import (
+	"time"
+
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/chance"
+)
+
+// Nodes change their addresses when they restart, and DNS follows later. Until then a name leads
+// other nodes to a third one, or to a machine on which nothing listens.
+const (
+	staleNamesOneIn    = 8
+	changeAddressOneIn = 6
+)
+
+// InjectStaleDNS gives one node a stale address of another for as long as faults fire.
+func InjectStaleDNS(r *harness.Run) {
+	draw := chance.New(r.Shape.Seed, "stale names")
+	if len(r.Cluster.All) >= 3 && draw.OneIn(staleNamesOneIn) {
+		from, of, at := drawThreeNodes(r, &draw)
+		r.World.PointName(from.Node.Node, of.Node.Node, at.Node.Node)
+	}
+}
+
+func drawThreeNodes(r *harness.Run, draw *chance.Stream) (a, b, c *harness.Node) {
+	all, count := r.Cluster.All, uint64(len(r.Cluster.All))
+	first := draw.Below(count)
+	return all[first], all[(first+1)%count], all[(first+2+draw.Below(count-2))%count]
+}
+
+// ChangeAddresses restarts two nodes. One takes the other's address, and that one takes the first's
+// or a new one. The cluster has to converge once the names are right.
+func ChangeAddresses(r *harness.Run) {
+	draw := chance.New(r.Shape.Seed, "addresses")
+	if len(r.Cluster.All) < 3 || !draw.OneIn(changeAddressOneIn) || r.World.Failure() != nil {
+		return
+	}
+	r.AwaitReplicas()
+	one, _, other := drawThreeNodes(r, &draw)
+	a, b := one.Node.Node, other.Node.Node
+	atOldB := a
+	if draw.OneIn(3) {
+		atOldB = r.Actors()[0].Node
+	}
+	for _, n := range r.Cluster.All {
+		r.World.PointName(n.Node.Node, a, b)
+		r.World.PointName(n.Node.Node, b, atOldB)
+	}
+	a.Kill()
+	b.Kill()
+	r.World.RunFor(draw.Between(time.Second, 4*time.Second))
+	for _, n := range r.Cluster.All {
+		r.World.PointName(n.Node.Node, a, a)
+		r.World.PointName(n.Node.Node, b, b)
+	}
+	r.AwaitReplicas()
+	r.AwaitQuorum()
+}

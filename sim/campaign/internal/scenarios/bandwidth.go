@@ -1,0 +1,133 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// Some cluster runs have bandwidth limits between their nodes for as long as faults fire. They have
+// too little data to saturate a link for long, so some also do that on purpose after healing.
+const (
+	limitedLinksOneIn  = 6
+	saturatedLinkOneIn = 6
+	// saturatedBandwidth is in bytes per second, and bulkBatchBytes the size of a batch sent over it.
+	saturatedBandwidth = 64 << 10
+	bulkBatchBytes     = 8 << 10
+	// backlogBatches take several timeouts of a fetch to cross the link.
+	backlogBatches = 6 * saturatedBandwidth / bulkBatchBytes
+	// overload is how many times the bandwidth the producer offers.
+	overload = 4
+	// defaultLag is the default of replica.lag.time.max.ms.
+	defaultLag = 10 * time.Second
+)
+
+// LimitBandwidth limits about half of the links between nodes to between 8 KiB/s and 1 MiB/s.
+func LimitBandwidth(r *harness.Run) {
+	draw := chance.New(r.Shape.Seed, "limited links")
+	if !draw.OneIn(limitedLinksOneIn) {
+		return
+	}
+	for i, a := range r.Cluster.All {
+		for _, b := range r.Cluster.All[:i] {
+			if draw.OneIn(2) {
+				r.World.LimitBandwidth(a.Node.Node, b.Node.Node, 8<<10<<draw.Below(8))
+			}
+		}
+	}
+}
+
+// saturatedLink is a partition whose leader, a, has a slow link to its follower b.
+type saturatedLink struct{ failover }
+
+// SaturateLink has a follower catch up over a slow link, and then stay in the ISR under a producer
+// that is faster than the link. It needs the default timeouts: with the short ones, followers leave
+// the ISR on any link.
+func SaturateLink(r *harness.Run) {
+	draw, nodes := chance.New(r.Shape.Seed, "saturated link"), r.Cluster.Brokers
+	if len(nodes) < 3 || !draw.OneIn(saturatedLinkOneIn) || r.World.Failure() != nil ||
+		slices.ContainsFunc(r.Shape.Settings,
+			func(e config.Entry) bool { return e.Name == config.ReplicaLagTimeMs }) {
+		return
+	}
+	r.AwaitReplicas()
+	first := draw.Below(3)
+	l := &saturatedLink{failover{TopicOwner: clients.AddTopicOwner(r, "bulk", "bulk"),
+		a: nodes[first], b: nodes[(first+1)%3], c: nodes[(first+2)%3]}}
+	l.Settings = [][2]string{{"segment.bytes", "4194304"}, {"max.message.bytes", "1048576"},
+		{"segment.ms", shape.Forever}, {"retention.bytes", "-1"}}
+	l.Do("the topic is created", func(t *task.Task) { l.Create(t, false, 2, l.a, l.b, l.c) })
+	l.commit()
+	r.AwaitReplicas()
+	r.World.LimitBandwidth(l.a.Node.Node, l.b.Node.Node, saturatedBandwidth)
+	l.catchUp()
+	l.overload(int16(draw.Below(3)) - 1)
+	r.World.LimitBandwidth(l.a.Node.Node, l.b.Node.Node, 0)
+	l.Close()
+	r.AwaitReplicas()
+}
+
+func (l *saturatedLink) bulkBatch() batch.Batch {
+	l.Count++
+	b, _ := l.Run.Builder.Build(client.Origin{Client: uint32(l.Process), Operation: l.Count},
+		client.Shape{Records: 1, ValueBytes: bulkBatchBytes, Timestamp: l.World.Clock.Wall()},
+		client.Anonymous())
+	return slices.Clone(b)
+}
+
+// catchUp restarts the follower with a backlog.
+func (l *saturatedLink) catchUp() {
+	l.b.KeepDown()
+	l.b.Kill()
+	l.Do("a backlog is written", func(t *task.Task) {
+		for range backlogBatches {
+			l.WriteBatch(t, l.bulkBatch(), check.AcksLeader)
+		}
+	})
+	l.b.ComeBack()
+	l.Run.AwaitReplicas()
+	l.Run.AwaitQuorum()
+}
+
+// overload produces faster than the link carries, without waiting for responses.
+func (l *saturatedLink) overload(acks int16) {
+	r, leader := l.Run, l.replicaOn(l.a)
+	if r.World.Failure() != nil || leader == nil || !leader.Leads() {
+		return
+	}
+	until, done := r.World.Now().Plus(2*defaultLag), false
+	l.Node.Spawn(0, "overload", func(t *task.Task, _ *env.World) {
+		for conn := l.Client.Broker(t, l.a.ID); conn != nil && r.World.Now() < until; {
+			request := rpc.NewProduce(acks)
+			request.Add(l.Topic, 0, l.bulkBatch())
+			request.SetVersion(rpc.ProduceWithID)
+			request.TimeoutMillis = 30_000
+			conn.Send(&request.ProduceRequest, acks != 0)
+			t.Sleep(time.Second * bulkBatchBytes / saturatedBandwidth / overload)
+		}
+		l.Client.Close()
+		done = true
+	})
+	const backlogMax = kafka.Offset(defaultLag / time.Second * saturatedBandwidth / bulkBatchBytes)
+	r.Await("the producer ends", harness.StepTimeout, func() bool {
+		backlog := leader.Log.LogEndOffset() - leader.HighWatermark()
+		if !slices.Contains(leader.ISR(), l.b.ID) || backlog > backlogMax {
+			l.b.Violation("IL-Backpressure", "A follower on a saturated link stays in the ISR, "+
+				"and within replica.lag.time.max.ms of its leader.",
+				"with acks=%d the ISR is %v and %d batches are unreplicated", acks, leader.ISR(), backlog)
+		}
+		return done
+	})
+}

@@ -1,0 +1,84 @@
+package scenarios
+
+import (
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/chance"
+	"odradek/sim/trace"
+)
+
+// Somebody copies a node's disk while it runs, and puts the copy back later: a backup is restored,
+// or a virtual machine goes back to a snapshot. The node has the same identity, and
+// records, votes and metadata of the past, among them what was cut off or deleted since. It has to
+// get the present from the others, so that is done when they have all of it.
+// The broker epoch reveals the copy, unless it is from a durable broker's last process.
+
+// oldDiskOneIn is how many runs of several nodes there are for each in which a disk is copied.
+const oldDiskOneIn = 4
+
+// DiskRollback is a copy of a node's files.
+type DiskRollback struct {
+	run *harness.Run
+	// of is nil until the copy is made.
+	of    *harness.Node
+	files map[string][]byte
+	// process is the incarnation that was running.
+	process int
+}
+
+// NewDiskRollback returns the scenario for a run.
+func NewDiskRollback(r *harness.Run) *DiskRollback { return &DiskRollback{run: r} }
+
+// Start has a disk copied at some moment while faults are on.
+func (d *DiskRollback) Start() {
+	r := d.run
+	draw := chance.New(r.Shape.Seed, "old disk")
+	if r.Shape.Nodes < 2 || !draw.OneIn(oldDiskOneIn) {
+		return
+	}
+	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
+	r.World.RunAt(r.World.Now().Plus(draw.Between(0, r.Shape.FaultDuration)), func() {
+		// With a disk on which it is the only voter it would be a cluster of its own.
+		if q := n.Quorum(); q != nil && n.Serves() && (!q.Votes() || len(q.Voters()) > 2) {
+			d.of, d.files, d.process = n, n.CopyFiles(), n.Incarnations()
+		}
+	})
+}
+
+// AfterHeal ends the node whose disk was copied, and has it start with the copy.
+func (d *DiskRollback) AfterHeal(checker *invariants.Checker) {
+	r, n := d.run, d.of
+	if n == nil {
+		return
+	}
+	r.AwaitQuorum()
+	detectable := n.Incarnations() > d.process && n.Serves() || r.Shape.Durability.BackgroundFlush
+	recoverable := !isLastInSync(n) || detectable && r.Unreplicated() == harness.Blocker{}
+	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || !othersDecide(n) || hasOnlyCopy(n) ||
+		!recoverable || r.Cluster.Any(func(other *harness.Node) bool {
+		return hasMoreMetadataThan(n, other)
+	}) {
+		return
+	}
+	n.Kill()
+	n.RestoreFiles(d.files)
+	r.World.Trace().Alarm(trace.Note{At: r.World.Now(), Who: n.Name(), Kind: "gets back",
+		Subject: "an old copy of its disk"})
+	caughtUp := checker.DiskRestored(n, detectable)
+	r.AwaitReplicas()
+	caughtUp()
+}
+
+// isLastInSync reports whether a partition counts on the node alone. A cluster may have seemed at
+// rest by metadata that its nodes have only now got beyond.
+func isLastInSync(n *harness.Node) bool {
+	return isAloneAmong(n, func(p *image.Partition) []kafka.BrokerID { return p.ISR })
+}
+
+// hasMoreMetadataThan reports whether the node may have metadata that another has not on disk.
+func hasMoreMetadataThan(n *harness.Node, other *harness.Node) bool {
+	q := other.Quorum()
+	return other != n && (q == nil || q.Log.FlushedEndOffset() < n.Quorum().Log.LogEndOffset())
+}

@@ -1,0 +1,201 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/replica"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// Most bugs of replication need a leader to change while one certain message is under way, and
+// chance brings that about in one run of thousands. The workload Failover does it on purpose, to a
+// partition with three replicas, from each of which a consumer reads all the time. The cases are in
+// failover_cases.go. They only bring things about, and may miss; the invariants judge.
+const (
+	failoverTopic = "failover"
+	// failoversMost is how many cases a run has at most.
+	failoversMost = 6
+	// slowTrip is how long bytes take over a slow link: long enough for an election meanwhile.
+	slowTrip = 150 * time.Millisecond
+	// stepPatience is how long a case waits for something that need not come.
+	stepPatience = 3 * time.Second
+)
+
+// failover is the partition, and its replicas as the present case names them.
+type failover struct {
+	*clients.TopicOwner
+	checker *invariants.Checker
+	draw    chance.Stream
+	// a leads when a case begins; all three are in sync then, and have the same.
+	a, b, c *harness.Node
+	// readers is how many still read; they do until over is set.
+	readers int
+	over    bool
+}
+
+// FailOver goes through some cases.
+func FailOver(r *harness.Run, checker *invariants.Checker) {
+	if r.Shape.Workload != shape.Failover || r.Shape.Nodes < 3 || r.World.Failure() != nil {
+		return
+	}
+	r.AwaitQuorum()
+	nodes := slices.Clone(r.Cluster.Brokers[:3])
+	f := &failover{TopicOwner: clients.AddTopicOwner(r, "owner", failoverTopic),
+		checker: checker, draw: chance.New(r.Shape.Seed, "failover")}
+	f.Do("the topic is made", func(t *task.Task) { f.Create(t, false, 2, nodes...) })
+	f.Await("the topic is known", func(*image.Partition) bool { return true })
+	for _, n := range nodes {
+		f.readers++
+		f.Node.Spawn(0, "read", func(t *task.Task, _ *env.World) { f.readFrom(t, n) })
+	}
+	cases := f.cases()
+	for left := 1 + f.draw.Below(failoversMost); left > 0 && r.World.Failure() == nil; left-- {
+		other := 1 + f.draw.Below(2)
+		nodes[0], nodes[other] = nodes[other], nodes[0]
+		f.a, f.b, f.c = nodes[0], nodes[1], nodes[2]
+		f.commit()
+		if r.AwaitReplicas(); f.elect(f.a) {
+			f.commit()
+			r.AwaitReplicas()
+			cases[f.draw.Below(uint64(len(cases)))]()
+		}
+		f.heal()
+	}
+	f.over = true
+	r.Await("the consumers end", harness.StepTimeout, func() bool { return f.readers == 0 })
+	f.Close()
+}
+
+// heal undoes all that a case may have done, and looks whether the logs are the same then.
+func (f *failover) heal() {
+	w := f.Run.World
+	for _, pair := range [][2]*harness.Node{{f.a, f.b}, {f.b, f.c}, {f.c, f.a}} {
+		w.Mend(pair[0].Node.Node, pair[1].Node.Node)
+		w.Slow(pair[0].Node.Node, pair[1].Node.Node, 0)
+		pair[0].ComeBack()
+	}
+	f.Run.AwaitReplicas()
+	f.commit()
+	if f.Run.AwaitReplicas(); w.Failure() == nil {
+		f.checker.CheckEpochs()
+	}
+}
+
+// readFrom reads from one replica, be it a follower, and waits there for more.
+func (f *failover) readFrom(t *task.Task, n *harness.Node) {
+	own, k := f.NewClient(), &clients.Cursor{Topic: f.Topic}
+	for ; !f.over; t.Sleep(client.RetryPause) {
+		request := kmsg.NewPtrFetchRequest()
+		request.SetVersion(clients.FetchVersionMax)
+		request.MaxWaitMillis, request.MinBytes = 500, 1
+		request.MaxBytes, request.SessionEpoch = 1<<20, -1
+		clients.AddFetch(request, k, 1<<20)
+		_, response := rpc.Call(t, own.Broker(t, n.ID), request)
+		if answer, ok := response.(*kmsg.FetchResponse); ok && clients.FetchResult(answer, k) != nil {
+			got, _ := clients.DecodeRecords(f.TopicOwner.Actor, f.Topic, 0,
+				clients.FetchResult(answer, k).RecordBatches)
+			k.Offset = got.Next(k.Offset)
+		}
+	}
+	own.Close()
+	f.readers--
+}
+
+// commit writes until a batch is committed: a follower may wait for a connection that was cut.
+func (f *failover) commit() {
+	f.Do("a batch is committed", func(t *task.Task) {
+		for !f.WriteBatch(t, f.NextBatch(), check.AcksAll) {
+			t.Sleep(client.RetryPause)
+		}
+	})
+}
+
+// writeTo gives a node some batches that it alone has to take, if it leads.
+func (f *failover) writeTo(n *harness.Node, batches uint64) {
+	f.Do("batches are written", func(t *task.Task) {
+		for range batches {
+			request := rpc.NewProduce(check.AcksLeader)
+			request.Add(f.Topic, 0, f.NextBatch())
+			request.SetVersion(rpc.ProduceWithID)
+			rpc.Call(t, f.Client.Broker(t, n.ID), &request.ProduceRequest)
+		}
+	})
+}
+
+// assign asks for the partition to be on some nodes.
+func (f *failover) assign(to ...*harness.Node) {
+	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	request.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: failoverTopic,
+		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
+			{Replicas: clients.NodeIDs(to)}}}}
+	f.Do("the partition is assigned", func(t *task.Task) {
+		for ; ; t.Sleep(client.RetryPause) {
+			answer := f.CallController(t, request).(*kmsg.AlterPartitionAssignmentsResponse)
+			if answer.ErrorCode == 0 && answer.Topics[0].Partitions[0].ErrorCode == 0 {
+				return
+			}
+		}
+	})
+}
+
+// elect asks for a node to lead, and reports whether it does. Who is next is drawn.
+func (f *failover) elect(n *harness.Node) bool {
+	others := slices.DeleteFunc([]*harness.Node{f.a, f.b, f.c}, func(other *harness.Node) bool {
+		return other == n
+	})
+	next := f.draw.Below(2)
+	f.assign(n, others[next], others[1-next])
+	f.Do("a leader is elected", func(t *task.Task) {
+		f.CallController(t, rpc.PreferredElection(&f.draw, f.Topic, 0))
+	})
+	return f.within(stepPatience, func() bool { r := f.replicaOn(n); return r != nil && r.Leads() })
+}
+
+// within runs the world until something holds, for some time at most, and reports whether it does.
+func (f *failover) within(most time.Duration, holds func() bool) bool {
+	w := f.Run.World
+	return w.RunWhile(w.Now().Plus(most), func() bool { return !holds() })
+}
+
+// replicaOn is a node's replica of the partition, or nil.
+func (f *failover) replicaOn(n *harness.Node) *replica.Replica {
+	for _, shard := range n.Shards() {
+		if r := shard.Replica(f.Topic.Partition(0)); r != nil {
+			return r
+		}
+	}
+	return nil
+}
+
+// partition is what the newest metadata say.
+func (f *failover) partition() *image.Partition {
+	return f.Run.Commits.LatestImage().Partition(f.Topic.Partition(0))
+}
+
+func (f *failover) cut(x, y *harness.Node) { f.Run.World.Cut(x.Node.Node, y.Node.Node) }
+
+// slow has bytes take slowTrip between two nodes.
+func (f *failover) slow(x, y *harness.Node) {
+	f.Run.World.Slow(x.Node.Node, y.Node.Node, int(slowTrip/f.Run.World.Latency()))
+}
+
+// takeDown kills a node, keeps it down, and waits until it is not in sync.
+func (f *failover) takeDown(n *harness.Node) {
+	n.KeepDown()
+	n.Kill()
+	f.within(stepPatience, func() bool { return !slices.Contains(f.partition().ISR, n.ID) })
+}

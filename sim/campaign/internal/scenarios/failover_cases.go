@@ -1,0 +1,107 @@
+package scenarios
+
+import (
+	"time"
+
+	"odradek/core/log"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// cases are what may be done to the partition; see failover.go.
+func (f *failover) cases() []func() {
+	return []func(){f.leadInTurn, f.answerLate, f.joinEarly, f.readWhatIsCut, f.moveWithoutOne,
+		f.loseEligibleLog}
+}
+
+// leadInTurn has one after the other lead and write, or not, while nobody copies anything. Their
+// logs part several times. Source: KIP-279, KAFKA-10706.
+func (f *failover) leadInTurn() {
+	nodes := []*harness.Node{f.a, f.b, f.c}
+	f.cut(f.a, f.b)
+	f.cut(f.b, f.c)
+	f.cut(f.c, f.a)
+	at := uint64(0)
+	for left := 2 + f.draw.Below(3); left > 0; left-- {
+		f.writeTo(nodes[at], f.draw.Below(3))
+		if at = (at + 1 + f.draw.Below(2)) % 3; !f.elect(nodes[at]) {
+			return
+		}
+	}
+	f.writeTo(nodes[at], f.draw.Below(3))
+}
+
+// answerLate has b lead without some records, and end while its answer is under way that the others
+// are to cut them off. When that comes, they have committed them. Source: KAFKA-13207, KAFKA-18991.
+func (f *failover) answerLate() {
+	const tripsToAnswer = 7 // to connect, to agree on versions, and to fetch, with one to spare
+	f.slow(f.a, f.b)
+	f.slow(f.c, f.b)
+	f.writeTo(f.a, 1+f.draw.Below(2))
+	if f.elect(f.b) {
+		f.Run.World.RunFor(f.draw.Between(0, tripsToAnswer*slowTrip))
+		f.takeDown(f.b)
+		f.Run.World.RunFor(2 * slowTrip)
+	}
+}
+
+// joinEarly has b lead before it has heard that the last records are committed. Then c comes back,
+// which lacks just those. Source: KAFKA-7128.
+func (f *failover) joinEarly() {
+	leader := f.replicaOn(f.a)
+	if leader == nil {
+		return
+	}
+	f.takeDown(f.c)
+	f.slow(f.a, f.b)
+	f.writeTo(f.a, 1)
+	f.within(stepPatience, func() bool { return leader.HighWatermark() == leader.Log.LogEndOffset() })
+	f.cut(f.a, f.b)
+	if f.elect(f.b) {
+		f.slow(f.b, f.c)
+		f.c.ComeBack()
+		f.within(stepPatience, func() bool { return len(f.partition().ISR) == 3 })
+	}
+}
+
+// readWhatIsCut has a come back with records at offsets at which the others have committed theirs.
+// Its consumer is there before it hears of that. Source: KAFKA-14704.
+func (f *failover) readWhatIsCut() {
+	f.cut(f.a, f.b)
+	f.cut(f.a, f.c)
+	f.writeTo(f.a, 1+f.draw.Below(2))
+	f.takeDown(f.a)
+	f.commit()
+	f.a.ComeBack()
+	f.within(stepPatience, func() bool { return f.replicaOn(f.a) != nil })
+	f.Run.World.RunFor(time.Second)
+}
+
+// moveWithoutOne takes a replica away while c is down. Without c the move has to end; with c it has
+// to wait, as the invariants know. Source: KAFKA-15665, KAFKA-19975.
+func (f *failover) moveWithoutOne() {
+	f.takeDown(f.c)
+	f.commit()
+	if f.draw.OneIn(2) {
+		f.assign(f.a, f.c)
+		f.Run.World.RunFor(slowTrip)
+	} else {
+		f.assign(f.a, f.b)
+		if !f.within(harness.ConvergenceTimeout,
+			func() bool { return len(f.partition().Replicas) == 2 }) {
+			f.Run.Violation("IL-ReassignmentCompletes", "A partition can be moved off a node that is down.",
+				"world", "%s-0 is %+v", failoverTopic, *f.partition())
+		}
+	}
+	f.commit()
+	f.assign(f.a, f.b, f.c)
+}
+
+// loseEligibleLog has b come back without its log while it is eligible. Source: KAFKA-16234.
+func (f *failover) loseEligibleLog() {
+	f.takeDown(f.c)
+	f.commit()
+	f.takeDown(f.b)
+	f.b.Disk().RemoveAll(log.DirName(failoverTopic, 0))
+	f.b.ComeBack()
+	f.Run.World.RunFor(time.Second)
+}

@@ -1,0 +1,197 @@
+package scenarios
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+)
+
+// A full disk refuses changes of the metadata, too. Each is refused as a whole, and what was said
+// to be done is done. By chance a disk is hardly ever full when somebody deletes a topic, so in
+// some runs of one broker its disk is full for a while once all has healed, and all kinds of
+// changes are asked for.
+const (
+	fullDiskOneIn = 12
+	fullDiskAsks  = 60
+	fullPrefix    = "full_"
+	// changeBytes is how long a value is: about as long as the smallest journal takes.
+	changeBytes = 6000
+)
+
+// topicAdmin is the client of that time; topics are what its topics must be.
+type topicAdmin struct {
+	*harness.Actor
+	topics map[string]*fullTopic
+}
+
+type fullTopic struct {
+	partitions int
+	value      string
+}
+
+// FillDisk does all of it.
+func FillDisk(r *harness.Run) {
+	draw := chance.New(r.Shape.Seed, "full disk")
+	if r.Shape.Nodes > 1 || r.Shape.BitRot || r.Shape.Traits.DeletionDisabled ||
+		r.World.Failure() != nil || r.Cluster.RefusesToStart() || !draw.OneIn(fullDiskOneIn) {
+		return
+	}
+	f := &topicAdmin{Actor: r.AddScripted("filler"), topics: map[string]*fullTopic{}}
+	f.Do("topics are made", func(t *task.Task) {
+		for i := range 4 {
+			f.create(t, fmt.Sprint(fullPrefix, i))
+		}
+	})
+	disk := r.Cluster.Brokers[0].Disk()
+	disk.TakeAll()
+	f.Do("changes are asked for on a full disk", func(t *task.Task) {
+		for range fullDiskAsks {
+			f.change(t, &draw)
+		}
+	})
+	disk.Unsqueeze()
+	f.check(r.NewestImage())
+	f.Do("the topics are deleted", func(t *task.Task) {
+		for i := range 2 * fullDiskAsks {
+			for name := fmt.Sprint(fullPrefix, i); f.topics[name] != nil && r.World.Failure() == nil; {
+				f.delete(t, name)
+			}
+		}
+		f.Client.Close()
+	})
+}
+
+// change asks for something.
+func (f *topicAdmin) change(t *task.Task, draw *chance.Stream) {
+	name := fmt.Sprint(fullPrefix, draw.Below(4))
+	kind := draw.Below(8)
+	switch {
+	case f.topics[name] == nil:
+		f.create(t, name)
+	case kind == 0:
+		f.delete(t, name)
+	case kind == 1:
+		f.grow(t, name)
+	case kind == 2:
+		f.collide(t, name)
+	default:
+		f.configure(t, name, strings.Repeat(" ", int(draw.Below(changeBytes)))+"604800000", kind < 5)
+	}
+}
+
+// refused reports whether a change was refused, which only a full disk may do.
+func (f *topicAdmin) refused(what, name string, code int16) bool {
+	if code := kafka.ErrorCode(code); code != kafka.None && code != kafka.ErrKafkaStorageError {
+		f.Fail("%s of %s is answered with %v, and the disk is full at most", what, name, code)
+	}
+	return code != int16(kafka.None)
+}
+
+// done asks for a change and returns the answer; there always is one in a healed world.
+func done[R kmsg.Response](f *topicAdmin, t *task.Task, request kmsg.Request) (answer R) {
+	_, response := f.Call(t, request)
+	answer, ok := response.(R)
+	if !ok {
+		f.Fail("%s is not answered while the disk is full", kmsg.NameForKey(request.Key()))
+		return request.ResponseKind().(R)
+	}
+	return answer
+}
+
+func (f *topicAdmin) create(t *task.Task, name string) {
+	q := kmsg.NewPtrCreateTopicsRequest()
+	q.SetVersion(7)
+	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	q.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: 1, ReplicationFactor: 1}}
+	for _, one := range done[*kmsg.CreateTopicsResponse](f, t, q).Topics {
+		if !f.refused("CreateTopics", name, one.ErrorCode) {
+			f.topics[name] = &fullTopic{partitions: 1}
+		}
+	}
+}
+
+// collide asks for a topic whose name metrics could not tell from that of another one.
+func (f *topicAdmin) collide(t *task.Task, name string) {
+	q := kmsg.NewPtrCreateTopicsRequest()
+	q.SetVersion(7)
+	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	q.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: strings.ReplaceAll(name, "_", "."),
+		NumPartitions: 1, ReplicationFactor: 1}}
+	for _, one := range done[*kmsg.CreateTopicsResponse](f, t, q).Topics {
+		if code := kafka.ErrorCode(one.ErrorCode); code != kafka.ErrInvalidTopicException {
+			f.Fail("%s is there, and CreateTopics of %s is answered with %v", name, one.Topic, code)
+		}
+	}
+}
+
+func (f *topicAdmin) delete(t *task.Task, name string) {
+	q := kmsg.NewPtrDeleteTopicsRequest()
+	q.SetVersion(5)
+	q.TimeoutMillis, q.TopicNames = rpc.AdminTimeoutMillis, []string{name}
+	for _, one := range done[*kmsg.DeleteTopicsResponse](f, t, q).Topics {
+		if !f.refused("DeleteTopics", name, one.ErrorCode) {
+			delete(f.topics, name)
+		}
+	}
+}
+
+func (f *topicAdmin) grow(t *task.Task, name string) {
+	q := kmsg.NewPtrCreatePartitionsRequest()
+	q.SetVersion(3)
+	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	q.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: name,
+		Count: int32(f.topics[name].partitions) + 1}}
+	for _, one := range done[*kmsg.CreatePartitionsResponse](f, t, q).Topics {
+		if !f.refused("CreatePartitions", name, one.ErrorCode) {
+			f.topics[name].partitions++
+		}
+	}
+}
+
+// configure sets the topic's only setting, in one of the two ways.
+func (f *topicAdmin) configure(t *task.Task, name, value string, replace bool) {
+	const setting, ofTopic = "retention.ms", kmsg.ConfigResourceTypeTopic
+	code := int16(kafka.ErrUnknownServerError)
+	if replace {
+		q := kmsg.NewPtrAlterConfigsRequest()
+		q.Resources = []kmsg.AlterConfigsRequestResource{{ResourceType: ofTopic, ResourceName: name,
+			Configs: []kmsg.AlterConfigsRequestResourceConfig{{Name: setting, Value: &value}}}}
+		for _, one := range done[*kmsg.AlterConfigsResponse](f, t, q).Resources {
+			code = one.ErrorCode
+		}
+	} else {
+		q := kmsg.NewPtrIncrementalAlterConfigsRequest()
+		q.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: ofTopic,
+			ResourceName: name, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+				{Name: setting, Value: &value}}}}
+		for _, one := range done[*kmsg.IncrementalAlterConfigsResponse](f, t, q).Resources {
+			code = one.ErrorCode
+		}
+	}
+	if !f.refused("a change", name, code) {
+		f.topics[name].value = value
+	}
+}
+
+// check holds the metadata against what was answered.
+func (f *topicAdmin) check(now *image.Image) {
+	for i := range 4 {
+		name := fmt.Sprint(fullPrefix, i)
+		must, is := f.topics[name], now.Topic(name)
+		if f.Run.World.Failure() != nil || must == nil && is == nil {
+			continue
+		}
+		value, _ := now.Config(image.TopicResource(name)).Get("retention.ms")
+		if must == nil || is == nil || must.partitions != is.PartitionCount() || must.value != value {
+			f.Fail("the disk was full, and %s is not what was answered: %+v", name, must)
+		}
+	}
+}

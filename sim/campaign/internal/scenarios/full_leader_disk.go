@@ -1,0 +1,76 @@
+package scenarios
+
+import (
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// In some cluster runs one node's disk stays full after the other faults have ended. The node must
+// hand over all that another can lead, writes must succeed, and it must catch up afterwards.
+const (
+	fullLeaderOneIn = 6
+	fullLeaderRule  = "IL-FullLeaderHandsOver"
+)
+
+// FillLeaderDisk checks that a node with a full disk hands over its leaderships.
+func FillLeaderDisk(r *harness.Run) {
+	draw := chance.New(r.Shape.Seed, "full leader")
+	if r.Shape.Nodes < 3 || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
+		!draw.OneIn(fullLeaderOneIn) {
+		return
+	}
+	o := clients.AddTopicOwner(r, "filler", "full-leader")
+	o.Do("the topic is created", func(t *task.Task) {
+		o.Create(t, false, 2, r.Cluster.Brokers[:3]...)
+	})
+	o.Await("the ISR is complete", func(p *image.Partition) bool { return len(p.ISR) == 3 })
+	if r.AwaitQuorum(); r.World.Failure() != nil {
+		return
+	}
+	n, epoch := r.Cluster.Brokers[0], r.QuorumLeader().Quorum().Epoch()
+	if draw.OneIn(2) {
+		n = r.QuorumLeader()
+	}
+	r.AwaitConvergence("a node with a full disk leads nothing that another can lead",
+		func() harness.Blocker {
+			n.Disk().Squeeze(0) // retention may have freed some space
+			if left := keepsLeading(n, epoch); left != (harness.Blocker{}) {
+				return left
+			}
+			return r.QuorumBlocker()
+		})
+	o.Do("a batch is committed without the full disk", func(t *task.Task) {
+		for !o.WriteBatch(t, o.NextBatch(), check.AcksAll) {
+			t.Sleep(client.RetryPause)
+		}
+	})
+	n.Disk().Unsqueeze()
+	r.AwaitReplicas()
+	o.Close()
+}
+
+// keepsLeading names what the node still leads although another could: an epoch of the quorum, or
+// a partition.
+func keepsLeading(n *harness.Node, epoch kafka.LeaderEpoch) harness.Blocker {
+	if q := n.Quorum(); q != nil && q.Leads() && q.Epoch() == epoch && othersDecide(n) {
+		return harness.Blocker{Rule: fullLeaderRule, Reason: n.Name() + " still leads the quorum"}
+	}
+	other := func(id kafka.BrokerID) bool { return id != n.ID }
+	for topic := range n.Run.NewestImage().Topics() {
+		for i, p := range topic.Partitions() {
+			if p.Leader == n.ID && slices.ContainsFunc(p.Replicas, other) {
+				return harness.Blockerf(fullLeaderRule, "%s still leads %s-%d, with ISR %v", n.Name(),
+					topic.Name, i, p.ISR)
+			}
+		}
+	}
+	return harness.Blocker{}
+}

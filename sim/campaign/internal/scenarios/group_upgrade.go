@@ -1,0 +1,153 @@
+package scenarios
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/coordinators"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+	"odradek/sim/fault"
+)
+
+// Some runs of one broker end with two things that chance brings once in thousands of runs:
+//
+//   - A topic grows after a classic group has divided it, and then the group's static member comes
+//     back with the consumer protocol and the same subscription. It must get all partitions.
+//   - The broker starts again, and the first read of each group coordinator fails. The group must
+//     be served again without another start.
+const (
+	// lateGroupOneIn is how many runs with groups there are for each that ends so. All do that have
+	// the seldom fault by which the read fails.
+	lateGroupOneIn = 8
+	// lateName is that of the topic, the group, its member and the client.
+	lateName = "late-group"
+	// lateTimeoutMillis is the member's session and rebalance timeout.
+	lateTimeoutMillis = 30_000
+)
+
+// upgradingMember is the client of that group.
+type upgradingMember struct{ topicAdmin }
+
+// UpgradeGroup does all of it.
+func UpgradeGroup(r *harness.Run) {
+	draw := chance.New(r.Shape.Seed, "late groups")
+	picked := draw.OneIn(lateGroupOneIn) || r.World.Plan().On(fault.DiskErrorAtPlace)
+	if s := r.Shape; s.Nodes > 1 || s.Groups == nil || s.BitRot || s.RandomSettings ||
+		r.World.Failure() != nil || r.Cluster.RefusesToStart() || !picked {
+		return
+	}
+	m := &upgradingMember{topicAdmin{Actor: r.AddScripted(lateName), topics: map[string]*fullTopic{}}}
+	m.Do("a classic group becomes a consumer group", func(t *task.Task) {
+		if m.create(t, lateName); m.topics[lateName] != nil {
+			m.joinClassic(t)
+			m.grow(t, lateName)
+			m.joinAsConsumer(t)
+		}
+	})
+	if r.World.Failure() != nil {
+		return
+	}
+	n := r.Cluster.Brokers[0]
+	failures := &loadFailures{node: n}
+	r.OnBoot(func(_ *harness.Node, w *env.World) { w.Trace = failingLoadTrace{w.Trace, failures} })
+	n.Restart(shape.Kill)
+	m.Do("a group is served after a read has failed while it was loaded", func(t *task.Task) {
+		q := kmsg.NewPtrOffsetFetchRequest()
+		q.Version, q.Group = 5, lateName
+		askCoordinator(m, t, q, func(a *kmsg.OffsetFetchResponse) int16 { return a.ErrorCode })
+		m.Client.Close()
+	})
+	failures.stopped = true
+	r.World.DropAims()
+}
+
+// loadFailures tracks the partitions of __consumer_offsets whose first read was made to fail.
+type loadFailures struct {
+	node    *harness.Node
+	failed  []kafka.Partition
+	stopped bool
+}
+
+// failingLoadTrace injects a read error when a group coordinator first loads its partition.
+type failingLoadTrace struct {
+	env.Trace
+	*loadFailures
+}
+
+// Event implements env.Trace.
+func (l failingLoadTrace) Event(kind, subject string, a, b int64) {
+	loads := kind == coordinators.Loads && subject == kafka.ConsumerOffsetsTopic
+	if partition := kafka.Partition(a); loads && !l.stopped && !slices.Contains(l.failed, partition) {
+		l.failed = append(l.failed, partition)
+		l.node.FailNextRead(fmt.Sprintf("%s-%d", subject, partition))
+	}
+	l.Trace.Event(kind, subject, a, b)
+}
+
+// joinClassic makes the group, whose only member assigns the only partition to itself.
+func (m *upgradingMember) joinClassic(t *task.Task) {
+	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{lateName}}
+	join := kmsg.NewPtrJoinGroupRequest()
+	join.Version, join.Group, join.InstanceID = 5, lateName, kmsg.StringPtr(lateName)
+	join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = lateTimeoutMillis, lateTimeoutMillis
+	join.ProtocolType = "consumer"
+	join.Protocols = []kmsg.JoinGroupRequestProtocol{
+		{Name: "range", Metadata: subscription.AppendTo(nil)}}
+	joined := askCoordinator(m, t, join, func(a *kmsg.JoinGroupResponse) int16 { return a.ErrorCode })
+	assignment := kmsg.ConsumerMemberAssignment{
+		Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: lateName, Partitions: []int32{0}}}}
+	sync := kmsg.NewPtrSyncGroupRequest()
+	sync.Version, sync.Group, sync.InstanceID = 3, lateName, join.InstanceID
+	sync.MemberID, sync.Generation = joined.MemberID, joined.Generation
+	sync.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{
+		{MemberID: joined.MemberID, MemberAssignment: assignment.AppendTo(nil)}}
+	askCoordinator(m, t, sync, func(a *kmsg.SyncGroupResponse) int16 { return a.ErrorCode })
+}
+
+// joinAsConsumer takes the place of the classic member. Nobody has to revoke anything, so the first
+// answer has all partitions.
+func (m *upgradingMember) joinAsConsumer(t *task.Task) {
+	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
+	q.Version, q.Group, q.MemberID, q.InstanceID = 1, lateName, lateName, kmsg.StringPtr(lateName)
+	q.RebalanceTimeoutMillis, q.SubscribedTopicNames = lateTimeoutMillis, []string{lateName}
+	q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
+	answer := askCoordinator(m, t, q,
+		func(a *kmsg.ConsumerGroupHeartbeatResponse) int16 { return a.ErrorCode })
+	got := 0
+	if a := answer.Assignment; a != nil && len(a.Topics) == 1 {
+		got = len(a.Topics[0].Partitions)
+	}
+	if want := m.topics[lateName].partitions; got != want {
+		m.Fail("the only member of a group is assigned %d of %d partitions", got, want)
+	}
+}
+
+// askCoordinator sends a request until the group's coordinator answers; an error fails the run.
+func askCoordinator[R kmsg.Response](m *upgradingMember, t *task.Task, request kmsg.Request,
+	codeOf func(R) int16) R {
+	for ; ; t.Sleep(client.RetryPause) {
+		conn := m.Client.Coordinator(t, lateName, 3)
+		if conn == nil {
+			continue
+		}
+		_, response := conn.Call(t, request)
+		conn.Close()
+		answer, ok := response.(R)
+		if !ok || rpc.IsNoCoordinator(kafka.ErrorCode(codeOf(answer))) {
+			continue
+		}
+		if code := kafka.ErrorCode(codeOf(answer)); code != kafka.None {
+			m.Fail("%s is answered with %v", kmsg.NameForKey(request.Key()), code)
+		}
+		return answer
+	}
+}

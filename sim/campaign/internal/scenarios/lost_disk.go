@@ -1,0 +1,185 @@
+package scenarios
+
+import (
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/image"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/trace"
+)
+
+// LoseDisk takes from a node what others have, too, in one of three runs with several nodes: some
+// partitions' directories, or its whole disk, as when a new one takes its place. The node has to
+// get all of it back from the others.
+func LoseDisk(r *harness.Run, checker *invariants.Checker) {
+	draw := chance.New(r.Shape.Seed, "lost disk")
+	if r.Shape.Nodes < 2 || r.World.Failure() != nil || r.Cluster.RefusesToStart() || !draw.OneIn(3) {
+		return
+	}
+	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
+	wholly := draw.OneIn(2) && !beginsCluster(n) && othersDecide(n) && !hasOnlyCopy(n) &&
+		!holdsUpMajority(n)
+	var behind, ahead *harness.Node
+	if wholly && !r.Shape.Durability.DefaultMinISR {
+		behind, ahead = leaveVoterBehind(r, n)
+	}
+	if !killToLoseData(n) {
+		r.AwaitReplicas()
+		return
+	}
+	what := ""
+	if wholly {
+		checker.DiskLost(n)
+		for _, name := range n.Disk().Names("") {
+			n.Disk().RemoveAll(name)
+		}
+		what = "its disk"
+	} else {
+		lost := partitionDirs(n)
+		for i := range 1 + draw.Below(4) {
+			if len(lost) > 0 {
+				dir := lost[(i+draw.Uint64())%uint64(len(lost))]
+				n.Disk().RemoveAll(dir)
+				what += " " + dir
+			}
+		}
+	}
+	r.World.Trace().Alarm(trace.Note{At: r.World.Now(), Who: n.Name(), Kind: "loses", Subject: what})
+	if behind != nil {
+		r.Reconnect(behind)
+		r.Isolate(ahead)
+		r.World.RunFor(isolationLasts)
+		r.Reconnect(ahead)
+	} else if wholly {
+		needNewVoter(r, n)
+		needSnapshot(r, n)
+	}
+	r.AwaitReplicas()
+}
+
+// leaveVoterBehind prepares the worst moment for one of three voters to get a new disk, in a
+// cluster that has got kraft.version 1: it cuts another voter off until that lacks committed
+// metadata. When the third one is away then, the new disk must not help that one to lead. Both are
+// nil in other clusters.
+func leaveVoterBehind(r *harness.Run, n *harness.Node) (behind, ahead *harness.Node) {
+	own := n.Quorum()
+	static := func(n *harness.Node) bool { return n.Quorum() == nil || !n.Quorum().Dynamic() }
+	if r.Shape.Workload != shape.Replication || r.Shape.DynamicQuorum || r.Cluster.Any(static) ||
+		!own.Votes() || len(own.Voters()) != 3 {
+		return nil, nil
+	}
+	for _, v := range own.Voters() {
+		if other := r.Cluster.Node(v.ID); other != n && behind == nil && !other.Quorum().Leads() {
+			behind = other
+		} else if other != n {
+			ahead = other
+		}
+	}
+	if behind == nil {
+		return nil, nil
+	}
+	has := behind.Quorum().Log
+	r.Isolate(behind)
+	r.World.RunWhile(r.World.Now().Plus(isolationLasts),
+		func() bool { return own.HighWatermark() <= has.LogEndOffset() })
+	return behind, ahead
+}
+
+// beginsCluster reports whether a node on an empty disk cannot find its cluster: the first node
+// relies on the requests that a voter receives, and does not trust them in a secured cluster.
+func beginsCluster(n *harness.Node) bool {
+	return n.Run.Shape.DynamicQuorum && n.ID == n.Run.Cluster.Brokers[0].ID &&
+		(n.Run.Shape.Traits.Secured || n.Quorum() == nil || !n.Quorum().Votes())
+}
+
+// othersDecide reports whether the other voters are a majority. A new disk makes a node another
+// voter.
+func othersDecide(n *harness.Node) bool {
+	q := n.Quorum()
+	if q == nil {
+		return false
+	}
+	voters, others := q.Voters(), 0
+	for _, v := range voters {
+		if v.ID != n.ID {
+			others++
+		}
+	}
+	return others > len(voters)/2
+}
+
+// holdsUpMajority reports whether the node has metadata that another one lacks, whose settings name
+// the voters, and not its log. That one can't tell the node's new disk from the old one, and would
+// get its vote (KIP-853).
+func holdsUpMajority(n *harness.Node) bool {
+	own := n.Quorum()
+	return n.IsController() && n.Run.Cluster.Any(func(other *harness.Node) bool {
+		q := other.Quorum()
+		if !other.IsController() {
+			return false
+		} else if q == nil {
+			return !own.Dynamic()
+		}
+		return other != n && !q.Dynamic() && q.Log.FlushedEndOffset() < own.Log.LogEndOffset()
+	})
+}
+
+// hasOnlyCopy reports whether the node has a partition that no other has.
+func hasOnlyCopy(n *harness.Node) bool {
+	return isAloneAmong(n, func(p *image.Partition) []kafka.BrokerID { return p.Replicas })
+}
+
+// isAloneAmong reports whether the node is all of a list of brokers, of any partition.
+func isAloneAmong(n *harness.Node, brokers func(*image.Partition) []kafka.BrokerID) bool {
+	for topic := range n.Run.NewestImage().Topics() {
+		for _, p := range topic.Partitions() {
+			if slices.Equal(brokers(p), []kafka.BrokerID{n.ID}) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// partitionDirs are the directories of the partitions that the node and others have, in order.
+func partitionDirs(n *harness.Node) (dirs []string) {
+	held := map[string]bool{}
+	for topic := range n.Run.NewestImage().Topics() {
+		for i, p := range topic.Partitions() {
+			held[log.DirName(topic.Name, kafka.Partition(i))] = len(p.Replicas) > 1
+		}
+	}
+	for _, name := range n.Disk().Names("") {
+		if held[name] {
+			dirs = append(dirs, name)
+		}
+	}
+	return dirs
+}
+
+// killToLoseData kills the node, and reports whether the cluster must survive the loss of its data.
+// With the default min.insync.replicas it need not if the node ends up as the last ISR member:
+// only an operator may give up what that alone might have had.
+func killToLoseData(n *harness.Node) bool {
+	r := n.Run
+	if !r.Shape.Durability.DefaultMinISR || !othersDecide(n) {
+		n.Kill()
+		return true
+	}
+	n.KeepDown()
+	n.Kill()
+	fenced := func() bool { b := r.NewestImage().Broker(n.ID); return b == nil || b.Fenced }
+	r.World.RunWhile(r.World.Now().Plus(isolationLasts), func() bool { return !fenced() })
+	r.World.RunAt(r.World.Now(), n.ComeBack)
+	return fenced() && !isAloneAmong(n, func(p *image.Partition) []kafka.BrokerID {
+		if len(p.Replicas) == 1 {
+			return nil // such a replica is never taken away
+		}
+		return p.ISR
+	})
+}

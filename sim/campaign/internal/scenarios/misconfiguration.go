@@ -1,0 +1,97 @@
+package scenarios
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"odradek/broker"
+	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/chance"
+	"odradek/sim/server"
+	"odradek/sim/trace"
+)
+
+// mistakesOneIn is how many cluster runs there are for each in which an operator restarts a member
+// with wrong settings.
+const mistakesOneIn = 4
+
+// misconfiguration is a change of settings that a member has to refuse.
+type misconfiguration struct {
+	name string
+	edit func(*server.Config)
+}
+
+func possibleMistakes(n *harness.Node) []misconfiguration {
+	all := []misconfiguration{{"no cluster settings", func(c *server.Config) {
+		c.Cluster, c.OnlyController = nil, false
+	}}}
+	// A log that contains the voter set overrides the settings.
+	if n.Run.Shape.DynamicQuorum || n.Run.Cluster.KRaftUpgradeRequested ||
+		len(n.Quorum().Voters()) < 2 {
+		return all
+	}
+	self := []kafka.BrokerID{n.ID}
+	return append(all,
+		misconfiguration{"no voter list", func(c *server.Config) { c.Cluster, c.Joins = self, true }},
+		misconfiguration{"itself as the only voter", func(c *server.Config) {
+			c.Cluster, c.Joins = self, false
+		}},
+		misconfiguration{"another voter list", func(c *server.Config) {
+			c.Cluster, c.Joins = []kafka.BrokerID{n.ID, 998, 999}, false
+		}})
+}
+
+// StartMisconfigured restarts a member with each mistake, and then with its own settings.
+func StartMisconfigured(r *harness.Run) {
+	draw := chance.New(r.Shape.Seed, "mistakes")
+	if r.Shape.Nodes < 2 || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
+		!draw.OneIn(mistakesOneIn) {
+		return
+	}
+	r.AwaitQuorum()
+	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
+	if n.Quorum() == nil {
+		return
+	}
+	mistakes := possibleMistakes(n)
+	n.KeepDown()
+	n.Kill()
+	if draw.OneIn(2) {
+		dropRecordedMembership(n)
+	}
+	n.HaltCauses.Misconfigured = true
+	for _, m := range mistakes {
+		mustRefuse(n, m)
+	}
+	n.HaltCauses.Misconfigured = false
+	n.ComeBack()
+	r.AwaitReplicas()
+}
+
+// dropRecordedMembership leaves meta.properties as releases before the odradek.* keys wrote it.
+func dropRecordedMembership(n *harness.Node) {
+	text, _ := n.Disk().Contents("meta.properties")
+	text, _, _ = bytes.Cut(text, []byte("odradek."))
+	n.Disk().Put("meta.properties", slices.Clone(text))
+}
+
+func mustRefuse(n *harness.Node, m misconfiguration) {
+	r := n.Run
+	restore, err := n.Reconfigure(m.edit)
+	if err != nil || r.World.Failure() != nil {
+		return // with this run's other settings, the mistake does not even load
+	}
+	defer restore()
+	r.World.Trace().Alarm(trace.Note{At: r.World.Now(), Who: n.Name(), Kind: "is started with",
+		Subject: m.name})
+	n.Start()
+	r.World.RunWhile(r.World.Now().Plus(harness.ClusterSetupTime), n.Up)
+	if n.Up() || !errors.Is(n.LastWord(), broker.ErrMembership) {
+		r.Violation("R-MemberStaysInQuorum",
+			"A member refuses settings that separate it from its quorum.",
+			n.Name(), "it is started with %s, and does not refuse that (last error: %v)", m.name,
+			n.LastWord())
+	}
+}

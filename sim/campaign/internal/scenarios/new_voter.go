@@ -1,0 +1,42 @@
+package scenarios
+
+import (
+	"slices"
+
+	"odradek/sim/campaign/internal/harness"
+)
+
+// needNewVoter waits for a node with a new disk to become one of three voters. Its leader is cut
+// off when the third one has the record that says so, and the node has not. So the third one needs
+// the vote of a node that takes itself for an observer. Source: KIP-853.
+func needNewVoter(r *harness.Run, n *harness.Node) {
+	if !r.Shape.DynamicQuorum || len(r.Cluster.All) != 3 || r.World.Failure() != nil {
+		return
+	}
+	within := func(holds func() bool) bool {
+		r.World.RunWhile(r.World.Now().Plus(electionLasts), func() bool { return !holds() })
+		return holds()
+	}
+	if !within(func() bool { return n.IsVoterFor(r.QuorumLeader()) }) || n.Quorum().Votes() {
+		return
+	}
+	leader := r.QuorumLeader()
+	third := r.Cluster.All[slices.IndexFunc(r.Cluster.All,
+		func(other *harness.Node) bool { return other != n && other != leader })]
+	r.World.Cut(leader.Node.Node, n.Node.Node)
+	if within(func() bool { return n.IsVoterFor(third) }) && r.QuorumLeader() == leader &&
+		len(third.Quorum().Voters()) == 3 {
+		r.Isolate(leader)
+		r.World.RunFor(isolationLasts) // and so it is fenced, too
+		elected := func() bool { now := r.QuorumLeader(); return now != nil && now != leader }
+		r.World.RunWhile(r.World.Now().Plus(harness.ConvergenceTimeout), func() bool {
+			return !elected()
+		})
+		if !elected() && r.World.Failure() == nil {
+			n.Violation("RL-ObserverVotes", "A new voter votes before it knows that it is one.",
+				"node %d needs its vote, and is not elected in %v", third.ID, harness.ConvergenceTimeout)
+		}
+		r.Reconnect(leader)
+	}
+	r.World.Mend(leader.Node.Node, n.Node.Node)
+}

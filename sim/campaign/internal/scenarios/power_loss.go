@@ -1,0 +1,153 @@
+package scenarios
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"odradek/core/kafka"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/shape"
+)
+
+// With flush.policy=background the broker's word is Kafka's: what it acknowledged
+// outlives its process, and not its machine. So a loss of power ends one life of
+// the partitions and begins another. Each is held against every promise on its
+// own, and between the two stands what Kafka does promise:
+//
+//	before   0 ......... logStart ............................ end
+//	after    0 ................ logStart .......... end
+//	                               the same records    gone
+//
+// A log may lose its end, but nothing from its midst; its start may not fall back,
+// as a reader who was told of it would see what was deleted; and what is there is
+// what was there. In the second life clients write on, the process is killed, and
+// again nothing of what it acknowledged may be missing.
+
+// ResumeAfterPowerLoss is the second life of a run.
+func ResumeAfterPowerLoss(r *harness.Run, scan *clients.Scanner, writers *clients.Producers) {
+	first := r.Recorder
+	r.BeforePowerLoss = &first
+	r.Recorder = first.Successor()
+	scan.Scan()
+	if r.World.Failure() != nil {
+		return
+	}
+	origins := first.Origins()
+	inherit(r, &first.WithoutRetention, &r.Recorder.WithoutRetention, origins, false)
+	inherit(r, &first.WithRetention, &r.Recorder.WithRetention, origins, true)
+	r.Stopping = false
+	r.AddActor("heir-idempotent", writers.NewIdempotent)
+	r.AddActor("heir-plain", writers.NewPlain)
+	r.AddActor("heir-consumer", clients.NewConsumer)
+	r.World.RunFor(harness.SettleTime)
+	r.Stopping = true
+	r.Await("the clients of the second life end", harness.StepTimeout, r.AllDone)
+	scan.Scan()
+	r.RestartAll(shape.Kill, nil)
+}
+
+// inherit holds what the second life found against what the first one left, and
+// enters it as what the second begins with.
+func inherit(r *harness.Run, first, second *check.History, origins map[check.Hash]history.Origin,
+	retention bool) {
+	last := map[kafka.TopicPartition]*check.Scan{}
+	for i := range first.Scans {
+		last[first.Scans[i].Partition] = &first.Scans[i]
+	}
+	for i := range second.Scans {
+		after := &second.Scans[i]
+		before := last[after.Partition]
+		if before == nil {
+			continue // nobody could read it, and the first life's verdict says so
+		}
+		if wrong := check.Remains(before, withoutLate(after, before, origins), retention); wrong != "" {
+			r.World.Fail("check", fmt.Sprintf("%s-%d after a power loss: %s",
+				r.Ledger.ByID[after.Partition.Topic].Name, after.Partition.Partition, wrong))
+			return
+		}
+		r.Sometimes(coverage.RecordsLost, after.End < before.End)
+		bequeath(r, second, after, origins)
+	}
+}
+
+// withoutLate is what a scan found but for batches that came in after the one before
+// it: requests whose clients had given them up, or sent them again, may arrive late.
+func withoutLate(after, before *check.Scan, origins map[check.Hash]history.Origin) *check.Scan {
+	early := *after
+	for len(early.Records) > 0 {
+		last := early.Records[len(early.Records)-1]
+		from, known := origins[last.Hash]
+		if last.Offset < before.End || !known ||
+			from.Batch.Outcome == check.OK && (from.Batch.Idempotent() || from.Batch.Sends == 1) {
+			break
+		}
+		early.Records, early.End = early.Records[:len(early.Records)-1], last.Offset
+	}
+	return &early
+}
+
+// bequeath enters what a partition begins its second life with: the batches that
+// are there, acknowledged before anything else, and one in the place of all that had
+// gone before them, with its deletion.
+func bequeath(r *harness.Run, h *check.History, found *check.Scan,
+	origins map[check.Hash]history.Origin) {
+	acknowledged := func(records []check.Hash, base kafka.Offset) {
+		o := r.Recorder.Operation(0, 1)
+		o.Return, o.Outcome = 2, check.OK
+		h.Produces = append(h.Produces, check.Produce{Operation: o, Partition: found.Partition,
+			Records: records, Acks: check.AcksAll, Base: base, ProducerID: kafka.NoProducerID,
+			Sends: 1})
+	}
+	begin := found.LogStart
+	index := map[*history.Produced]int{}
+	for i, record := range found.Records {
+		from, known := origins[record.Hash]
+		if !known {
+			continue // the first life's verdict says so
+		}
+		base := record.Offset - kafka.Offset(from.Index)
+		begin = min(begin, base)
+		at, again := index[from.Batch]
+		switch {
+		case !again:
+			index[from.Batch] = len(h.Produces)
+			acknowledged(from.Batch.Records, base)
+		case i > 0 && from.Index == 0:
+			h.Produces[at].Sends++ // without idempotence it may be there twice
+		}
+	}
+	start := firstStart(h, found)
+	if found.LogStart == 0 {
+		return
+	}
+	gone := make([]check.Hash, begin)
+	for i := range gone {
+		gone[i] = check.HashOf([]byte("gone"), binary.BigEndian.AppendUint64(nil, uint64(i)))
+	}
+	if begin > 0 {
+		acknowledged(gone, 0)
+	}
+	if start == 0 {
+		return // all that is gone went in the second life, by retention
+	}
+	o := r.Recorder.Operation(0, 3)
+	o.Return, o.Outcome = 4, check.OK
+	h.Deletes = append(h.Deletes, check.DeleteRecords{Operation: o, Partition: found.Partition,
+		Before: start, LogStart: start})
+}
+
+// firstStart is where a partition began its second life: retention may have been at
+// work by the time that the scan was through.
+func firstStart(h *check.History, found *check.Scan) kafka.Offset {
+	start := found.LogStart
+	for i := range h.Lists {
+		if l := &h.Lists[i]; l.Earliest && l.Partition == found.Partition {
+			start = min(start, l.Offset)
+		}
+	}
+	return start
+}

@@ -1,0 +1,118 @@
+package scenarios
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/crashpoints"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+	"odradek/sim/disk"
+)
+
+// A voter that gets a snapshot first gives the file its name, then syncs the directory, and then
+// gives up its log. A process that is killed after the first leaves the rest to the next one, with
+// a name that a loss of power would take back, and a log that may reach the snapshot's end with
+// records that were never committed. The workload Replication brings that about.
+const (
+	uncommittedTopic = "vain"
+	// uncommittedPartitions make more records than the others write until they have a snapshot.
+	uncommittedPartitions = 100
+	// uncommittedTimeoutMillis ends the request long before the node is connected again.
+	uncommittedTimeoutMillis = 100
+)
+
+// CrashInSnapshotInstall cuts the quorum's leader off until it needs a snapshot, and kills it as it
+// gets that.
+func CrashInSnapshotInstall(r *harness.Run) {
+	draw := chance.New(r.Shape.Seed, "cut install")
+	n := r.QuorumLeader()
+	if r.Shape.Workload != shape.Replication || r.World.Failure() != nil || n == nil ||
+		!othersDecide(n) || r.LostVoter() != nil || !snapshotsOften(r.Shape) {
+		return
+	}
+	shared := n.Quorum().Log.LogEndOffset()
+	r.Isolate(n)
+	if slices.Contains(r.Cluster.Brokers, n) {
+		proposeInVain(r, n)
+	}
+	other := func() bool {
+		leader := r.QuorumLeader()
+		return leader != nil && leader != n && leader.Quorum().HighWatermark() > shared
+	}
+	late := r.World.Now().Plus(harness.StepTimeout / 2)
+	r.Await("another node leads the quorum", harness.StepTimeout, func() bool {
+		return other() || r.World.Now() > late && knowsVotersAlone(n)
+	})
+	if !other() { // n may lead again, and commit what it has written
+		r.Ledger.Ignore(func(name string) bool { return name == uncommittedTopic })
+	}
+	lacks := func() bool { return other() && r.QuorumLeader().Quorum().Log.LogStartOffset() > shared }
+	r.World.RunWhile(r.World.Now().Plus(isolationLasts), func() bool { return !lacks() })
+	r.Reconnect(n)
+	if lacks() {
+		before := n.Incarnations()
+		n.Disk().AimAt(disk.Place{Verb: disk.Rename, File: crashpoints.MetadataSnapshot}, disk.After,
+			func() { n.Doom(false) })
+		r.World.RunWhile(r.World.Now().Plus(electionLasts), n.Up)
+		if n.Disk().DropAims(); !n.Up() && draw.OneIn(2) {
+			losePowerAtCut(r, n, before)
+		}
+	}
+	r.AwaitReplicas()
+}
+
+// knowsVotersAlone reports whether no other node has got the node's last change of voters. The
+// others may be unable to elect then: one of them has a new address, say, and the shorter log.
+func knowsVotersAlone(n *harness.Node) bool {
+	own := n.Quorum()
+	return own != nil && !n.Run.Cluster.Any(func(other *harness.Node) bool {
+		q := other.Quorum()
+		return other != n && q != nil && reflect.DeepEqual(q.Voters(), own.Voters())
+	})
+}
+
+// snapshotsOften reports whether the loss of a node changes enough metadata for a snapshot.
+func snapshotsOften(s *shape.Shape) bool {
+	return slices.ContainsFunc(s.Settings, func(e config.Entry) bool {
+		return e.Name == config.MetadataSnapshotBytes && (e.Value == "2000" || e.Value == "4000")
+	})
+}
+
+// proposeInVain has a leader that is cut off write many records.
+func proposeInVain(r *harness.Run, n *harness.Node) {
+	a := r.AddScripted("proposer")
+	a.Do("a topic is asked for", func(t *task.Task) {
+		request := kmsg.NewPtrCreateTopicsRequest()
+		request.SetVersion(7)
+		request.TimeoutMillis = uncommittedTimeoutMillis
+		one := kmsg.NewCreateTopicsRequestTopic()
+		one.Topic, one.NumPartitions, one.ReplicationFactor = uncommittedTopic, uncommittedPartitions, 1
+		request.Topics = append(request.Topics, one)
+		conn, err := client.Dial(t, a.Options(), n.Address(), t.Now().Plus(client.DialPatience))
+		if err == nil {
+			conn.Call(t, request)
+			conn.Close()
+		}
+	})
+}
+
+// losePowerAtCut has the node's next process lose power if it gives up its log for a new segment
+// before it takes part in the quorum.
+func losePowerAtCut(r *harness.Run, n *harness.Node, before int) {
+	cuts := false
+	n.Disk().AimAt(disk.Place{Verb: disk.Create, File: "segment"}, disk.After,
+		func() { cuts = true })
+	r.World.RunWhile(r.World.Now().Plus(electionLasts), func() bool {
+		return !cuts && (n.Incarnations() == before || n.Quorum() == nil)
+	})
+	if n.Disk().DropAims(); cuts {
+		r.World.Plan().During(n.PowerLoss)
+	}
+}

@@ -1,0 +1,241 @@
+package scenarios
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/core/log"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+)
+
+// Half of the runs of the workload Failover continue with a compacted partition whose tombstones
+// and transaction markers reach their delete horizon while a replica is away.
+
+const (
+	// expiryPasses is how many passes let a marker expire: one removes its transaction's records,
+	// one sets its horizon and one removes it. The rest is margin.
+	expiryPasses = 6
+)
+
+// expiry is that scenario. At the start of a case a leads, and a, b and c are in the ISR.
+type expiry struct {
+	*failover
+	producer expiryProducer
+	// keys counts the keys that newKey has returned.
+	keys int
+}
+
+// RaceTombstoneExpiry runs two cases, and compares the replicas after each.
+func RaceTombstoneExpiry(r *harness.Run, checker *invariants.Checker) {
+	if !r.Shape.RacesExpiry() || r.World.Failure() != nil {
+		return
+	}
+	r.AwaitQuorum()
+	e := &expiry{failover: &failover{TopicOwner: clients.AddTopicOwner(r, "deleter", failoverTopic),
+		checker: checker, draw: chance.New(r.Shape.Seed, "expiry")}}
+	e.a, e.b, e.c = r.Cluster.Brokers[0], r.Cluster.Brokers[1], r.Cluster.Brokers[2]
+	e.Do("the compacted topic is created", e.createCompacted)
+	e.Await("the topic is known", func(*image.Partition) bool { return true })
+	// The log's first batch is not of epoch 0, and is compacted.
+	r.AwaitReplicas()
+	e.elect(e.b)
+	e.write("first")
+	e.write("first")
+	cases := []func(){e.stayDown, e.pauseAfterFill, e.leaveAndReturn, e.changeLeaderDuringFill,
+		e.startInGap}
+	for range 2 {
+		e.write(e.newKey())
+		if r.AwaitReplicas(); r.World.Failure() == nil && e.elect(e.a) {
+			cases[e.draw.Below(uint64(len(cases)))]()
+		}
+		e.write(e.newKey())
+		if checker.CompareReplicas(); r.World.Failure() == nil {
+			checker.CheckEpochs()
+		}
+		e.a, e.b, e.c = e.c, e.a, e.b
+	}
+	e.awaitExpiry()
+	checker.CompareReplicas()
+	e.keepCleanersBusy()
+	e.Close()
+}
+
+// deleteDuring replicates a value and an open transaction, and calls leave. Then it deletes the
+// key, ends the transaction and has the log compacted until both could have expired.
+func (e *expiry) deleteDuring(leave func()) {
+	deleted, transactional, commit := e.newKey(), e.newKey(), e.draw.OneIn(3)
+	e.write(deleted)
+	e.beginTransaction(transactional)
+	e.Run.AwaitReplicas()
+	leave()
+	e.produce(deleted, nil)
+	e.endTransaction(commit)
+	if commit {
+		e.write(transactional)
+	}
+	// The producer's last batch and its marker never expire.
+	e.beginTransaction(e.newKey())
+	e.endTransaction(!commit)
+	e.compact(expiryPasses)
+}
+
+// stayDown restarts c after the delete horizon, in some runs under another leader. The others have
+// held what it needs, so it keeps its log.
+func (e *expiry) stayDown() {
+	e.deleteDuring(func() { e.takeDown(e.c) })
+	if e.draw.OneIn(2) {
+		e.elect(e.b)
+	}
+	e.c.ComeBack()
+	e.Run.AwaitReplicas()
+	if r := e.replicaOn(e.c); r != nil && r.Log.Resets() > 0 && e.Run.World.Failure() == nil {
+		e.Run.Violation("I-TombstonesHeld", "A replica that was only down keeps its compacted log.",
+			e.c.Name(), "it re-replicates %s-0", failoverTopic)
+	}
+}
+
+// pauseAfterFill pauses c in the leader epoch in which it was filled: it relies on the leader.
+func (e *expiry) pauseAfterFill() {
+	e.loseLog(e.c)
+	resume := func() {}
+	e.deleteDuring(func() { resume = e.c.Pause() })
+	resume()
+}
+
+// leaveAndReturn unassigns c while it is down, so that nothing is held for it, and assigns it again
+// before it can delete its log. In some runs the leader restarts, and forgets what has expired.
+func (e *expiry) leaveAndReturn() {
+	e.deleteDuring(func() {
+		e.takeDown(e.c)
+		e.assign(e.a, e.b)
+	})
+	if e.draw.OneIn(2) {
+		e.takeDown(e.a)
+		e.a.ComeBack()
+		e.awaitInSync(e.a)
+	}
+	e.elect(e.a) // which assigns all three
+	e.c.ComeBack()
+}
+
+// changeLeaderDuringFill has c copy one part of the log from a and the rest from b.
+func (e *expiry) changeLeaderDuringFill() {
+	key := e.newKey()
+	e.write(key)
+	e.compact(1)
+	e.produce(key, nil)
+	e.compact(int(e.draw.Below(expiryPasses)))
+	e.slow(e.a, e.c)
+	e.loseLog(e.c)
+	e.within(stepPatience, func() bool {
+		r := e.replicaOn(e.c)
+		return r != nil && r.Log.LogEndOffset() > r.Log.LogStartOffset()
+	})
+	e.elect(e.b)
+	e.Run.World.Slow(e.a.Node.Node, e.c.Node.Node, 0)
+}
+
+// startInGap leaves a with uncommitted records at offsets that b then writes and compacts. The log
+// start moves into that gap, and c, which is filled afterwards, leads when a returns.
+func (e *expiry) startInGap() {
+	const overwrites = 4
+	e.write(e.newKey())
+	e.Run.AwaitReplicas()
+	gap := e.checker.CommittedEnd(e.Topic.Partition(0)) + 2
+	e.cut(e.a, e.b)
+	e.cut(e.a, e.c)
+	for range overwrites - 1 + e.draw.Below(3) {
+		e.writeUncommitted(e.a)
+	}
+	e.takeDown(e.a)
+	e.Run.World.Mend(e.a.Node.Node, e.b.Node.Node)
+	e.Run.World.Mend(e.a.Node.Node, e.c.Node.Node)
+	if isr := e.partition().ISR; len(isr) == 1 && isr[0] == e.a.ID {
+		e.a.ComeBack() // a very short lag limit has left no replica that could take over
+		return
+	}
+	for range overwrites {
+		e.write("overwritten")
+	}
+	e.compact(expiryPasses / 2)
+	e.deleteRecords(gap)
+	e.awaitInSync(e.b)
+	e.loseLog(e.c)
+	e.awaitInSync(e.c)
+	e.elect(e.c)
+	e.a.ComeBack()
+}
+
+// awaitExpiry checks that every replica, leader or not, removes its tombstones and markers once all
+// are in the ISR.
+func (e *expiry) awaitExpiry() {
+	r := e.Run
+	if r.Cluster.Any(func(n *harness.Node) bool { return len(n.Jumps()) > 0 }) {
+		return // a horizon may have been set by a clock that is days ahead
+	}
+	deadline := r.World.Now().Plus(harness.ConvergenceTimeout)
+	for _, n := range []*harness.Node{e.a, e.b, e.c} {
+		for ; r.World.Failure() == nil && e.expirableOn(n) > 0; e.compact(1) {
+			if r.World.Now() > deadline {
+				r.Violation("IL-TombstonesExpire", "Tombstones and markers expire while the ISR is complete.",
+					n.Name(), "%s-0 still has %d", failoverTopic, e.expirableOn(n))
+			}
+		}
+	}
+}
+
+func (e *expiry) expirableOn(n *harness.Node) int {
+	if r := e.replicaOn(n); r != nil {
+		return invariants.CountExpirable(n, r)
+	}
+	return 0
+}
+
+// keepCleanersBusy writes segments that cannot be merged. Passes get long, and the topic's deletion
+// interrupts them.
+func (e *expiry) keepCleanersBusy() {
+	e.Do("segments get small", func(t *task.Task) {
+		e.configure(t, [][2]string{{config.SegmentIndexBytes, "16"}, {"index.interval.bytes", "0"}})
+	})
+	for range 20 {
+		e.write(e.newKey())
+	}
+	e.within(2*shape.ExpiryBackoff, func() bool {
+		return slices.ContainsFunc(e.a.Disk().Names(log.DirName(failoverTopic, 0)),
+			func(name string) bool { return strings.HasSuffix(name, ".cleaned") })
+	})
+}
+
+// compact rolls a segment for each of several passes.
+func (e *expiry) compact(passes int) {
+	for range passes {
+		e.write(e.newKey())
+		e.Run.World.RunFor(2 * shape.ExpiryBackoff)
+	}
+}
+
+// loseLog restarts a node without the partition's directory.
+func (e *expiry) loseLog(n *harness.Node) {
+	e.takeDown(n)
+	n.Disk().RemoveAll(log.DirName(failoverTopic, 0))
+	n.ComeBack()
+}
+
+func (e *expiry) awaitInSync(n *harness.Node) {
+	e.Await("the replica is in the ISR", func(p *image.Partition) bool {
+		return slices.Contains(p.ISR, n.ID) && e.replicaOn(n) != nil
+	})
+}
+
+func (e *expiry) newKey() string {
+	e.keys++
+	return fmt.Sprint("key-", e.keys)
+}

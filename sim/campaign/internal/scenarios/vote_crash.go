@@ -1,0 +1,50 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"odradek/sim/campaign/internal/crashpoints"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/disk"
+)
+
+// A vote is written to a new file, which then gets the name of the old one. A process that is
+// killed right there leaves a vote that the next process can read, and that a loss of power would
+// take back. That takes two faults, each at its moment: the workload Replication brings them about.
+const (
+	// votesCutMax is how often a run does at most.
+	votesCutMax = 2
+	// electionLasts is how long an election may take to begin, and a node to start again.
+	electionLasts = 5 * time.Second
+)
+
+// CrashInVote has the quorum's leader die, another node be killed as it votes, and that one lose
+// power as soon as it knows of its vote again. The invariants tell whether it remembers.
+func CrashInVote(r *harness.Run, checker *invariants.Checker) {
+	draw := chance.New(r.Shape.Seed, "cut votes")
+	nodes := slices.DeleteFunc(slices.Clone(r.Cluster.All),
+		func(n *harness.Node) bool { return !n.IsController() })
+	leads := func(n *harness.Node) bool { return n.Quorum() != nil && n.Quorum().Leads() }
+	for range draw.Below(votesCutMax + 1) {
+		at := slices.IndexFunc(nodes, leads)
+		if r.Shape.Workload != shape.Replication || at < 0 || len(nodes) < 3 || r.World.Failure() != nil {
+			return
+		}
+		n := nodes[(at+1+int(draw.Below(uint64(len(nodes)-1))))%len(nodes)]
+		before := n.Incarnations()
+		back := func() bool { return n.Incarnations() > before && n.Quorum() != nil }
+		n.Disk().AimAt(disk.Place{Verb: disk.Rename, File: crashpoints.QuorumState}, disk.After,
+			func() { n.Doom(false) })
+		nodes[at].Kill()
+		r.World.RunWhile(r.World.Now().Plus(electionLasts), func() bool { return !back() })
+		if n.Disk().DropAims(); back() {
+			checker.Check()
+			r.World.Plan().During(n.PowerLoss)
+		}
+		r.AwaitReplicas()
+	}
+}

@@ -1,0 +1,159 @@
+package security
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// The rules of authorization.
+const (
+	// ruleRefusedHasNoEffect: nothing that was refused is ever written or read.
+	ruleRefusedHasNoEffect = "A-RefusedHasNoEffect"
+	// ruleGrantedByRight: nothing is granted without a right that may have held at that node.
+	ruleGrantedByRight = "A-GrantedByRight"
+	// ruleRightIsGranted: nothing is refused whose right certainly held at that node.
+	ruleRightIsGranted = "A-RightIsGranted"
+)
+
+// What the aclClient has to meet now and then.
+const (
+	rightGranted  = "campaign: a request is granted by an ACL"
+	rightRevoked  = "campaign: a request is refused whose right was revoked"
+	rightChanging = "campaign: a request is answered while its right changes"
+)
+
+// aclEntry is one ACL of the user's.
+type aclEntry struct {
+	resource   kmsg.ACLResourceType
+	pattern    kmsg.ACLResourcePatternType
+	name       string
+	operation  kmsg.ACLOperation
+	permission kmsg.ACLPermissionType
+}
+
+// permits decides about the guarded topic or group. It shares no code with the broker's authorizer.
+func permits(rights []aclEntry, operation kmsg.ACLOperation, resource kmsg.ACLResourceType) bool {
+	allowed := false
+	for _, e := range rights {
+		if e.resource != resource || e.name != "*" && !strings.HasPrefix(guarded, e.name) {
+			continue
+		}
+		implied := kmsg.ACLOperationDescribe
+		if e.operation == kmsg.ACLOperationAlterConfigs {
+			implied = kmsg.ACLOperationDescribeConfigs
+		}
+		named := e.operation == operation || e.operation == kmsg.ACLOperationAll
+		if e.permission == kmsg.ACLPermissionTypeAllow {
+			allowed = allowed || named || implied == operation
+		} else if named {
+			return false
+		}
+	}
+	return allowed
+}
+
+// aclHistory is what the ACLs of one user have been, and how far each node certainly has come.
+type aclHistory struct {
+	// versions are all committed, except that the last may be under way.
+	versions [][]aclEntry
+	// applied is the last version whose change a node has acknowledged itself.
+	applied map[*harness.Node]int
+	// lives has, for each committed version from 1 on, the processes that the nodes had at that time.
+	lives []map[*harness.Node]int
+}
+
+func newACLHistory() aclHistory {
+	return aclHistory{versions: [][]aclEntry{nil}, applied: map[*harness.Node]int{}}
+}
+
+func (h *aclHistory) latest() []aclEntry { return h.versions[len(h.versions)-1] }
+
+func (h *aclHistory) propose(next []aclEntry) { h.versions = append(h.versions, next) }
+
+func (h *aclHistory) appliedAt(n *harness.Node) { h.applied[n] = len(h.versions) - 1 }
+
+func (h *aclHistory) committed(nodes []*harness.Node) {
+	lives := map[*harness.Node]int{}
+	for _, n := range nodes {
+		lives[n] = n.Incarnations()
+	}
+	h.lives = append(h.lives, lives)
+}
+
+// possible are the versions that a process of a node may decide by: none older than what the node
+// has acknowledged, or than what was committed before the process began.
+func (h *aclHistory) possible(n *harness.Node, life int) [][]aclEntry {
+	oldest := h.applied[n]
+	for oldest < len(h.lives) && h.lives[oldest][n] < life {
+		oldest++
+	}
+	return h.versions[oldest:]
+}
+
+// judge holds one decision of a broker against the ACLs that it may have had.
+func (q *aclProbe) judge(operation kmsg.ACLOperation, resource kmsg.ACLResourceType,
+	refused bool) {
+	allows := func(rights []aclEntry) bool { return permits(rights, operation, resource) }
+	mayAllow := slices.ContainsFunc(q.possible, allows)
+	mayDeny := slices.ContainsFunc(q.possible, func(rights []aclEntry) bool { return !allows(rights) })
+	const text = "%s: %s has %s %v on the %v to %s, whose ACLs are %+v"
+	switch user := restrictedUser(q.user); {
+	case !refused && !mayAllow:
+		q.FailOnLoss(text, ruleGrantedByRight, q.at.Name(), "granted", operation, resource, user,
+			q.history.latest())
+	case refused && !mayDeny:
+		q.FailOnLoss(text, ruleRightIsGranted, q.at.Name(), "refused", operation, resource, user,
+			q.history.latest())
+	}
+	if refused {
+		q.refused[q.serial] = true
+	}
+	sometimes := q.World.Trace.Sometimes
+	sometimes(rightGranted, !refused)
+	sometimes(rightRevoked, !mayAllow && slices.ContainsFunc(q.history.versions, allows))
+	sometimes(rightChanging, mayAllow && mayDeny)
+}
+
+// lookForEffects searches the topic's setting, the group's offset and the records for refusals.
+func (c *aclClient) lookForEffects(t *task.Task) {
+	for _, n := range c.Run.Cluster.Brokers {
+		for _, shard := range n.Shards() {
+			text, _ := shard.Metadata().Config(image.TopicResource(guarded)).Get(guardedSetting)
+			if value, _ := strconv.ParseInt(text, 10, 64); c.refused[value-guardedSettingBase] {
+				c.Fail("%s: %s=%s was refused, and is set", ruleRefusedHasNoEffect, guardedSetting, text)
+			}
+		}
+	}
+	if conn := c.Client.Coordinator(t, guarded, 3); conn != nil {
+		_, response := conn.Call(t, &kmsg.OffsetFetchRequest{Version: 7, Group: guarded})
+		conn.Close()
+		if r, ok := response.(*kmsg.OffsetFetchResponse); ok && len(r.Topics) > 0 {
+			if offset := r.Topics[0].Partitions[0].Offset; c.refused[offset] {
+				c.Fail("%s: offset %d was refused, and is committed", ruleRefusedHasNoEffect, offset)
+			}
+		}
+	}
+	_, response := c.CallLeader(t, kafka.TopicPartition{Topic: c.topic}, c.fetchRequest(12, c.readTo))
+	r, ok := response.(*kmsg.FetchResponse)
+	if !ok || len(r.Topics) == 0 {
+		return
+	}
+	fetched, err := c.Run.Reader.ReadAll(r.Topics[0].Partitions[0].RecordBatches)
+	if err != nil {
+		c.Fail("the records of %s: %v", guarded, err)
+	}
+	for _, one := range fetched.Records {
+		if c.refusedRecords[one.Hash] {
+			c.Fail("%s: the record at offset %d was refused", ruleRefusedHasNoEffect, one.Offset)
+		}
+	}
+	c.readTo = fetched.Next(c.readTo)
+}

@@ -1,0 +1,254 @@
+package security
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/sasl"
+	"odradek/core/task"
+	"odradek/core/wire"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// The rules of logins.
+const (
+	// ruleLoginFirst: a connection that has not logged in is answered nothing, and changes nothing.
+	ruleLoginFirst = "S-LoginFirst"
+	// ruleValidCredential: a login succeeds if, and only if, its credential is valid at its end.
+	ruleValidCredential = "S-ValidCredential"
+	// ruleSessionEnds: nothing is answered that was sent after the session or its credential ended.
+	ruleSessionEnds = "S-SessionEnds"
+)
+
+// authClient logs in, with credentials that are right, wrong, expired or being deleted. Each
+// operation has names of its own and stays with one broker, which acts on all that it has
+// acknowledged; it ends where an answer is lost.
+type authClient struct {
+	*harness.Actor
+	at    *harness.Node
+	conns []*client.Conn
+}
+
+func newAuthClient(a *harness.Actor) harness.Role { return &authClient{Actor: a} }
+
+func (c *authClient) Finish(*task.Task) {}
+
+func (c *authClient) Step(t *task.Task, op *chance.Stream) {
+	nodes := c.Run.Cluster.Brokers
+	c.at = nodes[op.Below(uint64(len(nodes)))]
+	all := []func(*task.Task, *chance.Stream){c.askEarly, c.askBehindFailure, c.deleteUser,
+		c.expireToken, c.showBadToken, c.outliveSession}
+	all[op.Below(uint64(len(all)))](t, op)
+	for _, conn := range c.conns {
+		conn.Close()
+	}
+	c.conns = nil
+}
+
+// askEarly sends any request before the handshake, or right after it.
+func (c *authClient) askEarly(t *task.Task, op *chance.Stream) {
+	apis := wire.Table()
+	api, conn := apis[op.Below(uint64(len(apis)))], c.connect(t)
+	if conn == nil || api.Negotiated {
+		return
+	}
+	if api.Key == wire.KeyAPIVersions || op.OneIn(2) {
+		conn.Send(&kmsg.ApiVersionsRequest{}, true)
+	}
+	if op.OneIn(2) {
+		conn.Send(&kmsg.SASLHandshakeRequest{Version: rpc.DrawVersion(op, 0, 1),
+			Mechanism: config.MechanismPlain}, true)
+	}
+	q := rpc.EmptyRequest(api.Key)
+	q.SetVersion(rpc.DrawVersion(op, api.ServedFrom, api.Max))
+	c.mustNotAnswer(t, conn, q, ruleLoginFirst, "before a login")
+}
+
+// askBehindFailure sends a change behind a wrong password, without waiting in between.
+func (c *authClient) askBehindFailure(t *task.Task, _ *chance.Stream) {
+	conn, user := c.connect(t), c.freshUser()
+	if conn == nil {
+		return
+	}
+	conn.Send(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: config.MechanismPlain}, true)
+	conn.Send(&kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte("\x00node\x00guess")}, true)
+	c.mustNotAnswer(t, conn, addUser(user, sasl.SHA256), ruleLoginFirst, "behind a wrong password")
+	for _, shard := range c.at.Shards() {
+		if shard.Metadata().Credential(user, int8(sasl.SHA256)) != nil {
+			c.Fail("%s: user %s was added behind a wrong password", ruleLoginFirst, user)
+		}
+	}
+}
+
+// deleteUser adds a user, who logs in, and is deleted in the middle of a second login.
+func (c *authClient) deleteUser(t *task.Task, op *chance.Stream) {
+	user, mechanism := c.freshUser(), sasl.SCRAM(1+op.Below(2))
+	as := config.Login{Mechanism: mechanism.String(), User: user, Password: freshPassword}
+	admin := c.mustLogIn(t, plainLogin(nodeUser), false)
+	alters := func(q kmsg.Request) bool {
+		_, response := rpc.Call(t, admin, q)
+		answer, ok := response.(*kmsg.AlterUserSCRAMCredentialsResponse)
+		return ok && answer.Results[0].ErrorCode == 0
+	}
+	if !alters(addUser(user, mechanism)) {
+		return
+	}
+	if wrong := as; op.OneIn(2) {
+		wrong.Password += "?"
+		c.mustRefuse(t, wrong, false, "a wrong password")
+	}
+	session, late := c.mustLogIn(t, as, false), c.connect(t)
+	if late == nil {
+		return
+	}
+	login, before, deleted := late.Login(t, as), int(op.Below(3)), false
+	ask := login.Ask
+	login.Ask = func(q kmsg.Request) (kmsg.Response, error) {
+		if before--; before == -1 {
+			deleted = alters(&kmsg.AlterUserSCRAMCredentialsRequest{
+				Deletions: []kmsg.AlterUserSCRAMCredentialsRequestDeletion{
+					{Name: user, Mechanism: int8(mechanism)}}})
+		}
+		return ask(q)
+	}
+	if _, err := login.LogIn(); err == nil && deleted {
+		c.Fail("%s: %s has logged in after being deleted", ruleValidCredential, user)
+	}
+	if deleted {
+		c.mustNotAnswer(t, session, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of a deleted user")
+	}
+}
+
+// expireToken makes a delegation token, logs in with it, and removes it.
+func (c *authClient) expireToken(t *task.Task, op *chance.Stream) {
+	owner := c.mustLogIn(t, plainLogin("alice"), false)
+	create := &kmsg.CreateDelegationTokenRequest{Version: rpc.DrawVersion(op, 1, 3)}
+	_, response := rpc.Call(t, owner, create)
+	token, ok := response.(*kmsg.CreateDelegationTokenResponse)
+	if !ok || token.ErrorCode != 0 {
+		return
+	}
+	as := config.Login{Mechanism: config.MechanismSCRAM256, User: token.TokenID,
+		Password: base64.StdEncoding.EncodeToString(token.HMAC)}
+	session := c.mustLogIn(t, as, true)
+	_, response = rpc.Call(t, session, create)
+	if next, ok := response.(*kmsg.CreateDelegationTokenResponse); ok &&
+		(next.ErrorCode == 0 || next.PrincipalName != "alice") {
+		c.Fail("%s: alice's token asks for another, and is told %+v", ruleValidCredential, next)
+	}
+	_, response = owner.Call(t, &kmsg.ExpireDelegationTokenRequest{Version: rpc.DrawVersion(op, 1, 2),
+		HMAC: token.HMAC, ExpiryPeriodMillis: -1})
+	if gone, ok := response.(*kmsg.ExpireDelegationTokenResponse); ok && gone.ErrorCode == 0 {
+		c.mustNotAnswer(t, session, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of a removed token")
+		c.mustRefuse(t, as, true, "a removed token")
+	}
+}
+
+// goodClaims hold from 1970 to 2255, whatever a broker's clock says.
+const goodClaims = `{"sub":"bob","iss":"issuer","aud":"brokers","iat":1,"exp":9000000000}`
+
+func (c *authClient) showBadToken(t *task.Task, op *chance.Stream) {
+	if op.OneIn(4) {
+		c.mustRefuse(t, bearerLogin("forger", goodClaims), false, "a token that another has signed")
+		return
+	}
+	edits := [][2]string{{"9000000000", "2"}, {"exp", "x"}, {"issuer", "x"}, {"brokers", "x"}}
+	edit := edits[op.Below(uint64(len(edits)))]
+	claims := strings.Replace(goodClaims, edit[0], edit[1], 1)
+	c.mustRefuse(t, bearerLogin("issuer", claims), false, "the claims "+claims)
+}
+
+// outliveSession waits until a session is over, then asks, or logs in again.
+func (c *authClient) outliveSession(t *task.Task, op *chance.Stream) {
+	conn := c.mustLogIn(t, bearerLogin("issuer", goodClaims), false)
+	if conn == nil {
+		return
+	}
+	t.Sleep(kafka.Milliseconds(bearerSessionMs * 5 / 4)) // clocks run at different speeds
+	if op.OneIn(2) {
+		c.mustNotAnswer(t, conn, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of an ended session")
+		return
+	}
+	user := []string{"bob", "eve"}[op.Below(2)]
+	_, err := conn.Login(t, bearerLogin("issuer", strings.Replace(goodClaims, "bob", user, 1))).LogIn()
+	if !errors.Is(err, client.ErrGone) && (err == nil) != (user == "bob") {
+		c.Fail("%s: bob's connection logs in again as %s: %v", ruleValidCredential, user, err)
+	}
+}
+
+// mustLogIn returns a connection that has logged in, or nil if an answer was lost.
+func (c *authClient) mustLogIn(t *task.Task, as config.Login, byToken bool) *client.Conn {
+	conn, err := c.logIn(t, as, byToken)
+	if err == nil {
+		return conn
+	}
+	if !errors.Is(err, client.ErrGone) {
+		c.Fail("%s: with a valid credential: %v", ruleValidCredential, err)
+	}
+	return nil
+}
+
+func (c *authClient) mustRefuse(t *task.Task, as config.Login, byToken bool, what string) {
+	if _, err := c.logIn(t, as, byToken); !errors.Is(err, sasl.ErrRefused) &&
+		!errors.Is(err, client.ErrGone) {
+		c.Fail("%s: a login with %s is not refused", ruleValidCredential, what)
+	}
+}
+
+func (c *authClient) mustNotAnswer(t *task.Task, conn *client.Conn, q kmsg.Request, rule,
+	when string) {
+	if _, response := rpc.Call(t, conn, q); response != nil {
+		c.Fail("%s: %s %s is answered", rule, kmsg.NameForKey(q.Key()), when)
+	}
+}
+
+func (c *authClient) logIn(t *task.Task, as config.Login, byToken bool) (*client.Conn, error) {
+	conn := c.connect(t)
+	if conn == nil {
+		return nil, client.ErrGone
+	}
+	login := conn.Login(t, as)
+	login.ByToken = byToken
+	_, err := login.LogIn()
+	return conn, err
+}
+
+// connect opens a connection that lasts for the operation, or returns nil.
+func (c *authClient) connect(t *task.Task) *client.Conn {
+	conn, err := client.Dial(t, c.Options(), c.at.SecureAddress(), t.Now().Plus(client.Patience))
+	if err == nil {
+		c.conns = append(c.conns, conn)
+	}
+	return conn
+}
+
+// freshUser has the two characters that SCRAM escapes.
+func (c *authClient) freshUser() string { return fmt.Sprintf("%s,op=%d", c.Name, c.Count) }
+
+// All fresh users have one password and one salt: salting takes as long as a thousand requests.
+const freshPassword, freshSalt = "fresh", "salt"
+
+var saltedPasswords = sync.OnceValue(func() map[sasl.SCRAM][]byte {
+	all := map[sasl.SCRAM][]byte{}
+	for _, m := range []sasl.SCRAM{sasl.SHA256, sasl.SHA512} {
+		all[m] = m.SaltPassword(freshPassword, []byte(freshSalt), sasl.IterationsMin)
+	}
+	return all
+})
+
+func addUser(user string, mechanism sasl.SCRAM) kmsg.Request {
+	return &kmsg.AlterUserSCRAMCredentialsRequest{
+		Upsertions: []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{{Name: user,
+			Mechanism: int8(mechanism), Iterations: sasl.IterationsMin, Salt: []byte(freshSalt),
+			SaltedPassword: saltedPasswords()[mechanism]}}}
+}

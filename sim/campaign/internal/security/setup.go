@@ -1,0 +1,118 @@
+package security
+
+import (
+	"crypto/ed25519"
+	"encoding/base64"
+	"fmt"
+	"strings"
+
+	"odradek/core/assert"
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/core/sasl"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/client"
+	"odradek/sim/server"
+)
+
+// In secured runs brokers have a listener with SASL beside the open one, and in some of them nodes
+// log in at each other, again every few seconds. The password of a user of PLAIN is passwordOf.
+
+const (
+	// nodeUser is who nodes log in as, and who speaks to their controllers.
+	nodeUser = "node"
+	// plainSessionMs and bearerSessionMs are for how long such logins hold.
+	plainSessionMs  = 4000
+	bearerSessionMs = 300
+	// tokensHoldMs is a hundred years: no clock of a run is so wrong.
+	tokensHoldMs = 100 * 365 * 24 * 3600 * 1000
+)
+
+// Configure enables SASL and the authorizer on a node of a secured run.
+func Configure(s *shape.Shape, c *server.Config) {
+	if s.Traits.Secured {
+		c.Settings.Flags = append(c.Settings.Flags, securedSettings(s)...)
+		c.Security = security(s)
+	}
+}
+
+// Add adds the authentication and ACL clients to a secured run.
+func Add(r *harness.Run) {
+	if !r.Shape.Traits.Secured {
+		return
+	}
+	r.Ledger.Ignore(func(name string) bool { return name == guarded })
+	r.OnOptions(func(_ *harness.Actor, o *client.Options) {
+		o.LoginAt = func(to env.Address) *config.Login { return loginAt(r, to) }
+	})
+	r.AddActors(2, "login", newAuthClient)
+	r.AddActors(1, "rights", newACLClient)
+}
+
+func passwordOf(user string) string { return user + "-secret" }
+
+func plainLogin(user string) config.Login {
+	return config.Login{Mechanism: config.MechanismPlain, User: user, Password: passwordOf(user)}
+}
+
+// securedSettings are what brokers of a secured run have beside those of the shape.
+func securedSettings(s *shape.Shape) (all []config.Entry) {
+	set := func(name string, value any) {
+		all = append(all, config.Entry{Name: name, Value: fmt.Sprint(value)})
+	}
+	jaas := fmt.Sprintf("PlainLoginModule required username=%s password=%q", nodeUser,
+		passwordOf(nodeUser))
+	users := []string{nodeUser, "alice", "bob"}
+	for number := range restrictedUsers {
+		users = append(users, restrictedUser(number))
+	}
+	for _, user := range users {
+		jaas += fmt.Sprintf(" user_%s=%q", user, passwordOf(user))
+	}
+	set(config.SASLJAAS, jaas+";")
+	set(config.SASLMechanisms, strings.Join(config.Mechanisms(), ","))
+	set(config.OAuthKeysURL, "file:keys.json")
+	set(config.OAuthIssuer, "issuer")
+	set(config.OAuthAudience, "brokers")
+	set(config.MechanismSetting(server.SecureListener, config.MechanismOAuthBearer,
+		config.MaxReauthMs), bearerSessionMs)
+	set(config.TokenSecret, "the secret of a run")
+	set(config.TokenExpiryMs, tokensHoldMs)
+	set(config.TokenLifetimeMs, tokensHoldMs)
+	if s.Traits.InterBrokerSASL {
+		set(config.InterBrokerProtocol, config.SASLPlaintext)
+		set(config.MechanismSetting(server.SecureListener, config.MechanismPlain, config.MaxReauthMs),
+			plainSessionMs)
+	}
+	return append(all, authorizerSettings()...)
+}
+
+func security(s *shape.Shape) server.Security {
+	keys, err := sasl.ParseKeys(fmt.Appendf(nil, `{"keys":[{"kty":"OKP","crv":"Ed25519","x":%q}]}`,
+		base64.RawURLEncoding.EncodeToString(signingKey("issuer").Public().(ed25519.PublicKey))))
+	assert.That(err == nil, "the issuer's key can be read")
+	return server.Security{Listener: true, Controllers: s.Traits.InterBrokerSASL,
+		SigningKeys: func(_, _ string) *sasl.Keys { return keys }}
+}
+
+// loginAt is client.Options.LoginAt for clients that speak to controllers.
+func loginAt(r *harness.Run, to env.Address) *config.Login {
+	forClients := func(n *harness.Node) bool { return to == n.Address() || to == n.SecureAddress() }
+	if !r.Shape.Traits.InterBrokerSASL || r.Cluster.Any(forClients) {
+		return nil
+	}
+	return new(plainLogin(nodeUser))
+}
+
+func signingKey(owner string) ed25519.PrivateKey {
+	return ed25519.NewKeyFromSeed(fmt.Appendf(nil, "%32s", owner))
+}
+
+// bearerLogin has a token with some claims, signed by somebody.
+func bearerLogin(signer, claims string) config.Login {
+	encode := base64.RawURLEncoding.EncodeToString
+	token := encode([]byte(`{"alg":"EdDSA"}`)) + "." + encode([]byte(claims))
+	return config.Login{Mechanism: config.MechanismOAuthBearer,
+		Password: token + "." + encode(ed25519.Sign(signingKey(signer), []byte(token)))}
+}

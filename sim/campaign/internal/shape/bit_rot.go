@@ -1,0 +1,40 @@
+package shape
+
+import (
+	"odradek/core/metadata/config"
+	"odradek/sim/chance"
+)
+
+// Rot is the kind of bit rot in a cluster run.
+type Rot int
+
+// The kinds of bit rot.
+const (
+	NoRot Rot = iota
+	// RotScrubbed has a fast scrub. RotUnscrubbed has none, so only replication finds the flips.
+	RotScrubbed
+	RotUnscrubbed
+)
+
+// ClusterRot returns the kind of bit rot that a cluster run has.
+func (s *Shape) ClusterRot() Rot {
+	if s.Nodes < 2 || s.Workload == Failover || s.NoBitFlips {
+		return NoRot
+	}
+	draw := chance.New(s.Seed, "cluster bit rot")
+	return [8]Rot{RotScrubbed, RotScrubbed, RotUnscrubbed}[draw.Below(8)]
+}
+
+// scrubSettings make the scrub fast in some runs. Most runs of a single node disable it.
+func (s *Shape) scrubSettings() []config.Entry {
+	draw := chance.New(s.Seed, "scrub")
+	switch {
+	case s.ClusterRot() == RotScrubbed,
+		s.Nodes == 1 && s.ModelClients == 0 && (s.BitRot && draw.OneIn(2) || draw.OneIn(32)):
+		return []config.Entry{{Name: config.ScrubBytesPerSecond, Value: "1000000000"},
+			{Name: config.ScrubIntervalMs, Value: "1000"}}
+	case s.Nodes == 1 || s.ClusterRot() == RotUnscrubbed:
+		return []config.Entry{{Name: config.ScrubBytesPerSecond, Value: "0"}}
+	}
+	return nil
+}

@@ -1,0 +1,28 @@
+package shape
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/metadata/config"
+	"odradek/sim/chance"
+)
+
+// defaultCoordinatorsOneIn is how many runs there are for each whose coordinators' topics may have
+// the default of 50 partitions. Those take most of a run's time at each start and stop, and no two
+// clients meet in one.
+const defaultCoordinatorsOneIn = 16
+
+// DrawCoordinatorTopics gives them few partitions, unless the run has decided on that already.
+func (s *Shape) DrawCoordinatorTopics() {
+	draw := chance.New(s.Seed, "coordinator topics")
+	if s.Takeover != 0 || draw.OneIn(defaultCoordinatorsOneIn) {
+		return
+	}
+	names := []string{config.OffsetsTopicNumPartitions, config.TransactionTopicPartitions}
+	for _, name := range names {
+		if !slices.ContainsFunc(s.Settings, func(e config.Entry) bool { return e.Name == name }) {
+			s.Settings = append(s.Settings, config.Entry{Name: name, Value: fmt.Sprint(1 + draw.Below(4))})
+		}
+	}
+}

@@ -1,0 +1,53 @@
+package shape
+
+import (
+	"odradek/core/metadata/config"
+	"odradek/sim/chance"
+	"odradek/sim/fault"
+)
+
+// With flush.policy=background a cluster loses no committed record as long as one member of each
+// partition's ISR or ELR keeps its log (KIP-966). The simulator goes to that limit: a power loss
+// drops the page cache unless the node has the last such replica that is running. The node cannot
+// tell the difference, and no check of the run is relaxed.
+
+// Durability is how a cluster run protects its records.
+type Durability struct {
+	// BackgroundFlush: all nodes have flush.policy=background.
+	BackgroundFlush bool
+	// DefaultMinISR: min.insync.replicas is not set. Otherwise it is 2.
+	DefaultMinISR bool
+}
+
+// drawDurability adds the settings of a cluster run.
+func (s *Shape) drawDurability() {
+	draw := chance.New(s.Seed, "durability")
+	s.Durability = Durability{BackgroundFlush: draw.OneIn(5), DefaultMinISR: draw.OneIn(5)}
+	if s.Durability.BackgroundFlush {
+		s.Settings = append(s.Settings,
+			config.Entry{Name: config.FlushPolicy, Value: config.FlushBackground})
+	}
+	if !s.Durability.DefaultMinISR {
+		s.Settings = append(s.Settings, config.Entry{Name: config.MinInsyncReplicas, Value: "2"})
+	}
+}
+
+// String continues the description of a shape.
+func (d Durability) String() (text string) {
+	if d.BackgroundFlush {
+		text += "; flush.policy=background"
+	}
+	if d.DefaultMinISR {
+		text += "; default min.insync.replicas"
+	}
+	return text
+}
+
+// faults leaves out the disk errors that discard dirty pages, which may be the last copy.
+func (d Durability) faults(allowed fault.Set) fault.Set {
+	if !d.BackgroundFlush {
+		return allowed
+	}
+	return allowed.Without(fault.DiskSyncError, fault.DiskWritebackError, fault.DiskStartError,
+		fault.DiskErrorAtPlace)
+}

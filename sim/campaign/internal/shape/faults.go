@@ -1,0 +1,86 @@
+package shape
+
+import (
+	"slices"
+
+	"odradek/sim/campaign/internal/crashpoints"
+	"odradek/sim/chance"
+	"odradek/sim/disk"
+	"odradek/sim/fault"
+)
+
+// Faults are those of the allowed kinds that a run of this shape may have.
+func (s *Shape) Faults(allowed fault.Set) fault.Set {
+	allowed = s.Durability.faults(allowed)
+	if s.BackgroundFlush {
+		allowed = allowed.Without(fault.NodePowerLoss, fault.NodeOutage, fault.NodeCrashInIO,
+			fault.NodeCrashInRecovery, fault.NodeCrashAtPlace, fault.NodeChase, fault.DiskSyncError,
+			fault.DiskWritebackError, fault.DiskThroughError, fault.DiskSyncDirError,
+			fault.DiskStartError, fault.DiskErrorAtPlace, fault.NodeLostAtWrite)
+	}
+	if s.Nodes < 2 {
+		allowed = allowed.Without(fault.NetworkPartition, fault.NodeRollingRestart)
+	}
+	if s.BitRot {
+		return allowed
+	}
+	if s.ModelClients > 0 {
+		allowed = modelFaults(allowed).Without(fault.DiskDirectoryError, fault.DiskStartError,
+			fault.DiskErrorAtPlace)
+	}
+	return allowed.Without(fault.DiskBitRot)
+}
+
+// modelFaults are those that the model can follow: it does not know partitions that a broken
+// disk has taken offline.
+func modelFaults(allowed fault.Set) fault.Set {
+	return allowed.Without(fault.DiskSyncError, fault.DiskWritebackError, fault.DiskSyncDirError,
+		fault.DiskThroughError, fault.DiskReadError, fault.DiskReadErrorLatent, fault.DiskWriteError,
+		fault.DiskFull, fault.DiskLostReserve, fault.DiskBitRot)
+}
+
+// transitionsOneIn is the share of single-node runs that may have faults after transitions.
+const transitionsOneIn = 4
+
+// LimitTransitions removes those faults from the other single-node runs, and from Failover, which
+// aims its own.
+func (s *Shape) LimitTransitions(allowed fault.Set) fault.Set {
+	draw := chance.New(s.Seed, "transitions")
+	if s.Workload == Failover || s.Nodes < 2 && !draw.OneIn(transitionsOneIn) {
+		return allowed.Without(fault.NodeAfterTransition)
+	}
+	return allowed
+}
+
+// unpacedOneIn is the share of cluster runs in which faults pile up regardless of progress.
+const unpacedOneIn = 8
+
+// IsPaced reports whether faults are suspended while writes stall.
+func (s *Shape) IsPaced() bool {
+	draw := chance.New(s.Seed, "paced")
+	return s.Nodes > 1 && s.Workload != Failover && !draw.OneIn(unpacedOneIn)
+}
+
+// filesOf are the kinds of files that the narrow workloads are about.
+var filesOf = map[string][]string{
+	Transactions: {crashpoints.TransactionIndex, "producer snapshot", "segment", "compacted segment",
+		"journal"},
+	Replication: {crashpoints.QuorumState, "epoch checkpoint", crashpoints.MetadataSnapshot},
+	Failover:    {"epoch checkpoint"},
+}
+
+// CrashPoints are those that the brokers of a run can come to, and that its workload is about.
+func (s *Shape) CrashPoints() []disk.Place {
+	return slices.DeleteFunc(crashpoints.All(), func(p disk.Place) bool {
+		if files := filesOf[s.Workload]; files != nil {
+			return !slices.Contains(files, p.File)
+		}
+		if slices.Contains([]string{crashpoints.QuorumState, crashpoints.BrokerEpochFile,
+			crashpoints.WatermarksFile, crashpoints.ScrubFile}, p.File) {
+			return s.Nodes == 1
+		}
+		return s.Takeover == 0 && !s.HasFollower &&
+			(p.File == crashpoints.TransactionIndex && s.TxnProducers == 0 ||
+				p.File == crashpoints.DeletedByKafka)
+	})
+}

@@ -1,0 +1,222 @@
+package shape
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/core/metadata/config"
+	"odradek/jepsen/check/groups"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+	"odradek/sim/member"
+)
+
+// Group is a consumer group of a run.
+type Group struct {
+	// Name is what its clients are called after in the run, id the group.id that they send.
+	Name     string
+	ID       groups.Group
+	Protocol member.Protocol
+	// Migrates: each life of a client draws anew whether it speaks the group's protocol, which
+	// is a classic one, or the consumer protocol.
+	Migrates bool
+	// Regex: members of the consumer protocol ask for some topics by a regular expression.
+	Regex bool
+	// Topics are the indices of those of the run that it reads.
+	Topics []int
+	// Instances are the group.instance.id of its members; "" for a dynamic one.
+	Instances                     []string
+	Session, Rebalance, Heartbeat time.Duration
+}
+
+// Groups is what a run has of groups, if it has any.
+type Groups struct {
+	Groups []Group
+	// OffsetsExpire: committed offsets have so short a retention that they expire. The broker's
+	// clock then jumps over it every jumps.
+	OffsetsExpire     bool
+	ClockJumpInterval time.Duration
+	// cleans: the coordinators look again and again for what is over, and not every ten
+	// minutes. A group without members and offsets is forgotten then, whatever the
+	// retention is; all else stays where that is for ever.
+	cleans bool
+	// Session and heartbeat are those of the consumer protocol, which the broker decides.
+	Session, heartbeat time.Duration
+	settings           []config.Entry
+	// Suffix ends the ids of the groups and of their members, and the metadata of commits. In
+	// some runs it is U+FFFD, which the clients send as bytes that are not UTF-8.
+	Suffix string
+}
+
+// groupsOneIn is how many runs there are for each one with groups. Groups take up most of
+// the time of a run that has them.
+const groupsOneIn = 3
+
+// drawGroups decides on the groups of a run. It draws from a stream of its own, so that
+// runs without groups are what they were before there were any.
+//
+// A broker that may forget what it acknowledged, or whose bits rot, promises its groups
+// nothing that could be held against it.
+func (s *Shape) drawGroups(draw chance.Stream) {
+	if s.BitRot || s.MayLoseRecords() || s.LosesJournal || !draw.OneIn(groupsOneIn) {
+		return
+	}
+	if long := draw.Fork("long names"); long.OneIn(4) { // a group's hash is over them
+		s.Topics[0].Name += strings.Repeat("x", 50+int(long.Below(180)))
+	}
+	g := &Groups{OffsetsExpire: draw.OneIn(4)}
+	g.ClockJumpInterval = draw.Between(100*time.Millisecond, time.Second)
+	g.Session = 300*time.Millisecond + 8*s.ThinkTime + draw.Tail(300*time.Millisecond)
+	g.heartbeat = g.Session / time.Duration(3+draw.Below(4))
+	if letters := draw.Fork("letters"); letters.OneIn(8) {
+		g.Suffix = client.Unreadable
+	}
+	for i := range 1 + draw.Below(3) {
+		g.Groups = append(g.Groups, s.drawGroup(&draw, i, g))
+	}
+	cleans := draw.Fork("cleans")
+	g.cleans = g.OffsetsExpire || cleans.OneIn(4)
+	g.drawSettings(&draw)
+	s.Groups = g
+}
+
+func (s *Shape) drawGroup(draw *chance.Stream, index uint64, all *Groups) Group {
+	name := fmt.Sprintf("group-%d", index+1)
+	g := Group{Name: name, ID: groups.Group(name + all.Suffix),
+		Protocol: member.Protocol(draw.Below(uint64(member.Protocols))),
+		Session:  300*time.Millisecond + 8*s.ThinkTime + draw.Tail(300*time.Millisecond)}
+	g.Heartbeat = g.Session / time.Duration(3+draw.Below(4))
+	if more := draw.Fork("migrates"); g.Protocol != member.Consumer && more.OneIn(3) {
+		g.Migrates = true
+	}
+	if more := draw.Fork("regex"); (g.Protocol == member.Consumer || g.Migrates) && more.OneIn(3) {
+		g.Regex = true
+	}
+	if g.Protocol == member.Consumer || g.Migrates {
+		g.Session, g.Heartbeat = all.Session, all.heartbeat
+	}
+	// A member hears of a rebalance by its next heartbeat, and gives up its partitions only
+	// then: a group that does not wait for that never comes to rest.
+	g.Rebalance = 3*(g.Heartbeat+2*s.ThinkTime) + draw.Tail(400*time.Millisecond)
+	for topic := range s.Topics {
+		if topic == 0 || draw.OneIn(2) {
+			g.Topics = append(g.Topics, topic)
+		}
+	}
+	for i := range 1 + draw.Below(3) {
+		instance := ""
+		if draw.OneIn(3) {
+			instance = fmt.Sprintf("%s-instance-%d%s", g.Name, i+1, all.Suffix)
+		}
+		g.Instances = append(g.Instances, instance)
+	}
+	return g
+}
+
+// RetentionMinutesMax is the longest retention that there is, in minutes.
+const RetentionMinutesMax = "2147483647"
+
+func (g *Groups) drawSettings(draw *chance.Stream) {
+	millis := func(d time.Duration) string { return fmt.Sprint(d.Milliseconds()) }
+	delay := time.Duration(0)
+	if draw.OneIn(2) {
+		delay = draw.Tail(50 * time.Millisecond)
+	}
+	interval := time.Duration(0)
+	if draw.OneIn(2) {
+		interval = draw.Tail(100 * time.Millisecond)
+	}
+	g.settings = []config.Entry{
+		{Name: config.GroupMinSessionTimeoutMs, Value: "1"},
+		{Name: config.GroupInitialRebalanceDelayMs, Value: millis(delay)},
+		{Name: config.ConsumerMinSessionTimeoutMs, Value: "1"},
+		{Name: config.ConsumerMinHeartbeatIntervalMs, Value: "1"},
+		{Name: config.ConsumerSessionTimeoutMs, Value: millis(g.Session)},
+		{Name: config.ConsumerHeartbeatIntervalMs, Value: millis(g.heartbeat)},
+		{Name: config.ConsumerAssignmentIntervalMs, Value: millis(interval)},
+		{Name: config.ConsumerAssignors,
+			Value: []string{"uniform,range", "range,uniform"}[draw.Below(2)]},
+		{Name: config.OffsetsTopicNumPartitions, Value: fmt.Sprint(1 + draw.Below(4))},
+		{Name: config.OffsetsRetentionMinutes, Value: g.retentionMinutes()},
+	}
+	if g.cleans {
+		g.settings = append(g.settings, config.Entry{Name: config.OffsetsRetentionCheckIntervalMs,
+			Value: fmt.Sprint(20 + draw.Below(500))})
+	}
+	if compacts := draw.Fork("compacts"); !compacts.OneIn(3) {
+		g.drawCompaction(&compacts)
+	}
+}
+
+// retentionMinutes is the least there is, or the most.
+func (g *Groups) retentionMinutes() string {
+	if g.OffsetsExpire {
+		return "1"
+	}
+	return RetentionMinutesMax
+}
+
+// drawCompaction has __consumer_offsets compacted all the time, so that a coordinator loads
+// what a cleaner has left: the last record of each key, and tombstones of what is not there.
+func (g *Groups) drawCompaction(draw *chance.Stream) {
+	g.settings = append(g.settings,
+		config.Entry{Name: "log.roll.ms", Value: fmt.Sprint(50 + draw.Below(1000))},
+		config.Entry{Name: config.CleanerBackoffMs, Value: fmt.Sprint(10 + draw.Below(300))},
+		config.Entry{Name: "log.cleaner.min.cleanable.ratio",
+			Value: []string{"0", "0.01", "0.5"}[draw.Below(3)]},
+		config.Entry{Name: "log.cleaner.delete.retention.ms", Value: fmt.Sprint(draw.Below(3000))})
+}
+
+// MayBeDeleted reports whether a group may be forgotten, and with it its epoch: a group without
+// offsets is, and one that nobody is in when a member of the other protocol comes.
+func (g *Groups) MayBeDeleted() bool {
+	return g.cleans || slices.ContainsFunc(g.Groups, func(one Group) bool {
+		return one.Migrates
+	})
+}
+
+// String tells of the groups, a line each.
+func (g *Groups) String() string {
+	text := ""
+	if g.Suffix != "" {
+		text += "\nnames of groups and members are not UTF-8"
+	}
+	for _, one := range g.Groups {
+		static := 0
+		for _, instance := range one.Instances {
+			if instance != "" {
+				static++
+			}
+		}
+		protocol := one.Protocol.String()
+		if one.Migrates {
+			protocol += " or consumer"
+		}
+		if one.Regex {
+			protocol += " with regular expressions"
+		}
+		text += fmt.Sprintf("\n%s: %v, %d members, %d of them static, topics %v, session %v, "+
+			"rebalance %v", one.Name, protocol, len(one.Instances), static, one.Topics,
+			one.Session, one.Rebalance)
+	}
+	for _, entry := range g.settings {
+		text += "\n" + entry.Name + "=" + entry.Value
+	}
+	return text
+}
+
+// SettleBound is how long a group may take in a healed world: those who are gone have to
+// be noticed, and those who are there to take part in a few rebalances.
+func (g *Group) SettleBound() time.Duration {
+	bound := 5*time.Second + g.Session + 5*g.Rebalance
+	if g.Regex {
+		bound += regexPause
+	}
+	return bound
+}
+
+// regexPause is how long a regular expression that is new to a group may have to wait, if others
+// were looked at before. Source: Kafka, REGEX_BATCH_REFRESH_MIN_INTERVAL_MS.
+const regexPause = 10 * time.Second

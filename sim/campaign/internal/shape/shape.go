@@ -1,0 +1,293 @@
+package shape
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"odradek/core/journal"
+	"odradek/core/metadata/config"
+	"odradek/sim/chance"
+)
+
+// Shape is what a run is made of, but for what happens in it: the seed decides.
+type Shape struct {
+	// Durability is the zero value for a single node.
+	Durability Durability
+
+	Seed uint64
+	// Workload is one of Workloads.
+	Workload string
+	// Nodes is how many brokers there are, Shards how many each begins with.
+	Nodes, Shards int
+	// DynamicQuorum: the brokers are not voters from the beginning, but for the first.
+	DynamicQuorum bool
+	Journal       journal.Options
+	// SegmentsOpen is how many segments a shard keeps open; 0 is any number.
+	SegmentsOpen int
+	// Settings are those of every broker.
+	Settings []config.Entry
+	// BackgroundFlush is flush.policy=background: the page cache is enough, so power
+	// losses and failing write-behind are left out of the faults. The power may fail
+	// once, when the faults are over; see scenarios/power_loss.go.
+	BackgroundFlush bool
+	// BitRot: bits flip on the disk. Then losses are legal where they are told.
+	BitRot bool
+	// BitRotAtRest picks a bit that flips while nobody does anything, 0 for none.
+	BitRotAtRest uint64
+	// NoBitFlips is set if the run's configuration excludes fault.DiskBitRot.
+	NoBitFlips bool
+	// LosesJournal: somebody removes the broker's journals before the last start. After a clean
+	// stop there are none, and Apache Kafka has had the directory.
+	LosesJournal bool
+	// FaultDuration is how long the faults go on.
+	FaultDuration time.Duration
+	// ThinkTime is how long a client pauses between two operations.
+	ThinkTime                                                            time.Duration
+	IdempotentProducers, PlainProducers, Consumers, Admins, FrameFuzzers int
+	Probers, ModelClients, FakePeers, GroupFuzzers                       int
+	TxnProducers, Transformers                                           int
+	Topics                                                               []Topic
+	Shutdown                                                             Shutdown
+	// ModelRecordsOnly: the examiner asks about records and producers alone, so that logs grow.
+	ModelRecordsOnly bool
+	// LongValues: some batches hold far more than they take.
+	LongValues bool
+	// KeepsTombstones: no compacted topic drops a tombstone, unless it is written over.
+	KeepsTombstones bool
+	// CleanerSettings are the node's settings of a run with compacted topics.
+	CleanerSettings []config.Entry
+	// PowerLossAfterStop: the power fails right after a stop in good order, which loses
+	// nothing whatever the flush.policy.
+	PowerLossAfterStop bool
+	MessageBytesMax    int
+	// RandomSettings: nodes and topics have settings of which nobody has thought in particular.
+	RandomSettings bool
+	// Groups is nil if there are none.
+	Groups *Groups
+	// Takeover draws what Apache Kafka has left in the log directory, 0 for nothing.
+	Takeover uint64
+	Traits   Traits
+	Roles    Roles
+	// ClassicOnly: the brokers do not have the consumer protocol.
+	ClassicOnly bool
+	// HasFollower: there is a follower, which has nothing to do with the brokers.
+	HasFollower bool
+}
+
+// Topic is a topic that is there from the beginning.
+type Topic struct {
+	Name       string
+	Partitions int32
+	Settings   []config.Entry
+	Retention  bool
+	Compacted  bool
+}
+
+// Shutdown is how the broker goes down before the last look.
+type Shutdown uint8
+
+// The kinds of shutdown.
+const (
+	CleanShutdown Shutdown = iota
+	Kill
+	PowerLoss
+	shutdownKinds
+)
+
+// String names the kind of shutdown.
+func (e Shutdown) String() string { return [...]string{"stop", "kill", "power loss"}[e] }
+
+// lastsMax bounds the fault phase: minutes of busy clients take gigabytes of history.
+const lastsMax = 30 * time.Second
+
+// Draw decides what a run is made of.
+func Draw(seed uint64, workload string) *Shape {
+	draw := chance.New(seed, "campaign")
+	s := &Shape{Seed: seed, Workload: workload, Nodes: 1, Shards: 1 + int(draw.Below(4))}
+	s.BackgroundFlush = s.IsMixed() && draw.OneIn(5)
+	s.BitRot = s.IsMixed() && !s.BackgroundFlush && draw.OneIn(8)
+	s.FaultDuration = min(2*time.Second+draw.Tail(2*time.Second), lastsMax)
+	s.ThinkTime = 2*time.Millisecond + draw.Tail(8*time.Millisecond)
+	s.IdempotentProducers, s.PlainProducers = int(draw.Below(3)), int(draw.Below(3))
+	if s.IdempotentProducers+s.PlainProducers == 0 {
+		s.IdempotentProducers = 1
+	}
+	s.Consumers = 1 + int(draw.Below(3))
+	s.Admins, s.FrameFuzzers = 1, int(draw.Below(2))
+	s.Shutdown = Shutdown(draw.Below(uint64(shutdownKinds)))
+	more := draw.Fork("more")
+	s.PowerLossAfterStop = more.OneIn(2)
+	if probing := draw.Fork("prober"); probing.OneIn(8) {
+		s.Probers = 1
+	}
+	if examining := draw.Fork("examiner"); !s.BackgroundFlush && !s.BitRot &&
+		(examining.OneIn(3) || workload == Model) {
+		s.ModelClients, s.ModelRecordsOnly = 1, examining.OneIn(2)
+	}
+	long := draw.Fork("long values")
+	s.LongValues = long.OneIn(6)
+	// The files of the journal are so small that a run recycles them many times, and
+	// that the States of the logs may fill them all.
+	s.Journal.FileBytes = int64(32<<10) << draw.Below(6)
+	s.Journal.FilesMax = 3 + int(draw.Below(4))
+	if opens := draw.Fork("open segments"); opens.OneIn(2) {
+		s.SegmentsOpen = 1 + int(opens.Below(8))
+	}
+	s.MessageBytesMax = int(s.Journal.FileBytes / 4)
+	if s.BitRot && draw.OneIn(2) {
+		s.BitRotAtRest = draw.Uint64()
+	}
+	s.LosesJournal = !s.BitRot && !s.MayLoseRecords() && draw.OneIn(6)
+	if !s.IsMixed() {
+		s.thinOut()
+	}
+	compacting := draw.Fork("compaction")
+	compacted := s.drawCompaction(&compacting)
+	s.Settings = append(s.drawSettings(&draw), s.CleanerSettings...)
+	s.drawTopics(&draw)
+	s.Topics = append(s.Topics, compacted...)
+	if !s.IsMixed() {
+		return s
+	}
+	if s.drawGroups(draw.Fork("groups")); s.Groups != nil {
+		s.Settings = append(s.Settings, s.Groups.settings...)
+	}
+	s.drawTakeover(draw.Fork("takeover"))
+	following := draw.Fork("following")
+	s.HasFollower = !s.BitRot && s.ModelClients == 0 && following.OneIn(followerOneIn)
+	if other := draw.Fork("any settings"); s.Takeover == 0 && other.OneIn(anySettingsOneIn) {
+		s.RandomSettings = true
+		s.drawAnySettings(&other)
+	}
+	return s
+}
+
+// String tells a shape in a few lines, for who reads a failure.
+func (s *Shape) String() string {
+	text := fmt.Sprintf("brokers: %d, of %d shards; %d idempotent and %d plain producers, "+
+		"%d consumers, %d hostile clients, %d probers, %d examiners; journal of %d files of %d bytes",
+		s.Nodes, s.Shards, s.IdempotentProducers, s.PlainProducers, s.Consumers, s.FrameFuzzers,
+		s.Probers, s.ModelClients, s.Journal.FilesMax, s.Journal.FileBytes)
+	text += s.Roles.tell(s.Nodes) + s.Durability.String()
+	if s.BackgroundFlush {
+		text += "; flush.policy=background"
+	}
+	if s.BitRot {
+		text += "; bit rot"
+	}
+	if s.LosesJournal {
+		text += "; before the last start the journals are removed, or Kafka has the directory"
+	}
+	if s.Takeover != 0 {
+		text += "; in the beginning Kafka has had the directory"
+	}
+	if s.Traits.Secured {
+		text += "; secured"
+	}
+	if s.HasFollower {
+		text += "; a follower"
+	}
+	if s.TxnProducers > 0 {
+		text += fmt.Sprintf("; %d clients with transactions", s.TxnProducers+s.Transformers)
+	}
+	for _, t := range s.Topics {
+		text += fmt.Sprintf("\n%s: %d partitions", t.Name, t.Partitions)
+		for _, entry := range t.Settings {
+			text += " " + entry.Name + "=" + entry.Value
+		}
+	}
+	if s.Groups != nil {
+		text += s.Groups.String()
+	}
+	return text
+}
+
+func (s *Shape) drawSettings(draw *chance.Stream) []config.Entry {
+	policy := config.FlushDurable
+	if s.BackgroundFlush {
+		policy = config.FlushBackground
+	}
+	settings := []config.Entry{
+		{Name: config.FlushPolicy, Value: policy},
+		{Name: config.AutoCreateTopicsEnable, Value: "false"},
+		// Clocks jump by days; what a producer is remembered by must outlast that.
+		{Name: config.ProducerIDExpirationMs, Value: "2147483647"},
+		{Name: config.RetentionCheckMs, Value: fmt.Sprint(100 + draw.Below(900))},
+		{Name: config.MetadataSnapshotBytes, Value: fmt.Sprint(2000 << draw.Below(6))},
+		{Name: config.FetchSessionCacheSlots, Value: fmt.Sprint(draw.Below(5))},
+		{Name: "message.max.bytes", Value: fmt.Sprint(s.MessageBytesMax)},
+		{Name: "log.segment.delete.delay.ms", Value: fmt.Sprint(draw.Below(1000))},
+	}
+	if !draw.OneIn(4) {
+		// A broker whose clock has jumped back takes a client's present for a far
+		// future.
+		settings = append(settings, config.Entry{Name: "log.message.timestamp.after.max.ms",
+			Value: fmt.Sprint(int64(math.MaxInt64))})
+	}
+	if draw.OneIn(4) {
+		settings = append(settings, config.Entry{Name: config.FetchMaxBytes, Value: "4096"})
+	}
+	return settings
+}
+
+func (s *Shape) drawTopics(draw *chance.Stream) {
+	for i := range 1 + draw.Below(3) {
+		t := Topic{Name: fmt.Sprintf("stable-%d", i), Partitions: 1 + int32(draw.Below(4))}
+		t.Settings = DrawSegments(draw)
+		if i > 0 && draw.OneIn(3) {
+			t.Retention = true
+			bytes := 1000 << draw.Below(8)
+			if none := draw.ForkNumber("keeps nothing", i); none.OneIn(4) {
+				bytes = 0
+			}
+			t.Settings = append(t.Settings,
+				config.Entry{Name: config.RetentionBytes, Value: fmt.Sprint(bytes)},
+				config.Entry{Name: config.RetentionMs, Value: fmt.Sprint(500 + draw.Below(5000))})
+		} else {
+			t.Settings = append(t.Settings, config.Entry{Name: config.RetentionMs, Value: "-1"})
+		}
+		if draw.OneIn(6) {
+			t.Settings = append(t.Settings,
+				config.Entry{Name: config.CompressionType, Value: codecName(draw)})
+		}
+		if draw.OneIn(6) {
+			t.Settings = append(t.Settings,
+				config.Entry{Name: "message.timestamp.type", Value: config.LogAppendTime})
+		}
+		s.Topics = append(s.Topics, t)
+	}
+}
+
+func codecName(draw *chance.Stream) string {
+	return []string{"gzip", "snappy", "lz4", "zstd", "uncompressed"}[draw.Below(5)]
+}
+
+// DrawSegments has segments roll often in most runs: by a full index or by time.
+func DrawSegments(draw *chance.Stream) []config.Entry {
+	var list []config.Entry
+	if !draw.OneIn(4) {
+		list = append(list,
+			config.Entry{Name: "index.interval.bytes", Value: fmt.Sprint(draw.Below(1024))},
+			config.Entry{Name: config.SegmentIndexBytes, Value: fmt.Sprint(16 << draw.Below(5))})
+	}
+	if draw.OneIn(3) {
+		list = append(list,
+			config.Entry{Name: config.SegmentMs, Value: fmt.Sprint(100 + draw.Below(2000))})
+	}
+	return list
+}
+
+// MayLoseRecords reports whether the broker's end may take acknowledged records with it.
+func (s *Shape) MayLoseRecords() bool { return s.BackgroundFlush && s.Shutdown == PowerLoss }
+
+// followerOneIn is in how many runs there is a follower.
+const followerOneIn = 20
+
+// OffsetsExpire reports whether the brokers forget committed offsets sooner than by default.
+func (s *Shape) OffsetsExpire() bool {
+	return slices.ContainsFunc(s.Settings, func(one config.Entry) bool {
+		return one.Name == config.OffsetsRetentionMinutes
+	})
+}

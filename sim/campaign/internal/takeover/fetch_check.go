@@ -1,0 +1,138 @@
+package takeover
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/order"
+	"odradek/sim/client"
+)
+
+// fetchResult is what a fetch gave of a log that Kafka has left: all of [from, next).
+type fetchResult struct {
+	log        *kafkaLog
+	from, next kafka.Offset
+	batches    []batch.Batch
+	records    []client.Read
+	// committed: the fetch asked for what is committed alone.
+	committed bool
+	// healthy: nothing keeps the broker from giving what there is.
+	healthy bool
+	part    *kmsg.FetchResponseTopicPartition
+}
+
+// judge returns what is wrong, or "".
+func (v *fetchResult) judge() string {
+	if wrong := v.judgeBounds(); wrong != "" {
+		return wrong
+	}
+	if v.committed {
+		v.dropAborted()
+	}
+	if v.healthy && len(v.batches) == 0 { // then there is nothing up to where it may read
+		v.next = kafka.Offset(v.part.HighWatermark)
+		if v.committed {
+			v.next = kafka.Offset(v.part.LastStableOffset)
+		}
+	}
+	given := map[kafka.Offset]*client.Read{}
+	for i := range v.records {
+		if r := &v.records[i]; r.Offset >= v.from {
+			given[r.Offset] = r
+		}
+	}
+	for _, r := range v.log.records {
+		if r.offset < v.from || r.offset >= v.next {
+			continue
+		}
+		got := given[r.offset]
+		delete(given, r.offset)
+		switch {
+		case got == nil:
+			if !v.mayLack(r) {
+				return fmt.Sprintf("offset %d is missing", r.offset)
+			}
+		case got.Hash != r.hash:
+			return fmt.Sprintf("offset %d has another record than Kafka has written", r.offset)
+		case v.committed && r.in != nil && (r.in.state == isOpen || !r.in.commits):
+			return fmt.Sprintf("offset %d is given as committed, and is in a transaction that is not",
+				r.offset)
+		}
+	}
+	if len(given) > 0 {
+		return fmt.Sprintf("%d records are given that nobody has written", len(given))
+	}
+	return ""
+}
+
+// judgeBounds looks at what the answer says of the log beside the records.
+func (v *fetchResult) judgeBounds() string {
+	l := v.log
+	stable := kafka.Offset(v.part.LastStableOffset)
+	if first := l.firstUnended(); first >= 0 && stable > max(first, l.start) {
+		return fmt.Sprintf("a transaction is open from offset %d on, and the last stable offset is %d",
+			first, stable)
+	}
+	if first := max(l.firstOpen(), l.start); stable < first {
+		return fmt.Sprintf("all is decided below offset %d, and the last stable offset is %d", first,
+			stable)
+	}
+	if end := kafka.Offset(v.part.HighWatermark); end < l.end {
+		return fmt.Sprintf("it ended at offset %d, and ends at %d now", l.end, end)
+	}
+	return ""
+}
+
+// firstUnended is where the first transaction begins that nobody has tried to end, or NoOffset.
+func (l *kafkaLog) firstUnended() kafka.Offset {
+	for _, t := range l.transactions {
+		if t.state == isOpen {
+			return t.first
+		}
+	}
+	return kafka.NoOffset
+}
+
+// mayLack reports whether a record need not be given: it was aborted, or compaction has taken it
+// away, as its key has a newer one that counts.
+func (v *fetchResult) mayLack(r *kafkaRecord) bool {
+	if r.gone || r.in != nil && !r.in.commits && r.in.state != isOpen &&
+		(v.committed || v.log.compacted) {
+		return true
+	}
+	return v.log.compacted && slices.ContainsFunc(v.log.records, func(other *kafkaRecord) bool {
+		return other.offset > r.offset && slices.Equal(other.content.Key, r.content.Key) &&
+			(other.in == nil || other.in.commits && other.in.state != isOpen)
+	})
+}
+
+// dropAborted leaves the records out that a consumer does: those of producers whose transaction
+// was aborted, up to its end marker. Source: Kafka, CompletedFetch.
+func (v *fetchResult) dropAborted() {
+	waiting := slices.Clone(v.part.AbortedTransactions)
+	order.Sort(waiting, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
+		return int(a.FirstOffset - b.FirstOffset)
+	})
+	aborted := map[kafka.ProducerID]bool{}
+	var dropped []batch.Batch
+	for _, b := range v.batches {
+		for len(waiting) > 0 && waiting[0].FirstOffset <= int64(b.LastOffset()) {
+			aborted[kafka.ProducerID(waiting[0].ProducerID)] = true
+			waiting = waiting[1:]
+		}
+		if _, kind, ends := batch.ReadEnd(b); ends && kind == batch.Abort {
+			delete(aborted, b.ProducerID())
+		} else if b.IsTransactional() && aborted[b.ProducerID()] {
+			dropped = append(dropped, b)
+		}
+	}
+	v.records = slices.DeleteFunc(slices.Clone(v.records), func(r client.Read) bool {
+		return slices.ContainsFunc(dropped, func(b batch.Batch) bool {
+			return r.Offset >= b.BaseOffset() && r.Offset <= b.LastOffset()
+		})
+	})
+}

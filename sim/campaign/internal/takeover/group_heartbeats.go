@@ -1,0 +1,218 @@
+package takeover
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+)
+
+// beatTaken has the members of a group go on. They were members with Kafka, and nobody has told
+// them that they are not any more.
+func (c *reader) beatTaken(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+	switch g.kind {
+	case classicMembers:
+		began, heard := t.Now(), 0
+		for _, id := range g.members.ids {
+			if c.beatClassic(t, op, g, id) {
+				heard++
+			}
+		}
+		if heard == len(g.members.ids) {
+			g.members.heard = began
+		}
+	case consumerMembers:
+		c.beatConsumer(t, op, g)
+	case shareGroup, streamsGroup:
+		c.joinOther(t, op, g)
+	default:
+		c.describeOther(t, op, g)
+	}
+}
+
+// beatClassic sends a member's Heartbeat, and reports whether it is told that all is well.
+func (c *reader) beatClassic(t *task.Task, op *chance.Stream, g *kafkaGroup, id string) bool {
+	q := kmsg.NewPtrHeartbeatRequest()
+	q.SetVersion(rpc.DrawVersion(op, 0, 4))
+	q.Group, q.MemberID, q.Generation = g.id, id, g.members.epoch
+	_, response := c.Call(t, q)
+	answer, ok := response.(*kmsg.HeartbeatResponse)
+	if !ok || c.notNow(answer.ErrorCode) {
+		return false
+	}
+	code := kafka.ErrorCode(answer.ErrorCode)
+	g.members.unsettled = c.mayBeEmpty(t, g) // then it goes on without them, or is divided anew
+	if code != kafka.None && !g.members.unsettled {
+		c.Fail("member %s of group %s was there before the broker started, and is told %v", id, g.id,
+			code)
+	}
+	return code == kafka.None
+}
+
+// consumerSession is the session time-out of members of the consumer protocol.
+func consumerSession(s *shape.Shape) time.Duration {
+	if s.Groups != nil {
+		return s.Groups.Session
+	}
+	return 45 * time.Second // the default
+}
+
+// beatConsumer sends the heartbeat of a member of the consumer protocol. If it is told that it is
+// none any more it begins anew, as clients do.
+func (c *reader) beatConsumer(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+	m := &g.members
+	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
+	q.SetVersion(rpc.DrawVersion(op, 0, 1))
+	q.Group, q.MemberID, q.MemberEpoch, q.RebalanceTimeoutMillis = g.id, m.ids[0], m.epoch, -1
+	if m.epoch == 0 || op.OneIn(2) {
+		q.RebalanceTimeoutMillis = 60_000
+		q.SubscribedTopicNames = []string{takenPrefix}
+		if q.Version > 0 {
+			q.SubscribedTopicRegex = kmsg.StringPtr(takenRegex)
+		}
+		q.Topics = m.owned()
+	}
+	began := t.Now()
+	_, response := c.Call(t, q)
+	answer, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
+	if !ok || c.notNow(answer.ErrorCode) {
+		m.unsettled = true // its epoch may have risen more than once
+		return
+	}
+	switch code := kafka.ErrorCode(answer.ErrorCode); {
+	case code == kafka.None:
+		if answer.MemberEpoch < m.epoch {
+			c.Fail("member %s of group %s is at epoch %d, and is told %d", m.ids[0], g.id, m.epoch,
+				answer.MemberEpoch)
+		}
+		m.epoch, m.heard = answer.MemberEpoch, began
+		if answer.Assignment != nil {
+			m.has = answer.Assignment.Topics
+		}
+	case (code == kafka.ErrUnknownMemberID || code == kafka.ErrFencedMemberEpoch ||
+		code == kafka.ErrGroupIDNotFound) && c.mayBeEmpty(t, g):
+		m.epoch, m.has = 0, nil
+	default:
+		c.Fail("member %s of group %s is at epoch %d, and is told %v %s", m.ids[0], g.id, m.epoch,
+			code, textOf(answer.ErrorMessage))
+	}
+}
+
+func textOf(text *string) string {
+	if text == nil {
+		return ""
+	}
+	return *text
+}
+
+// owned is what a member says that it has.
+func (m *groupMembers) owned() []kmsg.ConsumerGroupHeartbeatRequestTopic {
+	all := []kmsg.ConsumerGroupHeartbeatRequestTopic{}
+	for _, topic := range m.has {
+		all = append(all, kmsg.ConsumerGroupHeartbeatRequestTopic(topic))
+	}
+	return all
+}
+
+// settleTaken has the only member of a group go on until it has all partitions that it asks for: by
+// name and by a regular expression.
+func (c *reader) settleTaken(t *task.Task, g *kafkaGroup) {
+	if g.kind != consumerMembers {
+		return
+	}
+	wanted := c.shared.taken.partitionsOf(takenRegex)
+	var has []string
+	for began := t.Now(); t.Now().Since(began) < takenSettles; t.Sleep(takenPoll) {
+		c.Count++
+		op := chance.New(uint64(c.Count), "settle")
+		c.beatConsumer(t, &op, g)
+		has = nil
+		for _, topic := range g.members.has {
+			for _, partition := range topic.Partitions {
+				has = append(has, fmt.Sprint(kafka.TopicID(topic.TopicID), "-", partition))
+			}
+		}
+		slices.Sort(has)
+		if slices.Equal(has, wanted) {
+			return
+		}
+	}
+	c.Fail("the member of group %s shall have partitions %v, and has %v", g.id, wanted, has)
+}
+
+// takenPoll is the interval between that member's heartbeats.
+const takenPoll = 20 * time.Millisecond
+
+// takenSettles is how long a member may take to get what it asks for.
+const takenSettles = 10 * time.Second
+
+// partitionsOf are those that a member gets who asks for the first topic, and for what begins as a
+// regular expression does.
+func (k *directory) partitionsOf(regex string) (all []string) {
+	for _, l := range k.logs {
+		if l.topic == takenPrefix || strings.HasPrefix(l.topic, strings.TrimSuffix(regex, ".*")) {
+			all = append(all, fmt.Sprint(l.id.Topic, "-", l.id.Partition))
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+// joinOther sees that nobody gets into a group that only Kafka has: it would not load a partition
+// in which one id has groups of two types.
+func (c *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+	code, wanted := int16(0), kafka.ErrInconsistentGroupProtocol
+	if op.OneIn(2) {
+		q := kmsg.NewPtrJoinGroupRequest()
+		q.SetVersion(rpc.DrawVersion(op, 0, 9))
+		q.Group, q.SessionTimeoutMillis, q.RebalanceTimeoutMillis = g.id, takenSessionMillis, 100
+		q.ProtocolType = "consumer"
+		protocol := kmsg.NewJoinGroupRequestProtocol()
+		protocol.Name = "range"
+		q.Protocols = append(q.Protocols, protocol)
+		_, response := c.Call(t, q)
+		answer, ok := response.(*kmsg.JoinGroupResponse)
+		if !ok {
+			return
+		}
+		code = answer.ErrorCode
+	} else {
+		q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
+		q.SetVersion(1)
+		q.Group, q.MemberID, q.RebalanceTimeoutMillis = g.id, "a-member", 1000
+		q.SubscribedTopicNames = []string{takenPrefix}
+		q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
+		_, response := c.Call(t, q)
+		answer, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
+		if !ok {
+			return
+		}
+		code, wanted = answer.ErrorCode, kafka.ErrGroupIDNotFound
+	}
+	if kafka.ErrorCode(code) != wanted && !c.notNow(code) {
+		c.Fail("who joins group %s, which only Kafka has, is told %v", g.id, kafka.ErrorCode(code))
+	}
+}
+
+// describeOther asks for a group as if it were a streams group, which it is not.
+func (c *reader) describeOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+	q := kmsg.NewPtrStreamsGroupDescribeRequest()
+	q.Groups = []string{g.id}
+	_, response := c.Call(t, q)
+	answer, ok := response.(*kmsg.StreamsGroupDescribeResponse)
+	if !ok {
+		return
+	}
+	one := answer.Groups[0]
+	if kafka.ErrorCode(one.ErrorCode) != kafka.ErrGroupIDNotFound && !c.notNow(one.ErrorCode) {
+		c.Fail("group %s is described as a streams group: %+v", g.id, one)
+	}
+}

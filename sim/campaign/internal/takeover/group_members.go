@@ -1,0 +1,144 @@
+package takeover
+
+import (
+	"encoding/binary"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/coordinator/group/record"
+	"odradek/core/kafka"
+	"odradek/sim/client"
+)
+
+// groupMembers are the members of a group that Kafka has left. They go on as if they had noticed
+// nothing but a lost connection.
+type groupMembers struct {
+	// ids are theirs, by number.
+	ids []string
+	// epoch is that of the consumer protocol, or the generation.
+	epoch int32
+	// unsettled: the broker may have them begin anew, whatever they do.
+	unsettled bool
+	// heard is when all members were heard of, or began their sessions.
+	heard kafka.Instant
+	// has is what a member of the consumer protocol was told to have.
+	has []kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic
+}
+
+// contentOf is a record's key and value.
+func contentOf(key, value []byte) client.Content { return client.Content{Key: key, Value: value} }
+
+// appendUnknown writes records of kinds that this broker does not have.
+func (w *logWriter) appendUnknown() {
+	w.appendAll(nil, 0, contentOf([]byte{0, 10, 0, 1, 'g'}, []byte{0, 0}),
+		contentOf([]byte{0, 99}, nil))
+}
+
+// appendGroup writes what there is of a group beside its offsets.
+func (w *logWriter) appendGroup(g *kafkaGroup) {
+	switch g.kind {
+	case classicMembers:
+		w.appendClassic(g)
+	case consumerMembers:
+		w.appendConsumers(g)
+	case shareGroup:
+		w.appendOther(11, g.id, []byte{0, 0, 0, 0, 0, 1, 0})
+		w.appendOther(11, "taken-gone", []byte{0, 0, 0, 0, 0, 1, 0})
+		w.appendOther(11, "taken-gone", nil)
+	case streamsGroup:
+		w.appendOther(17, g.id, []byte{0, 0, 0, 0, 0, 1, 0})
+	}
+}
+
+// appendOther writes that there is a group of a kind, or, with no value, that it is gone.
+func (w *logWriter) appendOther(kind uint16, id string, value []byte) {
+	key := binary.BigEndian.AppendUint16(nil, kind)
+	key = binary.BigEndian.AppendUint16(key, uint16(len(id)))
+	w.appendAll(nil, 0, contentOf(append(key, id...), value))
+}
+
+// appendClassic writes a generation of a classic group as some release of Kafka did.
+func (w *logWriter) appendClassic(g *kafkaGroup) {
+	g.members = groupMembers{ids: []string{"member-1", "member-2"}, epoch: 7}
+	key := kmsg.NewGroupMetadataKey()
+	key.Version, key.Group = 2, g.id
+	value := kmsg.NewGroupMetadataValue()
+	value.Version = int16(w.draw.Below(5))
+	value.ProtocolType, value.Generation = "consumer", g.members.epoch
+	value.Protocol, value.Leader = kmsg.StringPtr("range"), &g.members.ids[0]
+	value.CurrentStateTimestamp = int64(w.at)
+	g.members.unsettled = value.Version < 2 // since when it was is not known
+	subscription := kmsg.NewConsumerMemberMetadata()
+	subscription.Topics = []string{takenPrefix}
+	for _, id := range g.members.ids {
+		m := kmsg.NewGroupMetadataValueMember()
+		m.MemberID, m.ClientID, m.ClientHost = id, "a client", "/somewhere"
+		m.SessionTimeoutMillis, m.RebalanceTimeoutMillis = takenSessionMillis, 1000
+		if w.draw.OneIn(4) {
+			m.RebalanceTimeoutMillis = -1 // it was not noted
+		}
+		m.Subscription = subscription.AppendTo(nil)
+		assignment := kmsg.NewConsumerMemberAssignment()
+		m.Assignment = assignment.AppendTo(nil)
+		value.Members = append(value.Members, m)
+	}
+	w.appendAll(nil, 0, contentOf(key.AppendTo(nil), value.AppendTo(nil)))
+}
+
+const (
+	// takenSession is the session time-out of classic members.
+	takenSession       = 30 * time.Second
+	takenSessionMillis = int32(takenSession / time.Millisecond)
+	// takenRegex is what the member of the consumer protocol is subscribed to beside a name.
+	takenRegex = takenPrefix + "-c.*"
+)
+
+// appendConsumers writes a group of the consumer protocol as Kafka 4.0 did, with a member that is
+// subscribed by name and by a regular expression, and what compaction has left of another member.
+func (w *logWriter) appendConsumers(g *kafkaGroup) {
+	const epoch = 5
+	topic := kafka.TopicID{201}
+	has := kmsg.NewConsumerGroupHeartbeatResponseAssignmentTopic()
+	has.TopicID, has.Partitions = topic, []int32{0}
+	g.members = groupMembers{ids: []string{"member-1"}, epoch: epoch,
+		has: []kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic{has}}
+	id, regex := g.members.ids[0], takenRegex
+	state := int8(0)
+	if w.draw.OneIn(4) {
+		state, g.members.unsettled = 9, true // only a newer release knows what it means
+	}
+	first := []kafka.Partition{0}
+	all := []record.Record{
+		&record.ConsumerGroupMemberMetadata{GroupID: g.id, MemberID: id,
+			Value: &record.ConsumerGroupMemberMetadataValue{ClientID: "a client", ClientHost: "/somewhere",
+				SubscribedTopicNames: []string{takenPrefix}, SubscribedTopicRegex: &regex,
+				RebalanceTimeoutMs: 60_000}},
+		&record.ConsumerGroupPartitionMetadata{GroupID: g.id,
+			Value: &record.ConsumerGroupPartitionMetadataValue{Topics: []record.TopicMetadata{{
+				TopicID: topic, TopicName: takenPrefix, NumPartitions: 1,
+				PartitionMetadata: []record.PartitionMetadata{{Racks: []string{"a"}}}}}}},
+		&record.ConsumerGroupMetadata{GroupID: g.id,
+			Value: &record.ConsumerGroupMetadataValue{Epoch: epoch}},
+		&record.ConsumerGroupTargetAssignmentMember{GroupID: g.id, MemberID: id,
+			Value: &record.ConsumerGroupTargetAssignmentMemberValue{
+				TopicPartitions: []record.TopicPartitions{{TopicID: topic, Partitions: first}}}},
+		&record.ConsumerGroupTargetAssignmentMetadata{GroupID: g.id,
+			Value: &record.ConsumerGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch}},
+		&record.ConsumerGroupCurrentMemberAssignment{GroupID: g.id, MemberID: id,
+			Value: &record.ConsumerGroupCurrentMemberAssignmentValue{MemberEpoch: epoch,
+				PreviousMemberEpoch: epoch - 1, State: state,
+				AssignedPartitions: []record.AssignedPartitions{{TopicID: topic, Partitions: first}}}},
+		&record.ConsumerGroupTargetAssignmentMember{GroupID: g.id, MemberID: "gone"},
+	}
+	if w.draw.OneIn(2) {
+		all = append(all, &record.ConsumerGroupRegularExpression{GroupID: g.id, RegularExpression: regex,
+			Value: &record.ConsumerGroupRegularExpressionValue{Topics: []string{takenPrefix + "-compacted"},
+				Version: 1, Timestamp: w.at}})
+	}
+	var contents []client.Content
+	for _, r := range all {
+		contents = append(contents, contentOf(r.AppendKey(nil), r.AppendValue(nil)))
+	}
+	w.appendAll(nil, 0, contents...)
+}

@@ -1,0 +1,285 @@
+package takeover
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+)
+
+// askTakenGroups does something with the groups that Kafka has left.
+func (c *reader) askTakenGroups(t *task.Task, op *chance.Stream) {
+	k := c.shared.taken.groups
+	g := k.all[op.Below(uint64(len(k.all)))]
+	switch kind := op.Below(64); {
+	case kind < 20:
+		c.fetchTakenOffsets(t, op, g)
+	case kind < 28:
+		c.endTransaction(t, op, g.log)
+	case kind < 32:
+		c.askTakenProducers(t, g.log)
+	case kind < 40:
+		c.commitTaken(t, op, g)
+	case kind < 54:
+		c.beatTaken(t, op, g)
+	case kind < 60:
+		c.listTaken(t, op)
+	case kind < 63:
+		c.deleteTakenGroup(t, op, g)
+	default:
+		c.deleteTakenTopic(t)
+	}
+}
+
+// notNow reports whether an error only says that nobody coordinates a group at the time.
+func (c *reader) notNow(code int16) bool {
+	return rpc.IsNoCoordinator(kafka.ErrorCode(code)) && c.Run.HealthySince == 0
+}
+
+// takenTopics are the topics in which groups have offsets, by name and id.
+func (k *directory) takenTopics() (names []string, ids []kafka.TopicID) {
+	for _, l := range append(slices.Clone(k.logs), k.groups.deleted) {
+		if !slices.Contains(names, l.topic) {
+			names, ids = append(names, l.topic), append(ids, l.id.Topic)
+		}
+	}
+	return names, ids
+}
+
+// lookAtTakenGroups asks in a healed world how far each group has read.
+func (c *reader) lookAtTakenGroups(t *task.Task, op *chance.Stream) {
+	if c.shared.taken.groups == nil {
+		return
+	}
+	for _, g := range c.shared.taken.groups.all {
+		for tries := 0; g.kind != shareGroup && !c.fetchTakenOffsets(t, op, g); tries++ {
+			if tries == clients.ScanRetries*clients.ScanRetries {
+				c.Fail("nobody tells the offsets of group %s", g.id)
+				return
+			}
+			t.Sleep(harness.PollInterval)
+		}
+	}
+}
+
+// fetchTakenOffsets asks how far a group has read, and reports whether that was told.
+func (c *reader) fetchTakenOffsets(t *task.Task, op *chance.Stream, g *kafkaGroup) bool {
+	names, ids := c.shared.taken.takenTopics()
+	q := kmsg.NewPtrOffsetFetchRequest()
+	q.SetVersion(rpc.DrawVersion(op, 2, 10))
+	q.Group, q.RequireStable = g.id, op.OneIn(2)
+	one := kmsg.NewOffsetFetchRequestGroup()
+	one.Group = g.id
+	if !op.OneIn(3) { // else all that there are
+		for i, name := range names {
+			q.Topics = append(q.Topics, kmsg.OffsetFetchRequestTopic{Topic: name, Partitions: []int32{0}})
+			one.Topics = append(one.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: name, TopicID: ids[i],
+				Partitions: []int32{0}})
+		}
+	}
+	q.Groups = append(q.Groups, one)
+	_, response := c.Call(t, q)
+	answer, ok := response.(*kmsg.OffsetFetchResponse)
+	if !ok {
+		return false
+	}
+	if q.Version < 8 {
+		whole := kmsg.OffsetFetchResponseGroup{ErrorCode: answer.ErrorCode}
+		for _, topic := range answer.Topics {
+			part := kmsg.OffsetFetchResponseGroupTopic{Topic: topic.Topic}
+			for _, p := range topic.Partitions {
+				part.Partitions = append(part.Partitions, kmsg.OffsetFetchResponseGroupTopicPartition(p))
+			}
+			whole.Topics = append(whole.Topics, part)
+		}
+		answer.Groups = []kmsg.OffsetFetchResponseGroup{whole}
+	}
+	if code := kafka.ErrorCode(answer.Groups[0].ErrorCode); code != kafka.None {
+		if !rpc.IsNoCoordinator(code) {
+			c.Fail("OffsetFetch of group %s is answered with %v", g.id, code)
+		}
+		return false
+	}
+	for _, topic := range answer.Groups[0].Topics {
+		if i := slices.Index(ids, kafka.TopicID(topic.TopicID)); i >= 0 {
+			topic.Topic = names[i]
+		}
+		for i := range topic.Partitions {
+			told := &topic.Partitions[i]
+			if q.Version < 5 {
+				told.LeaderEpoch = epochNotTold
+			}
+			c.judgeTakenOffset(g, topic.Topic, told, q.RequireStable && q.Version >= 7)
+		}
+	}
+	return true
+}
+
+// judgeTakenOffset holds an offset that is told against what Kafka has left.
+func (c *reader) judgeTakenOffset(g *kafkaGroup, topic string,
+	told *kmsg.OffsetFetchResponseGroupTopicPartition, stable bool) {
+	k := c.shared.taken.groups
+	at := namedPartition{topic, told.Partition}
+	deleted := topic == k.deleted.topic && k.mayBeGone
+	may, must := g.unstableAt(at)
+	switch code := kafka.ErrorCode(told.ErrorCode); {
+	case code == kafka.ErrUnstableOffsetCommit && stable && may:
+		c.World.Trace.Sometimes(coverage.UnstableOffset, true)
+		return
+	case code == kafka.ErrUnknownTopicID && deleted:
+		return
+	case code != kafka.None:
+		c.Fail("OffsetFetch of group %s is answered with %v for %s-%d", g.id, code, topic,
+			told.Partition)
+		return
+	case stable && must && !deleted:
+		c.Fail("group %s has an offset of %s-%d in an open transaction, and it is told as stable",
+			g.id, topic, told.Partition)
+		return
+	}
+	got := committedOffset{offset: told.Offset, leaderEpoch: told.LeaderEpoch}
+	if told.Metadata != nil {
+		got.metadata = *told.Metadata
+	}
+	if deleted && k.goneIn == c.Run.Cluster.Brokers[0].Incarnations() && c.Run.HealthySince > 0 &&
+		got.offset >= 0 {
+		c.Fail("topic %s was deleted, and group %s still has an offset of it", topic, g.id)
+		return
+	}
+	if wrong := g.offsetAt(at, got, deleted); wrong != "" {
+		c.Fail("%s", wrong)
+	}
+}
+
+// commitTaken commits an offset as somebody who is in no group.
+func (c *reader) commitTaken(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+	commit := &offsetCommit{at: namedPartition{topic: takenPrefix}, here: true, unsure: true,
+		value: committedOffset{offset: int64(op.Below(1000)), leaderEpoch: int32(op.Below(3)),
+			metadata: fmt.Sprint("commit here ", c.Count)}}
+	q := kmsg.NewPtrOffsetCommitRequest()
+	q.SetVersion(rpc.DrawVersion(op, 6, 9))
+	q.Group, q.Generation = g.id, -1
+	topic := kmsg.NewOffsetCommitRequestTopic()
+	topic.Topic = commit.at.topic
+	p := kmsg.NewOffsetCommitRequestTopicPartition()
+	p.Offset, p.LeaderEpoch, p.Metadata = commit.value.offset, commit.value.leaderEpoch,
+		&commit.value.metadata
+	topic.Partitions = append(topic.Partitions, p)
+	q.Topics = append(q.Topics, topic)
+	g.commits = append(g.commits, commit)
+	_, response := c.Call(t, q)
+	answer, ok := response.(*kmsg.OffsetCommitResponse)
+	if !ok {
+		return
+	}
+	code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode)
+	switch {
+	case code == kafka.None && g.kind != shareGroup:
+		commit.unsure = false
+		return
+	case c.notNow(int16(code)): // it may have been written all the same
+		return
+	case code == kafka.ErrGroupIDNotFound && g.kind == shareGroup,
+		code == kafka.ErrUnknownMemberID && g.hasMembers():
+		g.commits = g.commits[:len(g.commits)-1]
+		return
+	}
+	c.Fail("OffsetCommit to group %s by nobody in particular is answered with %v", g.id, code)
+}
+
+func (g *kafkaGroup) hasMembers() bool {
+	return g.kind == classicMembers || g.kind == consumerMembers
+}
+
+// listTaken sees that all groups with offsets are listed, and with their types.
+func (c *reader) listTaken(t *task.Task, op *chance.Stream) {
+	q := kmsg.NewPtrListGroupsRequest()
+	q.SetVersion(rpc.DrawVersion(op, 0, 5))
+	_, response := c.Call(t, q)
+	answer, ok := response.(*kmsg.ListGroupsResponse)
+	if !ok || c.notNow(answer.ErrorCode) {
+		return
+	}
+	for _, g := range c.shared.taken.groups.all {
+		at := slices.IndexFunc(answer.Groups, func(one kmsg.ListGroupsResponseGroup) bool {
+			return one.Group == g.id
+		})
+		sure := !c.mayBeEmpty(t, g)
+		switch {
+		case at < 0 && g.hasMembers() && sure:
+			c.Fail("group %s has members, and is not listed", g.id)
+		case at >= 0 && g.kind == shareGroup:
+			c.Fail("group %s is listed, which this broker does not have", g.id)
+		case at >= 0 && q.Version >= 5 && sure && (answer.Groups[at].GroupType == "consumer") !=
+			(g.kind == consumerMembers):
+			c.Fail("group %s is listed as %+v", g.id, answer.Groups[at])
+		}
+	}
+}
+
+// deleteTakenGroup deletes a group, if it has no members and is not one that only Kafka has.
+func (c *reader) deleteTakenGroup(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+	q := kmsg.NewPtrDeleteGroupsRequest()
+	q.SetVersion(rpc.DrawVersion(op, 0, 2))
+	q.Groups = []string{g.id}
+	mayGo := g.kind == onlyOffsets || g.hasMembers() && c.mayBeEmpty(t, g)
+	g.loose = g.loose || mayGo
+	_, response := c.Call(t, q)
+	answer, ok := response.(*kmsg.DeleteGroupsResponse)
+	if !ok || c.notNow(answer.Groups[0].ErrorCode) {
+		return
+	}
+	switch code := kafka.ErrorCode(answer.Groups[0].ErrorCode); {
+	case code == kafka.None && mayGo:
+		g.members.unsettled = true
+		if !c.Run.Shape.MayLoseRecords() {
+			g.goes()
+		}
+	case code == kafka.ErrNonEmptyGroup && g.hasMembers():
+	case code == kafka.ErrGroupIDNotFound && (mayGo || !g.hasMembers()):
+	default:
+		c.Fail("DeleteGroups of %s is answered with %v", g.id, code)
+	}
+}
+
+// goes enters that the group is deleted. What is not sure may still come, or come back.
+func (g *kafkaGroup) goes() {
+	g.commits = slices.DeleteFunc(g.commits, func(one *offsetCommit) bool {
+		return !one.unsure && !one.legacy
+	})
+	for _, one := range g.commits {
+		one.unsure = true
+	}
+	g.loose = false
+}
+
+// mayBeEmpty reports whether the members of a group may all be gone.
+func (c *reader) mayBeEmpty(t *task.Task, g *kafkaGroup) bool {
+	session := takenSession
+	if g.kind == consumerMembers {
+		session = consumerSession(c.Run.Shape)
+	}
+	return g.members.unsettled || t.Now().Since(g.members.heard) >= session
+}
+
+// deleteTakenTopic deletes a topic in which groups have offsets.
+func (c *reader) deleteTakenTopic(t *task.Task) {
+	k := c.shared.taken.groups
+	q := kmsg.NewPtrDeleteTopicsRequest()
+	q.SetVersion(4)
+	q.TopicNames, q.TimeoutMillis = []string{k.deleted.topic}, 1000
+	k.mayBeGone = true
+	_, response := c.Call(t, q)
+	answer, ok := response.(*kmsg.DeleteTopicsResponse)
+	if ok && answer.Topics[0].ErrorCode == 0 && !c.Run.Shape.MayLoseRecords() {
+		k.goneIn = c.Run.Cluster.Brokers[0].Incarnations()
+	}
+}

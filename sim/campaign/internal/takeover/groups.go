@@ -1,0 +1,248 @@
+package takeover
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+)
+
+// Kafka has left groups, too: a __consumer_offsets with records of all its releases, and with
+// offsets that were committed in transactions. Some of those have not ended, and a client ends
+// them here. The coordinators have to say of each group what Kafka would have said.
+
+// kafkaGroups is the __consumer_offsets that Kafka has left, and what is true of its groups.
+type kafkaGroups struct {
+	// logs are its partitions.
+	logs []*kafkaLog
+	all  []*kafkaGroup
+	// deleted is a log whose topic somebody deletes: groups forget their offsets in it. mayBeGone is
+	// set when somebody has asked for that, and goneIn is the broker's process that has done it, or 0.
+	deleted   *kafkaLog
+	mayBeGone bool
+	goneIn    int
+}
+
+// kafkaGroup is one of the groups.
+type kafkaGroup struct {
+	id   string
+	kind groupKind
+	log  *kafkaLog
+	// commits are in the order of the log.
+	commits []*offsetCommit
+	// loose: it may have been deleted, and its offsets with it.
+	loose   bool
+	members groupMembers
+}
+
+// groupKind is what a group is to the broker that finds it.
+type groupKind uint8
+
+const (
+	// onlyOffsets: nobody was ever a member.
+	onlyOffsets groupKind = iota
+	classicMembers
+	consumerMembers
+	// shareGroup and streamsGroup are groups that only Kafka has.
+	shareGroup
+	streamsGroup
+)
+
+// offsetCommit is how far a group has read a partition, as one commit says.
+type offsetCommit struct {
+	at    namedPartition
+	value committedOffset
+	// in is the transaction that it belongs to, or nil.
+	in *transaction
+	// here: a client of the run has committed it. unsure: it had no answer, or a power loss may have
+	// taken the commit.
+	here, unsure bool
+	// legacy: its key is of before 0.9. Tombstones have another key, and compaction drops them: after
+	// that it is back, with Kafka as well.
+	legacy bool
+	// expired: it had a retention of its own, which is over.
+	expired bool
+}
+
+// namedPartition is a partition as a commit names it.
+type namedPartition struct {
+	topic     string
+	partition int32
+}
+
+// committedOffset is what OffsetFetch tells.
+type committedOffset struct {
+	offset      int64
+	leaderEpoch int32
+	metadata    string
+}
+
+// epochNotTold stands for the leader epoch in answers that have none.
+const epochNotTold = -2
+
+// nothingTaken is what it tells of a partition that the group has not read.
+var nothingTaken = committedOffset{offset: -1, leaderEpoch: -1}
+
+// takenGroupIDs are the groups. Java's hash of the second is the least number, which has no
+// absolute value.
+func takenGroupIDs() []kafkaGroup {
+	return []kafkaGroup{{id: "taken-simple"}, {id: "polygenelubricants"}, {id: "taken-\U0001F40C"},
+		{id: "taken-classic", kind: classicMembers}, {id: "taken-consumers", kind: consumerMembers},
+		{id: "taken-share", kind: shareGroup}, {id: "taken-streams", kind: streamsGroup}}
+}
+
+// keepsOffsets reports whether offsets stay: else nothing can be said of those that Kafka has left.
+func keepsOffsets(s *shape.Shape) bool { return s.Groups == nil || !s.Groups.OffsetsExpire }
+
+// drawTakenGroups writes the logs of __consumer_offsets.
+func drawTakenGroups(draw *chance.Stream, now kafka.Timestamp) *kafkaGroups {
+	k := &kafkaGroups{deleted: drawLog(draw, kafkaLog{topic: takenPrefix + "-deleted",
+		id: kafka.TopicPartition{Topic: kafka.TopicID{205}}}, now)}
+	partitions := int32(1 + draw.Below(4))
+	writers := make([]*logWriter, partitions)
+	for i := range writers {
+		writers[i] = newLogWriter(draw, kafkaLog{topic: kafka.ConsumerOffsetsTopic, compacted: true,
+			id: kafka.TopicPartition{Topic: kafka.TopicID{206}, Partition: kafka.Partition(i)}}, now)
+		k.logs = append(k.logs, writers[i].log)
+		writers[i].appendUnknown()
+	}
+	of := map[*kafkaGroup]*logWriter{}
+	for _, g := range takenGroupIDs() {
+		w := writers[rpc.GroupPartition(g.id, partitions)]
+		g.log = w.log
+		k.all = append(k.all, &g)
+		of[&g] = w
+		w.appendGroup(&g)
+	}
+	for range 30 + draw.Below(60) {
+		g := k.all[draw.Below(uint64(len(k.all)))]
+		if g.kind != shareGroup {
+			of[g].stepOfGroup(g, now)
+		}
+	}
+	for _, w := range writers {
+		w.end()
+	}
+	return k
+}
+
+// stepOfGroup has a group commit, or ends a transaction.
+func (w *logWriter) stepOfGroup(g *kafkaGroup, now kafka.Timestamp) {
+	draw := w.draw
+	w.advance()
+	var p *kafkaProducer
+	if draw.OneIn(2) {
+		p = &w.producers[draw.Below(takenProducers)]
+		switch {
+		case p.current == nil:
+			w.beginTransaction(p)
+		case draw.OneIn(3):
+			w.endTransaction(p)
+			return
+		}
+	}
+	c := &offsetCommit{at: drawTakenPlace(draw),
+		value: committedOffset{offset: int64(draw.Below(1000)),
+			leaderEpoch: -1, metadata: fmt.Sprint("commit ", w.log.end)}}
+	if p != nil {
+		c.in = p.current
+	}
+	g.commits = append(g.commits, c)
+	w.appendCommit(p, g, c, now)
+}
+
+// drawTakenPlace draws a partition of a topic that there is.
+func drawTakenPlace(draw *chance.Stream) namedPartition {
+	return namedPartition{topic: []string{takenPrefix, takenPrefix + "-compacted",
+		takenPrefix + "-deleted"}[draw.Below(3)]}
+}
+
+// appendCommit writes a commit as some release of Kafka did.
+func (w *logWriter) appendCommit(p *kafkaProducer, g *kafkaGroup, c *offsetCommit,
+	now kafka.Timestamp) {
+	key := kmsg.NewOffsetCommitKey()
+	key.Version, key.Group, key.Topic, key.Partition = 1, g.id, c.at.topic, c.at.partition
+	value := kmsg.NewOffsetCommitValue()
+	value.Version = int16(w.draw.Below(5))
+	if p != nil {
+		value.Version = max(value.Version, 1) // there were no transactions before
+	}
+	switch {
+	case value.Version == 0:
+		key.Version, c.legacy = 0, true
+	case value.Version == 1: // a client could say how long the offset shall be kept
+		value.ExpireTimestamp = -1
+		if w.draw.OneIn(2) && p == nil {
+			value.ExpireTimestamp, c.expired = int64(now), true
+		}
+	case value.Version >= 3:
+		c.value.leaderEpoch = int32(w.draw.Below(3))
+	}
+	value.Offset, value.LeaderEpoch = c.value.offset, c.value.leaderEpoch
+	value.Metadata, value.CommitTimestamp = c.value.metadata, int64(w.at)
+	w.appendAll(p, 0, contentOf(key.AppendTo(nil), value.AppendTo(nil)))
+}
+
+// offsetAt says what is wrong with an offset that the broker tells, or "".
+func (g *kafkaGroup) offsetAt(at namedPartition, told committedOffset, mayBeGone bool) string {
+	var legal []committedOffset
+	sure := false
+	for i := len(g.commits) - 1; i >= 0; i-- {
+		c := g.commits[i]
+		may, counts := c.counts()
+		if c.at != at || !may || sure && !c.unsure && !g.loose && !(c.legacy && mayBeGone) {
+			continue
+		}
+		legal = append(legal, c.value)
+		if counts && !sure {
+			sure = true
+			mayBeGone = mayBeGone || c.expired
+		}
+	}
+	if !sure || mayBeGone || g.loose {
+		legal = append(legal, nothingTaken)
+	}
+	for _, one := range legal {
+		if told.leaderEpoch == epochNotTold {
+			one.leaderEpoch = epochNotTold
+		}
+		if one == told {
+			return ""
+		}
+	}
+	return fmt.Sprintf("group %s has read %s-%d up to %+v, and %+v is told", g.id, at.topic,
+		at.partition, legal, told)
+}
+
+// counts reports whether a commit may count, and whether it does for sure.
+func (c *offsetCommit) counts() (may, does bool) {
+	if c.in == nil {
+		return true, !c.unsure
+	}
+	return c.in.commits && c.in.state != isOpen, c.in.commits && c.in.state == hasEnded
+}
+
+// unstableAt reports whether a transaction that has not ended may have an offset of a partition,
+// and whether one has it for sure.
+func (g *kafkaGroup) unstableAt(at namedPartition) (may, does bool) {
+	for _, c := range g.commits {
+		if c.at == at && c.in != nil {
+			may = may || c.in.state != hasEnded
+			does = does || c.in.state == isOpen
+		}
+	}
+	return may, does && !g.loose
+}
+
+// forget enters that a loss of power may have taken what clients of the run have done.
+func (k *kafkaGroups) forget() {
+	for _, g := range k.all {
+		for _, c := range g.commits {
+			c.unsure = c.unsure || c.here
+		}
+	}
+}

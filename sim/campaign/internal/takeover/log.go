@@ -1,0 +1,318 @@
+package takeover
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/jepsen/check"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// kafkaLog is a log that Kafka has written, and what is true of it.
+type kafkaLog struct {
+	topic     string
+	id        kafka.TopicPartition
+	compacted bool
+	segments  []*kafkaSegment
+	// records are all of [start, end), with those that Kafka has compacted away.
+	records []*kafkaRecord
+	// transactions are in the order of their beginnings.
+	transactions []*transaction
+	start, end   kafka.Offset
+	// epochs says where each leader epoch began, by its number; leaderEpoch is the last.
+	epochs      []kafka.Offset
+	leaderEpoch kafka.LeaderEpoch
+}
+
+// kafkaSegment is a segment: its batches, and what is in the files beside it.
+type kafkaSegment struct {
+	base    kafka.Offset
+	batches []*kafkaBatch
+	// producers are those at its beginning, aborted the transactions whose end marker it has.
+	producers []kafkaProducer
+	aborted   []abortedEntry
+}
+
+// kafkaBatch is a batch before it is written.
+type kafkaBatch struct {
+	base    kafka.Offset
+	epoch   kafka.LeaderEpoch
+	at      kafka.Timestamp
+	codec   batch.Codec
+	from    kafkaProducer
+	in      *transaction
+	records []*kafkaRecord
+	// marker is an end marker's batch, and nil for others.
+	marker batch.Batch
+	// gone: Kafka has compacted all of it away.
+	gone bool
+}
+
+// kafkaRecord is a record, in a transaction or not.
+type kafkaRecord struct {
+	offset  kafka.Offset
+	content client.Content
+	hash    check.Hash
+	in      *transaction
+	// gone: Kafka has compacted it away.
+	gone bool
+}
+
+// transaction is one of a producer's in one partition.
+type transaction struct {
+	producer kafka.ProducerID
+	epoch    kafka.ProducerEpoch
+	first    kafka.Offset
+	// commits says how it ends, or will when somebody ends it.
+	commits bool
+	state   transactionState
+	// endedHere: a client of the run has ended it, and not one of Kafka's.
+	endedHere bool
+}
+
+// transactionState is what a client can know of a transaction's end.
+type transactionState uint8
+
+const (
+	isOpen transactionState = iota
+	// mayHaveEnded: there was no answer to who has asked for it.
+	mayHaveEnded
+	hasEnded
+)
+
+// kafkaProducer is a producer as a .snapshot has it.
+type kafkaProducer struct {
+	id       kafka.ProducerID
+	epoch    kafka.ProducerEpoch
+	sequence kafka.Sequence
+	// last is the offset of its last batch's end, delta that batch's lastOffsetDelta.
+	last    kafka.Offset
+	delta   int32
+	at      kafka.Timestamp
+	current *transaction
+}
+
+const (
+	// takenProducersMin is the first of the producers' ids: more than this cluster has given away.
+	takenProducersMin = 1 << 40
+	takenProducers    = 4
+	takenKeys         = 6
+)
+
+// drawLog writes a log as some producers would have in the last seconds.
+func drawLog(draw *chance.Stream, empty kafkaLog, now kafka.Timestamp) *kafkaLog {
+	w := newLogWriter(draw, empty, now)
+	l := w.log
+	for range 8 + draw.Below(40) {
+		w.step()
+	}
+	w.end()
+	if draw.OneIn(3) && len(l.segments) > 1 {
+		l.dropFirst()
+	}
+	return l
+}
+
+// newLogWriter begins a log.
+func newLogWriter(draw *chance.Stream, l kafkaLog, now kafka.Timestamp) *logWriter {
+	w := &logWriter{draw: draw, log: &l, at: now - 60_000}
+	for i := range w.producers {
+		w.producers[i] = kafkaProducer{id: takenProducersMin + kafka.ProducerID(i),
+			sequence: -1, last: -1}
+	}
+	l.epochs = []kafka.Offset{0}
+	w.roll()
+	return w
+}
+
+// end is called when all batches are there.
+func (w *logWriter) end() {
+	l := w.log
+	l.leaderEpoch = kafka.LeaderEpoch(len(l.epochs) - 1)
+	if l.compacted && w.draw.OneIn(2) {
+		l.compact()
+	}
+}
+
+// logWriter writes a log batch by batch.
+type logWriter struct {
+	draw      *chance.Stream
+	log       *kafkaLog
+	at        kafka.Timestamp
+	producers [takenProducers]kafkaProducer
+}
+
+// step appends a batch. The first producer has no transactions.
+func (w *logWriter) step() {
+	draw := w.draw
+	w.advance()
+	p := &w.producers[draw.Below(takenProducers)]
+	switch {
+	case p.current != nil && draw.OneIn(3):
+		w.endTransaction(p)
+		return
+	case p.current == nil && p.id > takenProducersMin:
+		w.beginTransaction(p)
+	}
+	w.append(p)
+}
+
+// advance lets time pass, in which a segment or a leader epoch may begin.
+func (w *logWriter) advance() {
+	l, draw := w.log, w.draw
+	w.at += kafka.Timestamp(draw.Below(100))
+	if draw.OneIn(8) && l.end > l.segments[len(l.segments)-1].base {
+		w.roll()
+	}
+	if draw.OneIn(8) && l.end > l.epochs[len(l.epochs)-1] {
+		l.epochs = append(l.epochs, l.end)
+	}
+}
+
+func (w *logWriter) beginTransaction(p *kafkaProducer) {
+	p.current = &transaction{producer: p.id, epoch: p.epoch, first: w.log.end,
+		commits: w.draw.OneIn(2)}
+	w.log.transactions = append(w.log.transactions, p.current)
+}
+
+func (w *logWriter) append(p *kafkaProducer) {
+	l := w.log
+	codec := batch.Codec(w.draw.Below(5))
+	var all []client.Content
+	for i := range 1 + kafka.Offset(w.draw.Below(3)) {
+		all = append(all, client.Content{Key: fmt.Appendf(nil, "key-%d", w.draw.Below(takenKeys)),
+			Value: fmt.Appendf(nil, "%s-%d at %d", l.topic, l.id.Partition, l.end+i)})
+	}
+	w.appendAll(p, codec, all...)
+}
+
+// appendAll appends a batch of a producer's, or of nobody's in particular if that is nil.
+func (w *logWriter) appendAll(p *kafkaProducer, codec batch.Codec, all ...client.Content) {
+	l := w.log
+	if p == nil {
+		p = &kafkaProducer{id: kafka.NoProducerID, epoch: kafka.NoProducerEpoch}
+	}
+	b := w.newBatch(p)
+	b.codec = codec
+	p.delta = int32(len(all)) - 1
+	b.from.sequence = kafka.NoSequence
+	if p.id != kafka.NoProducerID {
+		b.from.sequence = p.sequence.Plus(1)
+	}
+	p.sequence, p.at = p.sequence.Plus(1+p.delta), w.at
+	for _, content := range all {
+		r := &kafkaRecord{offset: l.end, in: p.current, content: content, hash: content.Hash()}
+		b.records, l.records = append(b.records, r), append(l.records, r)
+		l.end++
+	}
+	p.last = l.end - 1
+}
+
+// newBatch begins a batch at the end of the log.
+func (w *logWriter) newBatch(p *kafkaProducer) *kafkaBatch {
+	s := w.log.segments[len(w.log.segments)-1]
+	b := &kafkaBatch{base: w.log.end, epoch: kafka.LeaderEpoch(len(w.log.epochs) - 1), at: w.at,
+		from: *p, in: p.current}
+	s.batches = append(s.batches, b)
+	return b
+}
+
+// endTransaction appends the end marker of a producer's transaction.
+func (w *logWriter) endTransaction(p *kafkaProducer) {
+	l, t := w.log, p.current
+	b := w.newBatch(p)
+	kind := batch.Abort
+	if t.commits {
+		kind = batch.Commit
+	}
+	b.marker = batch.BuildEndMarker(kind, batch.EndMarker{CoordinatorEpoch: 1}, p.id, p.epoch, w.at)
+	l.end++
+	t.state, p.current = hasEnded, nil
+	if !t.commits {
+		s := l.segments[len(l.segments)-1]
+		s.aborted = append(s.aborted, abortedEntry{t, b.base, min(l.firstOpen(), l.end)})
+	}
+}
+
+// roll begins a segment.
+func (w *logWriter) roll() {
+	w.log.segments = append(w.log.segments, &kafkaSegment{base: w.log.end,
+		producers: slices.Clone(w.producers[:])})
+}
+
+// firstOpen is where the first transaction begins that has not ended for sure; the end of the log
+// if there is none.
+func (l *kafkaLog) firstOpen() kafka.Offset {
+	for _, t := range l.transactions {
+		if t.state != hasEnded {
+			return t.first
+		}
+	}
+	return l.end
+}
+
+// compact does what Kafka's cleaner does to all segments but the last, below the first open
+// transaction. A producer's last batch stays without records: its next sequence follows from it.
+func (l *kafkaLog) compact() {
+	end := min(l.segments[len(l.segments)-1].base, l.firstOpen())
+	newest := map[string]bool{}
+	for _, r := range slices.Backward(l.records) {
+		counts := r.in == nil || r.in.commits
+		key := string(r.content.Key)
+		r.gone = r.offset < end && (!counts || newest[key])
+		newest[key] = newest[key] || counts && r.offset < end
+	}
+	followed := map[kafka.ProducerID]bool{}
+	for _, s := range slices.Backward(l.segments) {
+		for _, b := range slices.Backward(s.batches) {
+			if b.marker == nil {
+				b.gone = followed[b.from.id] && !slices.ContainsFunc(b.records,
+					func(r *kafkaRecord) bool { return !r.gone })
+				followed[b.from.id] = true
+			}
+		}
+	}
+}
+
+// dropFirst does what Kafka's retention does: the first segment goes, and maybe the beginning of a
+// transaction.
+func (l *kafkaLog) dropFirst() {
+	l.segments = l.segments[1:]
+	l.start = l.segments[0].base
+	l.records = slices.DeleteFunc(l.records, func(r *kafkaRecord) bool { return r.offset < l.start })
+}
+
+// build is the batch as it stands in the log.
+func (b *kafkaBatch) build() batch.Batch {
+	if b.marker != nil {
+		b.marker.SetBaseOffset(b.base)
+		b.marker.SetLeaderEpoch(b.epoch)
+		return b.marker
+	}
+	builder := batch.NewBuilder().Compress(b.codec, batch.DefaultLevel).At(b.base, b.epoch).
+		Producer(b.from.id, b.from.epoch, b.from.sequence).Span(int32(len(b.records) - 1))
+	if b.in != nil {
+		builder.Transactional()
+	}
+	for i, r := range b.records {
+		if !r.gone {
+			builder.AppendAt(int32(i), b.at, batch.Record{Key: r.content.Key, Value: r.content.Value})
+		}
+	}
+	return builder.Build()
+}
+
+// settings are those of the log's topic.
+func (l *kafkaLog) settings() []config.Entry {
+	all := []config.Entry{{Name: config.RetentionMs, Value: "-1"},
+		{Name: config.SegmentMs, Value: "400"}, {Name: "file.delete.delay.ms", Value: "100"}}
+	if l.compacted {
+		all = append(all, config.Entry{Name: config.CleanupPolicy, Value: config.CleanupCompact},
+			config.Entry{Name: config.MinCleanableDirtyRatio, Value: "0.0"})
+	}
+	return all
+}

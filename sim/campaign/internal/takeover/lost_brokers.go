@@ -1,0 +1,348 @@
+package takeover
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/reserved"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// The cluster whose directory is taken over may have had several brokers, which all ended at once.
+// Then the metadata have partitions that others led, and believe that the others are there. A node
+// that starts alone leads what it is in sync with. What others had, an operator gives up, by tools
+// for replicas, for leaders and for brokers. In the run that is done in a healed world: then it is
+// known what must come of each request.
+
+// spreadOneIn is how many takeovers there are for each with other brokers.
+const spreadOneIn = 2
+
+// lostBrokers is what the metadata must say of the other brokers and of LostBrokersTopic.
+type lostBrokers struct {
+	self kafka.BrokerID
+	// others are the brokers that are gone and not forgotten.
+	others     []kafka.BrokerID
+	partitions []*replicatedPartition
+}
+
+type replicatedPartition struct {
+	replicas, isr []kafka.BrokerID
+	leader        kafka.BrokerID
+	// adding and removing are those of a reassignment that Kafka did not end.
+	adding, removing []kafka.BrokerID
+}
+
+// drawSpread draws where the partitions are.
+func drawSpread(draw *chance.Stream, self kafka.BrokerID) *lostBrokers {
+	const a, b = kafka.BrokerID(78), kafka.BrokerID(79)
+	type ids = []kafka.BrokerID
+	return &lostBrokers{self: self, others: ids{a, b}, partitions: []*replicatedPartition{
+		{replicas: ids{self, a, b}, isr: ids{self, a, b}, leader: self},
+		{replicas: ids{a, self, b}, isr: ids{a, self}, leader: a},
+		{replicas: ids{a, self}, isr: ids{a}, leader: a},
+		{replicas: ids{b, a}, isr: ids{b, a}, leader: b},
+		{replicas: ids{self, b, a}, isr: ids{self, b}, leader: self, adding: ids{a}, removing: ids{b}},
+	}}
+}
+
+func (s *lostBrokers) topicID() kafka.TopicID { return kafka.TopicID{210} }
+
+// records are those by which Kafka's controller has made all of it.
+func (s *lostBrokers) records() []record.Record {
+	var all []record.Record
+	for _, id := range s.others {
+		all = append(all, &record.RegisterBrokerRecord{BrokerID: id, BrokerEpoch: 9, Fenced: true,
+			Endpoints: []record.Endpoint{{Name: "PLAINTEXT", Host: "gone", Port: uint16(id)}},
+			Features:  []record.Feature{{Name: "metadata.version", Min: 7, Max: 29}},
+			LogDirs:   []record.UUID{{byte(id)}}},
+			&record.BrokerRegistrationChangeRecord{BrokerID: id, BrokerEpoch: 9, Fenced: record.Clear})
+	}
+	all = append(all, &record.TopicRecord{Name: reserved.LostBrokersTopic, TopicID: s.topicID()})
+	for i, p := range s.partitions {
+		all = append(all, &record.PartitionRecord{PartitionID: kafka.Partition(i), TopicID: s.topicID(),
+			Replicas: p.replicas, ISR: p.isr, Leader: p.leader, AddingReplicas: p.adding,
+			RemovingReplicas: p.removing, Directories: make([]record.UUID, len(p.replicas))})
+	}
+	return all
+}
+
+// begins enters what a node does that starts alone: it leads what it is in sync with, and nobody
+// leads the rest.
+func (s *lostBrokers) begins() {
+	for _, p := range s.partitions {
+		p.leader = kafka.NoBroker
+		if slices.Contains(p.isr, s.self) {
+			p.leader, p.isr = s.self, []kafka.BrokerID{s.self}
+		}
+	}
+}
+
+// content is the only record of a partition.
+func (s *lostBrokers) content(partition int) client.Content {
+	return client.Content{Value: fmt.Append(nil, reserved.LostBrokersTopic, "-", partition)}
+}
+
+// leave puts the logs on the disk that this broker has.
+func (s *lostBrokers) leave(n *harness.Node) {
+	for i, p := range s.partitions {
+		if !slices.Contains(p.replicas, s.self) {
+			continue
+		}
+		b := batch.NewBuilder()
+		b.Append(n.Wall(), nil, s.content(i).Value)
+		dir := fmt.Sprint(reserved.LostBrokersTopic, "-", i)
+		n.Disk().Put(dir+"/00000000000000000000.log", b.At(0, 0).Build())
+		n.Disk().Put(dir+"/partition.metadata",
+			fmt.Appendf(nil, "version: 0\ntopic_id: %s\n", s.topicID()))
+	}
+}
+
+// spreadChanges is how many changes there are for each look at everything.
+const spreadChanges = 4
+
+// giveUpOthers changes something about the other brokers and what they had, and sees that all is as
+// it must be.
+func (c *reader) giveUpOthers(t *task.Task, op *chance.Stream) {
+	s := c.shared.taken.spread
+	if s == nil {
+		return
+	}
+	c.checkSpread(t, op)
+	c.electEverywhere(t)
+	for range spreadChanges {
+		i := int(op.Below(uint64(len(s.partitions))))
+		var got, want kafka.ErrorCode
+		var what string
+		switch kind := op.Below(8); {
+		case kind < 1:
+			id := 78 + kafka.BrokerID(op.Below(2))
+			what, want = fmt.Sprint("to forget broker ", id), s.forget(id)
+			got = c.unregister(t, id)
+		case kind < 4:
+			unclean := op.OneIn(2)
+			what, want = fmt.Sprint("an election, unclean: ", unclean), s.elect(i, unclean)
+			got = c.electSpread(t, op, i, unclean)
+		default:
+			to, mayShrink := s.drawReplicas(op, i), !op.OneIn(4)
+			what, want = fmt.Sprint("to have it on ", to), s.assign(i, to, mayShrink)
+			got = c.assignSpread(t, i, to, mayShrink)
+		}
+		if got != want && c.Run.World.Failure() == nil {
+			c.Fail("%s-%d: %s is answered with %v, and not with %v", reserved.LostBrokersTopic, i, what, got,
+				want)
+		}
+	}
+	c.checkSpread(t, op)
+}
+
+// drawReplicas draws who is to have a partition; nil has it stay where it was.
+func (s *lostBrokers) drawReplicas(op *chance.Stream, i int) []kafka.BrokerID {
+	now := s.partitions[i].replicas
+	switch op.Below(8) {
+	case 0:
+		return nil
+	case 1:
+		return slices.Clone(now)
+	case 2:
+		return []kafka.BrokerID{s.self, 78}
+	case 3:
+		return []kafka.BrokerID{78, s.self}
+	case 4:
+		return []kafka.BrokerID{79}
+	}
+	return []kafka.BrokerID{s.self}
+}
+
+// forget enters that a broker is unregistered, and returns the answer to that.
+func (s *lostBrokers) forget(id kafka.BrokerID) kafka.ErrorCode {
+	at := slices.Index(s.others, id)
+	if at < 0 {
+		return kafka.ErrBrokerIDNotRegistered
+	}
+	s.others = slices.Delete(s.others, at, at+1)
+	for _, p := range s.partitions {
+		if at := slices.Index(p.isr, id); at >= 0 && len(p.isr) > 1 {
+			p.isr = slices.Delete(slices.Clone(p.isr), at, at+1)
+		}
+	}
+	return kafka.None
+}
+
+// elect enters an election, and returns the answer to it.
+func (s *lostBrokers) elect(i int, unclean bool) kafka.ErrorCode {
+	p := s.partitions[i]
+	switch {
+	case unclean && p.leader != kafka.NoBroker, !unclean && p.leader == p.replicas[0]:
+		return kafka.ErrElectionNotNeeded
+	case !unclean:
+		return kafka.ErrPreferredLeaderNotAvailable
+	case !slices.Contains(p.replicas, s.self):
+		return kafka.ErrEligibleLeadersNotAvailable
+	}
+	p.leader, p.isr = s.self, []kafka.BrokerID{s.self}
+	return kafka.None
+}
+
+// assign enters that a partition is to have other replicas, and returns the answer to that: one
+// that would have to be copied stays where it is.
+func (s *lostBrokers) assign(i int, to []kafka.BrokerID, mayShrink bool) kafka.ErrorCode {
+	p := s.partitions[i]
+	is := func(list []kafka.BrokerID) func(kafka.BrokerID) bool {
+		return func(id kafka.BrokerID) bool { return slices.Contains(list, id) }
+	}
+	isNot := func(list []kafka.BrokerID) func(kafka.BrokerID) bool {
+		return func(id kafka.BrokerID) bool { return !slices.Contains(list, id) }
+	}
+	if to == nil {
+		if len(p.adding)+len(p.removing) == 0 {
+			return kafka.ErrNoReassignmentInProgress
+		}
+		p.replicas = slices.DeleteFunc(slices.Clone(p.replicas), is(p.adding))
+		p.adding, p.removing = nil, nil
+		return kafka.None
+	}
+	switch {
+	case slices.ContainsFunc(to, isNot(append(slices.Clone(s.others), s.self))):
+		return kafka.ErrInvalidReplicaAssignment
+	case len(to) != len(p.replicas) && !mayShrink:
+		return kafka.ErrInvalidReplicationFactor
+	case slices.Equal(to, p.replicas):
+		return kafka.None
+	case slices.ContainsFunc(to, isNot(p.replicas)), p.leader != s.self, !slices.Contains(to, s.self):
+		return kafka.ErrInvalidReplicaAssignment
+	}
+	p.replicas, p.adding, p.removing = to, nil, nil
+	return kafka.None
+}
+
+func (c *reader) unregister(t *task.Task, id kafka.BrokerID) kafka.ErrorCode {
+	q := kmsg.NewPtrUnregisterBrokerRequest()
+	q.BrokerID = int32(id)
+	if _, response := c.Call(t, q); response != nil {
+		return kafka.ErrorCode(response.(*kmsg.UnregisterBrokerResponse).ErrorCode)
+	}
+	return kafka.ErrUnknownServerError
+}
+
+func (c *reader) electSpread(t *task.Task, op *chance.Stream, i int, unclean bool) kafka.ErrorCode {
+	q := kmsg.NewPtrElectLeadersRequest()
+	q.SetVersion(rpc.DrawVersion(op, 1, 2))
+	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	if unclean {
+		q.ElectionType = 1
+	}
+	q.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: reserved.LostBrokersTopic,
+		Partitions: []int32{int32(i)}}}
+	if _, response := c.Call(t, q); response != nil {
+		return kafka.ErrorCode(response.(*kmsg.ElectLeadersResponse).Topics[0].Partitions[0].ErrorCode)
+	}
+	return kafka.ErrUnknownServerError
+}
+
+// electEverywhere wants all partitions to have their preferred leaders. Those that cannot are
+// named.
+func (c *reader) electEverywhere(t *task.Task) {
+	var want, got []int32
+	for i, p := range c.shared.taken.spread.partitions {
+		if p.leader != p.replicas[0] {
+			want = append(want, int32(i))
+		}
+	}
+	q := kmsg.NewPtrElectLeadersRequest()
+	q.SetVersion(2)
+	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	_, response := c.Call(t, q)
+	answer, ok := response.(*kmsg.ElectLeadersResponse)
+	if !ok {
+		return
+	}
+	for _, topic := range answer.Topics {
+		for _, p := range topic.Partitions {
+			if topic.Topic == reserved.LostBrokersTopic &&
+				kafka.ErrorCode(p.ErrorCode) == kafka.ErrPreferredLeaderNotAvailable {
+				got = append(got, p.Partition)
+			}
+		}
+	}
+	if !slices.Equal(got, want) {
+		c.Fail("%s: partitions %v lack their preferred leaders, and %v are named",
+			reserved.LostBrokersTopic, want, got)
+	}
+}
+
+func (c *reader) assignSpread(t *task.Task, i int, to []kafka.BrokerID,
+	mayShrink bool) kafka.ErrorCode {
+	q := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	q.SetVersion(1)
+	q.TimeoutMillis, q.AllowReplicationFactorChange = rpc.AdminTimeoutMillis, mayShrink
+	p := kmsg.NewAlterPartitionAssignmentsRequestTopicPartition()
+	p.Partition = int32(i)
+	for _, id := range to {
+		p.Replicas = append(p.Replicas, int32(id))
+	}
+	q.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: reserved.LostBrokersTopic,
+		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{p, p}}}
+	_, response := c.Call(t, q)
+	if response == nil {
+		return kafka.ErrUnknownServerError
+	}
+	answer := response.(*kmsg.AlterPartitionAssignmentsResponse).Topics[0].Partitions
+	code, again := kafka.ErrorCode(answer[0].ErrorCode), kafka.ErrorCode(answer[1].ErrorCode)
+	if again != code && (code != kafka.None || again != kafka.ErrInvalidRequest) {
+		c.Fail("%s-%d is named twice, which is answered with %v and %v", reserved.LostBrokersTopic, i,
+			code, again)
+	}
+	return code
+}
+
+// checkSpread holds what the broker says of the partitions against what must be, and reads them.
+func (c *reader) checkSpread(t *task.Task, op *chance.Stream) {
+	s := c.shared.taken.spread
+	q := kmsg.NewPtrMetadataRequest()
+	q.SetVersion(9)
+	q.Topics = []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr(reserved.LostBrokersTopic)}}
+	_, response := c.Call(t, q)
+	answer, ok := response.(*kmsg.MetadataResponse)
+	if !ok {
+		return
+	}
+	for _, told := range answer.Topics[0].Partitions {
+		i := int(told.Partition)
+		p := s.partitions[i]
+		if kafka.BrokerID(told.Leader) != p.leader || !sameIDs(told.Replicas, p.replicas) ||
+			!sameIDs(told.ISR, p.isr) {
+			c.Fail("%s-%d is said to be %+v, and must be %+v", reserved.LostBrokersTopic, i, told, *p)
+			return
+		}
+		if p.leader != s.self {
+			continue
+		}
+		id := kafka.TopicPartition{Topic: s.topicID(), Partition: kafka.Partition(i)}
+		_, part := c.fetchTaken(t, op, reserved.LostBrokersTopic, id, 0)
+		if part == nil {
+			continue
+		}
+		got, err := c.Run.Reader.ReadAll(part.RecordBatches)
+		if content := s.content(i); err != nil || part.ErrorCode != 0 || len(got.Records) != 1 ||
+			got.Records[0].Hash != content.Hash() {
+			c.Fail("%s-%d: its record is not read: %v, %v", reserved.LostBrokersTopic, i,
+				kafka.ErrorCode(part.ErrorCode), err)
+		}
+	}
+}
+
+// sameIDs compares brokers as a message and as the metadata have them.
+func sameIDs(told []int32, want []kafka.BrokerID) bool {
+	return slices.EqualFunc(told, want, func(a int32, b kafka.BrokerID) bool {
+		return kafka.BrokerID(a) == b
+	})
+}

@@ -1,0 +1,108 @@
+package takeover
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/chance"
+	"odradek/sim/disk"
+)
+
+// refusedTopic has a partition for each state in which the broker cannot say what a log holds.
+const refusedTopic = takenPrefix + "-refused"
+
+// offlineLog is a log that has to stay offline, with its files as they are: somebody may mend it.
+type offlineLog struct {
+	id  kafka.TopicPartition
+	why string
+	// files are those of its directory, by name; none if that is not there.
+	files map[string][]byte
+	// durable is its line in recovery-point-offset-checkpoint.
+	durable kafka.Offset
+	// directory is the log directory that the metadata have it in.
+	directory record.UUID
+	// leaderEpoch is the partition's: the first one, or a later one.
+	leaderEpoch kafka.LeaderEpoch
+}
+
+// drawRefused makes one log of each kind.
+func drawRefused(draw *chance.Stream, clean bool, now kafka.Timestamp) []*offlineLog {
+	builder := batch.NewBuilder()
+	builder.Append(now, nil, []byte("what must not get lost"))
+	good := builder.At(0, 0).Build()
+	next := builder.At(1, 0).Build()
+	damaged := slices.Clone(good)
+	damaged[len(damaged)-1-int(draw.Below(10))] ^= 1
+	const first, second = "/00000000000000000000.log", "/00000000000000000001.log"
+	all := []*offlineLog{
+		{why: "a segment is damaged, and another one follows",
+			files: map[string][]byte{first: damaged, second: next}},
+		{why: "it is damaged where it was durable", files: map[string][]byte{first: damaged}, durable: 1},
+		{why: "it has records in a format of before 0.11", files: map[string][]byte{first: oldRecord()}},
+		{why: "its directory is gone", durable: 1},
+		{why: "it is in another log directory", directory: record.UUID{1}},
+		{why: "its directory does not say whose it is",
+			files: map[string][]byte{first: good, "/partition.metadata": []byte("version: 0\n")}},
+	}
+	if !clean {
+		all = append(all, &offlineLog{why: "Kafka was killed while it compacted it",
+			files: map[string][]byte{"/00000000000000000000.log.swap": good, second: next}})
+	}
+	for i, l := range all {
+		l.id = kafka.TopicPartition{Topic: kafka.TopicID{202}, Partition: kafka.Partition(i)}
+		l.leaderEpoch = kafka.LeaderEpoch(draw.Below(2))
+		if l.files != nil && l.files["/partition.metadata"] == nil {
+			l.files["/partition.metadata"] = fmt.Appendf(nil, "version: 0\ntopic_id: %s\n", l.id.Topic)
+		}
+	}
+	return all
+}
+
+// oldRecord is a record of message format v1.
+func oldRecord() []byte {
+	message := []byte{1, 0} // the format, and no compression
+	message = binary.BigEndian.AppendUint64(message, 1_500_000_000_000)
+	message = append(message, 0, 0, 0, 1, 'k', 0, 0, 0, 1, 'v')
+	bytes := binary.BigEndian.AppendUint64(nil, 0)
+	bytes = binary.BigEndian.AppendUint32(bytes, uint32(4+len(message)))
+	bytes = binary.BigEndian.AppendUint32(bytes, crc32.ChecksumIEEE(message))
+	return append(bytes, message...)
+}
+
+func (l *offlineLog) dir() string { return fmt.Sprint(refusedTopic, "-", l.id.Partition) }
+
+// names are those of the files, in order.
+func (l *offlineLog) names() []string {
+	var names []string
+	for name := range l.files {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	return names
+}
+
+func (l *offlineLog) leave(to *disk.Disk) {
+	for _, name := range l.names() {
+		to.Put(l.dir()+name, l.files[name])
+	}
+}
+
+// checkRefused makes sure that the refused logs have lost nothing.
+func (w *Workload) checkRefused(n *harness.Node) {
+	if w.taken == nil {
+		return
+	}
+	for _, l := range w.taken.refused {
+		for _, name := range l.names() {
+			if now, there := n.Disk().Contents(l.dir() + name); !there || !slices.Equal(now, l.files[name]) {
+				n.Fail("%s was refused, as %s, and %s has changed", l.dir(), l.why, name)
+			}
+		}
+	}
+}

@@ -1,0 +1,250 @@
+package takeover
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+)
+
+// reader is the client of the logs that Kafka has left: it reads them, and ends their
+// transactions as kafka-transactions.sh abort does.
+type reader struct {
+	*harness.Actor
+	shared *Workload
+}
+
+func (c *reader) Finish(t *task.Task) {
+	if k := c.shared.taken; k != nil && k.groups != nil {
+		for _, g := range k.groups.all {
+			c.settleTaken(t, g)
+		}
+	}
+}
+
+// Step asks one question about one of the logs, or ends a transaction.
+func (c *reader) Step(t *task.Task, op *chance.Stream) {
+	if c.shared.taken == nil {
+		return
+	}
+	if groups := op.Fork("groups"); c.shared.taken.groups != nil && groups.OneIn(2) {
+		c.askTakenGroups(t, &groups)
+		return
+	}
+	logs := c.shared.taken.logs
+	l := logs[op.Below(uint64(len(logs)))]
+	switch kind := op.Below(16); {
+	case kind < 8:
+		c.readTaken(t, op, l, l.start+kafka.Offset(op.Below(uint64(l.end-l.start+1))))
+	case kind < 10:
+		c.endTransaction(t, op, l)
+	case kind < 12:
+		c.askTakenProducers(t, l)
+	case kind < 13:
+		c.askTakenEpoch(t, op, l)
+	default:
+		c.askRefused(t, op)
+	}
+}
+
+// fetchTaken reads from one partition; nil if there is no answer.
+func (c *reader) fetchTaken(t *task.Task, op *chance.Stream, name string, id kafka.TopicPartition,
+	offset kafka.Offset) (*kmsg.FetchRequest, *kmsg.FetchResponseTopicPartition) {
+	request := kmsg.NewPtrFetchRequest()
+	request.SetVersion(rpc.DrawVersion(op, clients.FetchVersionMin, clients.FetchVersionMax))
+	request.MaxBytes, request.MaxWaitMillis, request.SessionEpoch = 50<<20, int32(op.Below(50)), -1
+	request.IsolationLevel = int8(op.Below(2))
+	k := &clients.Cursor{Topic: &history.Topic{Name: name, ID: id.Topic},
+		Partition: int32(id.Partition), Offset: offset}
+	clients.AddFetch(request, k, clients.DrawPartitionBytes(op))
+	_, response := c.CallLeader(t, id, request)
+	answer, ok := response.(*kmsg.FetchResponse)
+	if !ok {
+		return request, nil
+	}
+	part := clients.FetchResult(answer, k)
+	if part == nil {
+		c.Fail("the answer to Fetch leaves out %s-%d", name, id.Partition)
+	}
+	return request, part
+}
+
+// readTaken reads a log from an offset on, once, and returns where to go on.
+func (c *reader) readTaken(t *task.Task, op *chance.Stream, l *kafkaLog,
+	offset kafka.Offset) (next kafka.Offset) {
+	request, part := c.fetchTaken(t, op, l.topic, l.id, offset)
+	if part == nil {
+		return offset
+	}
+	if c.refusesForNow(l, kafka.ErrorCode(part.ErrorCode), request) {
+		return offset
+	}
+	got, err := c.Run.Reader.ReadAll(part.RecordBatches)
+	if err != nil {
+		c.Fail("%s-%d: what a fetch gave cannot be read: %v", l.topic, l.id.Partition, err)
+		return offset
+	}
+	view := fetchResult{log: l, from: offset, next: got.Next(offset), batches: got.Batches,
+		records: got.Records, committed: request.IsolationLevel == 1, part: part,
+		healthy: c.Run.HealthySince > 0}
+	if wrong := view.judge(); wrong != "" {
+		c.Fail("%s-%d, read from offset %d on: %s", l.topic, l.id.Partition, offset, wrong)
+	}
+	return view.next
+}
+
+// refusesForNow reports whether an answer about a log has an error, which is only legal as long as
+// there are faults.
+func (c *reader) refusesForNow(l *kafkaLog, code kafka.ErrorCode, asked kmsg.Request) bool {
+	switch code {
+	case kafka.None:
+		return false
+	case kafka.ErrKafkaStorageError, kafka.ErrNotLeaderOrFollower, kafka.ErrLeaderNotAvailable:
+		if c.Run.HealthySince == 0 {
+			return true
+		}
+	}
+	c.Fail("%s-%d: %s is answered with %v", l.topic, l.id.Partition,
+		kmsg.NameForKey(asked.Key()), code)
+	return true
+}
+
+// readAllTaken reads all of the logs in a healed world, once with and once without the records of
+// transactions that were aborted or have not ended.
+func (c *reader) readAllTaken(t *task.Task, op *chance.Stream) {
+	if c.shared.taken == nil {
+		return
+	}
+	for _, l := range c.shared.taken.logs {
+		c.checkOpenTold(l)
+		for offset := l.start; offset < l.end; {
+			next := c.readTaken(t, op, l, offset)
+			if next == offset {
+				break // it ends there for who reads what is committed, or the complaint is made
+			}
+			offset = next
+		}
+	}
+	c.askRefused(t, op)
+	c.lookAtTakenGroups(t, op)
+	c.giveUpOthers(t, op)
+}
+
+// checkOpenTold makes sure that whoever runs the broker knows of a transaction that nobody has
+// ended: consumers wait for its end.
+func (c *reader) checkOpenTold(l *kafkaLog) {
+	if slices.ContainsFunc(l.transactions, func(x *transaction) bool { return x.state == isOpen }) &&
+		!c.Run.Cluster.Brokers[0].Tells("topic "+l.topic+" has open transactions") {
+		c.Fail("%s-%d has an open transaction, and nobody is told", l.topic, l.id.Partition)
+	}
+}
+
+// endTransaction ends one that is open, as it was meant to end. Who has no answer asks again. Half
+// of the producers have an epoch for each transaction (KIP-890).
+func (c *reader) endTransaction(t *task.Task, op *chance.Stream, l *kafkaLog) {
+	for _, x := range l.transactions {
+		if x.state == hasEnded || op.OneIn(3) {
+			continue
+		}
+		marker := kmsg.NewWriteTxnMarkersRequestMarker()
+		marker.ProducerID, marker.ProducerEpoch = int64(x.producer), int16(x.epoch)
+		marker.Committed, marker.CoordinatorEpoch = x.commits, 1
+		topic := kmsg.NewWriteTxnMarkersRequestMarkerTopic()
+		topic.Topic, topic.Partitions = l.topic, []int32{int32(l.id.Partition)}
+		marker.Topics = append(marker.Topics, topic)
+		request := kmsg.NewPtrWriteTxnMarkersRequest()
+		request.SetVersion(rpc.DrawVersion(op, 1, 2))
+		if x.producer%2 == 0 {
+			request.SetVersion(2)
+			marker.TransactionVersion = 2
+			marker.ProducerEpoch++
+		}
+		request.Markers = append(request.Markers, marker)
+		x.state = mayHaveEnded
+		_, response := c.CallLeader(t, l.id, request)
+		answer, ok := response.(*kmsg.WriteTxnMarkersResponse)
+		if !ok {
+			return
+		}
+		code := kafka.ErrorCode(answer.Markers[0].Topics[0].Partitions[0].ErrorCode)
+		if !c.refusesForNow(l, code, request) {
+			x.state, x.endedHere = hasEnded, true
+			c.World.Trace.Sometimes(coverage.TransactionEnded, true)
+		}
+		return
+	}
+}
+
+// askTakenProducers sees that each open transaction is shown.
+func (c *reader) askTakenProducers(t *task.Task, l *kafkaLog) {
+	request := kmsg.NewPtrDescribeProducersRequest()
+	topic := kmsg.NewDescribeProducersRequestTopic()
+	topic.Topic, topic.Partitions = l.topic, []int32{int32(l.id.Partition)}
+	request.Topics = append(request.Topics, topic)
+	_, response := c.CallLeader(t, l.id, request)
+	answer, ok := response.(*kmsg.DescribeProducersResponse)
+	if !ok {
+		return
+	}
+	part := &answer.Topics[0].Partitions[0]
+	if c.refusesForNow(l, kafka.ErrorCode(part.ErrorCode), request) {
+		return
+	}
+	began := map[int64]int64{}
+	for _, p := range part.ActiveProducers {
+		began[p.ProducerID] = p.CurrentTxnStartOffset
+	}
+	for _, x := range l.transactions {
+		if at, shown := began[int64(x.producer)]; x.state == isOpen && (!shown ||
+			at != int64(x.first)) {
+			c.Fail("%s-%d: producer %d has a transaction from offset %d on, and is shown with %d",
+				l.topic, l.id.Partition, x.producer, x.first, at)
+		}
+	}
+}
+
+// askTakenEpoch sees that a leader epoch of Kafka's ends where the next one has begun.
+func (c *reader) askTakenEpoch(t *task.Task, op *chance.Stream, l *kafkaLog) {
+	epoch := int(op.Below(uint64(len(l.epochs))))
+	if epoch+1 == len(l.epochs) || l.epochs[epoch+1] <= l.start {
+		return
+	}
+	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
+	request.SetVersion(rpc.DrawVersion(op, 2, 4))
+	request.ReplicaID = -1
+	topic := kmsg.NewOffsetForLeaderEpochRequestTopic()
+	topic.Topic = l.topic
+	one := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
+	one.Partition, one.CurrentLeaderEpoch, one.LeaderEpoch = int32(l.id.Partition), -1, int32(epoch)
+	topic.Partitions = append(topic.Partitions, one)
+	request.Topics = append(request.Topics, topic)
+	_, response := c.CallLeader(t, l.id, request)
+	answer, ok := response.(*kmsg.OffsetForLeaderEpochResponse)
+	if !ok {
+		return
+	}
+	part := &answer.Topics[0].Partitions[0]
+	if !c.refusesForNow(l, kafka.ErrorCode(part.ErrorCode), request) &&
+		kafka.Offset(part.EndOffset) != l.epochs[epoch+1] {
+		c.Fail("%s-%d: leader epoch %d ended at offset %d, and is said to end at %d", l.topic,
+			l.id.Partition, epoch, l.epochs[epoch+1], part.EndOffset)
+	}
+}
+
+// askRefused sees that a log stays offline which the broker cannot make sense of.
+func (c *reader) askRefused(t *task.Task, op *chance.Stream) {
+	all := c.shared.taken.refused
+	l := all[op.Below(uint64(len(all)))]
+	_, part := c.fetchTaken(t, op, refusedTopic, l.id, 0)
+	if part != nil && part.ErrorCode == 0 {
+		c.Fail("%s is served, though %s", l.dir(), l.why)
+	}
+}

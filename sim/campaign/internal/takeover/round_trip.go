@@ -1,0 +1,169 @@
+package takeover
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/controller"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/metadatalog"
+	"odradek/sim/campaign/internal/reserved"
+	"odradek/sim/campaign/internal/rpc"
+)
+
+// After a clean stop Apache Kafka can have the log directory, and leave it again. RoundTrip
+// makes of what the broker has left what Kafka 4.3 leaves when it was stopped, too: its own mark
+// of that, partitions with nobody in sync and an eligible replica, and empty checkpoints. Beside
+// them stand a log that the metadata do not know, and what is left of a deleted one.
+
+const (
+	unknownDir = "unknown-0"
+	deletedDir = "unknown-1.0123456789abcdef0123456789abcdef-delete"
+	unknownLog = "/00000000000000000000.log"
+)
+
+// RoundTrip changes the broker's disk while the broker is down.
+func (w *Workload) RoundTrip(n *harness.Node) {
+	disk := n.Disk()
+	disk.Put(".kafka_cleanshutdown", []byte(`{"version":0,"brokerEpoch":3}`))
+	for _, name := range []string{"cleaner-offset-checkpoint", "log-start-offset-checkpoint"} {
+		if text, ok := disk.Contents(name); ok && string(text) == "0\n0\n" {
+			disk.Put(name, nil)
+		}
+	}
+	for _, dir := range []string{unknownDir, deletedDir} {
+		disk.Put(dir+"/partition.metadata",
+			fmt.Appendf(nil, "version: 0\ntopic_id: %s\n", kafka.TopicID{200}))
+		disk.Put(dir+unknownLog, unknownRecords(n))
+	}
+	stopInMetadata(n)
+	w.kafkaHadIt = true
+}
+
+// unknownRecords are those of the log that the metadata do not know.
+func unknownRecords(n *harness.Node) []byte {
+	b := batch.NewBuilder()
+	b.Append(1, nil, []byte("what nobody knows"))
+	return b.At(0, 0).Build()
+}
+
+// checkKafkaHadIt makes sure that the start after Kafka has kept the log that nobody knows, and
+// what the metadata say of things that this broker does not do.
+func (w *Workload) checkKafkaHadIt(n *harness.Node) {
+	if !w.kafkaHadIt || n.Run.World.Failure() != nil {
+		return
+	}
+	if !unknownIsAside(n) {
+		n.Fail("it has not set aside a log that its metadata do not know")
+	}
+	if secured := n.Run.Shape.Traits.Secured; n.Tells("ACLs (1)") == secured {
+		n.Fail("it must warn of ACLs if, and only if, it has no authorizer (secured: %v)", secured)
+	}
+	if m := metadatalog.Read(n); m.Image != nil {
+		kept := len(slices.DeleteFunc(slices.Collect(m.Image.Access()),
+			func(r record.Record) bool { return reserved.IsQuotaRecord(r) || reserved.IsSecurityRecord(r) }))
+		if kept != len(accessRecords()) {
+			n.Fail("of %d records about access it has kept %d", len(accessRecords()), kept)
+		}
+	}
+}
+
+// checkQuotas asks for the quota that Kafka has left: it is too high to throttle anybody.
+func checkQuotas(a *harness.Actor, t *task.Task) {
+	request := kmsg.NewPtrDescribeClientQuotasRequest()
+	request.SetVersion(1)
+	request.Strict = true
+	request.Components = []kmsg.DescribeClientQuotasRequestComponent{
+		{EntityType: "user", MatchType: 1}} // those who have none of their own
+	_, response := a.Call(t, request)
+	answer, ok := response.(*kmsg.DescribeClientQuotasResponse)
+	if !ok {
+		return
+	}
+	if len(answer.Entries) == 1 {
+		entry := answer.Entries[0]
+		if len(entry.Entity) == 1 && entry.Entity[0].Name == nil && len(entry.Values) == 2 &&
+			entry.Values[0].Key == "consumer_byte_rate" && entry.Values[0].Value == 1<<60 {
+			return
+		}
+	}
+	a.Fail("the quota that Kafka has left is not told: %+v", answer.Entries)
+}
+
+// raiseLevel has the metadata written as the newest version does, which Kafka had not done.
+func raiseLevel(a *harness.Actor, t *task.Task) {
+	request := kmsg.NewPtrUpdateFeaturesRequest()
+	request.SetVersion(1)
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{UpgradeType: 1,
+		Feature: controller.MetadataVersionFeature, MaxVersionLevel: controller.MetadataVersionMax}}
+	_, response := a.Call(t, request)
+	answer, ok := response.(*kmsg.UpdateFeaturesResponse)
+	level, _ := a.Run.NewestImage().Feature(controller.MetadataVersionFeature)
+	if ok && (answer.ErrorCode != 0 || level != controller.MetadataVersionMax) {
+		a.Fail("metadata.version stays at %d: %+v", level, answer)
+	}
+}
+
+func unknownIsAside(n *harness.Node) bool {
+	disk := n.Disk()
+	return slices.ContainsFunc(disk.Names(""), func(name string) bool {
+		if !strings.HasPrefix(name, unknownDir+".") || !strings.HasSuffix(name, "-stray") {
+			return false
+		}
+		kept, _ := disk.Contents(name + unknownLog)
+		return slices.Equal(kept, unknownRecords(n))
+	})
+}
+
+// stopInMetadata appends what Kafka's controller writes when the only broker stops.
+func stopInMetadata(n *harness.Node) {
+	m := metadatalog.Read(n)
+	if m.Image == nil {
+		return
+	}
+	var all []record.Record
+	for topic := range m.Image.Topics() {
+		for i, p := range topic.Partitions() {
+			if p.Leader != n.ID {
+				continue // it is in sync with what it leads, and with nothing else
+			}
+			change := record.NewPartitionChange(topic.ID, kafka.Partition(i))
+			change.Leader, change.ISR = kafka.NoBroker, []kafka.BrokerID{}
+			change.ELR, change.LastKnownELR = []kafka.BrokerID{n.ID}, []kafka.BrokerID{n.ID}
+			if i%2 == 1 { // so it is where Kafka was killed after it had fenced the broker
+				change.ELR = []kafka.BrokerID{}
+			}
+			all = append(all, change)
+		}
+	}
+	all = append(append(all, accessRecords()...), &record.FeatureLevelRecord{
+		Name: controller.MetadataVersionFeature, Level: controller.MetadataVersionMin})
+	metadatalog.Append(n, &m, all)
+}
+
+// accessRecords say who may do what, and how much of it.
+func accessRecords() []record.Record {
+	ann, client := "ann", "client"
+	quota := func(name string, clients ...record.QuotaEntity) record.Record {
+		return &record.ClientQuotaRecord{Entity: clients, Name: name, Value: 0x43b0000000000000} // 2^60
+	}
+	return []record.Record{
+		quota("consumer_byte_rate", record.QuotaEntity{Type: "user"}),
+		quota("producer_byte_rate", record.QuotaEntity{Type: "user"}),
+		quota("producer_byte_rate", record.QuotaEntity{Type: "client-id", Name: &client}),
+		quota("request_percentage", record.QuotaEntity{Type: "user", Name: &ann},
+			record.QuotaEntity{Type: "client-id"}),
+		&record.AccessControlEntryRecord{ID: record.UUID{1}, ResourceType: 2, ResourceName: "*",
+			PatternType: 3, Principal: "User:*", Host: "*", Operation: 2, PermissionType: 3},
+		&record.UserScramCredentialRecord{Name: "ann", Mechanism: 1, Iterations: 4096},
+		&record.DelegationTokenRecord{Owner: "User:ann", TokenID: "t"},
+	}
+}

@@ -1,0 +1,66 @@
+package takeover
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/chance"
+)
+
+// A .txnindex says which transactions were aborted. All of that can be found in the log, too, so a
+// log must outlive the loss of the file, or of what it holds: who reads committed records is given
+// the same ones. Once everything has healed, some files get lost or damaged while the broker is
+// down.
+
+// CorruptTransactionIndexes does that in half of the runs with transactions, and reads all again.
+func (w *Workload) CorruptTransactionIndexes(scan *clients.Scanner) {
+	r := w.run
+	if w.taken == nil || r.World.Failure() != nil {
+		return
+	}
+	draw := chance.New(r.Shape.Takeover, "transaction indexes")
+	if draw.OneIn(2) {
+		return
+	}
+	n := r.Cluster.Brokers[0]
+	if draw.OneIn(2) {
+		n.Stop()
+		n.AwaitDown()
+	} else {
+		n.Kill()
+	}
+	for _, l := range w.taken.logs {
+		dir := fmt.Sprint(l.topic, "-", l.id.Partition)
+		for _, name := range n.Disk().Names(dir) {
+			if strings.HasSuffix(name, ".txnindex") && !draw.OneIn(4) {
+				damageIndex(n, &draw, dir+"/"+name)
+			}
+		}
+	}
+	scan.Scan()
+}
+
+// damageIndex removes a .txnindex, cuts it, or has it hold what cannot be true.
+func damageIndex(n *harness.Node, draw *chance.Stream, name string) {
+	bytes, _ := n.Disk().Contents(name)
+	n.Run.Sometimes(coverage.IndexCorrupted, true)
+	const entry = 34 // bytes
+	switch draw.Below(4) {
+	case 0:
+		n.Disk().RemoveAll(name)
+		return
+	case 1:
+		n.Disk().Put(name, bytes[:draw.Below(uint64(len(bytes)))])
+		return
+	case 2:
+		clear(bytes)
+	default:
+		at := int(draw.Below(uint64(len(bytes)/entry))) * entry
+		copy(bytes[at:], slices.Repeat([]byte{0xff}, entry))
+	}
+	n.Disk().Put(name, bytes)
+}

@@ -1,0 +1,215 @@
+package timeliness
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// Busy clients hide a missed wake-up or timer, because the next request does the work, and no
+// history shows a setting without effect or data that is never deleted. So some runs end with a
+// single client on idle brokers. It triggers one thing at a time and checks the effect against a
+// deadline: see long_poll.go, dynamic_configs.go and expiry.go.
+const (
+	// timelyOneIn is the share of runs that end this way, with timelyChecks checks each.
+	timelyOneIn  = 4
+	timelyChecks = 3
+	// housekeeping is the interval of the brokers' periodic tasks during the checks.
+	housekeeping = 100 * time.Millisecond
+	// idleExpiry is the lifetime of unused offsets, producer IDs and transactional IDs.
+	idleExpiry = time.Minute
+	// timelyPoll is how often a condition is evaluated.
+	timelyPoll = 25 * time.Millisecond
+)
+
+// checker is that client. Each check has a topic of its own.
+type checker struct {
+	*clients.TopicOwner
+	draw     chance.Stream
+	replicas []*harness.Node
+}
+
+// Check runs the checks.
+func Check(r *harness.Run) {
+	draw := chance.New(r.Shape.Seed, "timeliness")
+	if s := r.Shape; s.BitRot || s.RandomSettings || s.Takeover != 0 || !s.IsMixed() ||
+		r.World.Failure() != nil || r.Cluster.Any((*harness.Node).RefusesToStart) ||
+		!draw.OneIn(timelyOneIn) {
+		return
+	}
+	k := &checker{TopicOwner: clients.AddTopicOwner(r, "timekeeper", ""), draw: draw,
+		replicas: r.Cluster.Brokers[:min(3, r.Shape.Nodes)]}
+	k.prepare()
+	defer r.WatchSteady()()
+	checks := []func(*task.Task){k.checkLongPoll, k.checkLongPoll, k.checkSetting, k.checkSetting,
+		k.checkSetting, k.checkSetting, k.checkRetention, k.checkRetention, k.checkCompaction,
+		k.checkProducerExpiry, k.checkOffsetExpiry, k.checkTransactionExpiry}
+	for i := range timelyChecks {
+		k.Topic = &history.Topic{Name: fmt.Sprint("timely-", i)}
+		k.Do("a check of timeliness ends", func(t *task.Task) {
+			k.Create(t, false, 1, k.replicas...)
+			k.settle(t)
+			checks[k.draw.Below(uint64(len(checks)))](t)
+			k.checkTopicDeletion(t)
+		})
+	}
+}
+
+// prepare synchronizes the clocks, and restarts the brokers with short intervals and with the
+// default timeouts, under which an idle cluster is stable.
+func (k *checker) prepare() {
+	var flags []config.Entry
+	set := func(value any, names ...string) {
+		for _, name := range names {
+			flags = append(flags, config.Entry{Name: name, Value: fmt.Sprint(value)})
+		}
+	}
+	set(housekeeping.Milliseconds(), config.RetentionCheckMs, config.CleanerBackoffMs,
+		config.OffsetsRetentionCheckIntervalMs, config.TransactionCleanupIntervalMs,
+		"log.segment.delete.delay.ms")
+	set(idleExpiry.Milliseconds(), config.ProducerIDExpirationMs, config.TransactionalIDExpirationMs)
+	set(int(idleExpiry/time.Minute), config.OffsetsRetentionMinutes)
+	set(time.Hour.Milliseconds(), "log.roll.ms")
+	set(config.RackAwareSelector, config.ReplicaSelector)
+	for _, d := range config.General() {
+		switch d.Name {
+		case config.ReplicaLagTimeMs, config.ReplicaFetchWaitMs, config.BrokerSessionMs,
+			config.BrokerHeartbeatMs, config.QuorumFetchTimeout, config.QuorumElectionTimeout,
+			config.CleanerIOBytesPerSecond, config.OffsetsCommitTimeoutMs:
+			set(d.Default, d.Name)
+		}
+	}
+	k.advanceClocks(0)
+	for _, n := range k.Run.Cluster.All {
+		if err := n.AddFlags(flags...); err != nil {
+			n.Fail("its settings are rejected: %v", err)
+		}
+		k.Do("a node restarts", func(t *task.Task) { k.restart(t, n, n.Stop) })
+	}
+	k.Run.AwaitReplicas()
+}
+
+// advanceClocks sets all wall clocks to the latest of them plus d.
+func (k *checker) advanceClocks(d time.Duration) {
+	machines, latest := append(k.Run.Cluster.Machines(), k.Node), k.Node.Wall()
+	for _, m := range machines {
+		latest = max(latest, m.Wall())
+	}
+	for _, m := range machines {
+		m.JumpClock(d + kafka.Milliseconds(int64(latest-m.Wall())))
+	}
+}
+
+// restart ends a node's process and waits until the next one serves.
+func (k *checker) restart(t *task.Task, n *harness.Node, end func()) {
+	for len(n.Shards()) == 0 {
+		t.Sleep(timelyPoll)
+	}
+	before := n.Incarnations()
+	k.Run.World.RunAt(k.Run.World.Now(), end)
+	for n.Incarnations() == before || len(n.Shards()) == 0 {
+		t.Sleep(timelyPoll)
+	}
+}
+
+// mayRestart sometimes restarts a broker: a deadline or a setting must survive a recovery, a leader
+// change and a coordinator reload.
+func (k *checker) mayRestart(t *task.Task, n *harness.Node) {
+	if !k.draw.OneIn(3) {
+		return
+	}
+	end := n.Stop
+	if k.draw.OneIn(2) {
+		end = n.Kill
+	}
+	k.restart(t, n, end)
+	k.settle(t)
+}
+
+// settle waits for a calm period.
+func (k *checker) settle(t *task.Task) {
+	k.within(t, "T-Settles", harness.ConvergenceTimeout, "leaders and ISRs stop changing",
+		func() bool { return k.Run.SteadyFor(0) })
+}
+
+// within fails the run unless a condition holds before a limit. A change of leader or ISR, such as
+// a preferred leader election, restarts the wait.
+func (k *checker) within(t *task.Task, rule string, limit time.Duration, what string,
+	holds func() bool) {
+	for began := t.Now(); !holds(); t.Sleep(timelyPoll) {
+		waited := t.Now().Since(began)
+		if waited > limit && k.Run.SteadyFor(limit) || waited > harness.ConvergenceTimeout {
+			k.violates(rule, "not true after %v: %s", waited, what)
+			return
+		}
+	}
+	k.World.Trace.Sometimes("campaign: "+rule+" is checked", true)
+}
+
+func (k *checker) violates(rule, format string, args ...any) {
+	k.Run.Violation(rule, "On idle, healthy brokers things happen when they are due.", k.Name,
+		"%s: %s", k.Topic.Name, fmt.Sprintf(format, args...))
+}
+
+// onAllReplicas turns a condition on one broker into one on all that host the topic.
+func (k *checker) onAllReplicas(holds func(n *harness.Node) bool) func() bool {
+	return func() bool {
+		return !slices.ContainsFunc(k.replicas, func(n *harness.Node) bool {
+			return n.Replica(k.Topic.Name, 0) == nil || !holds(n)
+		})
+	}
+}
+
+// leaderNode is the broker that leads the topic.
+func (k *checker) leaderNode() *harness.Node {
+	return k.Run.Cluster.Node(k.Run.NewestImage().Topic(k.Topic.Name).Partition(0).Leader)
+}
+
+// record builds a batch of one record with the current time.
+func (k *checker) record(key, value []byte) batch.Batch {
+	b := batch.NewBuilder()
+	b.Append(k.World.Clock.Wall(), key, value)
+	return b.Build()
+}
+
+// produce sends a batch to the leader, and returns the first result that is not transient.
+func (k *checker) produce(t *task.Task, b batch.Batch) *kmsg.ProduceResponseTopicPartition {
+	request := rpc.NewProduce(check.AcksAll)
+	request.Add(k.Topic, 0, b)
+	request.SetVersion(rpc.ProduceWithID)
+	if b.IsTransactional() {
+		request.TransactionID = &k.Topic.Name
+	}
+	for ; ; t.Sleep(client.RetryPause) {
+		_, response := k.CallLeader(t, k.Topic.Partition(0), &request.ProduceRequest)
+		if answer, ok := response.(*kmsg.ProduceResponse); ok {
+			part := rpc.ProduceResult(answer, k.Topic, 0)
+			if !rpc.IsTransientInCluster(kafka.ErrorCode(part.ErrorCode)) {
+				return part
+			}
+		}
+	}
+}
+
+// write is produce for a batch that must be accepted. It returns the base offset.
+func (k *checker) write(t *task.Task, b batch.Batch) kafka.Offset {
+	part := k.produce(t, b)
+	if part.ErrorCode != 0 {
+		k.Fail("%s: Produce fails with %v", k.Topic.Name, kafka.ErrorCode(part.ErrorCode))
+	}
+	return kafka.Offset(part.BaseOffset)
+}

@@ -1,0 +1,122 @@
+package truncation
+
+import (
+	"bytes"
+	"fmt"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// checkLog reads a follower's log after a start, and holds it against what it was given. What a
+// crash has taken is not expected any more.
+func (f *Follower) checkLog(t *task.Task, l *log.Log) error {
+	end := l.LogEndOffset()
+	least := f.flushed
+	if f.cutting != kafka.NoOffset && end < least {
+		// The cut counts, as far as it got before the disk failed; or the log has lost something.
+		f.forget(max(f.cutting, end))
+		least = f.end()
+	}
+	if end < least || end > f.end() {
+		f.fails("it ends at %d, and must end between %d and %d", end, least, f.end())
+		return nil
+	}
+	at := 0
+	err := f.eachBatch(t, l, func(b batch.Batch) {
+		if at == len(f.sent) || !bytes.Equal(b, f.sent[at]) {
+			f.fails("the batch at %d is not what the leader has sent", b.BaseOffset())
+		}
+		at = min(at+1, len(f.sent))
+	})
+	if err != nil {
+		return err
+	}
+	f.forget(end)
+	f.flushed = end
+	if err := f.checkTransactions(t, l); err != nil {
+		return err
+	}
+	f.looks++
+	return nil
+}
+
+// eachBatch reads the log from its beginning to its end.
+func (f *Follower) eachBatch(t *task.Task, l *log.Log, visit func(batch.Batch)) error {
+	for offset := kafka.Offset(0); offset < l.LogEndOffset(); {
+		r, err := l.ReadCold(t, offset, l.LogEndOffset(), 1<<20, true)
+		if err != nil {
+			return err
+		}
+		some := make([]byte, r.Length)
+		if _, err := r.File.ReadAt(t, some, r.Position); err != nil {
+			return err
+		}
+		for len(some) > 0 {
+			b, rest, err := batch.Next(some)
+			if err != nil {
+				f.fails("what it has at %d is no batch: %v", offset, err)
+				return err
+			}
+			visit(b)
+			some, offset = rest, b.NextOffset()
+		}
+	}
+	return nil
+}
+
+// checkTransactions sees whether the log knows which transactions were aborted, and which are
+// open.
+func (f *Follower) checkTransactions(t *task.Task, l *log.Log) error {
+	began := map[kafka.ProducerID]kafka.Offset{}
+	var want []string
+	for _, b := range f.sent {
+		first, open := began[b.ProducerID()]
+		if _, kind, ends := batch.ReadEnd(b); ends {
+			delete(began, b.ProducerID())
+			if kind == batch.Abort {
+				want = append(want, fmt.Sprint(b.ProducerID(), first, b.BaseOffset()))
+			}
+		} else if !open {
+			began[b.ProducerID()] = b.BaseOffset()
+		}
+	}
+	found, err := l.AbortedTransactions(t, nil, 0, l.LogEndOffset())
+	if err != nil {
+		return err
+	}
+	var got []string
+	for _, a := range found {
+		got = append(got, fmt.Sprint(a.ProducerID, a.FirstOffset, a.LastOffset))
+	}
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		f.fails("it tells of the aborted transactions %v, and there are %v", got, want)
+	}
+	if l.OpenTransactions() != len(began) {
+		f.fails("it has %d open transactions, and there are %d", l.OpenTransactions(), len(began))
+	}
+	return nil
+}
+
+// Check crashes the follower in a healed world, and has it look at its log once more.
+func (f *Follower) Check() {
+	r := f.run
+	if r.World.Failure() != nil {
+		return
+	}
+	looked := func(what string) {
+		before := f.looks
+		if f.Node.Up() {
+			f.Node.Kill()
+		}
+		r.Await(what, harness.StepTimeout, func() bool { return f.looks > before })
+	}
+	looked("the follower has its log")
+	if !r.Shape.BackgroundFlush {
+		r.World.Plan().During(f.Node.PowerLoss)
+		looked("the follower has its log after a loss of power")
+	}
+}

@@ -1,0 +1,199 @@
+package truncation
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+	"odradek/sim"
+	"odradek/sim/campaign/internal/crashpoints"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/chance"
+	"odradek/sim/disk"
+)
+
+// In few runs there is a machine that keeps the log of a partition as a follower does: it appends
+// the batches of a leader as they are, and cuts its log where another leader's goes on differently.
+// No broker of a run follows another one, so nothing else cuts a log. The leaders are drawn; the
+// faults are those of the run.
+//
+//	has       0 ...... flushed ...... end      what the log must have after a crash, and may have
+//	cut to    0 .. to                          the same, or this, if the crash came meanwhile
+
+const (
+	// followerThinks is how long a follower waits for its leader.
+	followerThinks = 3 * time.Millisecond
+)
+
+// Follower is what is known of the log from outside: it outlives the machine's processes.
+type Follower struct {
+	run  *harness.Run
+	Node *sim.Node
+	draw chance.Stream
+	// sent are the batches that the log was given, but for those that were cut off.
+	sent []batch.Batch
+	// flushed is an end that the log has told to be durable.
+	flushed kafka.Offset
+	// cutting is where the log is being cut, NoOffset if it is not.
+	cutting kafka.Offset
+	epoch   kafka.LeaderEpoch
+	// open are the producers whose transactions have no end marker.
+	open []kafka.ProducerID
+	// looks counts the starts after which the log had what it must have.
+	looks int
+}
+
+// Add adds the machine.
+func Add(r *harness.Run) *Follower {
+	f := &Follower{run: r, draw: chance.New(r.Shape.Seed, "what leaders send"),
+		cutting: kafka.NoOffset}
+	f.Node = r.World.AddNode("follower", 1, func(w *env.World) {
+		if w.Shards.Self() == 0 {
+			w.Loop.Spawn("follow", func(t *task.Task) { w.Halt(f.follow(t, w)) })
+		}
+	})
+	f.Node.Disk().FileKind, f.Node.Places = crashpoints.FileKindOf, followerPlaces()
+	return f
+}
+
+// follow is the machine's program. It ends with an error of the disk.
+func (f *Follower) follow(t *task.Task, w *env.World) error {
+	l, j, err := f.openLog(t, w)
+	if err == nil {
+		err = f.checkLog(t, l)
+	}
+	for err == nil {
+		t.Sleep(followerThinks)
+		switch {
+		case f.run.Stopping:
+			t.Sleep(harness.PollInterval)
+		case f.draw.OneIn(12) && len(f.sent) > 0:
+			err = f.truncate(t, l)
+		case f.draw.OneIn(4):
+			if err = l.AwaitFlushed(t, l.LogEndOffset(), kafka.Never); err == nil {
+				f.flushed = l.LogEndOffset()
+			}
+		default:
+			b := f.next(w.Clock.Wall())
+			if err = j.AwaitReady(t, len(b), kafka.Never); err == nil {
+				if err = l.AppendFetched(b); err == nil {
+					f.sent = append(f.sent, b)
+				}
+			}
+		}
+	}
+	return err
+}
+
+// openLog recovers the log directory, and makes the log at the first start.
+func (f *Follower) openLog(t *task.Task, w *env.World) (*log.Log, *journal.Journal, error) {
+	found, err := log.Recover(t, w.Disk)
+	if err != nil {
+		return nil, nil, err
+	}
+	options := f.run.Shape.Journal
+	if options.Run, err = found.Begin(t, w.Disk, w.Random.Uint64(), 1); err != nil {
+		return nil, nil, err
+	}
+	j, err := journal.Open(t, w.Disk, w.Loop, 0, options)
+	if err != nil {
+		return nil, nil, err
+	}
+	needed := journal.Note{Run: options.Run, Shards: 1, Serves: true}
+	if err := journal.Need(t, w.Disk, needed); err != nil {
+		return nil, nil, err
+	}
+	settings := log.DefaultConfig()
+	settings.IndexIntervalBytes, settings.SegmentIndexBytes = 100, 64
+	if f.run.Shape.BackgroundFlush {
+		settings.FlushPolicy = log.Background
+	}
+	id, home := kafka.TopicPartition{Topic: kafka.TopicID{205}}, log.NewHome(w, j)
+	if known, ok := found.Find(id); ok {
+		l, err := log.Open(t, home, known, settings)
+		if err == nil {
+			err = l.Failed()
+		}
+		return l, j, err
+	}
+	l, err := log.Create(t, home, "followed", id, settings)
+	return l, j, err
+}
+
+// next is the leader's next batch: of a producer's transaction, or its end marker.
+func (f *Follower) next(now kafka.Timestamp) batch.Batch {
+	id := kafka.ProducerID(f.draw.Below(3))
+	var b batch.Batch
+	if at := slices.Index(f.open, id); at >= 0 && f.draw.OneIn(3) {
+		kind := []batch.ControlType{batch.Abort, batch.Commit}[f.draw.Below(2)]
+		b = batch.BuildEndMarker(kind, batch.EndMarker{}, id, 0, now)
+		f.open = slices.Delete(f.open, at, at+1)
+	} else {
+		builder := batch.NewBuilder().Producer(id, 0, 0).Transactional()
+		for range 1 + f.draw.Below(3) {
+			builder.Append(now, nil, fmt.Appendf(nil, "%x", f.draw.Uint64()))
+		}
+		if b = builder.Build(); at < 0 {
+			f.open = append(f.open, id)
+		}
+	}
+	b.SetBaseOffset(f.end())
+	b.SetLeaderEpoch(f.epoch)
+	return b
+}
+
+func (f *Follower) end() kafka.Offset {
+	if len(f.sent) == 0 {
+		return 0
+	}
+	return f.sent[len(f.sent)-1].NextOffset()
+}
+
+// truncate cuts the log off somewhere, as a new leader's goes on differently from there.
+func (f *Follower) truncate(t *task.Task, l *log.Log) error {
+	to := f.sent[f.draw.Below(uint64(len(f.sent)))].LastOffset()
+	f.cutting = to
+	if err := l.Truncate(t, to); err != nil {
+		return err
+	}
+	f.forget(to)
+	f.epoch++
+	if l.LogEndOffset() != f.end() {
+		f.fails("it was cut to %d and ends at %d, though a batch begins at %d", to, l.LogEndOffset(),
+			f.end())
+	}
+	return nil
+}
+
+// forget takes the batches back that a cut has taken: of one that has the offset, nothing is left.
+func (f *Follower) forget(to kafka.Offset) {
+	f.sent = slices.DeleteFunc(f.sent, func(b batch.Batch) bool { return b.LastOffset() >= to })
+	f.flushed, f.cutting = min(f.flushed, f.end()), kafka.NoOffset
+	f.open = nil
+	for _, b := range f.sent {
+		at := slices.Index(f.open, b.ProducerID())
+		if b.IsControl() {
+			f.open = slices.Delete(f.open, at, at+1)
+		} else if at < 0 {
+			f.open = append(f.open, b.ProducerID())
+		}
+	}
+}
+
+func (f *Follower) fails(format string, args ...any) {
+	f.run.World.Fail(f.Node.Name(), "its log: "+fmt.Sprintf(format, args...))
+}
+
+// followerPlaces omits the files that the simulated follower never writes.
+func followerPlaces() []disk.Place {
+	return slices.DeleteFunc(crashpoints.All(),
+		func(p disk.Place) bool {
+			return p.File == crashpoints.WatermarksFile || p.File == crashpoints.ScrubFile
+		})
+}

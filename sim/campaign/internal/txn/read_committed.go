@@ -1,0 +1,94 @@
+package txn
+
+import (
+	"cmp"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/order"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// committedReader reads a partition as a consumer with isolation.level=read_committed does: the
+// broker says which transactions were aborted, and the client leaves their records out.
+type committedReader struct {
+	topic     string
+	partition kafka.TopicPartition
+	offset    int64
+	// aborted are the producers whose records are to be left out, until their end marker.
+	aborted map[kafka.ProducerID]bool
+}
+
+func newCommittedReader(topic string, partition kafka.TopicPartition, from int64) *committedReader {
+	return &committedReader{topic: topic, partition: partition, offset: from,
+		aborted: map[kafka.ProducerID]bool{}}
+}
+
+// committedRecord is a record of a transaction that was committed.
+type committedRecord struct {
+	offset int64
+	value  string
+}
+
+// read fetches once. It returns false if nobody has answered, or there was an error.
+func (r *committedReader) read(t *task.Task, a *harness.Actor) (got []committedRecord, ok bool) {
+	q := kmsg.NewPtrFetchRequest()
+	q.SetVersion(11)
+	q.MaxBytes, q.SessionEpoch, q.IsolationLevel = 50<<20, -1, 1
+	p := kmsg.NewFetchRequestTopicPartition()
+	p.Partition, p.FetchOffset, p.PartitionMaxBytes = int32(r.partition.Partition), r.offset, 1<<20
+	q.Topics = []kmsg.FetchRequestTopic{{Topic: r.topic,
+		Partitions: []kmsg.FetchRequestTopicPartition{p}}}
+	_, response := a.CallLeader(t, r.partition, q)
+	answer, ok := response.(*kmsg.FetchResponse)
+	if !ok || len(answer.Topics) != 1 || answer.Topics[0].Partitions[0].ErrorCode != 0 {
+		return nil, false
+	}
+	got, err := r.take(&answer.Topics[0].Partitions[0])
+	if err != nil {
+		a.Fail("%s-%d: what was fetched can't be read: %v", r.topic, r.partition.Partition, err)
+		return nil, false
+	}
+	return got, true
+}
+
+// take takes in what a fetch gave, and goes on behind it.
+func (r *committedReader) take(part *kmsg.FetchResponseTopicPartition) (got []committedRecord,
+	err error) {
+	over := part.AbortedTransactions
+	order.Sort(over, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
+		return cmp.Compare(a.FirstOffset, b.FirstOffset)
+	})
+	for rest := part.RecordBatches; len(rest) > 0; {
+		var b batch.Batch
+		if b, rest, err = batch.Next(rest); err != nil {
+			return got, err
+		}
+		for len(over) > 0 && over[0].FirstOffset <= int64(b.LastOffset()) {
+			r.aborted[kafka.ProducerID(over[0].ProducerID)] = true
+			over = over[1:]
+		}
+		from := r.offset
+		r.offset = int64(b.NextOffset())
+		if b.IsControl() {
+			if _, kind, ok := batch.ReadEnd(b); ok && kind == batch.Abort {
+				delete(r.aborted, b.ProducerID())
+			}
+			continue
+		}
+		if r.aborted[b.ProducerID()] {
+			continue
+		}
+		records := b.Records(batch.Limits{})
+		for records.Next() {
+			one := records.Record()
+			if at := int64(b.Offset(one)); at >= from {
+				got = append(got, committedRecord{at, string(one.Value)})
+			}
+		}
+	}
+	return got, nil
+}

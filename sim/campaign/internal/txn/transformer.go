@@ -1,0 +1,151 @@
+package txn
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+)
+
+// transformer consumes, transforms and produces: what exactly-once is for. It is a member of a
+// group, and what it has read of transacted it writes to derived in one transaction with the offset
+// that it has read up to. Now and then it leaves the group and goes on as if it had not, and what
+// it writes then must not count. In the end derived has each record that the group has read, once
+// and in order.
+type transformer struct {
+	*txnProducer
+	// memberEpoch is 0 before it has joined.
+	memberEpoch int32
+	assigned    []int32
+	readers     [transactedPartitions]*committedReader
+}
+
+const (
+	derived      = "derived"
+	derivedGroup = "derived-group"
+	// derivedMost is how many records a transaction of a transformer has at most.
+	derivedMost = 5
+)
+
+func (w *workload) newTransformer(a *harness.Actor) harness.Role {
+	a.ShortTimeouts = true
+	f := &transformer{txnProducer: &txnProducer{Actor: a, shared: w, producer: kafka.NoProducerID}}
+	f.id, f.member = a.Name, a.Name
+	return f
+}
+
+func (f *transformer) Step(t *task.Task, op *chance.Stream) {
+	switch {
+	case f.shared.transactedID == (kafka.TopicID{}),
+		f.shared.derivedID == (kafka.TopicID{}) && !f.makeTopic(t, derived, &f.shared.derivedID),
+		!f.beat(t, op, f.memberEpoch), len(f.assigned) == 0:
+		return
+	case f.producer == kafka.NoProducerID && !f.begin(t, op):
+		f.forgetPlaces() // it is not known what has become of the last transaction
+		return
+	}
+	partition := f.assigned[op.Below(uint64(len(f.assigned)))]
+	if f.readers[partition] == nil && !f.findPlace(t, op, partition) {
+		return
+	}
+	r := f.readers[partition]
+	got, _ := r.read(t, f.Actor)
+	if len(got) == 0 {
+		return
+	}
+	if most := 1 + int(op.Below(derivedMost)); len(got) > most {
+		got = got[:most]
+		f.readers[partition] = newCommittedReader(transacted, r.partition, got[most-1].offset+1)
+	}
+	if op.OneIn(10) {
+		f.beat(t, op, -1)
+	}
+	f.transform(t, op, partition, got)
+}
+
+// transform has one transaction.
+func (f *transformer) transform(t *task.Task, op *chance.Stream, partition int32,
+	got []committedRecord) {
+	one := f.attempt(fmt.Sprintf("a transaction of %s", f.Name))
+	b := batch.NewBuilder().Producer(f.producer, f.epoch, f.sequences[partition]).Transactional()
+	for _, r := range got {
+		b.Append(f.World.Clock.Wall(), nil, fmt.Appendf(nil, "%d of %s", r.offset, r.value))
+	}
+	f.sequences[partition] = f.sequences[partition].Plus(int32(len(got)))
+	to := kafka.TopicPartition{Topic: f.shared.derivedID, Partition: kafka.Partition(partition)}
+	fine := f.send(t, op, derived, to, b.Build(), false) == kafka.None
+	if fine {
+		q := kmsg.NewPtrTxnOffsetCommitRequest()
+		q.SetVersion(5)
+		q.Group, q.MemberID, q.Generation = derivedGroup, f.member, f.memberEpoch
+		one.commits(derivedGroup, f.shared.transactedPartition(partition), f.readers[partition].offset)
+		fine = f.commit(t, op, q, partition, f.readers[partition].offset) == kafka.None
+	}
+	if f.end(t, op, one, fine && !op.OneIn(5), false); one.Outcome != check.OK {
+		f.forgetPlaces()
+	}
+}
+
+func (f *transformer) forgetPlaces() { f.readers = [transactedPartitions]*committedReader{} }
+
+// beat sends a heartbeat, joins with epoch 0 and leaves with -1. It reports whether it is a member.
+func (f *transformer) beat(t *task.Task, op *chance.Stream, epoch int32) bool {
+	conn := f.Client.Coordinator(t, derivedGroup, rpc.DrawVersion(op, 0, 6))
+	if conn == nil {
+		return false
+	}
+	defer conn.Close()
+	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
+	q.SetVersion(1)
+	q.Group, q.MemberID, q.MemberEpoch = derivedGroup, f.member, epoch
+	q.RebalanceTimeoutMillis, q.SubscribedTopicNames = 10_000, []string{transacted}
+	if q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}; epoch > 0 && len(f.assigned) > 0 {
+		q.Topics = append(q.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{
+			TopicID: f.shared.transactedID, Partitions: f.assigned})
+	}
+	_, response := conn.Call(t, q)
+	answer, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
+	switch {
+	case !ok || epoch < 0:
+		return false // it does not learn that it has left
+	case answer.ErrorCode != 0:
+		if code := kafka.ErrorCode(answer.ErrorCode); code == kafka.ErrUnknownMemberID ||
+			code == kafka.ErrFencedMemberEpoch {
+			f.memberEpoch, f.assigned = 0, nil
+			f.forgetPlaces()
+		}
+		return false
+	}
+	f.memberEpoch = answer.MemberEpoch
+	if answer.Assignment != nil {
+		f.assigned = nil
+		for _, part := range answer.Assignment.Topics {
+			f.assigned = append(f.assigned, part.Partitions...)
+		}
+		f.forgetPlaces()
+	}
+	return true
+}
+
+// findPlace asks where the group has come to in a partition. While an offset is in an open
+// transaction, there is no answer.
+func (f *transformer) findPlace(t *task.Task, op *chance.Stream, partition int32) bool {
+	conn := f.Client.Coordinator(t, derivedGroup, rpc.DrawVersion(op, 0, 6))
+	if conn == nil {
+		return false
+	}
+	defer conn.Close()
+	place, ok := stableOffset(t, conn, derivedGroup, partition)
+	if ok {
+		from := kafka.TopicPartition{Topic: f.shared.transactedID, Partition: kafka.Partition(partition)}
+		f.readers[partition] = newCommittedReader(transacted, from, max(0, place))
+	}
+	return ok
+}

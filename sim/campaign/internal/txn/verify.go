@@ -1,0 +1,244 @@
+package txn
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/jepsen/check/transactions"
+	"odradek/sim"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// stablePatience is how long a transaction may stay open that nobody ends: its time, and that of a
+// start.
+const stablePatience = 30 * time.Second
+
+// verifier reads back the outcome of all transactions during a scan.
+type verifier struct {
+	*harness.Actor
+	shared *workload
+}
+
+// judgeTransactions reads what is committed, and holds it against what clients with transactions
+// were told. The promises are those of jepsen/check/transactions.
+func (s *verifier) judgeTransactions(t *task.Task) {
+	if s.shared.transactedID == (kafka.TopicID{}) || s.Run.Cluster.RefusesToStart() {
+		return
+	}
+	h := &transactions.History{Rules: transactions.Rules{Loses: s.Run.Cluster.LossAllowed()},
+		Reads: slices.Clone(s.shared.committedReads),
+		Names: map[kafka.TopicID]string{s.shared.transactedID: transacted, s.shared.derivedID: derived}}
+	for _, one := range s.shared.attempts {
+		h.Transactions = append(h.Transactions, one.Transaction)
+	}
+	for partition := range int32(transactedPartitions) {
+		p := s.shared.transactedPartition(partition)
+		all, end, fine := s.readCommitted(t, transacted, p)
+		if !fine {
+			return // the complaint is made
+		}
+		h.Scans = append(h.Scans, transactions.Scan{Partition: p, Stable: end, End: end,
+			Records: hashed(all)})
+	}
+	for _, m := range s.shared.transactors {
+		if m.unsure {
+			continue
+		}
+		got, ok := s.awaitStable(t, transactedGroup, m.place)
+		if ok && (got != -1 || !s.Run.Shape.OffsetsExpire()) {
+			h.Progress = append(h.Progress, transactions.Progress{Group: transactedGroup,
+				Partition: s.shared.transactedPartition(m.place), Committed: kafka.Offset(got)})
+		}
+	}
+	if !s.readDerived(t, h) {
+		return
+	}
+	if verdict := transactions.Run(h); verdict.Result == check.Fail {
+		s.Run.World.FailWith(s.Run.FailureOf(&verdict))
+	}
+	for _, m := range s.shared.transactors {
+		s.awaitComplete(t, m.id)
+	}
+}
+
+// awaitComplete waits until the coordinator has completed what is decided of a transactional id.
+// Readers need not notice if it never does, but the producer cannot go on.
+func (s *verifier) awaitComplete(t *task.Task, id string) {
+	state := "not told"
+	for until := t.Now().Plus(stablePatience); t.Now() < until; t.Sleep(harness.PollInterval) {
+		conn := s.Client.TransactionCoordinator(t, id, 4)
+		if conn == nil {
+			continue
+		}
+		_, response := conn.Call(t, &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}})
+		conn.Close()
+		answer, ok := response.(*kmsg.DescribeTransactionsResponse)
+		if !ok || rpc.HasCode(answer, rpc.IsNoCoordinator) {
+			continue
+		}
+		if state = answer.TransactionStates[0].State; !strings.HasPrefix(state, "Prepare") {
+			return
+		}
+	}
+	came := fmt.Sprintf("after %v the state of %s is %s", stablePatience, id, state)
+	s.Run.World.FailWith(&sim.Failure{Who: s.Name, Reason: "TL-TxnCompletes: " + came, Came: came,
+		Rule: "TL-TxnCompletes", Expected: "A transaction that is decided becomes complete."})
+}
+
+// hashed are records as the checks know them.
+func hashed(all []committedRecord) []check.Record {
+	var records []check.Record
+	for _, one := range all {
+		records = append(records, check.Record{Offset: kafka.Offset(one.offset),
+			Hash: check.HashOf([]byte(one.value))})
+	}
+	return records
+}
+
+// look reads what is committed from somewhere on, while transactions are open.
+func (m *txnProducer) look(t *task.Task, op *chance.Stream) {
+	partition := int32(op.Below(transactedPartitions))
+	seenTo := &m.seenTo[partition]
+	from := int64(op.Below(uint64(*seenTo) + 1))
+	r := newCommittedReader(transacted, m.shared.transactedPartition(partition), from)
+	called := m.Run.Recorder.Stamp()
+	got, _ := r.read(t, m.Actor)
+	*seenTo = max(*seenTo, r.offset)
+	m.shared.committedReads = append(m.shared.committedReads, committedRead(m.Run, m.Process, called,
+		r.partition, kafka.Offset(from), kafka.Offset(r.offset), got))
+}
+
+// committedRead is what a client was given of a partition, now.
+func committedRead(r *harness.Run, process int, called int64, p kafka.TopicPartition,
+	from, to kafka.Offset, got []committedRecord) transactions.Read {
+	read := transactions.Read{Operation: r.Recorder.Operation(process, called), Partition: p,
+		From: from, To: to, Records: hashed(got)}
+	read.Return, read.Outcome = check.Event(r.Recorder.Stamp()), check.OK
+	return read
+}
+
+// awaitStable is stableOffset once no transaction is open any more.
+func (s *verifier) awaitStable(t *task.Task, group string, partition int32) (offset int64,
+	ok bool) {
+	for until := t.Now().Plus(stablePatience); t.Now() < until; t.Sleep(harness.PollInterval) {
+		conn := s.Client.Coordinator(t, group, 4)
+		if conn == nil {
+			continue
+		}
+		offset, ok = stableOffset(t, conn, group, partition)
+		conn.Close()
+		if ok {
+			return offset, true
+		}
+	}
+	s.Fail("the offset of %s in partition %d does not become stable", group, partition)
+	return 0, false
+}
+
+// stableOffset asks what a group has committed in a partition of transacted, -1 if nothing. There
+// is no answer while another offset is in an open transaction.
+func stableOffset(t *task.Task, conn *client.Conn, group string, partition int32) (offset int64,
+	ok bool) {
+	q := kmsg.NewPtrOffsetFetchRequest()
+	q.SetVersion(7)
+	q.Group, q.RequireStable = group, true
+	q.Topics = []kmsg.OffsetFetchRequestTopic{{Topic: transacted, Partitions: []int32{partition}}}
+	_, response := conn.Call(t, q)
+	answer, ok := response.(*kmsg.OffsetFetchResponse)
+	if !ok || answer.ErrorCode != 0 || len(answer.Topics) != 1 ||
+		answer.Topics[0].Partitions[0].ErrorCode != 0 {
+		return 0, false
+	}
+	return answer.Topics[0].Partitions[0].Offset, true
+}
+
+// readCommitted reads all committed records of a partition, and tells where it ends. It returns
+// false if there is something to complain of.
+func (s *verifier) readCommitted(t *task.Task, topic string, partition kafka.TopicPartition) (
+	all []committedRecord, end kafka.Offset, fine bool) {
+	until := t.Now().Plus(stablePatience)
+	r := newCommittedReader(topic, partition, 0)
+	for end := s.endOf(t, topic, partition, until); r.offset < end; {
+		before := r.offset
+		got, ok := r.read(t, s.Actor)
+		all = append(all, got...)
+		if t.Now() > until {
+			s.Fail("%s-%d: after %v nobody can read what is committed from offset %d on: a "+
+				"transaction stays open", topic, partition.Partition, stablePatience, r.offset)
+			return all, 0, false
+		}
+		if !ok || r.offset == before {
+			t.Sleep(harness.PollInterval)
+		}
+	}
+	return all, kafka.Offset(r.offset), true
+}
+
+// endOf is where a partition ends for who reads all records.
+func (s *verifier) endOf(t *task.Task, topic string, partition kafka.TopicPartition,
+	until kafka.Instant) int64 {
+	q := kmsg.NewPtrListOffsetsRequest()
+	q.SetVersion(1)
+	q.ReplicaID = -1
+	one := kmsg.NewListOffsetsRequestTopicPartition()
+	one.Partition, one.Timestamp = int32(partition.Partition), int64(kafka.LatestTimestamp)
+	q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic,
+		Partitions: []kmsg.ListOffsetsRequestTopicPartition{one}}}
+	for ; t.Now() < until; t.Sleep(harness.PollInterval) {
+		_, response := s.CallLeader(t, partition, q)
+		answer, ok := response.(*kmsg.ListOffsetsResponse)
+		if ok && len(answer.Topics) == 1 && answer.Topics[0].Partitions[0].ErrorCode == 0 {
+			return answer.Topics[0].Partitions[0].Offset
+		}
+	}
+	s.Fail("%s-%d: nobody says where it ends", topic, partition.Partition)
+	return 0
+}
+
+// readDerived reads how far the group of the transformers has come, and what that has written. It
+// returns false if there is something to complain of.
+func (s *verifier) readDerived(t *task.Task, h *transactions.History) bool {
+	if s.shared.derivedID == (kafka.TopicID{}) {
+		return true
+	}
+	for partition := range int32(transactedPartitions) {
+		place, ok := s.awaitStable(t, derivedGroup, partition)
+		if !ok {
+			return false
+		}
+		from := s.shared.transactedPartition(partition)
+		called := s.Run.Recorder.Stamp()
+		again, end, fine := s.readCommitted(t, transacted, from)
+		h.Reads = append(h.Reads, committedRead(s.Run, s.Process, called, from, 0, end, again))
+		to := kafka.TopicPartition{Topic: s.shared.derivedID, Partition: from.Partition}
+		got, _, finer := s.readCommitted(t, derived, to)
+		if !fine || !finer {
+			return false
+		}
+		p := transactions.Progress{Group: derivedGroup, Partition: from, Committed: kafka.Offset(place),
+			Transforms: true}
+		for _, one := range got {
+			offset, value, _ := strings.Cut(one.value, " of ")
+			at, err := strconv.ParseInt(offset, 10, 64)
+			if err != nil {
+				s.Fail("%s-%d has %q, which nobody has written", derived, partition, one.value)
+				return false
+			}
+			p.Derived = append(p.Derived, check.Record{Offset: kafka.Offset(at),
+				Hash: check.HashOf([]byte(value))})
+		}
+		h.Progress = append(h.Progress, p)
+	}
+	return true
+}

@@ -1,0 +1,95 @@
+package txn
+
+import (
+	"odradek/broker"
+	"odradek/broker/coordinators"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check/transactions"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+)
+
+// workload is the state that the transactional clients of a run share.
+type workload struct {
+	harness.NopWorkload
+	transactors []*txnProducer
+	// transactedID and derivedID identify the two topics. Each is zero until its topic exists.
+	transactedID, derivedID kafka.TopicID
+	// attempts are all transactions, in the order in which they began.
+	attempts []*attempt
+	// committedReads are the read_committed fetches made while transactions were open.
+	committedReads []transactions.Read
+}
+
+// Draw chooses how many transactional clients a run has.
+func Draw(s *shape.Shape) {
+	drawTransactors(s)
+	drawTransformers(s)
+}
+
+// Add adds the transactional clients of a run, if it has any.
+func Add(r *harness.Run) harness.Workload {
+	w := &workload{}
+	r.Ledger.Ignore(func(name string) bool { return name == transacted || name == derived })
+	r.AddActors(r.Shape.TxnProducers, "transactor", w.newTransactor)
+	r.AddActors(r.Shape.Transformers, "transformer", w.newTransformer)
+	if r.Shape.TxnProducers > 0 || r.Shape.Nodes > 1 { // cluster scenarios use transactions too
+		r.OnEvent(aimFaults)
+	}
+	return w
+}
+
+// aimFaults lets the simulator inject a fault right after a node has written for a transaction.
+func aimFaults(n *harness.Node, kind, subject string) {
+	switch kind {
+	case broker.Appends:
+		if n.Run.Shape.Nodes < 2 {
+			n.HasNews() // the harness does this for clusters
+		}
+		if subject == transacted || subject == derived {
+			n.HasWritten()
+		}
+	case coordinators.Writes:
+		if subject == kafka.TransactionStateTopic {
+			n.HasWritten()
+		}
+	case broker.EndsTransaction:
+		n.HasWritten()
+	}
+}
+
+// Verify implements harness.Workload.
+func (w *workload) Verify(t *task.Task, _ *chance.Stream, a *harness.Actor) {
+	v := &verifier{Actor: a, shared: w}
+	v.judgeTransactions(t)
+}
+
+// transactedPartition names a partition of transacted.
+func (w *workload) transactedPartition(partition int32) kafka.TopicPartition {
+	return kafka.TopicPartition{Topic: w.transactedID, Partition: kafka.Partition(partition)}
+}
+
+// drawTransactors decides whether a run has some. Where acknowledged records may be lost, nobody
+// can say what must come of a transaction.
+func drawTransactors(s *shape.Shape) {
+	draw := chance.New(s.Seed, "transactors")
+	if s.BackgroundFlush || s.BitRot || s.Takeover != 0 || s.LosesJournal || s.RandomSettings ||
+		s.Workload == shape.Replication || s.Workload == shape.Failover ||
+		s.IsMixed() && !draw.OneIn(transactorsOneIn) {
+		return
+	}
+	if s.TxnProducers = 1 + int(draw.Below(3)); !s.IsMixed() {
+		s.TxnProducers = max(2, s.TxnProducers)
+	}
+}
+
+// drawTransformers decides whether the transactors' records are transformed. A group that forgets
+// what it has read begins anew, and that is no fault.
+func drawTransformers(s *shape.Shape) {
+	draw := chance.New(s.Seed, "transformers")
+	if s.TxnProducers > 0 && !s.ClassicOnly && !s.OffsetsExpire() && draw.OneIn(2) {
+		s.Transformers = 1 + int(draw.Below(2))
+	}
+}

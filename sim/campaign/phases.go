@@ -1,0 +1,164 @@
+package campaign
+
+import (
+	"time"
+
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/corruption"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/scenarios"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/campaign/internal/timeliness"
+)
+
+// recoveryMax is how long a broker may take, once the disk has room again, to
+// open partitions for which it had none: it looks every second at least.
+const recoveryMax = 2 * time.Second
+
+// idleTime is how long a broker without clients has to put everything away.
+const idleTime = 3 * time.Second
+
+// execute runs all phases, from the creation of the first topic to the verdict.
+func (r *Run) execute() *Result {
+	defer r.harness.Release()
+	r.setup()
+	if !r.harness.Healed {
+		r.injectFaults()
+	}
+	r.drainClients()
+	r.runScenarios()
+	r.scanner.Scan()
+	// an idle broker would flush the records that are to be lost
+	if !r.harness.Shape.MayLoseRecords() {
+		r.runIdleScenarios()
+	}
+	r.restartNodes()
+	r.eachWorkload(harness.Workload.AfterRestart)
+	r.scanner.Scan()
+	r.eachWorkload(harness.Workload.Stop)
+	r.runFinalChecks()
+	return r.conclude()
+}
+
+// setup has the first topics made. A fault may keep them from it for as long as the
+// world has not healed, such as a page of the journal that cannot be read: then it
+// heals before anything else has happened.
+func (r *Run) setup() {
+	h := r.harness
+	h.PaceSetup()
+	h.AwaitOrHeal("the first topics are made", func() bool { return h.TopicsCreated })
+	if h.Shape.Takeover != 0 && h.World.Failure() == nil {
+		r.takeover.Setup()
+		h.Ready = true
+	}
+}
+
+// injectFaults runs the clients under random faults, and then heals the world.
+func (r *Run) injectFaults() {
+	h := r.harness
+	machines := h.Cluster.Machines()
+	if r.follower != nil {
+		machines = append(machines, r.follower.Node)
+	}
+	h.World.Unleash(machines...)
+	r.eachWorkload(harness.Workload.Start)
+	r.bitRot.Start()
+	r.oldDisk.Start()
+	scenarios.LimitBandwidth(h)
+	scenarios.InjectStaleDNS(h)
+	h.RunFaults()
+	h.Heal()
+}
+
+// drainClients lets the clients finish in the healed world, and waits for the brokers to recover.
+func (r *Run) drainClients() {
+	h := r.harness
+	h.RunHealed()
+	if h.Shape.MayLoseRecords() {
+		// Partitions have recovered by then, and there are writes to be lost.
+		h.World.RunFor(recoveryMax)
+	}
+	h.Stopping = true
+	h.Await("the clients end", harness.StepTimeout, h.AllDone)
+	r.eachWorkload(harness.Workload.AfterHeal)
+	if !h.Shape.MayLoseRecords() && h.Shape.Nodes < 2 { // AwaitReplicas covers a cluster
+		h.World.RunFor(recoveryMax)
+	}
+	h.AwaitSlowDisks()
+	h.HealthySince = check.Event(h.Recorder.Stamp())
+}
+
+// runScenarios brings about, in a world that has healed, what chance alone seldom does.
+func (r *Run) runScenarios() {
+	h := r.harness
+	h.AwaitReplicas()
+	r.bitRot.AfterHeal()
+	scenarios.CrashInVote(h, r.checker)
+	r.oldDisk.AfterHeal(r.checker)
+	scenarios.LoseDisk(h, r.checker)
+	if h.Shape.IsMixed() || h.Shape.Workload == shape.Replication {
+		scenarios.ElectUncleanly(h)
+		scenarios.FillDisk(h)
+		scenarios.FillLeaderDisk(h)
+	}
+	if r.checker != nil {
+		r.checker.CompareReplicas()
+	}
+	scenarios.FailOver(h, r.checker)
+	scenarios.RaceTombstoneExpiry(h, r.checker)
+	scenarios.SaturateLink(h)
+	scenarios.ChangeAddresses(h)
+	scenarios.StartMisconfigured(h)
+	scenarios.IsolateVoter(h)
+	scenarios.CrashInSnapshotInstall(h)
+	h.AwaitQuorum()
+	if r.checker != nil && h.World.Failure() == nil {
+		r.checker.CheckEpochs()
+	}
+}
+
+// runIdleScenarios checks idle brokers for leaks, and then disrupts their shutdown and startup.
+func (r *Run) runIdleScenarios() {
+	h := r.harness
+	h.World.RunFor(idleTime)
+	h.CheckLeaks()
+	h.Idled = true
+	scenarios.CrashInShutdown(h)
+	scenarios.FailStartups(h)
+	corruption.CorruptFiles(h)
+	r.takeover.CorruptTransactionIndexes(r.scanner)
+}
+
+// restartNodes restarts all nodes by a clean shutdown, a kill or a power loss, as the shape says.
+func (r *Run) restartNodes() {
+	h, s := r.harness, r.harness.Shape
+	h.RestartAll(s.Shutdown, func(n *harness.Node) {
+		if s.LosesJournal && !corruption.LoseJournal(n) && s.Shutdown == shape.CleanShutdown {
+			r.takeover.RoundTrip(n)
+		}
+	})
+	if s.MayLoseRecords() && h.World.Failure() == nil {
+		r.takeover.AfterPowerLoss()
+		scenarios.ResumeAfterPowerLoss(h, r.scanner, &r.producers)
+	}
+}
+
+// runFinalChecks runs the checks that need brokers without other clients.
+func (r *Run) runFinalChecks() {
+	h := r.harness
+	corruption.AppendExternally(h, r.scanner)
+	r.scanner.CheckLongPoll()
+	if r.follower != nil {
+		r.follower.Check()
+	}
+	r.scanner.CheckIdleTimeouts()
+	if h.Cluster.RefusesToStart() {
+		markAllUnreadable(h)
+	}
+	for _, n := range h.Cluster.Brokers {
+		r.takeover.CheckDisk(n)
+		corruption.CheckJournalLoss(n)
+	}
+	scenarios.UpgradeGroup(h)
+	timeliness.Check(h)
+}

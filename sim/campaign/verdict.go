@@ -1,0 +1,99 @@
+package campaign
+
+import (
+	"slices"
+	"time"
+
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// searchOperationsMax bounds the operations that the linearizability search covers.
+const searchOperationsMax = 100_000
+
+// searchTimeout bounds one search in real time. An operation normally takes microseconds.
+const searchTimeout = 30 * time.Second
+
+// conclude judges what the clients saw.
+func (r *Run) conclude() *Result {
+	h := r.harness
+	w, s := h.World, h.Shape
+	result := &Result{Shape: s.String(), Operations: h.Recorder.Operations, Activity: h.Activity()}
+	if w.Failure() == nil {
+		search := check.Search{Seed: s.Seed, OperationsMax: searchOperationsMax,
+			Patience: searchTimeout}
+		verdict, searched := h.Recorder.Check(h.Ledger, search, s.KeepsTombstones)
+		if h.BeforePowerLoss != nil {
+			first, more := h.BeforePowerLoss.Check(h.Ledger, search, s.KeepsTombstones)
+			verdict.Add(first)
+			searched.Add(more)
+		}
+		for _, workload := range r.workloads {
+			judged, more := workload.Check(search)
+			verdict.Add(judged)
+			searched.Add(more)
+		}
+		result.Searched = searched
+		if h.Cluster.LossAllowed() {
+			verdict = exemptLosses(verdict)
+		}
+		verdict = enforced(h, verdict)
+		result.Verdict, result.Open = verdict.Result, verdict.Open
+		if verdict.Result == check.Fail {
+			w.FailWith(h.FailureOf(&verdict))
+		}
+	}
+	waits := h.Cluster.TaskDump()
+	result.Report = w.Close()
+	if f := result.Report.Failure; f != nil {
+		f.Detail = s.String() + waits + "\n" + f.Detail
+		result.Verdict = check.Fail
+	}
+	return result
+}
+
+// enforced is a verdict without the violations of rules that the run does not enforce.
+func enforced(r *harness.Run, verdict check.Verdict) (left check.Verdict) {
+	verdict.Violations = slices.DeleteFunc(verdict.Violations,
+		func(v check.Violation) bool { return !r.World.Enforces(v.Check) })
+	left.Add(verdict)
+	return left
+}
+
+// holdsDespiteLoss are the checks of what was read, which hold whatever was lost.
+func holdsDespiteLoss(name string) bool {
+	switch name {
+	case "nothing-made-up", "fetch-contiguous", "committed-only", "bounds-in-order":
+		return true
+	}
+	return false
+}
+
+// exemptLosses takes the violations out of a verdict that a loss explains. What is undecided stays
+// so.
+func exemptLosses(verdict check.Verdict) check.Verdict {
+	verdict.Violations = slices.DeleteFunc(verdict.Violations, func(v check.Violation) bool {
+		return !holdsDespiteLoss(v.Check)
+	})
+	verdict.Result = check.Pass
+	if len(verdict.Violations) > 0 {
+		verdict.Result = check.Fail
+	} else if len(verdict.Open) > 0 {
+		verdict.Result = check.Undecided
+	}
+	return verdict
+}
+
+// markAllUnreadable enters that nothing can be read any more. What was read before still
+// has to be true.
+func markAllUnreadable(r *harness.Run) {
+	for _, t := range r.Ledger.Topics {
+		if t.ID.IsZero() {
+			continue
+		}
+		h := r.Recorder.Of(t)
+		for partition := range t.PartitionsMax {
+			h.Gone = append(h.Gone, t.Partition(partition))
+		}
+	}
+}
