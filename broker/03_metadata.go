@@ -1,13 +1,13 @@
 package broker
 
 import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
 	"odradek/controller"
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Metadata (key 3) tells which brokers there are and who leads each partition,
@@ -20,26 +20,26 @@ import (
 // Versions: 0 an empty list means all topics; 1 null does, and empty means none;
 // 4 automatic creation may be declined; 7 leader epochs (KIP-320); 8 authorized
 // operations (KIP-430); 10 topic ids (KIP-516); 12 topics by id.
-func (s *Shard) metadata(t *task.Task, q *request, body *kmsg.MetadataRequest) kmsg.Response {
+func (s *Shard) metadata(t *task.Task, q *session.Request, body *kmsg.MetadataRequest) kmsg.Response {
 	if code := checkMetadataRequest(body); code != kafka.None {
 		return refuseMetadata(body, code)
 	}
 	response := kmsg.NewPtrMetadataResponse()
-	response.ClusterID = kmsg.StringPtr(s.identity.clusterID)
-	response.ControllerID = int32(s.node.NodeID)
-	for _, b := range s.reachableBrokers(q.session) {
+	response.ClusterID = kmsg.StringPtr(s.ctx.ClusterID)
+	response.ControllerID = int32(s.ctx.Node.NodeID)
+	for _, b := range q.Session.ReachableBrokers() {
 		response.Brokers = append(response.Brokers, kmsg.MetadataResponseBroker{
-			NodeID: b.id, Host: b.host, Port: b.port, Rack: b.rack})
+			NodeID: b.ID, Host: b.Host, Port: b.Port, Rack: b.Rack})
 	}
 	if body.IncludeClusterAuthorizedOperations && body.Version >= 8 && body.Version <= 10 {
 		response.AuthorizedOperations = controller.ClusterOperations
 	}
-	asked := topicQuestion{s, q.session, topicOperationsUnasked}
+	asked := topicQuestion{s, q.Session, topicOperationsUnasked}
 	if body.IncludeTopicAuthorizedOperations {
 		asked.operations = controller.TopicOperations
 	}
 	if body.Topics == nil || body.Version == 0 && len(body.Topics) == 0 {
-		for topic := range s.image.Topics() {
+		for topic := range s.ctx.Image.Topics() {
 			response.Topics = append(response.Topics, asked.describe(topic))
 		}
 		return response
@@ -55,13 +55,13 @@ func (s *Shard) metadata(t *task.Task, q *request, body *kmsg.MetadataRequest) k
 // topicQuestion is what a request asks of each topic.
 type topicQuestion struct {
 	shard   *Shard
-	session *session
+	session *session.Session
 	// operations are the authorized operations, or topicOperationsUnasked.
 	operations int32
 }
 
 // topicsNamed describes the topics that a request names, each once.
-func (asked *topicQuestion) topicsNamed(t *task.Task, q *request, body *kmsg.MetadataRequest) (
+func (asked *topicQuestion) topicsNamed(t *task.Task, q *session.Request, body *kmsg.MetadataRequest) (
 	answers []kmsg.MetadataResponseTopic) {
 	s := asked.shard
 	var missing []string
@@ -73,7 +73,7 @@ func (asked *topicQuestion) topicsNamed(t *task.Task, q *request, body *kmsg.Met
 			continue
 		}
 		named[name] = true
-		if topic := s.image.Topic(name); topic != nil {
+		if topic := s.ctx.Image.Topic(name); topic != nil {
 			answers = append(answers, asked.describe(topic))
 			continue
 		}
@@ -92,7 +92,7 @@ func (asked *topicQuestion) topicsNamed(t *task.Task, q *request, body *kmsg.Met
 	for i, code := range s.createAutomatically(t, q, missing, allowed) {
 		// Kafka answers while it makes the topic; here it was made meanwhile. To say that
 		// it is not there would mislead a client that watches for changes from now on.
-		if topic := s.image.Topic(missing[i]); topic != nil {
+		if topic := s.ctx.Image.Topic(missing[i]); topic != nil {
 			answers[places[i]] = asked.describe(topic)
 			continue
 		}
@@ -157,7 +157,7 @@ func (asked *topicQuestion) topicsOfIDs(body *kmsg.MetadataRequest) (
 }
 
 func (asked *topicQuestion) topicOfID(id kafka.TopicID) kmsg.MetadataResponseTopic {
-	if topic := asked.shard.image.TopicByID(id); topic != nil {
+	if topic := asked.shard.ctx.Image.TopicByID(id); topic != nil {
 		return asked.describe(topic)
 	}
 	answer := kmsg.NewMetadataResponseTopic()
@@ -176,7 +176,7 @@ func (asked *topicQuestion) describe(topic *image.Topic) kmsg.MetadataResponseTo
 		partition := kmsg.MetadataResponseTopicPartition{
 			Partition: int32(i), Leader: int32(p.Leader), LeaderEpoch: int32(p.LeaderEpoch),
 			Replicas: brokerIDs(p.Replicas), ISR: brokerIDs(p.ISR),
-			OfflineReplicas: brokerIDs(controller.OfflineReplicas(asked.shard.image, p)),
+			OfflineReplicas: brokerIDs(controller.OfflineReplicas(asked.shard.ctx.Image, p)),
 		}
 		if !asked.reaches(p.Leader) {
 			partition.Leader = int32(kafka.NoBroker)
@@ -189,11 +189,11 @@ func (asked *topicQuestion) describe(topic *image.Topic) kmsg.MetadataResponseTo
 
 // reaches reports whether the client can reach a broker at all.
 func (asked *topicQuestion) reaches(id kafka.BrokerID) bool {
-	b := asked.shard.image.Broker(id)
+	b := asked.shard.ctx.Image.Broker(id)
 	if b == nil {
 		return false
 	}
-	_, ok := b.Endpoint(asked.session.caller.Listener)
+	_, ok := b.Endpoint(asked.session.Caller.Listener)
 	return ok
 }
 
@@ -209,48 +209,18 @@ func brokerIDs(ids []kafka.BrokerID) []int32 {
 // authorized operations.
 const topicOperationsUnasked = -1 << 31
 
-// reachableBroker is a broker as a client of one listener can reach it.
-type reachableBroker struct {
-	id   int32
-	host string
-	port int32
-	rack *string
-}
-
-func (s *Shard) reachableBrokers(q *session) []reachableBroker {
-	var list []reachableBroker
-	for b := range s.image.Brokers() {
-		if reachable, ok := s.reachableBroker(q, b.ID); ok {
-			list = append(list, reachable)
-		}
+// createAutomatically creates topics that a Metadata request asked for in vain, and
+// returns what to answer for each that is not there afterwards.
+func (s *Shard) createAutomatically(t *task.Task, q *session.Request, names []string,
+	allowed bool) []kafka.ErrorCode {
+	creation := controller.NewAutoCreation(s.ctx.View(s.ctx.Image), names, allowed)
+	if creation.Request == nil {
+		s.cluster.AwaitMetadataApplied(t) // another shard may have told the client of them
+		return creation.Codes
 	}
-	return list
-}
-
-// reachableBroker is a broker as the client of a session can reach it, if it can.
-func (s *Shard) reachableBroker(q *session, id kafka.BrokerID) (reachableBroker, bool) {
-	b := s.image.Broker(id)
-	if b == nil || b.Fenced {
-		return reachableBroker{}, false
+	response := s.cluster.SendToController(t, q.Caller, creation.Request)
+	if created, ok := response.(*kmsg.CreateTopicsResponse); ok {
+		creation.Answered(created)
 	}
-	endpoint, ok := b.Endpoint(q.caller.Listener)
-	if id == s.node.NodeID && s.node.Cluster != nil && s.image.BrokerCount() == 1 &&
-		s.node.Listener(q.caller.Listener).AdvertisedHost == "" {
-		endpoint.Host = "" // the registered host is a default, and the client has one that works
-	}
-	return reachableBroker{id: int32(b.ID), host: q.reachable(endpoint.Host),
-		port: int32(endpoint.Port), rack: b.Rack}, ok
-}
-
-// reachable is the host that this client should connect to. A broker that
-// listens at every address and advertises none is right where the client has
-// found it.
-func (s *session) reachable(host string) string {
-	if host != "" {
-		return host
-	}
-	if named, ok := s.conn.(env.NamedConn); ok && named.ServerName() != "" {
-		return named.ServerName() // the certificate is valid for it, and rarely for the address
-	}
-	return hostOf(s.conn.Local())
+	return creation.Codes
 }

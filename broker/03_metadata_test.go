@@ -3,10 +3,10 @@ package broker
 import (
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/kafka"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // TestMetadataOfAnIDIsToldOnce, as that of a name is: a request of some kilobytes must not

@@ -1,13 +1,16 @@
 package broker
 
 import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/cluster"
+	"odradek/broker/internal/membership"
+	"odradek/broker/internal/session"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // clientNameBytesMax bounds what a client may call itself; the rule itself is
@@ -23,7 +26,7 @@ const clientNameBytesMax = 255
 // Versions: 3 the client says what it is (KIP-511), features (KIP-584); 4
 // features from level 0 (KIP-1022); 5 the client says which cluster and node it
 // thinks it has reached (KIP-1242).
-func (s *Shard) apiVersions(_ *task.Task, q *request,
+func (s *Shard) apiVersions(_ *task.Task, q *session.Request,
 	body *kmsg.ApiVersionsRequest) kmsg.Response {
 	response := kmsg.NewPtrApiVersionsResponse()
 	if body.Version >= 3 {
@@ -32,18 +35,16 @@ func (s *Shard) apiVersions(_ *task.Task, q *request,
 			response.FinalizedFeaturesEpoch = -1
 			return response
 		}
-		q.session.softwareName = body.ClientSoftwareName
-		q.session.softwareVersion = body.ClientSoftwareVersion
+		q.Session.SoftwareName = body.ClientSoftwareName
+		q.Session.SoftwareVersion = body.ClientSoftwareVersion
 	}
 	if body.Version >= 5 && body.ClusterID != nil &&
-		(*body.ClusterID != s.identity.clusterID || body.NodeID != int32(s.node.NodeID)) {
+		(*body.ClusterID != s.ctx.ClusterID || body.NodeID != int32(s.ctx.Node.NodeID)) {
 		response.ErrorCode = int16(kafka.ErrRebootstrapRequired)
 		return response
 	}
-	if l := q.session.login; l != nil {
-		l.versionRequests = 0 // the handshake is next
-	}
-	response.ApiKeys = s.servedKeys(q.session.peers)
+	q.Session.VersionsNegotiated()
+	response.ApiKeys = s.servedKeys(q.Session.ControllerListener)
 	s.addFeatures(response, body.Version)
 	return response
 }
@@ -68,12 +69,12 @@ func (s *Shard) servedKeys(peers bool) []kmsg.ApiVersionsResponseApiKey {
 // addFeatures tells the features. Clients of before version 4 take a range that begins at 0 for
 // broken (KIP-1022).
 func (s *Shard) addFeatures(response *kmsg.ApiVersionsResponse, version int16) {
-	response.FinalizedFeaturesEpoch = int64(s.image.Provenance().LastOffset)
+	response.FinalizedFeaturesEpoch = int64(s.ctx.Image.Provenance().LastOffset)
 	var supported []record.Feature
-	if broker := s.image.Broker(s.node.NodeID); broker != nil {
+	if broker := s.ctx.Image.Broker(s.ctx.Node.NodeID); broker != nil {
 		supported = broker.Features
-	} else if s.node.Cluster != nil {
-		supported = clusterFeatures()
+	} else if s.ctx.Node.Cluster != nil {
+		supported = cluster.Features()
 	}
 	for _, f := range supported {
 		if f.Min == 0 && version < 4 || f.Name == controller.DurableFeature ||
@@ -84,27 +85,16 @@ func (s *Shard) addFeatures(response *kmsg.ApiVersionsResponse, version int16) {
 			kmsg.ApiVersionsResponseSupportedFeature{Name: f.Name,
 				MinVersion: f.Min, MaxVersion: f.Max})
 	}
-	if level := s.image.Quorum().KRaftVersion; level > 0 {
+	if level := s.ctx.Image.Quorum().KRaftVersion; level > 0 {
 		response.FinalizedFeatures = append(response.FinalizedFeatures,
-			kmsg.ApiVersionsResponseFinalizedFeature{Name: kraftVersionFeature, MinVersionLevel: level,
+			kmsg.ApiVersionsResponseFinalizedFeature{Name: membership.KRaftVersionFeature, MinVersionLevel: level,
 				MaxVersionLevel: level})
 	}
-	for name, level := range s.image.Features() {
+	for name, level := range s.ctx.Image.Features() {
 		response.FinalizedFeatures = append(response.FinalizedFeatures,
 			kmsg.ApiVersionsResponseFinalizedFeature{Name: name,
 				MinVersionLevel: level, MaxVersionLevel: level})
 	}
-}
-
-// unsupportedAPIVersions answers an ApiVersions request of a version that is
-// not served, in version 0: the client then asks again with one that is.
-func unsupportedAPIVersions() kmsg.ApiVersionsResponse {
-	response := kmsg.NewApiVersionsResponse()
-	response.ErrorCode = int16(kafka.ErrUnsupportedVersion)
-	api, _ := wire.Lookup(wire.KeyAPIVersions)
-	response.ApiKeys = []kmsg.ApiVersionsResponseApiKey{
-		{ApiKey: api.Key, MinVersion: api.Min, MaxVersion: api.Max}}
-	return response
 }
 
 // isClientName is KIP-511's rule: letters, digits, dots and dashes, beginning

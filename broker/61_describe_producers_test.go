@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/kafka"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // describeProducers asks for partitions of one topic.
@@ -42,30 +42,8 @@ func TestALongBadNameIsNotQuotedWithoutEnd(t *testing.T) {
 	}
 }
 
-// TestProducersAreRepeatedWithinBounds: a partition that is named twice is described
-// twice, as by Kafka, but not any number of times.
-func TestProducersAreRepeatedWithinBounds(t *testing.T) {
-	h := newHall(t, 2)
-	c := h.connect()
-	producers := make([]kmsg.DescribeProducersResponseTopicPartitionActiveProducer, 1000)
-	first := &kmsg.DescribeProducersResponseTopicPartition{ActiveProducers: producers}
-	again := make([]kmsg.DescribeProducersResponseTopicPartition, 3000)
-	var repeats []repeatedProducers
-	for i := range again {
-		repeats = append(repeats, repeatedProducers{&again[i], first})
-	}
-	repeatProducers(repeats)
-	total := 0
-	for i := range again {
-		total += len(again[i].ActiveProducers)
-		if refused := again[i].ErrorCode == int16(kafka.ErrInvalidRequest); refused !=
-			(len(again[i].ActiveProducers) == 0) {
-			t.Fatalf("mention %d: code %d", i, again[i].ErrorCode)
-		}
-	}
-	if total > repeatedProducersMax || total < repeatedProducersMax-len(producers) {
-		t.Errorf("%d producers", total)
-	}
+func TestDescribeProducersRepeatsDuplicatePartitions(t *testing.T) {
+	c := newHall(t, 2).connect()
 	answers, _ := c.describeProducers(hallTopic, []int32{1, 0, 1, 2, 2})
 	codes := []int16{}
 	for _, p := range answers {

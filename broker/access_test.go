@@ -3,10 +3,10 @@ package broker
 import (
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/metadata/config"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func withAuthorizer() []config.Entry {
@@ -49,9 +49,9 @@ func TestAFetchThatWaitsGetsNothingAfterARevocation(t *testing.T) {
 	h.setACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLOperationRead)
 	h.connect().receive(h.produce(13, 0))
 	h.settle()
-	if reader.answers != 1 || reader.spliced > 0 || h.shard.audit.Refusals != 1 {
+	if reader.answers != 1 || reader.spliced > 0 || h.shard.access.Denied() != 1 {
 		t.Errorf("%d answers, %d bytes of records, %d refusals", reader.answers, reader.spliced,
-			h.shard.audit.Refusals)
+			h.shard.access.Denied())
 	}
 }
 

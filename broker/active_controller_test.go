@@ -4,14 +4,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/env"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func createRequest(name string) *kmsg.CreateTopicsRequest {
@@ -43,10 +43,10 @@ func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 	h := newHall(t, 1)
 	var opening *task.Task
 	h.loop.Spawn("open partitions for long", func(t *task.Task) {
-		h.shard.beginChangingPartitions(t)
+		h.shard.partitions.BeginChange(t)
 		opening = t
 		t.Sleep(1e9)
-		h.shard.endChangingPartitions()
+		h.shard.partitions.EndChange()
 	})
 	h.settle()
 	clients := []*guest{h.connect(), h.connect(), h.connect()}
@@ -54,11 +54,11 @@ func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 		clients[i].receive(frameOf(createRequest(name), wire.KeyCreateTopics))
 	}
 	h.settle()
-	committed := h.shard.metadataLoader.image
+	committed := h.shard.cluster.LoadedImage()
 	if opening == nil || committed.Topic("one") == nil || committed.Topic("two") == nil {
 		t.Fatal("the topics are not committed while partitions are being opened")
 	}
-	if h.shard.image.Topic("one") != nil || h.shard.routes.byName["one"] != nil {
+	if h.shard.ctx.Image.Topic("one") != nil || h.shard.partitions.TopicNamed("one") != nil {
 		t.Error("the shard knows a topic whose partition it has not opened")
 	}
 	for i, c := range clients {
@@ -75,7 +75,7 @@ func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 			t.Errorf("client %d: %v, want %v", i, got, want[i])
 		}
 	}
-	if h.shard.routes.byName["one"] == nil || h.shard.routes.byName["two"] == nil {
+	if h.shard.partitions.TopicNamed("one") == nil || h.shard.partitions.TopicNamed("two") == nil {
 		t.Error("the topics were answered for and are not there")
 	}
 }
@@ -83,8 +83,8 @@ func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 // A decision that could not be written has never been made.
 func TestADecisionWithoutRoomIsTakenBack(t *testing.T) {
 	h := newHall(t, 1)
-	disk := h.shard.world.Disk.(*tapeDisk)
-	history := h.shard.metadataLog.leader.Log
+	disk := h.shard.ctx.World.Disk.(*tapeDisk)
+	history := h.shard.cluster.MetadataLog()
 	settings := log.DefaultConfig()
 	settings.SegmentBytes = history.SizeBytes() + 1 // the next batch needs a new file
 	history.SetConfig(settings)
@@ -94,12 +94,12 @@ func TestADecisionWithoutRoomIsTakenBack(t *testing.T) {
 		}
 		return nil
 	}
-	end := h.shard.metadataLog.end()
+	end := history.LogEndOffset()
 	full, again := h.connect(), h.connect()
 	full.receive(frameOf(createRequest("new"), wire.KeyCreateTopics))
 	h.settle()
-	if got := full.created(); got != kafka.ErrKafkaStorageError || h.shard.metadataLog.end() != end {
-		t.Errorf("on a full disk: %v, and the log ends at %d", got, h.shard.metadataLog.end())
+	if got := full.created(); got != kafka.ErrKafkaStorageError || history.LogEndOffset() != end {
+		t.Errorf("on a full disk: %v, and the log ends at %d", got, history.LogEndOffset())
 	}
 	disk.Before = nil
 	again.receive(frameOf(createRequest("new"), wire.KeyCreateTopics))

@@ -26,7 +26,7 @@ func (h *hall) comeBack(change func(disk *disktest.Disk)) (*hall, Report) {
 	if !clean {
 		h.t.Fatal("the node did not stop cleanly")
 	}
-	disk := h.shard.world.Disk.(*tapeDisk).Disk.Kill()
+	disk := h.shard.ctx.World.Disk.(*tapeDisk).Disk.Kill()
 	change(disk)
 	static, _, err := config.Load(config.Sources{Flags: []config.Entry{
 		{Name: config.Listeners, Value: "PLAINTEXT://127.0.0.1:9092"}}})

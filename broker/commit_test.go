@@ -5,12 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // batchesOf counts the records of each batch that a round writes to the coordinator's
@@ -21,7 +22,7 @@ func (c *committers) batchesOf(round func()) (counts []int32) {
 	from := host.Log.LogEndOffset()
 	round()
 	c.loop.Spawn("read what was committed", func(t *task.Task) {
-		if err := eachBatch(t, host.Log, from, func(b batch.Batch) error {
+		if err := storage.EachBatch(t, host.Log, from, func(b batch.Batch) error {
 			counts = append(counts, b.RecordCount())
 			return nil
 		}); err != nil {
@@ -54,7 +55,7 @@ func TestCommitsOfATurnAreOneBatch(t *testing.T) {
 		t.Errorf("five commits are batches of %v records", got)
 	}
 	_, host := c.coordinatorOf(readers(0))
-	rules := &host.rules
+	rules := &host.Rules
 	rules.MaxMessageBytes = 1000 // a commit is taken to have up to 400
 	if got := c.batchesOf(c.round); !slices.Equal(got, []int32{2, 2, 1}) {
 		t.Errorf("five commits, where two fit, are batches of %v records", got)

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // The shape of the load: that of many small producers, each with some requests
@@ -62,8 +62,8 @@ func (l *load) produceRound() {
 
 // fetchRound has every guest fetch from a distance before the end of the log.
 func (l *load) fetchRound(before kafka.Offset) {
-	for p, host := range l.shard.routes.byName[hallTopic].partitions {
-		from := host.host.Log.LogEndOffset() - before
+	for p, host := range l.shard.partitions.TopicNamed(hallTopic).Partitions {
+		from := host.Hosted.Log.LogEndOffset() - before
 		binary.BigEndian.PutUint64(l.fetches[p][l.offsetAt:], uint64(from))
 	}
 	for i, c := range l.guests {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -21,7 +22,7 @@ func TestEachBatch(t *testing.T) {
 	}
 	_, host := h.coordinatorOf("readers")
 	read := func(meet func(batch.Batch) error) (err error) {
-		h.loop.Spawn("read", func(t *task.Task) { err = eachBatch(t, host.Log, 0, meet) })
+		h.loop.Spawn("read", func(t *task.Task) { err = storage.EachBatch(t, host.Log, 0, meet) })
 		h.settle()
 		return err
 	}

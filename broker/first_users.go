@@ -3,6 +3,7 @@ package broker
 import (
 	"slices"
 
+	"odradek/broker/internal/snapshot"
 	"odradek/controller"
 	"odradek/core/assert"
 	"odradek/core/kafka"
@@ -18,14 +19,14 @@ const FirstUsersFile = "bootstrap.checkpoint"
 // mechanism the later one counts.
 func EncodeFirstUsers(users []*record.UserScramCredentialRecord) []byte {
 	records := controller.Bootstrap(image.Empty(), kafka.NoBroker, users...)
-	first, err := after(image.Empty(), controller.MetadataVersionMax, records, image.Provenance{})
+	first, err := snapshot.ApplyRecords(image.Empty(), controller.MetadataVersionMax, records, image.Provenance{})
 	assert.That(err == nil, "a cluster's first records agree with each other")
-	return slices.Concat(snapshotBatches(first, snapshotRecordsPerBatch)...)
+	return slices.Concat(snapshot.Batches(first, snapshot.RecordsPerBatch)...)
 }
 
 // ParseFirstUsers reads the contents of FirstUsersFile, for Config.FirstUsers.
 func ParseFirstUsers(contents []byte) ([]*record.UserScramCredentialRecord, error) {
-	first, err := parseSnapshot(contents, snapshotID{end: 1})
+	first, err := snapshot.Parse(contents, snapshot.ID{End: 1})
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/broker/coordinators"
+	"odradek/broker/internal/partitions"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/env"
@@ -16,8 +19,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // newGroupHall is a hall whose offsets topic is there, with a switch that fills the disk
@@ -38,7 +39,7 @@ func newGroupHall(t *testing.T) (c *guest, full *bool) {
 		t.Fatalf("the coordinator: %+v", one)
 	}
 	full = new(bool)
-	h.shard.world.Disk.(*tapeDisk).Before = func(op disktest.Op) error {
+	h.shard.ctx.World.Disk.(*tapeDisk).Before = func(op disktest.Op) error {
 		if *full && strings.HasPrefix(op.Name, kafka.ConsumerOffsetsTopic) && op.Kind != "sync" {
 			return env.ErrNoSpace
 		}
@@ -49,14 +50,14 @@ func newGroupHall(t *testing.T) (c *guest, full *bool) {
 }
 
 // coordinatorOf is the coordinator of a group, and its partition.
-func (h *hall) coordinatorOf(group string) (*coordinators.Coordinator, *partition) {
+func (h *hall) coordinatorOf(group string) (*coordinators.Coordinator, *partitions.Hosted) {
 	h.t.Helper()
-	home, ok := h.shard.coordinatorHome(&h.shard.coordinatorTypes.group, group)
-	c := h.shard.coordinators[home.partition]
+	home, ok := h.shard.router.Locate(&h.shard.router.Kinds.Group, group)
+	c := h.shard.router.CoordinatorAt(home.Partition)
 	if !ok || c == nil {
 		h.t.Fatalf("group %s has no coordinator", group)
 	}
-	return c, h.shard.hosts[home.partition]
+	return c, h.shard.partitions.Get(home.Partition)
 }
 
 // groupsOf is what a coordinator knows.
@@ -157,15 +158,15 @@ func TestADivisionThatIsTooLarge(t *testing.T) {
 	joined := c.join("")
 	joined = c.join(joined.MemberID)
 	kept, host := c.hall.coordinatorOf("readers")
-	groups, max := kept.Machine(), host.rules.MaxMessageBytes
-	host.rules.MaxMessageBytes = 100 << 10
+	groups, max := kept.Machine(), host.Rules.MaxMessageBytes
+	host.Rules.MaxMessageBytes = 100 << 10
 	if code := c.sync(joined); code != kafka.ErrUnknownServerError {
 		t.Errorf("sync with more than max.message.bytes: %v", code)
 	}
 	if c.hall.settle(); kept.Machine() != groups {
 		t.Error("the coordinator was loaded anew")
 	}
-	host.rules.MaxMessageBytes = max
+	host.Rules.MaxMessageBytes = max
 	if joined = c.join(joined.MemberID); joined.ErrorCode != 0 || joined.Generation != 2 {
 		t.Errorf("the next rebalance: %v, generation %d", kafka.ErrorCode(joined.ErrorCode),
 			joined.Generation)
@@ -182,7 +183,7 @@ func TestAMemberThatIsTooLarge(t *testing.T) {
 	c.join("")
 	kept, host := c.hall.coordinatorOf("readers")
 	groups := kept.Machine()
-	host.rules.MaxMessageBytes = 100 << 10
+	host.Rules.MaxMessageBytes = 100 << 10
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.RebalanceTimeoutMillis = 1, "readers", "m", 10_000
 	q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
@@ -314,7 +315,7 @@ func TestATopicIsDeletedWhileGroupsAreLoaded(t *testing.T) {
 		t.Fatal(code)
 	}
 	h := c.hall
-	disk := h.shard.world.Disk.(*tapeDisk)
+	disk := h.shard.ctx.World.Disk.(*tapeDisk)
 	disk.Before = func(op disktest.Op) error {
 		if strings.HasPrefix(op.Name, kafka.ConsumerOffsetsTopic) && op.Kind == "read" {
 			return env.ErrIO
@@ -322,8 +323,8 @@ func TestATopicIsDeletedWhileGroupsAreLoaded(t *testing.T) {
 		return nil
 	}
 	_, host := h.coordinatorOf("readers")
-	h.shard.leaderEnds(host)
-	h.shard.leaderBegins(host)
+	h.shard.router.LostLeadership(host)
+	h.shard.router.BecameLeader(host)
 	h.settle()
 	home, _ := h.coordinatorOf("readers")
 	if code := home.Refusal(); code != kafka.ErrCoordinatorNotAvailable {

@@ -4,23 +4,23 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/quorum"
+	"odradek/controller/raft"
 	"odradek/core/env"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/core/metadata/image"
-	"odradek/core/metadata/record"
+	"odradek/core/task"
 	"odradek/core/wire"
-
-	"github.com/google/go-cmp/cmp"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A topic that was made is reported as made, although the disk has no room for a snapshot of the
 // metadata just then. What was written of the snapshot is removed, and the next one is whole.
 func TestASnapshotWithoutRoom(t *testing.T) {
 	h := newHall(t, 1, config.Entry{Name: config.MetadataSnapshotBytes, Value: "1"})
-	disk := h.shard.world.Disk.(*tapeDisk)
+	disk := h.shard.ctx.World.Disk.(*tapeDisk)
 	c := h.connect()
 	create := func(name string) kafka.ErrorCode {
 		q := kmsg.NewPtrCreateTopicsRequest()
@@ -38,14 +38,14 @@ func TestASnapshotWithoutRoom(t *testing.T) {
 	// newest is the newest snapshot, and partial what there is of others.
 	newest := func() (snapshot string, partial int) {
 		h.settle()
-		entries, err := disk.List(h.shard.metadataLog.leader.Log.Dir())
+		entries, err := disk.List(h.shard.cluster.MetadataLog().Dir())
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, e := range entries {
-			if strings.HasSuffix(e.Name, snapshotSuffix) {
+			if strings.HasSuffix(e.Name, ".checkpoint") {
 				snapshot = e.Name
-			} else if strings.Contains(e.Name, snapshotSuffix) {
+			} else if strings.Contains(e.Name, ".checkpoint") {
 				partial++
 			}
 		}
@@ -57,7 +57,7 @@ func TestASnapshotWithoutRoom(t *testing.T) {
 	}
 
 	disk.Before = func(op disktest.Op) error {
-		if strings.Contains(op.Name, snapshotSuffix) && op.Kind == "sync" {
+		if strings.Contains(op.Name, ".checkpoint") && op.Kind == "sync" {
 			return env.ErrNoSpace
 		}
 		return nil
@@ -78,36 +78,25 @@ func TestASnapshotWithoutRoom(t *testing.T) {
 	}
 }
 
-// A cluster that was formatted with --standalone names its voters in the log, and nowhere else:
-// without them in a snapshot, Kafka could not take the directory back.
-func TestASnapshotNamesTheVoters(t *testing.T) {
-	voters := []record.VoterNode{{Voter: record.Voter{ID: 1, DirectoryID: record.UUID{5}},
-		Endpoints: []record.Endpoint{{Name: "CONTROLLER", Host: "127.0.0.1", Port: 9093}}, KRaftMax: 1}}
-	want := image.Quorum{KRaftVersion: 1, Voters: voters}
-	delta := image.Empty().Begin()
-	if err := delta.Apply(&record.BeginTransactionRecord{}); err != nil {
-		t.Fatal(err)
-	}
-	delta.ApplyControl(&record.KRaftVersion{Level: 1})
-	delta.ApplyControl(&record.Voters{Voters: voters})
-	if err := delta.Apply(&record.AbortTransactionRecord{}); err != nil {
-		t.Fatal(err) // it takes records back, and the quorum is none
-	}
-	written, _, err := delta.Finish(image.Provenance{LastOffset: 9, LeaderEpoch: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	read := image.Empty().Begin()
-	for _, b := range snapshotBatches(written, snapshotRecordsPerBatch) {
-		if err := applyBatch(read, b); err != nil {
-			t.Fatal(err)
+// The process that renamed the snapshot may have been killed before it synced the directory.
+func TestASnapshotIsDurableBeforeItReplacesTheLog(t *testing.T) {
+	h := newHall(t, 1)
+	disk, l := h.shard.ctx.World.Disk.(*tapeDisk), h.shard.cluster.MetadataLog()
+	end, synced := l.LogEndOffset(), false
+	disk.Before = func(op disktest.Op) error {
+		synced = synced || op.Kind == "syncdir" && op.Name == l.Dir()
+		if !synced {
+			t.Errorf("%v precedes the sync of the snapshot's directory", op)
 		}
+		return nil
 	}
-	loaded, _, err := read.Finish(image.Provenance{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(want, loaded.Quorum()); diff != "" {
-		t.Error(diff)
+	h.loop.Spawn("finish the install", func(on *task.Task) {
+		if err := quorum.FinishInstall(on, disk, l, raft.Position{End: end + 10, Epoch: 9}); err != nil {
+			t.Error(err)
+		}
+	})
+	h.settle()
+	if l.LogStartOffset() != end+10 {
+		t.Errorf("the log starts at %d, want %d", l.LogStartOffset(), end+10)
 	}
 }

@@ -3,12 +3,12 @@ package broker
 import (
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 const (
@@ -41,7 +41,7 @@ type Monitor struct {
 
 // NewMonitor returns a monitor for a shard that Boot has returned.
 func NewMonitor(s *Shard) *Monitor {
-	m := &Monitor{shard: s, checked: s.world.Loop.Now(), requests: map[string]bool{}}
+	m := &Monitor{shard: s, checked: s.ctx.World.Loop.Now(), requests: map[string]bool{}}
 	for _, api := range append(wire.Table(), wire.PeerTable()...) {
 		m.requests[kmsg.NameForKey(api.Key)] = true
 	}
@@ -52,17 +52,17 @@ func NewMonitor(s *Shard) *Monitor {
 // Check takes a sample. Call it about once a second.
 func (m *Monitor) Check() {
 	s := m.shard
-	if s.index() == 0 {
+	if s.ctx.Index() == 0 {
 		m.checkLifecycle()
 	}
-	if !s.stopping {
+	if !s.ctx.Stopping {
 		m.checkQuorum()
 		m.checkMetadata()
 		m.checkRequests()
 		m.partitions.check(s)
 	}
 	m.checkJournal()
-	m.checked = s.world.Loop.Now()
+	m.checked = s.ctx.World.Loop.Now()
 }
 
 // NotReady returns why clients should not be directed to the node, or "" if it is ready. It is
@@ -72,46 +72,29 @@ func (m *Monitor) NotReady() string {
 	switch {
 	case s.stopAsked:
 		return "shutting down: " + s.shutdownStage()
-	case !s.serving:
+	case !s.ctx.Serving:
 		return "starting: " + s.startupStage()
-	case m.quorum.logged && !s.quorum.HasLeader():
+	case m.quorum.logged && !s.cluster.Quorum().HasLeader():
 		return "no quorum leader"
-	case s.isFenced():
+	case s.cluster.IsFenced():
 		return "fenced by the controller"
 	}
 	return ""
 }
 
-func (s *Shard) isFenced() bool {
-	b := s.image.Broker(s.node.NodeID)
-	return s.quorum != nil && s.isBroker() && (b == nil || b.Fenced)
-}
-
 // startupStage is what a node that does not serve yet is doing.
 func (s *Shard) startupStage() string {
 	switch {
-	case s.found == nil && !s.logging.identified:
+	case s.store.Recovered == nil && !s.identified:
 		return "reading meta.properties or contacting the nodes to join"
-	case s.found == nil:
+	case s.store.Recovered == nil:
 		return "replaying the journal and recovering logs"
-	case s.metadataLoader == nil:
-		return "opening the journal and the metadata log"
-	case s.quorum == nil:
-		return "opening partitions"
-	case !s.quorum.HasLeader():
-		return "waiting for a quorum leader"
-	case s.isBroker() && s.registered < 0:
-		return "registering with the active controller"
-	case !s.metadataLoader.publishing:
-		return "catching up with the metadata log"
-	case s.metadataLoader.appliedEverywhere() < 0:
-		return "opening partitions"
 	}
-	return "waiting for the controller to unfence this broker"
+	return s.cluster.StartupStage()
 }
 
 func (s *Shard) shutdownStage() string {
-	if s.stopping {
+	if s.ctx.Stopping {
 		return "flushing and closing logs"
 	}
 	return "waiting for the controller to move leadership to other nodes"
@@ -119,7 +102,7 @@ func (s *Shard) shutdownStage() string {
 
 func (m *Monitor) checkLifecycle() {
 	s := m.shard
-	if !m.lifecycle.due(s.world, s.stopAsked || !s.serving) {
+	if !m.lifecycle.due(s.ctx.World, s.stopAsked || !s.ctx.Serving) {
 		return
 	}
 	message, name, stage := "startup is waiting", startTask, s.startupStage()
@@ -127,64 +110,64 @@ func (m *Monitor) checkLifecycle() {
 		message, name, stage = "shutdown is waiting", stopTask, s.shutdownStage()
 	}
 	attrs := []any{"cause", stage}
-	for _, w := range s.world.Loop.Waits(0) {
+	for _, w := range s.ctx.World.Loop.Waits(0) {
 		if w.Task == name {
 			attrs = append(attrs, "blocked_on", blockedOn(w))
 		}
 	}
-	m.lifecycle.log(s.world, message, attrs...)
+	m.lifecycle.log(s.ctx.World, message, attrs...)
 }
 
 func (m *Monitor) checkQuorum() {
-	s, q := m.shard, m.shard.quorum
+	s, q := m.shard, m.shard.cluster.Quorum()
 	if q == nil {
 		return
 	}
-	if m.quorum.due(s.world, !q.HasLeader()) {
+	if m.quorum.due(s.ctx.World, !q.HasLeader()) {
 		var voters []kafka.BrokerID
 		for _, v := range q.Voters() {
 			voters = append(voters, v.ID)
 		}
-		m.quorum.log(s.world, "no quorum leader", "voters", voters, "epoch", q.Epoch(),
+		m.quorum.log(s.ctx.World, "no quorum leader", "voters", voters, "epoch", q.Epoch(),
 			"remedy", "start a majority of the voters and check that this node can reach them")
 	}
-	if m.fenced.due(s.world, s.serving && !s.stopAsked && s.isFenced()) {
-		m.fenced.log(s.world, "this broker is fenced",
+	if m.fenced.due(s.ctx.World, s.ctx.Serving && !s.stopAsked && s.cluster.IsFenced()) {
+		m.fenced.log(s.ctx.World, "this broker is fenced",
 			"cause", "the controller receives no heartbeats, or this broker's metadata lags")
 	}
 }
 
 func (m *Monitor) checkMetadata() {
-	s, loader := m.shard, m.shard.metadataLoader
-	if loader == nil || !s.serving {
+	s, loaded := m.shard, m.shard.cluster.LoadedImage()
+	if loaded == nil || !s.ctx.Serving {
 		return
 	}
-	applied := loader.appliedEverywhere()
-	if m.metadataReplay.stalled(s.world, applied < loader.image.Provenance().LastOffset,
+	at := s.cluster.Offsets()
+	applied, committed := at.Applied, at.Committed
+	if m.metadataReplay.stalled(s.ctx.World, applied < loaded.Provenance().LastOffset,
 		int64(applied)) {
-		m.metadataReplay.log(s.world, "metadata is not applied yet", "offset", applied,
+		m.metadataReplay.log(s.ctx.World, "metadata is not applied yet", "offset", applied,
 			"cause", "a shard is opening, truncating or deleting partitions")
 	}
-	committed := s.metadataLog.committedEnd()
-	if m.metadataCommit.stalled(s.world, s.controller != nil && committed < s.metadataLog.end(),
+	if m.metadataCommit.stalled(s.ctx.World, s.cluster.IsActiveController() && committed < at.End,
 		int64(committed)) {
-		m.metadataCommit.log(s.world, "metadata is not committed yet", "offset", committed,
+		m.metadataCommit.log(s.ctx.World, "metadata is not committed yet", "offset", committed,
 			"cause", "a majority of the voters has not flushed it")
 	}
 }
 
 func (m *Monitor) checkJournal() {
-	s, j := m.shard, m.shard.journal
+	s, j := m.shard, m.shard.store.Journal
 	if j == nil {
 		return
 	}
-	if m.journal.stalled(s.world, j.Committed() < j.Appended(), int64(j.Committed())) {
-		m.journal.log(s.world, "journal commit is waiting for the disk", "shard", s.index(),
-			"staged_bytes", j.Stats().StagedBytes, "disk_full", s.world.Disk.Full())
+	if m.journal.stalled(s.ctx.World, j.Committed() < j.Appended(), int64(j.Committed())) {
+		m.journal.log(s.ctx.World, "journal commit is waiting for the disk", "shard", s.ctx.Index(),
+			"staged_bytes", j.Stats().StagedBytes, "disk_full", s.ctx.World.Disk.Full())
 	}
-	if m.journalSpace.stalled(s.world, len(s.delayed) > 0, int64(j.Appended())) {
-		m.journalSpace.log(s.world, "appends are waiting for journal space", "shard", s.index(),
-			"appends", len(s.delayed), "disk_full", s.world.Disk.Full())
+	if m.journalSpace.stalled(s.ctx.World, s.produce.WaitingAppends() > 0, int64(j.Appended())) {
+		m.journalSpace.log(s.ctx.World, "appends are waiting for journal space", "shard", s.ctx.Index(),
+			"appends", s.produce.WaitingAppends(), "disk_full", s.ctx.World.Disk.Full())
 	}
 }
 
@@ -198,7 +181,7 @@ func blockedOn(w task.Wait) string {
 
 // checkRequests logs each request that has reached longWait since the previous check.
 func (m *Monitor) checkRequests() {
-	world := m.shard.world
+	world := m.shard.ctx.World
 	elapsed := world.Loop.Now().Since(m.checked)
 	for _, w := range world.Loop.Waits(longWait) {
 		if !m.requests[w.Task] || w.Age-elapsed >= longWait {

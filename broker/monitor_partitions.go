@@ -3,22 +3,24 @@ package broker
 import (
 	"slices"
 
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/shard"
 	"odradek/core/kafka"
 )
 
 // partitionWaits finds partitions whose high watermark is stuck or whose coordinator takes long to
-// load. Each check scans hostsPerTurn partitions and follows at most as many, so its cost does not
+// load. Each check scans PartitionsPerTurn partitions and follows at most as many, so its cost does not
 // grow with their number.
 type partitionWaits struct {
 	cursor   int
 	waits    []partitionWait
-	followed map[*partition]bool
+	followed map[*partitions.Hosted]bool
 }
 
 // partitionWait lasts until the coordinator is loaded and the high watermark has reached offset.
 type partitionWait struct {
 	wait
-	host   *partition
+	host   *partitions.Hosted
 	epoch  kafka.LeaderEpoch
 	offset kafka.Offset
 }
@@ -33,7 +35,7 @@ func (p *partitionWaits) check(s *Shard) {
 	})
 	p.scan(s)
 	for i := range p.waits {
-		if w := &p.waits[i]; w.due(s.world, true) {
+		if w := &p.waits[i]; w.due(s.ctx.World, true) {
 			w.explain(s)
 		}
 	}
@@ -41,17 +43,17 @@ func (p *partitionWaits) check(s *Shard) {
 
 func (p *partitionWaits) scan(s *Shard) {
 	if p.followed == nil {
-		p.followed = map[*partition]bool{}
+		p.followed = map[*partitions.Hosted]bool{}
 	}
-	list, added := s.hostOrder.list, s.hostOrder.added // inOrder would sort them
-	for range min(len(list)+len(added), hostsPerTurn-len(p.waits)) {
-		var host *partition
+	list, added := s.partitions.Unsorted() // All would sort them
+	for range min(len(list)+len(added), shard.PartitionsPerTurn-len(p.waits)) {
+		var host *partitions.Hosted
 		if p.cursor = (p.cursor + 1) % (len(list) + len(added)); p.cursor < len(list) {
 			host = list[p.cursor]
 		} else {
 			host = added[p.cursor-len(list)]
 		}
-		if host.retired || !host.Leads() || p.followed[host] {
+		if host.Retired || !host.Leads() || p.followed[host] {
 			continue
 		}
 		w := partitionWait{host: host, epoch: host.Epoch(), offset: host.Log.LogEndOffset()}
@@ -63,10 +65,10 @@ func (p *partitionWaits) scan(s *Shard) {
 
 func (w *partitionWait) lasts(s *Shard) bool {
 	h := w.host
-	if h.retired || !h.Leads() || h.Epoch() != w.epoch {
+	if h.Retired || !h.Leads() || h.Epoch() != w.epoch {
 		return false
 	}
-	c := s.coordinators[h.Partition]
+	c := s.router.CoordinatorAt(h.Partition)
 	return h.HighWatermark() < w.offset || c != nil && c.Machine() == nil
 }
 
@@ -75,18 +77,18 @@ func (w *partitionWait) explain(s *Shard) {
 	attrs := []any{"topic", h.Topic, "partition", h.Partition.Partition}
 	switch {
 	case h.HighWatermark() >= w.offset:
-		w.log(s.world, "coordinator is still loading", append(attrs, "bytes", h.Log.SizeBytes())...)
+		w.log(s.ctx.World, "coordinator is still loading", append(attrs, "bytes", h.Log.SizeBytes())...)
 	case h.Log.FlushedEndOffset() < w.offset:
-		w.log(s.world, "acknowledgements are waiting for the local disk", attrs...)
+		w.log(s.ctx.World, "acknowledgements are waiting for the local disk", attrs...)
 	default:
 		var lagging []kafka.BrokerID
-		for b := range s.image.Brokers() {
+		for b := range s.ctx.Image.Brokers() {
 			if _, end, known := h.FollowerLog(b.ID); h.HasFollower(b.ID) && h.WaitsFor(b.ID) &&
 				(!known || end < w.offset) {
 				lagging = append(lagging, b.ID)
 			}
 		}
-		w.log(s.world, "acknowledgements are waiting for followers",
+		w.log(s.ctx.World, "acknowledgements are waiting for followers",
 			append(attrs, "followers", lagging, "isr", h.ISR(), "offset", h.HighWatermark())...)
 	}
 }

@@ -2,15 +2,16 @@ package broker
 
 import (
 	"bytes"
+	"fmt"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // besides is a World.Beside whose work is done when the test says so.
@@ -37,7 +38,7 @@ func (w *besides) release(h *hall) {
 // longHall is a hall whose long batches are looked at when the test says so.
 func longHall(t *testing.T, settings ...config.Entry) (*hall, *besides) {
 	h, w := newHall(t, 2, settings...), new(besides)
-	h.shard.world.Beside = w.run
+	h.shard.ctx.World.Beside = w.run
 	return h, w
 }
 
@@ -117,8 +118,8 @@ func TestOnlyItsPartitionWaitsForALongBatch(t *testing.T) {
 	third.expect("the third", kafka.None, 2)
 	fourth.expect("the fourth", kafka.None, 3)
 	h.send(0, shortBatch(7, 4)).expect("the fifth", kafka.None, 4)
-	if w.begun != 2 || h.shard.deferredBytes != 0 || h.shard.deferred != nil {
-		t.Errorf("%d looks, %d bytes are left", w.begun, h.shard.deferredBytes)
+	if w.begun != 2 {
+		t.Errorf("%d validations on a worker, want 2", w.begun)
 	}
 }
 
@@ -139,14 +140,18 @@ func TestALongBatchIsStamped(t *testing.T) {
 // What waits behind a long batch has a bound, beyond which clients have to come again.
 func TestWhatWaitsForLongBatchesIsBounded(t *testing.T) {
 	h, w := longHall(t)
-	first := h.send(0, longBatch(7, 0))
-	h.shard.deferredBytes += deferredBytesMax
-	h.send(0, shortBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
-	h.send(1, longBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
-	h.send(1, shortBatch(8, 0)).expect("another partition", kafka.None, 0)
-	h.shard.deferredBytes -= deferredBytesMax
-	w.release(h)
-	first.expect("the first", kafka.None, 0)
+	long := longBatch(7, 0)
+	// It fills the 64 MiB, and is validated only when its turn comes.
+	filler := make(batch.Batch, 64<<20-len(long))
+	for round := range 2 { // the first round leaves nothing behind
+		first, second := h.send(0, long), h.send(0, filler)
+		second.expectNone("up to the limit")
+		h.send(0, shortBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
+		h.send(1, longBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
+		h.send(1, shortBatch(8, 0)).expect("another partition", kafka.None, 0)
+		w.release(h)
+		first.expect(fmt.Sprint("round ", round), kafka.None, 0)
+	}
 	h.send(0, shortBatch(8, 0)).expect("again", kafka.None, 1)
 }
 
@@ -170,7 +175,4 @@ func TestALongBatchOutlivesItsPartitionAndItsClient(t *testing.T) {
 	w.release(h)
 	third.expect("deleted", kafka.ErrNotLeaderOrFollower, -1)
 	fourth.expect("deleted", kafka.ErrNotLeaderOrFollower, -1)
-	if len(h.shard.deferred) > 0 {
-		t.Error("something still waits")
-	}
 }

@@ -3,13 +3,15 @@ package broker
 import (
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"odradek/replica"
 )
 
 // ask sends one request and returns its answer, without length and header.
@@ -79,51 +81,38 @@ func TestARememberedTopicMayGo(t *testing.T) {
 // When its time is over, a request is answered for what is known: what is not yet
 // acknowledged has timed out, with its base offset; the others have their outcome.
 func TestAnUnfinishedProduceIsAnswered(t *testing.T) {
-	h := newHall(t, 1)
-	c := h.connect()
-	q := kmsg.NewPtrProduceRequest()
-	q.Version, q.Acks = 9, 1
-	topic := kmsg.NewProduceRequestTopic()
-	topic.Topic = hallTopic
-	for _, p := range []int32{0, 7} {
-		partition := kmsg.NewProduceRequestTopicPartition()
-		partition.Partition = p
-		topic.Partitions = append(topic.Partitions, partition)
+	h := newHall(t, 2)
+	// Partition 0 gets an ISR member that never fetches.
+	r, self := h.shard.Replica(kafka.TopicPartition{Topic: h.topic}), h.shard.ctx.Node.NodeID
+	both := []kafka.BrokerID{self, self + 1}
+	r.Assign(h.Now(), replica.Assignment{Leader: self, Epoch: r.Epoch() + 1, Version: 1,
+		Replicas: both, ISR: both})
+	h.send(0, shortBatch(7, 0)).expect("acks=1", kafka.None, 0)
+	q := &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 1000,
+		Topics: []kmsg.ProduceRequestTopic{{Topic: "without partitions"}, {Topic: hallTopic}}}
+	for _, p := range []int32{0, 1, 7} {
+		q.Topics[1].Partitions = append(q.Topics[1].Partitions,
+			kmsg.ProduceRequestTopicPartition{Partition: p, Records: shortBatch(8, 0)})
 	}
-	empty := kmsg.NewProduceRequestTopic()
-	empty.Topic = "without partitions"
-	q.Topics = append(q.Topics, empty, topic)
-	for _, c2 := range []struct {
-		pending bool
-		want    [2]kafka.ErrorCode
-	}{
-		{true, [2]kafka.ErrorCode{kafka.ErrRequestTimedOut, kafka.ErrUnknownTopicOrPartition}},
-		{false, [2]kafka.ErrorCode{kafka.None, kafka.ErrUnknownTopicOrPartition}},
-	} {
-		p := h.shard.takeProduce()
-		p.ticket = c.attached.(*session).take()
-		p.header = wire.RequestHeader{Version: q.Version}
-		if err := p.request.Parse(q.Version, q.AppendTo(nil)); err != nil {
-			t.Fatal(err)
-		}
-		p.collect()
-		p.entries[0].pending = c2.pending
-		p.response.Partitions[0].BaseOffset = 4711
-		c.kept = c.kept[:0]
-		p.answerUnfinished()
-		r := kmsg.NewPtrProduceResponse()
-		r.Version = q.Version
-		if err := r.ReadFrom(c.kept[9:]); err != nil || len(r.Topics) != 1 {
-			t.Fatal(err, r.Topics)
-		}
-		got := r.Topics[0].Partitions
-		for i, want := range c2.want {
-			if kafka.ErrorCode(got[i].ErrorCode) != want || got[i].Partition != int32(7*i) {
-				t.Errorf("pending %v: partition %d has %d", c2.pending, got[i].Partition, got[i].ErrorCode)
-			}
-		}
-		if got[0].BaseOffset != 4711 {
-			t.Errorf("pending %v: base offset %d", c2.pending, got[0].BaseOffset)
+	c := h.connect()
+	c.receive(frameOf(q, wire.KeyProduce))
+	if h.settle(); c.answers > 0 {
+		t.Fatal("the response came before the timeout")
+	}
+	h.loop.Turn(h.Now().Plus(2 * time.Second))
+	response := &kmsg.ProduceResponse{Version: q.Version}
+	if err := response.ReadFrom(c.kept[9:]); err != nil || len(response.Topics) != 1 {
+		t.Fatal(err, response.Topics)
+	}
+	for i, want := range []struct {
+		partition int32
+		code      kafka.ErrorCode
+		offset    int64
+	}{{0, kafka.ErrRequestTimedOut, 1}, {1, kafka.None, 0},
+		{7, kafka.ErrUnknownTopicOrPartition, -1}} {
+		if got := response.Topics[0].Partitions[i]; got.Partition != want.partition ||
+			kafka.ErrorCode(got.ErrorCode) != want.code || got.BaseOffset != want.offset {
+			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
 }

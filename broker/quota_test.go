@@ -4,11 +4,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/quota"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // exchangeFrame sends a frame and decodes the answer as that to a request.
@@ -33,7 +33,7 @@ func exchange[R kmsg.Response](c *guest, q kmsg.Request) R {
 	return c.exchangeFrame(frameOf(q, q.Key()), q).(R)
 }
 
-func (c *guest) muted() bool { return c.attached.(*session).muted }
+func (c *guest) muted() bool { return c.paused }
 
 func (h *hall) setQuota(entity, name string, kind quota.Kind, value float64) {
 	h.t.Helper()
@@ -74,7 +74,7 @@ func TestRequestTimeIsMeasuredAndItsThrottleCapped(t *testing.T) {
 	h := newHall(t, 1)
 	h.setQuota(quota.ClientID, "hall", quota.RequestTime, 1)
 	clock := h.Now()
-	h.shard.world.ReadClock = func() kafka.Instant {
+	h.shard.ctx.World.ReadClock = func() kafka.Instant {
 		clock = clock.Plus(40 * time.Millisecond)
 		return clock
 	}
@@ -134,7 +134,7 @@ func TestMutationQuotaMutesOldVersionsAndRefusesNewOnes(t *testing.T) {
 	deleted := exchange[*kmsg.DeleteTopicsResponse](h.connect(),
 		&kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{hallTopic}})
 	if deleted.Topics[0].ErrorCode != int16(kafka.ErrThrottlingQuotaExceeded) ||
-		h.shard.image.Topic(hallTopic) == nil {
+		h.shard.ctx.Image.Topic(hallTopic) == nil {
 		t.Errorf("a deletion over the quota: %+v", deleted)
 	}
 }

@@ -4,12 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"pgregory.net/rapid"
+
+	"odradek/broker/internal/cluster"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
-	"pgregory.net/rapid"
 )
 
 // named has the shard begin to apply an image that names another leader of partition 0. Nothing is
@@ -17,15 +18,15 @@ import (
 func (h *hall) named(leader kafka.BrokerID) {
 	change := record.NewPartitionChange(h.topic, 0)
 	change.Leader = leader
-	delta := h.shard.image.Begin()
+	delta := h.shard.ctx.Image.Begin()
 	if err := delta.Apply(change); err != nil {
 		h.t.Fatal(err)
 	}
-	next, changes, err := delta.Finish(h.shard.image.Provenance())
+	next, changes, err := delta.Finish(h.shard.ctx.Image.Provenance())
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	h.shard.followImage(imageUpdate{image: next, changes: changes})
+	h.shard.enqueueImage(cluster.ImageUpdate{Image: next, Changes: changes})
 }
 
 // waitingClient has sent one request.
@@ -68,9 +69,9 @@ func deleteRequest() []byte {
 func TestRequestsOutliveALeader(t *testing.T) {
 	codes := map[kafka.ErrorCode]int{}
 	h := newHall(t, 1)
-	host := h.shard.hosts[kafka.TopicPartition{Topic: h.topic}]
+	host := h.shard.partitions.Get(kafka.TopicPartition{Topic: h.topic})
 	rapid.Check(t, func(r *rapid.T) {
-		h.named(h.shard.node.NodeID)
+		h.named(h.shard.ctx.Node.NodeID)
 		h.settle()
 		var clients []*waitingClient
 		highWatermark, led := kafka.Offset(0), true
@@ -104,7 +105,7 @@ func TestRequestsOutliveALeader(t *testing.T) {
 		for _, op := range rapid.SliceOfN(ops, 20, 60).Draw(r, "ops") {
 			switch op {
 			case "lead":
-				h.named(h.shard.node.NodeID)
+				h.named(h.shard.ctx.Node.NodeID)
 			case "another":
 				h.named(2)
 			case "nobody":

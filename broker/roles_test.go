@@ -7,14 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/batch"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
-
-	"github.com/google/go-cmp/cmp"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write what the scripts of testdata come to")
@@ -23,7 +23,7 @@ var rewrite = flag.Bool("rewrite", false, "write what the scripts of testdata co
 func (h *hall) apply(records ...record.Record) {
 	h.t.Helper()
 	h.loop.Spawn("change the metadata", func(t *task.Task) {
-		if err := h.shard.controller.propose(t, records); err != nil {
+		if err := h.shard.cluster.Propose(t, records); err != nil {
 			h.t.Error(err)
 		}
 	})
@@ -167,7 +167,7 @@ func (h *hall) fetchFromBoth(epoch int32) (all []answered) {
 	for p := range int32(2) {
 		partition := kmsg.NewFetchRequestTopicPartition()
 		partition.Partition, partition.CurrentLeaderEpoch = p, epoch
-		if host := h.shard.hosts[kafka.TopicPartition{Topic: h.topic}]; p == 0 {
+		if host := h.shard.partitions.Get(kafka.TopicPartition{Topic: h.topic}); p == 0 {
 			partition.FetchOffset = int64(host.HighWatermark()) // no records: they leave by the file
 		}
 		topic.Partitions = append(topic.Partitions, partition)

@@ -1,9 +1,6 @@
 package broker
 
 import (
-	"slices"
-
-	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
 )
@@ -21,7 +18,7 @@ func (s *Shard) Stop(done func(clean bool)) {
 		return
 	}
 	s.stopAsked = true
-	s.world.Loop.Spawn(stopTask, func(t *task.Task) { done(s.stopAll(t)) })
+	s.ctx.World.Loop.Spawn(stopTask, func(t *task.Task) { done(s.stopAll(t)) })
 }
 
 // stopAll stops all shards. If each could close all it has, Kafka's files hold
@@ -29,15 +26,15 @@ func (s *Shard) Stop(done func(clean bool)) {
 // Kafka itself may be the next to start. If not, or if that can't be written, the next
 // start takes it for a crash, which loses nothing.
 func (s *Shard) stopAll(t *task.Task) (clean bool) {
-	s.leaveCluster(t)
-	s.onEach(t, s.everywhere(), "stop serving", func(_ *task.Task, other *Shard) {
+	s.cluster.Leave(t)
+	s.shards.OnAll(t, "stop serving", func(_ *task.Task, other *Shard) {
 		other.stopServing()
 	})
-	ends := make([]shardEnd, s.world.Shards.Count())
-	s.onEach(t, s.everywhere(), "stop", func(t *task.Task, other *Shard) {
-		ends[other.index()] = other.stop(t)
+	ends := make([]shardEnd, s.ctx.World.Shards.Count())
+	s.shards.OnAll(t, "stop", func(t *task.Task, other *Shard) {
+		ends[other.ctx.Index()] = other.stop(t)
 	})
-	if s.storeWatermarks(t) != nil {
+	if s.partitions.StoreWatermarks(t) != nil {
 		return false
 	}
 	var logs []log.Left
@@ -47,16 +44,7 @@ func (s *Shard) stopAll(t *task.Task) (clean bool) {
 		}
 		logs = append(logs, end.logs...)
 	}
-	return s.putAway(t, append(logs, s.found.LeftMissing(logs)...)) == nil
-}
-
-// putAway leaves the log directory for whoever starts on it next.
-func (s *Shard) putAway(t *task.Task, logs []log.Left) error {
-	err := log.PutAway(t, s.world.Disk, s.journal.Run(), s.brokerEpoch(), logs)
-	if err == nil {
-		s.world.Trace.Event("stopped cleanly", "", int64(len(logs)), 0)
-	}
-	return err
+	return s.store.MarkCleanShutdown(t, append(logs, s.store.Recovered.LeftMissing(logs)...)) == nil
 }
 
 // shardEnd is how a shard's part in a stop went.
@@ -68,36 +56,24 @@ type shardEnd struct {
 }
 
 // stopServing is done on every shard before one of them gives anything up: from then on an answer
-// could leave out what other shards have had. See beginTask.
+// could leave out what other shards have had. See BeginTask.
 func (s *Shard) stopServing() {
-	s.stopping = true
-	for _, l := range s.listeners {
-		l.Close()
-	}
+	s.ctx.Stopping = true
+	s.sessions.CloseListeners()
 }
 
 func (s *Shard) stop(t *task.Task) (end shardEnd) {
-	if s.logs == nil {
+	if s.store.Journal == nil {
 		return end // it stops before it has started
 	}
 	// The logs are closed when nobody opens or writes one any more.
 	s.finishApplying(t)
-	if s.metadataSnapshots != nil {
-		s.metadataSnapshots.finish(t)
+	metadata := s.cluster.FinishMetadata(t)
+	logs := s.partitions.RetireAll()
+	if metadata != nil {
+		logs = append(logs, metadata)
 	}
-	var logs []*log.Log
-	for _, host := range s.inOrder() {
-		s.leaderEnds(host)
-	}
-	for _, host := range s.inOrder() {
-		host.retired = true
-		logs = append(logs, host.Log)
-	}
-	s.hostOrder.moves++
-	if s.metadataLog != nil {
-		logs = append(logs, s.metadataLog.leader.Log)
-	}
-	end.clean = s.serving && s.hostsAll()
+	end.clean = s.ctx.Serving && s.partitions.HostsAll()
 	end.logs = make([]log.Left, len(logs))
 	// Each writes files of its own: one after the other, thousands of them took longer than a stop
 	// may.
@@ -108,22 +84,8 @@ func (s *Shard) stop(t *task.Task) (end shardEnd) {
 		end.clean = end.clean && err == nil && ok
 		end.logs[i] = left
 	})
-	if s.journal != nil && s.journal.Close(t) != nil {
+	if s.store.Journal.Close(t) != nil {
 		end.clean = false // as above
 	}
 	return end
-}
-
-// hostsAll reports whether the shard has every partition that is its own, but for those whose
-// directories are missing. One that was offline for want of room may have been opened since.
-func (s *Shard) hostsAll() bool {
-	for topic := range s.image.Topics() {
-		for i, p := range topic.Partitions() {
-			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-			if s.hasReplica(id, p) && s.hosts[id] == nil && !slices.Contains(s.found.Missing, id) {
-				return false
-			}
-		}
-	}
-	return true
 }

@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/telemetry"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // subscribe replaces a subscription with settings, given as name, value, name, value.
@@ -38,10 +38,7 @@ func TestTelemetryIsNotServedUnlessEnabled(t *testing.T) {
 func TestTelemetry(t *testing.T) {
 	h := newHall(t, 1, config.Entry{Name: config.TelemetryEnable, Value: "true"})
 	var received []string
-	h.shard.initTelemetry(func(p *telemetry.Push) error {
-		received = append(received, string(p.Metrics))
-		return nil
-	})
+	h.telemetry = func(p *telemetry.Push) { received = append(received, string(p.Metrics)) }
 	expect := func(got, want kafka.ErrorCode) {
 		if t.Helper(); got != want {
 			t.Errorf("%v, not %v", got, want)

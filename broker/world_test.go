@@ -6,15 +6,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/core/telemetry"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // hall is a node of one shard in a thin world of its own: requests go in at the
@@ -33,6 +34,8 @@ type hall struct {
 	envelopes []*envelope
 	// topic is a topic of some partitions that opened.
 	topic kafka.TopicID
+	// telemetry receives the metrics that clients push.
+	telemetry func(*telemetry.Push)
 }
 
 // hallTopic is the name of the hall's topic.
@@ -56,7 +59,8 @@ func newHall(t testing.TB, partitions int, settings ...config.Entry) *hall {
 		Beside: func(_ *task.Task, work func()) { work() },
 		Halt:   func(reason error) { t.Errorf("halted: %v", reason) },
 	}, Config{Static: static, Journal: journal.Options{FileBytes: 16 << 20},
-		Ready: func([]config.Listener, Report) { serves = true }})
+		Telemetry: func(p *telemetry.Push) error { h.telemetry(p); return nil },
+		Ready:     func([]config.Listener, Report) { serves = true }})
 	for i := 0; !serves && i < 1000; i++ {
 		h.turn()
 	}
@@ -77,11 +81,11 @@ func (h *hall) createTopic(partitions int) {
 	for i := 0; c.answers == 0 && i < 1000; i++ {
 		h.turn()
 	}
-	route := h.shard.routes.byName[hallTopic]
+	route := h.shard.partitions.TopicNamed(hallTopic)
 	if route == nil {
 		h.t.Fatalf("the topic was not made: %x", c.kept)
 	}
-	h.topic = route.id
+	h.topic = route.ID
 }
 
 // turn has one turn of the loop, a microsecond after the last.
@@ -153,6 +157,7 @@ type guest struct {
 	answers int
 	// ending is set when the connection is to end once all has left, closed when it ends.
 	ending, closed bool
+	paused         bool
 }
 
 // guestKeeps is how many bytes of answers a guest keeps at least.
@@ -193,7 +198,7 @@ func (c *guest) Send(chunks []env.Chunk) {
 	}
 	c.answers++
 }
-func (c *guest) Pause(bool)          {}
+func (c *guest) Pause(paused bool)   { c.paused = paused }
 func (c *guest) Unsent() int64       { return 0 }
 func (c *guest) Close()              { c.closed = true }
 func (c *guest) CloseAfterSend()     { c.ending = true }

@@ -1,0 +1,43 @@
+package broker
+
+import (
+	"odradek/broker/internal/cluster"
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+)
+
+// callbacks carries every call from a component to one that is built after it. It is a separate
+// type so that these methods stay out of the API of Shard.
+type callbacks struct{ shard *Shard }
+
+// ControllerImage implements access.Cluster.
+func (c callbacks) ControllerImage() *image.Image { return c.shard.cluster.ControllerImage() }
+
+// Dispatch implements session.Dispatcher.
+func (c callbacks) Dispatch(k session.Ticket, r *session.RawRequest) { c.shard.dispatch(k, r) }
+
+// Disconnected implements session.Dispatcher.
+func (c callbacks) Disconnected(id kafka.BrokerID) { c.shard.cluster.BrokerDisconnected(id) }
+
+// EnqueueImage implements cluster.Host.
+func (c callbacks) EnqueueImage(update cluster.ImageUpdate) { c.shard.enqueueImage(update) }
+
+// AwaitDisqualified implements cluster.Host.
+func (c callbacks) AwaitDisqualified(t *task.Task) { c.shard.replication.AwaitDisqualified(t) }
+
+// BecameLeader implements partitions.Observer.
+func (c callbacks) BecameLeader(p *partitions.Hosted) { c.shard.router.BecameLeader(p) }
+
+// LostLeadership implements partitions.Observer.
+func (c callbacks) LostLeadership(p *partitions.Hosted) { c.shard.router.LostLeadership(p) }
+
+// UpdateFetchers implements partitions.Observer.
+func (c callbacks) UpdateFetchers() { c.shard.replication.UpdateFetchers() }
+
+// ReportReadError implements partitions.Observer.
+func (c callbacks) ReportReadError(p *partitions.Hosted, err error) {
+	c.shard.replication.ReportReadError(p, err)
+}

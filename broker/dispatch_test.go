@@ -1,0 +1,59 @@
+package broker
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/core/wire"
+)
+
+// Every API of the table has a handler, but for those that are answered without a task.
+func TestEveryAPIHasAHandler(t *testing.T) {
+	table := newHall(t, 1).shard.handlers
+	taskless := map[int16]bool{wire.KeyProduce: true, wire.KeyFetch: true,
+		wire.KeyOffsetCommit: true}
+	for _, api := range slices.Concat(wire.Table(), wire.PeerTable()) {
+		if (table[api.Key] == nil) != taskless[api.Key] {
+			t.Errorf("%s (%d) has a handler: %v", api.Name, api.Key, table[api.Key] != nil)
+		}
+		delete(table, api.Key)
+	}
+	for key := range table {
+		t.Errorf("%s has a handler and is not in the table of APIs", kmsg.NameForKey(key))
+	}
+}
+
+// A handler is told who asks, and goes on to know it while the client calls itself
+// something else.
+func TestAHandlerKnowsItsCaller(t *testing.T) {
+	h := newHall(t, 1)
+	var callers []*kafka.Caller
+	h.shard.handlers[wire.KeyListGroups] = func(_ *task.Task, q *session.Request) kmsg.Response {
+		callers = append(callers, q.Caller)
+		return kmsg.NewPtrListGroupsResponse()
+	}
+	c := h.connect()
+	first := frameOf(kmsg.NewPtrListGroupsRequest(), wire.KeyListGroups)
+	renamed := append([]byte(nil), first...)
+	copy(renamed[len(renamed)-len("hall"):], "HALL")
+	for _, frame := range [][]byte{first, first, renamed} {
+		c.receive(frame)
+		h.settle()
+	}
+	if len(callers) != 3 || callers[0] != callers[1] || callers[1] == callers[2] {
+		t.Fatalf("callers %v", callers)
+	}
+	want := kafka.Caller{Principal: kafka.Anonymous(), Host: "127.0.0.1", ClientID: "hall",
+		Listener: "PLAINTEXT"}
+	if *callers[0] != want {
+		t.Errorf("the first caller is %+v", *callers[0])
+	}
+	if want.ClientID = "HALL"; *callers[2] != want {
+		t.Errorf("the renamed caller is %+v", *callers[2])
+	}
+}

@@ -1,0 +1,55 @@
+package broker
+
+import (
+	"errors"
+
+	"odradek/broker/internal/cluster"
+	"odradek/broker/internal/membership"
+	"odradek/broker/internal/produce"
+	"odradek/broker/internal/replication"
+	"odradek/broker/internal/session"
+	"odradek/broker/internal/shard"
+	"odradek/broker/internal/snapshot"
+	"odradek/broker/internal/transactions"
+)
+
+// Names of trace events, at which simulations aim faults.
+const (
+	// Appends: a leader has appended a producer's batch.
+	Appends = produce.AppendEvent
+	// EndsTransaction: a leader has appended a transaction marker.
+	EndsTransaction = transactions.MarkerEvent
+	// LogIsCut: a follower has truncated its log.
+	LogIsCut = replication.TruncationEvent
+	// ISRChanges: a leader proposes ISR changes to the controller.
+	ISRChanges = replication.ISRChangeEvent
+	// SnapshotInstalled: a node has stored a metadata snapshot from the quorum leader.
+	SnapshotInstalled = cluster.SnapshotInstalledEvent
+	// VotersChange: the quorum leader has appended a new voter set.
+	VotersChange = cluster.VotersChangeEvent
+)
+
+// NodeIDTag is the tagged field of DescribeQuorum with which a joining node reserves a node ID.
+const NodeIDTag = cluster.NodeIDTag
+
+// OriginProperty is the key in meta.properties that records how the node entered its cluster.
+const OriginProperty = membership.OriginProperty
+
+// Reasons for which a node halts.
+var (
+	// ErrLogDirectory: the disk has failed.
+	ErrLogDirectory = shard.ErrLogDirectory
+	// ErrMembership: the cluster settings contradict the log directory.
+	ErrMembership = membership.ErrMembership
+	// ErrMetaProperties: meta.properties is missing, invalid or belongs to another node.
+	ErrMetaProperties = membership.ErrMetaProperties
+	// ErrMetadataLog: the metadata log is missing or corrupt.
+	ErrMetadataLog = snapshot.ErrMetadataLog
+)
+
+// LoginCounts counts the SASL authentications of a shard.
+type LoginCounts = session.LoginCounts
+
+// IsUnregistered reports whether a node has halted because the controller no longer has its
+// registration.
+func IsUnregistered(reason error) bool { return errors.Is(reason, cluster.ErrUnregistered) }

@@ -1,0 +1,36 @@
+package broker
+
+import (
+	"odradek/broker/internal/shard"
+	"odradek/broker/stats"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// scrubLogs is one scrub pass over the metadata log and this shard's partitions.
+func (s *Shard) scrubLogs(t *task.Task) {
+	if s.ctx.Index() == 0 {
+		s.cluster.ScrubMetadata(t)
+	}
+	for i, host := range s.partitions.All() {
+		if i%shard.PartitionsPerTurn == shard.PartitionsPerTurn-1 {
+			t.Yield()
+		}
+		s.scrubber.ScrubLog(t, host.Partition, host.Log, func(from, end kafka.Offset, err error) {
+			s.replication.ReportVerified(host, from, end, err)
+		})
+	}
+}
+
+func (s *Shard) snapshotIntegrity(into *stats.Snapshot) {
+	s.scrubber.AddMetrics(into)
+	r, indexes := s.replication.RepairCounts(), s.scrubber.IndexesRepaired()
+	snapshots := s.cluster.ReplacedSnapshots()
+	into.Add(r.Found+snapshots+indexes, "odradek_corruptions_total")
+	into.Add(r.Pending, "odradek_corrupt_replicas")
+	into.Add(r.Patched, "odradek_repairs_total", "method", "batch")
+	into.Add(r.Replaced, "odradek_repairs_total", "method", "replica")
+	into.Add(indexes, "odradek_repairs_total", "method", "index")
+	into.Add(snapshots, "odradek_repairs_total", "method", "snapshot")
+	into.Add(r.Rejected, "odradek_replica_fetch_rejected_total")
+}

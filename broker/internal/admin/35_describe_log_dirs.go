@@ -1,0 +1,91 @@
+package admin
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+)
+
+// DescribeLogDirs (key 35) tells how large each partition is and how much room
+// the log directory has.
+//
+// Versions: 3 a top-level error (KIP-784); 4 the room in all and free (KIP-827);
+// 5 cordoned directories (KIP-1066), which there are none of.
+func (s *Handler) describeLogDirs(t *task.Task, _ *session.Request,
+	body *kmsg.DescribeLogDirsRequest) kmsg.Response {
+	response := kmsg.NewPtrDescribeLogDirsResponse()
+	dir := kmsg.NewDescribeLogDirsResponseDir()
+	dir.Dir = s.Node.LogDir
+	free, total := s.World.Disk.Space()
+	if s.World.Disk.Full() {
+		free = 0 // what is left is not usable for records
+	}
+	dir.TotalBytes, dir.UsableBytes = total, free
+
+	var ids []kafka.TopicPartition
+	var topics []int
+	places := map[kafka.TopicID]int{}
+	add := func(topic *image.Topic, p kafka.Partition) {
+		if topic.Partition(p) == nil || s.isElsewhere(topic.Partition(p)) {
+			return
+		}
+		place, again := places[topic.ID]
+		if !again {
+			place = len(dir.Topics)
+			places[topic.ID] = place
+			answer := kmsg.NewDescribeLogDirsResponseDirTopic()
+			answer.Topic = topic.Name
+			dir.Topics = append(dir.Topics, answer)
+		}
+		ids = append(ids, kafka.TopicPartition{Topic: topic.ID, Partition: p})
+		topics = append(topics, place)
+	}
+	s.eachAsked(body, add)
+	sizes := make([]int64, len(ids))
+	s.partitions.AtPartitions(t, "DescribeLogDirs", ids, func(_ *task.Task, host *partitions.Hosted,
+		_ kafka.ErrorCode, i int) {
+		sizes[i] = -1
+		if host != nil {
+			sizes[i] = host.Log.SizeBytes()
+		}
+	})
+	for i, size := range sizes {
+		if size < 0 {
+			continue
+		}
+		place := kmsg.NewDescribeLogDirsResponseDirTopicPartition()
+		place.Partition, place.Size = int32(ids[i].Partition), size
+		answer := &dir.Topics[topics[i]]
+		answer.Partitions = append(answer.Partitions, place)
+	}
+	response.Dirs = append(response.Dirs, dir)
+	return response
+}
+
+// eachAsked calls use for every partition that the request asks for, once for each; null
+// asks for all.
+func (s *Handler) eachAsked(q *kmsg.DescribeLogDirsRequest, use func(*image.Topic, kafka.Partition)) {
+	if q.Topics == nil {
+		for topic := range s.Image.Topics() {
+			for p := range topic.Partitions() {
+				use(topic, kafka.Partition(p))
+			}
+		}
+		return
+	}
+	named := map[namedPartition]bool{}
+	for _, asked := range q.Topics {
+		topic := s.Image.Topic(asked.Topic)
+		for i := 0; i < len(asked.Partitions) && topic != nil; i++ {
+			p := namedPartition{asked.Topic, asked.Partitions[i]}
+			if !named[p] {
+				named[p] = true
+				use(topic, kafka.Partition(p.partition))
+			}
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package admin
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// DescribeClientQuotas (key 48) lists the quotas of users, clients and addresses. A filter that
+// makes no sense is refused in Kafka's words. Source: KIP-546.
+func (s *Handler) describeClientQuotas(_ *task.Task, _ *session.Request,
+	body *kmsg.DescribeClientQuotasRequest) kmsg.Response {
+	response := kmsg.NewPtrDescribeClientQuotasResponse()
+	code, problem := checkQuotaFilter(body.Components)
+	response.ErrorCode, response.ErrorMessage = int16(code), &problem
+	if code == kafka.None {
+		response.Entries = s.listQuotas(body)
+	}
+	return response
+}
+
+// listQuotas lists those that a filter picks, the ones of the same clients together.
+func (s *Handler) listQuotas(filter *kmsg.DescribeClientQuotasRequest) (
+	entries []kmsg.DescribeClientQuotasResponseEntry) {
+	entries = []kmsg.DescribeClientQuotasResponseEntry{} // null is for errors
+	var last []record.QuotaEntity
+	for quota := range s.Image.Quotas() {
+		if !picks(filter, quota.Entity) {
+			continue
+		}
+		if len(entries) == 0 || !sameClients(last, quota.Entity) {
+			one := kmsg.NewDescribeClientQuotasResponseEntry()
+			for _, e := range quota.Entity {
+				one.Entity = append(one.Entity,
+					kmsg.DescribeClientQuotasResponseEntryEntity{Type: e.Type, Name: e.Name})
+			}
+			entries, last = append(entries, one), quota.Entity
+		}
+		value := kmsg.DescribeClientQuotasResponseEntryValue{Key: quota.Name}
+		//tidy:allow float the protocol has one, and nothing is computed with it
+		value.Value = math.Float64frombits(uint64(quota.Value))
+		values := &entries[len(entries)-1].Values
+		*values = append(*values, value)
+	}
+	return entries
+}
+
+// picks reports whether a filter picks the clients of a quota: each of its components has to, and
+// a strict one has no others.
+func picks(filter *kmsg.DescribeClientQuotasRequest, clients []record.QuotaEntity) bool {
+	if filter.Strict && len(clients) != len(filter.Components) {
+		return false
+	}
+	for _, c := range filter.Components {
+		if !slices.ContainsFunc(clients, func(e record.QuotaEntity) bool {
+			return e.Type == c.EntityType && (c.MatchType == matchAny || sameName(e.Name, c.Match))
+		}) {
+			return false
+		}
+	}
+	return true
+}
+
+// sameClients reports whether two quotas are of the same clients, in whatever order they say so.
+func sameClients(a, b []record.QuotaEntity) bool {
+	return len(a) == len(b) && !slices.ContainsFunc(a, func(one record.QuotaEntity) bool {
+		return !slices.ContainsFunc(b, func(other record.QuotaEntity) bool {
+			return one.Type == other.Type && sameName(one.Name, other.Name)
+		})
+	})
+}
+
+func sameName(a, b *string) bool { return a == b || a != nil && b != nil && *a == *b }
+
+// Ways in which a filter picks names.
+const (
+	matchExactly = 0
+	matchDefault = 1
+	matchAny     = 2
+)
+
+// entityTypeBytesMax is up to how long a type that is none is repeated in the answer, whose
+// strings have 16 bits of length in version 0.
+const entityTypeBytesMax = 255
+
+func checkQuotaFilter(components []kmsg.DescribeClientQuotasRequestComponent) (kafka.ErrorCode,
+	string) {
+	named := map[string]bool{}
+	for _, c := range components {
+		switch c.EntityType {
+		case "":
+			return kafka.ErrInvalidRequest, "Invalid empty entity type."
+		case "user", "client-id", "ip":
+		default:
+			if len(c.EntityType) > entityTypeBytesMax {
+				return kafka.ErrUnsupportedVersion, "Unsupported entity type"
+			}
+			return kafka.ErrUnsupportedVersion, "Unsupported entity type " + c.EntityType
+		}
+		if named[c.EntityType] {
+			return kafka.ErrInvalidRequest, "Entity type " + c.EntityType +
+				" cannot appear more than once in the filter."
+		}
+		named[c.EntityType] = true
+		switch {
+		case c.MatchType < matchExactly || c.MatchType > matchAny:
+			return kafka.ErrInvalidRequest, fmt.Sprintf("Unknown match type %d", c.MatchType)
+		case c.MatchType == matchExactly && c.Match == nil:
+			return kafka.ErrInvalidRequest,
+				"Request specified MATCH_TYPE_EXACT, but set match string to null."
+		case c.MatchType == matchDefault && c.Match != nil:
+			return kafka.ErrInvalidRequest,
+				"Request specified MATCH_TYPE_DEFAULT, but also specified a match string."
+		case c.MatchType == matchAny && c.Match != nil:
+			return kafka.ErrInvalidRequest,
+				"Request specified MATCH_TYPE_SPECIFIED, but also specified a match string."
+		}
+	}
+	if named["ip"] && len(named) > 1 {
+		return kafka.ErrInvalidRequest, "Invalid entity filter component combination. IP filter" +
+			" component should not be used with user or clientId filter component."
+	}
+	return kafka.None, ""
+}

@@ -1,0 +1,60 @@
+package admin
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/sasl"
+	"odradek/core/task"
+)
+
+// DescribeUserScramCredentials (key 50) lists the mechanisms of the users who are named, each once,
+// or of all users. Salts and keys are never told. Source: KIP-554.
+func (s *Handler) describeUserSCRAMCredentials(_ *task.Task, _ *session.Request,
+	body *kmsg.DescribeUserSCRAMCredentialsRequest) kmsg.Response {
+	response := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()
+	response.ErrorMessage = new(string) // empty, as Kafka's is
+	var users []string
+	times := map[string]int{}
+	for _, user := range body.Users {
+		if times[user.Name]++; times[user.Name] == 1 {
+			users = append(users, user.Name)
+		}
+	}
+	if len(users) == 0 {
+		for credential := range s.Image.Credentials() {
+			users = append(users, credential.Name)
+		}
+		slices.Sort(users)
+	}
+	for _, user := range slices.Compact(users) {
+		response.Results = append(response.Results, s.describeUser(user, times[user] > 1))
+	}
+	return response
+}
+
+func (s *Handler) describeUser(user string,
+	twice bool) kmsg.DescribeUserSCRAMCredentialsResponseResult {
+	result := kmsg.DescribeUserSCRAMCredentialsResponseResult{User: user, ErrorMessage: new(string)}
+	if twice {
+		result.ErrorCode = int16(kafka.ErrDuplicateResource)
+		*result.ErrorMessage = "Cannot describe SCRAM credentials for the same user twice in a single" +
+			" request: " + user
+		return result
+	}
+	for _, mechanism := range []sasl.SCRAM{sasl.SHA256, sasl.SHA512} {
+		if c := s.Image.Credential(user, int8(mechanism)); c != nil {
+			result.CredentialInfos = append(result.CredentialInfos,
+				kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo{Mechanism: c.Mechanism,
+					Iterations: c.Iterations})
+		}
+	}
+	if len(result.CredentialInfos) == 0 {
+		result.ErrorCode = int16(kafka.ErrResourceNotFound)
+		*result.ErrorMessage = "Attempt to describe a user credential that does not exist: " + user
+	}
+	return result
+}

@@ -1,0 +1,42 @@
+package admin
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/controller"
+	"odradek/core/task"
+)
+
+// Requests that change the cluster's metadata go to the controller, which decides them:
+// controller.Decisions lists them. Requests that only ask for metadata are answered here,
+// from the shard's own image: DescribeConfigs (32), DescribeCluster (60),
+// ListConfigResources (74), DescribeTopicPartitions (75). For behaviour and versions see
+// the functions of package controller.
+
+func (s *Handler) describeConfigs(_ *task.Task, q *session.Request,
+	body *kmsg.DescribeConfigsRequest) kmsg.Response {
+	return s.addLogLevel(body, controller.DescribeConfigs(s.View(s.Image), q.Caller, body))
+}
+
+func (s *Handler) listConfigResources(_ *task.Task, q *session.Request,
+	body *kmsg.ListConfigResourcesRequest) kmsg.Response {
+	return controller.ListConfigResources(s.View(s.Image), q.Caller, body)
+}
+
+func (s *Handler) describeTopicPartitions(_ *task.Task, q *session.Request,
+	body *kmsg.DescribeTopicPartitionsRequest) kmsg.Response {
+	return controller.DescribeTopicPartitions(s.View(s.Image), q.Caller, body)
+}
+
+func (s *Handler) describeCluster(t *task.Task, q *session.Request,
+	body *kmsg.DescribeClusterRequest) kmsg.Response {
+	if q.Session.ControllerListener {
+		return s.cluster.DescribeControllers(t, body)
+	}
+	response := controller.DescribeCluster(s.View(s.Image), q.Caller, body)
+	for i := range response.Brokers {
+		response.Brokers[i].Host = q.Session.AdvertisedHost(response.Brokers[i].Host)
+	}
+	return response
+}

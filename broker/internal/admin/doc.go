@@ -1,0 +1,4 @@
+// Package admin serves the administrative APIs: configs, ACLs, quotas, credentials, log directories
+// and record deletion. It serves reads from the shard's metadata image, and forwards metadata
+// changes to the active controller.
+package admin

@@ -1,0 +1,157 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// Clients send a change of a broker's settings to that broker. Before it goes to the controller,
+// which cannot see this node's files, the key stores that it names are loaded here. Source: Kafka,
+// ConfigAdminManager.
+
+// forwardWithTLS is forward on a node with TLS listeners. A resource whose key store cannot be
+// taken is left out of the request, and answered with INVALID_REQUEST.
+//
+//sim:unreached it has no TLS
+func (s *Handler) forwardWithTLS(t *task.Task, q *session.Request) kmsg.Response {
+	switch body := q.Body.(type) {
+	case *kmsg.AlterConfigsRequest:
+		return s.alterWithTLS(t, q.Caller, body)
+	case *kmsg.IncrementalAlterConfigsRequest:
+		return s.alterIncrementallyWithTLS(t, q.Caller, body)
+	}
+	return s.cluster.SendToController(t, q.Caller, q.Body)
+}
+
+//sim:unreached it has no TLS
+func (s *Handler) alterWithTLS(t *task.Task, caller *kafka.Caller,
+	body *kmsg.AlterConfigsRequest) kmsg.Response {
+	var refusals []kmsg.AlterConfigsResponseResource
+	isOwn := func(r kmsg.AlterConfigsRequestResource) bool {
+		return s.isOwnResource(r.ResourceType, r.ResourceName)
+	}
+	if at := slices.IndexFunc(body.Resources, isOwn); at >= 0 {
+		trial := *body
+		trial.Resources, trial.ValidateOnly = body.Resources[at:at+1], false
+		records, _ := controller.AlterConfigs(s.View(s.Image), caller, &trial)
+		trial.ValidateOnly = true
+		tried, ok := s.cluster.SendToController(t, caller, &trial).(*kmsg.AlterConfigsResponse)
+		if !ok || len(tried.Resources) != 1 {
+			return nil
+		}
+		if r := &tried.Resources[0]; !s.checkKeystores(t, records, &r.ErrorCode, &r.ErrorMessage) {
+			refusals, body.Resources = tried.Resources, slices.DeleteFunc(body.Resources, isOwn)
+		}
+	}
+	response := s.cluster.SendToController(t, caller, body)
+	if altered, ok := response.(*kmsg.AlterConfigsResponse); ok {
+		altered.Resources = append(altered.Resources, refusals...)
+	}
+	return response
+}
+
+//sim:unreached it has no TLS
+func (s *Handler) alterIncrementallyWithTLS(t *task.Task, caller *kafka.Caller,
+	body *kmsg.IncrementalAlterConfigsRequest) kmsg.Response {
+	var refusals []kmsg.IncrementalAlterConfigsResponseResource
+	isOwn := func(r kmsg.IncrementalAlterConfigsRequestResource) bool {
+		return s.isOwnResource(r.ResourceType, r.ResourceName)
+	}
+	if at := slices.IndexFunc(body.Resources, isOwn); at >= 0 {
+		trial := *body
+		trial.Resources, trial.ValidateOnly = body.Resources[at:at+1], false
+		records, _ := controller.IncrementalAlterConfigs(s.View(s.Image), caller, &trial)
+		trial.ValidateOnly = true
+		tried, ok := s.cluster.SendToController(t, caller, &trial).(*kmsg.IncrementalAlterConfigsResponse)
+		if !ok || len(tried.Resources) != 1 {
+			return nil
+		}
+		if r := &tried.Resources[0]; !s.checkKeystores(t, records, &r.ErrorCode, &r.ErrorMessage) {
+			refusals, body.Resources = tried.Resources, slices.DeleteFunc(body.Resources, isOwn)
+		}
+	}
+	response := s.cluster.SendToController(t, caller, body)
+	if altered, ok := response.(*kmsg.IncrementalAlterConfigsResponse); ok {
+		altered.Resources = append(altered.Resources, refusals...)
+	}
+	return response
+}
+
+//sim:unreached it has no TLS
+func (s *Handler) isOwnResource(kind kmsg.ConfigResourceType, name string) bool {
+	return kind == kmsg.ConfigResourceTypeBroker && name == strconv.Itoa(int(s.Node.NodeID))
+}
+
+// checkKeystores reports whether records for this broker may be written, and sets the code and
+// message if not. They come with the controller's verdict: no file is opened for a caller whom it
+// has not authorized.
+//
+//sim:unreached it has no TLS
+func (s *Handler) checkKeystores(t *task.Task, records []record.Record, code *int16,
+	message **string) bool {
+	if *code != 0 {
+		return false
+	}
+	layers := s.View(s.Image).Layers()
+	altered := alteredSettings{layers.Broker, records}
+	layers.Broker = altered
+	for _, listener := range s.Node.TLSListeners() {
+		if !altered.touches(config.ListenerSetting(listener, "ssl.")) {
+			continue
+		}
+		var err error
+		settings := layers.TLS(listener)
+		s.World.Beside(t, func() { err = s.keystores.Check(listener, settings) })
+		if err != nil {
+			*code = int16(kafka.ErrInvalidRequest)
+			*message = kmsg.StringPtr(fmt.Sprintf("listener %s: %v", listener, err))
+			return false
+		}
+	}
+	return true
+}
+
+// alteredSettings are a broker's settings as they will be after some ConfigRecords.
+type alteredSettings struct {
+	before  config.Overrides
+	records []record.Record
+}
+
+// Get implements config.Overrides.
+//
+//sim:unreached it has no TLS
+func (a alteredSettings) Get(name string) (string, bool) {
+	for _, r := range a.records {
+		if change, ok := r.(*record.ConfigRecord); ok && change.Name == name {
+			if change.Value == nil {
+				return "", false
+			}
+			return *change.Value, true
+		}
+	}
+	return a.before.Get(name)
+}
+
+//sim:unreached it has no TLS
+func (a alteredSettings) touches(prefix string) bool {
+	return slices.ContainsFunc(a.records, func(r record.Record) bool {
+		change, ok := r.(*record.ConfigRecord)
+		return ok && strings.HasPrefix(change.Name, prefix)
+	})
+}
+
+// Keystores validates TLS settings before they are stored.
+type Keystores interface {
+	Check(listener string, settings config.TLS) error
+}

@@ -1,0 +1,36 @@
+package clientmetrics
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/controller"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// GetTelemetrySubscriptions (key 71) tells a client which metrics to push and how often, and gives
+// it an instance id if it has none. Asking again within the interval is THROTTLING_QUOTA_EXCEEDED,
+// unless the client was told to. Sums are asked for as cumulative, which is what Prometheus takes.
+// Source: KIP-714.
+func (s *Handler) getTelemetrySubscriptions(t *task.Task, q *session.Request,
+	body *kmsg.GetTelemetrySubscriptionsRequest) kmsg.Response {
+	response, id := kmsg.NewPtrGetTelemetrySubscriptionsResponse(), body.ClientInstanceID
+	if id == ([16]byte{}) {
+		id = controller.RandomUUID(s.ids)
+	}
+	c := s.clientInstance(t, q, id)
+	if t.Now() < c.nextGet {
+		response.ErrorCode = int16(kafka.ErrThrottlingQuotaExceeded)
+		return response
+	}
+	c.nextGet, c.nextPush = c.due(t.Now()), t.Now()
+	response.ClientInstanceID, response.SubscriptionID = id, c.assignment.ID
+	response.RequestedMetrics = c.assignment.Metrics
+	response.PushIntervalMillis = int32(c.assignment.Interval.Milliseconds())
+	response.TelemetryMaxBytes = int32(s.bytesMax)
+	response.AcceptedCompressionTypes = []int8{int8(batch.Zstd), int8(batch.LZ4), int8(batch.Gzip),
+		int8(batch.Snappy)}
+	return response
+}

@@ -1,0 +1,50 @@
+package cluster
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+)
+
+// ListPartitionReassignments (key 46) lists the reassignments in progress. Tools take an empty list
+// to mean that a reassignment has completed, so a broker with stale metadata must not respond: it
+// first catches up with the quorum leader, or fails with REQUEST_TIMED_OUT. Source: KIP-455.
+func (s *Manager) listPartitionReassignments(t *task.Task, q *session.Request,
+	body *kmsg.ListPartitionReassignmentsRequest) kmsg.Response {
+	current := s.Image
+	if s.Node.Cluster != nil {
+		current = s.committedImage(t, q.Caller)
+	}
+	if current == nil {
+		return controller.ErrorResponse(q.Caller, body, kafka.ErrRequestTimedOut,
+			kmsg.StringPtr("This node could not catch up with the active controller."))
+	}
+	return controller.ListPartitionReassignments(s.View(current), q.Caller, body)
+}
+
+// committedImage returns a metadata image that reaches the quorum leader's high watermark, or nil
+// after a timeout.
+func (s *Manager) committedImage(t *task.Task, caller *kafka.Caller) (current *image.Image) {
+	body := kmsg.NewPtrDescribeQuorumRequest()
+	body.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
+		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
+	q := &session.Request{Caller: caller, Session: &session.Session{}, Body: body}
+	described := describedMetadataLog(s.describeQuorum(t, q, body))
+	if described == nil || described.ErrorCode != 0 {
+		return nil
+	}
+	s.shards.On(t, 0, "catch up with the quorum leader", func(t *task.Task, first *Manager) {
+		deadline := t.Now().Plus(describePatience)
+		for ; t.Now() < deadline && !first.Stopping; t.Sleep(registrationPause) {
+			if first.metadataLoader.next >= kafka.Offset(described.HighWatermark) {
+				current = first.metadataLoader.image
+				return
+			}
+		}
+	})
+	return current
+}

@@ -1,0 +1,92 @@
+package cluster
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/membership"
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// AddRaftVoter (key 80) gives the quorum another controller, which has to have the whole log. As
+// long as the settings say who votes it is refused as by a Kafka with kraft.version 0:
+// UNSUPPORTED_VERSION. Source: KIP-853.
+//
+// Versions: 1 whether the answer waits for the change to be committed (KIP-1186). It always does:
+// nodes here fetch while they wait for it.
+func (s *Manager) addRaftVoter(t *task.Task, q *session.Request,
+	body *kmsg.AddRaftVoterRequest) kmsg.Response {
+	response := kmsg.NewPtrAddRaftVoterResponse()
+	if response.ErrorCode, response.ErrorMessage = s.refuseVoter("Add", "adding", body.ClusterID,
+		body.VoterID, body.VoterDirectoryID); response.ErrorCode != 0 {
+		return response
+	}
+	if !q.Session.ControllerListener {
+		return s.atLeaderOfQuorum(t, q, func(t *task.Task, first *Manager, q *session.Request) kmsg.Response {
+			return first.addRaftVoter(t, q, body)
+		})
+	}
+	node := record.VoterNode{Voter: record.Voter{ID: kafka.BrokerID(body.VoterID),
+		DirectoryID: body.VoterDirectoryID}, KRaftMax: membership.KRaftVersion}
+	for _, l := range body.Listeners {
+		node.Endpoints = append(node.Endpoints, record.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
+	}
+	at, reachable := s.quorum.AddressOf(node)
+	if !reachable {
+		response.ErrorCode, response.ErrorMessage = int16(kafka.ErrInvalidRequest), kmsg.StringPtr(
+			"Add voter request didn't include the endpoint for the default listener "+
+				s.Node.Cluster.Controllers.Name)
+		return response
+	}
+	code := kafka.ErrRequestTimedOut
+	if s.dialer.Reachable(t, at) {
+		code = s.quorum.Add(t, node)
+	}
+	response.ErrorCode, response.ErrorMessage = describeChange(code, node.Voter)
+	return response
+}
+
+// describeChange says what came of a change of the voters.
+func describeChange(code kafka.ErrorCode, voter record.Voter) (int16, *string) {
+	text := ""
+	who := fmt.Sprintf("ReplicaKey(id=%d, directoryId=%v)", voter.ID, kafka.TopicID(voter.DirectoryID))
+	switch code {
+	case kafka.None:
+		return 0, nil
+	case kafka.ErrDuplicateVoter:
+		text = fmt.Sprintf("The voter id for %s is already part of the set of voters", who)
+	case kafka.ErrVoterNotFound:
+		text = fmt.Sprintf("Cannot remove voter %s: it is no voter, or the only one", who)
+	case kafka.ErrNotLeaderOrFollower:
+		text = "This node does not lead the quorum"
+	default:
+		text = fmt.Sprintf("%s cannot be reached, does not have the whole metadata log yet, or another"+
+			" change of the voters is under way", who)
+	}
+	return int16(code), &text
+}
+
+// refuseVoter is the answer to a request that adds or removes a voter, if it can't be done at all.
+func (s *Manager) refuseVoter(verb, gerund string, cluster *string, voter int32,
+	directory [16]byte) (code int16, message *string) {
+	refuse := func(code kafka.ErrorCode, format string, arguments ...any) (int16, *string) {
+		text := fmt.Sprintf(format, arguments...)
+		return int16(code), &text
+	}
+	switch {
+	case cluster != nil && *cluster != s.ClusterID:
+		return refuse(kafka.ErrInconsistentClusterID,
+			`The given id "%s" doesn't match the cluster id "%s"`, *cluster, s.ClusterID)
+	case voter < 0 || directory == [16]byte{}:
+		return refuse(kafka.ErrInvalidRequest, "%s voter request didn't include a valid voter", verb)
+	case s.Node.Cluster == nil ||
+		len(s.Node.Cluster.Voters) > 0 && s.Image.Quorum().KRaftVersion == 0:
+		return refuse(kafka.ErrUnsupportedVersion,
+			"Cluster doesn't support %s voter because the kraft.version feature is 0", gerund)
+	}
+	return 0, nil
+}

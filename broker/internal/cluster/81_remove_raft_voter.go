@@ -1,0 +1,29 @@
+package cluster
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// RemoveRaftVoter (key 81) takes a controller out of the quorum; the node stays. Where the settings
+// say who votes it is refused as AddRaftVoter is.
+func (s *Manager) removeRaftVoter(t *task.Task, q *session.Request,
+	body *kmsg.RemoveRaftVoterRequest) kmsg.Response {
+	response := kmsg.NewPtrRemoveRaftVoterResponse()
+	if response.ErrorCode, response.ErrorMessage = s.refuseVoter("Remove", "removing", body.ClusterID,
+		body.VoterID, body.VoterDirectoryID); response.ErrorCode != 0 {
+		return response
+	}
+	if !q.Session.ControllerListener {
+		return s.atLeaderOfQuorum(t, q, func(t *task.Task, first *Manager, q *session.Request) kmsg.Response {
+			return first.removeRaftVoter(t, q, body)
+		})
+	}
+	voter := record.Voter{ID: kafka.BrokerID(body.VoterID), DirectoryID: body.VoterDirectoryID}
+	response.ErrorCode, response.ErrorMessage = describeChange(s.quorum.Remove(t, voter), voter)
+	return response
+}

@@ -1,0 +1,52 @@
+package cluster
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/membership"
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// UpdateRaftVoter (key 82) is how a voter tells the leader that it listens elsewhere than the
+// metadata log says. Source: KIP-853.
+func (s *Manager) updateRaftVoter(t *task.Task, _ *session.Request,
+	body *kmsg.UpdateRaftVoterRequest) kmsg.Response {
+	response := kmsg.NewPtrUpdateRaftVoterResponse()
+	epoch := kafka.LeaderEpoch(body.CurrentLeaderEpoch)
+	refusal, _ := s.refuseVoter("Update", "updating", body.ClusterID, body.VoterID,
+		body.VoterDirectoryID)
+	switch {
+	case kafka.ErrorCode(refusal) == kafka.ErrInconsistentClusterID:
+		response.ErrorCode = refusal
+	case epoch < s.quorum.Epoch():
+		response.ErrorCode = int16(kafka.ErrFencedLeaderEpoch)
+	case epoch > s.quorum.Epoch():
+		response.ErrorCode = int16(kafka.ErrUnknownLeaderEpoch)
+	case refusal != 0:
+		response.ErrorCode = refusal
+	default:
+		node := record.VoterNode{Voter: record.Voter{ID: kafka.BrokerID(body.VoterID),
+			DirectoryID: body.VoterDirectoryID}, KRaftMin: body.KRaftVersionFeature.MinSupportedVersion,
+			KRaftMax: body.KRaftVersionFeature.MaxSupportedVersion}
+		for _, l := range body.Listeners {
+			node.Endpoints = append(node.Endpoints,
+				record.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
+		}
+		code := kafka.ErrInvalidRequest
+		if at, ok := s.quorum.AddressOf(node); ok && node.KRaftMax >= membership.KRaftVersion {
+			if code = kafka.ErrRequestTimedOut; s.dialer.Reachable(t, at) {
+				code = s.quorum.Update(t, node)
+			}
+		}
+		response.ErrorCode = int16(code)
+	}
+	leader := &response.CurrentLeader
+	leader.LeaderID, leader.LeaderEpoch = int32(s.quorum.Leader()), int32(s.quorum.Epoch())
+	if host, port, known := s.quorum.Endpoint(s.quorum.Leader()); known {
+		leader.Host, leader.Port = host, int32(port)
+	}
+	return response
+}

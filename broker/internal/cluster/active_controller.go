@@ -1,0 +1,236 @@
+package cluster
+
+import (
+	"errors"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/shard"
+	"odradek/broker/internal/snapshot"
+	"odradek/controller"
+	"odradek/core/assert"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// activeController decides requests that change the cluster's metadata, on shard 0 of the
+// node that leads the metadata log. Package controller says what becomes of a request; here
+// its records are proposed to the log, and its answer is kept until it is true.
+//
+// Decisions are made one after the other, each on all before it, whether committed or not.
+// Nobody else sees that state: brokers act on what the metadataLoader gives them. A leader
+// that is not one any more drops its activeController; the next begins with what is committed.
+type activeController struct {
+	manager *Manager
+	log     *metadataLog
+	loader  *metadataLoader
+	// decisions are how requests are decided, by the key of their API.
+	decisions map[int16]controller.Decision
+	// image has the records of every decision. Invariant: it is the loader's when all of
+	// them are committed.
+	image *image.Image
+	// deciding is set while a decision is made and appended.
+	deciding bool
+	turn     task.Signal
+	// ended is set when this node does not lead the quorum any more.
+	ended bool
+	// sessions are the brokers of a cluster; nil where this node is all of it.
+	sessions *controller.Sessions
+}
+
+func newActiveController(s *Manager) *activeController {
+	c := &activeController{manager: s, log: s.metadataLog, loader: s.metadataLoader,
+		decisions: map[int16]controller.Decision{}, image: s.metadataLoader.image}
+	for _, decision := range controller.Decisions() {
+		c.decisions[decision.Key] = decision
+	}
+	return c
+}
+
+// answer decides a request and returns the answer once every shard has applied what it is
+// based on. When the node is stopping there is none.
+func (c *activeController) answer(t *task.Task, caller *kafka.Caller,
+	q kmsg.Request) kmsg.Response {
+	if beat, is := q.(*kmsg.BrokerHeartbeatRequest); is && c.sessions != nil {
+		c.sessions.Hears(t.Now(), beat)
+		defer func() { c.sessions.Answers(t.Now(), beat) }()
+	}
+	if !c.begin(t) {
+		if c.ended {
+			return controller.Refuse(q, kafka.ErrNotController)
+		}
+		return nil
+	}
+	if update := aboutKRaftVersion(q); update != nil && c.sessions != nil {
+		response := c.raiseKRaftVersion(t, update)
+		c.end()
+		if response == nil || response.ErrorCode == 0 && !c.awaitKRaftVersion(t, update) {
+			return nil
+		}
+		return response
+	}
+	decision := c.decisions[q.Key()]
+	records, response := c.decideWithinQuota(decision, caller, q)
+	c.logUnclean(q, records)
+	err := c.propose(t, records)
+	basis := c.image.Provenance().LastOffset
+	c.end()
+	if errors.Is(err, errCeded) {
+		return nil // a part may have been written
+	}
+	if err != nil {
+		decision.Fail(response, kafka.ErrKafkaStorageError)
+	}
+	if !c.awaitApplied(t, basis) {
+		return nil
+	}
+	return response
+}
+
+// begin waits for its turn to decide. It reports false if there is nothing to decide any more.
+func (c *activeController) begin(t *task.Task) bool {
+	for c.deciding {
+		// Without a deadline the wait only ends by a notification.
+		_ = c.turn.Wait(t, kafka.Never, "another decision of the controller")
+	}
+	if c.ended || c.manager.Stopping && c.sessions == nil {
+		c.turn.Notify()
+		return false
+	}
+	c.deciding = true
+	return true
+}
+
+func (c *activeController) end() {
+	c.deciding = false
+	c.turn.Notify()
+}
+
+// awaitApplied waits until the metadata are committed up to an offset, and every shard has applied
+// them, unless the node itself is still starting. It reports false when this node ceases to lead
+// before that: nobody knows then what becomes of them.
+func (c *activeController) awaitApplied(t *task.Task, upTo kafka.Offset) bool {
+	for c.loader.image.Provenance().LastOffset < upTo || c.loader.publishing &&
+		!c.loader.isApplied(upTo) {
+		if c.ended {
+			return false
+		}
+		// Without a deadline the wait only ends by a notification.
+		_ = c.loader.moved.Wait(t, kafka.Never, "all shards to apply the metadata")
+	}
+	return true
+}
+
+// view is what the next decision is made on.
+func (c *activeController) view() controller.View {
+	if c.loader.image.Provenance().LastOffset == c.image.Provenance().LastOffset {
+		c.image = c.loader.image // the same, in memory that the shards have, too
+	}
+	view := c.manager.View(c.image)
+	view.Random, view.Next = c.manager.topicIDs, c.log.end()
+	view.Wall = c.manager.World.Clock.Wall()
+	view.Sessions, view.Now = c.sessions, c.manager.World.Loop.Now()
+	return view
+}
+
+// propose appends a decision's records to the log. They are first applied to a copy of the
+// image: one that contradicts those before it would keep every node of the cluster from
+// starting again.
+func (c *activeController) propose(t *task.Task, records []record.Record) error {
+	if len(records) == 0 {
+		return nil
+	}
+	level := snapshot.MetadataLevel(c.image)
+	records = c.log.atomic(level, records)
+	end := c.log.end() + kafka.Offset(len(records))
+	provenance := image.Provenance{LastOffset: end - 1, LeaderEpoch: c.log.epoch(),
+		Timestamp: c.manager.World.Clock.Wall()}
+	var next *image.Image
+	var err error
+	before := c.image
+	c.compute(t, len(records), func() { next, err = snapshot.ApplyRecords(before, level, records, provenance) })
+	if err != nil {
+		assert.Unreachable(err.Error())
+	}
+	if c.ended { // meanwhile; this node may lead again, and decide on other metadata
+		return errCeded
+	}
+	if err := c.log.propose(t, level, records); err != nil {
+		c.manager.diskWatch.appendFailed = shard.IsFullDisk(err)
+		return err
+	}
+	assert.That(c.log.end() == end, "only the active controller writes to the metadata log")
+	c.image = next
+	return nil
+}
+
+// compute works something out of images, which never change.
+func (c *activeController) compute(t *task.Task, size int, work func()) {
+	if size < c.manager.World.Limit("records that are worked out at once", 1, shard.WorkerRecordsMin) {
+		work()
+		return
+	}
+	c.manager.World.Beside(t, work)
+}
+
+// takeOffice begins the leader's epoch. A transaction that the leader before it left open is
+// taken back, and a new cluster gets its first records.
+func (c *activeController) takeOffice(t *task.Task) error {
+	if err := c.log.proposeLeader(t); err != nil {
+		return err
+	}
+	if c.loader.delta.InTransaction() {
+		abort := []record.Record{&record.AbortTransactionRecord{}}
+		if err := c.log.propose(t, controller.MetadataVersionMax, abort); err != nil {
+			return err
+		}
+	}
+	c.log.awaitCommitted(t)
+	c.image = c.loader.image
+	return c.propose(t, controller.Bootstrap(c.image, c.manager.Node.NodeID, c.manager.firstUsers...))
+}
+
+// answerForwarded decides what the caller may ask of a request that came in an Envelope.
+func (c *activeController) answerForwarded(t *task.Task, caller *kafka.Caller,
+	q kmsg.Request) kmsg.Response {
+	if c.manager.Node.Authorization == nil {
+		return c.answer(t, caller, q)
+	}
+	guard := c.manager.access.Guard(caller, true)
+	guard.Forwarded = true
+	return guard.Answer(q, func() kmsg.Response { return c.answer(t, caller, q) })
+}
+
+// logUnclean logs an unclean restart or recovery that the controller has decided on, before the
+// records are proposed.
+func (c *activeController) logUnclean(q kmsg.Request, records []record.Record) {
+	log := c.manager.World.Log
+	switch q := q.(type) {
+	case *kmsg.BrokerRegistrationRequest:
+		if len(records) > 0 && c.view().RestartsUncleanly(q) {
+			cause := "no clean shutdown, and unflushed records may be lost"
+			if kafka.BrokerEpoch(q.PreviousBrokerEpoch) > controller.UncleanEpoch {
+				cause = "the log directory is older than the broker's last registration"
+			}
+			log.Warn("broker restarted uncleanly and leaves every ISR and ELR", "broker", q.BrokerID,
+				"cause", cause)
+		}
+	case *kmsg.AlterPartitionRequest:
+		for _, r := range records {
+			if p, is := r.(*record.PartitionChangeRecord); is && p.RecoveryState == record.Recovering {
+				log.Warn("unclean recovery elected the most complete log", "topic",
+					c.image.TopicByID(p.TopicID).Name, "partition", p.PartitionID, "leader", p.Leader)
+			}
+		}
+	}
+}
+
+// Propose appends records to the metadata log without a request that asks for them. The node must
+// be the active controller. Tests use it to set up states that only a larger cluster reaches.
+//
+//sim:unreached simulated clusters reach these states themselves
+func (s *Manager) Propose(t *task.Task, records []record.Record) error {
+	return s.controller.propose(t, records)
+}

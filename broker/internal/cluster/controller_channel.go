@@ -1,0 +1,115 @@
+package cluster
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/access"
+	"odradek/broker/peer"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// purpose is what the active controller is asked for. Requests of one connection are answered one
+// after the other, so what must not wait has one of its own.
+type purpose int
+
+const (
+	purposeLife purpose = iota
+	purposeReplicas
+	purposeClients
+	purposes
+)
+
+// activePeer is a connection to a node that leads, or has led, the quorum.
+type activePeer struct {
+	id   kafka.BrokerID
+	peer *peer.Peer
+}
+
+// askActive has the active controller answer a request of this broker's, on shard 0. It is this
+// node, or another one. Nil means that nobody knows what became of the request, an answer with
+// NOT_CONTROLLER that it was not done: the controller is elsewhere by now.
+func (s *Manager) askActive(t *task.Task, for_ purpose, q kmsg.Request,
+	deadline kafka.Instant) kmsg.Response {
+	for s.quorum.Leader() == kafka.NoBroker {
+		if s.Stopping || t.Now() >= deadline {
+			return nil
+		}
+		s.quorum.AwaitMove(t, min(deadline, t.Now().Plus(time.Second)))
+	}
+	s.disconnectFormerLeaders()
+	if s.quorum.Leads() {
+		return s.decideHere(t, access.Self(), q)
+	}
+	p := s.activePeer(for_)
+	if p == nil {
+		return nil
+	}
+	response, err := p.Ask(t, q, deadline)
+	if err != nil {
+		return nil
+	}
+	return response
+}
+
+// disconnectFormerLeaders fails the requests that still wait for a replaced quorum leader, which
+// may hang or be unreachable. It runs with each heartbeat.
+func (s *Manager) disconnectFormerLeaders() {
+	for _, at := range s.activePeers {
+		if at.peer != nil && at.id != s.quorum.Leader() {
+			at.peer.Close()
+		}
+	}
+}
+
+// activePeer is the node that leads the quorum.
+func (s *Manager) activePeer(for_ purpose) *peer.Peer {
+	leader := s.quorum.Leader()
+	address, ok := s.quorum.Address(leader)
+	if !ok || s.quorum.Outsider(leader) {
+		return nil
+	}
+	at := &s.activePeers[for_]
+	if at.peer == nil || at.id != leader || at.peer.Address() != address {
+		if at.peer != nil {
+			at.peer.Close()
+		}
+		name := fmt.Sprintf("broker-%d-controller", s.Node.NodeID)
+		*at = activePeer{leader, s.dialer.NewControllerPeer(address, name)}
+		at.peer.Expect(s.ClusterID, leader)
+	}
+	return at.peer
+}
+
+// decideHere has this node's controller decide a request, if it is the active one. Requests about
+// the quorum itself are not for it: nil. A node that has begun to lead meanwhile need not ask them.
+func (s *Manager) decideHere(t *task.Task, caller *kafka.Caller, q kmsg.Request) kmsg.Response {
+	if c := s.controller; c != nil {
+		if _, decides := c.decisions[q.Key()]; !decides {
+			return nil
+		}
+		return c.answer(t, caller, q)
+	}
+	return controller.Refuse(q, kafka.ErrNotController)
+}
+
+// AlterPartition sends q to the active controller. It returns nil if there is no response.
+func (s *Manager) AlterPartition(t *task.Task, q *kmsg.AlterPartitionRequest,
+	timeout time.Duration) (response kmsg.Response) {
+	s.shards.On(t, 0, "AlterPartition", func(t *task.Task, first *Manager) {
+		response = first.askActive(t, purposeReplicas, q, t.Now().Plus(timeout))
+	})
+	return response
+}
+
+// SendLogReports sends the log reports of unclean recovery, under the broker epoch of this process.
+func (s *Manager) SendLogReports(t *task.Task, q *kmsg.AlterPartitionRequest, timeout time.Duration) {
+	s.shards.On(t, 0, "AlterPartition", func(t *task.Task, first *Manager) {
+		q.BrokerEpoch = int64(first.registered)
+		first.AlterPartition(t, q, timeout)
+	})
+}

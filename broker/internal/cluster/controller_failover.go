@@ -1,0 +1,61 @@
+package cluster
+
+import (
+	"odradek/broker/internal/snapshot"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// takeOffice makes this node the active controller, once everything is here that was committed
+// before, the beginning of its epoch included (KAFKA-15345). A transaction that the leader before
+// it left open is taken back, and a new cluster gets its first records.
+func (s *Manager) takeOffice(t *task.Task, epoch kafka.LeaderEpoch, begun kafka.Offset) {
+	leads := func() bool { return s.quorum.Leads() && s.quorum.Epoch() == epoch && !s.Stopping }
+	for s.metadataLoader.next < begun && leads() {
+		_ = s.metadataLog.moved.Wait(t, t.Now().Plus(registrationPause), "the beginning of the epoch")
+	}
+	if !leads() {
+		return
+	}
+	c := newActiveController(s)
+	cluster := s.Node.Cluster
+	c.sessions = controller.NewSessions(t.Now(), kafka.Milliseconds(cluster.SessionMs), c.image)
+	for _, decision := range c.sessions.Decisions(s.World.Loop.Now) {
+		c.decisions[decision.Key] = decision
+	}
+	s.controller = c
+	if !c.begin(t) {
+		return
+	}
+	var err error
+	if s.metadataLoader.delta.InTransaction() {
+		abort := []record.Record{&record.AbortTransactionRecord{}}
+		if err = s.metadataLog.propose(t, snapshot.MetadataLevel(c.image), abort); err == nil {
+			for s.metadataLoader.next < s.metadataLog.end() && leads() {
+				_ = s.metadataLog.moved.Wait(t, t.Now().Plus(registrationPause), "an open transaction")
+			}
+			c.image = s.metadataLoader.image
+		}
+	}
+	if err == nil {
+		err = c.foundQuorum(t)
+	}
+	if err == nil {
+		err = c.propose(t, controller.Bootstrap(c.image, s.Node.NodeID, s.firstUsers...))
+	}
+	if err == nil {
+		err = c.propose(t, controller.BootstrapCluster(c.image))
+	}
+	c.end()
+	if err == nil {
+		s.World.Trace.Event("active controller", "", int64(epoch), 0)
+		s.World.Loop.Spawn("watch over brokers", c.watchBrokers)
+		for b := range c.image.Brokers() {
+			if b.ID != s.Node.NodeID {
+				c.suspect(b.ID) // one may have ended together with the last controller
+			}
+		}
+	}
+}

@@ -1,0 +1,80 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+)
+
+// A node that is only a controller takes part in the quorum and keeps the metadata. It does not
+// register as a broker, so it sends no heartbeats, gets no partitions, and no client hears of it.
+// It registers as a controller, so that no feature gets a level that it does not know.
+
+// takePartAsController is takePartInCluster for such a node. It returns once the cluster has
+// metadata.
+func (s *Manager) takePartAsController(t *task.Task, found *log.Recovered) error {
+	for _, known := range found.Logs {
+		if known.Partition.Topic != kafka.MetadataTopicID() {
+			return fmt.Errorf("the log directory has partitions, as %s, and the node is no broker: add"+
+				" broker to %s, and move them away first", known.Dir, config.ProcessRoles)
+		}
+	}
+	if err := s.joinQuorum(t); err != nil {
+		return err
+	}
+	loader := s.metadataLoader
+	for !s.Stopping {
+		if _, begun := loader.image.Feature(controller.MetadataVersionFeature); begun {
+			s.Image = image.Empty()
+			loader.start()
+			loader.awaitApplied(t, loader.image.Provenance().LastOffset)
+			s.World.Loop.Spawn("await kraft.version", s.careForVoteLater)
+			s.World.Loop.Spawn("register as a controller", s.stayRegisteredAsController)
+			return nil
+		}
+		_ = s.metadataLog.moved.Wait(t, t.Now().Plus(registrationPause), "the first metadata")
+	}
+	return errors.New("the node was stopped before the cluster had a controller")
+}
+
+// careForVoteLater does for such a node what a broker does between its heartbeats.
+func (s *Manager) careForVoteLater(t *task.Task) {
+	for s.careForVote(); !s.caresForVote && !s.Stopping; s.careForVote() {
+		t.Sleep(kafka.Milliseconds(s.Node.Cluster.FetchMs))
+	}
+}
+
+// stayRegisteredAsController registers this process, and again whenever the metadata have another
+// one of the node: a request of the process before it may come late. Source: KIP-919.
+func (s *Manager) stayRegisteredAsController(t *task.Task) {
+	q := s.controllerRegistration()
+	for ; !s.Stopping; t.Sleep(kafka.Milliseconds(s.Node.Cluster.FetchMs)) {
+		known := s.metadataLoader.image.Controller(s.Node.NodeID)
+		if known == nil || known.IncarnationID != q.IncarnationID {
+			s.askActive(t, purposeLife, q, t.Now().Plus(registrationPatience)) // the metadata will tell
+		}
+	}
+}
+
+// controllerRegistration is what such a node says of itself.
+func (s *Manager) controllerRegistration() *kmsg.ControllerRegistrationRequest {
+	q := kmsg.NewPtrControllerRegistrationRequest()
+	q.ControllerID = int32(s.Node.NodeID)
+	q.IncarnationID = controller.RandomUUID(s.World.Random.Fork("incarnation"))
+	l := s.Node.Cluster.Controllers
+	q.Listeners = []kmsg.ControllerRegistrationRequestListener{{Name: l.Name, Host: l.AdvertisedHost,
+		Port: l.AdvertisedPort, SecurityProtocol: int16(l.Protocol)}}
+	for _, f := range Features() {
+		q.Features = append(q.Features, kmsg.ControllerRegistrationRequestFeature{Name: f.Name,
+			MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max})
+	}
+	return q
+}

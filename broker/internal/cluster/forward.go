@@ -1,0 +1,198 @@
+package cluster
+
+import (
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/broker/peer"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// A client's request for the active controller is forwarded by shard 0 and executed at most once:
+//
+//	never sent, or rejected by a former controller   retried here
+//	the controller is lost while it has the request  NOT_CONTROLLER: the client retries
+//	no controller responds within the timeout        REQUEST_TIMED_OUT
+
+// forwardTimeout bounds the wait for the controller's response, and then the wait for the metadata
+// that the response is based on. It is below the 30 s request timeout of Kafka's clients.
+const forwardTimeout = 20 * time.Second
+
+// forwardToController has the active controller decide a request, wherever that controller is.
+func (s *Manager) forwardToController(t *task.Task, caller *kafka.Caller,
+	q kmsg.Request) kmsg.Response {
+	deadline := t.Now().Plus(forwardTimeout)
+	for ; t.Now() < deadline && !s.Stopping; t.Sleep(registrationPause) {
+		leader := s.connectToQuorumLeader(t, deadline)
+		if c := s.controller; c != nil {
+			if response := c.answer(t, caller, q); response != nil {
+				return response
+			}
+			break
+		}
+		if leader == nil {
+			continue // this node may be about to become the active controller
+		}
+		answer, err := leader.Ask(t, newEnvelope(caller, q), deadline)
+		if err != nil {
+			break
+		}
+		envelope := answer.(*kmsg.EnvelopeResponse)
+		if kafka.ErrorCode(envelope.ErrorCode) == kafka.ErrNotController {
+			continue
+		}
+		response, err := openEnvelope(q, envelope)
+		if err != nil {
+			s.World.Log.Error("the controller rejected a forwarded request",
+				"api", kmsg.NameForKey(q.Key()), "address", leader.Address(), "error", err,
+				"remedy", "check the controller's version and this node's CLUSTER_ACTION permission")
+			return controller.ErrorResponse(caller, q, kafka.ErrUnknownServerError,
+				kmsg.StringPtr("The controller rejected the forwarded request; see the broker's log."))
+		}
+		s.awaitEnvelopeMetadata(t, envelope)
+		return response
+	}
+	return s.forwardingFailed(caller, q, deadline)
+}
+
+// connectToQuorumLeader waits for a connection to the quorum leader. It returns nil if this node is
+// the leader or is stopping, and at the deadline.
+func (s *Manager) connectToQuorumLeader(t *task.Task, deadline kafka.Instant) *peer.Peer {
+	// An attempt is short at first, so that an unreachable leader's successor is noticed.
+	for timeout := time.Second; t.Now() < deadline && !s.Stopping && !s.quorum.Leads(); {
+		id, until := s.quorum.Leader(), min(deadline, t.Now().Plus(timeout))
+		if id != kafka.NoBroker && id != s.Node.NodeID {
+			if p := s.activePeer(purposeClients); p != nil && p.Connect(t, until) == nil {
+				if s.quorum.Leader() == id && s.activePeers[purposeClients].peer == p {
+					return p
+				}
+				p.Close()
+			}
+		}
+		if t.Now() >= until {
+			timeout *= 2
+		}
+		t.Sleep(registrationPause)
+	}
+	return nil
+}
+
+// forwardingFailed returns the retriable error for a request that got no response.
+func (s *Manager) forwardingFailed(caller *kafka.Caller, q kmsg.Request,
+	deadline kafka.Instant) kmsg.Response {
+	code := kafka.ErrNotController
+	message := "The connection to the active controller was lost. The request may have taken effect."
+	if s.World.Loop.Now() >= deadline {
+		code = kafka.ErrRequestTimedOut
+		message = "No active controller responded. Check that a majority of the voters is running."
+	}
+	s.World.Log.Warn("no response from the active controller to a forwarded request",
+		"api", kmsg.NameForKey(q.Key()), "leader", s.quorum.Leader(), "error", code)
+	return controller.ErrorResponse(caller, q, code, &message)
+}
+
+func newEnvelope(caller *kafka.Caller, q kmsg.Request) *kmsg.EnvelopeRequest {
+	e := kmsg.NewPtrEnvelopeRequest()
+	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID(caller.ClientID))
+	e.RequestData = format.AppendRequest(nil, q, 0)[4:]
+	e.RequestPrincipal = appendPrincipal(caller.Principal)
+	e.ClientHostAddress = []byte(caller.Host)
+	return e
+}
+
+var errEnvelope = errors.New("the response in the envelope is truncated")
+
+// openEnvelope decodes the response to q.
+func openEnvelope(q kmsg.Request, envelope *kmsg.EnvelopeResponse) (kmsg.Response, error) {
+	if envelope.ErrorCode != 0 {
+		return nil, kafka.ErrorCode(envelope.ErrorCode)
+	}
+	body := envelope.ResponseData
+	if len(body) < 5 {
+		return nil, errEnvelope
+	}
+	if body = body[4:]; q.IsFlexible() {
+		body = body[1:]
+	}
+	response := q.ResponseKind()
+	response.SetVersion(q.GetVersion())
+	return response, response.ReadFrom(body)
+}
+
+// awaitEnvelopeMetadata waits until this node has applied the metadata that a response is based on.
+func (s *Manager) awaitEnvelopeMetadata(t *task.Task, envelope *kmsg.EnvelopeResponse) {
+	upTo := kafka.NoOffset
+	envelope.UnknownTags.Each(func(tag uint32, value []byte) {
+		if tag == metadataTag && len(value) == 8 {
+			upTo = kafka.Offset(binary.BigEndian.Uint64(value))
+		}
+	})
+	until := t.Now().Plus(forwardTimeout)
+	for !s.metadataLoader.isApplied(upTo) && t.Now() < until && !s.Stopping {
+		_ = s.metadataLoader.moved.Wait(t, until, "the metadata of a forwarded request")
+	}
+}
+
+// describePatience bounds the wait for the quorum leader's response.
+const describePatience = 5 * time.Second
+
+// atLeaderOfQuorum has the quorum leader handle a request about the quorum itself. If this node is
+// the leader, here does. DescribeQuorum changes nothing, so it is retried after any failure.
+func (s *Manager) atLeaderOfQuorum(t *task.Task, q *session.Request,
+	here func(t *task.Task, first *Manager, q *session.Request) kmsg.Response) (response kmsg.Response) {
+	s.shards.On(t, 0, "forward to the quorum leader", func(t *task.Task, first *Manager) {
+		deadline := t.Now().Plus(describePatience)
+		_, readOnly := q.Body.(*kmsg.DescribeQuorumRequest)
+		for ; t.Now() < deadline && !first.Stopping; t.Sleep(registrationPause) {
+			if leader := first.connectToQuorumLeader(t, deadline); leader != nil {
+				response, _ = leader.Ask(t, q.Body, deadline) // nil after an error
+			} else if first.quorum.Leads() {
+				local := *q
+				local.Session = &session.Session{ControllerListener: true}
+				response = here(t, first, &local)
+			}
+			if !readOnly || response != nil && !isFromFormerLeader(response) {
+				break
+			}
+		}
+		if response == nil {
+			response = first.forwardingFailed(q.Caller, q.Body, deadline)
+		}
+	})
+	return response
+}
+
+func isFromFormerLeader(response kmsg.Response) bool {
+	p := describedMetadataLog(response)
+	return p != nil && kafka.ErrorCode(p.ErrorCode) == kafka.ErrNotLeaderOrFollower
+}
+
+// describedMetadataLog returns the only partition of a DescribeQuorum response, or nil.
+func describedMetadataLog(response kmsg.Response) *kmsg.DescribeQuorumResponseTopicPartition {
+	r, ok := response.(*kmsg.DescribeQuorumResponse)
+	if !ok || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
+		return nil
+	}
+	return &r.Topics[0].Partitions[0]
+}
+
+// SendToController has the controller decide a request, and brings its answer when that is
+// true for whoever asks next: a client that creates a topic and produces to it at once
+// finds it. It is nil when a single node is stopping.
+func (s *Manager) SendToController(t *task.Task, caller *kafka.Caller,
+	q kmsg.Request) (response kmsg.Response) {
+	s.shards.On(t, 0, kmsg.NameForKey(q.Key())+" at the controller", func(t *task.Task, first *Manager) {
+		if first.quorum != nil {
+			response = first.forwardToController(t, caller, q)
+			return
+		}
+		response = first.controller.answer(t, caller, q)
+	})
+	return response
+}

@@ -1,0 +1,188 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/broker/internal/snapshot"
+	"odradek/broker/internal/storage"
+	"odradek/broker/quorum"
+	"odradek/controller/raft"
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// metadataMachine is what the quorum's log is for: the cluster's metadata. It is on shard 0.
+//
+//	Leads ------> the record that begins the epoch; an activeController, once that is committed
+//	Committed --> the metadataLoader reads on
+//	Install ----> a snapshot takes the place of the metadata
+type metadataMachine struct{ manager *Manager }
+
+var _ quorum.Machine = metadataMachine{}
+
+// appendAsVoter appends a batch if this node leads the quorum.
+func (m *metadataLog) appendAsVoter(t *task.Task, b batch.Batch) error {
+	q := m.manager.quorum
+	for epoch := q.Epoch(); ; {
+		if err := m.manager.store.Journal.AwaitReady(t, len(b), kafka.Never); err != nil {
+			m.manager.DiskFailed(err)
+			return err
+		}
+		if !q.Leads() || q.Epoch() != epoch {
+			return errCeded
+		}
+		_, code, err := m.leader.Log.Append(b, epoch)
+		if errors.Is(err, journal.ErrCongested) {
+			continue
+		}
+		if err == nil && code != kafka.None {
+			err = code
+		}
+		if err != nil {
+			m.manager.DiskFailed(err)
+			return fmt.Errorf("append to %s: %w", kafka.MetadataTopic, err)
+		}
+		q.Appended(epoch)
+		return nil
+	}
+}
+
+// Leads implements quorum.Machine.
+func (m metadataMachine) Leads(t *task.Task, epoch kafka.LeaderEpoch) error {
+	s := m.manager
+	s.World.Trace.Event("leads the quorum", "", int64(epoch), 0)
+	if err := s.metadataLog.proposeLeader(t); err != nil {
+		return err
+	}
+	begun := s.metadataLog.end()
+	s.World.Loop.Spawn("become the active controller", func(t *task.Task) {
+		s.takeOffice(t, epoch,
+			begun)
+	})
+	return nil
+}
+
+// Ceded implements quorum.Machine.
+func (m metadataMachine) Ceded(epoch kafka.LeaderEpoch) {
+	m.manager.World.Trace.Event("leads the quorum no more", "", int64(epoch), 0)
+	m.manager.World.Log.Info("this node no longer leads the quorum", "epoch", epoch)
+	if c := m.manager.controller; c != nil {
+		c.ended = true
+		m.manager.controller = nil
+		c.turn.Broadcast()
+	}
+	m.manager.metadataLoader.moved.Broadcast()
+	m.manager.metadataLog.moved.Broadcast()
+}
+
+// Committed implements quorum.Machine.
+func (m metadataMachine) Committed(to kafka.Offset) {
+	m.manager.metadataLog.committedTo = to
+	m.manager.metadataLog.moved.Broadcast()
+}
+
+// followMetadata loads what is committed, as it is committed.
+func (s *Manager) followMetadata(t *task.Task) {
+	loader, log := s.metadataLoader, s.metadataLog
+	for !s.Stopping {
+		if loader.next >= log.committedTo {
+			// Without a deadline the wait only ends by a notification.
+			_ = log.moved.Wait(t, kafka.Never, "metadata to be committed")
+			continue
+		}
+		upTo := log.committedTo
+		l := log.leader.Log
+		err := storage.EachBatchRead(t, l, s.readMetadata, loader.next, upTo, func(b batch.Batch) error {
+			if b.BaseOffset() >= loader.next { // else a snapshot has come meanwhile
+				s.metadataCommitted(b)
+			}
+			return nil
+		})
+		if err != nil && (l.Failed() != nil || s.DiskError != nil) {
+			s.DiskFailed(err)
+			return
+		}
+		if err != nil {
+			s.World.Trace.Event("metadata can't be read now", err.Error(), int64(upTo), 0)
+			t.Yield()
+		}
+	}
+}
+
+// Snapshot implements quorum.Machine.
+func (m metadataMachine) Snapshot() raft.Position {
+	newest := m.manager.metadataSnapshots.newest
+	return raft.Position{Epoch: newest.Epoch, End: newest.End}
+}
+
+// ReadSnapshot implements quorum.Machine.
+func (m metadataMachine) ReadSnapshot(t *task.Task, at raft.Position) ([]byte, error) {
+	id := snapshot.ID{End: at.End, Epoch: at.Epoch}
+	file, err := m.manager.World.Disk.Open(m.manager.MetadataLog().Dir() + "/" + id.Name())
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	contents := make([]byte, file.Size())
+	n, err := file.ReadAt(t, contents, 0)
+	if err == nil {
+		err = m.manager.checkSnapshot(t, id, contents[:n])
+	}
+	return contents[:n], err
+}
+
+// Install implements quorum.Machine.
+func (m metadataMachine) Install(t *task.Task, at raft.Position, contents []byte) (
+	[]record.VoterNode, error) {
+	s := m.manager
+	id := snapshot.ID{End: at.End, Epoch: at.Epoch}
+	loaded, err := snapshot.Parse(contents, id)
+	if err != nil {
+		return nil, fmt.Errorf("%w %s: %w", quorum.ErrSnapshot, id.Name(), err)
+	}
+	dir := s.MetadataLog().Dir()
+	name := dir + "/" + id.Name()
+	if err := env.ReplaceFile(t, s.World.Disk, name, name+".tmp", contents); err != nil {
+		return nil, err
+	}
+	if err := s.World.Disk.SyncDir(t, dir); err != nil {
+		return nil, err
+	}
+	s.World.Trace.Event(SnapshotInstalledEvent, kafka.MetadataTopic, int64(id.End), int64(len(contents)))
+	s.metadataSnapshots.newest = id
+	s.World.Log.Info("metadata snapshot installed", "offset", id.End, "bytes", len(contents))
+	s.metadataLoader.replace(loaded)
+	return loaded.Quorum().Voters, nil
+}
+
+// replace has the loader go on from a snapshot: what that does not have is gone.
+func (l *metadataLoader) replace(loaded *image.Image) {
+	if loaded.Provenance().LastOffset < l.next {
+		return
+	}
+	before := l.image.Provenance().LastOffset
+	changes := image.Difference(l.image, loaded)
+	l.noteRemoved(changes)
+	l.image, l.delta = loaded, loaded.Begin()
+	l.next = loaded.Provenance().LastOffset + 1
+	if l.publishing {
+		// A topic that was made again has to find its name free: see publisher.
+		gone := image.Changes{Topics: slices.Clone(changes.Topics)}
+		remains := func(c image.TopicChange) bool { return c.New != nil }
+		gone.Topics = slices.DeleteFunc(gone.Topics, remains)
+		changes.Topics = slices.DeleteFunc(changes.Topics,
+			func(c image.TopicChange) bool { return !remains(c) })
+		l.publisher.publish(ImageUpdate{Image: loaded, Changes: gone, upTo: before})
+		l.publish(changes)
+	}
+}
+
+// SnapshotInstalledEvent is an event that simulations wait for: a node has got its leader's snapshot.
+const SnapshotInstalledEvent = "snapshot installed"

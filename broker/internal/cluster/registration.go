@@ -1,0 +1,105 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/membership"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// sendRegistration retries until the active controller has assigned a broker epoch.
+func (s *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistrationRequest) error {
+	taken := t.Now().Plus(2 * kafka.Milliseconds(s.Node.Cluster.SessionMs))
+	for !s.Stopping {
+		response, _ := s.askActive(t, purposeLife, request,
+			t.Now().Plus(registrationPatience)).(*kmsg.BrokerRegistrationResponse)
+		code := kafka.ErrNotController
+		if response != nil {
+			code = kafka.ErrorCode(response.ErrorCode)
+		}
+		switch code {
+		case kafka.None:
+			s.registered = kafka.BrokerEpoch(response.BrokerEpoch)
+			return nil
+		case kafka.ErrDuplicateBrokerRegistration:
+			// It may be this node's last process, which the controller has not missed yet.
+			if t.Now() >= taken {
+				taken = kafka.Never
+				s.Notify(fmt.Errorf("another node that runs has node.id %d: this one needs another, and an"+
+					" empty log directory", s.Node.NodeID))
+			}
+			t.Sleep(registrationPause)
+		case kafka.ErrNotController, kafka.ErrKafkaStorageError:
+			t.Sleep(registrationPause)
+		default:
+			return fmt.Errorf("the active controller refuses this node: %w", code)
+		}
+	}
+	return errors.New("the node was stopped before the cluster had a controller")
+}
+
+const (
+	registrationPatience = 2 * time.Second
+	registrationPause    = 50 * time.Millisecond
+)
+
+// registration is what this node says of itself.
+func (s *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistrationRequest {
+	q := kmsg.NewPtrBrokerRegistrationRequest()
+	q.Version, q.BrokerID, q.ClusterID = 4, int32(s.Node.NodeID), s.ClusterID
+	random := s.World.Random.Fork("incarnation")
+	q.IncarnationID = controller.RandomUUID(random)
+	for _, l := range listeners {
+		one := kmsg.NewBrokerRegistrationRequestListener()
+		one.Name, one.Host, one.Port = l.Name, l.AdvertisedHost, l.AdvertisedPort
+		one.SecurityProtocol = int16(l.Protocol)
+		q.Listeners = append(q.Listeners, one)
+	}
+	features := append(Features(), record.Feature{Name: controller.RecoveryFeature, Max: 1})
+	if s.Node.FlushDurable {
+		features = append(features, record.Feature{Name: controller.DurableFeature, Max: 1})
+	}
+	for _, f := range features {
+		one := kmsg.NewBrokerRegistrationRequestFeature()
+		one.Name, one.MinSupportedVersion, one.MaxSupportedVersion = f.Name, f.Min, f.Max
+		q.Features = append(q.Features, one)
+	}
+	q.Rack, q.LogDirs = s.Node.Rack, [][16]byte{s.DirectoryID}
+	return q
+}
+
+// Features are the ranges of levels that a node of a cluster knows.
+func Features() []record.Feature {
+	return append(controller.ClusterFeatures(),
+		record.Feature{Name: membership.KRaftVersionFeature, Max: membership.KRaftVersion})
+}
+
+// awaitRegistration waits until the metadata here have this process's registration. If they have
+// more, and not that, somebody has unregistered the broker meanwhile.
+func (s *Manager) awaitRegistration(t *task.Task) error {
+	for s.brokerEpochIn(s.metadataLoader) != s.registered {
+		if s.Stopping {
+			return errors.New("the node was stopped while it started")
+		}
+		if s.metadataLoader.image.Provenance().LastOffset >= kafka.Offset(s.registered) {
+			return ErrUnregistered
+		}
+		_ = s.metadataLog.moved.Wait(t, t.Now().Plus(registrationPause), "the node's registration")
+	}
+	return nil
+}
+
+func (s *Manager) brokerEpochIn(l *metadataLoader) kafka.BrokerEpoch {
+	if b := l.image.Broker(s.Node.NodeID); b != nil {
+		return b.Epoch
+	}
+	return -1
+}

@@ -1,0 +1,141 @@
+package cluster
+
+import (
+	"fmt"
+
+	"odradek/broker/internal/snapshot"
+	"odradek/broker/quorum"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+	"odradek/replica"
+)
+
+// A node of a cluster of several starts like this, on shard 0:
+//
+//	open the metadata log -> take part in the quorum -> register with the active controller
+//	  -> have the metadata up to that -> place and open the logs -> heartbeats: unfenced -> serve
+//
+// It needs a majority of the quorum for that, and waits for one.
+
+// openAsVoter goes on from a snapshot. What is behind it in the log need not be committed: the
+// loader takes it in when the quorum says so.
+func (s *Manager) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
+	id kafka.TopicPartition) error {
+	provenance := loader.image.Provenance()
+	s.metadataLoader = loader
+	s.metadataSnapshots = &metadataSnapshots{manager: s, bytes: l.SizeBytes()}
+	if provenance.LastOffset >= 0 {
+		s.metadataSnapshots.newest = snapshot.ID{End: provenance.LastOffset + 1, Epoch: provenance.LeaderEpoch}
+	}
+	s.metadataLog = &metadataLog{manager: s, committed: s.metadataCommitted,
+		leader: replica.New(kafka.MetadataTopic, l, id, s.Node.NodeID)}
+	if err := quorum.FinishInstall(t, s.World.Disk, l, metadataMachine{s}.Snapshot()); err != nil {
+		return err
+	}
+	s.metadataLog.committedTo = loader.next
+	c := quorum.Config{World: s.World, Log: l, Journal: s.store.Journal,
+		Machine: metadataMachine{s}, NewPeer: s.dialer.NewControllerPeer}
+	if err := s.member.ConfigureQuorum(t, &c, loader.image); err != nil {
+		return err
+	}
+	q, err := quorum.Open(t, c)
+	s.quorum = q
+	return err
+}
+
+// joinQuorum begins to take part in the quorum, be it only to follow it.
+func (s *Manager) joinQuorum(t *task.Task) error {
+	if s.Node.Cluster.Roles.Controller {
+		if err := s.sessions.ListenAsController(); err != nil {
+			return err
+		}
+	}
+	s.World.Loop.Spawn("quorum", func(t *task.Task) {
+		if err := s.quorum.Run(t); err != nil {
+			s.DiskFailed(err)
+		}
+	})
+	s.World.Loop.Spawn("follow the metadata", s.followMetadata)
+	s.member.Watch(t, s)
+	return nil
+}
+
+// joinCluster takes part in the quorum and registers this broker. It returns once the metadata are
+// here up to its registration.
+func (s *Manager) joinCluster(t *task.Task, listeners []config.Listener) error {
+	if err := s.joinQuorum(t); err != nil {
+		return err
+	}
+	return s.registerWithEpoch(t, s.registration(listeners))
+}
+
+// takePartInCluster joins the cluster, places the logs that were found, opens those of the
+// partitions that the metadata give to this broker, and waits until the controller lets it serve.
+func (s *Manager) takePartInCluster(t *task.Task, found *log.Recovered, listeners []config.Listener) (
+	aside []string, err error) {
+	if err := s.joinCluster(t, listeners); err != nil {
+		return nil, err
+	}
+	loader := s.metadataLoader
+	for before := (*image.Image)(nil); before != loader.image; {
+		now := loader.image
+		more, err := s.store.ReconcileInCluster(t, found, now, loader.removed)
+		if err != nil {
+			return nil, err
+		}
+		aside, before = append(aside, more...), now
+	}
+	s.Image = image.Empty()
+	loader.start()
+	loader.awaitApplied(t, loader.image.Provenance().LastOffset)
+	s.host.AwaitDisqualified(t)
+	var unfenced task.Future[struct{}]
+	s.World.Loop.Spawn("heartbeats", func(t *task.Task) {
+		s.liveInCluster(t, func() { unfenced.Resolve(struct{}{}, nil) })
+	})
+	s.careForVote()
+	_, err = unfenced.Await(t, kafka.Never, "the active controller's word")
+	return aside, err
+}
+
+// Join has every shard open what the metadata say that this broker has. It returns the new
+// names of directories that were set aside.
+func (s *Manager) Join(t *task.Task, found *log.Recovered, removed []kafka.TopicID,
+	listeners []config.Listener) (aside []string, err error) {
+	if !s.IsBroker() {
+		return nil, s.takePartAsController(t, found)
+	}
+	if s.Node.Cluster != nil {
+		return s.takePartInCluster(t, found, listeners)
+	}
+	if aside, err = s.store.Reconcile(t, found, removed); err != nil {
+		return nil, err
+	}
+	return aside, s.register(t, listeners)
+}
+
+// register makes this node the active controller, which registers it as a broker, and has
+// every shard apply the metadata.
+func (s *Manager) register(t *task.Task, listeners []config.Listener) error {
+	c := newActiveController(s)
+	if err := c.takeOffice(t); err != nil {
+		return fmt.Errorf("begin the epoch of the controller: %w", err)
+	}
+	registration := controller.Registration{BrokerID: s.Node.NodeID, Missing: s.store.Recovered.Missing,
+		LogDir: record.UUID(s.DirectoryID), Listeners: listeners, Rack: s.Node.Rack}
+	records := controller.RegisterBroker(c.view(), registration, c.log.end(), c.manager.topicIDs)
+	if err := c.propose(t, records); err != nil {
+		return fmt.Errorf("register the broker: %w", err)
+	}
+	c.log.awaitCommitted(t)
+	s.controller = c
+	s.Image = image.Empty()
+	c.loader.start()
+	c.loader.awaitApplied(t, c.loader.image.Provenance().LastOffset)
+	return nil
+}

@@ -1,0 +1,97 @@
+package coordination
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/access"
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// FindCoordinator (key 10) says which broker keeps a group or a transaction.
+//
+// The first who asks about a group makes __consumer_offsets, and so it is with transactions and
+// __transaction_state; coordinator_table.go has the table of the types and their topics. Kafka
+// answers COORDINATOR_NOT_AVAILABLE meanwhile; here the answer waits until the topic is there.
+//
+// Share groups have no coordinator yet. A well-formed key of theirs is answered with
+// UNSUPPORTED_VERSION, which ends a client with an error: with COORDINATOR_NOT_AVAILABLE, a Java
+// client tries again for ever and says nothing.
+//
+// Versions: 1 coordinator type (KIP-98); 4 many keys at once (KIP-699); 6 share
+// groups (KIP-932).
+func (s *Router) findCoordinator(t *task.Task, q *session.Request, body *kmsg.FindCoordinatorRequest,
+) kmsg.Response {
+	response := kmsg.NewPtrFindCoordinatorResponse()
+	if body.Version < 4 {
+		found := s.coordinatorOf(t, q, body.CoordinatorType, body.CoordinatorKey, body.Version)
+		response.ErrorCode = int16(found.code)
+		response.NodeID, response.Host, response.Port = found.node.ID, found.node.Host, found.node.Port
+		response.ErrorMessage = found.message
+		if found.code == kafka.None {
+			response.ErrorMessage = kmsg.StringPtr("NONE") // as Kafka does
+		}
+		return response
+	}
+	for _, key := range body.CoordinatorKeys {
+		found := s.coordinatorOf(t, q, body.CoordinatorType, key, body.Version)
+		c := kmsg.NewFindCoordinatorResponseCoordinator()
+		c.Key, c.NodeID, c.Host, c.Port = key, found.node.ID, found.node.Host, found.node.Port
+		c.ErrorCode, c.ErrorMessage = int16(found.code), found.message
+		if found.code == kafka.None {
+			c.ErrorMessage = new(string) // as Kafka does
+		}
+		response.Coordinators = append(response.Coordinators, c)
+	}
+	return response
+}
+
+// foundCoordinator is what is said of one key.
+type foundCoordinator struct {
+	node    session.ReachableBroker
+	code    kafka.ErrorCode
+	message *string
+}
+
+func noCoordinator(code kafka.ErrorCode, message string) foundCoordinator {
+	return foundCoordinator{session.ReachableBroker{ID: int32(kafka.NoBroker), Port: -1}, code, &message}
+}
+
+func (s *Router) coordinatorOf(t *task.Task, q *session.Request, number int8, key string,
+	version int16) foundCoordinator {
+	kind := s.Kinds.numbered(number)
+	switch {
+	case kind == nil || version < kind.versionMin:
+		return noCoordinator(kafka.ErrInvalidRequest, "This most likely occurs because of a request"+
+			" being malformed by the client library or the message was sent to an incompatible"+
+			" broker. See the broker logs for more details.")
+	case kind.mayName != nil && !kind.mayName(key, version):
+		return noCoordinator(kafka.ErrInvalidRequest, "")
+	case kind.missing != nil:
+		return kind.missing(version)
+	}
+	home, ok := s.LocateOrCreate(t, q, kind, key)
+	if !ok { // the client asks again
+		return noCoordinator(kafka.ErrCoordinatorNotAvailable, coordinatorNotAvailable)
+	}
+	leader := s.Image.Partition(home.Partition).Leader
+	for _, b := range q.Session.ReachableBrokers() {
+		if b.ID == int32(leader) {
+			return foundCoordinator{node: b}
+		}
+	}
+	return noCoordinator(kafka.ErrCoordinatorNotAvailable, coordinatorNotAvailable)
+}
+
+// LocateOrCreate is Locate, and makes the topic if it is not there yet.
+func (s *Router) LocateOrCreate(t *task.Task, q *session.Request, kind *Kind, key string) (
+	home Location, ok bool) {
+	if home, ok = s.Locate(kind, key); !ok {
+		s.cluster.SendToController(t, access.AsNode(q.Caller), kind.Creation(s.View(s.Image)))
+		home, ok = s.Locate(kind, key)
+	}
+	return home, ok
+}
+
+const coordinatorNotAvailable = "The coordinator is not available."

@@ -1,0 +1,63 @@
+package coordination
+
+import (
+	"errors"
+
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/storage"
+	"odradek/core/batch"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+// coordinatorLog is a partition as the coordinator on it sees it.
+type coordinatorLog struct {
+	*partitions.Hosted
+	router *Router
+}
+
+// BatchBytesMax implements coordinators.Log.
+func (l coordinatorLog) BatchBytesMax() int { return l.Rules.MaxMessageBytes }
+
+// LogEndOffset implements coordinators.Log.
+func (l coordinatorLog) LogEndOffset() kafka.Offset { return l.Log.LogEndOffset() }
+
+// EachBatch implements coordinators.Log.
+func (l coordinatorLog) EachBatch(t *task.Task, fn func(batch.Batch) error) error {
+	read := func(t *task.Task, from, upTo kafka.Offset, bytesMax int, one bool) (log.Range, error) {
+		return l.router.replication.ReadVerified(t, l.Hosted, from, upTo, bytesMax, one)
+	}
+	err := storage.EachBatchRead(t, l.Log, read, l.Log.LogStartOffset(), l.Log.LogEndOffset(), fn)
+	l.ReportReadError(err)
+	return err
+}
+
+// AwaitRoom implements coordinators.Log.
+func (l coordinatorLog) AwaitRoom(t *task.Task, bytes int) {
+	// An error is the journal's failure, which the append then answers.
+	_ = l.router.store.Journal.AwaitReady(t, bytes, kafka.Never)
+}
+
+// Append implements coordinators.Log.
+func (l coordinatorLog) Append(b batch.Batch) (code kafka.ErrorCode, congested bool) {
+	if l.Retired || !l.Leads() {
+		return kafka.ErrNotCoordinator, false
+	}
+	if b.IsTransactional() && !l.IsVerified(b) {
+		return l.TransactionEndedCode(b.ProducerID(), b.ProducerEpoch()), false
+	}
+	_, code, err := l.Hosted.Append(b)
+	switch {
+	case errors.Is(err, journal.ErrCongested):
+		return kafka.None, true
+	case err != nil:
+		l.router.DiskFailed(err)
+		return kafka.ErrCoordinatorNotAvailable, false
+	}
+	if code == kafka.None && b.IsTransactional() {
+		l.ClearVerification(b.ProducerID())
+	}
+	return code, false
+}

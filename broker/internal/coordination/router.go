@@ -1,0 +1,67 @@
+package coordination
+
+import (
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/coordinators"
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/session"
+	"odradek/broker/internal/shard"
+	"odradek/broker/internal/storage"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+// Controller is the part of cluster.Manager that this package uses.
+type Controller interface {
+	SendToController(t *task.Task, caller *kafka.Caller, q kmsg.Request) (response kmsg.Response)
+}
+
+// Reader is the part of replication.Manager that this package uses.
+type Reader interface {
+	ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,
+		atLeastOne bool) (log.Range, error)
+}
+
+// Router runs the coordinators on the partitions that a shard leads, and routes requests to the
+// coordinator of a key.
+type Router struct {
+	*shard.Context
+	shards      shard.Siblings[*Router]
+	store       *storage.Store
+	partitions  *partitions.Table
+	cluster     Controller
+	replication Reader
+
+	// Kinds are set by the packages that implement them, before the node starts.
+	Kinds Kinds
+	// coordinators is iterated only through CoordinatorsOf, in partition order.
+	coordinators       map[kafka.TopicPartition]*coordinators.Coordinator
+	coordinatorBatches coordinators.Batches
+}
+
+// New returns the Router of a shard.
+func New(ctx *shard.Context, store *storage.Store, table *partitions.Table, cluster Controller,
+	replication Reader) *Router {
+	s := &Router{Context: ctx, store: store, partitions: table, cluster: cluster,
+		replication: replication, coordinators: map[kafka.TopicPartition]*coordinators.Coordinator{}}
+	s.shards = shard.Register(ctx, s)
+	s.Kinds.share = Kind{
+		versionMin: 4,
+		mayName: func(key string, version int16) bool {
+			return version >= 6 && strings.Count(key, ":") >= 2 // group, topic ID and partition
+		},
+		missing: func(int16) foundCoordinator {
+			return noCoordinator(kafka.ErrUnsupportedVersion, "This broker has no share groups yet.")
+		},
+	}
+	return s
+}
+
+// AddRoutes registers the handlers of this package.
+func (s *Router) AddRoutes(routes session.Routes) {
+	session.Route(routes, s.findCoordinator)
+}

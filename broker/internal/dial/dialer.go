@@ -1,0 +1,84 @@
+package dial
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/shard"
+	"odradek/broker/peer"
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/core/sasl"
+)
+
+// Authentication is the part of session.Server that this package uses.
+type Authentication interface {
+	Nonce() string
+	ReportAuthFailure(failure error)
+}
+
+// Dialer opens connections to other nodes, with the TLS and SASL settings of their listener.
+type Dialer struct {
+	*shard.Context
+	sessions Authentication
+}
+
+// New returns the Dialer of a shard.
+func New(ctx *shard.Context, sessions Authentication) *Dialer {
+	return &Dialer{Context: ctx, sessions: sessions}
+}
+
+// newPeer makes a client of another node's listener. It is secured as this node's own listener of
+// that name is.
+func (s *Dialer) newPeer(listener string, address env.Address, clientID string) *peer.Peer {
+	p := peer.New(s.World, address, clientID)
+	login := s.Node.Cluster.BrokerLogin
+	if listener == s.Node.Cluster.Controllers.Name {
+		login = s.Node.Cluster.ControllerLogin
+	}
+	if login != nil {
+		p.LogIn = s.logInAt(address, *login)
+	}
+	p.TLS = s.TLSOf(listener)
+	return p
+}
+
+// logInAt logs this node in at another one. A refusal is logged: only a person can mend it.
+func (s *Dialer) logInAt(address env.Address, as config.Login) peer.LogIn {
+	return func(ask func(kmsg.Request) (kmsg.Response, error)) (int64, error) {
+		sessionMs, err := sasl.Client{Login: as, Nonce: s.sessions.Nonce(), Ask: ask}.LogIn()
+		if errors.Is(err, sasl.ErrRefused) {
+			s.sessions.ReportAuthFailure(fmt.Errorf("this node cannot log in at %s: %w", address, err))
+		}
+		return sessionMs, err
+	}
+}
+
+// NewControllerPeer makes a client of another node's listener for controllers.
+func (s *Dialer) NewControllerPeer(address env.Address, clientID string) *peer.Peer {
+	return s.newPeer(s.Node.Cluster.Controllers.Name, address, clientID)
+}
+
+// NewBrokerPeer makes a client of another node's inter-broker listener.
+func (s *Dialer) NewBrokerPeer(address env.Address, clientID string) *peer.Peer {
+	return s.newPeer(s.Node.Cluster.Brokers, address, clientID)
+}
+
+// ResolvesToSeveralHosts reports whether a name that was dialed has several addresses of one family.
+// Reaching this node by such a name does not mean that there is no other node behind it.
+func (s *Dialer) ResolvesToSeveralHosts(at env.Address) bool {
+	var ipv4, ipv6 int
+	if names, ok := s.World.Network.(env.Resolver); ok { //sim:unreached it caches no names
+		for _, address := range names.Addresses(at) {
+			if strings.HasPrefix(string(address), "[") {
+				ipv6++
+			} else {
+				ipv4++
+			}
+		}
+	}
+	return max(ipv4, ipv6) > 1
+}

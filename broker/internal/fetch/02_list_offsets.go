@@ -1,0 +1,185 @@
+package fetch
+
+import (
+	"math"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+// ListOffsets (key 2) finds offsets by timestamp, or by one of the special
+// numbers that stand for an end of the log.
+//
+// Strict: the answer is true of the moment it is given. "Latest" is the
+// highWatermark (the lastStableOffset with read_committed). There is no tiered
+// storage, so the earliest local offset is the earliest of all, and nothing is
+// tiered or waits for it. A request for a partition that is just being made may be
+// tried twice: see await_new_topic.go.
+//
+// Versions: 2 isolation level; 4 leader epochs (KIP-320); 7 largest timestamp
+// (KIP-734); 8, 9, 11 tiered storage.
+func (s *Handler) listOffsets(t *task.Task, _ *session.Request,
+	body *kmsg.ListOffsetsRequest) kmsg.Response {
+	response := s.listOffsetsNow(t, body)
+	if s.listedEarly(response) {
+		s.cluster.AwaitReceivedMetadata(t)
+		return s.listOffsetsNow(t, body)
+	}
+	return response
+}
+
+func (s *Handler) listOffsetsNow(t *task.Task,
+	body *kmsg.ListOffsetsRequest) *kmsg.ListOffsetsResponse {
+	response := kmsg.NewPtrListOffsetsResponse()
+	var ids []kafka.TopicPartition
+	var asked []kmsg.ListOffsetsRequestTopicPartition
+	var answers []*kmsg.ListOffsetsResponseTopicPartition
+	for _, topic := range body.Topics {
+		if len(topic.Partitions) == 0 {
+			continue // Kafka leaves it out, too
+		}
+		answer := kmsg.NewListOffsetsResponseTopic()
+		answer.Topic = topic.Topic
+		answer.Partitions = make([]kmsg.ListOffsetsResponseTopicPartition, 0, len(topic.Partitions))
+		repeats := countPartitions(topic.Partitions)
+		for _, partition := range topic.Partitions {
+			times := repeats[partition.Partition]
+			if times == 0 {
+				continue // named before, and answered once
+			}
+			repeats[partition.Partition] = 0
+			answer.Partitions = append(answer.Partitions, kmsg.NewListOffsetsResponseTopicPartition())
+			place := &answer.Partitions[len(answer.Partitions)-1]
+			place.Partition = partition.Partition
+			id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition.Partition))
+			switch {
+			case body.IsolationLevel < 0 || body.IsolationLevel > 1:
+				place.ErrorCode = int16(kafka.ErrUnknownServerError)
+				continue
+			case times > 1:
+				place.ErrorCode = int16(kafka.ErrInvalidRequest)
+				continue
+			case body.Version < specialTimestampSince(kafka.Timestamp(partition.Timestamp)):
+				place.ErrorCode = int16(kafka.ErrUnsupportedVersion)
+				continue
+			case !known:
+				place.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
+				continue
+			}
+			ids, asked, answers = append(ids, id), append(asked, partition), append(answers, place)
+		}
+		response.Topics = append(response.Topics, answer)
+	}
+	committed := body.IsolationLevel == 1
+	s.partitions.AtPartitions(t, "ListOffsets", ids, func(t *task.Task, host *partitions.Hosted,
+		code kafka.ErrorCode, i int) {
+		found := nothingListed()
+		if host != nil {
+			found, code = listOffset(t, host, asked[i], committed)
+		}
+		if code == kafka.None && !host.Leads() {
+			code = kafka.ErrNotLeaderOrFollower // not any more: what was found may be cut off
+		}
+		if code != kafka.None {
+			answers[i].ErrorCode = int16(code)
+			return
+		}
+		answers[i].Offset = int64(found.offset)
+		answers[i].Timestamp = int64(found.timestamp)
+		answers[i].LeaderEpoch = int32(found.epoch)
+	})
+	return response
+}
+
+// countPartitions counts how often each partition is named.
+func countPartitions(partitions []kmsg.ListOffsetsRequestTopicPartition) map[int32]int {
+	counts := make(map[int32]int, len(partitions))
+	for i := range partitions {
+		counts[partitions[i].Partition]++
+	}
+	return counts
+}
+
+// listedOffset is what ListOffsets finds.
+type listedOffset struct {
+	offset    kafka.Offset
+	timestamp kafka.Timestamp
+	epoch     kafka.LeaderEpoch
+}
+
+func nothingListed() listedOffset {
+	return listedOffset{kafka.NoOffset, kafka.NoTimestamp, kafka.NoLeaderEpoch}
+}
+
+// listOffset answers for one partition, on the shard that owns it.
+func listOffset(t *task.Task, h *partitions.Hosted,
+	q kmsg.ListOffsetsRequestTopicPartition, committed bool) (listedOffset, kafka.ErrorCode) {
+	if h.Log.Failed() != nil {
+		return nothingListed(), kafka.ErrKafkaStorageError
+	}
+	if code := h.CheckLeader(kafka.LeaderEpoch(q.CurrentLeaderEpoch)); code != kafka.None {
+		return nothingListed(), code
+	}
+	if !h.IsSettled() && kafka.Timestamp(q.Timestamp) != kafka.EarliestTimestamp {
+		return nothingListed(), kafka.ErrOffsetNotAvailable
+	}
+	switch kafka.Timestamp(q.Timestamp) {
+	case kafka.LatestTimestamp:
+		return listedOffset{h.FetchLimit(committed), kafka.NoTimestamp, h.Epoch()}, kafka.None
+	case kafka.EarliestTimestamp, kafka.EarliestLocalTimestamp:
+		start := h.Log.FlushedStartOffset()
+		return listedOffset{start, kafka.NoTimestamp, h.Log.EpochAt(start)}, kafka.None
+	case kafka.LatestTieredTimestamp, kafka.EarliestPendingUpload:
+		return nothingListed(), kafka.None
+	case kafka.MaxTimestamp:
+		found, err := h.Log.OffsetOfMaxTimestamp(t, h.FetchLimit(committed))
+		return listed(h, found, err)
+	}
+	found, err := h.Log.OffsetForTimestamp(t, kafka.Timestamp(q.Timestamp), h.FetchLimit(committed))
+	return listed(h, found, err)
+}
+
+func listed(h *partitions.Hosted, found log.Found, err error) (listedOffset, kafka.ErrorCode) {
+	switch {
+	case err != nil:
+		h.ReportReadError(err)
+		return nothingListed(), kafka.ErrKafkaStorageError
+	case !found.Found:
+		return nothingListed(), kafka.None
+	}
+	return listedOffset{found.Offset, found.Timestamp, found.Epoch}, kafka.None
+}
+
+// specialTimestampSince is the version that introduced a special number.
+func specialTimestampSince(timestamp kafka.Timestamp) int16 {
+	switch timestamp {
+	case kafka.MaxTimestamp:
+		return 7
+	case kafka.EarliestLocalTimestamp:
+		return 8
+	case kafka.LatestTieredTimestamp:
+		return 9
+	case kafka.EarliestPendingUpload:
+		return 11
+	}
+	if timestamp < kafka.EarliestPendingUpload {
+		return math.MaxInt16 // no version has it
+	}
+	return 0
+}
+
+// listedEarly reports whether a ListOffsets gets its second try.
+func (s *Handler) listedEarly(response *kmsg.ListOffsetsResponse) bool {
+	return slices.ContainsFunc(response.Topics, func(topic kmsg.ListOffsetsResponseTopic) bool {
+		return slices.ContainsFunc(topic.Partitions, func(p kmsg.ListOffsetsResponseTopicPartition) bool {
+			id, _ := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(p.Partition))
+			return s.partitions.MetadataMayLag(id, kafka.ErrorCode(p.ErrorCode))
+		})
+	})
+}

@@ -1,0 +1,45 @@
+package fetch
+
+import (
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/replication"
+	"odradek/core/acl"
+	"odradek/core/kafka"
+	"odradek/core/wire"
+)
+
+// authorize is AuthorizeTopic for a fetch. A follower needs a right to the cluster instead.
+func (f *fetch) authorize(route *partitions.TopicRoute, name []byte, found kafka.ErrorCode) kafka.ErrorCode {
+	s := f.ticket.Session
+	f.authorizedAt = f.handler.Image.Provenance().LastOffset
+	if f.request.ReplicaID == replication.RepairReplicaID && s.MayActAsNode() {
+		return found
+	}
+	if f.request.ReplicaID < 0 {
+		return s.AuthorizeTopic(wire.KeyFetch, route.Name(), name, found)
+	}
+	if !s.Authorize(wire.KeyFetch, acl.Cluster, acl.ClusterName) {
+		return kafka.ErrTopicAuthorizationFailed
+	}
+	return found
+}
+
+// authorizeAgain refuses what was revoked while the fetch waited: the client chooses for how long
+// that is, and would get records that were written after the revocation.
+func (f *fetch) authorizeAgain() {
+	if f.authorizedAt == f.handler.Image.Provenance().LastOffset {
+		return
+	}
+	for i := range f.entries {
+		e := &f.entries[i]
+		if e.id.Topic.IsZero() {
+			continue // it was refused at once
+		}
+		route := f.handler.partitions.TopicByID(e.id.Topic)
+		if code := f.authorize(route, f.names[i].topic, kafka.None); code != kafka.None {
+			e.outcome.drop()
+			e.outcome = failedFetch(code)
+			e.outcome.unread = true
+		}
+	}
+}

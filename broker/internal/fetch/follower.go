@@ -1,0 +1,72 @@
+package fetch
+
+import (
+	"slices"
+
+	"odradek/broker/internal/replication"
+	"odradek/core/kafka"
+	"odradek/replica"
+)
+
+// A follower's Fetch is a consumer's, but for three things: it gets everything that the log has, it
+// is woken by what is appended, and it says how far the follower has the log on disk, which may
+// commit something.
+
+// checkFollower refuses who has no replica. It comes back: this broker may not have heard of it yet
+// (KAFKA-13837). What is before the log's beginning is told before anything about epochs, of which
+// there is none left to compare (KAFKA-12996).
+func (h *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorCode {
+	switch {
+	case !h.HasFollower(id):
+		return kafka.ErrUnknownLeaderEpoch
+	case e.offset < h.Log.LogStartOffset():
+		return kafka.ErrOffsetOutOfRange
+	}
+	return kafka.None
+}
+
+// fetched takes in how far a follower is. One that is not in sync may have caught up.
+func (h *partition) fetched(e *fetchEntry, limits fetchLimits) {
+	h.FetchedBy(h.handler.World.Loop.Now(), limits.follower, limits.process, e.offset, e.logStart)
+	if !slices.Contains(h.ISR(), limits.follower) {
+		h.handler.replication.ScheduleISRCheck(h.Hosted)
+	}
+	// The fetch may have moved it: the follower learns that at once.
+	e.outcome.highWatermark, e.outcome.lastStableOffset = h.HighWatermark(), h.LastStableOffset()
+	e.outcome.stuck = h.OwesLogStart(limits.follower)
+}
+
+// watchFor watches what a fetch of these limits waits for.
+func (h *partition) watchFor(w *replica.Watch, limits fetchLimits) {
+	if limits.follower != kafka.NoBroker {
+		h.WatchEnd(w)
+		return
+	}
+	h.Watch(w)
+}
+
+// hurryFollower shortens the wait of a follower's fetch that names an unknown partition. The
+// follower may have applied a new topic first, and writes to that topic wait for its next fetch.
+func (f *fetch) hurryFollower() {
+	if f.request.ReplicaID >= 0 && f.handler.Node.Cluster != nil {
+		f.deadline = min(f.deadline, f.handler.World.Loop.Now().Plus(replication.FetchBackoff))
+	}
+}
+
+// divergesInGap handles a follower whose last epoch is older than all that the leader knows, where
+// the leader's log starts in a compaction gap. The epoch may have ended anywhere in that gap, so
+// the follower must discard what it has there. An electable follower has the batch after the gap.
+func (h *partition) divergesInGap(e *fetchEntry, limits fetchLimits) bool {
+	start := h.Log.LogStartOffset()
+	if e.lastFetchedEpoch < 0 || limits.follower == kafka.NoBroker || e.offset <= start ||
+		h.HasFetched(limits.follower, limits.process) || h.WaitsFor(limits.follower) {
+		return false
+	}
+	_, end := h.Log.EndOffsetForEpoch(e.lastFetchedEpoch)
+	if end <= start || h.Log.EpochAt(end-1) != kafka.NoLeaderEpoch {
+		return false
+	}
+	e.outcome.diverging = true
+	e.outcome.divergingEpoch, e.outcome.divergingEnd = e.lastFetchedEpoch, e.outcome.logStartOffset
+	return true
+}

@@ -1,0 +1,103 @@
+package fetch
+
+import (
+	"odradek/broker/fetchsession"
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/quotas"
+	"odradek/broker/internal/session"
+	"odradek/broker/internal/shard"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+// Metadata is the part of cluster.Manager that this package uses.
+type Metadata interface {
+	AwaitReceivedMetadata(t *task.Task)
+}
+
+// Replication is the part of replication.Manager that this package uses.
+type Replication interface {
+	RecordSent(h *partitions.Hosted, follower kafka.BrokerID, bytes int64)
+	IsThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool
+	ScheduleISRCheck(host *partitions.Hosted)
+	ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,
+		atLeastOne bool) (log.Range, error)
+	ReportVerified(p *partitions.Hosted, from, end kafka.Offset, err error)
+}
+
+// Scrubber is the part of scrub.Scrubber that this package uses.
+type Scrubber interface {
+	VerifiesReads() bool
+}
+
+// Handler serves the Fetch and offset lookup requests of a shard.
+type Handler struct {
+	*shard.Context
+	partitions  *partitions.Table
+	sessions    *session.Server
+	quotas      *quotas.Manager
+	cluster     Metadata
+	replication Replication
+	scrubber    Scrubber
+
+	fetchSessions *fetchsession.Cache
+	sessionIDs    env.Random
+	// idleFetches are finished requests, kept for reuse.
+	idleFetches []*fetch
+	// wokenFetches read again at the end of the turn; spareFetches is the list's second buffer.
+	wokenFetches, spareFetches []*fetch
+	// fetches is the number of the latest request.
+	fetches uint64
+	// watchingAway are this shard's requests that watch partitions on other shards, by number.
+	// awayWatches are the watches of other shards here.
+	watchingAway map[uint64]*fetch
+	awayWatches  map[unwatchAway]*awayWatch
+}
+
+// Dependencies are the components that a Handler uses.
+type Dependencies struct {
+	Partitions  *partitions.Table
+	Sessions    *session.Server
+	Quotas      *quotas.Manager
+	Cluster     Metadata
+	Replication Replication
+	Scrubber    Scrubber
+}
+
+// New returns the Handler of a shard.
+func New(ctx *shard.Context, d Dependencies) *Handler {
+	s := &Handler{Context: ctx, partitions: d.Partitions, sessions: d.Sessions, quotas: d.Quotas,
+		cluster: d.Cluster, replication: d.Replication, scrubber: d.Scrubber,
+		sessionIDs: ctx.World.Random.Fork("fetch session ids"), watchingAway: map[uint64]*fetch{},
+		awayWatches: map[unwatchAway]*awayWatch{}}
+	shards := ctx.World.Shards.Count()
+	s.fetchSessions = fetchsession.NewCache((ctx.Node.FetchSessionCacheSlots + shards - 1) / shards)
+	return s
+}
+
+// AddRoutes registers the handlers of this package.
+func (s *Handler) AddRoutes(routes session.Routes) {
+	session.Route(routes, s.listOffsets)
+	session.Route(routes, s.offsetForLeaderEpoch)
+}
+
+// Receive handles a message from another shard and reports whether it was for this package.
+func (s *Handler) Receive(message any) bool {
+	switch m := message.(type) {
+	case *fetchLeg:
+		s.quotas.Timed(m.fetch.held.TimeQuota, func() { m.begin(s) })
+	case fetchLegDone:
+		m.arrive()
+	case watchAway:
+		s.watchFor(m)
+	case unwatchAway:
+		s.unwatchFor(m)
+	case movedAway:
+		s.arriveMoved(m)
+	default:
+		return false
+	}
+	return true
+}

@@ -1,0 +1,29 @@
+package fetch
+
+import (
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/shard"
+	"odradek/core/kafka"
+)
+
+// partition is a hosted partition with the state that this package keeps for it.
+type partition struct {
+	*partitions.Hosted
+	handler *Handler
+	reads   []lastRead
+}
+
+// of returns this package's view of a hosted partition, or nil if hosted is nil.
+func (s *Handler) of(hosted *partitions.Hosted) *partition {
+	if hosted == nil {
+		return nil
+	}
+	p := shard.Attached[partition](&hosted.FetchState)
+	if p.Hosted == nil {
+		*p = partition{Hosted: hosted, handler: s}
+	}
+	return p
+}
+
+// get returns a partition, or nil if it is not open on this shard.
+func (s *Handler) get(id kafka.TopicPartition) *partition { return s.of(s.partitions.Get(id)) }

@@ -1,0 +1,56 @@
+package fetch
+
+import (
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/quota"
+	"odradek/core/wire"
+)
+
+// admit applies quotas to a fetch that was parsed, and reports false if it has answered it.
+//
+// A response is limited to one window of the quota, and paid for by the mute that follows it. A new
+// connection has not waited for the debt of earlier ones, so it gets no records until that is paid.
+func (f *fetch) admit() bool {
+	s, c := f.handler, f.ticket.Session
+	c.ExemptNode(&f.held, f.request.ReplicaID >= 0)
+	b := f.bucket()
+	if b == nil {
+		return true
+	}
+	f.bytesMax = min(f.bytesMax, max(1, b.Rate.In(s.quotas.Window.Sample())))
+	waited := c.NoteFetch()
+	switch {
+	case waited || b.Debt(s.World.Loop.Now()) < session.ThrottleMin:
+		return true
+	case f.request.SessionEpoch > 0:
+		f.refuse(kafka.ErrFetchSessionIDNotFound) // the client starts over with a full fetch
+	default:
+		f.refuse(kafka.None)
+	}
+	return false
+}
+
+// bucket is what the response is charged to, or nil.
+func (f *fetch) bucket() *quota.Bucket {
+	c := f.ticket.Session
+	if !f.handler.quotas.Rules.Has(quota.Fetch) || f.request.ReplicaID >= 0 && c.MayActAsNode() {
+		return nil
+	}
+	return c.Bucket(quota.Fetch, f.held.Caller)
+}
+
+// throttle charges the response that scratch holds, and writes the throttle time into it.
+func (f *fetch) throttle() {
+	s, c := f.handler, f.ticket.Session
+	if b := f.bucket(); b != nil && !c.Closed {
+		bytes := int64(len(s.sessions.Scratch))
+		for _, splice := range f.splices {
+			bytes += f.entries[splice.Partition].outcome.records.Length
+		}
+		c.Charge(b, bytes)
+	}
+	if millis := c.ThrottleMillis(); millis > 0 {
+		wire.SetFetchThrottle(s.sessions.Scratch, f.held.Header.Version, millis)
+	}
+}

@@ -1,0 +1,39 @@
+package groups
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/coordination"
+	"odradek/broker/internal/session"
+	"odradek/core/task"
+)
+
+// OffsetFetch (key 9) tells how far groups have read. What it tells is durable. A group that is
+// named twice is answered once, for the topics that were named first.
+//
+// Versions: 2 null asks for all topics; 3 throttling; 5 leader epochs (KIP-320); 7 may ask
+// for stable offsets only (KIP-447); 8 several groups (KIP-709); 9 member and epoch
+// (KIP-848); 10 topic ids.
+func (s *Handler) offsetFetch(t *task.Task, q *session.Request, body *kmsg.OffsetFetchRequest) kmsg.Response {
+	if body.Version < 8 {
+		return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
+	}
+	names := make([]string, len(body.Groups))
+	for i := range body.Groups {
+		names[i] = body.Groups[i].Group
+	}
+	names, places := coordination.Distinct(names)
+	groups := coordination.Pick(body.Groups, places)
+	response := kmsg.NewPtrOffsetFetchResponse()
+	response.Groups = make([]kmsg.OffsetFetchResponseGroup, len(groups))
+	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(places []int) kmsg.Request {
+		part := *body
+		part.Groups = coordination.Pick(groups, places)
+		return &part
+	}, func(answer kmsg.Response, places []int) {
+		for i, place := range places {
+			response.Groups[place] = answer.(*kmsg.OffsetFetchResponse).Groups[i]
+		}
+	})
+	return response
+}

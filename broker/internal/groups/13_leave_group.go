@@ -1,0 +1,16 @@
+package groups
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/core/task"
+)
+
+// LeaveGroup (key 13) takes members out of a classic group at once, instead of after their
+// session time-out.
+//
+// Versions: 3 several members, also by their instance ids (KIP-345); 5 reason (KIP-800).
+func (s *Handler) leaveGroup(t *task.Task, q *session.Request, body *kmsg.LeaveGroupRequest) kmsg.Response {
+	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
+}

@@ -1,0 +1,16 @@
+package groups
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/core/task"
+)
+
+// SyncGroup (key 14) brings the leader's assignment, and fetches the member's own. It is
+// answered when the leader's has come.
+//
+// Versions: 3 static members (KIP-345); 5 protocol type and name (KIP-559).
+func (s *Handler) syncGroup(t *task.Task, q *session.Request, body *kmsg.SyncGroupRequest) kmsg.Response {
+	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
+}

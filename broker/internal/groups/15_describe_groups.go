@@ -1,0 +1,31 @@
+package groups
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/coordination"
+	"odradek/broker/internal/session"
+	"odradek/core/task"
+)
+
+// DescribeGroups (key 15) tells the state and the members of classic groups. A group that is
+// not there is Dead before version 6, and GROUP_ID_NOT_FOUND from then on (KIP-1043). One that
+// is named twice is answered once.
+//
+// Versions: 3 authorized operations (KIP-430); 4 instance ids (KIP-345); 6 error message.
+func (s *Handler) describeGroups(t *task.Task, q *session.Request, body *kmsg.DescribeGroupsRequest,
+) kmsg.Response {
+	names, _ := coordination.Distinct(body.Groups)
+	response := kmsg.NewPtrDescribeGroupsResponse()
+	response.Groups = make([]kmsg.DescribeGroupsResponseGroup, len(names))
+	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(places []int) kmsg.Request {
+		part := *body
+		part.Groups = coordination.Pick(names, places)
+		return &part
+	}, func(answer kmsg.Response, places []int) {
+		for i, place := range places {
+			response.Groups[place] = answer.(*kmsg.DescribeGroupsResponse).Groups[i]
+		}
+	})
+	return response
+}

@@ -1,0 +1,36 @@
+package groups
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/coordination"
+	"odradek/broker/internal/session"
+	"odradek/core/coordinator/group"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// ConsumerGroupDescribe (key 69) tells the state, the epochs and the members of groups of
+// the consumer protocol, with what each has and is to have (KIP-848). One that is named twice
+// is answered once.
+//
+// Versions: 1 says of each member which protocol it speaks (KIP-1099).
+func (s *Handler) consumerGroupDescribe(t *task.Task, q *session.Request,
+	body *kmsg.ConsumerGroupDescribeRequest) kmsg.Response {
+	if !s.Node.Groups.ConsumerProtocol {
+		return group.Refuse(body, kafka.ErrUnsupportedVersion)
+	}
+	names, _ := coordination.Distinct(body.Groups)
+	response := kmsg.NewPtrConsumerGroupDescribeResponse()
+	response.Groups = make([]kmsg.ConsumerGroupDescribeResponseGroup, len(names))
+	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(places []int) kmsg.Request {
+		part := *body
+		part.Groups = coordination.Pick(names, places)
+		return &part
+	}, func(answer kmsg.Response, places []int) {
+		for i, place := range places {
+			response.Groups[place] = answer.(*kmsg.ConsumerGroupDescribeResponse).Groups[i]
+		}
+	})
+	return response
+}

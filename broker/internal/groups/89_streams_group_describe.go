@@ -1,0 +1,28 @@
+package groups
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/coordination"
+	"odradek/broker/internal/session"
+	"odradek/core/task"
+)
+
+// StreamsGroupDescribe (key 89) describes streams groups (KIP-1071). There are none here, as
+// there are no share groups: see ShareGroupDescribe.
+func (s *Handler) streamsGroupDescribe(t *task.Task, q *session.Request,
+	body *kmsg.StreamsGroupDescribeRequest) kmsg.Response {
+	names := body.Groups
+	response := kmsg.NewPtrStreamsGroupDescribeResponse()
+	response.Groups = make([]kmsg.StreamsGroupDescribeResponseGroup, len(names))
+	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(places []int) kmsg.Request {
+		part := *body
+		part.Groups = coordination.Pick(names, places)
+		return &part
+	}, func(answer kmsg.Response, places []int) {
+		for i, place := range places {
+			response.Groups[place] = answer.(*kmsg.StreamsGroupDescribeResponse).Groups[i]
+		}
+	})
+	return response
+}

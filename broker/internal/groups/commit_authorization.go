@@ -1,0 +1,70 @@
+package groups
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/acl"
+	"odradek/core/coordinator/group"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/core/wire"
+)
+
+// authorize sends to the coordinator what the caller may commit. A topic id that this shard does
+// not know is not sent, since it cannot be authorized; if the metadata are changing, they are
+// waited for.
+func (c *commit) authorize() {
+	if !c.ticket.Session.Authorize(wire.KeyOffsetCommit, acl.Group, c.request.Group) {
+		c.response = group.Refuse(&c.request, kafka.ErrGroupAuthorizationFailed)
+		c.answer()
+		return
+	}
+	unknown := func(t kmsg.OffsetCommitRequestTopic) bool {
+		return c.handler.Image.TopicByID(t.TopicID) == nil
+	}
+	if c.request.Version < 10 || !slices.ContainsFunc(c.request.Topics, unknown) {
+		c.authorizeTopics()
+		return
+	}
+	c.handler.World.Loop.Spawn("authorize a commit", func(t *task.Task) {
+		c.handler.cluster.AwaitMetadataApplied(t)
+		c.authorizeTopics()
+	})
+}
+
+func (c *commit) authorizeTopics() {
+	topics, kept := c.request.Topics, 0
+	for i := range topics {
+		if code := c.topicError(&topics[i]); code != kafka.None {
+			answer := group.Refuse(&kmsg.OffsetCommitRequest{Topics: topics[i : i+1]}, code)
+			c.refused = append(c.refused, answer.(*kmsg.OffsetCommitResponse).Topics...)
+			continue
+		}
+		// Swapped, not copied: the next request is parsed into the memory of all of them.
+		topics[kept], topics[i] = topics[i], topics[kept]
+		kept++
+	}
+	if c.request.Topics = topics[:kept]; kept == 0 && len(c.refused) > 0 {
+		c.response = kmsg.NewPtrOffsetCommitResponse()
+		c.answer()
+		return
+	}
+	c.send()
+}
+
+func (c *commit) topicError(t *kmsg.OffsetCommitRequestTopic) kafka.ErrorCode {
+	name := t.Topic
+	if c.request.Version >= 10 {
+		topic := c.handler.Image.TopicByID(t.TopicID)
+		if topic == nil {
+			return kafka.ErrUnknownTopicID
+		}
+		name = topic.Name
+	}
+	if !c.ticket.Session.Authorize(wire.KeyOffsetCommit, acl.Topic, name) {
+		return kafka.ErrTopicAuthorizationFailed
+	}
+	return kafka.None
+}

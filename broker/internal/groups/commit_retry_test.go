@@ -1,0 +1,70 @@
+package groups
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+)
+
+// What was not there is sent once more and told anew, whether its topic had been known or not; what
+// was written is neither.
+func TestOnlyWhatWasMissingIsCommittedAgain(t *testing.T) {
+	known, late := [16]byte{1}, [16]byte{2}
+	answered := func(name string, id [16]byte,
+		codes ...kafka.ErrorCode) kmsg.OffsetCommitResponseTopic {
+		topic := kmsg.OffsetCommitResponseTopic{Topic: name, TopicID: id}
+		for p, code := range codes {
+			topic.Partitions = append(topic.Partitions, kmsg.OffsetCommitResponseTopicPartition{
+				Partition: int32(p), ErrorCode: int16(code)})
+		}
+		return topic
+	}
+	for _, version := range []int16{9, 10} {
+		q := kmsg.NewPtrOffsetCommitRequest()
+		q.Version = version
+		one := func(name string, id [16]byte, partitions int32) {
+			topic := kmsg.OffsetCommitRequestTopic{Topic: name}
+			if version >= 10 {
+				topic.Topic, topic.TopicID = "", id
+			}
+			for p := range partitions {
+				topic.Partitions = append(topic.Partitions,
+					kmsg.OffsetCommitRequestTopicPartition{Partition: p})
+			}
+			q.Topics = append(q.Topics, topic)
+		}
+		one("known", known, 2)
+		one("late", late, 1)
+		first := kmsg.NewPtrOffsetCommitResponse()
+		// The answer names what the shard knows: of a topic that is not there, what was asked.
+		unknown := answered("late", [16]byte{}, kafka.ErrUnknownTopicOrPartition)
+		if version >= 10 {
+			unknown = answered("", late, kafka.ErrUnknownTopicID)
+		}
+		first.Topics = append(first.Topics,
+			answered("known", known, kafka.None, kafka.ErrUnknownTopicOrPartition), unknown)
+		again := unknownOf(q, first)
+		if len(again) != 2 || len(again[0].Partitions) != 1 || again[0].Partitions[0].Partition != 1 ||
+			len(again[1].Partitions) != 1 {
+			t.Fatalf("version %d: %+v is sent once more", version, again)
+		}
+		later := kmsg.NewPtrOffsetCommitResponse()
+		partition := answered("known", known, kafka.None, kafka.None)
+		partition.Partitions = partition.Partitions[1:]
+		later.Topics = append(later.Topics, partition, answered("late", late, kafka.None))
+		settle(version, first, later)
+		want := []int16{0, 0, 0}
+		var codes []int16
+		for _, topic := range first.Topics {
+			for _, p := range topic.Partitions {
+				codes = append(codes, p.ErrorCode)
+			}
+		}
+		if diff := cmp.Diff(want, codes); diff != "" {
+			t.Errorf("version %d: %s", version, diff)
+		}
+	}
+}

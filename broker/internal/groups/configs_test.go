@@ -1,0 +1,38 @@
+package groups
+
+import (
+	"testing"
+	"time"
+
+	"odradek/broker/internal/shard/shardtest"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+)
+
+// What a group sets holds from the next heartbeat on, for it and for no other; asking again
+// costs nothing.
+func TestGroupConfigsFollowTheMetadata(t *testing.T) {
+	node := shardtest.New(t)
+	s := &Handler{Context: node.Context}
+	set := func(value string) {
+		node.Apply(&record.ConfigRecord{ResourceType: record.GroupResource, ResourceName: "own",
+			Name: config.GroupHeartbeatIntervalMs, Value: &value})
+	}
+	check := func(own time.Duration) {
+		t.Helper()
+		for name, want := range map[string]time.Duration{"own": own, "other": 5 * time.Second} {
+			if got := *s.groupConfig(name).HeartbeatInterval; got != want {
+				t.Errorf("group %s has an interval of %v, want %v", name, got, want)
+			}
+		}
+	}
+	check(5 * time.Second)
+	for _, value := range []string{"7000", "8000"} {
+		set(value)
+		want, _ := time.ParseDuration(value + "ms")
+		check(want)
+		if got := testing.AllocsPerRun(10, func() { s.groupConfig("own") }); got > 0 {
+			t.Errorf("%v allocations for a config that is known", got)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package groups
+
+import (
+	"iter"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+)
+
+// groupTopics is the image as the group coordinator sees it.
+type groupTopics struct {
+	image *image.Image
+	topicVersions
+}
+
+// topicVersions are offsets of the metadata log.
+type topicVersions struct {
+	// changed is that of the image in which a topic was last made, deleted or altered,
+	// made that in which one was last made. Invariant: made <= changed.
+	changed, made kafka.Offset
+}
+
+// note takes note of the topics that a new image has changed.
+func (v *topicVersions) note(at kafka.Offset, changes []image.TopicChange) {
+	for _, change := range changes {
+		v.changed = at
+		if change.Old == nil || change.New != nil && change.New.ID != change.Old.ID {
+			v.made = at
+		}
+	}
+}
+
+// Version implements group.Topics.
+func (g groupTopics) Version() int64 { return int64(g.changed) }
+
+// Created implements group.Topics.
+func (g groupTopics) Created() int64 { return int64(g.made) }
+
+// Names implements group.Topics.
+func (g groupTopics) Names(first string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for topic := range g.image.TopicsFrom(first) {
+			if !yield(topic.Name) {
+				return
+			}
+		}
+	}
+}
+
+// Racks implements group.Topics.
+func (g groupTopics) Racks(id kafka.TopicID, p kafka.Partition) (racks []string) {
+	partition := g.image.Partition(kafka.TopicPartition{Topic: id, Partition: p})
+	if partition == nil {
+		return nil
+	}
+	for _, replica := range partition.Replicas {
+		if broker := g.image.Broker(replica); broker != nil && broker.Rack != nil {
+			racks = append(racks, *broker.Rack)
+		}
+	}
+	return racks
+}
+
+// TopicID implements group.Topics.
+func (g groupTopics) TopicID(name string) (kafka.TopicID, bool) {
+	topic := g.image.Topic(name)
+	if topic == nil {
+		return kafka.TopicID{}, false
+	}
+	return topic.ID, true
+}
+
+// TopicName implements group.Topics.
+func (g groupTopics) TopicName(id kafka.TopicID) (string, bool) {
+	topic := g.image.TopicByID(id)
+	if topic == nil {
+		return "", false
+	}
+	return topic.Name, true
+}
+
+// PartitionCount implements group.Topics.
+func (g groupTopics) PartitionCount(id kafka.TopicID) int32 {
+	topic := g.image.TopicByID(id)
+	if topic == nil {
+		return 0
+	}
+	return int32(topic.PartitionCount())
+}
+
+// TopicsChanged records the topic changes of the image that the shard has just applied.
+func (s *Handler) TopicsChanged(changes []image.TopicChange) {
+	s.topicVersions.note(s.Image.Provenance().LastOffset, changes)
+}

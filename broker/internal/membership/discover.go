@@ -1,0 +1,219 @@
+package membership
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/peer"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// A new node whose settings do not name the voters begins a cluster, or finds the one that it is to
+// join: any node of that tells its id and who votes. From then on the metadata log says so.
+
+// clusterFound is a cluster that is there.
+type clusterFound struct {
+	id     string
+	voters []record.VoterNode
+}
+
+const (
+	// findPatience is how long a node may take to tell about its cluster.
+	findPatience = 2 * time.Second
+	// findPause is the pause between two rounds of questions.
+	findPause = 100 * time.Millisecond
+	// findQuietly is how long it looks before it tells that it does.
+	findQuietly = 5 * time.Second
+)
+
+// errNobody: a node answers, and has no cluster that one could join.
+var errNobody = errors.New("it has no listener for controllers, so nobody can join it")
+
+// errTaken: a node that is up has this one's number. It may be what this node was, before its disk
+// was replaced; then it will be missed soon.
+var errTaken = errors.New("a running node has this ID; set a unique node.id")
+
+// findCluster asks the nodes at some addresses for their cluster until one of
+// them tells. It is nil if there are none but this one: then it begins a cluster.
+func (s *Member) findCluster(t *task.Task, others []string) (*clusterFound, error) {
+	if len(others) == 0 {
+		return nil, nil
+	}
+	random := s.World.Random.Fork("who looks for a cluster")
+	name := fmt.Sprintf("%d-%016x", s.Node.NodeID, random.Uint64())
+	mirror := &mirror{name: []byte(name)}
+	if s.Node.Cluster.Roles.Controller {
+		own, err := s.listenBeforeQuorum(mirror)
+		if err != nil {
+			return nil, err
+		}
+		defer own.Close()
+	}
+	others = slices.Clone(others)
+	for began, told := t.Now(), false; !s.Stopping; t.Sleep(findPause) {
+		for i := 0; i < len(others); i++ {
+			mirror.seen = false
+			found, err := s.askForCluster(t, env.Address(others[i]), name)
+			if err == nil {
+				return found, nil
+			}
+			if mirror.seen && !s.dialer.ResolvesToSeveralHosts(env.Address(others[i])) {
+				others = slices.Delete(others, i, i+1) // that is this node
+				i--
+				continue
+			}
+			if !told && t.Now().Since(began) > findQuietly {
+				told = true
+				s.Notify(fmt.Errorf("it waits for a cluster to join: %s: %w", others[i], err))
+			}
+		}
+		if len(others) == 0 {
+			return nil, nil
+		}
+	}
+	return nil, errors.New("the node was stopped before it found its cluster")
+}
+
+// listenBeforeQuorum opens the controller listener of a node that has no cluster yet.
+func (s *Member) listenBeforeQuorum(door env.Door) (env.Listener, error) {
+	l := s.Node.Cluster.Controllers
+	own, err := s.World.Network.Listen(env.Address(l.Address()), env.Options{TLS: s.TLSOf(l.Name),
+		FrameBytesMax: mirrorBytesMax, UnsentBytesMax: 1, BufferedBytesMax: 1 << 20}, door)
+	if err != nil {
+		return nil, fmt.Errorf("listener %s: %w", l.Name, err)
+	}
+	return own, nil
+}
+
+// bootstrapServers are where this node finds the voters while its log does not name them.
+func (s *Member) bootstrapServers() []string {
+	if at := s.identity.member.rejoin; at != "" {
+		return append(slices.Clip(s.Node.Cluster.Bootstrap), at)
+	}
+	return s.Node.Cluster.Bootstrap
+}
+
+// checkClusterID refuses to join a cluster with a directory of another one.
+func (s *Member) checkClusterID(id string) error {
+	if id == s.ClusterID {
+		return nil
+	}
+	return fmt.Errorf("%w: it belongs to cluster %s, but --join (%s) leads to cluster %s. To join, "+
+		"start with an empty log directory; to keep this data, remove or correct the setting",
+		ErrMembership, s.ClusterID, config.QuorumBootstrap, id)
+}
+
+// checkBootstrapCluster fails if all bootstrap servers that respond are of other clusters.
+func (s *Member) checkBootstrapCluster(t *task.Task) (responded bool, mismatch error) {
+	for _, at := range s.Node.Cluster.Bootstrap {
+		p := s.dialer.NewControllerPeer(env.Address(at), "cluster-id-check")
+		cluster, err := requestCluster(t, p)
+		p.Close()
+		if err == nil && cluster.ClusterID != "" {
+			if responded, mismatch = true, s.checkClusterID(cluster.ClusterID); mismatch == nil {
+				break
+			}
+		}
+	}
+	return responded, mismatch
+}
+
+// watchBootstrapCluster retries that check until a server responds. A mismatch does not stop a
+// running member: the other node may be the wrong one.
+func (s *Member) watchBootstrapCluster(t *task.Task) {
+	for t.Sleep(findPatience); !s.Stopping; t.Sleep(findQuietly) {
+		responded, err := s.checkBootstrapCluster(t)
+		if err != nil {
+			s.World.Log.Error("the bootstrap servers belong to another cluster", "error", err)
+		}
+		if responded {
+			return
+		}
+	}
+}
+
+// requestCluster sends DescribeCluster for brokers and, at a controller listener, for controllers.
+func requestCluster(t *task.Task, p *peer.Peer) (cluster *kmsg.DescribeClusterResponse, _ error) {
+	for kind := int8(1); kind <= 2; kind++ {
+		q := kmsg.NewPtrDescribeClusterRequest()
+		q.Version, q.EndpointType = 1, kind
+		answer, err := p.Ask(t, q, t.Now().Plus(findPatience))
+		if err != nil {
+			return nil, err
+		}
+		if cluster = answer.(*kmsg.DescribeClusterResponse); cluster.ClusterID != "" {
+			break
+		}
+	}
+	return cluster, nil
+}
+
+// askForCluster asks one node.
+func (s *Member) askForCluster(t *task.Task, at env.Address, name string) (*clusterFound, error) {
+	p := s.dialer.NewControllerPeer(at, name)
+	defer p.Close()
+	cluster, err := requestCluster(t, p)
+	if err != nil {
+		return nil, err
+	}
+	found := &clusterFound{id: cluster.ClusterID}
+	for i := range cluster.Brokers {
+		if cluster.Brokers[i].NodeID == int32(s.Node.NodeID) && cluster.EndpointType == 1 {
+			return nil, fmt.Errorf("node.id %d: %w", s.Node.NodeID, errTaken)
+		}
+	}
+	answer, err := p.Ask(t, DescribeQuorumRequest(), t.Now().Plus(findPatience))
+	if err != nil {
+		return nil, err
+	}
+	for _, node := range answer.(*kmsg.DescribeQuorumResponse).Nodes {
+		v := record.VoterNode{Voter: record.Voter{ID: kafka.BrokerID(node.NodeID)}}
+		for _, l := range node.Listeners {
+			v.Endpoints = append(v.Endpoints, record.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
+		}
+		if len(v.Endpoints) == 0 {
+			return nil, errNobody
+		}
+		found.voters = append(found.voters, v)
+	}
+	if len(found.voters) == 0 || found.id == "" {
+		return nil, errors.New("it has no cluster yet")
+	}
+	if len(s.otherIDs(voterIDs(found.voters))) == 0 {
+		return nil, fmt.Errorf("node.id %d is its only voter: set a unique node.id or, if that voter's "+
+			"disk is lost, restart a surviving node with --lost-voters %[1]d", s.Node.NodeID)
+	}
+	return found, nil
+}
+
+// mirrorBytesMax is longer than any request of askForCluster.
+const mirrorBytesMax = 1 << 10
+
+// mirror is the listener of a node that looks for a cluster. Whoever asks it is told nothing; but
+// if that is the node itself, it knows by that.
+type mirror struct {
+	name []byte
+	seen bool
+}
+
+// Opened implements env.Door.
+func (m *mirror) Opened(env.Conn) {}
+
+// Received implements env.Door.
+func (m *mirror) Received(c env.Conn, frame *env.Frame) {
+	m.seen = m.seen || bytes.Contains(frame.Payload, m.name)
+	frame.Release()
+	c.Close()
+}
+
+// Closed implements env.Door.
+func (m *mirror) Closed(env.Conn, error) {}

@@ -1,0 +1,106 @@
+package membership
+
+import (
+	"slices"
+
+	"odradek/broker/quorum"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// applyLostVoters returns the membership without the voters of Config.Lost, if that is both
+// necessary and safe.
+func (s *Member) applyLostVoters(t *task.Task, past *quorumPast) membership {
+	m := s.identity.member
+	if len(s.lost) == 0 {
+		if m.forkCause == forkRequested {
+			m.forkCause = ""
+		}
+		return m
+	}
+	if reason := s.whyNoFork(t, m.remaining(past.voters)); reason != "" {
+		s.World.Log.Warn("--lost-voters is ignored", "reason", reason)
+		return m
+	}
+	return m.fork(past, s.lost, forkRequested)
+}
+
+// whyNoFork returns why Config.Lost must not take effect, or "".
+func (s *Member) whyNoFork(t *task.Task, voters []record.VoterNode) string {
+	m, self := s.identity.member, s.Node.NodeID
+	left := slices.DeleteFunc(voterIDs(voters),
+		func(id kafka.BrokerID) bool { return slices.Contains(s.lost, id) })
+	switch {
+	case m.forkCause == forkRequested &&
+		!slices.ContainsFunc(s.lost, func(id kafka.BrokerID) bool { return !m.hasLost(id) }):
+		// Replacements may have these IDs by now, and merely be down.
+		return "it has already been applied; start once without it"
+	case len(left) == len(voters):
+		return "it names no voter"
+	case len(left) > len(voters)/2:
+		return "a majority remains; use `odradek cluster remove`"
+	case slices.Contains(s.lost, self), len(left) > 0 && !slices.Contains(left, self),
+		s.Node.Cluster != nil && !s.Node.Cluster.Roles.Controller:
+		return "this node is not a surviving voter"
+	}
+	for _, v := range voters {
+		for _, e := range v.Endpoints {
+			at := config.JoinHostPort(e.Host, e.Port)
+			if !slices.Contains(left, v.ID) && s.dialer.Reachable(t, env.Address(at)) {
+				return "the voter at " + at + " accepts connections, so it is not lost"
+			}
+		}
+	}
+	return ""
+}
+
+// fork gives up voters and begins a new generation of the quorum: see quorum.ForkEpoch.
+func (m membership) fork(past *quorumPast, lost []kafka.BrokerID, cause string) membership {
+	voters := m.remaining(past.voters)
+	// All survivors compute the same rank. Observers rank after the voters.
+	rank := slices.IndexFunc(voterIDs(voters),
+		func(id kafka.BrokerID) bool { return !slices.Contains(lost, id) })
+	if rank < 0 {
+		rank = len(voters)
+	}
+	m.lost = slices.Clone(m.lost)
+	for _, v := range voters {
+		if slices.Contains(lost, v.ID) {
+			m.lost = append(m.lost, v.Voter)
+		}
+	}
+	m.peers, m.forkEpoch, m.forkCause = nil, quorum.ForkEpoch(past.epoch, rank), cause
+	return m
+}
+
+// remaining returns the voters that were not given up. A replacement has another directory ID.
+func (m membership) remaining(voters []record.VoterNode) []record.VoterNode {
+	return slices.DeleteFunc(slices.Clone(voters),
+		func(v record.VoterNode) bool { return slices.Contains(m.lost, v.Voter) })
+}
+
+// withoutLost returns a voter set as it is after a fork. This node gets its directory ID, which
+// makes a static quorum dynamic, so that it can grow again.
+func (s *Member) withoutLost(voters []record.VoterNode) []record.VoterNode {
+	m := s.identity.member
+	if m.forkEpoch == 0 {
+		return voters
+	}
+	if voters = m.remaining(voters); len(voters) == 0 {
+		return []record.VoterNode{s.SelfAsVoter()}
+	}
+	for i, v := range voters {
+		if v.Voter == (record.Voter{ID: s.Node.NodeID}) {
+			voters[i] = s.SelfAsVoter()
+		}
+	}
+	return voters
+}
+
+// ExcludesVoters reports whether the voter set in the metadata still has lost voters.
+func (s *Member) ExcludesVoters(written []record.VoterNode) bool {
+	return len(s.identity.member.remaining(written)) < len(written)
+}

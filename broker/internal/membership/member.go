@@ -1,0 +1,35 @@
+package membership
+
+import (
+	"odradek/broker/internal/dial"
+	"odradek/broker/internal/shard"
+	"odradek/broker/quorum"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+)
+
+// Cluster is the part of cluster.Manager that this package uses.
+type Cluster interface {
+	IsPublishing() bool
+	LoadedImage() *image.Image
+	Quorum() *quorum.Quorum
+}
+
+// Member is the node's identity and its record of the cluster it belongs to. Only shard 0 uses it.
+type Member struct {
+	*shard.Context
+	dialer  *dial.Dialer
+	cluster Cluster
+
+	// identity is the content of meta.properties.
+	identity MetaProperties
+	// joins is the cluster that a new node joins.
+	joins *clusterFound
+	// lost are the voters that the operator has declared permanently lost.
+	lost []kafka.BrokerID
+}
+
+// New returns the Member of a shard.
+func New(ctx *shard.Context, dialer *dial.Dialer, lost []kafka.BrokerID) *Member {
+	return &Member{Context: ctx, dialer: dialer, lost: lost}
+}

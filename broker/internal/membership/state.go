@@ -1,0 +1,150 @@
+package membership
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// membership is what meta.properties records about a directory's place in a cluster. Apache Kafka
+// ignores these keys. The directory of a node that has always been standalone has none.
+type membership struct {
+	// origin is how the node entered its quorum; empty if it has not been in one.
+	origin string
+	// peers are the other voters and brokers, in order.
+	peers []kafka.BrokerID
+	// rejoin is the address of the leader that found this node on a new disk.
+	rejoin string
+	// lost are the voters that this directory has forked from, at forkEpoch and for forkCause.
+	lost      []record.Voter
+	forkEpoch kafka.LeaderEpoch
+	forkCause string
+}
+
+// Values of membership.origin.
+const (
+	originFounded = "founded"
+	// originDisplaced: it founded a cluster at the address of a voter of another one.
+	originDisplaced = "displaced"
+	originJoined    = "joined"
+	// originConfigured: by a static voter list, or with a directory that existed before.
+	originConfigured = "configured"
+)
+
+// Values of membership.forkCause.
+const (
+	forkTakeover = "takeover"
+	// forkRequested lasts until a startup without --lost-voters.
+	forkRequested = "lost-voters"
+)
+
+const membershipPrefix = "odradek."
+
+// OriginProperty is in the meta.properties of a directory that has been part of a quorum.
+const OriginProperty = membershipPrefix + "origin"
+
+// String returns the lines for meta.properties.
+func (m membership) String() string {
+	var lost []string
+	for _, v := range m.lost {
+		lost = append(lost, fmt.Sprintf("%d:%s", v.ID, kafka.TopicID(v.DirectoryID)))
+	}
+	epoch, text := "", ""
+	if m.forkEpoch > 0 {
+		epoch = strconv.Itoa(int(m.forkEpoch))
+	}
+	for _, p := range [][2]string{{"origin", m.origin}, {"peers", joinIDs(m.peers)},
+		{"rejoin", m.rejoin}, {"lost.voters", strings.Join(lost, ",")}, {"fork.epoch", epoch},
+		{"fork.cause", m.forkCause}} {
+		if p[1] != "" {
+			text += membershipPrefix + p[0] + "=" + p[1] + "\n"
+		}
+	}
+	return text
+}
+
+func parseMembership(values map[string]string) (membership, error) {
+	var errs []error
+	value := func(key string) string { return values[membershipPrefix+key] }
+	list := func(key string) []string {
+		return strings.FieldsFunc(value(key), func(r rune) bool { return r == ',' })
+	}
+	number := func(text string) int32 {
+		n, err := strconv.ParseUint(text, 10, 31)
+		errs = append(errs, err)
+		return int32(n)
+	}
+	m := membership{origin: value("origin"), rejoin: value("rejoin"), forkCause: value("fork.cause")}
+	for _, id := range list("peers") {
+		m.peers = append(m.peers, kafka.BrokerID(number(id)))
+	}
+	for _, voter := range list("lost.voters") {
+		id, text, _ := strings.Cut(voter, ":")
+		v := record.Voter{ID: kafka.BrokerID(number(id))}
+		directory, err := kafka.ParseTopicID(text)
+		v.DirectoryID = record.UUID(directory)
+		m.lost, errs = append(m.lost, v), append(errs, err)
+	}
+	if len(m.lost) > 0 {
+		m.forkEpoch = kafka.LeaderEpoch(number(value("fork.epoch")))
+	}
+	return m, errors.Join(errs...)
+}
+
+// hasLost reports whether a voter with this ID was given up.
+func (m membership) hasLost(id kafka.BrokerID) bool {
+	return slices.ContainsFunc(m.lost, func(v record.Voter) bool { return v.ID == id })
+}
+
+// saveMembership makes a change of the membership durable, and keeps the file's other lines.
+func (s *Member) saveMembership(t *task.Task, m membership) error {
+	if m.String() == s.identity.member.String() {
+		return nil
+	}
+	text := ""
+	for line := range strings.Lines(s.identity.text) {
+		if !strings.HasPrefix(line, membershipPrefix) {
+			text += strings.TrimSuffix(line, "\n") + "\n"
+		}
+	}
+	err := writeMetaProperties(t, s.World.Disk, text+m.String())
+	if err == nil {
+		s.identity.member = m
+	}
+	return err
+}
+
+// otherIDs returns the IDs except this node's, sorted and without duplicates.
+func (s *Member) otherIDs(ids []kafka.BrokerID) []kafka.BrokerID {
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(ids))),
+		func(id kafka.BrokerID) bool { return id == s.Node.NodeID })
+}
+
+// voterIDs returns the IDs of voters, sorted.
+func voterIDs(voters []record.VoterNode) (ids []kafka.BrokerID) {
+	for _, v := range voters {
+		ids = append(ids, v.ID)
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+func joinIDs(ids []kafka.BrokerID) string {
+	var texts []string
+	for _, id := range ids {
+		texts = append(texts, strconv.Itoa(int(id)))
+	}
+	return strings.Join(texts, ",")
+}
+
+// IsRejoining reports whether the node found its former cluster after losing its log directory.
+func (s *Member) IsRejoining() bool { return s.identity.member.rejoin != "" }
+
+// ForkEpoch returns the epoch in which the node continued without lost voters, or 0.
+func (s *Member) ForkEpoch() kafka.LeaderEpoch { return s.identity.member.forkEpoch }

@@ -1,0 +1,144 @@
+package membership
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/snapshot"
+	"odradek/broker/internal/storage"
+	"odradek/broker/quorum"
+	"odradek/controller/raft"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// KRaftVersion is the level of KRaftVersionFeature of a cluster whose log says who votes.
+const (
+	KRaftVersionFeature = "kraft.version"
+	KRaftVersion        = 1
+)
+
+// SelfAsVoter is this node as a voter.
+func (s *Member) SelfAsVoter() record.VoterNode {
+	l := s.Node.Cluster.Controllers
+	at := record.Endpoint{Name: l.Name, Host: l.AdvertisedHost, Port: l.AdvertisedPort}
+	for _, v := range s.Node.Cluster.Voters {
+		if v.ID == s.Node.NodeID {
+			at.Host, at.Port = v.Host, v.Port
+		}
+	}
+	return record.VoterNode{Voter: record.Voter{ID: s.Node.NodeID,
+		DirectoryID: record.UUID(s.DirectoryID)}, KRaftMax: KRaftVersion,
+		Endpoints: []record.Endpoint{at}}
+}
+
+// votersBefore are who votes as far as this node knows when it starts: by the snapshot and what is
+// in the log behind it, or else by its settings, or by what other nodes say.
+func (s *Member) votersBefore(t *task.Task, l *log.Log, newest *image.Image) (
+	first []record.VoterNode, sets []quorum.VoterSet, err error) {
+	from := newest.Provenance().LastOffset + 1
+	err = storage.EachBatch(t, l, from, func(b batch.Batch) error {
+		voters, err := quorum.VotersIn(b)
+		if voters != nil {
+			sets = append(sets, quorum.VoterSet{From: b.BaseOffset(), Nodes: voters})
+		}
+		return err
+	})
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, err)
+	}
+	if first = newest.Quorum().Voters; len(first) > 0 {
+		return first, sets, nil
+	}
+	first = s.listedVoters()
+	// The record that first says who votes may be cut off yet, and then somebody has to be asked.
+	if len(first) == 0 && len(sets) > 0 {
+		first = sets[0].Nodes
+	}
+	if len(first) > 0 {
+		return first, sets, nil
+	}
+	alone, err := s.wasAlone(t, l, newest)
+	if err == nil && !alone && s.joins == nil && s.identity.member.forkEpoch == 0 {
+		if s.joins, err = s.findCluster(t, s.bootstrapServers()); s.joins != nil {
+			err = s.checkClusterID(s.joins.id)
+		}
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if s.joins != nil {
+		return s.joins.voters, nil, nil
+	}
+	return []record.VoterNode{s.SelfAsVoter()}, nil, nil
+}
+
+// wasAlone reports whether this node has been its cluster until now: its metadata name nobody who
+// votes, and it has registered last as a node that is alone does. It needs no other node to go on.
+// One that has joined voters whom only their settings name has no voters in its log either.
+func (s *Member) wasAlone(t *task.Task, l *log.Log, newest *image.Image) (alone bool, err error) {
+	from := newest.Provenance().LastOffset + 1
+	if !s.Node.Cluster.Roles.Controller || s.identity.member.origin == originJoined {
+		return false, nil
+	}
+	if b := newest.Broker(s.Node.NodeID); b != nil {
+		alone = !SupportsKRaftVersion(b.Features)
+	}
+	err = storage.EachBatch(t, l, from, func(b batch.Batch) error {
+		records := b.Records(batch.Limits{})
+		for !b.IsControl() && records.Next() {
+			entry, err := record.Parse(records.Record().Value)
+			if err != nil {
+				return err
+			}
+			if r, is := entry.(*record.RegisterBrokerRecord); is && r.BrokerID == s.Node.NodeID {
+				alone = !SupportsKRaftVersion(r.Features)
+			}
+		}
+		return records.Err()
+	})
+	return alone, err
+}
+
+// SupportsKRaftVersion reports whether a broker has registered with that feature, as all do but one
+// that is alone.
+func SupportsKRaftVersion(features []record.Feature) bool {
+	return slices.ContainsFunc(features,
+		func(f record.Feature) bool { return f.Name == KRaftVersionFeature && f.Max >= KRaftVersion })
+}
+
+func DescribeQuorumRequest() *kmsg.DescribeQuorumRequest {
+	q := kmsg.NewPtrDescribeQuorumRequest()
+	q.Version = 2
+	log := kmsg.NewDescribeQuorumRequestTopic()
+	log.Topic = kafka.MetadataTopic
+	log.Partitions = append(log.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
+	q.Topics = append(q.Topics, log)
+	return q
+}
+
+// ConfigureQuorum fills in the identity and voter sets of c from the newest snapshot, the log after
+// it, and the settings.
+func (s *Member) ConfigureQuorum(t *task.Task, c *quorum.Config, newest *image.Image) error {
+	first, sets, err := s.votersBefore(t, c.Log, newest)
+	if err != nil {
+		return err
+	}
+	founds := len(first) == 1 && len(sets) == 0 && s.joins == nil &&
+		len(newest.Quorum().Voters) == 0 && len(s.Node.Cluster.Voters) == 0
+	self := raft.Voter{ID: s.Node.NodeID, Directory: s.DirectoryID}
+	first, forked := s.withoutLost(first), s.identity.member.forkEpoch
+	for i := range sets {
+		sets[i].Nodes = s.withoutLost(sets[i].Nodes)
+	}
+	c.ClusterID, c.Self, c.Cluster = s.ClusterID, self, s.Node.Cluster
+	c.First, c.Sets, c.Founds = first, sets, founds
+	c.WithoutLost, c.EpochMin = forked > 0, forked
+	return nil
+}

@@ -1,0 +1,39 @@
+package membership
+
+import (
+	"testing"
+
+	"odradek/broker/internal/shard/shardtest"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// The first voters record may still be truncated. The node then needs other voters to contact.
+func TestUncommittedVotersHaveAFallback(t *testing.T) {
+	node := shardtest.New(t)
+	node.Node.Cluster = &config.Cluster{}
+	store := node.OpenStore()
+	voters := &record.Voters{Voters: []record.VoterNode{{Voter: record.Voter{ID: 2}}}}
+	b := batch.NewBuilder().Control()
+	b.Append(0, record.AppendControlKey(nil, voters), record.AppendControl(nil, voters))
+	var first []record.VoterNode
+	node.Run(func(on *task.Task) error {
+		id := kafka.TopicPartition{Topic: kafka.MetadataTopicID()}
+		l, err := store.OpenLog(on, kafka.MetadataTopic, id, log.DefaultConfig())
+		if err == nil {
+			_, _, err = l.Append(b.Build(), 1)
+		}
+		if err == nil {
+			first, _, err = New(node.Context, nil, nil).votersBefore(on, l, image.Empty())
+		}
+		return err
+	})
+	if len(first) != 1 || first[0].ID != 2 {
+		t.Errorf("voters after a truncation: %v", first)
+	}
+}

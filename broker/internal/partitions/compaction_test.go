@@ -1,0 +1,60 @@
+package partitions
+
+import (
+	"fmt"
+	"testing"
+
+	"odradek/broker/internal/shard/shardtest"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/config"
+	"odradek/replica"
+)
+
+// A log that can't be compacted is left as it is and a person is told; a disk that
+// fails ends the node; anything else is looked at again later.
+func TestWhatEndsACompaction(t *testing.T) {
+	for _, c := range []struct {
+		err          error
+		halts, tells bool
+	}{
+		{err: nil},
+		{err: fmt.Errorf("compact orders-3: %w", log.ErrInterrupted)},
+		{err: fmt.Errorf("compact orders-3: %w", env.ErrNoSpace)},
+		{err: fmt.Errorf("%w: orders-3 at 17", log.ErrUncleanable), tells: true},
+		{err: fmt.Errorf("%w: orders-3 at 17: %w", log.ErrPutOff, env.ErrIO), tells: true},
+		{err: fmt.Errorf("compact orders-3: %w", env.ErrIO), halts: true},
+	} {
+		node := shardtest.New(t)
+		s := New(node.Context, nil, nil)
+		host := &Hosted{Replica: &replica.Replica{Topic: "orders",
+			Partition: kafka.TopicPartition{Partition: 3}}}
+		s.cleaningFailed(host, c.err)
+		if halted, told := node.Halted != nil, node.Notice; halted != c.halts || (told != nil) != c.tells {
+			t.Errorf("%v: halted %v, told %v", c.err, halted, told)
+		}
+	}
+}
+
+// fourShards is a node of four shards.
+type fourShards struct{ env.Shards }
+
+func (fourShards) Count() int { return 4 }
+
+// The shards share what the node gives its cleaners.
+func TestShardsShareTheCleanersLimits(t *testing.T) {
+	s := New(shardtest.New(t).Context, nil, nil)
+	s.World.Shards = fourShards{}
+	s.Node.Cleaner = config.Cleaner{DedupeBytes: 4 << 20, LoadFactor: 900_000, ReadBytes: 8192,
+		BytesPerSecondMax: 3}
+	want := log.CleanerConfig{KeyMapBytes: 1 << 20, LoadFactor: 900_000, ReadBytes: 2048,
+		BytesPerSecondMax: 1}
+	if got := s.cleanerConfig(); got != want {
+		t.Errorf("%+v, want %+v", got, want)
+	}
+	s.Node.Cleaner.BytesPerSecondMax = 0
+	if got := s.cleanerConfig(); got.BytesPerSecondMax != 0 {
+		t.Errorf("no limit became one of %d", got.BytesPerSecondMax)
+	}
+}

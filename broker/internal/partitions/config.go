@@ -1,0 +1,95 @@
+package partitions
+
+import (
+	"odradek/core/assert"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+)
+
+// Reconfigure applies changed configurations to the partitions concerned.
+func (s *Table) Reconfigure(changed []image.Resource) {
+	for _, resource := range changed {
+		switch resource.Type {
+		case record.TopicResource:
+			if topic := s.Image.Topic(resource.Name); topic != nil {
+				s.reconfigureTopic(topic)
+			}
+		case record.BrokerResource:
+			for topic := range s.Image.Topics() {
+				s.reconfigureTopic(topic)
+			}
+		}
+	}
+}
+
+func (s *Table) reconfigureTopic(topic *image.Topic) {
+	settings := s.View(s.Image).TopicConfig(topic.Name)
+	for i := range topic.Partitions() {
+		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+		if host := s.hosts[id]; host != nil {
+			host.configure(s.Node, settings)
+		}
+	}
+}
+
+// configure gives a partition its topic's configuration.
+func (h *Hosted) configure(node *config.Node, settings config.TopicConfig) {
+	h.Log.SetConfig(logConfig(node, settings))
+	h.insyncMin, h.Throttled = settings.MinInsyncReplicas, settings.Throttled
+	h.CompactOnly = settings.CleanupCompact && !settings.CleanupDelete
+	h.Rules.Compression, h.Rules.Level = compressionOf(settings)
+	h.Rules.TimestampType = batch.CreateTime
+	if settings.LogAppendTime {
+		h.Rules.TimestampType = batch.LogAppendTime
+	}
+	h.Rules.BeforeMaxMs = settings.TimestampBeforeMaxMs
+	h.Rules.AfterMaxMs = settings.TimestampAfterMaxMs
+	h.Rules.MaxMessageBytes = settings.MaxMessageBytes
+	h.Rules.CompactedTopic = settings.CleanupCompact
+}
+
+// compressionOf is the topic's compression.type and the level of its codec.
+func compressionOf(settings config.TopicConfig) (batch.Compression, int) {
+	compression, err := batch.ParseCompression(settings.Compression)
+	assert.That(err == nil, "a topic's compression.type was checked when it was set")
+	switch settings.Compression {
+	case "gzip":
+		return compression, settings.GzipLevel
+	case "lz4":
+		return compression, settings.Lz4Level
+	case "zstd":
+		return compression, settings.ZstdLevel
+	}
+	return compression, batch.DefaultLevel
+}
+
+// logConfig is what a log has to know of its topic's configuration.
+func logConfig(node *config.Node, settings config.TopicConfig) log.Config {
+	policy := log.Background
+	if node.FlushDurable {
+		policy = log.Durable
+	}
+	return log.Config{
+		SegmentBytes:         int64(settings.SegmentBytes),
+		SegmentMs:            settings.SegmentMs,
+		SegmentJitterMs:      settings.SegmentJitterMs,
+		SegmentIndexBytes:    int64(settings.SegmentIndexBytes),
+		IndexIntervalBytes:   int64(settings.IndexIntervalBytes),
+		RetentionBytes:       settings.RetentionBytes,
+		RetentionMs:          settings.RetentionMs,
+		Delete:               settings.CleanupDelete,
+		Compact:              settings.CleanupCompact,
+		Replicated:           node.Cluster != nil,
+		DirtyRatioMin:        int64(settings.MinCleanableDirtyRatio),
+		DeleteRetentionMs:    settings.DeleteRetentionMs,
+		MinCompactionLagMs:   settings.MinCompactionLagMs,
+		MaxCompactionLagMs:   settings.MaxCompactionLagMs,
+		FileDeleteDelayMs:    settings.FileDeleteDelayMs,
+		ProducerExpirationMs: node.ProducerIDExpirationMs,
+		FlushPolicy:          policy,
+	}
+}

@@ -1,0 +1,69 @@
+package partitions
+
+import (
+	"strconv"
+
+	"odradek/broker/internal/shard"
+	"odradek/broker/stats"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+func (s *Table) AddMetrics(t *task.Task, into *stats.Snapshot) {
+	var replicas, offline, leaders, under, underMin, atMin, moving, seen int64
+	for topic := range s.Image.Topics() {
+		if route := s.routes.byID[topic.ID]; route != nil {
+			route.traffic.AddTo(into, "topic", topic.Name)
+		}
+		for i, p := range topic.Partitions() {
+			if seen++; seen%shard.PartitionsPerTurn == 0 {
+				t.Yield()
+			}
+			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+			if !s.HasReplica(id, p) {
+				continue
+			}
+			replicas++
+			host := s.hosts[id]
+			if host == nil || host.Log.Failed() != nil {
+				offline++
+				continue
+			}
+			into.Add(host.Log.SizeBytes(), "kafka_log_log_size", "topic", topic.Name,
+				"partition", strconv.Itoa(i))
+			if host.Leads() {
+				leaders++
+				under += stats.One(len(p.ISR) < len(p.Replicas)-len(p.AddingReplicas))
+				underMin += stats.One(host.UnderMinISR())
+				atMin += stats.One(len(p.ISR) == min(host.insyncMin, host.ReplicaCount))
+				moving += stats.One(len(p.AddingReplicas)+len(p.RemovingReplicas) > 0)
+			}
+		}
+	}
+	const prefix = "kafka_server_replicamanager_"
+	into.Add(replicas, prefix+"partitioncount")
+	into.Add(offline, prefix+"offlinereplicacount")
+	into.Add(leaders, prefix+"leadercount")
+	into.Add(under, prefix+"underreplicatedpartitions")
+	into.Add(underMin, prefix+"underminisrpartitioncount")
+	into.Add(atMin, prefix+"atminisrpartitioncount")
+	into.Add(moving, prefix+"reassigningpartitions")
+}
+
+// CountTraffic counts for all topics, and for one if it exists.
+func (s *Table) CountTraffic(topic kafka.TopicID, flow stats.Flow, amount int64) {
+	s.Counters.Traffic[flow] += amount
+	if route := s.FindID(&s.lastTopic, topic); route != nil {
+		route.traffic[flow] += amount
+	}
+}
+
+// CountAppended counts a batch that a producer has appended.
+func (s *Table) CountAppended(topic kafka.TopicID, b batch.Batch, at log.Appended) {
+	if s.Counters != nil {
+		s.CountTraffic(topic, stats.BytesIn, int64(len(b)))
+		s.CountTraffic(topic, stats.MessagesIn, int64(at.LastOffset-at.BaseOffset)+1)
+	}
+}

@@ -1,0 +1,74 @@
+package partitions
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"odradek/broker/internal/shard/shardtest"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+)
+
+// A corrupt partition is reported by name and leaves the node alone; a disk that
+// fails ends it; a full one is tried again.
+func TestWhatGoesOffline(t *testing.T) {
+	for _, c := range []struct {
+		err          error
+		halts, again bool
+		until        string
+	}{
+		{err: fmt.Errorf("%w: its directory is gone", log.ErrCorrupt), until: "the next start"},
+		{err: fmt.Errorf("open: %w", env.ErrIO), halts: true, until: "the next start"},
+		{err: fmt.Errorf("open: %w", env.ErrNoSpace), again: true, until: "there is room"},
+	} {
+		node := shardtest.New(t)
+		s := New(node.Context, nil, nil)
+		id := kafka.TopicPartition{Partition: 3}
+		s.goesOffline(&image.Topic{Name: "orders"}, id, c.err)
+		if halted := node.Halted != nil; halted != c.halts {
+			t.Errorf("%v: halted %v, want %v", c.err, halted, c.halts)
+		}
+		if again := len(s.unopened) == 1; again != c.again {
+			t.Errorf("%v: to be tried again %v, want %v", c.err, again, c.again)
+		}
+		if len(s.offline) != 1 || !strings.HasPrefix(s.offline[0].Error(), "orders-3: ") {
+			t.Errorf("%v: reported as %v", c.err, s.offline)
+		}
+
+		if s.tellOffline("orders", s.offline); node.Notice != nil {
+			t.Errorf("%v: before the start's report a person is told %s", c.err, node.Notice)
+		}
+		s.offlineReported = true
+		s.tellOffline("orders", s.offline)
+		want := "1 partitions of topic orders are offline until " + c.until + ", the first: orders-3: "
+		if told := fmt.Sprint(node.Notice); !strings.HasPrefix(told, want) {
+			t.Errorf("%v: a person is told %s", c.err, told)
+		}
+	}
+}
+
+// What is not here is offline, unless its topic is on its way out: then the client shall
+// look for its leader again, and finds out.
+func TestWhatIsAbsent(t *testing.T) {
+	node, topic := shardtest.New(t), kafka.TopicID{1}
+	self := []kafka.BrokerID{node.Node.NodeID}
+	node.Apply(&record.TopicRecord{Name: "orders", TopicID: topic},
+		&record.PartitionRecord{TopicID: topic, Replicas: self, ISR: self, Leader: self[0]})
+	s := New(node.Context, nil, nil)
+	there := kafka.TopicPartition{Topic: topic}
+	if got := s.AbsentCode(there); got != kafka.ErrKafkaStorageError {
+		t.Errorf("a partition of a topic that is there: %v", got)
+	}
+	s.leaving = []kafka.TopicID{topic}
+	if got := s.AbsentCode(there); got != kafka.ErrNotLeaderOrFollower {
+		t.Errorf("a partition of a topic that is leaving: %v", got)
+	}
+	gone := kafka.TopicPartition{Topic: kafka.TopicID{9}}
+	if got := s.AbsentCode(gone); got != kafka.ErrNotLeaderOrFollower {
+		t.Errorf("a partition of a topic that is gone: %v", got)
+	}
+}

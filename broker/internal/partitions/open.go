@@ -1,0 +1,75 @@
+package partitions
+
+import (
+	"errors"
+	"fmt"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/replica"
+)
+
+// OpenTopic opens the topic's partitions that this shard owns and doesn't have. They have no
+// role until SetRoles.
+func (s *Table) OpenTopic(t *task.Task, next *image.Image, topic *image.Topic) {
+	var missing, led []kafka.TopicPartition
+	for i, p := range topic.Partitions() {
+		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+		if !s.HasReplica(id, p) || s.hosts[id] != nil {
+			continue
+		}
+		missing = append(missing, id)
+		if p.Leader == s.Node.NodeID {
+			led = append(led, id)
+		}
+	}
+	var settings config.TopicConfig
+	if len(missing) > 0 { // most changes are of leaders and ISRs, and open nothing
+		settings = s.View(next).TopicConfig(topic.Name)
+	}
+	offline := len(s.offline)
+	task.Each(t, "open a partition", len(missing), opensAtATime, func(t *task.Task, i int) {
+		id := missing[i]
+		host, err := s.openPartition(t, topic.Name, id, settings)
+		if err != nil {
+			s.goesOffline(topic, id, err)
+			return
+		}
+		if failed := host.Log.Failed(); errors.Is(failed, log.ErrCorrupt) {
+			s.goesOffline(topic, id, failed) // its host answers for it
+			host.ReportReadError(failed)
+		}
+		s.addHost(id, host)
+	})
+	s.tellOffline(topic.Name, s.offline[offline:])
+	if s.offlineReported {
+		s.offline = s.offline[:offline] // told, and perhaps tried again for as long as the disk is full
+	}
+	s.tellOpenTransactions(next, topic.Name, led)
+}
+
+// opensAtATime is how many partitions a shard opens or makes at the same time:
+// what each waits for is mostly syncs, and the device does many as fast as one.
+const opensAtATime = 32
+
+func (s *Table) openPartition(t *task.Task, topic string, id kafka.TopicPartition,
+	settings config.TopicConfig) (*Hosted, error) {
+	l, err := s.store.OpenLog(t, topic, id, logConfig(s.Node, settings))
+	if err != nil {
+		return nil, err
+	}
+	h := &Hosted{Replica: replica.New(topic, l, id, s.Node.NodeID), table: s}
+	if s.Node.Cluster != nil {
+		h.ForgetHighWatermark()
+		h.Restore(s.watermarks.loaded[id])
+	}
+	h.Rules.Codecs = s.codecs
+	h.Rules.DecompressedMax, h.Rules.AtOnce = batch.DefaultDecompressedMax, true
+	h.Rules.Partition = fmt.Sprintf("%s-%d", topic, id.Partition)
+	h.configure(s.Node, settings)
+	return h, nil
+}

@@ -1,0 +1,44 @@
+package partitions
+
+import (
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/replica"
+)
+
+// RetentionLoop drops what partitions no longer have to keep, every
+// log.retention.check.interval.ms, in bounded steps beside the traffic.
+func (s *Table) RetentionLoop(t *task.Task) {
+	for {
+		t.Sleep(kafka.Milliseconds(s.Node.RetentionCheckIntervalMs))
+		s.openAgain(t)
+		for _, host := range s.All() {
+			if host.Retired || host.Log.Failed() != nil {
+				continue
+			}
+			if err := s.retain(t, host); err != nil {
+				s.DiskFailed(err)
+			}
+			if s.DiskError != nil {
+				return
+			}
+		}
+	}
+}
+
+func (s *Table) retain(t *task.Task, host *Hosted) error {
+	for !host.Retired && !host.Truncating && host.Role() != replica.Offline {
+		// A follower takes its log start from the leader. It deletes only an active segment that lies
+		// below it, and expires producers, whose last batches and markers compaction would keep forever.
+		upTo := host.Log.LogStartOffset()
+		if host.Leads() {
+			upTo = host.HighWatermark()
+		}
+		more, err := host.Log.RetentionStep(s.World.Clock.Wall(), upTo)
+		if err != nil || !more {
+			return err
+		}
+		t.Yield()
+	}
+	return nil
+}

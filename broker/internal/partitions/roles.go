@@ -1,0 +1,80 @@
+package partitions
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/replica"
+)
+
+// HasReplica reports whether this broker has a replica of a partition, and this shard owns it.
+func (s *Table) HasReplica(id kafka.TopicPartition, p *image.Partition) bool {
+	return OwnerOf(id, s.World.Shards.Count()) == s.Index() && s.IsBroker() &&
+		slices.Contains(p.Replicas, s.Node.NodeID)
+}
+
+// assignmentOf is what the metadata say of a partition to its replica here. A node that is its
+// cluster is alone in sync, whatever they say of brokers that are gone.
+func (s *Table) assignmentOf(p *image.Partition) replica.Assignment {
+	a := replica.Assignment{Leader: p.Leader, Epoch: p.LeaderEpoch, Version: p.PartitionEpoch,
+		Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR}
+	if s.Node.Cluster == nil {
+		a.Replicas = []kafka.BrokerID{s.Node.NodeID}
+		a.ISR, a.ELR = a.Replicas, nil
+	} else if !slices.Contains(p.Replicas, s.Node.NodeID) {
+		// It is about to be dropped, and must not fetch: if it is added again meanwhile, the leader
+		// would take it for in sync.
+		a.Leader = kafka.NoBroker
+	}
+	return a
+}
+
+// SetRoles gives a topic's partitions on this shard the roles that the metadata say. The shard
+// shows these metadata already: who is told that this broker does not lead can find who does.
+func (s *Table) SetRoles(t *task.Task, topic *image.Topic) {
+	for i, p := range topic.Partitions() {
+		host := s.hosts[kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}]
+		if host == nil {
+			continue
+		}
+		host.awaitCut(t)
+		if err := host.checkAssignment(s.assignmentOf(p)); err != nil {
+			s.World.Halt(err)
+			return
+		}
+		host.ReplicaCount = len(p.Replicas)
+		led := host.Leads()
+		host.Assign(s.World.Loop.Now(), s.assignmentOf(p))
+		s.hostOrder.moves++
+		if host.Leads() == led {
+			continue
+		}
+		s.World.Trace.Event(host.Role().String(), host.Topic, int64(i), int64(p.LeaderEpoch))
+		if led {
+			s.endLeadership(host)
+		} else {
+			s.observer.BecameLeader(host)
+		}
+	}
+}
+
+// checkAssignment fails if the metadata contradicts what this replica has acted on. A snapshot of a
+// quorum that was recovered from an outdated voter can do so.
+func (h *Hosted) checkAssignment(a replica.Assignment) error {
+	if a.Epoch > h.Epoch() || a.Epoch == h.Epoch() && a.Leader == h.Leader() {
+		return nil
+	}
+	return fmt.Errorf("the quorum's metadata has diverged from this node's: %s-%d has leader %d in "+
+		"epoch %d after leader %d in epoch %d; restart this node with an empty log directory",
+		h.Topic, h.Partition.Partition, a.Leader, a.Epoch, h.Leader(), h.Epoch())
+}
+
+// endLeadership cancels the transaction verifications and the coordinator of a partition.
+func (s *Table) endLeadership(host *Hosted) {
+	host.entrances = nil
+	host.LeadershipsLost++
+	s.observer.LostLeadership(host)
+}

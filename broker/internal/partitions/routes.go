@@ -1,0 +1,180 @@
+package partitions
+
+import (
+	"encoding/binary"
+
+	"odradek/broker/stats"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+)
+
+// routes find the shard of a partition on the hot path: by topic name for older
+// clients, by topic id for newer ones. Each shard has its own.
+type routes struct {
+	byName map[string]*TopicRoute
+	byID   map[kafka.TopicID]*TopicRoute
+}
+
+// TopicRoute is a topic as one shard sees it.
+type TopicRoute struct {
+	name      string
+	NameBytes []byte
+	ID        kafka.TopicID
+	// Internal topics are the broker's own: clients read them and do not write.
+	Internal bool
+	// Partitions holds partition p at index p.
+	Partitions []PartitionRoute
+	// replaced is set when the topic was deleted or got another route.
+	replaced bool
+	traffic  stats.Traffic
+}
+
+// PartitionRoute says which shard owns a partition; host is set on that shard
+// only.
+type PartitionRoute struct {
+	Shard  int
+	Hosted *Hosted
+}
+
+// FindName finds a topic by name, or returns nil. Most connections name the
+// topic they named before: known remembers it for one of them.
+func (s *Table) FindName(known **TopicRoute, name []byte) *TopicRoute {
+	if k := *known; k != nil && !k.replaced && k.name == string(name) {
+		return k
+	}
+	route := s.routes.byName[string(name)]
+	*known = route
+	return route
+}
+
+// FindID is FindName by topic id.
+func (s *Table) FindID(known **TopicRoute, id kafka.TopicID) *TopicRoute {
+	if k := *known; k != nil && !k.replaced && k.ID == id {
+		return k
+	}
+	route := s.routes.byID[id]
+	*known = route
+	return route
+}
+
+func (r *TopicRoute) Partition(p kafka.Partition) *PartitionRoute {
+	if p < 0 || int(p) >= len(r.Partitions) {
+		return nil
+	}
+	return &r.Partitions[p]
+}
+
+// OwnerOf spreads partitions over shards: those of one topic one after the
+// other, different topics from different beginnings.
+func OwnerOf(id kafka.TopicPartition, shards int) int {
+	begin := binary.BigEndian.Uint32(id.Topic[12:])
+	return int((uint64(begin) + uint64(id.Partition)) % uint64(shards))
+}
+
+// SetRoute gives a topic its route, from the image and the shard's own hosts.
+func (s *Table) SetRoute(topic *image.Topic) {
+	r := &TopicRoute{name: topic.Name, NameBytes: []byte(topic.Name), ID: topic.ID,
+		Internal:   controller.IsInternal(topic.Name),
+		Partitions: make([]PartitionRoute, topic.PartitionCount())}
+	for i := range r.Partitions {
+		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+		r.Partitions[i] = PartitionRoute{Shard: OwnerOf(id, s.World.Shards.Count()), Hosted: s.hosts[id]}
+	}
+	if old := s.routes.byID[topic.ID]; old != nil {
+		r.traffic = old.traffic
+	}
+	s.routes.retire(s.routes.byName[topic.Name])
+	s.routes.retire(s.routes.byID[topic.ID])
+	s.routes.byName[topic.Name] = r
+	s.routes.byID[topic.ID] = r
+}
+
+// retire has those who remember a route, if there is one, look again. What it
+// leads to is not kept alive by connections that are silent.
+func (r *routes) retire(route *TopicRoute) {
+	if route != nil {
+		route.replaced, route.Partitions = true, nil
+	}
+}
+
+func (s *Table) dropRoute(topic *image.Topic) {
+	s.routes.retire(s.routes.byID[topic.ID])
+	if r := s.routes.byName[topic.Name]; r != nil && r.ID == topic.ID {
+		delete(s.routes.byName, topic.Name)
+	}
+	delete(s.routes.byID, topic.ID)
+}
+
+// AtPartitions runs fn for each of the ids on the shard that owns it, all shards
+// at the same time, and waits for them. The index says which id it is: fn may
+// write to places of its own by it and to nothing else that is shared. The host
+// is nil when the partition is not (or no longer) there, and absent says why.
+func (s *Table) AtPartitions(t *task.Task, name string, ids []kafka.TopicPartition,
+	fn func(t *task.Task, host *Hosted, absent kafka.ErrorCode, index int)) {
+	count := s.World.Shards.Count()
+	concerned := make([]bool, count)
+	for _, id := range ids {
+		concerned[OwnerOf(id, count)] = true
+	}
+	var shards []int
+	for shard, is := range concerned {
+		if is {
+			shards = append(shards, shard)
+		}
+	}
+	s.shards.OnEach(t, shards, name, func(t *task.Task, owner *Table) {
+		for i, id := range ids {
+			if OwnerOf(id, count) != owner.Index() {
+				continue
+			}
+			host, absent := owner.hosts[id], kafka.None
+			if host == nil || host.Retired {
+				host, absent = nil, owner.AbsentCode(id)
+			}
+			fn(t, host, absent, i)
+		}
+	})
+}
+
+// TopicNamed returns the route of a topic, or nil.
+func (s *Table) TopicNamed(name string) *TopicRoute { return s.routes.byName[name] }
+
+// TopicByID returns the route of a topic, or nil.
+func (s *Table) TopicByID(id kafka.TopicID) *TopicRoute { return s.routes.byID[id] }
+
+// Name returns the name of the topic, or "" if r is nil.
+func (r *TopicRoute) Name() string {
+	if r == nil {
+		return ""
+	}
+	return r.name
+}
+
+func (s *Table) Owns(id kafka.TopicPartition) bool {
+	return OwnerOf(id, s.World.Shards.Count()) == s.Index()
+}
+
+// MetadataMayLag reports whether a refusal may be for metadata that this node has yet to apply: this
+// shard does not know the partition, or knows that the node leads it, and the one that owns it does
+// not.
+func (s *Table) MetadataMayLag(id kafka.TopicPartition, code kafka.ErrorCode) bool {
+	switch {
+	case s.Node.Cluster == nil: // it has applied all that it tells anybody
+		return false
+	case code == kafka.ErrNotLeaderOrFollower:
+		p := s.Image.Partition(id)
+		return p != nil && p.Leader == s.Node.NodeID
+	}
+	return code == kafka.ErrUnknownTopicOrPartition || code == kafka.ErrUnknownTopicID
+}
+
+// PartitionNamed finds a partition by its topic's name.
+func (s *Table) PartitionNamed(topic string, p kafka.Partition) (kafka.TopicPartition, bool) {
+	route := s.TopicNamed(topic)
+	if route == nil || route.Partition(p) == nil {
+		return kafka.TopicPartition{}, false
+	}
+	return kafka.TopicPartition{Topic: route.ID, Partition: p}, true
+}

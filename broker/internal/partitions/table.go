@@ -1,0 +1,158 @@
+package partitions
+
+import (
+	"slices"
+
+	"odradek/broker/internal/shard"
+	"odradek/broker/internal/storage"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/order"
+	"odradek/core/task"
+)
+
+// Observer is notified of events of the hosted partitions.
+type Observer interface {
+	// BecameLeader and LostLeadership are called when the node gains and loses leadership.
+	BecameLeader(p *Hosted)
+	LostLeadership(p *Hosted)
+	// UpdateFetchers is called when partitions were opened outside a metadata update.
+	UpdateFetchers()
+	// ReportReadError is called when reading a log has failed.
+	ReportReadError(p *Hosted, err error)
+}
+
+// Table holds the partitions that a shard hosts, and the routes to those of all shards.
+type Table struct {
+	*shard.Context
+	shards   shard.Siblings[*Table]
+	store    *storage.Store
+	observer Observer
+
+	routes routes
+	// lastTopic caches the route that was counted last.
+	lastTopic *TopicRoute
+	hosts     map[kafka.TopicPartition]*Hosted
+	hostOrder hostList
+	// cleaner is nil before the node serves, or if log.cleaner.enable is false.
+	cleaner    *log.Cleaner
+	watermarks watermarks
+	// codecs is working memory for decompressing batches.
+	codecs *batch.Codecs
+
+	// offline are the errors of partitions that failed to open. offlineReported is set once the
+	// startup report has taken them.
+	offline         []error
+	offlineReported bool
+	// unopened are the partitions that failed on a full disk, and that openAgain retries.
+	unopened []kafka.TopicPartition
+	// leaving are the topics that are being deleted while the image still has them.
+	leaving []kafka.TopicID
+	// changingPartitions is set while a task opens or removes partitions.
+	changingPartitions bool
+	partitionsChanged  task.Signal
+}
+
+// New returns the Table of a shard.
+func New(ctx *shard.Context, store *storage.Store, observer Observer) *Table {
+	s := &Table{Context: ctx, store: store, observer: observer, codecs: new(batch.Codecs),
+		hosts: map[kafka.TopicPartition]*Hosted{}}
+	s.shards = shard.Register(ctx, s)
+	s.routes = routes{map[string]*TopicRoute{}, map[kafka.TopicID]*TopicRoute{}}
+	return s
+}
+
+// hostList has a shard's partitions in order. Whoever goes through them may wait meanwhile, so a
+// list is never changed: when others are asked for, another one is made of it and of what has come.
+type hostList struct {
+	list []*Hosted
+	// added have come since it was made, gone says that some have left.
+	added []*Hosted
+	gone  bool
+	// moves counts the changes, of partitions and of their roles.
+	moves int
+}
+
+// addHost has the shard serve a partition.
+func (s *Table) addHost(id kafka.TopicPartition, host *Hosted) {
+	s.hosts[id] = host
+	s.hostOrder.added = append(s.hostOrder.added, host)
+	s.hostOrder.moves++
+}
+
+// removeHost ends that.
+func (s *Table) removeHost(id kafka.TopicPartition) {
+	delete(s.hosts, id)
+	s.hostOrder.gone = true
+	s.hostOrder.moves++
+}
+
+// All lists the shard's partitions. Those that leave while somebody waits are retired then.
+func (s *Table) All() []*Hosted {
+	o := &s.hostOrder
+	if len(o.added) == 0 && !o.gone {
+		return o.list
+	}
+	order.Sort(o.added, func(a, b *Hosted) int { return a.Partition.Compare(b.Partition) })
+	merged := make([]*Hosted, 0, len(s.hosts))
+	add := func(host *Hosted) {
+		if s.hosts[host.Partition] == host {
+			merged = append(merged, host)
+		}
+	}
+	for _, host := range o.list {
+		for len(o.added) > 0 && o.added[0].Partition.Compare(host.Partition) < 0 {
+			add(o.added[0])
+			o.added = o.added[1:]
+		}
+		if !o.gone {
+			merged = append(merged, host)
+		} else {
+			add(host)
+		}
+	}
+	for _, host := range o.added {
+		add(host)
+	}
+	o.list, o.added, o.gone = merged, nil, false
+	return merged
+}
+
+// RetireAll ends the service of all partitions at shutdown, and returns their logs.
+func (s *Table) RetireAll() []*log.Log {
+	var logs []*log.Log
+	for _, host := range s.All() {
+		s.endLeadership(host)
+	}
+	for _, host := range s.All() {
+		host.Retired = true
+		logs = append(logs, host.Log)
+	}
+	s.hostOrder.moves++
+	return logs
+}
+
+// Get returns a partition, or nil if it is not open on this shard.
+func (s *Table) Get(id kafka.TopicPartition) *Hosted { return s.hosts[id] }
+
+// Version changes whenever a partition is added, removed or assigned a role.
+func (s *Table) Version() int { return s.hostOrder.moves }
+
+// Unsorted returns the partitions in two lists, without the cost of sorting. The lists may include
+// retired partitions.
+func (s *Table) Unsorted() (older, newer []*Hosted) { return s.hostOrder.list, s.hostOrder.added }
+
+// HostsAll reports whether the shard has every partition that is its own, but for those whose
+// directories are missing. One that was offline for want of room may have been opened since.
+func (s *Table) HostsAll() bool {
+	for topic := range s.Image.Topics() {
+		for i, p := range topic.Partitions() {
+			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+			if s.HasReplica(id, p) && s.hosts[id] == nil && !slices.Contains(s.store.Recovered.Missing, id) {
+				return false
+			}
+		}
+	}
+	return true
+}

@@ -1,0 +1,61 @@
+package produce
+
+import (
+	"errors"
+
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// leaveWindow takes a request out of the window at once.
+func (p *produce) leaveWindow() {
+	if p.sample.Bytes > 0 {
+		p.ticket.Session.MoveWindow(0, p.sample)
+	}
+}
+
+// appendedBatch is a batch that is replicated once the highWatermark is above its baseOffset.
+type appendedBatch struct {
+	id         kafka.TopicPartition
+	baseOffset kafka.Offset
+}
+
+// leaveWindowWhenReplicated is leaveWindow once the ISR has the batches. Every leg is home.
+func (p *produce) leaveWindowWhenReplicated() {
+	if p.sample.Bytes == 0 || p.request.Acks == -1 {
+		p.leaveWindow()
+		return
+	}
+	s, session, sample := p.handler, p.ticket.Session, p.sample
+	byShard := make([][]appendedBatch, len(p.legs))
+	for i := range p.entries {
+		if e, outcome := &p.entries[i], &p.response.Partitions[i]; outcome.Error == kafka.None {
+			byShard[e.shard] = append(byShard[e.shard], appendedBatch{e.id, outcome.BaseOffset})
+		}
+	}
+	s.World.Loop.Spawn("await replication", func(t *task.Task) {
+		for shard, batches := range byShard {
+			if len(batches) > 0 {
+				s.shards.On(t, shard, "await replication", func(t *task.Task, owner *Handler) {
+					owner.awaitReplicated(t, batches)
+				})
+			}
+		}
+		session.MoveWindow(0, sample)
+	})
+}
+
+// awaitReplicated waits as long as healthy followers lack one of the batches.
+func (s *Handler) awaitReplicated(t *task.Task, batches []appendedBatch) {
+	lag := kafka.Milliseconds(s.Node.Cluster.LagMs)
+	recheck := session.WindowHorizon(lag) / 2
+	for _, b := range batches {
+		host, end := s.get(b.id), b.baseOffset+1
+		for host != nil && host.Replicating(t.Now(), end, lag) {
+			if !errors.Is(host.AwaitAcknowledged(t, end, t.Now().Plus(recheck)), task.ErrDeadline) {
+				break
+			}
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package produce
+
+import (
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/quotas"
+	"odradek/broker/internal/session"
+	"odradek/broker/internal/shard"
+	"odradek/broker/internal/storage"
+	"odradek/core/coordinator"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// Metadata is the part of cluster.Manager that this package uses.
+type Metadata interface {
+	AwaitReceivedMetadata(t *task.Task)
+}
+
+// Verifier is the part of transactions.Handler that this package uses.
+type Verifier interface {
+	VerifyPartition(t *task.Task, host *partitions.Hosted, id string, producer coordinator.Producer,
+		add bool) kafka.ErrorCode
+}
+
+// Handler serves the Produce requests of a shard.
+type Handler struct {
+	*shard.Context
+	shards       shard.Siblings[*Handler]
+	store        *storage.Store
+	partitions   *partitions.Table
+	sessions     *session.Server
+	quotas       *quotas.Manager
+	cluster      Metadata
+	transactions Verifier
+
+	// idleProduces are finished requests, kept for reuse.
+	idleProduces []*produce
+	// oldestProduce and newestProduce are the ends of the list of waiting requests, which
+	// produceSweep checks for timeouts.
+	oldestProduce, newestProduce *produce
+	produceSweep                 *task.Timer
+	// remoteLegs are the legs of other shards' requests that wait here.
+	remoteLegs []*produceLeg
+	// delayed are the appends that wait for journal space, in order.
+	delayed []delayedEntry
+	// deferred are the large batches and the batches queued after them, in order.
+	deferred      []deferredEntry
+	deferredBytes int
+	// enteringBytes is the size of the batches that wait for transaction coordinators.
+	enteringBytes int
+}
+
+// Dependencies are the components that a Handler uses.
+type Dependencies struct {
+	Store        *storage.Store
+	Partitions   *partitions.Table
+	Sessions     *session.Server
+	Quotas       *quotas.Manager
+	Cluster      Metadata
+	Transactions Verifier
+}
+
+// New returns the Handler of a shard.
+func New(ctx *shard.Context, d Dependencies) *Handler {
+	s := &Handler{Context: ctx, store: d.Store, partitions: d.Partitions, sessions: d.Sessions,
+		quotas: d.Quotas, cluster: d.Cluster, transactions: d.Transactions}
+	s.shards = shard.Register(ctx, s)
+	s.produceSweep = ctx.World.Loop.NewTimer(s.sweepProduces)
+	return s
+}
+
+// Receive handles a message from another shard and reports whether it was for this package.
+func (s *Handler) Receive(message any) bool {
+	switch m := message.(type) {
+	case *produceLeg:
+		s.quotas.Timed(m.produce.timed, func() { m.begin(s) })
+	case produceLegDone:
+		m.arrive()
+	case produceLate:
+		m.arrive()
+	default:
+		return false
+	}
+	return true
+}

@@ -1,0 +1,29 @@
+package quotas
+
+import (
+	"odradek/broker/stats"
+	"odradek/core/quota"
+)
+
+// throttledClientsMax bounds the throttled clients that a shard reports by name.
+const throttledClientsMax = 1000
+
+func (s *Manager) AddMetrics(into *stats.Snapshot) {
+	for kind := range quota.Kinds {
+		into.Add(s.throttles[kind], "odradek_throttles_total", "quota", kind.String())
+		into.Add(s.throttled[kind].Milliseconds(), "odradek_throttle_time_ms_total",
+			"quota", kind.String())
+	}
+	left := throttledClientsMax
+	for _, b := range s.buckets.All() {
+		if b.Throttled == 0 || b.Kind == quota.Accepts || left == 0 {
+			continue
+		}
+		left--
+		labels := []string{"quota", b.Kind.String(), "user", b.Subject, "client_id", b.Client}
+		if b.Kind == quota.Connections {
+			labels = append(labels[:2], "ip", b.Subject)
+		}
+		into.Add(b.Throttled.Milliseconds(), "odradek_client_throttle_time_ms_total", labels...)
+	}
+}

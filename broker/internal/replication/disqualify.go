@@ -1,0 +1,70 @@
+package replication
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+)
+
+// An eligible replica that is damaged or gone must not be elected, and can't be fetched again as
+// long as it might be. So its shard tells the controller, until the metadata show that. A node that
+// starts does so before it asks to be unfenced.
+
+// DisqualifyCorrupt begins that for a topic's replicas on this shard. The shard has the topic's
+// metadata already.
+func (s *Manager) DisqualifyCorrupt(topic *image.Topic) {
+	for i := range topic.Partitions() {
+		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+		if !s.isToDisqualify(id, topic.Partition(id.Partition)) || slices.Contains(s.disqualifying, id) {
+			continue
+		}
+		if s.disqualifying = append(s.disqualifying, id); len(s.disqualifying) == 1 {
+			s.World.Loop.Spawn("disqualify damaged replicas", s.disqualifyLoop)
+		}
+	}
+}
+
+// isToDisqualify reports whether this broker may be elected for a partition, which may be nil, and
+// lacks its records.
+func (s *Manager) isToDisqualify(id kafka.TopicPartition, p *image.Partition) bool {
+	return s.Node.Cluster != nil && p != nil && controller.MayDisqualify(p, s.Node.NodeID) &&
+		s.partitions.HasReplica(id, p) && s.damageOf(id) != nil
+}
+
+// disqualifyLoop runs as long as s.disqualifying has partitions.
+func (s *Manager) disqualifyLoop(t *task.Task) {
+	for ; ; t.Sleep(alterPause) {
+		s.disqualifying = slices.DeleteFunc(s.disqualifying, func(id kafka.TopicPartition) bool {
+			return s.Stopping || !s.isToDisqualify(id, s.Image.Partition(id))
+		})
+		if len(s.disqualifying) == 0 {
+			return
+		}
+		q := kmsg.NewPtrAlterPartitionRequest()
+		q.Version, q.BrokerID = alterPartitionVersion, int32(s.Node.NodeID)
+		q.BrokerEpoch = int64(s.BrokerEpoch())
+		for _, id := range s.disqualifying[:min(len(s.disqualifying), s.alteredAtOnce(0))] {
+			p := s.Image.Partition(id)
+			q.Topics = append(q.Topics, kmsg.AlterPartitionRequestTopic{TopicID: id.Topic,
+				Partitions: []kmsg.AlterPartitionRequestTopicPartition{{Partition: int32(id.Partition),
+					LeaderEpoch: int32(p.LeaderEpoch), PartitionEpoch: int32(p.PartitionEpoch)}}})
+		}
+		s.World.Trace.Event("not eligible", "", int64(len(q.Topics)), 0)
+		// the metadata tell
+		s.cluster.AlterPartition(t, q, alterPatience)
+	}
+}
+
+// AwaitDisqualified waits until no shard has a replica left to disqualify.
+func (s *Manager) AwaitDisqualified(t *task.Task) {
+	s.shards.OnAll(t, "await disqualified replicas", func(t *task.Task, other *Manager) {
+		for len(other.disqualifying) > 0 {
+			t.Sleep(alterPause)
+		}
+	})
+}

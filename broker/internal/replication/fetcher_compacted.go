@@ -1,0 +1,94 @@
+package replication
+
+import (
+	"encoding/binary"
+	"math"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// A follower that has a key's value and never receives its tombstone resurrects the key. One that
+// misses a transaction marker gives the transaction the outcome of the producer's next one, or
+// none. Two rules prevent this:
+//
+//  1. Nothing expires while an assigned replica lags (replica.Replica.HoldsTombstones). So from a
+//     follower's first fetch in a leader epoch, that leader keeps what the follower needs.
+//  2. Before a follower skips compacted offsets for the first time in a leader epoch, it verifies
+//     that nothing expired at or above its log end earlier. Otherwise it re-replicates the log.
+//
+// The second rule covers what the first cannot see: an old disk, a replica that was unassigned for
+// a while, a leader change during a fill, and a cleaner with stale metadata. Only committed records
+// are compacted, so it never discards a log that has all of them.
+
+// ExpiredEndTag is a private tagged field of a partition in OffsetForLeaderEpoch. It is empty in
+// the request. In the response it is the leader's log.Log.ExpiredEndOffset, an int64.
+const ExpiredEndTag = 10_000
+
+// admit applies the second rule to the next fetched batch, and reports whether to append it.
+func (f *fetched) admit(t *task.Task, b batch.Batch) (bool, error) {
+	l, epoch := f.host.Log, f.asked.leaderEpoch
+	if l.LogStartOffset() >= l.LogEndOffset() && l.OpenTransactions() == 0 {
+		l.MarkVerified(epoch) // nothing here waits for a tombstone or a marker
+	}
+	if !l.LeavesGap(b) || l.IsVerified(epoch) {
+		return true, nil
+	}
+	expiredEnd, ok := f.leaderExpiredEnd(t)
+	if !ok || !f.holds() {
+		return false, errLeaderBusy
+	}
+	if expiredEnd > l.LogEndOffset() {
+		return false, f.replicateAgain(t, "it may have missed a tombstone or a transaction marker")
+	}
+	l.MarkVerified(epoch)
+	return true, nil
+}
+
+// leaderExpiredEnd requests the leader's ExpiredEndOffset. A leader that ignores the tag may have
+// expired anything.
+func (f *fetched) leaderExpiredEnd(t *task.Task) (end kafka.Offset, ok bool) {
+	p := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
+	p.Partition = int32(f.host.Partition.Partition)
+	p.CurrentLeaderEpoch, p.LeaderEpoch = int32(f.asked.leaderEpoch), int32(f.asked.leaderEpoch)
+	p.UnknownTags.Set(ExpiredEndTag, nil)
+	q := kmsg.NewPtrOffsetForLeaderEpochRequest()
+	q.Version, q.ReplicaID = 4, int32(f.fetcher.manager.Node.NodeID)
+	q.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: f.host.Topic,
+		Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{p}}}
+	response, err := f.fetcher.peer.Ask(t, q, t.Now().Plus(followPatience))
+	answer, _ := response.(*kmsg.OffsetForLeaderEpochResponse)
+	if err != nil || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 ||
+		answer.Topics[0].Partitions[0].ErrorCode != 0 {
+		return 0, false
+	}
+	end = math.MaxInt64
+	answer.Topics[0].Partitions[0].UnknownTags.Each(func(tag uint32, value []byte) {
+		if tag == ExpiredEndTag && len(value) == 8 {
+			end = kafka.Offset(binary.BigEndian.Uint64(value))
+		}
+	})
+	return end, true
+}
+
+// replicateAgain discards the log. It restarts at offset 0 and not at the leader's log start, where
+// it would keep the transactions that were open there.
+func (f *fetched) replicateAgain(t *task.Task, reason string) error {
+	h := f.host
+	h.manager.World.Log.Warn("re-replicating a compacted log", "topic", h.Topic,
+		"partition", h.Partition.Partition, "leader", h.Leader(), "offset", h.Log.LogEndOffset(),
+		"reason", reason)
+	f.asked.passOver()
+	return f.beginAt(t, 0, 0)
+}
+
+// cannotTruncate reports whether truncating to an offset would not restore a prefix of the leader's
+// log. After an unclean election the truncated records may have replaced earlier ones. After
+// divergesInGap no committed record would remain.
+func (f *fetched) cannotTruncate(to kafka.Offset) bool {
+	return to < f.host.Log.CompactedEndOffset() ||
+		to < f.host.HighWatermark() && to == kafka.Offset(f.answer.LogStartOffset)
+}

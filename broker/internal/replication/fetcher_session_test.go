@@ -1,0 +1,102 @@
+package replication
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"pgregory.net/rapid"
+
+	"odradek/broker/fetchsession"
+	"odradek/core/kafka"
+)
+
+// leaderOfSessions is a leader as far as fetch sessions go.
+type leaderOfSessions struct {
+	cache *fetchsession.Cache
+	next  uint64
+}
+
+// take takes in a request as fetch.openSession does, and lists what it asks for.
+func (l *leaderOfSessions) take(q *kmsg.FetchRequest) (*kmsg.FetchResponse, []followAsked) {
+	answer := kmsg.NewPtrFetchResponse()
+	var session *fetchsession.Session
+	if q.SessionEpoch == fetchsession.InitialEpoch {
+		l.cache.Remove(q.SessionID)
+		session = l.cache.Create(0, true, 1, func() uint64 { l.next++; return l.next })
+	} else {
+		var code kafka.ErrorCode
+		session, code = l.cache.Find(0, q.SessionID, q.SessionEpoch, true)
+		if answer.ErrorCode = int16(code); code != kafka.None {
+			return answer, nil
+		}
+	}
+	for _, topic := range q.Topics {
+		for _, p := range topic.Partitions {
+			l.cache.Want(session, keyOf(topic.TopicID, p.Partition), fetchsession.Wanted{
+				Offset: kafka.Offset(p.FetchOffset), LogStartOffset: kafka.Offset(p.LogStartOffset),
+				CurrentLeaderEpoch: kafka.LeaderEpoch(p.CurrentLeaderEpoch),
+				LastFetchedEpoch:   kafka.LeaderEpoch(p.LastFetchedEpoch), BytesMax: p.PartitionMaxBytes})
+		}
+	}
+	for _, topic := range q.ForgottenTopics {
+		for _, p := range topic.Partitions {
+			l.cache.Forget(session, keyOf(topic.TopicID, p))
+		}
+	}
+	answer.SessionID = session.ID()
+	var known []followAsked
+	for p := session.First(); p != nil; p = p.Next() {
+		id := kafka.TopicPartition{Topic: p.Topic, Partition: p.Partition}
+		known = append(known, followAsked{id, p.CurrentLeaderEpoch, p.Offset, p.LogStartOffset,
+			p.LastFetchedEpoch, p.BytesMax})
+	}
+	slices.SortFunc(known, func(a, b followAsked) int { return a.partition.Compare(b.partition) })
+	return answer, known
+}
+
+func keyOf(topic [16]byte, partition int32) fetchsession.Key {
+	return fetchsession.Key{Topic: topic, Partition: kafka.Partition(partition)}
+}
+
+// Whatever a follower asks for next, and whatever gets lost on the way, the leader knows all of it.
+func TestLeadersKnowWhatFollowersAskFor(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		leader, follower := leaderOfSessions{cache: fetchsession.NewCache(1000)}, followSession{}
+		small := rapid.Int64Range(0, 2)
+		for range rapid.IntRange(1, 30).Draw(t, "requests") {
+			var asked []followAsked
+			for topic := range byte(3) {
+				for p := range kafka.Partition(3) {
+					if small.Draw(t, "has") == 0 {
+						continue
+					}
+					asked = append(asked, followAsked{
+						partition:   kafka.TopicPartition{Topic: kafka.TopicID{topic}, Partition: p},
+						leaderEpoch: kafka.LeaderEpoch(small.Draw(t, "epoch") / 2),
+						offset:      kafka.Offset(small.Draw(t, "offset"))})
+				}
+			}
+			q := kmsg.NewPtrFetchRequest()
+			follower.ask(q, asked)
+			answer, known := leader.take(q)
+			if answer.ErrorCode == 0 {
+				if diff := cmp.Diff(asked, known, cmp.AllowUnexported(followAsked{}),
+					cmpopts.EquateEmpty()); diff != "" {
+					t.Fatal(diff)
+				}
+			}
+			switch rapid.IntRange(0, 9).Draw(t, "fate") {
+			case 0:
+				answer = nil // it was lost
+			case 1:
+				leader.cache.Remove(answer.SessionID) // the next one is in vain
+			}
+			if follower.answered(answer) != (answer != nil && answer.ErrorCode == 0) {
+				t.Fatal("an answer is taken for none, or none for one")
+			}
+		}
+	})
+}

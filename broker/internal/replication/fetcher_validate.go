@@ -1,0 +1,73 @@
+package replication
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+)
+
+// A follower does not trust a fetch response. It rejects what cannot follow its log, and fetches
+// the same offset again after a pause, which makes the leader verify its copy (fetch_verify.go).
+
+// rejectPause is how long a partition is left out of fetch requests after a rejected response.
+// Other partitions of the same leader continue.
+const rejectPause = 200 * time.Millisecond
+
+// errBadResponse marks a response that the follower rejects.
+var errBadResponse = errors.New("invalid fetch response")
+
+func badResponse(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", errBadResponse, fmt.Sprintf(format, args...))
+}
+
+// rejectResponse logs a rejected response and pauses the partition.
+func (h *partition) rejectResponse(err error) {
+	h.manager.repairs.Rejected++
+	h.manager.World.Log.Warn("rejected a fetch response from the leader", h.LogAttrs(
+		"leader", h.Leader(), "offset", h.Log.LogEndOffset(), "error", err)...)
+	h.pauseFetching()
+}
+
+// pauseFetching leaves the partition out of fetch requests briefly, or until the leader changes.
+func (h *partition) pauseFetching() {
+	h.health.pausedUntil = h.manager.World.Loop.Now().Plus(rejectPause)
+	h.health.pausedEpoch = h.Epoch()
+}
+
+// isPaused reports whether the follower must not fetch now.
+func (h *partition) isPaused() bool {
+	return h.health.resigning ||
+		h.manager.World.Loop.Now() < h.health.pausedUntil && h.health.pausedEpoch == h.Epoch()
+}
+
+// checkHeader checks the fields of a fetched batch that its CRC does not cover. rest is the
+// remainder of the response.
+func (f *fetched) checkHeader(b batch.Batch, rest []byte) error {
+	l := f.host.Log
+	base, end := b.BaseOffset(), l.LogEndOffset()
+	gap := base > max(end, f.asked.offset)
+	last := kafka.NoLeaderEpoch
+	if end > l.LogStartOffset() {
+		last = l.EpochAt(end - 1)
+	}
+	switch {
+	case base < 0 || b.NextOffset() <= max(base, end):
+		return badResponse("a batch has base offset %d", base)
+	case gap && !f.host.Rules.CompactedTopic && int64(base) > f.answer.HighWatermark:
+		return badResponse("a batch at offset %d leaves a gap above the high watermark", base)
+	case b.LeaderEpoch() < last && b.LeaderEpoch() != kafka.NoLeaderEpoch:
+		return badResponse("leader epoch %d follows epoch %d", b.LeaderEpoch(), last)
+	case len(rest) < batch.HeaderSize:
+		return nil
+	}
+	switch next := batch.Batch(rest); {
+	case gap && next.BaseOffset() < b.NextOffset():
+		return badResponse("the batch at offset %d overlaps the next one", base)
+	case b.LeaderEpoch() > max(last, next.LeaderEpoch()) && next.LeaderEpoch() >= 0:
+		return badResponse("leader epoch %d precedes epoch %d", b.LeaderEpoch(), next.LeaderEpoch())
+	}
+	return nil
+}

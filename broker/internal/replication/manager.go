@@ -1,0 +1,74 @@
+package replication
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/shard"
+	"odradek/broker/internal/storage"
+	"odradek/broker/peer"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// Dialer is the part of dial.Dialer that this package uses.
+type Dialer interface {
+	NewBrokerPeer(address env.Address, clientID string) *peer.Peer
+}
+
+// Controller is the part of cluster.Manager that this package uses.
+type Controller interface {
+	AlterPartition(t *task.Task, q *kmsg.AlterPartitionRequest,
+		timeout time.Duration) (response kmsg.Response)
+	SendLogReports(t *task.Task, q *kmsg.AlterPartitionRequest, timeout time.Duration)
+}
+
+// Scrubber is the part of scrub.Scrubber that this package uses.
+type Scrubber interface {
+	VerifiesReads() bool
+}
+
+// Manager replicates the partitions of a shard: it runs the follower fetchers, maintains the ISR of
+// the partitions that the node leads, and repairs corrupt replicas.
+type Manager struct {
+	*shard.Context
+	shards     shard.Siblings[*Manager]
+	store      *storage.Store
+	partitions *partitions.Table
+	dialer     Dialer
+	cluster    Controller
+	scrubber   Scrubber
+
+	// fetchers has one fetcher for each leader.
+	fetchers []*fetcher
+	// caughtUp are the partitions whose ISR needs a check; isrMoved signals an addition.
+	caughtUp []*partitions.Hosted
+	isrMoved task.Signal
+	// copiesIn and copiesOut are the follower and leader replication throttles.
+	copiesIn, copiesOut throttle
+	repairs             repairs
+	// disqualifying are the corrupt replicas that are being reported to the controller.
+	disqualifying []kafka.TopicPartition
+	// reportsLogs is set while reportLogs runs.
+	reportsLogs bool
+}
+
+// Dependencies are the components that a Manager uses.
+type Dependencies struct {
+	Store      *storage.Store
+	Partitions *partitions.Table
+	Dialer     Dialer
+	Cluster    Controller
+	Scrubber   Scrubber
+}
+
+// New returns the Manager of a shard.
+func New(ctx *shard.Context, d Dependencies) *Manager {
+	s := &Manager{Context: ctx, store: d.Store, partitions: d.Partitions, dialer: d.Dialer,
+		cluster: d.Cluster, scrubber: d.Scrubber}
+	s.shards = shard.Register(ctx, s)
+	return s
+}

@@ -1,0 +1,38 @@
+package replication
+
+import (
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/shard"
+	"odradek/core/kafka"
+)
+
+// partition is a hosted partition with the state that this package keeps for it.
+type partition struct {
+	*partitions.Hosted
+	manager *Manager
+	// health is what is known about corruption; see repair.go.
+	health health
+	// lookedAt is set while the partition is among the shard's caughtUp.
+	lookedAt bool
+	// followed is the leader epoch under which the partition is being fetched.
+	followed kafka.LeaderEpoch
+	// leaderStart is where the leader's log began when this one had to begin anew.
+	leaderStart kafka.Offset
+	// nextFullFetch is when a follower with a full disk fetches again.
+	nextFullFetch kafka.Instant
+}
+
+// of returns this package's view of a hosted partition, or nil if hosted is nil.
+func (s *Manager) of(hosted *partitions.Hosted) *partition {
+	if hosted == nil {
+		return nil
+	}
+	p := shard.Attached[partition](&hosted.ReplicationState)
+	if p.Hosted == nil {
+		*p = partition{Hosted: hosted, manager: s, followed: kafka.NoLeaderEpoch}
+	}
+	return p
+}
+
+// get returns a partition, or nil if it is not open on this shard.
+func (s *Manager) get(id kafka.TopicPartition) *partition { return s.of(s.partitions.Get(id)) }

@@ -1,0 +1,302 @@
+package replication
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/storage"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+	"odradek/replica"
+)
+
+// A corrupt replica keeps serving and replicating everything outside its corrupt ranges, while a
+// task repairs it:
+//
+//	a read error or the scrub -> locate the range -> a leader hands over to another ISR member
+//	  -> overwrite the range with any peer's copy                          (repair_peer.go)
+//	  -> if none fits: read the leader's whole log, then re-replicate it   (fetch_again.go)
+//
+// Neither step discards an intact record that the leader could not return.
+
+const (
+	// The pause between attempts doubles from repairPauseMin to repairPauseMax.
+	repairPauseMin, repairPauseMax = 50 * time.Millisecond, 5 * time.Second
+	// patchAttempts is how often an overwrite is tried before re-replication is tried too.
+	patchAttempts = 5
+	// repairsAtATime bounds a shard's concurrent attempts, and so their memory and connections.
+	repairsAtATime = 4
+	// repairReminder is the interval at which corruption that remains is logged again.
+	repairReminder = 10 * time.Minute
+	// handOverPauseMax bounds the pause between two hand-overs of one replica. Without a pause,
+	// leadership would circulate when all replicas are corrupt.
+	handOverPauseMax = time.Hour
+)
+
+// repairs is the state and the counters of a shard's repairs.
+type repairs struct {
+	active int
+	free   task.Signal
+
+	RepairCounts
+}
+
+// RepairCounts are the corruption metrics of a shard: corruptions found, replicas under repair,
+// ranges patched, replicas re-replicated, and fetch responses rejected.
+type RepairCounts struct {
+	Found, Pending, Patched, Replaced, Rejected int64
+}
+
+// health is what a replica knows about corruption, its own and its leader's.
+type health struct {
+	// repair is nil unless the repair task runs.
+	repair *repair
+	// resigning stops a follower from fetching while it leaves the ISR to re-replicate.
+	resigning   bool
+	pausedEpoch kafka.LeaderEpoch
+	pausedUntil kafka.Instant
+}
+
+// repair is the state of a replica's repair task.
+type repair struct {
+	host *partition
+	// pause is the time until the next attempt.
+	pause time.Duration
+	// from and end are the offsets to verify because a read failed. unreadable is the error if that
+	// fails too.
+	from, end  kafka.Offset
+	unreadable error
+	// logged are the corrupt ranges that were logged.
+	logged []*log.Corruption
+	// blockedAt is where the leader's log could not be read in the last attempt, or NoOffset.
+	blockedAt kafka.Offset
+	// handOverEpoch is the last leader epoch in which the replica tried to hand over.
+	handOverEpoch kafka.LeaderEpoch
+	handOverAt    kafka.Instant
+	handOverPause time.Duration
+}
+
+// damaged returns why some of this replica's records cannot be read, or nil.
+func (h *partition) damaged() error {
+	if failed := h.Log.Failed(); errors.Is(failed, log.ErrCorrupt) {
+		return failed
+	}
+	if all := h.Log.Corruptions(); len(all) > 0 {
+		return all[0]
+	}
+	if r := h.health.repair; r != nil {
+		return r.unreadable
+	}
+	return nil
+}
+
+// readFailed handles a read error at an unknown offset: the whole log is verified, unless it is
+// already known to be corrupt.
+func (h *partition) readFailed(err error) {
+	if !errors.Is(err, env.ErrIO) && !errors.Is(err, log.ErrCorrupt) {
+		return
+	}
+	if h.damaged() != nil {
+		err = nil
+	}
+	h.verified(0, h.Log.LogEndOffset(), err)
+}
+
+// verified handles the result of reading a range of offsets, and starts a repair if one is needed.
+func (h *partition) verified(from, end kafka.Offset, err error) {
+	failed := errors.Is(err, env.ErrIO) || storage.IsUnlocated(err)
+	if h.Retired || !failed && h.damaged() == nil {
+		return
+	}
+	if failed {
+		h.manager.World.Log.Warn("cannot read a log", h.LogAttrs("error", err)...)
+	}
+	if !h.manager.scrubber.VerifiesReads() && !storage.IsUnlocated(err) {
+		return
+	}
+	r := h.health.repair
+	if r == nil {
+		r = &repair{host: h, blockedAt: kafka.NoOffset, handOverEpoch: kafka.NoLeaderEpoch}
+		h.health.repair = r
+		h.manager.World.Loop.Spawn("repair a replica", r.run)
+	}
+	if failed && r.from < r.end {
+		r.from, r.end = min(r.from, from), max(r.end, end)
+	} else if failed {
+		r.from, r.end = from, end
+	}
+}
+
+// propose returns the ISR change that this replica requests, or nil.
+func (h *partition) propose(s *Manager, now kafka.Instant, lag time.Duration) *replica.Proposal {
+	r := h.health.repair
+	if r != nil && h.damaged() != nil &&
+		(now >= r.handOverAt || h.Epoch() == r.handOverEpoch || h.Log.Failed() != nil) {
+		if p := h.HandOver(); p != nil {
+			if h.Epoch() != r.handOverEpoch {
+				r.handOverPause = min(max(4*r.handOverPause, repairPauseMax), handOverPauseMax)
+				r.pause = repairPauseMin
+				r.handOverEpoch, r.handOverAt = h.Epoch(), now.Plus(r.handOverPause)
+				s.World.Log.Warn("handing over leadership of a corrupt replica",
+					h.LogAttrs("epoch", h.Epoch())...)
+			}
+			return p
+		}
+	}
+	return h.Propose(now, lag, s.mayJoin)
+}
+
+func (r *repair) ended() bool {
+	return r.host.Retired || r.host.manager.Stopping || r.host.manager.DiskError != nil
+}
+
+func (r *repair) run(t *task.Task) {
+	h, s := r.host, r.host.manager
+	s.repairs.Pending++
+	r.pause = repairPauseMin
+	remindAt := t.Now()
+	if s.Node.Cluster != nil {
+		remindAt = remindAt.Plus(repairPauseMax)
+	}
+	for attempt := 0; ; attempt++ {
+		for s.repairs.active == repairsAtATime {
+			// Without a deadline the wait only ends by a notification.
+			_ = s.repairs.free.Wait(t, kafka.Never, "other repairs")
+		}
+		s.repairs.active++
+		err := r.attempt(t, attempt)
+		s.repairs.active--
+		s.repairs.free.Notify()
+		if r.ended() || h.damaged() == nil && r.from >= r.end {
+			break
+		}
+		if h.damaged() != nil && err != nil && t.Now() >= remindAt {
+			remindAt = t.Now().Plus(repairReminder)
+			s.World.Log.Error("cannot repair a corrupt replica", h.LogAttrs(
+				"corruption", h.damaged(), "error", err, "remedy", r.remedy())...)
+		}
+		t.Sleep(r.pause)
+		r.pause = min(2*r.pause, repairPauseMax)
+	}
+	s.repairs.Pending--
+	h.health.repair = nil
+}
+
+var errNoPeer = errors.New("no other replica is available")
+
+// attempt tries once to repair everything that is known to be wrong.
+func (r *repair) attempt(t *task.Task, number int) error {
+	h, s := r.host, r.host.manager
+	r.locate(t)
+	r.logNew()
+	if r.ended() || h.damaged() == nil {
+		return nil
+	}
+	if s.Node.Cluster == nil {
+		return errNoPeer
+	}
+	s.ScheduleISRCheck(h.Hosted)
+	var err error
+	for _, c := range h.Log.Corruptions() {
+		if failed := r.patch(t, c); failed != nil {
+			err = failed
+		}
+	}
+	if h.Log.Failed() != nil || errors.Is(err, log.ErrDifferentCopy) ||
+		number >= patchAttempts && (err != nil || r.unreadable != nil) {
+		failed := r.replicateAgain(t)
+		if err != nil && failed != nil {
+			return fmt.Errorf("%w; re-replicate: %w", err, failed)
+		}
+		return cmp.Or(err, failed)
+	}
+	return err
+}
+
+// locate verifies the offsets at which a read has failed. An error that does not repeat needs no
+// repair.
+func (r *repair) locate(t *task.Task) {
+	l := r.host.Log
+	for ; r.from < r.end && !r.ended() && l.Failed() == nil; t.Sleep(time.Millisecond) {
+		from := r.from
+		next, err := l.Verify(t, from, repairStepBytes)
+		switch {
+		case errors.Is(err, env.ErrIO) || errors.Is(err, log.ErrCorrupt):
+			if r.unreadable == nil {
+				r.host.manager.repairs.Found++
+			}
+			r.unreadable = err
+			return
+		case err != nil:
+			return
+		case r.from != from: // another read has failed at an earlier offset
+		case next > from:
+			r.from = next
+		default:
+			r.from = r.end
+		}
+	}
+	r.from, r.unreadable = r.end, nil
+}
+
+// logNew logs and counts the corrupt ranges that were found since the last call.
+func (r *repair) logNew() {
+	h, all := r.host, r.host.Log.Corruptions()
+	for _, c := range all {
+		if !slices.Contains(r.logged, c) {
+			h.manager.repairs.Found++
+			h.manager.World.Log.Warn("found a corrupt batch", h.LogAttrs("file", c.File,
+				"position", c.Position, "offset", c.Offset, "end_offset", c.End, "error", c.Cause)...)
+		}
+	}
+	r.logged = all
+}
+
+func (r *repair) remedy() string {
+	h, text := r.host, "stop the node and restore the file from a backup"
+	if h.ReplicaCount > 1 {
+		text = "start a broker that has an intact replica, or " + text
+	}
+	if all := h.Log.Corruptions(); len(all) > 0 && !h.CompactOnly {
+		text += fmt.Sprintf("; or discard all records up to the corruption: odradek delete-records "+
+			"%s --partition %d --before %d", h.Topic, h.Partition.Partition, all[0].End)
+	} else if len(all) > 0 {
+		text += fmt.Sprintf("; consumers can continue at offset %d", all[0].End)
+	}
+	return text
+}
+
+// RepairCounts returns the corruption metrics.
+func (s *Manager) RepairCounts() RepairCounts { return s.repairs.RepairCounts }
+
+// ReportReadError starts a repair if err, from a read of p at an unknown offset, shows corruption.
+func (s *Manager) ReportReadError(p *partitions.Hosted, err error) { s.of(p).readFailed(err) }
+
+// ReportVerified records the result of verifying a range of p, and starts a repair if needed.
+func (s *Manager) ReportVerified(p *partitions.Hosted, from, end kafka.Offset, err error) {
+	s.of(p).verified(from, end, err)
+}
+
+// ReadVerified is ReadCold after verification: the range ends before the first corrupt batch.
+func (s *Manager) ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset,
+	bytesMax int, atLeastOne bool) (log.Range, error) {
+	for s.scrubber.VerifiesReads() && h.Log.Failed() == nil && !h.Truncating {
+		end, err := h.Log.Verify(t, offset, bytesMax)
+		if errors.Is(err, log.ErrInterrupted) {
+			t.Sleep(time.Millisecond)
+			continue
+		}
+		if s.ReportVerified(h, offset, offset+1, err); err != nil {
+			return log.Range{}, err
+		}
+		h.Log.NoteVerifiedRead(offset, end, t.Now())
+		break
+	}
+	return h.Log.ReadCold(t, offset, upTo, bytesMax, atLeastOne)
+}

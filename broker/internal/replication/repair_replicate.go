@@ -1,0 +1,182 @@
+package replication
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// A replica whose directory is missing, or whose log cannot be repaired in place, re-replicates the
+// leader's log. It first leaves the ISR and the ELR (disqualify.go), so that it cannot be elected
+// before it has caught up. The last ISR member stays as it is if the ELR is empty: an empty log in
+// its place would truncate all other replicas.
+
+// resignTimeout is how long a follower stops fetching while it tries to leave the ISR.
+const resignTimeout = 2 * time.Second
+
+// ReplaceMissing releases a topic's replicas on this shard whose directories are missing and whose
+// records other brokers have. They are created when the topic is opened.
+func (s *Manager) ReplaceMissing(_ *task.Task, topic *image.Topic) {
+	for i, p := range topic.Partitions() {
+		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+		if s.get(id) != nil || !s.partitions.HasReplica(id, p) || !s.isDispensable(p) {
+			continue
+		}
+		if damage := s.damageOf(id); damage != nil {
+			if _, hasFiles := s.store.Recovered.Find(id); !hasFiles {
+				s.startsOver(topic, id, damage)
+			}
+		}
+	}
+}
+
+// startsOver records that a replica restarts with an empty log.
+func (s *Manager) startsOver(topic *image.Topic, id kafka.TopicPartition, damage error) {
+	leader := topic.Partition(id.Partition).Leader
+	s.store.Discard(id)
+	s.repairs.Replaced++
+	s.World.Trace.Event("fetched again", topic.Name, int64(id.Partition), int64(leader))
+	s.Notify(fmt.Errorf("%s-%d is fetched again from broker %d: %w", topic.Name, id.Partition, leader,
+		damage))
+}
+
+// isDispensable reports whether this broker is in neither the ISR nor the ELR of a partition, and
+// another broker leads it.
+func (s *Manager) isDispensable(p *image.Partition) bool {
+	self := s.Node.NodeID
+	return s.Node.Cluster != nil && p.Leader != kafka.NoBroker && p.Leader != self &&
+		!slices.Contains(p.ISR, self) && !slices.Contains(p.ELR, self)
+}
+
+// damageOf returns why a partition's whole log is unusable, or nil.
+func (s *Manager) damageOf(id kafka.TopicPartition) error {
+	var damage error
+	if host := s.get(id); host != nil {
+		damage = host.Log.Failed()
+	} else {
+		damage = s.store.RecoveryError(id)
+	}
+	if !errors.Is(damage, log.ErrCorrupt) {
+		return nil
+	}
+	return damage
+}
+
+// replicateAgain replaces the replica by an empty one, if the leader's whole log is readable.
+func (r *repair) replicateAgain(t *task.Task) error {
+	h := r.host
+	leader := h.Leader()
+	from, ok := r.source(leader)
+	if !ok {
+		return errors.New("no other broker leads the partition")
+	}
+	defer from.Close()
+	start, end, err := r.probe(t, from)
+	if err != nil {
+		return fmt.Errorf("verify the log of leader %d: %w", leader, err)
+	}
+	// The replica leaves the ISR first, so that it is not elected during a long verification.
+	h.health.resigning = true
+	defer func() { h.health.resigning = false }()
+	if !r.leaveISR(t) {
+		return errors.New("the controller did not remove the replica from the ISR")
+	}
+	if err := r.readAll(t, from, start, end); err != nil {
+		return fmt.Errorf("verify the log of leader %d: %w", leader, err)
+	}
+	r.replace(t, leader)
+	return nil
+}
+
+// probe returns the leader's committed offsets, if it can read the offset that is most likely to
+// fail. So a corrupt leader's log is not read again and again.
+func (r *repair) probe(t *task.Task, leader repairSource) (start, end kafka.Offset, err error) {
+	if start, err = leader.logStart(t); err != nil {
+		return 0, 0, err
+	}
+	if all := r.host.Log.Corruptions(); len(all) > 0 && r.blockedAt == kafka.NoOffset {
+		r.blockedAt = all[0].Offset
+	}
+	_, end, err = leader.fetch(t, max(start, r.blockedAt), 1)
+	if errors.Is(err, kafka.ErrOffsetOutOfRange) {
+		r.blockedAt = start
+	} else if err == nil && end < r.host.HighWatermark() && r.host.Log.Failed() == nil {
+		err = fmt.Errorf("its high watermark is only %d", end)
+	}
+	return start, end, err
+}
+
+// readAll reads a range of the leader's log, which the leader verifies as it responds.
+func (r *repair) readAll(t *task.Task, leader repairSource, offset, end kafka.Offset) error {
+	for offset < end && !r.ended() {
+		r.blockedAt = offset
+		batches, _, err := leader.fetch(t, offset, repairStepBytes)
+		if err != nil {
+			return err
+		} else if len(batches) == 0 {
+			return fmt.Errorf("no records at offset %d", offset)
+		}
+		offset = batches[len(batches)-1].NextOffset()
+	}
+	return nil
+}
+
+// leaveISR waits until the replica, which has stopped fetching, cannot be elected. The leader
+// may propose it for the ISR while the epoch of its last fetch lasts. An offline log never fetched.
+func (r *repair) leaveISR(t *task.Task) bool {
+	h, s := r.host, r.host.manager
+	fetchedIn := h.Epoch()
+	for until := t.Now().Plus(resignTimeout); t.Now() < until && !r.ended(); t.Sleep(alterPause) {
+		p := s.Image.Partition(h.Partition)
+		if p != nil && s.isDispensable(p) && (p.LeaderEpoch > fetchedIn || h.Log.Failed() != nil) {
+			return true
+		}
+		if !r.resign(t) {
+			break
+		}
+	}
+	return false
+}
+
+// resign asks the controller to remove this follower from the ISR and the ELR, in a new leader
+// epoch. The metadata shows the result. It reports false if the controller rejects the request, as
+// one of an older version does.
+func (r *repair) resign(t *task.Task) bool {
+	h, s := r.host, r.host.manager
+	q := kmsg.NewPtrAlterPartitionRequest()
+	q.Version, q.BrokerID = alterPartitionVersion, int32(s.Node.NodeID)
+	q.BrokerEpoch = int64(s.BrokerEpoch())
+	q.Topics = []kmsg.AlterPartitionRequestTopic{{TopicID: h.Partition.Topic,
+		Partitions: []kmsg.AlterPartitionRequestTopicPartition{{
+			Partition: int32(h.Partition.Partition), LeaderEpoch: int32(h.Epoch()),
+			LeaderRecoveryState: int8(record.Recovering)}}}}
+	response := s.cluster.AlterPartition(t, q, resignTimeout)
+	answer, ok := response.(*kmsg.AlterPartitionResponse)
+	return !ok || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 ||
+		kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode) != kafka.ErrInvalidRequest
+}
+
+// replace deletes the log and opens an empty one, if the metadata allows that now.
+func (r *repair) replace(t *task.Task, leader kafka.BrokerID) {
+	h, s := r.host, r.host.manager
+	s.partitions.BeginChange(t)
+	defer s.partitions.EndChange()
+	p, damage := s.Image.Partition(h.Partition), h.damaged()
+	if r.ended() || p == nil || damage == nil || p.Leader != leader || !s.isDispensable(p) {
+		return
+	}
+	topic := s.Image.TopicByID(h.Partition.Topic)
+	s.startsOver(topic, h.Partition, damage)
+	s.partitions.Drop(t, h.Hosted)
+	s.partitions.Reopen(t, topic)
+	s.UpdateFetchers()
+}

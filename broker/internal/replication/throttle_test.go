@@ -1,0 +1,36 @@
+package replication
+
+import (
+	"testing"
+	"time"
+
+	"odradek/core/kafka"
+)
+
+// A throttle lets through what it is set to, however much passes at a time, and whatever it was
+// asked before.
+func TestThrottle(t *testing.T) {
+	for _, c := range []struct{ rate, batch int64 }{{1000, 1}, {1000, 700}, {1 << 30, 1 << 20},
+		{3, 1000}} {
+		var th throttle
+		th.set(c.rate)
+		passed, now := int64(0), kafka.Instant(0)
+		const seconds = 1000
+		for ; now < kafka.Instant(seconds*time.Second); now = now.Plus(10 * time.Millisecond) {
+			if th.open(now) {
+				th.pass(c.batch)
+				passed += c.batch
+			}
+		}
+		most := c.rate*(seconds+1) + c.batch
+		if passed > most || passed < min(c.rate, 100*c.batch)*seconds-c.batch-c.rate {
+			t.Errorf("%d a second, %d at a time: %d in %d seconds", c.rate, c.batch, passed, seconds)
+		}
+	}
+	var th throttle
+	th.set(1 << 62)
+	th.pass(1 << 40)
+	if !th.open(0) {
+		t.Error("what is not bounded is held back")
+	}
+}

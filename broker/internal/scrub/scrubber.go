@@ -1,0 +1,196 @@
+package scrub
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"odradek/broker/internal/shard"
+	"odradek/broker/stats"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+)
+
+// Scrubber verifies the logs of a shard in the background, at a limited rate.
+type Scrubber struct {
+	*shard.Context
+
+	// scrubAll calls ScrubLog for each log, in partition order.
+	scrubAll func(*task.Task)
+	config   config.Scrub
+	// running is set while the task exists; changed wakes it when the configuration changes.
+	running bool
+	changed task.Signal
+	at      scrubPosition
+	saveAt  kafka.Instant
+	saveIn  time.Duration
+	// bytes, passes and indexes are counters for metrics.
+	bytes, passes, indexes int64
+}
+
+// New returns the Scrubber of a shard.
+func New(ctx *shard.Context, scrubAll func(*task.Task)) *Scrubber {
+	return &Scrubber{Context: ctx, scrubAll: scrubAll}
+}
+
+// The scrub reads every log of a shard at a limited rate, on leaders and followers, so that
+// corruption is found while other replicas still have the records. A pass visits the partitions in
+// order and saves its position, so a restart resumes it.
+
+const (
+	// scrubStepBytes is the most that is read between two pauses, apart from one large batch.
+	scrubStepBytes = 1 << 20
+	// scrubCostMin is the least that a step counts against the rate. It bounds the IOPS on nodes
+	// with many small partitions.
+	scrubCostMin = 32 << 10
+	// The position is first saved after scrubSaveMin. The interval then doubles up to scrubSaveMax.
+	scrubSaveMin, scrubSaveMax = time.Second, time.Minute
+	// scrubDelay keeps the scrub out of a node's first moments.
+	scrubDelay = time.Second
+)
+
+// scrubPosition is the content of the file odradek.scrub-SHARD. It is only a hint: without it a new
+// pass starts.
+type scrubPosition struct {
+	// Started is when the latest pass started, and Completed when one last ended.
+	Started   kafka.Timestamp `json:"started"`
+	Completed kafka.Timestamp `json:"completed"`
+	// Active is set during a pass, which continues at Offset of that partition.
+	Active    bool            `json:"active"`
+	Topic     [16]byte        `json:"topic"`
+	Partition kafka.Partition `json:"partition"`
+	Offset    kafka.Offset    `json:"offset"`
+}
+
+// Configure applies the settings, and starts the scrub if it is enabled and the node serves.
+func (s *Scrubber) Configure(layers config.Layers) {
+	s.config = layers.Scrub()
+	s.changed.Broadcast()
+	if !s.running && s.Serving && s.Enabled() {
+		s.running = true
+		s.World.Loop.Spawn("scrub", s.scrubLoop)
+	}
+}
+
+func (s *Scrubber) Enabled() bool {
+	return s.config.BytesPerSecond > 0 && !s.Stopping && s.DiskError == nil
+}
+
+func (s *Scrubber) scrubLoop(t *task.Task) {
+	t.Sleep(scrubDelay)
+	s.at = s.loadScrubPosition(t)
+	s.saveIn, s.saveAt = scrubSaveMin, t.Now().Plus(scrubSaveMin)
+	for s.Enabled() {
+		now := s.World.Clock.Wall()
+		switch since := int64(now - s.at.Started); {
+		case s.at.Active:
+			s.scrubPass(t)
+		case since < 0 || since >= s.config.IntervalMs:
+			s.at = scrubPosition{Started: now, Completed: s.at.Completed, Active: true}
+		default:
+			wait := kafka.Milliseconds(min(s.config.IntervalMs-since, time.Hour.Milliseconds()))
+			_ = s.changed.Wait(t, t.Now().Plus(wait), "the next scrub pass") // either way, check again
+		}
+	}
+	s.running = false
+}
+
+// scrubPass continues the active pass until it ends or the scrub is disabled.
+func (s *Scrubber) scrubPass(t *task.Task) {
+	before := s.bytes
+	s.scrubAll(t)
+	if !s.Enabled() {
+		return
+	}
+	s.at.Active, s.at.Completed = false, s.World.Clock.Wall()
+	s.passes++
+	report := s.World.Log.Info
+	if s.bytes-before < scrubStepBytes {
+		report = s.World.Log.Debug
+	}
+	report("scrub pass completed", "shard", s.Index(), "bytes", s.bytes-before,
+		"duration", kafka.Milliseconds(int64(s.at.Completed-s.at.Started)))
+	s.saveScrubPosition(t)
+}
+
+// ScrubLog verifies the part of a log that the pass has not covered, and reports each step.
+func (s *Scrubber) ScrubLog(t *task.Task, id kafka.TopicPartition, l *log.Log,
+	report func(from, end kafka.Offset, err error)) {
+	order := id.Compare(kafka.TopicPartition{Topic: s.at.Topic, Partition: s.at.Partition})
+	if order < 0 || !s.Enabled() {
+		return
+	} else if order > 0 {
+		s.at.Topic, s.at.Partition, s.at.Offset = id.Topic, id.Partition, 0
+	}
+	for scrub := l.NewScrub(s.at.Offset); s.Enabled() && !scrub.Done(); {
+		rate := max(s.config.BytesPerSecond/int64(s.World.Shards.Count()), 1)
+		started := t.Now()
+		done, err := scrub.Step(t, int(min(max(rate, scrubCostMin), scrubStepBytes)))
+		report(s.at.Offset, scrub.Offset(), err)
+		s.at.Offset, s.bytes = scrub.Offset(), s.bytes+done.Bytes
+		for _, name := range done.Indexes {
+			s.indexes++
+			s.World.Log.Warn("repaired a corrupt index", "file", name)
+		}
+		if t.Now() >= s.saveAt {
+			s.saveScrubPosition(t)
+		}
+		cost := time.Duration(max(done.Bytes, scrubCostMin)) * time.Second / time.Duration(rate)
+		until := max(started.Plus(cost), t.Now().Plus(time.Millisecond))
+		_ = s.changed.Wait(t, until, "the scrub's rate limit") // a new rate applies at once
+	}
+}
+
+func (s *Scrubber) scrubFile() string { return fmt.Sprint("odradek.scrub-", s.Index()) }
+
+func (s *Scrubber) loadScrubPosition(t *task.Task) (at scrubPosition) {
+	file, err := s.World.Disk.Open(s.scrubFile())
+	if err != nil {
+		return scrubPosition{}
+	}
+	defer file.Close()
+	text := make([]byte, min(file.Size(), env.BlockSize))
+	if n, err := file.ReadAt(t, text, 0); err != nil || json.Unmarshal(text[:n], &at) != nil {
+		return scrubPosition{}
+	}
+	return at
+}
+
+func (s *Scrubber) saveScrubPosition(t *task.Task) {
+	s.saveIn = min(2*s.saveIn, scrubSaveMax)
+	s.saveAt = t.Now().Plus(s.saveIn)
+	if s.Stopping || s.World.Disk.Full() {
+		return
+	}
+	text, err := json.Marshal(s.at)
+	if err == nil {
+		err = env.ReplaceFile(t, s.World.Disk, s.scrubFile(), s.scrubFile()+".tmp", text)
+	}
+	if err != nil {
+		s.World.Log.Warn("cannot save the scrub position", "file", s.scrubFile(), "error", err)
+	}
+}
+
+// AddMetrics adds the progress of the scrub to a metrics snapshot.
+func (s *Scrubber) AddMetrics(into *stats.Snapshot) {
+	into.Add(s.bytes, "odradek_scrub_read_bytes_total")
+	shard := fmt.Sprint(s.Index())
+	into.Add(s.passes, "odradek_scrub_passes_total", "shard", shard)
+	into.Add(int64(s.at.Completed)/1000, "odradek_scrub_completed_timestamp_seconds",
+		"shard", shard)
+}
+
+// IndexesRepaired returns the number of corrupt indexes that the scrub has rebuilt.
+func (s *Scrubber) IndexesRepaired() int64 { return s.indexes }
+
+// CountScrubbed records bytes that a pass verified outside ScrubLog.
+func (s *Scrubber) CountScrubbed(bytes int) { s.bytes += int64(bytes) }
+
+// VerifiesReads reports whether fetches verify records at all. A single node has no replica to
+// protect, so disabling the scrub disables this too.
+func (s *Scrubber) VerifiesReads() bool {
+	return s.Node.Cluster != nil || s.config.BytesPerSecond > 0
+}

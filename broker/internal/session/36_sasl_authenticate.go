@@ -1,0 +1,53 @@
+package session
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/core/wire"
+)
+
+// SaslAuthenticate (key 36) carries one message of a login, and the reply to it. A failure is
+// answered after connection.failed.authentication.delay.ms, and the connection is closed.
+//
+// Versions: 1 tells for how long the session holds (KIP-368).
+func (s *Server) saslAuthenticate(t *task.Task, q *Request,
+	body *kmsg.SASLAuthenticateRequest) kmsg.Response {
+	response := kmsg.NewPtrSASLAuthenticateResponse()
+	if l := q.Session.login; l == nil || l.state != exchanging {
+		response.ErrorCode = int16(kafka.ErrIllegalSASLState)
+		response.ErrorMessage = new("SaslAuthenticate request received after successful authentication")
+		return response
+	}
+	result, sessionMs := q.Session.stepLogin(t, body.SASLAuthBytes)
+	if result.Failure != nil {
+		response.ErrorCode = int16(kafka.ErrSASLAuthenticationFailed)
+		response.ErrorMessage = &result.Failure.Message
+		return response
+	}
+	response.ErrorMessage = new(string) // empty, as Kafka's is
+	response.SASLAuthBytes, response.SessionLifetimeMillis = result.Reply, sessionMs
+	return response
+}
+
+// receiveBare takes a message of a login that comes without a header. A failure has no answer.
+func (s *Session) receiveBare(frame *env.Frame) {
+	message, k, server := slices.Clone(frame.Payload), s.take(), s.server
+	frame.Release()
+	s.exclusive = true
+	s.updatePause()
+	server.World.Loop.Spawn("a message of SASL", func(t *task.Task) {
+		result, _ := s.stepLogin(t, message)
+		if result.Failure != nil {
+			k.SkipResponse()
+			return
+		}
+		server.Scratch = append(wire.BeginFrame(server.Scratch[:0]), result.Reply...)
+		wire.EndFrame(server.Scratch, 0, 0)
+		server.RespondScratch(k)
+	})
+}

@@ -1,0 +1,103 @@
+package session
+
+import (
+	"time"
+
+	"odradek/core/kafka"
+)
+
+// A producer that outruns replication would push healthy followers out of the ISR. So, with any
+// acks, a connection is not read while its unreplicated bytes exceed a window:
+//
+//	window = windowBytesMin + the connection's bytes that were replicated in the last horizon
+//
+// On a fast link the window doubles with each round trip and is soon out of reach. On a slow one it
+// keeps followers about one horizon behind, however many partitions share the link. TCP carries the
+// pressure to the client: no request is rejected or reordered, and other connections are read.
+//
+// Only samples are followed to the highWatermark. Each stands for all bytes since the one before.
+const (
+	// windowBytesMin is the window of a connection that was idle.
+	windowBytesMin = 256 << 10
+	// windowBytesMax bounds the backlog that a sudden loss of bandwidth leaves. It covers the fetch
+	// response that a follower is writing and the next two.
+	windowBytesMax = 30 << 20
+	// samplesPerWindow is the least number of samples in a full window of small requests.
+	samplesPerWindow = 8
+	// The horizon is this fraction of replica.lag.time.max.ms, and at most horizonMax.
+	horizonsPerLag = 8
+	horizonMax     = 2 * time.Second
+	// backpressureLogInterval is the period over which a connection's pauses are summed and logged.
+	backpressureLogInterval = 10 * time.Second
+)
+
+// produceWindow is the flow control of one connection's Produce requests.
+type produceWindow struct {
+	// unsampled counts the bytes since the last sample, unreplicated those of samples in flight.
+	unsampled, unreplicated int64
+	samples                 int64
+	// replicated decays over the horizon; it is as of updated.
+	replicated int64
+	updated    kafka.Instant
+	// full pauses the connection. paused is for how long it has since countedFrom.
+	full        bool
+	paused      time.Duration
+	countedFrom kafka.Instant
+}
+
+func (w *produceWindow) size() int64 { return windowBytesMin + w.replicated }
+
+// WindowSample is a request that is followed until it is replicated; zero for other requests.
+type WindowSample struct {
+	Bytes   int64
+	entered kafka.Instant
+}
+
+// EnterWindow counts a request.
+func (s *Session) EnterWindow(bytes int) (sample WindowSample) {
+	if s.server.Node.Cluster == nil {
+		return sample
+	}
+	w := &s.window
+	// The distance varies, so that a client that cycles through partitions has all of them sampled.
+	distance := w.size() / (samplesPerWindow + w.samples%7)
+	if w.unsampled += int64(bytes); w.unsampled < distance {
+		return sample
+	}
+	sample, w.unsampled = WindowSample{w.unsampled, s.server.World.Loop.Now()}, 0
+	w.samples++
+	s.MoveWindow(sample.Bytes, WindowSample{})
+	return sample
+}
+
+// MoveWindow accounts for bytes that have entered or left the window, and pauses or resumes.
+func (s *Session) MoveWindow(entered int64, left WindowSample) {
+	w, now := &s.window, s.server.World.Loop.Now()
+	horizon := WindowHorizon(kafka.Milliseconds(s.server.Node.Cluster.LagMs))
+	elapsed := now.Since(w.updated)
+	w.replicated -= w.replicated * int64(min(elapsed, horizon)) / int64(horizon)
+	// Of a sample that took longer than the horizon, only a part was replicated within it.
+	recent := left.Bytes * int64(horizon) / int64(max(horizon, now.Since(left.entered)))
+	w.replicated, w.updated = min(w.replicated+recent, windowBytesMax), now
+	w.unreplicated += entered - left.Bytes
+	if w.full {
+		w.paused += elapsed
+	}
+	if period := now.Since(w.countedFrom); period >= backpressureLogInterval {
+		if w.paused > period/2 {
+			s.server.World.Log.Info("producer is slowed to the rate of replication",
+				"client_id", s.Caller.ClientID, "address", string(s.Conn.Remote()),
+				"paused", w.paused.Round(time.Millisecond), "unreplicated_bytes", w.unreplicated)
+		}
+		w.paused, w.countedFrom = 0, now
+	}
+	if full := w.unreplicated > w.size(); full != w.full {
+		w.full = full
+		s.updatePause()
+	}
+}
+
+// WindowHorizon returns the period over which the window measures the replication rate.
+func WindowHorizon(lagMax time.Duration) time.Duration {
+	return min(lagMax/horizonsPerLag, horizonMax)
+}

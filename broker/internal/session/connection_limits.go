@@ -1,0 +1,42 @@
+package session
+
+import (
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+)
+
+// OverrideConnectionLimits applies the limits of single listeners and hosts. Listeners that only
+// nodes use are exempt from max.connections, so that clients cannot lock out replication and the
+// quorum (KIP-402). One shard does it for all.
+func (s *Server) OverrideConnectionLimits(layers config.Layers) {
+	network, supported := s.World.Network.(env.ConnectionOverrider)
+	if !supported || s.Index() != 0 {
+		return
+	}
+	overrides := env.ConnectionOverrides{ListenerMax: map[string]int{}}
+	var err error
+	if overrides.HostMax, err = layers.HostLimits(); err != nil { //sim:unreached Kafka stored it
+		s.World.Log.Warn("ignoring "+config.MaxConnectionsOverrides, "error", err)
+	}
+	for _, l := range s.Node.AllListeners() {
+		if most, set := layers.Integer(config.ListenerSetting(l.Name, config.MaxConnections)); set {
+			overrides.ListenerMax[l.Name] = int(most)
+		}
+	}
+	if c := s.Node.Cluster; c != nil {
+		overrides.Exempt = []string{c.Controllers.Name}
+		if len(s.Node.Listeners) > 1 {
+			overrides.Exempt = append(overrides.Exempt, c.Brokers)
+		}
+	}
+	network.OverrideConnectionLimits(overrides)
+}
+
+// LimitConnections tells the network how many connections the node takes: at the
+// start, and when that is changed while it runs. One shard does it for all.
+func (s *Server) LimitConnections() {
+	if s.Index() == 0 {
+		s.World.Network.LimitConnections(env.ConnectionLimits{
+			Max: s.Node.MaxConnections, PerHostMax: s.Node.MaxConnectionsPerIP})
+	}
+}

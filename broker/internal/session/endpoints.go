@@ -1,0 +1,82 @@
+package session
+
+import (
+	"slices"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/wire"
+)
+
+// LeaderHints tell the client of one request who leads the partitions for which it has come to
+// the wrong broker, so that it need not ask for metadata first. Source: KIP-951.
+type LeaderHints struct {
+	Session *Session
+	// Endpoints are where those leaders listen, each once.
+	Endpoints *[]wire.NodeEndpoint
+}
+
+// LeaderOf is the hint for one partition; there is none for one that nobody leads or knows.
+func (h *LeaderHints) LeaderOf(id kafka.TopicPartition) wire.CurrentLeader {
+	p := h.Session.server.Image.Partition(id)
+	if p == nil {
+		return wire.CurrentLeader{LeaderID: kafka.NoBroker, LeaderEpoch: kafka.NoLeaderEpoch}
+	}
+	known := slices.ContainsFunc(*h.Endpoints,
+		func(e wire.NodeEndpoint) bool { return e.NodeID == p.Leader })
+	if b, ok := h.Session.reachableBroker(p.Leader); ok && !known {
+		endpoint := wire.NodeEndpoint{NodeID: p.Leader, Host: b.Host, Port: b.Port}
+		if b.Rack != nil {
+			endpoint.Rack = *b.Rack
+		}
+		*h.Endpoints = append(*h.Endpoints, endpoint)
+	}
+	return wire.CurrentLeader{LeaderID: p.Leader, LeaderEpoch: p.LeaderEpoch}
+}
+
+// ReachableBroker is a broker as a client of one listener can reach it.
+type ReachableBroker struct {
+	ID   int32
+	Host string
+	Port int32
+	Rack *string
+}
+
+func (q *Session) ReachableBrokers() []ReachableBroker {
+	var list []ReachableBroker
+	for b := range q.server.Image.Brokers() {
+		if reachable, ok := q.reachableBroker(b.ID); ok {
+			list = append(list, reachable)
+		}
+	}
+	return list
+}
+
+// reachableBroker is a broker as the client of a session can reach it, if it can.
+func (q *Session) reachableBroker(id kafka.BrokerID) (ReachableBroker, bool) {
+	s := q.server
+	b := s.Image.Broker(id)
+	if b == nil || b.Fenced {
+		return ReachableBroker{}, false
+	}
+	endpoint, ok := b.Endpoint(q.Caller.Listener)
+	if id == s.Node.NodeID && s.Node.Cluster != nil && s.Image.BrokerCount() == 1 &&
+		s.Node.Listener(q.Caller.Listener).AdvertisedHost == "" {
+		endpoint.Host = "" // the registered host is a default, and the client has one that works
+	}
+	return ReachableBroker{ID: int32(b.ID), Host: q.AdvertisedHost(endpoint.Host),
+		Port: int32(endpoint.Port), Rack: b.Rack}, ok
+}
+
+// AdvertisedHost is the host that this client should connect to. A broker that
+// listens at every address and advertises none is right where the client has
+// found it.
+func (s *Session) AdvertisedHost(host string) string {
+	if host != "" {
+		return host
+	}
+	if named, ok := s.Conn.(env.NamedConn); ok && named.ServerName() != "" {
+		return named.ServerName() // the certificate is valid for it, and rarely for the address
+	}
+	return hostOf(s.Conn.Local())
+}

@@ -1,0 +1,104 @@
+package session
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/authorize"
+	"odradek/core/acl"
+	"odradek/core/assert"
+	"odradek/core/coordinator"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/core/wire"
+)
+
+// Request is a request with what is known of its sender and its connection.
+type Request struct {
+	Header wire.RequestHeader
+	Caller *kafka.Caller
+	// Session is the connection. What a handler does to it is seen by later requests.
+	Session *Session
+	Body    kmsg.Request
+}
+
+// Handler answers a request, on the shard of its connection and within a task of
+// its own. A nil response closes the connection.
+type Handler func(t *task.Task, q *Request) kmsg.Response
+
+// unsupportedAPIVersions answers an ApiVersions request of a version that is
+// not served, in version 0: the client then asks again with one that is.
+func unsupportedAPIVersions() kmsg.ApiVersionsResponse {
+	response := kmsg.NewApiVersionsResponse()
+	response.ErrorCode = int16(kafka.ErrUnsupportedVersion)
+	api, _ := wire.Lookup(wire.KeyAPIVersions)
+	response.ApiKeys = []kmsg.ApiVersionsResponseApiKey{
+		{ApiKey: api.Key, MinVersion: api.Min, MaxVersion: api.Max}}
+	return response
+}
+
+// answerAuthorized has a handler answer what the caller may ask of a request.
+func (s *Server) answerAuthorized(t *task.Task, q *Request, answer Handler) kmsg.Response {
+	if s.Node.Authorization == nil {
+		return answer(t, q)
+	}
+	guard := s.access.Guard(q.Caller, q.Session.ControllerListener)
+	return guard.Answer(q.Body, func() kmsg.Response { return answer(t, q) })
+}
+
+// TopicFilter tells a coordinator which topics the caller may describe; nil stands for all.
+func (q *Request) TopicFilter() coordinator.TopicFilter {
+	s := q.Session.server
+	if s.Node.Authorization == nil {
+		return nil
+	}
+	return &authorize.TopicFilter{Authorizer: s.access.Authorizer(q.Session.ControllerListener),
+		Subject: acl.NewSubject(q.Caller.Principal, q.Caller.Host)}
+}
+
+// BeginTask answers a request by a task of its own.
+func (s *Server) BeginTask(k Ticket, r RawRequest, answer Handler) {
+	if r.unsupported {
+		response := unsupportedAPIVersions()
+		k.RespondKmsg(&response, 0, r.Header.CorrelationID)
+		r.Frame.Release()
+		return
+	}
+	body, err := wire.ParseKmsgWithin(r.Header.Key, r.Header.Version, r.Body,
+		s.ElementsMax(r.Header.Key))
+	if err != nil {
+		r.Frame.Release()
+		k.Disconnect()
+		return
+	}
+	assert.That(answer != nil, "every API that is served has a handler")
+	k.Session.ExemptNode(&r, isInterBroker(body))
+	q := &Request{r.Header, r.Caller, k.Session, body}
+	s.World.Loop.Spawn(kmsg.NameForKey(r.Header.Key), func(t *task.Task) {
+		defer r.Frame.Release()
+		response := s.answerTimed(t, q, answer, r.TimeQuota)
+		if s.Stopping {
+			return // it may lack what the node has given up, and the connection ends with the node
+		}
+		if response == nil {
+			k.Disconnect()
+			return
+		}
+		k.RespondKmsg(response, r.Header.Version, r.Header.CorrelationID)
+	})
+}
+
+// Client is how a coordinator knows who asks.
+func (q *Request) Client() coordinator.Client {
+	return coordinator.Client{ID: q.Caller.ClientID, Host: "/" + q.Caller.Host}
+}
+
+// Routes maps API keys to handlers.
+type Routes map[int16]Handler
+
+// Route registers handle for the API of its request type.
+func Route[Q kmsg.Request](routes Routes, handle func(*task.Task, *Request, Q) kmsg.Response) {
+	var body Q
+	routes[body.Key()] = func(t *task.Task, q *Request) kmsg.Response {
+		return handle(t, q, q.Body.(Q))
+	}
+}

@@ -1,0 +1,17 @@
+package session
+
+import (
+	"odradek/core/env"
+	"odradek/core/kafka"
+)
+
+// inProcess is the connection of AskForMetrics. Handlers only ask it for its address.
+type inProcess struct{ env.Conn }
+
+// Local implements env.Conn.
+func (inProcess) Local() env.Address { return "localhost:0" }
+
+// InProcessSession returns a session for requests that the node sends to itself.
+func (s *Server) InProcessSession(caller *kafka.Caller) *Session {
+	return &Session{server: s, Caller: caller, Conn: inProcess{}}
+}

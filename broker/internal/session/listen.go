@@ -1,0 +1,133 @@
+package session
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+)
+
+const (
+	// unsentBytesMax is how many bytes may wait to leave a connection before its
+	// next request is read: one full fetch response and a little more.
+	unsentBytesMax = 64 << 20
+	// queuedBytesDefault bounds the bytes of requests that are being received
+	// or worked on, per node, when queued.max.request.bytes does not.
+	queuedBytesDefault = 512 << 20
+)
+
+// Listen opens every listener on every shard, with the doors still closed: what
+// comes in waits until serve. It fills in the ports that are really open.
+func (s *Server) Listen(t *task.Task) ([]config.Listener, error) {
+	s.OverrideConnectionLimits(s.View(s.Image).Layers())
+	s.LimitConnections()
+
+	listeners := append([]config.Listener(nil), s.Node.Listeners...)
+	for i := range listeners {
+		l := &listeners[i]
+		port, err := s.listenAt(l.Name, l.Address())
+		if err != nil {
+			return nil, fmt.Errorf("listener %s: %w", l.Name, err)
+		}
+		l.Port = port
+		if l.AdvertisedPort == 0 {
+			l.AdvertisedPort = port
+		}
+		s.advertiseWildcard(l)
+	}
+	errs := make([]error, s.World.Shards.Count())
+	s.shards.OnAll(t, "listen", func(_ *task.Task, other *Server) {
+		if other == s {
+			return
+		}
+		for _, l := range listeners {
+			if _, err := other.listenAt(l.Name, l.Address()); err != nil {
+				errs[other.Index()] = fmt.Errorf("listener %s: %w", l.Name, err)
+			}
+		}
+	})
+	for _, err := range errs {
+		if err != nil {
+			return nil, err
+		}
+	}
+	return listeners, nil
+}
+
+// advertiseWildcard gives a wildcard listener a host by which other nodes reach it.
+func (s *Server) advertiseWildcard(l *config.Listener) {
+	if l.AdvertisedHost != "" || s.Node.Cluster == nil {
+		return
+	}
+	l.AdvertisedHost = config.StaticLayers(s.Static).WildcardHost(s.Node.Cluster)
+	if l.AdvertisedHost != "" {
+		s.World.Log.Info("advertising a default host; advertised.listeners overrides it",
+			"listener", l.Name, "address", config.JoinHostPort(l.AdvertisedHost, l.AdvertisedPort))
+	}
+}
+
+// listenAt opens one listener on this shard.
+func (s *Server) listenAt(name, address string) (port uint16, err error) {
+	return s.listenWith(address, &door{server: s, listener: name})
+}
+
+func (s *Server) listenWith(address string, d *door) (port uint16, err error) {
+	if d.subjects, err = s.newSubjectMapper(d.listener); err != nil {
+		return 0, err
+	}
+	shards := s.World.Shards.Count()
+	queued := s.Node.QueuedMaxRequestBytes
+	if queued <= 0 {
+		queued = queuedBytesDefault
+	}
+	options := env.Options{
+		FrameBytesMax:    s.Node.SocketRequestMaxBytes,
+		UnsentBytesMax:   unsentBytesMax,
+		BufferedBytesMax: queued / int64(shards),
+		TLS:              s.TLSOf(d.listener),
+		Listener:         d.listener,
+
+		SendBufferBytes:    s.Node.SocketSendBufferBytes,
+		ReceiveBufferBytes: s.Node.SocketReceiveBufferBytes,
+	}
+	if d.sasl = s.Node.Listener(d.listener).SASL; d.sasl != nil {
+		options.InitialFrameBytesMax = d.sasl.ReceiveBytesMax
+	}
+	l, err := s.World.Network.Listen(env.Address(address), options, d)
+	if err != nil {
+		return 0, err
+	}
+	s.listeners = append(s.listeners, l)
+	at := string(l.Address())
+	number, err := strconv.ParseUint(at[strings.LastIndexByte(at, ':')+1:], 10, 16)
+	return uint16(number), err
+}
+
+// Serve opens the doors: the connections that came meanwhile are let in.
+func (s *Server) Serve() {
+	s.Serving = true
+	for _, early := range s.early {
+		early.updatePause()
+	}
+	s.early = nil
+	if s.Node.ConnectionsMaxIdleMs > 0 {
+		s.World.Loop.Spawn("close idle connections", s.closeIdleLoop)
+	}
+}
+
+// CloseListeners stops accepting connections.
+func (s *Server) CloseListeners() {
+	for _, l := range s.listeners {
+		l.Close()
+	}
+}
+
+// ListenAsController opens the listener for controllers, and lets everybody in at once.
+func (s *Server) ListenAsController() error {
+	l := s.Node.Cluster.Controllers
+	_, err := s.listenWith(l.Address(), &door{server: s, listener: l.Name, peers: true})
+	return err
+}

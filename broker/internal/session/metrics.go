@@ -1,0 +1,67 @@
+package session
+
+import (
+	"slices"
+
+	"odradek/broker/stats"
+	"odradek/core/kafka"
+	"odradek/core/wire"
+)
+
+// countedRequest is what a slot keeps in order to count its request when that is answered.
+type countedRequest struct {
+	api     *stats.API
+	arrived kafka.Instant
+	// precise: the clock is read for it. The most frequent requests go by the instant of the turn.
+	precise bool
+}
+
+// beginCounting has the next ticket of the connection counted as a request of an API.
+func (s *Session) beginCounting(key int16) {
+	s.counting = countedRequest{api: s.server.Counters.Requests.Of(key), arrived: s.lastActive,
+		precise: key != wire.KeyProduce && key != wire.KeyFetch && key != wire.KeyOffsetCommit}
+	if key == wire.KeyFetch && s.ControllerListener {
+		s.counting.api = &s.server.Counters.Requests.Follower
+	}
+}
+
+// countAnswered counts the oldest request of the connection.
+func (s *Session) countAnswered() {
+	r := &s.slots[s.first&uint64(len(s.slots)-1)].counted
+	if r.api == nil {
+		return
+	}
+	now := s.server.World.Loop.Now()
+	if r.precise {
+		now = s.server.World.Precise()
+	}
+	r.api.Latency.Observe(now.Since(r.arrived))
+}
+
+// CountAsFollower counts the request as a follower fetch.
+func (k Ticket) CountAsFollower() {
+	k.slot().counted.api = &k.Session.server.Counters.Requests.Follower
+}
+
+func (s *Server) AddMetrics(into *stats.Snapshot) {
+	open, muted := map[string]int64{}, int64(0)
+	for c := s.sessions.first; c != nil; c = c.following {
+		open[c.Caller.Listener]++
+		muted += stats.One(c.muted)
+	}
+	listeners := slices.Clone(s.Node.Listeners)
+	if s.Node.Cluster != nil && s.Node.Cluster.Roles.Controller {
+		listeners = append(listeners, s.Node.Cluster.Controllers)
+	}
+	const prefix = "kafka_server_socket_server_metrics_"
+	for _, l := range listeners {
+		into.Add(open[l.Name], prefix+"connection_count", "listener", l.Name)
+		into.Add(s.Counters.Opened[l.Name], prefix+"connection_creation_total", "listener", l.Name)
+	}
+	into.Add(s.logins.counts.Succeeded, prefix+"successful_authentication_total")
+	into.Add(s.logins.counts.Failed, prefix+"failed_authentication_total")
+	into.Add(s.logins.counts.Renewed, prefix+"successful_reauthentication_total")
+	into.Add(s.logins.counts.Expired, prefix+"expired_connections_killed_count")
+	into.Add(muted, "odradek_throttled_connections")
+	into.Add(s.access.Denied(), "odradek_authorization_denied_total")
+}

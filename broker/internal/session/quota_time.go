@@ -1,0 +1,100 @@
+package session
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/authorize"
+	"odradek/core/acl"
+	"odradek/core/quota"
+	"odradek/core/task"
+	"odradek/core/wire"
+)
+
+// request_percentage limits the time that shards work for a client (KIP-124): on taking a request
+// in, in its handler, and on the legs of a Produce or Fetch on other shards. Waiting is not
+// counted. The clock is read only for clients that have this quota.
+
+// requestOverhead is charged for each request on top of what is measured. It stands for the work
+// that a shard does for many requests together: system calls, commits, coordinators' batches.
+const requestOverhead = 5 * time.Microsecond
+
+// startTiming begins to count a request's time, and reports whether the caller has a quota for it.
+func (s *Session) startTiming(r *RawRequest) bool {
+	if s.isSettingUp(r.Header.Key) {
+		return false
+	}
+	if s.ControllerListener && s.MayActAsNode() || s.Bucket(quota.RequestTime, r.Caller) == nil {
+		return false
+	}
+	r.TimeQuota = s.quota.bindings[quota.RequestTime].limit
+	s.quota.timing, s.quota.timingSince = true, s.server.World.Precise()
+	return true
+}
+
+// isSettingUp reports whether a request is part of opening a connection or of a login. Nodes send
+// these too, and whose they are may not be known yet.
+func (s *Session) isSettingUp(key int16) bool {
+	if s.login != nil {
+		return s.login.state != loggedIn ||
+			key == wire.KeySASLHandshake && s.server.World.Loop.Now() >= s.login.renewable
+	}
+	return key == wire.KeyAPIVersions && s.next == 0
+}
+
+// stopTiming charges the time since startTiming, unless that was done already.
+func (q *sessionQuota) stopTiming() {
+	if !q.timing {
+		return
+	}
+	q.timing = false
+	spent := q.session.server.World.Precise().Since(q.timingSince) + requestOverhead
+	q.session.Charge(q.bindings[quota.RequestTime].bucket, int64(spent))
+}
+
+// ExemptNode undoes startTiming for a request that rightly claims to be another node's.
+func (s *Session) ExemptNode(r *RawRequest, claimed bool) {
+	if r.TimeQuota != nil && claimed && s.MayActAsNode() {
+		r.TimeQuota, s.quota.timing = nil, false
+	}
+}
+
+// answerTimed is answerAuthorized that charges the time it runs, unless timed is nil.
+func (s *Server) answerTimed(t *task.Task, q *Request, answer Handler,
+	timed *quota.Limit) (response kmsg.Response) {
+	if timed == nil {
+		return s.answerAuthorized(t, q, answer)
+	}
+	spent := t.Timed(s.World.Precise, func() { response = s.answerAuthorized(t, q, answer) })
+	if b := q.Session.Bucket(quota.RequestTime, q.Caller); b != nil {
+		q.Session.Charge(b, int64(spent))
+	}
+	return response
+}
+
+// isInterBroker reports whether a request claims to come from another broker.
+func isInterBroker(body kmsg.Request) bool {
+	switch q := body.(type) {
+	case *kmsg.WriteTxnMarkersRequest:
+		return true
+	case *kmsg.AddPartitionsToTxnRequest:
+		return q.Version >= 4
+	case *kmsg.ListOffsetsRequest:
+		return q.ReplicaID >= 0
+	case *kmsg.OffsetForLeaderEpochRequest:
+		return q.ReplicaID >= 0
+	}
+	return false
+}
+
+// MayActAsNode reports whether a caller that claims to be another node is believed.
+func (s *Session) MayActAsNode() bool {
+	server, action := s.server, authorize.OnCluster(acl.ClusterAction)
+	if server.Node.Authorization == nil ||
+		s.rights.Granted(s.Caller, server.access.ACLImage(s.ControllerListener).Provenance().LastOffset, action) {
+		return true
+	}
+	authorizer, who := server.access.Authorizer(s.ControllerListener), acl.NewSubject(s.Caller.Principal, s.Caller.Host)
+	return authorizer.Authorize(&who, action).Allowed
+}

@@ -1,0 +1,175 @@
+package session
+
+import (
+	"errors"
+	"strings"
+
+	"odradek/core/assert"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/quota"
+	"odradek/core/wire"
+)
+
+// door is where the connections of one listener come in.
+type door struct {
+	// subjects is set for an SSL listener.
+	subjects *subjectMapper
+
+	server   *Server
+	listener string
+	// peers: it is for other nodes of the cluster, who are let in before clients are.
+	peers bool
+	// sasl is nil where nobody has to log in.
+	sasl *config.SASL
+}
+
+// Opened implements env.Door.
+func (d *door) Opened(c env.Conn) {
+	principal, ok := d.principalOf(c)
+	if !ok { //sim:unreached it has no TLS
+		c.Close()
+		return
+	}
+	s := &Session{server: d.server, Conn: c, lastActive: d.server.World.Loop.Now(), ControllerListener: d.peers,
+		Broker: kafka.NoBroker,
+		Caller: &kafka.Caller{Principal: principal, Host: hostOf(c.Remote()),
+			Listener: d.listener}}
+	if d.sasl != nil {
+		s.requireLogin(d.sasl)
+	}
+	c.Attach(s)
+	d.server.sessions.add(s)
+	s.limitConnectionRate()
+	if d.server.Counters != nil {
+		d.server.Counters.Opened[d.listener]++
+	}
+	if !d.server.Serving && !d.peers {
+		d.server.early = append(d.server.early, s)
+		s.updatePause()
+	}
+}
+
+// Closed implements env.Door.
+func (d *door) Closed(c env.Conn, _ error) {
+	if s, ok := c.Attached().(*Session); ok {
+		d.server.sessions.remove(s)
+		s.close()
+		if s.Broker != kafka.NoBroker {
+			d.server.dispatcher.Disconnected(s.Broker)
+		}
+	}
+}
+
+// Received implements env.Door: the life of every request begins here.
+func (d *door) Received(c env.Conn, frame *env.Frame) {
+	s := c.Attached().(*Session)
+	assert.That(!s.Closed && !s.ending, "a connection that ends is paused")
+	s.lastActive = d.server.World.Loop.Now()
+	s.receive(frame)
+}
+
+// RawRequest is a request that was read as far as its header.
+type RawRequest struct {
+	Header wire.RequestHeader
+	Caller *kafka.Caller
+	Body   []byte
+	Frame  *env.Frame
+	// unsupported marks an ApiVersions request of an unknown version.
+	unsupported bool
+	// TimeQuota is the quota that the request's time is charged to, or nil.
+	TimeQuota *quota.Limit
+}
+
+func (s *Session) receive(frame *env.Frame) {
+	if s.login != nil && s.login.state == exchangingBare {
+		s.receiveBare(frame)
+		return
+	}
+	request := &s.server.received
+	*request = RawRequest{Frame: frame}
+	var err error
+	request.Header, request.Body, err = wire.ParseRequestHeader(frame.Payload)
+	header := &request.Header
+	if errors.Is(err, wire.ErrUnsupportedVersion) && header.Key == wire.KeyAPIVersions {
+		request.unsupported, err = true, nil
+	}
+	if err != nil || s.login != nil && !s.admits(header.Key) {
+		// An answer in a layout that the client doesn't expect would only
+		// confuse it: Kafka hangs up, too.
+		frame.Release()
+		s.take().Disconnect()
+		return
+	}
+	request.Caller = s.callerOf(header)
+	if s.mayBegin(header.Key) {
+		s.begin(request)
+		return
+	}
+	if s.idle() && !s.holding {
+		s.exclusive = true
+		s.updatePause()
+		s.begin(request)
+		return
+	}
+	assert.That(!s.holding, "a connection that holds a request is paused")
+	s.held, s.holding = *request, true
+	s.updatePause()
+}
+
+// callerOf returns who sent a request. Clients that call themselves the same in each of
+// their requests, as all do, cost nothing here.
+func (s *Session) callerOf(header *wire.RequestHeader) *kafka.Caller {
+	if s.Caller.ClientID != string(header.ClientID) {
+		renamed := *s.Caller // earlier requests, which have the old one, may be in work
+		renamed.ClientID = string(header.ClientID)
+		s.Caller = &renamed
+	}
+	return s.Caller
+}
+
+// hostOf is an address without its port, and without the brackets of IPv6.
+func hostOf(address env.Address) string {
+	host := string(address)
+	if colon := strings.LastIndexByte(host, ':'); colon >= 0 {
+		host = host[:colon]
+	}
+	return strings.Trim(host, "[]")
+}
+
+// mayBegin reports whether a request of an API is worked on at once, and later ones are read: a
+// Produce unless others than Produces are not answered, a Fetch if everything is.
+func (s *Session) mayBegin(key int16) bool {
+	switch {
+	case s.holding || s.exclusive:
+		return false
+	case key == wire.KeyProduce:
+		return s.idle() || s.produces
+	}
+	return key == wire.KeyFetch && s.idle()
+}
+
+// begin works on a request whose turn has come.
+func (s *Session) begin(r *RawRequest) {
+	if s.server.quotas.Rules.Has(quota.RequestTime) && s.startTiming(r) {
+		defer s.quota.stopTiming()
+	}
+	if s.server.Counters != nil {
+		s.beginCounting(r.Header.Key)
+	}
+	s.produces = r.Header.Key == wire.KeyProduce
+	switch {
+	case s.produces:
+		s.chargeProduce(r)
+	case r.Header.Key != wire.KeyFetch && !s.exclusive:
+		s.PauseUntilIdle()
+	}
+	s.server.dispatcher.Dispatch(s.take(), r)
+}
+
+// PauseUntilIdle pauses the connection until every request in flight has its response.
+func (s *Session) PauseUntilIdle() {
+	s.exclusive = true
+	s.updatePause()
+}

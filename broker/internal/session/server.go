@@ -1,0 +1,55 @@
+package session
+
+import (
+	"odradek/broker/internal/access"
+	"odradek/broker/internal/quotas"
+	"odradek/broker/internal/shard"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/sasl"
+)
+
+// Dispatcher receives the requests of all connections.
+type Dispatcher interface {
+	// Dispatch begins a request. It must resolve the ticket exactly once and release the frame,
+	// and must not keep r.
+	Dispatch(k Ticket, r *RawRequest)
+	// Disconnected reports that a broker's connection to the controller listener has closed.
+	Disconnected(id kafka.BrokerID)
+}
+
+// Server owns the listeners and connections of a shard.
+type Server struct {
+	*shard.Context
+	shards     shard.Siblings[*Server]
+	access     *access.Control
+	quotas     *quotas.Manager
+	dispatcher Dispatcher
+
+	listeners []env.Listener
+	sessions  sessionList
+	// early are the connections that opened before the node was ready.
+	early  []*Session
+	logins logins
+	// received is the request being dispatched. A local variable would escape to the heap.
+	received RawRequest
+
+	// Scratch is the buffer in which a response is encoded; the connection copies it.
+	Scratch []byte
+	chunk   [1]env.Chunk
+}
+
+// New returns the Server of a shard.
+func New(ctx *shard.Context, control *access.Control, limits *quotas.Manager,
+	dispatcher Dispatcher, keys sasl.KeySource) *Server {
+	s := &Server{Context: ctx, access: control, quotas: limits, dispatcher: dispatcher,
+		logins: logins{nonces: ctx.World.Random.Fork("nonces"), keys: keys}}
+	s.shards = shard.Register(ctx, s)
+	return s
+}
+
+// AddRoutes registers the handlers of this package.
+func (s *Server) AddRoutes(routes Routes) {
+	Route(routes, s.saslHandshake)
+	Route(routes, s.saslAuthenticate)
+}

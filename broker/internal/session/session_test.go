@@ -1,0 +1,159 @@
+package session
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"odradek/broker/internal/shard"
+	"odradek/core/env"
+	"odradek/core/wire"
+)
+
+// fakeConn is a connection that keeps what was sent.
+type fakeConn struct {
+	sent     []string
+	paused   bool
+	closed   bool
+	attached any
+}
+
+func (c *fakeConn) Send(chunks []env.Chunk) {
+	var text strings.Builder
+	for _, chunk := range chunks {
+		if chunk.File != nil {
+			fmt.Fprintf(&text, "[%d+%d]", chunk.Position, chunk.Length)
+		}
+		text.Write(chunk.Bytes)
+	}
+	c.sent = append(c.sent, text.String())
+}
+func (c *fakeConn) Pause(paused bool)   { c.paused = paused }
+func (c *fakeConn) Unsent() int64       { return 0 }
+func (c *fakeConn) Close()              { c.closed = true }
+func (c *fakeConn) CloseAfterSend()     { c.closed = true }
+func (c *fakeConn) Local() env.Address  { return "127.0.0.1:9092" }
+func (c *fakeConn) Remote() env.Address { return "127.0.0.1:40000" }
+func (c *fakeConn) Attach(state any)    { c.attached = state }
+func (c *fakeConn) Attached() any       { return c.attached }
+
+func newTestSession() (*Session, *fakeConn) {
+	c := &fakeConn{}
+	return &Session{server: &Server{Context: &shard.Context{Serving: true}}, Conn: c}, c
+}
+
+func text(s string) []env.Chunk { return []env.Chunk{{Bytes: []byte(s)}} }
+
+func TestAnswersLeaveInTheOrderOfTheRequests(t *testing.T) {
+	s, c := newTestSession()
+	a, b, d := s.take(), s.take(), s.take()
+	d.Respond(text("third"))
+	b.SkipResponse()
+	if len(c.sent) != 0 {
+		t.Fatalf("sent %q before its turn", c.sent)
+	}
+	a.Respond(text("first"))
+	if want := []string{"first", "third"}; !slices.Equal(c.sent, want) || !s.idle() {
+		t.Fatalf("sent %q", c.sent)
+	}
+}
+
+func TestAnAnswerThatWaitsIsKept(t *testing.T) {
+	s, c := newTestSession()
+	a, b := s.take(), s.take()
+	head := []byte("head")
+	b.Respond([]env.Chunk{{Bytes: head}, {Bytes: []byte("tail")}})
+	copy(head, "____") // the buffer is used again
+	a.Respond(text("first"))
+	if want := []string{"first", "headtail"}; !slices.Equal(c.sent, want) {
+		t.Fatalf("sent %q", c.sent)
+	}
+}
+
+func TestHangUpAnswersWhatCameBefore(t *testing.T) {
+	s, c := newTestSession()
+	a, b := s.take(), s.take()
+	b.Disconnect()
+	if c.closed || !c.paused {
+		t.Fatal("it waits for the first answer and takes nothing more in")
+	}
+	a.Respond(text("first"))
+	if !c.closed || !slices.Equal(c.sent, []string{"first"}) {
+		t.Fatalf("sent %q, closed %v", c.sent, c.closed)
+	}
+	a2 := Ticket{s, 7}
+	a2.Respond(text("late")) // of a closed session: dropped
+}
+
+func TestAnAnswerTooLongForAFrameClosesItsConnection(t *testing.T) {
+	s, c := newTestSession()
+	a, b := s.take(), s.take()
+	frame := append(wire.BeginFrame(nil), "head"...)
+	wire.EndFrame(frame, 0, 1<<31)
+	f := struct{ env.File }{} // pinning or reading it panics
+	b.Respond([]env.Chunk{{Bytes: frame}, {File: f, Length: 1 << 31}})
+	a.Respond(text("first"))
+	if !c.closed || !slices.Equal(c.sent, []string{"first"}) {
+		t.Fatalf("sent %q, closed %v", c.sent, c.closed)
+	}
+}
+
+func TestTooManyInFlightPauseTheConnection(t *testing.T) {
+	s, c := newTestSession()
+	var tickets []Ticket
+	for range inFlightRequestsMax {
+		tickets = append(tickets, s.take())
+	}
+	if !c.paused {
+		t.Fatal("it should be paused")
+	}
+	for _, k := range tickets[:inFlightRequestsMax/2+1] {
+		k.Respond(text("x"))
+	}
+	if c.paused {
+		t.Fatal("it should go on")
+	}
+}
+
+// TestOrderIsALaw: whatever order the answers come in, they leave in the order
+// of the requests, each once.
+func TestOrderIsALaw(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s, c := newTestSession()
+		var open []int
+		var want []string
+		taken := 0
+		tickets := map[int]Ticket{}
+		for range rapid.IntRange(1, 80).Draw(t, "steps") {
+			if len(open) == 0 || rapid.Bool().Draw(t, "take") {
+				tickets[taken] = s.take()
+				open = append(open, taken)
+				want = append(want, fmt.Sprint(taken))
+				taken++
+				continue
+			}
+			i := rapid.IntRange(0, len(open)-1).Draw(t, "which")
+			tickets[open[i]].Respond(text(fmt.Sprint(open[i])))
+			open = slices.Delete(open, i, i+1)
+		}
+		for _, n := range open {
+			tickets[n].Respond(text(fmt.Sprint(n)))
+		}
+		if !slices.Equal(c.sent, want) {
+			t.Fatalf("sent %q, want %q", c.sent, want)
+		}
+	})
+}
+
+func TestReachableHost(t *testing.T) {
+	s, _ := newTestSession()
+	if got := s.AdvertisedHost(""); got != "127.0.0.1" {
+		t.Errorf("the address a client came by: %q", got)
+	}
+	if got := s.AdvertisedHost("broker.example"); got != "broker.example" {
+		t.Errorf("an advertised host: %q", got)
+	}
+}

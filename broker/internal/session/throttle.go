@@ -1,0 +1,186 @@
+package session
+
+import (
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/quota"
+	"odradek/core/task"
+)
+
+// A request that exceeds a quota is served, and its connection is muted until the quota's debt is
+// paid: no further request is read. The response says for how much longer (KIP-219).
+
+// ThrottleMin is the least debt that mutes a connection: the unit of throttle_time_ms.
+const ThrottleMin = time.Millisecond
+
+// sessionQuota is the quota state of one connection. It is made when it is first needed.
+type sessionQuota struct {
+	session  *Session
+	bindings [quota.Kinds]quotaBinding
+	// mutedUntil is until when each kind of quota mutes the connection; unmute fires at the latest.
+	mutedUntil [quota.Kinds]kafka.Instant
+	unmute     *task.Timer
+	// refused: the connection is closed instead of unmuted.
+	refused bool
+	// fetchedBefore is set by the first Fetch under a quota.
+	fetchedBefore bool
+	// timing is set while the shard works on a request whose time counts, from timingSince on.
+	timing      bool
+	timingSince kafka.Instant
+}
+
+// quotaBinding caches the limit that a version of the rules gives a caller, nil for none.
+type quotaBinding struct {
+	caller  *kafka.Caller
+	version int
+	limit   *quota.Limit
+	bucket  *quota.Bucket
+}
+
+func (s *Session) quotaState() *sessionQuota {
+	if s.quota == nil {
+		s.quota = &sessionQuota{session: s}
+		s.quota.unmute = s.server.World.Loop.NewTimer(s.quota.updateMute)
+	}
+	return s.quota
+}
+
+// Bucket returns the bucket that a caller's use of a kind is charged to, or nil.
+func (s *Session) Bucket(kind quota.Kind, caller *kafka.Caller) *quota.Bucket {
+	all := s.server.quotas
+	if !all.Rules.Has(kind) {
+		return nil
+	}
+	b := &s.quotaState().bindings[kind]
+	if b.caller != caller || b.version != all.Version {
+		*b = quotaBinding{caller: caller, version: all.Version,
+			limit: all.Rules.Find(kind, caller.Principal.Name, caller.ClientID)}
+	}
+	// The rate differs after a report from a shard that has other rules for the moment.
+	if b.limit != nil && (b.bucket == nil || b.bucket.Evicted || b.bucket.Rate != b.limit.Rate) {
+		b.bucket = s.server.quotas.BucketOf(b.limit)
+	}
+	return b.bucket
+}
+
+// Charge counts an amount, and mutes the connection if that exceeds the quota.
+func (s *Session) Charge(b *quota.Bucket, amount int64) {
+	s.server.quotas.Charge(b, amount)
+	debt := b.Debt(s.server.World.Loop.Now())
+	if b.Kind == quota.RequestTime {
+		debt = min(debt, s.server.quotas.Window.Sample()) // as Kafka: heartbeats must get through
+	}
+	s.mute(b, debt)
+}
+
+// mute stops reading the connection for a while, because of a bucket.
+func (s *Session) mute(b *quota.Bucket, span time.Duration) {
+	if span < ThrottleMin || s.Closed {
+		return
+	}
+	q, now := s.quotaState(), s.server.World.Loop.Now()
+	longer := now.Plus(span).Since(max(now, q.mutedUntil[b.Kind]))
+	if longer <= 0 {
+		return
+	}
+	s.server.quotas.CountThrottle(b, longer)
+	q.mutedUntil[b.Kind] = now.Plus(span)
+	q.updateMute()
+}
+
+func (q *sessionQuota) updateMute() {
+	s, until := q.session, slices.Max(q.mutedUntil[:])
+	switch {
+	case until > s.server.World.Loop.Now():
+		s.muted = true
+		q.unmute.Set(until)
+	case q.refused:
+		s.Conn.Close()
+	default:
+		s.muted = false
+		q.unmute.Stop()
+	}
+	s.updatePause()
+}
+
+// reconsider shortens the mute after the rules have changed, where a quota was raised or removed.
+func (q *sessionQuota) reconsider() {
+	now := q.session.server.World.Loop.Now()
+	for i, old := range q.bindings {
+		if old.limit == nil {
+			continue
+		}
+		switch b := q.session.Bucket(quota.Kind(i), old.caller); {
+		case b == nil:
+			q.mutedUntil[i] = now
+		case b.Limit != *old.limit:
+			q.mutedUntil[i] = min(q.mutedUntil[i], now.Plus(b.Debt(now)))
+		}
+	}
+	q.updateMute()
+}
+
+// throttleMillis is throttle_time_ms for a response that is sent now. q may be nil.
+func (q *sessionQuota) throttleMillis() int32 {
+	if q == nil {
+		return 0
+	}
+	return q.remainingMillis()
+}
+
+func (q *sessionQuota) remainingMillis() int32 {
+	q.stopTiming()
+	return quota.Millis(slices.Max(q.mutedUntil[:]).Since(q.session.server.World.Loop.Now()))
+}
+
+// setThrottle puts the throttle time into a response. One that is there already is the controller's
+// for mutations, and mutes the connection too.
+func (s *Session) setThrottle(response kmsg.Response) {
+	if s.quota == nil && !s.server.quotas.Rules.Has(quota.Mutations) {
+		return
+	}
+	r, ok := response.(interface {
+		kmsg.ThrottleResponse
+		kmsg.SetThrottleResponse
+	})
+	if !ok {
+		return
+	}
+	millis, _ := r.Throttle()
+	if millis > 0 {
+		if b := s.Bucket(quota.Mutations, s.Caller); b != nil {
+			s.mute(b, kafka.Milliseconds(int64(millis)))
+		}
+	}
+	r.SetThrottle(max(millis, s.quota.throttleMillis()))
+}
+
+// ReviewThrottles applies changed quotas to the connections that are muted.
+func (s *Server) ReviewThrottles() {
+	for c := s.sessions.first; c != nil; c = c.following {
+		if c.muted {
+			c.quota.reconsider()
+		}
+	}
+}
+
+// ThrottleMillis returns the throttle time for the next response.
+func (s *Session) ThrottleMillis() int32 { return s.quota.throttleMillis() }
+
+// NoteFetch records a Fetch under a quota and reports whether the connection sent one before.
+func (s *Session) NoteFetch() (before bool) {
+	before, s.quota.fetchedBefore = s.quota.fetchedBefore, true
+	return before
+}
+
+// chargeProduce counts a Produce when it arrives, not when it is answered: by then a client that
+// pipelines would have had many more requests read.
+func (s *Session) chargeProduce(r *RawRequest) {
+	if b := s.Bucket(quota.Produce, r.Caller); b != nil {
+		s.Charge(b, int64(len(r.Frame.Payload)))
+	}
+}

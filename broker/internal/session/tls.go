@@ -1,0 +1,50 @@
+package session
+
+import (
+	"fmt"
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+)
+
+// unmappedPause is how often a shard logs, for one listener, that no rule matches a certificate.
+const unmappedPause = time.Minute
+
+// subjectMapper names the clients of an SSL listener after their certificates.
+type subjectMapper struct {
+	rules config.PrincipalRules
+	// quietUntil is when a subject without a rule is logged again.
+	quietUntil kafka.Instant
+}
+
+// newSubjectMapper returns nil for a listener of another protocol: with SASL the login counts.
+func (s *Server) newSubjectMapper(listener string) (*subjectMapper, error) {
+	if s.Node.Listener(listener).Protocol != config.SSL {
+		return nil, nil
+	}
+	rules, err := config.StaticLayers(s.Static).PrincipalRules(listener)
+	return &subjectMapper{rules: rules}, err
+}
+
+// principalOf is who a new connection is before any login; ok is false if it must be closed.
+func (d *door) principalOf(c env.Conn) (principal kafka.Principal, ok bool) {
+	if encrypted, ok := c.(env.TLSConn); ok && d.subjects != nil { //sim:unreached it has no TLS
+		if subject, shown := encrypted.PeerSubject(); shown {
+			return d.mapSubject(subject, c.Remote())
+		}
+	}
+	return kafka.Anonymous(), true
+}
+
+//sim:unreached it has no TLS
+func (d *door) mapSubject(subject string, from env.Address) (kafka.Principal, bool) {
+	name, ok := d.subjects.rules.Name(subject)
+	if now := d.server.World.Loop.Now(); !ok && now >= d.subjects.quietUntil {
+		d.subjects.quietUntil = now.Plus(unmappedPause)
+		d.server.Notify(fmt.Errorf("listener %s: %s is disconnected: none of %s matches %q", d.listener,
+			from, config.SSLPrincipalRules, subject))
+	}
+	return kafka.Principal{Type: "User", Name: name}, ok
+}

@@ -1,0 +1,13 @@
+package shard
+
+// Attachment holds the state that one component keeps for a connection or a partition of another.
+// The state lives as long as its holder, and the request path reaches it without a map lookup.
+type Attachment struct{ state any }
+
+// Attached returns the state in a, which starts as the zero T.
+func Attached[T any](a *Attachment) *T {
+	if a.state == nil {
+		a.state = new(T)
+	}
+	return a.state.(*T)
+}

@@ -1,0 +1,98 @@
+package shard
+
+import (
+	"odradek/core/assert"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// Siblings runs functions on the instances of one component, one per shard. A function may use the
+// variables of its caller, which waits, and the instance it is given; it must not use the calling
+// shard's instance.
+type Siblings[T any] struct {
+	ctx  *Context
+	self T
+}
+
+// Register makes a component reachable from its instances on the other shards.
+func Register[T any](ctx *Context, self T) Siblings[T] {
+	ctx.components = append(ctx.components, self)
+	return Siblings[T]{ctx, self}
+}
+
+// call is a function that runs in a task on another shard.
+type call struct {
+	name   string
+	origin int
+	run    func(t *task.Task, components []any)
+	done   task.Future[struct{}]
+}
+
+// callDone returns a finished call to its origin.
+type callDone struct{ call *call }
+
+// On runs fn on one shard and waits for it. On the calling shard, fn runs in t.
+func (s Siblings[T]) On(t *task.Task, shard int, name string, fn func(*task.Task, T)) {
+	if shard == s.ctx.Index() {
+		fn(t, s.self)
+		return
+	}
+	s.send(shard, name, fn).await(t)
+}
+
+// OnEach runs fn on the given shards concurrently and waits for all of them.
+func (s Siblings[T]) OnEach(t *task.Task, shards []int, name string, fn func(*task.Task, T)) {
+	var remote []*call
+	for _, shard := range shards {
+		if shard != s.ctx.Index() {
+			remote = append(remote, s.send(shard, name, fn))
+		}
+	}
+	if len(remote) < len(shards) {
+		fn(t, s.self)
+	}
+	for _, c := range remote {
+		c.await(t)
+	}
+}
+
+// OnAll is OnEach for every shard of the node.
+func (s Siblings[T]) OnAll(t *task.Task, name string, fn func(*task.Task, T)) {
+	shards := make([]int, s.ctx.World.Shards.Count())
+	for i := range shards {
+		shards[i] = i
+	}
+	s.OnEach(t, shards, name, fn)
+}
+
+func (s Siblings[T]) send(shard int, name string, fn func(*task.Task, T)) *call {
+	c := &call{name: name, origin: s.ctx.Index(), run: func(t *task.Task, components []any) {
+		for _, component := range components {
+			if sibling, is := component.(T); is {
+				fn(t, sibling)
+				return
+			}
+		}
+		assert.Unreachable("every shard has the same components")
+	}}
+	s.ctx.World.Shards.Send(shard, c)
+	return c
+}
+
+func (c *call) await(t *task.Task) { _, _ = c.done.Await(t, kafka.Never, "shard work: "+c.name) }
+
+// Receive handles a message from another shard and reports whether it was for this package.
+func (s *Context) Receive(message any) bool {
+	switch m := message.(type) {
+	case *call:
+		s.World.Loop.Spawn(m.name, func(t *task.Task) {
+			m.run(t, s.components)
+			s.World.Shards.Send(m.origin, callDone{m})
+		})
+	case callDone:
+		m.call.done.Resolve(struct{}{}, nil)
+	default:
+		return false
+	}
+	return true
+}

@@ -1,0 +1,90 @@
+package shard
+
+import (
+	"odradek/controller"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+)
+
+// Context is what every component of a shard reads. Package broker updates the exported fields.
+type Context struct {
+	World *env.World
+	// Static is the configuration that the node started with; Node adds the dynamic settings.
+	Static *config.Static
+	Node   *config.Node
+	// Image is the metadata that this shard has applied: the partitions it owns are open.
+	Image *image.Image
+	// ClusterID and DirectoryID come from meta.properties, and are unset early in startup.
+	ClusterID   string
+	DirectoryID kafka.TopicID
+	// Serving is set once the node is ready, and Stopping once it has stopped accepting connections.
+	Serving, Stopping bool
+	// DiskError is the first disk failure, after which nothing is acknowledged; see DiskFailed.
+	DiskError error
+	// Counters is nil without metrics.listener.
+	Counters *Counters
+
+	notify func(error)
+	// components are the targets of calls from other shards.
+	components []any
+}
+
+// NewContext returns the context of a shard that has no metadata yet. notify receives the notices
+// for the operator, and may be nil.
+func NewContext(w *env.World, static *config.Static, notify func(error)) (*Context, error) {
+	node, err := config.StaticLayers(static).Node()
+	if err != nil {
+		return nil, err
+	}
+	s := &Context{World: w, Static: static, Node: &node, Image: image.Empty(), notify: notify}
+	if node.MetricsListener != "" {
+		s.Counters = &Counters{Opened: map[string]int64{}}
+	}
+	return s, nil
+}
+
+func (s *Context) Index() int { return s.World.Shards.Self() }
+
+// TLSOf is env.Options.TLS for connections of a listener, accepted or dialled.
+func (s *Context) TLSOf(listener string) string {
+	if s.Node.Listener(listener).Protocol.TLS() {
+		return listener
+	}
+	return ""
+}
+
+// Notify tells whoever runs the node.
+func (s *Context) Notify(what error) {
+	if s.notify != nil {
+		s.notify(what)
+	}
+}
+
+// BrokerEpoch is that of this process, as far as this shard knows.
+func (s *Context) BrokerEpoch() kafka.BrokerEpoch {
+	if b := s.Image.Broker(s.Node.NodeID); b != nil {
+		return b.Epoch
+	}
+	return -1
+}
+
+// IsBroker reports whether the node has that role.
+func (s *Context) IsBroker() bool { return s.Node.Cluster == nil || s.Node.Cluster.Roles.Broker }
+
+// BrokerAddress is where a broker listens for others. ok is false if the metadata do not say.
+func (s *Context) BrokerAddress(id kafka.BrokerID) (address env.Address, ok bool) {
+	b := s.Image.Broker(id)
+	if b == nil || s.Node.Cluster == nil {
+		return "", false
+	}
+	at, ok := b.Endpoint(s.Node.Cluster.Brokers)
+	return env.Address(config.JoinHostPort(at.Host, at.Port)), ok
+}
+
+// View is what package controller works on.
+func (s *Context) View(now *image.Image) controller.View {
+	return controller.View{ClusterID: s.ClusterID, NodeID: s.Node.NodeID,
+		Static: s.Static, Image: now}
+}

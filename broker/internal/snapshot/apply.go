@@ -1,0 +1,69 @@
+package snapshot
+
+import (
+	"errors"
+	"fmt"
+
+	"odradek/controller"
+	"odradek/core/batch"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+)
+
+// ErrMetadataLog is wrapped by every complaint about the metadata log that keeps
+// a node from starting.
+var ErrMetadataLog = errors.New("the metadata log can't be read")
+
+// ApplyBatch takes a batch's records into a delta.
+func ApplyBatch(delta *image.Delta, b batch.Batch) error {
+	apply := applyRecord
+	if b.IsControl() {
+		apply = applyControl
+	}
+	records := b.Records(batch.Limits{})
+	for records.Next() {
+		r := records.Record()
+		if err := apply(delta, r); err != nil {
+			return fmt.Errorf("offset %d: %w", b.Offset(r), err)
+		}
+	}
+	return records.Err()
+}
+
+func applyRecord(delta *image.Delta, r batch.Record) error {
+	entry, err := record.Parse(r.Value)
+	if err != nil {
+		return err
+	}
+	return delta.Apply(entry)
+}
+
+func applyControl(delta *image.Delta, r batch.Record) error {
+	control, err := record.ParseControl(r.Key, r.Value)
+	if err == nil {
+		delta.ApplyControl(control)
+	}
+	return err
+}
+
+// ApplyRecords is the image behind some records.
+func ApplyRecords(before *image.Image, level int16, records []record.Record, last image.Provenance) (
+	*image.Image, error) {
+	delta := before.Begin()
+	for _, entry := range records {
+		if err := delta.Apply(record.At(entry, level)); err != nil {
+			return nil, err
+		}
+	}
+	next, _, err := delta.Finish(last)
+	return next, err
+}
+
+// MetadataLevel is that of metadata.version, in which records are written. A new cluster has none
+// yet, and gets the newest.
+func MetadataLevel(img *image.Image) int16 {
+	if level, ok := img.Feature(controller.MetadataVersionFeature); ok {
+		return level
+	}
+	return controller.MetadataVersionMax
+}

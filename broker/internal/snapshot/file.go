@@ -1,0 +1,178 @@
+package snapshot
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/order"
+	"odradek/core/task"
+)
+
+// A snapshot is an image written down, so that a start need not replay the
+// whole history. It is named after the offset behind the last record that it
+// stands for, and that record's epoch, as Kafka names it:
+//
+//	00000000000000004711-0000000003.checkpoint
+//
+// Inside are batches like the log's own: a header, the records, a footer.
+// Without its footer a snapshot isn't whole and is passed over. Source: KIP-630.
+const snapshotSuffix = ".checkpoint"
+
+// RecordsPerBatch bounds a snapshot's batches.
+const RecordsPerBatch = 1000
+
+type ID struct {
+	End   kafka.Offset
+	Epoch kafka.LeaderEpoch
+}
+
+func (id ID) Name() string {
+	return fmt.Sprintf("%020d-%010d%s", id.End, id.Epoch, snapshotSuffix)
+}
+
+func parseSnapshotName(name string) (ID, bool) {
+	stem, ok := strings.CutSuffix(name, snapshotSuffix)
+	end, epoch, two := strings.Cut(stem, "-")
+	if !ok || !two || len(end) != 20 || len(epoch) != 10 {
+		return ID{}, false
+	}
+	e, err1 := strconv.ParseInt(end, 10, 64)
+	p, err2 := strconv.ParseInt(epoch, 10, 32)
+	if err1 != nil || err2 != nil || e < 0 || p < 0 {
+		return ID{}, false
+	}
+	return ID{kafka.Offset(e), kafka.LeaderEpoch(p)}, true
+}
+
+func Batches(now *image.Image, recordsMax int) []batch.Batch {
+	timestamp, level := now.Provenance().Timestamp, MetadataLevel(now)
+	var batches []batch.Batch
+	next := kafka.Offset(0)
+	add := func(b *batch.Builder) {
+		built := b.At(next, now.Provenance().LeaderEpoch).Build()
+		next = built.NextOffset()
+		batches = append(batches, built)
+	}
+	control := func(all ...record.Control) {
+		b := batch.NewBuilder().Control()
+		for _, c := range all {
+			b.Append(timestamp, record.AppendControlKey(nil, c), record.AppendControl(nil, c))
+		}
+		add(b)
+	}
+	header := &record.SnapshotHeader{LastContainedLogTimestamp: timestamp}
+	control(append([]record.Control{header}, now.ControlRecords()...)...)
+	b := batch.NewBuilder()
+	for entry := range now.Records() {
+		b.Append(timestamp, nil, record.AppendVersion(nil, entry, record.VersionAt(entry, level)))
+		if int(b.Count()) == recordsMax {
+			add(b)
+			b = batch.NewBuilder()
+		}
+	}
+	if b.Count() > 0 {
+		add(b)
+	}
+	control(&record.SnapshotFooter{})
+	return batches
+}
+
+// List lists a directory's snapshots, the newest first.
+func List(disk env.Disk, dir string) ([]ID, error) {
+	entries, err := disk.List(dir)
+	if err != nil {
+		return nil, err
+	}
+	var found []ID
+	for _, entry := range entries {
+		if id, ok := parseSnapshotName(entry.Name); ok {
+			found = append(found, id)
+		}
+	}
+	order.Sort(found, func(a, b ID) int { return int(b.End - a.End) })
+	return found, nil
+}
+
+// ErrNotFound means that the history is to be replayed from its beginning.
+var ErrNotFound = errors.New("no snapshot")
+
+// Load reads the newest snapshot that is whole.
+func Load(t *task.Task, disk env.Disk, dir string) (*image.Image, error) {
+	found, err := List(disk, dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range found {
+		loaded, err := readSnapshot(t, disk, dir, id)
+		if err == nil {
+			return loaded, nil
+		}
+		if !errors.Is(err, ErrTorn) {
+			return nil, fmt.Errorf("%w: snapshot %s: %w", ErrMetadataLog, id.Name(), err)
+		}
+	}
+	return nil, ErrNotFound
+}
+
+// ErrTorn means that a crash kept the snapshot from its end.
+var ErrTorn = errors.New("the snapshot has no footer")
+
+func readSnapshot(t *task.Task, disk env.Disk, dir string, id ID) (*image.Image, error) {
+	file, err := disk.Open(dir + "/" + id.Name())
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	contents := make([]byte, file.Size())
+	n, err := file.ReadAt(t, contents, 0)
+	if err != nil {
+		return nil, err
+	}
+	return Parse(contents[:n], id)
+}
+
+// Parse makes an image of a snapshot's bytes.
+func Parse(contents []byte, id ID) (_ *image.Image, err error) {
+	delta := image.Empty().Begin()
+	whole := false
+	timestamp := kafka.NoTimestamp
+	for rest := contents; len(rest) > 0; {
+		var b batch.Batch
+		if b, rest, err = batch.Next(rest); errors.Is(err, batch.ErrShort) {
+			return nil, ErrTorn
+		} else if err != nil {
+			return nil, err
+		}
+		if err := b.Check(); err != nil {
+			return nil, err
+		}
+		if err := ApplyBatch(delta, b); err != nil {
+			return nil, err
+		}
+		whole, timestamp = EndsWithFooter(b), b.MaxTimestamp()
+	}
+	if !whole {
+		return nil, ErrTorn
+	}
+	loaded, _, err := delta.Finish(image.Provenance{LastOffset: id.End - 1,
+		LeaderEpoch: id.Epoch, Timestamp: timestamp})
+	return loaded, err
+}
+
+// EndsWithFooter reports whether a batch is the last of a snapshot. The first is one of control
+// records, too.
+func EndsWithFooter(b batch.Batch) (footer bool) {
+	records := b.Records(batch.Limits{})
+	for b.IsControl() && records.Next() {
+		kind, err := batch.ReadControl(records.Record())
+		footer = err == nil && kind == batch.SnapshotFooter
+	}
+	return footer
+}

@@ -1,0 +1,61 @@
+package snapshot
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+)
+
+// A cluster that was formatted with --standalone names its voters in the log, and nowhere else:
+// without them in a snapshot, Kafka could not take the directory back.
+func TestASnapshotNamesTheVoters(t *testing.T) {
+	voters := []record.VoterNode{{Voter: record.Voter{ID: 1, DirectoryID: record.UUID{5}},
+		Endpoints: []record.Endpoint{{Name: "CONTROLLER", Host: "127.0.0.1", Port: 9093}}, KRaftMax: 1}}
+	want := image.Quorum{KRaftVersion: 1, Voters: voters}
+	delta := image.Empty().Begin()
+	if err := delta.Apply(&record.BeginTransactionRecord{}); err != nil {
+		t.Fatal(err)
+	}
+	delta.ApplyControl(&record.KRaftVersion{Level: 1})
+	delta.ApplyControl(&record.Voters{Voters: voters})
+	if err := delta.Apply(&record.AbortTransactionRecord{}); err != nil {
+		t.Fatal(err) // it takes records back, and the quorum is none
+	}
+	written, _, err := delta.Finish(image.Provenance{LastOffset: 9, LeaderEpoch: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := image.Empty().Begin()
+	for _, b := range Batches(written, RecordsPerBatch) {
+		if err := ApplyBatch(read, b); err != nil {
+			t.Fatal(err)
+		}
+	}
+	loaded, _, err := read.Finish(image.Provenance{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, loaded.Quorum()); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestSnapshotNames(t *testing.T) {
+	id := ID{4711, 3}
+	if got := id.Name(); got != "00000000000000004711-0000000003.checkpoint" {
+		t.Error(got)
+	}
+	if back, ok := parseSnapshotName(id.Name()); !ok || back != id {
+		t.Error(back, ok)
+	}
+	for _, bad := range []string{"", "1-2.checkpoint",
+		"00000000000000004711-0000000003.checkpoint.tmp",
+		"0000000000000000471x-0000000003.checkpoint"} {
+		if _, ok := parseSnapshotName(bad); ok {
+			t.Errorf("%q was taken", bad)
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package storage
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// Reconcile compares the logs that were found with those that the metadata know. It returns
+// the new names of directories that were set aside.
+func (s *Store) Reconcile(t *task.Task, found *log.Recovered, removed []kafka.TopicID) (
+	aside []string, err error) {
+	exists := func(id kafka.TopicPartition) bool { return s.Image.Partition(id) != nil }
+	if aside, err = s.dropOthers(t, found, exists, removed); err != nil {
+		return nil, err
+	}
+	namesakes := false
+	for topic := range s.Image.Topics() {
+		for i, p := range topic.Partitions() {
+			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+			if _, ok := found.Find(id); !ok && slices.Contains(p.Replicas, s.Node.NodeID) {
+				s.missPartition(found, topic, id, p)
+				if found.WhyMissing(id) == nil {
+					namesakes = found.ForgetNamesake(topic.Name, id.Partition) || namesakes
+				}
+			}
+		}
+	}
+	if namesakes {
+		err = found.RewriteRecoveryPoints(t, s.World.Disk)
+	}
+	return aside, err
+}
+
+// dropOthers gives up the logs that were found, or missed, and that this node is not to have. It
+// returns the new names of directories that were set aside.
+func (s *Store) dropOthers(t *task.Task, found *log.Recovered,
+	has func(id kafka.TopicPartition) bool, removed []kafka.TopicID) (aside []string, err error) {
+	found.ForgetMissing(has)
+	stays := func(id kafka.TopicPartition) bool {
+		return id.Topic == kafka.MetadataTopicID() || has(id)
+	}
+	for _, known := range found.Logs {
+		if stays(known.Partition) {
+			continue
+		}
+		dir, err := s.dropUnknown(t, known, slices.Contains(removed, known.Partition.Topic))
+		if err != nil {
+			return nil, err
+		}
+		if dir != "" {
+			aside = append(aside, dir)
+		}
+	}
+	found.ForgetLogs(stays)
+	return aside, nil
+}
+
+// dropUnknown deletes the log of a topic that was removed just before the node went down: a
+// new topic may have the same name, and needs the directory's. Any other that the metadata do
+// not know is set aside, since they may be older than the log.
+func (s *Store) dropUnknown(t *task.Task, known *log.RecoveredLog, removed bool) (
+	aside string, err error) {
+	l, err := log.Open(t, s.Logs, known, log.DefaultConfig())
+	if err == nil && removed {
+		s.World.Trace.Event("orphan removed", known.Dir, int64(known.LogEndOffset()), 0)
+		err = l.Remove(t)
+	} else if err == nil {
+		s.World.Trace.Event("unknown log set aside", known.Dir, int64(known.LogEndOffset()), 0)
+		aside, err = l.SetAside(t)
+	}
+	if err != nil {
+		return "", fmt.Errorf("a log that the metadata do not know: %w", err)
+	}
+	return aside, nil
+}
+
+// missPartition looks for signs that a partition without a log has records somewhere: then it
+// stays offline, as an empty log in its place would hide them. Without any, it is one that
+// was about to be made.
+func (s *Store) missPartition(found *log.Recovered, topic *image.Topic, id kafka.TopicPartition,
+	p *image.Partition) {
+	dir := log.DirName(topic.Name, id.Partition)
+	switch at := p.Directory(s.Node.NodeID); {
+	case found.WhyMissing(id) != nil:
+	case slices.Contains(found.Strays, dir):
+		found.Miss(topic.Name, id, "no partition.metadata can be read in the directory %s; if that is "+
+			"a link, make it lead there again, else write the lines \"version: 0\" and \"topic_id: %s\" "+
+			"to the file to take the records in", dir, topic.ID)
+	case at.IsAssigned() && at != record.UUID(s.DirectoryID):
+		found.Miss(topic.Name, id, "it is in another log directory, the one with directory.id=%s; "+
+			"move its directory %s here, or link it", kafka.TopicID(at), dir)
+	case found.RecoveryPoint(topic.Name, id.Partition) > 0 && (found.FromKafka || p.LeaderEpoch > 0):
+		// With the first leader epoch it is one that a crash kept from being made, after another
+		// of its name was deleted.
+		found.Miss(topic.Name, id, "the directory %s is gone, and had records up to offset %d; put it "+
+			"back or, to begin anew, take its line out of recovery-point-offset-checkpoint", dir,
+			found.RecoveryPoint(topic.Name, id.Partition))
+	}
+}
+
+// RemoveLeftovers removes what deletions that were cut short have left, beside
+// the traffic.
+func (s *Store) RemoveLeftovers(found *log.Recovered) {
+	s.World.Loop.Spawn("remove what deletions left", func(t *task.Task) {
+		for _, dir := range found.Leftovers {
+			if err := log.RemoveLeftover(t, s.World.Disk, dir); err != nil {
+				s.DiskFailed(err)
+				return
+			}
+		}
+	})
+}
+
+// ReconcileInCluster is Reconcile for a node whose partitions others have, too: one that is not here is
+// fetched from them.
+func (s *Store) ReconcileInCluster(t *task.Task, found *log.Recovered, now *image.Image,
+	removed []kafka.TopicID) (aside []string, err error) {
+	return s.dropOthers(t, found, func(id kafka.TopicPartition) bool {
+		p := now.Partition(id)
+		return p != nil && slices.Contains(p.Replicas, s.Node.NodeID)
+	}, removed)
+}

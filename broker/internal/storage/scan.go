@@ -1,0 +1,91 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+// loadBytesMax is how much of a log is read at a time, with other work in between.
+const loadBytesMax = 1 << 20
+
+// loadTurnBytes is how much of that is taken in before others have their turn.
+const loadTurnBytes = 64 << 10
+
+// EachBatch reads the batches that a log has now, from an offset on, and checks each. What
+// is deleted while it reads is passed over.
+func EachBatch(t *task.Task, l *log.Log, from kafka.Offset, fn func(batch.Batch) error) error {
+	return eachBatchUpTo(t, l, from, l.LogEndOffset(), fn)
+}
+
+// eachBatchUpTo is EachBatch for what is below an offset.
+func eachBatchUpTo(t *task.Task, l *log.Log, from, end kafka.Offset,
+	fn func(batch.Batch) error) error {
+	return EachBatchRead(t, l, l.ReadCold, from, end, fn)
+}
+
+// EachBatchRead is eachBatchUpTo with another function in place of the log's ReadCold.
+func EachBatchRead(t *task.Task, l *log.Log,
+	read func(*task.Task, kafka.Offset, kafka.Offset, int, bool) (log.Range, error),
+	from, end kafka.Offset, fn func(batch.Batch) error) error {
+	for offset := from; ; t.Yield() {
+		offset = max(offset, l.LogStartOffset())
+		if offset >= end {
+			return nil
+		}
+		records, err := read(t, offset, end, loadBytesMax, true)
+		if IsUnlocated(err) {
+			// The corrupt header may be before the offset. Once located, it is skipped.
+			if _, failed := l.Verify(t, offset, loadBytesMax); failed == nil {
+				records, err = read(t, offset, end, loadBytesMax, true)
+			}
+		}
+		if offset < l.LogStartOffset() {
+			continue // the start has moved while it was looked for
+		}
+		if err == nil && records.Length == 0 {
+			err = fmt.Errorf("%w: nothing is there, and the log ends at %d", log.ErrCorrupt, end)
+		}
+		if err != nil {
+			return fmt.Errorf("read at offset %d: %w", offset, err)
+		}
+		bytes, err := records.ReadAll(t)
+		if err == nil && int64(len(bytes)) < records.Length {
+			err = fmt.Errorf("%w: %d of %d bytes", log.ErrCorrupt, len(bytes), records.Length)
+		}
+		if err != nil {
+			return fmt.Errorf("read at offset %d: %w", offset, err)
+		}
+		for taken := 0; len(bytes) > 0; {
+			if taken > loadTurnBytes {
+				taken = 0
+				t.Yield()
+			}
+			b, rest, err := batch.Next(bytes)
+			if err == nil {
+				err = b.Check()
+			}
+			if err == nil {
+				err = fn(b)
+			}
+			if err != nil {
+				return fmt.Errorf("batch at offset %d: %w", offset, err)
+			}
+			offset, bytes = b.NextOffset(), rest
+			taken += len(b)
+		}
+	}
+}
+
+// IsUnlocated reports whether a read has met corruption whose extent is not yet known.
+func IsUnlocated(err error) bool {
+	if !errors.Is(err, log.ErrCorrupt) {
+		return false
+	}
+	var located *log.Corruption
+	return !errors.As(err, &located)
+}

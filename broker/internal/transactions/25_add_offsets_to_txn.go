@@ -1,0 +1,34 @@
+package transactions
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// AddOffsetsToTxn (key 25) says that a transaction is about to commit offsets of a group: it writes
+// to the partition of __consumer_offsets that has the group.
+//
+// Versions: 2 PRODUCER_FENCED.
+func (s *Handler) addOffsetsToTxn(t *task.Task, q *session.Request,
+	body *kmsg.AddOffsetsToTxnRequest) kmsg.Response {
+	response := kmsg.NewPtrAddOffsetsToTxnResponse()
+	home, ok := s.router.LocateOrCreate(t, q, &s.router.Kinds.Group, body.Group)
+	if !ok {
+		response.ErrorCode = int16(kafka.ErrCoordinatorNotAvailable)
+		return response
+	}
+	one := kmsg.NewAddPartitionsToTxnRequestTransaction()
+	one.TransactionalID, one.ProducerID, one.ProducerEpoch = body.TransactionalID, body.ProducerID,
+		body.ProducerEpoch
+	one.Topics = []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: kafka.ConsumerOffsetsTopic,
+		Partitions: []int32{int32(home.Partition.Partition)}}}
+	added := s.addPartitions(t, q.Client(), &one, true)
+	response.ErrorCode = added.Topics[0].Partitions[0].ErrorCode
+	if body.Version < 2 {
+		response.ErrorCode = oldError(response.ErrorCode)
+	}
+	return response
+}

@@ -1,0 +1,27 @@
+package transactions
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// EndTxn (key 26) commits or aborts a transaction. It is answered when that cannot be taken back
+// any more; the partitions are told afterwards.
+//
+// Versions: 2 PRODUCER_FENCED; 5 the producer's next epoch is in the answer (KIP-890).
+func (s *Handler) endTxn(t *task.Task, q *session.Request, body *kmsg.EndTxnRequest) kmsg.Response {
+	if body.TransactionalID == "" {
+		response := kmsg.NewPtrEndTxnResponse()
+		response.ErrorCode = int16(kafka.ErrInvalidRequest)
+		return response
+	}
+	response := s.askTransactions(t, q.Client(), body.TransactionalID, body,
+		transactionPatience).(*kmsg.EndTxnResponse)
+	if body.Version < 2 {
+		response.ErrorCode = oldError(response.ErrorCode)
+	}
+	return response
+}

@@ -1,0 +1,216 @@
+package transactions
+
+import (
+	"errors"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/session"
+	"odradek/core/batch"
+	"odradek/core/coordinator"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// MarkerEvent is the trace event of a transaction marker, with its partition and offset.
+const MarkerEvent = "transaction ends"
+
+// WriteTxnMarkers (key 27) ends transactions in the partitions that it names: each gets an end
+// marker, which is durable when that is answered. Transaction coordinators send it, and
+// kafka-transactions.sh abort, which gets rid of a transaction that nobody will end.
+//
+// In a partition of __consumer_offsets the offsets of the transaction count from then on, if it
+// was committed.
+//
+// Versions: 2 says by which rules the transaction was written (KIP-1228). Source: KIP-98, KIP-664.
+func (s *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
+	body *kmsg.WriteTxnMarkersRequest) kmsg.Response {
+	response := kmsg.NewPtrWriteTxnMarkersResponse()
+	var ends []transactionEnd
+	for i := range body.Markers {
+		marker, answer := &body.Markers[i], kmsg.NewWriteTxnMarkersResponseMarker()
+		answer.ProducerID = marker.ProducerID
+		for _, topic := range marker.Topics {
+			if len(topic.Partitions) == 0 {
+				continue // Kafka leaves it out, too
+			}
+			named := kmsg.NewWriteTxnMarkersResponseMarkerTopic()
+			named.Topic = topic.Topic
+			named.Partitions = make([]kmsg.WriteTxnMarkersResponseMarkerTopicPartition,
+				len(topic.Partitions))
+			for j, partition := range topic.Partitions {
+				place := &named.Partitions[j]
+				place.Partition = partition
+				place.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
+				if id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition)); known {
+					ends = append(ends, transactionEnd{id: id, marker: marker, answer: place})
+				}
+			}
+			answer.Topics = append(answer.Topics, named)
+		}
+		if len(answer.Topics) > 0 {
+			response.Markers = append(response.Markers, answer)
+		}
+	}
+	s.shards.OnEach(t, s.ownersOf(ends), "WriteTxnMarkers", func(t *task.Task, owner *Handler) {
+		for i := range ends {
+			if owner.partitions.Owns(ends[i].id) {
+				ends[i].code = owner.endTransaction(t, &ends[i])
+			}
+		}
+		for i := range ends {
+			if owner.partitions.Owns(ends[i].id) {
+				ends[i].await(t)
+			}
+		}
+	})
+	response.Markers = byProducer(response.Markers)
+	return response
+}
+
+// byProducer puts together what is answered about a producer, and in that about a topic. A
+// partition that is named again has its last answer, as with Kafka.
+func byProducer(answers []kmsg.WriteTxnMarkersResponseMarker) (
+	whole []kmsg.WriteTxnMarkersResponseMarker) {
+	type topicOf struct {
+		producer int64
+		topic    string
+	}
+	type partitionOf struct {
+		topicOf
+		partition int32
+	}
+	markers, topics, partitions := map[int64]int{}, map[topicOf]int{}, map[partitionOf]int{}
+	for _, answer := range answers {
+		i, known := markers[answer.ProducerID]
+		if !known {
+			i = len(whole)
+			markers[answer.ProducerID] = i
+			whole = append(whole, kmsg.WriteTxnMarkersResponseMarker{ProducerID: answer.ProducerID})
+		}
+		marker := &whole[i]
+		for _, named := range answer.Topics {
+			of := topicOf{answer.ProducerID, named.Topic}
+			j, known := topics[of]
+			if !known {
+				j = len(marker.Topics)
+				topics[of] = j
+				marker.Topics = append(marker.Topics,
+					kmsg.WriteTxnMarkersResponseMarkerTopic{Topic: named.Topic})
+			}
+			topic := &marker.Topics[j]
+			for _, p := range named.Partitions {
+				at := partitionOf{of, p.Partition}
+				if place, known := partitions[at]; known {
+					topic.Partitions[place] = p
+					continue
+				}
+				partitions[at] = len(topic.Partitions)
+				topic.Partitions = append(topic.Partitions, p)
+			}
+		}
+	}
+	return whole
+}
+
+// transactionEnd is one end marker on its way into one partition.
+type transactionEnd struct {
+	id     kafka.TopicPartition
+	marker *kmsg.WriteTxnMarkersRequestMarker
+	answer *kmsg.WriteTxnMarkersResponseMarkerTopicPartition
+	host   *partitions.Hosted
+	// end is the offset behind the marker, if it was appended: code is None then.
+	end  kafka.Offset
+	code kafka.ErrorCode
+}
+
+// ownersOf lists the shards that own the partitions.
+func (s *Handler) ownersOf(ends []transactionEnd) (shards []int) {
+	count := s.World.Shards.Count()
+	for shard := range count {
+		for i := range ends {
+			if partitions.OwnerOf(ends[i].id, count) == shard {
+				shards = append(shards, shard)
+				break
+			}
+		}
+	}
+	return shards
+}
+
+// endTransaction appends the marker. Where the partition has a coordinator, that takes note of it
+// between two of its steps.
+func (s *Handler) endTransaction(t *task.Task, e *transactionEnd) (code kafka.ErrorCode) {
+	if e.host = s.partitions.Get(e.id); e.host == nil {
+		return kafka.ErrUnknownTopicOrPartition // as Kafka, whether it is offline or elsewhere
+	}
+	c := s.router.CoordinatorAt(e.id)
+	if c == nil {
+		return s.appendEndMarker(t, e)
+	}
+	refused := c.Between(t, func(t *task.Task) {
+		code = s.appendEndMarker(t, e)
+		machine, transactional := c.Machine().(coordinator.Transactional)
+		if code == kafka.None && transactional {
+			machine.ApplyEnd(kafka.ProducerID(e.marker.ProducerID), e.marker.Committed)
+		}
+	})
+	if refused != kafka.None {
+		return kafka.ErrNotLeaderOrFollower // the sender tries again, as with Kafka
+	}
+	return code
+}
+
+// appendEndMarker appends the marker once the journal has room.
+func (s *Handler) appendEndMarker(t *task.Task, e *transactionEnd) kafka.ErrorCode {
+	m, kind := e.marker, batch.Abort
+	if m.Committed {
+		kind = batch.Commit
+	}
+	if m.ProducerID < 0 {
+		return kafka.ErrInvalidProducerIDMapping
+	}
+	for {
+		if e.host.Retired {
+			return s.partitions.AbsentCode(e.id)
+		}
+		if !e.host.Leads() {
+			return kafka.ErrNotLeaderOrFollower
+		}
+		b := batch.BuildEndMarker(kind,
+			batch.EndMarker{CoordinatorEpoch: kafka.LeaderEpoch(m.CoordinatorEpoch)},
+			kafka.ProducerID(m.ProducerID), kafka.ProducerEpoch(m.ProducerEpoch), s.World.Clock.Wall())
+		bumped := m.TransactionVersion >= epochBumpVersion
+		if code := e.host.Log.MayEnd(b, bumped); code != kafka.None {
+			return code
+		}
+		appended, code, err := e.host.Append(b)
+		switch {
+		case err == nil:
+			e.host.CancelVerification(b, bumped)
+			e.end = appended.LastOffset + 1
+			s.World.Trace.Event(MarkerEvent, e.host.Topic, int64(e.id.Partition),
+				int64(appended.LastOffset))
+			return code
+		case !errors.Is(err, journal.ErrCongested):
+			s.DiskFailed(err)
+			return kafka.ErrKafkaStorageError
+		}
+		// An error is the journal's failure, which the append then answers.
+		_ = s.store.Journal.AwaitReady(t, len(b), kafka.Never)
+	}
+}
+
+// epochBumpVersion is the transaction.version since which each transaction of a producer has an
+// epoch of its own. Source: KIP-890.
+const epochBumpVersion = 2
+
+// await waits until the marker is durable, and answers.
+func (e *transactionEnd) await(t *task.Task) {
+	if e.code == kafka.None && e.host.AwaitAcknowledged(t, e.end, kafka.Never) != nil {
+		e.code = kafka.ErrNotLeaderOrFollower // the sender tries again, with the next leader
+	}
+	e.answer.ErrorCode = int16(e.code)
+}

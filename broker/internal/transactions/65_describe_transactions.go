@@ -1,0 +1,65 @@
+package transactions
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/coordination"
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// repeatedStatesMax is how many partitions are told again of ids that a request names more than
+// once: a few bytes each time would else have all of them told. Behind them it is INVALID_REQUEST.
+const repeatedStatesMax = 1 << 19
+
+// DescribeTransactions (key 65) tells what the coordinator knows of transactional ids. Source:
+// KIP-664.
+func (s *Handler) describeTransactions(t *task.Task, q *session.Request,
+	body *kmsg.DescribeTransactionsRequest) kmsg.Response {
+	ids, _ := coordination.Distinct(body.TransactionalIDs)
+	response := kmsg.NewPtrDescribeTransactionsResponse()
+	states := make([]kmsg.DescribeTransactionsResponseTransactionState, len(ids))
+	s.router.SendEach(t, q, &s.router.Kinds.Transaction, ids, func(places []int) kmsg.Request {
+		part := *body
+		part.TransactionalIDs = coordination.Pick(ids, places)
+		return &part
+	}, func(answer kmsg.Response, places []int) {
+		for i, place := range places {
+			states[place] = answer.(*kmsg.DescribeTransactionsResponse).TransactionStates[i]
+			if ids[place] == "" {
+				states[place].ErrorCode = int16(kafka.ErrInvalidRequest)
+			}
+		}
+	})
+	response.TransactionStates = repeated(body.TransactionalIDs, states)
+	return response
+}
+
+// repeated lists the states in the order in which their ids were named, each as often.
+func repeated(ids []string, states []kmsg.DescribeTransactionsResponseTransactionState) (
+	all []kmsg.DescribeTransactionsResponseTransactionState) {
+	if len(ids) == len(states) {
+		return states
+	}
+	named, again := map[string]int{}, 0
+	for i := range states {
+		named[states[i].TransactionalID] = i
+	}
+	told := map[string]bool{}
+	for _, id := range ids {
+		state := states[named[id]]
+		if told[id] {
+			for _, topic := range state.Topics {
+				again += len(topic.Partitions)
+			}
+			if again > repeatedStatesMax {
+				state = kmsg.NewDescribeTransactionsResponseTransactionState()
+				state.TransactionalID, state.ErrorCode = id, int16(kafka.ErrInvalidRequest)
+			}
+		}
+		told[id] = true
+		all = append(all, state)
+	}
+	return all
+}

@@ -1,0 +1,72 @@
+package transactions
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/core/coordinator/txn/record"
+	"odradek/core/kafka"
+	"odradek/core/pattern"
+	"odradek/core/task"
+)
+
+// ListTransactions (key 66) lists the transactional ids that this broker coordinates. States that
+// are none are told, each once. If some ids are still being loaded there is no list, but
+// COORDINATOR_LOAD_IN_PROGRESS. Source: KIP-664.
+//
+// Versions: 1 transactions that last longer than a time (KIP-994); 2 a pattern of their ids
+// (KIP-1152).
+func (s *Handler) listTransactions(t *task.Task, q *session.Request,
+	body *kmsg.ListTransactionsRequest) kmsg.Response {
+	response := kmsg.NewPtrListTransactionsResponse()
+	var wanted pattern.Pattern
+	patterned := body.TransactionalIDPattern != nil && *body.TransactionalIDPattern != ""
+	if patterned {
+		var reason string
+		if wanted, reason = pattern.Compile(*body.TransactionalIDPattern); reason != "" {
+			response.ErrorCode = int16(kafka.ErrInvalidRegularExpression)
+			return response
+		}
+	}
+	for _, state := range body.StateFilters {
+		if !slices.Contains(record.States(), state) &&
+			!slices.Contains(response.UnknownStateFilters, state) {
+			response.UnknownStateFilters = append(response.UnknownStateFilters, state)
+		}
+	}
+	from := q.Client()
+	answers := make([]kmsg.ListTransactionsResponse, s.World.Shards.Count())
+	s.shards.OnAll(t, "ListTransactions at the coordinators",
+		func(t *task.Task, owner *Handler) {
+			all := &answers[owner.Index()]
+			for _, c := range owner.router.CoordinatorsOf(&owner.router.Kinds.Transaction) {
+				answer, refused := c.Call(t, from, body)
+				switch refused {
+				case kafka.None:
+					one := answer.(*kmsg.ListTransactionsResponse)
+					all.TransactionStates = append(all.TransactionStates, one.TransactionStates...)
+				case kafka.ErrNotCoordinator: // the partition is elsewhere by now
+				default:
+					all.ErrorCode = int16(refused)
+				}
+			}
+		})
+	for i := range answers {
+		if answers[i].ErrorCode != 0 {
+			response.ErrorCode, response.TransactionStates = answers[i].ErrorCode, nil
+			return response
+		}
+		response.TransactionStates = append(response.TransactionStates, answers[i].TransactionStates...)
+	}
+	if patterned {
+		s.World.Beside(t, func() { // which may take long
+			response.TransactionStates = slices.DeleteFunc(response.TransactionStates,
+				func(one kmsg.ListTransactionsResponseTransactionState) bool {
+					return !wanted.Matches(one.TransactionalID)
+				})
+		})
+	}
+	return response
+}

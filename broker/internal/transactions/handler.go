@@ -1,0 +1,86 @@
+package transactions
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/coordination"
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/session"
+	"odradek/broker/internal/shard"
+	"odradek/broker/internal/storage"
+	"odradek/broker/peer"
+	"odradek/controller"
+	"odradek/core/coordinator/group"
+	"odradek/core/coordinator/txn"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// Dialer is the part of dial.Dialer that this package uses.
+type Dialer interface {
+	NewBrokerPeer(address env.Address, clientID string) *peer.Peer
+}
+
+// Controller is the part of cluster.Manager that this package uses.
+type Controller interface {
+	SendToController(t *task.Task, caller *kafka.Caller, q kmsg.Request) (response kmsg.Response)
+	AwaitMetadataApplied(t *task.Task) (changed bool)
+}
+
+// Handler serves the transaction APIs of a shard, and writes and sends transaction markers.
+type Handler struct {
+	*shard.Context
+	shards     shard.Siblings[*Handler]
+	store      *storage.Store
+	partitions *partitions.Table
+	router     *coordination.Router
+	dialer     Dialer
+	cluster    Controller
+
+	// producerIDs is the rest of this shard's block of producer IDs.
+	producerIDs producerIDs
+	// transactionsEnded counts the transactions completed here; transactionEnded signals each.
+	transactionsEnded int
+	transactionEnded  task.Signal
+	markerQuestions   map[kafka.BrokerID]*markerQuestions
+	entryQuestions    map[kafka.BrokerID]*entryQuestions
+}
+
+// Dependencies are the components that a Handler uses.
+type Dependencies struct {
+	Store      *storage.Store
+	Partitions *partitions.Table
+	Router     *coordination.Router
+	Dialer     Dialer
+	Cluster    Controller
+}
+
+// New returns the Handler of a shard.
+func New(ctx *shard.Context, d Dependencies) *Handler {
+	s := &Handler{Context: ctx, store: d.Store, partitions: d.Partitions, router: d.Router,
+		dialer: d.Dialer, cluster: d.Cluster, markerQuestions: map[kafka.BrokerID]*markerQuestions{},
+		entryQuestions: map[kafka.BrokerID]*entryQuestions{}}
+	s.shards = shard.Register(ctx, s)
+	s.router.Kinds.Transaction = coordination.Kind{
+		Topic:    kafka.TransactionStateTopic,
+		Creation: controller.TransactionTopicRequest,
+		Options:  s.transactionCoordinatorOptions,
+		Reject: func(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
+			return txn.Refuse(q, group.WriteError(q, code))
+		},
+	}
+	return s
+}
+
+// AddRoutes registers the handlers of this package.
+func (s *Handler) AddRoutes(routes session.Routes) {
+	session.Route(routes, s.initProducerID)
+	session.Route(routes, s.addPartitionsToTxn)
+	session.Route(routes, s.addOffsetsToTxn)
+	session.Route(routes, s.endTxn)
+	session.Route(routes, s.writeTxnMarkers)
+	session.Route(routes, s.txnOffsetCommit)
+	session.Route(routes, s.describeTransactions)
+	session.Route(routes, s.listTransactions)
+}

@@ -1,0 +1,166 @@
+package transactions
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/coordinators"
+	"odradek/broker/internal/partitions"
+	"odradek/core/coordinator"
+	"odradek/core/coordinator/txn"
+	"odradek/core/coordinator/txn/record"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// When it is durable what becomes of a transaction, the leader of each of its partitions writes an
+// end marker. Whatever goes wrong is tried again, for as long as this broker has the coordinator:
+// the next one does it all once more.
+//
+//	__transaction_state   | Ongoing | PrepareCommit |                      | CompleteCommit |
+//	                                        | durable                      ^
+//	partition 1                             +--> | commit |  --durable-----+
+//	partition 2, elsewhere                  +--------> | commit | --durable+
+
+// tellAgainPause is how long a partition that could not be told is left alone.
+const tellAgainPause = 20 * time.Millisecond
+
+// beginEnd is called when it is in the log what becomes of a transaction.
+func (s *Handler) beginEnd(c *coordinators.Coordinator, end txn.End) {
+	decided := c.Log.LogEndOffset()
+	s.World.Loop.Spawn("end a transaction", func(t *task.Task) {
+		host := s.partitions.Get(s.partitionOf(c))
+		if host == nil || host.AwaitAcknowledged(t, decided, kafka.Never) != nil {
+			return // another broker leads by now
+		}
+		for left := end.Partitions; len(left) > 0 && s.router.CoordinatorAt(host.Partition) == c; {
+			if left = s.tellEnd(t, host, &end, left); len(left) > 0 {
+				t.Sleep(tellAgainPause)
+			}
+		}
+		for s.router.CoordinatorAt(host.Partition) == c && !s.completeEnd(t, c, &end) {
+			t.Sleep(tellAgainPause)
+		}
+		s.transactionsEnded++
+		s.transactionEnded.Broadcast()
+	})
+}
+
+func (s *Handler) partitionOf(c *coordinators.Coordinator) kafka.TopicPartition {
+	id, _ := s.partitions.PartitionNamed(c.Topic, c.Partition)
+	return id
+}
+
+// completeEnd has the coordinator write that all partitions have been told. It reports false if
+// that has to be tried again.
+func (s *Handler) completeEnd(t *task.Task, c *coordinators.Coordinator, end *txn.End) bool {
+	code := c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
+		return machine.(*txn.Coordinator).Complete(m, end)
+	})
+	// One that is loaded anew begins this end itself.
+	return code == kafka.None || code == kafka.ErrCoordinatorLoadInProgress
+}
+
+// tellEnd has partitions get their end markers. It returns those that have to be told again.
+func (s *Handler) tellEnd(t *task.Task, host *partitions.Hosted, end *txn.End,
+	partitions []record.Partition) (left []record.Partition) {
+	byLeader := map[kafka.BrokerID][]record.Partition{}
+	var leaders []kafka.BrokerID
+	var unknown []record.Partition
+	for _, p := range partitions {
+		if !s.knows(p) {
+			unknown = append(unknown, p)
+			continue
+		}
+		leader := s.Image.Topic(p.Topic).Partition(p.Partition).Leader
+		if leader == kafka.NoBroker {
+			left = append(left, p)
+			continue
+		}
+		if byLeader[leader] == nil {
+			leaders = append(leaders, leader)
+		}
+		byLeader[leader] = append(byLeader[leader], p)
+	}
+	answers := make([]*kmsg.WriteTxnMarkersResponseMarker, len(leaders))
+	task.Each(t, "tell a broker of an end", len(leaders), len(leaders), func(t *task.Task, i int) {
+		marker := markerOf(end, host.Epoch(), byLeader[leaders[i]])
+		answers[i] = s.markersTo(leaders[i]).ask(t, marker)
+	})
+	for i, answer := range answers {
+		codes := markerCodes(answer)
+		for _, p := range byLeader[leaders[i]] {
+			if code, answered := codes[p]; answered && isTold(code) {
+				s.told(host, end, p)
+			} else {
+				left = append(left, p)
+			}
+		}
+	}
+	return append(left, s.findNew(t, host, end, unknown)...)
+}
+
+// findNew tells partitions that this shard does not know yet, as another one has taken them in
+// before, from those that were deleted: they count as told.
+func (s *Handler) findNew(t *task.Task, host *partitions.Hosted, end *txn.End,
+	unknown []record.Partition) (left []record.Partition) {
+	if len(unknown) > 0 {
+		s.cluster.AwaitMetadataApplied(t)
+	}
+	for _, p := range unknown {
+		if s.knows(p) {
+			left = append(left, p)
+		} else {
+			s.told(host, end, p)
+		}
+	}
+	return left
+}
+
+func (s *Handler) knows(p record.Partition) bool {
+	topic := s.Image.Topic(p.Topic)
+	return topic != nil && int(p.Partition) < topic.PartitionCount()
+}
+
+// isTold reports whether a partition need not be told again. One whose producer has a later epoch
+// has been told of a later end.
+func isTold(code kafka.ErrorCode) bool {
+	return code == kafka.None || code == kafka.ErrInvalidProducerEpoch
+}
+
+func (s *Handler) told(host *partitions.Hosted, end *txn.End, p record.Partition) {
+	if c := s.router.CoordinatorAt(host.Partition); c != nil && c.Machine() != nil {
+		c.Machine().(*txn.Coordinator).Told(end, p)
+	}
+}
+
+func markerOf(end *txn.End, epoch kafka.LeaderEpoch,
+	partitions []record.Partition) kmsg.WriteTxnMarkersRequestMarker {
+	marker := kmsg.NewWriteTxnMarkersRequestMarker()
+	marker.ProducerID, marker.ProducerEpoch = int64(end.ProducerID), int16(end.Epoch)
+	marker.Committed, marker.CoordinatorEpoch = end.Committed, int32(epoch)
+	marker.TransactionVersion = int8(end.Version)
+	for _, p := range partitions {
+		if n := len(marker.Topics); n == 0 || marker.Topics[n-1].Topic != p.Topic {
+			marker.Topics = append(marker.Topics, kmsg.WriteTxnMarkersRequestMarkerTopic{Topic: p.Topic})
+		}
+		last := &marker.Topics[len(marker.Topics)-1]
+		last.Partitions = append(last.Partitions, int32(p.Partition))
+	}
+	return marker
+}
+
+func markerCodes(answer *kmsg.WriteTxnMarkersResponseMarker) map[record.Partition]kafka.ErrorCode {
+	codes := map[record.Partition]kafka.ErrorCode{}
+	if answer == nil {
+		return codes
+	}
+	for _, topic := range answer.Topics {
+		for _, p := range topic.Partitions {
+			codes[record.Partition{Topic: topic.Topic, Partition: kafka.Partition(p.Partition)}] =
+				kafka.ErrorCode(p.ErrorCode)
+		}
+	}
+	return codes
+}
