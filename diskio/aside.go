@@ -244,8 +244,8 @@ func (a *aside) withRoom(call func() error) error {
 func (r Room) String() string {
 	const mib = 1 << 20
 	if r.Full {
-		return fmt.Sprintf("the disk is full: %d MiB are left, and %d MiB that are kept aside; "+
-			"new records are refused until there is more", r.Free/mib, r.Aside/mib)
+		return fmt.Sprintf("the disk is full: %d MiB free and %d MiB reserved; new records are "+
+			"rejected until space is freed", r.Free/mib, r.Aside/mib)
 	}
-	return fmt.Sprintf("the disk has room again: %d MiB", r.Free/mib)
+	return fmt.Sprintf("the disk is no longer full: %d MiB free", r.Free/mib)
 }

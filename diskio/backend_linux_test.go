@@ -107,7 +107,7 @@ func TestBothWaysToBringARangeIntoMemory(t *testing.T) {
 
 func waysToLoad() map[string]func(fd int, position, length int64) error {
 	return map[string]func(fd int, position, length int64) error{
-		"to null": sendToNull, "by copy": new(worker).readOver}
+		"to null": sendToNull, "by copy": new(worker).readAndDiscard}
 }
 
 // BenchmarkLoad is what it costs to find out that a range is in memory: by looking,

@@ -13,51 +13,48 @@ import (
 	"odradek/core/task"
 )
 
-// Reactor is what a Disk needs of whoever drives its shard. A shard of netio is
-// one.
+// Reactor is the event loop to which a Disk delivers completions. netio.Shard implements it.
 type Reactor interface {
-	// Loop is the shard's loop of tasks.
+	// Loop returns the shard's task loop.
 	Loop() *task.Loop
 	// Watch calls ready on the shard's thread each time fd, an eventfd, is
 	// written to.
 	Watch(fd int, ready func()) error
-	// Post runs fn on the shard's thread, between tasks. Any thread may call
-	// it. It reports false when the shard has ended.
+	// Post runs fn on the shard's thread, between tasks. Any thread may call it. It returns false if
+	// the shard has stopped.
 	Post(fn func()) bool
 }
 
-// Way is how WriteThrough reaches the device.
+// Way is the write method of WriteThrough. The portable backend always uses WayCached.
 type Way int
 
-// The ways, best first.
+// The write methods, fastest first.
 const (
-	// WayBest takes the best that the kernel and the file system allow.
+	// WayBest selects the fastest method that the kernel and file system support.
 	WayBest Way = iota
-	// WayRing submits to io_uring and sleeps.
+	// WayRing uses direct I/O through io_uring.
 	WayRing
-	// WayDirect writes past the page cache, on a worker.
+	// WayDirect uses direct I/O on a worker.
 	WayDirect
 	// WayCached writes to the page cache and syncs, on a worker.
 	WayCached
 )
 
-// String names a way, for logs and tests.
+// String returns the method's name.
 func (w Way) String() string {
 	return [...]string{"best", "io_uring", "direct", "cached"}[w]
 }
 
-// Options change how a directory is used.
+// Options configure a Directory.
 type Options struct {
-	// Way caps how WriteThrough reaches the device: a better way than this is
-	// not tried.
+	// Way is the fastest write method to try.
 	Way Way
-	// FilesMax is how many files may be open before Create makes no more; 0 is no
-	// limit. Connections and directories need descriptors, too, and a node without
-	// any left can do nothing that it must.
+	// FilesMax is the number of open files at which Create fails, or 0 for no limit. It keeps
+	// descriptors available for connections and directories.
 	FilesMax int64
-	// ShortReads has reads of memory answer as on Linux 5.9 and 5.10: see short.go. For tests.
+	// ShortReads emulates the non-blocking reads of Linux 5.9 and 5.10, for tests; see short.go.
 	ShortReads bool
-	// Tell, when set, is called by any thread when the disk is full and when it has room again.
+	// Tell, if set, is called on any thread when the disk becomes full or is no longer full.
 	Tell func(Room)
 	// NoReserve skips the reserve file that keeps metadata writable on a full disk. It is for
 	// short-lived directories.
@@ -72,12 +69,12 @@ type Directory struct {
 	root    int
 	lock    int
 	workers *workers
-	// reclaimer has what is left of large files that were removed.
+	// reclaimer frees the blocks of large deleted files.
 	reclaimer *reclaimer
 	aside     *aside
-	// copiesOnWrite is set on file systems that never write to a block in use.
+	// copiesOnWrite is set on Btrfs.
 	copiesOnWrite bool
-	// files is how many files of all disks are open.
+	// files is the number of open files on all shards.
 	files atomic.Int64
 
 	mutex    sync.Mutex
@@ -87,12 +84,12 @@ type Directory struct {
 	buffers [][]byte
 }
 
-// Open makes the log directory if it is missing and takes its lock. Errors are
-// sentences for a person; *InUseError when another process has it.
+// Open creates the log directory if necessary and locks it. It returns *InUseError if the directory
+// is already locked.
 func Open(path string, options Options) (*Directory, error) {
 	options.ShortReads = options.ShortReads || alwaysShortReads
-	if err := makeDurably(path); err != nil {
-		return nil, fmt.Errorf("make log directory %s: %w", path, err)
+	if err := mkdirAllDurable(path); err != nil {
+		return nil, fmt.Errorf("create log directory %s: %w", path, err)
 	}
 	root, err := unix.Open(path, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -100,7 +97,7 @@ func Open(path string, options Options) (*Directory, error) {
 	}
 	lock, err := takeLock(root, path)
 	if err != nil {
-		_ = unix.Close(root) // nothing was written through it
+		_ = unix.Close(root) // read-only
 		return nil, err
 	}
 	return &Directory{
@@ -110,16 +107,16 @@ func Open(path string, options Options) (*Directory, error) {
 	}, nil
 }
 
-// Room is what the file system has left; false where it does not say.
+// Room returns the file system's space usage and reports whether it is known.
 func (d *Directory) Room() (Room, bool) { return d.aside.room() }
 
-// makeDurably makes a directory, and those above it, that outlive a power loss.
-func makeDurably(path string) error {
+// mkdirAllDurable is os.MkdirAll with a sync of each new directory's parent.
+func mkdirAllDurable(path string) error {
 	if _, err := os.Stat(path); err == nil || !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	above := filepath.Dir(filepath.Clean(path))
-	if err := makeDurably(above); err != nil {
+	if err := mkdirAllDurable(above); err != nil {
 		return err
 	}
 	if err := os.Mkdir(path, directoryMode); err != nil && !errors.Is(err, os.ErrExist) {
@@ -132,18 +129,17 @@ func makeDurably(path string) error {
 	return errors.Join(parent.Sync(), parent.Close())
 }
 
-// Path is where the directory is.
+// Path returns the path given to Open.
 func (d *Directory) Path() string { return d.path }
 
-// Close waits for the workers and gives the lock up. Every Disk was closed
-// before.
+// Close waits for the workers and releases the lock. Every Disk must already be closed.
 func (d *Directory) Close() error {
 	d.aside.close()
 	d.workers.close()
 	d.reclaimer.close()
 	for f := range d.held { // pinned by messages between shards that were never delivered
 		f.holds.Store(1)
-		f.letGo()
+		f.release()
 	}
 	for _, buffer := range d.buffers {
 		unmapBuffer(buffer)
@@ -162,8 +158,7 @@ func (d *Directory) setHeld(f *File, held bool) {
 	}
 }
 
-// reactorOf finds the thread a task lives on: not always that of the file's
-// disk, since a shard may send another's file.
+// reactorOf returns the reactor of a task's shard, which may be sending another shard's file.
 func (d *Directory) reactorOf(t *task.Task) Reactor {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
@@ -185,13 +180,13 @@ func (d *Directory) unregister(r Reactor) {
 // descriptorsMax is the default of fs.nr_open on Linux.
 const descriptorsMax = 1 << 20
 
-// RaiseDescriptorLimit allows this process as many open files as it may have,
-// and returns how many those are: connections and segments each need one, indexes
-// only while they are used. A privileged process also lifts its own ceiling.
+// RaiseDescriptorLimit raises the process's open file limit as far as allowed and returns it. A
+// privileged process also raises the hard limit. The portable backend only returns the limit. Each
+// connection and segment needs a descriptor, and an index needs one while in use.
 func RaiseDescriptorLimit() (uint64, error) {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		return 0, fmt.Errorf("read the limit of open files: %w", err)
+		return 0, fmt.Errorf("read the open file limit: %w", err)
 	}
 	return raiseLimit(limit)
 }

@@ -198,15 +198,15 @@ func TestErrorsMeanWhatTheySay(t *testing.T) {
 		unix.ENOSPC: env.ErrNoSpace, unix.EDQUOT: env.ErrNoSpace, unix.EIO: env.ErrIO,
 		unix.EROFS: env.ErrIO, unix.EMFILE: env.ErrNoSpace,
 	} {
-		err := meaning(fmt.Errorf("somewhere: %w", errno))
+		err := classify(fmt.Errorf("somewhere: %w", errno))
 		if !errors.Is(err, want) || !errors.Is(err, errno) {
 			t.Errorf("%v became %v, want %v", errno, err, want)
 		}
 	}
-	if err := meaning(env.ErrClosed); err != env.ErrClosed {
+	if err := classify(env.ErrClosed); err != env.ErrClosed {
 		t.Errorf("ErrClosed became %v", err)
 	}
-	if err := meaning(nil); err != nil {
+	if err := classify(nil); err != nil {
 		t.Errorf("nil became %v", err)
 	}
 }

@@ -15,21 +15,21 @@ import (
 	"odradek/core/task"
 )
 
-// vectorsMax is how many pieces one system call writes.
+// vectorsMax is the maximum number of pieces per system call.
 const vectorsMax = 256
 
-// Disk is env.Disk for one shard. Its methods are for the shard's thread.
+// Disk implements env.Disk for one shard. Only that shard's thread may use it.
 type Disk struct {
 	directory *Directory
 	reactor   Reactor
 	backend
-	// commits is set once something was written through: somebody waits for the device.
+	// commits is set by the first WriteThrough, and disables readahead.
 	commits bool
 	// files are the open handles, so that Close can close them.
 	files []*File
 }
 
-// Disk makes the directory's handle for one shard. It is called on its thread.
+// Disk returns a shard's handle for the directory. Call it on the shard's thread.
 func (d *Directory) Disk(r Reactor) (*Disk, error) {
 	disk := &Disk{directory: d, reactor: r}
 	if d.options.Way <= WayRing {
@@ -41,28 +41,29 @@ func (d *Directory) Disk(r Reactor) (*Disk, error) {
 	return disk, nil
 }
 
-// Close waits for writes under way and closes the files that are still open.
-// The shard's tasks have ended before.
+// Close waits for in-flight writes and closes the remaining files. The shard's tasks must have
+// exited.
 func (d *Disk) Close() {
 	d.closeRing()
 	for len(d.files) > 0 {
-		_ = d.files[len(d.files)-1].Close() // nobody is left to tell
+		_ = d.files[len(d.files)-1].Close() // never fails
 	}
 	d.directory.unregister(d.reactor)
 }
 
-// Create makes an empty file that must not exist.
+// Create creates an empty file. It fails if the file exists.
 func (d *Disk) Create(name string) (env.File, error) {
 	most := d.directory.options.FilesMax
 	if open := d.directory.files.Load(); most > 0 && open >= most {
-		return nil, fmt.Errorf("create %s: %w (%d files are open, and no more may be)", name,
+		return nil, fmt.Errorf("create %s: %w (the limit of %d open files is reached; raise ulimit -n)",
+			name,
 			env.ErrNoSpace, open)
 	}
 	return d.open(name, "create", unix.O_RDWR|unix.O_CREAT|unix.O_EXCL)
 }
 
-// Open opens a file that exists. One that may only be read is opened for that: Apache
-// Kafka makes the snapshots of its metadata so.
+// Open opens an existing file. It falls back to read-only access, because Apache Kafka creates its
+// metadata snapshots read-only.
 func (d *Disk) Open(name string) (env.File, error) {
 	file, err := d.open(name, "open", unix.O_RDWR)
 	if errors.Is(err, unix.EACCES) {
@@ -81,14 +82,14 @@ func (d *Disk) open(name, verb string, flags int) (env.File, error) {
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%s %s: %w", verb, name, meaning(err))
+		return nil, fmt.Errorf("%s %s: %w", verb, name, classify(err))
 	}
 	var stat unix.Stat_t
 	if err := unix.Fstat(fd, &stat); err != nil {
 		_ = unix.Close(fd) // never used
-		return nil, fmt.Errorf("%s %s: %w", verb, name, meaning(err))
+		return nil, fmt.Errorf("%s %s: %w", verb, name, classify(err))
 	}
-	f := &File{disk: d, name: name, fd: fd, place: len(d.files)}
+	f := &File{disk: d, name: name, fd: fd, index: len(d.files)}
 	f.size.Store(stat.Size)
 	f.holds.Store(1)
 	d.directory.setHeld(f, true)
@@ -97,22 +98,22 @@ func (d *Disk) open(name, verb string, flags int) (env.File, error) {
 	return f, nil
 }
 
-// drop forgets an open handle.
+// drop removes a handle from d.files.
 func (d *Disk) drop(f *File) {
 	last := d.files[len(d.files)-1]
-	assert.That(d.files[f.place] == f, "a file knows its place")
-	d.files[f.place], last.place = last, f.place
+	assert.That(d.files[f.index] == f, "a file's index matches its position in the disk")
+	d.files[f.index], last.index = last, f.index
 	d.files[len(d.files)-1] = nil
 	d.files = d.files[:len(d.files)-1]
 	d.directory.files.Add(-1)
 }
 
-// Rename gives a file or directory another name, replacing a file.
+// Rename renames a file or directory, replacing an existing file.
 func (d *Disk) Rename(from, to string) error {
 	err := errors.Join(checkName(from), checkName(to))
 	if err == nil {
 		root := d.directory.root
-		err = meaning(d.directory.aside.withRoom(func() error {
+		err = classify(d.directory.aside.withRoom(func() error {
 			return unix.Renameat(root, pathOf(from), root, pathOf(to))
 		}))
 	}
@@ -122,8 +123,7 @@ func (d *Disk) Rename(from, to string) error {
 	return nil
 }
 
-// Remove deletes a file or an empty directory. Giving a large file's blocks
-// back takes the file system a while; a worker does that.
+// Remove deletes a file or an empty directory. Freeing the blocks is slow, so a worker does it.
 func (d *Disk) Remove(name string) error {
 	if err := checkName(name); err != nil {
 		return fmt.Errorf("remove %q: %w", name, err)
@@ -132,10 +132,10 @@ func (d *Disk) Remove(name string) error {
 	held, heldErr := openBeneath(root, name, openToHold|unix.O_NOFOLLOW)
 	err := d.directory.aside.withRoom(func() error { return unlink(root, pathOf(name)) })
 	if heldErr == nil {
-		d.directory.closeElsewhere(held)
+		d.directory.closeOnWorker(held)
 	}
 	if err != nil {
-		return fmt.Errorf("remove %s: %w", name, meaning(err))
+		return fmt.Errorf("remove %s: %w", name, classify(err))
 	}
 	return nil
 }
@@ -152,19 +152,18 @@ func unlink(root int, name string) error {
 	return err
 }
 
-// closeElsewhere closes a descriptor on a worker: the last one of a file that
-// was removed frees its blocks.
-func (d *Directory) closeElsewhere(fd int) {
+// closeOnWorker closes a descriptor on a worker, because that may free a deleted file's blocks.
+func (d *Directory) closeOnWorker(fd int) {
 	if !d.workers.submit(func(*worker) { d.reclaimer.free(fd) }) {
-		_ = unix.Close(fd) // the workers have ended, and nobody waits for the device
+		_ = unix.Close(fd) // the directory is closing, so blocking is harmless
 	}
 }
 
-// MakeDir makes one directory.
+// MakeDir creates one directory. It returns env.ErrExist only if an entry has exactly this name.
 func (d *Disk) MakeDir(name string) error {
 	err := checkName(name)
 	if err == nil {
-		err = meaning(d.directory.aside.withRoom(func() error {
+		err = classify(d.directory.aside.withRoom(func() error {
 			return unix.Mkdirat(d.directory.root, pathOf(name), directoryMode)
 		}))
 	}
@@ -172,14 +171,14 @@ func (d *Disk) MakeDir(name string) error {
 		err = cmp.Or(d.checkExactName(name), err)
 	}
 	if err != nil {
-		return fmt.Errorf("make directory %s: %w", name, err)
+		return fmt.Errorf("create directory %s: %w", name, err)
 	}
 	return nil
 }
 
-// List returns the files and directories of a directory, by name. Our own
-// files are not shown; a link to a directory is one, and so is a link to nothing: what
-// it should lead to is missed when it is opened.
+// List returns the entries of a directory sorted by name, without the lock and reserve files. Links
+// to directories and dangling links are listed as directories, so that opening a missing target
+// fails.
 func (d *Disk) List(dir string) ([]env.Entry, error) {
 	fd, err := d.openDir(dir)
 	if err != nil {
@@ -213,12 +212,12 @@ func (d *Disk) List(dir string) ([]env.Entry, error) {
 		}
 	}
 	if err = errors.Join(err, opened.Close()); err != nil {
-		return nil, fmt.Errorf("list %s: %w", dir, meaning(err))
+		return nil, fmt.Errorf("list %s: %w", dir, classify(err))
 	}
 	return entries, nil
 }
 
-// linkedKind is what kind of file a link leads to.
+// linkedKind returns the file type under which List treats a symbolic link.
 func linkedKind(dir int, name string) uint32 {
 	var stat unix.Stat_t
 	if unix.Fstatat(dir, name, &stat, 0) != nil {
@@ -227,7 +226,7 @@ func linkedKind(dir int, name string) uint32 {
 	if stat.Mode&unix.S_IFMT == unix.S_IFDIR {
 		return unix.S_IFDIR
 	}
-	return unix.S_IFLNK // a file elsewhere is none of the directory's
+	return unix.S_IFLNK // links to files are not listed
 }
 
 func (d *Disk) openDir(dir string) (int, error) {
@@ -236,22 +235,21 @@ func (d *Disk) openDir(dir string) (int, error) {
 	}
 	fd, err := openBeneath(d.directory.root, dir, unix.O_RDONLY|unix.O_DIRECTORY)
 	if err != nil {
-		return -1, meaning(err)
+		return -1, classify(err)
 	}
 	return fd, nil
 }
 
-// SyncDir makes the entries of a directory durable. When no descriptor is left to
-// open it with, everything on the file system is: that some client has too many
-// connections must not look as if the disk had failed.
+// SyncDir makes the entries of a directory durable. It has a fallback for when descriptors run out,
+// so that too many client connections do not look like a disk failure.
 func (d *Disk) SyncDir(t *task.Task, dir string) error {
 	fd, err := d.openDir(dir)
 	if errors.Is(err, env.ErrNoSpace) {
-		err = d.directory.elsewhere(t, "everything to be synced", func(*worker) error {
+		err = d.directory.onWorker(t, "a directory sync without a free descriptor", func(*worker) error {
 			return syncWithoutDescriptor(d.directory.root, dir)
 		})
 	} else if err == nil {
-		err = d.directory.elsewhere(t, "a directory to be synced", func(*worker) error {
+		err = d.directory.onWorker(t, "a directory to be synced", func(*worker) error {
 			return syncAndClose(fd)
 		})
 	}
@@ -262,12 +260,12 @@ func (d *Disk) SyncDir(t *task.Task, dir string) error {
 }
 
 func syncAndClose(dir int) error {
-	return final(errors.Join(retry(func() error { return syncFile(dir) }), unix.Close(dir)))
+	return syncError(errors.Join(retry(func() error { return syncFile(dir) }), unix.Close(dir)))
 }
 
 // Buffer returns page-aligned memory outside the Go heap. It is valid until Directory.Close.
 func (d *Disk) Buffer(size int) []byte {
-	assert.That(size > 0 && size%env.BlockSize == 0, "a buffer is made of whole blocks")
+	assert.That(size > 0 && size%env.BlockSize == 0, "a buffer's size is a multiple of the block size")
 	buffer := mapBuffer(size)
 	d.directory.mutex.Lock()
 	defer d.directory.mutex.Unlock()
@@ -275,8 +273,7 @@ func (d *Disk) Buffer(size int) []byte {
 	return buffer
 }
 
-// Space is the room left for us and in all, in bytes; zeros if the file system
-// does not say.
+// Space returns the available and total bytes of the file system, or zeros if they are unknown.
 func (d *Disk) Space() (free, total int64) { return spaceOf(d.directory.root) }
 
 func spaceOf(fd int) (free, total int64) {
@@ -287,16 +284,16 @@ func spaceOf(fd int) (free, total int64) {
 	return int64(stat.Bavail) * int64(stat.Bsize), int64(stat.Blocks) * int64(stat.Bsize)
 }
 
-// Full reports whether the room is used up but for what is kept aside.
+// Full reports whether only the reserved space is left.
 func (d *Disk) Full() bool { return d.directory.aside.full.Load() }
 
-// elsewhere runs fn on a worker while the task waits.
-func (d *Directory) elsewhere(t *task.Task, reason string, fn func(w *worker) error) error {
+// onWorker runs fn on a worker while the task waits.
+func (d *Directory) onWorker(t *task.Task, reason string, fn func(w *worker) error) error {
 	done := new(task.Future[struct{}])
 	home := d.reactorOf(t)
-	assert.That(home != nil, "a task that waits for the disk lives on a shard that has one")
+	assert.That(home != nil, "a task that waits for disk I/O runs on a shard with a Disk")
 	if !d.workers.submit(func(w *worker) {
-		err := meaning(fn(w))
+		err := classify(fn(w))
 		home.Post(func() { done.Resolve(struct{}{}, err) })
 	}) {
 		return env.ErrClosed
@@ -305,7 +302,7 @@ func (d *Directory) elsewhere(t *task.Task, reason string, fn func(w *worker) er
 	return err
 }
 
-// retry calls fn again while signals interrupt it.
+// retry repeats fn while it fails with EINTR.
 func retry(fn func() error) error {
 	for {
 		if err := fn(); !errors.Is(err, unix.EINTR) {

@@ -1,36 +1,36 @@
-// Package diskio is the real disk: env.Disk over a directory of Linux.
+// Package diskio implements env.Disk on a real file system.
 //
-// A Directory is a log directory that this process holds the lock of. Each
-// shard has its own Disk of it, which brings what ends elsewhere back onto the
-// shard's thread through a Reactor.
+// A Directory is a locked log directory. Each shard accesses it through its own Disk, which
+// delivers completions to the shard's thread through a Reactor. File syncs, directory syncs and
+// prefetches run on the Directory's worker goroutines.
 //
-// What may wait for the platter never does so on a shard's thread: syncs,
-// directory syncs and cold reads run on a few worker goroutines of the
-// Directory, and the journal's WriteThrough is submitted by io_uring to a
-// descriptor with O_DIRECT and O_DSYNC. Where the kernel refuses io_uring a worker
-// writes to that descriptor; where the file system refuses O_DIRECT it writes to the
-// page cache and syncs.
+// # Linux backend
 //
-// What stays on the shard's thread touches memory only: writes go to the page
-// cache, reads ask for what is in it (RWF_NOWAIT). One exception is known: when
-// more pages are dirty than the kernel likes, it slows down whoever writes, and
-// with it the shard. Write-behind in small steps (File.StartWriteback) is there
-// to stay below that; logs under flush.policy=background do without, as Kafka does.
+// The journal's WriteThrough uses io_uring with O_DIRECT and O_DSYNC. Without io_uring a worker
+// makes the write, and without O_DIRECT the worker writes to the page cache and syncs.
 //
-// A device may serve its requests in order, with every commit behind what was asked
-// before. So work that nobody waits for keeps little on its way: removed files are given
-// back in steps (reclaim.go), new blocks are zeroed in steps (zero.go), and nothing is read
-// ahead once a shard commits (read.go).
+// A shard itself only writes to the page cache and reads from it (RWF_NOWAIT). It can still block
+// when the kernel throttles writers because too many pages are dirty. File.StartWriteback keeps
+// their number low. Logs with flush.policy=background do not use it, as in Apache Kafka.
 //
-// What it must never do: import netio or the broker, try a failed sync again,
-// follow a name out of its directory, or write to a block that WriteThrough may
-// have written (see zero.go).
+// A device may serve requests in order, so background I/O is kept small to protect commit latency:
+// deleted files are freed in steps (reclaim.go), new blocks are zeroed in steps (zero.go), and
+// readahead stops at a shard's first commit (read.go).
 //
-// Invariants: a descriptor is closed when its handle is closed and the last pin
-// is gone, never before; a position that WriteThrough was given is never written
-// by the zeroing of new blocks afterwards; a buffer under way to the device is
-// not used until the device is done, also when the task that sent it is gone.
+// # Portable backend
 //
-// Read directory.go first, then disk.go, file.go and through.go. The page is
-// docs/storage.md.
+// On macOS, and with the build tag portable, the files *_portable.go replace these optimizations
+// with POSIX calls. Durability is the same (durability_darwin.go), but a read that misses the page
+// cache blocks its shard. See docs/platforms.md.
+//
+// # Invariants
+//
+// The package must never import netio or broker, retry a failed sync, or follow a name out of the
+// log directory.
+//
+//   - A descriptor stays open until its handle is closed and its last pin is released.
+//   - Background zeroing never overwrites a position that was passed to WriteThrough.
+//   - The buffer of an in-flight write is not reused, even if its task is cancelled.
+//
+// Read directory.go first, then disk.go, file.go and through.go. See also docs/storage.md.
 package diskio

@@ -9,8 +9,8 @@ import (
 	"odradek/core/env"
 )
 
-// meaning wraps a system error in the env error that says what it means.
-func meaning(err error) error {
+// classify wraps an errno in the corresponding error of package env.
+func classify(err error) error {
 	var errno unix.Errno
 	if !errors.As(err, &errno) {
 		return err
@@ -22,29 +22,29 @@ func meaning(err error) error {
 	case unix.EEXIST, unix.ENOTEMPTY:
 		kind = env.ErrExist
 	case unix.ENOSPC, unix.EDQUOT, unix.EFBIG, unix.EMFILE, unix.ENFILE:
-		// Files that may be open are room, too: nothing was done, and nothing is broken.
+		// Running out of descriptors is like running out of space: the disk has not failed.
 		kind = env.ErrNoSpace
 	}
 	return fmt.Errorf("%w (%w)", kind, errno)
 }
 
-// final is the error of a sync: whatever the reason, a full disk included, it is not tried
-// again, as the kernel may have dropped what it could not write.
-func final(err error) error {
+// syncError makes every sync failure an env.ErrIO, even on a full disk. A sync must not be retried,
+// because the kernel may have dropped the dirty pages.
+func syncError(err error) error {
 	if err == nil {
 		return nil
 	}
 	return fmt.Errorf("%w (%v)", env.ErrIO, err)
 }
 
-// IsFull tells a full disk or quota from the other things that env.ErrNoSpace means.
+// IsFull reports whether err is a full disk or quota, as opposed to other cases of env.ErrNoSpace.
 func IsFull(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) }
 
-// InUseError says that another process holds the log directory.
+// InUseError reports that the log directory is already locked.
 type InUseError struct {
 	// Path is the directory.
 	Path string
-	// PID is the holder, 0 if it could not be found out.
+	// PID is the process that holds the lock, or 0 if unknown.
 	PID int
 }
 

@@ -13,87 +13,84 @@ import (
 	"odradek/core/task"
 )
 
-// File is env.File. Its methods are for the shard that opened it, but for Pin,
-// Unpin, Descriptor, ReadNow, Resident and Prefetch, which any shard may call
-// while the file is pinned: they look at what never changes or is atomic.
+// File implements env.File. Only the shard that opened it may use it, except that any shard may
+// call Pin, Unpin, Descriptor, ReadNow, Resident and Prefetch while it is pinned.
 type File struct {
 	disk *Disk
 	name string
 	fd   int
-	// place is the file's index in disk.files.
-	place int
+	// index is the file's position in disk.files.
+	index int
 	size  atomic.Int64
-	// holds counts who needs the descriptor: the open handle, each pin, each
-	// operation on a worker or in the ring. The last one closes it.
+	// holds is the descriptor's reference count: the handle, each pin and each in-flight operation.
 	holds atomic.Int64
 	pins
 	closed bool
-	// noNowait is set when the file system does not know RWF_NOWAIT: its reads
-	// do not wait for a device (tmpfs), or can't be told not to.
+	// noNowait is set if RWF_NOWAIT is unsupported, as on tmpfs. Reads then use pread.
 	noNowait atomic.Bool
 	through
 	zeroing
 	sequence
 }
 
-// Name is the name it was opened by.
+// Name returns the name with which the file was opened.
 func (f *File) Name() string { return f.name }
 
-// Size is the length in bytes as this handle knows it.
+// Size returns the length in bytes as seen by this handle.
 func (f *File) Size() int64 { return f.size.Load() }
 
-// Descriptor is the open descriptor, for sendfile. It is valid while pinned.
+// Descriptor returns the descriptor for sendfile. It is valid while the file is pinned.
 func (f *File) Descriptor() int { return f.fd }
 
 func (f *File) hold() {
 	assert.That(f.holds.Add(1) > 1, "a file is held before its descriptor is closed")
 }
 
-// letGo drops a hold; the last one closes the descriptors. Freeing the blocks of
-// a removed file is left to a worker.
-func (f *File) letGo() {
+// release drops a reference, and closes the descriptors after the last one. A worker frees the
+// blocks of a deleted file.
+func (f *File) release() {
 	if f.holds.Add(-1) > 0 {
 		return
 	}
 	f.disk.directory.setHeld(f, false)
 	if f.direct > 0 {
-		_ = unix.Close(f.direct) // everything went through it already
+		_ = unix.Close(f.direct) // direct I/O buffers nothing
 	}
 	var stat unix.Stat_t
 	if err := unix.Fstat(f.fd, &stat); err == nil && stat.Nlink == 0 {
-		f.disk.directory.closeElsewhere(f.fd)
+		f.disk.directory.closeOnWorker(f.fd)
 		return
 	}
 	_ = unix.Close(f.fd) // local file systems write nothing on close
 }
 
-// Close gives the handle up. Nothing is synced.
+// Close releases the handle without syncing.
 func (f *File) Close() error {
 	if f.closed {
 		return nil
 	}
 	f.closed = true
 	f.disk.drop(f)
-	f.letGo()
+	f.release()
 	return nil
 }
 
-// fault wraps an error of an operation.
-func (f *File) fault(verb string, position kafka.Position, err error) error {
-	return fmt.Errorf("%s %s at %d: %w", verb, f.name, position, meaning(err))
+// opError adds the operation, file name and position to an error.
+func (f *File) opError(verb string, position kafka.Position, err error) error {
+	return fmt.Errorf("%s %s at %d: %w", verb, f.name, position, classify(err))
 }
 
-// grow notes that the file reaches to end.
+// grow raises the recorded size to at least end.
 func (f *File) grow(end int64) {
 	if end > f.size.Load() {
 		f.size.Store(end)
 	}
 }
 
-// WriteAt puts p into the page cache.
+// WriteAt writes p to the page cache.
 func (f *File) WriteAt(p []byte, position kafka.Position) error {
 	if f.closed {
-		return f.fault("write", position, env.ErrClosed)
+		return f.opError("write", position, env.ErrClosed)
 	}
 	f.stopZeroing()
 	tries := 0
@@ -103,10 +100,10 @@ func (f *File) WriteAt(p []byte, position kafka.Position) error {
 			continue
 		}
 		if errno != 0 {
-			return f.fault("write", position, errno)
+			return f.opError("write", position, errno)
 		}
 		if n == 0 {
-			return f.fault("write", position, env.ErrIO)
+			return f.opError("write", position, env.ErrIO)
 		}
 		at += int64(n)
 		p = p[n:]
@@ -115,10 +112,10 @@ func (f *File) WriteAt(p []byte, position kafka.Position) error {
 	return nil
 }
 
-// WriteVector is WriteAt for several pieces, one after the other.
+// WriteVector is WriteAt for consecutive pieces.
 func (f *File) WriteVector(pieces [][]byte, position kafka.Position) error {
 	if f.closed {
-		return f.fault("write", position, env.ErrClosed)
+		return f.opError("write", position, env.ErrClosed)
 	}
 	f.stopZeroing()
 	d := f.disk
@@ -136,10 +133,10 @@ func (f *File) WriteVector(pieces [][]byte, position kafka.Position) error {
 			continue
 		}
 		if errno != 0 {
-			return f.fault("write", position, errno)
+			return f.opError("write", position, errno)
 		}
 		if n == 0 {
-			return f.fault("write", position, env.ErrIO)
+			return f.opError("write", position, env.ErrIO)
 		}
 		at += int64(n)
 		f.grow(at)
@@ -151,7 +148,7 @@ func (f *File) WriteVector(pieces [][]byte, position kafka.Position) error {
 	return nil
 }
 
-// gather fills the kernel's vector with the pieces from byte skip on.
+// gather fills d.vectors with the pieces, omitting the first skip bytes.
 func (d *Disk) gather(pieces [][]byte, skip int) (count, total int) {
 	for _, p := range pieces {
 		p = p[skip:]
@@ -169,36 +166,35 @@ func (d *Disk) gather(pieces [][]byte, skip int) (count, total int) {
 	return count, total
 }
 
-// Truncate cuts the file to size. Some connection is going to send what is
-// pinned: the owner ends it before it cuts that off.
+// Truncate sets the file's size. The caller must first close any connection that has pinned a range
+// beyond it.
 func (f *File) Truncate(size int64) error {
 	if f.closed {
-		return f.fault("truncate", kafka.Position(size), env.ErrClosed)
+		return f.opError("truncate", kafka.Position(size), env.ErrClosed)
 	}
-	assert.That(f.pinnedEnd() <= size, "no pinned range of a file is cut off")
+	assert.That(f.pinnedEnd() <= size, "truncation removes no pinned range")
 	f.stopZeroing()
 	err := f.disk.directory.aside.withRoom(func() error { return unix.Ftruncate(f.fd, size) })
 	if err != nil {
-		return f.fault("truncate", kafka.Position(size), err)
+		return f.opError("truncate", kafka.Position(size), err)
 	}
 	f.size.Store(size)
 	return nil
 }
 
-// Preallocate makes the file at least size bytes long, with room on the device for all of
-// them. The new blocks are written with zeros in the background, ahead of
-// WriteThrough: see zero.go.
+// Preallocate grows the file to at least size bytes and allocates their blocks. With direct I/O,
+// new blocks are zeroed in the background ahead of WriteThrough; see zero.go.
 func (f *File) Preallocate(size int64) error {
 	if f.closed {
-		return f.fault("preallocate", kafka.Position(size), env.ErrClosed)
+		return f.opError("preallocate", kafka.Position(size), env.ErrClosed)
 	}
 	before := f.Size()
 	if size <= before {
-		return nil // every byte within the size was given its room or written
+		return nil // already allocated or written
 	}
 	if before == 0 && f.disk.directory.copiesOnWrite {
-		// Else each write takes new room, which a full disk does not have. The journal has
-		// checksums of its own. A hint: an error leaves the file as it is.
+		// With copy-on-write, overwriting needs free space and fails on a full disk. Disabling it also
+		// disables data checksums, but the journal has its own.
 		disableCopyOnWrite(f.fd)
 	}
 	err := retry(func() error { return allocate(f.fd, before, size) })
@@ -206,30 +202,31 @@ func (f *File) Preallocate(size int64) error {
 		err = f.fillWithZeros(before, size)
 	}
 	if err != nil {
-		return f.fault("preallocate", kafka.Position(size), err)
+		return f.opError("preallocate", kafka.Position(size), err)
 	}
 	f.size.Store(size)
 	f.expectZeroing(before, size)
 	return nil
 }
 
-// Reserve takes room on the device behind the file's end.
+// Reserve allocates blocks beyond the end of the file. If the backend or file system cannot do
+// that, the error wraps both env.ErrNoSpace and errors.ErrUnsupported.
 func (f *File) Reserve(position kafka.Position, length int64) error {
 	if f.closed {
-		return f.fault("reserve", position, env.ErrClosed)
+		return f.opError("reserve", position, env.ErrClosed)
 	}
-	assert.That(int64(position) <= f.Size(), "room is reserved from the file's end on")
+	assert.That(int64(position) <= f.Size(), "a reservation starts at or before the end of the file")
 	err := retry(func() error { return allocateKeepingSize(f.fd, int64(position), length) })
 	if errors.Is(err, errors.ErrUnsupported) {
 		err = fmt.Errorf("%w (%w)", env.ErrNoSpace, errors.ErrUnsupported)
 	}
 	if err != nil {
-		return f.fault("reserve", position, err)
+		return f.opError("reserve", position, err)
 	}
 	return nil
 }
 
-// fillWithZeros takes room for a range where the file system has no call for it.
+// fillWithZeros allocates a range on a file system without preallocation.
 func (f *File) fillWithZeros(from, to int64) error {
 	zeros := make([]byte, min(to-from, 1<<20))
 	for from < to {
@@ -242,9 +239,9 @@ func (f *File) fillWithZeros(from, to int64) error {
 	return nil
 }
 
-// StartWriteback has a worker ask the kernel to write a range: finding blocks
-// for it takes a while, and a full queue of the device would hold up whoever
-// asks. It is a hint and is dropped when the workers are behind.
+// StartWriteback starts writeback of a range on a worker, since block allocation or a full device
+// queue can block. It is a hint, ignored by the portable backend and when the workers are
+// overloaded.
 func (f *File) StartWriteback(position kafka.Position, length int64) {
 	if f.closed || length <= 0 {
 		return
@@ -255,15 +252,15 @@ func (f *File) StartWriteback(position kafka.Position, length int64) {
 // Sync makes everything written to the file so far durable.
 func (f *File) Sync(t *task.Task) error {
 	if f.closed {
-		return f.fault("sync", 0, env.ErrClosed)
+		return f.opError("sync", 0, env.ErrClosed)
 	}
 	f.hold()
-	err := f.disk.directory.elsewhere(t, "a file to be synced", func(*worker) error {
-		defer f.letGo()
-		return final(retry(func() error { return syncData(f.fd) }))
+	err := f.disk.directory.onWorker(t, "a file to be synced", func(*worker) error {
+		defer f.release()
+		return syncError(retry(func() error { return syncData(f.fd) }))
 	})
 	if err != nil {
-		return f.fault("sync", 0, err)
+		return f.opError("sync", 0, err)
 	}
 	return nil
 }

@@ -10,13 +10,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockName is the file whose lock says who uses a log directory. Apache Kafka
-// uses the same name.
+// lockName is the lock file of a log directory, as in Apache Kafka.
 const lockName = ".lock"
 
-// takeLock takes the directory for this process, or says who has it. Two locks
-// are held: flock keeps other Odradeks out, also in the same process, and the
-// record lock keeps out Apache Kafka, which takes no other.
+// takeLock locks the directory or returns *InUseError. flock excludes other Odradek nodes, even in
+// the same process. Apache Kafka uses only record locks, so those are excluded too.
 func takeLock(root int, path string) (int, error) {
 	fd, err := openBeneath(root, lockName, unix.O_RDWR|unix.O_CREAT)
 	if err != nil {
@@ -27,36 +25,36 @@ func takeLock(root int, path string) (int, error) {
 		err = excludeRecordLocks(fd)
 	}
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
-		err = &InUseError{Path: path, PID: holder(fd)}
+		err = &InUseError{Path: path, PID: readPID(fd)}
 	}
 	if err == nil {
-		err = signLock(fd)
+		err = writePID(fd)
 	}
 	if err != nil {
-		_ = unix.Close(fd) // gives up what it had of the locks
+		_ = unix.Close(fd) // releases any lock taken
 		var inUse *InUseError
 		if errors.As(err, &inUse) {
 			return -1, err
 		}
-		return -1, fmt.Errorf("lock log directory %s: %w", path, meaning(err))
+		return -1, fmt.Errorf("lock log directory %s: %w", path, classify(err))
 	}
 	return fd, nil
 }
 
-// signLock writes our process id into the lock file, for whoever finds it taken.
-func signLock(fd int) error {
+// writePID stores the process ID in the lock file, for InUseError.
+func writePID(fd int) error {
 	err := unix.Ftruncate(fd, 0)
 	if err == nil {
 		_, err = unix.Pwrite(fd, fmt.Appendf(nil, "%d\n", os.Getpid()), 0)
 	}
 	if IsFull(err) {
-		return nil // the lock holds without a name on it
+		return nil // the lock works without the PID
 	}
 	return err
 }
 
-// holder reads the process id in a lock file, 0 if there is none.
-func holder(fd int) int {
+// readPID returns the process ID in a lock file, or 0.
+func readPID(fd int) int {
 	text := make([]byte, 32)
 	n, err := unix.Pread(fd, text, 0)
 	if err != nil {

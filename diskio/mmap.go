@@ -8,14 +8,14 @@ import (
 	"odradek/core/assert"
 )
 
-// hugePageBytes is the size from which on a buffer asks for huge pages.
+// hugePageBytes is the minimum size of a buffer that uses huge pages.
 const hugePageBytes = 2 << 20
 
-// mapBuffer returns page-aligned memory that the collector does not know.
+// mapBuffer returns page-aligned memory outside the Go heap.
 func mapBuffer(size int) []byte {
 	start, err := unix.MmapPtr(-1, 0, nil, uintptr(size), unix.PROT_READ|unix.PROT_WRITE,
 		unix.MAP_PRIVATE|unix.MAP_ANON)
-	assert.That(err == nil, "there is memory for the buffers of the disk")
+	assert.That(err == nil, "mmap of a disk buffer succeeds")
 	memory := unsafe.Slice((*byte)(start), size)
 	if size >= hugePageBytes {
 		adviseHugePages(memory)

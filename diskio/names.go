@@ -13,17 +13,16 @@ import (
 	"odradek/core/env"
 )
 
-// errName refuses names that lead out of the log directory or to files of our own.
-var errName = errors.New("the name is outside of the log directory")
+// errName rejects names that escape the log directory or refer to this package's own files.
+var errName = errors.New("the path is reserved or outside the log directory")
 
-// Permissions of what we make: the group may look, others may not.
+// Permissions of new files and directories: readable by the group, inaccessible to others.
 const (
 	fileMode      = 0o640
 	directoryMode = 0o750
 )
 
-// checkName accepts a/b/c. The empty name is the directory itself, for those
-// who take a directory.
+// checkName accepts a clean relative path. The empty name means the log directory itself.
 func checkName(name string) error {
 	if name == "" {
 		return nil
@@ -39,7 +38,7 @@ func checkName(name string) error {
 	return nil
 }
 
-// pathOf is the name as the kernel wants it.
+// pathOf converts a name to a path for openat and related calls.
 func pathOf(name string) string {
 	if name == "" {
 		return "."
@@ -47,11 +46,11 @@ func pathOf(name string) string {
 	return name
 }
 
-// openBeneath opens a name below root. Where the kernel can (5.6), it refuses
-// links that lead elsewhere, with one exception: a directory right below root may be
-// one, as people move a partition to another disk so. The name itself was checked.
+// openBeneath opens a validated name below root. It rejects symbolic links that escape root, except
+// on Linux before 5.6. A directory directly below root may be such a link, because operators move
+// partitions to other disks that way.
 func openBeneath(root int, name string, flags int) (int, error) {
-	fd, err := openUnlinked(root, name, flags)
+	fd, err := openConfined(root, name, flags)
 	first, rest, below := strings.Cut(name, "/")
 	if !errors.Is(err, unix.EXDEV) || !below && flags&unix.O_DIRECTORY == 0 {
 		return fd, err
@@ -60,8 +59,8 @@ func openBeneath(root int, name string, flags int) (int, error) {
 	if err != nil {
 		return -1, err
 	}
-	fd, err = openUnlinked(linked, rest, flags)
-	_ = unix.Close(linked) // it was only a place to start from
+	fd, err = openConfined(linked, rest, flags)
+	_ = unix.Close(linked) // read-only
 	return fd, err
 }
 
@@ -76,8 +75,8 @@ func openPlain(root int, name string, flags int, mode uint32) (int, error) {
 
 // errCaseConflict wraps env.ErrNoSpace, which tells callers that nothing was changed and that a
 // retry may succeed.
-var errCaseConflict = fmt.Errorf("%w for a name that differs from an existing one only in case: "+
-	"the file system is case-insensitive; use another topic name or a case-sensitive volume",
+var errCaseConflict = fmt.Errorf("the name differs from an existing one only in case, and the "+
+	"file system is case-insensitive; use another topic name or a case-sensitive volume (%w)",
 	env.ErrNoSpace)
 
 // checkExactName verifies that a name which the file system reports as existing has an entry with
@@ -92,7 +91,7 @@ func (d *Disk) checkExactName(name string) error {
 	parent := os.NewFile(uintptr(fd), dir)
 	names, err := parent.Readdirnames(-1)
 	if err = errors.Join(err, parent.Close()); err != nil {
-		return meaning(err)
+		return classify(err)
 	}
 	if !slices.Contains(names, base) {
 		return errCaseConflict

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// openUnlinked opens a name below root, and fails with EXDEV where it leads elsewhere.
-func openUnlinked(root int, name string, flags int) (int, error) {
+// openConfined opens a name below root. It fails with EXDEV if a link escapes root.
+func openConfined(root int, name string, flags int) (int, error) {
 	flags |= unix.O_CLOEXEC
 	var mode uint64
 	if flags&unix.O_CREAT != 0 {
@@ -23,9 +23,9 @@ func openUnlinked(root int, name string, flags int) (int, error) {
 		fd, err := unix.Openat2(root, pathOf(name), &how)
 		switch {
 		case errors.Is(err, unix.EINTR) || errors.Is(err, unix.EAGAIN):
-			continue // EAGAIN: a rename elsewhere disturbed the walk
+			continue // EAGAIN: a concurrent rename interfered with path resolution
 		case errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM):
-			// An old kernel, or a filter of system calls that does not know it.
+			// openat2 is missing or blocked by seccomp.
 			return openPlain(root, name, flags, uint32(mode))
 		}
 		return fd, err

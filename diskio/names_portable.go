@@ -13,16 +13,16 @@ import (
 // named pipe from blocking.
 const openToHold = unix.O_RDONLY | unix.O_NONBLOCK
 
-// openUnlinked opens a name below root one component at a time. It fails with EXDEV at any symbolic
+// openConfined opens a name below root one component at a time. It fails with EXDEV at any symbolic
 // link.
-func openUnlinked(root int, name string, flags int) (int, error) {
+func openConfined(root int, name string, flags int) (int, error) {
 	if first, rest, nested := strings.Cut(name, "/"); nested {
-		dir, err := openUnlinked(root, first, openToHold|unix.O_DIRECTORY)
+		dir, err := openConfined(root, first, openToHold|unix.O_DIRECTORY)
 		if err != nil {
 			return -1, err
 		}
 		defer func() { _ = unix.Close(dir) }() // read-only
-		return openUnlinked(dir, rest, flags)
+		return openConfined(dir, rest, flags)
 	}
 	fd, err := openPlain(root, name, flags|unix.O_NOFOLLOW|unix.O_CLOEXEC, fileMode)
 	if errors.Is(err, unix.ELOOP) || errors.Is(err, unix.ENOTDIR) {

@@ -33,8 +33,8 @@ func (f *File) Unpin() {
 	f.whole--
 	matched := f.whole >= 0
 	f.mutex.Unlock()
-	assert.That(matched, "a file is unpinned as often as it was pinned")
-	f.letGo()
+	assert.That(matched, "each Unpin matches a Pin")
+	f.release()
 }
 
 // PinRange is Pin for a range that is going to be sent: Truncate asserts that it
@@ -52,7 +52,7 @@ func (f *File) UnpinRange(position kafka.Position, length int64) {
 	found := f.forget(pinnedRange{int64(position), int64(position) + length})
 	f.mutex.Unlock()
 	assert.That(found, "a range is unpinned only if it was pinned")
-	f.letGo()
+	f.release()
 }
 
 func (p *pins) forget(r pinnedRange) bool {

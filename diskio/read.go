@@ -11,28 +11,25 @@ import (
 )
 
 const (
-	// warmingsMax is how often ReadAt has a range brought into memory before it
-	// reads past the page cache's back: memory is so short then that pages are
-	// dropped before they were looked at.
-	warmingsMax = 4
-	// probeStep is how far apart a byte is looked at where the kernel has no
-	// cachestat (before 6.5).
+	// prefetchesMax is the number of prefetches after which ReadAt reads on a worker instead. This
+	// happens when memory is so scarce that pages are evicted before use.
+	prefetchesMax = 4
+	// probeStep is the sampling distance on kernels without cachestat (before Linux 6.5).
 	probeStep = 64 << 10
 	pageBytes = 4096
-	// aheadBytesMin and aheadBytesMax bound what a read from one end to the
-	// other, such as the journal's replay, has brought in at a time: enough to
-	// keep the device busy while the last part is looked at.
+	// aheadBytesMin and aheadBytesMax bound the readahead of sequential reads, such as journal replay.
+	// It keeps the device busy while the previous part is processed.
 	aheadBytesMin = 1 << 20
 	aheadBytesMax = 8 << 20
 )
 
-// isOpen reports whether the descriptor is, on any shard.
+// isOpen reports whether the descriptor is open. Any shard may call it.
 func (f *File) isOpen() bool { return f.holds.Load() > 0 }
 
-// ReadNow reads bytes that are in memory; ErrCold when they aren't.
+// ReadNow reads from the page cache. It returns env.ErrCold if the range is not cached.
 func (f *File) ReadNow(p []byte, position kafka.Position) (int, error) {
 	if !f.isOpen() {
-		return 0, f.fault("read", position, env.ErrClosed)
+		return 0, f.opError("read", position, env.ErrClosed)
 	}
 	read := 0
 	for read < len(p) {
@@ -43,7 +40,7 @@ func (f *File) ReadNow(p []byte, position kafka.Position) (int, error) {
 		case errno == unix.EAGAIN:
 			return 0, env.ErrCold
 		case errno != 0:
-			return 0, f.fault("read", position, errno)
+			return 0, f.opError("read", position, errno)
 		case n == 0:
 			return read, nil
 		}
@@ -52,8 +49,7 @@ func (f *File) ReadNow(p []byte, position kafka.Position) (int, error) {
 	return read, nil
 }
 
-// readSome reads some bytes that are in memory: none at the end of the file alone, and
-// EAGAIN where the next byte is not in memory.
+// readSome reads cached bytes. It returns 0 only at EOF, and EAGAIN if the next byte is not cached.
 func (f *File) readSome(p []byte, position int64) (int, unix.Errno) {
 	if !f.noNowait.Load() {
 		n, errno := f.readCached(p, position)
@@ -73,8 +69,8 @@ func (f *File) readSome(p []byte, position int64) (int, unix.Errno) {
 	return n, 0
 }
 
-// endOrCold says what no bytes mean at a position: EAGAIN before the end of the file, as
-// Linux 5.9 and 5.10 answer a read of memory with 0 there, too. Source: preadv2(2), Bugs.
+// endOrCold interprets a read of 0 bytes. It returns EAGAIN before the end of the file, because
+// Linux 5.9 and 5.10 also return 0 for an uncached page. Source: preadv2(2), Bugs.
 func (f *File) endOrCold(position int64) unix.Errno {
 	var stat unix.Stat_t
 	err := retry(func() error { return unix.Fstat(f.fd, &stat) })
@@ -88,13 +84,13 @@ func (f *File) endOrCold(position int64) unix.Errno {
 	return 0
 }
 
-// ReadAt fills p from position, waiting for the device where it must. The
-// worker never writes to p: its task may be cancelled, and p used again.
+// ReadAt fills p from position and waits for the device if necessary. Workers never write to p,
+// because a cancelled task's buffer may be reused.
 func (f *File) ReadAt(t *task.Task, p []byte, position kafka.Position) (int, error) {
 	if f.closed {
-		return 0, f.fault("read", position, env.ErrClosed)
+		return 0, f.opError("read", position, env.ErrClosed)
 	}
-	for range warmingsMax {
+	for range prefetchesMax {
 		n, err := f.ReadNow(p, position)
 		if !errors.Is(err, env.ErrCold) {
 			return n, err
@@ -110,16 +106,14 @@ func (f *File) ReadAt(t *task.Task, p []byte, position kafka.Position) (int, err
 	return f.readCopy(t, p, position)
 }
 
-// sequence is how ReadAt notices that a file is read from one end to the other. Only a
-// start reads ahead: later on, commits would have to wait behind that.
+// sequence detects sequential reads. Readahead is used only during startup, since it would delay
+// commits later.
 type sequence struct {
-	// next is where the last range that was brought in ended; window is how
-	// long the next one is if it goes on there.
+	// next is the end of the last prefetched range, and window the current readahead size.
 	next, window int64
 }
 
-// ahead is how much of a cold file to bring in for a read: what was asked for,
-// or more and more if each read goes on where the one before ended.
+// ahead returns the length to prefetch for a read. It grows while reads are sequential.
 func (s *sequence) ahead(position, length int64) int64 {
 	if s.next > 0 && position <= s.next && s.next <= position+length {
 		s.window = min(max(2*s.window, aheadBytesMin), aheadBytesMax)
@@ -131,13 +125,13 @@ func (s *sequence) ahead(position, length int64) int64 {
 	return length
 }
 
-// readCopy reads on a worker, to memory of its own.
+// readCopy reads into a temporary buffer on a worker.
 func (f *File) readCopy(t *task.Task, p []byte, position kafka.Position) (int, error) {
 	own := make([]byte, len(p))
 	read := 0
 	f.hold()
-	err := f.disk.directory.elsewhere(t, "a read of the disk", func(*worker) error {
-		defer f.letGo()
+	err := f.disk.directory.onWorker(t, "a disk read", func(*worker) error {
+		defer f.release()
 		for read < len(own) {
 			n, err := unix.Pread(f.fd, own[read:], int64(position)+int64(read))
 			if errors.Is(err, unix.EINTR) {
@@ -151,7 +145,7 @@ func (f *File) readCopy(t *task.Task, p []byte, position kafka.Position) (int, e
 		return nil
 	})
 	if err != nil {
-		return 0, f.fault("read", position, err)
+		return 0, f.opError("read", position, err)
 	}
 	return copy(p, own[:read]), nil
 }
@@ -166,8 +160,8 @@ func (f *File) Resident(position kafka.Position, length int64) bool {
 	if errno != 0 {
 		return f.probe(int64(position), length)
 	}
-	// A page on its way from the device has its place in memory already, and counts. What
-	// is read ahead comes in order, so the last one tells.
+	// cachestat also counts pages that are still being read. Readahead completes in order, so checking
+	// the last page is enough.
 	var one [1]byte
 	first, last := int64(position)/pageBytes, (int64(position)+length-1)/pageBytes
 	if cached < last-first+1 {
@@ -177,7 +171,7 @@ func (f *File) Resident(position kafka.Position, length int64) bool {
 	return errno == 0
 }
 
-// probe looks at a byte here and there.
+// probe reports whether a sample of the range's bytes is cached.
 func (f *File) probe(position, length int64) bool {
 	var one [1]byte
 	for at := position; ; at = min(at+probeStep, position+length-1) {
@@ -190,12 +184,12 @@ func (f *File) probe(position, length int64) bool {
 	}
 }
 
-// Prefetch brings a range into memory. The task may live on another shard than
-// the file, which is pinned then. The range is read in any case: Resident may take a page for
-// there that is still on its way, and whoever asks again and again is faster than a device.
+// Prefetch loads a range into the page cache. Another shard may call it while the file is pinned.
+// It always reads the range: Resident may count pages that are still being read, and a caller would
+// use up its retries before they arrive.
 func (f *File) Prefetch(t *task.Task, position kafka.Position, length int64) error {
 	if !f.isOpen() {
-		return f.fault("read", position, env.ErrClosed)
+		return f.opError("read", position, env.ErrClosed)
 	}
 	if length = min(length, f.Size()-int64(position)); length <= 0 {
 		return nil
@@ -203,21 +197,21 @@ func (f *File) Prefetch(t *task.Task, position kafka.Position, length int64) err
 	return f.warm(t, position, length)
 }
 
-// warm has a worker wait until a range is in memory.
+// warm loads a range into the page cache on a worker.
 func (f *File) warm(t *task.Task, position kafka.Position, length int64) error {
 	f.hold()
-	err := f.disk.directory.elsewhere(t, "cold bytes of the disk", func(w *worker) error {
-		defer f.letGo()
+	err := f.disk.directory.onWorker(t, "a prefetch", func(w *worker) error {
+		defer f.release()
 		return w.load(f.fd, int64(position), length)
 	})
 	if err != nil {
-		return f.fault("read", position, err)
+		return f.opError("read", position, err)
 	}
 	return nil
 }
 
-// readOver is sendToNull with a copy, for the systems that need one.
-func (w *worker) readOver(fd int, position, length int64) error {
+// readAndDiscard loads a range into the page cache by reading it into a scratch buffer.
+func (w *worker) readAndDiscard(fd int, position, length int64) error {
 	scratch := w.buffer()
 	for end := position + length; position < end; {
 		n, err := unix.Pread(fd, scratch[:min(int64(len(scratch)), end-position)], position)

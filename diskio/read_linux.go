@@ -12,27 +12,27 @@ import (
 // load blocks until a range is in the page cache.
 func (w *worker) load(fd int, position, length int64) error {
 	if length >= aheadBytesMin {
-		// All of it at once, and what follows while this is looked at. A hint.
+		// Request the whole range at once, and the next one in advance. This is a hint.
 		_ = unix.Fadvise(fd, position, 2*length, unix.FADV_WILLNEED)
 	}
 	err := sendToNull(fd, position, length)
 	if errors.Is(err, unix.EINVAL) || errors.Is(err, errNoNull) {
-		err = w.readOver(fd, position, length)
+		err = w.readAndDiscard(fd, position, length)
 	}
 	return err
 }
 
-// errNoNull: this system has no /dev/null for us, as in some containers.
-var errNoNull = errors.New("no /dev/null")
+// errNoNull means that /dev/null is unavailable, as in some containers.
+var errNoNull = errors.New("cannot open /dev/null")
 
-// sendToNull waits until a range is in memory, without a copy of it: the pages are
-// handed to a device that drops them. EINVAL when the file system cannot do that.
+// sendToNull loads a range without copying it, using sendfile to /dev/null. It fails with EINVAL if
+// the file system does not support that.
 func sendToNull(fd int, position, length int64) error {
 	null, err := unix.Open("/dev/null", unix.O_WRONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return errNoNull
 	}
-	defer func() { _ = unix.Close(null) }() // it holds nothing
+	defer func() { _ = unix.Close(null) }() // holds no data
 	for end := position + length; position < end; {
 		n, err := unix.Sendfile(null, fd, &position, int(end-position))
 		if errors.Is(err, unix.EINTR) {
@@ -45,7 +45,7 @@ func sendToNull(fd int, position, length int64) error {
 	return nil
 }
 
-// rawReadNow reads what is in the page cache: EAGAIN when the next byte is not.
+// rawReadNow reads from the page cache. It returns EAGAIN if the next byte is not cached.
 func rawReadNow(fd int, p []byte, position int64) (int, unix.Errno) {
 	vector := unix.Iovec{Base: unsafe.SliceData(p)}
 	vector.SetLen(len(p))
@@ -54,7 +54,7 @@ func rawReadNow(fd int, p []byte, position int64) (int, unix.Errno) {
 	return int(n), errno
 }
 
-// cachePages is how many pages of a range are in the page cache.
+// cachePages returns the number of cached pages in a range.
 func cachePages(fd int, position, length int64) (int64, unix.Errno) {
 	span := unix.CachestatRange{Off: uint64(position), Len: uint64(length)}
 	var counts unix.Cachestat_t

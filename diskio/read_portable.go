@@ -13,7 +13,7 @@ import (
 
 // load blocks until a range is in the page cache.
 func (w *worker) load(fd int, position, length int64) error {
-	return w.readOver(fd, position, length)
+	return w.readAndDiscard(fd, position, length)
 }
 
 // rawReadNow makes its caller fall back to pread.

@@ -7,39 +7,35 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A removed file gives its blocks back when its last descriptor is closed. Where the file
-// system tells the device of it (mount option discard), that keeps the device busy for as
-// long as it takes, and every commit behind it: closing a segment of 1 GiB held up writes of
-// 4 KiB for .4 s, on a disk that takes .8 s for the whole. So a large file is cut down in
-// small steps first, with a pause as long as each step took: then the longest wait was 12 ms,
-// and the whole took 2.2 s.
+// Closing the last descriptor of a deleted file frees its blocks. With the mount option discard,
+// that occupies the device and delays commits: closing a 1 GiB segment took 0.8 s and stalled 4 KiB
+// writes for 0.4 s. A large file is therefore truncated in steps, each followed by an equally long
+// pause. That took 2.2 s, with a longest stall of 12 ms.
 const (
-	// reclaimStepBytes is how much is given back at a time. A file is cut at multiples of
-	// it alone: the kernel fills the rest of a page that is cut with zeros, and a socket may
-	// still have that page to send. Pages of the cache are up to 2 MiB long, where the small
-	// ones have 4 KiB.
+	// reclaimStepBytes is the size of a step. Files are truncated only to multiples of it, because the
+	// kernel zeroes the rest of a partly truncated page, which a socket may still be sending. With 4
+	// KiB base pages, page cache folios are at most 2 MiB.
 	reclaimStepBytes = 4 << 20
-	// reclaimWaitingMax bounds the descriptors that wait for their turn. What comes when
-	// there are as many is closed as it is.
+	// reclaimWaitingMax bounds the queue. Further descriptors are closed immediately.
 	reclaimWaitingMax = 256
 )
 
-// reclaimer gives the blocks of large removed files back, one file after the other.
+// reclaimer frees the blocks of large deleted files, one file at a time.
 type reclaimer struct {
 	mutex sync.Mutex
-	// waiting are the descriptors of removed files that nobody else has open.
+	// waiting holds the last open descriptor of each queued file.
 	waiting []int
-	// working is set while a goroutine looks after them.
+	// working is set while a goroutine processes the queue.
 	working bool
 	running sync.WaitGroup
-	// over is closed when there is no time for pauses any more.
+	// over is closed at shutdown, which cancels the pauses.
 	over chan struct{}
 }
 
 func newReclaimer() *reclaimer { return &reclaimer{over: make(chan struct{})} }
 
-// free closes a descriptor that may be the last of a removed file. It may wait for the
-// device: a worker calls it.
+// free closes a descriptor that may be the last of a deleted file. It may block, so a worker calls
+// it.
 func (r *reclaimer) free(fd int) {
 	var stat unix.Stat_t
 	err := unix.Fstat(fd, &stat)
@@ -53,7 +49,7 @@ func (r *reclaimer) free(fd int) {
 	}
 }
 
-// queue reports whether a descriptor will be looked after.
+// queue enqueues a descriptor. It returns false if the queue is full.
 func (r *reclaimer) queue(fd int) bool {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -63,7 +59,7 @@ func (r *reclaimer) queue(fd int) bool {
 	r.waiting = append(r.waiting, fd)
 	if !r.working {
 		r.working = true
-		r.running.Go(r.work) // ends when nothing waits
+		r.running.Go(r.work) // exits when the queue is empty
 	}
 	return true
 }
@@ -79,13 +75,13 @@ func (r *reclaimer) work() {
 		fd := r.waiting[0]
 		r.waiting = r.waiting[1:]
 		r.mutex.Unlock()
-		cutDown(fd, r.pause)
+		truncateInSteps(fd, r.pause)
 		_ = unix.Close(fd) // nothing is written on close of a local file
 	}
 }
 
-// cutDown cuts a file step by step, as long as the pause after each allows.
-func cutDown(fd int, pause func(time.Duration) bool) {
+// truncateInSteps shrinks a file until pause returns false.
+func truncateInSteps(fd int, pause func(time.Duration) bool) {
 	var stat unix.Stat_t
 	if unix.Fstat(fd, &stat) != nil {
 		return
@@ -95,12 +91,12 @@ func cutDown(fd int, pause func(time.Duration) bool) {
 		begin := time.Now()
 		err := retry(func() error { return unix.Ftruncate(fd, size) })
 		if err != nil || !pause(time.Since(begin)) {
-			return // closing it does the same
+			return // close frees the rest
 		}
 	}
 }
 
-// pause leaves the device to others for a while; false means that the process has none.
+// pause sleeps to let other I/O proceed. It returns false at shutdown.
 func (r *reclaimer) pause(length time.Duration) bool {
 	select {
 	case <-r.over:
@@ -110,7 +106,7 @@ func (r *reclaimer) pause(length time.Duration) bool {
 	}
 }
 
-// close gives the rest back without a pause, and waits for it. No free comes after.
+// close frees the queued files without pauses and waits for that. free must not be called again.
 func (r *reclaimer) close() {
 	close(r.over)
 	r.running.Wait()

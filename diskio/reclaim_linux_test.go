@@ -50,7 +50,7 @@ func TestALargeFileIsCutDownInSteps(t *testing.T) {
 	fds, _ := removedFile(t, unix.O_RDWR)
 	defer unix.Close(fds[0])
 	var sizes []int64
-	cutDown(fds[0], func(time.Duration) bool {
+	truncateInSteps(fds[0], func(time.Duration) bool {
 		sizes = append(sizes, sizeOf(t, fds[0]))
 		return len(sizes) < 2
 	})
@@ -137,7 +137,7 @@ func TestWhatIsOnItsWayToAPeerStaysWhole(t *testing.T) {
 		}
 		sent = append(sent, content[from-8192:][:n]...)
 	}
-	cutDown(fds[0], func(time.Duration) bool { return true })
+	truncateInSteps(fds[0], func(time.Duration) bool { return true })
 	got := make([]byte, len(sent))
 	if _, err := io.ReadFull(peer, got); err != nil {
 		t.Fatal(err)

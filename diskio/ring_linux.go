@@ -16,15 +16,14 @@ import (
 	"odradek/core/task"
 )
 
-// ringEntries is how many writes of a shard are under way at once; a further
-// one waits. A journal has one.
+// ringEntries is the maximum number of in-flight writes per shard. A journal uses one.
 const ringEntries = 32
 
 // Parts of the kernel's interface that x/sys does not have. Source: io_uring(7),
 // include/uapi/linux/io_uring.h.
 const (
-	offsetRing         = 0          // where mmap finds both queues (5.4)
-	offsetEntries      = 0x10000000 // where mmap finds the submissions
+	offsetRing         = 0          // mmap offset of both queues (Linux 5.4)
+	offsetEntries      = 0x10000000 // mmap offset of the submission entries
 	featureSingleMmap  = 1
 	operationWrite     = 23
 	registerEventfd    = 4
@@ -80,8 +79,8 @@ type probe struct {
 	}
 }
 
-// ring is a shard's io_uring. The kernel writes to eventfd when a write has
-// ended; the shard's loop then calls reap. One thread uses it.
+// ring is a shard's io_uring instance, used by one thread. The kernel signals completions on
+// eventfd, and the shard then calls reap.
 type ring struct {
 	fd      int
 	eventfd int
@@ -98,35 +97,34 @@ type ring struct {
 	writes [ringEntries]*ringWrite
 	free   []int
 	busy   int
-	// room is told when a write has ended.
-	room task.Signal
+	// slotFreed wakes a write that is waiting for a slot.
+	slotFreed task.Signal
 }
 
-// ringWrite is a write under way. It is used again after its end.
+// ringWrite is the reusable state of an in-flight write.
 type ringWrite struct {
 	slot     int
 	file     *File
 	p        []byte
 	position int64
 	ended    task.Signal
-	// done is set by the write's end, left by the end of the wait for it. The
-	// slot is free when both are.
+	// done is set on completion, and left when the task stops waiting. Both together free the slot.
 	done, left bool
 	err        error
 }
 
-// newRing sets a ring up, or says why the kernel has none for us.
+// newRing creates a ring. It fails if io_uring is unavailable.
 func newRing() (*ring, error) {
 	var params ringParams
 	fd, _, errno := unix.Syscall(unix.SYS_IO_URING_SETUP, ringEntries,
 		uintptr(unsafe.Pointer(&params)), 0)
 	if errno != 0 {
-		return nil, fmt.Errorf("set io_uring up: %w", errno)
+		return nil, fmt.Errorf("set up io_uring: %w", errno)
 	}
 	r := &ring{fd: int(fd), eventfd: -1}
 	if err := r.prepare(&params); err != nil {
 		r.release()
-		return nil, fmt.Errorf("set io_uring up: %w", err)
+		return nil, fmt.Errorf("set up io_uring: %w", err)
 	}
 	for i := range ringEntries {
 		r.writes[i] = &ringWrite{slot: i}
@@ -169,14 +167,14 @@ func (r *ring) prepare(params *ringParams) error {
 	return r.register(registerEventfd, unsafe.Pointer(&watched), 1)
 }
 
-// checkWrite asks whether the kernel knows the one operation that is used.
+// checkWrite verifies that the kernel supports IORING_OP_WRITE.
 func (r *ring) checkWrite() error {
 	var known probe
 	if err := r.register(registerProbe, unsafe.Pointer(&known), probeOperations); err != nil {
 		return err
 	}
 	if known.operations[operationWrite].flags&operationSupported == 0 {
-		return errors.New("the kernel has no write in it")
+		return errors.New("the kernel does not support IORING_OP_WRITE")
 	}
 	return nil
 }
@@ -190,11 +188,11 @@ func (r *ring) register(what uintptr, argument unsafe.Pointer, count uintptr) er
 	return nil
 }
 
-// write submits a write and waits for its end. If the task is cancelled the
-// write goes on, and the slot is free when it has ended.
+// write submits a write and waits for its completion. If the task is cancelled, the write continues
+// and keeps its slot until it completes.
 func (r *ring) write(t *task.Task, f *File, p []byte, position int64) error {
 	for len(r.free) == 0 {
-		_ = r.room.Wait(t, kafka.Never, "room in the queue of the disk") // no deadline
+		_ = r.slotFreed.Wait(t, kafka.Never, "a free io_uring slot") // no deadline
 	}
 	slot := r.free[len(r.free)-1]
 	r.free = r.free[:len(r.free)-1]
@@ -206,18 +204,17 @@ func (r *ring) write(t *task.Task, f *File, p []byte, position int64) error {
 	r.submit(w)
 	defer r.leave(w)
 	for !w.done {
-		_ = w.ended.Wait(t, kafka.Never, "blocks to be written through") // no deadline
+		_ = w.ended.Wait(t, kafka.Never, "a durable write") // no deadline
 	}
 	return w.err
 }
 
-// leave frees the slot of a write that nobody waits for any more; if it is still
-// under way, its end will.
+// leave records that the task has stopped waiting, and frees the slot if the write has completed.
 func (r *ring) leave(w *ringWrite) {
 	w.left = true
 	if w.done {
 		r.free = append(r.free, w.slot)
-		r.room.Notify()
+		r.slotFreed.Notify()
 	}
 }
 
@@ -240,14 +237,14 @@ func (r *ring) submit(w *ringWrite) {
 		if errno == 0 && n == 1 {
 			return
 		}
-		// Out of memory for a moment, or interrupted: nothing was taken yet.
+		// After an interruption or a temporary lack of memory, the entry is still queued.
 		retriable := errno == 0 || errno == unix.EINTR || errno == unix.EAGAIN || errno == unix.EBUSY
-		assert.That(retriable, "the kernel takes a well-formed submission")
+		assert.That(retriable, "io_uring accepts a valid submission")
 		r.reap()
 	}
 }
 
-// reap takes the ends of writes in. It is called by the loop when eventfd tells.
+// reap processes the completion queue.
 func (r *ring) reap() {
 	head := *r.completeHead
 	for head != atomic.LoadUint32(r.completeTail) {
@@ -258,8 +255,7 @@ func (r *ring) reap() {
 	}
 }
 
-// end completes a write: done, to be gone on with after a short count, or
-// failed.
+// end handles a completion. It resubmits a short or interrupted write.
 func (r *ring) end(w *ringWrite, result int32) {
 	switch {
 	case result > 0 && int(result) < len(w.p):
@@ -276,7 +272,7 @@ func (r *ring) end(w *ringWrite, result int32) {
 		w.err = env.ErrIO
 	}
 	w.done = true
-	w.file.letGo()
+	w.file.release()
 	w.file, w.p = nil, nil
 	r.busy--
 	if w.left {
@@ -286,13 +282,13 @@ func (r *ring) end(w *ringWrite, result int32) {
 	w.ended.Notify()
 }
 
-// close waits for the writes under way: none may land after a restart in the
-// same process has read the file.
+// close waits for in-flight writes, so that none lands after a restarted node in the same process
+// has read the file.
 func (r *ring) close() {
 	for r.busy > 0 {
 		_, _, errno := unix.Syscall6(unix.SYS_IO_URING_ENTER, uintptr(r.fd), 0, 1, enterGetEvents, 0, 0)
 		if errno != 0 && errno != unix.EINTR {
-			break // the kernel ends them when the ring is closed
+			break // closing the ring cancels them
 		}
 		r.reap()
 	}
@@ -301,13 +297,13 @@ func (r *ring) close() {
 
 func (r *ring) release() {
 	if r.queues != nil {
-		_ = unix.Munmap(r.queues) // ours
+		_ = unix.Munmap(r.queues) // valid
 	}
 	if r.entries != nil {
-		_ = unix.Munmap(r.entries) // ours
+		_ = unix.Munmap(r.entries) // valid
 	}
 	if r.eventfd >= 0 {
-		_ = unix.Close(r.eventfd) // an eventfd holds nothing
+		_ = unix.Close(r.eventfd) // holds no data
 	}
-	_ = unix.Close(r.fd) // nothing is under way
+	_ = unix.Close(r.fd) // no write is in flight
 }

@@ -9,9 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// rawBytesMax is the longest write that goes to the kernel by RawSyscall. A
-// longer one takes long enough for the collector to care; it is announced to
-// the Go scheduler, which costs nothing beside the copy.
+// rawBytesMax is the longest write that uses RawSyscall. A longer one would delay the garbage
+// collector, and the scheduler's overhead is negligible compared with its copy.
 const rawBytesMax = 64 << 10
 
 // pageCacheWrite writes to the page cache.
@@ -62,12 +61,12 @@ func (b *backend) setVector(i int, p []byte) {
 func (f *File) startWriteback(position, length int64) {
 	f.hold()
 	queued := f.disk.directory.workers.hint(func(*worker) {
-		// A failure will show when the file is synced.
+		// The next sync reports any failure.
 		_ = unix.SyncFileRange(f.fd, position, length, unix.SYNC_FILE_RANGE_WRITE)
-		f.letGo()
+		f.release()
 	})
 	if !queued {
-		f.letGo()
+		f.release()
 	}
 }
 
@@ -80,7 +79,7 @@ func commitFreedSpace(root int) error { return unix.Syncfs(root) }
 
 // syncWithoutDescriptor makes a directory durable by syncing its whole file system.
 func syncWithoutDescriptor(root int, _ string) error {
-	return final(retry(func() error { return unix.Syncfs(root) }))
+	return syncError(retry(func() error { return unix.Syncfs(root) }))
 }
 
 func isBtrfs(fd int) bool {
@@ -99,15 +98,15 @@ func adviseHugePages(memory []byte) {
 	_ = unix.Madvise(memory, unix.MADV_HUGEPAGE) // small pages work too
 }
 
-// soleOwner reports whether nobody else has a file open, neither here nor in another
-// process: then its descriptor, which is open for writing, may cut it. A lease for writing is
-// only given to who is alone, and nobody can open a removed file any more.
+// soleOwner reports whether fd is the only open descriptor of a deleted file in any process. If so,
+// the returned descriptor may truncate it. The kernel grants a write lease only to a sole opener,
+// and a deleted file cannot be opened again.
 func soleOwner(fd int) (writable int, alone bool) {
 	flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
 	if err == nil && flags&unix.O_PATH != 0 {
 		writable, err = unix.Open(fmt.Sprintf("/proc/self/fd/%d", fd), unix.O_RDWR|unix.O_CLOEXEC, 0)
 		if err == nil {
-			_ = unix.Close(fd) // it only named the file
+			_ = unix.Close(fd) // an O_PATH descriptor
 			fd = writable
 		}
 	}
@@ -126,7 +125,7 @@ func raiseLimit(limit unix.Rlimit) (uint64, error) {
 	}
 	limit.Cur = limit.Max
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		return 0, fmt.Errorf("raise the limit of open files to %d: %w", limit.Max, err)
+		return 0, fmt.Errorf("raise the open file limit to %d: %w", limit.Max, err)
 	}
 	return limit.Cur, nil
 }

@@ -57,8 +57,8 @@ func syncWithoutDescriptor(root int, dir string) error {
 		if err == nil {
 			return syncAndClose(fd)
 		}
-		if !errors.Is(meaning(err), env.ErrNoSpace) || time.Now().After(deadline) {
-			return final(err)
+		if !errors.Is(classify(err), env.ErrNoSpace) || time.Now().After(deadline) {
+			return syncError(err)
 		}
 	}
 }

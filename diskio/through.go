@@ -11,16 +11,15 @@ import (
 	"odradek/core/task"
 )
 
-// through is the part of a file that WriteThrough uses.
+// through is a file's state for WriteThrough.
 type through struct {
-	// way is how this file's blocks reach the device; WayBest until the first
-	// WriteThrough found out.
+	// way is the write method. It is WayBest until the first WriteThrough chooses one.
 	way Way
 	// direct is a descriptor of the file with O_DIRECT and, unless synced is set, O_DSYNC; 0
 	// if none.
 	direct int
-	// synced says that each write is followed by fdatasync. Btrfs makes a write with O_DSYNC to a
-	// file without copy-on-write durable twice: 4 flushes of the device instead of 2.
+	// synced is set if fdatasync follows each write. On Btrfs, an O_DSYNC write to a file without
+	// copy-on-write costs 4 device flushes instead of 2.
 	synced bool
 }
 
@@ -34,7 +33,7 @@ type through struct {
 // Other tasks of the shard run until the device has flushed.
 func (f *File) WriteThrough(t *task.Task, p []byte, position kafka.Position) error {
 	if f.closed {
-		return f.fault("write through", position, env.ErrClosed)
+		return f.opError("write through", position, env.ErrClosed)
 	}
 	start, end := int64(position), int64(position)+int64(len(p))
 	assert.That(start%env.BlockSize == 0 && len(p)%env.BlockSize == 0 && len(p) > 0,
@@ -46,20 +45,20 @@ func (f *File) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	f.disk.commits = true
 	f.claim(t, start, end)
 	if f.closed {
-		return f.fault("write through", position, env.ErrClosed)
+		return f.opError("write through", position, env.ErrClosed)
 	}
-	err := f.throughIts(t, p, start)
+	err := f.writeDurably(t, p, start)
 	if errors.Is(err, unix.EINVAL) && f.way != WayCached {
-		// The file system took O_DIRECT and refuses what comes of it.
+		// The file system accepted O_DIRECT on open but rejects direct writes.
 		f.way = WayCached
-		err = f.throughIts(t, p, start)
+		err = f.writeDurably(t, p, start)
 	}
-	// All of p is written again, so it does not matter what became of it.
+	// A retry rewrites all of p, so a partial write is harmless.
 	for tries := 0; err != nil && f.disk.directory.aside.again(err, &tries); {
-		err = f.throughIts(t, p, start)
+		err = f.writeDurably(t, p, start)
 	}
 	if err != nil {
-		return f.fault("write through", position, err)
+		return f.opError("write through", position, err)
 	}
 	return nil
 }
@@ -71,8 +70,8 @@ func (f *File) throughWorker(t *task.Task, p []byte, position int64) error {
 	if f.way == WayCached {
 		fd, synced = f.fd, true
 	}
-	return f.disk.directory.elsewhere(t, "blocks to be written through", func(*worker) error {
-		defer f.letGo()
+	return f.disk.directory.onWorker(t, "a durable write", func(*worker) error {
+		defer f.release()
 		if err := writeAll(fd, p, position); err != nil || !synced {
 			return err
 		}
@@ -80,7 +79,7 @@ func (f *File) throughWorker(t *task.Task, p []byte, position int64) error {
 	})
 }
 
-// writeAll writes p, waiting for the device where the descriptor says so.
+// writeAll writes all of p. It may block.
 func writeAll(fd int, p []byte, position int64) error {
 	for len(p) > 0 {
 		n, err := unix.Pwrite(fd, p, position)

@@ -30,15 +30,15 @@ func (d *Disk) closeRing() {
 	}
 }
 
-// throughIts writes by the file's way.
-func (f *File) throughIts(t *task.Task, p []byte, position int64) error {
+// writeDurably writes with the file's chosen method.
+func (f *File) writeDurably(t *task.Task, p []byte, position int64) error {
 	if f.way == WayRing {
 		return f.disk.ring.write(t, f, p, position)
 	}
 	return f.throughWorker(t, p, position)
 }
 
-// chooseWay opens the file a second time, past the page cache, if it can.
+// chooseWay selects the write method, and reopens the file for direct I/O if possible.
 func (f *File) chooseWay() {
 	f.way = max(f.disk.directory.options.Way, WayRing)
 	if f.disk.ring == nil {
@@ -47,8 +47,7 @@ func (f *File) chooseWay() {
 	if f.way == WayCached {
 		return
 	}
-	// The descriptor's own name in /proc leads to the file whatever has become
-	// of its name in the directory.
+	// The path in /proc stays valid after the file is renamed or deleted.
 	flags := unix.O_RDWR | unix.O_DIRECT | unix.O_CLOEXEC
 	if f.disk.directory.copiesOnWrite {
 		f.way, f.synced = WayDirect, true

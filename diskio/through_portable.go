@@ -12,6 +12,6 @@ func (d *Disk) closeRing() {}
 
 func (f *File) chooseWay() { f.way = WayCached }
 
-func (f *File) throughIts(t *task.Task, p []byte, position int64) error {
+func (f *File) writeDurably(t *task.Task, p []byte, position int64) error {
 	return f.throughWorker(t, p, position)
 }

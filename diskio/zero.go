@@ -77,12 +77,12 @@ func (f *File) zeroMore() {
 	d := f.disk
 	submitted := d.directory.workers.submit(func(*worker) {
 		err := f.zero(from, to)
-		f.letGo()
+		f.release()
 		d.reactor.Post(func() { f.zeroed(err) })
 	})
 	if !submitted {
 		f.busyTo = 0
-		f.letGo()
+		f.release()
 	}
 }
 

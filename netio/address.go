@@ -8,8 +8,8 @@ import (
 	"odradek/core/env"
 )
 
-// splitAddress takes host:port apart. The host may be empty, a name, an IPv4
-// address, or an IPv6 address in brackets.
+// splitAddress parses host:port. The host may be empty, a name, an IPv4 address, or an IPv6 address
+// in brackets.
 func splitAddress(at env.Address) (host string, port uint16, err error) {
 	host, portText, err := net.SplitHostPort(string(at))
 	if err != nil {
@@ -17,7 +17,7 @@ func splitAddress(at env.Address) (host string, port uint16, err error) {
 	}
 	number, err := strconv.ParseUint(portText, 10, 16)
 	if err != nil {
-		return "", 0, fmt.Errorf("address %q has no port of 0 to 65535", at)
+		return "", 0, fmt.Errorf("address %q: the port must be between 0 and 65535", at)
 	}
 	return host, uint16(number), nil
 }

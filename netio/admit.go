@@ -12,16 +12,16 @@ import (
 // Why a connection is refused: see Config.Refused.
 var (
 	// ErrNodeFull: there are Config.ConnectionsMax.
-	ErrNodeFull = errors.New("the process has no open files left for connections")
+	ErrNodeFull = errors.New("the open file limit allows no more connections")
 	// ErrTooMany and ErrTooManyOfHost: env.ConnectionLimits allow no more.
-	ErrTooMany       = errors.New("there are as many connections as are allowed")
-	ErrTooManyOfHost = errors.New("a host has as many connections as it is allowed")
-	errListenerFull  = fmt.Errorf("%w at a listener", ErrTooMany)
+	ErrTooMany       = errors.New("the connection limit is reached")
+	ErrTooManyOfHost = errors.New("the per-host connection limit is reached")
+	errListenerFull  = fmt.Errorf("%w for a listener", ErrTooMany)
 )
 
-// refusedTellPause is how often Config.Refused is called for the same reason: who is refused tries
+// refusedReportInterval is how often Config.Refused is called for the same reason: who is refused tries
 // again, and again.
-const refusedTellPause = time.Minute
+const refusedReportInterval = time.Minute
 
 // OverrideConnectionLimits implements env.ConnectionOverrider.
 func (s *Shard) OverrideConnectionLimits(overrides env.ConnectionOverrides) {
@@ -41,7 +41,7 @@ func isOwnLimit(full error) bool {
 func (all *listeners) admit(listener string, host netip.Addr) error {
 	all.mutex.Lock()
 	defer all.mutex.Unlock()
-	if all.most > 0 && all.count >= all.most {
+	if all.nodeMax > 0 && all.count >= all.nodeMax {
 		return ErrNodeFull
 	}
 	if all.limits != nil {
@@ -63,22 +63,22 @@ func (all *listeners) admit(listener string, host netip.Addr) error {
 	return nil
 }
 
-// tellRefused tells the starter that a connection was refused, now and then.
-func (n *Node) tellRefused(why error) {
-	if n.refused != nil && n.listeners.mayTell(why, time.Now()) {
+// reportRefused tells the starter that a connection was refused, now and then.
+func (n *Node) reportRefused(why error) {
+	if n.refused != nil && n.listeners.mayReport(why, time.Now()) {
 		n.refused(why)
 	}
 }
 
-func (all *listeners) mayTell(why error, now time.Time) bool {
+func (all *listeners) mayReport(why error, now time.Time) bool {
 	all.mutex.Lock()
 	defer all.mutex.Unlock()
-	if last, told := all.told[why]; told && now.Sub(last) < refusedTellPause {
+	if last, told := all.reportedAt[why]; told && now.Sub(last) < refusedReportInterval {
 		return false
 	}
-	if all.told == nil {
-		all.told = map[error]time.Time{}
+	if all.reportedAt == nil {
+		all.reportedAt = map[error]time.Time{}
 	}
-	all.told[why] = now
+	all.reportedAt[why] = now
 	return true
 }

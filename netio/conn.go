@@ -11,45 +11,44 @@ import (
 	"odradek/core/env"
 )
 
-// errNoMemory ends a connection for which the kernel had no memory.
-var errNoMemory = errors.New("no memory for a connection's buffers")
+// errNoMemory closes a connection whose buffers cannot be allocated.
+var errNoMemory = errors.New("allocate connection buffer: out of memory")
 
-// connState is where a connection is in its life.
+// connState is the lifecycle state of a connection.
 //
-//	connOpen --peer's end of stream--> connEnding --flushed--> connEnded
-//	connOpen --Close, error, everything sent---------------->  connEnded
+//	connOpen --EOF from the peer--> connEnding --flushed--> connEnded
+//	connOpen --Close, error, CloseAfterSend completed-----> connEnded
 type connState uint8
 
 const (
 	connOpen connState = iota
-	// connEnding: the peer sends no more; what the turn answers still leaves.
+	// connEnding means that the peer has sent EOF. This turn's responses are still sent.
 	connEnding
-	// connEnded: the descriptor is closed, Door.Closed was called or is due.
+	// connEnded means that the socket is closed. Door.Closed has been called or is pending.
 	connEnded
 )
 
-// conn is one connection of a shard. At rest it is this struct and nothing
-// else: its buffers exist while bytes are in flight.
+// conn is a connection of a shard. It holds buffers only while bytes are in flight.
 type conn struct {
 	shard   *Shard
 	door    env.Door
 	options *env.Options
-	// home is the listener it came in by, nil when it was dialled.
+	// home is the listener that accepted the connection, or nil if it was dialled.
 	home     *listener
 	local    env.Address
 	remote   netip.AddrPort
 	attached any
 	fd       socket
 	token    token
-	// watched are the epoll events asked for now.
+	// watched are the events currently requested from the poller.
 	watched uint32
 	state   connState
-	// cause is what Door.Closed will be told.
+	// cause is the error for Door.Closed.
 	cause error
-	// last is set by CloseAfterSend: nothing more comes in or is queued.
-	last bool
-	// place is the connection's index in shard.conns.
-	place int
+	// closeAfterSend stops the delivery of frames and the queueing of chunks.
+	closeAfterSend bool
+	// index is the connection's position in shard.conns.
+	index int
 	// encryption is nil without TLS.
 	encryption *encryption
 
@@ -57,7 +56,7 @@ type conn struct {
 	sending
 }
 
-// open begins to serve a connected socket.
+// open starts serving a connected socket.
 func (s *Shard) open(c *conn) error {
 	configureSocket(c.fd)
 	c.watched = eventRead | eventPeerClosed
@@ -66,7 +65,7 @@ func (s *Shard) open(c *conn) error {
 		return err
 	}
 	c.token = t
-	c.place = len(s.conns)
+	c.index = len(s.conns)
 	s.conns = append(s.conns, c)
 	if c.encryption != nil {
 		c.encryption.begin()
@@ -74,18 +73,18 @@ func (s *Shard) open(c *conn) error {
 	return nil
 }
 
-// ready takes the socket's epoll events.
+// ready handles the socket's events.
 func (c *conn) ready(events uint32) {
 	if events&eventWrite != 0 && c.blocked {
 		c.blocked = false
-		c.touch()
+		c.markDirty()
 	}
 	if events&(eventRead|eventPeerClosed|eventFailed) != 0 {
 		c.readable(events)
 	}
 }
 
-// watch asks epoll for what the connection waits for now.
+// watch updates the events requested from the poller.
 func (c *conn) watch(reading bool) {
 	var events uint32
 	if reading {
@@ -100,26 +99,25 @@ func (c *conn) watch(reading bool) {
 	}
 }
 
-// isReading reports whether epoll is asked for the peer's bytes.
+// isReading reports whether read events are requested.
 func (c *conn) isReading() bool { return c.watched&eventRead != 0 }
 
-// Close ends the connection at once; Door.Closed follows at the turn's end.
+// Close closes the connection immediately. Door.Closed is called at the end of the turn.
 func (c *conn) Close() { c.end(env.ErrClosed) }
 
-// CloseAfterSend ends the connection once everything queued has left.
+// CloseAfterSend closes the connection after all queued data has been sent.
 func (c *conn) CloseAfterSend() {
-	c.last = true
-	c.touch()
+	c.closeAfterSend = true
+	c.markDirty()
 }
 
-// end closes the socket, frees what the connection holds, and has the door told
-// after the turn. Only the first end counts.
+// end closes the socket, frees the buffers and schedules Door.Closed. Later calls do nothing.
 func (c *conn) end(cause error) {
 	if c.state == connEnded {
 		return
 	}
 	s := c.shard
-	linger := c.last && c.unsent == 0 && c.state == connOpen && cause == env.ErrClosed
+	linger := c.closeAfterSend && c.unsent == 0 && c.state == connOpen && cause == env.ErrClosed
 	c.state, c.cause = connEnded, cause
 	s.poller.unregister(c.token)
 	if c.encryption != nil {
@@ -135,16 +133,16 @@ func (c *conn) end(cause error) {
 	s.ended = append(s.ended, c)
 }
 
-// sayGoodbye tells the door, as the last thing.
-func (c *conn) sayGoodbye() {
+// notifyClosed removes the connection from its shard and calls Door.Closed.
+func (c *conn) notifyClosed() {
 	s := c.shard
 	moved := s.conns[len(s.conns)-1]
-	assert.That(s.conns[c.place] == c, "a connection knows its place")
-	s.conns[c.place], moved.place = moved, c.place
+	assert.That(s.conns[c.index] == c, "a connection's index matches its position in the shard")
+	s.conns[c.index], moved.index = moved, c.index
 	s.conns[len(s.conns)-1] = nil
 	s.conns = s.conns[:len(s.conns)-1]
 	if c.home != nil {
-		c.home.left(c.remote)
+		c.home.uncount(c.remote)
 	}
 	c.door.Closed(c, c.cause)
 }
@@ -165,22 +163,22 @@ func (c *conn) ServerName() string {
 	return c.encryption.tls.ConnectionState().ServerName
 }
 
-// Local is this end's address. It is never a wildcard.
+// Local returns the local address, which is never a wildcard.
 func (c *conn) Local() env.Address { return c.local }
 
-// Remote is the peer's address.
+// Remote returns the peer's address.
 func (c *conn) Remote() env.Address { return env.Address(c.remote.String()) }
 
-// Attach keeps the owner's state of the connection.
+// Attach stores the owner's state for the connection.
 func (c *conn) Attach(state any) { c.attached = state }
 
-// Attached returns what Attach kept.
+// Attached returns the value given to Attach.
 func (c *conn) Attached() any { return c.attached }
 
-// causeOf names the error that ended a connection.
+// causeOf translates a socket error to an error of package env.
 func causeOf(errno unix.Errno) error {
 	switch errno {
-	case unix.ECONNRESET, unix.EPIPE, 0: // 0: it is gone and no one knows why
+	case unix.ECONNRESET, unix.EPIPE, 0: // 0: closed for an unknown reason
 		return env.ErrReset
 	case unix.ETIMEDOUT:
 		return env.ErrTimedOut

@@ -41,7 +41,7 @@ func (s *Shard) Dial(
 	return c, nil
 }
 
-// dialling is the connection attempts of one Dial.
+// dialling holds the connection attempts of one Dial.
 type dialling struct {
 	shard    *Shard
 	attempts []*attempt

@@ -35,7 +35,7 @@ func (s *Shard) displace() bool {
 		return false
 	}
 	oldest.end()
-	s.sayGoodbyes() // which frees its place
+	s.notifyAllClosed() // which frees its place
 	return true
 }
 
@@ -49,9 +49,9 @@ func (l *listener) take(fd socket, peer netip.AddrPort) {
 	full := l.admitOrDisplace(peer)
 	switch {
 	case full == nil:
-		l.hand(fd, peer)
+		l.assign(fd, peer)
 	case isOwnLimit(full) || g.seeking.Load() >= seekingMax:
-		l.turnAway(fd, full)
+		l.reject(fd, full)
 	default:
 		g.owner.mutex.Lock()
 		others := slices.DeleteFunc(slices.Clone(g.members), func(m *listener) bool { return m == l })
@@ -71,14 +71,14 @@ func (l *listener) seekRoom(others []*listener, fd socket, peer netip.AddrPort, 
 				return
 			}
 			next.group.seeking.Add(-1)
-			next.hand(fd, peer)
+			next.assign(fd, peer)
 		})
 		if asked {
 			return
 		}
 	}
 	l.group.seeking.Add(-1)
-	l.turnAway(fd, full)
+	l.reject(fd, full)
 }
 
 // admitOrDisplace counts a connection, in the place of one of this shard if the node is full. The
@@ -91,8 +91,8 @@ func (l *listener) admitOrDisplace(peer netip.AddrPort) error {
 	return full
 }
 
-// turnAway closes a connection that was not admitted.
-func (l *listener) turnAway(fd socket, full error) {
+// reject closes a connection that was not admitted.
+func (l *listener) reject(fd socket, full error) {
 	closeSocket(fd)
-	l.shard.node.tellRefused(full)
+	l.shard.node.reportRefused(full)
 }

@@ -1,59 +1,56 @@
-// Package netio is the real network and the real thread of a shard: one epoll
-// loop per shard, locked to its OS thread, that reads sockets, cut frames out
-// of the streams, turns the shard's task.Loop, and sends what the turn made.
+// Package netio runs the shards of a node on the real network. Each shard is an event loop that
+// reads sockets, splits the streams into frames, runs a task.Loop and sends the responses.
 //
-// A turn is: take the ready events, hand every whole frame to its Door, run the
-// tasks, wake the shards that got mail, then one send per connection that owes
-// something. The loop polls once more before it sleeps, and sleeps until the
-// next deadline of the task.Loop; an idle shard costs no CPU.
+// In one turn a shard polls for events, delivers each complete frame to its env.Door, runs the
+// tasks, wakes the shards it has sent messages to, and flushes each connection once. An idle shard
+// sleeps until its next deadline and uses no CPU.
 //
-// What it must never do: parse more of a frame than its length, import the
-// broker or diskio (whoever starts a node passes a disk in), or block a shard's
-// thread other than in epoll_wait. Everything that belongs to a shard is
-// touched by its thread alone; Shard.Post, the mailboxes and the listeners'
-// groups are the only places where threads meet.
+// The package must never parse more of a frame than its length, import broker or diskio, or block a
+// shard outside the poller. Only a shard's own thread accesses its state. Shards communicate
+// through Shard.Post, mailboxes and shared listeners.
+//
+// # Backends
+//
+// The Linux backend (*_linux.go) uses epoll and sendfile, with one OS thread per shard. The
+// portable backend (*_portable.go) uses package net. It is selected on macOS and by the build tag
+// portable. A backend provides the types poller, socket, listenSocket and connector; all other code
+// is shared. See docs/platforms.md.
 //
 // # Memory
 //
-// Buffers come from a pool per shard outside the Go heap (memory.go). Small
-// frames are read into one scratch buffer of the shard, many at a time, and
-// copied once into a buffer of their size: a copy of bytes that are in the
-// first cache costs nanoseconds, and a frame that is kept then holds its own
-// bytes only. Large frames are received straight into their own buffer, which
-// grows with what really arrived. A connection at rest owns no buffer.
+// Each shard has a buffer pool outside the Go heap (memory.go). Small frames are read in bulk into
+// a scratch buffer and copied once, which is cheap in the CPU cache, so a retained frame holds only
+// its own bytes. A large frame is read directly into its buffer, which grows as data arrives. An
+// idle connection holds no buffer.
 //
 // # Sending
 //
-// Bytes leave by sendmsg, ranges of files by sendfile, which copies nothing. While a
-// socket is full its connection waits for epoll. From then on a range is looked for in
-// memory before it leaves, and brought there by a worker of the disk if need be: a
-// shard never waits for a device because a reader is slow.
+// On Linux, buffers are sent with sendmsg and file ranges with zero-copy sendfile. Once a socket
+// has been full, each range is checked against the page cache and prefetched by a disk worker if
+// necessary, so a slow consumer cannot block the shard on disk I/O.
 //
-// The kernel chooses the socket buffers unless Options do, since it alone knows how far
-// away a reader is. What it does for a network, such as sending by a timer, is switched
-// off for readers on the same machine (socket.go).
+// The kernel autotunes socket buffers unless env.Options set them. TCP pacing is disabled for peers
+// on the same machine (tuning_linux.go).
 //
 // # TLS
 //
-// A handshake runs on a goroutine (tls_handshake.go), of which a listener has a bounded number
-// (tls_accept.go). Afterwards the shard encrypts and decrypts in memory (tls_conn.go), and ranges
-// of files are read in steps instead of leaving by sendfile. crypto/tls keeps a buffer of a record
-// or two for each connection.
+// Each handshake runs on a goroutine (tls_handshake.go), up to a limit per listener
+// (tls_accept.go). After it, the shard encrypts and decrypts in memory (tls_conn.go) and reads file
+// ranges in steps instead of using sendfile. crypto/tls buffers one or two records per connection.
 //
-// # Spreading connections
+// # Load balancing
 //
-// Shards that listen at the same address share one listening socket. One of
-// them accepts and hands each connection to the shard that has the fewest from
-// that address, in turn among equals. SO_REUSEPORT would hash a handful of
-// connections unevenly, and EPOLLEXCLUSIVE wakes the same shard first; with
-// many partitions per connection an even spread matters more than the one
-// message a hand-over costs.
+// Shards that listen on the same address share one socket. One shard accepts, and assigns each
+// connection to the shard with the fewest on that listener. SO_REUSEPORT would hash a few
+// connections unevenly, and EPOLLEXCLUSIVE favors one shard. With many partitions per connection,
+// balance matters more than the one message that a hand-off costs.
 //
-// Invariants: a connection's frames are delivered in the order of its stream;
-// Door.Closed is the last call for a connection and comes exactly once; what
-// UnsentBytesMax and BufferedBytesMax bound is never exceeded by more than one
-// read; a buffer belongs to exactly one frame, piece or connection.
+// # Invariants
 //
-// Read shard.go first, then conn.go, receive.go and send.go. The page is
-// docs/architecture.md.
+//   - A connection's frames are delivered in stream order.
+//   - Door.Closed is called exactly once, and is the last call for a connection.
+//   - UnsentBytesMax and BufferedBytesMax are exceeded by at most one read.
+//   - A buffer belongs to exactly one frame, piece or connection.
+//
+// Read shard.go first, then conn.go, receive.go and send.go. See also docs/architecture.md.
 package netio

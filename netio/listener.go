@@ -15,11 +15,10 @@ import (
 )
 
 const (
-	// acceptsPerTurnMax bounds how many connections one turn accepts, so that a
-	// storm of them does not keep the shard from its requests.
+	// acceptsPerTurnMax bounds the connections accepted in one turn, so that a connection storm does
+	// not starve requests.
 	acceptsPerTurnMax = 64
-	// acceptPause is how long a listener rests when the kernel is out of
-	// memory for sockets.
+	// acceptPause is the backoff after accept runs out of memory or descriptors.
 	acceptPause = 100 * time.Millisecond
 )
 
@@ -27,18 +26,18 @@ const (
 type listeners struct {
 	mutex  sync.Mutex
 	groups []*group
-	// limits bound what came in at all of them; nil before anybody said so.
+	// limits apply to all listeners together. They are nil until LimitConnections is called.
 	limits    *env.ConnectionLimits
 	overrides env.ConnectionOverrides
-	// most is Config.ConnectionsMax.
-	most int
-	// count is how many connections there are, and fromHost how many from each host.
+	// nodeMax is Config.ConnectionsMax.
+	nodeMax int
+	// count is the number of connections, and fromHost the number per host.
 	count    int
 	fromHost map[netip.Addr]int
 	// atListener counts them by env.Options.Listener.
 	atListener map[string]int
-	// told is when Config.Refused was last called for each reason.
-	told map[error]time.Time
+	// reportedAt is the time of the last Config.Refused call for each reason.
+	reportedAt map[error]time.Time
 }
 
 // LimitConnections implements env.Network.
@@ -49,11 +48,11 @@ func (s *Shard) LimitConnections(limits env.ConnectionLimits) {
 	all.limits = &limits
 }
 
-// dismiss uncounts a connection from a host.
-func (all *listeners) dismiss(listener string, host netip.Addr) {
+// uncount removes a connection from the counts.
+func (all *listeners) uncount(listener string, host netip.Addr) {
 	all.mutex.Lock()
 	defer all.mutex.Unlock()
-	assert.That(all.count > 0 && all.fromHost[host] > 0, "what ends was counted")
+	assert.That(all.count > 0 && all.fromHost[host] > 0, "a closed connection was counted")
 	all.count--
 	all.atListener[listener]--
 	if all.fromHost[host]--; all.fromHost[host] == 0 {
@@ -61,21 +60,20 @@ func (all *listeners) dismiss(listener string, host netip.Addr) {
 	}
 }
 
-// group is one listening socket and the shards that listen at it. One of them,
-// the acceptor, watches the socket.
+// group is a listening socket and the shards that share it. Only the acceptor polls the socket.
 type group struct {
-	// seeking counts the connections for which other shards look for room: see seekRoom.
+	// seeking counts the new connections that wait for an eviction on another shard.
 	seeking   atomic.Int32
 	owner     *listeners
 	requested env.Address
 	address   env.Address
 	listenSocket
-	// wildcard is set if it listens at every address of the machine.
+	// wildcard is set if the socket is bound to all local addresses.
 	wildcard bool
 	// The rest is guarded by owner.mutex.
 	members  []*listener
 	acceptor *listener
-	// turn is the member that gets the next connection among equals.
+	// turn is the round-robin position that breaks ties between members.
 	turn int
 }
 
@@ -85,20 +83,19 @@ type listener struct {
 	group   *group
 	options *env.Options
 	door    env.Door
-	// count is how many connections it has or was handed; the spreading goes by it.
+	// count is the number of connections assigned to this shard, for load balancing.
 	count atomic.Int32
 	// token is set while this is the acceptor and watches the socket.
 	token    token
 	watching bool
 	closed   bool
-	rest     *task.Timer
+	retry    *task.Timer
 	// handshakes is nil without TLS.
 	handshakes *handshakes
 }
 
-// Listen opens a listening socket, or joins the one that another shard of the
-// node opened for the same address. Port 0 joins what another shard got for the
-// same request. A name is looked up, which may wait; it is meant for boot.
+// Listen opens a listening socket, or shares the one that another shard opened for the same
+// address, even if its port is 0. It may block to resolve a host name, so call it during startup.
 func (s *Shard) Listen(at env.Address, options env.Options, door env.Door) (env.Listener, error) {
 	host, port, err := splitAddress(at)
 	if err != nil {
@@ -107,11 +104,11 @@ func (s *Shard) Listen(at env.Address, options env.Options, door env.Door) (env.
 	l := &listener{shard: s, options: &options, door: door}
 	if options.TLS != "" {
 		if s.node.tls == nil {
-			return nil, fmt.Errorf("listen at %s: %w", at, errNoTLS)
+			return nil, fmt.Errorf("listen on %s: %w", at, errNoTLS)
 		}
 		l.handshakes = newHandshakes(l)
 	}
-	l.rest = s.loop.NewTimer(l.watch)
+	l.retry = s.loop.NewTimer(l.watch)
 	all := &s.node.listeners
 	all.mutex.Lock()
 	defer all.mutex.Unlock()
@@ -122,13 +119,13 @@ func (s *Shard) Listen(at env.Address, options env.Options, door env.Door) (env.
 				return l, nil
 			}
 			if port != 0 {
-				return nil, fmt.Errorf("listen at %s: %w", at, env.ErrAddressInUse)
+				return nil, fmt.Errorf("listen on %s: %w", at, env.ErrAddressInUse)
 			}
 		}
 	}
 	g := &group{owner: all, requested: at}
 	if err := g.open(&s.node.resolver, host, port, &options); err != nil {
-		return nil, fmt.Errorf("listen at %s: %w", at, err)
+		return nil, fmt.Errorf("listen on %s: %w", at, err)
 	}
 	all.groups = append(all.groups, g)
 	g.join(l)
@@ -137,8 +134,8 @@ func (s *Shard) Listen(at env.Address, options env.Options, door env.Door) (env.
 	return l, nil
 }
 
-// open makes the socket. An empty host is every address of both families. Of a name's addresses it
-// takes the first that this machine has.
+// open creates the socket. An empty host means all IPv4 and IPv6 addresses. A host name means the
+// first of its addresses that is local.
 func (g *group) open(names *resolver, host string, port uint16, options *env.Options) (err error) {
 	candidates := []netip.Addr{netip.IPv6Unspecified(), netip.IPv4Unspecified()}
 	if host != "" {
@@ -175,8 +172,8 @@ func (g *group) join(l *listener) {
 	l.shard.listening = append(l.shard.listening, l)
 }
 
-// choose picks the member with the fewest connections, in turn among equals,
-// and counts the new one. It returns nil when nobody listens any more.
+// choose assigns a connection to the member with the fewest, breaking ties round-robin. It returns
+// nil if all members have left.
 func (g *group) choose() *listener {
 	g.owner.mutex.Lock()
 	defer g.owner.mutex.Unlock()
@@ -194,8 +191,8 @@ func (g *group) choose() *listener {
 	return best
 }
 
-// leave removes a member; the last one closes the socket, and an acceptor
-// passes its office on.
+// leave removes a member. It closes the socket after the last one, and replaces a departing
+// acceptor.
 func (g *group) leave(l *listener) {
 	all := g.owner
 	all.mutex.Lock()
@@ -213,7 +210,7 @@ func (g *group) leave(l *listener) {
 	}
 }
 
-// Address is where it listens, with the real port.
+// Address returns the bound address, with the actual port.
 func (l *listener) Address() env.Address { return l.group.address }
 
 // Close stops accepting; open connections stay.
@@ -224,19 +221,19 @@ func (l *listener) Close() {
 	l.closed = true
 	s := l.shard
 	s.listening = slices.DeleteFunc(s.listening, func(other *listener) bool { return other == l })
-	l.rest.Stop()
+	l.retry.Stop()
 	l.unwatch()
 	l.group.leave(l)
 }
 
-// watch begins to accept, if this is still the acceptor.
+// watch starts accepting unless the listener is closed.
 func (l *listener) watch() {
 	if l.closed || l.watching {
 		return
 	}
 	t, err := l.group.addTo(l.shard.poller, l)
 	if err != nil {
-		l.rest.Set(l.shard.loop.Now().Plus(acceptPause))
+		l.retry.Set(l.shard.loop.Now().Plus(acceptPause))
 		return
 	}
 	l.token, l.watching = t, true
@@ -249,11 +246,11 @@ func (l *listener) unwatch() {
 	}
 }
 
-// hand gives a connection that is admitted to the shard that shall serve it.
-func (l *listener) hand(fd socket, peer netip.AddrPort) {
+// assign passes an admitted connection to the shard that will serve it.
+func (l *listener) assign(fd socket, peer netip.AddrPort) {
 	to := l.group.choose()
 	if to == nil {
-		l.group.owner.dismiss(l.options.Listener, peer.Addr())
+		l.group.owner.uncount(l.options.Listener, peer.Addr())
 		closeSocket(fd)
 		return
 	}
@@ -262,12 +259,12 @@ func (l *listener) hand(fd socket, peer netip.AddrPort) {
 		return
 	}
 	if !to.shard.Post(func() { to.serve(fd, peer) }) {
-		to.left(peer)
+		to.uncount(peer)
 		closeSocket(fd)
 	}
 }
 
-// serve begins a connection on this listener's shard.
+// serve sets up a connection on this listener's shard.
 func (l *listener) serve(fd socket, peer netip.AddrPort) {
 	c := &conn{
 		shard: l.shard, door: l.door, options: l.options, home: l,
@@ -284,7 +281,7 @@ func (l *listener) serve(fd socket, peer netip.AddrPort) {
 	}
 }
 
-// open hands a connection to the door.
+// open registers a connection and calls Door.Opened.
 func (l *listener) open(c *conn) {
 	if l.closed || l.shard.closing || l.shard.open(c) != nil {
 		l.refuse(c.fd, c.remote)
@@ -294,14 +291,14 @@ func (l *listener) open(c *conn) {
 	l.door.Opened(c)
 }
 
-// refuse closes a connection that the door has not heard of.
+// refuse closes a connection before Door.Opened has been called.
 func (l *listener) refuse(fd socket, peer netip.AddrPort) {
-	l.left(peer)
+	l.uncount(peer)
 	closeSocket(fd)
 }
 
-// left uncounts a connection.
-func (l *listener) left(peer netip.AddrPort) {
+// uncount removes a connection from the shard's and the node's counts.
+func (l *listener) uncount(peer netip.AddrPort) {
 	l.count.Add(-1)
-	l.group.owner.dismiss(l.options.Listener, peer.Addr())
+	l.group.owner.uncount(l.options.Listener, peer.Addr())
 }

@@ -33,7 +33,7 @@ func (s *listenSocket) listen(at netip.AddrPort, options *env.Options) (netip.Ad
 	}
 	setBuffers(fd, options)
 	s.algorithm = unpace(fd)
-	// A restarted broker takes its port again although old connections linger.
+	// Allow a restarted broker to bind while old connections are in TIME_WAIT.
 	err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1)
 	if err == nil && family == unix.AF_INET6 {
 		v6Only := 1
@@ -83,7 +83,7 @@ func (s *listenSocket) removeFrom(p *poller, t token) { p.remove(t, s.fd) }
 // tune adapts an accepted socket to its peer.
 func (s *listenSocket) tune(fd socket, peer netip.AddrPort) { pace(fd, peer, s.algorithm) }
 
-// ready accepts what waits.
+// ready accepts pending connections.
 func (l *listener) ready(uint32) {
 	for range acceptsPerTurnMax {
 		fd, peer, err := unix.Accept4(l.group.fd, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
@@ -94,19 +94,18 @@ func (l *listener) ready(uint32) {
 			return
 		case errors.Is(err, unix.EMFILE) || errors.Is(err, unix.ENFILE):
 			if !l.refuseOne() {
-				l.takeRest()
+				l.backOff()
 				return
 			}
 		case errors.Is(err, unix.ENOBUFS) || errors.Is(err, unix.ENOMEM):
-			l.takeRest()
+			l.backOff()
 			return
 		}
-		// Other errors are those of a connection that died in the queue.
+		// Any other error belongs to a connection that failed while queued.
 	}
 }
 
-// refuseOne takes one connection out of the queue when no descriptor is left,
-// by giving the spare one up for a moment.
+// refuseOne uses the spare descriptor to accept and close one queued connection.
 func (l *listener) refuseOne() bool {
 	g := l.group
 	if g.spare < 0 {
@@ -121,9 +120,8 @@ func (l *listener) refuseOne() bool {
 	return err == nil
 }
 
-// takeRest stops accepting for a moment: the queue stays readable, and epoll
-// would report it again and again.
-func (l *listener) takeRest() {
+// backOff pauses accepting. Otherwise the non-empty queue would make the shard spin.
+func (l *listener) backOff() {
 	l.unwatch()
-	l.rest.Set(l.shard.loop.Now().Plus(acceptPause))
+	l.retry.Set(l.shard.loop.Now().Plus(acceptPause))
 }

@@ -106,7 +106,7 @@ func (m *memory) take(size int) buffer {
 // give takes a buffer back. Nobody may use its bytes afterwards.
 func (m *memory) give(b buffer) {
 	m.inUse--
-	assert.That(m.inUse >= 0, "no buffer is given back twice")
+	assert.That(m.inUse >= 0, "no buffer is freed twice")
 	if b.home == nil {
 		m.giveLarge(b)
 		return
@@ -268,7 +268,7 @@ func (c *chunk) first(order int) int {
 			return i<<6 + bits.TrailingZeros64(word)
 		}
 	}
-	assert.Unreachable("an order with a count has a free block")
+	assert.Unreachable("an order with a nonzero count has a free block")
 	return 0
 }
 
@@ -276,7 +276,7 @@ func (c *chunk) first(order int) int {
 func (c *chunk) join(b buffer) {
 	order := b.order()
 	index := c.offset(b.bytes) >> order
-	assert.That(!c.isFree(order, index), "no buffer is given back twice")
+	assert.That(!c.isFree(order, index), "no buffer is freed twice")
 	for order < orderMax && c.isFree(order, index^1) {
 		c.clear(order, index^1)
 		order++

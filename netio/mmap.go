@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mapMemory returns size bytes of zeroed memory outside the Go heap, aligned to
-// align, a power of two not under the page size; nil when there is none.
+// mapMemory returns size bytes of zeroed memory outside the Go heap, or nil if mmap fails. align is
+// a power of two and at least the page size.
 func mapMemory(size, align int) []byte {
 	pageBytes := os.Getpagesize()
 	room := uintptr(size)
@@ -25,19 +25,19 @@ func mapMemory(size, align int) []byte {
 		head = 0
 	}
 	if tail := room - head - uintptr(size); tail > 0 {
-		_ = unix.MunmapPtr(unsafe.Add(start, head+uintptr(size)), tail) // ours: cannot fail
+		_ = unix.MunmapPtr(unsafe.Add(start, head+uintptr(size)), tail) // cannot fail
 	}
 	if head > 0 {
-		_ = unix.MunmapPtr(start, head) // ours: cannot fail
+		_ = unix.MunmapPtr(start, head) // cannot fail
 	}
 	return unsafe.Slice((*byte)(unsafe.Add(start, head)), size)
 }
 
 func unmapMemory(memory []byte) {
-	_ = unix.MunmapPtr(unsafe.Pointer(unsafe.SliceData(memory)), uintptr(len(memory))) // ours
+	_ = unix.MunmapPtr(unsafe.Pointer(unsafe.SliceData(memory)), uintptr(len(memory))) // valid
 }
 
-// offset is where in the chunk a buffer begins.
+// offset returns the position of a buffer in the chunk.
 func (c *chunk) offset(bytes []byte) int {
 	return int(uintptr(unsafe.Pointer(unsafe.SliceData(bytes))) -
 		uintptr(unsafe.Pointer(unsafe.SliceData(c.bytes))))

@@ -75,10 +75,10 @@ type Node struct {
 // opening the disk included, is returned by Wait.
 func Start(c Config) (*Node, error) {
 	if c.Shards < 1 || c.Shards > shardsMax {
-		return nil, fmt.Errorf("%d shards: a node has 1 to %d", c.Shards, shardsMax)
+		return nil, fmt.Errorf("invalid shard count %d: it must be between 1 and %d", c.Shards, shardsMax)
 	}
 	if c.Boot == nil {
-		return nil, errors.New("a node needs something to boot")
+		return nil, errors.New("start node: Config.Boot is nil")
 	}
 	if !c.KeepGOMAXPROCS {
 		RaiseGOMAXPROCS(c.Shards)
@@ -86,7 +86,7 @@ func Start(c Config) (*Node, error) {
 	n := &Node{
 		count: c.Shards, start: time.Now(), seed: newRandom(freshSeed()), openDisk: c.OpenDisk,
 	}
-	n.listeners.most, n.refused = c.ConnectionsMax, c.Refused
+	n.listeners.nodeMax, n.refused = c.ConnectionsMax, c.Refused
 	n.resolver.lookup, n.resolver.names = systemLookup, map[env.Address]*resolvedName{}
 	n.resolver.ctx, n.resolver.cancel = context.WithCancel(context.Background())
 	n.tls, n.failures.report = c.TLS, c.HandshakeFailed
@@ -187,7 +187,7 @@ type Halted struct {
 }
 
 // Error gives the node's last words.
-func (h *Halted) Error() string { return fmt.Sprintf("the node gave up: %v", h.Reason) }
+func (h *Halted) Error() string { return fmt.Sprintf("the node halted: %v", h.Reason) }
 
 // Unwrap gives the reason.
 func (h *Halted) Unwrap() error { return h.Reason }

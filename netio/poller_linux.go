@@ -79,21 +79,19 @@ func (p *poller) event(i int) (token, uint32) {
 	return token{e.Fd, e.Pad}, e.Events
 }
 
-// poll returns how many events are ready now.
+// poll returns the number of events that are ready now.
 func (p *poller) poll() int {
 	n, errno := rawEpollWait(p.epoll, p.events)
 	if errno != 0 {
-		return 0 // EINTR: the next poll has them
+		return 0 // EINTR: the next poll returns the events
 	}
 	return n
 }
 
-// sleep waits for events until the span has passed. It is a plain system call:
-// the Go scheduler may take the P meanwhile, so that the collector and other
-// goroutines go on, also when there is only one P. Measured against a raw call,
-// which would hold the P, it makes no difference here; a raw one would need a
-// runtime.Gosched after each interruption, and io_uring interrupts the sleep at
-// every completion: that doubled the cost of a commit.
+// sleep waits for events for at most the given duration. It uses a regular system call, which
+// releases the P to the garbage collector and other goroutines. A raw call is no faster and would
+// need runtime.Gosched after each interruption. Since io_uring interrupts at every completion, that
+// would double the cost of a commit.
 func (p *poller) sleep(span time.Duration) int {
 	n, errno := p.wait(span)
 	if !p.millisOnly && (errno == unix.ENOSYS || errno == unix.EPERM) {
@@ -103,7 +101,7 @@ func (p *poller) sleep(span time.Duration) int {
 	if errno == unix.EINTR {
 		return 0
 	}
-	assert.That(errno == 0, "epoll_wait on our own epoll set works")
+	assert.That(errno == 0, "epoll_wait succeeds on a valid epoll instance")
 	return n
 }
 

@@ -168,7 +168,7 @@ func (c *conn) mayRead() bool {
 
 // mayDeliver reports whether the door wants another frame of the connection.
 func (c *conn) mayDeliver() bool {
-	return c.state == connOpen && !c.paused && !c.last && !c.shard.closing &&
+	return c.state == connOpen && !c.paused && !c.closeAfterSend && !c.shard.closing &&
 		c.unsent <= int64(c.options.UnsentBytesMax) &&
 		(c.copied <= limitedCopiedBytesMax || c.copied <= copiedBytesMax && !c.limited ||
 			c.home == nil)
@@ -310,7 +310,7 @@ func (c *conn) keep(rest []byte) {
 	if len(rest) == 0 || c.state != connOpen {
 		return
 	}
-	assert.That(c.stashTo == 0, "nothing is read while a stash waits")
+	assert.That(c.stashTo == 0, "the socket is not read while undelivered bytes are stashed")
 	b := c.shard.memory.take(len(rest))
 	if b.bytes == nil {
 		c.end(errNoMemory)

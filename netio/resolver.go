@@ -158,7 +158,7 @@ func (s *Shard) find(t *task.Task, to env.Address, deadline kafka.Instant) (
 	case name.err != nil:
 		return nil, name.err
 	}
-	return nil, fmt.Errorf("%w: the name service has not responded", env.ErrTimedOut)
+	return nil, fmt.Errorf("%w: DNS lookup is still pending", env.ErrTimedOut)
 }
 
 var _ env.Resolver = (*Shard)(nil)

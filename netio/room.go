@@ -12,7 +12,7 @@ import (
 const stuckSpan = 10 * time.Second
 
 // errHeldRoom ends a connection that holds much while others wait for room.
-var errHeldRoom = errors.New("held memory that others waited for")
+var errHeldRoom = errors.New("connection closed to free request memory for other connections")
 
 // admits reports whether a connection may be read although frames wait to be
 // released. Over the limit nobody is, but for one case: when what fills it are

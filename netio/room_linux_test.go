@@ -69,7 +69,7 @@ func TestWhoHoldsWhatOthersWaitForIsEnded(t *testing.T) {
 		t.Fatal("ended although a request was answered meanwhile")
 	}
 	s.makeRoom()
-	s.sayGoodbyes()
+	s.notifyAllClosed()
 	if len(door.causes) != 1 || !errors.Is(door.causes[0], errHeldRoom) {
 		t.Fatalf("ended were: %v", door.causes)
 	}

@@ -11,74 +11,67 @@ import (
 	"odradek/core/task"
 )
 
-// How a connection sends.
+// Limits of the send path.
 const (
-	// sendBytesPerTurnMax is about what one connection may send in a turn, and
-	// allBytesPerTurnMax what all of a shard may: a few milliseconds.
+	// sendBytesPerTurnMax is the approximate send budget of one connection per turn, and
+	// allBytesPerTurnMax that of the shard. They amount to a few milliseconds.
 	sendBytesPerTurnMax = 4 << 20
 	allBytesPerTurnMax  = 16 << 20
-	// vectorsMax is how many pieces leave in one system call.
+	// vectorsMax is the maximum number of pieces per system call.
 	vectorsMax = 64
-	// pieceBytesMin and pieceBytesMax are the sizes of the buffers that queued
-	// bytes are copied to: small answers share one.
+	// pieceBytesMin and pieceBytesMax bound the size of a send buffer. Small responses share one.
 	pieceBytesMin = 2 << 10
 	pieceBytesMax = 256 << 10
-	// inlineRangeBytesMax: a file range up to this that is in memory is read
-	// into a buffer and leaves with its neighbours: one call instead of two.
+	// inlineRangeBytesMax is the largest cached file range that is copied and sent together with the
+	// adjacent pieces, which saves a system call.
 	inlineRangeBytesMax = 8 << 10
-	// rangeStepBytes is how much of a file range is sent by one call.
+	// rangeStepBytes is the maximum length of one sendFile call.
 	rangeStepBytes = 1 << 20
-	// lookBytesMax is how much of a range is looked for in memory at once, and
-	// lookSpan how long what was found counts: what was in memory a moment ago is
-	// not what the kernel drops next.
-	lookBytesMax = 8 << 20
-	lookSpan     = 10 * time.Millisecond
-	// copiedBytesMax: while more bytes than this of copied answers wait to leave an
-	// accepted connection, its next request is not looked at. Ranges of files cost
-	// nothing while they wait, and only count for Options.UnsentBytesMax.
+	// residencyBytesMax is the length covered by one page cache check, and residencyTTL is how long
+	// its result is trusted. Recently cached pages are unlikely to be evicted next.
+	residencyBytesMax = 8 << 20
+	residencyTTL      = 10 * time.Millisecond
+	// copiedBytesMax is the amount of buffered response data above which an accepted connection
+	// delivers no more requests. Queued file ranges use no memory and count only towards
+	// Options.UnsentBytesMax.
 	copiedBytesMax = 1 << 20
 	// piecesKeptMax bounds how many piece structs a shard keeps for reuse.
 	piecesKeptMax = 4096
 )
 
-// piece is a part of what a connection sends: bytes of a buffer, or a range of
-// a pinned file.
+// piece is an element of the send queue: a buffer or a range of a pinned file.
 type piece struct {
 	next   *piece
 	buffer buffer
-	// from and to bound what is left of the buffer.
+	// from and to delimit the unsent part of the buffer.
 	from, to int
 	file     realFile
-	// position and left bound what is left of the file's range, of which sent
-	// bytes have left.
+	// position and left delimit the unsent part of the file range. sent is the length already sent.
 	position int64
 	left     int64
 	sent     int64
-	// foundTo is up to where the file was found in memory, which counts until
-	// foundUntil.
-	foundTo    int64
-	foundUntil kafka.Instant
+	// The file is assumed to be cached up to position residentTo until the time residentUntil.
+	residentTo    int64
+	residentUntil kafka.Instant
 }
 
-// sending is the half of a connection that lets bytes out.
+// sending is the send state of a connection.
 type sending struct {
 	first, newest *piece
-	// unsent is how many bytes the pieces hold, copied how many of them are in
-	// memory of ours, and not in a file.
+	// unsent is the number of queued bytes, and copied the part of them that is in buffers.
 	unsent, copied int64
 	// dirty is set while the connection is on shard.dirty.
 	dirty bool
-	// blocked is set while the socket is full: epoll will tell.
+	// blocked is set while the socket's send buffer is full.
 	blocked bool
-	// warming is set while a task brings the next range into memory.
+	// warming is set while a task prefetches the next range.
 	warming bool
-	// lagged is set from when the socket was full until nothing waits: what was in
-	// memory when it was queued need not be when it leaves.
+	// lagged is set from a full socket until the queue is empty. During that time queued ranges may
+	// have been evicted from the page cache.
 	lagged bool
 }
 
-// realFile is what a file of this machine can do and a simulated one can't. Its
-// descriptor stays valid while something of it is pinned.
+// realFile is a file with a descriptor, which stays valid while any range is pinned.
 type realFile interface {
 	env.File
 	Descriptor() int
@@ -87,9 +80,9 @@ type realFile interface {
 	UnpinRange(position kafka.Position, length int64)
 }
 
-// Send queues chunks. They leave at the end of the turn.
+// Send queues chunks to be sent at the end of the turn.
 func (c *conn) Send(chunks []env.Chunk) {
-	if c.state == connEnded || c.last {
+	if c.state == connEnded || c.closeAfterSend {
 		return
 	}
 	for i := range chunks {
@@ -103,14 +96,14 @@ func (c *conn) Send(chunks []env.Chunk) {
 			c.queueRange(chunk)
 		}
 	}
-	c.touch()
+	c.markDirty()
 }
 
-// Unsent is how many bytes wait to leave.
+// Unsent returns the number of queued bytes.
 func (c *conn) Unsent() int64 { return c.unsent }
 
-// touch has the connection flushed at the end of the turn.
-func (c *conn) touch() {
+// markDirty schedules a flush at the end of the turn.
+func (c *conn) markDirty() {
 	if !c.dirty && c.state != connEnded {
 		c.dirty = true
 		c.shard.dirty = append(c.shard.dirty, c)
@@ -130,7 +123,7 @@ func (c *conn) queueBytes(bytes []byte) bool {
 		if b.bytes == nil {
 			return false
 		}
-		p := c.shard.takePiece()
+		p := c.shard.allocPiece()
 		p.buffer = b
 		p.to = copy(b.bytes, bytes)
 		bytes = bytes[p.to:]
@@ -143,7 +136,7 @@ func (c *conn) queueRange(chunk *env.Chunk) {
 	file, ok := chunk.File.(realFile)
 	assert.That(ok, "a real connection sends ranges of real files")
 	file.PinRange(chunk.Position, chunk.Length)
-	p := c.shard.takePiece()
+	p := c.shard.allocPiece()
 	p.file, p.position, p.left = file, int64(chunk.Position), chunk.Length
 	c.unsent += chunk.Length
 	c.push(p)
@@ -158,17 +151,17 @@ func (c *conn) push(p *piece) {
 	c.newest = p
 }
 
-// pop gives the first piece back.
+// pop removes and frees the first piece.
 func (c *conn) pop() {
 	p := c.first
 	c.first = p.next
 	if c.first == nil {
 		c.newest = nil
 	}
-	c.shard.givePiece(p)
+	c.shard.freePiece(p)
 }
 
-func (s *Shard) takePiece() *piece {
+func (s *Shard) allocPiece() *piece {
 	if n := len(s.pieces); n > 0 {
 		p := s.pieces[n-1]
 		s.pieces = s.pieces[:n-1]
@@ -177,7 +170,7 @@ func (s *Shard) takePiece() *piece {
 	return new(piece)
 }
 
-func (s *Shard) givePiece(p *piece) {
+func (s *Shard) freePiece(p *piece) {
 	if p.buffer.bytes != nil {
 		s.memory.give(p.buffer)
 	}
@@ -190,14 +183,13 @@ func (s *Shard) givePiece(p *piece) {
 	}
 }
 
-// unpin gives the file up.
+// unpin releases the piece's file range.
 func (p *piece) unpin() {
 	p.file.UnpinRange(kafka.Position(p.position-p.sent), p.sent+p.left)
 	p.file = nil
 }
 
-// flush sends until the queue is empty, the socket is full, or the turn's share
-// is used up.
+// flush sends until the queue is empty, the socket is full, or the turn's budget is exhausted.
 func (c *conn) flush() {
 	c.dirty = false
 	if c.encryption != nil {
@@ -206,7 +198,7 @@ func (c *conn) flush() {
 	}
 	for budget := int64(sendBytesPerTurnMax); c.first != nil && !c.blocked && !c.warming; {
 		if budget <= 0 {
-			c.touch()
+			c.markDirty()
 			break
 		}
 		var sent int64
@@ -228,13 +220,13 @@ func (c *conn) flush() {
 	c.reconsider()
 }
 
-// flushed is called when nothing waits to leave.
+// flushed is called when the queue is empty.
 func (c *conn) flushed() {
 	c.lagged = false
 	if c.watched&eventWrite != 0 {
 		c.watch(c.isReading())
 	}
-	if c.last {
+	if c.closeAfterSend {
 		c.end(env.ErrClosed)
 	}
 }
@@ -250,7 +242,7 @@ func (c *conn) sendPieces() (sent int64) {
 		total += p.to - p.from
 	}
 	n, errno := s.sendVectors(c.fd, count, p != nil)
-	if !c.accepted(errno) {
+	if !c.checkSend(errno) {
 		return 0
 	}
 	c.consume(n)
@@ -275,7 +267,7 @@ func (c *conn) consume(n int) {
 	}
 }
 
-// sendRange sends a step of a file range straight from the page cache.
+// sendRange sends the next part of a file range from the page cache.
 func (c *conn) sendRange(p *piece) (sent int64) {
 	step := min(p.left, rangeStepBytes)
 	if c.lagged && !p.isInMemory(step, c.shard.loop.Now()) {
@@ -283,18 +275,17 @@ func (c *conn) sendRange(p *piece) (sent int64) {
 		return 0
 	}
 	n, errno := c.shard.sendFile(c.fd, p.file.Descriptor(), p.position, int(step))
-	if !c.accepted(errno) {
+	if !c.checkSend(errno) {
 		return 0
 	}
 	if n == 0 {
-		// The file is shorter than the range: somebody cut it although it was
-		// pinned. The stream can't be completed.
+		// The file was truncated despite the pin, so the response cannot be completed.
 		c.end(env.ErrIO)
 		return 0
 	}
 	c.advance(p, int64(n))
 	if int64(n) < step {
-		c.block() // an interruption also ends a call early: then epoll tells at once
+		c.block() // if a signal caused the short write, the next poll unblocks it
 	}
 	return int64(n)
 }
@@ -312,25 +303,25 @@ func (c *conn) advance(p *piece, n int64) {
 // isInMemory reports whether the next step of a range can be sent without waiting
 // for the device.
 func (p *piece) isInMemory(step int64, now kafka.Instant) bool {
-	if p.position+step <= p.foundTo && now < p.foundUntil {
+	if p.position+step <= p.residentTo && now < p.residentUntil {
 		return true
 	}
-	for _, length := range [...]int64{min(p.left, lookBytesMax), step} {
+	for _, length := range [...]int64{min(p.left, residencyBytesMax), step} {
 		if p.file.Resident(kafka.Position(p.position), length) {
-			p.found(length, now)
+			p.markResident(length, now)
 			return true
 		}
 	}
 	return false
 }
 
-// found notes that the next bytes of a range are in memory.
-func (p *piece) found(length int64, now kafka.Instant) {
-	p.foundTo, p.foundUntil = p.position+length, now.Plus(lookSpan)
+// markResident records that the next length bytes are in the page cache.
+func (p *piece) markResident(length int64, now kafka.Instant) {
+	p.residentTo, p.residentUntil = p.position+length, now.Plus(residencyTTL)
 }
 
-// accepted handles the errors of a send.
-func (c *conn) accepted(errno unix.Errno) bool {
+// checkSend handles the result of a send and reports whether it succeeded.
+func (c *conn) checkSend(errno unix.Errno) bool {
 	switch errno {
 	case 0:
 		return true
@@ -343,14 +334,14 @@ func (c *conn) accepted(errno unix.Errno) bool {
 	return false
 }
 
-// block waits for room in the socket.
+// block suspends sending until the socket is writable.
 func (c *conn) block() {
 	c.blocked = true
 	c.lagged = true
 	c.watch(c.isReading())
 }
 
-// inline turns a small range that is in memory into bytes.
+// inline copies a small cached range into a buffer and reports whether it did.
 func (c *conn) inline(p *piece) bool {
 	if p.left > inlineRangeBytesMax {
 		return false
@@ -370,8 +361,7 @@ func (c *conn) inline(p *piece) bool {
 	return true
 }
 
-// warm brings a range that a slow reader has come to into memory, on a thread
-// that may wait for the device, and goes on sending then.
+// warm prefetches the next range for a slow reader on a disk worker, then resumes sending.
 func (c *conn) warm(p *piece, length int64) {
 	c.warming = true
 	file, position := p.file, kafka.Position(p.position)
@@ -383,9 +373,9 @@ func (c *conn) warm(p *piece, length int64) {
 		if err != nil {
 			c.end(err)
 		}
-		if c.state != connEnded { // else the piece is no longer ours
-			p.found(length, t.Now())
-			c.touch()
+		if c.state != connEnded { // otherwise the piece has been freed
+			p.markResident(length, t.Now())
+			c.markDirty()
 		}
 	})
 }

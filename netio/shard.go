@@ -12,9 +12,8 @@ import (
 	"odradek/core/task"
 )
 
-// Shard is one thread of a node: its loop of tasks, its sockets, its memory. It
-// is the env.Network of its world, and what a disk needs to get back onto the
-// thread: Watch and Post. All but Post is for the shard's own thread.
+// Shard is one event loop of a node, with its tasks, sockets and buffers. It implements env.Network
+// and diskio.Reactor. Only Post may be called from another thread.
 type Shard struct {
 	node   *Node
 	index  int
@@ -29,35 +28,34 @@ type Shard struct {
 
 	listening []*listener
 	conns     []*conn
-	// dirty connections owe bytes, resumed ones take up delivery again, ending
-	// ones saw the end of their stream, ended ones have a goodbye due. Each is
-	// worked off once a turn.
+	// These lists are processed once per turn: dirty connections need a flush, resumed ones restart
+	// delivery, ending ones have read EOF, and ended ones need Door.Closed.
 	dirty, dirtyNow     []*conn
 	resumed, resumedNow []*conn
 	ending              []*conn
 	ended, endedNow     []*conn
-	// waitingForRoom may be read when there is room under BufferedBytesMax, oldest first.
+	// waitingForRoom holds the connections throttled by BufferedBytesMax, oldest first.
 	waitingForRoom []*conn
-	// displaceable has connections that are not authenticated, oldest first.
+	// displaceable holds the unauthenticated connections, oldest first.
 	displaceable list.List
-	// exempt is read although there is no room; see admits.
+	// exempt is the one connection that may read beyond BufferedBytesMax; see admits.
 	exempt *conn
-	// roomTimer runs while watchingRoom: some wait for room. See makeRoom.
+	// roomTimer runs, and watchingRoom is set, while connections are throttled; see makeRoom.
 	roomTimer    *task.Timer
 	watchingRoom bool
-	// releases counts the frames released, releasesSeen those when the timer was set.
+	// releases counts released frames. releasesSeen is its value when roomTimer was set.
 	releases, releasesSeen uint64
 
-	// scratch is what sockets are read into; see receive.go.
+	// scratch is the shared read buffer; see receive.go.
 	scratch     []byte
 	scratchHome buffer
 	frames      []*frameHome
 	pieces      []*piece
-	// plaintext and ciphertext are the scratch of TLS connections; nil until there is one.
+	// plaintext and ciphertext are the shared TLS buffers, allocated on first use.
 	plaintext, ciphertext []byte
 	sendBuffers
-	// bufferedBytes counts frames received, whole or in part, and not yet
-	// released; deliveredBytes the whole ones of them; framesOut is their number.
+	// bufferedBytes is the size of all unreleased frames, including partial ones. deliveredBytes and
+	// framesOut are the size and number of the delivered ones.
 	bufferedBytes  int64
 	deliveredBytes int64
 	framesOut      int
@@ -65,19 +63,17 @@ type Shard struct {
 	// limitedBytes is the part of bufferedBytes that open connections under the initial frame
 	// limit hold, limitedBytesMax its bound.
 	limitedBytes, limitedBytesMax int64
-	// workLeft and sendLeft are what is left of the turn's share of receiving
-	// and sending, in bytes.
+	// workLeft and sendLeft are the turn's remaining receive and send budgets in bytes.
 	workLeft int
 	sendLeft int64
 
-	// trimAt is when the memory is looked through next.
+	// trimAt is the next time at which idle buffers are unmapped.
 	trimAt kafka.Instant
 	// more is set when the loop has ready tasks after a turn.
 	more bool
-	// closing is set when the shard ends: no connection begins, no frame and no
-	// mail is delivered any more.
+	// closing is set during shutdown. It blocks new connections, frames and messages.
 	closing bool
-	// stop is set by other threads to end the shard.
+	// stop is set by any thread to stop the shard.
 	stop atomic.Bool
 }
 
@@ -114,21 +110,21 @@ func (s *Shard) release() {
 	s.poller.close()
 }
 
-// Loop is the loop this shard drives.
+// Loop returns the shard's task loop.
 func (s *Shard) Loop() *task.Loop { return s.loop }
 
-// Index is the shard's number in its node, from 0.
+// Index returns the shard's zero-based index in its node.
 func (s *Shard) Index() int { return s.index }
 
-// Watch calls ready on the shard's thread each time fd becomes readable (edge
-// triggered: ready need not read it empty). It is for eventfds; they are
-// watched until they are closed.
+// Watch calls ready on the shard's thread whenever fd, a non-blocking eventfd or pipe, becomes
+// readable. It is edge-triggered, so ready need not drain fd. The watch ends when fd is closed or,
+// with the portable backend, when the shard stops.
 func (s *Shard) Watch(fd int, ready func()) error {
 	return s.poller.addDescriptor(fd, handlerFunc(ready))
 }
 
-// Post runs fn on the shard's thread, between tasks. Any thread may call it. It
-// reports false when the shard has ended: fn will not run.
+// Post runs fn on the shard's thread, between tasks. Any thread may call it. It returns false, and
+// fn never runs, if the shard has stopped.
 func (s *Shard) Post(fn func()) bool {
 	if !s.posts.add(fn) {
 		return false
@@ -137,7 +133,7 @@ func (s *Shard) Post(fn func()) bool {
 	return true
 }
 
-// world is what the shard's logic is booted with.
+// world returns the environment that is passed to Config.Boot.
 func (s *Shard) world(seed *random) *env.World {
 	return &env.World{
 		Loop:    s.loop,
@@ -154,8 +150,7 @@ func (s *Shard) world(seed *random) *env.World {
 	}
 }
 
-// beside runs a computation on a goroutine of its own: the scheduler of the kernel sees
-// to it that a shard that has something to do is not kept from it.
+// beside runs a computation on its own goroutine while the task waits and the shard continues.
 func (s *Shard) beside(t *task.Task, work func()) {
 	var ended task.Signal
 	over := false
@@ -167,27 +162,25 @@ func (s *Shard) beside(t *task.Task, work func()) {
 			}
 		}()
 		work()
-		s.Post(func() { // else the shard has ended, and nobody waits
+		s.Post(func() { // fails only if the shard has stopped
 			over = true
 			ended.Broadcast()
 		})
 	})
 	for !over {
-		// Without a deadline the wait only ends by the broadcast.
-		_ = ended.Wait(t, kafka.Never, "a computation beside the shard")
+		// A wait without a deadline cannot fail.
+		_ = ended.Wait(t, kafka.Never, "a background computation")
 	}
 }
 
-// halt gives up the whole node. The rest of the turn still runs, but nothing of
-// it leaves the machine.
+// halt stops the whole node. The rest of the turn runs, but nothing more is sent.
 func (s *Shard) halt(reason error) {
 	s.closing = true
 	s.node.fail(&Halted{Reason: reason})
 	s.node.stopAll()
 }
 
-// run is the shard's thread. It returns when the node stops, and reports a
-// panic as the node's failure.
+// run is the shard's main function. It returns when the node stops. A panic fails the node.
 func (s *Shard) run(boot func(w *env.World)) {
 	dedicateThread(s.index)
 	defer s.node.running.Done()
@@ -216,15 +209,14 @@ func (s *Shard) openDisk() bool {
 	return true
 }
 
-// step is one turn: look at the sockets, sleep if there is nothing at all to do,
-// deliver, run the tasks, send.
+// step runs one turn: poll, sleep if idle, deliver frames and messages, run tasks, send.
 func (s *Shard) step() {
 	events := s.poller.poll()
 	if events == 0 && !s.busy() {
 		events = s.sleep()
 	}
 	now := s.clock.read()
-	s.loop.Advance(now) // deadlines that callbacks set count from the present
+	s.loop.Advance(now) // callbacks compute deadlines from the current time
 	s.workLeft, s.sendLeft = workPerTurnMax, allBytesPerTurnMax
 	s.poller.dispatch(events)
 	s.posts.run()
@@ -233,13 +225,13 @@ func (s *Shard) step() {
 	s.more = s.loop.Turn(now)
 	s.mail.wakeReceivers()
 	if s.stop.Load() {
-		return // halted: nothing leaves any more; or stopped: shutDown sends
+		return // after Stop, shutDown flushes; after a halt, nothing is sent
 	}
 	s.flush()
 	if s.limitedBytes > s.limitedBytesMax {
 		s.evictLimited()
 	}
-	s.sayGoodbyes()
+	s.notifyAllClosed()
 	s.resumeWaiting()
 	if now >= s.trimAt {
 		s.trimAt = now.Plus(trimSpan)
@@ -247,7 +239,7 @@ func (s *Shard) step() {
 	}
 }
 
-// busy reports whether there is something to do without any event.
+// busy reports whether work is pending that needs no event.
 func (s *Shard) busy() bool {
 	return s.more || len(s.dirty) > 0 || len(s.resumed) > 0 || len(s.ended) > 0 ||
 		s.loop.NextDeadline() <= s.loop.Now()
@@ -258,7 +250,7 @@ func (s *Shard) sleep() int {
 	s.waker.asleep.Store(true)
 	defer s.waker.asleep.Store(false)
 	if s.posts.some.Load() || !s.mail.empty() || s.stop.Load() {
-		return 0 // came before asleep was set: nobody writes to the eventfd
+		return 0 // it arrived before asleep was set, so no interrupt will follow
 	}
 	next := s.loop.NextDeadline()
 	if s.memory.hoards() {
@@ -271,13 +263,13 @@ func (s *Shard) sleep() int {
 		}
 	}
 	n := s.poller.sleep(span)
-	if n == 0 { // the deadline, or an interruption: also io_uring's, before its event
+	if n == 0 { // a timeout or an interruption; io_uring interrupts before it posts its event
 		n = s.poller.poll()
 	}
 	return n
 }
 
-// resume lets connections deliver what they held back.
+// resume delivers the frames that paused connections have buffered.
 func (s *Shard) resume() {
 	s.resumedNow, s.resumed = s.resumed, s.resumedNow[:0]
 	for i, c := range s.resumedNow {
@@ -286,11 +278,11 @@ func (s *Shard) resume() {
 	}
 }
 
-// flush sends what connections owe, one call each where it fits.
+// flush sends the queued data of dirty connections, with one call each if possible.
 func (s *Shard) flush() {
 	s.dirtyNow, s.dirty = s.dirty, s.dirtyNow[:0]
 	for i, c := range s.dirtyNow {
-		if s.sendLeft <= 0 { // the others come first in the next turn
+		if s.sendLeft <= 0 { // the remaining connections go first in the next turn
 			s.dirty = slices.Insert(s.dirty, 0, s.dirtyNow[i:]...)
 			clear(s.dirtyNow[i:])
 			break
@@ -305,16 +297,16 @@ func (s *Shard) flush() {
 	s.ending = s.ending[:0]
 }
 
-// sayGoodbyes tells the doors of connections that ended.
-func (s *Shard) sayGoodbyes() {
+// notifyAllClosed calls Door.Closed for the connections that have ended.
+func (s *Shard) notifyAllClosed() {
 	s.endedNow, s.ended = s.ended, s.endedNow[:0]
 	for i, c := range s.endedNow {
 		s.endedNow[i] = nil
-		c.sayGoodbye()
+		c.notifyClosed()
 	}
 }
 
-// catch turns a panic into the node's failure, with the stories of the tasks.
+// catch turns a panic into the node's failure and records the state of the tasks.
 func (s *Shard) catch() {
 	value := recover()
 	if value == nil {
@@ -326,8 +318,8 @@ func (s *Shard) catch() {
 	s.node.stopAll()
 }
 
-// shutDown ends the shard: the last answers leave and every connection's door is
-// told, unless the node failed; the tasks are unwound; everything is given back.
+// shutDown cancels the tasks and releases the shard's resources. Unless the node has failed, it
+// first sends pending responses and calls Door.Closed for each connection.
 func (s *Shard) shutDown() {
 	defer s.catch() // a defer of an unwound task may panic as well
 	s.closing = true
@@ -335,13 +327,13 @@ func (s *Shard) shutDown() {
 	graceful := s.node.failure() == nil
 	if graceful {
 		s.sendLeft = allBytesPerTurnMax
-		s.flush() // what the last turn answered
+		s.flush() // the responses of the last turn
 	}
 	for _, c := range s.conns {
 		c.end(env.ErrClosed)
 	}
 	if graceful {
-		s.sayGoodbyes()
+		s.notifyAllClosed()
 	}
 	s.closeLoop()
 	for len(s.listening) > 0 {
@@ -362,8 +354,7 @@ func (s *Shard) shutDown() {
 	s.release()
 }
 
-// closeLoop unwinds the tasks. What panics in their defers, or because a task
-// has panicked before, is noted and does not keep the rest from being closed.
+// closeLoop unwinds the tasks. A panic while doing so is recorded and does not abort the shutdown.
 func (s *Shard) closeLoop() {
 	defer s.catch()
 	s.loop.Close()

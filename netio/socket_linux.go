@@ -42,7 +42,7 @@ func unacknowledged(fd socket) int {
 	return n
 }
 
-// pendingError is the error the kernel keeps for a socket.
+// pendingError returns and clears a socket's SO_ERROR.
 func pendingError(fd int) unix.Errno {
 	value, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_ERROR)
 	if err != nil {
@@ -51,7 +51,7 @@ func pendingError(fd int) unix.Errno {
 	return unix.Errno(value)
 }
 
-// localAddress is the local end of a connected socket.
+// localAddress returns the local address of a connected socket.
 func localAddress(fd int) env.Address {
 	name, err := unix.Getsockname(fd)
 	if err != nil {
@@ -60,7 +60,7 @@ func localAddress(fd int) env.Address {
 	return env.Address(addressOf(name).String())
 }
 
-// sockaddr is an address as the kernel wants it, with the socket's family.
+// sockaddr returns the socket address and address family for at.
 func sockaddr(at netip.AddrPort) (unix.Sockaddr, int) {
 	if ip := at.Addr().Unmap(); ip.Is4() {
 		return &unix.SockaddrInet4{Port: int(at.Port()), Addr: ip.As4()}, unix.AF_INET
@@ -74,8 +74,7 @@ func sockaddr(at netip.AddrPort) (unix.Sockaddr, int) {
 	return sa, unix.AF_INET6
 }
 
-// addressOf is a kernel's address as we write it. An IPv4 peer of a socket that
-// takes both families reads as IPv4.
+// addressOf converts a socket address. An IPv4 peer of a dual-stack socket gets its IPv4 address.
 func addressOf(sa unix.Sockaddr) netip.AddrPort {
 	switch a := sa.(type) {
 	case *unix.SockaddrInet4:

@@ -10,9 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The calls below go to the kernel by RawSyscall: they cannot block, so the Go
-// scheduler need not hear of them, which saves its bookkeeping and, when the
-// call takes long for other reasons, a hand-off of the P.
+// These calls cannot block, so they use RawSyscall. That avoids the scheduler's bookkeeping, and a
+// hand-off of the P when a call is slow.
 
 func rawRead(fd int, into []byte) (int, unix.Errno) {
 	n, _, errno := unix.RawSyscall(unix.SYS_READ, uintptr(fd),
@@ -33,14 +32,14 @@ func rawSendMessage(fd int, message *unix.Msghdr, flags int) (int, unix.Errno) {
 	return int(n), errno
 }
 
-// rawSendfile moves *position forward by what was sent.
+// rawSendfile advances *position by the number of bytes sent.
 func rawSendfile(socket, file int, position *int64, length int) (int, unix.Errno) {
 	n, _, errno := unix.RawSyscall6(unix.SYS_SENDFILE, uintptr(socket), uintptr(file),
 		uintptr(unsafe.Pointer(position)), uintptr(length), 0, 0)
 	return int(n), errno
 }
 
-// rawDrop takes up to length bytes out of a socket without copying them.
+// rawDrop discards up to len(scratch) received bytes without copying them.
 func rawDrop(fd int, scratch []byte) (int, unix.Errno) {
 	n, _, errno := unix.RawSyscall6(unix.SYS_RECVFROM, uintptr(fd),
 		uintptr(unsafe.Pointer(unsafe.SliceData(scratch))), uintptr(len(scratch)),

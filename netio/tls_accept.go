@@ -40,11 +40,11 @@ const (
 )
 
 var (
-	errNotTLS = errors.New("the client does not speak TLS: it needs security.protocol SSL or " +
-		"SASL_SSL")
-	errHandshakeTimedOut  = fmt.Errorf("it was not completed within %v", handshakeSpan)
+	errNotTLS             = errors.New("the client is not using TLS: set its security.protocol to SSL or SASL_SSL")
+	errHandshakeTimedOut  = fmt.Errorf("timed out after %v", handshakeSpan)
 	errHandshakeStalled   = errors.New("the client stalled while other handshakes were waiting")
-	errHandshakeDisplaced = errors.New("the node is full, and a new connection took its place")
+	errHandshakeDisplaced = errors.New("evicted by a new connection because the connection limit is " +
+		"reached")
 )
 
 // handshakes are those of one listener on one shard. A connection is first
@@ -107,7 +107,7 @@ func (all *handshakes) accept(c *conn) {
 			all.startQueued()
 		}
 		if err != nil {
-			l.left(c.remote)
+			l.uncount(c.remote)
 		} else {
 			l.open(c)
 		}

@@ -66,7 +66,7 @@ func (e *encryption) decrypt(ciphertext []byte) {
 	e.in = nil
 	c.keep(c.take(plaintext[:filled]))
 	if e.outTo > 0 {
-		c.touch() // tls may have answered a key update
+		c.markDirty() // tls may have answered a key update
 	}
 	switch {
 	case errors.Is(err, unix.EAGAIN) || c.state != connOpen:

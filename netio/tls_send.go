@@ -24,7 +24,7 @@ func (e *encryption) flush() {
 			continue
 		}
 		if budget <= 0 {
-			c.touch()
+			c.markDirty()
 			break
 		}
 		if err := e.encrypt(); err != nil {
@@ -98,7 +98,7 @@ func (c *conn) readRange(p *piece, into []byte) (int, error) {
 func (e *encryption) send() {
 	c := e.conn
 	n, errno := rawWrite(c.fd, e.out.bytes[e.outFrom:e.outTo])
-	if !c.accepted(errno) {
+	if !c.checkSend(errno) {
 		return
 	}
 	if e.outFrom += n; e.outFrom < e.outTo {

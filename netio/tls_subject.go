@@ -29,7 +29,7 @@ type attributeSET []attribute
 func subjectName(der []byte) (string, error) {
 	var sets []attributeSET
 	if _, err := asn1.Unmarshal(der, &sets); err != nil {
-		return "", fmt.Errorf("the subject of the certificate: %w", err)
+		return "", fmt.Errorf("parse the certificate subject: %w", err)
 	}
 	var names []string
 	for _, set := range slices.Backward(sets) {

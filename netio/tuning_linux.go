@@ -13,34 +13,30 @@ import (
 	"odradek/core/env"
 )
 
-// How sockets are set up.
+// TCP tuning.
 const (
-	// pacedAlgorithm is how the names of the congestion controls begin that send
-	// by a timer, and unpacedAlgorithm is one that every kernel has and everybody
-	// may choose, and that sends at once. Within a machine there is no network to
-	// spare, and a timer for each 64 KiB made a fetch cost four times the CPU.
+	// pacedAlgorithm is the name prefix of congestion controls that pace with a timer.
+	// unpacedAlgorithm does not pace and is available to every user on every kernel. Pacing is useless
+	// on loopback, where a timer per 64 KiB quadruples the CPU cost of a fetch.
 	pacedAlgorithm   = "bbr"
 	unpacedAlgorithm = "reno"
-	// segmentsPerBuffer is how many segments should fit into a send buffer. A
-	// receiver confirms every second one at once, and a single one after 40 ms:
-	// a buffer that is too full to be written to with one segment in it empties no
-	// faster than that. Loopback has the largest segments.
+	// segmentsPerBuffer is the number of TCP segments that a send buffer should hold. A receiver
+	// acknowledges every second segment immediately but delays the ACK of a single one by 40 ms, which
+	// throttles a buffer that holds only one. Loopback has the largest segments.
 	segmentsPerBuffer    = 4
 	loopbackSegmentBytes = 64 << 10
-	// segmentBytesMin and segmentBytesMax bound what a socket is told of its
-	// segments: less than an Ethernet has would slow real networks down, and more
-	// the kernel does not take.
+	// segmentBytesMin and segmentBytesMax bound TCP_MAXSEG. A value below Ethernet's would slow real
+	// networks, and the kernel rejects larger ones.
 	segmentBytesMin = 1460
 	segmentBytesMax = 32767
-	// sendBufferLimits has the smallest, first and largest size of the buffers
-	// that the kernel chooses.
+	// sendBufferLimits holds the minimum, initial and maximum size of autotuned send buffers.
 	sendBufferLimits = "/proc/sys/net/ipv4/tcp_wmem"
 )
 
-// setBuffers gives a socket that is neither connected nor listening the buffers of
-// its options. What a listening socket accepts inherits them.
+// setBuffers applies the configured buffer sizes before connect or listen. Accepted sockets inherit
+// them.
 func setBuffers(fd int, options *env.Options) {
-	// The kernel brings any size within its limits: there is no error to handle.
+	// The kernel clamps the sizes, so these calls cannot fail.
 	if options.SendBufferBytes > 0 {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, options.SendBufferBytes)
 	}
@@ -49,11 +45,11 @@ func setBuffers(fd int, options *env.Options) {
 	}
 	if most := sendBufferMax(fd, options); most/segmentsPerBuffer < loopbackSegmentBytes {
 		size := min(max(most/segmentsPerBuffer, segmentBytesMin), segmentBytesMax)
-		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_MAXSEG, size) // slower without
+		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_MAXSEG, size) // best effort
 	}
 }
 
-// sendBufferMax is how large the send buffer of a socket can become, in bytes.
+// sendBufferMax returns the maximum size of a socket's send buffer in bytes.
 func sendBufferMax(fd int, options *env.Options) int {
 	if options.SendBufferBytes > 0 {
 		if size, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF); err == nil {
@@ -74,9 +70,8 @@ func sendBufferMax(fd int, options *env.Options) int {
 	return large
 }
 
-// unpace has a socket that is neither connected nor listening send without a
-// timer, and returns the name of the algorithm that it had: "" when that is kept.
-// Once a connection is made it is too late, the timer stays.
+// unpace disables pacing and returns the previous congestion control, or "" if it is unchanged.
+// Call it before connect or listen: an established connection keeps its pacing timer.
 func unpace(fd int) (before string) {
 	name, err := unix.GetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION)
 	if err != nil || !strings.HasPrefix(name, pacedAlgorithm) {
@@ -89,22 +84,20 @@ func unpace(fd int) (before string) {
 	return name
 }
 
-// pace gives an accepted connection from another machine the algorithm that its
-// listening socket had before unpace.
+// pace restores the original congestion control for a connection from another machine.
 func pace(fd int, peer netip.AddrPort, before string) {
-	if before == "" || isWithinMachine(fd, peer) {
+	if before == "" || isLocalPeer(fd, peer) {
 		return
 	}
 	// The administrator may have chosen another one for the peer's route.
 	name, err := unix.GetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION)
 	if err == nil && name == unpacedAlgorithm {
-		_ = unix.SetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION, before) // it was allowed
+		_ = unix.SetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION, before) // best effort
 	}
 }
 
-// isWithinMachine reports whether a connection's peer is on this machine: it came by
-// loopback, or from the very address that it went to.
-func isWithinMachine(fd int, peer netip.AddrPort) bool {
+// isLocalPeer reports whether the peer has a loopback address or the connection's local address.
+func isLocalPeer(fd int, peer netip.AddrPort) bool {
 	if peer.Addr().IsLoopback() {
 		return true
 	}

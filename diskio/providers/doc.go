@@ -4,10 +4,10 @@
 //	${NAME:/path/to/directory:file}        DirectoryConfigProvider
 //	${NAME:VARIABLE}                       EnvVarConfigProvider
 //
-// It knows no settings but config.providers.*, so nodes, clients and workers can all use it.
+// It reads only the config.providers.* settings, so nodes, clients and workers can all use it.
 //
-// What it must never do: put a resolved value or a file's contents into an error, read outside an
-// allow list, or resolve a reference that came out of another one.
+// It must never include a resolved value or file contents in an error, read outside an allow list,
+// or resolve references recursively.
 //
-// Read providers.go first. The page is docs/security.md.
+// Read providers.go first. See also docs/security.md.
 package providers

@@ -108,14 +108,14 @@ func (list allowList) read(path string) (string, error) {
 	}
 	defer file.Close()
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
-		return "", errors.New("it is not a regular file")
+		return "", errors.New("not a regular file")
 	}
 	data, err := io.ReadAll(io.LimitReader(file, fileBytesMax+1))
 	if err != nil {
 		return "", err
 	}
 	if len(data) > fileBytesMax {
-		return "", fmt.Errorf("the file is longer than %d bytes", fileBytesMax)
+		return "", fmt.Errorf("the file is larger than %d bytes", fileBytesMax)
 	}
 	text, err := config.DecodeText(data)
 	if err == nil && !utf8.ValidString(text) {

@@ -1,10 +1,10 @@
-// Package certs turns Kafka's ssl.* settings into configurations of crypto/tls. It reads key
-// stores and trust stores (PEM, PKCS#12, JKS), and reloads them while a node runs.
+// Package certs builds crypto/tls configurations from Kafka's ssl.* settings. It reads key stores
+// and trust stores (PEM, PKCS#12, JKS) and reloads them while a node runs.
 //
-// What it must never do: put a key or a password into an error, accept a peer whose certificate
-// does not lead to the trust store, or replace a working configuration by one that failed a check.
+// It must never include a key or password in an error, accept a certificate that does not chain to
+// the trust store, or replace a working configuration with one that failed validation.
 //
-// Invariant: a configuration that was handed out is never changed.
+// Invariant: a configuration is immutable once it has been returned.
 //
-// Read profile.go first, then store.go. The page is docs/tls.md.
+// Read profile.go first, then store.go. See also docs/tls.md.
 package certs

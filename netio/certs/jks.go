@@ -32,11 +32,11 @@ func (k *keystore) parseJKS(data []byte) error {
 	})
 	// As in Java, a trust store without a password is read without the integrity check.
 	if !intact && (k.withKeys || k.password != "") {
-		return errors.New(k.passwordSetting + " is missing or wrong, or the file is damaged")
+		return errors.New(k.passwordSetting + " is missing or wrong, or the file is corrupt")
 	}
 	store := jks.New(jks.WithOrderedAliases(), jks.WithCaseExactAliases())
 	if err := store.Load(bytes.NewReader(slices.Concat(body, jksDigest(nil, body))), nil); err != nil {
-		return fmt.Errorf("it is damaged: %w", err)
+		return fmt.Errorf("the store is corrupt: %w", err)
 	}
 	var chains, trusted []jks.Certificate
 	for _, alias := range store.Aliases() {
@@ -65,7 +65,7 @@ func (k *keystore) addJKSKeys(body []byte) error {
 	for _, rest := range bytes.Split(body, []byte(jksKeyAlgorithm))[1:] {
 		var sealed []byte
 		if _, err := asn1.Unmarshal(bytes.TrimPrefix(rest, asn1.NullBytes), &sealed); err != nil {
-			return fmt.Errorf("a private key is damaged: %w", err)
+			return fmt.Errorf("a private key is corrupt: %w", err)
 		}
 		der := decryptJKSKey(sealed, cmp.Or(k.keyPassword, k.password))
 		if der == nil {

@@ -48,7 +48,7 @@ type keystore struct {
 func (k *keystore) parse(data []byte) (err error) {
 	defer func() { // block ciphers panic on a wrong length, and a damaged file must not end a node
 		if cause := recover(); cause != nil {
-			err = fmt.Errorf("it is damaged: %v", cause)
+			err = fmt.Errorf("the store is corrupt: %v", cause)
 		}
 	}()
 	text, err := config.DecodeText(data)
@@ -57,7 +57,7 @@ func (k *keystore) parse(data []byte) (err error) {
 	}
 	switch {
 	case len(data) == 0:
-		return errors.New("it is empty")
+		return errors.New("the store is empty")
 	case bytes.HasPrefix(data, []byte(jksMagic)):
 		return k.parseJKS(data)
 	case bytes.HasPrefix(data, []byte(jceksMagic)):
@@ -65,7 +65,7 @@ func (k *keystore) parse(data []byte) (err error) {
 	case strings.Contains(text, pemBegin):
 		return k.parsePEM(text)
 	case data[0] != derSequence:
-		return errors.New("it is not in PEM, PKCS#12 or JKS format")
+		return errors.New("the store is not in PEM, PKCS#12 or JKS format")
 	}
 	if _, err := x509.ParseCertificate(data); err == nil {
 		return k.addCertificate(data)
@@ -83,7 +83,7 @@ func (k *keystore) parsePEM(text string) error {
 		var err error
 		switch {
 		case !whole || block == nil:
-			err = errors.New("a PEM block is cut short or damaged")
+			err = errors.New("a PEM block is truncated or corrupt")
 		case kind == "CERTIFICATE":
 			err = k.addCertificate(block.Bytes)
 		case k.withKeys && strings.HasSuffix(kind, "PRIVATE KEY"):
@@ -191,7 +191,7 @@ func (k *keystore) addKey(key any, err error) error {
 // store has them. Expired certificates that were left beside their successors are not used.
 func (k *keystore) identities() (all []tls.Certificate, err error) {
 	if len(k.keys) == 0 {
-		return nil, errors.New("there is no private key: add it, or name its file in " +
+		return nil, errors.New("no private key found: add it to the key store, or set " +
 			config.SSLKeyLocation)
 	}
 	now := time.Now()

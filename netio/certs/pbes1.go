@@ -46,7 +46,7 @@ func decryptPKCS8(der []byte, password string) (any, error) {
 		return pkcs8.ParsePKCS8PrivateKey(der, []byte(password))
 	}
 	if len(p.Salt) == 0 || p.Iterations < 1 || p.Iterations > pbeIterationsMax {
-		return nil, errors.New("its salt or iteration count is out of range")
+		return nil, errors.New("the salt or iteration count is out of range")
 	}
 	plain := slices.Clone(info.Data)
 	if err := p.decrypt(info.Scheme.Algorithm.String(), password, plain); err != nil {
@@ -112,7 +112,7 @@ func decryptRC4(key, data []byte) error {
 
 func decrypt3DES(key, iv, data []byte) error {
 	if len(data)%des.BlockSize != 0 {
-		return errors.New("it is truncated")
+		return errors.New("the encrypted key is truncated")
 	}
 	block, err := des.NewTripleDESCipher(key)
 	if err == nil {

@@ -74,7 +74,7 @@ func (p *Profile) loadTrust() error {
 		return err
 	}
 	if len(k.certificates) == 0 {
-		return errors.Join(errors.New(s.trust.name+": it has no certificate"), errors.Join(k.skipped...))
+		return errors.Join(errors.New(s.trust.name+": no certificate found"), errors.Join(k.skipped...))
 	}
 	for _, reason := range k.skipped {
 		p.warn("%s: %v", s.trust.name, reason)
@@ -94,7 +94,7 @@ func (p *Profile) chooseCiphers() error {
 	for _, name := range suites {
 		at := slices.IndexFunc(known, func(s *tls.CipherSuite) bool { return s.Name == name })
 		if at < 0 {
-			p.warn("%s in %s is unknown or insecure, and not used", name, config.SSLCipherSuites)
+			p.warn("%s in %s is unknown or insecure and is ignored", name, config.SSLCipherSuites)
 			continue
 		}
 		p.server.CipherSuites = append(p.server.CipherSuites, known[at].ID)
@@ -112,7 +112,8 @@ func (p *Profile) chooseCiphers() error {
 			config.SSLEnabledProtocols, config.SSLCipherSuites)
 	}
 	if n := count[tls.VersionTLS13]; p.server.MaxVersion == tls.VersionTLS13 && n%suitesOf13 != 0 {
-		p.warn("%s cannot narrow the suites of TLSv1.3: all three are enabled", config.SSLCipherSuites)
+		p.warn("%s cannot restrict the TLSv1.3 cipher suites: all three are enabled",
+			config.SSLCipherSuites)
 	}
 	return nil
 }

@@ -18,10 +18,10 @@ func newListenerProfile(s sources) (*Profile, error) {
 	case err != nil:
 		return nil, err
 	case len(p.server.Certificates) == 0:
-		return nil, fmt.Errorf("TLS needs a certificate and its key: set %s; `odradek security try "+
-			"DIR` makes files to begin with", config.SSLKeystoreLocation)
+		return nil, fmt.Errorf("TLS needs a certificate and its key: set %s, or generate test files "+
+			"with `odradek security try DIR`", config.SSLKeystoreLocation)
 	case p.server.ClientAuth != tls.NoClientCert && p.server.ClientCAs == nil:
-		return nil, fmt.Errorf("%s is %s: set %s to the authorities that issue clients' certificates",
+		return nil, fmt.Errorf("%s is %s: set %s to the CAs that issue client certificates",
 			config.SSLClientAuth, s.settings.ClientAuth, config.SSLTruststoreLocation)
 	}
 	return p, nil
@@ -67,7 +67,7 @@ func (p *Profile) checkReplaces(old *Profile, betweenNodes bool) error {
 		return nil
 	}
 	if err := p.checkTrustsItself(); err != nil {
-		return fmt.Errorf("nodes with this trust store would refuse this node's certificate: %w", err)
+		return fmt.Errorf("nodes with this trust store would reject this node's certificate: %w", err)
 	}
 	return nil
 }

@@ -65,11 +65,11 @@ func readFile(path string) (string, error) {
 	}
 	defer file.Close()
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
-		return "", errors.New("it is not a regular file")
+		return "", errors.New("not a regular file")
 	}
 	data, err := io.ReadAll(io.LimitReader(file, fileBytesMax+1))
 	if len(data) > fileBytesMax {
-		return "", fmt.Errorf("it is longer than %d bytes", fileBytesMax)
+		return "", fmt.Errorf("the file is larger than %d bytes", fileBytesMax)
 	}
 	return string(data), err
 }

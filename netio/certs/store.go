@@ -86,7 +86,7 @@ func (s *Store) Client(name, host string) (*tls.Config, error) {
 func (s *Store) find(name string) (*listener, error) {
 	at := slices.IndexFunc(s.listeners, func(l *listener) bool { return l.name == name })
 	if at < 0 {
-		return nil, fmt.Errorf("listener %s has no TLS", name)
+		return nil, fmt.Errorf("listener %s does not use TLS", name)
 	}
 	return s.listeners[at], nil
 }
@@ -144,9 +144,9 @@ func (s *Store) poll() {
 	for _, l := range s.listeners {
 		problem := ""
 		if err := s.reload(l); err != nil {
-			problem = "it keeps its old certificates: " + err.Error()
+			problem = "reload failed, keeping the old certificates: " + err.Error()
 		} else if err := l.profile.Load().checkDates(time.Now()); err != nil {
-			problem = "clients will refuse it: " + err.Error()
+			problem = "clients will reject the certificate: " + err.Error()
 		}
 		if problem != "" && problem != l.problem {
 			s.log(fmt.Errorf("listener %s: %s", l.name, problem))

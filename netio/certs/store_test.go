@@ -46,7 +46,7 @@ func TestReload(t *testing.T) {
 	s.poll()
 	expired := sure(NewAuthority("ca", time.Now().Add(-time.Minute)))
 	for _, c := range [][2]string{
-		{"", "it is empty"},
+		{"", "the store is empty"},
 		{issued(ca, "node", "a")[:400], "cut short"},
 		{issued(ca, "other", "a"), "subject changes"},
 		{issued(ca, "node", "b"), "lacks the name a"},
