@@ -19,8 +19,7 @@ var (
 	errListenerFull  = fmt.Errorf("%w for a listener", ErrTooMany)
 )
 
-// refusedReportInterval is how often Config.Refused is called for the same reason: who is refused tries
-// again, and again.
+// refusedReportInterval rate-limits Config.Refused per reason, since rejected clients retry.
 const refusedReportInterval = time.Minute
 
 // OverrideConnectionLimits implements env.ConnectionOverrider.

@@ -37,7 +37,7 @@ func TestStopLeavesNoGoroutineOrDescriptor(t *testing.T) {
 	}
 	// A goroutine is still counted for a moment after it has been joined.
 	for deadline := time.Now().Add(20 * time.Second); runtime.NumGoroutine() > goroutines; {
-		if time.Sleep(time.Millisecond); time.Now().After(deadline) {
+		if runtime.Gosched(); time.Now().After(deadline) {
 			t.Fatalf("%d goroutines leaked", runtime.NumGoroutine()-goroutines)
 		}
 	}

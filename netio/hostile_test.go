@@ -290,9 +290,9 @@ func TestBadAddressesAreRefused(t *testing.T) {
 	for at, want := range map[string]string{
 		"":                    "not host:port",
 		"localhost":           "not host:port",
-		"127.0.0.1:port":      "no port of 0 to 65535",
-		"127.0.0.1:65536":     "no port of 0 to 65535",
-		"127.0.0.1:-1":        "no port of 0 to 65535",
+		"127.0.0.1:port":      "between 0 and 65535",
+		"127.0.0.1:65536":     "between 0 and 65535",
+		"127.0.0.1:-1":        "between 0 and 65535",
 		"no..host:9092":       "look up host",
 		"192.0.2.1:0":         unix.EADDRNOTAVAIL.Error(),
 		taken.Addr().String(): env.ErrAddressInUse.Error(),

@@ -40,11 +40,11 @@ const (
 )
 
 var (
-	errNotTLS             = errors.New("the client is not using TLS: set its security.protocol to SSL or SASL_SSL")
+	errNotTLS = errors.New("the client is not using TLS: set its security.protocol to SSL or " +
+		"SASL_SSL")
 	errHandshakeTimedOut  = fmt.Errorf("timed out after %v", handshakeSpan)
 	errHandshakeStalled   = errors.New("the client stalled while other handshakes were waiting")
-	errHandshakeDisplaced = errors.New("evicted by a new connection because the connection limit is " +
-		"reached")
+	errHandshakeDisplaced = errors.New("evicted because the connection limit is reached")
 )
 
 // handshakes are those of one listener on one shard. A connection is first

@@ -152,7 +152,7 @@ func TestFailedHandshakesAreReportedOnce(t *testing.T) {
 		}
 	}
 	_ = dial(t, address).Close()
-	refused(dial(t, address), framed(nil), "does not speak TLS")
+	refused(dial(t, address), framed(nil), "is not using TLS")
 	refused(dial(t, address), framed(nil), "")
 	nameless, stranger := m.Clone(), newMutual()
 	nameless.Certificates, stranger.RootCAs = nil, m.RootCAs

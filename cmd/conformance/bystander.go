@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"time"
 
@@ -85,9 +86,10 @@ func (b *bystander) check(ctx context.Context) error {
 	return err
 }
 
-// memory is the broker's resident memory in bytes; 0 when it is not ours.
+// memory returns the broker's resident memory in bytes, or 0 for an external broker or without
+// Linux's /proc.
 func (b *broker) memory() (int64, error) {
-	if b == nil || b.process == nil {
+	if b == nil || b.process == nil || runtime.GOOS != "linux" {
 		return 0, nil
 	}
 	text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(b.process.Process.Pid), "statm"))

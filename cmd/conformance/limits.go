@@ -8,7 +8,7 @@ func freeBytes(dir string) int64 {
 	if err := syscall.Statfs(dir, &room); err != nil {
 		return 0
 	}
-	return int64(room.Bavail) * room.Bsize
+	return int64(room.Bavail) * int64(room.Bsize)
 }
 
 // filesMax is how many files this process may have open. Go has raised the soft

@@ -80,7 +80,7 @@ func TestServeSaysThatTheAddressIsTaken(t *testing.T) {
 	defer b.stop(t)
 	_, output, status := runCommand(false, "", "serve", "--log.dirs", t.TempDir(),
 		"--listeners", "PLAINTEXT://"+b.address)
-	want := "odradek: listener PLAINTEXT: listen at " + b.address + ": address in use\n" +
+	want := "odradek: listener PLAINTEXT: listen on " + b.address + ": address in use\n" +
 		"hint: another program listens there, perhaps another broker; " +
 		"--listeners names another address\n"
 	if status != clierr.ExitFailed || !strings.HasSuffix(output, want) {

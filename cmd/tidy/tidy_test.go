@@ -1,14 +1,17 @@
 package main
 
 import (
+	"fmt"
 	"go/importer"
 	"go/types"
-	"odradek/core/assert/golden"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
+
+	"odradek/core/assert/golden"
 )
 
 // TestRepository is the gate: the tree has no finding, and no exemption that
@@ -63,6 +66,28 @@ func TestFixtures(t *testing.T) {
 	for _, r := range rules() {
 		if !broken[r.name] {
 			t.Errorf("no fixture in testdata/rules breaks the rule %q: does it work?", r.name)
+		}
+	}
+}
+
+// Files of other platforms are checked too, and deterministic packages may not have any.
+func TestFilesOfOtherPlatformsAreChecked(t *testing.T) {
+	const constraint = "//go:build plan9\n\npackage p\n"
+	root := t.TempDir()
+	if err := os.CopyFS(root, fstest.MapFS{
+		"core/log/other.go": {Data: []byte(constraint)},
+		"netio/other.go":    {Data: []byte(constraint + "import _ \"odradek/broker\"\n")},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	repo, err := readTree(root, "odradek")
+	if err != nil {
+		t.Fatal(err)
+	}
+	found := fmt.Sprint(repo.run())
+	for _, want := range []string{"netio/other.go:4", "a build constraint hides"} {
+		if !strings.Contains(found, want) {
+			t.Errorf("no finding contains %q:\n%s", want, found)
 		}
 	}
 }

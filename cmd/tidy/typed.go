@@ -66,6 +66,9 @@ func checkTypes(t *tree) {
 		for _, f := range p.files {
 			if f.built && !f.test {
 				files = append(files, f.syntax)
+			} else if !f.test {
+				t.report(f.name, 1, "compile", "a build constraint hides this file from the type checks",
+					"move platform-specific code to netio or diskio")
 			}
 		}
 		info := &types.Info{

@@ -1,22 +1,10 @@
 package live
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
 )
-
-// A leader that is partitioned from its peers but not from clients is replaced, and later rejoins
-// the ISR.
-func TestIsolatedLeaderIsReplaced(t *testing.T) {
-	t.Parallel()
-	f := Failover{Binary: buildBroker(t), Dir: t.TempDir(), Nodes: 3, Harm: LeaderCutOff, Rounds: 2}
-	rounds, err := f.Run(context.Background())
-	if err != nil || len(rounds) != f.Rounds {
-		t.Fatalf("%d rounds, %v", len(rounds), err)
-	}
-}
 
 func TestCompareMeasuresEveryClient(t *testing.T) {
 	t.Parallel()

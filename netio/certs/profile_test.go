@@ -72,22 +72,22 @@ func TestErrorsNameTheSetting(t *testing.T) {
 	t.Chdir("testdata")
 	whole := contents("pkcs1.pem") + contents("chain.pem")
 	for want, settings := range map[string]config.TLS{
-		"set ssl.keystore.location":        {},
-		"location gone: no such file":      {Keystore: "gone"},
-		"not a regular file":               {Keystore: "."},
-		"not in PEM, PKCS#12 or JKS":       {Keystore: "make.sh"},
-		"no private key":                   {Keystore: "chain.pem"},
-		"no certificate matches":           {Keystore: "root.pem", KeyFile: "pkcs1.pem"},
-		"set ssl.key.password":             {Keystore: "encrypted.pem"},
-		"check ssl.key.password":           {Keystore: "encrypted.pem", KeyPassword: "x"},
-		"p12: ssl.keystore.password is":    {Keystore: "keys.p12"},
-		"jks: ssl.truststore.password is":  {Truststore: "trust.jks", TruststorePassword: "x"},
-		"ssl.key.password is missing":      {Keystore: "keys.jks", KeystorePassword: "secret"},
-		"both set":                         {Keystore: "keys.p12", InlineChain: whole},
-		"cut short":                        {InlineChain: whole[:len(whole)-40]},
-		"pkcs1.pem: it has no certificate": {Truststore: "pkcs1.pem"},
-		"set ssl.truststore.location":      {InlineChain: whole, ClientAuth: "requested"},
-		"leave neither":                    {Protocols: "TLSv1.2", CipherSuites: "RC4"},
+		"set ssl.keystore.location":       {},
+		"location gone: no such file":     {Keystore: "gone"},
+		"not a regular file":              {Keystore: "."},
+		"not in PEM, PKCS#12 or JKS":      {Keystore: "make.sh"},
+		"no private key":                  {Keystore: "chain.pem"},
+		"no certificate matches":          {Keystore: "root.pem", KeyFile: "pkcs1.pem"},
+		"set ssl.key.password":            {Keystore: "encrypted.pem"},
+		"check ssl.key.password":          {Keystore: "encrypted.pem", KeyPassword: "x"},
+		"p12: ssl.keystore.password is":   {Keystore: "keys.p12"},
+		"jks: ssl.truststore.password is": {Truststore: "trust.jks", TruststorePassword: "x"},
+		"ssl.key.password is missing":     {Keystore: "keys.jks", KeystorePassword: "secret"},
+		"both set":                        {Keystore: "keys.p12", InlineChain: whole},
+		"cut short":                       {InlineChain: whole[:len(whole)-40]},
+		"pkcs1.pem: no certificate found": {Truststore: "pkcs1.pem"},
+		"set ssl.truststore.location":     {InlineChain: whole, ClientAuth: "requested"},
+		"leave neither":                   {Protocols: "TLSv1.2", CipherSuites: "RC4"},
 	} {
 		_, err := loadListener(settings)
 		expect(t, err, want)

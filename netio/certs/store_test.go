@@ -51,7 +51,7 @@ func TestReload(t *testing.T) {
 		{issued(ca, "other", "a"), "subject changes"},
 		{issued(ca, "node", "b"), "lacks the name a"},
 		{issued(expired, "node", "a"), "valid only"},
-		{issued(newAuthority(), "node", "a"), "would refuse"},
+		{issued(newAuthority(), "node", "a"), "would reject"},
 		{issued(ca, "node", "a", "b"), "reloaded"},
 	} {
 		write("node.pem", c[0])

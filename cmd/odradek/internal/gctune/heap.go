@@ -4,8 +4,6 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
-
-	"golang.org/x/sys/unix"
 )
 
 const (
@@ -33,7 +31,7 @@ func UseHugePages(jobs int) (ballast []byte) {
 	size := min(jobs, ballastBytesMax/ballastBytes) * ballastBytes
 	ballast = make([]byte, size)
 	// The advice stays with the addresses, which later allocations get. It is a hint.
-	_ = unix.Madvise(make([]byte, 8*size), unix.MADV_HUGEPAGE)
+	adviseHugePages(8 * size)
 	runtime.GC()
 	return ballast
 }

@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// ownerOf tells which of some processes has the other end of a connection on the loopback, or 0.
+// ownerOf returns the process among pids that holds the other end of a loopback connection, or 0.
 func ownerOf(c net.Conn, pids []int) int {
 	inode := inodeOf(c.RemoteAddr().(*net.TCPAddr), c.LocalAddr().(*net.TCPAddr))
 	if inode == 0 {
@@ -18,7 +18,7 @@ func ownerOf(c net.Conn, pids []int) int {
 	}
 	socket := fmt.Sprintf("socket:[%d]", inode)
 	for _, pid := range pids {
-		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is a good one
+		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
 		for _, file := range files {
 			if target, err := os.Readlink(file); err == nil && target == socket {
 				return pid
@@ -28,7 +28,7 @@ func ownerOf(c net.Conn, pids []int) int {
 	return 0
 }
 
-// checkOwners sees whether this kernel tells whose a connection is: else a cut would hold nothing.
+// checkOwners verifies that ownerOf works. Otherwise a network partition would block nothing.
 func checkOwners() error {
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
@@ -41,16 +41,16 @@ func checkOwners() error {
 	}
 	defer c.Close()
 	if inodeOf(c.LocalAddr().(*net.TCPAddr), c.RemoteAddr().(*net.TCPAddr)) == 0 {
-		return errors.New("links can't be cut: the kernel does not answer sock_diag(7) for TCP")
+		return errors.New("network partitions require a kernel with sock_diag(7) for TCP")
 	}
 	return nil
 }
 
-// inodeOf asks the kernel for one TCP socket over IPv4; it is 0 if no process has it.
+// inodeOf returns the inode of an IPv4 TCP socket, or 0 if no process holds it.
 // Source: sock_diag(7).
 //
 //	request  header 16 | family 1 | protocol 1 | 2 | states 4 | ports 4 | addresses 32 | 4 | cookie 8
-//	answer   header 16 | 68 | inode 4
+//	response header 16 | 68 | inode 4
 func inodeOf(from, to *net.TCPAddr) uint32 {
 	const sockDiagByFamily = 20
 	fd, err := syscall.Socket(syscall.AF_NETLINK, syscall.SOCK_DGRAM|syscall.SOCK_CLOEXEC,
@@ -72,10 +72,10 @@ func inodeOf(from, to *net.TCPAddr) uint32 {
 	if _, err := syscall.Write(fd, request); err != nil {
 		return 0
 	}
-	answer := make([]byte, 1024)
-	n, err := syscall.Read(fd, answer)
-	if err != nil || n < 88 || native.Uint16(answer[4:]) != sockDiagByFamily {
+	response := make([]byte, 1024)
+	n, err := syscall.Read(fd, response)
+	if err != nil || n < 88 || native.Uint16(response[4:]) != sockDiagByFamily {
 		return 0
 	}
-	return native.Uint32(answer[84:])
+	return native.Uint32(response[84:])
 }

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -62,5 +63,16 @@ func TestRelayBlocksOnlyLinksBetweenNodes(t *testing.T) {
 			t.Fatalf("%s: %v", step.name, err)
 		}
 		r.heal()
+	}
+}
+
+// A leader that is partitioned from its peers but not from clients is replaced, and later rejoins
+// the ISR.
+func TestIsolatedLeaderIsReplaced(t *testing.T) {
+	t.Parallel()
+	f := Failover{Binary: buildBroker(t), Dir: t.TempDir(), Nodes: 3, Harm: LeaderCutOff, Rounds: 2}
+	rounds, err := f.Run(context.Background())
+	if err != nil || len(rounds) != f.Rounds {
+		t.Fatalf("%d rounds, %v", len(rounds), err)
 	}
 }
