@@ -20,9 +20,10 @@ import (
 // Versions: 0 an empty list means all topics; 1 null does, and empty means none;
 // 4 automatic creation may be declined; 7 leader epochs (KIP-320); 8 authorized
 // operations (KIP-430); 10 topic ids (KIP-516); 12 topics by id.
-func (s *Shard) metadata(t *task.Task, q *session.Request, body *kmsg.MetadataRequest) kmsg.Response {
+func (s *Shard) metadata(t *task.Task, q *session.Request,
+	body *kmsg.MetadataRequest) kmsg.Response {
 	if code := checkMetadataRequest(body); code != kafka.None {
-		return refuseMetadata(body, code)
+		return rejectMetadata(body, code)
 	}
 	response := kmsg.NewPtrMetadataResponse()
 	response.ClusterID = kmsg.StringPtr(s.ctx.ClusterID)
@@ -34,166 +35,166 @@ func (s *Shard) metadata(t *task.Task, q *session.Request, body *kmsg.MetadataRe
 	if body.IncludeClusterAuthorizedOperations && body.Version >= 8 && body.Version <= 10 {
 		response.AuthorizedOperations = controller.ClusterOperations
 	}
-	asked := topicQuestion{s, q.Session, topicOperationsUnasked}
+	d := topicDescriber{s, q.Session, topicOperationsOmitted}
 	if body.IncludeTopicAuthorizedOperations {
-		asked.operations = controller.TopicOperations
+		d.operations = controller.TopicOperations
 	}
 	if body.Topics == nil || body.Version == 0 && len(body.Topics) == 0 {
 		for topic := range s.ctx.Image.Topics() {
-			response.Topics = append(response.Topics, asked.describe(topic))
+			response.Topics = append(response.Topics, d.describe(topic))
 		}
 		return response
 	}
-	if namesIDs(body) {
-		response.Topics = asked.topicsOfIDs(body)
+	if hasTopicIDs(body) {
+		response.Topics = d.topicsByID(body)
 		return response
 	}
-	response.Topics = asked.topicsNamed(t, q, body)
+	response.Topics = d.topicsByName(t, q, body)
 	return response
 }
 
-// topicQuestion is what a request asks of each topic.
-type topicQuestion struct {
+// topicDescriber is what a request asks of each topic.
+type topicDescriber struct {
 	shard   *Shard
 	session *session.Session
-	// operations are the authorized operations, or topicOperationsUnasked.
+	// operations are the authorized operations, or topicOperationsOmitted.
 	operations int32
 }
 
-// topicsNamed describes the topics that a request names, each once.
-func (asked *topicQuestion) topicsNamed(t *task.Task, q *session.Request, body *kmsg.MetadataRequest) (
-	answers []kmsg.MetadataResponseTopic) {
-	s := asked.shard
+// topicsByName describes the topics that a request names, each once.
+func (d *topicDescriber) topicsByName(t *task.Task, q *session.Request,
+	body *kmsg.MetadataRequest) (results []kmsg.MetadataResponseTopic) {
+	s := d.shard
 	var missing []string
-	var places []int
+	var indexes []int
 	named := map[string]bool{}
-	for _, one := range body.Topics {
-		name := *one.Topic
+	for _, item := range body.Topics {
+		name := *item.Topic
 		if named[name] {
 			continue
 		}
 		named[name] = true
 		if topic := s.ctx.Image.Topic(name); topic != nil {
-			answers = append(answers, asked.describe(topic))
+			results = append(results, d.describe(topic))
 			continue
 		}
-		missing, places = append(missing, name), append(places, len(answers))
-		answer := kmsg.NewMetadataResponseTopic()
-		answer.Topic = kmsg.StringPtr(name)
-		answer.IsInternal = controller.IsInternal(name)
-		answer.AuthorizedOperations = asked.operations // what one might do if it were there
-		answer.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
-		answers = append(answers, answer)
+		missing, indexes = append(missing, name), append(indexes, len(results))
+		result := kmsg.NewMetadataResponseTopic()
+		result.Topic = kmsg.StringPtr(name)
+		result.IsInternal = controller.IsInternal(name)
+		result.AuthorizedOperations = d.operations // what one might do if it were there
+		result.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
+		results = append(results, result)
 	}
 	if len(missing) == 0 {
-		return answers
+		return results
 	}
 	allowed := body.Version < 4 || body.AllowAutoTopicCreation
 	for i, code := range s.createAutomatically(t, q, missing, allowed) {
 		// Kafka answers while it makes the topic; here it was made meanwhile. To say that
 		// it is not there would mislead a client that watches for changes from now on.
 		if topic := s.ctx.Image.Topic(missing[i]); topic != nil {
-			answers[places[i]] = asked.describe(topic)
+			results[indexes[i]] = d.describe(topic)
 			continue
 		}
-		answers[places[i]].ErrorCode = int16(code)
+		results[indexes[i]].ErrorCode = int16(code)
 	}
-	return answers
+	return results
 }
 
 // checkMetadataRequest finds what Kafka refuses as a whole: ids before v12, and
 // a topic with neither name nor id.
 func checkMetadataRequest(body *kmsg.MetadataRequest) kafka.ErrorCode {
-	for _, asked := range body.Topics {
+	for _, requested := range body.Topics {
 		switch {
-		case asked.TopicID != [16]byte{} && body.Version < 12:
+		case requested.TopicID != [16]byte{} && body.Version < 12:
 			return kafka.ErrInvalidRequest
-		case asked.Topic == nil && body.Version < 12:
+		case requested.Topic == nil && body.Version < 12:
 			return kafka.ErrInvalidRequest
-		case asked.Topic == nil && asked.TopicID == [16]byte{}:
+		case requested.Topic == nil && requested.TopicID == [16]byte{}:
 			return kafka.ErrUnknownServerError
 		}
 	}
 	return kafka.None
 }
 
-func refuseMetadata(body *kmsg.MetadataRequest, code kafka.ErrorCode) kmsg.Response {
+func rejectMetadata(body *kmsg.MetadataRequest, code kafka.ErrorCode) kmsg.Response {
 	response := kmsg.NewPtrMetadataResponse()
 	response.ControllerID = int32(kafka.NoBroker)
-	for _, asked := range body.Topics {
-		answer := kmsg.NewMetadataResponseTopic()
-		answer.Topic, answer.TopicID = asked.Topic, asked.TopicID
-		if answer.Topic == nil {
-			answer.Topic = kmsg.StringPtr("")
+	for _, requested := range body.Topics {
+		result := kmsg.NewMetadataResponseTopic()
+		result.Topic, result.TopicID = requested.Topic, requested.TopicID
+		if result.Topic == nil {
+			result.Topic = kmsg.StringPtr("")
 		}
-		answer.ErrorCode = int16(code)
-		response.Topics = append(response.Topics, answer)
+		result.ErrorCode = int16(code)
+		response.Topics = append(response.Topics, result)
 	}
 	return response
 }
 
-// namesIDs reports whether a request asks by ids: names are then passed over.
-func namesIDs(body *kmsg.MetadataRequest) bool {
-	for _, asked := range body.Topics {
-		if asked.TopicID != [16]byte{} {
+// hasTopicIDs reports whether a request asks by ids: names are then passed over.
+func hasTopicIDs(body *kmsg.MetadataRequest) bool {
+	for _, requested := range body.Topics {
+		if requested.TopicID != [16]byte{} {
 			return true
 		}
 	}
 	return false
 }
 
-// topicsOfIDs describes the topics whose ids a request has, each once.
-func (asked *topicQuestion) topicsOfIDs(body *kmsg.MetadataRequest) (
-	answers []kmsg.MetadataResponseTopic) {
+// topicsByID describes the topics whose ids a request has, each once.
+func (d *topicDescriber) topicsByID(body *kmsg.MetadataRequest) (
+	results []kmsg.MetadataResponseTopic) {
 	described := map[kafka.TopicID]bool{}
-	for _, one := range body.Topics {
-		if one.TopicID == [16]byte{} || described[one.TopicID] {
+	for _, item := range body.Topics {
+		if item.TopicID == [16]byte{} || described[item.TopicID] {
 			continue
 		}
-		described[one.TopicID] = true
-		answers = append(answers, asked.topicOfID(one.TopicID))
+		described[item.TopicID] = true
+		results = append(results, d.topicByID(item.TopicID))
 	}
-	return answers
+	return results
 }
 
-func (asked *topicQuestion) topicOfID(id kafka.TopicID) kmsg.MetadataResponseTopic {
-	if topic := asked.shard.ctx.Image.TopicByID(id); topic != nil {
-		return asked.describe(topic)
+func (d *topicDescriber) topicByID(id kafka.TopicID) kmsg.MetadataResponseTopic {
+	if topic := d.shard.ctx.Image.TopicByID(id); topic != nil {
+		return d.describe(topic)
 	}
-	answer := kmsg.NewMetadataResponseTopic()
-	answer.TopicID = id
-	answer.ErrorCode = int16(kafka.ErrUnknownTopicID)
-	return answer
+	result := kmsg.NewMetadataResponseTopic()
+	result.TopicID = id
+	result.ErrorCode = int16(kafka.ErrUnknownTopicID)
+	return result
 }
 
-func (asked *topicQuestion) describe(topic *image.Topic) kmsg.MetadataResponseTopic {
-	answer := kmsg.NewMetadataResponseTopic()
-	answer.Topic = kmsg.StringPtr(topic.Name)
-	answer.TopicID = topic.ID
-	answer.IsInternal = controller.IsInternal(topic.Name)
-	answer.AuthorizedOperations = asked.operations
+func (d *topicDescriber) describe(topic *image.Topic) kmsg.MetadataResponseTopic {
+	result := kmsg.NewMetadataResponseTopic()
+	result.Topic = kmsg.StringPtr(topic.Name)
+	result.TopicID = topic.ID
+	result.IsInternal = controller.IsInternal(topic.Name)
+	result.AuthorizedOperations = d.operations
 	for i, p := range topic.Partitions() {
 		partition := kmsg.MetadataResponseTopicPartition{
 			Partition: int32(i), Leader: int32(p.Leader), LeaderEpoch: int32(p.LeaderEpoch),
 			Replicas: brokerIDs(p.Replicas), ISR: brokerIDs(p.ISR),
-			OfflineReplicas: brokerIDs(controller.OfflineReplicas(asked.shard.ctx.Image, p)),
+			OfflineReplicas: brokerIDs(controller.OfflineReplicas(d.shard.ctx.Image, p)),
 		}
-		if !asked.reaches(p.Leader) {
+		if !d.isReachable(p.Leader) {
 			partition.Leader = int32(kafka.NoBroker)
 			partition.ErrorCode = int16(kafka.ErrLeaderNotAvailable)
 		}
-		answer.Partitions = append(answer.Partitions, partition)
+		result.Partitions = append(result.Partitions, partition)
 	}
-	return answer
+	return result
 }
 
-// reaches reports whether the client can reach a broker at all.
-func (asked *topicQuestion) reaches(id kafka.BrokerID) bool {
-	b := asked.shard.ctx.Image.Broker(id)
+// isReachable reports whether the client can reach a broker at all.
+func (d *topicDescriber) isReachable(id kafka.BrokerID) bool {
+	b := d.shard.ctx.Image.Broker(id)
 	if b == nil {
 		return false
 	}
-	_, ok := b.Endpoint(asked.session.Caller.Listener)
+	_, ok := b.Endpoint(d.session.Caller.Listener)
 	return ok
 }
 
@@ -205,9 +206,9 @@ func brokerIDs(ids []kafka.BrokerID) []int32 {
 	return numbers
 }
 
-// topicOperationsUnasked is Kafka's way of saying that nobody asked for the
+// topicOperationsOmitted is Kafka's way of saying that nobody asked for the
 // authorized operations.
-const topicOperationsUnasked = -1 << 31
+const topicOperationsOmitted = -1 << 31
 
 // createAutomatically creates topics that a Metadata request asked for in vain, and
 // returns what to answer for each that is not there afterwards.

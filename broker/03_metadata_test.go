@@ -9,10 +9,10 @@ import (
 	"odradek/core/wire"
 )
 
-// TestMetadataOfAnIDIsToldOnce, as that of a name is: a request of some kilobytes must not
+// TestMetadataDeduplicatesTopicIDs, as that of a name is: a request of some kilobytes must not
 // have an answer that fills the memory.
-func TestMetadataOfAnIDIsToldOnce(t *testing.T) {
-	h := newHall(t, 3)
+func TestMetadataDeduplicatesTopicIDs(t *testing.T) {
+	h := newTestNode(t, 3)
 	unknown := kafka.TopicID{7}
 	q := kmsg.NewPtrMetadataRequest()
 	q.Version = 12
@@ -25,7 +25,7 @@ func TestMetadataOfAnIDIsToldOnce(t *testing.T) {
 	}
 	r := kmsg.NewPtrMetadataResponse()
 	r.Version = q.Version
-	if err := r.ReadFrom(h.connect().ask(q, wire.KeyMetadata)); err != nil {
+	if err := r.ReadFrom(h.connect().roundTrip(q, wire.KeyMetadata)); err != nil {
 		t.Fatal(err)
 	}
 	if len(r.Topics) != 2 || r.Topics[0].TopicID != unknown ||

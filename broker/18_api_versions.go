@@ -87,7 +87,8 @@ func (s *Shard) addFeatures(response *kmsg.ApiVersionsResponse, version int16) {
 	}
 	if level := s.ctx.Image.Quorum().KRaftVersion; level > 0 {
 		response.FinalizedFeatures = append(response.FinalizedFeatures,
-			kmsg.ApiVersionsResponseFinalizedFeature{Name: membership.KRaftVersionFeature, MinVersionLevel: level,
+			kmsg.ApiVersionsResponseFinalizedFeature{Name: membership.KRaftVersionFeature,
+				MinVersionLevel: level,
 				MaxVersionLevel: level})
 	}
 	for name, level := range s.ctx.Image.Features() {

@@ -12,29 +12,29 @@ import (
 )
 
 // describeProducers asks for partitions of one topic.
-func (c *guest) describeProducers(topic string, partitions []int32) (
+func (c *testConn) describeProducers(topic string, partitions []int32) (
 	[]kmsg.DescribeProducersResponseTopicPartition, int) {
-	c.hall.t.Helper()
+	c.node.t.Helper()
 	q := kmsg.NewPtrDescribeProducersRequest()
 	q.Topics = []kmsg.DescribeProducersRequestTopic{{Topic: topic, Partitions: partitions}}
 	r := kmsg.NewPtrDescribeProducersResponse()
-	answer := c.ask(q, wire.KeyDescribeProducers)
-	if err := r.ReadFrom(answer); err != nil || len(r.Topics[0].Partitions) != len(partitions) {
-		c.hall.t.Fatalf("%v, %d topics", err, len(r.Topics))
+	response := c.roundTrip(q, wire.KeyDescribeProducers)
+	if err := r.ReadFrom(response); err != nil || len(r.Topics[0].Partitions) != len(partitions) {
+		c.node.t.Fatalf("%v, %d topics", err, len(r.Topics))
 	}
-	return r.Topics[0].Partitions, len(answer)
+	return r.Topics[0].Partitions, len(response)
 }
 
-// TestALongBadNameIsNotQuotedWithoutEnd: a request of some kilobytes must not have an answer
+// TestInvalidTopicMessagesAreBounded: a request of some kilobytes must not have an answer
 // that fills the memory.
-func TestALongBadNameIsNotQuotedWithoutEnd(t *testing.T) {
-	c := newHall(t, 1).connect()
+func TestInvalidTopicMessagesAreBounded(t *testing.T) {
+	c := newTestNode(t, 1).connect()
 	name := strings.Repeat("!", 32_000)
-	answers, bytes := c.describeProducers(name, make([]int32, 2000))
+	results, bytes := c.describeProducers(name, make([]int32, 2000))
 	if bytes > 20<<20 {
 		t.Errorf("an answer of %d bytes", bytes)
 	}
-	for i, p := range answers {
+	for i, p := range results {
 		if p.ErrorCode != int16(kafka.ErrInvalidTopicException) ||
 			i < 100 && !strings.Contains(*p.ErrorMessage, name) {
 			t.Fatalf("partition %d: code %d", i, p.ErrorCode)
@@ -43,10 +43,10 @@ func TestALongBadNameIsNotQuotedWithoutEnd(t *testing.T) {
 }
 
 func TestDescribeProducersRepeatsDuplicatePartitions(t *testing.T) {
-	c := newHall(t, 2).connect()
-	answers, _ := c.describeProducers(hallTopic, []int32{1, 0, 1, 2, 2})
+	c := newTestNode(t, 2).connect()
+	results, _ := c.describeProducers(testTopic, []int32{1, 0, 1, 2, 2})
 	codes := []int16{}
-	for _, p := range answers {
+	for _, p := range results {
 		codes = append(codes, p.ErrorCode)
 	}
 	if !slices.Equal(codes, []int16{0, 0, 0, 3, 3}) {

@@ -15,11 +15,12 @@ func withAuthorizer() []config.Entry {
 }
 
 // setACL creates an ACL about the hall's topic for everybody.
-func (h *hall) setACL(permission kmsg.ACLPermissionType, operation kmsg.ACLOperation) {
-	h.connect().ask(&kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
-		ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: hallTopic, Principal: "User:*", Host: "*",
-		ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, Operation: operation,
-		PermissionType: permission}}}, wire.KeyCreateACLs)
+func (h *testNode) setACL(permission kmsg.ACLPermissionType, operation kmsg.ACLOperation) {
+	h.connect().roundTrip(&kmsg.CreateACLsRequest{Version: 3,
+		Creations: []kmsg.CreateACLsRequestCreation{{
+			ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: testTopic, Principal: "User:*", Host: "*",
+			ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, Operation: operation,
+			PermissionType: permission}}}, wire.KeyCreateACLs)
 }
 
 func TestAuthorizationAllocatesNothing(t *testing.T) {
@@ -32,8 +33,8 @@ func TestAuthorizationAllocatesNothing(t *testing.T) {
 	l := newLoad(t, 9, config.FlushBackground, withAuthorizer()...)
 	l.setACL(kmsg.ACLPermissionTypeAllow, kmsg.ACLOperationAll)
 	steady(l.produceRound) // the indexes of new logs grow often
-	if got := steady(l.wakeRound); got > 0 || l.guests[0].spliced == 0 {
-		t.Errorf("%v allocations, %d bytes fetched", got, l.guests[0].spliced)
+	if got := steady(l.wakeRound); got > 0 || l.conns[0].spliced == 0 {
+		t.Errorf("%v allocations, %d bytes fetched", got, l.conns[0].spliced)
 	}
 	with := steady(newCommitters(t, "1", 16, withAuthorizer()...).round)
 	if without := steady(newCommitters(t, "1", 16).round); with != without {
@@ -41,16 +42,16 @@ func TestAuthorizationAllocatesNothing(t *testing.T) {
 	}
 }
 
-func TestAFetchThatWaitsGetsNothingAfterARevocation(t *testing.T) {
-	h := newHall(t, 1, withAuthorizer()...)
+func TestWaitingFetchIsDeniedAfterRevocation(t *testing.T) {
+	h := newTestNode(t, 1, withAuthorizer()...)
 	h.setACL(kmsg.ACLPermissionTypeAllow, kmsg.ACLOperationAll)
 	reader := h.connect()
 	reader.receive(h.fetch(0, 0))
 	h.setACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLOperationRead)
 	h.connect().receive(h.produce(13, 0))
-	h.settle()
-	if reader.answers != 1 || reader.spliced > 0 || h.shard.access.Denied() != 1 {
-		t.Errorf("%d answers, %d bytes of records, %d refusals", reader.answers, reader.spliced,
+	h.runUntilIdle()
+	if reader.responses != 1 || reader.spliced > 0 || h.shard.access.Denied() != 1 {
+		t.Errorf("%d answers, %d bytes of records, %d refusals", reader.responses, reader.spliced,
 			h.shard.access.Denied())
 	}
 }
@@ -64,7 +65,7 @@ func BenchmarkAuthorizedProduce(b *testing.B) {
 	}
 	b.ReportAllocs()
 	b.ResetTimer()
-	for n := 0; n < b.N; n += loadGuests * loadInFlight {
+	for n := 0; n < b.N; n += loadConnections * loadInFlight {
 		l.produceRound()
 	}
 }

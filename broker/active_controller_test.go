@@ -23,16 +23,16 @@ func createRequest(name string) *kmsg.CreateTopicsRequest {
 	return q
 }
 
-// created reads the code of the one answer that a connection has got.
-func (c *guest) created() kafka.ErrorCode {
-	c.hall.t.Helper()
+// createTopicsCode reads the code of the one answer that a connection has got.
+func (c *testConn) createTopicsCode() kafka.ErrorCode {
+	c.node.t.Helper()
 	r := kmsg.NewPtrCreateTopicsResponse()
 	r.Version = 7
-	if c.answers != 1 {
-		c.hall.t.Fatalf("%d answers", c.answers)
+	if c.responses != 1 {
+		c.node.t.Fatalf("%d answers", c.responses)
 	}
-	if err := r.ReadFrom(c.kept[9:]); err != nil {
-		c.hall.t.Fatal(err)
+	if err := r.ReadFrom(c.output[9:]); err != nil {
+		c.node.t.Fatal(err)
 	}
 	return kafka.ErrorCode(r.Topics[0].ErrorCode)
 }
@@ -40,7 +40,7 @@ func (c *guest) created() kafka.ErrorCode {
 // The controller goes on to decide while a shard opens partitions, each time on all that it has
 // decided before. What it says is kept back until it is true for whoever asks next.
 func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
-	h := newHall(t, 1)
+	h := newTestNode(t, 1)
 	var opening *task.Task
 	h.loop.Spawn("open partitions for long", func(t *task.Task) {
 		h.shard.partitions.BeginChange(t)
@@ -48,12 +48,12 @@ func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 		t.Sleep(1e9)
 		h.shard.partitions.EndChange()
 	})
-	h.settle()
-	clients := []*guest{h.connect(), h.connect(), h.connect()}
+	h.runUntilIdle()
+	clients := []*testConn{h.connect(), h.connect(), h.connect()}
 	for i, name := range []string{"one", "two", "two"} {
 		clients[i].receive(frameOf(createRequest(name), wire.KeyCreateTopics))
 	}
-	h.settle()
+	h.runUntilIdle()
 	committed := h.shard.cluster.LoadedImage()
 	if opening == nil || committed.Topic("one") == nil || committed.Topic("two") == nil {
 		t.Fatal("the topics are not committed while partitions are being opened")
@@ -62,16 +62,16 @@ func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 		t.Error("the shard knows a topic whose partition it has not opened")
 	}
 	for i, c := range clients {
-		if c.answers > 0 {
+		if c.responses > 0 {
 			t.Errorf("client %d has its answer before the shard knows the topic", i)
 		}
 	}
-	for i := 0; clients[2].answers == 0 && i < 2_000_000; i++ {
+	for i := 0; clients[2].responses == 0 && i < 2_000_000; i++ {
 		h.turn()
 	}
 	want := []kafka.ErrorCode{kafka.None, kafka.None, kafka.ErrTopicAlreadyExists}
 	for i, c := range clients {
-		if got := c.created(); got != want[i] {
+		if got := c.createTopicsCode(); got != want[i] {
 			t.Errorf("client %d: %v, want %v", i, got, want[i])
 		}
 	}
@@ -81,9 +81,9 @@ func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 }
 
 // A decision that could not be written has never been made.
-func TestADecisionWithoutRoomIsTakenBack(t *testing.T) {
-	h := newHall(t, 1)
-	disk := h.shard.ctx.World.Disk.(*tapeDisk)
+func TestDecisionIsRolledBackOnFullDisk(t *testing.T) {
+	h := newTestNode(t, 1)
+	disk := h.shard.ctx.World.Disk.(*ringDisk)
 	history := h.shard.cluster.MetadataLog()
 	settings := log.DefaultConfig()
 	settings.SegmentBytes = history.SizeBytes() + 1 // the next batch needs a new file
@@ -97,14 +97,15 @@ func TestADecisionWithoutRoomIsTakenBack(t *testing.T) {
 	end := history.LogEndOffset()
 	full, again := h.connect(), h.connect()
 	full.receive(frameOf(createRequest("new"), wire.KeyCreateTopics))
-	h.settle()
-	if got := full.created(); got != kafka.ErrKafkaStorageError || history.LogEndOffset() != end {
+	h.runUntilIdle()
+	if got := full.createTopicsCode(); got != kafka.ErrKafkaStorageError ||
+		history.LogEndOffset() != end {
 		t.Errorf("on a full disk: %v, and the log ends at %d", got, history.LogEndOffset())
 	}
 	disk.Before = nil
 	again.receive(frameOf(createRequest("new"), wire.KeyCreateTopics))
-	h.settle()
-	if got := again.created(); got != kafka.None {
+	h.runUntilIdle()
+	if got := again.createTopicsCode(); got != kafka.None {
 		t.Errorf("with room again: %v", got)
 	}
 }

@@ -19,9 +19,9 @@ type limitedNetwork struct {
 func (n *limitedNetwork) LimitConnections(limits env.ConnectionLimits) { n.limits = limits }
 
 // What is set for all brokers while a node runs holds for it at once.
-func TestChangedSettingsOfTheNodeAreApplied(t *testing.T) {
+func TestDynamicBrokerConfigsAreApplied(t *testing.T) {
 	network := &limitedNetwork{}
-	s := newHall(t, 1).shard
+	s := newTestNode(t, 1).shard
 	s.ctx.World.Network = network
 	delta := s.ctx.Image.Begin()
 	for _, setting := range []config.Entry{{Name: config.ProducerIDExpirationMs, Value: "4711"},
@@ -46,8 +46,8 @@ func TestChangedSettingsOfTheNodeAreApplied(t *testing.T) {
 }
 
 // A topic that one change deletes and makes again is not found by its old id.
-func TestAReplacedTopicIsForgotten(t *testing.T) {
-	s := newHall(t, 1).shard
+func TestRecreatedTopicLosesOldRoute(t *testing.T) {
+	s := newTestNode(t, 1).shard
 	old, renewed := kafka.TopicID{1}, kafka.TopicID{2}
 	for _, records := range [][]record.Record{
 		{&record.TopicRecord{Name: "invoices", TopicID: old}},

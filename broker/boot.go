@@ -108,7 +108,8 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 
 // openJournals has every shard open its journal for the new run, and take note
 // of the logs that were found.
-func (s *Shard) openJournals(t *task.Task, found *log.Recovered, identity membership.MetaProperties) error {
+func (s *Shard) openJournals(t *task.Task, found *log.Recovered,
+	identity membership.MetaProperties) error {
 	checkpoints := s.partitions.LoadWatermarks(t)
 	salt := s.ctx.World.Random.Fork("journal run").Uint64()
 	run, err := found.Begin(t, s.ctx.World.Disk, salt, s.ctx.World.Shards.Count())

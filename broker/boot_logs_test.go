@@ -15,8 +15,8 @@ import (
 	"odradek/core/task"
 )
 
-// comeBack stops a hall in good order, has somebody change its disk, and starts another on it.
-func (h *hall) comeBack(change func(disk *disktest.Disk)) (*hall, Report) {
+// restart stops a hall in good order, has somebody change its disk, and starts another on it.
+func (h *testNode) restart(change func(disk *disktest.Disk)) (*testNode, Report) {
 	h.t.Helper()
 	stopped, clean := false, false
 	h.shard.Stop(func(all bool) { stopped, clean = true, all })
@@ -26,19 +26,19 @@ func (h *hall) comeBack(change func(disk *disktest.Disk)) (*hall, Report) {
 	if !clean {
 		h.t.Fatal("the node did not stop cleanly")
 	}
-	disk := h.shard.ctx.World.Disk.(*tapeDisk).Disk.Kill()
+	disk := h.shard.ctx.World.Disk.(*ringDisk).Disk.Kill()
 	change(disk)
 	static, _, err := config.Load(config.Sources{Flags: []config.Entry{
 		{Name: config.Listeners, Value: "PLAINTEXT://127.0.0.1:9092"}}})
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	next := &hall{t: h.t, loop: task.NewLoop(1)}
+	next := &testNode{t: h.t, loop: task.NewLoop(1)}
 	var report Report
 	serves := false
 	next.shard = Boot(&env.World{
-		Loop: next.loop, Clock: next, Random: &counting{n: 99}, Network: next,
-		Disk: &tapeDisk{Disk: disk}, Shards: next, Trace: next,
+		Loop: next.loop, Clock: next, Random: &counterRandom{n: 99}, Network: next,
+		Disk: &ringDisk{Disk: disk}, Shards: next, Trace: next,
 		Beside: func(_ *task.Task, work func()) { work() },
 		Halt:   func(reason error) { h.t.Errorf("halted: %v", reason) },
 	}, Config{Static: static, Journal: journal.Options{FileBytes: 16 << 20},
@@ -66,22 +66,22 @@ func copyDir(t *testing.T, disk *disktest.Disk, from, to string) {
 	}
 }
 
-// TestWhatNobodyKnowsIsKept: a log of a topic that the metadata do not know is set aside under a
+// TestUnknownLogsArePreserved: a log of a topic that the metadata do not know is set aside under a
 // name that says so, and is the partition's again under its old one. What only ends in -delete
 // is not touched.
-func TestWhatNobodyKnowsIsKept(t *testing.T) {
-	h := newHall(t, 1)
+func TestUnknownLogsArePreserved(t *testing.T) {
+	h := newTestNode(t, 1)
 	unknown := kafka.TopicID{77}
-	next, report := h.comeBack(func(disk *disktest.Disk) {
-		copyDir(t, disk, hallTopic+"-0", "lost-3")
+	next, report := h.restart(func(disk *disktest.Disk) {
+		copyDir(t, disk, testTopic+"-0", "lost-3")
 		text := []byte("version: 0\ntopic_id: " + unknown.String() + "\n")
 		if file, err := disk.Open("lost-3/partition.metadata"); err != nil {
 			t.Fatal(err)
 		} else if err := file.WriteAt(text, 0); err != nil {
 			t.Fatal(err)
 		}
-		copyDir(t, disk, hallTopic+"-0", "my.backup-delete")
-		copyDir(t, disk, hallTopic+"-0", "gone-0.0123456789abcdef0123456789abcdef-delete")
+		copyDir(t, disk, testTopic+"-0", "my.backup-delete")
+		copyDir(t, disk, testTopic+"-0", "gone-0.0123456789abcdef0123456789abcdef-delete")
 	})
 	if len(report.Aside) != 1 || !strings.HasPrefix(report.Aside[0], "lost-3.") ||
 		!strings.HasSuffix(report.Aside[0], "-stray") {
@@ -91,7 +91,7 @@ func TestWhatNobodyKnowsIsKept(t *testing.T) {
 		next.turn()
 	}
 	var dirs []string
-	third, report := next.comeBack(func(disk *disktest.Disk) {
+	third, report := next.restart(func(disk *disktest.Disk) {
 		entries, err := disk.List("")
 		if err != nil {
 			t.Fatal(err)
@@ -113,11 +113,11 @@ func TestWhatNobodyKnowsIsKept(t *testing.T) {
 	_ = third
 }
 
-// TestAnEmptyLogHidesNothing: a partition whose records may be somewhere else stays offline and
+// TestMissingLogStaysOffline: a partition whose records may be somewhere else stays offline and
 // says where they may be, also in the run after.
-func TestAnEmptyLogHidesNothing(t *testing.T) {
-	const dir = hallTopic + "-0"
-	forget := func(disk *disktest.Disk) {
+func TestMissingLogStaysOffline(t *testing.T) {
+	const dir = testTopic + "-0"
+	removeState := func(disk *disktest.Disk) {
 		for _, name := range []string{"odradek.log-states", ".kafka_cleanshutdown"} {
 			if err := disk.Remove(name); err != nil {
 				t.Fatal(err)
@@ -129,7 +129,7 @@ func TestAnEmptyLogHidesNothing(t *testing.T) {
 		says   string
 	}{
 		"Kafka had records there": {func(disk *disktest.Disk) {
-			forget(disk)
+			removeState(disk)
 			file, err := disk.Open("recovery-point-offset-checkpoint")
 			if err == nil {
 				err = errors.Join(file.Truncate(0), file.WriteAt([]byte("0\n1\norders 0 12\n"), 0),
@@ -140,7 +140,7 @@ func TestAnEmptyLogHidesNothing(t *testing.T) {
 			}
 		}, "had records up to offset 12"},
 		"without partition.metadata": {func(disk *disktest.Disk) {
-			forget(disk)
+			removeState(disk)
 			file, err := disk.Create(dir + "/00000000000000000099.log")
 			if err == nil {
 				err = errors.Join(file.WriteAt([]byte("records"), 0), disk.Remove(dir+"/partition.metadata"))
@@ -156,10 +156,10 @@ func TestAnEmptyLogHidesNothing(t *testing.T) {
 		}, "its directory is gone"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newHall(t, 1)
+			h := newTestNode(t, 1)
 			for _, change := range []func(*disktest.Disk){c.change, func(*disktest.Disk) {}} {
 				var report Report
-				h, report = h.comeBack(change)
+				h, report = h.restart(change)
 				if len(report.Offline) != 1 || !errors.Is(report.Offline[0], log.ErrCorrupt) ||
 					!strings.Contains(report.Offline[0].Error(), c.says) {
 					t.Errorf("offline: %v", report.Offline)

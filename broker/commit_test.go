@@ -18,28 +18,28 @@ import (
 // partition.
 func (c *committers) batchesOf(round func()) (counts []int32) {
 	c.t.Helper()
-	_, host := c.coordinatorOf(readers(0))
-	from := host.Log.LogEndOffset()
+	_, hosted := c.coordinatorOf(groupName(0))
+	from := hosted.Log.LogEndOffset()
 	round()
 	c.loop.Spawn("read what was committed", func(t *task.Task) {
-		if err := storage.EachBatch(t, host.Log, from, func(b batch.Batch) error {
+		if err := storage.EachBatch(t, hosted.Log, from, func(b batch.Batch) error {
 			counts = append(counts, b.RecordCount())
 			return nil
 		}); err != nil {
 			c.t.Error(err)
 		}
 	})
-	c.settle()
+	c.runUntilIdle()
 	return counts
 }
 
 // codes are what the guests were told last.
 func (c *committers) codes() (codes []kafka.ErrorCode) {
 	c.t.Helper()
-	for _, one := range c.guests {
+	for _, item := range c.conns {
 		r := kmsg.NewPtrOffsetCommitResponse()
 		r.Version = 9
-		if err := r.ReadFrom(one.kept[9:]); err != nil {
+		if err := r.ReadFrom(item.output[9:]); err != nil {
 			c.t.Fatal(err)
 		}
 		codes = append(codes, kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode))
@@ -49,18 +49,18 @@ func (c *committers) codes() (codes []kafka.ErrorCode) {
 
 // Commits that come in one turn are one batch, unless that would be too large: then they
 // are several, and only a commit that is too large by itself is refused.
-func TestCommitsOfATurnAreOneBatch(t *testing.T) {
+func TestOffsetCommitsAreBatchedPerTurn(t *testing.T) {
 	c := newCommitters(t, "1", 5)
 	if got := c.batchesOf(c.round); !slices.Equal(got, []int32{5}) {
 		t.Errorf("five commits are batches of %v records", got)
 	}
-	_, host := c.coordinatorOf(readers(0))
-	rules := &host.Rules
+	_, hosted := c.coordinatorOf(groupName(0))
+	rules := &hosted.Rules
 	rules.MaxMessageBytes = 1000 // a commit is taken to have up to 400
 	if got := c.batchesOf(c.round); !slices.Equal(got, []int32{2, 2, 1}) {
 		t.Errorf("five commits, where two fit, are batches of %v records", got)
 	}
-	c.commits[1] = frameOf(commitOf(readers(1), rules.MaxMessageBytes), wire.KeyOffsetCommit)
+	c.commits[1] = frameOf(commitOf(groupName(1), rules.MaxMessageBytes), wire.KeyOffsetCommit)
 	if got := c.batchesOf(c.round); !slices.Equal(got, []int32{1, 2, 1}) {
 		t.Errorf("four commits and one that is too large are batches of %v records", got)
 	}
@@ -74,7 +74,7 @@ func TestCommitsOfATurnAreOneBatch(t *testing.T) {
 func commitOf(group string, metadataBytes int) *kmsg.OffsetCommitRequest {
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.Version, q.Group, q.Generation = 9, group, -1
-	q.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: hallTopic,
+	q.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: testTopic,
 		Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 1, LeaderEpoch: -1,
 			Metadata: kmsg.StringPtr(strings.Repeat("m", metadataBytes))}}}}
 	return q

@@ -17,17 +17,17 @@ import (
 // The shape of the load: that of many small producers, each with some requests
 // in flight.
 const (
-	loadPartitions = 16
-	loadGuests     = 64
-	loadInFlight   = 8
+	loadPartitions  = 16
+	loadConnections = 64
+	loadInFlight    = 8
 )
 
 // load is a hall whose guests produce, fetch, and wait for records.
 type load struct {
-	*hall
-	guests []*guest
+	*testNode
+	conns []*testConn
 	// writer is a connection that nobody fetches on: a Produce waits for a Fetch before it.
-	writer   *guest
+	writer   *testConn
 	produces [][]byte
 	fetches  [][]byte
 	// offsetAt is where the offset stands in a fetch.
@@ -35,10 +35,10 @@ type load struct {
 }
 
 func newLoad(t testing.TB, version int16, policy string, settings ...config.Entry) *load {
-	l := &load{hall: newHall(t, loadPartitions,
+	l := &load{testNode: newTestNode(t, loadPartitions,
 		append(settings, config.Entry{Name: config.FlushPolicy, Value: policy})...)}
-	for range loadGuests {
-		l.guests = append(l.guests, l.connect())
+	for range loadConnections {
+		l.conns = append(l.conns, l.connect())
 	}
 	l.writer = l.connect()
 	const mark = 0x1122334455667788
@@ -52,24 +52,24 @@ func newLoad(t testing.TB, version int16, policy string, settings ...config.Entr
 
 // produceRound has every guest send its requests, and all of them answered.
 func (l *load) produceRound() {
-	for i, c := range l.guests {
+	for i, c := range l.conns {
 		for n := range loadInFlight {
 			c.receive(l.produces[(i+n)%loadPartitions])
 		}
 	}
-	l.settle()
+	l.runUntilIdle()
 }
 
 // fetchRound has every guest fetch from a distance before the end of the log.
 func (l *load) fetchRound(before kafka.Offset) {
-	for p, host := range l.shard.partitions.TopicNamed(hallTopic).Partitions {
-		from := host.Hosted.Log.LogEndOffset() - before
+	for p, hosted := range l.shard.partitions.TopicNamed(testTopic).Partitions {
+		from := hosted.Hosted.Log.LogEndOffset() - before
 		binary.BigEndian.PutUint64(l.fetches[p][l.offsetAt:], uint64(from))
 	}
-	for i, c := range l.guests {
+	for i, c := range l.conns {
 		c.receive(l.fetches[i%loadPartitions])
 	}
-	l.settle()
+	l.runUntilIdle()
 }
 
 // wakeRound has every guest wait at the end of the log and the records come.
@@ -78,17 +78,17 @@ func (l *load) wakeRound() {
 	for p := range l.produces {
 		l.writer.receive(l.produces[p])
 	}
-	l.settle()
+	l.runUntilIdle()
 }
 
-// answered is how many answers all connections have, and how many bytes of records.
-func (l *load) answered() (answers int, spliced int64) {
-	answers = l.writer.answers
-	for _, c := range l.guests {
-		answers += c.answers
+// totals is how many answers all connections have, and how many bytes of records.
+func (l *load) totals() (responses int, spliced int64) {
+	responses = l.writer.responses
+	for _, c := range l.conns {
+		responses += c.responses
 		spliced += c.spliced
 	}
-	return answers, spliced
+	return responses, spliced
 }
 
 // A Produce, a Fetch and a Fetch that waits cost no allocation, from the frame
@@ -104,22 +104,22 @@ func TestRequestsAllocateNothing(t *testing.T) {
 				answers int
 				fetches int
 			}{
-				{"produce", l.produceRound, loadGuests * loadInFlight, 0},
-				{"fetch", func() { l.fetchRound(3) }, loadGuests, loadGuests},
-				{"long poll", l.wakeRound, loadGuests + loadPartitions, loadGuests},
+				{"produce", l.produceRound, loadConnections * loadInFlight, 0},
+				{"fetch", func() { l.fetchRound(3) }, loadConnections, loadConnections},
+				{"long poll", l.wakeRound, loadConnections + loadPartitions, loadConnections},
 			} {
 				for range rounds {
 					c.round()
 				}
-				answers, spliced := l.answered()
+				responses, spliced := l.totals()
 				// The average of many requests at a time is whole: one allocation in a
 				// round shows.
 				if got := testing.AllocsPerRun(rounds, c.round); got > 0 {
 					t.Errorf("%s, v%d, %s: %v allocations in %d requests", c.name, version,
 						policy, got, c.answers)
 				}
-				now, left := l.answered()
-				if got := now - answers; got != (rounds+1)*c.answers {
+				now, left := l.totals()
+				if got := now - responses; got != (rounds+1)*c.answers {
 					t.Errorf("%s: %d answers to %d requests", c.name, got, (rounds+1)*c.answers)
 				}
 				if c.fetches > 0 && left-spliced < int64((rounds+1)*c.fetches)*100 {
@@ -142,7 +142,7 @@ func BenchmarkProduce(b *testing.B) {
 				}
 				b.ReportAllocs()
 				b.ResetTimer()
-				for n := 0; n < b.N; n += loadGuests * loadInFlight {
+				for n := 0; n < b.N; n += loadConnections * loadInFlight {
 					l.produceRound()
 				}
 			})
@@ -151,13 +151,13 @@ func BenchmarkProduce(b *testing.B) {
 }
 
 // produce is a Produce of one record to one partition.
-func (h *hall) produce(version int16, p kafka.Partition) []byte {
+func (h *testNode) produce(version int16, p kafka.Partition) []byte {
 	b := batch.NewBuilder()
 	b.Append(1_700_000_000_000, nil, make([]byte, 100))
 	q := kmsg.NewPtrProduceRequest()
 	q.Version, q.Acks, q.TimeoutMillis = version, -1, 30_000
 	topic, partition := kmsg.NewProduceRequestTopic(), kmsg.NewProduceRequestTopicPartition()
-	topic.Topic, topic.TopicID = hallTopic, h.topic
+	topic.Topic, topic.TopicID = testTopic, h.topic
 	partition.Partition, partition.Records = int32(p), b.Build()
 	topic.Partitions = append(topic.Partitions, partition)
 	q.Topics = append(q.Topics, topic)
@@ -165,12 +165,12 @@ func (h *hall) produce(version int16, p kafka.Partition) []byte {
 }
 
 // fetch is a Fetch of one partition from an offset, without a session.
-func (h *hall) fetch(p kafka.Partition, from kafka.Offset) []byte {
+func (h *testNode) fetch(p kafka.Partition, from kafka.Offset) []byte {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version, q.MaxWaitMillis, q.MinBytes = 13, 60_000, 1
 	q.MaxBytes, q.SessionEpoch = 1<<20, -1
 	topic, partition := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
-	topic.Topic, topic.TopicID = hallTopic, h.topic
+	topic.Topic, topic.TopicID = testTopic, h.topic
 	partition.Partition, partition.FetchOffset = int32(p), int64(from)
 	partition.PartitionMaxBytes, partition.CurrentLeaderEpoch = 1<<20, -1
 	topic.Partitions = append(topic.Partitions, partition)

@@ -29,7 +29,8 @@ func (s *Shard) dispatch(k session.Ticket, r *session.RawRequest) {
 		s.fetch.Begin(k, r)
 	case key == wire.KeyOffsetCommit:
 		s.groups.BeginCommit(k, r)
-	case wire.ForPeers(key) && !k.Session.ControllerListener, wire.ForTelemetry(key) && s.telemetry == nil:
+	case wire.ForPeers(key) && !k.Session.ControllerListener, wire.ForTelemetry(key) &&
+		s.telemetry == nil:
 		r.Frame.Release()
 		k.Disconnect()
 	default:

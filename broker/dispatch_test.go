@@ -14,7 +14,7 @@ import (
 
 // Every API of the table has a handler, but for those that are answered without a task.
 func TestEveryAPIHasAHandler(t *testing.T) {
-	table := newHall(t, 1).shard.handlers
+	table := newTestNode(t, 1).shard.handlers
 	taskless := map[int16]bool{wire.KeyProduce: true, wire.KeyFetch: true,
 		wire.KeyOffsetCommit: true}
 	for _, api := range slices.Concat(wire.Table(), wire.PeerTable()) {
@@ -30,8 +30,8 @@ func TestEveryAPIHasAHandler(t *testing.T) {
 
 // A handler is told who asks, and goes on to know it while the client calls itself
 // something else.
-func TestAHandlerKnowsItsCaller(t *testing.T) {
-	h := newHall(t, 1)
+func TestCallerIsImmutable(t *testing.T) {
+	h := newTestNode(t, 1)
 	var callers []*kafka.Caller
 	h.shard.handlers[wire.KeyListGroups] = func(_ *task.Task, q *session.Request) kmsg.Response {
 		callers = append(callers, q.Caller)
@@ -40,20 +40,20 @@ func TestAHandlerKnowsItsCaller(t *testing.T) {
 	c := h.connect()
 	first := frameOf(kmsg.NewPtrListGroupsRequest(), wire.KeyListGroups)
 	renamed := append([]byte(nil), first...)
-	copy(renamed[len(renamed)-len("hall"):], "HALL")
+	copy(renamed[len(renamed)-len("test"):], "TEST")
 	for _, frame := range [][]byte{first, first, renamed} {
 		c.receive(frame)
-		h.settle()
+		h.runUntilIdle()
 	}
 	if len(callers) != 3 || callers[0] != callers[1] || callers[1] == callers[2] {
 		t.Fatalf("callers %v", callers)
 	}
-	want := kafka.Caller{Principal: kafka.Anonymous(), Host: "127.0.0.1", ClientID: "hall",
+	want := kafka.Caller{Principal: kafka.Anonymous(), Host: "127.0.0.1", ClientID: "test",
 		Listener: "PLAINTEXT"}
 	if *callers[0] != want {
 		t.Errorf("the first caller is %+v", *callers[0])
 	}
-	if want.ClientID = "HALL"; *callers[2] != want {
+	if want.ClientID = "TEST"; *callers[2] != want {
 		t.Errorf("the renamed caller is %+v", *callers[2])
 	}
 }

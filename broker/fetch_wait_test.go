@@ -14,7 +14,7 @@ import (
 // A fetch that found nothing comes home a little after its time, as from Apache
 // Kafka: a client whose own wait is as long must find that over first. One that
 // found less than it asked for is answered on time, and records wake both at once.
-func TestAFetchInVainIsNeverEarly(t *testing.T) {
+func TestEmptyFetchNeverReturnsEarly(t *testing.T) {
 	const wait = time.Second
 	// Kafka was 3 ms late at most when nothing else ran, and later under load.
 	const late, later = 3 * time.Millisecond, 10 * time.Millisecond
@@ -33,13 +33,13 @@ func TestAFetchInVainIsNeverEarly(t *testing.T) {
 			wait + time.Millisecond, wait + time.Millisecond},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			h := newHall(t, 1)
+			h := newTestNode(t, 1)
 			writer, reader := h.connect(), h.connect()
 			writer.receive(h.produce(9, 0))
-			h.settle()
+			h.runUntilIdle()
 			began := h.loop.Now()
 			reader.receive(h.fetchWaiting(c.from, wait, c.minBytes))
-			for reader.answers == 0 && h.loop.Now().Since(began) < 2*wait {
+			for reader.responses == 0 && h.loop.Now().Since(began) < 2*wait {
 				if c.produceAfter > 0 && h.loop.Now().Since(began) >= c.produceAfter {
 					writer.receive(h.produce(9, 0))
 					c.produceAfter = 0
@@ -56,17 +56,17 @@ func TestAFetchInVainIsNeverEarly(t *testing.T) {
 
 // A record wakes who waits for it in the turn that it is acknowledged in, whatever that hangs on:
 // the loop may not turn again for a long time.
-func TestARecordWakesWithItsAcknowledgement(t *testing.T) {
+func TestFetchWakesWhenProduceIsAcknowledged(t *testing.T) {
 	for _, policy := range []string{config.FlushDurable, config.FlushBackground} {
-		h := newHall(t, 1, config.Entry{Name: config.FlushPolicy, Value: policy})
+		h := newTestNode(t, 1, config.Entry{Name: config.FlushPolicy, Value: policy})
 		writer, reader := h.connect(), h.connect()
 		reader.receive(h.fetchWaiting(0, time.Minute, 1))
-		h.settle()
+		h.runUntilIdle()
 		writer.receive(h.produce(9, 0))
-		for writer.answers == 0 {
+		for writer.responses == 0 {
 			h.turn()
 		}
-		if reader.answers != 1 {
+		if reader.responses != 1 {
 			t.Errorf("flush.policy=%s: who waits for a record does not have it when it is acknowledged",
 				policy)
 		}
@@ -74,11 +74,11 @@ func TestARecordWakesWithItsAcknowledgement(t *testing.T) {
 }
 
 // fetchWaiting is a Fetch of the first partition that may wait.
-func (h *hall) fetchWaiting(from kafka.Offset, wait time.Duration, minBytes int32) []byte {
+func (h *testNode) fetchWaiting(from kafka.Offset, wait time.Duration, minBytes int32) []byte {
 	q := kmsg.NewPtrFetchRequest()
 	frame := h.fetch(0, from)
 	q.Version = 13
-	if err := q.ReadFrom(frame[8+2+len("hall")+1:]); err != nil {
+	if err := q.ReadFrom(frame[8+2+len("test")+1:]); err != nil {
 		h.t.Fatal(err)
 	}
 	q.MaxWaitMillis, q.MinBytes = int32(wait/time.Millisecond), minBytes

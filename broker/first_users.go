@@ -19,7 +19,8 @@ const FirstUsersFile = "bootstrap.checkpoint"
 // mechanism the later one counts.
 func EncodeFirstUsers(users []*record.UserScramCredentialRecord) []byte {
 	records := controller.Bootstrap(image.Empty(), kafka.NoBroker, users...)
-	first, err := snapshot.ApplyRecords(image.Empty(), controller.MetadataVersionMax, records, image.Provenance{})
+	first, err := snapshot.ApplyRecords(image.Empty(), controller.MetadataVersionMax, records,
+		image.Provenance{})
 	assert.That(err == nil, "a cluster's first records agree with each other")
 	return slices.Concat(snapshot.Batches(first, snapshot.RecordsPerBatch)...)
 }

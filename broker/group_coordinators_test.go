@@ -21,43 +21,43 @@ import (
 	"odradek/core/wire"
 )
 
-// newGroupHall is a hall whose offsets topic is there, with a switch that fills the disk
+// newGroupNode is a hall whose offsets topic is there, with a switch that fills the disk
 // for it.
-func newGroupHall(t *testing.T) (c *guest, full *bool) {
+func newGroupNode(t *testing.T) (c *testConn, full *bool) {
 	t.Helper()
-	h := newHall(t, 1, config.Entry{Name: "offsets.topic.num.partitions", Value: "2"},
+	h := newTestNode(t, 1, config.Entry{Name: "offsets.topic.num.partitions", Value: "2"},
 		config.Entry{Name: "group.initial.rebalance.delay.ms", Value: "0"})
 	c = h.connect()
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.Version, find.CoordinatorKeys = 4, []string{"readers"}
 	var found kmsg.FindCoordinatorResponse
 	found.Version = 4
-	if err := found.ReadFrom(c.ask(find, wire.KeyFindCoordinator)); err != nil {
+	if err := found.ReadFrom(c.roundTrip(find, wire.KeyFindCoordinator)); err != nil {
 		t.Fatal(err)
 	}
-	if one := found.Coordinators[0]; one.ErrorCode != 0 || one.NodeID != 1 {
-		t.Fatalf("the coordinator: %+v", one)
+	if item := found.Coordinators[0]; item.ErrorCode != 0 || item.NodeID != 1 {
+		t.Fatalf("the coordinator: %+v", item)
 	}
 	full = new(bool)
-	h.shard.ctx.World.Disk.(*tapeDisk).Before = func(op disktest.Op) error {
+	h.shard.ctx.World.Disk.(*ringDisk).Before = func(op disktest.Op) error {
 		if *full && strings.HasPrefix(op.Name, kafka.ConsumerOffsetsTopic) && op.Kind != "sync" {
 			return env.ErrNoSpace
 		}
 		return nil
 	}
-	h.settle()
+	h.runUntilIdle()
 	return c, full
 }
 
 // coordinatorOf is the coordinator of a group, and its partition.
-func (h *hall) coordinatorOf(group string) (*coordinators.Coordinator, *partitions.Hosted) {
+func (h *testNode) coordinatorOf(group string) (*coordinators.Coordinator, *partitions.Hosted) {
 	h.t.Helper()
-	home, ok := h.shard.router.Locate(&h.shard.router.Kinds.Group, group)
-	c := h.shard.router.CoordinatorAt(home.Partition)
+	location, ok := h.shard.router.Locate(&h.shard.router.Kinds.Group, group)
+	c := h.shard.router.CoordinatorAt(location.Partition)
 	if !ok || c == nil {
 		h.t.Fatalf("group %s has no coordinator", group)
 	}
-	return c, h.shard.partitions.Get(home.Partition)
+	return c, h.shard.partitions.Get(location.Partition)
 }
 
 // groupsOf is what a coordinator knows.
@@ -65,33 +65,33 @@ func groupsOf(c *coordinators.Coordinator) *group.Coordinator {
 	return c.Machine().(*group.Coordinator)
 }
 
-func (c *guest) commit(offset kafka.Offset) kafka.ErrorCode {
+func (c *testConn) commit(offset kafka.Offset) kafka.ErrorCode {
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.Version, q.Group, q.Generation = 7, "readers", -1
 	topic := kmsg.NewOffsetCommitRequestTopic()
-	topic.Topic = hallTopic
+	topic.Topic = testTopic
 	p := kmsg.NewOffsetCommitRequestTopicPartition()
 	p.Offset = int64(offset)
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
 	var r kmsg.OffsetCommitResponse
 	r.Version = q.Version
-	if err := r.ReadFrom(c.ask(q, wire.KeyOffsetCommit)); err != nil {
-		c.hall.t.Fatal(err)
+	if err := r.ReadFrom(c.roundTrip(q, wire.KeyOffsetCommit)); err != nil {
+		c.node.t.Fatal(err)
 	}
 	return kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode)
 }
 
-func (c *guest) committed() kafka.Offset {
+func (c *testConn) committed() kafka.Offset {
 	q := kmsg.NewPtrOffsetFetchRequest()
 	q.Version, q.Group = 5, "readers"
 	topic := kmsg.NewOffsetFetchRequestTopic()
-	topic.Topic, topic.Partitions = hallTopic, []int32{0}
+	topic.Topic, topic.Partitions = testTopic, []int32{0}
 	q.Topics = append(q.Topics, topic)
 	var r kmsg.OffsetFetchResponse
 	r.Version = q.Version
-	if err := r.ReadFrom(c.ask(q, wire.KeyOffsetFetch)); err != nil {
-		c.hall.t.Fatal(err)
+	if err := r.ReadFrom(c.roundTrip(q, wire.KeyOffsetFetch)); err != nil {
+		c.node.t.Fatal(err)
 	}
 	return kafka.Offset(r.Topics[0].Partitions[0].Offset)
 }
@@ -99,7 +99,7 @@ func (c *guest) committed() kafka.Offset {
 // A commit for which there is no room is refused and leaves the last one; the next that
 // finds room is taken.
 func TestACommitOnAFullDisk(t *testing.T) {
-	c, full := newGroupHall(t)
+	c, full := newGroupNode(t)
 	for _, step := range []struct {
 		full   bool
 		offset kafka.Offset
@@ -121,7 +121,7 @@ func TestACommitOnAFullDisk(t *testing.T) {
 }
 
 // join joins the group as its only member, and returns what it was told.
-func (c *guest) join(memberID string) *kmsg.JoinGroupResponse {
+func (c *testConn) join(memberID string) *kmsg.JoinGroupResponse {
 	q := kmsg.NewPtrJoinGroupRequest()
 	q.Version, q.Group, q.MemberID, q.ProtocolType = 5, "readers", memberID, "consumer"
 	q.SessionTimeoutMillis, q.RebalanceTimeoutMillis = 10_000, 10_000
@@ -130,13 +130,13 @@ func (c *guest) join(memberID string) *kmsg.JoinGroupResponse {
 	q.Protocols = append(q.Protocols, protocol)
 	r := kmsg.NewPtrJoinGroupResponse()
 	r.Version = q.Version
-	if err := r.ReadFrom(c.ask(q, wire.KeyJoinGroup)); err != nil {
-		c.hall.t.Fatal(err)
+	if err := r.ReadFrom(c.roundTrip(q, wire.KeyJoinGroup)); err != nil {
+		c.node.t.Fatal(err)
 	}
 	return r
 }
 
-func (c *guest) sync(joined *kmsg.JoinGroupResponse) kafka.ErrorCode {
+func (c *testConn) sync(joined *kmsg.JoinGroupResponse) kafka.ErrorCode {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Version, q.Group, q.MemberID, q.Generation = 3, "readers", joined.MemberID, joined.Generation
 	share := kmsg.NewSyncGroupRequestGroupAssignment()
@@ -145,28 +145,28 @@ func (c *guest) sync(joined *kmsg.JoinGroupResponse) kafka.ErrorCode {
 	q.GroupAssignment = append(q.GroupAssignment, share)
 	var r kmsg.SyncGroupResponse
 	r.Version = q.Version
-	if err := r.ReadFrom(c.ask(q, wire.KeySyncGroup)); err != nil {
-		c.hall.t.Fatal(err)
+	if err := r.ReadFrom(c.roundTrip(q, wire.KeySyncGroup)); err != nil {
+		c.node.t.Fatal(err)
 	}
 	return kafka.ErrorCode(r.ErrorCode)
 }
 
 // A leader that divides more than can be written fails its group's members, and nobody
 // else: as with Kafka the group rebalances again, and its coordinator stays as it is.
-func TestADivisionThatIsTooLarge(t *testing.T) {
-	c, _ := newGroupHall(t)
+func TestOversizedAssignment(t *testing.T) {
+	c, _ := newGroupNode(t)
 	joined := c.join("")
 	joined = c.join(joined.MemberID)
-	kept, host := c.hall.coordinatorOf("readers")
-	groups, max := kept.Machine(), host.Rules.MaxMessageBytes
-	host.Rules.MaxMessageBytes = 100 << 10
+	running, hosted := c.node.coordinatorOf("readers")
+	groups, max := running.Machine(), hosted.Rules.MaxMessageBytes
+	hosted.Rules.MaxMessageBytes = 100 << 10
 	if code := c.sync(joined); code != kafka.ErrUnknownServerError {
 		t.Errorf("sync with more than max.message.bytes: %v", code)
 	}
-	if c.hall.settle(); kept.Machine() != groups {
+	if c.node.runUntilIdle(); running.Machine() != groups {
 		t.Error("the coordinator was loaded anew")
 	}
-	host.Rules.MaxMessageBytes = max
+	hosted.Rules.MaxMessageBytes = max
 	if joined = c.join(joined.MemberID); joined.ErrorCode != 0 || joined.Generation != 2 {
 		t.Errorf("the next rebalance: %v, generation %d", kafka.ErrorCode(joined.ErrorCode),
 			joined.Generation)
@@ -178,12 +178,12 @@ func TestADivisionThatIsTooLarge(t *testing.T) {
 
 // A member that says more than can be written is refused. The groups of its partition do not
 // have to be loaded anew for that: their members would be told to come back meanwhile.
-func TestAMemberThatIsTooLarge(t *testing.T) {
-	c, _ := newGroupHall(t)
+func TestOversizedSubscription(t *testing.T) {
+	c, _ := newGroupNode(t)
 	c.join("")
-	kept, host := c.hall.coordinatorOf("readers")
-	groups := kept.Machine()
-	host.Rules.MaxMessageBytes = 100 << 10
+	running, hosted := c.node.coordinatorOf("readers")
+	groups := running.Machine()
+	hosted.Rules.MaxMessageBytes = 100 << 10
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.RebalanceTimeoutMillis = 1, "readers", "m", 10_000
 	q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
@@ -193,13 +193,13 @@ func TestAMemberThatIsTooLarge(t *testing.T) {
 	}
 	var r kmsg.ConsumerGroupHeartbeatResponse
 	r.Version = q.Version
-	if err := r.ReadFrom(c.ask(q, wire.KeyConsumerGroupHeartbeat)); err != nil {
+	if err := r.ReadFrom(c.roundTrip(q, wire.KeyConsumerGroupHeartbeat)); err != nil {
 		t.Fatal(err)
 	}
 	if code := kafka.ErrorCode(r.ErrorCode); code != kafka.ErrUnknownServerError {
 		t.Errorf("a heartbeat with more than max.message.bytes: %v", code)
 	}
-	if c.hall.settle(); kept.Machine() != groups {
+	if c.node.runUntilIdle(); running.Machine() != groups {
 		t.Error("the coordinator was loaded anew")
 	}
 }
@@ -207,25 +207,25 @@ func TestAMemberThatIsTooLarge(t *testing.T) {
 // A group with more offsets than one step forgets is gone when its deletion is answered.
 func TestAGroupWithManyOffsetsIsDeleted(t *testing.T) {
 	const partitions = 1500
-	h := newHall(t, partitions, config.Entry{Name: "offsets.topic.num.partitions", Value: "1"})
+	h := newTestNode(t, partitions, config.Entry{Name: "offsets.topic.num.partitions", Value: "1"})
 	c := h.connect()
 	commit := kmsg.NewPtrOffsetCommitRequest()
 	commit.Version, commit.Group, commit.Generation = 8, "readers", -1
 	topic := kmsg.NewOffsetCommitRequestTopic()
-	topic.Topic = hallTopic
+	topic.Topic = testTopic
 	for i := range int32(partitions) {
-		one := kmsg.NewOffsetCommitRequestTopicPartition()
-		one.Partition, one.Offset = i, 7
-		topic.Partitions = append(topic.Partitions, one)
+		item := kmsg.NewOffsetCommitRequestTopicPartition()
+		item.Partition, item.Offset = i, 7
+		topic.Partitions = append(topic.Partitions, item)
 	}
 	commit.Topics = append(commit.Topics, topic)
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.Version, find.CoordinatorKeys = 4, []string{"readers"}
-	c.ask(find, wire.KeyFindCoordinator) // makes the topic
-	c.ask(commit, wire.KeyOffsetCommit)
-	kept, _ := h.coordinatorOf("readers")
+	c.roundTrip(find, wire.KeyFindCoordinator) // makes the topic
+	c.roundTrip(commit, wire.KeyOffsetCommit)
+	running, _ := h.coordinatorOf("readers")
 	count := func() (stored int) {
-		for range groupsOf(kept).Stored() {
+		for range groupsOf(running).Stored() {
 			stored++
 		}
 		return stored
@@ -237,7 +237,7 @@ func TestAGroupWithManyOffsetsIsDeleted(t *testing.T) {
 	q.Version, q.Groups = 2, []string{"readers"}
 	r := kmsg.NewPtrDeleteGroupsResponse()
 	r.Version = q.Version
-	if err := r.ReadFrom(c.ask(q, wire.KeyDeleteGroups)); err != nil {
+	if err := r.ReadFrom(c.roundTrip(q, wire.KeyDeleteGroups)); err != nil {
 		t.Fatal(err)
 	}
 	if code, left := kafka.ErrorCode(r.Groups[0].ErrorCode), count(); code != kafka.None || left != 0 {
@@ -248,7 +248,7 @@ func TestAGroupWithManyOffsetsIsDeleted(t *testing.T) {
 // A rebalance whose result finds no room is told to come back, and comes to its end when
 // there is: the coordinator was loaded anew meanwhile.
 func TestARebalanceOnAFullDisk(t *testing.T) {
-	c, full := newGroupHall(t)
+	c, full := newGroupNode(t)
 	joined := c.join("")
 	if kafka.ErrorCode(joined.ErrorCode) != kafka.ErrMemberIDRequired {
 		t.Fatalf("the first join: %v", kafka.ErrorCode(joined.ErrorCode))
@@ -261,7 +261,7 @@ func TestARebalanceOnAFullDisk(t *testing.T) {
 		t.Errorf("sync without room: %v", code)
 	}
 	*full = false
-	c.hall.settle()
+	c.node.runUntilIdle()
 	first := joined.MemberID
 	joined = c.join("")
 	if joined.MemberID == first {
@@ -275,8 +275,8 @@ func TestARebalanceOnAFullDisk(t *testing.T) {
 
 // Who names a group again and again is answered once: a request of kilobytes would else have
 // gigabytes told.
-func TestGroupsThatAreNamedAgain(t *testing.T) {
-	c, _ := newGroupHall(t)
+func TestDuplicateGroupsInRequest(t *testing.T) {
+	c, _ := newGroupNode(t)
 	names := []string{"readers", "others", "readers", "others", "readers"}
 	fetch := kmsg.NewPtrOffsetFetchRequest()
 	for _, name := range names {
@@ -294,53 +294,53 @@ func TestGroupsThatAreNamedAgain(t *testing.T) {
 		api, _ := wire.Lookup(q.Key())
 		q.SetVersion(api.Max)
 		response := q.ResponseKind()
-		if err := response.ReadFrom(c.ask(q, q.Key())); err != nil {
+		if err := response.ReadFrom(c.roundTrip(q, q.Key())); err != nil {
 			t.Fatal(err)
 		}
-		var told []string
+		var got []string
 		groups := reflect.ValueOf(response).Elem().FieldByName("Groups")
 		for i := range groups.Len() {
-			told = append(told, groups.Index(i).FieldByName("Group").String())
+			got = append(got, groups.Index(i).FieldByName("Group").String())
 		}
-		if !slices.Equal(told, names[:2]) {
-			t.Errorf("%s of %v tells of %v", api.Name, names, told)
+		if !slices.Equal(got, names[:2]) {
+			t.Errorf("%s of %v tells of %v", api.Name, names, got)
 		}
 	}
 }
 
 // A topic that is deleted while a coordinator is being loaded is forgotten once it is there.
 func TestATopicIsDeletedWhileGroupsAreLoaded(t *testing.T) {
-	c, _ := newGroupHall(t)
+	c, _ := newGroupNode(t)
 	if code := c.commit(5); code != kafka.None {
 		t.Fatal(code)
 	}
-	h := c.hall
-	disk := h.shard.ctx.World.Disk.(*tapeDisk)
+	h := c.node
+	disk := h.shard.ctx.World.Disk.(*ringDisk)
 	disk.Before = func(op disktest.Op) error {
 		if strings.HasPrefix(op.Name, kafka.ConsumerOffsetsTopic) && op.Kind == "read" {
 			return env.ErrIO
 		}
 		return nil
 	}
-	_, host := h.coordinatorOf("readers")
-	h.shard.router.LostLeadership(host)
-	h.shard.router.BecameLeader(host)
-	h.settle()
-	home, _ := h.coordinatorOf("readers")
-	if code := home.Refusal(); code != kafka.ErrCoordinatorNotAvailable {
+	_, hosted := h.coordinatorOf("readers")
+	h.shard.router.LostLeadership(hosted)
+	h.shard.router.BecameLeader(hosted)
+	h.runUntilIdle()
+	location, _ := h.coordinatorOf("readers")
+	if code := location.Refusal(); code != kafka.ErrCoordinatorNotAvailable {
 		t.Fatalf("a coordinator that can't read its log refuses with %v", code)
 	}
 	q := kmsg.NewPtrDeleteTopicsRequest()
-	q.Version, q.TopicNames, q.TimeoutMillis = 5, []string{hallTopic}, 1000
-	c.ask(q, wire.KeyDeleteTopics)
-	h.settle()
+	q.Version, q.TopicNames, q.TimeoutMillis = 5, []string{testTopic}, 1000
+	c.roundTrip(q, wire.KeyDeleteTopics)
+	h.runUntilIdle()
 	disk.Before = nil
 	h.loop.Turn(h.Now().Plus(time.Second))
-	h.settle()
-	if code := home.Refusal(); code != kafka.None {
+	h.runUntilIdle()
+	if code := location.Refusal(); code != kafka.None {
 		t.Fatalf("a coordinator that can read its log again refuses with %v", code)
 	}
-	for r := range groupsOf(home).Stored() {
+	for r := range groupsOf(location).Stored() {
 		if offset, ok := r.(*record.OffsetCommit); ok {
 			t.Errorf("an offset of %s is left", offset.Topic)
 		}

@@ -13,8 +13,8 @@ import (
 // to end, but whose client does not take the last answers; one that waits for an answer is not.
 func TestIdleConnectionsAreClosed(t *testing.T) {
 	const idle = 10 * time.Second
-	h := newHall(t, 1, config.Entry{Name: config.ConnectionsMaxIdleMs, Value: "10000"})
-	silent, waiting, hungUp := h.connect(), h.connect(), h.connect()
+	h := newTestNode(t, 1, config.Entry{Name: config.ConnectionsMaxIdleMs, Value: "10000"})
+	silent, waiting, closing := h.connect(), h.connect(), h.connect()
 	pass := func(d time.Duration) {
 		until := h.loop.Now().Plus(d)
 		for h.loop.Now() < until {
@@ -22,18 +22,18 @@ func TestIdleConnectionsAreClosed(t *testing.T) {
 		}
 	}
 	waiting.receive(h.fetchWaiting(0, 10*idle, 1))
-	hungUp.receive([]byte{0, byte(wire.KeyFetch), 0, 13, 0, 0, 0, 1}) // and no more
-	h.settle()
-	if !hungUp.ending || hungUp.closed {
-		t.Fatalf("half a request: ending %v, closed %v", hungUp.ending, hungUp.closed)
+	closing.receive([]byte{0, byte(wire.KeyFetch), 0, 13, 0, 0, 0, 1}) // and no more
+	h.runUntilIdle()
+	if !closing.closing || closing.closed {
+		t.Fatalf("half a request: ending %v, closed %v", closing.closing, closing.closed)
 	}
 	pass(idle / 2)
-	if silent.closed || hungUp.closed {
+	if silent.closed || closing.closed {
 		t.Error("a connection was closed before its time")
 	}
 	pass(idle)
-	if !silent.closed || !hungUp.closed || waiting.closed {
-		t.Errorf("closed: silent %v, hung up %v, waiting %v", silent.closed, hungUp.closed,
+	if !silent.closed || !closing.closed || waiting.closed {
+		t.Errorf("closed: silent %v, hung up %v, waiting %v", silent.closed, closing.closed,
 			waiting.closed)
 	}
 }

@@ -30,8 +30,8 @@ func (s *Shard) DecidesFrom() (kafka.Offset, bool) {
 
 // Replica is the shard's replica of a partition, or nil.
 func (s *Shard) Replica(id kafka.TopicPartition) *replica.Replica {
-	if host := s.partitions.Get(id); host != nil && !host.Retired {
-		return host.Replica
+	if hosted := s.partitions.Get(id); hosted != nil && !hosted.Retired {
+		return hosted.Replica
 	}
 	return nil
 }

@@ -12,12 +12,12 @@ func (s *Shard) scrubLogs(t *task.Task) {
 	if s.ctx.Index() == 0 {
 		s.cluster.ScrubMetadata(t)
 	}
-	for i, host := range s.partitions.All() {
+	for i, hosted := range s.partitions.All() {
 		if i%shard.PartitionsPerTurn == shard.PartitionsPerTurn-1 {
 			t.Yield()
 		}
-		s.scrubber.ScrubLog(t, host.Partition, host.Log, func(from, end kafka.Offset, err error) {
-			s.replication.ReportVerified(host, from, end, err)
+		s.scrubber.ScrubLog(t, hosted.Partition, hosted.Log, func(from, end kafka.Offset, err error) {
+			s.replication.ReportVerified(hosted, from, end, err)
 		})
 	}
 }

@@ -18,9 +18,9 @@ import (
 
 // A topic that was made is reported as made, although the disk has no room for a snapshot of the
 // metadata just then. What was written of the snapshot is removed, and the next one is whole.
-func TestASnapshotWithoutRoom(t *testing.T) {
-	h := newHall(t, 1, config.Entry{Name: config.MetadataSnapshotBytes, Value: "1"})
-	disk := h.shard.ctx.World.Disk.(*tapeDisk)
+func TestSnapshotOnFullDisk(t *testing.T) {
+	h := newTestNode(t, 1, config.Entry{Name: config.MetadataSnapshotBytes, Value: "1"})
+	disk := h.shard.ctx.World.Disk.(*ringDisk)
 	c := h.connect()
 	create := func(name string) kafka.ErrorCode {
 		q := kmsg.NewPtrCreateTopicsRequest()
@@ -30,14 +30,14 @@ func TestASnapshotWithoutRoom(t *testing.T) {
 		q.Topics = append(q.Topics, topic)
 		r := kmsg.NewPtrCreateTopicsResponse()
 		r.Version = q.Version
-		if err := r.ReadFrom(c.ask(q, wire.KeyCreateTopics)); err != nil {
+		if err := r.ReadFrom(c.roundTrip(q, wire.KeyCreateTopics)); err != nil {
 			t.Fatal(err)
 		}
 		return kafka.ErrorCode(r.Topics[0].ErrorCode)
 	}
 	// newest is the newest snapshot, and partial what there is of others.
 	newest := func() (snapshot string, partial int) {
-		h.settle()
+		h.runUntilIdle()
 		entries, err := disk.List(h.shard.cluster.MetadataLog().Dir())
 		if err != nil {
 			t.Fatal(err)
@@ -80,8 +80,8 @@ func TestASnapshotWithoutRoom(t *testing.T) {
 
 // The process that renamed the snapshot may have been killed before it synced the directory.
 func TestASnapshotIsDurableBeforeItReplacesTheLog(t *testing.T) {
-	h := newHall(t, 1)
-	disk, l := h.shard.ctx.World.Disk.(*tapeDisk), h.shard.cluster.MetadataLog()
+	h := newTestNode(t, 1)
+	disk, l := h.shard.ctx.World.Disk.(*ringDisk), h.shard.cluster.MetadataLog()
 	end, synced := l.LogEndOffset(), false
 	disk.Before = func(op disktest.Op) error {
 		synced = synced || op.Kind == "syncdir" && op.Name == l.Dir()
@@ -95,7 +95,7 @@ func TestASnapshotIsDurableBeforeItReplacesTheLog(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	h.settle()
+	h.runUntilIdle()
 	if l.LogStartOffset() != end+10 {
 		t.Errorf("the log starts at %d, want %d", l.LogStartOffset(), end+10)
 	}

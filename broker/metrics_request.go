@@ -14,8 +14,8 @@ import (
 	"odradek/core/wire"
 )
 
-// offsetsPatience is how long another broker may take to tell the offsets of its partitions.
-const offsetsPatience = 2 * time.Second
+// listOffsetsTimeout is how long another broker may take to tell the offsets of its partitions.
+const listOffsetsTimeout = 2 * time.Second
 
 // AskForMetrics answers a request of the node's metrics endpoint, which reads offsets and groups
 // as a client does but passes no listener, and so needs no certificate, login or ACL. payload is a
@@ -34,7 +34,7 @@ func (s *Shard) AskForMetrics(to env.Address, payload []byte, done func(frame []
 		done(nil)
 		return
 	}
-	if versions, is := body.(*kmsg.ApiVersionsRequest); is {
+	if versions, ok := body.(*kmsg.ApiVersionsRequest); ok {
 		versions.ClusterID = nil // it would be refused for naming another broker
 	}
 	caller := &kafka.Caller{Principal: acl.Node()}
@@ -48,7 +48,7 @@ func (s *Shard) AskForMetrics(to env.Address, payload []byte, done func(frame []
 	s.ctx.World.Loop.Spawn("ask for metrics", func(t *task.Task) {
 		var response kmsg.Response
 		if header.Key == wire.KeyListOffsets && s.ctx.Node.Cluster != nil {
-			response = s.askOtherBroker(t, to, body)
+			response = s.sendToBroker(t, to, body)
 		}
 		if response == nil && !s.ctx.Stopping {
 			response = s.handlers[header.Key](t, q)
@@ -70,8 +70,8 @@ func isForMetrics(key int16) bool {
 	return false
 }
 
-// askOtherBroker returns nil unless the address is another broker's, and that one answers.
-func (s *Shard) askOtherBroker(t *task.Task, to env.Address, q kmsg.Request) kmsg.Response {
+// sendToBroker returns nil unless the address is another broker's, and that one answers.
+func (s *Shard) sendToBroker(t *task.Task, to env.Address, q kmsg.Request) kmsg.Response {
 	for broker := range s.ctx.Image.Brokers() {
 		if at, _ := s.ctx.BrokerAddress(broker.ID); at != to || broker.ID == s.ctx.Node.NodeID {
 			continue
@@ -79,7 +79,7 @@ func (s *Shard) askOtherBroker(t *task.Task, to env.Address, q kmsg.Request) kms
 		p := s.dialer.NewBrokerPeer(to, fmt.Sprintf("broker-%d-metrics", s.ctx.Node.NodeID))
 		p.Expect(s.ctx.ClusterID, broker.ID)
 		defer p.Close()
-		response, _ := p.Ask(t, q, t.Now().Plus(offsetsPatience)) // nil with an error
+		response, _ := p.Ask(t, q, t.Now().Plus(listOffsetsTimeout)) // nil with an error
 		return response
 	}
 	return nil

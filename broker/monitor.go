@@ -70,7 +70,7 @@ func (m *Monitor) Check() {
 func (m *Monitor) NotReady() string {
 	s := m.shard
 	switch {
-	case s.stopAsked:
+	case s.stopRequested:
 		return "shutting down: " + s.shutdownStage()
 	case !s.ctx.Serving:
 		return "starting: " + s.startupStage()
@@ -102,11 +102,11 @@ func (s *Shard) shutdownStage() string {
 
 func (m *Monitor) checkLifecycle() {
 	s := m.shard
-	if !m.lifecycle.due(s.ctx.World, s.stopAsked || !s.ctx.Serving) {
+	if !m.lifecycle.due(s.ctx.World, s.stopRequested || !s.ctx.Serving) {
 		return
 	}
 	message, name, stage := "startup is waiting", startTask, s.startupStage()
-	if s.stopAsked {
+	if s.stopRequested {
 		message, name, stage = "shutdown is waiting", stopTask, s.shutdownStage()
 	}
 	attrs := []any{"cause", stage}
@@ -131,7 +131,7 @@ func (m *Monitor) checkQuorum() {
 		m.quorum.log(s.ctx.World, "no quorum leader", "voters", voters, "epoch", q.Epoch(),
 			"remedy", "start a majority of the voters and check that this node can reach them")
 	}
-	if m.fenced.due(s.ctx.World, s.ctx.Serving && !s.stopAsked && s.cluster.IsFenced()) {
+	if m.fenced.due(s.ctx.World, s.ctx.Serving && !s.stopRequested && s.cluster.IsFenced()) {
 		m.fenced.log(s.ctx.World, "this broker is fenced",
 			"cause", "the controller receives no heartbeats, or this broker's metadata lags")
 	}

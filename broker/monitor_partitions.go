@@ -20,17 +20,17 @@ type partitionWaits struct {
 // partitionWait lasts until the coordinator is loaded and the high watermark has reached offset.
 type partitionWait struct {
 	wait
-	host   *partitions.Hosted
+	hosted *partitions.Hosted
 	epoch  kafka.LeaderEpoch
 	offset kafka.Offset
 }
 
 func (p *partitionWaits) check(s *Shard) {
 	p.waits = slices.DeleteFunc(p.waits, func(w partitionWait) bool {
-		if w.lasts(s) {
+		if w.isPending(s) {
 			return false
 		}
-		delete(p.followed, w.host)
+		delete(p.followed, w.hosted)
 		return true
 	})
 	p.scan(s)
@@ -47,24 +47,24 @@ func (p *partitionWaits) scan(s *Shard) {
 	}
 	list, added := s.partitions.Unsorted() // All would sort them
 	for range min(len(list)+len(added), shard.PartitionsPerTurn-len(p.waits)) {
-		var host *partitions.Hosted
+		var hosted *partitions.Hosted
 		if p.cursor = (p.cursor + 1) % (len(list) + len(added)); p.cursor < len(list) {
-			host = list[p.cursor]
+			hosted = list[p.cursor]
 		} else {
-			host = added[p.cursor-len(list)]
+			hosted = added[p.cursor-len(list)]
 		}
-		if host.Retired || !host.Leads() || p.followed[host] {
+		if hosted.Retired || !hosted.Leads() || p.followed[hosted] {
 			continue
 		}
-		w := partitionWait{host: host, epoch: host.Epoch(), offset: host.Log.LogEndOffset()}
-		if w.lasts(s) {
-			p.waits, p.followed[host] = append(p.waits, w), true
+		w := partitionWait{hosted: hosted, epoch: hosted.Epoch(), offset: hosted.Log.LogEndOffset()}
+		if w.isPending(s) {
+			p.waits, p.followed[hosted] = append(p.waits, w), true
 		}
 	}
 }
 
-func (w *partitionWait) lasts(s *Shard) bool {
-	h := w.host
+func (w *partitionWait) isPending(s *Shard) bool {
+	h := w.hosted
 	if h.Retired || !h.Leads() || h.Epoch() != w.epoch {
 		return false
 	}
@@ -73,7 +73,7 @@ func (w *partitionWait) lasts(s *Shard) bool {
 }
 
 func (w *partitionWait) explain(s *Shard) {
-	h := w.host
+	h := w.hosted
 	attrs := []any{"topic", h.Topic, "partition", h.Partition.Partition}
 	switch {
 	case h.HighWatermark() >= w.offset:

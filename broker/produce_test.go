@@ -14,46 +14,46 @@ import (
 	"odradek/replica"
 )
 
-// ask sends one request and returns its answer, without length and header.
-func (c *guest) ask(q kmsg.Request, key int16) []byte {
-	c.kept = c.kept[:0]
-	before := c.answers
+// roundTrip sends one request and returns its answer, without length and header.
+func (c *testConn) roundTrip(q kmsg.Request, key int16) []byte {
+	c.output = c.output[:0]
+	before := c.responses
 	c.receive(frameOf(q, key))
-	for i := 0; c.answers == before && i < 1000; i++ {
-		c.hall.turn()
+	for i := 0; c.responses == before && i < 1000; i++ {
+		c.node.turn()
 	}
 	header := 8
 	if q.IsFlexible() {
 		header++
 	}
-	if len(c.kept) < header {
-		c.hall.t.Fatalf("no answer to %s", kmsg.NameForKey(key))
+	if len(c.output) < header {
+		c.node.t.Fatalf("no answer to %s", kmsg.NameForKey(key))
 	}
-	return c.kept[header:]
+	return c.output[header:]
 }
 
 // produceCode produces one record and returns the partition's error.
-func (c *guest) produceCode(version int16, id kafka.TopicID) kafka.ErrorCode {
+func (c *testConn) produceCode(version int16, id kafka.TopicID) kafka.ErrorCode {
 	q := kmsg.NewPtrProduceRequest()
-	frame := c.hall.produce(version, 0)
-	header := 8 + 2 + len("hall") + 1
+	frame := c.node.produce(version, 0)
+	header := 8 + 2 + len("test") + 1
 	q.Version = version
 	if err := q.ReadFrom(frame[header:]); err != nil {
-		c.hall.t.Fatal(err)
+		c.node.t.Fatal(err)
 	}
 	q.Topics[0].TopicID = id
 	r := kmsg.NewPtrProduceResponse()
 	r.Version = version
-	if err := r.ReadFrom(c.ask(q, wire.KeyProduce)); err != nil {
-		c.hall.t.Fatal(err)
+	if err := r.ReadFrom(c.roundTrip(q, wire.KeyProduce)); err != nil {
+		c.node.t.Fatal(err)
 	}
 	return kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode)
 }
 
 // A connection remembers the topic that it named last, and must not when that is
 // gone or another one of its name has come.
-func TestARememberedTopicMayGo(t *testing.T) {
-	h := newHall(t, 1)
+func TestCachedTopicRouteIsInvalidated(t *testing.T) {
+	h := newTestNode(t, 1)
 	old, c := h.topic, h.connect()
 	check := func(when string, version int16, id kafka.TopicID, want kafka.ErrorCode) {
 		t.Helper()
@@ -63,45 +63,45 @@ func TestARememberedTopicMayGo(t *testing.T) {
 	}
 	remove := kmsg.NewPtrDeleteTopicsRequest()
 	remove.Version, remove.TimeoutMillis = 5, 1000
-	remove.TopicNames = []string{hallTopic}
+	remove.TopicNames = []string{testTopic}
 	for range 2 { // what was asked for last is remembered
 		check("there", 9, old, kafka.None)
 	}
-	c.ask(remove, wire.KeyDeleteTopics)
+	c.roundTrip(remove, wire.KeyDeleteTopics)
 	check("deleted", 9, old, kafka.ErrUnknownTopicOrPartition)
 	h.createTopic(1)
 	check("made again", 9, h.topic, kafka.None)
 	check("made again", 13, h.topic, kafka.None)
 	check("made again", 13, old, kafka.ErrUnknownTopicID)
 	check("made again", 13, h.topic, kafka.None)
-	c.ask(remove, wire.KeyDeleteTopics)
+	c.roundTrip(remove, wire.KeyDeleteTopics)
 	check("deleted again", 13, h.topic, kafka.ErrUnknownTopicID)
 }
 
 // When its time is over, a request is answered for what is known: what is not yet
 // acknowledged has timed out, with its base offset; the others have their outcome.
-func TestAnUnfinishedProduceIsAnswered(t *testing.T) {
-	h := newHall(t, 2)
+func TestProduceTimeout(t *testing.T) {
+	h := newTestNode(t, 2)
 	// Partition 0 gets an ISR member that never fetches.
 	r, self := h.shard.Replica(kafka.TopicPartition{Topic: h.topic}), h.shard.ctx.Node.NodeID
 	both := []kafka.BrokerID{self, self + 1}
 	r.Assign(h.Now(), replica.Assignment{Leader: self, Epoch: r.Epoch() + 1, Version: 1,
 		Replicas: both, ISR: both})
-	h.send(0, shortBatch(7, 0)).expect("acks=1", kafka.None, 0)
+	h.send(0, smallBatch(7, 0)).expect("acks=1", kafka.None, 0)
 	q := &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 1000,
-		Topics: []kmsg.ProduceRequestTopic{{Topic: "without partitions"}, {Topic: hallTopic}}}
+		Topics: []kmsg.ProduceRequestTopic{{Topic: "without partitions"}, {Topic: testTopic}}}
 	for _, p := range []int32{0, 1, 7} {
 		q.Topics[1].Partitions = append(q.Topics[1].Partitions,
-			kmsg.ProduceRequestTopicPartition{Partition: p, Records: shortBatch(8, 0)})
+			kmsg.ProduceRequestTopicPartition{Partition: p, Records: smallBatch(8, 0)})
 	}
 	c := h.connect()
 	c.receive(frameOf(q, wire.KeyProduce))
-	if h.settle(); c.answers > 0 {
+	if h.runUntilIdle(); c.responses > 0 {
 		t.Fatal("the response came before the timeout")
 	}
 	h.loop.Turn(h.Now().Plus(2 * time.Second))
 	response := &kmsg.ProduceResponse{Version: q.Version}
-	if err := response.ReadFrom(c.kept[9:]); err != nil || len(response.Topics) != 1 {
+	if err := response.ReadFrom(c.output[9:]); err != nil || len(response.Topics) != 1 {
 		t.Fatal(err, response.Topics)
 	}
 	for i, want := range []struct {
@@ -120,18 +120,18 @@ func TestAnUnfinishedProduceIsAnswered(t *testing.T) {
 // A batch that max.message.bytes allows may be too large for the journal: the answer says
 // which of the two it was.
 func TestABatchTooLargeForTheJournal(t *testing.T) {
-	h := newHall(t, 1, config.Entry{Name: "message.max.bytes", Value: "20000000"})
+	h := newTestNode(t, 1, config.Entry{Name: "message.max.bytes", Value: "20000000"})
 	b := batch.NewBuilder()
 	b.Append(1_700_000_000_000, nil, make([]byte, 9<<20))
 	q := kmsg.NewPtrProduceRequest()
 	q.Version, q.Acks, q.TimeoutMillis = 9, 1, 1000
 	topic, partition := kmsg.NewProduceRequestTopic(), kmsg.NewProduceRequestTopicPartition()
-	topic.Topic, partition.Records = hallTopic, b.Build()
+	topic.Topic, partition.Records = testTopic, b.Build()
 	topic.Partitions = append(topic.Partitions, partition)
 	q.Topics = append(q.Topics, topic)
 	r := kmsg.NewPtrProduceResponse()
 	r.Version = q.Version
-	if err := r.ReadFrom(h.connect().ask(q, wire.KeyProduce)); err != nil {
+	if err := r.ReadFrom(h.connect().roundTrip(q, wire.KeyProduce)); err != nil {
 		t.Fatal(err)
 	}
 	got := r.Topics[0].Partitions[0]

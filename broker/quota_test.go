@@ -12,30 +12,30 @@ import (
 )
 
 // exchangeFrame sends a frame and decodes the answer as that to a request.
-func (c *guest) exchangeFrame(frame []byte, q kmsg.Request) kmsg.Response {
-	c.hall.t.Helper()
-	c.kept = c.kept[:0]
+func (c *testConn) exchangeFrame(frame []byte, q kmsg.Request) kmsg.Response {
+	c.node.t.Helper()
+	c.output = c.output[:0]
 	c.receive(frame)
-	for i := 0; len(c.kept) == 0 && i < 1000; i++ {
-		c.hall.turn()
+	for i := 0; len(c.output) == 0 && i < 1000; i++ {
+		c.node.turn()
 	}
-	response, body := q.ResponseKind(), c.kept[8:]
+	response, body := q.ResponseKind(), c.output[8:]
 	if q.IsFlexible() {
 		body = body[1:]
 	}
 	if err := response.ReadFrom(body); err != nil {
-		c.hall.t.Fatal(err)
+		c.node.t.Fatal(err)
 	}
 	return response
 }
 
-func exchange[R kmsg.Response](c *guest, q kmsg.Request) R {
+func exchange[R kmsg.Response](c *testConn, q kmsg.Request) R {
 	return c.exchangeFrame(frameOf(q, q.Key()), q).(R)
 }
 
-func (c *guest) muted() bool { return c.paused }
+func (c *testConn) muted() bool { return c.paused }
 
-func (h *hall) setQuota(entity, name string, kind quota.Kind, value float64) {
+func (h *testNode) setQuota(entity, name string, kind quota.Kind, value float64) {
 	h.t.Helper()
 	r := exchange[*kmsg.AlterClientQuotasResponse](h.connect(), &kmsg.AlterClientQuotasRequest{
 		Entries: []kmsg.AlterClientQuotasRequestEntry{{
@@ -47,16 +47,16 @@ func (h *hall) setQuota(entity, name string, kind quota.Kind, value float64) {
 }
 
 func TestFetchQuotaCountsRecordsAndOutlivesTheConnection(t *testing.T) {
-	h := newHall(t, 1)
+	h := newTestNode(t, 1)
 	c := h.connect()
 	for range 20 {
 		c.receive(h.produce(9, 0))
 	}
-	h.settle()
+	h.runUntilIdle()
 	h.setQuota(quota.User, "ANONYMOUS", quota.Fetch, 1000)
 	c.receive(h.fetch(0, 0))
 	c.receive(h.fetch(0, 0))
-	if h.settle(); !c.muted() || c.spliced < 1000 || c.spliced > 2000 {
+	if h.runUntilIdle(); !c.muted() || c.spliced < 1000 || c.spliced > 2000 {
 		t.Fatalf("muted: %v, after %d bytes", c.muted(), c.spliced)
 	}
 	again := h.connect()
@@ -71,8 +71,8 @@ func TestFetchQuotaCountsRecordsAndOutlivesTheConnection(t *testing.T) {
 }
 
 func TestRequestTimeIsMeasuredAndItsThrottleCapped(t *testing.T) {
-	h := newHall(t, 1)
-	h.setQuota(quota.ClientID, "hall", quota.RequestTime, 1)
+	h := newTestNode(t, 1)
+	h.setQuota(quota.ClientID, "test", quota.RequestTime, 1)
 	clock := h.Now()
 	h.shard.ctx.World.ReadClock = func() kafka.Instant {
 		clock = clock.Plus(40 * time.Millisecond)
@@ -87,16 +87,16 @@ func TestRequestTimeIsMeasuredAndItsThrottleCapped(t *testing.T) {
 	}
 }
 
-func TestConnectionsOverTheRateOfTheirAddressAreClosed(t *testing.T) {
-	h := newHall(t, 1)
+func TestIPConnectionRateClosesConnections(t *testing.T) {
+	h := newTestNode(t, 1)
 	h.setQuota(quota.IP, "::ffff:127.0.0.1", quota.Connections, 1)
-	var all []*guest
+	var all []*testConn
 	for range 20 {
 		all = append(all, h.connect())
 	}
 	h.loop.Turn(h.Now().Plus(time.Second))
 	for i, c := range all {
-		if refused := i > 10; c.closed != refused || c.muted() != refused {
+		if rejected := i > 10; c.closed != rejected || c.muted() != rejected {
 			t.Errorf("connection %d: closed %v, muted %v", i, c.closed, c.muted())
 		}
 	}
@@ -105,11 +105,11 @@ func TestConnectionsOverTheRateOfTheirAddressAreClosed(t *testing.T) {
 	}
 }
 
-func TestConnectionsOverTheRateOfTheNodeWait(t *testing.T) {
+func TestBrokerConnectionRateDelaysConnections(t *testing.T) {
 	const rate = config.MaxConnectionCreationRate
 	for _, name := range []string{rate, config.ListenerSetting("PLAINTEXT", rate)} {
-		h := newHall(t, 1, config.Entry{Name: name, Value: "1"})
-		var all []*guest
+		h := newTestNode(t, 1, config.Entry{Name: name, Value: "1"})
+		var all []*testConn
 		for range 30 {
 			all = append(all, h.connect())
 		}
@@ -122,19 +122,19 @@ func TestConnectionsOverTheRateOfTheNodeWait(t *testing.T) {
 	}
 }
 
-func TestMutationQuotaMutesOldVersionsAndRefusesNewOnes(t *testing.T) {
-	h := newHall(t, 1)
-	h.setQuota(quota.ClientID, "hall", quota.Mutations, 5)
+func TestMutationQuotaMutesOldVersionsAndRejectsNewOnes(t *testing.T) {
+	h := newTestNode(t, 1)
+	h.setQuota(quota.ClientID, "test", quota.Mutations, 5)
 	c := h.connect()
 	grown := exchange[*kmsg.CreatePartitionsResponse](c, &kmsg.CreatePartitionsRequest{Version: 2,
-		ValidateOnly: true, Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: hallTopic, Count: 101}}})
+		ValidateOnly: true, Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: testTopic, Count: 101}}})
 	if grown.Topics[0].ErrorCode != 0 || grown.ThrottleMillis != 9000 || !c.muted() {
 		t.Errorf("100 partitions with a burst of 55: %+v", grown)
 	}
 	deleted := exchange[*kmsg.DeleteTopicsResponse](h.connect(),
-		&kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{hallTopic}})
+		&kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{testTopic}})
 	if deleted.Topics[0].ErrorCode != int16(kafka.ErrThrottlingQuotaExceeded) ||
-		h.shard.ctx.Image.Topic(hallTopic) == nil {
+		h.shard.ctx.Image.Topic(testTopic) == nil {
 		t.Errorf("a deletion over the quota: %+v", deleted)
 	}
 }
@@ -143,7 +143,7 @@ func TestQuotasAndMetricsAllocateNothing(t *testing.T) {
 	l := newLoad(t, 13, config.FlushBackground,
 		config.Entry{Name: config.MetricsListener, Value: "127.0.0.1:0"})
 	for _, kind := range []quota.Kind{quota.Produce, quota.Fetch, quota.RequestTime} {
-		l.setQuota(quota.ClientID, "hall", kind, 1e12)
+		l.setQuota(quota.ClientID, "test", kind, 1e12)
 	}
 	round := func() { l.produceRound(); l.fetchRound(3) }
 	for range 20 {
@@ -154,9 +154,9 @@ func TestQuotasAndMetricsAllocateNothing(t *testing.T) {
 	}
 }
 
-func TestOnlyWhoMayActAsANodeIsExempt(t *testing.T) {
+func TestQuotaExemptionRequiresClusterAction(t *testing.T) {
 	for _, kind := range []quota.Kind{quota.Fetch, quota.RequestTime} {
-		h := newHall(t, 1, withAuthorizer()...)
+		h := newTestNode(t, 1, withAuthorizer()...)
 		value := map[quota.Kind]float64{quota.Fetch: 1, quota.RequestTime: 1e-6}[kind]
 		h.setQuota(quota.User, "ANONYMOUS", kind, value)
 		follower := &kmsg.FetchRequest{Version: 11, ReplicaID: 2, SessionEpoch: -1}
@@ -184,13 +184,13 @@ func BenchmarkCountedProduce(b *testing.B) {
 			}
 			l := newLoad(b, 13, config.FlushBackground, settings...)
 			if with == "quota" {
-				l.setQuota(quota.ClientID, "hall", quota.Produce, 1e12)
+				l.setQuota(quota.ClientID, "test", quota.Produce, 1e12)
 			}
 			for range 100 {
 				l.produceRound()
 			}
 			b.ResetTimer()
-			for n := 0; n < b.N; n += loadGuests * loadInFlight {
+			for n := 0; n < b.N; n += loadConnections * loadInFlight {
 				l.produceRound()
 			}
 		})

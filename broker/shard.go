@@ -49,8 +49,8 @@ type Shard struct {
 	certificates Certificates
 	// updates are the metadata images that wait to be applied, in order.
 	updates []cluster.ImageUpdate
-	// identified is set on shard 0 once meta.properties is read, and stopAsked by Stop.
-	identified, stopAsked bool
+	// identified is set on shard 0 once meta.properties is read, and stopRequested by Stop.
+	identified, stopRequested bool
 }
 
 // newShard builds the components and connects them.

@@ -5,8 +5,8 @@ import (
 	"odradek/core/task"
 )
 
-// closesAtATime is how many logs a shard closes at a time.
-const closesAtATime = 128
+// concurrentClosesMax is how many logs a shard closes at a time.
+const concurrentClosesMax = 128
 
 // Stop ends the node in good order: no more requests, every log and journal
 // closed as after a clean shutdown. Then done is called, on this shard, and told
@@ -14,10 +14,10 @@ const closesAtATime = 128
 // after a crash. It is called on shard 0, between tasks. Called again, it does nothing: of two
 // stops at a time, each could keep the partitions of one shard from the other.
 func (s *Shard) Stop(done func(clean bool)) {
-	if s.stopAsked {
+	if s.stopRequested {
 		return
 	}
-	s.stopAsked = true
+	s.stopRequested = true
 	s.ctx.World.Loop.Spawn(stopTask, func(t *task.Task) { done(s.stopAll(t)) })
 }
 
@@ -30,7 +30,7 @@ func (s *Shard) stopAll(t *task.Task) (clean bool) {
 	s.shards.OnAll(t, "stop serving", func(_ *task.Task, other *Shard) {
 		other.stopServing()
 	})
-	ends := make([]shardEnd, s.ctx.World.Shards.Count())
+	ends := make([]stopResult, s.ctx.World.Shards.Count())
 	s.shards.OnAll(t, "stop", func(t *task.Task, other *Shard) {
 		ends[other.ctx.Index()] = other.stop(t)
 	})
@@ -47,8 +47,8 @@ func (s *Shard) stopAll(t *task.Task) (clean bool) {
 	return s.store.MarkCleanShutdown(t, append(logs, s.store.Recovered.LeftMissing(logs)...)) == nil
 }
 
-// shardEnd is how a shard's part in a stop went.
-type shardEnd struct {
+// stopResult is how a shard's part in a stop went.
+type stopResult struct {
 	logs []log.Left
 	// clean is set when all that there was is closed: no log has failed while the shard
 	// served, and it had got so far as to serve.
@@ -62,7 +62,7 @@ func (s *Shard) stopServing() {
 	s.sessions.CloseListeners()
 }
 
-func (s *Shard) stop(t *task.Task) (end shardEnd) {
+func (s *Shard) stop(t *task.Task) (end stopResult) {
 	if s.store.Journal == nil {
 		return end // it stops before it has started
 	}
@@ -77,7 +77,7 @@ func (s *Shard) stop(t *task.Task) (end shardEnd) {
 	end.logs = make([]log.Left, len(logs))
 	// Each writes files of its own: one after the other, thousands of them took longer than a stop
 	// may.
-	task.Each(t, "close a log", len(logs), closesAtATime, func(t *task.Task, i int) {
+	task.Each(t, "close a log", len(logs), concurrentClosesMax, func(t *task.Task, i int) {
 		// The journal's failure is what the start after this one recovers from.
 		err := logs[i].Close(t)
 		left, ok := logs[i].Left()

@@ -15,7 +15,7 @@ import (
 )
 
 // subscribe replaces a subscription with settings, given as name, value, name, value.
-func (h *hall) subscribe(name string, settings ...string) kafka.ErrorCode {
+func (h *testNode) subscribe(name string, settings ...string) kafka.ErrorCode {
 	resource := kmsg.AlterConfigsRequestResource{ResourceType: 16, ResourceName: name}
 	for pair := range slices.Chunk(settings, 2) {
 		resource.Configs = append(resource.Configs,
@@ -27,16 +27,16 @@ func (h *hall) subscribe(name string, settings ...string) kafka.ErrorCode {
 }
 
 func TestTelemetryIsNotServedUnlessEnabled(t *testing.T) {
-	h := newHall(t, 1)
+	h := newTestNode(t, 1)
 	c := h.connect()
 	c.receive(frameOf(&kmsg.PushTelemetryRequest{}, wire.KeyPushTelemetry))
-	if code := h.subscribe("all", "metrics", "*"); !c.ending || code != kafka.ErrInvalidRequest {
-		t.Errorf("hung up: %v; a subscription: %v", c.ending, code)
+	if code := h.subscribe("all", "metrics", "*"); !c.closing || code != kafka.ErrInvalidRequest {
+		t.Errorf("hung up: %v; a subscription: %v", c.closing, code)
 	}
 }
 
 func TestTelemetry(t *testing.T) {
-	h := newHall(t, 1, config.Entry{Name: config.TelemetryEnable, Value: "true"})
+	h := newTestNode(t, 1, config.Entry{Name: config.TelemetryEnable, Value: "true"})
 	var received []string
 	h.telemetry = func(p *telemetry.Push) { received = append(received, string(p.Metrics)) }
 	expect := func(got, want kafka.ErrorCode) {
@@ -44,26 +44,28 @@ func TestTelemetry(t *testing.T) {
 			t.Errorf("%v, not %v", got, want)
 		}
 	}
-	expect(h.subscribe("a", "metrics", "x", "interval.ms", "1000", "match", "client_id=h.*"), 0)
+	expect(h.subscribe("a", "metrics", "x", "interval.ms", "1000", "match", "client_id=t.*"), 0)
 	expect(h.subscribe("b", "metrics", "y,x"), 0)
-	expect(h.subscribe("c", "metrics", "z", "match", "client_id=h"), 0)
+	expect(h.subscribe("c", "metrics", "z", "match", "client_id=t"), 0)
 	expect(h.subscribe("d", "interval.ms", "5"), kafka.ErrInvalidRequest)
 	expect(h.subscribe("d", "match", "client_id=("), kafka.ErrInvalidConfig)
-	c, told := h.connect(), &kmsg.GetTelemetrySubscriptionsResponse{}
+	c, subscription := h.connect(), &kmsg.GetTelemetrySubscriptionsResponse{}
 	get := func() *kmsg.GetTelemetrySubscriptionsResponse {
 		return exchange[*kmsg.GetTelemetrySubscriptionsResponse](c,
-			&kmsg.GetTelemetrySubscriptionsRequest{ClientInstanceID: told.ClientInstanceID})
+			&kmsg.GetTelemetrySubscriptionsRequest{ClientInstanceID: subscription.ClientInstanceID})
 	}
 	push := func(after time.Duration, codec batch.Codec, text []byte, last bool) kafka.ErrorCode {
 		h.loop.Turn(h.Now().Plus(after))
 		return kafka.ErrorCode(exchange[*kmsg.PushTelemetryResponse](c, &kmsg.PushTelemetryRequest{
-			ClientInstanceID: told.ClientInstanceID, SubscriptionID: told.SubscriptionID, Terminating: last,
+			ClientInstanceID: subscription.ClientInstanceID, SubscriptionID: subscription.SubscriptionID,
+			Terminating:     last,
 			CompressionType: int8(codec), Metrics: new(batch.Codecs).Compress(nil, batch.Gzip, 0, text),
 		}).ErrorCode)
 	}
-	told = get()
-	if !slices.Equal(told.RequestedMetrics, []string{"x", "y"}) || told.PushIntervalMillis != 1000 {
-		t.Fatalf("%+v", told)
+	subscription = get()
+	if !slices.Equal(subscription.RequestedMetrics, []string{"x", "y"}) ||
+		subscription.PushIntervalMillis != 1000 {
+		t.Fatalf("%+v", subscription)
 	}
 	expect(kafka.ErrorCode(get().ErrorCode), kafka.ErrThrottlingQuotaExceeded)
 	expect(push(0, batch.Gzip, []byte("first"), false), 0)
@@ -73,7 +75,7 @@ func TestTelemetry(t *testing.T) {
 	expect(push(time.Second, 9, nil, false), kafka.ErrUnsupportedCompressionType)
 	expect(h.subscribe("b"), 0)
 	expect(push(0, batch.Gzip, nil, false), kafka.ErrUnknownSubscriptionID)
-	told, c = get(), h.connect()
+	subscription, c = get(), h.connect()
 	expect(push(0, batch.Gzip, []byte("reconnected"), false), 0)
 	expect(push(0, batch.Gzip, []byte("last"), true), 0)
 	expect(push(time.Second, batch.Gzip, nil, false), kafka.ErrInvalidRequest)

@@ -35,25 +35,26 @@ func New(ctx *shard.Context, cluster Cluster) *Control {
 // forwarded is authorized again by the active controller. access_data.go has Produce, Fetch and
 // OffsetCommit.
 
-func (s *Control) Guard(caller *kafka.Caller, atControllers bool) *authorize.Guard {
-	return &authorize.Guard{Authorizer: s.Authorizer(atControllers), Caller: caller,
-		View: s.View(s.ACLImage(atControllers)), Audit: s.AuditLog(), AtControllers: atControllers}
+func (s *Control) Guard(caller *kafka.Caller, controllerListener bool) *authorize.Guard {
+	return &authorize.Guard{Authorizer: s.Authorizer(controllerListener), Caller: caller,
+		View: s.View(s.ACLImage(controllerListener)), Audit: s.AuditLog(),
+		AtControllers: controllerListener}
 }
 
 // ACLImage is the metadata whose ACLs hold at a listener. The active controller has all that is
 // committed, also before its node serves clients.
-func (s *Control) ACLImage(atControllers bool) *image.Image {
-	if atControllers && s.cluster.ControllerImage() != nil {
+func (s *Control) ACLImage(controllerListener bool) *image.Image {
+	if controllerListener && s.cluster.ControllerImage() != nil {
 		return s.cluster.ControllerImage()
 	}
 	return s.Image
 }
 
 // Authorizer has no ACLs while the node starts: those on its disk may have been revoked since.
-func (s *Control) Authorizer(atControllers bool) acl.Authorizer {
+func (s *Control) Authorizer(controllerListener bool) acl.Authorizer {
 	a := acl.Authorizer{Settings: s.Node.Authorization.Settings}
-	if s.Serving || atControllers && s.cluster.ControllerImage() != nil {
-		a.Entries = s.ACLImage(atControllers).ACLs()
+	if s.Serving || controllerListener && s.cluster.ControllerImage() != nil {
+		a.Entries = s.ACLImage(controllerListener).ACLs()
 	}
 	return a
 }

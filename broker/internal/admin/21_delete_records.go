@@ -23,64 +23,64 @@ func (s *Handler) deleteRecords(t *task.Task, _ *session.Request,
 	response := kmsg.NewPtrDeleteRecordsResponse()
 	var ids []kafka.TopicPartition
 	var before []kafka.Offset
-	var answers []*kmsg.DeleteRecordsResponseTopicPartition
+	var results []*kmsg.DeleteRecordsResponseTopicPartition
 	for _, topic := range body.Topics {
 		if len(topic.Partitions) == 0 {
 			continue
 		}
-		partitions := lastMentions(topic.Partitions)
-		answer := kmsg.NewDeleteRecordsResponseTopic()
-		answer.Topic = topic.Topic
-		answer.Partitions = make([]kmsg.DeleteRecordsResponseTopicPartition, len(partitions))
-		response.Topics = append(response.Topics, answer)
+		partitions := deduplicatePartitions(topic.Partitions)
+		result := kmsg.NewDeleteRecordsResponseTopic()
+		result.Topic = topic.Topic
+		result.Partitions = make([]kmsg.DeleteRecordsResponseTopicPartition, len(partitions))
+		response.Topics = append(response.Topics, result)
 		for i, partition := range partitions {
-			place := &answer.Partitions[i]
-			*place = kmsg.NewDeleteRecordsResponseTopicPartition()
-			place.Partition, place.LowWatermark = partition.Partition, int64(kafka.NoOffset)
+			entry := &result.Partitions[i]
+			*entry = kmsg.NewDeleteRecordsResponseTopicPartition()
+			entry.Partition, entry.LowWatermark = partition.Partition, int64(kafka.NoOffset)
 			id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition.Partition))
 			if !known {
-				place.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
+				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 				continue
 			}
-			ids, answers = append(ids, id), append(answers, place)
+			ids, results = append(ids, id), append(results, entry)
 			before = append(before, kafka.Offset(partition.Offset))
 		}
 	}
 	deadlines := make([]kafka.Instant, s.World.Shards.Count()) // each shard has its own clock
-	s.partitions.AtPartitions(t, "DeleteRecords", ids, func(t *task.Task, host *partitions.Hosted,
+	s.partitions.AtPartitions(t, "DeleteRecords", ids, func(t *task.Task, hosted *partitions.Hosted,
 		code kafka.ErrorCode, i int) {
 		var start kafka.Offset
-		if host != nil {
+		if hosted != nil {
 			deadline := &deadlines[partitions.OwnerOf(ids[i], len(deadlines))]
 			if *deadline == 0 {
 				*deadline = t.Now().Plus(kafka.Milliseconds(int64(body.TimeoutMillis)))
 			}
-			start, code = deleteBefore(t, host, before[i], *deadline)
+			start, code = deleteBefore(t, hosted, before[i], *deadline)
 		}
-		answers[i].ErrorCode = int16(code)
+		results[i].ErrorCode = int16(code)
 		if code == kafka.None {
-			answers[i].LowWatermark = int64(start)
+			results[i].LowWatermark = int64(start)
 		}
 	})
 	return response
 }
 
-// lastMentions returns each partition once: the last time that it is named
+// deduplicatePartitions returns each partition once: the last time that it is named
 // counts, in the place of the first.
-func lastMentions(
+func deduplicatePartitions(
 	named []kmsg.DeleteRecordsRequestTopicPartition,
 ) []kmsg.DeleteRecordsRequestTopicPartition {
-	places := make(map[int32]int, len(named))
-	var once []kmsg.DeleteRecordsRequestTopicPartition
+	indexes := make(map[int32]int, len(named))
+	var unique []kmsg.DeleteRecordsRequestTopicPartition
 	for _, p := range named {
-		if at, again := places[p.Partition]; again {
-			once[at] = p
+		if at, duplicate := indexes[p.Partition]; duplicate {
+			unique[at] = p
 			continue
 		}
-		places[p.Partition] = len(once)
-		once = append(once, p)
+		indexes[p.Partition] = len(unique)
+		unique = append(unique, p)
 	}
-	return once
+	return unique
 }
 
 // deleteRecords moves one partition's logStartOffset, on the shard that owns it.

@@ -8,8 +8,8 @@ import (
 	"odradek/core/task"
 )
 
-// aclsBesideFrom is from how many ACLs on they are searched beside the shard.
-const aclsBesideFrom = 10_000
+// workerACLsMin is from how many ACLs on they are searched beside the shard.
+const workerACLsMin = 10_000
 
 // DescribeAcls (key 29) lists the ACLs that a filter selects, as this shard has them. Without an
 // authorizer it is SECURITY_DISABLED.
@@ -19,7 +19,7 @@ func (s *Handler) describeACLs(t *task.Task, q *session.Request,
 	body *kmsg.DescribeACLsRequest) (response kmsg.Response) {
 	view := s.View(s.Image)
 	describe := func() { response = controller.DescribeACLs(view, q.Caller, body) }
-	if view.Image.ACLs().Len() < aclsBesideFrom {
+	if view.Image.ACLs().Len() < workerACLsMin {
 		describe()
 	} else {
 		s.World.Beside(t, describe)

@@ -10,7 +10,8 @@ import (
 
 // CreateAcls (key 30) is decided by the controller: see controller.CreateACLs. A node without an
 // authorizer refuses it by itself. Versions as of DescribeAcls.
-func (s *Handler) createACLs(t *task.Task, q *session.Request, body *kmsg.CreateACLsRequest) kmsg.Response {
+func (s *Handler) createACLs(t *task.Task, q *session.Request,
+	body *kmsg.CreateACLsRequest) kmsg.Response {
 	if s.Node.Authorization != nil {
 		return s.forward(t, q)
 	}

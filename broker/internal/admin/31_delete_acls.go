@@ -10,7 +10,8 @@ import (
 
 // DeleteAcls (key 31) is decided by the controller: see controller.DeleteACLs. A node without an
 // authorizer refuses it by itself. Versions as of DescribeAcls.
-func (s *Handler) deleteACLs(t *task.Task, q *session.Request, body *kmsg.DeleteACLsRequest) kmsg.Response {
+func (s *Handler) deleteACLs(t *task.Task, q *session.Request,
+	body *kmsg.DeleteACLsRequest) kmsg.Response {
 	if s.Node.Authorization != nil {
 		return s.forward(t, q)
 	}

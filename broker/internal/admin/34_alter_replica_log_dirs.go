@@ -22,29 +22,29 @@ func (s *Handler) alterReplicaLogDirs(_ *task.Task, _ *session.Request,
 	topics := map[string]int{}
 	partitions := map[namedPartition]int{}
 	for _, dir := range body.Dirs {
-		for _, asked := range dir.Topics {
-			if len(asked.Partitions) == 0 {
+		for _, requested := range dir.Topics {
+			if len(requested.Partitions) == 0 {
 				continue
 			}
-			at, again := topics[asked.Topic]
-			if !again {
+			at, duplicate := topics[requested.Topic]
+			if !duplicate {
 				at = len(response.Topics)
-				topics[asked.Topic] = at
-				answer := kmsg.NewAlterReplicaLogDirsResponseTopic()
-				answer.Topic = asked.Topic
-				response.Topics = append(response.Topics, answer)
+				topics[requested.Topic] = at
+				result := kmsg.NewAlterReplicaLogDirsResponseTopic()
+				result.Topic = requested.Topic
+				response.Topics = append(response.Topics, result)
 			}
-			answer := &response.Topics[at]
-			for _, p := range asked.Partitions {
-				name := namedPartition{asked.Topic, p}
-				place, again := partitions[name]
-				if !again {
-					place = len(answer.Partitions)
-					partitions[name] = place
-					answer.Partitions = append(answer.Partitions,
+			result := &response.Topics[at]
+			for _, p := range requested.Partitions {
+				name := namedPartition{requested.Topic, p}
+				index, duplicate := partitions[name]
+				if !duplicate {
+					index = len(result.Partitions)
+					partitions[name] = index
+					result.Partitions = append(result.Partitions,
 						kmsg.AlterReplicaLogDirsResponseTopicPartition{Partition: p})
 				}
-				answer.Partitions[place].ErrorCode = int16(s.moveToDir(name, dir.Dir))
+				result.Partitions[index].ErrorCode = int16(s.moveToDir(name, dir.Dir))
 			}
 		}
 	}
@@ -65,13 +65,13 @@ func (s *Handler) moveToDir(p namedPartition, dir string) kafka.ErrorCode {
 	if !known {
 		return kafka.ErrUnknownTopicOrPartition
 	}
-	if s.isElsewhere(s.Image.Partition(id)) {
+	if s.lacksReplica(s.Image.Partition(id)) {
 		return kafka.ErrReplicaNotAvailable
 	}
 	return kafka.None
 }
 
-// isElsewhere reports whether only other brokers of the cluster have replicas of a partition.
-func (s *Handler) isElsewhere(p *image.Partition) bool {
+// lacksReplica reports whether only other brokers of the cluster have replicas of a partition.
+func (s *Handler) lacksReplica(p *image.Partition) bool {
 	return s.Node.Cluster != nil && p != nil && !slices.Contains(p.Replicas, s.Node.NodeID)
 }

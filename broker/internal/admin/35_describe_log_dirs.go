@@ -28,47 +28,48 @@ func (s *Handler) describeLogDirs(t *task.Task, _ *session.Request,
 
 	var ids []kafka.TopicPartition
 	var topics []int
-	places := map[kafka.TopicID]int{}
+	indexes := map[kafka.TopicID]int{}
 	add := func(topic *image.Topic, p kafka.Partition) {
-		if topic.Partition(p) == nil || s.isElsewhere(topic.Partition(p)) {
+		if topic.Partition(p) == nil || s.lacksReplica(topic.Partition(p)) {
 			return
 		}
-		place, again := places[topic.ID]
-		if !again {
-			place = len(dir.Topics)
-			places[topic.ID] = place
-			answer := kmsg.NewDescribeLogDirsResponseDirTopic()
-			answer.Topic = topic.Name
-			dir.Topics = append(dir.Topics, answer)
+		index, duplicate := indexes[topic.ID]
+		if !duplicate {
+			index = len(dir.Topics)
+			indexes[topic.ID] = index
+			result := kmsg.NewDescribeLogDirsResponseDirTopic()
+			result.Topic = topic.Name
+			dir.Topics = append(dir.Topics, result)
 		}
 		ids = append(ids, kafka.TopicPartition{Topic: topic.ID, Partition: p})
-		topics = append(topics, place)
+		topics = append(topics, index)
 	}
-	s.eachAsked(body, add)
+	s.eachRequested(body, add)
 	sizes := make([]int64, len(ids))
-	s.partitions.AtPartitions(t, "DescribeLogDirs", ids, func(_ *task.Task, host *partitions.Hosted,
+	s.partitions.AtPartitions(t, "DescribeLogDirs", ids, func(_ *task.Task, hosted *partitions.Hosted,
 		_ kafka.ErrorCode, i int) {
 		sizes[i] = -1
-		if host != nil {
-			sizes[i] = host.Log.SizeBytes()
+		if hosted != nil {
+			sizes[i] = hosted.Log.SizeBytes()
 		}
 	})
 	for i, size := range sizes {
 		if size < 0 {
 			continue
 		}
-		place := kmsg.NewDescribeLogDirsResponseDirTopicPartition()
-		place.Partition, place.Size = int32(ids[i].Partition), size
-		answer := &dir.Topics[topics[i]]
-		answer.Partitions = append(answer.Partitions, place)
+		entry := kmsg.NewDescribeLogDirsResponseDirTopicPartition()
+		entry.Partition, entry.Size = int32(ids[i].Partition), size
+		result := &dir.Topics[topics[i]]
+		result.Partitions = append(result.Partitions, entry)
 	}
 	response.Dirs = append(response.Dirs, dir)
 	return response
 }
 
-// eachAsked calls use for every partition that the request asks for, once for each; null
+// eachRequested calls use for every partition that the request asks for, once for each; null
 // asks for all.
-func (s *Handler) eachAsked(q *kmsg.DescribeLogDirsRequest, use func(*image.Topic, kafka.Partition)) {
+func (s *Handler) eachRequested(q *kmsg.DescribeLogDirsRequest,
+	use func(*image.Topic, kafka.Partition)) {
 	if q.Topics == nil {
 		for topic := range s.Image.Topics() {
 			for p := range topic.Partitions() {
@@ -78,10 +79,10 @@ func (s *Handler) eachAsked(q *kmsg.DescribeLogDirsRequest, use func(*image.Topi
 		return
 	}
 	named := map[namedPartition]bool{}
-	for _, asked := range q.Topics {
-		topic := s.Image.Topic(asked.Topic)
-		for i := 0; i < len(asked.Partitions) && topic != nil; i++ {
-			p := namedPartition{asked.Topic, asked.Partitions[i]}
+	for _, requested := range q.Topics {
+		topic := s.Image.Topic(requested.Topic)
+		for i := 0; i < len(requested.Partitions) && topic != nil; i++ {
+			p := namedPartition{requested.Topic, requested.Partitions[i]}
 			if !named[p] {
 				named[p] = true
 				use(topic, kafka.Partition(p.partition))

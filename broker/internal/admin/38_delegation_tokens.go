@@ -19,7 +19,7 @@ func (s *Handler) delegationTokens(t *task.Task, q *session.Request) kmsg.Respon
 	if q.Caller.Principal == kafka.Anonymous() || q.Caller.ByToken {
 		return controller.RefuseTokens(q.Caller, q.Body, kafka.ErrDelegationTokenRequestNotAllowed)
 	}
-	if body, is := q.Body.(*kmsg.DescribeDelegationTokenRequest); is {
+	if body, ok := q.Body.(*kmsg.DescribeDelegationTokenRequest); ok {
 		return controller.DescribeTokens(s.View(s.Image), q.Caller, body)
 	}
 	return s.forward(t, q)

@@ -32,16 +32,16 @@ func (s *Handler) listQuotas(filter *kmsg.DescribeClientQuotasRequest) (
 	entries = []kmsg.DescribeClientQuotasResponseEntry{} // null is for errors
 	var last []record.QuotaEntity
 	for quota := range s.Image.Quotas() {
-		if !picks(filter, quota.Entity) {
+		if !matchesFilter(filter, quota.Entity) {
 			continue
 		}
-		if len(entries) == 0 || !sameClients(last, quota.Entity) {
-			one := kmsg.NewDescribeClientQuotasResponseEntry()
+		if len(entries) == 0 || !sameEntity(last, quota.Entity) {
+			item := kmsg.NewDescribeClientQuotasResponseEntry()
 			for _, e := range quota.Entity {
-				one.Entity = append(one.Entity,
+				item.Entity = append(item.Entity,
 					kmsg.DescribeClientQuotasResponseEntryEntity{Type: e.Type, Name: e.Name})
 			}
-			entries, last = append(entries, one), quota.Entity
+			entries, last = append(entries, item), quota.Entity
 		}
 		value := kmsg.DescribeClientQuotasResponseEntryValue{Key: quota.Name}
 		//tidy:allow float the protocol has one, and nothing is computed with it
@@ -52,14 +52,14 @@ func (s *Handler) listQuotas(filter *kmsg.DescribeClientQuotasRequest) (
 	return entries
 }
 
-// picks reports whether a filter picks the clients of a quota: each of its components has to, and
+// matchesFilter reports whether a filter picks the clients of a quota: each of its components has to, and
 // a strict one has no others.
-func picks(filter *kmsg.DescribeClientQuotasRequest, clients []record.QuotaEntity) bool {
-	if filter.Strict && len(clients) != len(filter.Components) {
+func matchesFilter(filter *kmsg.DescribeClientQuotasRequest, entity []record.QuotaEntity) bool {
+	if filter.Strict && len(entity) != len(filter.Components) {
 		return false
 	}
 	for _, c := range filter.Components {
-		if !slices.ContainsFunc(clients, func(e record.QuotaEntity) bool {
+		if !slices.ContainsFunc(entity, func(e record.QuotaEntity) bool {
 			return e.Type == c.EntityType && (c.MatchType == matchAny || sameName(e.Name, c.Match))
 		}) {
 			return false
@@ -68,11 +68,11 @@ func picks(filter *kmsg.DescribeClientQuotasRequest, clients []record.QuotaEntit
 	return true
 }
 
-// sameClients reports whether two quotas are of the same clients, in whatever order they say so.
-func sameClients(a, b []record.QuotaEntity) bool {
-	return len(a) == len(b) && !slices.ContainsFunc(a, func(one record.QuotaEntity) bool {
+// sameEntity reports whether two quotas are of the same clients, in whatever order they say so.
+func sameEntity(a, b []record.QuotaEntity) bool {
+	return len(a) == len(b) && !slices.ContainsFunc(a, func(item record.QuotaEntity) bool {
 		return !slices.ContainsFunc(b, func(other record.QuotaEntity) bool {
-			return one.Type == other.Type && sameName(one.Name, other.Name)
+			return item.Type == other.Type && sameName(item.Name, other.Name)
 		})
 	})
 }

@@ -28,58 +28,59 @@ func (s *Handler) describeProducers(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeProducersRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeProducersResponse()
 	var ids []kafka.TopicPartition
-	var answers []*kmsg.DescribeProducersResponseTopicPartition
+	var results []*kmsg.DescribeProducersResponseTopicPartition
 	described := map[kafka.TopicPartition]*kmsg.DescribeProducersResponseTopicPartition{}
 	var repeats []repeatedProducers
 	quoted := 0
 	for _, topic := range body.Topics {
 		problem := controller.CheckTopicName(topic.Topic)
-		answer := kmsg.NewDescribeProducersResponseTopic()
-		answer.Topic = topic.Topic
-		answer.Partitions = make([]kmsg.DescribeProducersResponseTopicPartition, len(topic.Partitions))
-		response.Topics = append(response.Topics, answer)
+		result := kmsg.NewDescribeProducersResponseTopic()
+		result.Topic = topic.Topic
+		result.Partitions = make([]kmsg.DescribeProducersResponseTopicPartition, len(topic.Partitions))
+		response.Topics = append(response.Topics, result)
 		for i, partition := range topic.Partitions {
-			place := &answer.Partitions[i]
-			*place = kmsg.NewDescribeProducersResponseTopicPartition()
-			place.Partition = partition
+			entry := &result.Partitions[i]
+			*entry = kmsg.NewDescribeProducersResponseTopicPartition()
+			entry.Partition = partition
 			if problem != "" {
-				place.ErrorCode = int16(kafka.ErrInvalidTopicException)
+				entry.ErrorCode = int16(kafka.ErrInvalidTopicException)
 				if quoted += len(problem); quoted <= invalidNameBytesMax {
-					place.ErrorMessage = &problem
+					entry.ErrorMessage = &problem
 				}
 				continue
 			}
 			id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition))
 			if !known {
-				place.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
+				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 				if s.partitions.TopicNamed(topic.Topic) == nil {
-					place.ErrorMessage = kmsg.StringPtr(session.NotHosted)
+					entry.ErrorMessage = kmsg.StringPtr(session.NotHosted)
 				}
 				continue
 			}
 			if first := described[id]; first != nil {
-				repeats = append(repeats, repeatedProducers{place, first})
+				repeats = append(repeats, repeatedProducers{entry, first})
 				continue
 			}
-			described[id] = place
-			ids, answers = append(ids, id), append(answers, place)
+			described[id] = entry
+			ids, results = append(ids, id), append(results, entry)
 		}
 	}
-	s.partitions.AtPartitions(t, "DescribeProducers", ids, func(_ *task.Task, host *partitions.Hosted,
-		absent kafka.ErrorCode, i int) {
-		if host == nil {
-			answers[i].ErrorCode = int16(absent)
-			return
-		}
-		answers[i].ActiveProducers = activeProducers(host)
-	})
+	s.partitions.AtPartitions(t, "DescribeProducers", ids,
+		func(_ *task.Task, hosted *partitions.Hosted,
+			absent kafka.ErrorCode, i int) {
+			if hosted == nil {
+				results[i].ErrorCode = int16(absent)
+				return
+			}
+			results[i].ActiveProducers = activeProducers(hosted)
+		})
 	repeatProducers(repeats)
 	return response
 }
 
-func activeProducers(host *partitions.Hosted) (
+func activeProducers(hosted *partitions.Hosted) (
 	list []kmsg.DescribeProducersResponseTopicPartitionActiveProducer) {
-	for _, p := range host.Log.Producers() {
+	for _, p := range hosted.Log.Producers() {
 		active := kmsg.NewDescribeProducersResponseTopicPartitionActiveProducer()
 		active.ProducerID, active.ProducerEpoch = int64(p.ID), int32(p.Epoch)
 		active.LastSequence, active.LastTimestamp = int32(p.LastSequence), int64(p.LastTimestamp)
@@ -92,7 +93,7 @@ func activeProducers(host *partitions.Hosted) (
 
 // repeatedProducers is the answer to a partition that the request has named before.
 type repeatedProducers struct {
-	place, first *kmsg.DescribeProducersResponseTopicPartition
+	duplicate, first *kmsg.DescribeProducersResponseTopicPartition
 }
 
 // repeatProducers answers as the first time, since Kafka does.
@@ -100,9 +101,9 @@ func repeatProducers(repeats []repeatedProducers) {
 	repeated := 0
 	for _, r := range repeats {
 		if repeated += len(r.first.ActiveProducers); repeated > repeatedProducersMax {
-			r.place.ErrorCode = int16(kafka.ErrInvalidRequest)
+			r.duplicate.ErrorCode = int16(kafka.ErrInvalidRequest)
 			continue
 		}
-		r.place.ErrorCode, r.place.ActiveProducers = r.first.ErrorCode, r.first.ActiveProducers
+		r.duplicate.ErrorCode, r.duplicate.ActiveProducers = r.first.ErrorCode, r.first.ActiveProducers
 	}
 }

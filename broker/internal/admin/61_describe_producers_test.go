@@ -13,18 +13,18 @@ import (
 func TestProducersAreRepeatedWithinBounds(t *testing.T) {
 	producers := make([]kmsg.DescribeProducersResponseTopicPartitionActiveProducer, 1000)
 	first := &kmsg.DescribeProducersResponseTopicPartition{ActiveProducers: producers}
-	again := make([]kmsg.DescribeProducersResponseTopicPartition, 3000)
+	duplicate := make([]kmsg.DescribeProducersResponseTopicPartition, 3000)
 	var repeats []repeatedProducers
-	for i := range again {
-		repeats = append(repeats, repeatedProducers{&again[i], first})
+	for i := range duplicate {
+		repeats = append(repeats, repeatedProducers{&duplicate[i], first})
 	}
 	repeatProducers(repeats)
 	total := 0
-	for i := range again {
-		total += len(again[i].ActiveProducers)
-		if refused := again[i].ErrorCode == int16(kafka.ErrInvalidRequest); refused !=
-			(len(again[i].ActiveProducers) == 0) {
-			t.Fatalf("mention %d: code %d", i, again[i].ErrorCode)
+	for i := range duplicate {
+		total += len(duplicate[i].ActiveProducers)
+		if rejected := duplicate[i].ErrorCode == int16(kafka.ErrInvalidRequest); rejected !=
+			(len(duplicate[i].ActiveProducers) == 0) {
+			t.Fatalf("mention %d: code %d", i, duplicate[i].ErrorCode)
 		}
 	}
 	if total > repeatedProducersMax || total < repeatedProducersMax-len(producers) {

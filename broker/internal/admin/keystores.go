@@ -37,7 +37,7 @@ func (s *Handler) forwardWithTLS(t *task.Task, q *session.Request) kmsg.Response
 //sim:unreached it has no TLS
 func (s *Handler) alterWithTLS(t *task.Task, caller *kafka.Caller,
 	body *kmsg.AlterConfigsRequest) kmsg.Response {
-	var refusals []kmsg.AlterConfigsResponseResource
+	var rejected []kmsg.AlterConfigsResponseResource
 	isOwn := func(r kmsg.AlterConfigsRequestResource) bool {
 		return s.isOwnResource(r.ResourceType, r.ResourceName)
 	}
@@ -51,12 +51,12 @@ func (s *Handler) alterWithTLS(t *task.Task, caller *kafka.Caller,
 			return nil
 		}
 		if r := &tried.Resources[0]; !s.checkKeystores(t, records, &r.ErrorCode, &r.ErrorMessage) {
-			refusals, body.Resources = tried.Resources, slices.DeleteFunc(body.Resources, isOwn)
+			rejected, body.Resources = tried.Resources, slices.DeleteFunc(body.Resources, isOwn)
 		}
 	}
 	response := s.cluster.SendToController(t, caller, body)
 	if altered, ok := response.(*kmsg.AlterConfigsResponse); ok {
-		altered.Resources = append(altered.Resources, refusals...)
+		altered.Resources = append(altered.Resources, rejected...)
 	}
 	return response
 }
@@ -64,7 +64,7 @@ func (s *Handler) alterWithTLS(t *task.Task, caller *kafka.Caller,
 //sim:unreached it has no TLS
 func (s *Handler) alterIncrementallyWithTLS(t *task.Task, caller *kafka.Caller,
 	body *kmsg.IncrementalAlterConfigsRequest) kmsg.Response {
-	var refusals []kmsg.IncrementalAlterConfigsResponseResource
+	var rejected []kmsg.IncrementalAlterConfigsResponseResource
 	isOwn := func(r kmsg.IncrementalAlterConfigsRequestResource) bool {
 		return s.isOwnResource(r.ResourceType, r.ResourceName)
 	}
@@ -78,12 +78,12 @@ func (s *Handler) alterIncrementallyWithTLS(t *task.Task, caller *kafka.Caller,
 			return nil
 		}
 		if r := &tried.Resources[0]; !s.checkKeystores(t, records, &r.ErrorCode, &r.ErrorMessage) {
-			refusals, body.Resources = tried.Resources, slices.DeleteFunc(body.Resources, isOwn)
+			rejected, body.Resources = tried.Resources, slices.DeleteFunc(body.Resources, isOwn)
 		}
 	}
 	response := s.cluster.SendToController(t, caller, body)
 	if altered, ok := response.(*kmsg.IncrementalAlterConfigsResponse); ok {
-		altered.Resources = append(altered.Resources, refusals...)
+		altered.Resources = append(altered.Resources, rejected...)
 	}
 	return response
 }

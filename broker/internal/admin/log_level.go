@@ -43,15 +43,15 @@ func (s *Handler) incrementalAlterConfigs(t *task.Task, q *session.Request,
 	body *kmsg.IncrementalAlterConfigsRequest) kmsg.Response {
 	loggers, others := *body, *body
 	loggers.Resources, others.Resources = nil, nil
-	var places []int
+	var indexes []int
 	for i, r := range body.Resources {
 		if r.ResourceType == kmsg.ConfigResourceTypeBrokerLogger {
-			loggers.Resources, places = append(loggers.Resources, r), append(places, i)
+			loggers.Resources, indexes = append(loggers.Resources, r), append(indexes, i)
 		} else {
 			others.Resources = append(others.Resources, r)
 		}
 	}
-	if len(places) == 0 {
+	if len(indexes) == 0 {
 		return s.forward(t, q)
 	}
 	local := controller.ValidateLoggers(s.View(s.Image), &loggers)
@@ -68,8 +68,8 @@ func (s *Handler) incrementalAlterConfigs(t *task.Task, q *session.Request,
 	response := s.forward(t, &rest)
 	if all, ok := response.(*kmsg.IncrementalAlterConfigsResponse); ok {
 		merged, forwarded := all.Resources[:0:0], all.Resources
-		for i, place := range places {
-			n := min(place-len(merged), len(forwarded))
+		for i, index := range indexes {
+			n := min(index-len(merged), len(forwarded))
 			merged, forwarded = append(append(merged, forwarded[:n]...), local.Resources[i]), forwarded[n:]
 		}
 		all.Resources = slices.Concat(merged, forwarded)

@@ -94,8 +94,8 @@ func (s *Handler) clientInstance(t *task.Task, q *session.Request, id [16]byte) 
 			s.subscriptions, s.parsedVersion = nil, c.version
 			for _, resource := range view.Subscriptions() {
 				// One that Kafka has accepted may have a pattern that only Java understands.
-				if one, _, problem := telemetry.Parse(view.Image.Config(resource)); problem == nil {
-					s.subscriptions = append(s.subscriptions, one)
+				if item, _, problem := telemetry.Parse(view.Image.Config(resource)); problem == nil {
+					s.subscriptions = append(s.subscriptions, item)
 				}
 			}
 		}

@@ -38,8 +38,8 @@ func (s *Manager) committedImage(t *task.Task, caller *kafka.Caller) (current *i
 		return nil
 	}
 	s.shards.On(t, 0, "catch up with the quorum leader", func(t *task.Task, first *Manager) {
-		deadline := t.Now().Plus(describePatience)
-		for ; t.Now() < deadline && !first.Stopping; t.Sleep(registrationPause) {
+		deadline := t.Now().Plus(quorumRequestTimeout)
+		for ; t.Now() < deadline && !first.Stopping; t.Sleep(retryBackoff) {
 			if first.metadataLoader.next >= kafka.Offset(described.HighWatermark) {
 				current = first.metadataLoader.image
 				return

@@ -19,9 +19,10 @@ import (
 func (s *Manager) describeQuorum(t *task.Task, q *session.Request,
 	body *kmsg.DescribeQuorumRequest) kmsg.Response {
 	if s.Node.Cluster != nil && !q.Session.ControllerListener {
-		return s.atLeaderOfQuorum(t, q, func(t *task.Task, first *Manager, q *session.Request) kmsg.Response {
-			return first.describeQuorum(t, q, body)
-		})
+		return s.forwardToQuorumLeader(t, q,
+			func(t *task.Task, first *Manager, q *session.Request) kmsg.Response {
+				return first.describeQuorum(t, q, body)
+			})
 	}
 	response := kmsg.NewPtrDescribeQuorumResponse()
 	response.ErrorMessage = new(string) // empty, as Kafka's is
@@ -36,10 +37,10 @@ func (s *Manager) describeQuorum(t *task.Task, q *session.Request,
 		s.reserveNodeID(&body.UnknownTags, &response.UnknownTags)
 		return response
 	}
-	for _, asked := range body.Topics {
+	for _, requested := range body.Topics {
 		topic := kmsg.NewDescribeQuorumResponseTopic()
-		topic.Topic = asked.Topic
-		for _, p := range asked.Partitions {
+		topic.Topic = requested.Topic
+		for _, p := range requested.Partitions {
 			partition := kmsg.NewDescribeQuorumResponseTopicPartition()
 			partition.Partition = p.Partition
 			partition.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
@@ -98,8 +99,8 @@ func (s *Manager) quorumNodes(t *task.Task) (nodes []kmsg.DescribeQuorumResponse
 	return nodes
 }
 
-// notLeading is Kafka's sentence for NOT_LEADER_OR_FOLLOWER.
-const notLeading = "For requests intended only for the leader, this error indicates that the " +
+// notLeaderMessage is Kafka's sentence for NOT_LEADER_OR_FOLLOWER.
+const notLeaderMessage = "For requests intended only for the leader, this error indicates that the " +
 	"broker is not the current leader. For requests intended for any replica, this error indicates " +
 	"that the broker is not a replica of the topic partition."
 
@@ -107,7 +108,7 @@ const notLeading = "For requests intended only for the leader, this error indica
 func (s *Manager) describeVoters(partition *kmsg.DescribeQuorumResponseTopicPartition) {
 	if !s.quorum.Leads() {
 		partition.ErrorCode = int16(kafka.ErrNotLeaderOrFollower)
-		partition.ErrorMessage = kmsg.StringPtr(notLeading)
+		partition.ErrorMessage = kmsg.StringPtr(notLeaderMessage)
 		return
 	}
 	partition.LeaderID, partition.LeaderEpoch = int32(s.Node.NodeID), int32(s.quorum.Epoch())
@@ -129,20 +130,21 @@ func (s *Manager) describeVoters(partition *kmsg.DescribeQuorumResponseTopicPart
 		partition.CurrentVoters = append(partition.CurrentVoters, self)
 	}
 	for _, f := range s.quorum.Followers() {
-		one := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
-		one.ReplicaDirectoryID = f.Voter.Directory
-		one.ReplicaID, one.LogEndOffset = int32(f.Voter.ID), int64(f.End)
-		one.LastFetchTimestamp, one.LastCaughtUpTimestamp = at(f.Heard), at(f.CaughtUp)
+		item := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
+		item.ReplicaDirectoryID = f.Voter.Directory
+		item.ReplicaID, item.LogEndOffset = int32(f.Voter.ID), int64(f.End)
+		item.LastFetchTimestamp, item.LastCaughtUpTimestamp = at(f.Heard), at(f.CaughtUp)
 		if f.Observer {
-			partition.Observers = append(partition.Observers, one)
+			partition.Observers = append(partition.Observers, item)
 		} else {
-			partition.CurrentVoters = append(partition.CurrentVoters, one)
+			partition.CurrentVoters = append(partition.CurrentVoters, item)
 		}
 	}
 }
 
 // DescribeControllers handles DescribeCluster on the controller listener.
-func (s *Manager) DescribeControllers(t *task.Task, body *kmsg.DescribeClusterRequest) kmsg.Response {
+func (s *Manager) DescribeControllers(t *task.Task,
+	body *kmsg.DescribeClusterRequest) kmsg.Response {
 	return controller.DescribeControllers(s.ClusterID, s.quorum.Leader(), s.quorumNodes(t),
 		body)
 }

@@ -21,14 +21,15 @@ import (
 func (s *Manager) addRaftVoter(t *task.Task, q *session.Request,
 	body *kmsg.AddRaftVoterRequest) kmsg.Response {
 	response := kmsg.NewPtrAddRaftVoterResponse()
-	if response.ErrorCode, response.ErrorMessage = s.refuseVoter("Add", "adding", body.ClusterID,
+	if response.ErrorCode, response.ErrorMessage = s.validateVoter("Add", "adding", body.ClusterID,
 		body.VoterID, body.VoterDirectoryID); response.ErrorCode != 0 {
 		return response
 	}
 	if !q.Session.ControllerListener {
-		return s.atLeaderOfQuorum(t, q, func(t *task.Task, first *Manager, q *session.Request) kmsg.Response {
-			return first.addRaftVoter(t, q, body)
-		})
+		return s.forwardToQuorumLeader(t, q,
+			func(t *task.Task, first *Manager, q *session.Request) kmsg.Response {
+				return first.addRaftVoter(t, q, body)
+			})
 	}
 	node := record.VoterNode{Voter: record.Voter{ID: kafka.BrokerID(body.VoterID),
 		DirectoryID: body.VoterDirectoryID}, KRaftMax: membership.KRaftVersion}
@@ -46,46 +47,46 @@ func (s *Manager) addRaftVoter(t *task.Task, q *session.Request,
 	if s.dialer.Reachable(t, at) {
 		code = s.quorum.Add(t, node)
 	}
-	response.ErrorCode, response.ErrorMessage = describeChange(code, node.Voter)
+	response.ErrorCode, response.ErrorMessage = voterChangeError(code, node.Voter)
 	return response
 }
 
-// describeChange says what came of a change of the voters.
-func describeChange(code kafka.ErrorCode, voter record.Voter) (int16, *string) {
+// voterChangeError says what came of a change of the voters.
+func voterChangeError(code kafka.ErrorCode, voter record.Voter) (int16, *string) {
 	text := ""
-	who := fmt.Sprintf("ReplicaKey(id=%d, directoryId=%v)", voter.ID, kafka.TopicID(voter.DirectoryID))
+	key := fmt.Sprintf("ReplicaKey(id=%d, directoryId=%v)", voter.ID, kafka.TopicID(voter.DirectoryID))
 	switch code {
 	case kafka.None:
 		return 0, nil
 	case kafka.ErrDuplicateVoter:
-		text = fmt.Sprintf("The voter id for %s is already part of the set of voters", who)
+		text = fmt.Sprintf("The voter id for %s is already part of the set of voters", key)
 	case kafka.ErrVoterNotFound:
-		text = fmt.Sprintf("Cannot remove voter %s: it is no voter, or the only one", who)
+		text = fmt.Sprintf("Cannot remove voter %s: it is no voter, or the only one", key)
 	case kafka.ErrNotLeaderOrFollower:
 		text = "This node does not lead the quorum"
 	default:
 		text = fmt.Sprintf("%s cannot be reached, does not have the whole metadata log yet, or another"+
-			" change of the voters is under way", who)
+			" change of the voters is under way", key)
 	}
 	return int16(code), &text
 }
 
-// refuseVoter is the answer to a request that adds or removes a voter, if it can't be done at all.
-func (s *Manager) refuseVoter(verb, gerund string, cluster *string, voter int32,
+// validateVoter is the answer to a request that adds or removes a voter, if it can't be done at all.
+func (s *Manager) validateVoter(verb, gerund string, cluster *string, voter int32,
 	directory [16]byte) (code int16, message *string) {
-	refuse := func(code kafka.ErrorCode, format string, arguments ...any) (int16, *string) {
+	reject := func(code kafka.ErrorCode, format string, arguments ...any) (int16, *string) {
 		text := fmt.Sprintf(format, arguments...)
 		return int16(code), &text
 	}
 	switch {
 	case cluster != nil && *cluster != s.ClusterID:
-		return refuse(kafka.ErrInconsistentClusterID,
+		return reject(kafka.ErrInconsistentClusterID,
 			`The given id "%s" doesn't match the cluster id "%s"`, *cluster, s.ClusterID)
 	case voter < 0 || directory == [16]byte{}:
-		return refuse(kafka.ErrInvalidRequest, "%s voter request didn't include a valid voter", verb)
+		return reject(kafka.ErrInvalidRequest, "%s voter request didn't include a valid voter", verb)
 	case s.Node.Cluster == nil ||
 		len(s.Node.Cluster.Voters) > 0 && s.Image.Quorum().KRaftVersion == 0:
-		return refuse(kafka.ErrUnsupportedVersion,
+		return reject(kafka.ErrUnsupportedVersion,
 			"Cluster doesn't support %s voter because the kraft.version feature is 0", gerund)
 	}
 	return 0, nil

@@ -14,16 +14,18 @@ import (
 func (s *Manager) removeRaftVoter(t *task.Task, q *session.Request,
 	body *kmsg.RemoveRaftVoterRequest) kmsg.Response {
 	response := kmsg.NewPtrRemoveRaftVoterResponse()
-	if response.ErrorCode, response.ErrorMessage = s.refuseVoter("Remove", "removing", body.ClusterID,
+	if response.ErrorCode, response.ErrorMessage = s.validateVoter("Remove", "removing",
+		body.ClusterID,
 		body.VoterID, body.VoterDirectoryID); response.ErrorCode != 0 {
 		return response
 	}
 	if !q.Session.ControllerListener {
-		return s.atLeaderOfQuorum(t, q, func(t *task.Task, first *Manager, q *session.Request) kmsg.Response {
-			return first.removeRaftVoter(t, q, body)
-		})
+		return s.forwardToQuorumLeader(t, q,
+			func(t *task.Task, first *Manager, q *session.Request) kmsg.Response {
+				return first.removeRaftVoter(t, q, body)
+			})
 	}
 	voter := record.Voter{ID: kafka.BrokerID(body.VoterID), DirectoryID: body.VoterDirectoryID}
-	response.ErrorCode, response.ErrorMessage = describeChange(s.quorum.Remove(t, voter), voter)
+	response.ErrorCode, response.ErrorMessage = voterChangeError(s.quorum.Remove(t, voter), voter)
 	return response
 }

@@ -16,17 +16,17 @@ func (s *Manager) updateRaftVoter(t *task.Task, _ *session.Request,
 	body *kmsg.UpdateRaftVoterRequest) kmsg.Response {
 	response := kmsg.NewPtrUpdateRaftVoterResponse()
 	epoch := kafka.LeaderEpoch(body.CurrentLeaderEpoch)
-	refusal, _ := s.refuseVoter("Update", "updating", body.ClusterID, body.VoterID,
+	rejection, _ := s.validateVoter("Update", "updating", body.ClusterID, body.VoterID,
 		body.VoterDirectoryID)
 	switch {
-	case kafka.ErrorCode(refusal) == kafka.ErrInconsistentClusterID:
-		response.ErrorCode = refusal
+	case kafka.ErrorCode(rejection) == kafka.ErrInconsistentClusterID:
+		response.ErrorCode = rejection
 	case epoch < s.quorum.Epoch():
 		response.ErrorCode = int16(kafka.ErrFencedLeaderEpoch)
 	case epoch > s.quorum.Epoch():
 		response.ErrorCode = int16(kafka.ErrUnknownLeaderEpoch)
-	case refusal != 0:
-		response.ErrorCode = refusal
+	case rejection != 0:
+		response.ErrorCode = rejection
 	default:
 		node := record.VoterNode{Voter: record.Voter{ID: kafka.BrokerID(body.VoterID),
 			DirectoryID: body.VoterDirectoryID}, KRaftMin: body.KRaftVersionFeature.MinSupportedVersion,

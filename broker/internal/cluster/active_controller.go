@@ -33,9 +33,9 @@ type activeController struct {
 	image *image.Image
 	// deciding is set while a decision is made and appended.
 	deciding bool
-	turn     task.Signal
-	// ended is set when this node does not lead the quorum any more.
-	ended bool
+	unlocked task.Signal
+	// resigned is set when this node does not lead the quorum any more.
+	resigned bool
 	// sessions are the brokers of a cluster; nil where this node is all of it.
 	sessions *controller.Sessions
 }
@@ -49,23 +49,23 @@ func newActiveController(s *Manager) *activeController {
 	return c
 }
 
-// answer decides a request and returns the answer once every shard has applied what it is
+// handle decides a request and returns the answer once every shard has applied what it is
 // based on. When the node is stopping there is none.
-func (c *activeController) answer(t *task.Task, caller *kafka.Caller,
+func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) kmsg.Response {
-	if beat, is := q.(*kmsg.BrokerHeartbeatRequest); is && c.sessions != nil {
+	if beat, ok := q.(*kmsg.BrokerHeartbeatRequest); ok && c.sessions != nil {
 		c.sessions.Hears(t.Now(), beat)
 		defer func() { c.sessions.Answers(t.Now(), beat) }()
 	}
-	if !c.begin(t) {
-		if c.ended {
+	if !c.lock(t) {
+		if c.resigned {
 			return controller.Refuse(q, kafka.ErrNotController)
 		}
 		return nil
 	}
-	if update := aboutKRaftVersion(q); update != nil && c.sessions != nil {
-		response := c.raiseKRaftVersion(t, update)
-		c.end()
+	if update := asKRaftVersionUpdate(q); update != nil && c.sessions != nil {
+		response := c.upgradeKRaftVersion(t, update)
+		c.unlock()
 		if response == nil || response.ErrorCode == 0 && !c.awaitKRaftVersion(t, update) {
 			return nil
 		}
@@ -76,8 +76,8 @@ func (c *activeController) answer(t *task.Task, caller *kafka.Caller,
 	c.logUnclean(q, records)
 	err := c.propose(t, records)
 	basis := c.image.Provenance().LastOffset
-	c.end()
-	if errors.Is(err, errCeded) {
+	c.unlock()
+	if errors.Is(err, errNotLeader) {
 		return nil // a part may have been written
 	}
 	if err != nil {
@@ -89,23 +89,23 @@ func (c *activeController) answer(t *task.Task, caller *kafka.Caller,
 	return response
 }
 
-// begin waits for its turn to decide. It reports false if there is nothing to decide any more.
-func (c *activeController) begin(t *task.Task) bool {
+// lock waits for its turn to decide. It reports false if there is nothing to decide any more.
+func (c *activeController) lock(t *task.Task) bool {
 	for c.deciding {
 		// Without a deadline the wait only ends by a notification.
-		_ = c.turn.Wait(t, kafka.Never, "another decision of the controller")
+		_ = c.unlocked.Wait(t, kafka.Never, "another decision of the controller")
 	}
-	if c.ended || c.manager.Stopping && c.sessions == nil {
-		c.turn.Notify()
+	if c.resigned || c.manager.Stopping && c.sessions == nil {
+		c.unlocked.Notify()
 		return false
 	}
 	c.deciding = true
 	return true
 }
 
-func (c *activeController) end() {
+func (c *activeController) unlock() {
 	c.deciding = false
-	c.turn.Notify()
+	c.unlocked.Notify()
 }
 
 // awaitApplied waits until the metadata are committed up to an offset, and every shard has applied
@@ -114,11 +114,11 @@ func (c *activeController) end() {
 func (c *activeController) awaitApplied(t *task.Task, upTo kafka.Offset) bool {
 	for c.loader.image.Provenance().LastOffset < upTo || c.loader.publishing &&
 		!c.loader.isApplied(upTo) {
-		if c.ended {
+		if c.resigned {
 			return false
 		}
 		// Without a deadline the wait only ends by a notification.
-		_ = c.loader.moved.Wait(t, kafka.Never, "all shards to apply the metadata")
+		_ = c.loader.advanced.Wait(t, kafka.Never, "all shards to apply the metadata")
 	}
 	return true
 }
@@ -150,12 +150,14 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 	var next *image.Image
 	var err error
 	before := c.image
-	c.compute(t, len(records), func() { next, err = snapshot.ApplyRecords(before, level, records, provenance) })
+	c.compute(t, len(records), func() {
+		next, err = snapshot.ApplyRecords(before, level, records, provenance)
+	})
 	if err != nil {
 		assert.Unreachable(err.Error())
 	}
-	if c.ended { // meanwhile; this node may lead again, and decide on other metadata
-		return errCeded
+	if c.resigned { // meanwhile; this node may lead again, and decide on other metadata
+		return errNotLeader
 	}
 	if err := c.log.propose(t, level, records); err != nil {
 		c.manager.diskWatch.appendFailed = shard.IsFullDisk(err)
@@ -175,9 +177,9 @@ func (c *activeController) compute(t *task.Task, size int, work func()) {
 	c.manager.World.Beside(t, work)
 }
 
-// takeOffice begins the leader's epoch. A transaction that the leader before it left open is
+// activateStandalone begins the leader's epoch. A transaction that the leader before it left open is
 // taken back, and a new cluster gets its first records.
-func (c *activeController) takeOffice(t *task.Task) error {
+func (c *activeController) activateStandalone(t *task.Task) error {
 	if err := c.log.proposeLeader(t); err != nil {
 		return err
 	}
@@ -192,15 +194,15 @@ func (c *activeController) takeOffice(t *task.Task) error {
 	return c.propose(t, controller.Bootstrap(c.image, c.manager.Node.NodeID, c.manager.firstUsers...))
 }
 
-// answerForwarded decides what the caller may ask of a request that came in an Envelope.
-func (c *activeController) answerForwarded(t *task.Task, caller *kafka.Caller,
+// handleForwarded decides what the caller may ask of a request that came in an Envelope.
+func (c *activeController) handleForwarded(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) kmsg.Response {
 	if c.manager.Node.Authorization == nil {
-		return c.answer(t, caller, q)
+		return c.handle(t, caller, q)
 	}
 	guard := c.manager.access.Guard(caller, true)
 	guard.Forwarded = true
-	return guard.Answer(q, func() kmsg.Response { return c.answer(t, caller, q) })
+	return guard.Answer(q, func() kmsg.Response { return c.handle(t, caller, q) })
 }
 
 // logUnclean logs an unclean restart or recovery that the controller has decided on, before the
@@ -219,7 +221,7 @@ func (c *activeController) logUnclean(q kmsg.Request, records []record.Record) {
 		}
 	case *kmsg.AlterPartitionRequest:
 		for _, r := range records {
-			if p, is := r.(*record.PartitionChangeRecord); is && p.RecoveryState == record.Recovering {
+			if p, ok := r.(*record.PartitionChangeRecord); ok && p.RecoveryState == record.Recovering {
 				log.Warn("unclean recovery elected the most complete log", "topic",
 					c.image.TopicByID(p.TopicID).Name, "partition", p.PartitionID, "leader", p.Leader)
 			}

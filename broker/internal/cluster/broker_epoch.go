@@ -88,7 +88,8 @@ func (s *Manager) previousEpoch(t *task.Task) (epochFile, error) {
 	switch {
 	case s.store.Recovered.Clean && s.store.Recovered.BrokerEpoch > stored.epoch:
 		stored = epochFile{epoch: s.store.Recovered.BrokerEpoch}
-	case !s.store.Recovered.Clean && s.store.Recovered.Journal.Run.Number == 0 && len(s.store.Recovered.Logs) > 0:
+	case !s.store.Recovered.Clean && s.store.Recovered.Journal.Run.Number == 0 &&
+		len(s.store.Recovered.Logs) > 0:
 		stored = epochFile{epoch: controller.UncleanEpoch} // the journals were removed
 	}
 	return stored, err
@@ -122,6 +123,6 @@ func (s *Manager) storeEpoch(t *task.Task, f epochFile) error {
 			return fmt.Errorf("write %s: %w", epochFileName, err)
 		}
 		s.World.Log.Error("cannot store the broker epoch", "error", err, "remedy", "free disk space")
-		t.Sleep(registrationPause)
+		t.Sleep(retryBackoff)
 	}
 }

@@ -13,15 +13,15 @@ import (
 	"odradek/core/task"
 )
 
-// purpose is what the active controller is asked for. Requests of one connection are answered one
+// channel is what the active controller is asked for. Requests of one connection are answered one
 // after the other, so what must not wait has one of its own.
-type purpose int
+type channel int
 
 const (
-	purposeLife purpose = iota
-	purposeReplicas
-	purposeClients
-	purposes
+	lifecycleChannel channel = iota
+	isrChannel
+	forwardingChannel
+	channelCount
 )
 
 // activePeer is a connection to a node that leads, or has led, the quorum.
@@ -30,10 +30,10 @@ type activePeer struct {
 	peer *peer.Peer
 }
 
-// askActive has the active controller answer a request of this broker's, on shard 0. It is this
+// callController has the active controller answer a request of this broker's, on shard 0. It is this
 // node, or another one. Nil means that nobody knows what became of the request, an answer with
 // NOT_CONTROLLER that it was not done: the controller is elsewhere by now.
-func (s *Manager) askActive(t *task.Task, for_ purpose, q kmsg.Request,
+func (s *Manager) callController(t *task.Task, via channel, q kmsg.Request,
 	deadline kafka.Instant) kmsg.Response {
 	for s.quorum.Leader() == kafka.NoBroker {
 		if s.Stopping || t.Now() >= deadline {
@@ -43,9 +43,9 @@ func (s *Manager) askActive(t *task.Task, for_ purpose, q kmsg.Request,
 	}
 	s.disconnectFormerLeaders()
 	if s.quorum.Leads() {
-		return s.decideHere(t, access.Self(), q)
+		return s.handleLocally(t, access.Self(), q)
 	}
-	p := s.activePeer(for_)
+	p := s.activePeer(via)
 	if p == nil {
 		return nil
 	}
@@ -67,13 +67,13 @@ func (s *Manager) disconnectFormerLeaders() {
 }
 
 // activePeer is the node that leads the quorum.
-func (s *Manager) activePeer(for_ purpose) *peer.Peer {
+func (s *Manager) activePeer(via channel) *peer.Peer {
 	leader := s.quorum.Leader()
 	address, ok := s.quorum.Address(leader)
 	if !ok || s.quorum.Outsider(leader) {
 		return nil
 	}
-	at := &s.activePeers[for_]
+	at := &s.activePeers[via]
 	if at.peer == nil || at.id != leader || at.peer.Address() != address {
 		if at.peer != nil {
 			at.peer.Close()
@@ -85,14 +85,14 @@ func (s *Manager) activePeer(for_ purpose) *peer.Peer {
 	return at.peer
 }
 
-// decideHere has this node's controller decide a request, if it is the active one. Requests about
+// handleLocally has this node's controller decide a request, if it is the active one. Requests about
 // the quorum itself are not for it: nil. A node that has begun to lead meanwhile need not ask them.
-func (s *Manager) decideHere(t *task.Task, caller *kafka.Caller, q kmsg.Request) kmsg.Response {
+func (s *Manager) handleLocally(t *task.Task, caller *kafka.Caller, q kmsg.Request) kmsg.Response {
 	if c := s.controller; c != nil {
 		if _, decides := c.decisions[q.Key()]; !decides {
 			return nil
 		}
-		return c.answer(t, caller, q)
+		return c.handle(t, caller, q)
 	}
 	return controller.Refuse(q, kafka.ErrNotController)
 }
@@ -101,13 +101,14 @@ func (s *Manager) decideHere(t *task.Task, caller *kafka.Caller, q kmsg.Request)
 func (s *Manager) AlterPartition(t *task.Task, q *kmsg.AlterPartitionRequest,
 	timeout time.Duration) (response kmsg.Response) {
 	s.shards.On(t, 0, "AlterPartition", func(t *task.Task, first *Manager) {
-		response = first.askActive(t, purposeReplicas, q, t.Now().Plus(timeout))
+		response = first.callController(t, isrChannel, q, t.Now().Plus(timeout))
 	})
 	return response
 }
 
 // SendLogReports sends the log reports of unclean recovery, under the broker epoch of this process.
-func (s *Manager) SendLogReports(t *task.Task, q *kmsg.AlterPartitionRequest, timeout time.Duration) {
+func (s *Manager) SendLogReports(t *task.Task, q *kmsg.AlterPartitionRequest,
+	timeout time.Duration) {
 	s.shards.On(t, 0, "AlterPartition", func(t *task.Task, first *Manager) {
 		q.BrokerEpoch = int64(first.registered)
 		first.AlterPartition(t, q, timeout)

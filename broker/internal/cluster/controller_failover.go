@@ -8,13 +8,13 @@ import (
 	"odradek/core/task"
 )
 
-// takeOffice makes this node the active controller, once everything is here that was committed
+// activateController makes this node the active controller, once everything is here that was committed
 // before, the beginning of its epoch included (KAFKA-15345). A transaction that the leader before
 // it left open is taken back, and a new cluster gets its first records.
-func (s *Manager) takeOffice(t *task.Task, epoch kafka.LeaderEpoch, begun kafka.Offset) {
+func (s *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch, begun kafka.Offset) {
 	leads := func() bool { return s.quorum.Leads() && s.quorum.Epoch() == epoch && !s.Stopping }
 	for s.metadataLoader.next < begun && leads() {
-		_ = s.metadataLog.moved.Wait(t, t.Now().Plus(registrationPause), "the beginning of the epoch")
+		_ = s.metadataLog.advanced.Wait(t, t.Now().Plus(retryBackoff), "the beginning of the epoch")
 	}
 	if !leads() {
 		return
@@ -26,7 +26,7 @@ func (s *Manager) takeOffice(t *task.Task, epoch kafka.LeaderEpoch, begun kafka.
 		c.decisions[decision.Key] = decision
 	}
 	s.controller = c
-	if !c.begin(t) {
+	if !c.lock(t) {
 		return
 	}
 	var err error
@@ -34,13 +34,13 @@ func (s *Manager) takeOffice(t *task.Task, epoch kafka.LeaderEpoch, begun kafka.
 		abort := []record.Record{&record.AbortTransactionRecord{}}
 		if err = s.metadataLog.propose(t, snapshot.MetadataLevel(c.image), abort); err == nil {
 			for s.metadataLoader.next < s.metadataLog.end() && leads() {
-				_ = s.metadataLog.moved.Wait(t, t.Now().Plus(registrationPause), "an open transaction")
+				_ = s.metadataLog.advanced.Wait(t, t.Now().Plus(retryBackoff), "an open transaction")
 			}
 			c.image = s.metadataLoader.image
 		}
 	}
 	if err == nil {
-		err = c.foundQuorum(t)
+		err = c.initializeVoters(t)
 	}
 	if err == nil {
 		err = c.propose(t, controller.Bootstrap(c.image, s.Node.NodeID, s.firstUsers...))
@@ -48,13 +48,13 @@ func (s *Manager) takeOffice(t *task.Task, epoch kafka.LeaderEpoch, begun kafka.
 	if err == nil {
 		err = c.propose(t, controller.BootstrapCluster(c.image))
 	}
-	c.end()
+	c.unlock()
 	if err == nil {
 		s.World.Trace.Event("active controller", "", int64(epoch), 0)
 		s.World.Loop.Spawn("watch over brokers", c.watchBrokers)
 		for b := range c.image.Brokers() {
 			if b.ID != s.Node.NodeID {
-				c.suspect(b.ID) // one may have ended together with the last controller
+				c.probeBroker(b.ID) // one may have ended together with the last controller
 			}
 		}
 	}

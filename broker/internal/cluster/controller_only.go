@@ -18,9 +18,9 @@ import (
 // register as a broker, so it sends no heartbeats, gets no partitions, and no client hears of it.
 // It registers as a controller, so that no feature gets a level that it does not know.
 
-// takePartAsController is takePartInCluster for such a node. It returns once the cluster has
+// startControllerOnly is startBroker for such a node. It returns once the cluster has
 // metadata.
-func (s *Manager) takePartAsController(t *task.Task, found *log.Recovered) error {
+func (s *Manager) startControllerOnly(t *task.Task, found *log.Recovered) error {
 	for _, known := range found.Logs {
 		if known.Partition.Topic != kafka.MetadataTopicID() {
 			return fmt.Errorf("the log directory has partitions, as %s, and the node is no broker: add"+
@@ -36,30 +36,30 @@ func (s *Manager) takePartAsController(t *task.Task, found *log.Recovered) error
 			s.Image = image.Empty()
 			loader.start()
 			loader.awaitApplied(t, loader.image.Provenance().LastOffset)
-			s.World.Loop.Spawn("await kraft.version", s.careForVoteLater)
-			s.World.Loop.Spawn("register as a controller", s.stayRegisteredAsController)
+			s.World.Loop.Spawn("await kraft.version", s.awaitDynamicQuorum)
+			s.World.Loop.Spawn("register as a controller", s.controllerRegistrationLoop)
 			return nil
 		}
-		_ = s.metadataLog.moved.Wait(t, t.Now().Plus(registrationPause), "the first metadata")
+		_ = s.metadataLog.advanced.Wait(t, t.Now().Plus(retryBackoff), "the first metadata")
 	}
 	return errors.New("the node was stopped before the cluster had a controller")
 }
 
-// careForVoteLater does for such a node what a broker does between its heartbeats.
-func (s *Manager) careForVoteLater(t *task.Task) {
-	for s.careForVote(); !s.caresForVote && !s.Stopping; s.careForVote() {
+// awaitDynamicQuorum does for such a node what a broker does between its heartbeats.
+func (s *Manager) awaitDynamicQuorum(t *task.Task) {
+	for s.startVoterLoop(); !s.voterLoopStarted && !s.Stopping; s.startVoterLoop() {
 		t.Sleep(kafka.Milliseconds(s.Node.Cluster.FetchMs))
 	}
 }
 
-// stayRegisteredAsController registers this process, and again whenever the metadata have another
+// controllerRegistrationLoop registers this process, and again whenever the metadata have another
 // one of the node: a request of the process before it may come late. Source: KIP-919.
-func (s *Manager) stayRegisteredAsController(t *task.Task) {
+func (s *Manager) controllerRegistrationLoop(t *task.Task) {
 	q := s.controllerRegistration()
 	for ; !s.Stopping; t.Sleep(kafka.Milliseconds(s.Node.Cluster.FetchMs)) {
 		known := s.metadataLoader.image.Controller(s.Node.NodeID)
 		if known == nil || known.IncarnationID != q.IncarnationID {
-			s.askActive(t, purposeLife, q, t.Now().Plus(registrationPatience)) // the metadata will tell
+			s.callController(t, lifecycleChannel, q, t.Now().Plus(registrationTimeout)) // the metadata will tell
 		}
 	}
 }

@@ -28,10 +28,10 @@ const forwardTimeout = 20 * time.Second
 func (s *Manager) forwardToController(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) kmsg.Response {
 	deadline := t.Now().Plus(forwardTimeout)
-	for ; t.Now() < deadline && !s.Stopping; t.Sleep(registrationPause) {
+	for ; t.Now() < deadline && !s.Stopping; t.Sleep(retryBackoff) {
 		leader := s.connectToQuorumLeader(t, deadline)
 		if c := s.controller; c != nil {
-			if response := c.answer(t, caller, q); response != nil {
+			if response := c.handle(t, caller, q); response != nil {
 				return response
 			}
 			break
@@ -39,11 +39,11 @@ func (s *Manager) forwardToController(t *task.Task, caller *kafka.Caller,
 		if leader == nil {
 			continue // this node may be about to become the active controller
 		}
-		answer, err := leader.Ask(t, newEnvelope(caller, q), deadline)
+		reply, err := leader.Ask(t, newEnvelope(caller, q), deadline)
 		if err != nil {
 			break
 		}
-		envelope := answer.(*kmsg.EnvelopeResponse)
+		envelope := reply.(*kmsg.EnvelopeResponse)
 		if kafka.ErrorCode(envelope.ErrorCode) == kafka.ErrNotController {
 			continue
 		}
@@ -68,8 +68,8 @@ func (s *Manager) connectToQuorumLeader(t *task.Task, deadline kafka.Instant) *p
 	for timeout := time.Second; t.Now() < deadline && !s.Stopping && !s.quorum.Leads(); {
 		id, until := s.quorum.Leader(), min(deadline, t.Now().Plus(timeout))
 		if id != kafka.NoBroker && id != s.Node.NodeID {
-			if p := s.activePeer(purposeClients); p != nil && p.Connect(t, until) == nil {
-				if s.quorum.Leader() == id && s.activePeers[purposeClients].peer == p {
+			if p := s.activePeer(forwardingChannel); p != nil && p.Connect(t, until) == nil {
+				if s.quorum.Leader() == id && s.activePeers[forwardingChannel].peer == p {
 					return p
 				}
 				p.Close()
@@ -78,7 +78,7 @@ func (s *Manager) connectToQuorumLeader(t *task.Task, deadline kafka.Instant) *p
 		if t.Now() >= until {
 			timeout *= 2
 		}
-		t.Sleep(registrationPause)
+		t.Sleep(retryBackoff)
 	}
 	return nil
 }
@@ -135,27 +135,28 @@ func (s *Manager) awaitEnvelopeMetadata(t *task.Task, envelope *kmsg.EnvelopeRes
 	})
 	until := t.Now().Plus(forwardTimeout)
 	for !s.metadataLoader.isApplied(upTo) && t.Now() < until && !s.Stopping {
-		_ = s.metadataLoader.moved.Wait(t, until, "the metadata of a forwarded request")
+		_ = s.metadataLoader.advanced.Wait(t, until, "the metadata of a forwarded request")
 	}
 }
 
-// describePatience bounds the wait for the quorum leader's response.
-const describePatience = 5 * time.Second
+// quorumRequestTimeout bounds the wait for the quorum leader's response.
+const quorumRequestTimeout = 5 * time.Second
 
-// atLeaderOfQuorum has the quorum leader handle a request about the quorum itself. If this node is
+// forwardToQuorumLeader has the quorum leader handle a request about the quorum itself. If this node is
 // the leader, here does. DescribeQuorum changes nothing, so it is retried after any failure.
-func (s *Manager) atLeaderOfQuorum(t *task.Task, q *session.Request,
-	here func(t *task.Task, first *Manager, q *session.Request) kmsg.Response) (response kmsg.Response) {
+func (s *Manager) forwardToQuorumLeader(t *task.Task, q *session.Request,
+	handle func(t *task.Task, first *Manager,
+		q *session.Request) kmsg.Response) (response kmsg.Response) {
 	s.shards.On(t, 0, "forward to the quorum leader", func(t *task.Task, first *Manager) {
-		deadline := t.Now().Plus(describePatience)
+		deadline := t.Now().Plus(quorumRequestTimeout)
 		_, readOnly := q.Body.(*kmsg.DescribeQuorumRequest)
-		for ; t.Now() < deadline && !first.Stopping; t.Sleep(registrationPause) {
+		for ; t.Now() < deadline && !first.Stopping; t.Sleep(retryBackoff) {
 			if leader := first.connectToQuorumLeader(t, deadline); leader != nil {
 				response, _ = leader.Ask(t, q.Body, deadline) // nil after an error
 			} else if first.quorum.Leads() {
 				local := *q
 				local.Session = &session.Session{ControllerListener: true}
-				response = here(t, first, &local)
+				response = handle(t, first, &local)
 			}
 			if !readOnly || response != nil && !isFromFormerLeader(response) {
 				break
@@ -187,12 +188,13 @@ func describedMetadataLog(response kmsg.Response) *kmsg.DescribeQuorumResponseTo
 // finds it. It is nil when a single node is stopping.
 func (s *Manager) SendToController(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) (response kmsg.Response) {
-	s.shards.On(t, 0, kmsg.NameForKey(q.Key())+" at the controller", func(t *task.Task, first *Manager) {
-		if first.quorum != nil {
-			response = first.forwardToController(t, caller, q)
-			return
-		}
-		response = first.controller.answer(t, caller, q)
-	})
+	s.shards.On(t, 0, kmsg.NameForKey(q.Key())+" at the controller",
+		func(t *task.Task, first *Manager) {
+			if first.quorum != nil {
+				response = first.forwardToController(t, caller, q)
+				return
+			}
+			response = first.controller.handle(t, caller, q)
+		})
 	return response
 }

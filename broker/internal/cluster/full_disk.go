@@ -43,17 +43,17 @@ func (c *activeController) watchDisks(t *task.Task) {
 	w.next = t.Now().Plus(kafka.Milliseconds(s.Node.Cluster.HeartbeatMs))
 	var full []kafka.BrokerID
 	for b := range c.image.Brokers() {
-		is, was := c.sessions.IsFull(b.ID), slices.Contains(w.full, b.ID)
-		if is {
+		isFull, was := c.sessions.IsFull(b.ID), slices.Contains(w.full, b.ID)
+		if isFull {
 			full = append(full, b.ID)
 		}
-		if is && !was {
+		if isFull && !was {
 			s.World.Log.Error("broker's disk is full; replicas with free space take over", "broker", b.ID,
 				"remedy", "free disk space, lower retention or reassign partitions")
 		}
 	}
 	if w.full = full; len(full) > 0 {
-		c.act(t, controller.View.RelieveFullBrokers)
+		c.runDecision(t, controller.View.RelieveFullBrokers)
 	}
 	c.resignIfFull(t.Now())
 }
@@ -70,7 +70,7 @@ func (c *activeController) resignIfFull(now kafka.Instant) {
 			now.Since(p.Heard) < kafka.Milliseconds(s.Node.Cluster.FetchMs)
 	}
 	w.ownFull++
-	if c.ended || w.ownFull < checksBeforeResigning || now < w.resignAfter && !w.appendFailed ||
+	if c.resigned || w.ownFull < checksBeforeResigning || now < w.resignAfter && !w.appendFailed ||
 		!slices.ContainsFunc(s.quorum.Followers(), succeeds) {
 		return
 	}

@@ -15,28 +15,30 @@ import (
 // kraft.version 1 by UpdateFeatures, and has it for ever. Then voters can be added and removed. The
 // settings are not looked at any more. Source: KIP-853, KAFKA-16538.
 
-// aboutKRaftVersion is a request that is about kraft.version alone, nil for any other.
-func aboutKRaftVersion(request kmsg.Request) *kmsg.UpdateFeaturesRequest {
-	q, is := request.(*kmsg.UpdateFeaturesRequest)
-	if is && len(q.FeatureUpdates) == 1 && q.FeatureUpdates[0].Feature == membership.KRaftVersionFeature {
+// asKRaftVersionUpdate is a request that is about kraft.version alone, nil for any other.
+func asKRaftVersionUpdate(request kmsg.Request) *kmsg.UpdateFeaturesRequest {
+	q, ok := request.(*kmsg.UpdateFeaturesRequest)
+	if ok && len(q.FeatureUpdates) == 1 &&
+		q.FeatureUpdates[0].Feature == membership.KRaftVersionFeature {
 		return q
 	}
 	return nil
 }
 
-// raiseKRaftVersion answers such a request. It has its turn as the active controller.
-func (c *activeController) raiseKRaftVersion(t *task.Task,
+// upgradeKRaftVersion answers such a request. It has its turn as the active controller.
+func (c *activeController) upgradeKRaftVersion(t *task.Task,
 	q *kmsg.UpdateFeaturesRequest) *kmsg.UpdateFeaturesResponse {
 	response := q.ResponseKind().(*kmsg.UpdateFeaturesResponse)
 	update, now := q.FeatureUpdates[0], int16(0)
 	if c.manager.quorum.Dynamic() { // also if that is not committed yet: it is written once
 		now = membership.KRaftVersion
 	}
-	voters, reason := c.votersForLog()
+	voters, reason := c.votersWithDirectories()
 	self := c.manager.Node.NodeID
 	switch {
 	case update.MaxVersionLevel < 0 || update.MaxVersionLevel > membership.KRaftVersion:
-		reason = fmt.Sprintf("Local controller %d only supports versions 0-%d", self, membership.KRaftVersion)
+		reason = fmt.Sprintf("Local controller %d only supports versions 0-%d", self,
+			membership.KRaftVersion)
 	case update.MaxVersionLevel < now:
 		reason = "The log says who votes, and no settings do."
 	case update.MaxVersionLevel == now:
@@ -66,17 +68,17 @@ func (c *activeController) raiseKRaftVersion(t *task.Task,
 func (c *activeController) awaitKRaftVersion(t *task.Task, q *kmsg.UpdateFeaturesRequest) bool {
 	for !q.ValidateOnly &&
 		c.loader.image.Quorum().KRaftVersion < q.FeatureUpdates[0].MaxVersionLevel {
-		if c.ended {
+		if c.resigned {
 			return false
 		}
-		_ = c.loader.moved.Wait(t, t.Now().Plus(registrationPause), "a kraft.version")
+		_ = c.loader.advanced.Wait(t, t.Now().Plus(retryBackoff), "a kraft.version")
 	}
 	return true
 }
 
-// votersForLog are who votes, with the directories that they have registered with, or fetch with if
+// votersWithDirectories are who votes, with the directories that they have registered with, or fetch with if
 // they are no brokers. The reason is why that is not known.
-func (c *activeController) votersForLog() (voters []record.VoterNode, reason string) {
+func (c *activeController) votersWithDirectories() (voters []record.VoterNode, reason string) {
 	for _, v := range c.manager.quorum.Voters() {
 		b := c.image.Broker(v.ID)
 		if b == nil {

@@ -61,12 +61,12 @@ type Manager struct {
 
 	// quorum is nil on a node without cluster settings.
 	quorum *quorum.Quorum
-	// caresForVote is set once the task runs that keeps this node's entry in the voter set current.
-	caresForVote bool
+	// voterLoopStarted is set once the task runs that keeps this node's entry in the voter set current.
+	voterLoopStarted bool
 	// registered is the broker epoch of this process, or -1.
 	registered kafka.BrokerEpoch
 	// activePeers are the connections to the active controller, or to a former one.
-	activePeers [purposes]activePeer
+	activePeers [channelCount]activePeer
 
 	// controller is nil unless this node is the active controller. The fields below outlive it.
 	controller *activeController
@@ -114,7 +114,7 @@ func (s *Manager) AddRoutes(routes session.Routes) {
 	session.Route(routes, s.envelope)
 	for _, key := range []int16{wire.KeyAlterPartition, wire.KeyBrokerRegistration,
 		wire.KeyBrokerHeartbeat, wire.KeyAllocateProducerIDs, wire.KeyControllerRegistration} {
-		routes[key] = s.atController
+		routes[key] = s.handleBrokerRequest
 	}
 }
 

@@ -34,8 +34,8 @@ type metadataLoader struct {
 	publishing bool
 	publisher  *publisher
 	// applied has for each shard the last offset of the image that it has applied.
-	applied []kafka.Offset
-	moved   task.Signal
+	applied  []kafka.Offset
+	advanced task.Signal
 }
 
 // newMetadataLoader makes a loader that goes on from an image.
@@ -123,8 +123,8 @@ func (s *Manager) metadataCommitted(b batch.Batch) {
 	if l.publishing && l.image != before {
 		l.publish(changes)
 	}
-	l.moved.Broadcast()
-	s.metadataSnapshots.grown(len(b))
+	l.advanced.Broadcast()
+	s.metadataSnapshots.addCommitted(len(b))
 }
 
 // load takes in the next committed batch, and returns what that changes of the image: nothing
@@ -157,7 +157,7 @@ func (l *metadataLoader) noteRemoved(changes image.Changes) {
 // follows it.
 func (l *metadataLoader) start() {
 	l.publishing = true
-	l.publish(everything(l.image))
+	l.publish(changesFromEmpty(l.image))
 }
 
 // publish gives every shard the present image.
@@ -170,7 +170,7 @@ func (l *metadataLoader) publish(changes image.Changes) {
 func (l *metadataLoader) appliedBy(now imageApplied) {
 	l.applied[now.shard] = now.upTo
 	l.publisher.appliedBy(now.shard, now.number)
-	l.moved.Broadcast()
+	l.advanced.Broadcast()
 }
 
 // isApplied reports whether every shard has applied the metadata up to an offset.
@@ -184,7 +184,7 @@ func (l *metadataLoader) appliedEverywhere() kafka.Offset { return slices.Min(l.
 func (l *metadataLoader) awaitApplied(t *task.Task, upTo kafka.Offset) (waited bool) {
 	for ; !l.isApplied(upTo); waited = true {
 		// Without a deadline the wait only ends by a notification.
-		_ = l.moved.Wait(t, kafka.Never, "all shards to apply the metadata")
+		_ = l.advanced.Wait(t, kafka.Never, "all shards to apply the metadata")
 	}
 	return waited
 }
@@ -201,8 +201,8 @@ func (s *Manager) AwaitMetadataApplied(t *task.Task) (changed bool) {
 	return changed
 }
 
-// everything is the changes from nothing to an image.
-func everything(whole *image.Image) image.Changes {
+// changesFromEmpty is the changes from nothing to an image.
+func changesFromEmpty(whole *image.Image) image.Changes {
 	var changes image.Changes
 	for topic := range whole.Topics() {
 		changes.Topics = append(changes.Topics, image.TopicChange{New: topic})
@@ -220,16 +220,16 @@ func (s *Manager) FinishMetadata(t *task.Task) *log.Log {
 	return s.MetadataLog()
 }
 
-// newTopicPatience is the longest of such a wait: what was received may never be committed.
-const newTopicPatience = 500 * time.Millisecond
+// receivedMetadataTimeout is the longest of such a wait: what was received may never be committed.
+const receivedMetadataTimeout = 500 * time.Millisecond
 
 // AwaitReceivedMetadata waits until every shard has applied what the metadata log has now.
 func (s *Manager) AwaitReceivedMetadata(t *task.Task) {
 	s.shards.On(t, 0, "wait for received metadata", func(t *task.Task, first *Manager) {
 		loader, upTo := first.metadataLoader, first.metadataLog.end()-1
-		until := t.Now().Plus(newTopicPatience)
+		until := t.Now().Plus(receivedMetadataTimeout)
 		for !loader.isApplied(upTo) && t.Now() < until && !first.Stopping {
-			_ = loader.moved.Wait(t, until, "metadata that may have a new topic")
+			_ = loader.advanced.Wait(t, until, "metadata that may have a new topic")
 		}
 	})
 }

@@ -34,8 +34,8 @@ type metadataLog struct {
 	uncommitted []batch.Batch
 	// committed is called with each batch once it is committed, in order. It does not wait.
 	committed func(batch.Batch)
-	// moved is notified when more is committed.
-	moved task.Signal
+	// advanced is notified when more is committed.
+	advanced task.Signal
 }
 
 // end is the offset that the next record gets.
@@ -58,12 +58,12 @@ func (m *metadataLog) epoch() kafka.LeaderEpoch {
 	return m.leader.Epoch()
 }
 
-// errCeded: this node does not lead the quorum any more.
-var errCeded = errors.New("another node is the active controller")
+// errNotLeader: this node does not lead the quorum any more.
+var errNotLeader = errors.New("another node is the active controller")
 
-// transactionsFrom is the first metadata.version with transactions, 3.6-IV1. Source: Kafka,
+// transactionsLevelMin is the first metadata.version with transactions, 3.6-IV1. Source: Kafka,
 // MetadataVersion.isMetadataTransactionSupported.
-const transactionsFrom = 13
+const transactionsLevelMin = 13
 
 // batchMax is how many records a batch may have.
 func (m *metadataLog) batchMax() int {
@@ -74,7 +74,7 @@ func (m *metadataLog) batchMax() int {
 // whole: one of several batches gets a transaction, if the level of metadata.version has any.
 func (m *metadataLog) atomic(level int16, records []record.Record) []record.Record {
 	_, begun := records[0].(*record.BeginTransactionRecord)
-	if begun || len(records) <= m.batchMax() || level < transactionsFrom {
+	if begun || len(records) <= m.batchMax() || level < transactionsLevelMin {
 		return records
 	}
 	name := "a large change"
@@ -105,7 +105,7 @@ func (m *metadataLog) propose(t *task.Task, level int16, records []record.Record
 	}
 	for i, b := range batches {
 		if err := m.append(t, b); err != nil {
-			if i > 0 && !errors.Is(err, errCeded) {
+			if i > 0 && !errors.Is(err, errNotLeader) {
 				// A transaction has begun and can't be ended: the next start
 				// takes it back.
 				m.manager.World.Halt(fmt.Errorf("a change of metadata was cut short: %w", err))
@@ -171,7 +171,7 @@ func (m *metadataLog) Acknowledged(int) {
 	for _, b := range ready {
 		m.committed(b)
 	}
-	m.moved.Broadcast()
+	m.advanced.Broadcast()
 }
 
 // Abandoned implements replica.AckWaiter. The metadata log is never retired.
@@ -181,6 +181,6 @@ func (m *metadataLog) Abandoned(int) {}
 func (m *metadataLog) awaitCommitted(t *task.Task) {
 	for end := m.end(); m.committedEnd() < end; {
 		// Without a deadline the wait only ends by a notification.
-		_ = m.moved.Wait(t, kafka.Never, "the metadata log to be committed")
+		_ = m.advanced.Wait(t, kafka.Never, "the metadata log to be committed")
 	}
 }

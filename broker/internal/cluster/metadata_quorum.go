@@ -36,7 +36,7 @@ func (m *metadataLog) appendAsVoter(t *task.Task, b batch.Batch) error {
 			return err
 		}
 		if !q.Leads() || q.Epoch() != epoch {
-			return errCeded
+			return errNotLeader
 		}
 		_, code, err := m.leader.Log.Append(b, epoch)
 		if errors.Is(err, journal.ErrCongested) {
@@ -63,8 +63,7 @@ func (m metadataMachine) Leads(t *task.Task, epoch kafka.LeaderEpoch) error {
 	}
 	begun := s.metadataLog.end()
 	s.World.Loop.Spawn("become the active controller", func(t *task.Task) {
-		s.takeOffice(t, epoch,
-			begun)
+		s.activateController(t, epoch, begun)
 	})
 	return nil
 }
@@ -74,18 +73,18 @@ func (m metadataMachine) Ceded(epoch kafka.LeaderEpoch) {
 	m.manager.World.Trace.Event("leads the quorum no more", "", int64(epoch), 0)
 	m.manager.World.Log.Info("this node no longer leads the quorum", "epoch", epoch)
 	if c := m.manager.controller; c != nil {
-		c.ended = true
+		c.resigned = true
 		m.manager.controller = nil
-		c.turn.Broadcast()
+		c.unlocked.Broadcast()
 	}
-	m.manager.metadataLoader.moved.Broadcast()
-	m.manager.metadataLog.moved.Broadcast()
+	m.manager.metadataLoader.advanced.Broadcast()
+	m.manager.metadataLog.advanced.Broadcast()
 }
 
 // Committed implements quorum.Machine.
 func (m metadataMachine) Committed(to kafka.Offset) {
 	m.manager.metadataLog.committedTo = to
-	m.manager.metadataLog.moved.Broadcast()
+	m.manager.metadataLog.advanced.Broadcast()
 }
 
 // followMetadata loads what is committed, as it is committed.
@@ -94,7 +93,7 @@ func (s *Manager) followMetadata(t *task.Task) {
 	for !s.Stopping {
 		if loader.next >= log.committedTo {
 			// Without a deadline the wait only ends by a notification.
-			_ = log.moved.Wait(t, kafka.Never, "metadata to be committed")
+			_ = log.advanced.Wait(t, kafka.Never, "metadata to be committed")
 			continue
 		}
 		upTo := log.committedTo
@@ -155,7 +154,8 @@ func (m metadataMachine) Install(t *task.Task, at raft.Position, contents []byte
 	if err := s.World.Disk.SyncDir(t, dir); err != nil {
 		return nil, err
 	}
-	s.World.Trace.Event(SnapshotInstalledEvent, kafka.MetadataTopic, int64(id.End), int64(len(contents)))
+	s.World.Trace.Event(SnapshotInstalledEvent, kafka.MetadataTopic, int64(id.End),
+		int64(len(contents)))
 	s.metadataSnapshots.newest = id
 	s.World.Log.Info("metadata snapshot installed", "offset", id.End, "bytes", len(contents))
 	s.metadataLoader.replace(loaded)
@@ -174,12 +174,12 @@ func (l *metadataLoader) replace(loaded *image.Image) {
 	l.next = loaded.Provenance().LastOffset + 1
 	if l.publishing {
 		// A topic that was made again has to find its name free: see publisher.
-		gone := image.Changes{Topics: slices.Clone(changes.Topics)}
+		removed := image.Changes{Topics: slices.Clone(changes.Topics)}
 		remains := func(c image.TopicChange) bool { return c.New != nil }
-		gone.Topics = slices.DeleteFunc(gone.Topics, remains)
+		removed.Topics = slices.DeleteFunc(removed.Topics, remains)
 		changes.Topics = slices.DeleteFunc(changes.Topics,
 			func(c image.TopicChange) bool { return !remains(c) })
-		l.publisher.publish(ImageUpdate{Image: loaded, Changes: gone, upTo: before})
+		l.publisher.publish(ImageUpdate{Image: loaded, Changes: removed, upTo: before})
 		l.publish(changes)
 	}
 }

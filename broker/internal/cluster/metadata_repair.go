@@ -82,7 +82,7 @@ func (s *Manager) replaceSnapshot(cause error) {
 	s.snapshotsReplaced++
 	s.World.Log.Warn("replacing corrupt metadata files with a new snapshot", "error", cause)
 	m.bytes = max(m.bytes, s.Node.MetadataSnapshotBytes)
-	m.grown(0)
+	m.addCommitted(0)
 }
 
 // checkSnapshot verifies the batches of a snapshot that was read, and replaces it if it is corrupt.

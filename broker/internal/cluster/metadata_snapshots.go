@@ -25,8 +25,8 @@ type metadataSnapshots struct {
 	written task.Signal
 }
 
-// grown takes note of what was committed.
-func (m *metadataSnapshots) grown(bytes int) {
+// addCommitted takes note of what was committed.
+func (m *metadataSnapshots) addCommitted(bytes int) {
 	m.bytes += int64(bytes)
 	if m.writing || !m.due() {
 		return
@@ -54,7 +54,7 @@ func (m *metadataSnapshots) due() bool {
 // finish waits until no snapshot is being written, and keeps a new one from being begun: the
 // node stops.
 func (m *metadataSnapshots) finish(t *task.Task) {
-	m.manager.metadataLoader.moved.Broadcast()
+	m.manager.metadataLoader.advanced.Broadcast()
 	for m.writing {
 		// Without a deadline the wait only ends by a notification.
 		_ = m.written.Wait(t, kafka.Never, "a metadata snapshot to be written")
@@ -72,12 +72,14 @@ func (m *metadataSnapshots) write(t *task.Task) error {
 			return nil
 		}
 		// Without a deadline the wait only ends by a notification.
-		_ = m.manager.metadataLoader.moved.Wait(t, kafka.Never, "all shards to apply the metadata")
+		_ = m.manager.metadataLoader.advanced.Wait(t, kafka.Never, "all shards to apply the metadata")
 	}
 	dir := history.Dir()
 	var contents []byte
-	most := m.manager.World.Limit("records per batch of a snapshot", 1, snapshot.RecordsPerBatch)
-	m.manager.World.Beside(t, func() { contents = slices.Concat(snapshot.Batches(now, most)...) })
+	recordsMax := m.manager.World.Limit("records per batch of a snapshot", 1, snapshot.RecordsPerBatch)
+	m.manager.World.Beside(t, func() {
+		contents = slices.Concat(snapshot.Batches(now, recordsMax)...)
+	})
 	disk, name := m.manager.World.Disk, dir+"/"+id.Name()
 	err := env.ReplaceFile(t, disk, name, name+".tmp", contents)
 	if err == nil {

@@ -19,7 +19,7 @@ func TestOwnSnapshotYieldsToAnInstalledOne(t *testing.T) {
 		if _, err := s.OpenMetadata(on, store.Recovered); err != nil {
 			return err
 		}
-		return newActiveController(s).takeOffice(on)
+		return newActiveController(s).activateStandalone(on)
 	})
 	m, l := s.metadataSnapshots, s.MetadataLog()
 	s.ReportApplied(ImageUpdate{upTo: l.LogEndOffset() - 1})

@@ -39,36 +39,37 @@ func (s *Manager) fetchSnapshot(t *task.Task, q *session.Request,
 	return response
 }
 
-// atController answers a broker's request if this node is the active controller. Nobody sends it
+// handleBrokerRequest answers a broker's request if this node is the active controller. Nobody sends it
 // on: the broker has to know who is.
-func (s *Manager) atController(t *task.Task, q *session.Request) kmsg.Response {
+func (s *Manager) handleBrokerRequest(t *task.Task, q *session.Request) kmsg.Response {
 	switch body := q.Body.(type) {
 	case *kmsg.BrokerRegistrationRequest:
 		q.Session.Broker = kafka.BrokerID(body.BrokerID)
 	case *kmsg.BrokerHeartbeatRequest:
 		q.Session.Broker = kafka.BrokerID(body.BrokerID)
 	}
-	return s.decideHere(t, q.Caller, q.Body)
+	return s.handleLocally(t, q.Caller, q.Body)
 }
 
 // BeginPeerFetch answers a Fetch of the metadata log.
 func (s *Manager) BeginPeerFetch(k session.Ticket, r session.RawRequest) {
-	asked := &wire.FetchRequest{}
-	if err := asked.Parse(r.Header.Version, r.Body); err != nil {
+	request := &wire.FetchRequest{}
+	if err := request.Parse(r.Header.Version, r.Body); err != nil {
 		r.Frame.Release()
 		k.Disconnect()
 		return
 	}
-	if s.Node.Authorization != nil && !k.Session.Authorize(wire.KeyFetch, acl.Cluster, acl.ClusterName) {
-		refusal := &kmsg.FetchResponse{ErrorCode: int16(kafka.ErrClusterAuthorizationFailed)}
+	if s.Node.Authorization != nil &&
+		!k.Session.Authorize(wire.KeyFetch, acl.Cluster, acl.ClusterName) {
+		rejection := &kmsg.FetchResponse{ErrorCode: int16(kafka.ErrClusterAuthorizationFailed)}
 		r.Frame.Release()
-		k.RespondKmsg(refusal, r.Header.Version, r.Header.CorrelationID)
+		k.RespondKmsg(rejection, r.Header.Version, r.Header.CorrelationID)
 		return
 	}
 	s.World.Loop.Spawn("Fetch of the metadata", func(t *task.Task) {
 		defer r.Frame.Release()
-		response := s.quorum.Fetch(t, asked)
-		s.quorum.WatchTransfer(k.Session.Conn, asked.ReplicaID, response)
+		response := s.quorum.Fetch(t, request)
+		s.quorum.WatchTransfer(k.Session.Conn, request.ReplicaID, response)
 		k.RespondKmsg(response, r.Header.Version, r.Header.CorrelationID)
 	})
 }
@@ -79,7 +80,8 @@ func (s *Manager) BeginPeerFetch(k session.Ticket, r session.RawRequest) {
 const metadataTag = 10_000
 
 // envelope answers a client's request that another broker has sent on.
-func (s *Manager) envelope(t *task.Task, _ *session.Request, body *kmsg.EnvelopeRequest) kmsg.Response {
+func (s *Manager) envelope(t *task.Task, _ *session.Request,
+	body *kmsg.EnvelopeRequest) kmsg.Response {
 	response := kmsg.NewPtrEnvelopeResponse()
 	principal, ok := parsePrincipal(body.RequestPrincipal)
 	if !ok {
@@ -106,11 +108,11 @@ func (s *Manager) envelope(t *task.Task, _ *session.Request, body *kmsg.Envelope
 	}
 	caller := &kafka.Caller{Principal: principal, ClientID: string(header.ClientID),
 		Host: string(body.ClientHostAddress)}
-	answer := c.answerForwarded(t, caller, q)
-	if answer == nil {
+	reply := c.handleForwarded(t, caller, q)
+	if reply == nil {
 		return nil
 	}
-	frame := wire.AppendKmsgResponse(nil, answer, header.Version, header.CorrelationID)
+	frame := wire.AppendKmsgResponse(nil, reply, header.Version, header.CorrelationID)
 	response.ResponseData = frame[4:]
 	response.UnknownTags.Set(metadataTag,
 		binary.BigEndian.AppendUint64(nil, uint64(c.image.Provenance().LastOffset)))

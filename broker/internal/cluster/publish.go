@@ -25,16 +25,16 @@ type publisher struct {
 	manager *Manager
 	// waiting are the updates that no shard has been given yet.
 	waiting []ImageUpdate
-	// given is the number of the last update that the shards were given, and applied has for each
+	// published is the number of the last update that the shards were given, and applied has for each
 	// of them the last that it has applied.
-	given   int
-	applied []int
-	// leaving are the topics that were deleted, until every shard has let go of them.
-	leaving []leavingTopic
+	published int
+	applied   []int
+	// deleting are the topics that were deleted, until every shard has let go of them.
+	deleting []deletingTopic
 }
 
-// leavingTopic is the name of a topic and the number of the update that deletes it.
-type leavingTopic struct {
+// deletingTopic is the name of a topic and the number of the update that deletes it.
+type deletingTopic struct {
 	name     string
 	deletion int
 }
@@ -53,7 +53,7 @@ func (p *publisher) publish(update ImageUpdate) {
 func (p *publisher) appliedBy(shard, number int) {
 	p.applied[shard] = number
 	everywhere := slices.Min(p.applied)
-	p.leaving = slices.DeleteFunc(p.leaving, func(l leavingTopic) bool {
+	p.deleting = slices.DeleteFunc(p.deleting, func(l deletingTopic) bool {
 		return l.deletion <= everywhere
 	})
 	p.release()
@@ -61,14 +61,14 @@ func (p *publisher) appliedBy(shard, number int) {
 
 // release gives the shards the updates whose topics find their names free.
 func (p *publisher) release() {
-	for len(p.waiting) > 0 && p.mayFollow(&p.waiting[0]) {
+	for len(p.waiting) > 0 && p.canPublish(&p.waiting[0]) {
 		update := p.waiting[0]
 		p.waiting = p.waiting[1:]
-		p.given++
-		update.number = p.given
+		p.published++
+		update.number = p.published
 		for _, change := range update.Changes.Topics {
 			if change.New == nil {
-				p.leaving = append(p.leaving, leavingTopic{change.Old.Name, p.given})
+				p.deleting = append(p.deleting, deletingTopic{change.Old.Name, p.published})
 			}
 		}
 		for i := range p.applied {
@@ -81,11 +81,11 @@ func (p *publisher) release() {
 	}
 }
 
-// mayFollow reports whether no topic that an update makes has a name that one has which a shard may
+// canPublish reports whether no topic that an update makes has a name that one has which a shard may
 // still hold.
-func (p *publisher) mayFollow(update *ImageUpdate) bool {
+func (p *publisher) canPublish(update *ImageUpdate) bool {
 	return !slices.ContainsFunc(update.Changes.Topics, func(c image.TopicChange) bool {
-		return c.Old == nil && slices.ContainsFunc(p.leaving, func(l leavingTopic) bool {
+		return c.Old == nil && slices.ContainsFunc(p.deleting, func(l deletingTopic) bool {
 			return l.name == c.New.Name
 		})
 	})

@@ -17,10 +17,10 @@ import (
 
 // sendRegistration retries until the active controller has assigned a broker epoch.
 func (s *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistrationRequest) error {
-	taken := t.Now().Plus(2 * kafka.Milliseconds(s.Node.Cluster.SessionMs))
+	warnAt := t.Now().Plus(2 * kafka.Milliseconds(s.Node.Cluster.SessionMs))
 	for !s.Stopping {
-		response, _ := s.askActive(t, purposeLife, request,
-			t.Now().Plus(registrationPatience)).(*kmsg.BrokerRegistrationResponse)
+		response, _ := s.callController(t, lifecycleChannel, request,
+			t.Now().Plus(registrationTimeout)).(*kmsg.BrokerRegistrationResponse)
 		code := kafka.ErrNotController
 		if response != nil {
 			code = kafka.ErrorCode(response.ErrorCode)
@@ -31,14 +31,14 @@ func (s *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistratio
 			return nil
 		case kafka.ErrDuplicateBrokerRegistration:
 			// It may be this node's last process, which the controller has not missed yet.
-			if t.Now() >= taken {
-				taken = kafka.Never
+			if t.Now() >= warnAt {
+				warnAt = kafka.Never
 				s.Notify(fmt.Errorf("another node that runs has node.id %d: this one needs another, and an"+
 					" empty log directory", s.Node.NodeID))
 			}
-			t.Sleep(registrationPause)
+			t.Sleep(retryBackoff)
 		case kafka.ErrNotController, kafka.ErrKafkaStorageError:
-			t.Sleep(registrationPause)
+			t.Sleep(retryBackoff)
 		default:
 			return fmt.Errorf("the active controller refuses this node: %w", code)
 		}
@@ -47,8 +47,8 @@ func (s *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistratio
 }
 
 const (
-	registrationPatience = 2 * time.Second
-	registrationPause    = 50 * time.Millisecond
+	registrationTimeout = 2 * time.Second
+	retryBackoff        = 50 * time.Millisecond
 )
 
 // registration is what this node says of itself.
@@ -58,19 +58,19 @@ func (s *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistra
 	random := s.World.Random.Fork("incarnation")
 	q.IncarnationID = controller.RandomUUID(random)
 	for _, l := range listeners {
-		one := kmsg.NewBrokerRegistrationRequestListener()
-		one.Name, one.Host, one.Port = l.Name, l.AdvertisedHost, l.AdvertisedPort
-		one.SecurityProtocol = int16(l.Protocol)
-		q.Listeners = append(q.Listeners, one)
+		item := kmsg.NewBrokerRegistrationRequestListener()
+		item.Name, item.Host, item.Port = l.Name, l.AdvertisedHost, l.AdvertisedPort
+		item.SecurityProtocol = int16(l.Protocol)
+		q.Listeners = append(q.Listeners, item)
 	}
 	features := append(Features(), record.Feature{Name: controller.RecoveryFeature, Max: 1})
 	if s.Node.FlushDurable {
 		features = append(features, record.Feature{Name: controller.DurableFeature, Max: 1})
 	}
 	for _, f := range features {
-		one := kmsg.NewBrokerRegistrationRequestFeature()
-		one.Name, one.MinSupportedVersion, one.MaxSupportedVersion = f.Name, f.Min, f.Max
-		q.Features = append(q.Features, one)
+		item := kmsg.NewBrokerRegistrationRequestFeature()
+		item.Name, item.MinSupportedVersion, item.MaxSupportedVersion = f.Name, f.Min, f.Max
+		q.Features = append(q.Features, item)
 	}
 	q.Rack, q.LogDirs = s.Node.Rack, [][16]byte{s.DirectoryID}
 	return q
@@ -92,7 +92,7 @@ func (s *Manager) awaitRegistration(t *task.Task) error {
 		if s.metadataLoader.image.Provenance().LastOffset >= kafka.Offset(s.registered) {
 			return ErrUnregistered
 		}
-		_ = s.metadataLog.moved.Wait(t, t.Now().Plus(registrationPause), "the node's registration")
+		_ = s.metadataLog.advanced.Wait(t, t.Now().Plus(retryBackoff), "the node's registration")
 	}
 	return nil
 }

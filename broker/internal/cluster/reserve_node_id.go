@@ -17,9 +17,9 @@ import (
 const NodeIDTag = 10_001
 
 const (
-	// reservationLasts is how long a joining node has to register.
-	reservationLasts = time.Minute
-	reservationsMax  = 1000
+	// reservationTimeout is how long a joining node has to register.
+	reservationTimeout = time.Minute
+	reservationsMax    = 1000
 )
 
 // reservedID is a node ID that was given to a joining node. If the leader changes and gives it out
@@ -41,7 +41,7 @@ func (s *Manager) reserveNodeID(request, response *kmsg.Tags) {
 			id++
 		}
 		if id <= math.MaxInt32 && len(s.reservedIDs) < reservationsMax {
-			s.reservedIDs = append(s.reservedIDs, reservedID{id, now.Plus(reservationLasts)})
+			s.reservedIDs = append(s.reservedIDs, reservedID{id, now.Plus(reservationTimeout)})
 			response.Set(NodeIDTag, binary.BigEndian.AppendUint32(nil, id))
 		}
 	})

@@ -30,7 +30,8 @@ func (s *Manager) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
 	s.metadataLoader = loader
 	s.metadataSnapshots = &metadataSnapshots{manager: s, bytes: l.SizeBytes()}
 	if provenance.LastOffset >= 0 {
-		s.metadataSnapshots.newest = snapshot.ID{End: provenance.LastOffset + 1, Epoch: provenance.LeaderEpoch}
+		s.metadataSnapshots.newest = snapshot.ID{End: provenance.LastOffset + 1,
+			Epoch: provenance.LeaderEpoch}
 	}
 	s.metadataLog = &metadataLog{manager: s, committed: s.metadataCommitted,
 		leader: replica.New(kafka.MetadataTopic, l, id, s.Node.NodeID)}
@@ -74,9 +75,9 @@ func (s *Manager) joinCluster(t *task.Task, listeners []config.Listener) error {
 	return s.registerWithEpoch(t, s.registration(listeners))
 }
 
-// takePartInCluster joins the cluster, places the logs that were found, opens those of the
+// startBroker joins the cluster, places the logs that were found, opens those of the
 // partitions that the metadata give to this broker, and waits until the controller lets it serve.
-func (s *Manager) takePartInCluster(t *task.Task, found *log.Recovered, listeners []config.Listener) (
+func (s *Manager) startBroker(t *task.Task, found *log.Recovered, listeners []config.Listener) (
 	aside []string, err error) {
 	if err := s.joinCluster(t, listeners); err != nil {
 		return nil, err
@@ -96,9 +97,9 @@ func (s *Manager) takePartInCluster(t *task.Task, found *log.Recovered, listener
 	s.host.AwaitDisqualified(t)
 	var unfenced task.Future[struct{}]
 	s.World.Loop.Spawn("heartbeats", func(t *task.Task) {
-		s.liveInCluster(t, func() { unfenced.Resolve(struct{}{}, nil) })
+		s.heartbeatLoop(t, func() { unfenced.Resolve(struct{}{}, nil) })
 	})
-	s.careForVote()
+	s.startVoterLoop()
 	_, err = unfenced.Await(t, kafka.Never, "the active controller's word")
 	return aside, err
 }
@@ -108,26 +109,27 @@ func (s *Manager) takePartInCluster(t *task.Task, found *log.Recovered, listener
 func (s *Manager) Join(t *task.Task, found *log.Recovered, removed []kafka.TopicID,
 	listeners []config.Listener) (aside []string, err error) {
 	if !s.IsBroker() {
-		return nil, s.takePartAsController(t, found)
+		return nil, s.startControllerOnly(t, found)
 	}
 	if s.Node.Cluster != nil {
-		return s.takePartInCluster(t, found, listeners)
+		return s.startBroker(t, found, listeners)
 	}
 	if aside, err = s.store.Reconcile(t, found, removed); err != nil {
 		return nil, err
 	}
-	return aside, s.register(t, listeners)
+	return aside, s.startStandalone(t, listeners)
 }
 
-// register makes this node the active controller, which registers it as a broker, and has
+// startStandalone makes this node the active controller, which registers it as a broker, and has
 // every shard apply the metadata.
-func (s *Manager) register(t *task.Task, listeners []config.Listener) error {
+func (s *Manager) startStandalone(t *task.Task, listeners []config.Listener) error {
 	c := newActiveController(s)
-	if err := c.takeOffice(t); err != nil {
+	if err := c.activateStandalone(t); err != nil {
 		return fmt.Errorf("begin the epoch of the controller: %w", err)
 	}
-	registration := controller.Registration{BrokerID: s.Node.NodeID, Missing: s.store.Recovered.Missing,
-		LogDir: record.UUID(s.DirectoryID), Listeners: listeners, Rack: s.Node.Rack}
+	registration := controller.Registration{BrokerID: s.Node.NodeID,
+		Missing: s.store.Recovered.Missing,
+		LogDir:  record.UUID(s.DirectoryID), Listeners: listeners, Rack: s.Node.Rack}
 	records := controller.RegisterBroker(c.view(), registration, c.log.end(), c.manager.topicIDs)
 	if err := c.propose(t, records); err != nil {
 		return fmt.Errorf("register the broker: %w", err)

@@ -21,9 +21,9 @@ import (
 // vote in the quorum.
 const VotersChangeEvent = "who votes changes"
 
-// foundQuorum writes down who votes when the log does not say so, and ought to; and where this node
+// initializeVoters writes down who votes when the log does not say so, and ought to; and where this node
 // is, if that has changed. It has its turn as the active controller.
-func (c *activeController) foundQuorum(t *task.Task) error {
+func (c *activeController) initializeVoters(t *task.Task) error {
 	q := c.manager.quorum
 	if !q.Dynamic() {
 		return nil
@@ -60,13 +60,13 @@ func (m metadataMachine) AppendVoters(nodes []record.VoterNode) {
 	epoch := s.quorum.Epoch()
 	s.World.Loop.Spawn("change who votes", func(t *task.Task) {
 		for s.controller == nil && s.quorum.Leads() && s.quorum.Epoch() == epoch {
-			s.quorum.AwaitMove(t, t.Now().Plus(registrationPause))
+			s.quorum.AwaitMove(t, t.Now().Plus(retryBackoff))
 		}
 		c := s.controller
-		if c == nil || !c.begin(t) {
+		if c == nil || !c.lock(t) {
 			return // whoever asked is told by the quorum
 		}
-		defer c.end()
+		defer c.unlock()
 		if err := c.log.proposeVoters(t, &record.Voters{Voters: nodes}); err != nil {
 			s.World.Trace.Event("the voters stay as they are", err.Error(), 0, 0)
 		}
@@ -84,8 +84,8 @@ func (m *metadataLog) proposeVoters(t *task.Task, records ...record.Control) err
 	if err := m.append(t, built); err != nil {
 		return err
 	}
-	voters, is := records[len(records)-1].(*record.Voters)
-	assert.That(is, "the last record says who votes")
+	voters, ok := records[len(records)-1].(*record.Voters)
+	assert.That(ok, "the last record says who votes")
 	m.manager.quorum.VotersAppended(m.end()-kafka.Offset(len(records)), voters.Voters)
 	m.manager.World.Trace.Event(VotersChangeEvent, "", int64(len(voters.Voters)), int64(m.end()))
 	return nil
@@ -95,68 +95,69 @@ func (m *metadataLog) proposeVoters(t *task.Task, records ...record.Control) err
 // metadata waits for more disks.
 const votersAutoMax = 5
 
-// strengthens reports whether one more voter is good for the quorum: an even number of them stands
+// shouldAddVoter reports whether one more voter is good for the quorum: an even number of them stands
 // no more failures than one less, so either it is the next odd one, or others are about to follow.
-func strengthens(voters, otherCandidates int) bool {
+func shouldAddVoter(voters, otherCandidates int) bool {
 	return voters < votersAutoMax && (voters%2 == 0 || otherCandidates > 0)
 }
 
-// othersThatFollow is how many nodes without a vote have asked for the log lately, beside one.
-func othersThatFollow(now *kmsg.DescribeQuorumResponseTopicPartition, self kafka.BrokerID) int {
+// otherActiveObservers is how many nodes without a vote have asked for the log lately, beside one.
+func otherActiveObservers(now *kmsg.DescribeQuorumResponseTopicPartition, self kafka.BrokerID) int {
 	latest := int64(0)
 	for i := range now.CurrentVoters { // the leader tells its present time as its own
 		latest = max(latest, now.CurrentVoters[i].LastFetchTimestamp)
 	}
 	others := 0
 	for i := range now.Observers {
-		one := &now.Observers[i]
-		if one.ReplicaID != int32(self) && latest-one.LastFetchTimestamp < lately.Milliseconds() {
+		item := &now.Observers[i]
+		if item.ReplicaID != int32(self) &&
+			latest-item.LastFetchTimestamp < observerTimeout.Milliseconds() {
 			others++
 		}
 	}
 	return others
 }
 
-// lately is how long ago a node may have asked that follows the quorum.
-const lately = 5 * time.Second
+// observerTimeout is how long ago a node may have asked that follows the quorum.
+const observerTimeout = 5 * time.Second
 
-// careForVote begins keepPlaceInQuorum once the log says who votes.
-func (s *Manager) careForVote() {
-	if !s.caresForVote && s.quorum.Dynamic() {
-		s.caresForVote = true
-		s.World.Loop.Spawn("keep its place in the quorum", s.keepPlaceInQuorum)
+// startVoterLoop begins voterLoop once the log says who votes.
+func (s *Manager) startVoterLoop() {
+	if !s.voterLoopStarted && s.quorum.Dynamic() {
+		s.voterLoopStarted = true
+		s.World.Loop.Spawn("keep its place in the quorum", s.voterLoop)
 	}
 }
 
-// keepPlaceInQuorum has this node become a voter when that strengthens the quorum, and tells the
-// leader when it listens elsewhere than before. A leader does so itself, see foundQuorum.
-func (s *Manager) keepPlaceInQuorum(t *task.Task) {
+// voterLoop has this node become a voter when that strengthens the quorum, and tells the
+// leader when it listens elsewhere than before. A leader does so itself, see initializeVoters.
+func (s *Manager) voterLoop(t *task.Task) {
 	for ; !s.Stopping; t.Sleep(kafka.Milliseconds(s.Node.Cluster.FetchMs)) {
 		switch {
 		case s.quorum.Leader() == kafka.NoBroker || s.quorum.Leads():
 		case s.quorum.Votes():
-			s.tellWhereItListens(t)
+			s.updateVoterEndpoints(t)
 		case s.Node.Cluster.AutoJoin || s.member.IsRejoining() && s.Node.Cluster.Roles.Controller:
-			if now := s.askForVoters(t); now != nil {
-				s.offerVote(t, now)
+			if now := s.requestQuorumState(t); now != nil {
+				s.joinVoterSet(t, now)
 			}
 		}
 	}
 }
 
-// askForVoters asks the leader of the quorum how it stands; nil if there is no answer.
-func (s *Manager) askForVoters(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition {
-	answer, _ := s.askActive(t, purposeClients, membership.DescribeQuorumRequest(),
-		t.Now().Plus(describePatience)).(*kmsg.DescribeQuorumResponse)
-	if answer == nil || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 ||
-		answer.Topics[0].Partitions[0].ErrorCode != 0 {
+// requestQuorumState asks the leader of the quorum how it stands; nil if there is no answer.
+func (s *Manager) requestQuorumState(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition {
+	reply, _ := s.callController(t, forwardingChannel, membership.DescribeQuorumRequest(),
+		t.Now().Plus(quorumRequestTimeout)).(*kmsg.DescribeQuorumResponse)
+	if reply == nil || len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) != 1 ||
+		reply.Topics[0].Partitions[0].ErrorCode != 0 {
 		return nil
 	}
-	return &answer.Topics[0].Partitions[0]
+	return &reply.Topics[0].Partitions[0]
 }
 
-// tellWhereItListens has the leader write down this voter's address, if the log has another one.
-func (s *Manager) tellWhereItListens(t *task.Task) {
+// updateVoterEndpoints has the leader write down this voter's address, if the log has another one.
+func (s *Manager) updateVoterEndpoints(t *task.Task) {
 	self := s.member.SelfAsVoter()
 	if !slices.ContainsFunc(s.quorum.Voters(), func(v record.VoterNode) bool {
 		return v.Voter == self.Voter && !slices.Equal(v.Endpoints, self.Endpoints)
@@ -172,12 +173,12 @@ func (s *Manager) tellWhereItListens(t *task.Task) {
 		l.Name, l.Host, l.Port = at.Name, at.Host, at.Port
 		q.Listeners = append(q.Listeners, l)
 	}
-	s.askActive(t, purposeClients, q, t.Now().Plus(describePatience))
+	s.callController(t, forwardingChannel, q, t.Now().Plus(quorumRequestTimeout))
 }
 
-// offerVote asks the leader to make this node a voter. One that has its id and another directory is
+// joinVoterSet asks the leader to make this node a voter. One that has its id and another directory is
 // what this node was before its disk was replaced.
-func (s *Manager) offerVote(t *task.Task, now *kmsg.DescribeQuorumResponseTopicPartition) {
+func (s *Manager) joinVoterSet(t *task.Task, now *kmsg.DescribeQuorumResponseTopicPartition) {
 	self := s.member.SelfAsVoter()
 	var change kmsg.Request
 	for i := range now.CurrentVoters {
@@ -192,7 +193,7 @@ func (s *Manager) offerVote(t *task.Task, now *kmsg.DescribeQuorumResponseTopicP
 			change = remove
 		}
 	}
-	if change == nil && strengthens(len(now.CurrentVoters), othersThatFollow(now, self.ID)) {
+	if change == nil && shouldAddVoter(len(now.CurrentVoters), otherActiveObservers(now, self.ID)) {
 		add := kmsg.NewPtrAddRaftVoterRequest()
 		add.Version, add.ClusterID = 1, &s.ClusterID
 		add.VoterID, add.VoterDirectoryID = int32(self.ID), self.DirectoryID
@@ -204,6 +205,6 @@ func (s *Manager) offerVote(t *task.Task, now *kmsg.DescribeQuorumResponseTopicP
 		change = add
 	}
 	if change != nil {
-		s.askActive(t, purposeClients, change, t.Now().Plus(describePatience))
+		s.callController(t, forwardingChannel, change, t.Now().Plus(quorumRequestTimeout))
 	}
 }

@@ -21,8 +21,8 @@ import (
 //
 // Versions: 1 coordinator type (KIP-98); 4 many keys at once (KIP-699); 6 share
 // groups (KIP-932).
-func (s *Router) findCoordinator(t *task.Task, q *session.Request, body *kmsg.FindCoordinatorRequest,
-) kmsg.Response {
+func (s *Router) findCoordinator(t *task.Task, q *session.Request,
+	body *kmsg.FindCoordinatorRequest) kmsg.Response {
 	response := kmsg.NewPtrFindCoordinatorResponse()
 	if body.Version < 4 {
 		found := s.coordinatorOf(t, q, body.CoordinatorType, body.CoordinatorKey, body.Version)
@@ -55,27 +55,28 @@ type foundCoordinator struct {
 }
 
 func noCoordinator(code kafka.ErrorCode, message string) foundCoordinator {
-	return foundCoordinator{session.ReachableBroker{ID: int32(kafka.NoBroker), Port: -1}, code, &message}
+	return foundCoordinator{session.ReachableBroker{ID: int32(kafka.NoBroker), Port: -1}, code,
+		&message}
 }
 
 func (s *Router) coordinatorOf(t *task.Task, q *session.Request, number int8, key string,
 	version int16) foundCoordinator {
-	kind := s.Kinds.numbered(number)
+	kind := s.Kinds.byKeyType(number)
 	switch {
 	case kind == nil || version < kind.versionMin:
 		return noCoordinator(kafka.ErrInvalidRequest, "This most likely occurs because of a request"+
 			" being malformed by the client library or the message was sent to an incompatible"+
 			" broker. See the broker logs for more details.")
-	case kind.mayName != nil && !kind.mayName(key, version):
+	case kind.validKey != nil && !kind.validKey(key, version):
 		return noCoordinator(kafka.ErrInvalidRequest, "")
-	case kind.missing != nil:
-		return kind.missing(version)
+	case kind.unsupported != nil:
+		return kind.unsupported(version)
 	}
-	home, ok := s.LocateOrCreate(t, q, kind, key)
+	location, ok := s.LocateOrCreate(t, q, kind, key)
 	if !ok { // the client asks again
 		return noCoordinator(kafka.ErrCoordinatorNotAvailable, coordinatorNotAvailable)
 	}
-	leader := s.Image.Partition(home.Partition).Leader
+	leader := s.Image.Partition(location.Partition).Leader
 	for _, b := range q.Session.ReachableBrokers() {
 		if b.ID == int32(leader) {
 			return foundCoordinator{node: b}
@@ -86,12 +87,12 @@ func (s *Router) coordinatorOf(t *task.Task, q *session.Request, number int8, ke
 
 // LocateOrCreate is Locate, and makes the topic if it is not there yet.
 func (s *Router) LocateOrCreate(t *task.Task, q *session.Request, kind *Kind, key string) (
-	home Location, ok bool) {
-	if home, ok = s.Locate(kind, key); !ok {
+	location Location, ok bool) {
+	if location, ok = s.Locate(kind, key); !ok {
 		s.cluster.SendToController(t, access.AsNode(q.Caller), kind.Creation(s.View(s.Image)))
-		home, ok = s.Locate(kind, key)
+		location, ok = s.Locate(kind, key)
 	}
-	return home, ok
+	return location, ok
 }
 
 const coordinatorNotAvailable = "The coordinator is not available."

@@ -17,10 +17,10 @@ import (
 type Kind struct {
 	// versionMin is the first version of FindCoordinator that knows the type.
 	versionMin int16
-	// mayName tells whether a key can be one of this type's. Nil: any can.
-	mayName func(key string, version int16) bool
-	// missing says that this broker has no such coordinators; the fields below are unset then.
-	missing func(version int16) foundCoordinator
+	// validKey tells whether a key can be one of this type's. Nil: any can.
+	validKey func(key string, version int16) bool
+	// unsupported says that this broker has no such coordinators; the fields below are unset then.
+	unsupported func(version int16) foundCoordinator
 
 	// Topic is the internal topic that keeps their records. The key's hash says in which
 	// partition, and that partition's leader has the coordinator.
@@ -37,23 +37,23 @@ type Kind struct {
 // Kinds are all types of coordinators.
 type Kinds struct{ Group, Transaction, share Kind }
 
-// numbered finds a type by its number in FindCoordinator, or returns nil.
-func (types *Kinds) numbered(number int8) *Kind {
+// byKeyType finds a type by its number in FindCoordinator, or returns nil.
+func (kinds *Kinds) byKeyType(number int8) *Kind {
 	switch number {
 	case 0:
-		return &types.Group
+		return &kinds.Group
 	case 1:
-		return &types.Transaction
+		return &kinds.Transaction
 	case 2:
-		return &types.share
+		return &kinds.share
 	}
 	return nil
 }
 
 // ofTopic finds the type whose records a topic keeps. It returns nil if it keeps none.
-func (types *Kinds) ofTopic(name string) *Kind {
+func (kinds *Kinds) ofTopic(name string) *Kind {
 	for number := int8(0); ; number++ {
-		if kind := types.numbered(number); kind == nil || kind.Topic == name {
+		if kind := kinds.byKeyType(number); kind == nil || kind.Topic == name {
 			return kind
 		}
 	}

@@ -11,31 +11,31 @@ import (
 
 // BecameLeader is called when this shard has begun to lead a partition. When it goes on under a
 // later epoch, that is no beginning.
-func (s *Router) BecameLeader(host *partitions.Hosted) {
-	kind := s.Kinds.ofTopic(host.Topic)
+func (s *Router) BecameLeader(hosted *partitions.Hosted) {
+	kind := s.Kinds.ofTopic(hosted.Topic)
 	if kind == nil {
 		return
 	}
 	o := kind.Options()
-	o.Topic, o.Partition = host.Topic, host.Partition.Partition
-	o.Log = coordinatorLog{host, s}
-	s.coordinators[host.Partition] = coordinators.Begin(s.World, &s.coordinatorBatches, o)
+	o.Topic, o.Partition = hosted.Topic, hosted.Partition.Partition
+	o.Log = coordinatorLog{hosted, s}
+	s.coordinators[hosted.Partition] = coordinators.Begin(s.World, &s.coordinatorBatches, o)
 }
 
 // LostLeadership is called when the shard no longer leads a partition, or is about to stop. Nothing
 // is appended to it any more.
-func (s *Router) LostLeadership(host *partitions.Hosted) {
+func (s *Router) LostLeadership(hosted *partitions.Hosted) {
 
-	if c := s.coordinators[host.Partition]; c != nil {
-		delete(s.coordinators, host.Partition)
+	if c := s.coordinators[hosted.Partition]; c != nil {
+		delete(s.coordinators, hosted.Partition)
 		c.End()
 	}
 }
 
 // CoordinatorsOf lists the shard's coordinators of a type by partition.
 func (s *Router) CoordinatorsOf(kind *Kind) (list []*coordinators.Coordinator) {
-	for _, host := range s.partitions.All() {
-		if c := s.coordinators[host.Partition]; c != nil && c.Topic == kind.Topic {
+	for _, hosted := range s.partitions.All() {
+		if c := s.coordinators[hosted.Partition]; c != nil && c.Topic == kind.Topic {
 			list = append(list, c)
 		}
 	}

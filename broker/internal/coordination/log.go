@@ -26,8 +26,8 @@ func (l coordinatorLog) LogEndOffset() kafka.Offset { return l.Log.LogEndOffset(
 
 // EachBatch implements coordinators.Log.
 func (l coordinatorLog) EachBatch(t *task.Task, fn func(batch.Batch) error) error {
-	read := func(t *task.Task, from, upTo kafka.Offset, bytesMax int, one bool) (log.Range, error) {
-		return l.router.replication.ReadVerified(t, l.Hosted, from, upTo, bytesMax, one)
+	read := func(t *task.Task, from, upTo kafka.Offset, bytesMax int, minOne bool) (log.Range, error) {
+		return l.router.replication.ReadVerified(t, l.Hosted, from, upTo, bytesMax, minOne)
 	}
 	err := storage.EachBatchRead(t, l.Log, read, l.Log.LogStartOffset(), l.Log.LogEndOffset(), fn)
 	l.ReportReadError(err)

@@ -20,7 +20,7 @@ type Location struct {
 
 // Locate finds where the coordinator of a key is. ok is false before anybody has asked
 // for a coordinator of the type.
-func (s *Router) Locate(kind *Kind, key string) (home Location, ok bool) {
+func (s *Router) Locate(kind *Kind, key string) (location Location, ok bool) {
 	route := s.partitions.TopicNamed(kind.Topic)
 	if route == nil || len(route.Partitions) == 0 {
 		return Location{}, false
@@ -34,15 +34,15 @@ func (s *Router) Locate(kind *Kind, key string) (home Location, ok bool) {
 // other clients.
 func (s *Router) Send(t *task.Task, q *session.Request, kind *Kind, key string) (
 	response kmsg.Response) {
-	home, ok := s.Locate(kind, key)
+	location, ok := s.Locate(kind, key)
 	if !ok {
 		return kind.Reject(q.Body, kafka.ErrNotCoordinator)
 	}
 	from := q.Client()
 	from.Topics = q.TopicFilter()
-	s.shards.On(t, home.Shard, kmsg.NameForKey(q.Header.Key)+" at the coordinator",
+	s.shards.On(t, location.Shard, kmsg.NameForKey(q.Header.Key)+" at the coordinator",
 		func(t *task.Task, owner *Router) {
-			response = owner.Call(t, kind, home.Partition, from, q.Body)
+			response = owner.Call(t, kind, location.Partition, from, q.Body)
 		})
 	return response
 }
@@ -54,18 +54,18 @@ func (s *Router) Call(t *task.Task, kind *Kind, id kafka.TopicPartition,
 	if c == nil {
 		return kind.Reject(q, kafka.ErrNotCoordinator)
 	}
-	response, refused := c.Call(t, from, q)
-	if refused != kafka.None {
-		return kind.Reject(q, refused)
+	response, rejected := c.Call(t, from, q)
+	if rejected != kafka.None {
+		return kind.Reject(q, rejected)
 	}
 	return response
 }
 
 // coordinatorPart is the part of a request of several keys that concerns one partition.
 type coordinatorPart struct {
-	home Location
-	// places are where its keys stand in the request.
-	places   []int
+	location Location
+	// indexes are where its keys stand in the request.
+	indexes  []int
 	request  kmsg.Request
 	response kmsg.Response
 }
@@ -74,62 +74,62 @@ type coordinatorPart struct {
 // the same time. part makes the request of those at some places; taken is given each answer with
 // the places of its keys. Before there is a coordinator, every part is refused.
 func (s *Router) SendEach(t *task.Task, q *session.Request, kind *Kind, keys []string,
-	part func(places []int) kmsg.Request, taken func(response kmsg.Response, places []int)) {
+	part func(indexes []int) kmsg.Request, merge func(response kmsg.Response, indexes []int)) {
 	var parts []*coordinatorPart
 	var shards []int
-	for place, key := range keys {
-		home, ok := s.Locate(kind, key)
+	for index, key := range keys {
+		location, ok := s.Locate(kind, key)
 		if !ok {
-			places := []int{place}
-			taken(kind.Reject(part(places), kafka.ErrNotCoordinator), places)
+			indexes := []int{index}
+			merge(kind.Reject(part(indexes), kafka.ErrNotCoordinator), indexes)
 			continue
 		}
-		i := slices.IndexFunc(parts, func(p *coordinatorPart) bool { return p.home == home })
+		i := slices.IndexFunc(parts, func(p *coordinatorPart) bool { return p.location == location })
 		if i < 0 {
 			i = len(parts)
-			parts = append(parts, &coordinatorPart{home: home})
+			parts = append(parts, &coordinatorPart{location: location})
 		}
-		parts[i].places = append(parts[i].places, place)
-		if !slices.Contains(shards, home.Shard) {
-			shards = append(shards, home.Shard)
+		parts[i].indexes = append(parts[i].indexes, index)
+		if !slices.Contains(shards, location.Shard) {
+			shards = append(shards, location.Shard)
 		}
 	}
 	for _, p := range parts {
-		p.request = part(p.places)
+		p.request = part(p.indexes)
 	}
 	from := q.Client()
 	s.shards.OnEach(t, shards, kmsg.NameForKey(q.Header.Key)+" at the coordinators",
 		func(t *task.Task, owner *Router) {
 			for _, p := range parts {
-				if p.home.Shard == owner.Index() {
-					p.response = owner.Call(t, kind, p.home.Partition, from, p.request)
+				if p.location.Shard == owner.Index() {
+					p.response = owner.Call(t, kind, p.location.Partition, from, p.request)
 				}
 			}
 		})
 	for _, p := range parts {
-		taken(p.response, p.places)
+		merge(p.response, p.indexes)
 	}
 }
 
 // Distinct drops names that have come before, and returns the rest with its places. A key that a
 // request names many times is answered once: a few bytes each time would else have all of it
 // told again, and one request fill the memory.
-func Distinct(names []string) (once []string, places []int) {
+func Distinct(names []string) (unique []string, indexes []int) {
 	named := make(map[string]bool, len(names))
-	for place, name := range names {
+	for index, name := range names {
 		if !named[name] {
 			named[name] = true
-			once, places = append(once, name), append(places, place)
+			unique, indexes = append(unique, name), append(indexes, index)
 		}
 	}
-	return once, places
+	return unique, indexes
 }
 
 // Pick picks the elements at some places.
-func Pick[T any](all []T, places []int) []T {
-	picked := make([]T, len(places))
-	for i, place := range places {
-		picked[i] = all[place]
+func Pick[T any](all []T, indexes []int) []T {
+	picked := make([]T, len(indexes))
+	for i, index := range indexes {
+		picked[i] = all[index]
 	}
 	return picked
 }

@@ -51,10 +51,10 @@ func New(ctx *shard.Context, store *storage.Store, table *partitions.Table, clus
 	s.shards = shard.Register(ctx, s)
 	s.Kinds.share = Kind{
 		versionMin: 4,
-		mayName: func(key string, version int16) bool {
+		validKey: func(key string, version int16) bool {
 			return version >= 6 && strings.Count(key, ":") >= 2 // group, topic ID and partition
 		},
-		missing: func(int16) foundCoordinator {
+		unsupported: func(int16) foundCoordinator {
 			return noCoordinator(kafka.ErrUnsupportedVersion, "This broker has no share groups yet.")
 		},
 	}

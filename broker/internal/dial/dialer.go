@@ -40,16 +40,16 @@ func (s *Dialer) newPeer(listener string, address env.Address, clientID string) 
 		login = s.Node.Cluster.ControllerLogin
 	}
 	if login != nil {
-		p.LogIn = s.logInAt(address, *login)
+		p.LogIn = s.authenticator(address, *login)
 	}
 	p.TLS = s.TLSOf(listener)
 	return p
 }
 
-// logInAt logs this node in at another one. A refusal is logged: only a person can mend it.
-func (s *Dialer) logInAt(address env.Address, as config.Login) peer.LogIn {
-	return func(ask func(kmsg.Request) (kmsg.Response, error)) (int64, error) {
-		sessionMs, err := sasl.Client{Login: as, Nonce: s.sessions.Nonce(), Ask: ask}.LogIn()
+// authenticator logs this node in at another one. A refusal is logged: only a person can mend it.
+func (s *Dialer) authenticator(address env.Address, as config.Login) peer.LogIn {
+	return func(send func(kmsg.Request) (kmsg.Response, error)) (int64, error) {
+		sessionMs, err := sasl.Client{Login: as, Nonce: s.sessions.Nonce(), Ask: send}.LogIn()
 		if errors.Is(err, sasl.ErrRefused) {
 			s.sessions.ReportAuthFailure(fmt.Errorf("this node cannot log in at %s: %w", address, err))
 		}

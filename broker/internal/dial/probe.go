@@ -7,14 +7,14 @@ import (
 	"odradek/core/task"
 )
 
-// reachPatience is how long a node may take to let the leader in that wants to make it a voter.
-const reachPatience = time.Second
+// probeTimeout is how long a node may take to let the leader in that wants to make it a voter.
+const probeTimeout = time.Second
 
 // Reachable reports whether a node lets this one in: a voter that nobody reaches keeps the quorum
 // from deciding anything.
 func (s *Dialer) Reachable(t *task.Task, at env.Address) bool {
 	conn, err := s.World.Network.Dial(t, at, env.Options{FrameBytesMax: 1, UnsentBytesMax: 1},
-		SilentDoor{}, t.Now().Plus(reachPatience))
+		SilentDoor{}, t.Now().Plus(probeTimeout))
 	if err == nil {
 		conn.Close()
 	}

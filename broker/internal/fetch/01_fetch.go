@@ -38,7 +38,7 @@ import (
 type fetch struct {
 	handler  *Handler
 	ticket   session.Ticket
-	held     session.RawRequest
+	raw      session.RawRequest
 	request  wire.FetchRequest
 	response wire.FetchResponse
 	splices  []wire.Splice
@@ -50,7 +50,7 @@ type fetch struct {
 	entries     []fetchEntry
 	names       []fetchName
 	legs        []fetchLeg
-	away        int
+	pendingLegs int
 	deadline    kafka.Instant
 	timer       *task.Timer
 	bytesMax    int64
@@ -59,9 +59,9 @@ type fetch struct {
 	number uint64
 	// waiting is set while the fetch watches its partitions; woken when it is
 	// on the shard's list of those to look again; over when time is.
-	waiting, woken, over bool
-	// cuts counts how often cut has had partitions read again.
-	cuts int
+	waiting, woken, expired bool
+	// rereads counts how often cut has had partitions read again.
+	rereads int
 	// authorizedAt is the offset of the metadata by which the entries were authorized.
 	authorizedAt kafka.Offset
 }
@@ -81,15 +81,15 @@ type fetchLeg struct {
 	handler *Handler
 	entries []int
 	limits  fetchLimits
-	// again is the entry from which on the leg is to read again, for less: see fetch.cut.
+	// rereadFrom is the entry from which on the leg is to read again, for less: see fetch.cut.
 	// It is never the first; 0 is for none.
-	again int
+	rereadFrom int
 }
 
 // Begin takes a request in; what has to wait is kept in the fetch.
 func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
 	f := s.takeFetch()
-	f.ticket, f.held = k, *held
+	f.ticket, f.raw = k, *held
 	if err := f.request.Parse(held.Header.Version, held.Body); err != nil {
 		s.recycleFetch(f)
 		k.Disconnect()
@@ -98,33 +98,33 @@ func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
 	f.deadline = s.World.Loop.Now().Plus(time.Duration(f.request.MaxWaitMillis) * time.Millisecond)
 	f.bytesMax = min(int64(f.request.MaxBytes), s.fetchBytesMax())
 	if f.request.IsolationLevel < 0 || f.request.IsolationLevel > 1 {
-		f.refuseEach(kafka.ErrUnknownServerError) // as Kafka answers it
+		f.rejectEach(kafka.ErrUnknownServerError) // as Kafka answers it
 		return
 	}
 	if !f.admit() {
 		return
 	}
 	if code := f.openSession(); code != kafka.None {
-		f.refuse(code)
+		f.reject(code)
 		return
 	}
 	f.route()
-	f.look()
+	f.read()
 }
 
-// refuse answers with an error of the whole request.
-func (f *fetch) refuse(code kafka.ErrorCode) {
+// reject answers with an error of the whole request.
+func (f *fetch) reject(code kafka.ErrorCode) {
 	f.entries, f.names = f.entries[:0], f.names[:0]
 	f.response.Reset()
 	f.response.Error = code
 	f.send()
 }
 
-// refuseEach is refuse for an error that versions without topic ids are told
+// rejectEach is refuse for an error that versions without topic ids are told
 // for each partition, too. No session is opened or looked at.
-func (f *fetch) refuseEach(code kafka.ErrorCode) {
-	if f.held.Header.Version >= 13 {
-		f.refuse(code)
+func (f *fetch) rejectEach(code kafka.ErrorCode) {
+	if f.raw.Header.Version >= 13 {
+		f.reject(code)
 		return
 	}
 	f.listRequest()
@@ -155,20 +155,20 @@ func (f *fetch) route() {
 		if code == kafka.None && f.request.ReplicaID >= 0 && f.handler.Node.Cluster == nil {
 			code = kafka.ErrNotLeaderOrFollower
 		}
-		var place *partitions.PartitionRoute
+		var target *partitions.PartitionRoute
 		if code == kafka.None {
-			if place = route.Partition(name.partition); place == nil {
+			if target = route.Partition(name.partition); target == nil {
 				code = kafka.ErrUnknownTopicOrPartition
 			}
 		}
 		if code != kafka.None {
 			e.outcome = failedFetch(code)
 			e.outcome.unread = code != kafka.ErrNotLeaderOrFollower
-			f.hurryFollower()
+			f.shortenFollowerWait()
 			continue
 		}
 		e.id = kafka.TopicPartition{Topic: route.ID, Partition: name.partition}
-		e.shard, e.host = place.Shard, f.handler.of(place.Hosted)
+		e.shard, e.local = target.Shard, f.handler.of(target.Hosted)
 		f.legs[e.shard].entries = append(f.legs[e.shard].entries, i)
 	}
 }
@@ -176,7 +176,7 @@ func (f *fetch) route() {
 // routeOf finds an entry's topic as the request's version names it.
 func (f *fetch) routeOf(name *fetchName) (*partitions.TopicRoute, kafka.ErrorCode) {
 	known := shard.Attached[*partitions.TopicRoute](&f.ticket.Session.Fetched)
-	if f.held.Header.Version >= 13 {
+	if f.raw.Header.Version >= 13 {
 		if route := f.handler.partitions.FindID(known, name.id); route != nil {
 			return route, kafka.None
 		}
@@ -188,36 +188,36 @@ func (f *fetch) routeOf(name *fetchName) (*partitions.TopicRoute, kafka.ErrorCod
 	return nil, kafka.ErrUnknownTopicOrPartition
 }
 
-// look has every shard look at its partitions, and goes on in legIsHome.
-func (f *fetch) look() {
-	here := f.handler.Index()
-	f.away = 1
+// read has every shard look at its partitions, and goes on in legDone.
+func (f *fetch) read() {
+	self := f.handler.Index()
+	f.pendingLegs = 1
 	for i := range f.legs {
 		leg := &f.legs[i]
 		if len(leg.entries) == 0 {
 			continue
 		}
-		f.away++
+		f.pendingLegs++
 		leg.limits = fetchLimits{bytesLeft: f.bytesMax, committed: f.request.IsolationLevel == 1,
-			follower: max(f.request.ReplicaID, kafka.NoBroker), process: f.request.ReplicaEpoch}
-		f.allowNearby(&leg.limits)
-		if i == here {
+			follower: max(f.request.ReplicaID, kafka.NoBroker), brokerEpoch: f.request.ReplicaEpoch}
+		f.allowFollowerReads(&leg.limits)
+		if i == self {
 			leg.begin(f.handler)
 		} else {
 			f.handler.World.Shards.Send(i, leg)
 		}
 	}
-	f.legIsHome()
+	f.legDone()
 }
 
 // begin looks at a leg's partitions, on the shard that owns them.
 func (leg *fetchLeg) begin(s *Handler) {
 	leg.handler = s
-	if leg.again > 0 {
-		if leg.readLess(s) {
-			s.World.Loop.Spawn("cold fetch", leg.warm)
+	if leg.rereadFrom > 0 {
+		if leg.reread(s) {
+			s.World.Loop.Spawn("cold fetch", leg.readCold)
 		} else {
-			leg.goHome()
+			leg.finish()
 		}
 		return
 	}
@@ -225,47 +225,47 @@ func (leg *fetchLeg) begin(s *Handler) {
 	left := leg.limits
 	for _, i := range leg.entries {
 		e := &leg.fetch.entries[i]
-		host := leg.host(e)
-		if host == nil {
+		hosted := leg.partitionOf(e)
+		if hosted == nil {
 			e.outcome = failedFetch(s.partitions.AbsentCode(e.id))
 			continue
 		}
-		host.look(e, left, left.bytesLeft == leg.limits.bytesLeft)
+		hosted.read(e, left, left.bytesLeft == leg.limits.bytesLeft)
 		left.bytesLeft -= e.outcome.bytes()
 		cold = cold || e.outcome.cold
 	}
 	if cold {
 		leg.pin()
-		s.World.Loop.Spawn("cold fetch", leg.warm)
+		s.World.Loop.Spawn("cold fetch", leg.readCold)
 		return
 	}
-	leg.goHome()
+	leg.finish()
 }
 
-func (leg *fetchLeg) host(e *fetchEntry) *partition {
-	host := e.host
-	if host == nil {
-		host = leg.handler.get(e.id)
+func (leg *fetchLeg) partitionOf(e *fetchEntry) *partition {
+	hosted := e.local
+	if hosted == nil {
+		hosted = leg.handler.get(e.id)
 	}
-	if host == nil || host.Retired {
+	if hosted == nil || hosted.Retired {
 		return nil
 	}
-	return host
+	return hosted
 }
 
-// warm brings into memory what a leg's partitions have to send, then goes home. After readLess
+// readCold brings into memory what a leg's partitions have to send, then goes home. After reread
 // it is about those that were read again, none of which is the response's first.
-func (leg *fetchLeg) warm(t *task.Task) {
+func (leg *fetchLeg) readCold(t *task.Task) {
 	left := leg.limits
 	for _, i := range leg.entries {
-		if i < leg.again {
+		if i < leg.rereadFrom {
 			continue
 		}
 		e := &leg.fetch.entries[i]
 		if e.outcome.cold {
-			first := leg.again == 0 && left.bytesLeft == leg.limits.bytesLeft
-			if host := leg.host(e); host != nil {
-				host.lookAgain(t, e, left, first)
+			first := leg.rereadFrom == 0 && left.bytesLeft == leg.limits.bytesLeft
+			if hosted := leg.partitionOf(e); hosted != nil {
+				hosted.readCold(t, e, left, first)
 			} else {
 				e.outcome.drop()
 				e.outcome = failedFetch(leg.handler.partitions.AbsentCode(e.id))
@@ -273,26 +273,26 @@ func (leg *fetchLeg) warm(t *task.Task) {
 		}
 		left.bytesLeft -= e.outcome.bytes()
 	}
-	leg.again = 0
-	leg.goHome()
+	leg.rereadFrom = 0
+	leg.finish()
 }
 
-// goHome returns the leg to the connection's shard. Files are pinned unless they are
+// finish returns the leg to the connection's shard. Files are pinned unless they are
 // sent at once: retention or compaction may close them meanwhile.
-func (leg *fetchLeg) goHome() {
+func (leg *fetchLeg) finish() {
 	f := leg.fetch
-	if !leg.alone() {
+	if !leg.isOnlyLocalLeg() {
 		leg.pin()
 	}
 	if leg.handler == f.handler {
-		f.legIsHome()
+		f.legDone()
 		return
 	}
 	leg.handler.World.Shards.Send(f.handler.Index(), fetchLegDone{leg})
 }
 
-// alone reports whether the fetch has no other legs, and this one is at home.
-func (leg *fetchLeg) alone() bool {
+// isOnlyLocalLeg reports whether the fetch has no other legs, and this one is at home.
+func (leg *fetchLeg) isOnlyLocalLeg() bool {
 	for i := range leg.fetch.legs {
 		if other := &leg.fetch.legs[i]; other != leg && len(other.entries) > 0 {
 			return false
@@ -311,15 +311,15 @@ func (leg *fetchLeg) pin() {
 // fetchLegDone brings a leg home from another shard.
 type fetchLegDone struct{ leg *fetchLeg }
 
-func (d fetchLegDone) arrive() { d.leg.fetch.legIsHome() }
+func (d fetchLegDone) arrive() { d.leg.fetch.legDone() }
 
-// legIsHome answers or waits once no leg is away.
-func (f *fetch) legIsHome() {
-	f.away--
-	if f.away > 0 {
+// legDone answers or waits once no leg is away.
+func (f *fetch) legDone() {
+	f.pendingLegs--
+	if f.pendingLegs > 0 {
 		return
 	}
-	if f.cuts > 0 || f.isReady() {
+	if f.rereads > 0 || f.isReady() {
 		f.finish()
 		return
 	}
@@ -336,20 +336,20 @@ func (f *fetch) isReady() bool {
 		if o.urgent() {
 			return true
 		}
-		total += o.bytesThere
+		total += o.bytesAvailable
 		known = known || !o.unread
 	}
-	return total >= min(int64(f.request.MinBytes), f.bytesMax) || f.over || !known ||
+	return total >= min(int64(f.request.MinBytes), f.bytesMax) || f.expired || !known ||
 		f.deadline <= f.handler.World.Loop.Now() || f.ticket.Session.Closed
 }
 
 // finish sends what was found.
 func (f *fetch) finish() {
-	if f.cut() {
+	if f.shrink() {
 		return
 	}
 	if f.handler.Node.Authorization != nil {
-		f.authorizeAgain()
+		f.reauthorize()
 	}
 	f.trim()
 	f.respond()
@@ -362,14 +362,14 @@ func (f *fetch) finish() {
 // fetch.
 func (f *fetch) trim() {
 	left := f.bytesMax
-	some := false
+	hasRecords := false
 	for i := range f.entries {
 		o := &f.entries[i].outcome
-		if some && o.bytes() > min(left, int64(f.entries[i].bytesMax)) {
+		if hasRecords && o.bytes() > min(left, int64(f.entries[i].bytesMax)) {
 			o.drop()
 		}
 		left -= o.bytes()
-		some = some || o.bytes() > 0
+		hasRecords = hasRecords || o.bytes() > 0
 	}
 }
 
@@ -385,7 +385,7 @@ func (f *fetch) respond() {
 	var topic *fetchName
 	for i := range f.entries {
 		name, o := &f.names[i], &f.entries[i].outcome
-		omit := name.member != nil && !f.tell(name.member, o)
+		omit := name.member != nil && !f.recordInSession(name.member, o)
 		if topic == nil ||
 			!omit && (topic.id != name.id || string(topic.topic) != string(name.topic)) {
 			topic = name
@@ -393,7 +393,7 @@ func (f *fetch) respond() {
 		}
 		p := r.AddPartition(name.partition)
 		p.Error, p.Omit = o.code, omit
-		if o.elsewhere {
+		if o.redirected {
 			p.PreferredReadReplica = o.preferred
 		}
 		if o.code == kafka.ErrNotLeaderOrFollower || o.code == kafka.ErrFencedLeaderEpoch {
@@ -413,12 +413,12 @@ func (f *fetch) respond() {
 	}
 }
 
-// tell has the session remember what a partition is answered with, and reports whether the
+// recordInSession has the session remember what a partition is answered with, and reports whether the
 // response names it.
-func (f *fetch) tell(p *fetchsession.Partition, o *fetchOutcome) bool {
-	news := f.session.Tell(p, fetchsession.Answered{Error: o.code, HighWatermark: o.highWatermark,
-		LogStartOffset: o.logStartOffset, Bytes: o.bytes(), Always: o.diverging || o.elsewhere})
-	return news || !f.incremental
+func (f *fetch) recordInSession(p *fetchsession.Partition, o *fetchOutcome) bool {
+	changed := f.session.Tell(p, fetchsession.Answered{Error: o.code, HighWatermark: o.highWatermark,
+		LogStartOffset: o.logStartOffset, Bytes: o.bytes(), Always: o.diverging || o.redirected})
+	return changed || !f.incremental
 }
 
 // noneAborted is the empty list, which is not null. It costs no allocation.
@@ -426,7 +426,7 @@ func noneAborted() []wire.AbortedTransaction { return []wire.AbortedTransaction{
 
 // send encodes the response around its records and gives it to the connection.
 func (f *fetch) send() {
-	s, header := f.handler, f.held.Header
+	s, header := f.handler, f.raw.Header
 	s.sessions.Scratch, f.splices = f.response.AppendFrame(
 		s.sessions.Scratch[:0], f.splices[:0], header.Version, header.CorrelationID)
 	f.throttle()
@@ -497,10 +497,10 @@ func (s *Handler) takeFetch() *fetch {
 
 func (s *Handler) recycleFetch(f *fetch) {
 	f.timer.Stop()
-	f.held.Frame.Release()
-	f.held, f.ticket, f.session = session.RawRequest{}, session.Ticket{}, nil
-	f.incremental, f.waiting, f.woken, f.over = false, false, false, false
-	f.cuts = 0
+	f.raw.Frame.Release()
+	f.raw, f.ticket, f.session = session.RawRequest{}, session.Ticket{}, nil
+	f.incremental, f.waiting, f.woken, f.expired = false, false, false, false
+	f.rereads = 0
 	clear(f.entries)
 	clear(f.names)
 	clear(f.chunks)

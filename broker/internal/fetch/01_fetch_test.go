@@ -9,7 +9,7 @@ import (
 
 // What a fetch has found is pinned once, however often it is asked for, and let go of
 // once. A leg that is sent at once, and nothing else waited for, needs no pin.
-func TestWhatAFetchHasFoundStaysOpen(t *testing.T) {
+func TestFetchPinsFilesOnce(t *testing.T) {
 	f := &pinned{}
 	s := &Handler{}
 	all := &fetch{handler: s, entries: make([]fetchEntry, 2), legs: make([]fetchLeg, 2)}
@@ -18,7 +18,7 @@ func TestWhatAFetchHasFoundStaysOpen(t *testing.T) {
 		all.entries[i].outcome.records = log.Range{File: f, Length: int64(i)}
 	}
 	leg := &all.legs[1]
-	if leg.alone() {
+	if leg.isOnlyLocalLeg() {
 		t.Error("there is another leg")
 	}
 	leg.pin()
@@ -33,11 +33,11 @@ func TestWhatAFetchHasFoundStaysOpen(t *testing.T) {
 		t.Errorf("%d pins are left", f.pins)
 	}
 	all.legs[0].entries = nil
-	if !leg.alone() {
+	if !leg.isOnlyLocalLeg() {
 		t.Error("there is no other leg")
 	}
 	leg.handler = &Handler{}
-	if leg.alone() {
+	if leg.isOnlyLocalLeg() {
 		t.Error("it is away from home")
 	}
 }

@@ -27,7 +27,7 @@ import (
 func (s *Handler) listOffsets(t *task.Task, _ *session.Request,
 	body *kmsg.ListOffsetsRequest) kmsg.Response {
 	response := s.listOffsetsNow(t, body)
-	if s.listedEarly(response) {
+	if s.shouldRetryListOffsets(response) {
 		s.cluster.AwaitReceivedMetadata(t)
 		return s.listOffsetsNow(t, body)
 	}
@@ -38,15 +38,15 @@ func (s *Handler) listOffsetsNow(t *task.Task,
 	body *kmsg.ListOffsetsRequest) *kmsg.ListOffsetsResponse {
 	response := kmsg.NewPtrListOffsetsResponse()
 	var ids []kafka.TopicPartition
-	var asked []kmsg.ListOffsetsRequestTopicPartition
-	var answers []*kmsg.ListOffsetsResponseTopicPartition
+	var requested []kmsg.ListOffsetsRequestTopicPartition
+	var results []*kmsg.ListOffsetsResponseTopicPartition
 	for _, topic := range body.Topics {
 		if len(topic.Partitions) == 0 {
 			continue // Kafka leaves it out, too
 		}
-		answer := kmsg.NewListOffsetsResponseTopic()
-		answer.Topic = topic.Topic
-		answer.Partitions = make([]kmsg.ListOffsetsResponseTopicPartition, 0, len(topic.Partitions))
+		result := kmsg.NewListOffsetsResponseTopic()
+		result.Topic = topic.Topic
+		result.Partitions = make([]kmsg.ListOffsetsResponseTopicPartition, 0, len(topic.Partitions))
 		repeats := countPartitions(topic.Partitions)
 		for _, partition := range topic.Partitions {
 			times := repeats[partition.Partition]
@@ -54,45 +54,45 @@ func (s *Handler) listOffsetsNow(t *task.Task,
 				continue // named before, and answered once
 			}
 			repeats[partition.Partition] = 0
-			answer.Partitions = append(answer.Partitions, kmsg.NewListOffsetsResponseTopicPartition())
-			place := &answer.Partitions[len(answer.Partitions)-1]
-			place.Partition = partition.Partition
+			result.Partitions = append(result.Partitions, kmsg.NewListOffsetsResponseTopicPartition())
+			entry := &result.Partitions[len(result.Partitions)-1]
+			entry.Partition = partition.Partition
 			id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition.Partition))
 			switch {
 			case body.IsolationLevel < 0 || body.IsolationLevel > 1:
-				place.ErrorCode = int16(kafka.ErrUnknownServerError)
+				entry.ErrorCode = int16(kafka.ErrUnknownServerError)
 				continue
 			case times > 1:
-				place.ErrorCode = int16(kafka.ErrInvalidRequest)
+				entry.ErrorCode = int16(kafka.ErrInvalidRequest)
 				continue
 			case body.Version < specialTimestampSince(kafka.Timestamp(partition.Timestamp)):
-				place.ErrorCode = int16(kafka.ErrUnsupportedVersion)
+				entry.ErrorCode = int16(kafka.ErrUnsupportedVersion)
 				continue
 			case !known:
-				place.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
+				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 				continue
 			}
-			ids, asked, answers = append(ids, id), append(asked, partition), append(answers, place)
+			ids, requested, results = append(ids, id), append(requested, partition), append(results, entry)
 		}
-		response.Topics = append(response.Topics, answer)
+		response.Topics = append(response.Topics, result)
 	}
 	committed := body.IsolationLevel == 1
-	s.partitions.AtPartitions(t, "ListOffsets", ids, func(t *task.Task, host *partitions.Hosted,
+	s.partitions.AtPartitions(t, "ListOffsets", ids, func(t *task.Task, hosted *partitions.Hosted,
 		code kafka.ErrorCode, i int) {
 		found := nothingListed()
-		if host != nil {
-			found, code = listOffset(t, host, asked[i], committed)
+		if hosted != nil {
+			found, code = listOffset(t, hosted, requested[i], committed)
 		}
-		if code == kafka.None && !host.Leads() {
+		if code == kafka.None && !hosted.Leads() {
 			code = kafka.ErrNotLeaderOrFollower // not any more: what was found may be cut off
 		}
 		if code != kafka.None {
-			answers[i].ErrorCode = int16(code)
+			results[i].ErrorCode = int16(code)
 			return
 		}
-		answers[i].Offset = int64(found.offset)
-		answers[i].Timestamp = int64(found.timestamp)
-		answers[i].LeaderEpoch = int32(found.epoch)
+		results[i].Offset = int64(found.offset)
+		results[i].Timestamp = int64(found.timestamp)
+		results[i].LeaderEpoch = int32(found.epoch)
 	})
 	return response
 }
@@ -174,8 +174,8 @@ func specialTimestampSince(timestamp kafka.Timestamp) int16 {
 	return 0
 }
 
-// listedEarly reports whether a ListOffsets gets its second try.
-func (s *Handler) listedEarly(response *kmsg.ListOffsetsResponse) bool {
+// shouldRetryListOffsets reports whether a ListOffsets gets its second try.
+func (s *Handler) shouldRetryListOffsets(response *kmsg.ListOffsetsResponse) bool {
 	return slices.ContainsFunc(response.Topics, func(topic kmsg.ListOffsetsResponseTopic) bool {
 		return slices.ContainsFunc(topic.Partitions, func(p kmsg.ListOffsetsResponseTopicPartition) bool {
 			id, _ := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(p.Partition))

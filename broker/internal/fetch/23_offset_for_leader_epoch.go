@@ -21,51 +21,52 @@ func (s *Handler) offsetForLeaderEpoch(t *task.Task, _ *session.Request,
 	body *kmsg.OffsetForLeaderEpochRequest) kmsg.Response {
 	response := kmsg.NewPtrOffsetForLeaderEpochResponse()
 	var ids []kafka.TopicPartition
-	var asked []kmsg.OffsetForLeaderEpochRequestTopicPartition
-	var answers []*kmsg.OffsetForLeaderEpochResponseTopicPartition
+	var requested []kmsg.OffsetForLeaderEpochRequestTopicPartition
+	var results []*kmsg.OffsetForLeaderEpochResponseTopicPartition
 	for _, topic := range body.Topics {
-		answer := kmsg.NewOffsetForLeaderEpochResponseTopic()
-		answer.Topic = topic.Topic
-		answer.Partitions = make([]kmsg.OffsetForLeaderEpochResponseTopicPartition, len(topic.Partitions))
-		response.Topics = append(response.Topics, answer)
+		result := kmsg.NewOffsetForLeaderEpochResponseTopic()
+		result.Topic = topic.Topic
+		result.Partitions = make([]kmsg.OffsetForLeaderEpochResponseTopicPartition, len(topic.Partitions))
+		response.Topics = append(response.Topics, result)
 		for i, partition := range topic.Partitions {
-			place := &answer.Partitions[i]
-			*place = kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
-			place.Partition, place.EndOffset = partition.Partition, int64(kafka.NoOffset)
+			entry := &result.Partitions[i]
+			*entry = kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
+			entry.Partition, entry.EndOffset = partition.Partition, int64(kafka.NoOffset)
 			id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition.Partition))
 			if !known {
-				place.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
+				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 				continue
 			}
-			ids, asked, answers = append(ids, id), append(asked, partition), append(answers, place)
+			ids, requested, results = append(ids, id), append(requested, partition), append(results, entry)
 		}
 	}
-	s.partitions.AtPartitions(t, "OffsetForLeaderEpoch", ids, func(_ *task.Task, host *partitions.Hosted,
-		absent kafka.ErrorCode, i int) {
-		if host == nil {
-			answers[i].ErrorCode = int16(absent)
-			return
-		}
-		epochEnd(host, asked[i], answers[i])
-	})
+	s.partitions.AtPartitions(t, "OffsetForLeaderEpoch", ids,
+		func(_ *task.Task, hosted *partitions.Hosted,
+			absent kafka.ErrorCode, i int) {
+			if hosted == nil {
+				results[i].ErrorCode = int16(absent)
+				return
+			}
+			epochEnd(hosted, requested[i], results[i])
+		})
 	return response
 }
 
 // epochEnd answers for one partition, on the shard that owns it.
 func epochEnd(h *partitions.Hosted, q kmsg.OffsetForLeaderEpochRequestTopicPartition,
-	answer *kmsg.OffsetForLeaderEpochResponseTopicPartition) {
+	result *kmsg.OffsetForLeaderEpochResponseTopicPartition) {
 	if code := h.CheckLeader(kafka.LeaderEpoch(q.CurrentLeaderEpoch)); code != kafka.None {
-		answer.ErrorCode = int16(code)
+		result.ErrorCode = int16(code)
 		return
 	}
-	asked := kafka.LeaderEpoch(q.LeaderEpoch)
-	epoch, end := h.Log.EndOffsetForEpoch(asked)
-	if asked < kafka.NoLeaderEpoch && h.Log.LastLeaderEpoch() != kafka.NoLeaderEpoch {
+	requested := kafka.LeaderEpoch(q.LeaderEpoch)
+	epoch, end := h.Log.EndOffsetForEpoch(requested)
+	if requested < kafka.NoLeaderEpoch && h.Log.LastLeaderEpoch() != kafka.NoLeaderEpoch {
 		// Older than all there are, as Kafka counts: it ends where they begin.
-		epoch, end = asked, h.Log.LogStartOffset()
+		epoch, end = requested, h.Log.LogStartOffset()
 	}
-	answer.LeaderEpoch, answer.EndOffset = int32(epoch), int64(end)
-	reportExpiredEnd(h, &q.UnknownTags, &answer.UnknownTags)
+	result.LeaderEpoch, result.EndOffset = int32(epoch), int64(end)
+	reportExpiredEnd(h, &q.UnknownTags, &result.UnknownTags)
 }
 
 // reportExpiredEnd is the leader's side of leaderExpiredEnd.

@@ -9,7 +9,8 @@ import (
 )
 
 // authorize is AuthorizeTopic for a fetch. A follower needs a right to the cluster instead.
-func (f *fetch) authorize(route *partitions.TopicRoute, name []byte, found kafka.ErrorCode) kafka.ErrorCode {
+func (f *fetch) authorize(route *partitions.TopicRoute, name []byte,
+	found kafka.ErrorCode) kafka.ErrorCode {
 	s := f.ticket.Session
 	f.authorizedAt = f.handler.Image.Provenance().LastOffset
 	if f.request.ReplicaID == replication.RepairReplicaID && s.MayActAsNode() {
@@ -24,9 +25,9 @@ func (f *fetch) authorize(route *partitions.TopicRoute, name []byte, found kafka
 	return found
 }
 
-// authorizeAgain refuses what was revoked while the fetch waited: the client chooses for how long
+// reauthorize refuses what was revoked while the fetch waited: the client chooses for how long
 // that is, and would get records that were written after the revocation.
-func (f *fetch) authorizeAgain() {
+func (f *fetch) reauthorize() {
 	if f.authorizedAt == f.handler.Image.Provenance().LastOffset {
 		return
 	}

@@ -25,15 +25,15 @@ func (h *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorC
 	return kafka.None
 }
 
-// fetched takes in how far a follower is. One that is not in sync may have caught up.
-func (h *partition) fetched(e *fetchEntry, limits fetchLimits) {
-	h.FetchedBy(h.handler.World.Loop.Now(), limits.follower, limits.process, e.offset, e.logStart)
+// recordFollowerFetch takes in how far a follower is. One that is not in sync may have caught up.
+func (h *partition) recordFollowerFetch(e *fetchEntry, limits fetchLimits) {
+	h.FetchedBy(h.handler.World.Loop.Now(), limits.follower, limits.brokerEpoch, e.offset, e.logStart)
 	if !slices.Contains(h.ISR(), limits.follower) {
 		h.handler.replication.ScheduleISRCheck(h.Hosted)
 	}
 	// The fetch may have moved it: the follower learns that at once.
 	e.outcome.highWatermark, e.outcome.lastStableOffset = h.HighWatermark(), h.LastStableOffset()
-	e.outcome.stuck = h.OwesLogStart(limits.follower)
+	e.outcome.complete = h.OwesLogStart(limits.follower)
 }
 
 // watchFor watches what a fetch of these limits waits for.
@@ -45,9 +45,9 @@ func (h *partition) watchFor(w *replica.Watch, limits fetchLimits) {
 	h.Watch(w)
 }
 
-// hurryFollower shortens the wait of a follower's fetch that names an unknown partition. The
+// shortenFollowerWait shortens the wait of a follower's fetch that names an unknown partition. The
 // follower may have applied a new topic first, and writes to that topic wait for its next fetch.
-func (f *fetch) hurryFollower() {
+func (f *fetch) shortenFollowerWait() {
 	if f.request.ReplicaID >= 0 && f.handler.Node.Cluster != nil {
 		f.deadline = min(f.deadline, f.handler.World.Loop.Now().Plus(replication.FetchBackoff))
 	}
@@ -59,7 +59,7 @@ func (f *fetch) hurryFollower() {
 func (h *partition) divergesInGap(e *fetchEntry, limits fetchLimits) bool {
 	start := h.Log.LogStartOffset()
 	if e.lastFetchedEpoch < 0 || limits.follower == kafka.NoBroker || e.offset <= start ||
-		h.HasFetched(limits.follower, limits.process) || h.WaitsFor(limits.follower) {
+		h.HasFetched(limits.follower, limits.brokerEpoch) || h.WaitsFor(limits.follower) {
 		return false
 	}
 	_, end := h.Log.EndOffsetForEpoch(e.lastFetchedEpoch)

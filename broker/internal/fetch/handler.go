@@ -21,7 +21,7 @@ type Metadata interface {
 type Replication interface {
 	RecordSent(h *partitions.Hosted, follower kafka.BrokerID, bytes int64)
 	IsThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool
-	ScheduleISRCheck(host *partitions.Hosted)
+	ScheduleISRCheck(hosted *partitions.Hosted)
 	ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,
 		atLeastOne bool) (log.Range, error)
 	ReportVerified(p *partitions.Hosted, from, end kafka.Offset, err error)
@@ -50,10 +50,10 @@ type Handler struct {
 	wokenFetches, spareFetches []*fetch
 	// fetches is the number of the latest request.
 	fetches uint64
-	// watchingAway are this shard's requests that watch partitions on other shards, by number.
-	// awayWatches are the watches of other shards here.
-	watchingAway map[uint64]*fetch
-	awayWatches  map[unwatchAway]*awayWatch
+	// remoteWaiters are this shard's requests that watch partitions on other shards, by number.
+	// remoteWatches are the watches of other shards here.
+	remoteWaiters map[uint64]*fetch
+	remoteWatches map[unwatchRequest]*remoteWatch
 }
 
 // Dependencies are the components that a Handler uses.
@@ -70,8 +70,8 @@ type Dependencies struct {
 func New(ctx *shard.Context, d Dependencies) *Handler {
 	s := &Handler{Context: ctx, partitions: d.Partitions, sessions: d.Sessions, quotas: d.Quotas,
 		cluster: d.Cluster, replication: d.Replication, scrubber: d.Scrubber,
-		sessionIDs: ctx.World.Random.Fork("fetch session ids"), watchingAway: map[uint64]*fetch{},
-		awayWatches: map[unwatchAway]*awayWatch{}}
+		sessionIDs: ctx.World.Random.Fork("fetch session ids"), remoteWaiters: map[uint64]*fetch{},
+		remoteWatches: map[unwatchRequest]*remoteWatch{}}
 	shards := ctx.World.Shards.Count()
 	s.fetchSessions = fetchsession.NewCache((ctx.Node.FetchSessionCacheSlots + shards - 1) / shards)
 	return s
@@ -87,15 +87,15 @@ func (s *Handler) AddRoutes(routes session.Routes) {
 func (s *Handler) Receive(message any) bool {
 	switch m := message.(type) {
 	case *fetchLeg:
-		s.quotas.Timed(m.fetch.held.TimeQuota, func() { m.begin(s) })
+		s.quotas.Timed(m.fetch.raw.TimeQuota, func() { m.begin(s) })
 	case fetchLegDone:
 		m.arrive()
-	case watchAway:
-		s.watchFor(m)
-	case unwatchAway:
-		s.unwatchFor(m)
-	case movedAway:
-		s.arriveMoved(m)
+	case watchRequest:
+		s.addRemoteWatch(m)
+	case unwatchRequest:
+		s.removeRemoteWatch(m)
+	case watchFired:
+		s.onWatchFired(m)
 	default:
 		return false
 	}

@@ -7,12 +7,12 @@ import (
 	"odradek/replica"
 )
 
-// emptyHandedDelay is how long after its max_wait a fetch that found nothing is
+// emptyFetchDelay is how long after its max_wait a fetch that found nothing is
 // answered. Apache Kafka's timers make it 1 to 3 ms late, and clients have come
 // to need it: node-rdkafka polls for as long as its fetches wait, and one that is
 // closed between the two never returns from disconnect() if the fetch comes home
 // before the poll does. Nobody waits longer for records, which wake a fetch at once.
-const emptyHandedDelay = 5 * time.Millisecond
+const emptyFetchDelay = 5 * time.Millisecond
 
 // wait has the fetch look again when one of its partitions moved, or answer
 // when its time is over. A partition that moved since it was looked at counts
@@ -20,8 +20,8 @@ const emptyHandedDelay = 5 * time.Millisecond
 func (f *fetch) wait() {
 	s := f.handler
 	f.waiting = true
-	if f.emptyHanded() {
-		f.timer.Set(f.deadline.Plus(emptyHandedDelay))
+	if f.isEmpty() {
+		f.timer.Set(f.deadline.Plus(emptyFetchDelay))
 	} else {
 		f.timer.Set(f.deadline)
 	}
@@ -31,33 +31,33 @@ func (f *fetch) wait() {
 		switch {
 		case len(leg.entries) == 0:
 		case i == s.Index():
-			f.watchHere(leg)
+			f.watchLocal(leg)
 		default:
-			f.watchThere(leg, i)
+			f.watchRemote(leg, i)
 		}
 	}
 }
 
-// emptyHanded reports whether no partition had a record to send.
-func (f *fetch) emptyHanded() bool {
+// isEmpty reports whether no partition had a record to send.
+func (f *fetch) isEmpty() bool {
 	for i := range f.entries {
-		if f.entries[i].outcome.bytesThere > 0 {
+		if f.entries[i].outcome.bytesAvailable > 0 {
 			return false
 		}
 	}
 	return true
 }
 
-func (f *fetch) watchHere(leg *fetchLeg) {
+func (f *fetch) watchLocal(leg *fetchLeg) {
 	for _, i := range leg.entries {
 		e := &f.entries[i]
-		host := leg.host(e)
-		if host == nil || !host.serves(&leg.limits) || leg.limits.mark(host) != e.outcome.mark {
+		hosted := leg.partitionOf(e)
+		if hosted == nil || !hosted.serves(&leg.limits) || leg.limits.mark(hosted) != e.outcome.mark {
 			f.wake()
 			continue
 		}
 		e.watch.Owner = f
-		host.watchFor(&e.watch, leg.limits)
+		hosted.watchFor(&e.watch, leg.limits)
 	}
 }
 
@@ -75,7 +75,7 @@ func (f *fetch) wake() {
 
 // Expire is called by the timer: what is there is sent.
 func (f *fetch) Expire() {
-	f.over = true
+	f.expired = true
 	f.wake()
 }
 
@@ -87,7 +87,7 @@ func (s *Handler) RetryWoken() {
 		for i, f := range woken {
 			woken[i] = nil
 			f.stopWaiting()
-			f.look()
+			f.read()
 		}
 		s.spareFetches = woken[:0]
 	}
@@ -107,15 +107,15 @@ func (f *fetch) stopWaiting() {
 				f.entries[n].watch.Unwatch()
 			}
 		default:
-			f.handler.World.Shards.Send(i, unwatchAway{f.handler.Index(), f.number})
+			f.handler.World.Shards.Send(i, unwatchRequest{f.handler.Index(), f.number})
 		}
 	}
-	delete(f.handler.watchingAway, f.number)
+	delete(f.handler.remoteWaiters, f.number)
 }
 
-// watchAway asks another shard to tell when one of its partitions moved. It
+// watchRequest asks another shard to tell when one of its partitions moved. It
 // shares no memory with the fetch, so that either may end first.
-type watchAway struct {
+type watchRequest struct {
 	origin int
 	fetch  uint64
 	ids    []kafka.TopicPartition
@@ -124,70 +124,71 @@ type watchAway struct {
 	limits fetchLimits
 }
 
-// unwatchAway takes a watchAway back; one that has told is gone already.
-type unwatchAway struct {
+// unwatchRequest takes a watchRequest back; one that has told is gone already.
+type unwatchRequest struct {
 	origin int
 	fetch  uint64
 }
 
-// movedAway tells a fetch, once, that a partition on another shard moved.
-type movedAway struct{ fetch uint64 }
+// watchFired tells a fetch, once, that a partition on another shard moved.
+type watchFired struct{ fetch uint64 }
 
-// awayWatch is a watchAway on the shard that was asked.
-type awayWatch struct {
+// remoteWatch is a watchRequest on the shard that was asked.
+type remoteWatch struct {
 	handler *Handler
 	origin  int
 	fetch   uint64
 	watches []replica.Watch
 }
 
-func (f *fetch) watchThere(leg *fetchLeg, shard int) {
+func (f *fetch) watchRemote(leg *fetchLeg, shard int) {
 	s := f.handler
-	w := watchAway{origin: s.Index(), fetch: f.number, limits: leg.limits}
+	w := watchRequest{origin: s.Index(), fetch: f.number, limits: leg.limits}
 	for _, i := range leg.entries {
 		w.ids = append(w.ids, f.entries[i].id)
 		w.seen = append(w.seen, f.entries[i].outcome.mark)
 	}
-	s.watchingAway[f.number] = f
+	s.remoteWaiters[f.number] = f
 	s.World.Shards.Send(shard, w)
 }
 
-// watchFor does what another shard asked.
-func (s *Handler) watchFor(m watchAway) {
-	w := &awayWatch{handler: s, origin: m.origin, fetch: m.fetch,
+// addRemoteWatch does what another shard asked.
+func (s *Handler) addRemoteWatch(m watchRequest) {
+	w := &remoteWatch{handler: s, origin: m.origin, fetch: m.fetch,
 		watches: make([]replica.Watch, len(m.ids))}
-	s.awayWatches[unwatchAway{m.origin, m.fetch}] = w
+	s.remoteWatches[unwatchRequest{m.origin, m.fetch}] = w
 	for i, id := range m.ids {
-		host := s.get(id)
-		if host == nil || host.Retired || !host.serves(&m.limits) || m.limits.mark(host) != m.seen[i] {
+		hosted := s.get(id)
+		if hosted == nil || hosted.Retired || !hosted.serves(&m.limits) ||
+			m.limits.mark(hosted) != m.seen[i] {
 			w.Moved(nil)
 			return
 		}
 		w.watches[i].Owner = w
-		host.watchFor(&w.watches[i], m.limits)
+		hosted.watchFor(&w.watches[i], m.limits)
 	}
 }
 
 // Moved implements replica.Watcher.
-func (w *awayWatch) Moved(*replica.Watch) {
-	w.handler.World.Shards.Send(w.origin, movedAway{w.fetch})
-	w.handler.unwatchFor(unwatchAway{w.origin, w.fetch})
+func (w *remoteWatch) Moved(*replica.Watch) {
+	w.handler.World.Shards.Send(w.origin, watchFired{w.fetch})
+	w.handler.removeRemoteWatch(unwatchRequest{w.origin, w.fetch})
 }
 
-func (s *Handler) unwatchFor(m unwatchAway) {
-	w := s.awayWatches[m]
+func (s *Handler) removeRemoteWatch(m unwatchRequest) {
+	w := s.remoteWatches[m]
 	if w == nil {
 		return
 	}
-	delete(s.awayWatches, m)
+	delete(s.remoteWatches, m)
 	for i := range w.watches {
 		w.watches[i].Unwatch()
 	}
 }
 
-// arriveMoved wakes the fetch that a message is about, if it still waits.
-func (s *Handler) arriveMoved(m movedAway) {
-	if f := s.watchingAway[m.fetch]; f != nil && f.number == m.fetch {
+// onWatchFired wakes the fetch that a message is about, if it still waits.
+func (s *Handler) onWatchFired(m watchFired) {
+	if f := s.remoteWaiters[m.fetch]; f != nil && f.number == m.fetch {
 		f.wake()
 	}
 }

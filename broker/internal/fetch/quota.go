@@ -13,7 +13,7 @@ import (
 // connection has not waited for the debt of earlier ones, so it gets no records until that is paid.
 func (f *fetch) admit() bool {
 	s, c := f.handler, f.ticket.Session
-	c.ExemptNode(&f.held, f.request.ReplicaID >= 0)
+	c.ExemptNode(&f.raw, f.request.ReplicaID >= 0)
 	b := f.bucket()
 	if b == nil {
 		return true
@@ -24,9 +24,9 @@ func (f *fetch) admit() bool {
 	case waited || b.Debt(s.World.Loop.Now()) < session.ThrottleMin:
 		return true
 	case f.request.SessionEpoch > 0:
-		f.refuse(kafka.ErrFetchSessionIDNotFound) // the client starts over with a full fetch
+		f.reject(kafka.ErrFetchSessionIDNotFound) // the client starts over with a full fetch
 	default:
-		f.refuse(kafka.None)
+		f.reject(kafka.None)
 	}
 	return false
 }
@@ -37,7 +37,7 @@ func (f *fetch) bucket() *quota.Bucket {
 	if !f.handler.quotas.Rules.Has(quota.Fetch) || f.request.ReplicaID >= 0 && c.MayActAsNode() {
 		return nil
 	}
-	return c.Bucket(quota.Fetch, f.held.Caller)
+	return c.Bucket(quota.Fetch, f.raw.Caller)
 }
 
 // throttle charges the response that scratch holds, and writes the throttle time into it.
@@ -51,6 +51,6 @@ func (f *fetch) throttle() {
 		c.Charge(b, bytes)
 	}
 	if millis := c.ThrottleMillis(); millis > 0 {
-		wire.SetFetchThrottle(s.sessions.Scratch, f.held.Header.Version, millis)
+		wire.SetFetchThrottle(s.sessions.Scratch, f.raw.Header.Version, millis)
 	}
 }

@@ -17,8 +17,8 @@ import (
 type fetchEntry struct {
 	id    kafka.TopicPartition
 	shard int
-	// host is the partition when it is on the connection's own shard.
-	host *partition
+	// local is the partition when it is on the connection's own shard.
+	local *partition
 
 	offset             kafka.Offset
 	currentLeaderEpoch kafka.LeaderEpoch
@@ -51,19 +51,19 @@ type fetchOutcome struct {
 	diverging      bool
 	divergingEpoch kafka.LeaderEpoch
 	divergingEnd   kafka.Offset
-	// elsewhere is set when the consumer is to read from another replica, the preferred one.
-	elsewhere bool
-	preferred kafka.BrokerID
+	// redirected is set when the consumer is to read from another replica, the preferred one.
+	redirected bool
+	preferred  kafka.BrokerID
 	// unread is set when the partition was not even looked at.
 	unread bool
 	// cold is set when the bytes are not in memory: a task has to fetch them.
 	cold bool
-	// bytesThere is how much counts towards min_bytes: the records, or, when the
+	// bytesAvailable is how much counts towards min_bytes: the records, or, when the
 	// partition's own limit kept some of them back, as much as that limit.
-	bytesThere int64
-	// stuck is set when the log goes on in another segment than that of the
+	bytesAvailable int64
+	// complete is set when the log goes on in another segment than that of the
 	// records, or when they fill the response: waiting can add nothing to them.
-	stuck bool
+	complete bool
 }
 
 func failedFetch(code kafka.ErrorCode) fetchOutcome {
@@ -77,22 +77,22 @@ func (o *fetchOutcome) bytes() int64 { return o.records.Length }
 // urgent reports whether the answer should not wait for more records. That a
 // partition is not known is no reason: another one may get some.
 func (o *fetchOutcome) urgent() bool {
-	return o.code != kafka.None && !o.unread || o.diverging || o.stuck || o.elsewhere
+	return o.code != kafka.None && !o.unread || o.diverging || o.complete || o.redirected
 }
 
-// found takes in what was read below a bound, of a request's partition that has
+// setRecords takes in what was read below a bound, of a request's partition that has
 // a limit of its own. Source: Kafka, DelayedFetch.
-func (o *fetchOutcome) found(
+func (o *fetchOutcome) setRecords(
 	records log.Range, upTo kafka.Offset, partitionBytesMax int, limits fetchLimits,
 ) {
-	o.records, o.bytesThere, o.stuck = records, records.Length, false
+	o.records, o.bytesAvailable, o.complete = records, records.Length, false
 	switch {
 	case records.NextOffset >= upTo:
 	case records.Length > 0 && records.SegmentEnd < upTo,
 		limits.bytesLeft <= int64(partitionBytesMax):
-		o.stuck = true
+		o.complete = true
 	default:
-		o.bytesThere = max(records.Length, int64(partitionBytesMax))
+		o.bytesAvailable = max(records.Length, int64(partitionBytesMax))
 	}
 }
 
@@ -103,8 +103,8 @@ type fetchLimits struct {
 	bytesLeft int64
 	committed bool
 	// follower is the broker that fetches for its own replica, or NoBroker, and process its epoch.
-	follower kafka.BrokerID
-	process  kafka.BrokerEpoch
+	follower    kafka.BrokerID
+	brokerEpoch kafka.BrokerEpoch
 	// anyReplica: a consumer may read from a follower, too. rack is where it is, "" if a leader need
 	// not know.
 	anyReplica bool
@@ -129,9 +129,9 @@ func (l *fetchLimits) mark(h *partition) kafka.Offset {
 	return h.HighWatermark()
 }
 
-// look fills an entry's outcome without waiting. With atLeastOne the first
+// read fills an entry's outcome without waiting. With atLeastOne the first
 // batch comes whole even when it is over the limits.
-func (h *partition) look(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
+func (h *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	if h.Log.Failed() != nil {
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 		return
@@ -154,7 +154,7 @@ func (h *partition) look(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	upTo := limits.end(h)
 	e.outcome = fetchOutcome{mark: limits.mark(h), highWatermark: h.HighWatermark(),
 		lastStableOffset: h.LastStableOffset(), logStartOffset: h.Log.FlushedStartOffset()}
-	if limits.rack != "" && h.sendsElsewhere(e, limits.rack) ||
+	if limits.rack != "" && h.selectReadReplica(e, limits.rack) ||
 		h.divergesInGap(e, limits) || h.diverges(e) {
 		return
 	}
@@ -163,7 +163,7 @@ func (h *partition) look(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		return
 	}
 	if limits.follower != kafka.NoBroker {
-		h.fetched(e, limits)
+		h.recordFollowerFetch(e, limits)
 		if h.handler.replication.IsThrottled(h.Hosted, limits.follower) {
 			return
 		}
@@ -177,7 +177,7 @@ func (h *partition) look(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		return
 	}
 	if bytesMax <= 0 && !atLeastOne {
-		e.outcome.stuck = limits.bytesLeft <= 0
+		e.outcome.complete = limits.bytesLeft <= 0
 		return
 	}
 	records, err := h.Log.Read(e.offset, upTo, bytesMax, atLeastOne)
@@ -188,14 +188,14 @@ func (h *partition) look(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		h.handler.replication.ReportVerified(h.Hosted, e.offset, e.offset+1, err)
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 	default:
-		e.outcome.found(records, upTo, e.bytesMax, limits)
+		e.outcome.setRecords(records, upTo, e.bytesMax, limits)
 		e.outcome.cold = !h.resident(records) || h.mustVerify(e, &limits, upTo)
 		if !e.outcome.cold {
 			h.handler.replication.RecordSent(h.Hosted, limits.follower, records.Length)
 		}
 	}
 	if limits.committed && e.outcome.records.Length > 0 && h.findAborted(nil, e) != nil {
-		e.outcome.cold = true // lookAgain can wait
+		e.outcome.cold = true // readCold can wait
 	}
 }
 
@@ -211,8 +211,8 @@ func (h *partition) findAborted(t *task.Task, e *fetchEntry) error {
 	return err
 }
 
-// findAbortedAgain is findAborted for who can wait: an index that is damaged is made anew.
-func (h *partition) findAbortedAgain(t *task.Task, e *fetchEntry) error {
+// findAbortedCold is findAborted for who can wait: an index that is damaged is made anew.
+func (h *partition) findAbortedCold(t *task.Task, e *fetchEntry) error {
 	err := h.findAborted(t, e)
 	if errors.Is(err, log.ErrCorrupt) {
 		if err = h.Log.RepairTransactionIndex(t); err == nil {
@@ -222,15 +222,16 @@ func (h *partition) findAbortedAgain(t *task.Task, e *fetchEntry) error {
 	return err
 }
 
-// lookAgain fills an entry's outcome as look does, waiting for the disk.
-func (h *partition) lookAgain(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
+// readCold fills an entry's outcome as look does, waiting for the disk.
+func (h *partition) readCold(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	bytesMax := int(min(int64(e.bytesMax), limits.bytesLeft))
 	upTo := limits.end(h)
 	// The first look is a while ago: what is told belongs to what is read.
 	e.outcome.highWatermark, e.outcome.lastStableOffset = h.HighWatermark(), h.LastStableOffset()
 	e.outcome.mark = limits.mark(h)
 	e.outcome.drop()
-	records, err := h.handler.replication.ReadVerified(t, h.Hosted, e.offset, upTo, bytesMax, atLeastOne)
+	records, err := h.handler.replication.ReadVerified(t, h.Hosted, e.offset, upTo, bytesMax,
+		atLeastOne)
 	if err == nil && records.Length > 0 {
 		e.outcome.records = records
 		e.outcome.pin()
@@ -239,7 +240,7 @@ func (h *partition) lookAgain(t *task.Task, e *fetchEntry, limits fetchLimits, a
 		}
 	}
 	if err == nil && limits.committed && records.Length > 0 {
-		if err = h.findAbortedAgain(t, e); err != nil {
+		if err = h.findAbortedCold(t, e); err != nil {
 			e.outcome.unpin()
 		}
 	}
@@ -255,7 +256,7 @@ func (h *partition) lookAgain(t *task.Task, e *fetchEntry, limits fetchLimits, a
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 	default:
 		h.handler.replication.RecordSent(h.Hosted, limits.follower, records.Length)
-		e.outcome.found(records, upTo, e.bytesMax, limits)
+		e.outcome.setRecords(records, upTo, e.bytesMax, limits)
 	}
 }
 

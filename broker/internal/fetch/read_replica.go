@@ -13,13 +13,14 @@ import (
 //	consumer in rack b -- Fetch --> leader in rack a:   read from node 2
 //	                   -- Fetch --> node 2 in rack b:   records up to the high watermark there
 
-// nearbySince is the version of Fetch from which on consumers know that followers serve them.
-const nearbySince = 11
+// followerReadVersionMin is the version of Fetch from which on consumers know that followers serve them.
+const followerReadVersionMin = 11
 
-// allowNearby enters what a request allows, and what a leader has to know for it.
-func (f *fetch) allowNearby(limits *fetchLimits) {
+// allowFollowerReads enters what a request allows, and what a leader has to know for it.
+func (f *fetch) allowFollowerReads(limits *fetchLimits) {
 	cluster := f.handler.Node.Cluster
-	if cluster == nil || limits.follower != kafka.NoBroker || f.held.Header.Version < nearbySince {
+	if cluster == nil || limits.follower != kafka.NoBroker ||
+		f.raw.Header.Version < followerReadVersionMin {
 		return
 	}
 	limits.repairs = f.request.ReplicaID == replication.RepairReplicaID
@@ -34,9 +35,9 @@ func (h *partition) serves(limits *fetchLimits) bool {
 	return h.Leads() || limits.anyReplica && h.Role() == replica.Follower && !h.Truncating
 }
 
-// sendsElsewhere finds a replica in a consumer's rack, as its leader: one that is in sync and has
+// selectReadReplica finds a replica in a consumer's rack, as its leader: one that is in sync and has
 // the offset, and of several the one that has most. The leader's own rack comes first.
-func (h *partition) sendsElsewhere(e *fetchEntry, rack string) bool {
+func (h *partition) selectReadReplica(e *fetchEntry, rack string) bool {
 	img, best := h.handler.Image, kafka.NoOffset
 	in := func(id kafka.BrokerID) bool {
 		b := img.Broker(id)
@@ -48,8 +49,8 @@ func (h *partition) sendsElsewhere(e *fetchEntry, rack string) bool {
 	for _, id := range h.ISR() {
 		start, end, known := h.FollowerLog(id)
 		if known && in(id) && e.offset >= start && e.offset <= end && end > best {
-			e.outcome.elsewhere, e.outcome.preferred, best = true, id, end
+			e.outcome.redirected, e.outcome.preferred, best = true, id, end
 		}
 	}
-	return e.outcome.elsewhere
+	return e.outcome.redirected
 }

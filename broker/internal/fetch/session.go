@@ -12,7 +12,7 @@ func (f *fetch) openSession() kafka.ErrorCode {
 	r := &f.request
 	cache := f.handler.fetchSessions
 	now := f.handler.World.Loop.Now()
-	topicIDs := f.held.Header.Version >= 13
+	topicIDs := f.raw.Header.Version >= 13
 	if r.SessionEpoch == fetchsession.InitialEpoch || r.SessionEpoch == fetchsession.FinalEpoch {
 		if r.SessionID != 0 {
 			cache.Remove(r.SessionID)
@@ -80,15 +80,15 @@ func (f *fetch) listRequest() {
 	}
 }
 
-// repeatsLookedForMax is up to how many partitions a request is searched for
+// deduplicatedPartitionsMax is up to how many partitions a request is searched for
 // ones that it names twice. In a larger one they are served twice, which harms
 // nobody.
-const repeatsLookedForMax = 32
+const deduplicatedPartitionsMax = 32
 
 // replaceListed gives a partition that the request has named before what it
 // asks now, as Kafka does.
 func (f *fetch) replaceListed(name fetchName, wanted fetchsession.Wanted) bool {
-	if len(f.names) > repeatsLookedForMax {
+	if len(f.names) > deduplicatedPartitionsMax {
 		return false
 	}
 	for i := range f.names {

@@ -10,61 +10,61 @@ package fetch
 // The shard of the first partition that does not fit reads that one again, and those of its
 // own that follow, with what is left as their limit; then the next one that does not fit.
 
-// cutsMax bounds how often a fetch has partitions read again. Once for each shard is nearly
+// rereadsMax bounds how often a fetch has partitions read again. Once for each shard is nearly
 // always enough, and trim is content with any result.
-const cutsMax = 16
+const rereadsMax = 16
 
-// cut has the partitions that do not fit read again. It reports false if the answer can be
+// shrink has the partitions that do not fit read again. It reports false if the answer can be
 // sent at once, after trim.
-func (f *fetch) cut() (away bool) {
-	left, some := f.bytesMax, false
+func (f *fetch) shrink() (pending bool) {
+	left, hasRecords := f.bytesMax, false
 	for i := range f.entries {
 		e := &f.entries[i]
-		if some && e.outcome.bytes() > min(left, int64(e.bytesMax)) && f.cuts < cutsMax {
-			f.cuts++
+		if hasRecords && e.outcome.bytes() > min(left, int64(e.bytesMax)) && f.rereads < rereadsMax {
+			f.rereads++
 			leg := &f.legs[e.shard]
-			leg.again, leg.limits.bytesLeft = i, left
+			leg.rereadFrom, leg.limits.bytesLeft = i, left
 			if e.shard != f.handler.Index() {
-				f.away = 1
+				f.pendingLegs = 1
 				f.handler.World.Shards.Send(e.shard, leg)
 				return true
 			}
-			if leg.readLess(f.handler) {
-				f.away = 1
-				f.handler.World.Loop.Spawn("cold fetch", leg.warm)
+			if leg.reread(f.handler) {
+				f.pendingLegs = 1
+				f.handler.World.Loop.Spawn("cold fetch", leg.readCold)
 				return true
 			}
 		}
 		left -= e.outcome.bytes()
-		some = some || e.outcome.bytes() > 0
+		hasRecords = hasRecords || e.outcome.bytes() > 0
 	}
 	return false
 }
 
-// readLess reads the leg's partitions again from the one on for which there was too little
+// reread reads the leg's partitions again from the one on for which there was too little
 // room, on the shard that owns them. It reports whether warm has to go on, as something is not
 // in memory.
-func (leg *fetchLeg) readLess(s *Handler) (cold bool) {
+func (leg *fetchLeg) reread(s *Handler) (cold bool) {
 	left := leg.limits
 	for _, i := range leg.entries {
-		if i < leg.again {
+		if i < leg.rereadFrom {
 			continue
 		}
 		e := &leg.fetch.entries[i]
 		dropped := e.outcome.bytes()
 		e.outcome.drop()
-		host := leg.host(e)
-		if host == nil {
+		hosted := leg.partitionOf(e)
+		if hosted == nil {
 			e.outcome = failedFetch(s.partitions.AbsentCode(e.id))
 			continue
 		}
-		host.SentTo(left.follower, -dropped)
-		host.look(e, left, false)
+		hosted.SentTo(left.follower, -dropped)
+		hosted.read(e, left, false)
 		cold = cold || e.outcome.cold
 		left.bytesLeft -= e.outcome.bytes()
 	}
 	if !cold {
-		leg.again = 0
+		leg.rereadFrom = 0
 	}
 	leg.pin()
 	return cold

@@ -38,15 +38,15 @@ type commit struct {
 	correlationID int32
 	from          coordinator.Client
 	request       kmsg.OffsetCommitRequest
-	// at is where the group is kept.
-	at coordination.Location
+	// location is where the group is kept.
+	location coordination.Location
 	// owner is the shard of the coordinator that has it.
 	owner    *Handler
 	response kmsg.Response
-	// first is the answer to all of it, once a part was sent a second time; see arriveHome.
+	// first is the answer to all of it, once a part was sent a second time; see finish.
 	first *kmsg.OffsetCommitResponse
-	// refused are the answers for the topics that authorize took out of the request.
-	refused []kmsg.OffsetCommitResponseTopic
+	// denied are the answers for the topics that authorize took out of the request.
+	denied []kmsg.OffsetCommitResponseTopic
 }
 
 // BeginCommit takes a request in. It never waits.
@@ -72,23 +72,23 @@ func (s *Handler) BeginCommit(k session.Ticket, held *session.RawRequest) {
 
 // send gives the commit to the coordinator of its group.
 func (c *commit) send() {
-	home, ok := c.handler.router.Locate(&c.handler.router.Kinds.Group, c.request.Group)
-	c.at = home
+	location, ok := c.handler.router.Locate(&c.handler.router.Kinds.Group, c.request.Group)
+	c.location = location
 	switch {
 	case !ok:
 		c.response = group.Refuse(&c.request, kafka.ErrNotCoordinator)
-		c.arriveHome()
-	case home.Shard == c.handler.Index():
+		c.finish()
+	case location.Shard == c.handler.Index():
 		c.begin(c.handler)
 	default:
-		c.handler.World.Shards.Send(home.Shard, c)
+		c.handler.World.Shards.Send(location.Shard, c)
 	}
 }
 
 // begin hands the commit over on the shard that owns the offsets partition.
 func (c *commit) begin(owner *Handler) {
 	c.owner = owner
-	if k := owner.router.CoordinatorAt(c.at.Partition); k != nil {
+	if k := owner.router.CoordinatorAt(c.location.Partition); k != nil {
 		k.Submit(c.from, &c.request, c)
 		return
 	}
@@ -99,7 +99,7 @@ func (c *commit) begin(owner *Handler) {
 func (c *commit) Answered(response kmsg.Response) {
 	c.response = response
 	if c.owner == c.handler {
-		c.arriveHome()
+		c.finish()
 		return
 	}
 	c.owner.World.Shards.Send(c.handler.Index(), commitDone{c})
@@ -109,8 +109,8 @@ func (c *commit) Answered(response kmsg.Response) {
 // there: the rest is refused by itself.
 func (c *commit) Refused(code kafka.ErrorCode) {
 	if code == kafka.ErrMessageTooLarge {
-		there := offset.NewCommit(groupTopics{c.owner.Image, c.owner.topicVersions}, &c.request)
-		c.Answered(there.Refuse(group.WriteError(&c.request, code)))
+		existing := offset.NewCommit(groupTopics{c.owner.Image, c.owner.topicVersions}, &c.request)
+		c.Answered(existing.Refuse(group.WriteError(&c.request, code)))
 		return
 	}
 	c.Answered(c.owner.router.Kinds.Group.Reject(&c.request, code))
@@ -119,44 +119,44 @@ func (c *commit) Refused(code kafka.ErrorCode) {
 // commitDone brings a commit home from another shard.
 type commitDone struct{ commit *commit }
 
-// arriveHome answers the client. What was refused because it is not there is sent once more if the
+// finish answers the client. What was refused because it is not there is sent once more if the
 // metadata were about to change: its shard knows then what another may have told the client before.
-func (c *commit) arriveHome() {
+func (c *commit) finish() {
 	response := c.response.(*kmsg.OffsetCommitResponse)
 	if c.first != nil {
-		settle(c.request.Version, c.first, response)
+		mergeRetry(c.request.Version, c.first, response)
 		c.response = c.first
-		c.answer()
+		c.respond()
 		return
 	}
-	if !namesUnknown(response) {
-		c.answer()
+	if !hasUnknownPartition(response) {
+		c.respond()
 		return
 	}
 	c.handler.World.Loop.Spawn("commit once more", func(t *task.Task) {
 		if !c.handler.cluster.AwaitMetadataApplied(t) {
-			c.answer()
+			c.respond()
 			return
 		}
-		c.first, c.request.Topics = response, unknownOf(&c.request, response)
+		c.first, c.request.Topics = response, unknownPartitions(&c.request, response)
 		c.send()
 	})
 }
 
-func (c *commit) answer() {
+func (c *commit) respond() {
 	response := c.response
 	c.response = nil
-	if c.refused != nil {
-		topics := append(c.refused, response.(*kmsg.OffsetCommitResponse).Topics...)
-		response, c.refused = &kmsg.OffsetCommitResponse{Topics: topics}, nil
+	if c.denied != nil {
+		topics := append(c.denied, response.(*kmsg.OffsetCommitResponse).Topics...)
+		response, c.denied = &kmsg.OffsetCommitResponse{Topics: topics}, nil
 	}
 	c.ticket.RespondKmsg(response, c.request.Version, c.correlationID)
 }
 
-// namesUnknown reports whether a commit was refused for a partition that is not there.
-func namesUnknown(answer *kmsg.OffsetCommitResponse) bool {
-	for i := range answer.Topics {
-		for _, p := range answer.Topics[i].Partitions {
+// hasUnknownPartition reports whether a commit was refused for a partition that is not there.
+func hasUnknownPartition(result *kmsg.OffsetCommitResponse) bool {
+	for i := range result.Topics {
+		for _, p := range result.Topics[i].Partitions {
 			if isUnknown(p.ErrorCode) {
 				return true
 			}

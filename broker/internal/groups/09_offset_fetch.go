@@ -14,7 +14,8 @@ import (
 // Versions: 2 null asks for all topics; 3 throttling; 5 leader epochs (KIP-320); 7 may ask
 // for stable offsets only (KIP-447); 8 several groups (KIP-709); 9 member and epoch
 // (KIP-848); 10 topic ids.
-func (s *Handler) offsetFetch(t *task.Task, q *session.Request, body *kmsg.OffsetFetchRequest) kmsg.Response {
+func (s *Handler) offsetFetch(t *task.Task, q *session.Request,
+	body *kmsg.OffsetFetchRequest) kmsg.Response {
 	if body.Version < 8 {
 		return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
 	}
@@ -22,17 +23,17 @@ func (s *Handler) offsetFetch(t *task.Task, q *session.Request, body *kmsg.Offse
 	for i := range body.Groups {
 		names[i] = body.Groups[i].Group
 	}
-	names, places := coordination.Distinct(names)
-	groups := coordination.Pick(body.Groups, places)
+	names, indexes := coordination.Distinct(names)
+	groups := coordination.Pick(body.Groups, indexes)
 	response := kmsg.NewPtrOffsetFetchResponse()
 	response.Groups = make([]kmsg.OffsetFetchResponseGroup, len(groups))
-	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(places []int) kmsg.Request {
+	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
 		part := *body
-		part.Groups = coordination.Pick(groups, places)
+		part.Groups = coordination.Pick(groups, indexes)
 		return &part
-	}, func(answer kmsg.Response, places []int) {
-		for i, place := range places {
-			response.Groups[place] = answer.(*kmsg.OffsetFetchResponse).Groups[i]
+	}, func(result kmsg.Response, indexes []int) {
+		for i, index := range indexes {
+			response.Groups[index] = result.(*kmsg.OffsetFetchResponse).Groups[i]
 		}
 	})
 	return response

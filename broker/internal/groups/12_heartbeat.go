@@ -12,6 +12,7 @@ import (
 // does: the member is known again in a moment, and has no need to join anew.
 //
 // Versions: 3 static members (KIP-345).
-func (s *Handler) heartbeat(t *task.Task, q *session.Request, body *kmsg.HeartbeatRequest) kmsg.Response {
+func (s *Handler) heartbeat(t *task.Task, q *session.Request,
+	body *kmsg.HeartbeatRequest) kmsg.Response {
 	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
 }

@@ -11,6 +11,7 @@ import (
 // session time-out.
 //
 // Versions: 3 several members, also by their instance ids (KIP-345); 5 reason (KIP-800).
-func (s *Handler) leaveGroup(t *task.Task, q *session.Request, body *kmsg.LeaveGroupRequest) kmsg.Response {
+func (s *Handler) leaveGroup(t *task.Task, q *session.Request,
+	body *kmsg.LeaveGroupRequest) kmsg.Response {
 	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
 }

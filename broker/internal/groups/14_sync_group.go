@@ -11,6 +11,7 @@ import (
 // answered when the leader's has come.
 //
 // Versions: 3 static members (KIP-345); 5 protocol type and name (KIP-559).
-func (s *Handler) syncGroup(t *task.Task, q *session.Request, body *kmsg.SyncGroupRequest) kmsg.Response {
+func (s *Handler) syncGroup(t *task.Task, q *session.Request,
+	body *kmsg.SyncGroupRequest) kmsg.Response {
 	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
 }

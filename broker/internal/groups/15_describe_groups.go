@@ -18,13 +18,13 @@ func (s *Handler) describeGroups(t *task.Task, q *session.Request, body *kmsg.De
 	names, _ := coordination.Distinct(body.Groups)
 	response := kmsg.NewPtrDescribeGroupsResponse()
 	response.Groups = make([]kmsg.DescribeGroupsResponseGroup, len(names))
-	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(places []int) kmsg.Request {
+	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
 		part := *body
-		part.Groups = coordination.Pick(names, places)
+		part.Groups = coordination.Pick(names, indexes)
 		return &part
-	}, func(answer kmsg.Response, places []int) {
-		for i, place := range places {
-			response.Groups[place] = answer.(*kmsg.DescribeGroupsResponse).Groups[i]
+	}, func(result kmsg.Response, indexes []int) {
+		for i, index := range indexes {
+			response.Groups[index] = result.(*kmsg.DescribeGroupsResponse).Groups[i]
 		}
 	})
 	return response

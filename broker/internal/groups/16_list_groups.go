@@ -12,33 +12,34 @@ import (
 // list has the others and COORDINATOR_LOAD_IN_PROGRESS.
 //
 // Versions: 4 by state (KIP-518); 5 by type (KIP-848).
-func (s *Handler) listGroups(t *task.Task, q *session.Request, body *kmsg.ListGroupsRequest) kmsg.Response {
+func (s *Handler) listGroups(t *task.Task, q *session.Request,
+	body *kmsg.ListGroupsRequest) kmsg.Response {
 	from := q.Client()
-	answers := make([]*kmsg.ListGroupsResponse, s.World.Shards.Count())
+	results := make([]*kmsg.ListGroupsResponse, s.World.Shards.Count())
 	s.shards.OnAll(t, "ListGroups at the coordinators", func(t *task.Task, owner *Handler) {
 		all := kmsg.NewPtrListGroupsResponse()
 		for _, c := range owner.router.CoordinatorsOf(&owner.router.Kinds.Group) {
-			response, refused := c.Call(t, from, body)
-			if refused != kafka.None {
-				if refused != kafka.ErrNotCoordinator {
-					all.ErrorCode = int16(refused)
+			response, rejected := c.Call(t, from, body)
+			if rejected != kafka.None {
+				if rejected != kafka.ErrNotCoordinator {
+					all.ErrorCode = int16(rejected)
 				}
 				continue
 			}
-			one := response.(*kmsg.ListGroupsResponse)
-			if one.ErrorCode != int16(kafka.None) {
-				all.ErrorCode = one.ErrorCode
+			item := response.(*kmsg.ListGroupsResponse)
+			if item.ErrorCode != int16(kafka.None) {
+				all.ErrorCode = item.ErrorCode
 			}
-			all.Groups = append(all.Groups, one.Groups...)
+			all.Groups = append(all.Groups, item.Groups...)
 		}
-		answers[owner.Index()] = all
+		results[owner.Index()] = all
 	})
 	response := kmsg.NewPtrListGroupsResponse()
-	for _, one := range answers {
-		if one.ErrorCode != int16(kafka.None) {
-			response.ErrorCode = one.ErrorCode
+	for _, item := range results {
+		if item.ErrorCode != int16(kafka.None) {
+			response.ErrorCode = item.ErrorCode
 		}
-		response.Groups = append(response.Groups, one.Groups...)
+		response.Groups = append(response.Groups, item.Groups...)
 	}
 	return response
 }

@@ -23,13 +23,13 @@ func (s *Handler) consumerGroupDescribe(t *task.Task, q *session.Request,
 	names, _ := coordination.Distinct(body.Groups)
 	response := kmsg.NewPtrConsumerGroupDescribeResponse()
 	response.Groups = make([]kmsg.ConsumerGroupDescribeResponseGroup, len(names))
-	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(places []int) kmsg.Request {
+	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
 		part := *body
-		part.Groups = coordination.Pick(names, places)
+		part.Groups = coordination.Pick(names, indexes)
 		return &part
-	}, func(answer kmsg.Response, places []int) {
-		for i, place := range places {
-			response.Groups[place] = answer.(*kmsg.ConsumerGroupDescribeResponse).Groups[i]
+	}, func(result kmsg.Response, indexes []int) {
+		for i, index := range indexes {
+			response.Groups[index] = result.(*kmsg.ConsumerGroupDescribeResponse).Groups[i]
 		}
 	})
 	return response

@@ -18,13 +18,13 @@ func (s *Handler) shareGroupDescribe(t *task.Task, q *session.Request,
 	names := body.GroupIDs
 	response := kmsg.NewPtrShareGroupDescribeResponse()
 	response.Groups = make([]kmsg.ShareGroupDescribeResponseGroup, len(names))
-	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(places []int) kmsg.Request {
+	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
 		part := *body
-		part.GroupIDs = coordination.Pick(names, places)
+		part.GroupIDs = coordination.Pick(names, indexes)
 		return &part
-	}, func(answer kmsg.Response, places []int) {
-		for i, place := range places {
-			response.Groups[place] = answer.(*kmsg.ShareGroupDescribeResponse).Groups[i]
+	}, func(result kmsg.Response, indexes []int) {
+		for i, index := range indexes {
+			response.Groups[index] = result.(*kmsg.ShareGroupDescribeResponse).Groups[i]
 		}
 	})
 	return response

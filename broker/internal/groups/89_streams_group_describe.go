@@ -15,13 +15,13 @@ func (s *Handler) streamsGroupDescribe(t *task.Task, q *session.Request,
 	names := body.Groups
 	response := kmsg.NewPtrStreamsGroupDescribeResponse()
 	response.Groups = make([]kmsg.StreamsGroupDescribeResponseGroup, len(names))
-	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(places []int) kmsg.Request {
+	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
 		part := *body
-		part.Groups = coordination.Pick(names, places)
+		part.Groups = coordination.Pick(names, indexes)
 		return &part
-	}, func(answer kmsg.Response, places []int) {
-		for i, place := range places {
-			response.Groups[place] = answer.(*kmsg.StreamsGroupDescribeResponse).Groups[i]
+	}, func(result kmsg.Response, indexes []int) {
+		for i, index := range indexes {
+			response.Groups[index] = result.(*kmsg.StreamsGroupDescribeResponse).Groups[i]
 		}
 	})
 	return response

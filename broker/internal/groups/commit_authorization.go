@@ -18,7 +18,7 @@ import (
 func (c *commit) authorize() {
 	if !c.ticket.Session.Authorize(wire.KeyOffsetCommit, acl.Group, c.request.Group) {
 		c.response = group.Refuse(&c.request, kafka.ErrGroupAuthorizationFailed)
-		c.answer()
+		c.respond()
 		return
 	}
 	unknown := func(t kmsg.OffsetCommitRequestTopic) bool {
@@ -38,17 +38,17 @@ func (c *commit) authorizeTopics() {
 	topics, kept := c.request.Topics, 0
 	for i := range topics {
 		if code := c.topicError(&topics[i]); code != kafka.None {
-			answer := group.Refuse(&kmsg.OffsetCommitRequest{Topics: topics[i : i+1]}, code)
-			c.refused = append(c.refused, answer.(*kmsg.OffsetCommitResponse).Topics...)
+			result := group.Refuse(&kmsg.OffsetCommitRequest{Topics: topics[i : i+1]}, code)
+			c.denied = append(c.denied, result.(*kmsg.OffsetCommitResponse).Topics...)
 			continue
 		}
 		// Swapped, not copied: the next request is parsed into the memory of all of them.
 		topics[kept], topics[i] = topics[i], topics[kept]
 		kept++
 	}
-	if c.request.Topics = topics[:kept]; kept == 0 && len(c.refused) > 0 {
+	if c.request.Topics = topics[:kept]; kept == 0 && len(c.denied) > 0 {
 		c.response = kmsg.NewPtrOffsetCommitResponse()
-		c.answer()
+		c.respond()
 		return
 	}
 	c.send()

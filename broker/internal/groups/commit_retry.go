@@ -10,19 +10,19 @@ import (
 // another shard. Only that is sent once more. The rest is written; meanwhile its member may have
 // been expelled, or somebody else may have committed more.
 
-// committedPlace names a partition as a request's version does: by the topic's name, or its id. An
+// partitionKey names a partition as a request's version does: by the topic's name, or its id. An
 // answer has both as soon as the topic is there.
-type committedPlace struct {
+type partitionKey struct {
 	name      string
 	id        [16]byte
 	partition int32
 }
 
-func committedAt(version int16, name string, id [16]byte, partition int32) committedPlace {
+func partitionKeyOf(version int16, name string, id [16]byte, partition int32) partitionKey {
 	if version >= 10 {
-		return committedPlace{id: id, partition: partition}
+		return partitionKey{id: id, partition: partition}
 	}
-	return committedPlace{name: name, partition: partition}
+	return partitionKey{name: name, partition: partition}
 }
 
 // isUnknown reports whether a partition was refused as one that is not there. Clients take that for
@@ -33,25 +33,25 @@ func isUnknown(code int16) bool {
 }
 
 // codesOf are the error codes of an answer.
-func codesOf(version int16, answer *kmsg.OffsetCommitResponse) map[committedPlace]int16 {
-	codes := map[committedPlace]int16{}
-	for i := range answer.Topics {
-		t := &answer.Topics[i]
+func codesOf(version int16, result *kmsg.OffsetCommitResponse) map[partitionKey]int16 {
+	codes := map[partitionKey]int16{}
+	for i := range result.Topics {
+		t := &result.Topics[i]
 		for _, p := range t.Partitions {
-			codes[committedAt(version, t.Topic, t.TopicID, p.Partition)] = p.ErrorCode
+			codes[partitionKeyOf(version, t.Topic, t.TopicID, p.Partition)] = p.ErrorCode
 		}
 	}
 	return codes
 }
 
-// unknownOf are the parts of a commit that its answer refuses as not there.
-func unknownOf(q *kmsg.OffsetCommitRequest,
-	answer *kmsg.OffsetCommitResponse) (unknown []kmsg.OffsetCommitRequestTopic) {
-	codes := codesOf(q.Version, answer)
+// unknownPartitions are the parts of a commit that its answer refuses as not there.
+func unknownPartitions(q *kmsg.OffsetCommitRequest,
+	result *kmsg.OffsetCommitResponse) (unknown []kmsg.OffsetCommitRequestTopic) {
+	codes := codesOf(q.Version, result)
 	for _, t := range q.Topics {
 		var left []kmsg.OffsetCommitRequestTopicPartition
 		for _, p := range t.Partitions {
-			if isUnknown(codes[committedAt(q.Version, t.Topic, t.TopicID, p.Partition)]) {
+			if isUnknown(codes[partitionKeyOf(q.Version, t.Topic, t.TopicID, p.Partition)]) {
 				left = append(left, p)
 			}
 		}
@@ -62,14 +62,14 @@ func unknownOf(q *kmsg.OffsetCommitRequest,
 	return unknown
 }
 
-// settle puts into an answer what was said when its unknown parts were sent once more.
-func settle(version int16, answer, later *kmsg.OffsetCommitResponse) {
+// mergeRetry puts into an answer what was said when its unknown parts were sent once more.
+func mergeRetry(version int16, result, later *kmsg.OffsetCommitResponse) {
 	codes := codesOf(version, later)
-	for i := range answer.Topics {
-		t := &answer.Topics[i]
+	for i := range result.Topics {
+		t := &result.Topics[i]
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
-			if code, sent := codes[committedAt(version, t.Topic, t.TopicID, p.Partition)]; sent {
+			if code, sent := codes[partitionKeyOf(version, t.Topic, t.TopicID, p.Partition)]; sent {
 				p.ErrorCode = code
 			}
 		}

@@ -11,9 +11,9 @@ import (
 
 // What was not there is sent once more and told anew, whether its topic had been known or not; what
 // was written is neither.
-func TestOnlyWhatWasMissingIsCommittedAgain(t *testing.T) {
+func TestOnlyUnknownPartitionsAreRetried(t *testing.T) {
 	known, late := [16]byte{1}, [16]byte{2}
-	answered := func(name string, id [16]byte,
+	resultOf := func(name string, id [16]byte,
 		codes ...kafka.ErrorCode) kmsg.OffsetCommitResponseTopic {
 		topic := kmsg.OffsetCommitResponseTopic{Topic: name, TopicID: id}
 		for p, code := range codes {
@@ -25,7 +25,7 @@ func TestOnlyWhatWasMissingIsCommittedAgain(t *testing.T) {
 	for _, version := range []int16{9, 10} {
 		q := kmsg.NewPtrOffsetCommitRequest()
 		q.Version = version
-		one := func(name string, id [16]byte, partitions int32) {
+		item := func(name string, id [16]byte, partitions int32) {
 			topic := kmsg.OffsetCommitRequestTopic{Topic: name}
 			if version >= 10 {
 				topic.Topic, topic.TopicID = "", id
@@ -36,26 +36,26 @@ func TestOnlyWhatWasMissingIsCommittedAgain(t *testing.T) {
 			}
 			q.Topics = append(q.Topics, topic)
 		}
-		one("known", known, 2)
-		one("late", late, 1)
+		item("known", known, 2)
+		item("late", late, 1)
 		first := kmsg.NewPtrOffsetCommitResponse()
 		// The answer names what the shard knows: of a topic that is not there, what was asked.
-		unknown := answered("late", [16]byte{}, kafka.ErrUnknownTopicOrPartition)
+		unknown := resultOf("late", [16]byte{}, kafka.ErrUnknownTopicOrPartition)
 		if version >= 10 {
-			unknown = answered("", late, kafka.ErrUnknownTopicID)
+			unknown = resultOf("", late, kafka.ErrUnknownTopicID)
 		}
 		first.Topics = append(first.Topics,
-			answered("known", known, kafka.None, kafka.ErrUnknownTopicOrPartition), unknown)
-		again := unknownOf(q, first)
+			resultOf("known", known, kafka.None, kafka.ErrUnknownTopicOrPartition), unknown)
+		again := unknownPartitions(q, first)
 		if len(again) != 2 || len(again[0].Partitions) != 1 || again[0].Partitions[0].Partition != 1 ||
 			len(again[1].Partitions) != 1 {
 			t.Fatalf("version %d: %+v is sent once more", version, again)
 		}
 		later := kmsg.NewPtrOffsetCommitResponse()
-		partition := answered("known", known, kafka.None, kafka.None)
+		partition := resultOf("known", known, kafka.None, kafka.None)
 		partition.Partitions = partition.Partitions[1:]
-		later.Topics = append(later.Topics, partition, answered("late", late, kafka.None))
-		settle(version, first, later)
+		later.Topics = append(later.Topics, partition, resultOf("late", late, kafka.None))
+		mergeRetry(version, first, later)
 		want := []int16{0, 0, 0}
 		var codes []int16
 		for _, topic := range first.Topics {

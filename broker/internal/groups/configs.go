@@ -14,29 +14,29 @@ import (
 // image. Every heartbeat asks for them, and they change with the metadata only.
 type groupConfigs struct {
 	image *image.Image
-	// unset is what holds for the groups that set nothing, nil before one was asked for; own
+	// defaults is what holds for the groups that set nothing, nil before one was asked for; own
 	// is what holds for the others.
-	unset *consumer.GroupConfig
-	own   map[string]*consumer.GroupConfig
+	defaults   *consumer.GroupConfig
+	overridden map[string]*consumer.GroupConfig
 }
 
 // groupConfig is what holds for one group of the consumer protocol.
 func (s *Handler) groupConfig(name string) consumer.GroupConfig {
 	known := &s.groupConfigs
 	if known.image != s.Image {
-		*known = groupConfigs{image: s.Image, own: map[string]*consumer.GroupConfig{}}
+		*known = groupConfigs{image: s.Image, overridden: map[string]*consumer.GroupConfig{}}
 	}
-	sets := len(s.Image.Config(image.GroupResource(name)).Entries()) > 0
-	config := known.unset
-	if sets {
-		config = known.own[name]
+	hasOverrides := len(s.Image.Config(image.GroupResource(name)).Entries()) > 0
+	config := known.defaults
+	if hasOverrides {
+		config = known.overridden[name]
 	}
 	if config == nil {
 		config = s.effectiveGroupConfig(name)
-		if sets {
-			known.own[name] = config
+		if hasOverrides {
+			known.overridden[name] = config
 		} else {
-			known.unset = config
+			known.defaults = config
 		}
 	}
 	return *config

@@ -70,7 +70,7 @@ func (s *Handler) Receive(message any) bool {
 	case *commit:
 		m.begin(s)
 	case commitDone:
-		m.commit.arriveHome()
+		m.commit.finish()
 	default:
 		return false
 	}

@@ -17,7 +17,7 @@ type groupTopics struct {
 type topicVersions struct {
 	// changed is that of the image in which a topic was last made, deleted or altered,
 	// made that in which one was last made. Invariant: made <= changed.
-	changed, made kafka.Offset
+	changed, created kafka.Offset
 }
 
 // note takes note of the topics that a new image has changed.
@@ -25,7 +25,7 @@ func (v *topicVersions) note(at kafka.Offset, changes []image.TopicChange) {
 	for _, change := range changes {
 		v.changed = at
 		if change.Old == nil || change.New != nil && change.New.ID != change.Old.ID {
-			v.made = at
+			v.created = at
 		}
 	}
 }
@@ -34,7 +34,7 @@ func (v *topicVersions) note(at kafka.Offset, changes []image.TopicChange) {
 func (g groupTopics) Version() int64 { return int64(g.changed) }
 
 // Created implements group.Topics.
-func (g groupTopics) Created() int64 { return int64(g.made) }
+func (g groupTopics) Created() int64 { return int64(g.created) }
 
 // Names implements group.Topics.
 func (g groupTopics) Names(first string) iter.Seq[string] {

@@ -69,12 +69,12 @@ func (s *Member) staticClusterID(t *task.Task) (string, error) {
 // awaitFormerCluster listens for longer than a leader's interval between two BeginQuorumEpoch
 // requests. It returns that leader's cluster and address, or nil if no quorum expects this node.
 // Where peers have to authenticate, these requests cannot be trusted, and isDisplaced remains.
-func (s *Member) awaitFormerCluster(t *task.Task) (*clusterFound, string, error) {
+func (s *Member) awaitFormerCluster(t *task.Task) (*discoveredCluster, string, error) {
 	c := s.Node.Cluster
 	if c.ControllerLogin != nil || s.Node.Authorization != nil {
 		return nil, "", nil
 	}
-	door := &lookout{self: s.Node.NodeID}
+	door := &quorumDetector{self: s.Node.NodeID}
 	own, err := s.listenBeforeQuorum(door)
 	if err != nil {
 		return nil, "", err
@@ -89,7 +89,7 @@ func (s *Member) awaitFormerCluster(t *task.Task) (*clusterFound, string, error)
 			return nil, "", nil
 		}
 		if at := door.leader; at != "" {
-			if found, err := s.askForCluster(t, env.Address(at), "rejoin"); err == nil {
+			if found, err := s.discoverAt(t, env.Address(at), "rejoin"); err == nil {
 				s.World.Log.Warn("the log directory is empty; rejoining the cluster that has this voter",
 					"cluster_id", found.id, "address", at)
 				return found, at, nil
@@ -101,8 +101,8 @@ func (s *Member) awaitFormerCluster(t *task.Task) (*clusterFound, string, error)
 	}
 }
 
-// lookout notes quorum requests without responding. It implements env.Door.
-type lookout struct {
+// quorumDetector notes quorum requests without responding. It implements env.Door.
+type quorumDetector struct {
 	dial.SilentDoor
 	self     kafka.BrokerID
 	expected bool
@@ -110,7 +110,7 @@ type lookout struct {
 }
 
 // Received implements env.Door.
-func (l *lookout) Received(c env.Conn, frame *env.Frame) {
+func (l *quorumDetector) Received(c env.Conn, frame *env.Frame) {
 	defer c.Close()
 	defer frame.Release()
 	header, body, err := wire.ParseRequestHeader(frame.Payload)

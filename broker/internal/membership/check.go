@@ -16,7 +16,7 @@ import (
 // directory from the cluster that it belongs to.
 var ErrMembership = errors.New("the settings do not match the log directory")
 
-func errStartedAlone(peers []kafka.BrokerID) error {
+func errStartedStandalone(peers []kafka.BrokerID) error {
 	return fmt.Errorf("%w: it belongs to a cluster (other nodes: %s). Start it with its usual "+
 		"--config, --join or %s, and its controller listener. Only if the others are permanently "+
 		"lost, add --lost-voters %[2]s", ErrMembership, joinIDs(peers), config.QuorumVoters)
@@ -25,7 +25,7 @@ func errStartedAlone(peers []kafka.BrokerID) error {
 // checkRecordedPeers refuses a member without cluster settings before any file is changed.
 func (s *Member) checkRecordedPeers(m membership) error {
 	if s.Node.Cluster == nil && len(s.lost) == 0 && len(m.peers) > 0 {
-		return errStartedAlone(m.peers)
+		return errStartedStandalone(m.peers)
 	}
 	return nil
 }
@@ -44,22 +44,22 @@ func (s *Member) MayBeMember(now *image.Image) bool {
 // Check compares the settings with the directory's quorum before the metadata log is
 // written to. It records a fork if the operator has asked for one.
 func (s *Member) Check(t *task.Task, l *log.Log, snapshot *image.Image) error {
-	past, err := s.readPast(t, l, snapshot)
+	past, err := s.readHistory(t, l, snapshot)
 	if err != nil {
 		return err
 	}
 	m := s.applyLostVoters(t, past)
 	others := s.otherIDs(voterIDs(m.remaining(past.voters)))
-	switch alone := s.decidesAlone(past, m); {
-	case alone && len(others) > 0 && (past.fromKafka || past.ranAlone):
+	switch alone := s.isSoleVoter(past, m); {
+	case alone && len(others) > 0 && (past.fromKafka || past.ranStandalone):
 		m = m.fork(past, others, forkTakeover)
 	case alone && len(others) > 0:
-		return errStartedAlone(others)
+		return errStartedStandalone(others)
 	case s.Node.Cluster == nil:
 		brokers := slices.DeleteFunc(s.otherIDs(past.brokers),
 			func(id kafka.BrokerID) bool { return m.hasLost(id) || slices.Contains(s.lost, id) })
-		if len(brokers) > 0 && !past.fromKafka && !past.registeredAlone() {
-			return errStartedAlone(s.otherIDs(append(brokers, s.lost...)))
+		if len(brokers) > 0 && !past.fromKafka && !past.registeredStandalone() {
+			return errStartedStandalone(s.otherIDs(append(brokers, s.lost...)))
 		}
 		m.peers = nil
 	default:
@@ -78,8 +78,8 @@ func (s *Member) Check(t *task.Task, l *log.Log, snapshot *image.Image) error {
 	return s.saveMembership(t, m)
 }
 
-// decidesAlone reports whether the settings, rather than the log, make this node the only voter.
-func (s *Member) decidesAlone(past *quorumPast, m membership) bool {
+// isSoleVoter reports whether the settings, rather than the log, make this node the only voter.
+func (s *Member) isSoleVoter(past *quorumHistory, m membership) bool {
 	switch c := s.Node.Cluster; {
 	case c == nil:
 		return true
@@ -88,14 +88,14 @@ func (s *Member) decidesAlone(past *quorumPast, m membership) bool {
 	case len(c.Voters) > 0:
 		return len(c.Voters) == 1
 	}
-	return len(s.bootstrapServers()) == 0 || past.registeredAlone() && m.origin != originJoined
+	return len(s.bootstrapServers()) == 0 || past.registeredStandalone() && m.origin != originJoined
 }
 
 // checkVoterSet refuses to bring a log into a quorum that has not written it. Others are the
 // directory's voters besides this node.
-func (s *Member) checkVoterSet(past *quorumPast, m membership, others []kafka.BrokerID) error {
+func (s *Member) checkVoterSet(past *quorumHistory, m membership, others []kafka.BrokerID) error {
 	listed := s.listedVoters()
-	if past.ranAlone && len(others) > 0 ||
+	if past.ranStandalone && len(others) > 0 ||
 		m.forkCause == forkTakeover && slices.ContainsFunc(voterIDs(listed), m.hasLost) {
 		return fmt.Errorf("%w: it has run without its quorum, so its metadata has diverged. To rejoin, "+
 			"start with an empty log directory. To keep this data, start without cluster settings",

@@ -20,59 +20,59 @@ import (
 // A new node whose settings do not name the voters begins a cluster, or finds the one that it is to
 // join: any node of that tells its id and who votes. From then on the metadata log says so.
 
-// clusterFound is a cluster that is there.
-type clusterFound struct {
+// discoveredCluster is a cluster that is there.
+type discoveredCluster struct {
 	id     string
 	voters []record.VoterNode
 }
 
 const (
-	// findPatience is how long a node may take to tell about its cluster.
-	findPatience = 2 * time.Second
-	// findPause is the pause between two rounds of questions.
-	findPause = 100 * time.Millisecond
-	// findQuietly is how long it looks before it tells that it does.
-	findQuietly = 5 * time.Second
+	// discoveryTimeout is how long a node may take to tell about its cluster.
+	discoveryTimeout = 2 * time.Second
+	// discoveryBackoff is the pause between two rounds of questions.
+	discoveryBackoff = 100 * time.Millisecond
+	// discoveryWarnAfter is how long it looks before it tells that it does.
+	discoveryWarnAfter = 5 * time.Second
 )
 
-// errNobody: a node answers, and has no cluster that one could join.
-var errNobody = errors.New("it has no listener for controllers, so nobody can join it")
+// errNoControllerListener: a node answers, and has no cluster that one could join.
+var errNoControllerListener = errors.New("it has no listener for controllers, so nobody can join it")
 
-// errTaken: a node that is up has this one's number. It may be what this node was, before its disk
+// errNodeIDInUse: a node that is up has this one's number. It may be what this node was, before its disk
 // was replaced; then it will be missed soon.
-var errTaken = errors.New("a running node has this ID; set a unique node.id")
+var errNodeIDInUse = errors.New("a running node has this ID; set a unique node.id")
 
 // findCluster asks the nodes at some addresses for their cluster until one of
 // them tells. It is nil if there are none but this one: then it begins a cluster.
-func (s *Member) findCluster(t *task.Task, others []string) (*clusterFound, error) {
+func (s *Member) findCluster(t *task.Task, others []string) (*discoveredCluster, error) {
 	if len(others) == 0 {
 		return nil, nil
 	}
 	random := s.World.Random.Fork("who looks for a cluster")
 	name := fmt.Sprintf("%d-%016x", s.Node.NodeID, random.Uint64())
-	mirror := &mirror{name: []byte(name)}
+	detector := &selfDetector{name: []byte(name)}
 	if s.Node.Cluster.Roles.Controller {
-		own, err := s.listenBeforeQuorum(mirror)
+		own, err := s.listenBeforeQuorum(detector)
 		if err != nil {
 			return nil, err
 		}
 		defer own.Close()
 	}
 	others = slices.Clone(others)
-	for began, told := t.Now(), false; !s.Stopping; t.Sleep(findPause) {
+	for began, warned := t.Now(), false; !s.Stopping; t.Sleep(discoveryBackoff) {
 		for i := 0; i < len(others); i++ {
-			mirror.seen = false
-			found, err := s.askForCluster(t, env.Address(others[i]), name)
+			detector.seen = false
+			found, err := s.discoverAt(t, env.Address(others[i]), name)
 			if err == nil {
 				return found, nil
 			}
-			if mirror.seen && !s.dialer.ResolvesToSeveralHosts(env.Address(others[i])) {
+			if detector.seen && !s.dialer.ResolvesToSeveralHosts(env.Address(others[i])) {
 				others = slices.Delete(others, i, i+1) // that is this node
 				i--
 				continue
 			}
-			if !told && t.Now().Since(began) > findQuietly {
-				told = true
+			if !warned && t.Now().Since(began) > discoveryWarnAfter {
+				warned = true
 				s.Notify(fmt.Errorf("it waits for a cluster to join: %s: %w", others[i], err))
 			}
 		}
@@ -87,7 +87,7 @@ func (s *Member) findCluster(t *task.Task, others []string) (*clusterFound, erro
 func (s *Member) listenBeforeQuorum(door env.Door) (env.Listener, error) {
 	l := s.Node.Cluster.Controllers
 	own, err := s.World.Network.Listen(env.Address(l.Address()), env.Options{TLS: s.TLSOf(l.Name),
-		FrameBytesMax: mirrorBytesMax, UnsentBytesMax: 1, BufferedBytesMax: 1 << 20}, door)
+		FrameBytesMax: discoveryBytesMax, UnsentBytesMax: 1, BufferedBytesMax: 1 << 20}, door)
 	if err != nil {
 		return nil, fmt.Errorf("listener %s: %w", l.Name, err)
 	}
@@ -130,7 +130,7 @@ func (s *Member) checkBootstrapCluster(t *task.Task) (responded bool, mismatch e
 // watchBootstrapCluster retries that check until a server responds. A mismatch does not stop a
 // running member: the other node may be the wrong one.
 func (s *Member) watchBootstrapCluster(t *task.Task) {
-	for t.Sleep(findPatience); !s.Stopping; t.Sleep(findQuietly) {
+	for t.Sleep(discoveryTimeout); !s.Stopping; t.Sleep(discoveryWarnAfter) {
 		responded, err := s.checkBootstrapCluster(t)
 		if err != nil {
 			s.World.Log.Error("the bootstrap servers belong to another cluster", "error", err)
@@ -146,42 +146,42 @@ func requestCluster(t *task.Task, p *peer.Peer) (cluster *kmsg.DescribeClusterRe
 	for kind := int8(1); kind <= 2; kind++ {
 		q := kmsg.NewPtrDescribeClusterRequest()
 		q.Version, q.EndpointType = 1, kind
-		answer, err := p.Ask(t, q, t.Now().Plus(findPatience))
+		response, err := p.Ask(t, q, t.Now().Plus(discoveryTimeout))
 		if err != nil {
 			return nil, err
 		}
-		if cluster = answer.(*kmsg.DescribeClusterResponse); cluster.ClusterID != "" {
+		if cluster = response.(*kmsg.DescribeClusterResponse); cluster.ClusterID != "" {
 			break
 		}
 	}
 	return cluster, nil
 }
 
-// askForCluster asks one node.
-func (s *Member) askForCluster(t *task.Task, at env.Address, name string) (*clusterFound, error) {
+// discoverAt asks one node.
+func (s *Member) discoverAt(t *task.Task, at env.Address, name string) (*discoveredCluster, error) {
 	p := s.dialer.NewControllerPeer(at, name)
 	defer p.Close()
 	cluster, err := requestCluster(t, p)
 	if err != nil {
 		return nil, err
 	}
-	found := &clusterFound{id: cluster.ClusterID}
+	found := &discoveredCluster{id: cluster.ClusterID}
 	for i := range cluster.Brokers {
 		if cluster.Brokers[i].NodeID == int32(s.Node.NodeID) && cluster.EndpointType == 1 {
-			return nil, fmt.Errorf("node.id %d: %w", s.Node.NodeID, errTaken)
+			return nil, fmt.Errorf("node.id %d: %w", s.Node.NodeID, errNodeIDInUse)
 		}
 	}
-	answer, err := p.Ask(t, DescribeQuorumRequest(), t.Now().Plus(findPatience))
+	response, err := p.Ask(t, DescribeQuorumRequest(), t.Now().Plus(discoveryTimeout))
 	if err != nil {
 		return nil, err
 	}
-	for _, node := range answer.(*kmsg.DescribeQuorumResponse).Nodes {
+	for _, node := range response.(*kmsg.DescribeQuorumResponse).Nodes {
 		v := record.VoterNode{Voter: record.Voter{ID: kafka.BrokerID(node.NodeID)}}
 		for _, l := range node.Listeners {
 			v.Endpoints = append(v.Endpoints, record.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
 		}
 		if len(v.Endpoints) == 0 {
-			return nil, errNobody
+			return nil, errNoControllerListener
 		}
 		found.voters = append(found.voters, v)
 	}
@@ -195,25 +195,25 @@ func (s *Member) askForCluster(t *task.Task, at env.Address, name string) (*clus
 	return found, nil
 }
 
-// mirrorBytesMax is longer than any request of askForCluster.
-const mirrorBytesMax = 1 << 10
+// discoveryBytesMax is longer than any request of discoverAt.
+const discoveryBytesMax = 1 << 10
 
-// mirror is the listener of a node that looks for a cluster. Whoever asks it is told nothing; but
+// selfDetector is the listener of a node that looks for a cluster. Whoever asks it is told nothing; but
 // if that is the node itself, it knows by that.
-type mirror struct {
+type selfDetector struct {
 	name []byte
 	seen bool
 }
 
 // Opened implements env.Door.
-func (m *mirror) Opened(env.Conn) {}
+func (m *selfDetector) Opened(env.Conn) {}
 
 // Received implements env.Door.
-func (m *mirror) Received(c env.Conn, frame *env.Frame) {
+func (m *selfDetector) Received(c env.Conn, frame *env.Frame) {
 	m.seen = m.seen || bytes.Contains(frame.Payload, m.name)
 	frame.Release()
 	c.Close()
 }
 
 // Closed implements env.Door.
-func (m *mirror) Closed(env.Conn, error) {}
+func (m *selfDetector) Closed(env.Conn, error) {}

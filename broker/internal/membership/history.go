@@ -16,9 +16,9 @@ import (
 	"odradek/core/task"
 )
 
-// quorumPast is what the metadata log and quorum-state show of a directory's quorum. Directories
+// quorumHistory is what the metadata log and quorum-state show of a directory's quorum. Directories
 // of Apache Kafka and of earlier releases have no other record of it.
-type quorumPast struct {
+type quorumHistory struct {
 	self kafka.BrokerID
 	// voters is the latest voter set, and dynamic whether the log contains it.
 	voters  []record.VoterNode
@@ -29,15 +29,16 @@ type quorumPast struct {
 	// features are those of this node's latest registration; nil without one.
 	features []record.Feature
 	epoch    kafka.LeaderEpoch
-	// ranAlone: the latest epoch was written by a standalone node, outside of any quorum.
-	ranAlone bool
+	// ranStandalone: the latest epoch was written by a standalone node, outside of any quorum.
+	ranStandalone bool
 	// empty: the log has no records. fromKafka: only Apache Kafka has run it in a quorum.
 	empty, fromKafka bool
 }
 
-// readPast reads the log after a snapshot, committed or not.
-func (s *Member) readPast(t *task.Task, l *log.Log, newest *image.Image) (*quorumPast, error) {
-	p := &quorumPast{self: s.Node.NodeID, voters: newest.Quorum().Voters,
+// readHistory reads the log after a snapshot, committed or not.
+func (s *Member) readHistory(t *task.Task, l *log.Log, newest *image.Image) (*quorumHistory,
+	error) {
+	p := &quorumHistory{self: s.Node.NodeID, voters: newest.Quorum().Voters,
 		empty: l.LogEndOffset() == 0,
 		epoch: max(l.LastLeaderEpoch(), newest.Provenance().LeaderEpoch, 0)}
 	for b := range newest.Brokers() {
@@ -51,7 +52,7 @@ func (s *Member) readPast(t *task.Task, l *log.Log, newest *image.Image) (*quoru
 		return nil, err
 	}
 	// A quorum saves each epoch before the log has records of it.
-	p.ranAlone = p.registeredAlone() && (p.ranAlone || p.epoch > saved.State.Epoch)
+	p.ranStandalone = p.registeredStandalone() && (p.ranStandalone || p.epoch > saved.State.Epoch)
 	m := s.identity.member
 	p.epoch = max(p.epoch, saved.State.Epoch, m.forkEpoch)
 	p.fromKafka = !p.empty && m.origin == "" && s.identity.formattedByKafka() && !saved.Ours &&
@@ -76,11 +77,11 @@ func (s *Member) readPast(t *task.Task, l *log.Log, newest *image.Image) (*quoru
 	return p, nil
 }
 
-func (p *quorumPast) registeredAlone() bool {
+func (p *quorumHistory) registeredStandalone() bool {
 	return p.features != nil && !SupportsKRaftVersion(p.features)
 }
 
-func (p *quorumPast) register(id kafka.BrokerID, features []record.Feature) {
+func (p *quorumHistory) register(id kafka.BrokerID, features []record.Feature) {
 	if id == p.self {
 		p.features = features
 	} else if !slices.Contains(p.brokers, id) {
@@ -88,7 +89,7 @@ func (p *quorumPast) register(id kafka.BrokerID, features []record.Feature) {
 	}
 }
 
-func (p *quorumPast) scan(b batch.Batch) (err error) {
+func (p *quorumHistory) scan(b batch.Batch) (err error) {
 	records := b.Records(batch.Limits{})
 	for records.Next() {
 		var entry any
@@ -102,9 +103,9 @@ func (p *quorumPast) scan(b batch.Batch) (err error) {
 		}
 		switch r := entry.(type) {
 		case *record.Voters:
-			p.voters, p.ranAlone = r.Voters, false
+			p.voters, p.ranStandalone = r.Voters, false
 		case *record.LeaderChange:
-			if p.ranAlone = slices.Equal(r.Voters, []record.Voter{{ID: p.self}}); !p.ranAlone {
+			if p.ranStandalone = slices.Equal(r.Voters, []record.Voter{{ID: p.self}}); !p.ranStandalone {
 				p.elected = nil
 				for _, v := range r.Voters {
 					p.elected = append(p.elected, v.ID)

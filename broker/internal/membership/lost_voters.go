@@ -13,7 +13,7 @@ import (
 
 // applyLostVoters returns the membership without the voters of Config.Lost, if that is both
 // necessary and safe.
-func (s *Member) applyLostVoters(t *task.Task, past *quorumPast) membership {
+func (s *Member) applyLostVoters(t *task.Task, past *quorumHistory) membership {
 	m := s.identity.member
 	if len(s.lost) == 0 {
 		if m.forkCause == forkRequested {
@@ -58,7 +58,7 @@ func (s *Member) whyNoFork(t *task.Task, voters []record.VoterNode) string {
 }
 
 // fork gives up voters and begins a new generation of the quorum: see quorum.ForkEpoch.
-func (m membership) fork(past *quorumPast, lost []kafka.BrokerID, cause string) membership {
+func (m membership) fork(past *quorumHistory, lost []kafka.BrokerID, cause string) membership {
 	voters := m.remaining(past.voters)
 	// All survivors compute the same rank. Observers rank after the voters.
 	rank := slices.IndexFunc(voterIDs(voters),

@@ -24,7 +24,7 @@ type Member struct {
 	// identity is the content of meta.properties.
 	identity MetaProperties
 	// joins is the cluster that a new node joins.
-	joins *clusterFound
+	joins *discoveredCluster
 	// lost are the voters that the operator has declared permanently lost.
 	lost []kafka.BrokerID
 }

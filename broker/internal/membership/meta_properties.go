@@ -116,7 +116,7 @@ func createMetaProperties(
 	t *task.Task, w *env.World, nodeID kafka.BrokerID, clusterID string, member membership,
 ) (MetaProperties, error) {
 	ids := w.Random.Fork("cluster and directory ids")
-	m := MetaProperties{ClusterID: drawID(ids).String(), DirectoryID: drawID(ids), nodeID: nodeID}
+	m := MetaProperties{ClusterID: randomID(ids).String(), DirectoryID: randomID(ids), nodeID: nodeID}
 	if clusterID != "" {
 		m.ClusterID = clusterID
 	}
@@ -137,9 +137,9 @@ func writeMetaProperties(t *task.Task, disk env.Disk, text string) error {
 	return nil
 }
 
-// drawID makes a random id that is neither Kafka's reserved ones nor begins
+// randomID makes a random id that is neither Kafka's reserved ones nor begins
 // with a dash, which would trouble command lines. Source: Kafka, Uuid.randomUuid.
-func drawID(random env.Random) kafka.TopicID {
+func randomID(random env.Random) kafka.TopicID {
 	for {
 		var id kafka.TopicID
 		high, low := random.Uint64(), random.Uint64()

@@ -38,9 +38,9 @@ func (s *Member) SelfAsVoter() record.VoterNode {
 		Endpoints: []record.Endpoint{at}}
 }
 
-// votersBefore are who votes as far as this node knows when it starts: by the snapshot and what is
+// initialVoters are who votes as far as this node knows when it starts: by the snapshot and what is
 // in the log behind it, or else by its settings, or by what other nodes say.
-func (s *Member) votersBefore(t *task.Task, l *log.Log, newest *image.Image) (
+func (s *Member) initialVoters(t *task.Task, l *log.Log, newest *image.Image) (
 	first []record.VoterNode, sets []quorum.VoterSet, err error) {
 	from := newest.Provenance().LastOffset + 1
 	err = storage.EachBatch(t, l, from, func(b batch.Batch) error {
@@ -64,7 +64,7 @@ func (s *Member) votersBefore(t *task.Task, l *log.Log, newest *image.Image) (
 	if len(first) > 0 {
 		return first, sets, nil
 	}
-	alone, err := s.wasAlone(t, l, newest)
+	alone, err := s.wasStandalone(t, l, newest)
 	if err == nil && !alone && s.joins == nil && s.identity.member.forkEpoch == 0 {
 		if s.joins, err = s.findCluster(t, s.bootstrapServers()); s.joins != nil {
 			err = s.checkClusterID(s.joins.id)
@@ -79,10 +79,11 @@ func (s *Member) votersBefore(t *task.Task, l *log.Log, newest *image.Image) (
 	return []record.VoterNode{s.SelfAsVoter()}, nil, nil
 }
 
-// wasAlone reports whether this node has been its cluster until now: its metadata name nobody who
+// wasStandalone reports whether this node has been its cluster until now: its metadata name nobody who
 // votes, and it has registered last as a node that is alone does. It needs no other node to go on.
 // One that has joined voters whom only their settings name has no voters in its log either.
-func (s *Member) wasAlone(t *task.Task, l *log.Log, newest *image.Image) (alone bool, err error) {
+func (s *Member) wasStandalone(t *task.Task, l *log.Log, newest *image.Image) (alone bool,
+	err error) {
 	from := newest.Provenance().LastOffset + 1
 	if !s.Node.Cluster.Roles.Controller || s.identity.member.origin == originJoined {
 		return false, nil
@@ -97,7 +98,7 @@ func (s *Member) wasAlone(t *task.Task, l *log.Log, newest *image.Image) (alone 
 			if err != nil {
 				return err
 			}
-			if r, is := entry.(*record.RegisterBrokerRecord); is && r.BrokerID == s.Node.NodeID {
+			if r, ok := entry.(*record.RegisterBrokerRecord); ok && r.BrokerID == s.Node.NodeID {
 				alone = !SupportsKRaftVersion(r.Features)
 			}
 		}
@@ -126,7 +127,7 @@ func DescribeQuorumRequest() *kmsg.DescribeQuorumRequest {
 // ConfigureQuorum fills in the identity and voter sets of c from the newest snapshot, the log after
 // it, and the settings.
 func (s *Member) ConfigureQuorum(t *task.Task, c *quorum.Config, newest *image.Image) error {
-	first, sets, err := s.votersBefore(t, c.Log, newest)
+	first, sets, err := s.initialVoters(t, c.Log, newest)
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ func TestUncommittedVotersHaveAFallback(t *testing.T) {
 			_, _, err = l.Append(b.Build(), 1)
 		}
 		if err == nil {
-			first, _, err = New(node.Context, nil, nil).votersBefore(on, l, image.Empty())
+			first, _, err = New(node.Context, nil, nil).initialVoters(on, l, image.Empty())
 		}
 		return err
 	})

@@ -11,9 +11,9 @@ import (
 	"odradek/replica"
 )
 
-// cleanerPauseMin is the least that the cleaner sleeps when it has found nothing to do:
+// cleanerBackoffMin is the least that the cleaner sleeps when it has found nothing to do:
 // log.cleaner.backoff.ms may be 0.
-const cleanerPauseMin = 10 * time.Millisecond
+const cleanerBackoffMin = 10 * time.Millisecond
 
 // CompactionLoop compacts the dirtiest of the shard's logs, one after the other, in small
 // steps beside the traffic. Source: Kafka, LogCleaner.CleanerThread.
@@ -23,7 +23,7 @@ func (s *Table) CompactionLoop(t *task.Task) {
 		if !s.cleanDirtiest(t) {
 			s.cleaner.Rest()
 			backoff := kafka.Milliseconds(s.Node.Cleaner.BackoffMs)
-			t.Sleep(max(backoff, cleanerPauseMin))
+			t.Sleep(max(backoff, cleanerBackoffMin))
 		}
 	}
 }
@@ -42,23 +42,23 @@ func (s *Table) cleanerConfig() log.CleanerConfig {
 // cleanDirtiest compacts the log of which the largest part is new, and reports whether
 // it got any further.
 func (s *Table) cleanDirtiest(t *task.Task) bool {
-	host, dirt, err := s.dirtiest()
-	if err != nil || host == nil {
-		s.cleaningFailed(host, err)
+	hosted, dirt, err := s.dirtiest()
+	if err != nil || hosted == nil {
+		s.cleaningFailed(hosted, err)
 		return false
 	}
-	size := host.Log.SizeBytes()
-	cleaned, err := s.cleaner.CleanReplica(t, host.Log, dirt, host.HoldsTombstones)
+	size := hosted.Log.SizeBytes()
+	cleaned, err := s.cleaner.CleanReplica(t, hosted.Log, dirt, hosted.HoldsTombstones)
 	if err != nil {
-		host.ReportReadError(err)
-		s.cleaningFailed(host, err)
+		hosted.ReportReadError(err)
+		s.cleaningFailed(hosted, err)
 		return false
 	}
-	s.World.Trace.Event("compacted", host.Topic, int64(cleaned.From), int64(cleaned.End))
-	s.World.Trace.Sometimes("cleaner: a pass makes the log smaller", host.Log.SizeBytes() < size)
-	if lagging := host.OutOfSync(); len(lagging) > 0 && host.Leads() && host.Log.HoldsExpired() {
+	s.World.Trace.Event("compacted", hosted.Topic, int64(cleaned.From), int64(cleaned.End))
+	s.World.Trace.Sometimes("cleaner: a pass makes the log smaller", hosted.Log.SizeBytes() < size)
+	if lagging := hosted.OutOfSync(); len(lagging) > 0 && hosted.Leads() && hosted.Log.HoldsExpired() {
 		s.World.Log.Warn("keeping expired tombstones and transaction markers for an out-of-sync replica",
-			"topic", host.Topic, "partition", host.Partition.Partition, "broker", lagging[0],
+			"topic", hosted.Topic, "partition", hosted.Partition.Partition, "broker", lagging[0],
 			"remedy", "let the broker catch up, or reassign its replicas with `odradek cluster drain`")
 	}
 	return cleaned.End > cleaned.From
@@ -68,19 +68,19 @@ func (s *Table) cleanDirtiest(t *task.Task) bool {
 // could not be compacted in time otherwise is rolled.
 func (s *Table) dirtiest() (found *Hosted, most log.Dirt, err error) {
 	now := s.World.Clock.Wall()
-	for _, host := range s.All() {
-		if host.Retired || host.Truncating || host.Role() == replica.Offline {
+	for _, hosted := range s.All() {
+		if hosted.Retired || hosted.Truncating || hosted.Role() == replica.Offline {
 			continue
 		}
-		if host.Log.HoldsExpired() && !host.HoldsTombstones() {
-			host.Log.ReleaseExpired()
+		if hosted.Log.HoldsExpired() && !hosted.HoldsTombstones() {
+			hosted.Log.ReleaseExpired()
 		}
-		if err := host.Log.RollForCompaction(now); err != nil {
-			return host, most, err
+		if err := hosted.Log.RollForCompaction(now); err != nil {
+			return hosted, most, err
 		}
-		d := host.Log.Dirt(now, host.LastStableOffset())
+		d := hosted.Log.Dirt(now, hosted.LastStableOffset())
 		if d.Due() && (found == nil || d.Ratio() > most.Ratio()) {
-			found, most = host, d
+			found, most = hosted, d
 		}
 	}
 	return found, most, nil
@@ -89,11 +89,11 @@ func (s *Table) dirtiest() (found *Hosted, most log.Dirt, err error) {
 // cleaningFailed decides what an error of the cleaner means. A log that can't be read
 // is left as it is, for good or for a while, and a person is told. One that went away,
 // or a disk without room, is looked at again later.
-func (s *Table) cleaningFailed(host *Hosted, err error) {
+func (s *Table) cleaningFailed(hosted *Hosted, err error) {
 	switch {
 	case err == nil || errors.Is(err, log.ErrInterrupted) || s.Stopping:
 	case errors.Is(err, log.ErrUncleanable) || errors.Is(err, log.ErrPutOff):
-		s.World.Trace.Event("can't be compacted", host.Topic, int64(host.Partition.Partition), 0)
+		s.World.Trace.Event("can't be compacted", hosted.Topic, int64(hosted.Partition.Partition), 0)
 		s.Notify(err)
 	default:
 		s.DiskFailed(err)

@@ -14,7 +14,7 @@ import (
 
 // A log that can't be compacted is left as it is and a person is told; a disk that
 // fails ends the node; anything else is looked at again later.
-func TestWhatEndsACompaction(t *testing.T) {
+func TestCompactionErrors(t *testing.T) {
 	for _, c := range []struct {
 		err          error
 		halts, tells bool
@@ -28,11 +28,12 @@ func TestWhatEndsACompaction(t *testing.T) {
 	} {
 		node := shardtest.New(t)
 		s := New(node.Context, nil, nil)
-		host := &Hosted{Replica: &replica.Replica{Topic: "orders",
+		hosted := &Hosted{Replica: &replica.Replica{Topic: "orders",
 			Partition: kafka.TopicPartition{Partition: 3}}}
-		s.cleaningFailed(host, c.err)
-		if halted, told := node.Halted != nil, node.Notice; halted != c.halts || (told != nil) != c.tells {
-			t.Errorf("%v: halted %v, told %v", c.err, halted, told)
+		s.cleaningFailed(hosted, c.err)
+		if halted, notice := node.Halted != nil, node.Notice; halted != c.halts ||
+			(notice != nil) != c.tells {
+			t.Errorf("%v: halted %v, told %v", c.err, halted, notice)
 		}
 	}
 }

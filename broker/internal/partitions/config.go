@@ -30,8 +30,8 @@ func (s *Table) reconfigureTopic(topic *image.Topic) {
 	settings := s.View(s.Image).TopicConfig(topic.Name)
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		if host := s.hosts[id]; host != nil {
-			host.configure(s.Node, settings)
+		if hosted := s.byID[id]; hosted != nil {
+			hosted.configure(s.Node, settings)
 		}
 	}
 }
@@ -39,7 +39,7 @@ func (s *Table) reconfigureTopic(topic *image.Topic) {
 // configure gives a partition its topic's configuration.
 func (h *Hosted) configure(node *config.Node, settings config.TopicConfig) {
 	h.Log.SetConfig(logConfig(node, settings))
-	h.insyncMin, h.Throttled = settings.MinInsyncReplicas, settings.Throttled
+	h.minISR, h.Throttled = settings.MinInsyncReplicas, settings.Throttled
 	h.CompactOnly = settings.CleanupCompact && !settings.CleanupDelete
 	h.Rules.Compression, h.Rules.Level = compressionOf(settings)
 	h.Rules.TimestampType = batch.CreateTime

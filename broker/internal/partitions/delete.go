@@ -12,8 +12,8 @@ import (
 func (s *Table) dropTopic(t *task.Task, topic *image.Topic) {
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		if host := s.hosts[id]; host != nil {
-			s.Drop(t, host)
+		if hosted := s.byID[id]; hosted != nil {
+			s.Drop(t, hosted)
 		}
 	}
 }
@@ -22,26 +22,26 @@ func (s *Table) dropTopic(t *task.Task, topic *image.Topic) {
 func (s *Table) DropReassigned(t *task.Task, topic *image.Topic) {
 	for i, p := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		host := s.hosts[id]
-		if host == nil || s.Node.Cluster == nil || slices.Contains(p.Replicas, s.Node.NodeID) {
+		hosted := s.byID[id]
+		if hosted == nil || s.Node.Cluster == nil || slices.Contains(p.Replicas, s.Node.NodeID) {
 			continue
 		}
 		s.World.Trace.Event("moved away", topic.Name, int64(i), int64(p.LeaderEpoch))
 		s.store.Discard(id)
-		s.Drop(t, host)
+		s.Drop(t, hosted)
 	}
 }
 
 // Drop lets go of a partition, and deletes its log.
-func (s *Table) Drop(t *task.Task, host *Hosted) {
-	host.awaitCut(t)
-	host.Retired = true
-	s.removeHost(host.Partition)
-	if host.Leads() {
-		host.Retire()
-		s.endLeadership(host)
+func (s *Table) Drop(t *task.Task, hosted *Hosted) {
+	hosted.awaitTruncation(t)
+	hosted.Retired = true
+	s.remove(hosted.Partition)
+	if hosted.Leads() {
+		hosted.Retire()
+		s.endLeadership(hosted)
 	}
-	if err := host.Log.Remove(t); err != nil {
+	if err := hosted.Log.Remove(t); err != nil {
 		s.DiskFailed(err)
 	}
 }
@@ -55,7 +55,7 @@ func isDeletion(c image.TopicChange) bool {
 func (s *Table) DropDeleted(t *task.Task, changes []image.TopicChange) {
 	for _, change := range changes {
 		if isDeletion(change) {
-			s.leaving = append(s.leaving, change.Old.ID)
+			s.deleting = append(s.deleting, change.Old.ID)
 		}
 	}
 	for _, change := range changes {
@@ -67,7 +67,7 @@ func (s *Table) DropDeleted(t *task.Task, changes []image.TopicChange) {
 
 // DropRoutes completes DropDeleted after the switch. It returns the names of the deleted topics.
 func (s *Table) DropRoutes(changes []image.TopicChange) []string {
-	s.leaving = nil
+	s.deleting = nil
 	var deleted []string
 	for _, change := range changes {
 		if isDeletion(change) {

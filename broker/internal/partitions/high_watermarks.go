@@ -130,9 +130,9 @@ func (s *Table) writeWatermarks(t *task.Task) error {
 
 func (s *Table) encodeWatermarks() []byte {
 	var entries []watermarkEntry
-	for _, host := range s.All() {
-		if c, ok := host.Checkpoint(); ok {
-			entries = append(entries, watermarkEntry{host.Partition, c})
+	for _, hosted := range s.All() {
+		if c, ok := hosted.Checkpoint(); ok {
+			entries = append(entries, watermarkEntry{hosted.Partition, c})
 		}
 	}
 	data, err := binary.Append(nil, binary.BigEndian, entries)

@@ -17,9 +17,9 @@ type Hosted struct {
 	// Rules are what a produced batch is held to, but for the time and the
 	// request's version, which are filled in for each.
 	Rules batch.Rules
-	// insyncMin is min.insync.replicas: acks=all is refused below it, and below the number of
+	// minISR is min.insync.replicas: acks=all is refused below it, and below the number of
 	// replicas that the partition has.
-	insyncMin, ReplicaCount int
+	minISR, ReplicaCount int
 	// Throttled are the replicas that are copied at a bounded rate.
 	Throttled config.Throttled
 	// CompactOnly topics are never cut from the front.
@@ -28,15 +28,15 @@ type Hosted struct {
 	// Retired is set when the partition was deleted.
 	Retired bool
 	table   *Table
-	// entrances are producers on their way into transactions, entering what waits behind each, and
+	// verifications are producers on their way into transactions, entering what waits behind each, and
 	// lines the connections that this came over.
-	entrances map[kafka.ProducerID]*entrance
+	verifications map[kafka.ProducerID]*verification
 	// LeadershipsLost counts how often the shard has ceased to lead: then all entrances are void.
 	LeadershipsLost int
 	// Truncating is set while the log is being cut: its role must not change meanwhile, or somebody
 	// might append. cut is notified then.
 	Truncating bool
-	cut        task.Signal
+	truncated  task.Signal
 
 	// These belong to the packages of the same names.
 	ProduceState, FetchState, ReplicationState shard.Attachment
@@ -47,20 +47,20 @@ func (h *Hosted) BeginTruncation() (end func()) {
 	h.Truncating = true
 	return func() {
 		h.Truncating = false
-		h.cut.Broadcast()
+		h.truncated.Broadcast()
 	}
 }
 
-// awaitCut waits until the log is not being cut.
-func (h *Hosted) awaitCut(t *task.Task) {
+// awaitTruncation waits until the log is not being cut.
+func (h *Hosted) awaitTruncation(t *task.Task) {
 	for h.Truncating {
 		// Without a deadline the wait only ends by a notification.
-		_ = h.cut.Wait(t, kafka.Never, "a truncation")
+		_ = h.truncated.Wait(t, kafka.Never, "a truncation")
 	}
 }
 
 // UnderMinISR reports whether fewer are in sync than the topic wants.
-func (h *Hosted) UnderMinISR() bool { return len(h.ISR()) < min(h.insyncMin, h.ReplicaCount) }
+func (h *Hosted) UnderMinISR() bool { return len(h.ISR()) < min(h.minISR, h.ReplicaCount) }
 
 // FetchLimit is the bound of what a fetch may see.
 func (h *Hosted) FetchLimit(committed bool) kafka.Offset {

@@ -12,7 +12,7 @@ import (
 )
 
 func (s *Table) AddMetrics(t *task.Task, into *stats.Snapshot) {
-	var replicas, offline, leaders, under, underMin, atMin, moving, seen int64
+	var replicas, offline, leaders, under, underMin, atMin, reassigning, seen int64
 	for topic := range s.Image.Topics() {
 		if route := s.routes.byID[topic.ID]; route != nil {
 			route.traffic.AddTo(into, "topic", topic.Name)
@@ -26,19 +26,19 @@ func (s *Table) AddMetrics(t *task.Task, into *stats.Snapshot) {
 				continue
 			}
 			replicas++
-			host := s.hosts[id]
-			if host == nil || host.Log.Failed() != nil {
+			hosted := s.byID[id]
+			if hosted == nil || hosted.Log.Failed() != nil {
 				offline++
 				continue
 			}
-			into.Add(host.Log.SizeBytes(), "kafka_log_log_size", "topic", topic.Name,
+			into.Add(hosted.Log.SizeBytes(), "kafka_log_log_size", "topic", topic.Name,
 				"partition", strconv.Itoa(i))
-			if host.Leads() {
+			if hosted.Leads() {
 				leaders++
 				under += stats.One(len(p.ISR) < len(p.Replicas)-len(p.AddingReplicas))
-				underMin += stats.One(host.UnderMinISR())
-				atMin += stats.One(len(p.ISR) == min(host.insyncMin, host.ReplicaCount))
-				moving += stats.One(len(p.AddingReplicas)+len(p.RemovingReplicas) > 0)
+				underMin += stats.One(hosted.UnderMinISR())
+				atMin += stats.One(len(p.ISR) == min(hosted.minISR, hosted.ReplicaCount))
+				reassigning += stats.One(len(p.AddingReplicas)+len(p.RemovingReplicas) > 0)
 			}
 		}
 	}
@@ -49,7 +49,7 @@ func (s *Table) AddMetrics(t *task.Task, into *stats.Snapshot) {
 	into.Add(under, prefix+"underreplicatedpartitions")
 	into.Add(underMin, prefix+"underminisrpartitioncount")
 	into.Add(atMin, prefix+"atminisrpartitioncount")
-	into.Add(moving, prefix+"reassigningpartitions")
+	into.Add(reassigning, prefix+"reassigningpartitions")
 }
 
 // CountTraffic counts for all topics, and for one if it exists.

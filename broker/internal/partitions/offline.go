@@ -23,17 +23,17 @@ const offlineCode = kafka.ErrKafkaStorageError
 // leader again: then it finds that the topic is gone, or another one of its name.
 func (s *Table) AbsentCode(id kafka.TopicPartition) kafka.ErrorCode {
 	p := s.Image.Partition(id)
-	if s.Stopping || p == nil || !s.HasReplica(id, p) || slices.Contains(s.leaving, id.Topic) {
+	if s.Stopping || p == nil || !s.HasReplica(id, p) || slices.Contains(s.deleting, id.Topic) {
 		return kafka.ErrNotLeaderOrFollower
 	}
 	return offlineCode
 }
 
-// goesOffline enters that a partition could not be opened, or was found corrupt. A
+// markOffline enters that a partition could not be opened, or was found corrupt. A
 // full disk leaves it to be tried again; whatever else is wrong, only a start can
 // look at anew, or ReplaceMissing where others have it. Corruption is that partition's own: the node
 // serves the others.
-func (s *Table) goesOffline(topic *image.Topic, id kafka.TopicPartition, err error) {
+func (s *Table) markOffline(topic *image.Topic, id kafka.TopicPartition, err error) {
 	s.World.Trace.Event("partition offline", topic.Name, int64(id.Partition), 0)
 	s.offline = append(s.offline, fmt.Errorf("%s-%d: %w", topic.Name, id.Partition, err))
 	if shard.IsFullDisk(err) {
@@ -44,8 +44,8 @@ func (s *Table) goesOffline(topic *image.Topic, id kafka.TopicPartition, err err
 	}
 }
 
-// tellOffline has a person told of partitions of a topic that went offline after the start.
-func (s *Table) tellOffline(topic string, errs []error) {
+// reportOffline has a person told of partitions of a topic that went offline after the start.
+func (s *Table) reportOffline(topic string, errs []error) {
 	if len(errs) == 0 || !s.offlineReported {
 		return
 	}
@@ -72,9 +72,9 @@ func (s *Table) EndChange() {
 	s.partitionsChanged.Notify()
 }
 
-// openAgain tries to open the partitions for which the disk had no room. A
+// retryUnopened tries to open the partitions for which the disk had no room. A
 // topic that was deleted meanwhile is not found any more, which is all right.
-func (s *Table) openAgain(t *task.Task) {
+func (s *Table) retryUnopened(t *task.Task) {
 	s.BeginChange(t)
 	defer s.EndChange()
 	var topics []kafka.TopicID

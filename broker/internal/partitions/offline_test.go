@@ -15,7 +15,7 @@ import (
 
 // A corrupt partition is reported by name and leaves the node alone; a disk that
 // fails ends it; a full one is tried again.
-func TestWhatGoesOffline(t *testing.T) {
+func TestOpenErrors(t *testing.T) {
 	for _, c := range []struct {
 		err          error
 		halts, again bool
@@ -28,7 +28,7 @@ func TestWhatGoesOffline(t *testing.T) {
 		node := shardtest.New(t)
 		s := New(node.Context, nil, nil)
 		id := kafka.TopicPartition{Partition: 3}
-		s.goesOffline(&image.Topic{Name: "orders"}, id, c.err)
+		s.markOffline(&image.Topic{Name: "orders"}, id, c.err)
 		if halted := node.Halted != nil; halted != c.halts {
 			t.Errorf("%v: halted %v, want %v", c.err, halted, c.halts)
 		}
@@ -39,32 +39,32 @@ func TestWhatGoesOffline(t *testing.T) {
 			t.Errorf("%v: reported as %v", c.err, s.offline)
 		}
 
-		if s.tellOffline("orders", s.offline); node.Notice != nil {
+		if s.reportOffline("orders", s.offline); node.Notice != nil {
 			t.Errorf("%v: before the start's report a person is told %s", c.err, node.Notice)
 		}
 		s.offlineReported = true
-		s.tellOffline("orders", s.offline)
+		s.reportOffline("orders", s.offline)
 		want := "1 partitions of topic orders are offline until " + c.until + ", the first: orders-3: "
-		if told := fmt.Sprint(node.Notice); !strings.HasPrefix(told, want) {
-			t.Errorf("%v: a person is told %s", c.err, told)
+		if notice := fmt.Sprint(node.Notice); !strings.HasPrefix(notice, want) {
+			t.Errorf("%v: a person is told %s", c.err, notice)
 		}
 	}
 }
 
 // What is not here is offline, unless its topic is on its way out: then the client shall
 // look for its leader again, and finds out.
-func TestWhatIsAbsent(t *testing.T) {
+func TestAbsentCode(t *testing.T) {
 	node, topic := shardtest.New(t), kafka.TopicID{1}
 	self := []kafka.BrokerID{node.Node.NodeID}
 	node.Apply(&record.TopicRecord{Name: "orders", TopicID: topic},
 		&record.PartitionRecord{TopicID: topic, Replicas: self, ISR: self, Leader: self[0]})
 	s := New(node.Context, nil, nil)
-	there := kafka.TopicPartition{Topic: topic}
-	if got := s.AbsentCode(there); got != kafka.ErrKafkaStorageError {
+	existing := kafka.TopicPartition{Topic: topic}
+	if got := s.AbsentCode(existing); got != kafka.ErrKafkaStorageError {
 		t.Errorf("a partition of a topic that is there: %v", got)
 	}
-	s.leaving = []kafka.TopicID{topic}
-	if got := s.AbsentCode(there); got != kafka.ErrNotLeaderOrFollower {
+	s.deleting = []kafka.TopicID{topic}
+	if got := s.AbsentCode(existing); got != kafka.ErrNotLeaderOrFollower {
 		t.Errorf("a partition of a topic that is leaving: %v", got)
 	}
 	gone := kafka.TopicPartition{Topic: kafka.TopicID{9}}

@@ -19,7 +19,7 @@ func (s *Table) OpenTopic(t *task.Task, next *image.Image, topic *image.Topic) {
 	var missing, led []kafka.TopicPartition
 	for i, p := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		if !s.HasReplica(id, p) || s.hosts[id] != nil {
+		if !s.HasReplica(id, p) || s.byID[id] != nil {
 			continue
 		}
 		missing = append(missing, id)
@@ -32,29 +32,29 @@ func (s *Table) OpenTopic(t *task.Task, next *image.Image, topic *image.Topic) {
 		settings = s.View(next).TopicConfig(topic.Name)
 	}
 	offline := len(s.offline)
-	task.Each(t, "open a partition", len(missing), opensAtATime, func(t *task.Task, i int) {
+	task.Each(t, "open a partition", len(missing), concurrentOpensMax, func(t *task.Task, i int) {
 		id := missing[i]
-		host, err := s.openPartition(t, topic.Name, id, settings)
+		hosted, err := s.openPartition(t, topic.Name, id, settings)
 		if err != nil {
-			s.goesOffline(topic, id, err)
+			s.markOffline(topic, id, err)
 			return
 		}
-		if failed := host.Log.Failed(); errors.Is(failed, log.ErrCorrupt) {
-			s.goesOffline(topic, id, failed) // its host answers for it
-			host.ReportReadError(failed)
+		if failed := hosted.Log.Failed(); errors.Is(failed, log.ErrCorrupt) {
+			s.markOffline(topic, id, failed) // its host answers for it
+			hosted.ReportReadError(failed)
 		}
-		s.addHost(id, host)
+		s.add(id, hosted)
 	})
-	s.tellOffline(topic.Name, s.offline[offline:])
+	s.reportOffline(topic.Name, s.offline[offline:])
 	if s.offlineReported {
 		s.offline = s.offline[:offline] // told, and perhaps tried again for as long as the disk is full
 	}
-	s.tellOpenTransactions(next, topic.Name, led)
+	s.reportOpenTransactions(next, topic.Name, led)
 }
 
-// opensAtATime is how many partitions a shard opens or makes at the same time:
+// concurrentOpensMax is how many partitions a shard opens or makes at the same time:
 // what each waits for is mostly syncs, and the device does many as fast as one.
-const opensAtATime = 32
+const concurrentOpensMax = 32
 
 func (s *Table) openPartition(t *task.Task, topic string, id kafka.TopicPartition,
 	settings config.TopicConfig) (*Hosted, error) {

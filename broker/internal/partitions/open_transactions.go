@@ -7,10 +7,10 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// tellOpenTransactions has a person told of a topic's transactions that are open in partitions
+// reportOpenTransactions has a person told of a topic's transactions that are open in partitions
 // which were just opened, if there has never been a coordinator here that would end them when their
 // time is over.
-func (s *Table) tellOpenTransactions(next *image.Image, topic string,
+func (s *Table) reportOpenTransactions(next *image.Image, topic string,
 	opened []kafka.TopicPartition) {
 	if next.Topic(kafka.TransactionStateTopic) != nil {
 		return
@@ -18,12 +18,12 @@ func (s *Table) tellOpenTransactions(next *image.Image, topic string,
 	var first *Hosted
 	partitions := 0
 	for _, id := range opened {
-		host := s.hosts[id]
-		if host == nil || host.Log.Failed() != nil || host.Log.OpenTransactions() == 0 {
+		hosted := s.byID[id]
+		if hosted == nil || hosted.Log.Failed() != nil || hosted.Log.OpenTransactions() == 0 {
 			continue
 		}
 		if partitions++; first == nil {
-			first = host
+			first = hosted
 		}
 	}
 	if partitions == 0 {

@@ -11,12 +11,12 @@ import (
 func (s *Table) RetentionLoop(t *task.Task) {
 	for {
 		t.Sleep(kafka.Milliseconds(s.Node.RetentionCheckIntervalMs))
-		s.openAgain(t)
-		for _, host := range s.All() {
-			if host.Retired || host.Log.Failed() != nil {
+		s.retryUnopened(t)
+		for _, hosted := range s.All() {
+			if hosted.Retired || hosted.Log.Failed() != nil {
 				continue
 			}
-			if err := s.retain(t, host); err != nil {
+			if err := s.retain(t, hosted); err != nil {
 				s.DiskFailed(err)
 			}
 			if s.DiskError != nil {
@@ -26,15 +26,15 @@ func (s *Table) RetentionLoop(t *task.Task) {
 	}
 }
 
-func (s *Table) retain(t *task.Task, host *Hosted) error {
-	for !host.Retired && !host.Truncating && host.Role() != replica.Offline {
+func (s *Table) retain(t *task.Task, hosted *Hosted) error {
+	for !hosted.Retired && !hosted.Truncating && hosted.Role() != replica.Offline {
 		// A follower takes its log start from the leader. It deletes only an active segment that lies
 		// below it, and expires producers, whose last batches and markers compaction would keep forever.
-		upTo := host.Log.LogStartOffset()
-		if host.Leads() {
-			upTo = host.HighWatermark()
+		upTo := hosted.Log.LogStartOffset()
+		if hosted.Leads() {
+			upTo = hosted.HighWatermark()
 		}
-		more, err := host.Log.RetentionStep(s.World.Clock.Wall(), upTo)
+		more, err := hosted.Log.RetentionStep(s.World.Clock.Wall(), upTo)
 		if err != nil || !more {
 			return err
 		}

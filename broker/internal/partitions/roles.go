@@ -36,27 +36,27 @@ func (s *Table) assignmentOf(p *image.Partition) replica.Assignment {
 // shows these metadata already: who is told that this broker does not lead can find who does.
 func (s *Table) SetRoles(t *task.Task, topic *image.Topic) {
 	for i, p := range topic.Partitions() {
-		host := s.hosts[kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}]
-		if host == nil {
+		hosted := s.byID[kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}]
+		if hosted == nil {
 			continue
 		}
-		host.awaitCut(t)
-		if err := host.checkAssignment(s.assignmentOf(p)); err != nil {
+		hosted.awaitTruncation(t)
+		if err := hosted.checkAssignment(s.assignmentOf(p)); err != nil {
 			s.World.Halt(err)
 			return
 		}
-		host.ReplicaCount = len(p.Replicas)
-		led := host.Leads()
-		host.Assign(s.World.Loop.Now(), s.assignmentOf(p))
-		s.hostOrder.moves++
-		if host.Leads() == led {
+		hosted.ReplicaCount = len(p.Replicas)
+		led := hosted.Leads()
+		hosted.Assign(s.World.Loop.Now(), s.assignmentOf(p))
+		s.sorted.version++
+		if hosted.Leads() == led {
 			continue
 		}
-		s.World.Trace.Event(host.Role().String(), host.Topic, int64(i), int64(p.LeaderEpoch))
+		s.World.Trace.Event(hosted.Role().String(), hosted.Topic, int64(i), int64(p.LeaderEpoch))
 		if led {
-			s.endLeadership(host)
+			s.endLeadership(hosted)
 		} else {
-			s.observer.BecameLeader(host)
+			s.observer.BecameLeader(hosted)
 		}
 	}
 }
@@ -73,8 +73,8 @@ func (h *Hosted) checkAssignment(a replica.Assignment) error {
 }
 
 // endLeadership cancels the transaction verifications and the coordinator of a partition.
-func (s *Table) endLeadership(host *Hosted) {
-	host.entrances = nil
-	host.LeadershipsLost++
-	s.observer.LostLeadership(host)
+func (s *Table) endLeadership(hosted *Hosted) {
+	hosted.verifications = nil
+	hosted.LeadershipsLost++
+	s.observer.LostLeadership(hosted)
 }

@@ -40,22 +40,22 @@ type PartitionRoute struct {
 
 // FindName finds a topic by name, or returns nil. Most connections name the
 // topic they named before: known remembers it for one of them.
-func (s *Table) FindName(known **TopicRoute, name []byte) *TopicRoute {
-	if k := *known; k != nil && !k.replaced && k.name == string(name) {
+func (s *Table) FindName(cached **TopicRoute, name []byte) *TopicRoute {
+	if k := *cached; k != nil && !k.replaced && k.name == string(name) {
 		return k
 	}
 	route := s.routes.byName[string(name)]
-	*known = route
+	*cached = route
 	return route
 }
 
 // FindID is FindName by topic id.
-func (s *Table) FindID(known **TopicRoute, id kafka.TopicID) *TopicRoute {
-	if k := *known; k != nil && !k.replaced && k.ID == id {
+func (s *Table) FindID(cached **TopicRoute, id kafka.TopicID) *TopicRoute {
+	if k := *cached; k != nil && !k.replaced && k.ID == id {
 		return k
 	}
 	route := s.routes.byID[id]
-	*known = route
+	*cached = route
 	return route
 }
 
@@ -80,7 +80,7 @@ func (s *Table) SetRoute(topic *image.Topic) {
 		Partitions: make([]PartitionRoute, topic.PartitionCount())}
 	for i := range r.Partitions {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		r.Partitions[i] = PartitionRoute{Shard: OwnerOf(id, s.World.Shards.Count()), Hosted: s.hosts[id]}
+		r.Partitions[i] = PartitionRoute{Shard: OwnerOf(id, s.World.Shards.Count()), Hosted: s.byID[id]}
 	}
 	if old := s.routes.byID[topic.ID]; old != nil {
 		r.traffic = old.traffic
@@ -112,15 +112,15 @@ func (s *Table) dropRoute(topic *image.Topic) {
 // write to places of its own by it and to nothing else that is shared. The host
 // is nil when the partition is not (or no longer) there, and absent says why.
 func (s *Table) AtPartitions(t *task.Task, name string, ids []kafka.TopicPartition,
-	fn func(t *task.Task, host *Hosted, absent kafka.ErrorCode, index int)) {
+	fn func(t *task.Task, hosted *Hosted, absent kafka.ErrorCode, index int)) {
 	count := s.World.Shards.Count()
 	concerned := make([]bool, count)
 	for _, id := range ids {
 		concerned[OwnerOf(id, count)] = true
 	}
 	var shards []int
-	for shard, is := range concerned {
-		if is {
+	for shard, ok := range concerned {
+		if ok {
 			shards = append(shards, shard)
 		}
 	}
@@ -129,11 +129,11 @@ func (s *Table) AtPartitions(t *task.Task, name string, ids []kafka.TopicPartiti
 			if OwnerOf(id, count) != owner.Index() {
 				continue
 			}
-			host, absent := owner.hosts[id], kafka.None
-			if host == nil || host.Retired {
-				host, absent = nil, owner.AbsentCode(id)
+			hosted, absent := owner.byID[id], kafka.None
+			if hosted == nil || hosted.Retired {
+				hosted, absent = nil, owner.AbsentCode(id)
 			}
-			fn(t, host, absent, i)
+			fn(t, hosted, absent, i)
 		}
 	})
 }

@@ -33,8 +33,8 @@ type Table struct {
 	routes routes
 	// lastTopic caches the route that was counted last.
 	lastTopic *TopicRoute
-	hosts     map[kafka.TopicPartition]*Hosted
-	hostOrder hostList
+	byID      map[kafka.TopicPartition]*Hosted
+	sorted    sortedList
 	// cleaner is nil before the node serves, or if log.cleaner.enable is false.
 	cleaner    *log.Cleaner
 	watermarks watermarks
@@ -45,10 +45,10 @@ type Table struct {
 	// startup report has taken them.
 	offline         []error
 	offlineReported bool
-	// unopened are the partitions that failed on a full disk, and that openAgain retries.
+	// unopened are the partitions that failed on a full disk, and that retryUnopened retries.
 	unopened []kafka.TopicPartition
-	// leaving are the topics that are being deleted while the image still has them.
-	leaving []kafka.TopicID
+	// deleting are the topics that are being deleted while the image still has them.
+	deleting []kafka.TopicID
 	// changingPartitions is set while a task opens or removes partitions.
 	changingPartitions bool
 	partitionsChanged  task.Signal
@@ -57,91 +57,91 @@ type Table struct {
 // New returns the Table of a shard.
 func New(ctx *shard.Context, store *storage.Store, observer Observer) *Table {
 	s := &Table{Context: ctx, store: store, observer: observer, codecs: new(batch.Codecs),
-		hosts: map[kafka.TopicPartition]*Hosted{}}
+		byID: map[kafka.TopicPartition]*Hosted{}}
 	s.shards = shard.Register(ctx, s)
 	s.routes = routes{map[string]*TopicRoute{}, map[kafka.TopicID]*TopicRoute{}}
 	return s
 }
 
-// hostList has a shard's partitions in order. Whoever goes through them may wait meanwhile, so a
+// sortedList has a shard's partitions in order. Whoever goes through them may wait meanwhile, so a
 // list is never changed: when others are asked for, another one is made of it and of what has come.
-type hostList struct {
+type sortedList struct {
 	list []*Hosted
 	// added have come since it was made, gone says that some have left.
-	added []*Hosted
-	gone  bool
-	// moves counts the changes, of partitions and of their roles.
-	moves int
+	added   []*Hosted
+	removed bool
+	// version counts the changes, of partitions and of their roles.
+	version int
 }
 
-// addHost has the shard serve a partition.
-func (s *Table) addHost(id kafka.TopicPartition, host *Hosted) {
-	s.hosts[id] = host
-	s.hostOrder.added = append(s.hostOrder.added, host)
-	s.hostOrder.moves++
+// add has the shard serve a partition.
+func (s *Table) add(id kafka.TopicPartition, hosted *Hosted) {
+	s.byID[id] = hosted
+	s.sorted.added = append(s.sorted.added, hosted)
+	s.sorted.version++
 }
 
-// removeHost ends that.
-func (s *Table) removeHost(id kafka.TopicPartition) {
-	delete(s.hosts, id)
-	s.hostOrder.gone = true
-	s.hostOrder.moves++
+// remove ends that.
+func (s *Table) remove(id kafka.TopicPartition) {
+	delete(s.byID, id)
+	s.sorted.removed = true
+	s.sorted.version++
 }
 
 // All lists the shard's partitions. Those that leave while somebody waits are retired then.
 func (s *Table) All() []*Hosted {
-	o := &s.hostOrder
-	if len(o.added) == 0 && !o.gone {
+	o := &s.sorted
+	if len(o.added) == 0 && !o.removed {
 		return o.list
 	}
 	order.Sort(o.added, func(a, b *Hosted) int { return a.Partition.Compare(b.Partition) })
-	merged := make([]*Hosted, 0, len(s.hosts))
-	add := func(host *Hosted) {
-		if s.hosts[host.Partition] == host {
-			merged = append(merged, host)
+	merged := make([]*Hosted, 0, len(s.byID))
+	add := func(hosted *Hosted) {
+		if s.byID[hosted.Partition] == hosted {
+			merged = append(merged, hosted)
 		}
 	}
-	for _, host := range o.list {
-		for len(o.added) > 0 && o.added[0].Partition.Compare(host.Partition) < 0 {
+	for _, hosted := range o.list {
+		for len(o.added) > 0 && o.added[0].Partition.Compare(hosted.Partition) < 0 {
 			add(o.added[0])
 			o.added = o.added[1:]
 		}
-		if !o.gone {
-			merged = append(merged, host)
+		if !o.removed {
+			merged = append(merged, hosted)
 		} else {
-			add(host)
+			add(hosted)
 		}
 	}
-	for _, host := range o.added {
-		add(host)
+	for _, hosted := range o.added {
+		add(hosted)
 	}
-	o.list, o.added, o.gone = merged, nil, false
+	o.list, o.added, o.removed = merged, nil, false
 	return merged
 }
 
 // RetireAll ends the service of all partitions at shutdown, and returns their logs.
 func (s *Table) RetireAll() []*log.Log {
 	var logs []*log.Log
-	for _, host := range s.All() {
-		s.endLeadership(host)
+	for _, hosted := range s.All() {
+		s.endLeadership(hosted)
 	}
-	for _, host := range s.All() {
-		host.Retired = true
-		logs = append(logs, host.Log)
+	for _, hosted := range s.All() {
+		hosted.Retired = true
+		logs = append(logs, hosted.Log)
 	}
-	s.hostOrder.moves++
+	s.sorted.version++
 	return logs
 }
 
 // Get returns a partition, or nil if it is not open on this shard.
-func (s *Table) Get(id kafka.TopicPartition) *Hosted { return s.hosts[id] }
+func (s *Table) Get(id kafka.TopicPartition) *Hosted { return s.byID[id] }
 
 // Version changes whenever a partition is added, removed or assigned a role.
-func (s *Table) Version() int { return s.hostOrder.moves }
+func (s *Table) Version() int { return s.sorted.version }
 
 // Unsorted returns the partitions in two lists, without the cost of sorting. The lists may include
 // retired partitions.
-func (s *Table) Unsorted() (older, newer []*Hosted) { return s.hostOrder.list, s.hostOrder.added }
+func (s *Table) Unsorted() (older, newer []*Hosted) { return s.sorted.list, s.sorted.added }
 
 // HostsAll reports whether the shard has every partition that is its own, but for those whose
 // directories are missing. One that was offline for want of room may have been opened since.
@@ -149,7 +149,7 @@ func (s *Table) HostsAll() bool {
 	for topic := range s.Image.Topics() {
 		for i, p := range topic.Partitions() {
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-			if s.HasReplica(id, p) && s.hosts[id] == nil && !slices.Contains(s.store.Recovered.Missing, id) {
+			if s.HasReplica(id, p) && s.byID[id] == nil && !slices.Contains(s.store.Recovered.Missing, id) {
 				return false
 			}
 		}

@@ -16,11 +16,11 @@ import (
 //
 // Source: KIP-890; Kafka's VerificationStateEntry.
 
-// entrance is a producer on its way into a transaction in a partition.
-type entrance struct {
+// verification is a producer on its way into a transaction in a partition.
+type verification struct {
 	epoch kafka.ProducerEpoch
-	// allowed is set when the coordinator has said yes.
-	allowed bool
+	// confirmed is set when the coordinator has said yes.
+	confirmed bool
 }
 
 // IsVerified reports whether a transactional batch may be appended now.
@@ -28,14 +28,15 @@ func (h *Hosted) IsVerified(b batch.Batch) bool {
 	if h.Log.InTransaction(b.ProducerID(), b.ProducerEpoch()) {
 		return true
 	}
-	e := h.entrances[b.ProducerID()]
-	return e != nil && e.allowed && e.epoch == b.ProducerEpoch()
+	e := h.verifications[b.ProducerID()]
+	return e != nil && e.confirmed && e.epoch == b.ProducerEpoch()
 }
 
 // TransactionEndedCode refuses a batch that an end marker has overtaken. If that has raised the producer's
 // epoch, as an abort for want of time does, the producer can abort and go on; INVALID_TXN_STATE
 // would end it. Source: Kafka, UnifiedLog.analyzeAndValidateProducerState.
-func (h *Hosted) TransactionEndedCode(id kafka.ProducerID, epoch kafka.ProducerEpoch) kafka.ErrorCode {
+func (h *Hosted) TransactionEndedCode(id kafka.ProducerID,
+	epoch kafka.ProducerEpoch) kafka.ErrorCode {
 	if h.Log.HasLaterEpoch(id, epoch) {
 		return kafka.ErrInvalidProducerEpoch
 	}
@@ -43,14 +44,14 @@ func (h *Hosted) TransactionEndedCode(id kafka.ProducerID, epoch kafka.ProducerE
 }
 
 // ClearVerification is called when a transactional batch is in the log, which says the rest.
-func (h *Hosted) ClearVerification(id kafka.ProducerID) { delete(h.entrances, id) }
+func (h *Hosted) ClearVerification(id kafka.ProducerID) { delete(h.verifications, id) }
 
 // CancelVerification is called for an end marker. One that was under way before the producer's epoch began
 // is of the transaction before.
 func (h *Hosted) CancelVerification(marker batch.Batch, bumped bool) {
-	e := h.entrances[marker.ProducerID()]
+	e := h.verifications[marker.ProducerID()]
 	if e != nil && !(bumped && marker.ProducerEpoch() == e.epoch) {
-		delete(h.entrances, marker.ProducerID())
+		delete(h.verifications, marker.ProducerID())
 	}
 }
 
@@ -61,24 +62,24 @@ func (h *Hosted) Verify(producer coordinator.Producer, confirm func() kafka.Erro
 	if h.Log.InTransaction(producer.ID, producer.Epoch) {
 		return kafka.None
 	}
-	if other := h.entrances[producer.ID]; other != nil && other.epoch > producer.Epoch {
+	if other := h.verifications[producer.ID]; other != nil && other.epoch > producer.Epoch {
 		return kafka.ErrProducerFenced
 	}
-	if h.entrances == nil {
-		h.entrances = map[kafka.ProducerID]*entrance{}
+	if h.verifications == nil {
+		h.verifications = map[kafka.ProducerID]*verification{}
 	}
-	e := &entrance{epoch: producer.Epoch}
-	h.entrances[producer.ID] = e
+	e := &verification{epoch: producer.Epoch}
+	h.verifications[producer.ID] = e
 	term := h.LeadershipsLost
 	code := confirm()
 	switch {
 	case h.LeadershipsLost != term:
 		return kafka.ErrNotLeaderOrFollower
-	case h.entrances[producer.ID] != e:
+	case h.verifications[producer.ID] != e:
 		return h.TransactionEndedCode(producer.ID, producer.Epoch)
 	}
-	if e.allowed = code == kafka.None; !e.allowed {
-		delete(h.entrances, producer.ID)
+	if e.confirmed = code == kafka.None; !e.confirmed {
+		delete(h.verifications, producer.ID)
 	}
 	return code
 }

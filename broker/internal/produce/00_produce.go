@@ -52,14 +52,14 @@ type produce struct {
 	entries  []produceEntry
 	// legs has one place a shard; those without entries take no part.
 	legs []produceLeg
-	// away is how many legs have not come back.
-	away     int
-	answered bool
-	// again is set for its second try, see cameEarly.
-	again    bool
+	// pendingLegs is how many legs have not come back.
+	pendingLegs int
+	responded   bool
+	// retried is set for its second try, see shouldRetry.
+	retried  bool
 	deadline kafka.Instant
-	// timed is RawRequest.timed.
-	timed *quota.Limit
+	// timeQuota is RawRequest.timed.
+	timeQuota *quota.Limit
 	// sample is its part in the connection's produceWindow.
 	sample session.WindowSample
 	// the list of requests that wait, for the sweep
@@ -71,26 +71,26 @@ type produceEntry struct {
 	shard int
 	// id is zero for a partition that is not known.
 	id kafka.TopicPartition
-	// host is the partition when it is on the connection's own shard.
-	host    *partition
+	// local is the partition when it is on the connection's own shard.
+	local   *partition
 	records []byte
 	// pending is set until the batch is acknowledged or refused. If it has been
 	// appended, the rest of its outcome is known already.
 	pending bool
-	// led is set once it has found its partition led by this node: before that nothing is appended.
-	led bool
-	// roomWanted is not zero when nothing was done since the journal has no room:
+	// reachedLeader is set once it has found its partition led by this node: before that nothing is appended.
+	reachedLeader bool
+	// spaceNeeded is not zero when nothing was done since the journal has no room:
 	// the bytes to wait for.
-	roomWanted int
-	// long is set when nothing was done since a look at the batch's records takes longer than
+	spaceNeeded int
+	// large is set when nothing was done since a look at the batch's records takes longer than
 	// a shard's turn may. verdict is what came of it beside the shard, nil before that.
-	long    bool
+	large   bool
 	verdict *batch.Verdict
-	// outside is set when nothing was done since the producer has not entered its transaction here,
+	// unverified is set when nothing was done since the producer has not entered its transaction here,
 	// entered when it has.
-	outside, entered bool
-	// enteredIn is the partition's LeadershipsLost at that time.
-	enteredIn int
+	unverified, verified bool
+	// verifiedIn is the partition's LeadershipsLost at that time.
+	verifiedIn int
 }
 
 // produceLeg is the part of a request that one shard does. Between its sending
@@ -102,16 +102,16 @@ type produceLeg struct {
 	// waiting is how many entries are appended and not acknowledged, plus one
 	// while the leg is being begun.
 	waiting int
-	// place is where the leg is in its shard's remoteLegs; unlisted if it is not.
+	// index is where the leg is in its shard's remoteLegs; unlisted if it is not.
 	// It has a deadline of its own, since every shard has a clock of its own;
 	// told is set when its own shard was told that its time is over.
-	place    int
-	deadline kafka.Instant
-	told     bool
-	// back is set, by the connection's shard only, when the leg has come home; late
+	index       int
+	deadline    kafka.Instant
+	timeoutSent bool
+	// returned is set, by the connection's shard only, when the leg has come home; late
 	// holds what it had come to when the request's time was over.
-	back bool
-	late []lateOutcome
+	returned bool
+	late     []lateOutcome
 }
 
 // Begin takes a request in. It never waits: what has to wait is kept in
@@ -119,7 +119,7 @@ type produceLeg struct {
 func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
 	p := s.takeProduce()
 	p.ticket, p.header, p.frame = k, held.Header, held.Frame
-	p.answered, p.again, p.timed = false, false, held.TimeQuota
+	p.responded, p.retried, p.timeQuota = false, false, held.TimeQuota
 	if err := p.request.Parse(held.Header.Version, held.Body); err != nil {
 		s.recycleProduce(p)
 		k.Disconnect()
@@ -133,15 +133,15 @@ func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
 
 // sendLegs has each shard begin its part of a request.
 func (s *Handler) sendLegs(p *produce) {
-	p.away = 1 // keeps the answer back until every leg has been sent
+	p.pendingLegs = 1 // keeps the answer back until every leg has been sent
 	for i := range p.legs {
 		if len(p.legs[i].entries) > 0 {
-			p.away++
+			p.pendingLegs++
 		}
 	}
 	for i := range p.legs {
 		leg := &p.legs[i]
-		leg.back, leg.told, leg.late, leg.place = false, false, nil, unlisted
+		leg.returned, leg.timeoutSent, leg.late, leg.index = false, false, nil, unlisted
 		switch {
 		case len(leg.entries) == 0:
 		case i == s.Index():
@@ -150,9 +150,9 @@ func (s *Handler) sendLegs(p *produce) {
 			s.World.Shards.Send(i, leg)
 		}
 	}
-	p.legIsHome()
-	if !p.answered {
-		s.waitProduce(p)
+	p.legDone()
+	if !p.responded {
+		s.trackTimeout(p)
 	}
 }
 
@@ -175,16 +175,16 @@ func (p *produce) collect() {
 		}
 		p.response.AddTopic(topic.Name, topic.TopicID)
 		for i := range topic.Partitions {
-			asked := &topic.Partitions[i]
-			outcome := p.response.AddPartition(asked.Partition)
+			requested := &topic.Partitions[i]
+			outcome := p.response.AddPartition(requested.Partition)
 			e := p.addEntry()
-			e.records = asked.Records
+			e.records = requested.Records
 			if code != kafka.None {
 				outcome.Error = code
 				continue
 			}
-			place := route.Partition(asked.Partition)
-			if place == nil {
+			target := route.Partition(requested.Partition)
+			if target == nil {
 				outcome.Error = kafka.ErrUnknownTopicOrPartition
 				continue
 			}
@@ -196,8 +196,8 @@ func (p *produce) collect() {
 				outcome.Error = kafka.ErrInvalidTopicException
 				continue
 			}
-			e.shard, e.host = place.Shard, p.handler.of(place.Hosted)
-			e.id.Topic, e.id.Partition = route.ID, asked.Partition
+			e.shard, e.local = target.Shard, p.handler.of(target.Hosted)
+			e.id.Topic, e.id.Partition = route.ID, requested.Partition
 			e.pending = true
 			p.legs[e.shard].entries = append(p.legs[e.shard].entries, len(p.entries)-1)
 		}
@@ -208,7 +208,7 @@ func (p *produce) collect() {
 // topics: its tools that repair them.
 const adminClientID = "__admin_client"
 
-// addEntry lengthens the list of entries by one, which is empty: forgetEntries
+// addEntry lengthens the list of entries by one, which is empty: resetEntries
 // has cleared it. Appending a whole entry would move it through memory twice.
 func (p *produce) addEntry() *produceEntry {
 	n := len(p.entries)
@@ -261,7 +261,7 @@ func (leg *produceLeg) begin(s *Handler) {
 	if leg.waiting > 1 && s != leg.produce.handler {
 		s.listRemoteLeg(leg)
 	}
-	leg.entryIsDone()
+	leg.entryDone()
 }
 
 // isCongested reports whether an entry has to wait for room in the journal.
@@ -276,45 +276,45 @@ func (s *Handler) isCongested(leg *produceLeg, entry int) bool {
 func (leg *produceLeg) appendEntry(s *Handler, i int) (done bool) {
 	p := leg.produce
 	e := &p.entries[i]
-	host := e.host
-	if host == nil {
-		host = s.get(e.id)
+	hosted := e.local
+	if hosted == nil {
+		hosted = s.get(e.id)
 	}
-	if host == nil || host.Retired {
+	if hosted == nil || hosted.Retired {
 		p.response.Partitions[i].Error, e.pending = s.partitions.AbsentCode(e.id), false
 		return true
 	}
-	if host.deferred > 0 || !leg.appendTo(host, i) && e.long {
-		s.deferProduce(leg, i, host)
+	if hosted.deferred > 0 || !leg.appendTo(hosted, i) && e.large {
+		s.deferProduce(leg, i, hosted)
 		return true
 	}
-	if e.outside {
-		s.enterProduce(leg, i, host)
+	if e.unverified {
+		s.queueForVerification(leg, i, hosted)
 		return true
 	}
-	return e.roomWanted == 0
+	return e.spaceNeeded == 0
 }
 
 // appendTo is appendEntry for a partition that is here, whatever else waits. It also reports
 // false if the batch is long and was not looked at.
-func (leg *produceLeg) appendTo(host *partition, i int) (done bool) {
+func (leg *produceLeg) appendTo(hosted *partition, i int) (done bool) {
 	p := leg.produce
 	e, outcome := &p.entries[i], &p.response.Partitions[i]
-	behind := len(host.lines) > 0 && !e.entered && host.lines[p.ticket.Session].entries > 0
-	next, done := host.produce(leg.handler, e, p.header.Version, p.request.Acks, behind, outcome)
+	queued := len(hosted.queues) > 0 && !e.verified && hosted.queues[p.ticket.Session].entries > 0
+	next, done := hosted.produce(leg.handler, e, p.header.Version, p.request.Acks, queued, outcome)
 	if !done {
 		return false
 	}
 	all := p.request.Acks == -1
-	e.pending = outcome.Error == kafka.None && p.request.Acks != 0 && next > host.acknowledged(all)
+	e.pending = outcome.Error == kafka.None && p.request.Acks != 0 && next > hosted.acknowledged(all)
 	if !e.pending {
 		return true
 	}
 	leg.waiting++
 	if all {
-		host.AwaitHighWatermark(next, leg, i)
+		hosted.AwaitHighWatermark(next, leg, i)
 	} else {
-		host.AwaitFlushed(next, leg, i)
+		hosted.AwaitFlushed(next, leg, i)
 	}
 	return true
 }
@@ -324,15 +324,15 @@ func (leg *produceLeg) appendTo(host *partition, i int) (done bool) {
 func (leg *produceLeg) Acknowledged(tag int) {
 	e := &leg.produce.entries[tag]
 	if e.pending = false; leg.produce.request.Acks == -1 {
-		host := e.host
-		if host == nil || host.Retired {
-			host = leg.handler.get(e.id)
+		hosted := e.local
+		if hosted == nil || hosted.Retired {
+			hosted = leg.handler.get(e.id)
 		}
-		if host != nil && host.UnderMinISR() {
+		if hosted != nil && hosted.UnderMinISR() {
 			leg.produce.response.Partitions[tag].Fail(kafka.ErrNotEnoughReplicasAfterAppend)
 		}
 	}
-	leg.entryIsDone()
+	leg.entryDone()
 }
 
 // Abandoned implements replica.AckWaiter: the partition was deleted, or its
@@ -340,54 +340,54 @@ func (leg *produceLeg) Acknowledged(tag int) {
 func (leg *produceLeg) Abandoned(tag int) {
 	leg.produce.response.Partitions[tag].Fail(kafka.ErrNotLeaderOrFollower)
 	leg.produce.entries[tag].pending = false
-	leg.entryIsDone()
+	leg.entryDone()
 }
 
 var _ replica.AckWaiter = (*produceLeg)(nil)
 
-func (leg *produceLeg) entryIsDone() {
+func (leg *produceLeg) entryDone() {
 	assert.That(leg.waiting > 0, "a leg waits for what is not done")
 	leg.waiting--
 	if leg.waiting > 0 {
 		return
 	}
-	home := leg.produce.handler
-	if leg.handler == home {
-		leg.back = true
-		leg.produce.legIsHome()
+	origin := leg.produce.handler
+	if leg.handler == origin {
+		leg.returned = true
+		leg.produce.legDone()
 		return
 	}
 	leg.handler.unlistRemoteLeg(leg)
-	leg.handler.World.Shards.Send(home.Index(), produceLegDone{leg})
+	leg.handler.World.Shards.Send(origin.Index(), produceLegDone{leg})
 }
 
 // produceLegDone brings a leg home from another shard.
 type produceLegDone struct{ leg *produceLeg }
 
 func (d produceLegDone) arrive() {
-	d.leg.back = true
-	d.leg.produce.legIsHome()
+	d.leg.returned = true
+	d.leg.produce.legDone()
 }
 
-func (p *produce) legIsHome() {
-	p.away--
-	if p.away > 0 {
+func (p *produce) legDone() {
+	p.pendingLegs--
+	if p.pendingLegs > 0 {
 		return
 	}
-	if !p.answered && p.cameEarly() {
-		p.handler.produceAgain(p)
+	if !p.responded && p.shouldRetry() {
+		p.handler.retry(p)
 		return
 	}
-	if !p.answered {
-		p.answer()
+	if !p.responded {
+		p.respond()
 	}
-	p.handler.forgetProduce(p)
+	p.handler.untrackTimeout(p)
 	p.handler.recycleProduce(p)
 }
 
-// answer sends the response: every leg is home.
-func (p *produce) answer() {
-	p.answered = true
+// respond sends the response: every leg is home.
+func (p *produce) respond() {
+	p.responded = true
 	p.leaveWindowWhenReplicated()
 	if p.handler.Counters != nil {
 		p.count(&p.response)
@@ -407,16 +407,17 @@ func (p *produce) answer() {
 
 func (p *produce) send(response *wire.ProduceResponse) {
 	s, header := p.handler, &p.header
-	if p.misdirected(response) {
-		p.tellLeaders(response)
+	if p.needsLeaderHints(response) {
+		p.addLeaderHints(response)
 	}
 	response.ThrottleMillis = p.ticket.Session.ThrottleMillis()
-	s.sessions.Scratch = response.AppendFrame(s.sessions.Scratch[:0], header.Version, header.CorrelationID)
+	s.sessions.Scratch = response.AppendFrame(s.sessions.Scratch[:0], header.Version,
+		header.CorrelationID)
 	s.sessions.RespondScratch(p.ticket)
 }
 
-// misdirected reports whether the client has to look for another broker.
-func (p *produce) misdirected(response *wire.ProduceResponse) bool {
+// needsLeaderHints reports whether the client has to look for another broker.
+func (p *produce) needsLeaderHints(response *wire.ProduceResponse) bool {
 	for i := range response.Partitions {
 		if response.Partitions[i].Error == kafka.ErrNotLeaderOrFollower {
 			return true
@@ -442,14 +443,14 @@ func (s *Handler) takeProduce() *produce {
 func (s *Handler) recycleProduce(p *produce) {
 	p.frame.Release()
 	p.frame, p.header, p.ticket = nil, wire.RequestHeader{}, session.Ticket{}
-	p.forgetEntries()
+	p.resetEntries()
 	if len(s.idleProduces) < shard.PooledRequestsMax && cap(p.entries) <= shard.PooledEntriesMax {
 		s.idleProduces = append(s.idleProduces, p)
 	}
 }
 
-// forgetEntries undoes collect.
-func (p *produce) forgetEntries() {
+// resetEntries undoes collect.
+func (p *produce) resetEntries() {
 	p.response.Reset()
 	clear(p.entries)
 	p.entries = p.entries[:0]
@@ -466,8 +467,8 @@ func (p *produce) deniesTransaction() bool {
 		!s.MayProduceAs(id)
 }
 
-// tellLeaders adds the hints to a response.
-func (p *produce) tellLeaders(response *wire.ProduceResponse) {
+// addLeaderHints adds the hints to a response.
+func (p *produce) addLeaderHints(response *wire.ProduceResponse) {
 	hints := session.LeaderHints{Session: p.ticket.Session, Endpoints: &response.NodeEndpoints}
 	for i := range response.Partitions {
 		if response.Partitions[i].Error == kafka.ErrNotLeaderOrFollower {

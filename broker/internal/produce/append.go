@@ -18,9 +18,9 @@ const AppendEvent = "append"
 // batch, which the highWatermark has to reach before the entry may be
 // acknowledged. It reports false when nothing was done, and in e what to wait for. With behind it
 // waits for what came before it over the same connection.
-func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, behind bool,
+func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, queued bool,
 	outcome *wire.ProduceResponsePartition) (next kafka.Offset, done bool) {
-	e.roomWanted, e.outside = 0, false
+	e.spaceNeeded, e.unverified = 0, false
 	if h.Log.Failed() != nil {
 		outcome.Error = kafka.ErrKafkaStorageError
 		return 0, true
@@ -29,7 +29,7 @@ func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, be
 		outcome.Error = kafka.ErrNotLeaderOrFollower
 		return 0, true
 	}
-	e.led = true
+	e.reachedLeader = true
 	if acks == -1 && h.UnderMinISR() {
 		outcome.Error = kafka.ErrNotEnoughReplicas
 		return 0, true
@@ -42,30 +42,30 @@ func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, be
 	var verdict batch.Verdict
 	h.validate(s, e, version, &verdict)
 	if verdict.Deferred {
-		e.long = true
+		e.large = true
 		return 0, false
 	}
 	if verdict.Error != kafka.None {
-		h.refuse(outcome, &verdict)
+		h.reject(outcome, &verdict)
 		return 0, true
 	}
 	code := kafka.None
-	if e.outside = behind; !behind && verdict.Batch.IsTransactional() {
-		code = h.mayWrite(e, verdict.Batch, version)
+	if e.unverified = queued; !queued && verdict.Batch.IsTransactional() {
+		code = h.checkTransaction(e, verdict.Batch, version)
 	}
 	switch {
-	case e.outside:
+	case e.unverified:
 		kept := verdict
 		e.verdict = &kept
 		return 0, false
 	case code != kafka.None:
-		h.refuse(outcome, &batch.Verdict{Error: code})
+		h.reject(outcome, &batch.Verdict{Error: code})
 		return 0, true
 	}
 	appended, code, err := h.Append(verdict.Batch)
 	if err != nil {
 		if errors.Is(err, journal.ErrCongested) {
-			e.roomWanted = len(verdict.Batch)
+			e.spaceNeeded = len(verdict.Batch)
 			return 0, false
 		}
 		s.DiskFailed(err)
@@ -73,7 +73,7 @@ func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, be
 		return 0, true
 	}
 	if code != kafka.None {
-		h.refuseAppend(outcome, code, verdict.Batch)
+		h.rejectAppend(outcome, code, verdict.Batch)
 		return 0, true
 	}
 	if verdict.Batch.IsTransactional() {
@@ -100,15 +100,15 @@ func (h *partition) validate(s *Handler, e *produceEntry, version int16, verdict
 	verdict.Validate(e.records, &h.Rules)
 }
 
-// refuseAppend is the outcome of a batch that the log itself refuses.
-func (h *partition) refuseAppend(outcome *wire.ProduceResponsePartition, code kafka.ErrorCode,
+// rejectAppend is the outcome of a batch that the log itself refuses.
+func (h *partition) rejectAppend(outcome *wire.ProduceResponsePartition, code kafka.ErrorCode,
 	b batch.Batch) {
-	refusal := batch.Verdict{Error: code}
+	rejection := batch.Verdict{Error: code}
 	if code == kafka.ErrMessageTooLarge {
-		refusal.Message = fmt.Sprintf("the journal takes no batch of %d bytes, whatever "+
+		rejection.Message = fmt.Sprintf("the journal takes no batch of %d bytes, whatever "+
 			"max.message.bytes says", len(b))
 	}
-	h.refuse(outcome, &refusal)
+	h.reject(outcome, &rejection)
 }
 
 // acknowledged is up to where a produced batch is: with all, by the in-sync replicas, else by this
@@ -120,9 +120,9 @@ func (h *partition) acknowledged(all bool) kafka.Offset {
 	return h.Log.FlushedEndOffset()
 }
 
-// refuse is the outcome of a batch that the log does not take. As in Kafka it
+// reject is the outcome of a batch that the log does not take. As in Kafka it
 // has the logStartOffset, except where the batch's bytes themselves are bad.
-func (h *partition) refuse(outcome *wire.ProduceResponsePartition, v *batch.Verdict) {
+func (h *partition) reject(outcome *wire.ProduceResponsePartition, v *batch.Verdict) {
 	outcome.Error, outcome.ErrorMessage = v.Error, v.Message
 	for _, fault := range v.RecordErrors {
 		outcome.RecordErrors = append(outcome.RecordErrors, wire.RecordError(fault))

@@ -51,9 +51,9 @@ func (s *Handler) awaitReplicated(t *task.Task, batches []appendedBatch) {
 	lag := kafka.Milliseconds(s.Node.Cluster.LagMs)
 	recheck := session.WindowHorizon(lag) / 2
 	for _, b := range batches {
-		host, end := s.get(b.id), b.baseOffset+1
-		for host != nil && host.Replicating(t.Now(), end, lag) {
-			if !errors.Is(host.AwaitAcknowledged(t, end, t.Now().Plus(recheck)), task.ErrDeadline) {
+		hosted, end := s.get(b.id), b.baseOffset+1
+		for hosted != nil && hosted.Replicating(t.Now(), end, lag) {
+			if !errors.Is(hosted.AwaitAcknowledged(t, end, t.Now().Plus(recheck)), task.ErrDeadline) {
 				break
 			}
 		}

@@ -18,7 +18,7 @@ type Metadata interface {
 
 // Verifier is the part of transactions.Handler that this package uses.
 type Verifier interface {
-	VerifyPartition(t *task.Task, host *partitions.Hosted, id string, producer coordinator.Producer,
+	VerifyPartition(t *task.Task, hosted *partitions.Hosted, id string, producer coordinator.Producer,
 		add bool) kafka.ErrorCode
 }
 
@@ -46,8 +46,8 @@ type Handler struct {
 	// deferred are the large batches and the batches queued after them, in order.
 	deferred      []deferredEntry
 	deferredBytes int
-	// enteringBytes is the size of the batches that wait for transaction coordinators.
-	enteringBytes int
+	// verifyingBytes is the size of the batches that wait for transaction coordinators.
+	verifyingBytes int
 }
 
 // Dependencies are the components that a Handler uses.
@@ -73,10 +73,10 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 func (s *Handler) Receive(message any) bool {
 	switch m := message.(type) {
 	case *produceLeg:
-		s.quotas.Timed(m.produce.timed, func() { m.begin(s) })
+		s.quotas.Timed(m.produce.timeQuota, func() { m.begin(s) })
 	case produceLegDone:
 		m.arrive()
-	case produceLate:
+	case legTimedOut:
 		m.arrive()
 	default:
 		return false

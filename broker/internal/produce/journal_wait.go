@@ -33,12 +33,12 @@ func (s *Handler) appendDelayed(t *task.Task) {
 		e := &d.leg.produce.entries[d.entry]
 		for done := false; !done; done = d.leg.appendEntry(s, d.entry) {
 			// An error is the journal's failure, which the append then answers.
-			_ = s.store.Journal.AwaitReady(t, max(len(e.records), e.roomWanted), kafka.Never)
+			_ = s.store.Journal.AwaitReady(t, max(len(e.records), e.spaceNeeded), kafka.Never)
 		}
 		// Only now: while the entry is listed, later ones wait behind it.
 		s.delayed[0] = delayedEntry{}
 		s.delayed = s.delayed[1:]
-		d.leg.entryIsDone()
+		d.leg.entryDone()
 	}
 	s.delayed = nil
 }

@@ -27,15 +27,15 @@ const deferredBytesMax = 64 << 20
 // deferredEntry is an entry of a Produce request in Shard.deferred.
 type deferredEntry struct {
 	delayedEntry
-	host *partition
+	hosted *partition
 }
 
 func (d *deferredEntry) bytes() int { return len(d.leg.produce.entries[d.entry].records) }
 
 // deferProduce puts an entry behind the long batches of the shard, or refuses it if too much
 // waits there. Clients then send it again after a while.
-func (s *Handler) deferProduce(leg *produceLeg, entry int, host *partition) {
-	d := deferredEntry{delayedEntry{leg, entry}, host}
+func (s *Handler) deferProduce(leg *produceLeg, entry int, hosted *partition) {
+	d := deferredEntry{delayedEntry{leg, entry}, hosted}
 	if len(s.deferred) > 0 && s.deferredBytes+d.bytes() > deferredBytesMax {
 		outcome := &leg.produce.response.Partitions[entry]
 		outcome.Error = kafka.ErrRequestTimedOut
@@ -44,7 +44,7 @@ func (s *Handler) deferProduce(leg *produceLeg, entry int, host *partition) {
 		return
 	}
 	leg.waiting++
-	host.deferred++
+	hosted.deferred++
 	s.deferredBytes += d.bytes()
 	s.deferred = append(s.deferred, d)
 	if len(s.deferred) == 1 {
@@ -60,11 +60,11 @@ func (s *Handler) appendDeferred(t *task.Task) {
 		d := s.deferred[0]
 		s.appendWaiting(t, &d, codecs)
 		// Only now: while the entry is listed, later ones wait behind it.
-		d.host.deferred--
+		d.hosted.deferred--
 		s.deferredBytes -= d.bytes()
 		s.deferred[0] = deferredEntry{}
 		s.deferred = s.deferred[1:]
-		d.leg.entryIsDone()
+		d.leg.entryDone()
 	}
 	s.deferred = nil
 }
@@ -75,32 +75,32 @@ func (s *Handler) appendWaiting(t *task.Task, d *deferredEntry, codecs *batch.Co
 	p := d.leg.produce
 	e := &p.entries[d.entry]
 	for {
-		if e.long && e.verdict == nil {
-			e.verdict = s.validateBeside(t, d.host, e.records, p.header.Version, codecs)
+		if e.large && e.verdict == nil {
+			e.verdict = s.validateOnWorker(t, d.hosted, e.records, p.header.Version, codecs)
 		}
-		if d.host.Retired {
+		if d.hosted.Retired {
 			p.response.Partitions[d.entry].Error, e.pending = s.partitions.AbsentCode(e.id), false
 			return
 		}
-		if !s.isCongested(d.leg, d.entry) && d.leg.appendTo(d.host, d.entry) {
+		if !s.isCongested(d.leg, d.entry) && d.leg.appendTo(d.hosted, d.entry) {
 			return
 		}
-		if e.outside {
-			s.enterProduce(d.leg, d.entry, d.host)
+		if e.unverified {
+			s.queueForVerification(d.leg, d.entry, d.hosted)
 			return
 		}
-		if !e.long || e.verdict != nil {
+		if !e.large || e.verdict != nil {
 			// An error is the journal's failure, which the append then answers.
-			_ = s.store.Journal.AwaitReady(t, max(len(e.records), e.roomWanted), kafka.Never)
+			_ = s.store.Journal.AwaitReady(t, max(len(e.records), e.spaceNeeded), kafka.Never)
 		}
 	}
 }
 
-// validateBeside is batch.Validate beside the shard. The batch is copied: its buffer is the
+// validateOnWorker is batch.Validate beside the shard. The batch is copied: its buffer is the
 // network's, which may end with the shard before the work does.
-func (s *Handler) validateBeside(t *task.Task, host *partition, records []byte, version int16,
+func (s *Handler) validateOnWorker(t *task.Task, hosted *partition, records []byte, version int16,
 	codecs *batch.Codecs) *batch.Verdict {
-	rules := host.Rules
+	rules := hosted.Rules
 	rules.Now, rules.ProduceVersion = s.World.Clock.Wall(), version
 	rules.AtOnce, rules.Codecs = false, codecs
 	records = bytes.Clone(records)

@@ -8,31 +8,31 @@ import "odradek/core/task"
 // not applied yet, and is tried once more. Where there are none, as for a topic that nobody has
 // made, it does not wait.
 
-// cameEarly reports whether a Produce whose legs are home gets its second try. Nothing of it was
+// shouldRetry reports whether a Produce whose legs are home gets its second try. Nothing of it was
 // appended, and no later request of its connection has begun, which it would follow in the log.
-func (p *produce) cameEarly() bool {
+func (p *produce) shouldRetry() bool {
 	for i := range p.entries {
 		e := &p.entries[i]
-		if e.led || !p.handler.partitions.MetadataMayLag(e.id, p.response.Partitions[i].Error) {
+		if e.reachedLeader || !p.handler.partitions.MetadataMayLag(e.id, p.response.Partitions[i].Error) {
 			return false
 		}
 	}
-	return len(p.entries) > 0 && !p.again && p.ticket.IsNewest()
+	return len(p.entries) > 0 && !p.retried && p.ticket.IsNewest()
 }
 
-// produceAgain is that second try. The connection stands still until it is answered.
-func (s *Handler) produceAgain(p *produce) {
+// retry is that second try. The connection stands still until it is answered.
+func (s *Handler) retry(p *produce) {
 	session := p.ticket.Session
-	p.again = true
+	p.retried = true
 	session.PauseUntilIdle()
 	s.World.Loop.Spawn("Produce that came early", func(t *task.Task) {
 		s.cluster.AwaitReceivedMetadata(t)
-		s.forgetProduce(p)
-		if p.answered || session.Closed || s.Stopping { // the sweep answers what is overdue
+		s.untrackTimeout(p)
+		if p.responded || session.Closed || s.Stopping { // the sweep answers what is overdue
 			s.recycleProduce(p)
 			return
 		}
-		p.forgetEntries()
+		p.resetEntries()
 		p.collect()
 		s.sendLegs(p)
 	})

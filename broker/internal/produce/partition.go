@@ -13,10 +13,10 @@ type partition struct {
 	handler *Handler
 	// deferred counts the partition's batches in the shard's list of that name.
 	deferred int
-	// entering are the batches that wait for the verification of each producer, and lines are
+	// verifying are the batches that wait for the verification of each producer, and lines are
 	// their connections.
-	entering map[kafka.ProducerID][]delayedEntry
-	lines    map[*session.Session]line
+	verifying map[kafka.ProducerID][]delayedEntry
+	queues    map[*session.Session]connectionQueue
 }
 
 // of returns this package's view of a hosted partition, or nil if hosted is nil.

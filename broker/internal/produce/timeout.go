@@ -31,26 +31,26 @@ func (s *Handler) sweepProduces() {
 	now := s.World.Loop.Now()
 	for p := s.oldestProduce; p != nil; {
 		next := p.next
-		p.answerIfOverdue(now)
+		p.respondIfOverdue(now)
 		p = next
 	}
 	for _, leg := range s.remoteLegs {
-		if !leg.told && leg.produce.request.Acks != 0 && leg.deadline <= now {
-			leg.told = true
-			s.World.Shards.Send(leg.produce.handler.Index(), produceLate{leg, leg.outcomes()})
+		if !leg.timeoutSent && leg.produce.request.Acks != 0 && leg.deadline <= now {
+			leg.timeoutSent = true
+			s.World.Shards.Send(leg.produce.handler.Index(), legTimedOut{leg, leg.outcomes()})
 		}
 	}
-	if s.sweepsProduces() {
+	if s.needsSweep() {
 		s.produceSweep.Set(now.Plus(produceSweepInterval))
 	}
 }
 
-// sweepsProduces reports whether anything waits that may become overdue.
-func (s *Handler) sweepsProduces() bool { return s.oldestProduce != nil || len(s.remoteLegs) > 0 }
+// needsSweep reports whether anything waits that may become overdue.
+func (s *Handler) needsSweep() bool { return s.oldestProduce != nil || len(s.remoteLegs) > 0 }
 
-// willSweepProduces is called before something begins to wait.
-func (s *Handler) willSweepProduces() {
-	if !s.sweepsProduces() {
+// scheduleSweep is called before something begins to wait.
+func (s *Handler) scheduleSweep() {
+	if !s.needsSweep() {
 		s.produceSweep.Set(s.World.Loop.Now().Plus(produceSweepInterval))
 	}
 }
@@ -62,24 +62,24 @@ func (p *produce) isOverdue(now kafka.Instant) bool {
 	return p.request.Acks != 0 && p.deadline <= now
 }
 
-// answerIfOverdue answers once it is known what every leg has come to.
-func (p *produce) answerIfOverdue(now kafka.Instant) {
-	if p.answered || !p.isOverdue(now) {
+// respondIfOverdue answers once it is known what every leg has come to.
+func (p *produce) respondIfOverdue(now kafka.Instant) {
+	if p.responded || !p.isOverdue(now) {
 		return
 	}
 	for i := range p.legs {
 		leg := &p.legs[i]
-		if len(leg.entries) > 0 && i != p.handler.Index() && !leg.back && leg.late == nil {
+		if len(leg.entries) > 0 && i != p.handler.Index() && !leg.returned && leg.late == nil {
 			return
 		}
 	}
-	p.answerUnfinished()
+	p.respondTimedOut()
 }
 
-// answerUnfinished answers although legs are still away. It makes a response of its
+// respondTimedOut answers although legs are still away. It makes a response of its
 // own, as theirs goes on.
-func (p *produce) answerUnfinished() {
-	p.answered = true
+func (p *produce) respondTimedOut() {
+	p.responded = true
 	p.leaveWindow()
 	var response wire.ProduceResponse
 	for t := range p.request.Topics {
@@ -113,7 +113,7 @@ type lateOutcome struct {
 // shard are not looked at, but what that shard told of them.
 func (p *produce) outcome(entry int) lateOutcome {
 	e := &p.entries[entry]
-	if e.id == (kafka.TopicPartition{}) || e.shard == p.handler.Index() || p.legs[e.shard].back {
+	if e.id == (kafka.TopicPartition{}) || e.shard == p.handler.Index() || p.legs[e.shard].returned {
 		return lateOutcome{e.pending, p.response.Partitions[entry]}
 	}
 	leg := &p.legs[e.shard]
@@ -130,46 +130,46 @@ func (leg *produceLeg) outcomes() []lateOutcome {
 	return all
 }
 
-// produceLate tells a leg's own shard what it has come to, while it is still away.
-type produceLate struct {
+// legTimedOut tells a leg's own shard what it has come to, while it is still away.
+type legTimedOut struct {
 	leg      *produceLeg
 	outcomes []lateOutcome
 }
 
-func (m produceLate) arrive() {
-	assert.That(!m.leg.back, "what is told of a leg comes before it")
+func (m legTimedOut) arrive() {
+	assert.That(!m.leg.returned, "what is told of a leg comes before it")
 	m.leg.late = m.outcomes
-	m.leg.produce.answerIfOverdue(m.leg.produce.handler.World.Loop.Now())
+	m.leg.produce.respondIfOverdue(m.leg.produce.handler.World.Loop.Now())
 }
 
 // listRemoteLeg lists a leg of another shard's request, which waits here.
 func (s *Handler) listRemoteLeg(leg *produceLeg) {
-	assert.That(leg.place == unlisted, "a leg is listed once")
-	s.willSweepProduces()
-	patience := time.Duration(leg.produce.request.TimeoutMillis) * time.Millisecond
-	leg.deadline = s.World.Loop.Now().Plus(patience)
-	leg.place = len(s.remoteLegs)
+	assert.That(leg.index == unlisted, "a leg is listed once")
+	s.scheduleSweep()
+	timeout := time.Duration(leg.produce.request.TimeoutMillis) * time.Millisecond
+	leg.deadline = s.World.Loop.Now().Plus(timeout)
+	leg.index = len(s.remoteLegs)
 	s.remoteLegs = append(s.remoteLegs, leg)
 }
 
 // unlistRemoteLeg takes a leg off the list, if it is there.
 func (s *Handler) unlistRemoteLeg(leg *produceLeg) {
-	if leg.place == unlisted {
+	if leg.index == unlisted {
 		return
 	}
 	last := len(s.remoteLegs) - 1
 	moved := s.remoteLegs[last]
-	s.remoteLegs[leg.place], moved.place = moved, leg.place
+	s.remoteLegs[leg.index], moved.index = moved, leg.index
 	s.remoteLegs[last] = nil
 	s.remoteLegs = s.remoteLegs[:last]
-	leg.place = unlisted
-	if !s.sweepsProduces() {
+	leg.index = unlisted
+	if !s.needsSweep() {
 		s.produceSweep.Stop()
 	}
 }
 
-func (s *Handler) waitProduce(p *produce) {
-	s.willSweepProduces()
+func (s *Handler) trackTimeout(p *produce) {
+	s.scheduleSweep()
 	p.prev, p.next = s.newestProduce, nil
 	if s.newestProduce != nil {
 		s.newestProduce.next = p
@@ -179,7 +179,7 @@ func (s *Handler) waitProduce(p *produce) {
 	s.newestProduce = p
 }
 
-func (s *Handler) forgetProduce(p *produce) {
+func (s *Handler) untrackTimeout(p *produce) {
 	if p.prev == nil && s.oldestProduce != p {
 		return // it never had to wait
 	}
@@ -194,7 +194,7 @@ func (s *Handler) forgetProduce(p *produce) {
 		s.newestProduce = p.prev
 	}
 	p.prev, p.next = nil, nil
-	if !s.sweepsProduces() {
+	if !s.needsSweep() {
 		s.produceSweep.Stop()
 	}
 }

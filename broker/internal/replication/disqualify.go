@@ -20,7 +20,7 @@ import (
 func (s *Manager) DisqualifyCorrupt(topic *image.Topic) {
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		if !s.isToDisqualify(id, topic.Partition(id.Partition)) || slices.Contains(s.disqualifying, id) {
+		if !s.mustDisqualify(id, topic.Partition(id.Partition)) || slices.Contains(s.disqualifying, id) {
 			continue
 		}
 		if s.disqualifying = append(s.disqualifying, id); len(s.disqualifying) == 1 {
@@ -29,18 +29,18 @@ func (s *Manager) DisqualifyCorrupt(topic *image.Topic) {
 	}
 }
 
-// isToDisqualify reports whether this broker may be elected for a partition, which may be nil, and
+// mustDisqualify reports whether this broker may be elected for a partition, which may be nil, and
 // lacks its records.
-func (s *Manager) isToDisqualify(id kafka.TopicPartition, p *image.Partition) bool {
+func (s *Manager) mustDisqualify(id kafka.TopicPartition, p *image.Partition) bool {
 	return s.Node.Cluster != nil && p != nil && controller.MayDisqualify(p, s.Node.NodeID) &&
-		s.partitions.HasReplica(id, p) && s.damageOf(id) != nil
+		s.partitions.HasReplica(id, p) && s.corruptionOf(id) != nil
 }
 
 // disqualifyLoop runs as long as s.disqualifying has partitions.
 func (s *Manager) disqualifyLoop(t *task.Task) {
-	for ; ; t.Sleep(alterPause) {
+	for ; ; t.Sleep(alterBackoff) {
 		s.disqualifying = slices.DeleteFunc(s.disqualifying, func(id kafka.TopicPartition) bool {
-			return s.Stopping || !s.isToDisqualify(id, s.Image.Partition(id))
+			return s.Stopping || !s.mustDisqualify(id, s.Image.Partition(id))
 		})
 		if len(s.disqualifying) == 0 {
 			return
@@ -48,7 +48,7 @@ func (s *Manager) disqualifyLoop(t *task.Task) {
 		q := kmsg.NewPtrAlterPartitionRequest()
 		q.Version, q.BrokerID = alterPartitionVersion, int32(s.Node.NodeID)
 		q.BrokerEpoch = int64(s.BrokerEpoch())
-		for _, id := range s.disqualifying[:min(len(s.disqualifying), s.alteredAtOnce(0))] {
+		for _, id := range s.disqualifying[:min(len(s.disqualifying), s.alterBatchSize(0))] {
 			p := s.Image.Partition(id)
 			q.Topics = append(q.Topics, kmsg.AlterPartitionRequestTopic{TopicID: id.Topic,
 				Partitions: []kmsg.AlterPartitionRequestTopicPartition{{Partition: int32(id.Partition),
@@ -56,7 +56,7 @@ func (s *Manager) disqualifyLoop(t *task.Task) {
 		}
 		s.World.Trace.Event("not eligible", "", int64(len(q.Topics)), 0)
 		// the metadata tell
-		s.cluster.AlterPartition(t, q, alterPatience)
+		s.cluster.AlterPartition(t, q, alterTimeout)
 	}
 }
 
@@ -64,7 +64,7 @@ func (s *Manager) disqualifyLoop(t *task.Task) {
 func (s *Manager) AwaitDisqualified(t *task.Task) {
 	s.shards.OnAll(t, "await disqualified replicas", func(t *task.Task, other *Manager) {
 		for len(other.disqualifying) > 0 {
-			t.Sleep(alterPause)
+			t.Sleep(alterBackoff)
 		}
 	})
 }

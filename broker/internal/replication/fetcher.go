@@ -25,10 +25,10 @@ import (
 //	follower       Fetch's answer -> append -> flushed -> next Fetch
 
 const (
-	// followVersion is the newest Fetch, with topic ids.
-	followVersion = 18
-	// followPatience is how much longer than its maximum wait a fetch may go without progress.
-	followPatience = 2 * time.Second
+	// fetchVersion is the newest Fetch, with topic ids.
+	fetchVersion = 18
+	// fetchTimeout is how much longer than its maximum wait a fetch may go without progress.
+	fetchTimeout = 2 * time.Second
 	// FetchBackoff is how long a leader is left alone that did not answer, or says that it does not
 	// lead.
 	FetchBackoff = 20 * time.Millisecond
@@ -44,13 +44,13 @@ type fetcher struct {
 	registration *image.Broker
 	// followed are the partitions that the broker led, in order, after so many moves of the shard's.
 	followed []*partition
-	moves    int
+	version  int
 	// session is kept as long as the connection.
-	session followSession
+	session fetchSession
 	poll    commitPoll
-	// asking is set while a fetch is under way: one that waits is broken off when there is another
+	// inFlight is set while a fetch is under way: one that waits is broken off when there is another
 	// partition to ask for.
-	asking bool
+	inFlight bool
 }
 
 // UpdateFetchers sees to it that every partition that this shard follows is fetched.
@@ -58,19 +58,19 @@ func (s *Manager) UpdateFetchers() {
 	if s.Node.Cluster == nil || s.Stopping {
 		return
 	}
-	for _, host := range s.partitions.All() {
-		if host.Role() != replica.Follower || s.of(host).followed == host.Epoch() {
+	for _, hosted := range s.partitions.All() {
+		if hosted.Role() != replica.Follower || s.of(hosted).followed == hosted.Epoch() {
 			continue
 		}
-		s.of(host).followed = host.Epoch()
-		at := slices.IndexFunc(s.fetchers, func(f *fetcher) bool { return f.leader == host.Leader() })
+		s.of(hosted).followed = hosted.Epoch()
+		at := slices.IndexFunc(s.fetchers, func(f *fetcher) bool { return f.leader == hosted.Leader() })
 		if at >= 0 {
-			if f := s.fetchers[at]; f.asking {
+			if f := s.fetchers[at]; f.inFlight {
 				f.peer.Interrupt()
 			}
 			continue
 		}
-		f := &fetcher{manager: s, leader: host.Leader(),
+		f := &fetcher{manager: s, leader: hosted.Leader(),
 			sizes: config.StaticLayers(s.Static).ReplicaFetch()}
 		s.fetchers = append(s.fetchers, f)
 		s.World.Loop.Spawn(fmt.Sprint("follow broker ", f.leader), f.run)
@@ -85,7 +85,7 @@ func (f *fetcher) run(t *task.Task) {
 		if len(followed) == 0 {
 			break
 		}
-		if !onDisk(t, followed) {
+		if !awaitFlushed(t, followed) {
 			f.followed = nil // a log that has failed is never on disk
 			continue
 		}
@@ -93,21 +93,21 @@ func (f *fetcher) run(t *task.Task) {
 			t.Sleep(FetchBackoff)
 			continue
 		}
-		asked := f.asks(followed)
-		if len(asked) == 0 {
+		requested := f.fetchStates(followed)
+		if len(requested) == 0 {
 			t.Sleep(FetchBackoff)
 			continue
 		}
 		f.peer.Recycle()
-		f.asking = true
-		response, err := f.peer.Ask(t, f.request(asked), t.Now().Plus(
-			kafka.Milliseconds(s.Node.Cluster.FetchWaitMs)+followPatience))
-		f.asking = false
-		answer, _ := response.(*kmsg.FetchResponse)
+		f.inFlight = true
+		response, err := f.peer.Ask(t, f.request(requested), t.Now().Plus(
+			kafka.Milliseconds(s.Node.Cluster.FetchWaitMs)+fetchTimeout))
+		f.inFlight = false
+		result, _ := response.(*kmsg.FetchResponse)
 		if err != nil {
-			answer = nil
+			result = nil
 		}
-		if !f.session.answered(answer) || !f.take(t, answer) {
+		if !f.session.handleResponse(result) || !f.applyResponse(t, result) {
 			t.Sleep(FetchBackoff)
 		}
 		f.awaitLogStarts(t, followed)
@@ -121,42 +121,43 @@ func (f *fetcher) run(t *task.Task) {
 
 // partitions are those that the broker leads, in order.
 func (f *fetcher) partitions() []*partition {
-	if moves := f.manager.partitions.Version(); f.followed == nil || f.moves != moves {
-		f.followed, f.moves = nil, moves
-		for _, host := range f.manager.partitions.All() {
-			if host.Role() == replica.Follower && host.Leader() == f.leader && host.Log.Failed() == nil {
-				f.followed = append(f.followed, f.manager.of(host))
+	if version := f.manager.partitions.Version(); f.followed == nil || f.version != version {
+		f.followed, f.version = nil, version
+		for _, hosted := range f.manager.partitions.All() {
+			if hosted.Role() == replica.Follower && hosted.Leader() == f.leader &&
+				hosted.Log.Failed() == nil {
+				f.followed = append(f.followed, f.manager.of(hosted))
 			}
 		}
 	}
 	return f.followed
 }
 
-// asks are what to ask about partitions now: not of those that have to wait, nor of those whose
+// fetchStates are what to ask about partitions now: not of those that have to wait, nor of those whose
 // logs have failed.
-func (f *fetcher) asks(followed []*partition) []followAsked {
-	asked := make([]followAsked, 0, len(followed))
-	for _, host := range followed {
+func (f *fetcher) fetchStates(followed []*partition) []fetchState {
+	requested := make([]fetchState, 0, len(followed))
+	for _, hosted := range followed {
 		switch {
-		case host.Log.Failed() != nil:
+		case hosted.Log.Failed() != nil:
 			f.followed = nil
-		case !host.isHeldBack():
-			asked = append(asked, host.asks())
+		case !hosted.mustDelayFetch():
+			requested = append(requested, hosted.fetchState())
 		}
 	}
-	return asked
+	return requested
 }
 
-// onDisk waits until all that the logs have is on disk, as a Fetch tells the leader. What this
+// awaitFlushed waits until all that the logs have is on disk, as a Fetch tells the leader. What this
 // broker appended as a leader may not be, nor what it took of an answer that it then gave up. It
 // reports false if it had to wait: others may have to be followed now.
-func onDisk(t *task.Task, followed []*partition) bool {
+func awaitFlushed(t *task.Task, followed []*partition) bool {
 	waited := false
-	for _, host := range followed {
-		if end := host.Log.LogEndOffset(); host.Log.FlushedEndOffset() < end {
+	for _, hosted := range followed {
+		if end := hosted.Log.LogEndOffset(); hosted.Log.FlushedEndOffset() < end {
 			waited = true
 			// The log's failure is told to whoever reads it.
-			_ = host.Log.AwaitFlushed(t, end, kafka.Never)
+			_ = hosted.Log.AwaitFlushed(t, end, kafka.Never)
 		}
 	}
 	return !waited
@@ -181,21 +182,22 @@ func (f *fetcher) connect() bool {
 		if f.peer != nil {
 			f.peer.Close()
 		}
-		f.peer = f.manager.dialer.NewBrokerPeer(address, fmt.Sprintf("broker-%d-fetcher", f.manager.Node.NodeID))
+		f.peer = f.manager.dialer.NewBrokerPeer(address,
+			fmt.Sprintf("broker-%d-fetcher", f.manager.Node.NodeID))
 		f.peer.Expect(f.manager.ClusterID, f.leader)
-		f.session = followSession{}
+		f.session = fetchSession{}
 	}
 	return true
 }
 
 // request asks for what is behind the end of each log.
-func (f *fetcher) request(asked []followAsked) *kmsg.FetchRequest {
+func (f *fetcher) request(requested []fetchState) *kmsg.FetchRequest {
 	s := f.manager
 	q := kmsg.NewPtrFetchRequest()
-	q.Version = followVersion
+	q.Version = fetchVersion
 	q.ReplicaState.ID, q.ReplicaState.Epoch = int32(s.Node.NodeID), int64(s.BrokerEpoch())
 	q.MaxWaitMillis, q.MinBytes = int32(f.maxWaitMs()), f.sizes.MinBytes
 	q.MaxBytes = int32(f.peer.ResponseBytes(int(f.sizes.ResponseBytes)))
-	f.session.ask(q, asked)
+	f.session.buildRequest(q, requested)
 	return q
 }

@@ -18,68 +18,68 @@ import (
 // TruncationEvent is the trace event of a truncation, with the partition and the new end offset.
 const TruncationEvent = "log is cut"
 
-// take takes in an answer, and waits until what came is on disk. It reports false if the leader is
+// applyResponse takes in an answer, and waits until what came is on disk. It reports false if the leader is
 // to be left alone for a moment.
-func (f *fetcher) take(t *task.Task, answer *kmsg.FetchResponse) bool {
-	s, fine := f.manager, true
+func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool {
+	s, succeeded := f.manager, true
 	var grown []fetched
 	received := 0
-	for i := range answer.Topics {
-		topic := &answer.Topics[i]
+	for i := range response.Topics {
+		topic := &response.Topics[i]
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
 			first := received == 0
 			received += len(p.RecordBatches)
 			id := kafka.TopicPartition{Topic: topic.TopicID, Partition: kafka.Partition(p.Partition)}
-			host, from := s.get(id), f.session.of(id)
+			hosted, from := s.get(id), f.session.of(id)
 			if from == nil {
 				continue
 			}
-			if host == nil {
-				from.passOver()
+			if hosted == nil {
+				from.invalidate()
 				continue
 			}
-			one := fetched{f, host, from, p, first}
-			if err := one.take(t); errors.Is(err, errLeaderBusy) {
-				fine = false
+			item := fetched{f, hosted, from, p, first}
+			if err := item.apply(t); errors.Is(err, errLeaderBusy) {
+				succeeded = false
 			} else if err != nil {
-				from.passOver()
-				s.followFailed(host, err)
+				from.invalidate()
+				s.applyFailed(hosted, err)
 			} else if len(p.RecordBatches) > 0 {
-				grown = append(grown, one)
+				grown = append(grown, item)
 			} else if p.DivergingEpoch.Epoch < 0 {
 				// Else the log was cut, and may still part from the leader's: that knows no epochs from
 				// before its beginning.
-				host.Followed(kafka.Offset(p.HighWatermark))
+				hosted.Followed(kafka.Offset(p.HighWatermark))
 			}
 		}
 	}
-	for _, one := range grown {
-		onDisk(t, []*partition{one.host})
-		if one.holds() {
-			one.host.Followed(kafka.Offset(one.answer.HighWatermark))
+	for _, item := range grown {
+		awaitFlushed(t, []*partition{item.hosted})
+		if item.isCurrent() {
+			item.hosted.Followed(kafka.Offset(item.response.HighWatermark))
 		} else {
-			one.asked.passOver()
+			item.requested.invalidate()
 		}
 	}
-	return fine
+	return succeeded
 }
 
-// followFailed handles an error in applying a response. Only a failure of this node's own disk
+// applyFailed handles an error in applying a response. Only a failure of this node's own disk
 // stops the node.
-func (s *Manager) followFailed(host *partition, err error) {
+func (s *Manager) applyFailed(hosted *partition, err error) {
 	switch {
-	case host.Retired || errors.Is(err, log.ErrClosed):
+	case hosted.Retired || errors.Is(err, log.ErrClosed):
 	case errors.Is(err, errLeaderStorage):
-		host.pauseFetching()
+		hosted.pauseFetching()
 	case errors.Is(err, errBadResponse), errors.Is(err, log.ErrBadFollow),
 		errors.Is(err, journal.ErrTooLarge):
-		host.rejectResponse(err)
-	case errors.Is(err, log.ErrCorrupt) && host.Log.Failed() == nil:
-		host.readFailed(err) // the truncation is retried after the repair
-		host.pauseFetching()
+		hosted.rejectResponse(err)
+	case errors.Is(err, log.ErrCorrupt) && hosted.Log.Failed() == nil:
+		hosted.readFailed(err) // the truncation is retried after the repair
+		hosted.pauseFetching()
 	default:
-		s.DiskFailed(fmt.Errorf("follow %s-%d: %w", host.Topic, host.Partition.Partition, err))
+		s.DiskFailed(fmt.Errorf("follow %s-%d: %w", hosted.Topic, hosted.Partition.Partition, err))
 	}
 }
 
@@ -91,46 +91,46 @@ var errLeaderStorage = errors.New("the leader cannot read its log")
 
 // fetched is what a leader has answered about one partition.
 type fetched struct {
-	fetcher *fetcher
-	host    *partition
-	asked   *followAsked
-	answer  *kmsg.FetchResponseTopicPartition
+	fetcher   *fetcher
+	hosted    *partition
+	requested *fetchState
+	response  *kmsg.FetchResponseTopicPartition
 	// first is set if no partition before it in the response has records.
 	first bool
 }
 
-// holds reports whether the answer is still about this log: it ends where it did, and the leader is
+// isCurrent reports whether the answer is still about this log: it ends where it did, and the leader is
 // the same (KAFKA-18991).
-func (f *fetched) holds() bool {
-	h := f.host
-	return !h.Retired && h.Role() == replica.Follower && h.Epoch() == f.asked.leaderEpoch
+func (f *fetched) isCurrent() bool {
+	h := f.hosted
+	return !h.Retired && h.Role() == replica.Follower && h.Epoch() == f.requested.leaderEpoch
 }
 
-func (f *fetched) take(t *task.Task) error {
-	h := f.host
-	if !f.holds() || h.lacks() != f.asked.offset {
-		f.asked.passOver()
+func (f *fetched) apply(t *task.Task) error {
+	h := f.hosted
+	if !f.isCurrent() || h.fetchOffset() != f.requested.offset {
+		f.requested.invalidate()
 		return nil
 	}
-	switch code := kafka.ErrorCode(f.answer.ErrorCode); {
+	switch code := kafka.ErrorCode(f.response.ErrorCode); {
 	case code == kafka.ErrOffsetOutOfRange:
-		return f.restart(t)
+		return f.resetToLeaderStart(t)
 	case code == kafka.ErrKafkaStorageError:
 		return errLeaderStorage
 	case code != kafka.None:
 		return errLeaderBusy
-	case f.answer.DivergingEpoch.Epoch >= 0 && f.answer.DivergingEpoch.EndOffset < 0:
-		return badResponse("the logs diverge at offset %d", f.answer.DivergingEpoch.EndOffset)
-	case f.answer.DivergingEpoch.Epoch >= 0:
-		f.asked.passOver() // where the leader's log begins, for one
+	case f.response.DivergingEpoch.Epoch >= 0 && f.response.DivergingEpoch.EndOffset < 0:
+		return badResponse("the logs diverge at offset %d", f.response.DivergingEpoch.EndOffset)
+	case f.response.DivergingEpoch.Epoch >= 0:
+		f.requested.invalidate() // where the leader's log begins, for one
 		return f.truncate(t)
 	}
-	h.takesIn(int64(len(f.answer.RecordBatches)))
-	if err := f.append(t); err != nil || !f.holds() {
-		f.asked.passOver()
+	h.recordReceived(int64(len(f.response.RecordBatches)))
+	if err := f.append(t); err != nil || !f.isCurrent() {
+		f.requested.invalidate()
 		return err
 	}
-	if start := kafka.Offset(f.answer.LogStartOffset); start > h.Log.LogStartOffset() {
+	if start := kafka.Offset(f.response.LogStartOffset); start > h.Log.LogStartOffset() {
 		err := h.Log.DeleteRecords(min(start, h.Log.LogEndOffset()))
 		h.LogCut()
 		return err
@@ -141,15 +141,15 @@ func (f *fetched) take(t *task.Task) error {
 // append appends the leader's batches as they are. One of a later epoch than was asked about is of
 // another leader, and what comes before it may have been cut off there (KAFKA-18723).
 func (f *fetched) append(t *task.Task) error {
-	h, s := f.host, f.fetcher.manager
+	h, s := f.hosted, f.fetcher.manager
 	if h.savesSpace() {
-		f.asked.passOver()
+		f.requested.invalidate()
 		return nil
 	}
-	for rest := f.answer.RecordBatches; len(rest) > 0; {
+	for rest := f.response.RecordBatches; len(rest) > 0; {
 		b, more, err := batch.Next(rest)
 		if errors.Is(err, batch.ErrShort) {
-			if f.first && len(rest) == len(f.answer.RecordBatches) {
+			if f.first && len(rest) == len(f.response.RecordBatches) {
 				return badResponse("the first batch is incomplete") // KIP-74
 			}
 			return nil // the last one did not fit
@@ -160,16 +160,16 @@ func (f *fetched) append(t *task.Task) error {
 		if err != nil {
 			return badResponse("%v", err)
 		}
-		if b.LeaderEpoch() > f.asked.leaderEpoch {
+		if b.LeaderEpoch() > f.requested.leaderEpoch {
 			return badResponse("a batch has the future leader epoch %d", b.LeaderEpoch())
 		}
 		if err := f.checkHeader(b, more); err != nil {
 			return err
 		}
-		end, start := h.Log.LogEndOffset(), kafka.Offset(f.answer.LogStartOffset)
+		end, start := h.Log.LogEndOffset(), kafka.Offset(f.response.LogStartOffset)
 		if b.BaseOffset() < end && max(start, h.Log.LogStartOffset()) >= end {
 			// This log ends within the batch, and has nothing that the leader has. Discard it.
-			return f.beginAt(t, b.BaseOffset(), max(start, b.BaseOffset()))
+			return f.resetLog(t, b.BaseOffset(), max(start, b.BaseOffset()))
 		}
 		if ok, err := f.admit(t, b); !ok {
 			return err
@@ -178,7 +178,7 @@ func (f *fetched) append(t *task.Task) error {
 			if err = s.store.Journal.AwaitReady(t, len(b), kafka.Never); err != nil {
 				return err
 			}
-			if !f.holds() {
+			if !f.isCurrent() {
 				return nil
 			}
 			err = h.Log.AppendFetched(b)
@@ -197,10 +197,10 @@ func (f *fetched) append(t *task.Task) error {
 // truncate cuts off what the leader does not have: from where its epoch ends, or where that of this
 // log does, whichever comes first. Source: KIP-101, KIP-279.
 func (f *fetched) truncate(t *task.Task) error {
-	h := f.host
-	theirs := kafka.LeaderEpoch(f.answer.DivergingEpoch.Epoch)
-	to := min(kafka.Offset(f.answer.DivergingEpoch.EndOffset), h.Log.LogEndOffset())
-	if _, end := h.Log.EndOffsetForEpoch(theirs); end != kafka.NoOffset {
+	h := f.hosted
+	leaderEpoch := kafka.LeaderEpoch(f.response.DivergingEpoch.Epoch)
+	to := min(kafka.Offset(f.response.DivergingEpoch.EndOffset), h.Log.LogEndOffset())
+	if _, end := h.Log.EndOffsetForEpoch(leaderEpoch); end != kafka.NoOffset {
 		to = min(to, end)
 	}
 	h.manager.World.Log.Warn("truncating records that the leader does not have", "topic", h.Topic,
@@ -208,7 +208,7 @@ func (f *fetched) truncate(t *task.Task) error {
 		"from", h.Log.LogEndOffset(), "to", to,
 		"note", "none was acknowledged with acks=all, unless the leader election was unclean")
 	if to < h.Log.LogStartOffset() {
-		return f.beginAt(t, to, to) // what was deleted here is not what the leader has there
+		return f.resetLog(t, to, to) // what was deleted here is not what the leader has there
 	}
 	if f.cannotTruncate(to) {
 		return f.replicateAgain(t, "it diverges from the leader's log within compacted offsets")
@@ -221,6 +221,7 @@ func (f *fetched) truncate(t *task.Task) error {
 		return err
 	}
 	h.LogCut()
-	f.fetcher.manager.World.Trace.Event(TruncationEvent, h.Topic, int64(h.Partition.Partition), int64(to))
+	f.fetcher.manager.World.Trace.Event(TruncationEvent, h.Topic, int64(h.Partition.Partition),
+		int64(to))
 	return nil
 }

@@ -30,7 +30,7 @@ const ExpiredEndTag = 10_000
 
 // admit applies the second rule to the next fetched batch, and reports whether to append it.
 func (f *fetched) admit(t *task.Task, b batch.Batch) (bool, error) {
-	l, epoch := f.host.Log, f.asked.leaderEpoch
+	l, epoch := f.hosted.Log, f.requested.leaderEpoch
 	if l.LogStartOffset() >= l.LogEndOffset() && l.OpenTransactions() == 0 {
 		l.MarkVerified(epoch) // nothing here waits for a tombstone or a marker
 	}
@@ -38,7 +38,7 @@ func (f *fetched) admit(t *task.Task, b batch.Batch) (bool, error) {
 		return true, nil
 	}
 	expiredEnd, ok := f.leaderExpiredEnd(t)
-	if !ok || !f.holds() {
+	if !ok || !f.isCurrent() {
 		return false, errLeaderBusy
 	}
 	if expiredEnd > l.LogEndOffset() {
@@ -52,21 +52,22 @@ func (f *fetched) admit(t *task.Task, b batch.Batch) (bool, error) {
 // expired anything.
 func (f *fetched) leaderExpiredEnd(t *task.Task) (end kafka.Offset, ok bool) {
 	p := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
-	p.Partition = int32(f.host.Partition.Partition)
-	p.CurrentLeaderEpoch, p.LeaderEpoch = int32(f.asked.leaderEpoch), int32(f.asked.leaderEpoch)
+	p.Partition = int32(f.hosted.Partition.Partition)
+	p.CurrentLeaderEpoch, p.LeaderEpoch = int32(f.requested.leaderEpoch),
+		int32(f.requested.leaderEpoch)
 	p.UnknownTags.Set(ExpiredEndTag, nil)
 	q := kmsg.NewPtrOffsetForLeaderEpochRequest()
 	q.Version, q.ReplicaID = 4, int32(f.fetcher.manager.Node.NodeID)
-	q.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: f.host.Topic,
+	q.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: f.hosted.Topic,
 		Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{p}}}
-	response, err := f.fetcher.peer.Ask(t, q, t.Now().Plus(followPatience))
-	answer, _ := response.(*kmsg.OffsetForLeaderEpochResponse)
-	if err != nil || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 ||
-		answer.Topics[0].Partitions[0].ErrorCode != 0 {
+	response, err := f.fetcher.peer.Ask(t, q, t.Now().Plus(fetchTimeout))
+	result, _ := response.(*kmsg.OffsetForLeaderEpochResponse)
+	if err != nil || len(result.Topics) != 1 || len(result.Topics[0].Partitions) != 1 ||
+		result.Topics[0].Partitions[0].ErrorCode != 0 {
 		return 0, false
 	}
 	end = math.MaxInt64
-	answer.Topics[0].Partitions[0].UnknownTags.Each(func(tag uint32, value []byte) {
+	result.Topics[0].Partitions[0].UnknownTags.Each(func(tag uint32, value []byte) {
 		if tag == ExpiredEndTag && len(value) == 8 {
 			end = kafka.Offset(binary.BigEndian.Uint64(value))
 		}
@@ -77,18 +78,18 @@ func (f *fetched) leaderExpiredEnd(t *task.Task) (end kafka.Offset, ok bool) {
 // replicateAgain discards the log. It restarts at offset 0 and not at the leader's log start, where
 // it would keep the transactions that were open there.
 func (f *fetched) replicateAgain(t *task.Task, reason string) error {
-	h := f.host
+	h := f.hosted
 	h.manager.World.Log.Warn("re-replicating a compacted log", "topic", h.Topic,
 		"partition", h.Partition.Partition, "leader", h.Leader(), "offset", h.Log.LogEndOffset(),
 		"reason", reason)
-	f.asked.passOver()
-	return f.beginAt(t, 0, 0)
+	f.requested.invalidate()
+	return f.resetLog(t, 0, 0)
 }
 
 // cannotTruncate reports whether truncating to an offset would not restore a prefix of the leader's
 // log. After an unclean election the truncated records may have replaced earlier ones. After
 // divergesInGap no committed record would remain.
 func (f *fetched) cannotTruncate(to kafka.Offset) bool {
-	return to < f.host.Log.CompactedEndOffset() ||
-		to < f.host.HighWatermark() && to == kafka.Offset(f.answer.LogStartOffset)
+	return to < f.hosted.Log.CompactedEndOffset() ||
+		to < f.hosted.HighWatermark() && to == kafka.Offset(f.response.LogStartOffset)
 }

@@ -9,20 +9,20 @@ import (
 	"odradek/core/task"
 )
 
-// restart has the log go on where the leader's begins: what is between is gone there. That may be
+// resetToLeaderStart has the log go on where the leader's begins: what is between is gone there. That may be
 // within a batch, which comes whole, so the log begins with the batch.
-func (f *fetched) restart(t *task.Task) error {
+func (f *fetched) resetToLeaderStart(t *task.Task) error {
 	from, start, ok := f.leaderStart(t)
-	if !ok || !f.holds() {
+	if !ok || !f.isCurrent() {
 		return errLeaderBusy
 	}
-	return f.beginAt(t, start, from)
+	return f.resetLog(t, start, from)
 }
 
-// beginAt empties the log, and has it go on at an offset. The leader is asked from another on,
+// resetLog empties the log, and has it go on at an offset. The leader is asked from another on,
 // which may be later in the same batch.
-func (f *fetched) beginAt(t *task.Task, start, from kafka.Offset) error {
-	h := f.host
+func (f *fetched) resetLog(t *task.Task, start, from kafka.Offset) error {
+	h := f.hosted
 	h.manager.World.Log.Info("discarding the local log to follow the leader", "topic", h.Topic,
 		"partition", h.Partition.Partition, "offset", start)
 	if start < 0 {
@@ -40,9 +40,9 @@ func (f *fetched) beginAt(t *task.Task, start, from kafka.Offset) error {
 	return err
 }
 
-// lacks is the offset from which on a follower asks: behind its log, or where the leader's begins,
+// fetchOffset is the offset from which on a follower asks: behind its log, or where the leader's begins,
 // if that is within the batch that comes next.
-func (h *partition) lacks() kafka.Offset { return max(h.Log.LogEndOffset(), h.leaderStart) }
+func (h *partition) fetchOffset() kafka.Offset { return max(h.Log.LogEndOffset(), h.leaderStart) }
 
 // leaderStart is where the leader's log begins, and the batch that has this offset, if there is
 // one.
@@ -50,17 +50,17 @@ func (f *fetched) leaderStart(t *task.Task) (start, base kafka.Offset, ok bool) 
 	q := kmsg.NewPtrListOffsetsRequest()
 	q.Version, q.ReplicaID = 6, int32(f.fetcher.manager.Node.NodeID)
 	topic, p := kmsg.NewListOffsetsRequestTopic(), kmsg.NewListOffsetsRequestTopicPartition()
-	topic.Topic, p.Partition = f.host.Topic, int32(f.host.Partition.Partition)
-	p.CurrentLeaderEpoch, p.Timestamp = int32(f.asked.leaderEpoch), int64(kafka.EarliestTimestamp)
+	topic.Topic, p.Partition = f.hosted.Topic, int32(f.hosted.Partition.Partition)
+	p.CurrentLeaderEpoch, p.Timestamp = int32(f.requested.leaderEpoch), int64(kafka.EarliestTimestamp)
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
-	response, err := f.fetcher.peer.Ask(t, q, t.Now().Plus(followPatience))
-	answer, _ := response.(*kmsg.ListOffsetsResponse)
-	if err != nil || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 ||
-		answer.Topics[0].Partitions[0].ErrorCode != 0 {
+	response, err := f.fetcher.peer.Ask(t, q, t.Now().Plus(fetchTimeout))
+	result, _ := response.(*kmsg.ListOffsetsResponse)
+	if err != nil || len(result.Topics) != 1 || len(result.Topics[0].Partitions) != 1 ||
+		result.Topics[0].Partitions[0].ErrorCode != 0 {
 		return 0, 0, false
 	}
-	start = kafka.Offset(answer.Topics[0].Partitions[0].Offset)
+	start = kafka.Offset(result.Topics[0].Partitions[0].Offset)
 	base, ok = f.baseAt(t, start)
 	return start, min(start, base), ok
 }
@@ -69,21 +69,22 @@ func (f *fetched) leaderStart(t *task.Task) (start, base kafka.Offset, ok bool) 
 // follower would say that it has everything before.
 func (f *fetched) baseAt(t *task.Task, offset kafka.Offset) (kafka.Offset, bool) {
 	q := kmsg.NewPtrFetchRequest()
-	q.Version, q.SessionEpoch, q.MaxBytes = followVersion, -1, 1
+	q.Version, q.SessionEpoch, q.MaxBytes = fetchVersion, -1, 1
 	p := kmsg.NewFetchRequestTopicPartition()
-	p.Partition, p.CurrentLeaderEpoch = int32(f.host.Partition.Partition), int32(f.asked.leaderEpoch)
+	p.Partition, p.CurrentLeaderEpoch = int32(f.hosted.Partition.Partition),
+		int32(f.requested.leaderEpoch)
 	p.FetchOffset, p.PartitionMaxBytes = int64(offset), 1
 	topic := kmsg.NewFetchRequestTopic()
-	topic.TopicID = f.host.Partition.Topic
+	topic.TopicID = f.hosted.Partition.Topic
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
-	response, err := f.fetcher.peer.Ask(t, q, t.Now().Plus(followPatience))
-	answer, _ := response.(*kmsg.FetchResponse)
-	if err != nil || answer.ErrorCode != 0 || len(answer.Topics) != 1 ||
-		len(answer.Topics[0].Partitions) != 1 || answer.Topics[0].Partitions[0].ErrorCode != 0 {
+	response, err := f.fetcher.peer.Ask(t, q, t.Now().Plus(fetchTimeout))
+	result, _ := response.(*kmsg.FetchResponse)
+	if err != nil || result.ErrorCode != 0 || len(result.Topics) != 1 ||
+		len(result.Topics[0].Partitions) != 1 || result.Topics[0].Partitions[0].ErrorCode != 0 {
 		return 0, false
 	}
-	b, _, err := batch.Next(answer.Topics[0].Partitions[0].RecordBatches)
+	b, _, err := batch.Next(result.Topics[0].Partitions[0].RecordBatches)
 	if err != nil {
 		return offset, true // none is known to be committed; see append
 	}

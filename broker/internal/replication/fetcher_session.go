@@ -8,18 +8,18 @@ import (
 	"odradek/core/kafka"
 )
 
-// followSession is a fetcher's half of a fetch session (KIP-227): the leader remembers what it was
+// fetchSession is a fetcher's half of a fetch session (KIP-227): the leader remembers what it was
 // asked, and both name only the partitions of which something has changed. So a fetch costs little
 // when there are thousands of partitions and few of them grow.
-type followSession struct {
+type fetchSession struct {
 	// id is the leader's; 0 while there is no session. epoch counts the requests in it.
 	id, epoch int32
-	// asked is what the leader was asked last, by partition.
-	asked []followAsked
+	// requested is what the leader was asked last, by partition.
+	requested []fetchState
 }
 
-// followAsked is what is asked of one partition.
-type followAsked struct {
+// fetchState is what is asked of one partition.
+type fetchState struct {
 	partition        kafka.TopicPartition
 	leaderEpoch      kafka.LeaderEpoch
 	offset, logStart kafka.Offset
@@ -27,9 +27,9 @@ type followAsked struct {
 	bytesMax         int32
 }
 
-// asks is what to ask the leader of a partition.
-func (h *partition) asks() followAsked {
-	a := followAsked{partition: h.Partition, leaderEpoch: h.Epoch(), offset: h.lacks(),
+// fetchState is what to ask the leader of a partition.
+func (h *partition) fetchState() fetchState {
+	a := fetchState{partition: h.Partition, leaderEpoch: h.Epoch(), offset: h.fetchOffset(),
 		logStart: h.Log.FlushedStartOffset(), lastFetchedEpoch: kafka.NoLeaderEpoch,
 		bytesMax: int32(h.manager.Node.Cluster.FetchBytes)}
 	if end := h.Log.LogEndOffset(); end > 0 {
@@ -40,29 +40,29 @@ func (h *partition) asks() followAsked {
 	return a
 }
 
-// ask puts into a request what the leader doesn't know yet of all that is asked, which is in order.
-func (s *followSession) ask(q *kmsg.FetchRequest, asked []followAsked) {
-	before := s.asked
-	s.asked = asked
+// buildRequest puts into a request what the leader doesn't know yet of all that is asked, which is in order.
+func (s *fetchSession) buildRequest(q *kmsg.FetchRequest, requested []fetchState) {
+	before := s.requested
+	s.requested = requested
 	q.SessionID, q.SessionEpoch = s.id, s.epoch
 	if s.id != 0 {
 		s.addChanges(q, before)
 		return
 	}
 	q.SessionEpoch, s.epoch = 0, 0
-	for i := range s.asked {
-		s.asked[i].addTo(q)
+	for i := range s.requested {
+		s.requested[i].addTo(q)
 	}
 }
 
-// passOver takes note that not all was taken in that the leader has told of a partition: naming it
+// invalidate takes note that not all was taken in that the leader has told of a partition: naming it
 // again has the leader tell it again.
-func (a *followAsked) passOver() { a.offset = kafka.NoOffset }
+func (a *fetchState) invalidate() { a.offset = kafka.NoOffset }
 
 // addChanges names what has changed since the last request.
-func (s *followSession) addChanges(q *kmsg.FetchRequest, before []followAsked) {
-	for i := range s.asked {
-		now := &s.asked[i]
+func (s *fetchSession) addChanges(q *kmsg.FetchRequest, before []fetchState) {
+	for i := range s.requested {
+		now := &s.requested[i]
 		for len(before) > 0 && before[0].partition.Compare(now.partition) < 0 {
 			forget(q, before[0].partition)
 			before = before[1:]
@@ -80,7 +80,7 @@ func (s *followSession) addChanges(q *kmsg.FetchRequest, before []followAsked) {
 	}
 }
 
-func (a *followAsked) addTo(q *kmsg.FetchRequest) {
+func (a *fetchState) addTo(q *kmsg.FetchRequest) {
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.Partition, p.CurrentLeaderEpoch = int32(a.partition.Partition), int32(a.leaderEpoch)
 	p.FetchOffset, p.LogStartOffset = int64(a.offset), int64(a.logStart)
@@ -105,14 +105,14 @@ func forget(q *kmsg.FetchRequest, id kafka.TopicPartition) {
 	topic.Partitions = append(topic.Partitions, int32(id.Partition))
 }
 
-// answered takes in the leader's answer, nil if none came. It reports whether that is one: whoever
+// handleResponse takes in the leader's answer, nil if none came. It reports whether that is one: whoever
 // has lost the session, or has no room for one, is asked for everything again.
-func (s *followSession) answered(answer *kmsg.FetchResponse) bool {
-	if answer == nil || answer.ErrorCode != 0 || answer.SessionID == 0 {
+func (s *fetchSession) handleResponse(response *kmsg.FetchResponse) bool {
+	if response == nil || response.ErrorCode != 0 || response.SessionID == 0 {
 		s.id, s.epoch = 0, 0
-		return answer != nil && answer.ErrorCode == 0
+		return response != nil && response.ErrorCode == 0
 	}
-	s.id = answer.SessionID
+	s.id = response.SessionID
 	if s.epoch++; s.epoch < 0 {
 		s.epoch = 1
 	}
@@ -120,11 +120,11 @@ func (s *followSession) answered(answer *kmsg.FetchResponse) bool {
 }
 
 // of is what the leader was asked of a partition; nil for nothing.
-func (s *followSession) of(id kafka.TopicPartition) *followAsked {
-	at, found := slices.BinarySearchFunc(s.asked, id,
-		func(a followAsked, id kafka.TopicPartition) int { return a.partition.Compare(id) })
+func (s *fetchSession) of(id kafka.TopicPartition) *fetchState {
+	at, found := slices.BinarySearchFunc(s.requested, id,
+		func(a fetchState, id kafka.TopicPartition) int { return a.partition.Compare(id) })
 	if !found {
 		return nil
 	}
-	return &s.asked[at]
+	return &s.requested[at]
 }

@@ -13,15 +13,15 @@ import (
 	"odradek/core/kafka"
 )
 
-// leaderOfSessions is a leader as far as fetch sessions go.
-type leaderOfSessions struct {
+// fakeLeader is a leader as far as fetch sessions go.
+type fakeLeader struct {
 	cache *fetchsession.Cache
 	next  uint64
 }
 
-// take takes in a request as fetch.openSession does, and lists what it asks for.
-func (l *leaderOfSessions) take(q *kmsg.FetchRequest) (*kmsg.FetchResponse, []followAsked) {
-	answer := kmsg.NewPtrFetchResponse()
+// handle takes in a request as fetch.openSession does, and lists what it asks for.
+func (l *fakeLeader) handle(q *kmsg.FetchRequest) (*kmsg.FetchResponse, []fetchState) {
+	response := kmsg.NewPtrFetchResponse()
 	var session *fetchsession.Session
 	if q.SessionEpoch == fetchsession.InitialEpoch {
 		l.cache.Remove(q.SessionID)
@@ -29,8 +29,8 @@ func (l *leaderOfSessions) take(q *kmsg.FetchRequest) (*kmsg.FetchResponse, []fo
 	} else {
 		var code kafka.ErrorCode
 		session, code = l.cache.Find(0, q.SessionID, q.SessionEpoch, true)
-		if answer.ErrorCode = int16(code); code != kafka.None {
-			return answer, nil
+		if response.ErrorCode = int16(code); code != kafka.None {
+			return response, nil
 		}
 	}
 	for _, topic := range q.Topics {
@@ -46,15 +46,15 @@ func (l *leaderOfSessions) take(q *kmsg.FetchRequest) (*kmsg.FetchResponse, []fo
 			l.cache.Forget(session, keyOf(topic.TopicID, p))
 		}
 	}
-	answer.SessionID = session.ID()
-	var known []followAsked
+	response.SessionID = session.ID()
+	var known []fetchState
 	for p := session.First(); p != nil; p = p.Next() {
 		id := kafka.TopicPartition{Topic: p.Topic, Partition: p.Partition}
-		known = append(known, followAsked{id, p.CurrentLeaderEpoch, p.Offset, p.LogStartOffset,
+		known = append(known, fetchState{id, p.CurrentLeaderEpoch, p.Offset, p.LogStartOffset,
 			p.LastFetchedEpoch, p.BytesMax})
 	}
-	slices.SortFunc(known, func(a, b followAsked) int { return a.partition.Compare(b.partition) })
-	return answer, known
+	slices.SortFunc(known, func(a, b fetchState) int { return a.partition.Compare(b.partition) })
+	return response, known
 }
 
 func keyOf(topic [16]byte, partition int32) fetchsession.Key {
@@ -62,39 +62,39 @@ func keyOf(topic [16]byte, partition int32) fetchsession.Key {
 }
 
 // Whatever a follower asks for next, and whatever gets lost on the way, the leader knows all of it.
-func TestLeadersKnowWhatFollowersAskFor(t *testing.T) {
+func TestFetchSessionStaysInSync(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		leader, follower := leaderOfSessions{cache: fetchsession.NewCache(1000)}, followSession{}
+		leader, follower := fakeLeader{cache: fetchsession.NewCache(1000)}, fetchSession{}
 		small := rapid.Int64Range(0, 2)
 		for range rapid.IntRange(1, 30).Draw(t, "requests") {
-			var asked []followAsked
+			var requested []fetchState
 			for topic := range byte(3) {
 				for p := range kafka.Partition(3) {
 					if small.Draw(t, "has") == 0 {
 						continue
 					}
-					asked = append(asked, followAsked{
+					requested = append(requested, fetchState{
 						partition:   kafka.TopicPartition{Topic: kafka.TopicID{topic}, Partition: p},
 						leaderEpoch: kafka.LeaderEpoch(small.Draw(t, "epoch") / 2),
 						offset:      kafka.Offset(small.Draw(t, "offset"))})
 				}
 			}
 			q := kmsg.NewPtrFetchRequest()
-			follower.ask(q, asked)
-			answer, known := leader.take(q)
-			if answer.ErrorCode == 0 {
-				if diff := cmp.Diff(asked, known, cmp.AllowUnexported(followAsked{}),
+			follower.buildRequest(q, requested)
+			response, known := leader.handle(q)
+			if response.ErrorCode == 0 {
+				if diff := cmp.Diff(requested, known, cmp.AllowUnexported(fetchState{}),
 					cmpopts.EquateEmpty()); diff != "" {
 					t.Fatal(diff)
 				}
 			}
 			switch rapid.IntRange(0, 9).Draw(t, "fate") {
 			case 0:
-				answer = nil // it was lost
+				response = nil // it was lost
 			case 1:
-				leader.cache.Remove(answer.SessionID) // the next one is in vain
+				leader.cache.Remove(response.SessionID) // the next one is in vain
 			}
-			if follower.answered(answer) != (answer != nil && answer.ErrorCode == 0) {
+			if follower.handleResponse(response) != (response != nil && response.ErrorCode == 0) {
 				t.Fatal("an answer is taken for none, or none for one")
 			}
 		}

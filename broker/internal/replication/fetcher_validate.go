@@ -46,9 +46,9 @@ func (h *partition) isPaused() bool {
 // checkHeader checks the fields of a fetched batch that its CRC does not cover. rest is the
 // remainder of the response.
 func (f *fetched) checkHeader(b batch.Batch, rest []byte) error {
-	l := f.host.Log
+	l := f.hosted.Log
 	base, end := b.BaseOffset(), l.LogEndOffset()
-	gap := base > max(end, f.asked.offset)
+	gap := base > max(end, f.requested.offset)
 	last := kafka.NoLeaderEpoch
 	if end > l.LogStartOffset() {
 		last = l.EpochAt(end - 1)
@@ -56,7 +56,7 @@ func (f *fetched) checkHeader(b batch.Batch, rest []byte) error {
 	switch {
 	case base < 0 || b.NextOffset() <= max(base, end):
 		return badResponse("a batch has base offset %d", base)
-	case gap && !f.host.Rules.CompactedTopic && int64(base) > f.answer.HighWatermark:
+	case gap && !f.hosted.Rules.CompactedTopic && int64(base) > f.response.HighWatermark:
 		return badResponse("a batch at offset %d leaves a gap above the high watermark", base)
 	case b.LeaderEpoch() < last && b.LeaderEpoch() != kafka.NoLeaderEpoch:
 		return badResponse("leader epoch %d follows epoch %d", b.LeaderEpoch(), last)

@@ -26,9 +26,9 @@ func (f *fetcher) maxWaitMs() int64 {
 		return cluster.FetchWaitMs
 	}
 	ends, uncommitted := kafka.Offset(0), false
-	for _, host := range f.followed {
-		ends += host.Log.LogEndOffset()
-		uncommitted = uncommitted || host.HighWatermark() < host.Log.LogEndOffset()
+	for _, hosted := range f.followed {
+		ends += hosted.Log.LogEndOffset()
+		uncommitted = uncommitted || hosted.HighWatermark() < hosted.Log.LogEndOffset()
 	}
 	if !uncommitted {
 		return cluster.FetchWaitMs

@@ -20,30 +20,30 @@ import (
 
 const (
 	alterPartitionVersion = 3
-	// alterPause is how long to wait before a request that failed is made again.
-	alterPause = 50 * time.Millisecond
-	// alterPatience is how long its answer may take.
-	alterPatience = 5 * time.Second
-	// alteredMax is how many partitions it names at most: the controller decides them in one turn.
-	alteredMax = 10_000
+	// alterBackoff is how long to wait before a request that failed is made again.
+	alterBackoff = 50 * time.Millisecond
+	// alterTimeout is how long its answer may take.
+	alterTimeout = 5 * time.Second
+	// alterPartitionsMax is how many partitions it names at most: the controller decides them in one turn.
+	alterPartitionsMax = 10_000
 )
 
 // ISRChangeEvent is an event that simulations wait for: a leader asks for a change of who is in sync.
 const ISRChangeEvent = "who is in sync changes"
 
 // ScheduleISRCheck has the isr of a partition looked at: a follower may have caught up.
-func (s *Manager) ScheduleISRCheck(host *partitions.Hosted) {
-	if !s.of(host).lookedAt {
-		s.of(host).lookedAt = true
-		s.caughtUp = append(s.caughtUp, host)
-		s.isrMoved.Notify()
+func (s *Manager) ScheduleISRCheck(hosted *partitions.Hosted) {
+	if !s.of(hosted).isrCheckQueued {
+		s.of(hosted).isrCheckQueued = true
+		s.caughtUp = append(s.caughtUp, hosted)
+		s.isrCheckDue.Notify()
 	}
 }
 
 // mayJoin reports whether a broker's process may be in sync: it serves, and has no successor.
-func (s *Manager) mayJoin(id kafka.BrokerID, process kafka.BrokerEpoch) bool {
+func (s *Manager) mayJoin(id kafka.BrokerID, epoch kafka.BrokerEpoch) bool {
 	b := s.Image.Broker(id)
-	return b != nil && b.Active() && b.Epoch == process
+	return b != nil && b.Active() && b.Epoch == epoch
 }
 
 // ISRLoop asks for changes as long as the shard lives.
@@ -51,78 +51,78 @@ func (s *Manager) ISRLoop(t *task.Task) {
 	lag := kafka.Milliseconds(s.Node.Cluster.LagMs)
 	for all := t.Now().Plus(lag / 2); !s.Stopping; {
 		if len(s.caughtUp) == 0 {
-			_ = s.isrMoved.Wait(t, all, "a change of who is in sync") // either way there is something to do
+			_ = s.isrCheckDue.Wait(t, all, "a change of who is in sync") // either way there is something to do
 		}
-		hosts := s.caughtUp
+		candidates := s.caughtUp
 		s.caughtUp = nil
-		for _, host := range hosts {
-			s.of(host).lookedAt = false
+		for _, hosted := range candidates {
+			s.of(hosted).isrCheckQueued = false
 		}
 		if t.Now() >= all {
 			all = t.Now().Plus(lag / 2)
-			hosts = s.partitions.All()
+			candidates = s.partitions.All()
 		}
-		var asked []proposed
-		for i, host := range hosts {
+		var proposals []proposed
+		for i, hosted := range candidates {
 			if i%shard.PartitionsPerTurn == shard.PartitionsPerTurn-1 {
 				t.Yield()
 			}
-			if p := s.of(host).propose(s, t.Now(), lag); p != nil {
-				asked = append(asked, proposed{host, p})
+			if p := s.of(hosted).propose(s, t.Now(), lag); p != nil {
+				proposals = append(proposals, proposed{hosted, p})
 			}
 		}
 		members := 0
-		for _, one := range asked {
-			members = max(members, len(one.proposal.ISR))
+		for _, item := range proposals {
+			members = max(members, len(item.proposal.ISR))
 		}
-		for part := range slices.Chunk(asked, s.alteredAtOnce(members)) {
+		for part := range slices.Chunk(proposals, s.alterBatchSize(members)) {
 			if !s.propose(t, part) {
-				t.Sleep(alterPause)
+				t.Sleep(alterBackoff)
 			}
 		}
 	}
 }
 
-// alteredAtOnce is how many partitions one AlterPartition may name, with so many in sync for each.
+// alterBatchSize is how many partitions one AlterPartition may name, with so many in sync for each.
 // A partition takes two elements more: its own, and one for its topic.
-func (s *Manager) alteredAtOnce(members int) int {
-	return max(1, min(alteredMax, s.ElementsMax(wire.KeyAlterPartition)/(2+members)))
+func (s *Manager) alterBatchSize(members int) int {
+	return max(1, min(alterPartitionsMax, s.ElementsMax(wire.KeyAlterPartition)/(2+members)))
 }
 
 // proposed is a change that the controller is asked for.
 type proposed struct {
-	host     *partitions.Hosted
+	hosted   *partitions.Hosted
 	proposal *replica.Proposal
 }
 
 // propose asks for changes. It reports false if some have to be asked for again.
-func (s *Manager) propose(t *task.Task, asked []proposed) bool {
+func (s *Manager) propose(t *task.Task, proposals []proposed) bool {
 	q := kmsg.NewPtrAlterPartitionRequest()
 	q.Version, q.BrokerID = alterPartitionVersion, int32(s.Node.NodeID)
 	q.BrokerEpoch = int64(s.BrokerEpoch())
-	for _, one := range asked {
+	for _, item := range proposals {
 		p := kmsg.NewAlterPartitionRequestTopicPartition()
-		p.Partition, p.LeaderEpoch = int32(one.host.Partition.Partition), int32(one.proposal.Epoch)
-		p.PartitionEpoch = int32(one.proposal.Version)
-		for _, m := range one.proposal.ISR {
+		p.Partition, p.LeaderEpoch = int32(item.hosted.Partition.Partition), int32(item.proposal.Epoch)
+		p.PartitionEpoch = int32(item.proposal.Version)
+		for _, m := range item.proposal.ISR {
 			member := kmsg.NewAlterPartitionRequestTopicPartitionNewEpochISR()
 			member.BrokerID, member.BrokerEpoch = int32(m.ID), int64(m.Process)
 			p.NewEpochISR = append(p.NewEpochISR, member)
 		}
 		topic := kmsg.NewAlterPartitionRequestTopic()
-		topic.TopicID = one.host.Partition.Topic
+		topic.TopicID = item.hosted.Partition.Topic
 		topic.Partitions = append(topic.Partitions, p)
 		q.Topics = append(q.Topics, topic)
 	}
-	s.World.Trace.Event(ISRChangeEvent, "", int64(len(asked)), 0)
-	response := s.cluster.AlterPartition(t, q, alterPatience)
-	answer, ok := response.(*kmsg.AlterPartitionResponse)
-	fine := true
-	for i, one := range asked {
+	s.World.Trace.Event(ISRChangeEvent, "", int64(len(proposals)), 0)
+	response := s.cluster.AlterPartition(t, q, alterTimeout)
+	result, ok := response.(*kmsg.AlterPartitionResponse)
+	succeeded := true
+	for i, item := range proposals {
 		code := kafka.ErrNotController
-		if ok && answer.ErrorCode == 0 && i < len(answer.Topics) &&
-			len(answer.Topics[i].Partitions) == 1 {
-			code = kafka.ErrorCode(answer.Topics[i].Partitions[0].ErrorCode)
+		if ok && result.ErrorCode == 0 && i < len(result.Topics) &&
+			len(result.Topics[i].Partitions) == 1 {
+			code = kafka.ErrorCode(result.Topics[i].Partitions[0].ErrorCode)
 		}
 		switch code {
 		case kafka.None, kafka.ErrNewLeaderElected, kafka.ErrUnknownTopicID,
@@ -130,12 +130,12 @@ func (s *Manager) propose(t *task.Task, asked []proposed) bool {
 			kafka.ErrInvalidRequest:
 			// The metadata say, or are about to.
 		case kafka.ErrIneligibleReplica:
-			one.host.Refused(one.proposal)
+			item.hosted.Refused(item.proposal)
 		default:
-			one.host.Unanswered(one.proposal)
-			s.ScheduleISRCheck(one.host)
-			fine = false
+			item.hosted.Unanswered(item.proposal)
+			s.ScheduleISRCheck(item.hosted)
+			succeeded = false
 		}
 	}
-	return fine
+	return succeeded
 }

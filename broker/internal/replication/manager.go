@@ -44,12 +44,12 @@ type Manager struct {
 
 	// fetchers has one fetcher for each leader.
 	fetchers []*fetcher
-	// caughtUp are the partitions whose ISR needs a check; isrMoved signals an addition.
-	caughtUp []*partitions.Hosted
-	isrMoved task.Signal
-	// copiesIn and copiesOut are the follower and leader replication throttles.
-	copiesIn, copiesOut throttle
-	repairs             repairs
+	// caughtUp are the partitions whose ISR needs a check; isrCheckDue signals an addition.
+	caughtUp    []*partitions.Hosted
+	isrCheckDue task.Signal
+	// followerThrottle and leaderThrottle are the follower and leader replication throttles.
+	followerThrottle, leaderThrottle throttle
+	repairs                          repairs
 	// disqualifying are the corrupt replicas that are being reported to the controller.
 	disqualifying []kafka.TopicPartition
 	// reportsLogs is set while reportLogs runs.

@@ -12,8 +12,8 @@ type partition struct {
 	manager *Manager
 	// health is what is known about corruption; see repair.go.
 	health health
-	// lookedAt is set while the partition is among the shard's caughtUp.
-	lookedAt bool
+	// isrCheckQueued is set while the partition is among the shard's caughtUp.
+	isrCheckQueued bool
 	// followed is the leader epoch under which the partition is being fetched.
 	followed kafka.LeaderEpoch
 	// leaderStart is where the leader's log began when this one had to begin anew.

@@ -30,8 +30,8 @@ const (
 	repairPauseMin, repairPauseMax = 50 * time.Millisecond, 5 * time.Second
 	// patchAttempts is how often an overwrite is tried before re-replication is tried too.
 	patchAttempts = 5
-	// repairsAtATime bounds a shard's concurrent attempts, and so their memory and connections.
-	repairsAtATime = 4
+	// concurrentRepairsMax bounds a shard's concurrent attempts, and so their memory and connections.
+	concurrentRepairsMax = 4
 	// repairReminder is the interval at which corruption that remains is logged again.
 	repairReminder = 10 * time.Minute
 	// handOverPauseMax bounds the pause between two hand-overs of one replica. Without a pause,
@@ -65,7 +65,7 @@ type health struct {
 
 // repair is the state of a replica's repair task.
 type repair struct {
-	host *partition
+	hosted *partition
 	// pause is the time until the next attempt.
 	pause time.Duration
 	// from and end are the offsets to verify because a read failed. unreadable is the error if that
@@ -82,8 +82,8 @@ type repair struct {
 	handOverPause time.Duration
 }
 
-// damaged returns why some of this replica's records cannot be read, or nil.
-func (h *partition) damaged() error {
+// corruption returns why some of this replica's records cannot be read, or nil.
+func (h *partition) corruption() error {
 	if failed := h.Log.Failed(); errors.Is(failed, log.ErrCorrupt) {
 		return failed
 	}
@@ -102,7 +102,7 @@ func (h *partition) readFailed(err error) {
 	if !errors.Is(err, env.ErrIO) && !errors.Is(err, log.ErrCorrupt) {
 		return
 	}
-	if h.damaged() != nil {
+	if h.corruption() != nil {
 		err = nil
 	}
 	h.verified(0, h.Log.LogEndOffset(), err)
@@ -111,7 +111,7 @@ func (h *partition) readFailed(err error) {
 // verified handles the result of reading a range of offsets, and starts a repair if one is needed.
 func (h *partition) verified(from, end kafka.Offset, err error) {
 	failed := errors.Is(err, env.ErrIO) || storage.IsUnlocated(err)
-	if h.Retired || !failed && h.damaged() == nil {
+	if h.Retired || !failed && h.corruption() == nil {
 		return
 	}
 	if failed {
@@ -122,7 +122,7 @@ func (h *partition) verified(from, end kafka.Offset, err error) {
 	}
 	r := h.health.repair
 	if r == nil {
-		r = &repair{host: h, blockedAt: kafka.NoOffset, handOverEpoch: kafka.NoLeaderEpoch}
+		r = &repair{hosted: h, blockedAt: kafka.NoOffset, handOverEpoch: kafka.NoLeaderEpoch}
 		h.health.repair = r
 		h.manager.World.Loop.Spawn("repair a replica", r.run)
 	}
@@ -136,7 +136,7 @@ func (h *partition) verified(from, end kafka.Offset, err error) {
 // propose returns the ISR change that this replica requests, or nil.
 func (h *partition) propose(s *Manager, now kafka.Instant, lag time.Duration) *replica.Proposal {
 	r := h.health.repair
-	if r != nil && h.damaged() != nil &&
+	if r != nil && h.corruption() != nil &&
 		(now >= r.handOverAt || h.Epoch() == r.handOverEpoch || h.Log.Failed() != nil) {
 		if p := h.HandOver(); p != nil {
 			if h.Epoch() != r.handOverEpoch {
@@ -153,11 +153,11 @@ func (h *partition) propose(s *Manager, now kafka.Instant, lag time.Duration) *r
 }
 
 func (r *repair) ended() bool {
-	return r.host.Retired || r.host.manager.Stopping || r.host.manager.DiskError != nil
+	return r.hosted.Retired || r.hosted.manager.Stopping || r.hosted.manager.DiskError != nil
 }
 
 func (r *repair) run(t *task.Task) {
-	h, s := r.host, r.host.manager
+	h, s := r.hosted, r.hosted.manager
 	s.repairs.Pending++
 	r.pause = repairPauseMin
 	remindAt := t.Now()
@@ -165,7 +165,7 @@ func (r *repair) run(t *task.Task) {
 		remindAt = remindAt.Plus(repairPauseMax)
 	}
 	for attempt := 0; ; attempt++ {
-		for s.repairs.active == repairsAtATime {
+		for s.repairs.active == concurrentRepairsMax {
 			// Without a deadline the wait only ends by a notification.
 			_ = s.repairs.free.Wait(t, kafka.Never, "other repairs")
 		}
@@ -173,13 +173,13 @@ func (r *repair) run(t *task.Task) {
 		err := r.attempt(t, attempt)
 		s.repairs.active--
 		s.repairs.free.Notify()
-		if r.ended() || h.damaged() == nil && r.from >= r.end {
+		if r.ended() || h.corruption() == nil && r.from >= r.end {
 			break
 		}
-		if h.damaged() != nil && err != nil && t.Now() >= remindAt {
+		if h.corruption() != nil && err != nil && t.Now() >= remindAt {
 			remindAt = t.Now().Plus(repairReminder)
 			s.World.Log.Error("cannot repair a corrupt replica", h.LogAttrs(
-				"corruption", h.damaged(), "error", err, "remedy", r.remedy())...)
+				"corruption", h.corruption(), "error", err, "remedy", r.remedy())...)
 		}
 		t.Sleep(r.pause)
 		r.pause = min(2*r.pause, repairPauseMax)
@@ -192,10 +192,10 @@ var errNoPeer = errors.New("no other replica is available")
 
 // attempt tries once to repair everything that is known to be wrong.
 func (r *repair) attempt(t *task.Task, number int) error {
-	h, s := r.host, r.host.manager
+	h, s := r.hosted, r.hosted.manager
 	r.locate(t)
 	r.logNew()
-	if r.ended() || h.damaged() == nil {
+	if r.ended() || h.corruption() == nil {
 		return nil
 	}
 	if s.Node.Cluster == nil {
@@ -222,14 +222,14 @@ func (r *repair) attempt(t *task.Task, number int) error {
 // locate verifies the offsets at which a read has failed. An error that does not repeat needs no
 // repair.
 func (r *repair) locate(t *task.Task) {
-	l := r.host.Log
+	l := r.hosted.Log
 	for ; r.from < r.end && !r.ended() && l.Failed() == nil; t.Sleep(time.Millisecond) {
 		from := r.from
 		next, err := l.Verify(t, from, repairStepBytes)
 		switch {
 		case errors.Is(err, env.ErrIO) || errors.Is(err, log.ErrCorrupt):
 			if r.unreadable == nil {
-				r.host.manager.repairs.Found++
+				r.hosted.manager.repairs.Found++
 			}
 			r.unreadable = err
 			return
@@ -247,7 +247,7 @@ func (r *repair) locate(t *task.Task) {
 
 // logNew logs and counts the corrupt ranges that were found since the last call.
 func (r *repair) logNew() {
-	h, all := r.host, r.host.Log.Corruptions()
+	h, all := r.hosted, r.hosted.Log.Corruptions()
 	for _, c := range all {
 		if !slices.Contains(r.logged, c) {
 			h.manager.repairs.Found++
@@ -259,7 +259,7 @@ func (r *repair) logNew() {
 }
 
 func (r *repair) remedy() string {
-	h, text := r.host, "stop the node and restore the file from a backup"
+	h, text := r.hosted, "stop the node and restore the file from a backup"
 	if h.ReplicaCount > 1 {
 		text = "start a broker that has an intact replica, or " + text
 	}

@@ -34,11 +34,11 @@ const (
 // repairSource reads another broker's replica of a partition.
 type repairSource struct {
 	*peer.Peer
-	host *partition
+	hosted *partition
 }
 
 func (r *repair) source(id kafka.BrokerID) (repairSource, bool) {
-	s := r.host.manager
+	s := r.hosted.manager
 	b := s.Image.Broker(id)
 	if b == nil || b.Fenced || id == s.Node.NodeID || r.ended() {
 		return repairSource{}, false
@@ -49,12 +49,12 @@ func (r *repair) source(id kafka.BrokerID) (repairSource, bool) {
 	}
 	address := env.Address(config.JoinHostPort(at.Host, at.Port))
 	name := fmt.Sprintf("broker-%d-repair", s.Node.NodeID)
-	return repairSource{s.dialer.NewBrokerPeer(address, name), r.host}, true
+	return repairSource{s.dialer.NewBrokerPeer(address, name), r.hosted}, true
 }
 
 // patch overwrites a corrupt range with the first copy that fits.
 func (r *repair) patch(t *task.Task, c *log.Corruption) error {
-	h, s := r.host, r.host.manager
+	h, s := r.hosted, r.hosted.manager
 	p, err := s.Image.Partition(h.Partition), errNoPeer
 	if p == nil {
 		return err
@@ -90,7 +90,7 @@ func (r *repair) patch(t *task.Task, c *log.Corruption) error {
 // copiesOf fetches the peer's batches for the offsets of a corrupt range.
 func (p repairSource) copiesOf(t *task.Task, c *log.Corruption) (copies []batch.Batch, _ error) {
 	size := 0
-	for offset := max(c.Offset, p.host.Log.LogStartOffset()); offset < c.End; {
+	for offset := max(c.Offset, p.hosted.Log.LogStartOffset()); offset < c.End; {
 		batches, _, err := p.fetch(t, offset, max(c.Length, patchFetchBytesMin))
 		if err != nil {
 			return nil, err
@@ -114,23 +114,23 @@ func (p repairSource) copiesOf(t *task.Task, c *log.Corruption) (copies []batch.
 func (p repairSource) fetch(t *task.Task, offset kafka.Offset, bytesMax int64) (
 	batches []batch.Batch, highWatermark kafka.Offset, _ error) {
 	q := kmsg.NewPtrFetchRequest()
-	q.Version, q.SessionEpoch, q.ReplicaState.ID = followVersion, -1, RepairReplicaID
+	q.Version, q.SessionEpoch, q.ReplicaState.ID = fetchVersion, -1, RepairReplicaID
 	q.MaxBytes = int32(min(bytesMax, repairStepBytes))
 	part := kmsg.NewFetchRequestTopicPartition()
-	part.Partition, part.FetchOffset = int32(p.host.Partition.Partition), int64(offset)
+	part.Partition, part.FetchOffset = int32(p.hosted.Partition.Partition), int64(offset)
 	part.PartitionMaxBytes = q.MaxBytes
-	q.Topics = []kmsg.FetchRequestTopic{{TopicID: p.host.Partition.Topic,
+	q.Topics = []kmsg.FetchRequestTopic{{TopicID: p.hosted.Partition.Topic,
 		Partitions: []kmsg.FetchRequestTopicPartition{part}}}
 	p.Recycle()
 	response, err := p.Ask(t, q, t.Now().Plus(repairTimeout))
 	if err != nil {
 		return nil, 0, err
 	}
-	answer := response.(*kmsg.FetchResponse)
-	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
-		return nil, 0, badResponse("no partition, and error code %d", answer.ErrorCode)
+	result := response.(*kmsg.FetchResponse)
+	if len(result.Topics) != 1 || len(result.Topics[0].Partitions) != 1 {
+		return nil, 0, badResponse("no partition, and error code %d", result.ErrorCode)
 	}
-	got := &answer.Topics[0].Partitions[0]
+	got := &result.Topics[0].Partitions[0]
 	if got.ErrorCode != 0 {
 		return nil, 0, fmt.Errorf("fetch offset %d: %w", offset, kafka.ErrorCode(got.ErrorCode))
 	}
@@ -151,21 +151,22 @@ func (p repairSource) fetch(t *task.Task, offset kafka.Offset, bytesMax int64) (
 // logStart returns the log start offset of a peer that leads the partition.
 func (p repairSource) logStart(t *task.Task) (kafka.Offset, error) {
 	q := kmsg.NewPtrListOffsetsRequest()
-	q.Version, q.ReplicaID = 6, int32(p.host.manager.Node.NodeID)
+	q.Version, q.ReplicaID = 6, int32(p.hosted.manager.Node.NodeID)
 	part := kmsg.NewListOffsetsRequestTopicPartition()
-	part.Partition, part.Timestamp = int32(p.host.Partition.Partition), int64(kafka.EarliestTimestamp)
-	part.CurrentLeaderEpoch = int32(p.host.Epoch())
-	q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: p.host.Topic,
+	part.Partition, part.Timestamp = int32(p.hosted.Partition.Partition),
+		int64(kafka.EarliestTimestamp)
+	part.CurrentLeaderEpoch = int32(p.hosted.Epoch())
+	q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: p.hosted.Topic,
 		Partitions: []kmsg.ListOffsetsRequestTopicPartition{part}}}
 	response, err := p.Ask(t, q, t.Now().Plus(repairTimeout))
 	if err != nil {
 		return 0, err
 	}
-	answer := response.(*kmsg.ListOffsetsResponse)
-	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
+	result := response.(*kmsg.ListOffsetsResponse)
+	if len(result.Topics) != 1 || len(result.Topics[0].Partitions) != 1 {
 		return 0, errors.New("list offsets: the response lacks the partition")
 	}
-	got := &answer.Topics[0].Partitions[0]
+	got := &result.Topics[0].Partitions[0]
 	if got.ErrorCode != 0 {
 		return 0, fmt.Errorf("list offsets: %w", kafka.ErrorCode(got.ErrorCode))
 	}

@@ -31,22 +31,22 @@ func (s *Manager) ReplaceMissing(_ *task.Task, topic *image.Topic) {
 		if s.get(id) != nil || !s.partitions.HasReplica(id, p) || !s.isDispensable(p) {
 			continue
 		}
-		if damage := s.damageOf(id); damage != nil {
+		if corruption := s.corruptionOf(id); corruption != nil {
 			if _, hasFiles := s.store.Recovered.Find(id); !hasFiles {
-				s.startsOver(topic, id, damage)
+				s.recordReplacement(topic, id, corruption)
 			}
 		}
 	}
 }
 
-// startsOver records that a replica restarts with an empty log.
-func (s *Manager) startsOver(topic *image.Topic, id kafka.TopicPartition, damage error) {
+// recordReplacement records that a replica restarts with an empty log.
+func (s *Manager) recordReplacement(topic *image.Topic, id kafka.TopicPartition, corruption error) {
 	leader := topic.Partition(id.Partition).Leader
 	s.store.Discard(id)
 	s.repairs.Replaced++
 	s.World.Trace.Event("fetched again", topic.Name, int64(id.Partition), int64(leader))
 	s.Notify(fmt.Errorf("%s-%d is fetched again from broker %d: %w", topic.Name, id.Partition, leader,
-		damage))
+		corruption))
 }
 
 // isDispensable reports whether this broker is in neither the ISR nor the ELR of a partition, and
@@ -57,23 +57,23 @@ func (s *Manager) isDispensable(p *image.Partition) bool {
 		!slices.Contains(p.ISR, self) && !slices.Contains(p.ELR, self)
 }
 
-// damageOf returns why a partition's whole log is unusable, or nil.
-func (s *Manager) damageOf(id kafka.TopicPartition) error {
-	var damage error
-	if host := s.get(id); host != nil {
-		damage = host.Log.Failed()
+// corruptionOf returns why a partition's whole log is unusable, or nil.
+func (s *Manager) corruptionOf(id kafka.TopicPartition) error {
+	var corruption error
+	if hosted := s.get(id); hosted != nil {
+		corruption = hosted.Log.Failed()
 	} else {
-		damage = s.store.RecoveryError(id)
+		corruption = s.store.RecoveryError(id)
 	}
-	if !errors.Is(damage, log.ErrCorrupt) {
+	if !errors.Is(corruption, log.ErrCorrupt) {
 		return nil
 	}
-	return damage
+	return corruption
 }
 
 // replicateAgain replaces the replica by an empty one, if the leader's whole log is readable.
 func (r *repair) replicateAgain(t *task.Task) error {
-	h := r.host
+	h := r.hosted
 	leader := h.Leader()
 	from, ok := r.source(leader)
 	if !ok {
@@ -103,13 +103,13 @@ func (r *repair) probe(t *task.Task, leader repairSource) (start, end kafka.Offs
 	if start, err = leader.logStart(t); err != nil {
 		return 0, 0, err
 	}
-	if all := r.host.Log.Corruptions(); len(all) > 0 && r.blockedAt == kafka.NoOffset {
+	if all := r.hosted.Log.Corruptions(); len(all) > 0 && r.blockedAt == kafka.NoOffset {
 		r.blockedAt = all[0].Offset
 	}
 	_, end, err = leader.fetch(t, max(start, r.blockedAt), 1)
 	if errors.Is(err, kafka.ErrOffsetOutOfRange) {
 		r.blockedAt = start
-	} else if err == nil && end < r.host.HighWatermark() && r.host.Log.Failed() == nil {
+	} else if err == nil && end < r.hosted.HighWatermark() && r.hosted.Log.Failed() == nil {
 		err = fmt.Errorf("its high watermark is only %d", end)
 	}
 	return start, end, err
@@ -133,9 +133,9 @@ func (r *repair) readAll(t *task.Task, leader repairSource, offset, end kafka.Of
 // leaveISR waits until the replica, which has stopped fetching, cannot be elected. The leader
 // may propose it for the ISR while the epoch of its last fetch lasts. An offline log never fetched.
 func (r *repair) leaveISR(t *task.Task) bool {
-	h, s := r.host, r.host.manager
+	h, s := r.hosted, r.hosted.manager
 	fetchedIn := h.Epoch()
-	for until := t.Now().Plus(resignTimeout); t.Now() < until && !r.ended(); t.Sleep(alterPause) {
+	for until := t.Now().Plus(resignTimeout); t.Now() < until && !r.ended(); t.Sleep(alterBackoff) {
 		p := s.Image.Partition(h.Partition)
 		if p != nil && s.isDispensable(p) && (p.LeaderEpoch > fetchedIn || h.Log.Failed() != nil) {
 			return true
@@ -151,7 +151,7 @@ func (r *repair) leaveISR(t *task.Task) bool {
 // epoch. The metadata shows the result. It reports false if the controller rejects the request, as
 // one of an older version does.
 func (r *repair) resign(t *task.Task) bool {
-	h, s := r.host, r.host.manager
+	h, s := r.hosted, r.hosted.manager
 	q := kmsg.NewPtrAlterPartitionRequest()
 	q.Version, q.BrokerID = alterPartitionVersion, int32(s.Node.NodeID)
 	q.BrokerEpoch = int64(s.BrokerEpoch())
@@ -160,22 +160,22 @@ func (r *repair) resign(t *task.Task) bool {
 			Partition: int32(h.Partition.Partition), LeaderEpoch: int32(h.Epoch()),
 			LeaderRecoveryState: int8(record.Recovering)}}}}
 	response := s.cluster.AlterPartition(t, q, resignTimeout)
-	answer, ok := response.(*kmsg.AlterPartitionResponse)
-	return !ok || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 ||
-		kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode) != kafka.ErrInvalidRequest
+	result, ok := response.(*kmsg.AlterPartitionResponse)
+	return !ok || len(result.Topics) != 1 || len(result.Topics[0].Partitions) != 1 ||
+		kafka.ErrorCode(result.Topics[0].Partitions[0].ErrorCode) != kafka.ErrInvalidRequest
 }
 
 // replace deletes the log and opens an empty one, if the metadata allows that now.
 func (r *repair) replace(t *task.Task, leader kafka.BrokerID) {
-	h, s := r.host, r.host.manager
+	h, s := r.hosted, r.hosted.manager
 	s.partitions.BeginChange(t)
 	defer s.partitions.EndChange()
-	p, damage := s.Image.Partition(h.Partition), h.damaged()
-	if r.ended() || p == nil || damage == nil || p.Leader != leader || !s.isDispensable(p) {
+	p, corruption := s.Image.Partition(h.Partition), h.corruption()
+	if r.ended() || p == nil || corruption == nil || p.Leader != leader || !s.isDispensable(p) {
 		return
 	}
 	topic := s.Image.TopicByID(h.Partition.Topic)
-	s.startsOver(topic, h.Partition, damage)
+	s.recordReplacement(topic, h.Partition, corruption)
 	s.partitions.Drop(t, h.Hosted)
 	s.partitions.Reopen(t, topic)
 	s.UpdateFetchers()

@@ -17,8 +17,8 @@ func TestThrottle(t *testing.T) {
 		passed, now := int64(0), kafka.Instant(0)
 		const seconds = 1000
 		for ; now < kafka.Instant(seconds*time.Second); now = now.Plus(10 * time.Millisecond) {
-			if th.open(now) {
-				th.pass(c.batch)
+			if th.allows(now) {
+				th.consume(c.batch)
 				passed += c.batch
 			}
 		}
@@ -29,8 +29,8 @@ func TestThrottle(t *testing.T) {
 	}
 	var th throttle
 	th.set(1 << 62)
-	th.pass(1 << 40)
-	if !th.open(0) {
+	th.consume(1 << 40)
+	if !th.allows(0) {
 		t.Error("what is not bounded is held back")
 	}
 }

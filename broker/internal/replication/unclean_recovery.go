@@ -46,10 +46,10 @@ func (s *Manager) reportLogs(t *task.Task) {
 				"topic", topic.Name, "partition", id, "replicas", p.Replicas, "last_known_elr", p.LastKnownELR,
 				"remedy", "start their brokers, or accept data loss with an unclean leader election")
 		}
-		for part := range slices.Chunk(reports, min(s.alteredAtOnce(1), wire.UnknownTagsMax)) {
+		for part := range slices.Chunk(reports, min(s.alterBatchSize(1), wire.UnknownTagsMax)) {
 			q := kmsg.NewPtrAlterPartitionRequest()
 			q.Version, q.BrokerID, q.Topics = alterPartitionVersion, int32(s.Node.NodeID), part
-			s.cluster.SendLogReports(t, q, alterPatience)
+			s.cluster.SendLogReports(t, q, alterTimeout)
 		}
 	}
 }
@@ -73,12 +73,12 @@ func (s *Manager) logReports() (reports []kmsg.AlterPartitionRequestTopic) {
 }
 
 func (s *Manager) logReport(id kafka.TopicPartition) controller.LogReport {
-	host := s.get(id)
-	if host == nil || host.Log.Failed() != nil {
+	hosted := s.get(id)
+	if hosted == nil || hosted.Log.Failed() != nil {
 		return controller.LogReport{End: kafka.NoOffset}
 	}
-	r := controller.LogReport{Start: host.Log.LogStartOffset(), End: host.Log.LogEndOffset()}
-	r.LastEpoch = host.Log.EpochAt(r.End - 1)
-	_, r.EpochStart = host.Log.EndOffsetForEpoch(r.LastEpoch - 1)
+	r := controller.LogReport{Start: hosted.Log.LogStartOffset(), End: hosted.Log.LogEndOffset()}
+	r.LastEpoch = hosted.Log.EpochAt(r.End - 1)
+	_, r.EpochStart = hosted.Log.EndOffsetForEpoch(r.LastEpoch - 1)
 	return r
 }

@@ -18,36 +18,36 @@ import (
 // Versions: after 0 the messages come as frames without a header, after 1 in SaslAuthenticate.
 func (s *Server) saslHandshake(t *task.Task, q *Request,
 	body *kmsg.SASLHandshakeRequest) kmsg.Response {
-	response, l := kmsg.NewPtrSASLHandshakeResponse(), q.Session.login
-	refuse := func(code kafka.ErrorCode, cause string) kmsg.Response {
-		q.Session.refuseLogin(t, cause)
+	response, l := kmsg.NewPtrSASLHandshakeResponse(), q.Session.auth
+	reject := func(code kafka.ErrorCode, cause string) kmsg.Response {
+		q.Session.rejectAuthentication(t, cause)
 		response.ErrorCode = int16(code)
 		return response
 	}
-	if l == nil || l.state == loggedIn && t.Now() < l.renewable {
+	if l == nil || l.state == authenticated && t.Now() < l.renewable {
 		response.ErrorCode = int16(kafka.ErrIllegalSASLState)
 		return response
 	}
 	if l.state == exchanging {
-		return refuse(kafka.ErrIllegalSASLState, "it sent a second SaslHandshake")
+		return reject(kafka.ErrIllegalSASLState, "it sent a second SaslHandshake")
 	}
 	response.SupportedMechanisms = l.settings.Mechanisms
-	if l.state == loggedIn {
+	if l.state == authenticated {
 		response.SupportedMechanisms = []string{l.mechanism}
-		l.deadline.Set(t.Now().Plus(loginPatience))
+		l.deadline.Set(t.Now().Plus(authenticationTimeout))
 	}
 	if !slices.Contains(response.SupportedMechanisms, body.Mechanism) {
-		return refuse(kafka.ErrUnsupportedSASLMechanism,
+		return reject(kafka.ErrUnsupportedSASLMechanism,
 			fmt.Sprintf("it asked for the mechanism %.32q, and may use %q", body.Mechanism,
 				response.SupportedMechanisms))
 	}
-	server := sasl.Server{Settings: l.settings, Keys: s.logins.keys}
+	server := sasl.Server{Settings: l.settings, Keys: s.auth.keys}
 	if q.Session.ControllerListener {
 		server.Node = s.Node.Cluster.ControllerLogin
 	}
 	l.mechanism, l.exchange = body.Mechanism, server.Begin(body.Mechanism, s.Nonce())
 	if l.state = exchanging; body.Version == 0 {
-		l.state = exchangingBare
+		l.state = exchangingRaw
 	}
 	return response
 }

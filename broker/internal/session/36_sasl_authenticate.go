@@ -18,12 +18,12 @@ import (
 func (s *Server) saslAuthenticate(t *task.Task, q *Request,
 	body *kmsg.SASLAuthenticateRequest) kmsg.Response {
 	response := kmsg.NewPtrSASLAuthenticateResponse()
-	if l := q.Session.login; l == nil || l.state != exchanging {
+	if l := q.Session.auth; l == nil || l.state != exchanging {
 		response.ErrorCode = int16(kafka.ErrIllegalSASLState)
 		response.ErrorMessage = new("SaslAuthenticate request received after successful authentication")
 		return response
 	}
-	result, sessionMs := q.Session.stepLogin(t, body.SASLAuthBytes)
+	result, sessionMs := q.Session.stepAuthentication(t, body.SASLAuthBytes)
 	if result.Failure != nil {
 		response.ErrorCode = int16(kafka.ErrSASLAuthenticationFailed)
 		response.ErrorMessage = &result.Failure.Message
@@ -34,14 +34,14 @@ func (s *Server) saslAuthenticate(t *task.Task, q *Request,
 	return response
 }
 
-// receiveBare takes a message of a login that comes without a header. A failure has no answer.
-func (s *Session) receiveBare(frame *env.Frame) {
-	message, k, server := slices.Clone(frame.Payload), s.take(), s.server
+// receiveRawToken takes a message of a login that comes without a header. A failure has no answer.
+func (s *Session) receiveRawToken(frame *env.Frame) {
+	message, k, server := slices.Clone(frame.Payload), s.newTicket(), s.server
 	frame.Release()
 	s.exclusive = true
 	s.updatePause()
 	server.World.Loop.Spawn("a message of SASL", func(t *task.Task) {
-		result, _ := s.stepLogin(t, message)
+		result, _ := s.stepAuthentication(t, message)
 		if result.Failure != nil {
 			k.SkipResponse()
 			return

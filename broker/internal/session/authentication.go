@@ -14,26 +14,26 @@ import (
 )
 
 const (
-	// loginPatience is how long a login may take, from the connection or from the handshake that
+	// authenticationTimeout is how long a login may take, from the connection or from the handshake that
 	// begins another one. Without it strangers could keep all connections until they are idle.
-	loginPatience = 30 * time.Second
+	authenticationTimeout = 30 * time.Second
 	// versionRequestsMax is how often ApiVersions may be asked in vain before a login: a client
 	// steps down from its newest version. The answers of one that does not read would pile up.
 	versionRequestsMax = 8
-	// reloginPause is the least time between two renewals of a connection's login (KIP-368).
-	reloginPause = time.Second
+	// reauthenticationIntervalMin is the least time between two renewals of a connection's login (KIP-368).
+	reauthenticationIntervalMin = time.Second
 )
 
-// login is the state of a connection of a listener with SASL.
+// authentication is the state of a connection of a listener with SASL.
 //
-//	awaitsHandshake --SaslHandshake--> exchanging --SaslAuthenticate, once or twice--> loggedIn
+//	awaitsHandshake --SaslHandshake--> exchanging --SaslAuthenticate, once or twice--> authenticated
 //	                                       ^------------------SaslHandshake---------------'
 //
 // Requests of a login are worked on one at a time, and nothing is read behind them meanwhile. So
 // the state in which a request is admitted is the one in which it is answered.
-type login struct {
+type authentication struct {
 	settings *config.SASL
-	state    loginState
+	state    authState
 	// versionRequests is how many ApiVersions requests may still come before the handshake.
 	versionRequests int
 	// mechanism is that of the first handshake, exchange the one under way.
@@ -41,25 +41,25 @@ type login struct {
 	exchange  sasl.Exchange
 	// identity is nil before the first login.
 	identity *sasl.Identity
-	// ends is from when on requests are refused, and renewable from when on the client may log in
+	// expires is from when on requests are refused, and renewable from when on the client may log in
 	// again. Both may be Never.
-	ends, renewable kafka.Instant
-	// deadline closes the connection; it is set unless the state is loggedIn.
+	expires, renewable kafka.Instant
+	// deadline closes the connection; it is set unless the state is authenticated.
 	deadline *task.Timer
 }
 
-type loginState int8
+type authState int8
 
 const (
-	awaitsHandshake loginState = iota
+	awaitsHandshake authState = iota
 	exchanging
-	// exchangingBare follows version 0 of SaslHandshake: frames are messages without a header.
-	exchangingBare
-	loggedIn
+	// exchangingRaw follows version 0 of SaslHandshake: frames are messages without a header.
+	exchangingRaw
+	authenticated
 )
 
-// logins is what a shard has for the logins of all its connections.
-type logins struct {
+// authShared is what a shard has for the logins of all its connections.
+type authShared struct {
 	nonces env.Random
 	keys   sasl.KeySource
 	counts LoginCounts
@@ -75,24 +75,24 @@ type LoginCounts struct {
 	Expired int64
 }
 
-// requireLogin has a new connection log in before anything else.
-func (s *Session) requireLogin(settings *config.SASL) {
+// requireAuthentication has a new connection log in before anything else.
+func (s *Session) requireAuthentication(settings *config.SASL) {
 	loop := s.server.World.Loop
-	s.login = &login{settings: settings, versionRequests: versionRequestsMax,
+	s.auth = &authentication{settings: settings, versionRequests: versionRequestsMax,
 		deadline: loop.NewTimer(s.Conn.Close)}
-	s.login.deadline.Set(loop.Now().Plus(loginPatience))
+	s.auth.deadline.Set(loop.Now().Plus(authenticationTimeout))
 }
 
 // admits reports whether a request may be worked on in the state of the connection's login. If
 // not, the connection is to be closed.
 func (s *Session) admits(key int16) bool {
-	l, now := s.login, s.server.World.Loop.Now()
+	l, now := s.auth, s.server.World.Loop.Now()
 	switch {
-	case l.state == loggedIn:
-		if now < l.ends || key == wire.KeySASLHandshake && now >= l.renewable {
+	case l.state == authenticated:
+		if now < l.expires || key == wire.KeySASLHandshake && now >= l.renewable {
 			return true
 		}
-		s.server.logins.counts.Expired++
+		s.server.auth.counts.Expired++
 		return false
 	case key == wire.KeySASLHandshake, key == wire.KeySASLAuthenticate && l.state == exchanging:
 		return true
@@ -101,14 +101,15 @@ func (s *Session) admits(key int16) bool {
 		return true
 	}
 	api, _ := wire.Lookup(key)
-	s.loginFailed("it sent " + api.Name + " without logging in; is the client set up for SASL?")
+	s.authenticationFailed("it sent " + api.Name + " without logging in; is the client set up for SASL?")
 	return false
 }
 
-// stepLogin gives the exchange a client's message. After a Failure, which is delayed, the
+// stepAuthentication gives the exchange a client's message. After a Failure, which is delayed, the
 // connection is closed behind the answer. sessionMs is for how long a login holds, 0 for ever.
-func (s *Session) stepLogin(t *task.Task, message []byte) (r sasl.Result, sessionMs int64) {
-	l, world := s.login, s.server.World
+func (s *Session) stepAuthentication(t *task.Task, message []byte) (r sasl.Result,
+	sessionMs int64) {
+	l, world := s.auth, s.server.World
 	exchange, store, now := l.exchange, s.server.Image, world.Clock.Wall()
 	world.Beside(t, func() { r = exchange.Step(message, store, now) })
 	if r.Identity != nil && l.identity != nil && r.Identity.Principal != l.identity.Principal {
@@ -118,23 +119,23 @@ func (s *Session) stepLogin(t *task.Task, message []byte) (r sasl.Result, sessio
 	}
 	switch {
 	case r.Failure != nil:
-		s.refuseLogin(t, l.mechanism+": "+r.Failure.Cause)
+		s.rejectAuthentication(t, l.mechanism+": "+r.Failure.Cause)
 	case r.Identity != nil && !s.Closed:
-		sessionMs = s.logIn(r.Identity)
-		s.reviewLogin() // the metadata may have changed during the step
+		sessionMs = s.completeAuthentication(r.Identity)
+		s.revalidateCredential() // the metadata may have changed during the step
 	}
 	return r, sessionMs
 }
 
-// logIn makes later requests those of an identity, and returns for how long, as stepLogin does.
-func (s *Session) logIn(identity *sasl.Identity) (sessionMs int64) {
-	l, clock := s.login, s.server.World.Clock
-	l.ends, l.renewable = kafka.Never, clock.Now()
+// completeAuthentication makes later requests those of an identity, and returns for how long, as stepAuthentication does.
+func (s *Session) completeAuthentication(identity *sasl.Identity) (sessionMs int64) {
+	l, clock := s.auth, s.server.World.Clock
+	l.expires, l.renewable = kafka.Never, clock.Now()
 	if l.identity != nil {
-		l.renewable = l.renewable.Plus(reloginPause)
-		s.server.logins.counts.Renewed++
+		l.renewable = l.renewable.Plus(reauthenticationIntervalMin)
+		s.server.auth.counts.Renewed++
 	} else {
-		s.server.logins.counts.Succeeded++
+		s.server.auth.counts.Succeeded++
 	}
 	sessionMs = max(l.settings.SessionMs[l.mechanism], 0)
 	if left := max(int64(identity.Expires-clock.Wall()), 1); identity.Expires != 0 &&
@@ -142,11 +143,11 @@ func (s *Session) logIn(identity *sasl.Identity) (sessionMs int64) {
 		sessionMs = left
 	}
 	if sessionMs > 0 {
-		l.ends = clock.Now().Plus(kafka.Milliseconds(sessionMs))
+		l.expires = clock.Now().Plus(kafka.Milliseconds(sessionMs))
 	} else {
 		l.renewable = kafka.Never
 	}
-	l.state, l.identity, l.exchange = loggedIn, identity, nil
+	l.state, l.identity, l.exchange = authenticated, identity, nil
 	l.deadline.Stop()
 	caller := *s.Caller
 	caller.Principal, caller.ByToken = identity.Principal, identity.TokenID != ""
@@ -157,23 +158,24 @@ func (s *Session) logIn(identity *sasl.Identity) (sessionMs int64) {
 	return sessionMs
 }
 
-// refuseLogin waits, which slows guessing down, and has the connection closed behind the answer to
+// rejectAuthentication waits, which slows guessing down, and has the connection closed behind the answer to
 // the present request.
-func (s *Session) refuseLogin(t *task.Task, cause string) {
-	s.loginFailed(cause)
-	t.Sleep(kafka.Milliseconds(s.login.settings.FailureDelayMs))
-	s.take().Disconnect()
+func (s *Session) rejectAuthentication(t *task.Task, cause string) {
+	s.authenticationFailed(cause)
+	t.Sleep(kafka.Milliseconds(s.auth.settings.FailureDelayMs))
+	s.newTicket().Disconnect()
 }
 
-func (s *Session) loginFailed(cause string) {
-	s.server.logins.counts.Failed++
-	s.server.ReportAuthFailure(fmt.Errorf("a login from %s at listener %s has failed: %s", s.Caller.Host,
+func (s *Session) authenticationFailed(cause string) {
+	s.server.auth.counts.Failed++
+	s.server.ReportAuthFailure(fmt.Errorf("a login from %s at listener %s has failed: %s",
+		s.Caller.Host,
 		s.Caller.Listener, cause))
 }
 
 // ReportAuthFailure logs a failed login, one a second at most.
 func (s *Server) ReportAuthFailure(failure error) {
-	all, now := &s.logins, s.World.Loop.Now()
+	all, now := &s.auth, s.World.Loop.Now()
 	if now < all.nextReport {
 		all.unreported++
 		return
@@ -192,33 +194,33 @@ func (s *Server) RevalidateCredentials(before *image.Image) {
 		return
 	}
 	for c := s.sessions.first; c != nil; c = c.following {
-		if c.login != nil && c.login.identity != nil && !c.Closed && !c.ending {
-			c.reviewLogin()
+		if c.auth != nil && c.auth.identity != nil && !c.Closed && !c.closing {
+			c.revalidateCredential()
 		}
 	}
 }
 
-// reviewLogin holds a session against its credential. What it has begun is still answered.
-func (s *Session) reviewLogin() {
-	l, clock := s.login, s.server.World.Clock
+// revalidateCredential holds a session against its credential. What it has begun is still answered.
+func (s *Session) revalidateCredential() {
+	l, clock := s.auth, s.server.World.Clock
 	until, valid := l.identity.ValidUntil(s.server.Image)
 	if !valid {
-		s.server.logins.counts.Expired++
-		s.take().Disconnect()
+		s.server.auth.counts.Expired++
+		s.newTicket().Disconnect()
 		for _, f := range s.waiting {
 			f.Expire()
 		}
 	} else if until < l.identity.Expires {
-		l.ends = min(l.ends, clock.Now().Plus(kafka.Milliseconds(int64(until-clock.Wall()))))
+		l.expires = min(l.expires, clock.Now().Plus(kafka.Milliseconds(int64(until-clock.Wall()))))
 	}
 }
 
 // VersionsNegotiated records a successful ApiVersions: no other is allowed before authentication.
 func (s *Session) VersionsNegotiated() {
-	if l := s.login; l != nil {
+	if l := s.auth; l != nil {
 		l.versionRequests = 0 // the handshake is next
 	}
 }
 
 // Nonce returns a new SASL nonce.
-func (s *Server) Nonce() string { return sasl.Nonce(s.logins.nonces) }
+func (s *Server) Nonce() string { return sasl.Nonce(s.auth.nonces) }

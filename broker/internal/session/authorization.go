@@ -13,11 +13,12 @@ import (
 func (s *Session) Authorize(key int16, resource acl.ResourceType, name string) bool {
 	server := s.server
 	action := acl.Action{Operation: wire.RightsOf(key).On(resource), Resource: resource, Name: name}
-	if s.rights.Granted(s.Caller, server.access.ACLImage(s.ControllerListener).Provenance().LastOffset, action) {
+	if s.permissions.Granted(s.Caller,
+		server.access.ACLImage(s.ControllerListener).Provenance().LastOffset, action) {
 		return true
 	}
 	authorizer := server.access.Authorizer(s.ControllerListener)
-	return s.rights.Decide(&authorizer, server.access.AuditLog(), key, action)
+	return s.permissions.Decide(&authorizer, server.access.AuditLog(), key, action)
 }
 
 // AuthorizeTopic returns the error for a topic whose route was looked up with the result found. A
@@ -33,5 +34,5 @@ func (s *Session) AuthorizeTopic(key int16, existing string, name []byte,
 
 // MayProduceAs reports whether the client may write with a transactional ID.
 func (s *Session) MayProduceAs(id []byte) bool {
-	return s.Authorize(wire.KeyProduce, acl.TransactionalID, s.rights.TransactionalID(id))
+	return s.Authorize(wire.KeyProduce, acl.TransactionalID, s.permissions.TransactionalID(id))
 }

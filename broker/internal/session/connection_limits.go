@@ -19,8 +19,8 @@ func (s *Server) OverrideConnectionLimits(layers config.Layers) {
 		s.World.Log.Warn("ignoring "+config.MaxConnectionsOverrides, "error", err)
 	}
 	for _, l := range s.Node.AllListeners() {
-		if most, set := layers.Integer(config.ListenerSetting(l.Name, config.MaxConnections)); set {
-			overrides.ListenerMax[l.Name] = int(most)
+		if limit, set := layers.Integer(config.ListenerSetting(l.Name, config.MaxConnections)); set {
+			overrides.ListenerMax[l.Name] = int(limit)
 		}
 	}
 	if c := s.Node.Cluster; c != nil {

@@ -42,10 +42,10 @@ type ReachableBroker struct {
 	Rack *string
 }
 
-func (q *Session) ReachableBrokers() []ReachableBroker {
+func (s *Session) ReachableBrokers() []ReachableBroker {
 	var list []ReachableBroker
-	for b := range q.server.Image.Brokers() {
-		if reachable, ok := q.reachableBroker(b.ID); ok {
+	for b := range s.server.Image.Brokers() {
+		if reachable, ok := s.reachableBroker(b.ID); ok {
 			list = append(list, reachable)
 		}
 	}
@@ -53,18 +53,18 @@ func (q *Session) ReachableBrokers() []ReachableBroker {
 }
 
 // reachableBroker is a broker as the client of a session can reach it, if it can.
-func (q *Session) reachableBroker(id kafka.BrokerID) (ReachableBroker, bool) {
-	s := q.server
-	b := s.Image.Broker(id)
+func (s *Session) reachableBroker(id kafka.BrokerID) (ReachableBroker, bool) {
+	server := s.server
+	b := server.Image.Broker(id)
 	if b == nil || b.Fenced {
 		return ReachableBroker{}, false
 	}
-	endpoint, ok := b.Endpoint(q.Caller.Listener)
-	if id == s.Node.NodeID && s.Node.Cluster != nil && s.Image.BrokerCount() == 1 &&
-		s.Node.Listener(q.Caller.Listener).AdvertisedHost == "" {
+	endpoint, ok := b.Endpoint(s.Caller.Listener)
+	if id == server.Node.NodeID && server.Node.Cluster != nil && server.Image.BrokerCount() == 1 &&
+		server.Node.Listener(s.Caller.Listener).AdvertisedHost == "" {
 		endpoint.Host = "" // the registered host is a default, and the client has one that works
 	}
-	return ReachableBroker{ID: int32(b.ID), Host: q.AdvertisedHost(endpoint.Host),
+	return ReachableBroker{ID: int32(b.ID), Host: s.AdvertisedHost(endpoint.Host),
 		Port: int32(endpoint.Port), Rack: b.Rack}, ok
 }
 

@@ -36,13 +36,13 @@ func unsupportedAPIVersions() kmsg.ApiVersionsResponse {
 	return response
 }
 
-// answerAuthorized has a handler answer what the caller may ask of a request.
-func (s *Server) answerAuthorized(t *task.Task, q *Request, answer Handler) kmsg.Response {
+// handleAuthorized has a handler answer what the caller may ask of a request.
+func (s *Server) handleAuthorized(t *task.Task, q *Request, handle Handler) kmsg.Response {
 	if s.Node.Authorization == nil {
-		return answer(t, q)
+		return handle(t, q)
 	}
 	guard := s.access.Guard(q.Caller, q.Session.ControllerListener)
-	return guard.Answer(q.Body, func() kmsg.Response { return answer(t, q) })
+	return guard.Answer(q.Body, func() kmsg.Response { return handle(t, q) })
 }
 
 // TopicFilter tells a coordinator which topics the caller may describe; nil stands for all.
@@ -56,7 +56,7 @@ func (q *Request) TopicFilter() coordinator.TopicFilter {
 }
 
 // BeginTask answers a request by a task of its own.
-func (s *Server) BeginTask(k Ticket, r RawRequest, answer Handler) {
+func (s *Server) BeginTask(k Ticket, r RawRequest, handle Handler) {
 	if r.unsupported {
 		response := unsupportedAPIVersions()
 		k.RespondKmsg(&response, 0, r.Header.CorrelationID)
@@ -70,12 +70,12 @@ func (s *Server) BeginTask(k Ticket, r RawRequest, answer Handler) {
 		k.Disconnect()
 		return
 	}
-	assert.That(answer != nil, "every API that is served has a handler")
+	assert.That(handle != nil, "every API that is served has a handler")
 	k.Session.ExemptNode(&r, isInterBroker(body))
 	q := &Request{r.Header, r.Caller, k.Session, body}
 	s.World.Loop.Spawn(kmsg.NameForKey(r.Header.Key), func(t *task.Task) {
 		defer r.Frame.Release()
-		response := s.answerTimed(t, q, answer, r.TimeQuota)
+		response := s.handleTimed(t, q, handle, r.TimeQuota)
 		if s.Stopping {
 			return // it may lack what the node has given up, and the connection ends with the node
 		}

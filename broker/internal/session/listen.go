@@ -71,10 +71,10 @@ func (s *Server) advertiseWildcard(l *config.Listener) {
 
 // listenAt opens one listener on this shard.
 func (s *Server) listenAt(name, address string) (port uint16, err error) {
-	return s.listenWith(address, &door{server: s, listener: name})
+	return s.listenWith(address, &acceptor{server: s, listener: name})
 }
 
-func (s *Server) listenWith(address string, d *door) (port uint16, err error) {
+func (s *Server) listenWith(address string, d *acceptor) (port uint16, err error) {
 	if d.subjects, err = s.newSubjectMapper(d.listener); err != nil {
 		return 0, err
 	}
@@ -128,6 +128,6 @@ func (s *Server) CloseListeners() {
 // ListenAsController opens the listener for controllers, and lets everybody in at once.
 func (s *Server) ListenAsController() error {
 	l := s.Node.Cluster.Controllers
-	_, err := s.listenWith(l.Address(), &door{server: s, listener: l.Name, peers: true})
+	_, err := s.listenWith(l.Address(), &acceptor{server: s, listener: l.Name, controller: true})
 	return err
 }

@@ -25,8 +25,8 @@ func (s *Session) beginCounting(key int16) {
 	}
 }
 
-// countAnswered counts the oldest request of the connection.
-func (s *Session) countAnswered() {
+// countCompleted counts the oldest request of the connection.
+func (s *Session) countCompleted() {
 	r := &s.slots[s.first&uint64(len(s.slots)-1)].counted
 	if r.api == nil {
 		return
@@ -58,10 +58,10 @@ func (s *Server) AddMetrics(into *stats.Snapshot) {
 		into.Add(open[l.Name], prefix+"connection_count", "listener", l.Name)
 		into.Add(s.Counters.Opened[l.Name], prefix+"connection_creation_total", "listener", l.Name)
 	}
-	into.Add(s.logins.counts.Succeeded, prefix+"successful_authentication_total")
-	into.Add(s.logins.counts.Failed, prefix+"failed_authentication_total")
-	into.Add(s.logins.counts.Renewed, prefix+"successful_reauthentication_total")
-	into.Add(s.logins.counts.Expired, prefix+"expired_connections_killed_count")
+	into.Add(s.auth.counts.Succeeded, prefix+"successful_authentication_total")
+	into.Add(s.auth.counts.Failed, prefix+"failed_authentication_total")
+	into.Add(s.auth.counts.Renewed, prefix+"successful_reauthentication_total")
+	into.Add(s.auth.counts.Expired, prefix+"expired_connections_killed_count")
 	into.Add(muted, "odradek_throttled_connections")
 	into.Add(s.access.Denied(), "odradek_authorization_denied_total")
 }

@@ -20,14 +20,14 @@ func (s *Session) limitConnectionRate() {
 	accepts := server.quotas.Accepts[s.Caller.Listener]
 	for _, limit := range accepts {
 		if b := server.quotas.BucketOf(limit); b.Debt(now) > acceptDelayMax {
-			s.refuseConnection(b)
+			s.rejectConnection(b)
 			return
 		}
 	}
 	if limit := server.quotas.Rules.Find(quota.Connections, s.Caller.Host, ""); limit != nil {
 		b := server.quotas.BucketOf(limit)
 		if b.Debt(now) >= ThrottleMin {
-			s.refuseConnection(b)
+			s.rejectConnection(b)
 			return
 		}
 		server.quotas.Charge(b, 1)
@@ -37,9 +37,9 @@ func (s *Session) limitConnectionRate() {
 	}
 }
 
-// refuseConnection closes the connection unread, after a pause that keeps its client from trying
+// rejectConnection closes the connection unread, after a pause that keeps its client from trying
 // again at once.
-func (s *Session) refuseConnection(b *quota.Bucket) {
-	s.quotaState().refused = true
+func (s *Session) rejectConnection(b *quota.Bucket) {
+	s.quotaState().rejected = true
 	s.mute(b, min(b.Debt(s.server.World.Loop.Now()), s.server.quotas.Window.Sample()))
 }

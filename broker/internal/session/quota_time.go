@@ -36,9 +36,9 @@ func (s *Session) startTiming(r *RawRequest) bool {
 // isSettingUp reports whether a request is part of opening a connection or of a login. Nodes send
 // these too, and whose they are may not be known yet.
 func (s *Session) isSettingUp(key int16) bool {
-	if s.login != nil {
-		return s.login.state != loggedIn ||
-			key == wire.KeySASLHandshake && s.server.World.Loop.Now() >= s.login.renewable
+	if s.auth != nil {
+		return s.auth.state != authenticated ||
+			key == wire.KeySASLHandshake && s.server.World.Loop.Now() >= s.auth.renewable
 	}
 	return key == wire.KeyAPIVersions && s.next == 0
 }
@@ -60,13 +60,13 @@ func (s *Session) ExemptNode(r *RawRequest, claimed bool) {
 	}
 }
 
-// answerTimed is answerAuthorized that charges the time it runs, unless timed is nil.
-func (s *Server) answerTimed(t *task.Task, q *Request, answer Handler,
+// handleTimed is handleAuthorized that charges the time it runs, unless timed is nil.
+func (s *Server) handleTimed(t *task.Task, q *Request, handle Handler,
 	timed *quota.Limit) (response kmsg.Response) {
 	if timed == nil {
-		return s.answerAuthorized(t, q, answer)
+		return s.handleAuthorized(t, q, handle)
 	}
-	spent := t.Timed(s.World.Precise, func() { response = s.answerAuthorized(t, q, answer) })
+	spent := t.Timed(s.World.Precise, func() { response = s.handleAuthorized(t, q, handle) })
 	if b := q.Session.Bucket(quota.RequestTime, q.Caller); b != nil {
 		q.Session.Charge(b, int64(spent))
 	}
@@ -92,9 +92,11 @@ func isInterBroker(body kmsg.Request) bool {
 func (s *Session) MayActAsNode() bool {
 	server, action := s.server, authorize.OnCluster(acl.ClusterAction)
 	if server.Node.Authorization == nil ||
-		s.rights.Granted(s.Caller, server.access.ACLImage(s.ControllerListener).Provenance().LastOffset, action) {
+		s.permissions.Granted(s.Caller,
+			server.access.ACLImage(s.ControllerListener).Provenance().LastOffset, action) {
 		return true
 	}
-	authorizer, who := server.access.Authorizer(s.ControllerListener), acl.NewSubject(s.Caller.Principal, s.Caller.Host)
-	return authorizer.Authorize(&who, action).Allowed
+	authorizer := server.access.Authorizer(s.ControllerListener)
+	subject := acl.NewSubject(s.Caller.Principal, s.Caller.Host)
+	return authorizer.Authorize(&subject, action).Allowed
 }

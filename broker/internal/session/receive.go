@@ -12,32 +12,33 @@ import (
 	"odradek/core/wire"
 )
 
-// door is where the connections of one listener come in.
-type door struct {
+// acceptor is where the connections of one listener come in.
+type acceptor struct {
 	// subjects is set for an SSL listener.
 	subjects *subjectMapper
 
 	server   *Server
 	listener string
-	// peers: it is for other nodes of the cluster, who are let in before clients are.
-	peers bool
+	// controller: it is for other nodes of the cluster, who are let in before clients are.
+	controller bool
 	// sasl is nil where nobody has to log in.
 	sasl *config.SASL
 }
 
 // Opened implements env.Door.
-func (d *door) Opened(c env.Conn) {
+func (d *acceptor) Opened(c env.Conn) {
 	principal, ok := d.principalOf(c)
 	if !ok { //sim:unreached it has no TLS
 		c.Close()
 		return
 	}
-	s := &Session{server: d.server, Conn: c, lastActive: d.server.World.Loop.Now(), ControllerListener: d.peers,
-		Broker: kafka.NoBroker,
+	s := &Session{server: d.server, Conn: c, lastActive: d.server.World.Loop.Now(),
+		ControllerListener: d.controller,
+		Broker:             kafka.NoBroker,
 		Caller: &kafka.Caller{Principal: principal, Host: hostOf(c.Remote()),
 			Listener: d.listener}}
 	if d.sasl != nil {
-		s.requireLogin(d.sasl)
+		s.requireAuthentication(d.sasl)
 	}
 	c.Attach(s)
 	d.server.sessions.add(s)
@@ -45,14 +46,14 @@ func (d *door) Opened(c env.Conn) {
 	if d.server.Counters != nil {
 		d.server.Counters.Opened[d.listener]++
 	}
-	if !d.server.Serving && !d.peers {
+	if !d.server.Serving && !d.controller {
 		d.server.early = append(d.server.early, s)
 		s.updatePause()
 	}
 }
 
 // Closed implements env.Door.
-func (d *door) Closed(c env.Conn, _ error) {
+func (d *acceptor) Closed(c env.Conn, _ error) {
 	if s, ok := c.Attached().(*Session); ok {
 		d.server.sessions.remove(s)
 		s.close()
@@ -63,9 +64,9 @@ func (d *door) Closed(c env.Conn, _ error) {
 }
 
 // Received implements env.Door: the life of every request begins here.
-func (d *door) Received(c env.Conn, frame *env.Frame) {
+func (d *acceptor) Received(c env.Conn, frame *env.Frame) {
 	s := c.Attached().(*Session)
-	assert.That(!s.Closed && !s.ending, "a connection that ends is paused")
+	assert.That(!s.Closed && !s.closing, "a connection that ends is paused")
 	s.lastActive = d.server.World.Loop.Now()
 	s.receive(frame)
 }
@@ -83,8 +84,8 @@ type RawRequest struct {
 }
 
 func (s *Session) receive(frame *env.Frame) {
-	if s.login != nil && s.login.state == exchangingBare {
-		s.receiveBare(frame)
+	if s.auth != nil && s.auth.state == exchangingRaw {
+		s.receiveRawToken(frame)
 		return
 	}
 	request := &s.server.received
@@ -95,11 +96,11 @@ func (s *Session) receive(frame *env.Frame) {
 	if errors.Is(err, wire.ErrUnsupportedVersion) && header.Key == wire.KeyAPIVersions {
 		request.unsupported, err = true, nil
 	}
-	if err != nil || s.login != nil && !s.admits(header.Key) {
+	if err != nil || s.auth != nil && !s.admits(header.Key) {
 		// An answer in a layout that the client doesn't expect would only
 		// confuse it: Kafka hangs up, too.
 		frame.Release()
-		s.take().Disconnect()
+		s.newTicket().Disconnect()
 		return
 	}
 	request.Caller = s.callerOf(header)
@@ -165,7 +166,7 @@ func (s *Session) begin(r *RawRequest) {
 	case r.Header.Key != wire.KeyFetch && !s.exclusive:
 		s.PauseUntilIdle()
 	}
-	s.server.dispatcher.Dispatch(s.take(), r)
+	s.server.dispatcher.Dispatch(s.newTicket(), r)
 }
 
 // PauseUntilIdle pauses the connection until every request in flight has its response.

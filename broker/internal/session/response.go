@@ -6,9 +6,9 @@ import (
 	"odradek/core/wire"
 )
 
-// keptScratchBytesMax is the largest response buffer a shard keeps: one for a
+// scratchBytesMax is the largest response buffer a shard keeps: one for a
 // metadata answer about ten thousand partitions.
-const keptScratchBytesMax = 1 << 20
+const scratchBytesMax = 1 << 20
 
 // RespondScratch gives a request the response that scratch holds.
 func (s *Server) RespondScratch(k Ticket) {
@@ -18,7 +18,7 @@ func (s *Server) RespondScratch(k Ticket) {
 }
 
 func (s *Server) TrimScratch() {
-	if cap(s.Scratch) > keptScratchBytesMax {
+	if cap(s.Scratch) > scratchBytesMax {
 		s.Scratch = nil
 	}
 }

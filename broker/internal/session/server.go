@@ -29,8 +29,8 @@ type Server struct {
 	listeners []env.Listener
 	sessions  sessionList
 	// early are the connections that opened before the node was ready.
-	early  []*Session
-	logins logins
+	early []*Session
+	auth  authShared
 	// received is the request being dispatched. A local variable would escape to the heap.
 	received RawRequest
 
@@ -43,7 +43,7 @@ type Server struct {
 func New(ctx *shard.Context, control *access.Control, limits *quotas.Manager,
 	dispatcher Dispatcher, keys sasl.KeySource) *Server {
 	s := &Server{Context: ctx, access: control, quotas: limits, dispatcher: dispatcher,
-		logins: logins{nonces: ctx.World.Random.Fork("nonces"), keys: keys}}
+		auth: authShared{nonces: ctx.World.Random.Fork("nonces"), keys: keys}}
 	s.shards = shard.Register(ctx, s)
 	return s
 }

@@ -14,9 +14,9 @@ import (
 // that one client cannot fill the broker.
 const inFlightRequestsMax = 1024
 
-// keptAnswerBytesMax is the largest buffer that a slot keeps for its next
+// slotBufferBytesMax is the largest buffer that a slot keeps for its next
 // answer: bigger ones are rare and would add up over many connections.
-const keptAnswerBytesMax = 16 << 10
+const slotBufferBytesMax = 16 << 10
 
 // Session is the broker's side of one connection: requests are taken in all the
 // time and answered in the order in which they came.
@@ -31,8 +31,8 @@ type Session struct {
 	// Caller is the client, as of the last request. Who has one keeps it: what changes,
 	// changes in a copy.
 	Caller *kafka.Caller
-	// login is nil unless the listener has SASL.
-	login *login
+	// auth is nil unless the listener has SASL.
+	auth *authentication
 	// slots is a ring of the requests that are not answered, in order. Its
 	// length is a power of two.
 	slots []slot
@@ -49,9 +49,9 @@ type Session struct {
 	produces bool
 	full     bool
 	Closed   bool
-	// ending is set when the connection is to be closed once everything
+	// closing is set when the connection is to be closed once everything
 	// before this moment was answered.
-	ending bool
+	closing bool
 
 	// ControllerListener: the connection is another node's. broker is which one, once it has said so.
 	ControllerListener bool
@@ -77,8 +77,8 @@ type Session struct {
 
 	// produced and fetched are the topics that the connection named last.
 	Produced, Fetched shard.Attachment
-	// rights remembers what the caller may produce, fetch and commit.
-	rights authorize.Connection
+	// permissions remembers what the caller may produce, fetch and commit.
+	permissions authorize.Connection
 
 	// SoftwareName and SoftwareVersion are what the client said of itself in
 	// ApiVersions.
@@ -107,15 +107,15 @@ type Ticket struct {
 	number  uint64
 }
 
-// take gives the next request its place in the order of answers.
-func (s *Session) take() Ticket {
+// newTicket gives the next request its place in the order of answers.
+func (s *Session) newTicket() Ticket {
 	if s.next-s.first == uint64(len(s.slots)) {
 		s.grow()
 	}
-	place := &s.slots[s.next&uint64(len(s.slots)-1)]
-	place.done, place.silent, place.last = false, false, false
+	entry := &s.slots[s.next&uint64(len(s.slots)-1)]
+	entry.done, entry.silent, entry.last = false, false, false
 	if s.server.Counters != nil {
-		place.counted, s.counting = s.counting, countedRequest{}
+		entry.counted, s.counting = s.counting, countedRequest{}
 	}
 	s.next++
 	if s.next-s.first >= inFlightRequestsMax {
@@ -140,7 +140,7 @@ func (s *Session) updatePause() {
 	if s.Closed {
 		return
 	}
-	s.Conn.Pause(s.full || s.holding || s.exclusive || s.ending || s.muted || s.window.full ||
+	s.Conn.Pause(s.full || s.holding || s.exclusive || s.closing || s.muted || s.window.full ||
 		!s.server.Serving && !s.ControllerListener)
 }
 
@@ -163,12 +163,12 @@ func (k Ticket) Respond(chunks []env.Chunk) {
 		s.drain()
 		return
 	}
-	place := k.slot()
+	entry := k.slot()
 	for _, c := range chunks {
 		assert.That(c.File == nil, "an answer with records is sent at once")
-		place.bytes = append(place.bytes, c.Bytes...)
+		entry.bytes = append(entry.bytes, c.Bytes...)
 	}
-	place.done = true
+	entry.done = true
 }
 
 // SkipResponse ends a request that has no response.
@@ -177,8 +177,8 @@ func (k Ticket) SkipResponse() {
 	if s.Closed {
 		return
 	}
-	place := k.slot()
-	place.done, place.silent = true, true
+	entry := k.slot()
+	entry.done, entry.silent = true, true
 	if k.number == s.first {
 		s.drain()
 	}
@@ -192,9 +192,9 @@ func (k Ticket) Disconnect() {
 	if s.Closed {
 		return
 	}
-	place := k.slot()
-	place.done, place.silent, place.last = true, true, true
-	s.ending = true
+	entry := k.slot()
+	entry.done, entry.silent, entry.last = true, true, true
+	s.closing = true
 	s.updatePause()
 	if k.number == s.first {
 		s.drain()
@@ -204,27 +204,27 @@ func (k Ticket) Disconnect() {
 func (k Ticket) slot() *slot {
 	s := k.Session
 	assert.That(k.number >= s.first && k.number < s.next, "a request is answered once")
-	place := &s.slots[k.number&uint64(len(s.slots)-1)]
-	assert.That(!place.done, "a request is answered once")
-	return place
+	entry := &s.slots[k.number&uint64(len(s.slots)-1)]
+	assert.That(!entry.done, "a request is answered once")
+	return entry
 }
 
 // drain sends the answers whose turn has come.
 func (s *Session) drain() {
 	for !s.Closed && s.first < s.next {
-		place := &s.slots[s.first&uint64(len(s.slots)-1)]
-		if !place.done {
+		entry := &s.slots[s.first&uint64(len(s.slots)-1)]
+		if !entry.done {
 			break
 		}
-		if !place.silent {
-			s.server.chunk[0].Bytes = place.bytes
+		if !entry.silent {
+			s.server.chunk[0].Bytes = entry.bytes
 			s.Conn.Send(s.server.chunk[:1])
-			place.release()
+			entry.release()
 		}
-		if place.last {
+		if entry.last {
 			s.Conn.CloseAfterSend()
 			s.Closed = true
-			s.dropKept()
+			s.releasePending()
 			return
 		}
 		s.pop()
@@ -233,7 +233,7 @@ func (s *Session) drain() {
 }
 
 func (p *slot) release() {
-	if p.bytes = p.bytes[:0]; cap(p.bytes) > keptAnswerBytesMax {
+	if p.bytes = p.bytes[:0]; cap(p.bytes) > slotBufferBytesMax {
 		p.bytes = nil
 	}
 }
@@ -241,7 +241,7 @@ func (p *slot) release() {
 func (s *Session) pop() {
 	assert.That(s.first < s.next, "only a request that was taken is answered")
 	if s.server.Counters != nil {
-		s.countAnswered()
+		s.countCompleted()
 	}
 	s.first++
 	if s.full && s.next-s.first < inFlightRequestsMax/2 {
@@ -271,10 +271,10 @@ func (s *Session) proceed() {
 // go; what is appended goes on to be acknowledged to nobody.
 func (s *Session) close() {
 	s.Closed = true
-	if s.login != nil {
-		s.login.deadline.Stop()
+	if s.auth != nil {
+		s.auth.deadline.Stop()
 	}
-	s.dropKept()
+	s.releasePending()
 	for _, f := range s.waiting {
 		f.Expire()
 	}
@@ -283,7 +283,7 @@ func (s *Session) close() {
 	}
 }
 
-func (s *Session) dropKept() {
+func (s *Session) releasePending() {
 	for n := s.first; n < s.next; n++ {
 		s.slots[n&uint64(len(s.slots)-1)].release()
 	}

@@ -47,9 +47,9 @@ func newTestSession() (*Session, *fakeConn) {
 
 func text(s string) []env.Chunk { return []env.Chunk{{Bytes: []byte(s)}} }
 
-func TestAnswersLeaveInTheOrderOfTheRequests(t *testing.T) {
+func TestResponsesAreSentInRequestOrder(t *testing.T) {
 	s, c := newTestSession()
-	a, b, d := s.take(), s.take(), s.take()
+	a, b, d := s.newTicket(), s.newTicket(), s.newTicket()
 	d.Respond(text("third"))
 	b.SkipResponse()
 	if len(c.sent) != 0 {
@@ -61,9 +61,9 @@ func TestAnswersLeaveInTheOrderOfTheRequests(t *testing.T) {
 	}
 }
 
-func TestAnAnswerThatWaitsIsKept(t *testing.T) {
+func TestQueuedResponseIsCopied(t *testing.T) {
 	s, c := newTestSession()
-	a, b := s.take(), s.take()
+	a, b := s.newTicket(), s.newTicket()
 	head := []byte("head")
 	b.Respond([]env.Chunk{{Bytes: head}, {Bytes: []byte("tail")}})
 	copy(head, "____") // the buffer is used again
@@ -73,9 +73,9 @@ func TestAnAnswerThatWaitsIsKept(t *testing.T) {
 	}
 }
 
-func TestHangUpAnswersWhatCameBefore(t *testing.T) {
+func TestDisconnectSendsEarlierResponses(t *testing.T) {
 	s, c := newTestSession()
-	a, b := s.take(), s.take()
+	a, b := s.newTicket(), s.newTicket()
 	b.Disconnect()
 	if c.closed || !c.paused {
 		t.Fatal("it waits for the first answer and takes nothing more in")
@@ -88,9 +88,9 @@ func TestHangUpAnswersWhatCameBefore(t *testing.T) {
 	a2.Respond(text("late")) // of a closed session: dropped
 }
 
-func TestAnAnswerTooLongForAFrameClosesItsConnection(t *testing.T) {
+func TestOversizedResponseClosesConnection(t *testing.T) {
 	s, c := newTestSession()
-	a, b := s.take(), s.take()
+	a, b := s.newTicket(), s.newTicket()
 	frame := append(wire.BeginFrame(nil), "head"...)
 	wire.EndFrame(frame, 0, 1<<31)
 	f := struct{ env.File }{} // pinning or reading it panics
@@ -105,7 +105,7 @@ func TestTooManyInFlightPauseTheConnection(t *testing.T) {
 	s, c := newTestSession()
 	var tickets []Ticket
 	for range inFlightRequestsMax {
-		tickets = append(tickets, s.take())
+		tickets = append(tickets, s.newTicket())
 	}
 	if !c.paused {
 		t.Fatal("it should be paused")
@@ -118,9 +118,9 @@ func TestTooManyInFlightPauseTheConnection(t *testing.T) {
 	}
 }
 
-// TestOrderIsALaw: whatever order the answers come in, they leave in the order
+// TestResponseOrderProperty: whatever order the answers come in, they leave in the order
 // of the requests, each once.
-func TestOrderIsALaw(t *testing.T) {
+func TestResponseOrderProperty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, c := newTestSession()
 		var open []int
@@ -129,7 +129,7 @@ func TestOrderIsALaw(t *testing.T) {
 		tickets := map[int]Ticket{}
 		for range rapid.IntRange(1, 80).Draw(t, "steps") {
 			if len(open) == 0 || rapid.Bool().Draw(t, "take") {
-				tickets[taken] = s.take()
+				tickets[taken] = s.newTicket()
 				open = append(open, taken)
 				want = append(want, fmt.Sprint(taken))
 				taken++
@@ -148,7 +148,7 @@ func TestOrderIsALaw(t *testing.T) {
 	})
 }
 
-func TestReachableHost(t *testing.T) {
+func TestAdvertisedHost(t *testing.T) {
 	s, _ := newTestSession()
 	if got := s.AdvertisedHost(""); got != "127.0.0.1" {
 		t.Errorf("the address a client came by: %q", got)

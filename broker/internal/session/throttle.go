@@ -24,8 +24,8 @@ type sessionQuota struct {
 	// mutedUntil is until when each kind of quota mutes the connection; unmute fires at the latest.
 	mutedUntil [quota.Kinds]kafka.Instant
 	unmute     *task.Timer
-	// refused: the connection is closed instead of unmuted.
-	refused bool
+	// rejected: the connection is closed instead of unmuted.
+	rejected bool
 	// fetchedBefore is set by the first Fetch under a quota.
 	fetchedBefore bool
 	// timing is set while the shard works on a request whose time counts, from timingSince on.
@@ -98,7 +98,7 @@ func (q *sessionQuota) updateMute() {
 	case until > s.server.World.Loop.Now():
 		s.muted = true
 		q.unmute.Set(until)
-	case q.refused:
+	case q.rejected:
 		s.Conn.Close()
 	default:
 		s.muted = false
@@ -107,8 +107,8 @@ func (q *sessionQuota) updateMute() {
 	s.updatePause()
 }
 
-// reconsider shortens the mute after the rules have changed, where a quota was raised or removed.
-func (q *sessionQuota) reconsider() {
+// reevaluate shortens the mute after the rules have changed, where a quota was raised or removed.
+func (q *sessionQuota) reevaluate() {
 	now := q.session.server.World.Loop.Now()
 	for i, old := range q.bindings {
 		if old.limit == nil {
@@ -163,7 +163,7 @@ func (s *Session) setThrottle(response kmsg.Response) {
 func (s *Server) ReviewThrottles() {
 	for c := s.sessions.first; c != nil; c = c.following {
 		if c.muted {
-			c.quota.reconsider()
+			c.quota.reevaluate()
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// unmappedPause is how often a shard logs, for one listener, that no rule matches a certificate.
-const unmappedPause = time.Minute
+// unmappedLogInterval is how often a shard logs, for one listener, that no rule matches a certificate.
+const unmappedLogInterval = time.Minute
 
 // subjectMapper names the clients of an SSL listener after their certificates.
 type subjectMapper struct {
@@ -29,7 +29,7 @@ func (s *Server) newSubjectMapper(listener string) (*subjectMapper, error) {
 }
 
 // principalOf is who a new connection is before any login; ok is false if it must be closed.
-func (d *door) principalOf(c env.Conn) (principal kafka.Principal, ok bool) {
+func (d *acceptor) principalOf(c env.Conn) (principal kafka.Principal, ok bool) {
 	if encrypted, ok := c.(env.TLSConn); ok && d.subjects != nil { //sim:unreached it has no TLS
 		if subject, shown := encrypted.PeerSubject(); shown {
 			return d.mapSubject(subject, c.Remote())
@@ -39,10 +39,10 @@ func (d *door) principalOf(c env.Conn) (principal kafka.Principal, ok bool) {
 }
 
 //sim:unreached it has no TLS
-func (d *door) mapSubject(subject string, from env.Address) (kafka.Principal, bool) {
+func (d *acceptor) mapSubject(subject string, from env.Address) (kafka.Principal, bool) {
 	name, ok := d.subjects.rules.Name(subject)
 	if now := d.server.World.Loop.Now(); !ok && now >= d.subjects.quietUntil {
-		d.subjects.quietUntil = now.Plus(unmappedPause)
+		d.subjects.quietUntil = now.Plus(unmappedLogInterval)
 		d.server.Notify(fmt.Errorf("listener %s: %s is disconnected: none of %s matches %q", d.listener,
 			from, config.SSLPrincipalRules, subject))
 	}

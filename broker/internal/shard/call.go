@@ -68,7 +68,7 @@ func (s Siblings[T]) OnAll(t *task.Task, name string, fn func(*task.Task, T)) {
 func (s Siblings[T]) send(shard int, name string, fn func(*task.Task, T)) *call {
 	c := &call{name: name, origin: s.ctx.Index(), run: func(t *task.Task, components []any) {
 		for _, component := range components {
-			if sibling, is := component.(T); is {
+			if sibling, ok := component.(T); ok {
 				fn(t, sibling)
 				return
 			}

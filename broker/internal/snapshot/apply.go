@@ -47,8 +47,8 @@ func applyControl(delta *image.Delta, r batch.Record) error {
 }
 
 // ApplyRecords is the image behind some records.
-func ApplyRecords(before *image.Image, level int16, records []record.Record, last image.Provenance) (
-	*image.Image, error) {
+func ApplyRecords(before *image.Image, level int16, records []record.Record,
+	last image.Provenance) (*image.Image, error) {
 	delta := before.Begin()
 	for _, entry := range records {
 		if err := delta.Apply(record.At(entry, level)); err != nil {

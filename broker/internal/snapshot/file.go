@@ -51,12 +51,12 @@ func parseSnapshotName(name string) (ID, bool) {
 	return ID{kafka.Offset(e), kafka.LeaderEpoch(p)}, true
 }
 
-func Batches(now *image.Image, recordsMax int) []batch.Batch {
-	timestamp, level := now.Provenance().Timestamp, MetadataLevel(now)
+func Batches(img *image.Image, recordsMax int) []batch.Batch {
+	timestamp, level := img.Provenance().Timestamp, MetadataLevel(img)
 	var batches []batch.Batch
 	next := kafka.Offset(0)
 	add := func(b *batch.Builder) {
-		built := b.At(next, now.Provenance().LeaderEpoch).Build()
+		built := b.At(next, img.Provenance().LeaderEpoch).Build()
 		next = built.NextOffset()
 		batches = append(batches, built)
 	}
@@ -68,9 +68,9 @@ func Batches(now *image.Image, recordsMax int) []batch.Batch {
 		add(b)
 	}
 	header := &record.SnapshotHeader{LastContainedLogTimestamp: timestamp}
-	control(append([]record.Control{header}, now.ControlRecords()...)...)
+	control(append([]record.Control{header}, img.ControlRecords()...)...)
 	b := batch.NewBuilder()
-	for entry := range now.Records() {
+	for entry := range img.Records() {
 		b.Append(timestamp, nil, record.AppendVersion(nil, entry, record.VersionAt(entry, level)))
 		if int(b.Count()) == recordsMax {
 			add(b)
@@ -141,7 +141,7 @@ func readSnapshot(t *task.Task, disk env.Disk, dir string, id ID) (*image.Image,
 // Parse makes an image of a snapshot's bytes.
 func Parse(contents []byte, id ID) (_ *image.Image, err error) {
 	delta := image.Empty().Begin()
-	whole := false
+	complete := false
 	timestamp := kafka.NoTimestamp
 	for rest := contents; len(rest) > 0; {
 		var b batch.Batch
@@ -156,9 +156,9 @@ func Parse(contents []byte, id ID) (_ *image.Image, err error) {
 		if err := ApplyBatch(delta, b); err != nil {
 			return nil, err
 		}
-		whole, timestamp = EndsWithFooter(b), b.MaxTimestamp()
+		complete, timestamp = EndsWithFooter(b), b.MaxTimestamp()
 	}
-	if !whole {
+	if !complete {
 		return nil, ErrTorn
 	}
 	loaded, _, err := delta.Finish(image.Provenance{LastOffset: id.End - 1,

@@ -11,7 +11,7 @@ import (
 
 // A cluster that was formatted with --standalone names its voters in the log, and nowhere else:
 // without them in a snapshot, Kafka could not take the directory back.
-func TestASnapshotNamesTheVoters(t *testing.T) {
+func TestSnapshotIncludesVoters(t *testing.T) {
 	voters := []record.VoterNode{{Voter: record.Voter{ID: 1, DirectoryID: record.UUID{5}},
 		Endpoints: []record.Endpoint{{Name: "CONTROLLER", Host: "127.0.0.1", Port: 9093}}, KRaftMax: 1}}
 	want := image.Quorum{KRaftVersion: 1, Voters: voters}

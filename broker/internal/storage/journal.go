@@ -48,7 +48,8 @@ func (s *Store) RequireJournals(t *task.Task, run journal.Run, serves bool) erro
 
 // OpenJournal opens this shard's journal and appends an empty entry. The journal is durable once
 // that entry is committed.
-func (s *Store) OpenJournal(t *task.Task, found *log.Recovered, run journal.Run) (journal.Sequence, error) {
+func (s *Store) OpenJournal(t *task.Task, found *log.Recovered, run journal.Run) (journal.Sequence,
+	error) {
 	s.Recovered = found
 	options := s.journalOptions
 	options.Run = run

@@ -16,7 +16,7 @@ import (
 func (s *Store) Reconcile(t *task.Task, found *log.Recovered, removed []kafka.TopicID) (
 	aside []string, err error) {
 	exists := func(id kafka.TopicPartition) bool { return s.Image.Partition(id) != nil }
-	if aside, err = s.dropOthers(t, found, exists, removed); err != nil {
+	if aside, err = s.dropUnassigned(t, found, exists, removed); err != nil {
 		return nil, err
 	}
 	namesakes := false
@@ -24,7 +24,7 @@ func (s *Store) Reconcile(t *task.Task, found *log.Recovered, removed []kafka.To
 		for i, p := range topic.Partitions() {
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 			if _, ok := found.Find(id); !ok && slices.Contains(p.Replicas, s.Node.NodeID) {
-				s.missPartition(found, topic, id, p)
+				s.checkMissingLog(found, topic, id, p)
 				if found.WhyMissing(id) == nil {
 					namesakes = found.ForgetNamesake(topic.Name, id.Partition) || namesakes
 				}
@@ -37,9 +37,9 @@ func (s *Store) Reconcile(t *task.Task, found *log.Recovered, removed []kafka.To
 	return aside, err
 }
 
-// dropOthers gives up the logs that were found, or missed, and that this node is not to have. It
+// dropUnassigned gives up the logs that were found, or missed, and that this node is not to have. It
 // returns the new names of directories that were set aside.
-func (s *Store) dropOthers(t *task.Task, found *log.Recovered,
+func (s *Store) dropUnassigned(t *task.Task, found *log.Recovered,
 	has func(id kafka.TopicPartition) bool, removed []kafka.TopicID) (aside []string, err error) {
 	found.ForgetMissing(has)
 	stays := func(id kafka.TopicPartition) bool {
@@ -80,10 +80,10 @@ func (s *Store) dropUnknown(t *task.Task, known *log.RecoveredLog, removed bool)
 	return aside, nil
 }
 
-// missPartition looks for signs that a partition without a log has records somewhere: then it
+// checkMissingLog looks for signs that a partition without a log has records somewhere: then it
 // stays offline, as an empty log in its place would hide them. Without any, it is one that
 // was about to be made.
-func (s *Store) missPartition(found *log.Recovered, topic *image.Topic, id kafka.TopicPartition,
+func (s *Store) checkMissingLog(found *log.Recovered, topic *image.Topic, id kafka.TopicPartition,
 	p *image.Partition) {
 	dir := log.DirName(topic.Name, id.Partition)
 	switch at := p.Directory(s.Node.NodeID); {
@@ -121,7 +121,7 @@ func (s *Store) RemoveLeftovers(found *log.Recovered) {
 // fetched from them.
 func (s *Store) ReconcileInCluster(t *task.Task, found *log.Recovered, now *image.Image,
 	removed []kafka.TopicID) (aside []string, err error) {
-	return s.dropOthers(t, found, func(id kafka.TopicPartition) bool {
+	return s.dropUnassigned(t, found, func(id kafka.TopicPartition) bool {
 		p := now.Partition(id)
 		return p != nil && slices.Contains(p.Replicas, s.Node.NodeID)
 	}, removed)

@@ -28,12 +28,12 @@ func (s *Handler) initProducerID(t *task.Task, q *session.Request,
 		return response
 	}
 	if body.TransactionalID != nil {
-		answer := s.askTransactions(t, q.Client(), *body.TransactionalID, body,
-			transactionPatience).(*kmsg.InitProducerIDResponse)
+		result := s.sendToCoordinator(t, q.Client(), *body.TransactionalID, body,
+			completionTimeout).(*kmsg.InitProducerIDResponse)
 		if body.Version < 4 {
-			answer.ErrorCode = oldError(answer.ErrorCode)
+			result.ErrorCode = legacyErrorCode(result.ErrorCode)
 		}
-		return answer
+		return result
 	}
 	id, code := s.takeProducerID(t)
 	if code != kafka.None {

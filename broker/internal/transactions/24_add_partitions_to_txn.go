@@ -24,36 +24,36 @@ func (s *Handler) addPartitionsToTxn(t *task.Task, q *session.Request,
 		response.Transactions = make([]kmsg.AddPartitionsToTxnResponseTransaction,
 			len(body.Transactions))
 		from := q.Client()
-		task.Each(t, "enter a transaction", len(body.Transactions), entriesAtATime,
+		task.Each(t, "enter a transaction", len(body.Transactions), concurrentTransactionsMax,
 			func(t *task.Task, i int) {
-				one := &body.Transactions[i]
-				if refused := s.refusePartitions(one, false); refused != nil {
-					response.Transactions[i] = *refused
+				item := &body.Transactions[i]
+				if rejected := s.validatePartitions(item, false); rejected != nil {
+					response.Transactions[i] = *rejected
 					return
 				}
-				response.Transactions[i] = s.addPartitions(t, from, one, false)
+				response.Transactions[i] = s.addPartitions(t, from, item, false)
 			})
 		return response
 	}
-	one := kmsg.NewAddPartitionsToTxnRequestTransaction()
-	one.TransactionalID, one.ProducerID, one.ProducerEpoch = body.TransactionalID, body.ProducerID,
+	item := kmsg.NewAddPartitionsToTxnRequestTransaction()
+	item.TransactionalID, item.ProducerID, item.ProducerEpoch = body.TransactionalID, body.ProducerID,
 		body.ProducerEpoch
 	for _, topic := range body.Topics {
-		one.Topics = append(one.Topics, kmsg.AddPartitionsToTxnRequestTransactionTopic(topic))
+		item.Topics = append(item.Topics, kmsg.AddPartitionsToTxnRequestTransactionTopic(topic))
 	}
-	answer := s.refusePartitions(&one, true)
-	if answer == nil {
-		added := s.addPartitions(t, q.Client(), &one, true)
-		answer = &added
+	result := s.validatePartitions(&item, true)
+	if result == nil {
+		added := s.addPartitions(t, q.Client(), &item, true)
+		result = &added
 	}
-	for _, topic := range answer.Topics {
+	for _, topic := range result.Topics {
 		named := kmsg.NewAddPartitionsToTxnResponseTopic()
 		named.Topic = topic.Topic
 		for _, p := range topic.Partitions {
 			partition := kmsg.NewAddPartitionsToTxnResponseTopicPartition()
 			partition.Partition, partition.ErrorCode = p.Partition, p.ErrorCode
 			if body.Version < 2 {
-				partition.ErrorCode = oldError(p.ErrorCode)
+				partition.ErrorCode = legacyErrorCode(p.ErrorCode)
 			}
 			named.Partitions = append(named.Partitions, partition)
 		}
@@ -62,46 +62,46 @@ func (s *Handler) addPartitionsToTxn(t *task.Task, q *session.Request,
 	return response
 }
 
-// entriesAtATime is how many transactions of a broker's request are looked after at a time.
-const entriesAtATime = 100
+// concurrentTransactionsMax is how many transactions of a broker's request are looked after at a time.
+const concurrentTransactionsMax = 100
 
 // addPartitions asks the coordinator. A client's request waits for the end of its last transaction;
 // a broker asks again by itself, as others wait behind it.
 func (s *Handler) addPartitions(t *task.Task, from coordinator.Client,
-	one *kmsg.AddPartitionsToTxnRequestTransaction,
+	item *kmsg.AddPartitionsToTxnRequestTransaction,
 	waits bool) kmsg.AddPartitionsToTxnResponseTransaction {
 	q := kmsg.NewPtrAddPartitionsToTxnRequest()
-	q.Version, q.Transactions = 5, []kmsg.AddPartitionsToTxnRequestTransaction{*one}
-	patience := transactionPatience
+	q.Version, q.Transactions = 5, []kmsg.AddPartitionsToTxnRequestTransaction{*item}
+	timeout := completionTimeout
 	if !waits {
-		patience = 0
+		timeout = 0
 	}
-	response := s.askTransactions(t, from, one.TransactionalID, q, patience)
+	response := s.sendToCoordinator(t, from, item.TransactionalID, q, timeout)
 	return response.(*kmsg.AddPartitionsToTxnResponse).Transactions[0]
 }
 
-// refusePartitions is the answer if there is a partition that cannot be added, else nil. Clients
+// validatePartitions is the answer if there is a partition that cannot be added, else nil. Clients
 // have no business with internal topics.
-func (s *Handler) refusePartitions(one *kmsg.AddPartitionsToTxnRequestTransaction,
+func (s *Handler) validatePartitions(item *kmsg.AddPartitionsToTxnRequestTransaction,
 	fromClient bool) *kmsg.AddPartitionsToTxnResponseTransaction {
-	refused := false
+	rejected := false
 	code := func(topic string, p int32) kafka.ErrorCode {
 		_, known := s.partitions.PartitionNamed(topic, kafka.Partition(p))
 		switch {
 		case fromClient && controller.IsInternal(topic):
-			refused = true
+			rejected = true
 			return kafka.ErrTopicAuthorizationFailed
 		case !known:
-			refused = true
+			rejected = true
 			return kafka.ErrUnknownTopicOrPartition
 		}
 		return kafka.ErrOperationNotAttempted
 	}
 	q := kmsg.NewPtrAddPartitionsToTxnRequest()
-	q.Transactions = []kmsg.AddPartitionsToTxnRequestTransaction{*one}
-	answer := txn.Added(q, code)
-	if !refused {
+	q.Transactions = []kmsg.AddPartitionsToTxnRequestTransaction{*item}
+	result := txn.Added(q, code)
+	if !rejected {
 		return nil
 	}
-	return &answer.Transactions[0]
+	return &result.Transactions[0]
 }

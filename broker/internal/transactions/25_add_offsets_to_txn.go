@@ -15,20 +15,20 @@ import (
 func (s *Handler) addOffsetsToTxn(t *task.Task, q *session.Request,
 	body *kmsg.AddOffsetsToTxnRequest) kmsg.Response {
 	response := kmsg.NewPtrAddOffsetsToTxnResponse()
-	home, ok := s.router.LocateOrCreate(t, q, &s.router.Kinds.Group, body.Group)
+	location, ok := s.router.LocateOrCreate(t, q, &s.router.Kinds.Group, body.Group)
 	if !ok {
 		response.ErrorCode = int16(kafka.ErrCoordinatorNotAvailable)
 		return response
 	}
-	one := kmsg.NewAddPartitionsToTxnRequestTransaction()
-	one.TransactionalID, one.ProducerID, one.ProducerEpoch = body.TransactionalID, body.ProducerID,
+	item := kmsg.NewAddPartitionsToTxnRequestTransaction()
+	item.TransactionalID, item.ProducerID, item.ProducerEpoch = body.TransactionalID, body.ProducerID,
 		body.ProducerEpoch
-	one.Topics = []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: kafka.ConsumerOffsetsTopic,
-		Partitions: []int32{int32(home.Partition.Partition)}}}
-	added := s.addPartitions(t, q.Client(), &one, true)
+	item.Topics = []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: kafka.ConsumerOffsetsTopic,
+		Partitions: []int32{int32(location.Partition.Partition)}}}
+	added := s.addPartitions(t, q.Client(), &item, true)
 	response.ErrorCode = added.Topics[0].Partitions[0].ErrorCode
 	if body.Version < 2 {
-		response.ErrorCode = oldError(response.ErrorCode)
+		response.ErrorCode = legacyErrorCode(response.ErrorCode)
 	}
 	return response
 }

@@ -18,10 +18,10 @@ func (s *Handler) endTxn(t *task.Task, q *session.Request, body *kmsg.EndTxnRequ
 		response.ErrorCode = int16(kafka.ErrInvalidRequest)
 		return response
 	}
-	response := s.askTransactions(t, q.Client(), body.TransactionalID, body,
-		transactionPatience).(*kmsg.EndTxnResponse)
+	response := s.sendToCoordinator(t, q.Client(), body.TransactionalID, body,
+		completionTimeout).(*kmsg.EndTxnResponse)
 	if body.Version < 2 {
-		response.ErrorCode = oldError(response.ErrorCode)
+		response.ErrorCode = legacyErrorCode(response.ErrorCode)
 	}
 	return response
 }

@@ -28,10 +28,10 @@ const MarkerEvent = "transaction ends"
 func (s *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 	body *kmsg.WriteTxnMarkersRequest) kmsg.Response {
 	response := kmsg.NewPtrWriteTxnMarkersResponse()
-	var ends []transactionEnd
+	var ends []markerWrite
 	for i := range body.Markers {
-		marker, answer := &body.Markers[i], kmsg.NewWriteTxnMarkersResponseMarker()
-		answer.ProducerID = marker.ProducerID
+		marker, result := &body.Markers[i], kmsg.NewWriteTxnMarkersResponseMarker()
+		result.ProducerID = marker.ProducerID
 		for _, topic := range marker.Topics {
 			if len(topic.Partitions) == 0 {
 				continue // Kafka leaves it out, too
@@ -41,23 +41,23 @@ func (s *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 			named.Partitions = make([]kmsg.WriteTxnMarkersResponseMarkerTopicPartition,
 				len(topic.Partitions))
 			for j, partition := range topic.Partitions {
-				place := &named.Partitions[j]
-				place.Partition = partition
-				place.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
+				entry := &named.Partitions[j]
+				entry.Partition = partition
+				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 				if id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition)); known {
-					ends = append(ends, transactionEnd{id: id, marker: marker, answer: place})
+					ends = append(ends, markerWrite{id: id, marker: marker, result: entry})
 				}
 			}
-			answer.Topics = append(answer.Topics, named)
+			result.Topics = append(result.Topics, named)
 		}
-		if len(answer.Topics) > 0 {
-			response.Markers = append(response.Markers, answer)
+		if len(result.Topics) > 0 {
+			response.Markers = append(response.Markers, result)
 		}
 	}
 	s.shards.OnEach(t, s.ownersOf(ends), "WriteTxnMarkers", func(t *task.Task, owner *Handler) {
 		for i := range ends {
 			if owner.partitions.Owns(ends[i].id) {
-				ends[i].code = owner.endTransaction(t, &ends[i])
+				ends[i].code = owner.writeMarker(t, &ends[i])
 			}
 		}
 		for i := range ends {
@@ -72,8 +72,8 @@ func (s *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 
 // byProducer puts together what is answered about a producer, and in that about a topic. A
 // partition that is named again has its last answer, as with Kafka.
-func byProducer(answers []kmsg.WriteTxnMarkersResponseMarker) (
-	whole []kmsg.WriteTxnMarkersResponseMarker) {
+func byProducer(results []kmsg.WriteTxnMarkersResponseMarker) (
+	merged []kmsg.WriteTxnMarkersResponseMarker) {
 	type topicOf struct {
 		producer int64
 		topic    string
@@ -83,16 +83,16 @@ func byProducer(answers []kmsg.WriteTxnMarkersResponseMarker) (
 		partition int32
 	}
 	markers, topics, partitions := map[int64]int{}, map[topicOf]int{}, map[partitionOf]int{}
-	for _, answer := range answers {
-		i, known := markers[answer.ProducerID]
+	for _, result := range results {
+		i, known := markers[result.ProducerID]
 		if !known {
-			i = len(whole)
-			markers[answer.ProducerID] = i
-			whole = append(whole, kmsg.WriteTxnMarkersResponseMarker{ProducerID: answer.ProducerID})
+			i = len(merged)
+			markers[result.ProducerID] = i
+			merged = append(merged, kmsg.WriteTxnMarkersResponseMarker{ProducerID: result.ProducerID})
 		}
-		marker := &whole[i]
-		for _, named := range answer.Topics {
-			of := topicOf{answer.ProducerID, named.Topic}
+		marker := &merged[i]
+		for _, named := range result.Topics {
+			of := topicOf{result.ProducerID, named.Topic}
 			j, known := topics[of]
 			if !known {
 				j = len(marker.Topics)
@@ -103,8 +103,8 @@ func byProducer(answers []kmsg.WriteTxnMarkersResponseMarker) (
 			topic := &marker.Topics[j]
 			for _, p := range named.Partitions {
 				at := partitionOf{of, p.Partition}
-				if place, known := partitions[at]; known {
-					topic.Partitions[place] = p
+				if index, known := partitions[at]; known {
+					topic.Partitions[index] = p
 					continue
 				}
 				partitions[at] = len(topic.Partitions)
@@ -112,22 +112,22 @@ func byProducer(answers []kmsg.WriteTxnMarkersResponseMarker) (
 			}
 		}
 	}
-	return whole
+	return merged
 }
 
-// transactionEnd is one end marker on its way into one partition.
-type transactionEnd struct {
+// markerWrite is one end marker on its way into one partition.
+type markerWrite struct {
 	id     kafka.TopicPartition
 	marker *kmsg.WriteTxnMarkersRequestMarker
-	answer *kmsg.WriteTxnMarkersResponseMarkerTopicPartition
-	host   *partitions.Hosted
+	result *kmsg.WriteTxnMarkersResponseMarkerTopicPartition
+	hosted *partitions.Hosted
 	// end is the offset behind the marker, if it was appended: code is None then.
 	end  kafka.Offset
 	code kafka.ErrorCode
 }
 
 // ownersOf lists the shards that own the partitions.
-func (s *Handler) ownersOf(ends []transactionEnd) (shards []int) {
+func (s *Handler) ownersOf(ends []markerWrite) (shards []int) {
 	count := s.World.Shards.Count()
 	for shard := range count {
 		for i := range ends {
@@ -140,31 +140,31 @@ func (s *Handler) ownersOf(ends []transactionEnd) (shards []int) {
 	return shards
 }
 
-// endTransaction appends the marker. Where the partition has a coordinator, that takes note of it
+// writeMarker appends the marker. Where the partition has a coordinator, that takes note of it
 // between two of its steps.
-func (s *Handler) endTransaction(t *task.Task, e *transactionEnd) (code kafka.ErrorCode) {
-	if e.host = s.partitions.Get(e.id); e.host == nil {
+func (s *Handler) writeMarker(t *task.Task, e *markerWrite) (code kafka.ErrorCode) {
+	if e.hosted = s.partitions.Get(e.id); e.hosted == nil {
 		return kafka.ErrUnknownTopicOrPartition // as Kafka, whether it is offline or elsewhere
 	}
 	c := s.router.CoordinatorAt(e.id)
 	if c == nil {
-		return s.appendEndMarker(t, e)
+		return s.appendMarker(t, e)
 	}
-	refused := c.Between(t, func(t *task.Task) {
-		code = s.appendEndMarker(t, e)
+	rejected := c.Between(t, func(t *task.Task) {
+		code = s.appendMarker(t, e)
 		machine, transactional := c.Machine().(coordinator.Transactional)
 		if code == kafka.None && transactional {
 			machine.ApplyEnd(kafka.ProducerID(e.marker.ProducerID), e.marker.Committed)
 		}
 	})
-	if refused != kafka.None {
+	if rejected != kafka.None {
 		return kafka.ErrNotLeaderOrFollower // the sender tries again, as with Kafka
 	}
 	return code
 }
 
-// appendEndMarker appends the marker once the journal has room.
-func (s *Handler) appendEndMarker(t *task.Task, e *transactionEnd) kafka.ErrorCode {
+// appendMarker appends the marker once the journal has room.
+func (s *Handler) appendMarker(t *task.Task, e *markerWrite) kafka.ErrorCode {
 	m, kind := e.marker, batch.Abort
 	if m.Committed {
 		kind = batch.Commit
@@ -173,25 +173,25 @@ func (s *Handler) appendEndMarker(t *task.Task, e *transactionEnd) kafka.ErrorCo
 		return kafka.ErrInvalidProducerIDMapping
 	}
 	for {
-		if e.host.Retired {
+		if e.hosted.Retired {
 			return s.partitions.AbsentCode(e.id)
 		}
-		if !e.host.Leads() {
+		if !e.hosted.Leads() {
 			return kafka.ErrNotLeaderOrFollower
 		}
 		b := batch.BuildEndMarker(kind,
 			batch.EndMarker{CoordinatorEpoch: kafka.LeaderEpoch(m.CoordinatorEpoch)},
 			kafka.ProducerID(m.ProducerID), kafka.ProducerEpoch(m.ProducerEpoch), s.World.Clock.Wall())
 		bumped := m.TransactionVersion >= epochBumpVersion
-		if code := e.host.Log.MayEnd(b, bumped); code != kafka.None {
+		if code := e.hosted.Log.MayEnd(b, bumped); code != kafka.None {
 			return code
 		}
-		appended, code, err := e.host.Append(b)
+		appended, code, err := e.hosted.Append(b)
 		switch {
 		case err == nil:
-			e.host.CancelVerification(b, bumped)
+			e.hosted.CancelVerification(b, bumped)
 			e.end = appended.LastOffset + 1
-			s.World.Trace.Event(MarkerEvent, e.host.Topic, int64(e.id.Partition),
+			s.World.Trace.Event(MarkerEvent, e.hosted.Topic, int64(e.id.Partition),
 				int64(appended.LastOffset))
 			return code
 		case !errors.Is(err, journal.ErrCongested):
@@ -208,9 +208,9 @@ func (s *Handler) appendEndMarker(t *task.Task, e *transactionEnd) kafka.ErrorCo
 const epochBumpVersion = 2
 
 // await waits until the marker is durable, and answers.
-func (e *transactionEnd) await(t *task.Task) {
-	if e.code == kafka.None && e.host.AwaitAcknowledged(t, e.end, kafka.Never) != nil {
+func (e *markerWrite) await(t *task.Task) {
+	if e.code == kafka.None && e.hosted.AwaitAcknowledged(t, e.end, kafka.Never) != nil {
 		e.code = kafka.ErrNotLeaderOrFollower // the sender tries again, with the next leader
 	}
-	e.answer.ErrorCode = int16(e.code)
+	e.result.ErrorCode = int16(e.code)
 }

@@ -18,15 +18,16 @@ import (
 func (s *Handler) txnOffsetCommit(t *task.Task, q *session.Request,
 	body *kmsg.TxnOffsetCommitRequest) (response kmsg.Response) {
 	kind := &s.router.Kinds.Group
-	home, ok := s.router.Locate(kind, body.Group)
+	location, ok := s.router.Locate(kind, body.Group)
 	if !ok {
 		return group.Refuse(body, kafka.ErrNotCoordinator)
 	}
 	from := q.Client()
-	s.shards.On(t, home.Shard, "TxnOffsetCommit at the coordinator", func(t *task.Task, owner *Handler) {
-		response = owner.commitInTransaction(t, home.Partition, from, body)
-	})
-	s.nameUnknown(response.(*kmsg.TxnOffsetCommitResponse))
+	s.shards.On(t, location.Shard, "TxnOffsetCommit at the coordinator",
+		func(t *task.Task, owner *Handler) {
+			response = owner.commitInTransaction(t, location.Partition, from, body)
+		})
+	s.markUnknown(response.(*kmsg.TxnOffsetCommitResponse))
 	return response
 }
 
@@ -45,9 +46,9 @@ func (s *Handler) knowsAny(topics []kmsg.TxnOffsetCommitRequestTopic) bool {
 	return !named
 }
 
-// nameUnknown has the answer say which partitions are not there, also where all was refused.
-func (s *Handler) nameUnknown(answer *kmsg.TxnOffsetCommitResponse) {
-	for _, topic := range answer.Topics {
+// markUnknown has the answer say which partitions are not there, also where all was refused.
+func (s *Handler) markUnknown(result *kmsg.TxnOffsetCommitResponse) {
+	for _, topic := range result.Topics {
 		for i := range topic.Partitions {
 			p := &topic.Partitions[i]
 			if _, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(p.Partition)); !known {
@@ -58,26 +59,26 @@ func (s *Handler) nameUnknown(answer *kmsg.TxnOffsetCommitResponse) {
 }
 
 // commitInTransaction answers on the shard that owns the group's partition.
-func (s *Handler) commitInTransaction(t *task.Task, id kafka.TopicPartition, from coordinator.Client,
-	body *kmsg.TxnOffsetCommitRequest) kmsg.Response {
-	host := s.partitions.Get(id)
-	if c := s.router.CoordinatorAt(id); c == nil || host == nil || c.Refusal() != kafka.None ||
+func (s *Handler) commitInTransaction(t *task.Task, id kafka.TopicPartition,
+	from coordinator.Client, body *kmsg.TxnOffsetCommitRequest) kmsg.Response {
+	hosted := s.partitions.Get(id)
+	if c := s.router.CoordinatorAt(id); c == nil || hosted == nil || c.Refusal() != kafka.None ||
 		!s.knowsAny(body.Topics) {
 		return s.router.Call(t, &s.router.Kinds.Group, id, from, body)
 	}
 	producer := coordinator.Producer{ID: kafka.ProducerID(body.ProducerID),
 		Epoch: kafka.ProducerEpoch(body.ProducerEpoch)}
-	code := s.VerifyPartition(t, host, body.TransactionalID, producer, body.Version >= 5)
+	code := s.VerifyPartition(t, hosted, body.TransactionalID, producer, body.Version >= 5)
 	if code != kafka.None {
-		return group.Refuse(body, committedCode(code, body.Version))
+		return group.Refuse(body, offsetCommitCode(code, body.Version))
 	}
-	defer host.ClearVerification(producer.ID) // what is refused begins no transaction
+	defer hosted.ClearVerification(producer.ID) // what is refused begins no transaction
 	return s.router.Call(t, &s.router.Kinds.Group, id, from, body)
 }
 
-// committedCode is what a client is told for a code of the transaction's coordinator: it takes the
+// offsetCommitCode is what a client is told for a code of the transaction's coordinator: it takes the
 // answer for that of the group's. Source: Kafka, GroupCoordinatorService.
-func committedCode(code kafka.ErrorCode, version int16) kafka.ErrorCode {
+func offsetCommitCode(code kafka.ErrorCode, version int16) kafka.ErrorCode {
 	switch code {
 	case kafka.ErrProducerFenced:
 		return kafka.ErrInvalidProducerEpoch

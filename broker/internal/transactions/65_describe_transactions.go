@@ -20,15 +20,15 @@ func (s *Handler) describeTransactions(t *task.Task, q *session.Request,
 	ids, _ := coordination.Distinct(body.TransactionalIDs)
 	response := kmsg.NewPtrDescribeTransactionsResponse()
 	states := make([]kmsg.DescribeTransactionsResponseTransactionState, len(ids))
-	s.router.SendEach(t, q, &s.router.Kinds.Transaction, ids, func(places []int) kmsg.Request {
+	s.router.SendEach(t, q, &s.router.Kinds.Transaction, ids, func(indexes []int) kmsg.Request {
 		part := *body
-		part.TransactionalIDs = coordination.Pick(ids, places)
+		part.TransactionalIDs = coordination.Pick(ids, indexes)
 		return &part
-	}, func(answer kmsg.Response, places []int) {
-		for i, place := range places {
-			states[place] = answer.(*kmsg.DescribeTransactionsResponse).TransactionStates[i]
-			if ids[place] == "" {
-				states[place].ErrorCode = int16(kafka.ErrInvalidRequest)
+	}, func(result kmsg.Response, indexes []int) {
+		for i, index := range indexes {
+			states[index] = result.(*kmsg.DescribeTransactionsResponse).TransactionStates[i]
+			if ids[index] == "" {
+				states[index].ErrorCode = int16(kafka.ErrInvalidRequest)
 			}
 		}
 	})
@@ -46,10 +46,10 @@ func repeated(ids []string, states []kmsg.DescribeTransactionsResponseTransactio
 	for i := range states {
 		named[states[i].TransactionalID] = i
 	}
-	told := map[string]bool{}
+	seen := map[string]bool{}
 	for _, id := range ids {
 		state := states[named[id]]
-		if told[id] {
+		if seen[id] {
 			for _, topic := range state.Topics {
 				again += len(topic.Partitions)
 			}
@@ -58,7 +58,7 @@ func repeated(ids []string, states []kmsg.DescribeTransactionsResponseTransactio
 				state.TransactionalID, state.ErrorCode = id, int16(kafka.ErrInvalidRequest)
 			}
 		}
-		told[id] = true
+		seen[id] = true
 		all = append(all, state)
 	}
 	return all

@@ -37,34 +37,34 @@ func (s *Handler) listTransactions(t *task.Task, q *session.Request,
 		}
 	}
 	from := q.Client()
-	answers := make([]kmsg.ListTransactionsResponse, s.World.Shards.Count())
+	results := make([]kmsg.ListTransactionsResponse, s.World.Shards.Count())
 	s.shards.OnAll(t, "ListTransactions at the coordinators",
 		func(t *task.Task, owner *Handler) {
-			all := &answers[owner.Index()]
+			all := &results[owner.Index()]
 			for _, c := range owner.router.CoordinatorsOf(&owner.router.Kinds.Transaction) {
-				answer, refused := c.Call(t, from, body)
-				switch refused {
+				result, rejected := c.Call(t, from, body)
+				switch rejected {
 				case kafka.None:
-					one := answer.(*kmsg.ListTransactionsResponse)
-					all.TransactionStates = append(all.TransactionStates, one.TransactionStates...)
+					item := result.(*kmsg.ListTransactionsResponse)
+					all.TransactionStates = append(all.TransactionStates, item.TransactionStates...)
 				case kafka.ErrNotCoordinator: // the partition is elsewhere by now
 				default:
-					all.ErrorCode = int16(refused)
+					all.ErrorCode = int16(rejected)
 				}
 			}
 		})
-	for i := range answers {
-		if answers[i].ErrorCode != 0 {
-			response.ErrorCode, response.TransactionStates = answers[i].ErrorCode, nil
+	for i := range results {
+		if results[i].ErrorCode != 0 {
+			response.ErrorCode, response.TransactionStates = results[i].ErrorCode, nil
 			return response
 		}
-		response.TransactionStates = append(response.TransactionStates, answers[i].TransactionStates...)
+		response.TransactionStates = append(response.TransactionStates, results[i].TransactionStates...)
 	}
 	if patterned {
 		s.World.Beside(t, func() { // which may take long
 			response.TransactionStates = slices.DeleteFunc(response.TransactionStates,
-				func(one kmsg.ListTransactionsResponseTransactionState) bool {
-					return !wanted.Matches(one.TransactionalID)
+				func(item kmsg.ListTransactionsResponseTransactionState) bool {
+					return !wanted.Matches(item.TransactionalID)
 				})
 		})
 	}

@@ -18,10 +18,10 @@ const (
 	// transactionWriteTimeout is how long a transaction coordinator waits until a record is durable
 	// before the client is told to ask again.
 	transactionWriteTimeout = 5 * time.Second
-	// transactionPatience is how long a request waits for the end of a producer's last transaction.
+	// completionTimeout is how long a request waits for the end of a producer's last transaction.
 	// It takes a few milliseconds. Kafka refuses the request, and clients ask again after 20 ms or
 	// more.
-	transactionPatience = 500 * time.Millisecond
+	completionTimeout = 500 * time.Millisecond
 )
 
 // transactionCoordinatorOptions say how transaction coordinators are run.
@@ -45,7 +45,7 @@ func (s *Handler) newTransactionMachine(c *coordinators.Coordinator) coordinator
 			s.producerIDs.next++
 			return s.producerIDs.next - 1, true
 		},
-		Decided:       func(end txn.End) { s.beginEnd(c, end) },
+		Decided:       func(end txn.End) { s.startCompletion(c, end) },
 		BatchBytesMax: c.Log.BatchBytesMax,
 	})
 }
@@ -69,27 +69,27 @@ func (s *Handler) CleanupLoop(t *task.Task) {
 	}
 }
 
-// askTransactions has the coordinator of a transactional id answer a request about it, if that is
+// sendToCoordinator has the coordinator of a transactional id answer a request about it, if that is
 // here.
-func (s *Handler) askTransactions(t *task.Task, from coordinator.Client, id string, q kmsg.Request,
-	patience time.Duration) (response kmsg.Response) {
+func (s *Handler) sendToCoordinator(t *task.Task, from coordinator.Client, id string,
+	q kmsg.Request, timeout time.Duration) (response kmsg.Response) {
 	kind := &s.router.Kinds.Transaction
-	home, ok := s.router.Locate(kind, id)
+	location, ok := s.router.Locate(kind, id)
 	if !ok {
 		return kind.Reject(q, kafka.ErrNotCoordinator)
 	}
-	s.shards.On(t, home.Shard, kmsg.NameForKey(q.Key())+" at the coordinator",
+	s.shards.On(t, location.Shard, kmsg.NameForKey(q.Key())+" at the coordinator",
 		func(t *task.Task, owner *Handler) {
-			response = owner.transact(t, home.Partition, from, q, patience)
+			response = owner.callCoordinator(t, location.Partition, from, q, timeout)
 		})
 	return response
 }
 
-// transact answers on the shard that owns the coordinator's partition. While the producer's last
+// callCoordinator answers on the shard that owns the coordinator's partition. While the producer's last
 // transaction is being ended, or that of another one with its id, it waits for that.
-func (s *Handler) transact(t *task.Task, id kafka.TopicPartition, from coordinator.Client,
-	q kmsg.Request, patience time.Duration) kmsg.Response {
-	for until := t.Now().Plus(patience); ; {
+func (s *Handler) callCoordinator(t *task.Task, id kafka.TopicPartition, from coordinator.Client,
+	q kmsg.Request, timeout time.Duration) kmsg.Response {
+	for until := t.Now().Plus(timeout); ; {
 		if s.producerIDs.next == s.producerIDs.end && s.router.CoordinatorAt(id) != nil {
 			s.refillProducerIDs(t)
 		}
@@ -123,8 +123,8 @@ func isConcurrent(response kmsg.Response) bool {
 	return false
 }
 
-// oldError is a code as clients of before PRODUCER_FENCED know it.
-func oldError(code int16) int16 {
+// legacyErrorCode is a code as clients of before PRODUCER_FENCED know it.
+func legacyErrorCode(code int16) int16 {
 	if kafka.ErrorCode(code) == kafka.ErrProducerFenced {
 		return int16(kafka.ErrInvalidProducerEpoch)
 	}

@@ -41,10 +41,10 @@ type Handler struct {
 	// producerIDs is the rest of this shard's block of producer IDs.
 	producerIDs producerIDs
 	// transactionsEnded counts the transactions completed here; transactionEnded signals each.
-	transactionsEnded int
-	transactionEnded  task.Signal
-	markerQuestions   map[kafka.BrokerID]*markerQuestions
-	entryQuestions    map[kafka.BrokerID]*entryQuestions
+	transactionsEnded    int
+	transactionEnded     task.Signal
+	markerChannels       map[kafka.BrokerID]*markerChannel
+	verificationChannels map[kafka.BrokerID]*verificationChannel
 }
 
 // Dependencies are the components that a Handler uses.
@@ -59,8 +59,8 @@ type Dependencies struct {
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
 	s := &Handler{Context: ctx, store: d.Store, partitions: d.Partitions, router: d.Router,
-		dialer: d.Dialer, cluster: d.Cluster, markerQuestions: map[kafka.BrokerID]*markerQuestions{},
-		entryQuestions: map[kafka.BrokerID]*entryQuestions{}}
+		dialer: d.Dialer, cluster: d.Cluster, markerChannels: map[kafka.BrokerID]*markerChannel{},
+		verificationChannels: map[kafka.BrokerID]*verificationChannel{}}
 	s.shards = shard.Register(ctx, s)
 	s.router.Kinds.Transaction = coordination.Kind{
 		Topic:    kafka.TransactionStateTopic,

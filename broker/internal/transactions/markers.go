@@ -23,24 +23,24 @@ import (
 //	partition 1                             +--> | commit |  --durable-----+
 //	partition 2, elsewhere                  +--------> | commit | --durable+
 
-// tellAgainPause is how long a partition that could not be told is left alone.
-const tellAgainPause = 20 * time.Millisecond
+// retryBackoff is how long a partition that could not be told is left alone.
+const retryBackoff = 20 * time.Millisecond
 
-// beginEnd is called when it is in the log what becomes of a transaction.
-func (s *Handler) beginEnd(c *coordinators.Coordinator, end txn.End) {
+// startCompletion is called when it is in the log what becomes of a transaction.
+func (s *Handler) startCompletion(c *coordinators.Coordinator, end txn.End) {
 	decided := c.Log.LogEndOffset()
 	s.World.Loop.Spawn("end a transaction", func(t *task.Task) {
-		host := s.partitions.Get(s.partitionOf(c))
-		if host == nil || host.AwaitAcknowledged(t, decided, kafka.Never) != nil {
+		hosted := s.partitions.Get(s.partitionOf(c))
+		if hosted == nil || hosted.AwaitAcknowledged(t, decided, kafka.Never) != nil {
 			return // another broker leads by now
 		}
-		for left := end.Partitions; len(left) > 0 && s.router.CoordinatorAt(host.Partition) == c; {
-			if left = s.tellEnd(t, host, &end, left); len(left) > 0 {
-				t.Sleep(tellAgainPause)
+		for left := end.Partitions; len(left) > 0 && s.router.CoordinatorAt(hosted.Partition) == c; {
+			if left = s.sendMarkers(t, hosted, &end, left); len(left) > 0 {
+				t.Sleep(retryBackoff)
 			}
 		}
-		for s.router.CoordinatorAt(host.Partition) == c && !s.completeEnd(t, c, &end) {
-			t.Sleep(tellAgainPause)
+		for s.router.CoordinatorAt(hosted.Partition) == c && !s.writeCompletion(t, c, &end) {
+			t.Sleep(retryBackoff)
 		}
 		s.transactionsEnded++
 		s.transactionEnded.Broadcast()
@@ -52,9 +52,9 @@ func (s *Handler) partitionOf(c *coordinators.Coordinator) kafka.TopicPartition 
 	return id
 }
 
-// completeEnd has the coordinator write that all partitions have been told. It reports false if
+// writeCompletion has the coordinator write that all partitions have been told. It reports false if
 // that has to be tried again.
-func (s *Handler) completeEnd(t *task.Task, c *coordinators.Coordinator, end *txn.End) bool {
+func (s *Handler) writeCompletion(t *task.Task, c *coordinators.Coordinator, end *txn.End) bool {
 	code := c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
 		return machine.(*txn.Coordinator).Complete(m, end)
 	})
@@ -62,8 +62,8 @@ func (s *Handler) completeEnd(t *task.Task, c *coordinators.Coordinator, end *tx
 	return code == kafka.None || code == kafka.ErrCoordinatorLoadInProgress
 }
 
-// tellEnd has partitions get their end markers. It returns those that have to be told again.
-func (s *Handler) tellEnd(t *task.Task, host *partitions.Hosted, end *txn.End,
+// sendMarkers has partitions get their end markers. It returns those that have to be told again.
+func (s *Handler) sendMarkers(t *task.Task, hosted *partitions.Hosted, end *txn.End,
 	partitions []record.Partition) (left []record.Partition) {
 	byLeader := map[kafka.BrokerID][]record.Partition{}
 	var leaders []kafka.BrokerID
@@ -83,27 +83,27 @@ func (s *Handler) tellEnd(t *task.Task, host *partitions.Hosted, end *txn.End,
 		}
 		byLeader[leader] = append(byLeader[leader], p)
 	}
-	answers := make([]*kmsg.WriteTxnMarkersResponseMarker, len(leaders))
+	results := make([]*kmsg.WriteTxnMarkersResponseMarker, len(leaders))
 	task.Each(t, "tell a broker of an end", len(leaders), len(leaders), func(t *task.Task, i int) {
-		marker := markerOf(end, host.Epoch(), byLeader[leaders[i]])
-		answers[i] = s.markersTo(leaders[i]).ask(t, marker)
+		marker := markerOf(end, hosted.Epoch(), byLeader[leaders[i]])
+		results[i] = s.markerChannelTo(leaders[i]).call(t, marker)
 	})
-	for i, answer := range answers {
-		codes := markerCodes(answer)
+	for i, result := range results {
+		codes := markerCodes(result)
 		for _, p := range byLeader[leaders[i]] {
-			if code, answered := codes[p]; answered && isTold(code) {
-				s.told(host, end, p)
+			if code, ok := codes[p]; ok && isMarkerDone(code) {
+				s.markerDone(hosted, end, p)
 			} else {
 				left = append(left, p)
 			}
 		}
 	}
-	return append(left, s.findNew(t, host, end, unknown)...)
+	return append(left, s.resolveUnknown(t, hosted, end, unknown)...)
 }
 
-// findNew tells partitions that this shard does not know yet, as another one has taken them in
+// resolveUnknown tells partitions that this shard does not know yet, as another one has taken them in
 // before, from those that were deleted: they count as told.
-func (s *Handler) findNew(t *task.Task, host *partitions.Hosted, end *txn.End,
+func (s *Handler) resolveUnknown(t *task.Task, hosted *partitions.Hosted, end *txn.End,
 	unknown []record.Partition) (left []record.Partition) {
 	if len(unknown) > 0 {
 		s.cluster.AwaitMetadataApplied(t)
@@ -112,7 +112,7 @@ func (s *Handler) findNew(t *task.Task, host *partitions.Hosted, end *txn.End,
 		if s.knows(p) {
 			left = append(left, p)
 		} else {
-			s.told(host, end, p)
+			s.markerDone(hosted, end, p)
 		}
 	}
 	return left
@@ -123,14 +123,14 @@ func (s *Handler) knows(p record.Partition) bool {
 	return topic != nil && int(p.Partition) < topic.PartitionCount()
 }
 
-// isTold reports whether a partition need not be told again. One whose producer has a later epoch
+// isMarkerDone reports whether a partition need not be told again. One whose producer has a later epoch
 // has been told of a later end.
-func isTold(code kafka.ErrorCode) bool {
+func isMarkerDone(code kafka.ErrorCode) bool {
 	return code == kafka.None || code == kafka.ErrInvalidProducerEpoch
 }
 
-func (s *Handler) told(host *partitions.Hosted, end *txn.End, p record.Partition) {
-	if c := s.router.CoordinatorAt(host.Partition); c != nil && c.Machine() != nil {
+func (s *Handler) markerDone(hosted *partitions.Hosted, end *txn.End, p record.Partition) {
+	if c := s.router.CoordinatorAt(hosted.Partition); c != nil && c.Machine() != nil {
 		c.Machine().(*txn.Coordinator).Told(end, p)
 	}
 }
@@ -151,12 +151,12 @@ func markerOf(end *txn.End, epoch kafka.LeaderEpoch,
 	return marker
 }
 
-func markerCodes(answer *kmsg.WriteTxnMarkersResponseMarker) map[record.Partition]kafka.ErrorCode {
+func markerCodes(result *kmsg.WriteTxnMarkersResponseMarker) map[record.Partition]kafka.ErrorCode {
 	codes := map[record.Partition]kafka.ErrorCode{}
-	if answer == nil {
+	if result == nil {
 		return codes
 	}
-	for _, topic := range answer.Topics {
+	for _, topic := range result.Topics {
 		for _, p := range topic.Partitions {
 			codes[record.Partition{Topic: topic.Topic, Partition: kafka.Partition(p.Partition)}] =
 				kafka.ErrorCode(p.ErrorCode)

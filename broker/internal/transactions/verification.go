@@ -11,25 +11,25 @@ import (
 	"odradek/core/task"
 )
 
-// enterPauseMin is the first pause before a coordinator of another broker is asked again, while it
+// verifyBackoffMin is the first pause before a coordinator of another broker is asked again, while it
 // ends the producer's transaction before. That takes about as long as to replicate an end marker.
-const enterPauseMin = 500 * time.Microsecond
+const verifyBackoffMin = 500 * time.Microsecond
 
-// askToEnter asks the coordinator, wherever it is.
-func (s *Handler) askToEnter(t *task.Task, host *partitions.Hosted, id string, producer coordinator.Producer,
-	add bool) kafka.ErrorCode {
-	one := kmsg.NewAddPartitionsToTxnRequestTransaction()
-	one.TransactionalID, one.VerifyOnly = id, !add
-	one.ProducerID, one.ProducerEpoch = int64(producer.ID), int16(producer.Epoch)
-	one.Topics = []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: host.Topic,
-		Partitions: []int32{int32(host.Partition.Partition)}}}
-	until := t.Now().Plus(transactionPatience)
-	for pause := enterPauseMin; ; pause = min(2*pause, tellAgainPause) {
-		answer := s.askCoordinatorToEnter(t, &one)
-		if answer == nil {
+// verifyWithRetries asks the coordinator, wherever it is.
+func (s *Handler) verifyWithRetries(t *task.Task, hosted *partitions.Hosted, id string,
+	producer coordinator.Producer, add bool) kafka.ErrorCode {
+	item := kmsg.NewAddPartitionsToTxnRequestTransaction()
+	item.TransactionalID, item.VerifyOnly = id, !add
+	item.ProducerID, item.ProducerEpoch = int64(producer.ID), int16(producer.Epoch)
+	item.Topics = []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: hosted.Topic,
+		Partitions: []int32{int32(hosted.Partition.Partition)}}}
+	until := t.Now().Plus(completionTimeout)
+	for pause := verifyBackoffMin; ; pause = min(2*pause, retryBackoff) {
+		result := s.sendVerification(t, &item)
+		if result == nil {
 			return kafka.ErrNetworkException
 		}
-		code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode)
+		code := kafka.ErrorCode(result.Topics[0].Partitions[0].ErrorCode)
 		if code != kafka.ErrConcurrentTransactions || t.Now() >= until {
 			return code
 		}
@@ -37,21 +37,21 @@ func (s *Handler) askToEnter(t *task.Task, host *partitions.Hosted, id string, p
 	}
 }
 
-func (s *Handler) askCoordinatorToEnter(t *task.Task,
-	one *kmsg.AddPartitionsToTxnRequestTransaction) *kmsg.AddPartitionsToTxnResponseTransaction {
-	home, ok := s.router.Locate(&s.router.Kinds.Transaction, one.TransactionalID)
+func (s *Handler) sendVerification(t *task.Task,
+	item *kmsg.AddPartitionsToTxnRequestTransaction) *kmsg.AddPartitionsToTxnResponseTransaction {
+	location, ok := s.router.Locate(&s.router.Kinds.Transaction, item.TransactionalID)
 	if !ok {
 		return nil
 	}
-	leader := s.Image.Partition(home.Partition).Leader
+	leader := s.Image.Partition(location.Partition).Leader
 	if leader != s.Node.NodeID {
-		answer := s.entriesAt(leader).ask(t, *one)
-		if answer == nil || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
+		result := s.verificationChannelTo(leader).call(t, *item)
+		if result == nil || len(result.Topics) != 1 || len(result.Topics[0].Partitions) != 1 {
 			return nil
 		}
-		return answer
+		return result
 	}
-	added := s.addPartitions(t, coordinator.Client{}, one, true)
+	added := s.addPartitions(t, coordinator.Client{}, item, true)
 	return &added
 }
 
@@ -59,12 +59,12 @@ func (s *Handler) askCoordinatorToEnter(t *task.Task,
 // entered into the transaction, else it must be there, unless
 // transaction.partition.verification.enable is off. The code is the coordinator's, or
 // NOT_LEADER_OR_FOLLOWER if this shard has ceased to lead the partition meanwhile.
-func (s *Handler) VerifyPartition(t *task.Task, host *partitions.Hosted, id string, producer coordinator.Producer,
-	add bool) kafka.ErrorCode {
-	return host.Verify(producer, func() kafka.ErrorCode {
+func (s *Handler) VerifyPartition(t *task.Task, hosted *partitions.Hosted, id string,
+	producer coordinator.Producer, add bool) kafka.ErrorCode {
+	return hosted.Verify(producer, func() kafka.ErrorCode {
 		if !add && !s.Node.Transactions.Verification {
 			return kafka.None
 		}
-		return s.askToEnter(t, host, id, producer, add)
+		return s.verifyWithRetries(t, hosted, id, producer, add)
 	})
 }

@@ -97,10 +97,26 @@ type world struct {
 	draws uint64
 }
 
-func (w *world) Wall() kafka.Timestamp              { return 1_700_000_000_000 }
-func (w *world) Uint64() uint64                     { w.draws++; return w.draws * 0x9e3779b97f4a7c15 }
-func (w *world) Fork(string) env.Random             { return w }
-func (w *world) Self() int                          { return 0 }
-func (w *world) Count() int                         { return 1 }
+// Wall implements env.Clock.
+func (w *world) Wall() kafka.Timestamp { return 1_700_000_000_000 }
+
+// Fork implements env.Random.
+func (w *world) Fork(string) env.Random { return w }
+
+// Self implements env.Shards.
+func (w *world) Self() int { return 0 }
+
+// Count implements env.Shards.
+func (w *world) Count() int { return 1 }
+
+// Event implements env.Trace.
 func (w *world) Event(string, string, int64, int64) {}
-func (w *world) Sometimes(string, bool)             {}
+
+// Sometimes implements env.Trace.
+func (w *world) Sometimes(string, bool) {}
+
+// Uint64 implements env.Random.
+func (w *world) Uint64() uint64 {
+	w.draws++
+	return w.draws * 0x9e3779b97f4a7c15
+}

@@ -14,14 +14,14 @@ import (
 	"odradek/core/wire"
 )
 
-// besides is a World.Beside whose work is done when the test says so.
-type besides struct {
+// pausedWorker is a World.Beside whose work is done when the test says so.
+type pausedWorker struct {
 	waiting task.Signal
 	// begun counts what was asked for, released how much of it may end.
 	begun, released int
 }
 
-func (w *besides) run(t *task.Task, work func()) {
+func (w *pausedWorker) run(t *task.Task, work func()) {
 	w.begun++
 	for mine := w.begun; w.released < mine; {
 		_ = w.waiting.Wait(t, kafka.Never, "the test") // without a deadline it has no error
@@ -29,60 +29,60 @@ func (w *besides) run(t *task.Task, work func()) {
 	work()
 }
 
-func (w *besides) release(h *hall) {
+func (w *pausedWorker) release(h *testNode) {
 	w.released++
 	w.waiting.Broadcast()
-	h.settle()
+	h.runUntilIdle()
 }
 
-// longHall is a hall whose long batches are looked at when the test says so.
-func longHall(t *testing.T, settings ...config.Entry) (*hall, *besides) {
-	h, w := newHall(t, 2, settings...), new(besides)
+// newPausedWorkerNode is a hall whose long batches are looked at when the test says so.
+func newPausedWorkerNode(t *testing.T, settings ...config.Entry) (*testNode, *pausedWorker) {
+	h, w := newTestNode(t, 2, settings...), new(pausedWorker)
 	h.shard.ctx.World.Beside = w.run
 	return h, w
 }
 
-// longBatch is some kilobytes that hold some megabytes.
-func longBatch(producer kafka.ProducerID, sequence kafka.Sequence) batch.Batch {
+// largeBatch is some kilobytes that hold some megabytes.
+func largeBatch(producer kafka.ProducerID, sequence kafka.Sequence) batch.Batch {
 	b := batch.NewBuilder().Compress(batch.Zstd, batch.DefaultLevel).Producer(producer, 0, sequence)
 	b.Append(1_700_000_000_000, nil, make([]byte, 9<<20))
 	return b.Build()
 }
 
-func shortBatch(producer kafka.ProducerID, sequence kafka.Sequence) batch.Batch {
+func smallBatch(producer kafka.ProducerID, sequence kafka.Sequence) batch.Batch {
 	b := batch.NewBuilder().Producer(producer, 0, sequence)
 	b.Append(1_700_000_000_000, nil, []byte("short"))
 	return b.Build()
 }
 
-// sent is a Produce request of one batch on a connection of its own.
-type sent struct {
-	guest *guest
-	t     testing.TB
+// sentProduce is a Produce request of one batch on a connection of its own.
+type sentProduce struct {
+	conn *testConn
+	t    testing.TB
 }
 
-func (h *hall) send(partition int32, records batch.Batch) sent {
+func (h *testNode) send(partition int32, records batch.Batch) sentProduce {
 	q := kmsg.NewPtrProduceRequest()
 	q.Version, q.Acks, q.TimeoutMillis = 9, 1, 1000
 	topic, p := kmsg.NewProduceRequestTopic(), kmsg.NewProduceRequestTopicPartition()
-	topic.Topic, p.Partition, p.Records = hallTopic, partition, records
+	topic.Topic, p.Partition, p.Records = testTopic, partition, records
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
 	c := h.connect()
 	c.receive(frameOf(q, wire.KeyProduce))
-	h.settle()
-	return sent{c, h.t}
+	h.runUntilIdle()
+	return sentProduce{c, h.t}
 }
 
 // expect holds the answer to a code and a base offset.
-func (s sent) expect(what string, code kafka.ErrorCode, base int64) {
+func (s sentProduce) expect(what string, code kafka.ErrorCode, base int64) {
 	s.t.Helper()
 	r := kmsg.NewPtrProduceResponse()
 	r.Version = 9
-	if s.guest.answers != 1 {
-		s.t.Fatalf("%s: %d answers", what, s.guest.answers)
+	if s.conn.responses != 1 {
+		s.t.Fatalf("%s: %d answers", what, s.conn.responses)
 	}
-	if err := r.ReadFrom(s.guest.kept[9:]); err != nil {
+	if err := r.ReadFrom(s.conn.output[9:]); err != nil {
 		s.t.Fatal(err)
 	}
 	got := r.Topics[0].Partitions[0]
@@ -91,44 +91,45 @@ func (s sent) expect(what string, code kafka.ErrorCode, base int64) {
 	}
 }
 
-func (s sent) expectNone(what string) {
+func (s sentProduce) expectNone(what string) {
 	s.t.Helper()
-	if s.guest.answers != 0 {
+	if s.conn.responses != 0 {
 		s.t.Errorf("%s: it was answered", what)
 	}
 }
 
 // While a long batch is looked at, what came later for its partition waits, so that a
 // producer's batches are appended in their order; all else goes on.
-func TestOnlyItsPartitionWaitsForALongBatch(t *testing.T) {
-	h, w := longHall(t)
-	first := h.send(0, longBatch(7, 0))
-	second := h.send(0, shortBatch(7, 1))
-	third := h.send(0, longBatch(7, 2))
-	fourth := h.send(0, shortBatch(7, 3))
-	h.send(1, shortBatch(7, 0)).expect("another partition", kafka.None, 0)
+func TestLargeBatchBlocksOnlyItsPartition(t *testing.T) {
+	h, w := newPausedWorkerNode(t)
+	first := h.send(0, largeBatch(7, 0))
+	second := h.send(0, smallBatch(7, 1))
+	third := h.send(0, largeBatch(7, 2))
+	fourth := h.send(0, smallBatch(7, 3))
+	h.send(1, smallBatch(7, 0)).expect("another partition", kafka.None, 0)
 	first.expectNone("the first")
 	second.expectNone("the second")
 	w.release(h)
 	first.expect("the first", kafka.None, 0)
 	second.expect("the second", kafka.None, 1)
 	fourth.expectNone("the fourth")
-	h.send(1, shortBatch(7, 1)).expect("another partition", kafka.None, 1)
+	h.send(1, smallBatch(7, 1)).expect("another partition", kafka.None, 1)
 	w.release(h)
 	third.expect("the third", kafka.None, 2)
 	fourth.expect("the fourth", kafka.None, 3)
-	h.send(0, shortBatch(7, 4)).expect("the fifth", kafka.None, 4)
+	h.send(0, smallBatch(7, 4)).expect("the fifth", kafka.None, 4)
 	if w.begun != 2 {
 		t.Errorf("%d validations on a worker, want 2", w.begun)
 	}
 }
 
 // The leader's time is written into what was looked at, and a client's own bytes stay.
-func TestALongBatchIsStamped(t *testing.T) {
-	h, w := longHall(t, config.Entry{Name: "log.message.timestamp.type", Value: "LogAppendTime"})
-	b := longBatch(7, 0)
+func TestLargeBatchWithLogAppendTime(t *testing.T) {
+	h, w := newPausedWorkerNode(t,
+		config.Entry{Name: "log.message.timestamp.type", Value: "LogAppendTime"})
+	b := largeBatch(7, 0)
 	before := bytes.Clone(b)
-	first, second := h.send(0, b), h.send(0, shortBatch(7, 1))
+	first, second := h.send(0, b), h.send(0, smallBatch(7, 1))
 	w.release(h)
 	first.expect("long", kafka.None, 0)
 	second.expect("short", kafka.None, 1)
@@ -138,40 +139,40 @@ func TestALongBatchIsStamped(t *testing.T) {
 }
 
 // What waits behind a long batch has a bound, beyond which clients have to come again.
-func TestWhatWaitsForLongBatchesIsBounded(t *testing.T) {
-	h, w := longHall(t)
-	long := longBatch(7, 0)
+func TestLargeBatchQueueIsBounded(t *testing.T) {
+	h, w := newPausedWorkerNode(t)
+	long := largeBatch(7, 0)
 	// It fills the 64 MiB, and is validated only when its turn comes.
 	filler := make(batch.Batch, 64<<20-len(long))
 	for round := range 2 { // the first round leaves nothing behind
 		first, second := h.send(0, long), h.send(0, filler)
 		second.expectNone("up to the limit")
-		h.send(0, shortBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
-		h.send(1, longBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
-		h.send(1, shortBatch(8, 0)).expect("another partition", kafka.None, 0)
+		h.send(0, smallBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
+		h.send(1, largeBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
+		h.send(1, smallBatch(8, 0)).expect("another partition", kafka.None, 0)
 		w.release(h)
 		first.expect(fmt.Sprint("round ", round), kafka.None, 0)
 	}
-	h.send(0, shortBatch(8, 0)).expect("again", kafka.None, 1)
+	h.send(0, smallBatch(8, 0)).expect("again", kafka.None, 1)
 }
 
 // The partition may be deleted meanwhile, and the client may go.
-func TestALongBatchOutlivesItsPartitionAndItsClient(t *testing.T) {
-	h, w := longHall(t)
-	first, second := h.send(0, longBatch(7, 0)), h.send(0, shortBatch(7, 1))
-	gone := h.send(1, longBatch(7, 0))
-	h.door.Closed(gone.guest, nil)
+func TestLargeBatchOutlivesPartitionAndClient(t *testing.T) {
+	h, w := newPausedWorkerNode(t)
+	first, second := h.send(0, largeBatch(7, 0)), h.send(0, smallBatch(7, 1))
+	gone := h.send(1, largeBatch(7, 0))
+	h.door.Closed(gone.conn, nil)
 	w.release(h)
 	w.release(h)
 	first.expect("the first", kafka.None, 0)
 	second.expect("the second", kafka.None, 1)
-	h.send(1, shortBatch(7, 1)).expect("after one whose client went", kafka.None, 1)
+	h.send(1, smallBatch(7, 1)).expect("after one whose client went", kafka.None, 1)
 
-	third, fourth := h.send(0, longBatch(7, 2)), h.send(0, shortBatch(7, 3))
+	third, fourth := h.send(0, largeBatch(7, 2)), h.send(0, smallBatch(7, 3))
 	remove := kmsg.NewPtrDeleteTopicsRequest()
-	remove.Version, remove.TimeoutMillis, remove.TopicNames = 5, 1000, []string{hallTopic}
-	h.connect().ask(remove, wire.KeyDeleteTopics)
-	h.settle()
+	remove.Version, remove.TimeoutMillis, remove.TopicNames = 5, 1000, []string{testTopic}
+	h.connect().roundTrip(remove, wire.KeyDeleteTopics)
+	h.runUntilIdle()
 	w.release(h)
 	third.expect("deleted", kafka.ErrNotLeaderOrFollower, -1)
 	fourth.expect("deleted", kafka.ErrNotLeaderOrFollower, -1)

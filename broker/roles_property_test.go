@@ -13,9 +13,9 @@ import (
 	"odradek/core/wire"
 )
 
-// named has the shard begin to apply an image that names another leader of partition 0. Nothing is
+// enqueueLeader has the shard begin to apply an image that names another leader of partition 0. Nothing is
 // flushed on the way, as it is when the change comes by the metadata log.
-func (h *hall) named(leader kafka.BrokerID) {
+func (h *testNode) enqueueLeader(leader kafka.BrokerID) {
 	change := record.NewPartitionChange(h.topic, 0)
 	change.Leader = leader
 	delta := h.shard.ctx.Image.Begin()
@@ -31,7 +31,7 @@ func (h *hall) named(leader kafka.BrokerID) {
 
 // waitingClient has sent one request.
 type waitingClient struct {
-	*guest
+	*testConn
 	kind string
 	seen bool
 }
@@ -47,7 +47,7 @@ func (c *waitingClient) code(t *rapid.T) kafka.ErrorCode {
 	case "delete":
 		r = &kmsg.DeleteRecordsResponse{Version: 2}
 	}
-	if err := r.ReadFrom(c.kept[9:]); err != nil {
+	if err := r.ReadFrom(c.output[9:]); err != nil {
 		t.Fatal(err)
 	}
 	if produced, ok := r.(*kmsg.ProduceResponse); ok {
@@ -58,7 +58,7 @@ func (c *waitingClient) code(t *rapid.T) kafka.ErrorCode {
 
 // deleteRequest deletes all records of partition 0.
 func deleteRequest() []byte {
-	topic := kmsg.DeleteRecordsRequestTopic{Topic: hallTopic,
+	topic := kmsg.DeleteRecordsRequestTopic{Topic: testTopic,
 		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}
 	return frameOf(&kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: 1000,
 		Topics: []kmsg.DeleteRecordsRequestTopic{topic}}, wire.KeyDeleteRecords)
@@ -66,37 +66,37 @@ func deleteRequest() []byte {
 
 // The law of a broker's leadership: whatever images say when, each request has one answer, and
 // none is a success that is given while another broker leads. The highWatermark never falls.
-func TestRequestsOutliveALeader(t *testing.T) {
+func TestRequestsAcrossLeaderChanges(t *testing.T) {
 	codes := map[kafka.ErrorCode]int{}
-	h := newHall(t, 1)
-	host := h.shard.partitions.Get(kafka.TopicPartition{Topic: h.topic})
+	h := newTestNode(t, 1)
+	hosted := h.shard.partitions.Get(kafka.TopicPartition{Topic: h.topic})
 	rapid.Check(t, func(r *rapid.T) {
-		h.named(h.shard.ctx.Node.NodeID)
-		h.settle()
+		h.enqueueLeader(h.shard.ctx.Node.NodeID)
+		h.runUntilIdle()
 		var clients []*waitingClient
 		highWatermark, led := kafka.Offset(0), true
 		turn := func() (more bool) {
 			more = h.turn()
 			for _, c := range clients {
-				if c.seen || c.answers == 0 {
+				if c.seen || c.responses == 0 {
 					continue
 				}
 				c.seen = true
 				code := c.code(r)
 				codes[code]++
-				if code == kafka.None && c.kind != "fetch" && !led && !host.Leads() {
+				if code == kafka.None && c.kind != "fetch" && !led && !hosted.Leads() {
 					r.Fatalf("a %s succeeds although this broker does not lead", c.kind)
 				}
 			}
-			led = host.Leads()
-			if host.HighWatermark() < highWatermark {
-				r.Fatalf("the highWatermark falls from %d to %d", highWatermark, host.HighWatermark())
+			led = hosted.Leads()
+			if hosted.HighWatermark() < highWatermark {
+				r.Fatalf("the highWatermark falls from %d to %d", highWatermark, hosted.HighWatermark())
 			}
-			highWatermark = host.HighWatermark()
+			highWatermark = hosted.HighWatermark()
 			return more
 		}
 		send := func(kind string, request []byte) {
-			c := &waitingClient{guest: h.connect(), kind: kind}
+			c := &waitingClient{testConn: h.connect(), kind: kind}
 			clients = append(clients, c)
 			c.receive(request)
 		}
@@ -105,15 +105,15 @@ func TestRequestsOutliveALeader(t *testing.T) {
 		for _, op := range rapid.SliceOfN(ops, 20, 60).Draw(r, "ops") {
 			switch op {
 			case "lead":
-				h.named(h.shard.ctx.Node.NodeID)
+				h.enqueueLeader(h.shard.ctx.Node.NodeID)
 			case "another":
-				h.named(2)
+				h.enqueueLeader(2)
 			case "nobody":
-				h.named(kafka.NoBroker)
+				h.enqueueLeader(kafka.NoBroker)
 			case "produce":
 				send(op, h.produce(9, 0))
 			case "fetch":
-				send(op, h.fetchWaiting(host.HighWatermark(), time.Hour, 1))
+				send(op, h.fetchWaiting(hosted.HighWatermark(), time.Hour, 1))
 			case "delete":
 				send(op, deleteRequest())
 			case "settle":
@@ -123,12 +123,12 @@ func TestRequestsOutliveALeader(t *testing.T) {
 				turn()
 			}
 		}
-		h.named(2)
+		h.enqueueLeader(2)
 		for turn() {
 		}
 		for i, c := range clients {
-			if c.answers != 1 || c.closed || c.ending {
-				r.Fatalf("request %d, a %s, has %d answers", i, c.kind, c.answers)
+			if c.responses != 1 || c.closed || c.closing {
+				r.Fatalf("request %d, a %s, has %d answers", i, c.kind, c.responses)
 			}
 		}
 	})

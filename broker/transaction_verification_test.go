@@ -13,22 +13,22 @@ import (
 
 // A partition asks whether an old client has entered it into its transaction, unless
 // transaction.partition.verification.enable is off.
-func TestVerificationCanBeOff(t *testing.T) {
+func TestTransactionVerificationCanBeDisabled(t *testing.T) {
 	for value, want := range map[string]kafka.ErrorCode{
 		"true": kafka.ErrNotEnoughReplicas, "false": kafka.None,
 	} {
-		h := newHall(t, 1, config.Entry{Name: config.TransactionVerification, Value: value})
+		h := newTestNode(t, 1, config.Entry{Name: config.TransactionVerification, Value: value})
 		b := batch.NewBuilder().Producer(7, 0, 0).Transactional()
 		b.Append(0, nil, []byte("unasked"))
 		q := kmsg.NewPtrProduceRequest()
 		q.Version, q.TransactionID, q.Acks, q.TimeoutMillis = 9, kmsg.StringPtr("payments"), -1, 1000
 		p := kmsg.NewProduceRequestTopicPartition()
 		p.Records = b.Build()
-		q.Topics = []kmsg.ProduceRequestTopic{{Topic: hallTopic,
+		q.Topics = []kmsg.ProduceRequestTopic{{Topic: testTopic,
 			Partitions: []kmsg.ProduceRequestTopicPartition{p}}}
 		r := kmsg.NewPtrProduceResponse()
 		r.Version = q.Version
-		if err := r.ReadFrom(h.connect().ask(q, wire.KeyProduce)); err != nil {
+		if err := r.ReadFrom(h.connect().roundTrip(q, wire.KeyProduce)); err != nil {
 			t.Fatal(err)
 		}
 		if got := kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode); got != want {

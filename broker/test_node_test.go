@@ -1,0 +1,284 @@
+package broker
+
+import (
+	"encoding/binary"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/core/journal"
+	"odradek/core/journal/disktest"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/core/telemetry"
+	"odradek/core/wire"
+)
+
+// testNode is a node of one shard in a thin world of its own: requests go in at the
+// door, answers come out at connections that copy them and forget them. It is
+// for questions of cost, which the simulated world, being busy with chance and
+// traces, cannot answer. What is right and wrong is tested there.
+type testNode struct {
+	t     testing.TB
+	shard *Shard
+	loop  *task.Loop
+	door  env.Door
+	inbox []any
+	// handler is whom the shard's mail goes to.
+	handler func(from int, message any)
+	// freeFrames are frames to use again.
+	freeFrames []*pooledFrame
+	// topic is a topic of some partitions that opened.
+	topic kafka.TopicID
+	// telemetry receives the metrics that clients push.
+	telemetry func(*telemetry.Push)
+}
+
+// testTopic is the name of the hall's topic.
+const testTopic = "orders"
+
+// newTestNode boots a node and makes the topic.
+func newTestNode(t testing.TB, partitions int, settings ...config.Entry) *testNode {
+	t.Helper()
+	static, _, err := config.Load(config.Sources{Flags: append(settings,
+		config.Entry{Name: config.Listeners, Value: "PLAINTEXT://127.0.0.1:9092"},
+		config.Entry{Name: "log.message.timestamp.after.max.ms", Value: "9223372036854775807"},
+	)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := &testNode{t: t, loop: task.NewLoop(1)}
+	serves := false
+	h.shard = Boot(&env.World{
+		Loop: h.loop, Clock: h, Random: &counterRandom{}, Network: h,
+		Disk: &ringDisk{Disk: disktest.New()}, Shards: h, Trace: h,
+		Beside: func(_ *task.Task, work func()) { work() },
+		Halt:   func(reason error) { t.Errorf("halted: %v", reason) },
+	}, Config{Static: static, Journal: journal.Options{FileBytes: 16 << 20},
+		Telemetry: func(p *telemetry.Push) error { h.telemetry(p); return nil },
+		Ready:     func([]config.Listener, Report) { serves = true }})
+	for i := 0; !serves && i < 1000; i++ {
+		h.turn()
+	}
+	h.createTopic(partitions)
+	return h
+}
+
+// createTopic makes the hall's topic.
+func (h *testNode) createTopic(partitions int) {
+	h.t.Helper()
+	q := kmsg.NewPtrCreateTopicsRequest()
+	q.Version, q.TimeoutMillis = 7, 1000
+	topic := kmsg.NewCreateTopicsRequestTopic()
+	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = testTopic, int32(partitions), 1
+	q.Topics = append(q.Topics, topic)
+	c := h.connect()
+	c.receive(frameOf(q, wire.KeyCreateTopics))
+	for i := 0; c.responses == 0 && i < 1000; i++ {
+		h.turn()
+	}
+	route := h.shard.partitions.TopicNamed(testTopic)
+	if route == nil {
+		h.t.Fatalf("the topic was not made: %x", c.output)
+	}
+	h.topic = route.ID
+}
+
+// turn has one turn of the loop, a microsecond after the last.
+func (h *testNode) turn() (more bool) {
+	for len(h.inbox) > 0 {
+		m := h.inbox[0]
+		h.inbox = h.inbox[1:]
+		h.handler(0, m)
+	}
+	return h.loop.Turn(h.loop.Now() + 1000)
+}
+
+// runUntilIdle turns until nothing is ready.
+func (h *testNode) runUntilIdle() {
+	for h.turn() || len(h.inbox) > 0 {
+	}
+}
+
+// The hall is its own clock, network, mailboxes and trace.
+
+func (h *testNode) Now() kafka.Instant    { return h.loop.Now() }
+func (h *testNode) Wall() kafka.Timestamp { return 1_700_000_000_000 }
+
+func (h *testNode) Listen(_ env.Address, _ env.Options, door env.Door) (env.Listener, error) {
+	h.door = door
+	return h, nil
+}
+
+// LimitConnections implements env.Network: nobody but the test comes in.
+func (h *testNode) LimitConnections(env.ConnectionLimits) {}
+
+func (h *testNode) Dial(*task.Task, env.Address, env.Options, env.Door, kafka.Instant) (
+	env.Conn, error) {
+	return nil, env.ErrRefused
+}
+func (h *testNode) Address() env.Address { return "127.0.0.1:9092" }
+func (h *testNode) Close()               {}
+
+func (h *testNode) Self() int                          { return 0 }
+func (h *testNode) Count() int                         { return 1 }
+func (h *testNode) Send(_ int, message any)            { h.inbox = append(h.inbox, message) }
+func (h *testNode) Receive(handler func(int, any))     { h.handler = handler }
+func (h *testNode) Event(string, string, int64, int64) {}
+func (h *testNode) Sometimes(string, bool)             {}
+
+// counterRandom is randomness enough for names.
+type counterRandom struct{ n uint64 }
+
+func (r *counterRandom) Uint64() uint64         { r.n++; return r.n * 0x9e3779b97f4a7c15 }
+func (r *counterRandom) Fork(string) env.Random { return &counterRandom{n: r.n} }
+
+// pooledFrame is a frame with its buffer, used again and again.
+type pooledFrame struct {
+	node   *testNode
+	frame  *env.Frame
+	buffer []byte
+}
+
+func (e *pooledFrame) Recycle(*env.Frame) { e.node.freeFrames = append(e.node.freeFrames, e) }
+
+// testConn is a connection.
+type testConn struct {
+	node     *testNode
+	attached any
+	// output holds the bytes of the latest answers; spliced counts those that would
+	// leave from files.
+	output    []byte
+	spliced   int64
+	responses int
+	// closing is set when the connection is to end once all has left, closed when it ends.
+	closing, closed bool
+	paused          bool
+}
+
+// retainedBytesMin is how many bytes of answers a guest keeps at least.
+const retainedBytesMin = 4 << 10
+
+func (h *testNode) connect() *testConn {
+	c := &testConn{node: h, output: make([]byte, 0, 2*retainedBytesMin)}
+	h.door.Opened(c)
+	return c
+}
+
+// receive delivers one request, as bytes that the broker may write to.
+func (c *testConn) receive(request []byte) {
+	h := c.node
+	var e *pooledFrame
+	if n := len(h.freeFrames); n > 0 {
+		e = h.freeFrames[n-1]
+		h.freeFrames = h.freeFrames[:n-1]
+	} else {
+		e = &pooledFrame{node: h}
+		e.frame = env.NewFrame(nil, e)
+	}
+	e.buffer = append(e.buffer[:0], request...)
+	e.frame.Renew(e.buffer)
+	h.door.Received(c, e.frame)
+}
+
+func (c *testConn) Send(chunks []env.Chunk) {
+	if len(c.output) > retainedBytesMin {
+		c.output = c.output[:0]
+	}
+	for i := range chunks {
+		if chunks[i].File != nil {
+			c.spliced += chunks[i].Length
+			continue
+		}
+		c.output = append(c.output, chunks[i].Bytes...)
+	}
+	c.responses++
+}
+func (c *testConn) Pause(paused bool)   { c.paused = paused }
+func (c *testConn) Unsent() int64       { return 0 }
+func (c *testConn) Close()              { c.closed = true }
+func (c *testConn) CloseAfterSend()     { c.closing = true }
+func (c *testConn) Local() env.Address  { return "127.0.0.1:9092" }
+func (c *testConn) Remote() env.Address { return "127.0.0.1:40000" }
+func (c *testConn) Attach(state any)    { c.attached = state }
+func (c *testConn) Attached() any       { return c.attached }
+
+// frameOf encodes a request as a frame without its length.
+func frameOf(q kmsg.Request, key int16) []byte {
+	b := binary.BigEndian.AppendUint16(nil, uint16(key))
+	b = binary.BigEndian.AppendUint16(b, uint16(q.GetVersion()))
+	b = binary.BigEndian.AppendUint32(b, 4711)
+	b = binary.BigEndian.AppendUint16(b, uint16(len("test")))
+	b = append(b, "test"...)
+	if q.IsFlexible() {
+		b = append(b, 0)
+	}
+	return q.AppendTo(b)
+}
+
+// ringDisk is a disk on which segments keep nothing but their last ringBytes:
+// what a benchmark appends would not fit into memory.
+type ringDisk struct{ *disktest.Disk }
+
+// ringBytes is more than a test reads back.
+const ringBytes = 64 << 10
+
+func (d *ringDisk) Create(name string) (env.File, error) {
+	f, err := d.Disk.Create(name)
+	if err != nil || !strings.HasPrefix(name, testTopic) || !strings.HasSuffix(name, ".log") {
+		return f, err
+	}
+	return &ringFile{File: f, bytes: make([]byte, ringBytes)}, nil
+}
+
+// ringFile is a segment's file.
+type ringFile struct {
+	env.File
+	bytes []byte
+	size  int64
+}
+
+// errOverwritten: a test reads what is no longer there.
+var errOverwritten = errors.New("the bytes were overwritten")
+
+func (f *ringFile) Size() int64 { return f.size }
+
+func (f *ringFile) WriteAt(p []byte, position kafka.Position) error {
+	at := int(int64(position) & (ringBytes - 1))
+	if n := copy(f.bytes[at:], p); n < len(p) {
+		copy(f.bytes, p[n:])
+	}
+	f.size = max(f.size, int64(position)+int64(len(p)))
+	return nil
+}
+
+func (f *ringFile) WriteVector(pieces [][]byte, position kafka.Position) error {
+	for _, p := range pieces {
+		if err := f.WriteAt(p, position); err != nil {
+			return err
+		}
+		position += kafka.Position(len(p))
+	}
+	return nil
+}
+
+func (f *ringFile) ReadNow(p []byte, position kafka.Position) (int, error) {
+	if int64(position) < f.size-ringBytes {
+		return 0, errOverwritten
+	}
+	n := int(min(int64(len(p)), f.size-int64(position)))
+	for i := range n {
+		p[i] = f.bytes[(int64(position)+int64(i))&(ringBytes-1)]
+	}
+	return n, nil
+}
+
+func (f *ringFile) Sync(t *task.Task) error {
+	t.Yield()
+	return nil
+}
+func (f *ringFile) Truncate(size int64) error { f.size = size; return nil }
