@@ -59,7 +59,7 @@ func (s *suite) adminCases() []testCase {
 		{"admin/kcat-metadata", s.kcatMetadata},
 		{"admin/unknown-topic", func(ctx context.Context) error {
 			_, err := s.odradek(ctx, nil, "topics", "describe", "conformance-none")
-			if err == nil || !strings.Contains(err.Error(), "there is no topic") {
+			if err == nil || !strings.Contains(err.Error(), "does not exist") {
 				return fmt.Errorf("a topic that does not exist: %v", err)
 			}
 			return nil

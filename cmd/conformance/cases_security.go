@@ -52,7 +52,7 @@ var securedLine = []byte(strings.Repeat("secret ", 10_000) + "\n")
 var (
 	certificateRefusal = regexp.MustCompile(`unknown certificate authority|unknown[ _]ca`)
 	loginRefusal       = regexp.MustCompile(
-		`(?i)refused the login|SASL.?authentication.?(failed|error|exception)`)
+		`(?i)rejected the credentials|SASL.?authentication.?(failed|error|exception)`)
 	// A token is refused by a challenge (RFC 7628). franz-go ends the login there. kafkajs does not
 	// look at it, and has its connection closed at its first request.
 	tokenRefusal = regexp.MustCompile(

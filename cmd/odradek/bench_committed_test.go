@@ -8,7 +8,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 )
 
-// Both logs take several fetches, and no topic is left behind.
+// Each log is large enough to need several fetches. The topics are deleted afterwards.
 func TestBenchCommitted(t *testing.T) {
 	b := startTestBroker(t)
 	defer b.stop(t)
@@ -34,7 +34,7 @@ func TestBenchCommitted(t *testing.T) {
 	}
 }
 
-func TestASizeThatIsNoneIsToldAsSuch(t *testing.T) {
+func TestInvalidSizeFlag(t *testing.T) {
 	_, output, status := runCommandAt("", false, "", "bench", "committed", "--bytes", "2MB")
 	if status == clierr.ExitOK || !strings.Contains(output, `"2MB" is not a size`) {
 		t.Errorf("status %d, %s", status, output)

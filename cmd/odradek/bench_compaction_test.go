@@ -8,7 +8,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 )
 
-// The whole bench against a broker: it ends, leaves each key once, and nothing behind.
+// The benchmark finishes with one record per key and deletes its topics.
 func TestBenchCompaction(t *testing.T) {
 	b := startTestBroker(t, "--log.cleaner.backoff.ms", "50")
 	defer b.stop(t)
@@ -21,11 +21,12 @@ func TestBenchCompaction(t *testing.T) {
 		P50Us   int
 	}
 	lines := strings.Split(out, "\n")
-	if status != clierr.ExitOK || len(lines) != 3 || json.Unmarshal([]byte(lines[0]), &before) != nil ||
+	if status != clierr.ExitOK || len(lines) != 3 ||
+		json.Unmarshal([]byte(lines[0]), &before) != nil ||
 		json.Unmarshal([]byte(lines[1]), &after) != nil {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
-	// Beside the keys, each partition has what ends its segments.
+	// Each partition also has up to four canary records.
 	if before.Records < 5000 || after.Records < 1000 || after.Records > 1000+2*4 ||
 		after.LogSize*3 > before.LogSize || before.P50Us == 0 || after.P50Us == 0 {
 		t.Errorf("%s", out)

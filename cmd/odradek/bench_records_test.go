@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -10,13 +11,17 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 )
 
-// The whole bench against a broker: all is written and read, and nothing is left behind.
+// The benchmark writes and reads the requested volume and deletes its topic.
 func TestBenchRecords(t *testing.T) {
 	b := startTestBroker(t)
 	defer b.stop(t)
+	pid := 0
+	if runtime.GOOS == "linux" {
+		pid = os.Getpid()
+	}
 	out, errs, status := runCommandAt(b.address, false, "", "bench", "records", "--bytes", "1MiB",
 		"--connections", "3", "--batch", "10KiB", "--record", "100", "--time", "200ms",
-		"--pid", strconv.Itoa(os.Getpid()), "--json")
+		"--pid", strconv.Itoa(pid), "--json")
 	type row struct {
 		Phase             string
 		Bytes, Requests   int64
@@ -31,7 +36,7 @@ func TestBenchRecords(t *testing.T) {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
 	if write.Bytes < 1<<20 || write.Bytes > 1<<20+3*10<<10 || write.Requests < 100 ||
-		read.Bytes < 1<<20 || read.Requests < 3 || write.ProcessorSeconds == nil ||
+		read.Bytes < 1<<20 || read.Requests < 3 || (write.ProcessorSeconds == nil) != (pid == 0) ||
 		write.BytesPerSecond == 0 || read.RequestsPerSecond == 0 {
 		t.Errorf("%s", out)
 	}

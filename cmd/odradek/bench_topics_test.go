@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// BenchmarkCreateTopics has a broker of two shards create topics of one partition, each by a
-// request of its own: one after the other, and from many connections at the same time.
+// BenchmarkCreateTopics creates one single-partition topic per request on a broker with two shards,
+// sequentially and from many connections.
 //
 //	go test ./cmd/odradek -run '^$' -bench CreateTopics -benchtime 1000x
 func BenchmarkCreateTopics(b *testing.B) {

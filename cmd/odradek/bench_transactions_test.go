@@ -8,7 +8,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 )
 
-// What the bench counts is committed, and each transaction is there as a whole.
+// Every transaction that the benchmark counts is committed with all its records.
 func TestBenchTransactions(t *testing.T) {
 	t.Run("franz-go", func(t *testing.T) { testBenchTransactions(t, "--light=false") })
 	t.Run("light", func(t *testing.T) { testBenchTransactions(t, "--light") })
@@ -29,11 +29,11 @@ func testBenchTransactions(t *testing.T, client string) {
 	read, errs, _ := runCommandAt(b.address, false, "", "consume", "odradek-bench-transactions",
 		"--committed", "--until-end", "--format", "x\n")
 	if n := strings.Count(read, "x"); n%7 != 0 || int64(n) < 7*row.Transactions {
-		t.Errorf("%d records can be read of %d transactions: %s", n, row.Transactions, errs)
+		t.Errorf("read %d records for %d transactions: %s", n, row.Transactions, errs)
 	}
 }
 
-// However fast the machine is, no more transactions are begun than --rate allows.
+// --rate limits the number of transactions regardless of the machine's speed.
 func TestBenchTransactionsAtARate(t *testing.T) {
 	b := startTestBroker(t)
 	defer b.stop(t)
@@ -41,7 +41,7 @@ func TestBenchTransactionsAtARate(t *testing.T) {
 		"--producers", "3", "--records", "1", "--time", "500ms", "--rate", "20")
 	read, errs, _ := runCommandAt(b.address, false, "", "consume", "odradek-bench-transactions",
 		"--committed", "--until-end", "--format", "x\n")
-	if n := strings.Count(read, "x"); n == 0 || n > 31 { // with the second of warming
+	if n := strings.Count(read, "x"); n == 0 || n > 31 { // including the warm-up
 		t.Errorf("%d transactions at 20 a second: %s", n, errs)
 	}
 }

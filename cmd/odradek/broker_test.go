@@ -17,10 +17,9 @@ import (
 	"odradek/core/assert/golden"
 )
 
-// TestAgainstBroker runs the scripts of testdata/broker against a broker of this
-// tree, on the real network and disk. The scripts are as in TestScripts; a
-// command may begin with "printf 'TEXT' |". What differs from run to run is
-// replaced by ID, TIME, TOOK and DATA.
+// TestAgainstBroker runs the scripts in testdata/broker against a real broker. The format is that
+// of TestScripts, and a command may start with "printf 'TEXT' |". Values that vary between runs are
+// replaced by placeholders such as ID, TIME, TOOK and DATA.
 func TestAgainstBroker(t *testing.T) {
 	golden.Scripts(t, "testdata/broker/*.txt", func(t *testing.T, script string) string {
 		b := startTestBroker(t)
@@ -43,7 +42,7 @@ func startTestBroker(t testing.TB, settings ...string) *testBroker {
 	return startTestBrokerAt(t, filepath.Join(t.TempDir(), "data"), "127.0.0.1:0", settings...)
 }
 
-// restartTestBroker starts a broker that has stopped, at its address.
+// restartTestBroker starts a stopped broker again with the same directory and address.
 func restartTestBroker(t *testing.T, b *testBroker) *testBroker {
 	t.Helper()
 	return startTestBrokerAt(t, b.dir, b.address)
@@ -59,17 +58,15 @@ func startTestBrokerAt(t testing.TB, dir, address string, settings ...string) *t
 		Getenv: func(name string) string {
 			return map[string]string{"NOTIFY_SOCKET": os.Getenv("NOTIFY_SOCKET")}[name]
 		}, Now: time.Now}
-	// One shard, since the shard of a connection shows in its producer ids; and no waiting
-	// for further members of a group.
+	// One shard makes producer IDs predictable. Groups do not wait for more members.
 	args := append([]string{"serve", "--listeners", "PLAINTEXT://" + address, "--log.dirs", b.dir,
 		"--shards", "1", "--group.initial.rebalance.delay.ms", "0"}, settings...)
-	go func() { b.status <- run(ctx, args, c) }() // ends with cancel
+	go func() { b.status <- run(ctx, args, c) }() // exits on cancel
 	b.address = b.awaitLog(t, `listens on PLAINTEXT://(\S+)`)
 	return b
 }
 
-// awaitLog waits until the broker has said something, and returns the part in
-// parentheses.
+// awaitLog waits until the broker's log matches pattern, and returns the first submatch.
 func (b *testBroker) awaitLog(t testing.TB, pattern string) string {
 	t.Helper()
 	for {
@@ -79,18 +76,19 @@ func (b *testBroker) awaitLog(t testing.TB, pattern string) string {
 		select {
 		case <-b.log.changed:
 		case status := <-b.status:
-			t.Fatalf("serve ended with status %d: %s", status, b.log.String())
+			t.Fatalf("serve exited with status %d: %s", status, b.log.String())
 		}
 	}
 }
 
-// stop asks the broker to end, as Ctrl-C does, and wants it to do so cleanly.
+// stop interrupts the broker and checks that it shuts down cleanly.
 func (b *testBroker) stop(t testing.TB) {
 	t.Helper()
 	b.cancel()
 	status := <-b.status
-	if output := b.log.String(); status != clierr.ExitOK || !strings.Contains(output, "stopped cleanly") {
-		t.Errorf("serve ended with status %d: %s", status, output)
+	if output := b.log.String(); status != clierr.ExitOK ||
+		!strings.Contains(output, "stopped cleanly") {
+		t.Errorf("serve exited with status %d: %s", status, output)
 	}
 }
 
@@ -99,7 +97,7 @@ func (b *testBroker) runLine(t *testing.T, line string) string {
 	if text, command, ok := strings.Cut(line, " | "); ok {
 		words := splitWords(text)
 		if len(words) != 2 || words[0] != "printf" {
-			t.Fatalf("a script feeds commands by printf 'TEXT', not %q", text)
+			t.Fatalf("script input must come from printf 'TEXT', got %q", text)
 		}
 		var err error
 		if stdin, err = cmdline.Unescape(words[1]); err != nil {
@@ -118,7 +116,7 @@ func (b *testBroker) runLine(t *testing.T, line string) string {
 	return showRun(runProgramAt(b.address, terminal, stdin, words...))
 }
 
-// normalize replaces what differs from run to run.
+// normalize replaces the values that vary between runs with placeholders.
 func (b *testBroker) normalize(text string) string {
 	text = strings.ReplaceAll(text, b.dir, "DATA")
 	text = strings.ReplaceAll(text, b.address, "HOST:PORT")
@@ -137,7 +135,7 @@ func (b *testBroker) normalize(text string) string {
 	return text
 }
 
-// watchedBuffer is a buffer that tells when something was written.
+// watchedBuffer is a concurrency-safe buffer that signals each write.
 type watchedBuffer struct {
 	mutex   sync.Mutex
 	bytes   bytes.Buffer

@@ -1,17 +1,22 @@
-// Command odradek is the one binary: the broker, its simulator, and tools that
-// work against any Kafka-compatible broker.
+// Command odradek contains the broker, its simulator, and client tools that work with any
+// Kafka-compatible broker.
 //
-// Each command is a file of its own, named after it, that builds a
-// *cobra.Command: topics_create.go, produce.go, consume.go ... What they share
-// is small: console.go (where a command reads and writes), root.go and help.go
-// (what a newcomer sees), connection.go (one client of the broker), fault.go
-// (errors as a sentence and a hint), table.go (the same rows for a terminal, a
-// pipe and a program).
+// This package holds main, the command tree (root.go) and the end-to-end tests. Each command family
+// is a package under internal that exports Command. The families share these packages:
 //
-// What it must never do: print anything but data on standard output, prompt
-// when nobody is at the terminal, or end without saying what was done.
+//	console     standard streams, tables and progress lines
+//	clierr      errors, hints and exit statuses
+//	cmdline     help layout, argument checks and suggestions
+//	connection  bootstrap, TLS and SASL flags; client creation
+//	rawconn     requests without a client library
+//	selection   topics and partitions named on the command line
+//	position    earliest, latest, -N and @TIME
+//	settings    NAME=VALUE configs
+//	textfile    size-limited text files
+//	gctune      garbage collector settings
 //
-// Exit status: 0 done, 1 failed, 2 the command line was wrong, 130 interrupted.
+// Operations that other front ends need belong in odradek/internal/admin.
 //
-// Read root.go first.
+// Commands write only data to stdout, prompt only on a terminal, and report what they changed. The
+// exit status is 0 on success, 1 on failure, 2 for a usage error and 130 after an interrupt.
 package main

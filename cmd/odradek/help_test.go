@@ -19,12 +19,11 @@ func eachCommand(root *cobra.Command, visit func(command *cobra.Command)) {
 	}
 }
 
-// TestEveryCommandHasAnExampleThatParses: an example that does not work is worse
-// than none.
 func TestEveryCommandHasAnExampleThatParses(t *testing.T) {
 	eachCommand(newRoot(console.New()), func(command *cobra.Command) {
 		if command.Short == "" || strings.HasSuffix(command.Short, ".") {
-			t.Errorf("%s: Short is a phrase without full stop, got %q", command.CommandPath(), command.Short)
+			t.Errorf("%s: Short must be a phrase without a final period, got %q",
+				command.CommandPath(), command.Short)
 		}
 		if command.Example == "" {
 			t.Errorf("%s has no Example", command.CommandPath())
@@ -80,7 +79,7 @@ func TestEveryFlagIsExplained(t *testing.T) {
 	})
 }
 
-func TestMessagesShowNames(t *testing.T) {
+func TestErrorsEscapeControlCharacters(t *testing.T) {
 	_, output, status := runCommand(true, "", "serve", "--config", "no\x1b[2J such\rfile")
 	if status == clierr.ExitOK || !strings.Contains(output, `no\x1b[2J such\rfile`) {
 		t.Errorf("status %d, %q", status, output)

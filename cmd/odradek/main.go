@@ -14,7 +14,7 @@ import (
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	// The first signal asks for a clean end; from then on a second one kills.
+	// The first signal requests a clean shutdown. A second one kills the process.
 	context.AfterFunc(ctx, stop)
 	os.Exit(runProgram(ctx, os.Args, console.New()))
 }

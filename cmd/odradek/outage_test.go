@@ -10,8 +10,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 )
 
-// Who follows a topic is told when its broker has gone.
-func TestConsumeTellsThatTheBrokerIsGone(t *testing.T) {
+func TestConsumeReportsBrokerOutage(t *testing.T) {
 	b := startTestBroker(t)
 	if _, output, status := runCommandAt(b.address, false, "a\n", "produce", "orders"); status != 0 {
 		t.Fatal(output)
@@ -22,7 +21,7 @@ func TestConsumeTellsThatTheBrokerIsGone(t *testing.T) {
 	c := &console.Console{In: strings.NewReader(""), Out: output, Err: output, Now: time.Now,
 		Getenv: func(string) string { return "" }}
 	status := make(chan int, 1)
-	go func() { // ends with cancel
+	go func() { // exits on cancel
 		status <- run(ctx, []string{"consume", "orders", "--follow", "--bootstrap", b.address}, c)
 	}()
 	awaitText := func(text string) {
@@ -30,26 +29,27 @@ func TestConsumeTellsThatTheBrokerIsGone(t *testing.T) {
 			select {
 			case <-output.changed:
 			case s := <-status:
-				t.Fatalf("consume ended with status %d: %s", s, output.String())
+				t.Fatalf("consume exited with status %d: %s", s, output.String())
 			}
 		}
 	}
 	awaitText("a\n")
 	b.stop(t)
-	awaitText("no broker answers at " + b.address)
+	awaitText("cannot connect to the broker at " + b.address)
 	cancel()
 	if s := <-status; s != clierr.ExitOK {
-		t.Errorf("consume ended with status %d: %s", s, output.String())
+		t.Errorf("consume exited with status %d: %s", s, output.String())
 	}
 }
 
-// A client would try for ever to log in again.
-func TestConsumeEndsWhenItsUserIsRemoved(t *testing.T) {
+// Without the connection monitor, the client would retry authentication indefinitely.
+func TestConsumeExitsWhenUserIsRemoved(t *testing.T) {
 	b := startTestBroker(t, bothListeners)
 	defer b.stop(t)
 	for _, words := range [][]string{{"produce", "orders"},
 		{"users", "add", "ann", "--password-stdin"}} {
-		if _, output, status := runCommandAt(b.address, false, "pw\n", words...); status != clierr.ExitOK {
+		if _, output, status := runCommandAt(b.address, false, "pw\n",
+			words...); status != clierr.ExitOK {
 			t.Fatal(output)
 		}
 	}
@@ -58,7 +58,7 @@ func TestConsumeEndsWhenItsUserIsRemoved(t *testing.T) {
 		Getenv: func(name string) string { return map[string]string{"ODRADEK_PASSWORD": "pw"}[name] }}
 	secured := b.awaitLog(t, `listens on SASL_PLAINTEXT://(\S+)`)
 	status := make(chan int, 1)
-	go func() { // ends with the refusal, or with the test
+	go func() { // exits when authentication fails, or with the test
 		status <- run(t.Context(), []string{"consume", "orders", "--follow", "--user", "ann", "-b",
 			secured}, c)
 	}()
@@ -66,34 +66,35 @@ func TestConsumeEndsWhenItsUserIsRemoved(t *testing.T) {
 		select {
 		case <-output.changed:
 		case s := <-status:
-			t.Fatalf("consume ended with status %d: %s", s, output.String())
+			t.Fatalf("consume exited with status %d: %s", s, output.String())
 		}
 	}
-	b.later(t, "users", "remove", "ann")
-	if s := <-status; s == clierr.ExitOK || !strings.Contains(output.String(), "log in at "+secured) {
-		t.Errorf("consume ended with status %d: %s", s, output.String())
+	b.mustRunLater(t, "users", "remove", "ann")
+	if s := <-status; s == clierr.ExitOK ||
+		!strings.Contains(output.String(), "authenticate to "+secured) {
+		t.Errorf("consume exited with status %d: %s", s, output.String())
 	}
 }
 
-func TestServeSaysThatTheAddressIsTaken(t *testing.T) {
+func TestServeReportsAddressInUse(t *testing.T) {
 	b := startTestBroker(t)
 	defer b.stop(t)
 	_, output, status := runCommand(false, "", "serve", "--log.dirs", t.TempDir(),
 		"--listeners", "PLAINTEXT://"+b.address)
 	want := "odradek: listener PLAINTEXT: listen on " + b.address + ": address in use\n" +
-		"hint: another program listens there, perhaps another broker; " +
-		"--listeners names another address\n"
+		"hint: another process, possibly a broker, is using the address; " +
+		"choose a different one with --listeners\n"
 	if status != clierr.ExitFailed || !strings.HasSuffix(output, want) {
 		t.Errorf("status %d, got %q, want %q", status, output, want)
 	}
 }
 
-// A campaign that is interrupted says how far it came.
-func TestInterruptedCampaignSaysHowFarItCame(t *testing.T) {
+func TestInterruptedCampaignReportsProgress(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	output := newWatchedBuffer()
-	c := &console.Console{Out: output, Err: output, Now: time.Now, Getenv: func(string) string { return "" }}
+	c := &console.Console{Out: output, Err: output, Now: time.Now,
+		Getenv: func(string) string { return "" }}
 	status := run(ctx, []string{"sim", "run", "--seeds", "1-1000000"}, c)
 	text := output.String()
 	if status != clierr.ExitInterrupted || !strings.Contains(text, "interrupted after ") ||

@@ -14,20 +14,20 @@ import (
 	"odradek/internal/loopback"
 )
 
-// A data directory that the released program wrote can be the first node of a cluster: others join
-// it, and get all that it has.
-func TestAReleasedDirectoryBeginsACluster(t *testing.T) {
+// A node with a data directory from the released binary can grow into a cluster, and the joining
+// nodes replicate all its data.
+func TestReleasedDirectoryGrowsIntoCluster(t *testing.T) {
 	path := filepath.Join(releasedDir, "lost-power")
 	text, err := os.ReadFile(path + ".txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := exceptOfOneNode(string(text))
+	want := withoutBrokerConfigs(string(text))
 	dir := filepath.Join(t.TempDir(), "data")
 	if err := unpack(path+".tar.gz", dir); err != nil {
 		t.Fatal(err)
 	}
-	// It has all that it needs: nobody has to answer where a new node would ask.
+	// A node that already has metadata does not need a reachable bootstrap server.
 	args := append(keepsOffsets, "--controller.quorum.bootstrap.servers", "127.0.0.1:1")
 	first := startTestBrokerAt(t, dir, "127.0.0.1:0", append(args, withControllers(t)...)...)
 	var others []*testBroker
@@ -35,7 +35,7 @@ func TestAReleasedDirectoryBeginsACluster(t *testing.T) {
 		args := append(keepsOffsets, withControllers(t)...)
 		others = append(others, startTestBroker(t, append(args, "--join", first.address)...))
 	}
-	if diff := cmp.Diff(want, exceptOfOneNode(answersOf(t, others[0].address))); diff != "" {
+	if diff := cmp.Diff(want, withoutBrokerConfigs(snapshotOf(t, others[0].address))); diff != "" {
 		t.Errorf("at a node that has joined (-released +now):\n%s", diff)
 	}
 	client, err := kgo.NewClient(kgo.SeedBrokers(others[1].address), kgo.DisableClientMetrics(),
@@ -45,25 +45,26 @@ func TestAReleasedDirectoryBeginsACluster(t *testing.T) {
 	}
 	defer client.Close()
 	moveAll(t, kadm.NewClient(client), 2, 3)
-	if diff := cmp.Diff(want, exceptOfOneNode(answersOf(t, others[0].address))); diff != "" {
+	if diff := cmp.Diff(want, withoutBrokerConfigs(snapshotOf(t, others[0].address))); diff != "" {
 		t.Errorf("when all partitions have moved (-released +now):\n%s", diff)
 	}
 	all := append(others, first)
 	for _, b := range all {
-		b.cancel() // at the same time: the last one of three has no controller any more
+		b.cancel() // concurrently, because the last node would have no controller
 	}
 	for _, b := range all {
 		b.stop(t)
 	}
 }
 
-// exceptOfOneNode leaves out what only one node says of topics: settings that it has for itself.
-func exceptOfOneNode(answers string) string {
+// withoutBrokerConfigs removes the topic configs inherited from per-broker configs, which differ
+// between nodes.
+func withoutBrokerConfigs(answers string) string {
 	ofTopics := regexp.MustCompile(`(?m)^settings of "\D.*DYNAMIC_BROKER_CONFIG\n`)
 	return ofTopics.ReplaceAllString(answers, "")
 }
 
-// withControllers are listeners of a node that others can join.
+// withControllers returns the listener flags for a node that others can join.
 func withControllers(t *testing.T) []string {
 	t.Helper()
 	address, err := loopback.FreeAddress()
@@ -73,7 +74,7 @@ func withControllers(t *testing.T) []string {
 	return []string{"--listeners", "PLAINTEXT://127.0.0.1:0,CONTROLLER://" + address}
 }
 
-// moveAll has every partition be where it is told, and nowhere else.
+// moveAll reassigns every partition to the given nodes and waits for completion.
 func moveAll(t *testing.T, adm *kadm.Client, to ...int32) {
 	t.Helper()
 	topics, err := adm.ListTopicsWithInternal(t.Context())

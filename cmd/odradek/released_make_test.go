@@ -17,19 +17,20 @@ import (
 	"testing"
 )
 
-var releasedProgram = flag.String("released", "", "make testdata/released anew with this `PROGRAM`")
+var releasedProgram = flag.String("released", "", "regenerate testdata/released with this "+
+	"`PROGRAM`")
 
-// TestMakeReleasedDirectories makes testdata/released. It is run with the program of the commit:
+// TestMakeReleasedDirectories generates testdata/released with the binary of a release:
 //
 //	git worktree add /tmp/released ed381a3
 //	(cd /tmp/released && go build -o odradek ./cmd/odradek)
 //	go test ./cmd/odradek -run MakeReleased -released /tmp/released/odradek
 //
-// The second directory goes on from the first, and then loses power: what its logs got since that
-// start is in the journal only.
+// The second directory continues from the first and then simulates a power loss, so that the
+// records written since that restart exist only in the journal.
 func TestMakeReleasedDirectories(t *testing.T) {
 	if *releasedProgram == "" {
-		t.Skip("testdata/released is made with -released PROGRAM only")
+		t.Skip("generating testdata/released requires -released PROGRAM")
 	}
 	dir := filepath.Join(t.TempDir(), "data")
 	b, process := startReleased(t, dir)
@@ -40,7 +41,7 @@ func TestMakeReleasedDirectories(t *testing.T) {
 	b.compactKeyed(t)
 	b.interrupt(t, process)
 	b, process = startReleased(t, dir)
-	keep(t, b, releasedStates[0].name, func() { b.interrupt(t, process) })
+	saveFixture(t, b, releasedStates[0].name, func() { b.interrupt(t, process) })
 	flushed := logSizes(t, dir)
 
 	b, process = startReleased(t, dir)
@@ -48,7 +49,7 @@ func TestMakeReleasedDirectories(t *testing.T) {
 	for i := releasedStates[0].batches; i < releasedStates[1].batches; i++ {
 		sendIdempotent(t, b.address, i)
 	}
-	keep(t, b, releasedStates[1].name, func() {
+	saveFixture(t, b, releasedStates[1].name, func() {
 		if err := process.Signal(syscall.SIGKILL); err != nil {
 			t.Fatal(err)
 		}
@@ -61,8 +62,8 @@ func TestMakeReleasedDirectories(t *testing.T) {
 	})
 	b, process = startReleased(t, dir)
 	want, err := os.ReadFile(filepath.Join(releasedDir, releasedStates[1].name+".txt"))
-	if got := answersOf(t, b.address); err != nil || got != string(want) {
-		t.Errorf("that program itself does not open the second directory whole: %v\n%s", err, got)
+	if got := snapshotOf(t, b.address); err != nil || got != string(want) {
+		t.Errorf("the released binary does not fully recover the second directory: %v\n%s", err, got)
 	}
 	if err := process.Kill(); err != nil {
 		t.Fatal(err)
@@ -70,8 +71,8 @@ func TestMakeReleasedDirectories(t *testing.T) {
 	<-b.status
 }
 
-// releasedScript fills the first directory, releasedLateScript the second. Nothing in them depends
-// on the time: what was written must not grow too old.
+// releasedScript fills the first directory, and releasedLateScript the second. They disable
+// time-based retention so that the data never expires.
 const releasedScript = `
 $ odradek topics create plain --partitions 3 --config retention.ms=-1
 $ odradek topics create cut --config retention.ms=-1 --config segment.bytes=1048576
@@ -108,14 +109,15 @@ $ odradek configs alter topic cut max.message.bytes=2000000
 $ odradek topics delete gone
 `
 
-// compactKeyed writes to the topic until it was compacted, and keeps that from happening again. A
-// compaction may be under way until the broker stops.
+// compactKeyed writes to the topic until it has been compacted, then disables further compaction. A
+// compaction may still be running until the broker stops.
 func (b *testBroker) compactKeyed(t *testing.T) {
-	for written := 0; written == strings.Count(b.at(t, "", "consume", "keyed"), "\n"); written += 3 {
-		b.at(t, fmt.Sprintf("a:%d\nb:%d\nc:%d\n", written, written, written), "produce", "keyed",
+	for written := 0; written == strings.Count(b.mustRun(t, "", "consume", "keyed"),
+		"\n"); written += 3 {
+		b.mustRun(t, fmt.Sprintf("a:%d\nb:%d\nc:%d\n", written, written, written), "produce", "keyed",
 			"-k", ":")
 	}
-	b.at(t, "", "configs", "alter", "topic", "keyed", "min.compaction.lag.ms=9000000000000000000")
+	b.mustRun(t, "", "configs", "alter", "topic", "keyed", "min.compaction.lag.ms=9000000000000000000")
 }
 
 // mustRunLine runs a line of a script that must succeed.
@@ -127,7 +129,7 @@ func (b *testBroker) mustRunLine(t *testing.T, line string) string {
 	return out
 }
 
-// startReleased runs the broker of the other program.
+// startReleased starts a broker with the released binary.
 func startReleased(t *testing.T, dir string) (*testBroker, *os.Process) {
 	b := &testBroker{dir: dir, log: newWatchedBuffer(), status: make(chan int, 1)}
 	c := exec.Command(*releasedProgram, "serve", "--listeners", "PLAINTEXT://127.0.0.1:0",
@@ -136,9 +138,9 @@ func startReleased(t *testing.T, dir string) (*testBroker, *os.Process) {
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = c.Process.Kill() }) // it has ended, if the test went well
+	t.Cleanup(func() { _ = c.Process.Kill() }) // normally it has already exited
 	go func() {
-		_ = c.Wait() // the status has it
+		_ = c.Wait() // reported through the exit status
 		b.status <- c.ProcessState.ExitCode()
 	}()
 	b.address = b.awaitLog(t, `listens on PLAINTEXT://(\S+)`)
@@ -150,13 +152,13 @@ func (b *testBroker) interrupt(t *testing.T, process *os.Process) {
 		t.Fatal(err)
 	}
 	if status := <-b.status; status != 0 {
-		t.Fatalf("it ended with status %d: %s", status, b.log)
+		t.Fatalf("the broker exited with status %d: %s", status, b.log)
 	}
 }
 
-// keep writes down what a broker answers, ends it and packs its directory.
-func keep(t *testing.T, b *testBroker, name string, end func()) {
-	text := answersOf(t, b.address)
+// saveFixture records a broker's state, stops the broker and archives its directory.
+func saveFixture(t *testing.T, b *testBroker, name string, end func()) {
+	text := snapshotOf(t, b.address)
 	end()
 	path := filepath.Join(releasedDir, name)
 	err := errors.Join(os.MkdirAll(releasedDir, 0o755),
@@ -166,7 +168,7 @@ func keep(t *testing.T, b *testBroker, name string, end func()) {
 	}
 }
 
-// logSizes are the sizes of the segments of all partitions but the metadata log's.
+// logSizes returns the segment sizes of all partitions except the metadata log.
 func logSizes(t *testing.T, dir string) map[string]int64 {
 	names, err := filepath.Glob(filepath.Join(dir, "*-*", "*.log"))
 	sizes := map[string]int64{}
@@ -182,13 +184,13 @@ func logSizes(t *testing.T, dir string) map[string]int64 {
 	return sizes
 }
 
-// wholeSize names the size of a file that was packed without the zeros at its end.
-const wholeSize = "ODRADEK.size"
+// originalSize is the PAX record that holds a file's size before trailing zeros were trimmed.
+const originalSize = "ODRADEK.size"
 
 // pack writes the files of a directory to an archive.
 func pack(dir, archive string) error {
 	var packed bytes.Buffer
-	zipped, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // a level that exists
+	zipped, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level is valid
 	files := tar.NewWriter(zipped)
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
@@ -204,7 +206,7 @@ func pack(dir, archive string) error {
 		}
 		part := bytes.TrimRight(contents, "\x00")
 		err = files.WriteHeader(&tar.Header{Name: filepath.ToSlash(name), Mode: 0o600,
-			Size: int64(len(part)), PAXRecords: map[string]string{wholeSize: fmt.Sprint(len(contents))}})
+			Size: int64(len(part)), PAXRecords: map[string]string{originalSize: fmt.Sprint(len(contents))}})
 		if err == nil {
 			_, err = files.Write(part)
 		}
@@ -216,7 +218,7 @@ func pack(dir, archive string) error {
 	return os.WriteFile(archive, packed.Bytes(), 0o644)
 }
 
-// unpack makes the directory again.
+// unpack restores a directory from an archive.
 func unpack(archive, dir string) error {
 	packed, err := os.Open(archive)
 	if err != nil {
@@ -236,7 +238,7 @@ func unpack(archive, dir string) error {
 			return err
 		}
 		var size int64
-		if _, err := fmt.Sscan(header.PAXRecords[wholeSize], &size); err != nil {
+		if _, err := fmt.Sscan(header.PAXRecords[originalSize], &size); err != nil {
 			return fmt.Errorf("%s: %w", header.Name, err)
 		}
 		contents, err := io.ReadAll(files)

@@ -23,10 +23,10 @@ import (
 	"odradek/core/kafka"
 )
 
-// A data directory that the program of commit ed381a3 wrote opens whole. testdata/released has
-// two of them, after a clean stop and after a loss of power, and what that program's broker
-// answered just before. released_make_test.go makes them.
-func TestReleasedDirectoriesOpenWhole(t *testing.T) {
+// Data directories written by commit ed381a3 open without loss. testdata/released has one after a
+// clean shutdown and one after a power loss, each with the state that the broker reported just
+// before. released_make_test.go generates them.
+func TestReleasedDirectoriesOpenWithoutLoss(t *testing.T) {
 	for _, state := range releasedStates {
 		t.Run(state.name, func(t *testing.T) {
 			path, last := filepath.Join(releasedDir, state.name), state.batches-1
@@ -40,10 +40,10 @@ func TestReleasedDirectoriesOpenWhole(t *testing.T) {
 			}
 			for _, start := range []string{"first", "second"} {
 				b := startTestBrokerAt(t, dir, "127.0.0.1:0", keepsOffsets...)
-				if diff := cmp.Diff(string(want), answersOf(t, b.address)); diff != "" {
+				if diff := cmp.Diff(string(want), snapshotOf(t, b.address)); diff != "" {
 					t.Errorf("%s start (-released +now):\n%s", start, diff)
 				}
-				// The producer's last batch is known, and is not written again.
+				// The producer's last batch is recognized as a duplicate.
 				if offset := sendIdempotent(t, b.address, last); offset != int64(last) {
 					t.Errorf("%s start: batch %d is at offset %d when sent again", start, last, offset)
 				}
@@ -55,18 +55,17 @@ func TestReleasedDirectoriesOpenWhole(t *testing.T) {
 
 var releasedDir = filepath.Join("testdata", "released")
 
-// releasedStates are the directories, with how many batches the idempotent producer has sent.
+// releasedStates lists the directories and the idempotent producer's batch count in each.
 var releasedStates = []struct {
 	name    string
 	batches int
 }{{"stopped", 7}, {"lost-power", 10}}
 
-// keepsOffsets has a broker keep the offsets of groups that nobody has been in for thousands of
-// years.
+// keepsOffsets keeps the offsets of empty groups from expiring.
 var keepsOffsets = []string{"--offsets.retention.minutes", "2147483647"}
 
-// The idempotent producer sends batches of one record each, with time stamps of the year 2200: its
-// state is kept for a day after the last of them.
+// The idempotent producer sends single-record batches with timestamps in the year 2200, because
+// producer state expires a day after the last timestamp.
 const (
 	idempotentTopic = "idempotent"
 	idempotentTime  = 7_258_118_400_000
@@ -97,8 +96,8 @@ func sendIdempotent(t *testing.T, address string, number int) (offset int64) {
 	return partition.BaseOffset
 }
 
-// answersOf are a broker's topics, settings, offsets, records and groups, as sorted lines.
-func answersOf(t *testing.T, address string) string {
+// snapshotOf returns a broker's topics, configs, offsets, records and groups as sorted lines.
+func snapshotOf(t *testing.T, address string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -107,7 +106,7 @@ func answersOf(t *testing.T, address string) string {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	a := &answers{ctx: ctx, admin: kadm.NewClient(client), address: address}
+	a := &snapshot{ctx: ctx, admin: kadm.NewClient(client), address: address}
 	if err := errors.Join(a.topics(), a.settings(), a.groups()); err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +114,7 @@ func answersOf(t *testing.T, address string) string {
 	return strings.Join(a.lines, "\n") + "\n"
 }
 
-type answers struct {
+type snapshot struct {
 	ctx     context.Context
 	admin   *kadm.Client
 	address string
@@ -123,11 +122,11 @@ type answers struct {
 	lines   []string
 }
 
-func (a *answers) say(format string, args ...any) {
+func (a *snapshot) addLine(format string, args ...any) {
 	a.lines = append(a.lines, fmt.Sprintf(format, args...))
 }
 
-func (a *answers) topics() error {
+func (a *snapshot) topics() error {
 	all, err := a.admin.ListTopics(a.ctx)
 	if err != nil {
 		return err
@@ -143,12 +142,12 @@ func (a *answers) topics() error {
 	}
 	from := map[string]map[int32]kgo.Offset{}
 	for _, topic := range all.Sorted() {
-		a.say("%s: id %s, %d partitions", topic.Topic, topic.ID, len(topic.Partitions))
+		a.addLine("%s: id %s, %d partitions", topic.Topic, topic.ID, len(topic.Partitions))
 		from[topic.Topic] = map[int32]kgo.Offset{}
 		for _, p := range topic.Partitions.Sorted() {
 			start, _ := starts.Lookup(topic.Topic, p.Partition)
 			end, _ := ends.Lookup(topic.Topic, p.Partition)
-			a.say("%s-%d: offsets from %d to %d", topic.Topic, p.Partition, start.Offset, end.Offset)
+			a.addLine("%s-%d: offsets from %d to %d", topic.Topic, p.Partition, start.Offset, end.Offset)
 			if start.Offset < end.Offset {
 				from[topic.Topic][p.Partition] = kgo.NewOffset().At(start.Offset)
 			}
@@ -158,7 +157,7 @@ func (a *answers) topics() error {
 }
 
 // records reads partitions to their ends.
-func (a *answers) records(from map[string]map[int32]kgo.Offset, ends kadm.ListedOffsets) error {
+func (a *snapshot) records(from map[string]map[int32]kgo.Offset, ends kadm.ListedOffsets) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(a.address), kgo.DisableClientMetrics(),
 		kgo.ConsumePartitions(from))
 	if err != nil {
@@ -175,7 +174,7 @@ func (a *answers) records(from map[string]map[int32]kgo.Offset, ends kadm.Listed
 			for _, h := range r.Headers {
 				headers = append(headers, fmt.Sprintf("%s=%s", h.Key, h.Value))
 			}
-			a.say("%s-%d@%06d: %q %q null %v %v, headers %q, time %d type %d, codec %d", r.Topic,
+			a.addLine("%s-%d@%06d: %q %q null %v %v, headers %q, time %d type %d, codec %d", r.Topic,
 				r.Partition, r.Offset, r.Key, r.Value, r.Key == nil, r.Value == nil, headers,
 				r.Timestamp.UnixMilli(), r.Attrs.TimestampType(), r.Attrs.CompressionType())
 			if end, _ := ends.Lookup(r.Topic, r.Partition); r.Offset == end.Offset-1 {
@@ -187,8 +186,8 @@ func (a *answers) records(from map[string]map[int32]kgo.Offset, ends kadm.Listed
 	return nil
 }
 
-// settings asks for what was set, not for defaults: those may change.
-func (a *answers) settings() error {
+// settings records only explicit configs, because defaults may change between versions.
+func (a *snapshot) settings() error {
 	ofTopics, err := a.admin.DescribeTopicConfigs(a.ctx, a.names...)
 	if err != nil {
 		return err
@@ -202,26 +201,26 @@ func (a *answers) settings() error {
 			if slices.Contains([]kmsg.ConfigSource{kmsg.ConfigSourceDynamicTopicConfig,
 				kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig},
 				c.Source) {
-				a.say("settings of %q: %s=%s, %v", resource.Name, c.Key, c.MaybeValue(), c.Source)
+				a.addLine("settings of %q: %s=%s, %v", resource.Name, c.Key, c.MaybeValue(), c.Source)
 			}
 		}
 	}
 	return nil
 }
 
-func (a *answers) groups() error {
+func (a *snapshot) groups() error {
 	groups, err := a.admin.DescribeGroups(a.ctx)
 	if err != nil {
 		return err
 	}
 	for _, g := range groups.Sorted() {
-		a.say("group %s: %s of %s", g.Group, g.State, g.ProtocolType)
+		a.addLine("group %s: %s of %s", g.Group, g.State, g.ProtocolType)
 		offsets, err := a.admin.FetchOffsets(a.ctx, g.Group)
 		if err != nil {
 			return err
 		}
 		for _, o := range offsets.Sorted() {
-			a.say("group %s: %s-%d at %d, epoch %d, metadata %q", g.Group, o.Topic, o.Partition, o.At,
+			a.addLine("group %s: %s-%d at %d, epoch %d, metadata %q", g.Group, o.Topic, o.Partition, o.At,
 				o.LeaderEpoch, o.Metadata)
 		}
 	}

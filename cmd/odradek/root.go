@@ -32,10 +32,10 @@ const (
 	groupInside  = "inside"
 )
 
-// Commands are listed in the order of newRoot. It is cobra's own variable for all trees.
+// The help lists commands in registration order. cobra has only a global switch for that.
 func init() { cobra.EnableCommandSorting = false }
 
-// newRoot builds the whole tree of commands. A new command is a line here.
+// newRoot builds the command tree. Register new commands here.
 func newRoot(c *console.Console) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "odradek",
@@ -43,11 +43,11 @@ func newRoot(c *console.Console) *cobra.Command {
 		Long: `Odradek is a durable, Kafka-compatible log broker in one binary, with tools that work
 against any Kafka-compatible broker.`,
 		Example: cmdline.Examples(
-			"odradek serve                                 # a broker, data in ./odradek-data",
-			"odradek topics create orders --partitions 3   # make a topic",
+			"odradek serve                                 # start a broker with data in ./odradek-data",
+			"odradek topics create orders --partitions 3   # create a topic",
 			"odradek produce orders --file orders.log      # each line of the file becomes a record",
 			"odradek consume orders                        # read it back, then wait for more",
-			"odradek consume orders --offset -10 | sort    # the last ten of each partition",
+			"odradek consume orders --offset -10 | sort    # the last 10 records of each partition",
 		),
 		Version:       cmdline.Version(),
 		SilenceErrors: true,
@@ -56,7 +56,7 @@ against any Kafka-compatible broker.`,
 	root.AddGroup(
 		&cobra.Group{ID: groupBroker, Title: "Run"},
 		&cobra.Group{ID: groupRecords, Title: "Topics and records"},
-		&cobra.Group{ID: groupInside, Title: "Look inside"},
+		&cobra.Group{ID: groupInside, Title: "Operations and testing"},
 	)
 	cmdline.Group(root,
 		inGroup(groupBroker, serve.Command(c)),

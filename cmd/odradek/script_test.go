@@ -13,17 +13,16 @@ import (
 	"odradek/core/assert/golden"
 )
 
-// TestScripts runs the command lines of testdata/*.txt and compares what they
-// print. A line "$ odradek ARGS" is a command in a pipe, "$ tty odradek ARGS"
-// one at a terminal; what follows is its output, standard error marked by "! ",
-// and the exit status if it is not 0.
+// TestScripts runs the commands in testdata/*.txt and compares their output. "$ odradek ARGS" runs
+// a command in a pipe, and "$ tty odradek ARGS" on a terminal. The expected output follows: stdout,
+// stderr prefixed with "! ", and the exit status unless it is 0.
 func TestScripts(t *testing.T) {
 	golden.Scripts(t, "testdata/*.txt", func(t *testing.T, script string) string {
 		return runScript(t, script, runLine)
 	})
 }
 
-// runScript keeps the command lines and comments and makes the outputs again.
+// runScript returns the script with the actual output of each command.
 func runScript(
 	t *testing.T, script string, runLine func(t *testing.T, line string) string,
 ) string {
@@ -57,12 +56,12 @@ func runLine(t *testing.T, line string) string {
 		words = words[1:]
 	}
 	if words[0] != "odradek" {
-		t.Fatalf("a script runs odradek, not %q", words[0])
+		t.Fatalf("a script command must start with odradek, got %q", words[0])
 	}
 	return showRun(runCommand(terminal, "", words[1:]...))
 }
 
-// showRun writes what a command printed as the scripts have it.
+// showRun formats the result of a command in the script format.
 func showRun(stdout, stderr string, status int) string {
 	var out strings.Builder
 	out.WriteString(stdout)
@@ -80,8 +79,7 @@ func showRun(stdout, stderr string, status int) string {
 	return out.String()
 }
 
-// runCommand runs one command line with buffers for its console. No broker is at
-// the address it gets.
+// runCommand runs a command with a buffered console and a bootstrap address that has no broker.
 func runCommand(terminal bool, stdin string, args ...string) (stdout, stderr string, status int) {
 	return runCommandAt("127.0.0.1:1", terminal, stdin, args...)
 }
@@ -108,7 +106,7 @@ func runProgramAt(
 	return out.String(), err.String(), status
 }
 
-// splitWords is a shell's, as far as the scripts and examples need it.
+// splitWords splits a line at spaces outside single quotes.
 func splitWords(line string) []string {
 	var words []string
 	var word strings.Builder

@@ -14,7 +14,7 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// inUTF16 is a text as editors save it in characters of two bytes.
+// inUTF16 encodes text as UTF-16 without a byte order mark.
 func inUTF16(text string, order binary.AppendByteOrder) string {
 	var out []byte
 	for _, unit := range utf16.Encode([]rune(text)) {
@@ -27,7 +27,8 @@ func TestDecodeText(t *testing.T) {
 	const text = "a=\u00e4\n\nb=\U0001F600\n"
 	little, big := inUTF16(text, binary.LittleEndian), inUTF16(text, binary.BigEndian)
 	for name, raw := range map[string]string{
-		"UTF-8": text, "marked": config.MarkUTF8 + text, "Windows": strings.ReplaceAll(text, "\n", "\r\n"),
+		"UTF-8": text, "marked": config.MarkUTF8 + text,
+		"Windows": strings.ReplaceAll(text, "\n", "\r\n"),
 		"old Mac": strings.ReplaceAll(text, "\n", "\r"), "little": config.MarkLittleEndian + little,
 		"big": config.MarkBigEndian + big, "little, no mark": little, "big, no mark": big,
 	} {
@@ -54,11 +55,12 @@ func TestDecodeText(t *testing.T) {
 	}
 }
 
-// Files that people save are read the same by every command that reads any.
+// Every command that reads a text file accepts UTF-16 and CRLF.
 func TestTextFilesOfCommands(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	save := func(text string) {
-		raw := config.MarkLittleEndian + inUTF16(strings.ReplaceAll(text, "\n", "\r\n"), binary.LittleEndian)
+		raw := config.MarkLittleEndian +
+			inUTF16(strings.ReplaceAll(text, "\n", "\r\n"), binary.LittleEndian)
 		if err := os.WriteFile(path, []byte(raw), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -78,7 +80,7 @@ func TestTextFilesOfCommands(t *testing.T) {
 		t.Errorf("decisions: %s", output)
 	}
 	if _, _, err := textfile.Read(nil, path, 4); err == nil ||
-		!strings.Contains(err.Error(), "longer than 4 B") {
+		!strings.Contains(err.Error(), "size limit of 4 B") {
 		t.Errorf("a file that is too long: %v", err)
 	}
 }

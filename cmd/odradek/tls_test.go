@@ -22,7 +22,7 @@ func TestCommandsWithTLS(t *testing.T) {
 		line = strings.NewReplacer("OLD", old, "NEXT", next,
 			"SECURE", b.awaitLog(t, `listens on SSL://(\S+)`)).Replace(line)
 		if got := b.runLine(t, line); !strings.Contains(got, want) {
-			t.Errorf("%s\nsaid %s\nwant %s", line, got, want)
+			t.Errorf("%s\ngot %s\nwant %s", line, got, want)
 		}
 	}
 	const list, trusting = "odradek topics list", " -b SECURE --tls-ca OLD/ca.pem"
@@ -31,10 +31,10 @@ func TestCommandsWithTLS(t *testing.T) {
 	expect(`printf 'hello\n' | odradek produce orders`+alice, "")
 	expect("odradek consume orders"+alice, "hello")
 	expect(list+" -b SECURE", "requires TLS")
-	expect(list+" --tls", "may have no TLS")
+	expect(list+" --tls", "may not use TLS")
 	expect(list+" -b SECURE --tls-ca NEXT/ca.pem", "unknown authority")
 	expect(list+trusting, "certificate required")
-	expect(list+trusting+" --tls-cert OLD/mallory.pem", "may not accept this client's certificate")
+	expect(list+trusting+" --tls-cert OLD/mallory.pem", "may have rejected the client certificate")
 	b.awaitLog(t, `(matches "CN=mallory")`)
 
 	const alter = "odradek configs alter broker 1 "
@@ -61,7 +61,7 @@ func TestSecurityTry(t *testing.T) {
 		t.Helper()
 		got := showRun(runProgramAt("", false, "", append([]string{"odradek"}, args...)...))
 		if !strings.Contains(got, want) {
-			t.Errorf("%q\nsaid %s\nwant %s", args, got, want)
+			t.Errorf("%q\ngot %s\nwant %s", args, got, want)
 		}
 	}
 	expect("odradek serve --config '", "security", "try", dir)
@@ -80,11 +80,11 @@ func TestSecurityTry(t *testing.T) {
 	lists("orders", login, "client")
 	lists("orders", login, "librdkafka")
 	lists("orders", mutual, "client-cert")
-	lists("requires a login", login, "client-cert")
-	lists("takes no login", mutual, "client", "--tls-cert", dir+"/client.pem")
-	lists("refused the login", login, "client", "--password-file", dir+"/ca.pem")
-	lists("among SCRAM-SHA-256, SCRAM-SHA-512", login, "client", "--mechanism", "PLAIN")
-	lists("needs a password", login, "client", "--user", "bob")
+	lists("requires SASL authentication", login, "client-cert")
+	lists("not a SASL listener", mutual, "client", "--tls-cert", dir+"/client.pem")
+	lists("rejected the credentials", login, "client", "--password-file", dir+"/ca.pem")
+	lists("one of SCRAM-SHA-256, SCRAM-SHA-512", login, "client", "--mechanism", "PLAIN")
+	lists("requires a password", login, "client", "--user", "bob")
 	expect("AUTHORIZATION_FAILED", "users", "list", "-b", mutual, "--tls-ca", dir+"/ca.pem",
 		"--tls-cert", dir+"/server.pem")
 }

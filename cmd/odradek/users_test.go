@@ -59,7 +59,7 @@ func TestFirstUsersLogInUntilTheyAreRemoved(t *testing.T) {
 	if err := b.logIn(t, ann.AsSha256Mechanism()); err != nil {
 		t.Error(err)
 	}
-	b.later(t, "users", "remove", "ann")
+	b.mustRunLater(t, "users", "remove", "ann")
 	b.stop(t)
 	b = startTestBrokerAt(t, dir, "127.0.0.1:0", bothListeners)
 	defer b.stop(t)
@@ -76,7 +76,7 @@ func TestSecretsAreNotDescribed(t *testing.T) {
 	b := startTestBroker(t, bothListeners, "--sasl.enabled.mechanisms=PLAIN",
 		"--"+jaas, `PlainLoginModule required user_a="hush";`, "--"+config.TokenSecret, "hush")
 	defer b.stop(t)
-	told := b.later(t, "configs", "describe", "broker", "1", "--json") + b.log.String()
+	told := b.mustRunLater(t, "configs", "describe", "broker", "1", "--json") + b.log.String()
 	if !strings.Contains(told, jaas) || strings.Contains(told, "hush") {
 		t.Error(told)
 	}

@@ -7,7 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// RegisteredBrokers includes fenced brokers, where the cluster can list them.
+// RegisteredBrokers returns all registered brokers, including fenced ones if the cluster can list
+// them. It returns nil if the request fails.
 func RegisteredBrokers(ctx context.Context, broker kmsg.Requestor) (all kadm.BrokerDetails) {
 	q := kmsg.NewPtrDescribeClusterRequest()
 	q.IncludeFencedBrokers = true
@@ -23,7 +24,7 @@ func RegisteredBrokers(ctx context.Context, broker kmsg.Requestor) (all kadm.Bro
 func metadataFrom(ctx context.Context, broker kmsg.Requestor) (*kadm.Metadata, error) {
 	response, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, broker)
 	if err != nil {
-		return nil, wrap("ask for the cluster", err)
+		return nil, wrap("fetch cluster metadata", err)
 	}
 	m := &kadm.Metadata{Topics: kadm.TopicDetails{}}
 	for _, b := range response.Brokers {

@@ -10,8 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// FindHangingTransactions finds the hanging transactions of some partitions, or of all if none are named. With
-// an error there may be more.
+// FindHangingTransactions returns the transactions that satisfy wanted and are open in a partition
+// although no coordinator will complete them there. If partitions is empty, it searches all
+// partitions. With an error, the result may be incomplete.
 func FindHangingTransactions(
 	ctx context.Context, adm *kadm.Client, partitions Assignment,
 	wanted func(kadm.DescribedProducer) bool,
@@ -32,7 +33,7 @@ func FindHangingTransactions(
 	if len(open) == 0 {
 		return nil, failed
 	}
-	// One that ended while the coordinators were asked does not hang.
+	// Exclude transactions that completed while the coordinators were being queried.
 	set = kadm.TopicsSet{}
 	for _, t := range open {
 		set.Add(t.Topic, t.Partition)
@@ -47,18 +48,18 @@ func FindHangingTransactions(
 	return open, errors.Join(failed, err)
 }
 
-// OpenTransactions asks the leaders of partitions, or of all if the set is empty, for the producers
-// that have a transaction open there. With an error there may be more.
+// OpenTransactions returns the producers with an open transaction in the given partitions, or in
+// any partition if set is empty. With an error, the result may be incomplete.
 func OpenTransactions(
 	ctx context.Context, adm *kadm.Client, set kadm.TopicsSet,
 ) ([]kadm.DescribedProducer, error) {
 	described, err := adm.DescribeProducers(ctx, set)
-	failed := wrap("ask for producers", err)
+	failed := wrap("describe producers", err)
 	var open []kadm.DescribedProducer
 	for _, p := range described.SortedPartitions() {
 		if p.Err != nil {
-			about := fmt.Sprintf("ask for the producers of %s partition %d", p.Topic, p.Partition)
-			failed = errors.Join(failed, &Error{Op: about, Err: p.Err, Detail: p.ErrMessage})
+			op := fmt.Sprintf("describe the producers of %s partition %d", p.Topic, p.Partition)
+			failed = errors.Join(failed, &Error{Op: op, Err: p.Err, Detail: p.ErrMessage})
 		}
 		for _, producer := range p.ActiveProducers.Sorted() {
 			if producer.CurrentTxnStartOffset >= 0 {
@@ -69,8 +70,8 @@ func OpenTransactions(
 	return open, failed
 }
 
-// TransactionsByProducer asks the coordinators what they know of some producers, by producer id.
-// Their transactions name the partitions that will still get an end marker.
+// TransactionsByProducer returns the coordinators' state of the given producers by producer ID.
+// Each transaction lists the partitions that are still due a transaction marker.
 func TransactionsByProducer(
 	ctx context.Context, adm *kadm.Client, open []kadm.DescribedProducer,
 ) (map[int64]kadm.DescribedTransaction, error) {
@@ -84,7 +85,7 @@ func TransactionsByProducer(
 	slices.Sort(producers)
 	listed, err := adm.ListTransactions(ctx, slices.Compact(producers), nil)
 	if err != nil {
-		return nil, wrap("ask the coordinators for transactions", err)
+		return nil, wrap("query the transaction coordinators", err)
 	}
 	known := map[int64]kadm.DescribedTransaction{}
 	if len(listed) == 0 {
@@ -92,11 +93,11 @@ func TransactionsByProducer(
 	}
 	described, err := adm.DescribeTransactions(ctx, listed.TransactionalIDs()...)
 	if err != nil {
-		return nil, wrap("ask the coordinators for transactions", err)
+		return nil, wrap("query the transaction coordinators", err)
 	}
 	for _, t := range described.Sorted() {
 		if t.Err != nil && !errors.Is(t.Err, kerr.TransactionalIDNotFound) {
-			return nil, wrap("ask for transactional id "+t.TxnID, t.Err)
+			return nil, wrap("describe transactional ID "+t.TxnID, t.Err)
 		}
 		known[t.ProducerID] = t
 	}

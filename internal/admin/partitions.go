@@ -9,20 +9,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// TopicPartitions are partitions of a topic, in order. What it prints is what --topic
-// takes: orders:0,2-4.
+// TopicPartitions is a topic and a sorted list of its partitions.
 type TopicPartitions struct {
 	Topic string `json:"topic"`
-	// Partitions of a --topic are nil when all of them are meant.
+	// Partitions is nil to select all partitions.
 	Partitions []int32 `json:"partitions"`
 }
 
-// Holds reports whether a partition is one of them.
-func (t TopicPartitions) Holds(topic string, partition int32) bool {
+// Contains reports whether t includes the partition.
+func (t TopicPartitions) Contains(topic string, partition int32) bool {
 	return t.Topic == topic && (t.Partitions == nil || slices.Contains(t.Partitions, partition))
 }
 
-// String is orders:0,2-4, and orders when all are meant.
+// String returns a form such as "orders:0,2-4", or only the topic if Partitions is nil.
 func (t TopicPartitions) String() string {
 	if t.Partitions == nil {
 		return t.Topic
@@ -47,10 +46,10 @@ func (t TopicPartitions) String() string {
 	return t.Topic + ":" + strings.Join(parts, ",")
 }
 
-// Assignment is what a member of a group reads.
+// Assignment lists partitions by topic, such as those of a group member.
 type Assignment []TopicPartitions
 
-// String is orders:0-2 payments:1.
+// String returns a form such as "orders:0-2 payments:1".
 func (a Assignment) String() string {
 	parts := make([]string, len(a))
 	for i, t := range a {
@@ -59,7 +58,7 @@ func (a Assignment) String() string {
 	return strings.Join(parts, " ")
 }
 
-// Count is how many partitions they are.
+// Count returns the number of partitions.
 func (a Assignment) Count() int {
 	n := 0
 	for _, t := range a {
@@ -68,7 +67,7 @@ func (a Assignment) Count() int {
 	return n
 }
 
-// AssignmentOf puts a set in order.
+// AssignmentOf returns the partitions of a set, sorted by topic and partition.
 func AssignmentOf(set kadm.TopicsSet) Assignment {
 	out := Assignment{}
 	for _, topic := range slices.Sorted(maps.Keys(set)) {

@@ -18,7 +18,11 @@ import (
 // quorumRetryInterval is the backoff between DescribeQuorum requests.
 const quorumRetryInterval = 200 * time.Millisecond
 
-// probe asks all unfenced brokers at once about their disks and the quorum.
+// Probe queries the disks and the quorum through all unfenced brokers concurrently. The client's
+// first seed broker must be the source of h.
+//
+// Metadata alone is not enough: without a quorum, nothing fences dead brokers. Each request goes to
+// a specific broker, because kgo might otherwise choose one that hangs.
 func (h *Health) Probe(ctx context.Context, client *kgo.Client, timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -50,7 +54,7 @@ func (b *BrokerHealth) probe(ctx context.Context, options []kgo.Opt) error {
 	q.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would list every partition
 	response, err := q.RequestWith(ctx, broker)
 	if err != nil && ctx.Err() != nil {
-		return errors.New("no response in time")
+		return errors.New("timed out")
 	} else if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// QuorumState is who votes, who leads, and how far each node has the metadata.
+// QuorumState holds the leader, voters and replication progress of the metadata log.
 type QuorumState = kmsg.DescribeQuorumResponseTopicPartition
 
 func describeQuorumRequest() *kmsg.DescribeQuorumRequest {
@@ -22,28 +22,30 @@ func describeQuorumRequest() *kmsg.DescribeQuorumRequest {
 	return q
 }
 
+// DescribeQuorum returns the state of the controller quorum.
 func DescribeQuorum(ctx context.Context, client *kgo.Client) (*QuorumState, error) {
-	answer, err := describeQuorumRequest().RequestWith(ctx, client)
-	if err == nil && (len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1) {
-		err = errors.New("the answer does not name the metadata log")
+	response, err := describeQuorumRequest().RequestWith(ctx, client)
+	if err == nil && (len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1) {
+		err = errors.New("the response does not include the metadata log")
 	}
 	if err != nil {
-		return nil, wrap("ask who votes", err)
+		return nil, wrap("describe the controller quorum", err)
 	}
-	return &answer.Topics[0].Partitions[0], nil
+	return &response.Topics[0].Partitions[0], nil
 }
 
-// staleVoterMillis is how much longer ago than the leader's present a voter has fetched that is gone.
+// staleVoterMillis is how far a voter's last fetch may trail the most recent one in the quorum.
 const staleVoterMillis = 5000
 
-// StaleVoters are those that do not fetch from the leader.
+// StaleVoters returns the voters that are not fetching from the leader.
 func StaleVoters(q *QuorumState) (ids []int32) {
 	now := int64(0)
 	for _, v := range q.CurrentVoters {
 		now = max(now, v.LastFetchTimestamp)
 	}
 	for _, v := range q.CurrentVoters {
-		if v.ReplicaID != q.LeaderID && (now-v.LastFetchTimestamp > staleVoterMillis || v.LogEndOffset < 0) {
+		if v.ReplicaID != q.LeaderID &&
+			(now-v.LastFetchTimestamp > staleVoterMillis || v.LogEndOffset < 0) {
 			ids = append(ids, v.ReplicaID)
 		}
 	}

@@ -10,15 +10,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// TransactionFilter says which transactional ids to list; nothing is all.
+// TransactionFilter selects transactional IDs. The zero value selects all.
 type TransactionFilter struct {
 	IDContains string
 	States     []string
-	// longerThan leaves only open transactions that began longer ago.
+	// LongerThan, if set, selects only transactions that have been open for longer than this.
 	LongerThan time.Duration
 }
 
-// ListTransactions asks every broker for the ids that it coordinates, and puts them in order.
+// ListTransactions returns the matching transactional IDs of all coordinators, sorted.
 func ListTransactions(
 	ctx context.Context, adm *kadm.Client, filter TransactionFilter, now time.Time,
 ) ([]kadm.ListedTransaction, error) {
@@ -30,7 +30,7 @@ func ListTransactions(
 	if err != nil {
 		return nil, wrap("list transactions", err)
 	}
-	// A broker without version 2 of the API has not got the pattern.
+	// Before version 2, the request does not carry the pattern.
 	listed := slices.DeleteFunc(found.Sorted(), func(t kadm.ListedTransaction) bool {
 		return !strings.Contains(t.TxnID, filter.IDContains)
 	})
@@ -40,8 +40,8 @@ func ListTransactions(
 	return openLongerThan(ctx, adm, listed, now.Add(-filter.LongerThan).UnixMilli())
 }
 
-// openLongerThan leaves the transactions that are open and began before a time. The API's own
-// filter is not in old brokers, and lets ids pass that have no transaction.
+// openLongerThan keeps the open transactions that started before a Unix time in milliseconds. The
+// API's duration filter is missing from old brokers, and also matches IDs without a transaction.
 func openLongerThan(
 	ctx context.Context, adm *kadm.Client, listed []kadm.ListedTransaction, before int64,
 ) ([]kadm.ListedTransaction, error) {
@@ -55,7 +55,7 @@ func openLongerThan(
 	}
 	described, err := adm.DescribeTransactions(ctx, ids...)
 	if err != nil {
-		return nil, wrap("ask when transactions began", err)
+		return nil, wrap("describe transactions", err)
 	}
 	return slices.DeleteFunc(listed, func(t kadm.ListedTransaction) bool {
 		d := described[t.TxnID]
@@ -63,8 +63,7 @@ func openLongerThan(
 	}), nil
 }
 
-// isOpen reports whether an id in this state has a transaction whose end is not yet in all of its
-// partitions.
+// isOpen reports whether a transaction in this state has not yet completed in all its partitions.
 func isOpen(state string) bool {
 	switch state {
 	case "Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence":

@@ -8,21 +8,22 @@ import (
 	"time"
 )
 
-// QuantileMicros is how many microseconds a share of what was measured took at most. Times are sorted.
-func QuantileMicros(times []time.Duration, share float64) int64 {
-	return times[min(len(times)-1, int(share*float64(len(times))))].Microseconds()
+// QuantileMicros returns a quantile, from 0 to 1, of sorted durations in microseconds. times must
+// not be empty.
+func QuantileMicros(times []time.Duration, quantile float64) int64 {
+	return times[min(len(times)-1, int(quantile*float64(len(times))))].Microseconds()
 }
 
-// durationMax bounds a --by-duration: a time.Duration holds 292 years.
+// durationMax keeps parsed durations well below the 292 years that time.Duration can hold.
 const durationMax = 100 * 365 * 24 * time.Hour
 
-// isoDuration is a duration as Kafka's tool takes it (ISO 8601): P7D, PT1H30M, PT0.5S.
+// isoDuration matches the ISO 8601 durations that Kafka's tools accept: P7D, PT1H30M, PT0.5S.
 var isoDuration = regexp.MustCompile(
 	`^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$`)
 
-// ParseDuration reads a length of time: 90s, 1h30m, 7d, or as ISO 8601 has it, PT1H30M.
+// ParseDuration parses a non-negative duration such as 90s, 1h30m, 7d or, in ISO 8601, PT1H30M.
 func ParseDuration(text string) (time.Duration, error) {
-	wrong := fmt.Errorf("%q is no length of time: write 15m, 1h30m, 7d, or PT1H30M", text)
+	invalid := fmt.Errorf("%q is not a duration such as 15m, 1h30m, 7d or PT1H30M", text)
 	days, clock := "", strings.ToLower(text)
 	if parts := isoDuration.FindStringSubmatch(strings.ToUpper(text)); parts != nil {
 		days, clock = parts[1], ""
@@ -35,36 +36,44 @@ func ParseDuration(text string) (time.Duration, error) {
 		days, clock = before, after
 	}
 	if days == "" && clock == "" {
-		return 0, wrong
+		return 0, invalid
 	}
 	var total time.Duration
 	if days != "" {
 		n, err := strconv.ParseUint(days, 10, 16)
 		if err != nil {
-			return 0, wrong
+			return 0, invalid
 		}
 		total = time.Duration(n) * 24 * time.Hour
 	}
 	if clock != "" {
 		d, err := time.ParseDuration(clock)
 		if err != nil || d < 0 || clock[0] == '+' || clock[0] == '-' {
-			return 0, wrong
+			return 0, invalid
 		}
 		total += d
 	}
 	if total < 0 || total > durationMax {
-		return 0, wrong
+		return 0, invalid
 	}
 	return total, nil
 }
 
+// RoundDuration rounds d to 0.1 ms.
 func RoundDuration(d time.Duration) time.Duration { return d.Round(100 * time.Microsecond) }
 
-// Timestamp is a record's timestamp: a date for people, milliseconds since 1970
-// for programs, nothing when there is none.
+// Timestamp is a Unix time in milliseconds. A negative value means no timestamp.
 type Timestamp int64
 
-// Elapsed rounds a duration to what a person reads.
+// String formats the timestamp in UTC, or returns "-" if there is none.
+func (m Timestamp) String() string {
+	if m < 0 {
+		return "-"
+	}
+	return time.UnixMilli(int64(m)).UTC().Format("2006-01-02T15:04:05.000Z")
+}
+
+// Elapsed formats a duration with a precision that suits its length.
 func Elapsed(d time.Duration) string {
 	switch {
 	case d < time.Second:
@@ -75,9 +84,8 @@ func Elapsed(d time.Duration) string {
 	return d.Round(time.Second).String()
 }
 
-// ParseTime reads a point in time, in milliseconds since 1970: such a number
-// itself, a date, a date and time (UTC unless it says otherwise), or an age as
-// -15m, -2h, -7d.
+// ParseTime returns a Unix time in milliseconds. It accepts such a number, a date, a date and time
+// (UTC by default), or a time relative to now, such as -15m, -2h or -7d.
 func ParseTime(text string, now time.Time) (int64, error) {
 	if age, isAge := strings.CutPrefix(text, "-"); isAge {
 		if days, isDays := strings.CutSuffix(age, "d"); isDays {
@@ -99,6 +107,6 @@ func ParseTime(text string, now time.Time) (int64, error) {
 			return at.UnixMilli(), nil
 		}
 	}
-	return 0, fmt.Errorf("%q is not a time: write 2026-01-31T18:00:00Z, milliseconds since 1970, "+
-		"or an age as -15m, -2h, -7d", text)
+	return 0, fmt.Errorf("%q is not a time: expected a date such as 2026-01-31T18:00:00Z, Unix "+
+		"milliseconds, or a relative time such as -15m, -2h or -7d", text)
 }

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// ByteSize is a number of bytes: 1.5 MiB for people, 1572864 for programs.
+// ByteSize is a number of bytes. Its pointer implements pflag.Value.
 type ByteSize int64
 
-// String is the size for people.
+// String formats the size in binary units, as in "1.5 MiB".
 func (b ByteSize) String() string {
 	if b < 1024 {
 		return strconv.FormatInt(int64(b), 10) + " B"
@@ -25,7 +25,7 @@ func (b ByteSize) String() string {
 	return fmt.Sprintf("%.1f %s", value, unit)
 }
 
-// Set reads a size: a number of bytes, or of KiB, MiB, GiB, TiB. It makes a flag of it.
+// Set parses a number with an optional unit: B, KiB, MiB, GiB or TiB.
 func (b *ByteSize) Set(text string) error {
 	number, unit := strings.TrimRight(text, "KMGTiB"), int64(1)
 	switch strings.TrimSpace(text[len(number):]) {
@@ -39,20 +39,20 @@ func (b *ByteSize) Set(text string) error {
 	case "TiB":
 		unit = 1 << 40
 	default:
-		return fmt.Errorf("%q is not a size: write bytes, or 64KiB, 10GiB", text)
+		return fmt.Errorf("%q is not a size such as 4096, 64KiB or 10GiB", text)
 	}
 	value, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 	if err != nil || value < 0 || value*float64(unit) >= 1<<63 {
-		return fmt.Errorf("%q is not a size: write bytes, or 64KiB, 10GiB", text)
+		return fmt.Errorf("%q is not a size such as 4096, 64KiB or 10GiB", text)
 	}
 	*b = ByteSize(value * float64(unit))
 	return nil
 }
 
-// Type makes a flag of it.
+// Type returns the name of the flag type.
 func (b *ByteSize) Type() string { return "size" }
 
-// Count writes a number with its thousands apart: 1,234,567.
+// Count formats a number with thousands separators, as in "1,234,567".
 func Count(n int64) string {
 	digits := strconv.FormatInt(n, 10)
 	sign := ""
@@ -69,7 +69,7 @@ func Count(n int64) string {
 	return sign + out.String()
 }
 
-// Plural is "1 record", "2 records", "3 batches", "4 entries".
+// Plural formats a count and its noun, as in "1 record", "3 batches" or "4 entries".
 func Plural(n int64, noun string) string {
 	if n != 1 {
 		stem, isY := strings.CutSuffix(noun, "y")
@@ -85,15 +85,7 @@ func Plural(n int64, noun string) string {
 	return Count(n) + " " + noun
 }
 
-// String is the timestamp for people, in UTC.
-func (m Timestamp) String() string {
-	if m < 0 {
-		return "-"
-	}
-	return time.UnixMilli(int64(m)).UTC().Format("2006-01-02T15:04:05.000Z")
-}
-
-// Rate is "12.3 MiB/s", of bytes in a duration.
+// Rate formats the throughput of bytes in d, as in "12.3 MiB/s".
 func Rate(bytes int64, d time.Duration) string {
 	if d <= 0 {
 		d = time.Millisecond

@@ -24,7 +24,7 @@ func TestUnits(t *testing.T) {
 	}
 }
 
-func TestSizesAreRead(t *testing.T) {
+func TestParseSize(t *testing.T) {
 	for text, want := range map[string]ByteSize{
 		"0": 0, "123": 123, "64KiB": 64 << 10, "1.5MiB": 3 << 19, "10GiB": 10 << 30, "2 TiB": 2 << 40,
 	} {
@@ -35,12 +35,12 @@ func TestSizesAreRead(t *testing.T) {
 	}
 	for _, text := range []string{"", "GiB", "10GB", "10iB", "-1", "1MiBMiB", "9000000TiB"} {
 		if err := new(ByteSize).Set(text); err == nil {
-			t.Errorf("%q is taken for a size", text)
+			t.Errorf("%q was accepted as a size", text)
 		}
 	}
 }
 
-func TestParseWhen(t *testing.T) {
+func TestParseTime(t *testing.T) {
 	now := time.Date(2026, 1, 31, 18, 0, 0, 0, time.UTC)
 	for text, want := range map[string]string{
 		"1700000000000":             "2023-11-14T22:13:20.000Z",

@@ -16,10 +16,9 @@ import (
 func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "bench",
-		Short: "Measure what a broker does in a second",
-		Long: `Measure what a broker does in a second, and how long each request takes. It works
-against any Kafka-compatible broker, so that two can be compared: run them by turns, with nothing
-else on the machine, and believe the ratio.`,
+		Short: "Measure a broker's throughput and latency",
+		Long: `Measure the throughput and latency of any Kafka-compatible broker. To compare two brokers,
+alternate their runs on an otherwise idle machine, and rely on the ratio of the results.`,
 		Example: cmdline.Examples(
 			"odradek bench records",
 			"odradek bench commits --connections 64",
@@ -29,23 +28,24 @@ else on the machine, and believe the ratio.`,
 			"odradek bench quota --limit 10MB/s",
 		),
 	}
-	return cmdline.Group(command, benchRecordsCommand(c), benchCommitsCommand(c),
-		benchTransactionsCommand(c), benchCommittedCommand(c), benchCompactionCommand(c),
-		benchQuotaCommand(c))
+	return cmdline.Group(command, recordsCommand(c), commitsCommand(c),
+		transactionsCommand(c), committedCommand(c), compactionCommand(c),
+		quotaCommand(c))
 }
 
-// benchGCPercent has a bench collect its garbage seldom. Its heap is small, so it would do that
-// many times a second, and the pauses would count as the broker's.
-const benchGCPercent = 800
+// gcPercent makes garbage collection rare. With a small heap it would otherwise run many times per
+// second, and its pauses would count as broker latency.
+const gcPercent = 800
 
-// runBench is how a bench runs: its flags are checked, it measures, and its table is printed.
-func runBench(c *console.Console, check func() error, measure func(context.Context) (*console.Table, error),
+// runBench returns a RunE function that validates the flags, measures and prints the result.
+func runBench(c *console.Console, check func() error,
+	measure func(context.Context) (*console.Table, error),
 	asJSON *bool) func(*cobra.Command, []string) error {
 	return func(command *cobra.Command, _ []string) error {
 		if err := check(); err != nil {
 			return err
 		}
-		gctune.SetGCPercent(benchGCPercent)
+		gctune.SetGCPercent(gcPercent)
 		rows, err := measure(command.Context())
 		if err != nil {
 			return err

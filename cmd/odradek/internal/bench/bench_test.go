@@ -3,6 +3,7 @@ package bench
 import (
 	"encoding/binary"
 	"os"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -13,9 +14,9 @@ import (
 	"odradek/core/env"
 )
 
-// A commit that is sent says what kmsg reads of it, and only an answer that acknowledges all
-// of it counts, also when one like it was seen before.
-func TestACommitterBelievesNoAnswer(t *testing.T) {
+// A patched request decodes correctly, and a response counts only if it acknowledges every
+// partition, even after a similar response was cached.
+func TestCommitterValidatesResponses(t *testing.T) {
 	bench := &commitBench{partitions: 3}
 	c := newCommitter(bench.request(7))
 	sent := &sentFrames{}
@@ -35,25 +36,25 @@ func TestACommitterBelievesNoAnswer(t *testing.T) {
 	}
 	good := kmsg.NewOffsetCommitResponse()
 	good.Version = commitVersion
-	good.Topics = []kmsg.OffsetCommitResponseTopic{{Topic: benchTopic,
+	good.Topics = []kmsg.OffsetCommitResponseTopic{{Topic: commitsTopic,
 		Partitions: make([]kmsg.OffsetCommitResponseTopicPartition, 3)}}
-	answer := func(number byte) []byte { return good.AppendTo([]byte{0, 0, 0, number, 0}) }
+	frame := func(number byte) []byte { return good.AppendTo([]byte{0, 0, 0, number, 0}) }
 	for range 2 {
-		if err := c.answered(answer(2)); err != nil {
-			t.Errorf("an acknowledgement: %v", err)
+		if err := c.handleResponse(frame(2)); err != nil {
+			t.Errorf("rejected a valid response: %v", err)
 		}
 	}
-	if err := c.answered(answer(1)); err == nil {
-		t.Error("an answer to another commit was taken")
+	if err := c.handleResponse(frame(1)); err == nil {
+		t.Error("accepted a response with the wrong correlation ID")
 	}
 	refused := &good.Topics[0].Partitions[2]
 	refused.Partition, refused.ErrorCode = 2, kerr.NotCoordinator.Code
-	if err := c.answered(answer(2)); err == nil || !strings.Contains(err.Error(), "partition 2") {
-		t.Errorf("an error was taken for an acknowledgement: %v", err)
+	if err := c.handleResponse(frame(2)); err == nil || !strings.Contains(err.Error(), "partition 2") {
+		t.Errorf("got %v, want the error of partition 2", err)
 	}
 	good.Topics[0].Partitions = good.Topics[0].Partitions[:2]
-	if err := c.answered(answer(2)); err == nil {
-		t.Error("an answer about two of three partitions was taken")
+	if err := c.handleResponse(frame(2)); err == nil {
+		t.Error("accepted a response for two of three partitions")
 	}
 }
 
@@ -65,44 +66,44 @@ type sentFrames struct {
 
 func (s *sentFrames) Send(chunks []env.Chunk) { s.last = append(s.last[:0], chunks[0].Bytes...) }
 
-// A batch takes as much room as it may, and always has a record.
-func TestBenchBatch(t *testing.T) {
+// A batch fills its size limit and has at least one record.
+func TestBuildBatch(t *testing.T) {
 	for _, c := range []struct{ batch, value, records int }{
 		{10, 100, 1}, {1000, 100, 8}, {1 << 20, 1024, 1014}} {
-		built, records := benchBatch(c.batch, c.value)
+		built, records := buildBatch(c.batch, c.value)
 		if records != int64(c.records) || c.batch > 10 && len(built) > c.batch {
 			t.Errorf("%d records in %d bytes for %+v", records, len(built), c)
 		}
 	}
 }
 
-// What is read back has to be the newest of its key, once, and of all keys.
-func TestWhatACompactedLogMustHave(t *testing.T) {
+// A compacted log must contain exactly the latest value of every key.
+func TestCompactedLogVerification(t *testing.T) {
 	record := func(key uint64, number uint32) *kgo.Record {
 		return &kgo.Record{Key: binary.BigEndian.AppendUint64(nil, key),
 			Value: binary.BigEndian.AppendUint32(nil, number)}
 	}
 	l := &keyedLog{newest: []uint32{7, 9}}
-	if err := l.see(record(0, 3)); err == nil {
-		t.Error("an older value is taken for the newest")
+	if err := l.verify(record(0, 3)); err == nil {
+		t.Error("accepted a stale value")
 	}
-	if err := l.see(record(0, 7)); err != nil {
+	if err := l.verify(record(0, 7)); err != nil {
 		t.Error(err)
 	}
-	if err := l.see(record(0, 7)); err == nil {
-		t.Error("a key may be there twice")
+	if err := l.verify(record(0, 7)); err == nil {
+		t.Error("accepted a duplicate key")
 	}
 	if err := l.missing(); err == nil {
-		t.Error("a lost key is not missed")
+		t.Error("did not detect a missing key")
 	}
-	if err := l.see(record(1, 9)); err != nil || l.missing() != nil {
+	if err := l.verify(record(1, 9)); err != nil || l.missing() != nil {
 		t.Error(err, l.missing())
 	}
 }
 
 func TestUsageOfAProcess(t *testing.T) {
 	u, err := usageOf(os.Getpid())
-	if err != nil || u.memory < 1<<20 {
+	if linux := runtime.GOOS == "linux"; (err == nil) != linux || linux && u.memory < 1<<20 {
 		t.Errorf("%+v, %v", u, err)
 	}
 	ticks, err := ticksOf("17 (a) b) S 1 2 3 4 5 6 7 8 9 10 230 45 0 0 20")
@@ -110,6 +111,6 @@ func TestUsageOfAProcess(t *testing.T) {
 		t.Errorf("%d ticks, %v", ticks, err)
 	}
 	if _, err := ticksOf("17 (a) S 1"); err == nil {
-		t.Error("half a line is believed")
+		t.Error("accepted a truncated line")
 	}
 }

@@ -20,13 +20,13 @@ import (
 	"odradek/internal/units"
 )
 
-// benchTopic is what the committed offsets are of. It stays empty.
-const benchTopic = "odradek-bench-commits"
+// commitsTopic is the topic for which offsets are committed. It stays empty.
+const commitsTopic = "odradek-bench-commits"
 
-// commitVersion is the version of OffsetCommit that is sent: the newest that names topics.
+// commitVersion is the last OffsetCommit version that identifies topics by name.
 const commitVersion = 9
 
-// commitBench is what `odradek bench commits` was asked for.
+// commitBench implements `odradek bench commits`.
 type commitBench struct {
 	console     *console.Console
 	connection  *connection.Connector
@@ -35,34 +35,33 @@ type commitBench struct {
 	time        time.Duration
 }
 
-// coordinatorPoll is how long to wait for a coordinator before asking again.
+// coordinatorPoll is the backoff between FindCoordinator requests.
 const coordinatorPoll = 100 * time.Millisecond
 
-func benchCommitsCommand(c *console.Console) *cobra.Command {
+func commitsCommand(c *console.Console) *cobra.Command {
 	b := &commitBench{console: c}
 	command := &cobra.Command{
 		Use:   "commits [flags]",
-		Short: "Commit offsets as fast as the broker acknowledges them",
-		Long: `Commit offsets as fast as the broker acknowledges them. Each connection is a group of its
-own and commits one offset after the other, each a request that is waited for; so the number of
-connections is how many commits are under way at a time.
+		Short: "Measure offset commit throughput and latency",
+		Long: `Measure offset commit throughput and latency. Each connection uses its own group and
+commits synchronously, so --connections is the number of commits in flight.
 
-The topic ` + benchTopic + ` is made for it, and stays. The groups are left to the
-retention of offsets.`,
+The topic ` + commitsTopic + ` is created and not deleted. The groups expire after
+offsets.retention.minutes.`,
 		Example: cmdline.Examples(
-			"odradek bench commits --connections 1         # how long one commit takes",
+			"odradek bench commits --connections 1         # latency of a single commit",
 			"odradek bench commits --connections 256 --json",
 		),
 	}
 	flags := command.Flags()
-	flags.IntVar(&b.connections, "connections", 64, "commit over `N` connections, each a group")
-	flags.Int32Var(&b.partitions, "partitions", 1, "commit the offsets of `N` partitions at once")
-	flags.DurationVar(&b.time, "time", 10*time.Second, "measure for this `TIME`, after a second")
+	flags.IntVar(&b.connections, "connections", 64, "use `N` connections, each with its own group")
+	flags.Int32Var(&b.partitions, "partitions", 1, "commit offsets for `N` partitions per request")
+	flags.DurationVar(&b.time, "time", 10*time.Second, "measure for `TIME`, after a 1s warm-up")
 	asJSON := console.JSONFlag(command)
 	b.connection = connection.Register(c, command)
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		if b.connections < 1 || b.partitions < 1 || b.time <= 0 {
-			return clierr.Usagef("--connections, --partitions and --time are more than nothing")
+			return clierr.Usagef("--connections, --partitions and --time must be positive")
 		}
 		rows, err := b.run(command.Context())
 		if err != nil {
@@ -73,7 +72,7 @@ retention of offsets.`,
 	return command
 }
 
-// prepare makes the topic, has the broker make its coordinator, and tells where it is.
+// prepare creates the topic and returns the coordinator address of each group.
 func (b *commitBench) prepare(ctx context.Context) ([]string, error) {
 	client, err := b.connection.NewClient(ctx)
 	if err != nil {
@@ -81,25 +80,25 @@ func (b *commitBench) prepare(ctx context.Context) ([]string, error) {
 	}
 	defer client.Close()
 	adm := kadm.NewClient(client)
-	_, err = adm.CreateTopic(ctx, b.partitions, -1, nil, benchTopic)
+	_, err = adm.CreateTopic(ctx, b.partitions, -1, nil, commitsTopic)
 	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
-		return nil, clierr.Wrap("make the topic "+benchTopic, err)
+		return nil, clierr.Wrap("create topic "+commitsTopic, err)
 	}
-	where := make([]string, b.connections)
-	for i := range where {
-		if where[i], err = b.coordinator(ctx, adm, b.group(i)); err != nil {
+	addresses := make([]string, b.connections)
+	for i := range addresses {
+		if addresses[i], err = b.coordinator(ctx, adm, b.group(i)); err != nil {
 			return nil, clierr.Wrap("find the coordinator", err)
 		}
 	}
-	return where, nil
+	return addresses, nil
 }
 
-// coordinator finds who coordinates a group. The first who asks a broker has it make the topic
-// for that, which may take a while.
+// coordinator returns the address of a group's coordinator. It retries, because the first lookup
+// makes the broker create the offsets topic.
 func (b *commitBench) coordinator(
 	ctx context.Context, adm *kadm.Client, group string,
 ) (string, error) {
-	patience := time.Now().Add(b.connection.Timeout)
+	deadline := time.Now().Add(b.connection.Timeout)
 	for {
 		found := adm.FindGroupCoordinators(ctx, group)
 		err := found.Error()
@@ -107,7 +106,7 @@ func (b *commitBench) coordinator(
 			one := found[group]
 			return net.JoinHostPort(one.Host, fmt.Sprint(one.Port)), nil
 		}
-		if !errors.Is(err, kerr.CoordinatorNotAvailable) || time.Now().After(patience) {
+		if !errors.Is(err, kerr.CoordinatorNotAvailable) || time.Now().After(deadline) {
 			return "", err
 		}
 		select {
@@ -118,44 +117,45 @@ func (b *commitBench) coordinator(
 	}
 }
 
-func (b *commitBench) group(i int) string { return fmt.Sprintf("%s-%d", benchTopic, i) }
+func (b *commitBench) group(i int) string { return fmt.Sprintf("%s-%d", commitsTopic, i) }
 
-// run measures for the time that was asked for, after a second in which all get going.
+// run warms up for one second and then measures for --time.
 func (b *commitBench) run(ctx context.Context) (*console.Table, error) {
-	where, err := b.prepare(ctx)
+	addresses, err := b.prepare(ctx)
 	if err != nil {
 		return nil, err
 	}
-	const warming = time.Second
-	load := &commitLoad{begin: time.Now().Add(warming)}
+	const warmUp = time.Second
+	load := &commitLoad{begin: time.Now().Add(warmUp)}
 	for i := range b.connections {
 		load.committers = append(load.committers, newCommitter(b.request(i)))
 	}
-	ctx, cancel := context.WithTimeout(ctx, warming+b.time)
+	ctx, cancel := context.WithTimeout(ctx, warmUp+b.time)
 	defer cancel()
 	ended := make(chan error, 1)
-	go func() { ended <- load.run(ctx, where) }() // ends with the context, or by a failure
-	if err := b.show(load, ended); err != nil {
+	go func() { ended <- load.run(ctx, addresses) }() // exits on error or when ctx is done
+	if err := b.await(load, ended); err != nil {
 		return nil, clierr.Wrap("commit", err)
 	}
-	var every []time.Duration
+	var latencies []time.Duration
 	for _, c := range load.committers {
-		every = append(every, c.took...)
+		latencies = append(latencies, c.latencies...)
 	}
-	if len(every) == 0 {
-		return nil, errors.New("no commit was acknowledged in the time")
+	if len(latencies) == 0 {
+		return nil, errors.New("no commit was acknowledged within --time")
 	}
-	slices.Sort(every)
-	rows := &console.Table{Columns: []string{"connections", "partitions", "commits", "commits per second",
+	slices.Sort(latencies)
+	rows := &console.Table{Columns: []string{"connections", "partitions", "commits",
+		"commits per second",
 		"p50 us", "p99 us", "longest us"}}
-	rows.Add(b.connections, b.partitions, len(every),
-		int64(float64(len(every))/b.time.Seconds()), units.QuantileMicros(every, .5),
-		units.QuantileMicros(every, .99), units.QuantileMicros(every, 1))
+	rows.Add(b.connections, b.partitions, len(latencies),
+		int64(float64(len(latencies))/b.time.Seconds()), units.QuantileMicros(latencies, .5),
+		units.QuantileMicros(latencies, .99), units.QuantileMicros(latencies, 1))
 	return rows, nil
 }
 
-// show tells how it goes, until the load has ended, and returns how.
-func (b *commitBench) show(load *commitLoad, ended <-chan error) error {
+// await shows progress until the load stops, and returns its error.
+func (b *commitBench) await(load *commitLoad, ended <-chan error) error {
 	bar := console.NewProgress(b.console)
 	defer bar.Clear()
 	return awaitWorkers(ended, 1, bar, func() string {
@@ -168,7 +168,7 @@ func (b *commitBench) request(i int) *kmsg.OffsetCommitRequest {
 	request := kmsg.NewPtrOffsetCommitRequest()
 	request.Version, request.Group, request.Generation = commitVersion, b.group(i), -1
 	topic := kmsg.NewOffsetCommitRequestTopic()
-	topic.Topic = benchTopic
+	topic.Topic = commitsTopic
 	for p := range b.partitions {
 		partition := kmsg.NewOffsetCommitRequestTopicPartition()
 		partition.Partition, partition.Metadata = p, kmsg.StringPtr("")

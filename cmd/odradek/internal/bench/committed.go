@@ -21,13 +21,13 @@ import (
 )
 
 const (
-	// committedTopic is the topic of `odradek bench committed` that is written in transactions.
+	// committedTopic is the transactional topic of `odradek bench committed`.
 	committedTopic = "odradek-bench-committed"
-	// committedValueBytes is the size of its records' values.
+	// committedValueBytes is the size of each record value.
 	committedValueBytes = 1024
 )
 
-// committedBench is what `odradek bench committed` was asked for.
+// committedBench implements `odradek bench committed`.
 type committedBench struct {
 	console                     *console.Console
 	connection                  *connection.Connector
@@ -36,32 +36,32 @@ type committedBench struct {
 	time                        time.Duration
 }
 
-// readLog is a partition that is read again and again, with the same fetches each time.
+// readLog is a partition that is read repeatedly with the same Fetch requests.
 type readLog struct {
 	topic         string
 	transactional bool
 	conn          *rawconn.Conn
 	fetches       []plannedFetch
-	// rates are the bytes a second of each round.
+	// rates holds the bytes per second of each round.
 	rates []float64
 }
 
-// plannedFetch is a request as it is sent, and how long its answer was the first time.
+// plannedFetch is a request and the expected size of its response.
 type plannedFetch struct {
-	request     *kmsg.FetchRequest
-	answerBytes int64
+	request       *kmsg.FetchRequest
+	responseBytes int64
 }
 
-func benchCommittedCommand(c *console.Console) *cobra.Command {
+func committedCommand(c *console.Console) *cobra.Command {
 	b := &committedBench{console: c, bytes: 64 << 20}
 	command := &cobra.Command{
 		Use:   "committed [flags]",
-		Short: "Show what transactions cost a reader",
-		Long: `Show what transactions cost a reader. The same batches are written to two topics, to one of
-them each in a transaction. Then the two are read by turns, that one with read_committed. The reader
-has the kernel drop what comes, so that the broker is measured.
+		Short: "Measure the fetch overhead of read_committed",
+		Long: `Measure the fetch overhead of read_committed. The same batches are written to two topics,
+in one of them with a transaction per batch. The topics are then read alternately, the transactional
+one with read_committed. The client discards the responses to keep its own cost low.
 
-Shown is the median of the rounds. The topics are removed at the end.`,
+The result is the median of the rounds. The topics are deleted afterwards.`,
 		Example: cmdline.Examples(
 			"odradek bench committed",
 			"odradek bench committed --records 10 --bytes 16MiB --abort-every 2",
@@ -73,12 +73,13 @@ Shown is the median of the rounds. The topics are removed at the end.`,
 	flags.IntVar(&b.records, "records", 100, "`N` records of 1 KiB in each transaction")
 	flags.IntVar(&b.abortEvery, "abort-every", 10, "abort one transaction in `N`; 0 aborts none")
 	flags.IntVar(&b.rounds, "rounds", 15, "measure `N` rounds")
-	flags.DurationVar(&b.time, "time", 200*time.Millisecond, "read each topic for this `TIME` a round")
+	flags.DurationVar(&b.time, "time", 200*time.Millisecond, "read each topic for `TIME` per round")
 	asJSON := console.JSONFlag(command)
 	b.connection = connection.Register(c, command)
 	command.RunE = runBench(c, func() error {
 		if b.bytes < 1 || b.records < 1 || b.rounds < 1 || b.time <= 0 || b.abortEvery < 0 {
-			return clierr.Usagef("the numbers of `odradek bench committed` are more than nothing")
+			return clierr.Usagef("--bytes, --records, --rounds and --time must be positive, and " +
+				"--abort-every must not be negative")
 		}
 		return nil
 	}, b.run, asJSON)
@@ -87,12 +88,12 @@ Shown is the median of the rounds. The topics are removed at the end.`,
 
 func (b *committedBench) run(ctx context.Context) (*console.Table, error) {
 	logs := []*readLog{{topic: recordsTopic}, {topic: committedTopic, transactional: true}}
-	return withBenchTopics(ctx, b.connection, []string{recordsTopic, committedTopic},
+	return withTopics(ctx, b.connection, []string{recordsTopic, committedTopic},
 		func(client *kgo.Client) (*console.Table, error) {
 			bar := console.NewProgress(b.console)
 			defer bar.Clear()
 			for _, l := range logs {
-				leaders, err := makeBenchTopic(ctx, kadm.NewClient(client), l.topic, 1, b.connection.Timeout)
+				leaders, err := createTopic(ctx, kadm.NewClient(client), l.topic, 1, b.connection.Timeout)
 				if err != nil {
 					return nil, err
 				}
@@ -112,8 +113,10 @@ func (b *committedBench) run(ctx context.Context) (*console.Table, error) {
 		})
 }
 
-// write fills a topic, and returns the offset behind its last record or end marker.
-func (b *committedBench) write(ctx context.Context, l *readLog, bar *console.Progress) (int64, error) {
+// write fills a topic and returns its end offset, counting transaction markers.
+func (b *committedBench) write(
+	ctx context.Context, l *readLog, bar *console.Progress,
+) (int64, error) {
 	options := []kgo.Opt{kgo.DefaultProduceTopic(l.topic), kgo.ManualFlushing(),
 		kgo.MaxBufferedRecords(b.records), kgo.ProducerBatchCompression(kgo.NoCompression())}
 	if l.transactional {
@@ -148,35 +151,36 @@ func (b *committedBench) write(ctx context.Context, l *readLog, bar *console.Pro
 	return end, err
 }
 
-// plan reads the log once, as a consumer does, and notes the fetches. The last end marker may come
-// after its commit is answered, so only answers of a log that is whole count.
+// plan reads the log once and records the requests. The last transaction marker can be written
+// after EndTxn returns, so responses count only once the last stable offset has reached end.
 func (l *readLog) plan(end int64) error {
 	for offset := int64(0); offset < end; {
-		request := benchFetch(l.topic, 0, offset)
+		request := fetchRequest(l.topic, 0, offset)
 		if l.transactional {
 			request.IsolationLevel = 1
 		}
 		if err := l.conn.Send(request); err != nil {
 			return err
 		}
-		answer, err := l.conn.Receive()
+		frame, err := l.conn.Receive()
 		if err != nil {
 			return err
 		}
-		p, err := onlyFetched(answer)
+		p, err := decodeFetch(frame)
 		if err != nil {
 			return err
 		}
 		if p.LastStableOffset >= end {
-			l.fetches = append(l.fetches, plannedFetch{request, int64(len(answer))})
-			offset = offsetBehind(p.RecordBatches, offset)
+			l.fetches = append(l.fetches, plannedFetch{request, int64(len(frame))})
+			offset = offsetAfter(p.RecordBatches, offset)
 		}
 	}
 	return nil
 }
 
-// offsetBehind is the offset behind the whole batches of some records that were fetched from one.
-func offsetBehind(records []byte, from int64) int64 {
+// offsetAfter returns the offset after the last complete batch in records, or from if there is
+// none.
+func offsetAfter(records []byte, from int64) int64 {
 	for {
 		b, rest, err := batch.Next(records)
 		if err != nil {
@@ -204,10 +208,10 @@ func (b *committedBench) measure(logs []*readLog, bar *console.Progress) (*conso
 	return rows, nil
 }
 
-// read adds a round.
-func (l *readLog) read(whole time.Duration) error {
+// read measures one round.
+func (l *readLog) read(duration time.Duration) error {
 	bytes, begin := int64(0), time.Now()
-	for i := 0; i == 0 || time.Since(begin) < whole; i++ {
+	for i := 0; i == 0 || time.Since(begin) < duration; i++ {
 		next := l.fetches[i%len(l.fetches)]
 		if err := l.conn.Send(next.request); err != nil {
 			return err
@@ -216,10 +220,10 @@ func (l *readLog) read(whole time.Duration) error {
 		if err != nil {
 			return err
 		}
-		if size != next.answerBytes {
-			return fmt.Errorf("an answer has %d bytes, and had %d before", size, next.answerBytes)
+		if size != next.responseBytes {
+			return fmt.Errorf("the Fetch response has %d bytes, expected %d", size, next.responseBytes)
 		}
-		bytes += next.answerBytes
+		bytes += next.responseBytes
 	}
 	l.rates = append(l.rates, float64(bytes)/time.Since(begin).Seconds())
 	return nil

@@ -15,28 +15,27 @@ import (
 	"odradek/core/env"
 )
 
-// committer is one connection of `odradek bench commits`: it commits one offset after the
-// other. What it costs is taken from what is measured, so a request is encoded once and its
-// numbers are written over, and an answer is decoded only if it is not the last one again.
+// committer commits offsets sequentially on one connection. To keep the client's cost low, it
+// encodes the request once and patches it, and decodes a response only if it differs from the
+// previous one.
 type committer struct {
 	conn env.Conn
-	// frame is the request; offsetsAt are where the partitions' offsets stand in it.
+	// frame is the encoded request, and offsetsAt holds the positions of the offsets in it.
 	frame     []byte
 	offsetsAt []int
 	number    int32
 	chunk     [1]env.Chunk
-	// acknowledgement is the last answer that was decoded and found good, without the
-	// correlation id.
+	// acknowledgement is the last valid response, without its correlation ID.
 	acknowledgement []byte
 	sent            time.Time
-	// took is how long each commit took that was sent after the warming up.
-	took []time.Duration
+	// latencies holds the latency of each commit sent after the warm-up.
+	latencies []time.Duration
 }
 
 // correlationIDPosition is the position of the correlation ID in a request frame.
 const correlationIDPosition = 8
 
-// newCommitter makes a request of which every offset is written over before it is sent.
+// newCommitter encodes the request with placeholder offsets to find their positions.
 func newCommitter(request *kmsg.OffsetCommitRequest) *committer {
 	c := &committer{}
 	partitions := request.Topics[0].Partitions
@@ -67,30 +66,28 @@ func (c *committer) commit() {
 	c.conn.Send(c.chunk[:])
 }
 
-// answered takes the answer to the commit that was sent last. An error says that it does not
-// acknowledge every partition.
-func (c *committer) answered(answer []byte) error {
-	if len(answer) < rawconn.CorrelationIDBytes ||
-		int32(binary.BigEndian.Uint32(answer)) != c.number {
-		return errors.New("an answer to another request")
+// handleResponse checks that a frame acknowledges every partition of the last commit.
+func (c *committer) handleResponse(frame []byte) error {
+	if len(frame) < rawconn.CorrelationIDBytes ||
+		int32(binary.BigEndian.Uint32(frame)) != c.number {
+		return errors.New("the response has an unexpected correlation ID")
 	}
-	body := answer[rawconn.CorrelationIDBytes:]
+	body := frame[rawconn.CorrelationIDBytes:]
 	if c.acknowledgement != nil && bytes.Equal(body, c.acknowledgement) {
 		return nil
 	}
-	if err := acknowledged(answer, len(c.offsetsAt)); err != nil {
+	if err := checkCommitResponse(frame, len(c.offsetsAt)); err != nil {
 		return err
 	}
 	c.acknowledgement = slices.Clone(body)
 	return nil
 }
 
-// acknowledged checks that an answer, from behind its correlation id on, acknowledges so
-// many partitions and refuses none.
-func acknowledged(answer []byte, partitions int) error {
+// checkCommitResponse checks that a response has the given number of partitions and no errors.
+func checkCommitResponse(frame []byte, partitions int) error {
 	response := kmsg.NewPtrOffsetCommitResponse()
 	response.Version = commitVersion
-	if err := rawconn.Decode(answer, response); err != nil {
+	if err := rawconn.Decode(frame, response); err != nil {
 		return err
 	}
 	count := 0
@@ -103,7 +100,7 @@ func acknowledged(answer []byte, partitions int) error {
 		}
 	}
 	if count != partitions {
-		return fmt.Errorf("an answer about %d partitions to a commit of %d", count, partitions)
+		return fmt.Errorf("the response has %d partitions, expected %d", count, partitions)
 	}
 	return nil
 }

@@ -20,20 +20,19 @@ import (
 )
 
 const (
-	// compactionTopic is filled and compacted, besideTopic takes the records whose
-	// acknowledgements are timed.
+	// compactionTopic is filled and compacted. latencyTopic receives the records whose produce latency
+	// is measured.
 	compactionTopic = "odradek-bench-compaction"
-	besideTopic     = "odradek-bench-compaction-beside"
-	// compactionPoll is how often the broker is asked how far it is: seldom enough to cost
-	// it nothing.
+	latencyTopic    = "odradek-bench-compaction-beside"
+	// compactionPoll is the interval between progress checks, long enough not to load the broker.
 	compactionPoll = 100 * time.Millisecond
-	// rollAfter is when a segment is old enough to be rolled, once all is written.
+	// rollAfter is the segment.ms that forces a roll after the topic is filled.
 	rollAfter = 100 * time.Millisecond
-	// settingsDelay is more than a broker takes to learn of its topics' settings.
+	// settingsDelay is enough time for a broker to apply a topic config change.
 	settingsDelay = 500 * time.Millisecond
 )
 
-// compactionBench is what `odradek bench compaction` was asked for.
+// compactionBench implements `odradek bench compaction`.
 type compactionBench struct {
 	console    *console.Console
 	connection *connection.Connector
@@ -49,40 +48,40 @@ type compactionBench struct {
 	admin  *kadm.Client
 	bar    *console.Progress
 	logs   []*keyedLog
-	// beside are the leaders of besideTopic's partitions.
-	beside []string
+	// latencyLeaders are the leader addresses of the partitions of latencyTopic.
+	latencyLeaders []string
 }
 
-func benchCompactionCommand(c *console.Console) *cobra.Command {
+func compactionCommand(c *console.Console) *cobra.Command {
 	b := &compactionBench{console: c, bytes: 256 << 20}
 	command := &cobra.Command{
 		Use:   "compaction [flags]",
-		Short: "Fill a compacted topic, and see what it takes to compact it",
-		Long: `Fill a compacted topic, and see what it takes to compact it: the time, the memory, and
-what becomes of the others who produce meanwhile. Each key is written once, then one by chance
-until the topic has its size. For --time before the compaction and all through it, small records go
-to another topic at a fixed rate with acks=all, and their acknowledgements are timed. At the end the
-log is read back: each key has to be there once, with its newest value.
+		Short: "Measure log compaction and its effect on produce latency",
+		Long: `Measure the duration and memory use of log compaction, and its effect on produce latency.
 
-The first line of the result is about the time before, the second about the compaction. It ends
-when nothing that was written twice is left. With --pid the broker is a process of this machine, and
-its peak memory without the page cache, and its processor time, are shown, too.
+Each key is written once, and then random keys are overwritten until the topic reaches --bytes.
+Produce latency (acks=all) is measured with small records sent to a second topic at a fixed rate,
+for --time before compaction and then until compaction has removed all overwritten records. The
+result has one row for each of these phases. Finally, the topic is read back to verify that it
+contains exactly the latest value of every key.
 
-A cleaner that sleeps only wakes after log.cleaner.backoff.ms: start the broker with 1000 or less.
-Both topics are removed at the end.`,
+For a local broker on Linux, --pid adds its CPU time and peak memory, excluding the page cache.
+
+Start the broker with log.cleaner.backoff.ms at 1000 or less, because an idle cleaner sleeps that
+long. Both topics are deleted afterwards.`,
 		Example: cmdline.Examples(
 			"odradek bench compaction",
 			"odradek bench compaction --bytes 10GiB --keys 10000000 --pid 4711 --json",
 		),
 	}
 	flags := command.Flags()
-	flags.Var(&b.bytes, "bytes", "write so many bytes, `SIZE` as in 10GiB")
+	flags.Var(&b.bytes, "bytes", "total `SIZE` to write, such as 10GiB")
 	flags.Int64Var(&b.keys, "keys", 250_000, "write `N` different keys")
 	flags.Int32Var(&b.partitions, "partitions", 1, "spread the keys over `N` partitions")
 	flags.IntVar(&b.valueBytes, "value-size", 100, "write values of `N` bytes")
-	flags.IntVar(&b.rate, "rate", 1000, "produce `N` records a second beside")
-	flags.DurationVar(&b.time, "time", 10*time.Second, "measure for this `TIME` before")
-	flags.IntVar(&b.pid, "pid", 0, "the broker's `PROCESS` id, to see what it takes")
+	flags.IntVar(&b.rate, "rate", 1000, "measure latency with `N` records per second")
+	flags.DurationVar(&b.time, "time", 10*time.Second, "measure for `TIME` before compaction starts")
+	flags.IntVar(&b.pid, "pid", 0, "report the resource usage of the broker with this `PID`")
 	asJSON := console.JSONFlag(command)
 	b.connection = connection.Register(c, command)
 	command.RunE = runBench(c, b.check, b.run, asJSON)
@@ -92,10 +91,10 @@ Both topics are removed at the end.`,
 func (b *compactionBench) check() error {
 	switch {
 	case b.partitions < 1 || b.keys < int64(b.partitions) || b.rate < 1 || b.time <= 0:
-		return clierr.Usagef("--partitions, --rate and --time are more than nothing, " +
-			"and each partition has a key")
+		return clierr.Usagef("--partitions, --rate and --time must be positive, and --keys must be at " +
+			"least --partitions")
 	case b.valueBytes < numberSize || b.valueBytes > keyedBatchBytes:
-		return clierr.Usagef("--value-size is between %d and %d", numberSize, keyedBatchBytes)
+		return clierr.Usagef("--value-size must be between %d and %d", numberSize, keyedBatchBytes)
 	case b.keys*int64(b.valueBytes+keySize) > int64(b.bytes):
 		return clierr.Usagef("%s do not fit into %s", units.Plural(b.keys, "key"), b.bytes)
 	}
@@ -106,14 +105,14 @@ func (b *compactionBench) check() error {
 	return nil
 }
 
-// run makes the topics, and removes them whatever happens.
+// run creates the topics, measures, and always deletes the topics.
 func (b *compactionBench) run(ctx context.Context) (*console.Table, error) {
 	b.bar = console.NewProgress(b.console)
 	defer b.bar.Clear()
-	return withBenchTopics(ctx, b.connection, []string{compactionTopic, besideTopic},
+	return withTopics(ctx, b.connection, []string{compactionTopic, latencyTopic},
 		func(client *kgo.Client) (*console.Table, error) {
 			b.client, b.admin = client, kadm.NewClient(client)
-			if err := b.makeTopics(ctx); err != nil {
+			if err := b.createTopics(ctx); err != nil {
 				return nil, err
 			}
 			rows, err := b.measure(ctx)
@@ -124,7 +123,7 @@ func (b *compactionBench) run(ctx context.Context) (*console.Table, error) {
 		})
 }
 
-// measure fills the logs, has them compacted, and reads them back.
+// measure fills the logs, triggers compaction and verifies the result.
 func (b *compactionBench) measure(ctx context.Context) (*console.Table, error) {
 	if err := b.fill(ctx); err != nil {
 		return nil, clierr.Wrap("fill "+compactionTopic, err)
@@ -132,15 +131,17 @@ func (b *compactionBench) measure(ctx context.Context) (*console.Table, error) {
 	if err := b.roll(ctx); err != nil {
 		return nil, clierr.Wrap("roll "+compactionTopic, err)
 	}
-	rows := &console.Table{Columns: []string{"phase", "seconds", "records", "log size", "p50 us", "p99 us",
+	rows := &console.Table{Columns: []string{"phase", "seconds", "records", "log size", "p50 us",
+		"p99 us",
 		"longest us", "peak memory", "processor seconds"}}
 	records := int64(0)
 	for _, l := range b.logs {
 		records += l.records
 	}
 	b.bar.Show(func() string { return "waiting for the disk" })
-	syscall.Sync() // what is still to be written of the filling belongs to neither phase
-	before, err := b.phase(ctx, func(took time.Duration) (bool, error) { return took >= b.time, nil })
+	syscall.Sync() // keep the writeback of the fill out of both phases
+	before, err := b.phase(ctx,
+		func(elapsed time.Duration) (bool, error) { return elapsed >= b.time, nil })
 	if err != nil {
 		return nil, err
 	}
@@ -163,13 +164,13 @@ func (b *compactionBench) measure(ctx context.Context) (*console.Table, error) {
 func (b *compactionBench) compacted(time.Duration) (bool, error) {
 	for _, l := range b.logs {
 		if is, err := l.compacted(); err != nil || !is {
-			return false, clierr.Wrap("look at "+compactionTopic, err)
+			return false, clierr.Wrap("check the compaction progress of "+compactionTopic, err)
 		}
 	}
 	return true, nil
 }
 
-// fill writes all logs at the same time.
+// fill writes all logs concurrently.
 func (b *compactionBench) fill(ctx context.Context) error {
 	var written atomic.Int64
 	begin := time.Now()
@@ -186,8 +187,8 @@ func (b *compactionBench) fill(ctx context.Context) error {
 	})
 }
 
-// roll ends the active segments, which are never compacted: what comes after the canaries is in
-// others.
+// roll writes the canaries and forces new segments after them, because an active segment is never
+// compacted.
 func (b *compactionBench) roll(ctx context.Context) error {
 	for _, l := range b.logs {
 		var err error
@@ -202,7 +203,7 @@ func (b *compactionBench) roll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for range 2 { // the first may come too soon, and be in the canaries' segment
+	for range 2 { // the first write may be too early to roll the segment
 		time.Sleep(settingsDelay)
 		for _, l := range b.logs {
 			if _, err := l.putCanary(); err != nil {
@@ -213,8 +214,7 @@ func (b *compactionBench) roll(ctx context.Context) error {
 	return nil
 }
 
-// readBack reads the logs, checks that every key has its newest value and no other, and returns
-// how many records there are.
+// readBack checks that every key has exactly its latest value, and returns the record count.
 func (b *compactionBench) readBack(ctx context.Context) (int64, error) {
 	from := map[int32]kgo.Offset{}
 	for _, l := range b.logs {
@@ -234,7 +234,7 @@ func (b *compactionBench) readBack(ctx context.Context) (int64, error) {
 		}
 		for r := range fetches.RecordsAll() {
 			l := b.logs[r.Partition]
-			if err := l.see(r); err != nil {
+			if err := l.verify(r); err != nil {
 				return 0, err
 			}
 			records++

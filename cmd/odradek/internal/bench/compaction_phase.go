@@ -9,32 +9,32 @@ import (
 	"odradek/internal/units"
 )
 
-// phase is what was seen of a broker while it did something.
+// phase holds the measurements before or during compaction.
 type phase struct {
-	took time.Duration
-	// acknowledged is how long each acknowledgement took, the shortest first.
-	acknowledged []time.Duration
-	// size is that of the logs at the end.
+	elapsed time.Duration
+	// latencies holds the produce latencies in ascending order.
+	latencies []time.Duration
+	// size is the total log size at the end of the phase.
 	size units.ByteSize
-	// known is set if there is a process to look at.
-	known      bool
+	// hasUsage is set if --pid was given.
+	hasUsage   bool
 	memoryPeak int64
-	processor  time.Duration
+	cpu        time.Duration
 }
 
-// phase produces at a steady rate until something is over, and looks at the broker meanwhile.
+// phase produces at a steady rate and samples the broker until over returns true.
 func (b *compactionBench) phase(
-	ctx context.Context, over func(took time.Duration) (bool, error),
+	ctx context.Context, over func(elapsed time.Duration) (bool, error),
 ) (p phase, err error) {
-	p.known = b.pid != 0
+	p.hasUsage = b.pid != 0
 	var first, now usage
-	if p.known {
+	if p.hasUsage {
 		if first, err = usageOf(b.pid); err != nil {
 			return p, err
 		}
 	}
 	begin := time.Now()
-	load := startSteady(ctx, b.connection.Dial, besideTopic, b.beside, b.rate)
+	load := startSteady(ctx, b.connection.Dial, latencyTopic, b.latencyLeaders, b.rate)
 	for done := false; !done && err == nil; {
 		select {
 		case <-ctx.Done():
@@ -42,7 +42,7 @@ func (b *compactionBench) phase(
 		case <-time.After(compactionPoll):
 			done, err = over(time.Since(begin))
 		}
-		if p.known && err == nil {
+		if p.hasUsage && err == nil {
 			now, err = usageOf(b.pid)
 			p.memoryPeak = max(p.memoryPeak, now.memory)
 		}
@@ -53,26 +53,27 @@ func (b *compactionBench) phase(
 			return fmt.Sprintf("measuring: %v, %v of log", time.Since(begin).Round(time.Second), p.size)
 		})
 	}
-	p.took, p.processor = time.Since(begin), now.processor-first.processor
+	p.elapsed, p.cpu = time.Since(begin), now.cpu-first.cpu
 	var failed error
-	p.acknowledged, failed = load.end()
+	p.latencies, failed = load.stop()
 	if err == nil {
 		err = failed
 	}
 	return p, err
 }
 
-// row is the phase in the table.
+// row returns the phase as a table row.
 func (p *phase) row(name string, records int64) []any {
 	at := func(share float64) any {
-		if len(p.acknowledged) == 0 {
+		if len(p.latencies) == 0 {
 			return nil
 		}
-		return units.QuantileMicros(p.acknowledged, share)
+		return units.QuantileMicros(p.latencies, share)
 	}
-	row := []any{name, float64(p.took.Milliseconds()) / 1000, records, p.size, at(.5), at(.99), at(1)}
-	if !p.known {
+	row := []any{name, float64(p.elapsed.Milliseconds()) / 1000, records, p.size, at(.5), at(.99),
+		at(1)}
+	if !p.hasUsage {
 		return append(row, nil, nil)
 	}
-	return append(row, units.ByteSize(p.memoryPeak), p.processor.Seconds())
+	return append(row, units.ByteSize(p.memoryPeak), p.cpu.Seconds())
 }

@@ -10,15 +10,15 @@ import (
 	"odradek/internal/units"
 )
 
-// makeTopics makes the topics, and finds the leaders of their partitions. Nothing is compacted
-// before the settings are altered.
-func (b *compactionBench) makeTopics(ctx context.Context) error {
+// createTopics creates the topics and finds their leaders. A min.cleanable.dirty.ratio of 1
+// prevents compaction until measure lowers it.
+func (b *compactionBench) createTopics(ctx context.Context) error {
 	settings := map[string]*string{
 		"cleanup.policy": kmsg.StringPtr("compact"), "min.cleanable.dirty.ratio": kmsg.StringPtr("1")}
 	if _, err := b.admin.CreateTopic(ctx, b.partitions, -1, settings, compactionTopic); err != nil {
-		return clierr.Wrap("make the topic "+compactionTopic, err)
+		return clierr.Wrap("create topic "+compactionTopic, err)
 	}
-	leaders, err := benchLeaders(ctx, b.admin, compactionTopic, b.connection.Timeout)
+	leaders, err := awaitLeaders(ctx, b.admin, compactionTopic, b.connection.Timeout)
 	if err != nil {
 		return err
 	}
@@ -31,23 +31,24 @@ func (b *compactionBench) makeTopics(ctx context.Context) error {
 			dial:   b.connection.Dial,
 			newest: make([]uint32, keys)})
 	}
-	b.beside, err = makeBenchTopic(ctx, b.admin, besideTopic, steadyConnections, b.connection.Timeout)
+	b.latencyLeaders, err = createTopic(ctx, b.admin, latencyTopic, steadyConnections,
+		b.connection.Timeout)
 	return err
 }
 
-// alter changes a setting of the topic that is compacted.
+// alter sets a config of compactionTopic.
 func (b *compactionBench) alter(ctx context.Context, name, value string) error {
-	answers, err := b.admin.AlterTopicConfigs(ctx,
+	responses, err := b.admin.AlterTopicConfigs(ctx,
 		[]kadm.AlterConfig{{Op: kadm.SetConfig, Name: name, Value: &value}}, compactionTopic)
 	if err == nil {
-		_, err = answers.On(compactionTopic, func(answer *kadm.AlterConfigsResponse) error {
-			return answer.Err
+		_, err = responses.On(compactionTopic, func(frame *kadm.AlterConfigsResponse) error {
+			return frame.Err
 		})
 	}
 	return clierr.Wrap("change "+name+" of "+compactionTopic, err)
 }
 
-// size is that of the topic's logs, with all their replicas.
+// size returns the total size of all replicas of compactionTopic.
 func (b *compactionBench) size(ctx context.Context) (units.ByteSize, error) {
 	set := kadm.TopicsSet{}
 	for _, l := range b.logs {
@@ -55,7 +56,7 @@ func (b *compactionBench) size(ctx context.Context) (units.ByteSize, error) {
 	}
 	dirs, err := b.admin.DescribeAllLogDirs(ctx, set)
 	if err != nil {
-		return 0, clierr.Wrap("ask for the size of "+compactionTopic, err)
+		return 0, clierr.Wrap("fetch the size of "+compactionTopic, err)
 	}
 	size := int64(0)
 	for _, dir := range dirs.Sorted() {

@@ -21,47 +21,47 @@ import (
 	"odradek/internal/units"
 )
 
-// greedyClientID is the client id that `odradek bench quota` gives a quota.
+// greedyClientID is the client ID for which `odradek bench quota` sets a quota.
 const greedyClientID = "odradek-bench-greedy"
 
-// quotaBench is what `odradek bench quota` was asked for.
+// quotaBench implements `odradek bench quota`.
 type quotaBench struct {
-	// greedy is the client under the quota, and has the flags that both benches know.
+	// greedy is the throttled client. It also holds the flags shared with `bench records`.
 	greedy       recordsBench
 	rate, rounds int
-	// limit is its quota in bytes a second, as limitText says it.
+	// limit is the quota in bytes per second, parsed from limitText.
 	limit     float64
 	limitText string
-	// beside are the leaders of the other client's partitions.
-	beside []string
+	// latencyLeaders are the leader addresses of the partitions of latencyTopic.
+	latencyLeaders []string
 }
 
-// quotaPhase is what the greedy client does for a while in each round, and what was measured then.
+// quotaPhase is one workload of the greedy client and its measurements over all rounds.
 type quotaPhase struct {
 	name string
-	// load is what each of its connections does until the context ends.
-	load func(context.Context, *recordsPart, *benchCount) error
-	// bytes is what it got done in took.
-	bytes int64
-	took  time.Duration
-	// p50s and p99s are those of the other client's acknowledgements, in microseconds by round.
+	// load runs on each connection until the context is done.
+	load func(context.Context, *recordsWorker, *counters) error
+	// bytes is the amount that the greedy client transferred during elapsed.
+	bytes   int64
+	elapsed time.Duration
+	// p50s and p99s are the other client's produce latencies per round, in microseconds.
 	p50s, p99s []int64
 }
 
-func benchQuotaCommand(c *console.Console) *cobra.Command {
+func quotaCommand(c *console.Console) *cobra.Command {
 	b := &quotaBench{
 		greedy: recordsBench{console: c, batch: 16 << 10, record: 1024, inFlight: 5}}
 	command := &cobra.Command{
 		Use:   "quota [flags]",
-		Short: "Show what a client under a quota gets, and what it costs another one",
-		Long: `Show what a client under a quota gets, and what it costs another one. The other one writes
-small records at a steady rate (acks=all). In each round it is alone, then beside a greedy client
-that writes all it can, then beside one that reads all it can. The greedy client ignores throttle
-times, and uses up its saved quota before anything is measured.
+		Short: "Measure quota enforcement and its effect on other clients",
+		Long: `Measure quota enforcement and its effect on other clients. One client produces small
+records at a steady rate (acks=all). In each round it runs alone, then with a greedy producer, then
+with a greedy consumer. The greedy client has a quota, ignores throttle times, and exhausts its
+burst allowance before the measurement starts.
 
-Shown are the greedy client's rate and how long the other one's acknowledgements take, as the median
-of the rounds. The topics and the quota of the client id ` + greedyClientID + ` are removed at the
-end. A quota holds for each broker by itself.`,
+The result shows the greedy client's throughput, and the other client's latency as the median of the
+rounds. The topics and the quota for client ID ` + greedyClientID + ` are deleted afterwards.
+Quotas apply per broker.`,
 		Example: cmdline.Examples(
 			"odradek bench quota",
 			"odradek bench quota --limit 50MB/s --batch 1MiB --json",
@@ -69,10 +69,10 @@ end. A quota holds for each broker by itself.`,
 		Args: cmdline.Args(0, 0, ""),
 	}
 	flags := command.Flags()
-	flags.StringVar(&b.limitText, "limit", "10MB/s", "the greedy client's `RATE`, both ways")
-	flags.Var(&b.greedy.batch, "batch", "it writes batches of up to this `SIZE`")
-	flags.IntVar(&b.greedy.connections, "connections", 4, "it has `N` connections")
-	flags.IntVar(&b.rate, "rate", 1000, "the other client writes `N` records a second")
+	flags.StringVar(&b.limitText, "limit", "10MB/s", "quota `RATE` for both produce and fetch")
+	flags.Var(&b.greedy.batch, "batch", "maximum batch `SIZE` of the greedy client")
+	flags.IntVar(&b.greedy.connections, "connections", 4, "give the greedy client `N` connections")
+	flags.IntVar(&b.rate, "rate", 1000, "measure latency with `N` records per second")
 	flags.IntVar(&b.rounds, "rounds", 5, "measure `N` rounds")
 	flags.DurationVar(&b.greedy.time, "time", 4*time.Second, "measure each phase for this `TIME`")
 	asJSON := console.JSONFlag(command)
@@ -87,23 +87,23 @@ func (b *quotaBench) check() (err error) {
 	case err != nil:
 		return err
 	case b.rate < 1 || b.rounds < 1 || g.connections < 1 || g.time <= 0:
-		return clierr.Usagef("all numbers of `odradek bench quota` are more than nothing")
-	case g.batch > benchBatchBytesMax:
-		return clierr.Usagef("--batch is at most %d", benchBatchBytesMax)
+		return clierr.Usagef("--rate, --rounds, --connections and --time must be positive")
+	case g.batch > batchBytesMax:
+		return clierr.Usagef("--batch must be at most %d", batchBytesMax)
 	}
 	return nil
 }
 
 func (b *quotaBench) run(ctx context.Context) (*console.Table, error) {
 	k := b.greedy.connection
-	return withBenchTopics(ctx, k, []string{recordsTopic, besideTopic},
+	return withTopics(ctx, k, []string{recordsTopic, latencyTopic},
 		func(client *kgo.Client) (rows *console.Table, err error) {
 			adm := kadm.NewClient(client)
-			b.beside, err = makeBenchTopic(ctx, adm, besideTopic, steadyConnections, k.Timeout)
+			b.latencyLeaders, err = createTopic(ctx, adm, latencyTopic, steadyConnections, k.Timeout)
 			if err != nil {
 				return nil, err
 			}
-			if err := b.greedy.makeParts(ctx, adm, greedyClientID); err != nil {
+			if err := b.greedy.createWorkers(ctx, adm, greedyClientID); err != nil {
 				return nil, err
 			}
 			if err := b.alterQuota(ctx, adm, false); err != nil {
@@ -114,11 +114,11 @@ func (b *quotaBench) run(ctx context.Context) (*console.Table, error) {
 		})
 }
 
-// alterQuota sets or removes the quota, also after an interrupt.
+// alterQuota sets or removes the quota, even after an interrupt.
 func (b *quotaBench) alterQuota(ctx context.Context, adm *kadm.Client, remove bool) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), b.greedy.connection.Timeout)
 	defer cancel()
-	name, done := greedyClientID, "held to "+b.limitText
+	name, done := greedyClientID, "quota set to "+b.limitText
 	if remove {
 		done = "quota removed"
 	}
@@ -131,11 +131,11 @@ func (b *quotaBench) alterQuota(ctx context.Context, adm *kadm.Client, remove bo
 
 func (b *quotaBench) measure(ctx context.Context) (*console.Table, error) {
 	phases := []*quotaPhase{
-		{name: "absent", load: func(context.Context, *recordsPart, *benchCount) error { return nil }},
-		{name: "writes", load: func(ctx context.Context, p *recordsPart, done *benchCount) error {
+		{name: "absent", load: func(context.Context, *recordsWorker, *counters) error { return nil }},
+		{name: "writes", load: func(ctx context.Context, p *recordsWorker, done *counters) error {
 			return p.write(ctx, b.greedy.inFlight, math.MaxInt64, done)
 		}},
-		{name: "reads", load: func(ctx context.Context, p *recordsPart, done *benchCount) error {
+		{name: "reads", load: func(ctx context.Context, p *recordsWorker, done *counters) error {
 			return p.read(ctx, math.MaxInt64, done)
 		}},
 	}
@@ -156,7 +156,7 @@ func (b *quotaBench) measure(ctx context.Context) (*console.Table, error) {
 	for _, p := range phases {
 		slices.Sort(p.p50s)
 		slices.Sort(p.p99s)
-		rows.Add(p.name, int64(float64(p.bytes)/p.took.Seconds()), p.p50s[b.rounds/2],
+		rows.Add(p.name, int64(float64(p.bytes)/p.elapsed.Seconds()), p.p50s[b.rounds/2],
 			p.p99s[b.rounds/2])
 	}
 	return rows, nil
@@ -168,11 +168,11 @@ func (b *quotaBench) measurePhase(ctx context.Context, p *quotaPhase) error {
 	defer connections.Wait()
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	var done benchCount
-	for _, part := range b.greedy.parts {
-		connections.Go(func() { // ends with the context
-			if err := p.load(ctx, part, &done); err != nil {
-				stop(clierr.Wrap("be the greedy client", err))
+	var done counters
+	for _, worker := range b.greedy.workers {
+		connections.Go(func() { // exits when ctx is done
+			if err := p.load(ctx, worker, &done); err != nil {
+				stop(clierr.Wrap("run the greedy client", err))
 			}
 		})
 	}
@@ -182,20 +182,20 @@ func (b *quotaBench) measurePhase(ctx context.Context, p *quotaPhase) error {
 		case <-time.After(span):
 		}
 	}
-	wait(b.greedy.time / 2) // what was saved of the quota is used at once
+	wait(b.greedy.time / 2) // exhaust the burst allowance
 	before, begin := done.bytes.Load(), time.Now()
-	other := startSteady(ctx, b.greedy.connection.Dial, besideTopic, b.beside, b.rate)
+	other := startSteady(ctx, b.greedy.connection.Dial, latencyTopic, b.latencyLeaders, b.rate)
 	wait(b.greedy.time)
 	p.bytes += done.bytes.Load() - before
-	p.took += time.Since(begin)
-	acknowledged, err := other.end()
+	p.elapsed += time.Since(begin)
+	latencies, err := other.stop()
 	if err := cmp.Or(context.Cause(ctx), err); err != nil {
 		return err
 	}
-	if len(acknowledged) == 0 {
+	if len(latencies) == 0 {
 		return clierr.Usagef("--time is too short for one record")
 	}
-	p.p50s = append(p.p50s, units.QuantileMicros(acknowledged, .5))
-	p.p99s = append(p.p99s, units.QuantileMicros(acknowledged, .99))
+	p.p50s = append(p.p50s, units.QuantileMicros(latencies, .5))
+	p.p99s = append(p.p99s, units.QuantileMicros(latencies, .99))
 	return nil
 }

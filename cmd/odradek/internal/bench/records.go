@@ -18,13 +18,13 @@ import (
 	"odradek/internal/units"
 )
 
-// recordsTopic is what `odradek bench records` writes to and reads from.
+// recordsTopic is the topic of `odradek bench records`.
 const recordsTopic = "odradek-bench-records"
 
-// benchBatchBytesMax is the largest batch that a topic takes by default.
-const benchBatchBytesMax = 1<<20 + 12
+// batchBytesMax is the default max.message.bytes.
+const batchBytesMax = 1<<20 + 12
 
-// recordsBench is what `odradek bench records` was asked for.
+// recordsBench implements `odradek bench records`.
 type recordsBench struct {
 	console     *console.Console
 	connection  *connection.Connector
@@ -36,22 +36,21 @@ type recordsBench struct {
 	time        time.Duration
 	pid         int
 
-	bar   *console.Progress
-	parts []*recordsPart
+	bar     *console.Progress
+	workers []*recordsWorker
 }
 
-func benchRecordsCommand(c *console.Console) *cobra.Command {
+func recordsCommand(c *console.Console) *cobra.Command {
 	b := &recordsBench{console: c, bytes: 1 << 30, batch: 1 << 20}
 	command := &cobra.Command{
 		Use:   "records [flags]",
-		Short: "Write records as fast as the broker acknowledges them, and read them",
-		Long: `Write records as fast as the broker acknowledges them (acks=all), then read them from
-the beginning, again and again. Each connection has a partition of its own. Batches are made
-beforehand, and what is read is dropped by the kernel, so that the client takes little and it is the
-broker that is measured. Give each of the two a core of its own (taskset).
+		Short: "Measure produce and fetch throughput",
+		Long: `Measure produce throughput (acks=all), then measure fetch throughput by reading the topic
+repeatedly. Each connection uses its own partition. The client builds its batches in advance and
+discards the fetched data to keep its own cost low. Pin the client and the broker to separate cores
+with taskset.
 
-With --pid the broker is a process of this machine, and the processor time that it takes is shown,
-too. The topic is removed at the end.`,
+For a local broker on Linux, --pid adds its CPU time. The topic is deleted afterwards.`,
 		Example: cmdline.Examples(
 			"odradek bench records",
 			"odradek bench records --connections 64 --in-flight 8 --batch 170 --record 100 --bytes 64MiB",
@@ -60,12 +59,12 @@ too. The topic is removed at the end.`,
 	}
 	flags := command.Flags()
 	flags.IntVar(&b.connections, "connections", 2, "use `N` connections, each with a partition")
-	flags.IntVar(&b.inFlight, "in-flight", 2, "when writing, have `N` requests of each under way")
-	flags.Var(&b.bytes, "bytes", "write so many bytes, `SIZE` as in 10GiB")
-	flags.Var(&b.batch, "batch", "write batches of up to this `SIZE`, one a request")
+	flags.IntVar(&b.inFlight, "in-flight", 2, "keep `N` Produce requests in flight per connection")
+	flags.Var(&b.bytes, "bytes", "total `SIZE` to write, such as 10GiB")
+	flags.Var(&b.batch, "batch", "maximum batch `SIZE`; each request has one batch")
 	flags.IntVar(&b.record, "record", 1024, "write records with values of `N` bytes")
 	flags.DurationVar(&b.time, "time", 5*time.Second, "read for this `TIME`")
-	flags.IntVar(&b.pid, "pid", 0, "the broker's `PROCESS` id, to see what it takes")
+	flags.IntVar(&b.pid, "pid", 0, "report the resource usage of the broker with this `PID`")
 	asJSON := console.JSONFlag(command)
 	b.connection = connection.Register(c, command)
 	command.RunE = runBench(c, b.check, b.run, asJSON)
@@ -75,11 +74,12 @@ too. The topic is removed at the end.`,
 func (b *recordsBench) check() error {
 	switch {
 	case b.connections < 1 || b.inFlight < 1 || b.record < 0 || b.time <= 0:
-		return clierr.Usagef("--connections, --in-flight and --time are more than nothing")
-	case b.batch > benchBatchBytesMax || b.record > int(b.batch):
-		return clierr.Usagef("--batch is at most %d, and has room for a record", benchBatchBytesMax)
+		return clierr.Usagef("--connections, --in-flight and --time must be positive, and --record " +
+			"must not be negative")
+	case b.batch > batchBytesMax || b.record > int(b.batch):
+		return clierr.Usagef("--batch must be between --record and %d", batchBytesMax)
 	case b.bytes < b.batch*units.ByteSize(b.connections):
-		return clierr.Usagef("--bytes is too little: each connection writes a batch of %v", b.batch)
+		return clierr.Usagef("--bytes must allow at least one batch of %v per connection", b.batch)
 	}
 	if b.pid != 0 {
 		_, err := usageOf(b.pid)
@@ -91,36 +91,38 @@ func (b *recordsBench) check() error {
 func (b *recordsBench) run(ctx context.Context) (*console.Table, error) {
 	b.bar = console.NewProgress(b.console)
 	defer b.bar.Clear()
-	return withBenchTopics(ctx, b.connection, []string{recordsTopic},
+	return withTopics(ctx, b.connection, []string{recordsTopic},
 		func(client *kgo.Client) (*console.Table, error) {
-			if err := b.makeParts(ctx, kadm.NewClient(client), rawconn.ClientID); err != nil {
+			if err := b.createWorkers(ctx, kadm.NewClient(client), rawconn.ClientID); err != nil {
 				return nil, err
 			}
 			return b.measure(ctx)
 		})
 }
 
-// makeParts makes the topic, with a partition for each connection.
-func (b *recordsBench) makeParts(ctx context.Context, adm *kadm.Client, clientID string) error {
-	leaders, err := makeBenchTopic(ctx, adm, recordsTopic, b.connections, b.connection.Timeout)
-	records, count := benchBatch(int(b.batch), b.record)
+// createWorkers creates the topic, with one partition and one worker per connection.
+func (b *recordsBench) createWorkers(ctx context.Context, adm *kadm.Client, clientID string) error {
+	leaders, err := createTopic(ctx, adm, recordsTopic, b.connections, b.connection.Timeout)
+	records, count := buildBatch(int(b.batch), b.record)
 	for i, leader := range leaders {
-		b.parts = append(b.parts, &recordsPart{partition: int32(i), leader: leader, records: records,
-			dial: b.connection.Dial, count: count,
-			clientID: clientID})
+		b.workers = append(b.workers,
+			&recordsWorker{partition: int32(i), leader: leader, records: records,
+				dial: b.connection.Dial, count: count,
+				clientID: clientID})
 	}
 	return err
 }
 
-// measure writes and reads.
+// measure runs the write phase and then the read phase.
 func (b *recordsBench) measure(ctx context.Context) (*console.Table, error) {
-	rows := &console.Table{Columns: []string{"phase", "seconds", "bytes", "requests", "bytes per second",
+	rows := &console.Table{Columns: []string{"phase", "seconds", "bytes", "requests",
+		"bytes per second",
 		"requests per second", "processor seconds"}}
-	share := int64(b.bytes) / int64(len(b.parts))
-	write := func(ctx context.Context, p *recordsPart, done *benchCount) error {
+	share := int64(b.bytes) / int64(len(b.workers))
+	write := func(ctx context.Context, p *recordsWorker, done *counters) error {
 		return p.write(ctx, b.inFlight, share, done)
 	}
-	read := func(ctx context.Context, p *recordsPart, done *benchCount) error {
+	read := func(ctx context.Context, p *recordsWorker, done *counters) error {
 		return p.read(ctx, b.time, done)
 	}
 	err := b.phase(ctx, rows, "write", write)
@@ -134,12 +136,12 @@ func (b *recordsBench) measure(ctx context.Context) (*console.Table, error) {
 	return rows, nil
 }
 
-// benchCount is what was done so far, by all connections.
-type benchCount struct{ bytes, requests atomic.Int64 }
+// counters holds the totals of all connections.
+type counters struct{ bytes, requests atomic.Int64 }
 
-// phase has all connections do something at the same time, and adds what came of it to rows.
+// phase runs do on all workers concurrently and adds the result to rows.
 func (b *recordsBench) phase(ctx context.Context, rows *console.Table, name string,
-	do func(ctx context.Context, p *recordsPart, done *benchCount) error) error {
+	do func(ctx context.Context, p *recordsWorker, done *counters) error) error {
 	var before, after usage
 	var err error
 	if b.pid != 0 {
@@ -147,27 +149,28 @@ func (b *recordsBench) phase(ctx context.Context, rows *console.Table, name stri
 			return err
 		}
 	}
-	done, begin, ended := &benchCount{}, time.Now(), make(chan error, len(b.parts))
-	for _, p := range b.parts {
-		go func() { ended <- do(ctx, p, done) }() // ends with what it does, or the context
+	done, begin, ended := &counters{}, time.Now(), make(chan error, len(b.workers))
+	for _, p := range b.workers {
+		go func() { ended <- do(ctx, p, done) }() // exits when finished or cancelled
 	}
-	err = awaitWorkers(ended, len(b.parts), b.bar, func() string {
+	err = awaitWorkers(ended, len(b.workers), b.bar, func() string {
 		bytes := done.bytes.Load()
-		return fmt.Sprintf("%s: %v, %s", name, units.ByteSize(bytes), units.Rate(bytes, time.Since(begin)))
+		return fmt.Sprintf("%s: %v, %s", name, units.ByteSize(bytes),
+			units.Rate(bytes, time.Since(begin)))
 	})
 	if err != nil {
 		return err
 	}
-	took := time.Since(begin).Seconds()
+	elapsed := time.Since(begin).Seconds()
 	bytes, requests := done.bytes.Load(), done.requests.Load()
-	row := []any{name, float64(int64(took*1000)) / 1000, units.ByteSize(bytes), requests,
-		units.ByteSize(float64(bytes) / took), int64(float64(requests) / took)}
+	row := []any{name, float64(int64(elapsed*1000)) / 1000, units.ByteSize(bytes), requests,
+		units.ByteSize(float64(bytes) / elapsed), int64(float64(requests) / elapsed)}
 	if b.pid == 0 {
 		rows.Add(append(row, nil)...)
 		return nil
 	}
 	if after, err = usageOf(b.pid); err == nil {
-		rows.Add(append(row, (after.processor - before.processor).Seconds())...)
+		rows.Add(append(row, (after.cpu - before.cpu).Seconds())...)
 	}
 	return err
 }

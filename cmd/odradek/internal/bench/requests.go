@@ -11,18 +11,17 @@ import (
 )
 
 const (
-	// benchFetchVersion is the newest version of Fetch of which an answer has no fields of
-	// variable size before the records, but for the topic's name.
-	benchFetchVersion = 11
-	// benchFetchBytes is what consumers ask of a partition by default.
-	benchFetchBytes = 1 << 20
+	// fetchVersion is the last Fetch version in which the topic name is the only variable-length field
+	// before the records.
+	fetchVersion = 11
+	// fetchBytes is the default max.partition.fetch.bytes.
+	fetchBytes = 1 << 20
 )
 
-// produceVersion is the version of Produce that is sent: the first one with tags, which still
-// names topics.
+// produceVersion is the first flexible Produce version. It identifies topics by name.
 const produceVersion = 9
 
-// produceRequest is a Produce of one batch, acknowledged by all replicas.
+// produceRequest returns a Produce request for one batch with acks=all.
 func produceRequest(topicName string, number int32, records []byte) *kmsg.ProduceRequest {
 	request := kmsg.NewPtrProduceRequest()
 	request.Version, request.Acks, request.TimeoutMillis = produceVersion, -1, 30_000
@@ -33,11 +32,11 @@ func produceRequest(topicName string, number int32, records []byte) *kmsg.Produc
 	return request
 }
 
-// produced is the offset that the answer to a produceRequest gives its batch.
-func produced(answer []byte) (int64, error) {
+// decodeProduce returns the base offset in the response to a produceRequest.
+func decodeProduce(frame []byte) (int64, error) {
 	response := kmsg.NewPtrProduceResponse()
 	response.Version = produceVersion
-	if err := rawconn.Decode(answer, response); err != nil {
+	if err := rawconn.Decode(frame, response); err != nil {
 		return 0, err
 	}
 	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
@@ -50,23 +49,23 @@ func produced(answer []byte) (int64, error) {
 	return p.BaseOffset, nil
 }
 
-// benchFetch is what a consumer with default settings asks of one partition, without a session.
-func benchFetch(topicName string, number int32, offset int64) *kmsg.FetchRequest {
+// fetchRequest returns a sessionless Fetch request for one partition, with consumer defaults.
+func fetchRequest(topicName string, number int32, offset int64) *kmsg.FetchRequest {
 	request := kmsg.NewPtrFetchRequest()
-	request.Version, request.MaxBytes, request.SessionEpoch = benchFetchVersion, 50<<20, -1
+	request.Version, request.MaxBytes, request.SessionEpoch = fetchVersion, 50<<20, -1
 	request.MinBytes, request.MaxWaitMillis = 1, 500
 	topic, partition := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
 	topic.Topic, partition.Partition, partition.FetchOffset = topicName, number, offset
-	partition.PartitionMaxBytes = benchFetchBytes
+	partition.PartitionMaxBytes = fetchBytes
 	topic.Partitions = append(topic.Partitions, partition)
 	request.Topics = append(request.Topics, topic)
 	return request
 }
 
-// onlyFetched is the partition of the answer to a benchFetch.
-func onlyFetched(answer []byte) (*kmsg.FetchResponseTopicPartition, error) {
-	response := &kmsg.FetchResponse{Version: benchFetchVersion}
-	if err := rawconn.Decode(answer, response); err != nil {
+// decodeFetch returns the partition in the response to a fetchRequest.
+func decodeFetch(frame []byte) (*kmsg.FetchResponseTopicPartition, error) {
+	response := &kmsg.FetchResponse{Version: fetchVersion}
+	if err := rawconn.Decode(frame, response); err != nil {
 		return nil, err
 	}
 	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {

@@ -17,12 +17,11 @@ import (
 	"odradek/cmd/odradek/internal/console"
 )
 
-// leaderPoll is how often to ask again for the leaders of a new topic.
+// leaderPoll is the interval between checks for the leaders of a new topic.
 const leaderPoll = 100 * time.Millisecond
 
-// withBenchTopics runs a bench that makes topics. They are removed before it, and after it whatever
-// happens.
-func withBenchTopics(ctx context.Context, k *connection.Connector, topics []string,
+// withTopics deletes the topics before and after running measure, even if it fails.
+func withTopics(ctx context.Context, k *connection.Connector, topics []string,
 	measure func(*kgo.Client) (*console.Table, error)) (*console.Table, error) {
 	client, err := k.NewClient(ctx)
 	if err != nil {
@@ -30,7 +29,7 @@ func withBenchTopics(ctx context.Context, k *connection.Connector, topics []stri
 	}
 	defer client.Close()
 	adm := kadm.NewClient(client)
-	if err := removeBenchTopics(ctx, adm, topics...); err != nil {
+	if err := deleteTopics(ctx, adm, topics...); err != nil {
 		return nil, err
 	}
 	rows, err := measure(client)
@@ -39,33 +38,32 @@ func withBenchTopics(ctx context.Context, k *connection.Connector, topics []stri
 	}
 	bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), k.Timeout)
 	defer cancel()
-	return rows, cmp.Or(err, removeBenchTopics(bounded, adm, topics...))
+	return rows, cmp.Or(err, deleteTopics(bounded, adm, topics...))
 }
 
-// makeBenchTopic makes a topic, and returns the addresses of the leaders of its partitions.
-func makeBenchTopic(ctx context.Context, adm *kadm.Client, topic string, partitions int,
+// createTopic creates a topic and returns the leader address of each partition.
+func createTopic(ctx context.Context, adm *kadm.Client, topic string, partitions int,
 	timeout time.Duration) ([]string, error) {
 	if _, err := adm.CreateTopic(ctx, int32(partitions), -1, nil, topic); err != nil {
-		return nil, clierr.Wrap("make the topic "+topic, err)
+		return nil, clierr.Wrap("create topic "+topic, err)
 	}
-	return benchLeaders(ctx, adm, topic, timeout)
+	return awaitLeaders(ctx, adm, topic, timeout)
 }
 
-// benchLeaders are the addresses of those who lead the partitions of a topic, as soon as all
-// have one.
-func benchLeaders(ctx context.Context, adm *kadm.Client, topic string, timeout time.Duration) (
+// awaitLeaders waits until every partition of a topic has a leader, and returns their addresses.
+func awaitLeaders(ctx context.Context, adm *kadm.Client, topic string, timeout time.Duration) (
 	[]string, error) {
-	patience := time.Now().Add(timeout)
+	deadline := time.Now().Add(timeout)
 	for {
-		leaders, err := leadersNow(ctx, adm, topic)
-		if err == nil || time.Now().After(patience) || ctx.Err() != nil {
+		leaders, err := currentLeaders(ctx, adm, topic)
+		if err == nil || time.Now().After(deadline) || ctx.Err() != nil {
 			return leaders, clierr.Wrap("find the leaders of "+topic, err)
 		}
 		time.Sleep(leaderPoll)
 	}
 }
 
-func leadersNow(ctx context.Context, adm *kadm.Client, topic string) ([]string, error) {
+func currentLeaders(ctx context.Context, adm *kadm.Client, topic string) ([]string, error) {
 	metadata, err := adm.Metadata(ctx, topic)
 	if err != nil {
 		return nil, err
@@ -81,17 +79,17 @@ func leadersNow(ctx context.Context, adm *kadm.Client, topic string) ([]string, 
 	if len(leaders) == 0 || len(leaders) != len(metadata.Topics[topic].Partitions) {
 		return nil, kerr.LeaderNotAvailable
 	}
-	// Metadata may name a leader before it knows of it itself: then it refuses what it is asked.
+	// Metadata can name a leader that has not yet applied the change and still rejects requests.
 	ends, err := adm.ListEndOffsets(ctx, topic)
 	return leaders, errors.Join(err, ends.Error())
 }
 
-// removeBenchTopics removes what is left of topics, also of an earlier run.
-func removeBenchTopics(ctx context.Context, adm *kadm.Client, topics ...string) error {
+// deleteTopics deletes those of the topics that exist.
+func deleteTopics(ctx context.Context, adm *kadm.Client, topics ...string) error {
 	for _, topic := range topics {
 		_, err := adm.DeleteTopic(ctx, topic)
 		if err != nil && !errors.Is(err, kerr.UnknownTopicOrPartition) {
-			return clierr.Wrap("remove the topic "+topic, err)
+			return clierr.Wrap("delete topic "+topic, err)
 		}
 	}
 	return nil

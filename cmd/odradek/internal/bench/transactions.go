@@ -19,42 +19,42 @@ import (
 	"odradek/internal/units"
 )
 
-// benchTransactionsTopic is what the transactions write to.
-const benchTransactionsTopic = "odradek-bench-transactions"
+// transactionsTopic is the topic of `odradek bench transactions`.
+const transactionsTopic = "odradek-bench-transactions"
 
-// transactionBench is what `odradek bench transactions` was asked for.
+// transactionBench implements `odradek bench transactions`.
 type transactionBench struct {
 	console                   *console.Console
 	connection                *connection.Connector
 	producers, records, bytes int
 	partitions                int32
 	time                      time.Duration
-	// rate is how many transactions all producers begin in a second at most, 0 for any number.
+	// rate limits the total transactions per second; 0 means unlimited.
 	rate int
-	// light has the producers do without a client library.
+	// light selects rawProducer instead of kgoProducer.
 	light bool
-	// from is when what is measured begins.
+	// from is the end of the warm-up.
 	from time.Time
-	// mutex guards how long each transaction took, and its commit alone.
+	// mutex guards the latencies of whole transactions and of their commits.
 	mutex                 sync.Mutex
 	transactions, commits []time.Duration
 }
 
-func benchTransactionsCommand(c *console.Console) *cobra.Command {
+func transactionsCommand(c *console.Console) *cobra.Command {
 	b := &transactionBench{console: c}
 	command := &cobra.Command{
 		Use:   "transactions [flags]",
-		Short: "Commit transactions as fast as the broker decides on them",
-		Long: `Commit transactions as fast as the broker decides on them. Each producer has one after the
-other, with some records to one partition.
+		Short: "Measure transaction throughput and latency",
+		Long: `Measure transaction throughput and latency. Each producer runs transactions sequentially
+and writes to one partition.
 
-The topic ` + benchTransactionsTopic + ` is made for it, and stays. Shown are
-the time of a whole transaction, and of its commit alone. Without --rate many producers keep a
-broker busy, and those times are mostly waiting for each other.
+The topic ` + transactionsTopic + ` is created and not deleted. The result shows
+the latency of whole transactions and of their commits. Without --rate, many producers saturate the
+broker, and the latency is mostly queueing time.
 
-The producers are franz-go's, and take about as much of the processor as Odradek does. With --light
-they take under half of it, so that it is the broker that is measured; it has to know
-transaction.version 2, as Apache Kafka does since 4.0.`,
+The default producers use franz-go and need about as much CPU as Odradek does. With --light they
+need less than half of that, so the result reflects the broker. --light requires
+transaction.version 2, which Apache Kafka supports since 4.0.`,
 		Example: cmdline.Examples(
 			"odradek bench transactions --producers 1",
 			"odradek bench transactions --producers 64 --records 100 --json",
@@ -62,41 +62,43 @@ transaction.version 2, as Apache Kafka does since 4.0.`,
 		Args: cmdline.Args(0, 0, ""),
 	}
 	flags := command.Flags()
-	flags.IntVar(&b.producers, "producers", 8, "`N` producers, each with a transactional id")
+	flags.IntVar(&b.producers, "producers", 8, "run `N` producers, each with its own transactional ID")
 	flags.IntVar(&b.records, "records", 10, "`N` records in each transaction")
 	flags.IntVar(&b.bytes, "bytes", 100, "`N` bytes in each record")
 	flags.IntVar(&b.rate, "rate", 0,
-		"begin at most `N` transactions a second, all producers together (default: no bound)")
+		"start at most `N` transactions per second in total (default: unlimited)")
 	flags.BoolVar(&b.light, "light", false, "send the requests without a client library")
-	flags.Int32Var(&b.partitions, "partitions", 8, "the topic gets `N` partitions if it is made")
-	flags.DurationVar(&b.time, "time", 10*time.Second, "measure for this `TIME`, after a second")
+	flags.Int32Var(&b.partitions, "partitions", 8, "create the topic with `N` partitions if it does "+
+		"not exist")
+	flags.DurationVar(&b.time, "time", 10*time.Second, "measure for `TIME`, after a 1s warm-up")
 	asJSON := console.JSONFlag(command)
 	b.connection = connection.Register(c, command)
 	command.RunE = runBench(c, func() error {
 		if b.producers < 1 || b.records < 1 || b.bytes < 1 || b.partitions < 1 || b.time <= 0 ||
 			b.rate < 0 {
-			return clierr.Usagef("all numbers of `odradek bench transactions` are more than nothing")
+			return clierr.Usagef("--producers, --records, --bytes, --partitions and --time must be " +
+				"positive, and --rate must not be negative")
 		}
 		return nil
 	}, b.run, asJSON)
 	return command
 }
 
-// run measures for the time that was asked for, after a second in which all get going.
+// run warms up for one second and then measures for --time.
 func (b *transactionBench) run(ctx context.Context) (*console.Table, error) {
-	producers, err := b.begin(ctx)
+	producers, err := b.createProducers(ctx)
 	for _, p := range producers {
 		defer p.close()
 	}
 	if err != nil {
 		return nil, err
 	}
-	const warming = time.Second
-	b.from = time.Now().Add(warming)
+	const warmUp = time.Second
+	b.from = time.Now().Add(warmUp)
 	failed := make(chan error, b.producers)
 	var all sync.WaitGroup
 	for i, p := range producers {
-		all.Go(func() { // ends with the time, or by a failure
+		all.Go(func() { // exits after --time or on error
 			if err := b.produce(ctx, p, i); err != nil {
 				failed <- err
 			}
@@ -111,9 +113,11 @@ func (b *transactionBench) run(ctx context.Context) (*console.Table, error) {
 	}
 }
 
-// begin makes the topic, if it is not there, and the producers. Those that it returns are to be
-// closed, also after an error.
-func (b *transactionBench) begin(ctx context.Context) (producers []transactor, err error) {
+// createProducers creates the producers and, if necessary, the topic. The caller must close the
+// returned producers even after an error.
+func (b *transactionBench) createProducers(
+	ctx context.Context,
+) (producers []transactionalProducer, err error) {
 	k := b.connection
 	client, err := k.NewClient(ctx)
 	if err != nil {
@@ -121,35 +125,37 @@ func (b *transactionBench) begin(ctx context.Context) (producers []transactor, e
 	}
 	defer client.Close()
 	adm := kadm.NewClient(client)
-	_, err = adm.CreateTopic(ctx, b.partitions, -1, nil, benchTransactionsTopic)
+	_, err = adm.CreateTopic(ctx, b.partitions, -1, nil, transactionsTopic)
 	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
-		return nil, clierr.Wrap("make the topic "+benchTransactionsTopic, err)
+		return nil, clierr.Wrap("create topic "+transactionsTopic, err)
 	}
-	leaders, err := benchLeaders(ctx, adm, benchTransactionsTopic, k.Timeout)
+	leaders, err := awaitLeaders(ctx, adm, transactionsTopic, k.Timeout)
 	if err != nil {
 		return nil, err
 	}
 	for i := range b.producers {
-		id, partition := fmt.Sprintf("%s-%d", benchTransactionsTopic, i), int32(i%len(leaders))
-		var p transactor
+		id, partition := fmt.Sprintf("%s-%d", transactionsTopic, i), int32(i%len(leaders))
+		var p transactionalProducer
 		if b.light {
-			p, err = newLightTransactor(ctx, k, client, id, partition, leaders[partition])
+			p, err = newRawProducer(ctx, k, client, id, partition, leaders[partition])
 		} else {
-			p, err = newLibraryTransactor(ctx, k, id, partition)
+			p, err = newKgoProducer(ctx, k, id, partition)
 		}
 		if err != nil {
-			return producers, clierr.Wrap("begin as a transactional producer", err)
+			return producers, clierr.Wrap("initialize a transactional producer", err)
 		}
 		producers = append(producers, p)
 	}
 	return producers, nil
 }
 
-// produce has one transaction after the other until the time is over.
-func (b *transactionBench) produce(ctx context.Context, p transactor, producer int) error {
+// produce runs transactions sequentially until the measurement ends.
+func (b *transactionBench) produce(
+	ctx context.Context, p transactionalProducer, producer int,
+) error {
 	value, start, end := make([]byte, b.bytes), time.Now(), b.from.Add(b.time)
 	for turn := producer; ; turn += b.producers {
-		if b.rate > 0 { // the producers take turns
+		if b.rate > 0 { // stagger the producers
 			due := start.Add(time.Duration(turn) * time.Second / time.Duration(b.rate))
 			time.Sleep(min(time.Until(due), time.Until(end)))
 		}
@@ -165,25 +171,26 @@ func (b *transactionBench) produce(ctx context.Context, p transactor, producer i
 			return err
 		}
 		if began.After(b.from) {
-			b.note(time.Since(began), time.Since(written))
+			b.record(time.Since(began), time.Since(written))
 		}
 	}
 }
 
-func (b *transactionBench) note(whole, commit time.Duration) {
+func (b *transactionBench) record(duration, commit time.Duration) {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
-	b.transactions, b.commits = append(b.transactions, whole), append(b.commits, commit)
+	b.transactions, b.commits = append(b.transactions, duration), append(b.commits, commit)
 }
 
 func (b *transactionBench) table() (*console.Table, error) {
 	n := len(b.transactions)
 	if n == 0 {
-		return nil, errors.New("no transaction was committed in the time")
+		return nil, errors.New("no transaction was committed within --time")
 	}
 	slices.Sort(b.transactions)
 	slices.Sort(b.commits)
-	rows := &console.Table{Columns: []string{"producers", "records", "transactions", "transactions per second",
+	rows := &console.Table{Columns: []string{"producers", "records", "transactions",
+		"transactions per second",
 		"p50 us", "p99 us", "commit p50 us", "commit p99 us"}}
 	rows.Add(b.producers, b.records, n, int64(float64(n)/b.time.Seconds()),
 		units.QuantileMicros(b.transactions, .5), units.QuantileMicros(b.transactions, .99),

@@ -9,72 +9,80 @@ import (
 	"odradek/internal/admin"
 )
 
-// ErrInterrupted ends a command that a signal asked to stop before it was done.
+// ErrInterrupted means that a signal stopped the command before it finished.
 var ErrInterrupted = errors.New("interrupted")
 
 // ErrMissingResult means that a response omits a resource that the request named.
 var ErrMissingResult = admin.ErrMissingResult
 
-// Error is a failure with what a person can do about it.
+// Error is an error message with an optional hint that suggests a remedy.
 type Error struct {
 	Message string
 	Hint    string
 	Cause   error
 }
 
+// Error returns the message.
 func (f *Error) Error() string { return f.Message }
+
+// Unwrap returns the cause.
 func (f *Error) Unwrap() error { return f.Cause }
 
-// Wrap makes a fault about a thing: "create topic orders: <what the broker
-// said>". It keeps the cause, from which explain takes the hint.
-func Wrap(about string, cause error) error {
+// Wrap prefixes cause with an operation, as in "create topic orders: ...". Format derives the hint
+// from cause. Wrap returns nil if cause is nil.
+func Wrap(op string, cause error) error {
 	if cause == nil {
 		return nil
 	}
-	return &Error{Message: about + ": " + Message(cause), Cause: cause}
+	return &Error{Message: op + ": " + Message(cause), Cause: cause}
 }
 
-// WrapResponse is fail for an answer that may carry the broker's own words, which say
-// more than its error code.
-func WrapResponse(about string, cause error, message string) error {
+// WrapResponse is like Wrap, but prefers the error message in the broker's response, which is more
+// specific than the error code.
+func WrapResponse(op string, cause error, message string) error {
 	if cause == nil || message == "" {
-		return Wrap(about, cause)
+		return Wrap(op, cause)
 	}
-	return &Error{Message: about + ": " + message, Cause: cause}
+	return &Error{Message: op + ": " + message, Cause: cause}
 }
 
-// File is an error of the operating system about a file, as a sentence.
+// File formats a file system error as "PATH: cause".
 func File(err error) error {
-	var about *fs.PathError
-	if errors.As(err, &about) {
-		return &Error{Message: about.Path + ": " + about.Err.Error(), Cause: err}
+	var op *fs.PathError
+	if errors.As(err, &op) {
+		return &Error{Message: op.Path + ": " + op.Err.Error(), Cause: err}
 	}
 	return &Error{Message: err.Error(), Cause: err}
 }
 
-// UnreachableError: no broker answered.
+// UnreachableError means that none of the bootstrap brokers responded.
 type UnreachableError struct {
 	Seeds []string
 	Cause error
 }
 
+// Error returns the message.
 func (e *UnreachableError) Error() string {
-	return fmt.Sprintf("no broker answers at %s: %s", strings.Join(e.Seeds, ", "), RootCause(e.Cause))
+	return fmt.Sprintf("cannot connect to a broker at %s: %s",
+		strings.Join(e.Seeds, ", "), RootCause(e.Cause))
 }
 
+// Unwrap returns the cause.
 func (e *UnreachableError) Unwrap() error { return e.Cause }
 
-// ErrLogged wraps an error that is in the log already and is not to be printed again.
+// ErrLogged marks an error that has already been logged and must not be printed again.
 var ErrLogged = errors.New("logged")
 
-// UsageError is a command line that cannot be meant; it ends with status 2.
+// UsageError reports an invalid command line. It results in ExitUsage.
 type UsageError struct {
-	// Message says what is wrong and what to write instead.
+	// Message describes the mistake and the correct usage.
 	Message string
 }
 
+// Error returns the message.
 func (e *UsageError) Error() string { return e.Message }
 
+// Usagef returns a *UsageError with a formatted message.
 func Usagef(format string, args ...any) error {
 	return &UsageError{fmt.Sprintf(format, args...)}
 }

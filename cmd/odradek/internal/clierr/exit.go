@@ -12,27 +12,27 @@ const (
 	ExitOK          = 0
 	ExitFailed      = 1
 	ExitUsage       = 2
-	ExitInterrupted = 130 // 128 + SIGINT, as shells count
+	ExitInterrupted = 130 // 128 + SIGINT, by shell convention
 )
 
 // Report prints the error, if any, that a command returned, and returns the exit status.
 func Report(stderr io.Writer, commandPath string, err error) int {
-	var wrong *UsageError
+	var usage *UsageError
 	switch {
 	case err == nil:
 		return ExitOK
-	case errors.Is(err, ErrLogged) && errors.As(err, &wrong):
+	case errors.Is(err, ErrLogged) && errors.As(err, &usage):
 		return ExitUsage
 	case errors.Is(err, ErrLogged):
 		return ExitFailed
-	case errors.As(err, &wrong):
-		fmt.Fprintf(stderr, "odradek: %s\n", wrong.Message)
-		fmt.Fprintf(stderr, "Run `%s --help` for what it takes.\n", commandPath)
+	case errors.As(err, &usage):
+		fmt.Fprintf(stderr, "odradek: %s\n", usage.Message)
+		fmt.Fprintf(stderr, "Run `%s --help` for usage.\n", commandPath)
 		return ExitUsage
 	case errors.Is(err, ErrInterrupted):
 		return ExitInterrupted
 	case errors.Is(err, syscall.EPIPE):
-		return ExitOK // the reader of our output has seen enough
+		return ExitOK // the reader closed the pipe, as head does
 	}
 	fmt.Fprintf(stderr, "odradek: %s\n", Format(err))
 	return ExitFailed

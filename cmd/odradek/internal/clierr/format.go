@@ -16,43 +16,43 @@ import (
 	"odradek/internal/admin"
 )
 
-// Format is the sentence and, on a second line, the hint for an error.
+// Format returns the message of an error, followed by a hint line if there is a known remedy.
 func Format(err error) string {
-	if several, ok := err.(interface{ Unwrap() []error }); ok {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		var parts []string
-		for _, one := range several.Unwrap() {
+		for _, one := range joined.Unwrap() {
 			parts = append(parts, Format(one))
 		}
-		return strings.Join(hintOnce(parts), "\nodradek: ")
+		return strings.Join(dedupHints(parts), "\nodradek: ")
 	}
-	sentence := Message(err)
+	message := Message(err)
 	var f *Error
 	if errors.As(err, &f) {
-		sentence = f.Message
+		message = f.Message
 		if f.Hint != "" {
-			return sentence + "\nhint: " + f.Hint
+			return message + "\nhint: " + f.Hint
 		}
 	}
 	if hint := hintFor(err); hint != "" {
-		return sentence + "\nhint: " + hint
+		return message + "\nhint: " + hint
 	}
-	return sentence
+	return message
 }
 
-// hintOnce leaves the same hint to the last of those that have it.
-func hintOnce(parts []string) []string {
+// dedupHints keeps only the last occurrence of each hint.
+func dedupHints(parts []string) []string {
 	seen := map[string]bool{}
 	for i := len(parts) - 1; i >= 0; i-- {
-		sentence, hint, found := strings.Cut(parts[i], "\nhint: ")
+		message, hint, found := strings.Cut(parts[i], "\nhint: ")
 		if found && seen[hint] {
-			parts[i] = sentence
+			parts[i] = message
 		}
 		seen[hint] = found || seen[hint]
 	}
 	return parts
 }
 
-// Message is what an error says, without the noise around it.
+// Message returns the text of an error without the client library's wrapping.
 func Message(err error) string {
 	var f *Error
 	var request *admin.Error
@@ -65,30 +65,30 @@ func Message(err error) string {
 	case errors.As(err, &code):
 		return fmt.Sprintf("%s (%s)", code.Description, code.Message)
 	case errors.Is(err, context.DeadlineExceeded):
-		return "the broker did not answer in time"
-	case isUnanswered(err):
-		return "the broker closed the connection without an answer"
+		return "the request timed out"
+	case closedBeforeResponse(err):
+		return "the broker closed the connection without responding"
 	}
 	return err.Error()
 }
 
-// isUnanswered reports whether a connection was closed at its first request. The client takes that
-// for a wrong security setting, but a command has already tried those when it connected.
-func isUnanswered(err error) bool {
+// closedBeforeResponse reports whether the broker closed a connection at its first request. kgo
+// blames the security settings, but the command has already verified them when connecting.
+func closedBeforeResponse(err error) bool {
 	return errors.As(err, new(*kgo.ErrFirstReadEOF)) && !errors.As(err, new(*UnreachableError))
 }
 
-// RootCause is the innermost part of a connection error that says something.
+// RootCause returns a short description of the underlying cause of a connection error.
 func RootCause(err error) string {
 	var op *net.OpError
 	var dns *net.DNSError
 	switch {
 	case errors.As(err, &dns):
-		return "there is no host " + dns.Name
+		return "cannot resolve host " + dns.Name
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused"
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
-		return "no answer in time"
+		return "timed out"
 	case errors.As(err, &op):
 		return op.Err.Error()
 	}

@@ -9,17 +9,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-func TestAClosedConnectionIsNotBlamedOnALogin(t *testing.T) {
+func TestClosedConnectionIsNotAnAuthError(t *testing.T) {
 	got := Format(Wrap("create topics", &kgo.ErrFirstReadEOF{}))
 	if !strings.HasPrefix(got, "create topics: the broker closed the connection without") ||
-		!strings.Contains(got, "may have been made all the same") {
+		!strings.Contains(got, "may still have been applied") {
 		t.Errorf("got %s", got)
 	}
 }
 
-func TestAHintIsGivenOnce(t *testing.T) {
-	gone := Wrap("partition 0", kerr.OffsetOutOfRange)
-	got := Format(errors.Join(gone, gone, Wrap("partition 1", kerr.MessageTooLarge), gone))
+func TestHintsAreDeduplicated(t *testing.T) {
+	outOfRange := Wrap("partition 0", kerr.OffsetOutOfRange)
+	got := Format(errors.Join(outOfRange, outOfRange, Wrap("partition 1", kerr.MessageTooLarge),
+		outOfRange))
 	if n := strings.Count(got, hints[kerr.OffsetOutOfRange]); n != 1 ||
 		!strings.HasSuffix(got, "hint: "+hints[kerr.OffsetOutOfRange]) ||
 		!strings.Contains(got, hints[kerr.MessageTooLarge]) {
@@ -27,11 +28,10 @@ func TestAHintIsGivenOnce(t *testing.T) {
 	}
 }
 
-func TestExplainJoined(t *testing.T) {
+func TestFormatJoined(t *testing.T) {
 	err := errors.Join(Wrap("delete topic a", kerr.TopicAuthorizationFailed), errors.New("second"))
 	want := "delete topic a: Not authorized to access topics: [Topic authorization failed.] " +
-		"(TOPIC_AUTHORIZATION_FAILED)\n" +
-		"hint: this client may not do that\nodradek: second"
+		"(TOPIC_AUTHORIZATION_FAILED)\nhint: check the ACLs of this principal\nodradek: second"
 	if got := Format(err); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -11,8 +11,8 @@ import (
 	"odradek/netio/certs"
 )
 
-// WriteCertificates makes an authority with ca.pem, node.pem, alice.pem and mallory.pem in a new
-// directory.
+// WriteCertificates returns a temporary directory with a new CA certificate, ca.pem, and three
+// certificates with keys that it issued: node.pem, alice.pem and mallory.pem.
 func WriteCertificates(t *testing.T) string {
 	dir := t.TempDir()
 	authority, err := certs.NewAuthority("ca", time.Now().Add(time.Hour))
@@ -35,6 +35,7 @@ func WriteCertificates(t *testing.T) string {
 	return dir
 }
 
+// ExpectText fails the test unless got contains all parts.
 func ExpectText(t *testing.T, got string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {

@@ -19,9 +19,9 @@ import (
 func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "cluster",
-		Short: "Show the brokers and what they have, move that, or start a cluster to try",
-		Long: `Show the brokers and what they have, move that, or start a cluster to try. Without a
-command it is ` + "`odradek cluster health`.",
+		Short: "Check cluster health, reassign partitions, or start a local cluster",
+		Long: "Check cluster health, reassign partitions, remove nodes, or start a local " +
+			"cluster.\nWithout a subcommand, this runs `odradek cluster health`.",
 		Example: cmdline.Examples(
 			"odradek cluster",
 			"odradek cluster describe",
@@ -29,9 +29,9 @@ command it is ` + "`odradek cluster health`.",
 		),
 	}
 	k := connection.Register(c, command)
-	cmdline.Group(command, clusterDescribeCommand(k), clusterHealthCommand(k),
-		clusterVersionsCommand(k), clusterBalanceCommand(k), clusterDrainCommand(k),
-		clusterRemoveCommand(k), clusterRecoverCommand(k), clusterStartCommand(c))
+	cmdline.Group(command, describeCommand(k), healthCommand(k),
+		versionsCommand(k), balanceCommand(k), drainCommand(k),
+		removeCommand(k), recoverCommand(k), startCommand(c))
 	unknown := command.RunE
 	command.RunE = func(command *cobra.Command, args []string) error {
 		if len(args) > 0 {
@@ -42,13 +42,13 @@ command it is ` + "`odradek cluster health`.",
 	return command
 }
 
-func clusterDescribeCommand(k *connection.Connector) *cobra.Command {
+func describeCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "describe [flags]",
-		Short: "Show the cluster's id, controller and brokers",
-		Long: `Show the cluster's id, controller and brokers.
+		Short: "Show the cluster ID, controller and brokers",
+		Long: `Show the cluster ID, controller and brokers.
 
-In a pipe: tab-separated id, host, port, rack, controller (true or false).`,
+Piped output is tab-separated: ID, host, port, rack, controller (true or false).`,
 		Example: cmdline.Examples(
 			"odradek cluster describe",
 			"odradek cluster describe --bootstrap broker1:9092,broker2:9092 --json",
@@ -60,7 +60,7 @@ In a pipe: tab-separated id, host, port, rack, controller (true or false).`,
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
 			metadata, err := adm.BrokerMetadata(ctx)
 			if err != nil {
-				return clierr.Wrap("ask for the cluster", err)
+				return clierr.Wrap("fetch cluster metadata", err)
 			}
 			rows := &console.Table{Columns: []string{"id", "host", "port", "rack", "controller"}}
 			for _, b := range metadata.Brokers {
@@ -80,13 +80,13 @@ In a pipe: tab-separated id, host, port, rack, controller (true or false).`,
 	return command
 }
 
-func clusterVersionsCommand(k *connection.Connector) *cobra.Command {
+func versionsCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "api-versions [flags]",
-		Short: "Show the versions of each API that each broker serves",
-		Long: `Show the versions of each API that each broker serves.
+		Short: "Show the API versions that each broker supports",
+		Long: `Show the API versions that each broker supports.
 
-In a pipe: tab-separated broker, key, API, lowest and highest version.`,
+Piped output is tab-separated: broker, key, API, minimum version, maximum version.`,
 		Example: cmdline.Examples(
 			"odradek cluster api-versions",
 			"odradek cluster api-versions --json | grep Fetch",
@@ -98,12 +98,12 @@ In a pipe: tab-separated broker, key, API, lowest and highest version.`,
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
 			brokers, err := adm.ApiVersions(ctx)
 			if err != nil {
-				return clierr.Wrap("ask for API versions", err)
+				return clierr.Wrap("fetch API versions", err)
 			}
 			rows := &console.Table{Columns: []string{"broker", "key", "api", "min", "max"}}
 			for _, b := range brokers.Sorted() {
 				if b.Err != nil {
-					return clierr.Wrap(fmt.Sprintf("ask broker %d for API versions", b.NodeID), b.Err)
+					return clierr.Wrap(fmt.Sprintf("fetch the API versions of broker %d", b.NodeID), b.Err)
 				}
 				b.EachKeySorted(func(key, lowest, highest int16) {
 					rows.Add(b.NodeID, key, kmsg.NameForKey(key), lowest, highest)

@@ -21,22 +21,26 @@ import (
 // probeTimeout is how long a broker may take to respond, unless --timeout is given.
 const probeTimeout = 3 * time.Second
 
-func clusterHealthCommand(k *connection.Connector) *cobra.Command {
+func healthCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "health [flags]",
-		Short: "Show what each broker has, what lags, and what one more failure would cost",
-		Long: `Show what each broker has, what lags, and what one more failure would cost.
+		Short: "Check brokers, the quorum, and offline or under-replicated partitions",
+		Long: `Check the brokers and the quorum, and find offline or under-replicated partitions.
 
-For each broker: how many partitions it leads, how many it has, how many of them are behind the
-leader, how many have no leader at all, and how many nobody else has in sync: they are gone as
-long as it is. At a terminal a sentence about the controllers follows.
+For each broker, the table counts:
+  LEADS       partitions that it leads
+  HAS         replicas that it hosts
+  BEHIND      replicas that are not in the ISR
+  LEADERLESS  replicas of offline partitions
+  ALONE       partitions whose ISR is only this broker; they go offline if it fails
+On a terminal, a summary of the partitions and controllers follows.
 
-Every broker is contacted and has 3 seconds to respond, or --timeout if that is given. The exit
+Every broker is contacted and must respond within 3 seconds, or within --timeout if set. The exit
 status is 1 if the quorum has no leader, a broker or voter is down or unreachable, a disk is full,
-or a partition has no leader. The disk and quorum checks need Describe on the cluster.
+or a partition has no leader. The disk and quorum checks need Describe permission on the cluster.
 
-In a pipe: tab-separated id, up (true or false), host, port, the columns of numbers in their order,
-disk full, and for the whole cluster quorum and healthy.`,
+Piped output is tab-separated: ID, up (true or false), host, port, the five counts, disk full, and
+the cluster-wide values quorum and healthy.`,
 		Example: cmdline.Examples(
 			"odradek cluster health",
 			"odradek cluster health --json | jq 'select(.behind > 0)'",
@@ -72,20 +76,20 @@ func runHealth(k *connection.Connector, command *cobra.Command, asJSON bool) err
 	return printHealth(h, k.Console, asJSON)
 }
 
-// print returns an error if the cluster is unhealthy.
+// printHealth prints the report and returns an error if the cluster is unhealthy.
 func printHealth(h *admin.Health, c *console.Console, asJSON bool) error {
-	rows, inWords := healthTable(h), c.OutTerminal && !asJSON
-	if inWords {
+	rows, terminal := healthTable(h), c.OutTerminal && !asJSON
+	if terminal {
 		rows.Drop("quorum", "healthy")
 	}
 	if err := c.Print(rows, asJSON); err != nil {
 		return err
 	}
-	if inWords && !h.Quorum.Lost {
+	if terminal && !h.Quorum.Lost {
 		fmt.Fprintf(c.Out, "\n%s\n", partitionSummary(h))
 	}
-	if q := h.Quorum.State; inWords && q != nil && (len(h.Brokers) > 1 || len(q.CurrentVoters) != 1) {
-		fmt.Fprintln(c.Out, quorumInWords(q))
+	if q := h.Quorum.State; terminal && q != nil && (len(h.Brokers) > 1 || len(q.CurrentVoters) != 1) {
+		fmt.Fprintln(c.Out, quorumSummary(q))
 	}
 	if h.Quorum == (admin.QuorumProbe{}) {
 		fmt.Fprintln(c.Err, "odradek: note: checking the quorum and disks needs Describe on the cluster")
@@ -124,31 +128,31 @@ func healthTable(h *admin.Health) *console.Table {
 	return rows
 }
 
-// inWords says what there is to worry about.
+// partitionSummary lists the partitions that are offline or at risk.
 func partitionSummary(h *admin.Health) string {
 	count := units.Plural(int64(h.Partitions), "partition")
 	if len(h.Offline)+len(h.UnderReplicated)+len(h.SingleISR) == 0 {
 		if len(h.Problems()) > 0 {
 			return count + ": each has a leader."
 		}
-		return count + ": each has a leader, and any one broker may end."
+		return count + ": each has a leader and tolerates the failure of one broker."
 	}
 	lines := []string{count + ", of which"}
-	say := func(names []string, what string) {
+	add := func(names []string, what string) {
 		if len(names) > 0 {
-			lines = append(lines, fmt.Sprintf("  %d %s: %s", len(names), what, someOf(names)))
+			lines = append(lines, fmt.Sprintf("  %d %s: %s", len(names), what, abbreviate(names)))
 		}
 	}
-	say(h.Offline, "without a leader")
-	say(h.UnderReplicated, "with a replica that is behind")
-	say(h.SingleISR, "in sync on one broker only, and gone as long as that is")
+	add(h.Offline, "offline (no leader)")
+	add(h.UnderReplicated, "under-replicated")
+	add(h.SingleISR, "with only one in-sync replica")
 	return strings.Join(lines, "\n")
 }
 
-// namesMax is how many partitions are named before the rest is counted.
+// namesMax is the number of partitions that a message lists by name.
 const namesMax = 5
 
-func someOf(names []string) string {
+func abbreviate(names []string) string {
 	if len(names) <= namesMax {
 		return console.Escape(strings.Join(names, ", "))
 	}
@@ -156,8 +160,8 @@ func someOf(names []string) string {
 		len(names)-namesMax)
 }
 
-// quorumInWords names the controllers, and says whether one more of them may end.
-func quorumInWords(q *admin.QuorumState) string {
+// quorumSummary lists the voters and states whether the quorum tolerates another failure.
+func quorumSummary(q *admin.QuorumState) string {
 	if q.ErrorCode != 0 || len(q.CurrentVoters) == 0 {
 		return "Controllers: none is active."
 	}
@@ -173,14 +177,14 @@ func quorumInWords(q *admin.QuorumState) string {
 		case v.ReplicaID == q.LeaderID:
 			name += " (active)"
 		case slices.Contains(admin.StaleVoters(q), v.ReplicaID):
-			name += " (silent)"
+			name += " (not fetching)"
 			up--
 		}
 		names = append(names, name)
 	}
-	outlook := "any one of them may end"
+	outlook := "the quorum tolerates the failure of any one"
 	if up-1 <= len(voters)/2 {
-		outlook = "if one more ends, nothing is elected, created or changed"
+		outlook = "one more failure would stop leader elections and metadata changes"
 	}
 	return fmt.Sprintf("Controllers: %s; %s.", strings.Join(names, ", "), outlook)
 }

@@ -45,21 +45,21 @@ ID   UP    HOST   PORT   LEADS   HAS   BEHIND   LEADERLESS   ALONE
  2   yes   two    9092       0     1        0            0       0
  3   no    -         -       0     2        1            1       0
 3 partitions, of which
-  1 without a leader: a-2
-  1 with a replica that is behind: a-1
-  1 in sync on one broker only, and gone as long as that is: a-1`, "\n")
+  1 offline (no leader): a-2
+  1 under-replicated: a-1
+  1 with only one in-sync replica: a-1`, "\n")
 	if diff := cmp.Diff(want, out.String()); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 }
 
-func TestQuorumInWords(t *testing.T) {
+func TestQuorumSummary(t *testing.T) {
 	for fetched, want := range map[int64]string{
-		9000: "Controllers: 1, 2 (active), 3; any one of them may end.",
-		1000: "Controllers: 1, 2 (active), 3 (silent); if one more ends, nothing is elected, created" +
-			" or changed.",
+		9000: "Controllers: 1, 2 (active), 3; the quorum tolerates the failure of any one.",
+		1000: "Controllers: 1, 2 (active), 3 (not fetching); one more failure would stop leader " +
+			"elections and metadata changes.",
 	} {
-		got := quorumInWords(&admin.QuorumState{LeaderID: 2,
+		got := quorumSummary(&admin.QuorumState{LeaderID: 2,
 			CurrentVoters: []kmsg.DescribeQuorumResponseTopicPartitionReplicaState{
 				{ReplicaID: 2, LastFetchTimestamp: 10_000}, {ReplicaID: 1, LastFetchTimestamp: 9900},
 				{ReplicaID: 3, LastFetchTimestamp: fetched}}})
@@ -81,7 +81,9 @@ func TestHealthDoesNotTrustStaleMetadata(t *testing.T) {
 	h.Probe(t.Context(), client, 20*time.Millisecond)
 	h.Brokers[2] = &admin.BrokerHealth{Unfenced: true, DiskFull: new(true)}
 	var out strings.Builder
-	clitest.ExpectText(t, fmt.Sprint(printHealth(h, &console.Console{Out: &out}, true)), "quorum has no leader",
+	clitest.ExpectText(t, fmt.Sprint(printHealth(h, &console.Console{Out: &out}, true)),
+		"quorum has no leader",
 		"broker 1 is unreachable", "disk of broker 2 is full")
-	clitest.ExpectText(t, out.String(), `"id":1,"up":false`, `"diskFull":true,"quorum":false,"healthy":false`)
+	clitest.ExpectText(t, out.String(), `"id":1,"up":false`,
+		`"diskFull":true,"quorum":false,"healthy":false`)
 }

@@ -23,7 +23,7 @@ type clusterLayout struct {
 	sizes       replicaSizes
 }
 
-// movePlan is what balance or drain would do.
+// movePlan is the set of reassignments that balance or drain proposes.
 type movePlan struct {
 	moves []balance.Move
 	// resumed counts the moves that are in flight already.
@@ -33,60 +33,61 @@ type movePlan struct {
 	reduced, leaderless []string
 }
 
-func (o *clusterMove) readLayout(ctx context.Context, client *kgo.Client, adm *kadm.Client) (
+func (o *reassignOptions) readLayout(ctx context.Context, client *kgo.Client, adm *kadm.Client) (
 	l clusterLayout, err error) {
 	if l.metadata, err = adm.Metadata(ctx); err != nil {
-		return l, clierr.Wrap("ask for the cluster", err)
+		return l, clierr.Wrap("fetch cluster metadata", err)
 	}
 	l.registered = admin.RegisteredBrokers(ctx, client).NodeIDs()
 	l.reassigning, err = adm.ListPartitionReassignments(ctx, l.metadata.Topics.TopicsSet())
 	if err != nil {
 		return l, clierr.Wrap("list reassignments", err)
 	}
-	l.sizes, err = sizesOf(ctx, adm, o.leaves)
+	l.sizes, err = fetchSizes(ctx, adm, o.drained)
 	return l, err
 }
 
-// wishes are the brokers that may receive replicas.
-func (o *clusterMove) wishes(l *clusterLayout) (balance.Wishes, error) {
-	wishes := balance.Wishes{Replicas: o.replicas, Needed: o.leaves != kafka.NoBroker}
-	if wishes.Needed && !slices.Contains(l.registered, int32(o.leaves)) &&
-		admin.HealthOf(&l.metadata).Brokers[int32(o.leaves)] == nil {
-		return wishes, &clierr.Error{Message: fmt.Sprintf("node %d is not there", o.leaves),
-			Hint: "`odradek cluster health` shows the nodes, and what those have that are down"}
+// constraints returns the planner's goals and the brokers that may receive replicas.
+func (o *reassignOptions) constraints(l *clusterLayout) (balance.Wishes, error) {
+	constraints := balance.Wishes{Replicas: o.replicas, Needed: o.drained != kafka.NoBroker}
+	if constraints.Needed && !slices.Contains(l.registered, int32(o.drained)) &&
+		admin.HealthOf(&l.metadata).Brokers[int32(o.drained)] == nil {
+		return constraints, &clierr.Error{Message: fmt.Sprintf("node %d is not in the cluster",
+			o.drained),
+			Hint: "`odradek cluster health` lists the nodes, including those that are down"}
 	}
 	for _, b := range l.metadata.Brokers {
 		n := balance.Node{ID: kafka.BrokerID(b.NodeID)}
 		if b.Rack != nil {
 			n.Rack = *b.Rack
 		}
-		if n.ID != o.leaves {
-			wishes.Nodes = append(wishes.Nodes, n)
+		if n.ID != o.drained {
+			constraints.Nodes = append(constraints.Nodes, n)
 		}
 	}
-	if len(wishes.Nodes) == 0 {
-		return wishes, &clierr.Error{Message: "there is no other node that could take over"}
+	if len(constraints.Nodes) == 0 {
+		return constraints, &clierr.Error{Message: "no other broker is available to host the replicas"}
 	}
-	return wishes, nil
+	return constraints, nil
 }
 
-func (o *clusterMove) plan(l *clusterLayout) (plan movePlan, err error) {
-	wishes, err := o.wishes(l)
+func (o *reassignOptions) plan(l *clusterLayout) (plan movePlan, err error) {
+	constraints, err := o.constraints(l)
 	if err != nil {
 		return plan, err
 	}
 	partitions, targets := l.partitions(), map[string][]kafka.BrokerID{}
-	for _, m := range balance.Plan(partitions, wishes) {
+	for _, m := range balance.Plan(partitions, constraints) {
 		targets[fmt.Sprint(m.Topic, "-", m.Number)] = m.To
 	}
 	for _, p := range partitions {
 		name, now := fmt.Sprint(p.Topic, "-", p.Number), l.metadata.Topics[p.Topic].Partitions[p.Number]
 		to := targets[name]
 		if _, inFlight := l.reassigning[p.Topic][p.Number]; inFlight && to == nil {
-			to = p.Replicas // wait for it, too
+			to = p.Replicas // also wait for this reassignment
 		}
 		switch {
-		case to == nil, wishes.Needed && !slices.Contains(now.Replicas, int32(o.leaves)):
+		case to == nil, constraints.Needed && !slices.Contains(now.Replicas, int32(o.drained)):
 		case now.Leader < 0:
 			plan.leaderless = append(plan.leaderless, name)
 		default:
@@ -110,7 +111,7 @@ func (o *clusterMove) plan(l *clusterLayout) (plan movePlan, err error) {
 	return plan, nil
 }
 
-// partitions are as they will be after the reassignments in flight.
+// partitions returns the assignments that will result from the reassignments in flight.
 func (l *clusterLayout) partitions() (all []balance.Partition) {
 	for _, topic := range l.metadata.Topics.Sorted() {
 		for _, p := range topic.Partitions.Sorted() {
@@ -127,33 +128,33 @@ func (l *clusterLayout) partitions() (all []balance.Partition) {
 	return all
 }
 
-// checkReplication refuses to lower a replication factor without --allow-fewer-replicas, and warns
-// in any case.
-func (o *clusterMove) checkReplication(plan *movePlan) error {
+// checkReplication warns if the plan lowers a replication factor. With --execute, that is an error
+// unless --allow-fewer-replicas is set.
+func (o *reassignOptions) checkReplication(plan *movePlan) error {
 	if len(plan.reduced) == 0 {
 		return nil
 	}
-	sentence := fmt.Sprintf("too few brokers are available, so this lowers the replication factor "+
-		"of %s: %s", units.Plural(int64(len(plan.reduced)), "partition"), someOf(plan.reduced))
+	message := fmt.Sprintf("too few brokers are available, so this lowers the replication factor "+
+		"of %s: %s", units.Plural(int64(len(plan.reduced)), "partition"), abbreviate(plan.reduced))
 	hint := "add or restart a broker first, or check min.insync.replicas and pass " +
 		"--allow-fewer-replicas"
 	if o.execute && !o.allowFewer {
-		return &clierr.Error{Message: "nothing was moved: " + sentence, Hint: hint}
+		return &clierr.Error{Message: "nothing was moved: " + message, Hint: hint}
 	}
-	fmt.Fprintf(o.Console.Err, "warning: %s\n", sentence)
+	fmt.Fprintf(o.Console.Err, "warning: %s\n", message)
 	if !o.allowFewer {
 		fmt.Fprintf(o.Console.Err, "hint: %s\n", hint)
 	}
 	return nil
 }
 
-// incomplete is the error for partitions that cannot move, or nil.
+// incomplete returns an error if some partitions cannot move.
 func (p *movePlan) incomplete() error {
 	if len(p.leaderless) == 0 {
 		return nil
 	}
 	return &clierr.Error{Message: fmt.Sprintf("cannot move %s without a leader: %s",
-		units.Plural(int64(len(p.leaderless)), "partition"), someOf(p.leaderless)),
+		units.Plural(int64(len(p.leaderless)), "partition"), abbreviate(p.leaderless)),
 		Hint: "restart a broker that has the records; if they are permanently lost, " +
 			"run an unclean leader election or delete the topic"}
 }

@@ -28,9 +28,10 @@ func TestPlansWithDeadBrokers(t *testing.T) {
 		metadata: kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}},
 			Topics: kadm.TopicDetails{"a": {Topic: "a", Partitions: partitions}}},
 		reassigning: kadm.ListPartitionReassignmentsResponses{"a": {4: {RemovingReplicas: []int32{3}}}}}
-	for leaves, want := range map[kafka.BrokerID]string{3: "014", kafka.NoBroker: "0134"} {
-		var said strings.Builder
-		o := &clusterMove{Connector: &connection.Connector{Console: &console.Console{Err: &said}}, leaves: leaves,
+	for drained, want := range map[kafka.BrokerID]string{3: "014", kafka.NoBroker: "0134"} {
+		var stderr strings.Builder
+		o := &reassignOptions{Connector: &connection.Connector{Console: &console.Console{Err: &stderr}},
+			drained: drained,
 			execute: true}
 		plan, err := o.plan(layout)
 		moved := ""
@@ -38,18 +39,18 @@ func TestPlansWithDeadBrokers(t *testing.T) {
 			moved += fmt.Sprint(m.Number)
 		}
 		if err != nil || moved != want {
-			t.Errorf("without %d partitions %s move, want %s: %v", leaves, moved, want, err)
+			t.Errorf("draining %d moves partitions %s, want %s: %v", drained, moved, want, err)
 		}
 		clitest.ExpectText(t, fmt.Sprint(plan.incomplete()), "1 partition without a leader: a-2")
 		clitest.ExpectText(t, fmt.Sprint(o.checkReplication(&plan)), "1 partition: a-1 (3 to 2)")
 		if o.allowFewer = true; o.checkReplication(&plan) != nil {
 			t.Error("--allow-fewer-replicas is ignored")
 		}
-		clitest.ExpectText(t, said.String(), "warning")
+		clitest.ExpectText(t, stderr.String(), "warning")
 	}
 }
 
-func TestAResumedDrainShowsWhatRemains(t *testing.T) {
+func TestResumedDrainShowsRemainingBytes(t *testing.T) {
 	layout := &clusterLayout{sizes: replicaSizes{"a-0": {1: 900, 2: 200}},
 		metadata: kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}},
 			Topics: kadm.TopicDetails{"a": {Topic: "a",
@@ -58,11 +59,13 @@ func TestAResumedDrainShowsWhatRemains(t *testing.T) {
 			"a": {0: {AddingReplicas: []int32{2}, RemovingReplicas: []int32{1}}}}}
 	var out strings.Builder
 	c := &console.Console{Out: &out, Err: &out, Now: time.Now}
-	o := &clusterMove{Connector: &connection.Connector{Console: c}, leaves: 1, asJSON: new(false)}
+	o := &reassignOptions{Connector: &connection.Connector{Console: c}, drained: 1, asJSON: new(false)}
 	plan, err := o.plan(layout)
 	if err != nil || plan.resumed != 1 || o.show(plan.moves, layout.sizes) != nil {
 		t.Fatal(plan, err)
 	}
-	(&movement{clusterMove: o, moves: plan.moves, sizes: layout.sizes}).report(console.NewProgress(c), 1)
-	clitest.ExpectText(t, out.String(), "a\t0\t1\t2\t700", "0 of 1 partitions have moved, 700 B to copy")
+	(&reassignment{reassignOptions: o, moves: plan.moves,
+		sizes: layout.sizes}).report(console.NewProgress(c), 1)
+	clitest.ExpectText(t, out.String(), "a\t0\t1\t2\t700",
+		"0 of 1 partitions have moved, 700 B to copy")
 }

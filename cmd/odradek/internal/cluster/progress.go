@@ -13,11 +13,11 @@ import (
 const (
 	// sizesInterval is the pause between two requests for replica sizes, and their timeout.
 	sizesInterval = 2 * time.Second
-	// pipeProgressInterval is the time between progress lines when stderr is no terminal.
+	// pipeProgressInterval is the time between progress lines when stderr is not a terminal.
 	pipeProgressInterval = 10 * time.Second
 )
 
-// replicaSizes are bytes by partition name and broker.
+// replicaSizes holds sizes in bytes by partition name and broker ID.
 type replicaSizes map[string]map[int32]int64
 
 func (s replicaSizes) largest(topic string, partition int32) (bytes int64) {
@@ -27,7 +27,7 @@ func (s replicaSizes) largest(topic string, partition int32) (bytes int64) {
 	return bytes
 }
 
-// remaining is how many bytes the new replicas still have to fetch.
+// remaining returns the number of bytes that the new replicas still have to fetch.
 func (s replicaSizes) remaining(moves ...balance.Move) (bytes int64) {
 	for _, m := range moves {
 		for _, id := range m.New() {
@@ -38,20 +38,20 @@ func (s replicaSizes) remaining(moves ...balance.Move) (bytes int64) {
 }
 
 // refreshSizes keeps the previous sizes after an error: they only serve the progress line.
-func (m *movement) refreshSizes(ctx context.Context) {
+func (m *reassignment) refreshSizes(ctx context.Context) {
 	if m.Console.Now().Sub(m.sizedAt) < sizesInterval {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, sizesInterval)
 	defer cancel()
-	if sizes, err := sizesOf(ctx, m.admin, m.leaves); err == nil {
+	if sizes, err := fetchSizes(ctx, m.admin, m.drained); err == nil {
 		m.sizes = sizes
 	}
 	m.sizedAt = m.Console.Now()
 }
 
 // report redraws the progress line at a terminal, and prints it periodically elsewhere.
-func (m *movement) report(line *console.Progress, all int) {
+func (m *reassignment) report(line *console.Progress, all int) {
 	text := func() string {
 		return fmt.Sprintf("%d of %d partitions have moved, %s to copy", m.done, all,
 			units.ByteSize(m.sizes.remaining(m.moves...)+m.sizes.remaining(m.waiting...)))

@@ -18,69 +18,73 @@ import (
 	"odradek/internal/units"
 )
 
-func clusterRecoverCommand(k *connection.Connector) *cobra.Command {
+func recoverCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "recover NODE... [flags]",
-		Short: "Show what is lost with nodes that are gone for good, and go on without them",
-		Long: `Show which partitions lose something with nodes that are gone for good: those that no other
-node has, and those of which the others lack the latest records. Without --execute nothing changes.
+		Short: "Assess data loss and recover after permanently losing nodes",
+		Long: `Show which partitions lose data if the given nodes are permanently lost. A partition
+without a surviving replica loses all records; one without a surviving ISR member may lose its
+latest records. Without --execute this is a dry run.
 
 A cluster that has lost the majority of its voters cannot change its metadata. Restart each
-surviving voter once with its usual settings and --lost-voters. They continue from the metadata
-that they have, and the lost nodes can only return with empty log directories.
-Then --execute has partitions led by nodes that lack their latest records, where nobody has them:
-what these nodes don't have is lost from that moment on.
+surviving voter once with its usual settings and --lost-voters. The survivors continue from their
+own metadata, and the lost nodes can rejoin only with empty log directories.
 
-In a pipe: tab-separated partition, replicas that are left, what is lost (latest, all).`,
+--execute then runs an unclean leader election for each partition without a surviving ISR member.
+Records that the new leader does not have are permanently lost.
+
+Piped output is tab-separated: partition, surviving replicas, lost records (latest or all).`,
 		Example: cmdline.Examples(
-			"odradek cluster recover 2 3                # what is lost",
-			"odradek serve --lost-voters 2,3            # once, where a majority is gone",
+			"odradek cluster recover 2 3                # a dry run",
+			"odradek serve --lost-voters 2,3            # once, if the quorum majority is lost",
 			"odradek cluster recover 2 3 --execute",
 		),
-		Args: cmdline.Args(1, NodesMax, "the numbers of the nodes that are gone"),
+		Args: cmdline.Args(1, NodesMax, "the IDs of the lost nodes"),
 	}
 	asJSON := console.JSONFlag(command)
-	execute := command.Flags().Bool("execute", false, "do it: elect leaders that lack records")
+	execute := command.Flags().Bool("execute", false, "run the unclean leader elections")
 	command.RunE = func(command *cobra.Command, args []string) error {
-		gone, err := cmdline.ParseNodeIDs(args)
+		lostNodes, err := cmdline.ParseNodeIDs(args)
 		if err != nil {
 			return err
 		}
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
 			metadata, err := adm.Metadata(ctx)
 			if err != nil {
-				return clierr.Wrap("ask for the cluster", err)
+				return clierr.Wrap("fetch cluster metadata", err)
 			}
-			l := lossOf(&metadata, gone)
+			l := lossOf(&metadata, lostNodes)
 			if err := k.Console.Print(l.table, *asJSON); err != nil {
 				return err
 			}
-			fmt.Fprintf(k.Console.Err, "%s: %d lose nothing, %d their latest records, %d everything\n",
-				units.Plural(int64(l.kept+l.behind+l.gone), "partition"), l.kept, l.behind, l.gone)
+			fmt.Fprintf(k.Console.Err, "%s: %d intact, %d missing their latest records, %d completely "+
+				"lost\n",
+				units.Plural(int64(l.intact+l.stale+l.lost), "partition"), l.intact, l.stale, l.lost)
 			if !*execute {
 				return nil
 			}
-			return electBehind(ctx, k.Console, adm, l)
+			return electUnclean(ctx, k.Console, adm, l)
 		})
 	}
 	return command
 }
 
-// loss is what goes with some nodes.
+// loss is the data loss that results from losing some nodes.
 type loss struct {
 	table *console.Table
-	// kept, behind and gone count partitions: somebody else has everything, lacks the latest
-	// records, or has nothing.
-	kept, behind, gone int
-	// elect are those that are behind.
+	// intact, stale and lost count the partitions with a surviving ISR member, with only out-of-sync
+	// survivors, and with no surviving replica.
+	intact, stale, lost int
+	// elect holds the stale partitions.
 	elect kadm.TopicsSet
 }
 
-func lossOf(metadata *kadm.Metadata, gone []kafka.BrokerID) *loss {
-	l := &loss{table: &console.Table{Columns: []string{"partition", "left", "lost"}}, elect: kadm.TopicsSet{}}
+func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
+	l := &loss{table: &console.Table{Columns: []string{"partition", "left", "lost"}},
+		elect: kadm.TopicsSet{}}
 	others := func(ids []int32) []int32 {
 		return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool {
-			return slices.Contains(gone, kafka.BrokerID(id))
+			return slices.Contains(lostNodes, kafka.BrokerID(id))
 		})
 	}
 	for _, topic := range metadata.Topics.Sorted() {
@@ -88,24 +92,24 @@ func lossOf(metadata *kadm.Metadata, gone []kafka.BrokerID) *loss {
 			left, what := others(p.Replicas), "all"
 			switch {
 			case len(others(p.ISR)) > 0:
-				l.kept++
+				l.intact++
 				continue
 			case len(left) > 0:
-				l.behind++
+				l.stale++
 				l.elect.Add(p.Topic, p.Partition)
 				what = "latest"
 			default:
-				l.gone++
+				l.lost++
 			}
-			l.table.Add(fmt.Sprintf("%s-%d", p.Topic, p.Partition), nodesText(left), what)
+			l.table.Add(fmt.Sprintf("%s-%d", p.Topic, p.Partition), joinIDs(left), what)
 		}
 	}
 	return l
 }
 
-// electBehind gives partitions leaders that lack their latest records.
-func electBehind(ctx context.Context, c *console.Console, adm *kadm.Client, l *loss) error {
-	if l.behind == 0 {
+// electUnclean runs an unclean leader election for the stale partitions.
+func electUnclean(ctx context.Context, c *console.Console, adm *kadm.Client, l *loss) error {
+	if l.stale == 0 {
 		return nil
 	}
 	results, err := adm.ElectLeaders(ctx, kadm.ElectLiveReplica, l.elect)
@@ -116,15 +120,15 @@ func electBehind(ctx context.Context, c *console.Console, adm *kadm.Client, l *l
 	for _, partitions := range results {
 		for _, r := range partitions {
 			if errors.Is(r.Err, kerr.ElectionNotNeeded) {
-				continue // somebody in sync has come back
+				continue // an in-sync replica has returned
 			}
 			if r.Err != nil {
-				return clierr.WrapResponse(fmt.Sprintf("elect a leader of %s-%d", r.Topic, r.Partition), r.Err,
+				return clierr.WrapResponse(fmt.Sprintf("elect a leader for %s-%d", r.Topic, r.Partition), r.Err,
 					r.ErrMessage)
 			}
 			elected++
 		}
 	}
-	fmt.Fprintf(c.Err, "%s have a leader again\n", units.Plural(int64(elected), "partition"))
+	fmt.Fprintf(c.Err, "elected a leader for %s\n", units.Plural(int64(elected), "partition"))
 	return nil
 }

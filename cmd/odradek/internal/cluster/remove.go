@@ -18,65 +18,71 @@ import (
 	"odradek/internal/units"
 )
 
-func clusterRemoveCommand(k *connection.Connector) *cobra.Command {
+func removeCommand(k *connection.Connector) *cobra.Command {
 	return &cobra.Command{
 		Use:   "remove NODE",
-		Short: "Forget a node that has ended for good",
-		Long: `Take a node out of the cluster: it votes no more in the quorum, and nobody waits for it.
-It has to be stopped, and must have no partitions: odradek cluster drain moves them away. What only
-a lost node had is lost with it; odradek topics delete gives it up.`,
+		Short: "Unregister a stopped node and remove it from the controller quorum",
+		Long: `Unregister a node and remove it from the controller quorum.
+
+The node must be stopped and must not host any replicas; move them with "odradek cluster drain". If
+a lost node held the only replica of a partition, delete that topic with "odradek topics delete".`,
 		Example: cmdline.Examples("odradek cluster remove 3"),
-		Args:    cmdline.Args(1, 1, "the number of the node"),
+		Args:    cmdline.Args(1, 1, "the node ID"),
 		RunE: func(command *cobra.Command, args []string) error {
 			id, err := cmdline.ParseNodeID(args[0])
 			if err != nil {
 				return err
 			}
-			return k.WithClients(command, func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
-				if err := mayBeRemoved(ctx, adm, id); err != nil {
+			return k.WithClients(command, func(
+				ctx context.Context, client *kgo.Client, adm *kadm.Client,
+			) error {
+				if err := checkRemovable(ctx, adm, id); err != nil {
 					return err
 				}
-				voted, err := removeVoter(ctx, client, id)
+				suffix, err := removeVoter(ctx, client, id)
 				if err != nil {
 					return err
 				}
 				q := kmsg.NewPtrUnregisterBrokerRequest()
 				q.BrokerID = int32(id)
-				answer, err := q.RequestWith(ctx, client)
+				response, err := q.RequestWith(ctx, client)
 				if err == nil {
-					err = refusedBy(fmt.Sprintf("remove node %d", id), answer.ErrorCode, answer.ErrorMessage)
+					err = responseError(fmt.Sprintf("remove node %d", id), response.ErrorCode,
+						response.ErrorMessage)
 				}
 				if err != nil {
 					return err
 				}
-				fmt.Fprintf(k.Console.Err, "removed node %d%s\n", id, voted)
+				fmt.Fprintf(k.Console.Err, "removed node %d%s\n", id, suffix)
 				return nil
 			})
 		},
 	}
 }
 
-// mayBeRemoved refuses a node that is there, or that has partitions.
-func mayBeRemoved(ctx context.Context, adm *kadm.Client, id kafka.BrokerID) error {
+// checkRemovable fails if the node is running or hosts replicas.
+func checkRemovable(ctx context.Context, adm *kadm.Client, id kafka.BrokerID) error {
 	metadata, err := adm.Metadata(ctx)
 	if err != nil {
-		return clierr.Wrap("ask for the cluster", err)
+		return clierr.Wrap("fetch cluster metadata", err)
 	}
 	for _, b := range metadata.Brokers {
 		if b.NodeID == int32(id) {
-			return &clierr.Error{Message: fmt.Sprintf("node %d is up", id),
-				Hint: fmt.Sprintf("`odradek cluster drain %d --execute`, then stop it", id)}
+			return &clierr.Error{Message: fmt.Sprintf("node %d is still running", id),
+				Hint: fmt.Sprintf("run `odradek cluster drain %d --execute`, then stop the node", id)}
 		}
 	}
 	if b := admin.HealthOf(&metadata).Brokers[int32(id)]; b != nil {
-		return &clierr.Error{Message: fmt.Sprintf("node %d has %s", id, units.Plural(int64(b.Replicas), "partition")),
-			Hint: fmt.Sprintf("`odradek cluster drain %d --execute` moves them, also while it is down", id)}
+		return &clierr.Error{Message: fmt.Sprintf("node %d still hosts %s",
+			id, units.Plural(int64(b.Replicas), "partition")),
+			Hint: fmt.Sprintf("run `odradek cluster drain %d --execute`, which also works while the node "+
+				"is down", id)}
 	}
 	return nil
 }
 
-// removeVoter takes a node out of the quorum, if it votes there and the metadata say so. It returns
-// what to say about that.
+// removeVoter removes the node from a dynamic quorum if it is a voter. It returns a suffix for the
+// success message.
 func removeVoter(ctx context.Context, client *kgo.Client, id kafka.BrokerID) (string, error) {
 	quorum, err := admin.DescribeQuorum(ctx, client)
 	if err != nil {
@@ -88,18 +94,18 @@ func removeVoter(ctx context.Context, client *kgo.Client, id kafka.BrokerID) (st
 		}
 		remove := kmsg.NewPtrRemoveRaftVoterRequest()
 		remove.VoterID, remove.VoterDirectoryID = v.ReplicaID, v.ReplicaDirectoryID
-		answer, err := remove.RequestWith(ctx, client)
+		response, err := remove.RequestWith(ctx, client)
 		if err != nil {
-			return "", clierr.Wrap("take the node out of the quorum", err)
+			return "", clierr.Wrap("remove the node from the quorum", err)
 		}
 		return ", which was a voter",
-			refusedBy("take the node out of the quorum", answer.ErrorCode, answer.ErrorMessage)
+			responseError("remove the node from the quorum", response.ErrorCode, response.ErrorMessage)
 	}
 	return "", nil
 }
 
-// refusedBy is the error of an answer, nil if there is none.
-func refusedBy(about string, code int16, message *string) error {
+// responseError returns the error in a response, or nil.
+func responseError(op string, code int16, message *string) error {
 	cause := kerr.ErrorForCode(code)
 	if cause == nil {
 		return nil
@@ -108,5 +114,5 @@ func refusedBy(about string, code int16, message *string) error {
 	if message != nil {
 		text = *message
 	}
-	return clierr.WrapResponse(about, cause, text)
+	return clierr.WrapResponse(op, cause, text)
 }

@@ -24,29 +24,29 @@ import (
 	"odradek/jepsen/live"
 )
 
-// controllerPortsFrom is how far the ports for controllers are above those for clients.
-const controllerPortsFrom = 1000
+// controllerPortOffset is the distance from a node's client port to its controller port.
+const controllerPortOffset = 1000
 
-// NodesMax is more nodes than a machine is tried with.
+// NodesMax is the size limit of a cluster that runs on one machine.
 const NodesMax = 15
 
-// clusterStart is what `odradek cluster start` was asked for.
-type clusterStart struct {
+// localCluster holds the flags of `odradek cluster start`.
+type localCluster struct {
 	console *console.Console
 	nodes   int
 	port    int
 	dir     string
 }
 
-func clusterStartCommand(c *console.Console) *cobra.Command {
-	s := &clusterStart{console: c}
+func startCommand(c *console.Console) *cobra.Command {
+	s := &localCluster{console: c}
 	command := &cobra.Command{
 		Use:   "start [flags]",
-		Short: "Run several nodes on this machine, as a cluster to try",
-		Long: `Run several nodes on this machine, each a process of its own, as a cluster to try.
-They divide its cores, elect an active controller and copy topics from each other: kill one, and
-the others go on.
-Ctrl-C stops all of them. Their data stay, and the next start goes on with them.`,
+		Short: "Run a local multi-node cluster for testing",
+		Long: `Run a local cluster for testing, with one process per node. The nodes share the CPU cores,
+elect an active controller and replicate topics. Kill a node to watch a failover.
+
+Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 		Example: cmdline.Examples(
 			"odradek cluster start",
 			"odradek cluster start --nodes 5 --dir /tmp/cluster --port 19092",
@@ -54,30 +54,31 @@ Ctrl-C stops all of them. Their data stay, and the next start goes on with them.
 		Args: cmdline.Args(0, 0, "nothing"),
 		RunE: func(command *cobra.Command, _ []string) error {
 			if s.nodes < 2 || s.nodes > NodesMax {
-				return clierr.Usagef("--nodes is 2 to %d; for one node there is `odradek serve`", NodesMax)
+				return clierr.Usagef("--nodes must be between 2 and %d; use `odradek serve` for a single node",
+					NodesMax)
 			}
-			if s.port < 1 || s.port+controllerPortsFrom+s.nodes > 65535 {
-				return clierr.Usagef("--port is 1 to %d", 65535-controllerPortsFrom-s.nodes)
+			if s.port < 1 || s.port+controllerPortOffset+s.nodes > 65535 {
+				return clierr.Usagef("--port must be between 1 and %d", 65535-controllerPortOffset-s.nodes)
 			}
 			return s.run(command.Context())
 		},
 	}
 	flags := command.Flags()
 	flags.IntVar(&s.nodes, "nodes", 3, "run `N` nodes")
-	flags.IntVar(&s.port, "port", 9092, "the first node listens at `PORT`, the others behind it")
+	flags.IntVar(&s.port, "port", 9092, "`PORT` of the first node; the others use the following ports")
 	flags.StringVar(&s.dir, "dir", "odradek-cluster", "keep the data of all nodes in `DIRECTORY`")
 	return command
 }
 
-// member is a node as the others know it; nodes count from 1.
-func (s *clusterStart) member(node int) live.Member {
+// member returns the ID and addresses of a node. IDs start at 1.
+func (s *localCluster) member(node int) live.Member {
 	at := func(port int) string { return fmt.Sprint("127.0.0.1:", port+node-1) }
 	return live.Member{ID: node, Clients: at(s.port),
-		Peers: at(s.port + controllerPortsFrom)}
+		Peers: at(s.port + controllerPortOffset)}
 }
 
-// arguments are those of a node's process.
-func (s *clusterStart) arguments(node int) []string {
+// arguments returns the command line of a node.
+func (s *localCluster) arguments(node int) []string {
 	var all []live.Member
 	for n := 1; n <= s.nodes; n++ {
 		all = append(all, s.member(n))
@@ -86,59 +87,59 @@ func (s *clusterStart) arguments(node int) []string {
 		s.member(node).Arguments(all...)...)
 }
 
-// cores is a node's share of the machine. With a shard for every core in each node they would
-// wait for each other, and have a journal each to flush.
-func (s *clusterStart) cores() int { return (runtime.GOMAXPROCS(0) + s.nodes - 1) / s.nodes }
+// cores returns the number of cores per node. If every node ran a shard on every core, the shards
+// would compete for CPU, and each would flush its own journal.
+func (s *localCluster) cores() int { return (runtime.GOMAXPROCS(0) + s.nodes - 1) / s.nodes }
 
-// run starts the nodes, tells how to reach them, and waits until all have ended.
-func (s *clusterStart) run(ctx context.Context) error {
+// run starts the nodes, prints their addresses, and waits until all have exited.
+func (s *localCluster) run(ctx context.Context) error {
 	self, err := os.Executable()
 	if err != nil {
-		return clierr.Wrap("find this program", err)
+		return clierr.Wrap("locate the odradek executable", err)
 	}
 	if err := os.MkdirAll(s.dir, 0o755); err != nil {
-		return clierr.Wrap("make the directory of the cluster", err)
+		return clierr.Wrap("create the cluster directory", err)
 	}
 	var all sync.WaitGroup
 	var lock sync.Mutex
-	var ended []error
+	var exitErrors []error
 	for n := 1; n <= s.nodes; n++ {
 		node := exec.CommandContext(ctx, self, s.arguments(n)...)
 		node.Env = append(os.Environ(), fmt.Sprint("GOMAXPROCS=", s.cores()))
 		node.Cancel = func() error { return node.Process.Signal(syscall.SIGTERM) }
-		node.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is for this process alone
+		node.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // only the parent receives Ctrl-C
 		out, in := io.Pipe()
 		node.Stdout, node.Stderr = in, in
 		if err := node.Start(); err != nil {
 			return clierr.Wrap(fmt.Sprintf("start node %d", n), err)
 		}
 		all.Add(2)
-		go func() { // ends with the node's output
+		go func() { // exits when the pipe closes
 			defer all.Done()
 			s.relay(out, n, &lock)
 		}()
-		go func() { // ends with the node
+		go func() { // exits with the node
 			defer all.Done()
 			err := node.Wait()
 			in.Close()
 			lock.Lock()
 			defer lock.Unlock()
 			if ctx.Err() == nil {
-				fmt.Fprintf(s.console.Err, "node %d has ended: %v\n", n, err)
-				ended = append(ended, err)
+				fmt.Fprintf(s.console.Err, "node %d exited: %v\n", n, err)
+				exitErrors = append(exitErrors, err)
 			}
 		}()
 	}
-	go s.greet(ctx, &lock) // ends when the nodes serve, or with the context
+	go s.printInstructions(ctx, &lock) // exits when all nodes listen or ctx is done
 	all.Wait()
 	if ctx.Err() == nil {
-		return clierr.Wrap("run the cluster", errors.Join(ended...))
+		return clierr.Wrap("run the cluster", errors.Join(exitErrors...))
 	}
 	return nil
 }
 
-// relay prints what a node says, with its number before each line.
-func (s *clusterStart) relay(out io.Reader, node int, lock *sync.Mutex) {
+// relay copies a node's output to stderr, prefixing each line with the node ID.
+func (s *localCluster) relay(out io.Reader, node int, lock *sync.Mutex) {
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		lock.Lock()
 		fmt.Fprintf(s.console.Err, "node %d | %s\n", node, lines.Text())
@@ -146,8 +147,8 @@ func (s *clusterStart) relay(out io.Reader, node int, lock *sync.Mutex) {
 	}
 }
 
-// greet says how to connect and what to try, once all nodes take connections.
-func (s *clusterStart) greet(ctx context.Context, lock *sync.Mutex) {
+// printInstructions explains how to connect, once all nodes accept connections.
+func (s *localCluster) printInstructions(ctx context.Context, lock *sync.Mutex) {
 	var addresses []string
 	for n := 1; n <= s.nodes; n++ {
 		addresses = append(addresses, s.member(n).Clients)
@@ -168,10 +169,11 @@ func (s *clusterStart) greet(ctx context.Context, lock *sync.Mutex) {
 	lock.Lock()
 	defer lock.Unlock()
 	fmt.Fprintf(s.console.Out, `
-%d nodes listen. Connect to any of them, or say all:
+%d nodes are listening. Use any or all of them as bootstrap brokers:
   export ODRADEK_BOOTSTRAP=%s
 Try:
   odradek topics create orders --partitions 3 && odradek topics describe orders
-  kill -9 one of them, and look again
+  kill -9 a node, then describe the topic again
+
 `, s.nodes, strings.Join(addresses, ","))
 }

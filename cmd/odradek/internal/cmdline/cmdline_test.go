@@ -2,7 +2,7 @@ package cmdline
 
 import "testing"
 
-func TestNearest(t *testing.T) {
+func TestSuggest(t *testing.T) {
 	known := []string{"topics", "produce", "consume", "offsets", "configs", "bootstrap", "partitions"}
 	for given, want := range map[string]string{
 		"topcis": "topics", "topic": "topics", "prod": "produce", "consum": "consume",

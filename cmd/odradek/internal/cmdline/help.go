@@ -8,8 +8,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// PrintHelp writes the help of a command: what it does, how to call it,
-// examples to copy, its commands, its flags.
+// PrintHelp writes a command's description, usage, examples, subcommands and flags.
 func PrintHelp(out io.Writer, command *cobra.Command) {
 	text := command.Long
 	if text == "" {
@@ -36,7 +35,7 @@ func PrintHelp(out io.Writer, command *cobra.Command) {
 	}
 }
 
-// helpColumns is how wide the help is at most: a small terminal.
+// helpColumns is the width at which flag descriptions wrap.
 const helpColumns = 96
 
 func useLine(command *cobra.Command) string {
@@ -46,7 +45,7 @@ func useLine(command *cobra.Command) string {
 	return command.UseLine()
 }
 
-// printCommands lists the commands below a command, by their groups.
+// printCommands lists the subcommands by group.
 func printCommands(out io.Writer, command *cobra.Command) {
 	width := 0
 	for _, child := range command.Commands() {
@@ -70,7 +69,7 @@ func printCommands(out io.Writer, command *cobra.Command) {
 	list("Commands", "")
 }
 
-// Examples joins lines of examples; it is what every command's help shows.
+// Examples joins lines for the Example field of a command.
 func Examples(lines ...string) string { return strings.Join(lines, "\n") }
 
 func indent(text string) string {

@@ -11,7 +11,7 @@ import (
 	"odradek/internal/editdistance"
 )
 
-// FlagError turns pflag's errors into sentences with a suggestion.
+// FlagError converts a pflag error to a usage error, with a suggestion for a misspelled flag.
 func FlagError(command *cobra.Command, err error) error {
 	if errors.Is(err, pflag.ErrHelp) {
 		return err
@@ -19,11 +19,12 @@ func FlagError(command *cobra.Command, err error) error {
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) {
 		f := invalid.GetFlag()
-		return clierr.Usagef("--%s: %q is not %s", f.Name, invalid.GetValue(), kindOf(f.Value.Type()))
+		return clierr.Usagef("--%s: %q is not %s", f.Name, invalid.GetValue(),
+			describeType(f.Value.Type()))
 	}
-	var lone *pflag.ValueRequiredError
-	if errors.As(err, &lone) {
-		return clierr.Usagef("--%s wants a value after it", lone.GetFlag().Name)
+	var missing *pflag.ValueRequiredError
+	if errors.As(err, &missing) {
+		return clierr.Usagef("--%s requires a value", missing.GetFlag().Name)
 	}
 	var unknown *pflag.NotExistError
 	if !errors.As(err, &unknown) {
@@ -31,7 +32,7 @@ func FlagError(command *cobra.Command, err error) error {
 	}
 	given := unknown.GetSpecifiedName()
 	if len(given) == 1 {
-		return clierr.Usagef("there is no flag -%s", given)
+		return clierr.Usagef("unknown flag -%s", given)
 	}
 	var known []string
 	command.Flags().VisitAll(func(f *pflag.Flag) {
@@ -40,28 +41,28 @@ func FlagError(command *cobra.Command, err error) error {
 		}
 	})
 	if best := Suggest(given, known); best != "" {
-		return clierr.Usagef("there is no flag --%s; did you mean --%s?", given, best)
+		return clierr.Usagef("unknown flag --%s; did you mean --%s?", given, best)
 	}
-	return clierr.Usagef("there is no flag --%s", given)
+	return clierr.Usagef("unknown flag --%s", given)
 }
 
-// kindOf says what a flag of a pflag type wants.
-func kindOf(flagType string) string {
+// describeType describes the values that a pflag type accepts.
+func describeType(flagType string) string {
 	switch flagType {
 	case "duration":
-		return "a duration: write 500ms, 10s, 2m"
+		return "a duration such as 500ms, 10s or 2m"
 	case "bool":
 		return "true or false"
 	case "size":
-		return "a size: write bytes, or 64KiB, 10GiB"
+		return "a size such as 4096, 64KiB or 10GiB"
 	case "int32Slice":
-		return "a list of whole numbers: write 0,3"
+		return "a list of integers such as 0,3"
 	}
-	return "a whole number"
+	return "an integer"
 }
 
-// Group makes a command that only holds others: alone it prints its help, and
-// a word that is none of its commands gets a suggestion.
+// Group adds subcommands to a command that has no action of its own. The command prints its help
+// when run without arguments, and suggests a subcommand for a misspelled one.
 func Group(command *cobra.Command, children ...*cobra.Command) *cobra.Command {
 	command.AddCommand(children...)
 	command.Args = cobra.ArbitraryArgs
@@ -76,29 +77,30 @@ func Group(command *cobra.Command, children ...*cobra.Command) *cobra.Command {
 			}
 		}
 		if best := Suggest(args[0], known); best != "" {
-			return clierr.Usagef("there is no command %q; did you mean `%s %s`?",
+			return clierr.Usagef("unknown command %q; did you mean `%s %s`?",
 				args[0], c.CommandPath(), best)
 		}
-		return clierr.Usagef("there is no command %q; there are %s", args[0], strings.Join(known, ", "))
+		return clierr.Usagef("unknown command %q; available commands: %s",
+			args[0], strings.Join(known, ", "))
 	}
 	return command
 }
 
-// Args makes a check of how many arguments a command gets; what names them in
-// the sentence. A most of -1 is no bound.
+// Args returns a validator for the number of positional arguments. The error for missing arguments
+// describes them as what. If most is -1, there is no upper limit.
 func Args(least, most int, what string) cobra.PositionalArgs {
 	return func(command *cobra.Command, args []string) error {
 		if len(args) < least {
-			return clierr.Usagef("name %s: %s", what, command.UseLine())
+			return clierr.Usagef("missing argument: specify %s\nusage: %s", what, command.UseLine())
 		}
 		if most >= 0 && len(args) > most {
-			return clierr.Usagef("%q is one argument too many: %s", args[most], command.UseLine())
+			return clierr.Usagef("unexpected argument %q\nusage: %s", args[most], command.UseLine())
 		}
 		return nil
 	}
 }
 
-// Suggest returns the known word that given is likely a slip of, or "".
+// Suggest returns the known word that given probably misspells or abbreviates, or "".
 func Suggest(given string, known []string) string {
 	best, bestDistance := "", 1+max(1, len(given)/3)
 	for _, word := range known {

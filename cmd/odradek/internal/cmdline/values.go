@@ -10,7 +10,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// Unescape reads \n \t \r \0 \\ and \xHH, so that separators can be typed.
+// Unescape expands \n \t \r \0 \\ and \xHH, so that flags can specify any separator.
 func Unescape(text string) (string, error) {
 	var out strings.Builder
 	for i := 0; i < len(text); i++ {
@@ -20,7 +20,7 @@ func Unescape(text string) (string, error) {
 		}
 		i++
 		if i == len(text) {
-			return "", fmt.Errorf("%q ends in a lone backslash: write \\\\ for one", text)
+			return "", fmt.Errorf("%q ends with a backslash; use \\\\ for a literal backslash", text)
 		}
 		switch text[i] {
 		case 'n':
@@ -35,32 +35,32 @@ func Unescape(text string) (string, error) {
 			out.WriteByte('\\')
 		case 'x':
 			if i+2 >= len(text) {
-				return "", fmt.Errorf("%q: \\x wants two hexadecimal digits", text)
+				return "", fmt.Errorf("%q: \\x requires two hexadecimal digits", text)
 			}
 			b, err := strconv.ParseUint(text[i+1:i+3], 16, 8)
 			if err != nil {
-				return "", fmt.Errorf("%q: \\x wants two hexadecimal digits", text)
+				return "", fmt.Errorf("%q: \\x requires two hexadecimal digits", text)
 			}
 			out.WriteByte(byte(b))
 			i += 2
 		default:
-			return "", fmt.Errorf("%q: there is no \\%c; there are \\n \\t \\r \\0 \\\\ \\xHH",
+			return "", fmt.Errorf("%q: unknown escape \\%c; valid escapes are \\n \\t \\r \\0 \\\\ \\xHH",
 				text, text[i])
 		}
 	}
 	return out.String(), nil
 }
 
-// ParseNodeID reads the number of a node.
+// ParseNodeID parses a non-negative node ID.
 func ParseNodeID(text string) (kafka.BrokerID, error) {
 	id, err := strconv.ParseInt(text, 10, 32)
 	if err != nil || id < 0 {
-		return 0, clierr.Usagef("%q is no node: write its number, as `odradek cluster describe` shows it", text)
+		return 0, clierr.Usagef("invalid node ID %q; `odradek cluster describe` lists the IDs", text)
 	}
 	return kafka.BrokerID(id), nil
 }
 
-// ParseNodeIDs reads the numbers of nodes.
+// ParseNodeIDs applies ParseNodeID to each argument.
 func ParseNodeIDs(args []string) (ids []kafka.BrokerID, err error) {
 	for _, one := range args {
 		id, err := ParseNodeID(one)
@@ -72,8 +72,8 @@ func ParseNodeIDs(args []string) (ids []kafka.BrokerID, err error) {
 	return ids, nil
 }
 
-// ParseEnums finds the words among those that are known, however they are written:
-// preparing-rebalance is PreparingRebalance.
+// ParseEnums maps words to their spelling in known, ignoring case and word separators:
+// preparing-rebalance becomes PreparingRebalance.
 func ParseEnums(flag string, words, known []string) ([]string, error) {
 	fold := func(word string) string {
 		return strings.ToLower(strings.NewReplacer("-", "", "_", "", " ", "").Replace(word))
@@ -82,7 +82,8 @@ func ParseEnums(flag string, words, known []string) ([]string, error) {
 	for _, word := range words {
 		i := slices.IndexFunc(known, func(k string) bool { return fold(k) == fold(word) })
 		if i < 0 {
-			return nil, clierr.Usagef("%s: there is no %q; there are %s", flag, word, strings.Join(known, ", "))
+			return nil, clierr.Usagef("%s: invalid value %q; valid values: %s",
+				flag, word, strings.Join(known, ", "))
 		}
 		out = append(out, known[i])
 	}

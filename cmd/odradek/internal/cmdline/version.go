@@ -2,8 +2,8 @@ package cmdline
 
 import "runtime/debug"
 
-// Version is what this program was built from: a tag, or the time and name of a commit,
-// with +dirty if the tree had changes. A build without its repository does not know.
+// Version returns the version of the binary: a tag, or a commit time and hash, with +dirty for a
+// modified tree. A build without version control information has neither.
 func Version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok || info.Main.Version == "" {

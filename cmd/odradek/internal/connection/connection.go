@@ -16,35 +16,37 @@ import (
 )
 
 const (
-	bootstrapDefault  = "127.0.0.1:9092"
+	bootstrapDefault = "127.0.0.1:9092"
+	// BootstrapVariable is the environment variable that supplies the default for --bootstrap.
 	BootstrapVariable = "ODRADEK_BOOTSTRAP"
 	portDefault       = "9092"
 )
 
-// Connector says which broker a command talks to, and how patiently.
+// Connector holds the connection flags of a command and creates clients from them.
 type Connector struct {
 	Console   *console.Console
 	Bootstrap string
 	Timeout   time.Duration
 	flags     securityFlags
-	// Security is loaded from flags for the first client.
+	// Security, if nil, is loaded from the flags when the first client is created.
 	Security *Security
 }
 
-// Register gives a command the flags of a connection.
+// Register adds the connection flags to a command and its subcommands.
 func Register(c *console.Console, command *cobra.Command) *Connector {
 	k := &Connector{Console: c}
 	flags := command.PersistentFlags()
 	flags.StringVarP(&k.Bootstrap, "bootstrap", "b", "",
-		"brokers to ask first, `HOST:PORT`, several with commas\n(default $"+
+		"bootstrap brokers, comma-separated `HOST:PORT`\n(default $"+
 			BootstrapVariable+", or "+bootstrapDefault+")")
 	flags.DurationVar(&k.Timeout, "timeout", 10*time.Second,
-		"give up when the broker has not answered for this `TIME`")
+		"maximum `TIME` to wait for a broker to respond")
 	k.flags.add(flags)
 	return k
 }
 
-// Seeds are the addresses to ask first.
+// Seeds returns the bootstrap addresses from the flag, the environment, the properties file or the
+// default, in that order of precedence.
 func (k *Connector) Seeds() ([]string, error) {
 	text := k.Bootstrap
 	if text == "" {
@@ -66,18 +68,20 @@ func (k *Connector) Seeds() ([]string, error) {
 			seed += ":" + portDefault
 		}
 		if host, port, err := net.SplitHostPort(seed); err != nil || host == "" || port == "" {
-			return nil, clierr.Usagef("%q is not an address: write HOST:PORT, as in %s", seed, bootstrapDefault)
+			return nil, clierr.Usagef("invalid address %q: expected HOST:PORT, such as %s",
+				seed, bootstrapDefault)
 		}
 		seeds = append(seeds, seed)
 	}
 	if len(seeds) == 0 {
-		return nil, clierr.Usagef("the list of brokers is empty: write HOST:PORT, as in %s", bootstrapDefault)
+		return nil, clierr.Usagef("the bootstrap list is empty: expected HOST:PORT, such as %s",
+			bootstrapDefault)
 	}
 	return seeds, nil
 }
 
-// NewClient opens a client and makes sure that a broker answers, so that a wrong
-// address is told at once and in one sentence.
+// NewClient creates a client and pings a broker, so that a wrong address or security setting fails
+// immediately with a clear error.
 func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Client, error) {
 	var err error
 	if k.Security == nil {
@@ -121,8 +125,8 @@ func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Cli
 	return client, nil
 }
 
-// WithAdmin runs body with an administrative client. The context it gets ends with
-// the command's, or after the time-out.
+// WithAdmin runs body with an admin client. The context is done when the command is interrupted or
+// after three times Timeout.
 func (k *Connector) WithAdmin(
 	command *cobra.Command, body func(ctx context.Context, adm *kadm.Client) error,
 ) error {
@@ -131,8 +135,8 @@ func (k *Connector) WithAdmin(
 	})
 }
 
-// WithClients is admin for a command that also needs requests of which the administrative
-// client does not show all.
+// WithClients is like WithAdmin but also passes the kgo client, for requests that kadm does not
+// fully expose.
 func (k *Connector) WithClients(
 	command *cobra.Command,
 	body func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error,
@@ -172,7 +176,7 @@ func (k *Connector) FirstResponding(ctx context.Context) (first *kgo.Client, err
 	for _, seed := range seeds {
 		one := *k
 		one.Bootstrap = seed
-		go func() { // ends with the timeout
+		go func() { // exits within Timeout
 			client, err := one.NewClient(ctx)
 			select {
 			case results <- result{client, err}:

@@ -16,58 +16,61 @@ import (
 	"odradek/cmd/odradek/internal/rawconn"
 )
 
-// Diagnose connects step by step to a broker that a client could not use, to find out whether their
-// security settings differ: a broker mostly just closes such a connection. Nil if it finds nothing.
+// Diagnose repeats a failed connection step by step to detect mismatched security settings, for
+// which a broker usually just closes the connection. It returns nil if it finds no mismatch.
 func (k *Connector) Diagnose(ctx context.Context, address string) error {
 	transport, err := k.dialTransport(ctx, "tcp", address)
 	if err != nil {
-		return k.transportFault(address, err)
+		return k.tlsError(address, err)
 	}
 	conn := rawconn.New(ctx, transport)
 	defer conn.Close()
 	err = conn.RoundTrip(&kmsg.ApiVersionsRequest{}, &kmsg.ApiVersionsResponse{})
 	if k.Security.TLS != nil && isClosedByPeer(err) {
-		return &clierr.Error{Message: address + " closed the connection after the TLS handshake", Cause: err,
-			Hint: "it may not accept this client's certificate; its log says why"}
+		return &clierr.Error{Message: address + " closed the connection after the TLS handshake",
+			Cause: err,
+			Hint:  "the broker may have rejected the client certificate; check the broker log"}
 	}
 	if err != nil {
-		return k.transportFault(address, err)
+		return k.tlsError(address, err)
 	}
 	if k.Security.SASL != nil {
-		if refusal, ok := errors.AsType[*clierr.Error](k.logIn(ctx, conn, address)); ok {
-			return refusal
+		if rejection, ok := errors.AsType[*clierr.Error](k.authenticate(ctx, conn, address)); ok {
+			return rejection
 		}
 		return nil
 	}
-	if offer, err := askMechanisms(conn, ""); err == nil && len(offer.SupportedMechanisms) > 0 {
-		return &clierr.Error{Message: address + " requires a login",
-			Hint: "give --user NAME, or --command-config FILE; its mechanisms are " +
-				strings.Join(offer.SupportedMechanisms, ", ")}
+	if handshake, err := saslHandshake(conn, ""); err == nil &&
+		len(handshake.SupportedMechanisms) > 0 {
+		return &clierr.Error{Message: address + " requires SASL authentication",
+			Hint: "pass --user NAME or --command-config FILE; enabled mechanisms: " +
+				strings.Join(handshake.SupportedMechanisms, ", ")}
 	}
 	return nil
 }
 
-// transportFault explains an error of TLS; nil for any other.
-func (k *Connector) transportFault(address string, err error) error {
-	f := &clierr.Error{Message: "TLS with " + address + ": " + err.Error(), Cause: err}
+// tlsError adds a hint to a TLS error. It returns nil for other errors.
+func (k *Connector) tlsError(address string, err error) error {
+	f := &clierr.Error{Message: "TLS connection to " + address + ": " + err.Error(), Cause: err}
 	var op *net.OpError
 	switch {
 	case errors.Is(err, rawconn.ErrTLSAlert):
-		f.Message, f.Hint = address+" requires TLS", "give --tls, --tls-ca FILE or --command-config FILE"
+		f.Message, f.Hint = address+" requires TLS", "pass --tls, --tls-ca FILE or --command-config FILE"
 	case k.Security.TLS == nil:
 		return nil
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		f.Hint = "--tls-ca FILE names the authority that issued the broker's certificate"
+		f.Hint = "pass the CA that issued the broker's certificate with --tls-ca FILE"
 	case errors.As(err, new(x509.HostnameError)):
-		f.Hint = "connect by a name that the broker's certificate has, or issue one with this name"
+		f.Hint = "use a host name from the broker's certificate, or reissue the certificate with this " +
+			"name"
 	case errors.As(err, new(x509.CertificateInvalidError)):
-		f.Hint = "the broker needs a new certificate, unless this machine's clock is wrong"
+		f.Hint = "check this machine's clock; if it is correct, renew the broker's certificate"
 	case errors.As(err, &op) && op.Op == "remote error":
-		f.Hint = "the broker may require a certificate from an authority that it trusts: " +
-			"--tls-cert FILE; its log says more"
+		f.Hint = "the broker may require a client certificate from a CA that it trusts; pass " +
+			"--tls-cert FILE and check the broker log"
 	case isClosedByPeer(err) || errors.As(err, new(tls.RecordHeaderError)):
-		f.Message = address + " did not answer the TLS handshake"
-		f.Hint = "its listener may have no TLS: leave out the --tls flags, or name another listener"
+		f.Message = address + " did not complete the TLS handshake"
+		f.Hint = "the listener may not use TLS; omit the --tls flags or connect to another listener"
 	default:
 		return nil
 	}

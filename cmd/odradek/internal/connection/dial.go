@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/rawconn"
 )
 
-// Dialer connects to a broker and logs in, for commands that write requests themselves.
+// Dialer is the type of Connector.Dial.
 type Dialer func(ctx context.Context, address string) (*rawconn.Conn, error)
 
 // Dial opens an authenticated connection that is closed when ctx is done. NewClient must have
@@ -29,14 +29,14 @@ func (k *Connector) Dial(ctx context.Context, address string) (*rawconn.Conn, er
 		return conn, nil
 	}
 	transport.SetDeadline(time.Now().Add(k.Timeout))
-	if err := k.logIn(ctx, conn, address); err != nil {
+	if err := k.authenticate(ctx, conn, address); err != nil {
 		conn.Close()
 		return nil, err
 	}
 	return conn, transport.SetDeadline(time.Time{})
 }
 
-// dialTransport connects, with TLS if that was asked for.
+// dialTransport opens a TCP connection and performs the TLS handshake if TLS is enabled.
 func (k *Connector) dialTransport(ctx context.Context, network, address string) (net.Conn, error) {
 	tcp := &net.Dialer{Timeout: k.Timeout}
 	if k.Security.TLS == nil {
@@ -46,7 +46,7 @@ func (k *Connector) dialTransport(ctx context.Context, network, address string) 
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, k.Timeout) // for the handshake, too
+	ctx, cancel := context.WithTimeout(ctx, k.Timeout) // includes the handshake
 	defer cancel()
 	conn, err := tcp.DialContext(ctx, network, address)
 	if err != nil {
@@ -55,43 +55,47 @@ func (k *Connector) dialTransport(ctx context.Context, network, address string) 
 	return encrypt(ctx, conn, k.Security.TLS.Client(host))
 }
 
-// logIn authenticates a new connection. A refusal is a *fault.
-func (k *Connector) logIn(ctx context.Context, conn *rawconn.Conn, address string) error {
-	login := k.Security.SASL
-	offer, err := askMechanisms(conn, login.Name())
+// authenticate performs the SASL exchange. It returns a *clierr.Error if the broker rejects it.
+func (k *Connector) authenticate(ctx context.Context, conn *rawconn.Conn, address string) error {
+	mechanism := k.Security.SASL
+	handshake, err := saslHandshake(conn, mechanism.Name())
 	if err != nil {
 		return err
 	}
-	switch err := kerr.ErrorForCode(offer.ErrorCode); {
+	switch err := kerr.ErrorForCode(handshake.ErrorCode); {
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
-		return &clierr.Error{Message: address + " does not offer " + login.Name(), Cause: err,
-			Hint: "--mechanism chooses among " + strings.Join(offer.SupportedMechanisms, ", ")}
+		return &clierr.Error{Message: address + " does not support the SASL mechanism " +
+			mechanism.Name(), Cause: err,
+			Hint: "set --mechanism to one of " + strings.Join(handshake.SupportedMechanisms, ", ")}
 	case err != nil:
-		return &clierr.Error{Message: address + " takes no login: its listener has no SASL", Cause: err,
-			Hint: "leave out --user, or name another listener with --bootstrap"}
+		return &clierr.Error{Message: address + " is not a SASL listener", Cause: err,
+			Hint: "omit --user, or select another listener with --bootstrap"}
 	}
-	session, message, err := login.Authenticate(ctx, address)
+	session, message, err := mechanism.Authenticate(ctx, address)
 	for done := false; err == nil && !done; {
-		var answer kmsg.SASLAuthenticateResponse
+		var response kmsg.SASLAuthenticateResponse
 		request := &kmsg.SASLAuthenticateRequest{Version: 1, SASLAuthBytes: message}
-		if err := conn.RoundTrip(request, &answer); err != nil {
+		if err := conn.RoundTrip(request, &response); err != nil {
 			return err
 		}
-		if err = kerr.ErrorForCode(answer.ErrorCode); err == nil {
-			done, message, err = session.Challenge(answer.SASLAuthBytes)
-		} else if answer.ErrorMessage != nil {
-			err = errors.New(*answer.ErrorMessage)
+		if err = kerr.ErrorForCode(response.ErrorCode); err == nil {
+			done, message, err = session.Challenge(response.SASLAuthBytes)
+		} else if response.ErrorMessage != nil {
+			err = errors.New(*response.ErrorMessage)
 		}
 	}
 	if err != nil {
-		return &clierr.Error{Message: address + " refused the login: " + clierr.Message(err), Cause: err,
-			Hint: "check the user and the password or token, and that they are for " + login.Name() +
+		return &clierr.Error{Message: address + " rejected the credentials: " + clierr.Message(err),
+			Cause: err,
+			Hint: "check that the user name and the password or token are valid for " + mechanism.Name() +
 				" (--mechanism)"}
 	}
 	return nil
 }
 
-func askMechanisms(conn *rawconn.Conn, wanted string) (offer kmsg.SASLHandshakeResponse, err error) {
-	err = conn.RoundTrip(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: wanted}, &offer)
-	return offer, err
+func saslHandshake(
+	conn *rawconn.Conn, wanted string,
+) (handshake kmsg.SASLHandshakeResponse, err error) {
+	err = conn.RoundTrip(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: wanted}, &handshake)
+	return handshake, err
 }

@@ -15,42 +15,43 @@ import (
 	"odradek/cmd/odradek/internal/console"
 )
 
-// Monitor notices that a broker went away, and that it is back. The client tries for
-// as long as it takes and says nothing, so that a command would just stand still.
+// Monitor reports when a broker becomes unreachable and when it recovers. kgo retries silently and
+// indefinitely, so without it a command would appear to hang.
 type Monitor struct {
 	mutex sync.Mutex
-	// broker is the one that does not answer, and cause why not: nil when all do.
+	// broker is the unreachable broker and cause is its error. cause is nil if there is no outage.
 	broker string
 	cause  error
-	// told is set while the person at the terminal believes that it is away.
-	told bool
-	// refusal is set when a broker has refused the login, which no other try would change. Then
-	// stop ends the command.
-	refusal error
-	Stop    context.CancelFunc
+	// reported is set while the last message announced an outage.
+	reported bool
+	// authError is set when authentication fails. Retrying cannot help, so the monitor then calls
+	// Stop, which cancels the context from NewMonitor.
+	authError error
+	Stop      context.CancelFunc
 }
 
-// NewMonitor returns a context for a command's work, which ends when its login is refused.
+// NewMonitor returns a monitor and a context that is cancelled when authentication fails. The
+// caller must call Stop.
 func NewMonitor(ctx context.Context) (context.Context, *Monitor) {
 	o := &Monitor{}
 	ctx, o.Stop = context.WithCancel(ctx)
 	return ctx, o
 }
 
-// AuthErrorOr is why the command has ended: the refusal of its login, or else err.
+// AuthErrorOr returns err, or the authentication failure that caused it.
 func (o *Monitor) AuthErrorOr(err error) error {
 	o.mutex.Lock()
 	defer o.mutex.Unlock()
-	if err != nil && o.refusal != nil {
-		return o.refusal
+	if err != nil && o.authError != nil {
+		return o.authError
 	}
 	return err
 }
 
 var _ kgo.HookBrokerConnect = (*Monitor)(nil)
 
-// OnBrokerConnect implements kgo.HookBrokerConnect, on any goroutine. The addresses
-// to ask first, whose ids are negative, may be wrong as long as one is right.
+// OnBrokerConnect implements kgo.HookBrokerConnect and is safe for concurrent use. It ignores
+// bootstrap addresses, which have negative IDs, because only one of them has to work.
 func (o *Monitor) OnBrokerConnect(
 	b kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error,
 ) {
@@ -61,7 +62,7 @@ func (o *Monitor) OnBrokerConnect(
 	o.mutex.Lock()
 	defer o.mutex.Unlock()
 	if errors.Is(err, kerr.SaslAuthenticationFailed) {
-		o.refusal = clierr.Wrap("log in at "+address, err)
+		o.authError = clierr.Wrap("authenticate to "+address, err)
 		o.Stop()
 	} else if err != nil {
 		o.broker, o.cause = address, err
@@ -70,24 +71,25 @@ func (o *Monitor) OnBrokerConnect(
 	}
 }
 
-// news is what has changed since it was asked last, or "".
-func (o *Monitor) news() string {
+// statusChange describes the change since the previous call, or returns "".
+func (o *Monitor) statusChange() string {
 	o.mutex.Lock()
 	defer o.mutex.Unlock()
-	if away := o.cause != nil; away == o.told {
+	if down := o.cause != nil; down == o.reported {
 		return ""
 	}
-	o.told = !o.told
-	if o.told {
-		return fmt.Sprintf("no broker answers at %s: %s; trying again", o.broker, clierr.RootCause(o.cause))
+	o.reported = !o.reported
+	if o.reported {
+		return fmt.Sprintf("cannot connect to the broker at %s: %s; retrying",
+			o.broker, clierr.RootCause(o.cause))
 	}
-	return fmt.Sprintf("the broker at %s answers again", o.broker)
+	return fmt.Sprintf("reconnected to the broker at %s", o.broker)
 }
 
-// Report prints the news, if there are any, in place of a progress line.
+// Report clears the progress line and prints a message if an outage has started or ended.
 func (o *Monitor) Report(c *console.Console, line *console.Progress) {
-	if news := o.news(); news != "" {
+	if message := o.statusChange(); message != "" {
 		line.Clear()
-		fmt.Fprintf(c.Err, "odradek: %s\n", news)
+		fmt.Fprintf(c.Err, "odradek: %s\n", message)
 	}
 }

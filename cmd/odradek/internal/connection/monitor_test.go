@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-func TestOutageIsToldOnce(t *testing.T) {
+func TestOutageIsReportedOnce(t *testing.T) {
 	o := &Monitor{}
 	one := kgo.BrokerMetadata{NodeID: 1, Host: "a", Port: 9092}
 	seed := kgo.BrokerMetadata{NodeID: -2147483648, Host: "b", Port: 9092}
@@ -21,14 +21,14 @@ func TestOutageIsToldOnce(t *testing.T) {
 	}{
 		{one, nil, ""},
 		{seed, refused, ""},
-		{one, refused, "no broker answers at a:9092: connection refused; trying again"},
+		{one, refused, "cannot connect to the broker at a:9092: connection refused; retrying"},
 		{one, refused, ""},
 		{kgo.BrokerMetadata{NodeID: 2, Host: "c", Port: 9092}, nil, ""},
-		{one, nil, "the broker at a:9092 answers again"},
+		{one, nil, "reconnected to the broker at a:9092"},
 		{one, nil, ""},
 	} {
 		connect(step.broker, step.err)
-		if got := o.news(); got != step.want {
+		if got := o.statusChange(); got != step.want {
 			t.Errorf("%s, %v: got %q, want %q", step.broker.Host, step.err, got, step.want)
 		}
 	}

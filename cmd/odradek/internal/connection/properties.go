@@ -13,8 +13,8 @@ import (
 	"odradek/diskio/providers"
 )
 
-// clientProperties is what the properties file of a Kafka client says of brokers and security. Its
-// other settings are for the client that it was written for.
+// clientProperties holds the bootstrap and security settings from a Kafka client's properties file.
+// Other settings are ignored.
 type clientProperties struct {
 	given       bool
 	bootstrap   string
@@ -23,14 +23,15 @@ type clientProperties struct {
 	credentials Credentials
 }
 
-// librdkafkaNames are librdkafka's names for settings of the Java client.
+// librdkafkaNames maps librdkafka's property names to those of the Java client.
 var librdkafkaNames = map[string]string{
 	"ssl.ca.location":          config.SSLTruststoreLocation,
 	"ssl.certificate.location": config.SSLKeystoreLocation,
 	"sasl.mechanisms":          "sasl.mechanism",
 }
 
-// readClientProperties reads a file for Java or librdkafka; without a path it says nothing.
+// readClientProperties reads a Java or librdkafka properties file. An empty path yields the zero
+// value.
 func readClientProperties(path string) (clientProperties, error) {
 	if path == "" {
 		return clientProperties{}, nil
@@ -87,22 +88,22 @@ func resolveClientSettings(values map[string]string) error {
 }
 
 func credentialsIn(values map[string]string) (Credentials, error) {
-	who := Credentials{Mechanism: values["sasl.mechanism"], User: values["sasl.username"],
+	creds := Credentials{Mechanism: values["sasl.mechanism"], User: values["sasl.username"],
 		Password: values["sasl.password"]}
 	if text := values["sasl.jaas.config"]; text != "" {
 		modules, err := config.ParseJAAS(text)
 		if err == nil && len(modules) != 1 {
-			err = errors.New("it must have one login module")
+			err = errors.New("expected exactly one login module")
 		}
 		if err != nil {
-			return who, fmt.Errorf("sasl.jaas.config: %w", err)
+			return creds, fmt.Errorf("sasl.jaas.config: %w", err)
 		}
-		who.User, who.Password = modules[0].Option("username"), modules[0].Option("password")
-		who.delegated = strings.EqualFold(modules[0].Option("tokenauth"), "true")
+		creds.User, creds.Password = modules[0].Option("username"), modules[0].Option("password")
+		creds.delegated = strings.EqualFold(modules[0].Option("tokenauth"), "true")
 	}
 	endpoint, err := url.Parse(values["sasl.oauthbearer.token.endpoint.url"])
-	if err == nil && endpoint.Scheme == "file" && who.Mechanism == "OAUTHBEARER" {
-		who.Password, err = textfile.ReadSecret(endpoint.Path)
+	if err == nil && endpoint.Scheme == "file" && creds.Mechanism == "OAUTHBEARER" {
+		creds.Password, err = textfile.ReadSecret(endpoint.Path)
 	}
-	return who, err
+	return creds, err
 }

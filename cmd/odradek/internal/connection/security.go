@@ -25,86 +25,86 @@ const (
 	passwordVariable      = "ODRADEK_PASSWORD"
 )
 
-// ClientVariables are no settings of a broker, although they begin like them.
+// ClientVariables lists the ODRADEK_ environment variables that are not broker configs.
 var ClientVariables = []string{BootstrapVariable, commandConfigVariable, userVariable,
 	passwordVariable}
 
-// securityFlags say how a command encrypts its connections and logs in. Flags win over the
-// properties file, and that over the environment.
+// securityFlags configure TLS and SASL. Flags override the properties file, which overrides the
+// environment.
 type securityFlags struct {
 	tls                           bool
-	authority, certificate, key   string
+	ca, certificate, key          string
 	user, passwordFile, mechanism string
 	propertiesFile                string
 }
 
 func (f *securityFlags) add(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.tls, "tls", false, "connect with TLS; the other --tls flags imply it")
-	flags.StringVar(&f.authority, "tls-ca", "",
-		"trust the authorities in this `FILE`, not the system's")
-	flags.StringVar(&f.certificate, "tls-cert", "", "show the client certificate in this `FILE`")
-	flags.StringVar(&f.key, "tls-key", "", "the certificate's key, if it has a `FILE` of its own")
-	flags.StringVar(&f.user, "user", "", "log in under this `NAME` (default $"+userVariable+")")
+	flags.StringVar(&f.ca, "tls-ca", "",
+		"CA certificate `FILE` to use instead of the system CAs")
+	flags.StringVar(&f.certificate, "tls-cert", "", "client certificate `FILE` for mutual TLS")
+	flags.StringVar(&f.key, "tls-key", "", "private key `FILE`, if not included in --tls-cert")
+	flags.StringVar(&f.user, "user", "", "SASL user `NAME` (default $"+userVariable+")")
 	flags.StringVar(&f.passwordFile, "password-file", "",
-		"log in with the password or token in this `FILE`\n(default $"+passwordVariable+", or a prompt)")
+		"`FILE` that contains the SASL password or token\n(default $"+passwordVariable+", or a prompt)")
 	flags.StringVar(&f.mechanism, "mechanism", "",
-		"the SASL mechanism's `NAME`: SCRAM-SHA-256 (default),\nSCRAM-SHA-512, PLAIN or OAUTHBEARER")
+		"SASL mechanism `NAME`: SCRAM-SHA-256 (default),\nSCRAM-SHA-512, PLAIN or OAUTHBEARER")
 	flags.StringVar(&f.propertiesFile, "command-config", "",
-		"take security settings from a Kafka client's properties\n`FILE` (default $"+
+		"Kafka client properties `FILE` with security settings\n(default $"+
 			commandConfigVariable+")")
 }
 
-// Security is how connections are made. The zero value is plaintext without a login.
+// Security holds the TLS and SASL settings. The zero value is unauthenticated plaintext.
 type Security struct {
 	TLS  *certs.Profile
 	SASL sasl.Mechanism
-	// bootstrap is the brokers that the properties file names.
+	// bootstrap is bootstrap.servers from the properties file.
 	bootstrap string
 }
 
-// Credentials are what a command logs in with. For OAUTHBEARER the password is the token.
+// Credentials are SASL credentials. For OAUTHBEARER, Password is the token.
 type Credentials struct {
 	Mechanism, User, Password string
-	// delegated: user and password are the id and HMAC of a delegation token.
+	// delegated is set if User and Password are the ID and HMAC of a delegation token.
 	delegated bool
 }
 
-// load reads the files that the flags name, and asks for a password if there is none.
+// load reads the files that the flags name, and prompts for a missing password.
 func (f *securityFlags) load(ctx context.Context, c *console.Console) (*Security, error) {
 	file, err := readClientProperties(cmp.Or(f.propertiesFile, c.Getenv(commandConfigVariable)))
 	if err != nil {
 		return nil, err
 	}
 	s := &Security{bootstrap: file.bootstrap}
-	if f.tls || f.authority+f.certificate+f.key != "" || file.protocol.TLS() {
+	if f.tls || f.ca+f.certificate+f.key != "" || file.protocol.TLS() {
 		if s.TLS, err = certs.Load(f.overrideTLS(file.tls)); err != nil {
 			return nil, clierr.Wrap("set up TLS", err)
 		}
 	}
-	who := file.credentials
-	if f.user != "" && f.user != who.User {
-		who = Credentials{Mechanism: who.Mechanism, User: f.user}
+	creds := file.credentials
+	if f.user != "" && f.user != creds.User {
+		creds = Credentials{Mechanism: creds.Mechanism, User: f.user}
 	}
 	if !file.given || file.protocol.SASL() {
-		who.User = cmp.Or(who.User, c.Getenv(userVariable))
+		creds.User = cmp.Or(creds.User, c.Getenv(userVariable))
 	}
-	if who.User+f.mechanism+f.passwordFile == "" && !file.protocol.SASL() {
+	if creds.User+f.mechanism+f.passwordFile == "" && !file.protocol.SASL() {
 		return s, nil
 	}
-	who.Mechanism = strings.ToUpper(cmp.Or(f.mechanism, who.Mechanism, "SCRAM-SHA-256"))
-	if _, err := who.SASL(); err != nil { // before a prompt
+	creds.Mechanism = strings.ToUpper(cmp.Or(f.mechanism, creds.Mechanism, "SCRAM-SHA-256"))
+	if _, err := creds.SASL(); err != nil { // validate before prompting
 		return nil, err
 	}
-	if who.Password, err = f.password(ctx, c, who); err != nil {
+	if creds.Password, err = f.password(ctx, c, creds); err != nil {
 		return nil, err
 	}
-	s.SASL, err = who.SASL()
+	s.SASL, err = creds.SASL()
 	return s, err
 }
 
 func (f *securityFlags) overrideTLS(t config.TLS) config.TLS {
-	if f.authority != "" {
-		t.Truststore, t.InlineTrust = f.authority, ""
+	if f.ca != "" {
+		t.Truststore, t.InlineTrust = f.ca, ""
 	}
 	if f.certificate != "" {
 		t.Keystore, t.InlineChain, t.KeyFile, t.InlineKey = f.certificate, "", "", ""
@@ -115,37 +115,41 @@ func (f *securityFlags) overrideTLS(t config.TLS) config.TLS {
 	return t
 }
 
-func (f *securityFlags) password(ctx context.Context, c *console.Console, who Credentials) (string, error) {
+func (f *securityFlags) password(
+	ctx context.Context, c *console.Console, creds Credentials,
+) (string, error) {
 	if f.passwordFile != "" {
 		return textfile.ReadSecret(f.passwordFile)
 	}
-	if password := cmp.Or(who.Password, c.Getenv(passwordVariable)); password != "" {
+	if password := cmp.Or(creds.Password, c.Getenv(passwordVariable)); password != "" {
 		return password, nil
 	}
-	if !c.ErrTerminal || who.User == "" {
-		return "", clierr.Usagef("the login needs a password or token: set $%s, or give --password-file",
+	if !c.ErrTerminal || creds.User == "" {
+		return "", clierr.Usagef("authentication requires a password or token: set $%s or pass "+
+			"--password-file",
 			passwordVariable)
 	}
-	return console.PromptSecret(ctx, "Password of "+who.User+": ")
+	return console.PromptSecret(ctx, "Password for "+creds.User+": ")
 }
 
-func (who Credentials) SASL() (mechanism sasl.Mechanism, err error) {
-	salted := scram.Auth{User: who.User, Pass: who.Password, IsToken: who.delegated}
-	switch who.Mechanism {
+// SASL returns the client mechanism for the credentials, or a usage error.
+func (creds Credentials) SASL() (mechanism sasl.Mechanism, err error) {
+	salted := scram.Auth{User: creds.User, Pass: creds.Password, IsToken: creds.delegated}
+	switch creds.Mechanism {
 	case "OAUTHBEARER":
-		return oauth.Auth{Token: who.Password}.AsMechanism(), nil
+		return oauth.Auth{Token: creds.Password}.AsMechanism(), nil
 	case "PLAIN":
-		mechanism = saslplain.Auth{User: who.User, Pass: who.Password}.AsMechanism()
+		mechanism = saslplain.Auth{User: creds.User, Pass: creds.Password}.AsMechanism()
 	case "SCRAM-SHA-256":
 		mechanism = salted.AsSha256Mechanism()
 	case "SCRAM-SHA-512":
 		mechanism = salted.AsSha512Mechanism()
 	default:
-		return nil, clierr.Usagef("there is no mechanism %q here: write SCRAM-SHA-256, SCRAM-SHA-512, PLAIN "+
-			"or OAUTHBEARER", who.Mechanism)
+		return nil, clierr.Usagef("unsupported SASL mechanism %q: use SCRAM-SHA-256, SCRAM-SHA-512, "+
+			"PLAIN or OAUTHBEARER", creds.Mechanism)
 	}
-	if who.User == "" {
-		return nil, clierr.Usagef("a login with %s needs --user NAME", who.Mechanism)
+	if creds.User == "" {
+		return nil, clierr.Usagef("%s authentication requires --user NAME", creds.Mechanism)
 	}
 	return mechanism, nil
 }

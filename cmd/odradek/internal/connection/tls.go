@@ -7,48 +7,48 @@ import (
 	"sync/atomic"
 )
 
-// gatheredRecordsBytes is how much ciphertext is worth a system call of its own.
-const gatheredRecordsBytes = 128 << 10
+// coalesceBytes is the amount of buffered ciphertext that triggers a write.
+const coalesceBytes = 128 << 10
 
-// encryptedConn is a TLS connection that writes several records with each system call. By itself
-// crypto/tls makes one for every 16 KiB, which costs a writer more than encrypting does.
+// encryptedConn is a TLS connection that writes several TLS records per system call. crypto/tls
+// makes one call per 16 KiB, which costs more than the encryption.
 type encryptedConn struct {
 	*tls.Conn
-	below *gatheredRecords
+	transport *coalescingConn
 }
 
-// encrypt shakes hands over a connection, and closes it if that fails.
+// encrypt performs the TLS handshake on conn, and closes conn if it fails.
 func encrypt(ctx context.Context, conn net.Conn, config *tls.Config) (net.Conn, error) {
-	below := &gatheredRecords{Conn: conn}
-	encrypted := tls.Client(below, config)
+	transport := &coalescingConn{Conn: conn}
+	encrypted := tls.Client(transport, config)
 	if err := encrypted.HandshakeContext(ctx); err != nil {
 		conn.Close()
 		return nil, err
 	}
-	return encryptedConn{encrypted, below}, nil
+	return encryptedConn{encrypted, transport}, nil
 }
 
 func (c encryptedConn) Write(plaintext []byte) (int, error) {
-	c.below.toCome.Store(int64(len(plaintext)))
+	c.transport.remaining.Store(int64(len(plaintext)))
 	return c.Conn.Write(plaintext)
 }
 
-// gatheredRecords is the connection below crypto/tls, which writes one record at a time.
-type gatheredRecords struct {
+// coalescingConn buffers the records that crypto/tls writes one at a time.
+type coalescingConn struct {
 	net.Conn
-	// toCome is at least how many bytes of records follow without a pause. A record is longer than
-	// its plaintext, so the last one of a Write never waits.
-	toCome  atomic.Int64
-	records []byte
+	// remaining is a lower bound on the bytes still to come from the current Write. A record is longer
+	// than its plaintext, so the last record always triggers a flush.
+	remaining atomic.Int64
+	records   []byte
 }
 
-func (g *gatheredRecords) Write(record []byte) (int, error) {
-	more := g.toCome.Add(-int64(len(record))) > 0
+func (g *coalescingConn) Write(record []byte) (int, error) {
+	more := g.remaining.Add(-int64(len(record))) > 0
 	if !more && len(g.records) == 0 {
 		return g.Conn.Write(record)
 	}
 	g.records = append(g.records, record...)
-	if more && len(g.records) < gatheredRecordsBytes {
+	if more && len(g.records) < coalesceBytes {
 		return len(record), nil
 	}
 	_, err := g.Conn.Write(g.records)

@@ -8,23 +8,24 @@ import (
 	"golang.org/x/term"
 )
 
-// Console is where a command reads and writes. Tests give it buffers.
+// Console holds the standard streams and the environment of a command. Tests substitute buffers.
 type Console struct {
 	// Args is the command line, without the program's name.
 	Args []string
 	In   io.Reader
 	Out  io.Writer
 	Err  io.Writer
-	// InTerminal, OutTerminal and ErrTerminal say whether a person is looking: tables and
-	// progress are for people, tab-separated lines for programs.
+	// InTerminal, OutTerminal and ErrTerminal report whether each stream is a terminal. Terminals get
+	// aligned tables and progress lines; pipes get tab-separated values.
 	InTerminal  bool
 	OutTerminal bool
 	ErrTerminal bool
-	// Getenv reads the environment; now the wall clock.
+	// Getenv reads an environment variable. Now returns the wall-clock time.
 	Getenv func(string) string
 	Now    func() time.Time
 }
 
+// New returns the console of the process.
 func New() *Console {
 	return &Console{
 		In:          os.Stdin,
@@ -38,5 +39,5 @@ func New() *Console {
 	}
 }
 
-// BufferBytes is large enough that writing is rare beside reading.
+// BufferBytes is the stdout buffer size for commands that print many records.
 const BufferBytes = 256 << 10

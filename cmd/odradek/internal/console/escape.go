@@ -9,14 +9,13 @@ import (
 	"unicode/utf8"
 )
 
-// Escape writes names and messages, which anybody may have made up, so that a terminal shows
-// them and does not obey them: a character that it would obey, or that changes how others are
-// read, becomes \n, \x1b or \u202e, and a byte that is not UTF-8 becomes \xe9.
-func Escape(text string) string { return escaped(text, "") }
+// Escape makes untrusted text safe to print on a terminal. Control and bidirectional characters
+// become escapes such as \n, \x1b or \u202e, and an invalid UTF-8 byte becomes, for example, \xe9.
+func Escape(text string) string { return escapeExcept(text, "") }
 
-// escaped is visible, but for the characters that are kept as they are.
-func escaped(text, kept string) string {
-	plain := func(r rune) bool { return !obeyed(r) || strings.ContainsRune(kept, r) }
+// escapeExcept is like Escape but leaves the characters in kept unchanged.
+func escapeExcept(text, kept string) string {
+	plain := func(r rune) bool { return !isControl(r) || strings.ContainsRune(kept, r) }
 	if utf8.ValidString(text) && strings.IndexFunc(text, func(r rune) bool { return !plain(r) }) < 0 {
 		return text
 	}
@@ -33,21 +32,21 @@ func escaped(text, kept string) string {
 	return out.String()
 }
 
-// obeyed reports whether a terminal does something at a character instead of showing it:
-// control characters, and those that change the direction of others or end a line.
-func obeyed(r rune) bool {
+// isControl reports whether a terminal interprets r instead of displaying it: control characters,
+// bidirectional controls, line separators and the byte order mark.
+func isControl(r rune) bool {
 	return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) ||
 		r == '\u2028' || r == '\u2029' || r == '\ufeff'
 }
 
-// visibleJSON is JSON whose strings have no such character; it means the same.
-func visibleJSON(encoded string) string {
-	if strings.IndexFunc(encoded, obeyed) < 0 {
+// escapeJSON replaces control characters in encoded JSON with equivalent \u escapes.
+func escapeJSON(encoded string) string {
+	if strings.IndexFunc(encoded, isControl) < 0 {
 		return encoded
 	}
 	var out strings.Builder
 	for _, r := range encoded {
-		if obeyed(r) {
+		if isControl(r) {
 			fmt.Fprintf(&out, `\u%04x`, r)
 		} else {
 			out.WriteRune(r)
@@ -56,17 +55,16 @@ func visibleJSON(encoded string) string {
 	return out.String()
 }
 
-// messages is where sentences for people go. Each is written at once, and may have several
-// lines.
-type messages struct{ out io.Writer }
+// escapeWriter escapes each write separately, so a write must not split a character.
+type escapeWriter struct{ out io.Writer }
 
 // Write implements io.Writer.
-func (m messages) Write(p []byte) (int, error) {
-	if _, err := io.WriteString(m.out, escaped(string(p), "\n\t")); err != nil {
+func (m escapeWriter) Write(p []byte) (int, error) {
+	if _, err := io.WriteString(m.out, escapeExcept(string(p), "\n\t")); err != nil {
 		return 0, err
 	}
 	return len(p), nil
 }
 
 // EscapeWriter returns a writer that applies Escape to each write but keeps newlines and tabs.
-func EscapeWriter(out io.Writer) io.Writer { return messages{out} }
+func EscapeWriter(out io.Writer) io.Writer { return escapeWriter{out} }

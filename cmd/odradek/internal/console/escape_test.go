@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestVisible(t *testing.T) {
+func TestEscape(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"orders", "orders"},
 		{"caf\u00e9 \U0001F600 \uFFFD \\", "caf\u00e9 \U0001F600 \uFFFD \\"},
@@ -23,8 +23,8 @@ func TestVisible(t *testing.T) {
 	}
 }
 
-// A name is shown at a terminal, found again by a program, and the same in JSON.
-func TestTableOfNamesThatATerminalWouldObey(t *testing.T) {
+// Control characters are escaped on a terminal and in JSON, and pass through a pipe unchanged.
+func TestTableWithControlCharacters(t *testing.T) {
 	const name = "\x1b[31m\u009bred\u202e"
 	for _, c := range []struct {
 		terminal bool
@@ -43,7 +43,7 @@ func TestTableOfNamesThatATerminalWouldObey(t *testing.T) {
 		var read struct{ Group string }
 		err := (&Console{Out: &out, OutTerminal: c.terminal}).Print(rows, true)
 		if err != nil || json.Unmarshal(out.Bytes(), &read) != nil || read.Group != name ||
-			strings.ContainsFunc(strings.TrimSuffix(out.String(), "\n"), obeyed) {
+			strings.ContainsFunc(strings.TrimSuffix(out.String(), "\n"), isControl) {
 			t.Errorf("%q, %v", out.String(), err)
 		}
 	}

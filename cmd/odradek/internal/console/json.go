@@ -7,12 +7,15 @@ import (
 	"unicode/utf8"
 )
 
+// JSONHeader is a record header in JSON output.
 type JSONHeader struct {
 	Name        string  `json:"name"`
 	Value       *string `json:"value"`
 	ValueBase64 string  `json:"valueBase64,omitempty"`
 }
 
+// TextOrBase64 returns field as text if it is valid UTF-8, and in base64 otherwise. Both results
+// are zero for a nil field.
 func TextOrBase64(field []byte) (text *string, encoded string) {
 	switch {
 	case field == nil:
@@ -24,16 +27,16 @@ func TextOrBase64(field []byte) (text *string, encoded string) {
 	return nil, base64.StdEncoding.EncodeToString(field)
 }
 
-// EncodeJSON is json.Marshal without the escapes that are for HTML.
+// EncodeJSON is like json.Marshal, but escapes all control characters and does not escape HTML.
 func EncodeJSON(value any) (string, error) {
 	var out strings.Builder
 	encoder := json.NewEncoder(&out)
 	encoder.SetEscapeHTML(false)
 	err := encoder.Encode(value)
-	return visibleJSON(strings.TrimSuffix(out.String(), "\n")), err
+	return escapeJSON(strings.TrimSuffix(out.String(), "\n")), err
 }
 
-// JSONName makes a JSON name of a title: "min version" is minVersion.
+// JSONName converts a column name to a JSON field name: "min version" becomes "minVersion".
 func JSONName(title string) string {
 	words := strings.Fields(title)
 	for i, word := range words {

@@ -8,31 +8,31 @@ import (
 	"unicode/utf8"
 )
 
-// ProgressInterval is how often a progress line is drawn again: often enough to
-// look alive, seldom enough to cost nothing.
+// ProgressInterval is the minimum time between redraws of a progress line.
 const ProgressInterval = 200 * time.Millisecond
 
-// Progress draws one line over and over at a terminal, and nothing in a pipe.
-// It is not safe for concurrent use.
+// Progress redraws a status line on stderr if that is a terminal. It is not safe for concurrent
+// use.
 type Progress struct {
-	out   io.Writer // nil when nobody looks
+	out   io.Writer // nil if disabled
 	now   func() time.Time
 	last  time.Time
 	width int // of the line on the screen
 }
 
+// NewProgress returns a progress line, which is disabled unless stderr is a terminal.
 func NewProgress(c *Console) *Progress {
 	p := &Progress{now: c.Now}
 	if c.ErrTerminal {
 		p.out = c.Err
-		if m, ok := c.Err.(messages); ok {
-			p.out = m.out // whose cursor it moves
+		if m, ok := c.Err.(escapeWriter); ok {
+			p.out = m.out // carriage returns must not be escaped
 		}
 	}
 	return p
 }
 
-// Show draws the line that text returns, if it is time to.
+// Show draws the line that text returns, at most once per ProgressInterval.
 func (p *Progress) Show(text func() string) {
 	if p.out == nil {
 		return
@@ -48,7 +48,7 @@ func (p *Progress) Show(text func() string) {
 	p.width = width
 }
 
-// Clear takes the line away, before something else is printed.
+// Clear erases the line. Call it before printing anything else.
 func (p *Progress) Clear() {
 	if p.out != nil && p.width > 0 {
 		fmt.Fprintf(p.out, "\r%s\r", strings.Repeat(" ", p.width))

@@ -12,22 +12,21 @@ import (
 	"odradek/internal/units"
 )
 
-// Table is rows under titles. It prints itself in three ways: aligned columns
-// with titles for a person, tab-separated raw values without titles for a pipe,
-// one JSON object a row for a program.
+// Table is tabular output. It is printed as aligned columns with a header on a terminal, as
+// tab-separated raw values without a header in a pipe, or as one JSON object per row.
 type Table struct {
-	// Columns are the titles; in JSON they name the values: "min version" is
-	// "minVersion".
+	// Columns are the column names. JSONName derives the JSON field names from them.
 	Columns []string
 	Rows    [][]any
-	// Empty is what a person sees when there are no rows.
+	// Empty is printed on a terminal if there are no rows.
 	Empty string
 }
 
+// Add appends a row. A nil value is an empty cell.
 func (t *Table) Add(values ...any) { t.Rows = append(t.Rows, values) }
 
-// DropEmptyColumns leaves out the columns that have no value in any row, which only
-// widen what a person reads. Programs count on every column.
+// DropEmptyColumns removes the columns that are empty in every row. Use it only for terminals,
+// because scripts rely on fixed columns.
 func (t *Table) DropEmptyColumns() {
 	var empty []string
 	for i, column := range t.Columns {
@@ -41,7 +40,7 @@ func (t *Table) DropEmptyColumns() {
 	}
 }
 
-// Drop leaves out columns.
+// Drop removes the named columns.
 func (t *Table) Drop(columns ...string) {
 	for _, column := range columns {
 		i := slices.Index(t.Columns, column)
@@ -55,12 +54,12 @@ func (t *Table) Drop(columns ...string) {
 	}
 }
 
-// JSONFlag gives a command --json.
+// JSONFlag adds --json to a command.
 func JSONFlag(command *cobra.Command) *bool {
 	return command.Flags().Bool("json", false, "print one JSON object per line")
 }
 
-// Print writes the table to the console's output.
+// Print writes a table to stdout.
 func (c *Console) Print(t *Table, asJSON bool) error {
 	var out strings.Builder
 	var err error
@@ -102,8 +101,9 @@ func (t *Table) writeAligned(out io.Writer) {
 		}
 		cells = append(cells, line)
 	}
+	width := widths(cells)
 	for _, line := range cells {
-		fmt.Fprintln(out, alignLine(line, widths(cells), right))
+		fmt.Fprintln(out, alignLine(line, width, right))
 	}
 }
 
@@ -186,8 +186,8 @@ func FormatTerminal(value any) string {
 	return "-"
 }
 
-// fieldEscapes keep a value within its field of its line. All else is for the program that
-// reads it: a name with a control character is found again under it.
+// fieldEscapes escapes only the separators, so that a script can pass a name with other control
+// characters back to a command.
 var fieldEscapes = strings.NewReplacer("\t", `\t`, "\n", `\n`, "\r", `\r`)
 
 // FormatPipe formats a value for a pipe.
@@ -203,7 +203,7 @@ func FormatPipe(value any) string {
 	return fieldEscapes.Replace(plain(value))
 }
 
-// plain formats what is the same for both: lists with commas.
+// plain is the formatting that terminals and pipes share. Lists are comma-separated.
 func plain(value any) string {
 	if list, ok := value.([]string); ok {
 		return strings.Join(list, ",")
@@ -218,7 +218,7 @@ func plain(value any) string {
 	return fmt.Sprint(value)
 }
 
-// NonNegative hides Kafka's -1.
+// NonNegative returns n as a table cell, or an empty cell for Kafka's "unknown" value, -1.
 func NonNegative(n int64) any {
 	if n < 0 {
 		return nil

@@ -19,13 +19,13 @@ import (
 	"odradek/internal/units"
 )
 
-func groupsDeleteCommand(k *connection.Connector) *cobra.Command {
+func deleteCommand(k *connection.Connector) *cobra.Command {
 	var ifExists bool
 	command := &cobra.Command{
 		Use:   "delete GROUP... [flags]",
-		Short: "Delete groups and the offsets they committed",
-		Long: `Delete groups and the offsets they committed. A group that has members is not deleted: stop
-them first.`,
+		Short: "Delete groups and their committed offsets",
+		Long: "Delete groups and their committed offsets. A group must be empty, so stop its members " +
+			"first.",
 		Example: cmdline.Examples(
 			"odradek groups delete payments",
 			"odradek groups delete payments invoices --if-exists",
@@ -33,25 +33,28 @@ them first.`,
 		Args: cmdline.Args(1, -1, "the groups to delete"),
 	}
 	command.Flags().BoolVar(&ifExists, "if-exists", false,
-		"don't fail for a group that does not exist")
+		"ignore groups that do not exist")
 	command.RunE = func(command *cobra.Command, names []string) error {
-		return k.WithClients(command, func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
-			gone, err := adm.DeleteGroups(ctx, names...)
-			if err != nil && len(gone) == 0 {
+		return k.WithClients(command, func(
+			ctx context.Context, client *kgo.Client, adm *kadm.Client,
+		) error {
+			results, err := adm.DeleteGroups(ctx, names...)
+			if err != nil && len(results) == 0 {
 				return clierr.Wrap("delete groups", err)
 			}
 			var failed error
 			for _, name := range names {
-				answer, answered := gone[name]
+				response, present := results[name]
 				switch {
-				case !answered:
-					failed = errors.Join(failed, clierr.Wrap("delete group "+name, cmp.Or(err, clierr.ErrMissingResult)))
-				case answer.Err == nil:
+				case !present:
+					failed = errors.Join(failed,
+						clierr.Wrap("delete group "+name, cmp.Or(err, clierr.ErrMissingResult)))
+				case response.Err == nil:
 					fmt.Fprintf(k.Console.Err, "deleted %s\n", name)
-				case ifExists && errors.Is(answer.Err, kerr.GroupIDNotFound):
+				case ifExists && errors.Is(response.Err, kerr.GroupIDNotFound):
 				default:
-					failed = errors.Join(failed, groupFault(ctx, client, "delete group "+name, name,
-						answer.Err, answer.ErrMessage))
+					failed = errors.Join(failed, groupError(ctx, client, "delete group "+name, name,
+						response.Err, response.ErrMessage))
 				}
 			}
 			return failed
@@ -60,13 +63,13 @@ them first.`,
 	return command
 }
 
-func groupsDeleteOffsetsCommand(k *connection.Connector) *cobra.Command {
+func deleteOffsetsCommand(k *connection.Connector) *cobra.Command {
 	var topics []string
 	command := &cobra.Command{
 		Use:   "delete-offsets GROUP --topic TOPIC... [flags]",
-		Short: "Forget the offsets that a group committed of some topics",
-		Long: `Forget the offsets that a group committed of some topics, so that they count as lag no
-more. A topic that a member of the group reads now is refused.`,
+		Short: "Delete a group's committed offsets for selected topics",
+		Long: `Delete a group's committed offsets for selected topics, so that they no longer count as
+lag. This fails for a topic that a member of the group subscribes to.`,
 		Example: cmdline.Examples(
 			"odradek groups delete-offsets payments --topic orders",
 			"odradek groups delete-offsets payments --topic orders:0,2-4 --topic refunds",
@@ -74,19 +77,19 @@ more. A topic that a member of the group reads now is refused.`,
 		Args: cmdline.Args(1, 1, "the group"),
 	}
 	command.Flags().StringArrayVarP(&topics, "topic", "t", nil,
-		"a `TOPIC`, or some of its partitions as orders:0,2-4;\nmay be repeated")
+		"select a `TOPIC` or some partitions, as in orders:0,2-4;\nmay be repeated")
 	command.RunE = func(command *cobra.Command, args []string) error {
 		if len(topics) == 0 {
-			return clierr.Usagef("say of which topics: --topic TOPIC, or --topic TOPIC:0,2")
+			return clierr.Usagef("specify --topic TOPIC or --topic TOPIC:0,2")
 		}
 		selections, err := selection.ParseTopicFlags(topics)
 		if err != nil {
 			return err
 		}
-		forget := func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
+		remove := func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
 			return deleteOffsets(ctx, k, client, adm, args[0], selections)
 		}
-		return k.WithClients(command, forget)
+		return k.WithClients(command, remove)
 	}
 	return command
 }
@@ -95,7 +98,7 @@ func deleteOffsets(
 	ctx context.Context, k *connection.Connector, client *kgo.Client, adm *kadm.Client, group string,
 	selections []admin.TopicPartitions,
 ) error {
-	committed, err := mustDescribe(ctx, client, adm, group)
+	committed, err := describeExisting(ctx, client, adm, group)
 	if err != nil {
 		return err
 	}
@@ -103,26 +106,26 @@ func deleteOffsets(
 	for _, s := range selections {
 		found := false
 		for _, p := range committed.Partitions {
-			if p.Committed >= 0 && s.Holds(p.Topic, p.Partition) {
+			if p.Committed >= 0 && s.Contains(p.Topic, p.Partition) {
 				set.Add(p.Topic, p.Partition)
 				found = true
 			}
 		}
 		if !found {
-			return &clierr.Error{Message: fmt.Sprintf("group %s has committed no offset of %s", group, s),
-				Hint: "`odradek groups describe " + group + "` shows what it has"}
+			return &clierr.Error{Message: fmt.Sprintf("group %s has no committed offsets for %s", group, s),
+				Hint: "`odradek groups describe " + group + "` shows its offsets"}
 		}
 	}
-	answers, err := adm.DeleteOffsets(ctx, group, set)
+	responses, err := adm.DeleteOffsets(ctx, group, set)
 	if err != nil {
-		return groupFault(ctx, client, "delete offsets of group "+group, group, err, "")
+		return groupError(ctx, client, "delete offsets of group "+group, group, err, "")
 	}
 	deleted := map[string]int64{}
 	var failed error
 	for _, t := range admin.AssignmentOf(set) {
 		for _, partition := range t.Partitions {
-			err, answered := answers.Lookup(t.Topic, partition)
-			if err == nil && answered {
+			err, present := responses.Lookup(t.Topic, partition)
+			if err == nil && present {
 				deleted[t.Topic]++
 				continue
 			}

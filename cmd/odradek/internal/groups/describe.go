@@ -18,7 +18,7 @@ import (
 	"odradek/internal/units"
 )
 
-type groupsDescribe struct {
+type describeOptions struct {
 	*connection.Connector
 	all     bool
 	offsets bool
@@ -27,50 +27,58 @@ type groupsDescribe struct {
 	asJSON  *bool
 }
 
-func groupsDescribeCommand(k *connection.Connector) *cobra.Command {
-	o := &groupsDescribe{Connector: k}
+func describeCommand(k *connection.Connector) *cobra.Command {
+	o := &describeOptions{Connector: k}
 	command := &cobra.Command{
 		Use:   "describe GROUP... [flags]",
 		Short: "Show a group's lag, members, assignments and state",
-		Long: `Show a group's state, its members and what they read, and of each partition the committed
-offset, the end and the lag between them. --offsets, --members and --state show one of these.
+		Long: `Show a group's state, its members and their assignments, and the committed offset, end
+offset and lag of each partition. --offsets, --members and --state each select one section.
 
-A consumer group (KIP-848) has epochs: the group's goes up with each change of members or topics,
-the assignment's follows when the partitions are divided anew, a member's when it has taken its
-part over. Until then its target differs from what it reads.
+Groups that use the consumer protocol (KIP-848) have epochs. The group epoch increases when members
+or subscriptions change. The assignment epoch follows when a new target assignment is computed, and
+a member epoch follows when that member has reconciled. Until then, the member's target differs
+from its current assignment.
 
-In a pipe: tab-separated group, topic, partition, committed, end, lag, member, client, host; with
---members group, member, instance, client, host, protocol, epoch, partitions, assigned, target,
-subscribed; with --state group, type, state, assignor, coordinator, host, port, members, epoch,
-assignment epoch, lag. --json alone prints one object per group with all of it.`,
+Piped output is tab-separated:
+  default    group, topic, partition, committed, end, lag, member, client, host
+  --members  group, member, instance, client, host, protocol, epoch, partitions, assigned, target,
+             subscribed
+  --state    group, type, state, assignor, coordinator, host, port, members, epoch,
+             assignment epoch, lag
+Without a section flag, --json prints one object per group that contains all sections.`,
 		Example: cmdline.Examples(
 			"odradek groups describe payments",
 			"odradek groups describe payments invoices --members",
 			"odradek groups describe --all --state",
-			"odradek groups describe payments | awk -F '\\t' '$6 > 1000'    # partitions far behind",
+			"odradek groups describe payments | awk -F '\\t' '$6 > 1000'    # lag above 1000",
 			"odradek groups describe payments --json",
 		),
 		RunE: o.run,
 	}
 	flags := command.Flags()
-	flags.BoolVarP(&o.all, "all", "a", false, "all groups of consumers")
-	flags.BoolVar(&o.offsets, "offsets", false, "only offsets and lag")
-	flags.BoolVar(&o.members, "members", false, "only members and assignments")
-	flags.BoolVar(&o.state, "state", false, "only a line about each group")
+	flags.BoolVarP(&o.all, "all", "a", false, "describe all consumer groups")
+	flags.BoolVar(&o.offsets, "offsets", false, "show only offsets and lag")
+	flags.BoolVar(&o.members, "members", false, "show only members and assignments")
+	flags.BoolVar(&o.state, "state", false, "show only one summary line per group")
 	o.asJSON = console.JSONFlag(command)
 	return command
 }
 
-func (o *groupsDescribe) run(command *cobra.Command, names []string) error {
+func (o *describeOptions) run(command *cobra.Command, names []string) error {
 	if o.all == (len(names) > 0) {
-		return clierr.Usagef("name the groups to describe, or say --all: %s", command.UseLine())
+		return clierr.Usagef("specify either the groups to describe or --all\nusage: %s",
+			command.UseLine())
 	}
 	if o.offsets && o.members || o.offsets && o.state || o.members && o.state {
-		return clierr.Usagef("--offsets, --members and --state exclude each other")
+		return clierr.Usagef("--offsets, --members and --state are mutually exclusive")
 	}
-	return o.WithClients(command, func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
+	return o.WithClients(command, func(
+		ctx context.Context, client *kgo.Client, adm *kadm.Client,
+	) error {
 		if o.all {
-			listed, err := admin.ListGroups(ctx, client, admin.GroupFilter{Types: []string{"Classic", "Consumer"}})
+			listed, err := admin.ListGroups(ctx, client,
+				admin.GroupFilter{Types: []string{"Classic", "Consumer"}})
 			if err != nil {
 				return clierr.Wrap("list groups", err)
 			}
@@ -87,7 +95,7 @@ func (o *groupsDescribe) run(command *cobra.Command, names []string) error {
 		for _, name := range names {
 			if err := described[name].Err; err != nil {
 				failed = errors.Join(failed,
-					groupFault(ctx, client, "ask for group "+name, name, err, ""))
+					groupError(ctx, client, "describe group "+name, name, err, ""))
 				continue
 			}
 			groups = append(groups, described[name])
@@ -99,13 +107,13 @@ func (o *groupsDescribe) run(command *cobra.Command, names []string) error {
 	})
 }
 
-func (o *groupsDescribe) print(groups []*admin.Group) error {
-	forPeople := o.Console.OutTerminal && !*o.asJSON
-	empty := "no groups; `odradek groups list` shows those there are"
+func (o *describeOptions) print(groups []*admin.Group) error {
+	terminal := o.Console.OutTerminal && !*o.asJSON
+	empty := "no consumer groups; `odradek groups list` shows groups of all types"
 	switch {
 	case o.state:
 		return o.Console.Print(groupStateRows(groups, empty), *o.asJSON)
-	case o.offsets || o.members || !forPeople && !*o.asJSON:
+	case o.offsets || o.members || !terminal && !*o.asJSON:
 		return o.printRows(groups)
 	case *o.asJSON:
 		return o.Console.Print(groupObjects(groups), true)
@@ -118,10 +126,10 @@ func (o *groupsDescribe) print(groups []*admin.Group) error {
 		}
 		fmt.Fprintf(o.Console.Out, "%s\n", groupHeading(g))
 		members, partitions := memberRows(g), partitionRows(g)
-		partitions.Drop("client", "host") // which stand with the members
+		partitions.Drop("client", "host") // already in the member table
 		for _, rows := range []*console.Table{members, partitions} {
 			rows.Drop("group")
-			hideReached(rows)
+			hideReconciled(rows)
 			rows.DropEmptyColumns()
 			if len(rows.Rows) == 0 {
 				continue
@@ -135,9 +143,9 @@ func (o *groupsDescribe) print(groups []*admin.Group) error {
 	return nil
 }
 
-// printRows prints the rows of one section, of all groups.
-func (o *groupsDescribe) printRows(groups []*admin.Group) error {
-	section, empty := partitionRows, "no committed offsets, and no member that reads"
+// printRows prints one section for all groups as a single table.
+func (o *describeOptions) printRows(groups []*admin.Group) error {
+	section, empty := partitionRows, "no committed offsets or assigned partitions"
 	if o.members {
 		section, empty = memberRows, "no members"
 	}
@@ -147,13 +155,13 @@ func (o *groupsDescribe) printRows(groups []*admin.Group) error {
 		all.Rows = append(all.Rows, section(g).Rows...)
 	}
 	if o.Console.OutTerminal && !*o.asJSON {
-		hideReached(all)
+		hideReconciled(all)
 		all.DropEmptyColumns()
 	}
 	return o.Console.Print(all, *o.asJSON)
 }
 
-// head is what a person reads above the tables of a group.
+// groupHeading returns the summary that precedes a group's tables on a terminal.
 func groupHeading(g *admin.Group) string {
 	kind := "classic group"
 	if g.Type == "Consumer" {
@@ -179,11 +187,13 @@ func groupHeading(g *admin.Group) string {
 }
 
 func groupStateRows(groups []*admin.Group, empty string) *console.Table {
-	rows := &console.Table{Columns: []string{"group", "type", "state", "assignor", "coordinator", "host",
+	rows := &console.Table{Columns: []string{"group", "type", "state", "assignor", "coordinator",
+		"host",
 		"port", "members", "epoch", "assignment epoch", "lag"}, Empty: empty}
 	for _, g := range groups {
 		rows.Add(g.Name, g.Type, g.State, orNil(g.Assignor), g.Coordinator.NodeID, g.Coordinator.Host,
-			g.Coordinator.Port, len(g.Members), console.NonNegative(int64(g.Epoch)), console.NonNegative(int64(g.AssignmentEpoch)),
+			g.Coordinator.Port, len(g.Members), console.NonNegative(int64(g.Epoch)),
+			console.NonNegative(int64(g.AssignmentEpoch)),
 			console.NonNegative(g.Lag()))
 	}
 	return rows
@@ -197,7 +207,8 @@ func orNil(text string) any {
 }
 
 func memberRows(g *admin.Group) *console.Table {
-	rows := &console.Table{Columns: []string{"group", "member", "instance", "client", "host", "protocol",
+	rows := &console.Table{Columns: []string{"group", "member", "instance", "client", "host",
+		"protocol",
 		"epoch", "partitions", "assigned", "target", "subscribed"}}
 	for _, m := range g.Members {
 		var target any
@@ -210,8 +221,9 @@ func memberRows(g *admin.Group) *console.Table {
 	return rows
 }
 
-// hideReached leaves out the targets that are reached: a person looks for the others.
-func hideReached(t *console.Table) {
+// hideReconciled blanks each target that equals the current assignment, so that pending changes
+// stand out.
+func hideReconciled(t *console.Table) {
 	assigned, target := slices.Index(t.Columns, "assigned"), slices.Index(t.Columns, "target")
 	if target < 0 {
 		return
@@ -263,9 +275,10 @@ type jsonGroupOffset struct {
 	Member      any    `json:"member"`
 }
 
-// groupObjects are the groups with all that is known, an object each.
+// groupObjects returns one row per group with all sections, for --json.
 func groupObjects(groups []*admin.Group) *console.Table {
-	rows := &console.Table{Columns: []string{"group", "type", "state", "protocol", "assignor", "coordinator",
+	rows := &console.Table{Columns: []string{"group", "type", "state", "protocol", "assignor",
+		"coordinator",
 		"host", "port", "epoch", "assignment epoch", "lag", "members", "offsets"}}
 	for _, g := range groups {
 		members, offsets := []jsonMember{}, []jsonGroupOffset{}

@@ -23,9 +23,8 @@ func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "groups",
 		Short: "Show consumer groups and their lag, reset offsets, delete groups",
-		Long: `Show consumer groups and their lag, reset the offsets they committed, delete groups.
-
-A group is made by its first member: ` + "`odradek consume TOPIC --group GROUP`" + ` joins one.`,
+		Long: "Show consumer groups and their lag, reset committed offsets, and delete groups.\n\nA " +
+			"group is created when its first member joins, as with `odradek consume TOPIC --group GROUP`.",
 		Example: cmdline.Examples(
 			"odradek groups list",
 			"odradek groups describe payments                     # lag, members, assignments",
@@ -35,22 +34,22 @@ A group is made by its first member: ` + "`odradek consume TOPIC --group GROUP`"
 	}
 	k := connection.Register(c, command)
 	return cmdline.Group(command,
-		groupsListCommand(k),
-		groupsDescribeCommand(k),
-		groupsResetOffsetsCommand(k),
-		groupsDeleteCommand(k),
-		groupsDeleteOffsetsCommand(k),
+		listCommand(k),
+		describeCommand(k),
+		resetOffsetsCommand(k),
+		deleteCommand(k),
+		deleteOffsetsCommand(k),
 	)
 }
 
-// errUnknownGroup is what unknownGroup's errors wrap.
-var errUnknownGroup = errors.New("there is no such group")
+// errUnknownGroup is the cause of the errors that unknownGroup returns.
+var errUnknownGroup = errors.New("group does not exist")
 
-// unknownGroup is the error for a group that does not exist, with the name of one
-// that does if it looks like a slip.
+// unknownGroup explains a GROUP_ID_NOT_FOUND error, and suggests a similar group name if there is
+// one.
 func unknownGroup(ctx context.Context, client *kgo.Client, name string) error {
 	f := &clierr.Error{
-		Message: fmt.Sprintf("there is no group %q", name),
+		Message: fmt.Sprintf("group %q does not exist", name),
 		Hint:    "`odradek groups list` shows the groups",
 		Cause:   errUnknownGroup,
 	}
@@ -61,15 +60,15 @@ func unknownGroup(ctx context.Context, client *kgo.Client, name string) error {
 	var known []string
 	for _, g := range listed {
 		if g.Name == name && g.Type == "Consumer" {
-			f.Message = fmt.Sprintf("%s speaks the consumer protocol, which the broker does not serve",
+			f.Message = fmt.Sprintf("group %s uses the consumer protocol, which is disabled on the broker",
 				name)
-			f.Hint = "group.coordinator.rebalance.protocols must name it; Apache Kafka also needs " +
+			f.Hint = "add consumer to group.coordinator.rebalance.protocols; Apache Kafka also requires " +
 				"group.version=1, which `kafka-features.sh upgrade` sets"
 			return f
 		}
 		if g.Name == name {
-			f.Message = fmt.Sprintf("%s is a %s group, and no group of consumers", name, g.Type)
-			f.Hint = "these commands show groups of the classic and the consumer protocol"
+			f.Message = fmt.Sprintf("%s is a %s group, not a consumer group", name, g.Type)
+			f.Hint = "this command supports only the classic and consumer protocols"
 			return f
 		}
 		known = append(known, g.Name)
@@ -80,17 +79,17 @@ func unknownGroup(ctx context.Context, client *kgo.Client, name string) error {
 	return f
 }
 
-// groupFault is the error for a request about a group that was refused.
-func groupFault(
-	ctx context.Context, client *kgo.Client, about, name string, err error, message string,
+// groupError returns the error for a rejected group request.
+func groupError(
+	ctx context.Context, client *kgo.Client, op, name string, err error, message string,
 ) error {
 	if errors.Is(err, kerr.GroupIDNotFound) {
 		return unknownGroup(ctx, client, name)
 	}
-	return clierr.WrapResponse(about, err, message)
+	return clierr.WrapResponse(op, err, message)
 }
 
-// selectionFlags let a person say which partitions of a group are meant.
+// selectionFlags select partitions of a group.
 type selectionFlags struct {
 	topics []string
 	all    bool
@@ -99,25 +98,25 @@ type selectionFlags struct {
 func (s *selectionFlags) register(command *cobra.Command, all string) {
 	flags := command.Flags()
 	flags.StringArrayVarP(&s.topics, "topic", "t", nil,
-		"a `TOPIC`, or some of its partitions as orders:0,2-4;\nmay be repeated")
+		"select a `TOPIC` or some partitions, as in orders:0,2-4;\nmay be repeated")
 	flags.BoolVar(&s.all, "all-topics", false, all)
 }
 
-// parse is what was meant; nil stands for all topics of the group.
+// parse returns the selection, or nil for --all-topics.
 func (s *selectionFlags) parse() ([]admin.TopicPartitions, error) {
 	switch {
 	case s.all && len(s.topics) > 0:
-		return nil, clierr.Usagef("--topic and --all-topics exclude each other")
+		return nil, clierr.Usagef("--topic and --all-topics are mutually exclusive")
 	case s.all:
 		return nil, nil
 	case len(s.topics) == 0:
-		return nil, clierr.Usagef("say of which topics: --topic TOPIC, --topic TOPIC:0,2 or --all-topics")
+		return nil, clierr.Usagef("specify --topic TOPIC, --topic TOPIC:0,2 or --all-topics")
 	}
 	return selection.ParseTopicFlags(s.topics)
 }
 
-// mustDescribe is admin.DescribeGroups for one group that must exist.
-func mustDescribe(
+// describeExisting describes one group and fails if it does not exist.
+func describeExisting(
 	ctx context.Context, client *kgo.Client, adm *kadm.Client, name string,
 ) (*admin.Group, error) {
 	described, err := admin.DescribeGroups(ctx, adm, []string{name})
@@ -125,7 +124,7 @@ func mustDescribe(
 		return nil, err
 	}
 	if err := described[name].Err; err != nil {
-		return nil, groupFault(ctx, client, "ask for group "+name, name, err, "")
+		return nil, groupError(ctx, client, "describe group "+name, name, err, "")
 	}
 	return described[name], nil
 }

@@ -30,21 +30,25 @@ func TestResetRule(t *testing.T) {
 		return when
 	}
 	for _, c := range []struct {
-		flags string
-		want  admin.ResetRule
-		wrong string
+		flags   string
+		want    admin.ResetRule
+		wantErr string
 	}{
 		{flags: "--to earliest", want: admin.ResetRule{Kind: admin.ResetToEarliest}},
 		{flags: "--to latest", want: admin.ResetRule{Kind: admin.ResetToLatest}},
 		{flags: "--to current", want: admin.ResetRule{Kind: admin.ResetToCurrent}},
 		{flags: "--to 4711", want: admin.ResetRule{Kind: admin.ResetToOffset, Value: 4711}},
 		{flags: "--to -10", want: admin.ResetRule{Kind: admin.ResetToTail, Value: 10}},
-		{flags: "--to @-2h", want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-31T16:00:00Z")}},
-		{flags: "--to @2026-01-01", want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-01")}},
+		{flags: "--to @-2h", want: admin.ResetRule{Kind: admin.ResetToTime,
+			Value: at("2026-01-31T16:00:00Z")}},
+		{flags: "--to @2026-01-01",
+			want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-01")}},
 		{flags: "--shift-by 5", want: admin.ResetRule{Kind: admin.ResetByShift, Value: 5}},
 		{flags: "--shift-by -5", want: admin.ResetRule{Kind: admin.ResetByShift, Value: -5}},
-		{flags: "--by-duration 2h", want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-31T16:00:00Z")}},
-		{flags: "--by-duration P1DT1H", want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-30T17:00:00Z")}},
+		{flags: "--by-duration 2h",
+			want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-31T16:00:00Z")}},
+		{flags: "--by-duration P1DT1H",
+			want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-30T17:00:00Z")}},
 		{flags: "--to-earliest", want: admin.ResetRule{Kind: admin.ResetToEarliest}},
 		{flags: "--to-latest", want: admin.ResetRule{Kind: admin.ResetToLatest}},
 		{flags: "--to-current", want: admin.ResetRule{Kind: admin.ResetToCurrent}},
@@ -52,29 +56,29 @@ func TestResetRule(t *testing.T) {
 		{flags: "--to-datetime 2026-01-02T03:04:05.678",
 			want: admin.ResetRule{Kind: admin.ResetToTime, Value: at("2026-01-02T03:04:05.678Z")}},
 		{flags: "--from-file f", want: admin.ResetRule{Kind: admin.ResetToListed}},
-		{flags: "", wrong: "say where to"},
-		{flags: "--to earliest --shift-by 5", wrong: "--to and --shift-by exclude each other"},
-		{flags: "--to noon", wrong: `--to: "noon" is neither an offset`},
-		{flags: "--to @noon", wrong: `--to: "noon" is not a time`},
-		{flags: "--to-datetime noon", wrong: `--to-datetime: "noon" is not a time`},
-		{flags: "--to-offset -1", wrong: "--to-offset is at least 0"},
-		{flags: "--by-duration soon", wrong: `--by-duration: "soon" is no length of time`},
+		{flags: "", wantErr: "specify the new offsets"},
+		{flags: "--to earliest --shift-by 5", wantErr: "--to and --shift-by are mutually exclusive"},
+		{flags: "--to noon", wantErr: `--to: invalid value "noon"`},
+		{flags: "--to @noon", wantErr: `--to: "noon" is not a time`},
+		{flags: "--to-datetime noon", wantErr: `--to-datetime: "noon" is not a time`},
+		{flags: "--to-offset -1", wantErr: "--to-offset must not be negative"},
+		{flags: "--by-duration soon", wantErr: `--by-duration: "soon" is not a duration`},
 	} {
-		command := groupsResetOffsetsCommand(&connection.Connector{Console: console.New()})
+		command := resetOffsetsCommand(&connection.Connector{Console: console.New()})
 		var got admin.ResetRule
-		o := &groupsReset{}
+		o := &resetOptions{}
 		command.ResetFlags()
 		o.register(command)
 		err := command.ParseFlags(strings.Fields(c.flags))
 		if err == nil {
 			got, err = o.flags.rule(command.Flags().Changed, now)
 		}
-		var wrong *clierr.UsageError
+		var usage *clierr.UsageError
 		switch {
-		case c.wrong == "" && (err != nil || got != c.want):
+		case c.wantErr == "" && (err != nil || got != c.want):
 			t.Errorf("%s: got %v, %v, want %v", c.flags, got, err, c.want)
-		case c.wrong != "" && (!errors.As(err, &wrong) || !strings.HasPrefix(wrong.Message, c.wrong)):
-			t.Errorf("%s: got %v, %v, want %s", c.flags, got, err, c.wrong)
+		case c.wantErr != "" && (!errors.As(err, &usage) || !strings.HasPrefix(usage.Message, c.wantErr)):
+			t.Errorf("%s: got %v, %v, want %s", c.flags, got, err, c.wantErr)
 		}
 	}
 }
@@ -86,7 +90,7 @@ func TestParsePlan(t *testing.T) {
 		"# a comment\norders, 0, 11\n\norders,2,0",
 		"g,orders,0,11\ng,orders,2,0\n", "other,orders,0,9\ng,orders,0,11\ng,orders,2,0\n",
 		"\"orders\",\"0\",11\norders,2,0\n",
-		// As spreadsheets have it.
+		// Spreadsheet exports.
 		"orders;0;11\norders;2;0\n", "orders\t0\t11\t\t\norders\t2\t0\n",
 		"g;orders;0;11;;\ng;orders;2;0;;\n;;;;;\n", "sep=;\norders;0;11\norders;2;0\n",
 		"\nTopic,Partition,Offset\norders,0,11\norders,2,0\n",
@@ -98,21 +102,21 @@ func TestParsePlan(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"":                             "it has no offsets",
-		"# nothing\n":                  "it has no offsets",
+		"":                             "no offsets found",
+		"# nothing\n":                  "no offsets found",
 		"orders,0\n":                   `line 1: "orders,0" has 2 fields`,
-		"orders,0,1\norders,x,1\n":     `line 2: "x" is no partition`,
-		"orders;x;1\n":                 `line 1: "x" is no partition`,
-		"orders,0,-1\n":                `line 1: "-1" is no offset`,
-		"orders,0,1.5\n":               `line 1: "1.5" is no offset`,
+		"orders,0,1\norders,x,1\n":     `line 2: invalid partition "x"`,
+		"orders;x;1\n":                 `line 1: invalid partition "x"`,
+		"orders,0,-1\n":                `line 1: invalid offset "-1"`,
+		"orders,0,1.5\n":               `line 1: invalid offset "1.5"`,
 		",0,1\n":                       "line 1: the topic is empty",
-		"orders,0,1.2E+11\n":           `"1.2E+11" is no offset: a spreadsheet has rounded it`,
-		"\"or\nders\",0,1\n":           `line 1: "or\nders" cannot be a topic's name`,
+		"orders,0,1.2E+11\n":           `invalid offset "1.2E+11": a spreadsheet may have rounded it`,
+		"\"or\nders\",0,1\n":           `line 1: invalid topic name "or\nders"`,
 		"orders,,1\n":                  "line 1: the partition is empty",
 		"a title\n\norders,0,1\n":      `line 1: "a title" has 1 field`,
 		"topic,offset\norders,1\n":     `line 1: "topic,offset" has 2 fields`,
-		"orders,0,1\norders,0,2\n":     "line 2: orders partition 0 has a line already",
-		"a,orders,0,1\nb,orders,0,1\n": "it has no offsets of group g, but of a, b",
+		"orders,0,1\norders,0,2\n":     "line 2: orders partition 0 is listed twice",
+		"a,orders,0,1\nb,orders,0,1\n": "no offsets found for group g, only for a, b",
 		"orders,0,\"1\n":               `extraneous or missing " in quoted-field`,
 	} {
 		got, err := parsePlan(text, "g")
@@ -122,8 +126,8 @@ func TestParsePlan(t *testing.T) {
 	}
 }
 
-// What --export writes is what --from-file reads.
-func TestPlanComesBack(t *testing.T) {
+// --from-file reads the output of --export.
+func TestPlanRoundTrip(t *testing.T) {
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
 		var plan []plannedOffset
@@ -136,8 +140,8 @@ func TestPlanComesBack(t *testing.T) {
 			}
 			seen[topic] = true
 		}
-		var said bytes.Buffer
-		c := &console.Console{Err: &said}
+		var stderr bytes.Buffer
+		c := &console.Console{Err: &stderr}
 		path := filepath.Join(dir, "plan.csv")
 		if err := exportPlan(c, path, plan); err != nil {
 			t.Fatal(err)

@@ -16,27 +16,27 @@ import (
 	"odradek/internal/admin"
 )
 
-// The states and types of groups, as Kafka writes them.
+// The group states and types, in Kafka's spelling.
 var (
 	groupStates = []string{"Empty", "PreparingRebalance", "CompletingRebalance", "Assigning",
 		"Reconciling", "Stable", "NotReady", "Dead"}
 	groupTypes = []string{"Classic", "Consumer", "Share", "Streams"}
 )
 
-func groupsListCommand(k *connection.Connector) *cobra.Command {
+func listCommand(k *connection.Connector) *cobra.Command {
 	var given admin.GroupFilter
 	var lag bool
 	command := &cobra.Command{
-		Use:   "list [PART-OF-A-NAME] [flags]",
+		Use:   "list [SUBSTRING] [flags]",
 		Short: "List groups, with their types and states",
-		Long: `List groups, with their types and states. A group's type is the protocol that its members
-speak: Classic, or Consumer, where the broker divides the partitions (KIP-848). With --lag, also
-show how many members each has and how many records it is behind.
+		Long: `List groups with their types and states. The type is the rebalance protocol: Classic, or
+Consumer, in which the broker assigns the partitions (KIP-848). --lag adds each group's member count
+and total lag.
 
-In a pipe: tab-separated group, type, protocol, state, coordinator; with --lag also members, lag.`,
+Piped output is tab-separated: group, type, protocol, state, coordinator; --lag adds members, lag.`,
 		Example: cmdline.Examples(
 			"odradek groups list",
-			"odradek groups list pay --lag                # those with pay in their name",
+			"odradek groups list pay --lag                # names that contain pay",
 			"odradek groups list --state empty,stable",
 			"odradek groups list --type consumer --json",
 			"odradek groups list | cut -f1                # names only",
@@ -57,7 +57,9 @@ In a pipe: tab-separated group, type, protocol, state, coordinator; with --lag a
 			return err
 		}
 		part := strings.Join(args, "")
-		return k.WithClients(command, func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
+		return k.WithClients(command, func(
+			ctx context.Context, client *kgo.Client, adm *kadm.Client,
+		) error {
 			listed, err := admin.ListGroups(ctx, client, filter)
 			if err != nil {
 				return clierr.Wrap("list groups", err)
@@ -70,7 +72,7 @@ In a pipe: tab-separated group, type, protocol, state, coordinator; with --lag a
 			}
 			rows := &console.Table{
 				Columns: []string{"group", "type", "protocol", "state", "coordinator"},
-				Empty:   "no groups; `odradek consume TOPIC --group NAME` makes one",
+				Empty:   "no groups; create one with `odradek consume TOPIC --group NAME`",
 			}
 			for _, g := range listed {
 				rows.Add(g.Name, g.Type, g.Protocol, g.State, g.Coordinator)
@@ -81,7 +83,7 @@ In a pipe: tab-separated group, type, protocol, state, coordinator; with --lag a
 	return command
 }
 
-// checked is the filter in Kafka's spelling.
+// parseFilter validates a filter and converts it to Kafka's spelling.
 func parseFilter(f admin.GroupFilter) (admin.GroupFilter, error) {
 	states, err := cmdline.ParseEnums("--state", f.States, groupStates)
 	if err != nil {
@@ -91,13 +93,14 @@ func parseFilter(f admin.GroupFilter) (admin.GroupFilter, error) {
 	return admin.GroupFilter{States: states, Types: types}, err
 }
 
-// printLags prints a list of groups with what they are behind.
+// printLags prints groups with their member counts and lag.
 func printLags(
-	ctx context.Context, k *connection.Connector, adm *kadm.Client, listed []admin.ListedGroup, asJSON bool,
+	ctx context.Context, k *connection.Connector, adm *kadm.Client, listed []admin.ListedGroup,
+	asJSON bool,
 ) error {
 	rows := &console.Table{
 		Columns: []string{"group", "type", "protocol", "state", "coordinator", "members", "lag"},
-		Empty:   "no groups; `odradek consume TOPIC --group NAME` makes one",
+		Empty:   "no groups; create one with `odradek consume TOPIC --group NAME`",
 	}
 	var names []string
 	for _, g := range listed {

@@ -19,7 +19,7 @@ import (
 	"odradek/internal/units"
 )
 
-type groupsReset struct {
+type resetOptions struct {
 	*connection.Connector
 	group     string
 	selection selectionFlags
@@ -31,27 +31,26 @@ type groupsReset struct {
 	asJSON    *bool
 }
 
-func groupsResetOffsetsCommand(k *connection.Connector) *cobra.Command {
-	o := &groupsReset{Connector: k}
+func resetOffsetsCommand(k *connection.Connector) *cobra.Command {
+	o := &resetOptions{Connector: k}
 	command := &cobra.Command{
 		Use:   "reset-offsets GROUP [flags]",
-		Short: "Make a group read again, or skip: change its committed offsets",
-		Long: `Change the offsets that a group has committed: its members begin there when they come back.
+		Short: "Reset a group's committed offsets to replay or skip records",
+		Long: `Reset a group's committed offsets. Its consumers resume from the new offsets.
 
-Without --execute nothing is changed: it shows what would be, so that a slip costs nothing. The
-group must have no members, since they would commit over it; stop them first. A group that does
-not exist yet is made by it.
+Without --execute this is a dry run. Stop all members first, because their commits would overwrite
+the reset. A group that does not exist is created.
 
---to takes earliest, latest, current (what is committed, or the end), an offset, -N (the last N
-records of each partition) or @TIME (@2026-01-31T18:00:00Z, @-2h, @milliseconds). An offset outside
-of a partition becomes the nearest in it. Kafka's own --to-earliest, --to-latest, --to-current,
---to-offset and --to-datetime work too.
+--to accepts earliest, latest, current (the committed offset, or else the end offset), an offset,
+-N (the last N records of each partition) or @TIME (@2026-01-31T18:00:00Z, @-2h, @milliseconds). An
+out-of-range offset is replaced by the nearest valid one. Kafka's --to-earliest, --to-latest,
+--to-current, --to-offset and --to-datetime are also accepted.
 
---export writes the new offsets as lines of topic,partition,offset, which --from-file and Kafka's
-tool take: with --to current a backup of what is committed. --from-file also takes what a
-spreadsheet saves: semicolons or tabs, and a first line that names the columns.
+--export writes the new offsets as topic,partition,offset lines, which --from-file and Kafka's tool
+can read. Combine it with --to current to back up the committed offsets. --from-file also accepts
+spreadsheet exports with semicolons or tabs and a header line.
 
-In a pipe: tab-separated topic, partition, committed, new offset, end, lag from there.`,
+Piped output is tab-separated: topic, partition, committed, new offset, end, resulting lag.`,
 		Example: cmdline.Examples(
 			"odradek groups reset-offsets payments --topic orders --to earliest             # a dry run",
 			"odradek groups reset-offsets payments --topic orders --to earliest --execute",
@@ -70,46 +69,46 @@ In a pipe: tab-separated topic, partition, committed, new offset, end, lag from 
 	return command
 }
 
-func (o *groupsReset) register(command *cobra.Command) {
-	o.selection.register(command, "all topics that the group committed offsets of")
+func (o *resetOptions) register(command *cobra.Command) {
+	o.selection.register(command, "select all topics with committed offsets")
 	flags := command.Flags()
 	flags.StringVar(&o.flags.to, "to", "",
-		"`WHERE` to: earliest, latest, current, an offset, -N, @TIME")
+		"reset to `POSITION`: earliest, latest, current, an offset, -N, @TIME")
 	flags.Int64Var(&o.flags.shiftBy, "shift-by", 0,
-		"`N` records on from what is committed, or back if it is negative")
+		"shift the committed offsets by `N` records; negative rewinds")
 	flags.StringVar(&o.flags.byDuration, "by-duration", "",
-		"the first record not older than this `TIME`: 15m, 1h30m, 7d, PT1H")
+		"reset to this `TIME` before now: 15m, 1h30m, 7d, PT1H")
 	flags.StringVar(&o.flags.fromFile, "from-file", "",
-		"the offsets in this `FILE`, - being standard input")
+		"read the new offsets from `FILE` (- for stdin)")
 	flags.StringVar(&o.export, "export", "",
-		"write the new offsets to this `FILE`, - being standard output")
-	flags.BoolVar(&o.execute, "execute", false, "do it: commit the new offsets")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "only show it, which is the default")
+		"write the new offsets to `FILE` (- for stdout)")
+	flags.BoolVar(&o.execute, "execute", false, "commit the new offsets")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "only show the new offsets (the default)")
 	for _, name := range []string{"earliest", "latest", "current"} {
-		flags.Bool("to-"+name, false, "as --to "+name)
+		flags.Bool("to-"+name, false, "same as --to "+name)
 	}
-	flags.Int64Var(&o.flags.toOffset, "to-offset", 0, "as --to `OFFSET`")
-	flags.StringVar(&o.flags.toDatetime, "to-datetime", "", "as --to @`TIME`")
+	flags.Int64Var(&o.flags.toOffset, "to-offset", 0, "same as --to `OFFSET`")
+	flags.StringVar(&o.flags.toDatetime, "to-datetime", "", "same as --to @`TIME`")
 	for _, name := range ruleFlags {
 		flags.Lookup(name).Hidden = strings.HasPrefix(name, "to-")
 	}
 	o.asJSON = console.JSONFlag(command)
 }
 
-func (o *groupsReset) run(command *cobra.Command) error {
+func (o *resetOptions) run(command *cobra.Command) error {
 	rule, err := o.flags.rule(command.Flags().Changed, o.Console.Now())
 	if err != nil {
 		return err
 	}
 	o.rule = rule
 	if o.execute && o.dryRun {
-		return clierr.Usagef("--execute and --dry-run exclude each other")
+		return clierr.Usagef("--execute and --dry-run are mutually exclusive")
 	}
 	var selections []admin.TopicPartitions
 	var plan []plannedOffset
 	if rule.Kind == admin.ResetToListed {
 		if o.selection.all || len(o.selection.topics) > 0 {
-			return clierr.Usagef("--from-file says which partitions: leave out --topic and --all-topics")
+			return clierr.Usagef("--from-file cannot be combined with --topic or --all-topics")
 		}
 		if plan, err = readPlan(o.Console, o.flags.fromFile, o.group); err != nil {
 			return err
@@ -117,8 +116,10 @@ func (o *groupsReset) run(command *cobra.Command) error {
 	} else if selections, err = o.selection.parse(); err != nil {
 		return err
 	}
-	return o.WithClients(command, func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
-		committed, err := o.inactive(ctx, client, adm)
+	return o.WithClients(command, func(
+		ctx context.Context, client *kgo.Client, adm *kadm.Client,
+	) error {
+		committed, err := o.describeInactive(ctx, client, adm)
 		if err != nil {
 			return err
 		}
@@ -130,50 +131,51 @@ func (o *groupsReset) run(command *cobra.Command) error {
 			return err
 		}
 		if !o.execute {
-			fmt.Fprintln(o.Console.Err, "nothing was changed: --execute does it")
+			fmt.Fprintln(o.Console.Err, "dry run: pass --execute to reset the offsets")
 			return nil
 		}
 		return o.commit(ctx, client, adm, resets)
 	})
 }
 
-// inactive fails if the group has members, and returns what it has committed. A group
-// that does not exist has none of both.
-func (o *groupsReset) inactive(
+// describeInactive describes the group and fails if it has members. A missing group counts as
+// empty.
+func (o *resetOptions) describeInactive(
 	ctx context.Context, client *kgo.Client, adm *kadm.Client,
 ) (*admin.Group, error) {
-	g, err := mustDescribe(ctx, client, adm, o.group)
+	g, err := describeExisting(ctx, client, adm, o.group)
 	if errors.Is(err, errUnknownGroup) {
 		var missing *clierr.Error
 		errors.As(err, &missing)
-		fmt.Fprintf(o.Console.Err, "%s yet: a reset makes it\nhint: %s\n", missing.Message, missing.Hint)
+		fmt.Fprintf(o.Console.Err, "%s; the reset will create it\nhint: %s\n",
+			missing.Message, missing.Hint)
 		return &admin.Group{Name: o.group}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 	if g.Active() {
-		return nil, o.busy(g.State, len(g.Members))
+		return nil, o.notEmptyError(g.State, len(g.Members))
 	}
 	return g, nil
 }
 
-// busy is the error for a group whose members would undo the reset.
-func (o *groupsReset) busy(state string, members int) error {
+// notEmptyError returns the error for a group whose members would overwrite the reset.
+func (o *resetOptions) notEmptyError(state string, members int) error {
 	return &clierr.Error{
-		Message: fmt.Sprintf("group %s is %s with %s, whose next commit would undo a reset",
+		Message: fmt.Sprintf("group %s is %s with %s, whose next commit would overwrite the reset",
 			o.group, state, units.Plural(int64(members), "member")),
 		Hint: fmt.Sprintf("stop the members first; `odradek groups describe %s --members` shows them. "+
-			"One that was killed leaves when its session times out", o.group),
+			"A crashed member is removed after its session timeout", o.group),
 		Cause: kerr.NonEmptyGroup,
 	}
 }
 
-// show prints what the reset does, or writes it to a file.
-func (o *groupsReset) show(resets []admin.OffsetReset) error {
+// show prints the plan and exports it if --export is set.
+func (o *resetOptions) show(resets []admin.OffsetReset) error {
 	var plan []plannedOffset
 	rows := &console.Table{Columns: []string{"topic", "partition", "committed", "new", "end", "lag"},
-		Empty: "no partitions: the group has committed nothing"}
+		Empty: "the group has no committed offsets"}
 	for _, r := range resets {
 		if r.Note != "" {
 			fmt.Fprintf(o.Console.Err, "%s partition %d: %s\n", r.Topic, r.Partition, r.Note)
@@ -192,8 +194,8 @@ func (o *groupsReset) show(resets []admin.OffsetReset) error {
 	return exportPlan(o.Console, o.export, plan)
 }
 
-// commit makes the new offsets the group's.
-func (o *groupsReset) commit(
+// commit commits the new offsets.
+func (o *resetOptions) commit(
 	ctx context.Context, client *kgo.Client, adm *kadm.Client, resets []admin.OffsetReset,
 ) error {
 	if len(resets) == 0 {
@@ -203,23 +205,23 @@ func (o *groupsReset) commit(
 	for _, r := range resets {
 		offsets.AddOffset(r.Topic, r.Partition, r.Offset, -1)
 	}
-	answers, err := adm.CommitOffsets(ctx, o.group, offsets)
+	responses, err := adm.CommitOffsets(ctx, o.group, offsets)
 	if err != nil {
 		return clierr.Wrap("commit offsets of group "+o.group, err)
 	}
 	var failed error
 	done := int64(0)
-	for _, answer := range answers.Sorted() {
+	for _, response := range responses.Sorted() {
 		switch {
-		case answer.Err == nil:
+		case response.Err == nil:
 			done++
-		case errors.Is(answer.Err, kerr.UnknownMemberID): // a member has joined meanwhile
-			return o.busy("in use", 1)
+		case errors.Is(response.Err, kerr.UnknownMemberID): // a member joined after the check
+			return o.notEmptyError("in use", 1)
 		default:
-			failed = errors.Join(failed, clierr.Wrap(fmt.Sprintf("commit %s partition %d", answer.Topic,
-				answer.Partition), answer.Err))
+			failed = errors.Join(failed, clierr.Wrap(fmt.Sprintf("commit %s partition %d", response.Topic,
+				response.Partition), response.Err))
 		}
 	}
-	fmt.Fprintf(o.Console.Err, "%s of group %s reset\n", units.Plural(done, "offset"), o.group)
+	fmt.Fprintf(o.Console.Err, "reset %s of group %s\n", units.Plural(done, "offset"), o.group)
 	return failed
 }

@@ -19,38 +19,36 @@ import (
 	"odradek/internal/units"
 )
 
-// planBytesMax bounds a file of offsets that is read whole: a line for each of a
-// million partitions is less.
+// planBytesMax limits the size of an offsets file. It is enough for a million partitions.
 const planBytesMax = 256 << 20
 
-// plannedOffset is a line of a file of offsets.
+// plannedOffset is one line of an offsets file.
 type plannedOffset struct {
 	topic     string
 	partition int32
 	offset    int64
 }
 
-// readPlan reads the file of --from-file, "-" being standard input.
+// readPlan reads an offsets file, or stdin if path is "-".
 func readPlan(c *console.Console, path, group string) ([]plannedOffset, error) {
-	text, about, err := textfile.Read(c.In, path, planBytesMax)
+	text, name, err := textfile.Read(c.In, path, planBytesMax)
 	if err != nil {
 		return nil, err
 	}
 	plan, err := parsePlan(text, group)
 	if err != nil {
-		return nil, &clierr.Error{Message: about + ": " + err.Error(), Cause: err,
-			Hint: "a line is TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET; " +
-				"--export writes such a file"}
+		return nil, &clierr.Error{Message: name + ": " + err.Error(), Cause: err,
+			Hint: "each line must be TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET; --export " +
+				"writes this format"}
 	}
 	return plan, nil
 }
 
-// parsePlan reads lines of topic,partition,offset, which are Kafka's own too. A line
-// with a fourth field in front is of that group; those of other groups are left out. The
-// lines may also be as a spreadsheet writes them; see planForm.
+// parsePlan parses Kafka's topic,partition,offset format and the variants in csvDialect. A line
+// with four fields starts with a group ID; lines for other groups are skipped.
 func parsePlan(text, group string) ([]plannedOffset, error) {
-	form := formOf(text)
-	reader := form.reader(text)
+	dialect := detectDialect(text)
+	reader := dialect.reader(text)
 	var plan []plannedOffset
 	others := map[string]bool{}
 	seen := map[string]bool{}
@@ -63,8 +61,8 @@ func parsePlan(text, group string) ([]plannedOffset, error) {
 			return nil, err
 		}
 		line, _ := reader.FieldPos(0)
-		fields = form.order(fields)
-		if len(fields) == 0 || line < form.first {
+		fields = dialect.order(fields)
+		if len(fields) == 0 || line < dialect.first {
 			continue
 		}
 		if len(fields) == 4 {
@@ -78,19 +76,19 @@ func parsePlan(text, group string) ([]plannedOffset, error) {
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", line, err)
 		}
-		about := fmt.Sprintf("%s partition %d", planned.topic, planned.partition)
-		if seen[about] {
-			return nil, fmt.Errorf("line %d: %s has a line already", line, about)
+		name := fmt.Sprintf("%s partition %d", planned.topic, planned.partition)
+		if seen[name] {
+			return nil, fmt.Errorf("line %d: %s is listed twice", line, name)
 		}
-		seen[about] = true
+		seen[name] = true
 		plan = append(plan, planned)
 	}
 	if len(plan) == 0 && len(others) > 0 {
-		return nil, fmt.Errorf("it has no offsets of group %s, but of %s", group,
+		return nil, fmt.Errorf("no offsets found for group %s, only for %s", group,
 			strings.Join(slices.Sorted(maps.Keys(others)), ", "))
 	}
 	if len(plan) == 0 {
-		return nil, errors.New("it has no offsets")
+		return nil, errors.New("no offsets found")
 	}
 	return plan, nil
 }
@@ -106,32 +104,32 @@ func parsePlanned(fields []string) (plannedOffset, error) {
 		}
 	}
 	if controller.CheckTopicName(fields[0]) != "" {
-		return plannedOffset{}, fmt.Errorf("%q cannot be a topic's name", fields[0])
+		return plannedOffset{}, fmt.Errorf("invalid topic name %q", fields[0])
 	}
 	partition, err := strconv.ParseUint(fields[1], 10, 31)
 	if err != nil {
-		return plannedOffset{}, fmt.Errorf("%q is no partition%s", fields[1], rounded(fields[1]))
+		return plannedOffset{}, fmt.Errorf("invalid partition %q%s", fields[1], roundingHint(fields[1]))
 	}
 	offset, err := strconv.ParseInt(fields[2], 10, 64)
 	if err != nil || offset < 0 {
-		return plannedOffset{}, fmt.Errorf("%q is no offset%s", fields[2], rounded(fields[2]))
+		return plannedOffset{}, fmt.Errorf("invalid offset %q%s", fields[2], roundingHint(fields[2]))
 	}
 	return plannedOffset{fields[0], int32(partition), offset}, nil
 }
 
-// rounded tells of a number like 1.2E+11 where it is from.
-func rounded(text string) string {
+// roundingHint explains a number in scientific notation, such as 1.2E+11.
+func roundingHint(text string) string {
 	if _, err := strconv.ParseFloat(text, 64); err == nil && strings.ContainsAny(text, "eE") {
-		return ": a spreadsheet has rounded it"
+		return ": a spreadsheet may have rounded it"
 	}
 	return ""
 }
 
-// writePlan writes what readPlan reads.
+// writePlan writes an offsets file.
 func writePlan(out io.Writer, plan []plannedOffset) error {
 	writer := csv.NewWriter(out)
 	for _, p := range plan {
-		// Errors stay with the writer, until the end.
+		// writer.Error reports a failure below.
 		_ = writer.Write([]string{p.topic, strconv.Itoa(int(p.partition)),
 			strconv.FormatInt(p.offset, 10)})
 	}
@@ -139,8 +137,7 @@ func writePlan(out io.Writer, plan []plannedOffset) error {
 	return writer.Error()
 }
 
-// exportPlan writes a plan to a file, which is whole or is not there, or to standard
-// output for "-".
+// exportPlan atomically writes an offsets file, or writes to stdout if path is "-".
 func exportPlan(c *console.Console, path string, plan []plannedOffset) error {
 	if path == "-" {
 		return writePlan(c.Out, plan)
@@ -155,7 +152,7 @@ func exportPlan(c *console.Console, path string, plan []plannedOffset) error {
 		err = os.Rename(file.Name(), path)
 	}
 	if err != nil {
-		_ = os.Remove(file.Name()) // the error of the write is the one to tell
+		_ = os.Remove(file.Name()) // report the write error instead
 		return clierr.File(err)
 	}
 	fmt.Fprintf(c.Err, "%s written to %s\n", units.Plural(int64(len(plan)), "offset"), path)

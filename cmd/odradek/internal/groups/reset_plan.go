@@ -13,7 +13,7 @@ import (
 )
 
 // resets resolves the selected partitions and computes their new offsets.
-func (o *groupsReset) resets(
+func (o *resetOptions) resets(
 	ctx context.Context, adm *kadm.Client, group *admin.Group,
 	selections []admin.TopicPartitions, fromFile []plannedOffset,
 ) (resets []admin.OffsetReset, err error) {
@@ -45,7 +45,7 @@ func (o *groupsReset) resets(
 	return resets, err
 }
 
-// topicsOf are the partitions of a file of offsets.
+// topicsOf returns the partitions in an offsets file, in file order.
 func topicsOf(plan []plannedOffset) []admin.TopicPartitions {
 	at := map[string]int{}
 	var out []admin.TopicPartitions

@@ -10,8 +10,8 @@ import (
 	"odradek/internal/units"
 )
 
-// resetFlags are the ways in which a person may say the rule. Those named as Kafka's
-// tool has them are understood and not advertised: --to takes them all.
+// resetFlags select the reset rule. The --to-* flags of Kafka's tool are accepted but hidden,
+// because --to covers them.
 type resetFlags struct {
 	to         string
 	shiftBy    int64
@@ -21,11 +21,11 @@ type resetFlags struct {
 	toDatetime string
 }
 
-// ruleFlags are the names of the flags of which exactly one is given.
+// ruleFlags lists the flags that select a rule. Exactly one is required.
 var ruleFlags = []string{"to", "shift-by", "by-duration", "from-file", "to-earliest", "to-latest",
 	"to-current", "to-offset", "to-datetime"}
 
-// rule is what was meant, where given reports whether a flag was on the command line.
+// rule returns the selected rule. given reports whether a flag was set.
 func (f *resetFlags) rule(given func(flag string) bool, now time.Time) (admin.ResetRule, error) {
 	var used []string
 	for _, flag := range ruleFlags {
@@ -34,11 +34,11 @@ func (f *resetFlags) rule(given func(flag string) bool, now time.Time) (admin.Re
 		}
 	}
 	if len(used) == 0 {
-		return admin.ResetRule{}, clierr.Usagef("say where to: --to WHERE, --shift-by N, --by-duration TIME or " +
-			"--from-file FILE")
+		return admin.ResetRule{}, clierr.Usagef("specify the new offsets with --to POSITION, " +
+			"--shift-by N, --by-duration TIME or --from-file FILE")
 	}
 	if len(used) > 1 {
-		return admin.ResetRule{}, clierr.Usagef("--%s and --%s exclude each other", used[0], used[1])
+		return admin.ResetRule{}, clierr.Usagef("--%s and --%s are mutually exclusive", used[0], used[1])
 	}
 	switch used[0] {
 	case "to":
@@ -61,7 +61,7 @@ func (f *resetFlags) rule(given func(flag string) bool, now time.Time) (admin.Re
 		return admin.ResetRule{Kind: admin.ResetToCurrent}, nil
 	case "to-offset":
 		if f.toOffset < 0 {
-			return admin.ResetRule{}, clierr.Usagef("--to-offset is at least 0")
+			return admin.ResetRule{}, clierr.Usagef("--to-offset must not be negative")
 		}
 		return admin.ResetRule{Kind: admin.ResetToOffset, Value: f.toOffset}, nil
 	}
@@ -72,7 +72,7 @@ func (f *resetFlags) rule(given func(flag string) bool, now time.Time) (admin.Re
 	return admin.ResetRule{Kind: admin.ResetToTime, Value: when}, nil
 }
 
-// parseResetTo reads --to: what consume's --offset takes, and current.
+// parseResetTo parses --to, which is a position or "current".
 func parseResetTo(text string, now time.Time) (admin.ResetRule, error) {
 	if text == "current" {
 		return admin.ResetRule{Kind: admin.ResetToCurrent}, nil
@@ -83,10 +83,12 @@ func parseResetTo(text string, now time.Time) (admin.ResetRule, error) {
 			_, err := units.ParseTime(at, now)
 			return admin.ResetRule{}, clierr.Usagef("--to: %v", err)
 		}
-		return admin.ResetRule{}, clierr.Usagef("--to: %q is neither an offset nor earliest, latest, current, "+
-			"-N or @TIME", text)
+		return admin.ResetRule{}, clierr.Usagef("--to: invalid value %q: expected an offset, earliest, "+
+			"latest, current, -N or @TIME", text)
 	}
-	kinds := map[position.Kind]admin.ResetKind{position.Earliest: admin.ResetToEarliest, position.Latest: admin.ResetToLatest,
-		position.Offset: admin.ResetToOffset, position.Tail: admin.ResetToTail, position.Time: admin.ResetToTime}
+	kinds := map[position.Kind]admin.ResetKind{position.Earliest: admin.ResetToEarliest,
+		position.Latest: admin.ResetToLatest,
+		position.Offset: admin.ResetToOffset, position.Tail: admin.ResetToTail,
+		position.Time: admin.ResetToTime}
 	return admin.ResetRule{Kind: kinds[from.Kind], Value: from.Value}, nil
 }

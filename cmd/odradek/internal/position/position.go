@@ -10,23 +10,25 @@ import (
 	"odradek/internal/units"
 )
 
-// Position is where to begin in each partition.
+// Position is a place in a partition, absolute or relative to its contents.
 type Position struct {
 	Kind  Kind
 	Value int64 // an offset, a number of records, or a time in milliseconds
 }
 
+// Kind determines the meaning of Position.Value.
 type Kind int
 
+// The kinds of position.
 const (
 	Earliest Kind = iota
 	Latest
 	Offset
-	Tail // the last value records
+	Tail // Value records before the end offset
 	Time
 )
 
-// Parse reads --offset.
+// Parse parses the value of --offset.
 func Parse(text string, now time.Time) (Position, error) {
 	switch text {
 	case "earliest", "beginning", "start", "first":
@@ -44,7 +46,8 @@ func Parse(text string, now time.Time) (Position, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	switch {
 	case err != nil:
-		return Position{}, clierr.Usagef("--offset: %q is neither an offset nor earliest, latest, -N or @TIME",
+		return Position{}, clierr.Usagef("--offset: invalid value %q: expected an offset, earliest, "+
+			"latest, -N or @TIME",
 			text)
 	case strings.HasPrefix(text, "-"):
 		return Position{Tail, -n}, nil
@@ -52,8 +55,8 @@ func Parse(text string, now time.Time) (Position, error) {
 	return Position{Offset, n}, nil
 }
 
-// Resolve turns a start into an offset, given the partition's first and end
-// offset and, for a time, the first offset at or after it (negative: none).
+// Resolve returns the offset of the position in a log that holds [first, end). For Time, byTime is
+// the first offset at or after that time, or negative if there is none.
 func (s Position) Resolve(first, end, byTime int64) (int64, error) {
 	switch s.Kind {
 	case Latest:
@@ -67,10 +70,10 @@ func (s Position) Resolve(first, end, byTime int64) (int64, error) {
 		return byTime, nil
 	case Offset:
 		if s.Value < first {
-			return 0, fmt.Errorf("offset %d was deleted; the first one is %d", s.Value, first)
+			return 0, fmt.Errorf("offset %d was deleted; the log start offset is %d", s.Value, first)
 		}
 		if s.Value > end {
-			return 0, fmt.Errorf("offset %d is past the end, %d", s.Value, end)
+			return 0, fmt.Errorf("offset %d is past the end offset %d", s.Value, end)
 		}
 		return s.Value, nil
 	}

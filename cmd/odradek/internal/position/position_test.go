@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-func TestStart(t *testing.T) {
+func TestResolve(t *testing.T) {
 	now := time.UnixMilli(1_000_000)
 	for _, c := range []struct {
 		text               string
 		first, end, byTime int64
 		want               int64
-		wrong              bool
+		wantErr            bool
 	}{
 		{text: "earliest", first: 5, end: 9, want: 5},
 		{text: "latest", first: 5, end: 9, want: 9},
 		{text: "7", first: 5, end: 9, want: 7},
 		{text: "9", first: 5, end: 9, want: 9},
-		{text: "4", first: 5, end: 9, wrong: true},
-		{text: "10", first: 5, end: 9, wrong: true},
+		{text: "4", first: 5, end: 9, wantErr: true},
+		{text: "10", first: 5, end: 9, wantErr: true},
 		{text: "-3", first: 5, end: 9, want: 6},
 		{text: "-30", first: 5, end: 9, want: 5},
 		{text: "-0", first: 5, end: 9, want: 9},
@@ -31,7 +31,7 @@ func TestStart(t *testing.T) {
 			continue
 		}
 		got, err := from.Resolve(c.first, c.end, c.byTime)
-		if (err != nil) != c.wrong || !c.wrong && got != c.want {
+		if (err != nil) != c.wantErr || !c.wantErr && got != c.want {
 			t.Errorf("%s of [%d, %d): got %d, %v, want %d", c.text, c.first, c.end, got, err, c.want)
 		}
 	}

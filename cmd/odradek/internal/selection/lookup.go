@@ -14,7 +14,8 @@ import (
 	"odradek/internal/admin"
 )
 
-// Expand checks that topics and partitions exist, and lists them in full.
+// Expand checks that the selected topics and partitions exist, and lists every partition
+// explicitly.
 func Expand(
 	ctx context.Context, adm *kadm.Client, selections []admin.TopicPartitions,
 ) ([]admin.TopicPartitions, error) {
@@ -48,13 +49,13 @@ func Topics(
 ) (kadm.Metadata, []kadm.TopicDetail, error) {
 	metadata, err := adm.Metadata(ctx, names...)
 	if err != nil {
-		return metadata, nil, clierr.Wrap("ask for topics", err)
+		return metadata, nil, clierr.Wrap("fetch topic metadata", err)
 	}
 	details := metadata.Topics.Sorted()
 	for _, d := range details {
 		if errors.Is(d.Err, kerr.UnknownTopicOrPartition) {
 			return metadata, nil, UnknownTopic(ctx, adm, d.Topic,
-				fmt.Sprintf("`odradek topics create %s` makes it", d.Topic))
+				fmt.Sprintf("create it with `odradek topics create %s`", d.Topic))
 		}
 		if d.Err != nil && len(names) > 0 {
 			return metadata, nil, clierr.Wrap("topic "+d.Topic, d.Err)
@@ -63,14 +64,14 @@ func Topics(
 	return metadata, details, nil
 }
 
-// ErrUnknownTopic is what UnknownTopic's errors wrap.
-var ErrUnknownTopic = errors.New("there is no such topic")
+// ErrUnknownTopic is the cause of the errors that UnknownTopic returns.
+var ErrUnknownTopic = errors.New("topic does not exist")
 
-// UnknownTopic is the error for a topic that does not exist, with the name of
-// one that does if it looks like a slip. otherwise says what else to do.
+// UnknownTopic returns the error for a missing topic. Its hint suggests a similar topic name, if
+// there is one, followed by otherwise.
 func UnknownTopic(ctx context.Context, adm *kadm.Client, name, otherwise string) error {
 	f := &clierr.Error{
-		Message: fmt.Sprintf("there is no topic %q", name),
+		Message: fmt.Sprintf("topic %q does not exist", name),
 		Hint:    otherwise,
 		Cause:   ErrUnknownTopic,
 	}
@@ -82,8 +83,8 @@ func UnknownTopic(ctx context.Context, adm *kadm.Client, name, otherwise string)
 	return f
 }
 
-// Partitions checks that the partitions asked for exist; none asked for
-// means all of them.
+// Partitions returns the wanted partitions after checking that they exist. If wanted is empty, it
+// returns all partitions.
 func Partitions(detail kadm.TopicDetail, wanted []int32) ([]int32, error) {
 	all := detail.Partitions.Numbers()
 	if len(wanted) == 0 {
@@ -93,7 +94,7 @@ func Partitions(detail kadm.TopicDetail, wanted []int32) ([]int32, error) {
 		if !slices.Contains(all, p) {
 			return nil, &clierr.Error{
 				Message: fmt.Sprintf("topic %s has no partition %d", detail.Topic, p),
-				Hint:    fmt.Sprintf("it has partitions 0 to %d", len(all)-1),
+				Hint:    fmt.Sprintf("valid partitions are 0 to %d", len(all)-1),
 			}
 		}
 	}

@@ -10,21 +10,20 @@ import (
 	"odradek/internal/units"
 )
 
-// selectionPartitionsMax bounds what a range of --topic stands for: more partitions
-// than any topic has, and few enough to list when a digit slipped in.
-const selectionPartitionsMax = 1_000_000
+// partitionsMax limits the expansion of a --topic range. It exceeds any real partition count but
+// keeps a typo from exhausting memory.
+const partitionsMax = 1_000_000
 
-// ParseTopicFlags reads the values of --topic. A topic that is named twice has the
-// partitions of both.
+// ParseTopicFlags parses the values of --topic, merging those that name the same topic.
 func ParseTopicFlags(texts []string) ([]admin.TopicPartitions, error) {
 	var out []admin.TopicPartitions
 	for _, text := range texts {
-		topic, list, some := strings.Cut(text, ":")
+		topic, list, hasList := strings.Cut(text, ":")
 		if topic == "" {
-			return nil, clierr.Usagef("--topic: %q names no topic: write orders, or orders:0,2-4", text)
+			return nil, clierr.Usagef("--topic: %q has no topic name; examples: orders, orders:0,2-4", text)
 		}
 		var partitions []int32
-		if some {
+		if hasList {
 			var err error
 			if partitions, err = parsePartitions(text, list); err != nil {
 				return nil, err
@@ -44,7 +43,7 @@ func ParseTopicFlags(texts []string) ([]admin.TopicPartitions, error) {
 	return out, nil
 }
 
-// parsePartitions reads 0,2-4.
+// parsePartitions parses a list such as 0,2-4.
 func parsePartitions(text, list string) ([]int32, error) {
 	var out []int32
 	for _, part := range strings.Split(list, ",") {
@@ -55,11 +54,11 @@ func parsePartitions(text, list string) ([]int32, error) {
 		first, err := strconv.ParseUint(from, 10, 31)
 		last, errLast := strconv.ParseUint(to, 10, 31)
 		if err != nil || errLast != nil || last < first {
-			return nil, clierr.Usagef("--topic: %q is no list of partitions: write orders:0,2-4", text)
+			return nil, clierr.Usagef("--topic: invalid partition list in %q; example: orders:0,2-4", text)
 		}
-		if last-first+uint64(len(out)) >= selectionPartitionsMax {
-			return nil, clierr.Usagef("--topic: %q is more than %s", text,
-				units.Plural(selectionPartitionsMax, "partition"))
+		if last-first+uint64(len(out)) >= partitionsMax {
+			return nil, clierr.Usagef("--topic: %q selects more than %s", text,
+				units.Plural(partitionsMax, "partition"))
 		}
 		for n := first; n <= last; n++ {
 			out = append(out, int32(n))

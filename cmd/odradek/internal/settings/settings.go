@@ -11,8 +11,7 @@ import (
 	"odradek/internal/units"
 )
 
-// Flags are configuration values given as key=value, and keys to go back to
-// their defaults.
+// Flags holds the configs to set, as NAME=VALUE, and the names of those to reset to their defaults.
 type Flags struct {
 	Set   []string
 	Unset []string
@@ -25,14 +24,15 @@ func ParsePairs(list []string) ([][2]string, error) {
 		key, value, ok := strings.Cut(text, "=")
 		key = strings.TrimSpace(key)
 		if !ok || key == "" {
-			return nil, clierr.Usagef("%q is not a setting: write NAME=VALUE, as in retention.ms=3600000", text)
+			return nil, clierr.Usagef("invalid setting %q: expected NAME=VALUE, such as "+
+				"retention.ms=3600000", text)
 		}
 		out = append(out, [2]string{key, value})
 	}
 	return out, nil
 }
 
-// Changes are the settings as what AlterConfigs takes.
+// Changes returns the operations for an IncrementalAlterConfigs request.
 func (s Flags) Changes() ([]kadm.AlterConfig, error) {
 	given, err := ParsePairs(s.Set)
 	if err != nil {
@@ -54,7 +54,7 @@ func (s Flags) Changes() ([]kadm.AlterConfig, error) {
 	return out, nil
 }
 
-// Values are the settings as what CreateTopics takes.
+// Values returns the configs for a CreateTopics request.
 func (s Flags) Values() (map[string]*string, error) {
 	given, err := ParsePairs(s.Set)
 	if err != nil {
@@ -70,9 +70,9 @@ func (s Flags) Values() (map[string]*string, error) {
 	return out, nil
 }
 
-// RejectUnit refuses a value like 7d or 1GiB for a setting that is a plain number, and names
-// the number to write instead. The setting's name ends in the unit it counts. What is neither
-// a length of time nor a size is left to the broker, which says what is wrong with it.
+// RejectUnit returns an error that suggests the equivalent number if a numeric config has a value
+// such as 7d or 1GiB. The suffix of the config name determines the unit. Other invalid values are
+// left for the broker to reject.
 func RejectUnit(name, value string) error {
 	if _, err := strconv.ParseFloat(value, 64); err == nil {
 		return nil

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A unit in a setting that is a plain number is answered with the number to write.
+// The error for a value with a unit suggests the equivalent number.
 func TestSettingsWithUnits(t *testing.T) {
 	for setting, want := range map[string]string{
 		"retention.ms=7d":             "write retention.ms=604800000 for 7d",
@@ -18,12 +18,12 @@ func TestSettingsWithUnits(t *testing.T) {
 		"min.cleanable.dirty.ratio=1": "",
 	} {
 		_, err := Flags{Set: []string{setting}}.Changes()
-		said := ""
+		got := ""
 		if err != nil {
-			said = err.Error()
+			got = err.Error()
 		}
-		if !strings.HasSuffix(said, want) || want == "" && said != "" {
-			t.Errorf("%s: %q, want %q", setting, said, want)
+		if !strings.HasSuffix(got, want) || want == "" && got != "" {
+			t.Errorf("%s: %q, want %q", setting, got, want)
 		}
 	}
 }

@@ -11,44 +11,43 @@ import (
 	"odradek/internal/units"
 )
 
-// Read reads a text that a person has saved, in whatever encoding and with whatever
-// line ends their editor has. The path "-" stands for in, unless that is nil. about names
-// the file in messages; bytesMax bounds it.
-func Read(in io.Reader, path string, bytesMax int64) (text, about string, err error) {
-	about = "standard input"
+// Read returns the contents of a text file of at most bytesMax bytes, with its encoding and line
+// endings normalized, and a name for use in messages. The path "-" selects in, unless in is nil.
+func Read(in io.Reader, path string, bytesMax int64) (text, name string, err error) {
+	name = "standard input"
 	if path != "-" || in == nil {
 		file, err := os.Open(path)
 		if err != nil {
 			return "", path, clierr.File(err)
 		}
 		defer file.Close()
-		in, about = file, path
+		in, name = file, path
 	}
 	raw, err := io.ReadAll(io.LimitReader(in, bytesMax+1))
 	if err != nil {
-		return "", about, clierr.File(err)
+		return "", name, clierr.File(err)
 	}
 	if int64(len(raw)) > bytesMax {
-		return "", about, &clierr.Error{Message: fmt.Sprintf("%s is longer than %s, the most that is read",
-			about, units.ByteSize(bytesMax))}
+		return "", name, &clierr.Error{Message: fmt.Sprintf("%s exceeds the size limit of %s",
+			name, units.ByteSize(bytesMax))}
 	}
 	text, err = config.DecodeText(raw)
 	if err != nil {
-		return "", about, &clierr.Error{Message: about + ": " + err.Error(), Cause: err,
-			Hint: "save it as UTF-8 text"}
+		return "", name, &clierr.Error{Message: name + ": " + err.Error(), Cause: err,
+			Hint: "save the file as UTF-8 text"}
 	}
-	return text, about, nil
+	return text, name, nil
 }
 
-// secretBytesMax bounds a file with a password or a token.
+// secretBytesMax limits the size of a password or token file.
 const secretBytesMax = 512 << 10
 
-// ReadSecret reads a password or token, without the end of its line.
+// ReadSecret reads a password or token and strips the trailing newline.
 func ReadSecret(path string) (string, error) {
 	text, _, err := Read(nil, path, secretBytesMax)
 	return strings.TrimRight(text, "\r\n"), err
 }
 
-// ConfigBytesMax bounds a file of settings: four times what config.ParseProperties takes,
-// since an encoding may need so much more.
+// ConfigBytesMax limits the size of a properties file. It is four times the limit of
+// config.ParseProperties, to allow for multi-byte encodings.
 const ConfigBytesMax = 4 << 20

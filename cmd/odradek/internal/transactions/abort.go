@@ -18,7 +18,7 @@ import (
 	"odradek/internal/admin"
 )
 
-type transactionsAbort struct {
+type abortOptions struct {
 	*connection.Connector
 	topic       string
 	partition   int32
@@ -27,20 +27,20 @@ type transactionsAbort struct {
 	id          string
 }
 
-func transactionsAbortCommand(k *connection.Connector) *cobra.Command {
-	o := &transactionsAbort{Connector: k}
+func abortCommand(k *connection.Connector) *cobra.Command {
+	o := &abortOptions{Connector: k}
 	command := &cobra.Command{
 		Use:   "abort {TOPIC --partition N --start-offset OFFSET | --id ID} [flags]",
-		Short: "Abort a transaction that hangs, or the open one of an id",
-		Long: `Abort a transaction that hangs in a partition, or the open one of a transactional id.
+		Short: "Abort a hanging or ongoing transaction",
+		Long: `Abort a hanging transaction in one partition, or the ongoing one of a transactional ID.
 
-One that hangs is named as ` + "`odradek transactions hanging`" + ` shows it, and gets an abort
-marker in that partition. If its coordinator still knows it as open there, that is refused: the
-coordinator will end it, and may commit it. --force writes the marker all the same; if the rest is
-committed then, the records of this partition are missing.
+For a hanging transaction, pass the topic, partition and start offset that "odradek transactions
+hanging" reports. The command writes an abort marker to that partition. It fails if a coordinator
+still tracks the transaction there, because the coordinator might commit it. --force writes the
+marker anyway; if the transaction then commits, its records in this partition are lost.
 
-With --id the coordinator aborts the open transaction of the id in all partitions. Its producer is
-fenced: what it still sends is refused, until it starts anew.`,
+With --id, the coordinator aborts the transaction in all partitions. The producer is fenced: its
+requests are rejected until it reinitializes.`,
 		Example: cmdline.Examples(
 			"odradek transactions abort orders --partition 3 --start-offset 4711",
 			"odradek transactions abort --id payments-1",
@@ -49,38 +49,39 @@ fenced: what it still sends is refused, until it starts anew.`,
 		RunE: o.run,
 	}
 	flags := command.Flags()
-	flags.Int32VarP(&o.partition, "partition", "p", 0, "the partition `N` in which it hangs")
+	flags.Int32VarP(&o.partition, "partition", "p", 0, "abort the hanging transaction in partition "+
+		"`N`")
 	flags.Int64Var(&o.startOffset, "start-offset", 0,
-		"the `OFFSET` at which it begins in the partition")
-	flags.BoolVar(&o.force, "force", false, "even if a coordinator knows it as open")
+		"first `OFFSET` of the transaction in the partition")
+	flags.BoolVar(&o.force, "force", false, "abort even if a coordinator tracks the transaction")
 	flags.StringVar(&o.id, "id", "", "abort the open transaction of this transactional `ID`")
 	return command
 }
 
-func (o *transactionsAbort) run(command *cobra.Command, args []string) error {
+func (o *abortOptions) run(command *cobra.Command, args []string) error {
 	flags := command.Flags()
 	partition, startOffset := flags.Changed("partition"), flags.Changed("start-offset")
 	if flags.Changed("id") {
 		if len(args) > 0 || partition || startOffset || o.force {
-			return clierr.Usagef("--id aborts in all partitions: leave out the topic, --partition, " +
-				"--start-offset and --force")
+			return clierr.Usagef("--id aborts in all partitions and cannot be combined with a topic, " +
+				"--partition, --start-offset or --force")
 		}
 		if o.id == "" {
-			return clierr.Usagef("--id: a transactional id is not empty")
+			return clierr.Usagef("--id must not be empty")
 		}
 		return o.WithAdmin(command, o.fence)
 	}
 	if len(args) == 0 || !partition || !startOffset || o.partition < 0 || o.startOffset < 0 {
-		return clierr.Usagef("say which: TOPIC --partition N --start-offset OFFSET, or --id ID")
+		return clierr.Usagef("specify either TOPIC --partition N --start-offset OFFSET, or --id ID")
 	}
 	o.topic = args[0]
-	return o.WithAdmin(command, o.mark)
+	return o.WithAdmin(command, o.writeMarker)
 }
 
-// mark writes an abort marker to the partition's leader.
-func (o *transactionsAbort) mark(ctx context.Context, adm *kadm.Client) error {
-	place := []admin.TopicPartitions{{Topic: o.topic, Partitions: []int32{o.partition}}}
-	if _, err := selection.Expand(ctx, adm, place); err != nil {
+// writeMarker sends an abort marker to the partition's leader.
+func (o *abortOptions) writeMarker(ctx context.Context, adm *kadm.Client) error {
+	target := []admin.TopicPartitions{{Topic: o.topic, Partitions: []int32{o.partition}}}
+	if _, err := selection.Expand(ctx, adm, target); err != nil {
 		return err
 	}
 	set := kadm.TopicsSet{}
@@ -96,37 +97,37 @@ func (o *transactionsAbort) mark(ctx context.Context, adm *kadm.Client) error {
 		return &clierr.Error{
 			Message: fmt.Sprintf("no open transaction begins at offset %d of %s partition %d",
 				o.startOffset, o.topic, o.partition),
-			Hint: fmt.Sprintf("`odradek transactions hanging --older-than 0s --topic %s` shows those "+
-				"that hang", place[0]),
+			Hint: fmt.Sprintf("`odradek transactions hanging --older-than 0s --topic %s` lists the "+
+				"hanging transactions", target[0]),
 		}
 	}
 	if !o.force {
-		if err := o.checkHangs(ctx, adm, open[i]); err != nil {
+		if err := o.checkHanging(ctx, adm, open[i]); err != nil {
 			return err
 		}
 	}
-	answers, err := adm.WriteTxnMarkers(ctx, kadm.TxnMarkers{
+	responses, err := adm.WriteTxnMarkers(ctx, kadm.TxnMarkers{
 		ProducerID:    open[i].ProducerID,
 		ProducerEpoch: open[i].ProducerEpoch,
-		// The partition has none until the producer's first end marker.
+		// The epoch is -1 until the producer's first transaction marker.
 		CoordinatorEpoch: max(0, open[i].CoordinatorEpoch),
 		Topics:           set,
 	})
-	about := fmt.Sprintf("abort the transaction in %s partition %d", o.topic, o.partition)
+	op := fmt.Sprintf("abort the transaction in %s partition %d", o.topic, o.partition)
 	if err != nil {
-		return clierr.Wrap(about, err)
+		return clierr.Wrap(op, err)
 	}
-	answer, answered := answers[open[i].ProducerID].Topics[o.topic].Partitions[o.partition]
-	if !answered || answer.Err != nil {
-		return clierr.Wrap(about, cmp.Or(answer.Err, clierr.ErrMissingResult))
+	response, present := responses[open[i].ProducerID].Topics[o.topic].Partitions[o.partition]
+	if !present || response.Err != nil {
+		return clierr.Wrap(op, cmp.Or(response.Err, clierr.ErrMissingResult))
 	}
 	fmt.Fprintf(o.Console.Err, "aborted the transaction of producer %d in %s partition %d\n",
 		open[i].ProducerID, o.topic, o.partition)
 	return nil
 }
 
-// checkHangs refuses a transaction that its coordinator will end.
-func (o *transactionsAbort) checkHangs(
+// checkHanging fails if a coordinator will complete the transaction.
+func (o *abortOptions) checkHanging(
 	ctx context.Context, adm *kadm.Client, open kadm.DescribedProducer,
 ) error {
 	known, err := admin.TransactionsByProducer(ctx, adm, []kadm.DescribedProducer{open})
@@ -138,25 +139,25 @@ func (o *transactionsAbort) checkHangs(
 		return nil
 	}
 	return &clierr.Error{
-		Message: fmt.Sprintf("this transaction does not hang: it is that of %s, which is %s, "+
-			"and its coordinator will end it", t.TxnID, t.State),
-		Hint: fmt.Sprintf("`odradek transactions abort --id %s` aborts it in all partitions; "+
-			"--force does in this one only", t.TxnID),
+		Message: fmt.Sprintf("the transaction is not hanging: it belongs to %s, is in state %s, and "+
+			"will be completed by its coordinator", t.TxnID, t.State),
+		Hint: fmt.Sprintf("abort it in all partitions with `odradek transactions abort --id %s`, or "+
+			"only in this one with --force", t.TxnID),
 	}
 }
 
-// fence aborts the open transaction of an id by asking for the id as a new producer would, with the
-// same time-out, which the broker has allowed before.
-func (o *transactionsAbort) fence(ctx context.Context, adm *kadm.Client) error {
+// fence aborts the ongoing transaction by initializing a new producer with the same transactional
+// ID. It reuses the transaction timeout, which the broker has already accepted.
+func (o *abortOptions) fence(ctx context.Context, adm *kadm.Client) error {
 	t, err := describeTransaction(ctx, adm, o.id)
 	if err != nil {
 		return err
 	}
 	if t.State != "Ongoing" {
 		return &clierr.Error{
-			Message: fmt.Sprintf("%s has no transaction that can be aborted: its state is %s", o.id,
+			Message: fmt.Sprintf("%s has no ongoing transaction: its state is %s", o.id,
 				t.State),
-			Hint: "`odradek transactions list --state ongoing` shows the open ones",
+			Hint: "`odradek transactions list --state ongoing` lists the ongoing transactions",
 		}
 	}
 	successor, err := o.NewClient(ctx, kgo.TransactionalID(o.id),

@@ -14,22 +14,21 @@ import (
 	"odradek/internal/units"
 )
 
-func transactionsDescribeCommand(k *connection.Connector) *cobra.Command {
+func describeCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "describe ID... [flags]",
-		Short: "Show a transaction's state, producer, time-out and partitions",
-		Long: `Show what the coordinator of a transactional id knows: the state of its transaction, the
-producer, after how many milliseconds an open transaction is aborted, when it began, and the
-partitions that it wrote to. Of one that is being ended, it is the partitions that were not told
-yet.
+		Short: "Show a transaction's state, producer, timeout and partitions",
+		Long: `Show the state, producer, timeout, start time and partitions of a transaction, as reported
+by its coordinator. While a transaction is completing, only the partitions that still need a
+transaction marker are listed.
 
-In a pipe: tab-separated transactional id, state, producer id, epoch, timeout ms, started,
-partitions, coordinator.`,
+Piped output is tab-separated: transactional ID, state, producer ID, epoch, timeout in ms, start
+time, partitions, coordinator.`,
 		Example: cmdline.Examples(
 			"odradek transactions describe payments-1",
 			"odradek transactions describe payments-1 payments-2 --json",
 		),
-		Args: cmdline.Args(1, -1, "the transactional ids to describe"),
+		Args: cmdline.Args(1, -1, "the transactional IDs to describe"),
 	}
 	asJSON := console.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, ids []string) error {

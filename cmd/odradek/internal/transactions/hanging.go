@@ -17,22 +17,22 @@ import (
 	"odradek/internal/units"
 )
 
-// transactionTimeoutMax is Kafka's default of transaction.max.timeout.ms: a coordinator has aborted
-// by then whatever it knows of.
+// transactionTimeoutMax is Kafka's default transaction.max.timeout.ms. A coordinator aborts every
+// transaction that it tracks within this time.
 const transactionTimeoutMax = 15 * time.Minute
 
-func transactionsHangingCommand(k *connection.Connector) *cobra.Command {
+func hangingCommand(k *connection.Connector) *cobra.Command {
 	var olderThan time.Duration
 	var topics []string
 	command := &cobra.Command{
 		Use:   "hanging [flags]",
-		Short: "Find open transactions that no coordinator will end",
-		Long: `Find transactions that are open in a partition and of which no coordinator knows, so that
-none will end them. Consumers that read committed records only wait in front of them for ever:
-` + "`odradek transactions abort`" + ` ends one.
+		Short: "Find open transactions that no coordinator will complete",
+		Long: `Find hanging transactions: those that are open in a partition but not tracked by any
+coordinator. They hold back the last stable offset and block read_committed consumers indefinitely.
+Abort them with "odradek transactions abort".
 
-In a pipe: tab-separated topic, partition, start offset, producer id, epoch, coordinator epoch,
-last written.`,
+Piped output is tab-separated: topic, partition, start offset, producer ID, epoch, coordinator
+epoch, time of the last write.`,
 		Example: cmdline.Examples(
 			"odradek transactions hanging",
 			"odradek transactions hanging --topic orders --topic refunds:0,2-4",
@@ -43,13 +43,12 @@ last written.`,
 	asJSON := console.JSONFlag(command)
 	flags := command.Flags()
 	flags.DurationVar(&olderThan, "older-than", transactionTimeoutMax,
-		"only those that were last written to longer ago than this\n`TIME`: transaction.max.timeout.ms; "+
-			"0s is all")
+		"minimum `TIME` since the last write, normally\ntransaction.max.timeout.ms; 0s shows all")
 	flags.StringArrayVarP(&topics, "topic", "t", nil,
-		"only in this `TOPIC`, or some of its partitions as orders:0,2-4;\nmay be repeated")
+		"search only a `TOPIC` or some partitions, as in orders:0,2-4;\nmay be repeated")
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		if olderThan < 0 {
-			return clierr.Usagef("--older-than is a time that has passed, as 15m, not %v", olderThan)
+			return clierr.Usagef("--older-than must not be negative, got %v", olderThan)
 		}
 		selections, err := selection.ParseTopicFlags(topics)
 		if err != nil {
@@ -59,7 +58,7 @@ last written.`,
 			rows := &console.Table{
 				Columns: []string{"topic", "partition", "start offset", "producer id", "epoch",
 					"coordinator epoch", "last written"},
-				Empty: "no transaction hangs",
+				Empty: "no hanging transactions",
 			}
 			partitions, err := selection.Expand(ctx, adm, selections)
 			if err != nil {
@@ -74,7 +73,7 @@ last written.`,
 					console.NonNegative(int64(t.CoordinatorEpoch)), units.Timestamp(t.LastTimestamp))
 			}
 			if err != nil && len(found) == 0 {
-				return err // which does not say that there is none
+				return err // an empty table would wrongly suggest that there are none
 			}
 			return errors.Join(k.Console.Print(rows, *asJSON), err)
 		})

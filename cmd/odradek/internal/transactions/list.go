@@ -15,36 +15,37 @@ import (
 	"odradek/internal/admin"
 )
 
-func transactionsListCommand(k *connection.Connector) *cobra.Command {
+func listCommand(k *connection.Connector) *cobra.Command {
 	var filter admin.TransactionFilter
 	command := &cobra.Command{
-		Use:   "list [PART-OF-AN-ID] [flags]",
-		Short: "List transactional ids, with the states of their transactions",
-		Long: `List transactional ids, with their producers and the states of their transactions. An id
-without a transaction is Empty, or in the state in which its last one ended.
+		Use:   "list [SUBSTRING] [flags]",
+		Short: "List transactional IDs and their transaction states",
+		Long: `List transactional IDs with their producer IDs and transaction states. An ID without an
+open transaction shows Empty or the final state of its last transaction.
 
-In a pipe: tab-separated transactional id, producer id, state, coordinator.`,
+Piped output is tab-separated: transactional ID, producer ID, state, coordinator.`,
 		Example: cmdline.Examples(
 			"odradek transactions list",
-			"odradek transactions list pay                        # those with pay in their id",
+			"odradek transactions list pay                        # IDs that contain pay",
 			"odradek transactions list --state ongoing,prepare-commit",
-			"odradek transactions list --longer-than 10m --json   # open for longer than that",
+			"odradek transactions list --longer-than 10m --json   # open for over 10 minutes",
 		),
-		Args: cmdline.Args(0, 1, "part of an id"),
+		Args: cmdline.Args(0, 1, "part of an ID"),
 	}
 	asJSON := console.JSONFlag(command)
 	flags := command.Flags()
 	flags.StringSliceVar(&filter.States, "state", nil,
-		"only ids in these `STATES`: empty, ongoing, prepare-commit,\n"+
-			"prepare-abort, complete-commit, complete-abort")
+		"only IDs in these `STATES`: empty, ongoing, prepare-commit,\nprepare-abort, complete-commit, "+
+			"complete-abort")
 	flags.DurationVar(&filter.LongerThan, "longer-than", 0,
-		"only transactions that are open for longer than this `TIME`")
+		"only transactions that have been open longer than `TIME`")
 	command.RunE = func(command *cobra.Command, args []string) (err error) {
-		if filter.States, err = cmdline.ParseEnums("--state", filter.States, record.States()); err != nil {
+		if filter.States, err = cmdline.ParseEnums("--state", filter.States,
+			record.States()); err != nil {
 			return err
 		}
 		if filter.LongerThan < 0 {
-			return clierr.Usagef("--longer-than is a time that has passed, as 10m, not %v", filter.LongerThan)
+			return clierr.Usagef("--longer-than must not be negative, got %v", filter.LongerThan)
 		}
 		filter.IDContains = strings.Join(args, "")
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
@@ -54,7 +55,7 @@ In a pipe: tab-separated transactional id, producer id, state, coordinator.`,
 			}
 			rows := &console.Table{
 				Columns: []string{"transactional id", "producer id", "state", "coordinator"},
-				Empty:   "no transactional ids; `odradek produce TOPIC --transactional ID` makes one",
+				Empty:   "no transactional IDs; create one with `odradek produce TOPIC --transactional ID`",
 			}
 			for _, t := range listed {
 				rows.Add(t.TxnID, t.ProducerID, t.State, t.Coordinator)

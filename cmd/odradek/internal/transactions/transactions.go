@@ -19,52 +19,52 @@ import (
 func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "transactions",
-		Short: "Show producers' transactions, find those that hang, abort them",
-		Long: `Show the transactions of producers, find those that hang, abort them.
+		Short: "List, describe and abort transactions, and find hanging ones",
+		Long: `List, describe and abort transactions, and find hanging ones.
 
-A transaction belongs to the transactional id of its producer. Until it ends, consumers that read
-committed records only wait in front of it, in each partition that it wrote to.
-` + "`odradek produce TOPIC --transactional ID`" + ` writes one.`,
+A transaction is identified by its producer's transactional ID. While it is open, read_committed
+consumers cannot read past its first record in any of its partitions. To write a transaction, use
+"odradek produce TOPIC --transactional ID".`,
 		Example: cmdline.Examples(
 			"odradek transactions list --state ongoing",
-			"odradek transactions describe payments-1     # partitions, since when",
-			"odradek transactions hanging                 # those that nobody will end",
+			"odradek transactions describe payments-1     # partitions and start time",
+			"odradek transactions hanging                 # open, but without a coordinator",
 			"odradek transactions abort --id payments-1",
 		),
 	}
 	k := connection.Register(c, command)
 	return cmdline.Group(command,
-		transactionsListCommand(k),
-		transactionsDescribeCommand(k),
-		transactionsHangingCommand(k),
-		transactionsAbortCommand(k),
+		listCommand(k),
+		describeCommand(k),
+		hangingCommand(k),
+		abortCommand(k),
 	)
 }
 
-// describeTransaction asks the coordinator of a transactional id that must exist.
+// describeTransaction describes one transactional ID and fails if it does not exist.
 func describeTransaction(
 	ctx context.Context, adm *kadm.Client, id string,
 ) (kadm.DescribedTransaction, error) {
 	described, err := adm.DescribeTransactions(ctx, id)
 	if err != nil {
-		return kadm.DescribedTransaction{}, clierr.Wrap("ask for transactional id "+id, err)
+		return kadm.DescribedTransaction{}, clierr.Wrap("describe transactional ID "+id, err)
 	}
-	t, answered := described[id]
+	t, present := described[id]
 	switch {
-	case !answered:
-		return t, clierr.Wrap("ask for transactional id "+id, clierr.ErrMissingResult)
+	case !present:
+		return t, clierr.Wrap("describe transactional ID "+id, clierr.ErrMissingResult)
 	case errors.Is(t.Err, kerr.TransactionalIDNotFound):
 		return t, unknownTransactionalID(ctx, adm, id)
 	}
-	return t, clierr.Wrap("ask for transactional id "+id, t.Err)
+	return t, clierr.Wrap("describe transactional ID "+id, t.Err)
 }
 
-// unknownTransactionalID is the error for an id that no coordinator has, with the name of one
-// that exists if it looks like a slip.
+// unknownTransactionalID returns the error for a missing ID, and suggests a similar ID if there is
+// one.
 func unknownTransactionalID(ctx context.Context, adm *kadm.Client, id string) error {
 	f := &clierr.Error{
-		Message: fmt.Sprintf("there is no transactional id %q", id),
-		Hint:    "`odradek transactions list` shows the ids",
+		Message: fmt.Sprintf("transactional ID %q does not exist", id),
+		Hint:    "`odradek transactions list` shows the IDs",
 	}
 	if listed, err := adm.ListTransactions(ctx, nil, nil); err == nil {
 		if best := cmdline.Suggest(id, listed.TransactionalIDs()); best != "" {

@@ -18,25 +18,25 @@ import (
 	"odradek/core/kafka"
 )
 
-// transactor is one producer of `odradek bench transactions`.
-type transactor interface {
+// transactionalProducer is one producer of `odradek bench transactions`.
+type transactionalProducer interface {
 	// write begins a transaction, and waits until its records are acknowledged.
 	write(ctx context.Context, records int, value []byte) error
 	commit(ctx context.Context) error
 	close()
 }
 
-// libraryTransactor produces as an application does, with franz-go.
-type libraryTransactor struct {
+// kgoProducer uses franz-go, as an application would.
+type kgoProducer struct {
 	client    *kgo.Client
 	partition int32
 }
 
-func newLibraryTransactor(
+func newKgoProducer(
 	ctx context.Context, k *connection.Connector, id string, partition int32,
-) (transactor, error) {
+) (transactionalProducer, error) {
 	client, err := k.NewClient(ctx, kgo.TransactionalID(id),
-		kgo.DefaultProduceTopic(benchTransactionsTopic), kgo.ProducerLinger(0),
+		kgo.DefaultProduceTopic(transactionsTopic), kgo.ProducerLinger(0),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		return nil, err
@@ -45,10 +45,10 @@ func newLibraryTransactor(
 		client.Close()
 		return nil, err
 	}
-	return &libraryTransactor{client, partition}, nil
+	return &kgoProducer{client, partition}, nil
 }
 
-func (p *libraryTransactor) write(ctx context.Context, records int, value []byte) error {
+func (p *kgoProducer) write(ctx context.Context, records int, value []byte) error {
 	all := make([]*kgo.Record, records)
 	for i := range all {
 		all[i] = &kgo.Record{Partition: p.partition, Value: value}
@@ -59,40 +59,40 @@ func (p *libraryTransactor) write(ctx context.Context, records int, value []byte
 	return p.client.ProduceSync(ctx, all...).FirstErr()
 }
 
-func (p *libraryTransactor) commit(ctx context.Context) error {
+func (p *kgoProducer) commit(ctx context.Context) error {
 	return p.client.EndTransaction(ctx, kgo.TryCommit)
 }
 
-func (p *libraryTransactor) close() { p.client.Close() }
+func (p *kgoProducer) close() { p.client.Close() }
 
 const (
-	// With these versions a Produce begins a transaction, and each has an epoch of its own (KIP-890).
+	// In these versions, Produce starts a transaction and EndTxn bumps the epoch (KIP-890).
 	transactionalProduceVersion = 12
 	endTxnVersion               = 5
-	// askAgainPause is what clients wait when the transaction before is still being ended.
-	askAgainPause = 20 * time.Millisecond
+	// retryBackoff is the backoff that clients use while the previous transaction completes.
+	retryBackoff = 20 * time.Millisecond
 )
 
-// lightTransactor sends the two requests of a transaction itself. A library takes about as much
-// of the processor for them as Odradek does, and its queues would count as the broker's.
-type lightTransactor struct {
+// rawProducer sends Produce and EndTxn directly. A client library uses about as much CPU as the
+// broker, and its queueing would count as broker latency.
+type rawProducer struct {
 	id                  string
 	partition           int32
 	producer            int64
 	epoch               int16
-	patience            time.Duration
+	timeout             time.Duration
 	leader, coordinator *rawconn.Conn
 	builder             *batch.Builder
 }
 
-// newLightTransactor leaves it to a client to find the coordinator, and to get a producer id.
-func newLightTransactor(ctx context.Context, k *connection.Connector, client *kgo.Client, id string,
-	partition int32, leader string) (transactor, error) {
+// newRawProducer uses client only to obtain a producer ID and to find the coordinator.
+func newRawProducer(ctx context.Context, k *connection.Connector, client *kgo.Client, id string,
+	partition int32, leader string) (transactionalProducer, error) {
 	begin := kmsg.NewPtrInitProducerIDRequest()
 	begin.TransactionalID, begin.TransactionTimeoutMillis = &id, 60_000
-	p := &lightTransactor{id: id, partition: partition, patience: k.Timeout,
+	p := &rawProducer{id: id, partition: partition, timeout: k.Timeout,
 		builder: batch.NewBuilder()}
-	err := p.askAgain(func() error {
+	err := p.retry(func() error {
 		begun, err := begin.RequestWith(ctx, client)
 		if err != nil {
 			return err
@@ -118,42 +118,42 @@ func newLightTransactor(ctx context.Context, k *connection.Connector, client *kg
 	return p, nil
 }
 
-// askAgain repeats what is refused for a reason that passes.
-func (p *lightTransactor) askAgain(ask func() error) error {
-	for until := time.Now().Add(p.patience); ; time.Sleep(askAgainPause) {
-		err := ask()
-		passes := errors.Is(err, kerr.ConcurrentTransactions) || kerr.IsRetriable(err)
-		if !passes || time.Now().After(until) {
+// retry repeats attempt while it fails with a retriable error, until the timeout.
+func (p *rawProducer) retry(attempt func() error) error {
+	for until := time.Now().Add(p.timeout); ; time.Sleep(retryBackoff) {
+		err := attempt()
+		retriable := errors.Is(err, kerr.ConcurrentTransactions) || kerr.IsRetriable(err)
+		if !retriable || time.Now().After(until) {
 			return err
 		}
 	}
 }
 
-func (p *lightTransactor) write(_ context.Context, records int, value []byte) error {
+func (p *rawProducer) write(_ context.Context, records int, value []byte) error {
 	b := p.builder.Reset().Transactional().
 		Producer(kafka.ProducerID(p.producer), kafka.ProducerEpoch(p.epoch), 0)
 	now := kafka.Timestamp(time.Now().UnixMilli())
 	for range records {
 		b.Append(now, nil, value)
 	}
-	request := produceRequest(benchTransactionsTopic, p.partition, b.Build())
+	request := produceRequest(transactionsTopic, p.partition, b.Build())
 	request.Version, request.TransactionID = transactionalProduceVersion, &p.id
-	return p.askAgain(func() error {
+	return p.retry(func() error {
 		if err := p.leader.Send(request); err != nil {
 			return err
 		}
-		answer, err := p.leader.Receive()
+		frame, err := p.leader.Receive()
 		if err == nil {
-			_, err = produced(answer) // versions 9 to 12 are answered alike
+			_, err = decodeProduce(frame) // responses v9 to v12 have the same layout
 		}
 		return err
 	})
 }
 
-func (p *lightTransactor) commit(context.Context) error {
+func (p *rawProducer) commit(context.Context) error {
 	request := &kmsg.EndTxnRequest{Version: endTxnVersion, TransactionalID: p.id,
 		ProducerID: p.producer, ProducerEpoch: p.epoch, Commit: true}
-	return p.askAgain(func() error {
+	return p.retry(func() error {
 		ended := &kmsg.EndTxnResponse{}
 		err := p.coordinator.RoundTrip(request, ended)
 		if err == nil {
@@ -166,7 +166,7 @@ func (p *lightTransactor) commit(context.Context) error {
 	})
 }
 
-func (p *lightTransactor) close() {
+func (p *rawProducer) close() {
 	p.leader.Close()
 	p.coordinator.Close()
 }

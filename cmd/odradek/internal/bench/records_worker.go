@@ -16,34 +16,34 @@ import (
 	"odradek/core/kafka"
 )
 
-// recordsPart is one connection of `odradek bench records` at a time, and its partition, which
-// has the same batch again and again.
-type recordsPart struct {
+// recordsWorker writes and reads one partition, in which every batch is identical.
+type recordsWorker struct {
 	partition int32
 	leader    string
 	dial      connection.Dialer
 	clientID  string
 	records   []byte
 	count     int64
-	// written is how many batches were acknowledged.
+	// written counts the acknowledged batches.
 	written int64
 }
 
-// benchBatch makes a batch of at most so many bytes, or of one record, and says how many it has.
-func benchBatch(batchBytes, valueBytes int) (built []byte, records int64) {
-	chance, value := rand.NewChaCha8([32]byte{}), make([]byte, valueBytes)
+// buildBatch returns a batch of at most batchBytes, but with at least one record, and its record
+// count.
+func buildBatch(batchBytes, valueBytes int) (built []byte, records int64) {
+	random, value := rand.NewChaCha8([32]byte{}), make([]byte, valueBytes)
 	b, now := batch.NewBuilder(), kafka.Timestamp(time.Now().UnixMilli())
-	// A record of its own takes up to 20 bytes beside its value.
+	// A record has up to 20 bytes of overhead.
 	for b.Count() == 0 || b.Size()+valueBytes+20 <= batchBytes {
-		_, _ = chance.Read(value) // it never fails
+		_, _ = random.Read(value) // never fails
 		b.Append(now, nil, value)
 	}
 	return b.Build(), int64(b.Count())
 }
 
-// write writes so many bytes, and waits until all is acknowledged.
-func (p *recordsPart) write(
-	ctx context.Context, inFlight int, bytes int64, done *benchCount,
+// write produces at least the given number of bytes and waits for all acknowledgements.
+func (p *recordsWorker) write(
+	ctx context.Context, inFlight int, bytes int64, done *counters,
 ) error {
 	conn, err := p.dial(ctx, p.leader)
 	if err != nil {
@@ -53,8 +53,8 @@ func (p *recordsPart) write(
 	pipeline := rawconn.NewPipeline(conn, inFlight)
 	request := produceRequest(recordsTopic, p.partition, p.records)
 	for size := int64(0); size < bytes && err == nil; size += int64(len(p.records)) {
-		err = pipeline.Queue(request, func(answer []byte) error {
-			_, err := produced(answer)
+		err = pipeline.Queue(request, func(frame []byte) error {
+			_, err := decodeProduce(frame)
 			p.written++
 			done.bytes.Add(int64(len(p.records)))
 			done.requests.Add(1)
@@ -64,8 +64,8 @@ func (p *recordsPart) write(
 	return errors.Join(err, pipeline.Close())
 }
 
-// read reads the partition for a time, from the beginning again when it has come to the end.
-func (p *recordsPart) read(ctx context.Context, whole time.Duration, done *benchCount) error {
+// read fetches for the given duration, restarting from offset 0 at the end of the log.
+func (p *recordsWorker) read(ctx context.Context, duration time.Duration, done *counters) error {
 	conn, err := p.dial(ctx, p.leader)
 	if err != nil {
 		return err
@@ -73,8 +73,8 @@ func (p *recordsPart) read(ctx context.Context, whole time.Duration, done *bench
 	defer conn.Close()
 	conn.SetClientID(p.clientID)
 	next := int64(0)
-	for until := time.Now().Add(whole); time.Now().Before(until); {
-		if err := conn.Send(benchFetch(recordsTopic, p.partition, next*p.count)); err != nil {
+	for until := time.Now().Add(duration); time.Now().Before(until); {
+		if err := conn.Send(fetchRequest(recordsTopic, p.partition, next*p.count)); err != nil {
 			return err
 		}
 		bytes, err := p.skimFetch(conn)
@@ -92,10 +92,11 @@ func (p *recordsPart) read(ctx context.Context, whole time.Duration, done *bench
 
 // skimFetch reads a Fetch response, discards its records, and returns the size of the complete
 // batches in it.
-func (p *recordsPart) skimFetch(conn *rawconn.Conn) (int64, error) {
+func (p *recordsWorker) skimFetch(conn *rawconn.Conn) (int64, error) {
 	const (
-		errorAt     = 4 + 4                               // after the correlation ID and throttle time
-		topicAt     = errorAt + 2 + 4 + 4                 // after the error code, session ID and topic count
+		errorAt = 4 + 4 // after the correlation ID and throttle time
+		topicAt = errorAt + 2 + 4 +
+			4 // after the error code, session ID and topic count
 		partitionAt = topicAt + 2 + len(recordsTopic) + 4 // after the name and partition count
 		// The records follow the partition index, error code, high watermark, last stable offset,
 		// log start offset, aborted transaction count, preferred replica and their own length.
@@ -114,7 +115,8 @@ func (p *recordsPart) skimFetch(conn *rawconn.Conn) (int64, error) {
 	}
 	bytes := int64(int32(binary.BigEndian.Uint32(head[recordsAt-4:])))
 	if bytes != size-int64(recordsAt) || bytes < int64(len(p.records)) {
-		return 0, fmt.Errorf("unexpected Fetch response of %d bytes with %d bytes of records", size, bytes)
+		return 0, fmt.Errorf("unexpected Fetch response of %d bytes with %d bytes of records", size,
+			bytes)
 	}
 	return bytes - bytes%int64(len(p.records)), nil
 }

@@ -13,24 +13,24 @@ import (
 	"odradek/netio"
 )
 
-// commitLoad is the committers, on one thread: the broker's own network loop is also the
-// cheapest client that there is, and what the client's core cannot do is not the broker's
-// limit. It is the door of all connections.
+// commitLoad runs all committers on one thread and is the env.Door of their connections. It uses
+// the broker's event loop instead of rawconn, because that is the cheapest client for many
+// connections and the client must not be the bottleneck.
 type commitLoad struct {
 	committers []*committer
-	// begin is when the warming up is over.
+	// begin is the end of the warm-up.
 	begin time.Time
-	// count is how many commits were measured.
+	// count is the number of measured commits.
 	count atomic.Int64
 	halt  func(reason error)
 }
 
-// run commits until the context ends. Committer i talks to the broker at where[i].
-func (l *commitLoad) run(ctx context.Context, where []string) error {
+// run commits until ctx is done. Committer i connects to addresses[i].
+func (l *commitLoad) run(ctx context.Context, addresses []string) error {
 	node, err := netio.Start(netio.Config{Shards: 1, Boot: func(w *env.World) {
 		l.halt = w.Halt
 		for i := range l.committers {
-			w.Loop.Spawn("connect", func(t *task.Task) { l.connect(t, w, i, env.Address(where[i])) })
+			w.Loop.Spawn("connect", func(t *task.Task) { l.connect(t, w, i, env.Address(addresses[i])) })
 		}
 	}})
 	if err != nil {
@@ -61,19 +61,19 @@ func (l *commitLoad) connect(t *task.Task, w *env.World, i int, to env.Address) 
 	c.commit()
 }
 
-// Opened implements env.Door: nobody comes in.
+// Opened implements env.Door. There are no inbound connections.
 func (l *commitLoad) Opened(env.Conn) {}
 
 // Received implements env.Door.
 func (l *commitLoad) Received(conn env.Conn, frame *env.Frame) {
 	defer frame.Release()
 	c := conn.Attached().(*committer)
-	if err := c.answered(frame.Payload); err != nil {
+	if err := c.handleResponse(frame.Payload); err != nil {
 		l.halt(err)
 		return
 	}
 	if c.sent.After(l.begin) {
-		c.took = append(c.took, time.Since(c.sent))
+		c.latencies = append(c.latencies, time.Since(c.sent))
 		l.count.Add(1)
 	}
 	c.commit()
@@ -83,7 +83,7 @@ func (l *commitLoad) Received(conn env.Conn, frame *env.Frame) {
 func (l *commitLoad) Closed(_ env.Conn, cause error) {
 	switch {
 	case cause == nil:
-		l.halt(errors.New("the broker hung up"))
+		l.halt(errors.New("the broker closed the connection"))
 	case !errors.Is(cause, env.ErrClosed):
 		l.halt(cause)
 	}

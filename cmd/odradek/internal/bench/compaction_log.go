@@ -21,19 +21,19 @@ import (
 const (
 	// keyedBatchBytes is the size of a batch: the default batch.size of Kafka's producer.
 	keyedBatchBytes = 16 << 10
-	// keyedInFlight keeps the broker busy while its answers are on their way.
+	// keyedInFlight is enough requests in flight to keep the broker busy.
 	keyedInFlight = 32
-	// keySize is that of a key: a number, as Kafka's LongSerializer writes it.
+	// keySize is the size of a key, an integer in the format of Kafka's LongSerializer.
 	keySize = 8
-	// numberSize is that of a record's number, with which its value begins.
+	// numberSize is the size of the record number at the start of each value.
 	numberSize = 4
 )
 
-// canaryKey is that of records that are not among the numbered ones.
+// canaryKey is the key of the unnumbered records that track compaction progress.
 const canaryKey = "canary"
 
-// keyedLog is one partition of a compacted topic, and what was written to it: first each of its
-// keys once, then again and again one of them by chance.
+// keyedLog writes one partition of a compacted topic and tracks its expected contents. It writes
+// each key once and then overwrites random keys.
 type keyedLog struct {
 	topic     string
 	partition int32
@@ -42,21 +42,21 @@ type keyedLog struct {
 	conn      *rawconn.Pipeline
 	producer  kafka.ProducerID
 	epoch     kafka.ProducerEpoch
-	// records is how many were written; noise is what values are made of.
+	// records counts the records written. noise supplies random bytes for values.
 	records int64
 	noise   []byte
-	// newest has the number of the newest record of each key; records are numbered from 1.
-	// Reading the log back sets it to 0.
+	// newest holds the number of the latest record of each key, counting from 1. verify resets an
+	// entry to 0.
 	newest []uint32
-	// canary is the offset of a record that a newer one follows at once: compaction has come to
-	// the end of the log when it is gone.
+	// canary is the offset of a record that is overwritten immediately. It disappears when compaction
+	// reaches the end of the log.
 	canary int64
-	// end is the offset behind the last record.
+	// end is the log end offset.
 	end int64
 }
 
-// open connects to the leader as an idempotent producer: it is the broker that makes sure of the
-// order of what is under way.
+// open connects to the leader as an idempotent producer, so that the broker enforces the order of
+// pipelined requests.
 func (l *keyedLog) open(ctx context.Context, client *kgo.Client) error {
 	request := kmsg.NewPtrInitProducerIDRequest()
 	request.TransactionTimeoutMillis = -1
@@ -70,8 +70,8 @@ func (l *keyedLog) open(ctx context.Context, client *kgo.Client) error {
 	l.producer = kafka.ProducerID(response.ProducerID)
 	l.epoch = kafka.ProducerEpoch(response.ProducerEpoch)
 	l.noise = make([]byte, 1<<20)
-	chance := rand.NewChaCha8([32]byte{byte(l.partition)})
-	if _, err := chance.Read(l.noise); err != nil {
+	random := rand.NewChaCha8([32]byte{byte(l.partition)})
+	if _, err := random.Read(l.noise); err != nil {
 		return err
 	}
 	conn, err := l.dial(ctx, l.leader)
@@ -81,11 +81,11 @@ func (l *keyedLog) open(ctx context.Context, client *kgo.Client) error {
 	return err
 }
 
-// fill writes so many bytes of records, with values of a size, and adds them to written.
+// fill writes at least the given number of bytes and adds its progress to written.
 func (l *keyedLog) fill(bytes int64, valueBytes int, written *atomic.Int64) error {
 	var key [keySize]byte
 	value := make([]byte, valueBytes)
-	chance := rand.New(rand.NewPCG(uint64(l.partition), uint64(len(l.newest))))
+	random := rand.New(rand.NewPCG(uint64(l.partition), uint64(len(l.newest))))
 	for size := int64(0); size < bytes; {
 		b := l.batch()
 		now := kafka.Timestamp(time.Now().UnixMilli())
@@ -93,7 +93,7 @@ func (l *keyedLog) fill(bytes int64, valueBytes int, written *atomic.Int64) erro
 			number := l.records + int64(b.Count()) + 1
 			which := number - 1
 			if which >= int64(len(l.newest)) {
-				which = chance.Int64N(int64(len(l.newest)))
+				which = random.Int64N(int64(len(l.newest)))
 			}
 			l.newest[which] = uint32(number)
 			binary.BigEndian.PutUint64(key[:], uint64(which))
@@ -101,12 +101,12 @@ func (l *keyedLog) fill(bytes int64, valueBytes int, written *atomic.Int64) erro
 			binary.BigEndian.PutUint32(value, uint32(number))
 			b.Append(now, key[:], value)
 		}
-		made, err := l.put(b)
+		batchBytes, err := l.put(b)
 		if err != nil {
 			return err
 		}
-		size += made
-		written.Add(made)
+		size += batchBytes
+		written.Add(batchBytes)
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (l *keyedLog) put(b *batch.Builder) (int64, error) {
 	l.records += int64(b.Count())
 	return int64(len(built)), l.conn.Send(produceRequest(l.topic, l.partition, built),
 		func(frame []byte) error {
-			_, err := produced(frame)
+			_, err := decodeProduce(frame)
 			return err
 		})
 }
@@ -132,7 +132,7 @@ func (l *keyedLog) putCanary() (offset int64, err error) {
 	b.Append(kafka.Timestamp(time.Now().UnixMilli()), []byte(canaryKey), []byte{})
 	l.records++
 	err = l.conn.Call(produceRequest(l.topic, l.partition, b.Build()), func(frame []byte) (err error) {
-		offset, err = produced(frame)
+		offset, err = decodeProduce(frame)
 		return err
 	})
 	l.end = offset + 1
@@ -141,7 +141,7 @@ func (l *keyedLog) putCanary() (offset int64, err error) {
 
 // compacted reports whether compaction has removed the canary.
 func (l *keyedLog) compacted() (bool, error) {
-	request, present := benchFetch(l.topic, l.partition, l.canary), true
+	request, present := fetchRequest(l.topic, l.partition, l.canary), true
 	request.MaxBytes = keyedBatchBytes
 	err := l.conn.Call(request, func(frame []byte) (err error) {
 		present, err = l.hasCanary(frame)
@@ -150,9 +150,9 @@ func (l *keyedLog) compacted() (bool, error) {
 	return !present, err
 }
 
-// hasCanary looks for the canary in the answer to a Fetch from its offset on.
-func (l *keyedLog) hasCanary(answer []byte) (bool, error) {
-	p, err := onlyFetched(answer)
+// hasCanary reports whether a Fetch response for the canary's offset contains the canary.
+func (l *keyedLog) hasCanary(frame []byte) (bool, error) {
+	p, err := decodeFetch(frame)
 	if err != nil {
 		return false, err
 	}
@@ -169,24 +169,25 @@ func (l *keyedLog) hasCanary(answer []byte) (bool, error) {
 	return false, records.Err()
 }
 
-// see takes note of a record that is read back: it has to be its key's newest.
-func (l *keyedLog) see(r *kgo.Record) error {
+// verify checks that a consumed record is the latest for its key, and marks the key as seen.
+func (l *keyedLog) verify(r *kgo.Record) error {
 	if string(r.Key) == canaryKey {
 		return nil
 	}
 	if len(r.Key) != keySize || len(r.Value) < numberSize {
-		return fmt.Errorf("a record at %d that nobody wrote", r.Offset)
+		return fmt.Errorf("unexpected record at offset %d", r.Offset)
 	}
 	key, number := binary.BigEndian.Uint64(r.Key), binary.BigEndian.Uint32(r.Value)
 	if key >= uint64(len(l.newest)) || number == 0 || l.newest[key] != number {
-		return fmt.Errorf("the record at %d is number %d of partition %d, and not the newest of its key",
+		return fmt.Errorf("offset %d holds record %d of partition %d, which is not the latest for its "+
+			"key",
 			r.Offset, number, l.partition)
 	}
 	l.newest[key] = 0
 	return nil
 }
 
-// missing says whether a key was not seen.
+// missing returns an error if verify has not seen every key.
 func (l *keyedLog) missing() error {
 	for key, number := range l.newest {
 		if number != 0 {
@@ -197,7 +198,7 @@ func (l *keyedLog) missing() error {
 	return nil
 }
 
-// close ends the connection, if there is one.
+// close closes the connection if it is open.
 func (l *keyedLog) close() error {
 	if l.conn == nil {
 		return nil

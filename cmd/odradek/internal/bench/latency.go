@@ -1,0 +1,90 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/rawconn"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+)
+
+const (
+	// steadyConnections is the number of connections that share the rate, one per partition.
+	steadyConnections = 8
+	// steadyInFlight is high enough that a working broker never blocks the sender.
+	steadyInFlight = 1 << 16
+	steadyBytes    = 100
+)
+
+// steadyLoad is an open-loop producer: it sends small records at a fixed rate without waiting for
+// acknowledgements, and records their latency.
+type steadyLoad struct {
+	cancel    context.CancelFunc
+	latencies [steadyConnections][]time.Duration
+	ended     chan error
+}
+
+// startSteady starts producing to the partition leaders of a topic.
+func startSteady(
+	ctx context.Context, dial connection.Dialer, topic string, leaders []string, rate int,
+) *steadyLoad {
+	sending, cancel := context.WithCancel(ctx)
+	s := &steadyLoad{cancel: cancel, ended: make(chan error, steadyConnections)}
+	begin := time.Now()
+	for i, address := range leaders {
+		go func() { // exits on stop or when ctx is done
+			// Stagger the connections so that their requests do not coincide.
+			interval := time.Second * steadyConnections / time.Duration(rate)
+			first := begin.Add(interval * time.Duration(i) / steadyConnections)
+			conn, err := dial(ctx, address)
+			if err == nil {
+				err = s.send(sending, rawconn.NewPipeline(conn, steadyInFlight), topic, int32(i), first,
+					interval)
+			}
+			s.ended <- err
+		}()
+	}
+	return s
+}
+
+// send produces one record per interval until ctx is done.
+func (s *steadyLoad) send(ctx context.Context, p *rawconn.Pipeline, topic string, partition int32,
+	at time.Time, interval time.Duration) (err error) {
+	for ; err == nil; at = at.Add(interval) {
+		select {
+		case <-ctx.Done():
+			return p.Close()
+		case <-time.After(time.Until(at)):
+		}
+		records := batch.NewBuilder()
+		records.Append(kafka.Timestamp(time.Now().UnixMilli()), nil, make([]byte, steadyBytes))
+		request := produceRequest(topic, partition, records.Build())
+		sent := time.Now()
+		err = p.Send(request, func(frame []byte) error {
+			s.latencies[partition] = append(s.latencies[partition], time.Since(sent))
+			_, err := decodeProduce(frame)
+			return err
+		})
+	}
+	return err
+}
+
+// stop waits for the outstanding acknowledgements and returns the latencies in ascending order.
+func (s *steadyLoad) stop() ([]time.Duration, error) {
+	s.cancel()
+	var errs []error
+	for range steadyConnections {
+		errs = append(errs, <-s.ended)
+	}
+	if err := errors.Join(errs...); err != nil {
+		return nil, clierr.Wrap("measure produce latency", err)
+	}
+	all := slices.Concat(s.latencies[:]...)
+	slices.Sort(all)
+	return all, nil
+}
