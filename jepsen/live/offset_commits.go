@@ -84,7 +84,7 @@ func (r *recorder) committed(indices []int, response *kmsg.OffsetCommitResponse)
 		c := &r.consumed.Commits[index]
 		code, found := codes[int32(c.Partition.Partition)]
 		switch {
-		case !found || doubtful(code):
+		case !found || groups.Indeterminate(code):
 			continue
 		case code == kafka.None:
 			c.Outcome, r.commitsAcknowledged = check.OK, r.commitsAcknowledged+1
@@ -93,16 +93,6 @@ func (r *recorder) committed(indices []int, response *kmsg.OffsetCommitResponse)
 		}
 		c.Return, c.Code = r.events, code
 	}
-}
-
-// doubtful reports whether a commit that failed with this code may still have taken effect.
-func doubtful(code kafka.ErrorCode) bool {
-	switch code {
-	case kafka.ErrUnknownServerError, kafka.ErrRequestTimedOut, kafka.ErrCoordinatorNotAvailable,
-		kafka.ErrNotCoordinator, kafka.ErrKafkaStorageError, kafka.ErrNotLeaderOrFollower:
-		return true
-	}
-	return false
 }
 
 // offsetsFetched records an OffsetFetch response for all partitions.

@@ -107,7 +107,7 @@ func (m *Member) answered(index int, id groups.MemberID, code kafka.ErrorCode, t
 	a.Member, a.Code, a.Told, a.Outcome = id, code, told, check.OK
 	if code != kafka.None {
 		a.Outcome = check.Failed
-		if doubtful(code) {
+		if groups.Indeterminate(code) {
 			a.Outcome, a.Return = check.Unknown, check.Never
 		}
 		m.Trace.Event("is refused", code.String(), int64(a.Kind), int64(a.Asked))
@@ -120,17 +120,6 @@ func (m *Member) beginAnew() {
 	m.joining = true
 	m.setEpoch(0)
 	m.consumer = consumer{full: true}
-}
-
-// doubtful reports whether an error leaves open whether the request had an effect. What
-// is not listed proves that it had none. See docs/simulation.md.
-func doubtful(code kafka.ErrorCode) bool {
-	switch code {
-	case kafka.ErrUnknownServerError, kafka.ErrRequestTimedOut, kafka.ErrCoordinatorNotAvailable,
-		kafka.ErrNotCoordinator, kafka.ErrKafkaStorageError, kafka.ErrNotLeaderOrFollower:
-		return true
-	}
-	return false
 }
 
 // refused has the member do what every refusal asks for; it reports false if the error is

@@ -180,7 +180,7 @@ func (m *Member) heard(t *task.Task, index int, request *kmsg.ConsumerGroupHeart
 		t.Sleep(retryPause)
 		return
 	default:
-		if doubtful(code) {
+		if groups.Indeterminate(code) {
 			m.consumer.unsure = true
 		}
 		if !m.refused(t, code) {

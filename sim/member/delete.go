@@ -70,7 +70,7 @@ func (m *Member) deletes(all []kafka.TopicPartition) (indices []int) {
 
 // deleted enters the answer.
 func (m *Member) deleted(t *task.Task, indices []int, code kafka.ErrorCode, returned int64) {
-	if doubtful(code) {
+	if groups.Indeterminate(code) {
 		return
 	}
 	for _, index := range indices {

@@ -190,7 +190,7 @@ func (m *Member) committed(c *committing, answer *kmsg.OffsetCommitResponse) kaf
 		case code == kafka.None:
 			one.Outcome, one.Return = check.OK, check.Event(c.call.Returned)
 			m.Trace.Event("committed", claim.Topic.Name, int64(claim.Partition), int64(one.Value.Offset))
-		case !doubtful(code):
+		case !groups.Indeterminate(code):
 			one.Outcome, one.Return = check.Failed, check.Event(c.call.Returned)
 		}
 		if code != kafka.None {
