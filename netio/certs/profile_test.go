@@ -84,7 +84,7 @@ func TestErrorsNameTheSetting(t *testing.T) {
 		"jks: ssl.truststore.password is": {Truststore: "trust.jks", TruststorePassword: "x"},
 		"ssl.key.password is missing":     {Keystore: "keys.jks", KeystorePassword: "secret"},
 		"both set":                        {Keystore: "keys.p12", InlineChain: whole},
-		"cut short":                       {InlineChain: whole[:len(whole)-40]},
+		"truncated":                       {InlineChain: whole[:len(whole)-40]},
 		"pkcs1.pem: no certificate found": {Truststore: "pkcs1.pem"},
 		"set ssl.truststore.location":     {InlineChain: whole, ClientAuth: "requested"},
 		"leave neither":                   {Protocols: "TLSv1.2", CipherSuites: "RC4"},

@@ -47,7 +47,7 @@ func TestReload(t *testing.T) {
 	expired := sure(NewAuthority("ca", time.Now().Add(-time.Minute)))
 	for _, c := range [][2]string{
 		{"", "the store is empty"},
-		{issued(ca, "node", "a")[:400], "cut short"},
+		{issued(ca, "node", "a")[:400], "truncated"},
 		{issued(ca, "other", "a"), "subject changes"},
 		{issued(ca, "node", "b"), "lacks the name a"},
 		{issued(expired, "node", "a"), "valid only"},

@@ -260,11 +260,11 @@ func moveDirCases() []Case {
 			s.Want(err, env.ErrNotExist)
 		}),
 		one("list is in the order of names", func(s *Scene) {
-			for _, name := range []string{"b", "a-1", "a", "B", "10", "9", "a.1", "c"} {
+			for _, name := range []string{"b", "a-1", "a", "D", "10", "9", "a.1", "c"} {
 				s.close(s.file(name, ""))
 			}
 			s.Must(s.disk().MakeDir("aa"))
-			s.names("", "10", "9", "B", "a", "a-1", "a.1", "aa/", "b", "c")
+			s.names("", "10", "9", "D", "a", "a-1", "a.1", "aa/", "b", "c")
 		}),
 		one("list tells sizes", func(s *Scene) {
 			s.close(s.file("a", "12345"), s.file("b", ""))
