@@ -10,6 +10,7 @@ import (
 
 // The benchmark finishes with one record per key and deletes its topics.
 func TestBenchCompaction(t *testing.T) {
+	t.Parallel()
 	b := startTestBroker(t, "--log.cleaner.backoff.ms", "50")
 	defer b.stop(t)
 	out, errs, status := runCommandAt(b.address, false, "", "bench", "compaction", "--bytes", "1MiB",

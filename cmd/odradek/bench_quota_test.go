@@ -10,6 +10,7 @@ import (
 
 // Each phase is measured, and neither topics nor the quota are left behind.
 func TestBenchQuota(t *testing.T) {
+	t.Parallel()
 	b := startTestBroker(t)
 	defer b.stop(t)
 	out, errs, status := runCommandAt(b.address, false, "", "bench", "quota", "--rounds", "1",

@@ -21,6 +21,7 @@ import (
 // of TestScripts, and a command may start with "printf 'TEXT' |". Values that vary between runs are
 // replaced by placeholders such as ID, TIME, TOOK and DATA.
 func TestAgainstBroker(t *testing.T) {
+	t.Parallel()
 	golden.Scripts(t, "testdata/broker/*.txt", func(t *testing.T, script string) string {
 		b := startTestBroker(t)
 		defer b.stop(t)

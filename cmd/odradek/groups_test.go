@@ -79,12 +79,14 @@ func (b *testBroker) mustRun(t *testing.T, stdin string, args ...string) string 
 // Two members share a topic. One is interrupted while records arrive, commits and leaves. The other
 // resumes from its offsets, and each record is consumed exactly once.
 func TestGroupSharesATopic(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range []string{"classic", "consumer"} {
 		t.Run(protocol, func(t *testing.T) { shareATopic(t, protocol) })
 	}
 }
 
 func shareATopic(t *testing.T, protocol string) {
+	t.Parallel()
 	b := startTestBroker(t, "--group.consumer.min.heartbeat.interval.ms", "100",
 		"--group.consumer.heartbeat.interval.ms", "100")
 	b.mustRun(t, "", "topics", "create", "work", "--partitions", "4")
@@ -171,6 +173,7 @@ func (b *testBroker) awaitAssignments(t *testing.T, want ...int) {
 
 // A waiting consumer misses no records when its broker restarts.
 func TestGroupSurvivesBrokerRestart(t *testing.T) {
+	t.Parallel()
 	b := startTestBroker(t)
 	b.mustRun(t, "", "topics", "create", "work", "--partitions", "2")
 	read := newWatchedBuffer()

@@ -17,6 +17,7 @@ import (
 // A node with a data directory from the released binary can grow into a cluster, and the joining
 // nodes replicate all its data.
 func TestReleasedDirectoryGrowsIntoCluster(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(releasedDir, "lost-power")
 	text, err := os.ReadFile(path + ".txt")
 	if err != nil {
@@ -59,9 +60,9 @@ func TestReleasedDirectoryGrowsIntoCluster(t *testing.T) {
 
 // withoutBrokerConfigs removes the topic configs inherited from per-broker configs, which differ
 // between nodes.
-func withoutBrokerConfigs(answers string) string {
+func withoutBrokerConfigs(snapshot string) string {
 	ofTopics := regexp.MustCompile(`(?m)^settings of "\D.*DYNAMIC_BROKER_CONFIG\n`)
-	return ofTopics.ReplaceAllString(answers, "")
+	return ofTopics.ReplaceAllString(snapshot, "")
 }
 
 // withControllers returns the listener flags for a node that others can join.
