@@ -7,30 +7,32 @@ import (
 )
 
 const (
-	// SimulatorGCPercent lets the simulator's heap grow to three times of what is alive. More costs memory,
-	// whose pages have to be made, and saves nothing.
+	// SimulatorGCPercent lets the simulator's heap grow to three times its live size. A higher value
+	// costs memory and page faults without saving time.
 	SimulatorGCPercent = 200
-	// ballastBytes is for each run at a time: about what one keeps alive.
+	// ballastBytes is the ballast per concurrent run, roughly the live heap of one run.
 	ballastBytes = 32 << 20
-	// ballastBytesMax bounds the memory that a campaign on many cores spends on it.
+	// ballastBytesMax limits the total ballast on machines with many cores.
 	ballastBytesMax = 256 << 20
 )
 
-// SetGCPercent spends memory for time, unless the environment says how much.
+// SetGCPercent sets the garbage collection target unless GOGC is set.
 func SetGCPercent(percent int) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(percent)
 	}
 }
 
-// UseHugePages asks the kernel for huge pages under the heap of a campaign with so many runs at a
-// time: runs touch memory all over, and in a virtual machine a seventh of their time goes to
-// finding small pages. The caller keeps the result alive. It is never touched, and keeps the heap's
-// size steady: else the runtime gives pages back after each large run, and has them cleared again.
+// UseHugePages requests huge pages for the heap of a campaign with the given number of concurrent
+// runs. Runs access memory randomly, and in a virtual machine a seventh of their time goes to TLB
+// misses.
+//
+// The caller must keep the ballast alive. It is never accessed, but stabilizes the heap size, so
+// that the runtime does not release and re-zero pages after each large run.
 func UseHugePages(jobs int) (ballast []byte) {
 	size := min(jobs, ballastBytesMax/ballastBytes) * ballastBytes
 	ballast = make([]byte, size)
-	// The advice stays with the addresses, which later allocations get. It is a hint.
+	// The advice is best effort. It applies to the address range, which later allocations reuse.
 	adviseHugePages(8 * size)
 	runtime.GC()
 	return ballast
