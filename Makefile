@@ -25,12 +25,12 @@ ODRADEK := $(GO) run ./cmd/odradek
 
 # What runs on threads, and so can race: everything else is single-threaded by
 # construction, and cmd/tidy proves it.
-THREADED := $(wildcard netio diskio jepsen/live cmd/odradek)
+THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek)
 
 # Packages whose tests have golden files and the flag -rewrite.
 GOLDEN := $(sort $(dir $(shell grep -rlE 'Bool."rewrite"|core/assert/golden"' --include=*_test.go .)))
 
-.PHONY: all fmt lint api test race seeds cluster-seeds seed soak fuzz golden museum conformance upgrade real-input restart full-disk power-loss bench docs ci size dist
+.PHONY: all fmt lint api test race seeds cluster-seeds seed soak fuzz golden museum conformance embedding upgrade real-input restart full-disk power-loss bench docs ci size dist
 
 all: fmt lint test
 
@@ -175,4 +175,8 @@ size:
 dist:
 	$(GO) run ./cmd/dist
 
-ci: lint api size test race seeds museum conformance upgrade
+# Builds and tests the module of docs/embedding.md outside the checkout.
+embedding:
+	$(GO) test ./node -count 1 -run '^TestDocumentedModule$$' -external-module
+
+ci: lint api size test embedding race seeds museum conformance upgrade

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// Who waits for Kafka's own words, or for systemd's message, hears when the node serves,
-// and the cluster has the id that it was given.
+// Readiness is reported with Kafka's log lines and to systemd, and --cluster-id takes effect.
 func TestReadiness(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "notify")
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: name, Net: "unixgram"})
@@ -27,7 +26,7 @@ func TestReadiness(t *testing.T) {
 	}
 	out, _, _ := runCommandAt(b.address, true, "", "cluster", "describe")
 	if !strings.Contains(out, id) {
-		t.Errorf("the cluster has another id: %s", out)
+		t.Errorf("wrong cluster ID: %s", out)
 	}
 	b.stop(t)
 	if n, err = socket.Read(message); err != nil || string(message[:n]) != "STOPPING=1" {

@@ -34,8 +34,8 @@ func TestTheLogIsJSONAndItsLevelChanges(t *testing.T) {
 		"--metrics.listener", "127.0.0.1:0", "--offsets.topic.num.partitions", "1")
 	b.address = strings.TrimSuffix(b.address, `"}`)
 	b.runLine(t, "odradek topics create quiet")
-	clitest.ExpectText(t, b.runLine(t, "odradek configs alter broker-logger 1 root=LOUD"), "exit status 1",
-		"hint: set root to")
+	clitest.ExpectText(t, b.runLine(t, "odradek configs alter broker-logger 1 root=LOUD"),
+		"exit status 1", "hint: set root to")
 	b.runLine(t, "odradek configs alter broker-logger 1 root=INFO")
 	b.runLine(t, "odradek configs alter broker-logger 1 root=ERROR --dry-run")
 	clitest.ExpectText(t, b.runLine(t, "odradek configs describe broker-logger 1"), "root\tINFO")
@@ -44,7 +44,8 @@ func TestTheLogIsJSONAndItsLevelChanges(t *testing.T) {
 	b.runLine(t, "odradek consume orders --group pay --max 1")
 	clitest.ExpectText(t, b.runLine(t, "odradek cluster health --json"),
 		`"diskFull":false,"quorum":true,"healthy":true`)
-	clitest.ExpectText(t, httpStatusAndBody(t, b.awaitLog(t, `metrics at (\S+)/metrics`)+"/readyz"), "200")
+	clitest.ExpectText(t,
+		httpStatusAndBody(t, b.awaitLog(t, `metrics at (\S+)/metrics`)+"/readyz"), "200")
 	b.stop(t)
 	clitest.ExpectText(t, b.log.String(), "ready after", `"topic created","topic":"orders"`,
 		`"group rebalance started","group":"pay"`)
@@ -69,7 +70,8 @@ func TestProbesAndMetricsWithoutAQuorum(t *testing.T) {
 	own.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	b := &testBroker{log: newWatchedBuffer(), status: make(chan int, 1)}
-	c := &console.Console{Out: b.log, Err: b.log, Getenv: func(string) string { return "" }, Now: time.Now}
+	c := &console.Console{Out: b.log, Err: b.log, Getenv: func(string) string { return "" },
+		Now: time.Now}
 	args := []string{"serve", "--log.dirs", t.TempDir(), "--metrics.listener", "127.0.0.1:0",
 		"--listeners", fmt.Sprint("PLAINTEXT://127.0.0.1:0,CONTROLLER://", own.Addr()),
 		"--controller.quorum.voters", fmt.Sprintf("1@%s,2@%s", own.Addr(), other.Addr())}
@@ -77,8 +79,8 @@ func TestProbesAndMetricsWithoutAQuorum(t *testing.T) {
 	url := b.awaitLog(t, `metrics at (\S+)/metrics`)
 	for ready := ""; !strings.Contains(ready, "quorum") && !t.Failed(); {
 		clitest.ExpectText(t, httpStatusAndBody(t, url+"/healthz"), "200 ok")
-		clitest.ExpectText(t, httpStatusAndBody(t, url+"/metrics"), "odradek_ready 0", "odradek_build_info{",
-			"process_open_fds", "process_max_fds")
+		clitest.ExpectText(t, httpStatusAndBody(t, url+"/metrics"), "odradek_ready 0",
+			"odradek_build_info{", "process_open_fds", "process_max_fds")
 		ready = httpStatusAndBody(t, url+"/readyz")
 		clitest.ExpectText(t, ready, "503")
 	}

@@ -16,9 +16,8 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// The broker itself tells how far behind each group is, under the names that dashboards
-// know.
-func TestMetricsTellTheLagOfGroups(t *testing.T) {
+// Consumer lag has the metric names of kafka_exporter.
+func TestMetricsReportConsumerLag(t *testing.T) {
 	b := startTestBroker(t, "--metrics.listener", "127.0.0.1:0")
 	url := b.awaitLog(t, `metrics at (\S+)`)
 	for _, line := range []string{
@@ -52,13 +51,13 @@ func TestMetricsTellTheLagOfGroups(t *testing.T) {
 		t.Errorf("-want +got:\n%s", diff)
 	}
 	if process := scrape(t, url, "process_resident_memory_bytes", "#"); len(process) != 1 {
-		t.Errorf("the process tells %v", process)
+		t.Errorf("process metrics: %v", process)
 	}
 	b.stop(t)
 }
 
 // The counters of all shards add up, and the node reads its offsets although clients may not.
-func TestMetricsCountWhatClientsDo(t *testing.T) {
+func TestMetricsCountClientRequests(t *testing.T) {
 	b := startTestBroker(t, "--metrics.listener", "127.0.0.1:0", "--shards", "3",
 		"--authorizer.class.name", config.StandardAuthorizer, "--allow.everyone.if.no.acl.found=true")
 	defer b.stop(t)
@@ -84,7 +83,7 @@ func TestMetricsCountWhatClientsDo(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := kadm.NewClient(client).ListTopics(t.Context(), "orders"); err == nil {
-		t.Fatal("the ACL does not hold")
+		t.Fatal("the ACL is not enforced")
 	}
 	got := scrape(t, url, "", "#")
 	for _, want := range []string{
@@ -130,8 +129,7 @@ func scrape(t *testing.T, url, prefix, without string) []string {
 	})
 }
 
-// A port that is taken ends the start before it touches any data.
-func TestMetricsListenerThatIsTaken(t *testing.T) {
+func TestMetricsListenerInUse(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

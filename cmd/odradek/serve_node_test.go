@@ -9,8 +9,8 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 )
 
-// A directory that is named like a partition's and does not say whose it is holds records
-// that nobody reads: the start says so.
+// Startup warns about a partition directory without partition.metadata, whose records are not
+// served.
 func TestServeNamesStrayDirectories(t *testing.T) {
 	dir := t.TempDir()
 	stray := filepath.Join(dir, "orders-0")
@@ -22,14 +22,13 @@ func TestServeNamesStrayDirectories(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := startTestBrokerAt(t, dir, "127.0.0.1:0")
-	if got := b.awaitLog(t, `directory (\S+) is left alone`); got != "orders-0" {
-		t.Errorf("%s is named", got)
+	if got := b.awaitLog(t, `directory (\S+) is ignored`); got != "orders-0" {
+		t.Errorf("the warning names %s", got)
 	}
 	b.stop(t)
 }
 
-// What was changed while a node ran holds after it has started again.
-func TestChangedSettingsHoldAfterARestart(t *testing.T) {
+func TestDynamicSettingsSurviveARestart(t *testing.T) {
 	b := startTestBroker(t)
 	if _, output, status := runCommandAt(b.address, false, "", "configs", "alter", "broker", "1",
 		"max.connections=1"); status != clierr.ExitOK {
@@ -48,6 +47,6 @@ func TestChangedSettingsHoldAfterARestart(t *testing.T) {
 		last = conn
 	}
 	if n, err := last.Read(make([]byte, 1)); n > 0 || err == nil {
-		t.Errorf("a second connection is let in")
+		t.Errorf("a second connection was accepted")
 	}
 }

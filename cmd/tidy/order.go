@@ -42,6 +42,12 @@ const importOrder = `
 
 	sim, netio, diskio, netio/certs, diskio/providers, jepsen/live < cmd;
 
+	# A real node, which links neither the simulator nor the command line.
+	internal/logging, netio/certs < internal/nodeopts;
+	broker, diskio, internal/nodeopts, internal/units < internal/logdir;
+	core/telemetry < internal/clientmetrics;
+	netio, diskio/providers, internal/admin, internal/clientmetrics, internal/logdir < node < cmd;
+
 	core/env < internal/logging < sim;
 	core/wire, internal/units < internal/admin < cmd;
 	internal/editdistance < core/metadata/config;
@@ -56,6 +62,7 @@ const testOrder = `
 		core/metadata/record, replica, controller, jepsen, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
 	diskio, netio/certs < netio;
+	internal/loopback < node;
 `
 
 // moduleOrder is where other modules may be used: "module < packages". A ^
@@ -65,8 +72,8 @@ const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kerr, github.com/twmb/franz-go/pkg/kversion
-		< jepsen/live, internal/admin, cmd, tests;
-	github.com/twmb/franz-go/pkg/sasl < core/sasl, cmd, tests;
+		< jepsen/live, internal/admin, node, cmd, tests;
+	github.com/twmb/franz-go/pkg/sasl < core/sasl, internal/nodeopts, node, cmd, tests;
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;
 	github.com/anishathalye/porcupine < jepsen/check;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
@@ -77,8 +84,9 @@ const moduleOrder = `
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
 		github.com/youmark/pkcs8 < netio/certs;
 	golang.org/x/sys < netio, diskio, cmd;
-	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag,
-		github.com/VictoriaMetrics/metrics, github.com/VictoriaMetrics/easyproto < cmd;
+	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag < cmd;
+	github.com/VictoriaMetrics/metrics < node/internal/metrics, cmd;
+	github.com/VictoriaMetrics/easyproto < internal/clientmetrics;
 `
 
 // order is an importOrder, read and closed under "may import".

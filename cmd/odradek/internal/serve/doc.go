@@ -1,2 +1,8 @@
-// Package serve implements `odradek serve`: run a node.
+// Package serve implements `odradek serve`. It gathers settings from flags, the environment and
+// files, tunes the process, and runs package node until a signal arrives.
+//
+// What it must never do: assemble a broker. Behaviour that an embedded node also needs belongs in
+// package node.
+//
+// Read command.go first, then run.go. The page is docs/operations.md.
 package serve

@@ -1,0 +1,57 @@
+package serve
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/settings"
+	"odradek/core/metadata/config"
+	"odradek/internal/nodeopts"
+	"odradek/node"
+)
+
+// commandError gives an error of package node its exit status and hint, and prints its warnings.
+func commandError(c *console.Console, err error) error {
+	detailed, ok := errors.AsType[*nodeopts.Error](err)
+	if !ok {
+		return err
+	}
+	for _, warning := range detailed.Warnings {
+		fmt.Fprintf(c.Err, "odradek: note: %s\n", warning)
+	}
+	if errors.Is(err, node.ErrConfig) {
+		return settingsError(detailed.Err)
+	}
+	return &clierr.Error{Message: detailed.Err.Error(), Hint: detailed.Hint, Cause: err}
+}
+
+// settingsError returns a usage error for invalid settings. For a value with a unit, such as 7d,
+// it adds the equivalent number.
+func settingsError(err error) error {
+	lines := []string{err.Error()}
+	for _, invalid := range invalidValues(err) {
+		if unit := settings.RejectUnit(invalid.Name, invalid.Value); unit != nil {
+			lines = append(lines, unit.Error())
+		}
+	}
+	return &clierr.UsageError{strings.Join(lines, "\n")}
+}
+
+// invalidValues returns the invalid values in a possibly joined error.
+func invalidValues(err error) []*config.InvalidValue {
+	if several, ok := err.(interface{ Unwrap() []error }); ok {
+		var all []*config.InvalidValue
+		for _, one := range several.Unwrap() {
+			all = append(all, invalidValues(one)...)
+		}
+		return all
+	}
+	var invalid *config.InvalidValue
+	if errors.As(err, &invalid) {
+		return []*config.InvalidValue{invalid}
+	}
+	return nil
+}

@@ -1,0 +1,78 @@
+package serve
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/internal/logging"
+)
+
+// logCloseTimeout is how long an exiting process waits for a blocked stderr.
+const logCloseTimeout = 5 * time.Second
+
+// stderrLog is the log of `odradek serve`.
+type stderrLog struct {
+	// Handler is nil until open is called.
+	*logging.Handler
+	console    *console.Console
+	queue      *logging.Queue
+	brokenPipe chan os.Signal
+	json       bool
+	// served is set once the node has served clients.
+	served bool
+}
+
+// open is nodeopts.Options.OpenLog.
+func (l *stderrLog) open(layers config.Layers) *logging.Handler {
+	format, _, _ := layers.BrokerValue(config.LoggerFormat)
+	l.json = format == "json"
+	l.queue = logging.NewQueue(l.console.Err, func(lines int) {
+		l.Always(env.LevelWarn, "log lines dropped because stderr was blocked", "count", lines)
+	})
+	l.Handler = logging.New(l.queue, logging.Options{JSON: l.json, Now: l.console.Now})
+	// By default, a Go program exits when the reader of its stderr does.
+	l.brokenPipe = make(chan os.Signal, 1)
+	signal.Notify(l.brokenPipe, syscall.SIGPIPE)
+	return l.Handler
+}
+
+// close logs the error that stopped the node, if any, and flushes the log. In text format, a
+// startup error is returned to be printed like that of any other command.
+func (l *stderrLog) close(err error) error {
+	if l.Handler == nil {
+		return err
+	}
+	defer signal.Stop(l.brokenPipe)
+	l.Flush()
+	logged := err != nil && !errors.Is(err, clierr.ErrInterrupted) && (l.json || l.served)
+	if logged {
+		for line := range strings.SplitSeq("node failed: "+clierr.Format(err), "\n") {
+			l.Always(env.LevelError, line)
+		}
+	}
+	if flushed := l.queue.Close(logCloseTimeout); logged || err != nil && !flushed {
+		return errors.Join(clierr.ErrLogged, err)
+	}
+	return err
+}
+
+// announceContainer prints the lines of Apache Kafka that container tools wait for.
+func (l *stderrLog) announceContainer(node *config.Node) {
+	text := fmt.Sprintf(containerReady, node.NodeID, node.NodeID)
+	if !l.json {
+		go fmt.Fprint(l.console.Out, text) // a blocked stdout must not prevent shutdown
+		return
+	}
+	for line := range strings.Lines(text) {
+		l.Always(env.LevelInfo, strings.TrimSpace(line))
+	}
+}

@@ -1,0 +1,84 @@
+package serve
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+	"github.com/twmb/franz-go/pkg/sasl"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/gctune"
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/diskio"
+	"odradek/internal/nodeopts"
+	"odradek/netio"
+	"odradek/netio/certs"
+	"odradek/node"
+)
+
+// run runs a node until ctx is done or the node fails.
+func run(ctx context.Context, c *console.Console, o *options, sources config.Sources) (err error) {
+	lost, err := cmdline.ParseNodeIDs(o.lost)
+	if err != nil {
+		return err
+	}
+	nodeConfig := node.Config{ClusterID: o.clusterID}
+	if o.join != "" {
+		nodeConfig.Join = strings.Split(o.join, ",")
+	}
+	log := &stderrLog{console: c}
+	defer func() { err = log.close(commandError(c, err)) }()
+	var settings *config.Node
+	n, err := node.Start(nodeopts.With(ctx, nodeopts.Options{
+		Sources: &sources, LostVoters: lost, OpenLog: log.open, Diagnose: diagnose,
+		Configured: func(final config.Node) {
+			settings = &final
+			tuneProcess(log.Log, final.Shards)
+		},
+	}), nodeConfig)
+	if errors.Is(errors.Unwrap(err), context.Canceled) { // a signal, and no other failure
+		if settings == nil {
+			return clierr.ErrInterrupted
+		}
+		notifySupervisor(c, log.Log, "STOPPING=1")
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	log.served = true
+	if o.container {
+		log.announceContainer(settings)
+	}
+	notifySupervisor(c, log.Log, "READY=1")
+	defer context.AfterFunc(ctx, func() {
+		notifySupervisor(c, log.Log, "STOPPING=1")
+		_ = n.Close() // Wait returns the error
+	})()
+	return n.Wait()
+}
+
+// tuneProcess makes the process-wide changes that package node leaves to its host.
+func tuneProcess(log env.Log, shards int) {
+	// Buffers are off-heap, so the heap is small and can grow a lot between collections.
+	gctune.SetGCPercent(400)
+	netio.RaiseGOMAXPROCS(shards)
+	metrics.ExposeMetadata(true)
+	if _, err := diskio.RaiseDescriptorLimit(); err != nil {
+		log.Warn("cannot raise the limit on open files", "error", err)
+	}
+}
+
+// diagnose is nodeopts.Options.Diagnose.
+func diagnose(ctx context.Context, address string, tls *certs.Profile, auth sasl.Mechanism) error {
+	connector := &connection.Connector{Timeout: 10 * time.Second,
+		Security: &connection.Security{TLS: tls, SASL: auth}}
+	return connector.Diagnose(ctx, address)
+}

@@ -1,0 +1,162 @@
+package clientmetrics
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"odradek/core/telemetry"
+)
+
+const (
+	// bytesMax bounds the text of all series, and clientBytesMax that of one client: a Java consumer
+	// of a few hundred partitions fits.
+	bytesMax, clientBytesMax = 32 << 20, 1 << 20
+	// seriesBytesMax bounds the name and labels of one series, before escaping.
+	seriesBytesMax = 1024
+	// clientsMax is how many clients are kept, as in Kafka.
+	clientsMax = 16384
+	// keptMin is the minimum lifetime of a push, which otherwise expires after three intervals.
+	keptMin = time.Minute
+)
+
+// Store has the latest push of each client. Any thread may use it; the zero value is empty.
+type Store struct {
+	mutex   sync.Mutex
+	clients map[clientKey]latest
+	bytes   int
+	sweptAt time.Time
+	// dropped counts the series that exceeded a limit.
+	pushes, dropped int
+}
+
+type clientKey struct{ user, instance string }
+
+// latest is a push as lines of text.
+type latest struct {
+	lines   []string
+	bytes   int
+	expires time.Time
+}
+
+// Receive replaces a client's metrics. It fails if they are malformed.
+func (s *Store) Receive(push *telemetry.Push, now time.Time) error {
+	next, dropped, err := render(push)
+	if err != nil {
+		return err
+	}
+	if next.expires = now.Add(keptMin); !push.Terminating {
+		next.expires = now.Add(max(keptMin, 3*push.Assignment.Interval))
+	}
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.sweep(now)
+	key := clientKey{push.User, push.Client.InstanceID}
+	s.remove(key)
+	s.pushes, s.dropped = s.pushes+1, s.dropped+dropped
+	if next.bytes == 0 || len(s.clients) >= clientsMax || s.bytes+next.bytes > bytesMax {
+		s.dropped += len(next.lines)
+		return nil
+	}
+	if s.clients == nil {
+		s.clients = map[clientKey]latest{}
+	}
+	s.clients[key], s.bytes = next, s.bytes+next.bytes
+	return nil
+}
+
+// WritePrometheus writes the metrics of all clients, and the store's own.
+func (s *Store) WritePrometheus(w io.Writer, now time.Time) error {
+	s.mutex.Lock()
+	s.sweep(now)
+	lines := []string{fmt.Sprintln("odradek_telemetry_clients", len(s.clients)),
+		fmt.Sprintln("odradek_telemetry_pushes_total", s.pushes),
+		fmt.Sprintln("odradek_telemetry_dropped_series_total", s.dropped)}
+	for _, c := range s.clients {
+		lines = append(lines, c.lines...)
+	}
+	s.mutex.Unlock()
+	slices.Sort(lines) // the series of one metric have to be together
+	out := bufio.NewWriter(w)
+	for _, line := range lines {
+		_, _ = out.WriteString(line) // Flush returns the error
+	}
+	return out.Flush()
+}
+
+// sweep removes expired pushes, at most once a second.
+func (s *Store) sweep(now time.Time) {
+	if now.Sub(s.sweptAt) < time.Second {
+		return
+	}
+	s.sweptAt = now
+	for key, c := range s.clients {
+		if now.After(c.expires) {
+			s.remove(key)
+		}
+	}
+}
+
+func (s *Store) remove(key clientKey) {
+	s.bytes -= s.clients[key].bytes
+	delete(s.clients, key)
+}
+
+// render formats each distinct series in the client's subscription as a line.
+func render(push *telemetry.Push) (all latest, dropped int, err error) {
+	seen := map[string]bool{}
+	err = eachPoint(push.Metrics, push.Assignment.Wants, func(p point) {
+		// These come last, so that they replace attributes of the same name.
+		p.attributes = append(p.attributes, [2]string{"user", push.User},
+			[2]string{"client_id", push.Client.ID}, [2]string{"client_instance_id", push.Client.InstanceID})
+		size := len(p.name)
+		for _, a := range p.attributes {
+			size += len(a[0]) + len(a[1])
+		}
+		if size > seriesBytesMax || all.bytes >= clientBytesMax {
+			dropped++
+			return
+		}
+		if series := p.series(); !seen[series] {
+			line := series + " " + strconv.FormatFloat(p.value, 'g', -1, 64) + "\n"
+			seen[series], all.lines, all.bytes = true, append(all.lines, line), all.bytes+len(line)
+		}
+	})
+	return all, dropped, err
+}
+
+// EscapeLabel makes the value of a label safe for Prometheus' text format.
+func EscapeLabel(value string) string {
+	return labelEscapes.Replace(strings.ToValidUTF8(value, "\uFFFD"))
+}
+
+var labelEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
+
+// series is the point's name and labels.
+func (p *point) series() string {
+	labels := map[string]string{}
+	for _, a := range p.attributes {
+		// A label begins with a letter: those with two underscores are Prometheus' own.
+		if key := strings.TrimLeft(identifier(a[0]), "_0123456789"); key != "" {
+			labels[key] = key + `="` + EscapeLabel(a[1]) + `"`
+		}
+	}
+	return "kafka_client_" + identifier(strings.TrimPrefix(p.name, "org.apache.kafka.")) +
+		"{" + strings.Join(slices.Sorted(maps.Values(labels)), ",") + "}"
+}
+
+// identifier replaces all but ASCII letters and digits with underscores.
+func identifier(name string) string {
+	return strings.Map(func(r rune) rune {
+		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' {
+			return r
+		}
+		return '_'
+	}, name)
+}

@@ -1,0 +1,13 @@
+// Package node runs an Odradek node inside a Go program. It is the broker of `odradek serve`, on
+// the real network and disk, configured with Kafka's setting names. For tests, package nodetest
+// also chooses ports and directories, and injects failures.
+//
+// A process can run any number of nodes, at any GOMAXPROCS. After Close, or a failed Start, a node
+// holds no goroutine, file descriptor or memory mapping.
+//
+// What it must never do: exit the process, handle signals, write to stdout or stderr, take settings
+// from the environment, or change GOMAXPROCS, resource limits, the garbage collector or the default
+// logger.
+//
+// Read node.go first, then run.go. The page is docs/embedding.md.
+package node

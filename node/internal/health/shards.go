@@ -1,0 +1,137 @@
+package health
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"odradek/broker"
+	"odradek/core/env"
+	"odradek/netio"
+)
+
+// Stalls are counted in ticks, so that a process that was suspended as a whole does not blame its
+// shards.
+const (
+	// TickInterval is how often Shards.Tick is to be called.
+	TickInterval = time.Second
+	// stallTicksUnready is when a stall is logged and fails /readyz.
+	stallTicksUnready = 5
+	// stallTicksDead is when it fails /healthz, which usually gets the process restarted.
+	stallTicksDead = 60
+)
+
+// readyTimeout is how long NotReady waits for shard 0.
+const readyTimeout = 2 * time.Second
+
+// Shards are the shards of a node.
+type Shards struct {
+	// Network runs the shards. Only Register may be called before it is set.
+	Network *netio.Node
+	watched []watchedShard
+}
+
+type watchedShard struct {
+	// shard and monitor belong to the shard's thread. They are nil if it failed to boot.
+	shard   *broker.Shard
+	monitor *broker.Monitor
+	// ticks is the age of the pending check, or 0.
+	ticks atomic.Int64
+}
+
+// NewShards returns count shards that have not booted yet.
+func NewShards(count int) *Shards { return &Shards{watched: make([]watchedShard, count)} }
+
+// Register starts monitoring a shard. It is called on that shard's thread.
+func (s *Shards) Register(index int, shard *broker.Shard) {
+	s.watched[index].shard, s.watched[index].monitor = shard, broker.NewMonitor(shard)
+}
+
+// Post schedules fn on shard 0, and reports false if that shard has stopped.
+func (s *Shards) Post(fn func(first *broker.Shard)) bool {
+	return s.Network.Shard(0).Post(func() {
+		if first := s.watched[0].shard; first != nil {
+			fn(first)
+		}
+	})
+}
+
+// Call runs fn on shard 0, and returns the value that fn passes to done.
+func Call[T any](ctx context.Context, s *Shards, fn func(first *broker.Shard, done func(T))) (
+	value T, err error) {
+	result := make(chan T, 1)
+	if !s.Post(func(first *broker.Shard) { fn(first, func(v T) { result <- v }) }) {
+		return value, errors.New("the node has stopped")
+	}
+	select {
+	case value = <-result:
+		return value, nil
+	case <-ctx.Done():
+		return value, ctx.Err()
+	}
+}
+
+// Tick schedules each shard's monitor, and logs the shards that have not run it for a while.
+func (s *Shards) Tick(log env.Log) {
+	s.tick(log, func(shard int, fn func()) { s.Network.Shard(shard).Post(fn) })
+}
+
+func (s *Shards) tick(log env.Log, post func(shard int, fn func())) {
+	for i := range s.watched {
+		w := &s.watched[i]
+		ticks := w.ticks.Add(1) - 1
+		if ticks == 0 {
+			post(i, func() {
+				if w.ticks.Store(0); w.monitor != nil {
+					w.monitor.Check()
+				}
+			})
+		} else if ticks%stallTicksDead == stallTicksUnready {
+			log.Error("shard is not responding", "shard", i, "waited", time.Duration(ticks)*TickInterval,
+				"remedy", "check the disk and the CPU quota; SIGQUIT exits with a stack dump")
+		}
+	}
+}
+
+// Responsive reports whether the shards are running and none is stalled. s may be nil.
+func (s *Shards) Responsive() bool { return s != nil && s.stalled(stallTicksUnready) == "" }
+
+// NotLive returns why the node needs a restart, or "". A long recovery or a lost quorum is not a
+// reason, because a restart would not help. s is nil while no shards run.
+func (s *Shards) NotLive() string {
+	if s == nil {
+		return ""
+	}
+	return s.stalled(stallTicksDead)
+}
+
+// NotReady returns why the node cannot serve clients, or "". s is nil while no shards run.
+func (s *Shards) NotReady(ctx context.Context) string {
+	if s == nil {
+		return "starting: opening the log directory or waiting for free space"
+	}
+	if reason := s.stalled(stallTicksUnready); reason != "" {
+		return reason
+	}
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	reason, err := Call(ctx, s, func(_ *broker.Shard, done func(string)) {
+		done(s.watched[0].monitor.NotReady())
+	})
+	if err != nil {
+		return "shard 0 is not responding"
+	}
+	return reason
+}
+
+// stalled describes a shard that has not responded for more than ticks, or returns "".
+func (s *Shards) stalled(ticks int64) string {
+	for i := range s.watched {
+		if s.watched[i].ticks.Load() > ticks {
+			return fmt.Sprintf("shard %d is not responding", i)
+		}
+	}
+	return ""
+}

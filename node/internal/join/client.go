@@ -1,0 +1,105 @@
+package join
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/oauth"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"odradek/core/metadata/config"
+	"odradek/internal/nodeopts"
+	"odradek/netio/certs"
+)
+
+// timeout bounds each request to the cluster, and the retries.
+const timeout = 10 * time.Second
+
+const securityHint = "a node joins with the security protocol, certificates and credentials of " +
+	"its own controller listener: see " + config.ListenerProtocolMap
+
+var errUnreachable = errors.New("the cluster is unreachable")
+
+// Security has the client side of a listener's TLS and SASL settings.
+type Security struct {
+	tls  *certs.Profile
+	auth sasl.Mechanism
+}
+
+// LoadSecurity loads the certificates and credentials of the controller listener.
+func LoadSecurity(cluster *config.Cluster, layers config.Layers) (s Security, err error) {
+	if cluster == nil {
+		return s, nil
+	}
+	if l := cluster.Controllers; l.Protocol.TLS() {
+		if s.tls, err = certs.Load(layers.TLS(l.Name)); err != nil {
+			return s, fmt.Errorf("listener %s: %w", l.Name, err)
+		}
+	}
+	switch l := cluster.ControllerLogin; {
+	case l == nil:
+	case l.Mechanism == "OAUTHBEARER":
+		s.auth = oauth.Auth{Token: l.Password}.AsMechanism()
+	case l.User == "":
+		err = nodeopts.Configf("%s on the controller listener requires a user name", l.Mechanism)
+	case l.Mechanism == "PLAIN":
+		s.auth = plain.Auth{User: l.User, Pass: l.Password}.AsMechanism()
+	case l.Mechanism == "SCRAM-SHA-256":
+		s.auth = scram.Auth{User: l.User, Pass: l.Password}.AsSha256Mechanism()
+	case l.Mechanism == "SCRAM-SHA-512":
+		s.auth = scram.Auth{User: l.User, Pass: l.Password}.AsSha512Mechanism()
+	default:
+		err = nodeopts.Configf("unsupported SASL mechanism %q on the controller listener", l.Mechanism)
+	}
+	return s, err
+}
+
+func (s Security) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	tcp := &net.Dialer{Timeout: timeout}
+	if s.tls == nil {
+		return tcp.DialContext(ctx, network, address)
+	}
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	return (&tls.Dialer{NetDialer: tcp, Config: s.tls.Client(host)}).DialContext(ctx, network, address)
+}
+
+// connect returns a client that has received a response from the cluster.
+func (j *Joiner) connect(ctx context.Context) (*kgo.Client, error) {
+	options := []kgo.Opt{kgo.SeedBrokers(j.seeds...), kgo.ClientID("odradek"),
+		kgo.SoftwareNameAndVersion("odradek", "1"), kgo.Dialer(j.security.dial),
+		kgo.RetryTimeout(timeout), kgo.DisableClientMetrics(), kgo.WithContext(ctx)}
+	if j.security.auth != nil {
+		options = append(options, kgo.SASL(j.security.auth))
+	}
+	client, err := kgo.NewClient(options...)
+	if err != nil {
+		return nil, nodeopts.Configf("join the cluster: %w", err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if err = client.Ping(ctx); err == nil {
+		return client, nil
+	}
+	client.Close()
+	if j.Diagnose != nil {
+		for _, seed := range j.seeds {
+			if mismatch := j.Diagnose(ctx, seed, j.security.tls, j.security.auth); mismatch != nil {
+				return nil, &nodeopts.Error{Err: mismatch, Hint: securityHint}
+			}
+		}
+	}
+	return nil, &nodeopts.Error{Kind: errUnreachable,
+		Err:  fmt.Errorf("join the cluster at %s: %v", strings.Join(j.seeds, ", "), err),
+		Hint: "check that a node is running at this address, with matching security settings"}
+}

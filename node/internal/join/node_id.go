@@ -1,0 +1,121 @@
+package join
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"odradek/broker"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// retryBackoff is the pause while the cluster to join is starting or electing a leader.
+const retryBackoff = 200 * time.Millisecond
+
+var errNoQuorumLeader = errors.New("the quorum has no leader")
+
+// chooseNodeID returns the ID for a joining node with an empty directory.
+func (j *Joiner) chooseNodeID(ctx context.Context, log env.Log, node *config.Node) (
+	string, error) {
+	for deadline, first := time.Now().Add(timeout), true; ; first = false {
+		id, err := j.requestNodeID(ctx, node)
+		if ctx.Err() != nil {
+			return "", ctx.Err()
+		}
+		down := errors.Is(err, errUnreachable)
+		if !down && !errors.Is(err, errNoQuorumLeader) || time.Now().After(deadline) {
+			return strconv.Itoa(int(id)), err
+		}
+		if first {
+			log.Warn("cannot join the cluster yet; retrying", "address", strings.Join(j.seeds, ","),
+				"error", err)
+		}
+		select {
+		case <-ctx.Done():
+			return "", ctx.Err()
+		case <-time.After(retryBackoff):
+		}
+	}
+}
+
+// requestNodeID returns the ID that is registered with this node's address, because then its disk
+// was replaced. Otherwise it reserves one above all IDs in use, those of stopped nodes included.
+func (j *Joiner) requestNodeID(ctx context.Context, node *config.Node) (int32, error) {
+	client, err := j.connect(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer client.Close()
+	q := kmsg.NewPtrDescribeClusterRequest()
+	q.IncludeFencedBrokers = true
+	cluster, err := q.RequestWith(ctx, client)
+	if err != nil {
+		return 0, fmt.Errorf("describe the cluster: %w", err)
+	}
+	last := int32(0)
+	var brokers, voters []nodeAddress
+	for _, b := range cluster.Brokers {
+		last = max(last, b.NodeID)
+		brokers = append(brokers, nodeAddress{b.NodeID, b.Host, uint16(b.Port)})
+	}
+	if id, ok := registeredID(ctx, node, brokers, lookupHost); ok {
+		return id, nil
+	}
+	quorum, err := requestQuorum(ctx, client, nil) // controllers need not be brokers
+	if err != nil || quorum == nil {
+		return last + 1, err
+	}
+	for _, voter := range quorum.Nodes {
+		for _, l := range voter.Listeners {
+			voters = append(voters, nodeAddress{voter.NodeID, l.Host, l.Port})
+		}
+	}
+	if id, ok := registeredID(ctx, node, voters, lookupHost); ok {
+		return id, nil
+	}
+	state := &quorum.Topics[0].Partitions[0]
+	for _, v := range slices.Concat(state.CurrentVoters, state.Observers) {
+		last = max(last, v.ReplicaID)
+	}
+	id := last + 1
+	quorum, err = requestQuorum(ctx, client, binary.BigEndian.AppendUint32(nil, uint32(id)))
+	if quorum != nil {
+		quorum.UnknownTags.Each(func(tag uint32, value []byte) {
+			if tag == broker.NodeIDTag && len(value) == 4 {
+				id = int32(binary.BigEndian.Uint32(value))
+			}
+		})
+	}
+	return id, err
+}
+
+// requestQuorum sends DescribeQuorum, with broker.NodeIDTag unless reserve is nil. The response is
+// nil if the node lacks the permission.
+func requestQuorum(ctx context.Context, client *kgo.Client, reserve []byte) (
+	*kmsg.DescribeQuorumResponse, error) {
+	q := kmsg.NewPtrDescribeQuorumRequest()
+	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
+		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
+	if reserve != nil {
+		q.UnknownTags.Set(broker.NodeIDTag, reserve)
+	}
+	r, err := q.RequestWith(ctx, client)
+	if err == nil && kafka.ErrorCode(r.ErrorCode) == kafka.ErrClusterAuthorizationFailed {
+		return nil, nil
+	}
+	if err != nil || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 ||
+		r.Topics[0].Partitions[0].ErrorCode != 0 {
+		return nil, errors.Join(errNoQuorumLeader, err)
+	}
+	return r, nil
+}

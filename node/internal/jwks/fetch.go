@@ -1,0 +1,86 @@
+package jwks
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"time"
+
+	"odradek/core/metadata/config"
+)
+
+// Limits on fetching a key set, which has a few keys of a few kilobytes each.
+const (
+	bytesMax     = 1 << 20
+	fetchTimeout = 10 * time.Second
+	redirectsMax = 5
+)
+
+func fetch(ctx context.Context, address string) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return nil, err
+	}
+	if u := request.URL; u.Scheme == "file" || u.Scheme == "" {
+		return readFile(cmp.Or(u.Opaque, u.Host+u.Path))
+	}
+	if err := checkURL(request.URL); err != nil {
+		return nil, err
+	}
+	// A connection in the pool of http.DefaultTransport would outlive the node.
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
+	defer transport.CloseIdleConnections() // also cancels an abandoned dial
+	client := http.Client{Transport: transport, Timeout: fetchTimeout,
+		CheckRedirect: func(next *http.Request, previous []*http.Request) error {
+			if len(previous) > redirectsMax {
+				return errors.New("too many redirects")
+			}
+			return checkURL(next.URL)
+		}}
+	response, err := client.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("the server returned %s", response.Status)
+	}
+	return readBounded(response.Body)
+}
+
+func readFile(path string) ([]byte, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	raw, err := readBounded(file)
+	if err != nil {
+		return nil, err
+	}
+	text, err := config.DecodeText(raw)
+	return []byte(text), err
+}
+
+func readBounded(r io.Reader) ([]byte, error) {
+	raw, err := io.ReadAll(io.LimitReader(r, bytesMax+1))
+	if len(raw) > bytesMax {
+		return nil, fmt.Errorf("the key set exceeds %d bytes", bytesMax)
+	}
+	return raw, err
+}
+
+// checkURL rejects a URL whose response an attacker on the network could replace.
+func checkURL(u *url.URL) error {
+	local := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()
+	if u.Scheme == "https" || u.Scheme == "http" && local {
+		return nil
+	}
+	return errors.New("use https://... or file:PATH; http is allowed only for loopback addresses")
+}

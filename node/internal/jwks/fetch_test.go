@@ -1,0 +1,12 @@
+package jwks
+
+import (
+	"net/url"
+	"testing"
+)
+
+func TestRemoteKeySetRequiresTLS(t *testing.T) {
+	if checkURL(&url.URL{Scheme: "http", Host: "issuer.example"}) == nil {
+		t.Error("keys would be read from another machine without TLS")
+	}
+}

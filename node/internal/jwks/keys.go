@@ -1,0 +1,103 @@
+package jwks
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/sasl"
+)
+
+// reloadBackoff limits the reloads caused by unknown key IDs, which any client can send.
+const reloadBackoff = 5 * time.Second
+
+// keySet has the current public keys of one token issuer.
+type keySet struct {
+	url     string
+	current atomic.Pointer[sasl.Keys]
+	// missed is signalled when a token has an unknown key ID.
+	missed chan struct{}
+}
+
+// Watch loads the keys of all OAUTHBEARER listeners, and adds goroutines to running that refresh
+// them until ctx is done. A failed refresh calls warn and keeps the previous keys.
+func Watch(ctx context.Context, running *sync.WaitGroup, node *config.Node, warn func(error)) (
+	sasl.KeySource, error) {
+	byURL := map[string]*keySet{}
+	for _, l := range node.AllListeners() {
+		if l.SASL == nil || l.SASL.OAuth == nil || byURL[l.SASL.OAuth.KeysURL] != nil {
+			continue
+		}
+		keys := &keySet{url: l.SASL.OAuth.KeysURL, missed: make(chan struct{}, 1)}
+		if err := keys.load(ctx); err != nil {
+			return nil, err
+		}
+		byURL[keys.url] = keys
+		running.Go(func() { keys.refresh(ctx, kafka.Milliseconds(l.SASL.OAuth.KeysRefreshMs), warn) })
+	}
+	return func(url, keyID string) *sasl.Keys { return byURL[url].lookUp(keyID) }, nil
+}
+
+func (k *keySet) lookUp(keyID string) *sasl.Keys {
+	keys := k.current.Load()
+	if !keys.Has(keyID) {
+		select {
+		case k.missed <- struct{}{}:
+		default:
+		}
+	}
+	return keys
+}
+
+func (k *keySet) refresh(ctx context.Context, interval time.Duration, warn func(error)) {
+	for next := interval; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(next - reloadBackoff):
+		case <-k.missed:
+		}
+		next = interval
+		if err := k.load(ctx); err != nil && ctx.Err() == nil {
+			warn(fmt.Errorf("%w; the previous keys stay in use", err))
+			next = min(interval, time.Minute)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(min(interval, reloadBackoff)):
+		}
+	}
+}
+
+func (k *keySet) load(ctx context.Context) error {
+	var keys *sasl.Keys
+	text, err := fetch(ctx, k.url)
+	if err == nil {
+		keys, err = sasl.ParseKeys(text)
+	}
+	if withURL, ok := errors.AsType[*url.Error](err); ok {
+		err = withURL.Err
+	}
+	if err != nil {
+		return fmt.Errorf("%s=%s: %w", config.OAuthKeysURL, redact(k.url), err)
+	}
+	k.current.Store(keys)
+	return nil
+}
+
+// redact removes the user, password and query from a URL.
+func redact(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return "(malformed)"
+	}
+	u.User, u.RawQuery = nil, ""
+	return u.String()
+}

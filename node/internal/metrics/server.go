@@ -1,0 +1,166 @@
+package metrics
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/core/telemetry"
+	"odradek/diskio"
+	"odradek/internal/clientmetrics"
+	"odradek/internal/logging"
+	"odradek/internal/nodeopts"
+	"odradek/netio/certs"
+	"odradek/node/internal/health"
+)
+
+const (
+	// scrapeTimeout bounds a scrape. It equals Prometheus's default.
+	scrapeTimeout = 10 * time.Second
+	// offsetsTimeout is the part of it for offsets and groups, which may need other brokers.
+	offsetsTimeout = 8 * time.Second
+)
+
+// Server is the HTTP server of one node.
+type Server struct {
+	nodeID int32
+	addr   string
+	http   http.Server
+	// pushed is nil without telemetry.enable.
+	pushed *clientmetrics.Store
+	// Close cancels ctx and waits for running: the accept loop and all connections.
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+
+	// These are set as startup proceeds.
+	shards       atomic.Pointer[health.Shards]
+	directory    atomic.Pointer[diskio.Directory]
+	certificates atomic.Pointer[certs.Store]
+	serving      atomic.Bool
+
+	// mutex serializes scrapes. The first one creates client.
+	mutex     sync.Mutex
+	client    *kgo.Client
+	latencies latencyHistory
+}
+
+// Listen starts the server. Without metrics.listener, it returns a server that has no listener.
+func Listen(log *logging.Handler, node *config.Node, withTelemetry bool) (*Server, error) {
+	s := &Server{nodeID: int32(node.NodeID)}
+	if node.MetricsListener == "" && withTelemetry {
+		return nil, nodeopts.Configf("%s needs %s, which serves the client metrics",
+			config.TelemetryEnable, config.MetricsListener)
+	}
+	if node.MetricsListener == "" {
+		return s, nil
+	}
+	listener, err := net.Listen("tcp", node.MetricsListener)
+	if errors.Is(err, syscall.EADDRINUSE) {
+		err = &nodeopts.Error{Kind: env.ErrAddressInUse, Err: err}
+	}
+	if err != nil {
+		return nil, nodeopts.Configf("%s: %w; use HOST:PORT with a free port, as in 127.0.0.1:9308",
+			config.MetricsListener, err)
+	}
+	s.addr = listener.Addr().String()
+	if withTelemetry {
+		s.pushed = &clientmetrics.Store{}
+	}
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /metrics", s.scrape)
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
+		writeProbe(w, s.shards.Load().NotLive())
+	})
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
+		writeProbe(w, s.shards.Load().NotReady(r.Context()))
+	})
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.http = http.Server{Handler: mux, ReadHeaderTimeout: scrapeTimeout,
+		WriteTimeout: 6 * scrapeTimeout, ErrorLog: slog.NewLogLogger(log, slog.LevelWarn),
+		ConnState: s.track, BaseContext: func(net.Listener) context.Context { return s.ctx }}
+	log.Always(env.LevelInfo, "metrics at http://"+s.addr+"/metrics")
+	s.running.Go(func() { _ = s.http.Serve(listener) })
+	return s, nil
+}
+
+// Addr returns the listener's host:port, or "".
+func (s *Server) Addr() string { return s.addr }
+
+// Attach sets the sources of the metrics that need no shard.
+func (s *Server) Attach(directory *diskio.Directory, certificates *certs.Store) {
+	s.directory.Store(directory)
+	s.certificates.Store(certificates)
+}
+
+// Observe sets the running shards, or nil when they have stopped.
+func (s *Server) Observe(shards *health.Shards) { s.shards.Store(shards) }
+
+// SetServing enables the metrics that are collected with Kafka requests.
+func (s *Server) SetServing() { s.serving.Store(true) }
+
+// ReceiveTelemetry is broker.Config.Telemetry.
+func (s *Server) ReceiveTelemetry(push *telemetry.Push) error {
+	return s.pushed.Receive(push, time.Now())
+}
+
+// Close aborts the requests in flight and waits for their handlers.
+func (s *Server) Close() {
+	if s.addr == "" {
+		return
+	}
+	s.cancel()
+	_ = s.http.Close()
+	s.running.Wait()
+	if s.client != nil {
+		s.client.Close()
+	}
+}
+
+func (s *Server) track(_ net.Conn, state http.ConnState) {
+	switch state {
+	case http.StateNew:
+		s.running.Add(1)
+	case http.StateClosed:
+		s.running.Done()
+	}
+}
+
+func (s *Server) scrape(w http.ResponseWriter, r *http.Request) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	ctx, cancel := context.WithTimeout(r.Context(), scrapeTimeout)
+	defer cancel()
+	set, err := s.collect(ctx)
+	if err != nil {
+		http.Error(w, "collect metrics: "+err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
+	set.WritePrometheus(w)
+	metrics.WriteProcessMetrics(w)
+	metrics.WriteFDMetrics(w)
+	if s.pushed != nil {
+		_ = s.pushed.WritePrometheus(w, time.Now()) // fails only if the scraper has disconnected
+	}
+}
+
+func writeProbe(w http.ResponseWriter, failure string) {
+	if failure != "" {
+		http.Error(w, failure, http.StatusServiceUnavailable)
+		return
+	}
+	fmt.Fprintln(w, "ok")
+}

@@ -1,0 +1,48 @@
+package node
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/pprof"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// CheckLeaks is for the external tests.
+var CheckLeaks = checkLeaks
+
+// checkLeaks fails the test if it leaves a goroutine, descriptor or buffer mapping behind, or
+// changes process-wide state. The test cannot run in parallel.
+func checkLeaks(t *testing.T) {
+	listen(t) // initializes the runtime's poller, which stays open
+	before, goroutines := processState(), runtime.NumGoroutine()
+	t.Cleanup(func() {
+		// The test's own clients close asynchronously, and a joined goroutine takes a moment to exit.
+		deadline := time.Now().Add(20 * time.Second)
+		for processState() != before || runtime.NumGoroutine() > goroutines {
+			if runtime.Gosched(); time.Now().After(deadline) {
+				pprof.Lookup("goroutine").WriteTo(t.Output(), 1)
+				t.Fatalf("before: %d goroutines, %s\nafter: %s", goroutines, before, processState())
+			}
+		}
+	})
+}
+
+func processState() string {
+	descriptors, _ := os.ReadDir("/dev/fd")
+	name, _ := os.ReadFile("/proc/self/comm")
+	// Network and journal buffers are advised to use huge pages ("hg"); the Go heap is not.
+	smaps, _ := os.ReadFile("/proc/self/smaps")
+	mappings := strings.Count(string(smaps), " hg") + strings.Count(string(smaps), "io_uring")
+	var limit syscall.Rlimit
+	syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit)
+	gc := debug.SetGCPercent(100)
+	debug.SetGCPercent(gc)
+	return fmt.Sprintf("%d files, %d mappings, name %q, GOMAXPROCS %d, GOGC %d, limit %v, log %p",
+		len(descriptors), mappings, name, runtime.GOMAXPROCS(0), gc, limit, slog.Default())
+}

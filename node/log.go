@@ -1,0 +1,110 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"odradek/broker"
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/diskio"
+	"odradek/internal/logging"
+	"odradek/internal/units"
+	"odradek/netio"
+)
+
+func (r *runner) openLog() {
+	switch {
+	case r.options.OpenLog != nil:
+		r.log = r.options.OpenLog(r.layers())
+	case r.config.Logger != nil:
+		r.log = logging.Forward(r.config.Logger.Handler(), time.Now)
+	default:
+		r.log = logging.Forward(slog.DiscardHandler, time.Now)
+	}
+	name, _, _ := r.layers().BrokerValue(config.LoggerLevel)
+	level, _ := config.ParseLogLevel(name) // config.Load has validated it
+	r.log.SetLevel(level)
+}
+
+func (r *runner) events() env.Log { return r.log.Log }
+
+// milestone logs a step of startup or shutdown. Programs parse these lines, so they keep their
+// text and appear at every level.
+func (r *runner) milestone(format string, args ...any) {
+	r.log.Always(env.LevelInfo, fmt.Sprintf(format, args...))
+}
+
+// logReady logs the node's listeners and the results of recovery.
+func (r *runner) logReady(listeners []config.Listener, report broker.Report) {
+	if len(listeners) == 0 { // a controller-only node
+		listeners = r.node.AllListeners()
+	}
+	for _, l := range listeners {
+		r.milestone("node %d listens on %s://%s", r.node.NodeID, l.Name, l.Address())
+	}
+	r.milestone("%d topics, %d partitions in %s, %d shards, ready after %v", report.Topics,
+		report.Partitions, r.node.LogDir, r.node.Shards, time.Since(r.started).Round(time.Millisecond))
+	r.milestone("%s", recoveryMessage(report))
+	if r.node.Cluster != nil {
+		noun := "node"
+		if roles := r.node.Cluster.Roles; !roles.Broker || !roles.Controller {
+			noun = "broker"
+		}
+		r.milestone("part of cluster %s, which has %s", report.ClusterID,
+			units.Plural(int64(report.Brokers), noun))
+	}
+	for _, err := range report.Offline {
+		r.log.Always(env.LevelError, fmt.Sprintf("partition offline: %v", err))
+	}
+	for _, dir := range report.Strays {
+		r.log.Always(env.LevelWarn, fmt.Sprintf("directory %s is ignored: its partition.metadata "+
+			"is unreadable or identifies the same partition as another directory", dir))
+	}
+	for _, dir := range report.Aside {
+		r.log.Always(env.LevelWarn, fmt.Sprintf("a partition that is not in the cluster metadata "+
+			"was moved to %s, with all its records", dir))
+	}
+}
+
+// recoveryMessage breaks down the startup time. jepsen/live parses it, across versions.
+func recoveryMessage(r broker.Report) string {
+	const precision = 100 * time.Microsecond
+	bytes := int64(0)
+	for _, s := range r.Journal.Shards {
+		bytes += s.Bytes
+	}
+	return fmt.Sprintf("journal: %s of %s replayed in %v, %s made whole in %v, opened in %v",
+		units.ByteSize(bytes), units.Plural(int64(len(r.Journal.Shards)), "shard"),
+		r.Recovery.Replay.Round(precision), units.Plural(int64(r.Logs), "log"),
+		r.Recovery.Logs.Round(precision), r.Opening.Round(precision))
+}
+
+func stoppedMessage(clean bool) string {
+	if clean {
+		return "stopped cleanly"
+	}
+	return "stopped; not every log could be closed, so the next start recovers from the journal"
+}
+
+// logDiskSpace logs that the disk has become full or has free space again.
+func (r *runner) logDiskSpace(space diskio.Room) {
+	level := env.LevelInfo
+	if space.Full {
+		level = env.LevelError
+	}
+	r.log.Log(level, space.String())
+}
+
+func (r *runner) logRejectedConnection(cause error) {
+	remedy := "raise the limit on open files (ulimit -n)"
+	switch {
+	case errors.Is(cause, netio.ErrTooMany):
+		remedy = "see " + config.MaxConnections
+	case errors.Is(cause, netio.ErrTooManyOfHost):
+		remedy = "see " + config.MaxConnectionsPerIP
+	}
+	r.log.Notice(fmt.Errorf("connections are refused: %w; %s", cause, remedy))
+}

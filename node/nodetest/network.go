@@ -1,0 +1,88 @@
+package nodetest
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/netio"
+)
+
+// network has the addresses of a cluster and its current partition.
+type network struct {
+	// sockets and owners do not change while nodes run.
+	sockets []int
+	owners  map[string]int32
+
+	mutex    sync.Mutex
+	isolated []int32
+}
+
+func (n *network) isolate(ids []int32) {
+	n.mutex.Lock()
+	defer n.mutex.Unlock()
+	n.isolated = ids
+}
+
+// blocked reports whether the partition separates a node from an address.
+func (n *network) blocked(from int32, to string) bool {
+	n.mutex.Lock()
+	defer n.mutex.Unlock()
+	return slices.Contains(n.isolated, from) != slices.Contains(n.isolated, n.owners[to])
+}
+
+// shardNetwork is a shard's real network, with the partition applied to its outgoing connections.
+// A proxy would not do: the controller distinguishes a crash from a partition by whether
+// connections are refused.
+type shardNetwork struct {
+	*netio.Shard
+	member *member
+	halt   func(error)
+	dialed map[env.Conn]env.Address
+}
+
+// Dial implements env.Network. Across a partition, it waits for Heal or the deadline.
+func (s *shardNetwork) Dial(t *task.Task, to env.Address, options env.Options, door env.Door,
+	deadline kafka.Instant) (env.Conn, error) {
+	const retransmitInterval = 20 * time.Millisecond
+	for s.blocked(to) {
+		if t.Now() >= deadline {
+			return nil, fmt.Errorf("dial %s: %w", to, env.ErrTimedOut)
+		}
+		t.SleepUntil(min(deadline, t.Now().Plus(retransmitInterval)))
+	}
+	conn, err := s.Shard.Dial(t, to, options, trackingDoor{door, s}, deadline)
+	if err == nil {
+		s.dialed[conn] = to
+		s.closeBlocked() // a partition may have begun during the dial
+	}
+	return conn, err
+}
+
+func (s *shardNetwork) blocked(to env.Address) bool {
+	return s.member.network.blocked(s.member.id, string(to))
+}
+
+func (s *shardNetwork) closeBlocked() {
+	for conn, to := range s.dialed {
+		if s.blocked(to) {
+			conn.Close()
+		}
+	}
+}
+
+// trackingDoor removes closed connections from shardNetwork.dialed.
+type trackingDoor struct {
+	env.Door
+	shard *shardNetwork
+}
+
+// Closed implements env.Door.
+func (d trackingDoor) Closed(conn env.Conn, cause error) {
+	delete(d.shard.dialed, conn)
+	d.Door.Closed(conn, cause)
+}

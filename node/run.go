@@ -1,0 +1,241 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"syscall"
+	"time"
+
+	"odradek/broker"
+	"odradek/core/env"
+	"odradek/core/journal"
+	"odradek/core/metadata/config"
+	"odradek/diskio"
+	"odradek/internal/logdir"
+	"odradek/internal/logging"
+	"odradek/internal/nodeopts"
+	"odradek/netio"
+	"odradek/netio/certs"
+	"odradek/node/internal/health"
+	"odradek/node/internal/jwks"
+	"odradek/node/internal/metrics"
+)
+
+// runner assembles a node and owns its resources.
+type runner struct {
+	config  Config
+	options nodeopts.Options
+	// ready is closed when the node serves clients, after addrs is set.
+	ready chan struct{}
+	addrs []string
+	// abandoned is closed when Close stops waiting for the shutdown.
+	abandoned <-chan struct{}
+
+	static       *config.Static
+	node         config.Node
+	log          *logging.Handler
+	started      time.Time
+	limits       descriptorLimits
+	metrics      *metrics.Server
+	certificates *certs.Store
+	directory    *diskio.Directory
+	broker       broker.Config
+}
+
+// run runs the node until ctx is done or the node fails, and releases everything.
+func (r *runner) run(ctx context.Context) (err error) {
+	if err := r.configure(ctx); err != nil {
+		return err
+	}
+	defer r.log.Flush()
+	r.started = time.Now()
+	r.events().Info("starting", "version", metrics.Version(), "node", r.node.NodeID)
+	if r.options.Configured != nil {
+		r.options.Configured(r.node)
+	}
+	if r.limits, err = readDescriptorLimits(); err != nil {
+		return err
+	}
+	// This comes first, so that a wrong port fails startup before any data is touched.
+	if r.metrics, err = metrics.Listen(r.log, &r.node, r.layers().Telemetry()); err != nil {
+		return err
+	}
+	defer r.release()
+	var watchers sync.WaitGroup
+	defer watchers.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if err := r.open(ctx, &watchers); err != nil {
+		return err
+	}
+	return r.runWithSpace(ctx)
+}
+
+// open loads certificates and keys, and locks the log directory. The goroutines that it adds to
+// watchers run until ctx is done.
+func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error) {
+	if r.certificates, err = certs.Open(&r.node, r.layers(), r.log.Notice); err != nil {
+		return err
+	}
+	watchers.Go(func() { r.certificates.Watch(ctx) })
+	r.directory, err = logdir.Open(ctx, r.node.LogDir, diskio.Options{FilesMax: int64(r.limits.files),
+		Tell: r.logDiskSpace, NoReserve: r.options.NoReserve})
+	if err != nil {
+		return err
+	}
+	r.broker = broker.Config{
+		Static:       r.static,
+		ClusterID:    r.config.ClusterID,
+		Lost:         r.options.LostVoters,
+		Certificates: r.certificates,
+		Journal:      journal.Options{FileBytes: r.options.JournalFileBytes},
+		SegmentsOpen: max(r.limits.segments/r.node.Shards, 1),
+		Telemetry:    r.metrics.ReceiveTelemetry,
+		Ready:        r.onReady,
+		Tell:         r.log.Notice,
+		SetLogLevel:  r.log.SetLevel,
+	}
+	if r.broker.FirstUsers, err = logdir.InitialUsers(r.node.LogDir); err != nil {
+		return err
+	}
+	if r.broker.SigningKeys, err = jwks.Watch(ctx, watchers, &r.node, r.log.Notice); err != nil {
+		return err
+	}
+	r.metrics.Attach(r.directory, r.certificates)
+	if err := logdir.ImportLinkedStartOffsets(r.node.LogDir); err != nil {
+		return fmt.Errorf("import the log start offsets of linked partitions: %w", err)
+	}
+	return nil
+}
+
+func (r *runner) release() {
+	r.metrics.Close() // first, because a scrape uses the directory
+	if r.directory != nil {
+		_ = r.directory.Close() // everything that matters has been synced
+	}
+}
+
+// runWithSpace calls runShards, and retries while startup fails on a full disk.
+func (r *runner) runWithSpace(ctx context.Context) error {
+	wait := &logdir.SpaceWait{Directory: r.directory, Shards: r.node.Shards, Log: r.events()}
+	for {
+		before := wait.Available()
+		err := r.runShards(ctx)
+		switch {
+		case r.isReady():
+			return err
+		case wait.Await(ctx, before, err):
+		case ctx.Err() != nil && diskio.IsFull(err):
+			r.milestone("stopped while waiting for disk space")
+			return nil
+		default:
+			return err
+		}
+	}
+}
+
+// runShards boots the broker and returns when all of its threads have ended.
+func (r *runner) runShards(ctx context.Context) (err error) {
+	shards := health.NewShards(r.node.Shards)
+	shards.Network, err = netio.Start(netio.Config{
+		Shards:          r.node.Shards,
+		KeepGOMAXPROCS:  true,
+		ConnectionsMax:  r.limits.connections,
+		Refused:         r.logRejectedConnection,
+		TLS:             r.certificates,
+		HandshakeFailed: r.log.Notice,
+		OpenDisk:        func(s *netio.Shard) (netio.Disk, error) { return r.directory.Disk(s) },
+		Boot: func(w *env.World) {
+			w.Log = r.events()
+			if r.options.Boot != nil {
+				r.options.Boot(w)
+			}
+			if s := broker.Boot(w, r.broker); s != nil {
+				shards.Register(w.Shards.Self(), s)
+			}
+		},
+	})
+	if err != nil {
+		return err
+	}
+	defer shards.Network.Release()
+	r.metrics.Observe(shards)
+	defer r.metrics.Observe(nil)
+	err = r.monitor(ctx, shards)
+	if halted, ok := errors.AsType[*netio.Halted](err); ok {
+		return halted.Reason
+	}
+	return err
+}
+
+// monitor runs the watchdog until the shards have ended, and shuts them down when ctx is done.
+func (r *runner) monitor(ctx context.Context, shards *health.Shards) error {
+	ended := make(chan error, 1)
+	go func() { ended <- shards.Network.Wait() }()
+	clean := false // set by shard 0
+	for tick, stop := time.Tick(health.TickInterval), ctx.Done(); ; {
+		select {
+		case <-tick:
+			shards.Tick(r.events())
+			r.log.Tick()
+		case <-stop:
+			stop = nil
+			r.milestone("stopping ...")
+			shards.Post(func(first *broker.Shard) {
+				first.Stop(func(allClosed bool) {
+					clean = allClosed
+					shards.Network.Stop()
+				})
+			})
+		case <-r.abandoned:
+			shards.Network.Stop()
+			return <-ended
+		case err := <-ended:
+			if err == nil {
+				r.milestone("%s", stoppedMessage(clean))
+			}
+			return err
+		}
+	}
+}
+
+// onReady is called on shard 0 when the node serves clients.
+func (r *runner) onReady(listeners []config.Listener, report broker.Report) {
+	for _, l := range listeners {
+		host := cmp.Or(l.AdvertisedHost, "localhost") // empty for a standalone wildcard listener
+		r.addrs = append(r.addrs, config.JoinHostPort(host, l.AdvertisedPort))
+	}
+	r.metrics.SetServing()
+	r.certificates.Start()
+	r.logReady(listeners, report)
+	close(r.ready)
+}
+
+func (r *runner) isReady() bool {
+	select {
+	case <-r.ready:
+		return true
+	default:
+		return false
+	}
+}
+
+// descriptorLimits divide the process's open file limit. Files get three quarters, of which idle
+// segments may take two, so that some are left for segments that cannot be closed.
+type descriptorLimits struct{ files, segments, connections int }
+
+func readDescriptorLimits() (descriptorLimits, error) {
+	const (
+		other     = 256     // listening sockets, journals and directories being synced
+		unlimited = 1 << 30 // stands in for RLIM_INFINITY
+	)
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		return descriptorLimits{}, fmt.Errorf("read the open file limit: %w", err)
+	}
+	quarter := int(min(limit.Cur, unlimited) / 4)
+	return descriptorLimits{3 * quarter, 2 * quarter, max(quarter-other, quarter/2)}, nil
+}

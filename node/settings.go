@@ -1,0 +1,140 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+
+	"odradek/broker"
+	"odradek/core/metadata/config"
+	"odradek/diskio/providers"
+	"odradek/internal/logdir"
+	"odradek/internal/nodeopts"
+	"odradek/netio"
+	"odradek/node/internal/join"
+)
+
+// clusterIDAlphabet is URL-safe base64, in which Kafka writes IDs.
+const clusterIDAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+
+// configure loads and completes the settings, and opens the log.
+func (r *runner) configure(ctx context.Context) error {
+	if id := r.config.ClusterID; strings.Trim(id, clusterIDAlphabet) != "" {
+		return nodeopts.Configf("invalid cluster ID %q: use letters, digits, - and _, as in "+
+			"MkU3OEVBNTcwNTJENDM2Qg", id)
+	}
+	warnings, err := r.load(ctx)
+	if err != nil {
+		return err
+	}
+	for _, warning := range warnings {
+		r.events().Warn("note: " + warning)
+	}
+	if r.node, err = r.layers().Node(); err != nil {
+		return nodeopts.Configf("%w", err)
+	}
+	if len(r.config.Join) > 0 && r.node.Cluster == nil {
+		return nodeopts.Configf("joining a cluster requires a controller listener: add "+
+			"CONTROLLER://host:port to %s, and name it in %s", config.Listeners,
+			config.ControllerListenerNames)
+	}
+	r.configureSingleVoter()
+	r.configureWildcardHost(ctx)
+	if r.node.Shards == 0 {
+		// Unlike NumCPU, GOMAXPROCS reflects a container's CPU quota.
+		r.node.Shards = runtime.GOMAXPROCS(0)
+	}
+	return nil
+}
+
+func (r *runner) layers() config.Layers { return config.StaticLayers(r.static) }
+
+// load sets r.static. The log is opened before joining, which may have to retry.
+func (r *runner) load(ctx context.Context) (warnings []string, err error) {
+	load := config.Load
+	joiner := &join.Joiner{Addresses: r.config.Join, Diagnose: r.options.Diagnose}
+	if len(r.config.Join) > 0 {
+		load = joiner.Load
+	}
+	if r.static, warnings, err = load(r.sources()); err != nil {
+		return nil, &nodeopts.Error{Kind: ErrConfig, Err: err, Warnings: warnings}
+	}
+	r.openLog()
+	if len(r.config.Join) > 0 {
+		r.static, warnings, err = joiner.Complete(ctx, r.events())
+	}
+	return warnings, err
+}
+
+func (r *runner) sources() config.Sources {
+	sources := config.Sources{FlagPrefix: "setting "}
+	for _, name := range slices.Sorted(maps.Keys(r.config.Settings)) {
+		sources.Flags = append(sources.Flags, config.Entry{Name: name, Value: r.config.Settings[name]})
+	}
+	if r.options.Sources != nil {
+		sources = *r.options.Sources
+	}
+	sources.Providers = providers.New
+	return sources
+}
+
+// configureSingleVoter enables the quorum on a node that is the only entry of
+// controller.quorum.voters. Most such nodes never get a second broker, so one that cannot form a
+// quorum runs standalone instead of failing.
+func (r *runner) configureSingleVoter() {
+	if r.node.Cluster != nil || r.layers().StaticVoterCount() != 1 {
+		return
+	}
+	static, node, err := r.static.WithQuorum()
+	origin, _ := logdir.Property(r.node.LogDir, broker.OriginProperty) // the broker reports errors
+	if err == nil && origin == "" && len(r.options.LostVoters) == 0 {
+		err = checkNewQuorum(&node, config.StaticLayers(static))
+	}
+	if err != nil {
+		r.events().Info("running standalone: other brokers cannot connect", "reason", err,
+			"remedy", "to add nodes, remove "+config.QuorumVoters+" and keep the controller listener")
+		return
+	}
+	r.static, r.node = static, node
+}
+
+// checkNewQuorum returns an error if a node that has never been in a quorum should not form one.
+func checkNewQuorum(node *config.Node, layers config.Layers) error {
+	if logdir.HasQuorumState(node.LogDir) {
+		return errors.New("the log directory was taken over from another quorum")
+	}
+	insecure := func(l config.Listener) bool { return l.SASL == nil && !l.Protocol.TLS() }
+	if logdir.HasMetadata(node.LogDir) && insecure(node.Cluster.Controllers) &&
+		!slices.ContainsFunc(node.Listeners, insecure) {
+		return errors.New("the controller listener would expose existing data without authentication")
+	}
+	if _, err := join.LoadSecurity(node.Cluster, layers); err != nil {
+		return err
+	}
+	l, err := net.Listen("tcp", node.Cluster.Controllers.Address())
+	if err != nil {
+		return err
+	}
+	return l.Close()
+}
+
+// configureWildcardHost lets the wildcard listeners of a cluster member advertise this machine.
+func (r *runner) configureWildcardHost(ctx context.Context) {
+	if r.node.Cluster == nil {
+		return
+	}
+	peers := slices.Clone(r.node.Cluster.Bootstrap)
+	for _, v := range r.node.Cluster.Voters {
+		peers = append(peers, v.Address())
+	}
+	needsName := slices.ContainsFunc(r.node.AllListeners(),
+		func(l config.Listener) bool { return l.Host == "" && l.Protocol.TLS() })
+	r.static = r.static.WithMachineHost(sync.OnceValue(func() string {
+		return netio.MachineHost(ctx, peers, needsName)
+	}))
+}
