@@ -5,6 +5,8 @@ import (
 	"slices"
 	"unicode/utf16"
 
+	"github.com/zeebo/xxh3"
+
 	"odradek/core/kafka"
 )
 
@@ -31,7 +33,7 @@ func Topic(id kafka.TopicID, name string, partitions int,
 			b = appendText(b, rack)
 		}
 	}
-	return int64(sum64(b))
+	return int64(xxh3.Hash(b))
 }
 
 // Group is the hash of all of a group's topics that exist, given in the order of their
@@ -44,7 +46,7 @@ func Group(topics []int64) int64 {
 	for _, hash := range topics {
 		b = binary.LittleEndian.AppendUint64(b, uint64(hash))
 	}
-	return int64(sum64(b))
+	return int64(xxh3.Hash(b))
 }
 
 // appendText appends a text as Java's hashing library (hash4j) does: its UTF-16 units,

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zeebo/xxh3"
+
 	"odradek/core/kafka"
 )
 
@@ -25,7 +27,7 @@ func TestHashIsKafkas(t *testing.T) {
 		for i := range b {
 			b[i] = byte(7*i + 3)
 		}
-		if got := int64(sum64(b)); got != want {
+		if got := int64(xxh3.Hash(b)); got != want {
 			t.Errorf("%d bytes: %d, want %d", size, got, want)
 		}
 		checked++
