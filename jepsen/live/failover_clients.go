@@ -49,7 +49,8 @@ const (
 //
 // Every round has new clients, so that no backoff carries over. They produce for warmUp, plus up to
 // a fifth at random so that the fault is not in phase with their timers. To represent a
-// long-running application, warmUp must exceed franz-go's minimum metadata age of 5 seconds.
+// long-running application, warmUp should exceed 10 seconds: franz-go refreshes metadata at most
+// every 5 seconds, and a new client may still have a refresh pending.
 func (f Failover) Compare(ctx context.Context, clients []Client,
 	warmUp time.Duration) (rounds []Comparison, err error) {
 	if f.Harm == Restarted {

@@ -22,53 +22,67 @@ type failoverOptions struct {
 	live.Failover
 	console  *console.Console
 	harms    []string
+	clients  []string
 	settings []string
+	warmUp   time.Duration
 	asJSON   *bool
 }
 
-func jepsenFailoverCommand(c *console.Console) *cobra.Command {
+func failoverCommand(c *console.Console) *cobra.Command {
 	o := &failoverOptions{console: c}
 	command := &cobra.Command{
 		Use:   "failover [flags]",
-		Short: "Measure how long a cluster pauses when a node fails",
-		Long: `Measure how long a cluster pauses when a node fails. One client writes to six partitions
-all the time, another changes a setting. Shown is the longest time of each round from one
-acknowledgement to the next. A record that is refused for good fails the run.
+		Short: "Measure how long a cluster is unavailable when a node fails",
+		Long: `Measure how long a cluster is unavailable when a node fails. One client produces to six
+partitions and another alters a topic configuration. Both retry almost at once, so the result is
+the cluster's own recovery time. Each round measures the longest pause between two
+acknowledgements. The run fails if a record cannot be delivered.
 
-  kill        the leader of a partition is killed with kill -9
-  freeze      it stands still (SIGSTOP) until others lead
-  cut         it is cut off from the other nodes until those lead; clients still reach it
-  controller  the active controller is killed
-  restart     each node in its turn is stopped and started, as for a new version
+  kill        kill -9 of a partition leader
+  freeze      the leader is paused with SIGSTOP until it is replaced
+  cut         a network partition isolates the leader from the other nodes, but not from clients
+  controller  kill -9 of the active controller
+  restart     a rolling restart, one node per round
 
-With --binary it measures any Kafka-compatible broker: the PROGRAM gets the arguments of
-` + "`odradek serve`" + `, which are Kafka's settings, and must become the broker (exec).`,
+--clients measures what applications see instead: the pause of each listed producer, and the time
+to a new leader. Choose from franz-go and librdkafka, with default settings, and franz-go-tuned and
+librdkafka-tuned (see docs/measurements.md). librdkafka requires python3 with confluent_kafka.
+Each round starts new clients. The restart fault is not supported.
+
+--binary measures another Kafka-compatible broker. PROGRAM receives the arguments of odradek serve,
+which are Kafka settings, and must exec the broker.`,
 		Example: cmdline.Examples(
 			"odradek jepsen failover",
 			"odradek jepsen failover --harm kill,cut --rounds 100 --nodes 5",
+			"odradek jepsen failover --harm kill --clients franz-go,franz-go-tuned",
 		),
 		Args: cmdline.Args(0, 0, "nothing"),
 		RunE: func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
 	}
 	flags := command.Flags()
-	flags.StringSliceVar(&o.harms, "harm", nil, "do these `HARMS`, one after the other (default: all)")
-	flags.IntVar(&o.Rounds, "rounds", 10, "do each `N` times")
-	flags.IntVar(&o.Nodes, "nodes", 3, "run `N` brokers, as one cluster")
+	flags.StringSliceVar(&o.harms, "harm", nil, "inject these `FAULTS`, each into a new cluster "+
+		"(default: all)")
+	flags.StringSliceVar(&o.clients, "clients", nil, "compare the pauses of these `CLIENTS`")
+	flags.DurationVar(&o.warmUp, "warm-up", clientWarmUp,
+		"with --clients, produce for at least this `TIME` before each fault")
+	flags.IntVar(&o.Rounds, "rounds", 10, "inject each fault `N` times")
+	flags.IntVar(&o.Nodes, "nodes", 3, "run a cluster of `N` brokers")
 	flags.StringVar(&o.Binary, "binary", "", "run this `PROGRAM` as each node (default: this one)")
 	flags.StringArrayVar(&o.settings, "set", nil,
-		"a setting of the broker, `NAME=VALUE`; may be repeated")
+		"apply the broker setting `NAME=VALUE`; may be repeated")
 	o.asJSON = console.JSONFlag(command)
 	return command
 }
 
-// prepare checks the flags, and returns the harms that they name.
+// prepare validates the flags and returns the faults to inject.
 func (o *failoverOptions) prepare() (harms []live.Harm, err error) {
 	if o.Rounds < 1 || o.Nodes < 3 || o.Nodes > cluster.NodesMax {
-		return nil, clierr.Usagef("--rounds is at least 1, and --nodes 3 to %d", cluster.NodesMax)
+		return nil, clierr.Usagef("--rounds must be at least 1, and --nodes between 3 and %d",
+			cluster.NodesMax)
 	}
 	for _, name := range o.harms {
 		if harms = append(harms, live.Harm(name)); !slices.Contains(live.Harms(), live.Harm(name)) {
-			return nil, clierr.Usagef("--harm: there is no %q; there are %v", name, live.Harms())
+			return nil, clierr.Usagef("--harm: unknown fault %q; choose from %v", name, live.Harms())
 		}
 	}
 	if harms == nil {
@@ -85,10 +99,17 @@ func (o *failoverOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if len(o.clients) > 0 {
+		return o.compareClients(ctx, harms)
+	}
 	rows := &console.Table{Columns: []string{"harm", "rounds", "records p50 ms", "records p99 ms",
 		"records longest ms", "changes p50 ms", "changes p99 ms", "changes longest ms"}}
 	for _, o.Harm = range harms {
-		rounds, err := o.measure(ctx)
+		var rounds []live.Paused
+		err := o.measure(ctx, func() (err error) {
+			rounds, err = o.Run(ctx)
+			return err
+		})
 		if err != nil {
 			return err
 		}
@@ -98,32 +119,89 @@ func (o *failoverOptions) run(ctx context.Context) error {
 		}
 		row := []any{string(o.Harm), len(rounds)}
 		for _, times := range [][]time.Duration{records, changes} {
-			slices.Sort(times)
-			row = append(row, units.QuantileMicros(times, .5)/1000, units.QuantileMicros(times, .99)/1000, units.QuantileMicros(times, 1)/1000)
+			row = append(row, quantilesMillis(times, .5, .99, 1)...)
 		}
 		rows.Add(row...)
 	}
 	return o.console.Print(rows, *o.asJSON)
 }
 
-// measure does the rounds of one harm to a new cluster, whose directory stays if they fail.
-func (o *failoverOptions) measure(ctx context.Context) (rounds []live.Paused, err error) {
+// clientWarmUp is twice franz-go's minimum metadata age, plus a margin; see live.Failover.Compare.
+const clientWarmUp = 11 * time.Second
+
+// compareClients prints, for each fault, the time to a new leader and the pause of each client.
+func (o *failoverOptions) compareClients(ctx context.Context, harms []live.Harm) error {
+	if o.warmUp < 0 {
+		return clierr.Usagef("--warm-up must not be negative")
+	}
+	var clients []live.Client
+	for _, name := range o.clients {
+		if !slices.Contains(live.Clients(), live.Client(name)) {
+			return clierr.Usagef("--clients: unknown client %q; choose from %v", name, live.Clients())
+		}
+		clients = append(clients, live.Client(name))
+	}
+	if slices.Contains(o.harms, string(live.Restarted)) {
+		return clierr.Usagef("--clients does not support --harm restart")
+	}
+	rows := &console.Table{Columns: []string{"harm", "rounds", "measured", "shortest ms", "p50 ms",
+		"longest ms"}}
+	for _, o.Harm = range harms {
+		if o.Harm == live.Restarted {
+			continue
+		}
+		var rounds []live.Comparison
+		err := o.measure(ctx, func() (err error) {
+			rounds, err = o.Compare(ctx, clients, o.warmUp)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		addRow := func(name string, of func(live.Comparison) time.Duration) {
+			var times []time.Duration
+			for _, round := range rounds {
+				times = append(times, of(round))
+			}
+			row := []any{string(o.Harm), len(rounds), name}
+			rows.Add(append(row, quantilesMillis(times, 0, .5, 1)...)...)
+		}
+		addRow("new leader", func(c live.Comparison) time.Duration { return c.NewLeader })
+		for _, client := range clients {
+			addRow(string(client), func(c live.Comparison) time.Duration { return c.Pauses[client] })
+		}
+	}
+	return o.console.Print(rows, *o.asJSON)
+}
+
+// quantilesMillis sorts times and returns the quantiles in milliseconds, as table cells.
+func quantilesMillis(times []time.Duration, quantiles ...float64) (cells []any) {
+	slices.Sort(times)
+	for _, q := range quantiles {
+		cells = append(cells, units.QuantileMicros(times, q)/1000)
+	}
+	return cells
+}
+
+// measure calls run with a new data directory and a progress display. It keeps the directory if run
+// fails.
+func (o *failoverOptions) measure(ctx context.Context, run func() error) (err error) {
 	if o.Dir, err = os.MkdirTemp("", "odradek-jepsen-"); err != nil {
-		return nil, err
+		return err
 	}
 	bar := console.NewProgress(o.console)
 	o.Progress = func(round int, paused live.Paused) {
-		showRound(o.console, bar, round, fmt.Sprintf("%s: %d of %d rounds, the last paused for %v",
+		showRound(o.console, bar, round, fmt.Sprintf("%s: %d of %d rounds, last pause %v",
 			o.Harm, round, o.Rounds, units.RoundDuration(paused.Records)))
 	}
-	rounds, err = o.Failover.Run(ctx)
+	err = run()
 	bar.Clear()
 	if ctx.Err() != nil {
-		_ = os.RemoveAll(o.Dir) // the interrupt is what is told
-		return nil, clierr.ErrInterrupted
+		_ = os.RemoveAll(o.Dir) // report the interrupt instead
+		return clierr.ErrInterrupted
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w\nthe brokers' data and logs are in %s", o.Harm, err, o.Dir)
+		return fmt.Errorf("%s: %w\nthe brokers' data and logs are in %s", o.Harm, err, o.Dir)
 	}
-	return rounds, os.RemoveAll(o.Dir)
+	return os.RemoveAll(o.Dir)
 }

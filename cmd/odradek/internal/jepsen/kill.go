@@ -1,0 +1,186 @@
+package jepsen
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cluster"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/units"
+	"odradek/jepsen/check"
+	"odradek/jepsen/live"
+)
+
+// killOptions are the flags of jepsen kill.
+type killOptions struct {
+	live.Kill
+	console *console.Console
+	keep    bool
+	bulkMiB int64
+	asJSON  *bool
+}
+
+func killCommand(c *console.Console) *cobra.Command {
+	o := &killOptions{console: c}
+	command := &cobra.Command{
+		Use:   "kill [flags]",
+		Short: "Repeatedly kill brokers under load and check for data loss",
+		Long: `Repeatedly kill a broker with kill -9 while a consumer and several producers, with and
+without idempotence, are running. Some kills interrupt recovery. A final read checks that no
+acknowledged record was lost, duplicated, changed or reordered.
+
+--nodes runs a cluster. Each round kills one, several or all nodes, or pauses or restarts a leader.
+The report shows how long partitions were unavailable. --cuts adds network partitions. It proxies
+all connections, which hides a node's exit from its peers and therefore slows failover.
+
+--bulk-partitions measures restart time with many partitions and much data. It adds a topic whose
+partitions are all being written at each kill. Only its end offsets are checked.
+
+--groups adds consumer groups that use the classic and consumer protocols. Their members join,
+leave and disconnect. Committed offsets must never go back, and each group must read every record.
+
+--transactions adds transactional producers, one of which is fenced repeatedly, and a
+consume-transform-produce group. read_committed consumers must see all of a transaction or none of
+it, and the group must process each record exactly once.
+
+A failed run keeps its directory, which holds each broker's data and broker.log.`,
+		Example: cmdline.Examples(
+			"odradek jepsen kill --rounds 200",
+			"odradek jepsen kill --rounds 20 --producers 8 --set shards=4 --set log.segment.bytes=1048576",
+			"odradek jepsen kill --rounds 200 --groups 3",
+			"odradek jepsen kill --rounds 200 --transactions 3",
+			"odradek jepsen kill --rounds 200 --nodes 3 --cuts",
+			"odradek jepsen kill --rounds 20 --nodes 3 --upgrade-from ./odradek-old",
+			"odradek jepsen kill --rounds 20 --bulk-partitions 1000 --bulk-mib 10240 --load 2s",
+		),
+		Args: cmdline.Args(0, 0, "nothing"),
+		RunE: func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
+	}
+	overrides := o.addFlags(command)
+	command.PreRunE = func(*cobra.Command, []string) (err error) {
+		if o.Settings, err = serveArguments(*overrides); err != nil {
+			return err
+		}
+		if err := o.validate(); err != nil {
+			return err
+		}
+		o.Bulk.Bytes = o.bulkMiB << 20
+		if o.Transactions.Producers > 0 {
+			o.Transactions.Transformers = o.Groups.Members
+		}
+		return nil
+	}
+	return command
+}
+
+// addFlags registers the flags and returns the destination of --set.
+func (o *killOptions) addFlags(command *cobra.Command) (overrides *[]string) {
+	flags := command.Flags()
+	overrides = new([]string)
+	flags.IntVar(&o.Rounds, "rounds", 50, "kill the broker `N` times")
+	flags.IntVar(&o.Nodes, "nodes", 1, "run a cluster of `N` brokers")
+	flags.BoolVar(&o.Cuts, "cuts", false, "also inject network partitions between the nodes")
+	flags.StringVar(&o.UpgradeFrom, "upgrade-from", "",
+		"start the cluster with this older `BINARY`, and upgrade it node by node during the run")
+	flags.IntVar(&o.Producers, "producers", 6,
+		"run `N` producers; every fourth is not idempotent")
+	flags.Int32Var(&o.Partitions, "partitions", 4, "write to `N` partitions")
+	flags.DurationVar(&o.Load, "load", live.LoadMax,
+		"kill the broker after at most this `TIME` under load")
+	flags.Int32Var(&o.Bulk.Partitions, "bulk-partitions", 0,
+		"add a topic with `N` partitions as background load")
+	flags.Int64Var(&o.bulkMiB, "bulk-mib", 0, "write `N` MiB to the bulk partitions before the "+
+		"first kill")
+	flags.IntVar(&o.Groups.Count, "groups", 0, "run `N` consumer groups, cycling through the "+
+		"rebalance protocols")
+	flags.IntVar(&o.Groups.Members, "members", 3, "run `N` members in each group")
+	flags.IntVar(&o.Transactions.Producers, "transactions", 0,
+		"run `N` transactional producers and a group that transforms their records")
+	flags.Uint64Var(&o.Seed, "seed", uint64(o.console.Now().UnixNano()),
+		"choose faults with this `SEED`; runs are still not reproducible")
+	flags.Lookup("seed").DefValue = "0" // hides the default, which is the current time
+	flags.StringVar(&o.Dir, "dir", "",
+		"store the brokers' data under this empty `DIR` (default: a temporary directory)")
+	flags.StringArrayVar(overrides, "set", nil,
+		"apply the broker setting `NAME=VALUE`; may be repeated")
+	flags.BoolVar(&o.keep, "keep", false, "keep the directory of a run that passed")
+	o.asJSON = console.JSONFlag(command)
+	return overrides
+}
+
+// validate checks the ranges of the flags.
+func (o *killOptions) validate() error {
+	if o.Rounds < 1 || o.Producers < 1 || o.Partitions < 1 {
+		return clierr.Usagef("--rounds, --producers and --partitions must be at least 1")
+	}
+	if o.Nodes < 1 || o.Nodes > cluster.NodesMax {
+		return clierr.Usagef("--nodes must be between 1 and %d", cluster.NodesMax)
+	}
+	if o.Cuts && o.Nodes < 3 {
+		return clierr.Usagef("--cuts requires --nodes 3 or more, so that a majority stays connected")
+	}
+	if o.Load <= 0 || o.Bulk.Partitions < 0 || o.bulkMiB < 0 {
+		return clierr.Usagef("--load must be positive, and --bulk-partitions and --bulk-mib must not " +
+			"be negative")
+	}
+	if o.Groups.Count < 0 || o.Transactions.Producers < 0 || o.Groups.Members < 1 {
+		return clierr.Usagef("--groups and --transactions must not be negative, and --members must be " +
+			"at least 1")
+	}
+	return nil
+}
+
+func (o *killOptions) run(ctx context.Context) error {
+	var err error
+	if o.Binary, err = os.Executable(); err != nil {
+		return err
+	}
+	if err := o.prepareDir(); err != nil {
+		return err
+	}
+	bar := console.NewProgress(o.console)
+	o.Progress = func(r live.Round) {
+		showRound(o.console, bar, r.Number, fmt.Sprintf("%d of %d rounds, %s acknowledged, %s",
+			r.Number, o.Rounds, units.Plural(int64(r.Acknowledged), "record"), describeRound(r)))
+	}
+	result, err := o.Kill.Run(ctx)
+	bar.Clear()
+	if ctx.Err() != nil {
+		err = clierr.ErrInterrupted
+	}
+	if err == nil && *o.asJSON {
+		err = o.reportRows(result)
+	} else if err == nil {
+		o.report(result)
+	}
+	if err == nil {
+		if result.Verdict.Result == check.Pass && !o.keep {
+			return os.RemoveAll(o.Dir)
+		}
+	}
+	fmt.Fprintf(o.console.Err, "the broker's data and log are in %s\n", o.Dir)
+	if err == nil && result.Verdict.Result != check.Pass {
+		err = errors.New("the run did not pass")
+	}
+	return err
+}
+
+// prepareDir creates the data directory, or checks that it is empty.
+func (o *killOptions) prepareDir() error {
+	var err error
+	if o.Dir == "" {
+		o.Dir, err = os.MkdirTemp("", "odradek-jepsen-")
+		return err
+	}
+	entries, err := os.ReadDir(o.Dir)
+	if err == nil && len(entries) > 0 {
+		return clierr.Usagef("--dir: %s is not empty", o.Dir)
+	}
+	return os.MkdirAll(o.Dir, 0o755)
+}
