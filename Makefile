@@ -30,7 +30,7 @@ THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek)
 # Packages whose tests have golden files and the flag -rewrite.
 GOLDEN := $(sort $(dir $(shell grep -rlE 'Bool."rewrite"|core/assert/golden"' --include=*_test.go .)))
 
-.PHONY: all fmt lint api test race seeds cluster-seeds seed soak fuzz golden museum conformance embedding upgrade real-input restart full-disk power-loss bench docs ci size dist
+.PHONY: all fmt lint api test race portable seeds cluster-seeds seed soak fuzz golden museum conformance embedding upgrade real-input restart full-disk power-loss bench docs ci size dist
 
 all: fmt lint test
 
@@ -61,6 +61,14 @@ test:
 
 race:
 	$(GO) test -race $(addprefix ./,$(addsuffix /...,$(THREADED)))
+
+# The portable backend on this machine, with real clients in node's tests. Then the macOS build.
+portable:
+	$(GO) vet -tags portable ./netio ./diskio
+	$(GO) tool -modfile=tools.mod staticcheck -tags portable ./netio ./diskio
+	$(GO) test -tags portable ./netio ./diskio ./node ./node/nodetest
+	GOOS=darwin GOARCH=arm64 $(GO) build ./...
+	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
 
 # Simulated runs with every fault, each of them twice, under other numbers of
 # threads and another garbage collector's pace: every seed passes, and has the same
@@ -179,4 +187,4 @@ dist:
 embedding:
 	$(GO) test ./node -count 1 -run '^TestDocumentedModule$$' -external-module
 
-ci: lint api size test embedding race seeds museum conformance upgrade
+ci: lint api size test embedding race portable seeds museum conformance upgrade

@@ -129,3 +129,6 @@ func raiseLimit(limit unix.Rlimit) (uint64, error) {
 	}
 	return limit.Cur, nil
 }
+
+// hint queues a job unless the workers are overloaded, and reports whether it did.
+func (w *workers) hint(job func(w *worker)) bool { return w.add(job, true) }

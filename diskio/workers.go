@@ -49,9 +49,6 @@ func newWorkers() *workers {
 // submit queues a job; it reports false, and does nothing, after close.
 func (w *workers) submit(job func(w *worker)) bool { return w.add(job, false) }
 
-// hint queues a job that may as well be dropped.
-func (w *workers) hint(job func(w *worker)) bool { return w.add(job, true) }
-
 func (w *workers) add(job func(w *worker), droppable bool) bool {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
