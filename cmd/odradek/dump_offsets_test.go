@@ -12,8 +12,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// A copy that lies elsewhere is read with --offsets-decoder, and what is no such record
-// is told.
+// --offsets-decoder decodes a segment outside a __consumer_offsets directory and tolerates unknown
+// record types.
 func TestOffsetsDecoder(t *testing.T) {
 	data, err := os.ReadFile("testdata/kafka/__consumer_offsets-5/00000000000000000000.log")
 	if err != nil {
@@ -33,12 +33,12 @@ func TestOffsetsDecoder(t *testing.T) {
 	_, stderr, status := runCommand(false, "", "dump-log", "--verify", "--offsets-decoder",
 		"testdata/kafka/sample-0/00000000000000000000.log")
 	if status != clierr.ExitOK {
-		t.Errorf("keys of kinds that are not known are no damage: status %d, %s", status, stderr)
+		t.Errorf("unknown key types were reported as corrupt: status %d, %s", status, stderr)
 	}
 }
 
-// A record that is damaged although its batch is whole is told, and the others shown.
-func TestDumpFindsDamagedGroupRecords(t *testing.T) {
+// A corrupt record in a valid batch is reported, and the other records are still printed.
+func TestDumpFindsCorruptGroupRecords(t *testing.T) {
 	commit := &record.OffsetCommit{Group: "g", Topic: "orders",
 		Value: &record.OffsetCommitValue{Offset: 7, ExpireTimestamp: kafka.NoTimestamp}}
 	key, value := commit.AppendKey(nil), commit.AppendValue(nil)
@@ -54,8 +54,8 @@ func TestDumpFindsDamagedGroupRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	stdout, stderr, status := runCommand(false, "", "dump-log", dir, "--records")
-	const damaged = "the record at offset 0: a malformed record"
-	if status != clierr.ExitFailed || !strings.Contains(stderr, damaged) ||
+	const corrupt = "the record at offset 0: a malformed record"
+	if status != clierr.ExitFailed || !strings.Contains(stderr, corrupt) ||
 		!strings.Contains(stdout, "record\t1\t1000\tOffsetCommit group=g ") {
 		t.Errorf("status %d\n%s%s", status, stdout, stderr)
 	}

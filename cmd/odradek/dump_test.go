@@ -34,8 +34,8 @@ func copySample(t *testing.T, file string, change func(bytes []byte) []byte) str
 	return dir
 }
 
-// TestDumpFindsDamage damages a directory in one place and wants to read of it.
-func TestDumpFindsDamage(t *testing.T) {
+// Each case corrupts one file and expects dump-log to report it.
+func TestDumpFindsCorruption(t *testing.T) {
 	flip := func(at int) func([]byte) []byte {
 		return func(data []byte) []byte {
 			data[at] ^= 0x40
@@ -50,9 +50,9 @@ func TestDumpFindsDamage(t *testing.T) {
 	}{
 		{"a bit of a record", log, flip(100), "at byte 0: the batch at offset 0: corrupt"},
 		{"a bit of a compressed record", log, flip(360), "at byte 286: the batch at offset 6"},
-		{"a length", log, flip(143 + 8), "at byte 143: no whole batch here"},
+		{"a length", log, flip(143 + 8), "at byte 143: incomplete batch"},
 		{"a torn end", log, func(d []byte) []byte { return d[:len(d)-5] },
-			"at byte 938: no whole batch here, 73 B before the end of the file: a torn write"},
+			"at byte 938: incomplete batch 73 B before the end of the file: a torn write"},
 		{"an index out of order", zero + ".index", flip(16 + 3), "does not follow"},
 		{"an index past the end", zero + ".index", flip(60), "points at byte 1073742762, past the end"},
 		{"an index that points elsewhere", zero + ".index", func(d []byte) []byte {
@@ -60,15 +60,15 @@ func TestDumpFindsDamage(t *testing.T) {
 			return d
 		}, "offset 8 points at byte"},
 		{"half an index entry", zero + ".index", func(d []byte) []byte { return d[:61] },
-			"5 bytes at the end are no whole entry"},
+			"incomplete last entry: 5 of 8 bytes"},
 		{"a time index out of order", zero + ".timeindex", flip(13), "does not follow"},
-		{"a snapshot", "00000000000000000019.snapshot", flip(20), "the checksum is"},
-		{"a snapshot's count", "00000000000000000019.snapshot", flip(9), "producers in"},
+		{"a snapshot", "00000000000000000019.snapshot", flip(20), "checksum mismatch"},
+		{"a snapshot's count", "00000000000000000019.snapshot", flip(9), "producer count"},
 		{"an epoch", "leader-epoch-checkpoint", func([]byte) []byte { return []byte("0\n2\n1 5\n0 9\n") },
 			"epoch 0 at offset 9 does not follow"},
 		{"a count of epochs", "leader-epoch-checkpoint",
 			func([]byte) []byte { return []byte("0\n2\n1 5\n") },
-			`"2" entries announced, 1 there`},
+			`declares "2" entries, found 1`},
 	} {
 		dir := copySample(t, c.file, c.change)
 		_, stderr, status := runCommand(false, "", "dump-log", "--verify", dir)
@@ -78,20 +78,20 @@ func TestDumpFindsDamage(t *testing.T) {
 	}
 }
 
-func TestDumpFindsOffsets(t *testing.T) {
+func TestDumpFindsOutOfOrderOffsets(t *testing.T) {
 	dir := copySample(t, "00000000000000000000.log", func(data []byte) []byte {
 		data[286+7] = 2 // the base offset of the third batch was 6
 		return data
 	})
 	_, stderr, status := runCommand(false, "", "dump-log", "--verify", dir)
-	want := "at byte 286: offset 2, but offsets below 6 came before it"
+	want := "at byte 286: base offset 2 is out of order: expected at least 6"
 	if status != clierr.ExitFailed || !strings.Contains(stderr, want) {
 		t.Errorf("exit status %d, got\n%s\nwant %s", status, stderr, want)
 	}
 }
 
-// TestDumpReservedRoom: zeros at the end were reserved, not written.
-func TestDumpReservedRoom(t *testing.T) {
+// Trailing zeros are preallocated space, not corruption.
+func TestDumpPreallocatedSpace(t *testing.T) {
 	dir := t.TempDir()
 	for _, file := range []string{".log", ".index", ".timeindex"} {
 		data, err := os.ReadFile(filepath.Join(sampleDir, "00000000000000000000"+file))
@@ -104,12 +104,13 @@ func TestDumpReservedRoom(t *testing.T) {
 		}
 	}
 	stdout, stderr, status := runCommand(false, "", "dump-log", "--verify", dir)
-	if status != clierr.ExitOK || !strings.Contains(stdout, "2.3 KiB of reserved room at the end") {
+	if status != clierr.ExitOK || !strings.Contains(stdout, "2.3 KiB of preallocated space at the "+
+		"end") {
 		t.Errorf("exit status %d\n%s%s", status, stdout, stderr)
 	}
 }
 
-// TestDumpNeverPanics: files come from anywhere.
+// dump-log must handle arbitrary file contents.
 func TestDumpNeverPanics(t *testing.T) {
 	dir := t.TempDir()
 	names := []string{"00000000000000000000.log", "00000000000000000000.index",
@@ -137,14 +138,13 @@ func TestDumpNeverPanics(t *testing.T) {
 		}
 		_, stderr, status := runCommand(false, "", "dump-log", "--records", path)
 		if status != clierr.ExitOK && stderr == "" {
-			t.Fatalf("exit status %d without a word", status)
+			t.Fatalf("exit status %d without an error message", status)
 		}
 	})
 }
 
-// A person who dumps a node's whole log directory learns where the records are; a program does
-// not, and neither does who names a partition's own directory.
-func TestDumpOfNodeNamesAPartition(t *testing.T) {
+// Dumping a log directory suggests a partition directory, but only on a terminal.
+func TestDumpLogDirectoryHint(t *testing.T) {
 	node := t.TempDir()
 	for _, partition := range []string{"__consumer_offsets-3", "sample-0"} {
 		from := os.DirFS(filepath.Join("testdata/kafka", partition))
@@ -161,7 +161,7 @@ func TestDumpOfNodeNamesAPartition(t *testing.T) {
 		t.Fatal(err)
 	}
 	partition := filepath.Join(node, "sample-0")
-	hint := "hint: the records are in the partitions' directories, as " + partition + "\n"
+	hint := "hint: records are stored in partition directories, such as " + partition + "\n"
 	for _, c := range []struct {
 		dir      string
 		terminal bool

@@ -25,7 +25,7 @@ import (
 
 const bothListeners = "--listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0"
 
-// TestWithAuthorizer is TestAgainstBroker for a broker that has one.
+// TestWithAuthorizer runs golden scripts against a broker with an authorizer.
 func TestWithAuthorizer(t *testing.T) {
 	golden.Scripts(t, "testdata/authorizer/*.txt", func(t *testing.T, script string) string {
 		b := startTestBroker(t, "--"+config.AuthorizerClass, config.StandardAuthorizer,
@@ -35,7 +35,7 @@ func TestWithAuthorizer(t *testing.T) {
 	})
 }
 
-// logIn asks a broker with bothListeners something at the one with SASL.
+// logIn authenticates to the SASL listener of a broker started with bothListeners.
 func (b *testBroker) logIn(t *testing.T, as sasl.Mechanism) error {
 	client, err := kgo.NewClient(kgo.SASL(as),
 		kgo.SeedBrokers(b.awaitLog(t, `listens on SASL_PLAINTEXT://(\S+)`)))
@@ -46,7 +46,7 @@ func (b *testBroker) logIn(t *testing.T, as sasl.Mechanism) error {
 	return client.Ping(t.Context())
 }
 
-func TestFirstUsersLogInUntilTheyAreRemoved(t *testing.T) {
+func TestInitialUsersAuthenticateUntilRemoved(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	for _, user := range []string{"ann", "ben"} {
 		if _, output, status := runCommandAt("", false, "pw\r\n", "users", "add", user,
@@ -64,7 +64,7 @@ func TestFirstUsersLogInUntilTheyAreRemoved(t *testing.T) {
 	b = startTestBrokerAt(t, dir, "127.0.0.1:0", bothListeners)
 	defer b.stop(t)
 	if err := b.logIn(t, ann.AsSha256Mechanism()); !errors.Is(err, kerr.SaslAuthenticationFailed) {
-		t.Errorf("a first user who was removed logs in after a restart: %v", err)
+		t.Errorf("a removed initial user must fail authentication after a restart, got %v", err)
 	}
 	if err := b.logIn(t, ben.AsSha512Mechanism()); err != nil {
 		t.Error(err)
@@ -76,13 +76,13 @@ func TestSecretsAreNotDescribed(t *testing.T) {
 	b := startTestBroker(t, bothListeners, "--sasl.enabled.mechanisms=PLAIN",
 		"--"+jaas, `PlainLoginModule required user_a="hush";`, "--"+config.TokenSecret, "hush")
 	defer b.stop(t)
-	told := b.mustRunLater(t, "configs", "describe", "broker", "1", "--json") + b.log.String()
-	if !strings.Contains(told, jaas) || strings.Contains(told, "hush") {
-		t.Error(told)
+	output := b.mustRunLater(t, "configs", "describe", "broker", "1", "--json") + b.log.String()
+	if !strings.Contains(output, jaas) || strings.Contains(output, "hush") {
+		t.Error(output)
 	}
 }
 
-func TestTheIssuersNewKeyReplacesTheOld(t *testing.T) {
+func TestOAuthKeyRotation(t *testing.T) {
 	encode := base64.RawURLEncoding.EncodeToString
 	key := func(id int32) []byte { return ed25519.NewKeyFromSeed(fmt.Appendf(nil, "%32d", id)) }
 	token := func(id int32) sasl.Mechanism {
@@ -108,6 +108,6 @@ func TestTheIssuersNewKeyReplacesTheOld(t *testing.T) {
 		t.Log("the new key is not known yet")
 	}
 	if b.logIn(t, token(0)) == nil {
-		t.Error("a key that the issuer has withdrawn is taken")
+		t.Error("a token signed with a revoked key was accepted")
 	}
 }

@@ -23,13 +23,13 @@ import (
 func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "acls",
-		Short: "Allow and deny operations to users, and check what they may do",
-		Long: `Allow and deny operations to users, and check what they may do. A denial wins over what is
-allowed; who may read, write, delete or alter something may describe it, too.
+		Short: "Manage ACLs and check a user's permissions",
+		Long: `Manage ACLs and check a user's permissions. Deny ACLs take precedence over allow ACLs.
+Permission to read, write, delete or alter a resource implies permission to describe it.
 
 The operations are read, write, create, delete, alter, describe, describe-configs, alter-configs,
-cluster-action, idempotent-write and all. A name that ends in * stands for all that begin so, and
-the user * for everybody.`,
+cluster-action, idempotent-write and all. A resource name that ends in * is a prefix pattern. The
+user * matches all users.`,
 		Example: cmdline.Examples(
 			"odradek acls allow alice read orders --group mail",
 			"odradek acls allow shop write,create 'orders-*'",
@@ -38,53 +38,54 @@ the user * for everybody.`,
 		),
 	}
 	k := connection.Register(c, command)
-	return cmdline.Group(command, aclsCreateCommand(k, acl.Allow), aclsCreateCommand(k, acl.Deny),
-		aclsRemoveCommand(k), aclsListCommand(k), aclsCheckCommand(k))
+	return cmdline.Group(command, createCommand(k, acl.Allow), createCommand(k, acl.Deny),
+		removeCommand(k), listCommand(k), checkCommand(k))
 }
 
-func aclsListCommand(k *connection.Connector) *cobra.Command {
+func listCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "list [USER] [flags]",
 		Short: "List all ACLs, or those that apply to a user",
 		Long: `List all ACLs, or those that apply to a user.
 
-In a pipe: tab-separated principal, permission, operation, resource, pattern, name, host.`,
+Piped output is tab-separated: principal, permission, operation, resource, pattern, name, host.`,
 		Example: cmdline.Examples("odradek acls list", "odradek acls list alice --json"),
 		Args:    cmdline.Args(0, 1, "a user"),
 	}
 	asJSON := console.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, args []string) error {
-		return k.WithClients(command, func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
-			entries, err := listACLs(ctx, client)
-			if err != nil {
-				return err
-			}
-			rows := &console.Table{Empty: "no ACLs; `odradek acls allow USER read TOPIC` makes one",
-				Columns: []string{"principal", "permission", "operation", "resource", "pattern", "name",
-					"host"}}
-			for _, e := range entries {
-				if len(args) == 0 || e.Principal == acl.EveryUser ||
-					e.Principal == principalOf(args[0]).String() {
-					rows.Add(e.Principal, e.Permission.String(), e.Operation.String(), e.Resource.String(),
-						e.Type.String(), e.Name, e.Host)
+		return k.WithClients(command,
+			func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
+				entries, err := listACLs(ctx, client)
+				if err != nil {
+					return err
 				}
-			}
-			return k.Console.Print(rows, *asJSON)
-		})
+				rows := &console.Table{Empty: "no ACLs; add one with `odradek acls allow USER read TOPIC`",
+					Columns: []string{"principal", "permission", "operation", "resource", "pattern", "name",
+						"host"}}
+				for _, e := range entries {
+					if len(args) == 0 || e.Principal == acl.EveryUser ||
+						e.Principal == principalOf(args[0]).String() {
+						rows.Add(e.Principal, e.Permission.String(), e.Operation.String(), e.Resource.String(),
+							e.Type.String(), e.Name, e.Host)
+					}
+				}
+				return k.Console.Print(rows, *asJSON)
+			})
 	}
 	return command
 }
 
-// listACLs returns all entries, in order.
+// listACLs returns all ACL entries, sorted.
 func listACLs(ctx context.Context, client *kgo.Client) (entries []acl.Entry, err error) {
 	all := kmsg.DescribeACLsRequest{ResourceType: kmsg.ACLResourceTypeAny,
 		ResourcePatternType: kmsg.ACLResourcePatternTypeAny, Operation: kmsg.ACLOperationAny,
 		PermissionType: kmsg.ACLPermissionTypeAny}
-	answer, err := all.RequestWith(ctx, client)
+	response, err := all.RequestWith(ctx, client)
 	if err != nil {
 		return nil, clierr.Wrap("list ACLs", err)
 	}
-	for _, r := range answer.Resources {
+	for _, r := range response.Resources {
 		pattern := acl.Pattern{Resource: acl.ResourceType(r.ResourceType),
 			Type: acl.PatternType(r.ResourcePatternType), Name: r.ResourceName}
 		for _, a := range r.ACLs {
@@ -93,19 +94,19 @@ func listACLs(ctx context.Context, client *kgo.Client) (entries []acl.Entry, err
 		}
 	}
 	slices.SortFunc(entries, func(a, b acl.Entry) int { return a.Compare(&b) })
-	return entries, aclFault("list ACLs", answer.ErrorCode, answer.ErrorMessage)
+	return entries, responseError("list ACLs", response.ErrorCode, response.ErrorMessage)
 }
 
-// aclFault is the error of an answer about ACLs, or nil.
-func aclFault(about string, code int16, message *string) error {
+// responseError converts the error code of an ACL response to an error, or nil.
+func responseError(operation string, code int16, message *string) error {
 	switch err := kerr.ErrorForCode(code); {
 	case errors.Is(err, kerr.SecurityDisabled):
-		return &clierr.Error{Message: "the broker has no authorizer: whoever can connect may do everything",
+		return &clierr.Error{Message: "the broker has no authorizer, so all operations are allowed",
 			Hint: "start it with --" + config.AuthorizerClass + " " + config.StandardAuthorizer +
 				" --" + config.SuperUsers + " User:NAME"}
 	case err != nil && message != nil:
-		return clierr.WrapResponse(about, err, *message)
+		return clierr.WrapResponse(operation, err, *message)
 	default:
-		return clierr.Wrap(about, err)
+		return clierr.Wrap(operation, err)
 	}
 }

@@ -13,10 +13,10 @@ import (
 	"odradek/core/kafka"
 )
 
-// aclUse is how the commands about single ACLs name them.
+// aclUse is the argument synopsis shared by allow, deny, remove and check.
 const aclUse = " USER OPERATIONS [TOPIC...] [flags]"
 
-// aclFlags name the resources that are no topics, and the host.
+// aclFlags selects the host and the resources other than topics.
 type aclFlags struct {
 	groups, transactionalIDs []string
 	cluster                  bool
@@ -25,25 +25,26 @@ type aclFlags struct {
 
 func addACLFlags(command *cobra.Command) *aclFlags {
 	f, flags := &aclFlags{}, command.Flags()
-	flags.StringArrayVar(&f.groups, "group", nil, "on this consumer `GROUP`; may be repeated")
+	flags.StringArrayVar(&f.groups, "group", nil, "apply to this consumer `GROUP`; may be repeated")
 	flags.StringArrayVar(&f.transactionalIDs, "transactional-id", nil,
-		"on this transactional `ID`; may be repeated")
-	flags.BoolVar(&f.cluster, "cluster", false, "on the cluster itself")
-	flags.StringVar(&f.host, "host", acl.Wildcard, "for connections from this IP `ADDRESS`")
-	command.Args = cmdline.Args(2, -1, "a user and operations, as: alice read,write")
+		"apply to this transactional `ID`; may be repeated")
+	flags.BoolVar(&f.cluster, "cluster", false, "apply to the cluster resource")
+	flags.StringVar(&f.host, "host", acl.Wildcard, "apply to connections from this IP `ADDRESS`")
+	command.Args = cmdline.Args(2, -1, "a user and operations, such as alice read,write")
 	return f
 }
 
-// entries makes an entry of each operation on each resource that has such an operation.
+// entries returns one ACL entry per operation and resource that supports it.
 func (f *aclFlags) entries(args []string, permission acl.Permission) (all []acl.Entry, err error) {
-	who, patterns, host := principalOf(args[0]), f.patterns(args[2:]), f.host
+	principal, patterns, host := principalOf(args[0]), f.patterns(args[2:]), f.host
 	if address, err := netip.ParseAddr(host); err == nil {
 		host = address.String()
 	} else if host != acl.Wildcard {
-		return nil, clierr.Usagef("--host is one IP address, not %q", host)
+		return nil, clierr.Usagef("--host must be a single IP address, not %q", host)
 	}
-	if who.Name == "" || len(patterns) == 0 {
-		return nil, clierr.Usagef("name a user, and a topic, --group, --transactional-id or --cluster")
+	if principal.Name == "" || len(patterns) == 0 {
+		return nil, clierr.Usagef("specify a user and a resource: a topic, --group, --transactional-id " +
+			"or --cluster")
 	}
 	for word := range strings.SplitSeq(args[1], ",") {
 		operation, err := acl.ParseOperation(word)
@@ -53,7 +54,7 @@ func (f *aclFlags) entries(args []string, permission acl.Permission) (all []acl.
 		before := len(all)
 		for _, p := range patterns {
 			if operation == acl.All || slices.Contains(p.Resource.Operations(), operation) {
-				all = append(all, acl.Entry{Pattern: p, Principal: who.String(), Host: host,
+				all = append(all, acl.Entry{Pattern: p, Principal: principal.String(), Host: host,
 					Operation: operation, Permission: permission})
 			}
 		}
@@ -70,7 +71,8 @@ func (f *aclFlags) entries(args []string, permission acl.Permission) (all []acl.
 }
 
 func noSuchOperation(word string, resource acl.ResourceType) error {
-	return clierr.Usagef("%s is no operation on a %v, which has %v", word, resource, resource.Operations())
+	return clierr.Usagef("invalid operation %s for resource type %v; valid operations: %v",
+		word, resource, resource.Operations())
 }
 
 func (f *aclFlags) patterns(topics []string) (all []acl.Pattern) {
@@ -92,7 +94,7 @@ func (f *aclFlags) patterns(topics []string) (all []acl.Pattern) {
 	return all
 }
 
-// principalOf reads a user's name, with or without Kafka's "User:".
+// principalOf parses a user name with an optional "User:" prefix.
 func principalOf(user string) kafka.Principal {
 	return kafka.User(strings.TrimPrefix(user, kafka.UserType+":"))
 }

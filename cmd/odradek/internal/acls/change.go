@@ -18,12 +18,12 @@ import (
 	"odradek/core/acl"
 )
 
-// aclsCreateCommand is `acls allow` or `acls deny`.
-func aclsCreateCommand(k *connection.Connector, permission acl.Permission) *cobra.Command {
+// createCommand returns `acls allow` or `acls deny`.
+func createCommand(k *connection.Connector, permission acl.Permission) *cobra.Command {
 	verb := strings.ToLower(permission.String())
 	command := &cobra.Command{
 		Use:   verb + aclUse,
-		Short: "Add ACLs that " + verb + " operations to a user",
+		Short: "Add ACLs that " + verb + " operations for a user",
 		Example: cmdline.Examples(
 			"odradek acls "+verb+" alice read orders --group mail",
 			"odradek acls "+verb+" shop write 'orders-*' --transactional-id 'shop-*'",
@@ -36,14 +36,16 @@ func aclsCreateCommand(k *connection.Connector, permission acl.Permission) *cobr
 		if err != nil {
 			return err
 		}
-		return k.WithClients(command, func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
-			return createACLs(ctx, k.Console, client, entries)
-		})
+		return k.WithClients(command,
+			func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
+				return createACLs(ctx, k.Console, client, entries)
+			})
 	}
 	return command
 }
 
-func createACLs(ctx context.Context, c *console.Console, client *kgo.Client, entries []acl.Entry) error {
+func createACLs(ctx context.Context, c *console.Console, client *kgo.Client,
+	entries []acl.Entry) error {
 	var q kmsg.CreateACLsRequest
 	for _, e := range entries {
 		q.Creations = append(q.Creations, kmsg.CreateACLsRequestCreation{
@@ -51,28 +53,28 @@ func createACLs(ctx context.Context, c *console.Console, client *kgo.Client, ent
 			ResourcePatternType: kmsg.ACLResourcePatternType(e.Type), Principal: e.Principal, Host: e.Host,
 			Operation: kmsg.ACLOperation(e.Operation), PermissionType: kmsg.ACLPermissionType(e.Permission)})
 	}
-	answer, err := q.RequestWith(ctx, client)
+	response, err := q.RequestWith(ctx, client)
 	if err != nil {
 		return clierr.Wrap("add ACLs", err)
 	}
-	var faults []error
-	for _, r := range answer.Results {
-		faults = append(faults, aclFault("add ACLs", r.ErrorCode, r.ErrorMessage))
+	var errs []error
+	for _, r := range response.Results {
+		errs = append(errs, responseError("add ACLs", r.ErrorCode, r.ErrorMessage))
 	}
-	return reportACLs(c, "added", entries, faults)
+	return reportACLs(c, "added", entries, errs)
 }
 
-func aclsRemoveCommand(k *connection.Connector) *cobra.Command {
+func removeCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "remove" + aclUse,
-		Short: "Remove the ACLs that allow, or deny, has added with the same arguments",
+		Short: "Remove the ACLs that match the arguments exactly",
 		Example: cmdline.Examples(
 			"odradek acls remove alice read orders --group mail",
 			"odradek acls remove alice write payments --deny",
 		),
 	}
 	flags := addACLFlags(command)
-	denials := command.Flags().Bool("deny", false, "remove ACLs that deny, not those that allow")
+	denials := command.Flags().Bool("deny", false, "remove deny ACLs instead of allow ACLs")
 	command.RunE = func(command *cobra.Command, args []string) error {
 		permission := acl.Allow
 		if *denials {
@@ -82,14 +84,16 @@ func aclsRemoveCommand(k *connection.Connector) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return k.WithClients(command, func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
-			return deleteACLs(ctx, k.Console, client, entries)
-		})
+		return k.WithClients(command,
+			func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
+				return deleteACLs(ctx, k.Console, client, entries)
+			})
 	}
 	return command
 }
 
-func deleteACLs(ctx context.Context, c *console.Console, client *kgo.Client, entries []acl.Entry) error {
+func deleteACLs(ctx context.Context, c *console.Console, client *kgo.Client,
+	entries []acl.Entry) error {
 	var q kmsg.DeleteACLsRequest
 	for _, e := range entries {
 		q.Filters = append(q.Filters, kmsg.DeleteACLsRequestFilter{
@@ -97,36 +101,36 @@ func deleteACLs(ctx context.Context, c *console.Console, client *kgo.Client, ent
 			ResourcePatternType: kmsg.ACLResourcePatternType(e.Type), Principal: &e.Principal, Host: &e.Host,
 			Operation: kmsg.ACLOperation(e.Operation), PermissionType: kmsg.ACLPermissionType(e.Permission)})
 	}
-	answer, err := q.RequestWith(ctx, client)
+	response, err := q.RequestWith(ctx, client)
 	if err != nil {
 		return clierr.Wrap("remove ACLs", err)
 	}
-	var faults []error
-	for i, r := range answer.Results {
-		err := aclFault("remove ACLs", r.ErrorCode, r.ErrorMessage)
+	var errs []error
+	for i, r := range response.Results {
+		err := responseError("remove ACLs", r.ErrorCode, r.ErrorMessage)
 		for _, match := range r.MatchingACLs {
-			err = errors.Join(err, aclFault("remove ACLs", match.ErrorCode, match.ErrorMessage))
+			err = errors.Join(err, responseError("remove ACLs", match.ErrorCode, match.ErrorMessage))
 		}
 		if err == nil && len(r.MatchingACLs) == 0 && i < len(entries) {
-			err = &clierr.Error{Message: "there is no ACL " + entries[i].String(),
-				Hint: "`odradek acls list` shows them"}
+			err = &clierr.Error{Message: "ACL not found: " + entries[i].String(),
+				Hint: "list the ACLs with `odradek acls list`"}
 		}
-		faults = append(faults, err)
+		errs = append(errs, err)
 	}
-	return reportACLs(c, "removed", entries, faults)
+	return reportACLs(c, "removed", entries, errs)
 }
 
-// reportACLs says to which entries something was done, and returns the others' faults, each once.
-func reportACLs(c *console.Console, done string, entries []acl.Entry, faults []error) (failed error) {
-	if len(faults) != len(entries) {
+// reportACLs prints the entries that were changed and returns the distinct errors of the rest.
+func reportACLs(c *console.Console, done string, entries []acl.Entry, errs []error) (failed error) {
+	if len(errs) != len(entries) {
 		return clierr.Wrap("change ACLs", clierr.ErrMissingResult)
 	}
-	told := map[string]bool{}
-	for i, err := range faults {
+	reported := map[string]bool{}
+	for i, err := range errs {
 		if err == nil {
 			fmt.Fprintln(c.Err, done, entries[i])
-		} else if !told[err.Error()] {
-			told[err.Error()], failed = true, errors.Join(failed, err)
+		} else if !reported[err.Error()] {
+			reported[err.Error()], failed = true, errors.Join(failed, err)
 		}
 	}
 	return failed

@@ -17,14 +17,14 @@ import (
 	"odradek/internal/units"
 )
 
-func aclsCheckCommand(k *connection.Connector) *cobra.Command {
+func checkCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "check" + aclUse,
-		Short: "Say whether a user may do something, and why",
-		Long: `Say whether a user may do something, and which ACL or setting decides that. The exit status
-is 1 if anything is refused. ACLs for single hosts only count with --host.
+		Short: "Check whether a user is authorized for an operation",
+		Long: `Check whether a user is authorized for an operation, and show the deciding ACL or setting.
+The exit status is 1 if any operation is denied. Host-specific ACLs apply only with --host.
 
-In a pipe: tab-separated operation, resource, name, allowed, reason.`,
+Piped output is tab-separated: operation, resource, name, allowed, reason.`,
 		Example: cmdline.Examples(
 			"odradek acls check alice write orders",
 			"odradek acls check alice all orders --group mail   # each operation",
@@ -32,42 +32,43 @@ In a pipe: tab-separated operation, resource, name, allowed, reason.`,
 	}
 	flags, asJSON := addACLFlags(command), console.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, args []string) error {
-		asked, err := flags.entries(args, acl.Allow)
+		requested, err := flags.entries(args, acl.Allow)
 		if err != nil {
 			return err
 		}
-		actions, err := actionsOf(asked)
+		actions, err := actionsOf(requested)
 		if err != nil {
 			return err
 		}
-		return k.WithClients(command, func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
-			authorizer, err := copyAuthorizer(ctx, k.Console, client, adm)
-			if err != nil {
-				return err
-			}
-			who, refusals := acl.NewSubject(principalOf(args[0]), asked[0].Host), int64(0)
-			rows := &console.Table{Columns: []string{"operation", "resource", "name", "allowed", "reason"}}
-			for _, a := range actions {
-				decision := authorizer.Authorize(&who, a)
-				rows.Add(a.Operation.String(), a.Resource.String(), a.Name, decision.Allowed, decision.Why())
-				if !decision.Allowed {
-					refusals++
+		return k.WithClients(command,
+			func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
+				authorizer, err := copyAuthorizer(ctx, k.Console, client, adm)
+				if err != nil {
+					return err
 				}
-			}
-			if err := k.Console.Print(rows, *asJSON); err != nil || refusals == 0 {
-				return err
-			}
-			return fmt.Errorf("%s is refused %s", args[0], units.Plural(refusals, "operation"))
-		})
+				principal, denied := acl.NewSubject(principalOf(args[0]), requested[0].Host), int64(0)
+				rows := &console.Table{Columns: []string{"operation", "resource", "name", "allowed", "reason"}}
+				for _, a := range actions {
+					decision := authorizer.Authorize(&principal, a)
+					rows.Add(a.Operation.String(), a.Resource.String(), a.Name, decision.Allowed, decision.Why())
+					if !decision.Allowed {
+						denied++
+					}
+				}
+				if err := k.Console.Print(rows, *asJSON); err != nil || denied == 0 {
+					return err
+				}
+				return fmt.Errorf("%s is not authorized for %s", args[0], units.Plural(denied, "operation"))
+			})
 	}
 	return command
 }
 
-// actionsOf are the single operations on single resources that entries stand for.
+// actionsOf expands entries into individual operations on literal resources.
 func actionsOf(entries []acl.Entry) (actions []acl.Action, err error) {
 	for _, e := range entries {
 		if e.Type == acl.Prefixed || e.Name == acl.Wildcard {
-			return nil, clierr.Usagef("name single resources to check, without *")
+			return nil, clierr.Usagef("check requires literal resource names, without *")
 		}
 		for _, operation := range e.Resource.Operations() {
 			if e.Operation == acl.All || e.Operation == operation {
@@ -78,8 +79,8 @@ func actionsOf(entries []acl.Entry) (actions []acl.Action, err error) {
 	return actions, nil
 }
 
-// copyAuthorizer makes an authorizer with the cluster's ACLs and one broker's settings: the
-// protocol has no request that asks for somebody else's rights.
+// copyAuthorizer builds a local authorizer from the cluster's ACLs and one broker's settings,
+// because the protocol cannot query another principal's permissions.
 func copyAuthorizer(ctx context.Context, c *console.Console, client *kgo.Client,
 	adm *kadm.Client) (*acl.Authorizer, error) {
 	entries, err := listACLs(ctx, client)
@@ -88,12 +89,12 @@ func copyAuthorizer(ctx context.Context, c *console.Console, client *kgo.Client,
 	}
 	cluster, err := adm.BrokerMetadata(ctx)
 	if err != nil {
-		return nil, clierr.Wrap("ask for the brokers", err)
+		return nil, clierr.Wrap("list brokers", err)
 	}
 	brokers := cluster.Brokers.NodeIDs()
 	described, err := adm.DescribeBrokerConfigs(ctx, brokers[:min(1, len(brokers))]...)
 	if err != nil {
-		return nil, clierr.Wrap("ask for "+config.SuperUsers, err)
+		return nil, clierr.Wrap("describe "+config.SuperUsers, err)
 	}
 	settings := map[string]string{}
 	for _, broker := range described {
@@ -102,7 +103,8 @@ func copyAuthorizer(ctx context.Context, c *console.Console, client *kgo.Client,
 		}
 	}
 	if settings[config.AllowIfNoACL] == "" {
-		fmt.Fprintf(c.Err, "odradek: note: the broker does not tell %s and %s; they count as not set\n",
+		fmt.Fprintf(c.Err, "odradek: note: the broker does not report %s and %s; assuming they are "+
+			"unset\n",
 			config.SuperUsers, config.AllowIfNoACL)
 	}
 	return &acl.Authorizer{Entries: acl.List(entries), Settings: acl.Settings{

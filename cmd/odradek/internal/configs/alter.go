@@ -25,13 +25,13 @@ type configsAlter struct {
 	dryRun   bool
 }
 
-func configsAlterCommand(k *connection.Connector) *cobra.Command {
+func alterCommand(k *connection.Connector) *cobra.Command {
 	o := &configsAlter{Connector: k}
 	command := &cobra.Command{
 		Use:   "alter (topic NAME | broker ID | brokers | broker-logger ID) [NAME=VALUE...] [flags]",
 		Short: "Change settings of a topic, a broker or all brokers",
-		Long: `Change settings of a topic, a broker or all brokers. Settings that are not named stay
-as they are; all of one call change together or not at all.`,
+		Long: `Change settings of a topic, a broker or all brokers. The changes are applied atomically.
+Other settings keep their values.`,
 		Example: cmdline.Examples(
 			"odradek configs alter topic orders retention.ms=3600000 segment.ms=600000",
 			"odradek configs alter topic orders --unset retention.ms",
@@ -42,10 +42,11 @@ as they are; all of one call change together or not at all.`,
 		RunE: o.run,
 	}
 	flags := command.Flags()
-	flags.StringArrayVar(&o.unset, "unset", nil, "`NAME` of a setting to go back to its default")
-	flags.StringArrayVar(&o.append, "append", nil, "add to a list, `NAME=VALUE`")
-	flags.StringArrayVar(&o.subtract, "subtract", nil, "take out of a list, `NAME=VALUE`")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "only ask the broker whether it would")
+	flags.StringArrayVar(&o.unset, "unset", nil, "reset the setting `NAME` to its default")
+	flags.StringArrayVar(&o.append, "append", nil, "append a value to a list setting (`NAME=VALUE`)")
+	flags.StringArrayVar(&o.subtract, "subtract", nil, "remove a value from a list setting "+
+		"(`NAME=VALUE`)")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "validate the request without applying it")
 	return command
 }
 
@@ -68,13 +69,13 @@ func (o *configsAlter) changes(set []string) ([]kadm.AlterConfig, error) {
 	}
 	if len(changes) == 0 {
 		return nil,
-			clierr.Usagef("say what to change: NAME=VALUE, --unset NAME, --append or --subtract NAME=VALUE")
+			clierr.Usagef("specify a change: NAME=VALUE, --unset NAME, --append or --subtract NAME=VALUE")
 	}
 	return changes, nil
 }
 
 func (o *configsAlter) run(command *cobra.Command, args []string) error {
-	of, set, err := parseResource(args)
+	target, set, err := parseResource(args)
 	if err != nil {
 		return err
 	}
@@ -82,56 +83,59 @@ func (o *configsAlter) run(command *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	return o.WithClients(command, func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
-		if len(of.brokers) > 0 {
-			if err := brokerExists(ctx, client, of.brokers[0]); err != nil {
-				return err
+	return o.WithClients(command,
+		func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
+			if len(target.brokers) > 0 {
+				if err := brokerExists(ctx, client, target.brokers[0]); err != nil {
+					return err
+				}
 			}
-		}
-		answers, err := o.alter(ctx, client, adm, of, changes)
-		if err != nil {
-			return clierr.Wrap("change the settings of "+of.String(), err)
-		}
-		for _, answer := range answers {
-			if answer.Err != nil {
-				return alterRefused(of, answer)
+			responses, err := o.alter(ctx, client, adm, target, changes)
+			if err != nil {
+				return clierr.Wrap("change the settings of "+target.String(), err)
 			}
-		}
-		done := "changed"
-		if o.dryRun {
-			done = "would be changed"
-		}
-		fmt.Fprintf(o.Console.Err, "%s of %s %s\n", units.Plural(int64(len(changes)), "setting"), of, done)
-		return nil
-	})
+			for _, response := range responses {
+				if response.Err != nil {
+					return alterError(target, response)
+				}
+			}
+			done := "changed"
+			if o.dryRun {
+				done = "would be changed"
+			}
+			fmt.Fprintf(o.Console.Err, "%s of %s %s\n", units.Plural(int64(len(changes)), "setting"), target,
+				done)
+			return nil
+		})
 }
 
 func (o *configsAlter) alter(
-	ctx context.Context, client *kgo.Client, adm *kadm.Client, of resource,
+	ctx context.Context, client *kgo.Client, adm *kadm.Client, target resource,
 	changes []kadm.AlterConfig,
 ) (kadm.AlterConfigsResponses, error) {
 	switch {
-	case of.kind == loggerKind:
-		return o.alterLogger(ctx, client, of.brokers[0], changes)
-	case of.kind == "topic" && o.dryRun:
-		return adm.ValidateAlterTopicConfigs(ctx, changes, of.topic)
-	case of.kind == "topic":
-		return adm.AlterTopicConfigs(ctx, changes, of.topic)
+	case target.kind == loggerKind:
+		return o.alterLogger(ctx, client, target.brokers[0], changes)
+	case target.kind == "topic" && o.dryRun:
+		return adm.ValidateAlterTopicConfigs(ctx, changes, target.topic)
+	case target.kind == "topic":
+		return adm.AlterTopicConfigs(ctx, changes, target.topic)
 	case o.dryRun:
-		return adm.ValidateAlterBrokerConfigs(ctx, changes, of.brokers...)
+		return adm.ValidateAlterBrokerConfigs(ctx, changes, target.brokers...)
 	}
-	return adm.AlterBrokerConfigs(ctx, changes, of.brokers...)
+	return adm.AlterBrokerConfigs(ctx, changes, target.brokers...)
 }
 
-// alterRefused is the broker's error, with a hint that fits the kind of resource.
-func alterRefused(of resource, answer kadm.AlterConfigsResponse) error {
-	err := clierr.WrapResponse("change the settings of "+of.String(), answer.Err, answer.ErrMessage)
-	if of.kind == "topic" || !errors.Is(err, kerr.InvalidConfig) {
+// alterError wraps the broker's error with a hint for the resource type.
+func alterError(target resource, response kadm.AlterConfigsResponse) error {
+	err := clierr.WrapResponse("change the settings of "+target.String(), response.Err,
+		response.ErrMessage)
+	if target.kind == "topic" || !errors.Is(err, kerr.InvalidConfig) {
 		return err
 	}
 	hint := "`odradek serve --settings` lists the settings of a broker"
-	if of.kind == loggerKind {
+	if target.kind == loggerKind {
 		hint = "set root to DEBUG, INFO, WARN or ERROR"
 	}
-	return &clierr.Error{Message: err.Error(), Hint: hint, Cause: answer.Err}
+	return &clierr.Error{Message: err.Error(), Hint: hint, Cause: response.Err}
 }

@@ -33,41 +33,42 @@ func Command(c *console.Console) *cobra.Command {
 		),
 	}
 	k := connection.Register(c, command)
-	return cmdline.Group(command, configsDescribeCommand(k), configsAlterCommand(k))
+	return cmdline.Group(command, describeCommand(k), alterCommand(k))
 }
 
-// resource is what settings belong to: a topic, a broker, or all brokers.
+// resource identifies a config resource.
 type resource struct {
 	kind    string // topic, broker, brokers or broker-logger
 	topic   string
-	brokers []int32 // none for all
+	brokers []int32 // empty for the cluster-wide default
 }
 
-// parseResource reads "topic NAME", "broker ID" or "brokers", and returns what
-// is left of the arguments.
+// parseResource parses the resource at the start of args and returns the remaining arguments.
 func parseResource(args []string) (resource, []string, error) {
 	switch {
 	case len(args) == 0:
 		return resource{}, nil,
-			clierr.Usagef("name what the settings belong to: topic NAME, broker ID, or brokers")
+			clierr.Usagef("specify a resource: topic NAME, broker ID, or brokers")
 	case args[0] == "brokers":
 		return resource{kind: "brokers"}, args[1:], nil
 	case args[0] != "topic" && args[0] != "broker" && args[0] != loggerKind:
-		return resource{}, nil, clierr.Usagef("%q has no settings: write topic NAME, broker ID, or brokers",
+		return resource{}, nil, clierr.Usagef("unknown resource type %q: use topic NAME, broker ID, or "+
+			"brokers",
 			args[0])
 	case len(args) == 1 && args[0] == "broker":
-		return resource{}, nil, clierr.Usagef("which broker? Write broker ID, or brokers for all")
+		return resource{}, nil, clierr.Usagef("missing broker ID: use broker ID, or brokers for the " +
+			"cluster-wide default")
 	case len(args) == 1 && args[0] == loggerKind:
-		return resource{}, nil, clierr.Usagef("which broker? Write broker-logger ID")
+		return resource{}, nil, clierr.Usagef("missing broker ID: use broker-logger ID")
 	case len(args) == 1:
-		return resource{}, nil, clierr.Usagef("which topic? Write topic NAME")
+		return resource{}, nil, clierr.Usagef("missing topic name: use topic NAME")
 	case args[0] == "topic":
 		return resource{kind: "topic", topic: args[1]}, args[2:], nil
 	}
 	id, err := strconv.ParseInt(args[1], 10, 32)
 	if err != nil || id < 0 {
 		return resource{}, nil,
-			clierr.Usagef("%q is not a broker's id: write a number, as `odradek cluster describe` shows", args[1])
+			clierr.Usagef("invalid broker ID %q: use a number listed by `odradek cluster describe`", args[1])
 	}
 	return resource{kind: args[0], brokers: []int32{int32(id)}}, args[2:], nil
 }
@@ -82,49 +83,50 @@ func (r resource) String() string {
 	return "all brokers"
 }
 
-func configsDescribeCommand(k *connection.Connector) *cobra.Command {
+func describeCommand(k *connection.Connector) *cobra.Command {
 	var all bool
 	command := &cobra.Command{
-		Use:   "describe (topic NAME | broker ID | brokers | broker-logger ID) [PART-OF-A-NAME] [flags]",
+		Use:   "describe (topic NAME | broker ID | brokers | broker-logger ID) [FILTER] [flags]",
 		Short: "Show the settings of a topic, a broker or all brokers",
-		Long: `Show the settings that were made for a topic, a broker or all brokers, and where each comes
-from. With --all or part of a name, also those that have their default.
+		Long: `Show the overridden settings of a topic, a broker or all brokers, and the source of each.
+With --all or a name filter, settings with default values are included.
 
-In a pipe: tab-separated name, value, source.`,
+Piped output is tab-separated: name, value, source.`,
 		Example: cmdline.Examples(
 			"odradek configs describe topic orders",
-			"odradek configs describe topic orders retention   # all with retention in their name",
+			"odradek configs describe topic orders retention   # names containing retention",
 			"odradek configs describe broker 1 --all",
 		),
 	}
 	asJSON := console.JSONFlag(command)
-	command.Flags().BoolVarP(&all, "all", "a", false, "also settings that have their default")
+	command.Flags().BoolVarP(&all, "all", "a", false, "include settings with default values")
 	command.RunE = func(command *cobra.Command, args []string) error {
-		of, rest, err := parseResource(args)
+		target, rest, err := parseResource(args)
 		if err != nil {
 			return err
 		}
 		if len(rest) > 1 {
-			return clierr.Usagef("%q is one argument too many", rest[1])
+			return clierr.Usagef("unexpected argument %q", rest[1])
 		}
 		part := strings.Join(rest, "")
-		return k.WithClients(command, func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
-			configs, err := describeResource(ctx, client, adm, of)
-			if err != nil {
-				return err
-			}
-			rows := &console.Table{
-				Columns: []string{"name", "value", "source"},
-				Empty:   "no settings of its own; --all shows the defaults",
-			}
-			for _, config := range configs {
-				own := config.Source != kmsg.ConfigSourceDefaultConfig
-				if (own || all || part != "") && strings.Contains(config.Key, part) {
-					rows.Add(config.Key, settingValue(config), sourceName(config.Source))
+		return k.WithClients(command,
+			func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
+				configs, err := describeResource(ctx, client, adm, target)
+				if err != nil {
+					return err
 				}
-			}
-			return k.Console.Print(rows, *asJSON)
-		})
+				rows := &console.Table{
+					Columns: []string{"name", "value", "source"},
+					Empty:   "no overridden settings; --all shows the defaults",
+				}
+				for _, config := range configs {
+					own := config.Source != kmsg.ConfigSourceDefaultConfig
+					if (own || all || part != "") && strings.Contains(config.Key, part) {
+						rows.Add(config.Key, settingValue(config), sourceName(config.Source))
+					}
+				}
+				return k.Console.Print(rows, *asJSON)
+			})
 	}
 	return command
 }
@@ -139,7 +141,7 @@ func settingValue(config kadm.Config) any {
 	return *config.Value
 }
 
-// sourceName says where a setting comes from.
+// sourceName returns the value of the source column. Scripts depend on these strings.
 func sourceName(source kmsg.ConfigSource) string {
 	switch source {
 	case kmsg.ConfigSourceDynamicTopicConfig:
@@ -159,34 +161,35 @@ func sourceName(source kmsg.ConfigSource) string {
 }
 
 func describeResource(
-	ctx context.Context, client *kgo.Client, adm *kadm.Client, of resource,
+	ctx context.Context, client *kgo.Client, adm *kadm.Client, target resource,
 ) ([]kadm.Config, error) {
-	if len(of.brokers) > 0 {
-		if err := brokerExists(ctx, client, of.brokers[0]); err != nil {
+	if len(target.brokers) > 0 {
+		if err := brokerExists(ctx, client, target.brokers[0]); err != nil {
 			return nil, err
 		}
 	}
-	var answers kadm.ResourceConfigs
+	var responses kadm.ResourceConfigs
 	var err error
-	if of.kind == "topic" {
-		if _, _, err := selection.Topics(ctx, adm, of.topic); err != nil {
+	if target.kind == "topic" {
+		if _, _, err := selection.Topics(ctx, adm, target.topic); err != nil {
 			return nil, err
 		}
-		answers, err = adm.DescribeTopicConfigs(ctx, of.topic)
-	} else if of.kind == loggerKind {
-		answers, err = describeLogger(ctx, client, of.brokers[0])
+		responses, err = adm.DescribeTopicConfigs(ctx, target.topic)
+	} else if target.kind == loggerKind {
+		responses, err = describeLogger(ctx, client, target.brokers[0])
 	} else {
-		answers, err = adm.DescribeBrokerConfigs(ctx, of.brokers...)
+		responses, err = adm.DescribeBrokerConfigs(ctx, target.brokers...)
 	}
 	if err != nil {
-		return nil, clierr.Wrap("ask for the settings of "+of.String(), err)
+		return nil, clierr.Wrap("describe the settings of "+target.String(), err)
 	}
 	var configs []kadm.Config
-	for _, answer := range answers {
-		if answer.Err != nil {
-			return nil, clierr.WrapResponse("ask for the settings of "+of.String(), answer.Err, answer.ErrMessage)
+	for _, response := range responses {
+		if response.Err != nil {
+			return nil, clierr.WrapResponse("describe the settings of "+target.String(), response.Err,
+				response.ErrMessage)
 		}
-		configs = append(configs, answer.Configs...)
+		configs = append(configs, response.Configs...)
 	}
 	order.Sort(configs, func(a, b kadm.Config) int { return strings.Compare(a.Key, b.Key) })
 	return configs, nil
@@ -195,14 +198,14 @@ func describeResource(
 func brokerExists(ctx context.Context, client *kgo.Client, id int32) error {
 	metadata, err := kadm.NewClient(client).BrokerMetadata(ctx)
 	if err != nil {
-		return clierr.Wrap("ask for the brokers", err)
+		return clierr.Wrap("list brokers", err)
 	}
 	if !slices.Contains(metadata.Brokers.NodeIDs(), id) {
 		if slices.Contains(admin.RegisteredBrokers(ctx, client).NodeIDs(), id) {
 			return &clierr.Error{Message: fmt.Sprintf("broker %d is registered, but down or fenced", id),
 				Hint: "`odradek cluster health` shows the state of each broker"}
 		}
-		return &clierr.Error{Message: fmt.Sprintf("there is no broker %d", id),
+		return &clierr.Error{Message: fmt.Sprintf("broker %d does not exist", id),
 			Hint: "`odradek cluster describe` shows the brokers"}
 	}
 	return nil

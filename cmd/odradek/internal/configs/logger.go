@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// loggerKind is the kind of resource that has a broker's log level. kadm has no calls for it.
+// loggerKind is the resource type for a broker's log level, which kadm does not support.
 const loggerKind = "broker-logger"
 
 func describeLogger(ctx context.Context, client *kgo.Client, id int32) (

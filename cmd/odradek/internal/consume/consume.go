@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// consumerPartitionBytesMax is how much of a partition one answer holds.
+	// consumerPartitionBytesMax limits the bytes per partition in a fetch response.
 	consumerPartitionBytesMax = 4 << 20
-	// consumerFetchBytesMax is how much one answer holds in all.
+	// consumerFetchBytesMax limits the total size of a fetch response.
 	consumerFetchBytesMax = 32 << 20
 )
 
@@ -31,7 +31,7 @@ type consume struct {
 	partitions []int32
 	follow     bool
 	untilEnd   bool
-	most       int64
+	recordsMax int64
 	format     string
 	delimiter  string
 	chomp      bool
@@ -46,33 +46,31 @@ func Command(c *console.Console) *cobra.Command {
 	o := &consume{}
 	command := &cobra.Command{
 		Use:   "consume TOPIC [flags]",
-		Short: "Read records of a topic",
-		Long: `Read records of a topic, by default from the first one, and write their values, one
-per line.
+		Short: "Read records from a topic",
+		Long: `Read records from a topic, by default from the earliest offset, and print one value per
+line.
 
-At a terminal it then waits for more records until Ctrl-C; in a pipe or a file it ends when it
-has read all records that were there when it began. --follow and --until-end choose otherwise.
-Values are written byte for byte. Records of one partition come in order; those of several are
-mixed.
+On a terminal, the command waits for new records until Ctrl-C. If stdout is a pipe or file, it exits
+at the end offsets seen at startup. --follow and --until-end override this. Values are printed
+unmodified. Records are ordered within a partition; partitions are interleaved.
 
-With --group it reads as a member of a consumer group: the group's members share the partitions,
-each begins where the group left off, and what was written is committed every second, at the end
-and at Ctrl-C, never before it was written. An interruption loses nothing; a kill repeats at most
-the last second. --offset then says where to begin in a partition of which the group has committed
-nothing. ` + "`odradek groups describe`" + ` shows how far the group is behind.
+With --group, the command joins a consumer group and resumes from its committed offsets. Offsets of
+printed records are committed every second, at exit and on Ctrl-C. An interrupt loses no records;
+after a kill, at most the last second of records is repeated. --offset applies only to partitions
+without a committed offset. "odradek groups describe" shows the consumer lag.
 
---format writes what you ask for:
+--format supports these placeholders:
   %s or %v value   %k key   %o offset   %p partition   %t topic   %T timestamp in milliseconds
-  %D timestamp as a date   %h headers   %S value's length   %K key's length (-1: null)   %% percent
-and \n \t \r \0 \\ \xHH. --json writes one object per record; a key, value or header that is not
-UTF-8 comes as keyBase64, valueBase64.`,
+  %D timestamp as a date   %h headers   %S value length   %K key length (-1: null)   %% percent
+and the escapes \n \t \r \0 \\ \xHH. --json prints one object per record; keys, values and headers
+that are not valid UTF-8 appear as keyBase64 or valueBase64.`,
 		Example: cmdline.Examples(
-			"odradek consume orders                            # all of it, then wait for more",
-			"odradek consume orders > orders.log               # all of it, then end",
+			"odradek consume orders                            # read all, then wait for more",
+			"odradek consume orders > orders.log               # read all, then exit",
 			"odradek consume orders --offset -10               # the last ten of each partition",
-			"odradek consume orders --offset @-15m --follow    # from a quarter of an hour ago",
-			"odradek consume orders --group mail --follow | ./send-mail    # share the work, go on later",
-			"odradek consume orders --group nightly > new.log              # what is new since last night",
+			"odradek consume orders --offset @-15m --follow    # start 15 minutes ago",
+			"odradek consume orders --group mail --follow | ./send-mail    # in a consumer group",
+			"odradek consume orders --group nightly > new.log              # records since the last run",
 			"odradek consume orders -p 0 --offset 4711 --max 1 --json",
 			`odradek consume orders --format '%p/%o %k %s\n'`,
 		),
@@ -84,23 +82,22 @@ UTF-8 comes as keyBase64, valueBase64.`,
 	}
 	flags := command.Flags()
 	flags.StringVarP(&o.offset, "offset", "o", "earliest",
-		"`WHERE` to begin: an offset, earliest, latest, -N (the last N\nof each partition), "+
-			"@TIME (@2026-01-31T18:00:00Z, @-2h, @milliseconds)")
+		"start `POSITION`: an offset, earliest, latest, -N (the last N\nper partition), @TIME "+
+			"(@2026-01-31T18:00:00Z, @-2h, @milliseconds)")
 	flags.Int32SliceVarP(&o.partitions, "partition", "p", nil,
-		"only these `partitions`, as 0,3 (default all)")
+		"select `partitions`, such as 0,3 (default all)")
 	flags.BoolVarP(&o.follow, "follow", "f", false, "wait for more records at the end")
-	flags.BoolVarP(&o.untilEnd, "until-end", "e", false, "end where the topic ended at the start")
-	flags.Int64VarP(&o.most, "max", "n", -1, "end after `N` records; -1 is no bound")
+	flags.BoolVarP(&o.untilEnd, "until-end", "e", false, "exit at the end offsets seen at startup")
+	flags.Int64VarP(&o.recordsMax, "max", "n", -1, "exit after `N` records; -1 means no limit")
 	flags.StringVarP(&o.format, "format", "F", "",
-		"what to write of a record, as `TEXT` with %s, %k, %o ...")
+		"output `FORMAT`, with placeholders such as %s, %k and %o")
 	flags.StringVarP(&o.delimiter, "delimiter", "D", "\\n",
-		"`TEXT` to write after a value, as \\0 or nothing")
-	flags.BoolVar(&o.chomp, "chomp", false, "no delimiter after the last record")
-	flags.BoolVar(&o.committed, "committed", false, "only records of committed transactions")
+		"`TEXT` to print after each value, such as \\0; may be empty")
+	flags.BoolVar(&o.chomp, "chomp", false, "omit the delimiter after the last record")
+	flags.BoolVar(&o.committed, "committed", false, "use the read_committed isolation level")
 	flags.StringVarP(&o.group, "group", "g", "", "read as a member of this consumer `GROUP`")
 	flags.StringVar(&o.protocol, "protocol", protocolClassic,
-		"the group's `PROTOCOL`: classic, or consumer, where the broker "+
-			"divides the partitions (KIP-848)")
+		"group `PROTOCOL`: classic, or consumer (server-side assignment, KIP-848)")
 	o.asJSON = console.JSONFlag(command)
 	o.Connector = connection.Register(c, command)
 	return command
@@ -108,7 +105,7 @@ UTF-8 comes as keyBase64, valueBase64.`,
 
 func (o *consume) run(command *cobra.Command) error {
 	if o.follow && o.untilEnd {
-		return clierr.Usagef("--follow and --until-end exclude each other")
+		return clierr.Usagef("--follow and --until-end are mutually exclusive")
 	}
 	from, err := position.Parse(o.offset, o.Console.Now())
 	if err != nil {
@@ -122,11 +119,11 @@ func (o *consume) run(command *cobra.Command) error {
 		return o.runInGroup(command, from, sink)
 	}
 	if command.Flags().Changed("protocol") || command.Flags().Changed("group") {
-		return clierr.Usagef("--protocol is a group's: name it with --group GROUP")
+		return clierr.Usagef("--protocol requires --group GROUP")
 	}
-	ctx, away := connection.NewMonitor(command.Context())
-	defer away.Stop()
-	client, err := o.NewClient(ctx, append(o.options(), kgo.WithHooks(away))...)
+	ctx, monitor := connection.NewMonitor(command.Context())
+	defer monitor.Stop()
+	client, err := o.NewClient(ctx, append(o.options(), kgo.WithHooks(monitor))...)
 	if err != nil {
 		return err
 	}
@@ -138,23 +135,23 @@ func (o *consume) run(command *cobra.Command) error {
 		}
 		return err
 	}
-	r := &reading{consume: o, client: client, ranges: ranges, sink: sink, outage: away,
+	r := &reader{consume: o, client: client, ranges: ranges, sink: sink, outage: monitor,
 		follow: o.follow || o.Console.OutTerminal && !o.untilEnd}
-	err = away.AuthErrorOr(r.run(ctx))
+	err = monitor.AuthErrorOr(r.run(ctx))
 	interrupted := errors.Is(err, clierr.ErrInterrupted)
 	if o.Console.ErrTerminal || interrupted {
 		fmt.Fprintln(o.Console.Err, r.summary(err))
 	}
 	if interrupted && r.follow {
-		return nil // which is how following ends
+		return nil // an interrupt is the normal way to stop following
 	}
 	return err
 }
 
-// ranges finds where each partition begins and ends.
+// ranges returns the offset range to read from each selected partition.
 func (o *consume) ranges(
 	ctx context.Context, adm *kadm.Client, from position.Position,
-) ([]*partRange, error) {
+) ([]*partitionRange, error) {
 	_, details, err := selection.Topics(ctx, adm, o.topic)
 	if err != nil {
 		return nil, err
@@ -169,19 +166,19 @@ func (o *consume) ranges(
 	}
 	earliest, err := adm.ListStartOffsets(ctx, o.topic)
 	if err != nil {
-		return nil, clierr.Wrap("ask for the first offsets of "+o.topic, err)
+		return nil, clierr.Wrap("list start offsets for "+o.topic, err)
 	}
 	latest, err := listEnd(ctx, o.topic)
 	if err != nil {
-		return nil, clierr.Wrap("ask for the last offsets of "+o.topic, err)
+		return nil, clierr.Wrap("list end offsets for "+o.topic, err)
 	}
 	after := latest
 	if from.Kind == position.Time {
 		if after, err = adm.ListOffsetsAfterMilli(ctx, from.Value, o.topic); err != nil {
-			return nil, clierr.Wrap("ask for offsets by time of "+o.topic, err)
+			return nil, clierr.Wrap("list offsets by timestamp for "+o.topic, err)
 		}
 	}
-	var out []*partRange
+	var out []*partitionRange
 	for _, p := range numbers {
 		first, _ := earliest.Lookup(o.topic, p)
 		last, _ := latest.Lookup(o.topic, p)
@@ -194,24 +191,23 @@ func (o *consume) ranges(
 		begin, err := from.Resolve(first.Offset, last.Offset, byTime.Offset)
 		if err != nil {
 			return nil, &clierr.Error{Message: fmt.Sprintf("%s partition %d: %v", o.topic, p, err),
-				Hint: "`odradek offsets " + o.topic + "` shows them"}
+				Hint: "`odradek offsets " + o.topic + "` shows the valid offsets"}
 		}
 		detail := details[0].Partitions[p]
-		out = append(out, &partRange{topicID: details[0].ID, partition: p, leader: detail.Leader,
+		out = append(out, &partitionRange{topicID: details[0].ID, partition: p, leader: detail.Leader,
 			next: begin, end: last.Offset})
 	}
 	return out, nil
 }
 
-// options are the consumer's. Which partitions to read is told later, when their
-// offsets are known.
+// options returns the client options. Partitions are assigned later, once their offsets are known.
 func (o *consume) options() []kgo.Opt {
 	options := []kgo.Opt{
-		// An offset that was deleted meanwhile must not become a silent jump.
+		// Fail instead of silently skipping records that were deleted during the read.
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchMaxPartitionBytes(consumerPartitionBytesMax),
 		kgo.FetchMaxBytes(consumerFetchBytesMax),
-		kgo.KeepControlRecords(), // they move the position; they are not written
+		kgo.KeepControlRecords(), // they advance the position but are not printed
 	}
 	if o.committed {
 		options = append(options, kgo.FetchIsolationLevel(kgo.ReadCommitted()))

@@ -15,7 +15,7 @@ import (
 	"odradek/internal/units"
 )
 
-// sink writes records in the form that was asked for.
+// sink prints records in the selected output format.
 type sink struct {
 	out     *bufio.Writer
 	write   func(record *kgo.Record)
@@ -31,11 +31,11 @@ func (o *consume) sink() (*sink, error) {
 	}
 	switch {
 	case *o.asJSON && o.format != "":
-		return nil, clierr.Usagef("--json and --format exclude each other")
+		return nil, clierr.Usagef("--json and --format are mutually exclusive")
 	case *o.asJSON:
 		encoder := json.NewEncoder(s.out)
 		encoder.SetEscapeHTML(false)
-		// Errors of the writer stay with it, until Flush.
+		// bufio.Writer keeps write errors, and Flush returns them.
 		s.write = func(record *kgo.Record) { _ = encoder.Encode(asJSON(record)) }
 	case o.format != "":
 		pieces, err := parseFormat(o.format)
@@ -67,12 +67,12 @@ func (s *sink) record(record *kgo.Record) {
 	s.write(record)
 }
 
-// piece writes one part of a format.
-type piece func(out *bufio.Writer, record *kgo.Record)
+// formatter prints one literal or placeholder of a format string.
+type formatter func(out *bufio.Writer, record *kgo.Record)
 
 // parseFormat compiles a --format.
-func parseFormat(format string) ([]piece, error) {
-	var pieces []piece
+func parseFormat(format string) ([]formatter, error) {
+	var pieces []formatter
 	literal := func(text string) error {
 		text, err := cmdline.Unescape(text)
 		if err == nil && text != "" {
@@ -89,11 +89,12 @@ func parseFormat(format string) ([]piece, error) {
 			break
 		}
 		if after == "" {
-			return nil, fmt.Errorf("%q ends in a lone %%: write %%%% for one", format)
+			return nil, fmt.Errorf("%q ends with an incomplete placeholder: use %%%% for a literal %%",
+				format)
 		}
 		verb, known := verbs[after[0]]
 		if !known {
-			return nil, fmt.Errorf("there is no %%%c; `odradek consume --help` lists them", after[0])
+			return nil, fmt.Errorf("unknown placeholder %%%c; see `odradek consume --help`", after[0])
 		}
 		pieces = append(pieces, verb)
 		rest = after[1:]
@@ -101,8 +102,8 @@ func parseFormat(format string) ([]piece, error) {
 	return pieces, nil
 }
 
-// verbs are the letters after a %, as far as possible those of kcat.
-var verbs = map[byte]piece{
+// verbs maps placeholder letters to formatters. The letters match kcat's where possible.
+var verbs = map[byte]formatter{
 	's': func(out *bufio.Writer, r *kgo.Record) { out.Write(r.Value) },
 	'v': func(out *bufio.Writer, r *kgo.Record) { out.Write(r.Value) },
 	'k': func(out *bufio.Writer, r *kgo.Record) { out.Write(r.Key) },
@@ -132,7 +133,7 @@ func number(out *bufio.Writer, n int64) {
 	out.Write(strconv.AppendInt(out.AvailableBuffer(), n, 10))
 }
 
-// fieldLength is a key's or value's length, -1 for null.
+// fieldLength returns the length of a key or value, or -1 for null.
 func fieldLength(field []byte) int64 {
 	if field == nil {
 		return -1
@@ -140,8 +141,8 @@ func fieldLength(field []byte) int64 {
 	return int64(len(field))
 }
 
-// jsonRecord is a record as --json writes it. Of text and base64 one is there;
-// a null key or value is null.
+// jsonRecord is the --json form of a record. Keys and values use either the text or the base64
+// field; neither is set for null.
 type jsonRecord struct {
 	Topic         string               `json:"topic"`
 	Partition     int32                `json:"partition"`

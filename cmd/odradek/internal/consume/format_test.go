@@ -65,16 +65,16 @@ func TestSink(t *testing.T) {
 	}
 }
 
-// reader makes a reading of partition 0, offsets [next, end), without a broker.
-func reader(next, end, most int64, follow bool) (*reading, *bytes.Buffer, *[]int32) {
+// testReader returns a reader for offsets [next, end) of partition 0 that needs no broker.
+func testReader(next, end, limit int64, follow bool) (*reader, *bytes.Buffer, *[]int32) {
 	var out bytes.Buffer
 	var paused []int32
-	o := &consume{topic: "orders", most: most, delimiter: `\n`, asJSON: new(bool),
+	o := &consume{topic: "orders", recordsMax: limit, delimiter: `\n`, asJSON: new(bool),
 		Connector: &connection.Connector{Console: &console.Console{Out: &out}}}
 	s, _ := o.sink()
-	p := &partRange{next: next, end: end}
-	r := &reading{consume: o, ranges: []*partRange{p}, sink: s, follow: follow, open: 1,
-		byID: map[int32]*partRange{0: p}, pause: func(p int32) { paused = append(paused, p) }}
+	p := &partitionRange{next: next, end: end}
+	r := &reader{consume: o, ranges: []*partitionRange{p}, sink: s, follow: follow, open: 1,
+		byID: map[int32]*partitionRange{0: p}, pause: func(p int32) { paused = append(paused, p) }}
 	return r, &out, &paused
 }
 
@@ -86,14 +86,14 @@ func numbered(offsets ...int64) []*kgo.Record {
 	return records
 }
 
-func TestTakeStopsWhereTheTopicEnded(t *testing.T) {
+func TestEmitStopsAtEndOffset(t *testing.T) {
 	for _, c := range []struct {
-		name      string
-		end, most int64
-		follow    bool
-		offsets   []int64
-		want      string
-		done      bool
+		name            string
+		end, recordsMax int64
+		follow          bool
+		offsets         []int64
+		want            string
+		done            bool
 	}{
 		{"to the end", 3, -1, false, []int64{0, 1, 2}, "a b c", true},
 		{"not past it", 3, -1, false, []int64{0, 1, 2, 3, 4}, "a b c", true},
@@ -102,8 +102,8 @@ func TestTakeStopsWhereTheTopicEnded(t *testing.T) {
 		{"at most two", 5, 2, false, []int64{0, 1, 2}, "a b", false},
 		{"following", 2, -1, true, []int64{0, 1, 2, 3}, "a b c d", false},
 	} {
-		r, out, paused := reader(0, c.end, c.most, c.follow)
-		r.take(0, numbered(c.offsets...))
+		r, out, paused := testReader(0, c.end, c.recordsMax, c.follow)
+		r.emit(0, numbered(c.offsets...))
 		r.sink.out.Flush()
 		if got := strings.Join(strings.Fields(out.String()), " "); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)

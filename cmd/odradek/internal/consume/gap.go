@@ -12,18 +12,17 @@ import (
 	"odradek/core/batch"
 )
 
-// skipGaps looks at partitions whose end does not come. Offsets may be missing
-// from a log: compaction removes records, and what is left at the end can be an
-// empty batch, of which a client library shows nothing. Then the batches
-// themselves say whether anything is left to read.
-func (r *reading) skipGaps(ctx context.Context) error {
+// skipGaps finishes idle partitions that have no records left before their end offset. Compaction
+// can leave empty batches at the end of a log. The client library hides them, so skipGaps inspects
+// the raw batches.
+func (r *reader) skipGaps(ctx context.Context) error {
 	for _, p := range r.ranges {
 		if p.done || r.byID[p.partition] == nil {
 			continue
 		}
-		empty, err := r.nothingLeft(ctx, p)
+		empty, err := r.exhausted(ctx, p)
 		if errors.Is(err, kerr.OffsetOutOfRange) {
-			continue // the client's own fetch says so, too, and whoever reads that can explain it
+			continue // the regular fetch gets the same error and reports it
 		}
 		if err != nil {
 			if ctx.Err() != nil {
@@ -39,8 +38,8 @@ func (r *reading) skipGaps(ctx context.Context) error {
 	return nil
 }
 
-// nothingLeft reports whether no batch of [next, end) has a record.
-func (r *reading) nothingLeft(ctx context.Context, p *partRange) (bool, error) {
+// exhausted reports whether [next, end) contains no data records.
+func (r *reader) exhausted(ctx context.Context, p *partitionRange) (bool, error) {
 	for next := p.next; next < p.end; {
 		bytes, err := r.fetchAt(ctx, p, next)
 		if err != nil {
@@ -50,7 +49,7 @@ func (r *reading) nothingLeft(ctx context.Context, p *partRange) (bool, error) {
 		for len(bytes) > 0 {
 			b, rest, err := batch.Next(bytes)
 			if err != nil {
-				break // the last batch of an answer may be cut off
+				break // the last batch of a response may be truncated
 			}
 			if b.RecordCount() > 0 && !b.IsControl() && int64(b.LastOffset()) >= p.next {
 				return false, nil
@@ -64,8 +63,8 @@ func (r *reading) nothingLeft(ctx context.Context, p *partRange) (bool, error) {
 	return true, nil
 }
 
-// fetchAt asks the partition's leader for batches at an offset.
-func (r *reading) fetchAt(ctx context.Context, p *partRange, offset int64) ([]byte, error) {
+// fetchAt fetches raw batches at an offset from the partition leader.
+func (r *reader) fetchAt(ctx context.Context, p *partitionRange, offset int64) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
 	request := kmsg.NewPtrFetchRequest()
@@ -78,11 +77,11 @@ func (r *reading) fetchAt(ctx context.Context, p *partRange, offset int64) ([]by
 	partition.PartitionMaxBytes = consumerPartitionBytesMax
 	topic.Partitions = append(topic.Partitions, partition)
 	request.Topics = append(request.Topics, topic)
-	answer, err := r.client.Broker(int(p.leader)).RetriableRequest(ctx, request)
+	raw, err := r.client.Broker(int(p.leader)).RetriableRequest(ctx, request)
 	if err != nil {
 		return nil, err
 	}
-	response := answer.(*kmsg.FetchResponse)
+	response := raw.(*kmsg.FetchResponse)
 	if err := kerr.ErrorForCode(response.ErrorCode); err != nil {
 		return nil, err
 	}

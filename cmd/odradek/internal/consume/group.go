@@ -23,25 +23,24 @@ import (
 )
 
 const (
-	// joinPatience is how long joining may take before a person is told why: longer than
-	// a group takes that has no trouble.
-	joinPatience = 5 * time.Second
-	// leavePatience is how long leaving may take before a person is told how to end it.
-	leavePatience = time.Second
+	// joinNoticeDelay is the time after which a slow join is reported. It exceeds the duration of a
+	// normal rebalance.
+	joinNoticeDelay = 5 * time.Second
+	// leaveNoticeDelay is the time after which a slow leave prints how to force an exit.
+	leaveNoticeDelay = time.Second
 )
 
-// groupReading is one run of consume as a member of a group.
-type groupReading struct {
-	*reading
+// groupReader holds the state of a consume command in a consumer group.
+type groupReader struct {
+	*reader
 	*membership
-	// settled is false while it is not known where some partitions begin.
-	settled bool
-	// emptySince is since when no partition is assigned.
+	// resolved is true once the start offsets of all assigned partitions are known.
+	resolved bool
+	// emptySince is when the assignment became empty.
 	emptySince time.Time
-	// joined is set once the group has taken this reader in; toldWaiting when the person
-	// knows that it takes long.
-	joined      bool
-	toldWaiting bool
+	// joined is set after joining the group, waitReported after reporting a slow join.
+	joined       bool
+	waitReported bool
 }
 
 // runInGroup reads as a member of a group.
@@ -50,10 +49,9 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 	if err := o.checkGroup(from); err != nil {
 		return err
 	}
-	// Whoever reads the pipe may go: then a write fails, instead of a signal that would
-	// end this process before it has left the group.
+	// A closed pipe must cause a write error rather than kill the process before it leaves the group.
 	signal.Ignore(syscall.SIGPIPE)
-	// What can be wrong is found out before the group is disturbed.
+	// Validate before joining, to avoid a needless rebalance.
 	plain, err := o.NewClient(ctx)
 	if err != nil {
 		return err
@@ -66,59 +64,60 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 		}
 		return err
 	}
-	ctx, away := connection.NewMonitor(ctx)
-	defer away.Stop()
-	member := &membership{topic: o.topic, mine: map[int32]*partRange{},
-		begin: func(ctx context.Context, committed map[int32]kgo.Offset) ([]*partRange, error) {
+	ctx, monitor := connection.NewMonitor(ctx)
+	defer monitor.Stop()
+	member := &membership{topic: o.topic, owned: map[int32]*partitionRange{},
+		begin: func(ctx context.Context, committed map[int32]kgo.Offset) ([]*partitionRange, error) {
 			return o.begin(ctx, adm, from, committed)
 		}}
-	options := append(o.options(), kgo.WithHooks(away), kgo.ConsumeTopics(o.topic),
+	options := append(o.options(), kgo.WithHooks(monitor), kgo.ConsumeTopics(o.topic),
 		kgo.ConsumerGroup(o.group), kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()))
 	options = append(append(options, member.options()...), o.protocolOptions()...)
 	client, err := o.NewClient(ctx, options...)
 	if err != nil {
 		return err
 	}
-	r := &groupReading{
-		reading: &reading{consume: o, client: client, sink: sink, outage: away,
+	r := &groupReader{
+		reader: &reader{consume: o, client: client, sink: sink, outage: monitor,
 			follow: o.follow || o.Console.OutTerminal && !o.untilEnd},
 		membership: member, emptySince: time.Now(),
 	}
 	r.pause = func(partition int32) {
 		client.PauseFetchPartitions(map[string][]int32{o.topic: {partition}})
 	}
-	err = away.AuthErrorOr(r.run(ctx))
+	err = monitor.AuthErrorOr(r.run(ctx))
 	interrupted := errors.Is(err, clierr.ErrInterrupted)
-	if leaving := r.leave(); leaving != nil && interrupted {
-		return leaving
-	} else if leaving != nil {
-		return errors.Join(err, leaving)
+	if leaveErr := r.leave(); leaveErr != nil && interrupted {
+		return leaveErr
+	} else if leaveErr != nil {
+		return errors.Join(err, leaveErr)
 	}
 	if o.Console.ErrTerminal || interrupted {
 		fmt.Fprintln(o.Console.Err, r.summary(err))
 	}
 	if interrupted && r.follow {
-		return nil // which is how following ends
+		return nil // an interrupt is the normal way to stop following
 	}
 	return err
 }
 
-// checkGroup fails if the flags cannot be meant for a group.
+// checkGroup rejects flags that are invalid with --group.
 func (o *consume) checkGroup(from position.Position) error {
 	switch {
 	case o.protocol != protocolClassic && o.protocol != protocolConsumer:
-		return clierr.Usagef("--protocol is classic or consumer, not %q", o.protocol)
+		return clierr.Usagef("--protocol must be classic or consumer, not %q", o.protocol)
 	case len(o.partitions) > 0:
-		return clierr.Usagef("--partition and --group exclude each other: a group divides the partitions")
+		return clierr.Usagef("--partition and --group are mutually exclusive: the group assigns " +
+			"partitions")
 	case from.Kind == position.Offset:
-		return clierr.Usagef("--group begins at the committed offset, so that --offset takes no number: "+
-			"`odradek groups reset-offsets %s --topic %s --to %d` sets it", o.group, o.topic, from.Value)
+		return clierr.Usagef("--offset cannot be an absolute offset with --group; change the committed "+
+			"offset with `odradek groups reset-offsets %s --topic %s --to %d`",
+			o.group, o.topic, from.Value)
 	}
 	return nil
 }
 
-// checkTopic fails if the topic does not exist or the brokers do not speak the
-// protocol that was asked for.
+// checkTopic verifies that the topic exists and the brokers support the group protocol.
 func (o *consume) checkTopic(ctx context.Context, adm *kadm.Client) error {
 	if _, _, err := selection.Topics(ctx, adm, o.topic); err != nil {
 		return err
@@ -128,20 +127,21 @@ func (o *consume) checkTopic(ctx context.Context, adm *kadm.Client) error {
 	}
 	versions, err := adm.ApiVersions(ctx)
 	if err != nil {
-		return clierr.Wrap("ask for API versions", err)
+		return clierr.Wrap("request API versions", err)
 	}
 	for _, broker := range versions {
-		// Version 1 is the first in which a member names itself.
-		if most, ok := broker.KeyMaxVersion(int16(kmsg.ConsumerGroupHeartbeat)); !ok || most < 1 {
-			return &clierr.Error{Message: fmt.Sprintf("broker %d does not speak the consumer protocol (KIP-848)",
-				broker.NodeID), Hint: "leave out --protocol: the classic one does the same"}
+		// Client-generated member IDs require version 1.
+		if limit, ok := broker.KeyMaxVersion(int16(kmsg.ConsumerGroupHeartbeat)); !ok || limit < 1 {
+			return &clierr.Error{Message: fmt.Sprintf("broker %d does not support the consumer protocol "+
+				"(KIP-848)",
+				broker.NodeID), Hint: "omit --protocol to use the classic protocol"}
 		}
 	}
 	return nil
 }
 
-// protocolOptions choose how the partitions are divided. A classic member offers what
-// the other clients' defaults have in common, so that it can join any group of them.
+// protocolOptions selects the assignors. A classic member offers the default assignors of common
+// clients, so that it can join their groups.
 func (o *consume) protocolOptions() []kgo.Opt {
 	if o.protocol == protocolConsumer {
 		return []kgo.Opt{kgo.ServerSideBalancer(), kgo.Balancers(kgo.StickyBalancer())}
@@ -150,16 +150,16 @@ func (o *consume) protocolOptions() []kgo.Opt {
 		kgo.RoundRobinBalancer())}
 }
 
-// begin makes the ranges of partitions that the group gave this reader: from the
-// committed offset, or from where --offset says.
+// begin returns the ranges of newly assigned partitions. Each starts at its committed offset, or at
+// --offset if it has none.
 func (o *consume) begin(
 	ctx context.Context, adm *kadm.Client, from position.Position, committed map[int32]kgo.Offset,
-) ([]*partRange, error) {
+) ([]*partitionRange, error) {
 	all, err := o.ranges(ctx, adm, from)
 	if err != nil {
 		return nil, err
 	}
-	var out []*partRange
+	var out []*partitionRange
 	for _, p := range all {
 		offset, assigned := committed[p.partition]
 		if !assigned {
@@ -174,23 +174,22 @@ func (o *consume) begin(
 	return out, nil
 }
 
-// run reads until every partition that is assigned is at its end, or for ever when
-// following.
-func (r *groupReading) run(ctx context.Context) error {
+// run reads all assigned partitions to their end offsets, or until cancelled when following.
+func (r *groupReader) run(ctx context.Context) error {
 	line := console.NewProgress(r.Console)
 	if r.Console.OutTerminal {
-		line.Disable() // the records themselves are what moves
+		line.Disable() // the printed records already show progress
 	}
 	defer line.Clear()
-	for !r.enough() {
-		done, err := r.turn(ctx)
+	for !r.limitReached() {
+		done, err := r.pollGroup(ctx)
 		if err != nil || done {
 			return err
 		}
 		r.outage.Report(r.Console, line)
-		if news := r.news(); news != "" {
+		if notice := r.commitNotice(); notice != "" {
 			line.Clear()
-			fmt.Fprintf(r.Console.Err, "odradek: %s\n", news)
+			fmt.Fprintf(r.Console.Err, "odradek: %s\n", notice)
 		}
 		line.Show(func() string {
 			return fmt.Sprintf("%s, %s from %s", units.Plural(r.records, "record"), units.ByteSize(r.bytes),
@@ -200,34 +199,34 @@ func (r *groupReading) run(ctx context.Context) error {
 	return nil
 }
 
-// turn polls once, writes what came, and marks it to be committed. No rebalance
-// comes between.
-func (r *groupReading) turn(ctx context.Context) (done bool, err error) {
+// pollGroup polls once, prints the records and marks their offsets for commit. Rebalances are
+// blocked until it returns.
+func (r *groupReader) pollGroup(ctx context.Context) (done bool, err error) {
 	wait, cancel := context.WithTimeout(ctx, idleWait)
 	defer cancel()
-	most := groupPollMax
-	if r.most >= 0 {
-		most = int(min(int64(most), r.most-r.records))
+	limit := groupPollMax
+	if r.recordsMax >= 0 {
+		limit = int(min(int64(limit), r.recordsMax-r.records))
 	}
-	fetches := r.client.PollRecords(wait, most)
+	fetches := r.client.PollRecords(wait, limit)
 	defer r.client.AllowRebalance()
-	r.awaitJoin()
-	r.adopt(ctx)
+	r.checkJoined()
+	r.applyAssignment(ctx)
 	var failed error
 	idle := true
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
 		if p.Err != nil {
-			failed = errors.Join(failed, r.judgeInGroup(p))
+			failed = errors.Join(failed, r.groupFetchError(p))
 			return
 		}
 		idle = idle && len(p.Records) == 0
-		r.take(p.Partition, p.Records)
+		r.emit(p.Partition, p.Records)
 	})
 	if idle && failed == nil && ctx.Err() == nil && !r.follow {
 		failed = r.skipGaps(ctx)
 	}
 	if err := r.sink.out.Flush(); err != nil {
-		return false, err // what was not written is not committed
+		return false, err // do not commit unprinted records
 	}
 	r.mark()
 	switch {
@@ -239,10 +238,10 @@ func (r *groupReading) turn(ctx context.Context) (done bool, err error) {
 	return r.atEnd(), nil
 }
 
-// adopt takes over what the coordinator assigned, and gives up what it took away.
-func (r *groupReading) adopt(ctx context.Context) {
+// applyAssignment adds newly assigned partitions and drops revoked ones.
+func (r *groupReader) applyAssignment(ctx context.Context) {
 	before := r.byID
-	r.byID, r.settled = r.assigned()
+	r.byID, r.resolved = r.assigned()
 	r.ranges, r.open = nil, 0
 	begun := map[int32]kgo.EpochOffset{}
 	for partition, p := range r.byID {
@@ -265,16 +264,16 @@ func (r *groupReading) adopt(ctx context.Context) {
 	if len(r.byID) > 0 {
 		r.emptySince = time.Now()
 	}
-	// Where it begins is committed even if nothing comes, so that the next reader does not
-	// begin at an end that has moved. The client holds it for committed already.
+	// Commit the start offset even if no records arrive, so that the next member does not start at a
+	// later end offset. Marking is not enough: the client considers this offset already committed.
 	if len(begun) > 0 {
 		r.client.CommitOffsetsSync(ctx, map[string]map[int32]kgo.EpochOffset{r.topic: begun},
 			r.committed)
 	}
 }
 
-// mark lets the client commit what was written.
-func (r *groupReading) mark() {
+// mark marks the offsets of printed records for the next commit.
+func (r *groupReader) mark() {
 	marks := map[int32]kgo.EpochOffset{}
 	for partition, p := range r.byID {
 		if p.next != p.marked {
@@ -288,89 +287,89 @@ func (r *groupReading) mark() {
 }
 
 // atEnd reports whether there is nothing left to read for this member.
-func (r *groupReading) atEnd() bool {
+func (r *groupReader) atEnd() bool {
 	switch {
-	case r.follow || !r.settled || r.open > 0 || !r.joined:
+	case r.follow || !r.resolved || r.open > 0 || !r.joined:
 		return false
 	case len(r.byID) > 0:
 		return true
 	}
-	// A group whose other members have all partitions gives this one none.
+	// The assignment stays empty if other members own all partitions.
 	if time.Since(r.emptySince) < r.Timeout {
 		return false
 	}
-	fmt.Fprintf(r.Console.Err, "group %s gives this reader nothing of %s: other members have it, "+
-		"or one that was killed and has not timed out yet\n", r.group, r.topic)
+	fmt.Fprintf(r.Console.Err, "group %s assigned no partitions of %s to this consumer: other "+
+		"members own them, possibly a crashed member whose session has not expired\n", r.group, r.topic)
 	return true
 }
 
-// awaitJoin notices that the group has taken this reader in, and tells the person if
-// that takes long: a group of the classic protocol waits for all of its members first.
-func (r *groupReading) awaitJoin() {
+// checkJoined detects a completed join and reports a slow one. A classic group waits for all
+// members to rejoin.
+func (r *groupReader) checkJoined() {
 	if r.joined {
 		return
 	}
 	_, generation := r.client.GroupMetadata()
-	r.joined = generation > 0 // the first of either protocol is 1
+	r.joined = generation > 0 // both protocols start at 1
 	switch waited := time.Since(r.emptySince); {
 	case r.joined:
 		r.emptySince = time.Now()
-	case waited > joinPatience && !r.toldWaiting:
-		r.toldWaiting = true
-		fmt.Fprintf(r.Console.Err, "waiting for group %s: it takes new members when all others have "+
-			"answered, or one that was killed has timed out\n", r.group)
+	case waited > joinNoticeDelay && !r.waitReported:
+		r.waitReported = true
+		fmt.Fprintf(r.Console.Err, "waiting for group %s to rebalance: all other members must rejoin "+
+			"or time out\n", r.group)
 	}
 }
 
-// judgeInGroup is the error of a fetch if it cannot be waited out. A member that was
-// put out joins again by itself, and the person is told.
-func (r *groupReading) judgeInGroup(p kgo.FetchTopicPartition) error {
+// groupFetchError returns a fetch error if it is fatal. Removal from the group is only logged,
+// because the client rejoins automatically.
+func (r *groupReader) groupFetchError(p kgo.FetchTopicPartition) error {
 	var session *kgo.ErrGroupSession
 	switch {
 	case errors.As(p.Err, &session):
-		if !waitedOut(session.Err) {
+		if !canRejoin(session.Err) {
 			return clierr.Wrap("join group "+r.group, session.Err)
 		}
-		fmt.Fprintf(r.Console.Err, "odradek: put out of group %s: %s; joining again\n", r.group,
+		fmt.Fprintf(r.Console.Err, "odradek: removed from group %s: %s; rejoining\n", r.group,
 			clierr.Message(session.Err))
 		r.joined, r.emptySince = false, time.Now()
 		return nil
 	case errors.Is(p.Err, kerr.OffsetOutOfRange):
-		about := fmt.Sprintf("%s:%d", r.topic, p.Partition)
+		operation := fmt.Sprintf("%s:%d", r.topic, p.Partition)
 		return &clierr.Error{Cause: p.Err,
-			Message: fmt.Sprintf("the committed offset of %s partition %d is not in its log: records "+
-				"were deleted before group %s read them", r.topic, p.Partition, r.group),
-			Hint: fmt.Sprintf("`odradek groups reset-offsets %s --topic %s --to earliest --execute` goes "+
-				"on with what is left", r.group, about)}
+			Message: fmt.Sprintf("the committed offset of %s partition %d is out of range: records were "+
+				"deleted before group %s read them", r.topic, p.Partition, r.group),
+			Hint: fmt.Sprintf("skip to the remaining records with `odradek groups reset-offsets %s "+
+				"--topic %s --to earliest --execute`", r.group, operation)}
 	}
-	return r.judge(p, nil)
+	return r.fetchError(p, nil)
 }
 
-// waitedOut reports whether a member can join again after this error.
-func waitedOut(err error) bool {
+// canRejoin reports whether a member can rejoin after this error.
+func canRejoin(err error) bool {
 	var code *kerr.Error
 	if !errors.As(err, &code) || code.Retriable {
 		return true
 	}
-	for _, passing := range []*kerr.Error{kerr.UnknownMemberID, kerr.IllegalGeneration,
+	for _, transient := range []*kerr.Error{kerr.UnknownMemberID, kerr.IllegalGeneration,
 		kerr.FencedMemberEpoch, kerr.StaleMemberEpoch, kerr.RebalanceInProgress} {
-		if errors.Is(code, passing) {
+		if errors.Is(code, transient) {
 			return true
 		}
 	}
 	return false
 }
 
-// leave commits what was written and leaves the group, so that others take over at
-// once. It fails if what was written may be read again.
-func (r *groupReading) leave() error {
+// leave commits the marked offsets and leaves the group, which triggers an immediate rebalance. It
+// returns an error if the commit failed.
+func (r *groupReader) leave() error {
 	ctx, cancel := context.WithTimeout(context.Background(), r.Timeout)
 	defer cancel()
 	if r.Console.ErrTerminal {
-		patience := time.AfterFunc(leavePatience, func() {
-			fmt.Fprintf(r.Console.Err, "leaving group %s; Ctrl-C again ends at once\n", r.group)
+		timer := time.AfterFunc(leaveNoticeDelay, func() {
+			fmt.Fprintf(r.Console.Err, "leaving group %s; press Ctrl-C again to exit immediately\n", r.group)
 		})
-		defer patience.Stop()
+		defer timer.Stop()
 	}
 	r.commit(ctx, r.client)
 	r.client.AllowRebalance()
@@ -378,20 +377,20 @@ func (r *groupReading) leave() error {
 	if err == nil {
 		r.client.Close()
 	} else {
-		// Closing would wait for the same answer. The end of the process closes too.
-		fmt.Fprintf(r.Console.Err, "group %s did not let this reader go: %s. It does when the "+
-			"reader's session times out\n", r.group, clierr.Message(err))
+		// Close would block on the same response. Process exit closes the connections.
+		fmt.Fprintf(r.Console.Err, "leave group %s: %s; the member is removed when its session expires\n",
+			r.group, clierr.Message(err))
 	}
 	if err := r.failure(); err != nil {
 		return &clierr.Error{Cause: err,
 			Message: fmt.Sprintf("commit offsets of group %s: %s", r.group, clierr.Message(err)),
-			Hint:    "the last records that were written are read again by the group's next member"}
+			Hint:    "the group will consume the last printed records again"}
 	}
 	return nil
 }
 
-// summary is what a person reads at the end.
-func (r *groupReading) summary(err error) string {
+// summary returns the line printed at exit.
+func (r *groupReader) summary(err error) string {
 	text := fmt.Sprintf("%s (%s) read from %s in group %s", units.Plural(r.records, "record"),
 		units.ByteSize(r.bytes), r.topic, r.group)
 	if errors.Is(err, clierr.ErrInterrupted) && !r.follow {

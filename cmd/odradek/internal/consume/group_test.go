@@ -18,13 +18,13 @@ import (
 	"odradek/cmd/odradek/internal/console"
 )
 
-// newMembership begins partition n at 10*n+5 unless something is committed.
+// newMembership starts partition n at offset 10*n+5 unless it has a committed offset.
 func newMembership() *membership {
-	return &membership{topic: "orders", mine: map[int32]*partRange{},
-		begin: func(_ context.Context, committed map[int32]kgo.Offset) ([]*partRange, error) {
-			var out []*partRange
+	return &membership{topic: "orders", owned: map[int32]*partitionRange{},
+		begin: func(_ context.Context, committed map[int32]kgo.Offset) ([]*partitionRange, error) {
+			var out []*partitionRange
 			for partition, offset := range committed {
-				p := &partRange{partition: partition, next: int64(10*partition + 5), marked: -1, epoch: -1}
+				p := &partitionRange{partition: partition, next: int64(10*partition + 5), marked: -1, epoch: -1}
 				if at := offset.EpochOffset(); at.Offset >= 0 {
 					p.next, p.marked, p.epoch = at.Offset, at.Offset, at.Epoch
 				}
@@ -41,8 +41,8 @@ func TestMembership(t *testing.T) {
 		return map[string][]int32{"orders": partitions}
 	}
 	m.assign(ctx, nil, of(0, 1))
-	if mine, settled := m.assigned(); len(mine) != 0 || settled {
-		t.Errorf("it is not known where to begin, and got %v, settled %v", mine, settled)
+	if owned, resolved := m.assigned(); len(owned) != 0 || resolved {
+		t.Errorf("before start offsets are known: got %v, resolved %v", owned, resolved)
 	}
 	offsets, err := m.adjust(ctx, map[string]map[int32]kgo.Offset{"orders": {
 		0: kgo.NewOffset().At(7).WithEpoch(3), 1: kgo.NewOffset().AtStart()}})
@@ -55,11 +55,11 @@ func TestMembership(t *testing.T) {
 			t.Errorf("partition %d begins at %v, want %v", partition, got, want)
 		}
 	}
-	before, settled := m.assigned()
-	if len(before) != 2 || !settled {
-		t.Errorf("got %v, settled %v", before, settled)
+	before, resolved := m.assigned()
+	if len(before) != 2 || !resolved {
+		t.Errorf("got %v, resolved %v", before, resolved)
 	}
-	// A partition that goes and comes back begins anew; the other stays as it is.
+	// A partition that is lost and reassigned gets a new range; the other is unchanged.
 	m.lose(ctx, nil, of(1))
 	m.assign(ctx, nil, of(1))
 	if _, err := m.adjust(ctx, map[string]map[int32]kgo.Offset{"orders": {
@@ -72,9 +72,9 @@ func TestMembership(t *testing.T) {
 	}
 }
 
-func TestMembershipFailsToBegin(t *testing.T) {
+func TestMembershipOffsetLookupError(t *testing.T) {
 	m := newMembership()
-	m.begin = func(context.Context, map[int32]kgo.Offset) ([]*partRange, error) {
+	m.begin = func(context.Context, map[int32]kgo.Offset) ([]*partitionRange, error) {
 		return nil, kerr.TopicAuthorizationFailed
 	}
 	offsets := map[string]map[int32]kgo.Offset{"orders": {0: kgo.NewOffset().AtStart()}}
@@ -83,36 +83,36 @@ func TestMembershipFailsToBegin(t *testing.T) {
 	}
 }
 
-// What fails is told once, and so is that it no longer does.
-func TestCommitNews(t *testing.T) {
+// A commit failure and the recovery from it are each reported once.
+func TestCommitNotice(t *testing.T) {
 	m := newMembership()
-	answer := func(code *kerr.Error) *kmsg.OffsetCommitResponse {
+	response := func(code *kerr.Error) *kmsg.OffsetCommitResponse {
 		return &kmsg.OffsetCommitResponse{Topics: []kmsg.OffsetCommitResponseTopic{{
 			Partitions: []kmsg.OffsetCommitResponseTopicPartition{{}, {ErrorCode: code.Code}}}}}
 	}
-	full := fmt.Sprintf("offsets could not be committed: %s; trying again",
+	full := fmt.Sprintf("offset commit failed: %s; retrying",
 		clierr.Message(kerr.OffsetMetadataTooLarge))
 	for i, step := range []struct {
-		answer *kmsg.OffsetCommitResponse
-		err    error
-		want   string
+		response *kmsg.OffsetCommitResponse
+		err      error
+		want     string
 	}{
-		{answer(&kerr.Error{}), nil, ""},
-		{answer(kerr.OffsetMetadataTooLarge), nil, full},
-		{answer(kerr.OffsetMetadataTooLarge), nil, ""},
+		{response(&kerr.Error{}), nil, ""},
+		{response(kerr.OffsetMetadataTooLarge), nil, full},
+		{response(kerr.OffsetMetadataTooLarge), nil, ""},
 		{nil, context.Canceled, ""},
-		{answer(&kerr.Error{}), nil, "offsets are committed again"},
-		{answer(kerr.RebalanceInProgress), nil, ""},
-		{nil, errors.New("no route"), "offsets could not be committed: no route; trying again"},
+		{response(&kerr.Error{}), nil, "offset commits have resumed"},
+		{response(kerr.RebalanceInProgress), nil, ""},
+		{nil, errors.New("no route"), "offset commit failed: no route; retrying"},
 	} {
-		m.committed(nil, nil, step.answer, step.err)
-		if got := m.news(); got != step.want {
+		m.committed(nil, nil, step.response, step.err)
+		if got := m.commitNotice(); got != step.want {
 			t.Errorf("step %d: got %q, want %q", i, got, step.want)
 		}
 	}
 }
 
-func TestWaitedOut(t *testing.T) {
+func TestCanRejoin(t *testing.T) {
 	for err, want := range map[error]bool{
 		kerr.UnknownMemberID:                                 true,
 		kerr.FencedMemberEpoch:                               true,
@@ -124,63 +124,65 @@ func TestWaitedOut(t *testing.T) {
 		kerr.GroupMaxSizeReached:                             false,
 		kerr.InvalidGroupID:                                  false,
 	} {
-		if got := waitedOut(err); got != want {
+		if got := canRejoin(err); got != want {
 			t.Errorf("%v: got %v", err, got)
 		}
 	}
 }
 
-func TestJudgeInGroup(t *testing.T) {
-	var said strings.Builder
-	o := &consume{group: "g", topic: "orders", Connector: &connection.Connector{Console: &console.Console{Err: &said}}}
-	r := &groupReading{reading: &reading{consume: o}, membership: newMembership()}
+func TestGroupFetchError(t *testing.T) {
+	var stderr strings.Builder
+	o := &consume{group: "g", topic: "orders",
+		Connector: &connection.Connector{Console: &console.Console{Err: &stderr}}}
+	r := &groupReader{reader: &reader{consume: o}, membership: newMembership()}
 	for _, c := range []struct {
-		err        error
-		want, told string
+		err            error
+		want, reported string
 	}{
 		{context.DeadlineExceeded, "", ""},
-		{&kgo.ErrGroupSession{Err: kerr.UnknownMemberID}, "", "put out of group g: "},
+		{&kgo.ErrGroupSession{Err: kerr.UnknownMemberID}, "", "removed from group g: "},
 		{&kgo.ErrGroupSession{Err: kerr.InconsistentGroupProtocol}, "join group g: ", ""},
-		{kerr.OffsetOutOfRange, "the committed offset of orders partition 3 is not in its log", ""},
+		{kerr.OffsetOutOfRange, "the committed offset of orders partition 3 is out of range", ""},
 		{kerr.TopicAuthorizationFailed, "read orders partition 3: ", ""},
 	} {
-		said.Reset()
-		err := r.judgeInGroup(kgo.FetchTopicPartition{Topic: "orders",
+		stderr.Reset()
+		err := r.groupFetchError(kgo.FetchTopicPartition{Topic: "orders",
 			FetchPartition: kgo.FetchPartition{Partition: 3, Err: c.err}})
-		if (err == nil) != (c.want == "") || err != nil && !strings.HasPrefix(clierr.Format(err), c.want) {
+		if (err == nil) != (c.want == "") ||
+			err != nil && !strings.HasPrefix(clierr.Format(err), c.want) {
 			t.Errorf("%v: got %v, want %q", c.err, err, c.want)
 		}
-		if !strings.Contains(said.String(), c.told) || c.told == "" && said.Len() > 0 {
-			t.Errorf("%v: told %q, want %q", c.err, said.String(), c.told)
+		if !strings.Contains(stderr.String(), c.reported) || c.reported == "" && stderr.Len() > 0 {
+			t.Errorf("%v: stderr %q, want %q", c.err, stderr.String(), c.reported)
 		}
 	}
 }
 
 func TestAtEndInGroup(t *testing.T) {
-	var said strings.Builder
-	at := func(next, end int64) *partRange { return &partRange{next: next, end: end} }
+	var stderr strings.Builder
+	at := func(next, end int64) *partitionRange { return &partitionRange{next: next, end: end} }
 	for _, c := range []struct {
-		name    string
-		reading groupReading
-		want    bool
+		name   string
+		reader groupReader
+		want   bool
 	}{
-		{"not joined", groupReading{settled: true}, false},
-		{"not settled", groupReading{joined: true}, false},
-		{"all read", groupReading{joined: true, settled: true}, true},
-		{"nothing for it yet", groupReading{joined: true, settled: true, emptySince: time.Now()}, false},
-		{"nothing for it", groupReading{joined: true, settled: true,
+		{"not joined", groupReader{resolved: true}, false},
+		{"offsets unresolved", groupReader{joined: true}, false},
+		{"all read", groupReader{joined: true, resolved: true}, true},
+		{"briefly unassigned", groupReader{joined: true, resolved: true, emptySince: time.Now()}, false},
+		{"unassigned", groupReader{joined: true, resolved: true,
 			emptySince: time.Now().Add(-time.Minute)}, true},
 	} {
-		said.Reset()
-		r := c.reading
+		stderr.Reset()
+		r := c.reader
 		o := &consume{group: "g", Connector: &connection.Connector{Timeout: 10 * time.Second,
-			Console: &console.Console{Err: &said}}}
-		r.reading, r.membership = &reading{consume: o}, newMembership()
+			Console: &console.Console{Err: &stderr}}}
+		r.reader, r.membership = &reader{consume: o}, newMembership()
 		if c.name == "all read" {
-			r.byID = map[int32]*partRange{0: at(3, 3)}
+			r.byID = map[int32]*partitionRange{0: at(3, 3)}
 		}
-		if got := r.atEnd(); got != c.want || (said.Len() > 0) != (c.name == "nothing for it") {
-			t.Errorf("%s: got %v, said %q", c.name, got, said.String())
+		if got := r.atEnd(); got != c.want || (stderr.Len() > 0) != (c.name == "unassigned") {
+			t.Errorf("%s: got %v, stderr %q", c.name, got, stderr.String())
 		}
 	}
 }

@@ -15,46 +15,43 @@ import (
 )
 
 const (
-	// commitEvery is how often what was written is committed: often enough that a kill
-	// repeats a second's worth, seldom enough to cost nothing.
-	commitEvery = time.Second
-	// rebalanceTimeout is how long the group waits for this member when it divides the
-	// partitions anew. Whoever reads our output may be slow: it is Kafka's own default
-	// (max.poll.interval.ms).
+	// commitInterval bounds the records repeated after a kill, at negligible cost.
+	commitInterval = time.Second
+	// rebalanceTimeout is how long a rebalance waits for this member, which may be blocked on stdout.
+	// It equals Kafka's default max.poll.interval.ms.
 	rebalanceTimeout = 5 * time.Minute
-	// groupPollMax is how many records are written before a rebalance may come between:
-	// few enough that a slow reader of the pipe does not run into rebalanceTimeout.
+	// groupPollMax limits the records printed while rebalances are blocked, so that a slow pipe does
+	// not exceed rebalanceTimeout.
 	groupPollMax = 1000
 )
 
-// protocols of --protocol.
+// Values of --protocol.
 const (
 	protocolClassic  = "classic"
 	protocolConsumer = "consumer"
 )
 
-// membership is what the group's coordinator gave this reader. The client calls it on
-// its own goroutine, but never between a poll and AllowRebalance.
+// membership tracks this member's assignment. The client invokes the rebalance callbacks on its own
+// goroutine, but never between a poll and AllowRebalance.
 type membership struct {
 	topic string
-	// begin finds where to read partitions whose committed offsets are given.
-	begin func(ctx context.Context, committed map[int32]kgo.Offset) ([]*partRange, error)
+	// begin resolves committed offsets to the ranges to read.
+	begin func(ctx context.Context, committed map[int32]kgo.Offset) ([]*partitionRange, error)
 
 	mutex sync.Mutex
-	// mine are the partitions that are assigned; nil until it is known where one begins.
-	// A partition that went and came back has another range.
-	mine map[int32]*partRange
-	// failed is why the last commit failed, nil after one that did not; told is what the
-	// person was told.
-	failed error
-	told   error
+	// owned holds the assigned partitions. A value is nil until its start offset is known. A partition
+	// that is revoked and reassigned gets a new range.
+	owned map[int32]*partitionRange
+	// failed is the result of the last commit; reported is the last result shown to the user.
+	failed   error
+	reported error
 }
 
-// options are the client's.
+// options returns the client options for commits and rebalance callbacks.
 func (m *membership) options() []kgo.Opt {
 	return []kgo.Opt{
-		kgo.AutoCommitMarks(), // what is marked was written
-		kgo.AutoCommitInterval(commitEvery),
+		kgo.AutoCommitMarks(), // only printed records are marked
+		kgo.AutoCommitInterval(commitInterval),
 		kgo.AutoCommitCallback(m.committed),
 		kgo.BlockRebalanceOnPoll(),
 		kgo.RebalanceTimeout(rebalanceTimeout),
@@ -69,12 +66,12 @@ func (m *membership) assign(_ context.Context, _ *kgo.Client, topics map[string]
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	for _, partition := range topics[m.topic] {
-		m.mine[partition] = nil
+		m.owned[partition] = nil
 	}
 }
 
-// adjust says where the client begins in partitions that were assigned. What it makes
-// of a partition without a committed offset is kept, so that it can be committed.
+// adjust sets the start offsets of newly assigned partitions. It records them so that partitions
+// without a committed offset can get one.
 func (m *membership) adjust(
 	ctx context.Context, offsets map[string]map[int32]kgo.Offset,
 ) (map[string]map[int32]kgo.Offset, error) {
@@ -90,41 +87,40 @@ func (m *membership) adjust(
 	defer m.mutex.Unlock()
 	for _, p := range ranges {
 		committed[p.partition] = kgo.NewOffset().At(p.next).WithEpoch(p.epoch)
-		m.mine[p.partition] = p
+		m.owned[p.partition] = p
 	}
 	return offsets, nil
 }
 
-// revoke commits before the partitions go to another member, so that it begins where
-// this one ended.
+// revoke commits before releasing partitions, so that the next owner resumes without duplicates.
 func (m *membership) revoke(ctx context.Context, client *kgo.Client, topics map[string][]int32) {
 	m.commit(ctx, client)
 	m.lose(ctx, client, topics)
 }
 
-// lose forgets partitions that another member may have already.
+// lose drops partitions that another member may already own.
 func (m *membership) lose(_ context.Context, _ *kgo.Client, topics map[string][]int32) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	for _, partition := range topics[m.topic] {
-		delete(m.mine, partition)
+		delete(m.owned, partition)
 	}
 }
 
-// commit commits what was written, and returns when the broker has it.
+// commit synchronously commits the marked offsets.
 func (m *membership) commit(ctx context.Context, client *kgo.Client) {
-	m.note(client.CommitMarkedOffsets(ctx))
+	m.setCommitResult(client.CommitMarkedOffsets(ctx))
 }
 
-// committed hears how a commit went.
+// committed is the callback that records the result of a commit.
 func (m *membership) committed(
-	_ *kgo.Client, _ *kmsg.OffsetCommitRequest, answer *kmsg.OffsetCommitResponse, err error,
+	_ *kgo.Client, _ *kmsg.OffsetCommitRequest, response *kmsg.OffsetCommitResponse, err error,
 ) {
 	if errors.Is(err, context.Canceled) {
-		return // a newer commit took its place
+		return // superseded by a newer commit
 	}
-	if answer != nil {
-		for _, t := range answer.Topics {
+	if response != nil {
+		for _, t := range response.Topics {
 			for _, p := range t.Partitions {
 				if err == nil {
 					err = kerr.ErrorForCode(p.ErrorCode)
@@ -132,50 +128,50 @@ func (m *membership) committed(
 			}
 		}
 	}
-	m.note(err)
+	m.setCommitResult(err)
 }
 
-func (m *membership) note(err error) {
+func (m *membership) setCommitResult(err error) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	m.failed = err
 }
 
-// failure is why the last commit failed.
+// failure returns the error of the last commit, or nil.
 func (m *membership) failure() error {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	return m.failed
 }
 
-// news is what a person should hear about commits, or "". A commit that a rebalance
-// came before is made again by itself.
-func (m *membership) news() string {
+// commitNotice returns a message if the commit status has changed, or "". A commit interrupted by a
+// rebalance is retried silently.
+func (m *membership) commitNotice() string {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	failed := m.failed
-	if errors.Is(failed, kerr.RebalanceInProgress) || errors.Is(failed, m.told) {
+	if errors.Is(failed, kerr.RebalanceInProgress) || errors.Is(failed, m.reported) {
 		return ""
 	}
-	m.told = failed
+	m.reported = failed
 	if failed == nil {
-		return "offsets are committed again"
+		return "offset commits have resumed"
 	}
-	return fmt.Sprintf("offsets could not be committed: %s; trying again", clierr.Message(failed))
+	return fmt.Sprintf("offset commit failed: %s; retrying", clierr.Message(failed))
 }
 
-// assigned is a copy of mine, without those that are nil; settled is false if there
-// are any.
-func (m *membership) assigned() (ranges map[int32]*partRange, settled bool) {
+// assigned returns the owned partitions whose start offsets are known, and reports whether that is
+// all of them.
+func (m *membership) assigned() (ranges map[int32]*partitionRange, resolved bool) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
-	ranges, settled = map[int32]*partRange{}, true
-	for partition, p := range m.mine {
+	ranges, resolved = map[int32]*partitionRange{}, true
+	for partition, p := range m.owned {
 		if p == nil {
-			settled = false
+			resolved = false
 			continue
 		}
 		ranges[partition] = p
 	}
-	return ranges, settled
+	return ranges, resolved
 }

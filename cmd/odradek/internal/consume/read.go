@@ -15,12 +15,11 @@ import (
 	"odradek/internal/units"
 )
 
-// idleWait is how long nothing may come before the end of a partition is looked
-// at more closely: see skipGap.
+// idleWait is the poll timeout, after which skipGaps checks the unfinished partitions.
 const idleWait = 500 * time.Millisecond
 
-// partRange is what is to be read of a partition: [next, end).
-type partRange struct {
+// partitionRange is the offset range [next, end) left to read from a partition.
+type partitionRange struct {
 	topicID   [16]byte
 	partition int32
 	leader    int32
@@ -28,33 +27,33 @@ type partRange struct {
 	end       int64
 	done      bool
 
-	// As a member of a group: epoch is the leader's at next, or -1; marked is what was
-	// marked to be committed last, or -1.
+	// Used in a group: epoch is the leader epoch at next, and marked is the last offset marked for
+	// commit. Each is -1 if unknown.
 	epoch  int32
 	marked int64
 }
 
-// reading is one run of consume.
-type reading struct {
+// reader holds the state of a running consume command.
+type reader struct {
 	*consume
 	client *kgo.Client
-	ranges []*partRange
+	ranges []*partitionRange
 	sink   *sink
 	outage *connection.Monitor
 	follow bool
 
 	// pause stops the client from fetching a partition.
 	pause   func(partition int32)
-	byID    map[int32]*partRange
+	byID    map[int32]*partitionRange
 	open    int // partitions that are not done
 	records int64
 	bytes   int64
 }
 
-// run reads until every partition is at its end, or for ever when following.
-func (r *reading) run(ctx context.Context) (err error) {
+// run reads all partitions to their end offsets, or until cancelled when following.
+func (r *reader) run(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, r.sink.out.Flush()) }()
-	r.byID = map[int32]*partRange{}
+	r.byID = map[int32]*partitionRange{}
 	offsets := map[int32]kgo.Offset{}
 	for _, p := range r.ranges {
 		if p.next < p.end || r.follow {
@@ -63,7 +62,7 @@ func (r *reading) run(ctx context.Context) (err error) {
 		}
 	}
 	r.open = len(offsets)
-	if r.open == 0 || r.most == 0 {
+	if r.open == 0 || r.recordsMax == 0 {
 		return nil
 	}
 	r.pause = func(partition int32) {
@@ -72,10 +71,10 @@ func (r *reading) run(ctx context.Context) (err error) {
 	r.client.AddConsumePartitions(map[string]map[int32]kgo.Offset{r.topic: offsets})
 	line := console.NewProgress(r.Console)
 	if r.Console.OutTerminal {
-		line.Disable() // the records themselves are what moves
+		line.Disable() // the printed records already show progress
 	}
 	defer line.Clear()
-	for r.open > 0 && !r.enough() {
+	for r.open > 0 && !r.limitReached() {
 		if err := r.poll(ctx); err != nil {
 			return err
 		}
@@ -87,10 +86,10 @@ func (r *reading) run(ctx context.Context) (err error) {
 	return nil
 }
 
-func (r *reading) enough() bool { return r.most >= 0 && r.records >= r.most }
+func (r *reader) limitReached() bool { return r.recordsMax >= 0 && r.records >= r.recordsMax }
 
-// poll writes what came, and flushes it when nothing more is at hand.
-func (r *reading) poll(ctx context.Context) error {
+// poll fetches once, prints the records and flushes the output.
+func (r *reader) poll(ctx context.Context) error {
 	wait, cancel := context.WithTimeout(ctx, idleWait)
 	defer cancel()
 	fetches := r.client.PollFetches(wait)
@@ -101,17 +100,17 @@ func (r *reading) poll(ctx context.Context) error {
 	idle := true
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
 		if isCorruptBatch(p.Err) {
-			r.take(p.Partition, p.Records) // those before the batch
-			if part := r.byID[p.Partition]; r.enough() || part != nil && part.done {
+			r.emit(p.Partition, p.Records) // the records before the corrupt batch
+			if part := r.byID[p.Partition]; r.limitReached() || part != nil && part.done {
 				return
 			}
 		}
 		if p.Err != nil {
-			failed = r.judge(p, failed)
+			failed = r.fetchError(p, failed)
 			return
 		}
 		idle = idle && len(p.Records) == 0
-		r.take(p.Partition, p.Records)
+		r.emit(p.Partition, p.Records)
 	})
 	if failed != nil {
 		return failed
@@ -125,8 +124,8 @@ func (r *reading) poll(ctx context.Context) error {
 	return nil
 }
 
-// judge keeps the first error that is not the end of the wait.
-func (r *reading) judge(p kgo.FetchTopicPartition, before error) error {
+// fetchError returns the first error of a poll, ignoring the poll timeout.
+func (r *reader) fetchError(p kgo.FetchTopicPartition, before error) error {
 	if before != nil || errors.Is(p.Err, context.DeadlineExceeded) {
 		return before
 	}
@@ -142,8 +141,8 @@ func isCorruptBatch(err error) bool {
 		strings.HasPrefix(err.Error(), "encoded length "))
 }
 
-// corruptBatch names the first offset that could not be read, and the remedy.
-func (r *reading) corruptBatch(p kgo.FetchTopicPartition) error {
+// corruptBatch returns an error with the first unreadable offset and a remedy.
+func (r *reader) corruptBatch(p kgo.FetchTopicPartition) error {
 	where := "the first offset fetched"
 	if n := len(p.Records); n > 0 {
 		where = fmt.Sprint("offset ", p.Records[n-1].Offset+1)
@@ -157,11 +156,11 @@ func (r *reading) corruptBatch(p kgo.FetchTopicPartition) error {
 			"the batch from a replica, or skip it with --partition and a later --offset"}
 }
 
-// take writes the records of a partition that are in its range.
-func (r *reading) take(partition int32, records []*kgo.Record) {
+// emit prints the records that fall within the partition's range.
+func (r *reader) emit(partition int32, records []*kgo.Record) {
 	p := r.byID[partition]
 	for _, record := range records {
-		if p == nil || p.done || r.enough() {
+		if p == nil || p.done || r.limitReached() {
 			return
 		}
 		if !r.follow && record.Offset >= p.end {
@@ -181,14 +180,15 @@ func (r *reading) take(partition int32, records []*kgo.Record) {
 }
 
 // finish marks a partition read to its end and stops fetching from it.
-func (r *reading) finish(p *partRange) {
+func (r *reader) finish(p *partitionRange) {
 	p.done = true
 	r.open--
 	r.pause(p.partition)
 }
 
-func (r *reading) summary(err error) string {
-	text := fmt.Sprintf("%s (%s) read from %s of %s", units.Plural(r.records, "record"), units.ByteSize(r.bytes),
+func (r *reader) summary(err error) string {
+	text := fmt.Sprintf("%s (%s) read from %s of %s", units.Plural(r.records, "record"),
+		units.ByteSize(r.bytes),
 		units.Plural(int64(len(r.ranges)), "partition"), r.topic)
 	if errors.Is(err, clierr.ErrInterrupted) && !r.follow {
 		return "interrupted: " + text

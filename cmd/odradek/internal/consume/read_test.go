@@ -12,15 +12,16 @@ import (
 )
 
 // The error comes from the client library, so a change of its text fails this test.
-func TestACorruptBatchIsLocated(t *testing.T) {
+func TestCorruptBatchErrorHasOffset(t *testing.T) {
 	batch := (&kmsg.RecordBatch{FirstOffset: 40, Magic: 2, CRC: 1}).AppendTo(nil)
 	binary.BigEndian.PutUint32(batch[8:], uint32(len(batch)-12))
 	var p kgo.FetchTopicPartition
 	p.FetchPartition, _ = kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Partition: 3},
 		&kmsg.FetchResponseTopicPartition{Partition: 3, RecordBatches: batch},
 		kgo.DefaultDecompressor(), nil)
-	r := &reading{consume: &consume{topic: "a"}, byID: map[int32]*partRange{3: {next: 40}}}
-	clitest.ExpectText(t, clierr.Format(r.judge(p, nil)), "a partition 3", "offset 40 is corrupt", "hint: retry")
+	r := &reader{consume: &consume{topic: "a"}, byID: map[int32]*partitionRange{3: {next: 40}}}
+	clitest.ExpectText(t, clierr.Format(r.fetchError(p, nil)), "a partition 3",
+		"offset 40 is corrupt", "hint: retry")
 	p.Records = []*kgo.Record{{Offset: 44}}
-	clitest.ExpectText(t, clierr.Format(r.judge(p, nil)), "offset 45 is corrupt")
+	clitest.ExpectText(t, clierr.Format(r.fetchError(p, nil)), "offset 45 is corrupt")
 }

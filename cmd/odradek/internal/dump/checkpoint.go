@@ -10,28 +10,28 @@ import (
 	"odradek/internal/units"
 )
 
-// textBytesMax bounds the text files that are read whole.
+// textBytesMax limits the size of text files, which are read into memory.
 const textBytesMax = 64 << 20
 
-// checkpoint shows Kafka's checkpoint files, which are text: a version, a number
-// of entries, then one a line. leader-epoch-checkpoint has "epoch startOffset",
-// the others "topic partition offset".
+// checkpoint prints a text checkpoint file: a version, an entry count, then one entry per line.
+// Entries are "epoch startOffset" in leader-epoch-checkpoint and "topic partition offset"
+// elsewhere.
 func (d *dump) checkpoint(in *os.File, _ int64) error {
 	lines, err := textLines(in)
 	if err != nil {
 		return err
 	}
-	if len(lines) == 0 { // Kafka makes the file before there is anything to say
+	if len(lines) == 0 { // Kafka initially creates the file empty
 		d.summary("%s", units.Plural(0, "entry"))
 		return nil
 	}
 	if len(lines) < 2 || lines[0] != "0" {
-		d.problem(0, "not a checkpoint of version 0")
+		d.problem(0, "not a version 0 checkpoint file")
 		return nil
 	}
 	n, err := strconv.Atoi(lines[1])
 	if err != nil || n != len(lines)-2 {
-		d.problem(0, "%q entries announced, %d there", lines[1], len(lines)-2)
+		d.problem(0, "the header declares %q entries, found %d", lines[1], len(lines)-2)
 	}
 	last := [2]int64{-1, -1}
 	for _, line := range lines[2:] {
@@ -52,7 +52,7 @@ func (d *dump) checkpoint(in *os.File, _ int64) error {
 			d.row("offset", []int{-24, 9, 12}, field{"topic", words[0]},
 				field{"partition", partition}, field{"offset", offset})
 		default:
-			d.problem(0, "%q is no entry", line)
+			d.problem(0, "invalid entry %q", line)
 		}
 	}
 	d.summary("%s", units.Plural(int64(len(lines)-2), "entry"))
@@ -77,7 +77,7 @@ func textLines(in io.Reader) ([]string, error) {
 	return lines, scanner.Err()
 }
 
-// text shows a small text file as it is.
+// text prints a small text file verbatim.
 func (d *dump) text(in *os.File, _ int64) error {
 	lines, err := textLines(in)
 	if err != nil {

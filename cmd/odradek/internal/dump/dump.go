@@ -23,21 +23,20 @@ func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "dump-log (FILE | DIRECTORY)... [flags]",
 		Short: "Show and verify the files of a partition",
-		Long: `Show what is in the files of a partition, ours or Apache Kafka's, and verify it: lengths,
-checksums, the order of offsets, what indexes point at. A directory stands for its files.
+		Long: `Print and verify partition files written by Odradek or Apache Kafka. The checks cover
+lengths, checksums, offset order and index entries. A directory expands to the files in it.
 
-It reads .log, .checkpoint (a metadata snapshot), .index, .timeindex, .txnindex, .snapshot
-(producers) and the checkpoint files. It needs no broker, and does not disturb one. The exit
-status is 1 if something is wrong. The end of a log that is being written may look torn.
+Supported files are .log, .checkpoint (metadata snapshot), .index, .timeindex, .txnindex, .snapshot
+(producer state) and text checkpoints. The command needs no broker and is safe to run alongside one,
+although an active segment may appear to end in a torn write. The exit status is 1 if a check fails.
 
-Records of __cluster_metadata and __consumer_offsets are shown by what they mean: those of the
-latter say what groups there are, who is in them and what they committed.
+Records of __cluster_metadata and __consumer_offsets (groups, members and offsets) are decoded.
 
-In a pipe each line is tab-separated and begins with its kind: batch, record, index, ...`,
+Piped output is tab-separated, and each line starts with its type: batch, record, index, ...`,
 		Example: cmdline.Examples(
 			"odradek dump-log odradek-data/orders-0",
 			"odradek dump-log odradek-data/orders-0/00000000000000000000.log --records",
-			"odradek dump-log --verify odradek-data/*-*     # only what is wrong, and a summary",
+			"odradek dump-log --verify odradek-data/*-*     # only problems and a summary",
 			"odradek dump-log odradek-data/__cluster_metadata-0 --records --json",
 			"odradek dump-log odradek-data/__consumer_offsets-3 --records",
 		),
@@ -46,30 +45,29 @@ In a pipe each line is tab-separated and begins with its kind: batch, record, in
 	}
 	flags := command.Flags()
 	flags.BoolVarP(&d.records, "records", "r", false, "show the records of each batch")
-	flags.BoolVar(&d.full, "full", false, "don't shorten keys and values")
+	flags.BoolVar(&d.full, "full", false, "do not truncate keys and values")
 	flags.BoolVar(&d.verify, "verify", false,
-		"only verify, records too; show what is wrong and a summary")
+		"also verify records; print only problems and a summary")
 	flags.BoolVar(&d.offsetsDecoder, "offsets-decoder", false,
-		"show records, as those of __consumer_offsets wherever they lie")
+		"decode records as __consumer_offsets, regardless of the path")
 	d.asJSON = console.JSONFlag(command)
 	return command
 }
 
-// dump is one run of dump-log.
+// dump holds the flags and state of a dump-log command.
 type dump struct {
 	console *console.Console
 	records bool
 	full    bool
 	verify  bool
 	asJSON  *bool
-	// offsetsDecoder is set to read records as those of __consumer_offsets, whatever the
-	// name of the directory.
+	// offsetsDecoder decodes records as __consumer_offsets regardless of the directory name.
 	offsetsDecoder bool
 
-	out      *bufio.Writer
-	file     string // being shown
-	titled   string // the kind of rows whose titles were shown last
-	problems int
+	out        *bufio.Writer
+	file       string // current file
+	headerKind string // row kind of the last printed header
+	problems   int
 }
 
 func (d *dump) run(paths []string) error {
@@ -80,10 +78,10 @@ func (d *dump) run(paths []string) error {
 		return err
 	}
 	for i, file := range files {
-		if i > 0 && d.forPeople() && !d.verify {
+		if i > 0 && d.isTerminal() && !d.verify {
 			fmt.Fprintln(d.out)
 		}
-		d.file, d.titled = file, ""
+		d.file, d.headerKind = file, ""
 		if err := d.show(file); err != nil {
 			return errors.Join(clierr.File(err), d.out.Flush())
 		}
@@ -93,15 +91,15 @@ func (d *dump) run(paths []string) error {
 	}
 	if d.problems > 0 {
 		return &clierr.Error{Message: units.Plural(int64(d.problems), "problem") + " found",
-			Hint: "a broker that was killed mends the end of its logs when it starts"}
+			Hint: "after an unclean shutdown, the broker recovers the end of each log at startup"}
 	}
 	return nil
 }
 
-// forPeople reports whether the output is for a terminal.
-func (d *dump) forPeople() bool { return d.console.OutTerminal && !*d.asJSON }
+// isTerminal reports whether the output is for a terminal.
+func (d *dump) isTerminal() bool { return d.console.OutTerminal && !*d.asJSON }
 
-// expand replaces directories by the files in them that can be shown.
+// expand replaces each directory with the supported files in it.
 func (d *dump) expand(paths []string) ([]string, error) {
 	var files []string
 	for _, path := range paths {
@@ -111,18 +109,18 @@ func (d *dump) expand(paths []string) ([]string, error) {
 		}
 		if !info.IsDir() {
 			if readerFor(path) == nil {
-				return nil, &clierr.Error{Message: path + " is no file of a log by its name",
-					Hint: "`odradek dump-log --help` lists the kinds of files it reads"}
+				return nil, &clierr.Error{Message: path + ": unsupported file type",
+					Hint: "`odradek dump-log --help` lists the supported file types"}
 			}
 			files = append(files, path)
 			continue
 		}
-		found, err := readable(path)
+		found, err := supportedFiles(path)
 		if err != nil {
 			return nil, err
 		}
 		if partition := partitionIn(path); d.console.ErrTerminal && partition != "" {
-			fmt.Fprintf(d.console.Err, "hint: the records are in the partitions' directories, as %s\n",
+			fmt.Fprintf(d.console.Err, "hint: records are stored in partition directories, such as %s\n",
 				partition)
 		}
 		files = append(files, found...)
@@ -130,8 +128,8 @@ func (d *dump) expand(paths []string) ([]string, error) {
 	return files, nil
 }
 
-// readable lists the files of a directory that can be shown, in order of name.
-func readable(dir string) ([]string, error) {
+// supportedFiles returns the supported files in a directory, sorted by name.
+func supportedFiles(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, clierr.File(err)
@@ -143,15 +141,15 @@ func readable(dir string) ([]string, error) {
 		}
 	}
 	if len(files) == 0 {
-		return nil, &clierr.Error{Message: "there is no file of a log in " + dir,
-			Hint: "name a partition's directory, as odradek-data/orders-0"}
+		return nil, &clierr.Error{Message: "no log files found in " + dir,
+			Hint: "specify a partition directory, such as odradek-data/orders-0"}
 	}
 	slices.Sort(files)
 	return files, nil
 }
 
-// partitionIn names a partition's directory within a node's log directory, "" if there is none.
-// It prefers a topic that people made to an internal one, whose name begins with "__".
+// partitionIn returns a partition directory within a log directory, or "". It prefers user topics
+// to internal topics.
 func partitionIn(dir string) string {
 	logs, err := filepath.Glob(filepath.Join(dir, "*-*", "*.log"))
 	if err != nil || len(logs) == 0 {
@@ -166,7 +164,7 @@ func partitionIn(dir string) string {
 	return filepath.Dir(logs[0])
 }
 
-// readerFor finds how to read a file by its name, nil if it is none of ours.
+// readerFor selects a decoder by file name. It returns nil for unsupported files.
 func readerFor(path string) func(d *dump, in *os.File, size int64) error {
 	name := strings.TrimSuffix(filepath.Base(path), ".deleted")
 	switch filepath.Ext(name) {
@@ -202,21 +200,21 @@ func (d *dump) show(path string) error {
 	if err != nil {
 		return err
 	}
-	if d.forPeople() && !d.verify {
+	if d.isTerminal() && !d.verify {
 		fmt.Fprintf(d.out, "%s (%s)\n", path, units.ByteSize(info.Size()))
 	}
 	return readerFor(path)(d, in, info.Size())
 }
 
-// problem reports something wrong in the current file. It does not end the run.
+// problem reports a failed check in the current file without stopping the dump.
 func (d *dump) problem(at int64, format string, args ...any) {
 	d.problems++
-	sentence := fmt.Sprintf(format, args...)
+	message := fmt.Sprintf(format, args...)
 	if *d.asJSON {
-		d.json("problem", []field{{"position", at}, {"problem", sentence}})
+		d.json("problem", []field{{"position", at}, {"problem", message}})
 		return
 	}
-	// Not through d.out: it belongs to the person, wherever the rows go.
+	// Problems go to stderr, so they remain visible when stdout is redirected.
 	_ = d.out.Flush()
-	fmt.Fprintf(d.console.Err, "%s: at byte %d: %s\n", d.file, at, sentence)
+	fmt.Fprintf(d.console.Err, "%s: at byte %d: %s\n", d.file, at, message)
 }

@@ -11,8 +11,8 @@ import (
 	"odradek/internal/units"
 )
 
-// entries calls visit with each entry of a file of fixed-size entries. An entry
-// of zeros ends it: an active segment's index is reserved at its full size.
+// entries calls visit for each fixed-size entry of a file. It stops at an all-zero entry, because
+// the index of an active segment is preallocated.
 func (d *dump) entries(
 	in *os.File, size int64, entrySize int64, visit func(at int64, entry []byte),
 ) (count int64, err error) {
@@ -23,7 +23,7 @@ func (d *dump) entries(
 			return count, err
 		}
 		if at > 0 && isZero(entry) {
-			return count, d.reserved(reader, at)
+			return count, d.checkPadding(reader, at)
 		}
 		if at == 0 && isZero(entry) && size > entrySize {
 			if rest, _ := onlyZeros(io.NewSectionReader(in, 0, size)); rest {
@@ -34,16 +34,16 @@ func (d *dump) entries(
 		count++
 	}
 	if rest := size % entrySize; rest != 0 {
-		d.problem(size-rest, "%d bytes at the end are no whole entry of %d", rest, entrySize)
+		d.problem(size-rest, "incomplete last entry: %d of %d bytes", rest, entrySize)
 	}
 	return count, nil
 }
 
-// reserved verifies that nothing but zeros follows.
-func (d *dump) reserved(reader io.Reader, at int64) error {
+// checkPadding verifies that the rest of the file is zero.
+func (d *dump) checkPadding(reader io.Reader, at int64) error {
 	zeros, err := onlyZeros(reader)
 	if err == nil && !zeros {
-		d.problem(at, "an entry of zeros with entries after it")
+		d.problem(at, "data follows an all-zero entry")
 	}
 	return err
 }
@@ -57,11 +57,10 @@ func isZero(bytes []byte) bool {
 	return true
 }
 
-// offsetIndex shows a .index file. Each entry says where in the segment a batch
-// stands that holds an offset:
+// offsetIndex prints a .index file, which maps offsets to batch positions:
 //
-//	relativeOffset  int32  to the segment's base offset, the batch's last
-//	position        int32  of the batch in the segment
+//	relativeOffset  int32  last offset of the batch, relative to the segment's base offset
+//	position        int32  byte position of the batch in the segment
 func (d *dump) offsetIndex(in *os.File, size int64) error {
 	base := int64(baseOffsetOf(in.Name()))
 	log, err := os.Open(strings.TrimSuffix(in.Name(), ".index") + ".log")
@@ -77,16 +76,15 @@ func (d *dump) offsetIndex(in *os.File, size int64) error {
 				offset, position, lastOffset, lastPosition)
 		}
 		lastOffset, lastPosition = offset, position
-		d.pointsAtBatch(log, at, offset, position)
+		d.checkIndexEntry(log, at, offset, position)
 		d.row("index", []int{12, 12}, field{"offset", offset}, field{"position", position})
 	})
 	d.summary("%s", units.Plural(n, "entry"))
 	return err
 }
 
-// pointsAtBatch verifies that a batch which holds offset stands at position of
-// the segment, if there is one.
-func (d *dump) pointsAtBatch(log *os.File, at, offset, position int64) {
+// checkIndexEntry verifies that the batch at position contains offset, unless log is nil.
+func (d *dump) checkIndexEntry(log *os.File, at, offset, position int64) {
 	if log == nil {
 		return
 	}
@@ -98,16 +96,15 @@ func (d *dump) pointsAtBatch(log *os.File, at, offset, position int64) {
 	first := int64(binary.BigEndian.Uint64(header[:]))
 	last := first + int64(int32(binary.BigEndian.Uint32(header[23:])))
 	if offset < first || offset > last && last >= first && header[16] == batch.MagicV2 {
-		d.problem(at, "offset %d points at byte %d, where the batch of offsets %d to %d stands",
+		d.problem(at, "offset %d points at byte %d, but that batch contains offsets %d to %d",
 			offset, position, first, last)
 	}
 }
 
-// timeIndex shows a .timeindex file. Each entry says that no record up to an
-// offset has a later timestamp:
+// timeIndex prints a .timeindex file. Each entry holds the largest timestamp up to an offset:
 //
 //	timestamp       int64  in milliseconds
-//	relativeOffset  int32  to the segment's base offset
+//	relativeOffset  int32  relative to the segment's base offset
 func (d *dump) timeIndex(in *os.File, size int64) error {
 	base := int64(baseOffsetOf(in.Name()))
 	lastTime, lastOffset := int64(-1), int64(-1)
@@ -119,7 +116,8 @@ func (d *dump) timeIndex(in *os.File, size int64) error {
 				when, offset, lastTime, lastOffset)
 		}
 		lastTime, lastOffset = when, offset
-		d.row("timeindex", []int{24, 12}, field{"timestamp", units.Timestamp(when)}, field{"offset", offset})
+		d.row("timeindex", []int{24, 12}, field{"timestamp", units.Timestamp(when)},
+			field{"offset", offset})
 	})
 	d.summary("%s", units.Plural(n, "entry"))
 	return err
@@ -136,7 +134,7 @@ func (d *dump) transactionIndex(in *os.File, size int64) error {
 	n, err := d.entries(in, size, 34, func(at int64, entry []byte) {
 		number := func(i int) int64 { return int64(binary.BigEndian.Uint64(entry[2+8*i:])) }
 		if version := int16(binary.BigEndian.Uint16(entry)); version != 0 {
-			d.problem(at, "an entry of version %d", version)
+			d.problem(at, "unsupported entry version %d", version)
 		}
 		d.row("txnindex", []int{10, 12, 12, 18},
 			field{"producer id", number(0)}, field{"first offset", number(1)},

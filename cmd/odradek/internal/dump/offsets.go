@@ -19,8 +19,8 @@ import (
 	"odradek/internal/units"
 )
 
-// object is named values in an order: {"topic":"orders","partition":1} in JSON,
-// topic=orders partition=1 for a person.
+// object is an ordered list of fields, formatted as {"topic":"orders","partition":1} in JSON and as
+// topic=orders partition=1 in text.
 type object []field
 
 // MarshalJSON implements json.Marshaler.
@@ -39,7 +39,7 @@ func (o object) MarshalJSON() ([]byte, error) {
 	return []byte("{" + out.String() + "}"), nil
 }
 
-// String is the object for a person.
+// String returns the text form.
 func (o object) String() string {
 	parts := make([]string, len(o))
 	for i, f := range o {
@@ -48,7 +48,7 @@ func (o object) String() string {
 	return strings.Join(parts, " ")
 }
 
-// bareWord is text that reads well without quotes.
+// bareWord matches strings that need no quotes.
 var bareWord = regexp.MustCompile(`^[A-Za-z0-9._/:+=-]+$`)
 
 func textOf(value any) string {
@@ -74,7 +74,7 @@ func textOf(value any) string {
 	return console.FormatTerminal(value)
 }
 
-// groupRecord is a record of __consumer_offsets, to be shown.
+// groupRecord is a decoded __consumer_offsets record.
 type groupRecord struct {
 	kind string
 	key  object
@@ -89,14 +89,14 @@ func (r *groupRecord) String() string {
 	return fmt.Sprintf("%s %s: %s", r.kind, r.key, r.value)
 }
 
-// holdsOffsets reports whether the records of the current file are groups' and offsets.
+// holdsOffsets reports whether the current file belongs to __consumer_offsets.
 func (d *dump) holdsOffsets() bool {
 	dir := filepath.Base(filepath.Dir(d.file))
 	return d.offsetsDecoder || strings.HasPrefix(dir, kafka.ConsumerOffsetsTopic+"-")
 }
 
-// groupRecord reads a record of __consumer_offsets; nil if it is none, is of a kind that
-// is not known here, or is damaged, which is told.
+// groupRecord decodes a __consumer_offsets record. It returns nil for other records, unknown types
+// and corrupt records, and reports corruption as a problem.
 func (d *dump) groupRecord(w *segmentWalk, b batch.Batch, r batch.Record) *groupRecord {
 	if b.IsControl() || !d.holdsOffsets() {
 		return nil
@@ -112,8 +112,8 @@ func (d *dump) groupRecord(w *segmentWalk, b batch.Batch, r batch.Record) *group
 	return showGroupRecord(parsed)
 }
 
-// showGroupRecord names the fields as Kafka's own tool does. A kind's fields are those
-// of the key and Value.
+// showGroupRecord converts a record using the field names of kafka-dump-log. All struct fields
+// except Value and Legacy belong to the key.
 func showGroupRecord(parsed record.Record) *groupRecord {
 	of := reflect.ValueOf(parsed).Elem()
 	out := &groupRecord{kind: of.Type().Name()}
@@ -135,23 +135,23 @@ func showGroupRecord(parsed record.Record) *groupRecord {
 	return out
 }
 
-// fieldsIn are the fields of a struct, in its order.
+// fieldsIn returns the fields of a struct in declaration order.
 func fieldsIn(of reflect.Value) object {
 	out := object{}
 	for i := range of.NumField() {
-		out = append(out, field{fieldName(of.Type().Field(i).Name), shown(of.Field(i))})
+		out = append(out, field{fieldName(of.Type().Field(i).Name), displayValue(of.Field(i))})
 	}
 	return out
 }
 
-// fieldName is a name as Kafka's JSON has it: TopicID is topicId.
+// fieldName converts a Go field name to Kafka's JSON style: TopicID becomes topicId.
 func fieldName(name string) string {
 	name = strings.ReplaceAll(name, "ID", "Id")
 	return strings.ToLower(name[:1]) + name[1:]
 }
 
-// shown is a value made of what encodes in order.
-func shown(of reflect.Value) any {
+// displayValue converts a value to scalars, slices and objects, preserving field order.
+func displayValue(of reflect.Value) any {
 	switch v := of.Interface().(type) {
 	case kafka.TopicID:
 		return v.String()
@@ -162,14 +162,14 @@ func shown(of reflect.Value) any {
 		if encoded != "" {
 			return encoded
 		}
-		return shown(reflect.ValueOf(text))
+		return displayValue(reflect.ValueOf(text))
 	}
 	switch of.Kind() {
 	case reflect.Pointer:
 		if of.IsNil() {
 			return nil
 		}
-		return shown(of.Elem())
+		return displayValue(of.Elem())
 	case reflect.Struct:
 		return fieldsIn(of)
 	case reflect.Slice:
@@ -178,7 +178,7 @@ func shown(of reflect.Value) any {
 		}
 		out := []any{}
 		for i := range of.Len() {
-			out = append(out, shown(of.Index(i)))
+			out = append(out, displayValue(of.Index(i)))
 		}
 		return out
 	case reflect.String:
@@ -189,8 +189,8 @@ func shown(of reflect.Value) any {
 	return of.Int()
 }
 
-// decodeMembers replaces the bytes that the members of a group of consumers sent by
-// what they mean; those of other protocols stay as they are.
+// decodeMembers decodes the member subscriptions and assignments in place if the protocol type is
+// "consumer".
 func decodeMembers(value object, group *record.GroupMetadataValue) {
 	if group.ProtocolType != "consumer" {
 		return
@@ -207,15 +207,14 @@ func decodeMembers(value object, group *record.GroupMetadataValue) {
 				case "subscription":
 					fields[j].value = subscription(group.Members[i].Subscription, fields[j].value)
 				case "assignment":
-					fields[j].value = assignedIn(group.Members[i].Assignment, fields[j].value)
+					fields[j].value = assignment(group.Members[i].Assignment, fields[j].value)
 				}
 			}
 		}
 	}
 }
 
-// subscription is what a member wants to read; undecoded when the bytes are something
-// else.
+// subscription decodes a member's subscription, or returns undecoded if it is malformed.
 func subscription(bytes []byte, undecoded any) any {
 	var m kmsg.ConsumerMemberMetadata
 	if m.ReadFrom(bytes) != nil {
@@ -223,23 +222,23 @@ func subscription(bytes []byte, undecoded any) any {
 	}
 	owned := admin.Assignment{}
 	for _, t := range m.OwnedPartitions {
-		owned = append(owned, admin.TopicPartitions{t.Topic, t.Partitions})
+		owned = append(owned, admin.TopicPartitions{Topic: t.Topic, Partitions: t.Partitions})
 	}
-	return object{{"topics", shown(reflect.ValueOf(m.Topics))},
-		{"userData", shown(reflect.ValueOf(m.UserData))}, {"ownedPartitions", owned},
-		{"generation", int64(m.Generation)}, {"rack", shown(reflect.ValueOf(m.Rack))}}
+	return object{{"topics", displayValue(reflect.ValueOf(m.Topics))},
+		{"userData", displayValue(reflect.ValueOf(m.UserData))}, {"ownedPartitions", owned},
+		{"generation", int64(m.Generation)}, {"rack", displayValue(reflect.ValueOf(m.Rack))}}
 }
 
-// assignedIn is what a member was given; undecoded when the bytes are something else.
-func assignedIn(bytes []byte, undecoded any) any {
+// assignment decodes a member's assignment, or returns undecoded if it is malformed.
+func assignment(bytes []byte, undecoded any) any {
 	var a kmsg.ConsumerMemberAssignment
 	if a.ReadFrom(bytes) != nil {
 		return undecoded
 	}
 	assigned := admin.Assignment{}
 	for _, t := range a.Topics {
-		assigned = append(assigned, admin.TopicPartitions{t.Topic, t.Partitions})
+		assigned = append(assigned, admin.TopicPartitions{Topic: t.Topic, Partitions: t.Partitions})
 	}
 	return object{{"assignedPartitions", assigned},
-		{"userData", shown(reflect.ValueOf(a.UserData))}}
+		{"userData", displayValue(reflect.ValueOf(a.UserData))}}
 }

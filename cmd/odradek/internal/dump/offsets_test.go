@@ -10,9 +10,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// shownRecord is a record as a person sees it, and its value as a program does; the
-// latter may be left out.
-type shownRecord struct {
+// recordCase is a record with its expected text form and, optionally, its JSON value.
+type recordCase struct {
 	record     record.Record
 	text, json string
 }
@@ -21,7 +20,7 @@ var shownTopic = kafka.TopicID{1}
 
 const shownTopicID = "AQAAAAAAAAAAAAAAAAAAAA"
 
-func classicRecords() []shownRecord {
+func classicRecords() []recordCase {
 	text := "i-1"
 	wants := kmsg.NewConsumerMemberMetadata()
 	wants.Version, wants.Topics = 0, []string{"orders"}
@@ -31,7 +30,7 @@ func classicRecords() []shownRecord {
 	member := record.GroupMember{MemberID: "m", GroupInstanceID: &text, ClientID: "c",
 		ClientHost: "/h", RebalanceTimeout: 1, SessionTimeout: 2, Subscription: wants.AppendTo(nil),
 		Assignment: has.AppendTo(nil)}
-	return []shownRecord{
+	return []recordCase{
 		{&record.OffsetCommit{Group: "g h", Topic: "orders", Partition: 3, Legacy: true},
 			`LegacyOffsetCommit group="g h" topic=orders partition=3: tombstone`, `null`},
 		{&record.OffsetCommit{Group: "g", Topic: "orders", Partition: 3,
@@ -64,8 +63,8 @@ func classicRecords() []shownRecord {
 	}
 }
 
-func consumerRecords() []shownRecord {
-	return []shownRecord{
+func consumerRecords() []recordCase {
+	return []recordCase{
 		{&record.ConsumerGroupMetadata{GroupID: "g", Value: &record.ConsumerGroupMetadataValue{Epoch: 4,
 			MetadataHash: 5}}, `ConsumerGroupMetadata groupId=g: epoch=4 metadataHash=5`,
 			`{"epoch":4,"metadataHash":5}`},
@@ -99,7 +98,7 @@ func consumerRecords() []shownRecord {
 	}
 }
 
-// TestShowGroupRecords has every kind of record.
+// TestShowGroupRecords covers every record type.
 func TestShowGroupRecords(t *testing.T) {
 	for _, c := range append(classicRecords(), consumerRecords()...) {
 		shown := showGroupRecord(c.record)

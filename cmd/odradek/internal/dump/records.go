@@ -13,7 +13,7 @@ import (
 	"odradek/internal/units"
 )
 
-// shownBytesMax is how much of a key or value a person sees without --full.
+// shownBytesMax is the length at which keys and values are truncated without --full.
 const shownBytesMax = 120
 
 // showRecords shows or verifies the records of a batch.
@@ -41,7 +41,7 @@ func (d *dump) showRecords(w *segmentWalk, b batch.Batch) {
 	}
 }
 
-// recordJSON shows a record with all of its bytes, or with what it means.
+// recordJSON prints a record as JSON: decoded if its type is known, otherwise in full.
 func (d *dump) recordJSON(b batch.Batch, r batch.Record, ofGroup *groupRecord) {
 	fields := []field{
 		{"offset", int64(b.Offset(r))},
@@ -52,7 +52,7 @@ func (d *dump) recordJSON(b batch.Batch, r batch.Record, ofGroup *groupRecord) {
 			field{"value", ofGroup.value}))
 		return
 	}
-	if meaning := d.meaning(b, r); meaning != "" {
+	if meaning := d.decode(b, r); meaning != "" {
 		d.json("record", append(fields, field{"meaning", meaning}))
 		return
 	}
@@ -78,7 +78,7 @@ func (d *dump) recordJSON(b batch.Batch, r batch.Record, ofGroup *groupRecord) {
 }
 
 func (d *dump) recordLine(b batch.Batch, r batch.Record, ofGroup *groupRecord) {
-	what := d.meaning(b, r)
+	what := d.decode(b, r)
 	if ofGroup != nil {
 		what = ofGroup.String()
 	}
@@ -90,14 +90,14 @@ func (d *dump) recordLine(b batch.Batch, r batch.Record, ofGroup *groupRecord) {
 	}
 	what = console.Escape(what)
 	when := units.Timestamp(b.Timestamp(r))
-	if !d.forPeople() {
+	if !d.isTerminal() {
 		fmt.Fprintf(d.out, "record\t%d\t%d\t%s\n", b.Offset(r), int64(when), what)
 		return
 	}
 	fmt.Fprintf(d.out, "%15d  %s  %s\n", b.Offset(r), when, what)
 }
 
-// quoted is a key or value for a person: text in quotes, null without.
+// quoted formats a key or value as quoted text, hexadecimal or null.
 func (d *dump) quoted(bytes []byte) string {
 	if bytes == nil {
 		return "null"
@@ -112,12 +112,11 @@ func (d *dump) quoted(bytes []byte) string {
 	return fmt.Sprintf("0x%x%s", shown, more)
 }
 
-// meaning is what a record tells, for control records and those of the metadata
-// log; "" for all others, and for what is of an unknown kind.
-func (d *dump) meaning(b batch.Batch, r batch.Record) string {
+// decode returns the text form of a control or metadata record, or "" for other and unknown types.
+func (d *dump) decode(b batch.Batch, r batch.Record) string {
 	switch {
 	case b.IsControl():
-		return controlMeaning(r)
+		return decodeControl(r)
 	case strings.Contains(d.file, kafka.MetadataTopic) || strings.HasSuffix(d.file, ".checkpoint"):
 		entry, err := record.Parse(r.Value)
 		if err != nil {
@@ -128,10 +127,10 @@ func (d *dump) meaning(b batch.Batch, r batch.Record) string {
 	return ""
 }
 
-func controlMeaning(r batch.Record) string {
+func decodeControl(r batch.Record) string {
 	kind, err := batch.ReadControl(r)
 	if err != nil {
-		return "a control record that cannot be read: " + err.Error()
+		return "malformed control record: " + err.Error()
 	}
 	if kind == batch.Abort || kind == batch.Commit {
 		name := map[batch.ControlType]string{batch.Abort: "abort", batch.Commit: "commit"}[kind]
@@ -148,7 +147,7 @@ func controlMeaning(r batch.Record) string {
 	return strings.TrimPrefix(fmt.Sprintf("%T", control), "*record.") + " " + fieldsOf(control)
 }
 
-// fieldsOf prints a struct behind a pointer: {Name:orders TopicID:...}.
+// fieldsOf formats a struct pointer as {Name:orders TopicID:...}.
 func fieldsOf(entry any) string {
 	return strings.TrimPrefix(fmt.Sprintf("%+v", entry), "&")
 }

@@ -13,15 +13,14 @@ type field struct {
 	value any
 }
 
-// row shows one thing: aligned under titles for a person, or as fields for a
-// program. widths are the columns for a person; 0 leaves the field out, a
-// negative one aligns to the left.
+// row prints one row as aligned columns, JSON or tab-separated fields. widths applies to aligned
+// output: 0 omits a field, and a negative width left-aligns it.
 func (d *dump) row(kind string, widths []int, fields ...field) {
 	switch {
 	case d.verify:
 	case *d.asJSON:
 		d.json(kind, fields)
-	case d.forPeople():
+	case d.isTerminal():
 		d.aligned(kind, widths, fields)
 	default:
 		d.out.WriteString(kind)
@@ -51,8 +50,8 @@ func (d *dump) aligned(kind string, widths []int, fields []field) {
 	for i, f := range fields {
 		titles[i] = strings.ToUpper(f.name)
 	}
-	if d.titled != kind {
-		d.titled = kind
+	if d.headerKind != kind {
+		d.headerKind = kind
 		d.padded(widths, titles, titles)
 	}
 	values := make([]string, len(fields))
@@ -76,7 +75,7 @@ func (d *dump) padded(widths []int, titles, cells []string) {
 	fmt.Fprintln(d.out, strings.TrimRight(line.String(), " "))
 }
 
-// summary is the last line about a file, for people and for --verify.
+// summary prints a file's summary line. Tab-separated output has none.
 func (d *dump) summary(format string, args ...any) {
 	text := console.Escape(fmt.Sprintf(format, args...))
 	switch {
@@ -84,7 +83,7 @@ func (d *dump) summary(format string, args ...any) {
 		d.json("summary", []field{{"summary", text}})
 	case d.verify:
 		fmt.Fprintf(d.out, "%s: %s\n", d.file, text)
-	case d.forPeople():
+	case d.isTerminal():
 		fmt.Fprintf(d.out, "  %s\n", text)
 	}
 }

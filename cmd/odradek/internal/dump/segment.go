@@ -16,8 +16,8 @@ import (
 	"odradek/internal/units"
 )
 
-// batchBytesMax bounds a batch that is read: Kafka's lengths are int32, and no
-// broker takes a request of more than 100 MiB by default.
+// batchBytesMax limits the allocation for one batch. It is well above the default request size
+// limit of 100 MiB.
 const batchBytesMax = 1 << 30
 
 // segmentWalk is the state of reading one segment.
@@ -26,14 +26,13 @@ type segmentWalk struct {
 	records  int64
 	position int64
 	first    kafka.Offset
-	next     kafka.Offset // the least offset that the next batch may have
+	next     kafka.Offset // minimum base offset of the next batch
 	epoch    kafka.LeaderEpoch
 	newest   kafka.Timestamp
 	buffer   []byte
 }
 
-// segment shows a .log file, or a metadata snapshot, which is made of batches
-// too.
+// segment prints a .log file or a metadata snapshot; both consist of record batches.
 func (d *dump) segment(in *os.File, size int64) error {
 	w := &segmentWalk{first: -1, next: baseOffsetOf(in.Name()), newest: kafka.NoTimestamp}
 	for w.position < size {
@@ -57,19 +56,18 @@ func (d *dump) segment(in *os.File, size int64) error {
 	return nil
 }
 
-// baseOffsetOf is the offset that a segment's name begins with, 0 if it doesn't.
+// baseOffsetOf returns the base offset in a segment's file name, or 0.
 func baseOffsetOf(path string) kafka.Offset {
 	digits, _, _ := strings.Cut(filepath.Base(path), ".")
 	digits, _, _ = strings.Cut(digits, "-")
 	n, err := strconv.ParseInt(digits, 10, 64)
 	if err != nil || n < 0 || strings.HasSuffix(path, ".checkpoint") {
-		return 0 // a snapshot's records count from 0, whatever its name
+		return 0 // offsets in a snapshot always start at 0
 	}
 	return kafka.Offset(n)
 }
 
-// read returns the batch at the walk's position, nil if what is there cannot be
-// one.
+// read returns the batch at the current position, or nil if there is no complete batch.
 func (w *segmentWalk) read(in *os.File, size int64) (batch.Batch, error) {
 	var prefix [batch.PrefixSize]byte
 	if size-w.position < batch.HeaderSize {
@@ -96,18 +94,18 @@ func (w *segmentWalk) read(in *os.File, size int64) (batch.Batch, error) {
 	return b, nil
 }
 
-// tail judges bytes that are not a batch: zeros are room that was reserved, the
-// beginning of a batch is a write that did not end, anything else is damage.
+// tail classifies the bytes after the last batch. Zeros are preallocated space; anything else is a
+// torn write or corruption.
 func (d *dump) tail(in *os.File, position, size int64) {
 	zeros, err := onlyZeros(io.NewSectionReader(in, position, size-position))
 	switch {
 	case err != nil:
 		d.problem(position, "read: %v", err)
 	case zeros:
-		d.summary("%s of reserved room at the end", units.ByteSize(size-position))
+		d.summary("%s of preallocated space at the end", units.ByteSize(size-position))
 	default:
-		d.problem(position, "no whole batch here, %s before the end of the file: "+
-			"a torn write, or damage", units.ByteSize(size-position))
+		d.problem(position, "incomplete batch %s before the end of the file: a torn write or corruption",
+			units.ByteSize(size-position))
 	}
 }
 
@@ -129,20 +127,20 @@ func onlyZeros(in io.Reader) (bool, error) {
 	}
 }
 
-// batchWidths lays the fields of a batch out for a person: the producer's epoch
-// and sequence are in the JSON.
+// batchWidths holds the terminal column widths of a batch. The producer epoch and sequence are
+// omitted.
 var batchWidths = []int{11, 12, 11, 7, 8, -6, -24, 5, 8, 0, 0, -1}
 
 func (d *dump) batch(w *segmentWalk, b batch.Batch) {
 	if int8(b.Magic()) < batch.MagicV2 {
-		d.problem(w.position, "a batch of format %d: only format 2 is read", b.Magic())
+		d.problem(w.position, "unsupported message format %d: only format 2 is supported", b.Magic())
 		return
 	}
 	if err := b.Check(); err != nil {
 		d.problem(w.position, "the batch at offset %d: %v", b.BaseOffset(), err)
 		return
 	}
-	d.order(w, b)
+	d.checkOrder(w, b)
 	d.row("batch", batchWidths,
 		field{"position", w.position},
 		field{"first offset", int64(b.BaseOffset())},
@@ -170,11 +168,11 @@ func (d *dump) batch(w *segmentWalk, b batch.Batch) {
 	w.newest = max(w.newest, b.MaxTimestamp())
 }
 
-// order verifies what must hold between a batch and those before it.
-func (d *dump) order(w *segmentWalk, b batch.Batch) {
+// checkOrder verifies that offsets and leader epochs are monotonic.
+func (d *dump) checkOrder(w *segmentWalk, b batch.Batch) {
 	if b.BaseOffset() < w.next {
-		d.problem(w.position, "offset %d, but offsets below %d came before it, or belong to "+
-			"an earlier segment", b.BaseOffset(), w.next)
+		d.problem(w.position, "base offset %d is out of order: expected at least %d",
+			b.BaseOffset(), w.next)
 	}
 	if w.batches > 0 && b.LeaderEpoch() < w.epoch {
 		d.problem(w.position, "the batch at offset %d has leader epoch %d, after %d",

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// snapshotHead is version int16, CRC-32C uint32, number of producers int32.
-	snapshotHead = 10
-	// snapshotBytesMax bounds a .snapshot: 46 bytes for each of many producers.
+	// snapshotHeaderSize covers the version (int16), CRC-32C (uint32) and producer count (int32).
+	snapshotHeaderSize = 10
+	// snapshotBytesMax limits the size of a .snapshot file, which is read into memory.
 	snapshotBytesMax = 1 << 30
 )
 
@@ -29,11 +29,10 @@ const (
 //	currentTxnFirstOffset  int64  of the open transaction, or -1
 const producerEntrySize = 46
 
-// producerSnapshot shows a .snapshot file: what is remembered of each idempotent
-// producer at the offset that the file is named after.
+// producerSnapshot prints a .snapshot file: the producer state at the offset in the file name.
 func (d *dump) producerSnapshot(in *os.File, size int64) error {
-	if size < snapshotHead || size > snapshotBytesMax {
-		d.problem(0, "%d bytes are no snapshot of producers", size)
+	if size < snapshotHeaderSize || size > snapshotBytesMax {
+		d.problem(0, "invalid producer snapshot size: %d bytes", size)
 		return nil
 	}
 	bytes := make([]byte, size)
@@ -42,19 +41,19 @@ func (d *dump) producerSnapshot(in *os.File, size int64) error {
 	}
 	version := int16(binary.BigEndian.Uint16(bytes))
 	if version != 1 {
-		d.problem(0, "version %d; version 1 is read", version)
+		d.problem(0, "unsupported snapshot version %d: expected 1", version)
 		return nil
 	}
 	want := binary.BigEndian.Uint32(bytes[2:])
 	if got := crc32.Checksum(bytes[6:], crc32.MakeTable(crc32.Castagnoli)); got != want {
-		d.problem(2, "the checksum is %08x, the bytes have %08x", want, got)
+		d.problem(2, "checksum mismatch: stored %08x, computed %08x", want, got)
 	}
 	n := int64(int32(binary.BigEndian.Uint32(bytes[6:])))
-	if n < 0 || n*producerEntrySize != size-snapshotHead {
-		d.problem(6, "%d producers in %d bytes", n, size-snapshotHead)
+	if n < 0 || n*producerEntrySize != size-snapshotHeaderSize {
+		d.problem(6, "producer count %d does not match %d bytes of entries", n, size-snapshotHeaderSize)
 		return nil
 	}
-	for entry := bytes[snapshotHead:]; len(entry) > 0; entry = entry[producerEntrySize:] {
+	for entry := bytes[snapshotHeaderSize:]; len(entry) > 0; entry = entry[producerEntrySize:] {
 		d.producer(entry)
 	}
 	d.summary("%s before offset %d", units.Plural(n, "producer"), baseOffsetOf(in.Name()))

@@ -2,7 +2,7 @@ package kafkatool
 
 import "strings"
 
-// kafkaTranslator finds what makes a command line of a tool's flags.
+// kafkaTranslator returns the flag translator for a tool, or nil if the tool is unsupported.
 func kafkaTranslator(tool string) func(*kafkaFlags) kafkaToolLine {
 	switch tool {
 	case "kafka-topics":
@@ -32,8 +32,8 @@ func kafkaTranslator(tool string) func(*kafkaFlags) kafkaToolLine {
 	return nil
 }
 
-// command makes a command line of words, arguments, and flags with their values; flags
-// without a value are left out.
+// command builds a command line from a subcommand, arguments and flag-value pairs. Flags with empty
+// values are omitted.
 func command(words string, args []string, flags ...string) kafkaToolLine {
 	line := kafkaToolLine{args: strings.Fields(words)}
 	for _, arg := range args {
@@ -49,15 +49,15 @@ func command(words string, args []string, flags ...string) kafkaToolLine {
 	return line
 }
 
-// with adds a switch.
-func (l kafkaToolLine) with(is bool, name string) kafkaToolLine {
-	if is {
+// with appends a boolean flag if enabled is true.
+func (l kafkaToolLine) with(enabled bool, name string) kafkaToolLine {
+	if enabled {
 		l.args = append(l.args, name)
 	}
 	return l
 }
 
-// each adds a flag for each of its values.
+// each appends the flag once per value.
 func (l kafkaToolLine) each(name string, values []string) kafkaToolLine {
 	for _, value := range values {
 		l.args = append(l.args, name, value)
@@ -86,7 +86,8 @@ func (f *kafkaFlags) topics() kafkaToolLine {
 	return kafkaToolLine{}
 }
 
-// configs takes --entity-type topics --entity-name NAME and its like, or --topic NAME.
+// configs translates kafka-configs. The resource is given by --entity-type and --entity-name, or by
+// --topic.
 func (f *kafkaFlags) configs() kafkaToolLine {
 	kind, name := strings.TrimSuffix(f.one("entity-type"), "s"), f.one("entity-name")
 	if topic := f.one("topic"); topic != "" {
@@ -106,8 +107,7 @@ func (f *kafkaFlags) configs() kafkaToolLine {
 	return kafkaToolLine{}
 }
 
-// splitKafkaConfigs splits a=1,b=[x,y],c=2 at the commas outside of brackets, and takes
-// the brackets away.
+// splitKafkaConfigs splits a=1,b=[x,y],c=2 at commas outside brackets and strips the brackets.
 func splitKafkaConfigs(text string) []string {
 	var all []string
 	var one strings.Builder
@@ -158,8 +158,8 @@ func (f *kafkaFlags) consumerGroups() kafkaToolLine {
 	return kafkaToolLine{}
 }
 
-// properties are the --property NAME=VALUE of the console tools, which Kafka 4.2 has
-// renamed.
+// properties returns the console tools' --property NAME=VALUE pairs. renamed is the flag's name
+// since Kafka 4.2.
 func (f *kafkaFlags) properties(renamed string) map[string]string {
 	set := map[string]string{}
 	for _, pair := range append(f.all("property"), f.all(renamed)...) {
@@ -194,7 +194,7 @@ func (f *kafkaFlags) consoleConsumer() kafkaToolLine {
 		format = `%k` + separator + format
 	}
 	group, offset := f.one("group"), f.one("offset")
-	ends := f.one("timeout-ms") != "" // when nothing more is there
+	ends := f.one("timeout-ms") != "" // exit at the end of the log
 	switch {
 	case f.has("from-beginning"):
 		offset = "earliest"

@@ -13,18 +13,13 @@ import (
 	"odradek/cmd/odradek/internal/console"
 )
 
-// Under the name of one of Apache Kafka's tools (a link kafka-topics.sh to this program,
-// as our container image has them) odradek takes that tool's flags and does what they ask
-// for by its own commands. Health checks and start-up scripts that were written for
-// Kafka's image go on working; their output is ours, but for lists of names.
-
-// Name is the tool that a program's name stands for.
+// Name returns the tool name for a program path and reports whether it is a Kafka tool.
 func Name(program string) (string, bool) {
 	name := strings.TrimSuffix(filepath.Base(program), ".sh")
 	return name, strings.HasPrefix(name, "kafka-")
 }
 
-// Run is run for one of Kafka's tools.
+// Run translates a Kafka tool's arguments, passes them to run and returns the exit status.
 func Run(ctx context.Context, tool string, args []string, c *console.Console,
 	run func(context.Context, []string, *console.Console) int) int {
 	given, err := parseKafkaFlags(args)
@@ -38,7 +33,7 @@ func Run(ctx context.Context, tool string, args []string, c *console.Console,
 	}
 	if line.columns != nil {
 		rows := &columnWriter{out: c.Out, columns: line.columns}
-		defer rows.end()
+		defer rows.flush()
 		tabs := *c
 		tabs.Out, tabs.OutTerminal = rows, false
 		c = &tabs
@@ -46,21 +41,21 @@ func Run(ctx context.Context, tool string, args []string, c *console.Console,
 	return run(ctx, line.args, c)
 }
 
-// kafkaToolLine is a command line of odradek that does what a tool was asked for.
+// kafkaToolLine is the odradek command line equivalent to a Kafka tool invocation.
 type kafkaToolLine struct {
 	args []string
-	// columns, when set, are those of the command's tab-separated output that the tool
-	// prints, with colons between them: scripts read them.
+	// columns, if set, selects the output columns to print, joined by colons as scripts written for
+	// the Kafka tool expect.
 	columns []int
 }
 
-// kafkaFlags are the flags that a tool was given.
+// kafkaFlags holds the parsed flags of a Kafka tool.
 type kafkaFlags struct {
 	names  []string
 	values map[string][]string
 }
 
-// kafkaSwitches are flags without a value.
+// kafkaSwitches returns the flags that take no value.
 func kafkaSwitches() []string {
 	return []string{"all-groups", "all-topics", "alter", "create", "delete", "delete-offsets",
 		"describe", "dry-run", "exclude-internal", "execute", "from-beginning", "if-exists",
@@ -73,12 +68,12 @@ func parseKafkaFlags(args []string) (*kafkaFlags, error) {
 	for i := 0; i < len(args); i++ {
 		name, ok := strings.CutPrefix(args[i], "--")
 		if !ok || name == "" {
-			return nil, fmt.Errorf("%q is no flag", args[i])
+			return nil, fmt.Errorf("unexpected argument %q: expected a flag", args[i])
 		}
 		name, value, joined := strings.Cut(name, "=")
 		if !joined && !slices.Contains(kafkaSwitches(), name) {
 			if i++; i == len(args) {
-				return nil, fmt.Errorf("--%s wants a value after it", name)
+				return nil, fmt.Errorf("--%s requires a value", name)
 			}
 			value = args[i]
 		}
@@ -88,7 +83,7 @@ func parseKafkaFlags(args []string) (*kafkaFlags, error) {
 	return given, nil
 }
 
-// has takes a switch; all and one take flags with a value.
+// has consumes a boolean flag; all and one consume flags with values.
 func (f *kafkaFlags) has(name string) bool { return f.all(name) != nil }
 
 func (f *kafkaFlags) all(name string) []string {
@@ -104,25 +99,25 @@ func (f *kafkaFlags) one(name string) string {
 	return ""
 }
 
-// translate makes the command line; a flag that nothing takes is an error, since to go on
-// without it would not be what was asked for.
+// translate builds the odradek command line. An unconsumed flag is an error, because ignoring it
+// could change the command's meaning.
 func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
 	translator := kafkaTranslator(tool)
 	if translator == nil {
-		return kafkaToolLine{}, fmt.Errorf("this tool is not here: see `odradek --help`, or use " +
-			"Apache Kafka's own from another machine")
+		return kafkaToolLine{}, fmt.Errorf("this tool is not supported: see `odradek --help`, or run " +
+			"Apache Kafka's tool from another machine")
 	}
 	brokers := f.one("bootstrap-server")
 	properties := cmp.Or(f.one("command-config"), f.one("producer.config"), f.one("consumer.config"))
 	line := translator(f)
 	for _, name := range f.names {
 		if f.values[name] != nil {
-			return line, fmt.Errorf("--%s is not taken here: see `odradek --help`, or use Apache "+
-				"Kafka's own tool from another machine", name)
+			return line, fmt.Errorf("--%s is not supported: see `odradek --help`, or run Apache Kafka's "+
+				"tool from another machine", name)
 		}
 	}
 	if len(line.args) == 0 {
-		return line, fmt.Errorf("say what to do: --list, --describe, --create and so on")
+		return line, fmt.Errorf("specify an action, such as --list, --describe or --create")
 	}
 	if brokers != "" {
 		line.args = append(line.args, "--bootstrap", brokers)
@@ -133,7 +128,7 @@ func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
 	return line, nil
 }
 
-// columnWriter passes on some columns of tab-separated lines, with colons between them.
+// columnWriter selects columns from tab-separated lines and joins them with colons.
 type columnWriter struct {
 	out     io.Writer
 	columns []int
@@ -160,9 +155,9 @@ func (w *columnWriter) Write(text []byte) (int, error) {
 	}
 }
 
-// end writes what stands behind the last newline.
-func (w *columnWriter) end() {
+// flush writes an unterminated last line.
+func (w *columnWriter) flush() {
 	if len(w.rest) > 0 {
-		_, _ = w.Write([]byte("\n")) // who reads no more has seen enough
+		_, _ = w.Write([]byte("\n")) // the reader may have closed the pipe
 	}
 }

@@ -19,12 +19,12 @@ func Command(c *console.Console) *cobra.Command {
 	var partitions bool
 	command := &cobra.Command{
 		Use:   "log-dirs [TOPIC...] [flags]",
-		Short: "Show the brokers' log directories and what is in them",
-		Long: `Show the brokers' log directories: how much they hold, how much room is left. With
---partitions or topics, show the size of each partition.
+		Short: "Show the disk usage of log directories and partitions",
+		Long: `Show the used and free space of each broker's log directories. With --partitions or topic
+names, show the size of each partition.
 
-In a pipe: tab-separated broker, directory, partitions, bytes, free bytes, total bytes, error; with
---partitions broker, directory, topic, partition, bytes, lag.`,
+Piped output is tab-separated: broker, directory, partitions, bytes, free bytes, total bytes, error.
+With --partitions: broker, directory, topic, partition, bytes, lag.`,
 		Example: cmdline.Examples(
 			"odradek log-dirs",
 			"odradek log-dirs orders               # each partition of a topic",
@@ -32,11 +32,11 @@ In a pipe: tab-separated broker, directory, partitions, bytes, free bytes, total
 		),
 	}
 	asJSON := console.JSONFlag(command)
-	command.Flags().BoolVarP(&partitions, "partitions", "p", false, "a line for each partition")
+	command.Flags().BoolVarP(&partitions, "partitions", "p", false, "show one row per partition")
 	k := connection.Register(c, command)
 	command.RunE = func(command *cobra.Command, topics []string) error {
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			var set kadm.TopicsSet // nil asks for everything
+			var set kadm.TopicsSet // nil selects all topics
 			if len(topics) > 0 {
 				_, details, err := selection.Topics(ctx, adm, topics...)
 				if err != nil {
@@ -49,7 +49,7 @@ In a pipe: tab-separated broker, directory, partitions, bytes, free bytes, total
 			}
 			dirs, err := adm.DescribeAllLogDirs(ctx, set)
 			if err != nil {
-				return clierr.Wrap("ask for log directories", err)
+				return clierr.Wrap("describe log directories", err)
 			}
 			if partitions || len(topics) > 0 {
 				return c.Print(partitionSizes(dirs), *asJSON)

@@ -24,27 +24,27 @@ func DeleteRecordsCommand(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "delete-records TOPIC --before OFFSET [flags]",
 		Short: "Delete the oldest records of a topic",
-		Long: `Delete the records of a topic below an offset, or below the first one at or after a time.
-The partition's first offset moves up; space is freed a segment at a time.`,
+		Long: `Delete the records before an offset, or before the first record at or after a timestamp.
+This advances the log start offset. Disk space is freed one segment at a time.`,
 		Example: cmdline.Examples(
 			"odradek delete-records orders --partition 0 --before 4711",
 			"odradek delete-records orders --before @-7d     # older than a week",
-			"odradek delete-records orders --before latest   # everything there is now",
+			"odradek delete-records orders --before latest   # all current records",
 		),
 		Args: cmdline.Args(1, 1, "the topic"),
 	}
 	flags := command.Flags()
 	flags.StringVar(&before, "before", "", "the first `OFFSET` to keep; or latest, or @TIME")
 	flags.Int32SliceVarP(&partitions, "partition", "p", nil,
-		"only these `partitions`, as 0,3 (default all)")
+		"select `partitions`, such as 0,3 (default all)")
 	k := connection.Register(c, command)
 	command.RunE = func(command *cobra.Command, args []string) error {
 		if before == "" {
-			return clierr.Usagef("say what to delete: --before OFFSET, --before latest or --before @TIME")
+			return clierr.Usagef("specify --before OFFSET, --before latest or --before @TIME")
 		}
 		from, err := position.Parse(before, c.Now())
 		if err != nil || from.Kind == position.Tail || from.Kind == position.Earliest {
-			return clierr.Usagef("--before: %q is neither an offset nor latest nor @TIME", before)
+			return clierr.Usagef("--before must be an offset, latest or @TIME, not %q", before)
 		}
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
 			return deleteRecords(ctx, c, adm, args[0], partitions, from)
@@ -54,7 +54,8 @@ The partition's first offset moves up; space is freed a segment at a time.`,
 }
 
 func deleteRecords(
-	ctx context.Context, c *console.Console, adm *kadm.Client, topic string, wanted []int32, before position.Position,
+	ctx context.Context, c *console.Console, adm *kadm.Client, topic string, wanted []int32,
+	before position.Position,
 ) error {
 	_, details, err := selection.Topics(ctx, adm, topic)
 	if err != nil {
@@ -67,12 +68,12 @@ func deleteRecords(
 	var byTime kadm.ListedOffsets
 	if before.Kind == position.Time {
 		if byTime, err = adm.ListOffsetsAfterMilli(ctx, before.Value, topic); err != nil {
-			return clierr.Wrap("ask for offsets by time of "+topic, err)
+			return clierr.Wrap("list offsets by timestamp for "+topic, err)
 		}
 	}
-	cuts := kadm.Offsets{}
+	targets := kadm.Offsets{}
 	for _, p := range numbers {
-		at := int64(-1) // Kafka's own for the high watermark
+		at := int64(-1) // -1 means the high watermark
 		switch before.Kind {
 		case position.Offset:
 			at = before.Value
@@ -81,21 +82,21 @@ func deleteRecords(
 				at = found.Offset
 			}
 		}
-		cuts.AddOffset(topic, p, at, -1)
+		targets.AddOffset(topic, p, at, -1)
 	}
-	answers, err := adm.DeleteRecords(ctx, cuts)
+	responses, err := adm.DeleteRecords(ctx, targets)
 	if err != nil {
 		return clierr.Wrap("delete records of "+topic, err)
 	}
 	var failed error
-	for _, answer := range answers.Sorted() {
-		if answer.Err != nil {
-			about := fmt.Sprintf("delete records of %s partition %d", topic, answer.Partition)
-			failed = errors.Join(failed, clierr.Wrap(about, answer.Err))
+	for _, response := range responses.Sorted() {
+		if response.Err != nil {
+			operation := fmt.Sprintf("delete records of %s partition %d", topic, response.Partition)
+			failed = errors.Join(failed, clierr.Wrap(operation, response.Err))
 			continue
 		}
-		fmt.Fprintln(c.Err, topic, "partition", answer.Partition, "now begins at offset",
-			strconv.FormatInt(answer.LowWatermark, 10))
+		fmt.Fprintln(c.Err, topic, "partition", response.Partition, "now begins at offset",
+			strconv.FormatInt(response.LowWatermark, 10))
 	}
 	return failed
 }

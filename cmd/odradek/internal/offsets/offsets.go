@@ -27,14 +27,13 @@ func Command(c *console.Console) *cobra.Command {
 	o := &offsets{}
 	command := &cobra.Command{
 		Use:   "offsets [TOPIC...] [flags]",
-		Short: "Show first and last offsets, or offsets by time",
-		Long: `Show each partition's first offset, its end (the offset the next record gets) and how many
-offsets lie between. With --at, show one offset of each partition: the first record at or after a
-time, or the one with the highest timestamp. How far a group has read, and what is left for it, is
-the group's: ` + "`odradek groups describe GROUP`" + `.
+		Short: "Show start and end offsets, or look up offsets by timestamp",
+		Long: `Show each partition's log start offset, its end offset (the offset of the next record) and
+their difference. With --at, show one offset per partition, such as that of the first record at or
+after a timestamp. For committed offsets and consumer lag, use "odradek groups describe GROUP".
 
-In a pipe: tab-separated topic, partition, earliest, latest, records; with --at topic, partition,
-offset, timestamp in milliseconds.`,
+Piped output is tab-separated: topic, partition, earliest, latest, records. With --at: topic,
+partition, offset, timestamp in milliseconds.`,
 		Example: cmdline.Examples(
 			"odradek offsets orders",
 			"odradek offsets                                    # of all topics",
@@ -45,15 +44,16 @@ offset, timestamp in milliseconds.`,
 	}
 	flags := command.Flags()
 	flags.StringVar(&o.at, "at", "",
-		"earliest, latest, committed (end for read-committed consumers),\n"+
-			"local (first on the broker's own disk), max-timestamp, or a time; `WHICH`")
-	flags.Int32SliceVarP(&o.partitions, "partition", "p", nil, "only these `partitions`, as 0,3")
+		"`POSITION` to look up: earliest, latest, committed (last stable\noffset), local (local log "+
+			"start offset), max-timestamp, or a time")
+	flags.Int32SliceVarP(&o.partitions, "partition", "p", nil, "select `partitions`, such as 0,3 "+
+		"(default all)")
 	o.asJSON = console.JSONFlag(command)
 	o.Connector = connection.Register(c, command)
 	return command
 }
 
-// lister asks for one kind of offset of topics.
+// lister sends one kind of ListOffsets query.
 type lister func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error)
 
 func (o *offsets) lister(adm *kadm.Client) (lister, error) {
@@ -93,27 +93,27 @@ func (o *offsets) run(command *cobra.Command, topics []string) error {
 				names = append(names, d.Topic)
 			}
 		}
-		empty := "no topics; `odradek topics create NAME` makes one"
+		empty := "no topics; create one with `odradek topics create NAME`"
 		if len(names) == 0 {
 			return o.Console.Print(&console.Table{Empty: empty}, *o.asJSON)
 		}
 		list, _ := o.lister(adm)
 		first, err := list(ctx, names...)
 		if err != nil {
-			return clierr.Wrap("ask for offsets", err)
+			return clierr.Wrap("list offsets", err)
 		}
 		if o.at != "" {
 			return o.printOne(details, names, first)
 		}
 		last, err := adm.ListEndOffsets(ctx, names...)
 		if err != nil {
-			return clierr.Wrap("ask for offsets", err)
+			return clierr.Wrap("list offsets", err)
 		}
 		return o.printBoth(details, names, first, last)
 	})
 }
 
-// each visits the partitions that were asked for, of the named topics.
+// each calls visit for every selected partition of the named topics.
 func (o *offsets) each(
 	details []kadm.TopicDetail, names []string, visit func(topic string, partition int32) error,
 ) error {

@@ -10,36 +10,33 @@ import (
 )
 
 const (
-	// chunkBytes is how much is read at once. Lines are handed out as slices of
-	// their chunk, which is never written again, so that a line costs no copy.
+	// chunkBytes is the read size. Lines are slices of a chunk, which is never reused, so they need no
+	// copy.
 	chunkBytes = 256 << 10
-	// lineBytesMax bounds one line: the largest request that a broker takes by
-	// default (socket.request.max.bytes).
+	// lineBytesMax limits the line length to the default socket.request.max.bytes.
 	lineBytesMax = 100 << 20
 )
 
-// lineReader cuts a stream at a delimiter. Every byte that is not part of a
-// delimiter is part of a line; a last line without delimiter counts, and an
-// empty one after the last delimiter does not exist.
+// lineReader splits a stream at a delimiter and preserves all other bytes. An unterminated last
+// line is returned; a trailing delimiter does not add an empty line.
 type lineReader struct {
 	in        io.Reader
 	delimiter []byte
 	max       int
 
 	chunk []byte
-	// chunk[start:end] was read and not handed out; chunk[start:searched] holds
-	// no delimiter.
+	// chunk[start:end] is buffered but not yet returned; chunk[start:searched] contains no delimiter.
 	start, searched, end int
 
-	lines int64 // handed out
-	err   error // what ended the stream
+	lines int64 // number of lines returned
+	err   error // the read error or io.EOF
 }
 
 func newLineReader(in io.Reader, delimiter string) *lineReader {
 	return &lineReader{in: in, delimiter: []byte(delimiter), max: lineBytesMax}
 }
 
-// next returns the next line, valid for ever, or io.EOF.
+// next returns the next line, or io.EOF. The slice remains valid after later calls.
 func (r *lineReader) next() ([]byte, error) {
 	for {
 		if i := bytes.Index(r.chunk[r.searched:r.end], r.delimiter); i >= 0 {
@@ -60,7 +57,7 @@ func (r *lineReader) next() ([]byte, error) {
 	}
 }
 
-// rest is the line that no delimiter ended, then the end of the stream.
+// rest returns the unterminated last line, if any, and then the stream's error.
 func (r *lineReader) rest() ([]byte, error) {
 	if r.start == r.end || !errors.Is(r.err, io.EOF) {
 		return nil, r.err
@@ -71,7 +68,7 @@ func (r *lineReader) rest() ([]byte, error) {
 	return line, nil
 }
 
-// fill reads more, into a new chunk when the present one is full.
+// fill reads more input, allocating a new chunk if the current one is full.
 func (r *lineReader) fill() {
 	if r.end == len(r.chunk) {
 		left := r.chunk[r.start:r.end]

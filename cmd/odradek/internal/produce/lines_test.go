@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// pieces is a reader that hands out one piece a call.
+// pieces is a reader that returns one slice per call.
 type pieces [][]byte
 
 func (p *pieces) Read(b []byte) (int, error) {
@@ -63,9 +63,8 @@ func TestLines(t *testing.T) {
 	}
 }
 
-// TestLinesLaw: however the bytes arrive, the lines are those of the whole, and
-// a line that was handed out never changes.
-func TestLinesLaw(t *testing.T) {
+// The lines do not depend on read boundaries, and a returned line is never modified.
+func TestLinesIgnoreReadBoundaries(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		delimiter := rapid.SampledFrom([]string{"\n", "\x00", "ab", "aa"}).Draw(t, "delimiter")
 		in := rapid.SliceOfN(rapid.SampledFrom([]byte("ab\n\x00")), 0, 200).Draw(t, "in")
@@ -110,17 +109,17 @@ func TestLineTooLong(t *testing.T) {
 	}
 }
 
-func TestReadErrorIsNotAnEnd(t *testing.T) {
+func TestReadErrorIsNotEOF(t *testing.T) {
 	broken := errors.New("broken")
-	reader := newLineReader(io.MultiReader(strings.NewReader("a\nb"), readerOf{broken}), "\n")
+	reader := newLineReader(io.MultiReader(strings.NewReader("a\nb"), errorReader{broken}), "\n")
 	if line, err := reader.next(); string(line) != "a" || err != nil {
 		t.Fatalf("got %q, %v", line, err)
 	}
 	if line, err := reader.next(); !errors.Is(err, broken) {
-		t.Fatalf("half a line was taken for a whole one: %q, %v", line, err)
+		t.Fatalf("got partial line %q, %v; want the read error", line, err)
 	}
 }
 
-type readerOf struct{ err error }
+type errorReader struct{ err error }
 
-func (r readerOf) Read([]byte) (int, error) { return 0, r.err }
+func (r errorReader) Read([]byte) (int, error) { return 0, r.err }

@@ -22,32 +22,31 @@ import (
 )
 
 const (
-	// producerBufferedBytesMax bounds what is read ahead of the broker.
+	// producerBufferedBytesMax limits the unacknowledged bytes.
 	producerBufferedBytesMax = 64 << 20
-	// producerBufferedRecordsMax does the same for short lines; kgo's own
-	// default of 10,000 would make small batches of them.
+	// producerBufferedRecordsMax limits the unacknowledged records. kgo's default of 10,000 would
+	// result in small batches for short lines.
 	producerBufferedRecordsMax = 1 << 19
-	// producerLinger gathers what arrives together without being felt.
+	// producerLinger allows batching without noticeable latency.
 	producerLinger = 5 * time.Millisecond
-	// flushAtInterrupt is how long an interrupted command waits for what it
-	// has sent already.
-	flushAtInterrupt = 5 * time.Second
+	// interruptFlushTimeout is how long to wait for in-flight records after an interrupt.
+	interruptFlushTimeout = 5 * time.Second
 )
 
 type produce struct {
 	*connection.Connector
-	topic      string
-	file       string
-	separator  string
-	delimiter  string
-	null       string
-	headers    []string
-	codec      string
-	acks       string
-	partition  int32
-	batchBytes int32
-	patience   time.Duration
-	quiet      bool
+	topic           string
+	file            string
+	separator       string
+	delimiter       string
+	null            string
+	headers         []string
+	codec           string
+	acks            string
+	partition       int32
+	batchBytes      int32
+	deliveryTimeout time.Duration
+	quiet           bool
 
 	transaction transactionFlags
 }
@@ -58,23 +57,22 @@ func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "produce TOPIC [flags]",
 		Short: "Write lines to a topic",
-		Long: `Write lines to a topic: each line of standard input or a file becomes a record.
+		Long: `Write each line of stdin or a file to a topic as one record.
 
-Records hold the line's bytes without the newline, nothing else is changed: empty lines become
-empty records, a last line without newline is a record too. A partition gets its records in the
-order of the lines; with --acks all no retry loses one or writes it twice.
+A record contains the unmodified bytes of the line, without the newline. Empty lines become empty
+records, and an unterminated last line is also sent. Input order is preserved within a partition.
+With --acks all, the producer is idempotent: retries neither lose nor duplicate records.
 
-With --transactional all records are one transaction. It is committed at the end of the input, and
-aborted when anything fails and at Ctrl-C: ` + "`odradek consume --committed`" + ` shows all of
-them or none. The broker aborts a transaction that is open for longer than --transaction-timeout: an
-input that takes longer needs a longer one, up to the broker's transaction.max.timeout.ms (15m by
-default). Until the transaction ends, consumers that read committed records only wait in front of
-it.`,
+With --transactional, all records are written in one transaction, which is committed at the end of
+the input and aborted on any error or Ctrl-C. "odradek consume --committed" sees all of the records
+or none. The broker aborts a transaction after --transaction-timeout; for slow input, raise it up to
+the broker's transaction.max.timeout.ms (15m by default). read_committed consumers cannot advance
+past an open transaction.`,
 		Example: cmdline.Examples(
 			"odradek produce orders --file orders.log --codec zstd",
 			"tail -F app.log | odradek produce logs",
 			"echo 'k1:hello' | odradek produce orders -k : -H source=shell",
-			"odradek produce orders     # type lines, Ctrl-D ends",
+			"odradek produce orders     # type lines, then press Ctrl-D",
 			"odradek produce orders --file orders.log --transactional nightly    # all or nothing",
 		),
 		Args: cmdline.Args(1, 1, "the topic to write to"),
@@ -86,29 +84,30 @@ it.`,
 	flags := command.Flags()
 	flags.StringVarP(&o.file, "file", "f", "", "read this `FILE` instead of standard input")
 	flags.StringVarP(&o.separator, "key-separator", "k", "",
-		"`TEXT` between key and value, as : or \\t;\nwithout it lines are values")
-	flags.StringVarP(&o.delimiter, "delimiter", "D", "\\n", "`TEXT` that ends a record, as \\0")
-	flags.StringVar(&o.null, "null", "", "a key or value of exactly this `TEXT` is null, as NULL")
+		"`TEXT` between key and value, such as : or \\t;\nby default, records have no key")
+	flags.StringVarP(&o.delimiter, "delimiter", "D", "\\n", "`TEXT` that terminates a record, such "+
+		"as \\0")
+	flags.StringVar(&o.null, "null", "", "send a key or value equal to this `TEXT` as null")
 	flags.StringArrayVarP(&o.headers, "header", "H", nil,
-		"a header for each record, `NAME=VALUE`; may be repeated")
+		"add a header (`NAME=VALUE`) to each record; may be repeated")
 	flags.StringVarP(&o.codec, "codec", "z", "none",
 		"compress with this `CODEC`: none, gzip, snappy, lz4, zstd")
 	flags.StringVar(&o.acks, "acks", "all",
-		"a record is written when `WHO` has it: all (in-sync\nreplicas), 1 (the leader), 0 (the network)")
+		"required `ACKS`: all (in-sync replicas), 1 (leader), 0 (none)")
 	flags.Int32VarP(&o.partition, "partition", "p", -1,
-		"write to partition `N`; -1 goes by the key, or spreads batches")
+		"write to partition `N`; -1 partitions by key, or spreads keyless batches")
 	flags.Int32Var(&o.batchBytes, "batch-bytes", 1_000_000,
-		"at most `N` bytes in a batch, and in a record")
-	flags.DurationVar(&o.patience, "delivery-timeout", 2*time.Minute,
-		"give up on a record the broker did not take in this `TIME`")
-	flags.BoolVarP(&o.quiet, "quiet", "q", false, "no progress and no summary")
+		"limit batches and records to `N` bytes")
+	flags.DurationVar(&o.deliveryTimeout, "delivery-timeout", 2*time.Minute,
+		"fail if a record is not acknowledged within this `TIME`")
+	flags.BoolVarP(&o.quiet, "quiet", "q", false, "suppress progress and summary output")
 	o.transaction.register(command)
 	o.Connector = connection.Register(c, command)
 	return command
 }
 
 func (o *produce) run(command *cobra.Command) error {
-	cutter, err := o.cutter()
+	parser, err := o.newParser()
 	if err != nil {
 		return err
 	}
@@ -126,9 +125,9 @@ func (o *produce) run(command *cobra.Command) error {
 		return err
 	}
 	defer in.Close()
-	ctx, away := connection.NewMonitor(command.Context())
-	defer away.Stop()
-	client, err := o.NewClient(ctx, append(options, kgo.WithHooks(away))...)
+	ctx, monitor := connection.NewMonitor(command.Context())
+	defer monitor.Stop()
+	client, err := o.NewClient(ctx, append(options, kgo.WithHooks(monitor))...)
 	if err != nil {
 		return err
 	}
@@ -141,16 +140,16 @@ func (o *produce) run(command *cobra.Command) error {
 		return err
 	}
 	if o.file == "" && o.Console.InTerminal && !o.quiet {
-		fmt.Fprintln(o.Console.Err, "each line becomes a record; Ctrl-D ends")
+		fmt.Fprintln(o.Console.Err, "each line becomes a record; press Ctrl-D to finish")
 	}
-	w := &writer{client: client, cutter: cutter, partition: o.partition,
-		progress: console.NewProgress(o.Console), console: o.Console, outage: away,
+	w := &writer{client: client, parser: parser, partition: o.partition,
+		progress: console.NewProgress(o.Console), console: o.Console, outage: monitor,
 		started: o.Console.Now(), now: o.Console.Now, size: size, topic: o.topic,
 		transaction: t}
 	if o.quiet || o.Console.InTerminal && o.file == "" {
 		w.progress.Disable()
 	}
-	err = away.AuthErrorOr(w.run(ctx, newLineReader(in, cutter.delimiter)))
+	err = monitor.AuthErrorOr(w.run(ctx, newLineReader(in, parser.delimiter)))
 	if t != nil {
 		err = t.end(o.Console, err)
 	}
@@ -160,7 +159,7 @@ func (o *produce) run(command *cobra.Command) error {
 	return err
 }
 
-// open opens the input; the size is 0 when it is not known.
+// open returns the input and its size, or 0 if the size is unknown.
 func (o *produce) open() (io.ReadCloser, int64, error) {
 	if o.file == "" || o.file == "-" {
 		return io.NopCloser(o.Console.In), 0, nil
@@ -176,34 +175,34 @@ func (o *produce) open() (io.ReadCloser, int64, error) {
 	}
 	if info.IsDir() {
 		in.Close()
-		return nil, 0, &clierr.Error{Message: o.file + " is a directory, not a file of lines"}
+		return nil, 0, &clierr.Error{Message: o.file + " is a directory, not a file"}
 	}
 	if !info.Mode().IsRegular() {
 		return in, 0, nil
 	}
 	var start [3]byte
-	n, _ := in.ReadAt(start[:], 0) // what fails here fails again when it is read
-	if note := markNote(start[:n]); note != "" && !o.quiet {
+	n, _ := in.ReadAt(start[:], 0) // the main read reports any error
+	if note := bomWarning(start[:n]); note != "" && !o.quiet {
 		fmt.Fprintf(o.Console.Err, "odradek: note: %s %s\n", o.file, note)
 	}
 	return in, info.Size(), nil
 }
 
-// markNote says what a byte-order mark does to records, which are a file's bytes as they are.
-func markNote(start []byte) string {
+// bomWarning returns a warning if start has a byte-order mark, because input is not decoded.
+func bomWarning(start []byte) string {
 	switch {
 	case bytes.HasPrefix(start, []byte(config.MarkUTF8)):
 		return "begins with a byte-order mark, which is now part of the first record"
 	case bytes.HasPrefix(start, []byte(config.MarkLittleEndian)),
 		bytes.HasPrefix(start, []byte(config.MarkBigEndian)):
-		return "seems to be text in UTF-16, and records are its bytes as they are: save it as UTF-8"
+		return "appears to be UTF-16 and is sent without conversion; save it as UTF-8"
 	}
 	return ""
 }
 
 func (o *produce) options() ([]kgo.Opt, error) {
 	if o.batchBytes < 1024 || o.batchBytes > lineBytesMax {
-		return nil, clierr.Usagef("--batch-bytes is between 1024 and %d", lineBytesMax)
+		return nil, clierr.Usagef("--batch-bytes must be between 1024 and %d", lineBytesMax)
 	}
 	options := []kgo.Opt{
 		kgo.ProducerLinger(producerLinger),
@@ -212,7 +211,7 @@ func (o *produce) options() ([]kgo.Opt, error) {
 		kgo.ProducerBatchMaxBytes(o.batchBytes),
 		kgo.RecordPartitioner(kgo.StickyKeyPartitioner(nil)),
 		kgo.AllowAutoTopicCreation(),
-		kgo.RecordDeliveryTimeout(o.patience),
+		kgo.RecordDeliveryTimeout(o.deliveryTimeout),
 		kgo.DefaultProduceTopic(o.topic),
 	}
 	if o.partition >= 0 {
@@ -231,9 +230,9 @@ func (o *produce) options() ([]kgo.Opt, error) {
 	case "0", "none":
 		options = append(options, kgo.RequiredAcks(kgo.NoAck()))
 	default:
-		return nil, clierr.Usagef("--acks is all, 1 or 0, not %q", o.acks)
+		return nil, clierr.Usagef("--acks must be all, 1 or 0, not %q", o.acks)
 	}
-	// Without idempotence only one request in flight keeps the order.
+	// Without idempotence, ordering requires a single in-flight request.
 	return append(options, kgo.DisableIdempotentWrite(),
 		kgo.MaxProduceRequestsInflightPerBroker(1)), nil
 }
@@ -251,18 +250,18 @@ func codecNamed(name string) (kgo.CompressionCodec, error) {
 	case "zstd":
 		return kgo.ZstdCompression(), nil
 	}
-	return kgo.CompressionCodec{}, clierr.Usagef("--codec is none, gzip, snappy, lz4 or zstd, not %q", name)
+	return kgo.CompressionCodec{}, clierr.Usagef("--codec must be none, gzip, snappy, lz4 or zstd, "+
+		"not %q", name)
 }
 
-// checkPartition refuses a --partition that the topic does not have; kgo would
-// wait for it to appear.
+// checkPartition rejects a nonexistent --partition, which kgo would otherwise wait for.
 func (o *produce) checkPartition(ctx context.Context, client *kgo.Client) error {
 	if o.partition < 0 {
 		return nil
 	}
 	_, details, err := selection.Topics(ctx, kadm.NewClient(client), o.topic)
 	if errors.Is(err, selection.ErrUnknownTopic) {
-		return nil // it may be created by the first record
+		return nil // the first record may auto-create the topic
 	}
 	if err != nil {
 		return err

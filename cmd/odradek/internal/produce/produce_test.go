@@ -17,18 +17,20 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// The records of a file are its bytes, whatever they are; who did not expect that is told.
-func TestProduceTellsOfByteOrderMarks(t *testing.T) {
+// A byte-order mark is sent unchanged, with a warning.
+func TestByteOrderMarkWarning(t *testing.T) {
 	for start, want := range map[string]string{
-		config.MarkUTF8 + "a": "part of the first record", config.MarkLittleEndian: "UTF-16", config.MarkBigEndian: "UTF-16",
-		"a\n": "", "": "", "\xef\xbb": "",
+		config.MarkUTF8 + "a": "part of the first record", config.MarkLittleEndian: "UTF-16",
+		config.MarkBigEndian: "UTF-16",
+		"a\n":                "", "": "", "\xef\xbb": "",
 	} {
 		path := filepath.Join(t.TempDir(), "records")
 		if err := os.WriteFile(path, []byte(start), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		var said strings.Builder
-		o := &produce{file: path, Connector: &connection.Connector{Console: &console.Console{Err: &said}}}
+		var stderr strings.Builder
+		o := &produce{file: path,
+			Connector: &connection.Connector{Console: &console.Console{Err: &stderr}}}
 		in, size, err := o.open()
 		if err != nil || size != int64(len(start)) {
 			t.Fatal(size, err)
@@ -37,13 +39,13 @@ func TestProduceTellsOfByteOrderMarks(t *testing.T) {
 			t.Errorf("%q is read as %q, %v", start, rest, err)
 		}
 		in.Close()
-		if !strings.Contains(said.String(), want) || want == "" && said.Len() > 0 {
-			t.Errorf("%q: said %q, want %s", start, said.String(), want)
+		if !strings.Contains(stderr.String(), want) || want == "" && stderr.Len() > 0 {
+			t.Errorf("%q: stderr %q, want %s", start, stderr.String(), want)
 		}
 	}
 }
 
-func TestCut(t *testing.T) {
+func TestParseLine(t *testing.T) {
 	type want struct{ key, value string }
 	null := "<null>"
 	show := func(b []byte) string {
@@ -67,12 +69,12 @@ func TestCut(t *testing.T) {
 		{separator: ":", null: "NULL", line: "NULLS:", want: want{"NULLS", ""}},
 		{null: "NULL", line: "NULL", want: want{null, null}},
 	} {
-		cutter, err := (&produce{separator: c.separator, null: c.null, delimiter: `\n`}).cutter()
+		parser, err := (&produce{separator: c.separator, null: c.null, delimiter: `\n`}).newParser()
 		if err != nil {
 			t.Fatal(err)
 		}
 		var record kgo.Record
-		err = cutter.cut([]byte(c.line), &record)
+		err = parser.parse([]byte(c.line), &record)
 		got := want{show(record.Key), show(record.Value)}
 		if (err != nil) != c.wrong || !c.wrong && got != c.want {
 			t.Errorf("%q: got %v, %v, want %v", c.line, got, err, c.want)

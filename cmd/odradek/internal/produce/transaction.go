@@ -18,11 +18,11 @@ import (
 	"odradek/cmd/odradek/internal/console"
 )
 
-// markersPause is the time between two questions whether a transaction has ended everywhere, which
-// takes some milliseconds.
-const markersPause = 5 * time.Millisecond
+// markerPollInterval is the interval between checks that the transaction markers are written, which
+// takes a few milliseconds.
+const markerPollInterval = 5 * time.Millisecond
 
-// transactionFlags make one transaction of all records of a run of `odradek produce`.
+// transactionFlags holds the flags for transactional writes.
 type transactionFlags struct {
 	id      string
 	timeout time.Duration
@@ -31,53 +31,53 @@ type transactionFlags struct {
 func (f *transactionFlags) register(command *cobra.Command) {
 	flags := command.Flags()
 	flags.StringVar(&f.id, "transactional", "",
-		"write all records in one transaction, as the producer\nwith this transactional `ID`")
+		"write all records in one transaction with this\ntransactional `ID`")
 	flags.DurationVar(&f.timeout, "transaction-timeout", time.Minute,
 		"the broker aborts a transaction that is open for longer\nthan this `TIME`")
 }
 
-// options are the client's; none without --transactional.
+// options validates the flags and returns client options, or nil without --transactional.
 func (f *transactionFlags) options(command *cobra.Command, acks string) ([]kgo.Opt, error) {
 	flags := command.Flags()
 	switch {
 	case !flags.Changed("transactional") && flags.Changed("transaction-timeout"):
-		return nil, clierr.Usagef("--transaction-timeout is a transaction's: begin one with --transactional ID")
+		return nil, clierr.Usagef("--transaction-timeout requires --transactional ID")
 	case !flags.Changed("transactional"):
 		return nil, nil
 	case f.id == "":
-		return nil, clierr.Usagef("--transactional: a transactional id is not empty")
+		return nil, clierr.Usagef("--transactional: the transactional ID must not be empty")
 	case acks != "all" && acks != "-1":
-		return nil, clierr.Usagef("--transactional goes with --acks all only")
+		return nil, clierr.Usagef("--transactional requires --acks all")
 	case f.timeout < time.Millisecond || f.timeout.Milliseconds() > math.MaxInt32:
-		return nil, clierr.Usagef("--transaction-timeout is between 1ms and %v",
+		return nil, clierr.Usagef("--transaction-timeout must be between 1ms and %v",
 			(math.MaxInt32 * time.Millisecond).Truncate(time.Hour))
 	}
 	return []kgo.Opt{kgo.TransactionalID(f.id), kgo.TransactionTimeout(f.timeout)}, nil
 }
 
-// transaction is the one that a writer's records are in.
+// transaction is the single transaction that contains all records of a writer.
 type transaction struct {
 	transactionFlags
 	client *kgo.Client
-	// patience is for how long an answer about the transaction as a whole is waited for.
-	patience time.Duration
+	// requestTimeout limits the time to begin or end the transaction.
+	requestTimeout time.Duration
 
-	// mutex is held while a record is handed over: one that came after the end would begin a
-	// transaction that nobody ends.
+	// mutex is held while producing. A record produced after the end would start a new transaction
+	// that is never completed.
 	mutex sync.Mutex
 	ended bool
-	// outcome says what became of it, for the summary.
+	// outcome is the final state, for the summary.
 	outcome string
 }
 
-// begin begins the transaction, and aborts one that an earlier producer of the id left open. It is
+// begin starts the transaction, aborting any left open under the same transactional ID. It returns
 // nil without --transactional.
 func (o *produce) begin(ctx context.Context, client *kgo.Client) (*transaction, error) {
 	if o.transaction.id == "" {
 		return nil, nil
 	}
-	t := &transaction{transactionFlags: o.transaction, client: client, patience: 3 * o.Timeout}
-	limited, cancel := context.WithTimeout(ctx, t.patience)
+	t := &transaction{transactionFlags: o.transaction, client: client, requestTimeout: 3 * o.Timeout}
+	limited, cancel := context.WithTimeout(ctx, t.requestTimeout)
 	defer cancel()
 	_, _, err := client.ProducerID(limited)
 	if err == nil {
@@ -90,13 +90,13 @@ func (o *produce) begin(ctx context.Context, client *kgo.Client) (*transaction, 
 		return nil, clierr.ErrInterrupted
 	case errors.Is(err, kerr.InvalidTransactionTimeout):
 		return nil, &clierr.Error{Cause: err,
-			Message: fmt.Sprintf("the broker allows no transaction of %v", t.timeout),
-			Hint:    "--transaction-timeout is at most its transaction.max.timeout.ms"}
+			Message: fmt.Sprintf("the broker rejected the transaction timeout of %v", t.timeout),
+			Hint:    "--transaction-timeout must not exceed the broker's transaction.max.timeout.ms"}
 	}
 	return nil, clierr.Wrap("begin a transaction as "+t.id, err)
 }
 
-// produce hands a record to the client, unless the transaction has ended.
+// produce passes a record to the client, or returns false if the transaction has ended.
 func (t *transaction) produce(record *kgo.Record, promise func(*kgo.Record, error)) bool {
 	t.mutex.Lock()
 	defer t.mutex.Unlock()
@@ -106,10 +106,10 @@ func (t *transaction) produce(record *kgo.Record, promise func(*kgo.Record, erro
 	return !t.ended
 }
 
-// end commits the transaction if all records were written, and aborts it if err says that they were
-// not. An interruption comes too late then, since a commit that was sent cannot be taken back.
+// end commits the transaction if err is nil and aborts it otherwise. It ignores interrupts, because
+// a commit cannot be cancelled once sent.
 func (t *transaction) end(c *console.Console, err error) error {
-	ctx, cancel := context.WithTimeout(context.Background(), t.patience)
+	ctx, cancel := context.WithTimeout(context.Background(), t.requestTimeout)
 	defer cancel()
 	if err == nil {
 		err = t.client.EndTransaction(ctx, kgo.TryCommit)
@@ -118,33 +118,34 @@ func (t *transaction) end(c *console.Console, err error) error {
 			t.outcome = "committed"
 			return nil
 		}
-		if !isRefusal(err) {
-			t.outcome = "perhaps committed"
+		if !isRejected(err) {
+			t.outcome = "possibly committed"
 			return &clierr.Error{Cause: err,
-				Message: fmt.Sprintf("commit the transaction: %s; it is not known whether it is committed",
+				Message: fmt.Sprintf("commit the transaction: %s; the outcome is unknown",
 					clierr.Message(err)),
-				Hint: "`odradek transactions describe " + t.id + "` shows it: one that is still Ongoing " +
+				Hint: "`odradek transactions describe " + t.id + "` shows the state; an Ongoing transaction " +
 					"will be aborted"}
 		}
 		err = clierr.Wrap("commit the transaction", err)
 	}
 	t.outcome = "aborted"
 	if failed := t.abort(ctx); failed != nil && !hasEnded(failed) {
-		t.outcome = "not ended"
-		fmt.Fprintf(c.Err, "odradek: abort the transaction: %s; the broker will, after %v\n",
+		t.outcome = "still open"
+		fmt.Fprintf(c.Err, "odradek: abort the transaction: %s; the broker will abort it after %v\n",
 			clierr.Message(failed), t.timeout)
 	}
 	if hasEnded(err) {
 		return &clierr.Error{Message: clierr.Message(err), Cause: err,
-			Hint: fmt.Sprintf("the transaction was open for longer than --transaction-timeout (%v), or "+
-				"was aborted for another producer with the id %s", t.timeout, t.id)}
+			Hint: fmt.Sprintf("the transaction exceeded --transaction-timeout (%v), or was fenced by "+
+				"another producer with transactional ID %s", t.timeout, t.id)}
 	}
 	return err
 }
 
-// abort drops what was not sent yet and aborts the transaction.
+// abort discards buffered records and aborts the transaction.
 func (t *transaction) abort(ctx context.Context) error {
-	// A record that waits for room gets it by that, and is dropped by the second call.
+	// The first call unblocks a Produce that is waiting for buffer space; the second discards its
+	// record.
 	if err := t.client.AbortBufferedRecords(ctx); err != nil {
 		return err
 	}
@@ -161,29 +162,29 @@ func (t *transaction) abort(ctx context.Context) error {
 	return err
 }
 
-// awaitMarkers waits until the end of the transaction is in all of its partitions. The coordinator
-// answers before that, and a consumer that begins then reads up to the transaction only.
+// awaitMarkers waits until all partitions have the transaction marker. The coordinator responds
+// earlier, and a read_committed consumer started in between would miss the records.
 func (t *transaction) awaitMarkers(ctx context.Context) {
 	adm := kadm.NewClient(t.client)
 	for ctx.Err() == nil {
 		described, err := adm.DescribeTransactions(ctx, t.id)
 		if err != nil || !strings.HasPrefix(described[t.id].State, "Prepare") {
-			return // an old broker cannot tell; the transaction has ended all the same
+			return // older brokers lack DescribeTransactions; the outcome is unaffected
 		}
 		select {
-		case <-time.After(markersPause):
+		case <-time.After(markerPollInterval):
 		case <-ctx.Done():
 		}
 	}
 }
 
-// isRefusal reports whether a coordinator has certainly not committed.
-func isRefusal(err error) bool {
+// isRejected reports whether err proves that the coordinator did not commit.
+func isRejected(err error) bool {
 	var code *kerr.Error
 	return errors.As(err, &code) && !code.Retriable && code != kerr.UnknownServerError
 }
 
-// hasEnded reports whether an error says that the coordinator has ended the transaction by itself.
+// hasEnded reports whether err means that the coordinator already ended the transaction.
 func hasEnded(err error) bool {
 	return errors.Is(err, kerr.ProducerFenced) || errors.Is(err, kerr.InvalidProducerEpoch) ||
 		errors.Is(err, kerr.InvalidTxnState)

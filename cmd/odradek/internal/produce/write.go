@@ -19,11 +19,11 @@ import (
 // slabRecords is how many records are allocated at once.
 const slabRecords = 1024
 
-// writer sends lines to a topic. Its reader runs on a goroutine of its own,
-// since a terminal or a pipe may block for ever; it ends with the process.
+// writer sends lines to a topic. Input is read on a separate goroutine, because a terminal or pipe
+// can block indefinitely; that goroutine may run until process exit.
 type writer struct {
 	client    *kgo.Client
-	cutter    *cutter
+	parser    *lineParser
 	topic     string
 	partition int32
 	progress  *console.Progress
@@ -31,13 +31,13 @@ type writer struct {
 	outage    *connection.Monitor
 	now       func() time.Time
 	started   time.Time
-	size      int64 // of the input, 0 when not known
-	// transaction is the one that the records are in, or nil.
+	size      int64 // input size, or 0 if unknown
+	// transaction is nil without --transactional.
 	transaction *transaction
 
 	mutex    sync.Mutex
 	records  int64 // acknowledged
-	bytes    int64 // of their values and keys
+	bytes    int64 // acknowledged key and value bytes
 	written  map[int32]*span
 	failed   error
 	stopping bool
@@ -46,11 +46,11 @@ type writer struct {
 // span is the range of offsets written to a partition, both inclusive.
 type span struct{ first, last int64 }
 
-// slab is records that were allocated together, so that the line of one that
-// failed can be found without keeping a number in each.
+// slab is a block of records for consecutive lines. A failed record's line number is derived from
+// its index.
 type slab struct {
 	records []kgo.Record
-	line    int64 // of the first
+	line    int64 // line number of records[0]
 	promise func(*kgo.Record, error)
 }
 
@@ -69,16 +69,15 @@ func (w *writer) run(ctx context.Context, lines *lineReader) error {
 		case <-ctx.Done():
 			return w.finish(ctx, clierr.ErrInterrupted)
 		case <-ticker.C:
-			w.look()
+			w.showProgress()
 			if w.transaction != nil && w.stopped() {
-				return w.finish(ctx, nil) // the next line may be long in coming
+				return w.finish(ctx, nil) // do not wait for more input
 			}
 		}
 	}
 }
 
-// send hands line after line to the client, until the input ends or a record
-// failed.
+// send produces lines until the input ends or a record fails.
 func (w *writer) send(lines *lineReader) error {
 	var s *slab
 	for {
@@ -97,7 +96,7 @@ func (w *writer) send(lines *lineReader) error {
 		}
 		s.records = s.records[:len(s.records)+1]
 		record := &s.records[len(s.records)-1]
-		if err := w.cutter.cut(line, record); err != nil {
+		if err := w.parser.parse(line, record); err != nil {
 			return &clierr.Error{Message: fmt.Sprintf("line %d: %v", lines.lines, err)}
 		}
 		if w.partition >= 0 {
@@ -109,8 +108,8 @@ func (w *writer) send(lines *lineReader) error {
 	}
 }
 
-// produce hands a record to the client. It returns false when no more are wanted, which a
-// transaction knows of each: what comes after a failure is written for nothing.
+// produce passes a record to the client and reports whether to continue. A transaction stops at the
+// first failure, because later records would be aborted anyway.
 func (w *writer) produce(record *kgo.Record, promise func(*kgo.Record, error)) bool {
 	if w.transaction != nil {
 		return !w.stopped() && w.transaction.produce(record, promise)
@@ -131,7 +130,7 @@ func (w *writer) acknowledged(s *slab, record *kgo.Record, err error) {
 	defer w.mutex.Unlock()
 	if err != nil {
 		if w.failed == nil {
-			w.failed, w.stopping = s.fault(record, err), true
+			w.failed, w.stopping = s.lineError(record, err), true
 		}
 		return
 	}
@@ -145,11 +144,12 @@ func (w *writer) acknowledged(s *slab, record *kgo.Record, err error) {
 	at.last = record.Offset
 }
 
-// fault names the line of a record that failed.
-func (s *slab) fault(record *kgo.Record, err error) error {
+// lineError wraps err with the line number of the failed record.
+func (s *slab) lineError(record *kgo.Record, err error) error {
 	for i := range s.records {
 		if &s.records[i] == record {
-			return clierr.Wrap(fmt.Sprintf("line %d (%s)", s.line+int64(i), units.ByteSize(len(record.Value))), err)
+			return clierr.Wrap(fmt.Sprintf("line %d (%s)", s.line+int64(i),
+				units.ByteSize(len(record.Value))), err)
 		}
 	}
 	return clierr.Wrap("a line", err)
@@ -161,11 +161,11 @@ func (w *writer) stopped() bool {
 	return w.stopping
 }
 
-// finish waits for what was sent, unless that is in a transaction that will be aborted. A record
-// that failed is the reason to tell, whatever else happened.
+// finish waits for in-flight records, unless their transaction will be aborted. A record error
+// takes precedence over err.
 func (w *writer) finish(ctx context.Context, err error) error {
 	if w.transaction == nil || err == nil && !w.stopped() {
-		err = w.flushed(ctx, err)
+		err = w.drain(ctx, err)
 	}
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
@@ -176,14 +176,14 @@ func (w *writer) finish(ctx context.Context, err error) error {
 	return err
 }
 
-// flushed waits for what was sent, after an interruption not for long.
-func (w *writer) flushed(ctx context.Context, err error) error {
+// drain waits for in-flight records, for at most interruptFlushTimeout after an interrupt.
+func (w *writer) drain(ctx context.Context, err error) error {
 	flush := context.Background()
 	if errors.Is(err, clierr.ErrInterrupted) {
 		w.mutex.Lock()
 		w.stopping = true
 		w.mutex.Unlock()
-		limited, cancel := context.WithTimeout(flush, flushAtInterrupt)
+		limited, cancel := context.WithTimeout(flush, interruptFlushTimeout)
 		defer cancel()
 		flush = limited
 	} else {
@@ -198,7 +198,7 @@ func (w *writer) flushed(ctx context.Context, err error) error {
 	return err
 }
 
-// flush waits for all records, drawing the progress.
+// flush waits for all records while updating the progress line.
 func (w *writer) flush(ctx context.Context) error {
 	done := make(chan error, 1)
 	go func() { done <- w.client.Flush(ctx) }()
@@ -209,18 +209,18 @@ func (w *writer) flush(ctx context.Context) error {
 		case err := <-done:
 			return err
 		case <-ticker.C:
-			w.look()
+			w.showProgress()
 		}
 	}
 }
 
-// look shows what a person wants to know meanwhile.
-func (w *writer) look() {
+// showProgress reports outages and updates the progress line.
+func (w *writer) showProgress() {
 	w.outage.Report(w.console, w.progress)
 	w.progress.Show(w.line)
 }
 
-// line is the progress line.
+// line returns the progress line.
 func (w *writer) line() string {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
@@ -233,12 +233,13 @@ func (w *writer) line() string {
 	return text
 }
 
-// summary is what the command says at its end.
+// summary returns the line printed at exit.
 func (w *writer) summary(err error) string {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
 	took := w.now().Sub(w.started)
-	text := fmt.Sprintf("%s (%s) written to %s", units.Plural(w.records, "record"), units.ByteSize(w.bytes),
+	text := fmt.Sprintf("%s (%s) written to %s", units.Plural(w.records, "record"),
+		units.ByteSize(w.bytes),
 		w.topic)
 	if len(w.written) > 1 {
 		text += fmt.Sprintf(", to %d partitions,", len(w.written))

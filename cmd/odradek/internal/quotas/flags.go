@@ -14,10 +14,10 @@ import (
 	"odradek/core/quota"
 )
 
-// defaultEntity is how the commands write the default user, client id or address.
+// defaultEntity is the command-line name of the default user, client ID or IP address.
 const defaultEntity = "*"
 
-// entityFlags say whose quota is meant.
+// entityFlags are the flags that select a quota entity.
 var entityFlags = []struct{ name, kind, usage string }{
 	{"user", quota.User, "the user's `NAME`, or '*' for the default"},
 	{"client", quota.ClientID, "the client `ID`, or '*' for the default"},
@@ -30,16 +30,17 @@ func addEntityFlags(command *cobra.Command) {
 	}
 }
 
-// entityOf reads the entityFlags.
+// entityOf returns the entity selected by entityFlags.
 func entityOf(command *cobra.Command, required bool) (entity kadm.ClientQuotaEntity, err error) {
 	for _, f := range entityFlags {
 		name := command.Flag(f.name).Value.String()
 		switch {
 		case !command.Flag(f.name).Changed:
 		case name == "":
-			return nil, clierr.Usagef("--%s is empty: write a name, or '*' for the default", f.name)
+			return nil, clierr.Usagef("--%s must not be empty: specify a name, or '*' for the default",
+				f.name)
 		case f.kind == quota.IP && len(entity) > 0:
-			return nil, clierr.Usagef("--ip does not go with --user or --client")
+			return nil, clierr.Usagef("--ip cannot be combined with --user or --client")
 		case name == defaultEntity:
 			entity = append(entity, kadm.ClientQuotaEntityComponent{Type: f.kind})
 		default:
@@ -47,12 +48,12 @@ func entityOf(command *cobra.Command, required bool) (entity kadm.ClientQuotaEnt
 		}
 	}
 	if required && len(entity) == 0 {
-		return nil, clierr.Usagef("say whose quota it is: --user, --client or --ip")
+		return nil, clierr.Usagef("specify a quota entity: --user, --client or --ip")
 	}
 	return entity, nil
 }
 
-// entityName is an entity's name of a type, or nil if it has no such part.
+// entityName returns the name of the entity's component of the given kind, or nil.
 func entityName(entity kadm.ClientQuotaEntity, kind string) any {
 	for _, part := range entity {
 		switch {
@@ -66,7 +67,7 @@ func entityName(entity kadm.ClientQuotaEntity, kind string) any {
 	return nil
 }
 
-// entityText is "user alice, client *".
+// entityText formats an entity, for example "user alice, client *".
 func entityText(entity kadm.ClientQuotaEntity) string {
 	var parts []string
 	for _, f := range entityFlags {
@@ -77,11 +78,11 @@ func entityText(entity kadm.ClientQuotaEntity) string {
 	return strings.Join(parts, ", ")
 }
 
-// quotaFlag is how the commands name a quota, and read and write its values.
+// quotaFlag defines the flag and value format of one quota type.
 type quotaFlag struct {
 	name string
 	kind quota.Kind
-	// units have the largest first; suffix follows the unit.
+	// units is sorted by descending size; suffix follows the unit.
 	units         []quotaUnit
 	suffix, usage string
 }
@@ -95,14 +96,15 @@ var byteUnits = []quotaUnit{{"GiB", 1 << 30}, {"GB", 1e9}, {"MiB", 1 << 20}, {"M
 	{"KiB", 1 << 10}, {"kB", 1e3}, {"KB", 1e3}, {"B", 1}}
 
 var quotaFlags = []quotaFlag{
-	{"produce", quota.Produce, byteUnits, "/s", "the `RATE` of bytes written, as 10MB/s or 512KiB/s"},
-	{"fetch", quota.Fetch, byteUnits, "/s", "the `RATE` of bytes read, as 10MB/s or 512KiB/s"},
-	{"request-time", quota.RequestTime, nil, "%", "the `SHARE` of one core for requests, as 50%"},
-	{"mutations", quota.Mutations, nil, "/s", "the `RATE` of partitions created or deleted, as 5/s"},
-	{"connections", quota.Connections, nil, "/s", "the `RATE` of new connections, as 20/s"},
+	{"produce", quota.Produce, byteUnits, "/s", "producer byte `RATE`, such as 10MB/s or 512KiB/s"},
+	{"fetch", quota.Fetch, byteUnits, "/s", "consumer byte `RATE`, such as 10MB/s or 512KiB/s"},
+	{"request-time", quota.RequestTime, nil, "%", "request time as a `SHARE` of one core, such as " +
+		"50%"},
+	{"mutations", quota.Mutations, nil, "/s", "partition creation and deletion `RATE`, such as 5/s"},
+	{"connections", quota.Connections, nil, "/s", "connection creation `RATE`, such as 20/s"},
 }
 
-// parse reads a value; its unit and suffix may be left out.
+// parse parses a quota value. The unit and suffix are optional.
 func (f quotaFlag) parse(text string) (float64, error) {
 	number, size := strings.TrimSuffix(text, f.suffix), 1.0
 	for _, unit := range f.units {
@@ -116,13 +118,13 @@ func (f quotaFlag) parse(text string) (float64, error) {
 		value = math.Round(value * size)
 	}
 	if err != nil || !(value > 0) || math.IsInf(value, 0) {
-		_, sample, _ := strings.Cut(f.usage, ", as ")
-		return 0, clierr.Usagef("--%s is a value above zero, as %s, not %q", f.name, sample, text)
+		_, sample, _ := strings.Cut(f.usage, ", such as ")
+		return 0, clierr.Usagef("--%s must be a positive value, such as %s, not %q", f.name, sample, text)
 	}
 	return value, nil
 }
 
-// format writes a value in the largest unit that divides it.
+// format formats a value in the largest unit that divides it evenly.
 func (f quotaFlag) format(value float64) string {
 	for _, unit := range f.units {
 		if math.Mod(value, unit.size) == 0 {
@@ -132,7 +134,7 @@ func (f quotaFlag) format(value float64) string {
 	return string(decimal(value)) + f.suffix
 }
 
-// valueIn is an entity's value of the quota, 0 if it has none.
+// valueIn returns the entity's value for this quota, or 0 if it is unset.
 func (f quotaFlag) valueIn(q kadm.DescribedClientQuota) float64 {
 	for _, v := range q.Values {
 		if v.Key == f.kind.String() {
@@ -142,7 +144,7 @@ func (f quotaFlag) valueIn(q kadm.DescribedClientQuota) float64 {
 	return 0
 }
 
-// decimal writes a number without an exponent.
+// decimal formats a number without an exponent.
 func decimal(value float64) json.Number {
 	return json.Number(strconv.FormatFloat(min(value, math.MaxFloat64), 'f', -1, 64))
 }

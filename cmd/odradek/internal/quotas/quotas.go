@@ -21,14 +21,14 @@ import (
 func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "quotas",
-		Short: "Limit what users, clients and addresses may take of each broker",
-		Long: `Limit what users, clients and addresses may take of each broker. A client over its quota is
-throttled. Changes apply to open connections at once.
+		Short: "Manage quotas for users, client IDs and IP addresses",
+		Long: `Manage per-broker quotas for users, client IDs and IP addresses. A client that exceeds its
+quota is throttled. Changes apply to open connections immediately.
 
-A quota is for a --user, a --client id, both, or an --ip. The name '*' sets the default: each one
-without a quota of its own gets that much. The most specific quota applies.
+A quota applies to a --user, a --client ID, both, or an --ip. The name '*' sets the default, which
+applies separately to each entity without its own quota. The most specific quota takes precedence.
 
-Here --user says whose quota it is; to log in, set $ODRADEK_USER or use --command-config.`,
+Here --user selects the quota entity. To authenticate, set $ODRADEK_USER or use --command-config.`,
 		Example: cmdline.Examples(
 			"odradek quotas set --user alice --produce 10MB/s",
 			"odradek quotas list",
@@ -36,14 +36,14 @@ Here --user says whose quota it is; to log in, set $ODRADEK_USER or use --comman
 		),
 	}
 	k := connection.Register(c, command)
-	return cmdline.Group(command, quotasSetCommand(k), quotasListCommand(k), quotasRemoveCommand(k))
+	return cmdline.Group(command, setCommand(k), listCommand(k), removeCommand(k))
 }
 
-func quotasSetCommand(k *connection.Connector) *cobra.Command {
+func setCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "set [flags]",
-		Short: "Set quotas of a user, a client id or an address",
-		Long:  "Set quotas of a user, a client id or an address. Its other quotas stay as they are.",
+		Short: "Set quotas for a user, client ID or IP address",
+		Long:  "Set quotas for a user, client ID or IP address. Its other quotas are unchanged.",
 		Example: cmdline.Examples(
 			"odradek quotas set --user alice --produce 10MB/s --fetch 50MiB/s",
 			"odradek quotas set --user '*' --request-time 50%     # each user: half a core",
@@ -62,38 +62,38 @@ func quotasSetCommand(k *connection.Connector) *cobra.Command {
 			return err
 		}
 		var ops []kadm.AlterClientQuotaOp
-		var said []string
+		var changes []string
 		for _, f := range quotaFlags {
 			flag := command.Flag(f.name)
 			if !flag.Changed {
 				continue
 			}
 			if (f.kind == quota.Connections) != (entity[0].Type == quota.IP) {
-				return clierr.Usagef("--connections is the one quota of an --ip, and of nothing else")
+				return clierr.Usagef("--connections requires --ip, and --ip supports no other quota")
 			}
 			value, err := f.parse(flag.Value.String())
 			if err != nil {
 				return err
 			}
 			ops = append(ops, kadm.AlterClientQuotaOp{Key: f.kind.String(), Value: value})
-			said = append(said, f.name+" "+f.format(value))
+			changes = append(changes, f.name+" "+f.format(value))
 		}
 		if len(ops) == 0 {
-			return clierr.Usagef("say which quota to set, as in --produce 10MB/s")
+			return clierr.Usagef("specify a quota to set, such as --produce 10MB/s")
 		}
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			return Alter(ctx, k.Console, adm, entity, ops, "set "+strings.Join(said, ", "))
+			return Alter(ctx, k.Console, adm, entity, ops, "set "+strings.Join(changes, ", "))
 		})
 	}
 	return command
 }
 
-func quotasRemoveCommand(k *connection.Connector) *cobra.Command {
+func removeCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "remove [flags]",
-		Short: "Remove quotas of a user, a client id or an address",
-		Long: `Remove the named quotas of a user, a client id or an address, or all of them if none is
-named. The next most specific quota then applies.`,
+		Short: "Remove quotas from a user, client ID or IP address",
+		Long: `Remove the specified quotas (by default, all) from a user, client ID or IP address.
+The next most specific quota then applies.`,
 		Example: cmdline.Examples(
 			"odradek quotas remove --user alice --produce",
 			"odradek quotas remove --client '*'",
@@ -118,32 +118,32 @@ named. The next most specific quota then applies.`,
 				return err
 			}
 			var ops []kadm.AlterClientQuotaOp
-			var said []string
+			var changes []string
 			for _, f := range quotaFlags {
 				wanted := !some || command.Flag(f.name).Value.String() == "true"
 				if wanted && len(found) > 0 && f.valueIn(found[0]) > 0 {
 					ops = append(ops, kadm.AlterClientQuotaOp{Key: f.kind.String(), Remove: true})
-					said = append(said, f.name)
+					changes = append(changes, f.name)
 				}
 			}
 			if len(ops) == 0 {
 				return &clierr.Error{Message: entityText(entity) + " has no such quota",
 					Hint: "`odradek quotas list` shows the quotas"}
 			}
-			return Alter(ctx, k.Console, adm, entity, ops, "removed "+strings.Join(said, ", "))
+			return Alter(ctx, k.Console, adm, entity, ops, "removed "+strings.Join(changes, ", "))
 		})
 	}
 	return command
 }
 
-func quotasListCommand(k *connection.Connector) *cobra.Command {
+func listCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "list [flags]",
 		Short: "List quotas",
-		Long: `List all quotas, or those that name a user, a client id or an address.
+		Long: `List quotas, optionally filtered by user, client ID or IP address.
 
-In a pipe: tab-separated user, client, ip, produce and fetch in bytes a second, request time in
-percent, mutations and connections a second.`,
+Piped output is tab-separated: user, client, ip, produce and fetch in bytes per second, request time
+in percent, mutations and connections per second.`,
 		Example: cmdline.Examples("odradek quotas list", "odradek quotas list --user alice --json"),
 		Args:    cmdline.Args(0, 0, "argument"),
 	}
@@ -166,8 +166,9 @@ percent, mutations and connections a second.`,
 }
 
 func quotaTable(found kadm.DescribedClientQuotas, withUnits bool) *console.Table {
-	rows := &console.Table{Empty: "no quotas; `odradek quotas set` sets one", Columns: []string{"user",
-		"client", "ip", "produce", "fetch", "request time", "mutations", "connections"}}
+	rows := &console.Table{Empty: "no quotas; add one with `odradek quotas set`",
+		Columns: []string{"user",
+			"client", "ip", "produce", "fetch", "request time", "mutations", "connections"}}
 	slices.SortFunc(found, func(a, b kadm.DescribedClientQuota) int {
 		return strings.Compare(entityText(a.Entity), entityText(b.Entity))
 	})
@@ -194,7 +195,8 @@ func quotaTable(found kadm.DescribedClientQuotas, withUnits bool) *console.Table
 	return rows
 }
 
-// describeQuotas asks for the entities that have all parts of a filter; if strict, no other parts.
+// describeQuotas returns the entities that match every component of filter. If strict is set,
+// entities with additional components are excluded.
 func describeQuotas(ctx context.Context, adm *kadm.Client, filter kadm.ClientQuotaEntity,
 	strict bool) (kadm.DescribedClientQuotas, error) {
 	var components []kadm.DescribeClientQuotaComponent
@@ -206,22 +208,22 @@ func describeQuotas(ctx context.Context, adm *kadm.Client, filter kadm.ClientQuo
 		components = append(components, c)
 	}
 	found, err := adm.DescribeClientQuotas(ctx, strict, components)
-	return found, clierr.Wrap("ask for quotas", err)
+	return found, clierr.Wrap("describe quotas", err)
 }
 
-// Alter alters one entity, and says what was done.
+// Alter applies ops to one entity and prints done on success.
 func Alter(ctx context.Context, c *console.Console, adm *kadm.Client, entity kadm.ClientQuotaEntity,
 	ops []kadm.AlterClientQuotaOp, done string) error {
-	about := "change the quotas of " + entityText(entity)
+	operation := "change the quotas of " + entityText(entity)
 	entry := kadm.AlterClientQuotaEntry{Entity: entity, Ops: ops}
-	answers, err := adm.AlterClientQuotas(ctx, []kadm.AlterClientQuotaEntry{entry})
+	responses, err := adm.AlterClientQuotas(ctx, []kadm.AlterClientQuotaEntry{entry})
 	switch {
 	case err != nil:
-		return clierr.Wrap(about, err)
-	case len(answers) == 0:
-		return clierr.Wrap(about, clierr.ErrMissingResult)
-	case answers[0].Err != nil:
-		return clierr.WrapResponse(about, answers[0].Err, answers[0].ErrMessage)
+		return clierr.Wrap(operation, err)
+	case len(responses) == 0:
+		return clierr.Wrap(operation, clierr.ErrMissingResult)
+	case responses[0].Err != nil:
+		return clierr.WrapResponse(operation, responses[0].Err, responses[0].ErrMessage)
 	}
 	fmt.Fprintf(c.Err, "%s: %s\n", console.Escape(entityText(entity)), done)
 	return nil

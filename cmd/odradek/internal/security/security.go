@@ -23,37 +23,37 @@ import (
 )
 
 const (
-	// trialSpan is how long the certificates of `security try` are valid.
-	trialSpan = 365 * 24 * time.Hour
-	trialUser = "admin"
+	// certificateValidity is the lifetime of the generated certificates.
+	certificateValidity = 365 * 24 * time.Hour
+	trialUser           = "admin"
 )
 
 // Command returns `odradek security`.
 func Command(c *console.Console) *cobra.Command {
 	return cmdline.Group(&cobra.Command{
 		Use:     "security",
-		Short:   "Set up a broker with TLS, logins and ACLs",
+		Short:   "Set up a broker with TLS, authentication and ACLs",
 		Example: cmdline.Examples("odradek security try demo"),
-	}, securityTryCommand(c))
+	}, tryCommand(c))
 }
 
-// trial is the directory that `security try` makes.
+// trial describes the setup that `security try` generates.
 type trial struct {
 	dir   string
 	hosts []string
 	port  int
 }
 
-func securityTryCommand(c *console.Console) *cobra.Command {
+func tryCommand(c *console.Console) *cobra.Command {
 	var t trial
 	command := &cobra.Command{
 		Use:   "try DIR [flags]",
-		Short: "Make certificates, a first user and settings for a secured broker",
-		Long: `Fill a new directory with what a secured broker and its clients need: a certificate
-authority, certificates that are valid for a year, the super user admin with a random password,
-and settings. It prints how to start the broker, and how Java, librdkafka, Python and Go connect.
+		Short: "Generate certificates, an initial user and configuration for a secured broker",
+		Long: `Generate a secured setup in a new directory: a certificate authority, certificates valid
+for one year, the super user admin with a random password, and broker and client configuration. The
+command prints how to start the broker and connect from Java, librdkafka, Python and Go.
 
-Clients log in with a password at --port, or show a certificate at the port after it.`,
+Clients authenticate with SASL/SCRAM on --port, or with mutual TLS on the next port.`,
 		Example: cmdline.Examples(
 			"odradek security try demo",
 			"odradek serve --config demo/server.properties",
@@ -76,7 +76,7 @@ Clients log in with a password at --port, or show a certificate at the port afte
 	}
 	command.Flags().StringSliceVar(&t.hosts, "host", nil,
 		"listen on all addresses, for clients that connect to these `NAMES`\n(default: localhost only)")
-	command.Flags().IntVar(&t.port, "port", 9093, "the first `PORT` of two")
+	command.Flags().IntVar(&t.port, "port", 9093, "SASL_SSL `PORT`; mutual TLS uses the next port")
 	return command
 }
 
@@ -90,17 +90,17 @@ func (t *trial) check() error {
 		}
 	}
 	if strings.ContainsAny(t.dir, ",\\\"'\n") {
-		return clierr.Usagef("%q has a comma, quote or backslash, which settings cannot hold", t.dir)
+		return clierr.Usagef("path %q must not contain a comma, quote, backslash or newline", t.dir)
 	}
 	if entries, _ := os.ReadDir(t.dir); len(entries) > 0 { // write reports other errors
 		return &clierr.Error{Message: t.dir + " is not empty",
-			Hint: "name a new directory: keys are never overwritten"}
+			Hint: "specify a new directory; existing keys are never overwritten"}
 	}
 	return nil
 }
 
 func (t *trial) write(now time.Time) error {
-	authority, err := certs.NewAuthority("Odradek trial authority", now.Add(trialSpan))
+	authority, err := certs.NewAuthority("Odradek trial authority", now.Add(certificateValidity))
 	if err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (t *trial) write(now time.Time) error {
 	return users.AddFirstUser(filepath.Join(t.dir, "data"), trialUser, password)
 }
 
-// fill replaces the names in braces; more are pairs of further names and values.
+// fill expands the {placeholders} in text. more holds additional placeholder-value pairs.
 func (t *trial) fill(text string, more ...string) string {
 	host, bind, inShell := "localhost", "127.0.0.1", t.dir
 	if len(t.hosts) > 0 {

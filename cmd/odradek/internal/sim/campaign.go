@@ -16,37 +16,37 @@ import (
 	"odradek/sim/disk"
 )
 
-// simRow is a run as a campaign lists it.
-type simRow struct {
+// runResult is the result and wall-clock duration of one run.
+type runResult struct {
 	result *campaign.Result
 	wall   time.Duration
 }
 
-func (row *simRow) bad() bool { return row.result.Verdict != check.Pass }
+func (row *runResult) bad() bool { return row.result.Verdict != check.Pass }
 
-// do makes one run.
-func (r *simRun) do(c sim.Config) *simRow {
+// simulate executes one run.
+func (r *simRun) simulate(c sim.Config) *runResult {
 	began := r.console.Now()
 	result := campaign.Do(c)
-	return &simRow{result, r.console.Now().Sub(began)}
+	return &runResult{result, r.console.Now().Sub(began)}
 }
 
-// verdictOf is the exit status of a run.
-func verdictOf(row *simRow) error {
+// verdictOf returns an error unless the run passed.
+func verdictOf(row *runResult) error {
 	if !row.bad() {
 		return nil
 	}
-	return &clierr.Error{Message: fmt.Sprintf("seed %d: %s", row.result.Report.Seed, row.result.Verdict)}
+	return &clierr.Error{Message: fmt.Sprintf("seed %d: %s", row.result.Report.Seed,
+		row.result.Verdict)}
 }
 
-// many runs a campaign: one run at a time on each core, told in the order in
-// which they end.
-func (r *simRun) many(ctx context.Context) error {
+// runCampaign runs a range of seeds in parallel and reports them in completion order.
+func (r *simRun) runCampaign(ctx context.Context) error {
 	jobs := r.jobs
 	if jobs <= 0 {
 		jobs = runtime.GOMAXPROCS(0)
 	}
-	seeds, rows := make(chan uint64), make(chan *simRow)
+	seeds, rows := make(chan uint64), make(chan *runResult)
 	go func() {
 		defer close(seeds)
 		for seed := r.first; ; seed++ {
@@ -68,7 +68,7 @@ func (r *simRun) many(ctx context.Context) error {
 			for seed := range seeds {
 				c := r.config
 				c.Seed, c.Nodes = seed, r.nodesOf(seed)
-				rows <- r.do(c)
+				rows <- r.simulate(c)
 			}
 		}()
 	}
@@ -91,7 +91,7 @@ func (r *simRun) many(ctx context.Context) error {
 	return nil
 }
 
-// summary is what a campaign came to.
+// summary aggregates the results of a campaign.
 type summary struct {
 	runs              int
 	failed, undecided []uint64
@@ -104,8 +104,8 @@ type summary struct {
 	places            []disk.Reached
 }
 
-// gather takes in runs as they end.
-func (r *simRun) gather(rows <-chan *simRow) *summary {
+// gather prints and aggregates results as runs complete.
+func (r *simRun) gather(rows <-chan *runResult) *summary {
 	s := &summary{began: r.console.Now(), fired: map[string]int64{}}
 	total := r.last - r.first + 1
 	bar := console.NewProgress(r.console)
@@ -126,7 +126,7 @@ func (r *simRun) gather(rows <-chan *simRow) *summary {
 	return s
 }
 
-func (s *summary) add(row *simRow) {
+func (s *summary) add(row *runResult) {
 	report := row.result.Report
 	s.runs++
 	s.simulated += report.Simulated
@@ -146,7 +146,7 @@ func (s *summary) add(row *simRow) {
 }
 
 // list prints a run that did not pass.
-func (r *simRun) list(row *simRow) {
+func (r *simRun) list(row *runResult) {
 	report := row.result.Report
 	reason := ""
 	if report.Failure != nil {
@@ -157,20 +157,20 @@ func (r *simRun) list(row *simRow) {
 	fmt.Fprintf(r.console.Out, "%s: %s\n  %s\n", row.result.Verdict, r.replay(report.Seed), reason)
 }
 
-// print tells a person, on the error stream, so that --json stays pure.
+// print writes the summary to stderr, so that stdout remains valid with --json.
 func (s *summary) print(c *console.Console) {
 	wall := c.Now().Sub(s.began)
 	fmt.Fprintf(c.Err, "%d seeds: %d failed, %d undecided. %v simulated in %v (%.0f times as fast), "+
 		"%d operations, %d events\n", s.runs, len(s.failed), len(s.undecided),
 		s.simulated.Round(time.Second), wall.Round(time.Millisecond),
 		s.simulated.Seconds()/max(wall.Seconds(), 0.001), s.operations, s.events)
-	fmt.Fprintf(c.Err, "A search agreed on %d operations in %d windows; %d windows were too wide "+
-		"for one and %d were left out\n", s.searched.Operations, s.searched.Windows,
+	fmt.Fprintf(c.Err, "The linearizability search confirmed %d operations in %d windows; %d "+
+		"windows were too wide and %d were skipped\n", s.searched.Operations, s.searched.Windows,
 		s.searched.Wide, s.searched.Left)
 	printPlaces(c, campaign.CountPlaces(s.places))
 }
 
-// jsonRow is a run as --json prints it.
+// jsonRow is the --json form of a run.
 type jsonRow struct {
 	Seed        uint64           `json:"seed"`
 	Verdict     string           `json:"verdict"`
@@ -181,11 +181,11 @@ type jsonRow struct {
 	WallMs      int64            `json:"wall_ms"`
 	Faults      map[string]int64 `json:"faults"`
 	Reason      string           `json:"reason,omitempty"`
-	// Places are where the broker made something durable or gave it up, and crashed.
+	// Places holds the counters for each crash point: a write, sync, rename or remove.
 	Places map[string]jsonPlace `json:"places"`
 }
 
-func (r *simRun) printJSON(row *simRow) {
+func (r *simRun) printJSON(row *runResult) {
 	report := row.result.Report
 	line := jsonRow{Seed: report.Seed, Verdict: row.result.Verdict.String(), Hash: report.Hash,
 		Events: report.Events, Operations: row.result.Operations,

@@ -19,25 +19,24 @@ import (
 	"odradek/sim/coverage"
 )
 
-// logicPackages are those whose every statement a simulated run should reach.
+// logicPackages are the packages that the simulator should cover completely.
 var logicPackages = []string{"core/...", "broker/...", "replica/...", "controller/..."}
 
-func simCoverageCommand(c *console.Console) *cobra.Command {
+func coverageCommand(c *console.Console) *cobra.Command {
 	r := &coverageRun{console: c}
 	command := &cobra.Command{
 		Use:   "coverage [PACKAGE...]",
 		Short: "List the code that no simulated run reaches",
-		Long: `Build this program with coverage, run a campaign on it, and list the statements that no run
-has reached: workloads and faults that are missing. It needs Go, and a checkout of the sources to
-be run in.
+		Long: `Build odradek with coverage instrumentation, run a campaign and list the uncovered
+statements, which indicate missing workloads or faults. Requires Go and a source checkout.
 
-Packages are named as core/log, or as broker/... with all below; without any it is the broker's
-logic. What a run cannot reach says why in a comment, //sim:unreached REASON, on the line that opens
-the block or on the one before. Blocks that begin with assert.Unreachable are not counted.
+Specify packages as core/log, or as broker/... to include subpackages. The default is the broker
+logic. Mark code that the simulator cannot reach with //sim:unreached REASON, on or just above the
+line that opens the block. Blocks that begin with assert.Unreachable are not counted.
 
-First comes a line for each package, then one for each gap. With --json a line has either package,
-statements, reached and explained, or file, from, to, statements, code and reason, or the file, line
-and reason of a comment that explains nothing (stale).`,
+The output has one line per package, then one per gap. With --json, a package has the fields
+package, statements, reached and explained; a gap has file, from, to, statements, code and reason;
+and an obsolete annotation has file, line, reason and stale.`,
 		Example: cmdline.Examples(
 			"odradek sim coverage                               # the broker's logic, 200 seeds",
 			"odradek sim coverage core/log --seeds 1-1000       # one package, more seeds",
@@ -54,20 +53,20 @@ and reason of a comment that explains nothing (stale).`,
 		},
 	}
 	flags := command.Flags()
-	flags.StringVar(&r.seeds, "seeds", "1-200", "the first and the last seed of the campaign")
-	flags.IntVar(&r.jobs, "jobs", 0, "how many runs at a time (default: one for each core)")
+	flags.StringVar(&r.seeds, "seeds", "1-200", "inclusive range of seeds to run")
+	flags.IntVar(&r.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
 	r.asJSON = console.JSONFlag(command)
 	return command
 }
 
-// coverageRun is one call of sim coverage.
+// coverageRun holds the flags and state of `sim coverage`.
 type coverageRun struct {
 	console  *console.Console
 	seeds    string
 	jobs     int
 	packages []string
 	asJSON   *bool
-	// root is the checkout's directory, module its name in imports.
+	// root is the checkout directory; module is its module path.
 	root, module string
 }
 
@@ -97,26 +96,26 @@ func (r *coverageRun) run(ctx context.Context) (err error) {
 	return printCoverage(r.console, report)
 }
 
-// findCheckout finds the sources of this program around the working directory.
+// findCheckout locates the Odradek module that contains the working directory.
 func (r *coverageRun) findCheckout(ctx context.Context) error {
 	if _, err := exec.LookPath("go"); err != nil {
-		return &clierr.Error{Message: "there is no Go here, and coverage is measured on a build of its own",
-			Hint: "install Go, see https://go.dev/dl, and have `go` in the PATH", Cause: err}
+		return &clierr.Error{Message: "go command not found; coverage requires an instrumented build",
+			Hint: "install Go from https://go.dev/dl and add it to PATH", Cause: err}
 	}
 	out, err := r.goCommand(ctx, "list", "-m", "-f", "{{.Path}}\n{{.Dir}}").Output()
 	module, root, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
 	_, missing := os.Stat(filepath.Join(root, "cmd", "odradek"))
-	if err != nil || module != ourModule || missing != nil {
-		return &clierr.Error{Message: "this is no checkout of Odradek's sources, which coverage is about",
-			Hint: "go to the directory that you have cloned, and run it there"}
+	if err != nil || module != modulePath || missing != nil {
+		return &clierr.Error{Message: "the working directory is not in an Odradek source checkout",
+			Hint: "run the command in a clone of the repository"}
 	}
 	r.module, r.root = module, root
 	return nil
 }
 
-// ourModule is the name of this program's module, mainPackage where its main function is.
+// The module path and main package of this program.
 const (
-	ourModule   = "odradek"
+	modulePath  = "odradek"
 	mainPackage = "cmd/odradek"
 )
 
@@ -138,11 +137,12 @@ func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block
 		patterns[i] = r.module + "/" + strings.Trim(strings.TrimPrefix(name, "./"), "/")
 	}
 	fmt.Fprintln(r.console.Err, "Building with coverage")
-	// A program whose main package is not covered writes no data when it ends.
+	// Coverage data is written at exit only if the main package is instrumented.
 	covered := strings.Join(append(patterns, r.module+"/"+mainPackage), ",")
 	build := r.goCommand(ctx, "build", "-cover", "-coverpkg="+covered, "-o", binary, "./"+mainPackage)
 	if out, err := build.CombinedOutput(); err != nil {
-		return nil, &clierr.Error{Message: "go build fails: " + strings.TrimSpace(string(out)), Cause: err}
+		return nil, &clierr.Error{Message: "go build failed: " + strings.TrimSpace(string(out)),
+			Cause: err}
 	}
 	campaign := exec.CommandContext(ctx, binary, "sim", "run", "--seeds", r.seeds, "--jobs",
 		strconv.Itoa(r.jobs))
@@ -153,13 +153,14 @@ func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block
 		return nil, clierr.ErrInterrupted
 	}
 	var exit *exec.ExitError
-	if err != nil && !errors.As(err, &exit) { // a failed run has reached what it has reached
-		return nil, clierr.Wrap("the campaign", err)
+	if err != nil && !errors.As(err, &exit) { // failed runs still produce coverage
+		return nil, clierr.Wrap("run the campaign", err)
 	}
 	profile := filepath.Join(dir, "profile")
 	merge := r.goCommand(ctx, "tool", "covdata", "textfmt", "-i="+data, "-o="+profile)
 	if out, err := merge.CombinedOutput(); err != nil {
-		return nil, &clierr.Error{Message: "go tool covdata: " + strings.TrimSpace(string(out)), Cause: err}
+		return nil, &clierr.Error{Message: "go tool covdata: " + strings.TrimSpace(string(out)),
+			Cause: err}
 	}
 	file, err := os.Open(profile)
 	if err != nil {
@@ -173,7 +174,8 @@ func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block
 		})
 	}
 	if err == nil && len(blocks) == 0 {
-		return nil, clierr.Usagef("the simulator runs no package %s; write core/log or broker/...",
+		return nil, clierr.Usagef("no simulated package matches %s; use a pattern such as core/log or "+
+			"broker/...",
 			strings.Join(r.packages, " or "))
 	}
 	return blocks, err

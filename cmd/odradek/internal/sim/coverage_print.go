@@ -8,7 +8,7 @@ import (
 	"odradek/sim/coverage"
 )
 
-// printCoverage prints the packages, then the gaps, as a person and grep read them.
+// printCoverage prints the package table, then the gaps in file:line format.
 func printCoverage(c *console.Console, r *coverage.Report) error {
 	packages := &console.Table{Columns: []string{"package", "statements", "reached", "with a reason",
 		"not reached"}}
@@ -28,12 +28,13 @@ func printCoverage(c *console.Console, r *coverage.Report) error {
 		fmt.Fprintf(c.Out, "%s:%d-%d: %s%s\n", g.File, g.From, g.To, g.Code, reason)
 	}
 	for _, s := range r.Stale {
-		fmt.Fprintf(c.Out, "%s:%d: stale, as it is reached or no block: %s\n", s.File, s.Line, s.Reason)
+		fmt.Fprintf(c.Out, "%s:%d: stale annotation (covered, or not on a block): %s\n",
+			s.File, s.Line, s.Reason)
 	}
 	return nil
 }
 
-// percent is a share with one digit, rounded down: only all of it is 100 %.
+// percent formats a ratio with one decimal, rounded down so that 100% means complete.
 func percent(part, whole int) string {
 	if whole == 0 {
 		return ""
@@ -42,7 +43,7 @@ func percent(part, whole int) string {
 	return fmt.Sprintf("%d.%d %%", thousandths/10, thousandths%10)
 }
 
-// coverageLine is a line of sim coverage --json. What a kind of line does not have is left out.
+// coverageLine is one line of `sim coverage --json`. Inapplicable fields are omitted.
 type coverageLine struct {
 	Package    string `json:"package,omitempty"`
 	File       string `json:"file,omitempty"`

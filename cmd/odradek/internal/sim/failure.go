@@ -14,18 +14,17 @@ import (
 	"odradek/sim/story"
 )
 
-// shrinkTriesMax and shrinkPatience bound the runs that look for a smaller one.
+// Limits on the number of runs and the time spent shrinking a failure.
 const (
 	shrinkTriesMax = 1000
-	shrinkPatience = time.Minute
+	shrinkTimeout  = time.Minute
 )
 
-// printShrunk looks for the smallest run that fails as one did, prints its decisions, and returns
-// the config that replays it.
-func (r *simRun) printShrunk(row *simRow) sim.Config {
+// printShrunk minimizes a failing run, prints its decisions and returns the config that replays it.
+func (r *simRun) printShrunk(row *runResult) sim.Config {
 	failed := row.result.Report
 	c := r.config
-	bar, tries, until := console.NewProgress(r.console), 0, r.console.Now().Add(shrinkPatience)
+	bar, tries, until := console.NewProgress(r.console), 0, r.console.Now().Add(shrinkTimeout)
 	shrunk := sim.Shrink(campaign.Runner, c, failed, shrinkTriesMax, func() bool {
 		bar.Show(func() string { return fmt.Sprintf("%d smaller runs tried", tries) })
 		tries++
@@ -42,16 +41,16 @@ func (r *simRun) printShrunk(row *simRow) sim.Config {
 	return c
 }
 
-// retell makes a run once more, with a recording, if there is something to tell of it: the story of
-// a failure, or a page.
-func (r *simRun) retell(c sim.Config, tells bool) error {
-	if !tells && r.html == "" {
+// replayRecorded repeats a run with recording enabled, if a failure report or an HTML timeline is
+// needed.
+func (r *simRun) replayRecorded(c sim.Config, printFailure bool) error {
+	if !printFailure && r.html == "" {
 		return nil
 	}
 	c.Record = true
 	result := campaign.Do(c)
 	report := result.Report
-	if report.Recording == nil { // the world was never made
+	if report.Recording == nil { // the run failed during setup
 		fmt.Fprintf(r.console.Out, "\n%s\n", report.Failure)
 		return nil
 	}
@@ -59,18 +58,18 @@ func (r *simRun) retell(c sim.Config, tells bool) error {
 	if report.Failure != nil {
 		run.Story = story.Of(report, run.Events)
 	}
-	if tells && run.Story != nil {
+	if printFailure && run.Story != nil {
 		fmt.Fprintf(r.console.Out, "\n%s", run.Story)
 		if !r.shrink {
-			fmt.Fprintf(r.console.Out, "\nThe smallest run that fails like this:\n"+
-				"  %[1]s --shrink\nAll that was found, and the run's story in full:\n  %[1]s --explain\n",
+			fmt.Fprintf(r.console.Out, "\nTo minimize the failing run:\n  %[1]s --shrink\nTo show all "+
+				"violations and the full event log:\n  %[1]s --explain\n",
 				r.replay(r.seed))
 		}
 	}
 	return r.writePage(run)
 }
 
-// writePage writes the page of a run if one is wanted.
+// writePage writes the HTML timeline if --html is set.
 func (r *simRun) writePage(run *page.Run) error {
 	if r.html == "" {
 		return nil
@@ -82,6 +81,6 @@ func (r *simRun) writePage(run *page.Run) error {
 	if err := errors.Join(page.Write(file, run), file.Close()); err != nil {
 		return clierr.File(err)
 	}
-	fmt.Fprintf(r.console.Err, "%d events are drawn in %s\n", len(run.Events), r.html)
+	fmt.Fprintf(r.console.Err, "wrote a timeline of %d events to %s\n", len(run.Events), r.html)
 	return nil
 }

@@ -27,43 +27,41 @@ import (
 func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "sim",
-		Short: "Run the broker in a simulated world where everything fails",
-		Long: `Run this very broker in a simulated world: clients write and read, machines crash and lose
-power, disks and networks fail, all as a seed says. Then everything the clients were told is held
-against what a log promises. The same seed gives the same run, event for event.`,
+		Short: "Run the broker in a deterministic simulation with fault injection",
+		Long: `Run the production broker code in a deterministic simulation. A seed determines the client
+workload and the injected crashes, power losses, disk faults and network faults. The client history
+is then checked against Kafka's guarantees. The same seed always produces the same events.`,
 		Example: cmdline.Examples(
-			"odradek sim run --seed 42        # one run, its story and its verdict",
+			"odradek sim run --seed 42        # one run and its verdict",
 			"odradek sim run --seeds 1-1000   # a campaign",
-			"odradek sim coverage             # what no run reaches",
+			"odradek sim coverage             # code that no run covers",
 		),
 	}
-	return cmdline.Group(command, simRunCommand(c), simCoverageCommand(c))
+	return cmdline.Group(command, runCommand(c), coverageCommand(c))
 }
 
-func simRunCommand(c *console.Console) *cobra.Command {
+func runCommand(c *console.Console) *cobra.Command {
 	r := &simRun{console: c}
 	command := &cobra.Command{
 		Use:   "run (--seed N | --seeds FROM-TO) [flags]",
-		Short: "Run one seed, or a campaign of many",
-		Long: `Run one seed and tell its story, or a campaign of many and list what failed.
+		Short: "Run one seed or a range of seeds",
+		Long: `Run one seed and print its report, or run a range of seeds (a campaign) and list failures.
 
-A run fails if a promise was broken, the broker panicked or leaked, or did not answer when all
-faults were over. It is undecided if what the clients saw does not say enough. The exit status is
-1 if a run failed or was undecided. A failure is told with the rule that was broken and the few
-events that led to it; with --shrink they are those of the smallest run that fails like this.
+A run fails if a guarantee is violated, or if the broker panics, leaks resources or is unavailable
+after the faults stop. It is undecided if the client history is inconclusive. In both cases the exit
+status is 1. A failure report shows the violated rule and the events that led to it; --shrink
+minimizes the run first. Interrupting a campaign prints a summary of the completed runs.
 
-An interrupt ends a campaign with the summary so far.
-
-With --json each run is a line: seed, verdict (pass, fail, undecided), hash, events, simulated_ms,
-wall_ms, operations, the faults that fired by kind, and by place how often the broker came there on
-its disk, and how often it crashed right before, amid and after that.`,
+--json prints one line per run: seed, verdict (pass, fail, undecided), hash, events, simulated_ms,
+wall_ms, operations, faults (counts by kind) and places (for each crash point on disk, how often it
+was reached and the number of crashes before, during and after it).`,
 		Example: cmdline.Examples(
-			"odradek sim run --seed 42                     # what happened, and the verdict",
+			"odradek sim run --seed 42                     # one run and its verdict",
 			"odradek sim run --seeds 1-1000                # a campaign on all cores",
 			"odradek sim run --seeds 1-99 --workload transactions",
-			"odradek sim run --seed 42 --shrink            # the few faults that make it fail",
-			"odradek sim run --seed 42 --html run.html     # a page that draws the run",
-			"odradek sim run --seed 42 --trace 5000-5100   # the events of the run one by one",
+			"odradek sim run --seed 42 --shrink            # minimize a failing run",
+			"odradek sim run --seed 42 --html run.html     # write an HTML timeline",
+			"odradek sim run --seed 42 --trace 5000-5100   # print a range of trace events",
 			"odradek sim run --seeds 1-500 --json | jq -r .hash | sha256sum",
 		),
 		Args: cmdline.Args(0, 0, "no arguments"),
@@ -73,38 +71,38 @@ its disk, and how often it crashed right before, amid and after that.`,
 			}
 			gctune.SetGCPercent(gctune.SimulatorGCPercent)
 			if command.Flags().Changed("seed") {
-				return r.profiled(r.one)
+				return r.profiled(r.runSeed)
 			}
 			defer runtime.KeepAlive(gctune.UseHugePages(cmp.Or(r.jobs, runtime.GOMAXPROCS(0))))
-			return r.profiled(func() error { return r.many(command.Context()) })
+			return r.profiled(func() error { return r.runCampaign(command.Context()) })
 		},
 	}
 	flags := command.Flags()
 	flags.Uint64Var(&r.seed, "seed", 0, "the seed to run")
-	flags.StringVar(&r.seeds, "seeds", "", "the first and the last seed of a campaign, as 1-1000")
-	flags.BoolVar(&r.explain, "explain", false, "tell all that happened, and all that was found")
-	flags.StringVar(&r.trace, "trace", "", "print these events of the run one by one, as 5000-5100")
-	flags.BoolVar(&r.shrink, "shrink", false, "look for the fewest faults and operations that fail")
-	flags.StringVar(&r.html, "html", "", "write a page to a file that draws the run, for a browser")
+	flags.StringVar(&r.seeds, "seeds", "", "inclusive range of seeds to run, such as 1-1000")
+	flags.BoolVar(&r.explain, "explain", false, "print the full event log and all violations")
+	flags.StringVar(&r.trace, "trace", "", "print this range of trace events, such as 5000-5100")
+	flags.BoolVar(&r.shrink, "shrink", false, "minimize the faults and operations of a failing run")
+	flags.StringVar(&r.html, "html", "", "write an HTML timeline of the run to this file")
 	flags.StringVar(&r.decisions, "decisions", "",
-		"replay a list of decisions from a file, as --shrink prints them")
+		"replay the decisions in this file (the output of --shrink)")
 	flags.StringVar(&r.without, "without", "",
-		"leave out these kinds of faults, as disk.full,node.kill")
-	flags.Uint32Var(&r.intensity, "intensity", 1, "multiply the chances of faults")
+		"disable these fault kinds, such as disk.full,node.kill")
+	flags.Uint32Var(&r.intensity, "intensity", 1, "multiplier for fault probabilities")
 	flags.IntVar(&r.nodes, "nodes", 0,
-		"have `N` brokers make the cluster of each run (default: 1, 3 or 5, by the seed)")
+		"simulate `N` brokers (default: 1, 3 or 5, depending on the seed)")
 	flags.StringVar(&r.workload, "workload", campaign.Mixed,
-		"the `NAME` of the runs' clients: "+strings.Join(campaign.Workloads(), ", "))
-	flags.IntVar(&r.jobs, "jobs", 0, "how many runs at a time (default: one for each core)")
+		"workload `NAME`: "+strings.Join(campaign.Workloads(), ", "))
+	flags.IntVar(&r.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
 	flags.StringVar(&r.cpuProfile, "cpuprofile", "",
-		"write a profile of the runs to a file, for go tool pprof")
+		"write a pprof CPU profile to this file")
 	flags.StringVar(&r.allocProfile, "memprofile", "",
-		"write a profile of what the runs allocate to a file, for go tool pprof")
+		"write a pprof allocation profile to this file")
 	r.asJSON = console.JSONFlag(command)
 	return command
 }
 
-// profiled runs something, and writes the profiles that are wanted.
+// profiled calls run and writes the requested profiles.
 func (r *simRun) profiled(run func() error) error {
 	if r.allocProfile == "" {
 		runtime.MemProfileRate = 0
@@ -127,7 +125,7 @@ func (r *simRun) profiled(run func() error) error {
 	return errors.Join(err, file.Close())
 }
 
-// writeAllocProfile writes what the process has allocated since it began.
+// writeAllocProfile writes a profile of all allocations since process start.
 func writeAllocProfile(name string) error {
 	file, err := os.Create(name)
 	if err != nil {
@@ -136,7 +134,7 @@ func writeAllocProfile(name string) error {
 	return errors.Join(pprof.Lookup("allocs").WriteTo(file, 0), file.Close())
 }
 
-// simRun is one call of sim run.
+// simRun holds the flags and state of `sim run`.
 type simRun struct {
 	console   *console.Console
 	seed      uint64
@@ -156,26 +154,26 @@ type simRun struct {
 	cpuProfile, allocProfile string
 
 	config sim.Config
-	// first and last bound a campaign.
+	// first and last are the inclusive seed range of a campaign.
 	first, last uint64
 }
 
-// check reads the flags.
+// check validates the flags and builds the simulator config.
 func (r *simRun) check(command *cobra.Command) (err error) {
 	one := command.Flags().Changed("seed")
 	if one == (r.seeds != "") {
-		return clierr.Usagef("say which: --seed 42 for one run, or --seeds 1-1000 for a campaign")
+		return clierr.Usagef("specify either --seed N for one run or --seeds FROM-TO for a campaign")
 	}
 	r.config = sim.Config{Seed: r.seed, Faults: campaign.Everything(), Swarm: true,
 		Intensity: r.intensity, Nodes: r.nodesOf(r.seed), Workload: r.workload}
 	if all := campaign.Workloads(); !slices.Contains(all, r.workload) {
-		return clierr.Usagef("--workload: there is no workload %q; there are %s", r.workload,
+		return clierr.Usagef("--workload: unknown workload %q; valid workloads: %s", r.workload,
 			strings.Join(all, ", "))
 	}
 	for _, name := range strings.FieldsFunc(r.without, func(c rune) bool { return c == ',' }) {
 		kind, known := faults.ParseKind(name)
 		if !known || kind == faults.Operation {
-			return clierr.Usagef("--without: there is no fault %q; there are %s", name, faultNames())
+			return clierr.Usagef("--without: unknown fault %q; valid faults: %s", name, faultNames())
 		}
 		r.config.Faults = r.config.Faults.Without(kind)
 	}
@@ -187,8 +185,7 @@ func (r *simRun) check(command *cobra.Command) (err error) {
 	if !one {
 		if r.trace != "" || r.explain || r.shrink || r.html != "" ||
 			r.decisions != "" {
-			return clierr.Usagef("--trace, --explain, --shrink, --html and --decisions are about one run: " +
-				"use --seed")
+			return clierr.Usagef("--trace, --explain, --shrink, --html and --decisions require --seed")
 		}
 		r.first, r.last, err = parseRange("seeds", r.seeds)
 		return err
@@ -205,7 +202,7 @@ func (r *simRun) check(command *cobra.Command) (err error) {
 	return nil
 }
 
-// nodesOf is how many brokers the run of a seed has.
+// nodesOf returns the number of brokers for a seed.
 func (r *simRun) nodesOf(seed uint64) int {
 	if r.nodes > 0 {
 		return r.nodes
@@ -216,7 +213,7 @@ func (r *simRun) nodesOf(seed uint64) int {
 	return campaign.NodesOf(seed)
 }
 
-// replay is the command that makes the run of a seed again.
+// replay returns the command line that reproduces a seed's run.
 func (r *simRun) replay(seed uint64) string {
 	command := fmt.Sprintf("odradek sim run --seed %d", seed)
 	if r.nodes > 0 {
@@ -242,7 +239,7 @@ func faultNames() string {
 	return strings.Join(names, ", ")
 }
 
-// parseRange reads FROM-TO, or one number for both.
+// parseRange parses FROM-TO or a single number.
 func parseRange(flag, text string) (first, last uint64, err error) {
 	low, high, isRange := strings.Cut(text, "-")
 	if !isRange {
@@ -251,33 +248,33 @@ func parseRange(flag, text string) (first, last uint64, err error) {
 	first, errLow := strconv.ParseUint(low, 10, 64)
 	last, errHigh := strconv.ParseUint(high, 10, 64)
 	if errLow != nil || errHigh != nil || first > last {
-		return 0, 0, clierr.Usagef("--%s: %q is not a range: write 1-1000", flag, text)
+		return 0, 0, clierr.Usagef("--%s: invalid range %q: use FROM-TO, such as 1-1000", flag, text)
 	}
 	return first, last, nil
 }
 
-// one runs one seed and tells about it.
-func (r *simRun) one() error {
+// runSeed runs one seed and prints its report.
+func (r *simRun) runSeed() error {
 	logged := r.config
 	logged.Log = r.explain
-	row := r.do(logged)
+	row := r.simulate(logged)
 	if *r.asJSON {
 		r.printJSON(row)
 	} else {
-		r.tell(row)
+		r.printReport(row)
 	}
 	c := r.config
 	if row.bad() && r.shrink {
 		c = r.printShrunk(row)
 	}
-	if err := r.retell(c, row.bad() && (r.shrink || !*r.asJSON)); err != nil {
+	if err := r.replayRecorded(c, row.bad() && (r.shrink || !*r.asJSON)); err != nil {
 		return err
 	}
 	return verdictOf(row)
 }
 
-// tell prints a run for a person.
-func (r *simRun) tell(row *simRow) {
+// printReport prints a run in human-readable form.
+func (r *simRun) printReport(row *runResult) {
 	out := r.console.Out
 	report := row.result.Report
 	for _, line := range report.Watched {
@@ -299,8 +296,8 @@ func (r *simRun) tell(row *simRow) {
 			fmt.Fprintln(out, "  "+line)
 		}
 	}
-	for _, sentence := range row.result.Open {
-		fmt.Fprintln(out, "undecided: "+sentence)
+	for _, message := range row.result.Open {
+		fmt.Fprintln(out, "undecided: "+message)
 	}
 	if report.Failure != nil && r.explain {
 		fmt.Fprintf(out, "\n%s\n%s\n", report.Failure, report.Failure.Detail)

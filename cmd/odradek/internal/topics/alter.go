@@ -22,11 +22,11 @@ type topicsAlter struct {
 	dryRun     bool
 }
 
-func topicsAlterCommand(k *connection.Connector) *cobra.Command {
+func alterCommand(k *connection.Connector) *cobra.Command {
 	o := &topicsAlter{Connector: k}
 	command := &cobra.Command{
 		Use:   "alter TOPIC... [flags]",
-		Short: "Add partitions, change settings",
+		Short: "Add partitions or change topic settings",
 		Example: cmdline.Examples(
 			"odradek topics alter orders --partitions 6",
 			"odradek topics alter orders --config retention.ms=3600000 --config segment.bytes=104857600",
@@ -36,12 +36,12 @@ func topicsAlterCommand(k *connection.Connector) *cobra.Command {
 		RunE: o.run,
 	}
 	flags := command.Flags()
-	flags.IntVarP(&o.partitions, "partitions", "p", 0, "have `N` partitions; it can only grow")
+	flags.IntVarP(&o.partitions, "partitions", "p", 0, "increase the partition count to `N`")
 	flags.StringArrayVarP(&o.settings.Set, "config", "c", nil,
-		"a setting, `NAME=VALUE`; may be repeated")
+		"set a topic config (`NAME=VALUE`); may be repeated")
 	flags.StringArrayVar(&o.settings.Unset, "unset", nil,
-		"`NAME` of a setting to go back to its default")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "only ask the broker whether it would")
+		"reset the setting `NAME` to its default")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "validate the request without applying it")
 	return command
 }
 
@@ -52,10 +52,10 @@ func (o *topicsAlter) run(command *cobra.Command, names []string) error {
 	}
 	grow := command.Flags().Changed("partitions")
 	if !grow && len(changes) == 0 {
-		return clierr.Usagef("say what to alter: --partitions N, --config NAME=VALUE or --unset NAME")
+		return clierr.Usagef("specify a change: --partitions N, --config NAME=VALUE or --unset NAME")
 	}
 	if grow && o.partitions < 1 {
-		return clierr.Usagef("--partitions is at least 1")
+		return clierr.Usagef("--partitions must be at least 1")
 	}
 	return o.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
 		if _, _, err := selection.Topics(ctx, adm, names...); err != nil {
@@ -78,14 +78,14 @@ func (o *topicsAlter) grow(ctx context.Context, adm *kadm.Client, names []string
 	if o.dryRun {
 		update, done = adm.ValidateUpdatePartitions, "would have"
 	}
-	answers, err := update(ctx, o.partitions, names...)
+	responses, err := update(ctx, o.partitions, names...)
 	if err != nil {
 		return clierr.Wrap("add partitions", err)
 	}
 	for _, name := range names {
-		answer := answers[name]
-		if answer.Err != nil {
-			return clierr.WrapResponse("add partitions to "+name, answer.Err, answer.ErrMessage)
+		response := responses[name]
+		if response.Err != nil {
+			return clierr.WrapResponse("add partitions to "+name, response.Err, response.ErrMessage)
 		}
 		fmt.Fprintf(o.Console.Err, "%s %s %s\n", name, done,
 			units.Plural(int64(o.partitions), "partition"))
@@ -100,13 +100,14 @@ func (o *topicsAlter) configure(
 	if o.dryRun {
 		alter, done = adm.ValidateAlterTopicConfigs, "would be changed"
 	}
-	answers, err := alter(ctx, changes, names...)
+	responses, err := alter(ctx, changes, names...)
 	if err != nil {
 		return clierr.Wrap("change settings", err)
 	}
-	for _, answer := range answers {
-		if answer.Err != nil {
-			return clierr.WrapResponse("change the settings of "+answer.Name, answer.Err, answer.ErrMessage)
+	for _, response := range responses {
+		if response.Err != nil {
+			return clierr.WrapResponse("change the settings of "+response.Name, response.Err,
+				response.ErrMessage)
 		}
 	}
 	for _, name := range names {

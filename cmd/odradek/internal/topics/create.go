@@ -25,35 +25,37 @@ type topicsCreate struct {
 	dryRun      bool
 }
 
-func topicsCreateCommand(k *connection.Connector) *cobra.Command {
+func createCommand(k *connection.Connector) *cobra.Command {
 	o := &topicsCreate{Connector: k}
 	command := &cobra.Command{
 		Use:   "create TOPIC... [flags]",
-		Short: "Make topics",
+		Short: "Create topics",
 		Example: cmdline.Examples(
 			"odradek topics create orders",
 			"odradek topics create orders invoices --partitions 6 --replicas 3",
 			"odradek topics create users --config cleanup.policy=compact --config segment.ms=3600000",
 		),
-		Args: cmdline.Args(1, -1, "the topics to make"),
+		Args: cmdline.Args(1, -1, "the topics to create"),
 		RunE: o.run,
 	}
 	flags := command.Flags()
-	flags.Int32VarP(&o.partitions, "partitions", "p", -1, "`N` partitions; -1 is the broker's default")
-	flags.Int16VarP(&o.replicas, "replicas", "r", -1, "`N` replicas; -1 is the broker's default")
+	flags.Int32VarP(&o.partitions, "partitions", "p", -1, "create `N` partitions; -1 uses the "+
+		"broker default")
+	flags.Int16VarP(&o.replicas, "replicas", "r", -1, "replication factor `N`; -1 uses the broker "+
+		"default")
 	flags.StringArrayVarP(&o.settings.Set, "config", "c", nil,
-		"a setting, `NAME=VALUE`; may be repeated")
-	flags.BoolVar(&o.ifNotExists, "if-not-exists", false, "leave a topic that exists as it is")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "only ask the broker whether it would")
+		"set a topic config (`NAME=VALUE`); may be repeated")
+	flags.BoolVar(&o.ifNotExists, "if-not-exists", false, "skip topics that already exist")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "validate the request without applying it")
 	return command
 }
 
 func (o *topicsCreate) run(command *cobra.Command, names []string) error {
 	if o.partitions == 0 || o.partitions < -1 {
-		return clierr.Usagef("--partitions is at least 1, or -1 for the broker's default")
+		return clierr.Usagef("--partitions must be at least 1, or -1 for the broker default")
 	}
 	if o.replicas == 0 || o.replicas < -1 {
-		return clierr.Usagef("--replicas is at least 1, or -1 for the broker's default")
+		return clierr.Usagef("--replicas must be at least 1, or -1 for the broker default")
 	}
 	configs, err := o.settings.Values()
 	if err != nil {
@@ -64,36 +66,37 @@ func (o *topicsCreate) run(command *cobra.Command, names []string) error {
 		if o.dryRun {
 			create = adm.ValidateCreateTopics
 		}
-		made, err := create(ctx, o.partitions, o.replicas, configs, names...)
+		created, err := create(ctx, o.partitions, o.replicas, configs, names...)
 		if err != nil {
 			return clierr.Wrap("create topics", err)
 		}
 		var failed error
 		for _, name := range names {
-			failed = errors.Join(failed, o.report(made[name]))
+			failed = errors.Join(failed, o.report(created[name]))
 		}
 		return failed
 	})
 }
 
-// report tells about one topic; only a failure is an error.
-func (o *topicsCreate) report(made kadm.CreateTopicResponse) error {
+// report prints the result for one topic, or returns its error.
+func (o *topicsCreate) report(created kadm.CreateTopicResponse) error {
 	switch {
-	case o.ifNotExists && errors.Is(made.Err, kerr.TopicAlreadyExists):
-		fmt.Fprintf(o.Console.Err, "%s exists already\n", made.Topic)
+	case o.ifNotExists && errors.Is(created.Err, kerr.TopicAlreadyExists):
+		fmt.Fprintf(o.Console.Err, "%s already exists\n", created.Topic)
 		return nil
-	case made.Err != nil:
-		return clierr.WrapResponse("create topic "+made.Topic, made.Err, made.ErrMessage)
+	case created.Err != nil:
+		return clierr.WrapResponse("create topic "+created.Topic, created.Err, created.ErrMessage)
 	case o.dryRun:
-		fmt.Fprintf(o.Console.Err, "%s would be created\n", made.Topic)
+		fmt.Fprintf(o.Console.Err, "%s would be created\n", created.Topic)
 		return nil
 	}
-	// Brokers before 2.4 don't say what they made.
-	if made.NumPartitions > 0 {
-		fmt.Fprintf(o.Console.Err, "created %s with %s and %s\n", made.Topic,
-			units.Plural(int64(made.NumPartitions), "partition"), units.Plural(int64(made.ReplicationFactor), "replica"))
+	// Brokers before Kafka 2.4 do not return the partition count and replication factor.
+	if created.NumPartitions > 0 {
+		fmt.Fprintf(o.Console.Err, "created %s with %s and %s\n", created.Topic,
+			units.Plural(int64(created.NumPartitions), "partition"),
+			units.Plural(int64(created.ReplicationFactor), "replica"))
 		return nil
 	}
-	fmt.Fprintf(o.Console.Err, "created %s\n", made.Topic)
+	fmt.Fprintf(o.Console.Err, "created %s\n", created.Topic)
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/selection"
 )
 
-func topicsDeleteCommand(k *connection.Connector) *cobra.Command {
+func deleteCommand(k *connection.Connector) *cobra.Command {
 	var ifExists bool
 	command := &cobra.Command{
 		Use:   "delete TOPIC... [flags]",
@@ -27,22 +27,22 @@ func topicsDeleteCommand(k *connection.Connector) *cobra.Command {
 		Args: cmdline.Args(1, -1, "the topics to delete"),
 	}
 	command.Flags().BoolVar(&ifExists, "if-exists", false,
-		"don't fail for a topic that does not exist")
+		"skip topics that do not exist")
 	command.RunE = func(command *cobra.Command, names []string) error {
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			gone, err := adm.DeleteTopics(ctx, names...)
+			deleted, err := adm.DeleteTopics(ctx, names...)
 			if err != nil {
 				return clierr.Wrap("delete topics", err)
 			}
 			var failed error
 			for _, name := range names {
-				answer := gone[name]
+				response := deleted[name]
 				switch {
-				case answer.Err == nil:
+				case response.Err == nil:
 					fmt.Fprintf(k.Console.Err, "deleted %s\n", name)
-				case !errors.Is(answer.Err, kerr.UnknownTopicOrPartition):
+				case !errors.Is(response.Err, kerr.UnknownTopicOrPartition):
 					failed = errors.Join(failed,
-						clierr.WrapResponse("delete topic "+name, answer.Err, answer.ErrMessage))
+						clierr.WrapResponse("delete topic "+name, response.Err, response.ErrMessage))
 				case !ifExists:
 					failed = errors.Join(failed, selection.UnknownTopic(ctx, adm, name,
 						"`odradek topics list` shows the topics"))

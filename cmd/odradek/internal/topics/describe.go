@@ -19,24 +19,24 @@ import (
 	"odradek/internal/units"
 )
 
-func topicsDescribeCommand(k *connection.Connector) *cobra.Command {
+func describeCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "describe TOPIC... [flags]",
 		Short: "Show partitions, replicas, offsets, sizes and settings",
 		Long: `Show a topic's partitions, replicas, offsets, sizes and settings.
 
-In a pipe: tab-separated topic, partition, leader, leader epoch, replicas, in-sync replicas,
-earliest offset, latest offset, bytes.`,
+Piped output is tab-separated: topic, partition, leader, leader epoch, replicas, in-sync replicas
+(ISR), earliest offset, latest offset, bytes.`,
 		Example: cmdline.Examples(
 			"odradek topics describe orders",
 			"odradek topics describe orders --json",
 		),
 	}
-	all := command.Flags().BoolP("all", "a", false, "all topics, the broker's own too")
+	all := command.Flags().BoolP("all", "a", false, "describe all topics, including internal topics")
 	asJSON := console.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, names []string) error {
 		if *all == (len(names) > 0) {
-			return clierr.Usagef("name the topics to describe, or say --all: %s", command.UseLine())
+			return clierr.Usagef("specify either topic names or --all: %s", command.UseLine())
 		}
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
 			_, details, err := selection.Topics(ctx, adm, names...)
@@ -50,7 +50,7 @@ earliest offset, latest offset, bytes.`,
 						fmt.Fprintln(k.Console.Out)
 					}
 					settings := overriddenSettings(ctx, adm, d.Topic)
-					fmt.Fprintf(k.Console.Out, "%s\n\n", describeHead(d, settings))
+					fmt.Fprintf(k.Console.Out, "%s\n\n", topicHeader(d, settings))
 				}
 				if err := k.Console.Print(rows, *asJSON); err != nil {
 					return err
@@ -62,8 +62,8 @@ earliest offset, latest offset, bytes.`,
 	return command
 }
 
-// describeHead is what a person reads above the partitions.
-func describeHead(d kadm.TopicDetail, settings []string) string {
+// topicHeader returns the text printed above the partition table on a terminal.
+func topicHeader(d kadm.TopicDetail, settings []string) string {
 	head := fmt.Sprintf("%s: %s, %s each, id %s", d.Topic,
 		units.Plural(int64(len(d.Partitions)), "partition"),
 		units.Plural(int64(d.Partitions.NumReplicas()), "replica"), kafka.TopicID(d.ID))
@@ -73,7 +73,7 @@ func describeHead(d kadm.TopicDetail, settings []string) string {
 	return head
 }
 
-// overriddenSettings are the settings of the topic itself, as NAME=VALUE.
+// overriddenSettings returns the topic-level overrides as NAME=VALUE.
 func overriddenSettings(ctx context.Context, adm *kadm.Client, topic string) []string {
 	described, err := adm.DescribeTopicConfigs(ctx, topic)
 	if err != nil {
@@ -90,8 +90,8 @@ func overriddenSettings(ctx context.Context, adm *kadm.Client, topic string) []s
 	return out
 }
 
-// describePartitions gathers the rows. Offsets and sizes that cannot be had now
-// are left out: a partition without a leader is when one wants to see the rest.
+// describePartitions builds the partition table. Unavailable offsets and sizes are omitted, so that
+// the command still works when a partition has no leader.
 func describePartitions(
 	ctx context.Context, adm *kadm.Client, d kadm.TopicDetail,
 ) *console.Table {
@@ -107,13 +107,13 @@ func describePartitions(
 		rows.Add(d.Topic, p.Partition, p.Leader, p.LeaderEpoch, p.Replicas, p.ISR,
 			console.NonNegative(admin.ListedOffset(earliest, d.Topic, p.Partition)),
 			console.NonNegative(admin.ListedOffset(latest, d.Topic, p.Partition)),
-			sizeAt(dirs, p))
+			leaderSize(dirs, p))
 	}
 	return rows
 }
 
-// sizeAt is the size of the leader's copy.
-func sizeAt(dirs kadm.DescribedAllLogDirs, p kadm.PartitionDetail) any {
+// leaderSize returns the size of the leader replica, or nil if it is unknown.
+func leaderSize(dirs kadm.DescribedAllLogDirs, p kadm.PartitionDetail) any {
 	for _, dir := range dirs[p.Leader] {
 		if found, ok := dir.Topics.Lookup(p.Topic, p.Partition); ok && !found.IsFuture {
 			return units.ByteSize(found.Size)

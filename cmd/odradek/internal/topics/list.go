@@ -14,23 +14,24 @@ import (
 	"odradek/core/kafka"
 )
 
-func topicsListCommand(k *connection.Connector) *cobra.Command {
+func listCommand(k *connection.Connector) *cobra.Command {
 	var all bool
 	command := &cobra.Command{
-		Use:   "list [PART-OF-A-NAME] [flags]",
+		Use:   "list [FILTER] [flags]",
 		Short: "List topics, with their partitions and replicas",
 		Long: `List topics, with their partitions and replicas.
 
-In a pipe: tab-separated name, partitions, replicas, id.`,
+Piped output is tab-separated: name, partitions, replicas, id.`,
 		Example: cmdline.Examples(
 			"odradek topics list",
-			"odradek topics list order      # those with order in their name",
+			"odradek topics list order      # names containing order",
 			"odradek topics list | cut -f1  # names only",
 		),
-		Args: cmdline.Args(0, 1, "part of a name"),
+		Args: cmdline.Args(0, 1, "a name filter"),
 	}
 	asJSON := console.JSONFlag(command)
-	command.Flags().BoolVarP(&all, "all", "a", false, "also internal topics, as __consumer_offsets")
+	command.Flags().BoolVarP(&all, "all", "a", false, "include internal topics, such as "+
+		"__consumer_offsets")
 	command.RunE = func(command *cobra.Command, args []string) error {
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
 			_, details, err := selection.Topics(ctx, adm)
@@ -40,7 +41,7 @@ In a pipe: tab-separated name, partitions, replicas, id.`,
 			part := strings.Join(args, "")
 			rows := &console.Table{
 				Columns: []string{"topic", "partitions", "replicas", "id"},
-				Empty:   "no topics; `odradek topics create NAME` makes one",
+				Empty:   "no topics; create one with `odradek topics create NAME`",
 			}
 			for _, d := range details {
 				if strings.Contains(d.Topic, part) && (all || !d.IsInternal) {

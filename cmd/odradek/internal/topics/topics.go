@@ -21,10 +21,10 @@ func Command(c *console.Console) *cobra.Command {
 	}
 	k := connection.Register(c, command)
 	return cmdline.Group(command,
-		topicsCreateCommand(k),
-		topicsListCommand(k),
-		topicsDescribeCommand(k),
-		topicsAlterCommand(k),
-		topicsDeleteCommand(k),
+		createCommand(k),
+		listCommand(k),
+		describeCommand(k),
+		alterCommand(k),
+		deleteCommand(k),
 	)
 }

@@ -19,9 +19,9 @@ import (
 func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "users",
-		Short: "Add, list and remove users who log in with a password",
-		Long: `Add, list and remove the users who log in by SCRAM at listeners with SASL. Their passwords
-never leave this command: the cluster keeps salted keys.`,
+		Short: "Add, list and remove SCRAM users",
+		Long: `Add, list and remove the users that authenticate with SASL/SCRAM. Passwords are hashed
+locally; the cluster stores only salted keys.`,
 		Example: cmdline.Examples(
 			"odradek users add admin --data ./odradek-data   # before the first start",
 			"cat password.txt | odradek users add alice --password-stdin",
@@ -30,16 +30,16 @@ never leave this command: the cluster keeps salted keys.`,
 		),
 	}
 	k := connection.Register(c, command)
-	return cmdline.Group(command, usersAddCommand(k), usersListCommand(k), usersRemoveCommand(k))
+	return cmdline.Group(command, addCommand(k), listCommand(k), removeCommand(k))
 }
 
-func usersListCommand(k *connection.Connector) *cobra.Command {
+func listCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "list [flags]",
 		Short: "List users and their mechanisms",
-		Long: `List the users of SCRAM, a line for each mechanism that they have.
+		Long: `List SCRAM users, one row per user and mechanism.
 
-In a pipe: tab-separated user, mechanism, iterations.`,
+Piped output is tab-separated: user, mechanism, iterations.`,
 		Example: cmdline.Examples("odradek users list", "odradek users list --json"),
 		Args:    cmdline.Args(0, 0, "nothing"),
 	}
@@ -51,7 +51,7 @@ In a pipe: tab-separated user, mechanism, iterations.`,
 				return clierr.Wrap("list users", err)
 			}
 			rows := &console.Table{Columns: []string{"user", "mechanism", "iterations"},
-				Empty: "no users; `odradek users add NAME` makes one"}
+				Empty: "no users; add one with `odradek users add NAME`"}
 			for _, user := range users.Sorted() {
 				for _, credential := range user.CredInfos {
 					rows.Add(user.User, credential.Mechanism.String(), credential.Iterations)
@@ -63,12 +63,12 @@ In a pipe: tab-separated user, mechanism, iterations.`,
 	return command
 }
 
-func usersRemoveCommand(k *connection.Connector) *cobra.Command {
+func removeCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "remove USER... [flags]",
 		Short: "Remove users, and close their connections",
-		Long: `Remove users. Their connections are closed once what they have asked is answered. Their
-ACLs, quotas and delegation tokens stay.`,
+		Long: `Remove users. Their connections are closed after in-flight requests complete. Their ACLs,
+quotas and delegation tokens are kept.`,
 		Example: cmdline.Examples("odradek users remove alice", "odradek users remove alice bob"),
 		Args:    cmdline.Args(1, -1, "the users to remove"),
 	}
@@ -89,27 +89,27 @@ ACLs, quotas and delegation tokens stay.`,
 func removeUser(ctx context.Context, adm *kadm.Client, user string) error {
 	found := false
 	for _, mechanism := range []kadm.ScramMechanism{kadm.ScramSha256, kadm.ScramSha512} {
-		answers, err := adm.AlterUserSCRAMs(ctx,
+		responses, err := adm.AlterUserSCRAMs(ctx,
 			[]kadm.DeleteSCRAM{{User: user, Mechanism: mechanism}}, nil)
-		if errors.Is(answers[user].Err, kerr.ResourceNotFound) {
+		if errors.Is(responses[user].Err, kerr.ResourceNotFound) {
 			continue
 		}
-		if err := alteredUser("remove user "+user, answers[user], err); err != nil {
+		if err := alterError("remove user "+user, responses[user], err); err != nil {
 			return err
 		}
 		found = true
 	}
 	if !found {
-		return &clierr.Error{Message: fmt.Sprintf("there is no user %q", user),
+		return &clierr.Error{Message: fmt.Sprintf("user %q does not exist", user),
 			Hint: "`odradek users list` shows the users"}
 	}
 	return nil
 }
 
-// alteredUser is what went wrong with a request about one user, or nil.
-func alteredUser(about string, answer kadm.AlteredUserSCRAM, err error) error {
-	if err == nil && answer.Err != nil {
-		return clierr.WrapResponse(about, answer.Err, answer.ErrMessage)
+// alterError returns the request-level or user-level error of a credential change, or nil.
+func alterError(operation string, response kadm.AlteredUserSCRAM, err error) error {
+	if err == nil && response.Err != nil {
+		return clierr.WrapResponse(operation, response.Err, response.ErrMessage)
 	}
-	return clierr.Wrap(about, err)
+	return clierr.Wrap(operation, err)
 }

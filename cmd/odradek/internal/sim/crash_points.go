@@ -9,8 +9,8 @@ import (
 	"odradek/sim/disk"
 )
 
-// jsonPlace is a place of a run's disks as --json prints it: how often it was reached, and the
-// crashes right before, amid and right after it.
+// jsonPlace is the --json form of a crash point: how often the disk operation ran, and the number
+// of crashes before, during and after it.
 type jsonPlace struct {
 	Reached uint64 `json:"reached"`
 	Before  uint64 `json:"before,omitempty"`
@@ -27,13 +27,13 @@ func jsonPlaces(reached []disk.Reached) map[string]jsonPlace {
 	return all
 }
 
-// placesShownMax is how many of the places that no crash has hit a summary names.
+// placesShownMax limits the missed crash points listed in a summary.
 const placesShownMax = 12
 
-// printPlaces tells where a campaign's brokers have crashed.
+// printPlaces prints the crash point coverage of a campaign.
 func printPlaces(c *console.Console, h campaign.PlacesHit) {
-	fmt.Fprintf(c.Err, "Crashes hit %d of %d places at which brokers write, sync, rename or remove, "+
-		"and %d of the %d moments before, amid and after\n",
+	fmt.Fprintf(c.Err, "Crashes hit %d of %d crash points (write, sync, rename, remove) and %d of "+
+		"their %d phases (before, during, after)\n",
 		h.Hit, h.Places, h.MomentsHit, h.Moments)
 	printSome(c, "Never hit", h.Never)
 	if len(h.Never) == 0 {

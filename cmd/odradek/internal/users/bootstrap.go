@@ -12,12 +12,13 @@ import (
 	"odradek/internal/logdir"
 )
 
-// AddFirstUser adds a user to those with whom a cluster begins in a log directory.
+// AddFirstUser adds a user to the bootstrap credentials in a log directory.
 func AddFirstUser(directory, user, password string) error {
 	if logdir.HasMetadata(directory) {
-		return &clierr.Error{Message: "a node has run on " + directory + ": its users are in its metadata",
-			Hint: "start it and leave --data out; if nobody can log in, start it with a PLAINTEXT " +
-				"listener on 127.0.0.1 for that"}
+		return &clierr.Error{Message: "log directory " + directory + " is already initialized; its " +
+			"users are stored in the metadata log",
+			Hint: "start the node and omit --data; if no user can authenticate, add a temporary PLAINTEXT " +
+				"listener on 127.0.0.1"}
 	}
 	users, err := logdir.InitialUsers(directory)
 	if err != nil {
@@ -31,7 +32,7 @@ func AddFirstUser(directory, user, password string) error {
 	if err := os.MkdirAll(directory, 0o750); err != nil {
 		return clierr.File(err)
 	}
-	file, err := os.CreateTemp(directory, broker.FirstUsersFile+".*") // only its owner reads it
+	file, err := os.CreateTemp(directory, broker.FirstUsersFile+".*") // mode 0600
 	if err != nil {
 		return clierr.File(err)
 	}

@@ -2,7 +2,7 @@ package security
 
 import "odradek/core/metadata/config"
 
-// What `security try` writes and prints; trial.fill replaces the names in braces.
+// Templates for the files and output of `security try`, expanded by trial.fill.
 const (
 	trialServer = `listeners=SASL_SSL://{bind-login},SSL://{bind-mutual}
 advertised.listeners=SASL_SSL://{login},SSL://{mutual}
@@ -13,7 +13,7 @@ sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512
 # On the SSL listener, the common name of a client's certificate is its user.
 listener.name.ssl.ssl.client.auth=required
 ssl.principal.mapping.rules=RULE:^CN=([^,]*)$/$1/,DEFAULT
-# Other users may do what ACLs allow them.
+# All other users need ACLs.
 authorizer.class.name=` + config.StandardAuthorizer + `
 super.users=User:{user}
 `
@@ -39,7 +39,7 @@ sasl.mechanism=SCRAM-SHA-256
 sasl.username={user}
 sasl.password={password}
 `
-	trialInstructions = `Made a certificate authority, certificates and the super user {user} in {dir}.
+	trialInstructions = `Created a CA, certificates and the super user {user} in {dir}.
 
 Start the broker:
   odradek serve --config {sh}/server.properties

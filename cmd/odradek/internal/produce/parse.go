@@ -11,16 +11,16 @@ import (
 	"odradek/cmd/odradek/internal/settings"
 )
 
-// cutter makes a record of a line.
-type cutter struct {
+// lineParser converts input lines to records.
+type lineParser struct {
 	delimiter string
 	separator []byte // empty: the line is the value
-	null      []byte // nil: nothing is null
+	null      []byte // the null marker, or nil
 	headers   []kgo.RecordHeader
 }
 
-func (o *produce) cutter() (*cutter, error) {
-	c := &cutter{}
+func (o *produce) newParser() (*lineParser, error) {
+	c := &lineParser{}
 	separator, err := cmdline.Unescape(o.separator)
 	if err != nil {
 		return nil, clierr.Usagef("--key-separator: %v", err)
@@ -28,14 +28,15 @@ func (o *produce) cutter() (*cutter, error) {
 	c.separator = []byte(separator)
 	c.delimiter, err = cmdline.Unescape(o.delimiter)
 	if err != nil || c.delimiter == "" {
-		return nil, clierr.Usagef("--delimiter: write what ends a record, as \\n or \\0")
+		return nil, clierr.Usagef("--delimiter must be non-empty text with valid escapes, such as \\n " +
+			"or \\0")
 	}
 	if o.null != "" {
 		c.null = []byte(o.null)
 	}
 	headers, err := settings.ParsePairs(o.headers)
 	if err != nil {
-		return nil, clierr.Usagef("--header: write NAME=VALUE")
+		return nil, clierr.Usagef("--header must have the form NAME=VALUE")
 	}
 	for _, h := range headers {
 		c.headers = append(c.headers, kgo.RecordHeader{Key: h[0], Value: []byte(h[1])})
@@ -43,14 +44,14 @@ func (o *produce) cutter() (*cutter, error) {
 	return c, nil
 }
 
-// cut fills record in from a line. The record's slices are the line's.
-func (c *cutter) cut(line []byte, record *kgo.Record) error {
+// parse fills in record from a line. The key and value alias line.
+func (c *lineParser) parse(line []byte, record *kgo.Record) error {
 	record.Headers = c.headers
 	record.Value = line
 	if len(c.separator) > 0 {
 		key, value, ok := bytes.Cut(line, c.separator)
 		if !ok {
-			return fmt.Errorf("there is no %q to end the key in %s", c.separator, excerpt(line))
+			return fmt.Errorf("key separator %q not found in %s", c.separator, excerpt(line))
 		}
 		record.Key, record.Value = c.maybeNull(key), value
 	}
@@ -58,7 +59,7 @@ func (c *cutter) cut(line []byte, record *kgo.Record) error {
 	return nil
 }
 
-func (c *cutter) maybeNull(field []byte) []byte {
+func (c *lineParser) maybeNull(field []byte) []byte {
 	if c.null != nil && bytes.Equal(field, c.null) {
 		return nil
 	}
@@ -68,7 +69,7 @@ func (c *cutter) maybeNull(field []byte) []byte {
 	return field
 }
 
-// excerpt is the beginning of a line, for messages.
+// excerpt quotes the start of a line for an error message.
 func excerpt(line []byte) string {
 	const most = 60
 	if len(line) > most {
