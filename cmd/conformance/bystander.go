@@ -65,18 +65,18 @@ func (b *bystander) check(ctx context.Context) error {
 	value := strconv.AppendInt(nil, b.count, 10)
 	record := &kgo.Record{Topic: b.topic, Value: value}
 	if err := b.client.ProduceSync(ctx, record).FirstErr(); err != nil {
-		return fmt.Errorf("a good client writes: %w", err)
+		return fmt.Errorf("well-behaved client: produce: %w", err)
 	}
 	b.count++
 	fetches := b.client.PollFetches(ctx)
 	if err := fetches.Err(); err != nil {
-		return fmt.Errorf("a good client reads: %w", err)
+		return fmt.Errorf("well-behaved client: consume: %w", err)
 	}
 	if records := fetches.Records(); len(records) != 1 || !bytes.Equal(records[0].Value, value) {
-		return fmt.Errorf("a good client reads %d records, not the one it wrote", len(records))
+		return fmt.Errorf("well-behaved client: got %d records, want the one it wrote", len(records))
 	}
 	if _, err := kadm.NewClient(b.client).ListTopics(ctx, b.topic); err != nil {
-		return fmt.Errorf("a good client asks: %w", err)
+		return fmt.Errorf("well-behaved client: request: %w", err)
 	}
 	now, err := b.broker.memory()
 	b.worst = max(b.worst, now)
@@ -94,7 +94,7 @@ func (b *broker) memory() (int64, error) {
 	}
 	text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(b.process.Process.Pid), "statm"))
 	if err != nil {
-		return 0, fmt.Errorf("the broker is gone: %w; it said: %s", err, b.said())
+		return 0, fmt.Errorf("the broker exited: %w; output: %s", err, b.said())
 	}
 	fields := bytes.Fields(text) // size resident shared ...
 	if len(fields) < 2 {

@@ -174,4 +174,4 @@ func (s *suite) steps(ctx context.Context, lines ...[2]string) error {
 	return nil
 }
 
-var errNotOurs = fmt.Errorf("%w: the broker is not ours to stop", errSkip)
+var errNotOurs = fmt.Errorf("%w: cannot stop an external broker", errSkip)

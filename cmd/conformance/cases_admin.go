@@ -95,7 +95,7 @@ func (s *suite) connectionLimits(ctx context.Context) error {
 				connectionsLet, connectionsTried, refused)
 		}
 		if refused, err = s.countRefused(ctx); err != nil || refused > 0 {
-			return fmt.Errorf("%s was taken back, and %d were refused: %w", name, refused, err)
+			return fmt.Errorf("%s was unset, but %d connections were refused: %w", name, refused, err)
 		}
 	}
 	return nil

@@ -127,7 +127,7 @@ func (s *suite) killBeyond(
 	return end, s.broker.start(ctx)
 }
 
-var errLoadEnded = errors.New("the load ended before")
+var errLoadEnded = errors.New("the producer finished early")
 
 // passes waits until the topic's partition 0 has grown beyond an offset.
 func (s *suite) passes(

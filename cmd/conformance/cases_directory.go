@@ -28,7 +28,7 @@ type refusal struct {
 	says     string
 }
 
-var errNotReadable = fmt.Errorf("%w: root reads everything", errSkip)
+var errNotReadable = fmt.Errorf("%w: file permissions do not apply to root", errSkip)
 
 func refusals() []refusal {
 	return []refusal{
@@ -97,7 +97,7 @@ func (s *suite) leftForKafka(ctx context.Context) error {
 	}
 	data := filepath.Join(dir, "data")
 	if _, err := os.Stat(filepath.Join(data, ".kafka_cleanshutdown")); err != nil {
-		return fmt.Errorf("a stopped broker leaves no mark for Kafka: %w", err)
+		return fmt.Errorf("Kafka's clean shutdown marker is missing: %w", err)
 	}
 	if err := onlyPartitions(data); err != nil {
 		return err
@@ -119,7 +119,7 @@ func onlyPartitions(data string) error {
 	partition := regexp.MustCompile(`^.+-\d+$`)
 	for _, e := range entries {
 		if e.IsDir() && !partition.MatchString(e.Name()) {
-			return fmt.Errorf("the directory %s is left, which Kafka cannot place", e.Name())
+			return fmt.Errorf("leftover directory %s would be rejected by Kafka", e.Name())
 		}
 	}
 	return nil
@@ -153,11 +153,11 @@ func (s *suite) refused(ctx context.Context, data string, settings []string, say
 	var exit *exec.ExitError
 	switch {
 	case err == nil || !errors.As(err, &exit) || exit.ExitCode() != 1:
-		return fmt.Errorf("it ended with %v, not exit status 1; it said: %s", err, excerpt(said))
+		return fmt.Errorf("the broker exited with %v, want status 1; output: %s", err, excerpt(said))
 	case !strings.Contains(said, says):
-		return fmt.Errorf("want %q in what it said: %s", says, excerpt(said))
+		return fmt.Errorf("want %q in the output: %s", says, excerpt(said))
 	case strings.Count(said, "\n") > 2:
-		return fmt.Errorf("a refusal of many lines: %s", excerpt(said))
+		return fmt.Errorf("the error message has too many lines: %s", excerpt(said))
 	}
 	return nil
 }

@@ -167,7 +167,7 @@ func (r *groupRun) is(ctx context.Context, kind string) error {
 	}
 	view, err := r.describe(ctx)
 	if err == nil && view.kind != kind {
-		err = fmt.Errorf("the group is of the kind %s, want %s", view.kind, kind)
+		err = fmt.Errorf("group type is %s, want %s", view.kind, kind)
 	}
 	return err
 }

@@ -113,13 +113,13 @@ func (r *groupRun) goesOn(ctx context.Context) error {
 			total += int64(offset)
 		}
 		if total <= r.committed {
-			return fmt.Errorf("%d offsets are committed, as before", total)
+			return fmt.Errorf("committed offsets are stuck at %d", total)
 		}
 		r.committed = total
 		return nil
 	})
 	if err != nil {
-		err = fmt.Errorf("%s does not go on: %w%s", r.group, err, r.notes())
+		err = fmt.Errorf("%s makes no progress: %w%s", r.group, err, r.notes())
 	}
 	return err
 }

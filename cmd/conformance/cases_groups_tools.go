@@ -27,7 +27,7 @@ func (s *suite) groupToolCases() []testCase {
 	} {
 		all = append(all, testCase{"groups/tools/" + c.name, func(ctx context.Context) error {
 			if s.java == nil {
-				return fmt.Errorf("%w: no tools of Kafka's", errSkip)
+				return fmt.Errorf("%w: Kafka's tools are unavailable", errSkip)
 			}
 			return c.run(ctx)
 		}})
@@ -113,7 +113,7 @@ func (s *suite) toolsDescribe(ctx context.Context) error {
 	err = waitFor(ctx, settleTime, func() error {
 		for _, m := range members {
 			if n := m.consumed(); n != 110 {
-				return fmt.Errorf("%s has consumed %d records, want 110; it said: %s", m.name, n, m.said())
+				return fmt.Errorf("%s consumed %d records, want 110; output: %s", m.name, n, m.said())
 			}
 		}
 		return nil

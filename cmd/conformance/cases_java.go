@@ -27,7 +27,7 @@ func (s *suite) javaCases() []testCase {
 	add := func(name string, run func(ctx context.Context) error) {
 		all = append(all, testCase{"java/" + name, func(ctx context.Context) error {
 			if s.java == nil {
-				return fmt.Errorf("%w: no tools of Kafka's", errSkip)
+				return fmt.Errorf("%w: Kafka's tools are unavailable", errSkip)
 			}
 			return run(ctx)
 		}})

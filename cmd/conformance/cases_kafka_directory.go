@@ -81,7 +81,7 @@ func (s *suite) kafkaDirectoryCases() []testCase {
 	for _, state := range kafkaStates() {
 		all = append(all, testCase{"kafka-directory/" + state.name, func(ctx context.Context) error {
 			if s.java == nil {
-				return fmt.Errorf("%w: no class path of Kafka's", errSkip)
+				return fmt.Errorf("%w: no Kafka class path", errSkip)
 			}
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), kafkaDirectoryTime)
 			defer cancel()
@@ -133,10 +133,10 @@ func (s *suite) takeOver(ctx context.Context, state kafkaState) error {
 	}
 	for round := range 2 {
 		if want, err = s.goOnFromKafka(ctx, state, dir, want); err != nil {
-			return fmt.Errorf("from Kafka, time %d: %w", round+1, err)
+			return fmt.Errorf("migrate from Kafka, round %d: %w", round+1, err)
 		}
 		if want, err = s.goOnInKafka(ctx, k, state, want, kept); err != nil {
-			return fmt.Errorf("back to Kafka, time %d: %w", round+1, err)
+			return fmt.Errorf("migrate back to Kafka, round %d: %w", round+1, err)
 		}
 	}
 	return nil
@@ -172,7 +172,7 @@ func (s *suite) goOnFromKafka(ctx context.Context, state kafkaState, dir string,
 	}
 	after, err := s.goOn(ctx, b.address, state.protocol(), want)
 	if err != nil {
-		return nil, fmt.Errorf("%w; the broker said: %s", err, b.said())
+		return nil, fmt.Errorf("%w; broker output: %s", err, b.said())
 	}
 	if err := b.stop(); err != nil {
 		return nil, err
@@ -193,7 +193,7 @@ func (s *suite) goOnInKafka(ctx context.Context, k *broker, state kafkaState, wa
 		if err := waitFor(ctx, k.ready, func() error {
 			got, err := state.kept(ctx, k.address)
 			if err == nil && got != kept {
-				err = fmt.Errorf("back in Kafka there is %q, and was %q", got, kept)
+				err = fmt.Errorf("after migrating back to Kafka: got %q, want %q", got, kept)
 			}
 			return err
 		}); err != nil {
@@ -256,7 +256,7 @@ func leaveStray(ctx context.Context, s *suite, k *broker) error {
 	}
 	strays, err := filepath.Glob(filepath.Join(k.dir, "data", "ghost-0.*-stray"))
 	if err == nil && len(strays) != 1 {
-		err = fmt.Errorf("back in Kafka %v were set aside, not the unknown log", strays)
+		err = fmt.Errorf("Kafka marked %v as stray, want the unknown log", strays)
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 func (s *suite) ownDirectoryCase() testCase {
 	return testCase{"kafka-directory/made-here", func(ctx context.Context) error {
 		if s.java == nil {
-			return fmt.Errorf("%w: no class path of Kafka's", errSkip)
+			return fmt.Errorf("%w: no Kafka class path", errSkip)
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), kafkaDirectoryTime)
 		defer cancel()
@@ -23,7 +23,7 @@ func (s *suite) ownDirectoryCase() testCase {
 		defer os.RemoveAll(dir)
 		want, err := s.makeDirectory(ctx, dir)
 		if err != nil {
-			return fmt.Errorf("make the directory: %w", err)
+			return fmt.Errorf("create the directory: %w", err)
 		}
 		k, err := s.java.newKafka(ctx, dir, kafkaSetup{format: []string{"--ignore-formatted"}})
 		if err != nil {
@@ -32,10 +32,10 @@ func (s *suite) ownDirectoryCase() testCase {
 		defer k.log.Close()
 		defer k.kill() // if it still runs, the case has failed
 		if want, err = s.goOnInKafka(ctx, k, kafkaState{}, want, ""); err != nil {
-			return fmt.Errorf("over to Kafka: %w", err)
+			return fmt.Errorf("migrate to Kafka: %w", err)
 		}
 		if _, err := s.goOnFromKafka(ctx, kafkaState{}, dir, want); err != nil {
-			return fmt.Errorf("back from Kafka: %w", err)
+			return fmt.Errorf("migrate back from Kafka: %w", err)
 		}
 		return nil
 	}}

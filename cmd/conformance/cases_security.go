@@ -90,7 +90,7 @@ func (s *suite) securedClient(ctx context.Context, name string) (securedClient, 
 	case name != "kcat":
 		return s.loginProgram(ctx, name)
 	case !onPath("kcat"):
-		return nil, fmt.Errorf("%w: kcat is not here", errSkip)
+		return nil, fmt.Errorf("%w: kcat is unavailable", errSkip)
 	}
 	return s.withSettingsFile(securedKcat), nil
 }

@@ -329,8 +329,8 @@ func (u *underLoad) judgeWriters(ctx context.Context) error {
 			}
 		}
 	}
-	fmt.Fprintf(u.suite.out, "      %d writers, %d clients: %d records acknowledged and there, "+
-		"%d begun after a revocation and not there\n", len(u.writers), clients, acknowledged, late)
+	fmt.Fprintf(u.suite.out, "      %d writers, %d clients: %d acknowledged records present, %d "+
+		"sent after a revocation absent\n", len(u.writers), clients, acknowledged, late)
 	return nil
 }
 

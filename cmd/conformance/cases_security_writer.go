@@ -143,10 +143,10 @@ func (w *loadWriter) judge(values []string) error {
 	}
 	for number, r := range w.records {
 		if r.acknowledged && !stored[number] {
-			return fmt.Errorf("record %d was acknowledged, and is not there", number)
+			return fmt.Errorf("acknowledged record %d is missing", number)
 		}
 		if r.late && stored[number] {
-			return fmt.Errorf("record %d was begun after the revocation, and is there", number)
+			return fmt.Errorf("record %d was sent after the revocation but was stored", number)
 		}
 	}
 	return w.fault.get()

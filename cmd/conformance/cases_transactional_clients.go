@@ -26,7 +26,7 @@ func (s *suite) transactionalClientCases() (all []testCase) {
 			}
 			at := slices.IndexFunc(programs, func(p *memberProgram) bool { return p.name == name })
 			if at < 0 {
-				return fmt.Errorf("%w: %s is not here", errSkip, name)
+				return fmt.Errorf("%w: %s is unavailable", errSkip, name)
 			}
 			topic, err := s.topic(ctx, 1)
 			if err != nil {

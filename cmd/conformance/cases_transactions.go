@@ -29,7 +29,7 @@ func (s *suite) transactionCases() []testCase {
 	add := func(name string, run func(ctx context.Context, w *takenOver) error) {
 		all = append(all, testCase{"transactions/" + name, func(ctx context.Context) error {
 			if s.java == nil {
-				return fmt.Errorf("%w: Kafka is not here", errSkip)
+				return fmt.Errorf("%w: Kafka is unavailable", errSkip)
 			}
 			if s.transactions == nil {
 				var err error
@@ -70,11 +70,11 @@ func (s *suite) writeTransactions(ctx context.Context) (*takenOver, error) {
 		return nil, fmt.Errorf("write transactions to Kafka: %w", err)
 	}
 	if w.want, err = transactionAnswers(ctx, w.kafka.address); err != nil {
-		return nil, fmt.Errorf("ask Kafka: %w", err)
+		return nil, fmt.Errorf("query Kafka: %w", err)
 	}
 	aborts := func(answer string) bool { return strings.Contains(answer, "aborted [{") }
 	if !slices.ContainsFunc(w.want, aborts) {
-		return nil, errors.New("no transaction was aborted: a comparison would say nothing")
+		return nil, errors.New("inconclusive: no transaction was aborted")
 	}
 	return w, w.kafka.end()
 }
@@ -95,7 +95,7 @@ func (s *suite) servesTransactions(ctx context.Context, w *takenOver,
 		return err
 	}
 	if err := sameAnswers(ctx, ours.address, w.want); err != nil {
-		return fmt.Errorf("started again: %w", err)
+		return fmt.Errorf("after restart: %w", err)
 	}
 	return ours.stop()
 }
@@ -124,12 +124,12 @@ func sameAnswers(ctx context.Context, broker string, want []string) error {
 	}
 	for i := range min(len(got), len(want)) {
 		if got[i] != want[i] {
-			return fmt.Errorf("answer %d of %d:\n got %s\nwant %s", i, len(want), got[i], want[i])
+			return fmt.Errorf("response %d of %d:\n got %s\nwant %s", i, len(want), got[i], want[i])
 		}
 	}
 	if len(got) != len(want) {
 		longer := slices.Concat(got[min(len(got), len(want)):], want[min(len(got), len(want)):])
-		return fmt.Errorf("%d answers, want %d; the next one is %s", len(got), len(want), longer[0])
+		return fmt.Errorf("%d responses, want %d; the next one is %s", len(got), len(want), longer[0])
 	}
 	return nil
 }

@@ -110,7 +110,7 @@ func (r *exactlyOnceRun) run(ctx context.Context, w wishes) error {
 	if err := r.startApplications(ctx); err != nil {
 		return err
 	}
-	r.say("both applications commit; kills for %v", w.time)
+	r.say("both applications have committed; killing processes for %v", w.time)
 	for end := time.Now().Add(w.time); time.Now().Before(end); {
 		next := time.Now().Add(killPauseMin + rand.N(killPauseMax-killPauseMin))
 		if err := r.killOne(ctx); err != nil {
@@ -120,14 +120,14 @@ func (r *exactlyOnceRun) run(ctx context.Context, w wishes) error {
 			return err
 		}
 	}
-	r.say("the kills have ended")
+	r.say("stopped killing processes")
 	r.sayProgress()
 	ends, err := r.catchUp(ctx)
 	if err != nil {
 		return err
 	}
-	r.say("caught up; kill -9: %d of a node, %d of %s, %d of %s; gave up by itself: %s %d times, "+
-		"%s %d times", r.nodeKills, r.connect.kills, connectName, r.streams.kills, streamsName,
+	r.say("caught up; kill -9: nodes %d, %d of %s, %d of %s; unprompted exits: %s %d, %s %d",
+		r.nodeKills, r.connect.kills, connectName, r.streams.kills, streamsName,
 		connectName, r.connect.failures, streamsName, r.streams.failures)
 	if err := r.verify(ctx, ends); err != nil {
 		return err
@@ -139,8 +139,8 @@ func (r *exactlyOnceRun) run(ctx context.Context, w wishes) error {
 // only when it has committed since its start, so its second kill shows progress between kills.
 func enoughKills(node, connect, streams int) error {
 	if min(node, connect, streams) < 2 {
-		return errors.New("not everything was killed twice, so the run shows no progress between " +
-			"kills: give it more -time")
+		return errors.New("some processes were not killed twice, so the run shows no progress between " +
+			"kills; increase -time")
 	}
 	return nil
 }
@@ -279,10 +279,10 @@ func (r *exactlyOnceRun) supervise(ctx context.Context) error {
 			continue
 		}
 		if !ever {
-			return fmt.Errorf("%s has ended before its first commit: see %s", a.name, a.logFile())
+			return fmt.Errorf("%s exited before its first commit: see %s", a.name, a.logFile())
 		}
 		a.failures++
-		r.say("%s has ended by itself, and is started again", a.name)
+		r.say("%s exited unexpectedly; restarting it", a.name)
 		if err := a.start(); err != nil {
 			return err
 		}
@@ -295,7 +295,7 @@ func (r *exactlyOnceRun) supervise(ctx context.Context) error {
 	// A worker that starts does not answer. One that never does is found by stallTime.
 	if reason, err := r.worker.restartFailed(ctx); err == nil && reason != "" {
 		r.connect.failures++
-		r.say("%s: %s; it is started again", connectName, reason)
+		r.say("%s: %s; restarting it", connectName, reason)
 	}
 	return nil
 }

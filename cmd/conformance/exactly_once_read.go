@@ -143,7 +143,7 @@ func (r *exactlyOnceRun) verify(ctx context.Context, ends kadm.ListedOffsets) er
 func noteOutcome(o *outcomes, record *kgo.Record) error {
 	by := partitionWriter{record.Partition, record.ProducerID}
 	if !record.Attrs.IsTransactional() {
-		return fmt.Errorf("%s-%d at %d: the record is in no transaction", record.Topic,
+		return fmt.Errorf("%s-%d at %d: the record is not transactional", record.Topic,
 			record.Partition, record.Offset)
 	}
 	if !record.Attrs.IsControl() {

@@ -181,11 +181,11 @@ func (r *groupRun) settled(ctx context.Context) error {
 		select {
 		case err := <-r.loaded:
 			r.loaded <- err // for who asks next
-			return fmt.Errorf("the load has ended by itself: %w", err)
+			return fmt.Errorf("the producer exited unexpectedly: %w", err)
 		default:
 		}
 		if got, want := len(r.live()), len(live); got < want {
-			return fmt.Errorf("%d members have ended by themselves", want-got)
+			return fmt.Errorf("%d members exited unexpectedly", want-got)
 		}
 		view, err := r.describe(ctx)
 		switch {
@@ -197,13 +197,13 @@ func (r *groupRun) settled(ctx context.Context) error {
 		}
 		for _, m := range live {
 			if m.consumed() == before[m] {
-				return fmt.Errorf("%s has consumed nothing since; it said: %s", m.name, m.said())
+				return fmt.Errorf("%s has stopped consuming; output: %s", m.name, m.said())
 			}
 		}
 		return nil
 	})
 	if err != nil {
-		err = fmt.Errorf("the group does not settle: %w%s", err, r.notes())
+		err = fmt.Errorf("the group did not stabilize: %w%s", err, r.notes())
 	}
 	return err
 }
@@ -213,7 +213,7 @@ func (r *groupRun) notes() string {
 	text := ""
 	for _, m := range r.members {
 		if said := m.said(); said != "" {
-			text += fmt.Sprintf("\n      %s said: %s", m.name, said)
+			text += fmt.Sprintf("\n      output of %s: %s", m.name, said)
 		}
 	}
 	return text
@@ -319,8 +319,8 @@ func (r *groupRun) tell(h *history.History) {
 			}
 		}
 	}
-	fmt.Fprintf(r.suite.out, "      %d records, %d consumed by %d members, %d commits told, "+
-		"%d answers observed\n", records, consumed, len(h.Members), commits, len(h.Observations))
+	fmt.Fprintf(r.suite.out, "      %d records, %d consumed by %d members, %d commits reported, %d "+
+		"responses observed\n", records, consumed, len(h.Members), commits, len(h.Observations))
 }
 
 // readLog reads the topic from its begin to its end.
@@ -375,7 +375,7 @@ func (r *groupRun) close() {
 	r.client.Close()
 	if r.suite.keep != "" {
 		if err := r.write(r.suite.keep); err != nil {
-			fmt.Fprintf(r.suite.out, "      what was said is not kept: %v\n", err)
+			fmt.Fprintf(r.suite.out, "      save member output: %v\n", err)
 		}
 	}
 }
@@ -390,7 +390,7 @@ func (r *groupRun) write(dir string) error {
 		for _, e := range m.history().Events {
 			fmt.Fprintln(&text, e)
 		}
-		fmt.Fprintf(&text, "# and said: %s\n", m.said())
+		fmt.Fprintf(&text, "# output: %s\n", m.said())
 		file := filepath.Join(dir, r.group+"-"+m.name+".txt")
 		if err := os.WriteFile(file, []byte(text.String()), 0o644); err != nil {
 			return err

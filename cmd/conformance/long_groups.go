@@ -73,7 +73,7 @@ func (s *suite) largeGroup(
 	ctx context.Context, topic **largeTopic, protocol string, life rawProtocol,
 ) (err error) {
 	if want := uint64(manyMembers + 100); filesMax() < want {
-		return fmt.Errorf("%w: %d connections are wanted, and %d files may be open", errSkip,
+		return fmt.Errorf("%w: %d connections are needed, but the open file limit is %d", errSkip,
 			want, filesMax())
 	}
 	if *topic == nil {
@@ -181,7 +181,7 @@ func (s *suite) isStable(ctx context.Context, g *rawGroup, protocol string) erro
 		view, err := r.describe(ctx)
 		want := groupView{protocol, "Stable", manyMembers, g.partitions}
 		if err == nil && view != want {
-			err = fmt.Errorf("the coordinator says %v, want %v", view, want)
+			err = fmt.Errorf("the coordinator reports %v, want %v", view, want)
 		}
 		return err
 	})
@@ -230,7 +230,7 @@ func (s *suite) manyOffsets(ctx context.Context) error {
 	if err := s.broker.start(ctx); err != nil {
 		return err
 	}
-	fmt.Fprintf(s.out, "      after kill -9, the broker answers after %v\n", since(begin))
+	fmt.Fprintf(s.out, "      after kill -9, the broker responded in %v\n", since(begin))
 	for from := 0; from < manyGroups; from += manyAsked {
 		var wrong error
 		err := waitFor(ctx, manySettle, func() error {
@@ -277,7 +277,7 @@ func commitMany(ctx context.Context, admin *kadm.Client, topic string) error {
 }
 
 // errWrongOffset is not to be asked for again.
-var errWrongOffset = errors.New("a committed offset is lost or another")
+var errWrongOffset = errors.New("a committed offset was lost or changed")
 
 // askMany asks for the offsets of some groups, from one on.
 func askMany(ctx context.Context, admin *kadm.Client, topic string, from int) error {

@@ -39,40 +39,40 @@ func readWishes(arguments []string, errs io.Writer) (wishes, error) {
 	w := wishes{bytes: 1 << 30}
 	flags := flag.NewFlagSet("conformance", flag.ContinueOnError)
 	flags.SetOutput(errs)
-	flags.StringVar(&w.bootstrap, "bootstrap", "", "`HOST:PORT` of a broker that runs; "+
-		"without it, one of this tree is started")
-	serve := flags.String("serve", "", "start another broker than that of this tree with this "+
-		"`COMMAND`,\nwhich has {address} or {port}, and {dir} for its data, in it")
+	flags.StringVar(&w.bootstrap, "bootstrap", "", "`HOST:PORT` of a running broker (default: build "+
+		"and start one)")
+	serve := flags.String("serve", "", "start the broker with this `COMMAND`, in which {address} or "+
+		"{port}\nand {dir} (the log directory) are substituted")
 	only := flags.String("run", "", "run the cases whose names match this `REGEXP`")
-	flags.StringVar(&w.classPath, "kafka-classpath", "", "`CLASSPATH` of Kafka's own Java tools, "+
-		"as libs/* of its download\n(default $"+
+	flags.StringVar(&w.classPath, "kafka-classpath", "", "`CLASSPATH` of Kafka's Java tools, such "+
+		"as its libs/*\n(default $"+
 		classPathVariable+"; without it, their cases are skipped)")
 	flags.StringVar(&w.keep, "keep", "",
-		"keep what the members of groups said, and the data and logs of -long "+exactlyOnceName+
+		"keep the output of group members, and the data and logs of -long "+exactlyOnceName+
 			",\nin this `DIR`")
 	flags.StringVar(&w.long, "long", "", "run this long `CHECK` instead of the cases:\n"+
-		realInputName+", a file of real lines from each client to all others, with every codec;\n"+
-		groupsManyName+", how long a group of 1,000 members and 10,000 groups take;\n"+
-		groupsKillName+", many kills under groups of consumers;\n"+
-		exactlyOnceName+", Kafka Connect and Kafka Streams on three nodes, all of them killed")
-	flags.DurationVar(&w.time, "time", 30*time.Minute, "of -long "+exactlyOnceName+
-		": for how `LONG` processes are killed")
-	flags.StringVar(&w.atLeastOnce, "at-least-once", "", "of -long "+exactlyOnceName+
+		realInputName+": transfer a text file between all clients with every codec;\n"+
+		groupsManyName+": time a group of 1,000 members, and 10,000 groups;\n"+
+		groupsKillName+": kill the broker repeatedly while groups consume;\n"+
+		exactlyOnceName+": kill Kafka Connect, Kafka Streams and three nodes repeatedly")
+	flags.DurationVar(&w.time, "time", 30*time.Minute, "with -long "+exactlyOnceName+
+		": `DURATION` of the kill phase")
+	flags.StringVar(&w.atLeastOnce, "at-least-once", "", "with -long "+exactlyOnceName+
 		": run this `APPLICATION`, "+connectName+" or "+streamsName+
 		",\nwithout transactions, to see the check fail")
-	flags.IntVar(&w.kills, "kills", 200, "of -long "+groupsKillName+": how `MANY`")
-	flags.Var(&w.bytes, "bytes", "of -long "+realInputName+": the file's `SIZE`, as 64MiB")
-	flags.BoolVar(&w.json, "json", false, "of -long "+realInputName+
-		": results as lines of JSON; progress goes to standard error")
-	flags.IntVar(&w.partitions, "partitions", 10_000, "of -long "+groupsManyName+
-		": how `MANY` a large group divides")
+	flags.IntVar(&w.kills, "kills", 200, "with -long "+groupsKillName+": `NUMBER` of kills")
+	flags.Var(&w.bytes, "bytes", "with -long "+realInputName+": file `SIZE`, such as 64MiB")
+	flags.BoolVar(&w.json, "json", false, "with -long "+realInputName+
+		": print results as JSON lines, and progress on stderr")
+	flags.IntVar(&w.partitions, "partitions", 10_000, "with -long "+groupsManyName+
+		": `NUMBER` of partitions for the large group")
 	if err := flags.Parse(arguments); err != nil {
 		return w, err // it was printed
 	}
 	w.serve = strings.Fields(*serve)
 	err := w.check()
 	if flags.NArg() > 0 {
-		err = fmt.Errorf("conformance takes no arguments: drop %q", flags.Arg(0))
+		err = fmt.Errorf("conformance takes no arguments, got %q", flags.Arg(0))
 	}
 	if err == nil {
 		if w.only, err = regexp.Compile(*only); err != nil {
@@ -90,21 +90,21 @@ func (w wishes) check() error {
 	long := []string{realInputName, groupsManyName, groupsKillName, exactlyOnceName}
 	switch {
 	case len(w.serve) > 0 && w.bootstrap != "":
-		return errors.New("-serve and -bootstrap: give one of them")
+		return errors.New("-serve and -bootstrap are mutually exclusive")
 	case w.long != "" && !slices.Contains(long, w.long):
-		return fmt.Errorf("-long: there is no %q; there are %s", w.long, strings.Join(long, ", "))
+		return fmt.Errorf("-long: unknown check %q; valid checks: %s", w.long, strings.Join(long, ", "))
 	case w.partitions < 2 || w.kills < 1:
-		return errors.New("-partitions and -kills: at least 2 and 1")
+		return errors.New("-partitions must be at least 2, and -kills at least 1")
 	case w.long != realInputName && w.json:
-		return fmt.Errorf("-json goes with -long %s only", realInputName)
+		return fmt.Errorf("-json requires -long %s", realInputName)
 	case w.long == exactlyOnceName && (len(w.serve) > 0 || w.bootstrap != ""):
-		return fmt.Errorf("-long %s starts nodes of this tree: drop -serve and -bootstrap", w.long)
+		return fmt.Errorf("-long %s starts its own nodes: omit -serve and -bootstrap", w.long)
 	case w.time <= 0:
-		return errors.New("-time: more than 0, as 30m")
+		return errors.New("-time must be positive, such as 30m")
 	case w.long != exactlyOnceName && w.atLeastOnce != "":
-		return fmt.Errorf("-at-least-once goes with -long %s only", exactlyOnceName)
+		return fmt.Errorf("-at-least-once requires -long %s", exactlyOnceName)
 	case !slices.Contains([]string{"", connectName, streamsName}, w.atLeastOnce):
-		return fmt.Errorf("-at-least-once: %s or %s", connectName, streamsName)
+		return fmt.Errorf("-at-least-once must be %s or %s", connectName, streamsName)
 	}
 	return nil
 }
@@ -195,7 +195,7 @@ func (s *suite) runCases(ctx context.Context, cases []testCase) error {
 		return fmt.Errorf("%d cases failed", s.failed)
 	}
 	if s.passed == 0 {
-		return fmt.Errorf("no case ran: is %q the name of one?", s.only)
+		return fmt.Errorf("no case ran: check the pattern %q", s.only)
 	}
 	return nil
 }

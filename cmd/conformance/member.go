@@ -124,7 +124,7 @@ func (m *member) kill() {
 // stop tells the member to commit and leave.
 func (m *member) stop() error {
 	if m.ended() {
-		return fmt.Errorf("%s had ended before (%w); it said: %s", m.name, m.end, m.said())
+		return fmt.Errorf("%s had already exited (%w); output: %s", m.name, m.end, m.said())
 	}
 	if err := m.process.Process.Signal(syscall.SIGTERM); err != nil {
 		return fmt.Errorf("stop %s: %w", m.name, err)
@@ -134,7 +134,7 @@ func (m *member) stop() error {
 		return nil
 	case <-time.After(memberEnd):
 		m.kill()
-		return fmt.Errorf("%s was told to end, and did not; it said: %s", m.name, m.said())
+		return fmt.Errorf("%s did not exit when signalled; output: %s", m.name, m.said())
 	}
 }
 

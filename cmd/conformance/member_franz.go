@@ -31,7 +31,7 @@ type franzMember struct {
 // BOOTSTRAP TOPIC GROUP PROTOCOL.
 func runFranzMember(arguments []string) error {
 	if len(arguments) != 4 {
-		return fmt.Errorf("%s: wants four arguments", franzMemberName)
+		return fmt.Errorf("%s requires four arguments", franzMemberName)
 	}
 	m := &franzMember{topic: arguments[1], out: os.Stdout}
 	options := []kgo.Opt{

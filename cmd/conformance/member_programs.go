@@ -118,7 +118,7 @@ func (s *suite) kafkaPythonMember(ctx context.Context, dir string) (*memberProgr
 // kafkajsMember gets kafkajs into the user's cache unless it is there.
 func (s *suite) kafkajsMember(ctx context.Context, dir string) (*memberProgram, error) {
 	if !onPath("node") || !onPath("npm") {
-		return nil, fmt.Errorf("kafkajs: there is no node or no npm on the PATH")
+		return nil, fmt.Errorf("kafkajs: node or npm not found in PATH")
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {

@@ -130,7 +130,7 @@ func (b *broker) start(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			b.kill()
-			return fmt.Errorf("the broker does not answer: %w; it said: %s", err, b.said())
+			return fmt.Errorf("the broker does not respond: %w; output: %s", err, b.said())
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
@@ -179,11 +179,11 @@ func (b *broker) stop() error {
 	case err := <-done:
 		b.process = nil
 		if err != nil {
-			return fmt.Errorf("it ended with %w; it said: %s", err, b.said())
+			return fmt.Errorf("the process exited with %w; output: %s", err, b.said())
 		}
 		return nil
 	case <-time.After(b.ready):
 		b.kill()
-		return errors.New("it did not end")
+		return errors.New("the process did not exit")
 	}
 }

@@ -53,7 +53,7 @@ func (c *rawConnection) ask(request kmsg.Request) (kmsg.Response, error) {
 	}
 	size := binary.BigEndian.Uint32(head)
 	if size < 4 || size > rawFrameMax || int32(binary.BigEndian.Uint32(head[4:])) != c.correlation {
-		return nil, fmt.Errorf("an answer of %d bytes begins with % x", size, head[4:])
+		return nil, fmt.Errorf("a response of %d bytes begins with % x", size, head[4:])
 	}
 	body := make([]byte, size-4)
 	if _, err := io.ReadFull(c.conn, body); err != nil {
@@ -63,7 +63,7 @@ func (c *rawConnection) ask(request kmsg.Request) (kmsg.Response, error) {
 	response.SetVersion(request.GetVersion())
 	if response.IsFlexible() {
 		if len(body) == 0 || body[0] != 0 {
-			return nil, errors.New("the answer's header has tags, or is cut")
+			return nil, errors.New("the response header has tagged fields or is truncated")
 		}
 		body = body[1:]
 	}

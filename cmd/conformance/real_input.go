@@ -143,15 +143,15 @@ func (s *suite) realInput(ctx context.Context, w wishes) error {
 		return fmt.Errorf("nothing to run: %q matches no transfer", s.only)
 	}
 	if free, want := freeBytes(s.dir), roomTimes*int64(w.bytes); free < want {
-		return fmt.Errorf("%s has %d MiB free, and %d MiB are wanted: give less -bytes, or another"+
-			" $TMPDIR", s.dir, free>>20, want>>20)
+		return fmt.Errorf("%s has %d MiB free, but %d MiB are needed: lower -bytes or change $TMPDIR",
+			s.dir, free>>20, want>>20)
 	}
 	report := newRealReport(s.out, os.Stderr, w.json, len(quiet)+len(killed))
 	sources, err := realSources(ctx)
 	if err != nil {
 		return err
 	}
-	report.say("making a file of %s of lines from the text files in %v", w.bytes.String(), sources)
+	report.say("generating %s of input from the text files in %v", w.bytes.String(), sources)
 	file, err := makeRealFile(ctx, filepath.Join(s.dir, "real"), sources, int64(w.bytes))
 	if err != nil {
 		return err
@@ -162,7 +162,7 @@ func (s *suite) realInput(ctx context.Context, w wishes) error {
 		report.say("skipped: %s", reason)
 	}
 	if s.broker == nil {
-		report.say("skipped: kill -9, since the broker is not ours to kill")
+		report.say("skipped: kill -9, because the broker is external")
 	}
 	r := &realRun{suite: s, file: file, report: report}
 	r.all(ctx, quiet, lanes)
@@ -240,7 +240,7 @@ func (r *realRun) write(ctx context.Context, t *transfer, topic string) (time.Du
 		at := max(end, r.file.lines*int64(i+1)/int64(t.kills+1))
 		var err error
 		if end, err = r.suite.killBeyond(ctx, topic, at, done); err != nil {
-			return 0, fmt.Errorf("kill %d of %d (a small file may be through too early): %w",
+			return 0, fmt.Errorf("kill %d of %d (a small file may finish too early): %w",
 				i+1, t.kills, err)
 		}
 		r.report.say("%s: killed the broker at offset %d and started it again", t.name(), end)
@@ -285,7 +285,7 @@ func (c *counted) same(file *realFile) error {
 			c.lines, c.bytes, file.lines, file.bytes)
 	}
 	if sum := c.hash.Sum(nil); string(sum) != string(file.sum[:]) {
-		return fmt.Errorf("as many lines and bytes, and others: sha256 %x, want %x", sum, file.sum)
+		return fmt.Errorf("same size but different content: sha256 %x, want %x", sum, file.sum)
 	}
 	return nil
 }

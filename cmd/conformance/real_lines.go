@@ -50,7 +50,7 @@ func (b *byteCount) Set(text string) error {
 	}
 	n, err := strconv.ParseInt(text, 10, 40)
 	if err != nil || n <= 0 || n > 1<<40/scale {
-		return errors.New("write a number of bytes, as 64MiB or 1GiB, at most 1024GiB")
+		return errors.New("expected a size such as 64MiB or 1GiB, at most 1024GiB")
 	}
 	*b = byteCount(n * scale)
 	return nil

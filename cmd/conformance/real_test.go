@@ -124,8 +124,8 @@ func TestReadsAreCompared(t *testing.T) {
 		{"a\nb\n", nil, ""},
 		{"a\n", nil, "1 lines of 2 bytes"},
 		{"a\nb\nb\n", nil, "3 lines of 6 bytes"},
-		{"b\na\n", nil, "and others"},
-		{"ab\n\n", nil, "and others"},
+		{"b\na\n", nil, "different content"},
+		{"ab\n\n", nil, "different content"},
 		{"a\nb\n", errors.New("it broke off"), "it broke off"},
 	} {
 		read := r.read(t.Context(), &cannedClient{"x", c.reads, c.err}, "topic")
@@ -211,11 +211,13 @@ func TestEndlessLinesEndWithAWholeCopy(t *testing.T) {
 func TestWishes(t *testing.T) {
 	for line, want := range map[string]string{
 		"": "", "-long real-input -bytes 64MiB -json": "", "-run kcat": "",
-		"-long everything": "there is no", "-json": "goes with", "-run (": "-run:",
-		"-bytes many": "write a number of bytes", "topic": "takes no arguments",
-		"-long exactly-once -time 2m -at-least-once streams": "", "-time 0s": "more than 0",
+		"-long everything": "unknown check", "-json": "requires -long", "-run (": "-run:",
+		"-bytes many": "expected a size", "topic": "takes no arguments",
+		"-long exactly-once -time 2m -at-least-once streams": "", "-time 0s": "must be positive",
 		"-long exactly-once -at-least-once flink": "connect or streams",
-		"-long exactly-once -serve other":         "of this tree", "-at-least-once connect": "goes with",
+		"-long exactly-once -serve other":         "its own nodes",
+		"-at-least-once connect": "requires " +
+			"-long",
 	} {
 		var errs bytes.Buffer
 		_, err := readWishes(strings.Fields(line), &errs)

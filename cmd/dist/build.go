@@ -41,7 +41,7 @@ func (r release) fileName(what, suffix string) string {
 func describeRelease() (release, error) {
 	seconds, err := output("git", "log", "-1", "--format=%ct")
 	if err != nil {
-		return release{}, fmt.Errorf("the commit's time: %w", err)
+		return release{}, fmt.Errorf("read the commit time: %w", err)
 	}
 	unix, err := strconv.ParseInt(seconds, 10, 64)
 	if err != nil {
@@ -103,7 +103,7 @@ func completions() (map[string][]byte, error) {
 	for _, shell := range []string{"bash", "zsh", "fish"} {
 		script, err := exec.Command("go", "run", "./cmd/odradek", "completion", shell).Output()
 		if err != nil {
-			return nil, fmt.Errorf("the completions of %s: %w", shell, err)
+			return nil, fmt.Errorf("generate %s completions: %w", shell, err)
 		}
 		scripts[shell] = script
 	}

@@ -14,7 +14,7 @@ func licenses(dir string, environment []string, packages ...string) ([]entry, er
 		packages...)
 	listed, err := outputIn(dir, environment, "go", args...)
 	if err != nil {
-		return nil, fmt.Errorf("the modules of %s: %w", packages[0], err)
+		return nil, fmt.Errorf("list the modules of %s: %w", packages[0], err)
 	}
 	modules := map[string]string{}
 	for _, line := range strings.Split(listed, "\n") {

@@ -11,10 +11,10 @@ import (
 
 func main() {
 	out := flag.String("out", "dist", "the `directory` to write to")
-	architectures := flag.String("arch", "amd64,arm64", "for which `architectures`")
+	architectures := flag.String("arch", "amd64,arm64", "`architectures` to build")
 	flag.Parse()
 	if flag.NArg() > 0 {
-		fmt.Fprintf(os.Stderr, "dist takes no arguments: drop %q\n", flag.Arg(0))
+		fmt.Fprintf(os.Stderr, "dist takes no arguments, got %q\n", flag.Arg(0))
 		os.Exit(2)
 	}
 	if err := distribute(*out, strings.Split(*architectures, ",")); err != nil {

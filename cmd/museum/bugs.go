@@ -41,7 +41,7 @@ func readBugs(dir string, prefixes []string) (bugs []*bug, err error) {
 			return nil, err
 		}
 		if len(found) == 0 {
-			return nil, fmt.Errorf("there is no %s/%s*.patch below the working directory", breaksDir, prefix)
+			return nil, fmt.Errorf("no %s/%s*.patch found under the working directory", breaksDir, prefix)
 		}
 		patches = append(patches, found...)
 	}
@@ -151,7 +151,7 @@ func buildBugs(dir string, bugs []*bug) (shared string, err error) {
 	}
 	for _, b := range bugs {
 		if b.binary = shared; b.number == 0 && b.problem == nil {
-			fmt.Fprintf(os.Stderr, "museum: %s needs a build of its own\n", b.name)
+			fmt.Fprintf(os.Stderr, "museum: %s needs a separate build\n", b.name)
 			b.binary, b.problem = buildSeeds(filepath.Join(dir, b.name), b.files)
 		}
 	}

@@ -28,7 +28,7 @@ func buildSeeds(dir string, replaced map[string][]byte) (binary string, err erro
 	command := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w",
 		"-overlay", overlay, "-o", binary, seedsProgram)
 	if out, err := command.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("it does not build: %s", out)
+		return "", fmt.Errorf("build failed: %s", out)
 	}
 	return binary, nil
 }

@@ -79,7 +79,7 @@ func (j *judgement) reason() string {
 	case j.Runs == 0:
 		return fmt.Sprintf("none of %d seeds reaches it", j.Seeds)
 	case j.Differed == 0:
-		return fmt.Sprintf("%d of %d seeds reach it, and nothing at all differs", j.Runs, j.Seeds)
+		return fmt.Sprintf("%d of %d seeds reach it, and their runs are unchanged", j.Runs, j.Seeds)
 	}
-	return fmt.Sprintf("%d of %d runs that reach it differ, and nobody complains", j.Differed, j.Runs)
+	return fmt.Sprintf("%d of %d runs that reach it differ, but no check fails", j.Differed, j.Runs)
 }

@@ -49,7 +49,7 @@ func (s *sample) visit() (err error) {
 	defer stop()
 	defer func() {
 		if ctx.Err() != nil {
-			err = fmt.Errorf("interrupted; the same command with --out %s goes on", s.out)
+			err = fmt.Errorf("interrupted; repeat the command with --out %s to resume", s.out)
 		}
 	}()
 	if s.jobs <= 0 {

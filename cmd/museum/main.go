@@ -11,19 +11,19 @@ import (
 
 func main() {
 	known := flag.Bool("known", false, "try the seeds in "+knownFile+" first")
-	write := flag.Bool("write", false, "enter the seeds that are found anew in "+knownFile)
+	write := flag.Bool("write", false, "record newly found seeds in "+knownFile)
 	only := flag.String("only", "",
-		"only the bugs whose names begin so, as 03,17; with --made, the packages with one such prefix")
+		"select bugs by name prefix, such as 03,17; with --made, select packages by prefix")
 	budget := flag.Uint64("budget", 0,
-		"how many seeds a bug may take (default: 1,000; with --made 1,500)")
+		"maximum seeds per bug (default: 1,000; with --made 1,500)")
 	s := &sample{}
-	flag.IntVar(&s.count, "made", 0, "judge so many bugs made by a machine")
-	flag.Uint64Var(&s.draw, "draw", 1, "with --made: which sample to draw")
+	flag.IntVar(&s.count, "made", 0, "number of generated mutations to test")
+	flag.Uint64Var(&s.draw, "draw", 1, "with --made: random seed for the sample")
 	flag.IntVar(&s.differing, "differing", 0,
-		"with --made: give a mutation up when it has changed so many runs unnoticed (default: never)")
-	flag.IntVar(&s.jobs, "jobs", 0, "how many runs at a time (default: one for each core)")
-	flag.BoolVar(&s.tests, "tests", false, "with --made: run other tests on what survives")
-	flag.StringVar(&s.out, "out", "", "with --made: the file of results, from which it goes on")
+		"with --made: abandon a mutation that changes this many runs undetected (default: never)")
+	flag.IntVar(&s.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
+	flag.BoolVar(&s.tests, "tests", false, "with --made: run Go tests on surviving mutations")
+	flag.StringVar(&s.out, "out", "", "with --made: results file, also used to resume")
 	flag.Parse()
 	if s.count > 0 {
 		s.only, s.budget = *only, cmp.Or(*budget, 1500)

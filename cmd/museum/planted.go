@@ -40,7 +40,7 @@ func (m *museum) visit(prefixes []string) error {
 	if m.clean, err = buildBugs(dir, bugs); err != nil {
 		return err
 	}
-	fmt.Printf(rowFormat, "bug", "seed", "what the run said")
+	fmt.Printf(rowFormat, "bug", "seed", "result")
 	told := make([]bool, len(bugs))
 	var taken atomic.Int64
 	err = inParallel(m.jobs, func() (err error) {
@@ -134,10 +134,10 @@ func (m *museum) search(b *bug) error {
 	case lowest == nil:
 		m.fail(b, fmt.Sprintf("survived %d seeds", m.budget))
 	case m.write:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, "(entered in "+knownFile+") "+lowest.said())
+		fmt.Printf(rowFormat, b.name, lowest.Seed, "(recorded in "+knownFile+") "+lowest.said())
 		err = writeSeed(knownFile, b.name, lowest.Seed)
 	case m.known:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, "(new: --write enters it) "+lowest.said())
+		fmt.Printf(rowFormat, b.name, lowest.Seed, "(new: --write records it) "+lowest.said())
 	default:
 		fmt.Printf(rowFormat, b.name, lowest.Seed, lowest.said())
 	}

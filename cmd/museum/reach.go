@@ -161,7 +161,7 @@ func (r *reach) learn(ctx context.Context, from, to uint64) error {
 			return err
 		}
 	}
-	fmt.Printf("# finding out what %d seeds reach\n", len(seeds))
+	fmt.Printf("# measuring the coverage of %d seeds\n", len(seeds))
 	answers, failed := make(chan answer), make(chan error, r.jobs)
 	for range r.jobs {
 		go func() { failed <- r.follow(ctx, seeds, answers) }()

@@ -1,13 +1,13 @@
-// Command oracle asks a broker what Kafka would say. It plays the scripts of
-// package jepsen/oracle over TCP, records the answers of Apache Kafka, and compares
-// those of any other broker with them.
+// Command oracle compares a broker's responses with Apache Kafka's. It runs the scripts of package
+// jepsen/oracle over TCP, either to record Kafka's responses or to check another broker against the
+// recordings.
 //
-// It starts no broker. `oracle record` wants a fresh Apache Kafka 4.3 of one node,
-// running with the settings that `oracle settings` prints; `oracle compare` wants a
-// broker configured alike. A failed comparison exits with status 1.
+// `oracle record` requires a fresh single-node Apache Kafka 4.3 with the settings printed by
+// `oracle settings`. `oracle compare` requires a broker with the same settings, and exits with
+// status 1 if the comparison fails.
 //
-// It must never start, stop or configure a broker, nor know where one is installed.
+// The command must never start, stop or configure a broker, or depend on where one is installed.
 //
-// Read main.go first, then package jepsen/oracle; tcp.go is the real network beneath it.
-// docs/architecture.md tells what the wire looks like.
+// Read main.go first, then package jepsen/oracle; tcp.go is the transport. docs/architecture.md
+// describes the wire protocol.
 package main

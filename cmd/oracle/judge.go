@@ -29,18 +29,18 @@ func judgeCommand() *cobra.Command {
 	j := &judging{}
 	command := &cobra.Command{
 		Use:   "judge [API or script...]",
-		Short: "hold a broker's answers against the model of sim/model",
-		Long: `Send requests that a seed draws, or with --scripts those of the scripts, and hold every
-answer against sim/model. Apache Kafka is always right: what is found wrong there is wrong in the
-model.`,
+		Short: "check a broker's responses against sim/model",
+		Long: "Send seeded random requests, or scripted ones with --scripts, and check each response " +
+			"against\nsim/model. Apache Kafka is the reference: a mismatch with Kafka is a bug in the " +
+			"model.",
 		RunE: func(command *cobra.Command, names []string) error { return j.run(command, names) },
 	}
 	j.to.flags(command)
-	command.Flags().BoolVar(&j.scripts, "scripts", false, "play scripts instead of drawing requests")
+	command.Flags().BoolVar(&j.scripts, "scripts", false, "run scripts instead of random requests")
 	command.Flags().BoolVar(&j.ours, "ours", false,
-		"the broker is an odradek, which differs where jepsen/oracle/differences.txt says so")
-	command.Flags().Uint64Var(&j.seed, "seed", 1, "what to draw")
-	command.Flags().IntVar(&j.count, "count", 1000, "how many requests to draw")
+		"the broker is Odradek: allow the differences in jepsen/oracle/differences.txt")
+	command.Flags().Uint64Var(&j.seed, "seed", 1, "seed for the random requests")
+	command.Flags().IntVar(&j.count, "count", 1000, "number of random requests")
 	return command
 }
 
@@ -70,7 +70,7 @@ func (j *judging) run(command *cobra.Command, names []string) error {
 			APIs: apisNamed(names)}).Ask(j.count)
 	}
 	if err == nil && j.wrong > 0 {
-		err = fmt.Errorf("%d answers are wrong, or the model is", j.wrong)
+		err = fmt.Errorf("%d responses do not match the model", j.wrong)
 	}
 	return err
 }

@@ -15,7 +15,7 @@ import (
 func main() {
 	root := &cobra.Command{
 		Use:           "oracle",
-		Short:         "compare a broker's answers with Apache Kafka's",
+		Short:         "compare a broker's responses with Apache Kafka's",
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
@@ -38,11 +38,11 @@ type target struct {
 func (t *target) flags(command *cobra.Command) {
 	command.Flags().StringVar(&t.bootstrap, "bootstrap", "127.0.0.1:9092", "the broker's host:port")
 	command.Flags().StringSliceVar(&t.controllers, "controllers", nil,
-		"where the controllers of a cluster of three listen, host:port: play the scripts for one")
+		"controller listeners (host:port) of a three-node cluster; selects the cluster scripts")
 	command.Flags().BoolVar(&t.secure, "secure", false,
-		"the broker has SASL and an authorizer: play the scripts for one")
+		"run the scripts for a broker with SASL and an authorizer")
 	command.Flags().StringVar(&t.tag, "tag", "",
-		"a word for the topic names, to play the scripts again on a broker that has seen them")
+		"text added to topic names, to rerun the scripts on the same broker")
 }
 
 // transport reaches the broker, or the cluster.
@@ -103,7 +103,7 @@ func recordCommand() *cobra.Command {
 	}
 	from.flags(command)
 	command.Flags().StringVar(&dir, "dir", filepath.FromSlash("jepsen/oracle/testdata/kafka"),
-		"where the transcripts go")
+		"output directory for transcripts")
 	return command
 }
 
@@ -111,7 +111,7 @@ func compareCommand() *cobra.Command {
 	var to target
 	command := &cobra.Command{
 		Use:   "compare [script...]",
-		Short: "print where a broker answers otherwise than Kafka and no reason is listed",
+		Short: "print undocumented differences from Kafka's responses",
 		RunE: func(command *cobra.Command, names []string) error {
 			var unlisted int
 			comparison, err := oracle.NewComparison()

@@ -66,7 +66,7 @@ func (c *tcpConn) Receive() (reply []byte, closed bool, err error) {
 	}
 	length := binary.BigEndian.Uint32(head[:])
 	if length > largestReply {
-		return nil, false, fmt.Errorf("a reply of %d bytes", length)
+		return nil, false, fmt.Errorf("invalid response size: %d bytes", length)
 	}
 	reply = make([]byte, length)
 	if _, err := io.ReadFull(c.conn, reply); err != nil {

@@ -48,12 +48,12 @@ func (t *tree) parseAllow(f *file, comment *ast.Comment) *allow {
 	a := &allow{rule: name, reason: reason, line: line, first: line, last: line + 1}
 	switch {
 	case !knownRule(name) || name == "exemption":
-		t.report(f.name, line, "exemption", fmt.Sprintf("there is no rule %q to exempt from", name),
-			"one of those that `go run ./cmd/tidy -rules` lists")
+		t.report(f.name, line, "exemption", fmt.Sprintf("the exemption names an unknown rule %q", name),
+			"use a rule listed by `go run ./cmd/tidy -rules`")
 		a.used = true
 	case len(reason) < 10:
 		t.report(f.name, line, "exemption", "the exemption gives no reason",
-			"//tidy:allow "+name+" <why the rule should give way here>")
+			"//tidy:allow "+name+" <reason>")
 	}
 	return a
 }
@@ -97,7 +97,7 @@ func (t *tree) applyAllows() {
 		for _, a := range f.allows {
 			if !a.used {
 				t.report(f.name, a.line, "exemption",
-					fmt.Sprintf("nothing here breaks the rule %q", a.rule), "drop the comment")
+					fmt.Sprintf("unused exemption from rule %q", a.rule), "remove the comment")
 			}
 		}
 	})

@@ -16,9 +16,9 @@ type ban struct {
 // bannedImports lists what the deterministic half may not import; a trailing
 // slash means everything below.
 var bannedImports = []ban{
-	{"sync", "nothing: a shard is single-threaded"},
-	{"sync/", "nothing: a shard is single-threaded"},
-	{"context", "a *task.Task: it is cancelled, and its waits take a deadline"},
+	{"sync", "remove it: a shard is single-threaded"},
+	{"sync/", "remove it: a shard is single-threaded"},
+	{"context", "*task.Task, which supports cancellation and deadlines"},
 	{"os", "env.Disk"},
 	{"os/", "env.Disk; signals and processes belong in cmd"},
 	{"io/ioutil", "env.Disk"},
@@ -28,22 +28,22 @@ var bannedImports = []ban{
 	{"crypto/rand", "env.Random, forked for the purpose"},
 	{"math/rand", "env.Random, forked for the purpose"},
 	{"math/rand/", "env.Random, forked for the purpose"},
-	{"hash/maphash", "hash/fnv or hash/crc32: maphash has another seed in each process"},
-	{"compress/", "klauspost/compress, at the version of go.mod: these write other bytes in Go 1.27"},
+	{"hash/maphash", "hash/fnv or hash/crc32: maphash is seeded per process"},
+	{"compress/", "klauspost/compress, pinned in go.mod: stdlib output varies by Go version"},
 	{"unsafe", "encoding/binary, or a slice of the buffer"},
-	{"runtime", "nothing: the logic may not know about threads, memory or the collector"},
-	{"runtime/", "nothing: profiles and traces of the runtime belong in cmd"},
+	{"runtime", "remove it: broker logic must not depend on threads, memory or the GC"},
+	{"runtime/", "move runtime profiling and tracing to cmd"},
 	{"syscall", "env.Disk or env.Network"},
-	{"log", "env.Trace, or an error that says what happened"},
-	{"log/", "env.Trace, or an error that says what happened"},
+	{"log", "env.Trace, or return an error"},
+	{"log/", "env.Trace, or return an error"},
 	{"plugin", "an import"},
 	{"unique", "the value itself"},
-	{"weak", "an owner that says when the thing ends"},
+	{"weak", "an owner that releases the object explicitly"},
 }
 
 // bannedCalls lists functions and methods, by the rule they break.
 var bannedCalls = map[string]ban{
-	"time.Now":          {"clock", "env.Clock.Now for time-outs, Wall for records"},
+	"time.Now":          {"clock", "env.Clock.Now for timeouts, Wall for records"},
 	"time.Since":        {"clock", "kafka.Instant.Since on env.Clock.Now"},
 	"time.Until":        {"clock", "a deadline as a kafka.Instant"},
 	"time.Sleep":        {"clock", "(*task.Task).Sleep"},
@@ -83,7 +83,7 @@ func checkBannedImports(t *tree) {
 				below := strings.HasSuffix(b.what, "/") && strings.HasPrefix(path, b.what)
 				if path == b.what || below {
 					t.reportAt(f, spec.Pos(), "banned-import",
-						"the deterministic half does not import "+path, b.instead)
+						"deterministic code must not import "+path, b.instead)
 					return
 				}
 			}
@@ -98,7 +98,7 @@ func checkStatements(t *tree) {
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.GoStmt:
-				t.reportAt(f, n.Pos(), "goroutine", "a goroutine runs when the runtime likes",
+				t.reportAt(f, n.Pos(), "goroutine", "goroutine scheduling is nondeterministic",
 					"task.Loop.Spawn")
 			case *ast.SelectStmt:
 				t.reportAt(f, n.Pos(), "select", "select picks a case at random",
@@ -114,7 +114,7 @@ func checkStatements(t *tree) {
 			case *ast.BasicLit:
 				if n.Kind == token.STRING && strings.Contains(n.Value, "%p") {
 					t.reportAt(f, n.Pos(), "pointer-format", "an address differs from run to run",
-						"the name or number of the thing")
+						"print a name or ID")
 				}
 			}
 			return true
@@ -135,7 +135,7 @@ func checkGlobals(t *tree) {
 			switch d := declaration.(type) {
 			case *ast.FuncDecl:
 				if d.Recv == nil && d.Name.Name == "init" {
-					t.reportAt(f, d.Pos(), "init", "init runs before the world exists",
+					t.reportAt(f, d.Pos(), "init", "init runs outside the simulation",
 						"a constructor that the owner calls")
 				}
 			case *ast.GenDecl:
@@ -156,7 +156,7 @@ func (t *tree) checkVariables(f *file, d *ast.GenDecl) {
 			}
 			t.reportAt(f, name.Pos(), "package-variable",
 				name.Name+" outlives the run and is shared by all nodes of a simulation",
-				"a field of what owns it, a constant, or a function with a switch")
+				"a struct field, a constant, or a function with a switch")
 		}
 	}
 }
@@ -193,7 +193,7 @@ func checkSignatures(t *tree) {
 				}
 				if row += max(1, len(field.Names)); row >= 2 {
 					t.reportAt(f, field.Pos(), "bare-int64",
-						"two int64 parameters in a row can be swapped unnoticed",
+						"adjacent int64 parameters are easily swapped",
 						"the types of core/kafka (Offset, Position, Timestamp ...) or one of your own")
 					break
 				}

@@ -1,27 +1,22 @@
-// Command tidy is the project's lint: the rules that keep broker logic
-// deterministic, packages in their order, and files small enough to read. It
-// uses the standard library only and takes about a second.
+// Command tidy is the project's linter. It enforces determinism in the broker logic, the package
+// import order and size limits. It uses only the standard library.
 //
-//	go test ./cmd/tidy            the gate: the repository and every fixture
-//	go run ./cmd/tidy             prints what it finds, as file:line: rule: ...
-//	go run ./cmd/tidy -rules      prints the rules
-//	go test ./cmd/tidy -rewrite   writes testdata/*.golden and the fixtures again
+//	go test ./cmd/tidy            check the repository and all fixtures
+//	go run ./cmd/tidy             print findings as file:line: rule: problem -> fix
+//	go run ./cmd/tidy -rules      list the rules
+//	go test ./cmd/tidy -rewrite   regenerate testdata/*.golden and the fixtures
 //
-// A finding says what is wrong and what to write instead. Where the rule should
-// give way, the code says so, in a comment on the line, on the line above, or in
-// the doc comment of the declaration:
+// To exempt code from a rule, add this comment on the same line, on the line above, or in the
+// declaration's doc comment:
 //
 //	//tidy:allow <rule> <reason>
 //
-// Every exemption is listed in testdata/allowed.golden, so a new one shows up
-// in review; one that no longer exempts anything is itself a finding.
+// All exemptions are listed in testdata/allowed.golden, so new ones appear in review. An unused
+// exemption is itself a finding.
 //
-// What it must never do: change code, look outside the repository, or pass
-// because something did not compile.
+// tidy must never modify code, inspect files outside the repository, or pass code that does not
+// compile. Every rule has a fixture in testdata/rules that violates it. The output depends only on
+// the source tree and is sorted by file and line.
 //
-// Invariants: every rule has a fixture in testdata/rules that breaks it; the
-// output depends on the tree alone, in the order of file names and lines.
-//
-// Read rules.go first, then order.go. The page is docs/simulation.md, which tells why
-// the bans are what they are.
+// Read rules.go first, then order.go. docs/simulation.md explains the determinism rules.
 package main

@@ -10,14 +10,14 @@ import (
 )
 
 func main() {
-	list := flag.Bool("rules", false, "print the rules and why each is there")
+	list := flag.Bool("rules", false, "list the rules")
 	flag.Usage = func() {
 		fmt.Fprintln(os.Stderr, "usage: go run ./cmd/tidy [-rules]   (anywhere in the repository)")
 		flag.PrintDefaults()
 	}
 	flag.Parse()
 	if flag.NArg() > 0 {
-		fmt.Fprintf(os.Stderr, "tidy checks the whole repository and takes no arguments: drop %q\n",
+		fmt.Fprintf(os.Stderr, "unexpected argument %q: tidy always checks the whole repository\n",
 			flag.Arg(0))
 		os.Exit(2)
 	}

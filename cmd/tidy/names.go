@@ -24,15 +24,15 @@ var shortNames = map[string]string{
 func checkNames(t *tree) {
 	for _, p := range t.packages {
 		if slices.Contains(bannedNames, path.Base(p.dir)) {
-			t.report(p.files[0].name, 1, "banned-name", "package "+p.dir+" is named after nothing",
-				"the name of what it holds")
+			t.report(p.files[0].name, 1, "banned-name", "package "+p.dir+" has a generic name",
+				"name it after its contents")
 		}
 		for _, f := range p.files {
 			base := strings.TrimSuffix(path.Base(f.name), ".go")
 			for _, part := range strings.Split(base, "_") {
 				if slices.Contains(bannedNames, part) {
-					t.report(f.name, 1, "banned-name", "the file is named after nothing",
-						"the name of the concept it holds")
+					t.report(f.name, 1, "banned-name", "the file has a generic name",
+						"name it after its contents")
 				}
 			}
 			t.checkShortNames(f)
@@ -47,7 +47,7 @@ func (t *tree) checkShortNames(f *file) {
 		for _, id := range declared(n) {
 			for _, part := range camelParts(id.Name) {
 				if full := shortNames[part]; full != "" {
-					t.reportAt(f, id.Pos(), "short-name", id.Name+" cuts Kafka's name short", full)
+					t.reportAt(f, id.Pos(), "short-name", id.Name+" abbreviates a Kafka term", full)
 				}
 			}
 		}

@@ -10,26 +10,27 @@ type rule struct {
 
 // rules is the table of everything checked, in the order it is printed.
 //
-// Those marked (deterministic half) hold in core, replica, controller and
+// Those marked (deterministic code) hold in core, replica, controller and
 // broker, outside of tests.
 func rules() []rule {
 	return []rule{
-		{"compile", "what does not compile cannot be checked", nil},
+		{"compile", "all code must compile", nil},
 		{"import-order", "a package imports only what importOrder puts below it", checkImportOrder},
-		{"module-import", "another module is used only where moduleOrder says", checkModuleImports},
-		{"banned-import", "no os, net, sync, context ... (deterministic half)", checkBannedImports},
-		{"goroutine", "no go statement (deterministic half)", checkStatements},
-		{"channel", "no channels (deterministic half)", nil},
-		{"select", "no select (deterministic half)", nil},
-		{"clock", "no time.Now, Sleep, timers, zones (deterministic half)", checkTypes},
-		{"map-range", "no ranging over a map (deterministic half)", nil},
-		{"map-keys", "no maps.Keys, Values, All ... (deterministic half)", nil},
-		{"float", "no floating point (deterministic half)", nil},
-		{"pointer-format", "no %p (deterministic half)", nil},
-		{"package-variable", "no variables but error sentinels (deterministic half)", checkGlobals},
-		{"init", "no init functions (deterministic half)", nil},
-		{"bare-int64", "no two int64 parameters in a row (deterministic half)", checkSignatures},
-		{"sleeping-test", "no test waits for a time", checkSleepingTests},
+		{"module-import", "third-party modules are imported only where moduleOrder allows",
+			checkModuleImports},
+		{"banned-import", "no os, net, sync, context ... (deterministic code)", checkBannedImports},
+		{"goroutine", "no go statement (deterministic code)", checkStatements},
+		{"channel", "no channels (deterministic code)", nil},
+		{"select", "no select (deterministic code)", nil},
+		{"clock", "no time.Now, Sleep, timers, zones (deterministic code)", checkTypes},
+		{"map-range", "no ranging over a map (deterministic code)", nil},
+		{"map-keys", "no maps.Keys, Values, All ... (deterministic code)", nil},
+		{"float", "no floating point (deterministic code)", nil},
+		{"pointer-format", "no %p (deterministic code)", nil},
+		{"package-variable", "no variables but error sentinels (deterministic code)", checkGlobals},
+		{"init", "no init functions (deterministic code)", nil},
+		{"bare-int64", "no two int64 parameters in a row (deterministic code)", checkSignatures},
+		{"sleeping-test", "tests must not sleep", checkSleepingTests},
 		{"function-length", "a function has at most 70 lines", checkSizes},
 		{"file-length", "a file has at most 600 lines, a test file 1,000", nil},
 		{"line-length", "a line has at most 100 columns", nil},

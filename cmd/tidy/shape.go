@@ -30,14 +30,14 @@ func checkSizes(t *tree) {
 		if len(lines) > limit {
 			t.report(f.name, 1, "file-length",
 				fmt.Sprintf("%d lines, at most %d", len(lines), limit),
-				"two files, one concept each")
+				"split the file by subject")
 		}
 		for i, line := range lines {
 			// An address cannot be broken; anything else can.
 			if n := utf8.RuneCount(line); n > columnsMax && !bytes.Contains(line, []byte("://")) {
 				t.report(f.name, i+1, "line-length",
 					fmt.Sprintf("%d columns, at most %d", n, columnsMax),
-					"a break, a name, or a shorter sentence")
+					"wrap or shorten the line")
 			}
 		}
 		t.checkFunctions(f)
@@ -53,7 +53,7 @@ func (t *tree) checkFunctions(f *file) {
 		if n := t.line(fn.End()) - t.line(fn.Pos()) + 1; n > functionLinesMax {
 			t.reportAt(f, fn.Pos(), "function-length",
 				fmt.Sprintf("%s has %d lines, at most %d", fn.Name.Name, n, functionLinesMax),
-				"control flow in the parent, arithmetic in functions below it")
+				"extract helper functions and keep the control flow in the caller")
 		}
 	}
 }
@@ -75,15 +75,15 @@ func checkDocs(t *tree) {
 		if hasCode && !hasDoc {
 			t.report(p.files[0].name, 1, "doc-file",
 				"package "+p.dir+" has no doc.go with a package comment",
-				"what it is, what it must never do, invariants, the file to read first, its page in docs")
+				"document its purpose, constraints, invariants, first file to read and page in docs")
 		}
 	}
 }
 
 func (t *tree) checkDocComments(f *file) {
 	missing := func(id *ast.Ident) {
-		t.reportAt(f, id.Pos(), "doc-comment", id.Name+" is exported and not explained",
-			"what it means, its units, who may call it, what each error means, its source")
+		t.reportAt(f, id.Pos(), "doc-comment", id.Name+" is exported but has no doc comment",
+			"document its meaning, units, callers, errors and source")
 	}
 	for _, declaration := range f.syntax.Decls {
 		switch d := declaration.(type) {
@@ -134,7 +134,7 @@ func checkComments(t *tree) {
 					if mark := unfinishedMark(line); mark != "" {
 						t.report(f.name, t.line(comment.Pos())+i, "unfinished",
 							mark+" is left in a comment",
-							"the work itself, or TODO(#issue): what is missing and why it may wait")
+							"resolve it, or write TODO(#issue) with the reason for deferring it")
 					}
 				}
 			}

@@ -104,7 +104,7 @@ func (t *tree) add(p *pkg, name string, source []byte, built bool) {
 	const mode = parser.ParseComments | parser.SkipObjectResolution
 	syntax, err := parser.ParseFile(t.fset, name, source, mode)
 	if err != nil {
-		t.report(name, 1, "compile", "the file does not parse: "+err.Error(), "mend it")
+		t.report(name, 1, "compile", "the file does not parse: "+err.Error(), "fix the syntax error")
 		return
 	}
 	f := &file{

@@ -46,7 +46,7 @@ func listExports(root string, patterns ...string) (exports, error) {
 // open is the lookup of go/importer.
 func (e exports) open(path string) (io.ReadCloser, error) {
 	if e[path] == "" {
-		return nil, fmt.Errorf("no types of %s: does it compile?", path)
+		return nil, fmt.Errorf("no type information for %s: check that it compiles", path)
 	}
 	return os.Open(e[path])
 }
@@ -96,7 +96,8 @@ func (t *tree) reportTypeError(p *pkg, err error) {
 			file, line = position.Filename, position.Line
 		}
 	}
-	t.report(file, line, "compile", message, "mend it: what does not compile is not checked")
+	t.report(file, line, "compile", message, "fix the compile error so that the package can be "+
+		"checked")
 }
 
 func (t *tree) checkTyped(f *file, info *types.Info) {
@@ -111,7 +112,7 @@ func (t *tree) checkTyped(f *file, info *types.Info) {
 		if e, ok := n.(ast.Expr); ok && isFloat(info.Types[e].Type) && t.line(e.Pos()) != floatLine {
 			floatLine = t.line(e.Pos())
 			t.reportAt(f, e.Pos(), "float",
-				"floating point is rounded as the compiler likes, differently by architecture",
+				"floating-point rounding varies by compiler and architecture",
 				"integers in the smallest unit: nanoseconds, bytes, parts per million")
 		}
 		return true
@@ -125,7 +126,7 @@ func (t *tree) checkRange(f *file, n *ast.RangeStmt, info *types.Info) {
 	}
 	switch coreOf(of).(type) {
 	case *types.Map:
-		t.reportAt(f, n.Pos(), "map-range", "a map's order differs from run to run",
+		t.reportAt(f, n.Pos(), "map-range", "map iteration order is nondeterministic",
 			"order.Map, or sort the keys first")
 	case *types.Chan:
 		t.reportChannel(f, n.Pos())

@@ -1,24 +1,24 @@
-// Package model is a small, slow, obviously right Kafka in memory. It follows what one client
-// does, request by request, and says which answer is right: errors, offsets, records byte for
-// byte, epochs, settings, limits.
+// Package model is an in-memory reference model of Kafka, written for clarity rather than speed. It
+// follows one client's requests and determines the correct responses: errors, offsets, record
+// bytes, epochs, configs and limits.
 //
-// A Kafka is one state that a cluster may be in, as far as that client can tell. Answer gives
-// what Apache Kafka 4.3 would answer in that state, and changes the state as the request does.
-// Where Kafka is free (ids that it draws, times that it reads from a clock, how much of a log it
-// returns) the model takes what was answered, if that is allowed.
+// A Kafka value is one possible cluster state, as observable by that client. Answer returns the
+// response that Apache Kafka 4.3 would send in that state and applies the request. Where Kafka is
+// nondeterministic (random IDs, timestamps, fetch sizes), the model accepts any valid observed
+// value.
 //
-// A request without an answer may have been done or not, or may be done later. So a Judge holds
-// all states that are still possible. Each answer leaves those that explain it; if none is left,
-// the answer was wrong, and the Judge says in what.
+// A request without a response may have been applied, may never be, or may be applied later. A
+// Judge therefore tracks all possible states. Each response eliminates the states inconsistent with
+// it; if none remain, the Judge reports the mismatch.
 //
-// It works because nobody else touches what the client works with: its topics, groups and
-// transactional ids begin with its own prefix. What belongs to others is not judged here;
-// jepsen/check judges order among many clients.
+// The model requires exclusive access: the client's topics, groups and transactional IDs have a
+// unique prefix, and other resources are not checked. jepsen/check verifies ordering across
+// clients.
 //
-// What it must never do: use code of the broker, but for the vocabulary (core/kafka) and the table
-// of settings (core/metadata/config). It is tested by what Apache Kafka answered to the scripts of
-// jepsen/oracle.
+// The model must never use broker code, except for the basic types (core/kafka) and the config
+// table (core/metadata/config). It is tested against Apache Kafka's recorded responses to the
+// jepsen/oracle scripts.
 //
-// Read kafka.go first, then topics.go and judge.go. Who asks is sim/model/ask; the page is
+// Read kafka.go first, then topics.go and judge.go. sim/model/ask generates the requests. See also
 // docs/simulation.md.
 package model

@@ -1,11 +1,10 @@
-// Package ask draws requests as clients send them: mostly sensible ones about what there is, in
-// every version that is served, and now and then with a field or two that are odd.
+// Package ask generates random client requests in every supported version. Most are valid and refer
+// to existing resources; some have unusual values in one or two fields.
 //
-// A request of an API that has no function here is empty but for odd fields, so an API that is new
-// takes part by itself.
+// An API without a dedicated generator gets empty requests with unusual field values, so new APIs
+// are covered automatically.
 //
-// What it must never do: know what the answer is. That is the model's business, whose state only
-// says what there is to ask about.
+// The package must never predict responses. It reads the model's state only to choose resources.
 //
 // Read ask.go first.
 package ask

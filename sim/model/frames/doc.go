@@ -1,8 +1,8 @@
-// Package frames has sim/model judge what goes over the connections of jepsen/oracle: its scripts,
-// played against any broker, or requests that are drawn (sim/model/ask).
+// Package frames checks the traffic on jepsen/oracle connections against sim/model. The requests
+// come from oracle scripts or from the generator in sim/model/ask.
 //
-// Against Apache Kafka, by cmd/oracle, this is a test of the model: it must find nothing wrong.
-// Against our own broker it is a test of the broker.
+// Run against Apache Kafka through cmd/oracle, it tests the model and must find no mismatch. Run
+// against Odradek, it tests the broker.
 //
-// Read transport.go, then drawn.go. The page is docs/simulation.md.
+// Read transport.go, then drawn.go. See also docs/simulation.md.
 package frames
