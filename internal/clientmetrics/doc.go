@@ -1,8 +1,8 @@
-// Package clientmetrics keeps the latest metrics that each client has pushed (KIP-714), and writes
-// them in Prometheus' text format.
+// Package clientmetrics stores the latest metrics pushed by each client (KIP-714) and exports them
+// in the Prometheus text format.
 //
-// What clients send is not trusted: it must never take unbounded memory, make the page invalid, or
-// pass for a metric of the broker or of another user.
+// Client data is untrusted. It must never consume unbounded memory, produce invalid output, or
+// impersonate metrics of the broker or another user.
 //
 // Read store.go first. docs/metrics.md describes the behaviour.
 package clientmetrics
