@@ -1,13 +1,13 @@
 # make            format, lint, test
-# make ci         everything that a change must pass, within bounds
+# make ci         all checks required before a merge
 #
-# SEEDS=1-200     which simulator seeds `make seeds` runs
-# SEED=42         one of them, told as a story
-# ROUNDS=0-49     which of them `make cluster-seeds` runs, by two thousand
+# SEEDS=1-200     simulator seeds for `make seeds`
+# SEED=42         the seed that `make seed` explains
+# ROUNDS=0-49     rounds of 2,000 seeds for `make cluster-seeds`
 # MINUTES=10      how long `make soak` looks for new failures
-# BYTES=1GiB      the file of `make real-input`
+# BYTES=1GiB      input size for `make real-input`
 # FUZZTIME=10s    how long each fuzz target runs
-# GIB=10          how much data `make restart` has the broker carry
+# GIB=10          data size for `make restart`
 
 SEEDS    ?= 1-200
 SEED     ?= 42
@@ -23,8 +23,7 @@ RELEASED ?= 5a57095
 GO      ?= go
 ODRADEK := $(GO) run ./cmd/odradek
 
-# What runs on threads, and so can race: everything else is single-threaded by
-# construction, and cmd/tidy proves it.
+# Packages that need the race detector. All others are single-threaded, which cmd/tidy enforces.
 THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek)
 
 # Packages whose tests have golden files and the flag -rewrite.
@@ -70,9 +69,8 @@ portable:
 	GOOS=darwin GOARCH=arm64 $(GO) build ./...
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
 
-# Simulated runs with every fault, each of them twice, under other numbers of
-# threads and another garbage collector's pace: every seed passes, and has the same
-# hash both times. A failure comes with the command that replays it.
+# Runs each seed twice with all faults, under different thread counts and GC settings. Every seed
+# must pass with the same trace hash both times. A failure prints its replay command.
 seeds:
 	@$(GO) build -o bin/odradek ./cmd/odradek
 	GOMAXPROCS=1 GOGC=400 bin/odradek sim run --seeds $(SEEDS) --json > bin/seeds-1.jsonl
@@ -104,7 +102,7 @@ soak:
 		from=$$((from + 200)); \
 	done
 
-# A broker on a full disk, on small images of ext4 and btrfs. It mounts them, so it needs root.
+# Tests a full disk on small ext4 and btrfs images. Requires root to mount them.
 full-disk:
 	@mkdir -p bin/small; for kind in ext4 btrfs; do \
 		rm -f bin/small.img; truncate -s 700M bin/small.img; \
@@ -113,14 +111,14 @@ full-disk:
 		umount bin/small; test $$code = 0 || exit $$code; \
 	done
 
-# A broker that loses power under load, on an image of ext4 on btrfs. It needs root, too.
+# Tests power loss under load, on an ext4 image on btrfs. Requires root.
 power-loss:
 	@mkdir -p bin/power; rm -f bin/power.img; truncate -s 12G bin/power.img; \
 		mkfs.btrfs -q bin/power.img >/dev/null && mount -o loop bin/power.img bin/power || exit 1; \
 		$(GO) test ./jepsen/live -run TestPowerLoss -v -timeout 1h -power-disk $(CURDIR)/bin/power; \
 		code=$$?; umount bin/power; rm -f bin/power.img; exit $$code
 
-# Every fuzz target of the repository, one after the other.
+# Runs all fuzz targets sequentially.
 fuzz:
 	@grep -rhoE --include=*_test.go -H '^func Fuzz[A-Za-z0-9_]+' . | sort -u | \
 	while IFS=: read -r file func; do \
@@ -128,17 +126,16 @@ fuzz:
 		$(GO) test -run '^$$' -fuzz "^$${func#func }$$" -fuzztime $(FUZZTIME) ./$$(dirname $$file) || exit 1; \
 	done
 
-# Writes every golden file again. Read the diff before you commit it.
+# Regenerates the golden files. Review the diff before committing.
 golden:
 	for p in $(GOLDEN); do $(GO) test $$p -rewrite || exit 1; done
 	git diff --stat
 
-# The bugs of docs/breaks, each planted in a copy of this tree: the simulator must
-# find it at the seed that is written down.
+# Checks that the simulator detects each planted bug in docs/breaks at its recorded seed.
 museum:
 	$(GO) run ./cmd/museum --known
 
-# Real clients against a real broker of this tree.
+# Runs real clients against a broker built from this tree.
 conformance:
 	$(GO) run ./cmd/conformance
 
@@ -150,12 +147,11 @@ upgrade:
 	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
 		--upgrade-from bin/odradek-released
 
-# The long check: BYTES of real lines between all clients, with every codec.
+# Transfers BYTES of text between all clients with every codec.
 real-input:
 	$(GO) run ./cmd/conformance -long real-input -bytes $(BYTES)
-# How long a restart after kill -9 takes with a thousand partitions, all of which are
-# written to, and much data: within a second plus a second for each GiB of journal.
-# The data go to the system's directory for temporary files, which should be a disk.
+# Measures recovery after kill -9 with 1,000 active partitions. The limit is 1 s plus 1 s per GiB
+# of journal. Data is written to the temporary directory, which should be on a disk.
 restart:
 	@$(GO) build -o bin/odradek ./cmd/odradek
 	bin/odradek jepsen kill --rounds 20 --load 3s --bulk-partitions 1000 \
@@ -165,21 +161,20 @@ restart:
 bench:
 	@$(GO) test -run '^$$' -bench . -benchmem -count 5 ./...
 
-# Writes docs/reference again and checks links, symbols and commands in the docs.
+# Regenerates docs/reference and checks links, symbols and commands in the docs.
 docs:
 	$(GO) test ./cmd/odradek -run '^TestCommandsReference$$' -rewrite
 	$(GO) run ./cmd/docs
 
-# The stripped binary has a limit: it is one file that people download. Each API that is
-# served brings its messages, some 50 kB with all versions, and the simulator is in it, too.
-# TLS, key stores, bearer tokens and the rest of security take about 3 MB.
-# It is built as cmd/dist builds it: who reads the metrics page needs no HTTP/2.
+# Limits the download size of the stripped binary, which includes the simulator. Each API adds
+# about 50 kB, and security (TLS, key stores, bearer tokens) about 3 MB. As in cmd/dist, the build
+# omits HTTP/2, which the metrics endpoint does not need.
 size:
 	@CGO_ENABLED=0 $(GO) build -tags nethttpomithttp2 -trimpath -ldflags "-s -w" -o bin/odradek ./cmd/odradek
 	@bytes=$$(stat -c %s bin/odradek); echo "bin/odradek: $$bytes bytes"; \
 	test $$bytes -le 60000000 || { echo "over 60 MB"; exit 1; }
 
-# What people install: archives, Debian packages and a container image, in dist/.
+# Builds the release archives, Debian packages and container image in dist/.
 dist:
 	$(GO) run ./cmd/dist
 

@@ -1,5 +1,5 @@
-// The tools of this repository, apart from go.mod so that whoever imports or
-// builds odradek does not inherit what they need.
+// Development tools. They are kept out of go.mod so that importing or building
+// odradek does not pull in their dependencies.
 //
 //	go tool -modfile=tools.mod staticcheck ./...
 module odradek
