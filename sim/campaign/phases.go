@@ -46,7 +46,7 @@ func (r *Run) execute() *Result {
 func (r *Run) setup() {
 	h := r.harness
 	h.PaceSetup()
-	h.AwaitOrHeal("the first topics are made", func() bool { return h.TopicsCreated })
+	h.AwaitOrHeal("the initial topics are created", func() bool { return h.TopicsCreated })
 	if h.Shape.Takeover != 0 && h.World.Failure() == nil {
 		r.takeover.Setup()
 		h.Ready = true
@@ -79,7 +79,7 @@ func (r *Run) drainClients() {
 		h.World.RunFor(recoveryMax)
 	}
 	h.Stopping = true
-	h.Await("the clients end", harness.StepTimeout, h.AllDone)
+	h.Await("the clients finish", harness.StepTimeout, h.AllDone)
 	r.eachWorkload(harness.Workload.AfterHeal)
 	if !h.Shape.MayLoseRecords() && h.Shape.Nodes < 2 { // AwaitReplicas covers a cluster
 		h.World.RunFor(recoveryMax)

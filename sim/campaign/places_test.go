@@ -57,7 +57,7 @@ func TestEveryPlaceCanBeHit(t *testing.T) {
 		checked++
 		for moment, count := range at.Crashes {
 			if m := disk.Moment(moment); count == 0 && (m != disk.Amid || at.Verb.Lasts()) {
-				t.Errorf("no crash comes %s %s, which is reached %d times", m, at.Place, at.Times)
+				t.Errorf("no crash %s %s, which was reached %d times", m, at.Place, at.Times)
 			}
 		}
 	}

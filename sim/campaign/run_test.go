@@ -72,11 +72,11 @@ func TestShortSeeds(t *testing.T) {
 		places = disk.Merge(places, r.Report.Places)
 	})
 	if h := campaign.CountPlaces(places); len(h.Unnamed) > 0 {
-		t.Errorf("places that places.go does not have, so that no crash is aimed there: %q", h.Unnamed)
+		t.Errorf("crash points missing from internal/crashpoints: %q", h.Unnamed)
 	}
 	for _, name := range campaign.MustHappen() {
 		if hits[name] == 0 {
-			t.Errorf("in %d seeds it never happens: %s", shortSeeds, name)
+			t.Errorf("coverage site not reached in %d seeds: %s", shortSeeds, name)
 		}
 		t.Logf("%6d %s", hits[name], name)
 	}

@@ -183,7 +183,7 @@ func (d *admin) create(t *task.Task, op *chance.Stream, made *history.Topic) {
 	case code == kafka.ErrTopicAlreadyExists && !made.Temporary:
 		// An earlier attempt, of the setup, had its effect.
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.FailOnLoss("topic %s is refused with %v", made.Name, code)
+		d.FailOnLoss("CreateTopics for %s failed with %v", made.Name, code)
 	}
 }
 
@@ -248,7 +248,7 @@ func (d *admin) deleteTopic(t *task.Task, doomed *history.Topic) {
 	case code == kafka.None, code == kafka.ErrUnknownTopicID && doubted:
 		doomed.Deleted = check.Event(call.Returned)
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.FailOnLoss("the deletion of topic %s is refused with %v", doomed.Name, code)
+		d.FailOnLoss("DeleteTopics for %s failed with %v", doomed.Name, code)
 	}
 }
 
@@ -275,7 +275,7 @@ func (d *admin) createPartitions(t *task.Task, op *chance.Stream) {
 	case code == kafka.None:
 		target.Partitions, target.PartitionsSince = wanted, check.Event(call.Returned)
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.FailOnLoss("%d partitions of %s are refused with %v", wanted, target.Name, code)
+		d.FailOnLoss("CreatePartitions to %d partitions of %s failed with %v", wanted, target.Name, code)
 	}
 }
 
@@ -336,7 +336,7 @@ func (d *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
 		// Legal: the end may have been told by nobody but a broker that was killed.
 		return check.Failed, check.Event(call.Returned)
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.FailOnLoss("DeleteRecords of %s is refused with %v", target.Name, code)
+		d.FailOnLoss("DeleteRecords for %s failed with %v", target.Name, code)
 	}
 	return check.Unknown, check.Never
 }

@@ -52,10 +52,10 @@ func (d *admin) tookToUse(made *history.Topic, answer *kmsg.MetadataResponseTopi
 	case code == kafka.ErrUnknownTopicOrPartition: // ask again
 	case code != kafka.None:
 		if !d.Run.Tolerates(code) {
-			d.FailOnLoss("topic %s is not made by its first use: %v", made.Name, code)
+			d.FailOnLoss("topic %s was not auto-created: %v", made.Name, code)
 		}
 	case len(answer.Partitions) != 1 || len(answer.Partitions[0].Replicas) != d.Run.Shape.Nodes:
-		d.Fail("topic %s was made by its first use, with the partitions %+v", made.Name,
+		d.Fail("auto-created topic %s has unexpected partitions %+v", made.Name,
 			answer.Partitions)
 	case first:
 		d.created(made, answer.TopicID, now)

@@ -60,11 +60,11 @@ func (d *admin) checkMove(m *balance.Move, wishes *balance.Wishes) {
 	to = slices.Compact(to)
 	for _, id := range to {
 		if !slices.ContainsFunc(wishes.Nodes, func(n balance.Node) bool { return n.ID == id }) {
-			d.Fail("the plan moves %s-%d to %d, which is to have none", m.Topic, m.Number, id)
+			d.Fail("the plan assigns %s-%d to broker %d, which is being drained", m.Topic, m.Number, id)
 		}
 	}
 	if len(to) != want {
-		d.Fail("the plan moves %s-%d to %v, and not to %d brokers", m.Topic, m.Number, m.To, want)
+		d.Fail("the plan assigns %s-%d to %v, want %d brokers", m.Topic, m.Number, m.To, want)
 	}
 }
 

@@ -49,7 +49,7 @@ func (d *admin) changeDefault(t *task.Task, op *chance.Stream) {
 	if !ok || answer.Resources[0].ErrorCode != 0 {
 		d.defaults.inDoubt = true
 		if ok && rpc.RejectsChange(kafka.ErrorCode(answer.Resources[0].ErrorCode)) {
-			d.Fail("%s of broker %q is refused: %+v", at.name, at.broker, answer.Resources[0])
+			d.Fail("altering %s of broker %q failed: %+v", at.name, at.broker, answer.Resources[0])
 		}
 		return
 	}

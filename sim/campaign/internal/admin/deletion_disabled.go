@@ -32,7 +32,7 @@ func (d *admin) deleteInVain(t *task.Task, op *chance.Stream, kept *history.Topi
 	}
 	answer, ok := response.(*kmsg.DeleteTopicsResponse)
 	if ok && (len(answer.Topics) != 1 || kafka.ErrorCode(answer.Topics[0].ErrorCode) != want) {
-		d.Fail("topics are not deleted, and DeleteTopics v%d of %s is answered with %+v",
+		d.Fail("topic deletion is disabled, but DeleteTopics v%d for %s returned %+v",
 			request.Version, kept.Name, answer.Topics)
 	}
 }

@@ -65,10 +65,10 @@ func (d *admin) elect(t *task.Task, op *chance.Stream, target *history.Topic, pa
 	}
 	switch code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode); {
 	case code == kafka.None && answer.ErrorCode != 0:
-		d.Fail("%s-%d is said to have a new leader, by a request that has failed with %v",
+		d.Fail("ElectLeaders reports a new leader for %s-%d but failed with %v",
 			target.Name, partition, kafka.ErrorCode(answer.ErrorCode))
 	case code == kafka.ErrElectionNotNeeded, code == kafka.ErrPreferredLeaderNotAvailable:
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.FailOnLoss("%s-%d cannot have its preferred leader: %v", target.Name, partition, code)
+		d.FailOnLoss("%s-%d: preferred leader election failed: %v", target.Name, partition, code)
 	}
 }

@@ -74,14 +74,14 @@ func (d *admin) describeQuorum(t *task.Task, op *chance.Stream) {
 		return
 	}
 	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
-		d.Fail("DescribeQuorum does not tell of the metadata log")
+		d.Fail("DescribeQuorum omits the metadata log")
 		return
 	}
 	log := &answer.Topics[0].Partitions[0]
 	if log.ErrorCode != 0 || len(log.CurrentVoters) != 1 ||
 		log.CurrentVoters[0].ReplicaID != log.LeaderID ||
 		log.CurrentVoters[0].LogEndOffset < log.HighWatermark {
-		d.Fail("DescribeQuorum tells of no quorum of one: %+v", log)
+		d.Fail("DescribeQuorum does not report a single-voter quorum: %+v", log)
 		return
 	}
 	if log.HighWatermark < d.operator.highWatermark {
@@ -134,11 +134,11 @@ func (d *admin) askForWhatIsNot(t *task.Task, op *chance.Stream) {
 	}
 	name, value := kmsg.NameForKey(q.request.Key()), reflect.ValueOf(response).Elem()
 	if code := kafka.ErrorCode(value.FieldByName("ErrorCode").Int()); code != q.want {
-		d.Fail("%s is answered with %v, and not with %v", name, code, q.want)
+		d.Fail("%s returned %v, want %v", name, code, q.want)
 	}
 	for i := range value.NumField() {
 		if field := value.Field(i); field.Kind() == reflect.Slice && field.Len() > 0 {
-			d.Fail("%s lists %d of what there is not", name, field.Len())
+			d.Fail("%s lists %d entries, want none", name, field.Len())
 		}
 	}
 }
@@ -191,7 +191,7 @@ func (d *admin) keepSetting(t *task.Task, op *chance.Stream) {
 	case code == kafka.None:
 		o.keptIs = next
 	case rpc.RejectsChange(code) && !d.isForgotten(code):
-		d.Fail("a broker's setting %s is refused with %v", name, code)
+		d.Fail("altering broker setting %s failed with %v", name, code)
 	}
 }
 
@@ -214,6 +214,6 @@ func (d *admin) checkKept(t *task.Task, broker *client.Conn, name string) {
 			d.operator.keptIs == isSet)
 	}
 	if len(shown) > 0 && (shown[0].Value != nil || !shown[0].IsSensitive) {
-		d.Fail("the value of %s is told", name)
+		d.Fail("DescribeConfigs exposes the value of %s", name)
 	}
 }

@@ -53,7 +53,7 @@ func (d *admin) assign(t *task.Task, op *chance.Stream, broker *client.Conn, tar
 		delete(d.Run.Ledger.Assigned, id)
 	}
 	if rpc.RejectsChange(code) && !d.Run.Tolerates(code) && !d.isForgotten(code) {
-		d.FailOnLoss("%s-%d cannot stay where it is: %v", target.Name, partition, code)
+		d.FailOnLoss("%s-%d: reassignment failed: %v", target.Name, partition, code)
 	}
 }
 
@@ -111,6 +111,6 @@ func (d *admin) cancelMove(t *task.Task, op *chance.Stream) {
 		delete(d.Run.Ledger.Assigned, id)
 	}
 	if rpc.RejectsChange(code) && code != kafka.ErrNoReassignmentInProgress && !d.Run.Tolerates(code) {
-		d.FailOnLoss("%s-%d cannot be called back: %v", target.Name, partition, code)
+		d.FailOnLoss("%s-%d: cancelling the reassignment failed: %v", target.Name, partition, code)
 	}
 }

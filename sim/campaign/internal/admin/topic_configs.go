@@ -85,7 +85,7 @@ func (d *admin) changeSetting(t *task.Task, op *chance.Stream, s *history.Settin
 		s.Set(value, check.Event(call.Returned))
 		d.World.Trace.Sometimes(coverage.SettingDeleted, value == "")
 	case rpc.RejectsChange(code):
-		d.FailOnLoss("%s=%s of %s is refused with %v", s.Name, value, target.Name, code)
+		d.FailOnLoss("setting %s=%s on %s failed with %v", s.Name, value, target.Name, code)
 	}
 }
 
@@ -131,7 +131,7 @@ func (d *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history
 		}
 		d.World.Trace.Sometimes(coverage.SettingsReplaced, takenBack)
 	case rpc.RejectsChange(code):
-		d.FailOnLoss("AlterConfigs of %s is refused with %v", target.Name, code)
+		d.FailOnLoss("AlterConfigs for %s failed with %v", target.Name, code)
 	}
 }
 

@@ -29,7 +29,7 @@ func (d *admin) forgetBroker(t *task.Task, op *chance.Stream) {
 	case code == kafka.ErrBrokerIDNotRegistered: // it was forgotten before, and is not back yet
 	case code == kafka.ErrInvalidRequest: // it is the active controller
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.Fail("broker %d cannot be forgotten: %v", request.BrokerID, code)
+		d.Fail("unregistering broker %d failed: %v", request.BrokerID, code)
 	}
 }
 

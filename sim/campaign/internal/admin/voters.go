@@ -103,7 +103,7 @@ func (d *admin) askForOtherLevel(t *task.Task, op *chance.Stream) {
 	switch code := kafka.ErrorCode(answer.ErrorCode); {
 	case code == kafka.None && mayBe, code == kafka.ErrInvalidUpdateVersion && !mustBe:
 	case code == kafka.None, rpc.RejectsChange(code) && !d.isForgotten(code):
-		d.Fail("kraft.version %d is answered with %v", level, code)
+		d.Fail("updating kraft.version to %d returned %v", level, code)
 	}
 }
 
@@ -123,7 +123,7 @@ func (d *admin) voters(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition 
 		return nil
 	}
 	if len(now.CurrentVoters) == 0 {
-		d.Fail("node %d leads a quorum in which nobody votes", now.LeaderID)
+		d.Fail("node %d leads a quorum without voters", now.LeaderID)
 		return nil
 	}
 	return now
@@ -137,10 +137,10 @@ func (d *admin) judgeChange(node int32, answer int16) {
 	switch {
 	case !d.Run.Shape.DynamicQuorum:
 		if code == kafka.None && !d.Run.Cluster.KRaftUpgradeRequested {
-			d.Fail("the settings say who votes, and the vote of node %d was changed", node)
+			d.Fail("node %d was added to or removed from a static quorum", node)
 		}
 	case code == kafka.ErrVoterNotFound, code == kafka.ErrDuplicateVoter:
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.Fail("the vote of node %d cannot be changed: %v", node, code)
+		d.Fail("adding or removing voter %d failed: %v", node, code)
 	}
 }

@@ -43,7 +43,7 @@ func (s *fakePeer) Step(t *task.Task, op *chance.Stream) {
 	case op.OneIn(8):
 		frame := rpc.Frame(request)
 		frame = frame[:len(frame)-1-int(op.Below(4))]
-		mustHangUp(s.Actor, t, n.PeersAddress(), request, frame, "without its end")
+		mustHangUp(s.Actor, t, n.PeersAddress(), request, frame, "that is truncated")
 		return
 	case op.OneIn(8) && wire.ForPeers(request.Key()) && n.Up() && n.Serves():
 		mustHangUp(s.Actor, t, n.Address(), request, rpc.Frame(request), "that is not for clients")
@@ -62,12 +62,12 @@ func (s *fakePeer) Step(t *task.Task, op *chance.Stream) {
 		// can't say what has become of a request.
 		if conn.Sound() && ready && n.Up() && n.Incarnations() == life && quorumEpoch(n) == epoch &&
 			leadsQuorum(n) == led {
-			s.Fail("the broker hangs up on a strange %s", kmsg.NameForKey(request.Key()))
+			s.Fail("the broker closed the connection after an invalid %s", kmsg.NameForKey(request.Key()))
 		}
 		return
 	}
 	if !refuses(reflect.ValueOf(answer)) {
-		s.Fail("the broker takes a strange %s: %+v", kmsg.NameForKey(request.Key()), request)
+		s.Fail("the broker accepted an invalid %s: %+v", kmsg.NameForKey(request.Key()), request)
 	}
 }
 
@@ -93,7 +93,7 @@ func (s *fakePeer) askWhatIsServed(t *task.Task, n *harness.Node) {
 		})
 	}
 	if answer.ErrorCode != 0 || !served(wire.KeyProduce) || !served(wire.KeyVote) {
-		s.Fail("where nodes speak with each other, there are the APIs %+v", answer)
+		s.Fail("the controller listener advertises unexpected APIs: %+v", answer)
 	}
 }
 

@@ -54,7 +54,7 @@ func (p *prober) Step(t *task.Task, op *chance.Stream) {
 		request, versionMin := crowded(&crowd)
 		request.SetVersion(max(versionMin, p.versionOf(&crowd, request)))
 		mustHangUp(p.Actor, t, p.DrawBroker(&crowd), request, rpc.Frame(request),
-			"that names more than it may")
+			"with too many elements")
 		return
 	}
 	if inner := op.Fork("internal topic"); inner.OneIn(laterOneIn) {
@@ -75,12 +75,12 @@ func (p *prober) Step(t *task.Task, op *chance.Stream) {
 	if op.OneIn(4) {
 		frame := rpc.Frame(request)
 		frame = frame[:len(frame)-1-int(op.Below(uint64(len(frame)-4)))]
-		mustHangUp(p.Actor, t, p.DrawBroker(op), request, frame, "without its end")
+		mustHangUp(p.Actor, t, p.DrawBroker(op), request, frame, "that is truncated")
 		return
 	}
 	if op.OneIn(3) && lengthen(op, request, api.Flexible(request.GetVersion())) {
 		mustHangUp(p.Actor, t, p.DrawBroker(op), request, rpc.Frame(request),
-			"with a text that is too long")
+			"with an oversized string")
 		return
 	}
 	conn := p.Client.Any(t)
@@ -95,13 +95,13 @@ func (p *prober) Step(t *task.Task, op *chance.Stream) {
 	_, response := conn.Call(t, request)
 	if response == nil {
 		if conn.Sound() && asked.Up() && asked.Incarnations() == life {
-			p.Fail("the broker hangs up on a harmless %s v%d", kmsg.NameForKey(request.Key()),
+			p.Fail("the broker closed the connection after a valid %s v%d", kmsg.NameForKey(request.Key()),
 				request.GetVersion())
 		}
 	}
 	invalid := func(s string) bool { return !utf8.ValidString(s) }
 	if text := findText(reflect.ValueOf(response), invalid); text != "" {
-		p.Fail("the answer to %s v%d has the text %.20q, which is not UTF-8",
+		p.Fail("the %s v%d response contains invalid UTF-8: %.20q",
 			kmsg.NameForKey(request.Key()), request.GetVersion(), text)
 	}
 }
@@ -118,7 +118,7 @@ func (p *prober) askAsLater(t *task.Task, op *chance.Stream) {
 	answer, ok := response.(*kmsg.ApiVersionsResponse)
 	if ok && (kafka.ErrorCode(answer.ErrorCode) != kafka.ErrUnsupportedVersion ||
 		len(answer.ApiKeys) == 0 || answer.ApiKeys[0].MaxVersion != own.Max) {
-		p.Fail("a client that speaks ApiVersions v%d is told %+v", request.Version, answer)
+		p.Fail("unsupported ApiVersions v%d returned %+v", request.Version, answer)
 	}
 }
 
@@ -207,7 +207,7 @@ func mustHangUp(a *harness.Actor, t *task.Task, to env.Address, request kmsg.Req
 		t.Sleep(hangUpPoll)
 	}
 	if conn.Err() == nil && conn.Sound() {
-		a.Fail("the broker takes a %s v%d %s", kmsg.NameForKey(request.Key()),
+		a.Fail("the broker accepted a %s v%d %s", kmsg.NameForKey(request.Key()),
 			request.GetVersion(), fault)
 	}
 }

@@ -80,7 +80,7 @@ func (p *prober) writeInternally(t *task.Task, op *chance.Stream) {
 	switch code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode); code {
 	case kafka.ErrInvalidTopicException, kafka.ErrUnknownTopicOrPartition: // nobody had a group yet
 	default:
-		p.Fail("who writes to %s is told %v", kafka.ConsumerOffsetsTopic, code)
+		p.Fail("Produce to internal topic %s returned %v", kafka.ConsumerOffsetsTopic, code)
 	}
 }
 
@@ -103,7 +103,7 @@ func (p *prober) askForMany(t *task.Task) {
 		return
 	}
 	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != manyPartitions {
-		p.Fail("a Fetch of %d partitions is answered for others", manyPartitions)
+		p.Fail("the response to a Fetch of %d partitions lists different partitions", manyPartitions)
 	}
 }
 

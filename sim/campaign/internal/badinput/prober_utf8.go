@@ -50,7 +50,8 @@ func (p *prober) askOddly(t *task.Task, op *chance.Stream) {
 	if op.OneIn(4) && api.Key != wire.KeyOffsetCommit { // whose metadata may be of any length
 		texts[op.Below(uint64(len(texts)))].SetString(strings.Repeat("\xff", longer))
 		if frame := rpc.Frame(request); len(frame) > longer { // not every version has every text
-			mustHangUp(p.Actor, t, p.DrawBroker(op), request, frame, "with a text that becomes too long")
+			mustHangUp(p.Actor, t, p.DrawBroker(op), request, frame, "with a string that is oversized "+
+				"after decoding")
 		}
 		return
 	}
@@ -62,7 +63,7 @@ func (p *prober) askOddly(t *task.Task, op *chance.Stream) {
 	_, response := p.Call(t, request)
 	altered := func(s string) bool { return strings.HasPrefix(s, "!") && !begins(s, p.said) }
 	if text := findText(reflect.ValueOf(response), altered); text != "" {
-		p.Fail("the answer to %s v%d has the text %.20q, and not %q", api.Name,
+		p.Fail("the %s v%d response contains %.20q, want %q", api.Name,
 			request.GetVersion(), text, "!"+odd.read)
 	}
 }
@@ -78,7 +79,7 @@ func (p *prober) askAs(t *task.Task, name string, request kmsg.Request) {
 	}
 	defer conn.Close()
 	if _, response := conn.Call(t, request); response == nil && conn.Sound() {
-		p.Fail("the broker hangs up on a client whose name has %d bytes", len(name))
+		p.Fail("the broker disconnected a client with a %d-byte client ID", len(name))
 	}
 }
 

@@ -136,14 +136,14 @@ func (c *Consumer) FetchWith(t *task.Task, op *chance.Stream, conn *client.Conn,
 		return
 	}
 	if answer.ErrorCode != 0 {
-		c.Fail("Fetch v%d without a session is answered with %v", request.Version,
+		c.Fail("sessionless Fetch v%d returned %v", request.Version,
 			kafka.ErrorCode(answer.ErrorCode))
 		return
 	}
 	for _, k := range cursors {
 		part := FetchResult(answer, k)
 		if part == nil {
-			c.Fail("the answer to Fetch leaves out %s-%d", k.Topic.Name, k.Partition)
+			c.Fail("the Fetch response omits %s-%d", k.Topic.Name, k.Partition)
 			return
 		}
 		c.take(t, call, k, part)
@@ -186,7 +186,7 @@ func (c *Consumer) take(t *task.Task, call *client.Call, k *Cursor,
 		return
 	case kafka.ErrUnknownTopicID, kafka.ErrUnknownTopicOrPartition:
 		if k.mustBeKnown(call) {
-			c.FailOnLoss("%s-%d: Fetch is answered with %v", k.Topic.Name, k.Partition, code)
+			c.FailOnLoss("%s-%d: Fetch returned %v", k.Topic.Name, k.Partition, code)
 		}
 		c.drop(k)
 		return
@@ -194,7 +194,7 @@ func (c *Consumer) take(t *task.Task, call *client.Call, k *Cursor,
 		checkStorageError(c.Actor, k.Topic, k.Partition, call)
 		return
 	default:
-		c.Fail("%s-%d: Fetch is answered with %v", k.Topic.Name, k.Partition, code)
+		c.Fail("%s-%d: Fetch returned %v", k.Topic.Name, k.Partition, code)
 		return
 	}
 	if part.PreferredReadReplica >= 0 {

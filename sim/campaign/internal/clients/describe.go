@@ -74,7 +74,7 @@ func CheckTopicConfigs(a *harness.Actor, t *task.Task, op *chance.Stream, target
 		return // the broker has not heard of the topic yet
 	}
 	if len(answer.Resources) != 1 || answer.Resources[0].ErrorCode != 0 {
-		a.FailOnLoss("DescribeConfigs of %s is not answered", target.Name)
+		a.FailOnLoss("DescribeConfigs returned no result for %s", target.Name)
 		return
 	}
 	for _, s := range target.Settings {
@@ -97,6 +97,6 @@ func checkDefault(a *harness.Actor, target *history.Topic, s *history.Setting,
 	source kmsg.ConfigSource, called check.Event) {
 	own := source == kmsg.ConfigSourceDynamicTopicConfig
 	if own && called >= s.Since && !s.MayBeReset && len(s.Possible) == 0 {
-		a.FailOnLoss("%s of %s was taken back, and is still the topic's own", s.Name, target.Name)
+		a.FailOnLoss("%s of %s was deleted but is still a topic override", s.Name, target.Name)
 	}
 }

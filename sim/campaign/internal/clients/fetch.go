@@ -112,7 +112,7 @@ func DecodeRecords(a *harness.Actor, on *history.Topic, partition int32,
 	if err != nil {
 		detected := errors.Is(err, batch.ErrCorrupt) || errors.Is(err, client.ErrPartial)
 		if !detected || !a.Run.MayBeCorrupt(on.Partition(partition)) {
-			a.Fail("%s-%d: what a fetch gave cannot be read: %v", on.Name, partition, err)
+			a.Fail("%s-%d: cannot decode the fetched records: %v", on.Name, partition, err)
 		}
 		return got, false
 	}
@@ -160,7 +160,7 @@ func checkStorageError(a *harness.Actor, on *history.Topic, partition int32, cal
 	}
 	healthy := a.Run.HealthySince > 0 && check.Event(call.Called) > a.Run.HealthySince
 	if healthy && !a.Run.Shape.BitRot && on.DeleteSent == check.Never {
-		a.Fail("%s-%d: %s says that a healed disk does not work", on.Name, partition,
+		a.Fail("%s-%d: %s returned a storage error on a healthy disk", on.Name, partition,
 			kmsg.NameForKey(call.Request.Key()))
 	}
 }

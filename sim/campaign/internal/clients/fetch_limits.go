@@ -74,7 +74,7 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (asked bool) {
 	for i, k := range cursors {
 		part := FetchResult(answer, k)
 		if part == nil {
-			c.Fail("the answer to Fetch leaves out %s-%d", k.Topic.Name, k.Partition)
+			c.Fail("the Fetch response omits %s-%d", k.Topic.Name, k.Partition)
 			return true
 		}
 		there[i].given = part
@@ -82,8 +82,8 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (asked bool) {
 		untouched = untouched && part.ErrorCode == 0 && kafka.Offset(part.LogStartOffset) <= k.Offset
 	}
 	if untouched && waited {
-		c.Fail("a Fetch v%d of at least %d and at most %d bytes waits, though %d are there of "+
-			"%d partitions", request.Version, request.MinBytes, request.MaxBytes, counted, len(cursors))
+		c.Fail("Fetch v%d with min_bytes=%d and max_bytes=%d waited although %d bytes were available "+
+			"in %d partitions", request.Version, request.MinBytes, request.MaxBytes, counted, len(cursors))
 	}
 	if untouched {
 		c.checkFill(answer, int(request.MaxBytes), there)
@@ -140,8 +140,8 @@ func (c *Consumer) checkFill(answer *kmsg.FetchResponse, bytesMax int, there []f
 			if given < len(had) {
 				next, _, err := batch.Next(had[given:])
 				if err == nil && given+len(next) <= min(left, there[at].bytesMax) {
-					c.Fail("a Fetch of at most %d bytes gives %d bytes of partition %d of %s, and has "+
-						"room for the next %d", bytesMax, given, part.Partition, answer.Topics[i].Topic,
+					c.Fail("Fetch with max_bytes=%d returned %d bytes of partition %d of %s although the next "+
+						"%d would fit", bytesMax, given, part.Partition, answer.Topics[i].Topic,
 						len(next))
 				}
 				return

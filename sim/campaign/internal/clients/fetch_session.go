@@ -69,7 +69,7 @@ func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 		c.forgetSession()
 		return
 	default:
-		c.Fail("Fetch v%d in a session is answered with %v", request.Version, code)
+		c.Fail("Fetch v%d in a session returned %v", request.Version, code)
 		return
 	}
 	s.id = answer.SessionID
@@ -78,7 +78,7 @@ func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 		if part := FetchResult(answer, k); part != nil {
 			c.take(t, call, k, part)
 		} else if fresh {
-			c.Fail("the answer to a full Fetch leaves out %s-%d", k.Topic.Name, k.Partition)
+			c.Fail("the full Fetch response omits %s-%d", k.Topic.Name, k.Partition)
 			return
 		}
 	}

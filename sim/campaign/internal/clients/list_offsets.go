@@ -39,7 +39,7 @@ func ListOffsetOn(a *harness.Actor, t *task.Task, conn *client.Conn, k *Cursor, 
 		return nil
 	}
 	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
-		a.Fail("the answer to ListOffsets is about something else")
+		a.Fail("the ListOffsets response does not match the request")
 		return nil
 	}
 	part := &answer.Topics[0].Partitions[0]
@@ -53,14 +53,15 @@ func ListOffsetOn(a *harness.Actor, t *task.Task, conn *client.Conn, k *Cursor, 
 		unknown := code == kafka.ErrUnknownTopicOrPartition
 		if k.Topic.DeleteSent == check.Never && k.Partition < k.Topic.Partitions &&
 			!a.Run.Tolerates(code) && (!unknown || k.mustBeKnown(call)) {
-			a.FailOnLoss("%s-%d: ListOffsets is answered with %v", k.Topic.Name, k.Partition, code)
+			a.FailOnLoss("%s-%d: ListOffsets returned %v", k.Topic.Name, k.Partition, code)
 		}
 		return nil
 	}
 	if at == kafka.LatestTimestamp && part.LeaderEpoch >= int32(epoch) &&
 		kafka.Offset(part.Offset) < committed && !a.Run.Cluster.LossAllowed() {
-		a.Run.Violation("R-LinRead", "A leader tells of all that was committed before it was asked.",
-			a.Name, "%s-%d: its leader says in epoch %d that it ends at %d, and it was committed up to %d",
+		a.Run.Violation("R-LinRead", "A leader's latest offset covers all records committed before the "+
+			"request.",
+			a.Name, "%s-%d: the leader of epoch %d reports end offset %d, below committed offset %d",
 			k.Topic.Name, k.Partition, part.LeaderEpoch, part.Offset, committed)
 	}
 	if at == kafka.LatestTimestamp || at == kafka.EarliestTimestamp {

@@ -14,7 +14,7 @@ import (
 // checkProducerID sees that no producer id is given twice.
 func (p *Producers) checkProducerID(a *harness.Actor, id kafka.ProducerID) {
 	if slices.Contains(p.ids, id) {
-		a.FailOnLoss("producer id %d is given twice", id)
+		a.FailOnLoss("producer ID %d was assigned twice", id)
 	}
 	p.ids = append(p.ids, id)
 }
@@ -40,7 +40,7 @@ func checkRefusal(r *harness.Run, a *harness.Actor, t *history.Topic, b batch.Ba
 			return
 		}
 	}
-	a.FailOnLoss("%s: a sound batch of %d bytes is refused with %v", t.Name, len(b), code)
+	a.FailOnLoss("%s: a valid batch of %d bytes was rejected with %v", t.Name, len(b), code)
 }
 
 // checkCommitted looks into the brokers when one has acknowledged a batch: the batch is below the

@@ -293,7 +293,7 @@ func (p *idempotentProducer) settle(one *pendingBatch, f *inFlightRequest,
 	answer *kmsg.ProduceResponseTopicPartition) {
 	s := one.stream
 	if answer == nil {
-		p.Fail("the answer to Produce leaves out partition %d of %s", s.partition, s.topic.Name)
+		p.Fail("the Produce response omits partition %d of %s", s.partition, s.topic.Name)
 		return
 	}
 	code := kafka.ErrorCode(answer.ErrorCode)
@@ -312,8 +312,8 @@ func (p *idempotentProducer) settle(one *pendingBatch, f *inFlightRequest,
 		p.TraceEvent("acked", s.topic.Name, int64(s.partition), answer.BaseOffset)
 		if one.toldBy == f.conn && one.told != answer.BaseOffset &&
 			one.toldIn == p.Run.LeaderEpoch(s.topic.Partition(s.partition)) {
-			p.Fail("%s-%d: a batch that timed out was told to be at offset %d, and is acknowledged "+
-				"at %d", s.topic.Name, s.partition, one.told, answer.BaseOffset)
+			p.Fail("%s-%d: a batch timed out at offset %d but was acknowledged at %d",
+				s.topic.Name, s.partition, one.told, answer.BaseOffset)
 		}
 		p.drop(one)
 		return
@@ -324,8 +324,8 @@ func (p *idempotentProducer) settle(one *pendingBatch, f *inFlightRequest,
 		// A leader that does not know that it was deposed lacks what the next one has acknowledged.
 		leads := p.Run.HasLedSince(f.conn.Broker(), s.topic.Partition(s.partition), one.sentIn)
 		if leads && s.begun && s.topic.DeleteSent == check.Never && !p.mayBeUnknown(one) {
-			p.FailOnLoss("%s-%d: producer %d sends sequence %d, all before it is acknowledged, "+
-				"and is told that it is out of order: the broker forgot it", s.topic.Name,
+			p.FailOnLoss("%s-%d: producer %d: sequence %d was rejected as out of order although all "+
+				"earlier ones were acknowledged: the broker lost the producer state", s.topic.Name,
 				s.partition, p.id, one.bytes.BaseSequence())
 		}
 		p.broken = true
@@ -335,7 +335,7 @@ func (p *idempotentProducer) settle(one *pendingBatch, f *inFlightRequest,
 		checkRefusal(p.Run, p.Actor, s.topic, one.bytes, f.call.Called, code)
 		p.broken = true
 	case !rpc.IsRetriableProduce(code):
-		p.Fail("%s-%d: Produce is answered with %v", s.topic.Name, s.partition, code)
+		p.Fail("%s-%d: Produce returned %v", s.topic.Name, s.partition, code)
 	}
 	one.doubtful = one.doubtful || !rpc.RejectsProduce(code)
 }

@@ -142,7 +142,7 @@ func (p *plainProducer) await(t *task.Task, conn *client.Conn, call *client.Call
 func (p *plainProducer) settle(one *plainBatch, call *client.Call,
 	answer *kmsg.ProduceResponseTopicPartition) (again bool) {
 	if answer == nil {
-		p.Fail("the answer to Produce leaves out partition %d of %s", one.partition, one.topic.Name)
+		p.Fail("the Produce response omits partition %d of %s", one.partition, one.topic.Name)
 		return false
 	}
 	code := kafka.ErrorCode(answer.ErrorCode)
@@ -160,7 +160,7 @@ func (p *plainProducer) settle(one *plainBatch, call *client.Call,
 		}
 		return false
 	case !rpc.IsRetriableProduce(code):
-		p.Fail("%s-%d: Produce is answered with %v", one.topic.Name, one.partition, code)
+		p.Fail("%s-%d: Produce returned %v", one.topic.Name, one.partition, code)
 	}
 	one.doubtful = true
 	return true

@@ -96,7 +96,7 @@ func (s *Scanner) scanTopic(t *task.Task, op *chance.Stream, target *history.Top
 		k := &Cursor{Topic: target, Partition: partition}
 		for tries := 0; !s.scanPartition(t, op, k); tries++ {
 			if tries == ScanRetries {
-				s.Fail("%s-%d: its log start moves on and on", target.Name, partition)
+				s.Fail("%s-%d: the log start offset keeps advancing", target.Name, partition)
 				return
 			}
 			t.Sleep(harness.PollInterval)
@@ -198,7 +198,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 // nothing is a fetch that gave no record where there should be some.
 func (s *Scanner) nothing(k *Cursor, fine bool) {
 	if fine {
-		s.FailOnLoss("%s-%d: there is nothing at offset %d, below the end", k.Topic.Name,
+		s.FailOnLoss("%s-%d: no records at offset %d, below the end offset", k.Topic.Name,
 			k.Partition, k.Offset)
 	}
 	s.gone(k)
@@ -227,7 +227,8 @@ func (s *Scanner) checkTimes(t *task.Task, op *chance.Stream, k *Cursor, all []c
 		}
 		got := ListOffset(s.Actor, t, k, at, rpc.DrawVersion(op, 1, 11))
 		if got != nil && kafka.Offset(got.Offset) != want && start == 0 {
-			s.FailOnLoss("%s-%d: the first offset from time %d on is %d, and ListOffsets says %d",
+			s.FailOnLoss("%s-%d: the first offset at or after timestamp %d is %d, but ListOffsets "+
+				"returned %d",
 				k.Topic.Name, k.Partition, at, want, got.Offset)
 		}
 	}

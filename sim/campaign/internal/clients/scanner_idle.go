@@ -57,7 +57,7 @@ func (s *Scanner) beQuiet(t *task.Task) {
 		return
 	}
 	if busy.Err() != nil || quiet.Err() == nil {
-		s.Fail("after %v the connection of a quiet client has ended with %v, another with %v",
+		s.Fail("after %v the idle connection has error %v and the active one %v",
 			idleLasts, quiet.Err(), busy.Err())
 	}
 }
@@ -98,7 +98,7 @@ func (s *Scanner) crowdSessions(t *task.Task, conn *client.Conn) {
 	t.Sleep(sessionLasts / 2)
 	for _, id := range all {
 		if _, code := s.fetchIn(t, conn, id, 1, 0); code != kafka.None {
-			s.Fail("a fetch session that is in use goes on with %v", code)
+			s.Fail("an active fetch session returned %v", code)
 		}
 	}
 	t.Sleep(sessionLasts / 2)
@@ -106,11 +106,11 @@ func (s *Scanner) crowdSessions(t *task.Task, conn *client.Conn) {
 	large, _ := s.fetchIn(t, conn, 0, 0, 2)
 	_, code := s.fetchIn(t, conn, all[0], 2, 0)
 	if small != 0 || large == 0 || code != kafka.ErrFetchSessionIDNotFound {
-		s.Fail("of two new fetch sessions the small one is %d, the large one %d, and the first "+
-			"goes on with %v", small, large, code)
+		s.Fail("wrong fetch session eviction: the small session has ID %d, the large one %d, and the "+
+			"oldest returned %v", small, large, code)
 	}
 	if next, _ := s.fetchIn(t, conn, large, 0, 1); next == 0 {
-		s.Fail("a fetch session that is begun anew is none any more")
+		s.Fail("a recreated fetch session has no ID")
 	}
 }
 

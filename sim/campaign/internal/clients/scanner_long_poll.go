@@ -34,7 +34,7 @@ func (s *Scanner) CheckLongPoll() {
 		return
 	}
 	s.waits = true
-	r.Await("who waits for a record was answered", harness.StepTimeout, func() bool {
+	r.Await("the long poll completes", harness.StepTimeout, func() bool {
 		return !s.waits
 	})
 }
@@ -61,7 +61,7 @@ func (s *Scanner) waitForRecords(t *task.Task) {
 			return
 		}
 	}
-	s.Fail("%s-0: who waits for a record hears of it %v after it was acknowledged", target.Name,
+	s.Fail("%s-0: a long poll returned a record %v after its acknowledgement", target.Name,
 		late)
 }
 

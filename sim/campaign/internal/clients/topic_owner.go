@@ -37,7 +37,7 @@ func AddTopicOwner(r *harness.Run, name, topicName string) *TopicOwner {
 func (o *TopicOwner) Close() {
 	r := o.Run
 	o.Do("the topic is deleted", o.Delete)
-	r.Await("nobody knows the topic any more", harness.StepTimeout, func() bool {
+	r.Await("all nodes have applied the topic deletion", harness.StepTimeout, func() bool {
 		return !r.Cluster.Any(func(n *harness.Node) bool {
 			return len(n.Shards()) == 0 || slices.ContainsFunc(n.Shards(), func(s *broker.Shard) bool {
 				return s.Metadata().Topic(o.Topic.Name) != nil
@@ -87,7 +87,7 @@ func (o *TopicOwner) Create(t *task.Task, unclean bool, minISR int, replicas ...
 		case code == kafka.ErrTopicAlreadyExists:
 			o.Topic.ID = o.Run.NewestImage().Topic(o.Topic.Name).ID // the answer was lost
 		case code != kafka.None && !o.Run.Tolerates(code):
-			o.Fail("topic %s is refused with %v", o.Topic.Name, code)
+			o.Fail("CreateTopics for %s failed with %v", o.Topic.Name, code)
 			return
 		default:
 			o.Topic.ID = answer.TopicID
@@ -125,7 +125,7 @@ func (o *TopicOwner) WriteBatch(t *task.Task, b batch.Batch, acks int16) bool {
 			case code == kafka.None, code == kafka.ErrRequestTimedOut:
 				return code == kafka.None
 			case !o.Run.Tolerates(code):
-				o.Fail("topic %s takes no records: %v", o.Topic.Name, code)
+				o.Fail("Produce to topic %s failed: %v", o.Topic.Name, code)
 				return true
 			}
 		}

@@ -182,7 +182,7 @@ func recordsLeft(r *harness.Run, partitions []kafka.TopicPartition) (count int64
 func (w *watcher) unrest(d *groups.Description, g *group,
 	partitions []kafka.TopicPartition) string {
 	if d == nil {
-		return "nobody describes it"
+		return "no coordinator describes the group"
 	}
 	if d.State != "Stable" {
 		return fmt.Sprintf("it is %s: %+v", d.State, d.Members)
@@ -200,17 +200,17 @@ func (w *watcher) unrest(d *groups.Description, g *group,
 		}
 		living++
 		if c.member == nil || !c.member.AtRest() {
-			return c.Name + " is not at rest"
+			return c.Name + " is not stable"
 		}
 		if !slices.ContainsFunc(d.Members, func(m groups.Described) bool {
 			return m.Member == c.member.ID()
 		}) {
-			return fmt.Sprintf("%s, as %s, is none of %+v", c.Name, c.member.ID(), d.Members)
+			return fmt.Sprintf("%s (member ID %s) is not among %+v", c.Name, c.member.ID(), d.Members)
 		}
 		for _, claim := range c.member.Claims() {
 			p := kafka.TopicPartition{Topic: claim.Topic.ID, Partition: claim.Partition}
 			if owners[p] != c.member.ID() {
-				return fmt.Sprintf("%s claims partition %d of %s, and the coordinator gives it to %q",
+				return fmt.Sprintf("%s claims partition %d of %s, which the coordinator assigns to %q",
 					c.Name, claim.Partition, claim.Topic.Name, owners[p])
 			}
 			delete(owners, p)
@@ -220,9 +220,9 @@ func (w *watcher) unrest(d *groups.Description, g *group,
 	}
 	switch {
 	case living != len(d.Members):
-		return fmt.Sprintf("%d members are alive, and it has %+v", living, d.Members)
+		return fmt.Sprintf("%d members are alive, but the group has %+v", living, d.Members)
 	case len(owners) > 0 || len(partitions) > 0:
-		return fmt.Sprintf("nobody claims %v and %v", owners, partitions)
+		return fmt.Sprintf("no member claims %v and %v", owners, partitions)
 	}
 	return ""
 }
@@ -232,7 +232,7 @@ func (w *watcher) unread(t *task.Task, op *chance.Stream, observer *member.Membe
 	partitions []kafka.TopicPartition) string {
 	values, code := observer.Committed(t, op, partitions)
 	if values == nil || len(partitions) == 0 {
-		return fmt.Sprintf("nobody tells what is committed: %v", code)
+		return fmt.Sprintf("cannot fetch committed offsets: %v", code)
 	}
 	for i, p := range partitions {
 		topic := w.Run.Ledger.ByID[p.Topic]

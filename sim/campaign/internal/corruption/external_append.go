@@ -41,13 +41,13 @@ func AppendExternally(r *harness.Run, scan *clients.Scanner) {
 	if r.World.Failure() != nil || !appendByHand(r, n, scan.Process) {
 		return
 	}
-	r.Await("the broker refuses a log that somebody else has written to", harness.StepTimeout,
+	r.Await("the broker rejects an externally modified log", harness.StepTimeout,
 		func() bool { return !n.Up() && errors.Is(n.LastWord(), log.ErrForeign) })
 	if r.World.Failure() != nil {
 		return
 	}
 	if !strings.Contains(n.LastWord().Error(), "remove "+logStates+" ") {
-		n.Fail("it does not say what to remove: %v", n.LastWord())
+		n.Fail("the error does not name the file to remove: %v", n.LastWord())
 		return
 	}
 	n.Disk().RemoveAll(logStates)

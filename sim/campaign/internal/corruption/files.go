@@ -86,11 +86,11 @@ func CorruptFiles(r *harness.Run) {
 func (d *damage) judge(serves bool, lastWord error) string {
 	switch {
 	case serves && d.refuse:
-		return "it starts, and that is wrong"
+		return "the node started, want a startup error"
 	case !serves && d.mend:
-		return fmt.Sprintf("it refuses to start: %v", lastWord)
+		return fmt.Sprintf("the node failed to start: %v", lastWord)
 	case !serves && !strings.Contains(fmt.Sprint(lastWord), d.names):
-		return fmt.Sprintf("it refuses to start, and does not say why: %v", lastWord)
+		return fmt.Sprintf("the startup error does not name the cause: %v", lastWord)
 	}
 	return ""
 }

@@ -98,7 +98,7 @@ func fallsBehind(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset) (
 			continue // it is offline, and was told of
 		}
 		if end := one.HighWatermark(); end < before[id] {
-			return fmt.Sprintf("partition %d of %v ended at %d, and now it does at %d", id.Partition,
+			return fmt.Sprintf("the end offset of partition %d of %v fell from %d to %d", id.Partition,
 				id.Topic, before[id], end)
 		}
 		if before[id] > one.Log.LogStartOffset() {
@@ -139,7 +139,7 @@ func lastRecord(a *harness.Actor, t *task.Task, id kafka.TopicPartition, at kafk
 		return ""
 	}
 	if got := &answer.Topics[0].Partitions[0]; got.ErrorCode == 0 && len(got.RecordBatches) == 0 {
-		return fmt.Sprintf("nothing is read at offset %d of partition %d of %v, its last one", at,
+		return fmt.Sprintf("no record at the last offset %d of partition %d of %v", at,
 			id.Partition, id.Topic)
 	}
 	return ""

@@ -72,6 +72,6 @@ func LoseJournal(n *harness.Node) bool {
 // CheckJournalLoss fails the run if a node that crashed has started without its journal.
 func CheckJournalLoss(n *harness.Node) {
 	if n.JournalRemoved && n.Run.Shape.Shutdown != shape.CleanShutdown && !n.RefusesToStart() {
-		n.Fail("it starts without the journals that it needs")
+		n.Fail("the node started without its required journals")
 	}
 }

@@ -24,7 +24,7 @@ func (j *fuzzer) unexplained(asked kmsg.Request, answer kmsg.Response) string {
 	if rpc.HasCode(answer, func(code kafka.ErrorCode) bool {
 		return code == kafka.ErrUnknownServerError
 	}) {
-		return fmt.Sprintf("%s is answered with an unknown error", kmsg.NameForKey(asked.Key()))
+		return fmt.Sprintf("%s returned UNKNOWN_SERVER_ERROR", kmsg.NameForKey(asked.Key()))
 	}
 	return ""
 }
@@ -36,7 +36,7 @@ func (j *fuzzer) otherProtocols(asked kmsg.Request, answer kmsg.Response) string
 		kafka.ErrorCode(beat.ErrorCode) == kafka.ErrUnsupportedVersion {
 		return ""
 	}
-	return fmt.Sprintf("%s is answered with %v, and there is no consumer protocol",
+	return fmt.Sprintf("%s returned %v although the consumer protocol is disabled",
 		kmsg.NameForKey(asked.Key()), kafka.ErrorCode(beat.ErrorCode))
 }
 
@@ -49,7 +49,7 @@ func (j *fuzzer) checkDivision(g *kmsg.ConsumerGroupDescribeResponseGroup) {
 			for _, p := range part.Partitions {
 				at := kafka.TopicPartition{Topic: part.TopicID, Partition: kafka.Partition(p)}
 				if other, taken := has[at]; taken {
-					j.Fail("group %s: %s and %s have partition %d of %s", g.Group, other, m.MemberID, p,
+					j.Fail("group %s: %s and %s both own partition %d of %s", g.Group, other, m.MemberID, p,
 						part.Topic)
 				}
 				has[at] = m.MemberID

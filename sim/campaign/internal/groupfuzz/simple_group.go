@@ -138,7 +138,7 @@ func (j *fuzzer) listNow(t *task.Task, conn *client.Conn) {
 	list, ok := answer.(*kmsg.ListGroupsResponse)
 	if code := kafka.ErrorCode(0); ok {
 		if code = kafka.ErrorCode(list.ErrorCode); code != kafka.None && !rpc.IsNoCoordinator(code) {
-			j.Fail("ListGroups is answered with %v", code)
+			j.Fail("ListGroups returned %v", code)
 		}
 	}
 }
@@ -148,7 +148,7 @@ func (j *fuzzer) learnOfNobody(asked kmsg.Request, answer kmsg.Response) {
 	if answer != nil && rpc.HasCode(answer, func(code kafka.ErrorCode) bool {
 		return code == kafka.ErrUnknownServerError
 	}) {
-		j.Fail("%s of a group without members is answered with an unknown error",
+		j.Fail("%s for a group without members returned UNKNOWN_SERVER_ERROR",
 			kmsg.NameForKey(asked.Key()))
 	}
 	switch q := asked.(type) {
@@ -260,6 +260,7 @@ func (j *fuzzer) judgeOfNobody(p kafka.TopicPartition, code int16, told int64) {
 		slices.Contains(at.late, told) {
 		return
 	}
-	j.FailOnLoss("a group without members has read %s-%d up to %d, or %d, and %d is told", t.Name,
+	j.FailOnLoss("a group without members committed %s-%d at %d or %d, but OffsetFetch returned %d",
+		t.Name,
 		p.Partition, at.last, at.late, told)
 }

@@ -90,7 +90,7 @@ func (r *Run) AddAuxiliary(name string, main func(*task.Task)) *Actor {
 func (r *Run) AddScripted(name string) *Actor {
 	a := &Actor{Run: r, Name: name, Process: len(r.actors) + 2}
 	a.Node = r.World.AddClient(name, a.boot)
-	r.Await("there is another client", StepTimeout, func() bool { return a.Client != nil })
+	r.Await("the scripted client has started", StepTimeout, func() bool { return a.Client != nil })
 	return a
 }
 

@@ -89,10 +89,10 @@ func (c *Cluster) heal() {
 
 // TaskDump tells what every task of the brokers waits for.
 func (c *Cluster) TaskDump() string {
-	text := "\nwhat the brokers' tasks wait for:"
+	text := "\nblocked broker tasks:"
 	for _, n := range c.All {
 		if last := n.LastWord(); last != nil {
-			text += fmt.Sprintf("\n  the last word of an earlier process of %s: %v", n.Name(), last)
+			text += fmt.Sprintf("\n  exit error of an earlier process of %s: %v", n.Name(), last)
 		}
 		for _, story := range n.Stories() {
 			text += "\n  " + story

@@ -33,7 +33,7 @@ func (r *Run) AwaitReplicas() {
 }
 
 // AllInSync is what AwaitReplicas expects.
-const AllInSync = "every replica is in sync, and knows what is committed"
+const AllInSync = "every replica is in the ISR and knows the high watermark"
 
 // AwaitConvergence runs a cluster until nothing keeps it from rest; look is asked after every
 // event.
@@ -51,7 +51,7 @@ func (r *Run) AwaitConvergence(expected string, look func() Blocker) {
 		if r.QuorumLeader() == nil {
 			left = r.noQuorumLeader() // the rest follows from that
 		}
-		expected = fmt.Sprintf("Within %v after all has healed %s.", ConvergenceTimeout, expected)
+		expected = fmt.Sprintf("Within %v after the faults end, %s.", ConvergenceTimeout, expected)
 		// What is found first need not be all that is wrong.
 		for _, one := range []Blocker{left, r.metadataBlocker(r.NewestImage()), r.unwritable(),
 			r.lagging(), r.unanswered()} {
@@ -71,7 +71,8 @@ func (r *Run) unwritable() Blocker {
 	for topic := range r.NewestImage().Topics() {
 		for i, p := range topic.Partitions() {
 			if !led[kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}] {
-				return Blockerf("IL-WritesAcked", "%d is to lead %s-%d, and nobody does", p.Leader,
+				return Blockerf("IL-WritesAcked", "node %d is the leader of %s-%d but does not serve it",
+					p.Leader,
 					topic.Name, i)
 			}
 		}
@@ -100,7 +101,7 @@ func (r *Run) ReplicaBlocker(judged *BlockerCache) Blocker {
 		return Blocker{"RL-ReconfigNotStuck", why}
 	}
 	if v := r.LostVoter(); v != nil && r.Shape.DynamicQuorum {
-		return Blockerf("RL-ReconfigNotStuck", "the disk of voter %d is gone, and it has its vote still",
+		return Blockerf("RL-ReconfigNotStuck", "voter %d lost its disk but is still in the voter set",
 			v.ID)
 	}
 	if newest := r.NewestImage(); newest != judged.of {
@@ -142,18 +143,18 @@ func (r *Run) metadataBlocker(newest *image.Image) Blocker {
 		for i, p := range topic.Partitions() {
 			if len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 {
 				return Blockerf("IL-ReassignmentCompletes",
-					"%s-%d has replicas on %v, adding %v, removing %v, and %v are in sync",
+					"%s-%d has replicas %v, adding %v, removing %v, ISR %v",
 					topic.Name, i, p.Replicas, p.AddingReplicas, p.RemovingReplicas, p.ISR)
 			}
 			if len(p.ISR) < len(p.Replicas) {
-				return Blockerf("IL-ISRReturns", "%s-%d has replicas on %v; %v are in sync, %v eligible",
+				return Blockerf("IL-ISRReturns", "%s-%d has replicas %v, ISR %v, ELR %v",
 					topic.Name, i, p.Replicas, p.ISR, p.ELR)
 			}
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 			if wanted := r.Ledger.Assigned[id]; wanted != nil && !slices.EqualFunc(wanted, p.Replicas,
 				func(a int32, b kafka.BrokerID) bool { return a == int32(b) }) {
 				return Blockerf("IL-ReassignmentCompletes",
-					"%s-%d was to have replicas on %v, and has them on %v", topic.Name, i, wanted, p.Replicas)
+					"%s-%d was assigned to %v but has replicas %v", topic.Name, i, wanted, p.Replicas)
 			}
 		}
 	}
@@ -177,7 +178,7 @@ func (r *Run) lagging() Blocker {
 	for id, f := range r.followers() {
 		if f.HighWatermark() != f.committed {
 			return Blockerf("IL-FollowerCatchesUp",
-				"%s-%d is committed up to %d, and a follower knows of %d", f.Topic, id.Partition,
+				"%s-%d is committed up to %d, but a follower's high watermark is %d", f.Topic, id.Partition,
 				f.committed, f.HighWatermark())
 		}
 	}

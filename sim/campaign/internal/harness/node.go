@@ -86,7 +86,7 @@ func (n *Node) Fail(format string, args ...any) {
 func (n *Node) judgeHalt(reason error) {
 	starts := errors.Is(reason, journal.ErrNoRoom) || !n.Disk().HadAside(n.booted)
 	if errors.Is(reason, env.ErrNoSpace) && (errors.Is(reason, broker.ErrLogDirectory) || !starts) {
-		n.Fail("it ends as the disk is full: %v", reason)
+		n.Fail("the broker exited because the disk is full: %v", reason)
 	}
 	if !n.Up() || n.Doomed() {
 		return // its calls have no effect any more, and may fail in any way
@@ -95,7 +95,7 @@ func (n *Node) judgeHalt(reason error) {
 	// No fault takes a file from under a process that runs, or closes one.
 	for _, own := range []error{env.ErrNotExist, env.ErrExist, env.ErrClosed, log.ErrClosed} {
 		if errors.Is(reason, broker.ErrLogDirectory) && errors.Is(reason, own) {
-			n.Fail("it ends, and nothing is wrong with its disk: %v", reason)
+			n.Fail("the broker exited although its disk is healthy: %v", reason)
 		}
 	}
 }

@@ -20,11 +20,11 @@ func (r *Run) AwaitQuorum() {
 func (r *Run) noQuorumLeader() Blocker {
 	for _, n := range r.Cluster.All {
 		if q := n.Quorum(); q != nil && !q.Votes() && r.Cluster.Any(n.IsVoterFor) {
-			return Blocker{"RL-ObserverVotes", "nobody leads the quorum, and " + n.Name() +
-				" does not know that it has a vote"}
+			return Blocker{"RL-ObserverVotes", "the quorum has no leader, and " + n.Name() +
+				" does not know that it is a voter"}
 		}
 	}
-	return Blocker{"RL-LeaderElected", "nobody leads the quorum"}
+	return Blocker{"RL-LeaderElected", "the quorum has no leader"}
 }
 
 // AllVotersFetched reports whether every voter has fetched from the leader, which there must be.
@@ -57,7 +57,7 @@ func (r *Run) QuorumBlocker() Blocker {
 	led := leader.Quorum()
 	end := led.Log.LogEndOffset()
 	if led.HighWatermark() < end {
-		return Blocker{"RL-WritesResolved", leader.Name() + " does not commit what it has written"}
+		return Blocker{"RL-WritesResolved", leader.Name() + " has uncommitted metadata records"}
 	}
 	for _, n := range r.Cluster.All {
 		if q := n.Quorum(); q == nil || q.Leader() != leader.ID || q.Epoch() != led.Epoch() {
@@ -76,7 +76,8 @@ func (r *Run) QuorumBlocker() Blocker {
 func (r *Run) unanswered() Blocker {
 	for id, one := range r.Replicas(true) {
 		if p := one.Proposed(); p != nil {
-			return Blockerf("IL-AlterPartitionResolves", "the leader of %s-%d asks for %v to be in sync",
+			return Blockerf("IL-AlterPartitionResolves", "the leader of %s-%d has a pending ISR change to "+
+				"%v",
 				one.Topic, id.Partition, p.ISR)
 		}
 	}
@@ -94,7 +95,8 @@ func (r *Run) misplaced() string {
 			name, host, port := r.Cluster.Node(v.ID).Controllers()
 			want := record.Endpoint{Name: name, Host: host, Port: port}
 			if len(v.Endpoints) != 1 || v.Endpoints[0] != want {
-				return fmt.Sprintf("node %d listens at %v, and the log says %v", v.ID, want, v.Endpoints)
+				return fmt.Sprintf("node %d listens on %v, but the metadata log has %v",
+					v.ID, want, v.Endpoints)
 			}
 		}
 	}

@@ -128,7 +128,7 @@ func (r *Run) Await(what string, limit time.Duration, holds func() bool) {
 	})
 	for _, n := range r.Cluster.All {
 		if n.crashLoops() && r.World.Failure() == nil {
-			n.Fail("it starts again and again: %v", n.LastWord())
+			n.Fail("the broker is in a crash loop: %v", n.LastWord())
 		}
 		if n.RefusesToStart() {
 			n.KeepDown()
@@ -137,7 +137,7 @@ func (r *Run) Await(what string, limit time.Duration, holds func() bool) {
 	if r.World.Failure() != nil || holds() || r.Cluster.RefusesToStart() {
 		return
 	}
-	r.World.Fail("world", fmt.Sprintf("after %v it is still not so that %s", limit, what))
+	r.World.Fail("world", fmt.Sprintf("timed out after %v waiting until %s", limit, what))
 }
 
 // AllDone reports whether every actor has finished, except those with a loop of their own.
@@ -173,7 +173,7 @@ func (r *Run) RestartAll(how shape.Shutdown, after func(*Node)) {
 			after(n)
 		}
 	}
-	r.Await("the brokers start again", StepTimeout, func() bool {
+	r.Await("the brokers restart", StepTimeout, func() bool {
 		return !r.Cluster.Any(func(n *Node) bool { return n.Incarnations() <= before[n] })
 	})
 }

@@ -161,13 +161,13 @@ func (l *Ledger) Compare(all []ListedTopic, called, returned check.Event, behind
 			t = l.Named(s.Name)
 		}
 		if t == nil || t.Name != s.Name {
-			return fmt.Sprintf("there is a topic %s, which nobody asked for", s.Name)
+			return fmt.Sprintf("topic %s exists, but no client created it", s.Name)
 		}
 		if wrong := l.Confirm(t, s.ID, min(returned, now)); wrong != "" {
 			return wrong
 		}
 		if t.Deleted < called {
-			return fmt.Sprintf("topic %s is there after its deletion was acknowledged", t.Name)
+			return fmt.Sprintf("topic %s exists after its deletion was acknowledged", t.Name)
 		}
 		if s.Partitions > t.PartitionsMax || s.Partitions < t.Partitions && t.PartitionsSince < called {
 			return fmt.Sprintf("topic %s has %d partitions, and should have %d to %d",
@@ -181,7 +181,7 @@ func (l *Ledger) Compare(all []ListedTopic, called, returned check.Event, behind
 			since = t.Created
 		}
 		if !present[t] && since < called && t.DeleteSent > returned {
-			return fmt.Sprintf("topic %s is gone, though nobody deleted it", t.Name)
+			return fmt.Sprintf("topic %s is missing, but no client deleted it", t.Name)
 		}
 	}
 	return ""

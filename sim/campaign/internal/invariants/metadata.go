@@ -67,7 +67,7 @@ func (v *Checker) lookAtImage(n *harness.Node, img *image.Image) {
 
 // checkSuccession looks at how epochs and leaders have changed between two images.
 func (v *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
-	const rise = "The epochs of brokers, partitions and their leaders only rise."
+	const rise = "Broker, partition and leader epochs never decrease."
 	for b := range now.Brokers() {
 		if was := before.Broker(b.ID); was != nil && b.Epoch < was.Epoch {
 			v.violation("I-Epochs", rise, n, "broker %d has epoch %d, and had %d", b.ID, b.Epoch, was.Epoch)
@@ -85,13 +85,13 @@ func (v *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
 			if p.PartitionEpoch == was.PartitionEpoch+1 && p.Leader != kafka.NoBroker &&
 				!mayBeElected(was, p.Leader) && len(was.RemovingReplicas) == 0 &&
 				topic.Name != UncleanTopic && !v.mayRecover(was) {
-				v.violation("I-UncleanExclusion", "Who is elected was in sync, or eligible.", n,
-					"%s-%d: %d leads; %v were in sync, and %v eligible", topic.Name, i, p.Leader, was.ISR,
+				v.violation("I-UncleanExclusion", "A new leader comes from the ISR or the ELR.", n,
+					"%s-%d: %d was elected from ISR %v, ELR %v", topic.Name, i, p.Leader, was.ISR,
 					was.ELR)
 			}
 			if b := now.Broker(p.Leader); b != nil && b.Fenced && !slices.Contains(was.ISR, b.ID) {
-				v.violation("I-FencedNotInISR", "A node that is fenced does not come to be in sync.", n,
-					"%s-%d: %v were in sync, and %d is, which is fenced", topic.Name, i, was.ISR, b.ID)
+				v.violation("I-FencedNotInISR", "A fenced broker does not join the ISR.", n,
+					"%s-%d: ISR %v gained fenced broker %d", topic.Name, i, was.ISR, b.ID)
 			}
 		}
 	}
@@ -106,29 +106,31 @@ func (v *Checker) checkMembership(n *harness.Node, img *image.Image) {
 	for topic := range img.Topics() {
 		for i, p := range topic.Partitions() {
 			if p.Leader != kafka.NoBroker && !slices.Contains(p.ISR, p.Leader) {
-				v.violation("I-LeaderInISR", "Who leads a partition is in sync.", n,
-					"%s-%d: %d leads, and %v are", topic.Name, i, p.Leader, p.ISR)
+				v.violation("I-LeaderInISR", "A partition's leader is in the ISR.", n,
+					"%s-%d: leader %d is not in ISR %v", topic.Name, i, p.Leader, p.ISR)
 			}
 			if b := img.Broker(p.Leader); p.Leader != kafka.NoBroker && (b == nil || b.Fenced) {
-				v.violation("I-LeaderServes", "Who leads a partition is not fenced.", n,
-					"%s-%d: %d leads, and is fenced", topic.Name, i, p.Leader)
+				v.violation("I-LeaderServes", "A partition's leader is not fenced.", n,
+					"%s-%d: leader %d is fenced", topic.Name, i, p.Leader)
 			}
 			for _, id := range p.ISR {
 				if b := img.Broker(id); len(p.ISR) > 1 && (b == nil || b.Fenced) {
-					v.violation("I-FencedNotInISR", "A node that is fenced is not in sync, unless it is the only "+
-						"one.", n, "%s-%d: %v are in sync, and %d is fenced", topic.Name, i, p.ISR, id)
+					v.violation("I-FencedNotInISR", "A fenced broker is not in the ISR, unless it is the only "+
+						"member.", n, "%s-%d: ISR %v contains fenced broker %d", topic.Name, i, p.ISR, id)
 				}
 			}
 			if len(p.ISR) == 0 && !v.mayRecover(p) {
-				v.violation("I-MinISRRecoveryQuorum", "Some replica is always known to have everything.", n,
-					"%s-%d has none in sync", topic.Name, i)
+				v.violation("I-MinISRRecoveryQuorum", "At least one replica is known to have all committed "+
+					"records.", n,
+					"%s-%d has an empty ISR", topic.Name, i)
 			}
 			for _, id := range p.ELR {
 				// A run wants two in sync, but may have drawn another number for transactions.
 				enough := len(p.ISR) > 1 && topic.Name != kafka.TransactionStateTopic
 				if slices.Contains(p.ISR, id) || !slices.Contains(p.Replicas, id) || enough {
-					v.violation("I-ELRShape", "Replicas are eligible that are not in sync, while too few are.", n,
-						"%s-%d: of %v, %v are in sync and %v eligible", topic.Name, i, p.Replicas, p.ISR, p.ELR)
+					v.violation("I-ELRShape", "The ELR is disjoint from the ISR, and empty unless the ISR is "+
+						"below its minimum size.", n,
+						"%s-%d: replicas %v, ISR %v, ELR %v", topic.Name, i, p.Replicas, p.ISR, p.ELR)
 				}
 			}
 		}
@@ -148,7 +150,7 @@ func (v *Checker) checkCoordinatorTopics(n *harness.Node, before, now *image.Ima
 			continue
 		}
 		if p := made.Partition(0); p != nil && len(p.Replicas) < min(3, s.Nodes) {
-			v.violation("I-CoordinatorsCopied", "The topics of coordinators are made with three replicas.",
+			v.violation("I-CoordinatorsCopied", "Coordinator topics are created with three replicas.",
 				n, "%s has %v, in a cluster of %d", name, p.Replicas, s.Nodes)
 		}
 	}

@@ -35,13 +35,14 @@ func (v *Checker) lookAtMetadataLog(n *harness.Node, q *quorum.Quorum) {
 	}
 	switch snapshot := q.Machine.Snapshot().End; {
 	case committed < was.committed:
-		v.violation("R-CommitMonotonic", "What a process knows to be committed only grows.", n,
+		v.violation("R-CommitMonotonic", "A process's metadata high watermark never decreases.", n,
 			"it is %d, and was %d", committed, was.committed)
 	case max(end, snapshot) < was.kept:
-		v.violation("R-NoTruncBelowHW", "A node never gives up metadata that it knows to be committed.",
+		v.violation("R-NoTruncBelowHW", "A node never truncates metadata that it knows to be committed.",
 			n, "its log ends at %d, and it had committed records up to %d", end, was.kept)
 	case snapshot < start:
-		v.violation("R-SnapshotCoversStart", "A snapshot has all that is before the log's start.", n,
+		v.violation("R-SnapshotCoversStart", "A snapshot covers all records below the log start offset.",
+			n,
 			"its log begins at %d, and its snapshot ends at %d", start, snapshot)
 	}
 	if committed > was.committed && committed <= end { // else it is about to append them
@@ -58,8 +59,8 @@ func (v *Checker) lookAtMetadataLog(n *harness.Node, q *quorum.Quorum) {
 // lookAtIdentity is called when a node is first seen with a disk.
 func (v *Checker) lookAtIdentity(n *harness.Node, self raft.Voter) {
 	if slices.Contains(v.directories, self.Directory) {
-		v.violation("R-IdentityNotReused", "Each new log directory has an id of its own.", n,
-			"it has %v, as another one had", self.Directory)
+		v.violation("R-IdentityNotReused", "Each new log directory has a unique ID.", n,
+			"directory ID %v was used before", self.Directory)
 	}
 	v.directories = append(v.directories, self.Directory)
 }
@@ -69,7 +70,7 @@ func (v *Checker) lookAtCommit(n *harness.Node, q *quorum.Quorum, committed kafk
 	got, want := q.Log.EpochAt(committed-1), v.metadata.epochAt(committed-1)
 	if committed <= v.metadata.end && got != want && got >= 0 && want >= 0 {
 		v.violation("R-LogMatching", "All nodes have the same committed metadata.", n,
-			"the record at %d is of epoch %d, and was committed as one of %d", committed-1, got, want)
+			"the record at %d has epoch %d but was committed with epoch %d", committed-1, got, want)
 	}
 	if !q.Leads() || committed <= v.metadata.end {
 		return
@@ -92,7 +93,7 @@ func (v *Checker) lookAtCommit(n *harness.Node, q *quorum.Quorum, committed kafk
 		rule = "R-NonVoterLeaderNotCounted"
 	}
 	if have <= len(voters)/2 {
-		v.violation(rule, "What the quorum commits is on the disks of a majority of its voters.", n,
+		v.violation(rule, "Committed metadata is on the disks of a majority of voters.", n,
 			"it has committed up to %d, which %d of %d voters have", committed, have, len(voters))
 	}
 }
@@ -106,7 +107,8 @@ func (v *Checker) lookAtVoters(n *harness.Node, before, now []record.VoterNode) 
 		}
 	}
 	if len(before)+len(now)-2*both > 1 {
-		v.violation("R-VoterOverlap", "One voter comes or goes at a time, so majorities overlap.", n,
+		v.violation("R-VoterOverlap", "Voters are added or removed one at a time, so majorities overlap.",
+			n,
 			"%d voters have become %d, and %d are the same", len(before), len(now), both)
 	}
 }
@@ -114,7 +116,7 @@ func (v *Checker) lookAtVoters(n *harness.Node, before, now []record.VoterNode) 
 // snapshotInstalled is called when a node has got another's snapshot.
 func (v *Checker) snapshotInstalled(n *harness.Node) {
 	if q := n.Quorum(); q != nil && q.Leads() {
-		v.violation("R-LeaderNeverLoadsSnapshot", "A leader of the quorum keeps its own log.", n,
+		v.violation("R-LeaderNeverLoadsSnapshot", "A quorum leader never installs a snapshot.", n,
 			"it has installed a snapshot in epoch %d", q.Epoch())
 	}
 }

@@ -26,7 +26,7 @@ func (v *Checker) lookAtQuorum(n *harness.Node, now raft.State) {
 			"it is in epoch %d, and was in %d", now.Epoch, before.Epoch)
 	case now.Epoch == before.Epoch && before.Epoch > 0 && before.Voted != raft.NoVoter() &&
 		!now.Voted.Is(before.Voted) && now.Leader == kafka.NoBroker:
-		v.violation("R-VotePersist", "A node has one vote in an epoch, and remembers whom it gave it.", n,
+		v.violation("R-VotePersist", "A node votes at most once per epoch and persists its vote.", n,
 			"in epoch %d it has voted for %d, and now for %d", now.Epoch, before.Voted.ID, now.Voted.ID)
 	}
 	v.told[n.ID] = now
@@ -42,7 +42,7 @@ func (v *Checker) lookAtQuorumLeader(n *harness.Node, q *quorum.Quorum) {
 		v.inherited[epoch] = committed
 	}
 	if at := v.newest.Provenance(); at.LeaderEpoch < epoch && q.Log.LogEndOffset() <= at.LastOffset {
-		v.violation("R-LeaderCompleteness", "A leader of the quorum has all that was committed before.",
+		v.violation("R-LeaderCompleteness", "A quorum leader has all previously committed records.",
 			n, "in epoch %d its log ends at %d, and offset %d was committed in epoch %d", epoch,
 			q.Log.LogEndOffset(), at.LastOffset, at.LeaderEpoch)
 	}
@@ -50,7 +50,7 @@ func (v *Checker) lookAtQuorumLeader(n *harness.Node, q *quorum.Quorum) {
 	last := q.Log.EpochAt(committed - 1)
 	if committed > v.inherited[epoch] && last >= 0 && last < epoch {
 		v.violation("R-OwnTermCommit",
-			"A leader of the quorum commits what others wrote only with a record of its own.", n,
+			"A quorum leader commits records of earlier epochs only with a record of its own epoch.", n,
 			"in epoch %d it has committed up to %d, which is of epoch %d", epoch, committed, last)
 	}
 	pending := 0
@@ -60,13 +60,13 @@ func (v *Checker) lookAtQuorumLeader(n *harness.Node, q *quorum.Quorum) {
 		}
 		if pending++; last >= 0 && last < epoch && q.Log.EpochAt(set.From) == epoch {
 			v.violation("R-ReconfigAfterOwnCommit",
-				"A leader of the quorum changes who votes when it has committed something itself.", n,
+				"A quorum leader changes the voter set only after a commit in its own epoch.", n,
 				"in epoch %d it has appended such a change, and has committed up to %d, which is of epoch %d",
 				epoch, committed, last)
 		}
 	}
 	if pending > 1 && last == epoch {
-		v.violation("R-OnePendingReconfig", "Who votes changes one time after the other.", n,
+		v.violation("R-OnePendingReconfig", "At most one voter change is uncommitted.", n,
 			"%d changes are not committed", pending)
 	}
 }
@@ -82,8 +82,10 @@ func (v *Checker) lookAtController(n *harness.Node, q *quorum.Quorum) {
 		return
 	}
 	if epoch := q.Log.EpochAt(next); epoch >= 0 && epoch < q.Epoch() {
-		v.violation("R-ReplayBeforeDeciding", "The active controller has read all that others decided.",
-			n, "it decides in epoch %d, and has not read offset %d of epoch %d", q.Epoch(), next, epoch)
+		v.violation("R-ReplayBeforeDeciding", "The active controller has applied all records of "+
+			"earlier epochs.",
+			n, "it is active in epoch %d without having applied offset %d of epoch %d",
+			q.Epoch(), next, epoch)
 	}
 }
 
@@ -110,8 +112,9 @@ func (v *Checker) lookAtMajority(n *harness.Node, q *quorum.Quorum) {
 	}
 	if hear <= len(voters)/2 {
 		v.violation("RL-CheckQuorum",
-			"A leader of the quorum gives up when no majority asks it any more.",
-			n, "it leads epoch %d, and of %d voters %d have asked it for %v", q.Epoch(), len(voters), hear,
+			"A quorum leader resigns when a majority stops fetching.",
+			n, "it leads epoch %d, but of %d voters only %d have fetched within %v",
+			q.Epoch(), len(voters), hear,
 			patience)
 	}
 }

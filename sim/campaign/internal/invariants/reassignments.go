@@ -24,9 +24,10 @@ func (v *Checker) checkMoves(n *harness.Node, before, now *image.Image) {
 			}
 			if fewer := len(p.Replicas) < len(was.Replicas)-len(was.AddingReplicas); fewer &&
 				len(p.ISR) == 1 && len(p.Replicas) > 1 && len(was.ISR) > 1 {
-				v.violation("IL-WritesAcked", "A move to fewer replicas leaves enough in sync to take records.",
+				v.violation("IL-WritesAcked", "A reassignment to fewer replicas leaves an ISR large enough "+
+					"for writes.",
 					n,
-					"%s-%d has moved to %v, of which %v are in sync; %v were", topic.Name, i, p.Replicas, p.ISR,
+					"%s-%d was reassigned to %v with ISR %v (previously %v)", topic.Name, i, p.Replicas, p.ISR,
 					was.ISR)
 			}
 			had := func(id kafka.BrokerID) bool {
@@ -34,8 +35,9 @@ func (v *Checker) checkMoves(n *harness.Node, before, now *image.Image) {
 			}
 			for _, id := range p.Replicas {
 				if !had(id) && !slices.Contains(p.AddingReplicas, id) && !slices.Contains(p.ISR, id) {
-					v.violation("I-MovesInSync", "A partition has moved when its new replicas are in sync.", n,
-						"%s-%d has moved to %v, of which %v are in sync", topic.Name, i, p.Replicas, p.ISR)
+					v.violation("I-MovesInSync", "A reassignment completes only when the new replicas are in "+
+						"the ISR.", n,
+						"%s-%d was reassigned to %v with ISR %v", topic.Name, i, p.Replicas, p.ISR)
 				}
 			}
 		}
@@ -50,7 +52,7 @@ func (v *Checker) lookAtRemoved(r observedReplica, own *image.Image) {
 	}
 	r.past.epoch = r.Epoch()
 	if p := own.Partition(r.id); p.LeaderEpoch == r.Epoch() && !slices.Contains(p.Replicas, r.on.ID) {
-		v.violation("I-RemovedIsOffline", "A replica that has moved away follows nobody.", r.on,
+		v.violation("I-RemovedIsOffline", "A removed replica stops fetching.", r.on,
 			"%s-%d is on %v, and it follows %d", r.Topic, r.id.Partition, p.Replicas, r.Leader())
 	}
 }

@@ -24,12 +24,12 @@ func (v *Checker) lookAtCommitted(r observedReplica) {
 	}
 	ends, got := r.Log.LogEndOffset() <= last, r.Log.EpochAt(last)
 	if !ends && got == r.Epoch() {
-		v.violation("I-OffsetUnique", "An offset that is committed is never given again.", r.on,
+		v.violation("I-OffsetUnique", "A committed offset is never reused.", r.on,
 			"%s-%d: it has written at %d in epoch %d, which was committed in epoch %d", r.Topic,
 			r.id.Partition, last, got, want)
 	}
 	if ends || got >= 0 && got != want {
-		v.violation("I-NoCommittedLost", "What is committed is in the log of every later leader.", r.on,
+		v.violation("I-NoCommittedLost", "Committed records are in the log of every later leader.", r.on,
 			"%s-%d: it leads epoch %d without the record that epoch %d has written at %d", r.Topic,
 			r.id.Partition, r.Epoch(), want, last)
 	}
@@ -38,8 +38,9 @@ func (v *Checker) lookAtCommitted(r observedReplica) {
 // CheckAcknowledged is called when a client is told that all replicas have a batch.
 func (v *Checker) CheckAcknowledged(id kafka.TopicPartition, last kafka.Offset) {
 	if r := v.lacking(id, last); r != nil {
-		v.violation("I-AckImpliesCommitted", "What is acknowledged with acks=all is committed.", r.on,
-			"%s-%d: offset %d is acknowledged, and it has it on disk up to %d", r.Topic, id.Partition, last,
+		v.violation("I-AckImpliesCommitted", "Records acknowledged with acks=all are committed.", r.on,
+			"%s-%d: offset %d was acknowledged, but the replica is durable only up to %d",
+			r.Topic, id.Partition, last,
 			r.Log.FlushedEndOffset())
 	}
 }
@@ -48,14 +49,15 @@ func (v *Checker) CheckAcknowledged(id kafka.TopicPartition, last kafka.Offset) 
 func (v *Checker) CheckRead(who string, id kafka.TopicPartition, b batch.Batch) {
 	last := b.LastOffset()
 	if r := v.lacking(id, last); r != nil {
-		v.violation("I-ReadBelowHW", "A consumer is given only what is committed.", r.on,
-			"%s-%d: offset %d was read, and it has it on disk up to %d", r.Topic, id.Partition, last,
+		v.violation("I-ReadBelowHW", "Consumers receive only committed records.", r.on,
+			"%s-%d: offset %d was read, but the replica is durable only up to %d",
+			r.Topic, id.Partition, last,
 			r.Log.FlushedEndOffset())
 	}
 	if known := v.committed[id]; known != nil && last < known.end {
 		if want := known.epochAt(last); want >= 0 && want != b.LeaderEpoch() {
-			v.run.Violation("I-ConsistentRead", "What a consumer is given at an offset is what stays there.",
-				who, "offset %d of partition %d is of leader epoch %d, and was committed as one of %d", last,
+			v.run.Violation("I-ConsistentRead", "A record that a consumer has received is never replaced.",
+				who, "offset %d of partition %d has leader epoch %d but was committed with epoch %d", last,
 				id.Partition, b.LeaderEpoch(), want)
 		}
 	}

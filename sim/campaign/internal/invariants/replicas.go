@@ -87,7 +87,8 @@ func (v *Checker) lookAtLeader(r observedReplica) {
 			"%s-%d: it leads epoch %d, as node %d did", r.Topic, r.id.Partition, r.Epoch(), now.leader)
 	}
 	if known, _ := r.Log.EndOffsetForEpoch(r.Epoch()); known < 0 && r.Log.Failed() == nil {
-		v.violation("I-EpochCache", "A leader can tell where its epoch ends before it has written.", r.on,
+		v.violation("I-EpochCache", "A leader knows its epoch's end offset before its first append.",
+			r.on,
 			"%s-%d: it leads epoch %d, which its log does not know", r.Topic, r.id.Partition, r.Epoch())
 	}
 	v.lookAtCommitted(r)
@@ -96,7 +97,7 @@ func (v *Checker) lookAtLeader(r observedReplica) {
 	}
 	r.known.grow(r.Log, r.HighWatermark())
 	if all := r.FlushedByAll(); r.HighWatermark() < all {
-		v.violation("IL-WritesAcked", "What all who are in sync have on disk is committed.", r.on,
+		v.violation("IL-WritesAcked", "Records that are durable on all ISR members are committed.", r.on,
 			"%s-%d is committed up to %d, and all have it up to %d", r.Topic, r.id.Partition,
 			r.HighWatermark(), all)
 	}
@@ -106,8 +107,8 @@ func (v *Checker) lookAtLeader(r observedReplica) {
 	}
 	for _, member := range p.Replicas {
 		if member != r.on.ID && mayBeElected(p, member) && !r.WaitsFor(member) {
-			v.violation("I-QuorumSuperset", "A leader waits for everybody who is in sync or eligible.", r.on,
-				"%s-%d: %v are in sync, %v eligible, and it does not wait for %d", r.Topic, r.id.Partition,
+			v.violation("I-QuorumSuperset", "A leader waits for every member of the ISR and the ELR.", r.on,
+				"%s-%d: ISR %v, ELR %v, but the leader does not wait for %d", r.Topic, r.id.Partition,
 				p.ISR, p.ELR, member)
 		}
 	}
@@ -129,11 +130,14 @@ func (v *Checker) lookAtJoining(r observedReplica) {
 		}
 		switch _, end, known := r.FollowerLog(m.ID); {
 		case !known:
-			v.violation("I-FollowerFetchedThisEpoch", "Who is taken in has fetched under this leader epoch.",
-				r.on, "%s-%d: it asks for %d to be in sync", r.Topic, r.id.Partition, m.ID)
+			v.violation("I-FollowerFetchedThisEpoch", "A replica that joins the ISR has fetched in the "+
+				"current leader epoch.",
+				r.on, "%s-%d: the leader proposes adding %d to the ISR", r.Topic, r.id.Partition, m.ID)
 		case end < begun && v.endsBefore(v.run.Cluster.Node(m.ID), r.id, begun):
-			v.violation("I-AppliedHW", "Who is taken in has all that was committed before the leader began.",
-				r.on, "%s-%d: it asks for %d to be in sync, which has it up to %d of %d", r.Topic,
+			v.violation("I-AppliedHW", "A replica that joins the ISR has all records committed in earlier "+
+				"epochs.",
+				r.on, "%s-%d: the leader proposes adding %d to the ISR, whose log ends at %d, below %d",
+				r.Topic,
 				r.id.Partition, m.ID, end, begun)
 		}
 	}
@@ -168,13 +172,13 @@ func (v *Checker) lookAtReplica(r observedReplica) {
 		breaks("I-LeaderCompleteness", "A partition's leader has all committed records.")
 	}
 	if slices.Contains(p.ISR, r.on.ID) {
-		breaks("I-StrongISR", "Every replica that is in sync has all committed records on disk.")
+		breaks("I-StrongISR", "Every ISR member has all committed records on disk.")
 	}
 	breaks("I-LeaderCandidateCompleteness",
-		"Every replica that is in sync or eligible has all committed records on disk.")
+		"Every ISR or ELR member has all committed records on disk.")
 	if !r.past.caughtUp {
-		breaks("I-UncleanExclusion", "A replica that is opened without all committed records is neither "+
-			"in sync nor eligible until it has them.")
+		breaks("I-UncleanExclusion", "A replica opened without all committed records stays out of the "+
+			"ISR and the ELR until it has them.")
 	}
 }
 
@@ -205,11 +209,11 @@ func (v *Checker) lookAtPast(r observedReplica) {
 	case was.highWatermark <= r.known.start && min(now, end) <= was.highWatermark:
 		// It had nothing that is kept, and may begin anew: on the way it ends anywhere.
 	case end < was.highWatermark:
-		v.violation("I-TruncAboveHWOnly", "A replica cuts off nothing that it knows to be committed.",
+		v.violation("I-TruncAboveHWOnly", "A replica never truncates below its high watermark.",
 			r.on,
 			"%s-%d ends at %d, and was committed up to %d", r.Topic, r.id.Partition, end, was.highWatermark)
 	case now < was.highWatermark:
-		v.violation("I-TrueHWMonotonic", "What a replica knows to be committed only grows.", r.on,
+		v.violation("I-TrueHWMonotonic", "A replica's high watermark never decreases.", r.on,
 			"%s-%d is committed up to %d, and was up to %d", r.Topic, r.id.Partition, now,
 			was.highWatermark)
 	case now > was.highWatermark && was.isr != nil && r.Leads():
@@ -217,7 +221,8 @@ func (v *Checker) lookAtPast(r observedReplica) {
 			if other.known == r.known && other.Log.FlushedEndOffset() < now &&
 				slices.Contains(was.isr, other.on.ID) && slices.Contains(r.ISR(), other.on.ID) &&
 				v.newest.Partition(r.id) != nil && mayBeElected(v.newest.Partition(r.id), other.on.ID) {
-				v.violation("I-WeakISR", "A leader commits what all have whom it knows to be in sync.", r.on,
+				v.violation("I-WeakISR", "A leader commits only records that all members of its ISR have.",
+					r.on,
 					"%s-%d is committed up to %d, and %d has it up to %d", r.Topic, r.id.Partition, now,
 					other.on.ID, other.Log.FlushedEndOffset())
 			}
@@ -235,7 +240,7 @@ func (v *Checker) lookAtHistory(r observedReplica) {
 	got, want := r.Log.EpochAt(last), r.known.epochAt(last)
 	if got != want && got >= 0 && want >= 0 {
 		v.violation("I-LogMatching", sameRecords, r.on,
-			"%s-%d: the record at %d is of leader epoch %d, and was committed as one of %d", r.Topic,
+			"%s-%d: the record at %d has leader epoch %d but was committed with epoch %d", r.Topic,
 			r.id.Partition, last, got, want)
 	}
 	// The newest epoch that has committed records begins at the same offset everywhere.
@@ -263,7 +268,7 @@ func (v *Checker) CheckEpochs() {
 			if got, want := r.Log.EpochAt(one.start-1), r.known.epochAt(one.start-1); got != want &&
 				got >= 0 && want >= 0 {
 				v.violation("I-LogMatching", sameRecords, r.on,
-					"%s-%d: the record at %d is of leader epoch %d, and was committed as one of %d", r.Topic,
+					"%s-%d: the record at %d has leader epoch %d but was committed with epoch %d", r.Topic,
 					r.id.Partition, one.start-1, got, want)
 			}
 			if got := r.Log.EpochAt(one.start); got != one.epoch {
@@ -276,7 +281,7 @@ func (v *Checker) CheckEpochs() {
 
 const (
 	sameRecords = "All replicas have the same committed records."
-	sameEpochs  = "All replicas know the same beginnings of leader epochs."
+	sameEpochs  = "All replicas agree on the start offsets of leader epochs."
 )
 
 // Committed is up to where a partition is committed, and the leader epoch since which that is so:

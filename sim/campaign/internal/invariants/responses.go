@@ -59,7 +59,7 @@ func (c *responseChecker) checkLatency(a *harness.Actor, call *client.Call, late
 	// An older connection to a single node may still be retransmitting.
 	sound := call.Conn().Sound() || a.Run.Shape.Nodes > 1
 	if latency > due && sound && !a.ExpectsDelays && a.Run.SteadyFor(latency) {
-		a.Run.Violation("T-ResponseDue", "In a calm period a response arrives when it is due.", a.Name,
+		a.Run.Violation("T-ResponseDue", "In a steady period responses arrive on time.", a.Name,
 			"%s to broker %d took %v and was due after %v", kmsg.NameForKey(call.Request.Key()),
 			call.Conn().Broker(), latency, due)
 	}
@@ -109,7 +109,7 @@ func checkLeaderErrors(a *harness.Actor, call *client.Call, response kmsg.Respon
 			if code == kafka.ErrNotEnoughReplicas && len(p.Replicas) == 1 {
 				continue // fewer replicas than min.insync.replicas
 			}
-			r.Violation("T-NoTransientErrors", "In a calm period a leader returns no transient errors.",
+			r.Violation("T-NoTransientErrors", "In a steady period a leader returns no transient errors.",
 				a.Name, "%s-%d: leader %d responds to %s with %v", topic.Name, index, p.Leader,
 				kmsg.NameForKey(call.Request.Key()), code)
 		}

@@ -23,7 +23,7 @@ func CheckSettings(r *harness.Run) {
 func checkSources(n *harness.Node) {
 	plain, _, err := config.Load(config.Sources{Flags: n.Run.Shape.Settings})
 	if err != nil {
-		n.Fail("its settings are taken from several places, and not as flags: %v", err)
+		n.Fail("settings accepted from mixed sources are rejected as flags: %v", err)
 		return
 	}
 	for _, want := range plain.Entries() {
@@ -172,17 +172,17 @@ func (o *settingCase) judge() string {
 		File: o.name + "=" + o.value})
 	switch {
 	case o.want == "" && err == nil:
-		return "it starts, and that is wrong"
+		return "the node started, want a startup error"
 	case o.want == "" && !strings.Contains(err.Error(), o.name) &&
 		!strings.Contains(err.Error(), "server.properties: line 1: "): // it can't be read at all
-		return fmt.Sprintf("it refuses to start, and does not say why: %v", err)
+		return fmt.Sprintf("the startup error does not name the cause: %v", err)
 	case o.want == "", o.want == withoutEffect && err == nil:
 		return ""
 	case err != nil:
-		return fmt.Sprintf("it refuses to start: %v", err)
+		return fmt.Sprintf("the node failed to start: %v", err)
 	}
 	if value, _ := static.Get(o.name); value != o.want {
-		return fmt.Sprintf("it takes that for %q", value)
+		return fmt.Sprintf("the node parsed it as %q", value)
 	}
 	return ""
 }

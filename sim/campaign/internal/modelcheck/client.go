@@ -261,7 +261,7 @@ func (e *modelClient) take(x *model.Exchange, conn *client.Conn) {
 // judged tells what was found wrong.
 func (e *modelClient) judged(wrong error) {
 	if wrong != nil {
-		e.Fail("the answer to %v", wrong)
+		e.Fail("the response to %v", wrong)
 	}
 }
 

@@ -138,7 +138,7 @@ func (f *flood) alter(t *task.Task, op kmsg.AlterClientQuotasRequestEntryOp) boo
 	}
 	entries := response.(*kmsg.AlterClientQuotasResponse).Entries
 	if len(entries) != 1 || entries[0].ErrorCode != 0 {
-		f.Fail("a quota is refused: %+v", entries)
+		f.Fail("AlterClientQuotas failed: %+v", entries)
 		return false
 	}
 	return true
@@ -159,7 +159,7 @@ func (f *flood) exceed(t *task.Task) bool {
 		f.Fail("%v of %v take %v", f.used-before, f.load.kind, took)
 	}
 	if f.admin.Sound() && !f.told && f.used > t.Now().Since(f.began)+f.load.credit {
-		f.Fail("a client over its %v is told no throttle time", f.load.kind)
+		f.Fail("a client over its %v received no throttle time", f.load.kind)
 	}
 	return true
 }
@@ -223,6 +223,6 @@ func (f *flood) mutate(t *task.Task) {
 	}
 	if r, ok := response.(*kmsg.CreateTopicsResponse); ok && (r.Topics[0].ErrorCode != 0 ||
 		r.Topics[1].ErrorCode != int16(kafka.ErrThrottlingQuotaExceeded) || r.ThrottleMillis != 2000) {
-		f.Fail("13 and 1 partitions, with a quota of 11, are answered with %+v", r)
+		f.Fail("creating 13 and 1 partitions under a quota of 11 returned %+v", r)
 	}
 }

@@ -90,7 +90,7 @@ func (f *topicAdmin) change(t *task.Task, draw *chance.Stream) {
 // refused reports whether a change was refused, which only a full disk may do.
 func (f *topicAdmin) refused(what, name string, code int16) bool {
 	if code := kafka.ErrorCode(code); code != kafka.None && code != kafka.ErrKafkaStorageError {
-		f.Fail("%s of %s is answered with %v, and the disk is full at most", what, name, code)
+		f.Fail("%s for %s returned %v, which a full disk does not explain", what, name, code)
 	}
 	return code != int16(kafka.None)
 }
@@ -100,7 +100,7 @@ func done[R kmsg.Response](f *topicAdmin, t *task.Task, request kmsg.Request) (a
 	_, response := f.Call(t, request)
 	answer, ok := response.(R)
 	if !ok {
-		f.Fail("%s is not answered while the disk is full", kmsg.NameForKey(request.Key()))
+		f.Fail("%s got no response while the disk was full", kmsg.NameForKey(request.Key()))
 		return request.ResponseKind().(R)
 	}
 	return answer
@@ -127,7 +127,7 @@ func (f *topicAdmin) collide(t *task.Task, name string) {
 		NumPartitions: 1, ReplicationFactor: 1}}
 	for _, one := range done[*kmsg.CreateTopicsResponse](f, t, q).Topics {
 		if code := kafka.ErrorCode(one.ErrorCode); code != kafka.ErrInvalidTopicException {
-			f.Fail("%s is there, and CreateTopics of %s is answered with %v", name, one.Topic, code)
+			f.Fail("%s exists, but CreateTopics for the colliding %s returned %v", name, one.Topic, code)
 		}
 	}
 }
@@ -191,7 +191,7 @@ func (f *topicAdmin) check(now *image.Image) {
 		}
 		value, _ := now.Config(image.TopicResource(name)).Get("retention.ms")
 		if must == nil || is == nil || must.partitions != is.PartitionCount() || must.value != value {
-			f.Fail("the disk was full, and %s is not what was answered: %+v", name, must)
+			f.Fail("after a full disk, topic %s does not match the responses: %+v", name, must)
 		}
 	}
 }

@@ -146,7 +146,7 @@ func askCoordinator[R kmsg.Response](m *upgradingMember, t *task.Task, request k
 			continue
 		}
 		if code := kafka.ErrorCode(codeOf(answer)); code != kafka.None {
-			m.Fail("%s is answered with %v", kmsg.NameForKey(request.Key()), code)
+			m.Fail("%s returned %v", kmsg.NameForKey(request.Key()), code)
 		}
 		return answer
 	}

@@ -30,7 +30,7 @@ func IsolateVoter(r *harness.Run) {
 	r.Isolate(n)
 	r.World.RunFor(isolationLasts)
 	if q.Epoch() > before+1 {
-		n.Violation("RL-PreVoteNoDisruption", "A voter that is cut off keeps its epoch.",
+		n.Violation("RL-PreVoteNoDisruption", "An isolated voter keeps its epoch.",
 			"it has gone from epoch %d to %d", before, q.Epoch())
 	}
 	r.Reconnect(n)

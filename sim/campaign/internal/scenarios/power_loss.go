@@ -45,7 +45,7 @@ func ResumeAfterPowerLoss(r *harness.Run, scan *clients.Scanner, writers *client
 	r.AddActor("heir-consumer", clients.NewConsumer)
 	r.World.RunFor(harness.SettleTime)
 	r.Stopping = true
-	r.Await("the clients of the second life end", harness.StepTimeout, r.AllDone)
+	r.Await("the clients finish after the power loss", harness.StepTimeout, r.AllDone)
 	scan.Scan()
 	r.RestartAll(shape.Kill, nil)
 }

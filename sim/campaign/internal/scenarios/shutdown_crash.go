@@ -24,7 +24,7 @@ func CrashInShutdown(r *harness.Run) {
 		}
 		before := n.Incarnations()
 		n.Stop()
-		r.Await("a broker serves again after a stop that may be cut short", harness.StepTimeout,
+		r.Await("a broker serves again after a possibly interrupted shutdown", harness.StepTimeout,
 			func() bool { return n.Incarnations() > before && n.Up() && n.Serves() })
 	}
 	r.World.DropAims()

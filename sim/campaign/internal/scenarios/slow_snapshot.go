@@ -30,7 +30,7 @@ func needSnapshot(r *harness.Run, n *harness.Node) {
 	r.World.RunWhile(r.World.Now().Plus(harness.ConvergenceTimeout), lacks)
 	if lacks() && r.World.Failure() == nil {
 		leader.Violation("RL-CheckQuorum", "A voter that gets a snapshot counts as fetching.",
-			"node %d does not get what is committed in %v", n.ID, harness.ConvergenceTimeout)
+			"node %d did not receive the committed metadata within %v", n.ID, harness.ConvergenceTimeout)
 	}
 	r.World.Slow(leader.Node.Node, n.Node.Node, 0)
 	r.Reconnect(third)

@@ -37,7 +37,7 @@ func FailStartups(r *harness.Run) {
 			n.FailAtOneOf(places)
 			n.Stop()
 		}
-		r.Await("a broker serves again after a start that the disk may have failed", harness.StepTimeout,
+		r.Await("a broker serves again after a disk error during startup", harness.StepTimeout,
 			func() bool { return n.Incarnations() > before && n.Up() && n.Serves() })
 	}
 	r.World.DropAims()

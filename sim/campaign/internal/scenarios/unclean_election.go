@@ -72,7 +72,7 @@ func ElectUncleanly(r *harness.Run) {
 	if deletes {
 		g.Do("records are deleted while the follower is in sync", g.deleteRecords)
 	}
-	g.Await("a replica falls out of sync", func(p *image.Partition) bool { return len(p.ISR) == 1 })
+	g.Await("a replica leaves the ISR", func(p *image.Partition) bool { return len(p.ISR) == 1 })
 	// a may have been fenced, or b may have come to lead the quorum: then b has led by now.
 	if t := r.NewestImage().Topic(invariants.UncleanTopic); t != nil &&
 		t.Partition(0).Leader == a.ID && t.Partition(0).LeaderEpoch == 0 {
@@ -92,7 +92,8 @@ func (g *uncleanElection) replaceLeader(a, b *harness.Node, byRequest bool, batc
 	a.KeepDown()
 	a.Kill()
 	if byRequest {
-		g.Await("nobody leads", func(p *image.Partition) bool { return p.Leader == kafka.NoBroker })
+		g.Await("the partition has no leader",
+			func(p *image.Partition) bool { return p.Leader == kafka.NoBroker })
 		g.Do("the other one is elected", g.elect)
 	}
 	g.Await("the other one leads", func(p *image.Partition) bool { return p.Leader == b.ID })
@@ -152,7 +153,7 @@ func (g *uncleanElection) write(t *task.Task, batches int, kept bool) (records k
 			g.kept = append(g.kept, sentPart(b))
 		}
 		if !g.WriteBatch(t, b, acks) {
-			g.Fail("topic %s takes no records in time", invariants.UncleanTopic)
+			g.Fail("Produce to topic %s timed out", invariants.UncleanTopic)
 		}
 		records += b.NextOffset() - b.BaseOffset()
 	}
@@ -170,7 +171,7 @@ func (g *uncleanElection) deleteRecords(t *task.Task) {
 	began := t.Now()
 	g.CallLeader(t, g.Topic.Partition(0), request)
 	if took := t.Now().Since(began); took > deletionPatience {
-		g.Fail("DeleteRecords has %d ms, and is answered after %v", request.TimeoutMillis, took)
+		g.Fail("DeleteRecords with a timeout of %d ms took %v", request.TimeoutMillis, took)
 	}
 }
 
@@ -223,7 +224,7 @@ func (g *uncleanElection) read(t *task.Task) {
 		}
 	}
 	if !slices.Equal(found, g.kept) {
-		g.Fail("after an unclean election the log has %d batches, and %d were to stay: "+
-			"they are not the same", len(found), len(g.kept))
+		g.Fail("after an unclean election the log's %d batches differ from the %d expected",
+			len(found), len(g.kept))
 	}
 }

@@ -100,7 +100,7 @@ func (q *aclProbe) fetch(t *task.Task, op *chance.Stream) {
 		q.judgeTopic(kmsg.ACLOperationRead, p.ErrorCode)
 	}
 	if p.ErrorCode == topicRefused && (len(p.RecordBatches) > 0 || p.HighWatermark >= 0) {
-		q.Fail("%s: a refused fetch tells of the partition", ruleRefusedHasNoEffect)
+		q.Fail("%s: a denied fetch exposes partition data", ruleRefusedHasNoEffect)
 	}
 }
 
@@ -163,7 +163,7 @@ func (q *aclProbe) alterInEnvelope(t *task.Task, _ *chance.Stream) {
 	if r, ok := response.(*kmsg.EnvelopeResponse); ok && r.ErrorCode == 0 {
 		var inner kmsg.IncrementalAlterConfigsResponse
 		if err := inner.ReadFrom(r.ResponseData[4:]); err != nil {
-			q.Fail("the answer in an envelope: %v", err)
+			q.Fail("decoding the Envelope response: %v", err)
 			return
 		}
 		q.judgeTopic(kmsg.ACLOperationAlterConfigs, inner.Resources[0].ErrorCode)

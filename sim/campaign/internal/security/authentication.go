@@ -71,7 +71,7 @@ func (c *authClient) askEarly(t *task.Task, op *chance.Stream) {
 	}
 	q := rpc.EmptyRequest(api.Key)
 	q.SetVersion(rpc.DrawVersion(op, api.ServedFrom, api.Max))
-	c.mustNotAnswer(t, conn, q, ruleLoginFirst, "before a login")
+	c.mustNotAnswer(t, conn, q, ruleLoginFirst, "before authentication")
 }
 
 // askBehindFailure sends a change behind a wrong password, without waiting in between.
@@ -82,10 +82,10 @@ func (c *authClient) askBehindFailure(t *task.Task, _ *chance.Stream) {
 	}
 	conn.Send(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: config.MechanismPlain}, true)
 	conn.Send(&kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte("\x00node\x00guess")}, true)
-	c.mustNotAnswer(t, conn, addUser(user, sasl.SHA256), ruleLoginFirst, "behind a wrong password")
+	c.mustNotAnswer(t, conn, addUser(user, sasl.SHA256), ruleLoginFirst, "after a wrong password")
 	for _, shard := range c.at.Shards() {
 		if shard.Metadata().Credential(user, int8(sasl.SHA256)) != nil {
-			c.Fail("%s: user %s was added behind a wrong password", ruleLoginFirst, user)
+			c.Fail("%s: user %s was added after a wrong password", ruleLoginFirst, user)
 		}
 	}
 }
@@ -122,7 +122,7 @@ func (c *authClient) deleteUser(t *task.Task, op *chance.Stream) {
 		return ask(q)
 	}
 	if _, err := login.LogIn(); err == nil && deleted {
-		c.Fail("%s: %s has logged in after being deleted", ruleValidCredential, user)
+		c.Fail("%s: %s authenticated after being deleted", ruleValidCredential, user)
 	}
 	if deleted {
 		c.mustNotAnswer(t, session, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of a deleted user")
@@ -144,7 +144,7 @@ func (c *authClient) expireToken(t *task.Task, op *chance.Stream) {
 	_, response = rpc.Call(t, session, create)
 	if next, ok := response.(*kmsg.CreateDelegationTokenResponse); ok &&
 		(next.ErrorCode == 0 || next.PrincipalName != "alice") {
-		c.Fail("%s: alice's token asks for another, and is told %+v", ruleValidCredential, next)
+		c.Fail("%s: creating a token with alice's token returned %+v", ruleValidCredential, next)
 	}
 	_, response = owner.Call(t, &kmsg.ExpireDelegationTokenRequest{Version: rpc.DrawVersion(op, 1, 2),
 		HMAC: token.HMAC, ExpiryPeriodMillis: -1})
@@ -159,7 +159,7 @@ const goodClaims = `{"sub":"bob","iss":"issuer","aud":"brokers","iat":1,"exp":90
 
 func (c *authClient) showBadToken(t *task.Task, op *chance.Stream) {
 	if op.OneIn(4) {
-		c.mustRefuse(t, bearerLogin("forger", goodClaims), false, "a token that another has signed")
+		c.mustRefuse(t, bearerLogin("forger", goodClaims), false, "a token signed with the wrong key")
 		return
 	}
 	edits := [][2]string{{"9000000000", "2"}, {"exp", "x"}, {"issuer", "x"}, {"brokers", "x"}}
@@ -182,7 +182,7 @@ func (c *authClient) outliveSession(t *task.Task, op *chance.Stream) {
 	user := []string{"bob", "eve"}[op.Below(2)]
 	_, err := conn.Login(t, bearerLogin("issuer", strings.Replace(goodClaims, "bob", user, 1))).LogIn()
 	if !errors.Is(err, client.ErrGone) && (err == nil) != (user == "bob") {
-		c.Fail("%s: bob's connection logs in again as %s: %v", ruleValidCredential, user, err)
+		c.Fail("%s: bob's connection re-authenticates as %s: %v", ruleValidCredential, user, err)
 	}
 }
 
@@ -201,14 +201,14 @@ func (c *authClient) mustLogIn(t *task.Task, as config.Login, byToken bool) *cli
 func (c *authClient) mustRefuse(t *task.Task, as config.Login, byToken bool, what string) {
 	if _, err := c.logIn(t, as, byToken); !errors.Is(err, sasl.ErrRefused) &&
 		!errors.Is(err, client.ErrGone) {
-		c.Fail("%s: a login with %s is not refused", ruleValidCredential, what)
+		c.Fail("%s: authentication with %s was not rejected", ruleValidCredential, what)
 	}
 }
 
 func (c *authClient) mustNotAnswer(t *task.Task, conn *client.Conn, q kmsg.Request, rule,
 	when string) {
 	if _, response := rpc.Call(t, conn, q); response != nil {
-		c.Fail("%s: %s %s is answered", rule, kmsg.NameForKey(q.Key()), when)
+		c.Fail("%s: %s %s got a response", rule, kmsg.NameForKey(q.Key()), when)
 	}
 }
 

@@ -166,8 +166,8 @@ func Draw(seed uint64, workload string) *Shape {
 
 // String tells a shape in a few lines, for who reads a failure.
 func (s *Shape) String() string {
-	text := fmt.Sprintf("brokers: %d, of %d shards; %d idempotent and %d plain producers, "+
-		"%d consumers, %d hostile clients, %d probers, %d examiners; journal of %d files of %d bytes",
+	text := fmt.Sprintf("brokers: %d, with %d shards; %d idempotent and %d plain producers, %d "+
+		"consumers, %d frame fuzzers, %d probers, %d model clients; journal of %d files of %d bytes",
 		s.Nodes, s.Shards, s.IdempotentProducers, s.PlainProducers, s.Consumers, s.FrameFuzzers,
 		s.Probers, s.ModelClients, s.Journal.FilesMax, s.Journal.FileBytes)
 	text += s.Roles.tell(s.Nodes) + s.Durability.String()
@@ -178,16 +178,16 @@ func (s *Shape) String() string {
 		text += "; bit rot"
 	}
 	if s.LosesJournal {
-		text += "; before the last start the journals are removed, or Kafka has the directory"
+		text += "; journal loss or Kafka round trip before the last restart"
 	}
 	if s.Takeover != 0 {
-		text += "; in the beginning Kafka has had the directory"
+		text += "; starts from a Kafka log directory"
 	}
 	if s.Traits.Secured {
 		text += "; secured"
 	}
 	if s.HasFollower {
-		text += "; a follower"
+		text += "; standalone follower log"
 	}
 	if s.TxnProducers > 0 {
 		text += fmt.Sprintf("; %d clients with transactions", s.TxnProducers+s.Transformers)

@@ -58,7 +58,7 @@ func (w *Workload) Setup() {
 		if !n.Up() && n.Disk().Names("journal") == nil {
 			w.taken = newDirectory(r.Shape.Takeover, n)
 			w.taken.leave(n)
-			r.AwaitOrHeal("the broker serves what Kafka has left",
+			r.AwaitOrHeal("the broker serves Kafka's log directory",
 				func() bool { return n.Up() && n.Serves() })
 			return
 		}

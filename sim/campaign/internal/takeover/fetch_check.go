@@ -57,14 +57,14 @@ func (v *fetchResult) judge() string {
 				return fmt.Sprintf("offset %d is missing", r.offset)
 			}
 		case got.Hash != r.hash:
-			return fmt.Sprintf("offset %d has another record than Kafka has written", r.offset)
+			return fmt.Sprintf("the record at offset %d differs from the one Kafka wrote", r.offset)
 		case v.committed && r.in != nil && (r.in.state == isOpen || !r.in.commits):
-			return fmt.Sprintf("offset %d is given as committed, and is in a transaction that is not",
+			return fmt.Sprintf("read_committed returned offset %d of an uncommitted transaction",
 				r.offset)
 		}
 	}
 	if len(given) > 0 {
-		return fmt.Sprintf("%d records are given that nobody has written", len(given))
+		return fmt.Sprintf("%d fetched records were never written", len(given))
 	}
 	return ""
 }
@@ -78,7 +78,8 @@ func (v *fetchResult) judgeBounds() string {
 			first, stable)
 	}
 	if first := max(l.firstOpen(), l.start); stable < first {
-		return fmt.Sprintf("all is decided below offset %d, and the last stable offset is %d", first,
+		return fmt.Sprintf("all transactions below offset %d have ended, but the last stable offset is "+
+			"%d", first,
 			stable)
 	}
 	if end := kafka.Offset(v.part.HighWatermark); end < l.end {

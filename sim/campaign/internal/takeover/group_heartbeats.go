@@ -51,7 +51,7 @@ func (c *reader) beatClassic(t *task.Task, op *chance.Stream, g *kafkaGroup, id 
 	code := kafka.ErrorCode(answer.ErrorCode)
 	g.members.unsettled = c.mayBeEmpty(t, g) // then it goes on without them, or is divided anew
 	if code != kafka.None && !g.members.unsettled {
-		c.Fail("member %s of group %s was there before the broker started, and is told %v", id, g.id,
+		c.Fail("member %s of group %s predates the takeover but received %v", id, g.id,
 			code)
 	}
 	return code == kafka.None
@@ -90,7 +90,7 @@ func (c *reader) beatConsumer(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	switch code := kafka.ErrorCode(answer.ErrorCode); {
 	case code == kafka.None:
 		if answer.MemberEpoch < m.epoch {
-			c.Fail("member %s of group %s is at epoch %d, and is told %d", m.ids[0], g.id, m.epoch,
+			c.Fail("member %s of group %s has epoch %d but received epoch %d", m.ids[0], g.id, m.epoch,
 				answer.MemberEpoch)
 		}
 		m.epoch, m.heard = answer.MemberEpoch, began
@@ -101,7 +101,7 @@ func (c *reader) beatConsumer(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 		code == kafka.ErrGroupIDNotFound) && c.mayBeEmpty(t, g):
 		m.epoch, m.has = 0, nil
 	default:
-		c.Fail("member %s of group %s is at epoch %d, and is told %v %s", m.ids[0], g.id, m.epoch,
+		c.Fail("member %s of group %s has epoch %d but received %v %s", m.ids[0], g.id, m.epoch,
 			code, textOf(answer.ErrorMessage))
 	}
 }
@@ -145,7 +145,7 @@ func (c *reader) settleTaken(t *task.Task, g *kafkaGroup) {
 			return
 		}
 	}
-	c.Fail("the member of group %s shall have partitions %v, and has %v", g.id, wanted, has)
+	c.Fail("the member of group %s should own partitions %v but owns %v", g.id, wanted, has)
 }
 
 // takenPoll is the interval between that member's heartbeats.
@@ -198,7 +198,7 @@ func (c *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 		code, wanted = answer.ErrorCode, kafka.ErrGroupIDNotFound
 	}
 	if kafka.ErrorCode(code) != wanted && !c.notNow(code) {
-		c.Fail("who joins group %s, which only Kafka has, is told %v", g.id, kafka.ErrorCode(code))
+		c.Fail("joining group %s, of an unsupported type, returned %v", g.id, kafka.ErrorCode(code))
 	}
 }
 

@@ -62,7 +62,7 @@ func (c *reader) lookAtTakenGroups(t *task.Task, op *chance.Stream) {
 	for _, g := range c.shared.taken.groups.all {
 		for tries := 0; g.kind != shareGroup && !c.fetchTakenOffsets(t, op, g); tries++ {
 			if tries == clients.ScanRetries*clients.ScanRetries {
-				c.Fail("nobody tells the offsets of group %s", g.id)
+				c.Fail("cannot fetch the offsets of group %s", g.id)
 				return
 			}
 			t.Sleep(harness.PollInterval)
@@ -104,7 +104,7 @@ func (c *reader) fetchTakenOffsets(t *task.Task, op *chance.Stream, g *kafkaGrou
 	}
 	if code := kafka.ErrorCode(answer.Groups[0].ErrorCode); code != kafka.None {
 		if !rpc.IsNoCoordinator(code) {
-			c.Fail("OffsetFetch of group %s is answered with %v", g.id, code)
+			c.Fail("OffsetFetch for group %s returned %v", g.id, code)
 		}
 		return false
 	}
@@ -137,11 +137,11 @@ func (c *reader) judgeTakenOffset(g *kafkaGroup, topic string,
 	case code == kafka.ErrUnknownTopicID && deleted:
 		return
 	case code != kafka.None:
-		c.Fail("OffsetFetch of group %s is answered with %v for %s-%d", g.id, code, topic,
+		c.Fail("OffsetFetch for group %s returned %v for %s-%d", g.id, code, topic,
 			told.Partition)
 		return
 	case stable && must && !deleted:
-		c.Fail("group %s has an offset of %s-%d in an open transaction, and it is told as stable",
+		c.Fail("group %s: the offset of %s-%d is reported as stable during an open transaction",
 			g.id, topic, told.Partition)
 		return
 	}
@@ -192,7 +192,7 @@ func (c *reader) commitTaken(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 		g.commits = g.commits[:len(g.commits)-1]
 		return
 	}
-	c.Fail("OffsetCommit to group %s by nobody in particular is answered with %v", g.id, code)
+	c.Fail("OffsetCommit to group %s without a member ID returned %v", g.id, code)
 }
 
 func (g *kafkaGroup) hasMembers() bool {
@@ -217,7 +217,7 @@ func (c *reader) listTaken(t *task.Task, op *chance.Stream) {
 		case at < 0 && g.hasMembers() && sure:
 			c.Fail("group %s has members, and is not listed", g.id)
 		case at >= 0 && g.kind == shareGroup:
-			c.Fail("group %s is listed, which this broker does not have", g.id)
+			c.Fail("group %s is listed although its type is unsupported", g.id)
 		case at >= 0 && q.Version >= 5 && sure && (answer.Groups[at].GroupType == "consumer") !=
 			(g.kind == consumerMembers):
 			c.Fail("group %s is listed as %+v", g.id, answer.Groups[at])
@@ -246,7 +246,7 @@ func (c *reader) deleteTakenGroup(t *task.Task, op *chance.Stream, g *kafkaGroup
 	case code == kafka.ErrNonEmptyGroup && g.hasMembers():
 	case code == kafka.ErrGroupIDNotFound && (mayGo || !g.hasMembers()):
 	default:
-		c.Fail("DeleteGroups of %s is answered with %v", g.id, code)
+		c.Fail("DeleteGroups for %s returned %v", g.id, code)
 	}
 }
 

@@ -214,7 +214,7 @@ func (g *kafkaGroup) offsetAt(at namedPartition, told committedOffset, mayBeGone
 			return ""
 		}
 	}
-	return fmt.Sprintf("group %s has read %s-%d up to %+v, and %+v is told", g.id, at.topic,
+	return fmt.Sprintf("group %s committed %s-%d at %+v, but OffsetFetch returned %+v", g.id, at.topic,
 		at.partition, legal, told)
 }
 

@@ -125,7 +125,7 @@ func (c *reader) giveUpOthers(t *task.Task, op *chance.Stream) {
 		switch kind := op.Below(8); {
 		case kind < 1:
 			id := 78 + kafka.BrokerID(op.Below(2))
-			what, want = fmt.Sprint("to forget broker ", id), s.forget(id)
+			what, want = fmt.Sprint("unregistering broker ", id), s.forget(id)
 			got = c.unregister(t, id)
 		case kind < 4:
 			unclean := op.OneIn(2)
@@ -133,11 +133,11 @@ func (c *reader) giveUpOthers(t *task.Task, op *chance.Stream) {
 			got = c.electSpread(t, op, i, unclean)
 		default:
 			to, mayShrink := s.drawReplicas(op, i), !op.OneIn(4)
-			what, want = fmt.Sprint("to have it on ", to), s.assign(i, to, mayShrink)
+			what, want = fmt.Sprint("reassignment to ", to), s.assign(i, to, mayShrink)
 			got = c.assignSpread(t, i, to, mayShrink)
 		}
 		if got != want && c.Run.World.Failure() == nil {
-			c.Fail("%s-%d: %s is answered with %v, and not with %v", reserved.LostBrokersTopic, i, what, got,
+			c.Fail("%s-%d: %s returned %v, want %v", reserved.LostBrokersTopic, i, what, got,
 				want)
 		}
 	}
@@ -298,7 +298,7 @@ func (c *reader) assignSpread(t *task.Task, i int, to []kafka.BrokerID,
 	answer := response.(*kmsg.AlterPartitionAssignmentsResponse).Topics[0].Partitions
 	code, again := kafka.ErrorCode(answer[0].ErrorCode), kafka.ErrorCode(answer[1].ErrorCode)
 	if again != code && (code != kafka.None || again != kafka.ErrInvalidRequest) {
-		c.Fail("%s-%d is named twice, which is answered with %v and %v", reserved.LostBrokersTopic, i,
+		c.Fail("%s-%d: a duplicate entry returned %v and %v", reserved.LostBrokersTopic, i,
 			code, again)
 	}
 	return code
@@ -320,7 +320,7 @@ func (c *reader) checkSpread(t *task.Task, op *chance.Stream) {
 		p := s.partitions[i]
 		if kafka.BrokerID(told.Leader) != p.leader || !sameIDs(told.Replicas, p.replicas) ||
 			!sameIDs(told.ISR, p.isr) {
-			c.Fail("%s-%d is said to be %+v, and must be %+v", reserved.LostBrokersTopic, i, told, *p)
+			c.Fail("%s-%d is reported as %+v, want %+v", reserved.LostBrokersTopic, i, told, *p)
 			return
 		}
 		if p.leader != s.self {

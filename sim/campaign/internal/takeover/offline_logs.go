@@ -101,7 +101,7 @@ func (w *Workload) checkRefused(n *harness.Node) {
 	for _, l := range w.taken.refused {
 		for _, name := range l.names() {
 			if now, there := n.Disk().Contents(l.dir() + name); !there || !slices.Equal(now, l.files[name]) {
-				n.Fail("%s was refused, as %s, and %s has changed", l.dir(), l.why, name)
+				n.Fail("%s is offline because %s, but %s was modified", l.dir(), l.why, name)
 			}
 		}
 	}

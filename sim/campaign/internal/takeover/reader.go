@@ -72,7 +72,7 @@ func (c *reader) fetchTaken(t *task.Task, op *chance.Stream, name string, id kaf
 	}
 	part := clients.FetchResult(answer, k)
 	if part == nil {
-		c.Fail("the answer to Fetch leaves out %s-%d", name, id.Partition)
+		c.Fail("the Fetch response omits %s-%d", name, id.Partition)
 	}
 	return request, part
 }
@@ -89,7 +89,7 @@ func (c *reader) readTaken(t *task.Task, op *chance.Stream, l *kafkaLog,
 	}
 	got, err := c.Run.Reader.ReadAll(part.RecordBatches)
 	if err != nil {
-		c.Fail("%s-%d: what a fetch gave cannot be read: %v", l.topic, l.id.Partition, err)
+		c.Fail("%s-%d: cannot decode the fetched records: %v", l.topic, l.id.Partition, err)
 		return offset
 	}
 	view := fetchResult{log: l, from: offset, next: got.Next(offset), batches: got.Batches,
@@ -112,7 +112,7 @@ func (c *reader) refusesForNow(l *kafkaLog, code kafka.ErrorCode, asked kmsg.Req
 			return true
 		}
 	}
-	c.Fail("%s-%d: %s is answered with %v", l.topic, l.id.Partition,
+	c.Fail("%s-%d: %s returned %v", l.topic, l.id.Partition,
 		kmsg.NameForKey(asked.Key()), code)
 	return true
 }
@@ -143,7 +143,7 @@ func (c *reader) readAllTaken(t *task.Task, op *chance.Stream) {
 func (c *reader) checkOpenTold(l *kafkaLog) {
 	if slices.ContainsFunc(l.transactions, func(x *transaction) bool { return x.state == isOpen }) &&
 		!c.Run.Cluster.Brokers[0].Tells("topic "+l.topic+" has open transactions") {
-		c.Fail("%s-%d has an open transaction, and nobody is told", l.topic, l.id.Partition)
+		c.Fail("%s-%d has an open transaction, but no warning was logged", l.topic, l.id.Partition)
 	}
 }
 
@@ -234,7 +234,7 @@ func (c *reader) askTakenEpoch(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	part := &answer.Topics[0].Partitions[0]
 	if !c.refusesForNow(l, kafka.ErrorCode(part.ErrorCode), request) &&
 		kafka.Offset(part.EndOffset) != l.epochs[epoch+1] {
-		c.Fail("%s-%d: leader epoch %d ended at offset %d, and is said to end at %d", l.topic,
+		c.Fail("%s-%d: leader epoch %d ended at offset %d, but the broker reports %d", l.topic,
 			l.id.Partition, epoch, l.epochs[epoch+1], part.EndOffset)
 	}
 }

@@ -61,7 +61,7 @@ func (w *Workload) checkKafkaHadIt(n *harness.Node) {
 		return
 	}
 	if !unknownIsAside(n) {
-		n.Fail("it has not set aside a log that its metadata do not know")
+		n.Fail("the broker did not set aside a stray log")
 	}
 	if secured := n.Run.Shape.Traits.Secured; n.Tells("ACLs (1)") == secured {
 		n.Fail("it must warn of ACLs if, and only if, it has no authorizer (secured: %v)", secured)
@@ -70,7 +70,7 @@ func (w *Workload) checkKafkaHadIt(n *harness.Node) {
 		kept := len(slices.DeleteFunc(slices.Collect(m.Image.Access()),
 			func(r record.Record) bool { return reserved.IsQuotaRecord(r) || reserved.IsSecurityRecord(r) }))
 		if kept != len(accessRecords()) {
-			n.Fail("of %d records about access it has kept %d", len(accessRecords()), kept)
+			n.Fail("of %d access control records the broker kept %d", len(accessRecords()), kept)
 		}
 	}
 }
@@ -94,7 +94,7 @@ func checkQuotas(a *harness.Actor, t *task.Task) {
 			return
 		}
 	}
-	a.Fail("the quota that Kafka has left is not told: %+v", answer.Entries)
+	a.Fail("DescribeClientQuotas omits the quota that Kafka wrote: %+v", answer.Entries)
 }
 
 // raiseLevel has the metadata written as the newest version does, which Kafka had not done.

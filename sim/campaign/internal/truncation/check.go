@@ -58,7 +58,7 @@ func (f *Follower) eachBatch(t *task.Task, l *log.Log, visit func(batch.Batch)) 
 		for len(some) > 0 {
 			b, rest, err := batch.Next(some)
 			if err != nil {
-				f.fails("what it has at %d is no batch: %v", offset, err)
+				f.fails("invalid batch at offset %d: %v", offset, err)
 				return err
 			}
 			visit(b)
@@ -93,10 +93,10 @@ func (f *Follower) checkTransactions(t *task.Task, l *log.Log) error {
 		got = append(got, fmt.Sprint(a.ProducerID, a.FirstOffset, a.LastOffset))
 	}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
-		f.fails("it tells of the aborted transactions %v, and there are %v", got, want)
+		f.fails("aborted transactions are %v, want %v", got, want)
 	}
 	if l.OpenTransactions() != len(began) {
-		f.fails("it has %d open transactions, and there are %d", l.OpenTransactions(), len(began))
+		f.fails("%d open transactions, want %d", l.OpenTransactions(), len(began))
 	}
 	return nil
 }

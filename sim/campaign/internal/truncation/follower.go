@@ -165,7 +165,7 @@ func (f *Follower) truncate(t *task.Task, l *log.Log) error {
 	f.forget(to)
 	f.epoch++
 	if l.LogEndOffset() != f.end() {
-		f.fails("it was cut to %d and ends at %d, though a batch begins at %d", to, l.LogEndOffset(),
+		f.fails("truncation to %d left end offset %d, but a batch begins at %d", to, l.LogEndOffset(),
 			f.end())
 	}
 	return nil

@@ -30,7 +30,7 @@ func (m *txnProducer) tellLate(t *task.Task, op *chance.Stream, partition int32)
 	answer, ok := response.(*kmsg.WriteTxnMarkersResponse)
 	if ok && len(answer.Markers) == 1 && answer.Markers[0].Topics[0].Partitions[0].ErrorCode ==
 		int16(kafka.None) {
-		m.Fail("%s-%d takes an end of %s's that was over before, by a coordinator of epoch %d",
+		m.Fail("%s-%d accepted a stale transaction marker for %s from coordinator epoch %d",
 			transacted, partition, m.id, marker.CoordinatorEpoch)
 	}
 }

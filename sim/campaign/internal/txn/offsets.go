@@ -71,7 +71,7 @@ func (m *txnProducer) commitAsStranger(t *task.Task, op *chance.Stream,
 	}
 	answer, ok := m.askGroup(t, op, q.Group, q).(*kmsg.TxnOffsetCommitResponse)
 	if ok && len(answer.Topics) == 1 && answer.Topics[0].Partitions[0].ErrorCode == 0 {
-		m.Fail("%s takes offsets in a transaction from a member that it does not have", q.Group)
+		m.Fail("%s accepted transactional offsets from an unknown member", q.Group)
 	}
 }
 

@@ -142,7 +142,7 @@ func (m *txnProducer) begin(t *task.Task, op *chance.Stream) bool {
 		return false
 	}
 	if replaced {
-		m.Fail("InitProducerId lets epoch %d of %s go on, and another producer has come since",
+		m.Fail("InitProducerId accepted fenced epoch %d of %s",
 			m.epoch, m.id)
 	}
 	m.producer = kafka.ProducerID(answer.ProducerID)
@@ -287,7 +287,7 @@ func (m *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit,
 	if code == kafka.None && commit {
 		one.Outcome = check.OK
 		if one.stable {
-			m.Fail("%s was told a stable offset while %s had committed another one", m.Name, one.Name)
+			m.Fail("%s received a stable offset while %s had a pending offset commit", m.Name, one.Name)
 		}
 	}
 	if code != kafka.None || old && again {

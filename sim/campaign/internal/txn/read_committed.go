@@ -49,7 +49,7 @@ func (r *committedReader) read(t *task.Task, a *harness.Actor) (got []committedR
 	}
 	got, err := r.take(&answer.Topics[0].Partitions[0])
 	if err != nil {
-		a.Fail("%s-%d: what was fetched can't be read: %v", r.topic, r.partition.Partition, err)
+		a.Fail("%s-%d: cannot decode the fetched records: %v", r.topic, r.partition.Partition, err)
 		return nil, false
 	}
 	return got, true

@@ -27,7 +27,7 @@ func (m *txnProducer) send(t *task.Task, op *chance.Stream, topic string, to kaf
 		return kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode)
 	})
 	if code == kafka.ErrInvalidTxnState && m.isOpen() {
-		m.Fail("%s-%d does not take a batch of %s, as if its transaction were over", topic,
+		m.Fail("%s-%d rejected a batch of %s although its transaction is open", topic,
 			to.Partition, m.id)
 	}
 	return code
@@ -94,7 +94,7 @@ func (m *txnProducer) until(t *task.Task, ask func() kafka.ErrorCode) (code kafk
 		t.Sleep(transactorPause)
 	}
 	if code != kafka.None && !rpc.IsRetriableInTxn(code) && !m.isFenced(code) {
-		m.Fail("a request about the transaction of %s is answered with %v", m.id, code)
+		m.Fail("a transactional request of %s returned %v", m.id, code)
 	}
 	return code
 }

@@ -75,7 +75,7 @@ func (s *verifier) judgeTransactions(t *task.Task) {
 // awaitComplete waits until the coordinator has completed what is decided of a transactional id.
 // Readers need not notice if it never does, but the producer cannot go on.
 func (s *verifier) awaitComplete(t *task.Task, id string) {
-	state := "not told"
+	state := "unknown"
 	for until := t.Now().Plus(stablePatience); t.Now() < until; t.Sleep(harness.PollInterval) {
 		conn := s.Client.TransactionCoordinator(t, id, 4)
 		if conn == nil {
@@ -93,7 +93,7 @@ func (s *verifier) awaitComplete(t *task.Task, id string) {
 	}
 	came := fmt.Sprintf("after %v the state of %s is %s", stablePatience, id, state)
 	s.Run.World.FailWith(&sim.Failure{Who: s.Name, Reason: "TL-TxnCompletes: " + came, Came: came,
-		Rule: "TL-TxnCompletes", Expected: "A transaction that is decided becomes complete."})
+		Rule: "TL-TxnCompletes", Expected: "A prepared transaction eventually completes."})
 }
 
 // hashed are records as the checks know them.
@@ -174,8 +174,8 @@ func (s *verifier) readCommitted(t *task.Task, topic string, partition kafka.Top
 		got, ok := r.read(t, s.Actor)
 		all = append(all, got...)
 		if t.Now() > until {
-			s.Fail("%s-%d: after %v nobody can read what is committed from offset %d on: a "+
-				"transaction stays open", topic, partition.Partition, stablePatience, r.offset)
+			s.Fail("%s-%d: after %v an open transaction still blocks read_committed at offset %d",
+				topic, partition.Partition, stablePatience, r.offset)
 			return all, 0, false
 		}
 		if !ok || r.offset == before {
@@ -202,7 +202,7 @@ func (s *verifier) endOf(t *task.Task, topic string, partition kafka.TopicPartit
 			return answer.Topics[0].Partitions[0].Offset
 		}
 	}
-	s.Fail("%s-%d: nobody says where it ends", topic, partition.Partition)
+	s.Fail("%s-%d: cannot get the end offset", topic, partition.Partition)
 	return 0
 }
 
@@ -232,7 +232,7 @@ func (s *verifier) readDerived(t *task.Task, h *transactions.History) bool {
 			offset, value, _ := strings.Cut(one.value, " of ")
 			at, err := strconv.ParseInt(offset, 10, 64)
 			if err != nil {
-				s.Fail("%s-%d has %q, which nobody has written", derived, partition, one.value)
+				s.Fail("%s-%d contains %q, which was never written", derived, partition, one.value)
 				return false
 			}
 			p.Derived = append(p.Derived, check.Record{Offset: kafka.Offset(at),
