@@ -9,9 +9,8 @@ import (
 	"odradek/sim/campaign"
 )
 
-// BenchmarkSeed runs one seed after another: what a campaign costs on one core. Processor time
-// hardly depends on what else the machine does, so ops/cpu-s is the figure to compare; take the
-// same -benchtime=Nx for both sides, as seeds differ.
+// BenchmarkSeed measures the cost of a campaign on one core. Compare ops/cpu-s, which depends
+// little on machine load, and use the same -benchtime=Nx on both sides because seeds differ.
 func BenchmarkSeed(b *testing.B) {
 	seed, simulated, operations := uint64(1), 0.0, 0
 	began := processorTime(b)
@@ -25,7 +24,7 @@ func BenchmarkSeed(b *testing.B) {
 	b.ReportMetric(float64(operations)/(processorTime(b)-began).Seconds(), "ops/cpu-s")
 }
 
-// processorTime is what the process has used so far, the kernel's work for it included.
+// processorTime returns the user and system CPU time of the process.
 func processorTime(b *testing.B) time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {

@@ -12,27 +12,27 @@ import (
 	"odradek/sim/fault"
 )
 
-// Result is what a run came to.
+// Result is the outcome of a run.
 type Result struct {
 	Report *sim.Report
-	// Verdict is that of the history and of the run as a whole.
+	// Verdict covers the history and the run as a whole.
 	Verdict check.Result
-	// Open says what keeps an undecided run from a pass.
+	// Open explains why the run is undecided.
 	Open []string
-	// Shape says what the run was made of.
+	// Shape describes the run's configuration.
 	Shape string
 	// Operations is how many operations the history has.
 	Operations int
 	// Activity is how busy the clients were while faults fired.
 	Activity Activity
-	// Searched is how much of the history had a second opinion.
+	// Searched is how much of the history the linearizability search covered.
 	Searched check.Searched
 }
 
 // Activity measures how busy the clients of a run were during its fault phase.
 type Activity = harness.Activity
 
-// Do makes the run of a config. The same config gives the same result.
+// Do executes one run. The same config gives the same result.
 func Do(c sim.Config) *Result {
 	s := shape.Draw(c.Seed, c.Workload)
 	s.SetNodes(c.Nodes)
@@ -62,11 +62,11 @@ func Runner(c sim.Config) *sim.Report {
 	return result.Report
 }
 
-// Everything are the faults of a usual run. Only some shapes use bit rot.
+// Everything is the default set of faults. Only some shapes use bit rot.
 func Everything() fault.Set { return fault.Everything().With(fault.DiskBitRot) }
 
-// NodesOf is how many brokers the run of a seed has where nobody says: one in most runs, which are
-// the fastest and go through what a cluster has no part in; three or five in the others.
+// NodesOf returns a seed's default broker count. Most runs have one, which is fastest and covers
+// the single-node cases; the others have three or five.
 func NodesOf(seed uint64) int {
 	draw := chance.New(seed, "nodes")
 	switch {

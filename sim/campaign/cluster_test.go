@@ -18,7 +18,7 @@ func cluster(seed uint64) sim.Config {
 	return c
 }
 
-// Three nodes that copy from each other keep what they have acknowledged, whichever of them end.
+// A three-node cluster keeps acknowledged records whichever nodes crash.
 func TestClusters(t *testing.T) {
 	runs := regressions(t, "clusters.txt", cluster)
 	runs = append(runs, regressions(t, "five.txt", func(seed uint64) sim.Config {
@@ -89,7 +89,7 @@ func TestFailover(t *testing.T) {
 	runAll(t, runs, func(*campaign.Result) {})
 }
 
-// Several nodes make the same run again, too.
+// Cluster runs are deterministic.
 func TestSameClusterSameRun(t *testing.T) {
 	if _, d := sim.RunTwice(campaign.Runner, cluster(500)); d != nil {
 		t.Fatal(d)

@@ -19,21 +19,20 @@ import (
 )
 
 const (
-	// endingTopicsMax is how many topics that are made and deleted there may be
-	// at a time.
+	// endingTopicsMax limits the temporary topics that exist at once.
 	endingTopicsMax = 4
 	// partitionsMax is how many partitions a topic grows to.
 	partitionsMax = 8
-	// longNamesOneIn is how many runs of one node there are for each with the longest names.
+	// One single-node run in longNamesOneIn uses topic names of maximum length.
 	longNamesOneIn = 4
 )
 
-// admin is the one client that changes metadata. Since it does one thing after
-// another, the ledger follows from its answers.
+// admin is the only client that changes metadata. It works sequentially, so its responses determine
+// the ledger.
 type admin struct {
 	*harness.Actor
 	names int
-	// used is how many topics were to be made by their first use.
+	// used counts the topics requested through auto-creation.
 	used     int
 	operator operator
 	defaults defaults
@@ -50,7 +49,7 @@ func New(a *harness.Actor) harness.Role {
 
 func (d *admin) Finish(*task.Task) {}
 
-// setup makes the first topics; it goes on until they are there.
+// setup creates the initial topics, retrying until they exist.
 func (d *admin) setup(t *task.Task) {
 	for _, shape := range d.Run.Shape.Topics {
 		var made *history.Topic
@@ -74,7 +73,7 @@ func (d *admin) setup(t *task.Task) {
 	d.Run.TopicsCreated, d.Run.Ready = true, d.Run.Shape.Takeover == 0
 }
 
-// Step does one thing.
+// Step performs one operation.
 func (d *admin) Step(t *task.Task, op *chance.Stream) {
 	if d.Run.LayoutFrozen() {
 		d.deleteRecords(t, op)
@@ -111,8 +110,7 @@ func (d *admin) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// createTopic makes a topic that will end, maybe under a name that was used
-// before.
+// createTopic creates a temporary topic, possibly reusing a name.
 func (d *admin) createTopic(t *task.Task, op *chance.Stream) {
 	if d.endingTopics() >= endingTopicsMax {
 		return
@@ -125,8 +123,8 @@ func (d *admin) createTopic(t *task.Task, op *chance.Stream) {
 	d.createEnding(t, op, name)
 }
 
-// endingName is the name of a topic that will end. In some runs it is as long as may be, which
-// leaves no room for what a node adds to the name of a directory. That takes no cluster.
+// endingName returns a name for a temporary topic. In some single-node runs it has the maximum
+// length, which leaves no space for a directory suffix.
 func (d *admin) endingName(number int) string {
 	name := fmt.Sprintf("brief-%d", number)
 	draw := chance.New(d.Run.Shape.Seed, "topic names")
@@ -136,7 +134,7 @@ func (d *admin) endingName(number int) string {
 	return strings.Repeat("o", kafka.TopicNameMax-len(name)) + name
 }
 
-// endingTopics counts those that may be there and will be deleted.
+// endingTopics counts the temporary topics that may exist.
 func (d *admin) endingTopics() (living int) {
 	for _, other := range d.Run.Ledger.Topics {
 		if other.Temporary && !other.AutoCreated && other.Deleted == check.Never && !other.Rejected {
@@ -146,7 +144,7 @@ func (d *admin) endingTopics() (living int) {
 	return living
 }
 
-// createEnding makes a topic that will end under a name that is free.
+// createEnding creates a temporary topic under an unused name.
 func (d *admin) createEnding(t *task.Task, op *chance.Stream, name string) *history.Topic {
 	made := d.Run.Ledger.Add(name, 1+int32(op.Below(3)), check.Event(d.Run.Recorder.Stamp()))
 	made.Temporary = true
@@ -158,7 +156,7 @@ func (d *admin) createEnding(t *task.Task, op *chance.Stream, name string) *hist
 	return made
 }
 
-// create asks for a topic and enters the answer.
+// create sends CreateTopics and records the outcome.
 func (d *admin) create(t *task.Task, op *chance.Stream, made *history.Topic) {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.SetVersion(7)
@@ -181,7 +179,7 @@ func (d *admin) create(t *task.Task, op *chance.Stream, made *history.Topic) {
 	case code == kafka.None:
 		d.created(made, answer.Topics[0].TopicID, check.Event(call.Returned))
 	case code == kafka.ErrTopicAlreadyExists && !made.Temporary:
-		// An earlier attempt, of the setup, had its effect.
+		// An earlier attempt during setup succeeded.
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
 		d.FailOnLoss("CreateTopics for %s failed with %v", made.Name, code)
 	}
@@ -197,7 +195,7 @@ func (d *admin) created(made *history.Topic, id kafka.TopicID, now check.Event) 
 	made.PartitionsSince, made.Created = now, now
 }
 
-// ending draws a topic that may be deleted, or nil.
+// ending returns a random temporary topic, or nil.
 func (d *admin) ending(op *chance.Stream) *history.Topic {
 	var list []*history.Topic
 	for _, other := range d.Run.Ledger.Topics {
@@ -211,8 +209,8 @@ func (d *admin) ending(op *chance.Stream) *history.Topic {
 	return list[op.Below(uint64(len(list)))]
 }
 
-// makeAgain makes a topic of the same name at once, and deletes that too, some times: so scripts
-// empty a topic. A node that hears of it late has to keep them apart.
+// makeAgain recreates and deletes a topic several times in a row, as scripts do to empty it. A
+// lagging node must distinguish the incarnations.
 func (d *admin) makeAgain(t *task.Task, op *chance.Stream, doomed *history.Topic) {
 	if d.Run.Shape.Nodes < 2 || !op.OneIn(2) {
 		return
@@ -279,7 +277,7 @@ func (d *admin) createPartitions(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// deleteRecords moves the start of a partition.
+// deleteRecords advances a partition's log start offset.
 func (d *admin) deleteRecords(t *task.Task, op *chance.Stream) {
 	target, partition := d.DrawPartition(op)
 	if target == nil || target.Temporary {
@@ -317,7 +315,7 @@ func (d *admin) deleteRecords(t *task.Task, op *chance.Stream) {
 		start = kafka.Offset(part.LowWatermark)
 		o.Outcome, o.Return = d.deleteOutcome(target, kafka.ErrorCode(part.ErrorCode), call)
 		if o.Outcome == check.OK && !d.Run.HasLedSince(conn.Broker(), id, epoch) {
-			// It may have been replaced before it answered, and then tells the start that it knows.
+			// A leader that was deposed before responding returns its own log start offset.
 			o.Outcome, o.Return = check.Unknown, check.Never
 		}
 	}
@@ -331,9 +329,9 @@ func (d *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
 	case code == kafka.None:
 		return check.OK, check.Event(call.Returned)
 	case code == kafka.ErrPolicyViolation && target.Compacted && !target.Retention:
-		return check.Failed, check.Event(call.Returned) // only compaction removes something there
+		return check.Failed, check.Event(call.Returned) // only compaction removes records there
 	case code == kafka.ErrOffsetOutOfRange:
-		// Legal: the end may have been told by nobody but a broker that was killed.
+		// Legal: the end offset may have come from a broker that was then killed.
 		return check.Failed, check.Event(call.Returned)
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
 		d.FailOnLoss("DeleteRecords for %s failed with %v", target.Name, code)
@@ -341,10 +339,10 @@ func (d *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
 	return check.Unknown, check.Never
 }
 
-// traitsEvery is how many operations of an admin there are for each that its traits bring.
+// One admin operation in traitsEvery is specific to the run's traits.
 const traitsEvery = 10
 
-// stepOfTraits does what the run's traits bring, now and then; it reports whether it did.
+// stepOfTraits occasionally performs a trait-specific operation and reports whether it did.
 func (d *admin) stepOfTraits(t *task.Task, op *chance.Stream) bool {
 	draw := op.Fork("traits")
 	if !draw.OneIn(traitsEvery) {

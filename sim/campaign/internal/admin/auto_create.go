@@ -14,13 +14,13 @@ import (
 	"odradek/sim/chance"
 )
 
-// useTriesMax is how often a client asks for a topic that is to be made by that.
+// useTriesMax limits the attempts to auto-create a topic.
 const useTriesMax = 20
 
-// usedTopicsMax is how many topics are made by their first use.
+// usedTopicsMax limits the number of auto-created topics.
 const usedTopicsMax = 3
 
-// useTopic asks for a topic that is not there, as a producer does, until it is: with the brokers'
+// useTopic requests a missing topic, as a producer does, until it is auto-created with the broker
 // defaults.
 func (d *admin) useTopic(t *task.Task, op *chance.Stream) {
 	if d.used++; d.used > usedTopicsMax {
@@ -43,13 +43,13 @@ func (d *admin) useTopic(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// tookToUse takes the answer about a topic that was to be made. Who asks again may be told by a
-// shard that has heard of the topic before the others.
+// tookToUse handles the response to an auto-creation. A retry may reach a shard that learned of the
+// topic before the others.
 func (d *admin) tookToUse(made *history.Topic, answer *kmsg.MetadataResponseTopic, now check.Event,
 	first bool) {
 	code := kafka.ErrorCode(answer.ErrorCode)
 	switch {
-	case code == kafka.ErrUnknownTopicOrPartition: // ask again
+	case code == kafka.ErrUnknownTopicOrPartition: // retry
 	case code != kafka.None:
 		if !d.Run.Tolerates(code) {
 			d.FailOnLoss("topic %s was not auto-created: %v", made.Name, code)

@@ -11,11 +11,11 @@ import (
 	"odradek/sim/chance"
 )
 
-// movesAtOnce is how many partitions of a plan are moved: the next plan begins where they are then.
+// movesAtOnce limits the reassignments executed per plan. The next plan starts from their result.
 const movesAtOnce = 3
 
-// balance spreads the partitions over the brokers as `odradek cluster balance` does, or takes all
-// that one of them has.
+// balance spreads partitions over the brokers as `odradek cluster balance` does, or drains one
+// broker.
 func (d *admin) balance(t *task.Task, op *chance.Stream) {
 	count := uint64(d.Run.Shape.Nodes)
 	wishes := balance.Wishes{Replicas: 2 + int(op.Below(count-1)), Needed: op.OneIn(2)}
@@ -51,8 +51,8 @@ func (d *admin) balance(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// checkMove sees that a partition gets what was wished for: replicas on so many brokers, of those
-// that there are to be.
+// checkMove checks that a planned assignment has the requested replica count and only permitted
+// brokers.
 func (d *admin) checkMove(m *balance.Move, wishes *balance.Wishes) {
 	want := min(len(wishes.Nodes), max(wishes.Replicas, len(m.Replicas)))
 	to := slices.Clone(m.To)

@@ -12,19 +12,20 @@ import (
 	"odradek/sim/chance"
 )
 
-// A setting that a broker takes while it runs may be set for all brokers, and for one of them. What
-// is set for one counts there, then what is set for all, then what the broker was started with.
+// A dynamic broker setting can be set per broker or cluster-wide. The per-broker value takes
+// precedence, then the cluster default, then the static configuration.
 
-// defaults are what an admin has set in this way: for all brokers, which have no name, and for one.
+// defaults holds the dynamic values that the admin has set, for the cluster (empty name) and for
+// one broker.
 type defaults struct {
 	values map[settingOf]string
-	// inDoubt is set once there was no answer: a change may still come about.
+	// inDoubt is set once a response is lost: the change may still take effect.
 	inDoubt bool
 }
 
 type settingOf struct{ broker, name string }
 
-// changeDefault sets a setting at one of its places or takes it back, and looks which value counts.
+// changeDefault sets or deletes a setting in one scope and checks the effective value.
 func (d *admin) changeDefault(t *task.Task, op *chance.Stream) {
 	if d.defaults.inDoubt {
 		return
@@ -63,7 +64,7 @@ func (d *admin) changeDefault(t *task.Task, op *chance.Stream) {
 	d.checkDefaults(t, at.name, own)
 }
 
-// checkDefaults asks for a setting of one broker, and of all.
+// checkDefaults checks the per-broker and the cluster-wide value.
 func (d *admin) checkDefaults(t *task.Task, name, own string) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	request.SetVersion(4)

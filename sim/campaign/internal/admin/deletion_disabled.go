@@ -10,8 +10,8 @@ import (
 	"odradek/sim/chance"
 )
 
-// deleteInVain wants to have a topic deleted where delete.topic.enable=false. It stays, and the
-// scanner looks for it.
+// deleteInVain tries to delete a topic with delete.topic.enable=false. The scanner verifies that it
+// remains.
 func (d *admin) deleteInVain(t *task.Task, op *chance.Stream, kept *history.Topic) {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.SetVersion(rpc.DrawVersion(op, 1, 6))
@@ -24,7 +24,7 @@ func (d *admin) deleteInVain(t *task.Task, op *chance.Stream, kept *history.Topi
 	request.Topics, request.TopicNames = append(request.Topics, one), []string{kept.Name}
 	want := kafka.ErrTopicDeletionDisabled
 	if request.Version < 3 {
-		want = kafka.ErrInvalidRequest // the other one came later
+		want = kafka.ErrInvalidRequest // older versions lack the specific error code
 	}
 	_, response := d.Call(t, request)
 	if response != nil && d.Run.LostController(response) {

@@ -11,16 +11,15 @@ import (
 	"odradek/sim/chance"
 )
 
-// electLeader has a partition be led by its first replica, if that can.
+// electLeader requests a preferred leader election.
 func (d *admin) electLeader(t *task.Task, op *chance.Stream) {
 	if target, partition := d.DrawPartition(op); target != nil && !target.Temporary {
 		d.elect(t, op, target, partition)
 	}
 }
 
-// bounce has a partition be led by one of its replicas after the other, while clients go on. A new
-// leader knows least of what is committed, and the others may have what it lacks. So it is asked
-// again and again where the records end, until it answers.
+// bounce rotates a partition's leadership under load. A new leader may have a stale high watermark
+// and lack records that other replicas have, so it is polled for its end offset until it responds.
 func (d *admin) bounce(t *task.Task, op *chance.Stream) {
 	target, partition := d.DrawPartition(op)
 	if target == nil || target.Temporary {
@@ -51,9 +50,9 @@ func (d *admin) bounce(t *task.Task, op *chance.Stream) {
 }
 
 const (
-	// bounceTries is how often a new leader is asked.
+	// bounceTries limits the polls of a new leader.
 	bounceTries = 20
-	// listWithEpoch is the first version of ListOffsets whose answer tells the leader's epoch.
+	// listWithEpoch is the first ListOffsets version that returns the leader epoch.
 	listWithEpoch = 4
 )
 

@@ -15,16 +15,15 @@ import (
 	"odradek/sim/client"
 )
 
-// operator is what the admin remembers of what an operator's tools asked.
+// operator is the admin's state for the requests of operator tools.
 type operator struct {
-	// highWatermark is the greatest that the metadata log was said to have.
+	// highWatermark is the highest one reported for the metadata log.
 	highWatermark int64
-	// votersInLog is set once the log was said to say who votes.
+	// votersInLog is set once the quorum is known to be dynamic.
 	votersInLog bool
-	// broker is whom the settings are given to that it has no name for.
+	// broker is the broker that receives unknown settings.
 	broker kafka.BrokerID
-	// kept is the number of the last setting that the broker was given and has no name for.
-	// keptIs says what is known of it.
+	// kept numbers the last unknown setting given to the broker, and keptIs is its state.
 	kept   int
 	keptIs configState
 }
@@ -35,15 +34,15 @@ type configState int8
 const (
 	isNotSet configState = iota
 	isSet
-	// isInDoubt: there was no answer. The change may still come about.
+	// isInDoubt means that the response was lost. The change may still take effect.
 	isInDoubt
 )
 
-// operate does one of the things that tools for operators do.
+// operate sends one of the requests that operator tools use.
 func (d *admin) operate(t *task.Task, op *chance.Stream) {
 	several := d.Run.Shape.Nodes > 1
 	switch what := op.Below(4); {
-	// it takes all votes; see scenarios/controller_port.go
+	// all nodes must be voters; see scenarios/controller_port.go
 	case what == 0 && d.Run.Shape.Traits.MovesController:
 	case what == 0 && several:
 		d.changeVoters(t, op)
@@ -62,7 +61,7 @@ func (d *admin) operate(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// describeQuorum sees that the metadata log only grows.
+// describeQuorum checks that the metadata log only grows.
 func (d *admin) describeQuorum(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	request.SetVersion(rpc.DrawVersion(op, 0, 2))
@@ -91,8 +90,8 @@ func (d *admin) describeQuorum(t *task.Task, op *chance.Stream) {
 	d.operator.highWatermark = max(d.operator.highWatermark, log.HighWatermark)
 }
 
-// askForWhatIsNot asks about something that this broker does not have. The answer says so and
-// lists nothing.
+// askForWhatIsNot queries a feature that the broker lacks, and expects the matching error code and
+// an empty list.
 func (d *admin) askForWhatIsNot(t *task.Task, op *chance.Stream) {
 	questions := []struct {
 		request kmsg.Request
@@ -143,8 +142,8 @@ func (d *admin) askForWhatIsNot(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// keepSetting gives the broker a setting that it has no name for, or takes it back, and sees
-// that it is kept. The value is nobody's business. A setting in doubt is left alone.
+// keepSetting sets or deletes an unknown broker setting, and checks that it is stored and its value
+// hidden. It skips a setting whose state is in doubt.
 func (d *admin) keepSetting(t *task.Task, op *chance.Stream) {
 	o := &d.operator
 	if o.broker == kafka.NoBroker {

@@ -11,7 +11,7 @@ import (
 	"odradek/sim/chance"
 )
 
-// sendQuery asks one of the questions whose answers only have to make sense.
+// sendQuery sends a read-only request whose response gets only a sanity check.
 func sendQuery(a *harness.Actor, t *task.Task, op *chance.Stream) {
 	target, partition := a.DrawPartition(op)
 	if target == nil {
@@ -59,7 +59,7 @@ func describeProducers(target *history.Topic, partition int32) kmsg.Request {
 	return request
 }
 
-// describeConfigs asks for the configurations of a topic that stays.
+// describeConfigs requests the configuration of a permanent topic.
 func describeConfigs(a *harness.Actor, t *task.Task, op *chance.Stream) {
 	if target, _ := a.DrawPartition(op); target != nil && !target.Temporary {
 		clients.CheckTopicConfigs(a, t, op, target)

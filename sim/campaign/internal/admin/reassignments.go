@@ -12,7 +12,7 @@ import (
 	"odradek/sim/client"
 )
 
-// reassign sends a partition where it is or, where there are several brokers, to any of them.
+// reassign reassigns a partition to random brokers or, on a single node, to the same one.
 func (d *admin) reassign(t *task.Task, op *chance.Stream) {
 	target, partition := d.DrawPartition(op)
 	if target == nil || target.Temporary {
@@ -23,7 +23,7 @@ func (d *admin) reassign(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// assign asks a broker to have some replicas of a partition.
+// assign requests a replica assignment for a partition.
 func (d *admin) assign(t *task.Task, op *chance.Stream, broker *client.Conn, target *history.Topic,
 	partition int32, replicas []int32) {
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
@@ -57,8 +57,8 @@ func (d *admin) assign(t *task.Task, op *chance.Stream, broker *client.Conn, tar
 	}
 }
 
-// drawReplicas draws who is to have a partition: the broker that leads it or, where there are
-// several, any of them in any order.
+// drawReplicas chooses an assignment: the leader on a single node, otherwise random brokers in
+// random order.
 func (d *admin) drawReplicas(op *chance.Stream, leader kafka.BrokerID) []int32 {
 	nodes := d.Run.Shape.Nodes
 	if nodes < 2 {
@@ -72,9 +72,8 @@ func (d *admin) drawReplicas(op *chance.Stream, leader kafka.BrokerID) []int32 {
 	return all
 }
 
-// cancelMove sends a partition to other brokers and calls it back at once, as an operator does who
-// has mistaken them. What was to be added has to go, and nothing may be on its way in the end: see
-// harness.Run.ReplicaBlocker.
+// cancelMove starts a reassignment and cancels it immediately. The adding replicas must be removed,
+// and no reassignment may remain: see harness.Run.ReplicaBlocker.
 func (d *admin) cancelMove(t *task.Task, op *chance.Stream) {
 	target, partition := d.DrawPartition(op)
 	if target == nil || target.Temporary {
@@ -94,7 +93,7 @@ func (d *admin) cancelMove(t *task.Task, op *chance.Stream) {
 	request.Topics = append(request.Topics, topic)
 	id := target.Partition(partition)
 	sent, known := d.Run.Ledger.Assigned[id]
-	d.Run.Ledger.Assigned[id] = nil // the answer may be lost, and the request arrive some day
+	d.Run.Ledger.Assigned[id] = nil // the response may be lost, or the request delayed
 	_, response := rpc.Call(t, broker, request)
 	answer, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
 	if !ok {
@@ -104,7 +103,7 @@ func (d *admin) cancelMove(t *task.Task, op *chance.Stream) {
 	d.Run.Sometimes(coverage.ReassignmentCancelled, code == kafka.None)
 	switch {
 	case code == kafka.None && sent != nil:
-		delete(d.Run.Ledger.Assigned, id) // it stays where it has been, wherever that was
+		delete(d.Run.Ledger.Assigned, id) // the previous assignment remains
 	case rpc.RejectsChange(code) && known:
 		d.Run.Ledger.Assigned[id] = sent
 	case rpc.RejectsChange(code):

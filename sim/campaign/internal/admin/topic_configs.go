@@ -34,8 +34,8 @@ func settable(op *chance.Stream) (name, value string) {
 	return "file.delete.delay.ms", []string{"0", "100", "60000"}[op.Below(3)]
 }
 
-// alterConfigs changes the configurations of a topic that stays, in one of the two
-// ways that Kafka has: one setting at a time, or all of them at once.
+// alterConfigs changes the configuration of a permanent topic with IncrementalAlterConfigs or
+// AlterConfigs.
 func (d *admin) alterConfigs(t *task.Task, op *chance.Stream) {
 	target, _ := d.DrawPartition(op)
 	if target == nil || target.Temporary {
@@ -59,7 +59,7 @@ func (d *admin) alterConfigs(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// changeSetting sets one configuration, or takes it back if the value is "".
+// changeSetting sets one setting, or deletes it if the value is "".
 func (d *admin) changeSetting(t *task.Task, op *chance.Stream, s *history.Setting, value string,
 	target *history.Topic) {
 	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
@@ -89,8 +89,8 @@ func (d *admin) changeSetting(t *task.Task, op *chance.Stream, s *history.Settin
 	}
 }
 
-// replaceSettings gives a topic one configuration, takes back what may be taken
-// back, and says the rest again: AlterConfigs replaces them all.
+// replaceSettings sets one setting with AlterConfigs. That API replaces all settings, so the
+// request repeats those that must be preserved.
 func (d *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history.Topic,
 	one kmsg.AlterConfigsRequestResourceConfig) {
 	request := kmsg.NewPtrAlterConfigsRequest()
@@ -135,8 +135,8 @@ func (d *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history
 	}
 }
 
-// keptAlways are the settings by which records stay or go: what the history of a
-// topic is held against must not change on the way.
+// keptAlways lists the settings that control record deletion. The history checks require them to be
+// constant.
 func keptAlways(name string) bool {
 	return slices.Contains([]string{config.RetentionMs, config.RetentionBytes, config.CleanupPolicy,
 		config.DeleteRetentionMs}, name)

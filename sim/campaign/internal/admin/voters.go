@@ -13,9 +13,8 @@ import (
 	"odradek/sim/chance"
 )
 
-// changeVoters takes a node's vote in the quorum, whoever it is, or gives one to a node that has
-// none. A node whose vote was taken asks for it again by itself when that strengthens the quorum.
-// So who votes changes all the time, with every fault in the midst of it.
+// changeVoters adds or removes a random voter. A removed node rejoins automatically if that
+// strengthens the quorum, so the voter set keeps changing under faults.
 func (d *admin) changeVoters(t *task.Task, op *chance.Stream) {
 	if !d.Run.Shape.DynamicQuorum && op.OneIn(3) {
 		if other := op.Fork("another level"); other.OneIn(3) {
@@ -61,7 +60,7 @@ func (d *admin) changeVoters(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// raiseKRaftVersion has the log say who votes, instead of the settings.
+// raiseKRaftVersion upgrades a static quorum to a dynamic one.
 func (d *admin) raiseKRaftVersion(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	request.SetVersion(rpc.DrawVersion(op, 1, 2))
@@ -69,7 +68,7 @@ func (d *admin) raiseKRaftVersion(t *task.Task, op *chance.Stream) {
 	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "kraft.version",
 		MaxVersionLevel: 1, UpgradeType: 1}}
 	d.Run.Cluster.KRaftUpgradeRequested = true
-	// A node that has not registered or fetched yet has not said in which directory its log is.
+	// A node's directory ID is unknown until it has registered or fetched.
 	known := d.Run.Healed && d.Run.Unregistered() == nil &&
 		d.Run.QuorumBlocker() == harness.Blocker{} && d.Run.AllVotersFetched()
 	_, response := d.Call(t, request)
@@ -84,8 +83,7 @@ func (d *admin) raiseKRaftVersion(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// askForOtherLevel asks for a kraft.version that there is not, or for the lowest one, which a log
-// has until it says who votes.
+// askForOtherLevel requests an unsupported kraft.version, or that of a static quorum.
 func (d *admin) askForOtherLevel(t *task.Task, op *chance.Stream) {
 	level := 2 * int16(op.Below(2))
 	request := kmsg.NewPtrUpdateFeaturesRequest()
@@ -107,10 +105,10 @@ func (d *admin) askForOtherLevel(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// voters asks who votes; nil if nobody can tell.
+// voters returns the voter set, or nil if it is unavailable.
 func (d *admin) voters(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition {
 	request := kmsg.NewPtrDescribeQuorumRequest()
-	request.SetVersion(2) // the first that tells the voters' directories
+	request.SetVersion(2) // the first version with directory IDs
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
 		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
 	_, response := d.Call(t, request)
@@ -129,8 +127,8 @@ func (d *admin) voters(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition 
 	return now
 }
 
-// judgeChange takes the answer to a change of the voters. It may be refused for what has happened
-// since the question who votes, and as the settings may say who does.
+// judgeChange checks the response to a voter change. It may be rejected because the quorum has
+// changed since the query, or is static.
 func (d *admin) judgeChange(node int32, answer int16) {
 	code := kafka.ErrorCode(answer)
 	d.Run.Sometimes(coverage.VotersChanged, code == kafka.None)

@@ -12,17 +12,16 @@ import (
 	"odradek/sim/server"
 )
 
-// Where a new node is to look for its cluster may be another program by now. In some runs the first
-// address that it is given is that of one which answers, and not what was asked. The node has to go
-// on to the next address.
+// A bootstrap address may now belong to another program. In some runs a new node's first address
+// returns invalid responses, and the node must try the next one.
 
 // fakeControllerAddress is where that program listens.
 const fakeControllerAddress env.Address = "impostor:9093"
 
-// fakeController answers everybody wrongly. It implements env.Door.
+// fakeController sends an invalid response to every request. It implements env.Door.
 type fakeController struct{ draw chance.Stream }
 
-// AddFakeController adds the program to a run whose nodes are told of it.
+// AddFakeController adds the fake controller in runs with that trait.
 func AddFakeController(r *harness.Run) {
 	if !r.Shape.Traits.FakeController {
 		return

@@ -16,8 +16,8 @@ import (
 	"odradek/sim/client"
 )
 
-// fakePeer speaks to brokers as one of them does, and is none: it belongs to another cluster, is
-// years behind, or has the wrong log. It must be told so, and harm nobody.
+// fakePeer sends inter-node requests with the wrong cluster ID, a stale epoch or the wrong log.
+// Brokers must reject them without side effects.
 type fakePeer struct{ *harness.Actor }
 
 // NewFakePeer returns the role of a client that sends invalid inter-node requests.
@@ -58,8 +58,8 @@ func (s *fakePeer) Step(t *task.Task, op *chance.Stream) {
 	defer conn.Close()
 	_, answer := conn.Call(t, request)
 	if answer == nil {
-		// Who looks for a cluster to join tells nothing, and who is the active controller no longer
-		// can't say what has become of a request.
+		// A node that is still looking for its cluster does not respond, and a deposed controller does
+		// not know the outcome of a request.
 		if conn.Sound() && ready && n.Up() && n.Incarnations() == life && quorumEpoch(n) == epoch &&
 			leadsQuorum(n) == led {
 			s.Fail("the broker closed the connection after an invalid %s", kmsg.NameForKey(request.Key()))
@@ -71,8 +71,7 @@ func (s *fakePeer) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// askWhatIsServed asks which APIs there are where the nodes speak with each other: those for
-// clients, and those for nodes.
+// askWhatIsServed checks that the controller listener advertises both client and inter-node APIs.
 func (s *fakePeer) askWhatIsServed(t *task.Task, n *harness.Node) {
 	conn, err := client.Dial(t, s.Options(), n.PeersAddress(), t.Now().Plus(client.DialPatience))
 	if err != nil {
@@ -105,13 +104,13 @@ func quorumEpoch(n *harness.Node) kafka.LeaderEpoch {
 	return 0
 }
 
-// leadsQuorum reports whether a node leads it. It may cease to within an epoch.
+// leadsQuorum reports whether a node leads the quorum. It may resign within an epoch.
 func leadsQuorum(n *harness.Node) bool {
 	q := n.Quorum()
 	return q != nil && q.Leads()
 }
 
-// refuses reports whether a part of an answer has an error code.
+// refuses reports whether any part of a response has an error code.
 func refuses(part reflect.Value) bool {
 	switch part.Kind() {
 	case reflect.Pointer:

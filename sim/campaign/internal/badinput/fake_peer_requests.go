@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	// nobody is a broker that there is not, and otherCluster a cluster that this one is not.
+	// nobody is a nonexistent broker, and otherCluster the ID of a different cluster.
 	nobody       = math.MaxInt32
 	otherCluster = "another-cluster-it-is"
 )
 
-// draw is a request that a node has to refuse; nil if there is none at the moment.
+// draw returns a request that a node must reject, or nil if none applies now.
 func (s *fakePeer) draw(op *chance.Stream, to *harness.Node) kmsg.Request {
 	switch op.Below(8) {
 	case 0:
@@ -39,8 +39,8 @@ func (s *fakePeer) draw(op *chance.Stream, to *harness.Node) kmsg.Request {
 	return s.strangeChange(op)
 }
 
-// mistaken draws what a request to the quorum is wrong in: its cluster, its topic or, if fits is
-// set, nothing of that.
+// mistaken chooses the invalid field of a quorum request: the cluster ID, the topic or, if fits is
+// set, neither.
 func mistaken(op *chance.Stream) (cluster *string, topic string, fits bool) {
 	switch op.Below(4) {
 	case 0:
@@ -59,16 +59,16 @@ func strangeVote(op *chance.Stream) kmsg.Request {
 	q.ClusterID, topic.Topic, fits = mistaken(op)
 	p.CandidateID, p.CandidateEpoch = nobody, 1
 	if fits && q.Version > 0 && op.OneIn(2) {
-		q.VoterID = nobody // whom it is for
+		q.VoterID = nobody // the recipient
 	} else if fits {
-		p.LastOffsetEpoch = 2 // which comes after the one that it stands in
+		p.LastOffsetEpoch = 2 // later than the candidate's own epoch
 	}
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
 	return q
 }
 
-// strangeEpoch is of a leader whose epoch is long over.
+// strangeEpoch returns a request from the leader of a stale epoch.
 func strangeEpoch(op *chance.Stream) kmsg.Request {
 	if op.OneIn(2) {
 		q := kmsg.NewPtrBeginQuorumEpochRequest()
@@ -94,7 +94,7 @@ func strangeEpoch(op *chance.Stream) kmsg.Request {
 	return q
 }
 
-// strangeFetch is for the metadata log.
+// strangeFetch returns an invalid fetch of the metadata log.
 func strangeFetch(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrFetchRequest()
 	q.SetVersion(rpc.DrawVersion(op, 13, 17))
@@ -106,7 +106,7 @@ func strangeFetch(op *chance.Stream) kmsg.Request {
 	case 1:
 		p.FetchOffset = -1
 	default:
-		return q // for nothing
+		return q // an empty fetch
 	}
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
@@ -124,7 +124,7 @@ func strangeSnapshot(op *chance.Stream) kmsg.Request {
 	return q
 }
 
-// strangeEnvelope has a request in it that no broker sends on.
+// strangeEnvelope wraps a request that brokers never forward.
 func strangeEnvelope(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrEnvelopeRequest()
 	q.RequestPrincipal = []byte("\x00\x00\x05User\x02a\x00\x00")
@@ -144,7 +144,7 @@ func strangeEnvelope(op *chance.Stream) kmsg.Request {
 	return q
 }
 
-// strangeRegistration is of a broker that may not register, or has no epoch.
+// strangeRegistration returns a request from a broker that may not register or has no epoch.
 func (s *fakePeer) strangeRegistration(op *chance.Stream, to *harness.Node) kmsg.Request {
 	quorum := to.Quorum()
 	if quorum == nil {
@@ -163,7 +163,7 @@ func (s *fakePeer) strangeRegistration(op *chance.Stream, to *harness.Node) kmsg
 	q := kmsg.NewPtrBrokerRegistrationRequest()
 	q.SetVersion(rpc.DrawVersion(op, 2, 4))
 	q.BrokerID, q.IncarnationID, q.ClusterID = nobody, [16]byte{1}, quorum.ClusterID
-	switch one := [16]byte{7}; op.Below(5) { // and it knows no feature
+	switch one := [16]byte{7}; op.Below(5) { // it supports no features
 	case 0:
 		q.ClusterID = otherCluster
 	case 1:
@@ -179,7 +179,7 @@ func (s *fakePeer) strangeRegistration(op *chance.Stream, to *harness.Node) kmsg
 	return q
 }
 
-// strangeVoter asks for a vote that there is not, or in an epoch that is not.
+// strangeVoter returns a voter request with an invalid voter or epoch.
 func (s *fakePeer) strangeVoter(op *chance.Stream, to *harness.Node) kmsg.Request {
 	quorum := to.Quorum()
 	if quorum == nil {
@@ -188,7 +188,7 @@ func (s *fakePeer) strangeVoter(op *chance.Stream, to *harness.Node) kmsg.Reques
 	if op.OneIn(3) {
 		q := kmsg.NewPtrAddRaftVoterRequest()
 		q.VoterID, q.VoterDirectoryID, q.TimeoutMillis = nobody, [16]byte{1}, rpc.AdminTimeoutMillis
-		return q // it listens nowhere
+		return q // it has no listeners
 	}
 	q := kmsg.NewPtrUpdateRaftVoterRequest()
 	q.VoterID, q.VoterDirectoryID = nobody, [16]byte{1}
@@ -211,7 +211,7 @@ func (s *fakePeer) strangeVoter(op *chance.Stream, to *harness.Node) kmsg.Reques
 	return q
 }
 
-// strangeChange is of a leader that says who is in sync with it, and can't be right.
+// strangeChange returns an invalid AlterPartition request.
 func (s *fakePeer) strangeChange(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrAlterPartitionRequest()
 	q.SetVersion(rpc.DrawVersion(op, 2, 3))
@@ -235,7 +235,7 @@ func (s *fakePeer) strangeChange(op *chance.Stream) kmsg.Request {
 	return nil
 }
 
-// spoilChange has a change that would be right, but for its list of who is in sync, be wrong.
+// spoilChange adds an error to a change that is valid apart from its ISR.
 func spoilChange(op *chance.Stream, q *kmsg.AlterPartitionRequest,
 	topic *kmsg.AlterPartitionRequestTopic, change *kmsg.AlterPartitionRequestTopicPartition) {
 	switch op.Below(7) {
@@ -257,5 +257,5 @@ func spoilChange(op *chance.Stream, q *kmsg.AlterPartitionRequest,
 	}
 }
 
-// metadata are the newest that a node has.
+// metadata returns a node's newest metadata image.
 func (s *fakePeer) metadata() *image.Image { return s.Run.Commits.LatestImage() }

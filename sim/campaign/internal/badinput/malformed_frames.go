@@ -14,9 +14,8 @@ import (
 	"odradek/sim/client"
 )
 
-// frameFuzzer is a client that does what no client should: it sends rubbish, frames
-// that are cut or announce gibibytes, and asks without ever reading. What it
-// is told is of no interest; what others are told is.
+// frameFuzzer sends garbage, truncated frames and huge length prefixes, and sends requests without
+// reading responses. Only the effect on other clients is checked.
 type frameFuzzer struct{ *harness.Actor }
 
 // NewFrameFuzzer returns the role of a client that sends malformed frames or stops reading.
@@ -30,7 +29,7 @@ func (h *frameFuzzer) Finish(*task.Task) {}
 // Step opens a connection, misbehaves on it, and leaves.
 func (h *frameFuzzer) Step(t *task.Task, op *chance.Stream) {
 	options := h.Options()
-	options.Complain = func(string) {} // rubbish may be answered by rubbish
+	options.Complain = func(string) {} // the response to garbage need not parse
 	conn, err := client.Dial(t, options, h.DrawBroker(op), t.Now().Plus(client.DialPatience))
 	if err != nil {
 		return
@@ -56,7 +55,7 @@ func (h *frameFuzzer) Step(t *task.Task, op *chance.Stream) {
 	conn.Close()
 }
 
-// neverRead asks for everything there is, many times, and reads nothing.
+// neverRead sends many requests with large responses and reads none.
 func (h *frameFuzzer) neverRead(op *chance.Stream, conn *client.Conn) {
 	conn.Pause(true)
 	usable := h.Run.Ledger.Usable()
@@ -71,7 +70,7 @@ func (h *frameFuzzer) neverRead(op *chance.Stream, conn *client.Conn) {
 	}
 }
 
-// rubbish is a frame of random bytes, with a length that is right.
+// rubbish returns a frame of random bytes with a correct length.
 func rubbish(op *chance.Stream, size int) []byte {
 	p := binary.BigEndian.AppendUint32(nil, uint32(size))
 	for range size {
@@ -80,8 +79,7 @@ func rubbish(op *chance.Stream, size int) []byte {
 	return p
 }
 
-// drawRequest is a request that changes nothing as long as it is whole: what a
-// flipped bit makes of it cannot be known.
+// drawRequest returns a read-only request. With a flipped bit its effect would be unpredictable.
 func (h *frameFuzzer) drawRequest(op *chance.Stream) kmsg.Request {
 	if op.OneIn(2) {
 		request := kmsg.NewPtrMetadataRequest()

@@ -20,20 +20,19 @@ import (
 	"odradek/sim/client"
 )
 
-// cutPatience is how long a healed broker may take to hang up on a request that is none.
+// cutPatience is how long a healthy broker may take to disconnect after a malformed request.
 const cutPatience = time.Second
 
-// hangUpPoll is how often the prober looks whether it has.
+// hangUpPoll is the interval between checks for the disconnect.
 const hangUpPoll = 20 * time.Millisecond
 
-// prober is a client that asks for nothing in particular, of every API and in every version
-// that the broker advertises: each must have its answer, in the version's own encoding, however
-// long its texts are. A request that ends too early, or has a text that is longer than may be,
-// must end the connection, and harm nobody else.
+// prober sends harmless requests of every advertised API and version. Each must get a correctly
+// encoded response, whatever its string lengths. A truncated request or an oversized string must
+// close the connection without affecting other clients.
 type prober struct {
 	*harness.Actor
 	apis []wire.API
-	// said are the odd texts of earlier requests, as they are read: groups have such names since.
+	// said holds the decoded invalid strings of earlier requests, which may now be group names.
 	said map[string]bool
 }
 
@@ -106,10 +105,11 @@ func (p *prober) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// laterOneIn is how seldom the prober is a client from the future.
+// One probe in laterOneIn uses a future version.
 const laterOneIn = 20
 
-// askAsLater asks what is served, in a version that is not: who does has to be told which are.
+// askAsLater sends an unsupported version of ApiVersions. The response must list the supported
+// ones.
 func (p *prober) askAsLater(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	own, _ := wire.Lookup(request.Key())
@@ -122,10 +122,10 @@ func (p *prober) askAsLater(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// lengthen has a request name what there is not, in all of its texts, one of which is as long
-// as may be or, if it is compact, tooLong.
+// lengthen fills a request's strings with nonexistent names. One has the maximum length or, if it
+// is compact, is tooLong.
 func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (tooLong bool) {
-	// Both are refused before their texts are looked at unless they have a time-out.
+	// Without a timeout both are rejected before their strings are validated.
 	switch q := request.(type) {
 	case *kmsg.ConsumerGroupHeartbeatRequest:
 		q.RebalanceTimeoutMillis = 1000
@@ -141,12 +141,12 @@ func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (tooLong bo
 		length++
 	}
 	texts[op.Below(uint64(len(texts)))].SetString(strings.Repeat("x", length))
-	// Not every version has every text.
+	// Not every version has every field.
 	return tooLong && len(rpc.Frame(request)) > length
 }
 
-// fillTexts sets the texts of a part of a request, and returns them. Of what may be null about
-// half is. A list has one element if that has texts, else none.
+// fillTexts sets and returns the strings in part of a request. About half of the nullable ones are
+// null. A list gets one element if that contains strings, otherwise none.
 func fillTexts(op *chance.Stream, part reflect.Value) (texts []reflect.Value) {
 	switch part.Kind() {
 	case reflect.String:
@@ -193,7 +193,7 @@ func findText(part reflect.Value, match func(string) bool) (text string) {
 	return text
 }
 
-// mustHangUp sends a frame, with the length that it has, which is a request but for a fault.
+// mustHangUp sends a malformed request with a correct length prefix and expects a disconnect.
 func mustHangUp(a *harness.Actor, t *task.Task, to env.Address, request kmsg.Request, frame []byte,
 	fault string) {
 	conn, err := client.Dial(t, a.Options(), to, t.Now().Plus(client.DialPatience))

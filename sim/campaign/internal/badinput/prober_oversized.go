@@ -14,13 +14,12 @@ import (
 	"odradek/sim/client"
 )
 
-// crowdedOneIn is how seldom the prober names more than a request may: a mebibyte of nothing takes
-// as long as hundreds of other questions.
+// One probe in crowdedOneIn exceeds the element limit. It costs as much as hundreds of other
+// probes.
 const crowdedOneIn = 60
 
-// crowded is a request that names more than one may, and is well-formed otherwise: many topics, or
-// many partitions of one, or fields that nobody knows. versionMin is the first version that has
-// room for it.
+// crowded returns a well-formed request with too many topics, partitions or unknown tagged fields.
+// versionMin is the first version that can encode it.
 func crowded(op *chance.Stream) (request kmsg.Request, versionMin int16) {
 	topics, partitions := wire.RequestEntriesMax+1, 0
 	if op.OneIn(2) {
@@ -65,7 +64,7 @@ func crowded(op *chance.Stream) (request kmsg.Request, versionMin int16) {
 	return q, 0
 }
 
-// writeInternally writes to the topic of groups, which only brokers and their tools may.
+// writeInternally produces to __consumer_offsets, which only brokers and their tools may do.
 func (p *prober) writeInternally(t *task.Task, op *chance.Stream) {
 	b, _ := p.Run.Builder.Build(client.Origin{}, client.Shape{Records: 1, ValueBytes: 20, Keys: true,
 		Timestamp: p.World.Clock.Wall()}, client.Anonymous())
@@ -78,16 +77,16 @@ func (p *prober) writeInternally(t *task.Task, op *chance.Stream) {
 		return
 	}
 	switch code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode); code {
-	case kafka.ErrInvalidTopicException, kafka.ErrUnknownTopicOrPartition: // nobody had a group yet
+	case kafka.ErrInvalidTopicException, kafka.ErrUnknownTopicOrPartition: // no group exists yet
 	default:
 		p.Fail("Produce to internal topic %s returned %v", kafka.ConsumerOffsetsTopic, code)
 	}
 }
 
-// manyPartitions are more than anybody asks for at once, and fewer than one may.
+// manyPartitions is an unusually large but legal partition count.
 const manyPartitions = 10_000
 
-// askForMany asks for many partitions of a topic that there is not: each has its answer.
+// askForMany fetches many partitions of a nonexistent topic and expects a result for each.
 func (p *prober) askForMany(t *task.Task) {
 	q := kmsg.NewPtrFetchRequest()
 	q.SetVersion(clients.FetchVersionMin)
@@ -107,7 +106,7 @@ func (p *prober) askForMany(t *task.Task) {
 	}
 }
 
-// versionOf draws a version of a request that is served.
+// versionOf chooses a supported version of a request.
 func (p *prober) versionOf(op *chance.Stream, request kmsg.Request) int16 {
 	for _, api := range p.apis {
 		if api.Key == request.Key() {

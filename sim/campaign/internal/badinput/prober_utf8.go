@@ -13,14 +13,13 @@ import (
 	"odradek/sim/client"
 )
 
-// oddTextsOneIn is how seldom the prober has texts that are not UTF-8, each in its own way.
+// One probe in oddTextsOneIn contains invalid UTF-8.
 const oddTextsOneIn = 8
 
-// invalidUTF8 is a text that is not UTF-8, and as what Java reads it.
+// invalidUTF8 is an invalid string and Java's decoding of it.
 type invalidUTF8 struct{ raw, read string }
 
-// oddTexts are characters that are cut short, that no character begins like, or that stand for
-// half of one.
+// oddTexts holds truncated sequences, invalid lead bytes and surrogates.
 func oddTexts() []invalidUTF8 {
 	const bad = "\uFFFD"
 	return []invalidUTF8{
@@ -32,10 +31,10 @@ func oddTexts() []invalidUTF8 {
 	}
 }
 
-// askOddly asks with texts that are not UTF-8. What is answered repeats them as Java reads them. A
-// text that is too long once it is read ends the connection, unless it is the client's name.
+// askOddly sends invalid UTF-8, which the response must echo as Java decodes it. A string that is
+// oversized after decoding closes the connection, unless it is the client ID.
 func (p *prober) askOddly(t *task.Task, op *chance.Stream) {
-	const longer = wire.TextBytesMax/3 + 1 // of bytes that are read as three each
+	const longer = wire.TextBytesMax/3 + 1 // each byte decodes to three
 	api := p.apis[op.Below(uint64(len(p.apis)))]
 	request := rpc.EmptyRequest(api.Key)
 	request.SetVersion(rpc.DrawVersion(op, api.ServedFrom, api.Max))
@@ -49,7 +48,7 @@ func (p *prober) askOddly(t *task.Task, op *chance.Stream) {
 	}
 	if op.OneIn(4) && api.Key != wire.KeyOffsetCommit { // whose metadata may be of any length
 		texts[op.Below(uint64(len(texts)))].SetString(strings.Repeat("\xff", longer))
-		if frame := rpc.Frame(request); len(frame) > longer { // not every version has every text
+		if frame := rpc.Frame(request); len(frame) > longer { // not every version has every field
 			mustHangUp(p.Actor, t, p.DrawBroker(op), request, frame, "with a string that is oversized "+
 				"after decoding")
 		}
@@ -68,7 +67,7 @@ func (p *prober) askOddly(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// askAs asks as a client that calls itself something else.
+// askAs sends a request with a different client ID.
 func (p *prober) askAs(t *task.Task, name string, request kmsg.Request) {
 	options := p.Options()
 	options.ClientID = name
@@ -83,7 +82,7 @@ func (p *prober) askAs(t *task.Task, name string, request kmsg.Request) {
 	}
 }
 
-// begins reports whether a text begins with one of those.
+// begins reports whether a string has one of the prefixes.
 func begins(text string, those map[string]bool) bool {
 	for each := range those {
 		if strings.HasPrefix(text, each) {

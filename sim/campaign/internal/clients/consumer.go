@@ -14,8 +14,7 @@ import (
 	"odradek/sim/client"
 )
 
-// Consumer reads: it follows some partitions, seeks, and asks where they begin
-// and end.
+// Consumer fetches from some partitions, seeks and lists offsets.
 type Consumer struct {
 	*harness.Actor
 	cursors []*Cursor
@@ -57,7 +56,7 @@ func (c *Consumer) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// follow takes one more partition on.
+// follow adds a partition to the assignment.
 func (c *Consumer) follow(op *chance.Stream) {
 	target, partition := c.DrawPartition(op)
 	if target == nil {
@@ -75,7 +74,7 @@ func (c *Consumer) draw(op *chance.Stream) *Cursor {
 	return c.cursors[op.Below(uint64(len(c.cursors)))]
 }
 
-// some draws a few cursors, each once.
+// some chooses a few distinct cursors.
 func (c *Consumer) some(op *chance.Stream) []*Cursor {
 	from, count := op.Below(uint64(len(c.cursors))), 1+op.Below(uint64(len(c.cursors)))
 	var list []*Cursor
@@ -97,7 +96,7 @@ func (c *Consumer) seek(op *chance.Stream, k *Cursor) {
 	}
 }
 
-// drop leaves a partition whose topic has ended.
+// drop removes a partition whose topic was deleted.
 func (c *Consumer) drop(k *Cursor) {
 	for i := range c.cursors {
 		if c.cursors[i] == k {
@@ -114,7 +113,7 @@ func (c *Consumer) fetch(t *task.Task, op *chance.Stream, cursors []*Cursor) {
 		return
 	}
 	if near := op.Fork("near"); c.Run.Shape.Nodes > 1 && near.OneIn(3) {
-		// Any replica may answer, and who has none says so.
+		// Any replica may serve the fetch; other brokers return an error.
 		id := kafka.BrokerID(1 + near.Below(uint64(c.Run.Shape.Nodes)))
 		c.FetchWith(t, op, c.Client.Broker(t, id), c.DrawFetch(op, cursors[:1]), cursors[:1])
 		return
@@ -124,7 +123,7 @@ func (c *Consumer) fetch(t *task.Task, op *chance.Stream, cursors []*Cursor) {
 	c.FetchWith(t, op, conn, c.DrawFetch(op, cursors), cursors)
 }
 
-// FetchWith reads from some partitions, which have one leader, with a request that was drawn.
+// FetchWith sends a prepared fetch for partitions with the same leader.
 func (c *Consumer) FetchWith(t *task.Task, op *chance.Stream, conn *client.Conn,
 	request *kmsg.FetchRequest, cursors []*Cursor) {
 	for _, k := range cursors {
@@ -150,7 +149,7 @@ func (c *Consumer) FetchWith(t *task.Task, op *chance.Stream, conn *client.Conn,
 	}
 }
 
-// DrawFetch draws everything of a fetch but its partitions.
+// DrawFetch returns a fetch with random parameters and no partitions.
 func (c *Consumer) DrawFetch(op *chance.Stream, cursors []*Cursor) *kmsg.FetchRequest {
 	request := kmsg.NewPtrFetchRequest()
 	low := int16(FetchVersionMin)
@@ -172,7 +171,7 @@ func (c *Consumer) DrawFetch(op *chance.Stream, cursors []*Cursor) *kmsg.FetchRe
 	return request
 }
 
-// take takes in what a fetch gave of one partition.
+// take handles one partition of a Fetch response.
 func (c *Consumer) take(t *task.Task, call *client.Call, k *Cursor,
 	part *kmsg.FetchResponseTopicPartition) {
 	code := kafka.ErrorCode(part.ErrorCode)
@@ -217,10 +216,10 @@ func (c *Consumer) take(t *task.Task, call *client.Call, k *Cursor,
 	k.Offset = max(k.Offset, got.Next(k.Offset))
 }
 
-// reset finds where a partition begins, or ends, after an offset was out of range.
+// reset moves a cursor to the start or end after OFFSET_OUT_OF_RANGE.
 func (c *Consumer) reset(t *task.Task, k *Cursor) {
 	if k.Topic.Temporary {
-		k.Offset = 0 // ListOffsets cannot name it for sure
+		k.Offset = 0 // ListOffsets has no topic IDs, and the name is ambiguous
 		return
 	}
 	if l := ListOffset(c.Actor, t, k, kafka.EarliestTimestamp, 1); l != nil {
@@ -236,7 +235,7 @@ func (c *Consumer) reset(t *task.Task, k *Cursor) {
 	}
 }
 
-// list asks where a partition begins or ends, or for an offset by time.
+// list requests the earliest or latest offset, or one by timestamp.
 func (c *Consumer) list(t *task.Task, op *chance.Stream, k *Cursor) {
 	if k.Topic.Temporary {
 		return
@@ -250,7 +249,7 @@ func (c *Consumer) list(t *task.Task, op *chance.Stream, k *Cursor) {
 	ListOffset(c.Actor, t, k, at, rpc.DrawVersion(op, low, 11))
 }
 
-// askEpoch asks where a leader epoch ends.
+// askEpoch requests the end offset of a leader epoch.
 func (c *Consumer) askEpoch(t *task.Task, op *chance.Stream, k *Cursor) {
 	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
 	request.SetVersion(rpc.DrawVersion(op, 2, 4))

@@ -40,8 +40,8 @@ func CheckTopics(a *harness.Actor, t *task.Task, op *chance.Stream) {
 	}
 }
 
-// shardsAreBehind reports whether some shards of a broker have taken in more of the metadata than
-// others: one that makes partitions has to wait for its disk.
+// shardsAreBehind reports whether a broker's shards have applied different metadata. A shard that
+// creates partitions has to wait for its disk.
 func shardsAreBehind(r *harness.Run) bool {
 	for _, n := range r.Cluster.Brokers {
 		for _, shard := range n.Shards() {
@@ -71,7 +71,7 @@ func CheckTopicConfigs(a *harness.Actor, t *task.Task, op *chance.Stream, target
 	}
 	if a.Run.Ledger.MayBeStale && len(answer.Resources) == 1 &&
 		kafka.ErrorCode(answer.Resources[0].ErrorCode) == kafka.ErrUnknownTopicOrPartition {
-		return // the broker has not heard of the topic yet
+		return // the broker's metadata lacks the topic so far
 	}
 	if len(answer.Resources) != 1 || answer.Resources[0].ErrorCode != 0 {
 		a.FailOnLoss("DescribeConfigs returned no result for %s", target.Name)
@@ -92,7 +92,7 @@ func CheckTopicConfigs(a *harness.Actor, t *task.Task, op *chance.Stream, target
 	}
 }
 
-// checkDefault sees that a setting that was taken back is no longer the topic's own.
+// checkDefault checks that a deleted setting is no longer a topic override.
 func checkDefault(a *harness.Actor, target *history.Topic, s *history.Setting,
 	source kmsg.ConfigSource, called check.Event) {
 	own := source == kmsg.ConfigSourceDynamicTopicConfig

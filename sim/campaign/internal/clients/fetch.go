@@ -16,7 +16,7 @@ import (
 	"odradek/sim/client"
 )
 
-// Versions of Fetch, and of what consumers need beside it.
+// Versions of Fetch.
 const (
 	FetchVersionMin = 4
 	fetchSessions   = 7
@@ -29,17 +29,17 @@ type Cursor struct {
 	Topic     *history.Topic
 	Partition int32
 	Offset    kafka.Offset
-	// BelowLogStart: records that were to be read are deleted.
+	// BelowLogStart is set if the records at the cursor were deleted.
 	BelowLogStart bool
-	// told is the offset that the session was told last, if member.
+	// told is the offset last sent to the fetch session, if member is set.
 	told   kafka.Offset
 	member bool
-	// near is the replica that its leader has named to read from, 0 for none.
+	// near is the preferred read replica, or 0.
 	near kafka.BrokerID
 }
 
-// mustBeKnown reports whether every shard of a broker that is alone has to know a partition when it
-// gets a request: its making was acknowledged before, and nobody deletes it.
+// mustBeKnown reports whether every shard of a single node must know the partition: its creation
+// was acknowledged and it is not being deleted.
 func (k *Cursor) mustBeKnown(call *client.Call) bool {
 	return k.Topic.DeleteSent == check.Never && k.Partition < k.Topic.Partitions &&
 		max(k.Topic.Created, k.Topic.PartitionsSince) < check.Event(call.Called)
@@ -50,8 +50,8 @@ func LeaderConn(a *harness.Actor, t *task.Task, k *Cursor) *client.Conn {
 	return a.Client.Leader(t, k.Topic.Partition(k.Partition))
 }
 
-// SplitByLeader divides some partitions into those that one request may name which goes over a
-// connection, and the rest. Without a connection that is all of them.
+// SplitByLeader separates the partitions whose leader is on a connection from the rest. Without a
+// connection it selects all.
 func SplitByLeader(a *harness.Actor, conn *client.Conn, all []*Cursor) (here, rest []*Cursor) {
 	for _, k := range all {
 		if conn == nil || a.Client.Leads(conn, k.Topic.Partition(k.Partition)) {
@@ -87,7 +87,7 @@ func AddFetch(request *kmsg.FetchRequest, k *Cursor, bytesMax int32) {
 	request.Topics = append(request.Topics, group)
 }
 
-// FetchResult finds a partition's part of an answer, or nil.
+// FetchResult returns a partition's part of a response, or nil.
 func FetchResult(r *kmsg.FetchResponse, k *Cursor) *kmsg.FetchResponseTopicPartition {
 	for i := range r.Topics {
 		group := &r.Topics[i]
@@ -104,8 +104,8 @@ func FetchResult(r *kmsg.FetchResponse, k *Cursor) *kmsg.FetchResponseTopicParti
 	return nil
 }
 
-// DecodeRecords decodes records and looks at what the history has no place for. The result lasts
-// until the next call, whoever makes it.
+// DecodeRecords decodes records and checks the fields that the history omits. The result is valid
+// until the next call by any client.
 func DecodeRecords(a *harness.Actor, on *history.Topic, partition int32,
 	bytes []byte) (got client.Fetched, fine bool) {
 	got, err := a.Run.Reader.ReadAll(bytes)
@@ -138,7 +138,7 @@ func DecodeRecords(a *harness.Actor, on *history.Topic, partition int32,
 	return got, true
 }
 
-// sawCompaction counts what a fetch of a compacted topic shows of compaction.
+// sawCompaction counts the signs of compaction in a fetch.
 func sawCompaction(a *harness.Actor, on *history.Topic, got *client.Fetched) {
 	if !on.Compacted || len(got.Batches) == 0 {
 		return
@@ -153,7 +153,7 @@ func sawCompaction(a *harness.Actor, on *history.Topic, got *client.Fetched) {
 	a.World.Trace.Sometimes(coverage.EmptyBatchRead, empty)
 }
 
-// checkStorageError sees whether a partition may be unreadable.
+// checkStorageError fails the run unless a fault explains a storage error.
 func checkStorageError(a *harness.Actor, on *history.Topic, partition int32, call *client.Call) {
 	if a.Run.Shape.Nodes > 1 {
 		return // another broker has it

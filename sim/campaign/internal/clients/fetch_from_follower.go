@@ -10,16 +10,16 @@ import (
 	"odradek/sim/chance"
 )
 
-// tellRack has a request say where the consumer is, in runs with racks, so that a leader may send
-// it to a replica there (KIP-392).
+// tellRack sets the consumer's rack in runs with racks, so that the leader can choose a read
+// replica (KIP-392).
 func (c *Consumer) tellRack(op *chance.Stream, request *kmsg.FetchRequest) {
 	if draw := op.Fork("rack"); c.Run.Shape.Traits.HasRacks && draw.OneIn(2) {
 		request.Rack = shape.RackOf(c.Process)
 	}
 }
 
-// sentNearby takes an answer that names another replica to read from. It has no records, and the
-// replica is in the consumer's rack.
+// sentNearby handles a response with a preferred read replica. It must have no records, and the
+// replica must be in the consumer's rack.
 func (c *Consumer) sentNearby(k *Cursor, part *kmsg.FetchResponseTopicPartition) {
 	near := part.PreferredReadReplica
 	if shape.RackOf(int(near)) != shape.RackOf(c.Process) || len(part.RecordBatches) > 0 {
@@ -29,8 +29,7 @@ func (c *Consumer) sentNearby(k *Cursor, part *kmsg.FetchResponseTopicPartition)
 	k.near = kafka.BrokerID(near)
 }
 
-// fetchNearby reads from the replica that a leader has named, once; it reports whether there is
-// one.
+// fetchNearby fetches once from the preferred read replica and reports whether there is one.
 func (c *Consumer) fetchNearby(t *task.Task, op *chance.Stream, k *Cursor) bool {
 	if k.near == 0 {
 		return false

@@ -23,9 +23,8 @@ const fullWait = 20 * time.Second
 // fetchFull draws.
 const fetchBytesSmall = 4096
 
-// fetchFull asks for less than there is, of some partitions, and for an answer of at least
-// as much as that or more. Whatever its limits are, such a fetch must not wait, and must
-// give whole batches for as long as they fit.
+// fetchFull fetches with a size limit below the available data and a minimum of at least that
+// limit. The fetch must not wait, and must return as many whole batches as fit.
 func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (asked bool) {
 	var cursors []*Cursor
 	for _, k := range c.some(op) {
@@ -46,7 +45,7 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (asked bool) {
 		return true
 	}
 	request := c.DrawFetch(op, cursors)
-	request.IsolationLevel, request.Rack = 0, "" // a replica nearby is another one
+	request.IsolationLevel, request.Rack = 0, "" // the preferred read replica is another broker
 	request.MaxWaitMillis = int32(fullWait.Milliseconds())
 	request.MaxBytes = 1 + int32(op.Below(uint64(min(total, fetchBytesSmall))))
 	request.MinBytes = request.MaxBytes
@@ -78,7 +77,7 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (asked bool) {
 			return true
 		}
 		there[i].given = part
-		// What somebody has deleted meanwhile may be waited for.
+		// The fetch may wait if records were deleted meanwhile.
 		untouched = untouched && part.ErrorCode == 0 && kafka.Offset(part.LogStartOffset) <= k.Offset
 	}
 	if untouched && waited {
@@ -94,14 +93,14 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (asked bool) {
 	return true
 }
 
-// fetchShare is what a partition had for a fetch, and what it gave.
+// fetchShare holds a partition's available and returned data.
 type fetchShare struct {
 	batches  []byte
 	bytesMax int
 	given    *kmsg.FetchResponseTopicPartition
 }
 
-// there is what a fetch without limits finds at once, of each cursor, and its size in all.
+// there returns what an unlimited fetch finds at each cursor, and the total size.
 func (c *Consumer) there(t *task.Task, conn *client.Conn, cursors []*Cursor) (there []fetchShare,
 	total int) {
 	request := kmsg.NewPtrFetchRequest()
@@ -125,8 +124,8 @@ func (c *Consumer) there(t *task.Task, conn *client.Conn, cursors []*Cursor) (th
 	return there, total
 }
 
-// checkFill sees whether the first partition of an answer that gave less than it had could
-// have given one more batch.
+// checkFill checks that the first incomplete partition of a response had no space for another
+// batch.
 func (c *Consumer) checkFill(answer *kmsg.FetchResponse, bytesMax int, there []fetchShare) {
 	left := bytesMax
 	for i := range answer.Topics {

@@ -15,7 +15,7 @@ import (
 // session is a consumer's side of an incremental fetch session (KIP-227).
 type session struct {
 	id, epoch int32
-	// broker is who has it: the session is about partitions that this one leads.
+	// broker owns the session and leads its partitions.
 	broker kafka.BrokerID
 	// withIDs says whether the session names topics by id.
 	withIDs bool

@@ -11,13 +11,13 @@ import (
 	"odradek/sim/client"
 )
 
-// ListOffset asks a partition's leader one question of ListOffsets and enters what it proves.
+// ListOffset sends ListOffsets to a partition's leader and records the result.
 func ListOffset(a *harness.Actor, t *task.Task, k *Cursor, at kafka.Timestamp,
 	version int16) *kmsg.ListOffsetsResponseTopicPartition {
 	return ListOffsetOn(a, t, LeaderConn(a, t, k), k, at, version)
 }
 
-// ListOffsetOn is ListOffset for who leads a partition, or may be about to.
+// ListOffsetOn is ListOffset for a given current or imminent leader.
 func ListOffsetOn(a *harness.Actor, t *task.Task, conn *client.Conn, k *Cursor, at kafka.Timestamp,
 	version int16) *kmsg.ListOffsetsResponseTopicPartition {
 	request := kmsg.NewPtrListOffsetsRequest()

@@ -11,7 +11,7 @@ import (
 	"odradek/sim/campaign/internal/history"
 )
 
-// checkProducerID sees that no producer id is given twice.
+// checkProducerID checks that no producer ID is assigned twice.
 func (p *Producers) checkProducerID(a *harness.Actor, id kafka.ProducerID) {
 	if slices.Contains(p.ids, id) {
 		a.FailOnLoss("producer ID %d was assigned twice", id)
@@ -19,7 +19,7 @@ func (p *Producers) checkProducerID(a *harness.Actor, id kafka.ProducerID) {
 	p.ids = append(p.ids, id)
 }
 
-// checkRefusal sees whether a batch may be refused in such a way.
+// checkRefusal checks that the rejection of a batch is justified.
 func checkRefusal(r *harness.Run, a *harness.Actor, t *history.Topic, b batch.Batch, called int64,
 	code kafka.ErrorCode) {
 	if r.Tolerates(code) {
@@ -29,7 +29,7 @@ func checkRefusal(r *harness.Run, a *harness.Actor, t *history.Topic, b batch.Ba
 	case kafka.ErrInvalidTimestamp, kafka.ErrOutOfOrderSequenceNumber:
 		return
 	case kafka.ErrMessageTooLarge:
-		// Only its size as it is kept counts, however many records it holds.
+		// Only the stored size counts, not the number of records.
 		packsAnew := slices.ContainsFunc(r.Shape.Settings,
 			func(e config.Entry) bool { return e.Name == config.CompressionType })
 		if len(b) > r.Shape.MessageBytesMax || packsAnew || t.Overrides(config.CompressionType) {

@@ -20,20 +20,19 @@ import (
 )
 
 const (
-	// inFlightMax is how many requests an idempotent producer may have open: the
-	// broker remembers so many batches of each producer.
+	// inFlightMax limits an idempotent producer's in-flight requests to the number of batches that the
+	// broker tracks per producer.
 	inFlightMax = 5
 	// unackedMax bounds what waits to be sent or acknowledged.
 	unackedMax = 12
-	// deliveryPatience is how long a batch is sent again before its producer
-	// gives up, and with it its producer id.
+	// deliveryPatience is how long a batch is retried before the producer abandons it and its producer
+	// ID.
 	deliveryPatience = 15 * time.Second
 )
 
-// idempotentProducer is a producer as Kafka's clients are by default: batches of a
-// partition are numbered, several requests are under way at a time, and a batch
-// whose outcome is not known is sent again, byte for byte and in order, until it
-// is. A producer that has to give a batch up takes a new id.
+// idempotentProducer behaves like a default Kafka producer. It numbers each partition's batches,
+// keeps several requests in flight, and retries batches unchanged and in order until their outcome
+// is known. After abandoning a batch it gets a new producer ID.
 type idempotentProducer struct {
 	*harness.Actor
 	shared  *Producers
@@ -42,7 +41,7 @@ type idempotentProducer struct {
 	streams []*partitionQueue
 	flights []*inFlightRequest
 	unacked int
-	// broken: no more batches under this id.
+	// broken is set once the producer ID must not be used again.
 	broken bool
 }
 
@@ -51,9 +50,8 @@ type partitionQueue struct {
 	topic     *history.Topic
 	partition int32
 	next      kafka.Sequence
-	// begun: the first batch was acknowledged. Until then the broker takes any
-	// sequence for the first one, as Kafka does, so a later batch may overtake. A
-	// batch that went in late resets it, see wentInLate.
+	// begun is set once the first batch is acknowledged. Until then the broker accepts any sequence,
+	// as Kafka does, so batches may be reordered. Reordering resets it; see wentInLate.
 	begun bool
 	// acknowledged is the base offset of the batch that was acknowledged last.
 	acknowledged kafka.Offset
@@ -61,27 +59,27 @@ type partitionQueue struct {
 	unacked []*pendingBatch
 }
 
-// pendingBatch is a batch on its way.
+// pendingBatch is a batch without a final outcome.
 type pendingBatch struct {
 	stream *partitionQueue
 	bytes  batch.Batch
 	record *history.Produced
-	// flying: it is in a request that has no answer.
+	// flying is set while the batch is in flight.
 	flying bool
-	// doubtful: some time that it was sent may have had an effect.
+	// doubtful is set if an earlier attempt may have succeeded.
 	doubtful bool
-	// overtaker is the first batch behind it that was acknowledged, or nil.
+	// overtaker is the first later batch that was acknowledged, or nil.
 	overtaker *history.Produced
-	// told is where the broker said that it is when it timed out on a connection,
-	// toldBy; nil when it did not.
+	// told is the offset returned with a timeout on the connection toldBy, which is nil if there was
+	// none.
 	told   int64
 	toldBy *client.Conn
-	// sentIn is the partition's leader epoch when it was sent last, toldIn when it was sent that time.
+	// sentIn is the leader epoch of the last attempt, and toldIn that of the attempt that timed out.
 	sentIn, toldIn kafka.LeaderEpoch
 	since          kafka.Instant
 }
 
-// inFlightRequest is a request under way.
+// inFlightRequest is a request that awaits its response.
 type inFlightRequest struct {
 	conn     *client.Conn
 	call     *client.Call
@@ -96,7 +94,7 @@ func (p *Producers) NewIdempotent(a *harness.Actor) harness.Role {
 	return &idempotentProducer{Actor: a, shared: p, id: kafka.NoProducerID}
 }
 
-// Step makes some batches, and moves everything a bit further.
+// Step creates some batches and advances the pending ones.
 func (p *idempotentProducer) Step(t *task.Task, op *chance.Stream) {
 	if p.id == kafka.NoProducerID && !p.begin(t, op) {
 		return
@@ -118,7 +116,7 @@ func (p *idempotentProducer) Finish(t *task.Task) {
 	}
 }
 
-// begin gets a producer id.
+// begin obtains a producer ID.
 func (p *idempotentProducer) begin(t *task.Task, op *chance.Stream) bool {
 	request := kmsg.NewPtrInitProducerIDRequest()
 	request.SetVersion(rpc.DrawVersion(op, 0, 5))
@@ -133,7 +131,7 @@ func (p *idempotentProducer) begin(t *task.Task, op *chance.Stream) bool {
 	return true
 }
 
-// make makes a batch for some partition.
+// make creates a batch for a random partition.
 func (p *idempotentProducer) make(t *task.Task, op *chance.Stream) {
 	target, partition := p.DrawPartition(op)
 	if target == nil {
@@ -165,7 +163,7 @@ func (p *idempotentProducer) stream(target *history.Topic, partition int32) *par
 	return s
 }
 
-// advance takes in the answers that are there, and sends what may be sent.
+// advance handles available responses and sends the batches that are ready.
 func (p *idempotentProducer) advance(t *task.Task, op *chance.Stream) {
 	p.land(t)
 	if p.broken && len(p.flights) == 0 {
@@ -178,7 +176,7 @@ func (p *idempotentProducer) advance(t *task.Task, op *chance.Stream) {
 		}
 	}
 	if len(p.flights) > 0 && (p.broken || p.Run.Stopping || op.OneIn(3)) {
-		// Waiting has no deadline of its own: land looks at the flight's.
+		// The wait needs no deadline: each request has its own.
 		_, _ = p.flights[0].call.Await(t, min(p.flights[0].deadline, t.Now().Plus(50*time.Millisecond)))
 		p.land(t)
 	}
@@ -193,7 +191,7 @@ func (p *idempotentProducer) hasWaiting() bool {
 	return false
 }
 
-// waiting is the first batch of a stream that is not under way, or nil.
+// waiting returns the first batch that is not in flight, or nil.
 func (s *partitionQueue) waiting() *pendingBatch {
 	for _, one := range s.unacked {
 		if !one.flying {
@@ -241,8 +239,7 @@ func (p *idempotentProducer) launch(t *task.Task, op *chance.Stream) bool {
 	return true
 }
 
-// land takes in every answer that has come, and gives up connections whose
-// answers do not come.
+// land handles available responses and closes connections whose requests have timed out.
 func (p *idempotentProducer) land(t *task.Task) {
 	for len(p.flights) > 0 {
 		f := p.flights[0]
@@ -276,19 +273,19 @@ func (p *idempotentProducer) land(t *task.Task) {
 	}
 }
 
-// mayBeUnknown reports whether a leader may not know a batch that is sent again: see MayLackState.
+// mayBeUnknown reports whether a leader may fail to recognize a retry: see MayLackState.
 func (p *idempotentProducer) mayBeUnknown(one *pendingBatch) bool {
 	return one.doubtful && p.Run.Recorder.MayLackState(one.record)
 }
 
-// wentInLate reports whether an acknowledged batch is behind a later one in the log, at a leader
-// that may not have known of that: see MayLackState. To this leader the later one is still to come.
+// wentInLate reports whether an acknowledged batch was appended after its successor, by a leader
+// that may lack the producer state (see MayLackState). That leader still expects the successor.
 func (p *idempotentProducer) wentInLate(one *pendingBatch) bool {
 	return one.overtaker != nil && one.overtaker.Base < one.record.Base &&
 		p.Run.Recorder.MayLackState(one.record)
 }
 
-// settle takes in what the broker says of one batch.
+// settle handles the result for one batch.
 func (p *idempotentProducer) settle(one *pendingBatch, f *inFlightRequest,
 	answer *kmsg.ProduceResponseTopicPartition) {
 	s := one.stream
@@ -330,7 +327,7 @@ func (p *idempotentProducer) settle(one *pendingBatch, f *inFlightRequest,
 		}
 		p.broken = true
 	case code == kafka.ErrOutOfOrderSequenceNumber:
-		// What comes before it has to be sent again first.
+		// The earlier batches must be retried first.
 	case rpc.RejectsProduce(code):
 		checkRefusal(p.Run, p.Actor, s.topic, one.bytes, f.call.Called, code)
 		p.broken = true
@@ -340,7 +337,7 @@ func (p *idempotentProducer) settle(one *pendingBatch, f *inFlightRequest,
 	one.doubtful = one.doubtful || !rpc.RejectsProduce(code)
 }
 
-// drop takes a batch with an outcome out of its stream.
+// drop removes a completed batch from its queue.
 func (p *idempotentProducer) drop(one *pendingBatch) {
 	s := one.stream
 	for i := range s.unacked {
@@ -352,7 +349,7 @@ func (p *idempotentProducer) drop(one *pendingBatch) {
 	}
 }
 
-// giveUp leaves what has no outcome, and the producer id with it.
+// giveUp abandons the pending batches and the producer ID.
 func (p *idempotentProducer) giveUp() {
 	for _, s := range p.streams {
 		for _, one := range s.unacked {

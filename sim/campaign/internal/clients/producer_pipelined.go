@@ -8,12 +8,12 @@ import (
 	"odradek/sim/client"
 )
 
-// Some libraries send on and on without waiting for an answer. A broker reads only so many requests
-// of one connection ahead. Groups would take long to read all that.
+// Some client libraries pipeline requests without limit, while a broker bounds its read-ahead per
+// connection. Consumer groups would take too long to read that much data.
 const (
-	// pipelinedRequests is how many an impatient producer has under way: more than a broker reads.
+	// pipelinedRequests is the pipeline depth, which exceeds the broker's read-ahead.
 	pipelinedRequests = 1100
-	// pipelinedOneIn is how seldom a producer without idempotence is impatient.
+	// pipelinedOneIn sets how rarely a non-idempotent producer pipelines.
 	pipelinedOneIn = 300
 )
 

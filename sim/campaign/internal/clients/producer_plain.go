@@ -19,8 +19,7 @@ import (
 // sendsMax is how often a plain producer sends a batch at most.
 const sendsMax = 4
 
-// plainProducer is a producer without idempotence: what it sends again may be in the
-// log twice.
+// plainProducer is a non-idempotent producer, whose retries may create duplicates.
 type plainProducer struct {
 	*harness.Actor
 	shared *Producers
@@ -40,13 +39,13 @@ type plainBatch struct {
 	partition int32
 	bytes     batch.Batch
 	record    *history.Produced
-	// doubtful: some time that it was sent may have had an effect.
+	// doubtful is set if an earlier attempt may have succeeded.
 	doubtful bool
 }
 
 func (s *plainBatch) on() kafka.TopicPartition { return s.topic.Partition(s.partition) }
 
-// Step sends some batches, each to another partition, and again what may not be there.
+// Step sends batches to distinct partitions, with retries.
 func (p *plainProducer) Step(t *task.Task, op *chance.Stream) {
 	if many := op.Fork("pipelined"); p.Run.Shape.Groups == nil && many.OneIn(pipelinedOneIn) {
 		p.pipeline(t, &many)
@@ -54,7 +53,7 @@ func (p *plainProducer) Step(t *task.Task, op *chance.Stream) {
 	}
 	acks := []int16{check.AcksAll, check.AcksAll, check.AcksLeader, check.AcksNone}[op.Below(4)]
 	if acks == check.AcksLeader && p.Run.Shape.Nodes > 1 {
-		acks = check.AcksAll // what only the leader has is not committed, and may be lost with it
+		acks = check.AcksAll // unreplicated records may be lost with the leader
 	}
 	var all []*plainBatch
 	for range 1 + op.Below(3) {
@@ -80,7 +79,7 @@ func (p *plainProducer) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// send sends batches once, one request to each leader, and returns what is to be sent again.
+// send sends one request to each leader and returns the batches to retry.
 func (p *plainProducer) send(t *task.Task, op *chance.Stream, acks int16,
 	all []*plainBatch) (again []*plainBatch) {
 	for len(all) > 0 {
@@ -108,7 +107,7 @@ func (p *plainProducer) send(t *task.Task, op *chance.Stream, acks int16,
 	return again
 }
 
-// begin enters that batches were sent.
+// begin records that batches were sent.
 func (p *plainProducer) begin(call *client.Call, all []*plainBatch) {
 	for _, one := range all {
 		one.record.Sends++
@@ -118,7 +117,7 @@ func (p *plainProducer) begin(call *client.Call, all []*plainBatch) {
 	}
 }
 
-// await takes in the answer to a request, and returns what is to be sent again.
+// await handles a response and returns the batches to retry.
 func (p *plainProducer) await(t *task.Task, conn *client.Conn, call *client.Call,
 	all []*plainBatch) (again []*plainBatch) {
 	response := conn.Answer(t, call, 0)
@@ -137,8 +136,7 @@ func (p *plainProducer) await(t *task.Task, conn *client.Conn, call *client.Call
 	return again
 }
 
-// settle takes in what the broker says of one batch, and reports whether to send
-// it again.
+// settle handles the result for one batch and reports whether to retry.
 func (p *plainProducer) settle(one *plainBatch, call *client.Call,
 	answer *kmsg.ProduceResponseTopicPartition) (again bool) {
 	if answer == nil {

@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	// longBytes is how long some values are, which compress to next to nothing: more than a
-	// broker looks at in one turn, which is 4 MiB.
+	// longBytes is the size of some highly compressible values. It exceeds the 4 MiB that a broker
+	// validates in one turn.
 	longBytes = 4<<20 + 64<<10
-	// longPause is how long a run is without such values after each. One takes as much of the
-	// processor as hundreds of other operations.
+	// longPause is the minimum interval between such values. Each costs the CPU time of hundreds of
+	// operations.
 	longPause = time.Second
 )
 
@@ -68,7 +68,7 @@ func (p *Producers) mayBeLong(r *harness.Run) bool {
 		(p.lastLong == 0 || r.World.Now() >= p.lastLong.Plus(longPause))
 }
 
-// bystanderPace is how many times as long that producer and consumer pause under Transactions.
+// bystanderPace multiplies the pauses of non-transactional clients in the Transactions workload.
 const bystanderPace = 8
 
 // yieldToTransactions slows an actor down under the Transactions workload.

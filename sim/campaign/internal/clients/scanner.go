@@ -14,14 +14,14 @@ import (
 	"odradek/sim/client"
 )
 
-// Scanner reads everything there is, in a world that has healed.
+// Scanner reads all partitions after the faults have ended.
 type Scanner struct {
 	*harness.Actor
-	// wanted is set while everything is to be read once more.
+	// wanted is set while a scan is requested.
 	wanted bool
-	// waits is set while it is to wait for a record; see scanner_long_poll.go.
+	// waits requests the check in scanner_long_poll.go.
 	waits bool
-	// idles is set while it is to be quiet; see scanner_idle.go.
+	// idles requests the check in scanner_idle.go.
 	idles  bool
 	rounds int
 	// before and after run on the scanner's task, around the topics of each scan.
@@ -77,7 +77,7 @@ func (s *Scanner) live(t *task.Task) {
 	}
 }
 
-// reach waits until the cluster can be spoken to.
+// reach waits until the cluster is reachable.
 func (s *Scanner) reach(t *task.Task) {
 	for s.Client.Any(t) == nil {
 		continue
@@ -107,7 +107,7 @@ func (s *Scanner) scanTopic(t *task.Task, op *chance.Stream, target *history.Top
 	}
 }
 
-// ScanRetries is how often a partition's start may move away under a scan.
+// ScanRetries limits the rescans after the log start offset has moved.
 const ScanRetries = 20
 
 // present reports whether a topic that may have been deleted is there.
@@ -152,7 +152,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 		call, response := s.CallLeader(t, scan.Partition, request)
 		answer, ok := response.(*kmsg.FetchResponse)
 		if !ok {
-			return true // the complaint is made
+			return true // the failure is already reported
 		}
 		part := FetchResult(answer, k)
 		switch {
@@ -166,7 +166,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 		got, fine := DecodeRecords(s.Actor, k.Topic, k.Partition, part.RecordBatches)
 		some := got.Records
 		if fine && len(got.Batches) == 0 && k.Topic.Retention {
-			return false // what is asked for is being deleted
+			return false // the requested records are being deleted
 		}
 		if s.Run.Shape.Nodes > 1 && fine && kafka.Offset(part.HighWatermark) <= k.Offset {
 			return false // a new leader, which does not know yet how much is committed
@@ -185,7 +185,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 		k.Offset = got.Next(k.Offset)
 	}
 	for len(all) > 0 && all[len(all)-1].Offset >= scan.End {
-		all = all[:len(all)-1] // a request that its client had given up came in meanwhile
+		all = all[:len(all)-1] // an abandoned request arrived meanwhile
 	}
 	scan.Records, scan.Outcome = history.Records(all), check.OK
 	scan.Return = check.Event(s.Run.Recorder.Stamp())
@@ -195,7 +195,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 	return true
 }
 
-// nothing is a fetch that gave no record where there should be some.
+// nothing handles an unexpectedly empty fetch.
 func (s *Scanner) nothing(k *Cursor, fine bool) {
 	if fine {
 		s.FailOnLoss("%s-%d: no records at offset %d, below the end offset", k.Topic.Name,
@@ -204,13 +204,13 @@ func (s *Scanner) nothing(k *Cursor, fine bool) {
 	s.gone(k)
 }
 
-// gone enters that a partition cannot be read: legal only where bits rot.
+// gone records that a partition is unreadable, which only bit rot justifies.
 func (s *Scanner) gone(k *Cursor) {
 	h := s.Run.Recorder.Of(k.Topic)
 	h.Gone = append(h.Gone, k.Topic.Partition(k.Partition))
 }
 
-// checkTimes asks for the offsets of some timestamps of what was read.
+// checkTimes checks ListOffsets for some timestamps of the scanned records.
 func (s *Scanner) checkTimes(t *task.Task, op *chance.Stream, k *Cursor, all []client.Read,
 	start kafka.Offset) {
 	if len(all) == 0 || k.Topic.Retention || k.Topic.Temporary || k.Topic.Compacted {

@@ -13,20 +13,20 @@ import (
 	"odradek/sim/client"
 )
 
-// Some of what a broker keeps for its clients goes only when they have been quiet for minutes, and
-// clients never are. So at the end of some runs a quarter of an hour passes with one client alone.
+// Some client state on a broker expires only after minutes of inactivity. So some runs end with 15
+// minutes in which only one client is present.
 
-// quietOneIn is how many runs of one node there are for each that ends so.
+// One single-node run in quietOneIn ends this way.
 const quietOneIn = 8
 
 const (
-	// sessionLasts is for how long a fetch session is safe from others. Source: KIP-227.
+	// sessionLasts is how long a fetch session is safe from eviction. Source: KIP-227.
 	sessionLasts = 2 * time.Minute
-	// idleLasts is how long a connection may be idle by default, and until the broker looks.
+	// idleLasts is the default idle timeout of connections plus the broker's check interval.
 	idleLasts = 10 * time.Minute * 5 / 4
 )
 
-// CheckIdleTimeouts has the scanner see what minutes of silence do.
+// CheckIdleTimeouts checks the expiry of idle connections and fetch sessions.
 func (s *Scanner) CheckIdleTimeouts() {
 	r := s.Run
 	draw := chance.New(r.Shape.Seed, "quiet minutes")
@@ -38,7 +38,7 @@ func (s *Scanner) CheckIdleTimeouts() {
 	r.Await("a client was quiet", 2*idleLasts, func() bool { return !s.idles })
 }
 
-// beQuiet sees who loses a fetch session or a connection, and who does not.
+// beQuiet checks which fetch sessions and connections survive inactivity.
 func (s *Scanner) beQuiet(t *task.Task) {
 	quiet, busy := s.dial(t), s.dial(t)
 	if quiet == nil || busy == nil {
@@ -47,7 +47,7 @@ func (s *Scanner) beQuiet(t *task.Task) {
 	defer quiet.Close()
 	defer busy.Close()
 	s.fetchIn(t, quiet, 0, -1, 1)
-	t.Sleep(sessionLasts) // now all that others have left may go
+	t.Sleep(sessionLasts) // the state of other clients may now expire
 	s.crowdSessions(t, busy)
 	for passed := time.Duration(0); passed < idleLasts; passed += idleLasts / 4 {
 		t.Sleep(idleLasts / 4)
@@ -71,8 +71,8 @@ func (s *Scanner) dial(t *task.Task) *client.Conn {
 	return conn
 }
 
-// crowdSessions begins as many fetch sessions as there may be, of one partition each. After a while
-// another one takes the place of the first, but only if it has more partitions.
+// crowdSessions fills the session cache with single-partition sessions. Later a new session evicts
+// the first, but only if it has more partitions.
 func (s *Scanner) crowdSessions(t *task.Task, conn *client.Conn) {
 	var all []int32
 	for {

@@ -15,15 +15,14 @@ import (
 	"odradek/sim/client"
 )
 
-// A consumer at the end of a partition is told of a record when the record comes, and not when
-// something else happens to the broker or the consumer's time is over. While many clients are
-// busy nobody would notice: so it is tried last, when all is quiet.
+// An append must wake a waiting fetch, without help from another event or the fetch's timeout. Busy
+// clients would hide a missed wake-up, so this is checked last, on idle brokers.
 const (
-	// waitsFor is how long the consumer would wait, and wokenWithin how much later than the
-	// producer it may hear of the record.
+	// waitsFor is the fetch's maximum wait, and wokenWithin the delay allowed after the
+	// acknowledgement.
 	waitsFor    = 5 * time.Second
 	wokenWithin = 10 * time.Millisecond
-	// waitsMax is how often it is tried: any one answer may be long on its way.
+	// waitsMax limits the attempts; the network may delay any single response.
 	waitsMax = 3
 )
 
@@ -39,7 +38,7 @@ func (s *Scanner) CheckLongPoll() {
 	})
 }
 
-// waitForRecords sees whether a consumer that waits is told in time.
+// waitForRecords checks that a waiting fetch completes in time.
 func (s *Scanner) waitForRecords(t *task.Task) {
 	target := s.Run.Ledger.Permanent()
 	if target == nil {
@@ -54,7 +53,7 @@ func (s *Scanner) waitForRecords(t *task.Task) {
 	for range waitsMax {
 		var told bool
 		if late, told = s.waitForRecord(t, k); !told {
-			return // the broker has ended, or the complaint is made
+			return // the broker has exited, or the failure is already reported
 		}
 		if late <= wokenWithin {
 			s.World.Trace.Sometimes(coverage.WokenByRecord, true)
@@ -93,8 +92,8 @@ func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, to
 	return t.Now().Since(written), part != nil && part.ErrorCode == 0
 }
 
-// writeOne writes a record, and moves the cursor behind it. The history does not have it: nothing
-// is read after this.
+// writeOne writes a record and advances the cursor past it. The history omits it, because no scan
+// follows.
 func (s *Scanner) writeOne(t *task.Task, k *Cursor) bool {
 	s.Count++
 	b, _ := s.Run.Builder.Build(client.Origin{Client: uint32(s.Process), Operation: s.Count},

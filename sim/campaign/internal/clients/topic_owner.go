@@ -19,8 +19,8 @@ import (
 	"odradek/sim/client"
 )
 
-// TopicOwner is a client with a topic of one partition that nobody else uses. It does one thing
-// after the other as the run tells it to, when all has healed; no history is kept of that.
+// TopicOwner is a scripted client with a private single-partition topic. It runs after the faults
+// have ended and records no history.
 type TopicOwner struct {
 	*harness.Actor
 	Topic *history.Topic
@@ -28,7 +28,7 @@ type TopicOwner struct {
 	Settings [][2]string
 }
 
-// AddTopicOwner adds the client; its topic is still to be made.
+// AddTopicOwner adds the client without creating its topic.
 func AddTopicOwner(r *harness.Run, name, topicName string) *TopicOwner {
 	return &TopicOwner{Actor: r.AddScripted(name), Topic: &history.Topic{Name: topicName}}
 }
@@ -64,7 +64,7 @@ func (o *TopicOwner) CallController(t *task.Task, request kmsg.Request) kmsg.Res
 	}
 }
 
-// Create makes the topic on some nodes, of which the first leads.
+// Create creates the topic on the given nodes, with the first as leader.
 func (o *TopicOwner) Create(t *task.Task, unclean bool, minISR int, replicas ...*harness.Node) {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.SetVersion(7)
@@ -85,7 +85,7 @@ func (o *TopicOwner) Create(t *task.Task, unclean bool, minISR int, replicas ...
 		answer := &o.CallController(t, request).(*kmsg.CreateTopicsResponse).Topics[0]
 		switch code := kafka.ErrorCode(answer.ErrorCode); {
 		case code == kafka.ErrTopicAlreadyExists:
-			o.Topic.ID = o.Run.NewestImage().Topic(o.Topic.Name).ID // the answer was lost
+			o.Topic.ID = o.Run.NewestImage().Topic(o.Topic.Name).ID // the response was lost
 		case code != kafka.None && !o.Run.Tolerates(code):
 			o.Fail("CreateTopics for %s failed with %v", o.Topic.Name, code)
 			return
@@ -112,8 +112,7 @@ func (o *TopicOwner) NextBatch() batch.Batch {
 	return slices.Clone(b)
 }
 
-// WriteBatch writes a batch, and goes on until there is somebody who takes it. It reports false if
-// that one's followers did not have it in time.
+// WriteBatch retries a batch until a leader accepts it. It reports false if replication timed out.
 func (o *TopicOwner) WriteBatch(t *task.Task, b batch.Batch, acks int16) bool {
 	request := rpc.NewProduce(acks)
 	request.Add(o.Topic, 0, b)

@@ -9,7 +9,7 @@ import (
 	"odradek/sim/campaign/internal/coverage"
 )
 
-// Check holds what members wrote down against every invariant.
+// Check checks the members' history against every invariant.
 func (w *Workload) Check(search check.Search) (check.Verdict, check.Searched) {
 	r := w.run
 	w.seeGroups()
@@ -38,7 +38,7 @@ func (w *Workload) Check(search check.Search) (check.Verdict, check.Searched) {
 	return groups.RunSearched(h, search)
 }
 
-// endsOf is what there was to read for a group in the end.
+// endsOf returns the final end offsets of a group's partitions.
 func (w *Workload) endsOf(g *group, final map[kafka.TopicPartition]check.Scan) []groups.End {
 	var all []groups.End
 	for _, topic := range w.groupTopics(g) {
@@ -52,7 +52,7 @@ func (w *Workload) endsOf(g *group, final map[kafka.TopicPartition]check.Scan) [
 	return all
 }
 
-// seeGroups counts what the members of groups have met.
+// seeGroups counts the coverage sites that the members have reached.
 func (w *Workload) seeGroups() {
 	sometimes := w.run.Sometimes
 	h := &w.groupRecord.History
@@ -81,7 +81,7 @@ func (w *Workload) seeGroups() {
 		consumer bool
 	}
 	until := map[speaking]check.Event{}
-	for _, t := range h.Tenures { // in the order of their beginnings
+	for _, t := range h.Tenures { // in order of start time
 		sometimes(coverage.BothProtocols, until[speaking{t.Group, !t.Consumer}] > t.Begin)
 		until[speaking{t.Group, t.Consumer}] = max(until[speaking{t.Group, t.Consumer}], t.End)
 	}

@@ -17,16 +17,15 @@ type groupClient struct {
 	group    *group
 	instance groups.InstanceID
 	member   *member.Member
-	// refreshed is the member that knows that it has to do everything right.
+	// refreshed is the member that has already switched to correct behaviour.
 	refreshed *member.Member
-	// returns: it comes back after the broker's last start.
+	// returns is set if the client rejoins after the final restart.
 	returns bool
 	polls   uint32
 	lives   uint32
 }
 
-// Step does one thing while there are faults: now and then something that no client
-// should do, and real ones do.
+// Step performs one operation of the fault phase, and sometimes misbehaves as real clients do.
 func (c *groupClient) Step(t *task.Task, op *chance.Stream) {
 	if c.shared.phase != phaseWork || c.member == nil || c.member.Dead() {
 		c.poll(t, op)
@@ -40,7 +39,7 @@ func (c *groupClient) Step(t *task.Task, op *chance.Stream) {
 	case 2, 3:
 		c.end(t, op, true)
 		t.Sleep(op.Between(0, c.group.shape.Session/2))
-	case 4, 5, 6: // it works on a record for too long, and commits as if nothing had been
+	case 4, 5, 6: // it stalls on a record and then commits anyway
 		t.Sleep(op.Between(c.group.shape.Session, 2*c.group.shape.Session))
 		m.CommitAll(t, op)
 	case 7, 8, 9:
@@ -51,7 +50,7 @@ func (c *groupClient) Step(t *task.Task, op *chance.Stream) {
 		m.Describe(t, op)
 	case 18:
 		c.resubscribe(op)
-	case 19, 20: // it comes back in place of itself, as after a crash that nobody noticed
+	case 19, 20: // it replaces itself, as after an undetected crash
 		old := c.member
 		c.begin()
 		c.poll(t, op)
@@ -70,7 +69,7 @@ func (c *groupClient) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// deleteOffset has an offset of the group deleted: by an admin, who need not know better.
+// deleteOffset deletes one of the group's offsets, as a careless admin might.
 func (c *groupClient) deleteOffset(t *task.Task, op *chance.Stream) {
 	topics := c.shared.groupTopics(c.group)
 	topic := c.Run.Ledger.ByID[topics[op.Below(uint64(len(topics)))].ID]
@@ -79,8 +78,7 @@ func (c *groupClient) deleteOffset(t *task.Task, op *chance.Stream) {
 
 func (c *groupClient) Finish(*task.Task) {}
 
-// goOn is what a client does when it is to do nothing wrong any more: it consumes, or ends
-// its member, as the phase says.
+// goOn consumes or stops the member, depending on the phase, without misbehaving.
 func (c *groupClient) goOn(t *task.Task) {
 	switch c.shared.phase {
 	case phaseWork, phaseSettle:
@@ -104,14 +102,14 @@ func (c *groupClient) goOn(t *task.Task) {
 	c.poll(t, &op)
 }
 
-// next makes the draws of a poll that is no decision of the plan: in a healed world, a
-// member that does not poll is a failure of its own.
+// next returns the randomness for a poll outside the plan. Omitting a poll after healing would
+// itself cause a failure.
 func (c *groupClient) next() chance.Stream {
 	c.polls++
 	return chance.New(uint64(c.Process)<<32|uint64(c.polls), "poll")
 }
 
-// begin begins a member's life.
+// begin starts a member.
 func (c *groupClient) begin() {
 	shape := &c.group.shape
 	c.lives++
@@ -128,7 +126,7 @@ func (c *groupClient) begin() {
 		Complain: c.Fail, Trace: c.World.Trace})
 }
 
-// end ends it, in order or not.
+// end stops the member, cleanly or not.
 func (c *groupClient) end(t *task.Task, op *chance.Stream, inOrder bool) {
 	if inOrder {
 		c.member.Leave(t, op)
@@ -139,17 +137,17 @@ func (c *groupClient) end(t *task.Task, op *chance.Stream, inOrder bool) {
 	c.Client.Close()
 }
 
-// resubscribe has the member ask for other topics of its group.
+// resubscribe changes the member's subscription.
 func (c *groupClient) resubscribe(op *chance.Stream) {
 	all := c.shared.groupTopics(c.group)
 	from := op.Below(uint64(len(all)))
 	c.member.Subscribe(all[from:])
 }
 
-// commitOneIn is how often, one poll in so many, a member commits.
+// A member commits in one poll of commitOneIn.
 const commitOneIn = 4
 
-// poll is one round of a consumer's loop: see to the membership, read, commit.
+// poll runs one iteration of the consumer loop: maintain membership, fetch, commit.
 func (c *groupClient) poll(t *task.Task, op *chance.Stream) {
 	if c.member == nil || c.member.Dead() {
 		c.begin()
@@ -169,7 +167,7 @@ func (c *groupClient) poll(t *task.Task, op *chance.Stream) {
 // groupFetchWait is how long a member's fetch may wait at most: it has heartbeats to send.
 const groupFetchWait = 20 * time.Millisecond
 
-// readClaims reads on in every claim.
+// readClaims fetches from every assigned partition.
 func (c *groupClient) readClaims(t *task.Task, op *chance.Stream) {
 	type reading struct {
 		claim  *member.Claim
@@ -198,7 +196,7 @@ func (c *groupClient) readClaims(t *task.Task, op *chance.Stream) {
 	}
 	for _, one := range all {
 		if one.cursor.Offset != one.claim.Offset {
-			// What one leader has deleted the next may still have.
+			// A new leader may still have records that its predecessor deleted.
 			skipped := one.cursor.BelowLogStart && !c.Run.Ledger.MayBeStale
 			c.member.Take(one.claim, one.cursor.Offset, skipped)
 		}

@@ -38,7 +38,7 @@ func (w *Workload) trackCoordinators() {
 	})
 }
 
-// loadTrace notes when a coordinator reads its log anew.
+// loadTrace records coordinator loads.
 type loadTrace struct {
 	env.Trace
 	node *coordinatorHost
@@ -64,15 +64,14 @@ func (l loadTrace) Event(kind, subject string, a, b int64) {
 	l.Trace.Event(kind, subject, a, b)
 }
 
-// activeLoad is a partition whose coordinator reads its log, and where the record of the groups
-// has that.
+// activeLoad identifies a load in progress and its entry in the group history.
 type activeLoad struct {
 	partition kafka.Partition
 	at        int
 }
 
-// coordinatorBegins notes that a coordinator reads its log: a new one, whom those before it have
-// yet to hear of, or one that reads it again.
+// coordinatorBegins records a reload, or the load of a new coordinator whose predecessors may not
+// know of it yet.
 func (n *coordinatorHost) coordinatorBegins(partition kafka.Partition) {
 	n.loadingBegins(partition)
 	if slices.Contains(n.coordinates, partition) {
@@ -86,9 +85,8 @@ func (n *coordinatorHost) coordinatorBegins(partition kafka.Partition) {
 	n.coordinates = append(n.coordinates, partition)
 }
 
-// loadingBegins notes that a coordinator reads its log, or has been replaced by another one that
-// does: what either of them answers to a Heartbeat proves nothing, and neither does the
-// generation that it tells in JoinGroup.
+// loadingBegins records that a coordinator is loading or was replaced by one that is. Meanwhile
+// neither one's Heartbeat responses or JoinGroup generations prove anything.
 func (n *coordinatorHost) loadingBegins(partition kafka.Partition) {
 	n.loadingEnds(partition)
 	record, loads := n.shared.groupRecord, n.shared.loadsOf(partition)
@@ -96,8 +94,7 @@ func (n *coordinatorHost) loadingBegins(partition kafka.Partition) {
 	loads.Loading = append(loads.Loading, groups.Loading{From: record.Event(), To: check.Never})
 }
 
-// loadingEnds notes that coordinators do not read their logs any more: of one partition, or of all
-// when the process has ended.
+// loadingEnds records the end of one partition's load, or of all loads when the process has exited.
 func (n *coordinatorHost) loadingEnds(partitions ...kafka.Partition) {
 	record := n.shared.groupRecord
 	n.loading = slices.DeleteFunc(n.loading, func(l activeLoad) bool {

@@ -14,20 +14,19 @@ import (
 	"odradek/sim/member"
 )
 
-// In a healed world every group has to come to rest, and to read everything. It has to do
-// so twice: when the faults are over, and, with some of its members gone, when the broker
-// has been started for the last time. In between, its members leave, or just go.
+// Every group must stabilize and consume all records twice: after the faults, and with fewer
+// members after the final restart. In between, its members leave or crash.
 
-// watcher looks after the groups in a healed world.
+// watcher inspects the groups after the faults have ended.
 type watcher struct {
 	*harness.Actor
 	shared *Workload
-	// job is what it is to do; nil when it is done.
+	// job is the current job, or nil.
 	job   func(t *task.Task)
 	looks uint32
 }
 
-// settlePoll is how often the watcher looks whether a group has come to rest.
+// settlePoll is the interval between stability checks.
 const settlePoll = 20 * time.Millisecond
 
 // serve is the watcher's task: it runs one job after another.
@@ -53,15 +52,15 @@ func (w *watcher) next() chance.Stream {
 	return chance.New(uint64(w.looks), "look")
 }
 
-// observer is somebody who asks about a group, and is not in it.
+// observer returns a client that queries a group without joining it.
 func (w *watcher) observer(g *group) *member.Member {
 	return member.New(member.Options{World: w.World, Process: w.Process, Protocol: g.shape.Protocol,
 		Group: g.shape.ID, All: w.shared.groupTopics(g), Record: w.shared.groupRecord,
 		Client: w.Client, Complain: w.Fail, Trace: w.World.Trace})
 }
 
-// tidyUp deletes some offsets, and some groups, as an admin does who finds nobody in them.
-// Some members are still expected back, so not everything that is asked for happens.
+// tidyUp deletes some offsets and groups that appear unused. Some members are still expected back,
+// so requests may be rejected.
 func (w *watcher) tidyUp(t *task.Task) {
 	for _, g := range w.shared.groups {
 		op := w.next()
@@ -78,7 +77,7 @@ func (w *watcher) tidyUp(t *task.Task) {
 	}
 }
 
-// load asks for committed offsets until the coordinator tells them.
+// load retries OffsetFetch until it succeeds.
 func (w *watcher) load(t *task.Task, g *group, began time.Duration) {
 	record := w.shared.groupRecord
 	l := groups.Load{Group: g.shape.ID, Began: began, Answered: -1,
@@ -99,7 +98,7 @@ func (w *watcher) load(t *task.Task, g *group, began time.Duration) {
 	record.Loads = append(record.Loads, l)
 }
 
-// count lists the partitions of a group's topics; none if the broker does not say.
+// count lists the partitions of a group's topics, or none if the request fails.
 func (w *watcher) count(t *task.Task, op *chance.Stream,
 	observer *member.Member) []kafka.TopicPartition {
 	var all []kafka.TopicPartition
@@ -112,14 +111,14 @@ func (w *watcher) count(t *task.Task, op *chance.Stream,
 	return all
 }
 
-// settling is a group that is watched until it is at rest and has read everything.
+// settling tracks a group until it is stable and has consumed everything.
 type settling struct {
 	groups.Settlement
 	group    *group
 	observer *member.Member
 }
 
-// settle watches all groups, one look at each after the other.
+// settle polls all groups in turn.
 func (w *watcher) settle(t *task.Task) {
 	record := w.shared.groupRecord
 	healed := record.Now()
@@ -141,7 +140,7 @@ func (w *watcher) settle(t *task.Task) {
 	}
 }
 
-// look looks at a group once.
+// look inspects a group once.
 func (w *watcher) look(t *task.Task, s *settling) {
 	op := w.next()
 	partitions := w.count(t, &op, s.observer)
@@ -160,8 +159,8 @@ func (w *watcher) look(t *task.Task, s *settling) {
 	}
 }
 
-// timePerRecord is what a member may need for each record, at the most: it fetches few at a time,
-// and commits between. Who has lost its committed offsets reads all there is.
+// timePerRecord bounds a member's time per record, given small fetches with commits in between. A
+// group that has lost its offsets rereads everything.
 const timePerRecord = 10 * time.Millisecond
 
 // recordsLeft is how many records some partitions have.
@@ -178,7 +177,7 @@ func recordsLeft(r *harness.Run, partitions []kafka.TopicPartition) (count int64
 	return count
 }
 
-// unrest says why a group is not at rest, or "".
+// unrest returns the reason why a group is not stable, or "".
 func (w *watcher) unrest(d *groups.Description, g *group,
 	partitions []kafka.TopicPartition) string {
 	if d == nil {
@@ -227,7 +226,7 @@ func (w *watcher) unrest(d *groups.Description, g *group,
 	return ""
 }
 
-// unread says what of a group's partitions was not read and committed, or "".
+// unread describes what a group has yet to consume and commit, or returns "".
 func (w *watcher) unread(t *task.Task, op *chance.Stream, observer *member.Member,
 	partitions []kafka.TopicPartition) string {
 	values, code := observer.Committed(t, op, partitions)

@@ -63,15 +63,15 @@ func (w *Workload) AfterHeal() {
 type phase uint8
 
 const (
-	// phaseWork: they consume, and do everything that real clients do wrong.
+	// In phaseWork members consume and misbehave.
 	phaseWork phase = iota
-	// phaseSettle: they consume, and do nothing wrong.
+	// In phaseSettle members consume correctly.
 	phaseSettle
-	// phaseRest: they are gone, in order or not.
+	// In phaseRest all members have left or crashed.
 	phaseRest
-	// phaseReturn: some of them are back.
+	// In phaseReturn some members rejoin.
 	phaseReturn
-	// phaseOver: they end.
+	// In phaseOver the clients exit.
 	phaseOver
 )
 
@@ -109,7 +109,7 @@ func (w *Workload) groupTopics(g *group) []member.Topic {
 	return all
 }
 
-// newGroupRecord makes what the members of a run write to.
+// newGroupRecord creates the group history.
 func (w *Workload) newGroupRecord() *member.Record {
 	r := w.run
 	return &member.Record{
@@ -124,11 +124,11 @@ func (w *Workload) newGroupRecord() *member.Record {
 	}
 }
 
-// retention is offsets.retention.minutes of groups whose offsets expire: the least there is.
+// retention is the minimum offsets.retention.minutes, used in runs whose offsets expire.
 const retention = time.Minute
 
-// agePeriodically has the brokers' clocks jump over the retention of committed offsets, again
-// and again until all faults are over: what keeps an offset then is that it is in use.
+// agePeriodically repeatedly advances the brokers' clocks past the offset retention during the
+// fault phase, so only offsets in use survive.
 func (w *Workload) agePeriodically() {
 	r := w.run
 	if !r.Shape.Groups.OffsetsExpire {
@@ -144,7 +144,7 @@ func (w *Workload) agePeriodically() {
 	})
 }
 
-// settleGroups waits until every group has come to rest.
+// settleGroups waits until every group is stable.
 func (w *Workload) settleGroups() {
 	if w.run.World.Failure() != nil {
 		return
@@ -152,7 +152,7 @@ func (w *Workload) settleGroups() {
 	w.do("the groups are watched", w.watch.settle)
 }
 
-// restGroups has all members go.
+// restGroups stops all members.
 func (w *Workload) restGroups() {
 	w.phase = phaseRest
 	w.run.Await("the members of groups are gone", harness.StepTimeout, func() bool {
@@ -161,8 +161,7 @@ func (w *Workload) restGroups() {
 	w.do("what groups leave behind is tidied up", w.watch.tidyUp)
 }
 
-// AfterRestart has groups go on after the broker's last start: the coordinator has to load
-// them, and to notice who is gone.
+// AfterRestart resumes the groups. The coordinator must load them and expire the missing members.
 func (w *Workload) AfterRestart() {
 	if w.run.World.Failure() != nil {
 		return

@@ -15,19 +15,18 @@ import (
 	"odradek/sim/client"
 )
 
-// After a stop in good order a broker knows where each log ends. If somebody writes to one then and
-// leaves what the broker has noted, the note is wrong, and what was written would be cut off as the
-// rest of a crash. So the broker must refuse to start, and say what to remove; after that it has to
-// serve what the files hold, with what was written meanwhile.
+// A clean shutdown records each log's end offset. If another program then appends, recovery would
+// truncate the new records as crash debris. So the broker must refuse to start and name the stale
+// file. Once that is removed it must serve all records, including the new ones.
 
 const (
-	// writtenElsewhereOneIn is in how many of the runs that may have it somebody does so.
+	// One eligible run in writtenElsewhereOneIn has this scenario.
 	writtenElsewhereOneIn = 6
-	// logStates is what a broker has noted of its logs when it was stopped.
+	// logStates is the file in which a clean shutdown records the state of the logs.
 	logStates = "odradek.log-states"
 )
 
-// AppendExternally stops the broker, has somebody else append a record, and reads everything again.
+// AppendExternally stops the broker, appends a record directly to a segment and scans again.
 func AppendExternally(r *harness.Run, scan *clients.Scanner) {
 	draw := chance.New(r.Shape.Seed, "written elsewhere")
 	if len(r.Cluster.Brokers) > 1 || r.Shape.BitRot || r.Shape.LosesJournal || r.Shape.Takeover != 0 ||
@@ -55,7 +54,7 @@ func AppendExternally(r *harness.Run, scan *clients.Scanner) {
 	scan.Scan()
 }
 
-// appendByHand appends a record to the first log that has some and keeps them, and enters it as
+// appendByHand appends a record to the first non-empty log without retention and records it as
 // acknowledged. It reports false if there is no such log.
 func appendByHand(r *harness.Run, n *harness.Node, process int) bool {
 	for _, t := range r.Ledger.Usable() {

@@ -10,30 +10,29 @@ import (
 	"odradek/sim/chance"
 )
 
-// Files are edited by hand, come back from old copies, or were written by a later version. In some
-// runs of a single node somebody does one thing of that kind to the directory that a stop in good
-// order has left. The broker has to do without the file, or to say which one keeps it from
-// starting. Then everything is put back as it was, and the last look at the run finds all of it.
-// What can be made anew from other files is not even put back.
+// Files get edited by hand, restored from backups or written by newer versions. Some single-node
+// runs modify the directory in such a way after a clean shutdown. The broker must start without the
+// file or name it in the startup error. The files are then restored, except those that can be
+// rebuilt, and the final scan must find all data.
 
 const (
-	// damagedOneIn is how many runs there are for each in which files are damaged.
+	// One run in damagedOneIn corrupts files.
 	damagedOneIn = 6
-	// damagesTried is how many things are done in such a run.
+	// damagesTried is the number of corruptions in such a run.
 	damagesTried = 8
 )
 
-// damage is something that is done to the files of a broker that is down.
+// damage is a modification to the files of a stopped broker.
 type damage struct {
 	what string
 	do   func(n *harness.Node)
-	// names is what the broker must tell of when it refuses to start.
+	// names is the text that the startup error must contain.
 	names string
-	// refuse is set when it must refuse, mend when it must start, and need nothing to be put back.
+	// refuse is set if startup must fail, and mend if the broker must recover without a restore.
 	refuse, mend bool
 }
 
-// CorruptFiles damages files, one after the other.
+// CorruptFiles corrupts files one at a time.
 func CorruptFiles(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "damaged files")
 	if r.Shape.Nodes > 1 || r.Shape.BitRot || !r.Shape.IsMixed() || !draw.OneIn(damagedOneIn) {
@@ -82,7 +81,7 @@ func CorruptFiles(r *harness.Run) {
 	})
 }
 
-// judge says what is wrong with how the broker takes the damage, or "".
+// judge describes a wrong reaction of the broker, or returns "".
 func (d *damage) judge(serves bool, lastWord error) string {
 	switch {
 	case serves && d.refuse:
@@ -95,7 +94,7 @@ func (d *damage) judge(serves bool, lastWord error) string {
 	return ""
 }
 
-// damagedTexts are mistakes in the files that have lines of text.
+// damagedTexts lists corruptions of text files.
 func damagedTexts() []damage {
 	edit := func(name, what string, refuse bool, change func(text string) string) damage {
 		return damage{what: what + " in " + name, names: name, refuse: refuse, do: func(n *harness.Node) {
@@ -130,10 +129,10 @@ func damagedTexts() []damage {
 	return all
 }
 
-// madeAnew are the ends of the names of files that the log tells everything about.
+// madeAnew lists the suffixes of files that can be rebuilt from the log.
 var madeAnew = []string{".index", ".timeindex", ".snapshot", "leader-epoch-checkpoint"}
 
-// shortened are files that can be made anew, and of which half is lost.
+// shortened lists corruptions that halve a rebuildable file.
 func shortened(files map[string][]byte, draw *chance.Stream) (all []damage) {
 	var names []string
 	for name, content := range files {

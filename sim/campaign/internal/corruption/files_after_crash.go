@@ -15,12 +15,11 @@ import (
 	"odradek/sim/chance"
 )
 
-// A broker that was killed has more to read when it starts, and more that can be wrong: journals,
-// logs that they continue, States. So half of the damage comes after a kill, to any file, be it one
-// of a common kind or a rare one. What is right then depends on what was hit. But the broker has to
-// start, or to say what keeps it from that; and where it says nothing, no record may be gone.
+// Crash recovery reads more files than a clean startup: journals, their logs and States. So half of
+// the corruptions follow a kill, and hit common and rare kinds of file alike. The broker must start
+// or report why it cannot, and must never lose records silently.
 
-// anyDamage draws something that is done to a file of any kind.
+// anyDamage chooses a corruption of a file of any kind.
 func anyDamage(files map[string][]byte, draw *chance.Stream) damage {
 	kinds := map[string][]string{}
 	for name := range files {
@@ -39,7 +38,7 @@ func anyDamage(files map[string][]byte, draw *chance.Stream) damage {
 	}}
 }
 
-// oneKind draws a kind, each as likely as the others.
+// oneKind chooses a kind uniformly.
 func oneKind(kinds map[string][]string, draw *chance.Stream) string {
 	all := make([]string, 0, len(kinds))
 	for kind := range kinds {
@@ -49,7 +48,7 @@ func oneKind(kinds map[string][]string, draw *chance.Stream) string {
 	return all[draw.Below(uint64(len(all)))]
 }
 
-// drawDamage says what is done to a file, and what it holds then; nil if it is gone.
+// drawDamage returns a description of a corruption and the new contents, or nil for a deletion.
 func drawDamage(draw *chance.Stream, whole []byte) (how string, damaged []byte) {
 	damaged = bytes.Clone(whole)
 	if len(whole) == 0 {
@@ -57,7 +56,7 @@ func drawDamage(draw *chance.Stream, whole []byte) (how string, damaged []byte) 
 	}
 	at := int(draw.Below(uint64(len(whole))))
 	if draw.OneIn(3) {
-		at = int(draw.Below(uint64(min(len(whole), 64)))) // where a file says what it is
+		at = int(draw.Below(uint64(min(len(whole), 64)))) // the file header
 	}
 	switch draw.Below(8) {
 	case 0:
@@ -76,8 +75,8 @@ func drawDamage(draw *chance.Stream, whole []byte) (how string, damaged []byte) 
 	return fmt.Sprintf("another byte %d of", at), damaged
 }
 
-// ends are up to where the partitions have records that must not go without a word. What is not
-// synced may: damage to it looks as if a power loss had torn it.
+// ends returns the offsets below which no record may be lost silently. Corruption of unsynced data
+// is indistinguishable from a torn write.
 func ends(r *harness.Run) map[kafka.TopicPartition]kafka.Offset {
 	all := map[kafka.TopicPartition]kafka.Offset{}
 	for id, one := range r.Replicas(true) {
@@ -89,13 +88,13 @@ func ends(r *harness.Run) map[kafka.TopicPartition]kafka.Offset {
 	return all
 }
 
-// fallsBehind names a partition that is served, and has lost records without a word; "" if there is
-// none. Whoever asks for the last one has to get it, or an error.
+// fallsBehind describes an online partition that has silently lost records, or returns "". A fetch
+// of the last record must return it or an error.
 func fallsBehind(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset) (wrong string) {
 	ids := make([]kafka.TopicPartition, 0, len(before))
 	for id, one := range r.Replicas(true) {
 		if one.Log.Failed() != nil {
-			continue // it is offline, and was told of
+			continue // it is offline, which was reported
 		}
 		if end := one.HighWatermark(); end < before[id] {
 			return fmt.Sprintf("the end offset of partition %d of %v fell from %d to %d", id.Partition,
@@ -123,7 +122,7 @@ func fallsBehind(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset) (
 	return wrong
 }
 
-// lastRecord asks for the last record of a partition, and says what is wrong with the answer.
+// lastRecord fetches a partition's last record and describes any problem.
 func lastRecord(a *harness.Actor, t *task.Task, id kafka.TopicPartition, at kafka.Offset) string {
 	request := kmsg.NewPtrFetchRequest()
 	request.SetVersion(clients.FetchVersionMax)

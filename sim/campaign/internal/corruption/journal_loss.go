@@ -9,12 +9,12 @@ import (
 	"odradek/sim/chance"
 )
 
-// A journal can also be lost in part: one of its files, all of a shard's, or the base that they
-// continue. Some files hold nothing that is needed any more. So the broker may start, and then
-// nothing may be missing that it has acknowledged; or it says that a file is, and does not start.
+// A journal can be partly lost: one file, all files of a shard, or their base. Some files are
+// obsolete, so the broker may either start with all acknowledged records or fail with an error
+// about the missing file.
 
-// cutJournal removes a part of the journals of a broker that has crashed, in half of the runs in
-// which they get lost. It reports false if there are none, or if all of them are to go.
+// cutJournal removes part of a crashed broker's journals, in half of the runs with journal loss. It
+// reports false if there are none or all are to be removed.
 func cutJournal(n *harness.Node) bool {
 	draw := chance.New(n.Run.Shape.Seed, "part of the journals")
 	names := n.Disk().Names("journal")
@@ -40,7 +40,7 @@ func cutJournal(n *harness.Node) bool {
 	return true
 }
 
-// fullest is the journal file that most was written to.
+// fullest returns the journal file with the most data.
 func fullest(n *harness.Node, names []string) (fullest string) {
 	most := -1
 	for _, name := range names {

@@ -12,8 +12,8 @@ import (
 	"odradek/sim/campaign/internal/metadatalog"
 )
 
-// damagedMetadata are records that no metadata log of Apache Kafka has, or none that this version
-// can follow. To pass one over would be to serve what is not so.
+// damagedMetadata lists invalid or unsupported metadata records. Skipping one would yield wrong
+// metadata.
 func damagedMetadata(n *harness.Node) []damage {
 	m := metadatalog.Read(n)
 	if m.Image == nil {
@@ -63,8 +63,8 @@ func damagedMetadata(n *harness.Node) []damage {
 	return append(all, damagedControls(n)...)
 }
 
-// malformedRecords are of known kinds, and each has one field that cannot be: a text or a list that
-// is null, or longer than the record, a boolean of 2, tagged fields that do not fit.
+// malformedRecords have known types and one invalid field each: a null or oversized string or list,
+// a boolean of 2, or malformed tagged fields.
 func malformedRecords() (all [][]byte) {
 	const fieldsAt, flagAt, replicasAt = 3, 3 + 4, 3 + 4 + 16
 	topic := record.Append(nil, &record.TopicRecord{Name: "another"})
@@ -87,7 +87,7 @@ func malformedRecords() (all [][]byte) {
 	return all
 }
 
-// damagedControls are control records, of the quorum itself, that this version cannot follow.
+// damagedControls lists unsupported quorum control records.
 func damagedControls(n *harness.Node) (all []damage) {
 	leader := record.AppendControl(nil, &record.LeaderChange{LeaderID: n.ID})
 	for _, one := range []struct{ key, value []byte }{
@@ -105,7 +105,7 @@ func damagedControls(n *harness.Node) (all []damage) {
 	return all
 }
 
-// alienMetadata is a metadata log that another program has gone on with.
+// alienMetadata simulates appends to the metadata log by another program.
 func alienMetadata(n *harness.Node, what string, do func()) damage {
 	return damage{what: "the metadata log goes on with " + what, names: "metadata", refuse: true,
 		do: func(n *harness.Node) {

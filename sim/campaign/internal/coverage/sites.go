@@ -1,7 +1,7 @@
 package coverage
 
-// What clients of a campaign have to meet now and then, as Trace.Sometimes counts
-// it: a workload that never gets there proves nothing about it.
+// The coverage sites that the clients of a campaign must reach. The names are identifiers on which
+// seeds depend.
 const (
 	HeadersRead           = "campaign: a fetch gives records with headers"
 	TombstonesRead        = "campaign: a fetch gives records without a value"
@@ -39,7 +39,7 @@ const (
 	EmptyBatchRead        = "campaign: a reader of a compacted topic finds an empty batch"
 )
 
-// MustHappen are the names of them all, as sim.Report.Sites has them.
+// MustHappen lists all sites, named as in sim.Report.Sites.
 func MustHappen() []string {
 	return append(CodecSites(), HeadersRead, TombstonesRead, ReaderOvertaken, SettingDeleted,
 		SettingsReplaced, CodecChanged, RecordsLost, WokenByRecord, PowerLossAfterStop, MemberExpired,

@@ -2,14 +2,14 @@ package crashpoints
 
 import "strings"
 
-// glob is a pattern of a path, as path.Match reads it, that has nothing but text, stars and at most
-// one slash. Disks ask for each file that is made or renamed, which path.Match is too slow for.
+// glob is a path.Match pattern limited to literals, stars and at most one slash. It is evaluated
+// for every created or renamed file, for which path.Match is too slow.
 type glob struct {
 	// directory is empty for a path without a slash.
 	directory, base []string
 }
 
-// globOf cuts a pattern into what stands between its stars.
+// globOf splits a pattern at its stars.
 func globOf(pattern string) glob {
 	directory, base, nested := strings.Cut(pattern, "/")
 	if !nested {

@@ -9,7 +9,7 @@ import (
 // fileKind is a kind of file or directory that brokers change.
 type fileKind struct {
 	name string
-	// form is what its path looks like.
+	// form is the path pattern.
 	form glob
 	// verbs are the operations that brokers do to files of the kind.
 	verbs []disk.Verb
@@ -18,13 +18,13 @@ type fileKind struct {
 // MetadataSnapshot is a kind of file at which crashes are aimed by name.
 const MetadataSnapshot = "metadata snapshot"
 
-// otherFile is the kind of files that have none yet.
+// otherFile is the kind of unclassified files.
 const otherFile = "other"
 
 // replaced are the operations of env.ReplaceFile: the new file is of the old one's kind.
 var replaced = []disk.Verb{disk.Create, disk.Write, disk.Sync, disk.Rename}
 
-// fileKinds are the kinds; a path is of the first one that it looks like.
+// fileKinds lists the kinds. The first match wins.
 var fileKinds = []fileKind{
 	{"log directory", globOf(""), verbs(disk.SyncDir)},
 	{"journal directory", globOf("journal"), verbs(disk.MakeDir, disk.SyncDir, disk.Remove)},
@@ -63,7 +63,7 @@ var fileKinds = []fileKind{
 	{"partition directory", globOf("*-*"), verbs(disk.MakeDir, disk.SyncDir, disk.Remove)},
 }
 
-// The kinds of files that only some runs have: see places.
+// The kinds of files that only some runs have: see shape.Shape.CrashPoints.
 const (
 	QuorumState      = "quorum state"
 	BrokerEpochFile  = "broker epoch"
@@ -80,7 +80,7 @@ func verbs(list ...disk.Verb) []disk.Verb { return list }
 
 func replacedOr(more ...disk.Verb) []disk.Verb { return slices.Concat(replaced, more) }
 
-// FileKindOf names the kind of what has a path.
+// FileKindOf returns the kind of the file at a path.
 func FileKindOf(name string) string {
 	for i := range fileKinds {
 		if k := &fileKinds[i]; k.form.matches(name) {
@@ -90,7 +90,7 @@ func FileKindOf(name string) string {
 	return otherFile
 }
 
-// All are where a broker makes something durable or gives it up: where crashes are aimed at.
+// All lists the crash points: the operations that persist or remove data.
 func All() []disk.Place {
 	var all []disk.Place
 	for _, k := range fileKinds {
@@ -101,7 +101,7 @@ func All() []disk.Place {
 	return all
 }
 
-// putAway are the kinds of files that a stop in good order writes or removes.
+// putAway lists the kinds of files that a clean shutdown writes or removes.
 var putAway = []string{"log states", "recovery point checkpoint", "log start checkpoint",
 	"cleaner checkpoint", "clean shutdown mark", "journal directory", "journal", "journal base",
 	"journal note"}

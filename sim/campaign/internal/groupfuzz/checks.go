@@ -9,15 +9,14 @@ import (
 	"odradek/sim/campaign/internal/rpc"
 )
 
-// unexplained says what is wrong with an answer that speaks of an unknown error. Kafka has two
-// reasons for one: what is to be written is more than a log takes, and an instance joins with an id
-// of another member that is yet to join.
+// unexplained describes an unjustified UNKNOWN_SERVER_ERROR. Kafka returns it in two cases: the
+// records exceed the log's size limit, or a static member joins with the ID of a pending member.
 func (j *fuzzer) unexplained(asked kmsg.Request, answer kmsg.Response) string {
 	if why := j.otherProtocols(asked, answer); why != "" {
 		return why
 	}
 	_, joins := asked.(*kmsg.JoinGroupRequest)
-	_, syncs := asked.(*kmsg.SyncGroupRequest) // who waits for its part is told what the leader is
+	_, syncs := asked.(*kmsg.SyncGroupRequest) // members waiting in SyncGroup get the leader's error
 	if joins || syncs || j.manner.heavy || len(asked.AppendTo(nil)) > j.Run.Shape.MessageBytesMax/8 {
 		return ""
 	}
@@ -29,7 +28,7 @@ func (j *fuzzer) unexplained(asked kmsg.Request, answer kmsg.Response) string {
 	return ""
 }
 
-// otherProtocols says what is wrong if brokers that have classic groups alone take others for some.
+// otherProtocols describes a wrong response from a broker whose consumer protocol is disabled.
 func (j *fuzzer) otherProtocols(asked kmsg.Request, answer kmsg.Response) string {
 	beat, beats := answer.(*kmsg.ConsumerGroupHeartbeatResponse)
 	if !beats || !j.Run.Shape.ClassicOnly ||
@@ -40,7 +39,7 @@ func (j *fuzzer) otherProtocols(asked kmsg.Request, answer kmsg.Response) string
 		kmsg.NameForKey(asked.Key()), kafka.ErrorCode(beat.ErrorCode))
 }
 
-// checkDivision looks whether two members of a group have a partition at the same time.
+// checkDivision checks that no partition has two owners.
 func (j *fuzzer) checkDivision(g *kmsg.ConsumerGroupDescribeResponseGroup) {
 	has := map[kafka.TopicPartition]string{}
 	for i := range g.Members {

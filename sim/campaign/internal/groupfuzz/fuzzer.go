@@ -16,33 +16,31 @@ import (
 	"odradek/sim/client"
 )
 
-// fuzzer is all the members of one group after another. They speak both protocols, as in a group
-// that goes from one to the other, and say what a consumer rarely does: regular expressions that
-// are none, subscriptions that nobody can read, assignments that no log takes, other members' ids.
-// The groups of a run and the examiners' are for what the answers must be. Here it is that there is
-// one, that no answer speaks of an unknown error without a reason, and that no two members have a
-// partition.
+// fuzzer plays all members of one group at a time. They mix both protocols, as during a migration,
+// and send invalid regular expressions, unparsable subscriptions, oversized assignments and other
+// members' IDs. Packages consumergroups and modelcheck check exact responses; the fuzzer makes only
+// the checks listed in the package comment.
 type fuzzer struct {
 	*harness.Actor
-	// name is the group's, left how many steps it has yet.
+	// name is the group ID, and left the number of remaining steps.
 	name   string
 	left   uint64
 	groups int
-	// longBytes is the length of all long names that groups were to have.
+	// longBytes is the total length of the long group IDs so far.
 	longBytes int
-	// members are those who have joined, or were told an id to join with.
+	// members have joined or have been assigned a member ID.
 	members []*groupMember
 	seats   []*connSlot
-	// manner is what is particular about the group, and nobody what it has if it has no members.
+	// manner is the group's profile, and nobody its state if it has no members.
 	manner profile
 	nobody *simpleGroup
 }
 
-// groupMember is a member as it knows itself.
+// groupMember is a member's own view of its state.
 type groupMember struct {
 	id       string
 	instance *string
-	// consumer: it speaks the consumer protocol. epoch is the group's generation if not.
+	// consumer is set for the consumer protocol. Otherwise epoch is the generation.
 	consumer bool
 	epoch    int32
 	// protocol is what a classic group has agreed on.
@@ -54,26 +52,26 @@ type groupMember struct {
 type connSlot struct {
 	client *client.Client
 	conn   *client.Conn
-	// call is what asks has asked at since, and was not answered yet; nil if nobody waits.
+	// call is the in-flight request, or nil. The other fields are its sender and send time.
 	call  *client.Call
 	asks  *groupMember
 	since kafka.Instant
 }
 
 const (
-	// fuzzerOneIn is how many runs there are for each with a joiner.
+	// One run in fuzzerOneIn has a group fuzzer.
 	fuzzerOneIn = 4
-	// joinedMax is how many members a joiner's group has at most, if the broker lets them in.
+	// joinedMax limits the size of the fuzzer's group.
 	joinedMax = 5
-	// seatsMax is how many requests it has under way at most.
+	// seatsMax limits its in-flight requests.
 	seatsMax = 8
 )
 
 // New returns the role of the group fuzzer.
 func New(a *harness.Actor) harness.Role { return &fuzzer{Actor: a} }
 
-// Draw decides whether a run has one. Its limits for groups are not what others could live
-// with.
+// Draw decides whether a run has a group fuzzer, whose group limits would break other group
+// clients.
 func Draw(s *shape.Shape) {
 	draw := chance.New(s.Seed, "joiner")
 	if !s.IsMixed() || s.Groups != nil || s.ModelClients > 0 || s.Takeover != 0 ||
@@ -117,8 +115,7 @@ func (j *fuzzer) leaveSeats() {
 	j.seats, j.members = nil, nil
 }
 
-// Step takes the answers that have come, and has some members say something, mostly of those who
-// wait for none.
+// Step handles responses and sends requests, mostly for idle members.
 func (j *fuzzer) Step(t *task.Task, op *chance.Stream) {
 	if j.left == 0 {
 		j.leaveSeats()
@@ -161,13 +158,12 @@ func (j *fuzzer) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// waits reports whether a member waits for an answer. It may ask something all the same, over
-// another connection.
+// waits reports whether a member has a request in flight. It may still use another connection.
 func (j *fuzzer) waits(m *groupMember) bool {
 	return slices.ContainsFunc(j.seats, func(s *connSlot) bool { return s.call != nil && s.asks == m })
 }
 
-// hear takes the answers that have come, and waits for what is overdue.
+// hear handles available responses and waits for overdue ones.
 func (j *fuzzer) hear(t *task.Task) {
 	for _, s := range j.seats {
 		if s.call == nil || !s.call.Done() && t.Now().Since(s.since) < rpc.RebalanceWait {
@@ -191,8 +187,7 @@ func (j *fuzzer) hear(t *task.Task) {
 	}
 }
 
-// sit finds the coordinator for who speaks next; nil if nobody can tell who that is, or all seats
-// are taken.
+// sit returns a connection to the coordinator, or nil if that is unknown or all slots are busy.
 func (j *fuzzer) sit(t *task.Task, op *chance.Stream) *connSlot {
 	at := slices.IndexFunc(j.seats, func(s *connSlot) bool { return s.call == nil })
 	if at < 0 {
@@ -215,7 +210,7 @@ func (s *connSlot) stand() {
 	s.conn = nil
 }
 
-// learn takes what an answer tells a member.
+// learn updates a member from a response.
 func (j *fuzzer) learn(m *groupMember, asked kmsg.Request, answer kmsg.Response) {
 	switch r := answer.(type) {
 	case *kmsg.JoinGroupResponse:
@@ -258,7 +253,7 @@ func (j *fuzzer) remember(m *groupMember) {
 	j.members = append(j.members, m)
 }
 
-// forget drops a member whom the coordinator does not know. Whoever has that member's id goes, too.
+// forget drops a member unknown to the coordinator, and any other with the same ID.
 func (j *fuzzer) forget(m *groupMember, code kafka.ErrorCode) {
 	switch code {
 	case kafka.ErrUnknownMemberID, kafka.ErrFencedMemberEpoch, kafka.ErrFencedInstanceID,

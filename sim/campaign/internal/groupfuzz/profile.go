@@ -7,20 +7,20 @@ import (
 	"odradek/sim/chance"
 )
 
-// profile is what is particular about the members of a group.
+// profile describes how the members of a group behave.
 type profile struct {
 	// protocolType is that of the classic ones.
 	protocolType string
-	// heavy: they tell so much, and the group's name is so long, that a batch of the log hardly has
-	// room for what becomes of all. One speaks the consumer protocol, and the others would be left.
+	// heavy makes the metadata and group ID so large that the group barely fits in a batch. One member
+	// uses the consumer protocol, so its departure leaves a classic group.
 	heavy bool
-	// custom: their leader adds something of its own to what it assigns.
+	// custom makes the leader add user data to assignments.
 	custom bool
-	// slow: their regular expressions take long to match.
+	// slow selects expensive regular expressions.
 	slow bool
 }
 
-// drawManner draws what the next group is like.
+// drawManner chooses the next group's profile.
 func (j *fuzzer) drawManner(op *chance.Stream) {
 	j.manner, j.nobody = profile{protocolType: classicConsumers}, nil
 	switch op.Below(12) {

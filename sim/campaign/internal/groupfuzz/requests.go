@@ -11,7 +11,7 @@ import (
 	"odradek/sim/chance"
 )
 
-// ask draws what a member says next.
+// ask chooses a member's next request.
 func (j *fuzzer) ask(op *chance.Stream, m *groupMember) kmsg.Request {
 	var q kmsg.Request
 	switch kind := op.Below(24); {
@@ -112,7 +112,7 @@ func (j *fuzzer) join(op *chance.Stream, m *groupMember, consumer bool) kmsg.Req
 // classicConsumers is the protocol type of consumers.
 const classicConsumers = "consumer"
 
-// subscription is what a classic member tells the others; now and then nobody can read it.
+// subscription returns a classic member's subscription, which is sometimes malformed.
 func (j *fuzzer) subscription(op *chance.Stream, m *groupMember) []byte {
 	said := kmsg.NewConsumerMemberMetadata()
 	said.Version, said.Topics = rpc.DrawVersion(op, 0, 3), j.someTopics(op)
@@ -137,7 +137,7 @@ func (j *fuzzer) subscription(op *chance.Stream, m *groupMember) []byte {
 		whole[:len(whole)-1]}[op.Below(7)]
 }
 
-// subscribe draws what a member of the consumer protocol wants.
+// subscribe chooses a subscription for the consumer protocol.
 func (j *fuzzer) subscribe(op *chance.Stream, q *kmsg.ConsumerGroupHeartbeatRequest) {
 	q.RebalanceTimeoutMillis = 50 * int32(1+op.Below(5))
 	q.SubscribedTopicNames = j.someTopics(op)
@@ -155,8 +155,7 @@ func (j *fuzzer) subscribe(op *chance.Stream, q *kmsg.ConsumerGroupHeartbeatRequ
 	}
 }
 
-// drawRegex draws a regular expression, of which some are none, or more than a broker may be asked
-// to run.
+// drawRegex chooses a regular expression, which may be invalid or too expensive.
 func drawRegex(op *chance.Stream) string {
 	return []string{"stable-.*", ".*", "", "stable-(0|1)", "x{3}", "(", "[z-a]",
 		strings.Repeat("(", 2000), "(abcdefghijklmnopq){1000}", "((a{100}){100}){100}",
@@ -189,7 +188,7 @@ func (j *fuzzer) beat(op *chance.Stream, m *groupMember) kmsg.Request {
 	return q
 }
 
-// divide has a classic member ask for its part. Whoever leads says who gets which.
+// divide builds a SyncGroup request. The leader's contains the assignments.
 func (j *fuzzer) divide(op *chance.Stream, m *groupMember) kmsg.Request {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Group, q.MemberID, q.Generation, q.InstanceID = j.name, m.id, m.epoch, m.instance
@@ -224,7 +223,7 @@ func (j *fuzzer) divide(op *chance.Stream, m *groupMember) kmsg.Request {
 	return q
 }
 
-// leave has members go, by their ids or the names of static ones.
+// leave removes members by member ID or instance ID.
 func (j *fuzzer) leave(op *chance.Stream, m *groupMember) kmsg.Request {
 	if m.consumer && !op.OneIn(4) {
 		q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
@@ -243,14 +242,14 @@ func (j *fuzzer) leave(op *chance.Stream, m *groupMember) kmsg.Request {
 	}
 	q.Members = append(q.Members, goes)
 	if len(j.members) > 1 && op.OneIn(2) {
-		other := j.members[op.Below(uint64(len(j.members)))] // which may wait for an answer
+		other := j.members[op.Below(uint64(len(j.members)))] // which may have a request in flight
 		goes.MemberID, goes.InstanceID = other.id, other.instance
 		q.Members = append(q.Members, goes)
 	}
 	return q
 }
 
-// commit has a member commit offsets, some with more metadata than may be.
+// commit builds an offset commit, sometimes with oversized metadata.
 func (j *fuzzer) commit(op *chance.Stream, m *groupMember) kmsg.Request {
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.Group, q.MemberID, q.Generation, q.InstanceID = j.name, m.id, m.epoch, m.instance
@@ -271,7 +270,7 @@ func (j *fuzzer) commit(op *chance.Stream, m *groupMember) kmsg.Request {
 	return q
 }
 
-// aboutGroup is what others ask about the group, or do to it.
+// aboutGroup builds an admin request for the group.
 func (j *fuzzer) aboutGroup(op *chance.Stream) kmsg.Request {
 	switch op.Below(8) {
 	case 3:

@@ -14,26 +14,25 @@ import (
 	"odradek/sim/client"
 )
 
-// Some of a joiner's groups have no members: offsets are committed in their names alone, as tools
-// do. The names are so long that a batch of the coordinator's log has room for the records of few
-// partitions, so whatever lets go of a group's offsets takes several steps.
+// Some fuzzed groups have no members and only store offsets, as tools do. Their IDs are so long
+// that few offset records fit in a batch, so deleting the offsets takes several steps.
 
-// simpleGroup is what such a group must have.
+// simpleGroup is the expected state of such a group.
 type simpleGroup struct {
 	offsets map[kafka.TopicPartition]*simpleOffset
-	// count is how many offsets were committed: each is another one.
+	// count counts the commits, each of which has a distinct offset.
 	count int64
-	// mayGo: a request that deletes all had no answer, and may be done at any time.
+	// mayGo is set once a deletion got no response and may take effect at any time.
 	mayGo bool
 }
 
-// simpleOffset is what the group may have read of a partition.
+// simpleOffset holds the possible committed offsets of a partition.
 type simpleOffset struct {
-	// last was committed last of those that were answered well; -1 after a deletion. expires: it was
-	// committed with a retention of its own.
+	// last is the last acknowledged offset, or -1 after a deletion. expires is set if the commit had
+	// its own retention.
 	last    int64
 	expires bool
-	// late are those without such an answer, which may be committed at any time.
+	// late holds unacknowledged commits, which may take effect at any time.
 	late []int64
 }
 
@@ -44,8 +43,8 @@ const longGroupBytesMax = 30_000
 // and each start reads them all: hundreds of such groups take as long as a hundred other runs.
 const longGroupsBytesMax = 12 * longGroupBytesMax
 
-// longGroupName makes a name of which so many fit into the largest batch of the log, until the run
-// has had enough of them.
+// longGroupName returns a group ID sized to fit a given number of times in the largest batch, until
+// the run's budget is spent.
 func (j *fuzzer) longGroupName(fit int) string {
 	bytes := min(j.Run.Shape.MessageBytesMax/fit, longGroupBytesMax)
 	if j.longBytes += bytes; j.longBytes > longGroupsBytesMax {
@@ -61,7 +60,7 @@ func (g *simpleGroup) at(p kafka.TopicPartition) *simpleOffset {
 	return g.offsets[p]
 }
 
-// stepOfNobody commits offsets of the group, asks for them or has them deleted.
+// stepOfNobody commits, fetches or deletes the group's offsets.
 func (j *fuzzer) stepOfNobody(t *task.Task, op *chance.Stream) {
 	topics := j.Run.Ledger.Usable()
 	at := j.sit(t, op)
@@ -114,7 +113,7 @@ func (j *fuzzer) commitOfNobody(op *chance.Stream, topic *history.Topic) kmsg.Re
 	return q
 }
 
-// fetchOfNobody asks for the offsets of a topic, and for that of one partition twice.
+// fetchOfNobody requests a topic's offsets, listing one partition twice.
 func (j *fuzzer) fetchOfNobody(op *chance.Stream, topic *history.Topic) kmsg.Request {
 	q, one := kmsg.NewPtrOffsetFetchRequest(), kmsg.NewOffsetFetchRequestGroup()
 	partitions := []int32{0}
@@ -130,8 +129,8 @@ func (j *fuzzer) fetchOfNobody(op *chance.Stream, topic *history.Topic) kmsg.Req
 	return q
 }
 
-// listNow asks a broker for its groups that has just said that it does not coordinate one: it may
-// be about to.
+// listNow sends ListGroups to a broker that has just denied being the coordinator, and may be about
+// to become it.
 func (j *fuzzer) listNow(t *task.Task, conn *client.Conn) {
 	q := kmsg.NewPtrListGroupsRequest()
 	_, answer := conn.Call(t, q)
@@ -143,7 +142,7 @@ func (j *fuzzer) listNow(t *task.Task, conn *client.Conn) {
 	}
 }
 
-// learnOfNobody takes an answer, nil if there was none, and holds it against what is known.
+// learnOfNobody checks a response, which is nil if it was lost, against the expected state.
 func (j *fuzzer) learnOfNobody(asked kmsg.Request, answer kmsg.Response) {
 	if answer != nil && rpc.HasCode(answer, func(code kafka.ErrorCode) bool {
 		return code == kafka.ErrUnknownServerError
@@ -177,7 +176,7 @@ func (j *fuzzer) learnOfNobody(asked kmsg.Request, answer kmsg.Response) {
 	}
 }
 
-// deletedNobody takes what a deletion came to. A group that is not there has no offsets.
+// deletedNobody records the outcome of a deletion. A nonexistent group has no offsets.
 func (j *fuzzer) deletedNobody(code kafka.ErrorCode) {
 	if code != kafka.None && code != kafka.ErrGroupIDNotFound {
 		j.nobody.mayGo = true
@@ -195,7 +194,7 @@ func (j *fuzzer) deletedNobody(code kafka.ErrorCode) {
 	}
 }
 
-// placeOf is a partition of a topic that a request or an answer names in one way or the other.
+// placeOf resolves a partition by topic name or ID.
 func (j *fuzzer) placeOf(name string, id kafka.TopicID, p int32) kafka.TopicPartition {
 	if id.IsZero() {
 		for _, one := range j.Run.Ledger.Usable() {
@@ -231,7 +230,7 @@ func (j *fuzzer) committedOfNobody(q *kmsg.OffsetCommitRequest, answer kmsg.Resp
 	}
 }
 
-// toldOfNobody judges the offsets that are told.
+// toldOfNobody checks the fetched offsets.
 func (j *fuzzer) toldOfNobody(r *kmsg.OffsetFetchResponse) {
 	for _, g := range r.Groups {
 		for _, topic := range g.Topics {
@@ -247,8 +246,8 @@ func (j *fuzzer) toldOfNobody(r *kmsg.OffsetFetchResponse) {
 	}
 }
 
-// judgeOfNobody complains of an offset that nothing explains. Those of topics that somebody deletes
-// go with them, and a disk that forgets or a lost one may take any.
+// judgeOfNobody fails the run for an unexplained offset. Topic deletion, lost writes and disk loss
+// may all remove offsets.
 func (j *fuzzer) judgeOfNobody(p kafka.TopicPartition, code int16, told int64) {
 	s := j.Run.Shape
 	t := j.Run.Ledger.ByID[p.Topic]

@@ -19,13 +19,13 @@ import (
 
 // Role is what an actor does.
 type Role interface {
-	// Step does one operation, as op draws it.
+	// Step performs one operation, with op as its source of randomness.
 	Step(t *task.Task, op *chance.Stream)
-	// Finish ends what is under way, when no more operations come.
+	// Finish completes in-flight work after the last operation.
 	Finish(t *task.Task)
 }
 
-// Actor is a client: a node with one task that does an operation after another.
+// Actor is a client: a node with one task that performs operations sequentially.
 type Actor struct {
 	Run     *Run
 	Name    string
@@ -35,7 +35,7 @@ type Actor struct {
 	Client  *client.Client
 	role    Role
 	Done    bool
-	// Count counts the actor's operations, for what makes records distinct.
+	// Count numbers the actor's operations, to make records distinct.
 	Count uint32
 
 	// The role's constructor may set the remaining fields.
@@ -145,15 +145,14 @@ func (a *Actor) Fail(format string, args ...any) {
 	a.Run.World.Fail(a.Name, fmt.Sprintf(format, args...))
 }
 
-// FailOnLoss fails the run for something that is not there any more, unless
-// that may be; see Cluster.LossAllowed.
+// FailOnLoss fails the run for missing data, unless loss is allowed; see Cluster.LossAllowed.
 func (a *Actor) FailOnLoss(format string, args ...any) {
 	if !a.Run.Cluster.LossAllowed() {
 		a.Fail(format, args...)
 	}
 }
 
-// Options are those of the actor's connections.
+// Options returns the actor's connection options.
 func (a *Actor) Options() client.Options {
 	o := client.Options{World: a.World, ClientID: a.Name, Stamp: a.Run.Recorder.Stamp,
 		Healed:   func() bool { return a.Run.Healed },
@@ -173,24 +172,24 @@ func (a *Actor) observe(call *client.Call, response kmsg.Response, latency time.
 	}
 }
 
-// Call asks some broker; a nil response means that nobody knows what became of the request.
+// Call sends a request to any broker. A nil response means that the outcome is unknown.
 func (a *Actor) Call(t *task.Task, request kmsg.Request) (*client.Call, kmsg.Response) {
 	return rpc.Call(t, a.Client.Any(t), request)
 }
 
-// CallLeader asks the leader of a partition.
+// CallLeader sends a request to a partition's leader.
 func (a *Actor) CallLeader(t *task.Task, p kafka.TopicPartition,
 	request kmsg.Request) (*client.Call, kmsg.Response) {
 	return rpc.Call(t, a.Client.Leader(t, p), request)
 }
 
-// DrawBroker draws a broker's address, for who speaks to it in a way that no client does.
+// DrawBroker returns a random broker address, for raw connections.
 func (a *Actor) DrawBroker(op *chance.Stream) env.Address {
 	nodes := a.Run.Cluster.Brokers
 	return nodes[op.Below(uint64(len(nodes)))].Address()
 }
 
-// TraceEvent tells the run's story what the actor saw.
+// TraceEvent records an observation in the run's trace.
 func (a *Actor) TraceEvent(kind, subject string, x, y int64) {
 	a.World.Trace.Event(kind, subject, x, y)
 }
@@ -205,7 +204,8 @@ func (a *Actor) DrawPartition(op *chance.Stream) (*history.Topic, int32) {
 	return t, int32(op.Below(uint64(max(1, t.Partitions))))
 }
 
-// Do has a client do something, and waits for its end.
+// Do runs a function on the client and waits for it. what names the task, so changing it changes
+// the trace hash.
 func (a *Actor) Do(what string, do func(t *task.Task)) {
 	if a.Run.World.Failure() != nil {
 		return

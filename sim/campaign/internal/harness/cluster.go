@@ -13,13 +13,13 @@ import (
 
 // Cluster is the nodes of a run.
 type Cluster struct {
-	// Brokers are the brokers; All are these, and behind them those that are only controllers.
+	// Brokers lists the brokers. All lists them followed by the controller-only nodes.
 	Brokers, All []*Node
 	// KRaftUpgradeRequested is set once a client has requested kraft.version=1, whatever the outcome.
 	KRaftUpgradeRequested bool
 }
 
-// newCluster adds the brokers to the run's world. An error is one of their settings.
+// newCluster adds the brokers to the world. It fails if their settings are invalid.
 func newCluster(r *Run, configure []func(*shape.Shape, *server.Config)) (*Cluster, error) {
 	c := &Cluster{}
 	for i := range r.Shape.Nodes {
@@ -50,7 +50,7 @@ func (c *Cluster) Node(id kafka.BrokerID) *Node {
 	return nil
 }
 
-// bootstrap is what clients know of the cluster.
+// bootstrap returns the clients' bootstrap addresses.
 func (c *Cluster) bootstrap() []env.Address {
 	var all []env.Address
 	for _, n := range c.Brokers {
@@ -59,7 +59,7 @@ func (c *Cluster) bootstrap() []env.Address {
 	return all
 }
 
-// Machines are the nodes as a nemesis takes them.
+// Machines returns the nodes as targets for the nemesis.
 func (c *Cluster) Machines() []*sim.Node {
 	var all []*sim.Node
 	for _, n := range c.All {
@@ -76,18 +76,18 @@ func (c *Cluster) RefusesToStart() bool {
 	return !c.Any(func(n *Node) bool { return !n.RefusesToStart() })
 }
 
-// LossAllowed reports whether acknowledged records may be gone without a word, since a broker
-// could not know that it lacks them: see Node.recoveryBegins.
+// LossAllowed reports whether acknowledged records may have been lost undetectably: see
+// Node.recoveryBegins.
 func (c *Cluster) LossAllowed() bool { return c.Any(func(n *Node) bool { return n.endCorrupt }) }
 
-// heal enters that the faults are over.
+// heal records the end of the faults.
 func (c *Cluster) heal() {
 	for _, n := range c.All {
 		n.StartsAtHeal = n.Incarnations()
 	}
 }
 
-// TaskDump tells what every task of the brokers waits for.
+// TaskDump describes what each broker task is waiting for.
 func (c *Cluster) TaskDump() string {
 	text := "\nblocked broker tasks:"
 	for _, n := range c.All {
@@ -101,7 +101,7 @@ func (c *Cluster) TaskDump() string {
 	return text
 }
 
-// Isolate cuts a node off from all other nodes, until connect.
+// Isolate partitions a node from all others until Reconnect.
 func (r *Run) Isolate(n *Node) {
 	for _, other := range r.Cluster.All {
 		r.World.Cut(n.Node.Node, other.Node.Node)

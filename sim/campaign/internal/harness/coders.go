@@ -6,8 +6,8 @@ import (
 	"odradek/sim/client"
 )
 
-// coders are what makes and decodes the batches of a run: their working memory, of some
-// megabytes, goes from one run to the next, and nothing else does.
+// coders build and decode batches. Their buffers, a few megabytes, are the only state reused
+// between runs.
 type coders struct {
 	builder client.Builder
 	reader  client.Reader

@@ -12,12 +12,12 @@ import (
 	"odradek/sim/chance"
 )
 
-// ConvergenceTimeout is how long after the last fault, and the last client, every replica may take
-// to have what its leader has.
+// ConvergenceTimeout is how long replicas may take to catch up after faults and clients have
+// stopped.
 const ConvergenceTimeout = 30 * time.Second
 
-// Blocker is what keeps a cluster from being at rest, and the rule by which that has to end. The
-// zero value is nothing.
+// Blocker is a reason why a cluster has not converged, with the rule that requires it to. The zero
+// value means converged.
 type Blocker struct{ Rule, Reason string }
 
 // Blockerf returns a Blocker with a formatted reason.
@@ -25,8 +25,8 @@ func Blockerf(rule, format string, args ...any) Blocker {
 	return Blocker{rule, fmt.Sprintf(format, args...)}
 }
 
-// AwaitReplicas wants a cluster to come to rest: every node serves, every replica is in sync and
-// knows what is committed, and what was to move has moved. Nodes may be behind with the metadata.
+// AwaitReplicas waits until every node serves, every replica is in the ISR and knows the high
+// watermark, and all reassignments are complete. Metadata may still lag.
 func (r *Run) AwaitReplicas() {
 	var judged BlockerCache
 	r.AwaitConvergence(AllInSync, func() Blocker { return r.ReplicaBlocker(&judged) })
@@ -35,8 +35,7 @@ func (r *Run) AwaitReplicas() {
 // AllInSync is what AwaitReplicas expects.
 const AllInSync = "every replica is in the ISR and knows the high watermark"
 
-// AwaitConvergence runs a cluster until nothing keeps it from rest; look is asked after every
-// event.
+// AwaitConvergence runs the cluster until nothing blocks convergence, checking after every event.
 func (r *Run) AwaitConvergence(expected string, look func() Blocker) {
 	if r.Shape.Nodes < 2 || r.World.Failure() != nil {
 		return
@@ -52,7 +51,7 @@ func (r *Run) AwaitConvergence(expected string, look func() Blocker) {
 			left = r.noQuorumLeader() // the rest follows from that
 		}
 		expected = fmt.Sprintf("Within %v after the faults end, %s.", ConvergenceTimeout, expected)
-		// What is found first need not be all that is wrong.
+		// The first blocker may not be the only one.
 		for _, one := range []Blocker{left, r.metadataBlocker(r.NewestImage()), r.unwritable(),
 			r.lagging(), r.unanswered()} {
 			if one != (Blocker{}) {
@@ -62,7 +61,7 @@ func (r *Run) AwaitConvergence(expected string, look func() Blocker) {
 	}
 }
 
-// unwritable names a partition that takes no records, as its leader does not serve.
+// unwritable names a partition whose leader is not serving it.
 func (r *Run) unwritable() Blocker {
 	led := map[kafka.TopicPartition]bool{}
 	for id := range r.Replicas(true) {
@@ -80,14 +79,14 @@ func (r *Run) unwritable() Blocker {
 	return Blocker{}
 }
 
-// BlockerCache is what metadataBlocker has said of an image, and behind after some turns.
+// BlockerCache caches blockers by metadata image and by shard turn.
 type BlockerCache struct {
 	of           *image.Image
 	turns        uint64
 	left, behind Blocker
 }
 
-// ReplicaBlocker says what keeps the cluster from being at rest.
+// ReplicaBlocker returns what AwaitReplicas would still have to wait for.
 func (r *Run) ReplicaBlocker(judged *BlockerCache) Blocker {
 	for _, n := range r.Cluster.All {
 		if len(n.Shards()) == 0 {
@@ -126,8 +125,7 @@ func (r *Run) lastTurns() (digest uint64) {
 	return digest
 }
 
-// metadataBlocker names a node that is fenced, or a partition whose replicas are not where they
-// belong and in sync.
+// metadataBlocker names a fenced node, or a partition with a wrong assignment or an incomplete ISR.
 func (r *Run) metadataBlocker(newest *image.Image) Blocker {
 	for b := range newest.Brokers() {
 		if b.Fenced {
@@ -161,7 +159,7 @@ func (r *Run) metadataBlocker(newest *image.Image) Blocker {
 	return Blocker{}
 }
 
-// Unreplicated names a follower that lacks what is committed, or does not know how far that is.
+// Unreplicated names a follower that lacks committed records or has a stale high watermark.
 func (r *Run) Unreplicated() Blocker {
 	for id, f := range r.followers() {
 		if has := f.Log.FlushedEndOffset(); has < f.committed {
@@ -172,8 +170,7 @@ func (r *Run) Unreplicated() Blocker {
 	return r.lagging()
 }
 
-// lagging names a follower that does not know how far its partition is committed: who reads from
-// it waits for it.
+// lagging names a follower with a stale high watermark, which delays its consumers.
 func (r *Run) lagging() Blocker {
 	for id, f := range r.followers() {
 		if f.HighWatermark() != f.committed {
@@ -185,13 +182,13 @@ func (r *Run) lagging() Blocker {
 	return Blocker{}
 }
 
-// followerOf is a follower, and how far its leader has committed.
+// followerOf is a follower and its leader's high watermark.
 type followerOf struct {
 	*replica.Replica
 	committed kafka.Offset
 }
 
-// followers are those of all nodes whose partitions have a leader.
+// followers returns the followers of all partitions that have a leader.
 func (r *Run) followers() iter.Seq2[kafka.TopicPartition, followerOf] {
 	return func(yield func(kafka.TopicPartition, followerOf) bool) {
 		committed := map[kafka.TopicPartition]kafka.Offset{}
@@ -206,7 +203,7 @@ func (r *Run) followers() iter.Seq2[kafka.TopicPartition, followerOf] {
 	}
 }
 
-// Replicas are those of all nodes that lead, or those that follow.
+// Replicas returns either all leader or all follower replicas.
 func (r *Run) Replicas(leading bool) iter.Seq2[kafka.TopicPartition, *replica.Replica] {
 	return func(yield func(kafka.TopicPartition, *replica.Replica) bool) {
 		for _, n := range r.Cluster.Brokers {
@@ -221,7 +218,7 @@ func (r *Run) Replicas(leading bool) iter.Seq2[kafka.TopicPartition, *replica.Re
 	}
 }
 
-// NewestImage is the newest that a node has, of those that serve.
+// NewestImage returns the newest metadata image of any serving node.
 func (r *Run) NewestImage() *image.Image {
 	var newest *image.Image
 	for _, n := range r.Cluster.Brokers {

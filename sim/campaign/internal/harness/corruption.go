@@ -13,13 +13,11 @@ import (
 	"odradek/sim/campaign/internal/shape"
 )
 
-// refusalsMin is how often a broker has to refuse to start, in a world that has
-// healed, before its word is taken for it.
+// refusalsMin is the number of failed startups after healing that count as a permanent failure.
 const refusalsMin = 10
 
-// RefusesToStart reports whether the broker does not start any more since it found
-// flipped bits in what it cannot do without, or its journals gone after a crash. On
-// a single node there is no copy to mend it from, so saying so is all it can do.
+// RefusesToStart reports whether startup fails permanently because essential data is corrupt or the
+// journals are missing after a crash. A single node has no replica to repair from.
 func (n *Node) RefusesToStart() bool {
 	if !n.Run.Healed || n.Up() || n.Incarnations() <= n.StartsAtHeal+refusalsMin {
 		return false
@@ -30,10 +28,9 @@ func (n *Node) RefusesToStart() bool {
 		n.JournalRemoved && crashed && errors.Is(last, journal.ErrMissing)
 }
 
-// OutsideChecksum reports whether a byte of a segment is outside of every checksum: a
-// batch's base offset and leader epoch, which a leader changes without reading the
-// rest. A reader of the batch alone, as whoever is sent a range of a file, can't
-// know that they are wrong; that is so in Kafka's format, with every broker.
+// OutsideChecksum reports whether a byte of a segment is in a batch's base offset or leader epoch.
+// Kafka's format excludes these from the CRC, so a reader of the batch alone cannot detect their
+// corruption.
 func OutsideChecksum(name string, content []byte, at kafka.Position) bool {
 	if !strings.HasSuffix(name, ".log") {
 		return false
@@ -51,15 +48,14 @@ func OutsideChecksum(name string, content []byte, at kafka.Position) bool {
 	return false
 }
 
-// Where a batch has what no checksum covers, in bytes.
+// Byte positions of the batch fields outside the CRC.
 const (
 	baseOffsetEnd  = 8
 	leaderEpochAt  = 12
 	LeaderEpochEnd = 16
 )
 
-// tellsOfCorruption reports whether an error says that something is not what was
-// written.
+// tellsOfCorruption reports whether an error indicates corruption.
 func tellsOfCorruption(err error) bool {
 	for _, corrupt := range []error{journal.ErrCorrupt, log.ErrCorrupt, batch.ErrCorrupt,
 		journal.ErrMissing, broker.ErrMetaProperties, broker.ErrMetadataLog} {
@@ -75,10 +71,9 @@ func tellsOfCorruption(err error) bool {
 // may be stalled for a moment.
 const sealedAfter = 2 * time.Second
 
-// recoveryBegins looks for bit rot that a recovery can't know from a torn commit: it is in the
-// last frame of a shard's journal, and the crash was so soon that the frame was not sealed. It
-// looks as one that the crash has torn then, and on a single node nothing tells the two apart.
-// So acknowledged records may be gone without a word. What is read must be true all the same.
+// recoveryBegins detects bit rot in the last, unsealed frame of a shard's journal. A single node
+// cannot distinguish that from a torn write, so acknowledged records may be lost silently. Fetched
+// data must still be correct.
 func (n *Node) recoveryBegins() {
 	stored := n.Disk()
 	for _, bit := range stored.FlippedBits() {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// CopyFiles returns what all files hold, by name.
+// CopyFiles returns the contents of all files by name.
 func (n *Node) CopyFiles() map[string][]byte {
 	all := map[string][]byte{}
 	for _, name := range n.Disk().Names("") {
@@ -21,7 +21,7 @@ func (n *Node) CopyFiles() map[string][]byte {
 	return all
 }
 
-// RestoreFiles has the disk hold what was copied, and nothing else.
+// RestoreFiles replaces the disk's contents with a copy.
 func (n *Node) RestoreFiles(copied map[string][]byte) {
 	for _, name := range n.Disk().Names("") {
 		n.Disk().RemoveAll(name)

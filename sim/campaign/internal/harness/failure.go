@@ -10,12 +10,12 @@ import (
 	"odradek/sim"
 )
 
-// recordCalls has the run's recording take in when operations were called and answered.
+// recordCalls adds the request and response times of operations to the recording.
 func (r *Run) recordCalls() {
 	r.Recorder.KeepCalls(func() { r.World.Trace().Recording.Stamp(r.World.Now()) })
 }
 
-// FailureOf is a verdict as the run's failure: it tells of the first violation.
+// FailureOf converts a verdict's first violation to a failure.
 func (r *Run) FailureOf(verdict *check.Verdict) *sim.Failure {
 	first := &verdict.Violations[0]
 	f := &sim.Failure{Who: "check", Reason: verdict.String(), Rule: first.Check,
@@ -42,10 +42,10 @@ func (r *Run) FailureOf(verdict *check.Verdict) *sim.Failure {
 	return f
 }
 
-// operationNamed finds operations that a violation tells of without being about them.
+// operationNamed matches the other operations that a violation mentions.
 var operationNamed = regexp.MustCompile(`\b(?:operation|produce|fetch|scan|commit) (\d+)`)
 
-// clientOf is the name of a process, "" for one that never spoke to a broker.
+// clientOf returns a process's name, or "" if it never contacted a broker.
 func (r *Run) clientOf(process int) string {
 	for _, a := range slices.Concat(r.actors, r.auxiliaries) {
 		if a.Process == process {

@@ -42,7 +42,7 @@ func (n *Node) hasHaltCause(reason error) bool {
 	case errors.Is(reason, env.ErrIO) && harm.Errors > n.HaltCauses.errorsAtBoot:
 		return true // the error alone proves nothing: the journal reports every failure as ErrIO
 	case harm.Edits > 0 && !n.Serves():
-		return true // the scenario that edited the directory judges the refusal
+		return true // the scenario that edited the directory checks the error
 	}
 	return tellsOfCorruption(reason) && (harm.Edits > 0 || harm.Flips > 0)
 }

@@ -30,7 +30,7 @@ type Node struct {
 	endCorrupt bool
 	// JournalRemoved is set once all journal files have been removed.
 	JournalRemoved bool
-	// JournalIncomplete is set once somebody has removed a part of them; see
+	// JournalIncomplete is set once some journal files have been removed; see
 	// corruption/journal_loss.go.
 	JournalIncomplete bool
 }
@@ -79,10 +79,9 @@ func (n *Node) Fail(format string, args ...any) {
 	n.Run.World.Fail(n.Name(), fmt.Sprintf(format, args...))
 }
 
-// judgeHalt has a run fail whose broker ends for want of room: a full disk refuses writes and
-// nothing else. Only a start may be in vain: with more shards than before, as a journal takes
-// more than is kept aside, or when nothing was. A run fails, too, whose broker ends for a file that
-// is missing or closed.
+// judgeHalt fails the run if a broker exits because of a full disk, which should only reject
+// writes, or a missing or closed file. A full disk may fail a startup only if the shard count grew,
+// since a journal exceeds the reserved space, or if no space was reserved.
 func (n *Node) judgeHalt(reason error) {
 	starts := errors.Is(reason, journal.ErrNoRoom) || !n.Disk().HadAside(n.booted)
 	if errors.Is(reason, env.ErrNoSpace) && (errors.Is(reason, broker.ErrLogDirectory) || !starts) {
@@ -92,7 +91,7 @@ func (n *Node) judgeHalt(reason error) {
 		return // its calls have no effect any more, and may fail in any way
 	}
 	n.checkHaltCause(reason)
-	// No fault takes a file from under a process that runs, or closes one.
+	// No fault removes or closes a file of a running process.
 	for _, own := range []error{env.ErrNotExist, env.ErrExist, env.ErrClosed, log.ErrClosed} {
 		if errors.Is(reason, broker.ErrLogDirectory) && errors.Is(reason, own) {
 			n.Fail("the broker exited although its disk is healthy: %v", reason)
@@ -100,28 +99,27 @@ func (n *Node) judgeHalt(reason error) {
 	}
 }
 
-// startsMax is how often a broker may start in a healed world: what a disk did
-// before may end a few processes yet, and a cut fault is no reason to loop.
+// startsMax limits a broker's startups after healing. Earlier disk faults may still end a few
+// processes, but must not cause a crash loop.
 const startsMax = 100
 
-// crashLoops reports whether the broker has started so often, in a world that
-// has healed, that it never will.
+// crashLoops reports whether the broker has restarted too often since healing.
 func (n *Node) crashLoops() bool {
 	return n.Run.Healed && n.Incarnations() > n.StartsAtHeal+startsMax &&
 		!(n.Run.Shape.BitRot && tellsOfCorruption(n.LastWord()))
 }
 
-// checkLeaks looks for what a broker without clients still holds.
+// checkLeaks checks that a broker without clients has released its resources.
 func (n *Node) checkLeaks() {
 	if n.Connections() > 0 {
-		return // to clients that are gone without a word; what they sent is half a frame
+		return // clients that vanished in the middle of a frame
 	}
 	if held := n.Buffered(); held != 0 {
 		n.Fail("%d bytes of requests were never released", held)
 	}
 }
 
-// Restart ends the broker. It comes back by itself, and finds its disk as the run's shape says.
+// Restart stops the broker as the run's shape specifies. It restarts automatically.
 func (n *Node) Restart(how shape.Shutdown) {
 	r := n.Run
 	if r.Shape.BitRotAtRest > 0 {
@@ -133,7 +131,7 @@ func (n *Node) Restart(how shape.Shutdown) {
 	case shape.Kill:
 		n.Kill()
 	case shape.PowerLoss:
-		// The disk has healed, and yet its cache does not outlive the power.
+		// Even a healthy disk loses its cache in a power failure.
 		r.World.Plan().During(n.PowerLoss)
 	case shape.CleanShutdown:
 		n.Stop()

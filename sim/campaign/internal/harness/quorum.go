@@ -9,9 +9,9 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// AwaitQuorum wants more than AwaitReplicas: the quorum has a leader whom all nodes know, all
-// that it has written is committed and everywhere, and no leader of a partition waits for an
-// answer. Other steps do not wait for that, so that they meet nodes that are behind.
+// AwaitQuorum extends AwaitReplicas: all nodes know the quorum leader, all metadata is committed
+// and replicated, and no ISR change is pending. Other steps skip this wait so that they encounter
+// lagging nodes.
 func (r *Run) AwaitQuorum() {
 	r.AwaitConvergence("all nodes have the same leader and the same metadata", r.QuorumBlocker)
 }
@@ -27,7 +27,7 @@ func (r *Run) noQuorumLeader() Blocker {
 	return Blocker{"RL-LeaderElected", "the quorum has no leader"}
 }
 
-// AllVotersFetched reports whether every voter has fetched from the leader, which there must be.
+// AllVotersFetched reports whether every voter has fetched from the leader, which must exist.
 func (r *Run) AllVotersFetched() bool {
 	for _, f := range r.QuorumLeader().Quorum().Followers() {
 		if f.End == kafka.NoOffset {
@@ -37,7 +37,7 @@ func (r *Run) AllVotersFetched() bool {
 	return true
 }
 
-// QuorumLeader is the node that leads in the newest epoch in which any does; nil if none does.
+// QuorumLeader returns the leader with the highest epoch, or nil.
 func (r *Run) QuorumLeader() (leader *Node) {
 	for _, n := range r.Cluster.All {
 		if q := n.Quorum(); q != nil && q.Leads() &&
@@ -72,7 +72,7 @@ func (r *Run) QuorumBlocker() Blocker {
 	return r.unanswered()
 }
 
-// unanswered names a leader that waits for the controller to change who is in sync.
+// unanswered names a leader with a pending ISR change.
 func (r *Run) unanswered() Blocker {
 	for id, one := range r.Replicas(true) {
 		if p := one.Proposed(); p != nil {
@@ -84,7 +84,7 @@ func (r *Run) unanswered() Blocker {
 	return Blocker{}
 }
 
-// misplaced names a voter that the leader of the quorum believes to listen where it does not.
+// misplaced names a voter for which the quorum leader has a stale address.
 func (r *Run) misplaced() string {
 	for _, leader := range r.Cluster.All {
 		q := leader.Quorum()
@@ -103,8 +103,8 @@ func (r *Run) misplaced() string {
 	return ""
 }
 
-// LostVoter finds a voter whose disk is gone: the node that has its id now is another one, and has
-// no vote before the log says so. Nil if there is none.
+// LostVoter returns a voter whose disk was replaced, or nil. The node with the new disk is not a
+// voter until the log adds it.
 func (r *Run) LostVoter() *record.VoterNode {
 	for _, leader := range r.Cluster.All {
 		q := leader.Quorum()

@@ -76,20 +76,19 @@ func (r *Run) Release() { r.coders.giveBack() }
 func (r *Run) Sometimes(site string, hit bool) { r.sites.Sometimes(site, hit) }
 
 const (
-	// setupLasts is how long the first topics may take under the faults that the
-	// disk and the network draw, which are on from the start; setupPatience is how
-	// long after that, in a world that has healed.
+	// setupLasts is the time for creating the initial topics under disk and network faults, and
+	// setupPatience the additional time after healing.
 	setupLasts    = time.Minute
 	setupPatience = 5 * time.Minute
 	// ClusterSetupTime is setupLasts for several nodes, which are busy while they wait.
 	ClusterSetupTime = 10 * time.Second
-	// SettleTime is how long clients go on in a world that has healed.
+	// SettleTime is how long clients continue after healing.
 	SettleTime = 500 * time.Millisecond
-	// StepTimeout is how long what follows may take in a healed world.
+	// StepTimeout limits each later step.
 	StepTimeout = 5 * time.Minute
 )
 
-// AwaitOrHeal is await for what a fault may keep from coming as long as the world has not healed.
+// AwaitOrHeal is Await for a condition that faults may block. It heals the world if necessary.
 func (r *Run) AwaitOrHeal(what string, holds func() bool) {
 	lasts := setupLasts
 	if r.Shape.Nodes > 1 {
@@ -109,8 +108,8 @@ func (r *Run) Heal() {
 	r.Healed = true
 }
 
-// AwaitSlowDisks lets operations end that were made slow before the faults ended, and what waited
-// for them.
+// AwaitSlowDisks waits for disk operations that a fault has delayed, and for work that depends on
+// them.
 func (r *Run) AwaitSlowDisks() {
 	for _, n := range r.Cluster.All {
 		if until := n.Disk().SlowUntil().Plus(SettleTime); until > r.World.Now() {
@@ -119,8 +118,8 @@ func (r *Run) AwaitSlowDisks() {
 	}
 }
 
-// Await lets the world run until something holds. A failure of the disk is the
-// broker's to recover from, so what is awaited must come.
+// Await runs the world until a condition holds, and fails the run on timeout. Disk failures are no
+// exemption, because the broker must recover from them.
 func (r *Run) Await(what string, limit time.Duration, holds func() bool) {
 	until := r.World.Now().Plus(limit)
 	r.World.RunWhile(until, func() bool {
@@ -150,7 +149,7 @@ func (r *Run) AllDone() bool {
 	return true
 }
 
-// CheckLeaks looks for what brokers without clients still hold.
+// CheckLeaks checks that brokers without clients have released their resources.
 func (r *Run) CheckLeaks() {
 	for _, n := range r.Cluster.Brokers {
 		if r.World.Failure() == nil {

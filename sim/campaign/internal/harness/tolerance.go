@@ -34,7 +34,7 @@ func (r *Run) MayBeCorrupt(id kafka.TopicPartition) bool {
 	return r.Shape.BitRot || r.Corruption.Affects(id)
 }
 
-// LeaderEpoch is a partition's by the newest metadata; 0 where a broker is alone.
+// LeaderEpoch returns a partition's epoch in the newest metadata, or 0 on a single node.
 func (r *Run) LeaderEpoch(id kafka.TopicPartition) kafka.LeaderEpoch {
 	if r.Commits == nil {
 		return 0
@@ -43,8 +43,8 @@ func (r *Run) LeaderEpoch(id kafka.TopicPartition) kafka.LeaderEpoch {
 	return epoch
 }
 
-// HasLedSince reports whether a broker leads a partition by the newest metadata, in an epoch that
-// it had before.
+// HasLedSince reports whether a broker still leads a partition in the given epoch, according to the
+// newest metadata.
 func (r *Run) HasLedSince(who kafka.BrokerID, id kafka.TopicPartition, e kafka.LeaderEpoch) bool {
 	if r.Commits == nil {
 		return true

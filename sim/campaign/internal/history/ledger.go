@@ -9,67 +9,63 @@ import (
 	"odradek/jepsen/check"
 )
 
-// Ledger is what the clients know of the cluster's metadata: which topics were
-// asked for, and what the broker said. Only one client changes metadata, so that
-// what holds at any moment follows from its answers.
+// Ledger is the clients' model of the cluster metadata. Only one client changes metadata, so its
+// responses determine the expected state.
 type Ledger struct {
-	// MayBeStale: there are several brokers, and who is asked need not have heard of everything yet.
+	// MayBeStale is set in a cluster, where a broker may respond from stale metadata.
 	MayBeStale bool
 	Topics     []*Topic
 	ByID       map[kafka.TopicID]*Topic
-	// Assigned are the replicas that partitions were given last; nil since an answer did not come, as
-	// the request may have its effect at any time.
+	// Assigned holds the last assignment of each partition. It is nil after a lost response, because
+	// that request may take effect at any time.
 	Assigned map[kafka.TopicPartition][]int32
 	// ignored match the topics that workloads and scenarios manage themselves.
 	ignored []func(name string) bool
 }
 
-// Topic is one topic that somebody asked for. A name that is used again is
-// another topic.
+// Topic is one requested topic. A reused name is a different Topic.
 type Topic struct {
 	Name string
-	// ID is zero until somebody was told it.
+	// ID is zero until a client has learned it.
 	ID kafka.TopicID
-	// Retention: records may go by themselves.
+	// Retention is set if retention may delete records.
 	Retention bool
-	// Compacted: records go when their key has a newer one.
+	// Compacted is set if compaction may remove records.
 	Compacted bool
-	// Temporary topics are deleted some day, and their names used again, so only
-	// requests that name them by id mean them for sure.
+	// Temporary topics get deleted and their names reused, so only their IDs are unambiguous.
 	Temporary bool
-	// AutoCreated topics were made by their first use, which may come late and make them again: they
-	// stay, and their names are nobody else's.
+	// AutoCreated topics are never deleted and their names never reused, because a delayed request
+	// could create them again.
 	AutoCreated bool
-	// asked is when the topic was asked for, known since when it certainly
-	// existed, refused whether it certainly never did.
+	// asked is when creation was requested, and known when the topic certainly existed. refused is set
+	// if it certainly never did.
 	asked, known check.Event
 	Rejected     bool
-	// Created is when the broker answered that it was made: since then every
-	// shard serves it. Others may hear of it earlier.
+	// Created is when creation was acknowledged, after which every shard serves the topic. Other
+	// clients may see it earlier.
 	Created check.Event
-	// DeleteSent is when its deletion was first asked for, Deleted when that was
-	// answered; check.Never before.
+	// DeleteSent is when deletion was first requested, and Deleted when it was acknowledged. Both
+	// start as check.Never.
 	DeleteSent, Deleted check.Event
-	// Partitions is how many it has at least, since the event; PartitionsMax how
-	// many it may have.
+	// Partitions is the minimum partition count since the event, and PartitionsMax the maximum.
 	Partitions, PartitionsMax int32
 	PartitionsSince           check.Event
 	Settings                  []*Setting
-	// MayBeReset: a request of unknown outcome takes back all settings that it does not name, some day
-	// or never. That is also true of those that are set after it was sent.
+	// MayBeReset is set if a request with an unknown outcome may still delete all settings that it
+	// omits, including later ones.
 	MayBeReset bool
 }
 
 // Setting is one of a topic's configurations.
 type Setting struct {
 	Name string
-	// Value is what was last set for sure, since the event; "" is the default.
+	// Value is the last confirmed value since the event; "" is the default.
 	Value string
 	Since check.Event
-	// Possible are values whose setting has no known outcome: a request may arrive
-	// long after its client gave it up.
+	// Possible holds values from requests with unknown outcomes, which may arrive long after their
+	// timeout.
 	Possible []string
-	// MayBeReset: a request of unknown outcome takes the setting back, some day or never.
+	// MayBeReset is set if a request with an unknown outcome may still delete the setting.
 	MayBeReset bool
 }
 
@@ -87,7 +83,7 @@ func (t *Topic) Partition(index int32) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: t.ID, Partition: kafka.Partition(index)}
 }
 
-// Usable are the topics that records can be sent to.
+// Usable returns the topics that clients can produce to.
 func (l *Ledger) Usable() []*Topic {
 	var list []*Topic
 	for _, t := range l.Topics {
@@ -98,7 +94,7 @@ func (l *Ledger) Usable() []*Topic {
 	return list
 }
 
-// Add enters a topic that is about to be asked for.
+// Add records a topic that is about to be requested.
 func (l *Ledger) Add(name string, partitions int32, now check.Event) *Topic {
 	t := &Topic{Name: name, asked: now, known: check.Never, Created: check.Never,
 		DeleteSent: check.Never, Deleted: check.Never, Partitions: partitions, PartitionsMax: partitions}
@@ -106,7 +102,7 @@ func (l *Ledger) Add(name string, partitions int32, now check.Event) *Topic {
 	return t
 }
 
-// Confirm enters that a topic was seen with an id; it returns what is wrong.
+// Confirm records a topic's observed ID and returns any inconsistency.
 func (l *Ledger) Confirm(t *Topic, id kafka.TopicID, now check.Event) string {
 	switch other := l.ByID[id]; {
 	case id.IsZero():
@@ -135,26 +131,26 @@ func (l *Ledger) Named(name string) *Topic {
 	return nil
 }
 
-// ListedTopic is a topic as an answer showed it.
+// ListedTopic is a topic as listed in a response.
 type ListedTopic struct {
 	Name       string
 	ID         kafka.TopicID
 	Partitions int32
 }
 
-// Compare holds an answer that lists all topics against the ledger. It returns
-// the first thing that cannot be. Where shards were behind others, a topic that was only seen may
-// be missing: who answers need not be the one that showed it.
+// Compare checks a list of all topics against the ledger and returns the first inconsistency. If
+// some shards lagged, a topic that was only observed may be missing, because another shard may have
+// responded.
 func (l *Ledger) Compare(all []ListedTopic, called, returned check.Event, behind bool) string {
 	present, now := map[*Topic]bool{}, returned
 	if l.MayBeStale {
-		called, returned = 0, check.Never // whoever answered may have heard of nothing yet
+		called, returned = 0, check.Never // the broker's metadata may be arbitrarily stale
 	}
 	for i := range all {
 		s := &all[i]
 		if s.Name == kafka.ConsumerOffsetsTopic || s.Name == kafka.TransactionStateTopic ||
 			slices.ContainsFunc(l.ignored, func(match func(string) bool) bool { return match(s.Name) }) {
-			continue // who looks for a coordinator has the one made; others look after theirs
+			continue // created by FindCoordinator, or managed by another workload
 		}
 		t := l.ByID[s.ID]
 		if t == nil {
@@ -187,7 +183,7 @@ func (l *Ledger) Compare(all []ListedTopic, called, returned check.Event, behind
 	return ""
 }
 
-// Setting finds or makes a topic's setting.
+// Setting returns a topic's setting, creating it if necessary.
 func (t *Topic) Setting(name string) *Setting {
 	for _, s := range t.Settings {
 		if s.Name == name {
@@ -208,16 +204,15 @@ func (t *Topic) Overrides(name string) bool {
 // the active segment, too.
 func (t *Topic) RetainsNothing() bool { return t.Setting(config.RetentionBytes).Value == "0" }
 
-// Set enters that a setting has a value for sure; "" is the default.
+// Set records a confirmed value; "" is the default.
 func (s *Setting) Set(value string, now check.Event) { s.Value, s.Since = value, now }
 
-// Allows reports whether a setting may have a value in an answer to a request
-// that was sent at an event.
+// Allows reports whether a value is legal in the response to a request sent at an event.
 func (s *Setting) Allows(value string, called check.Event) bool {
 	return called < s.Since || s.MayBeReset || value == s.Value || slices.Contains(s.Possible, value)
 }
 
-// Permanent finds a topic that nobody deletes, or nil.
+// Permanent returns a topic that is never deleted, or nil.
 func (l *Ledger) Permanent() *Topic {
 	for _, t := range l.Usable() {
 		if !t.Temporary && t.DeleteSent == check.Never {
@@ -227,8 +222,8 @@ func (l *Ledger) Permanent() *Topic {
 	return nil
 }
 
-// BeginChange enters that a setting may get a value at any time, or lose its own. Undo
-// takes it out again, once the outcome is known.
+// BeginChange records that the setting may be changed or deleted at any time. Call undo once the
+// outcome is known.
 func (s *Setting) BeginChange(value string) (undo func()) {
 	loose, maybe := s.MayBeReset, len(s.Possible)
 	if value == "" {

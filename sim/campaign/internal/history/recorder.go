@@ -7,26 +7,25 @@ import (
 	"odradek/sim/client"
 )
 
-// Recorder writes the history of a run: everything that clients asked and were
-// told, in the one order in which the world had it happen.
+// Recorder collects all client requests and responses in simulation order.
 type Recorder struct {
 	events     check.Event
 	Operations int
-	// WithoutRetention are the partitions whose records stay until somebody deletes them,
-	// WithRetention those of topics with retention.
+	// WithoutRetention covers the partitions whose records are only deleted explicitly, and
+	// WithRetention those with retention.
 	WithoutRetention, WithRetention check.History
 	// thinned and passing are those of compacted topics, without retention and with it.
 	thinned, passing check.History
 	produces         []*Produced
 	// terms are the leaderships of each partition in a cluster; see producer_state.go.
 	terms map[kafka.TopicPartition][]leadership
-	// Calls are the operations by their IDs, for the story of a run that is recorded: then
-	// stamped is called at each stamp. Otherwise both are nil.
+	// Calls holds the operations by ID, and stamped is called at each stamp. Both are nil unless the
+	// run is being recorded.
 	Calls   map[int]sim.Call
 	stamped func()
 }
 
-// Produced is a Produce in the making, and the topic it belongs to.
+// Produced is a Produce operation in progress and its topic.
 type Produced struct {
 	check.Produce
 	topic *Topic
@@ -36,7 +35,7 @@ type Produced struct {
 	deliveries []delivery
 }
 
-// Stamp numbers calls and answers.
+// Stamp numbers requests and responses.
 func (r *Recorder) Stamp() int64 {
 	r.events++
 	if r.stamped != nil {
@@ -45,8 +44,7 @@ func (r *Recorder) Stamp() int64 {
 	return int64(r.events)
 }
 
-// Operation begins an operation of a process: its outcome is unknown until
-// somebody knows it.
+// Operation begins an operation whose outcome is initially unknown.
 func (r *Recorder) Operation(process int, called int64) check.Operation {
 	r.Operations++
 	if r.Calls != nil {
@@ -56,7 +54,7 @@ func (r *Recorder) Operation(process int, called int64) check.Operation {
 		Return: check.Never}
 }
 
-// Done is an operation that was answered.
+// Done returns a completed operation.
 func (r *Recorder) Done(process int, call *client.Call) check.Operation {
 	o := r.Operation(process, call.Called)
 	o.Return, o.Outcome = check.Event(call.Returned), check.OK
@@ -111,14 +109,14 @@ func Records(all []client.Read) []check.Record {
 	return list
 }
 
-// Check holds all histories against every check. KeepsTombstones is what the compacted
-// topics promise.
+// Check runs every check on all histories. keepsTombstones is set if compacted topics must retain
+// tombstones.
 func (r *Recorder) Check(
 	l *Ledger, search check.Search, tombstonesStay bool,
 ) (check.Verdict, check.Searched) {
 	for _, p := range r.produces {
 		if p.Sends == 0 {
-			continue // it never left
+			continue // it was never sent
 		}
 		sent := p.Produce
 		if sent.Sends > 1 && r.MayLackState(p) {
@@ -157,7 +155,7 @@ func (r *Recorder) Successor() Recorder {
 	return Recorder{events: r.events, Operations: r.Operations, Calls: r.Calls, stamped: r.stamped}
 }
 
-// FillProduceCalls enters when batches were sent first: that was not known when they were made.
+// FillProduceCalls records when each batch was first sent, which was unknown at its creation.
 func (r *Recorder) FillProduceCalls() {
 	for _, p := range r.produces {
 		call := r.Calls[p.ID]
@@ -166,13 +164,13 @@ func (r *Recorder) FillProduceCalls() {
 	}
 }
 
-// Origin is which record of which batch of the first life has a hash.
+// Origin identifies a record produced before a power loss.
 type Origin struct {
 	Batch *Produced
 	Index int
 }
 
-// Origins finds them all.
+// Origins returns the origin of each record hash.
 func (r *Recorder) Origins() map[check.Hash]Origin {
 	all := map[check.Hash]Origin{}
 	for _, p := range r.produces {

@@ -12,44 +12,45 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// Clients see a broken promise late, if at all: a replica that is in sync and lacks a record does
-// no harm until it is elected. So all nodes of a cluster are looked at together, again and again,
-// and what must hold at every moment is held against them. The rules have names: R- is about the
-// quorum of the metadata, I- about the replicas of partitions.
+// Clients notice a violated guarantee late, if at all: an ISR member that lacks a record is
+// harmless until it is elected. So the Checker inspects all nodes periodically. Rules R-* cover the
+// controller quorum, and I-* partition replicas.
 
-// They are looked at when a node has got new metadata, which is found out every glanceEvery, and at
-// each lookEvery-th of these moments.
+// The Checker polls every glanceEvery. It runs a full check when a node has new metadata, and once
+// per lookEvery polls.
 const (
 	glanceEvery = time.Millisecond
 	lookEvery   = 10
-	// timerLateMax is how much later than it was set for a timer may be seen to.
+	// timerLateMax bounds how late a timer may be handled.
 	timerLateMax = 5 * time.Millisecond
-	// unknownTurn stands for a shard's last turn where one may be under way.
+	// unknownTurn replaces a shard's last turn while one may be in progress.
 	unknownTurn = kafka.Never
 )
 
-// Checker are what was seen of a cluster so far.
+// Checker checks a cluster's invariants against its earlier observations.
 type Checker struct {
 	run *harness.Run
-	// glances counts them; lookedAfter is how many other events there had been at the last look.
+	// glances counts polls, and lookedAfter is the number of other events at the last check.
 	glances, lookedAfter uint64
-	// seen are the metadata that each node had when they were looked at last.
+	// seen holds each node's metadata at the last check.
 	seen map[kafka.BrokerID]*image.Image
-	// led is who has led the quorum in each epoch, told what each node has told others.
+	// led is the quorum leader of each epoch, and told the election state that each node has
+	// announced.
 	led  map[kafka.LeaderEpoch]kafka.BrokerID
 	told map[kafka.BrokerID]raft.State
-	// logs are the nodes' metadata logs, metadata what is committed of them, and directories the ids
-	// of all log directories that there were.
+	// logs holds the nodes' metadata logs, metadata their committed part, and directories all
+	// directory IDs seen.
 	logs        map[kafka.BrokerID]*observedLog
 	metadata    committed
 	directories []kafka.TopicID
-	// inherited is how far each leader of the quorum knew the log to be committed when it began.
+	// inherited is each quorum leader's high watermark at its election.
 	inherited map[kafka.LeaderEpoch]kafka.Offset
-	// images are what the metadata were at an offset, and newest the latest of them.
+	// images summarizes the metadata by offset, and newest is the latest image.
 	images    map[kafka.Offset]imageSummary
 	newest    *image.Image
 	committed map[kafka.TopicPartition]*committed
-	// replicas are those of the look under way, listed those of each shard, in the order of the look.
+	// replicas holds the replicas of the current check, and listed those of each shard, in check
+	// order.
 	replicas []observedReplica
 	listed   []shardReplicas
 	// restored is a node that catches up from an undetectable old copy of its disk, or nil. It may
@@ -57,17 +58,18 @@ type Checker struct {
 	restored *harness.Node
 	// rolledBack is the node that was started from an old copy of its disk, or nil.
 	rolledBack *harness.Node
-	// nextGlance is glance, as a value that is made once.
+	// nextGlance caches the polling method value.
 	nextGlance func()
 }
 
-// shardReplicas are the replicas that a shard has with some metadata, after so many moves.
+// shardReplicas caches a shard's replicas for one metadata image and move count.
 type shardReplicas struct {
 	shard    *broker.Shard
 	metadata *image.Image
 	moves    int
 	replicas []observedReplica
-	// turn is the shard's last one at the last look, and newest what its leaders were held against.
+	// turn is the shard's last turn at the previous check, and newest the image used to check its
+	// leaders.
 	turn   kafka.Instant
 	newest *image.Image
 }
@@ -81,7 +83,7 @@ type observedReplica struct {
 	past  *replicaSnapshot
 }
 
-// replicaSnapshot is a replica at the last look.
+// replicaSnapshot is a replica's state at the last check.
 type replicaSnapshot struct {
 	highWatermark kafka.Offset
 	resets        int
@@ -91,13 +93,13 @@ type replicaSnapshot struct {
 	caughtUp bool
 	// isr is nil unless it led.
 	isr []kafka.BrokerID
-	// facts are what it was judged by. settled is set when two looks in a row have had the same: the
-	// second had the first for its past, so a third would find nothing new.
+	// facts holds the inputs of the last check. settled is set when two consecutive checks had the
+	// same inputs, so a third would find nothing new.
 	facts   replicaFacts
 	settled bool
 }
 
-// replicaFacts are all that the rules for one replica depend on, but for I-AppliedHW.
+// replicaFacts holds the inputs of all per-replica rules except I-AppliedHW.
 type replicaFacts struct {
 	turn       kafka.Instant
 	newest     *image.Image
@@ -105,8 +107,7 @@ type replicaFacts struct {
 	start, end kafka.Offset
 }
 
-// Start begins to look at the nodes of a cluster, for the rest of the run.
-// It returns nil for a single node.
+// Start checks a cluster for the rest of the run. It returns nil for a single node.
 func Start(r *harness.Run) *Checker {
 	if r.Shape.Nodes < 2 {
 		return nil
@@ -150,7 +151,7 @@ func (v *Checker) DiskRestored(n *harness.Node, detectable bool) (caughtUp func(
 	return func() { v.restored = nil }
 }
 
-// DiskLost: a node's disk is gone, and with it what the node has told others.
+// DiskLost records that a node has lost its disk, including its election state.
 func (v *Checker) DiskLost(n *harness.Node) {
 	delete(v.told, n.ID)
 	delete(v.logs, n.ID)
@@ -160,10 +161,11 @@ func (v *Checker) again() {
 	v.run.World.RunAt(v.run.World.Now().Plus(glanceEvery), v.nextGlance)
 }
 
-// glance looks if that is due. Nodes change only by events, and between most looks there is none.
+// glance runs a check if one is due. Nodes change only through events, and most intervals have
+// none.
 func (v *Checker) glance() {
 	v.glances++
-	others := v.run.World.Trace().Events() - v.glances // each glance is an event, too
+	others := v.run.World.Trace().Events() - v.glances // each poll is itself an event
 	changed := others != v.lookedAfter
 	if changed && v.hasNews() || v.glances%lookEvery == 0 {
 		if changed {
@@ -175,7 +177,7 @@ func (v *Checker) glance() {
 	v.again()
 }
 
-// hasNews reports whether a node has other metadata than before.
+// hasNews reports whether any node has new metadata.
 func (v *Checker) hasNews() (news bool) {
 	for _, n := range v.run.Cluster.All {
 		if shards := n.Shards(); len(shards) > 0 && v.seen[n.ID] != shards[0].Metadata() {
@@ -185,13 +187,13 @@ func (v *Checker) hasNews() (news bool) {
 	return news
 }
 
-// Check looks at all nodes at any moment, also amid a shard's turn.
+// Check inspects all nodes. It may be called during a shard's turn.
 func (v *Checker) Check() {
 	v.lookAtAll(func(*broker.Shard) kafka.Instant { return unknownTurn })
 }
 
-// lookAtAll looks first for what is true by now, then whether each node fits. Most shards have not
-// run since the last look: lastTurn tells.
+// lookAtAll updates the expected state and checks each node against it. lastTurn identifies the
+// shards that have not run since the last check.
 func (v *Checker) lookAtAll(lastTurn func(*broker.Shard) kafka.Instant) {
 	v.replicas = v.replicas[:0]
 	shards := 0
@@ -212,7 +214,7 @@ func (v *Checker) lookAtAll(lastTurn func(*broker.Shard) kafka.Instant) {
 	}
 }
 
-// lookAtLeaders looks at the replicas that lead on a shard, unless nothing is new about them.
+// lookAtLeaders checks a shard's leader replicas unless they are unchanged.
 func (v *Checker) lookAtLeaders(l *shardReplicas, turn kafka.Instant) {
 	if turn != unknownTurn && turn == l.turn && l.newest == v.newest {
 		return
@@ -222,13 +224,13 @@ func (v *Checker) lookAtLeaders(l *shardReplicas, turn kafka.Instant) {
 		if one.Leads() {
 			v.lookAtLeader(one)
 		} else if one.past.isr != nil {
-			// It may have deleted records after the last look, and while it still led.
+			// It may have deleted records since the last check, while it was still the leader.
 			one.known.start = max(one.known.start, one.Log.LogStartOffset())
 		}
 	}
 }
 
-// lookAtReplicas looks at those of a shard's replicas about which something may be new.
+// lookAtReplicas checks the replicas of a shard that may have changed.
 func (v *Checker) lookAtReplicas(l *shardReplicas) {
 	for _, one := range l.replicas {
 		facts := replicaFacts{l.turn, v.newest, v.restored, one.known.start, one.known.end}
@@ -245,8 +247,8 @@ func (v *Checker) lookAtReplicas(l *shardReplicas) {
 	}
 }
 
-// replicasOf lists the replicas of the look's index-th shard, and looks at its metadata if they are
-// new: one shard may be ahead of the others. Most looks find the same as the last.
+// replicasOf returns the cached replicas of the index-th shard. It checks the shard's metadata if
+// that is new, since one shard may be ahead of the others.
 func (v *Checker) replicasOf(n *harness.Node, shard *broker.Shard, index int) []observedReplica {
 	if index == len(v.listed) {
 		v.listed = append(v.listed, shardReplicas{})

@@ -36,8 +36,8 @@ func (v *Checker) keepsCache(n *harness.Node) bool {
 	return false
 }
 
-// mayRecover reports whether a partition is in unclean recovery for a reason. The crash of a broker
-// with flush.policy=durable is none.
+// mayRecover reports whether a partition's unclean recovery is justified. A crash with
+// flush.policy=durable does not justify it.
 func (v *Checker) mayRecover(p *image.Partition) bool {
 	if !controller.NeedsRecovery(p) || len(p.LastKnownELR) != 1 {
 		return false

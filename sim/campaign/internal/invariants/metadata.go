@@ -9,11 +9,11 @@ import (
 	"odradek/sim/chance"
 )
 
-// imageSummary is what tells two images from each other.
+// imageSummary is a fingerprint of a metadata image.
 type imageSummary struct {
 	epoch                       kafka.LeaderEpoch
 	topics, partitions, brokers int
-	// digest is of who has, leads and is in sync with each partition, and of the brokers' states.
+	// digest covers each partition's replicas, leader and ISR, and the broker states.
 	digest uint64
 }
 
@@ -41,7 +41,7 @@ func summarizeImage(img *image.Image) imageSummary {
 	return seen
 }
 
-// lookAtImage holds a node's metadata against those that others had at the same offset.
+// lookAtImage compares a node's metadata with that of other nodes at the same offset.
 func (v *Checker) lookAtImage(n *harness.Node, img *image.Image) {
 	at, now := img.Provenance(), summarizeImage(img)
 	before, known := v.images[at.LastOffset]
@@ -65,7 +65,7 @@ func (v *Checker) lookAtImage(n *harness.Node, img *image.Image) {
 	}
 }
 
-// checkSuccession looks at how epochs and leaders have changed between two images.
+// checkSuccession checks the epoch and leader changes between two images.
 func (v *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
 	const rise = "Broker, partition and leader epochs never decrease."
 	for b := range now.Brokers() {
@@ -81,7 +81,7 @@ func (v *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
 				p.LeaderEpoch == was.LeaderEpoch && p.Leader != was.Leader {
 				v.violation("I-Epochs", rise, n, "%s-%d is %+v, and was %+v", topic.Name, i, *p, *was)
 			}
-			// Who is taken in may lead by the same change, when that ends a move.
+			// A change that completes a reassignment may add a replica to the ISR and elect it.
 			if p.PartitionEpoch == was.PartitionEpoch+1 && p.Leader != kafka.NoBroker &&
 				!mayBeElected(was, p.Leader) && len(was.RemovingReplicas) == 0 &&
 				topic.Name != UncleanTopic && !v.mayRecover(was) {
@@ -101,7 +101,7 @@ func mayBeElected(p *image.Partition, id kafka.BrokerID) bool {
 	return slices.Contains(p.ISR, id) || slices.Contains(p.ELR, id)
 }
 
-// checkMembership looks at who leads, is in sync and is eligible, by the controller's word.
+// checkMembership checks the leader, ISR and ELR in the metadata.
 func (v *Checker) checkMembership(n *harness.Node, img *image.Image) {
 	for topic := range img.Topics() {
 		for i, p := range topic.Partitions() {
@@ -125,7 +125,7 @@ func (v *Checker) checkMembership(n *harness.Node, img *image.Image) {
 					"%s-%d has an empty ISR", topic.Name, i)
 			}
 			for _, id := range p.ELR {
-				// A run wants two in sync, but may have drawn another number for transactions.
+				// The minimum ISR is 2, but may differ for the transaction log.
 				enough := len(p.ISR) > 1 && topic.Name != kafka.TransactionStateTopic
 				if slices.Contains(p.ISR, id) || !slices.Contains(p.Replicas, id) || enough {
 					v.violation("I-ELRShape", "The ELR is disjoint from the ISR, and empty unless the ISR is "+
@@ -137,12 +137,12 @@ func (v *Checker) checkMembership(n *harness.Node, img *image.Image) {
 	}
 }
 
-// checkCoordinatorTopics looks at those that were made between two images. Nobody adds replicas to
-// them later, so they must not be made with those brokers alone that happened to register first.
+// checkCoordinatorTopics checks the coordinator topics created between two images. They never gain
+// replicas, so they must not be limited to the brokers that registered first.
 func (v *Checker) checkCoordinatorTopics(n *harness.Node, before, now *image.Image) {
 	s := v.run.Shape
 	if s.DynamicQuorum || s.RandomSettings || s.Roles.BrokersJoin || len(s.Roles.Voters) < 3 {
-		return // nobody knows yet how large the cluster becomes; a setting may ask for fewer
+		return // the final cluster size is unknown, or a setting may require fewer
 	}
 	for _, name := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic} {
 		made := now.Topic(name)

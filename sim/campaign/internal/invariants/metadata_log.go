@@ -12,15 +12,14 @@ import (
 
 // observedLog is what was seen of a node's metadata log on its present disk.
 type observedLog struct {
-	// process is the node's part in the quorum at the last look, and committed how far that knew the
-	// log to be.
+	// process is the node's quorum instance at the last check, and committed its high watermark.
 	process   *quorum.Quorum
 	committed kafka.Offset
-	// kept is how much of what is committed it has ever had on disk.
+	// kept is the highest committed offset that the node has had on disk.
 	kept kafka.Offset
 }
 
-// lookAtMetadataLog holds a node's metadata log against what it was, and against the others'.
+// lookAtMetadataLog checks a node's metadata log against its earlier state and the other logs.
 func (v *Checker) lookAtMetadataLog(n *harness.Node, q *quorum.Quorum) {
 	was := v.logs[n.ID]
 	if was == nil {
@@ -65,7 +64,7 @@ func (v *Checker) lookAtIdentity(n *harness.Node, self raft.Voter) {
 	v.directories = append(v.directories, self.Directory)
 }
 
-// lookAtCommit is called when a node knows more to be committed than before.
+// lookAtCommit is called when a node's high watermark advances.
 func (v *Checker) lookAtCommit(n *harness.Node, q *quorum.Quorum, committed kafka.Offset) {
 	got, want := q.Log.EpochAt(committed-1), v.metadata.epochAt(committed-1)
 	if committed <= v.metadata.end && got != want && got >= 0 && want >= 0 {
@@ -81,7 +80,7 @@ func (v *Checker) lookAtCommit(n *harness.Node, q *quorum.Quorum, committed kafk
 	}
 	voters, have := q.Voters(), 0
 	for _, voter := range voters {
-		// What a node has that is down, or that has another disk by now, nobody can see.
+		// The log of a stopped node or a replaced disk cannot be inspected.
 		id := raft.Voter{ID: voter.ID, Directory: kafka.TopicID(voter.DirectoryID)}
 		other := v.run.Cluster.Node(voter.ID).Quorum()
 		if other == nil || !other.Self.Is(id) || other.Log.FlushedEndOffset() >= committed {
@@ -98,7 +97,7 @@ func (v *Checker) lookAtCommit(n *harness.Node, q *quorum.Quorum, committed kafk
 	}
 }
 
-// lookAtVoters compares two sets of voters that follow each other.
+// lookAtVoters compares two consecutive voter sets.
 func (v *Checker) lookAtVoters(n *harness.Node, before, now []record.VoterNode) {
 	both := 0
 	for _, one := range now {

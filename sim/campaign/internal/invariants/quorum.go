@@ -9,8 +9,7 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// lookAtQuorum holds what a node has told others of epochs and votes against what it and others
-// have told before.
+// lookAtQuorum checks a node's announced epoch and vote against all earlier announcements.
 func (v *Checker) lookAtQuorum(n *harness.Node, now raft.State) {
 	leads := now.Leader == n.ID
 	if other, known := v.led[now.Epoch]; leads && known && other != n.ID {
@@ -32,7 +31,7 @@ func (v *Checker) lookAtQuorum(n *harness.Node, now raft.State) {
 	v.told[n.ID] = now
 }
 
-// lookAtQuorumLeader holds against a leader of the quorum what it commits, and whom it has vote.
+// lookAtQuorumLeader checks the commits and voter changes of a quorum leader.
 func (v *Checker) lookAtQuorumLeader(n *harness.Node, q *quorum.Quorum) {
 	if !q.Leads() {
 		return
@@ -71,8 +70,8 @@ func (v *Checker) lookAtQuorumLeader(n *harness.Node, q *quorum.Quorum) {
 	}
 }
 
-// lookAtController makes sure that a leader of the quorum decides only when it has read all that
-// earlier ones have written.
+// lookAtController checks that a controller becomes active only after applying all records of
+// earlier epochs.
 func (v *Checker) lookAtController(n *harness.Node, q *quorum.Quorum) {
 	if len(n.Shards()) == 0 {
 		return
@@ -89,9 +88,9 @@ func (v *Checker) lookAtController(n *harness.Node, q *quorum.Quorum) {
 	}
 }
 
-// lookAtMajorities makes sure that a leader of the quorum gives up when a majority does not ask it
-// any more: those who reach it would never look for another one. It is called between the turns of
-// the nodes: within one, a leader need not have come to look at the time.
+// lookAtMajorities checks that a quorum leader resigns when a majority stops fetching; otherwise
+// its clients would never find the new leader. It runs between turns, because during one the leader
+// may not have checked its timer yet.
 func (v *Checker) lookAtMajorities() {
 	for _, n := range v.run.Cluster.All {
 		if q := n.Quorum(); q != nil && q.Leads() && q.Idle() {

@@ -9,8 +9,8 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// checkMoves looks at partitions that were moved between two images: their old replicas may be
-// deleted only when the new ones have everything, and enough are left in sync (KAFKA-15665).
+// checkMoves checks the reassignments completed between two images. Old replicas may be removed
+// only when the new ones have caught up and the ISR stays large enough (KAFKA-15665).
 func (v *Checker) checkMoves(n *harness.Node, before, now *image.Image) {
 	for topic := range now.Topics() {
 		old := before.TopicByID(topic.ID)
@@ -44,8 +44,8 @@ func (v *Checker) checkMoves(n *harness.Node, before, now *image.Image) {
 	}
 }
 
-// lookAtRemoved makes sure that a replica which knows that it has moved away fetches no more. It is
-// about to delete its log, and if it is added again meanwhile, its leader takes it for in sync.
+// lookAtRemoved checks that a removed replica stops fetching. It is about to delete its log, so if
+// it were added again its leader would wrongly consider it in sync.
 func (v *Checker) lookAtRemoved(r observedReplica, own *image.Image) {
 	if r.Role() != replica.Follower || r.Epoch() == r.past.epoch {
 		return

@@ -7,12 +7,11 @@ import (
 	"odradek/core/kafka"
 )
 
-// The history tells at the end of a run whether a record was lost, or shown too early. These rules
-// tell it at the moment, and also where the record is committed a little later and no client would
-// ever know.
+// The history reveals lost or prematurely exposed records only at the end of a run. These rules
+// detect them immediately, even if the record is committed shortly afterwards.
 
-// lookAtCommitted holds a leader's log against the last record that is committed, if an earlier
-// epoch has written it. A leader that was replaced need not have what its successors commit.
+// lookAtCommitted checks that a leader has the last committed record of earlier epochs. A deposed
+// leader need not have what its successors commit.
 func (v *Checker) lookAtCommitted(r observedReplica) {
 	last := r.known.end - 1
 	if last < r.Log.LogStartOffset() || r.known.by > r.Epoch() {
@@ -35,7 +34,7 @@ func (v *Checker) lookAtCommitted(r observedReplica) {
 	}
 }
 
-// CheckAcknowledged is called when a client is told that all replicas have a batch.
+// CheckAcknowledged is called when a batch is acknowledged with acks=all.
 func (v *Checker) CheckAcknowledged(id kafka.TopicPartition, last kafka.Offset) {
 	if r := v.lacking(id, last); r != nil {
 		v.violation("I-AckImpliesCommitted", "Records acknowledged with acks=all are committed.", r.on,
@@ -63,8 +62,8 @@ func (v *Checker) CheckRead(who string, id kafka.TopicPartition, b batch.Batch) 
 	}
 }
 
-// lacking is a replica that may be elected and proves that an offset is not committed, or nil. Who
-// has committed it may have ended before that was seen, so no high watermark need tell of it.
+// lacking returns an electable replica that lacks an offset, proving it uncommitted, or nil. High
+// watermarks cannot prove that, since a leader may commit and crash between checks.
 func (v *Checker) lacking(id kafka.TopicPartition, offset kafka.Offset) *observedReplica {
 	known := v.committed[id]
 	if known == nil || offset < known.end ||

@@ -9,10 +9,9 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// committed is how far a partition's records are committed, since which offset each leader epoch
-// has written them, and who has led it.
+// committed tracks a partition's committed offset, epoch start offsets and leaders.
 type committed struct {
-	// start is below where a leader has deleted them.
+	// start is the offset below which a leader has deleted records.
 	start, end kafka.Offset
 	// by is the leader epoch in which the last of them were committed.
 	by     kafka.LeaderEpoch
@@ -20,14 +19,14 @@ type committed struct {
 	terms  []term
 }
 
-// term is who has led a partition in an epoch, and how far others had committed it before.
+// term is an epoch's leader and the offset committed before it.
 type term struct {
 	epoch  kafka.LeaderEpoch
 	leader kafka.BrokerID
 	begun  kafka.Offset
 }
 
-// termOf is the term of a leader epoch, of a node if nobody has been seen to lead it.
+// termOf returns an epoch's term, attributing it to the node if it is new.
 func (c *committed) termOf(epoch kafka.LeaderEpoch, leader kafka.BrokerID) term {
 	for _, one := range slices.Backward(c.terms) {
 		if one.epoch == epoch {
@@ -43,11 +42,11 @@ type epochSince struct {
 	start kafka.Offset
 }
 
-// grow takes in how far a leader's log is committed.
+// grow records a leader's high watermark.
 func (c *committed) grow(l *log.Log, end kafka.Offset) {
 	start := l.LogStartOffset()
 	if c.end < start {
-		c.epochs = append(c.epochs, epochSince{kafka.NoLeaderEpoch, c.end}) // it went before it was seen
+		c.epochs = append(c.epochs, epochSince{kafka.NoLeaderEpoch, c.end}) // deleted before it was observed
 	}
 	for at := max(c.end, start); at < end; {
 		epoch := l.EpochAt(at)
@@ -79,7 +78,7 @@ func (v *Checker) committedOf(id kafka.TopicPartition) *committed {
 	return known
 }
 
-// lookAtLeader takes in how far a partition is committed.
+// lookAtLeader checks a leader and records its high watermark.
 func (v *Checker) lookAtLeader(r observedReplica) {
 	now := r.known.termOf(r.Epoch(), r.on.ID)
 	if now.leader != r.on.ID {
@@ -114,10 +113,10 @@ func (v *Checker) lookAtLeader(r observedReplica) {
 	}
 }
 
-// lookAtJoining makes sure that a leader takes nobody in who lacks what earlier leaders have
-// committed: it may not know yet how far that is. What it knows of the follower may be older than
-// what it has decided by, if a fetch has come late. The controller refuses a process that has a
-// successor, so that one's log does not count.
+// lookAtJoining checks that a leader, whose high watermark may be stale, adds no replica to the ISR
+// that lacks records committed in earlier epochs. After a delayed fetch its follower state may be
+// older than the state it decided on. The controller rejects a superseded process, so the
+// successor's log is ignored.
 func (v *Checker) lookAtJoining(r observedReplica) {
 	proposal := r.Proposed()
 	if proposal == nil {
@@ -143,16 +142,16 @@ func (v *Checker) lookAtJoining(r observedReplica) {
 	}
 }
 
-// endsBefore reports whether a node has less of a partition on disk than up to an offset. What one
-// has that is down, nobody can see.
+// endsBefore reports whether a node's durable log ends before an offset. A stopped node cannot be
+// inspected.
 func (v *Checker) endsBefore(n *harness.Node, id kafka.TopicPartition, offset kafka.Offset) bool {
 	return len(n.Shards()) > 0 && !slices.ContainsFunc(v.replicas, func(r observedReplica) bool {
 		return r.on == n && r.id == id && r.Log.FlushedEndOffset() >= offset
 	})
 }
 
-// lookAtReplica makes sure that whoever may be elected has all that is committed, and on disk.
-// Several rules say a part of that, and one fault may break them all.
+// lookAtReplica checks that an electable replica has all committed records on disk. Several rules
+// overlap here, so one bug may violate them all.
 func (v *Checker) lookAtReplica(r observedReplica) {
 	v.lookAtHistory(r)
 	end, flushed := r.Log.LogEndOffset(), r.Log.FlushedEndOffset()
@@ -182,7 +181,8 @@ func (v *Checker) lookAtReplica(r observedReplica) {
 	}
 }
 
-// electable is a replica's partition by the newest metadata, or nil if these keep it from leading.
+// electable returns a replica's partition in the newest metadata, or nil if the replica cannot be
+// elected.
 func (v *Checker) electable(r observedReplica) *image.Partition {
 	p := v.newest.Partition(r.id)
 	if p == nil || !mayBeElected(p, r.on.ID) ||
@@ -192,14 +192,14 @@ func (v *Checker) electable(r observedReplica) *image.Partition {
 	return p
 }
 
-// lookAtPast holds a replica against what it was at the last look.
+// lookAtPast compares a replica with its state at the last check.
 func (v *Checker) lookAtPast(r observedReplica) {
 	was, now := *r.past, r.HighWatermark()
 	if r.past.highWatermark, r.past.isr = now, nil; r.Leads() {
 		r.past.isr = r.ISR()
 	}
 	if v.run.Shape.Durability.BackgroundFlush && was.highWatermark == 0 {
-		// A leader may have deleted committed records between the last look and a power loss.
+		// A leader may have deleted committed records between the last check and a power loss.
 		r.known.start = max(r.known.start, min(r.Log.LogStartOffset(), r.known.end))
 	}
 	r.past.resets = r.Log.Resets()
@@ -207,7 +207,7 @@ func (v *Checker) lookAtPast(r observedReplica) {
 	case was.resets != r.past.resets && v.electable(r) == nil:
 		// It re-replicates its log, which no election depends on.
 	case was.highWatermark <= r.known.start && min(now, end) <= was.highWatermark:
-		// It had nothing that is kept, and may begin anew: on the way it ends anywhere.
+		// It had no retained records and may reset its log, so any end offset is legal.
 	case end < was.highWatermark:
 		v.violation("I-TruncAboveHWOnly", "A replica never truncates below its high watermark.",
 			r.on,
@@ -230,8 +230,8 @@ func (v *Checker) lookAtPast(r observedReplica) {
 	}
 }
 
-// lookAtHistory makes sure that a replica's committed records are those of the others: where the
-// last of them has the same leader epoch, all before it are the same.
+// lookAtHistory checks that a replica's committed records match those of the others. If the last
+// has the same leader epoch, all earlier ones are equal.
 func (v *Checker) lookAtHistory(r observedReplica) {
 	last := r.HighWatermark() - 1
 	if last < r.Log.LogStartOffset() || last >= r.known.end {
@@ -252,11 +252,10 @@ func (v *Checker) lookAtHistory(r observedReplica) {
 	}
 }
 
-// CheckEpochs holds all leader epochs of all replicas against those that were seen to be
-// committed, which is too much for every look. A replica that takes an epoch for longer than it was
-// lets others keep what they have written in it too late, and so does one that does not know where
-// its first epoch begins. One that has kept a record of its own before the next epoch has the
-// others' last record all the same.
+// CheckEpochs compares every replica's leader epochs with the committed ones, which is too
+// expensive for each periodic check. A wrong epoch end or an unknown first epoch start lets other
+// replicas keep divergent records. Comparing only the last record would also miss a divergent
+// record before an epoch boundary.
 func (v *Checker) CheckEpochs() {
 	v.Check()
 	for _, r := range v.replicas {
@@ -284,8 +283,8 @@ const (
 	sameEpochs  = "All replicas agree on the start offsets of leader epochs."
 )
 
-// Committed is up to where a partition is committed, and the leader epoch since which that is so:
-// who leads it under this epoch or a later one can't tell of an earlier end.
+// Committed returns a partition's committed offset and the epoch that committed it. No leader of
+// that or a later epoch may report a lower end offset.
 func (v *Checker) Committed(id kafka.TopicPartition) (kafka.Offset, kafka.LeaderEpoch) {
 	known, p := v.committed[id], v.newest.Partition(id)
 	if known == nil || p == nil {

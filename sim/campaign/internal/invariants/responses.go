@@ -11,7 +11,7 @@ import (
 	"odradek/sim/client"
 )
 
-// replicatesByteWithin extends that for a Produce that queues behind a burst: 5 MB/s.
+// replicatesByteWithin extends the latency limit for a Produce that queues behind a burst: 5 MB/s.
 const replicatesByteWithin = 200 * time.Nanosecond
 
 // With journal files of tinyJournalBytes, a few batches fill the journal, and a request may also

@@ -33,20 +33,19 @@ func checkSources(n *harness.Node) {
 	}
 }
 
-// People make mistakes in settings, and write them in ways that mean the same. In some runs a node
-// is given wrong settings before its first start. It must refuse each, and name it, or somebody
-// looks for hours for why nothing works. Others are odd and right, and must mean what they say.
+// In some runs a node is given invalid and unusual settings before its first startup. It must
+// reject each invalid one by name, and parse the unusual ones correctly.
 
-// wrongSettingsOneIn is how many runs there are for each that has such settings.
+// One run in wrongSettingsOneIn has such settings.
 const wrongSettingsOneIn = 4
 
-// settingCase is a setting, and what it means; want is "" if it must be refused.
+// settingCase is a setting and its expected value; want is "" if it must be rejected.
 type settingCase struct{ name, value, want string }
 
-// withoutEffect is what a setting means that Apache Kafka has, and that is taken and does nothing.
+// withoutEffect marks an Apache Kafka setting that is accepted and ignored.
 const withoutEffect = "nothing"
 
-// oddListeners are addresses as people write them.
+// oddListeners lists unusual and invalid listener addresses.
 func oddListeners() []settingCase {
 	const advertised = config.AdvertisedListeners
 	return []settingCase{
@@ -71,8 +70,7 @@ func oddListeners() []settingCase {
 	}
 }
 
-// oddClusters are settings of a cluster, most of which do not fit each other. A value may go on
-// with more lines.
+// oddClusters lists cluster settings, most of them inconsistent. A value may span several lines.
 func oddClusters() []settingCase {
 	const two = "1@a:9093,2@b:9093"
 	const listens = "\nlisteners=PLAINTEXT://a:9092,CONTROLLER://a:9093"
@@ -100,7 +98,7 @@ func oddClusters() []settingCase {
 	}
 }
 
-// oddTimes are settings that are in their own limits, and not in those that others set.
+// oddTimes lists settings that are in range but conflict with other settings.
 func oddTimes() []settingCase {
 	const ratio = "log.cleaner.min.cleanable.ratio"
 	return []settingCase{
@@ -116,7 +114,7 @@ func oddTimes() []settingCase {
 	}
 }
 
-// oddNames are names that mean nothing, or something else.
+// oddNames lists unknown and alternative setting names.
 func oddNames() []settingCase {
 	return []settingCase{
 		{"num.partitons", "3", ""}, {"retention.ms", "1", ""}, {config.GroupSessionTimeoutMs, "1", ""},
@@ -127,7 +125,7 @@ func oddNames() []settingCase {
 	}
 }
 
-// drawOdd draws a setting of any kind that is just out of its limits, or in them.
+// drawOdd chooses a setting with a value just inside or outside its range.
 func drawOdd(draw *chance.Stream) settingCase {
 	all := config.General()
 	d := &all[draw.Below(uint64(len(all)))]
@@ -166,7 +164,7 @@ func checkOddSettings(n *harness.Node) {
 	}
 }
 
-// judge says what is wrong with what a node makes of a setting, or "".
+// judge describes how a node mishandles the setting, or returns "".
 func (o *settingCase) judge() string {
 	static, _, err := config.Load(config.Sources{FileName: "server.properties",
 		File: o.name + "=" + o.value})

@@ -15,7 +15,7 @@ import (
 // Dir is the directory of the metadata log.
 const Dir = "__cluster_metadata-0"
 
-// Files is what the files of the metadata log say.
+// Files is the parsed state of the metadata log.
 type Files struct {
 	// Image is nil after a failure.
 	Image *image.Image
@@ -70,7 +70,7 @@ func Read(n *harness.Node) (m Files) {
 	return m
 }
 
-// follow takes a batch of the metadata log in.
+// follow applies a batch of the metadata log.
 func follow(n *harness.Node, delta *image.Delta, b batch.Batch) {
 	for records := b.Records(batch.Limits{}); !b.IsControl() && records.Next(); {
 		entry, err := record.Parse(records.Record().Value)

@@ -6,12 +6,12 @@ import (
 	"odradek/core/wire"
 )
 
-// examined are the keys of the APIs that an examiner asks for: those whose answers sim/model knows.
+// examined lists the API keys that sim/model covers.
 func examined() []int16 {
 	return slices.Concat(examinedTopics(), examinedRecords(), examinedGroups())
 }
 
-// examinedTopics are the APIs of topics, settings and the cluster that an examiner can judge.
+// examinedTopics lists the modelled topic, configuration and cluster APIs.
 func examinedTopics() []int16 {
 	return []int16{
 		wire.KeyCreateTopics, wire.KeyDeleteTopics, wire.KeyCreatePartitions, wire.KeyMetadata,
@@ -36,13 +36,13 @@ func examinedTopics() []int16 {
 	}
 }
 
-// examinedRecords are the APIs of records and producers of which an examiner knows the answers.
+// examinedRecords lists the modelled record and producer APIs.
 func examinedRecords() []int16 {
 	return []int16{wire.KeyProduce, wire.KeyFetch, wire.KeyListOffsets, wire.KeyDeleteRecords,
 		wire.KeyInitProducerID, wire.KeyOffsetForLeaderEpoch, wire.KeyDescribeProducers}
 }
 
-// examinedGroups are the APIs of groups and their offsets of which an examiner knows the answers.
+// examinedGroups lists the modelled group and offset APIs.
 func examinedGroups() []int16 {
 	return []int16{wire.KeyFindCoordinator, wire.KeyOffsetCommit, wire.KeyOffsetFetch,
 		wire.KeyOffsetDelete, wire.KeyDeleteGroups, wire.KeyListGroups, wire.KeyDescribeGroups,

@@ -20,14 +20,14 @@ import (
 	"odradek/sim/model/ask"
 )
 
-// burstMax is how many requests an examiner has under way at most.
+// burstMax limits the client's in-flight requests.
 const burstMax = 8
 
-// examinerGivesUp is the site at which too many answers were lost to tell what is right.
+// examinerGivesUp is the site reached when too many responses were lost to continue checking.
 const examinerGivesUp = "an examiner begins anew"
 
-// modelClient is a client that asks for everything, in every version, and has every answer held
-// against sim/model. Its topics and groups are its own.
+// modelClient sends requests of every version and checks each response against sim/model. It uses
+// its own topics and groups.
 type modelClient struct {
 	*harness.Actor
 	// loadsUntil is until when the coordinators of a broker that has started again may be loading.
@@ -39,22 +39,22 @@ type modelClient struct {
 	// conn is the connection that was used last, life the broker's process at its other end.
 	conn *client.Conn
 	life int
-	// coordinated is set when there is a coordinator of groups: before, nobody does what they ask.
+	// coordinated is set once a group coordinator exists. Until then group requests have no effect.
 	coordinated bool
-	// wall is what the broker's clock said last, aged by how much it went forward so far.
+	// wall is the last reading of the broker's clock, and aged its total advance.
 	wall kafka.Timestamp
 	aged int64
-	// jumps counts the jumps of that clock before the present step: the judge knows of them.
+	// jumps counts the clock jumps already reported to the model.
 	jumps int
-	// spoils: some of the batches that it sends are wrong.
+	// spoils enables invalid batches.
 	spoils bool
-	// asksRarities: some of its requests are from ask.Rare.
+	// asksRarities enables requests from ask.Rare.
 	asksRarities bool
-	// asksAtLimits: some are from ask.Limits.
+	// asksAtLimits enables requests from ask.Limits.
 	asksAtLimits bool
-	// transacts: some are from ask.Transactions.
+	// transacts enables requests from ask.Transactions.
 	transacts bool
-	// members are clients of their own for members of groups: their requests wait for each other.
+	// members holds a separate client per group member, since their requests block on each other.
 	members []*client.Client
 }
 
@@ -84,12 +84,12 @@ func New(a *harness.Actor) harness.Role {
 
 func (e *modelClient) Finish(*task.Task) {}
 
-// asks reports whether the examiner asks for an API.
+// asks reports whether the client uses an API.
 func (e *modelClient) asks(key int16) bool {
 	return slices.ContainsFunc(e.apis, func(api wire.API) bool { return api.Key == key })
 }
 
-// nextPrefix begins names that nobody has used.
+// nextPrefix switches to an unused name prefix.
 func (e *modelClient) nextPrefix() string {
 	e.prefixes++
 	return fmt.Sprintf("%s-%d-", e.Name, e.prefixes)
@@ -105,7 +105,7 @@ func modelBroker(r *harness.Run) model.Broker {
 	return b
 }
 
-// Step sends some requests at once, and has their answers judged in order.
+// Step pipelines some requests and checks the responses in order.
 func (e *modelClient) Step(t *task.Task, op *chance.Stream) {
 	conn := e.Client.Any(t)
 	if conn == nil {
@@ -141,7 +141,7 @@ func (e *modelClient) Step(t *task.Task, op *chance.Stream) {
 	e.beginAnewIfLost()
 }
 
-// beginAnewIfLost goes on with other names when too much is possible.
+// beginAnewIfLost switches to new names when the model has too many possible states.
 func (e *modelClient) beginAnewIfLost() {
 	if e.judge.Lost() {
 		e.judge.Anew(e.nextPrefix())
@@ -149,7 +149,7 @@ func (e *modelClient) beginAnewIfLost() {
 	e.World.Trace.Sometimes(examinerGivesUp, e.prefixes > 1)
 }
 
-// meet tells the judge when a connection is the first one to another process of the broker.
+// meet notifies the model of the first connection to a new broker process.
 func (e *modelClient) meet(conn *client.Conn, now kafka.Instant) {
 	if conn != e.conn {
 		e.conn = conn
@@ -157,8 +157,8 @@ func (e *modelClient) meet(conn *client.Conn, now kafka.Instant) {
 	}
 }
 
-// noticeJumps tells the judge what the broker's clock has said when it jumped, since the last step
-// began. It may have jumped forth and back while no request was under way.
+// noticeJumps reports the clock jumps since the last step to the model. The clock may have jumped
+// forward and back between requests.
 func (e *modelClient) noticeJumps() {
 	for _, jump := range e.newJumps() {
 		e.jumps++
@@ -168,10 +168,10 @@ func (e *modelClient) noticeJumps() {
 	}
 }
 
-// newJumps are the jumps of the broker's clock that the judge does not know of.
+// newJumps returns the clock jumps not yet reported to the model.
 func (e *modelClient) newJumps() []sim.Jump { return e.Run.Cluster.Brokers[0].Jumps()[e.jumps:] }
 
-// see takes in the next reading of the broker's clock.
+// see records a reading of the broker's clock.
 func (e *modelClient) see(wall kafka.Timestamp) {
 	if wall > e.wall && e.wall > 0 {
 		e.aged += int64(wall - e.wall)
@@ -183,8 +183,8 @@ func (e *modelClient) see(wall kafka.Timestamp) {
 // caused may end after the faults have.
 const loadLasts = 250 * time.Millisecond
 
-// noticeRestart tells the judge when there is another process of the broker: what the earlier one
-// has not done never will be. A process that can be reached has begun its work.
+// noticeRestart notifies the model of a new broker process, after which requests to the old one can
+// no longer take effect. A reachable process has started serving.
 func (e *modelClient) noticeRestart(now kafka.Instant) {
 	if life := e.Run.Cluster.Brokers[0].Incarnations(); life != e.life {
 		if e.life != 0 {
@@ -195,8 +195,7 @@ func (e *modelClient) noticeRestart(now kafka.Instant) {
 	}
 }
 
-// draw draws the request of a number among those of a step. If topics are not what is asked for,
-// there have to be some first.
+// draw chooses one request of a step. Topics are created first if the other requests need them.
 func (e *modelClient) draw(op *chance.Stream, number uint64) kmsg.Request {
 	state := e.judge.Some()
 	one := op.ForkNumber("transactions", number)
@@ -214,7 +213,7 @@ func (e *modelClient) draw(op *chance.Stream, number uint64) kmsg.Request {
 	}
 	request := ask.Request(op, state, &e.apis[op.Below(uint64(len(e.apis)))])
 	if produce, is := request.(*kmsg.ProduceRequest); is && produce.Acks == 0 {
-		produce.Acks = 1 // nobody would tell whether it survives a crash
+		produce.Acks = 1 // its survival of a crash would be unknown
 	}
 	if produce, is := request.(*kmsg.ProduceRequest); is && e.spoils {
 		wrong := op.Fork("wrong batches")
@@ -230,9 +229,8 @@ func (e *modelClient) exchange(t *task.Task, request kmsg.Request) *model.Exchan
 		ClientID: e.Options().ClientID, WallFrom: e.wall, Aged: e.aged}
 }
 
-// returned notes when an answer came. The broker's clock may have jumped meanwhile: what it said is
-// what it said at first and a while later, what it says now and a while before, or what it said
-// between two jumps.
+// returned records the arrival of a response. The broker's clock may have jumped meanwhile, so the
+// possible times include the intervals before, between and after the jumps.
 func (e *modelClient) returned(t *task.Task, x *model.Exchange, answer kmsg.Response) {
 	x.Seen, x.Returned = answer, t.Now()
 	wall := e.Run.Cluster.Brokers[0].Wall()
@@ -243,10 +241,10 @@ func (e *modelClient) returned(t *task.Task, x *model.Exchange, answer kmsg.Resp
 	}
 }
 
-// take has one answer judged.
+// take checks one response.
 func (e *modelClient) take(x *model.Exchange, conn *client.Conn) {
 	if x.Seen != nil && rpc.HasCode(x.Seen, rpc.IsNoCoordinator) {
-		e.coordinated = false // a list of groups would be empty, and say nothing of that
+		e.coordinated = false // ListGroups would return an empty list without an error
 	}
 	mayPass := !e.Run.Healed || e.Run.Cluster.Brokers[0].WasStopped(e.life)
 	if x.Seen == nil || mayPass && rpc.IsTransient(x.Seen) ||
@@ -258,7 +256,7 @@ func (e *modelClient) take(x *model.Exchange, conn *client.Conn) {
 	e.judged(e.judge.Answered(x))
 }
 
-// judged tells what was found wrong.
+// judged reports a mismatch with the model.
 func (e *modelClient) judged(wrong error) {
 	if wrong != nil {
 		e.Fail("the response to %v", wrong)
@@ -268,8 +266,8 @@ func (e *modelClient) judged(wrong error) {
 // isTimedOut reports whether the disk took longer than the client wanted to wait.
 func isTimedOut(code kafka.ErrorCode) bool { return code == kafka.ErrRequestTimedOut }
 
-// meetsLoading reports whether an answer says that a coordinator still reads its log. A producer
-// whose transaction cannot be asked about is told so by NOT_ENOUGH_REPLICAS.
+// meetsLoading reports whether a response indicates a loading coordinator. Produce returns
+// NOT_ENOUGH_REPLICAS if it cannot verify its transaction.
 func meetsLoading(x *model.Exchange) bool {
 	loading := kafka.ErrCoordinatorLoadInProgress
 	if produce, is := x.Request.(*kmsg.ProduceRequest); is && produce.TransactionID != nil {

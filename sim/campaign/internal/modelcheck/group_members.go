@@ -13,13 +13,12 @@ import (
 )
 
 const (
-	// membersEvery is how many steps of an examiner there are for each in which several members of a
-	// group speak at the same time.
+	// One step in membersEvery sends concurrent requests from several group members.
 	membersEvery = 4
 )
 
-// stepOfMembers has members of a group say something at the same time, each over a connection of
-// its own, and waits for all answers.
+// stepOfMembers sends concurrent member requests on separate connections and waits for all
+// responses.
 func (e *modelClient) stepOfMembers(t *task.Task, op *chance.Stream) {
 	requests := ask.Members(op, e.judge.Some())
 	conns := make([]*client.Conn, len(requests))
@@ -49,8 +48,8 @@ func (e *modelClient) stepOfMembers(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// findCoordinator asks for the coordinator of groups, which the first who asks calls into being,
-// and for that of transactions if the examiner has any.
+// findCoordinator looks up the group coordinator, which the first lookup creates, and the
+// transaction coordinator if needed.
 func (e *modelClient) findCoordinator(t *task.Task, conn *client.Conn) {
 	q := kmsg.NewPtrFindCoordinatorRequest()
 	q.CoordinatorKey = e.Name
@@ -62,7 +61,7 @@ func (e *modelClient) findCoordinator(t *task.Task, conn *client.Conn) {
 	}
 }
 
-// isFound reports whether an answer to FindCoordinator names one.
+// isFound reports whether a FindCoordinator response names a coordinator.
 func isFound(_ *client.Call, answer kmsg.Response) bool {
 	found, ok := answer.(*kmsg.FindCoordinatorResponse)
 	return ok && found.ErrorCode == int16(kafka.None)

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// floodPerConnection is how much quota each connection of a greedy client asks for at once.
+	// floodPerConnection is the quota that each connection of the flooder uses at once.
 	floodPerConnection = time.Second
 	// floodSlack is by how much each connection may be ahead of the quota: two requests, what its
 	// shard has not reported, and as much again for reports that are on their way.
@@ -25,16 +25,16 @@ const (
 	floodLate = 3 * time.Second
 )
 
-// heldProducer is the actor that writes records under a quota, in runs with a greedy client: what
-// a muted connection sends is in the history, too.
+// heldProducer is the producer that runs under a quota, so that the history covers muted
+// connections.
 const (
 	heldProducer = "idempotent-1"
 	heldClientID = "greedy-producer"
 )
 
-// flooder is a client that sets a quota for a new client id, and floods a broker under that id over
-// several connections, ignoring throttle times. The broker must hold it to the quota, and must not
-// hold it below. All other clients complain if they are throttled: see client.Options.Unthrottled.
+// flooder sets a quota for a new client ID and floods a broker over several connections, ignoring
+// throttle times. The broker must throttle it to the quota, but not below. Other clients fail if
+// they are throttled: see client.Options.Unthrottled.
 type flooder struct {
 	*harness.Actor
 	floods int
@@ -70,7 +70,7 @@ func (g *flooder) Finish(t *task.Task) {
 	g.Step(t, &op)
 }
 
-// flood is one operation of a greedy client.
+// flood is one operation of the flooder.
 type flood struct {
 	*flooder
 	load   floodLoad
@@ -78,10 +78,10 @@ type flood struct {
 	// admin alters the quota, conns are throttled by it.
 	admin *client.Conn
 	conns []*client.Conn
-	// used is the cost of all that was answered since began.
+	// used is the cost of the requests completed since began.
 	began kafka.Instant
 	used  time.Duration
-	// told is set once an answer had a throttle time.
+	// told is set once a response has a throttle time.
 	told bool
 }
 
@@ -107,7 +107,7 @@ func (g *flooder) Step(t *task.Task, op *chance.Stream) {
 		f.conns = append(f.conns, conn)
 		options.ClientID, options.Unthrottled = id, false
 	}
-	// The oldest connection: if it answers, all lead to the same process.
+	// If the oldest connection still works, all lead to the same process.
 	f.admin, f.conns = f.conns[0], f.conns[1:]
 	set := kmsg.AlterClientQuotasRequestEntryOp{Key: f.load.kind.String(), Value: f.load.value}
 	if f.alter(t, set) && f.exceed(t) && f.lift(t, op) && g.Run.Shape.Nodes == 1 {
@@ -115,8 +115,8 @@ func (g *flooder) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// holdProducer gives heldProducer its quota, unless it has it: the largest batch a second, so that
-// no mute outlasts its patience.
+// holdProducer sets the quota of heldProducer once. It allows one maximum batch per second, so that
+// no mute exceeds the request timeout.
 func (g *flooder) holdProducer(t *task.Task) {
 	if g.holds {
 		return
@@ -164,8 +164,8 @@ func (f *flood) exceed(t *task.Task) bool {
 	return true
 }
 
-// send pipelines requests of about a cost over each connection, and checks after each answer that
-// the quota holds.
+// send pipelines requests of about a given cost on each connection, and checks the quota after each
+// response.
 func (f *flood) send(t *task.Task, conns []*client.Conn, cost time.Duration) bool {
 	var calls []*client.Call
 	for i := range len(conns) * int(cost/floodCost) {

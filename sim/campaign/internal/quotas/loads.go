@@ -23,7 +23,7 @@ type floodLoad struct {
 	value float64
 	// credit is what a new client may use at once.
 	credit time.Duration
-	// request makes one of about a cost, where requests can differ in that.
+	// request builds a request of about the given cost, if the cost can vary.
 	request func(cost time.Duration) kmsg.Request
 	// cost is what an exchange has cost at least.
 	cost func(kmsg.Request, kmsg.Response) time.Duration

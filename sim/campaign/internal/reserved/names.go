@@ -6,10 +6,10 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// IsModelName reports whether a topic or group belongs to an examiner.
+// IsModelName reports whether a topic or group belongs to a model client.
 func IsModelName(name string) bool { return strings.HasPrefix(name, "examiner-") }
 
-// IsQuotaRecord reports whether a record is a quota that the greedy client has set.
+// IsQuotaRecord reports whether a record belongs to the quota workload.
 func IsQuotaRecord(entry record.Record) bool {
 	r, is := entry.(*record.ClientQuotaRecord)
 	return is && IsQuotaClientID(r.Entity[0].Name)
@@ -18,13 +18,13 @@ func IsQuotaRecord(entry record.Record) bool {
 // IsQuotaClientID reports whether a client ID belongs to the quota workload.
 func IsQuotaClientID(id *string) bool { return id != nil && strings.HasPrefix(*id, "greedy-") }
 
-// IsGeneratedUser reports whether a authClient or an examiner has added the user.
+// IsGeneratedUser reports whether the authentication client or a model client added the user.
 func IsGeneratedUser(name string) bool {
-	const oddName = " " // the one that examiners draw without their prefix
+	const oddName = " " // model clients use this name without their prefix
 	return strings.HasPrefix(name, "login-") || IsModelName(name) || name == oddName
 }
 
-// IsSecurityRecord reports whether a authClient or the aclClient has made a record.
+// IsSecurityRecord reports whether a record belongs to the security workload.
 func IsSecurityRecord(entry record.Record) bool {
 	switch r := entry.(type) {
 	case *record.UserScramCredentialRecord:

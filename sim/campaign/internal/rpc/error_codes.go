@@ -8,9 +8,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// RejectsProduce reports whether an error proves that the batch is not in the log and
-// will not be. What is not listed leaves it open: the batch may have been appended
-// before the error came about. Getting this table wrong makes every check lie; see
+// RejectsProduce reports whether an error proves that the batch was not and will not be appended.
+// Other errors leave the outcome unknown. Every history check depends on this table; see
 // docs/simulation.md.
 func RejectsProduce(code kafka.ErrorCode) bool {
 	switch code {
@@ -51,7 +50,7 @@ func RejectsChange(code kafka.ErrorCode) bool {
 	return code != kafka.None
 }
 
-// IsRetriableInTxn reports whether a transactional producer asks again after an error.
+// IsRetriableInTxn reports whether a transactional producer retries after an error.
 func IsRetriableInTxn(code kafka.ErrorCode) bool {
 	switch code {
 	case kafka.ErrConcurrentTransactions, kafka.ErrNotCoordinator, kafka.ErrCoordinatorNotAvailable,
@@ -73,8 +72,7 @@ func IsTransientInCluster(code kafka.ErrorCode) bool {
 	return false
 }
 
-// IsTransient reports whether an answer has an error that only says that the broker cannot do
-// something at the time: after a start, or when the disk was too slow.
+// IsTransient reports whether a response has a temporary error caused by startup or a slow disk.
 func IsTransient(answer kmsg.Response) bool {
 	return HasCode(answer, func(code kafka.ErrorCode) bool {
 		switch code {
@@ -87,7 +85,7 @@ func IsTransient(answer kmsg.Response) bool {
 	})
 }
 
-// IsNoCoordinator reports whether an error says that nobody coordinates a group at the time.
+// IsNoCoordinator reports whether an error means that the coordinator is unavailable.
 func IsNoCoordinator(code kafka.ErrorCode) bool {
 	return code == kafka.ErrNotCoordinator || code == kafka.ErrCoordinatorLoadInProgress ||
 		code == kafka.ErrCoordinatorNotAvailable

@@ -10,16 +10,15 @@ import (
 	"odradek/sim/client"
 )
 
-// Versions of Produce: zstd needs one, naming topics by id another.
+// Produce versions: the oldest, and the first with zstd and with topic IDs.
 const (
 	ProduceVersionMin = 3
 	produceZstd       = 7
 	ProduceWithID     = 13
 )
 
-// Produce puts batches into a request, in a version that all of them can
-// be sent with. Topics that may end are named by id: the name may mean another
-// one by then.
+// Produce builds a request in a version that supports all its batches. It identifies temporary
+// topics by ID, because their names get reused.
 type Produce struct {
 	kmsg.ProduceRequest
 	versionMin int16
@@ -55,13 +54,13 @@ func (p *Produce) Add(t *history.Topic, partition int32, b batch.Batch) {
 	p.Topics = append(p.Topics, group)
 }
 
-// Finish settles the version.
+// Finish chooses the version.
 func (p *Produce) Finish(op *chance.Stream) kmsg.Request {
 	p.SetVersion(DrawVersion(op, p.versionMin, ProduceWithID))
 	return &p.ProduceRequest
 }
 
-// ProduceResult finds a partition's part of an answer, or nil.
+// ProduceResult returns a partition's part of a response, or nil.
 func ProduceResult(
 	r *kmsg.ProduceResponse, t *history.Topic, partition int32,
 ) *kmsg.ProduceResponseTopicPartition {

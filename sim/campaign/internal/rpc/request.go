@@ -13,13 +13,13 @@ import (
 	"odradek/sim/client"
 )
 
-// AdminTimeoutMillis is how long the broker itself may take to answer.
+// AdminTimeoutMillis is the broker-side timeout of admin requests.
 const AdminTimeoutMillis = 1000
 
 // RebalanceWait is how much longer than others a request may take that waits for members.
 const RebalanceWait = 10 * time.Second
 
-// Call asks over a connection, or nobody if that is nil.
+// Call sends a request on a connection, unless that is nil.
 func Call(t *task.Task, conn *client.Conn, request kmsg.Request) (*client.Call, kmsg.Response) {
 	if conn == nil {
 		return &client.Call{Request: request}, nil
@@ -32,7 +32,7 @@ func DrawVersion(op *chance.Stream, low, high int16) int16 {
 	return low + int16(op.Below(uint64(high-low)+1))
 }
 
-// EmptyRequest asks for nothing, but for an answer.
+// EmptyRequest returns a request that has no effect but gets a response.
 func EmptyRequest(key int16) kmsg.Request {
 	switch key {
 	case wire.KeyProduce:
@@ -50,7 +50,7 @@ func Frame(request kmsg.Request) []byte {
 	return kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)
 }
 
-// PreferredElection asks for a partition to be led by its first replica.
+// PreferredElection builds a preferred leader election request.
 func PreferredElection(op *chance.Stream, target *history.Topic,
 	partition int32) *kmsg.ElectLeadersRequest {
 	request := kmsg.NewPtrElectLeadersRequest()
@@ -61,14 +61,15 @@ func PreferredElection(op *chance.Stream, target *history.Topic,
 	return request
 }
 
-// GroupPartition is where Kafka keeps a group. Source: Kafka, Utils.abs(groupId.hashCode()).
+// GroupPartition returns a group's partition of __consumer_offsets. Source: Kafka,
+// Utils.abs(groupId.hashCode()).
 func GroupPartition(id string, partitions int32) int32 {
 	hash := int32(0)
 	for _, unit := range utf16.Encode([]rune(id)) {
 		hash = 31*hash + int32(unit)
 	}
 	if hash == -hash {
-		return 0 // the least number, too
+		return 0 // also handles math.MinInt32
 	}
 	return max(hash, -hash) % partitions
 }

@@ -46,7 +46,7 @@ func (s *verifier) judgeTransactions(t *task.Task) {
 		p := s.shared.transactedPartition(partition)
 		all, end, fine := s.readCommitted(t, transacted, p)
 		if !fine {
-			return // the complaint is made
+			return // the failure is already reported
 		}
 		h.Scans = append(h.Scans, transactions.Scan{Partition: p, Stable: end, End: end,
 			Records: hashed(all)})
