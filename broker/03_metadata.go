@@ -10,16 +10,16 @@ import (
 	"odradek/core/task"
 )
 
-// Metadata (key 3) tells which brokers there are and who leads each partition,
-// with addresses of the listener that the request came in by.
+// Metadata (key 3) returns the brokers and the leader of each partition, with the addresses of the
+// listener that received the request.
 //
-// A topic that is asked for and does not exist is made, if the request and
-// auto.create.topics.enable allow it, and is in the answer. When it could not be made
-// now that is UNKNOWN_TOPIC_OR_PARTITION, and the client asks again.
+// A missing topic is created and included in the response if the request and
+// auto.create.topics.enable allow it. If it cannot be created now, it fails with
+// UNKNOWN_TOPIC_OR_PARTITION and the client retries.
 //
-// Versions: 0 an empty list means all topics; 1 null does, and empty means none;
-// 4 automatic creation may be declined; 7 leader epochs (KIP-320); 8 authorized
-// operations (KIP-430); 10 topic ids (KIP-516); 12 topics by id.
+// Versions: 0 an empty list means all topics; 1 null means all and empty means none; 4 the client
+// can disable auto-creation; 7 leader epochs (KIP-320); 8 authorized operations (KIP-430); 10 topic
+// IDs (KIP-516); 12 lookup by topic ID.
 func (s *Shard) metadata(t *task.Task, q *session.Request,
 	body *kmsg.MetadataRequest) kmsg.Response {
 	if code := checkMetadataRequest(body); code != kafka.None {
@@ -53,7 +53,7 @@ func (s *Shard) metadata(t *task.Task, q *session.Request,
 	return response
 }
 
-// topicDescriber is what a request asks of each topic.
+// topicDescriber builds the topic entries of one Metadata response.
 type topicDescriber struct {
 	shard   *Shard
 	session *session.Session
@@ -61,7 +61,7 @@ type topicDescriber struct {
 	operations int32
 }
 
-// topicsByName describes the topics that a request names, each once.
+// topicsByName describes the requested topics, ignoring duplicates.
 func (d *topicDescriber) topicsByName(t *task.Task, q *session.Request,
 	body *kmsg.MetadataRequest) (results []kmsg.MetadataResponseTopic) {
 	s := d.shard
@@ -82,7 +82,7 @@ func (d *topicDescriber) topicsByName(t *task.Task, q *session.Request,
 		result := kmsg.NewMetadataResponseTopic()
 		result.Topic = kmsg.StringPtr(name)
 		result.IsInternal = controller.IsInternal(name)
-		result.AuthorizedOperations = d.operations // what one might do if it were there
+		result.AuthorizedOperations = d.operations // as if the topic existed
 		result.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 		results = append(results, result)
 	}
@@ -91,8 +91,8 @@ func (d *topicDescriber) topicsByName(t *task.Task, q *session.Request,
 	}
 	allowed := body.Version < 4 || body.AllowAutoTopicCreation
 	for i, code := range s.createAutomatically(t, q, missing, allowed) {
-		// Kafka answers while it makes the topic; here it was made meanwhile. To say that
-		// it is not there would mislead a client that watches for changes from now on.
+		// Kafka responds before the topic is created; here it already exists. Reporting it as missing
+		// would mislead a client that watches for later changes.
 		if topic := s.ctx.Image.Topic(missing[i]); topic != nil {
 			results[indexes[i]] = d.describe(topic)
 			continue
@@ -102,8 +102,8 @@ func (d *topicDescriber) topicsByName(t *task.Task, q *session.Request,
 	return results
 }
 
-// checkMetadataRequest finds what Kafka refuses as a whole: ids before v12, and
-// a topic with neither name nor id.
+// checkMetadataRequest rejects the same requests as Kafka: topic IDs before v12, and a topic with
+// neither name nor ID.
 func checkMetadataRequest(body *kmsg.MetadataRequest) kafka.ErrorCode {
 	for _, requested := range body.Topics {
 		switch {
@@ -133,7 +133,7 @@ func rejectMetadata(body *kmsg.MetadataRequest, code kafka.ErrorCode) kmsg.Respo
 	return response
 }
 
-// hasTopicIDs reports whether a request asks by ids: names are then passed over.
+// hasTopicIDs reports whether a request uses topic IDs, in which case names are ignored.
 func hasTopicIDs(body *kmsg.MetadataRequest) bool {
 	for _, requested := range body.Topics {
 		if requested.TopicID != [16]byte{} {
@@ -143,7 +143,7 @@ func hasTopicIDs(body *kmsg.MetadataRequest) bool {
 	return false
 }
 
-// topicsByID describes the topics whose ids a request has, each once.
+// topicsByID describes the topics with the requested IDs, ignoring duplicates.
 func (d *topicDescriber) topicsByID(body *kmsg.MetadataRequest) (
 	results []kmsg.MetadataResponseTopic) {
 	described := map[kafka.TopicID]bool{}
@@ -188,7 +188,7 @@ func (d *topicDescriber) describe(topic *image.Topic) kmsg.MetadataResponseTopic
 	return result
 }
 
-// isReachable reports whether the client can reach a broker at all.
+// isReachable reports whether a broker has an endpoint on the client's listener.
 func (d *topicDescriber) isReachable(id kafka.BrokerID) bool {
 	b := d.shard.ctx.Image.Broker(id)
 	if b == nil {
@@ -206,17 +206,16 @@ func brokerIDs(ids []kafka.BrokerID) []int32 {
 	return numbers
 }
 
-// topicOperationsOmitted is Kafka's way of saying that nobody asked for the
-// authorized operations.
+// topicOperationsOmitted is Kafka's value for authorized operations that were not requested.
 const topicOperationsOmitted = -1 << 31
 
-// createAutomatically creates topics that a Metadata request asked for in vain, and
-// returns what to answer for each that is not there afterwards.
+// createAutomatically creates the missing topics of a Metadata request. It returns the error code
+// to use for each topic that is still missing afterwards.
 func (s *Shard) createAutomatically(t *task.Task, q *session.Request, names []string,
 	allowed bool) []kafka.ErrorCode {
 	creation := controller.NewAutoCreation(s.ctx.View(s.ctx.Image), names, allowed)
 	if creation.Request == nil {
-		s.cluster.AwaitMetadataApplied(t) // another shard may have told the client of them
+		s.cluster.AwaitMetadataApplied(t) // the client may know them from another shard
 		return creation.Codes
 	}
 	response := s.cluster.SendToController(t, q.Caller, creation.Request)

@@ -9,8 +9,8 @@ import (
 	"odradek/core/wire"
 )
 
-// TestMetadataDeduplicatesTopicIDs, as that of a name is: a request of some kilobytes must not
-// have an answer that fills the memory.
+// Duplicate IDs are described once, like duplicate names, so that a small request cannot exhaust
+// memory.
 func TestMetadataDeduplicatesTopicIDs(t *testing.T) {
 	h := newTestNode(t, 3)
 	unknown := kafka.TopicID{7}

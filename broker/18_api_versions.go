@@ -13,19 +13,17 @@ import (
 	"odradek/core/wire"
 )
 
-// clientNameBytesMax bounds what a client may call itself; the rule itself is
-// KIP-511's.
+// clientNameBytesMax limits the length of a client's software name and version (KIP-511).
 const clientNameBytesMax = 255
 
-// ApiVersions (key 18) tells which APIs are served in which versions, and at
-// which levels features are finalized: the first request of every client.
+// ApiVersions (key 18) returns the supported API versions and the finalized feature levels. It is
+// the first request of every client.
 //
-// An unknown version of it is answered in version 0 with UNSUPPORTED_VERSION
-// and the range of ApiVersions itself.
+// An unsupported version gets a version 0 response with UNSUPPORTED_VERSION and the version range
+// of ApiVersions itself.
 //
-// Versions: 3 the client says what it is (KIP-511), features (KIP-584); 4
-// features from level 0 (KIP-1022); 5 the client says which cluster and node it
-// thinks it has reached (KIP-1242).
+// Versions: 3 client software name and version (KIP-511), features (KIP-584); 4 features with
+// minimum level 0 (KIP-1022); 5 the expected cluster ID and node ID (KIP-1242).
 func (s *Shard) apiVersions(_ *task.Task, q *session.Request,
 	body *kmsg.ApiVersionsRequest) kmsg.Response {
 	response := kmsg.NewPtrApiVersionsResponse()
@@ -49,7 +47,7 @@ func (s *Shard) apiVersions(_ *task.Task, q *session.Request,
 	return response
 }
 
-// servedKeys are the APIs for clients, and at a listener for controllers those for nodes, too.
+// servedKeys returns the client APIs and, on the controller listener, the inter-node APIs.
 func (s *Shard) servedKeys(peers bool) []kmsg.ApiVersionsResponseApiKey {
 	var keys []kmsg.ApiVersionsResponseApiKey
 	served := wire.Table()
@@ -66,8 +64,8 @@ func (s *Shard) servedKeys(peers bool) []kmsg.ApiVersionsResponseApiKey {
 	return keys
 }
 
-// addFeatures tells the features. Clients of before version 4 take a range that begins at 0 for
-// broken (KIP-1022).
+// addFeatures adds the supported and finalized features. Clients before version 4 reject a range
+// that starts at 0 (KIP-1022).
 func (s *Shard) addFeatures(response *kmsg.ApiVersionsResponse, version int16) {
 	response.FinalizedFeaturesEpoch = int64(s.ctx.Image.Provenance().LastOffset)
 	var supported []record.Feature

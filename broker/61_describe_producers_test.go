@@ -11,7 +11,7 @@ import (
 	"odradek/core/wire"
 )
 
-// describeProducers asks for partitions of one topic.
+// describeProducers sends DescribeProducers for partitions of one topic.
 func (c *testConn) describeProducers(topic string, partitions []int32) (
 	[]kmsg.DescribeProducersResponseTopicPartition, int) {
 	c.node.t.Helper()
@@ -25,14 +25,13 @@ func (c *testConn) describeProducers(topic string, partitions []int32) (
 	return r.Topics[0].Partitions, len(response)
 }
 
-// TestInvalidTopicMessagesAreBounded: a request of some kilobytes must not have an answer
-// that fills the memory.
+// A small request that repeats a long invalid name must not exhaust memory.
 func TestInvalidTopicMessagesAreBounded(t *testing.T) {
 	c := newTestNode(t, 1).connect()
 	name := strings.Repeat("!", 32_000)
 	results, bytes := c.describeProducers(name, make([]int32, 2000))
 	if bytes > 20<<20 {
-		t.Errorf("an answer of %d bytes", bytes)
+		t.Errorf("the response has %d bytes", bytes)
 	}
 	for i, p := range results {
 		if p.ErrorCode != int16(kafka.ErrInvalidTopicException) ||

@@ -14,7 +14,7 @@ func withAuthorizer() []config.Entry {
 		{Name: config.AllowIfNoACL, Value: "true"}}
 }
 
-// setACL creates an ACL about the hall's topic for everybody.
+// setACL creates an ACL on the test topic for all users.
 func (h *testNode) setACL(permission kmsg.ACLPermissionType, operation kmsg.ACLOperation) {
 	h.connect().roundTrip(&kmsg.CreateACLsRequest{Version: 3,
 		Creations: []kmsg.CreateACLsRequestCreation{{
@@ -51,7 +51,7 @@ func TestWaitingFetchIsDeniedAfterRevocation(t *testing.T) {
 	h.connect().receive(h.produce(13, 0))
 	h.runUntilIdle()
 	if reader.responses != 1 || reader.spliced > 0 || h.shard.access.Denied() != 1 {
-		t.Errorf("%d answers, %d bytes of records, %d refusals", reader.responses, reader.spliced,
+		t.Errorf("%d responses, %d bytes of records, %d denials", reader.responses, reader.spliced,
 			h.shard.access.Denied())
 	}
 }

@@ -23,13 +23,13 @@ func createRequest(name string) *kmsg.CreateTopicsRequest {
 	return q
 }
 
-// createTopicsCode reads the code of the one answer that a connection has got.
+// createTopicsCode returns the error code of the connection's only response.
 func (c *testConn) createTopicsCode() kafka.ErrorCode {
 	c.node.t.Helper()
 	r := kmsg.NewPtrCreateTopicsResponse()
 	r.Version = 7
 	if c.responses != 1 {
-		c.node.t.Fatalf("%d answers", c.responses)
+		c.node.t.Fatalf("%d responses", c.responses)
 	}
 	if err := r.ReadFrom(c.output[9:]); err != nil {
 		c.node.t.Fatal(err)
@@ -37,12 +37,12 @@ func (c *testConn) createTopicsCode() kafka.ErrorCode {
 	return kafka.ErrorCode(r.Topics[0].ErrorCode)
 }
 
-// The controller goes on to decide while a shard opens partitions, each time on all that it has
-// decided before. What it says is kept back until it is true for whoever asks next.
+// The controller keeps processing requests while a shard opens partitions, and each decision sees
+// the earlier ones. Responses are delayed until the shard has applied the change.
 func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 	h := newTestNode(t, 1)
 	var opening *task.Task
-	h.loop.Spawn("open partitions for long", func(t *task.Task) {
+	h.loop.Spawn("open partitions slowly", func(t *task.Task) {
 		h.shard.partitions.BeginChange(t)
 		opening = t
 		t.Sleep(1e9)
@@ -63,7 +63,7 @@ func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 	}
 	for i, c := range clients {
 		if c.responses > 0 {
-			t.Errorf("client %d has its answer before the shard knows the topic", i)
+			t.Errorf("client %d got its response before the shard applied the topic", i)
 		}
 	}
 	for i := 0; clients[2].responses == 0 && i < 2_000_000; i++ {
@@ -76,11 +76,11 @@ func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 		}
 	}
 	if h.shard.partitions.TopicNamed("one") == nil || h.shard.partitions.TopicNamed("two") == nil {
-		t.Error("the topics were answered for and are not there")
+		t.Error("the topics are missing after a successful response")
 	}
 }
 
-// A decision that could not be written has never been made.
+// A decision whose records cannot be written has no effect.
 func TestDecisionIsRolledBackOnFullDisk(t *testing.T) {
 	h := newTestNode(t, 1)
 	disk := h.shard.ctx.World.Disk.(*ringDisk)
@@ -106,6 +106,6 @@ func TestDecisionIsRolledBackOnFullDisk(t *testing.T) {
 	again.receive(frameOf(createRequest("new"), wire.KeyCreateTopics))
 	h.runUntilIdle()
 	if got := again.createTopicsCode(); got != kafka.None {
-		t.Errorf("with room again: %v", got)
+		t.Errorf("after freeing space: %v", got)
 	}
 }

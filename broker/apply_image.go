@@ -9,7 +9,7 @@ import (
 	"odradek/core/task"
 )
 
-// enqueueImage has an image applied after those before it.
+// enqueueImage queues an image to be applied in order.
 func (s *Shard) enqueueImage(update cluster.ImageUpdate) {
 	s.updates = append(s.updates, update)
 	if len(s.updates) == 1 {
@@ -17,8 +17,8 @@ func (s *Shard) enqueueImage(update cluster.ImageUpdate) {
 	}
 }
 
-// applyUpdates applies images until there are no more. Those that have come meanwhile are
-// one step: opening many partitions at a time costs little more than opening one.
+// applyUpdates drains the queue of images. It merges all queued updates into one step, because
+// opening many partitions at once costs little more than opening one.
 func (s *Shard) applyUpdates(t *task.Task) {
 	for len(s.updates) > 0 {
 		step := s.updates
@@ -34,10 +34,8 @@ func (s *Shard) applyUpdates(t *task.Task) {
 	s.updates = nil
 }
 
-// applyImage makes an image the shard's own: it makes and opens the partitions that
-// are new, lets go of those that were deleted, and applies changed
-// configurations. What it can't do leaves a partition offline; the metadata
-// stand.
+// applyImage switches the shard to an image: it opens new partitions, removes deleted ones and
+// applies config changes. A failure takes the partition offline, but the image is still applied.
 func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Changes) {
 	s.partitions.BeginChange(t)
 	defer s.partitions.EndChange()
@@ -80,7 +78,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 
 func isBroker(r image.Resource) bool { return r.Type == record.BrokerResource }
 
-// reconfigureNode applies the settings that change while the node runs.
+// reconfigureNode applies the dynamic broker configs.
 func (s *Shard) reconfigureNode(next *image.Image) {
 	node, err := s.ctx.View(next).Layers().Node()
 	if err != nil {
@@ -98,8 +96,8 @@ func (s *Shard) reconfigureNode(next *image.Image) {
 	s.partitions.ConfigureCleaner()
 }
 
-// finishApplying waits until the shard has applied all metadata that have come, and keeps its
-// partitions as they are from then on: the shard stops.
+// finishApplying waits until all queued images are applied, and blocks further partition changes
+// for shutdown.
 func (s *Shard) finishApplying(t *task.Task) {
 	for s.partitions.BeginChange(t); len(s.updates) > 0; s.partitions.BeginChange(t) {
 		s.partitions.EndChange()

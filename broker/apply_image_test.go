@@ -10,7 +10,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// limitedNetwork remembers how many connections it was told to take.
+// limitedNetwork records the connection limits that were set.
 type limitedNetwork struct {
 	env.Network
 	limits env.ConnectionLimits
@@ -18,7 +18,7 @@ type limitedNetwork struct {
 
 func (n *limitedNetwork) LimitConnections(limits env.ConnectionLimits) { n.limits = limits }
 
-// What is set for all brokers while a node runs holds for it at once.
+// A cluster-wide dynamic config takes effect without a restart.
 func TestDynamicBrokerConfigsAreApplied(t *testing.T) {
 	network := &limitedNetwork{}
 	s := newTestNode(t, 1).shard
@@ -41,11 +41,11 @@ func TestDynamicBrokerConfigsAreApplied(t *testing.T) {
 		t.Errorf("%s is %d", config.ProducerIDExpirationMs, got)
 	}
 	if want := (env.ConnectionLimits{Max: 12, PerHostMax: 3}); network.limits != want {
-		t.Errorf("the network was told %+v", network.limits)
+		t.Errorf("connection limits are %+v", network.limits)
 	}
 }
 
-// A topic that one change deletes and makes again is not found by its old id.
+// A topic that is deleted and recreated in one update is not found by its old ID.
 func TestRecreatedTopicLosesOldRoute(t *testing.T) {
 	s := newTestNode(t, 1).shard
 	old, renewed := kafka.TopicID{1}, kafka.TopicID{2}

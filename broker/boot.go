@@ -32,7 +32,7 @@ func Boot(w *env.World, c Config) *Shard {
 	return s
 }
 
-// start is the life of a node until it serves. It runs on shard 0.
+// start runs the startup sequence on shard 0 and returns when the node is ready.
 func (s *Shard) start(t *task.Task, c *Config) error {
 	identity, err := s.member.Identify(t, c.ClusterID)
 	if err != nil {
@@ -45,8 +45,8 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 	}
 	found.CatchUp(s.ctx.World.Clock.Wall(), s.ctx.Node.ProducerIDExpirationMs)
 	recovered := t.Now()
-	// As long as there are no journals, the directory is as it was left, and Kafka could
-	// start on it: what keeps the node from starting is best found out before.
+	// Bind the listeners before creating journals. Until then Kafka can still start on the directory,
+	// so startup should fail as early as possible.
 	if _, caches := s.ctx.World.Network.(env.Resolver); caches && s.ctx.Node.Cluster != nil {
 		s.ctx.World.Loop.Spawn("resolve the names of peers", s.cluster.PrefetchNames)
 	}
@@ -62,7 +62,7 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 		return errors.Join(err, s.store.AbortStartup(t, found))
 	}
 	if err != nil {
-		return err // the log may have changed since it was found
+		return err // the log may have changed since recovery
 	}
 	s.ctx.Image = s.cluster.LoadedImage()
 	s.access.WarnUnenforcedACLs()
@@ -106,8 +106,7 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 	return nil
 }
 
-// openJournals has every shard open its journal for the new run, and take note
-// of the logs that were found.
+// openJournals opens each shard's journal for the new run and passes it the recovered logs.
 func (s *Shard) openJournals(t *task.Task, found *log.Recovered,
 	identity membership.MetaProperties) error {
 	checkpoints := s.partitions.LoadWatermarks(t)
@@ -125,8 +124,8 @@ func (s *Shard) openJournals(t *task.Task, found *log.Recovered,
 			errs[other.ctx.Index()] = err
 			return
 		}
-		// Behind the end of the logs' turn, which may move highWatermarks and wake fetches:
-		// before it, those would wait for whatever the loop turns for next.
+		// This must run after the logs' end-of-turn hook, which may advance high watermarks and wake
+		// fetches. Otherwise those fetches would wait for the next turn of the loop.
 		other.ctx.World.Loop.AtTurnEnd(other.fetch.RetryWoken)
 		errs[other.ctx.Index()] = other.store.Journal.Await(t, first, kafka.Never)
 	})

@@ -15,7 +15,7 @@ import (
 	"odradek/core/task"
 )
 
-// restart stops a hall in good order, has somebody change its disk, and starts another on it.
+// restart shuts the node down cleanly, calls change on its disk, and boots a new node on it.
 func (h *testNode) restart(change func(disk *disktest.Disk)) (*testNode, Report) {
 	h.t.Helper()
 	stopped, clean := false, false
@@ -66,9 +66,8 @@ func copyDir(t *testing.T, disk *disktest.Disk, from, to string) {
 	}
 }
 
-// TestUnknownLogsArePreserved: a log of a topic that the metadata do not know is set aside under a
-// name that says so, and is the partition's again under its old one. What only ends in -delete
-// is not touched.
+// A log that the metadata does not list is renamed to a -stray directory and survives further
+// restarts. An unrelated directory whose name ends in -delete is left alone.
 func TestUnknownLogsArePreserved(t *testing.T) {
 	h := newTestNode(t, 1)
 	unknown := kafka.TopicID{77}
@@ -103,18 +102,18 @@ func TestUnknownLogsArePreserved(t *testing.T) {
 		}
 	})
 	if len(report.Aside) != 0 || len(report.Offline) != 0 {
-		t.Errorf("the next start: %v, %v", report.Aside, report.Offline)
+		t.Errorf("second restart: %v, %v", report.Aside, report.Offline)
 	}
 	aside := slices.ContainsFunc(dirs, func(d string) bool { return strings.HasPrefix(d, "lost-3.") })
 	if !aside || !slices.Contains(dirs, "my.backup-delete") || slices.ContainsFunc(dirs,
 		func(d string) bool { return strings.HasPrefix(d, "gone-0.") }) {
-		t.Errorf("there are %v", dirs)
+		t.Errorf("directories: %v", dirs)
 	}
 	_ = third
 }
 
-// TestMissingLogStaysOffline: a partition whose records may be somewhere else stays offline and
-// says where they may be, also in the run after.
+// A partition whose records may be elsewhere stays offline across restarts, and the error explains
+// where to find them.
 func TestMissingLogStaysOffline(t *testing.T) {
 	const dir = testTopic + "-0"
 	removeState := func(disk *disktest.Disk) {
@@ -125,8 +124,8 @@ func TestMissingLogStaysOffline(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		change func(disk *disktest.Disk)
-		says   string
+		change  func(disk *disktest.Disk)
+		message string
 	}{
 		"Kafka had records there": {func(disk *disktest.Disk) {
 			removeState(disk)
@@ -161,7 +160,7 @@ func TestMissingLogStaysOffline(t *testing.T) {
 				var report Report
 				h, report = h.restart(change)
 				if len(report.Offline) != 1 || !errors.Is(report.Offline[0], log.ErrCorrupt) ||
-					!strings.Contains(report.Offline[0].Error(), c.says) {
+					!strings.Contains(report.Offline[0].Error(), c.message) {
 					t.Errorf("offline: %v", report.Offline)
 				}
 			}

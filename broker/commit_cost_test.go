@@ -10,7 +10,7 @@ import (
 	"odradek/core/wire"
 )
 
-// committers is a hall whose guests commit offsets, each for a group of its own.
+// committers is a test node whose connections each commit offsets for a different group.
 type committers struct {
 	*testNode
 	conns   []*testConn
@@ -36,7 +36,7 @@ func newCommitters(t testing.TB, partitions string, conns int,
 
 func groupName(i int) string { return fmt.Sprintf("readers-%d", i) }
 
-// round has every guest commit, and all of them answered.
+// round sends a commit on every connection and waits for the responses.
 func (c *committers) round() {
 	for i, item := range c.conns {
 		item.output = item.output[:0]
@@ -45,7 +45,7 @@ func (c *committers) round() {
 	c.runUntilIdle()
 }
 
-// What a commit allocates is what is kept of it, and its answer. The rest is of the turn.
+// A commit allocates only its stored offset and its response. Other allocations are per turn.
 func TestOffsetCommitAllocations(t *testing.T) {
 	const guests, each, turn = 256, 4, 20
 	c := newCommitters(t, "1", guests)
@@ -57,8 +57,8 @@ func TestOffsetCommitAllocations(t *testing.T) {
 	}
 }
 
-// BenchmarkOffsetCommit is the broker's own part of a commit of one offset: from the frame
-// at the session's door to the answer's bytes at the connection.
+// BenchmarkOffsetCommit measures the broker's cost of committing one offset, from request frame to
+// response bytes.
 func BenchmarkOffsetCommit(b *testing.B) {
 	for _, conns := range []int{1, 16, 256} {
 		b.Run(fmt.Sprintf("%d connections", conns), func(b *testing.B) {

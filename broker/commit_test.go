@@ -33,7 +33,7 @@ func (c *committers) batchesOf(round func()) (counts []int32) {
 	return counts
 }
 
-// codes are what the guests were told last.
+// codes returns the error code of each connection's last response.
 func (c *committers) codes() (codes []kafka.ErrorCode) {
 	c.t.Helper()
 	for _, item := range c.conns {
@@ -47,8 +47,8 @@ func (c *committers) codes() (codes []kafka.ErrorCode) {
 	return codes
 }
 
-// Commits that come in one turn are one batch, unless that would be too large: then they
-// are several, and only a commit that is too large by itself is refused.
+// Commits of one turn share a batch, which is split if it would be too large. Only a commit that is
+// too large on its own is rejected.
 func TestOffsetCommitsAreBatchedPerTurn(t *testing.T) {
 	c := newCommitters(t, "1", 5)
 	if got := c.batchesOf(c.round); !slices.Equal(got, []int32{5}) {
@@ -56,7 +56,7 @@ func TestOffsetCommitsAreBatchedPerTurn(t *testing.T) {
 	}
 	_, hosted := c.coordinatorOf(groupName(0))
 	rules := &hosted.Rules
-	rules.MaxMessageBytes = 1000 // a commit is taken to have up to 400
+	rules.MaxMessageBytes = 1000 // a commit is estimated at up to 400 bytes
 	if got := c.batchesOf(c.round); !slices.Equal(got, []int32{2, 2, 1}) {
 		t.Errorf("five commits, where two fit, are batches of %v records", got)
 	}
@@ -66,11 +66,11 @@ func TestOffsetCommitsAreBatchedPerTurn(t *testing.T) {
 	}
 	want := []kafka.ErrorCode{0, kafka.ErrUnknownServerError, 0, 0, 0}
 	if got := c.codes(); !slices.Equal(got, want) {
-		t.Errorf("they are told %v, want %v", got, want)
+		t.Errorf("error codes %v, want %v", got, want)
 	}
 }
 
-// commitOf is a commit of one offset with metadata of a length.
+// commitOf returns a commit of one offset with metadata of the given length.
 func commitOf(group string, metadataBytes int) *kmsg.OffsetCommitRequest {
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.Version, q.Group, q.Generation = 9, group, -1

@@ -13,67 +13,68 @@ import (
 	"odradek/core/telemetry"
 )
 
-// Config is what a node is booted with; every shard gets the same.
+// Config holds the arguments of Boot. All shards of a node get the same Config.
 type Config struct {
-	// Static is what config.Load made of the node's settings.
+	// Static is the node's configuration, from config.Load.
 	Static *config.Static
-	// ClusterID is the cluster's id if the log directory is new; empty draws one.
+	// ClusterID is the cluster ID for a new log directory. If empty, one is generated.
 	ClusterID string
-	// Lost are nodes that have ended for good and had a vote in the quorum. Where a majority is lost
-	// nobody can take their votes, so a node that has survived starts without them, once.
+	// Lost lists permanently lost voters. A quorum that has lost its majority cannot remove them, so a
+	// surviving node is started once with this list.
 	Lost []kafka.BrokerID
-	// FirstUsers are those with whom the cluster begins, if this node writes its first metadata.
+	// FirstUsers are the initial SCRAM credentials, used if this node bootstraps the metadata.
 	FirstUsers []*record.UserScramCredentialRecord
 	// SigningKeys verify the bearer tokens of OAUTHBEARER.
 	SigningKeys sasl.KeySource
-	// Certificates is nil in a world that encrypts nothing.
+	// Certificates is nil if the environment does not support TLS.
 	Certificates Certificates
 	// Journal sizes the journals; the zero value has the defaults.
 	Journal journal.Options
-	// SegmentsOpen is how many segments a shard keeps open, beside those that it has to; 0 is any
-	// number.
+	// SegmentsOpen limits the segments that a shard keeps open, in addition to those it needs; 0 means
+	// no limit.
 	SegmentsOpen int
-	// Telemetry receives what clients push under telemetry.enable, on any thread. An error says
-	// that it is malformed.
+	// Telemetry receives the metrics that clients push if telemetry.enable is set. It may be called on
+	// any thread, and returns an error for a malformed payload.
 	Telemetry func(*telemetry.Push) error
-	// Ready, when set, is called once on shard 0 when the node serves, with the
-	// listeners as they are and a report of what the start found.
+	// Ready, when set, is called once on shard 0 when the node is ready, with the bound listeners and
+	// the startup report.
 	Ready func(listeners []config.Listener, report Report)
-	// Tell, when set, is called on any shard with what a person should know of while
-	// the node goes on: that a partition can't be compacted any more, and why.
+	// Tell, when set, is called on any shard with a non-fatal problem for the operator, such as a
+	// partition that can no longer be compacted.
 	Tell func(news error)
 	// SetLogLevel, when set, is called on shard 0 when an operator changes the level of World.Log.
 	SetLogLevel func(env.Level)
 }
 
-// Report is what a start found in the log directory.
+// Report describes what startup found in the log directory.
 type Report struct {
-	// ClusterID is that of the node's cluster, and Brokers how many it has, this one included.
+	// ClusterID identifies the cluster. Brokers counts its brokers, including this one.
 	ClusterID string
 	Brokers   int
-	// Journal says what the journals held.
+	// Journal summarizes the journal replay.
 	Journal journal.Summary
-	// Logs is how many logs were found, Recovery how long it took to make them
-	// whole, and Opening how long from there until the node served.
+	// Logs is the number of logs found, Recovery the time spent recovering them, and Opening the time
+	// from then until the node was ready.
 	Logs     int
 	Recovery log.Spent
 	Opening  time.Duration
-	// Topics and Partitions are what the node serves.
+	// Topics and Partitions are the counts in the metadata.
 	Topics, Partitions int
-	// Offline says which partitions could not be opened, and why.
+	// Offline has an error for each partition that could not be opened.
 	Offline []error
-	// Strays are directories that are named like a partition's and were left alone: they
-	// do not say whose they are, or say what another one does.
+	// Strays are directories with a partition's name that were ignored, because their topic ID is
+	// missing or they duplicate another directory.
 	Strays []string
-	// Aside are the new names of directories whose logs the metadata do not know.
+	// Aside lists the new names of directories that were moved aside because the metadata does not
+	// list them.
 	Aside []string
 }
 
 // Certificates has the keys and certificates of a node's TLS listeners, outside the shards.
 type Certificates interface {
-	// Check reports why a listener could not change to these settings. It may wait for files, and
-	// is called beside a shard.
+	// Check validates new TLS settings for a listener. It runs on a worker thread and may block on
+	// file I/O.
 	Check(listener string, settings config.TLS) error
-	// Configure is told the node's settings whenever they may have changed. It does not wait.
+	// Configure is called whenever the node's settings may have changed. It must not block.
 	Configure(layers config.Layers)
 }

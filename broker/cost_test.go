@@ -14,23 +14,22 @@ import (
 	"odradek/core/wire"
 )
 
-// The shape of the load: that of many small producers, each with some requests
-// in flight.
+// The load models many small producers, each with several requests in flight.
 const (
 	loadPartitions  = 16
 	loadConnections = 64
 	loadInFlight    = 8
 )
 
-// load is a hall whose guests produce, fetch, and wait for records.
+// load is a test node with connections that produce, fetch and long-poll.
 type load struct {
 	*testNode
 	conns []*testConn
-	// writer is a connection that nobody fetches on: a Produce waits for a Fetch before it.
+	// writer never fetches, because a Produce would wait for an earlier Fetch on its connection.
 	writer   *testConn
 	produces [][]byte
 	fetches  [][]byte
-	// offsetAt is where the offset stands in a fetch.
+	// offsetAt is the byte position of the fetch offset in an encoded Fetch.
 	offsetAt int
 }
 
@@ -50,7 +49,7 @@ func newLoad(t testing.TB, version int16, policy string, settings ...config.Entr
 	return l
 }
 
-// produceRound has every guest send its requests, and all of them answered.
+// produceRound sends requests on every connection and waits for the responses.
 func (l *load) produceRound() {
 	for i, c := range l.conns {
 		for n := range loadInFlight {
@@ -60,7 +59,7 @@ func (l *load) produceRound() {
 	l.runUntilIdle()
 }
 
-// fetchRound has every guest fetch from a distance before the end of the log.
+// fetchRound fetches on every connection, starting the given number of records before the log end.
 func (l *load) fetchRound(before kafka.Offset) {
 	for p, hosted := range l.shard.partitions.TopicNamed(testTopic).Partitions {
 		from := hosted.Hosted.Log.LogEndOffset() - before
@@ -72,7 +71,7 @@ func (l *load) fetchRound(before kafka.Offset) {
 	l.runUntilIdle()
 }
 
-// wakeRound has every guest wait at the end of the log and the records come.
+// wakeRound parks a fetch at the log end on every connection, then produces.
 func (l *load) wakeRound() {
 	l.fetchRound(0)
 	for p := range l.produces {
@@ -81,7 +80,7 @@ func (l *load) wakeRound() {
 	l.runUntilIdle()
 }
 
-// totals is how many answers all connections have, and how many bytes of records.
+// totals returns the number of responses and record bytes over all connections.
 func (l *load) totals() (responses int, spliced int64) {
 	responses = l.writer.responses
 	for _, c := range l.conns {
@@ -91,8 +90,7 @@ func (l *load) totals() (responses int, spliced int64) {
 	return responses, spliced
 }
 
-// A Produce, a Fetch and a Fetch that waits cost no allocation, from the frame
-// to the answer, once the broker has seen some.
+// After warm-up, Produce, Fetch and long polls allocate nothing between request and response.
 func TestRequestsAllocateNothing(t *testing.T) {
 	const rounds = 20
 	for _, version := range []int16{9, 13} {
@@ -112,26 +110,25 @@ func TestRequestsAllocateNothing(t *testing.T) {
 					c.round()
 				}
 				responses, spliced := l.totals()
-				// The average of many requests at a time is whole: one allocation in a
-				// round shows.
+				// AllocsPerRun rounds down, so measure whole rounds to detect one allocation per round.
 				if got := testing.AllocsPerRun(rounds, c.round); got > 0 {
 					t.Errorf("%s, v%d, %s: %v allocations in %d requests", c.name, version,
 						policy, got, c.answers)
 				}
 				now, left := l.totals()
 				if got := now - responses; got != (rounds+1)*c.answers {
-					t.Errorf("%s: %d answers to %d requests", c.name, got, (rounds+1)*c.answers)
+					t.Errorf("%s: %d responses to %d requests", c.name, got, (rounds+1)*c.answers)
 				}
 				if c.fetches > 0 && left-spliced < int64((rounds+1)*c.fetches)*100 {
-					t.Errorf("%s: %d bytes of records left", c.name, left-spliced)
+					t.Errorf("%s: %d bytes of records sent", c.name, left-spliced)
 				}
 			}
 		}
 	}
 }
 
-// BenchmarkProduce is the broker's own part of a small Produce: from the frame
-// at the session's door to the answer's bytes at the connection.
+// BenchmarkProduce measures the broker's cost of a small Produce, from request frame to response
+// bytes.
 func BenchmarkProduce(b *testing.B) {
 	for _, version := range []int16{9, 13} {
 		for _, policy := range []string{config.FlushBackground, config.FlushDurable} {
@@ -150,7 +147,7 @@ func BenchmarkProduce(b *testing.B) {
 	}
 }
 
-// produce is a Produce of one record to one partition.
+// produce encodes a Produce of one record to one partition.
 func (h *testNode) produce(version int16, p kafka.Partition) []byte {
 	b := batch.NewBuilder()
 	b.Append(1_700_000_000_000, nil, make([]byte, 100))
@@ -164,7 +161,7 @@ func (h *testNode) produce(version int16, p kafka.Partition) []byte {
 	return frameOf(q, wire.KeyProduce)
 }
 
-// fetch is a Fetch of one partition from an offset, without a session.
+// fetch encodes a sessionless Fetch of one partition.
 func (h *testNode) fetch(p kafka.Partition, from kafka.Offset) []byte {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version, q.MaxWaitMillis, q.MinBytes = 13, 60_000, 1

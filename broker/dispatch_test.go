@@ -12,7 +12,7 @@ import (
 	"odradek/core/wire"
 )
 
-// Every API of the table has a handler, but for those that are answered without a task.
+// Every API has a handler, except those that are served without a task.
 func TestEveryAPIHasAHandler(t *testing.T) {
 	table := newTestNode(t, 1).shard.handlers
 	taskless := map[int16]bool{wire.KeyProduce: true, wire.KeyFetch: true,
@@ -28,8 +28,7 @@ func TestEveryAPIHasAHandler(t *testing.T) {
 	}
 }
 
-// A handler is told who asks, and goes on to know it while the client calls itself
-// something else.
+// A handler's Caller is unaffected when a later request changes the client ID.
 func TestCallerIsImmutable(t *testing.T) {
 	h := newTestNode(t, 1)
 	var callers []*kafka.Caller

@@ -10,8 +10,7 @@ import (
 	"odradek/core/task"
 )
 
-// Who reads a whole log begins where it starts now, and meets each batch behind that
-// once, also when the start moves meanwhile.
+// EachBatch starts at the current log start offset and visits each batch once.
 func TestEachBatch(t *testing.T) {
 	c, _ := newGroupNode(t)
 	h := c.node

@@ -11,9 +11,9 @@ import (
 	"odradek/core/wire"
 )
 
-// A fetch that found nothing comes home a little after its time, as from Apache
-// Kafka: a client whose own wait is as long must find that over first. One that
-// found less than it asked for is answered on time, and records wake both at once.
+// As in Apache Kafka, an empty fetch returns slightly after max_wait, so that an equal client-side
+// timeout expires first. A fetch with less than min_bytes returns on time, and new records wake a
+// fetch immediately.
 func TestEmptyFetchNeverReturnsEarly(t *testing.T) {
 	const wait = time.Second
 	// Kafka was 3 ms late at most when nothing else ran, and later under load.
@@ -22,7 +22,7 @@ func TestEmptyFetchNeverReturnsEarly(t *testing.T) {
 		name     string
 		from     kafka.Offset
 		minBytes int32
-		// produceAfter is when a record comes, 0 for never.
+		// produceAfter is when a record is produced; 0 means never.
 		produceAfter time.Duration
 		min, max     time.Duration
 	}{
@@ -48,14 +48,14 @@ func TestEmptyFetchNeverReturnsEarly(t *testing.T) {
 			}
 			took := h.loop.Now().Since(began)
 			if slack := time.Millisecond; took < c.min || took > c.max+slack {
-				t.Errorf("answered after %v, want %v to %v", took, c.min, c.max+slack)
+				t.Errorf("response after %v, want %v to %v", took, c.min, c.max+slack)
 			}
 		})
 	}
 }
 
-// A record wakes who waits for it in the turn that it is acknowledged in, whatever that hangs on:
-// the loop may not turn again for a long time.
+// A record wakes waiting fetches in the turn that acknowledges it, under any flush policy. The next
+// turn may be much later.
 func TestFetchWakesWhenProduceIsAcknowledged(t *testing.T) {
 	for _, policy := range []string{config.FlushDurable, config.FlushBackground} {
 		h := newTestNode(t, 1, config.Entry{Name: config.FlushPolicy, Value: policy})
@@ -67,13 +67,13 @@ func TestFetchWakesWhenProduceIsAcknowledged(t *testing.T) {
 			h.turn()
 		}
 		if reader.responses != 1 {
-			t.Errorf("flush.policy=%s: who waits for a record does not have it when it is acknowledged",
+			t.Errorf("flush.policy=%s: the fetch still waits after the acknowledgement",
 				policy)
 		}
 	}
 }
 
-// fetchWaiting is a Fetch of the first partition that may wait.
+// fetchWaiting encodes a long poll of partition 0.
 func (h *testNode) fetchWaiting(from kafka.Offset, wait time.Duration, minBytes int32) []byte {
 	q := kmsg.NewPtrFetchRequest()
 	frame := h.fetch(0, from)

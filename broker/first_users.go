@@ -11,17 +11,18 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// FirstUsersFile is the file of a log directory that has the users with whom a new cluster begins.
-// It is a metadata snapshot, as `kafka-storage format --add-scram` writes it (KIP-900).
+// FirstUsersFile is the file in a log directory that holds a new cluster's initial SCRAM
+// credentials. It is a metadata snapshot, as written by `kafka-storage format --add-scram`
+// (KIP-900).
 const FirstUsersFile = "bootstrap.checkpoint"
 
-// EncodeFirstUsers returns the contents of FirstUsersFile. Of two credentials of the same user and
-// mechanism the later one counts.
+// EncodeFirstUsers returns the contents of FirstUsersFile. If a user has two credentials for one
+// mechanism, the last one wins.
 func EncodeFirstUsers(users []*record.UserScramCredentialRecord) []byte {
 	records := controller.Bootstrap(image.Empty(), kafka.NoBroker, users...)
 	first, err := snapshot.ApplyRecords(image.Empty(), controller.MetadataVersionMax, records,
 		image.Provenance{})
-	assert.That(err == nil, "a cluster's first records agree with each other")
+	assert.That(err == nil, "the bootstrap records are consistent")
 	return slices.Concat(snapshot.Batches(first, snapshot.RecordsPerBatch)...)
 }
 

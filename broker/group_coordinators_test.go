@@ -21,8 +21,8 @@ import (
 	"odradek/core/wire"
 )
 
-// newGroupNode is a hall whose offsets topic is there, with a switch that fills the disk
-// for it.
+// newGroupNode returns a connection to a node that has an offsets topic. Setting *full makes writes
+// to that topic fail with a full disk.
 func newGroupNode(t *testing.T) (c *testConn, full *bool) {
 	t.Helper()
 	h := newTestNode(t, 1, config.Entry{Name: "offsets.topic.num.partitions", Value: "2"},
@@ -49,7 +49,7 @@ func newGroupNode(t *testing.T) (c *testConn, full *bool) {
 	return c, full
 }
 
-// coordinatorOf is the coordinator of a group, and its partition.
+// coordinatorOf returns a group's coordinator and its partition.
 func (h *testNode) coordinatorOf(group string) (*coordinators.Coordinator, *partitions.Hosted) {
 	h.t.Helper()
 	location, ok := h.shard.router.Locate(&h.shard.router.Kinds.Group, group)
@@ -60,7 +60,7 @@ func (h *testNode) coordinatorOf(group string) (*coordinators.Coordinator, *part
 	return c, h.shard.partitions.Get(location.Partition)
 }
 
-// groupsOf is what a coordinator knows.
+// groupsOf returns a coordinator's state machine.
 func groupsOf(c *coordinators.Coordinator) *group.Coordinator {
 	return c.Machine().(*group.Coordinator)
 }
@@ -96,15 +96,15 @@ func (c *testConn) committed() kafka.Offset {
 	return kafka.Offset(r.Topics[0].Partitions[0].Offset)
 }
 
-// A commit for which there is no room is refused and leaves the last one; the next that
-// finds room is taken.
+// On a full disk a commit fails and leaves the committed offset unchanged. Commits succeed again
+// once space is free.
 func TestACommitOnAFullDisk(t *testing.T) {
 	c, full := newGroupNode(t)
 	for _, step := range []struct {
-		full   bool
-		offset kafka.Offset
-		want   kafka.ErrorCode
-		told   kafka.Offset
+		full      bool
+		offset    kafka.Offset
+		want      kafka.ErrorCode
+		committed kafka.Offset
 	}{
 		{true, 6, kafka.ErrCoordinatorNotAvailable, kafka.NoOffset},
 		{true, 7, kafka.ErrCoordinatorNotAvailable, kafka.NoOffset},
@@ -114,13 +114,13 @@ func TestACommitOnAFullDisk(t *testing.T) {
 		if got := c.commit(step.offset); got != step.want {
 			t.Errorf("commit %d: %v, want %v", step.offset, got, step.want)
 		}
-		if got := c.committed(); got != step.told {
-			t.Errorf("after the commit of %d: %d is committed, want %d", step.offset, got, step.told)
+		if got := c.committed(); got != step.committed {
+			t.Errorf("after the commit of %d: %d is committed, want %d", step.offset, got, step.committed)
 		}
 	}
 }
 
-// join joins the group as its only member, and returns what it was told.
+// join joins the group as its only member and returns the response.
 func (c *testConn) join(memberID string) *kmsg.JoinGroupResponse {
 	q := kmsg.NewPtrJoinGroupRequest()
 	q.Version, q.Group, q.MemberID, q.ProtocolType = 5, "readers", memberID, "consumer"
@@ -140,7 +140,7 @@ func (c *testConn) sync(joined *kmsg.JoinGroupResponse) kafka.ErrorCode {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Version, q.Group, q.MemberID, q.Generation = 3, "readers", joined.MemberID, joined.Generation
 	share := kmsg.NewSyncGroupRequestGroupAssignment()
-	// It is larger than the room that was taken ahead.
+	// The assignment exceeds the space reserved for the segment.
 	share.MemberID, share.MemberAssignment = joined.MemberID, make([]byte, 128<<10)
 	q.GroupAssignment = append(q.GroupAssignment, share)
 	var r kmsg.SyncGroupResponse
@@ -151,8 +151,8 @@ func (c *testConn) sync(joined *kmsg.JoinGroupResponse) kafka.ErrorCode {
 	return kafka.ErrorCode(r.ErrorCode)
 }
 
-// A leader that divides more than can be written fails its group's members, and nobody
-// else: as with Kafka the group rebalances again, and its coordinator stays as it is.
+// An assignment that is too large to write fails only its own group. As in Kafka, the group
+// rebalances and the coordinator is not reloaded.
 func TestOversizedAssignment(t *testing.T) {
 	c, _ := newGroupNode(t)
 	joined := c.join("")
@@ -164,7 +164,7 @@ func TestOversizedAssignment(t *testing.T) {
 		t.Errorf("sync with more than max.message.bytes: %v", code)
 	}
 	if c.node.runUntilIdle(); running.Machine() != groups {
-		t.Error("the coordinator was loaded anew")
+		t.Error("the coordinator was reloaded")
 	}
 	hosted.Rules.MaxMessageBytes = max
 	if joined = c.join(joined.MemberID); joined.ErrorCode != 0 || joined.Generation != 2 {
@@ -176,8 +176,8 @@ func TestOversizedAssignment(t *testing.T) {
 	}
 }
 
-// A member that says more than can be written is refused. The groups of its partition do not
-// have to be loaded anew for that: their members would be told to come back meanwhile.
+// A subscription that is too large to write is rejected without reloading the coordinator, which
+// would interrupt the partition's other groups.
 func TestOversizedSubscription(t *testing.T) {
 	c, _ := newGroupNode(t)
 	c.join("")
@@ -200,11 +200,11 @@ func TestOversizedSubscription(t *testing.T) {
 		t.Errorf("a heartbeat with more than max.message.bytes: %v", code)
 	}
 	if c.node.runUntilIdle(); running.Machine() != groups {
-		t.Error("the coordinator was loaded anew")
+		t.Error("the coordinator was reloaded")
 	}
 }
 
-// A group with more offsets than one step forgets is gone when its deletion is answered.
+// DeleteGroups responds only after deleting all offsets, even if that takes several steps.
 func TestAGroupWithManyOffsetsIsDeleted(t *testing.T) {
 	const partitions = 1500
 	h := newTestNode(t, partitions, config.Entry{Name: "offsets.topic.num.partitions", Value: "1"})
@@ -221,7 +221,7 @@ func TestAGroupWithManyOffsetsIsDeleted(t *testing.T) {
 	commit.Topics = append(commit.Topics, topic)
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.Version, find.CoordinatorKeys = 4, []string{"readers"}
-	c.roundTrip(find, wire.KeyFindCoordinator) // makes the topic
+	c.roundTrip(find, wire.KeyFindCoordinator) // creates the topic
 	c.roundTrip(commit, wire.KeyOffsetCommit)
 	running, _ := h.coordinatorOf("readers")
 	count := func() (stored int) {
@@ -245,8 +245,8 @@ func TestAGroupWithManyOffsetsIsDeleted(t *testing.T) {
 	}
 }
 
-// A rebalance whose result finds no room is told to come back, and comes to its end when
-// there is: the coordinator was loaded anew meanwhile.
+// On a full disk a rebalance fails with a retriable error and the coordinator is reloaded. The
+// rebalance completes once space is free.
 func TestARebalanceOnAFullDisk(t *testing.T) {
 	c, full := newGroupNode(t)
 	joined := c.join("")
@@ -258,7 +258,7 @@ func TestARebalanceOnAFullDisk(t *testing.T) {
 	}
 	*full = true
 	if code := c.sync(joined); code != kafka.ErrCoordinatorNotAvailable {
-		t.Errorf("sync without room: %v", code)
+		t.Errorf("sync on a full disk: %v", code)
 	}
 	*full = false
 	c.node.runUntilIdle()
@@ -269,12 +269,12 @@ func TestARebalanceOnAFullDisk(t *testing.T) {
 	}
 	joined = c.join(joined.MemberID)
 	if code := c.sync(joined); joined.ErrorCode != 0 || code != kafka.None {
-		t.Errorf("with room again: %v, %v", kafka.ErrorCode(joined.ErrorCode), code)
+		t.Errorf("after freeing space: %v, %v", kafka.ErrorCode(joined.ErrorCode), code)
 	}
 }
 
-// Who names a group again and again is answered once: a request of kilobytes would else have
-// gigabytes told.
+// A repeated group is described once. Otherwise a request of kilobytes could cause a response of
+// gigabytes.
 func TestDuplicateGroupsInRequest(t *testing.T) {
 	c, _ := newGroupNode(t)
 	names := []string{"readers", "others", "readers", "others", "readers"}
@@ -303,12 +303,12 @@ func TestDuplicateGroupsInRequest(t *testing.T) {
 			got = append(got, groups.Index(i).FieldByName("Group").String())
 		}
 		if !slices.Equal(got, names[:2]) {
-			t.Errorf("%s of %v tells of %v", api.Name, names, got)
+			t.Errorf("%s of %v returned %v", api.Name, names, got)
 		}
 	}
 }
 
-// A topic that is deleted while a coordinator is being loaded is forgotten once it is there.
+// If a topic is deleted while a coordinator loads, its offsets are deleted after the load.
 func TestATopicIsDeletedWhileGroupsAreLoaded(t *testing.T) {
 	c, _ := newGroupNode(t)
 	if code := c.commit(5); code != kafka.None {
@@ -328,7 +328,7 @@ func TestATopicIsDeletedWhileGroupsAreLoaded(t *testing.T) {
 	h.runUntilIdle()
 	location, _ := h.coordinatorOf("readers")
 	if code := location.Refusal(); code != kafka.ErrCoordinatorNotAvailable {
-		t.Fatalf("a coordinator that can't read its log refuses with %v", code)
+		t.Fatalf("with an unreadable log the coordinator returns %v", code)
 	}
 	q := kmsg.NewPtrDeleteTopicsRequest()
 	q.Version, q.TopicNames, q.TimeoutMillis = 5, []string{testTopic}, 1000
@@ -338,7 +338,7 @@ func TestATopicIsDeletedWhileGroupsAreLoaded(t *testing.T) {
 	h.loop.Turn(h.Now().Plus(time.Second))
 	h.runUntilIdle()
 	if code := location.Refusal(); code != kafka.None {
-		t.Fatalf("a coordinator that can read its log again refuses with %v", code)
+		t.Fatalf("with a readable log the coordinator returns %v", code)
 	}
 	for r := range groupsOf(location).Stored() {
 		if offset, ok := r.(*record.OffsetCommit); ok {

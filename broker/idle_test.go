@@ -9,8 +9,8 @@ import (
 	"odradek/core/wire"
 )
 
-// A connection is closed when it has asked nothing for a while. So is one that the broker is about
-// to end, but whose client does not take the last answers; one that waits for an answer is not.
+// The idle timeout closes a connection without requests, and a closing connection whose client does
+// not read. A connection that awaits a response stays open.
 func TestIdleConnectionsAreClosed(t *testing.T) {
 	const idle = 10 * time.Second
 	h := newTestNode(t, 1, config.Entry{Name: config.ConnectionsMaxIdleMs, Value: "10000"})
@@ -22,18 +22,18 @@ func TestIdleConnectionsAreClosed(t *testing.T) {
 		}
 	}
 	waiting.receive(h.fetchWaiting(0, 10*idle, 1))
-	closing.receive([]byte{0, byte(wire.KeyFetch), 0, 13, 0, 0, 0, 1}) // and no more
+	closing.receive([]byte{0, byte(wire.KeyFetch), 0, 13, 0, 0, 0, 1}) // truncated
 	h.runUntilIdle()
 	if !closing.closing || closing.closed {
 		t.Fatalf("half a request: ending %v, closed %v", closing.closing, closing.closed)
 	}
 	pass(idle / 2)
 	if silent.closed || closing.closed {
-		t.Error("a connection was closed before its time")
+		t.Error("a connection was closed before the idle timeout")
 	}
 	pass(idle)
 	if !silent.closed || !closing.closed || waiting.closed {
-		t.Errorf("closed: silent %v, hung up %v, waiting %v", silent.closed, closing.closed,
+		t.Errorf("closed: silent %v, closing %v, waiting %v", silent.closed, closing.closed,
 			waiting.closed)
 	}
 }

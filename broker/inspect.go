@@ -9,18 +9,18 @@ import (
 	"odradek/replica"
 )
 
-// What follows is for who looks at all nodes of a cluster at the same time: the simulator. Nothing
-// may be changed by it.
+// These methods let the simulator check invariants across nodes. Callers must not modify the
+// results.
 
-// Metadata are those that the shard goes by.
+// Metadata returns the image that the shard has applied.
 func (s *Shard) Metadata() *image.Image { return s.ctx.Image }
 
-// Quorum is the node's part in the quorum; nil for a node that is alone, and on shards but the
-// first.
+// Quorum returns the node's KRaft quorum state. It is nil on a standalone node and on shards other
+// than 0.
 func (s *Shard) Quorum() *quorum.Quorum { return s.cluster.Quorum() }
 
-// DecidesFrom is up to which offset the active controller has read the metadata log; false if the
-// shard is not the active controller.
+// DecidesFrom returns the offset up to which the active controller has loaded the metadata log, or
+// false if the shard does not run the active controller.
 func (s *Shard) DecidesFrom() (kafka.Offset, bool) {
 	if !s.cluster.IsActiveController() {
 		return kafka.NoOffset, false
@@ -28,7 +28,7 @@ func (s *Shard) DecidesFrom() (kafka.Offset, bool) {
 	return s.cluster.Offsets().Loaded, true
 }
 
-// Replica is the shard's replica of a partition, or nil.
+// Replica returns the shard's replica of a partition, or nil.
 func (s *Shard) Replica(id kafka.TopicPartition) *replica.Replica {
 	if hosted := s.partitions.Get(id); hosted != nil && !hosted.Retired {
 		return hosted.Replica
@@ -36,15 +36,15 @@ func (s *Shard) Replica(id kafka.TopicPartition) *replica.Replica {
 	return nil
 }
 
-// LastTurn is when the shard's loop has last run, by its own clock: while that stays the same, so
-// does all that the shard has.
+// LastTurn returns when the event loop last ran, by the shard's clock. The shard's state cannot
+// change unless this value does.
 func (s *Shard) LastTurn() kafka.Instant { return s.ctx.World.Loop.Now() }
 
-// Moves counts the changes of which partitions the shard has: while it and Metadata stay the same,
-// so do Replicas.
+// Moves counts changes to the shard's partitions and their roles. Replicas is unchanged as long as
+// Moves and Metadata are.
 func (s *Shard) Moves() int { return s.partitions.Version() }
 
-// Replicas are the partitions that the shard has, and their numbers.
+// Replicas iterates over the shard's replicas.
 func (s *Shard) Replicas() iter.Seq2[kafka.TopicPartition, *replica.Replica] {
 	return func(yield func(kafka.TopicPartition, *replica.Replica) bool) {
 		for topic := range s.ctx.Image.Topics() {

@@ -14,17 +14,17 @@ import (
 	"odradek/core/wire"
 )
 
-// pausedWorker is a World.Beside whose work is done when the test says so.
+// pausedWorker implements World.Beside. Each job waits until the test releases it.
 type pausedWorker struct {
 	waiting task.Signal
-	// begun counts what was asked for, released how much of it may end.
+	// begun counts the submitted jobs, and released those that may finish.
 	begun, released int
 }
 
 func (w *pausedWorker) run(t *task.Task, work func()) {
 	w.begun++
 	for mine := w.begun; w.released < mine; {
-		_ = w.waiting.Wait(t, kafka.Never, "the test") // without a deadline it has no error
+		_ = w.waiting.Wait(t, kafka.Never, "the test") // cannot fail without a deadline
 	}
 	work()
 }
@@ -35,14 +35,14 @@ func (w *pausedWorker) release(h *testNode) {
 	h.runUntilIdle()
 }
 
-// newPausedWorkerNode is a hall whose long batches are looked at when the test says so.
+// newPausedWorkerNode returns a node that validates large batches only when the test releases them.
 func newPausedWorkerNode(t *testing.T, settings ...config.Entry) (*testNode, *pausedWorker) {
 	h, w := newTestNode(t, 2, settings...), new(pausedWorker)
 	h.shard.ctx.World.Beside = w.run
 	return h, w
 }
 
-// largeBatch is some kilobytes that hold some megabytes.
+// largeBatch returns a batch of a few kilobytes that decompresses to megabytes.
 func largeBatch(producer kafka.ProducerID, sequence kafka.Sequence) batch.Batch {
 	b := batch.NewBuilder().Compress(batch.Zstd, batch.DefaultLevel).Producer(producer, 0, sequence)
 	b.Append(1_700_000_000_000, nil, make([]byte, 9<<20))
@@ -74,13 +74,13 @@ func (h *testNode) send(partition int32, records batch.Batch) sentProduce {
 	return sentProduce{c, h.t}
 }
 
-// expect holds the answer to a code and a base offset.
+// expect checks the error code and base offset of the response.
 func (s sentProduce) expect(what string, code kafka.ErrorCode, base int64) {
 	s.t.Helper()
 	r := kmsg.NewPtrProduceResponse()
 	r.Version = 9
 	if s.conn.responses != 1 {
-		s.t.Fatalf("%s: %d answers", what, s.conn.responses)
+		s.t.Fatalf("%s: %d responses", what, s.conn.responses)
 	}
 	if err := r.ReadFrom(s.conn.output[9:]); err != nil {
 		s.t.Fatal(err)
@@ -94,12 +94,12 @@ func (s sentProduce) expect(what string, code kafka.ErrorCode, base int64) {
 func (s sentProduce) expectNone(what string) {
 	s.t.Helper()
 	if s.conn.responses != 0 {
-		s.t.Errorf("%s: it was answered", what)
+		s.t.Errorf("%s: unexpected response", what)
 	}
 }
 
-// While a long batch is looked at, what came later for its partition waits, so that a
-// producer's batches are appended in their order; all else goes on.
+// While a large batch is validated, later batches for its partition wait to preserve their order.
+// Other partitions are not blocked.
 func TestLargeBatchBlocksOnlyItsPartition(t *testing.T) {
 	h, w := newPausedWorkerNode(t)
 	first := h.send(0, largeBatch(7, 0))
@@ -123,7 +123,7 @@ func TestLargeBatchBlocksOnlyItsPartition(t *testing.T) {
 	}
 }
 
-// The leader's time is written into what was looked at, and a client's own bytes stay.
+// A large batch is accepted with LogAppendTime, and the client's bytes are not modified.
 func TestLargeBatchWithLogAppendTime(t *testing.T) {
 	h, w := newPausedWorkerNode(t,
 		config.Entry{Name: "log.message.timestamp.type", Value: "LogAppendTime"})
@@ -138,7 +138,7 @@ func TestLargeBatchWithLogAppendTime(t *testing.T) {
 	}
 }
 
-// What waits behind a long batch has a bound, beyond which clients have to come again.
+// The queue behind a large batch is bounded. Further batches fail with a retriable error.
 func TestLargeBatchQueueIsBounded(t *testing.T) {
 	h, w := newPausedWorkerNode(t)
 	long := largeBatch(7, 0)
@@ -156,7 +156,7 @@ func TestLargeBatchQueueIsBounded(t *testing.T) {
 	h.send(0, smallBatch(8, 0)).expect("again", kafka.None, 1)
 }
 
-// The partition may be deleted meanwhile, and the client may go.
+// The partition may be deleted, or the client may disconnect, during validation.
 func TestLargeBatchOutlivesPartitionAndClient(t *testing.T) {
 	h, w := newPausedWorkerNode(t)
 	first, second := h.send(0, largeBatch(7, 0)), h.send(0, smallBatch(7, 1))
@@ -166,7 +166,7 @@ func TestLargeBatchOutlivesPartitionAndClient(t *testing.T) {
 	w.release(h)
 	first.expect("the first", kafka.None, 0)
 	second.expect("the second", kafka.None, 1)
-	h.send(1, smallBatch(7, 1)).expect("after one whose client went", kafka.None, 1)
+	h.send(1, smallBatch(7, 1)).expect("after a disconnect", kafka.None, 1)
 
 	third, fourth := h.send(0, largeBatch(7, 2)), h.send(0, smallBatch(7, 3))
 	remove := kmsg.NewPtrDeleteTopicsRequest()

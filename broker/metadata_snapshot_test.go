@@ -16,8 +16,8 @@ import (
 	"odradek/core/wire"
 )
 
-// A topic that was made is reported as made, although the disk has no room for a snapshot of the
-// metadata just then. What was written of the snapshot is removed, and the next one is whole.
+// CreateTopics succeeds even if the disk is too full for a metadata snapshot. The partial snapshot
+// is removed, and the next one is complete.
 func TestSnapshotOnFullDisk(t *testing.T) {
 	h := newTestNode(t, 1, config.Entry{Name: config.MetadataSnapshotBytes, Value: "1"})
 	disk := h.shard.ctx.World.Disk.(*ringDisk)
@@ -35,7 +35,7 @@ func TestSnapshotOnFullDisk(t *testing.T) {
 		}
 		return kafka.ErrorCode(r.Topics[0].ErrorCode)
 	}
-	// newest is the newest snapshot, and partial what there is of others.
+	// newest returns the newest snapshot and the number of partial ones.
 	newest := func() (snapshot string, partial int) {
 		h.runUntilIdle()
 		entries, err := disk.List(h.shard.cluster.MetadataLog().Dir())
@@ -63,18 +63,18 @@ func TestSnapshotOnFullDisk(t *testing.T) {
 		return nil
 	}
 	if code := create("while-full"); code != kafka.None {
-		t.Errorf("a topic without room for a snapshot: %v", code)
+		t.Errorf("create a topic on a full disk: %v", code)
 	}
 	if now, partial := newest(); now != first || partial != 0 {
-		t.Errorf("on a full disk the snapshot is %s after %s, and there are parts of %d", now, first,
+		t.Errorf("on a full disk: snapshot %s, want %s; %d partial files", now, first,
 			partial)
 	}
 	disk.Before = nil
 	if code := create("with-room"); code != kafka.None {
-		t.Errorf("a topic with room again: %v", code)
+		t.Errorf("create a topic after freeing space: %v", code)
 	}
 	if now, partial := newest(); now == first || partial != 0 {
-		t.Errorf("with room again the snapshot is still %s, and there are parts of %d", now, partial)
+		t.Errorf("after freeing space: snapshot %s; %d partial files", now, partial)
 	}
 }
 

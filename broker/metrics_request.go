@@ -14,15 +14,16 @@ import (
 	"odradek/core/wire"
 )
 
-// listOffsetsTimeout is how long another broker may take to tell the offsets of its partitions.
+// listOffsetsTimeout is the timeout of a ListOffsets request to another broker.
 const listOffsetsTimeout = 2 * time.Second
 
-// AskForMetrics answers a request of the node's metrics endpoint, which reads offsets and groups
-// as a client does but passes no listener, and so needs no certificate, login or ACL. payload is a
-// frame without its length; done gets a whole frame, or nil for a request that does not only read.
-// to is the broker that the client means: ListOffsets is sent there, the rest is answered here.
+// AskForMetrics handles a request from the node's metrics endpoint. The endpoint reads offsets and
+// groups like a client but bypasses the listeners, so it needs no certificate, credentials or ACL.
+// payload is a frame without its length prefix. done receives a complete frame, or nil if the
+// request is not an allowed read. ListOffsets is sent to the broker at address to; other requests
+// are handled locally.
 //
-// It must be called on the thread of shard 0, of a node that serves.
+// It must be called on the thread of shard 0, after the node is ready.
 func (s *Shard) AskForMetrics(to env.Address, payload []byte, done func(frame []byte)) {
 	header, rest, err := wire.ParseRequestHeader(payload)
 	if err != nil || !isForMetrics(header.Key) {
@@ -35,7 +36,7 @@ func (s *Shard) AskForMetrics(to env.Address, payload []byte, done func(frame []
 		return
 	}
 	if versions, ok := body.(*kmsg.ApiVersionsRequest); ok {
-		versions.ClusterID = nil // it would be refused for naming another broker
+		versions.ClusterID = nil // skip the check: the request may name another broker
 	}
 	caller := &kafka.Caller{Principal: acl.Node()}
 	if s.ctx.Node.Cluster != nil {
@@ -70,7 +71,8 @@ func isForMetrics(key int16) bool {
 	return false
 }
 
-// sendToBroker returns nil unless the address is another broker's, and that one answers.
+// sendToBroker sends q to the broker at an address. It returns nil if no other broker has that
+// address, or if the request fails.
 func (s *Shard) sendToBroker(t *task.Task, to env.Address, q kmsg.Request) kmsg.Response {
 	for broker := range s.ctx.Image.Brokers() {
 		if at, _ := s.ctx.BrokerAddress(broker.ID); at != to || broker.ID == s.ctx.Node.NodeID {

@@ -82,7 +82,7 @@ func (m *Monitor) NotReady() string {
 	return ""
 }
 
-// startupStage is what a node that does not serve yet is doing.
+// startupStage describes the current phase of startup.
 func (s *Shard) startupStage() string {
 	switch {
 	case s.store.Recovered == nil && !s.identified:
@@ -218,7 +218,7 @@ func (w *wait) due(world *env.World, waiting bool) bool {
 	return w.active && now >= w.next
 }
 
-// stalled is due for a queue that need never be empty: progress ends the wait.
+// stalled is like due for a queue that may never be empty: any progress ends the wait.
 func (w *wait) stalled(world *env.World, pending bool, position int64) bool {
 	if position != w.position {
 		w.position = position

@@ -8,9 +8,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// partitionWaits finds partitions whose high watermark is stuck or whose coordinator takes long to
-// load. Each check scans PartitionsPerTurn partitions and follows at most as many, so its cost does not
-// grow with their number.
+// partitionWaits finds partitions whose high watermark is stuck or whose coordinator is slow to
+// load. Each check scans and tracks at most shard.PartitionsPerTurn partitions, so its cost is
+// bounded.
 type partitionWaits struct {
 	cursor   int
 	waits    []partitionWait

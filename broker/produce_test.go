@@ -14,7 +14,7 @@ import (
 	"odradek/replica"
 )
 
-// roundTrip sends one request and returns its answer, without length and header.
+// roundTrip sends one request and returns the response body.
 func (c *testConn) roundTrip(q kmsg.Request, key int16) []byte {
 	c.output = c.output[:0]
 	before := c.responses
@@ -27,7 +27,7 @@ func (c *testConn) roundTrip(q kmsg.Request, key int16) []byte {
 		header++
 	}
 	if len(c.output) < header {
-		c.node.t.Fatalf("no answer to %s", kmsg.NameForKey(key))
+		c.node.t.Fatalf("no response to %s", kmsg.NameForKey(key))
 	}
 	return c.output[header:]
 }
@@ -50,8 +50,7 @@ func (c *testConn) produceCode(version int16, id kafka.TopicID) kafka.ErrorCode 
 	return kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode)
 }
 
-// A connection remembers the topic that it named last, and must not when that is
-// gone or another one of its name has come.
+// A connection caches the route of its last topic. Deleting or recreating the topic invalidates it.
 func TestCachedTopicRouteIsInvalidated(t *testing.T) {
 	h := newTestNode(t, 1)
 	old, c := h.topic, h.connect()
@@ -64,22 +63,22 @@ func TestCachedTopicRouteIsInvalidated(t *testing.T) {
 	remove := kmsg.NewPtrDeleteTopicsRequest()
 	remove.Version, remove.TimeoutMillis = 5, 1000
 	remove.TopicNames = []string{testTopic}
-	for range 2 { // what was asked for last is remembered
+	for range 2 { // the second request uses the cache
 		check("there", 9, old, kafka.None)
 	}
 	c.roundTrip(remove, wire.KeyDeleteTopics)
 	check("deleted", 9, old, kafka.ErrUnknownTopicOrPartition)
 	h.createTopic(1)
-	check("made again", 9, h.topic, kafka.None)
-	check("made again", 13, h.topic, kafka.None)
-	check("made again", 13, old, kafka.ErrUnknownTopicID)
-	check("made again", 13, h.topic, kafka.None)
+	check("recreated", 9, h.topic, kafka.None)
+	check("recreated", 13, h.topic, kafka.None)
+	check("recreated", 13, old, kafka.ErrUnknownTopicID)
+	check("recreated", 13, h.topic, kafka.None)
 	c.roundTrip(remove, wire.KeyDeleteTopics)
 	check("deleted again", 13, h.topic, kafka.ErrUnknownTopicID)
 }
 
-// When its time is over, a request is answered for what is known: what is not yet
-// acknowledged has timed out, with its base offset; the others have their outcome.
+// At the timeout, unacknowledged partitions return REQUEST_TIMED_OUT with their base offset, and
+// the others return their results.
 func TestProduceTimeout(t *testing.T) {
 	h := newTestNode(t, 2)
 	// Partition 0 gets an ISR member that never fetches.
@@ -117,8 +116,8 @@ func TestProduceTimeout(t *testing.T) {
 	}
 }
 
-// A batch that max.message.bytes allows may be too large for the journal: the answer says
-// which of the two it was.
+// A batch within max.message.bytes may be too large for the journal. The error message names the
+// limit.
 func TestABatchTooLargeForTheJournal(t *testing.T) {
 	h := newTestNode(t, 1, config.Entry{Name: "message.max.bytes", Value: "20000000"})
 	b := batch.NewBuilder()

@@ -11,7 +11,7 @@ import (
 	"odradek/core/quota"
 )
 
-// exchangeFrame sends a frame and decodes the answer as that to a request.
+// exchangeFrame sends a frame and decodes the response as the response to q.
 func (c *testConn) exchangeFrame(frame []byte, q kmsg.Request) kmsg.Response {
 	c.node.t.Helper()
 	c.output = c.output[:0]
@@ -114,7 +114,7 @@ func TestBrokerConnectionRateDelaysConnections(t *testing.T) {
 			all = append(all, h.connect())
 		}
 		h.loop.Turn(h.Now().Plus(5 * time.Second))
-		for i, c := range all { // the hall has used one of a burst of ten
+		for i, c := range all { // newTestNode used one of the burst of 10
 			if c.muted() != (i >= 9+5) || c.closed != (i > 9+10) {
 				t.Errorf("%s, connection %d: closed %v, muted %v", name, i, c.closed, c.muted())
 			}
@@ -174,7 +174,7 @@ func TestQuotaExemptionRequiresClusterAction(t *testing.T) {
 	}
 }
 
-// What metrics and quotas add to a small Produce.
+// BenchmarkCountedProduce measures the overhead of metrics and quotas on a small Produce.
 func BenchmarkCountedProduce(b *testing.B) {
 	for _, with := range []string{"nothing", "metrics", "quota"} {
 		b.Run(with, func(b *testing.B) {

@@ -13,8 +13,8 @@ import (
 	"odradek/core/wire"
 )
 
-// enqueueLeader has the shard begin to apply an image that names another leader of partition 0. Nothing is
-// flushed on the way, as it is when the change comes by the metadata log.
+// enqueueLeader queues an image that changes the leader of partition 0. It bypasses the metadata
+// log, and so causes no flush.
 func (h *testNode) enqueueLeader(leader kafka.BrokerID) {
 	change := record.NewPartitionChange(h.topic, 0)
 	change.Leader = leader
@@ -36,14 +36,14 @@ type waitingClient struct {
 	seen bool
 }
 
-// code is the error of the one partition in the answer.
+// code returns the error code of the response's only partition.
 func (c *waitingClient) code(t *rapid.T) kafka.ErrorCode {
 	var r kmsg.Response
 	switch c.kind {
 	case "produce":
 		r = &kmsg.ProduceResponse{Version: 9}
 	case "fetch":
-		return kafka.None // its records are not among the bytes
+		return kafka.None // the output omits the records and cannot be decoded
 	case "delete":
 		r = &kmsg.DeleteRecordsResponse{Version: 2}
 	}
@@ -64,8 +64,8 @@ func deleteRequest() []byte {
 		Topics: []kmsg.DeleteRecordsRequestTopic{topic}}, wire.KeyDeleteRecords)
 }
 
-// The law of a broker's leadership: whatever images say when, each request has one answer, and
-// none is a success that is given while another broker leads. The highWatermark never falls.
+// For any sequence of leader changes, each request gets one response, no write succeeds while
+// another broker leads, and the high watermark never decreases.
 func TestRequestsAcrossLeaderChanges(t *testing.T) {
 	codes := map[kafka.ErrorCode]int{}
 	h := newTestNode(t, 1)
@@ -128,11 +128,11 @@ func TestRequestsAcrossLeaderChanges(t *testing.T) {
 		}
 		for i, c := range clients {
 			if c.responses != 1 || c.closed || c.closing {
-				r.Fatalf("request %d, a %s, has %d answers", i, c.kind, c.responses)
+				r.Fatalf("request %d (%s) has %d responses", i, c.kind, c.responses)
 			}
 		}
 	})
 	if codes[kafka.None] == 0 || codes[kafka.ErrNotLeaderOrFollower] == 0 {
-		t.Errorf("the answers were %v", codes)
+		t.Errorf("error codes: %v", codes)
 	}
 }

@@ -17,9 +17,9 @@ import (
 	"odradek/core/task"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write what the scripts of testdata come to")
+var rewrite = flag.Bool("rewrite", false, "update the expected output in testdata")
 
-// apply has records committed in the metadata log, and the shard apply them.
+// apply commits records to the metadata log and waits until the shard has applied them.
 func (h *testNode) apply(records ...record.Record) {
 	h.t.Helper()
 	h.loop.Spawn("change the metadata", func(t *task.Task) {
@@ -30,7 +30,7 @@ func (h *testNode) apply(records ...record.Record) {
 	h.runUntilIdle()
 }
 
-// commitLeader has the metadata name another leader of a partition.
+// commitLeader commits a change of a partition's leader.
 func (h *testNode) commitLeader(p kafka.Partition, leader kafka.BrokerID) {
 	h.t.Helper()
 	change := record.NewPartitionChange(h.topic, p)
@@ -38,8 +38,8 @@ func (h *testNode) commitLeader(p kafka.Partition, leader kafka.BrokerID) {
 	h.apply(change)
 }
 
-// newTwoBrokerNode is a hall with a partition 0 that it leads, and a partition 1 of which only
-// broker 2 has a replica.
+// newTwoBrokerNode returns a node that leads partition 0. Partition 1 has its only replica on
+// broker 2.
 func newTwoBrokerNode(t testing.TB) *testNode {
 	h := newTestNode(t, 1)
 	h.apply(&record.RegisterBrokerRecord{BrokerID: 2, IncarnationID: record.UUID{2},
@@ -50,11 +50,11 @@ func newTwoBrokerNode(t testing.TB) *testNode {
 	return h
 }
 
-// The script tells what clients hear of partitions that this broker, another one or nobody
-// leads: each request is for the partitions 0 and 1, and gets an answer for each.
+// The script shows the responses for partitions led by this broker, by another broker, or by none.
+// Each request covers partitions 0 and 1.
 //
-//	leader 2              broker 2 leads partition 0 from now on
-//	fetch 3               a client that believes in epoch 3 fetches; -1 is for no epoch
+//	leader 2              broker 2 becomes the leader of partition 0
+//	fetch 3               fetch with current leader epoch 3; -1 means no epoch
 func TestResponsesByLeader(t *testing.T) {
 	const file = "testdata/leaders.txt"
 	want, err := os.ReadFile(file)
@@ -65,7 +65,7 @@ func TestResponsesByLeader(t *testing.T) {
 	var out strings.Builder
 	for line := range strings.Lines(string(want)) {
 		if strings.HasPrefix(line, " ") {
-			continue // what was answered the last time
+			continue // expected output
 		}
 		out.WriteString(line)
 		var what string
@@ -91,14 +91,14 @@ func TestResponsesByLeader(t *testing.T) {
 	}
 }
 
-// partitionResult is one partition's part of an answer.
+// partitionResult is one partition of a response.
 type partitionResult struct {
 	partition int32
 	code      int16
 	more      string
 }
 
-// requestBoth asks something about the partitions 0 and 1, and returns what is answered for each.
+// requestBoth sends a request for partitions 0 and 1 and formats the result of each.
 func (h *testNode) requestBoth(what string, epoch int32) (lines []string) {
 	h.t.Helper()
 	var all []partitionResult
@@ -119,7 +119,7 @@ func (h *testNode) requestBoth(what string, epoch int32) (lines []string) {
 	return lines
 }
 
-// response asks and reads the answer.
+// response sends q on a new connection and decodes the response.
 func (h *testNode) response(q kmsg.Request) kmsg.Response {
 	h.t.Helper()
 	r := q.ResponseKind()
@@ -168,7 +168,7 @@ func (h *testNode) fetchFromBoth(epoch int32) (all []partitionResult) {
 		partition := kmsg.NewFetchRequestTopicPartition()
 		partition.Partition, partition.CurrentLeaderEpoch = p, epoch
 		if hosted := h.shard.partitions.Get(kafka.TopicPartition{Topic: h.topic}); p == 0 {
-			partition.FetchOffset = int64(hosted.HighWatermark()) // no records: they leave by the file
+			partition.FetchOffset = int64(hosted.HighWatermark()) // testConn does not keep records
 		}
 		topic.Partitions = append(topic.Partitions, partition)
 	}
@@ -195,7 +195,7 @@ func (h *testNode) metadataOfBoth() (all []partitionResult) {
 	return all
 }
 
-// requestAdmin asks what consumers seldom ask, and tools.
+// requestAdmin sends one of the offset lookup or admin requests.
 func (h *testNode) requestAdmin(what string, epoch int32) (all []partitionResult) {
 	h.t.Helper()
 	var q kmsg.Request
@@ -224,7 +224,7 @@ func (h *testNode) requestAdmin(what string, epoch int32) (all []partitionResult
 			{ProducerID: 5, Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{
 				{Topic: testTopic, Partitions: []int32{0, 1}}}}}}
 	default:
-		h.t.Fatalf("nobody knows what %s is", what)
+		h.t.Fatalf("unknown script command %s", what)
 	}
 	switch r := h.response(q).(type) {
 	case *kmsg.ListOffsetsResponse:
@@ -253,8 +253,8 @@ func (h *testNode) requestAdmin(what string, epoch int32) (all []partitionResult
 	return all
 }
 
-// A node that comes back alone does not lead a partition with which only another broker is in sync.
-// It has opened the log, and leads when the metadata say so.
+// A restarted standalone node does not lead a partition whose ISR contains only another broker. It
+// opens the log, and leads once the metadata elects it.
 func TestNodeOutsideISRDoesNotLeadAfterRestart(t *testing.T) {
 	h := newTwoBrokerNode(t)
 	change := record.NewPartitionChange(h.topic, 0)

@@ -5,14 +5,15 @@ import (
 	"odradek/core/task"
 )
 
-// concurrentClosesMax is how many logs a shard closes at a time.
+// concurrentClosesMax limits the logs that a shard closes concurrently.
 const concurrentClosesMax = 128
 
-// Stop ends the node in good order: no more requests, every log and journal
-// closed as after a clean shutdown. Then done is called, on this shard, and told
-// whether all could be closed and marked so; if not, the next start recovers as
-// after a crash. It is called on shard 0, between tasks. Called again, it does nothing: of two
-// stops at a time, each could keep the partitions of one shard from the other.
+// Stop shuts the node down: it stops serving and closes every log and journal. It then calls done
+// on this shard, with clean set if everything was closed and the clean shutdown was recorded.
+// Otherwise the next startup runs crash recovery.
+//
+// Call Stop on shard 0, between tasks. Further calls do nothing, because two concurrent shutdowns
+// could deadlock on the shards' partitions.
 func (s *Shard) Stop(done func(clean bool)) {
 	if s.stopRequested {
 		return
@@ -21,10 +22,9 @@ func (s *Shard) Stop(done func(clean bool)) {
 	s.ctx.World.Loop.Spawn(stopTask, func(t *task.Task) { done(s.stopAll(t)) })
 }
 
-// stopAll stops all shards. If each could close all it has, Kafka's files hold
-// everything then, and the directory is put away: there are no journals any more, and
-// Kafka itself may be the next to start. If not, or if that can't be written, the next
-// start takes it for a crash, which loses nothing.
+// stopAll stops all shards. If all close cleanly, the Kafka-format files hold all data: the
+// journals are removed, and Apache Kafka can start on the directory. After any failure the next
+// startup runs crash recovery, which loses nothing.
 func (s *Shard) stopAll(t *task.Task) (clean bool) {
 	s.cluster.Leave(t)
 	s.shards.OnAll(t, "stop serving", func(_ *task.Task, other *Shard) {
@@ -47,16 +47,15 @@ func (s *Shard) stopAll(t *task.Task) (clean bool) {
 	return s.store.MarkCleanShutdown(t, append(logs, s.store.Recovered.LeftMissing(logs)...)) == nil
 }
 
-// stopResult is how a shard's part in a stop went.
+// stopResult is the result of stopping one shard.
 type stopResult struct {
 	logs []log.Left
-	// clean is set when all that there was is closed: no log has failed while the shard
-	// served, and it had got so far as to serve.
+	// clean is set if the shard had finished startup and closed all its logs without a failure.
 	clean bool
 }
 
-// stopServing is done on every shard before one of them gives anything up: from then on an answer
-// could leave out what other shards have had. See BeginTask.
+// stopServing runs on every shard before any shard releases its partitions, after which a response
+// could be incomplete. See session.Server.BeginTask.
 func (s *Shard) stopServing() {
 	s.ctx.Stopping = true
 	s.sessions.CloseListeners()
@@ -64,9 +63,9 @@ func (s *Shard) stopServing() {
 
 func (s *Shard) stop(t *task.Task) (end stopResult) {
 	if s.store.Journal == nil {
-		return end // it stops before it has started
+		return end // startup has not opened the journal yet
 	}
-	// The logs are closed when nobody opens or writes one any more.
+	// Wait until no task opens or writes a log.
 	s.finishApplying(t)
 	metadata := s.cluster.FinishMetadata(t)
 	logs := s.partitions.RetireAll()
@@ -75,10 +74,9 @@ func (s *Shard) stop(t *task.Task) (end stopResult) {
 	}
 	end.clean = s.ctx.Serving && s.partitions.HostsAll()
 	end.logs = make([]log.Left, len(logs))
-	// Each writes files of its own: one after the other, thousands of them took longer than a stop
-	// may.
+	// Closing a log writes files, so closing thousands sequentially would take too long.
 	task.Each(t, "close a log", len(logs), concurrentClosesMax, func(t *task.Task, i int) {
-		// The journal's failure is what the start after this one recovers from.
+		// The next startup recovers from a journal failure.
 		err := logs[i].Close(t)
 		left, ok := logs[i].Left()
 		end.clean = end.clean && err == nil && ok

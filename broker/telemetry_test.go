@@ -31,7 +31,7 @@ func TestTelemetryIsNotServedUnlessEnabled(t *testing.T) {
 	c := h.connect()
 	c.receive(frameOf(&kmsg.PushTelemetryRequest{}, wire.KeyPushTelemetry))
 	if code := h.subscribe("all", "metrics", "*"); !c.closing || code != kafka.ErrInvalidRequest {
-		t.Errorf("hung up: %v; a subscription: %v", c.closing, code)
+		t.Errorf("disconnected: %v; subscription: %v", c.closing, code)
 	}
 }
 

@@ -18,30 +18,29 @@ import (
 	"odradek/core/wire"
 )
 
-// testNode is a node of one shard in a thin world of its own: requests go in at the
-// door, answers come out at connections that copy them and forget them. It is
-// for questions of cost, which the simulated world, being busy with chance and
-// traces, cannot answer. What is right and wrong is tested there.
+// testNode is a single-shard node in a minimal environment. Tests pass request frames directly to
+// its listener and read responses from fake connections. Unlike the simulator, it has no fault
+// injection or tracing, so it can also measure CPU time and allocations.
 type testNode struct {
 	t     testing.TB
 	shard *Shard
 	loop  *task.Loop
 	door  env.Door
 	inbox []any
-	// handler is whom the shard's mail goes to.
+	// handler receives the shard's mailbox messages.
 	handler func(from int, message any)
-	// freeFrames are frames to use again.
+	// freeFrames is the pool of reusable frames.
 	freeFrames []*pooledFrame
-	// topic is a topic of some partitions that opened.
+	// topic is the ID of testTopic.
 	topic kafka.TopicID
 	// telemetry receives the metrics that clients push.
 	telemetry func(*telemetry.Push)
 }
 
-// testTopic is the name of the hall's topic.
+// testTopic is the topic that every test node starts with.
 const testTopic = "orders"
 
-// newTestNode boots a node and makes the topic.
+// newTestNode boots a node and creates testTopic.
 func newTestNode(t testing.TB, partitions int, settings ...config.Entry) *testNode {
 	t.Helper()
 	static, _, err := config.Load(config.Sources{Flags: append(settings,
@@ -68,7 +67,7 @@ func newTestNode(t testing.TB, partitions int, settings ...config.Entry) *testNo
 	return h
 }
 
-// createTopic makes the hall's topic.
+// createTopic creates testTopic.
 func (h *testNode) createTopic(partitions int) {
 	h.t.Helper()
 	q := kmsg.NewPtrCreateTopicsRequest()
@@ -83,12 +82,12 @@ func (h *testNode) createTopic(partitions int) {
 	}
 	route := h.shard.partitions.TopicNamed(testTopic)
 	if route == nil {
-		h.t.Fatalf("the topic was not made: %x", c.output)
+		h.t.Fatalf("the topic was not created: %x", c.output)
 	}
 	h.topic = route.ID
 }
 
-// turn has one turn of the loop, a microsecond after the last.
+// turn advances the clock by a microsecond and runs one turn of the event loop.
 func (h *testNode) turn() (more bool) {
 	for len(h.inbox) > 0 {
 		m := h.inbox[0]
@@ -98,13 +97,13 @@ func (h *testNode) turn() (more bool) {
 	return h.loop.Turn(h.loop.Now() + 1000)
 }
 
-// runUntilIdle turns until nothing is ready.
+// runUntilIdle runs the event loop until no task is ready.
 func (h *testNode) runUntilIdle() {
 	for h.turn() || len(h.inbox) > 0 {
 	}
 }
 
-// The hall is its own clock, network, mailboxes and trace.
+// testNode implements its own clock, network, mailboxes and trace.
 
 func (h *testNode) Now() kafka.Instant    { return h.loop.Now() }
 func (h *testNode) Wall() kafka.Timestamp { return 1_700_000_000_000 }
@@ -114,7 +113,7 @@ func (h *testNode) Listen(_ env.Address, _ env.Options, door env.Door) (env.List
 	return h, nil
 }
 
-// LimitConnections implements env.Network: nobody but the test comes in.
+// LimitConnections implements env.Network. It enforces no limits.
 func (h *testNode) LimitConnections(env.ConnectionLimits) {}
 
 func (h *testNode) Dial(*task.Task, env.Address, env.Options, env.Door, kafka.Instant) (
@@ -131,13 +130,13 @@ func (h *testNode) Receive(handler func(int, any))     { h.handler = handler }
 func (h *testNode) Event(string, string, int64, int64) {}
 func (h *testNode) Sometimes(string, bool)             {}
 
-// counterRandom is randomness enough for names.
+// counterRandom is an env.Random that is sufficient for generating IDs.
 type counterRandom struct{ n uint64 }
 
 func (r *counterRandom) Uint64() uint64         { r.n++; return r.n * 0x9e3779b97f4a7c15 }
 func (r *counterRandom) Fork(string) env.Random { return &counterRandom{n: r.n} }
 
-// pooledFrame is a frame with its buffer, used again and again.
+// pooledFrame is a reusable frame and its buffer.
 type pooledFrame struct {
 	node   *testNode
 	frame  *env.Frame
@@ -146,21 +145,20 @@ type pooledFrame struct {
 
 func (e *pooledFrame) Recycle(*env.Frame) { e.node.freeFrames = append(e.node.freeFrames, e) }
 
-// testConn is a connection.
+// testConn is a fake client connection.
 type testConn struct {
 	node     *testNode
 	attached any
-	// output holds the bytes of the latest answers; spliced counts those that would
-	// leave from files.
+	// output holds the latest responses. spliced counts the bytes that would be sent from files.
 	output    []byte
 	spliced   int64
 	responses int
-	// closing is set when the connection is to end once all has left, closed when it ends.
+	// closing is set by CloseAfterSend, and closed by Close.
 	closing, closed bool
 	paused          bool
 }
 
-// retainedBytesMin is how many bytes of answers a guest keeps at least.
+// retainedBytesMin is the size above which a testConn discards its earlier output.
 const retainedBytesMin = 4 << 10
 
 func (h *testNode) connect() *testConn {
@@ -220,8 +218,8 @@ func frameOf(q kmsg.Request, key int16) []byte {
 	return q.AppendTo(b)
 }
 
-// ringDisk is a disk on which segments keep nothing but their last ringBytes:
-// what a benchmark appends would not fit into memory.
+// ringDisk keeps only the last ringBytes of each segment, because a benchmark appends more than
+// fits in memory.
 type ringDisk struct{ *disktest.Disk }
 
 // ringBytes is more than a test reads back.
@@ -242,7 +240,7 @@ type ringFile struct {
 	size  int64
 }
 
-// errOverwritten: a test reads what is no longer there.
+// errOverwritten is returned for a read of bytes that the ring no longer holds.
 var errOverwritten = errors.New("the bytes were overwritten")
 
 func (f *ringFile) Size() int64 { return f.size }

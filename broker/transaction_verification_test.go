@@ -11,8 +11,8 @@ import (
 	"odradek/core/wire"
 )
 
-// A partition asks whether an old client has entered it into its transaction, unless
-// transaction.partition.verification.enable is off.
+// The leader verifies that an old client has added the partition to its transaction, unless
+// transaction.partition.verification.enable is false.
 func TestTransactionVerificationCanBeDisabled(t *testing.T) {
 	for value, want := range map[string]kafka.ErrorCode{
 		"true": kafka.ErrNotEnoughReplicas, "false": kafka.None,

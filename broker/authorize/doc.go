@@ -1,14 +1,14 @@
-// Package authorize applies wire.Rights to requests. A Guard stands between a request and its
-// handler: it takes out what the caller may not ask, lets the handler answer the rest, takes out of
-// the answer what the caller may not see, and adds the refusals in Kafka's form. Produce, Fetch and
-// OffsetCommit, which have no handler, ask a Connection about each resource.
+// Package authorize enforces the permissions in wire.Rights. A Guard wraps a handler: it removes
+// unauthorized resources from the request, filters the response, and adds Kafka's authorization
+// errors. Produce, Fetch and OffsetCommit have no such handler and check each resource with a
+// Connection.
 //
-// It must never wait, except within the handler that it is given, nor pass a topic id that it
-// could not resolve to a name: the handler may have newer metadata, and find the topic.
+// It never waits, except in the wrapped handler. It never passes on a topic ID that it could not
+// resolve, because the handler may have newer metadata and find the topic.
 //
-// Invariants: a handler sees nothing that was refused. A caller who may not describe a resource
-// gets the same answer for its name whether it exists or not. An API without a row in the table, or
-// without code here for that row, is refused.
+// Invariants: a handler never sees a denied resource. A caller without Describe permission gets the
+// same response for a name whether or not the resource exists. An API without a table entry or a
+// check in this package is denied.
 //
-// Read guard.go first. docs/authorization.md teaches it.
+// Read guard.go first, and see docs/authorization.md.
 package authorize

@@ -79,21 +79,21 @@ func TestEveryAPIIsAuthorizedByItsRow(t *testing.T) {
 			}
 		}
 		if rights.Open != (entries == nil) {
-			t.Errorf("%s needs a row in wire's table of rights, either open or with operations", api.Name)
+			t.Errorf("%s needs an entry in wire.Rights, either open or with operations", api.Name)
 		}
 		if api.Key == wire.KeyMetadata {
 			entries = append(entries, allow(acl.Create, acl.Topic))
 		}
 		for v := api.Min; v <= api.Max && !slices.Contains(withoutHandler, api.Key); v++ {
 			if answer, handled := ask(t, api.Key, v, entries); handled == nil || refusal.Match(answer) {
-				t.Errorf("%s v%d with its rights: %s", api.Name, v, answer)
+				t.Errorf("%s v%d with permissions: %s", api.Name, v, answer)
 			}
 			if rights.Open || slices.Contains(filtered, api.Key) {
 				continue
 			}
 			answer, handled := ask(t, api.Key, v, nil)
 			if bytes.Contains(handled, []byte(secret)) || !refusal.Match(answer) {
-				t.Errorf("%s v%d without rights: handled %q, answered %s", api.Name, v, handled, answer)
+				t.Errorf("%s v%d without permissions: handled %q, response %s", api.Name, v, handled, answer)
 			}
 		}
 	}

@@ -116,7 +116,7 @@ func (c *Coordinator) nextDeadline() kafka.Instant {
 // AwaitLoaded waits while the log is being loaded. It returns false if the coordinator has ended.
 func (c *Coordinator) AwaitLoaded(t *task.Task) bool {
 	for c.machine == nil && !c.ended {
-		// Without a deadline the wait only ends by a notification.
+		// Wait cannot fail without a deadline.
 		_ = c.loaded.Wait(t, kafka.Never, "a coordinator that is being loaded")
 	}
 	return !c.ended
@@ -140,7 +140,7 @@ func (c *Coordinator) Call(t *task.Task, from coordinator.Client, body kmsg.Requ
 	response kmsg.Response, refused kafka.ErrorCode) {
 	one := &call{}
 	c.Submit(from, body, one)
-	// Without a deadline the wait only ends by an answer.
+	// Await cannot fail without a deadline.
 	_, _ = one.done.Await(t, kafka.Never, "the answer of a coordinator")
 	return one.response, one.refused
 }

@@ -55,7 +55,7 @@ func (c *Coordinator) hold(a heldAnswer) {
 	waits := false
 	if c.held.oldest() != nil {
 		newest := c.held.list[len(c.held.list)-1].end
-		assert.That(newest <= a.end, "ends of held answers rise")
+		assert.That(newest <= a.end, "held responses are in offset order")
 		waits = newest == a.end
 	}
 	c.held.push(a)

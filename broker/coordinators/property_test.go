@@ -51,14 +51,14 @@ func TestAnythingInAnyOrder(t *testing.T) {
 		w.checkState(t)
 		for number, one := range w.waiting {
 			if one.ask.verb != "meet" {
-				t.Fatalf("nobody answers #%d, %+v", number, one.ask)
+				t.Fatalf("no response to #%d, %+v", number, one.ask)
 			}
 		}
 		if w.coordinator != nil {
 			w.play("end")
 		}
 		if len(w.waiting) > 0 || w.loop.Tasks() > 0 {
-			t.Fatalf("after the end %d wait, and there are %v", len(w.waiting), w.loop.Stories())
+			t.Fatalf("after End, %d still wait: %v", len(w.waiting), w.loop.Stories())
 		}
 	})
 }

@@ -29,7 +29,7 @@ import (
 //	forget                  the broker has the counter forget all counts, one after the other
 //
 //	go test ./broker/coordinators -run Scripts -rewrite      writes what the steps came to
-var rewrite = flag.Bool("rewrite", false, "write what the steps of the scripts came to")
+var rewrite = flag.Bool("rewrite", false, "update the expected output in testdata")
 
 func TestScripts(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*.txt")

@@ -96,7 +96,7 @@ func (c *Coordinator) answer(answers []coordinator.Answer) {
 	durable := end <= c.Log.HighWatermark()
 	for _, a := range answers {
 		caller := c.callerOf(a.Ticket)
-		assert.That(caller != nil, "a request is answered once")
+		assert.That(caller != nil, "a request gets one response")
 		if durable {
 			caller.Answered(a.Response)
 		} else {

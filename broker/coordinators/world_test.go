@@ -118,7 +118,7 @@ func (c *caller) Answered(response kmsg.Response) {
 	answer := response.(*told)
 	c.world.say("answer: #%d %s=%d", c.number, answer.name, answer.count)
 	if c.ask.verb != "drop" && !c.world.log.durable(answer.name, answer.count) {
-		c.world.t.Fatalf("%s=%d is told and could be taken back", answer.name, answer.count)
+		c.world.t.Fatalf("%s=%d was returned before it was committed", answer.name, answer.count)
 	}
 }
 
@@ -130,7 +130,7 @@ func (c *caller) Refused(code kafka.ErrorCode) {
 
 func (c *caller) end() {
 	if c.world.waiting[c.number] != c {
-		c.world.t.Fatalf("request %d is answered twice", c.number)
+		c.world.t.Fatalf("request %d got two responses", c.number)
 	}
 	delete(c.world.waiting, c.number)
 }
@@ -187,7 +187,7 @@ type leaderLog struct {
 // here: its count does not follow from the last.
 func (l leaderLog) Append(b batch.Batch) (code kafka.ErrorCode, congested bool) {
 	if l.term != l.world.term {
-		l.world.t.Fatal("a coordinator writes that has ended")
+		l.world.t.Fatal("a stopped coordinator wrote to the log")
 	}
 	if l.congested {
 		return kafka.None, true

@@ -59,13 +59,13 @@ func TestOnlyNewsIsTold(t *testing.T) {
 	tell := func(a fetchsession.Answered, want bool, why string) {
 		t.Helper()
 		if got := s.Tell(first, a); got != want {
-			t.Errorf("%s: told %v", why, got)
+			t.Errorf("%s: included %v", why, got)
 		}
 	}
 	at := func(highWatermark kafka.Offset) fetchsession.Answered {
 		return fetchsession.Answered{HighWatermark: highWatermark}
 	}
-	tell(at(5), true, "the first answer")
+	tell(at(5), true, "the first response")
 	tell(at(5), false, "nothing new")
 	tell(at(6), true, "the high watermark moved")
 	tell(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2}, true, "the log start moved")
@@ -127,15 +127,15 @@ func TestAFullCacheEvictsTheStaleThenTheSmaller(t *testing.T) {
 		return code == kafka.ErrFetchSessionIDNotFound
 	}
 	if d == nil || !gone(minute(2), a.ID(), 1) {
-		t.Fatal("the stale session should have made room")
+		t.Fatal("the stale session was not evicted")
 	}
 	c.Find(minute(3), d.ID(), 1, true)
 	c.Find(minute(3), b.ID(), 2, true)
 	e := c.Create(minute(3), true, 4, draw)
 	if e == nil || !gone(minute(3), b.ID(), 3) {
-		t.Fatal("the older, smaller session should have made room")
+		t.Fatal("the older, smaller session was not evicted")
 	}
 	if fetchsession.NewCache(0).Create(0, true, 1, draw) != nil {
-		t.Fatal("a cache of none holds none")
+		t.Fatal("a cache without slots created a session")
 	}
 }

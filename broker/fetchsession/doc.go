@@ -1,11 +1,9 @@
-// Package fetchsession keeps the incremental fetch sessions of KIP-227: a
-// consumer of many partitions names them once, then sends and gets only what
-// changed.
+// Package fetchsession implements incremental fetch sessions (KIP-227). A client lists its
+// partitions once; later requests and responses carry only changes.
 //
-// It is a pure kernel: no waiting, no clock, no log. A Cache belongs to one
-// shard. Read cache.go first, then session.go.
+// The package does no I/O, never waits and reads no clock. A Cache belongs to one shard. Read
+// cache.go, then session.go.
 //
-// Invariants: a session holds each partition once; a session's epoch only
-// moves forward, from 2^31-1 to 1; the cache never holds more sessions than its
-// limit.
+// Invariants: a session has no duplicate partitions. Its epoch only increases, wrapping from 2^31-1
+// to 1. The cache never exceeds its session limit.
 package fetchsession

@@ -144,7 +144,7 @@ type Answered struct {
 //
 // Source: Kafka, FetchSession.CachedPartition.maybeUpdateResponseData.
 func (s *Session) Tell(p *Partition, a Answered) (include bool) {
-	assert.That(p.session == s, "a session answers for its own partitions")
+	assert.That(p.session == s, "the partition belongs to the session")
 	include = a.Always || a.Bytes > 0 ||
 		a.HighWatermark != p.highWatermark || a.LogStartOffset != p.logStartOffset
 	p.highWatermark, p.logStartOffset = a.HighWatermark, a.LogStartOffset

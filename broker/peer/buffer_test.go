@@ -10,10 +10,10 @@ func TestAnAnswerIsOverwrittenOnlyWhenItIsFree(t *testing.T) {
 	third := b.copyOf([]byte("third"))
 	b.copyOf([]byte("forth"))
 	if string(first) != "first" || string(third) != "third" {
-		t.Errorf("answers that were in use have become %q and %q", first, third)
+		t.Errorf("responses in use were overwritten: %q and %q", first, third)
 	}
 	if &second[0] != &third[0] {
-		t.Error("an answer has new memory, though the last one was free")
+		t.Error("the free response buffer was not reused")
 	}
 }
 
@@ -23,7 +23,7 @@ func TestALongBufferIsGivenUpAfterManyShortAnswers(t *testing.T) {
 	for count := 1; count <= oversizedMax+1; count++ {
 		b.free = true
 		if kept := &b.copyOf([]byte{1})[0] == &long[0]; kept != (count <= oversizedMax) {
-			t.Fatalf("short answer %d is in the long buffer: %v", count, kept)
+			t.Fatalf("small response %d uses the large buffer: %v", count, kept)
 		}
 	}
 }

@@ -1,11 +1,10 @@
-// Package peer asks other nodes of the cluster, in Kafka's protocol: whoever leads the quorum,
-// whoever votes in it, and the leaders of partitions that are followed.
+// Package peer is the Kafka protocol client for requests between nodes: to voters, the active
+// controller and partition leaders.
 //
-// A Peer is one other node at one of its addresses. It keeps a connection and makes a new one when
-// that has ended. Requests are answered in their order, so who waits long, as a fetch does, has a
-// Peer of its own.
+// A Peer is a connection to one address of one node, and reconnects on demand. Responses arrive in
+// request order, so a long poll needs its own Peer.
 //
-// What it must never do: try a request again. Only who asked knows whether that is safe.
+// It never retries a request, because only the caller knows whether that is safe.
 //
-// Read peer.go. The page is docs/architecture.md.
+// Read peer.go, and see docs/architecture.md.
 package peer

@@ -1,19 +1,18 @@
-// Package quorum is a node's part in the quorum that keeps the metadata log: it carries out what
-// package raft decides.
+// Package quorum replicates the metadata log. It drives the state machine of package raft and
+// performs its I/O.
 //
 //	other nodes --> Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch --> raft.Node --> effects
 //	                                                                                   |
 //	   the log, quorum-state, requests to other nodes, Machine.Leads / Ceded / Committed
 //
-// One task steps the kernel and carries out its effects one after the other, so that nothing is
-// said before what it rests on is on disk. Requests to other nodes are tasks of their own.
+// One task steps raft.Node and executes its effects in order, so that state is durable before any
+// message that depends on it is sent. Each outgoing request runs in its own task.
 //
-// Who votes stands in the settings of all nodes or, since KIP-853, in the log: see voters.go.
+// The voter set comes from the configuration or, with KIP-853, from the log; see voters.go. Only
+// the Machine interprets other records.
 //
-// What it must never do: know what any other record means. That is the Machine's business.
+// Invariants: a vote is durable before it is granted. A follower reports only flushed offsets. The
+// committed offset never decreases.
 //
-// Invariants: a vote is on disk before it is given; the log has what a follower says it has, on
-// disk; Committed only rises.
-//
-// Read quorum.go, then effects.go. The page is docs/cluster.md. Source: KIP-595, KIP-630.
+// Read quorum.go, then effects.go, and see docs/replication.md. Source: KIP-595, KIP-630.
 package quorum

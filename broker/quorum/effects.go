@@ -51,7 +51,7 @@ func (q *Quorum) carryOut(t *task.Task, effect raft.Effect) error {
 	case *raft.AppendVoters:
 		q.appendVoters(e)
 	default:
-		assert.Unreachable("every effect is carried out")
+		assert.Unreachable("every effect type is handled")
 	}
 	return nil
 }

@@ -1,9 +1,8 @@
-// Package stats has the counters behind a node's metrics. Each shard counts for itself in plain
-// integers, and copies them into a Snapshot when the metrics are scraped. Equal series of all
-// shards add up to the node's value.
+// Package stats holds the counters for a node's metrics. Each shard updates its own plain integers
+// and copies them into a Snapshot on a scrape. The node's value is the sum over all shards.
 //
-// Counting never waits, and allocates only for an API or error code that is new to it.
-// The package has no clock and no output format.
+// Counting never waits, and allocates only on the first use of an API or error code. The package
+// reads no clock and defines no output format.
 //
 // Read requests.go first. docs/metrics.md lists the metrics.
 package stats

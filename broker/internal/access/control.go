@@ -31,9 +31,9 @@ func New(ctx *shard.Context, cluster Cluster) *Control {
 	return &Control{Context: ctx, cluster: cluster}
 }
 
-// A request is authorized on the shard of its connection, when its turn has come. One that is
-// forwarded is authorized again by the active controller. access_data.go has Produce, Fetch and
-// OffsetCommit.
+// Guard returns the guard that authorizes a caller's request. A request is authorized on its
+// connection's shard when processing starts, and again by the active controller if it is forwarded.
+// Produce, Fetch and OffsetCommit use session.Session.Authorize instead.
 
 func (s *Control) Guard(caller *kafka.Caller, controllerListener bool) *authorize.Guard {
 	return &authorize.Guard{Authorizer: s.Authorizer(controllerListener), Caller: caller,
@@ -41,8 +41,8 @@ func (s *Control) Guard(caller *kafka.Caller, controllerListener bool) *authoriz
 		AtControllers: controllerListener}
 }
 
-// ACLImage is the metadata whose ACLs hold at a listener. The active controller has all that is
-// committed, also before its node serves clients.
+// ACLImage returns the image whose ACLs apply on a listener. The active controller has all
+// committed ACLs, even before its node serves clients.
 func (s *Control) ACLImage(controllerListener bool) *image.Image {
 	if controllerListener && s.cluster.ControllerImage() != nil {
 		return s.cluster.ControllerImage()
@@ -50,7 +50,8 @@ func (s *Control) ACLImage(controllerListener bool) *image.Image {
 	return s.Image
 }
 
-// Authorizer has no ACLs while the node starts: those on its disk may have been revoked since.
+// Authorizer returns the authorizer for a listener. It has no ACLs during startup, because those on
+// disk may have been revoked.
 func (s *Control) Authorizer(controllerListener bool) acl.Authorizer {
 	a := acl.Authorizer{Settings: s.Node.Authorization.Settings}
 	if s.Serving || controllerListener && s.cluster.ControllerImage() != nil {
@@ -59,6 +60,7 @@ func (s *Control) Authorizer(controllerListener bool) acl.Authorizer {
 	return a
 }
 
+// AuditLog returns the shard's audit log.
 func (s *Control) AuditLog() *authorize.Audit {
 	if s.audit.Log == nil {
 		s.audit = authorize.Audit{Now: s.World.Loop.Now, LogChanges: s.Node.Authorization.LogChanges,
@@ -67,13 +69,14 @@ func (s *Control) AuditLog() *authorize.Audit {
 	return &s.audit
 }
 
-// AsNode is the caller of a request that a client causes and the node makes with its own rights.
+// AsNode returns the caller for a request that the node sends on a client's behalf, with the node's
+// permissions.
 func AsNode(client *kafka.Caller) *kafka.Caller {
 	return &kafka.Caller{Principal: acl.Node(), Host: client.Host, ClientID: client.ClientID,
 		Listener: client.Listener}
 }
 
-// WarnUnenforcedACLs warns of ACLs that nothing applies.
+// WarnUnenforcedACLs logs a warning if ACLs exist but no authorizer is configured.
 func (s *Control) WarnUnenforcedACLs() {
 	if n := s.Image.ACLs().Len(); n > 0 && s.Node.Authorization == nil {
 		s.Notify(fmt.Errorf("the metadata have ACLs (%d) that are not applied, so that whoever can"+
@@ -84,5 +87,5 @@ func (s *Control) WarnUnenforcedACLs() {
 // Denied returns the number of denied actions.
 func (s *Control) Denied() int64 { return int64(s.audit.Refusals) }
 
-// Self is the caller of requests that this broker makes for itself.
+// Self returns the caller for this broker's own requests.
 func Self() *kafka.Caller { return AsNode(&kafka.Caller{}) }

@@ -12,12 +12,12 @@ import (
 	"odradek/replica"
 )
 
-// DeleteRecords (key 21) moves the logStartOffset of partitions up: records
-// before it are gone. The move is durable before it is answered.
+// DeleteRecords (key 21) advances the log start offset of partitions. The new offset is durable
+// before the response is sent.
 //
-// Offset -1 is the highWatermark. A topic that is only compacted refuses
-// (POLICY_VIOLATION). REQUEST_TIMED_OUT: other replicas have not followed in the request's time;
-// the records go all the same, unless another leader comes first. Source: KIP-107.
+// Offset -1 means the high watermark. A compact-only topic fails with POLICY_VIOLATION.
+// REQUEST_TIMED_OUT means that the followers did not apply the change in time; the records are
+// still deleted unless the leader changes first. Source: KIP-107.
 func (s *Handler) deleteRecords(t *task.Task, _ *session.Request,
 	body *kmsg.DeleteRecordsRequest) kmsg.Response {
 	response := kmsg.NewPtrDeleteRecordsResponse()
@@ -65,8 +65,7 @@ func (s *Handler) deleteRecords(t *task.Task, _ *session.Request,
 	return response
 }
 
-// deduplicatePartitions returns each partition once: the last time that it is named
-// counts, in the place of the first.
+// deduplicatePartitions keeps the last entry for each partition, at the position of the first.
 func deduplicatePartitions(
 	named []kmsg.DeleteRecordsRequestTopicPartition,
 ) []kmsg.DeleteRecordsRequestTopicPartition {
@@ -83,7 +82,7 @@ func deduplicatePartitions(
 	return unique
 }
 
-// deleteRecords moves one partition's logStartOffset, on the shard that owns it.
+// deleteBefore advances one partition's log start offset, on the shard that owns it.
 func deleteBefore(t *task.Task, h *partitions.Hosted, before kafka.Offset, deadline kafka.Instant,
 ) (kafka.Offset, kafka.ErrorCode) {
 	switch {
@@ -101,7 +100,7 @@ func deleteBefore(t *task.Task, h *partitions.Hosted, before kafka.Offset, deadl
 		return 0, kafka.ErrOffsetOutOfRange
 	}
 	if p := h.Metadata(); p != nil && len(p.Replicas) == 1 {
-		deadline = kafka.Never // as in Kafka, the time is for others
+		deadline = kafka.Never // as in Kafka, the timeout applies only to followers
 	}
 	start, err := h.DeleteRecords(t, before, deadline)
 	switch {

@@ -8,13 +8,13 @@ import (
 	"odradek/core/task"
 )
 
-// workerACLsMin is from how many ACLs on they are searched beside the shard.
+// workerACLsMin is the number of ACLs from which the search runs on a worker thread.
 const workerACLsMin = 10_000
 
-// DescribeAcls (key 29) lists the ACLs that a filter selects, as this shard has them. Without an
-// authorizer it is SECURITY_DISABLED.
+// DescribeAcls (key 29) lists the ACLs in the shard's image that match a filter. Without an
+// authorizer it fails with SECURITY_DISABLED.
 //
-// Versions: 1 prefixed patterns (KIP-290); 3 users as resources (KIP-373).
+// Versions: 1 prefixed patterns (KIP-290); 3 user resources (KIP-373).
 func (s *Handler) describeACLs(t *task.Task, q *session.Request,
 	body *kmsg.DescribeACLsRequest) (response kmsg.Response) {
 	view := s.View(s.Image)

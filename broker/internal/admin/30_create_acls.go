@@ -8,8 +8,8 @@ import (
 	"odradek/core/task"
 )
 
-// CreateAcls (key 30) is decided by the controller: see controller.CreateACLs. A node without an
-// authorizer refuses it by itself. Versions as of DescribeAcls.
+// CreateAcls (key 30) is forwarded to the controller; see controller.CreateACLs. A node without an
+// authorizer rejects it locally. The versions match DescribeAcls.
 func (s *Handler) createACLs(t *task.Task, q *session.Request,
 	body *kmsg.CreateACLsRequest) kmsg.Response {
 	if s.Node.Authorization != nil {

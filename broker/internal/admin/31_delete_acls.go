@@ -8,8 +8,8 @@ import (
 	"odradek/core/task"
 )
 
-// DeleteAcls (key 31) is decided by the controller: see controller.DeleteACLs. A node without an
-// authorizer refuses it by itself. Versions as of DescribeAcls.
+// DeleteAcls (key 31) is forwarded to the controller; see controller.DeleteACLs. A node without an
+// authorizer rejects it locally. The versions match DescribeAcls.
 func (s *Handler) deleteACLs(t *task.Task, q *session.Request,
 	body *kmsg.DeleteACLsRequest) kmsg.Response {
 	if s.Node.Authorization != nil {

@@ -11,11 +11,10 @@ import (
 	"odradek/core/task"
 )
 
-// AlterReplicaLogDirs (key 34) moves partitions between the log directories of a broker. A
-// node has one: a partition that is to go there is there already, any other directory is
-// LOG_DIR_NOT_FOUND. A partition that is named again goes where it is named last, and a topic
-// without partitions is not answered. A partition without a replica here is REPLICA_NOT_AVAILABLE.
-// Source: KIP-113.
+// AlterReplicaLogDirs (key 34) moves replicas between a broker's log directories. A node has only
+// one, so a move there does nothing and any other target fails with LOG_DIR_NOT_FOUND. A partition
+// without a local replica fails with REPLICA_NOT_AVAILABLE. The last entry for a partition wins,
+// and topics without partitions are omitted. Source: KIP-113.
 func (s *Handler) alterReplicaLogDirs(_ *task.Task, _ *session.Request,
 	body *kmsg.AlterReplicaLogDirsRequest) kmsg.Response {
 	response := kmsg.NewPtrAlterReplicaLogDirsResponse()
@@ -51,7 +50,7 @@ func (s *Handler) alterReplicaLogDirs(_ *task.Task, _ *session.Request,
 	return response
 }
 
-// namedPartition is a partition as a client names it.
+// namedPartition identifies a partition by topic name.
 type namedPartition struct {
 	topic     string
 	partition int32

@@ -10,11 +10,11 @@ import (
 	"odradek/core/task"
 )
 
-// DescribeLogDirs (key 35) tells how large each partition is and how much room
-// the log directory has.
+// DescribeLogDirs (key 35) returns the size of each partition and the capacity of the log
+// directory.
 //
-// Versions: 3 a top-level error (KIP-784); 4 the room in all and free (KIP-827);
-// 5 cordoned directories (KIP-1066), which there are none of.
+// Versions: 3 top-level error (KIP-784); 4 total and usable bytes (KIP-827); 5 cordoned directories
+// (KIP-1066), which are never reported.
 func (s *Handler) describeLogDirs(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeLogDirsRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeLogDirsResponse()
@@ -22,7 +22,7 @@ func (s *Handler) describeLogDirs(t *task.Task, _ *session.Request,
 	dir.Dir = s.Node.LogDir
 	free, total := s.World.Disk.Space()
 	if s.World.Disk.Full() {
-		free = 0 // what is left is not usable for records
+		free = 0 // the remaining space is reserved
 	}
 	dir.TotalBytes, dir.UsableBytes = total, free
 
@@ -66,8 +66,7 @@ func (s *Handler) describeLogDirs(t *task.Task, _ *session.Request,
 	return response
 }
 
-// eachRequested calls use for every partition that the request asks for, once for each; null
-// asks for all.
+// eachRequested calls use once for each requested partition. A null topic list means all.
 func (s *Handler) eachRequested(q *kmsg.DescribeLogDirsRequest,
 	use func(*image.Topic, kafka.Partition)) {
 	if q.Topics == nil {

@@ -9,13 +9,13 @@ import (
 	"odradek/core/task"
 )
 
-// The APIs of delegation tokens (KIP-48): CreateDelegationToken (key 38), RenewDelegationToken
-// (39), ExpireDelegationToken (40) and DescribeDelegationToken (41). For behaviour see
-// package controller.
+// delegationTokens handles CreateDelegationToken (key 38), RenewDelegationToken (39),
+// ExpireDelegationToken (40) and DescribeDelegationToken (41). Package controller implements them.
+// Source: KIP-48.
 //
-// Versions: 3 of keys 38 and 41 tells the owner from who asked for the token (KIP-373).
+// Versions: 3 of keys 38 and 41 distinguishes the owner from the requester (KIP-373).
 func (s *Handler) delegationTokens(t *task.Task, q *session.Request) kmsg.Response {
-	// A token stands for who has proven who they are, and must not lead to further tokens.
+	// Tokens require an authenticated user, and a token must not be used to obtain more tokens.
 	if q.Caller.Principal == kafka.Anonymous() || q.Caller.ByToken {
 		return controller.RefuseTokens(q.Caller, q.Body, kafka.ErrDelegationTokenRequestNotAllowed)
 	}

@@ -13,8 +13,8 @@ import (
 	"odradek/core/task"
 )
 
-// DescribeClientQuotas (key 48) lists the quotas of users, clients and addresses. A filter that
-// makes no sense is refused in Kafka's words. Source: KIP-546.
+// DescribeClientQuotas (key 48) lists the quotas of users, client IDs and IP addresses. An invalid
+// filter is rejected with Kafka's message. Source: KIP-546.
 func (s *Handler) describeClientQuotas(_ *task.Task, _ *session.Request,
 	body *kmsg.DescribeClientQuotasRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeClientQuotasResponse()
@@ -26,7 +26,7 @@ func (s *Handler) describeClientQuotas(_ *task.Task, _ *session.Request,
 	return response
 }
 
-// listQuotas lists those that a filter picks, the ones of the same clients together.
+// listQuotas returns the quotas that match a filter, grouped by entity.
 func (s *Handler) listQuotas(filter *kmsg.DescribeClientQuotasRequest) (
 	entries []kmsg.DescribeClientQuotasResponseEntry) {
 	entries = []kmsg.DescribeClientQuotasResponseEntry{} // null is for errors
@@ -52,8 +52,8 @@ func (s *Handler) listQuotas(filter *kmsg.DescribeClientQuotasRequest) (
 	return entries
 }
 
-// matchesFilter reports whether a filter picks the clients of a quota: each of its components has to, and
-// a strict one has no others.
+// matchesFilter reports whether an entity matches every component of a filter. A strict filter
+// allows no additional components.
 func matchesFilter(filter *kmsg.DescribeClientQuotasRequest, entity []record.QuotaEntity) bool {
 	if filter.Strict && len(entity) != len(filter.Components) {
 		return false
@@ -68,7 +68,7 @@ func matchesFilter(filter *kmsg.DescribeClientQuotasRequest, entity []record.Quo
 	return true
 }
 
-// sameEntity reports whether two quotas are of the same clients, in whatever order they say so.
+// sameEntity reports whether two quota entities have the same components, in any order.
 func sameEntity(a, b []record.QuotaEntity) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(item record.QuotaEntity) bool {
 		return !slices.ContainsFunc(b, func(other record.QuotaEntity) bool {
@@ -79,15 +79,15 @@ func sameEntity(a, b []record.QuotaEntity) bool {
 
 func sameName(a, b *string) bool { return a == b || a != nil && b != nil && *a == *b }
 
-// Ways in which a filter picks names.
+// Match types of a filter component.
 const (
 	matchExactly = 0
 	matchDefault = 1
 	matchAny     = 2
 )
 
-// entityTypeBytesMax is up to how long a type that is none is repeated in the answer, whose
-// strings have 16 bits of length in version 0.
+// entityTypeBytesMax is the longest invalid entity type that an error message quotes. Version 0
+// strings have a 16-bit length.
 const entityTypeBytesMax = 255
 
 func checkQuotaFilter(components []kmsg.DescribeClientQuotasRequestComponent) (kafka.ErrorCode,

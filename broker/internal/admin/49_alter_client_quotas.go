@@ -9,8 +9,8 @@ import (
 	"odradek/core/task"
 )
 
-// AlterClientQuotas (key 49) sets and removes quotas: see controller.AlterClientQuotas. A request
-// that only validates, or of which no entry is valid, is answered without the controller.
+// AlterClientQuotas (key 49) sets and removes quotas; see controller.AlterClientQuotas. A
+// validate-only request, or one without valid entries, is handled locally.
 func (s *Handler) alterClientQuotas(t *task.Task, q *session.Request,
 	body *kmsg.AlterClientQuotasRequest) kmsg.Response {
 	_, response := controller.AlterClientQuotas(s.View(s.Image), q.Caller, body)

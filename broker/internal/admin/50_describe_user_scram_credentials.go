@@ -11,12 +11,12 @@ import (
 	"odradek/core/task"
 )
 
-// DescribeUserScramCredentials (key 50) lists the mechanisms of the users who are named, each once,
-// or of all users. Salts and keys are never told. Source: KIP-554.
+// DescribeUserScramCredentials (key 50) lists the SCRAM mechanisms of the requested users, once
+// each, or of all users. It never returns salts or keys. Source: KIP-554.
 func (s *Handler) describeUserSCRAMCredentials(_ *task.Task, _ *session.Request,
 	body *kmsg.DescribeUserSCRAMCredentialsRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()
-	response.ErrorMessage = new(string) // empty, as Kafka's is
+	response.ErrorMessage = new(string) // empty, as in Kafka
 	var users []string
 	times := map[string]int{}
 	for _, user := range body.Users {

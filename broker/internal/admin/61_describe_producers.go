@@ -10,20 +10,19 @@ import (
 	"odradek/core/task"
 )
 
-// Bounds of what an answer says again and again: a request of some kilobytes may name a
-// partition 200,000 times, and would otherwise fill the memory.
+// Limits on repeated data in a response. A small request can list a partition 200,000 times, which
+// would otherwise exhaust memory.
 const (
-	// invalidNameBytesMax is how many bytes of messages say why names are invalid. Partitions
-	// behind them have the code alone.
+	// invalidNameBytesMax limits the total size of invalid-topic messages. Further partitions get only
+	// the error code.
 	invalidNameBytesMax = 16 << 20
-	// repeatedProducersMax is how many producers are described more than once. Partitions that
-	// are named again behind them are INVALID_REQUEST.
+	// repeatedProducersMax limits the producers returned for duplicate partitions. Further duplicates
+	// fail with INVALID_REQUEST.
 	repeatedProducersMax = 1 << 19
 )
 
-// DescribeProducers (key 61) tells which idempotent producers a partition
-// remembers, where each of them is, and where its open transaction begins. As in Kafka, a
-// follower tells it, too. Source: KIP-664.
+// DescribeProducers (key 61) returns a partition's active producers, with the last sequence number
+// and open transaction of each. As in Kafka, followers serve it too. Source: KIP-664.
 func (s *Handler) describeProducers(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeProducersRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeProducersResponse()
@@ -91,12 +90,12 @@ func activeProducers(hosted *partitions.Hosted) (
 	return list
 }
 
-// repeatedProducers is the answer to a partition that the request has named before.
+// repeatedProducers links the response entry of a duplicate partition to the first entry.
 type repeatedProducers struct {
 	duplicate, first *kmsg.DescribeProducersResponseTopicPartition
 }
 
-// repeatProducers answers as the first time, since Kafka does.
+// repeatProducers copies the first result to each duplicate, as Kafka does.
 func repeatProducers(repeats []repeatedProducers) {
 	repeated := 0
 	for _, r := range repeats {

@@ -8,8 +8,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// TestProducersAreRepeatedWithinBounds: a partition that is named twice is described
-// twice, as by Kafka, but not any number of times.
+// As in Kafka, a duplicate partition is described again, but only up to a limit.
 func TestProducersAreRepeatedWithinBounds(t *testing.T) {
 	producers := make([]kmsg.DescribeProducersResponseTopicPartitionActiveProducer, 1000)
 	first := &kmsg.DescribeProducersResponseTopicPartition{ActiveProducers: producers}

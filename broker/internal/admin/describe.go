@@ -8,11 +8,10 @@ import (
 	"odradek/core/task"
 )
 
-// Requests that change the cluster's metadata go to the controller, which decides them:
-// controller.Decisions lists them. Requests that only ask for metadata are answered here,
-// from the shard's own image: DescribeConfigs (32), DescribeCluster (60),
-// ListConfigResources (74), DescribeTopicPartitions (75). For behaviour and versions see
-// the functions of package controller.
+// These read-only requests are served from the shard's image: DescribeConfigs (32), DescribeCluster
+// (60), ListConfigResources (74) and DescribeTopicPartitions (75). Package controller documents
+// their behaviour and versions. Requests that change metadata are forwarded; controller.Decisions
+// lists them.
 
 func (s *Handler) describeConfigs(_ *task.Task, q *session.Request,
 	body *kmsg.DescribeConfigsRequest) kmsg.Response {

@@ -68,7 +68,7 @@ func (s *Handler) AddRoutes(routes session.Routes) {
 	}
 }
 
-// forward answers a client's request that the controller decides.
+// forward sends a client's request to the active controller and returns the response.
 func (s *Handler) forward(t *task.Task, q *session.Request) kmsg.Response {
 	if s.keystores != nil && s.Node.TLSListeners() != nil { //sim:unreached it has no TLS
 		return s.forwardWithTLS(t, q)

@@ -16,12 +16,12 @@ import (
 	"odradek/core/task"
 )
 
-// Clients send a change of a broker's settings to that broker. Before it goes to the controller,
-// which cannot see this node's files, the key stores that it names are loaded here. Source: Kafka,
+// Clients send a per-broker config change to that broker. The controller cannot read the broker's
+// files, so the broker validates key stores before forwarding the request. Source: Kafka,
 // ConfigAdminManager.
 
-// forwardWithTLS is forward on a node with TLS listeners. A resource whose key store cannot be
-// taken is left out of the request, and answered with INVALID_REQUEST.
+// forwardWithTLS is forward for a node with TLS listeners. A resource with an invalid key store is
+// removed from the request and fails with INVALID_REQUEST.
 //
 //sim:unreached it has no TLS
 func (s *Handler) forwardWithTLS(t *task.Task, q *session.Request) kmsg.Response {
@@ -93,9 +93,9 @@ func (s *Handler) isOwnResource(kind kmsg.ConfigResourceType, name string) bool 
 	return kind == kmsg.ConfigResourceTypeBroker && name == strconv.Itoa(int(s.Node.NodeID))
 }
 
-// checkKeystores reports whether records for this broker may be written, and sets the code and
-// message if not. They come with the controller's verdict: no file is opened for a caller whom it
-// has not authorized.
+// checkKeystores reports whether this broker's config records are valid, and sets code and message
+// if not. On entry these hold the controller's validation result, so no file is opened for an
+// unauthorized caller.
 //
 //sim:unreached it has no TLS
 func (s *Handler) checkKeystores(t *task.Task, records []record.Record, code *int16,

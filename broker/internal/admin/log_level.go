@@ -15,7 +15,7 @@ import (
 
 // logging is a shard's state for the node's own log.
 type logging struct {
-	// level is what IncrementalAlterConfigs has set, or "". setLevel is Config.SetLogLevel.
+	// level is the level set by IncrementalAlterConfigs, or "". setLevel is broker.Config.SetLogLevel.
 	level    string
 	setLevel func(env.Level)
 }

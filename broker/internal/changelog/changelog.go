@@ -57,7 +57,8 @@ func (w Writer) Write(before, after *image.Image, changes image.Changes) {
 	}
 }
 
-// quotas logs those of one image that another lacks and, with changed, those that differ.
+// quotas logs the quotas in of that are missing from other and, if changed is set, those that
+// differ.
 func (w Writer) quotas(message string, of, other *image.Image, changed bool) {
 	for q := range of.Quotas() {
 		if o := other.Quota(q); o == nil || changed && o.Value != q.Value {

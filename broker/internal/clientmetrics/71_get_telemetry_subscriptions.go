@@ -10,10 +10,10 @@ import (
 	"odradek/core/task"
 )
 
-// GetTelemetrySubscriptions (key 71) tells a client which metrics to push and how often, and gives
-// it an instance id if it has none. Asking again within the interval is THROTTLING_QUOTA_EXCEEDED,
-// unless the client was told to. Sums are asked for as cumulative, which is what Prometheus takes.
-// Source: KIP-714.
+// GetTelemetrySubscriptions (key 71) returns the metrics to push and the push interval, and assigns
+// a client instance ID if needed. A repeat within the interval fails with
+// THROTTLING_QUOTA_EXCEEDED, unless a push error required it. It requests cumulative sums, as
+// Prometheus expects. Source: KIP-714.
 func (s *Handler) getTelemetrySubscriptions(t *task.Task, q *session.Request,
 	body *kmsg.GetTelemetrySubscriptionsRequest) kmsg.Response {
 	response, id := kmsg.NewPtrGetTelemetrySubscriptionsResponse(), body.ClientInstanceID

@@ -13,8 +13,9 @@ import (
 	"odradek/core/telemetry"
 )
 
-// PushTelemetry (key 72) gives a client's metrics to Config.Telemetry. One within the interval is
-// THROTTLING_QUOTA_EXCEEDED, except the first and the terminating one. Source: KIP-714.
+// PushTelemetry (key 72) passes a client's metrics to broker.Config.Telemetry. A push within the
+// interval fails with THROTTLING_QUOTA_EXCEEDED, unless it is the first or the terminating one.
+// Source: KIP-714.
 func (s *Handler) pushTelemetry(t *task.Task, q *session.Request,
 	body *kmsg.PushTelemetryRequest) kmsg.Response {
 	c, code := s.clientInstance(t, q, body.ClientInstanceID), kafka.None
@@ -31,7 +32,7 @@ func (s *Handler) pushTelemetry(t *task.Task, q *session.Request,
 		code = kafka.ErrTelemetryTooLarge
 	default:
 		c.nextGet, c.nextPush, c.terminated = c.due(t.Now()), c.due(t.Now()), body.Terminating
-		// The frame is released if the task is unwound, while the work may go on.
+		// Copy the payload: unwinding the task releases the frame while the worker may still run.
 		push := &telemetry.Push{User: q.Caller.Principal.Name, Client: c.client,
 			Assignment: c.assignment, Terminating: body.Terminating, Metrics: bytes.Clone(body.Metrics)}
 		s.telemetryWork(t, func() { code = s.deliver(push, batch.Codec(body.CompressionType)) })
@@ -39,7 +40,7 @@ func (s *Handler) pushTelemetry(t *task.Task, q *session.Request,
 	return &kmsg.PushTelemetryResponse{ErrorCode: int16(code)}
 }
 
-// deliver decompresses a push and hands it over. It runs beside the shard.
+// deliver decompresses a push and passes it to the receiver. It runs on a worker thread.
 func (s *Handler) deliver(push *telemetry.Push, codec batch.Codec) kafka.ErrorCode {
 	var err error
 	if codec != batch.Uncompressed && len(push.Metrics) > 0 {

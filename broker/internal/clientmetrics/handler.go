@@ -20,13 +20,13 @@ import (
 type Handler struct {
 	*shard.Context
 
-	// receive is Config.Telemetry.
+	// receive is broker.Config.Telemetry.
 	receive  func(*telemetry.Push) error
 	bytesMax int
 	ids      env.Random
 	// version rises when subscriptions change.
 	version int
-	// busy is set while work runs beside the shard, which owns the fields below.
+	// busy is set while a worker thread runs and owns the fields below.
 	busy bool
 	idle task.Signal
 
@@ -59,17 +59,17 @@ type clientInstance struct {
 	client     telemetry.Client
 	version    int
 	assignment telemetry.Assignment
-	// nextGet and nextPush are from when on such requests are accepted.
+	// nextGet and nextPush are the earliest times at which these requests are accepted.
 	nextGet, nextPush kafka.Instant
 	terminated        bool
 }
 
-// due is when the next request is accepted after one now: a little early, as delays vary.
+// due returns when the next request is accepted. It is slightly early to allow for jitter.
 func (c *clientInstance) due(now kafka.Instant) kafka.Instant {
 	return now.Plus(c.assignment.Interval * 9 / 10)
 }
 
-// NoteChanges is told whose settings differ in the shard's new image. s may be nil.
+// NoteChanges invalidates the parsed subscriptions if one of them has changed. s may be nil.
 func (s *Handler) NoteChanges(changed []image.Resource) {
 	if s != nil && slices.ContainsFunc(changed, func(resource image.Resource) bool {
 		return resource.Type == record.ClientMetricsResource
@@ -105,10 +105,11 @@ func (s *Handler) clientInstance(t *task.Task, q *session.Request, id [16]byte) 
 	return c
 }
 
-// telemetryWork runs work beside the shard, one at a time. Each connection has at most one waiting.
+// telemetryWork runs work on a worker thread, one job at a time. Each connection queues at most
+// one.
 func (s *Handler) telemetryWork(t *task.Task, work func()) {
 	for s.busy {
-		// Without a deadline the wait only ends by a notification.
+		// Wait cannot fail without a deadline.
 		_ = s.idle.Wait(t, kafka.Never, "the telemetry of other clients")
 	}
 	s.busy = true

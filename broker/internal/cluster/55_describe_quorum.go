@@ -9,13 +9,13 @@ import (
 	"odradek/core/task"
 )
 
-// DescribeQuorum (key 55) tells who keeps the metadata log and how far each has come. In a cluster
-// the leader of the quorum knows, and other nodes ask it. A node that is its cluster leads and
-// lacks nothing; it has no listener for controllers to show. Whatever else a request names is
-// UNKNOWN_TOPIC_OR_PARTITION, and so is the metadata log beside it, as with Kafka.
+// DescribeQuorum (key 55) returns the voters and observers of the metadata log and their progress.
+// Other nodes forward it to the quorum leader. A standalone node reports itself as a caught-up
+// leader without a controller listener. As in Kafka, a request that lists any other partition fails
+// with UNKNOWN_TOPIC_OR_PARTITION for all entries.
 //
-// Versions: 1 when each replica last fetched and was last caught up (KIP-836); 2 directories,
-// messages and the voters' listeners (KIP-853).
+// Versions: 1 last fetch and caught-up times (KIP-836); 2 directory IDs, error messages and voter
+// endpoints (KIP-853).
 func (s *Manager) describeQuorum(t *task.Task, q *session.Request,
 	body *kmsg.DescribeQuorumRequest) kmsg.Response {
 	if s.Node.Cluster != nil && !q.Session.ControllerListener {
@@ -25,7 +25,7 @@ func (s *Manager) describeQuorum(t *task.Task, q *session.Request,
 			})
 	}
 	response := kmsg.NewPtrDescribeQuorumResponse()
-	response.ErrorMessage = new(string) // empty, as Kafka's is
+	response.ErrorMessage = new(string) // empty, as in Kafka
 	valid := len(body.Topics) == 1 && body.Topics[0].Topic == kafka.MetadataTopic &&
 		len(body.Topics[0].Partitions) == 1 && body.Topics[0].Partitions[0].Partition == 0
 	if valid {
@@ -33,7 +33,7 @@ func (s *Manager) describeQuorum(t *task.Task, q *session.Request,
 		topic.Topic = kafka.MetadataTopic
 		topic.Partitions = []kmsg.DescribeQuorumResponseTopicPartition{s.describeMetadataLog(t)}
 		response.Topics = append(response.Topics, topic)
-		response.Nodes = s.quorumNodes(t) // whoever leads: nodes that look for the cluster ask any voter
+		response.Nodes = s.quorumNodes(t) // also on followers: discovery may contact any voter
 		s.reserveNodeID(&body.UnknownTags, &response.UnknownTags)
 		return response
 	}
@@ -52,7 +52,7 @@ func (s *Manager) describeQuorum(t *task.Task, q *session.Request,
 	return response
 }
 
-// describeMetadataLog asks the shard that has the log.
+// describeMetadataLog reads the state of the metadata log on shard 0.
 func (s *Manager) describeMetadataLog(t *task.Task) kmsg.DescribeQuorumResponseTopicPartition {
 	partition := kmsg.NewDescribeQuorumResponseTopicPartition()
 	partition.ErrorMessage = new(string)
@@ -77,7 +77,7 @@ func (s *Manager) describeMetadataLog(t *task.Task) kmsg.DescribeQuorumResponseT
 	return partition
 }
 
-// quorumNodes are the voters, and where their controllers listen.
+// quorumNodes returns the voters and their controller endpoints.
 func (s *Manager) quorumNodes(t *task.Task) (nodes []kmsg.DescribeQuorumResponseNode) {
 	if s.Node.Cluster == nil {
 		node := kmsg.NewDescribeQuorumResponseNode()
@@ -99,12 +99,12 @@ func (s *Manager) quorumNodes(t *task.Task) (nodes []kmsg.DescribeQuorumResponse
 	return nodes
 }
 
-// notLeaderMessage is Kafka's sentence for NOT_LEADER_OR_FOLLOWER.
-const notLeaderMessage = "For requests intended only for the leader, this error indicates that the " +
-	"broker is not the current leader. For requests intended for any replica, this error indicates " +
-	"that the broker is not a replica of the topic partition."
+// notLeaderMessage is Kafka's message for NOT_LEADER_OR_FOLLOWER.
+const notLeaderMessage = "For requests intended only for the leader, this error indicates that " +
+	"the broker is not the current leader. For requests intended for any replica, this error " +
+	"indicates that the broker is not a replica of the topic partition."
 
-// describeVoters fills in what the leader of the quorum knows, on shard 0.
+// describeVoters fills in the quorum leader's view of the replicas. It runs on shard 0.
 func (s *Manager) describeVoters(partition *kmsg.DescribeQuorumResponseTopicPartition) {
 	if !s.quorum.Leads() {
 		partition.ErrorCode = int16(kafka.ErrNotLeaderOrFollower)
@@ -126,7 +126,7 @@ func (s *Manager) describeVoters(partition *kmsg.DescribeQuorumResponseTopicPart
 	if s.quorum.Dynamic() {
 		self.ReplicaDirectoryID = s.quorum.Self.Directory
 	}
-	if s.quorum.Votes() { // else it leads only until it is removed
+	if s.quorum.Votes() { // false while the leader's own removal is uncommitted
 		partition.CurrentVoters = append(partition.CurrentVoters, self)
 	}
 	for _, f := range s.quorum.Followers() {

@@ -12,12 +12,11 @@ import (
 	"odradek/core/task"
 )
 
-// AddRaftVoter (key 80) gives the quorum another controller, which has to have the whole log. As
-// long as the settings say who votes it is refused as by a Kafka with kraft.version 0:
-// UNSUPPORTED_VERSION. Source: KIP-853.
+// AddRaftVoter (key 80) adds a caught-up controller to the voter set. A static quorum
+// (kraft.version 0) returns UNSUPPORTED_VERSION, as in Kafka. Source: KIP-853.
 //
-// Versions: 1 whether the answer waits for the change to be committed (KIP-1186). It always does:
-// nodes here fetch while they wait for it.
+// Versions: 1 the sender can choose not to wait for the commit (KIP-1186). The response always
+// waits, because a joining node keeps fetching in the meantime.
 func (s *Manager) addRaftVoter(t *task.Task, q *session.Request,
 	body *kmsg.AddRaftVoterRequest) kmsg.Response {
 	response := kmsg.NewPtrAddRaftVoterResponse()
@@ -51,7 +50,7 @@ func (s *Manager) addRaftVoter(t *task.Task, q *session.Request,
 	return response
 }
 
-// voterChangeError says what came of a change of the voters.
+// voterChangeError returns the error code and message for the result of a voter change.
 func voterChangeError(code kafka.ErrorCode, voter record.Voter) (int16, *string) {
 	text := ""
 	key := fmt.Sprintf("ReplicaKey(id=%d, directoryId=%v)", voter.ID, kafka.TopicID(voter.DirectoryID))
@@ -71,7 +70,8 @@ func voterChangeError(code kafka.ErrorCode, voter record.Voter) (int16, *string)
 	return int16(code), &text
 }
 
-// validateVoter is the answer to a request that adds or removes a voter, if it can't be done at all.
+// validateVoter checks the cluster ID, voter and kraft.version of a voter change. Code 0 means
+// valid.
 func (s *Manager) validateVoter(verb, gerund string, cluster *string, voter int32,
 	directory [16]byte) (code int16, message *string) {
 	reject := func(code kafka.ErrorCode, format string, arguments ...any) (int16, *string) {

@@ -9,8 +9,8 @@ import (
 	"odradek/core/task"
 )
 
-// RemoveRaftVoter (key 81) takes a controller out of the quorum; the node stays. Where the settings
-// say who votes it is refused as AddRaftVoter is.
+// RemoveRaftVoter (key 81) removes a controller from the voter set; the node keeps running. A
+// static quorum rejects it, like AddRaftVoter.
 func (s *Manager) removeRaftVoter(t *task.Task, q *session.Request,
 	body *kmsg.RemoveRaftVoterRequest) kmsg.Response {
 	response := kmsg.NewPtrRemoveRaftVoterResponse()

@@ -10,8 +10,8 @@ import (
 	"odradek/core/task"
 )
 
-// UpdateRaftVoter (key 82) is how a voter tells the leader that it listens elsewhere than the
-// metadata log says. Source: KIP-853.
+// UpdateRaftVoter (key 82) reports a voter's changed endpoints to the quorum leader. Source:
+// KIP-853.
 func (s *Manager) updateRaftVoter(t *task.Task, _ *session.Request,
 	body *kmsg.UpdateRaftVoterRequest) kmsg.Response {
 	response := kmsg.NewPtrUpdateRaftVoterResponse()

@@ -15,28 +15,28 @@ import (
 	"odradek/core/task"
 )
 
-// activeController decides requests that change the cluster's metadata, on shard 0 of the
-// node that leads the metadata log. Package controller says what becomes of a request; here
-// its records are proposed to the log, and its answer is kept until it is true.
+// activeController handles metadata changes on shard 0 of the quorum leader. Package controller
+// turns a request into records and a response. This type appends the records and holds the response
+// until they are committed and applied.
 //
-// Decisions are made one after the other, each on all before it, whether committed or not.
-// Nobody else sees that state: brokers act on what the metadataLoader gives them. A leader
-// that is not one any more drops its activeController; the next begins with what is committed.
+// Decisions are serialized, and each sees all earlier ones, committed or not. That state is
+// private: brokers see only the metadataLoader's images. A leader that steps down discards its
+// activeController, and the next starts from the committed metadata.
 type activeController struct {
 	manager *Manager
 	log     *metadataLog
 	loader  *metadataLoader
-	// decisions are how requests are decided, by the key of their API.
+	// decisions maps API keys to their handlers.
 	decisions map[int16]controller.Decision
-	// image has the records of every decision. Invariant: it is the loader's when all of
-	// them are committed.
+	// image includes all proposed records. Invariant: it equals the loader's image once they are
+	// committed.
 	image *image.Image
 	// deciding is set while a decision is made and appended.
 	deciding bool
 	unlocked task.Signal
-	// resigned is set when this node does not lead the quorum any more.
+	// resigned is set when this node loses the quorum leadership.
 	resigned bool
-	// sessions are the brokers of a cluster; nil where this node is all of it.
+	// sessions tracks broker heartbeats. It is nil on a standalone node.
 	sessions *controller.Sessions
 }
 
@@ -49,8 +49,8 @@ func newActiveController(s *Manager) *activeController {
 	return c
 }
 
-// handle decides a request and returns the answer once every shard has applied what it is
-// based on. When the node is stopping there is none.
+// handle processes a request and returns the response once every shard has applied the metadata it
+// depends on. It returns nil if the node is stopping or the outcome is unknown.
 func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) kmsg.Response {
 	if beat, ok := q.(*kmsg.BrokerHeartbeatRequest); ok && c.sessions != nil {
@@ -78,7 +78,7 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	basis := c.image.Provenance().LastOffset
 	c.unlock()
 	if errors.Is(err, errNotLeader) {
-		return nil // a part may have been written
+		return nil // some records may have been written
 	}
 	if err != nil {
 		decision.Fail(response, kafka.ErrKafkaStorageError)
@@ -89,10 +89,11 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	return response
 }
 
-// lock waits for its turn to decide. It reports false if there is nothing to decide any more.
+// lock waits for exclusive access to the controller. It returns false if the controller has
+// stopped.
 func (c *activeController) lock(t *task.Task) bool {
 	for c.deciding {
-		// Without a deadline the wait only ends by a notification.
+		// Wait cannot fail without a deadline.
 		_ = c.unlocked.Wait(t, kafka.Never, "another decision of the controller")
 	}
 	if c.resigned || c.manager.Stopping && c.sessions == nil {
@@ -108,25 +109,24 @@ func (c *activeController) unlock() {
 	c.unlocked.Notify()
 }
 
-// awaitApplied waits until the metadata are committed up to an offset, and every shard has applied
-// them, unless the node itself is still starting. It reports false when this node ceases to lead
-// before that: nobody knows then what becomes of them.
+// awaitApplied waits until the metadata up to an offset is committed and, after startup, applied by
+// every shard. It returns false if leadership is lost first, which leaves the outcome unknown.
 func (c *activeController) awaitApplied(t *task.Task, upTo kafka.Offset) bool {
 	for c.loader.image.Provenance().LastOffset < upTo || c.loader.publishing &&
 		!c.loader.isApplied(upTo) {
 		if c.resigned {
 			return false
 		}
-		// Without a deadline the wait only ends by a notification.
+		// Wait cannot fail without a deadline.
 		_ = c.loader.advanced.Wait(t, kafka.Never, "all shards to apply the metadata")
 	}
 	return true
 }
 
-// view is what the next decision is made on.
+// view returns the input for the next decision.
 func (c *activeController) view() controller.View {
 	if c.loader.image.Provenance().LastOffset == c.image.Provenance().LastOffset {
-		c.image = c.loader.image // the same, in memory that the shards have, too
+		c.image = c.loader.image // equal, and shares memory with the shards
 	}
 	view := c.manager.View(c.image)
 	view.Random, view.Next = c.manager.topicIDs, c.log.end()
@@ -135,9 +135,8 @@ func (c *activeController) view() controller.View {
 	return view
 }
 
-// propose appends a decision's records to the log. They are first applied to a copy of the
-// image: one that contradicts those before it would keep every node of the cluster from
-// starting again.
+// propose appends a decision's records to the log. It first applies them to a copy of the image,
+// because an inconsistent record in the log would prevent every node from restarting.
 func (c *activeController) propose(t *task.Task, records []record.Record) error {
 	if len(records) == 0 {
 		return nil
@@ -156,7 +155,7 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 	if err != nil {
 		assert.Unreachable(err.Error())
 	}
-	if c.resigned { // meanwhile; this node may lead again, and decide on other metadata
+	if c.resigned { // during compute; this node may lead again with different metadata
 		return errNotLeader
 	}
 	if err := c.log.propose(t, level, records); err != nil {
@@ -168,7 +167,8 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 	return nil
 }
 
-// compute works something out of images, which never change.
+// compute runs work, on a worker thread if size is large. That is safe because images are
+// immutable.
 func (c *activeController) compute(t *task.Task, size int, work func()) {
 	if size < c.manager.World.Limit("records that are worked out at once", 1, shard.WorkerRecordsMin) {
 		work()
@@ -177,8 +177,8 @@ func (c *activeController) compute(t *task.Task, size int, work func()) {
 	c.manager.World.Beside(t, work)
 }
 
-// activateStandalone begins the leader's epoch. A transaction that the leader before it left open is
-// taken back, and a new cluster gets its first records.
+// activateStandalone starts a standalone node's epoch. It aborts any open metadata transaction and
+// writes the bootstrap records of a new cluster.
 func (c *activeController) activateStandalone(t *task.Task) error {
 	if err := c.log.proposeLeader(t); err != nil {
 		return err
@@ -194,7 +194,7 @@ func (c *activeController) activateStandalone(t *task.Task) error {
 	return c.propose(t, controller.Bootstrap(c.image, c.manager.Node.NodeID, c.manager.firstUsers...))
 }
 
-// handleForwarded decides what the caller may ask of a request that came in an Envelope.
+// handleForwarded authorizes and handles a request that arrived in an Envelope.
 func (c *activeController) handleForwarded(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) kmsg.Response {
 	if c.manager.Node.Authorization == nil {
@@ -229,8 +229,8 @@ func (c *activeController) logUnclean(q kmsg.Request, records []record.Record) {
 	}
 }
 
-// Propose appends records to the metadata log without a request that asks for them. The node must
-// be the active controller. Tests use it to set up states that only a larger cluster reaches.
+// Propose appends records directly to the metadata log. The node must be the active controller.
+// Tests use it to set up states that only a larger cluster reaches.
 //
 //sim:unreached simulated clusters reach these states themselves
 func (s *Manager) Propose(t *task.Task, records []record.Record) error {

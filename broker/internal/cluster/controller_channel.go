@@ -13,8 +13,8 @@ import (
 	"odradek/core/task"
 )
 
-// channel is what the active controller is asked for. Requests of one connection are answered one
-// after the other, so what must not wait has one of its own.
+// channel selects a connection to the active controller. A connection handles one request at a
+// time, so urgent traffic has its own.
 type channel int
 
 const (
@@ -30,9 +30,9 @@ type activePeer struct {
 	peer *peer.Peer
 }
 
-// callController has the active controller answer a request of this broker's, on shard 0. It is this
-// node, or another one. Nil means that nobody knows what became of the request, an answer with
-// NOT_CONTROLLER that it was not done: the controller is elsewhere by now.
+// callController sends this node's request to the active controller, local or remote. It runs on
+// shard 0. A nil response means that the outcome is unknown; NOT_CONTROLLER means that the request
+// was not executed.
 func (s *Manager) callController(t *task.Task, via channel, q kmsg.Request,
 	deadline kafka.Instant) kmsg.Response {
 	for s.quorum.Leader() == kafka.NoBroker {
@@ -66,7 +66,7 @@ func (s *Manager) disconnectFormerLeaders() {
 	}
 }
 
-// activePeer is the node that leads the quorum.
+// activePeer returns a channel's connection to the quorum leader, or nil.
 func (s *Manager) activePeer(via channel) *peer.Peer {
 	leader := s.quorum.Leader()
 	address, ok := s.quorum.Address(leader)
@@ -85,8 +85,8 @@ func (s *Manager) activePeer(via channel) *peer.Peer {
 	return at.peer
 }
 
-// handleLocally has this node's controller decide a request, if it is the active one. Requests about
-// the quorum itself are not for it: nil. A node that has begun to lead meanwhile need not ask them.
+// handleLocally passes a request to this node's controller, or returns NOT_CONTROLLER if it is not
+// active. It returns nil for quorum requests, which a node no longer needs to send once it leads.
 func (s *Manager) handleLocally(t *task.Task, caller *kafka.Caller, q kmsg.Request) kmsg.Response {
 	if c := s.controller; c != nil {
 		if _, decides := c.decisions[q.Key()]; !decides {

@@ -8,9 +8,9 @@ import (
 	"odradek/core/task"
 )
 
-// activateController makes this node the active controller, once everything is here that was committed
-// before, the beginning of its epoch included (KAFKA-15345). A transaction that the leader before
-// it left open is taken back, and a new cluster gets its first records.
+// activateController makes this node the active controller once it has loaded the log through the
+// first record of its epoch (KAFKA-15345). It aborts any metadata transaction that the previous
+// leader left open, and writes the bootstrap records of a new cluster.
 func (s *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch, begun kafka.Offset) {
 	leads := func() bool { return s.quorum.Leads() && s.quorum.Epoch() == epoch && !s.Stopping }
 	for s.metadataLoader.next < begun && leads() {
@@ -54,7 +54,7 @@ func (s *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch, begu
 		s.World.Loop.Spawn("watch over brokers", c.watchBrokers)
 		for b := range c.image.Brokers() {
 			if b.ID != s.Node.NodeID {
-				c.probeBroker(b.ID) // one may have ended together with the last controller
+				c.probeBroker(b.ID) // it may have exited with the previous controller
 			}
 		}
 	}

@@ -14,12 +14,11 @@ import (
 	"odradek/core/task"
 )
 
-// A node that is only a controller takes part in the quorum and keeps the metadata. It does not
-// register as a broker, so it sends no heartbeats, gets no partitions, and no client hears of it.
-// It registers as a controller, so that no feature gets a level that it does not know.
+// A controller-only node replicates the metadata log but does not register as a broker. It sends no
+// heartbeats, hosts no partitions and is invisible to clients. It registers as a controller so that
+// no feature is upgraded to a level it does not support.
 
-// startControllerOnly is startBroker for such a node. It returns once the cluster has
-// metadata.
+// startControllerOnly joins the quorum and waits until the cluster's metadata is bootstrapped.
 func (s *Manager) startControllerOnly(t *task.Task, found *log.Recovered) error {
 	for _, known := range found.Logs {
 		if known.Partition.Topic != kafka.MetadataTopicID() {
@@ -45,26 +44,26 @@ func (s *Manager) startControllerOnly(t *task.Task, found *log.Recovered) error 
 	return errors.New("the node was stopped before the cluster had a controller")
 }
 
-// awaitDynamicQuorum does for such a node what a broker does between its heartbeats.
+// awaitDynamicQuorum polls startVoterLoop, as a broker does between heartbeats.
 func (s *Manager) awaitDynamicQuorum(t *task.Task) {
 	for s.startVoterLoop(); !s.voterLoopStarted && !s.Stopping; s.startVoterLoop() {
 		t.Sleep(kafka.Milliseconds(s.Node.Cluster.FetchMs))
 	}
 }
 
-// controllerRegistrationLoop registers this process, and again whenever the metadata have another
-// one of the node: a request of the process before it may come late. Source: KIP-919.
+// controllerRegistrationLoop registers this process whenever the metadata lacks its incarnation ID.
+// A delayed request from the previous process can overwrite the registration. Source: KIP-919.
 func (s *Manager) controllerRegistrationLoop(t *task.Task) {
 	q := s.controllerRegistration()
 	for ; !s.Stopping; t.Sleep(kafka.Milliseconds(s.Node.Cluster.FetchMs)) {
 		known := s.metadataLoader.image.Controller(s.Node.NodeID)
 		if known == nil || known.IncarnationID != q.IncarnationID {
-			s.callController(t, lifecycleChannel, q, t.Now().Plus(registrationTimeout)) // the metadata will tell
+			s.callController(t, lifecycleChannel, q, t.Now().Plus(registrationTimeout)) // retried on failure
 		}
 	}
 }
 
-// controllerRegistration is what such a node says of itself.
+// controllerRegistration builds this node's ControllerRegistration request.
 func (s *Manager) controllerRegistration() *kmsg.ControllerRegistrationRequest {
 	q := kmsg.NewPtrControllerRegistrationRequest()
 	q.ControllerID = int32(s.Node.NodeID)

@@ -14,19 +14,17 @@ import (
 	"odradek/core/task"
 )
 
-// probeBackoffMin is the first pause of suspect, probeBackoffMax the last.
+// The delay between the attempts of probeBroker doubles from probeBackoffMin to probeBackoffMax.
 const (
 	probeBackoffMin = 5 * time.Millisecond
 	probeBackoffMax = 64 * probeBackoffMin
 )
 
-// probeBroker is called on the active controller's shard when the connection has ended over which a
-// broker speaks to it. If nobody listens any more where that broker was, its process is gone, and
-// others take over at once. A broker that is fenced by mistake serves again with its next
-// heartbeat.
+// probeBroker checks a broker whose connection to the controller has closed. If its address refuses
+// connections, the process has exited and is fenced immediately. A broker that is fenced by mistake
+// is unfenced by its next heartbeat.
 //
-// A process that ends closes one socket after the other, so the one that it listened with may be
-// there for a moment: the controller looks again, with longer and longer pauses.
+// An exiting process may close its listening socket last, so the probe retries with backoff.
 func (c *activeController) probeBroker(id kafka.BrokerID) {
 	s := c.manager
 	s.World.Loop.Spawn("look for a broker", func(t *task.Task) {
@@ -53,7 +51,7 @@ func (c *activeController) probeBroker(id kafka.BrokerID) {
 	})
 }
 
-// fenceExited has others take over from a broker whose process has ended, unless it has begun anew.
+// fenceExited fences a broker whose process has exited, unless it has registered again.
 func (c *activeController) fenceExited(t *task.Task, removed *image.Broker) {
 	if !removed.InControlledShutdown {
 		c.manager.World.Log.Warn("broker refuses connections", "broker", removed.ID)
@@ -103,8 +101,8 @@ func (c *activeController) watchBrokers(t *task.Task) {
 	}
 }
 
-// runDecision decides something that nobody has asked for, and reports whether it was written. Who can't
-// write any more ceases to lead, has failed, or waits for room.
+// runDecision makes a decision that no request has triggered, and reports whether its records were
+// appended. It fails after a loss of leadership, or on a failed or full disk.
 func (c *activeController) runDecision(t *task.Task,
 	decide func(controller.View) []record.Record) (written bool) {
 	if c.lock(t) {
@@ -117,14 +115,14 @@ func (c *activeController) runDecision(t *task.Task,
 	return written
 }
 
-// addressOf is where a node of the cluster listens for others.
+// addressOf returns a node's controller address, or else its inter-broker address.
 func (s *Manager) addressOf(id kafka.BrokerID) (env.Address, bool) {
 	if at, ok := s.quorum.Address(id); ok {
 		return at, true
 	}
 	if b := s.metadataLoader.image.Broker(id); b != nil {
 		at, ok := b.Endpoint(s.Node.Cluster.Brokers)
-		if !ok && len(b.Endpoints) > 0 { // a node that is only a controller knows no such name
+		if !ok && len(b.Endpoints) > 0 { // a controller-only node has no inter-broker listener name
 			at, ok = b.Endpoints[0], true
 		}
 		if ok {

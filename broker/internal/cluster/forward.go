@@ -24,7 +24,7 @@ import (
 // that the response is based on. It is below the 30 s request timeout of Kafka's clients.
 const forwardTimeout = 20 * time.Second
 
-// forwardToController has the active controller decide a request, wherever that controller is.
+// forwardToController passes a request to the active controller, local or remote.
 func (s *Manager) forwardToController(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) kmsg.Response {
 	deadline := t.Now().Plus(forwardTimeout)
@@ -142,8 +142,8 @@ func (s *Manager) awaitEnvelopeMetadata(t *task.Task, envelope *kmsg.EnvelopeRes
 // quorumRequestTimeout bounds the wait for the quorum leader's response.
 const quorumRequestTimeout = 5 * time.Second
 
-// forwardToQuorumLeader has the quorum leader handle a request about the quorum itself. If this node is
-// the leader, here does. DescribeQuorum changes nothing, so it is retried after any failure.
+// forwardToQuorumLeader sends a quorum request to the leader, or calls handle if this node leads.
+// DescribeQuorum is read-only, so it is retried after any failure.
 func (s *Manager) forwardToQuorumLeader(t *task.Task, q *session.Request,
 	handle func(t *task.Task, first *Manager,
 		q *session.Request) kmsg.Response) (response kmsg.Response) {
@@ -183,9 +183,9 @@ func describedMetadataLog(response kmsg.Response) *kmsg.DescribeQuorumResponseTo
 	return &r.Topics[0].Partitions[0]
 }
 
-// SendToController has the controller decide a request, and brings its answer when that is
-// true for whoever asks next: a client that creates a topic and produces to it at once
-// finds it. It is nil when a single node is stopping.
+// SendToController passes a request to the active controller and returns the response after this
+// node has applied the change. A client can therefore create a topic and produce to it immediately.
+// It returns nil if a standalone node is stopping.
 func (s *Manager) SendToController(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) (response kmsg.Response) {
 	s.shards.On(t, 0, kmsg.NameForKey(q.Key())+" at the controller",

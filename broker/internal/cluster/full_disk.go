@@ -10,10 +10,10 @@ import (
 	"odradek/core/task"
 )
 
-// The controller moves partitions away from a broker whose disk is full (controller/full_disk.go).
-// This file has the rest: the active controller's periodic check, and the full follower.
+// The controller moves leadership away from a broker whose disk is full (controller/full_disk.go).
+// This file has the periodic check; package replication handles a follower with a full disk.
 
-// diskWatch is the active controller's state for that check. It outlives a term of office.
+// diskWatch is the state of the full-disk check. It outlives each activeController.
 type diskWatch struct {
 	next kafka.Instant
 	// full are the brokers that were full at the last check.

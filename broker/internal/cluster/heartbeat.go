@@ -12,11 +12,11 @@ import (
 	"odradek/core/task"
 )
 
-// ErrUnregistered ends a node whose registration is another process's, or was removed.
+// ErrUnregistered halts a node whose registration was removed or replaced by another process.
 var ErrUnregistered = errors.New("the cluster does not know this process any more: start it again")
 
-// sendHeartbeat tells the active controller that this broker is there, and what it wants. It
-// returns what that says; nil if there was no answer.
+// sendHeartbeat sends a BrokerHeartbeat, which requests a controlled shutdown if stop is set. It
+// returns nil on failure.
 func (s *Manager) sendHeartbeat(t *task.Task, stop bool) *kmsg.BrokerHeartbeatResponse {
 	q := kmsg.NewPtrBrokerHeartbeatRequest()
 	q.Version, q.BrokerID, q.BrokerEpoch = 1, int32(s.Node.NodeID), int64(s.registered)
@@ -57,16 +57,16 @@ func (s *Manager) heartbeatLoop(t *task.Task, unfenced func()) {
 	}
 }
 
-// controlledShutdownTimeout is how long a stop waits for others to lead what this broker leads, and
-// noControllerTimeout how long of that for a controller: where several nodes stop, the last ones
-// have none any more.
+// controlledShutdownTimeout limits the wait for leadership to move to other brokers.
+// noControllerTimeout ends that wait early if no controller responds, as happens when the whole
+// cluster stops.
 const (
 	controlledShutdownTimeout = 10 * time.Second
 	noControllerTimeout       = 2 * time.Second
 )
 
-// Leave has others take over before this node stops. If there is no controller, or nobody
-// who could, it stops all the same.
+// Leave performs a controlled shutdown and stops the quorum. It returns even if no controller or
+// replacement leader is available.
 func (s *Manager) Leave(t *task.Task) {
 	if s.quorum == nil {
 		return

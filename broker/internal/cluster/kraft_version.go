@@ -11,11 +11,11 @@ import (
 	"odradek/core/task"
 )
 
-// A cluster whose settings say who votes can have its log say so from some time on: it gets
-// kraft.version 1 by UpdateFeatures, and has it for ever. Then voters can be added and removed. The
-// settings are not looked at any more. Source: KIP-853, KAFKA-16538.
+// UpdateFeatures converts a static quorum to a dynamic one by raising kraft.version to 1, which
+// cannot be undone. The log then holds the voter set, voters can be added and removed, and
+// controller.quorum.voters is ignored. Source: KIP-853, KAFKA-16538.
 
-// asKRaftVersionUpdate is a request that is about kraft.version alone, nil for any other.
+// asKRaftVersionUpdate returns the request if it updates only kraft.version, and nil otherwise.
 func asKRaftVersionUpdate(request kmsg.Request) *kmsg.UpdateFeaturesRequest {
 	q, ok := request.(*kmsg.UpdateFeaturesRequest)
 	if ok && len(q.FeatureUpdates) == 1 &&
@@ -25,12 +25,12 @@ func asKRaftVersionUpdate(request kmsg.Request) *kmsg.UpdateFeaturesRequest {
 	return nil
 }
 
-// upgradeKRaftVersion answers such a request. It has its turn as the active controller.
+// upgradeKRaftVersion handles an update of kraft.version. The caller holds the controller's lock.
 func (c *activeController) upgradeKRaftVersion(t *task.Task,
 	q *kmsg.UpdateFeaturesRequest) *kmsg.UpdateFeaturesResponse {
 	response := q.ResponseKind().(*kmsg.UpdateFeaturesResponse)
 	update, now := q.FeatureUpdates[0], int16(0)
-	if c.manager.quorum.Dynamic() { // also if that is not committed yet: it is written once
+	if c.manager.quorum.Dynamic() { // even if uncommitted, so that the record is written once
 		now = membership.KRaftVersion
 	}
 	voters, reason := c.votersWithDirectories()
@@ -52,7 +52,7 @@ func (c *activeController) upgradeKRaftVersion(t *task.Task,
 		return response
 	}
 	response.Results = append(response.Results, kmsg.UpdateFeaturesResponseResult{
-		Feature: membership.KRaftVersionFeature, ErrorMessage: kmsg.StringPtr("NONE")}) // as Kafka's is
+		Feature: membership.KRaftVersionFeature, ErrorMessage: kmsg.StringPtr("NONE")}) // as in Kafka
 	if q.ValidateOnly || update.MaxVersionLevel == now {
 		return response
 	}
@@ -63,8 +63,8 @@ func (c *activeController) upgradeKRaftVersion(t *task.Task,
 	return response
 }
 
-// awaitKRaftVersion waits until the level that a request has asked for is committed. It reports
-// false if this node ceases to lead before that.
+// awaitKRaftVersion waits until the requested level is committed. It returns false if leadership is
+// lost first.
 func (c *activeController) awaitKRaftVersion(t *task.Task, q *kmsg.UpdateFeaturesRequest) bool {
 	for !q.ValidateOnly &&
 		c.loader.image.Quorum().KRaftVersion < q.FeatureUpdates[0].MaxVersionLevel {
@@ -76,8 +76,9 @@ func (c *activeController) awaitKRaftVersion(t *task.Task, q *kmsg.UpdateFeature
 	return true
 }
 
-// votersWithDirectories are who votes, with the directories that they have registered with, or fetch with if
-// they are no brokers. The reason is why that is not known.
+// votersWithDirectories returns the voters with their directory IDs, taken from broker
+// registrations or, for controller-only nodes, from fetches. If one is unknown, it returns a reason
+// instead.
 func (c *activeController) votersWithDirectories() (voters []record.VoterNode, reason string) {
 	for _, v := range c.manager.quorum.Voters() {
 		b := c.image.Broker(v.ID)

@@ -61,7 +61,7 @@ type Manager struct {
 
 	// quorum is nil on a node without cluster settings.
 	quorum *quorum.Quorum
-	// voterLoopStarted is set once the task runs that keeps this node's entry in the voter set current.
+	// voterLoopStarted is set once voterLoop runs.
 	voterLoopStarted bool
 	// registered is the broker epoch of this process, or -1.
 	registered kafka.BrokerEpoch

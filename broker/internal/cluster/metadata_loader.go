@@ -17,28 +17,28 @@ import (
 	"odradek/replica"
 )
 
-// metadataLoader makes images of what is committed in the metadata log, on shard 0, and has
-// every shard apply them. Each shard does so by itself, see apply_image.go: a slow one keeps
-// neither the others nor the next decision waiting. Source: Kafka's MetadataLoader.
+// metadataLoader builds images from the committed metadata log on shard 0 and publishes them.
+// Shards apply them independently (broker/apply_image.go), so a slow shard delays neither the
+// others nor the controller. Source: Kafka's MetadataLoader.
 type metadataLoader struct {
 	manager *Manager
-	// image has all that is committed, but for a transaction that is open.
+	// image includes all committed records except those of an open transaction.
 	image *image.Image
 	// delta follows the image. It has the records of an open transaction.
 	delta *image.Delta
-	// next is the offset of the batch that comes next, also within a transaction.
+	// next is the offset of the next batch to load, even within a transaction.
 	next kafka.Offset
-	// removed are the topics that were removed before the shards are given each image.
+	// removed lists the topics that were deleted before publishing started.
 	removed []kafka.TopicID
-	// publishing is set once the shards are given each image.
+	// publishing is set once images are sent to the shards.
 	publishing bool
 	publisher  *publisher
-	// applied has for each shard the last offset of the image that it has applied.
+	// applied is the last applied offset of each shard.
 	applied  []kafka.Offset
 	advanced task.Signal
 }
 
-// newMetadataLoader makes a loader that goes on from an image.
+// newMetadataLoader returns a loader that starts from an image.
 func newMetadataLoader(s *Manager, from *image.Image) *metadataLoader {
 	applied := make([]kafka.Offset, s.World.Shards.Count())
 	for i := range applied {
@@ -48,9 +48,8 @@ func newMetadataLoader(s *Manager, from *image.Image) *metadataLoader {
 		publisher: newPublisher(s), next: from.Provenance().LastOffset + 1}
 }
 
-// OpenMetadata opens the metadata log and loads what is in it. It returns the topics that were
-// removed since the last snapshot: of a topic that is neither there nor in the image, the
-// metadata do not know.
+// OpenMetadata opens and loads the metadata log. It returns the topics deleted since the last
+// snapshot. A topic that is in neither this list nor the image is unknown to the metadata.
 func (s *Manager) OpenMetadata(t *task.Task, found *log.Recovered) (
 	removed []kafka.TopicID, err error) {
 	id := kafka.TopicPartition{Topic: kafka.MetadataTopicID()}
@@ -58,8 +57,7 @@ func (s *Manager) OpenMetadata(t *task.Task, found *log.Recovered) (
 		return nil, fmt.Errorf("%w: it is missing, and there are %d partitions in the log"+
 			" directory", snapshot.ErrMetadataLog, len(found.Logs))
 	}
-	// Metadata are never lost, whatever flush.policy says, and no time or size
-	// lets go of them: snapshots do.
+	// The metadata log is durable regardless of flush.policy. Only snapshots trim it, never retention.
 	settings := log.DefaultConfig()
 	settings.RetentionMs = -1
 	l, err := s.store.OpenLog(t, kafka.MetadataTopic, id, settings)
@@ -110,7 +108,7 @@ func (s *Manager) OpenMetadata(t *task.Task, found *log.Recovered) (
 	return loader.removed, nil
 }
 
-// metadataCommitted is told of each batch of the metadata log that is committed.
+// metadataCommitted loads and publishes a committed batch of the metadata log.
 func (s *Manager) metadataCommitted(b batch.Batch) {
 	l := s.metadataLoader
 	before := l.image
@@ -127,9 +125,9 @@ func (s *Manager) metadataCommitted(b batch.Batch) {
 	s.metadataSnapshots.addCommitted(len(b))
 }
 
-// load takes in the next committed batch, and returns what that changes of the image: nothing
-// as long as a transaction is open. After an error the node must not go on: the log contradicts
-// itself or has records of a later version.
+// load applies the next committed batch and returns the changes, which are empty while a
+// transaction is open. An error is fatal: the log is inconsistent or has records of a newer
+// version.
 func (l *metadataLoader) load(b batch.Batch) (image.Changes, error) {
 	l.next = b.NextOffset()
 	if err := snapshot.ApplyBatch(l.delta, b); err != nil || l.delta.InTransaction() {
@@ -144,7 +142,8 @@ func (l *metadataLoader) load(b batch.Batch) (image.Changes, error) {
 	return changes, err
 }
 
-// noteRemoved takes note of topics whose logs are not needed any more, until the shards are told.
+// noteRemoved records deleted topics until publishing starts, so that startup can delete their
+// logs.
 func (l *metadataLoader) noteRemoved(changes image.Changes) {
 	for _, change := range changes.Topics {
 		if change.New == nil && !l.publishing {
@@ -153,20 +152,19 @@ func (l *metadataLoader) noteRemoved(changes image.Changes) {
 	}
 }
 
-// start has every shard apply the present image as a whole, and from now on each that
-// follows it.
+// start publishes the current image in full and enables publishing of later images.
 func (l *metadataLoader) start() {
 	l.publishing = true
 	l.publish(changesFromEmpty(l.image))
 }
 
-// publish gives every shard the present image.
+// publish sends the current image to every shard.
 func (l *metadataLoader) publish(changes image.Changes) {
 	l.publisher.publish(ImageUpdate{Image: l.image, Changes: changes,
 		upTo: l.image.Provenance().LastOffset})
 }
 
-// appliedBy takes note of how far a shard has come.
+// appliedBy records a shard's progress.
 func (l *metadataLoader) appliedBy(now imageApplied) {
 	l.applied[now.shard] = now.upTo
 	l.publisher.appliedBy(now.shard, now.number)
@@ -176,22 +174,22 @@ func (l *metadataLoader) appliedBy(now imageApplied) {
 // isApplied reports whether every shard has applied the metadata up to an offset.
 func (l *metadataLoader) isApplied(upTo kafka.Offset) bool { return slices.Min(l.applied) >= upTo }
 
-// appliedEverywhere is the last offset that every shard has applied.
+// appliedEverywhere returns the last offset that every shard has applied.
 func (l *metadataLoader) appliedEverywhere() kafka.Offset { return slices.Min(l.applied) }
 
-// awaitApplied waits until every shard has applied the metadata up to an offset: what they
-// say is then true for whoever asks any of them. It reports whether it had to wait.
+// awaitApplied waits until every shard has applied the metadata up to an offset, which makes it
+// visible on all connections. It reports whether it had to wait.
 func (l *metadataLoader) awaitApplied(t *task.Task, upTo kafka.Offset) (waited bool) {
 	for ; !l.isApplied(upTo); waited = true {
-		// Without a deadline the wait only ends by a notification.
+		// Wait cannot fail without a deadline.
 		_ = l.advanced.Wait(t, kafka.Never, "all shards to apply the metadata")
 	}
 	return waited
 }
 
-// AwaitMetadataApplied waits until every shard has applied what any of them may have: some
-// shards, and clients that asked them, know of it already. It reports whether there was
-// something to wait for: then what was unknown here may be known now.
+// AwaitMetadataApplied waits until every shard has applied the latest published image, which a
+// client may already have seen on another shard. It reports whether it waited, in which case a
+// failed lookup is worth retrying.
 func (s *Manager) AwaitMetadataApplied(t *task.Task) (changed bool) {
 	s.shards.On(t, 0, "wait for metadata", func(t *task.Task, first *Manager) {
 		if l := first.metadataLoader; l != nil {
@@ -201,7 +199,7 @@ func (s *Manager) AwaitMetadataApplied(t *task.Task) (changed bool) {
 	return changed
 }
 
-// changesFromEmpty is the changes from nothing to an image.
+// changesFromEmpty returns changes that create every topic of an image.
 func changesFromEmpty(whole *image.Image) image.Changes {
 	var changes image.Changes
 	for topic := range whole.Topics() {
@@ -220,7 +218,7 @@ func (s *Manager) FinishMetadata(t *task.Task) *log.Log {
 	return s.MetadataLog()
 }
 
-// receivedMetadataTimeout is the longest of such a wait: what was received may never be committed.
+// receivedMetadataTimeout limits AwaitReceivedMetadata, because received records may never commit.
 const receivedMetadataTimeout = 500 * time.Millisecond
 
 // AwaitReceivedMetadata waits until every shard has applied what the metadata log has now.

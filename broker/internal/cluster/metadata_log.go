@@ -13,21 +13,18 @@ import (
 	"odradek/replica"
 )
 
-// recordsPerBatchMax is how many metadata records go into one batch. A larger
-// change is written as several, within a transaction (KIP-868), so that it takes
-// effect as a whole or not at all.
+// recordsPerBatchMax limits the records in a metadata batch. A larger change spans several batches
+// and uses a transaction to stay atomic (KIP-868).
 const recordsPerBatchMax = 10_000
 
-// metadataLog is this node's replica of __cluster_metadata, on shard 0: the cluster's one
-// history, in which every change of topics and configurations is a record before it is
-// anything else. It knows what is in the log and how far that is committed, and nothing of
-// what the records mean:
+// metadataLog is this node's replica of __cluster_metadata, on shard 0. Every metadata change is
+// first a record in this log. The type tracks appends and commits but does not interpret records:
 //
 //	activeController -- propose --> metadataLog -- committed --> metadataLoader, metadataSnapshots
 type metadataLog struct {
 	manager *Manager
-	// leader is the log. In a cluster of several nodes the quorum, and not the leader's role, says
-	// who writes to it and how far it is committed: then that is committedTo.
+	// leader holds the log. In a cluster its role is unused: the quorum controls writes and sets
+	// committedTo.
 	leader      *replica.Replica
 	committedTo kafka.Offset
 	// uncommitted are the batches that were appended and are not committed, in order.
@@ -38,11 +35,11 @@ type metadataLog struct {
 	advanced task.Signal
 }
 
-// end is the offset that the next record gets.
+// end returns the log end offset.
 func (m *metadataLog) end() kafka.Offset { return m.leader.Log.LogEndOffset() }
 
-// committedEnd is the offset behind the last record that is committed. If the quorum has one voter,
-// what is flushed here is committed.
+// committedEnd returns the offset after the last committed record. With one voter, a flushed record
+// is committed.
 func (m *metadataLog) committedEnd() kafka.Offset {
 	if m.manager.quorum != nil {
 		return m.committedTo
@@ -50,7 +47,7 @@ func (m *metadataLog) committedEnd() kafka.Offset {
 	return m.leader.HighWatermark()
 }
 
-// epoch is the one that records are written under.
+// epoch returns the leader epoch for new records.
 func (m *metadataLog) epoch() kafka.LeaderEpoch {
 	if m.manager.quorum != nil {
 		return m.manager.quorum.Epoch()
@@ -58,20 +55,20 @@ func (m *metadataLog) epoch() kafka.LeaderEpoch {
 	return m.leader.Epoch()
 }
 
-// errNotLeader: this node does not lead the quorum any more.
+// errNotLeader means that this node has lost the quorum leadership.
 var errNotLeader = errors.New("another node is the active controller")
 
 // transactionsLevelMin is the first metadata.version with transactions, 3.6-IV1. Source: Kafka,
 // MetadataVersion.isMetadataTransactionSupported.
 const transactionsLevelMin = 13
 
-// batchMax is how many records a batch may have.
+// batchMax returns the maximum number of records in a batch.
 func (m *metadataLog) batchMax() int {
 	return m.manager.World.Limit("metadata records per batch", 1, recordsPerBatchMax)
 }
 
-// atomic returns the records that are written for a change, so that it takes effect as a
-// whole: one of several batches gets a transaction, if the level of metadata.version has any.
+// atomic wraps a change in a transaction if it spans several batches and the metadata.version level
+// supports transactions.
 func (m *metadataLog) atomic(level int16, records []record.Record) []record.Record {
 	_, begun := records[0].(*record.BeginTransactionRecord)
 	if begun || len(records) <= m.batchMax() || level < transactionsLevelMin {
@@ -82,9 +79,9 @@ func (m *metadataLog) atomic(level int16, records []record.Record) []record.Reco
 	return append(all, &record.EndTransactionRecord{})
 }
 
-// propose appends records, in as few batches as will do, as they are written at a level of
-// metadata.version. It waits for room in the journal and not for the commit. An error says that
-// nothing was appended.
+// propose encodes records for a metadata.version level and appends them in as few batches as
+// possible. It waits for journal space but not for the commit. On error nothing was appended,
+// unless leadership was lost or the node halts.
 func (m *metadataLog) propose(t *task.Task, level int16, records []record.Record) error {
 	wall := m.manager.World.Clock.Wall()
 	var batches []batch.Batch
@@ -99,15 +96,14 @@ func (m *metadataLog) propose(t *task.Task, level int16, records []record.Record
 		bytes += int64(len(batches[len(batches)-1]))
 	}
 	if len(batches) > 1 {
-		if err := m.leader.Log.TakeRoom(bytes); err != nil { // a full disk refuses all of them
+		if err := m.leader.Log.TakeRoom(bytes); err != nil { // a full disk rejects all batches or none
 			return fmt.Errorf("append to %s: %w", kafka.MetadataTopic, err)
 		}
 	}
 	for i, b := range batches {
 		if err := m.append(t, b); err != nil {
 			if i > 0 && !errors.Is(err, errNotLeader) {
-				// A transaction has begun and can't be ended: the next start
-				// takes it back.
+				// The open transaction cannot be completed. The next startup aborts it.
 				m.manager.World.Halt(fmt.Errorf("a change of metadata was cut short: %w", err))
 			}
 			return err
@@ -150,7 +146,7 @@ func (m *metadataLog) append(t *task.Task, b batch.Batch) error {
 		m.manager.DiskFailed(err)
 		return fmt.Errorf("append to %s: %w", kafka.MetadataTopic, err)
 	}
-	assert.That(b.NextOffset() == appended.LastOffset+1, "a batch has the offsets it was given")
+	assert.That(b.NextOffset() == appended.LastOffset+1, "Append assigns the offsets in the batch")
 	m.uncommitted = append(m.uncommitted, b)
 	if b.NextOffset() <= m.committedEnd() {
 		m.Acknowledged(0)
@@ -180,7 +176,7 @@ func (m *metadataLog) Abandoned(int) {}
 // awaitCommitted waits until all that was appended is committed.
 func (m *metadataLog) awaitCommitted(t *task.Task) {
 	for end := m.end(); m.committedEnd() < end; {
-		// Without a deadline the wait only ends by a notification.
+		// Wait cannot fail without a deadline.
 		_ = m.advanced.Wait(t, kafka.Never, "the metadata log to be committed")
 	}
 }

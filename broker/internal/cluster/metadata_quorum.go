@@ -18,11 +18,11 @@ import (
 	"odradek/core/task"
 )
 
-// metadataMachine is what the quorum's log is for: the cluster's metadata. It is on shard 0.
+// metadataMachine is the state machine that the quorum replicates. It runs on shard 0.
 //
-//	Leads ------> the record that begins the epoch; an activeController, once that is committed
-//	Committed --> the metadataLoader reads on
-//	Install ----> a snapshot takes the place of the metadata
+//	Leads ------> append the epoch's first record; start an activeController once it commits
+//	Committed --> the metadataLoader loads more records
+//	Install ----> a snapshot replaces the metadata
 type metadataMachine struct{ manager *Manager }
 
 var _ quorum.Machine = metadataMachine{}
@@ -87,19 +87,19 @@ func (m metadataMachine) Committed(to kafka.Offset) {
 	m.manager.metadataLog.advanced.Broadcast()
 }
 
-// followMetadata loads what is committed, as it is committed.
+// followMetadata loads batches as they are committed.
 func (s *Manager) followMetadata(t *task.Task) {
 	loader, log := s.metadataLoader, s.metadataLog
 	for !s.Stopping {
 		if loader.next >= log.committedTo {
-			// Without a deadline the wait only ends by a notification.
+			// Wait cannot fail without a deadline.
 			_ = log.advanced.Wait(t, kafka.Never, "metadata to be committed")
 			continue
 		}
 		upTo := log.committedTo
 		l := log.leader.Log
 		err := storage.EachBatchRead(t, l, s.readMetadata, loader.next, upTo, func(b batch.Batch) error {
-			if b.BaseOffset() >= loader.next { // else a snapshot has come meanwhile
+			if b.BaseOffset() >= loader.next { // otherwise a snapshot has superseded it
 				s.metadataCommitted(b)
 			}
 			return nil
@@ -162,7 +162,7 @@ func (m metadataMachine) Install(t *task.Task, at raft.Position, contents []byte
 	return loaded.Quorum().Voters, nil
 }
 
-// replace has the loader go on from a snapshot: what that does not have is gone.
+// replace resets the loader to a snapshot and publishes the difference.
 func (l *metadataLoader) replace(loaded *image.Image) {
 	if loaded.Provenance().LastOffset < l.next {
 		return
@@ -173,7 +173,7 @@ func (l *metadataLoader) replace(loaded *image.Image) {
 	l.image, l.delta = loaded, loaded.Begin()
 	l.next = loaded.Provenance().LastOffset + 1
 	if l.publishing {
-		// A topic that was made again has to find its name free: see publisher.
+		// Publish deletions first, so that a recreated topic finds its name free; see publisher.
 		removed := image.Changes{Topics: slices.Clone(changes.Topics)}
 		remains := func(c image.TopicChange) bool { return c.New != nil }
 		removed.Topics = slices.DeleteFunc(removed.Topics, remains)
@@ -184,5 +184,5 @@ func (l *metadataLoader) replace(loaded *image.Image) {
 	}
 }
 
-// SnapshotInstalledEvent is an event that simulations wait for: a node has got its leader's snapshot.
+// SnapshotInstalledEvent is the trace event for installing a snapshot from the quorum leader.
 const SnapshotInstalledEvent = "snapshot installed"

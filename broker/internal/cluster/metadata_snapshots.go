@@ -10,13 +10,12 @@ import (
 	"odradek/core/task"
 )
 
-// metadataSnapshots writes down what is committed whenever the metadata log has grown by so
-// much, beside whatever else happens. Without a snapshot only the next start takes longer, so
-// nothing else fails with it: if there is no room, it is tried again when the log has grown by
-// as much once more. Any other failure of the disk ends the node.
+// metadataSnapshots writes a snapshot in the background whenever the committed log has grown by the
+// configured size. A missing snapshot only slows the next startup, so on a full disk it is retried
+// after the same growth. Any other disk error halts the node.
 type metadataSnapshots struct {
 	manager *Manager
-	// bytes is how much a start would have to replay.
+	// bytes is the amount of log that a startup would replay.
 	bytes int64
 	// newest is the newest snapshot, the zero value if there is none.
 	newest snapshot.ID
@@ -25,7 +24,7 @@ type metadataSnapshots struct {
 	written task.Signal
 }
 
-// addCommitted takes note of what was committed.
+// addCommitted counts committed bytes and starts a snapshot if one is due.
 func (m *metadataSnapshots) addCommitted(bytes int) {
 	m.bytes += int64(bytes)
 	if m.writing || !m.due() {
@@ -45,25 +44,24 @@ func (m *metadataSnapshots) addCommitted(bytes int) {
 	})
 }
 
-// due reports whether a snapshot is to be written. The first has the broker's registration.
+// due reports whether to write a snapshot. None is written before the broker has registered.
 func (m *metadataSnapshots) due() bool {
 	return m.bytes >= m.manager.Node.MetadataSnapshotBytes && m.manager.metadataLoader.publishing &&
 		!m.manager.Stopping
 }
 
-// finish waits until no snapshot is being written, and keeps a new one from being begun: the
-// node stops.
+// finish waits for a snapshot in progress. The node is stopping, so no new one starts.
 func (m *metadataSnapshots) finish(t *task.Task) {
 	m.manager.metadataLoader.advanced.Broadcast()
 	for m.writing {
-		// Without a deadline the wait only ends by a notification.
+		// Wait cannot fail without a deadline.
 		_ = m.written.Wait(t, kafka.Never, "a metadata snapshot to be written")
 	}
 }
 
-// write writes the committed image down, then lets go of the history before it and of older
-// snapshots. Every shard has applied it before: the history is what tells the next start to
-// delete the logs of a topic that was removed.
+// write saves the committed image, then deletes the log before it and older snapshots. It first
+// waits until every shard has applied the image, because startup needs the deletion records to
+// remove the logs of deleted topics.
 func (m *metadataSnapshots) write(t *task.Task) error {
 	now, history := m.manager.metadataLoader.image, m.manager.MetadataLog()
 	id := snapshot.ID{End: now.Provenance().LastOffset + 1, Epoch: now.Provenance().LeaderEpoch}
@@ -71,7 +69,7 @@ func (m *metadataSnapshots) write(t *task.Task) error {
 		if m.manager.Stopping {
 			return nil
 		}
-		// Without a deadline the wait only ends by a notification.
+		// Wait cannot fail without a deadline.
 		_ = m.manager.metadataLoader.advanced.Wait(t, kafka.Never, "all shards to apply the metadata")
 	}
 	dir := history.Dir()
@@ -102,7 +100,7 @@ func (m *metadataSnapshots) write(t *task.Task) error {
 	}
 	for _, old := range names {
 		if old.End < id.End {
-			// One that stays behind is only old: the next snapshot tries again.
+			// A leftover file is harmless, and the next snapshot retries.
 			_ = m.manager.World.Disk.Remove(dir + "/" + old.Name())
 		}
 	}

@@ -12,11 +12,11 @@ import (
 	"odradek/core/wire"
 )
 
-// Requests of other nodes: Vote (52), BeginQuorumEpoch (53), EndQuorumEpoch (54), FetchSnapshot
-// (59) and Fetch of the metadata log are the quorum's; AlterPartition (56), BrokerRegistration
-// (62), BrokerHeartbeat (63), AllocateProducerIds (67), ControllerRegistration (70) and
-// UpdateRaftVoter (82) are for the active controller, and so is what clients ask of a node that is
-// none, in an Envelope (58). They come in at the listener for controllers, which shard 0 has alone.
+// These requests arrive on the controller listener, which only shard 0 serves. The quorum handles
+// Vote (52), BeginQuorumEpoch (53), EndQuorumEpoch (54), FetchSnapshot (59) and Fetch of the
+// metadata log. The active controller handles AlterPartition (56), BrokerRegistration (62),
+// BrokerHeartbeat (63), AllocateProducerIds (67), ControllerRegistration (70), UpdateRaftVoter
+// (82), and client requests forwarded in an Envelope (58).
 
 func (s *Manager) vote(t *task.Task, _ *session.Request, body *kmsg.VoteRequest) kmsg.Response {
 	return s.quorum.Vote(t, body)
@@ -39,8 +39,8 @@ func (s *Manager) fetchSnapshot(t *task.Task, q *session.Request,
 	return response
 }
 
-// handleBrokerRequest answers a broker's request if this node is the active controller. Nobody sends it
-// on: the broker has to know who is.
+// handleBrokerRequest handles a broker's request if this node is the active controller. It never
+// forwards: the broker must find the controller itself.
 func (s *Manager) handleBrokerRequest(t *task.Task, q *session.Request) kmsg.Response {
 	switch body := q.Body.(type) {
 	case *kmsg.BrokerRegistrationRequest:
@@ -51,7 +51,7 @@ func (s *Manager) handleBrokerRequest(t *task.Task, q *session.Request) kmsg.Res
 	return s.handleLocally(t, q.Caller, q.Body)
 }
 
-// BeginPeerFetch answers a Fetch of the metadata log.
+// BeginPeerFetch handles a Fetch of the metadata log in a new task.
 func (s *Manager) BeginPeerFetch(k session.Ticket, r session.RawRequest) {
 	request := &wire.FetchRequest{}
 	if err := request.Parse(r.Header.Version, r.Body); err != nil {
@@ -74,12 +74,11 @@ func (s *Manager) BeginPeerFetch(k session.Ticket, r session.RawRequest) {
 	})
 }
 
-// metadataTag is a tag of the answer to an Envelope, which Apache Kafka passes over: up to where
-// the metadata are that the answer speaks of. Whoever asked the client's broker next shall find
-// them there.
+// metadataTag is a tagged field of the Envelope response, which Apache Kafka ignores. It holds the
+// metadata offset that the forwarding broker must apply before it responds to the client.
 const metadataTag = 10_000
 
-// envelope answers a client's request that another broker has sent on.
+// envelope handles a client request that another broker has forwarded.
 func (s *Manager) envelope(t *task.Task, _ *session.Request,
 	body *kmsg.EnvelopeRequest) kmsg.Response {
 	response := kmsg.NewPtrEnvelopeResponse()
@@ -99,7 +98,7 @@ func (s *Manager) envelope(t *task.Task, _ *session.Request,
 		return response
 	}
 	var q kmsg.Request
-	if _, decided := c.decisions[header.Key]; decided { // ParseKmsg does not know all other keys
+	if _, decided := c.decisions[header.Key]; decided { // ParseKmsg supports only some keys
 		q, err = wire.ParseKmsg(header.Key, header.Version, inner)
 	}
 	if q == nil || err != nil {

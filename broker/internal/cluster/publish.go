@@ -7,29 +7,27 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// ImageUpdate is an image on its way to a shard, and what it changes of the one before.
+// ImageUpdate carries an image to a shard, with the changes since the previous one.
 type ImageUpdate struct {
 	Image   *image.Image
 	Changes image.Changes
-	// upTo is the offset up to which the metadata are applied with it.
+	// upTo is the last metadata offset that the update applies.
 	upTo kafka.Offset
-	// number counts the updates that the shards are given.
+	// number is the update's sequence number.
 	number int
 }
 
-// publisher gives images to the shards, in order. Each shard applies them by itself, so one may be
-// far behind another. A topic that was deleted and made again has the same directories as before,
-// and its partitions may belong to other shards: it waits until every shard has let go of the old
-// one.
+// publisher sends images to the shards in order. Shards apply them independently, so one may lag. A
+// recreated topic reuses its directory names, possibly on different shards, so its update waits
+// until every shard has removed the old topic.
 type publisher struct {
 	manager *Manager
-	// waiting are the updates that no shard has been given yet.
+	// waiting holds the unpublished updates.
 	waiting []ImageUpdate
-	// published is the number of the last update that the shards were given, and applied has for each
-	// of them the last that it has applied.
+	// published is the number of the last update sent, and applied the last one applied by each shard.
 	published int
 	applied   []int
-	// deleting are the topics that were deleted, until every shard has let go of them.
+	// deleting lists the deleted topics that some shard has not removed yet.
 	deleting []deletingTopic
 }
 
@@ -43,13 +41,13 @@ func newPublisher(s *Manager) *publisher {
 	return &publisher{manager: s, applied: make([]int, s.World.Shards.Count())}
 }
 
-// publish gives an image to every shard, as soon as its turn has come.
+// publish queues an update and sends it as soon as possible.
 func (p *publisher) publish(update ImageUpdate) {
 	p.waiting = append(p.waiting, update)
 	p.release()
 }
 
-// appliedBy takes note of how far a shard has come.
+// appliedBy records a shard's progress.
 func (p *publisher) appliedBy(shard, number int) {
 	p.applied[shard] = number
 	everywhere := slices.Min(p.applied)
@@ -59,7 +57,7 @@ func (p *publisher) appliedBy(shard, number int) {
 	p.release()
 }
 
-// release gives the shards the updates whose topics find their names free.
+// release sends queued updates until one has to wait for a deletion.
 func (p *publisher) release() {
 	for len(p.waiting) > 0 && p.canPublish(&p.waiting[0]) {
 		update := p.waiting[0]
@@ -81,8 +79,8 @@ func (p *publisher) release() {
 	}
 }
 
-// canPublish reports whether no topic that an update makes has a name that one has which a shard may
-// still hold.
+// canPublish reports whether the names of all topics that an update creates are free on every
+// shard.
 func (p *publisher) canPublish(update *ImageUpdate) bool {
 	return !slices.ContainsFunc(update.Changes.Topics, func(c image.TopicChange) bool {
 		return c.Old == nil && slices.ContainsFunc(p.deleting, func(l deletingTopic) bool {
@@ -101,7 +99,7 @@ func (s *Manager) ReportApplied(last ImageUpdate) {
 	}
 }
 
-// imageApplied tells shard 0 that another shard has applied an image.
+// imageApplied notifies shard 0 that another shard has applied an image.
 type imageApplied struct {
 	shard int
 	// upTo and number are the update's.

@@ -30,7 +30,7 @@ func (s *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistratio
 			s.registered = kafka.BrokerEpoch(response.BrokerEpoch)
 			return nil
 		case kafka.ErrDuplicateBrokerRegistration:
-			// It may be this node's last process, which the controller has not missed yet.
+			// The session of this node's previous process may not have expired yet.
 			if t.Now() >= warnAt {
 				warnAt = kafka.Never
 				s.Notify(fmt.Errorf("another node that runs has node.id %d: this one needs another, and an"+
@@ -51,7 +51,7 @@ const (
 	retryBackoff        = 50 * time.Millisecond
 )
 
-// registration is what this node says of itself.
+// registration builds this node's BrokerRegistration request.
 func (s *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistrationRequest {
 	q := kmsg.NewPtrBrokerRegistrationRequest()
 	q.Version, q.BrokerID, q.ClusterID = 4, int32(s.Node.NodeID), s.ClusterID
@@ -76,14 +76,14 @@ func (s *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistra
 	return q
 }
 
-// Features are the ranges of levels that a node of a cluster knows.
+// Features returns the feature ranges that a cluster node supports.
 func Features() []record.Feature {
 	return append(controller.ClusterFeatures(),
 		record.Feature{Name: membership.KRaftVersionFeature, Max: membership.KRaftVersion})
 }
 
-// awaitRegistration waits until the metadata here have this process's registration. If they have
-// more, and not that, somebody has unregistered the broker meanwhile.
+// awaitRegistration waits until the loaded metadata contains this process's registration. If the
+// loader passes that offset without it, the broker has been unregistered.
 func (s *Manager) awaitRegistration(t *task.Task) error {
 	for s.brokerEpochIn(s.metadataLoader) != s.registered {
 		if s.Stopping {

@@ -15,15 +15,15 @@ import (
 	"odradek/replica"
 )
 
-// A node of a cluster of several starts like this, on shard 0:
+// A cluster node starts in this order, on shard 0:
 //
-//	open the metadata log -> take part in the quorum -> register with the active controller
-//	  -> have the metadata up to that -> place and open the logs -> heartbeats: unfenced -> serve
+//	open the metadata log -> join the quorum -> register with the active controller
+//	  -> catch up to the registration -> reconcile and open logs -> get unfenced -> serve
 //
-// It needs a majority of the quorum for that, and waits for one.
+// Startup waits until a majority of the voters is available.
 
-// openAsVoter goes on from a snapshot. What is behind it in the log need not be committed: the
-// loader takes it in when the quorum says so.
+// openAsVoter opens the quorum from a snapshot. Later records may be uncommitted, so the loader
+// waits for the quorum to commit them.
 func (s *Manager) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
 	id kafka.TopicPartition) error {
 	provenance := loader.image.Provenance()
@@ -49,7 +49,7 @@ func (s *Manager) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
 	return err
 }
 
-// joinQuorum begins to take part in the quorum, be it only to follow it.
+// joinQuorum starts the quorum, as a voter or an observer.
 func (s *Manager) joinQuorum(t *task.Task) error {
 	if s.Node.Cluster.Roles.Controller {
 		if err := s.sessions.ListenAsController(); err != nil {
@@ -66,8 +66,7 @@ func (s *Manager) joinQuorum(t *task.Task) error {
 	return nil
 }
 
-// joinCluster takes part in the quorum and registers this broker. It returns once the metadata are
-// here up to its registration.
+// joinCluster joins the quorum, registers this broker, and waits until its registration is loaded.
 func (s *Manager) joinCluster(t *task.Task, listeners []config.Listener) error {
 	if err := s.joinQuorum(t); err != nil {
 		return err
@@ -75,8 +74,8 @@ func (s *Manager) joinCluster(t *task.Task, listeners []config.Listener) error {
 	return s.registerWithEpoch(t, s.registration(listeners))
 }
 
-// startBroker joins the cluster, places the logs that were found, opens those of the
-// partitions that the metadata give to this broker, and waits until the controller lets it serve.
+// startBroker joins the cluster, reconciles the recovered logs, opens the assigned partitions, and
+// waits until the controller unfences the broker.
 func (s *Manager) startBroker(t *task.Task, found *log.Recovered, listeners []config.Listener) (
 	aside []string, err error) {
 	if err := s.joinCluster(t, listeners); err != nil {
@@ -104,8 +103,8 @@ func (s *Manager) startBroker(t *task.Task, found *log.Recovered, listeners []co
 	return aside, err
 }
 
-// Join has every shard open what the metadata say that this broker has. It returns the new
-// names of directories that were set aside.
+// Join registers the node and waits until every shard has opened its assigned partitions. It
+// returns the new names of directories that were moved aside.
 func (s *Manager) Join(t *task.Task, found *log.Recovered, removed []kafka.TopicID,
 	listeners []config.Listener) (aside []string, err error) {
 	if !s.IsBroker() {
@@ -120,8 +119,8 @@ func (s *Manager) Join(t *task.Task, found *log.Recovered, removed []kafka.Topic
 	return aside, s.startStandalone(t, listeners)
 }
 
-// startStandalone makes this node the active controller, which registers it as a broker, and has
-// every shard apply the metadata.
+// startStandalone makes this node the active controller, registers it as a broker, and waits until
+// every shard has applied the metadata.
 func (s *Manager) startStandalone(t *task.Task, listeners []config.Listener) error {
 	c := newActiveController(s)
 	if err := c.activateStandalone(t); err != nil {

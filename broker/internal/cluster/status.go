@@ -68,11 +68,13 @@ func (s *Manager) StartupStage() string {
 	return "waiting for the controller to unfence this broker"
 }
 
+// IsFenced reports whether this node is a cluster broker that is fenced or unregistered.
 func (s *Manager) IsFenced() bool {
 	b := s.Image.Broker(s.Node.NodeID)
 	return s.quorum != nil && s.IsBroker() && (b == nil || b.Fenced)
 }
 
+// AddMetrics adds the quorum and cluster metrics to a snapshot. It runs on shard 0.
 func (s *Manager) AddMetrics(t *task.Task, into *stats.Snapshot) {
 	s.Counters.Changes.AddTo(into)
 	if q := s.quorum; q != nil {

@@ -14,15 +14,14 @@ import (
 	"odradek/core/task"
 )
 
-// Who votes in the quorum stands in the settings of all nodes, or in the metadata log. There it
-// begins with one voter; others join it and are added when they have the log (KIP-853).
+// A static quorum has its voter set in the configuration, and a dynamic quorum in the metadata log.
+// A dynamic quorum starts with one voter and adds observers that have caught up (KIP-853).
 
-// VotersChangeEvent is an event that simulations wait for: the active controller has appended who is to
-// vote in the quorum.
+// VotersChangeEvent is the trace event for appending a new voter set.
 const VotersChangeEvent = "who votes changes"
 
-// initializeVoters writes down who votes when the log does not say so, and ought to; and where this node
-// is, if that has changed. It has its turn as the active controller.
+// initializeVoters appends the voter set of a dynamic quorum if the log lacks it, this node's
+// endpoints have changed, or it includes lost voters. The caller holds the controller's lock.
 func (c *activeController) initializeVoters(t *task.Task) error {
 	q := c.manager.quorum
 	if !q.Dynamic() {
@@ -53,8 +52,8 @@ func (c *activeController) initializeVoters(t *task.Task) error {
 	return nil
 }
 
-// AppendVoters implements quorum.Machine. It waits for the active controller's turn, as nobody else
-// may write to the log in the middle of a decision.
+// AppendVoters implements quorum.Machine. It takes the controller's lock, because nothing else may
+// append during a decision.
 func (m metadataMachine) AppendVoters(nodes []record.VoterNode) {
 	s := m.manager
 	epoch := s.quorum.Epoch()
@@ -64,7 +63,7 @@ func (m metadataMachine) AppendVoters(nodes []record.VoterNode) {
 		}
 		c := s.controller
 		if c == nil || !c.lock(t) {
-			return // whoever asked is told by the quorum
+			return // the quorum responds to the requester
 		}
 		defer c.unlock()
 		if err := c.log.proposeVoters(t, &record.Voters{Voters: nodes}); err != nil {
@@ -73,7 +72,7 @@ func (m metadataMachine) AppendVoters(nodes []record.VoterNode) {
 	})
 }
 
-// proposeVoters appends control records, of which the last says who votes.
+// proposeVoters appends control records. The last one must be the voter set.
 func (m *metadataLog) proposeVoters(t *task.Task, records ...record.Control) error {
 	b := batch.NewBuilder().Control()
 	for _, control := range records {
@@ -85,26 +84,26 @@ func (m *metadataLog) proposeVoters(t *task.Task, records ...record.Control) err
 		return err
 	}
 	voters, ok := records[len(records)-1].(*record.Voters)
-	assert.That(ok, "the last record says who votes")
+	assert.That(ok, "the last record is the voter set")
 	m.manager.quorum.VotersAppended(m.end()-kafka.Offset(len(records)), voters.Voters)
 	m.manager.World.Trace.Event(VotersChangeEvent, "", int64(len(voters.Voters)), int64(m.end()))
 	return nil
 }
 
-// votersAutoMax is up to how many voters join by themselves: with more of them each change of the
-// metadata waits for more disks.
+// votersAutoMax limits automatic growth of the voter set. With more voters, each metadata change
+// waits for more disks.
 const votersAutoMax = 5
 
-// shouldAddVoter reports whether one more voter is good for the quorum: an even number of them stands
-// no more failures than one less, so either it is the next odd one, or others are about to follow.
+// shouldAddVoter reports whether to grow the voter set. An even size tolerates no more failures
+// than the odd size below it, so the new size must be odd or another candidate must be available.
 func shouldAddVoter(voters, otherCandidates int) bool {
 	return voters < votersAutoMax && (voters%2 == 0 || otherCandidates > 0)
 }
 
-// otherActiveObservers is how many nodes without a vote have asked for the log lately, beside one.
+// otherActiveObservers counts the observers other than self that have fetched recently.
 func otherActiveObservers(now *kmsg.DescribeQuorumResponseTopicPartition, self kafka.BrokerID) int {
 	latest := int64(0)
-	for i := range now.CurrentVoters { // the leader tells its present time as its own
+	for i := range now.CurrentVoters { // the leader's entry has its current time
 		latest = max(latest, now.CurrentVoters[i].LastFetchTimestamp)
 	}
 	others := 0
@@ -118,10 +117,10 @@ func otherActiveObservers(now *kmsg.DescribeQuorumResponseTopicPartition, self k
 	return others
 }
 
-// observerTimeout is how long ago a node may have asked that follows the quorum.
+// observerTimeout is how long an observer counts as active after a fetch.
 const observerTimeout = 5 * time.Second
 
-// startVoterLoop begins voterLoop once the log says who votes.
+// startVoterLoop starts voterLoop once, when the quorum is dynamic.
 func (s *Manager) startVoterLoop() {
 	if !s.voterLoopStarted && s.quorum.Dynamic() {
 		s.voterLoopStarted = true
@@ -129,8 +128,8 @@ func (s *Manager) startVoterLoop() {
 	}
 }
 
-// voterLoop has this node become a voter when that strengthens the quorum, and tells the
-// leader when it listens elsewhere than before. A leader does so itself, see initializeVoters.
+// voterLoop adds this node to the voter set when appropriate, and reports changed endpoints to the
+// leader. A leader updates its own endpoints in initializeVoters.
 func (s *Manager) voterLoop(t *task.Task) {
 	for ; !s.Stopping; t.Sleep(kafka.Milliseconds(s.Node.Cluster.FetchMs)) {
 		switch {
@@ -145,7 +144,7 @@ func (s *Manager) voterLoop(t *task.Task) {
 	}
 }
 
-// requestQuorumState asks the leader of the quorum how it stands; nil if there is no answer.
+// requestQuorumState sends DescribeQuorum to the leader. It returns nil on failure.
 func (s *Manager) requestQuorumState(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition {
 	reply, _ := s.callController(t, forwardingChannel, membership.DescribeQuorumRequest(),
 		t.Now().Plus(quorumRequestTimeout)).(*kmsg.DescribeQuorumResponse)
@@ -156,7 +155,7 @@ func (s *Manager) requestQuorumState(t *task.Task) *kmsg.DescribeQuorumResponseT
 	return &reply.Topics[0].Partitions[0]
 }
 
-// updateVoterEndpoints has the leader write down this voter's address, if the log has another one.
+// updateVoterEndpoints sends UpdateRaftVoter if the log has outdated endpoints for this voter.
 func (s *Manager) updateVoterEndpoints(t *task.Task) {
 	self := s.member.SelfAsVoter()
 	if !slices.ContainsFunc(s.quorum.Voters(), func(v record.VoterNode) bool {
@@ -176,15 +175,15 @@ func (s *Manager) updateVoterEndpoints(t *task.Task) {
 	s.callController(t, forwardingChannel, q, t.Now().Plus(quorumRequestTimeout))
 }
 
-// joinVoterSet asks the leader to make this node a voter. One that has its id and another directory is
-// what this node was before its disk was replaced.
+// joinVoterSet requests that the leader add this node as a voter. It first removes a voter with the
+// same node ID and another directory ID, which is left from a replaced disk.
 func (s *Manager) joinVoterSet(t *task.Task, now *kmsg.DescribeQuorumResponseTopicPartition) {
 	self := s.member.SelfAsVoter()
 	var change kmsg.Request
 	for i := range now.CurrentVoters {
 		v := &now.CurrentVoters[i]
 		if v.ReplicaID == int32(self.ID) && v.ReplicaDirectoryID == [16]byte(self.DirectoryID) {
-			return // it votes, and its log does not say so yet
+			return // already a voter, but the local log lags
 		}
 		if v.ReplicaID == int32(self.ID) {
 			remove := kmsg.NewPtrRemoveRaftVoterRequest()

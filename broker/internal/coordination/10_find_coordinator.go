@@ -9,18 +9,15 @@ import (
 	"odradek/core/task"
 )
 
-// FindCoordinator (key 10) says which broker keeps a group or a transaction.
+// FindCoordinator (key 10) returns the broker that coordinates a group or a transactional ID.
 //
-// The first who asks about a group makes __consumer_offsets, and so it is with transactions and
-// __transaction_state; coordinator_table.go has the table of the types and their topics. Kafka
-// answers COORDINATOR_NOT_AVAILABLE meanwhile; here the answer waits until the topic is there.
+// The first lookup creates __consumer_offsets or __transaction_state; see Kind. Kafka returns
+// COORDINATOR_NOT_AVAILABLE during the creation, whereas this response waits for it.
 //
-// Share groups have no coordinator yet. A well-formed key of theirs is answered with
-// UNSUPPORTED_VERSION, which ends a client with an error: with COORDINATOR_NOT_AVAILABLE, a Java
-// client tries again for ever and says nothing.
+// Share groups are not implemented. A valid share key fails with UNSUPPORTED_VERSION, which is
+// fatal to the client. With COORDINATOR_NOT_AVAILABLE, a Java client would silently retry forever.
 //
-// Versions: 1 coordinator type (KIP-98); 4 many keys at once (KIP-699); 6 share
-// groups (KIP-932).
+// Versions: 1 coordinator type (KIP-98); 4 batched keys (KIP-699); 6 share groups (KIP-932).
 func (s *Router) findCoordinator(t *task.Task, q *session.Request,
 	body *kmsg.FindCoordinatorRequest) kmsg.Response {
 	response := kmsg.NewPtrFindCoordinatorResponse()
@@ -47,7 +44,7 @@ func (s *Router) findCoordinator(t *task.Task, q *session.Request,
 	return response
 }
 
-// foundCoordinator is what is said of one key.
+// foundCoordinator is the result for one key.
 type foundCoordinator struct {
 	node    session.ReachableBroker
 	code    kafka.ErrorCode
@@ -73,7 +70,7 @@ func (s *Router) coordinatorOf(t *task.Task, q *session.Request, number int8, ke
 		return kind.unsupported(version)
 	}
 	location, ok := s.LocateOrCreate(t, q, kind, key)
-	if !ok { // the client asks again
+	if !ok { // the client retries
 		return noCoordinator(kafka.ErrCoordinatorNotAvailable, coordinatorNotAvailable)
 	}
 	leader := s.Image.Partition(location.Partition).Leader
@@ -85,7 +82,7 @@ func (s *Router) coordinatorOf(t *task.Task, q *session.Request, number int8, ke
 	return noCoordinator(kafka.ErrCoordinatorNotAvailable, coordinatorNotAvailable)
 }
 
-// LocateOrCreate is Locate, and makes the topic if it is not there yet.
+// LocateOrCreate is like Locate, but creates the internal topic if it is missing.
 func (s *Router) LocateOrCreate(t *task.Task, q *session.Request, kind *Kind, key string) (
 	location Location, ok bool) {
 	if location, ok = s.Locate(kind, key); !ok {

@@ -11,33 +11,31 @@ import (
 	"odradek/core/kafka"
 )
 
-// Kind is what the broker knows of one type of coordinators: how a client finds the
-// one for its key, and how that is run. What is common to all types is in coordinator_*.go and
-// package coordinators.
+// Kind describes one type of coordinator: how to locate it by key and how to run it.
 type Kind struct {
 	// versionMin is the first version of FindCoordinator that knows the type.
 	versionMin int16
-	// validKey tells whether a key can be one of this type's. Nil: any can.
+	// validKey reports whether a key is valid for this type. If nil, all keys are.
 	validKey func(key string, version int16) bool
-	// unsupported says that this broker has no such coordinators; the fields below are unset then.
+	// unsupported, if set, returns the error for an unimplemented type. The fields below are then
+	// unset.
 	unsupported func(version int16) foundCoordinator
 
-	// Topic is the internal topic that keeps their records. The key's hash says in which
-	// partition, and that partition's leader has the coordinator.
+	// Topic is the internal topic that stores the state. The key's hash selects a partition, whose
+	// leader is the coordinator.
 	Topic string
-	// Creation asks the controller for the topic.
+	// Creation returns the request that creates Topic.
 	Creation func(controller.View) *kmsg.CreateTopicsRequest
-	// Options say how a coordinator is run on a partition of the topic, but for the partition.
+	// Options returns the runtime options. The router fills in the partition and its log.
 	Options func() coordinators.Options
-	// Reject answers a request that fails as a whole, with a code as coordinators.Caller is
-	// refused with.
+	// Reject builds an error response from a code that coordinators.Caller.Refused can receive.
 	Reject func(kmsg.Request, kafka.ErrorCode) kmsg.Response
 }
 
 // Kinds are all types of coordinators.
 type Kinds struct{ Group, Transaction, share Kind }
 
-// byKeyType finds a type by its number in FindCoordinator, or returns nil.
+// byKeyType returns the kind for a FindCoordinator key type, or nil.
 func (kinds *Kinds) byKeyType(number int8) *Kind {
 	switch number {
 	case 0:
@@ -50,7 +48,7 @@ func (kinds *Kinds) byKeyType(number int8) *Kind {
 	return nil
 }
 
-// ofTopic finds the type whose records a topic keeps. It returns nil if it keeps none.
+// ofTopic returns the kind that stores its state in a topic, or nil.
 func (kinds *Kinds) ofTopic(name string) *Kind {
 	for number := int8(0); ; number++ {
 		if kind := kinds.byKeyType(number); kind == nil || kind.Topic == name {
@@ -59,8 +57,8 @@ func (kinds *Kinds) ofTopic(name string) *Kind {
 	}
 }
 
-// coordinatorPartition is the partition that keeps a key: Java's hash of the key, so that the
-// topic can move to Kafka and back.
+// coordinatorPartition maps a key to its partition. It uses Java's string hash, so that the topic
+// is compatible with Apache Kafka.
 func coordinatorPartition(key string, partitions int) kafka.Partition {
 	hash := int32(0)
 	for _, r := range key {
@@ -71,7 +69,7 @@ func coordinatorPartition(key string, partitions int) kafka.Partition {
 	}
 	switch {
 	case hash == -1<<31:
-		hash = 0 // it has no absolute value
+		hash = 0 // its absolute value overflows
 	case hash < 0:
 		hash = -hash
 	}

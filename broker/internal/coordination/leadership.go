@@ -6,11 +6,11 @@ import (
 	"odradek/core/kafka"
 )
 
-// A coordinator is where its partition's leader is. Whoever changes the roles of partitions
-// calls BecameLeader and LostLeadership, for every partition: most have no coordinator.
+// A coordinator runs on its partition's leader. Package partitions reports every leadership change,
+// although most partitions have no coordinator.
 
-// BecameLeader is called when this shard has begun to lead a partition. When it goes on under a
-// later epoch, that is no beginning.
+// BecameLeader starts the partition's coordinator, if it has one. It is not called when only the
+// leader epoch changes.
 func (s *Router) BecameLeader(hosted *partitions.Hosted) {
 	kind := s.Kinds.ofTopic(hosted.Topic)
 	if kind == nil {
@@ -22,8 +22,8 @@ func (s *Router) BecameLeader(hosted *partitions.Hosted) {
 	s.coordinators[hosted.Partition] = coordinators.Begin(s.World, &s.coordinatorBatches, o)
 }
 
-// LostLeadership is called when the shard no longer leads a partition, or is about to stop. Nothing
-// is appended to it any more.
+// LostLeadership stops the partition's coordinator, which appends nothing afterwards. It is also
+// called at shutdown.
 func (s *Router) LostLeadership(hosted *partitions.Hosted) {
 
 	if c := s.coordinators[hosted.Partition]; c != nil {

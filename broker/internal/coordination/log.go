@@ -12,7 +12,7 @@ import (
 	"odradek/core/task"
 )
 
-// coordinatorLog is a partition as the coordinator on it sees it.
+// coordinatorLog adapts a hosted partition to coordinators.Log.
 type coordinatorLog struct {
 	*partitions.Hosted
 	router *Router
@@ -36,7 +36,7 @@ func (l coordinatorLog) EachBatch(t *task.Task, fn func(batch.Batch) error) erro
 
 // AwaitRoom implements coordinators.Log.
 func (l coordinatorLog) AwaitRoom(t *task.Task, bytes int) {
-	// An error is the journal's failure, which the append then answers.
+	// If the journal has failed, the append reports the error.
 	_ = l.router.store.Journal.AwaitReady(t, bytes, kafka.Never)
 }
 

@@ -11,15 +11,14 @@ import (
 	"odradek/core/task"
 )
 
-// Location is where the coordinator of a key is.
+// Location is the partition and shard of a key's coordinator.
 type Location struct {
 	Partition kafka.TopicPartition
 	// Shard owns the partition.
 	Shard int
 }
 
-// Locate finds where the coordinator of a key is. ok is false before anybody has asked
-// for a coordinator of the type.
+// Locate returns the location of a key's coordinator. ok is false until the internal topic exists.
 func (s *Router) Locate(kind *Kind, key string) (location Location, ok bool) {
 	route := s.partitions.TopicNamed(kind.Topic)
 	if route == nil || len(route.Partitions) == 0 {
@@ -30,8 +29,8 @@ func (s *Router) Locate(kind *Kind, key string) (location Location, ok bool) {
 		route.Partitions[p].Shard}, true
 }
 
-// Send has the coordinator of a key answer a request about that key. It may wait for
-// other clients.
+// Send passes a request to a key's coordinator and returns the response. It may wait for other
+// clients, as in a rebalance.
 func (s *Router) Send(t *task.Task, q *session.Request, kind *Kind, key string) (
 	response kmsg.Response) {
 	location, ok := s.Locate(kind, key)
@@ -47,7 +46,8 @@ func (s *Router) Send(t *task.Task, q *session.Request, kind *Kind, key string) 
 	return response
 }
 
-// Call answers on the shard that owns the coordinator's partition.
+// Call passes a request to a partition's coordinator. It must run on the shard that owns the
+// partition.
 func (s *Router) Call(t *task.Task, kind *Kind, id kafka.TopicPartition,
 	from coordinator.Client, q kmsg.Request) kmsg.Response {
 	c := s.coordinators[id]
@@ -64,15 +64,15 @@ func (s *Router) Call(t *task.Task, kind *Kind, id kafka.TopicPartition,
 // coordinatorPart is the part of a request of several keys that concerns one partition.
 type coordinatorPart struct {
 	location Location
-	// indexes are where its keys stand in the request.
+	// indexes are the positions of its keys in the request.
 	indexes  []int
 	request  kmsg.Request
 	response kmsg.Response
 }
 
-// SendEach divides a request of several keys among their coordinators, which answer at
-// the same time. part makes the request of those at some places; taken is given each answer with
-// the places of its keys. Before there is a coordinator, every part is refused.
+// SendEach splits a multi-key request by coordinator and runs the shards concurrently. part builds
+// the request for the keys at some indexes, and merge receives each response with those indexes. If
+// the internal topic does not exist, every part is rejected.
 func (s *Router) SendEach(t *task.Task, q *session.Request, kind *Kind, keys []string,
 	part func(indexes []int) kmsg.Request, merge func(response kmsg.Response, indexes []int)) {
 	var parts []*coordinatorPart
@@ -111,9 +111,8 @@ func (s *Router) SendEach(t *task.Task, q *session.Request, kind *Kind, keys []s
 	}
 }
 
-// Distinct drops names that have come before, and returns the rest with its places. A key that a
-// request names many times is answered once: a few bytes each time would else have all of it
-// told again, and one request fill the memory.
+// Distinct returns the first occurrence of each name and its index. Handlers use it so that a small
+// request with many duplicates cannot exhaust memory.
 func Distinct(names []string) (unique []string, indexes []int) {
 	named := make(map[string]bool, len(names))
 	for index, name := range names {
@@ -125,7 +124,7 @@ func Distinct(names []string) (unique []string, indexes []int) {
 	return unique, indexes
 }
 
-// Pick picks the elements at some places.
+// Pick returns the elements at the given indexes.
 func Pick[T any](all []T, indexes []int) []T {
 	picked := make([]T, len(indexes))
 	for i, index := range indexes {

@@ -31,8 +31,8 @@ func New(ctx *shard.Context, sessions Authentication) *Dialer {
 	return &Dialer{Context: ctx, sessions: sessions}
 }
 
-// newPeer makes a client of another node's listener. It is secured as this node's own listener of
-// that name is.
+// newPeer returns a client for another node's listener, with the security settings of the local
+// listener of the same name.
 func (s *Dialer) newPeer(listener string, address env.Address, clientID string) *peer.Peer {
 	p := peer.New(s.World, address, clientID)
 	login := s.Node.Cluster.BrokerLogin
@@ -46,7 +46,8 @@ func (s *Dialer) newPeer(listener string, address env.Address, clientID string) 
 	return p
 }
 
-// authenticator logs this node in at another one. A refusal is logged: only a person can mend it.
+// authenticator returns the SASL client for a peer. It logs rejected credentials, which only an
+// operator can fix.
 func (s *Dialer) authenticator(address env.Address, as config.Login) peer.LogIn {
 	return func(send func(kmsg.Request) (kmsg.Response, error)) (int64, error) {
 		sessionMs, err := sasl.Client{Login: as, Nonce: s.sessions.Nonce(), Ask: send}.LogIn()
@@ -57,18 +58,18 @@ func (s *Dialer) authenticator(address env.Address, as config.Login) peer.LogIn 
 	}
 }
 
-// NewControllerPeer makes a client of another node's listener for controllers.
+// NewControllerPeer returns a client for another node's controller listener.
 func (s *Dialer) NewControllerPeer(address env.Address, clientID string) *peer.Peer {
 	return s.newPeer(s.Node.Cluster.Controllers.Name, address, clientID)
 }
 
-// NewBrokerPeer makes a client of another node's inter-broker listener.
+// NewBrokerPeer returns a client for another node's inter-broker listener.
 func (s *Dialer) NewBrokerPeer(address env.Address, clientID string) *peer.Peer {
 	return s.newPeer(s.Node.Cluster.Brokers, address, clientID)
 }
 
-// ResolvesToSeveralHosts reports whether a name that was dialed has several addresses of one family.
-// Reaching this node by such a name does not mean that there is no other node behind it.
+// ResolvesToSeveralHosts reports whether a dialed name has several addresses of one family. Such a
+// name may lead to other nodes even if it has led to this one.
 func (s *Dialer) ResolvesToSeveralHosts(at env.Address) bool {
 	var ipv4, ipv6 int
 	if names, ok := s.World.Network.(env.Resolver); ok { //sim:unreached it caches no names

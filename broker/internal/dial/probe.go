@@ -7,11 +7,11 @@ import (
 	"odradek/core/task"
 )
 
-// probeTimeout is how long a node may take to let the leader in that wants to make it a voter.
+// probeTimeout is the connect timeout of Reachable.
 const probeTimeout = time.Second
 
-// Reachable reports whether a node lets this one in: a voter that nobody reaches keeps the quorum
-// from deciding anything.
+// Reachable reports whether an address accepts connections. Adding an unreachable voter could stall
+// the quorum.
 func (s *Dialer) Reachable(t *task.Task, at env.Address) bool {
 	conn, err := s.World.Network.Dial(t, at, env.Options{FrameBytesMax: 1, UnsentBytesMax: 1},
 		SilentDoor{}, t.Now().Plus(probeTimeout))
@@ -21,7 +21,7 @@ func (s *Dialer) Reachable(t *task.Task, at env.Address) bool {
 	return err == nil
 }
 
-// SilentDoor takes nothing in.
+// SilentDoor is an env.Door that discards all frames.
 type SilentDoor struct{}
 
 // Opened implements env.Door.
@@ -29,7 +29,7 @@ func (SilentDoor) Opened(env.Conn) {}
 
 // Received implements env.Door.
 //
-//sim:unreached a broker says nothing before it is asked
+//sim:unreached a broker sends nothing without a request
 func (SilentDoor) Received(_ env.Conn, frame *env.Frame) { frame.Release() }
 
 // Closed implements env.Door.

@@ -14,27 +14,21 @@ import (
 	"odradek/core/wire"
 )
 
-// Fetch (key 1) returns whole batches of some partitions, from the page cache
-// to the socket without a copy.
+// Fetch (key 1) returns whole batches, sent from the page cache to the socket without copying.
 //
-// A response begins with the batch that holds the offset asked for; the first
-// batch of a response is whole whatever its size (KIP-74). One partition gives
-// one contiguous range of one segment at a time. A fetch waits until there are
-// min_bytes, max_wait is over, the log goes on in a later segment than that of what
-// was found, the response is full, or a partition has an error to tell; one that
-// nobody knows does not keep a fetch from waiting for the others. Nothing at or above
-// the highWatermark is ever sent.
+// A response starts with the batch that contains the fetch offset, and its first batch may exceed
+// the size limits (KIP-74). Each partition returns one contiguous range of one segment. A fetch
+// waits until min_bytes are available, max_wait expires, the log continues in another segment, the
+// response is full, or a partition has an error. An unknown partition does not end the wait.
+// Consumers never receive records at or above the high watermark.
 //
-// Followers fetch as consumers do, and get what is not committed, too: follow.go. A node that is
-// its cluster has none, and answers replica ids with NOT_LEADER_OR_FOLLOWER. Consumers may read
-// from a follower: fetch_nearby.go.
+// Followers also receive uncommitted records (follower.go). A standalone node rejects follower
+// fetches with NOT_LEADER_OR_FOLLOWER. Consumers may fetch from a follower (read_replica.go).
 //
-// Versions: 7 sessions (KIP-227); 9 leader epoch fencing (KIP-320); 11 reading from followers; 12
-// diverging epochs (KIP-595); 13 topic ids (KIP-516); 15 replica state; 16
-// who leads, if another broker does (KIP-951).
+// Versions: 7 sessions (KIP-227); 9 leader epoch fencing (KIP-320); 11 fetch from follower; 12
+// diverging epochs (KIP-595); 13 topic IDs (KIP-516); 15 replica state; 16 leader hints (KIP-951).
 
-// fetch is one request from its arrival to its answer, on the shard of its
-// connection. It is used again for later ones.
+// fetch is the state of one request, on its connection's shard. Instances are pooled.
 type fetch struct {
 	handler  *Handler
 	ticket   session.Ticket
@@ -45,7 +39,7 @@ type fetch struct {
 	chunks   []env.Chunk
 
 	session *fetchsession.Session
-	// incremental responses name only what changed.
+	// incremental is set if the response omits unchanged partitions.
 	incremental bool
 	entries     []fetchEntry
 	names       []fetchName
@@ -54,19 +48,18 @@ type fetch struct {
 	deadline    kafka.Instant
 	timer       *task.Timer
 	bytesMax    int64
-	// number tells this use of the fetch from others, for messages that may
-	// come late.
+	// number identifies this use of the pooled instance, so that late messages are ignored.
 	number uint64
-	// waiting is set while the fetch watches its partitions; woken when it is
-	// on the shard's list of those to look again; over when time is.
+	// waiting is set while the fetch watches its partitions, woken while it is in wokenFetches, and
+	// expired after its deadline.
 	waiting, woken, expired bool
-	// rereads counts how often cut has had partitions read again.
+	// rereads counts the rereads that shrink has started.
 	rereads int
 	// authorizedAt is the offset of the metadata by which the entries were authorized.
 	authorizedAt kafka.Offset
 }
 
-// fetchName is how the client names an entry, and the session's memory of it.
+// fetchName identifies an entry as the client does, and links it to the fetch session.
 type fetchName struct {
 	topic     []byte
 	id        kafka.TopicID
@@ -74,19 +67,19 @@ type fetchName struct {
 	member    *fetchsession.Partition
 }
 
-// fetchLeg is the part of a fetch that one shard does. Between its sending and
-// its return the leg and its entries belong to that shard.
+// fetchLeg is the part of a fetch for one shard. That shard owns the leg and its entries until it
+// returns the leg.
 type fetchLeg struct {
 	fetch   *fetch
 	handler *Handler
 	entries []int
 	limits  fetchLimits
-	// rereadFrom is the entry from which on the leg is to read again, for less: see fetch.cut.
-	// It is never the first; 0 is for none.
+	// rereadFrom is the first entry to reread with a lower limit; see fetch.shrink. Entry 0 is never
+	// reread, so 0 means none.
 	rereadFrom int
 }
 
-// Begin takes a request in; what has to wait is kept in the fetch.
+// Begin starts a Fetch request. It never blocks.
 func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
 	f := s.takeFetch()
 	f.ticket, f.raw = k, *held
@@ -98,7 +91,7 @@ func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
 	f.deadline = s.World.Loop.Now().Plus(time.Duration(f.request.MaxWaitMillis) * time.Millisecond)
 	f.bytesMax = min(int64(f.request.MaxBytes), s.fetchBytesMax())
 	if f.request.IsolationLevel < 0 || f.request.IsolationLevel > 1 {
-		f.rejectEach(kafka.ErrUnknownServerError) // as Kafka answers it
+		f.rejectEach(kafka.ErrUnknownServerError) // as in Kafka
 		return
 	}
 	if !f.admit() {
@@ -112,7 +105,7 @@ func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
 	f.read()
 }
 
-// reject answers with an error of the whole request.
+// reject responds with a top-level error.
 func (f *fetch) reject(code kafka.ErrorCode) {
 	f.entries, f.names = f.entries[:0], f.names[:0]
 	f.response.Reset()
@@ -120,8 +113,8 @@ func (f *fetch) reject(code kafka.ErrorCode) {
 	f.send()
 }
 
-// rejectEach is refuse for an error that versions without topic ids are told
-// for each partition, too. No session is opened or looked at.
+// rejectEach is like reject, but versions without topic IDs also get the error on each partition.
+// It does not use the fetch session.
 func (f *fetch) rejectEach(code kafka.ErrorCode) {
 	if f.raw.Header.Version >= 13 {
 		f.reject(code)
@@ -137,7 +130,7 @@ func (f *fetch) rejectEach(code kafka.ErrorCode) {
 	f.send()
 }
 
-// route finds where each entry's partition is.
+// route resolves and authorizes each entry, and assigns it to a leg.
 func (f *fetch) route() {
 	for i := range f.entries {
 		e, name := &f.entries[i], &f.names[i]
@@ -173,7 +166,7 @@ func (f *fetch) route() {
 	}
 }
 
-// routeOf finds an entry's topic as the request's version names it.
+// routeOf looks up an entry's topic by name or ID, depending on the request version.
 func (f *fetch) routeOf(name *fetchName) (*partitions.TopicRoute, kafka.ErrorCode) {
 	known := shard.Attached[*partitions.TopicRoute](&f.ticket.Session.Fetched)
 	if f.raw.Header.Version >= 13 {
@@ -188,7 +181,7 @@ func (f *fetch) routeOf(name *fetchName) (*partitions.TopicRoute, kafka.ErrorCod
 	return nil, kafka.ErrUnknownTopicOrPartition
 }
 
-// read has every shard look at its partitions, and goes on in legDone.
+// read starts each leg on its shard. Processing continues in legDone.
 func (f *fetch) read() {
 	self := f.handler.Index()
 	f.pendingLegs = 1
@@ -210,7 +203,7 @@ func (f *fetch) read() {
 	f.legDone()
 }
 
-// begin looks at a leg's partitions, on the shard that owns them.
+// begin reads a leg's partitions, on the shard that owns them.
 func (leg *fetchLeg) begin(s *Handler) {
 	leg.handler = s
 	if leg.rereadFrom > 0 {
@@ -253,8 +246,8 @@ func (leg *fetchLeg) partitionOf(e *fetchEntry) *partition {
 	return hosted
 }
 
-// readCold brings into memory what a leg's partitions have to send, then goes home. After reread
-// it is about those that were read again, none of which is the response's first.
+// readCold loads the leg's records from disk and finishes the leg. After reread it covers only the
+// reread entries, none of which is first in the response.
 func (leg *fetchLeg) readCold(t *task.Task) {
 	left := leg.limits
 	for _, i := range leg.entries {
@@ -277,8 +270,8 @@ func (leg *fetchLeg) readCold(t *task.Task) {
 	leg.finish()
 }
 
-// finish returns the leg to the connection's shard. Files are pinned unless they are
-// sent at once: retention or compaction may close them meanwhile.
+// finish returns the leg to the connection's shard. Unless the records are sent immediately, it
+// pins their files, which retention or compaction could otherwise close.
 func (leg *fetchLeg) finish() {
 	f := leg.fetch
 	if !leg.isOnlyLocalLeg() {
@@ -291,7 +284,7 @@ func (leg *fetchLeg) finish() {
 	leg.handler.World.Shards.Send(f.handler.Index(), fetchLegDone{leg})
 }
 
-// isOnlyLocalLeg reports whether the fetch has no other legs, and this one is at home.
+// isOnlyLocalLeg reports whether this is the only leg and runs on the connection's shard.
 func (leg *fetchLeg) isOnlyLocalLeg() bool {
 	for i := range leg.fetch.legs {
 		if other := &leg.fetch.legs[i]; other != leg && len(other.entries) > 0 {
@@ -301,19 +294,19 @@ func (leg *fetchLeg) isOnlyLocalLeg() bool {
 	return leg.handler == leg.fetch.handler
 }
 
-// pin keeps the files of what was found open until it was sent.
+// pin keeps the leg's segment files open until the records are sent.
 func (leg *fetchLeg) pin() {
 	for _, i := range leg.entries {
 		leg.fetch.entries[i].outcome.pin()
 	}
 }
 
-// fetchLegDone brings a leg home from another shard.
+// fetchLegDone returns a leg to the connection's shard.
 type fetchLegDone struct{ leg *fetchLeg }
 
 func (d fetchLegDone) arrive() { d.leg.fetch.legDone() }
 
-// legDone answers or waits once no leg is away.
+// legDone counts a finished leg. After the last one, the fetch responds or waits for records.
 func (f *fetch) legDone() {
 	f.pendingLegs--
 	if f.pendingLegs > 0 {
@@ -327,8 +320,8 @@ func (f *fetch) legDone() {
 	f.wait()
 }
 
-// isReady reports whether what was found is to be sent now. A fetch that wants more than it
-// takes is content with what it takes. Source: Kafka, KafkaApis.handleFetchRequest.
+// isReady reports whether to respond now. min_bytes is capped at max_bytes. Source: Kafka,
+// KafkaApis.handleFetchRequest.
 func (f *fetch) isReady() bool {
 	total, known := int64(0), false
 	for i := range f.entries {
@@ -343,7 +336,7 @@ func (f *fetch) isReady() bool {
 		f.deadline <= f.handler.World.Loop.Now() || f.ticket.Session.Closed
 }
 
-// finish sends what was found.
+// finish enforces the size limit and sends the response.
 func (f *fetch) finish() {
 	if f.shrink() {
 		return
@@ -356,10 +349,9 @@ func (f *fetch) finish() {
 	f.send()
 }
 
-// trim keeps the response within its limit: legs of several shards each had all
-// of it, and each gave its first batch whole, since which of them is the
-// response's first shows only now. What doesn't fit, even after cut, is left for the next
-// fetch.
+// trim drops the records that still exceed the size limit after shrink, leaving them for the next
+// fetch. Each leg had the full limit and could return an oversized first batch, because it did not
+// know whether it would be first in the response.
 func (f *fetch) trim() {
 	left := f.bytesMax
 	hasRecords := false
@@ -373,9 +365,8 @@ func (f *fetch) trim() {
 	}
 }
 
-// respond copies the entries' outcomes into the response. What an incremental one leaves out does
-// not part a topic's partitions: they are told together unless another topic's come between.
-// Source: Kafka, FetchResponse.toMessage.
+// respond copies the outcomes into the response. Consecutive partitions of a topic share a topic
+// entry, and omitted partitions do not split it. Source: Kafka, FetchResponse.toMessage.
 func (f *fetch) respond() {
 	r := &f.response
 	r.Reset()
@@ -413,15 +404,15 @@ func (f *fetch) respond() {
 	}
 }
 
-// recordInSession has the session remember what a partition is answered with, and reports whether the
-// response names it.
+// recordInSession stores a partition's outcome in the fetch session, and reports whether the
+// response must include it.
 func (f *fetch) recordInSession(p *fetchsession.Partition, o *fetchOutcome) bool {
 	changed := f.session.Tell(p, fetchsession.Answered{Error: o.code, HighWatermark: o.highWatermark,
 		LogStartOffset: o.logStartOffset, Bytes: o.bytes(), Always: o.diverging || o.redirected})
 	return changed || !f.incremental
 }
 
-// noneAborted is the empty list, which is not null. It costs no allocation.
+// noneAborted returns an empty, non-null list without allocating.
 func noneAborted() []wire.AbortedTransaction { return []wire.AbortedTransaction{} }
 
 // send encodes the response around its records and gives it to the connection.
@@ -450,7 +441,7 @@ func (f *fetch) send() {
 	s.recycleFetch(f)
 }
 
-// unpin lets go of the files.
+// unpin releases the pinned files.
 func (f *fetch) unpin() {
 	for i := range f.entries {
 		f.entries[i].outcome.unpin()
@@ -477,7 +468,7 @@ func (o *fetchOutcome) drop() {
 	o.records, o.aborted = log.Range{}, nil
 }
 
-// takeFetch returns a fetch to use, an old one where there is one.
+// takeFetch returns a fetch from the pool, or a new one.
 func (s *Handler) takeFetch() *fetch {
 	var f *fetch
 	if n := len(s.idleFetches); n > 0 {
@@ -514,5 +505,5 @@ func (s *Handler) recycleFetch(f *fetch) {
 	}
 }
 
-// fetchBytesMax is the broker's bound on the records of one response.
+// fetchBytesMax returns fetch.max.bytes.
 func (s *Handler) fetchBytesMax() int64 { return int64(s.Node.FetchMaxBytes) }

@@ -7,8 +7,7 @@ import (
 	"odradek/core/log"
 )
 
-// What a fetch has found is pinned once, however often it is asked for, and let go of
-// once. A leg that is sent at once, and nothing else waited for, needs no pin.
+// Pinning and unpinning are idempotent. A single local leg is sent immediately and needs no pin.
 func TestFetchPinsFilesOnce(t *testing.T) {
 	f := &pinned{}
 	s := &Handler{}
@@ -23,7 +22,7 @@ func TestFetchPinsFilesOnce(t *testing.T) {
 	}
 	leg.pin()
 	leg.pin()
-	all.legs[0].pin() // it has found nothing
+	all.legs[0].pin() // it has no records
 	if f.pins != 1 {
 		t.Errorf("%d pins", f.pins)
 	}
@@ -38,7 +37,7 @@ func TestFetchPinsFilesOnce(t *testing.T) {
 	}
 	leg.handler = &Handler{}
 	if leg.isOnlyLocalLeg() {
-		t.Error("it is away from home")
+		t.Error("a remote leg counts as local")
 	}
 }
 

@@ -13,17 +13,15 @@ import (
 	"odradek/core/task"
 )
 
-// ListOffsets (key 2) finds offsets by timestamp, or by one of the special
-// numbers that stand for an end of the log.
+// ListOffsets (key 2) looks up offsets by timestamp, or by a sentinel such as earliest or latest.
 //
-// Strict: the answer is true of the moment it is given. "Latest" is the
-// highWatermark (the lastStableOffset with read_committed). There is no tiered
-// storage, so the earliest local offset is the earliest of all, and nothing is
-// tiered or waits for it. A request for a partition that is just being made may be
-// tried twice: see await_new_topic.go.
+// Results are never stale. Latest is the high watermark, or the last stable offset with
+// read_committed. There is no tiered storage, so the earliest local offset is the log start offset,
+// and there are no tiered or pending-upload offsets. A request for a partition that is being
+// created is retried once; see produce/new_topic.go.
 //
-// Versions: 2 isolation level; 4 leader epochs (KIP-320); 7 largest timestamp
-// (KIP-734); 8, 9, 11 tiered storage.
+// Versions: 2 isolation level; 4 leader epochs (KIP-320); 7 max timestamp (KIP-734); 8, 9, 11
+// tiered storage.
 func (s *Handler) listOffsets(t *task.Task, _ *session.Request,
 	body *kmsg.ListOffsetsRequest) kmsg.Response {
 	response := s.listOffsetsNow(t, body)
@@ -51,7 +49,7 @@ func (s *Handler) listOffsetsNow(t *task.Task,
 		for _, partition := range topic.Partitions {
 			times := repeats[partition.Partition]
 			if times == 0 {
-				continue // named before, and answered once
+				continue // a duplicate
 			}
 			repeats[partition.Partition] = 0
 			result.Partitions = append(result.Partitions, kmsg.NewListOffsetsResponseTopicPartition())
@@ -84,7 +82,7 @@ func (s *Handler) listOffsetsNow(t *task.Task,
 			found, code = listOffset(t, hosted, requested[i], committed)
 		}
 		if code == kafka.None && !hosted.Leads() {
-			code = kafka.ErrNotLeaderOrFollower // not any more: what was found may be cut off
+			code = kafka.ErrNotLeaderOrFollower // leadership was lost, so the offset may be truncated
 		}
 		if code != kafka.None {
 			results[i].ErrorCode = int16(code)
@@ -106,7 +104,7 @@ func countPartitions(partitions []kmsg.ListOffsetsRequestTopicPartition) map[int
 	return counts
 }
 
-// listedOffset is what ListOffsets finds.
+// listedOffset is the result of ListOffsets for one partition.
 type listedOffset struct {
 	offset    kafka.Offset
 	timestamp kafka.Timestamp
@@ -117,7 +115,7 @@ func nothingListed() listedOffset {
 	return listedOffset{kafka.NoOffset, kafka.NoTimestamp, kafka.NoLeaderEpoch}
 }
 
-// listOffset answers for one partition, on the shard that owns it.
+// listOffset looks up one partition's offset, on the shard that owns it.
 func listOffset(t *task.Task, h *partitions.Hosted,
 	q kmsg.ListOffsetsRequestTopicPartition, committed bool) (listedOffset, kafka.ErrorCode) {
 	if h.Log.Failed() != nil {
@@ -156,7 +154,7 @@ func listed(h *partitions.Hosted, found log.Found, err error) (listedOffset, kaf
 	return listedOffset{found.Offset, found.Timestamp, found.Epoch}, kafka.None
 }
 
-// specialTimestampSince is the version that introduced a special number.
+// specialTimestampSince returns the version that introduced a sentinel timestamp.
 func specialTimestampSince(timestamp kafka.Timestamp) int16 {
 	switch timestamp {
 	case kafka.MaxTimestamp:
@@ -174,7 +172,7 @@ func specialTimestampSince(timestamp kafka.Timestamp) int16 {
 	return 0
 }
 
-// shouldRetryListOffsets reports whether a ListOffsets gets its second try.
+// shouldRetryListOffsets reports whether a partition may have failed because local metadata lags.
 func (s *Handler) shouldRetryListOffsets(response *kmsg.ListOffsetsResponse) bool {
 	return slices.ContainsFunc(response.Topics, func(topic kmsg.ListOffsetsResponseTopic) bool {
 		return slices.ContainsFunc(topic.Partitions, func(p kmsg.ListOffsetsResponseTopicPartition) bool {

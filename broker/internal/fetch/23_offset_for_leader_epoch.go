@@ -12,9 +12,8 @@ import (
 	"odradek/core/task"
 )
 
-// OffsetForLeaderEpoch (key 23) tells where a leader epoch ends: the largest
-// epoch that is not above the one asked for, and the offset behind its last
-// record. A consumer finds out by it whether the log was truncated under it.
+// OffsetForLeaderEpoch (key 23) returns the largest leader epoch at or below the requested one, and
+// its end offset. Consumers use it to detect log truncation.
 //
 // Sources: KIP-101, KIP-279, KIP-320.
 func (s *Handler) offsetForLeaderEpoch(t *task.Task, _ *session.Request,
@@ -52,7 +51,7 @@ func (s *Handler) offsetForLeaderEpoch(t *task.Task, _ *session.Request,
 	return response
 }
 
-// epochEnd answers for one partition, on the shard that owns it.
+// epochEnd fills in the result for one partition, on the shard that owns it.
 func epochEnd(h *partitions.Hosted, q kmsg.OffsetForLeaderEpochRequestTopicPartition,
 	result *kmsg.OffsetForLeaderEpochResponseTopicPartition) {
 	if code := h.CheckLeader(kafka.LeaderEpoch(q.CurrentLeaderEpoch)); code != kafka.None {
@@ -62,14 +61,14 @@ func epochEnd(h *partitions.Hosted, q kmsg.OffsetForLeaderEpochRequestTopicParti
 	requested := kafka.LeaderEpoch(q.LeaderEpoch)
 	epoch, end := h.Log.EndOffsetForEpoch(requested)
 	if requested < kafka.NoLeaderEpoch && h.Log.LastLeaderEpoch() != kafka.NoLeaderEpoch {
-		// Older than all there are, as Kafka counts: it ends where they begin.
+		// As in Kafka, an epoch older than all known ones ends at the log start offset.
 		epoch, end = requested, h.Log.LogStartOffset()
 	}
 	result.LeaderEpoch, result.EndOffset = int32(epoch), int64(end)
 	reportExpiredEnd(h, &q.UnknownTags, &result.UnknownTags)
 }
 
-// reportExpiredEnd is the leader's side of leaderExpiredEnd.
+// reportExpiredEnd sets replication.ExpiredEndTag in the response if the request has it.
 func reportExpiredEnd(h *partitions.Hosted, request, response *kmsg.Tags) {
 	request.Each(func(tag uint32, _ []byte) {
 		if tag == replication.ExpiredEndTag {

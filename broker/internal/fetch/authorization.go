@@ -8,7 +8,7 @@ import (
 	"odradek/core/wire"
 )
 
-// authorize is AuthorizeTopic for a fetch. A follower needs a right to the cluster instead.
+// authorize checks a consumer's permission on the topic, or a follower's on the cluster.
 func (f *fetch) authorize(route *partitions.TopicRoute, name []byte,
 	found kafka.ErrorCode) kafka.ErrorCode {
 	s := f.ticket.Session
@@ -25,8 +25,8 @@ func (f *fetch) authorize(route *partitions.TopicRoute, name []byte,
 	return found
 }
 
-// reauthorize refuses what was revoked while the fetch waited: the client chooses for how long
-// that is, and would get records that were written after the revocation.
+// reauthorize applies ACL changes made while the fetch waited. The client chooses the wait, and
+// could otherwise read records written after its access was revoked.
 func (f *fetch) reauthorize() {
 	if f.authorizedAt == f.handler.Image.Provenance().LastOffset {
 		return
@@ -34,7 +34,7 @@ func (f *fetch) reauthorize() {
 	for i := range f.entries {
 		e := &f.entries[i]
 		if e.id.Topic.IsZero() {
-			continue // it was refused at once
+			continue // already rejected
 		}
 		route := f.handler.partitions.TopicByID(e.id.Topic)
 		if code := f.authorize(route, f.names[i].topic, kafka.None); code != kafka.None {

@@ -8,13 +8,13 @@ import (
 	"odradek/replica"
 )
 
-// A follower's Fetch is a consumer's, but for three things: it gets everything that the log has, it
-// is woken by what is appended, and it says how far the follower has the log on disk, which may
-// commit something.
+// A follower's Fetch differs from a consumer's in three ways. It reads up to the log end offset,
+// appends wake it, and its fetch offset reports what the follower has flushed, which may advance
+// the high watermark.
 
-// checkFollower refuses who has no replica. It comes back: this broker may not have heard of it yet
-// (KAFKA-13837). What is before the log's beginning is told before anything about epochs, of which
-// there is none left to compare (KAFKA-12996).
+// checkFollower rejects a broker that is not a replica. The error is retriable, because the
+// leader's metadata may lag (KAFKA-13837). An offset below the log start is reported before any
+// divergence, because no epochs remain to compare (KAFKA-12996).
 func (h *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorCode {
 	switch {
 	case !h.HasFollower(id):
@@ -25,18 +25,19 @@ func (h *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorC
 	return kafka.None
 }
 
-// recordFollowerFetch takes in how far a follower is. One that is not in sync may have caught up.
+// recordFollowerFetch records a follower's progress, and schedules a check if it is outside the
+// ISR.
 func (h *partition) recordFollowerFetch(e *fetchEntry, limits fetchLimits) {
 	h.FetchedBy(h.handler.World.Loop.Now(), limits.follower, limits.brokerEpoch, e.offset, e.logStart)
 	if !slices.Contains(h.ISR(), limits.follower) {
 		h.handler.replication.ScheduleISRCheck(h.Hosted)
 	}
-	// The fetch may have moved it: the follower learns that at once.
+	// This fetch may have advanced the high watermark; return the new value.
 	e.outcome.highWatermark, e.outcome.lastStableOffset = h.HighWatermark(), h.LastStableOffset()
 	e.outcome.complete = h.OwesLogStart(limits.follower)
 }
 
-// watchFor watches what a fetch of these limits waits for.
+// watchFor watches the log end offset for a follower, or the high watermark for a consumer.
 func (h *partition) watchFor(w *replica.Watch, limits fetchLimits) {
 	if limits.follower != kafka.NoBroker {
 		h.WatchEnd(w)

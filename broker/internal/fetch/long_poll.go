@@ -7,16 +7,14 @@ import (
 	"odradek/replica"
 )
 
-// emptyFetchDelay is how long after its max_wait a fetch that found nothing is
-// answered. Apache Kafka's timers make it 1 to 3 ms late, and clients have come
-// to need it: node-rdkafka polls for as long as its fetches wait, and one that is
-// closed between the two never returns from disconnect() if the fetch comes home
-// before the poll does. Nobody waits longer for records, which wake a fetch at once.
+// emptyFetchDelay is added to the max_wait of a fetch without records. Apache Kafka's timers fire 1
+// to 3 ms late, and clients depend on that: node-rdkafka polls for as long as its fetches wait, and
+// disconnect() hangs if it is called after the fetch returns but before the poll does. The delay
+// adds no latency, because records wake a fetch immediately.
 const emptyFetchDelay = 5 * time.Millisecond
 
-// wait has the fetch look again when one of its partitions moved, or answer
-// when its time is over. A partition that moved since it was looked at counts
-// at once.
+// wait parks the fetch until a partition advances or the deadline passes. A partition that has
+// advanced since the last read wakes it immediately.
 func (f *fetch) wait() {
 	s := f.handler
 	f.waiting = true
@@ -64,8 +62,7 @@ func (f *fetch) watchLocal(leg *fetchLeg) {
 // Moved implements replica.Watcher.
 func (f *fetch) Moved(*replica.Watch) { f.wake() }
 
-// wake puts a waiting fetch on the list of those that look again at the end of
-// the turn: once, however many of its partitions moved.
+// wake schedules a waiting fetch to read again at the end of the turn, at most once.
 func (f *fetch) wake() {
 	if f.waiting && !f.woken {
 		f.woken = true
@@ -73,13 +70,14 @@ func (f *fetch) wake() {
 	}
 }
 
-// Expire is called by the timer: what is there is sent.
+// Expire ends the wait and responds with the available records. It implements session.Waiter.
 func (f *fetch) Expire() {
 	f.expired = true
 	f.wake()
 }
 
-// RetryWoken is called at the end of every turn, behind whatever wakes fetches.
+// RetryWoken reads the woken fetches again. It runs at the end of every turn, after everything that
+// can wake them.
 func (s *Handler) RetryWoken() {
 	for len(s.wokenFetches) > 0 {
 		woken := s.wokenFetches
@@ -113,27 +111,27 @@ func (f *fetch) stopWaiting() {
 	delete(f.handler.remoteWaiters, f.number)
 }
 
-// watchRequest asks another shard to tell when one of its partitions moved. It
-// shares no memory with the fetch, so that either may end first.
+// watchRequest subscribes to partitions on another shard. It shares no memory with the fetch, so
+// either may end first.
 type watchRequest struct {
 	origin int
 	fetch  uint64
 	ids    []kafka.TopicPartition
-	// seen are the marks of the fetch's last look, limits what they were found by.
+	// seen holds the marks from the last read, which used limits.
 	seen   []kafka.Offset
 	limits fetchLimits
 }
 
-// unwatchRequest takes a watchRequest back; one that has told is gone already.
+// unwatchRequest cancels a watchRequest. It has no effect if the watch has fired.
 type unwatchRequest struct {
 	origin int
 	fetch  uint64
 }
 
-// watchFired tells a fetch, once, that a partition on another shard moved.
+// watchFired notifies a fetch, once, that a partition on another shard has advanced.
 type watchFired struct{ fetch uint64 }
 
-// remoteWatch is a watchRequest on the shard that was asked.
+// remoteWatch is the state of a watchRequest on the shard that owns the partitions.
 type remoteWatch struct {
 	handler *Handler
 	origin  int
@@ -152,7 +150,7 @@ func (f *fetch) watchRemote(leg *fetchLeg, shard int) {
 	s.World.Shards.Send(shard, w)
 }
 
-// addRemoteWatch does what another shard asked.
+// addRemoteWatch registers the watches for another shard's fetch.
 func (s *Handler) addRemoteWatch(m watchRequest) {
 	w := &remoteWatch{handler: s, origin: m.origin, fetch: m.fetch,
 		watches: make([]replica.Watch, len(m.ids))}

@@ -6,7 +6,7 @@ import (
 	"odradek/core/wire"
 )
 
-// count counts the outcome of each partition of a Fetch that is about to be answered.
+// count records the metrics for each partition of the response.
 func (f *fetch) count() {
 	if f.ticket.Session.Closed {
 		return

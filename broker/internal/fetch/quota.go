@@ -7,10 +7,11 @@ import (
 	"odradek/core/wire"
 )
 
-// admit applies quotas to a fetch that was parsed, and reports false if it has answered it.
+// admit applies quotas to a parsed fetch. It returns false if it has already responded.
 //
-// A response is limited to one window of the quota, and paid for by the mute that follows it. A new
-// connection has not waited for the debt of earlier ones, so it gets no records until that is paid.
+// A response is limited to one quota window, and the connection is then muted to pay for it. A new
+// connection has not served the throttle time of earlier ones, so it gets no records until the debt
+// is paid.
 func (f *fetch) admit() bool {
 	s, c := f.handler, f.ticket.Session
 	c.ExemptNode(&f.raw, f.request.ReplicaID >= 0)
@@ -31,7 +32,7 @@ func (f *fetch) admit() bool {
 	return false
 }
 
-// bucket is what the response is charged to, or nil.
+// bucket returns the quota bucket to charge for the response, or nil.
 func (f *fetch) bucket() *quota.Bucket {
 	c := f.ticket.Session
 	if !f.handler.quotas.Rules.Has(quota.Fetch) || f.request.ReplicaID >= 0 && c.MayActAsNode() {
@@ -40,7 +41,7 @@ func (f *fetch) bucket() *quota.Bucket {
 	return c.Bucket(quota.Fetch, f.raw.Caller)
 }
 
-// throttle charges the response that scratch holds, and writes the throttle time into it.
+// throttle charges the encoded response to the quota and writes the throttle time into it.
 func (f *fetch) throttle() {
 	s, c := f.handler, f.ticket.Session
 	if b := f.bucket(); b != nil && !c.Closed {

@@ -12,57 +12,57 @@ import (
 	"odradek/replica"
 )
 
-// fetchEntry is one partition of a fetch, between the connection's shard and
-// the partition's.
+// fetchEntry is one partition of a fetch. It passes between the connection's shard and the
+// partition's.
 type fetchEntry struct {
 	id    kafka.TopicPartition
 	shard int
-	// local is the partition when it is on the connection's own shard.
+	// local is the partition if the connection's shard owns it, and nil otherwise.
 	local *partition
 
 	offset             kafka.Offset
 	currentLeaderEpoch kafka.LeaderEpoch
 	lastFetchedEpoch   kafka.LeaderEpoch
 	bytesMax           int
-	// logStart is where a follower's own log begins.
+	// logStart is the follower's log start offset.
 	logStart kafka.Offset
 
 	outcome fetchOutcome
 	watch   replica.Watch
 }
 
-// fetchOutcome is what one look at a partition found.
+// fetchOutcome is the result of reading one partition.
 type fetchOutcome struct {
 	code kafka.ErrorCode
-	// mark is what has to move for another look to find more: see fetchLimits.mark.
+	// mark is the value of fetchLimits.mark at the time of the read.
 	mark             kafka.Offset
 	highWatermark    kafka.Offset
 	lastStableOffset kafka.Offset
 	logStartOffset   kafka.Offset
 	// records are whole batches of one segment; none when its Length is 0.
 	records log.Range
-	// aborted are the transactions whose records in there a read_committed consumer drops, in
-	// the order of their end markers.
+	// aborted lists the transactions whose records a read_committed consumer must skip, in marker
+	// order.
 	aborted []wire.AbortedTransaction
 	// pinned is set when records.File was pinned until it is sent.
 	pinned bool
-	// diverging tells a reader whose last batch is of another history where
-	// the common one ends.
+	// diverging is set if the reader's log diverges. The next two fields give the end of the common
+	// prefix.
 	diverging      bool
 	divergingEpoch kafka.LeaderEpoch
 	divergingEnd   kafka.Offset
-	// redirected is set when the consumer is to read from another replica, the preferred one.
+	// redirected is set if the consumer should fetch from the preferred read replica.
 	redirected bool
 	preferred  kafka.BrokerID
-	// unread is set when the partition was not even looked at.
+	// unread is set if the entry failed before reaching a partition.
 	unread bool
-	// cold is set when the bytes are not in memory: a task has to fetch them.
+	// cold is set if the read needs a task, for disk I/O or verification.
 	cold bool
-	// bytesAvailable is how much counts towards min_bytes: the records, or, when the
-	// partition's own limit kept some of them back, as much as that limit.
+	// bytesAvailable counts towards min_bytes. It is the size of the records, or the partition's limit
+	// if that held some back.
 	bytesAvailable int64
-	// complete is set when the log goes on in another segment than that of the
-	// records, or when they fill the response: waiting can add nothing to them.
+	// complete is set if waiting cannot add records: the log continues in another segment, or the
+	// response is full.
 	complete bool
 }
 
@@ -71,17 +71,17 @@ func failedFetch(code kafka.ErrorCode) fetchOutcome {
 		lastStableOffset: kafka.NoOffset, logStartOffset: kafka.NoOffset}
 }
 
-// bytes is how much the entry adds to the response.
+// bytes returns the size of the entry's records.
 func (o *fetchOutcome) bytes() int64 { return o.records.Length }
 
-// urgent reports whether the answer should not wait for more records. That a
-// partition is not known is no reason: another one may get some.
+// urgent reports whether to respond without waiting for more records. An unknown partition is not
+// urgent, because other partitions may still receive records.
 func (o *fetchOutcome) urgent() bool {
 	return o.code != kafka.None && !o.unread || o.diverging || o.complete || o.redirected
 }
 
-// setRecords takes in what was read below a bound, of a request's partition that has
-// a limit of its own. Source: Kafka, DelayedFetch.
+// setRecords stores the records read below upTo, and determines whether waiting could add more.
+// Source: Kafka, DelayedFetch.
 func (o *fetchOutcome) setRecords(
 	records log.Range, upTo kafka.Offset, partitionBytesMax int, limits fetchLimits,
 ) {
@@ -96,24 +96,23 @@ func (o *fetchOutcome) setRecords(
 	}
 }
 
-// fetchLimits are the request's bounds as far as one shard needs them.
+// fetchLimits holds the request parameters that a leg needs.
 type fetchLimits struct {
-	// bytesLeft bounds all records of the response; the first batch of a
-	// response is whole whatever its size (KIP-74).
+	// bytesLeft limits the records in the response. The first batch may exceed it (KIP-74).
 	bytesLeft int64
 	committed bool
-	// follower is the broker that fetches for its own replica, or NoBroker, and process its epoch.
+	// follower and brokerEpoch identify the fetching replica. follower is NoBroker for a consumer.
 	follower    kafka.BrokerID
 	brokerEpoch kafka.BrokerEpoch
-	// anyReplica: a consumer may read from a follower, too. rack is where it is, "" if a leader need
-	// not know.
+	// anyReplica is set if the consumer may fetch from a follower. rack is its rack, or "" without
+	// replica selection.
 	anyReplica bool
 	rack       string
 	// repairs is set for a peer that reads in order to repair its replica.
 	repairs bool
 }
 
-// end is the bound of what may be read of a partition: a follower gets everything that there is.
+// end returns the exclusive upper bound of the read. For a follower it is the log end offset.
 func (l *fetchLimits) end(h *partition) kafka.Offset {
 	if l.follower != kafka.NoBroker {
 		return h.Log.LogEndOffset()
@@ -121,7 +120,7 @@ func (l *fetchLimits) end(h *partition) kafka.Offset {
 	return h.FetchLimit(l.committed)
 }
 
-// mark is what moves when there may be more to read.
+// mark returns a value that changes whenever there may be more to read.
 func (l *fetchLimits) mark(h *partition) kafka.Offset {
 	if l.follower != kafka.NoBroker {
 		return h.Log.LogEndOffset() + h.Log.FlushedStartOffset() // on a leader both only grow
@@ -129,14 +128,14 @@ func (l *fetchLimits) mark(h *partition) kafka.Offset {
 	return h.HighWatermark()
 }
 
-// read fills an entry's outcome without waiting. With atLeastOne the first
-// batch comes whole even when it is over the limits.
+// read fills an entry's outcome without blocking. With atLeastOne, the first batch may exceed the
+// limits.
 func (h *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	if h.Log.Failed() != nil {
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 		return
 	}
-	// To a Fetch, and to it alone, every negative epoch is none.
+	// Only Fetch treats every negative epoch as no epoch.
 	code := h.CheckEpoch(max(e.currentLeaderEpoch, kafka.NoLeaderEpoch))
 	if code == kafka.None && !h.serves(&limits) {
 		code = kafka.ErrNotLeaderOrFollower
@@ -173,7 +172,7 @@ func (h *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		return
 	}
 	if e.bytesMax < 0 {
-		e.outcome = failedFetch(kafka.ErrUnknownServerError) // as Kafka answers it
+		e.outcome = failedFetch(kafka.ErrUnknownServerError) // as in Kafka
 		return
 	}
 	if bytesMax <= 0 && !atLeastOne {
@@ -195,12 +194,12 @@ func (h *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		}
 	}
 	if limits.committed && e.outcome.records.Length > 0 && h.findAborted(nil, e) != nil {
-		e.outcome.cold = true // readCold can wait
+		e.outcome.cold = true // readCold can wait for the index
 	}
 }
 
-// findAborted finds the aborted transactions that have something among the records found, or
-// their end marker. Without a task it does not wait.
+// findAborted lists the aborted transactions that have records or a marker in the fetched range. It
+// does not wait if t is nil.
 func (h *partition) findAborted(t *task.Task, e *fetchEntry) error {
 	found, err := h.Log.AbortedTransactions(t, nil, e.offset, e.outcome.records.NextOffset)
 	e.outcome.aborted = nil
@@ -211,7 +210,7 @@ func (h *partition) findAborted(t *task.Task, e *fetchEntry) error {
 	return err
 }
 
-// findAbortedCold is findAborted for who can wait: an index that is damaged is made anew.
+// findAbortedCold is like findAborted, but rebuilds a corrupt transaction index.
 func (h *partition) findAbortedCold(t *task.Task, e *fetchEntry) error {
 	err := h.findAborted(t, e)
 	if errors.Is(err, log.ErrCorrupt) {
@@ -222,11 +221,11 @@ func (h *partition) findAbortedCold(t *task.Task, e *fetchEntry) error {
 	return err
 }
 
-// readCold fills an entry's outcome as look does, waiting for the disk.
+// readCold is like read, but waits for the disk.
 func (h *partition) readCold(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	bytesMax := int(min(int64(e.bytesMax), limits.bytesLeft))
 	upTo := limits.end(h)
-	// The first look is a while ago: what is told belongs to what is read.
+	// Refresh the offsets from the first attempt, so that they match the records.
 	e.outcome.highWatermark, e.outcome.lastStableOffset = h.HighWatermark(), h.LastStableOffset()
 	e.outcome.mark = limits.mark(h)
 	e.outcome.drop()
@@ -260,8 +259,8 @@ func (h *partition) readCold(t *task.Task, e *fetchEntry, limits fetchLimits, at
 	}
 }
 
-// tailBytes is how near the end of a segment a range counts as in memory
-// without asking: it was written moments ago.
+// tailBytes is the size of a segment's tail that is assumed to be in the page cache, because it was
+// written recently.
 const tailBytes = 1 << 20
 
 func (h *partition) resident(r log.Range) bool {
@@ -271,9 +270,9 @@ func (h *partition) resident(r log.Range) bool {
 	return r.File.Resident(r.Position, r.Length)
 }
 
-// diverges finds out whether the reader's last batch belongs to another history
-// of the log. An offset before the log's beginning is out of range whatever the epochs are
-// (KAFKA-12996). Source: KIP-595, Fetch v12.
+// diverges reports whether the reader's log diverges from this one, and sets the outcome if so. An
+// offset below the log start is out of range regardless of epochs (KAFKA-12996). Source: KIP-595,
+// Fetch v12.
 func (h *partition) diverges(e *fetchEntry) bool {
 	if e.lastFetchedEpoch <= kafka.NoLeaderEpoch {
 		return false

@@ -6,17 +6,17 @@ import (
 	"odradek/replica"
 )
 
-// A consumer may read from a follower, which gives what it knows to be committed (KIP-392). It need
-// not choose one: with replica.selector.class the leader sends it to a replica in its rack, by an
-// answer without records, and it comes back when that one does not serve it.
+// A consumer may fetch from a follower, up to the follower's high watermark (KIP-392). With
+// replica.selector.class, the leader returns no records and names a preferred read replica in the
+// consumer's rack. The consumer falls back to the leader if that replica fails.
 //
 //	consumer in rack b -- Fetch --> leader in rack a:   read from node 2
-//	                   -- Fetch --> node 2 in rack b:   records up to the high watermark there
+//	                   -- Fetch --> node 2 in rack b:   records up to its high watermark
 
-// followerReadVersionMin is the version of Fetch from which on consumers know that followers serve them.
+// followerReadVersionMin is the first Fetch version that supports fetching from followers.
 const followerReadVersionMin = 11
 
-// allowFollowerReads enters what a request allows, and what a leader has to know for it.
+// allowFollowerReads sets the follower read options and the rack, if the request supports them.
 func (f *fetch) allowFollowerReads(limits *fetchLimits) {
 	cluster := f.handler.Node.Cluster
 	if cluster == nil || limits.follower != kafka.NoBroker ||
@@ -29,14 +29,14 @@ func (f *fetch) allowFollowerReads(limits *fetchLimits) {
 	}
 }
 
-// serves reports whether the partition is read here: by anybody if this broker leads it, and by
-// some consumers if it follows. A log that is being cut is not read.
+// serves reports whether this replica may serve the fetch. A leader always may; a follower only
+// with anyReplica, and not during a truncation.
 func (h *partition) serves(limits *fetchLimits) bool {
 	return h.Leads() || limits.anyReplica && h.Role() == replica.Follower && !h.Truncating
 }
 
-// selectReadReplica finds a replica in a consumer's rack, as its leader: one that is in sync and has
-// the offset, and of several the one that has most. The leader's own rack comes first.
+// selectReadReplica reports whether the leader redirects a consumer. It picks the most caught-up
+// ISR member in the consumer's rack that has the offset, unless the leader itself is in that rack.
 func (h *partition) selectReadReplica(e *fetchEntry, rack string) bool {
 	img, best := h.handler.Image, kafka.NoOffset
 	in := func(id kafka.BrokerID) bool {

@@ -40,7 +40,7 @@ func (f *fetch) openSession() kafka.ErrorCode {
 	return kafka.None
 }
 
-// updateSession takes in what the request changes of its session.
+// updateSession applies an incremental request to its session.
 func (f *fetch) updateSession() {
 	cache := f.handler.fetchSessions
 	f.eachWanted(func(key fetchsession.Key, wanted fetchsession.Wanted) {
@@ -80,13 +80,12 @@ func (f *fetch) listRequest() {
 	}
 }
 
-// deduplicatedPartitionsMax is up to how many partitions a request is searched for
-// ones that it names twice. In a larger one they are served twice, which harms
-// nobody.
+// deduplicatedPartitionsMax limits the search for duplicate partitions. Beyond it duplicates are
+// served twice, which is harmless.
 const deduplicatedPartitionsMax = 32
 
-// replaceListed gives a partition that the request has named before what it
-// asks now, as Kafka does.
+// replaceListed overwrites an earlier entry for the same partition, as Kafka does, and reports
+// whether there was one.
 func (f *fetch) replaceListed(name fetchName, wanted fetchsession.Wanted) bool {
 	if len(f.names) > deduplicatedPartitionsMax {
 		return false

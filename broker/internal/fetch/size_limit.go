@@ -1,21 +1,21 @@
 package fetch
 
-// A fetch of several shards gives each of them all of max_bytes, since nobody knows what
-// the others will find. So together they may have found too much:
+// Each leg of a fetch gets the full max_bytes, because the legs run concurrently. Together they may
+// exceed it:
 //
 //	max_bytes   |-----------------------------|
-//	found       |  shard 0  |       shard 1           |     shard 0     |
+//	read        |  shard 0  |       shard 1           |     shard 0     |
 //	sent        |  shard 0  | fewer batches   |
 //
-// The shard of the first partition that does not fit reads that one again, and those of its
-// own that follow, with what is left as their limit; then the next one that does not fit.
+// The shard of the first partition that does not fit rereads it and its later partitions, with the
+// remaining bytes as the limit. This repeats for the next partition that does not fit.
 
-// rereadsMax bounds how often a fetch has partitions read again. Once for each shard is nearly
-// always enough, and trim is content with any result.
+// rereadsMax limits the rereads of a fetch. One per shard is nearly always enough, and trim handles
+// any excess.
 const rereadsMax = 16
 
-// shrink has the partitions that do not fit read again. It reports false if the answer can be
-// sent at once, after trim.
+// shrink rereads the partitions that do not fit. It returns true if the response must wait for a
+// leg.
 func (f *fetch) shrink() (pending bool) {
 	left, hasRecords := f.bytesMax, false
 	for i := range f.entries {
@@ -41,9 +41,8 @@ func (f *fetch) shrink() (pending bool) {
 	return false
 }
 
-// reread reads the leg's partitions again from the one on for which there was too little
-// room, on the shard that owns them. It reports whether warm has to go on, as something is not
-// in memory.
+// reread reads the leg's entries from rereadFrom on again, on the shard that owns them. It reports
+// whether readCold must follow.
 func (leg *fetchLeg) reread(s *Handler) (cold bool) {
 	left := leg.limits
 	for _, i := range leg.entries {

@@ -14,42 +14,39 @@ import (
 	"odradek/core/wire"
 )
 
-// OffsetCommit (key 8) writes down how far a group has read. It is answered when that is
-// durable.
+// OffsetCommit (key 8) stores a group's offsets and responds once they are durable.
 //
-// What names a topic or partition that is not there is refused by itself; the rest is
-// committed all the same.
+// Unknown topics and partitions fail individually; the rest is still committed.
 //
-// It is by far the most frequent request about groups, so it has no task of its own: it is
-// submitted to the coordinator, which takes all that come in one turn together, and answered
-// from there.
+// This is by far the most frequent group request, so it runs without a task. The coordinator
+// batches the commits of one turn and responds through a callback.
 //
-// Versions: 3 answers may be throttled; 5 no retention time of its own (KIP-211); 6 leader
-// epoch (KIP-320); 7 static members (KIP-345); 9 consumer protocol (KIP-848); 10 topic ids.
+// Versions: 3 throttling; 5 no per-request retention time (KIP-211); 6 leader epoch (KIP-320); 7
+// static members (KIP-345); 9 consumer protocol (KIP-848); 10 topic IDs.
 
-// commit is one OffsetCommit from its arrival to its answer. Each connection has one, which
-// it uses again and again: commits of one connection do not overlap.
+// commit is the state of one OffsetCommit. Each connection reuses one instance, because its commits
+// never overlap.
 type commit struct {
-	// handler is the connection's. Between its sending to the coordinator's and its return,
-	// the commit is that shard's memory.
+	// handler belongs to the connection's shard. The coordinator's shard owns the commit until it
+	// returns it.
 	handler *Handler
 	ticket  session.Ticket
-	// correlationID is of the request's header.
+	// correlationID is copied from the request header.
 	correlationID int32
 	from          coordinator.Client
 	request       kmsg.OffsetCommitRequest
-	// location is where the group is kept.
+	// location identifies the group's coordinator.
 	location coordination.Location
-	// owner is the shard of the coordinator that has it.
+	// owner is the handler on the coordinator's shard.
 	owner    *Handler
 	response kmsg.Response
-	// first is the answer to all of it, once a part was sent a second time; see finish.
+	// first is the original response while some partitions are retried; see finish.
 	first *kmsg.OffsetCommitResponse
-	// denied are the answers for the topics that authorize took out of the request.
+	// denied holds the results for the topics that authorize removed from the request.
 	denied []kmsg.OffsetCommitResponseTopic
 }
 
-// BeginCommit takes a request in. It never waits.
+// BeginCommit starts an OffsetCommit request. It never blocks.
 func (s *Handler) BeginCommit(k session.Ticket, held *session.RawRequest) {
 	c := shard.Attached[commit](&k.Session.Commit)
 	if c.handler == nil {
@@ -105,8 +102,8 @@ func (c *commit) Answered(response kmsg.Response) {
 	c.owner.World.Shards.Send(c.handler.Index(), commitDone{c})
 }
 
-// Refused implements coordinators.Caller. What is too much to be written at once is all that is
-// there: the rest is refused by itself.
+// Refused implements coordinators.Caller. If the commit is too large, only existing partitions get
+// that error; unknown ones keep their own.
 func (c *commit) Refused(code kafka.ErrorCode) {
 	if code == kafka.ErrMessageTooLarge {
 		existing := offset.NewCommit(groupTopics{c.owner.Image, c.owner.topicVersions}, &c.request)
@@ -116,11 +113,11 @@ func (c *commit) Refused(code kafka.ErrorCode) {
 	c.Answered(c.owner.router.Kinds.Group.Reject(&c.request, code))
 }
 
-// commitDone brings a commit home from another shard.
+// commitDone returns a commit to the connection's shard.
 type commitDone struct{ commit *commit }
 
-// finish answers the client. What was refused because it is not there is sent once more if the
-// metadata were about to change: its shard knows then what another may have told the client before.
+// finish responds to the client. If a metadata update was in progress, it first retries unknown
+// partitions once, because the client may have learned of them from another shard.
 func (c *commit) finish() {
 	response := c.response.(*kmsg.OffsetCommitResponse)
 	if c.first != nil {
@@ -153,7 +150,7 @@ func (c *commit) respond() {
 	c.ticket.RespondKmsg(response, c.request.Version, c.correlationID)
 }
 
-// hasUnknownPartition reports whether a commit was refused for a partition that is not there.
+// hasUnknownPartition reports whether a response rejects a partition as unknown.
 func hasUnknownPartition(result *kmsg.OffsetCommitResponse) bool {
 	for i := range result.Topics {
 		for _, p := range result.Topics[i].Partitions {

@@ -8,12 +8,11 @@ import (
 	"odradek/core/task"
 )
 
-// OffsetFetch (key 9) tells how far groups have read. What it tells is durable. A group that is
-// named twice is answered once, for the topics that were named first.
+// OffsetFetch (key 9) returns committed offsets, and only durable ones. For a duplicate group, only
+// the first entry is served.
 //
-// Versions: 2 null asks for all topics; 3 throttling; 5 leader epochs (KIP-320); 7 may ask
-// for stable offsets only (KIP-447); 8 several groups (KIP-709); 9 member and epoch
-// (KIP-848); 10 topic ids.
+// Versions: 2 null means all topics; 3 throttling; 5 leader epochs (KIP-320); 7 require stable
+// offsets (KIP-447); 8 several groups (KIP-709); 9 member ID and epoch (KIP-848); 10 topic IDs.
 func (s *Handler) offsetFetch(t *task.Task, q *session.Request,
 	body *kmsg.OffsetFetchRequest) kmsg.Response {
 	if body.Version < 8 {

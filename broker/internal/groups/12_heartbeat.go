@@ -7,9 +7,8 @@ import (
 	"odradek/core/task"
 )
 
-// Heartbeat (key 12) says that a member of a classic group is alive, and tells it when the
-// group rebalances. While the group is being loaded it is answered with success, as Kafka
-// does: the member is known again in a moment, and has no need to join anew.
+// Heartbeat (key 12) keeps a classic group member's session alive and notifies it of rebalances. As
+// in Kafka, it succeeds while the coordinator loads, so that members need not rejoin.
 //
 // Versions: 3 static members (KIP-345).
 func (s *Handler) heartbeat(t *task.Task, q *session.Request,

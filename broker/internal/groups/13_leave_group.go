@@ -7,10 +7,10 @@ import (
 	"odradek/core/task"
 )
 
-// LeaveGroup (key 13) takes members out of a classic group at once, instead of after their
-// session time-out.
+// LeaveGroup (key 13) removes members from a classic group without waiting for their session
+// timeout.
 //
-// Versions: 3 several members, also by their instance ids (KIP-345); 5 reason (KIP-800).
+// Versions: 3 several members, also by instance ID (KIP-345); 5 reason (KIP-800).
 func (s *Handler) leaveGroup(t *task.Task, q *session.Request,
 	body *kmsg.LeaveGroupRequest) kmsg.Response {
 	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)

@@ -7,8 +7,8 @@ import (
 	"odradek/core/task"
 )
 
-// SyncGroup (key 14) brings the leader's assignment, and fetches the member's own. It is
-// answered when the leader's has come.
+// SyncGroup (key 14) submits the group leader's assignment and returns each member's share. The
+// response waits for the leader's request.
 //
 // Versions: 3 static members (KIP-345); 5 protocol type and name (KIP-559).
 func (s *Handler) syncGroup(t *task.Task, q *session.Request,

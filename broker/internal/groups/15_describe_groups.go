@@ -8,11 +8,10 @@ import (
 	"odradek/core/task"
 )
 
-// DescribeGroups (key 15) tells the state and the members of classic groups. A group that is
-// not there is Dead before version 6, and GROUP_ID_NOT_FOUND from then on (KIP-1043). One that
-// is named twice is answered once.
+// DescribeGroups (key 15) returns the state and members of classic groups, ignoring duplicates. An
+// unknown group is Dead before version 6 and GROUP_ID_NOT_FOUND from then on (KIP-1043).
 //
-// Versions: 3 authorized operations (KIP-430); 4 instance ids (KIP-345); 6 error message.
+// Versions: 3 authorized operations (KIP-430); 4 instance IDs (KIP-345); 6 error message.
 func (s *Handler) describeGroups(t *task.Task, q *session.Request, body *kmsg.DescribeGroupsRequest,
 ) kmsg.Response {
 	names, _ := coordination.Distinct(body.Groups)

@@ -8,8 +8,7 @@ import (
 	"odradek/core/task"
 )
 
-// DeleteGroups (key 42) removes groups that have no members, with their offsets. A group
-// that is named twice is deleted, and answered, once.
+// DeleteGroups (key 42) deletes empty groups and their offsets, ignoring duplicates.
 //
 // Versions: 3 error message (KIP-1331).
 func (s *Handler) deleteGroups(t *task.Task, q *session.Request, body *kmsg.DeleteGroupsRequest,

@@ -7,8 +7,8 @@ import (
 	"odradek/core/task"
 )
 
-// OffsetDelete (key 47) removes a group's committed offsets of topics that none of its
-// members subscribes to (KIP-496). Topics that are not there are refused one by one.
+// OffsetDelete (key 47) deletes a group's offsets for topics that no member subscribes to
+// (KIP-496). Unknown topics fail individually.
 func (s *Handler) offsetDelete(t *task.Task, q *session.Request,
 	body *kmsg.OffsetDeleteRequest) kmsg.Response {
 	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)

@@ -9,12 +9,12 @@ import (
 	"odradek/core/task"
 )
 
-// ConsumerGroupHeartbeat (key 68) is all that a member of the consumer protocol says to its
-// group: that it joins, is alive, which partitions it holds, and that it leaves. The answer
-// brings its assignment when that has changed (KIP-848). A node whose
-// group.coordinator.rebalance.protocols has no consumer refuses.
+// ConsumerGroupHeartbeat (key 68) is the only membership request of the consumer protocol
+// (KIP-848). A member uses it to join, stay alive, report its partitions and leave. The response
+// carries any new assignment. It is rejected unless group.coordinator.rebalance.protocols includes
+// consumer.
 //
-// Versions: 1 the member makes its own id (KIP-1082), subscriptions by regular expression.
+// Versions: 1 client-generated member IDs (KIP-1082), regex subscriptions.
 func (s *Handler) consumerGroupHeartbeat(t *task.Task, q *session.Request,
 	body *kmsg.ConsumerGroupHeartbeatRequest) kmsg.Response {
 	if !s.Node.Groups.ConsumerProtocol {

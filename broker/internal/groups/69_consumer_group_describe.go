@@ -10,11 +10,10 @@ import (
 	"odradek/core/task"
 )
 
-// ConsumerGroupDescribe (key 69) tells the state, the epochs and the members of groups of
-// the consumer protocol, with what each has and is to have (KIP-848). One that is named twice
-// is answered once.
+// ConsumerGroupDescribe (key 69) returns the state, epochs and members of consumer protocol groups,
+// with current and target assignments (KIP-848). It ignores duplicates.
 //
-// Versions: 1 says of each member which protocol it speaks (KIP-1099).
+// Versions: 1 member type (KIP-1099).
 func (s *Handler) consumerGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.ConsumerGroupDescribeRequest) kmsg.Response {
 	if !s.Node.Groups.ConsumerProtocol {

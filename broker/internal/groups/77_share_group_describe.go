@@ -8,11 +8,11 @@ import (
 	"odradek/core/task"
 )
 
-// ShareGroupDescribe (key 77) describes share groups (KIP-932). There are none here: each is
-// GROUP_ID_NOT_FOUND, with a sentence that tells whether it is a group of another kind.
+// ShareGroupDescribe (key 77) describes share groups (KIP-932). They are not implemented, so each
+// fails with GROUP_ID_NOT_FOUND, and the message shows whether a group of another type has the ID.
 //
-// Kafka serves this API also where its share groups are switched off. Clients look at
-// ShareGroupHeartbeat and at the feature share.version, which are not there.
+// Kafka also serves this API when share groups are disabled. Clients detect support through
+// ShareGroupHeartbeat and share.version, which are not advertised.
 func (s *Handler) shareGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.ShareGroupDescribeRequest) kmsg.Response {
 	names := body.GroupIDs

@@ -8,8 +8,8 @@ import (
 	"odradek/core/task"
 )
 
-// StreamsGroupDescribe (key 89) describes streams groups (KIP-1071). There are none here, as
-// there are no share groups: see ShareGroupDescribe.
+// StreamsGroupDescribe (key 89) describes streams groups (KIP-1071). They are not implemented, and
+// it behaves like ShareGroupDescribe.
 func (s *Handler) streamsGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.StreamsGroupDescribeRequest) kmsg.Response {
 	names := body.Groups

@@ -12,9 +12,8 @@ import (
 	"odradek/core/wire"
 )
 
-// authorize sends to the coordinator what the caller may commit. A topic id that this shard does
-// not know is not sent, since it cannot be authorized; if the metadata are changing, they are
-// waited for.
+// authorize sends the authorized part of the commit to the coordinator. An unknown topic ID cannot
+// be authorized, so it is rejected after waiting for any metadata update in progress.
 func (c *commit) authorize() {
 	if !c.ticket.Session.Authorize(wire.KeyOffsetCommit, acl.Group, c.request.Group) {
 		c.response = group.Refuse(&c.request, kafka.ErrGroupAuthorizationFailed)

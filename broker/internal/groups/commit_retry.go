@@ -6,12 +6,12 @@ import (
 	"odradek/core/kafka"
 )
 
-// What a commit names and is not there may be there a moment later: the client has heard of it from
-// another shard. Only that is sent once more. The rest is written; meanwhile its member may have
-// been expelled, or somebody else may have committed more.
+// A client may commit to a partition that another shard has applied but the coordinator's shard has
+// not. Only such partitions are retried. The others are already written, and since then the member
+// may have been removed or another member may have committed later offsets.
 
-// partitionKey names a partition as a request's version does: by the topic's name, or its id. An
-// answer has both as soon as the topic is there.
+// partitionKey identifies a partition by topic name or ID, depending on the request version. A
+// response has both only if the topic exists.
 type partitionKey struct {
 	name      string
 	id        [16]byte
@@ -25,14 +25,13 @@ func partitionKeyOf(version int16, name string, id [16]byte, partition int32) pa
 	return partitionKey{name: name, partition: partition}
 }
 
-// isUnknown reports whether a partition was refused as one that is not there. Clients take that for
-// final.
+// isUnknown reports whether code means an unknown topic or partition. Clients do not retry it.
 func isUnknown(code int16) bool {
 	return kafka.ErrorCode(code) == kafka.ErrUnknownTopicOrPartition ||
 		kafka.ErrorCode(code) == kafka.ErrUnknownTopicID
 }
 
-// codesOf are the error codes of an answer.
+// codesOf returns the error code of each partition in a response.
 func codesOf(version int16, result *kmsg.OffsetCommitResponse) map[partitionKey]int16 {
 	codes := map[partitionKey]int16{}
 	for i := range result.Topics {
@@ -44,7 +43,7 @@ func codesOf(version int16, result *kmsg.OffsetCommitResponse) map[partitionKey]
 	return codes
 }
 
-// unknownPartitions are the parts of a commit that its answer refuses as not there.
+// unknownPartitions returns the parts of a commit that were rejected as unknown.
 func unknownPartitions(q *kmsg.OffsetCommitRequest,
 	result *kmsg.OffsetCommitResponse) (unknown []kmsg.OffsetCommitRequestTopic) {
 	codes := codesOf(q.Version, result)
@@ -62,7 +61,7 @@ func unknownPartitions(q *kmsg.OffsetCommitRequest,
 	return unknown
 }
 
-// mergeRetry puts into an answer what was said when its unknown parts were sent once more.
+// mergeRetry copies the results of a retry into the original response.
 func mergeRetry(version int16, result, later *kmsg.OffsetCommitResponse) {
 	codes := codesOf(version, later)
 	for i := range result.Topics {

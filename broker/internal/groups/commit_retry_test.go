@@ -9,8 +9,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// What was not there is sent once more and told anew, whether its topic had been known or not; what
-// was written is neither.
+// Unknown partitions are retried and get the new result, whether or not their topic was known.
+// Committed partitions are not retried.
 func TestOnlyUnknownPartitionsAreRetried(t *testing.T) {
 	known, late := [16]byte{1}, [16]byte{2}
 	resultOf := func(name string, id [16]byte,
@@ -39,7 +39,7 @@ func TestOnlyUnknownPartitionsAreRetried(t *testing.T) {
 		item("known", known, 2)
 		item("late", late, 1)
 		first := kmsg.NewPtrOffsetCommitResponse()
-		// The answer names what the shard knows: of a topic that is not there, what was asked.
+		// For an unknown topic, the response has only the name or ID from the request.
 		unknown := resultOf("late", [16]byte{}, kafka.ErrUnknownTopicOrPartition)
 		if version >= 10 {
 			unknown = resultOf("", late, kafka.ErrUnknownTopicID)
@@ -49,7 +49,7 @@ func TestOnlyUnknownPartitionsAreRetried(t *testing.T) {
 		again := unknownPartitions(q, first)
 		if len(again) != 2 || len(again[0].Partitions) != 1 || again[0].Partitions[0].Partition != 1 ||
 			len(again[1].Partitions) != 1 {
-			t.Fatalf("version %d: %+v is sent once more", version, again)
+			t.Fatalf("version %d: retried %+v", version, again)
 		}
 		later := kmsg.NewPtrOffsetCommitResponse()
 		partition := resultOf("known", known, kafka.None, kafka.None)

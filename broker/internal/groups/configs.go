@@ -10,17 +10,16 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// groupConfigs are the settings of groups of the consumer protocol, as they hold by one
-// image. Every heartbeat asks for them, and they change with the metadata only.
+// groupConfigs caches the consumer group configs of one image, because every heartbeat reads them.
 type groupConfigs struct {
 	image *image.Image
-	// defaults is what holds for the groups that set nothing, nil before one was asked for; own
-	// is what holds for the others.
+	// defaults applies to groups without overrides, and is nil until first used. overridden has the
+	// other groups.
 	defaults   *consumer.GroupConfig
 	overridden map[string]*consumer.GroupConfig
 }
 
-// groupConfig is what holds for one group of the consumer protocol.
+// groupConfig returns the effective config of a consumer protocol group.
 func (s *Handler) groupConfig(name string) consumer.GroupConfig {
 	known := &s.groupConfigs
 	if known.image != s.Image {
@@ -42,7 +41,7 @@ func (s *Handler) groupConfig(name string) consumer.GroupConfig {
 	return *config
 }
 
-// effectiveGroupConfig puts together what was set for a group, for the node, and by default.
+// effectiveGroupConfig merges the group's overrides, the node's settings and the defaults.
 func (s *Handler) effectiveGroupConfig(name string) *consumer.GroupConfig {
 	own := s.View(s.Image).GroupConfig(name)
 	session := kafka.Milliseconds(own.SessionTimeoutMs)
@@ -52,8 +51,8 @@ func (s *Handler) effectiveGroupConfig(name string) *consumer.GroupConfig {
 		AssignmentInterval: &assignment}
 }
 
-// groupSettings is what a node's settings say to the group coordinator. They were checked
-// to be within what the protocol's 32 bits hold.
+// groupSettings converts node settings to coordinator settings. Validation has ensured that they
+// fit in 32 bits.
 func groupSettings(g *config.GroupSettings) group.Settings {
 	return group.Settings{
 		Classic: classic.Settings{

@@ -9,8 +9,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// What a group sets holds from the next heartbeat on, for it and for no other; asking again
-// costs nothing.
+// A group's override applies immediately and only to that group. Cached lookups do not allocate.
 func TestGroupConfigsFollowTheMetadata(t *testing.T) {
 	node := shardtest.New(t)
 	s := &Handler{Context: node.Context}
@@ -32,7 +31,7 @@ func TestGroupConfigsFollowTheMetadata(t *testing.T) {
 		want, _ := time.ParseDuration(value + "ms")
 		check(want)
 		if got := testing.AllocsPerRun(10, func() { s.groupConfig("own") }); got > 0 {
-			t.Errorf("%v allocations for a config that is known", got)
+			t.Errorf("%v allocations for a cached config", got)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"odradek/core/task"
 )
 
-// groupCoordinatorOptions say how group coordinators are run.
+// groupCoordinatorOptions returns the runtime options of group coordinators.
 func (s *Handler) groupCoordinatorOptions() coordinators.Options {
 	settings := &s.Node.Groups.Offsets
 	return coordinators.Options{
@@ -20,7 +20,7 @@ func (s *Handler) groupCoordinatorOptions() coordinators.Options {
 	}
 }
 
-// newGroupMachine makes the machine of a coordinator of groups.
+// newGroupMachine creates the state machine of a group coordinator.
 func (s *Handler) newGroupMachine(c *coordinators.Coordinator) coordinator.Machine {
 	return group.New(group.Options{
 		Settings:    func() group.Settings { return groupSettings(&s.Node.Groups) },
@@ -30,8 +30,8 @@ func (s *Handler) newGroupMachine(c *coordinators.Coordinator) coordinator.Machi
 		BatchBytesMax: c.Log.BatchBytesMax})
 }
 
-// CleanupLoop lets go of offsets and groups whose time has passed, every
-// offsets.retention.check.interval.ms. What can't be done now is left to the next time.
+// CleanupLoop expires offsets and groups every offsets.retention.check.interval.ms. Failures are
+// retried in the next pass.
 func (s *Handler) CleanupLoop(t *task.Task) {
 	for {
 		t.Sleep(kafka.Milliseconds(s.Node.Groups.Offsets.RetentionCheckIntervalMs))
@@ -43,8 +43,8 @@ func (s *Handler) CleanupLoop(t *task.Task) {
 	}
 }
 
-// TopicsDeleted has all group coordinators of the shard forget the offsets of topics that are no
-// more. A crash before they have is made up for by the retention of offsets.
+// TopicsDeleted removes the offsets of deleted topics from the shard's coordinators. If a crash
+// interrupts it, offset retention removes the rest.
 func (s *Handler) TopicsDeleted(names []string) {
 	if len(names) == 0 {
 		return
@@ -57,7 +57,7 @@ func (s *Handler) TopicsDeleted(names []string) {
 					return machine.(*group.Coordinator).TopicsDeleted(m, &deleted)
 				})
 				if c.Refusal() == kafka.None {
-					return // else it is being loaded, and may not have written all
+					return // otherwise it is reloading, and the deletion may be incomplete
 				}
 			}
 		})

@@ -7,7 +7,7 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// groupTopics is the image as the group coordinator sees it.
+// groupTopics adapts a metadata image to group.Topics.
 type groupTopics struct {
 	image *image.Image
 	topicVersions
@@ -15,12 +15,12 @@ type groupTopics struct {
 
 // topicVersions are offsets of the metadata log.
 type topicVersions struct {
-	// changed is that of the image in which a topic was last made, deleted or altered,
-	// made that in which one was last made. Invariant: made <= changed.
+	// changed is the offset of the last image that created, deleted or altered a topic, and created of
+	// the last that created one. Invariant: created <= changed.
 	changed, created kafka.Offset
 }
 
-// note takes note of the topics that a new image has changed.
+// note records the topic changes of a new image.
 func (v *topicVersions) note(at kafka.Offset, changes []image.TopicChange) {
 	for _, change := range changes {
 		v.changed = at

@@ -62,7 +62,7 @@ func (s *Member) staticClusterID(t *task.Task) (string, error) {
 		fmt.Fprintf(h, "%d@%s,", v.ID, v.Address())
 	}
 	id := kafka.TopicID(h.Sum(nil))
-	id[0] &= 0x7f // it does not begin with a dash
+	id[0] &= 0x7f // avoid a leading dash
 	return id.String(), nil
 }
 

@@ -41,8 +41,8 @@ func (s *Member) MayBeMember(now *image.Image) bool {
 	return now.Provenance().LastOffset >= 0
 }
 
-// Check compares the settings with the directory's quorum before the metadata log is
-// written to. It records a fork if the operator has asked for one.
+// Check validates the settings against the directory's quorum before any write to the metadata log.
+// It records a fork if the operator has requested one.
 func (s *Member) Check(t *task.Task, l *log.Log, snapshot *image.Image) error {
 	past, err := s.readHistory(t, l, snapshot)
 	if err != nil {

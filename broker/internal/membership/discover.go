@@ -17,33 +17,35 @@ import (
 	"odradek/core/task"
 )
 
-// A new node whose settings do not name the voters begins a cluster, or finds the one that it is to
-// join: any node of that tells its id and who votes. From then on the metadata log says so.
+// A new node without a static voter list either bootstraps a cluster or discovers one to join. Any
+// member returns the cluster ID and the voter set. Afterwards the node reads the voters from the
+// metadata log.
 
-// discoveredCluster is a cluster that is there.
+// discoveredCluster is the ID and voter set of an existing cluster.
 type discoveredCluster struct {
 	id     string
 	voters []record.VoterNode
 }
 
 const (
-	// discoveryTimeout is how long a node may take to tell about its cluster.
+	// discoveryTimeout is the timeout of a discovery request.
 	discoveryTimeout = 2 * time.Second
-	// discoveryBackoff is the pause between two rounds of questions.
+	// discoveryBackoff is the delay between rounds of requests.
 	discoveryBackoff = 100 * time.Millisecond
-	// discoveryWarnAfter is how long it looks before it tells that it does.
+	// discoveryWarnAfter is how long discovery runs before the wait is logged.
 	discoveryWarnAfter = 5 * time.Second
 )
 
-// errNoControllerListener: a node answers, and has no cluster that one could join.
-var errNoControllerListener = errors.New("it has no listener for controllers, so nobody can join it")
+// errNoControllerListener means that the contacted node is standalone and cannot be joined.
+var errNoControllerListener = errors.New("it has no listener for controllers, so nobody can join " +
+	"it")
 
-// errNodeIDInUse: a node that is up has this one's number. It may be what this node was, before its disk
-// was replaced; then it will be missed soon.
+// errNodeIDInUse means that a live broker has this node's ID. After a disk replacement that may be
+// this node's previous process, whose session will expire soon.
 var errNodeIDInUse = errors.New("a running node has this ID; set a unique node.id")
 
-// findCluster asks the nodes at some addresses for their cluster until one of
-// them tells. It is nil if there are none but this one: then it begins a cluster.
+// findCluster polls the addresses until one returns its cluster. It returns nil if they all lead to
+// this node, which then bootstraps a cluster.
 func (s *Member) findCluster(t *task.Task, others []string) (*discoveredCluster, error) {
 	if len(others) == 0 {
 		return nil, nil
@@ -94,7 +96,7 @@ func (s *Member) listenBeforeQuorum(door env.Door) (env.Listener, error) {
 	return own, nil
 }
 
-// bootstrapServers are where this node finds the voters while its log does not name them.
+// bootstrapServers returns the addresses for discovery while the log has no voter set.
 func (s *Member) bootstrapServers() []string {
 	if at := s.identity.member.rejoin; at != "" {
 		return append(slices.Clip(s.Node.Cluster.Bootstrap), at)
@@ -157,7 +159,7 @@ func requestCluster(t *task.Task, p *peer.Peer) (cluster *kmsg.DescribeClusterRe
 	return cluster, nil
 }
 
-// discoverAt asks one node.
+// discoverAt requests the cluster ID and voter set from one node.
 func (s *Member) discoverAt(t *task.Task, at env.Address, name string) (*discoveredCluster, error) {
 	p := s.dialer.NewControllerPeer(at, name)
 	defer p.Close()
@@ -198,8 +200,8 @@ func (s *Member) discoverAt(t *task.Task, at env.Address, name string) (*discove
 // discoveryBytesMax is longer than any request of discoverAt.
 const discoveryBytesMax = 1 << 10
 
-// selfDetector is the listener of a node that looks for a cluster. Whoever asks it is told nothing; but
-// if that is the node itself, it knows by that.
+// selfDetector is the listener during discovery. It never responds, but recognizes this node's own
+// requests by their client ID.
 type selfDetector struct {
 	name []byte
 	seen bool

@@ -121,7 +121,7 @@ func (p *quorumHistory) scan(b batch.Batch) (err error) {
 	return records.Err()
 }
 
-// staticVoter is a voter with its address in controller.quorum.voters, if it is listed there.
+// staticVoter returns a voter, with its address if controller.quorum.voters lists it.
 func (s *Member) staticVoter(id kafka.BrokerID) record.VoterNode {
 	for _, v := range s.listedVoters() {
 		if v.ID == id {
@@ -131,7 +131,7 @@ func (s *Member) staticVoter(id kafka.BrokerID) record.VoterNode {
 	return record.VoterNode{Voter: record.Voter{ID: id}}
 }
 
-// listedVoters are those of controller.quorum.voters.
+// listedVoters returns the voters in controller.quorum.voters.
 func (s *Member) listedVoters() (voters []record.VoterNode) {
 	cluster := s.Node.Cluster
 	if cluster == nil {

@@ -11,7 +11,7 @@ import (
 	"odradek/core/task"
 )
 
-// applyLostVoters returns the membership without the voters of Config.Lost, if that is both
+// applyLostVoters returns the membership without the voters in --lost-voters, if removing them is
 // necessary and safe.
 func (s *Member) applyLostVoters(t *task.Task, past *quorumHistory) membership {
 	m := s.identity.member
@@ -28,7 +28,7 @@ func (s *Member) applyLostVoters(t *task.Task, past *quorumHistory) membership {
 	return m.fork(past, s.lost, forkRequested)
 }
 
-// whyNoFork returns why Config.Lost must not take effect, or "".
+// whyNoFork returns why --lost-voters must be ignored, or "".
 func (s *Member) whyNoFork(t *task.Task, voters []record.VoterNode) string {
 	m, self := s.identity.member, s.Node.NodeID
 	left := slices.DeleteFunc(voterIDs(voters),
@@ -57,7 +57,7 @@ func (s *Member) whyNoFork(t *task.Task, voters []record.VoterNode) string {
 	return ""
 }
 
-// fork gives up voters and begins a new generation of the quorum: see quorum.ForkEpoch.
+// fork drops the lost voters and starts a new generation of the quorum; see quorum.ForkEpoch.
 func (m membership) fork(past *quorumHistory, lost []kafka.BrokerID, cause string) membership {
 	voters := m.remaining(past.voters)
 	// All survivors compute the same rank. Observers rank after the voters.
@@ -76,7 +76,7 @@ func (m membership) fork(past *quorumHistory, lost []kafka.BrokerID, cause strin
 	return m
 }
 
-// remaining returns the voters that were not given up. A replacement has another directory ID.
+// remaining returns the voters that are not lost. A replacement has a different directory ID.
 func (m membership) remaining(voters []record.VoterNode) []record.VoterNode {
 	return slices.DeleteFunc(slices.Clone(voters),
 		func(v record.VoterNode) bool { return slices.Contains(m.lost, v.Voter) })

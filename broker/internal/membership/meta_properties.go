@@ -13,12 +13,11 @@ import (
 	"odradek/core/task"
 )
 
-// metaPropertiesName is the file that says whose log directory this is, under
-// Kafka's name and in Kafka's format, so that a directory can move between the
-// two brokers.
+// metaPropertiesName is the file that identifies a log directory. It has Kafka's name and format,
+// so that either broker can use the directory.
 const metaPropertiesName = "meta.properties"
 
-// metaPropertiesBytesMax bounds what is read of it: a few short lines.
+// metaPropertiesBytesMax limits the size of the file, which has only a few lines.
 const metaPropertiesBytesMax = 64 << 10
 
 // MetaProperties identify a log directory. Source: Kafka, MetaProperties v1.
@@ -50,11 +49,11 @@ func (s *Member) Identify(t *task.Task, clusterID string) (MetaProperties, error
 	return m, err
 }
 
-// ErrMetaProperties is wrapped by every complaint about the file.
+// ErrMetaProperties is wrapped by errors about a missing, invalid or mismatched meta.properties.
 var ErrMetaProperties = errors.New("the log directory's meta.properties can't be used")
 
-// loadMetaProperties reads the file, or writes one for a new directory, with the cluster id that
-// is given, or a new one if that is empty.
+// loadMetaProperties reads the file, or creates it in a new directory with the result of clusterID.
+// An empty ID is replaced by a random one.
 func loadMetaProperties(t *task.Task, w *env.World, nodeID kafka.BrokerID,
 	clusterID func() (string, membership, error)) (MetaProperties, error) {
 	file, err := w.Disk.Open(metaPropertiesName)
@@ -96,8 +95,8 @@ func loadMetaProperties(t *task.Task, w *env.World, nodeID kafka.BrokerID,
 	return m, nil
 }
 
-// checkUnused refuses a directory that has a metadata log and no
-// meta.properties: a new cluster id would make somebody else's data its own.
+// checkUnused rejects a directory that has a metadata log but no meta.properties. A new cluster
+// would otherwise adopt another cluster's data.
 func checkUnused(disk env.Disk) error {
 	entries, err := disk.List("")
 	if err != nil {
@@ -137,8 +136,8 @@ func writeMetaProperties(t *task.Task, disk env.Disk, text string) error {
 	return nil
 }
 
-// randomID makes a random id that is neither Kafka's reserved ones nor begins
-// with a dash, which would trouble command lines. Source: Kafka, Uuid.randomUuid.
+// randomID returns a random UUID that Kafka does not reserve and that has no leading dash, which
+// would look like a flag. Source: Kafka, Uuid.randomUuid.
 func randomID(random env.Random) kafka.TopicID {
 	for {
 		var id kafka.TopicID
@@ -162,7 +161,7 @@ func parseMetaProperties(text string) (MetaProperties, error) {
 	}
 	values := map[string]string{}
 	for _, p := range properties {
-		values[p.Key] = p.Value // Java takes the last one, too
+		values[p.Key] = p.Value // the last value wins, as in Java
 	}
 	if values["version"] != "1" {
 		return m, fmt.Errorf("%w: version is %q, not 1", ErrMetaProperties, values["version"])

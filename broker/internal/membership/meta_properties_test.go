@@ -13,7 +13,7 @@ func TestMetaProperties(t *testing.T) {
 	if m, err := parseMetaProperties(good); err != nil || m.nodeID != 7 || m.ClusterID != "abc" {
 		t.Error(m, err)
 	}
-	// Java's Properties.store writes these before a colon, and others take a blank for '='.
+	// Java's Properties.store escapes these characters, and other writers put spaces around '='.
 	escaped := strings.Replace(good, "cluster.id=abc", `cluster.id = my\:own\=\u0063luster\ 1`, 1)
 	if m, err := parseMetaProperties(escaped); err != nil || m.ClusterID != "my:own=cluster 1" {
 		t.Error(m, err)
@@ -22,7 +22,7 @@ func TestMetaProperties(t *testing.T) {
 		strings.Replace(good, "cluster.id=abc", "", 1),
 		strings.Replace(good, "directory.id=", "directory.id=!", 1), "nonsense"} {
 		if _, err := parseMetaProperties(bad); err == nil {
-			t.Errorf("%q was taken", bad)
+			t.Errorf("%q was accepted", bad)
 		}
 	}
 }

@@ -97,7 +97,7 @@ func parseMembership(values map[string]string) (membership, error) {
 	return m, errors.Join(errs...)
 }
 
-// hasLost reports whether a voter with this ID was given up.
+// hasLost reports whether a voter with this ID was declared lost.
 func (m membership) hasLost(id kafka.BrokerID) bool {
 	return slices.ContainsFunc(m.lost, func(v record.Voter) bool { return v.ID == id })
 }

@@ -18,13 +18,13 @@ import (
 	"odradek/core/task"
 )
 
-// KRaftVersion is the level of KRaftVersionFeature of a cluster whose log says who votes.
+// KRaftVersion is the level of KRaftVersionFeature in a dynamic quorum.
 const (
 	KRaftVersionFeature = "kraft.version"
 	KRaftVersion        = 1
 )
 
-// SelfAsVoter is this node as a voter.
+// SelfAsVoter returns this node's entry for the voter set.
 func (s *Member) SelfAsVoter() record.VoterNode {
 	l := s.Node.Cluster.Controllers
 	at := record.Endpoint{Name: l.Name, Host: l.AdvertisedHost, Port: l.AdvertisedPort}
@@ -38,8 +38,8 @@ func (s *Member) SelfAsVoter() record.VoterNode {
 		Endpoints: []record.Endpoint{at}}
 }
 
-// initialVoters are who votes as far as this node knows when it starts: by the snapshot and what is
-// in the log behind it, or else by its settings, or by what other nodes say.
+// initialVoters returns the voter sets known at startup. It takes them from the snapshot and the
+// log, or else from the configuration, or else from discovery.
 func (s *Member) initialVoters(t *task.Task, l *log.Log, newest *image.Image) (
 	first []record.VoterNode, sets []quorum.VoterSet, err error) {
 	from := newest.Provenance().LastOffset + 1
@@ -57,7 +57,7 @@ func (s *Member) initialVoters(t *task.Task, l *log.Log, newest *image.Image) (
 		return first, sets, nil
 	}
 	first = s.listedVoters()
-	// The record that first says who votes may be cut off yet, and then somebody has to be asked.
+	// The first voters record may still be truncated, and the node then needs voters to contact.
 	if len(first) == 0 && len(sets) > 0 {
 		first = sets[0].Nodes
 	}
@@ -79,9 +79,9 @@ func (s *Member) initialVoters(t *task.Task, l *log.Log, newest *image.Image) (
 	return []record.VoterNode{s.SelfAsVoter()}, nil, nil
 }
 
-// wasStandalone reports whether this node has been its cluster until now: its metadata name nobody who
-// votes, and it has registered last as a node that is alone does. It needs no other node to go on.
-// One that has joined voters whom only their settings name has no voters in its log either.
+// wasStandalone reports whether this node last registered as a standalone node, and so needs no
+// peers to start. A log without voters does not prove that, because members of a static quorum have
+// none either.
 func (s *Member) wasStandalone(t *task.Task, l *log.Log, newest *image.Image) (alone bool,
 	err error) {
 	from := newest.Provenance().LastOffset + 1
@@ -107,13 +107,14 @@ func (s *Member) wasStandalone(t *task.Task, l *log.Log, newest *image.Image) (a
 	return alone, err
 }
 
-// SupportsKRaftVersion reports whether a broker has registered with that feature, as all do but one
-// that is alone.
+// SupportsKRaftVersion reports whether a registration includes kraft.version. Only standalone nodes
+// omit it.
 func SupportsKRaftVersion(features []record.Feature) bool {
 	return slices.ContainsFunc(features,
 		func(f record.Feature) bool { return f.Name == KRaftVersionFeature && f.Max >= KRaftVersion })
 }
 
+// DescribeQuorumRequest returns a DescribeQuorum request for the metadata log.
 func DescribeQuorumRequest() *kmsg.DescribeQuorumRequest {
 	q := kmsg.NewPtrDescribeQuorumRequest()
 	q.Version = 2

@@ -7,7 +7,8 @@ import (
 	"odradek/core/task"
 )
 
-// watchMembership keeps the recorded peers current, and stops a node that is a second cluster.
+// watchMembership keeps the recorded peers current, and halts a node that has bootstrapped a second
+// cluster by mistake.
 func (s *Member) watchMembership(t *task.Task) {
 	for ; !s.Stopping; t.Sleep(kafka.Milliseconds(s.Node.Cluster.FetchMs) / 4) {
 		m := s.identity.member
@@ -59,8 +60,8 @@ func (s *Member) errDisplaced() error {
 		s.Node.NodeID)
 }
 
-// Watch starts the checks that run beside the quorum. A node that was displaced before
-// waits for the other cluster's requests, so that a restart loop acknowledges no writes.
+// Watch starts the background membership checks. A previously displaced node waits for the other
+// cluster's requests, so that a restart loop acknowledges no writes.
 func (s *Member) Watch(t *task.Task, cluster Cluster) {
 	s.cluster = cluster
 	s.World.Loop.Spawn("watch the membership", s.watchMembership)

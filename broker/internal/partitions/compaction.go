@@ -11,12 +11,12 @@ import (
 	"odradek/replica"
 )
 
-// cleanerBackoffMin is the least that the cleaner sleeps when it has found nothing to do:
-// log.cleaner.backoff.ms may be 0.
+// cleanerBackoffMin is the minimum sleep of an idle cleaner, because log.cleaner.backoff.ms may be
+// 0.
 const cleanerBackoffMin = 10 * time.Millisecond
 
-// CompactionLoop compacts the dirtiest of the shard's logs, one after the other, in small
-// steps beside the traffic. Source: Kafka, LogCleaner.CleanerThread.
+// CompactionLoop repeatedly compacts the shard's dirtiest log, in small steps between requests.
+// Source: Kafka, LogCleaner.CleanerThread.
 func (s *Table) CompactionLoop(t *task.Task) {
 	s.cleaner = log.NewCleaner(s.store.Logs, s.World.Random.Fork("cleaner"), s.cleanerConfig())
 	for s.DiskError == nil && !s.Stopping {
@@ -28,7 +28,7 @@ func (s *Table) CompactionLoop(t *task.Task) {
 	}
 }
 
-// cleanerConfig is the shard's part of what the node's settings give the cleaner.
+// cleanerConfig returns this shard's share of the node's cleaner limits.
 func (s *Table) cleanerConfig() log.CleanerConfig {
 	c, shards := &s.Node.Cleaner, int64(s.World.Shards.Count())
 	config := log.CleanerConfig{KeyMapBytes: c.DedupeBytes / shards,
@@ -39,8 +39,7 @@ func (s *Table) cleanerConfig() log.CleanerConfig {
 	return config
 }
 
-// cleanDirtiest compacts the log of which the largest part is new, and reports whether
-// it got any further.
+// cleanDirtiest compacts the log with the highest dirty ratio and reports whether it made progress.
 func (s *Table) cleanDirtiest(t *task.Task) bool {
 	hosted, dirt, err := s.dirtiest()
 	if err != nil || hosted == nil {
@@ -64,8 +63,8 @@ func (s *Table) cleanDirtiest(t *task.Task) bool {
 	return cleaned.End > cleaned.From
 }
 
-// dirtiest finds the log that is due and of which the largest part is new. A log that
-// could not be compacted in time otherwise is rolled.
+// dirtiest returns the eligible log with the highest dirty ratio. It rolls logs that would
+// otherwise exceed the maximum compaction lag.
 func (s *Table) dirtiest() (found *Hosted, most log.Dirt, err error) {
 	now := s.World.Clock.Wall()
 	for _, hosted := range s.All() {
@@ -86,9 +85,8 @@ func (s *Table) dirtiest() (found *Hosted, most log.Dirt, err error) {
 	return found, most, nil
 }
 
-// cleaningFailed decides what an error of the cleaner means. A log that can't be read
-// is left as it is, for good or for a while, and a person is told. One that went away,
-// or a disk without room, is looked at again later.
+// cleaningFailed handles a cleaner error. An unreadable log is reported and skipped, temporarily or
+// permanently. An interrupted pass or a full disk is retried later.
 func (s *Table) cleaningFailed(hosted *Hosted, err error) {
 	switch {
 	case err == nil || errors.Is(err, log.ErrInterrupted) || s.Stopping:

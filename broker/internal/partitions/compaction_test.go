@@ -12,18 +12,17 @@ import (
 	"odradek/replica"
 )
 
-// A log that can't be compacted is left as it is and a person is told; a disk that
-// fails ends the node; anything else is looked at again later.
+// An uncleanable log is reported, a disk failure halts the node, and other errors are retried.
 func TestCompactionErrors(t *testing.T) {
 	for _, c := range []struct {
-		err          error
-		halts, tells bool
+		err             error
+		halts, notifies bool
 	}{
 		{err: nil},
 		{err: fmt.Errorf("compact orders-3: %w", log.ErrInterrupted)},
 		{err: fmt.Errorf("compact orders-3: %w", env.ErrNoSpace)},
-		{err: fmt.Errorf("%w: orders-3 at 17", log.ErrUncleanable), tells: true},
-		{err: fmt.Errorf("%w: orders-3 at 17: %w", log.ErrPutOff, env.ErrIO), tells: true},
+		{err: fmt.Errorf("%w: orders-3 at 17", log.ErrUncleanable), notifies: true},
+		{err: fmt.Errorf("%w: orders-3 at 17: %w", log.ErrPutOff, env.ErrIO), notifies: true},
 		{err: fmt.Errorf("compact orders-3: %w", env.ErrIO), halts: true},
 	} {
 		node := shardtest.New(t)
@@ -32,8 +31,8 @@ func TestCompactionErrors(t *testing.T) {
 			Partition: kafka.TopicPartition{Partition: 3}}}
 		s.cleaningFailed(hosted, c.err)
 		if halted, notice := node.Halted != nil, node.Notice; halted != c.halts ||
-			(notice != nil) != c.tells {
-			t.Errorf("%v: halted %v, told %v", c.err, halted, notice)
+			(notice != nil) != c.notifies {
+			t.Errorf("%v: halted %v, notice %v", c.err, halted, notice)
 		}
 	}
 }
@@ -43,7 +42,7 @@ type fourShards struct{ env.Shards }
 
 func (fourShards) Count() int { return 4 }
 
-// The shards share what the node gives its cleaners.
+// The node's cleaner limits are divided among the shards.
 func TestShardsShareTheCleanersLimits(t *testing.T) {
 	s := New(shardtest.New(t).Context, nil, nil)
 	s.World.Shards = fourShards{}
@@ -56,6 +55,6 @@ func TestShardsShareTheCleanersLimits(t *testing.T) {
 	}
 	s.Node.Cleaner.BytesPerSecondMax = 0
 	if got := s.cleanerConfig(); got.BytesPerSecondMax != 0 {
-		t.Errorf("no limit became one of %d", got.BytesPerSecondMax)
+		t.Errorf("the rate limit is %d, want none", got.BytesPerSecondMax)
 	}
 }

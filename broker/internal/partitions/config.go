@@ -52,7 +52,7 @@ func (h *Hosted) configure(node *config.Node, settings config.TopicConfig) {
 	h.Rules.CompactedTopic = settings.CleanupCompact
 }
 
-// compressionOf is the topic's compression.type and the level of its codec.
+// compressionOf returns the topic's compression.type and the level of its codec.
 func compressionOf(settings config.TopicConfig) (batch.Compression, int) {
 	compression, err := batch.ParseCompression(settings.Compression)
 	assert.That(err == nil, "a topic's compression.type was checked when it was set")
@@ -67,7 +67,7 @@ func compressionOf(settings config.TopicConfig) (batch.Compression, int) {
 	return compression, batch.DefaultLevel
 }
 
-// logConfig is what a log has to know of its topic's configuration.
+// logConfig converts a topic config to a log config.
 func logConfig(node *config.Node, settings config.TopicConfig) log.Config {
 	policy := log.Background
 	if node.FlushDurable {

@@ -8,7 +8,7 @@ import (
 	"odradek/core/task"
 )
 
-// dropTopic lets go of a deleted topic's partitions.
+// dropTopic removes the partitions of a deleted topic.
 func (s *Table) dropTopic(t *task.Task, topic *image.Topic) {
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
@@ -18,7 +18,7 @@ func (s *Table) dropTopic(t *task.Task, topic *image.Topic) {
 	}
 }
 
-// DropReassigned lets go of a topic's partitions that have moved to other brokers: those have all of it.
+// DropReassigned removes a topic's partitions that have been reassigned to other brokers.
 func (s *Table) DropReassigned(t *task.Task, topic *image.Topic) {
 	for i, p := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
@@ -32,7 +32,7 @@ func (s *Table) DropReassigned(t *task.Task, topic *image.Topic) {
 	}
 }
 
-// Drop lets go of a partition, and deletes its log.
+// Drop removes a partition from the shard and deletes its log.
 func (s *Table) Drop(t *task.Task, hosted *Hosted) {
 	hosted.awaitTruncation(t)
 	hosted.Retired = true

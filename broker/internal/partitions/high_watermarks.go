@@ -39,6 +39,7 @@ type watermarks struct {
 	written task.Signal
 }
 
+// CheckpointsWatermarks reports whether the node keeps a high watermark checkpoint.
 func (s *Table) CheckpointsWatermarks() bool { return s.Node.Cluster != nil && s.IsBroker() }
 
 // LoadWatermarks reads the checkpoint, on shard 0.

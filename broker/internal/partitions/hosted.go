@@ -10,39 +10,36 @@ import (
 	"odradek/replica"
 )
 
-// partition is a partition on the shard that owns it: its replica, and what the
-// topic's configuration says of writing to it.
+// Hosted is a partition on the shard that owns it: the replica and its topic's write settings.
 type Hosted struct {
 	*replica.Replica
-	// Rules are what a produced batch is held to, but for the time and the
-	// request's version, which are filled in for each.
+	// Rules validate produced batches. The time and request version are set for each batch.
 	Rules batch.Rules
-	// minISR is min.insync.replicas: acks=all is refused below it, and below the number of
-	// replicas that the partition has.
+	// minISR is min.insync.replicas, and ReplicaCount the replication factor. acks=all requires an ISR
+	// of at least the smaller one.
 	minISR, ReplicaCount int
-	// Throttled are the replicas that are copied at a bounded rate.
+	// Throttled lists the replicas that replication throttles apply to.
 	Throttled config.Throttled
-	// CompactOnly topics are never cut from the front.
+	// CompactOnly is set if cleanup.policy is compact without delete.
 	CompactOnly bool
 
-	// Retired is set when the partition was deleted.
+	// Retired is set when the partition is removed or the node shuts down.
 	Retired bool
 	table   *Table
-	// verifications are producers on their way into transactions, entering what waits behind each, and
-	// lines the connections that this came over.
+	// verifications holds the pending transaction verification of each producer.
 	verifications map[kafka.ProducerID]*verification
-	// LeadershipsLost counts how often the shard has ceased to lead: then all entrances are void.
+	// LeadershipsLost counts losses of leadership. Each invalidates all verifications.
 	LeadershipsLost int
-	// Truncating is set while the log is being cut: its role must not change meanwhile, or somebody
-	// might append. cut is notified then.
+	// Truncating is set during a truncation, and truncated signals its end. The role must not change
+	// in between, because that could allow an append.
 	Truncating bool
 	truncated  task.Signal
 
-	// These belong to the packages of the same names.
+	// State of packages produce, fetch and replication.
 	ProduceState, FetchState, ReplicationState shard.Attachment
 }
 
-// BeginTruncation keeps the role as it is until the function that it returns is called.
+// BeginTruncation blocks role changes until end is called.
 func (h *Hosted) BeginTruncation() (end func()) {
 	h.Truncating = true
 	return func() {
@@ -51,18 +48,18 @@ func (h *Hosted) BeginTruncation() (end func()) {
 	}
 }
 
-// awaitTruncation waits until the log is not being cut.
+// awaitTruncation waits until no truncation is in progress.
 func (h *Hosted) awaitTruncation(t *task.Task) {
 	for h.Truncating {
-		// Without a deadline the wait only ends by a notification.
+		// Wait cannot fail without a deadline.
 		_ = h.truncated.Wait(t, kafka.Never, "a truncation")
 	}
 }
 
-// UnderMinISR reports whether fewer are in sync than the topic wants.
+// UnderMinISR reports whether the ISR is smaller than the effective min.insync.replicas.
 func (h *Hosted) UnderMinISR() bool { return len(h.ISR()) < min(h.minISR, h.ReplicaCount) }
 
-// FetchLimit is the bound of what a fetch may see.
+// FetchLimit returns the last stable offset if committed is set, and otherwise the high watermark.
 func (h *Hosted) FetchLimit(committed bool) kafka.Offset {
 	if committed {
 		return h.LastStableOffset()
@@ -73,12 +70,13 @@ func (h *Hosted) FetchLimit(committed bool) kafka.Offset {
 // Metadata returns the partition in the image of its shard, or nil.
 func (h *Hosted) Metadata() *image.Partition { return h.table.Image.Partition(h.Partition) }
 
+// LogAttrs returns log attributes for the topic and partition, followed by more.
 func (h *Hosted) LogAttrs(more ...any) []any {
 	return append([]any{"topic", h.Topic, "partition", h.Partition.Partition}, more...)
 }
 
-// CheckLeader fences a client whose view of the leadership is older or newer
-// than ours, and sends one away that has come to a broker that does not lead. Source: KIP-320.
+// CheckLeader returns an error if the client's leader epoch differs from the replica's, or if this
+// broker is not the leader. Source: KIP-320.
 func (h *Hosted) CheckLeader(epoch kafka.LeaderEpoch) kafka.ErrorCode {
 	if code := h.CheckEpoch(epoch); code != kafka.None || h.Leads() {
 		return code
@@ -86,6 +84,7 @@ func (h *Hosted) CheckLeader(epoch kafka.LeaderEpoch) kafka.ErrorCode {
 	return kafka.ErrNotLeaderOrFollower
 }
 
+// CheckEpoch returns an error if a request's leader epoch is set and differs from the replica's.
 func (h *Hosted) CheckEpoch(epoch kafka.LeaderEpoch) kafka.ErrorCode {
 	switch {
 	case epoch != kafka.NoLeaderEpoch && epoch < h.Epoch():

@@ -11,6 +11,7 @@ import (
 	"odradek/core/task"
 )
 
+// AddMetrics adds the topic and replica metrics to a snapshot. It yields during the scan.
 func (s *Table) AddMetrics(t *task.Task, into *stats.Snapshot) {
 	var replicas, offline, leaders, under, underMin, atMin, reassigning, seen int64
 	for topic := range s.Image.Topics() {
@@ -52,7 +53,7 @@ func (s *Table) AddMetrics(t *task.Task, into *stats.Snapshot) {
 	into.Add(reassigning, prefix+"reassigningpartitions")
 }
 
-// CountTraffic counts for all topics, and for one if it exists.
+// CountTraffic adds to the broker's total and, if the topic exists, to the topic's counter.
 func (s *Table) CountTraffic(topic kafka.TopicID, flow stats.Flow, amount int64) {
 	s.Counters.Traffic[flow] += amount
 	if route := s.FindID(&s.lastTopic, topic); route != nil {

@@ -12,15 +12,15 @@ import (
 	"odradek/core/task"
 )
 
-// offlineCode answers for a partition that the metadata has and its shard does
-// not. Clients ask again after it.
+// offlineCode is the retriable error for an assigned partition that is not open.
 const offlineCode = kafka.ErrKafkaStorageError
 
-// AbsentCode answers for a partition that was routed here and is not here: it is
-// offline, only other brokers have replicas of it, its topic has just been deleted, or the node
-// stops.
-// Some clients give up at a storage error, and none does when it has to look for the
-// leader again: then it finds that the topic is gone, or another one of its name.
+// AbsentCode returns the error for a partition that was routed to this shard but is not open: it is
+// offline, has no local replica, was just deleted, or the node is stopping.
+//
+// Only an offline partition gets a storage error, which some clients treat as fatal.
+// NOT_LEADER_OR_FOLLOWER makes every client refresh its metadata and discover a deleted or
+// recreated topic.
 func (s *Table) AbsentCode(id kafka.TopicPartition) kafka.ErrorCode {
 	p := s.Image.Partition(id)
 	if s.Stopping || p == nil || !s.HasReplica(id, p) || slices.Contains(s.deleting, id.Topic) {
@@ -29,10 +29,9 @@ func (s *Table) AbsentCode(id kafka.TopicPartition) kafka.ErrorCode {
 	return offlineCode
 }
 
-// markOffline enters that a partition could not be opened, or was found corrupt. A
-// full disk leaves it to be tried again; whatever else is wrong, only a start can
-// look at anew, or ReplaceMissing where others have it. Corruption is that partition's own: the node
-// serves the others.
+// markOffline records that a partition failed to open or is corrupt. A full disk is retried. Other
+// failures need a restart or re-replication. Corruption affects only this partition, and the node
+// keeps serving the others.
 func (s *Table) markOffline(topic *image.Topic, id kafka.TopicPartition, err error) {
 	s.World.Trace.Event("partition offline", topic.Name, int64(id.Partition), 0)
 	s.offline = append(s.offline, fmt.Errorf("%s-%d: %w", topic.Name, id.Partition, err))
@@ -44,7 +43,7 @@ func (s *Table) markOffline(topic *image.Topic, id kafka.TopicPartition, err err
 	}
 }
 
-// reportOffline has a person told of partitions of a topic that went offline after the start.
+// reportOffline notifies the operator of partitions that went offline after startup.
 func (s *Table) reportOffline(topic string, errs []error) {
 	if len(errs) == 0 || !s.offlineReported {
 		return
@@ -57,30 +56,30 @@ func (s *Table) reportOffline(topic string, errs []error) {
 		len(errs), topic, until, errs[0]))
 }
 
-// BeginChange waits until no other task opens or drops partitions: two that
-// opened the same one would both own its files.
+// BeginChange takes the lock for opening and removing partitions. Without it, two tasks could open
+// the same files.
 func (s *Table) BeginChange(t *task.Task) {
 	for s.changingPartitions {
-		// Without a deadline the wait only ends by a notification.
+		// Wait cannot fail without a deadline.
 		_ = s.partitionsChanged.Wait(t, kafka.Never, "another change of the shard's partitions")
 	}
 	s.changingPartitions = true
 }
 
+// EndChange releases the lock that BeginChange took.
 func (s *Table) EndChange() {
 	s.changingPartitions = false
 	s.partitionsChanged.Notify()
 }
 
-// retryUnopened tries to open the partitions for which the disk had no room. A
-// topic that was deleted meanwhile is not found any more, which is all right.
+// retryUnopened reopens the partitions that failed on a full disk, skipping deleted topics.
 func (s *Table) retryUnopened(t *task.Task) {
 	s.BeginChange(t)
 	defer s.EndChange()
 	var topics []kafka.TopicID
 	for _, id := range s.unopened {
 		if !slices.Contains(topics, id.Topic) {
-			topics = append(topics, id.Topic) // once: all of its partitions that are missing are tried
+			topics = append(topics, id.Topic) // Reopen covers all partitions of the topic
 		}
 	}
 	s.unopened = nil

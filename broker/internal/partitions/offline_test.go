@@ -13,8 +13,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// A corrupt partition is reported by name and leaves the node alone; a disk that
-// fails ends it; a full one is tried again.
+// A corrupt partition is reported by name, a disk failure halts the node, and a full disk is
+// retried.
 func TestOpenErrors(t *testing.T) {
 	for _, c := range []struct {
 		err          error
@@ -33,26 +33,26 @@ func TestOpenErrors(t *testing.T) {
 			t.Errorf("%v: halted %v, want %v", c.err, halted, c.halts)
 		}
 		if again := len(s.unopened) == 1; again != c.again {
-			t.Errorf("%v: to be tried again %v, want %v", c.err, again, c.again)
+			t.Errorf("%v: retry %v, want %v", c.err, again, c.again)
 		}
 		if len(s.offline) != 1 || !strings.HasPrefix(s.offline[0].Error(), "orders-3: ") {
 			t.Errorf("%v: reported as %v", c.err, s.offline)
 		}
 
 		if s.reportOffline("orders", s.offline); node.Notice != nil {
-			t.Errorf("%v: before the start's report a person is told %s", c.err, node.Notice)
+			t.Errorf("%v: notice before the startup report: %s", c.err, node.Notice)
 		}
 		s.offlineReported = true
 		s.reportOffline("orders", s.offline)
 		want := "1 partitions of topic orders are offline until " + c.until + ", the first: orders-3: "
 		if notice := fmt.Sprint(node.Notice); !strings.HasPrefix(notice, want) {
-			t.Errorf("%v: a person is told %s", c.err, notice)
+			t.Errorf("%v: notice %s", c.err, notice)
 		}
 	}
 }
 
-// What is not here is offline, unless its topic is on its way out: then the client shall
-// look for its leader again, and finds out.
+// A partition that is not open is offline, unless its topic is being deleted. Then the client must
+// refresh its metadata.
 func TestAbsentCode(t *testing.T) {
 	node, topic := shardtest.New(t), kafka.TopicID{1}
 	self := []kafka.BrokerID{node.Node.NodeID}
@@ -61,14 +61,14 @@ func TestAbsentCode(t *testing.T) {
 	s := New(node.Context, nil, nil)
 	existing := kafka.TopicPartition{Topic: topic}
 	if got := s.AbsentCode(existing); got != kafka.ErrKafkaStorageError {
-		t.Errorf("a partition of a topic that is there: %v", got)
+		t.Errorf("existing topic: %v", got)
 	}
 	s.deleting = []kafka.TopicID{topic}
 	if got := s.AbsentCode(existing); got != kafka.ErrNotLeaderOrFollower {
-		t.Errorf("a partition of a topic that is leaving: %v", got)
+		t.Errorf("topic being deleted: %v", got)
 	}
 	gone := kafka.TopicPartition{Topic: kafka.TopicID{9}}
 	if got := s.AbsentCode(gone); got != kafka.ErrNotLeaderOrFollower {
-		t.Errorf("a partition of a topic that is gone: %v", got)
+		t.Errorf("deleted topic: %v", got)
 	}
 }

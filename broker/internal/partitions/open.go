@@ -40,20 +40,20 @@ func (s *Table) OpenTopic(t *task.Task, next *image.Image, topic *image.Topic) {
 			return
 		}
 		if failed := hosted.Log.Failed(); errors.Is(failed, log.ErrCorrupt) {
-			s.markOffline(topic, id, failed) // its host answers for it
+			s.markOffline(topic, id, failed) // it stays hosted and returns errors
 			hosted.ReportReadError(failed)
 		}
 		s.add(id, hosted)
 	})
 	s.reportOffline(topic.Name, s.offline[offline:])
 	if s.offlineReported {
-		s.offline = s.offline[:offline] // told, and perhaps tried again for as long as the disk is full
+		s.offline = s.offline[:offline] // already reported; retries must not accumulate errors
 	}
 	s.reportOpenTransactions(next, topic.Name, led)
 }
 
-// concurrentOpensMax is how many partitions a shard opens or makes at the same time:
-// what each waits for is mostly syncs, and the device does many as fast as one.
+// concurrentOpensMax limits the partitions that a shard opens concurrently. Opening mostly waits
+// for fsync, and a device completes many as fast as one.
 const concurrentOpensMax = 32
 
 func (s *Table) openPartition(t *task.Task, topic string, id kafka.TopicPartition,

@@ -7,9 +7,8 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// reportOpenTransactions has a person told of a topic's transactions that are open in partitions
-// which were just opened, if there has never been a coordinator here that would end them when their
-// time is over.
+// reportOpenTransactions warns about open transactions in newly opened partitions if
+// __transaction_state does not exist, because no coordinator will time them out.
 func (s *Table) reportOpenTransactions(next *image.Image, topic string,
 	opened []kafka.TopicPartition) {
 	if next.Topic(kafka.TransactionStateTopic) != nil {
@@ -29,8 +28,8 @@ func (s *Table) reportOpenTransactions(next *image.Image, topic string,
 	if partitions == 0 {
 		return
 	}
-	s.Notify(fmt.Errorf("topic %s has open transactions in %d partitions, the first from offset %d of "+
-		"partition %d on: consumers with isolation.level=read_committed wait there until somebody "+
+	s.Notify(fmt.Errorf("topic %s has open transactions in %d partitions, the first from offset %d "+
+		"of partition %d on: consumers with isolation.level=read_committed wait there until somebody "+
 		"ends them, as `odradek transactions abort` does", topic, partitions,
 		first.LastStableOffset(), first.Partition.Partition))
 }

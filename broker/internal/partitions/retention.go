@@ -6,8 +6,8 @@ import (
 	"odradek/replica"
 )
 
-// RetentionLoop drops what partitions no longer have to keep, every
-// log.retention.check.interval.ms, in bounded steps beside the traffic.
+// RetentionLoop applies retention every log.retention.check.interval.ms, in bounded steps between
+// requests.
 func (s *Table) RetentionLoop(t *task.Task) {
 	for {
 		t.Sleep(kafka.Milliseconds(s.Node.RetentionCheckIntervalMs))

@@ -16,8 +16,8 @@ func (s *Table) HasReplica(id kafka.TopicPartition, p *image.Partition) bool {
 		slices.Contains(p.Replicas, s.Node.NodeID)
 }
 
-// assignmentOf is what the metadata say of a partition to its replica here. A node that is its
-// cluster is alone in sync, whatever they say of brokers that are gone.
+// assignmentOf converts partition metadata to a replica assignment. A standalone node is the only
+// ISR member, even if the metadata lists former brokers.
 func (s *Table) assignmentOf(p *image.Partition) replica.Assignment {
 	a := replica.Assignment{Leader: p.Leader, Epoch: p.LeaderEpoch, Version: p.PartitionEpoch,
 		Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR}
@@ -25,15 +25,16 @@ func (s *Table) assignmentOf(p *image.Partition) replica.Assignment {
 		a.Replicas = []kafka.BrokerID{s.Node.NodeID}
 		a.ISR, a.ELR = a.Replicas, nil
 	} else if !slices.Contains(p.Replicas, s.Node.NodeID) {
-		// It is about to be dropped, and must not fetch: if it is added again meanwhile, the leader
-		// would take it for in sync.
+		// The replica is about to be deleted and must not fetch. If it were reassigned here again, the
+		// leader could add it to the ISR.
 		a.Leader = kafka.NoBroker
 	}
 	return a
 }
 
-// SetRoles gives a topic's partitions on this shard the roles that the metadata say. The shard
-// shows these metadata already: who is told that this broker does not lead can find who does.
+// SetRoles assigns leader and follower roles to a topic's partitions on this shard. The shard
+// already exposes the new image, so a client that gets NOT_LEADER_OR_FOLLOWER can find the new
+// leader.
 func (s *Table) SetRoles(t *task.Task, topic *image.Topic) {
 	for i, p := range topic.Partitions() {
 		hosted := s.byID[kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}]

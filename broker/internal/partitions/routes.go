@@ -22,7 +22,7 @@ type TopicRoute struct {
 	name      string
 	NameBytes []byte
 	ID        kafka.TopicID
-	// Internal topics are the broker's own: clients read them and do not write.
+	// Internal is set for internal topics, which clients may read but not write.
 	Internal bool
 	// Partitions holds partition p at index p.
 	Partitions []PartitionRoute
@@ -31,15 +31,14 @@ type TopicRoute struct {
 	traffic  stats.Traffic
 }
 
-// PartitionRoute says which shard owns a partition; host is set on that shard
-// only.
+// PartitionRoute identifies the shard that owns a partition. Hosted is set only on that shard.
 type PartitionRoute struct {
 	Shard  int
 	Hosted *Hosted
 }
 
-// FindName finds a topic by name, or returns nil. Most connections name the
-// topic they named before: known remembers it for one of them.
+// FindName returns a topic's route, or nil. cached holds a connection's previous result, because
+// most connections keep using one topic.
 func (s *Table) FindName(cached **TopicRoute, name []byte) *TopicRoute {
 	if k := *cached; k != nil && !k.replaced && k.name == string(name) {
 		return k
@@ -49,7 +48,7 @@ func (s *Table) FindName(cached **TopicRoute, name []byte) *TopicRoute {
 	return route
 }
 
-// FindID is FindName by topic id.
+// FindID is like FindName for a topic ID.
 func (s *Table) FindID(cached **TopicRoute, id kafka.TopicID) *TopicRoute {
 	if k := *cached; k != nil && !k.replaced && k.ID == id {
 		return k
@@ -59,6 +58,7 @@ func (s *Table) FindID(cached **TopicRoute, id kafka.TopicID) *TopicRoute {
 	return route
 }
 
+// Partition returns the route of a partition, or nil if it does not exist.
 func (r *TopicRoute) Partition(p kafka.Partition) *PartitionRoute {
 	if p < 0 || int(p) >= len(r.Partitions) {
 		return nil
@@ -66,14 +66,14 @@ func (r *TopicRoute) Partition(p kafka.Partition) *PartitionRoute {
 	return &r.Partitions[p]
 }
 
-// OwnerOf spreads partitions over shards: those of one topic one after the
-// other, different topics from different beginnings.
+// OwnerOf returns the shard that owns a partition. A topic's partitions are assigned round-robin,
+// starting at a shard derived from the topic ID.
 func OwnerOf(id kafka.TopicPartition, shards int) int {
 	begin := binary.BigEndian.Uint32(id.Topic[12:])
 	return int((uint64(begin) + uint64(id.Partition)) % uint64(shards))
 }
 
-// SetRoute gives a topic its route, from the image and the shard's own hosts.
+// SetRoute rebuilds a topic's route from the image and the hosted partitions.
 func (s *Table) SetRoute(topic *image.Topic) {
 	r := &TopicRoute{name: topic.Name, NameBytes: []byte(topic.Name), ID: topic.ID,
 		Internal:   controller.IsInternal(topic.Name),
@@ -91,8 +91,8 @@ func (s *Table) SetRoute(topic *image.Topic) {
 	s.routes.byID[topic.ID] = r
 }
 
-// retire has those who remember a route, if there is one, look again. What it
-// leads to is not kept alive by connections that are silent.
+// retire invalidates cached references to a route, which may be nil. It clears the partitions so
+// that idle connections do not keep them in memory.
 func (r *routes) retire(route *TopicRoute) {
 	if route != nil {
 		route.replaced, route.Partitions = true, nil
@@ -107,10 +107,9 @@ func (s *Table) dropRoute(topic *image.Topic) {
 	delete(s.routes.byID, topic.ID)
 }
 
-// AtPartitions runs fn for each of the ids on the shard that owns it, all shards
-// at the same time, and waits for them. The index says which id it is: fn may
-// write to places of its own by it and to nothing else that is shared. The host
-// is nil when the partition is not (or no longer) there, and absent says why.
+// AtPartitions runs fn for each partition on the shard that owns it, with the shards running
+// concurrently, and waits. index is the position in ids; fn may write shared memory only at that
+// index. If the partition is not open, hosted is nil and absent is the error code.
 func (s *Table) AtPartitions(t *task.Task, name string, ids []kafka.TopicPartition,
 	fn func(t *task.Task, hosted *Hosted, absent kafka.ErrorCode, index int)) {
 	count := s.World.Shards.Count()
@@ -152,16 +151,17 @@ func (r *TopicRoute) Name() string {
 	return r.name
 }
 
+// Owns reports whether a partition maps to this shard.
 func (s *Table) Owns(id kafka.TopicPartition) bool {
 	return OwnerOf(id, s.World.Shards.Count()) == s.Index()
 }
 
-// MetadataMayLag reports whether a refusal may be for metadata that this node has yet to apply: this
-// shard does not know the partition, or knows that the node leads it, and the one that owns it does
-// not.
+// MetadataMayLag reports whether an error may be caused by metadata that this node has not applied
+// yet. Either this shard does not know the partition, or it knows that the node leads it and the
+// owning shard does not.
 func (s *Table) MetadataMayLag(id kafka.TopicPartition, code kafka.ErrorCode) bool {
 	switch {
-	case s.Node.Cluster == nil: // it has applied all that it tells anybody
+	case s.Node.Cluster == nil: // a standalone node applies changes before it responds
 		return false
 	case code == kafka.ErrNotLeaderOrFollower:
 		p := s.Image.Partition(id)

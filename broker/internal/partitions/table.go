@@ -63,32 +63,33 @@ func New(ctx *shard.Context, store *storage.Store, observer Observer) *Table {
 	return s
 }
 
-// sortedList has a shard's partitions in order. Whoever goes through them may wait meanwhile, so a
-// list is never changed: when others are asked for, another one is made of it and of what has come.
+// sortedList holds a shard's partitions in order. A task may wait while it iterates, so the list is
+// never modified: All builds a new one after a change.
 type sortedList struct {
 	list []*Hosted
-	// added have come since it was made, gone says that some have left.
+	// added and removed record the changes since list was built.
 	added   []*Hosted
 	removed bool
-	// version counts the changes, of partitions and of their roles.
+	// version counts changes of partitions and their roles.
 	version int
 }
 
-// add has the shard serve a partition.
+// add inserts a partition into the table.
 func (s *Table) add(id kafka.TopicPartition, hosted *Hosted) {
 	s.byID[id] = hosted
 	s.sorted.added = append(s.sorted.added, hosted)
 	s.sorted.version++
 }
 
-// remove ends that.
+// remove deletes a partition from the table.
 func (s *Table) remove(id kafka.TopicPartition) {
 	delete(s.byID, id)
 	s.sorted.removed = true
 	s.sorted.version++
 }
 
-// All lists the shard's partitions. Those that leave while somebody waits are retired then.
+// All returns the shard's partitions in order. A caller that waits while iterating must check
+// Retired.
 func (s *Table) All() []*Hosted {
 	o := &s.sorted
 	if len(o.added) == 0 && !o.removed {
@@ -143,8 +144,8 @@ func (s *Table) Version() int { return s.sorted.version }
 // retired partitions.
 func (s *Table) Unsorted() (older, newer []*Hosted) { return s.sorted.list, s.sorted.added }
 
-// HostsAll reports whether the shard has every partition that is its own, but for those whose
-// directories are missing. One that was offline for want of room may have been opened since.
+// HostsAll reports whether every partition assigned to the shard is open, ignoring those with
+// missing directories. A partition that failed on a full disk may have been opened since.
 func (s *Table) HostsAll() bool {
 	for topic := range s.Image.Topics() {
 		for i, p := range topic.Partitions() {

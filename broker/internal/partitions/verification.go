@@ -6,20 +6,20 @@ import (
 	"odradek/core/kafka"
 )
 
-// A transactional batch that comes too late must not be appended: nobody would write an end marker
-// behind it, and consumers with isolation.level=read_committed would wait there for ever. So the
-// first batch of a transaction has the coordinator asked, which since KIP-890 enters the partition
-// into the transaction by that. Its answer is worth nothing once an end marker has come meanwhile:
+// A late transactional batch must not be appended. No marker would follow it, and the hanging
+// transaction would block read_committed consumers forever. The leader therefore verifies a
+// transaction's first batch with the coordinator, which since KIP-890 also adds the partition. A
+// marker that arrives in the meantime invalidates the result:
 //
-//	batch arrives --> entrance --> the coordinator says yes --> allowed --> appended
-//	                     ^------- an end marker takes it away -----^
+//	batch arrives --> pending --> the coordinator accepts --> confirmed --> appended
+//	                     ^------ a transaction marker cancels ----^
 //
 // Source: KIP-890; Kafka's VerificationStateEntry.
 
-// verification is a producer on its way into a transaction in a partition.
+// verification is the state of a producer that is starting a transaction in a partition.
 type verification struct {
 	epoch kafka.ProducerEpoch
-	// confirmed is set when the coordinator has said yes.
+	// confirmed is set once the coordinator has accepted the partition.
 	confirmed bool
 }
 
@@ -32,9 +32,9 @@ func (h *Hosted) IsVerified(b batch.Batch) bool {
 	return e != nil && e.confirmed && e.epoch == b.ProducerEpoch()
 }
 
-// TransactionEndedCode refuses a batch that an end marker has overtaken. If that has raised the producer's
-// epoch, as an abort for want of time does, the producer can abort and go on; INVALID_TXN_STATE
-// would end it. Source: Kafka, UnifiedLog.analyzeAndValidateProducerState.
+// TransactionEndedCode returns the error for a batch that a transaction marker has overtaken. If
+// the marker bumped the epoch, as a timeout does, the producer can abort and continue;
+// INVALID_TXN_STATE would be fatal. Source: Kafka, UnifiedLog.analyzeAndValidateProducerState.
 func (h *Hosted) TransactionEndedCode(id kafka.ProducerID,
 	epoch kafka.ProducerEpoch) kafka.ErrorCode {
 	if h.Log.HasLaterEpoch(id, epoch) {
@@ -43,11 +43,12 @@ func (h *Hosted) TransactionEndedCode(id kafka.ProducerID,
 	return kafka.ErrInvalidTxnState
 }
 
-// ClearVerification is called when a transactional batch is in the log, which says the rest.
+// ClearVerification discards a producer's verification. After an append, the log tracks the
+// transaction.
 func (h *Hosted) ClearVerification(id kafka.ProducerID) { delete(h.verifications, id) }
 
-// CancelVerification is called for an end marker. One that was under way before the producer's epoch began
-// is of the transaction before.
+// CancelVerification invalidates a producer's verification when a marker is appended. A marker that
+// bumps to the verified epoch ends the previous transaction, and is ignored.
 func (h *Hosted) CancelVerification(marker batch.Batch, bumped bool) {
 	e := h.verifications[marker.ProducerID()]
 	if e != nil && !(bumped && marker.ProducerEpoch() == e.epoch) {

@@ -17,52 +17,47 @@ import (
 	"odradek/replica"
 )
 
-// Produce (key 0) appends one batch to each of some partitions.
+// Produce (key 0) appends one batch to each requested partition.
 //
-// What is acknowledged is on disk: acks=1 and acks=all both wait until the
-// batch is below the highWatermark, which is flushed. With
-// flush.policy=background the page cache is enough, as in Kafka. acks=0 has no
-// answer; an error then closes the connection.
+// Acknowledged records are on disk: acks=1 waits for the leader's flush, and acks=all for the high
+// watermark. With flush.policy=background the page cache is enough, as in Kafka. acks=0 has no
+// response, and an error closes the connection.
 //
-// Requests of one connection overlap, and share a group commit; appends of one
-// partition are in the order of the connection's requests. Batches are not
-// decoded on the way unless the topic's configuration asks for it.
+// Requests of one connection overlap and share a group commit. Each partition appends them in
+// request order. Batches are decoded only if the topic's config requires it.
 //
-// The first batch of a transaction waits until its coordinator has said that the partition is in
-// it: see transaction_entry.go. A transactional batch is TRANSACTIONAL_ID_AUTHORIZATION_FAILED if
-// the request names no transactional id. A request for partitions that are just being made may be
-// tried twice: see await_new_topic.go.
+// A transaction's first batch waits for verification by the coordinator (transactional.go). A
+// transactional batch without a transactional ID fails with TRANSACTIONAL_ID_AUTHORIZATION_FAILED.
+// A request for partitions that are being created is retried once (new_topic.go).
 //
-// Versions: 3 batch format v2 only; 7 zstd (KIP-110); 8 per-record errors (KIP-467); 10 who leads,
-// if another broker does (KIP-951); 12 the partition enters the transaction by itself (KIP-890); 13
-// topic ids (KIP-516). 0 to 2 are advertised and refused, see wire.Table.
+// Versions: 3 batch format v2 only; 7 zstd (KIP-110); 8 per-record errors (KIP-467); 10 leader
+// hints (KIP-951); 12 partitions are added to the transaction implicitly (KIP-890); 13 topic IDs
+// (KIP-516). Versions 0 to 2 are advertised but rejected; see wire.Table.
 
-// produce is one request from its arrival to its answer, on the shard of its
-// connection. It is used again for later ones.
+// produce is the state of one request, on its connection's shard. Instances are pooled.
 type produce struct {
 	handler *Handler
 	ticket  session.Ticket
 	header  wire.RequestHeader
 	frame   *env.Frame
 	request wire.ProduceRequest
-	// response has the outcome of entry i as its partition i. What the shard of a
-	// leg says is written there: between the leg's sending and its return, that is
-	// the other shard's memory.
+	// response holds the outcome of entry i in partition i. A leg's shard owns its outcomes until it
+	// returns the leg.
 	response wire.ProduceResponse
 	entries  []produceEntry
-	// legs has one place a shard; those without entries take no part.
+	// legs is indexed by shard. Legs without entries are unused.
 	legs []produceLeg
-	// pendingLegs is how many legs have not come back.
+	// pendingLegs counts the legs that have not returned.
 	pendingLegs int
 	responded   bool
-	// retried is set for its second try, see shouldRetry.
+	// retried is set on the second attempt; see shouldRetry.
 	retried  bool
 	deadline kafka.Instant
-	// timeQuota is RawRequest.timed.
+	// timeQuota is copied from session.RawRequest.
 	timeQuota *quota.Limit
-	// sample is its part in the connection's produceWindow.
+	// sample is the request's share of the connection's backpressure window.
 	sample session.WindowSample
-	// the list of requests that wait, for the sweep
+	// prev and next link the requests that are checked for timeouts.
 	prev, next *produce
 }
 
@@ -71,51 +66,47 @@ type produceEntry struct {
 	shard int
 	// id is zero for a partition that is not known.
 	id kafka.TopicPartition
-	// local is the partition when it is on the connection's own shard.
+	// local is the partition if the connection's shard owns it, and nil otherwise.
 	local   *partition
 	records []byte
-	// pending is set until the batch is acknowledged or refused. If it has been
-	// appended, the rest of its outcome is known already.
+	// pending is set until the batch is acknowledged or rejected. The rest of the outcome is known
+	// after the append.
 	pending bool
-	// reachedLeader is set once it has found its partition led by this node: before that nothing is appended.
+	// reachedLeader is set once the leader check has passed. Until then nothing was appended.
 	reachedLeader bool
-	// spaceNeeded is not zero when nothing was done since the journal has no room:
-	// the bytes to wait for.
+	// spaceNeeded is the journal space in bytes that the append waits for, or 0.
 	spaceNeeded int
-	// large is set when nothing was done since a look at the batch's records takes longer than
-	// a shard's turn may. verdict is what came of it beside the shard, nil before that.
+	// large is set if validation would take too long for the event loop. verdict is the saved result
+	// of validation, or nil.
 	large   bool
 	verdict *batch.Verdict
-	// unverified is set when nothing was done since the producer has not entered its transaction here,
-	// entered when it has.
+	// unverified is set if the append must wait for a transaction verification, and verified after
+	// that has succeeded.
 	unverified, verified bool
 	// verifiedIn is the partition's LeadershipsLost at that time.
 	verifiedIn int
 }
 
-// produceLeg is the part of a request that one shard does. Between its sending
-// and its return the leg and its entries belong to that shard.
+// produceLeg is the part of a request for one shard. That shard owns the leg and its entries until
+// it returns the leg.
 type produceLeg struct {
 	produce *produce
 	handler *Handler
 	entries []int
-	// waiting is how many entries are appended and not acknowledged, plus one
-	// while the leg is being begun.
+	// waiting counts the unfinished entries, plus one while begin runs.
 	waiting int
-	// index is where the leg is in its shard's remoteLegs; unlisted if it is not.
-	// It has a deadline of its own, since every shard has a clock of its own;
-	// told is set when its own shard was told that its time is over.
+	// index is the position in remoteLegs, or unlisted. The leg has its own deadline because each
+	// shard has its own clock. timeoutSent is set once legTimedOut was sent.
 	index       int
 	deadline    kafka.Instant
 	timeoutSent bool
-	// returned is set, by the connection's shard only, when the leg has come home; late
-	// holds what it had come to when the request's time was over.
+	// returned is set, only by the connection's shard, when the leg is done. late holds its outcomes
+	// as of the timeout.
 	returned bool
 	late     []lateOutcome
 }
 
-// Begin takes a request in. It never waits: what has to wait is kept in
-// the produce.
+// Begin starts a Produce request. It never blocks.
 func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
 	p := s.takeProduce()
 	p.ticket, p.header, p.frame = k, held.Header, held.Frame
@@ -131,9 +122,9 @@ func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
 	s.sendLegs(p)
 }
 
-// sendLegs has each shard begin its part of a request.
+// sendLegs starts each leg on its shard.
 func (s *Handler) sendLegs(p *produce) {
-	p.pendingLegs = 1 // keeps the answer back until every leg has been sent
+	p.pendingLegs = 1 // delays the response until every leg has been sent
 	for i := range p.legs {
 		if len(p.legs[i].entries) > 0 {
 			p.pendingLegs++
@@ -156,8 +147,8 @@ func (s *Handler) sendLegs(p *produce) {
 	}
 }
 
-// collect lists the request's partitions and divides them among the shards.
-// Transactions that are not allowed are answered for each partition.
+// collect authorizes the request's partitions and assigns them to legs. An unauthorized transaction
+// fails on every partition.
 func (p *produce) collect() {
 	authorizes := p.handler.Node.Authorization != nil
 	forbidden := p.request.TransactionalID == nil && p.hasTransactional() ||
@@ -165,7 +156,7 @@ func (p *produce) collect() {
 	for t := range p.request.Topics {
 		topic := &p.request.Topics[t]
 		if len(topic.Partitions) == 0 {
-			continue // Kafka leaves it out of the answer, too
+			continue // Kafka also omits it from the response
 		}
 		route, code := p.route(topic)
 		if forbidden {
@@ -204,12 +195,11 @@ func (p *produce) collect() {
 	}
 }
 
-// adminClientID is the client.id by which Kafka knows those who may write to its own
-// topics: its tools that repair them.
+// adminClientID is the client.id that may write to internal topics. Kafka's repair tools use it.
 const adminClientID = "__admin_client"
 
-// addEntry lengthens the list of entries by one, which is empty: resetEntries
-// has cleared it. Appending a whole entry would move it through memory twice.
+// addEntry extends entries by one element, which resetEntries has already zeroed. Using append
+// would copy the entry twice.
 func (p *produce) addEntry() *produceEntry {
 	n := len(p.entries)
 	if n == cap(p.entries) {
@@ -219,7 +209,7 @@ func (p *produce) addEntry() *produceEntry {
 	return &p.entries[n]
 }
 
-// route finds a topic as the request's version names it.
+// route looks up a topic by name or ID, depending on the request version.
 func (p *produce) route(topic *wire.ProduceTopic) (*partitions.TopicRoute, kafka.ErrorCode) {
 	known := shard.Attached[*partitions.TopicRoute](&p.ticket.Session.Produced)
 	if p.header.Version >= 13 {
@@ -234,9 +224,8 @@ func (p *produce) route(topic *wire.ProduceTopic) (*partitions.TopicRoute, kafka
 	return nil, kafka.ErrUnknownTopicOrPartition
 }
 
-// hasTransactional reports whether any partition's batch is transactional: such batches need a
-// transactional id, which only those may use who are authorized for it, and nobody is for none.
-// What is not a batch is found out later.
+// hasTransactional reports whether any batch is transactional, which requires an authorized
+// transactional ID. Malformed batches are rejected later.
 func (p *produce) hasTransactional() bool {
 	for t := range p.request.Topics {
 		for i := range p.request.Topics[t].Partitions {
@@ -264,15 +253,14 @@ func (leg *produceLeg) begin(s *Handler) {
 	leg.entryDone()
 }
 
-// isCongested reports whether an entry has to wait for room in the journal.
+// isCongested reports whether an entry must wait for journal space.
 func (s *Handler) isCongested(leg *produceLeg, entry int) bool {
 	return s.Node.FlushDurable &&
 		s.store.Journal.Ready(len(leg.produce.entries[entry].records)) == journal.ErrCongested
 }
 
-// appendEntry appends one entry, and waits for its acknowledgement if the
-// request does. It reports false if the entry has to wait for room in the
-// journal: a batch may have become longer when it was rebuilt.
+// appendEntry appends or queues one entry. It returns false if the entry must wait for journal
+// space, which can happen when rebuilding has enlarged the batch.
 func (leg *produceLeg) appendEntry(s *Handler, i int) (done bool) {
 	p := leg.produce
 	e := &p.entries[i]
@@ -295,8 +283,9 @@ func (leg *produceLeg) appendEntry(s *Handler, i int) (done bool) {
 	return e.spaceNeeded == 0
 }
 
-// appendTo is appendEntry for a partition that is here, whatever else waits. It also reports
-// false if the batch is long and was not looked at.
+// appendTo appends an entry to an open partition, bypassing the shard's queues, and registers for
+// its acknowledgement. It returns false if the entry needs journal space, validation on a worker,
+// or verification.
 func (leg *produceLeg) appendTo(hosted *partition, i int) (done bool) {
 	p := leg.produce
 	e, outcome := &p.entries[i], &p.response.Partitions[i]
@@ -319,8 +308,8 @@ func (leg *produceLeg) appendTo(hosted *partition, i int) (done bool) {
 	return true
 }
 
-// Acknowledged implements replica.AckWaiter. What fewer replicas have than the topic wants may be
-// lost with them: the client is told, and sends it again.
+// Acknowledged implements replica.AckWaiter. If the ISR has shrunk below min.insync.replicas, the
+// batch could be lost, so the client gets a retriable error.
 func (leg *produceLeg) Acknowledged(tag int) {
 	e := &leg.produce.entries[tag]
 	if e.pending = false; leg.produce.request.Acks == -1 {
@@ -335,8 +324,8 @@ func (leg *produceLeg) Acknowledged(tag int) {
 	leg.entryDone()
 }
 
-// Abandoned implements replica.AckWaiter: the partition was deleted, or its
-// disk failed, before the batch was flushed. It may have survived or not.
+// Abandoned implements replica.AckWaiter: the partition was deleted, failed or lost leadership
+// before the acknowledgement. The batch may or may not survive.
 func (leg *produceLeg) Abandoned(tag int) {
 	leg.produce.response.Partitions[tag].Fail(kafka.ErrNotLeaderOrFollower)
 	leg.produce.entries[tag].pending = false
@@ -346,7 +335,7 @@ func (leg *produceLeg) Abandoned(tag int) {
 var _ replica.AckWaiter = (*produceLeg)(nil)
 
 func (leg *produceLeg) entryDone() {
-	assert.That(leg.waiting > 0, "a leg waits for what is not done")
+	assert.That(leg.waiting > 0, "a leg counts its unfinished entries")
 	leg.waiting--
 	if leg.waiting > 0 {
 		return
@@ -361,7 +350,7 @@ func (leg *produceLeg) entryDone() {
 	leg.handler.World.Shards.Send(origin.Index(), produceLegDone{leg})
 }
 
-// produceLegDone brings a leg home from another shard.
+// produceLegDone returns a leg to the connection's shard.
 type produceLegDone struct{ leg *produceLeg }
 
 func (d produceLegDone) arrive() {
@@ -385,7 +374,7 @@ func (p *produce) legDone() {
 	p.handler.recycleProduce(p)
 }
 
-// respond sends the response: every leg is home.
+// respond sends the response after all legs have returned.
 func (p *produce) respond() {
 	p.responded = true
 	p.leaveWindowWhenReplicated()
@@ -416,7 +405,7 @@ func (p *produce) send(response *wire.ProduceResponse) {
 	s.sessions.RespondScratch(p.ticket)
 }
 
-// needsLeaderHints reports whether the client has to look for another broker.
+// needsLeaderHints reports whether a partition failed with NOT_LEADER_OR_FOLLOWER.
 func (p *produce) needsLeaderHints(response *wire.ProduceResponse) bool {
 	for i := range response.Partitions {
 		if response.Partitions[i].Error == kafka.ErrNotLeaderOrFollower {
@@ -426,7 +415,7 @@ func (p *produce) needsLeaderHints(response *wire.ProduceResponse) bool {
 	return false
 }
 
-// takeProduce returns a produce to use, an old one where there is one.
+// takeProduce returns a produce from the pool, or a new one.
 func (s *Handler) takeProduce() *produce {
 	if n := len(s.idleProduces); n > 0 {
 		p := s.idleProduces[n-1]
@@ -467,7 +456,7 @@ func (p *produce) deniesTransaction() bool {
 		!s.MayProduceAs(id)
 }
 
-// addLeaderHints adds the hints to a response.
+// addLeaderHints adds the current leaders to a response (KIP-951).
 func (p *produce) addLeaderHints(response *wire.ProduceResponse) {
 	hints := session.LeaderHints{Session: p.ticket.Session, Endpoints: &response.NodeEndpoints}
 	for i := range response.Partitions {

@@ -13,11 +13,10 @@ import (
 // AppendEvent is the trace event of an append, with its first and last offset.
 const AppendEvent = "append"
 
-// produce appends one entry of a Produce request and says in outcome, which is
-// as AddPartition made it, what became of it. It returns the offset behind the
-// batch, which the highWatermark has to reach before the entry may be
-// acknowledged. It reports false when nothing was done, and in e what to wait for. With behind it
-// waits for what came before it over the same connection.
+// produce appends one entry and fills in outcome, which must be as AddPartition returned it. next
+// is the offset after the batch, which the acknowledgement waits for. If done is false, nothing was
+// appended and e records what to wait for. queued means that earlier batches of the connection are
+// waiting for verification.
 func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, queued bool,
 	outcome *wire.ProduceResponsePartition) (next kafka.Offset, done bool) {
 	e.spaceNeeded, e.unverified = 0, false
@@ -35,7 +34,7 @@ func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, qu
 		return 0, true
 	}
 	if s.World.Disk.Full() {
-		// Clients try again after it, or report it. What is left is for deletions and starts.
+		// The error is retriable. The remaining space is reserved for deletions and startup.
 		outcome.Error, outcome.ErrorMessage = kafka.ErrKafkaStorageError, "the broker's disk is full"
 		return 0, true
 	}
@@ -89,8 +88,8 @@ func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, qu
 	return appended.LastOffset + 1, true
 }
 
-// validate says in an empty verdict whether an entry's batch is as the topic wants it, unless
-// somebody has looked before.
+// validate checks an entry's batch against the topic's rules, or reuses an earlier result. verdict
+// must be empty.
 func (h *partition) validate(s *Handler, e *produceEntry, version int16, verdict *batch.Verdict) {
 	if e.verdict != nil {
 		*verdict = *e.verdict
@@ -100,7 +99,7 @@ func (h *partition) validate(s *Handler, e *produceEntry, version int16, verdict
 	verdict.Validate(e.records, &h.Rules)
 }
 
-// rejectAppend is the outcome of a batch that the log itself refuses.
+// rejectAppend sets the outcome of a batch that Append has rejected.
 func (h *partition) rejectAppend(outcome *wire.ProduceResponsePartition, code kafka.ErrorCode,
 	b batch.Batch) {
 	rejection := batch.Verdict{Error: code}
@@ -111,8 +110,7 @@ func (h *partition) rejectAppend(outcome *wire.ProduceResponsePartition, code ka
 	h.reject(outcome, &rejection)
 }
 
-// acknowledged is up to where a produced batch is: with all, by the in-sync replicas, else by this
-// one.
+// acknowledged returns the high watermark for acks=all, and otherwise the local flushed end offset.
 func (h *partition) acknowledged(all bool) kafka.Offset {
 	if all {
 		return h.HighWatermark()
@@ -120,8 +118,8 @@ func (h *partition) acknowledged(all bool) kafka.Offset {
 	return h.Log.FlushedEndOffset()
 }
 
-// reject is the outcome of a batch that the log does not take. As in Kafka it
-// has the logStartOffset, except where the batch's bytes themselves are bad.
+// reject sets the outcome of a rejected batch. As in Kafka, it includes the log start offset unless
+// the batch is malformed or too large.
 func (h *partition) reject(outcome *wire.ProduceResponsePartition, v *batch.Verdict) {
 	outcome.Error, outcome.ErrorMessage = v.Error, v.Message
 	for _, fault := range v.RecordErrors {

@@ -21,7 +21,8 @@ type appendedBatch struct {
 	baseOffset kafka.Offset
 }
 
-// leaveWindowWhenReplicated is leaveWindow once the ISR has the batches. Every leg is home.
+// leaveWindowWhenReplicated removes the request from the window once the ISR has its batches. All
+// legs must have returned.
 func (p *produce) leaveWindowWhenReplicated() {
 	if p.sample.Bytes == 0 || p.request.Acks == -1 {
 		p.leaveWindow()

@@ -5,18 +5,16 @@ import (
 	"odradek/core/task"
 )
 
-// delayedEntry is an entry of a Produce request that waits for room in the
-// journal. While one waits, every later append of the shard waits behind it, so
-// that the order of appends stays the order of requests.
+// delayedEntry is an entry that waits for journal space. All later appends of the shard queue
+// behind it to preserve request order.
 //
-// How many can wait is bounded by what connections may have in flight.
+// The in-flight limit of each connection bounds the queue.
 type delayedEntry struct {
 	leg   *produceLeg
 	entry int
 }
 
-// delayProduce puts an entry behind those that wait, and sees to it that
-// somebody waits for room.
+// delayProduce queues an entry and starts appendDelayed if needed.
 func (s *Handler) delayProduce(leg *produceLeg, entry int) {
 	leg.waiting++
 	s.delayed = append(s.delayed, delayedEntry{leg, entry})
@@ -25,17 +23,17 @@ func (s *Handler) delayProduce(leg *produceLeg, entry int) {
 	}
 }
 
-// appendDelayed appends what waits, in order, as room comes.
+// appendDelayed appends the queued entries in order as journal space becomes available.
 func (s *Handler) appendDelayed(t *task.Task) {
 	s.World.Trace.Sometimes("produce waits for room in the journal", true)
 	for len(s.delayed) > 0 {
 		d := s.delayed[0]
 		e := &d.leg.produce.entries[d.entry]
 		for done := false; !done; done = d.leg.appendEntry(s, d.entry) {
-			// An error is the journal's failure, which the append then answers.
+			// If the journal has failed, the append reports the error.
 			_ = s.store.Journal.AwaitReady(t, max(len(e.records), e.spaceNeeded), kafka.Never)
 		}
-		// Only now: while the entry is listed, later ones wait behind it.
+		// Dequeue only after the append, so that later entries cannot overtake this one.
 		s.delayed[0] = delayedEntry{}
 		s.delayed = s.delayed[1:]
 		d.leg.entryDone()

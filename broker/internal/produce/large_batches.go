@@ -8,23 +8,22 @@ import (
 	"odradek/core/task"
 )
 
-// A few kilobytes may decompress to gigabytes, and compressing a large batch anew takes long,
-// too. The records of such a long batch are looked at beside the shard, which serves others
-// meanwhile. Only what is for the same partition waits behind it, so that the order of appends
-// stays the order of requests:
+// A few kilobytes can decompress to gigabytes, and recompressing a large batch is also slow. Such
+// batches are validated on a worker thread while the shard serves other requests. Only batches for
+// the same partition queue behind them, to preserve request order:
 //
-//	partition 1   | small, appended at once |  long  | small | small |   in Shard.deferred
+//	partition 1   | small, appended at once | large | small | small |   in Handler.deferred
 //	partition 2   | small, appended at once | small, appended at once |
 //
-// A shard looks at one long batch at a time: whatever clients send, it takes one more thread,
-// and one more set of the codecs' windows.
+// A shard validates one large batch at a time, so it needs at most one extra thread and one extra
+// set of codec buffers.
 
-// deferredBytesMax bounds the batches that wait in Shard.deferred, in bytes. A connection's
-// limit of unanswered requests is no bound: those that wait too long are answered. It is more
-// than a partition gets from its clients while a long batch is looked at.
+// deferredBytesMax limits the size of Handler.deferred. The in-flight limit of a connection does
+// not, because timed-out requests stay queued. The value exceeds what a partition receives during
+// one validation.
 const deferredBytesMax = 64 << 20
 
-// deferredEntry is an entry of a Produce request in Shard.deferred.
+// deferredEntry is an element of Handler.deferred.
 type deferredEntry struct {
 	delayedEntry
 	hosted *partition
@@ -32,8 +31,8 @@ type deferredEntry struct {
 
 func (d *deferredEntry) bytes() int { return len(d.leg.produce.entries[d.entry].records) }
 
-// deferProduce puts an entry behind the long batches of the shard, or refuses it if too much
-// waits there. Clients then send it again after a while.
+// deferProduce queues an entry behind the shard's large batches. If the queue is full, the entry
+// fails with a retriable error.
 func (s *Handler) deferProduce(leg *produceLeg, entry int, hosted *partition) {
 	d := deferredEntry{delayedEntry{leg, entry}, hosted}
 	if len(s.deferred) > 0 && s.deferredBytes+d.bytes() > deferredBytesMax {
@@ -52,14 +51,14 @@ func (s *Handler) deferProduce(leg *produceLeg, entry int, hosted *partition) {
 	}
 }
 
-// appendDeferred appends what waits in Shard.deferred, in order.
+// appendDeferred appends the entries of Handler.deferred in order.
 func (s *Handler) appendDeferred(t *task.Task) {
 	s.World.Trace.Sometimes("a batch is looked at beside the shard", true)
-	codecs := new(batch.Codecs) // not the shard's, which others use meanwhile
+	codecs := new(batch.Codecs) // the shard keeps using its own codecs concurrently
 	for len(s.deferred) > 0 {
 		d := s.deferred[0]
 		s.appendWaiting(t, &d, codecs)
-		// Only now: while the entry is listed, later ones wait behind it.
+		// Dequeue only after the append, so that later entries cannot overtake this one.
 		d.hosted.deferred--
 		s.deferredBytes -= d.bytes()
 		s.deferred[0] = deferredEntry{}
@@ -69,8 +68,7 @@ func (s *Handler) appendDeferred(t *task.Task) {
 	s.deferred = nil
 }
 
-// appendWaiting appends one entry, when its records were looked at if it is long, and when
-// the journal has room.
+// appendWaiting appends one entry, waiting for validation and journal space as needed.
 func (s *Handler) appendWaiting(t *task.Task, d *deferredEntry, codecs *batch.Codecs) {
 	p := d.leg.produce
 	e := &p.entries[d.entry]
@@ -90,14 +88,14 @@ func (s *Handler) appendWaiting(t *task.Task, d *deferredEntry, codecs *batch.Co
 			return
 		}
 		if !e.large || e.verdict != nil {
-			// An error is the journal's failure, which the append then answers.
+			// If the journal has failed, the append reports the error.
 			_ = s.store.Journal.AwaitReady(t, max(len(e.records), e.spaceNeeded), kafka.Never)
 		}
 	}
 }
 
-// validateOnWorker is batch.Validate beside the shard. The batch is copied: its buffer is the
-// network's, which may end with the shard before the work does.
+// validateOnWorker runs batch.Validate on a worker thread. It copies the batch, because the network
+// buffer may be freed at shutdown while the worker still runs.
 func (s *Handler) validateOnWorker(t *task.Task, hosted *partition, records []byte, version int16,
 	codecs *batch.Codecs) *batch.Verdict {
 	rules := hosted.Rules

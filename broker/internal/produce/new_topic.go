@@ -2,14 +2,14 @@ package produce
 
 import "odradek/core/task"
 
-// One node may tell a client who leads a new partition before the leader has opened it. The
-// leader's refusal would cost the client a pause, and some clients give up at it. So a Produce or a
-// ListOffsets that may have come too early waits for the metadata that its node has received and
-// not applied yet, and is tried once more. Where there are none, as for a topic that nobody has
-// made, it does not wait.
+// A client can learn a new partition's leader from another node before the leader has opened the
+// partition. An error would cost a retry backoff, and is fatal to some clients. So Produce and
+// ListOffsets wait until the node has applied the metadata it has received, and retry once. They do
+// not wait if no metadata is pending, as for a topic that was never created.
 
-// shouldRetry reports whether a Produce whose legs are home gets its second try. Nothing of it was
-// appended, and no later request of its connection has begun, which it would follow in the log.
+// shouldRetry reports whether to retry a request whose legs have returned. That is safe only if
+// nothing was appended and no later request of the connection has started, which would reorder
+// batches.
 func (p *produce) shouldRetry() bool {
 	for i := range p.entries {
 		e := &p.entries[i]
@@ -20,7 +20,8 @@ func (p *produce) shouldRetry() bool {
 	return len(p.entries) > 0 && !p.retried && p.ticket.IsNewest()
 }
 
-// retry is that second try. The connection stands still until it is answered.
+// retry runs the request again after the metadata is applied. The connection is paused until the
+// response.
 func (s *Handler) retry(p *produce) {
 	session := p.ticket.Session
 	p.retried = true
@@ -28,7 +29,7 @@ func (s *Handler) retry(p *produce) {
 	s.World.Loop.Spawn("Produce that came early", func(t *task.Task) {
 		s.cluster.AwaitReceivedMetadata(t)
 		s.untrackTimeout(p)
-		if p.responded || session.Closed || s.Stopping { // the sweep answers what is overdue
+		if p.responded || session.Closed || s.Stopping { // it may have timed out
 			s.recycleProduce(p)
 			return
 		}

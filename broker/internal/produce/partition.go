@@ -11,10 +11,10 @@ import (
 type partition struct {
 	*partitions.Hosted
 	handler *Handler
-	// deferred counts the partition's batches in the shard's list of that name.
+	// deferred counts the partition's batches in Handler.deferred.
 	deferred int
-	// verifying are the batches that wait for the verification of each producer, and lines are
-	// their connections.
+	// verifying holds the batches that wait for each producer's verification. queues tracks them by
+	// connection.
 	verifying map[kafka.ProducerID][]delayedEntry
 	queues    map[*session.Session]connectionQueue
 }

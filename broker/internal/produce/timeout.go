@@ -9,24 +9,22 @@ import (
 	"odradek/core/wire"
 )
 
-// A Produce whose time is over is answered with REQUEST_TIMED_OUT for what is not
-// acknowledged by then, and with the base offset where that was appended, as
-// Kafka does: the client may look there. The appends stand.
+// When a Produce times out, unacknowledged partitions fail with REQUEST_TIMED_OUT. As in Kafka,
+// appended batches stay in the log and the response includes their base offsets.
 //
-// What a leg on another shard has come to belongs to that shard. It keeps a list of
-// its remoteLegs, and tells the connection's shard when their time is over. The message
-// comes before the leg itself, so that the request is still there.
+// The outcomes of a remote leg belong to its shard, which tracks the leg in remoteLegs and sends a
+// copy at the timeout. That message precedes the leg's return, so the request still exists.
 
 const (
-	// produceSweepInterval is how often unanswered requests are looked at for
-	// time-outs; nothing is looked at while there are none.
+	// produceSweepInterval is the interval between timeout checks. The timer runs only while requests
+	// wait.
 	produceSweepInterval = 250 * time.Millisecond
-	// unlisted is the place of a leg that is not in the list.
+	// unlisted is the index of a leg that is not in remoteLegs.
 	unlisted = -1
 )
 
-// sweepProduces answers the requests whose time is over, and tells other shards of
-// theirs. They are kept until their legs are home.
+// sweepProduces responds to timed-out requests and reports timed-out remote legs. A request is kept
+// until its legs return.
 func (s *Handler) sweepProduces() {
 	now := s.World.Loop.Now()
 	for p := s.oldestProduce; p != nil; {
@@ -45,24 +43,23 @@ func (s *Handler) sweepProduces() {
 	}
 }
 
-// needsSweep reports whether anything waits that may become overdue.
+// needsSweep reports whether any request or leg can still time out.
 func (s *Handler) needsSweep() bool { return s.oldestProduce != nil || len(s.remoteLegs) > 0 }
 
-// scheduleSweep is called before something begins to wait.
+// scheduleSweep starts the timer if it is idle. Call it before tracking a request or leg.
 func (s *Handler) scheduleSweep() {
 	if !s.needsSweep() {
 		s.produceSweep.Set(s.World.Loop.Now().Plus(produceSweepInterval))
 	}
 }
 
-// isOverdue reports whether a request is to be answered with what there is. With
-// acks=0 there is nothing to answer, and whether to hang up is known only when the
-// legs are home.
+// isOverdue reports whether a request has timed out. acks=0 never does: it has no response, and
+// only the legs' results determine whether to disconnect.
 func (p *produce) isOverdue(now kafka.Instant) bool {
 	return p.request.Acks != 0 && p.deadline <= now
 }
 
-// respondIfOverdue answers once it is known what every leg has come to.
+// respondIfOverdue responds to a timed-out request once every leg's outcomes are known.
 func (p *produce) respondIfOverdue(now kafka.Instant) {
 	if p.responded || !p.isOverdue(now) {
 		return
@@ -76,8 +73,8 @@ func (p *produce) respondIfOverdue(now kafka.Instant) {
 	p.respondTimedOut()
 }
 
-// respondTimedOut answers although legs are still away. It makes a response of its
-// own, as theirs goes on.
+// respondTimedOut responds while legs are pending. It builds a separate response, because the legs
+// still write to the original.
 func (p *produce) respondTimedOut() {
 	p.responded = true
 	p.leaveWindow()
@@ -103,14 +100,14 @@ func (p *produce) respondTimedOut() {
 	p.send(&response)
 }
 
-// lateOutcome is what is known of an entry when the time is over.
+// lateOutcome is the state of an entry at the timeout.
 type lateOutcome struct {
 	pending   bool
 	partition wire.ProduceResponsePartition
 }
 
-// outcome is what is known of an entry. Those of a leg that is away on another
-// shard are not looked at, but what that shard told of them.
+// outcome returns the state of an entry. For a pending remote leg it reads the copy from
+// legTimedOut.
 func (p *produce) outcome(entry int) lateOutcome {
 	e := &p.entries[entry]
 	if e.id == (kafka.TopicPartition{}) || e.shard == p.handler.Index() || p.legs[e.shard].returned {
@@ -120,7 +117,7 @@ func (p *produce) outcome(entry int) lateOutcome {
 	return leg.late[slices.Index(leg.entries, entry)]
 }
 
-// outcomes is a copy of what a leg has come to, in the order of its entries.
+// outcomes returns a copy of the leg's outcomes, in entry order.
 func (leg *produceLeg) outcomes() []lateOutcome {
 	all := make([]lateOutcome, len(leg.entries))
 	for i, entry := range leg.entries {
@@ -130,19 +127,19 @@ func (leg *produceLeg) outcomes() []lateOutcome {
 	return all
 }
 
-// legTimedOut tells a leg's own shard what it has come to, while it is still away.
+// legTimedOut carries a pending leg's outcomes to the connection's shard.
 type legTimedOut struct {
 	leg      *produceLeg
 	outcomes []lateOutcome
 }
 
 func (m legTimedOut) arrive() {
-	assert.That(!m.leg.returned, "what is told of a leg comes before it")
+	assert.That(!m.leg.returned, "a leg's timeout message arrives before the leg")
 	m.leg.late = m.outcomes
 	m.leg.produce.respondIfOverdue(m.leg.produce.handler.World.Loop.Now())
 }
 
-// listRemoteLeg lists a leg of another shard's request, which waits here.
+// listRemoteLeg tracks the timeout of a leg from another shard.
 func (s *Handler) listRemoteLeg(leg *produceLeg) {
 	assert.That(leg.index == unlisted, "a leg is listed once")
 	s.scheduleSweep()

@@ -8,15 +8,15 @@ import (
 	"odradek/core/task"
 )
 
-// checkTransaction tells whether a transactional batch of a client may be appended. It sets e.outside where
-// the coordinator has to be asked first, or something of the producer's waits for that.
+// checkTransaction returns the error, if any, for a transactional batch. It sets e.unverified if
+// the batch, or an earlier one of its producer, must wait for verification.
 func (h *partition) checkTransaction(e *produceEntry, b batch.Batch,
 	version int16) kafka.ErrorCode {
 	switch id := b.ProducerID(); {
 	case !e.verified:
 		e.unverified = h.verifying[id] != nil || !h.IsVerified(b)
 	case !h.IsVerified(b) && e.verifiedIn != h.LeadershipsLost:
-		return kafka.ErrNotLeaderOrFollower // the producer sends it again, and enters anew
+		return kafka.ErrNotLeaderOrFollower // the producer retries and is verified again
 	case !h.IsVerified(b):
 		return h.TransactionEndedCode(id, b.ProducerEpoch())
 	case version >= 12 && !h.Log.KnowsProducer(id) && b.BaseSequence() != 0:
@@ -25,14 +25,14 @@ func (h *partition) checkTransaction(e *produceEntry, b batch.Batch,
 	return kafka.None
 }
 
-// connectionQueue is where the entries of a connection stand that wait: behind a producer, all of them, so
-// that they are appended in the order of the requests whoever writes them.
+// connectionQueue tracks a connection's waiting entries. They all join one producer's queue, which
+// preserves request order even if they come from different producers.
 type connectionQueue struct {
 	producer kafka.ProducerID
 	entries  int
 }
 
-// joinQueue has one more entry of a connection wait, and says behind which producer.
+// joinQueue counts a waiting entry of a connection and returns the producer whose queue it joins.
 func (h *partition) joinQueue(of *session.Session, producer kafka.ProducerID) kafka.ProducerID {
 	if h.verifying == nil {
 		h.verifying, h.queues = map[kafka.ProducerID][]delayedEntry{},
@@ -57,9 +57,8 @@ func (h *partition) leaveQueue(of *session.Session) {
 	h.queues[of] = l
 }
 
-// queueForVerification has an entry of a Produce request wait until its producer may write. What the
-// producer sends to the partition after it waits behind it, and so does what comes over the same
-// connection.
+// queueForVerification queues an entry until its producer is verified. Later batches for the
+// partition from the same producer or connection queue behind it.
 func (s *Handler) queueForVerification(leg *produceLeg, entry int, hosted *partition) {
 	e := &leg.produce.entries[entry]
 	if len(hosted.verifying) > 0 && s.verifyingBytes+len(e.records) > deferredBytesMax {
@@ -78,12 +77,12 @@ func (s *Handler) queueForVerification(leg *produceLeg, entry int, hosted *parti
 	}
 }
 
-// drainVerifying appends what waits of a producer, in order.
+// drainVerifying appends the entries in a producer's queue, in order.
 func (s *Handler) drainVerifying(t *task.Task, hosted *partition, id kafka.ProducerID) {
 	for len(hosted.verifying[id]) > 0 {
 		d := hosted.verifying[id][0]
 		s.verifyAndAppend(t, hosted, &d)
-		// Only now: while the entry is listed, later ones wait behind it.
+		// Dequeue only after the append, so that later entries cannot overtake this one.
 		s.verifyingBytes -= len(d.leg.produce.entries[d.entry].records)
 		hosted.verifying[id] = hosted.verifying[id][1:]
 		hosted.leaveQueue(d.leg.produce.ticket.Session)
@@ -92,7 +91,7 @@ func (s *Handler) drainVerifying(t *task.Task, hosted *partition, id kafka.Produ
 	delete(hosted.verifying, id)
 }
 
-// verifyAndAppend appends one entry when its producer may write and the journal has room.
+// verifyAndAppend verifies an entry's transaction, waits for journal space, and appends the entry.
 func (s *Handler) verifyAndAppend(t *task.Task, hosted *partition, d *delayedEntry) {
 	p := d.leg.produce
 	e, outcome := &p.entries[d.entry], &p.response.Partitions[d.entry]
@@ -101,7 +100,7 @@ func (s *Handler) verifyAndAppend(t *task.Task, hosted *partition, d *delayedEnt
 		producer := coordinator.Producer{ID: b.ProducerID(), Epoch: b.ProducerEpoch()}
 		code = s.transactions.VerifyPartition(t, hosted.Hosted, string(p.request.TransactionalID),
 			producer, version >= 12)
-		defer hosted.ClearVerification(producer.ID) // what the log has refused begins no transaction
+		defer hosted.ClearVerification(producer.ID) // a rejected batch starts no transaction
 	}
 	if code != kafka.None {
 		outcome.Fail(verificationCode(code, version))
@@ -119,13 +118,13 @@ func (s *Handler) verifyAndAppend(t *task.Task, hosted *partition, d *delayedEnt
 		if !s.isCongested(d.leg, d.entry) && d.leg.appendTo(hosted, d.entry) {
 			return
 		}
-		// An error is the journal's failure, which the append then answers.
+		// If the journal has failed, the append reports the error.
 		_ = s.store.Journal.AwaitReady(t, max(len(e.records), e.spaceNeeded), kafka.Never)
 	}
 }
 
-// verificationCode is what a producer is told for a code of the coordinator's: old ones do not know all
-// of them, and try again after NOT_ENOUGH_REPLICAS. Source: Kafka, AddPartitionsToTxnManager.
+// verificationCode maps a coordinator error to a Produce error. Old clients do not know every code,
+// but retry on NOT_ENOUGH_REPLICAS. Source: Kafka, AddPartitionsToTxnManager.
 func verificationCode(code kafka.ErrorCode, version int16) kafka.ErrorCode {
 	switch code {
 	case kafka.ErrProducerFenced:

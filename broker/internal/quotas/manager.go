@@ -18,7 +18,7 @@ import (
 type Manager struct {
 	*shard.Context
 
-	// Rules are made from records. version rises when they change.
+	// Rules is built from records. Version increases when they change.
 	Rules   quota.Rules
 	records []*record.ClientQuotaRecord
 	Version int
@@ -29,7 +29,7 @@ type Manager struct {
 	// report is set to fire while reportDue.
 	report    *task.Timer
 	reportDue bool
-	// throttles counts how often connections were muted, and throttled sums up for how long.
+	// throttles counts mutes, and throttled is their total duration.
 	throttles [quota.Kinds]int64
 	throttled [quota.Kinds]time.Duration
 }
@@ -76,14 +76,14 @@ func (s *Manager) Timed(limit *quota.Limit, work func()) {
 	s.Charge(s.BucketOf(limit), int64(s.World.Precise().Since(began)))
 }
 
-// quotaReportInterval is how long a shard keeps small amounts of use from the other shards.
+// quotaReportInterval is how long a shard accumulates small usage before reporting it to the
+// others.
 const quotaReportInterval = 250 * time.Millisecond
 
-// quotaReport tells a shard what the clients of another have used. All receivers only read it.
+// quotaReport carries one shard's usage to the others. Receivers must not modify it.
 type quotaReport []quota.Usage
 
-// Apply takes in the quotas of the image that follows the shard's, and applies them to the
-// connections that are muted.
+// Apply loads the quotas of the shard's next image and reports whether they changed.
 func (s *Manager) Apply(t *task.Task, next *image.Image) (changed bool) {
 	if next.SharesAccess(s.Image) {
 		return false
@@ -104,7 +104,7 @@ func (s *Manager) Apply(t *task.Task, next *image.Image) (changed bool) {
 	return true
 }
 
-// Charge counts an amount in a bucket, and has the other shards count it in their copies.
+// Charge adds usage to a bucket and reports it to the other shards.
 func (s *Manager) Charge(b *quota.Bucket, amount int64) {
 	now := s.World.Loop.Now()
 	cost := b.Charge(amount, now)
@@ -129,7 +129,7 @@ func (s *Manager) reportUsage(report quotaReport) {
 	}
 }
 
-// BucketOf is this shard's copy of a limit's bucket.
+// BucketOf returns this shard's copy of a limit's bucket.
 func (s *Manager) BucketOf(limit *quota.Limit) *quota.Bucket {
 	return s.buckets.Get(limit, s.World.Loop.Now())
 }
@@ -141,7 +141,7 @@ func (s *Manager) CountThrottle(b *quota.Bucket, delay time.Duration) {
 	s.throttles[b.Kind]++
 }
 
-// SetAcceptRates takes in max.connection.creation.rate (KIP-612).
+// SetAcceptRates applies max.connection.creation.rate (KIP-612).
 func (s *Manager) SetAcceptRates(layers config.Layers) {
 	s.Accepts = map[string][]*quota.Limit{}
 	for _, l := range s.Node.Listeners {

@@ -8,6 +8,7 @@ import (
 // throttledClientsMax bounds the throttled clients that a shard reports by name.
 const throttledClientsMax = 1000
 
+// AddMetrics adds the throttling metrics to a snapshot.
 func (s *Manager) AddMetrics(into *stats.Snapshot) {
 	for kind := range quota.Kinds {
 		into.Add(s.throttles[kind], "odradek_throttles_total", "quota", kind.String())

@@ -11,12 +11,12 @@ import (
 	"odradek/core/task"
 )
 
-// An eligible replica that is damaged or gone must not be elected, and can't be fetched again as
-// long as it might be. So its shard tells the controller, until the metadata show that. A node that
-// starts does so before it asks to be unfenced.
+// An eligible replica whose log is corrupt or missing must not be elected, and cannot re-replicate
+// while it is eligible. Its shard reports it to the controller until the metadata shows the
+// removal. A starting node does this before it requests unfencing.
 
-// DisqualifyCorrupt begins that for a topic's replicas on this shard. The shard has the topic's
-// metadata already.
+// DisqualifyCorrupt starts reporting a topic's corrupt replicas on this shard. The shard's image
+// must already include the topic.
 func (s *Manager) DisqualifyCorrupt(topic *image.Topic) {
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
@@ -55,7 +55,7 @@ func (s *Manager) disqualifyLoop(t *task.Task) {
 					LeaderEpoch: int32(p.LeaderEpoch), PartitionEpoch: int32(p.PartitionEpoch)}}})
 		}
 		s.World.Trace.Event("not eligible", "", int64(len(q.Topics)), 0)
-		// the metadata tell
+		// The next iteration reads the result from the metadata.
 		s.cluster.AlterPartition(t, q, alterTimeout)
 	}
 }

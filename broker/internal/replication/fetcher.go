@@ -16,44 +16,42 @@ import (
 	"odradek/replica"
 )
 
-// A shard follows the leaders of its partitions: for each broker that leads some of them there is a
-// task that fetches what is new, appends it, waits until it is on disk, and asks for more. So a
-// Fetch tells the leader what is safe here, and nothing has to be added to Kafka's protocol.
+// A shard runs one fetcher task for each leader that it follows. The task fetches, appends, waits
+// for the flush and fetches again. The fetch offset therefore shows the leader what is durable on
+// the follower, without any extension to Kafka's protocol.
 //
 //	leader  append ----------------> flushed ---------------- highWatermark, acknowledged
 //	              \                                          /
-//	follower       Fetch's answer -> append -> flushed -> next Fetch
+//	follower       Fetch response -> append -> flushed -> next Fetch
 
 const (
 	// fetchVersion is the newest Fetch, with topic ids.
 	fetchVersion = 18
 	// fetchTimeout is how much longer than its maximum wait a fetch may go without progress.
 	fetchTimeout = 2 * time.Second
-	// FetchBackoff is how long a leader is left alone that did not answer, or says that it does not
-	// lead.
+	// FetchBackoff is the delay after a fetch fails or reaches a broker that is not the leader.
 	FetchBackoff = 20 * time.Millisecond
 )
 
-// fetcher follows one broker, for the partitions of a shard.
+// fetcher replicates a shard's partitions from one leader.
 type fetcher struct {
 	manager *Manager
 	leader  kafka.BrokerID
 	sizes   config.ReplicaFetch
-	// peer asks the leader, where its registration says that it is.
+	// peer connects to the address in the leader's registration.
 	peer         *peer.Peer
 	registration *image.Broker
-	// followed are the partitions that the broker led, in order, after so many moves of the shard's.
+	// followed caches the leader's partitions in order, as of this version of the partition table.
 	followed []*partition
 	version  int
 	// session is kept as long as the connection.
 	session fetchSession
 	poll    commitPoll
-	// inFlight is set while a fetch is under way: one that waits is broken off when there is another
-	// partition to ask for.
+	// inFlight is set during a fetch. A long poll is interrupted when a partition is added.
 	inFlight bool
 }
 
-// UpdateFetchers sees to it that every partition that this shard follows is fetched.
+// UpdateFetchers ensures that every follower partition of the shard has a fetcher.
 func (s *Manager) UpdateFetchers() {
 	if s.Node.Cluster == nil || s.Stopping {
 		return
@@ -77,7 +75,7 @@ func (s *Manager) UpdateFetchers() {
 	}
 }
 
-// run fetches as long as there is something to follow.
+// run fetches until no partition follows this leader.
 func (f *fetcher) run(t *task.Task) {
 	s := f.manager
 	for !s.Stopping {
@@ -86,7 +84,7 @@ func (f *fetcher) run(t *task.Task) {
 			break
 		}
 		if !awaitFlushed(t, followed) {
-			f.followed = nil // a log that has failed is never on disk
+			f.followed = nil // rebuild the list: a failed log never flushes
 			continue
 		}
 		if !f.connect() {
@@ -116,10 +114,10 @@ func (f *fetcher) run(t *task.Task) {
 		f.peer.Close()
 	}
 	s.fetchers = slices.DeleteFunc(s.fetchers, func(other *fetcher) bool { return other == f })
-	s.UpdateFetchers() // who has come meanwhile
+	s.UpdateFetchers() // partitions may have been added in the meantime
 }
 
-// partitions are those that the broker leads, in order.
+// partitions returns the partitions that follow this leader, in order.
 func (f *fetcher) partitions() []*partition {
 	if version := f.manager.partitions.Version(); f.followed == nil || f.version != version {
 		f.followed, f.version = nil, version
@@ -133,8 +131,7 @@ func (f *fetcher) partitions() []*partition {
 	return f.followed
 }
 
-// fetchStates are what to ask about partitions now: not of those that have to wait, nor of those whose
-// logs have failed.
+// fetchStates returns the fetch state of each partition that is neither delayed nor failed.
 func (f *fetcher) fetchStates(followed []*partition) []fetchState {
 	requested := make([]fetchState, 0, len(followed))
 	for _, hosted := range followed {
@@ -148,22 +145,23 @@ func (f *fetcher) fetchStates(followed []*partition) []fetchState {
 	return requested
 }
 
-// awaitFlushed waits until all that the logs have is on disk, as a Fetch tells the leader. What this
-// broker appended as a leader may not be, nor what it took of an answer that it then gave up. It
-// reports false if it had to wait: others may have to be followed now.
+// awaitFlushed waits until the logs are flushed, as the next fetch offset will claim. Unflushed
+// records can remain from a term as leader or a partly applied response. It returns false if it
+// waited, because roles may have changed.
 func awaitFlushed(t *task.Task, followed []*partition) bool {
 	waited := false
 	for _, hosted := range followed {
 		if end := hosted.Log.LogEndOffset(); hosted.Log.FlushedEndOffset() < end {
 			waited = true
-			// The log's failure is told to whoever reads it.
+			// The next user of the log sees the failure.
 			_ = hosted.Log.AwaitFlushed(t, end, kafka.Never)
 		}
 	}
 	return !waited
 }
 
-// connect finds where the broker is now. It reports false if the metadata do not say.
+// connect points the peer at the leader's current address. It returns false if the metadata has
+// none.
 func (f *fetcher) connect() bool {
 	b := f.manager.Image.Broker(f.leader)
 	if b == nil {
@@ -190,7 +188,7 @@ func (f *fetcher) connect() bool {
 	return true
 }
 
-// request asks for what is behind the end of each log.
+// request builds a Fetch from the end of each log.
 func (f *fetcher) request(requested []fetchState) *kmsg.FetchRequest {
 	s := f.manager
 	q := kmsg.NewPtrFetchRequest()

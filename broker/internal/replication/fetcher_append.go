@@ -18,8 +18,8 @@ import (
 // TruncationEvent is the trace event of a truncation, with the partition and the new end offset.
 const TruncationEvent = "log is cut"
 
-// applyResponse takes in an answer, and waits until what came is on disk. It reports false if the leader is
-// to be left alone for a moment.
+// applyResponse appends the fetched records and waits for the flush. It returns false if the
+// fetcher should back off.
 func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool {
 	s, succeeded := f.manager, true
 	var grown []fetched
@@ -48,8 +48,8 @@ func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool
 			} else if len(p.RecordBatches) > 0 {
 				grown = append(grown, item)
 			} else if p.DivergingEpoch.Epoch < 0 {
-				// Else the log was cut, and may still part from the leader's: that knows no epochs from
-				// before its beginning.
+				// Not after a truncation: the log may still diverge, because the leader has no epochs below its
+				// log start offset.
 				hosted.Followed(kafka.Offset(p.HighWatermark))
 			}
 		}
@@ -89,7 +89,7 @@ var errLeaderBusy = errors.New("the leader does not serve the partition")
 // errLeaderStorage: the leader cannot read its log at the fetch offset.
 var errLeaderStorage = errors.New("the leader cannot read its log")
 
-// fetched is what a leader has answered about one partition.
+// fetched is one partition of a fetch response.
 type fetched struct {
 	fetcher   *fetcher
 	hosted    *partition
@@ -99,8 +99,8 @@ type fetched struct {
 	first bool
 }
 
-// isCurrent reports whether the answer is still about this log: it ends where it did, and the leader is
-// the same (KAFKA-18991).
+// isCurrent reports whether the replica still follows in the leader epoch of the request
+// (KAFKA-18991).
 func (f *fetched) isCurrent() bool {
 	h := f.hosted
 	return !h.Retired && h.Role() == replica.Follower && h.Epoch() == f.requested.leaderEpoch
@@ -122,7 +122,7 @@ func (f *fetched) apply(t *task.Task) error {
 	case f.response.DivergingEpoch.Epoch >= 0 && f.response.DivergingEpoch.EndOffset < 0:
 		return badResponse("the logs diverge at offset %d", f.response.DivergingEpoch.EndOffset)
 	case f.response.DivergingEpoch.Epoch >= 0:
-		f.requested.invalidate() // where the leader's log begins, for one
+		f.requested.invalidate() // fields such as the log start offset were not applied
 		return f.truncate(t)
 	}
 	h.recordReceived(int64(len(f.response.RecordBatches)))
@@ -138,8 +138,8 @@ func (f *fetched) apply(t *task.Task) error {
 	return nil
 }
 
-// append appends the leader's batches as they are. One of a later epoch than was asked about is of
-// another leader, and what comes before it may have been cut off there (KAFKA-18723).
+// append appends the leader's batches unchanged. It rejects a batch with an epoch above the
+// requested one, because that leader may have truncated the preceding records (KAFKA-18723).
 func (f *fetched) append(t *task.Task) error {
 	h, s := f.hosted, f.fetcher.manager
 	if h.savesSpace() {
@@ -184,7 +184,7 @@ func (f *fetched) append(t *task.Task) error {
 			err = h.Log.AppendFetched(b)
 		}
 		if errors.Is(err, env.ErrNoSpace) {
-			return errLeaderBusy // there may be room later
+			return errLeaderBusy // retry when space is free
 		}
 		if err != nil {
 			return err
@@ -194,8 +194,8 @@ func (f *fetched) append(t *task.Task) error {
 	return nil
 }
 
-// truncate cuts off what the leader does not have: from where its epoch ends, or where that of this
-// log does, whichever comes first. Source: KIP-101, KIP-279.
+// truncate truncates the log to the end offset of the diverging epoch, on the leader or locally,
+// whichever is lower. Source: KIP-101, KIP-279.
 func (f *fetched) truncate(t *task.Task) error {
 	h := f.hosted
 	leaderEpoch := kafka.LeaderEpoch(f.response.DivergingEpoch.Epoch)
@@ -208,13 +208,13 @@ func (f *fetched) truncate(t *task.Task) error {
 		"from", h.Log.LogEndOffset(), "to", to,
 		"note", "none was acknowledged with acks=all, unless the leader election was unclean")
 	if to < h.Log.LogStartOffset() {
-		return f.resetLog(t, to, to) // what was deleted here is not what the leader has there
+		return f.resetLog(t, to, to) // the logs diverge below the local log start offset
 	}
 	if f.cannotTruncate(to) {
 		return f.replicateAgain(t, "it diverges from the leader's log within compacted offsets")
 	}
 	defer h.BeginTruncation()()
-	// A corrupt base offset near the cut would make it remove too much.
+	// A corrupt base offset near the truncation point would remove too many records.
 	_, err := h.Log.Verify(t, to, 1)
 	h.verified(to, to+1, err)
 	if err := h.Log.Truncate(t, to); err != nil {

@@ -9,8 +9,9 @@ import (
 	"odradek/core/task"
 )
 
-// resetToLeaderStart has the log go on where the leader's begins: what is between is gone there. That may be
-// within a batch, which comes whole, so the log begins with the batch.
+// resetToLeaderStart restarts the log at the leader's log start offset, after the leader has
+// deleted the records in between. If that offset is inside a batch, the log starts at the batch's
+// base offset.
 func (f *fetched) resetToLeaderStart(t *task.Task) error {
 	from, start, ok := f.leaderStart(t)
 	if !ok || !f.isCurrent() {
@@ -19,8 +20,8 @@ func (f *fetched) resetToLeaderStart(t *task.Task) error {
 	return f.resetLog(t, start, from)
 }
 
-// resetLog empties the log, and has it go on at an offset. The leader is asked from another on,
-// which may be later in the same batch.
+// resetLog empties the log and restarts it at start. Fetching resumes at from, which may be later
+// in the same batch.
 func (f *fetched) resetLog(t *task.Task, start, from kafka.Offset) error {
 	h := f.hosted
 	h.manager.World.Log.Info("discarding the local log to follow the leader", "topic", h.Topic,
@@ -34,18 +35,18 @@ func (f *fetched) resetLog(t *task.Task, start, from kafka.Offset) error {
 	err := h.Log.StartAt(t, start)
 	h.LogCut()
 	if shard.IsFullDisk(err) {
-		return errLeaderBusy // a while later there may be room
+		return errLeaderBusy // retry when space is free
 	}
-	h.leaderStart = from // only now: to ask from there says that the log has got so far
+	h.leaderStart = from // only after the reset: a fetch offset claims all earlier records
 	return err
 }
 
-// fetchOffset is the offset from which on a follower asks: behind its log, or where the leader's begins,
-// if that is within the batch that comes next.
+// fetchOffset returns the log end offset, or the leader's log start offset if that is inside the
+// next batch.
 func (h *partition) fetchOffset() kafka.Offset { return max(h.Log.LogEndOffset(), h.leaderStart) }
 
-// leaderStart is where the leader's log begins, and the batch that has this offset, if there is
-// one.
+// leaderStart requests the leader's log start offset and the base offset of the batch that contains
+// it, if any.
 func (f *fetched) leaderStart(t *task.Task) (start, base kafka.Offset, ok bool) {
 	q := kmsg.NewPtrListOffsetsRequest()
 	q.Version, q.ReplicaID = 6, int32(f.fetcher.manager.Node.NodeID)
@@ -65,8 +66,8 @@ func (f *fetched) leaderStart(t *task.Task) (start, base kafka.Offset, ok bool) 
 	return start, min(start, base), ok
 }
 
-// baseAt is where the batch begins that has an offset. It is asked for as a consumer does: a
-// follower would say that it has everything before.
+// baseAt returns the base offset of the leader's batch that contains offset. It fetches as a
+// consumer, because a follower fetch would claim all earlier records.
 func (f *fetched) baseAt(t *task.Task, offset kafka.Offset) (kafka.Offset, bool) {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version, q.SessionEpoch, q.MaxBytes = fetchVersion, -1, 1
@@ -86,7 +87,7 @@ func (f *fetched) baseAt(t *task.Task, offset kafka.Offset) (kafka.Offset, bool)
 	}
 	b, _, err := batch.Next(result.Topics[0].Partitions[0].RecordBatches)
 	if err != nil {
-		return offset, true // none is known to be committed; see append
+		return offset, true // no committed batch yet; see append
 	}
 	return b.BaseOffset(), true
 }

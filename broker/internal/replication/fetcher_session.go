@@ -8,17 +8,16 @@ import (
 	"odradek/core/kafka"
 )
 
-// fetchSession is a fetcher's half of a fetch session (KIP-227): the leader remembers what it was
-// asked, and both name only the partitions of which something has changed. So a fetch costs little
-// when there are thousands of partitions and few of them grow.
+// fetchSession is the follower's side of an incremental fetch session (KIP-227). Requests and
+// responses list only changed partitions, so a fetch stays cheap with thousands of idle partitions.
 type fetchSession struct {
-	// id is the leader's; 0 while there is no session. epoch counts the requests in it.
+	// id is assigned by the leader, and is 0 without a session. epoch counts the session's requests.
 	id, epoch int32
-	// requested is what the leader was asked last, by partition.
+	// requested is the state as of the last request, sorted by partition.
 	requested []fetchState
 }
 
-// fetchState is what is asked of one partition.
+// fetchState holds the fetch parameters of one partition.
 type fetchState struct {
 	partition        kafka.TopicPartition
 	leaderEpoch      kafka.LeaderEpoch
@@ -27,20 +26,20 @@ type fetchState struct {
 	bytesMax         int32
 }
 
-// fetchState is what to ask the leader of a partition.
+// fetchState returns the partition's parameters for the next fetch.
 func (h *partition) fetchState() fetchState {
 	a := fetchState{partition: h.Partition, leaderEpoch: h.Epoch(), offset: h.fetchOffset(),
 		logStart: h.Log.FlushedStartOffset(), lastFetchedEpoch: kafka.NoLeaderEpoch,
 		bytesMax: int32(h.manager.Node.Cluster.FetchBytes)}
 	if end := h.Log.LogEndOffset(); end > 0 {
-		// A log whose records are all deleted still knows in which epoch it ends: the leader's may
-		// have gone another way before that.
+		// Send the last epoch even if all records were deleted, because the leader's log may have
+		// diverged earlier.
 		a.lastFetchedEpoch = h.Log.EpochAt(max(end-1, h.Log.LogStartOffset()))
 	}
 	return a
 }
 
-// buildRequest puts into a request what the leader doesn't know yet of all that is asked, which is in order.
+// buildRequest adds to q the states that the leader's session lacks. requested must be sorted.
 func (s *fetchSession) buildRequest(q *kmsg.FetchRequest, requested []fetchState) {
 	before := s.requested
 	s.requested = requested
@@ -55,11 +54,11 @@ func (s *fetchSession) buildRequest(q *kmsg.FetchRequest, requested []fetchState
 	}
 }
 
-// invalidate takes note that not all was taken in that the leader has told of a partition: naming it
-// again has the leader tell it again.
+// invalidate marks a partition's response as not fully applied. The next request lists the
+// partition again, so the leader resends its state.
 func (a *fetchState) invalidate() { a.offset = kafka.NoOffset }
 
-// addChanges names what has changed since the last request.
+// addChanges adds the partitions that were changed or removed since the last request.
 func (s *fetchSession) addChanges(q *kmsg.FetchRequest, before []fetchState) {
 	for i := range s.requested {
 		now := &s.requested[i]
@@ -105,8 +104,8 @@ func forget(q *kmsg.FetchRequest, id kafka.TopicPartition) {
 	topic.Partitions = append(topic.Partitions, int32(id.Partition))
 }
 
-// handleResponse takes in the leader's answer, nil if none came. It reports whether that is one: whoever
-// has lost the session, or has no room for one, is asked for everything again.
+// handleResponse advances the session and reports whether the response, which may be nil, is
+// usable. After an error, or if the leader created no session, the next fetch is a full one.
 func (s *fetchSession) handleResponse(response *kmsg.FetchResponse) bool {
 	if response == nil || response.ErrorCode != 0 || response.SessionID == 0 {
 		s.id, s.epoch = 0, 0
@@ -119,7 +118,7 @@ func (s *fetchSession) handleResponse(response *kmsg.FetchResponse) bool {
 	return true
 }
 
-// of is what the leader was asked of a partition; nil for nothing.
+// of returns the requested state of a partition, or nil.
 func (s *fetchSession) of(id kafka.TopicPartition) *fetchState {
 	at, found := slices.BinarySearchFunc(s.requested, id,
 		func(a fetchState, id kafka.TopicPartition) int { return a.partition.Compare(id) })

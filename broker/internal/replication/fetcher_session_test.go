@@ -13,13 +13,13 @@ import (
 	"odradek/core/kafka"
 )
 
-// fakeLeader is a leader as far as fetch sessions go.
+// fakeLeader implements only the leader's side of fetch sessions.
 type fakeLeader struct {
 	cache *fetchsession.Cache
 	next  uint64
 }
 
-// handle takes in a request as fetch.openSession does, and lists what it asks for.
+// handle applies a request as fetch.openSession does, and returns the session's partitions.
 func (l *fakeLeader) handle(q *kmsg.FetchRequest) (*kmsg.FetchResponse, []fetchState) {
 	response := kmsg.NewPtrFetchResponse()
 	var session *fetchsession.Session
@@ -61,7 +61,7 @@ func keyOf(topic [16]byte, partition int32) fetchsession.Key {
 	return fetchsession.Key{Topic: topic, Partition: kafka.Partition(partition)}
 }
 
-// Whatever a follower asks for next, and whatever gets lost on the way, the leader knows all of it.
+// The leader's session matches the follower's state, despite lost responses and evicted sessions.
 func TestFetchSessionStaysInSync(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		leader, follower := fakeLeader{cache: fetchsession.NewCache(1000)}, fetchSession{}
@@ -92,10 +92,10 @@ func TestFetchSessionStaysInSync(t *testing.T) {
 			case 0:
 				response = nil // it was lost
 			case 1:
-				leader.cache.Remove(response.SessionID) // the next one is in vain
+				leader.cache.Remove(response.SessionID) // the next request fails
 			}
 			if follower.handleResponse(response) != (response != nil && response.ErrorCode == 0) {
-				t.Fatal("an answer is taken for none, or none for one")
+				t.Fatal("handleResponse returned the wrong result")
 			}
 		}
 	})

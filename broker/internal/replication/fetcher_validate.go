@@ -9,8 +9,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// A follower does not trust a fetch response. It rejects what cannot follow its log, and fetches
-// the same offset again after a pause, which makes the leader verify its copy (fetch_verify.go).
+// A follower validates every fetch response. It rejects batches that cannot follow its log and
+// refetches the offset after a pause, which makes the leader verify its copy (fetch/verify.go).
 
 // rejectPause is how long a partition is left out of fetch requests after a rejected response.
 // Other partitions of the same leader continue.

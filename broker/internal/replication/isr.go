@@ -14,24 +14,25 @@ import (
 	"odradek/replica"
 )
 
-// The leaders of a shard's partitions ask the controller to add followers that have caught up to
-// those in sync, and to drop those that lag. One request is under way at a time, with as much
-// as fits. What came of it the metadata tell, as they tell it to everybody.
+// A leader sends AlterPartition to add caught-up followers to the ISR and remove lagging ones. Each
+// shard batches its changes and has one request in flight. The leader learns the result from the
+// metadata log, like every other broker.
 
 const (
 	alterPartitionVersion = 3
-	// alterBackoff is how long to wait before a request that failed is made again.
+	// alterBackoff is the delay before retrying a failed request.
 	alterBackoff = 50 * time.Millisecond
-	// alterTimeout is how long its answer may take.
+	// alterTimeout is the request timeout.
 	alterTimeout = 5 * time.Second
-	// alterPartitionsMax is how many partitions it names at most: the controller decides them in one turn.
+	// alterPartitionsMax limits the partitions in a request, which the controller handles in one turn.
 	alterPartitionsMax = 10_000
 )
 
-// ISRChangeEvent is an event that simulations wait for: a leader asks for a change of who is in sync.
+// ISRChangeEvent is the trace event for proposing ISR changes.
 const ISRChangeEvent = "who is in sync changes"
 
-// ScheduleISRCheck has the isr of a partition looked at: a follower may have caught up.
+// ScheduleISRCheck queues a partition for an ISR check, for example when a follower may have caught
+// up.
 func (s *Manager) ScheduleISRCheck(hosted *partitions.Hosted) {
 	if !s.of(hosted).isrCheckQueued {
 		s.of(hosted).isrCheckQueued = true
@@ -40,18 +41,18 @@ func (s *Manager) ScheduleISRCheck(hosted *partitions.Hosted) {
 	}
 }
 
-// mayJoin reports whether a broker's process may be in sync: it serves, and has no successor.
+// mayJoin reports whether a broker may join the ISR: it is active and the broker epoch is current.
 func (s *Manager) mayJoin(id kafka.BrokerID, epoch kafka.BrokerEpoch) bool {
 	b := s.Image.Broker(id)
 	return b != nil && b.Active() && b.Epoch == epoch
 }
 
-// ISRLoop asks for changes as long as the shard lives.
+// ISRLoop proposes ISR changes until the shard stops.
 func (s *Manager) ISRLoop(t *task.Task) {
 	lag := kafka.Milliseconds(s.Node.Cluster.LagMs)
 	for all := t.Now().Plus(lag / 2); !s.Stopping; {
 		if len(s.caughtUp) == 0 {
-			_ = s.isrCheckDue.Wait(t, all, "a change of who is in sync") // either way there is something to do
+			_ = s.isrCheckDue.Wait(t, all, "a change of who is in sync") // a timeout starts a full scan
 		}
 		candidates := s.caughtUp
 		s.caughtUp = nil
@@ -83,19 +84,19 @@ func (s *Manager) ISRLoop(t *task.Task) {
 	}
 }
 
-// alterBatchSize is how many partitions one AlterPartition may name, with so many in sync for each.
-// A partition takes two elements more: its own, and one for its topic.
+// alterBatchSize returns how many partitions with the given ISR size fit in one AlterPartition.
+// Each needs two more array elements, for the partition and its topic.
 func (s *Manager) alterBatchSize(members int) int {
 	return max(1, min(alterPartitionsMax, s.ElementsMax(wire.KeyAlterPartition)/(2+members)))
 }
 
-// proposed is a change that the controller is asked for.
+// proposed is a pending ISR change of one partition.
 type proposed struct {
 	hosted   *partitions.Hosted
 	proposal *replica.Proposal
 }
 
-// propose asks for changes. It reports false if some have to be asked for again.
+// propose sends ISR changes to the controller. It returns false if any must be retried.
 func (s *Manager) propose(t *task.Task, proposals []proposed) bool {
 	q := kmsg.NewPtrAlterPartitionRequest()
 	q.Version, q.BrokerID = alterPartitionVersion, int32(s.Node.NodeID)
@@ -128,7 +129,7 @@ func (s *Manager) propose(t *task.Task, proposals []proposed) bool {
 		case kafka.None, kafka.ErrNewLeaderElected, kafka.ErrUnknownTopicID,
 			kafka.ErrUnknownTopicOrPartition, kafka.ErrFencedLeaderEpoch, kafka.ErrInvalidUpdateVersion,
 			kafka.ErrInvalidRequest:
-			// The metadata say, or are about to.
+			// A metadata update resolves the proposal.
 		case kafka.ErrIneligibleReplica:
 			item.hosted.Refused(item.proposal)
 		default:

@@ -12,11 +12,11 @@ type partition struct {
 	manager *Manager
 	// health is what is known about corruption; see repair.go.
 	health health
-	// isrCheckQueued is set while the partition is among the shard's caughtUp.
+	// isrCheckQueued is set while the partition is in Manager.caughtUp.
 	isrCheckQueued bool
 	// followed is the leader epoch under which the partition is being fetched.
 	followed kafka.LeaderEpoch
-	// leaderStart is where the leader's log began when this one had to begin anew.
+	// leaderStart is the leader's log start offset at the last resetLog.
 	leaderStart kafka.Offset
 	// nextFullFetch is when a follower with a full disk fetches again.
 	nextFullFetch kafka.Instant

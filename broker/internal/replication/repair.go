@@ -21,7 +21,7 @@ import (
 //
 //	a read error or the scrub -> locate the range -> a leader hands over to another ISR member
 //	  -> overwrite the range with any peer's copy                          (repair_peer.go)
-//	  -> if none fits: read the leader's whole log, then re-replicate it   (fetch_again.go)
+//	  -> if none fits: read the leader's whole log, then re-replicate it   (repair_replicate.go)
 //
 // Neither step discards an intact record that the leader could not return.
 
@@ -166,7 +166,7 @@ func (r *repair) run(t *task.Task) {
 	}
 	for attempt := 0; ; attempt++ {
 		for s.repairs.active == concurrentRepairsMax {
-			// Without a deadline the wait only ends by a notification.
+			// Wait cannot fail without a deadline.
 			_ = s.repairs.free.Wait(t, kafka.Never, "other repairs")
 		}
 		s.repairs.active++

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// RepairReplicaID is Kafka's debugging replica ID. Leaders and followers answer such a fetch
-	// with committed records, and it does not count as a follower's progress.
+	// RepairReplicaID is Kafka's debugging replica ID. Leaders and followers return committed records
+	// for it, and the fetch does not count as follower progress.
 	RepairReplicaID = -2
 	// repairTimeout is the timeout of a request to a peer.
 	repairTimeout = 10 * time.Second

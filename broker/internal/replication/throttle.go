@@ -11,18 +11,19 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// Copying a partition to a node that has nothing of it yet may take all that disks and links have.
-// Whoever moves partitions can bound it: by a rate for each broker, and a list of replicas in each
-// topic that it holds for. Replicas in sync are never held back. Source: KIP-73.
+// Replicating a partition to a new broker can saturate disks and links. An operator limits it with
+// a rate per broker and a list of throttled replicas per topic. ISR members are never throttled.
+// Source: KIP-73.
 
-// throttle lets through a number of bytes each second, on average. What a moment did not use is
-// there for the next ones, up to a second's worth. The zero value lets nothing through.
+// throttle is a token bucket in bytes per second, with a burst of one second. The zero value allows
+// nothing.
 type throttle struct {
 	perSecond, tokens int64
 	at                kafka.Instant
 }
 
-// unbounded is a rate that nothing reaches. Less than that, times a second, is a number.
+// unbounded is the rate from which throttling is off. A lower rate times time.Second fits in an
+// int64.
 const unbounded = 1 << 33
 
 // set changes the rate.
@@ -32,8 +33,7 @@ func (t *throttle) set(perSecond int64) {
 	}
 }
 
-// allows reports whether more may pass. What passes then may be more than there was to spare: it is
-// missing afterwards.
+// allows refills the bucket and reports whether it has tokens. The next transfer may overdraw it.
 func (t *throttle) allows(now kafka.Instant) bool {
 	if t.perSecond >= unbounded {
 		return true
@@ -44,23 +44,23 @@ func (t *throttle) allows(now kafka.Instant) bool {
 	return t.tokens > 0
 }
 
-// consume takes in how much has passed.
+// consume deducts transferred bytes.
 func (t *throttle) consume(bytes int64) { t.tokens -= bytes }
 
-// SetThrottles takes in the rates that hold by now. Each shard has an equal part of them.
+// SetThrottles applies the rates in an image. Each shard gets an equal share.
 func (s *Manager) SetThrottles(now *image.Image) {
 	layers, shards := s.View(now).Layers(), int64(s.World.Shards.Count())
 	s.followerThrottle.set(layers.DynamicNumber(config.FollowerThrottledRate) / shards)
 	s.leaderThrottle.set(layers.DynamicNumber(config.LeaderThrottledRate) / shards)
 }
 
-// isFollowerThrottled reports whether what this broker copies of a partition counts for its rate.
+// isFollowerThrottled reports whether the follower throttle applies to this replica.
 func (h *partition) isFollowerThrottled() bool {
 	self := h.manager.Node.NodeID
 	return !slices.Contains(h.ISR(), self) && h.Throttled.Follower.Has(h.Partition.Partition, self)
 }
 
-// mustDelayFetch reports whether this broker's replica has to wait before it copies more.
+// mustDelayFetch reports whether to omit the partition from the next fetch.
 func (h *partition) mustDelayFetch() bool {
 	if h.isPaused() {
 		return true
@@ -69,7 +69,7 @@ func (h *partition) mustDelayFetch() bool {
 		h.skipsFetch()
 }
 
-// recordReceived takes in how much was copied.
+// recordReceived counts fetched bytes for metrics and the follower throttle.
 func (h *partition) recordReceived(bytes int64) {
 	if c := h.manager.Counters; c != nil {
 		c.Traffic[stats.ReplicationBytesIn] += bytes
@@ -79,12 +79,12 @@ func (h *partition) recordReceived(bytes int64) {
 	}
 }
 
-// IsThrottled reports whether a follower has to wait before it gets more of this leader.
+// IsThrottled reports whether the leader throttle currently withholds records from a follower.
 func (s *Manager) IsThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool {
 	return isLeaderThrottled(h, follower) && !s.leaderThrottle.allows(s.World.Loop.Now())
 }
 
-// RecordSent takes in how much a follower gets.
+// RecordSent counts the bytes sent to a follower.
 func (s *Manager) RecordSent(h *partitions.Hosted, follower kafka.BrokerID, bytes int64) {
 	h.SentTo(follower, bytes)
 	if bytes > 0 && isLeaderThrottled(h, follower) {
@@ -92,7 +92,7 @@ func (s *Manager) RecordSent(h *partitions.Hosted, follower kafka.BrokerID, byte
 	}
 }
 
-// isLeaderThrottled reports whether what a follower gets counts for the leader's rate.
+// isLeaderThrottled reports whether the leader throttle applies to a follower.
 func isLeaderThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool {
 	return follower != kafka.NoBroker && !slices.Contains(h.ISR(), follower) &&
 		h.Throttled.Leader.Has(h.Partition.Partition, follower)

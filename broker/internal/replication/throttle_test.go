@@ -7,8 +7,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// A throttle lets through what it is set to, however much passes at a time, and whatever it was
-// asked before.
+// A throttle keeps its average rate for any transfer size.
 func TestThrottle(t *testing.T) {
 	for _, c := range []struct{ rate, batch int64 }{{1000, 1}, {1000, 700}, {1 << 30, 1 << 20},
 		{3, 1000}} {
@@ -31,6 +30,6 @@ func TestThrottle(t *testing.T) {
 	th.set(1 << 62)
 	th.consume(1 << 40)
 	if !th.allows(0) {
-		t.Error("what is not bounded is held back")
+		t.Error("an unbounded throttle blocks")
 	}
 }

@@ -48,7 +48,7 @@ const (
 	scrubCostMin = 32 << 10
 	// The position is first saved after scrubSaveMin. The interval then doubles up to scrubSaveMax.
 	scrubSaveMin, scrubSaveMax = time.Second, time.Minute
-	// scrubDelay keeps the scrub out of a node's first moments.
+	// scrubDelay is the delay between startup and the first scrub step.
 	scrubDelay = time.Second
 )
 
@@ -75,6 +75,7 @@ func (s *Scrubber) Configure(layers config.Layers) {
 	}
 }
 
+// Enabled reports whether the scrub is configured and the node is still running.
 func (s *Scrubber) Enabled() bool {
 	return s.config.BytesPerSecond > 0 && !s.Stopping && s.DiskError == nil
 }

@@ -11,11 +11,11 @@ import (
 	"odradek/core/task"
 )
 
-// SaslHandshake (key 17) chooses the mechanism of a login, or begins another login on a connection
-// whose session has an end (KIP-368). An unknown mechanism is answered with those that there are,
-// and the connection is closed.
+// SaslHandshake (key 17) selects the SASL mechanism, or starts re-authentication of an expiring
+// session (KIP-368). For an unsupported mechanism it returns the enabled ones and closes the
+// connection.
 //
-// Versions: after 0 the messages come as frames without a header, after 1 in SaslAuthenticate.
+// Versions: after 0, tokens follow as frames without a header; after 1, in SaslAuthenticate.
 func (s *Server) saslHandshake(t *task.Task, q *Request,
 	body *kmsg.SASLHandshakeRequest) kmsg.Response {
 	response, l := kmsg.NewPtrSASLHandshakeResponse(), q.Session.auth

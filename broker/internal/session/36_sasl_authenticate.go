@@ -11,10 +11,10 @@ import (
 	"odradek/core/wire"
 )
 
-// SaslAuthenticate (key 36) carries one message of a login, and the reply to it. A failure is
-// answered after connection.failed.authentication.delay.ms, and the connection is closed.
+// SaslAuthenticate (key 36) exchanges one SASL token. A failure is returned after
+// connection.failed.authentication.delay.ms and closes the connection.
 //
-// Versions: 1 tells for how long the session holds (KIP-368).
+// Versions: 1 session lifetime (KIP-368).
 func (s *Server) saslAuthenticate(t *task.Task, q *Request,
 	body *kmsg.SASLAuthenticateRequest) kmsg.Response {
 	response := kmsg.NewPtrSASLAuthenticateResponse()
@@ -29,12 +29,12 @@ func (s *Server) saslAuthenticate(t *task.Task, q *Request,
 		response.ErrorMessage = &result.Failure.Message
 		return response
 	}
-	response.ErrorMessage = new(string) // empty, as Kafka's is
+	response.ErrorMessage = new(string) // empty, as in Kafka
 	response.SASLAuthBytes, response.SessionLifetimeMillis = result.Reply, sessionMs
 	return response
 }
 
-// receiveRawToken takes a message of a login that comes without a header. A failure has no answer.
+// receiveRawToken handles a SASL token without a request header. A failure has no response.
 func (s *Session) receiveRawToken(frame *env.Frame) {
 	message, k, server := slices.Clone(frame.Payload), s.newTicket(), s.server
 	frame.Release()

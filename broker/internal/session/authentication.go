@@ -14,35 +14,36 @@ import (
 )
 
 const (
-	// authenticationTimeout is how long a login may take, from the connection or from the handshake that
-	// begins another one. Without it strangers could keep all connections until they are idle.
+	// authenticationTimeout limits authentication, from the connect or the re-authentication
+	// handshake. Without it, unauthenticated clients could hold all connections until the idle
+	// timeout.
 	authenticationTimeout = 30 * time.Second
-	// versionRequestsMax is how often ApiVersions may be asked in vain before a login: a client
-	// steps down from its newest version. The answers of one that does not read would pile up.
+	// versionRequestsMax limits failed ApiVersions requests before authentication. A client needs a
+	// few to find a supported version, but unread responses must not accumulate.
 	versionRequestsMax = 8
-	// reauthenticationIntervalMin is the least time between two renewals of a connection's login (KIP-368).
+	// reauthenticationIntervalMin is the minimum time between re-authentications (KIP-368).
 	reauthenticationIntervalMin = time.Second
 )
 
-// authentication is the state of a connection of a listener with SASL.
+// authentication is the SASL state of a connection.
 //
-//	awaitsHandshake --SaslHandshake--> exchanging --SaslAuthenticate, once or twice--> authenticated
+//	awaitsHandshake --SaslHandshake--> exchanging --SaslAuthenticate (1 or 2)--> authenticated
 //	                                       ^------------------SaslHandshake---------------'
 //
-// Requests of a login are worked on one at a time, and nothing is read behind them meanwhile. So
-// the state in which a request is admitted is the one in which it is answered.
+// The connection is paused during each SASL request, so the state cannot change between admitting a
+// request and handling it.
 type authentication struct {
 	settings *config.SASL
 	state    authState
 	// versionRequests is how many ApiVersions requests may still come before the handshake.
 	versionRequests int
-	// mechanism is that of the first handshake, exchange the one under way.
+	// mechanism is fixed by the first handshake. exchange is the exchange in progress.
 	mechanism string
 	exchange  sasl.Exchange
-	// identity is nil before the first login.
+	// identity is nil until the first authentication succeeds.
 	identity *sasl.Identity
-	// expires is from when on requests are refused, and renewable from when on the client may log in
-	// again. Both may be Never.
+	// expires is when the session ends, and renewable the earliest time to re-authenticate. Both may
+	// be Never.
 	expires, renewable kafka.Instant
 	// deadline closes the connection; it is set unless the state is authenticated.
 	deadline *task.Timer
@@ -58,24 +59,24 @@ const (
 	authenticated
 )
 
-// authShared is what a shard has for the logins of all its connections.
+// authShared is the SASL state that a shard's connections share.
 type authShared struct {
 	nonces env.Random
 	keys   sasl.KeySource
 	counts LoginCounts
-	// nextReport is from when on the next failure is logged; unreported counts those that were not.
+	// nextReport is the earliest time to log another failure. unreported counts the suppressed ones.
 	nextReport kafka.Instant
 	unreported int
 }
 
-// LoginCounts say how the SASL logins of a shard ended, since its start.
+// LoginCounts counts the results of a shard's SASL authentications since startup.
 type LoginCounts struct {
 	Succeeded, Failed, Renewed int64
-	// Expired counts connections that were closed as their session or credential had ended.
+	// Expired counts connections closed because their session or credential expired.
 	Expired int64
 }
 
-// requireAuthentication has a new connection log in before anything else.
+// requireAuthentication makes a new connection authenticate before other requests.
 func (s *Session) requireAuthentication(settings *config.SASL) {
 	loop := s.server.World.Loop
 	s.auth = &authentication{settings: settings, versionRequests: versionRequestsMax,
@@ -83,8 +84,8 @@ func (s *Session) requireAuthentication(settings *config.SASL) {
 	s.auth.deadline.Set(loop.Now().Plus(authenticationTimeout))
 }
 
-// admits reports whether a request may be worked on in the state of the connection's login. If
-// not, the connection is to be closed.
+// admits reports whether the authentication state allows a request. If not, the caller closes the
+// connection.
 func (s *Session) admits(key int16) bool {
 	l, now := s.auth, s.server.World.Loop.Now()
 	switch {
@@ -101,12 +102,13 @@ func (s *Session) admits(key int16) bool {
 		return true
 	}
 	api, _ := wire.Lookup(key)
-	s.authenticationFailed("it sent " + api.Name + " without logging in; is the client set up for SASL?")
+	s.authenticationFailed("it sent " + api.Name + " without logging in; is the client set up for " +
+		"SASL?")
 	return false
 }
 
-// stepAuthentication gives the exchange a client's message. After a Failure, which is delayed, the
-// connection is closed behind the answer. sessionMs is for how long a login holds, 0 for ever.
+// stepAuthentication passes a client's token to the exchange. A failure is delayed and closes the
+// connection after the response. sessionMs is the session lifetime; 0 means unlimited.
 func (s *Session) stepAuthentication(t *task.Task, message []byte) (r sasl.Result,
 	sessionMs int64) {
 	l, world := s.auth, s.server.World
@@ -127,7 +129,7 @@ func (s *Session) stepAuthentication(t *task.Task, message []byte) (r sasl.Resul
 	return r, sessionMs
 }
 
-// completeAuthentication makes later requests those of an identity, and returns for how long, as stepAuthentication does.
+// completeAuthentication sets the principal for later requests and returns the session lifetime.
 func (s *Session) completeAuthentication(identity *sasl.Identity) (sessionMs int64) {
 	l, clock := s.auth, s.server.World.Clock
 	l.expires, l.renewable = kafka.Never, clock.Now()
@@ -158,8 +160,8 @@ func (s *Session) completeAuthentication(identity *sasl.Identity) (sessionMs int
 	return sessionMs
 }
 
-// rejectAuthentication waits, which slows guessing down, and has the connection closed behind the answer to
-// the present request.
+// rejectAuthentication sleeps to slow down password guessing, and closes the connection after the
+// current response.
 func (s *Session) rejectAuthentication(t *task.Task, cause string) {
 	s.authenticationFailed(cause)
 	t.Sleep(kafka.Milliseconds(s.auth.settings.FailureDelayMs))
@@ -173,7 +175,7 @@ func (s *Session) authenticationFailed(cause string) {
 		s.Caller.Listener, cause))
 }
 
-// ReportAuthFailure logs a failed login, one a second at most.
+// ReportAuthFailure logs a failed authentication, at most once per second.
 func (s *Server) ReportAuthFailure(failure error) {
 	all, now := &s.auth, s.World.Loop.Now()
 	if now < all.nextReport {
@@ -187,8 +189,8 @@ func (s *Server) ReportAuthFailure(failure error) {
 	s.Notify(failure)
 }
 
-// RevalidateCredentials ends the sessions of users who were deleted, and of tokens that were expired, since
-// an earlier image.
+// RevalidateCredentials closes sessions whose user was deleted or whose token was expired since the
+// image before.
 func (s *Server) RevalidateCredentials(before *image.Image) {
 	if s.Image.SharesCredentials(before) {
 		return
@@ -200,7 +202,8 @@ func (s *Server) RevalidateCredentials(before *image.Image) {
 	}
 }
 
-// revalidateCredential holds a session against its credential. What it has begun is still answered.
+// revalidateCredential closes or shortens the session if its credential has changed. In-flight
+// requests still get responses.
 func (s *Session) revalidateCredential() {
 	l, clock := s.auth, s.server.World.Clock
 	until, valid := l.identity.ValidUntil(s.server.Image)

@@ -6,10 +6,10 @@ import (
 	"odradek/core/wire"
 )
 
-// The authorization of Produce, Fetch and OffsetCommit. Only nodes with an authorizer come here.
-// What is allowed and exists costs no allocation.
+// This file authorizes Produce, Fetch and OffsetCommit on nodes with an authorizer. Allowed access
+// to an existing resource does not allocate.
 
-// Authorize reports whether the connection's caller has the right to a resource that an API needs.
+// Authorize reports whether the caller has the permission that an API requires on a resource.
 func (s *Session) Authorize(key int16, resource acl.ResourceType, name string) bool {
 	server := s.server
 	action := acl.Action{Operation: wire.RightsOf(key).On(resource), Resource: resource, Name: name}
@@ -21,8 +21,9 @@ func (s *Session) Authorize(key int16, resource acl.ResourceType, name string) b
 	return s.permissions.Decide(&authorizer, server.access.AuditLog(), key, action)
 }
 
-// AuthorizeTopic returns the error for a topic whose route was looked up with the result found. A
-// name is authorized whether it exists or not; an unknown id has no name to authorize.
+// AuthorizeTopic returns an authorization error, or else found, the result of the topic lookup.
+// existing is the topic's name if it exists, and name the name in the request. A name is checked
+// even if the topic is missing; an unknown ID cannot be checked.
 func (s *Session) AuthorizeTopic(key int16, existing string, name []byte,
 	found kafka.ErrorCode) kafka.ErrorCode {
 	if found == kafka.ErrUnknownTopicID || existing != "" && s.Authorize(key, acl.Topic, existing) ||

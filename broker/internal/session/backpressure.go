@@ -39,7 +39,7 @@ type produceWindow struct {
 	// replicated decays over the horizon; it is as of updated.
 	replicated int64
 	updated    kafka.Instant
-	// full pauses the connection. paused is for how long it has since countedFrom.
+	// full pauses the connection. paused is the total pause since countedFrom.
 	full        bool
 	paused      time.Duration
 	countedFrom kafka.Instant

@@ -32,8 +32,8 @@ func (s *Server) OverrideConnectionLimits(layers config.Layers) {
 	network.OverrideConnectionLimits(overrides)
 }
 
-// LimitConnections tells the network how many connections the node takes: at the
-// start, and when that is changed while it runs. One shard does it for all.
+// LimitConnections applies the node's connection limits, at startup and after a config change. Only
+// shard 0 acts.
 func (s *Server) LimitConnections() {
 	if s.Index() == 0 {
 		s.World.Network.LimitConnections(env.ConnectionLimits{

@@ -8,15 +8,15 @@ import (
 	"odradek/core/wire"
 )
 
-// LeaderHints tell the client of one request who leads the partitions for which it has come to
-// the wrong broker, so that it need not ask for metadata first. Source: KIP-951.
+// LeaderHints adds the current leaders to a response, which saves a misdirected client a Metadata
+// request. Source: KIP-951.
 type LeaderHints struct {
 	Session *Session
-	// Endpoints are where those leaders listen, each once.
+	// Endpoints collects the leaders' addresses, without duplicates.
 	Endpoints *[]wire.NodeEndpoint
 }
 
-// LeaderOf is the hint for one partition; there is none for one that nobody leads or knows.
+// LeaderOf returns the hint for a partition. The leader is NoBroker if it is unknown or leaderless.
 func (h *LeaderHints) LeaderOf(id kafka.TopicPartition) wire.CurrentLeader {
 	p := h.Session.server.Image.Partition(id)
 	if p == nil {
@@ -34,7 +34,7 @@ func (h *LeaderHints) LeaderOf(id kafka.TopicPartition) wire.CurrentLeader {
 	return wire.CurrentLeader{LeaderID: p.Leader, LeaderEpoch: p.LeaderEpoch}
 }
 
-// ReachableBroker is a broker as a client of one listener can reach it.
+// ReachableBroker is a broker's advertised endpoint on one listener.
 type ReachableBroker struct {
 	ID   int32
 	Host string
@@ -42,6 +42,7 @@ type ReachableBroker struct {
 	Rack *string
 }
 
+// ReachableBrokers returns the unfenced brokers that have an endpoint on this session's listener.
 func (s *Session) ReachableBrokers() []ReachableBroker {
 	var list []ReachableBroker
 	for b := range s.server.Image.Brokers() {
@@ -52,7 +53,7 @@ func (s *Session) ReachableBrokers() []ReachableBroker {
 	return list
 }
 
-// reachableBroker is a broker as the client of a session can reach it, if it can.
+// reachableBroker returns an unfenced broker's endpoint on this session's listener.
 func (s *Session) reachableBroker(id kafka.BrokerID) (ReachableBroker, bool) {
 	server := s.server
 	b := server.Image.Broker(id)
@@ -68,9 +69,8 @@ func (s *Session) reachableBroker(id kafka.BrokerID) (ReachableBroker, bool) {
 		Port: int32(endpoint.Port), Rack: b.Rack}, ok
 }
 
-// AdvertisedHost is the host that this client should connect to. A broker that
-// listens at every address and advertises none is right where the client has
-// found it.
+// AdvertisedHost returns the host to advertise to this client. An empty host, from a wildcard
+// listener, is replaced by the one that the client connected to.
 func (s *Session) AdvertisedHost(host string) string {
 	if host != "" {
 		return host

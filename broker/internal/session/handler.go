@@ -12,21 +12,21 @@ import (
 	"odradek/core/wire"
 )
 
-// Request is a request with what is known of its sender and its connection.
+// Request is a decoded request with its caller and connection.
 type Request struct {
 	Header wire.RequestHeader
 	Caller *kafka.Caller
-	// Session is the connection. What a handler does to it is seen by later requests.
+	// Session is the connection. Changes to it affect later requests.
 	Session *Session
 	Body    kmsg.Request
 }
 
-// Handler answers a request, on the shard of its connection and within a task of
-// its own. A nil response closes the connection.
+// Handler handles a request in its own task, on the connection's shard. A nil response closes the
+// connection.
 type Handler func(t *task.Task, q *Request) kmsg.Response
 
-// unsupportedAPIVersions answers an ApiVersions request of a version that is
-// not served, in version 0: the client then asks again with one that is.
+// unsupportedAPIVersions returns the version 0 response to an unsupported ApiVersions version. The
+// client then retries with a supported one.
 func unsupportedAPIVersions() kmsg.ApiVersionsResponse {
 	response := kmsg.NewApiVersionsResponse()
 	response.ErrorCode = int16(kafka.ErrUnsupportedVersion)
@@ -36,7 +36,7 @@ func unsupportedAPIVersions() kmsg.ApiVersionsResponse {
 	return response
 }
 
-// handleAuthorized has a handler answer what the caller may ask of a request.
+// handleAuthorized passes the authorized part of a request to its handler.
 func (s *Server) handleAuthorized(t *task.Task, q *Request, handle Handler) kmsg.Response {
 	if s.Node.Authorization == nil {
 		return handle(t, q)
@@ -45,7 +45,7 @@ func (s *Server) handleAuthorized(t *task.Task, q *Request, handle Handler) kmsg
 	return guard.Answer(q.Body, func() kmsg.Response { return handle(t, q) })
 }
 
-// TopicFilter tells a coordinator which topics the caller may describe; nil stands for all.
+// TopicFilter returns a filter for the topics that the caller may describe. Nil allows all.
 func (q *Request) TopicFilter() coordinator.TopicFilter {
 	s := q.Session.server
 	if s.Node.Authorization == nil {
@@ -55,7 +55,7 @@ func (q *Request) TopicFilter() coordinator.TopicFilter {
 		Subject: acl.NewSubject(q.Caller.Principal, q.Caller.Host)}
 }
 
-// BeginTask answers a request by a task of its own.
+// BeginTask decodes a request and runs its handler in a new task.
 func (s *Server) BeginTask(k Ticket, r RawRequest, handle Handler) {
 	if r.unsupported {
 		response := unsupportedAPIVersions()
@@ -77,7 +77,7 @@ func (s *Server) BeginTask(k Ticket, r RawRequest, handle Handler) {
 		defer r.Frame.Release()
 		response := s.handleTimed(t, q, handle, r.TimeQuota)
 		if s.Stopping {
-			return // it may lack what the node has given up, and the connection ends with the node
+			return // the response may be incomplete, and the connection is about to close
 		}
 		if response == nil {
 			k.Disconnect()
@@ -87,7 +87,7 @@ func (s *Server) BeginTask(k Ticket, r RawRequest, handle Handler) {
 	})
 }
 
-// Client is how a coordinator knows who asks.
+// Client returns the client ID and host in the form that coordinators use.
 func (q *Request) Client() coordinator.Client {
 	return coordinator.Client{ID: q.Caller.ClientID, Host: "/" + q.Caller.Host}
 }

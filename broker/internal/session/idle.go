@@ -36,10 +36,9 @@ func (l *sessionList) remove(s *Session) {
 	s.previous, s.following = nil, nil
 }
 
-// closeIdleLoop closes connections without a request for longer than
-// connections.max.idle.ms. A look at all of them is cheap and rare, so nothing
-// is kept in order for it on the path of requests. One that waits for an answer
-// is not idle, but one that is to be closed and does not take its last answers is.
+// closeIdleLoop enforces connections.max.idle.ms. It scans all connections periodically, so the
+// request path needs no LRU list. A connection that awaits a response is not idle, but a closing
+// one whose client does not read is.
 func (s *Server) closeIdleLoop(t *task.Task) {
 	limit := kafka.Milliseconds(s.Node.ConnectionsMaxIdleMs)
 	for {

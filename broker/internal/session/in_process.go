@@ -5,7 +5,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// inProcess is the connection of AskForMetrics. Handlers only ask it for its address.
+// inProcess is the connection of an in-process session. Handlers use only its local address.
 type inProcess struct{ env.Conn }
 
 // Local implements env.Conn.

@@ -11,16 +11,16 @@ import (
 )
 
 const (
-	// unsentBytesMax is how many bytes may wait to leave a connection before its
-	// next request is read: one full fetch response and a little more.
+	// unsentBytesMax is the unsent output above which a connection is paused. It is slightly more than
+	// one full fetch response.
 	unsentBytesMax = 64 << 20
-	// queuedBytesDefault bounds the bytes of requests that are being received
-	// or worked on, per node, when queued.max.request.bytes does not.
+	// queuedBytesDefault limits a node's buffered request bytes if queued.max.request.bytes is not
+	// positive.
 	queuedBytesDefault = 512 << 20
 )
 
-// Listen opens every listener on every shard, with the doors still closed: what
-// comes in waits until serve. It fills in the ports that are really open.
+// Listen binds every listener on every shard and returns the listeners with their actual ports.
+// Connections stay paused until Serve.
 func (s *Server) Listen(t *task.Task) ([]config.Listener, error) {
 	s.OverrideConnectionLimits(s.View(s.Image).Layers())
 	s.LimitConnections()
@@ -106,7 +106,7 @@ func (s *Server) listenWith(address string, d *acceptor) (port uint16, err error
 	return uint16(number), err
 }
 
-// Serve opens the doors: the connections that came meanwhile are let in.
+// Serve starts serving clients and resumes the connections accepted during startup.
 func (s *Server) Serve() {
 	s.Serving = true
 	for _, early := range s.early {
@@ -125,7 +125,7 @@ func (s *Server) CloseListeners() {
 	}
 }
 
-// ListenAsController opens the listener for controllers, and lets everybody in at once.
+// ListenAsController opens the controller listener, which does not wait for Serve.
 func (s *Server) ListenAsController() error {
 	l := s.Node.Cluster.Controllers
 	_, err := s.listenWith(l.Address(), &acceptor{server: s, listener: l.Name, controller: true})

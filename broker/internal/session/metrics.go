@@ -8,15 +8,15 @@ import (
 	"odradek/core/wire"
 )
 
-// countedRequest is what a slot keeps in order to count its request when that is answered.
+// countedRequest holds the data for recording a request's latency.
 type countedRequest struct {
 	api     *stats.API
 	arrived kafka.Instant
-	// precise: the clock is read for it. The most frequent requests go by the instant of the turn.
+	// precise selects a fresh clock reading. The most frequent APIs use the time of the turn instead.
 	precise bool
 }
 
-// beginCounting has the next ticket of the connection counted as a request of an API.
+// beginCounting attributes the connection's next ticket to an API.
 func (s *Session) beginCounting(key int16) {
 	s.counting = countedRequest{api: s.server.Counters.Requests.Of(key), arrived: s.lastActive,
 		precise: key != wire.KeyProduce && key != wire.KeyFetch && key != wire.KeyOffsetCommit}
@@ -43,6 +43,7 @@ func (k Ticket) CountAsFollower() {
 	k.slot().counted.api = &k.Session.server.Counters.Requests.Follower
 }
 
+// AddMetrics adds the connection and authentication metrics to a snapshot.
 func (s *Server) AddMetrics(into *stats.Snapshot) {
 	open, muted := map[string]int64{}, int64(0)
 	for c := s.sessions.first; c != nil; c = c.following {

@@ -6,12 +6,12 @@ import (
 	"odradek/core/quota"
 )
 
-// acceptDelayMax is the longest that a new connection waits for max.connection.creation.rate. One
-// that would wait longer is refused: its client gives up by then.
+// acceptDelayMax is the longest delay for max.connection.creation.rate. A connection that would
+// wait longer is rejected, because its client would time out.
 const acceptDelayMax = 10 * time.Second
 
-// limitConnectionRate counts a new connection. Over the rate of its address it is refused; over
-// that of the node or listener it waits. A refused connection is not counted.
+// limitConnectionRate charges a new connection. Exceeding the IP rate rejects it without a charge;
+// exceeding the broker or listener rate delays it.
 func (s *Session) limitConnectionRate() {
 	if s.ControllerListener {
 		return
@@ -37,8 +37,8 @@ func (s *Session) limitConnectionRate() {
 	}
 }
 
-// rejectConnection closes the connection unread, after a pause that keeps its client from trying
-// again at once.
+// rejectConnection closes the connection without reading it, after a delay that slows down
+// reconnects.
 func (s *Session) rejectConnection(b *quota.Bucket) {
 	s.quotaState().rejected = true
 	s.mute(b, min(b.Debt(s.server.World.Loop.Now()), s.server.quotas.Window.Sample()))

@@ -12,9 +12,9 @@ import (
 	"odradek/core/wire"
 )
 
-// request_percentage limits the time that shards work for a client (KIP-124): on taking a request
-// in, in its handler, and on the legs of a Produce or Fetch on other shards. Waiting is not
-// counted. The clock is read only for clients that have this quota.
+// request_percentage limits the shard time that a client uses (KIP-124): for receiving a request,
+// running its handler, and running Produce or Fetch legs on other shards. Waiting is not counted.
+// The clock is read only for clients with this quota.
 
 // requestOverhead is charged for each request on top of what is measured. It stands for the work
 // that a shard does for many requests together: system calls, commits, coordinators' batches.
@@ -33,8 +33,8 @@ func (s *Session) startTiming(r *RawRequest) bool {
 	return true
 }
 
-// isSettingUp reports whether a request is part of opening a connection or of a login. Nodes send
-// these too, and whose they are may not be known yet.
+// isSettingUp reports whether a request is part of connection setup or authentication. These are
+// exempt, because the sender may be a node that is not identified yet.
 func (s *Session) isSettingUp(key int16) bool {
 	if s.auth != nil {
 		return s.auth.state != authenticated ||
@@ -53,7 +53,7 @@ func (q *sessionQuota) stopTiming() {
 	q.session.Charge(q.bindings[quota.RequestTime].bucket, int64(spent))
 }
 
-// ExemptNode undoes startTiming for a request that rightly claims to be another node's.
+// ExemptNode cancels startTiming for an inter-broker request from an authorized node.
 func (s *Session) ExemptNode(r *RawRequest, claimed bool) {
 	if r.TimeQuota != nil && claimed && s.MayActAsNode() {
 		r.TimeQuota, s.quota.timing = nil, false
@@ -88,7 +88,7 @@ func isInterBroker(body kmsg.Request) bool {
 	return false
 }
 
-// MayActAsNode reports whether a caller that claims to be another node is believed.
+// MayActAsNode reports whether the caller has the CLUSTER_ACTION permission.
 func (s *Session) MayActAsNode() bool {
 	server, action := s.server, authorize.OnCluster(acl.ClusterAction)
 	if server.Node.Authorization == nil ||

@@ -12,16 +12,16 @@ import (
 	"odradek/core/wire"
 )
 
-// acceptor is where the connections of one listener come in.
+// acceptor receives the connections and frames of one listener. It implements env.Door.
 type acceptor struct {
 	// subjects is set for an SSL listener.
 	subjects *subjectMapper
 
 	server   *Server
 	listener string
-	// controller: it is for other nodes of the cluster, who are let in before clients are.
+	// controller is set for the controller listener, which serves before the node is ready.
 	controller bool
-	// sasl is nil where nobody has to log in.
+	// sasl is nil if the listener does not use SASL.
 	sasl *config.SASL
 }
 
@@ -63,15 +63,15 @@ func (d *acceptor) Closed(c env.Conn, _ error) {
 	}
 }
 
-// Received implements env.Door: the life of every request begins here.
+// Received implements env.Door. It is the entry point of every request.
 func (d *acceptor) Received(c env.Conn, frame *env.Frame) {
 	s := c.Attached().(*Session)
-	assert.That(!s.Closed && !s.closing, "a connection that ends is paused")
+	assert.That(!s.Closed && !s.closing, "a closing connection is paused")
 	s.lastActive = d.server.World.Loop.Now()
 	s.receive(frame)
 }
 
-// RawRequest is a request that was read as far as its header.
+// RawRequest is a request with only its header decoded.
 type RawRequest struct {
 	Header wire.RequestHeader
 	Caller *kafka.Caller
@@ -97,8 +97,7 @@ func (s *Session) receive(frame *env.Frame) {
 		request.unsupported, err = true, nil
 	}
 	if err != nil || s.auth != nil && !s.admits(header.Key) {
-		// An answer in a layout that the client doesn't expect would only
-		// confuse it: Kafka hangs up, too.
+		// Disconnect, as Kafka does: the client could not parse a response.
 		frame.Release()
 		s.newTicket().Disconnect()
 		return
@@ -119,18 +118,17 @@ func (s *Session) receive(frame *env.Frame) {
 	s.updatePause()
 }
 
-// callerOf returns who sent a request. Clients that call themselves the same in each of
-// their requests, as all do, cost nothing here.
+// callerOf returns the caller of a request. It allocates only when the client ID changes.
 func (s *Session) callerOf(header *wire.RequestHeader) *kafka.Caller {
 	if s.Caller.ClientID != string(header.ClientID) {
-		renamed := *s.Caller // earlier requests, which have the old one, may be in work
+		renamed := *s.Caller // in-flight requests may still use the old value
 		renamed.ClientID = string(header.ClientID)
 		s.Caller = &renamed
 	}
 	return s.Caller
 }
 
-// hostOf is an address without its port, and without the brackets of IPv6.
+// hostOf strips the port and any IPv6 brackets from an address.
 func hostOf(address env.Address) string {
 	host := string(address)
 	if colon := strings.LastIndexByte(host, ':'); colon >= 0 {
@@ -139,8 +137,8 @@ func hostOf(address env.Address) string {
 	return strings.Trim(host, "[]")
 }
 
-// mayBegin reports whether a request of an API is worked on at once, and later ones are read: a
-// Produce unless others than Produces are not answered, a Fetch if everything is.
+// mayBegin reports whether a request can start without pausing the connection: a Produce if only
+// Produce requests are in flight, or a Fetch if nothing is.
 func (s *Session) mayBegin(key int16) bool {
 	switch {
 	case s.holding || s.exclusive:
@@ -151,7 +149,7 @@ func (s *Session) mayBegin(key int16) bool {
 	return key == wire.KeyFetch && s.idle()
 }
 
-// begin works on a request whose turn has come.
+// begin charges quotas for a request and dispatches it.
 func (s *Session) begin(r *RawRequest) {
 	if s.server.quotas.Rules.Has(quota.RequestTime) && s.startTiming(r) {
 		defer s.quota.stopTiming()

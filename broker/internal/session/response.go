@@ -6,24 +6,25 @@ import (
 	"odradek/core/wire"
 )
 
-// scratchBytesMax is the largest response buffer a shard keeps: one for a
-// metadata answer about ten thousand partitions.
+// scratchBytesMax is the largest response buffer that a shard retains. It fits a Metadata response
+// for about 10,000 partitions.
 const scratchBytesMax = 1 << 20
 
-// RespondScratch gives a request the response that scratch holds.
+// RespondScratch sends the contents of Scratch as the response to a request.
 func (s *Server) RespondScratch(k Ticket) {
 	s.chunk[0].Bytes = s.Scratch
 	k.Respond(s.chunk[:1])
 	s.TrimScratch()
 }
 
+// TrimScratch releases Scratch if it has grown too large to retain.
 func (s *Server) TrimScratch() {
 	if cap(s.Scratch) > scratchBytesMax {
 		s.Scratch = nil
 	}
 }
 
-// RespondKmsg encodes a response and answers with it.
+// RespondKmsg encodes and sends a response.
 func (k Ticket) RespondKmsg(response kmsg.Response, version int16, correlationID int32) {
 	s := k.Session.server
 	if s.Counters != nil {
@@ -34,5 +35,5 @@ func (k Ticket) RespondKmsg(response kmsg.Response, version int16, correlationID
 	s.RespondScratch(k)
 }
 
-// NotHosted is Kafka's sentence for UNKNOWN_TOPIC_OR_PARTITION.
+// NotHosted is Kafka's message for UNKNOWN_TOPIC_OR_PARTITION.
 const NotHosted = "This server does not host this topic-partition."

@@ -9,57 +9,53 @@ import (
 	"odradek/core/wire"
 )
 
-// inFlightRequestsMax is how many requests of one connection may be unanswered
-// at a time: enough to fill a group commit from one connection, little enough
-// that one client cannot fill the broker.
+// inFlightRequestsMax limits the in-flight requests of a connection. It lets one connection fill a
+// group commit without overloading the broker.
 const inFlightRequestsMax = 1024
 
-// slotBufferBytesMax is the largest buffer that a slot keeps for its next
-// answer: bigger ones are rare and would add up over many connections.
+// slotBufferBytesMax is the largest buffer that a slot reuses. Larger ones are rare and would add
+// up over many connections.
 const slotBufferBytesMax = 16 << 10
 
-// Session is the broker's side of one connection: requests are taken in all the
-// time and answered in the order in which they came.
+// Session is the broker's side of one connection. It sends responses in request order.
 //
-// Kafka works on one request of a connection at a time. Here those of Produce
-// overlap, so that a pipelining client shares one group commit; every other
-// request waits until the ones before it are answered and holds up the ones
-// behind it, so a client sees the effects in the order it asked for them.
+// Kafka processes one request per connection at a time. Here Produce requests overlap, so that
+// pipelined requests share a group commit. Any other request waits for earlier ones and blocks
+// later ones, so effects occur in request order.
 type Session struct {
 	server *Server
 	Conn   env.Conn
-	// Caller is the client, as of the last request. Who has one keeps it: what changes,
-	// changes in a copy.
+	// Caller is the client as of the last request. The value is immutable; a change replaces it with a
+	// copy.
 	Caller *kafka.Caller
 	// auth is nil unless the listener has SASL.
 	auth *authentication
-	// slots is a ring of the requests that are not answered, in order. Its
-	// length is a power of two.
+	// slots is a ring buffer of the in-flight requests. Its length is a power of two.
 	slots []slot
-	// first is the number of the oldest unanswered request, next that of the
-	// request to come. Invariant: first <= next <= first + len(slots).
+	// first is the number of the oldest in-flight request, and next that of the next request.
+	// Invariant: first <= next <= first + len(slots).
 	first, next uint64
-	// held is a request that waits until all before it are answered; while
-	// there is one, the connection is paused.
+	// held is a request that waits for all earlier responses. The connection is paused while holding
+	// is set.
 	held    RawRequest
 	holding bool
-	// exclusive is set while a held request is being worked on.
+	// exclusive pauses the connection until no request is in flight.
 	exclusive bool
 	// produces is set if the request that was begun last is a Produce.
 	produces bool
 	full     bool
 	Closed   bool
-	// closing is set when the connection is to be closed once everything
-	// before this moment was answered.
+	// closing is set if the connection will close after its pending responses.
 	closing bool
 
-	// ControllerListener: the connection is another node's. broker is which one, once it has said so.
+	// ControllerListener is set for connections to the controller listener. Broker is the peer's ID
+	// once it has registered or sent a heartbeat.
 	ControllerListener bool
 	Broker             kafka.BrokerID
 
 	// lastActive is when the last request came in.
 	lastActive kafka.Instant
-	// the list of the shard's connections
+	// previous and following link the shard's connections.
 	previous, following *Session
 	// waiting are the connection's fetches that wait for records.
 	waiting []Waiter
@@ -69,45 +65,44 @@ type Session struct {
 	muted bool
 	// window holds back a producer that outruns replication.
 	window produceWindow
-	// counting is for the slot of the request that is being begun.
+	// counting is moved to the slot of the next ticket.
 	counting countedRequest
 
-	// commit is the connection's OffsetCommit, nil before the first.
+	// Commit holds the reusable OffsetCommit state of package groups.
 	Commit shard.Attachment
 
-	// produced and fetched are the topics that the connection named last.
+	// Produced and Fetched cache the routes of the most recently used topics.
 	Produced, Fetched shard.Attachment
-	// permissions remembers what the caller may produce, fetch and commit.
+	// permissions caches authorization results for Produce, Fetch and OffsetCommit.
 	permissions authorize.Connection
 
-	// SoftwareName and SoftwareVersion are what the client said of itself in
-	// ApiVersions.
+	// SoftwareName and SoftwareVersion come from the client's ApiVersions request.
 	SoftwareName, SoftwareVersion string
-	// instance is nil before the first request about telemetry.
+	// Telemetry holds the state of package clientmetrics.
 	Telemetry shard.Attachment
 }
 
-// slot keeps one answer until it is its turn. Invariant: bytes is empty in a slot whose
-// request is not done.
+// slot holds a response until all earlier ones are sent. Invariant: bytes is empty unless done is
+// set.
 type slot struct {
 	done bool
-	// bytes holds an answer that came before its turn: one to a Produce, as all other requests
-	// begin when everything before them is answered.
+	// bytes is a response that completed out of order. Only Produce can, because other requests do not
+	// overlap.
 	bytes []byte
-	// silent requests have no answer at all (acks=0).
+	// silent is set for a request without a response (acks=0).
 	silent bool
-	// last closes the connection after this answer.
+	// last closes the connection after this slot.
 	last    bool
 	counted countedRequest
 }
 
-// Ticket names one request of one connection.
+// Ticket identifies one request of one connection.
 type Ticket struct {
 	Session *Session
 	number  uint64
 }
 
-// newTicket gives the next request its place in the order of answers.
+// newTicket reserves the next position in the response order.
 func (s *Session) newTicket() Ticket {
 	if s.next-s.first == uint64(len(s.slots)) {
 		s.grow()
@@ -133,7 +128,7 @@ func (s *Session) grow() {
 	s.slots = grown
 }
 
-// idle reports whether every request taken was answered.
+// idle reports whether no request is in flight.
 func (s *Session) idle() bool { return s.first == s.next }
 
 func (s *Session) updatePause() {
@@ -144,10 +139,8 @@ func (s *Session) updatePause() {
 		!s.server.Serving && !s.ControllerListener)
 }
 
-// Respond gives a request its whole response, length included. The bytes are
-// copied before it returns; files are pinned until they have left. An answer that is too
-// long for a frame closes the connection instead: what one client asks for must not stop
-// the others.
+// Respond sends a complete response frame, including the length prefix. It copies the bytes before
+// returning and pins files until they are sent. An oversized response closes only this connection.
 func (k Ticket) Respond(chunks []env.Chunk) {
 	s := k.Session
 	if s.Closed {
@@ -165,7 +158,7 @@ func (k Ticket) Respond(chunks []env.Chunk) {
 	}
 	entry := k.slot()
 	for _, c := range chunks {
-		assert.That(c.File == nil, "an answer with records is sent at once")
+		assert.That(c.File == nil, "a response with records is never queued")
 		entry.bytes = append(entry.bytes, c.Bytes...)
 	}
 	entry.done = true
@@ -184,9 +177,8 @@ func (k Ticket) SkipResponse() {
 	}
 }
 
-// Disconnect closes the connection once everything before this request was
-// answered: the client's request can't be answered in a way it would
-// understand, or it asked for it.
+// Disconnect closes the connection after the responses to all earlier requests. It is used when the
+// protocol has no way to report an error.
 func (k Ticket) Disconnect() {
 	s := k.Session
 	if s.Closed {
@@ -203,13 +195,13 @@ func (k Ticket) Disconnect() {
 
 func (k Ticket) slot() *slot {
 	s := k.Session
-	assert.That(k.number >= s.first && k.number < s.next, "a request is answered once")
+	assert.That(k.number >= s.first && k.number < s.next, "a request gets one response")
 	entry := &s.slots[k.number&uint64(len(s.slots)-1)]
-	assert.That(!entry.done, "a request is answered once")
+	assert.That(!entry.done, "a request gets one response")
 	return entry
 }
 
-// drain sends the answers whose turn has come.
+// drain sends the completed responses at the head of the queue.
 func (s *Session) drain() {
 	for !s.Closed && s.first < s.next {
 		entry := &s.slots[s.first&uint64(len(s.slots)-1)]
@@ -239,7 +231,7 @@ func (p *slot) release() {
 }
 
 func (s *Session) pop() {
-	assert.That(s.first < s.next, "only a request that was taken is answered")
+	assert.That(s.first < s.next, "only an in-flight request completes")
 	if s.server.Counters != nil {
 		s.countCompleted()
 	}
@@ -250,8 +242,7 @@ func (s *Session) pop() {
 	}
 }
 
-// proceed starts a held request when its turn has come, and lets the next ones
-// in when it was answered.
+// proceed starts the held request, or resumes reading, once the connection is idle.
 func (s *Session) proceed() {
 	if !s.idle() || s.Closed {
 		return
@@ -267,8 +258,8 @@ func (s *Session) proceed() {
 	}
 }
 
-// close forgets everything: the connection is gone. Fetches that wait are let
-// go; what is appended goes on to be acknowledged to nobody.
+// close releases the state of a closed connection. Waiting fetches expire. Appends continue, but
+// their responses are discarded.
 func (s *Session) close() {
 	s.Closed = true
 	if s.auth != nil {
@@ -302,8 +293,10 @@ type Waiter interface {
 	Expire()
 }
 
+// AddWaiting registers a long poll, which expires if the connection closes.
 func (s *Session) AddWaiting(f Waiter) { s.waiting = append(s.waiting, f) }
 
+// RemoveWaiting unregisters a long poll.
 func (s *Session) RemoveWaiting(f Waiter) {
 	for i, other := range s.waiting {
 		if other == f {

@@ -53,7 +53,7 @@ func TestResponsesAreSentInRequestOrder(t *testing.T) {
 	d.Respond(text("third"))
 	b.SkipResponse()
 	if len(c.sent) != 0 {
-		t.Fatalf("sent %q before its turn", c.sent)
+		t.Fatalf("sent %q out of order", c.sent)
 	}
 	a.Respond(text("first"))
 	if want := []string{"first", "third"}; !slices.Equal(c.sent, want) || !s.idle() {
@@ -78,14 +78,14 @@ func TestDisconnectSendsEarlierResponses(t *testing.T) {
 	a, b := s.newTicket(), s.newTicket()
 	b.Disconnect()
 	if c.closed || !c.paused {
-		t.Fatal("it waits for the first answer and takes nothing more in")
+		t.Fatal("want an open, paused connection until the first response")
 	}
 	a.Respond(text("first"))
 	if !c.closed || !slices.Equal(c.sent, []string{"first"}) {
 		t.Fatalf("sent %q, closed %v", c.sent, c.closed)
 	}
 	a2 := Ticket{s, 7}
-	a2.Respond(text("late")) // of a closed session: dropped
+	a2.Respond(text("late")) // discarded: the session is closed
 }
 
 func TestOversizedResponseClosesConnection(t *testing.T) {
@@ -114,12 +114,11 @@ func TestTooManyInFlightPauseTheConnection(t *testing.T) {
 		k.Respond(text("x"))
 	}
 	if c.paused {
-		t.Fatal("it should go on")
+		t.Fatal("the connection did not resume")
 	}
 }
 
-// TestResponseOrderProperty: whatever order the answers come in, they leave in the order
-// of the requests, each once.
+// Each response is sent once and in request order, for any order of completion.
 func TestResponseOrderProperty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, c := newTestSession()
@@ -151,7 +150,7 @@ func TestResponseOrderProperty(t *testing.T) {
 func TestAdvertisedHost(t *testing.T) {
 	s, _ := newTestSession()
 	if got := s.AdvertisedHost(""); got != "127.0.0.1" {
-		t.Errorf("the address a client came by: %q", got)
+		t.Errorf("wildcard listener: %q", got)
 	}
 	if got := s.AdvertisedHost("broker.example"); got != "broker.example" {
 		t.Errorf("an advertised host: %q", got)

@@ -11,17 +11,17 @@ import (
 	"odradek/core/task"
 )
 
-// A request that exceeds a quota is served, and its connection is muted until the quota's debt is
-// paid: no further request is read. The response says for how much longer (KIP-219).
+// A request that exceeds a quota is served, and its connection is then muted (not read) until the
+// debt is paid. The response carries the remaining throttle time (KIP-219).
 
 // ThrottleMin is the least debt that mutes a connection: the unit of throttle_time_ms.
 const ThrottleMin = time.Millisecond
 
-// sessionQuota is the quota state of one connection. It is made when it is first needed.
+// sessionQuota is the quota state of one connection. It is created on first use.
 type sessionQuota struct {
 	session  *Session
 	bindings [quota.Kinds]quotaBinding
-	// mutedUntil is until when each kind of quota mutes the connection; unmute fires at the latest.
+	// mutedUntil is the end of the mute for each kind of quota. unmute fires at the latest one.
 	mutedUntil [quota.Kinds]kafka.Instant
 	unmute     *task.Timer
 	// rejected: the connection is closed instead of unmuted.
@@ -124,7 +124,7 @@ func (q *sessionQuota) reevaluate() {
 	q.updateMute()
 }
 
-// throttleMillis is throttle_time_ms for a response that is sent now. q may be nil.
+// throttleMillis returns throttle_time_ms for a response sent now. q may be nil.
 func (q *sessionQuota) throttleMillis() int32 {
 	if q == nil {
 		return 0
@@ -137,8 +137,8 @@ func (q *sessionQuota) remainingMillis() int32 {
 	return quota.Millis(slices.Max(q.mutedUntil[:]).Since(q.session.server.World.Loop.Now()))
 }
 
-// setThrottle puts the throttle time into a response. One that is there already is the controller's
-// for mutations, and mutes the connection too.
+// setThrottle sets a response's throttle time. An existing value comes from the controller's
+// mutation quota, and also mutes the connection.
 func (s *Session) setThrottle(response kmsg.Response) {
 	if s.quota == nil && !s.server.quotas.Rules.Has(quota.Mutations) {
 		return
@@ -177,8 +177,8 @@ func (s *Session) NoteFetch() (before bool) {
 	return before
 }
 
-// chargeProduce counts a Produce when it arrives, not when it is answered: by then a client that
-// pipelines would have had many more requests read.
+// chargeProduce charges a Produce on arrival. By the time of the response, a pipelining client
+// could have sent many more.
 func (s *Session) chargeProduce(r *RawRequest) {
 	if b := s.Bucket(quota.Produce, r.Caller); b != nil {
 		s.Charge(b, int64(len(r.Frame.Payload)))

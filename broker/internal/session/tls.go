@@ -9,17 +9,19 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// unmappedLogInterval is how often a shard logs, for one listener, that no rule matches a certificate.
+// unmappedLogInterval is how often a shard logs, for one listener, that no rule matches a
+// certificate.
 const unmappedLogInterval = time.Minute
 
-// subjectMapper names the clients of an SSL listener after their certificates.
+// subjectMapper maps the certificate subjects of an SSL listener to principals.
 type subjectMapper struct {
 	rules config.PrincipalRules
 	// quietUntil is when a subject without a rule is logged again.
 	quietUntil kafka.Instant
 }
 
-// newSubjectMapper returns nil for a listener of another protocol: with SASL the login counts.
+// newSubjectMapper returns nil unless the protocol is SSL. With SASL_SSL, SASL determines the
+// principal.
 func (s *Server) newSubjectMapper(listener string) (*subjectMapper, error) {
 	if s.Node.Listener(listener).Protocol != config.SSL {
 		return nil, nil
@@ -28,7 +30,7 @@ func (s *Server) newSubjectMapper(listener string) (*subjectMapper, error) {
 	return &subjectMapper{rules: rules}, err
 }
 
-// principalOf is who a new connection is before any login; ok is false if it must be closed.
+// principalOf returns a new connection's principal before SASL. ok is false if it must be closed.
 func (d *acceptor) principalOf(c env.Conn) (principal kafka.Principal, ok bool) {
 	if encrypted, ok := c.(env.TLSConn); ok && d.subjects != nil { //sim:unreached it has no TLS
 		if subject, shown := encrypted.PeerSubject(); shown {

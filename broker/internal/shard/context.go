@@ -8,7 +8,8 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// Context is what every component of a shard reads. Package broker updates the exported fields.
+// Context is the state that all components of a shard read. It changes only during startup,
+// shutdown, metadata updates and disk failures, apart from the counters.
 type Context struct {
 	World *env.World
 	// Static is the configuration that the node started with; Node adds the dynamic settings.
@@ -45,9 +46,10 @@ func NewContext(w *env.World, static *config.Static, notify func(error)) (*Conte
 	return s, nil
 }
 
+// Index returns the number of this shard, starting at 0.
 func (s *Context) Index() int { return s.World.Shards.Self() }
 
-// TLSOf is env.Options.TLS for connections of a listener, accepted or dialled.
+// TLSOf returns env.Options.TLS for a listener's inbound and outbound connections.
 func (s *Context) TLSOf(listener string) string {
 	if s.Node.Listener(listener).Protocol.TLS() {
 		return listener
@@ -55,14 +57,14 @@ func (s *Context) TLSOf(listener string) string {
 	return ""
 }
 
-// Notify tells whoever runs the node.
+// Notify reports a non-fatal problem to the operator.
 func (s *Context) Notify(what error) {
 	if s.notify != nil {
 		s.notify(what)
 	}
 }
 
-// BrokerEpoch is that of this process, as far as this shard knows.
+// BrokerEpoch returns this broker's epoch in the shard's image, or -1.
 func (s *Context) BrokerEpoch() kafka.BrokerEpoch {
 	if b := s.Image.Broker(s.Node.NodeID); b != nil {
 		return b.Epoch
@@ -70,10 +72,10 @@ func (s *Context) BrokerEpoch() kafka.BrokerEpoch {
 	return -1
 }
 
-// IsBroker reports whether the node has that role.
+// IsBroker reports whether the node has the broker role.
 func (s *Context) IsBroker() bool { return s.Node.Cluster == nil || s.Node.Cluster.Roles.Broker }
 
-// BrokerAddress is where a broker listens for others. ok is false if the metadata do not say.
+// BrokerAddress returns a broker's inter-broker address. ok is false if the metadata has none.
 func (s *Context) BrokerAddress(id kafka.BrokerID) (address env.Address, ok bool) {
 	b := s.Image.Broker(id)
 	if b == nil || s.Node.Cluster == nil {
@@ -83,7 +85,7 @@ func (s *Context) BrokerAddress(id kafka.BrokerID) (address env.Address, ok bool
 	return env.Address(config.JoinHostPort(at.Host, at.Port)), ok
 }
 
-// View is what package controller works on.
+// View wraps an image for the functions of package controller.
 func (s *Context) View(now *image.Image) controller.View {
 	return controller.View{ClusterID: s.ClusterID, NodeID: s.Node.NodeID,
 		Static: s.Static, Image: now}

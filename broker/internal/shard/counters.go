@@ -2,10 +2,10 @@ package shard
 
 import "odradek/broker/stats"
 
-// Counters are what a shard counts for its metrics. Without metrics.listener it has none.
+// Counters holds a shard's metrics. It exists only if metrics.listener is set.
 type Counters struct {
 	Requests stats.Requests
-	// Traffic is that of all topics; each topic's own is in its route. lastTopic caches a lookup.
+	// Traffic is the total over all topics. Per-topic counters are in partitions.TopicRoute.
 	Traffic stats.Traffic
 	Changes stats.Changes
 	// Opened counts connections, by listener.

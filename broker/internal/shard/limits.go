@@ -6,12 +6,12 @@ import "odradek/core/wire"
 // keeps for later requests: as many as are in flight under full load.
 const PooledRequestsMax = 4096
 
-// PooledEntriesMax is up to how many partitions a finished request's lists are
-// kept for: one huge request must not leave its memory to the pool.
+// PooledEntriesMax is the most partitions that a pooled request may have, so that the pool does not
+// retain the memory of a huge request.
 const PooledEntriesMax = 1 << 10
 
-// ElementsMax is how many array elements a request of an API may have. Nodes keep to that in what
-// they ask each other: it would be refused however often they ask.
+// ElementsMax returns the limit on array elements in a request. Inter-node requests must respect
+// it, because an oversized request fails on every retry.
 func (s *Context) ElementsMax(key int16) int {
 	if key == wire.KeyAlterPartition {
 		return s.World.Limit("elements of an AlterPartition", 12, wire.KmsgElementsMax)
@@ -19,9 +19,9 @@ func (s *Context) ElementsMax(key int16) int {
 	return wire.KmsgElementsMax
 }
 
-// WorkerRecordsMin is for how many partitions or records something is worked out beside the shard: that
-// takes some milliseconds, and a leader that is silent for long is not the leader any more.
+// WorkerRecordsMin is the number of partitions or records from which a computation runs on a worker
+// thread. It then takes milliseconds, and a stalled event loop can cost the quorum leadership.
 const WorkerRecordsMin = 1000
 
-// PartitionsPerTurn is at how many partitions a task looks before others have their turn.
+// PartitionsPerTurn is how many partitions a task scans before it yields.
 const PartitionsPerTurn = 1000

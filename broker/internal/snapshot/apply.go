@@ -10,11 +10,10 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// ErrMetadataLog is wrapped by every complaint about the metadata log that keeps
-// a node from starting.
+// ErrMetadataLog is wrapped by metadata log errors that prevent startup.
 var ErrMetadataLog = errors.New("the metadata log can't be read")
 
-// ApplyBatch takes a batch's records into a delta.
+// ApplyBatch applies a batch's records to a delta.
 func ApplyBatch(delta *image.Delta, b batch.Batch) error {
 	apply := applyRecord
 	if b.IsControl() {
@@ -46,7 +45,7 @@ func applyControl(delta *image.Delta, r batch.Record) error {
 	return err
 }
 
-// ApplyRecords is the image behind some records.
+// ApplyRecords returns the image that results from applying records to before.
 func ApplyRecords(before *image.Image, level int16, records []record.Record,
 	last image.Provenance) (*image.Image, error) {
 	delta := before.Begin()
@@ -59,8 +58,7 @@ func ApplyRecords(before *image.Image, level int16, records []record.Record,
 	return next, err
 }
 
-// MetadataLevel is that of metadata.version, in which records are written. A new cluster has none
-// yet, and gets the newest.
+// MetadataLevel returns the metadata.version for encoding records. A new cluster gets the latest.
 func MetadataLevel(img *image.Image) int16 {
 	if level, ok := img.Feature(controller.MetadataVersionFeature); ok {
 		return level

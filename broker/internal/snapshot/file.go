@@ -15,24 +15,25 @@ import (
 	"odradek/core/task"
 )
 
-// A snapshot is an image written down, so that a start need not replay the
-// whole history. It is named after the offset behind the last record that it
-// stands for, and that record's epoch, as Kafka names it:
+// A snapshot is a serialized image, which saves startup from replaying the whole log. As in Kafka,
+// its name is its end offset and the epoch of its last record:
 //
 //	00000000000000004711-0000000003.checkpoint
 //
-// Inside are batches like the log's own: a header, the records, a footer.
-// Without its footer a snapshot isn't whole and is passed over. Source: KIP-630.
+// It contains record batches: a header, the records and a footer. A snapshot without a footer is
+// incomplete and is ignored. Source: KIP-630.
 const snapshotSuffix = ".checkpoint"
 
 // RecordsPerBatch bounds a snapshot's batches.
 const RecordsPerBatch = 1000
 
+// ID identifies a snapshot by its end offset and the epoch of its last record.
 type ID struct {
 	End   kafka.Offset
 	Epoch kafka.LeaderEpoch
 }
 
+// Name returns the snapshot's file name.
 func (id ID) Name() string {
 	return fmt.Sprintf("%020d-%010d%s", id.End, id.Epoch, snapshotSuffix)
 }
@@ -51,6 +52,7 @@ func parseSnapshotName(name string) (ID, bool) {
 	return ID{kafka.Offset(e), kafka.LeaderEpoch(p)}, true
 }
 
+// Batches encodes an image as a snapshot, with at most recordsMax records per batch.
 func Batches(img *image.Image, recordsMax int) []batch.Batch {
 	timestamp, level := img.Provenance().Timestamp, MetadataLevel(img)
 	var batches []batch.Batch
@@ -100,10 +102,10 @@ func List(disk env.Disk, dir string) ([]ID, error) {
 	return found, nil
 }
 
-// ErrNotFound means that the history is to be replayed from its beginning.
+// ErrNotFound means that there is no snapshot, so the log must be replayed from the start.
 var ErrNotFound = errors.New("no snapshot")
 
-// Load reads the newest snapshot that is whole.
+// Load reads the newest complete snapshot.
 func Load(t *task.Task, disk env.Disk, dir string) (*image.Image, error) {
 	found, err := List(disk, dir)
 	if err != nil {
@@ -121,7 +123,7 @@ func Load(t *task.Task, disk env.Disk, dir string) (*image.Image, error) {
 	return nil, ErrNotFound
 }
 
-// ErrTorn means that a crash kept the snapshot from its end.
+// ErrTorn means that a snapshot is incomplete, as after a crash.
 var ErrTorn = errors.New("the snapshot has no footer")
 
 func readSnapshot(t *task.Task, disk env.Disk, dir string, id ID) (*image.Image, error) {
@@ -138,7 +140,7 @@ func readSnapshot(t *task.Task, disk env.Disk, dir string, id ID) (*image.Image,
 	return Parse(contents[:n], id)
 }
 
-// Parse makes an image of a snapshot's bytes.
+// Parse decodes a snapshot into an image.
 func Parse(contents []byte, id ID) (_ *image.Image, err error) {
 	delta := image.Empty().Begin()
 	complete := false
@@ -166,8 +168,8 @@ func Parse(contents []byte, id ID) (_ *image.Image, err error) {
 	return loaded, err
 }
 
-// EndsWithFooter reports whether a batch is the last of a snapshot. The first is one of control
-// records, too.
+// EndsWithFooter reports whether b is a snapshot's footer. IsControl is not enough, because the
+// header is also a control batch.
 func EndsWithFooter(b batch.Batch) (footer bool) {
 	records := b.Records(batch.Limits{})
 	for b.IsControl() && records.Next() {

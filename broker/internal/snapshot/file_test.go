@@ -9,8 +9,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// A cluster that was formatted with --standalone names its voters in the log, and nowhere else:
-// without them in a snapshot, Kafka could not take the directory back.
+// A cluster formatted with --standalone stores its voters only in the log. Kafka cannot restart on
+// the directory unless snapshots include them.
 func TestSnapshotIncludesVoters(t *testing.T) {
 	voters := []record.VoterNode{{Voter: record.Voter{ID: 1, DirectoryID: record.UUID{5}},
 		Endpoints: []record.Endpoint{{Name: "CONTROLLER", Host: "127.0.0.1", Port: 9093}}, KRaftMax: 1}}
@@ -22,7 +22,7 @@ func TestSnapshotIncludesVoters(t *testing.T) {
 	delta.ApplyControl(&record.KRaftVersion{Level: 1})
 	delta.ApplyControl(&record.Voters{Voters: voters})
 	if err := delta.Apply(&record.AbortTransactionRecord{}); err != nil {
-		t.Fatal(err) // it takes records back, and the quorum is none
+		t.Fatal(err) // an abort does not roll back control records
 	}
 	written, _, err := delta.Finish(image.Provenance{LastOffset: 9, LeaderEpoch: 1})
 	if err != nil {
@@ -55,7 +55,7 @@ func TestSnapshotNames(t *testing.T) {
 		"00000000000000004711-0000000003.checkpoint.tmp",
 		"0000000000000000471x-0000000003.checkpoint"} {
 		if _, ok := parseSnapshotName(bad); ok {
-			t.Errorf("%q was taken", bad)
+			t.Errorf("%q was accepted", bad)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"odradek/core/task"
 )
 
-// MarkCleanShutdown leaves the log directory for whoever starts on it next.
+// MarkCleanShutdown records a clean shutdown and removes the journals.
 func (s *Store) MarkCleanShutdown(t *task.Task, logs []log.Left) error {
 	err := log.PutAway(t, s.World.Disk, s.Journal.Run(), s.BrokerEpoch(), logs)
 	if err == nil {
@@ -18,6 +18,7 @@ func (s *Store) MarkCleanShutdown(t *task.Task, logs []log.Left) error {
 	return err
 }
 
+// AddMetrics adds the journal metrics to a snapshot.
 func (s *Store) AddMetrics(into *stats.Snapshot) {
 	j := s.Journal.Stats()
 	into.Add(j.Commits, "odradek_journal_commits_total")
@@ -27,8 +28,8 @@ func (s *Store) AddMetrics(into *stats.Snapshot) {
 
 }
 
-// AbortStartup leaves the log directory as a clean stop does when its metadata can't be read:
-// nothing was written yet, and the next to start on it may be the Kafka that wrote them.
+// AbortStartup restores the state of a clean shutdown when the metadata is unreadable. Nothing has
+// been written yet, so the Kafka version that wrote the metadata can still use the directory.
 func (s *Store) AbortStartup(t *task.Task, found *log.Recovered) error {
 	errs := make([]error, s.World.Shards.Count())
 	s.shards.OnAll(t, "close journal", func(t *task.Task, other *Store) {
@@ -59,8 +60,8 @@ func (s *Store) OpenJournal(t *task.Task, found *log.Recovered, run journal.Run)
 	}
 	s.Journal = j
 	j.OnFailure(s.DiskFailed)
-	// A shard that nobody writes to leaves a journal too, so that the next start
-	// need not look for one in all of its files, and knows when it is lost.
+	// Even an idle shard writes an entry, so that the next startup need not scan all journal files and
+	// can detect a lost journal.
 	first := j.Append(journal.Entry{Kind: journal.Nothing})
 	s.Logs = log.NewHome(s.World, j)
 	s.Logs.LimitFiles(s.segmentsOpen)

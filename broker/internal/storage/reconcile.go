@@ -11,8 +11,8 @@ import (
 	"odradek/core/task"
 )
 
-// Reconcile compares the logs that were found with those that the metadata know. It returns
-// the new names of directories that were set aside.
+// Reconcile compares the recovered logs with the metadata. It returns the new names of directories
+// that were moved aside.
 func (s *Store) Reconcile(t *task.Task, found *log.Recovered, removed []kafka.TopicID) (
 	aside []string, err error) {
 	exists := func(id kafka.TopicPartition) bool { return s.Image.Partition(id) != nil }
@@ -37,8 +37,8 @@ func (s *Store) Reconcile(t *task.Task, found *log.Recovered, removed []kafka.To
 	return aside, err
 }
 
-// dropUnassigned gives up the logs that were found, or missed, and that this node is not to have. It
-// returns the new names of directories that were set aside.
+// dropUnassigned discards recovered and missing logs that are not assigned to this node. It returns
+// the new names of directories that were moved aside.
 func (s *Store) dropUnassigned(t *task.Task, found *log.Recovered,
 	has func(id kafka.TopicPartition) bool, removed []kafka.TopicID) (aside []string, err error) {
 	found.ForgetMissing(has)
@@ -61,9 +61,9 @@ func (s *Store) dropUnassigned(t *task.Task, found *log.Recovered,
 	return aside, nil
 }
 
-// dropUnknown deletes the log of a topic that was removed just before the node went down: a
-// new topic may have the same name, and needs the directory's. Any other that the metadata do
-// not know is set aside, since they may be older than the log.
+// dropUnknown deletes the log of a topic that was deleted just before the node stopped, because a
+// new topic may need the directory name. Any other unknown log is moved aside, because the metadata
+// may be older than the log.
 func (s *Store) dropUnknown(t *task.Task, known *log.RecoveredLog, removed bool) (
 	aside string, err error) {
 	l, err := log.Open(t, s.Logs, known, log.DefaultConfig())
@@ -80,9 +80,8 @@ func (s *Store) dropUnknown(t *task.Task, known *log.RecoveredLog, removed bool)
 	return aside, nil
 }
 
-// checkMissingLog looks for signs that a partition without a log has records somewhere: then it
-// stays offline, as an empty log in its place would hide them. Without any, it is one that
-// was about to be made.
+// checkMissingLog keeps a partition without a log offline if there is evidence that it had records,
+// which an empty log would hide. Without evidence, the partition was about to be created.
 func (s *Store) checkMissingLog(found *log.Recovered, topic *image.Topic, id kafka.TopicPartition,
 	p *image.Partition) {
 	dir := log.DirName(topic.Name, id.Partition)
@@ -96,16 +95,15 @@ func (s *Store) checkMissingLog(found *log.Recovered, topic *image.Topic, id kaf
 		found.Miss(topic.Name, id, "it is in another log directory, the one with directory.id=%s; "+
 			"move its directory %s here, or link it", kafka.TopicID(at), dir)
 	case found.RecoveryPoint(topic.Name, id.Partition) > 0 && (found.FromKafka || p.LeaderEpoch > 0):
-		// With the first leader epoch it is one that a crash kept from being made, after another
-		// of its name was deleted.
+		// In leader epoch 0, the recovery point belongs to a deleted topic of the same name, and a crash
+		// interrupted the creation.
 		found.Miss(topic.Name, id, "the directory %s is gone, and had records up to offset %d; put it "+
 			"back or, to begin anew, take its line out of recovery-point-offset-checkpoint", dir,
 			found.RecoveryPoint(topic.Name, id.Partition))
 	}
 }
 
-// RemoveLeftovers removes what deletions that were cut short have left, beside
-// the traffic.
+// RemoveLeftovers finishes interrupted deletions in the background.
 func (s *Store) RemoveLeftovers(found *log.Recovered) {
 	s.World.Loop.Spawn("remove what deletions left", func(t *task.Task) {
 		for _, dir := range found.Leftovers {
@@ -117,8 +115,8 @@ func (s *Store) RemoveLeftovers(found *log.Recovered) {
 	})
 }
 
-// ReconcileInCluster is Reconcile for a node whose partitions others have, too: one that is not here is
-// fetched from them.
+// ReconcileInCluster is like Reconcile for a cluster node, which re-replicates missing logs from
+// other brokers.
 func (s *Store) ReconcileInCluster(t *task.Task, found *log.Recovered, now *image.Image,
 	removed []kafka.TopicID) (aside []string, err error) {
 	return s.dropUnassigned(t, found, func(id kafka.TopicPartition) bool {

@@ -10,25 +10,25 @@ import (
 	"odradek/core/task"
 )
 
-// loadBytesMax is how much of a log is read at a time, with other work in between.
+// loadBytesMax is the size of one read during a scan.
 const loadBytesMax = 1 << 20
 
-// loadTurnBytes is how much of that is taken in before others have their turn.
+// loadTurnBytes is how many bytes a scan processes before it yields.
 const loadTurnBytes = 64 << 10
 
-// EachBatch reads the batches that a log has now, from an offset on, and checks each. What
-// is deleted while it reads is passed over.
+// EachBatch validates each batch from an offset to the current log end and passes it to fn. It
+// skips batches that are deleted during the scan.
 func EachBatch(t *task.Task, l *log.Log, from kafka.Offset, fn func(batch.Batch) error) error {
 	return eachBatchUpTo(t, l, from, l.LogEndOffset(), fn)
 }
 
-// eachBatchUpTo is EachBatch for what is below an offset.
+// eachBatchUpTo is like EachBatch for the range [from, end).
 func eachBatchUpTo(t *task.Task, l *log.Log, from, end kafka.Offset,
 	fn func(batch.Batch) error) error {
 	return EachBatchRead(t, l, l.ReadCold, from, end, fn)
 }
 
-// EachBatchRead is eachBatchUpTo with another function in place of the log's ReadCold.
+// EachBatchRead is like EachBatch for the range [from, end), and uses read instead of ReadCold.
 func EachBatchRead(t *task.Task, l *log.Log,
 	read func(*task.Task, kafka.Offset, kafka.Offset, int, bool) (log.Range, error),
 	from, end kafka.Offset, fn func(batch.Batch) error) error {
@@ -45,7 +45,7 @@ func EachBatchRead(t *task.Task, l *log.Log,
 			}
 		}
 		if offset < l.LogStartOffset() {
-			continue // the start has moved while it was looked for
+			continue // the log start offset advanced during the read
 		}
 		if err == nil && records.Length == 0 {
 			err = fmt.Errorf("%w: nothing is there, and the log ends at %d", log.ErrCorrupt, end)

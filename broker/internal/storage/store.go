@@ -16,7 +16,7 @@ type Store struct {
 	// Journal and Logs are nil until OpenJournal.
 	Journal *journal.Journal
 	Logs    *log.Home
-	// Recovered is the result of recovery. All shards share it and only read it; each opens its own logs.
+	// Recovered is the result of recovery. All shards share it read-only, and each opens its own logs.
 	Recovered *log.Recovered
 
 	journalOptions journal.Options
@@ -33,7 +33,7 @@ func New(ctx *shard.Context, options journal.Options, segmentsOpen int) *Store {
 	return s
 }
 
-// OpenLog opens the log of a partition, or makes it when there was none.
+// OpenLog opens a partition's recovered log, or creates a new one.
 func (s *Store) OpenLog(t *task.Task, topic string, id kafka.TopicPartition,
 	settings log.Config) (*log.Log, error) {
 	if s.Recovered != nil && !s.dropped[id] {

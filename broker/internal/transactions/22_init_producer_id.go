@@ -9,14 +9,14 @@ import (
 	"odradek/core/task"
 )
 
-// InitProducerId (key 22) gives an idempotent producer its id and epoch 0, and a transactional one
-// what its coordinator says.
+// InitProducerId (key 22) assigns an idempotent producer a new ID with epoch 0. For a transactional
+// producer, the coordinator assigns both.
 //
-// Ids come from blocks that are recorded in the metadata log before the first
-// of them is given away, so no id is given twice, whatever crashes.
+// IDs come from blocks that are committed to the metadata log before use, so no ID is reused after
+// a crash.
 //
-// Versions: 3 the producer's present id and epoch, which matter to
-// transactional ids only (KIP-360); 4 PRODUCER_FENCED.
+// Versions: 3 current producer ID and epoch, used only with a transactional ID (KIP-360); 4
+// PRODUCER_FENCED.
 func (s *Handler) initProducerID(t *task.Task, q *session.Request,
 	body *kmsg.InitProducerIDRequest) kmsg.Response {
 	response := kmsg.NewPtrInitProducerIDResponse()
@@ -47,7 +47,7 @@ func (s *Handler) initProducerID(t *task.Task, q *session.Request,
 // producerIDs are ids that belong to a shard: [next, end).
 type producerIDs struct{ next, end kafka.ProducerID }
 
-// takeProducerID returns an id that nobody has.
+// takeProducerID returns an unused producer ID.
 func (s *Handler) takeProducerID(t *task.Task) (kafka.ProducerID, kafka.ErrorCode) {
 	for s.producerIDs.next == s.producerIDs.end {
 		if code := s.refillProducerIDs(t); code != kafka.None {
@@ -61,15 +61,14 @@ func (s *Handler) takeProducerID(t *task.Task) (kafka.ProducerID, kafka.ErrorCod
 // refillProducerIDs gets a block of ids for a shard that has none left.
 func (s *Handler) refillProducerIDs(t *task.Task) kafka.ErrorCode {
 	block, code := s.allocateProducerIDs(t)
-	// Another task may have brought a block meanwhile: this one is then lost,
-	// which costs nothing but numbers.
+	// If another task has refilled in the meantime, this block is discarded, which is harmless.
 	if code == kafka.None && s.producerIDs.next == s.producerIDs.end {
 		s.producerIDs = block
 	}
 	return code
 }
 
-// allocateProducerIDs asks the controller for a block of ids, as this broker.
+// allocateProducerIDs requests a block of producer IDs from the controller.
 func (s *Handler) allocateProducerIDs(t *task.Task) (producerIDs, kafka.ErrorCode) {
 	q := kmsg.NewPtrAllocateProducerIDsRequest()
 	q.BrokerID = int32(s.Node.NodeID)

@@ -11,12 +11,10 @@ import (
 	"odradek/core/task"
 )
 
-// AddPartitionsToTxn (key 24) says which partitions a transaction is about to write to. Clients
-// send it up to version 3. If one partition cannot be added, none is: the others are
-// OPERATION_NOT_ATTEMPTED.
+// AddPartitionsToTxn (key 24) adds partitions to a transaction. Clients use versions up to 3. If
+// one partition is invalid, the others fail with OPERATION_NOT_ATTEMPTED.
 //
-// Versions: 2 PRODUCER_FENCED; 4 several transactions, for brokers, which may also just ask whether
-// partitions are in them (KIP-890).
+// Versions: 2 PRODUCER_FENCED; 4 batched transactions and verify-only mode, for brokers (KIP-890).
 func (s *Handler) addPartitionsToTxn(t *task.Task, q *session.Request,
 	body *kmsg.AddPartitionsToTxnRequest) kmsg.Response {
 	response := kmsg.NewPtrAddPartitionsToTxnResponse()
@@ -62,11 +60,11 @@ func (s *Handler) addPartitionsToTxn(t *task.Task, q *session.Request,
 	return response
 }
 
-// concurrentTransactionsMax is how many transactions of a broker's request are looked after at a time.
+// concurrentTransactionsMax limits the transactions of one request that are handled concurrently.
 const concurrentTransactionsMax = 100
 
-// addPartitions asks the coordinator. A client's request waits for the end of its last transaction;
-// a broker asks again by itself, as others wait behind it.
+// addPartitions calls the coordinator. A client's request waits for its previous transaction to
+// complete. A broker retries instead, so that it does not block its other requests.
 func (s *Handler) addPartitions(t *task.Task, from coordinator.Client,
 	item *kmsg.AddPartitionsToTxnRequestTransaction,
 	waits bool) kmsg.AddPartitionsToTxnResponseTransaction {
@@ -80,8 +78,8 @@ func (s *Handler) addPartitions(t *task.Task, from coordinator.Client,
 	return response.(*kmsg.AddPartitionsToTxnResponse).Transactions[0]
 }
 
-// validatePartitions is the answer if there is a partition that cannot be added, else nil. Clients
-// have no business with internal topics.
+// validatePartitions returns an error result if any partition cannot be added, and nil otherwise.
+// Clients may not add internal topics.
 func (s *Handler) validatePartitions(item *kmsg.AddPartitionsToTxnRequestTransaction,
 	fromClient bool) *kmsg.AddPartitionsToTxnResponseTransaction {
 	rejected := false

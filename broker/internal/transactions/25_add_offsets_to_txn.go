@@ -8,8 +8,8 @@ import (
 	"odradek/core/task"
 )
 
-// AddOffsetsToTxn (key 25) says that a transaction is about to commit offsets of a group: it writes
-// to the partition of __consumer_offsets that has the group.
+// AddOffsetsToTxn (key 25) adds a group's __consumer_offsets partition to a transaction, before the
+// transaction commits offsets.
 //
 // Versions: 2 PRODUCER_FENCED.
 func (s *Handler) addOffsetsToTxn(t *task.Task, q *session.Request,

@@ -8,10 +8,10 @@ import (
 	"odradek/core/task"
 )
 
-// EndTxn (key 26) commits or aborts a transaction. It is answered when that cannot be taken back
-// any more; the partitions are told afterwards.
+// EndTxn (key 26) commits or aborts a transaction. It responds once the decision is durable; the
+// markers are written afterwards.
 //
-// Versions: 2 PRODUCER_FENCED; 5 the producer's next epoch is in the answer (KIP-890).
+// Versions: 2 PRODUCER_FENCED; 5 returns the producer's next epoch (KIP-890).
 func (s *Handler) endTxn(t *task.Task, q *session.Request, body *kmsg.EndTxnRequest) kmsg.Response {
 	if body.TransactionalID == "" {
 		response := kmsg.NewPtrEndTxnResponse()

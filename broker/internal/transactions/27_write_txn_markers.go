@@ -17,14 +17,12 @@ import (
 // MarkerEvent is the trace event of a transaction marker, with its partition and offset.
 const MarkerEvent = "transaction ends"
 
-// WriteTxnMarkers (key 27) ends transactions in the partitions that it names: each gets an end
-// marker, which is durable when that is answered. Transaction coordinators send it, and
-// kafka-transactions.sh abort, which gets rid of a transaction that nobody will end.
+// WriteTxnMarkers (key 27) appends transaction markers and responds once they are durable.
+// Coordinators send it, as does kafka-transactions.sh to abort a hanging transaction.
 //
-// In a partition of __consumer_offsets the offsets of the transaction count from then on, if it
-// was committed.
+// In __consumer_offsets, a commit marker makes the transaction's offsets visible.
 //
-// Versions: 2 says by which rules the transaction was written (KIP-1228). Source: KIP-98, KIP-664.
+// Versions: 2 transaction version (KIP-1228). Source: KIP-98, KIP-664.
 func (s *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 	body *kmsg.WriteTxnMarkersRequest) kmsg.Response {
 	response := kmsg.NewPtrWriteTxnMarkersResponse()
@@ -70,8 +68,8 @@ func (s *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 	return response
 }
 
-// byProducer puts together what is answered about a producer, and in that about a topic. A
-// partition that is named again has its last answer, as with Kafka.
+// byProducer groups results by producer and topic. As in Kafka, the last result for a duplicate
+// partition wins.
 func byProducer(results []kmsg.WriteTxnMarkersResponseMarker) (
 	merged []kmsg.WriteTxnMarkersResponseMarker) {
 	type topicOf struct {
@@ -115,13 +113,13 @@ func byProducer(results []kmsg.WriteTxnMarkersResponseMarker) (
 	return merged
 }
 
-// markerWrite is one end marker on its way into one partition.
+// markerWrite is the state of writing one marker to one partition.
 type markerWrite struct {
 	id     kafka.TopicPartition
 	marker *kmsg.WriteTxnMarkersRequestMarker
 	result *kmsg.WriteTxnMarkersResponseMarkerTopicPartition
 	hosted *partitions.Hosted
-	// end is the offset behind the marker, if it was appended: code is None then.
+	// end is the offset after the marker. It is valid if code is None.
 	end  kafka.Offset
 	code kafka.ErrorCode
 }
@@ -140,11 +138,11 @@ func (s *Handler) ownersOf(ends []markerWrite) (shards []int) {
 	return shards
 }
 
-// writeMarker appends the marker. Where the partition has a coordinator, that takes note of it
-// between two of its steps.
+// writeMarker appends the marker. If the partition has a coordinator, the marker is appended and
+// applied between two of its steps.
 func (s *Handler) writeMarker(t *task.Task, e *markerWrite) (code kafka.ErrorCode) {
 	if e.hosted = s.partitions.Get(e.id); e.hosted == nil {
-		return kafka.ErrUnknownTopicOrPartition // as Kafka, whether it is offline or elsewhere
+		return kafka.ErrUnknownTopicOrPartition // as in Kafka, whether offline or not assigned here
 	}
 	c := s.router.CoordinatorAt(e.id)
 	if c == nil {
@@ -158,12 +156,12 @@ func (s *Handler) writeMarker(t *task.Task, e *markerWrite) (code kafka.ErrorCod
 		}
 	})
 	if rejected != kafka.None {
-		return kafka.ErrNotLeaderOrFollower // the sender tries again, as with Kafka
+		return kafka.ErrNotLeaderOrFollower // retriable, as in Kafka
 	}
 	return code
 }
 
-// appendMarker appends the marker once the journal has room.
+// appendMarker appends the marker, waiting for journal space if needed.
 func (s *Handler) appendMarker(t *task.Task, e *markerWrite) kafka.ErrorCode {
 	m, kind := e.marker, batch.Abort
 	if m.Committed {
@@ -198,19 +196,19 @@ func (s *Handler) appendMarker(t *task.Task, e *markerWrite) kafka.ErrorCode {
 			s.DiskFailed(err)
 			return kafka.ErrKafkaStorageError
 		}
-		// An error is the journal's failure, which the append then answers.
+		// If the journal has failed, the append reports the error.
 		_ = s.store.Journal.AwaitReady(t, len(b), kafka.Never)
 	}
 }
 
-// epochBumpVersion is the transaction.version since which each transaction of a producer has an
-// epoch of its own. Source: KIP-890.
+// epochBumpVersion is the first transaction.version that bumps the producer epoch after every
+// transaction. Source: KIP-890.
 const epochBumpVersion = 2
 
-// await waits until the marker is durable, and answers.
+// await waits until the marker is committed, and sets the result.
 func (e *markerWrite) await(t *task.Task) {
 	if e.code == kafka.None && e.hosted.AwaitAcknowledged(t, e.end, kafka.Never) != nil {
-		e.code = kafka.ErrNotLeaderOrFollower // the sender tries again, with the next leader
+		e.code = kafka.ErrNotLeaderOrFollower // the sender retries with the new leader
 	}
 	e.result.ErrorCode = int16(e.code)
 }

@@ -10,11 +10,11 @@ import (
 	"odradek/core/task"
 )
 
-// TxnOffsetCommit (key 28) commits offsets of a group as part of a transaction: they count when
-// that is committed.
+// TxnOffsetCommit (key 28) commits a group's offsets in a transaction. They take effect when the
+// transaction commits.
 //
-// Versions: 2 leader epoch (KIP-320); 3 who commits as a member of the group is looked at
-// (KIP-447); 5 the group need not have been added before (KIP-890).
+// Versions: 2 leader epoch (KIP-320); 3 member and generation validation (KIP-447); 5
+// AddOffsetsToTxn is not required (KIP-890).
 func (s *Handler) txnOffsetCommit(t *task.Task, q *session.Request,
 	body *kmsg.TxnOffsetCommitRequest) (response kmsg.Response) {
 	kind := &s.router.Kinds.Group
@@ -31,8 +31,8 @@ func (s *Handler) txnOffsetCommit(t *task.Task, q *session.Request,
 	return response
 }
 
-// knowsAny reports whether any of the partitions that are named is there. The others are no part of
-// the transaction, so nobody is asked whether it goes on.
+// knowsAny reports whether any listed partition exists, or none is listed. A commit of only unknown
+// partitions writes nothing and needs no verification.
 func (s *Handler) knowsAny(topics []kmsg.TxnOffsetCommitRequestTopic) bool {
 	named := false
 	for _, topic := range topics {
@@ -46,7 +46,8 @@ func (s *Handler) knowsAny(topics []kmsg.TxnOffsetCommitRequestTopic) bool {
 	return !named
 }
 
-// markUnknown has the answer say which partitions are not there, also where all was refused.
+// markUnknown sets UNKNOWN_TOPIC_OR_PARTITION on unknown partitions, even if the whole request
+// failed.
 func (s *Handler) markUnknown(result *kmsg.TxnOffsetCommitResponse) {
 	for _, topic := range result.Topics {
 		for i := range topic.Partitions {
@@ -58,7 +59,7 @@ func (s *Handler) markUnknown(result *kmsg.TxnOffsetCommitResponse) {
 	}
 }
 
-// commitInTransaction answers on the shard that owns the group's partition.
+// commitInTransaction verifies the transaction and commits, on the group coordinator's shard.
 func (s *Handler) commitInTransaction(t *task.Task, id kafka.TopicPartition,
 	from coordinator.Client, body *kmsg.TxnOffsetCommitRequest) kmsg.Response {
 	hosted := s.partitions.Get(id)
@@ -72,12 +73,12 @@ func (s *Handler) commitInTransaction(t *task.Task, id kafka.TopicPartition,
 	if code != kafka.None {
 		return group.Refuse(body, offsetCommitCode(code, body.Version))
 	}
-	defer hosted.ClearVerification(producer.ID) // what is refused begins no transaction
+	defer hosted.ClearVerification(producer.ID) // a rejected commit starts no transaction
 	return s.router.Call(t, &s.router.Kinds.Group, id, from, body)
 }
 
-// offsetCommitCode is what a client is told for a code of the transaction's coordinator: it takes the
-// answer for that of the group's. Source: Kafka, GroupCoordinatorService.
+// offsetCommitCode maps a transaction coordinator error to one that clients expect from the group
+// coordinator. Source: Kafka, GroupCoordinatorService.
 func offsetCommitCode(code kafka.ErrorCode, version int16) kafka.ErrorCode {
 	switch code {
 	case kafka.ErrProducerFenced:

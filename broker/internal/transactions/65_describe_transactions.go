@@ -9,12 +9,11 @@ import (
 	"odradek/core/task"
 )
 
-// repeatedStatesMax is how many partitions are told again of ids that a request names more than
-// once: a few bytes each time would else have all of them told. Behind them it is INVALID_REQUEST.
+// repeatedStatesMax limits the partitions returned for duplicate transactional IDs, so that a small
+// request cannot exhaust memory. Further duplicates fail with INVALID_REQUEST.
 const repeatedStatesMax = 1 << 19
 
-// DescribeTransactions (key 65) tells what the coordinator knows of transactional ids. Source:
-// KIP-664.
+// DescribeTransactions (key 65) returns the state of transactional IDs. Source: KIP-664.
 func (s *Handler) describeTransactions(t *task.Task, q *session.Request,
 	body *kmsg.DescribeTransactionsRequest) kmsg.Response {
 	ids, _ := coordination.Distinct(body.TransactionalIDs)
@@ -36,7 +35,7 @@ func (s *Handler) describeTransactions(t *task.Task, q *session.Request,
 	return response
 }
 
-// repeated lists the states in the order in which their ids were named, each as often.
+// repeated returns the states in request order, including duplicates.
 func repeated(ids []string, states []kmsg.DescribeTransactionsResponseTransactionState) (
 	all []kmsg.DescribeTransactionsResponseTransactionState) {
 	if len(ids) == len(states) {

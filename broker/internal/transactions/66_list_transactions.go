@@ -12,12 +12,11 @@ import (
 	"odradek/core/task"
 )
 
-// ListTransactions (key 66) lists the transactional ids that this broker coordinates. States that
-// are none are told, each once. If some ids are still being loaded there is no list, but
-// COORDINATOR_LOAD_IN_PROGRESS. Source: KIP-664.
+// ListTransactions (key 66) lists the transactional IDs that this broker coordinates, and returns
+// each unknown state filter once. It fails with COORDINATOR_LOAD_IN_PROGRESS while any coordinator
+// loads. Source: KIP-664.
 //
-// Versions: 1 transactions that last longer than a time (KIP-994); 2 a pattern of their ids
-// (KIP-1152).
+// Versions: 1 duration filter (KIP-994); 2 transactional ID pattern (KIP-1152).
 func (s *Handler) listTransactions(t *task.Task, q *session.Request,
 	body *kmsg.ListTransactionsRequest) kmsg.Response {
 	response := kmsg.NewPtrListTransactionsResponse()
@@ -47,7 +46,7 @@ func (s *Handler) listTransactions(t *task.Task, q *session.Request,
 				case kafka.None:
 					item := result.(*kmsg.ListTransactionsResponse)
 					all.TransactionStates = append(all.TransactionStates, item.TransactionStates...)
-				case kafka.ErrNotCoordinator: // the partition is elsewhere by now
+				case kafka.ErrNotCoordinator: // leadership has moved
 				default:
 					all.ErrorCode = int16(rejected)
 				}
@@ -61,7 +60,7 @@ func (s *Handler) listTransactions(t *task.Task, q *session.Request,
 		response.TransactionStates = append(response.TransactionStates, results[i].TransactionStates...)
 	}
 	if patterned {
-		s.World.Beside(t, func() { // which may take long
+		s.World.Beside(t, func() { // matching may be slow
 			response.TransactionStates = slices.DeleteFunc(response.TransactionStates,
 				func(item kmsg.ListTransactionsResponseTransactionState) bool {
 					return !wanted.Matches(item.TransactionalID)

@@ -11,18 +11,18 @@ import (
 	"odradek/core/task"
 )
 
-// brokerChannel are what this shard asks a broker about transactions, one kind of them. A broker
-// answers the requests of a connection one after the other, and each waits for its disk. So while
-// an answer is under way, questions are gathered, and go together.
+// brokerChannel batches one type of transaction request to one broker. The broker handles a
+// connection's requests sequentially and each waits for the disk, so items that arrive while a
+// request is in flight share the next one.
 type brokerChannel[Q, A any] struct {
 	handler *Handler
 	to      kafka.BrokerID
-	// key tells questions apart; two with the same do not go together.
+	// key identifies an item. Items with equal keys go in separate requests.
 	key func(*Q) string
-	// request puts questions together, answers takes them apart again: by their keys.
+	// request combines items into a request, and results splits the response by key.
 	request func([]Q) kmsg.Request
 	results func(kmsg.Response) map[string]*A
-	// local answers a request if the broker is this one.
+	// local handles the request if the destination is this broker.
 	local   func(*task.Task, kmsg.Request) kmsg.Response
 	peer    *peer.Peer
 	waiting []*queuedItem[Q, A]
@@ -34,10 +34,10 @@ type queuedItem[Q, A any] struct {
 	done task.Future[*A]
 }
 
-// brokerRequestTimeout is how long a broker may take to answer.
+// brokerRequestTimeout is the timeout of a request on a brokerChannel.
 const brokerRequestTimeout = 3 * time.Second
 
-// call returns the answer, nil if there is none: nobody knows then what became of the question.
+// call sends an item and waits for its result. Nil means that the outcome is unknown.
 func (q *brokerChannel[Q, A]) call(t *task.Task, requested Q) *A {
 	item := &queuedItem[Q, A]{item: requested}
 	q.waiting = append(q.waiting, item)
@@ -45,7 +45,7 @@ func (q *brokerChannel[Q, A]) call(t *task.Task, requested Q) *A {
 		q.running = true
 		q.handler.World.Loop.Spawn(fmt.Sprintf("questions to broker %d", q.to), q.run)
 	}
-	// Without a deadline the wait only ends by an answer.
+	// Await cannot fail without a deadline.
 	result, _ := item.done.Await(t, kafka.Never, "a broker's answer about a transaction")
 	return result
 }
@@ -68,7 +68,7 @@ func (q *brokerChannel[Q, A]) run(t *task.Task) {
 	q.running = false
 }
 
-// nextBatch takes the questions that can go together.
+// nextBatch dequeues the first item for each key.
 func (q *brokerChannel[Q, A]) nextBatch() (items []*queuedItem[Q, A]) {
 	named := map[string]bool{}
 	var later []*queuedItem[Q, A]
@@ -114,7 +114,7 @@ type (
 		kmsg.AddPartitionsToTxnResponseTransaction]
 )
 
-// markerChannelTo is by which a broker is given end markers.
+// markerChannelTo returns the WriteTxnMarkers channel to a broker.
 func (s *Handler) markerChannelTo(id kafka.BrokerID) *markerChannel {
 	if q := s.markerChannels[id]; q != nil {
 		return q
@@ -141,7 +141,7 @@ func (s *Handler) markerChannelTo(id kafka.BrokerID) *markerChannel {
 	return q
 }
 
-// verificationChannelTo is by which the coordinators of another broker are asked to let producers in.
+// verificationChannelTo returns the AddPartitionsToTxn channel to another broker.
 func (s *Handler) verificationChannelTo(id kafka.BrokerID) *verificationChannel {
 	if q := s.verificationChannels[id]; q != nil {
 		return q

@@ -15,22 +15,22 @@ import (
 )
 
 const (
-	// transactionWriteTimeout is how long a transaction coordinator waits until a record is durable
-	// before the client is told to ask again.
+	// transactionWriteTimeout is how long a coordinator waits for a record to commit before it returns
+	// a retriable error.
 	transactionWriteTimeout = 5 * time.Second
-	// completionTimeout is how long a request waits for the end of a producer's last transaction.
-	// It takes a few milliseconds. Kafka refuses the request, and clients ask again after 20 ms or
-	// more.
+	// completionTimeout is how long a request waits for the producer's previous transaction to
+	// complete, which usually takes a few milliseconds. Kafka rejects the request instead, and clients
+	// back off for 20 ms or more.
 	completionTimeout = 500 * time.Millisecond
 )
 
-// transactionCoordinatorOptions say how transaction coordinators are run.
+// transactionCoordinatorOptions returns the runtime options of transaction coordinators.
 func (s *Handler) transactionCoordinatorOptions() coordinators.Options {
 	return coordinators.Options{NewMachine: s.newTransactionMachine, Compression: batch.Uncompressed,
 		WriteTimeout: transactionWriteTimeout}
 }
 
-// newTransactionMachine makes the machine of a coordinator of transactions.
+// newTransactionMachine creates the state machine of a transaction coordinator.
 func (s *Handler) newTransactionMachine(c *coordinators.Coordinator) coordinator.Machine {
 	return txn.New(txn.Options{
 		Settings: func() txn.Settings {
@@ -50,14 +50,13 @@ func (s *Handler) newTransactionMachine(c *coordinators.Coordinator) coordinator
 	})
 }
 
-// transactionVersion is the finalized level of transaction.version.
+// transactionVersion returns the finalized level of transaction.version.
 func (s *Handler) transactionVersion() int16 {
 	level, _ := s.Image.Feature(controller.TransactionVersionFeature)
 	return level
 }
 
-// CleanupLoop forgets transactional ids that nobody has used for long. What can't be
-// done now is left to the next time.
+// CleanupLoop periodically expires unused transactional IDs. Failures are retried in the next pass.
 func (s *Handler) CleanupLoop(t *task.Task) {
 	for {
 		t.Sleep(kafka.Milliseconds(s.Node.Transactions.CleanupIntervalMs))
@@ -69,8 +68,7 @@ func (s *Handler) CleanupLoop(t *task.Task) {
 	}
 }
 
-// sendToCoordinator has the coordinator of a transactional id answer a request about it, if that is
-// here.
+// sendToCoordinator passes a request to a transactional ID's coordinator, if it is on this broker.
 func (s *Handler) sendToCoordinator(t *task.Task, from coordinator.Client, id string,
 	q kmsg.Request, timeout time.Duration) (response kmsg.Response) {
 	kind := &s.router.Kinds.Transaction
@@ -85,8 +83,8 @@ func (s *Handler) sendToCoordinator(t *task.Task, from coordinator.Client, id st
 	return response
 }
 
-// callCoordinator answers on the shard that owns the coordinator's partition. While the producer's last
-// transaction is being ended, or that of another one with its id, it waits for that.
+// callCoordinator runs on the coordinator's shard. It retries until the timeout while the previous
+// transaction with this transactional ID is completing.
 func (s *Handler) callCoordinator(t *task.Task, id kafka.TopicPartition, from coordinator.Client,
 	q kmsg.Request, timeout time.Duration) kmsg.Response {
 	for until := t.Now().Plus(timeout); ; {
@@ -99,13 +97,13 @@ func (s *Handler) callCoordinator(t *task.Task, id kafka.TopicPartition, from co
 			return response
 		}
 		if ended == s.transactionsEnded {
-			// A deadline that passes is the end of the patience.
+			// The next iteration handles a timeout.
 			_ = s.transactionEnded.Wait(t, until, "the end of a transaction")
 		}
 	}
 }
 
-// isConcurrent reports whether a request is refused for a transaction that is being ended.
+// isConcurrent reports whether a response has the error CONCURRENT_TRANSACTIONS.
 func isConcurrent(response kmsg.Response) bool {
 	const concurrent = int16(kafka.ErrConcurrentTransactions)
 	switch r := response.(type) {
@@ -116,14 +114,14 @@ func isConcurrent(response kmsg.Response) bool {
 	case *kmsg.AddPartitionsToTxnResponse:
 		for _, topic := range r.Transactions[0].Topics {
 			for _, p := range topic.Partitions {
-				return p.ErrorCode == concurrent // all have the same
+				return p.ErrorCode == concurrent // all partitions have the same code
 			}
 		}
 	}
 	return false
 }
 
-// legacyErrorCode is a code as clients of before PRODUCER_FENCED know it.
+// legacyErrorCode maps PRODUCER_FENCED to the code that older clients expect.
 func legacyErrorCode(code int16) int16 {
 	if kafka.ErrorCode(code) == kafka.ErrProducerFenced {
 		return int16(kafka.ErrInvalidProducerEpoch)

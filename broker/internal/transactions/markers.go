@@ -14,25 +14,25 @@ import (
 	"odradek/core/task"
 )
 
-// When it is durable what becomes of a transaction, the leader of each of its partitions writes an
-// end marker. Whatever goes wrong is tried again, for as long as this broker has the coordinator:
-// the next one does it all once more.
+// Once the decision to commit or abort is durable, the leader of each partition in the transaction
+// writes a marker. Failures are retried as long as this broker is the coordinator. A new
+// coordinator resends all markers.
 //
 //	__transaction_state   | Ongoing | PrepareCommit |                      | CompleteCommit |
 //	                                        | durable                      ^
 //	partition 1                             +--> | commit |  --durable-----+
-//	partition 2, elsewhere                  +--------> | commit | --durable+
+//	partition 2, remote                     +--------> | commit | --durable+
 
-// retryBackoff is how long a partition that could not be told is left alone.
+// retryBackoff is the delay before a failed marker is resent.
 const retryBackoff = 20 * time.Millisecond
 
-// startCompletion is called when it is in the log what becomes of a transaction.
+// startCompletion starts the second phase of a transaction whose prepare record has been appended.
 func (s *Handler) startCompletion(c *coordinators.Coordinator, end txn.End) {
 	decided := c.Log.LogEndOffset()
 	s.World.Loop.Spawn("end a transaction", func(t *task.Task) {
 		hosted := s.partitions.Get(s.partitionOf(c))
 		if hosted == nil || hosted.AwaitAcknowledged(t, decided, kafka.Never) != nil {
-			return // another broker leads by now
+			return // leadership has moved
 		}
 		for left := end.Partitions; len(left) > 0 && s.router.CoordinatorAt(hosted.Partition) == c; {
 			if left = s.sendMarkers(t, hosted, &end, left); len(left) > 0 {
@@ -52,17 +52,16 @@ func (s *Handler) partitionOf(c *coordinators.Coordinator) kafka.TopicPartition 
 	return id
 }
 
-// writeCompletion has the coordinator write that all partitions have been told. It reports false if
-// that has to be tried again.
+// writeCompletion writes CompleteCommit or CompleteAbort. It returns false if it must be retried.
 func (s *Handler) writeCompletion(t *task.Task, c *coordinators.Coordinator, end *txn.End) bool {
 	code := c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
 		return machine.(*txn.Coordinator).Complete(m, end)
 	})
-	// One that is loaded anew begins this end itself.
+	// A reloaded coordinator restarts the completion itself.
 	return code == kafka.None || code == kafka.ErrCoordinatorLoadInProgress
 }
 
-// sendMarkers has partitions get their end markers. It returns those that have to be told again.
+// sendMarkers sends markers to the partitions' leaders and returns the partitions to retry.
 func (s *Handler) sendMarkers(t *task.Task, hosted *partitions.Hosted, end *txn.End,
 	partitions []record.Partition) (left []record.Partition) {
 	byLeader := map[kafka.BrokerID][]record.Partition{}
@@ -101,8 +100,8 @@ func (s *Handler) sendMarkers(t *task.Task, hosted *partitions.Hosted, end *txn.
 	return append(left, s.resolveUnknown(t, hosted, end, unknown)...)
 }
 
-// resolveUnknown tells partitions that this shard does not know yet, as another one has taken them in
-// before, from those that were deleted: they count as told.
+// resolveUnknown waits for pending metadata to distinguish new partitions from deleted ones. It
+// returns the new ones; deleted ones need no marker.
 func (s *Handler) resolveUnknown(t *task.Task, hosted *partitions.Hosted, end *txn.End,
 	unknown []record.Partition) (left []record.Partition) {
 	if len(unknown) > 0 {
@@ -123,8 +122,8 @@ func (s *Handler) knows(p record.Partition) bool {
 	return topic != nil && int(p.Partition) < topic.PartitionCount()
 }
 
-// isMarkerDone reports whether a partition need not be told again. One whose producer has a later epoch
-// has been told of a later end.
+// isMarkerDone reports whether a marker needs no retry. A newer producer epoch means that the
+// partition already has a later marker.
 func isMarkerDone(code kafka.ErrorCode) bool {
 	return code == kafka.None || code == kafka.ErrInvalidProducerEpoch
 }

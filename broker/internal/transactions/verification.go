@@ -11,11 +11,11 @@ import (
 	"odradek/core/task"
 )
 
-// verifyBackoffMin is the first pause before a coordinator of another broker is asked again, while it
-// ends the producer's transaction before. That takes about as long as to replicate an end marker.
+// verifyBackoffMin is the initial retry delay while a remote coordinator completes the previous
+// transaction. That takes about as long as replicating a marker.
 const verifyBackoffMin = 500 * time.Microsecond
 
-// verifyWithRetries asks the coordinator, wherever it is.
+// verifyWithRetries calls the local or remote coordinator, and retries on CONCURRENT_TRANSACTIONS.
 func (s *Handler) verifyWithRetries(t *task.Task, hosted *partitions.Hosted, id string,
 	producer coordinator.Producer, add bool) kafka.ErrorCode {
 	item := kmsg.NewAddPartitionsToTxnRequestTransaction()
@@ -55,10 +55,10 @@ func (s *Handler) sendVerification(t *task.Task,
 	return &added
 }
 
-// VerifyPartition lets a producer write to a partition as part of its transaction. With add the partition is
-// entered into the transaction, else it must be there, unless
-// transaction.partition.verification.enable is off. The code is the coordinator's, or
-// NOT_LEADER_OR_FOLLOWER if this shard has ceased to lead the partition meanwhile.
+// VerifyPartition checks that a producer may write to a partition in its transaction. If add is
+// set, it adds the partition. Otherwise the partition must have been added, unless
+// transaction.partition.verification.enable is false. It returns the coordinator's error, or
+// NOT_LEADER_OR_FOLLOWER if leadership was lost in the meantime.
 func (s *Handler) VerifyPartition(t *task.Task, hosted *partitions.Hosted, id string,
 	producer coordinator.Producer, add bool) kafka.ErrorCode {
 	return hosted.Verify(producer, func() kafka.ErrorCode {
