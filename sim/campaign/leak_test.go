@@ -7,8 +7,7 @@ import (
 	"odradek/sim/campaign"
 )
 
-// A run leaves nothing behind: no task, no memory. A campaign is ten thousand
-// of them in one process.
+// A run must not leak goroutines or memory, because a campaign executes thousands in one process.
 func TestRunsLeaveNothingBehind(t *testing.T) {
 	measure := func() (goroutines int, heap uint64) {
 		runtime.GC()

@@ -7,7 +7,7 @@ import (
 	"odradek/sim/campaign"
 )
 
-// The seeds in which the model has refused a right answer pass.
+// The model once rejected a correct response in each of these seeds.
 func TestModelRegressions(t *testing.T) {
 	examined := func(seed uint64) sim.Config {
 		config := usual(seed)

@@ -11,11 +11,11 @@ import (
 	"odradek/sim/campaign/internal/timeliness"
 )
 
-// recoveryMax is how long a broker may take, once the disk has room again, to
-// open partitions for which it had none: it looks every second at least.
+// recoveryMax is how long a broker may take to open partitions once disk space is available. It
+// retries at least every second.
 const recoveryMax = 2 * time.Second
 
-// idleTime is how long a broker without clients has to put everything away.
+// idleTime is how long an idle broker gets to finish its housekeeping.
 const idleTime = 3 * time.Second
 
 // execute runs all phases, from the creation of the first topic to the verdict.
@@ -40,9 +40,8 @@ func (r *Run) execute() *Result {
 	return r.conclude()
 }
 
-// setup has the first topics made. A fault may keep them from it for as long as the
-// world has not healed, such as a page of the journal that cannot be read: then it
-// heals before anything else has happened.
+// setup waits for the initial topics. If a persistent fault, such as an unreadable journal page,
+// blocks their creation, the world heals early.
 func (r *Run) setup() {
 	h := r.harness
 	h.PaceSetup()
@@ -88,7 +87,7 @@ func (r *Run) drainClients() {
 	h.HealthySince = check.Event(h.Recorder.Stamp())
 }
 
-// runScenarios brings about, in a world that has healed, what chance alone seldom does.
+// runScenarios runs the scripted scenarios after healing.
 func (r *Run) runScenarios() {
 	h := r.harness
 	h.AwaitReplicas()

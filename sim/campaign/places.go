@@ -10,21 +10,20 @@ import (
 // Places returns the disk operations at which crashes are aimed.
 func Places() []disk.Place { return crashpoints.All() }
 
-// PlacesHit says at which of the Places brokers have crashed.
+// PlacesHit summarizes which crash points were hit.
 type PlacesHit struct {
-	// Places is how many there are, Hit at how many of them a crash came at any moment.
+	// Places counts all crash points, and Hit those with at least one crash.
 	Places, Hit int
-	// Moments counts those before, amid and after the operations of all places, MomentsHit the
-	// ones at which a crash came.
+	// Moments counts the moments before, during and after each operation, and MomentsHit those with a
+	// crash.
 	Moments, MomentsHit int
-	// Never are the places that were not hit, by name, and NeverAt the moments of the others
-	// that were not.
+	// Never names the crash points that were not hit, and NeverAt the missed moments of the others.
 	Never, NeverAt []string
-	// Unnamed are places that brokers have come to and that Places does not have.
+	// Unnamed lists the disk operations that brokers reached but Places lacks.
 	Unnamed []string
 }
 
-// CountPlaces sums up what the disks of some runs have seen, as sim.Report.Places has it.
+// CountPlaces summarizes sim.Report.Places.
 func CountPlaces(reached []disk.Reached) PlacesHit {
 	var h PlacesHit
 	seen := map[disk.Place]disk.Reached{}

@@ -12,9 +12,8 @@ import (
 	"odradek/sim/fault"
 )
 
-// A crash that is aimed at a place comes there, whatever the place: a run in which one waits for
-// every moment of all of them, and in which the broker comes to many places often, leaves none of
-// those out. And the broker recovers from a crash at each of them.
+// With crashes armed at every moment of every crash point, each frequently reached point is hit and
+// the broker recovers.
 func TestEveryPlaceCanBeHit(t *testing.T) {
 	// Often is how many operations are enough for three crashes, as only one comes at a time.
 	const often = 12

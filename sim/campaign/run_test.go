@@ -20,14 +20,14 @@ func usual(seed uint64) sim.Config {
 	return sim.Config{Seed: seed, Faults: campaign.Everything(), Swarm: true}
 }
 
-// A seed to run, and what it is there for.
+// seedRun is a seed and the reason for running it.
 type seedRun struct {
 	config sim.Config
 	why    string
 }
 
-// runAll makes two runs at a time and fails the test for each that does not pass. It hands out the
-// results one by one, in any order.
+// runAll executes two runs at a time and fails the test for each that does not pass. It delivers
+// the results serially, in any order.
 func runAll(t *testing.T, runs []seedRun, take func(*campaign.Result)) {
 	t.Helper()
 	var working sync.WaitGroup
@@ -57,7 +57,7 @@ func runAll(t *testing.T, runs []seedRun, take func(*campaign.Result)) {
 // shortSeeds is how many seeds every test run does; long campaigns are commands.
 const shortSeeds = 100
 
-// Short seeds pass, and what clients have to meet they do meet.
+// A short campaign passes and reaches the required coverage sites.
 func TestShortSeeds(t *testing.T) {
 	var runs []seedRun
 	for seed := range uint64(shortSeeds) {
@@ -82,7 +82,7 @@ func TestShortSeeds(t *testing.T) {
 	}
 }
 
-// regressions are the seeds of a file that have found a bug, each with what it found.
+// regressions reads the seeds that once found a bug, with their descriptions.
 func regressions(t *testing.T, name string, config func(seed uint64) sim.Config) []seedRun {
 	t.Helper()
 	file, err := os.Open("../seeds/" + name)
@@ -116,7 +116,7 @@ func TestRegressions(t *testing.T) {
 // childSeeds has a child process run seeds for its parent.
 const childSeeds = "ODRADEK_TEST_CAMPAIGN_CHILD"
 
-// Other processes, with other settings of the runtime, make the same runs.
+// Runs are identical across processes and runtime settings.
 func TestSameSeedsInAnotherProcess(t *testing.T) {
 	const seeds = 6
 	var hashes strings.Builder
@@ -139,7 +139,7 @@ func TestSameSeedsInAnotherProcess(t *testing.T) {
 	}
 }
 
-// A seed that runs twice makes the same run, event for event.
+// Two runs of a seed have identical events.
 func TestSameSeedSameRun(t *testing.T) {
 	for seed := range uint64(4) {
 		if _, d := sim.RunTwice(campaign.Runner, usual(seed+500)); d != nil {

@@ -14,7 +14,7 @@ const searchOperationsMax = 100_000
 // searchTimeout bounds one search in real time. An operation normally takes microseconds.
 const searchTimeout = 30 * time.Second
 
-// conclude judges what the clients saw.
+// conclude checks the clients' history.
 func (r *Run) conclude() *Result {
 	h := r.harness
 	w, s := h.World, h.Shape
@@ -60,7 +60,7 @@ func enforced(r *harness.Run, verdict check.Verdict) (left check.Verdict) {
 	return left
 }
 
-// holdsDespiteLoss are the checks of what was read, which hold whatever was lost.
+// holdsDespiteLoss lists the checks of fetched data, which apply even after a legal loss.
 func holdsDespiteLoss(name string) bool {
 	switch name {
 	case "nothing-made-up", "fetch-contiguous", "committed-only", "bounds-in-order":
@@ -69,8 +69,8 @@ func holdsDespiteLoss(name string) bool {
 	return false
 }
 
-// exemptLosses takes the violations out of a verdict that a loss explains. What is undecided stays
-// so.
+// exemptLosses removes the violations that a legal loss explains. An undecided verdict stays
+// undecided.
 func exemptLosses(verdict check.Verdict) check.Verdict {
 	verdict.Violations = slices.DeleteFunc(verdict.Violations, func(v check.Violation) bool {
 		return !holdsDespiteLoss(v.Check)
@@ -84,8 +84,7 @@ func exemptLosses(verdict check.Verdict) check.Verdict {
 	return verdict
 }
 
-// markAllUnreadable enters that nothing can be read any more. What was read before still
-// has to be true.
+// markAllUnreadable records that no partition is readable. Earlier reads are still checked.
 func markAllUnreadable(r *harness.Run) {
 	for _, t := range r.Ledger.Topics {
 		if t.ID.IsZero() {

@@ -2,21 +2,20 @@ package campaign
 
 import "odradek/sim/campaign/internal/shape"
 
-// A workload says which clients the runs of a campaign have. It is a value of sim.Config.Workload.
-// A narrow one finds what is wrong in its subject with fewer seeds.
+// A workload, the value of sim.Config.Workload, selects a campaign's clients. A focused one finds
+// bugs in its area with fewer seeds.
 const (
-	// Mixed has each seed draw from all kinds of clients. It is also what "" means.
+	// Mixed lets each seed choose from all kinds of clients. It is the default.
 	Mixed = shape.Mixed
-	// Transactions gives every run several clients with transactions, and few others. It leaves out
-	// what makes the loss of acknowledged records legal: nobody can judge a transaction then.
+	// Transactions runs several transactional clients and few others. It excludes configurations that
+	// may lose acknowledged records, since outcomes could not be checked.
 	Transactions = shape.Transactions
-	// Model gives every run of one node an examiner that has transactions, beside such clients.
+	// Model adds a model-checked client with transactions to those clients, on a single node.
 	Model = shape.Model
-	// Replication is for clusters: a producer, a consumer, and an admin who moves partitions and
-	// calls that off.
+	// Replication is for clusters: a producer, a consumer, and an admin that starts and cancels
+	// reassignments.
 	Replication = shape.Replication
-	// Failover is for clusters, too: after few faults, the leader of a partition changes at the worst
-	// moments.
+	// Failover is for clusters: a short fault phase, then scripted leader changes at critical moments.
 	Failover = shape.Failover
 )
 

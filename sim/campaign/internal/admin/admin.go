@@ -227,7 +227,7 @@ func (d *admin) makeAgain(t *task.Task, op *chance.Stream, doomed *history.Topic
 	}
 }
 
-// deleteTopic deletes a topic, by its id.
+// deleteTopic deletes a topic, by its ID.
 func (d *admin) deleteTopic(t *task.Task, doomed *history.Topic) {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.SetVersion(6)

@@ -17,7 +17,7 @@ type session struct {
 	id, epoch int32
 	// broker owns the session and leads its partitions.
 	broker kafka.BrokerID
-	// withIDs says whether the session names topics by id.
+	// withIDs says whether the session names topics by ID.
 	withIDs bool
 }
 

@@ -31,7 +31,7 @@ type Producers struct {
 	lastLong kafka.Instant
 }
 
-// drawBatch draws what a batch looks like. Most are small; a few are so large
+// drawBatch picks what a batch looks like. Most are small; a few are so large
 // that they fill a good part of a journal file, and some are over the limit.
 func (p *Producers) drawBatch(a *harness.Actor, op *chance.Stream,
 	target *history.Topic) client.Shape {

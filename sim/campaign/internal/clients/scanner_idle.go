@@ -114,7 +114,7 @@ func (s *Scanner) crowdSessions(t *task.Task, conn *client.Conn) {
 	}
 }
 
-// fetchIn fetches some partitions in an epoch of a session, and returns the session's id.
+// fetchIn fetches some partitions in an epoch of a session, and returns the session's ID.
 func (s *Scanner) fetchIn(t *task.Task, conn *client.Conn, session, epoch int32, partitions int32) (
 	id int32, code kafka.ErrorCode) {
 	request := kmsg.NewPtrFetchRequest()

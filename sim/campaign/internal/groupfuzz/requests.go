@@ -40,14 +40,14 @@ func (j *fuzzer) ask(op *chance.Stream, m *groupMember) kmsg.Request {
 	return j.versioned(op, q)
 }
 
-// versioned draws a version of a request.
+// versioned picks a version of a request.
 func (j *fuzzer) versioned(op *chance.Stream, q kmsg.Request) kmsg.Request {
 	api, _ := wire.Lookup(q.Key())
 	q.SetVersion(rpc.DrawVersion(op, api.ServedFrom, api.Max))
 	return q
 }
 
-// someTopics draws names of topics, of which some may be unknown.
+// someTopics picks names of topics, of which some may be unknown.
 func (j *fuzzer) someTopics(op *chance.Stream) []string {
 	names := []string{}
 	for _, one := range j.Run.Ledger.Usable() {
@@ -61,7 +61,7 @@ func (j *fuzzer) someTopics(op *chance.Stream) []string {
 	return names
 }
 
-// instance draws the name of a static member, or nil.
+// instance picks the name of a static member, or nil.
 func (j *fuzzer) instance(op *chance.Stream, m *groupMember) *string {
 	if m.instance != nil && !op.OneIn(16) {
 		return m.instance
@@ -162,7 +162,7 @@ func drawRegex(op *chance.Stream) string {
 		strings.Repeat("a", 5000)}[op.Below(11)]
 }
 
-// beat draws a heartbeat of the consumer protocol.
+// beat picks a heartbeat of the consumer protocol.
 func (j *fuzzer) beat(op *chance.Stream, m *groupMember) kmsg.Request {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Group, q.MemberID, q.MemberEpoch, q.InstanceID = j.name, m.id, m.epoch, m.instance

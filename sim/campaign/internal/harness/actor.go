@@ -194,7 +194,7 @@ func (a *Actor) TraceEvent(kind, subject string, x, y int64) {
 	a.World.Trace.Event(kind, subject, x, y)
 }
 
-// DrawPartition draws a partition to write to or read from; nil when there is none.
+// DrawPartition picks a partition to write to or read from; nil when there is none.
 func (a *Actor) DrawPartition(op *chance.Stream) (*history.Topic, int32) {
 	usable := a.Run.Ledger.Usable()
 	if len(usable) == 0 {

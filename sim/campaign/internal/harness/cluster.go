@@ -40,7 +40,7 @@ func newCluster(r *Run, configure []func(*shape.Shape, *server.Config)) (*Cluste
 	return c, nil
 }
 
-// Node finds a node by the id that the metadata name; nil if there is none.
+// Node finds a node by the ID that the metadata name; nil if there is none.
 func (c *Cluster) Node(id kafka.BrokerID) *Node {
 	for _, n := range c.All {
 		if n.ID == id {

@@ -16,7 +16,7 @@ type HaltCauses struct {
 	errorsAtBoot int
 	// Unregistered is set once an admin has sent UnregisterBroker for the node.
 	Unregistered bool
-	// Misconfigured is set while a scenario starts the node in a way that it has to refuse.
+	// Misconfigured is set while a scenario starts the node in a way that it must reject.
 	Misconfigured bool
 }
 

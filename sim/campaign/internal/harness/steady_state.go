@@ -9,12 +9,12 @@ import (
 )
 
 // Clients retry, so a broker that responds late, or with a retriable error, passes every check of
-// the history. Both are failures in a calm period: no fault is active, and no node, leader or ISR
+// the history. Both are failures in a steady period: no fault is active, and no node, leader or ISR
 // has changed for a while.
 const (
 	// LatencyMax is how long a response may take beyond the wait that its request asks for.
 	LatencyMax = 200 * time.Millisecond
-	// settlesWithin is how long a cluster's layout must be unchanged before a calm period begins.
+	// settlesWithin is how long a cluster's layout must be unchanged before a steady period begins.
 	settlesWithin = 300 * time.Millisecond
 	// aftermath is how long retransmissions and hanging dials between nodes can outlast the faults.
 	// Meanwhile clients pause for aftermathPause between operations.
@@ -22,14 +22,14 @@ const (
 	aftermathPause = 200 * time.Millisecond
 	// layoutInterval is how often the layout is sampled.
 	layoutInterval = 50 * time.Millisecond
-	// In one cluster run of calmTrafficOneIn clients continue for calmTrafficLasts in a calm period.
+	// In one cluster run of calmTrafficOneIn clients continue for calmTrafficLasts in a steady period.
 	// Some timeouts are so short that ISRs never settle, so the run waits calmWaitMax at most.
 	calmTrafficOneIn = 4
 	calmTrafficLasts = 700 * time.Millisecond
 	calmWaitMax      = 3 * time.Second
 )
 
-// steadyWatch tracks calm periods while the run injects nothing.
+// steadyWatch tracks steady periods while the run injects nothing.
 type steadyWatch struct {
 	// layout is the last sample, which has not changed after since.
 	layout uint64
@@ -40,7 +40,7 @@ type steadyWatch struct {
 	adminRests bool
 }
 
-// WatchSteady enables the checks of calm periods until stop is called.
+// WatchSteady enables the checks of steady periods until stop is called.
 func (r *Run) WatchSteady() (stop func()) {
 	watch := &steadyWatch{}
 	r.steady = watch
@@ -55,7 +55,7 @@ func (r *Run) WatchSteady() (stop func()) {
 	return func() { r.steady = nil }
 }
 
-// steadySince samples the layout and returns the start of the calm period, possibly in the future.
+// steadySince samples the layout and returns the start of the steady period, possibly in the future.
 func (r *Run) steadySince() kafka.Instant {
 	watch := r.steady
 	if watch == nil {
@@ -73,7 +73,7 @@ func (r *Run) steadySince() kafka.Instant {
 	return watch.since
 }
 
-// SteadyFor reports whether a calm period covers the last d.
+// SteadyFor reports whether a steady period covers the last d.
 func (r *Run) SteadyFor(d time.Duration) bool { return r.steadySince() <= r.World.Now().Plus(-d) }
 
 // layout is a digest of the processes, leaders and ISRs. It is 0 unless all nodes are healthy and
@@ -118,7 +118,7 @@ func partitionEpochs(metadata *image.Image) (digest uint64) {
 	return digest
 }
 
-// awaitSteady waits for a calm period and reports whether one has begun.
+// awaitSteady waits for a steady period and reports whether one has begun.
 func (r *Run) awaitSteady() bool {
 	until := r.World.Now().Plus(calmWaitMax)
 	for !r.SteadyFor(0) && r.World.Now() < until && r.World.Failure() == nil {

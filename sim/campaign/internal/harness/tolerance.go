@@ -7,7 +7,7 @@ import (
 	"odradek/sim/campaign/internal/rpc"
 )
 
-// Tolerates reports whether a client of a cluster has to tolerate an error. In a calm period it
+// Tolerates reports whether a client of a cluster has to tolerate an error. In a steady period it
 // tolerates only those that its own stale metadata or a topic's replica count can cause, and
 // checkLeaderErrors verifies that cause.
 func (r *Run) Tolerates(code kafka.ErrorCode) bool {

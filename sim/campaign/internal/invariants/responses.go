@@ -42,7 +42,7 @@ func WatchResponses(r *harness.Run) {
 	})
 }
 
-// checkLatency fails the run for a late response in a calm period.
+// checkLatency fails the run for a late response in a steady period.
 func (c *responseChecker) checkLatency(a *harness.Actor, call *client.Call, latency time.Duration) {
 	due := harness.LatencyMax
 	if a.Run.Shape.Journal.FileBytes <= tinyJournalBytes {
@@ -88,7 +88,7 @@ func (c *responseChecker) queueing(request *kmsg.ProduceRequest,
 }
 
 // checkLeaderErrors fails the run if a partition's leader returns a transient error for it in a
-// calm period. Other brokers may: the client's metadata can be stale.
+// steady period. Other brokers may: the client's metadata can be stale.
 func checkLeaderErrors(a *harness.Actor, call *client.Call, response kmsg.Response,
 	took time.Duration) {
 	r := a.Run

@@ -19,7 +19,7 @@ func CheckSettings(r *harness.Run) {
 	}
 }
 
-// checkSources makes sure that the broker has the settings that it was given.
+// checkSources checks that the broker has the settings that it was given.
 func checkSources(n *harness.Node) {
 	plain, _, err := config.Load(config.Sources{Flags: n.Run.Shape.Settings})
 	if err != nil {

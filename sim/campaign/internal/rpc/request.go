@@ -27,7 +27,7 @@ func Call(t *task.Task, conn *client.Conn, request kmsg.Request) (*client.Call, 
 	return conn.Call(t, request)
 }
 
-// DrawVersion draws a version in [low, high].
+// DrawVersion picks a version in [low, high].
 func DrawVersion(op *chance.Stream, low, high int16) int16 {
 	return low + int16(op.Below(uint64(high-low)+1))
 }

@@ -6,12 +6,12 @@ import (
 	"odradek/sim/chance"
 )
 
-// controllerPorts are where the controller of a node listens that moves now and then.
+// controllerPorts lists the ports that a moving controller uses.
 func controllerPorts() [2]uint16 { return [...]uint16{9093, 9094} }
 
-// mayMove has the last node listen elsewhere for the others than before its end, now and then. The
-// voters' addresses stand in the metadata log, so it has to tell the leader of the quorum
-// (KIP-853). The first node stays: the others' settings name it.
+// mayMove sometimes changes the last node's controller port at a restart. Voter addresses are in
+// the metadata log, so the node must notify the quorum leader (KIP-853). The first node keeps its
+// port, because the others' settings name it.
 func mayMove(n *harness.Node) {
 	r := n.Run
 	if !r.Shape.Traits.MovesController || int(n.ID) != r.Shape.Nodes || !standsWithout(r, n) ||
@@ -26,9 +26,8 @@ func mayMove(n *harness.Node) {
 	}
 }
 
-// standsWithout reports whether all others know that every node votes. Then they are a majority
-// without this one, and need not reach it to elect a leader: nobody else could write down where it
-// is.
+// standsWithout reports whether all other nodes know the full voter set. They can then elect a
+// leader without this node, which is necessary to record its new address.
 func standsWithout(r *harness.Run, one *harness.Node) bool {
 	return !r.Cluster.Any(func(n *harness.Node) bool {
 		q := n.Quorum()

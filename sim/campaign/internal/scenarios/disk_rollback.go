@@ -9,13 +9,13 @@ import (
 	"odradek/sim/trace"
 )
 
-// Somebody copies a node's disk while it runs, and puts the copy back later: a backup is restored,
-// or a virtual machine goes back to a snapshot. The node has the same identity, and
-// records, votes and metadata of the past, among them what was cut off or deleted since. It has to
-// get the present from the others, so that is done when they have all of it.
-// The broker epoch reveals the copy, unless it is from a durable broker's last process.
+// This scenario copies a running node's disk and restores it later, like a backup or a VM snapshot.
+// The node keeps its identity but has stale records, votes and metadata, including data since
+// truncated or deleted. It must catch up from the others, so the restore waits until they have
+// everything. The broker epoch reveals the rollback, unless the copy is from a durable broker's
+// last process.
 
-// oldDiskOneIn is how many runs of several nodes there are for each in which a disk is copied.
+// One cluster run in oldDiskOneIn has this scenario.
 const oldDiskOneIn = 4
 
 // DiskRollback is a copy of a node's files.
@@ -31,7 +31,7 @@ type DiskRollback struct {
 // NewDiskRollback returns the scenario for a run.
 func NewDiskRollback(r *harness.Run) *DiskRollback { return &DiskRollback{run: r} }
 
-// Start has a disk copied at some moment while faults are on.
+// Start schedules the copy during the fault phase.
 func (d *DiskRollback) Start() {
 	r := d.run
 	draw := chance.New(r.Shape.Seed, "old disk")
@@ -47,7 +47,7 @@ func (d *DiskRollback) Start() {
 	})
 }
 
-// AfterHeal ends the node whose disk was copied, and has it start with the copy.
+// AfterHeal restarts the node from the copy.
 func (d *DiskRollback) AfterHeal(checker *invariants.Checker) {
 	r, n := d.run, d.of
 	if n == nil {
@@ -71,13 +71,13 @@ func (d *DiskRollback) AfterHeal(checker *invariants.Checker) {
 	caughtUp()
 }
 
-// isLastInSync reports whether a partition counts on the node alone. A cluster may have seemed at
-// rest by metadata that its nodes have only now got beyond.
+// isLastInSync reports whether a partition depends on this node alone. The cluster may have
+// appeared converged under metadata that is now outdated.
 func isLastInSync(n *harness.Node) bool {
 	return isAloneAmong(n, func(p *image.Partition) []kafka.BrokerID { return p.ISR })
 }
 
-// hasMoreMetadataThan reports whether the node may have metadata that another has not on disk.
+// hasMoreMetadataThan reports whether the node may have metadata that is not on another's disk.
 func hasMoreMetadataThan(n *harness.Node, other *harness.Node) bool {
 	q := other.Quorum()
 	return other != n && (q == nil || q.Log.FlushedEndOffset() < n.Quorum().Log.LogEndOffset())

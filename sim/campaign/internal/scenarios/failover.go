@@ -20,33 +20,33 @@ import (
 	"odradek/sim/client"
 )
 
-// Most bugs of replication need a leader to change while one certain message is under way, and
-// chance brings that about in one run of thousands. The workload Failover does it on purpose, to a
-// partition with three replicas, from each of which a consumer reads all the time. The cases are in
-// failover_cases.go. They only bring things about, and may miss; the invariants judge.
+// Most replication bugs need a leader change while a particular message is in flight, which random
+// faults produce once in thousands of runs. The Failover workload scripts this on a partition with
+// three replicas, each with an active consumer. The cases in failover_cases.go only try to create
+// the situation; the invariants check the outcome.
 const (
 	failoverTopic = "failover"
 	// failoversMost is how many cases a run has at most.
 	failoversMost = 6
-	// slowTrip is how long bytes take over a slow link: long enough for an election meanwhile.
+	// slowTrip is the latency of a slow link, long enough for an election.
 	slowTrip = 150 * time.Millisecond
-	// stepPatience is how long a case waits for something that need not come.
+	// stepPatience limits the wait for a condition that may never hold.
 	stepPatience = 3 * time.Second
 )
 
-// failover is the partition, and its replicas as the present case names them.
+// failover is the partition and the roles of its replicas in the current case.
 type failover struct {
 	*clients.TopicOwner
 	checker *invariants.Checker
 	draw    chance.Stream
-	// a leads when a case begins; all three are in sync then, and have the same.
+	// a is the leader at the start of a case, when all three are in the ISR with equal logs.
 	a, b, c *harness.Node
-	// readers is how many still read; they do until over is set.
+	// readers counts the active consumers, which run until over is set.
 	readers int
 	over    bool
 }
 
-// FailOver goes through some cases.
+// FailOver runs several failover cases.
 func FailOver(r *harness.Run, checker *invariants.Checker) {
 	if r.Shape.Workload != shape.Failover || r.Shape.Nodes < 3 || r.World.Failure() != nil {
 		return
@@ -79,7 +79,7 @@ func FailOver(r *harness.Run, checker *invariants.Checker) {
 	f.Close()
 }
 
-// heal undoes all that a case may have done, and looks whether the logs are the same then.
+// heal undoes a case's faults and checks that the logs converge.
 func (f *failover) heal() {
 	w := f.Run.World
 	for _, pair := range [][2]*harness.Node{{f.a, f.b}, {f.b, f.c}, {f.c, f.a}} {
@@ -94,7 +94,7 @@ func (f *failover) heal() {
 	}
 }
 
-// readFrom reads from one replica, be it a follower, and waits there for more.
+// readFrom long-polls one replica, which may be a follower.
 func (f *failover) readFrom(t *task.Task, n *harness.Node) {
 	own, k := f.NewClient(), &clients.Cursor{Topic: f.Topic}
 	for ; !f.over; t.Sleep(client.RetryPause) {
@@ -123,7 +123,7 @@ func (f *failover) commit() {
 	})
 }
 
-// writeTo gives a node some batches that it alone has to take, if it leads.
+// writeTo sends a node some batches with acks=1.
 func (f *failover) writeTo(n *harness.Node, batches uint64) {
 	f.Do("batches are written", func(t *task.Task) {
 		for range batches {
@@ -135,7 +135,7 @@ func (f *failover) writeTo(n *harness.Node, batches uint64) {
 	})
 }
 
-// assign asks for the partition to be on some nodes.
+// assign reassigns the partition to the given nodes.
 func (f *failover) assign(to ...*harness.Node) {
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	request.TimeoutMillis = rpc.AdminTimeoutMillis
@@ -152,7 +152,7 @@ func (f *failover) assign(to ...*harness.Node) {
 	})
 }
 
-// elect asks for a node to lead, and reports whether it does. Who is next is drawn.
+// elect tries to make a node the leader and reports success. The next in line is random.
 func (f *failover) elect(n *harness.Node) bool {
 	others := slices.DeleteFunc([]*harness.Node{f.a, f.b, f.c}, func(other *harness.Node) bool {
 		return other == n
@@ -181,19 +181,19 @@ func (f *failover) replicaOn(n *harness.Node) *replica.Replica {
 	return nil
 }
 
-// partition is what the newest metadata say.
+// partition returns the partition in the newest metadata.
 func (f *failover) partition() *image.Partition {
 	return f.Run.Commits.LatestImage().Partition(f.Topic.Partition(0))
 }
 
 func (f *failover) cut(x, y *harness.Node) { f.Run.World.Cut(x.Node.Node, y.Node.Node) }
 
-// slow has bytes take slowTrip between two nodes.
+// slow sets the latency between two nodes to slowTrip.
 func (f *failover) slow(x, y *harness.Node) {
 	f.Run.World.Slow(x.Node.Node, y.Node.Node, int(slowTrip/f.Run.World.Latency()))
 }
 
-// takeDown kills a node, keeps it down, and waits until it is not in sync.
+// takeDown kills a node, keeps it down and waits until it leaves the ISR.
 func (f *failover) takeDown(n *harness.Node) {
 	n.KeepDown()
 	n.Kill()

@@ -7,14 +7,14 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// cases are what may be done to the partition; see failover.go.
+// cases returns the failover cases; see failover.go.
 func (f *failover) cases() []func() {
 	return []func(){f.leadInTurn, f.answerLate, f.joinEarly, f.readWhatIsCut, f.moveWithoutOne,
 		f.loseEligibleLog}
 }
 
-// leadInTurn has one after the other lead and write, or not, while nobody copies anything. Their
-// logs part several times. Source: KIP-279, KAFKA-10706.
+// leadInTurn rotates leadership, with optional writes, while replication is blocked, so the logs
+// diverge several times. Source: KIP-279, KAFKA-10706.
 func (f *failover) leadInTurn() {
 	nodes := []*harness.Node{f.a, f.b, f.c}
 	f.cut(f.a, f.b)
@@ -30,8 +30,9 @@ func (f *failover) leadInTurn() {
 	f.writeTo(nodes[at], f.draw.Below(3))
 }
 
-// answerLate has b lead without some records, and end while its answer is under way that the others
-// are to cut them off. When that comes, they have committed them. Source: KAFKA-13207, KAFKA-18991.
+// answerLate elects b without some records and stops it while its diverging-epoch response is in
+// flight. By the time that arrives, the others have committed the records. Source: KAFKA-13207,
+// KAFKA-18991.
 func (f *failover) answerLate() {
 	const tripsToAnswer = 7 // to connect, to agree on versions, and to fetch, with one to spare
 	f.slow(f.a, f.b)
@@ -44,8 +45,8 @@ func (f *failover) answerLate() {
 	}
 }
 
-// joinEarly has b lead before it has heard that the last records are committed. Then c comes back,
-// which lacks just those. Source: KAFKA-7128.
+// joinEarly elects b with a stale high watermark. Then c returns, lacking exactly the last
+// committed records. Source: KAFKA-7128.
 func (f *failover) joinEarly() {
 	leader := f.replicaOn(f.a)
 	if leader == nil {
@@ -63,8 +64,8 @@ func (f *failover) joinEarly() {
 	}
 }
 
-// readWhatIsCut has a come back with records at offsets at which the others have committed theirs.
-// Its consumer is there before it hears of that. Source: KAFKA-14704.
+// readWhatIsCut brings a back with divergent records at committed offsets. Its consumer fetches
+// before it truncates. Source: KAFKA-14704.
 func (f *failover) readWhatIsCut() {
 	f.cut(f.a, f.b)
 	f.cut(f.a, f.c)
@@ -76,8 +77,8 @@ func (f *failover) readWhatIsCut() {
 	f.Run.World.RunFor(time.Second)
 }
 
-// moveWithoutOne takes a replica away while c is down. Without c the move has to end; with c it has
-// to wait, as the invariants know. Source: KAFKA-15665, KAFKA-19975.
+// moveWithoutOne removes a replica while c is down. The reassignment must complete if the target
+// excludes c, and wait otherwise. Source: KAFKA-15665, KAFKA-19975.
 func (f *failover) moveWithoutOne() {
 	f.takeDown(f.c)
 	f.commit()
@@ -96,7 +97,7 @@ func (f *failover) moveWithoutOne() {
 	f.assign(f.a, f.b, f.c)
 }
 
-// loseEligibleLog has b come back without its log while it is eligible. Source: KAFKA-16234.
+// loseEligibleLog restarts b without its log while it is in the ELR. Source: KAFKA-16234.
 func (f *failover) loseEligibleLog() {
 	f.takeDown(f.c)
 	f.commit()

@@ -14,19 +14,18 @@ import (
 	"odradek/sim/chance"
 )
 
-// A full disk refuses changes of the metadata, too. Each is refused as a whole, and what was said
-// to be done is done. By chance a disk is hardly ever full when somebody deletes a topic, so in
-// some runs of one broker its disk is full for a while once all has healed, and all kinds of
-// changes are asked for.
+// On a full disk each metadata change must either fail atomically or take effect. Random faults
+// rarely fill the disk during such a change, so some single-node runs fill it after healing and
+// request every kind of change.
 const (
 	fullDiskOneIn = 12
 	fullDiskAsks  = 60
 	fullPrefix    = "full_"
-	// changeBytes is how long a value is: about as long as the smallest journal takes.
+	// changeBytes is the size of a value, near the limit of the smallest journal.
 	changeBytes = 6000
 )
 
-// topicAdmin is the client of that time; topics are what its topics must be.
+// topicAdmin is the scenario's client; topics is the expected state.
 type topicAdmin struct {
 	*harness.Actor
 	topics map[string]*fullTopic
@@ -37,7 +36,7 @@ type fullTopic struct {
 	value      string
 }
 
-// FillDisk does all of it.
+// FillDisk checks metadata changes on a full disk.
 func FillDisk(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "full disk")
 	if r.Shape.Nodes > 1 || r.Shape.BitRot || r.Shape.Traits.DeletionDisabled ||
@@ -69,7 +68,7 @@ func FillDisk(r *harness.Run) {
 	})
 }
 
-// change asks for something.
+// change requests a random change.
 func (f *topicAdmin) change(t *task.Task, draw *chance.Stream) {
 	name := fmt.Sprint(fullPrefix, draw.Below(4))
 	kind := draw.Below(8)
@@ -87,7 +86,7 @@ func (f *topicAdmin) change(t *task.Task, draw *chance.Stream) {
 	}
 }
 
-// refused reports whether a change was refused, which only a full disk may do.
+// refused reports whether a change was rejected, which only a full disk justifies.
 func (f *topicAdmin) refused(what, name string, code int16) bool {
 	if code := kafka.ErrorCode(code); code != kafka.None && code != kafka.ErrKafkaStorageError {
 		f.Fail("%s for %s returned %v, which a full disk does not explain", what, name, code)
@@ -95,7 +94,7 @@ func (f *topicAdmin) refused(what, name string, code int16) bool {
 	return code != int16(kafka.None)
 }
 
-// done asks for a change and returns the answer; there always is one in a healed world.
+// done sends a request and returns its response, which a healthy broker must send.
 func done[R kmsg.Response](f *topicAdmin, t *task.Task, request kmsg.Request) (answer R) {
 	_, response := f.Call(t, request)
 	answer, ok := response.(R)
@@ -118,7 +117,7 @@ func (f *topicAdmin) create(t *task.Task, name string) {
 	}
 }
 
-// collide asks for a topic whose name metrics could not tell from that of another one.
+// collide requests a topic whose name collides with another in metric names.
 func (f *topicAdmin) collide(t *task.Task, name string) {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.SetVersion(7)
@@ -181,7 +180,7 @@ func (f *topicAdmin) configure(t *task.Task, name, value string, replace bool) {
 	}
 }
 
-// check holds the metadata against what was answered.
+// check compares the metadata with the responses.
 func (f *topicAdmin) check(now *image.Image) {
 	for i := range 4 {
 		name := fmt.Sprint(fullPrefix, i)

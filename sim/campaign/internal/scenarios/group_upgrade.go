@@ -18,15 +18,15 @@ import (
 	"odradek/sim/fault"
 )
 
-// Some runs of one broker end with two things that chance brings once in thousands of runs:
+// Some single-node runs end with two situations that random faults rarely produce:
 //
-//   - A topic grows after a classic group has divided it, and then the group's static member comes
-//     back with the consumer protocol and the same subscription. It must get all partitions.
-//   - The broker starts again, and the first read of each group coordinator fails. The group must
-//     be served again without another start.
+//   - A topic grows after a classic group's rebalance, and the group's static member rejoins with
+//     the consumer protocol and the same subscription. It must get all partitions.
+//   - The broker restarts, and the first read of each group coordinator fails. The group must
+//     become available without another restart.
 const (
-	// lateGroupOneIn is how many runs with groups there are for each that ends so. All do that have
-	// the seldom fault by which the read fails.
+	// One run with groups in lateGroupOneIn has this scenario, as does every run with the read error
+	// fault.
 	lateGroupOneIn = 8
 	// lateName is that of the topic, the group, its member and the client.
 	lateName = "late-group"
@@ -37,7 +37,7 @@ const (
 // upgradingMember is the client of that group.
 type upgradingMember struct{ topicAdmin }
 
-// UpgradeGroup does all of it.
+// UpgradeGroup runs the group upgrade scenario.
 func UpgradeGroup(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "late groups")
 	picked := draw.OneIn(lateGroupOneIn) || r.World.Plan().On(fault.DiskErrorAtPlace)
@@ -113,8 +113,8 @@ func (m *upgradingMember) joinClassic(t *task.Task) {
 	askCoordinator(m, t, sync, func(a *kmsg.SyncGroupResponse) int16 { return a.ErrorCode })
 }
 
-// joinAsConsumer takes the place of the classic member. Nobody has to revoke anything, so the first
-// answer has all partitions.
+// joinAsConsumer replaces the classic member. No revocation is needed, so the first response must
+// assign all partitions.
 func (m *upgradingMember) joinAsConsumer(t *task.Task) {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.InstanceID = 1, lateName, lateName, kmsg.StringPtr(lateName)
@@ -131,7 +131,7 @@ func (m *upgradingMember) joinAsConsumer(t *task.Task) {
 	}
 }
 
-// askCoordinator sends a request until the group's coordinator answers; an error fails the run.
+// askCoordinator retries a request until the group coordinator responds. An error fails the run.
 func askCoordinator[R kmsg.Response](m *upgradingMember, t *task.Task, request kmsg.Request,
 	codeOf func(R) int16) R {
 	for ; ; t.Sleep(client.RetryPause) {

@@ -8,14 +8,14 @@ import (
 )
 
 const (
-	// isolatedOneIn is how many runs of several nodes there are for each that isolates a voter.
+	// One cluster run in isolatedOneIn isolates a voter.
 	isolatedOneIn = 4
 	// isolationLasts is enough for two elections with the default times, and for many with short ones.
 	isolationLasts = 3 * time.Second
 )
 
-// IsolateVoter cuts a voter that does not lead off from all other nodes. It must not raise its
-// epoch meanwhile, or it would depose the leader when it is back. One rise may have been under way.
+// IsolateVoter partitions a follower voter from all other nodes. It must not increase its epoch, or
+// it would depose the leader on its return. One increase may already be in progress.
 func IsolateVoter(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "isolated voter")
 	if r.Shape.Nodes < 2 || r.World.Failure() != nil || !draw.OneIn(isolatedOneIn) {

@@ -13,9 +13,8 @@ import (
 	"odradek/sim/trace"
 )
 
-// LoseDisk takes from a node what others have, too, in one of three runs with several nodes: some
-// partitions' directories, or its whole disk, as when a new one takes its place. The node has to
-// get all of it back from the others.
+// LoseDisk removes some replicated partition directories or a node's whole disk, in a third of the
+// cluster runs. The node must re-replicate everything.
 func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 	draw := chance.New(r.Shape.Seed, "lost disk")
 	if r.Shape.Nodes < 2 || r.World.Failure() != nil || r.Cluster.RefusesToStart() || !draw.OneIn(3) {
@@ -62,10 +61,9 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 	r.AwaitReplicas()
 }
 
-// leaveVoterBehind prepares the worst moment for one of three voters to get a new disk, in a
-// cluster that has got kraft.version 1: it cuts another voter off until that lacks committed
-// metadata. When the third one is away then, the new disk must not help that one to lead. Both are
-// nil in other clusters.
+// leaveVoterBehind prepares the worst case for replacing the disk of one of three voters with
+// kraft.version=1: it isolates a second voter until that lacks committed metadata. With the third
+// away, the new disk must not help elect the second. Both results are nil in other clusters.
 func leaveVoterBehind(r *harness.Run, n *harness.Node) (behind, ahead *harness.Node) {
 	own := n.Quorum()
 	static := func(n *harness.Node) bool { return n.Quorum() == nil || !n.Quorum().Dynamic() }
@@ -113,9 +111,8 @@ func othersDecide(n *harness.Node) bool {
 	return others > len(voters)/2
 }
 
-// holdsUpMajority reports whether the node has metadata that another one lacks, whose settings name
-// the voters, and not its log. That one can't tell the node's new disk from the old one, and would
-// get its vote (KIP-853).
+// holdsUpMajority reports whether the node has metadata that a node with a static voter set lacks.
+// That node cannot distinguish the new disk from the old one and would get its vote (KIP-853).
 func holdsUpMajority(n *harness.Node) bool {
 	own := n.Quorum()
 	return n.IsController() && n.Run.Cluster.Any(func(other *harness.Node) bool {
@@ -134,7 +131,7 @@ func hasOnlyCopy(n *harness.Node) bool {
 	return isAloneAmong(n, func(p *image.Partition) []kafka.BrokerID { return p.Replicas })
 }
 
-// isAloneAmong reports whether the node is all of a list of brokers, of any partition.
+// isAloneAmong reports whether the node is the only entry in a given broker list of any partition.
 func isAloneAmong(n *harness.Node, brokers func(*image.Partition) []kafka.BrokerID) bool {
 	for topic := range n.Run.NewestImage().Topics() {
 		for _, p := range topic.Partitions() {
@@ -146,7 +143,7 @@ func isAloneAmong(n *harness.Node, brokers func(*image.Partition) []kafka.Broker
 	return false
 }
 
-// partitionDirs are the directories of the partitions that the node and others have, in order.
+// partitionDirs returns the sorted directories of the node's replicated partitions.
 func partitionDirs(n *harness.Node) (dirs []string) {
 	held := map[string]bool{}
 	for topic := range n.Run.NewestImage().Topics() {

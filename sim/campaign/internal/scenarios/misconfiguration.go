@@ -13,11 +13,10 @@ import (
 	"odradek/sim/trace"
 )
 
-// mistakesOneIn is how many cluster runs there are for each in which an operator restarts a member
-// with wrong settings.
+// One cluster run in mistakesOneIn restarts a node with wrong settings.
 const mistakesOneIn = 4
 
-// misconfiguration is a change of settings that a member has to refuse.
+// misconfiguration is a change of settings that a member must reject.
 type misconfiguration struct {
 	name string
 	edit func(*server.Config)

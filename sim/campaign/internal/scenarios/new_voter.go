@@ -6,9 +6,9 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// needNewVoter waits for a node with a new disk to become one of three voters. Its leader is cut
-// off when the third one has the record that says so, and the node has not. So the third one needs
-// the vote of a node that takes itself for an observer. Source: KIP-853.
+// needNewVoter waits for a node with a new disk to become one of three voters. It isolates the
+// leader when only the third node has replicated that change, so the third needs the vote of a node
+// that considers itself an observer. Source: KIP-853.
 func needNewVoter(r *harness.Run, n *harness.Node) {
 	if !r.Shape.DynamicQuorum || len(r.Cluster.All) != 3 || r.World.Failure() != nil {
 		return

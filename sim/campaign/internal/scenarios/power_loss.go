@@ -13,21 +13,19 @@ import (
 	"odradek/sim/campaign/internal/shape"
 )
 
-// With flush.policy=background the broker's word is Kafka's: what it acknowledged
-// outlives its process, and not its machine. So a loss of power ends one life of
-// the partitions and begins another. Each is held against every promise on its
-// own, and between the two stands what Kafka does promise:
+// With flush.policy=background the guarantee is Kafka's: acknowledged records survive a process
+// crash but not a power loss. So a power loss splits the history in two. Each part is checked
+// separately, and the logs are compared across the split:
 //
 //	before   0 ......... logStart ............................ end
 //	after    0 ................ logStart .......... end
-//	                               the same records    gone
+//	                               the same records    lost
 //
-// A log may lose its end, but nothing from its midst; its start may not fall back,
-// as a reader who was told of it would see what was deleted; and what is there is
-// what was there. In the second life clients write on, the process is killed, and
-// again nothing of what it acknowledged may be missing.
+// A log may lose only a suffix, and the remaining records must be unchanged. Its start offset must
+// not decrease, which would expose deleted records. Clients then resume writing, the process is
+// killed, and no newly acknowledged record may be missing.
 
-// ResumeAfterPowerLoss is the second life of a run.
+// ResumeAfterPowerLoss runs the part of a run that follows the power loss.
 func ResumeAfterPowerLoss(r *harness.Run, scan *clients.Scanner, writers *clients.Producers) {
 	first := r.Recorder
 	r.BeforePowerLoss = &first
@@ -50,8 +48,7 @@ func ResumeAfterPowerLoss(r *harness.Run, scan *clients.Scanner, writers *client
 	r.RestartAll(shape.Kill, nil)
 }
 
-// inherit holds what the second life found against what the first one left, and
-// enters it as what the second begins with.
+// inherit compares the scans before and after the power loss, and seeds the new history.
 func inherit(r *harness.Run, first, second *check.History, origins map[check.Hash]history.Origin,
 	retention bool) {
 	last := map[kafka.TopicPartition]*check.Scan{}
@@ -62,7 +59,7 @@ func inherit(r *harness.Run, first, second *check.History, origins map[check.Has
 		after := &second.Scans[i]
 		before := last[after.Partition]
 		if before == nil {
-			continue // nobody could read it, and the first life's verdict says so
+			continue // unreadable, which the first history reports
 		}
 		if wrong := check.Remains(before, withoutLate(after, before, origins), retention); wrong != "" {
 			r.World.Fail("check", fmt.Sprintf("%s-%d after a power loss: %s",
@@ -74,8 +71,8 @@ func inherit(r *harness.Run, first, second *check.History, origins map[check.Has
 	}
 }
 
-// withoutLate is what a scan found but for batches that came in after the one before
-// it: requests whose clients had given them up, or sent them again, may arrive late.
+// withoutLate removes from a scan the batches appended since the previous one. Abandoned or retried
+// requests may arrive late.
 func withoutLate(after, before *check.Scan, origins map[check.Hash]history.Origin) *check.Scan {
 	early := *after
 	for len(early.Records) > 0 {
@@ -90,9 +87,8 @@ func withoutLate(after, before *check.Scan, origins map[check.Hash]history.Origi
 	return &early
 }
 
-// bequeath enters what a partition begins its second life with: the batches that
-// are there, acknowledged before anything else, and one in the place of all that had
-// gone before them, with its deletion.
+// bequeath seeds a partition's new history with the surviving batches, as acknowledged writes, and
+// with one deleted placeholder for all earlier offsets.
 func bequeath(r *harness.Run, h *check.History, found *check.Scan,
 	origins map[check.Hash]history.Origin) {
 	acknowledged := func(records []check.Hash, base kafka.Offset) {
@@ -107,7 +103,7 @@ func bequeath(r *harness.Run, h *check.History, found *check.Scan,
 	for i, record := range found.Records {
 		from, known := origins[record.Hash]
 		if !known {
-			continue // the first life's verdict says so
+			continue // the first history reports this
 		}
 		base := record.Offset - kafka.Offset(from.Index)
 		begin = min(begin, base)
@@ -132,7 +128,7 @@ func bequeath(r *harness.Run, h *check.History, found *check.Scan,
 		acknowledged(gone, 0)
 	}
 	if start == 0 {
-		return // all that is gone went in the second life, by retention
+		return // retention deleted them after the power loss
 	}
 	o := r.Recorder.Operation(0, 3)
 	o.Return, o.Outcome = 4, check.OK
@@ -140,8 +136,8 @@ func bequeath(r *harness.Run, h *check.History, found *check.Scan,
 		Before: start, LogStart: start})
 }
 
-// firstStart is where a partition began its second life: retention may have been at
-// work by the time that the scan was through.
+// firstStart returns a partition's start offset right after the power loss. Retention may have
+// advanced it during the scan.
 func firstStart(h *check.History, found *check.Scan) kafka.Offset {
 	start := found.LogStart
 	for i := range h.Lists {

@@ -5,16 +5,15 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// A broker that stops in good order puts its directory away: it writes checkpoints that Apache
-// Kafka can start from, and removes its journals. While faults are on, another crash mostly comes
-// before that. So in runs with node.crash-at-place, healed brokers without clients stop a few
-// times, and each time a crash waits for one of the places where that is written or taken back.
-// The last look at everything tells whether the start after it has taken that for what it is.
+// A clean shutdown writes Kafka-compatible checkpoints and removes the journals. In the fault phase
+// another crash usually comes first. So runs with node.crash-at-place shut down idle brokers
+// several times, each with a crash armed at one of those operations. The final scan verifies the
+// recovery.
 
-// stopsCut is how many stops a run has that may be cut short.
+// stopsCut is the number of shutdowns that may be interrupted.
 const stopsCut = 6
 
-// CrashInShutdown has the brokers stop in turn, crash on the way and start again.
+// CrashInShutdown crashes each broker in turn during a shutdown and restarts it.
 func CrashInShutdown(r *harness.Run) {
 	places := crashpoints.AtShutdown()
 	for i := range stopsCut {

@@ -6,12 +6,12 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// snapshotSlower is how many times slower than usual the link is over which a snapshot is needed:
-// one part still comes well within the time that a leader waits for a Fetch.
+// snapshotSlower is the slowdown of the link that carries the snapshot. One chunk still arrives
+// well within the fetch timeout.
 const snapshotSlower = 4
 
-// needSnapshot has the leader of three static voters depend on one with a new disk, which begins
-// with its snapshot, over a slow link: the third one is cut off until then.
+// needSnapshot makes the leader of three static voters depend on one with a new disk, which fetches
+// a snapshot over a slow link while the third is isolated.
 func needSnapshot(r *harness.Run, n *harness.Node) {
 	leader := r.QuorumLeader()
 	if leader == nil || leader == n || r.World.Failure() != nil {

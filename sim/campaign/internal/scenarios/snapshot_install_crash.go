@@ -16,10 +16,9 @@ import (
 	"odradek/sim/disk"
 )
 
-// A voter that gets a snapshot first gives the file its name, then syncs the directory, and then
-// gives up its log. A process that is killed after the first leaves the rest to the next one, with
-// a name that a loss of power would take back, and a log that may reach the snapshot's end with
-// records that were never committed. The workload Replication brings that about.
+// To install a snapshot a voter renames the file, syncs the directory and discards its log. A kill
+// after the rename leaves a name that a power loss would undo, and a log that may reach the
+// snapshot's end with uncommitted records. The Replication workload scripts this.
 const (
 	uncommittedTopic = "vain"
 	// uncommittedPartitions make more records than the others write until they have a snapshot.
@@ -28,8 +27,8 @@ const (
 	uncommittedTimeoutMillis = 100
 )
 
-// CrashInSnapshotInstall cuts the quorum's leader off until it needs a snapshot, and kills it as it
-// gets that.
+// CrashInSnapshotInstall isolates the quorum leader until it needs a snapshot, and kills it during
+// the installation.
 func CrashInSnapshotInstall(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "cut install")
 	n := r.QuorumLeader()
@@ -85,7 +84,7 @@ func snapshotsOften(s *shape.Shape) bool {
 	})
 }
 
-// proposeInVain has a leader that is cut off write many records.
+// proposeInVain makes an isolated leader append many records.
 func proposeInVain(r *harness.Run, n *harness.Node) {
 	a := r.AddScripted("proposer")
 	a.Do("a topic is asked for", func(t *task.Task) {
@@ -103,8 +102,8 @@ func proposeInVain(r *harness.Run, n *harness.Node) {
 	})
 }
 
-// losePowerAtCut has the node's next process lose power if it gives up its log for a new segment
-// before it takes part in the quorum.
+// losePowerAtCut cuts the power if the node's next process resets its log before joining the
+// quorum.
 func losePowerAtCut(r *harness.Run, n *harness.Node, before int) {
 	cuts := false
 	n.Disk().AimAt(disk.Place{Verb: disk.Create, File: "segment"}, disk.After,

@@ -6,14 +6,11 @@ import (
 	"odradek/sim/chance"
 )
 
-// A start reads what the stop before it has left, or mends what a kill has. Each of its disk
-// operations may fail, and few do while faults come by chance. So in some runs healed brokers start
-// many times over, and each time the disk fails one of the first operations, or one of those with
-// which a stop in good order puts the directory away. A broker may end of that, and start again;
-// the last look at everything tells whether it has lost anything.
+// Any disk operation of a startup or recovery may fail, but random faults hit few of them. So some
+// runs restart healed brokers repeatedly, each time failing one early operation or one of the clean
+// shutdown. The broker may exit and restart; the final scan verifies that nothing was lost.
 const (
-	// failedStartsOneIn is how many runs there are for each in which that is done, and failedStarts
-	// how many starts there are in it, of the brokers in turn.
+	// One run in failedStartsOneIn has this scenario, with failedStarts startups in total.
 	failedStartsOneIn = 4
 	failedStarts      = 10
 )

@@ -20,22 +20,21 @@ import (
 	"odradek/sim/client"
 )
 
-// A topic may rather lose records than be without a leader: then a replica that was not in sync
-// leads when no other is there. In some runs of several nodes this is done to one partition on
-// purpose, when all has healed:
+// Unclean leader election prefers availability to durability by electing a replica outside the ISR.
+// Some cluster runs script it on one partition after healing:
 //
 //	leader a, replica b   both have some records
-//	a and b are cut off   a takes more records, and b falls out of sync
-//	a goes down           b leads, and takes others instead
-//	a comes back          and has to give up what b has never had
+//	a and b partitioned   a appends more records, and b leaves the ISR
+//	a goes down           b is elected and appends different records
+//	a returns             and must truncate the records that b never had
 //
-// Unless b is replaced uncleanly too, the log ends with the first records, b's, and no others. That
-// records are lost here is what was asked for, so the invariants leave the topic out. Half of the
-// time a deletes all that it has before it goes down: then its log has to begin earlier again.
+// Unless b is also replaced uncleanly, the log ends up with exactly the first records and b's. The
+// loss is intended, so the invariants skip the topic. In half of the runs a deletes all its records
+// before going down, so its log start offset must move back.
 const (
-	// uncleanOneIn is how many runs of several nodes there are for each in which that is done.
+	// One cluster run in uncleanOneIn has this scenario.
 	uncleanOneIn = 3
-	// deletionPatience is far more than the time that the client gives a deletion.
+	// deletionPatience far exceeds the DeleteRecords timeout.
 	deletionPatience = 2 * time.Second
 )
 
@@ -45,11 +44,11 @@ type uncleanElection struct {
 	// kept is what the log must hold from an offset on, batch by batch.
 	kept []string
 	from kafka.Offset
-	// shared is where the records end that both replicas have.
+	// shared is the end offset of the replicas' common prefix.
 	shared kafka.Offset
 }
 
-// ElectUncleanly does all of it, to two nodes that the quorum can do without.
+// ElectUncleanly runs the scenario on two nodes that the quorum does not need.
 func ElectUncleanly(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "unclean election")
 	if r.Shape.Nodes < 3 || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
@@ -86,7 +85,7 @@ func ElectUncleanly(r *harness.Run) {
 	g.Close()
 }
 
-// replaceLeader has a go down, and b lead and take some batches, until a is back.
+// replaceLeader stops a, elects b and writes to it until a returns.
 func (g *uncleanElection) replaceLeader(a, b *harness.Node, byRequest bool, batches int) {
 	r := g.Run
 	a.KeepDown()
@@ -109,9 +108,9 @@ func (g *uncleanElection) replaceLeader(a, b *harness.Node, byRequest bool, batc
 	g.Do("all is read again", g.read)
 }
 
-// awaitReturn waits until a is back and all replicas are in sync. It reports whether there was a
-// second unclean election meanwhile: b was fenced before a had caught up. Heartbeats can be late
-// for a second after a cut is mended.
+// awaitReturn waits until a is back and the ISR is complete. It reports whether a second unclean
+// election occurred because b was fenced before a caught up. Heartbeats can be a second late after
+// a network partition heals.
 func (g *uncleanElection) awaitReturn(a, b *harness.Node) (again bool) {
 	var judged harness.BlockerCache
 	back := false
@@ -127,8 +126,8 @@ func (g *uncleanElection) awaitReturn(a, b *harness.Node) (again bool) {
 	return again
 }
 
-// twoToSpare draws two nodes of which neither is the active controller, and without the first of
-// which the others can decide; nil if there are none.
+// twoToSpare chooses two nodes other than the active controller, such that a majority remains
+// without the first. It returns nil if there are none.
 func twoToSpare(r *harness.Run, draw *chance.Stream) (a, b *harness.Node) {
 	var spare []*harness.Node
 	for _, n := range r.Cluster.Brokers {
@@ -143,8 +142,8 @@ func twoToSpare(r *harness.Run, draw *chance.Stream) (a, b *harness.Node) {
 	return spare[first], spare[(first+1)%len(spare)]
 }
 
-// write writes some batches, which are kept or will be lost. The leader alone is to take those. It
-// returns how many records they have.
+// write produces batches and returns their record count. Batches meant to be lost need only the
+// leader's acknowledgement.
 func (g *uncleanElection) write(t *task.Task, batches int, kept bool) (records kafka.Offset) {
 	for range batches {
 		b, acks := g.NextBatch(), int16(1)
@@ -160,7 +159,7 @@ func (g *uncleanElection) write(t *task.Task, batches int, kept bool) (records k
 	return records
 }
 
-// deleteRecords deletes all that the leader has committed. The other replica does not hear of it.
+// deleteRecords deletes the leader's committed records without the other replica's knowledge.
 func (g *uncleanElection) deleteRecords(t *task.Task) {
 	g.kept, g.from = nil, g.shared
 	request := kmsg.NewPtrDeleteRecordsRequest()
@@ -175,10 +174,10 @@ func (g *uncleanElection) deleteRecords(t *task.Task) {
 	}
 }
 
-// sentPart is what a producer has made of a batch: the broker changes what comes before it.
+// sentPart returns the part of a batch that the broker does not rewrite.
 func sentPart(b batch.Batch) string { return string(b[17:]) }
 
-// elect has a replica lead that is not in sync.
+// elect requests an unclean election.
 func (g *uncleanElection) elect(t *task.Task) {
 	request := kmsg.NewPtrElectLeadersRequest()
 	request.SetVersion(2)
@@ -215,7 +214,7 @@ func (g *uncleanElection) read(t *task.Task) {
 		for rest := part.RecordBatches; len(rest) > 0; {
 			b, more, err := batch.Next(rest)
 			if err != nil {
-				break // cut short
+				break // truncated
 			}
 			found, rest, k.Offset = append(found, sentPart(b)), more, b.NextOffset()
 		}

@@ -12,18 +12,17 @@ import (
 	"odradek/sim/disk"
 )
 
-// A vote is written to a new file, which then gets the name of the old one. A process that is
-// killed right there leaves a vote that the next process can read, and that a loss of power would
-// take back. That takes two faults, each at its moment: the workload Replication brings them about.
+// A vote is persisted by renaming a new file. A kill right after the rename leaves a vote that the
+// next process can read but a power loss would undo. The Replication workload scripts both faults.
 const (
-	// votesCutMax is how often a run does at most.
+	// votesCutMax limits the repetitions per run.
 	votesCutMax = 2
 	// electionLasts is how long an election may take to begin, and a node to start again.
 	electionLasts = 5 * time.Second
 )
 
-// CrashInVote has the quorum's leader die, another node be killed as it votes, and that one lose
-// power as soon as it knows of its vote again. The invariants tell whether it remembers.
+// CrashInVote kills the quorum leader, kills another node as it votes, and cuts that node's power
+// once it has reloaded the vote. The invariants check that the vote survives.
 func CrashInVote(r *harness.Run, checker *invariants.Checker) {
 	draw := chance.New(r.Shape.Seed, "cut votes")
 	nodes := slices.DeleteFunc(slices.Clone(r.Cluster.All),

@@ -15,15 +15,16 @@ import (
 
 // The rules of authorization.
 const (
-	// ruleRefusedHasNoEffect: nothing that was refused is ever written or read.
+	// ruleRefusedHasNoEffect requires that a denied request writes and reads nothing.
 	ruleRefusedHasNoEffect = "A-RefusedHasNoEffect"
-	// ruleGrantedByRight: nothing is granted without a right that may have held at that node.
+	// ruleGrantedByRight requires a permission that may have applied at the node for every allowed
+	// request.
 	ruleGrantedByRight = "A-GrantedByRight"
-	// ruleRightIsGranted: nothing is refused whose right certainly held at that node.
+	// ruleRightIsGranted forbids denying a request whose permission certainly applied at the node.
 	ruleRightIsGranted = "A-RightIsGranted"
 )
 
-// What the aclClient has to meet now and then.
+// Coverage sites of the ACL client.
 const (
 	rightGranted  = "campaign: a request is granted by an ACL"
 	rightRevoked  = "campaign: a request is refused whose right was revoked"
@@ -60,9 +61,9 @@ func permits(rights []aclEntry, operation kmsg.ACLOperation, resource kmsg.ACLRe
 	return allowed
 }
 
-// aclHistory is what the ACLs of one user have been, and how far each node certainly has come.
+// aclHistory holds the versions of a user's ACLs and each node's confirmed progress.
 type aclHistory struct {
-	// versions are all committed, except that the last may be under way.
+	// versions are all committed, except that the last may be in flight.
 	versions [][]aclEntry
 	// applied is the last version whose change a node has acknowledged itself.
 	applied map[*harness.Node]int
@@ -88,8 +89,8 @@ func (h *aclHistory) committed(nodes []*harness.Node) {
 	h.lives = append(h.lives, lives)
 }
 
-// possible are the versions that a process of a node may decide by: none older than what the node
-// has acknowledged, or than what was committed before the process began.
+// possible returns the versions that a process may be using: none older than the node's last
+// acknowledged one, or than the one committed before the process started.
 func (h *aclHistory) possible(n *harness.Node, life int) [][]aclEntry {
 	oldest := h.applied[n]
 	for oldest < len(h.lives) && h.lives[oldest][n] < life {
@@ -98,7 +99,7 @@ func (h *aclHistory) possible(n *harness.Node, life int) [][]aclEntry {
 	return h.versions[oldest:]
 }
 
-// judge holds one decision of a broker against the ACLs that it may have had.
+// judge checks an authorization decision against the possible ACLs.
 func (q *aclProbe) judge(operation kmsg.ACLOperation, resource kmsg.ACLResourceType,
 	refused bool) {
 	allows := func(rights []aclEntry) bool { return permits(rights, operation, resource) }
@@ -122,7 +123,8 @@ func (q *aclProbe) judge(operation kmsg.ACLOperation, resource kmsg.ACLResourceT
 	sometimes(rightChanging, mayAllow && mayDeny)
 }
 
-// lookForEffects searches the topic's setting, the group's offset and the records for refusals.
+// lookForEffects searches the topic's setting, the group's offset and the records for effects of
+// denied requests.
 func (c *aclClient) lookForEffects(t *task.Task) {
 	for _, n := range c.Run.Cluster.Brokers {
 		for _, shard := range n.Shards() {

@@ -21,11 +21,11 @@ import (
 )
 
 const (
-	// guarded is the name of the topic, and of the group, that rights are about.
+	// guarded names the topic and the group that the ACLs protect.
 	guarded           = "guarded"
 	guardedPartitions = 3
-	// restrictedUsers is how many users the aclClient has. It takes the next one when the answer
-	// to a change is lost, since that change may still come at any time.
+	// restrictedUsers is the number of users. The client switches user when the response to a change
+	// is lost, because the change may still take effect.
 	restrictedUsers = 32
 	// healedSteps is how many operations it does after the faults.
 	healedSteps = 16
@@ -76,7 +76,7 @@ func (c *aclClient) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// Finish goes on for a while in the healed world: under faults a cluster commits few changes.
+// Finish continues after healing, because a cluster commits few changes under faults.
 func (c *aclClient) Finish(t *task.Task) {
 	op := chance.New(c.Run.Shape.Seed, "rights after the faults")
 	for range healedSteps {
@@ -93,8 +93,8 @@ func (c *aclClient) drawNode(op *chance.Stream) *harness.Node {
 
 func drawOne[T any](op *chance.Stream, all ...T) T { return all[op.Below(uint64(len(all)))] }
 
-// change creates or deletes an ACL through one node. The user works while the change is under way,
-// and right after it.
+// change creates or deletes an ACL through one node. The user sends requests during and right after
+// the change.
 func (c *aclClient) change(t *task.Task, op *chance.Stream) {
 	through := c.drawNode(op)
 	conn := c.Client.Broker(t, through.ID)
@@ -117,7 +117,7 @@ func (c *aclClient) change(t *task.Task, op *chance.Stream) {
 		return
 	}
 	c.history.committed(c.Run.Cluster.Brokers)
-	// A node answers without having applied the change if it stops, or has waited for long.
+	// A node that shuts down or times out responds without having applied the change.
 	if !through.WasStopped(life) && t.Now().Since(sent) < 5*client.Patience {
 		c.history.appliedAt(through)
 	}
@@ -142,8 +142,7 @@ func (c *aclClient) drawChange(op *chance.Stream) kmsg.Request {
 	one := kmsg.CreateACLsRequestCreation{ResourceType: e.resource, ResourceName: e.name,
 		ResourcePatternType: e.pattern, Principal: "User:" + restrictedUser(c.user), Host: "*",
 		Operation: e.operation, PermissionType: e.permission}
-	// An entry that is certainly new makes the answer wait for a commit: a controller that has been
-	// replaced unawares cannot give it.
+	// A new entry makes the response wait for a commit, which a deposed controller cannot achieve.
 	other := one
 	other.Principal = fmt.Sprint("User:bystander-", c.Count)
 	return &kmsg.CreateACLsRequest{Version: rpc.DrawVersion(op, 1, 3),

@@ -35,7 +35,7 @@ type aclProbe struct {
 	possible [][]aclEntry
 }
 
-// work has the user ask a node some things, whether it leads or not: rights are checked first.
+// work sends the user's requests to any node, since authorization precedes the leader check.
 func (c *aclClient) work(t *task.Task, op *chance.Stream, at *harness.Node) {
 	for range 3 {
 		c.serial++
@@ -56,7 +56,7 @@ func (q *aclProbe) ask(t *task.Task, request kmsg.Request) kmsg.Response {
 	return response
 }
 
-// judgeTopic judges the error of the topic. An id that the node does not know yet tells nothing.
+// judgeTopic checks the topic's error code. An unknown topic ID is inconclusive.
 func (q *aclProbe) judgeTopic(operation kmsg.ACLOperation, code int16) {
 	if code != topicUnknown {
 		q.judge(operation, kmsg.ACLResourceTypeTopic, code == topicRefused)
@@ -83,7 +83,7 @@ func (c *aclClient) fetchRequest(version int16, from kafka.Offset) *kmsg.FetchRe
 	return request
 }
 
-// fetch reads as a consumer, or pretends to be a follower, to which the user never has the right.
+// fetch fetches as a consumer, or as a follower, which is never permitted.
 func (q *aclProbe) fetch(t *task.Task, op *chance.Stream) {
 	request := q.fetchRequest(rpc.DrawVersion(op, 4, 18), 0)
 	if op.OneIn(6) {
@@ -183,8 +183,8 @@ func (q *aclProbe) askAsNode(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// describeAtController asks at the listener that is open before a node has loaded the ACLs. Until
-// it has, the user has no rights.
+// describeAtController queries the listener that opens before the ACLs are loaded. Until then the
+// user has no permissions.
 func (q *aclProbe) describeAtController(t *task.Task, _ *chance.Stream) {
 	q.possible = append([][]aclEntry{nil}, q.possible...)
 	_, response := rpc.Call(t, q.connect(t, q.at.PeersAddress()), &kmsg.DescribeConfigsRequest{

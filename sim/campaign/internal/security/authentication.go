@@ -20,19 +20,20 @@ import (
 	"odradek/sim/client"
 )
 
-// The rules of logins.
+// The authentication rules.
 const (
-	// ruleLoginFirst: a connection that has not logged in is answered nothing, and changes nothing.
+	// ruleLoginFirst requires that an unauthenticated connection gets no response and changes nothing.
 	ruleLoginFirst = "S-LoginFirst"
-	// ruleValidCredential: a login succeeds if, and only if, its credential is valid at its end.
+	// ruleValidCredential requires that authentication succeeds exactly if the credential is valid on
+	// completion.
 	ruleValidCredential = "S-ValidCredential"
-	// ruleSessionEnds: nothing is answered that was sent after the session or its credential ended.
+	// ruleSessionEnds forbids responses to requests sent after the session or credential has expired.
 	ruleSessionEnds = "S-SessionEnds"
 )
 
-// authClient logs in, with credentials that are right, wrong, expired or being deleted. Each
-// operation has names of its own and stays with one broker, which acts on all that it has
-// acknowledged; it ends where an answer is lost.
+// authClient authenticates with valid, wrong, expired and concurrently deleted credentials. Each
+// operation uses unique names and one broker, which has applied everything it acknowledged. A lost
+// response ends the operation.
 type authClient struct {
 	*harness.Actor
 	at    *harness.Node
@@ -74,7 +75,7 @@ func (c *authClient) askEarly(t *task.Task, op *chance.Stream) {
 	c.mustNotAnswer(t, conn, q, ruleLoginFirst, "before authentication")
 }
 
-// askBehindFailure sends a change behind a wrong password, without waiting in between.
+// askBehindFailure pipelines a change after a wrong password.
 func (c *authClient) askBehindFailure(t *task.Task, _ *chance.Stream) {
 	conn, user := c.connect(t), c.freshUser()
 	if conn == nil {
@@ -90,7 +91,7 @@ func (c *authClient) askBehindFailure(t *task.Task, _ *chance.Stream) {
 	}
 }
 
-// deleteUser adds a user, who logs in, and is deleted in the middle of a second login.
+// deleteUser adds a user, authenticates, and deletes the user during a second authentication.
 func (c *authClient) deleteUser(t *task.Task, op *chance.Stream) {
 	user, mechanism := c.freshUser(), sasl.SCRAM(1+op.Below(2))
 	as := config.Login{Mechanism: mechanism.String(), User: user, Password: freshPassword}
@@ -129,7 +130,7 @@ func (c *authClient) deleteUser(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// expireToken makes a delegation token, logs in with it, and removes it.
+// expireToken creates a delegation token, authenticates with it and removes it.
 func (c *authClient) expireToken(t *task.Task, op *chance.Stream) {
 	owner := c.mustLogIn(t, plainLogin("alice"), false)
 	create := &kmsg.CreateDelegationTokenRequest{Version: rpc.DrawVersion(op, 1, 3)}
@@ -168,7 +169,7 @@ func (c *authClient) showBadToken(t *task.Task, op *chance.Stream) {
 	c.mustRefuse(t, bearerLogin("issuer", claims), false, "the claims "+claims)
 }
 
-// outliveSession waits until a session is over, then asks, or logs in again.
+// outliveSession waits for a session to expire, then sends a request or re-authenticates.
 func (c *authClient) outliveSession(t *task.Task, op *chance.Stream) {
 	conn := c.mustLogIn(t, bearerLogin("issuer", goodClaims), false)
 	if conn == nil {
@@ -186,7 +187,7 @@ func (c *authClient) outliveSession(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// mustLogIn returns a connection that has logged in, or nil if an answer was lost.
+// mustLogIn returns an authenticated connection, or nil if a response was lost.
 func (c *authClient) mustLogIn(t *task.Task, as config.Login, byToken bool) *client.Conn {
 	conn, err := c.logIn(t, as, byToken)
 	if err == nil {

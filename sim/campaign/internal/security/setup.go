@@ -16,16 +16,16 @@ import (
 	"odradek/sim/server"
 )
 
-// In secured runs brokers have a listener with SASL beside the open one, and in some of them nodes
-// log in at each other, again every few seconds. The password of a user of PLAIN is passwordOf.
+// Secured runs add a SASL listener to the unauthenticated one. In some, nodes also authenticate to
+// each other and re-authenticate every few seconds. passwordOf gives the PLAIN passwords.
 
 const (
-	// nodeUser is who nodes log in as, and who speaks to their controllers.
+	// nodeUser is the principal of nodes and of clients of the controller listener.
 	nodeUser = "node"
-	// plainSessionMs and bearerSessionMs are for how long such logins hold.
+	// plainSessionMs and bearerSessionMs are the session lifetimes.
 	plainSessionMs  = 4000
 	bearerSessionMs = 300
-	// tokensHoldMs is a hundred years: no clock of a run is so wrong.
+	// tokensHoldMs is 100 years, which exceeds any clock error in a run.
 	tokensHoldMs = 100 * 365 * 24 * 3600 * 1000
 )
 
@@ -56,7 +56,7 @@ func plainLogin(user string) config.Login {
 	return config.Login{Mechanism: config.MechanismPlain, User: user, Password: passwordOf(user)}
 }
 
-// securedSettings are what brokers of a secured run have beside those of the shape.
+// securedSettings returns the additional settings of a secured run.
 func securedSettings(s *shape.Shape) (all []config.Entry) {
 	set := func(name string, value any) {
 		all = append(all, config.Entry{Name: name, Value: fmt.Sprint(value)})
@@ -109,7 +109,7 @@ func signingKey(owner string) ed25519.PrivateKey {
 	return ed25519.NewKeyFromSeed(fmt.Appendf(nil, "%32s", owner))
 }
 
-// bearerLogin has a token with some claims, signed by somebody.
+// bearerLogin returns credentials with a signed token for the given claims.
 func bearerLogin(signer, claims string) config.Login {
 	encode := base64.RawURLEncoding.EncodeToString
 	token := encode([]byte(`{"alg":"EdDSA"}`)) + "." + encode([]byte(claims))

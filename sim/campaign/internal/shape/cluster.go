@@ -9,9 +9,8 @@ import (
 	"odradek/sim/chance"
 )
 
-// SetNodes has the run's brokers be a cluster of several. What only one that is alone goes through
-// is left out: the loss of acknowledged records, bit rot in any file, journals that are gone, and
-// the model, which knows one broker.
+// SetNodes turns the run into a cluster run. It disables the single-node features: loss of
+// acknowledged records, bit rot in arbitrary files, journal loss and the model.
 func (s *Shape) SetNodes(nodes int) {
 	if nodes < 2 {
 		return
@@ -33,9 +32,8 @@ func (s *Shape) SetNodes(nodes int) {
 	s.prepareExpiry()
 }
 
-// drawClusterTimes draws how patient the brokers are with each other. In half of the runs, where
-// they are less so than by default, replicas fall out of sync and come back all the time, and nodes
-// are often without a controller, or think so.
+// drawClusterTimes chooses the inter-node timeouts. In half of the runs they are short, so ISRs
+// change constantly and nodes often lose contact with the controller.
 func drawClusterTimes(draw chance.Stream) []config.Entry {
 	if draw.OneIn(2) {
 		return nil
@@ -64,5 +62,5 @@ func drawClusterTimes(draw chance.Stream) []config.Entry {
 	return entries
 }
 
-// fakePeerOneIn is how many runs of several brokers there are for each with a stranger.
+// One cluster run in fakePeerOneIn has a fake peer.
 const fakePeerOneIn = 3

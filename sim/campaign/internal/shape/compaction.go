@@ -9,16 +9,15 @@ import (
 	"odradek/sim/chance"
 )
 
-// compactedOneIn is in how many runs there are compacted topics.
+// One run in compactedOneIn has compacted topics.
 const compactedOneIn = 3
 
-// Forever is a delete.retention.ms that is never over, though clocks jump by days.
+// Forever is a delete.retention.ms that outlasts all clock jumps.
 const Forever = "9223372036854775807"
 
-// drawCompaction draws the compacted topics of a run, if it has any, with segments so
-// small and a cleaner so eager that a run sees many passes and swaps. There are none in a
-// run that forgets: what a broker is held to after that is told by its gaps, and
-// compaction leaves gaps of its own.
+// drawCompaction chooses the compacted topics, with small segments and a frequent cleaner. Runs
+// that may lose records have none, because the loss check relies on offset gaps, which compaction
+// also creates.
 func (s *Shape) drawCompaction(draw *chance.Stream) (topics []Topic) {
 	if !draw.OneIn(compactedOneIn) || s.MayLoseRecords() {
 		return nil
@@ -32,7 +31,7 @@ func (s *Shape) drawCompaction(draw *chance.Stream) (topics []Topic) {
 		add(config.CleanerIOBytesPerSecond, fmt.Sprint(50_000+draw.Below(500_000)))
 	}
 	if draw.OneIn(3) {
-		// Room for a few keys: a log is compacted in several passes.
+		// Space for only a few keys, so a log takes several passes.
 		add(config.CleanerDedupeBufferSize, "1048577")
 		add(config.CleanerLoadFactor, "0.0002")
 	}

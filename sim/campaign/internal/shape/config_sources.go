@@ -9,8 +9,8 @@ import (
 	"odradek/sim/chance"
 )
 
-// sources gives the settings of a run's brokers as people do: each in a properties file, in an
-// environment variable or as a flag. Wherever it stands, it means the same: runs do not differ.
+// sources spreads the settings over a properties file, environment variables and flags. The source
+// must not affect the run.
 func (s *Shape) sources() config.Sources {
 	draw := chance.New(s.Seed, "sources")
 	given := config.Sources{FileName: "server.properties",
@@ -20,7 +20,7 @@ func (s *Shape) sources() config.Sources {
 		if slices.ContainsFunc(s.Settings[i+1:], func(later config.Entry) bool {
 			return later.Name == entry.Name
 		}) {
-			continue // of two that are given, the later one counts
+			continue // the later of two values wins
 		}
 		upper := strings.ToUpper(entry.Name)
 		where := draw.Below(6)

@@ -8,9 +8,8 @@ import (
 	"odradek/sim/chance"
 )
 
-// defaultCoordinatorsOneIn is how many runs there are for each whose coordinators' topics may have
-// the default of 50 partitions. Those take most of a run's time at each start and stop, and no two
-// clients meet in one.
+// One run in defaultCoordinatorsOneIn may keep the default of 50 partitions for coordinator topics.
+// These dominate startup and shutdown time, and clients never share one.
 const defaultCoordinatorsOneIn = 16
 
 // DrawCoordinatorTopics gives them few partitions, unless the run has decided on that already.

@@ -9,7 +9,7 @@ import (
 	"odradek/sim/fault"
 )
 
-// Faults are those of the allowed kinds that a run of this shape may have.
+// Faults returns the allowed faults that apply to this shape.
 func (s *Shape) Faults(allowed fault.Set) fault.Set {
 	allowed = s.Durability.faults(allowed)
 	if s.BackgroundFlush {
@@ -31,8 +31,7 @@ func (s *Shape) Faults(allowed fault.Set) fault.Set {
 	return allowed.Without(fault.DiskBitRot)
 }
 
-// modelFaults are those that the model can follow: it does not know partitions that a broken
-// disk has taken offline.
+// modelFaults selects the faults that the model supports. It does not model offline partitions.
 func modelFaults(allowed fault.Set) fault.Set {
 	return allowed.Without(fault.DiskSyncError, fault.DiskWritebackError, fault.DiskSyncDirError,
 		fault.DiskThroughError, fault.DiskReadError, fault.DiskReadErrorLatent, fault.DiskWriteError,
@@ -61,7 +60,7 @@ func (s *Shape) IsPaced() bool {
 	return s.Nodes > 1 && s.Workload != Failover && !draw.OneIn(unpacedOneIn)
 }
 
-// filesOf are the kinds of files that the narrow workloads are about.
+// filesOf lists the kinds of files relevant to each focused workload.
 var filesOf = map[string][]string{
 	Transactions: {crashpoints.TransactionIndex, "producer snapshot", "segment", "compacted segment",
 		"journal"},
@@ -69,7 +68,7 @@ var filesOf = map[string][]string{
 	Failover:    {"epoch checkpoint"},
 }
 
-// CrashPoints are those that the brokers of a run can come to, and that its workload is about.
+// CrashPoints returns the crash points that are reachable and relevant to the workload.
 func (s *Shape) CrashPoints() []disk.Place {
 	return slices.DeleteFunc(crashpoints.All(), func(p disk.Place) bool {
 		if files := filesOf[s.Workload]; files != nil {

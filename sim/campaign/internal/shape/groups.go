@@ -15,32 +15,31 @@ import (
 
 // Group is a consumer group of a run.
 type Group struct {
-	// Name is what its clients are called after in the run, id the group.id that they send.
+	// Name is the prefix of the client names, and ID the group.id.
 	Name     string
 	ID       groups.Group
 	Protocol member.Protocol
-	// Migrates: each life of a client draws anew whether it speaks the group's protocol, which
-	// is a classic one, or the consumer protocol.
+	// Migrates makes each new member choose between the group's classic protocol and the consumer
+	// protocol.
 	Migrates bool
-	// Regex: members of the consumer protocol ask for some topics by a regular expression.
+	// Regex makes consumer protocol members subscribe by regular expression.
 	Regex bool
-	// Topics are the indices of those of the run that it reads.
+	// Topics holds the indexes of the subscribed topics.
 	Topics []int
 	// Instances are the group.instance.id of its members; "" for a dynamic one.
 	Instances                     []string
 	Session, Rebalance, Heartbeat time.Duration
 }
 
-// Groups is what a run has of groups, if it has any.
+// Groups is the consumer group configuration of a run.
 type Groups struct {
 	Groups []Group
-	// OffsetsExpire: committed offsets have so short a retention that they expire. The broker's
-	// clock then jumps over it every jumps.
+	// OffsetsExpire selects a short offset retention, which the broker's clock periodically jumps
+	// past.
 	OffsetsExpire     bool
 	ClockJumpInterval time.Duration
-	// cleans: the coordinators look again and again for what is over, and not every ten
-	// minutes. A group without members and offsets is forgotten then, whatever the
-	// retention is; all else stays where that is for ever.
+	// cleans makes coordinators check for expiry frequently instead of every 10 minutes. They then
+	// delete groups without members and offsets, regardless of retention.
 	cleans bool
 	// Session and heartbeat are those of the consumer protocol, which the broker decides.
 	Session, heartbeat time.Duration
@@ -50,20 +49,16 @@ type Groups struct {
 	Suffix string
 }
 
-// groupsOneIn is how many runs there are for each one with groups. Groups take up most of
-// the time of a run that has them.
+// One run in groupsOneIn has groups, which then dominate its cost.
 const groupsOneIn = 3
 
-// drawGroups decides on the groups of a run. It draws from a stream of its own, so that
-// runs without groups are what they were before there were any.
-//
-// A broker that may forget what it acknowledged, or whose bits rot, promises its groups
-// nothing that could be held against it.
+// drawGroups chooses the groups, from a separate random stream. Runs with record loss or bit rot
+// have none, because no group guarantee holds there.
 func (s *Shape) drawGroups(draw chance.Stream) {
 	if s.BitRot || s.MayLoseRecords() || s.LosesJournal || !draw.OneIn(groupsOneIn) {
 		return
 	}
-	if long := draw.Fork("long names"); long.OneIn(4) { // a group's hash is over them
+	if long := draw.Fork("long names"); long.OneIn(4) { // they are part of the group's hash
 		s.Topics[0].Name += strings.Repeat("x", 50+int(long.Below(180)))
 	}
 	g := &Groups{OffsetsExpire: draw.OneIn(4)}
@@ -97,8 +92,8 @@ func (s *Shape) drawGroup(draw *chance.Stream, index uint64, all *Groups) Group 
 	if g.Protocol == member.Consumer || g.Migrates {
 		g.Session, g.Heartbeat = all.Session, all.heartbeat
 	}
-	// A member hears of a rebalance by its next heartbeat, and gives up its partitions only
-	// then: a group that does not wait for that never comes to rest.
+	// A member revokes partitions only after its next heartbeat, so a group with a shorter timeout
+	// never stabilizes.
 	g.Rebalance = 3*(g.Heartbeat+2*s.ThinkTime) + draw.Tail(400*time.Millisecond)
 	for topic := range s.Topics {
 		if topic == 0 || draw.OneIn(2) {
@@ -150,7 +145,7 @@ func (g *Groups) drawSettings(draw *chance.Stream) {
 	}
 }
 
-// retentionMinutes is the least there is, or the most.
+// retentionMinutes returns the minimum or the maximum retention.
 func (g *Groups) retentionMinutes() string {
 	if g.OffsetsExpire {
 		return "1"
@@ -169,15 +164,15 @@ func (g *Groups) drawCompaction(draw *chance.Stream) {
 		config.Entry{Name: "log.cleaner.delete.retention.ms", Value: fmt.Sprint(draw.Below(3000))})
 }
 
-// MayBeDeleted reports whether a group may be forgotten, and with it its epoch: a group without
-// offsets is, and one that nobody is in when a member of the other protocol comes.
+// MayBeDeleted reports whether a group may be deleted, losing its epoch. That happens if it has no
+// offsets, or is empty when a member of the other protocol joins.
 func (g *Groups) MayBeDeleted() bool {
 	return g.cleans || slices.ContainsFunc(g.Groups, func(one Group) bool {
 		return one.Migrates
 	})
 }
 
-// String tells of the groups, a line each.
+// String describes the groups, one per line.
 func (g *Groups) String() string {
 	text := ""
 	if g.Suffix != "" {
@@ -207,8 +202,8 @@ func (g *Groups) String() string {
 	return text
 }
 
-// SettleBound is how long a group may take in a healed world: those who are gone have to
-// be noticed, and those who are there to take part in a few rebalances.
+// SettleBound is how long a group may take to stabilize after healing: enough to expire dead
+// members and rebalance a few times.
 func (g *Group) SettleBound() time.Duration {
 	bound := 5*time.Second + g.Session + 5*g.Rebalance
 	if g.Regex {
@@ -217,6 +212,6 @@ func (g *Group) SettleBound() time.Duration {
 	return bound
 }
 
-// regexPause is how long a regular expression that is new to a group may have to wait, if others
-// were looked at before. Source: Kafka, REGEX_BATCH_REFRESH_MIN_INTERVAL_MS.
+// regexPause is the minimum interval between evaluations of a group's regular expressions. Source:
+// Kafka, REGEX_BATCH_REFRESH_MIN_INTERVAL_MS.
 const regexPause = 10 * time.Second

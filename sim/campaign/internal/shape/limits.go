@@ -6,11 +6,11 @@ import (
 	"odradek/sim/chance"
 )
 
-// lowerOneIn is how many runs there are for each in which a limit is lower than usual.
+// One run in lowerOneIn lowers a given limit.
 const lowerOneIn = 4
 
-// LowerLimit draws a limit that brokers give themselves, once for the whole run. Small ones are as
-// likely as large ones: a step that does one thing at a time meets all that may come between two.
+// LowerLimit chooses an internal broker limit for the whole run. Small values are as likely as
+// large ones, because small steps expose more interleavings.
 func (s *Shape) LowerLimit(name string, lowest, usual int) int {
 	draw := chance.New(s.Seed, "limit of "+name)
 	if !draw.OneIn(lowerOneIn) {

@@ -9,36 +9,36 @@ import (
 	"odradek/sim/model/ask"
 )
 
-// Some runs have settings of nodes and topics of which nobody has thought in particular, with any
-// value that the table allows. So a new setting takes part by itself. Left out is only what would
-// change what the clients of a run may expect, or how much it takes to simulate.
+// Some runs give random node and topic settings random valid values, so new settings are covered
+// automatically. Only those that affect the clients' expectations or the cost of simulation are
+// excluded.
 
-// anySettingsOneIn is how many runs there are for each that has such settings.
+// One run in anySettingsOneIn has such settings.
 const anySettingsOneIn = 4
 
 // anySettingsMax is how many there are at most, for the nodes and for each topic.
 const anySettingsMax = 6
 
-// reservedSettings begin the names of a node's settings that a run gives itself, or leaves alone.
+// reservedSettings lists the prefixes of node settings that are not randomized.
 func reservedSettings() []string {
 	return []string{
-		// Where a node is, and what it is called.
+		// Addresses and identity.
 		"node.id", "listener", "advertised.", "controller.", "metrics.", "log.dir", "shards",
 		// A run has its own: see drawSettings, drawCompaction and Groups.
 		config.FlushPolicy, config.AutoCreateTopicsEnable, config.ProducerIDExpirationMs,
 		config.FetchMaxBytes, "message.max.", "log.cleaner.", "group.", "offset",
-		// Its clients all have to get in, with requests of any size, and to come to an end.
+		// All clients must be able to connect, send requests of any size and finish.
 		"max.connections", "connections.max.", "socket.", "queued.max.", "delete.topic.enable",
-		// What is acknowledged, and what stays.
+		// Durability and retention.
 		"min.insync.", "unclean.", "log.retention.", "log.cleanup.", "log.message.timestamp.",
 		// Thousands of partitions take too long.
 		"num.partitions",
-		// Who is alone has no use for them, and a cluster needs them to fit each other.
+		// Unused on a single node, and interdependent in a cluster.
 		"broker.heartbeat.", "broker.session.", "inter.broker.", "replica.", "default.replication.",
 	}
 }
 
-// ReservedTopicSettings are those of topics, in the same way.
+// ReservedTopicSettings is the equivalent list for topics.
 func ReservedTopicSettings() []string {
 	return []string{config.CleanupPolicy, "retention.", "delete.retention.", "min.insync.",
 		"unclean.", "max.message.", "message.timestamp.", "min.clean", "max.compaction.",
@@ -48,8 +48,8 @@ func ReservedTopicSettings() []string {
 	}
 }
 
-// DrawRandomSettings draws settings of a table whose names begin with none of some, and that a list
-// has not.
+// DrawRandomSettings chooses settings from a table, except those with a reserved prefix or already
+// set.
 func DrawRandomSettings(draw *chance.Stream, table []config.Definition, without []string,
 	list []config.Entry) (drawn []config.Entry) {
 	for range draw.Below(anySettingsMax + 1) {
@@ -58,14 +58,14 @@ func DrawRandomSettings(draw *chance.Stream, table []config.Definition, without 
 			func(e config.Entry) bool { return e.Name == d.Name }) {
 			continue
 		}
-		if value := ask.Value(draw, d); value != "" { // which says that a setting was taken back
+		if value := ask.Value(draw, d); value != "" { // which denotes a deleted setting
 			drawn = append(drawn, config.Entry{Name: d.Name, Value: value})
 		}
 	}
 	return drawn
 }
 
-// anyOf draws a setting; nil if it is one of those that are left alone.
+// anyOf chooses a setting, or returns nil if the choice is reserved.
 func anyOf(draw *chance.Stream, table []config.Definition, without []string) *config.Definition {
 	d := &table[draw.Below(uint64(len(table)))]
 	begins := func(begin string) bool { return strings.HasPrefix(d.Name, begin) }
@@ -75,8 +75,8 @@ func anyOf(draw *chance.Stream, table []config.Definition, without []string) *co
 	return d
 }
 
-// drawAnySettings adds settings of nodes and topics to a run. Nodes that would not start with
-// theirs do without.
+// drawAnySettings adds random node and topic settings. Node settings that would prevent startup are
+// dropped.
 func (s *Shape) drawAnySettings(draw *chance.Stream) {
 	more := slices.Concat(s.Settings, DrawRandomSettings(draw, config.General(), reservedSettings(),
 		s.Settings))

@@ -9,23 +9,22 @@ import (
 )
 
 const (
-	// rolesOneIn is how many runs of several nodes there are for each in which not every node has both
-	// roles, of those that may.
+	// One eligible cluster run in rolesOneIn separates the broker and controller roles.
 	rolesOneIn = 3
-	// FirstControllerID is the id of the first node that is only a controller.
+	// FirstControllerID is the ID of the first node that is only a controller.
 	FirstControllerID = 101
 )
 
-// Roles are how a run's nodes divide them. The brokers are 1 to Shape.Nodes in any case.
+// Roles assigns process roles to nodes. The brokers are always 1 to Shape.Nodes.
 type Roles struct {
 	// Voters are the nodes that are controllers, in order; nil where there is one node.
 	Voters []kafka.BrokerID
-	// BrokersJoin: nodes that are only brokers have no list of voters, and ask one for it.
+	// BrokersJoin makes broker-only nodes discover the voters instead of having a list.
 	BrokersJoin bool
 }
 
-// drawRoles comes after the traits. It has three voters, or seldom one, of which any number are
-// brokers, too.
+// drawRoles must run after the traits are chosen. It selects three voters, or rarely one, any of
+// which may also be brokers.
 func (s *Shape) drawRoles() {
 	draw := chance.New(s.Seed, "roles")
 	both, all := s.Nodes, s.Nodes
@@ -36,7 +35,7 @@ func (s *Shape) drawRoles() {
 		}
 		s.FakePeers = 0 // one expects a controller on every node
 	}
-	if s.Workload == Failover { // links between brokers are cut, and the metadata go on
+	if s.Workload == Failover { // metadata keeps flowing while brokers are partitioned
 		both, all, s.FakePeers = 0, 1, 0
 	}
 	for i := 0; i < all && s.Nodes > 1; i++ {
@@ -48,13 +47,13 @@ func (s *Shape) drawRoles() {
 	}
 }
 
-// OnlyControllers are the voters that are no brokers.
+// OnlyControllers returns the controller-only nodes.
 func (r *Roles) OnlyControllers() []kafka.BrokerID {
 	return slices.DeleteFunc(slices.Clone(r.Voters),
 		func(id kafka.BrokerID) bool { return id < FirstControllerID })
 }
 
-// tell is for who reads a failure: nothing where every node has both roles.
+// tell describes the roles for a failure report, or returns "" if all nodes have both.
 func (r *Roles) tell(brokers int) string {
 	if brokers < 2 || len(r.Voters) == brokers && len(r.OnlyControllers()) == 0 {
 		return ""

@@ -11,7 +11,7 @@ import (
 	"odradek/sim/chance"
 )
 
-// Shape is what a run is made of, but for what happens in it: the seed decides.
+// Shape is the configuration of a run, derived from its seed.
 type Shape struct {
 	// Durability is the zero value for a single node.
 	Durability Durability
@@ -21,7 +21,7 @@ type Shape struct {
 	Workload string
 	// Nodes is how many brokers there are, Shards how many each begins with.
 	Nodes, Shards int
-	// DynamicQuorum: the brokers are not voters from the beginning, but for the first.
+	// DynamicQuorum is set if only the first node starts as a voter.
 	DynamicQuorum bool
 	Journal       journal.Options
 	// SegmentsOpen is how many segments a shard keeps open; 0 is any number.
@@ -32,16 +32,16 @@ type Shape struct {
 	// losses and failing write-behind are left out of the faults. The power may fail
 	// once, when the faults are over; see scenarios/power_loss.go.
 	BackgroundFlush bool
-	// BitRot: bits flip on the disk. Then losses are legal where they are told.
+	// BitRot enables bit flips on disk. Losses are then legal if the broker reports them.
 	BitRot bool
-	// BitRotAtRest picks a bit that flips while nobody does anything, 0 for none.
+	// BitRotAtRest selects a bit to flip while the broker is idle; 0 means none.
 	BitRotAtRest uint64
 	// NoBitFlips is set if the run's configuration excludes fault.DiskBitRot.
 	NoBitFlips bool
-	// LosesJournal: somebody removes the broker's journals before the last start. After a clean
-	// stop there are none, and Apache Kafka has had the directory.
+	// LosesJournal removes the journals before the final restart. After a clean shutdown there are
+	// none, and a Kafka round trip is simulated instead.
 	LosesJournal bool
-	// FaultDuration is how long the faults go on.
+	// FaultDuration is the length of the fault phase.
 	FaultDuration time.Duration
 	// ThinkTime is how long a client pauses between two operations.
 	ThinkTime                                                            time.Duration
@@ -50,33 +50,33 @@ type Shape struct {
 	TxnProducers, Transformers                                           int
 	Topics                                                               []Topic
 	Shutdown                                                             Shutdown
-	// ModelRecordsOnly: the examiner asks about records and producers alone, so that logs grow.
+	// ModelRecordsOnly limits the model client to record and producer APIs, so that logs grow.
 	ModelRecordsOnly bool
-	// LongValues: some batches hold far more than they take.
+	// LongValues enables large, highly compressible values.
 	LongValues bool
-	// KeepsTombstones: no compacted topic drops a tombstone, unless it is written over.
+	// KeepsTombstones is set if compaction drops only overwritten tombstones.
 	KeepsTombstones bool
 	// CleanerSettings are the node's settings of a run with compacted topics.
 	CleanerSettings []config.Entry
-	// PowerLossAfterStop: the power fails right after a stop in good order, which loses
-	// nothing whatever the flush.policy.
+	// PowerLossAfterStop cuts the power right after a clean shutdown, which must lose nothing under
+	// any flush.policy.
 	PowerLossAfterStop bool
 	MessageBytesMax    int
-	// RandomSettings: nodes and topics have settings of which nobody has thought in particular.
+	// RandomSettings enables the settings of random_settings.go.
 	RandomSettings bool
 	// Groups is nil if there are none.
 	Groups *Groups
-	// Takeover draws what Apache Kafka has left in the log directory, 0 for nothing.
+	// Takeover seeds the generated Apache Kafka log directory; 0 means none.
 	Takeover uint64
 	Traits   Traits
 	Roles    Roles
-	// ClassicOnly: the brokers do not have the consumer protocol.
+	// ClassicOnly disables the consumer protocol.
 	ClassicOnly bool
-	// HasFollower: there is a follower, which has nothing to do with the brokers.
+	// HasFollower adds the standalone log of package truncation.
 	HasFollower bool
 }
 
-// Topic is a topic that is there from the beginning.
+// Topic is an initial topic.
 type Topic struct {
 	Name       string
 	Partitions int32
@@ -85,7 +85,7 @@ type Topic struct {
 	Compacted  bool
 }
 
-// Shutdown is how the broker goes down before the last look.
+// Shutdown is how the broker stops before the final scan.
 type Shutdown uint8
 
 // The kinds of shutdown.
@@ -102,7 +102,7 @@ func (e Shutdown) String() string { return [...]string{"stop", "kill", "power lo
 // lastsMax bounds the fault phase: minutes of busy clients take gigabytes of history.
 const lastsMax = 30 * time.Second
 
-// Draw decides what a run is made of.
+// Draw chooses the shape of a run.
 func Draw(seed uint64, workload string) *Shape {
 	draw := chance.New(seed, "campaign")
 	s := &Shape{Seed: seed, Workload: workload, Nodes: 1, Shards: 1 + int(draw.Below(4))}
@@ -164,7 +164,7 @@ func Draw(seed uint64, workload string) *Shape {
 	return s
 }
 
-// String tells a shape in a few lines, for who reads a failure.
+// String describes the shape for a failure report.
 func (s *Shape) String() string {
 	text := fmt.Sprintf("brokers: %d, with %d shards; %d idempotent and %d plain producers, %d "+
 		"consumers, %d frame fuzzers, %d probers, %d model clients; journal of %d files of %d bytes",
@@ -212,7 +212,7 @@ func (s *Shape) drawSettings(draw *chance.Stream) []config.Entry {
 	settings := []config.Entry{
 		{Name: config.FlushPolicy, Value: policy},
 		{Name: config.AutoCreateTopicsEnable, Value: "false"},
-		// Clocks jump by days; what a producer is remembered by must outlast that.
+		// Producer state must outlast clock jumps of days.
 		{Name: config.ProducerIDExpirationMs, Value: "2147483647"},
 		{Name: config.RetentionCheckMs, Value: fmt.Sprint(100 + draw.Below(900))},
 		{Name: config.MetadataSnapshotBytes, Value: fmt.Sprint(2000 << draw.Below(6))},
@@ -221,8 +221,7 @@ func (s *Shape) drawSettings(draw *chance.Stream) []config.Entry {
 		{Name: "log.segment.delete.delay.ms", Value: fmt.Sprint(draw.Below(1000))},
 	}
 	if !draw.OneIn(4) {
-		// A broker whose clock has jumped back takes a client's present for a far
-		// future.
+		// After a backward clock jump, client timestamps appear to be far in the future.
 		settings = append(settings, config.Entry{Name: "log.message.timestamp.after.max.ms",
 			Value: fmt.Sprint(int64(math.MaxInt64))})
 	}
@@ -279,13 +278,13 @@ func DrawSegments(draw *chance.Stream) []config.Entry {
 	return list
 }
 
-// MayLoseRecords reports whether the broker's end may take acknowledged records with it.
+// MayLoseRecords reports whether the final shutdown may lose acknowledged records.
 func (s *Shape) MayLoseRecords() bool { return s.BackgroundFlush && s.Shutdown == PowerLoss }
 
-// followerOneIn is in how many runs there is a follower.
+// One run in followerOneIn has a standalone follower log.
 const followerOneIn = 20
 
-// OffsetsExpire reports whether the brokers forget committed offsets sooner than by default.
+// OffsetsExpire reports whether the offset retention is shorter than the default.
 func (s *Shape) OffsetsExpire() bool {
 	return slices.ContainsFunc(s.Settings, func(one config.Entry) bool {
 		return one.Name == config.OffsetsRetentionMinutes

@@ -5,10 +5,10 @@ import (
 	"odradek/sim/chance"
 )
 
-// takeoverOneIn is in how many runs that is so.
+// One run in takeoverOneIn starts from a Kafka log directory.
 const takeoverOneIn = 14
 
-// drawTakeover draws whether Kafka has had the directory, and how it has left it.
+// drawTakeover decides whether the run starts from a Kafka log directory, and seeds it.
 func (s *Shape) drawTakeover(draw chance.Stream) {
 	if s.BitRot || s.ModelClients > 0 || !draw.OneIn(takeoverOneIn) {
 		return

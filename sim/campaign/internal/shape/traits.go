@@ -8,26 +8,26 @@ import (
 	"odradek/sim/chance"
 )
 
-// Traits are what only some runs have, each drawn by a stream of its own: a new one leaves all
-// other runs as they were.
+// Traits holds a run's optional features. Each has its own random stream, so adding one does not
+// change other runs.
 type Traits struct {
-	// AutoCreatesTopics: topics are made as somebody asks for them.
+	// AutoCreatesTopics enables topic auto-creation.
 	AutoCreatesTopics bool
-	// UnregistersBrokers: the cluster is told to forget brokers that are there.
+	// UnregistersBrokers makes the admin unregister running brokers.
 	UnregistersBrokers bool
-	// CancelsReassignments: partitions are sent elsewhere, and called back on their way.
+	// CancelsReassignments makes the admin cancel reassignments in progress.
 	CancelsReassignments bool
-	// Balances: partitions are spread over the brokers, and taken from one, by a plan.
+	// Balances makes the admin balance partitions and drain brokers.
 	Balances bool
-	// MovesController: the last node listens elsewhere for the others, from time to time.
+	// MovesController makes the last node change its controller port occasionally.
 	MovesController bool
-	// HasRacks: brokers and consumers are in racks, and consumers read nearby.
+	// HasRacks assigns racks and enables fetching from followers.
 	HasRacks bool
-	// FakeController: who looks for the cluster is told of a program that is none of its nodes.
+	// FakeController adds a bootstrap address that is not a node.
 	FakeController bool
 	// Throttles: a client exceeds its quotas; see quotas/flood.go.
 	Throttles bool
-	// DeletionDisabled: the broker deletes none, as its settings say.
+	// DeletionDisabled sets delete.topic.enable=false.
 	DeletionDisabled bool
 	// AltersBrokerConfigs: settings of all brokers and of one are changed; see
 	// admin/broker_configs.go.
@@ -37,14 +37,14 @@ type Traits struct {
 	Secured, InterBrokerSASL bool
 }
 
-// DrawTraits comes last: it knows how many brokers there are.
+// DrawTraits must run last, because it depends on the broker count.
 func (s *Shape) DrawTraits() {
 	has := func(name string, oneIn uint64) bool {
 		draw := chance.New(s.Seed, name)
 		return draw.OneIn(oneIn)
 	}
 	several := s.Nodes > 1
-	// An examiner does not know whether a request made a topic whose answer was lost.
+	// After a lost response the model cannot know whether a topic was auto-created.
 	s.Traits = Traits{AutoCreatesTopics: has("topics by use", 4) && s.ModelClients == 0,
 		UnregistersBrokers:   several && has("forgets", 4),
 		CancelsReassignments: several && (has("cancels", 4) || s.Workload == Replication),
@@ -56,7 +56,7 @@ func (s *Shape) DrawTraits() {
 		DeletionDisabled:     !several && has("keeps topics", 16),
 		AltersBrokerConfigs: !several && !s.MayLoseRecords() && s.ModelClients == 0 &&
 			has("defaults", 8)}
-	// The model knows no security, and what Kafka has left has users of its own.
+	// The model does not cover security, and Kafka's directory has its own users.
 	s.Traits.Secured = s.IsMixed() && s.ModelClients == 0 && s.Takeover == 0 && !s.BitRot &&
 		has("secured", 6)
 	s.Traits.InterBrokerSASL = s.Traits.Secured && several && has("nodes log in", 2)
@@ -74,7 +74,7 @@ func (s *Shape) DrawTraits() {
 	s.drawRoles()
 }
 
-// racks is how many there are.
+// racks is the number of racks.
 const racks = 2
 
 // RackOf is the rack of a broker, or of the client with that number.

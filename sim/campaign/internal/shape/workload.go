@@ -9,11 +9,11 @@ const (
 	Failover     = "failover"
 )
 
-// IsMixed reports whether the run draws from all that there is.
+// IsMixed reports whether the run uses the Mixed workload.
 func (s *Shape) IsMixed() bool { return s.Workload == "" || s.Workload == Mixed }
 
-// thinOut leaves a run of a narrow workload one producer and one consumer without transactions,
-// who share the brokers' journals and shards with the others.
+// thinOut reduces a focused workload's background load to one non-transactional producer and one
+// consumer, which share journals and shards with the other clients.
 func (s *Shape) thinOut() {
 	s.IdempotentProducers, s.PlainProducers, s.Consumers, s.FrameFuzzers, s.Probers = 1, 0, 1, 0, 0
 	s.LongValues, s.LosesJournal = false, false

@@ -10,39 +10,37 @@ import (
 	"odradek/sim/chance"
 )
 
-// In some runs Apache Kafka has had the log directory before the clients begin: the broker is
-// stopped in good order, and starts again on a directory in which Kafka has made topics and was
-// stopped, or killed. Nothing else brings transactions, as this broker has no coordinator of them:
+// In some runs the broker shuts down cleanly before the clients begin, and restarts on a directory
+// as Apache Kafka leaves it after a shutdown or kill. It has these topics:
 //
-//	taken            logs with transactions that were committed, aborted and not ended yet
-//	taken-compacted  the same, some of them compacted by Kafka, and compacted further here
-//	taken-refused    logs that this broker must refuse to serve, and must leave as they are
+//	taken            logs with committed, aborted and open transactions
+//	taken-compacted  the same, some compacted by Kafka, and compacted further here
+//	taken-refused    logs that the broker must keep offline and unmodified
 //
-// A client of its own reads them while the faults go on, and ends transactions: reader.go.
+// The client in reader.go reads them and ends transactions during the fault phase.
 
 const (
 	takenPrefix = "taken"
-	// cleanStopsMax is how often the broker is asked to stop until it has done so in good order: a
-	// fault may keep it from that.
+	// cleanStopsMax limits the attempts at a clean shutdown, which faults may interrupt.
 	cleanStopsMax = 5
 )
 
 // directory is what Kafka has left in a broker's log directory.
 type directory struct {
-	// clean is set when Kafka was stopped in good order, and not killed.
+	// clean is set if Kafka shut down cleanly.
 	clean   bool
 	logs    []*kafkaLog
 	refused []*offlineLog
 	// groups are those of __consumer_offsets, or nil; see groups.go.
 	groups *kafkaGroups
-	// spread is what it has left of other brokers, or nil; see lost_brokers.go.
+	// spread is the state of the other brokers, or nil; see lost_brokers.go.
 	spread *lostBrokers
 }
 
 // isTaken reports whether a topic is one of Kafka's.
 func isTaken(name string) bool { return strings.HasPrefix(name, takenPrefix) }
 
-// Setup has the broker find what Kafka has left. It does nothing if no stop comes to its end.
+// Setup restarts the broker on Kafka's directory. It does nothing if no clean shutdown completes.
 func (w *Workload) Setup() {
 	r := w.run
 	n := r.Cluster.Brokers[0]
@@ -65,7 +63,7 @@ func (w *Workload) Setup() {
 	}
 }
 
-// newDirectory draws the logs.
+// newDirectory picks the logs.
 func newDirectory(seed uint64, n *harness.Node) *directory {
 	draw := chance.New(seed, "takeover")
 	k := &directory{clean: draw.OneIn(2)}
@@ -89,7 +87,7 @@ func newDirectory(seed uint64, n *harness.Node) *directory {
 	return k
 }
 
-// leave puts everything on the disk, while the broker is down.
+// leave writes the directory while the broker is down.
 func (k *directory) leave(n *harness.Node) {
 	disk := n.Disk()
 	disk.RemoveAll(".kafka_cleanshutdown")
@@ -120,7 +118,7 @@ func (k *directory) leave(n *harness.Node) {
 	}
 }
 
-// forgetEnds enters that a loss of power may have taken end markers.
+// forgetEnds records that a power loss may have dropped transaction markers.
 func (k *directory) forgetEnds() {
 	for _, l := range k.allLogs() {
 		for _, t := range l.transactions {
@@ -135,7 +133,7 @@ func (k *directory) forgetEnds() {
 	k.spread = nil // nor is it known which changes are left
 }
 
-// allLogs are those that the broker serves.
+// allLogs returns the logs that the broker serves.
 func (k *directory) allLogs() []*kafkaLog {
 	if k.groups == nil {
 		return k.logs

@@ -12,20 +12,20 @@ import (
 	"odradek/sim/client"
 )
 
-// fetchResult is what a fetch gave of a log that Kafka has left: all of [from, next).
+// fetchResult is the range [from, next) fetched from one of Kafka's logs.
 type fetchResult struct {
 	log        *kafkaLog
 	from, next kafka.Offset
 	batches    []batch.Batch
 	records    []client.Read
-	// committed: the fetch asked for what is committed alone.
+	// committed is set for a read_committed fetch.
 	committed bool
-	// healthy: nothing keeps the broker from giving what there is.
+	// healthy is set if no fault can explain missing data.
 	healthy bool
 	part    *kmsg.FetchResponseTopicPartition
 }
 
-// judge returns what is wrong, or "".
+// judge describes a problem with the result, or returns "".
 func (v *fetchResult) judge() string {
 	if wrong := v.judgeBounds(); wrong != "" {
 		return wrong
@@ -33,7 +33,7 @@ func (v *fetchResult) judge() string {
 	if v.committed {
 		v.dropAborted()
 	}
-	if v.healthy && len(v.batches) == 0 { // then there is nothing up to where it may read
+	if v.healthy && len(v.batches) == 0 { // no records below the readable end
 		v.next = kafka.Offset(v.part.HighWatermark)
 		if v.committed {
 			v.next = kafka.Offset(v.part.LastStableOffset)
@@ -69,7 +69,7 @@ func (v *fetchResult) judge() string {
 	return ""
 }
 
-// judgeBounds looks at what the answer says of the log beside the records.
+// judgeBounds checks the high watermark and the last stable offset.
 func (v *fetchResult) judgeBounds() string {
 	l := v.log
 	stable := kafka.Offset(v.part.LastStableOffset)
@@ -88,7 +88,8 @@ func (v *fetchResult) judgeBounds() string {
 	return ""
 }
 
-// firstUnended is where the first transaction begins that nobody has tried to end, or NoOffset.
+// firstUnended returns the first offset of the earliest transaction that no client has tried to
+// end, or NoOffset.
 func (l *kafkaLog) firstUnended() kafka.Offset {
 	for _, t := range l.transactions {
 		if t.state == isOpen {
@@ -98,8 +99,7 @@ func (l *kafkaLog) firstUnended() kafka.Offset {
 	return kafka.NoOffset
 }
 
-// mayLack reports whether a record need not be given: it was aborted, or compaction has taken it
-// away, as its key has a newer one that counts.
+// mayLack reports whether a record may be absent because it was aborted or compacted.
 func (v *fetchResult) mayLack(r *kafkaRecord) bool {
 	if r.gone || r.in != nil && !r.in.commits && r.in.state != isOpen &&
 		(v.committed || v.log.compacted) {
@@ -111,8 +111,7 @@ func (v *fetchResult) mayLack(r *kafkaRecord) bool {
 	})
 }
 
-// dropAborted leaves the records out that a consumer does: those of producers whose transaction
-// was aborted, up to its end marker. Source: Kafka, CompletedFetch.
+// dropAborted filters out aborted transactions as a consumer does. Source: Kafka, CompletedFetch.
 func (v *fetchResult) dropAborted() {
 	waiting := slices.Clone(v.part.AbortedTransactions)
 	order.Sort(waiting, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {

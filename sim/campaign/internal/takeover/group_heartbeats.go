@@ -15,8 +15,7 @@ import (
 	"odradek/sim/chance"
 )
 
-// beatTaken has the members of a group go on. They were members with Kafka, and nobody has told
-// them that they are not any more.
+// beatTaken sends heartbeats for the members that joined under Kafka.
 func (c *reader) beatTaken(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	switch g.kind {
 	case classicMembers:
@@ -38,7 +37,7 @@ func (c *reader) beatTaken(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	}
 }
 
-// beatClassic sends a member's Heartbeat, and reports whether it is told that all is well.
+// beatClassic sends a Heartbeat and reports whether it succeeded.
 func (c *reader) beatClassic(t *task.Task, op *chance.Stream, g *kafkaGroup, id string) bool {
 	q := kmsg.NewPtrHeartbeatRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 4))
@@ -49,7 +48,7 @@ func (c *reader) beatClassic(t *task.Task, op *chance.Stream, g *kafkaGroup, id 
 		return false
 	}
 	code := kafka.ErrorCode(answer.ErrorCode)
-	g.members.unsettled = c.mayBeEmpty(t, g) // then it goes on without them, or is divided anew
+	g.members.unsettled = c.mayBeEmpty(t, g) // the group drops them or rebalances
 	if code != kafka.None && !g.members.unsettled {
 		c.Fail("member %s of group %s predates the takeover but received %v", id, g.id,
 			code)
@@ -57,7 +56,7 @@ func (c *reader) beatClassic(t *task.Task, op *chance.Stream, g *kafkaGroup, id 
 	return code == kafka.None
 }
 
-// consumerSession is the session time-out of members of the consumer protocol.
+// consumerSession is the session timeout of the consumer protocol.
 func consumerSession(s *shape.Shape) time.Duration {
 	if s.Groups != nil {
 		return s.Groups.Session
@@ -65,8 +64,7 @@ func consumerSession(s *shape.Shape) time.Duration {
 	return 45 * time.Second // the default
 }
 
-// beatConsumer sends the heartbeat of a member of the consumer protocol. If it is told that it is
-// none any more it begins anew, as clients do.
+// beatConsumer sends a ConsumerGroupHeartbeat. A fenced member rejoins, as real clients do.
 func (c *reader) beatConsumer(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	m := &g.members
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
@@ -113,7 +111,7 @@ func textOf(text *string) string {
 	return *text
 }
 
-// owned is what a member says that it has.
+// owned returns the partitions that a member reports as owned.
 func (m *groupMembers) owned() []kmsg.ConsumerGroupHeartbeatRequestTopic {
 	all := []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 	for _, topic := range m.has {
@@ -122,8 +120,8 @@ func (m *groupMembers) owned() []kmsg.ConsumerGroupHeartbeatRequestTopic {
 	return all
 }
 
-// settleTaken has the only member of a group go on until it has all partitions that it asks for: by
-// name and by a regular expression.
+// settleTaken sends heartbeats until a group's only member owns all partitions that it subscribes
+// to by name or regular expression.
 func (c *reader) settleTaken(t *task.Task, g *kafkaGroup) {
 	if g.kind != consumerMembers {
 		return
@@ -151,11 +149,11 @@ func (c *reader) settleTaken(t *task.Task, g *kafkaGroup) {
 // takenPoll is the interval between that member's heartbeats.
 const takenPoll = 20 * time.Millisecond
 
-// takenSettles is how long a member may take to get what it asks for.
+// takenSettles is how long a member may wait for its assignment.
 const takenSettles = 10 * time.Second
 
-// partitionsOf are those that a member gets who asks for the first topic, and for what begins as a
-// regular expression does.
+// partitionsOf returns the partitions of the first topic and of the topics that match the regular
+// expression's prefix.
 func (k *directory) partitionsOf(regex string) (all []string) {
 	for _, l := range k.logs {
 		if l.topic == takenPrefix || strings.HasPrefix(l.topic, strings.TrimSuffix(regex, ".*")) {
@@ -166,8 +164,8 @@ func (k *directory) partitionsOf(regex string) (all []string) {
 	return all
 }
 
-// joinOther sees that nobody gets into a group that only Kafka has: it would not load a partition
-// in which one id has groups of two types.
+// joinOther checks that a group of an unsupported type cannot be joined. Kafka would not load a
+// partition in which one group ID has two types.
 func (c *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	code, wanted := int16(0), kafka.ErrInconsistentGroupProtocol
 	if op.OneIn(2) {
@@ -202,7 +200,7 @@ func (c *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	}
 }
 
-// describeOther asks for a group as if it were a streams group, which it is not.
+// describeOther sends StreamsGroupDescribe for a group of another type.
 func (c *reader) describeOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	q := kmsg.NewPtrStreamsGroupDescribeRequest()
 	q.Groups = []string{g.id}

@@ -11,18 +11,17 @@ import (
 	"odradek/sim/client"
 )
 
-// groupMembers are the members of a group that Kafka has left. They go on as if they had noticed
-// nothing but a lost connection.
+// groupMembers is the membership of a group from Kafka. The members continue as after a reconnect.
 type groupMembers struct {
-	// ids are theirs, by number.
+	// ids holds the member IDs.
 	ids []string
 	// epoch is that of the consumer protocol, or the generation.
 	epoch int32
-	// unsettled: the broker may have them begin anew, whatever they do.
+	// unsettled is set if the broker may force them to rejoin.
 	unsettled bool
-	// heard is when all members were heard of, or began their sessions.
+	// heard is when all members last sent a heartbeat or began their sessions.
 	heard kafka.Instant
-	// has is what a member of the consumer protocol was told to have.
+	// has is the assignment of the consumer protocol member.
 	has []kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic
 }
 
@@ -35,7 +34,7 @@ func (w *logWriter) appendUnknown() {
 		contentOf([]byte{0, 99}, nil))
 }
 
-// appendGroup writes what there is of a group beside its offsets.
+// appendGroup writes a group's records other than offsets.
 func (w *logWriter) appendGroup(g *kafkaGroup) {
 	switch g.kind {
 	case classicMembers:
@@ -51,7 +50,7 @@ func (w *logWriter) appendGroup(g *kafkaGroup) {
 	}
 }
 
-// appendOther writes that there is a group of a kind, or, with no value, that it is gone.
+// appendOther writes the record or tombstone of a group of an unsupported type.
 func (w *logWriter) appendOther(kind uint16, id string, value []byte) {
 	key := binary.BigEndian.AppendUint16(nil, kind)
 	key = binary.BigEndian.AppendUint16(key, uint16(len(id)))
@@ -68,7 +67,7 @@ func (w *logWriter) appendClassic(g *kafkaGroup) {
 	value.ProtocolType, value.Generation = "consumer", g.members.epoch
 	value.Protocol, value.Leader = kmsg.StringPtr("range"), &g.members.ids[0]
 	value.CurrentStateTimestamp = int64(w.at)
-	g.members.unsettled = value.Version < 2 // since when it was is not known
+	g.members.unsettled = value.Version < 2 // the state timestamp is unknown
 	subscription := kmsg.NewConsumerMemberMetadata()
 	subscription.Topics = []string{takenPrefix}
 	for _, id := range g.members.ids {
@@ -76,7 +75,7 @@ func (w *logWriter) appendClassic(g *kafkaGroup) {
 		m.MemberID, m.ClientID, m.ClientHost = id, "a client", "/somewhere"
 		m.SessionTimeoutMillis, m.RebalanceTimeoutMillis = takenSessionMillis, 1000
 		if w.draw.OneIn(4) {
-			m.RebalanceTimeoutMillis = -1 // it was not noted
+			m.RebalanceTimeoutMillis = -1 // not recorded
 		}
 		m.Subscription = subscription.AppendTo(nil)
 		assignment := kmsg.NewConsumerMemberAssignment()
@@ -87,10 +86,10 @@ func (w *logWriter) appendClassic(g *kafkaGroup) {
 }
 
 const (
-	// takenSession is the session time-out of classic members.
+	// takenSession is the session timeout of classic members.
 	takenSession       = 30 * time.Second
 	takenSessionMillis = int32(takenSession / time.Millisecond)
-	// takenRegex is what the member of the consumer protocol is subscribed to beside a name.
+	// takenRegex is the consumer protocol member's regular expression subscription.
 	takenRegex = takenPrefix + "-c.*"
 )
 

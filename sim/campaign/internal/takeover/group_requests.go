@@ -15,7 +15,7 @@ import (
 	"odradek/sim/chance"
 )
 
-// askTakenGroups does something with the groups that Kafka has left.
+// askTakenGroups performs a random operation on Kafka's groups.
 func (c *reader) askTakenGroups(t *task.Task, op *chance.Stream) {
 	k := c.shared.taken.groups
 	g := k.all[op.Below(uint64(len(k.all)))]
@@ -39,7 +39,7 @@ func (c *reader) askTakenGroups(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// notNow reports whether an error only says that nobody coordinates a group at the time.
+// notNow reports whether an error only means that the coordinator is unavailable.
 func (c *reader) notNow(code int16) bool {
 	return rpc.IsNoCoordinator(kafka.ErrorCode(code)) && c.Run.HealthySince == 0
 }
@@ -54,7 +54,7 @@ func (k *directory) takenTopics() (names []string, ids []kafka.TopicID) {
 	return names, ids
 }
 
-// lookAtTakenGroups asks in a healed world how far each group has read.
+// lookAtTakenGroups checks each group's committed offsets after healing.
 func (c *reader) lookAtTakenGroups(t *task.Task, op *chance.Stream) {
 	if c.shared.taken.groups == nil {
 		return
@@ -70,7 +70,7 @@ func (c *reader) lookAtTakenGroups(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// fetchTakenOffsets asks how far a group has read, and reports whether that was told.
+// fetchTakenOffsets fetches a group's offsets and reports success.
 func (c *reader) fetchTakenOffsets(t *task.Task, op *chance.Stream, g *kafkaGroup) bool {
 	names, ids := c.shared.taken.takenTopics()
 	q := kmsg.NewPtrOffsetFetchRequest()
@@ -78,7 +78,7 @@ func (c *reader) fetchTakenOffsets(t *task.Task, op *chance.Stream, g *kafkaGrou
 	q.Group, q.RequireStable = g.id, op.OneIn(2)
 	one := kmsg.NewOffsetFetchRequestGroup()
 	one.Group = g.id
-	if !op.OneIn(3) { // else all that there are
+	if !op.OneIn(3) { // otherwise all topics
 		for i, name := range names {
 			q.Topics = append(q.Topics, kmsg.OffsetFetchRequestTopic{Topic: name, Partitions: []int32{0}})
 			one.Topics = append(one.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: name, TopicID: ids[i],
@@ -123,7 +123,7 @@ func (c *reader) fetchTakenOffsets(t *task.Task, op *chance.Stream, g *kafkaGrou
 	return true
 }
 
-// judgeTakenOffset holds an offset that is told against what Kafka has left.
+// judgeTakenOffset checks a fetched offset against the known commits.
 func (c *reader) judgeTakenOffset(g *kafkaGroup, topic string,
 	told *kmsg.OffsetFetchResponseGroupTopicPartition, stable bool) {
 	k := c.shared.taken.groups
@@ -159,7 +159,7 @@ func (c *reader) judgeTakenOffset(g *kafkaGroup, topic string,
 	}
 }
 
-// commitTaken commits an offset as somebody who is in no group.
+// commitTaken commits an offset without a member ID.
 func (c *reader) commitTaken(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	commit := &offsetCommit{at: namedPartition{topic: takenPrefix}, here: true, unsure: true,
 		value: committedOffset{offset: int64(op.Below(1000)), leaderEpoch: int32(op.Below(3)),
@@ -199,7 +199,7 @@ func (g *kafkaGroup) hasMembers() bool {
 	return g.kind == classicMembers || g.kind == consumerMembers
 }
 
-// listTaken sees that all groups with offsets are listed, and with their types.
+// listTaken checks that all groups with offsets are listed with their types.
 func (c *reader) listTaken(t *task.Task, op *chance.Stream) {
 	q := kmsg.NewPtrListGroupsRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 5))
@@ -225,7 +225,7 @@ func (c *reader) listTaken(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// deleteTakenGroup deletes a group, if it has no members and is not one that only Kafka has.
+// deleteTakenGroup deletes a group if it is empty and of a supported type.
 func (c *reader) deleteTakenGroup(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	q := kmsg.NewPtrDeleteGroupsRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 2))
@@ -250,7 +250,7 @@ func (c *reader) deleteTakenGroup(t *task.Task, op *chance.Stream, g *kafkaGroup
 	}
 }
 
-// goes enters that the group is deleted. What is not sure may still come, or come back.
+// goes records the group's deletion. An unconfirmed one may still take effect or be undone.
 func (g *kafkaGroup) goes() {
 	g.commits = slices.DeleteFunc(g.commits, func(one *offsetCommit) bool {
 		return !one.unsure && !one.legacy

@@ -11,17 +11,17 @@ import (
 	"odradek/sim/chance"
 )
 
-// Kafka has left groups, too: a __consumer_offsets with records of all its releases, and with
-// offsets that were committed in transactions. Some of those have not ended, and a client ends
-// them here. The coordinators have to say of each group what Kafka would have said.
+// Kafka's directory includes __consumer_offsets, with records in all historical formats and
+// transactional commits, some still open until a client ends them. The coordinators must report
+// each group as Kafka would.
 
-// kafkaGroups is the __consumer_offsets that Kafka has left, and what is true of its groups.
+// kafkaGroups is Kafka's __consumer_offsets and the expected state of its groups.
 type kafkaGroups struct {
 	// logs are its partitions.
 	logs []*kafkaLog
 	all  []*kafkaGroup
-	// deleted is a log whose topic somebody deletes: groups forget their offsets in it. mayBeGone is
-	// set when somebody has asked for that, and goneIn is the broker's process that has done it, or 0.
+	// deleted is a log whose topic gets deleted, along with its committed offsets. mayBeGone is set
+	// once that is requested, and goneIn is the broker process that deleted it, or 0.
 	deleted   *kafkaLog
 	mayBeGone bool
 	goneIn    int
@@ -34,16 +34,16 @@ type kafkaGroup struct {
 	log  *kafkaLog
 	// commits are in the order of the log.
 	commits []*offsetCommit
-	// loose: it may have been deleted, and its offsets with it.
+	// loose is set if the group and its offsets may have been deleted.
 	loose   bool
 	members groupMembers
 }
 
-// groupKind is what a group is to the broker that finds it.
+// groupKind is the type of a group.
 type groupKind uint8
 
 const (
-	// onlyOffsets: nobody was ever a member.
+	// onlyOffsets is a group that never had members.
 	onlyOffsets groupKind = iota
 	classicMembers
 	consumerMembers
@@ -52,19 +52,19 @@ const (
 	streamsGroup
 )
 
-// offsetCommit is how far a group has read a partition, as one commit says.
+// offsetCommit is one commit for one partition.
 type offsetCommit struct {
 	at    namedPartition
 	value committedOffset
 	// in is the transaction that it belongs to, or nil.
 	in *transaction
-	// here: a client of the run has committed it. unsure: it had no answer, or a power loss may have
-	// taken the commit.
+	// here is set if a client of the run made the commit. unsure is set if its response was lost or a
+	// power loss may have dropped it.
 	here, unsure bool
-	// legacy: its key is of before 0.9. Tombstones have another key, and compaction drops them: after
-	// that it is back, with Kafka as well.
+	// legacy marks a pre-0.9 key. Tombstones have a different key, so the commit reappears once
+	// compaction drops them, as in Kafka.
 	legacy bool
-	// expired: it had a retention of its own, which is over.
+	// expired is set if the commit's own retention has elapsed.
 	expired bool
 }
 
@@ -74,20 +74,20 @@ type namedPartition struct {
 	partition int32
 }
 
-// committedOffset is what OffsetFetch tells.
+// committedOffset is a result of OffsetFetch.
 type committedOffset struct {
 	offset      int64
 	leaderEpoch int32
 	metadata    string
 }
 
-// epochNotTold stands for the leader epoch in answers that have none.
+// epochNotTold is the leader epoch of responses without that field.
 const epochNotTold = -2
 
-// nothingTaken is what it tells of a partition that the group has not read.
+// nothingTaken is the result for a partition without a commit.
 var nothingTaken = committedOffset{offset: -1, leaderEpoch: -1}
 
-// takenGroupIDs are the groups. Java's hash of the second is the least number, which has no
+// takenGroupIDs lists the group IDs. The Java hash of the second is math.MinInt32, which has no
 // absolute value.
 func takenGroupIDs() []kafkaGroup {
 	return []kafkaGroup{{id: "taken-simple"}, {id: "polygenelubricants"}, {id: "taken-\U0001F40C"},
@@ -95,7 +95,7 @@ func takenGroupIDs() []kafkaGroup {
 		{id: "taken-share", kind: shareGroup}, {id: "taken-streams", kind: streamsGroup}}
 }
 
-// keepsOffsets reports whether offsets stay: else nothing can be said of those that Kafka has left.
+// keepsOffsets reports whether offsets never expire, which the checks require.
 func keepsOffsets(s *shape.Shape) bool { return s.Groups == nil || !s.Groups.OffsetsExpire }
 
 // drawTakenGroups writes the logs of __consumer_offsets.
@@ -155,7 +155,7 @@ func (w *logWriter) stepOfGroup(g *kafkaGroup, now kafka.Timestamp) {
 	w.appendCommit(p, g, c, now)
 }
 
-// drawTakenPlace draws a partition of a topic that there is.
+// drawTakenPlace chooses a partition of an existing topic.
 func drawTakenPlace(draw *chance.Stream) namedPartition {
 	return namedPartition{topic: []string{takenPrefix, takenPrefix + "-compacted",
 		takenPrefix + "-deleted"}[draw.Below(3)]}
@@ -187,7 +187,7 @@ func (w *logWriter) appendCommit(p *kafkaProducer, g *kafkaGroup, c *offsetCommi
 	w.appendAll(p, 0, contentOf(key.AppendTo(nil), value.AppendTo(nil)))
 }
 
-// offsetAt says what is wrong with an offset that the broker tells, or "".
+// offsetAt describes a problem with a fetched offset, or returns "".
 func (g *kafkaGroup) offsetAt(at namedPartition, told committedOffset, mayBeGone bool) string {
 	var legal []committedOffset
 	sure := false
@@ -218,7 +218,7 @@ func (g *kafkaGroup) offsetAt(at namedPartition, told committedOffset, mayBeGone
 		at.partition, legal, told)
 }
 
-// counts reports whether a commit may count, and whether it does for sure.
+// counts reports whether a commit is possibly and whether it is certainly in effect.
 func (c *offsetCommit) counts() (may, does bool) {
 	if c.in == nil {
 		return true, !c.unsure
@@ -226,8 +226,8 @@ func (c *offsetCommit) counts() (may, does bool) {
 	return c.in.commits && c.in.state != isOpen, c.in.commits && c.in.state == hasEnded
 }
 
-// unstableAt reports whether a transaction that has not ended may have an offset of a partition,
-// and whether one has it for sure.
+// unstableAt reports whether an open transaction possibly and whether one certainly has an offset
+// for the partition.
 func (g *kafkaGroup) unstableAt(at namedPartition) (may, does bool) {
 	for _, c := range g.commits {
 		if c.at == at && c.in != nil {
@@ -238,7 +238,7 @@ func (g *kafkaGroup) unstableAt(at namedPartition) (may, does bool) {
 	return may, does && !g.loose
 }
 
-// forget enters that a loss of power may have taken what clients of the run have done.
+// forget records that a power loss may have undone the clients' changes.
 func (k *kafkaGroups) forget() {
 	for _, g := range k.all {
 		for _, c := range g.commits {

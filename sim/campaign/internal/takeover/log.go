@@ -12,7 +12,7 @@ import (
 	"odradek/sim/client"
 )
 
-// kafkaLog is a log that Kafka has written, and what is true of it.
+// kafkaLog is a log written by Kafka and its expected state.
 type kafkaLog struct {
 	topic     string
 	id        kafka.TopicPartition
@@ -20,7 +20,7 @@ type kafkaLog struct {
 	segments  []*kafkaSegment
 	// records are all of [start, end), with those that Kafka has compacted away.
 	records []*kafkaRecord
-	// transactions are in the order of their beginnings.
+	// transactions are ordered by first offset.
 	transactions []*transaction
 	start, end   kafka.Offset
 	// epochs says where each leader epoch began, by its number; leaderEpoch is the last.
@@ -28,11 +28,11 @@ type kafkaLog struct {
 	leaderEpoch kafka.LeaderEpoch
 }
 
-// kafkaSegment is a segment: its batches, and what is in the files beside it.
+// kafkaSegment holds a segment's batches and the contents of its auxiliary files.
 type kafkaSegment struct {
 	base    kafka.Offset
 	batches []*kafkaBatch
-	// producers are those at its beginning, aborted the transactions whose end marker it has.
+	// producers is the producer state at its start, and aborted lists its abort markers' transactions.
 	producers []kafkaProducer
 	aborted   []abortedEntry
 }
@@ -46,9 +46,9 @@ type kafkaBatch struct {
 	from    kafkaProducer
 	in      *transaction
 	records []*kafkaRecord
-	// marker is an end marker's batch, and nil for others.
+	// marker is nil unless the batch is a transaction marker.
 	marker batch.Batch
-	// gone: Kafka has compacted all of it away.
+	// gone is set if compaction has removed the whole batch.
 	gone bool
 }
 
@@ -58,19 +58,19 @@ type kafkaRecord struct {
 	content client.Content
 	hash    check.Hash
 	in      *transaction
-	// gone: Kafka has compacted it away.
+	// gone is set if compaction has removed the record.
 	gone bool
 }
 
-// transaction is one of a producer's in one partition.
+// transaction is a producer's transaction in one partition.
 type transaction struct {
 	producer kafka.ProducerID
 	epoch    kafka.ProducerEpoch
 	first    kafka.Offset
-	// commits says how it ends, or will when somebody ends it.
+	// commits is the actual or planned outcome.
 	commits bool
 	state   transactionState
-	// endedHere: a client of the run has ended it, and not one of Kafka's.
+	// endedHere is set if a client of the run ended it.
 	endedHere bool
 }
 
@@ -79,7 +79,7 @@ type transactionState uint8
 
 const (
 	isOpen transactionState = iota
-	// mayHaveEnded: there was no answer to who has asked for it.
+	// mayHaveEnded means that the response to ending it was lost.
 	mayHaveEnded
 	hasEnded
 )
@@ -97,7 +97,7 @@ type kafkaProducer struct {
 }
 
 const (
-	// takenProducersMin is the first of the producers' ids: more than this cluster has given away.
+	// takenProducersMin is the first producer ID, above any that this cluster has assigned.
 	takenProducersMin = 1 << 40
 	takenProducers    = 4
 	takenKeys         = 6
@@ -190,7 +190,7 @@ func (w *logWriter) append(p *kafkaProducer) {
 	w.appendAll(p, codec, all...)
 }
 
-// appendAll appends a batch of a producer's, or of nobody's in particular if that is nil.
+// appendAll appends a batch, which has no producer ID if the producer is nil.
 func (w *logWriter) appendAll(p *kafkaProducer, codec batch.Codec, all ...client.Content) {
 	l := w.log
 	if p == nil {
@@ -221,7 +221,7 @@ func (w *logWriter) newBatch(p *kafkaProducer) *kafkaBatch {
 	return b
 }
 
-// endTransaction appends the end marker of a producer's transaction.
+// endTransaction appends a producer's transaction marker.
 func (w *logWriter) endTransaction(p *kafkaProducer) {
 	l, t := w.log, p.current
 	b := w.newBatch(p)
@@ -244,8 +244,8 @@ func (w *logWriter) roll() {
 		producers: slices.Clone(w.producers[:])})
 }
 
-// firstOpen is where the first transaction begins that has not ended for sure; the end of the log
-// if there is none.
+// firstOpen returns the first offset of the earliest possibly open transaction, or the log end
+// offset.
 func (l *kafkaLog) firstOpen() kafka.Offset {
 	for _, t := range l.transactions {
 		if t.state != hasEnded {
@@ -278,15 +278,14 @@ func (l *kafkaLog) compact() {
 	}
 }
 
-// dropFirst does what Kafka's retention does: the first segment goes, and maybe the beginning of a
-// transaction.
+// dropFirst deletes the first segment as retention does, possibly with the start of a transaction.
 func (l *kafkaLog) dropFirst() {
 	l.segments = l.segments[1:]
 	l.start = l.segments[0].base
 	l.records = slices.DeleteFunc(l.records, func(r *kafkaRecord) bool { return r.offset < l.start })
 }
 
-// build is the batch as it stands in the log.
+// build encodes the batch.
 func (b *kafkaBatch) build() batch.Batch {
 	if b.marker != nil {
 		b.marker.SetBaseOffset(b.base)

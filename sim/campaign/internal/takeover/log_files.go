@@ -10,14 +10,15 @@ import (
 	"odradek/sim/disk"
 )
 
-// abortedEntry is an entry of a .txnindex: a transaction, its end marker, and up to where all was
-// decided then.
+// abortedEntry is a .txnindex entry: a transaction, its marker and the last stable offset at that
+// time.
 type abortedEntry struct {
 	transaction        *transaction
 	marker, lastStable kafka.Offset
 }
 
-// recoveryPoint is up to where Kafka has synced the log: all of it after a stop in good order.
+// recoveryPoint returns the offset up to which Kafka synced the log, which is its end after a clean
+// shutdown.
 func (l *kafkaLog) recoveryPoint(clean bool) kafka.Offset {
 	if clean {
 		return l.end
@@ -43,7 +44,7 @@ func (l *kafkaLog) leave(to *disk.Disk, clean bool) {
 			torn := s.batches[0].build()
 			torn.SetBaseOffset(l.end)
 			bytes = append(bytes, torn[:len(torn)/2]...)
-			to.Put(name+".index", make([]byte, 4096)) // Kafka makes room for entries
+			to.Put(name+".index", make([]byte, 4096)) // Kafka preallocates indexes
 		}
 		to.Put(name+".log", bytes)
 		if clean || i == 0 {
@@ -117,7 +118,7 @@ func addLines(to *disk.Disk, name string, more []string) {
 	text, _ := to.Contents(name)
 	var lines []string
 	if before := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n"); len(before) > 2 {
-		lines = before[2:] // behind the version and the number of lines
+		lines = before[2:] // after the version and the line count
 	}
 	lines = append(lines, more...)
 	bytes := fmt.Appendf(nil, "0\n%d\n", len(lines))

@@ -17,19 +17,18 @@ import (
 	"odradek/sim/client"
 )
 
-// The cluster whose directory is taken over may have had several brokers, which all ended at once.
-// Then the metadata have partitions that others led, and believe that the others are there. A node
-// that starts alone leads what it is in sync with. What others had, an operator gives up, by tools
-// for replicas, for leaders and for brokers. In the run that is done in a healed world: then it is
-// known what must come of each request.
+// The directory may come from a Kafka cluster whose brokers all stopped at once, so the metadata
+// still lists the others as live leaders. A node that starts alone leads the partitions whose ISR
+// contains it. An operator recovers the rest by reassignment, election and unregistration. The run
+// does that after healing, when each outcome is predictable.
 
-// spreadOneIn is how many takeovers there are for each with other brokers.
+// One takeover in spreadOneIn has other brokers.
 const spreadOneIn = 2
 
-// lostBrokers is what the metadata must say of the other brokers and of LostBrokersTopic.
+// lostBrokers is the expected metadata of the other brokers and of reserved.LostBrokersTopic.
 type lostBrokers struct {
 	self kafka.BrokerID
-	// others are the brokers that are gone and not forgotten.
+	// others lists the lost brokers that are still registered.
 	others     []kafka.BrokerID
 	partitions []*replicatedPartition
 }
@@ -41,7 +40,7 @@ type replicatedPartition struct {
 	adding, removing []kafka.BrokerID
 }
 
-// drawSpread draws where the partitions are.
+// drawSpread chooses the replica assignments.
 func drawSpread(draw *chance.Stream, self kafka.BrokerID) *lostBrokers {
 	const a, b = kafka.BrokerID(78), kafka.BrokerID(79)
 	type ids = []kafka.BrokerID
@@ -56,7 +55,7 @@ func drawSpread(draw *chance.Stream, self kafka.BrokerID) *lostBrokers {
 
 func (s *lostBrokers) topicID() kafka.TopicID { return kafka.TopicID{210} }
 
-// records are those by which Kafka's controller has made all of it.
+// records returns the metadata records that create this state.
 func (s *lostBrokers) records() []record.Record {
 	var all []record.Record
 	for _, id := range s.others {
@@ -75,8 +74,8 @@ func (s *lostBrokers) records() []record.Record {
 	return all
 }
 
-// begins enters what a node does that starts alone: it leads what it is in sync with, and nobody
-// leads the rest.
+// begins models the startup of a lone node: it leads the partitions whose ISR contains it, and the
+// rest have no leader.
 func (s *lostBrokers) begins() {
 	for _, p := range s.partitions {
 		p.leader = kafka.NoBroker
@@ -91,7 +90,7 @@ func (s *lostBrokers) content(partition int) client.Content {
 	return client.Content{Value: fmt.Append(nil, reserved.LostBrokersTopic, "-", partition)}
 }
 
-// leave puts the logs on the disk that this broker has.
+// leave writes this broker's logs to the disk.
 func (s *lostBrokers) leave(n *harness.Node) {
 	for i, p := range s.partitions {
 		if !slices.Contains(p.replicas, s.self) {
@@ -106,11 +105,10 @@ func (s *lostBrokers) leave(n *harness.Node) {
 	}
 }
 
-// spreadChanges is how many changes there are for each look at everything.
+// spreadChanges is the number of changes per scan.
 const spreadChanges = 4
 
-// giveUpOthers changes something about the other brokers and what they had, and sees that all is as
-// it must be.
+// giveUpOthers changes the lost brokers or their partitions and checks the result.
 func (c *reader) giveUpOthers(t *task.Task, op *chance.Stream) {
 	s := c.shared.taken.spread
 	if s == nil {
@@ -144,7 +142,7 @@ func (c *reader) giveUpOthers(t *task.Task, op *chance.Stream) {
 	c.checkSpread(t, op)
 }
 
-// drawReplicas draws who is to have a partition; nil has it stay where it was.
+// drawReplicas chooses an assignment; nil cancels a reassignment.
 func (s *lostBrokers) drawReplicas(op *chance.Stream, i int) []kafka.BrokerID {
 	now := s.partitions[i].replicas
 	switch op.Below(8) {
@@ -162,7 +160,7 @@ func (s *lostBrokers) drawReplicas(op *chance.Stream, i int) []kafka.BrokerID {
 	return []kafka.BrokerID{s.self}
 }
 
-// forget enters that a broker is unregistered, and returns the answer to that.
+// forget models unregistering a broker and returns the expected result.
 func (s *lostBrokers) forget(id kafka.BrokerID) kafka.ErrorCode {
 	at := slices.Index(s.others, id)
 	if at < 0 {
@@ -177,7 +175,7 @@ func (s *lostBrokers) forget(id kafka.BrokerID) kafka.ErrorCode {
 	return kafka.None
 }
 
-// elect enters an election, and returns the answer to it.
+// elect models an election and returns the expected result.
 func (s *lostBrokers) elect(i int, unclean bool) kafka.ErrorCode {
 	p := s.partitions[i]
 	switch {
@@ -192,8 +190,8 @@ func (s *lostBrokers) elect(i int, unclean bool) kafka.ErrorCode {
 	return kafka.None
 }
 
-// assign enters that a partition is to have other replicas, and returns the answer to that: one
-// that would have to be copied stays where it is.
+// assign models a reassignment and returns the expected result. One that would need replication has
+// no effect.
 func (s *lostBrokers) assign(i int, to []kafka.BrokerID, mayShrink bool) kafka.ErrorCode {
 	p := s.partitions[i]
 	is := func(list []kafka.BrokerID) func(kafka.BrokerID) bool {
@@ -248,8 +246,8 @@ func (c *reader) electSpread(t *task.Task, op *chance.Stream, i int, unclean boo
 	return kafka.ErrUnknownServerError
 }
 
-// electEverywhere wants all partitions to have their preferred leaders. Those that cannot are
-// named.
+// electEverywhere requests preferred leaders for all partitions. The response must list the
+// failures.
 func (c *reader) electEverywhere(t *task.Task) {
 	var want, got []int32
 	for i, p := range c.shared.taken.spread.partitions {
@@ -304,7 +302,7 @@ func (c *reader) assignSpread(t *task.Task, i int, to []kafka.BrokerID,
 	return code
 }
 
-// checkSpread holds what the broker says of the partitions against what must be, and reads them.
+// checkSpread compares the partitions' metadata with the model and reads them.
 func (c *reader) checkSpread(t *task.Task, op *chance.Stream) {
 	s := c.shared.taken.spread
 	q := kmsg.NewPtrMetadataRequest()

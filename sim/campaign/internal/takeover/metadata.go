@@ -11,7 +11,7 @@ import (
 	"odradek/sim/campaign/internal/metadatalog"
 )
 
-// neverMade is a topic of which Kafka was killed while its controller wrote that it is made.
+// neverMade is a topic whose creation was interrupted when Kafka was killed.
 const neverMade = "never-made"
 
 // leaveMetadata appends to the metadata log what Kafka's controller has written: the topics, and
@@ -43,7 +43,7 @@ func (k *directory) leaveMetadata(n *harness.Node) {
 		buildControls(header).Build()) // the rest of the snapshot is lost
 }
 
-// topics are the records that have made the topics.
+// topics returns the records that create the topics.
 func (k *directory) topics(broker kafka.BrokerID) []record.Record {
 	const other = "transaction.version"
 	all := []record.Record{&record.NoOpRecord{}, &record.ZkMigrationStateRecord{},
@@ -93,7 +93,7 @@ func otherBroker() []record.Record {
 	}
 }
 
-// accessTaken are records about access, each of them taken back.
+// accessTaken returns access control records and their removals.
 func accessTaken() (all []record.Record) {
 	for _, given := range accessRecords() {
 		all = append(all, given)

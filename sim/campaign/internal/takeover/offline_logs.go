@@ -14,10 +14,10 @@ import (
 	"odradek/sim/disk"
 )
 
-// refusedTopic has a partition for each state in which the broker cannot say what a log holds.
+// refusedTopic has a partition for each state that leaves a log's contents uncertain.
 const refusedTopic = takenPrefix + "-refused"
 
-// offlineLog is a log that has to stay offline, with its files as they are: somebody may mend it.
+// offlineLog is a log that must stay offline and unmodified, so that an operator can repair it.
 type offlineLog struct {
 	id  kafka.TopicPartition
 	why string
@@ -25,7 +25,7 @@ type offlineLog struct {
 	files map[string][]byte
 	// durable is its line in recovery-point-offset-checkpoint.
 	durable kafka.Offset
-	// directory is the log directory that the metadata have it in.
+	// directory is its log directory according to the metadata.
 	directory record.UUID
 	// leaderEpoch is the partition's: the first one, or a later one.
 	leaderEpoch kafka.LeaderEpoch
@@ -93,7 +93,7 @@ func (l *offlineLog) leave(to *disk.Disk) {
 	}
 }
 
-// checkRefused makes sure that the refused logs have lost nothing.
+// checkRefused checks that the offline logs are unmodified.
 func (w *Workload) checkRefused(n *harness.Node) {
 	if w.taken == nil {
 		return

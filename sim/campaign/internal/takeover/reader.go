@@ -30,7 +30,7 @@ func (c *reader) Finish(t *task.Task) {
 	}
 }
 
-// Step asks one question about one of the logs, or ends a transaction.
+// Step sends one query about a log, or ends a transaction.
 func (c *reader) Step(t *task.Task, op *chance.Stream) {
 	if c.shared.taken == nil {
 		return
@@ -55,7 +55,7 @@ func (c *reader) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// fetchTaken reads from one partition; nil if there is no answer.
+// fetchTaken fetches one partition. It returns nil if the response is lost.
 func (c *reader) fetchTaken(t *task.Task, op *chance.Stream, name string, id kafka.TopicPartition,
 	offset kafka.Offset) (*kmsg.FetchRequest, *kmsg.FetchResponseTopicPartition) {
 	request := kmsg.NewPtrFetchRequest()
@@ -77,7 +77,7 @@ func (c *reader) fetchTaken(t *task.Task, op *chance.Stream, name string, id kaf
 	return request, part
 }
 
-// readTaken reads a log from an offset on, once, and returns where to go on.
+// readTaken fetches once from an offset and returns the next offset.
 func (c *reader) readTaken(t *task.Task, op *chance.Stream, l *kafkaLog,
 	offset kafka.Offset) (next kafka.Offset) {
 	request, part := c.fetchTaken(t, op, l.topic, l.id, offset)
@@ -101,8 +101,7 @@ func (c *reader) readTaken(t *task.Task, op *chance.Stream, l *kafkaLog,
 	return view.next
 }
 
-// refusesForNow reports whether an answer about a log has an error, which is only legal as long as
-// there are faults.
+// refusesForNow reports whether a response has an error, which is legal only during faults.
 func (c *reader) refusesForNow(l *kafkaLog, code kafka.ErrorCode, asked kmsg.Request) bool {
 	switch code {
 	case kafka.None:
@@ -117,8 +116,7 @@ func (c *reader) refusesForNow(l *kafkaLog, code kafka.ErrorCode, asked kmsg.Req
 	return true
 }
 
-// readAllTaken reads all of the logs in a healed world, once with and once without the records of
-// transactions that were aborted or have not ended.
+// readAllTaken reads all logs after healing, at both isolation levels.
 func (c *reader) readAllTaken(t *task.Task, op *chance.Stream) {
 	if c.shared.taken == nil {
 		return
@@ -128,7 +126,7 @@ func (c *reader) readAllTaken(t *task.Task, op *chance.Stream) {
 		for offset := l.start; offset < l.end; {
 			next := c.readTaken(t, op, l, offset)
 			if next == offset {
-				break // it ends there for who reads what is committed, or the complaint is made
+				break // the last stable offset, or an already reported failure
 			}
 			offset = next
 		}
@@ -138,8 +136,7 @@ func (c *reader) readAllTaken(t *task.Task, op *chance.Stream) {
 	c.giveUpOthers(t, op)
 }
 
-// checkOpenTold makes sure that whoever runs the broker knows of a transaction that nobody has
-// ended: consumers wait for its end.
+// checkOpenTold checks that the broker warns of open transactions, which block consumers.
 func (c *reader) checkOpenTold(l *kafkaLog) {
 	if slices.ContainsFunc(l.transactions, func(x *transaction) bool { return x.state == isOpen }) &&
 		!c.Run.Cluster.Brokers[0].Tells("topic "+l.topic+" has open transactions") {
@@ -147,8 +144,8 @@ func (c *reader) checkOpenTold(l *kafkaLog) {
 	}
 }
 
-// endTransaction ends one that is open, as it was meant to end. Who has no answer asks again. Half
-// of the producers have an epoch for each transaction (KIP-890).
+// endTransaction ends an open transaction with its planned outcome, and retries if the response is
+// lost. Half of the producers bump their epoch per transaction (KIP-890).
 func (c *reader) endTransaction(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	for _, x := range l.transactions {
 		if x.state == hasEnded || op.OneIn(3) {
@@ -183,7 +180,7 @@ func (c *reader) endTransaction(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	}
 }
 
-// askTakenProducers sees that each open transaction is shown.
+// askTakenProducers checks that DescribeProducers lists each open transaction.
 func (c *reader) askTakenProducers(t *task.Task, l *kafkaLog) {
 	request := kmsg.NewPtrDescribeProducersRequest()
 	topic := kmsg.NewDescribeProducersRequestTopic()
@@ -211,7 +208,7 @@ func (c *reader) askTakenProducers(t *task.Task, l *kafkaLog) {
 	}
 }
 
-// askTakenEpoch sees that a leader epoch of Kafka's ends where the next one has begun.
+// askTakenEpoch checks that a leader epoch ends where the next begins.
 func (c *reader) askTakenEpoch(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	epoch := int(op.Below(uint64(len(l.epochs))))
 	if epoch+1 == len(l.epochs) || l.epochs[epoch+1] <= l.start {
@@ -239,7 +236,7 @@ func (c *reader) askTakenEpoch(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	}
 }
 
-// askRefused sees that a log stays offline which the broker cannot make sense of.
+// askRefused checks that an unusable log stays offline.
 func (c *reader) askRefused(t *task.Task, op *chance.Stream) {
 	all := c.shared.taken.refused
 	l := all[op.Below(uint64(len(all)))]

@@ -18,10 +18,9 @@ import (
 	"odradek/sim/campaign/internal/rpc"
 )
 
-// After a clean stop Apache Kafka can have the log directory, and leave it again. RoundTrip
-// makes of what the broker has left what Kafka 4.3 leaves when it was stopped, too: its own mark
-// of that, partitions with nobody in sync and an eligible replica, and empty checkpoints. Beside
-// them stand a log that the metadata do not know, and what is left of a deleted one.
+// After a clean shutdown Apache Kafka can use the log directory and hand it back. RoundTrip
+// simulates a clean shutdown of Kafka 4.3: its shutdown marker, partitions with an empty ISR and
+// one ELR member, and empty checkpoints. It also adds a stray log and the remains of a deleted one.
 
 const (
 	unknownDir = "unknown-0"
@@ -47,15 +46,15 @@ func (w *Workload) RoundTrip(n *harness.Node) {
 	w.kafkaHadIt = true
 }
 
-// unknownRecords are those of the log that the metadata do not know.
+// unknownRecords returns the records of the stray log.
 func unknownRecords(n *harness.Node) []byte {
 	b := batch.NewBuilder()
 	b.Append(1, nil, []byte("what nobody knows"))
 	return b.At(0, 0).Build()
 }
 
-// checkKafkaHadIt makes sure that the start after Kafka has kept the log that nobody knows, and
-// what the metadata say of things that this broker does not do.
+// checkKafkaHadIt checks that the broker has preserved the stray log and the metadata of features
+// that it does not use.
 func (w *Workload) checkKafkaHadIt(n *harness.Node) {
 	if !w.kafkaHadIt || n.Run.World.Failure() != nil {
 		return
@@ -75,13 +74,13 @@ func (w *Workload) checkKafkaHadIt(n *harness.Node) {
 	}
 }
 
-// checkQuotas asks for the quota that Kafka has left: it is too high to throttle anybody.
+// checkQuotas checks the quota that Kafka wrote, which is too high to throttle any client.
 func checkQuotas(a *harness.Actor, t *task.Task) {
 	request := kmsg.NewPtrDescribeClientQuotasRequest()
 	request.SetVersion(1)
 	request.Strict = true
 	request.Components = []kmsg.DescribeClientQuotasRequestComponent{
-		{EntityType: "user", MatchType: 1}} // those who have none of their own
+		{EntityType: "user", MatchType: 1}} // the default entity
 	_, response := a.Call(t, request)
 	answer, ok := response.(*kmsg.DescribeClientQuotasResponse)
 	if !ok {
@@ -97,7 +96,7 @@ func checkQuotas(a *harness.Actor, t *task.Task) {
 	a.Fail("DescribeClientQuotas omits the quota that Kafka wrote: %+v", answer.Entries)
 }
 
-// raiseLevel has the metadata written as the newest version does, which Kafka had not done.
+// raiseLevel upgrades metadata.version to the newest level.
 func raiseLevel(a *harness.Actor, t *task.Task) {
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	request.SetVersion(1)
@@ -133,12 +132,12 @@ func stopInMetadata(n *harness.Node) {
 	for topic := range m.Image.Topics() {
 		for i, p := range topic.Partitions() {
 			if p.Leader != n.ID {
-				continue // it is in sync with what it leads, and with nothing else
+				continue // it is in the ISR only of the partitions that it leads
 			}
 			change := record.NewPartitionChange(topic.ID, kafka.Partition(i))
 			change.Leader, change.ISR = kafka.NoBroker, []kafka.BrokerID{}
 			change.ELR, change.LastKnownELR = []kafka.BrokerID{n.ID}, []kafka.BrokerID{n.ID}
-			if i%2 == 1 { // so it is where Kafka was killed after it had fenced the broker
+			if i%2 == 1 { // as if Kafka was killed after fencing the broker
 				change.ELR = []kafka.BrokerID{}
 			}
 			all = append(all, change)
@@ -149,7 +148,7 @@ func stopInMetadata(n *harness.Node) {
 	metadatalog.Append(n, &m, all)
 }
 
-// accessRecords say who may do what, and how much of it.
+// accessRecords holds access control and quota records.
 func accessRecords() []record.Record {
 	ann, client := "ann", "client"
 	quota := func(name string, clients ...record.QuotaEntity) record.Record {

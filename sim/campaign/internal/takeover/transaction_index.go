@@ -11,10 +11,9 @@ import (
 	"odradek/sim/chance"
 )
 
-// A .txnindex says which transactions were aborted. All of that can be found in the log, too, so a
-// log must outlive the loss of the file, or of what it holds: who reads committed records is given
-// the same ones. Once everything has healed, some files get lost or damaged while the broker is
-// down.
+// A .txnindex lists aborted transactions and can be rebuilt from the log, so losing it must not
+// change what read_committed consumers receive. After healing, some indexes are removed or
+// corrupted while the broker is down.
 
 // CorruptTransactionIndexes does that in half of the runs with transactions, and reads all again.
 func (w *Workload) CorruptTransactionIndexes(scan *clients.Scanner) {
@@ -44,7 +43,7 @@ func (w *Workload) CorruptTransactionIndexes(scan *clients.Scanner) {
 	scan.Scan()
 }
 
-// damageIndex removes a .txnindex, cuts it, or has it hold what cannot be true.
+// damageIndex removes or truncates a .txnindex, or writes an invalid entry.
 func damageIndex(n *harness.Node, draw *chance.Stream, name string) {
 	bytes, _ := n.Disk().Contents(name)
 	n.Run.Sometimes(coverage.IndexCorrupted, true)

@@ -140,7 +140,7 @@ func (k *checker) mayRestart(t *task.Task, n *harness.Node) {
 	k.settle(t)
 }
 
-// settle waits for a calm period.
+// settle waits for a steady period.
 func (k *checker) settle(t *task.Task) {
 	k.within(t, "T-Settles", harness.ConvergenceTimeout, "leaders and ISRs stop changing",
 		func() bool { return k.Run.SteadyFor(0) })

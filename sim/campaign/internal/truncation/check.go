@@ -11,13 +11,13 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// checkLog reads a follower's log after a start, and holds it against what it was given. What a
-// crash has taken is not expected any more.
+// checkLog compares the recovered log with the appended batches, and stops expecting those legally
+// lost in a crash.
 func (f *Follower) checkLog(t *task.Task, l *log.Log) error {
 	end := l.LogEndOffset()
 	least := f.flushed
 	if f.cutting != kafka.NoOffset && end < least {
-		// The cut counts, as far as it got before the disk failed; or the log has lost something.
+		// Either a truncation was partly applied before the disk failed, or the log has lost data.
 		f.forget(max(f.cutting, end))
 		least = f.end()
 	}
@@ -68,8 +68,7 @@ func (f *Follower) eachBatch(t *task.Task, l *log.Log, visit func(batch.Batch)) 
 	return nil
 }
 
-// checkTransactions sees whether the log knows which transactions were aborted, and which are
-// open.
+// checkTransactions checks the log's aborted and open transactions.
 func (f *Follower) checkTransactions(t *task.Task, l *log.Log) error {
 	began := map[kafka.ProducerID]kafka.Offset{}
 	var want []string
@@ -101,7 +100,7 @@ func (f *Follower) checkTransactions(t *task.Task, l *log.Log) error {
 	return nil
 }
 
-// Check crashes the follower in a healed world, and has it look at its log once more.
+// Check crashes the follower after healing and verifies its log again.
 func (f *Follower) Check() {
 	r := f.run
 	if r.World.Failure() != nil {

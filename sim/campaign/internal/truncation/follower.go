@@ -18,34 +18,33 @@ import (
 	"odradek/sim/disk"
 )
 
-// In few runs there is a machine that keeps the log of a partition as a follower does: it appends
-// the batches of a leader as they are, and cuts its log where another leader's goes on differently.
-// No broker of a run follows another one, so nothing else cuts a log. The leaders are drawn; the
-// faults are those of the run.
+// A few runs have a machine that maintains a log as a follower does: it appends a simulated
+// leader's batches unchanged and truncates where a new leader diverges. This covers truncation
+// under the run's faults without a cluster.
 //
-//	has       0 ...... flushed ...... end      what the log must have after a crash, and may have
-//	cut to    0 .. to                          the same, or this, if the crash came meanwhile
+//	appended    0 ...... flushed ...... end   required after a crash up to flushed, optional after
+//	truncated   0 .. to                       also legal if the crash interrupts a truncation
 
 const (
 	// followerThinks is how long a follower waits for its leader.
 	followerThinks = 3 * time.Millisecond
 )
 
-// Follower is what is known of the log from outside: it outlives the machine's processes.
+// Follower is the expected state of the log. It outlives the machine's processes.
 type Follower struct {
 	run  *harness.Run
 	Node *sim.Node
 	draw chance.Stream
-	// sent are the batches that the log was given, but for those that were cut off.
+	// sent holds the appended batches that were not truncated.
 	sent []batch.Batch
-	// flushed is an end that the log has told to be durable.
+	// flushed is an end offset that the log has reported as durable.
 	flushed kafka.Offset
-	// cutting is where the log is being cut, NoOffset if it is not.
+	// cutting is the target of a truncation in progress, or NoOffset.
 	cutting kafka.Offset
 	epoch   kafka.LeaderEpoch
-	// open are the producers whose transactions have no end marker.
+	// open holds the producers with open transactions.
 	open []kafka.ProducerID
-	// looks counts the starts after which the log had what it must have.
+	// looks counts the verified recoveries.
 	looks int
 }
 
@@ -126,7 +125,7 @@ func (f *Follower) openLog(t *task.Task, w *env.World) (*log.Log, *journal.Journ
 	return l, j, err
 }
 
-// next is the leader's next batch: of a producer's transaction, or its end marker.
+// next returns the leader's next transactional batch or marker.
 func (f *Follower) next(now kafka.Timestamp) batch.Batch {
 	id := kafka.ProducerID(f.draw.Below(3))
 	var b batch.Batch
@@ -155,7 +154,7 @@ func (f *Follower) end() kafka.Offset {
 	return f.sent[len(f.sent)-1].NextOffset()
 }
 
-// truncate cuts the log off somewhere, as a new leader's goes on differently from there.
+// truncate truncates the log at a random offset, as after a leader change.
 func (f *Follower) truncate(t *task.Task, l *log.Log) error {
 	to := f.sent[f.draw.Below(uint64(len(f.sent)))].LastOffset()
 	f.cutting = to
@@ -171,7 +170,7 @@ func (f *Follower) truncate(t *task.Task, l *log.Log) error {
 	return nil
 }
 
-// forget takes the batches back that a cut has taken: of one that has the offset, nothing is left.
+// forget drops the truncated batches, including one that contains the offset.
 func (f *Follower) forget(to kafka.Offset) {
 	f.sent = slices.DeleteFunc(f.sent, func(b batch.Batch) bool { return b.LastOffset() >= to })
 	f.flushed, f.cutting = min(f.flushed, f.end()), kafka.NoOffset

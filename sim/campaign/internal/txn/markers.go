@@ -10,9 +10,8 @@ import (
 	"odradek/sim/chance"
 )
 
-// tellLate has a partition of the open transaction hear of an end from a coordinator that was
-// replaced, or whose request comes again. Either the marker is that of the transaction before, or
-// an older coordinator wants to end this one. The leader knows better: it has the last marker.
+// tellLate sends a partition of the open transaction a stale marker: a duplicate from the previous
+// transaction, or one from a deposed coordinator. The leader must detect that from its last marker.
 func (m *txnProducer) tellLate(t *task.Task, op *chance.Stream, partition int32) {
 	q := kmsg.NewPtrWriteTxnMarkersRequest()
 	q.SetVersion(2)
@@ -35,8 +34,8 @@ func (m *txnProducer) tellLate(t *task.Task, op *chance.Stream, partition int32)
 	}
 }
 
-// ended notes in which partitions the next transaction of a new client finds the end marker of this
-// one: it can't write there before.
+// ended records the partitions that must have this transaction's marker before a KIP-890 client's
+// next transaction can write to them.
 func (m *txnProducer) ended(one *attempt, old bool) {
 	for i := range m.marked {
 		m.marked[i] = !old && one.counts[i] > 0

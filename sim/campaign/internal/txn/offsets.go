@@ -13,7 +13,7 @@ import (
 	"odradek/sim/chance"
 )
 
-// commitOffset commits the number of the transaction as what the group has read.
+// commitOffset commits the transaction's number as the group's offset.
 func (m *txnProducer) commitOffset(t *task.Task, op *chance.Stream, one *attempt, old bool) bool {
 	if old {
 		q := kmsg.NewPtrAddOffsetsToTxnRequest()
@@ -40,7 +40,7 @@ func (m *txnProducer) commitOffset(t *task.Task, op *chance.Stream, one *attempt
 	if m.commit(t, op, q, m.place, int64(m.count)) != kafka.None {
 		return false
 	}
-	// In a cluster a coordinator may answer that does not know yet that it was replaced.
+	// In a cluster, a deposed coordinator may still respond.
 	if m.Run.Shape.Nodes == 1 && op.OneIn(4) {
 		if conn := m.Client.Coordinator(t, transactedGroup, rpc.DrawVersion(op, 0, 6)); conn != nil {
 			_, one.stable = stableOffset(t, conn, transactedGroup, m.place)
@@ -62,8 +62,7 @@ func (a *attempt) commits(group string, partition kafka.TopicPartition, offset i
 		Offset: kafka.Offset(offset)}}
 }
 
-// commitAsStranger commits an offset in the name of a member that the group does not have, as who
-// has not heard of a rebalance does (KIP-447).
+// commitAsStranger commits as an unknown member, like a client that missed a rebalance (KIP-447).
 func (m *txnProducer) commitAsStranger(t *task.Task, op *chance.Stream,
 	q *kmsg.TxnOffsetCommitRequest) {
 	if q.MemberID, q.Generation = "gone", 1; m.count%2 == 0 {
@@ -75,8 +74,8 @@ func (m *txnProducer) commitAsStranger(t *task.Task, op *chance.Stream,
 	}
 }
 
-// commitPlainly commits an offset outside of the transaction, while that has one, too. What was
-// committed last counts, whatever becomes of the transaction.
+// commitPlainly commits an offset outside the transaction while that has one pending. The later
+// commit wins, whatever the transaction's outcome.
 func (m *txnProducer) commitPlainly(t *task.Task, op *chance.Stream) {
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.SetVersion(7)
@@ -95,10 +94,10 @@ func (m *txnProducer) commitPlainly(t *task.Task, op *chance.Stream) {
 	plain.commits(q.Group, m.shared.transactedPartition(m.place), p.Offset)
 }
 
-// plainOffsets is where the offsets begin that were not committed in a transaction.
+// plainOffsets is the first offset used for non-transactional commits.
 const plainOffsets = 1 << 40
 
-// commit commits an offset in a partition of transacted, until there is an answer that counts.
+// commit retries an offset commit until it has a definite outcome.
 func (m *txnProducer) commit(t *task.Task, op *chance.Stream, q *kmsg.TxnOffsetCommitRequest,
 	partition int32, offset int64) kafka.ErrorCode {
 	q.TransactionalID, q.ProducerID, q.ProducerEpoch = m.id, int64(m.producer), int16(m.epoch)
@@ -121,7 +120,7 @@ func (m *txnProducer) commit(t *task.Task, op *chance.Stream, q *kmsg.TxnOffsetC
 	})
 }
 
-// askGroup asks a group's coordinator once.
+// askGroup sends one request to a group's coordinator.
 func (m *txnProducer) askGroup(t *task.Task, op *chance.Stream, group string,
 	q kmsg.Request) kmsg.Response {
 	conn := m.Client.Coordinator(t, group, rpc.DrawVersion(op, 0, 6))

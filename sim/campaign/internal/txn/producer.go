@@ -20,42 +20,41 @@ import (
 	"odradek/sim/client"
 )
 
-// txnProducer is a transactional producer. Each of its transactions writes records to some
-// partitions of transacted, and often an offset of a group, and is committed or aborted. Its
-// manners are those of old and of new clients, as it draws them. Some transactors share a
-// transactional id, so that each is a zombie when the other has come; some sleep until their time
-// is over. What must come of it all is in verify.go.
+// txnProducer is a transactional producer. Each transaction writes to some partitions, often
+// commits a group offset, and commits or aborts. It randomly acts as an old client or a new one
+// (KIP-890). Some producers share a transactional ID and fence each other; some let transactions
+// time out. verify.go checks the outcome.
 type txnProducer struct {
 	*harness.Actor
 	shared *workload
-	// id is the transactional id, place the partition whose offset only this one commits.
+	// id is the transactional ID, place the partition whose offset only this one commits.
 	id    string
 	place int32
-	// member is who it commits offsets as, "" for nobody.
+	// member is the member ID for offset commits, or "".
 	member string
 	conn   *client.Conn
 	// producer and epoch are NoProducerID before the first, and after an error.
 	producer kafka.ProducerID
 	epoch    kafka.ProducerEpoch
-	// old: its last transaction was as old clients have them.
+	// old is set if the last transaction used the old protocol.
 	old     bool
 	timeout time.Duration
-	// began is when its present transaction did, at the earliest.
+	// began is a lower bound for the current transaction's start time.
 	began     kafka.Instant
 	sequences [transactedPartitions]kafka.Sequence
 	count     int
-	// hasty: it has aborted its last transaction while a batch was on its way. The epoch of that
-	// must be over before the next one.
+	// hasty is set if the last transaction was aborted with a batch in flight. The epoch must be
+	// bumped before the next.
 	hasty bool
-	// seenTo is how far it has read what is committed, while transactors were at work.
+	// seenTo is the position of its read_committed fetches during the workload.
 	seenTo [transactedPartitions]int64
-	// unsure: an offset that it has committed outside of transactions may still come.
+	// unsure is set if a non-transactional commit may still take effect.
 	unsure bool
-	// late is its last EndTxn, which the network may bring once more: nil for an old client's, as
-	// that would end the next transaction.
+	// late is the last EndTxn, for redelivery. It is nil for an old client, whose duplicate would end
+	// the next transaction.
 	late *kmsg.EndTxnRequest
-	// marked are the partitions that have the end marker of its last transaction when they take the
-	// first record of the next one; see ended.
+	// marked lists the partitions that have the last transaction's marker before they accept the next
+	// one's records; see ended.
 	marked [transactedPartitions]bool
 }
 
@@ -64,19 +63,18 @@ type attempt struct {
 	transactions.Transaction
 	// counts are how many records it has sent to each partition.
 	counts [transactedPartitions]int
-	// stable: the group's offset was told as a stable one while the transaction had another. So it
-	// must have been over by then.
+	// stable is set if the group's offset was reported as stable after this transaction sent another,
+	// so it must have ended by then.
 	stable bool
 }
 
 const (
-	// transactorsOneIn is how many mixed runs there are for each with transactors.
+	// One mixed run in transactorsOneIn has transactional producers.
 	transactorsOneIn     = 3
 	transacted           = "transacted"
 	transactedGroup      = "transacted-group"
 	transactedPartitions = 3
-	// transactorTries is how often a transactor asks for the same before it gives up, while there are
-	// faults.
+	// transactorTries limits the attempts per request during faults.
 	transactorTries = 30
 	transactorPause = 10 * time.Millisecond
 )
@@ -95,8 +93,8 @@ func (m *txnProducer) Step(t *task.Task, op *chance.Stream) {
 		!m.makeTopic(t, transacted, &m.shared.transactedID) {
 		return
 	}
-	// An old client that becomes a new one has the next epoch first: what it writes could be taken
-	// for a part of the last transaction until that has its end markers (KAFKA-18227).
+	// A client that switches to the new protocol bumps its epoch first. Otherwise its writes could
+	// join the previous transaction until the markers are written (KAFKA-18227).
 	old := op.OneIn(3)
 	if (m.producer == kafka.NoProducerID || m.old && !old || m.hasty) && !m.begin(t, op) {
 		return
@@ -105,7 +103,7 @@ func (m *txnProducer) Step(t *task.Task, op *chance.Stream) {
 	m.transact(t, op, old)
 }
 
-// Finish ends what is open, in a healed world.
+// Finish ends any open transaction after healing.
 func (m *txnProducer) Finish(*task.Task) { m.leave() }
 
 func (m *txnProducer) leave() {
@@ -125,8 +123,7 @@ func (m *txnProducer) makeTopic(t *task.Task, name string, id *kafka.TopicID) bo
 	return clients.EnsureTopic(m.Actor, t, name, transactedPartitions, policy, id)
 }
 
-// begin gets the transactional id, and with it a producer id and epoch. A transaction that somebody
-// has left open is aborted by that.
+// begin sends InitProducerId, which also aborts any open transaction of the transactional ID.
 func (m *txnProducer) begin(t *task.Task, op *chance.Stream) bool {
 	q := kmsg.NewPtrInitProducerIDRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 5))
@@ -151,14 +148,14 @@ func (m *txnProducer) begin(t *task.Task, op *chance.Stream) bool {
 	return true
 }
 
-// isReplaced reports whether another transactor has got the transactional id since, and knows it.
+// isReplaced reports whether another producer is known to have taken over the transactional ID.
 func (m *txnProducer) isReplaced() bool {
 	return slices.ContainsFunc(m.shared.transactors, func(other *txnProducer) bool {
 		return other.id == m.id && other.producer == m.producer && other.epoch > m.epoch
 	})
 }
 
-// attempt notes that a transaction begins. Nobody has asked for its commit yet.
+// attempt records the start of a transaction.
 func (m *txnProducer) attempt(name string) *attempt {
 	m.began = m.Run.World.Now()
 	begun := m.Run.Recorder.Stamp()
@@ -170,7 +167,7 @@ func (m *txnProducer) attempt(name string) *attempt {
 	return one
 }
 
-// transact has one transaction.
+// transact runs one transaction.
 func (m *txnProducer) transact(t *task.Task, op *chance.Stream, old bool) {
 	m.count++
 	one := m.attempt(fmt.Sprintf("%s/%d", m.Name, m.count))
@@ -202,11 +199,11 @@ func (m *txnProducer) transact(t *task.Task, op *chance.Stream, old bool) {
 	if op.OneIn(10) {
 		t.Sleep(m.timeout * 3 / 2)
 	}
-	if op.OneIn(20) { // it is gone, and leaves the transaction as it is
+	if op.OneIn(20) { // the client crashes with the transaction open
 		m.producer = kafka.NoProducerID
 		return
 	}
-	if m.conn != nil && op.OneIn(12) { // it is gone before it hears what has become of its last wish
+	if m.conn != nil && op.OneIn(12) { // the client crashes before the response arrives
 		one.Call, one.Outcome = check.Event(m.Run.Recorder.Stamp()), check.Unknown
 		m.conn.Send(m.endRequest(op, true, old), true)
 		m.producer = kafka.NoProducerID
@@ -214,13 +211,14 @@ func (m *txnProducer) transact(t *task.Task, op *chance.Stream, old bool) {
 	}
 	m.end(t, op, one, !op.OneIn(3), old)
 	if !old && m.producer != kafka.NoProducerID && op.OneIn(8) {
-		// A new client may abort what has not begun: that is decided while the last end is written.
+		// A new client may abort an empty transaction while the previous markers are being written.
 		t.Sleep(op.Tail(time.Millisecond))
 		m.end(t, op, m.attempt(one.Name+" and nothing"), false, old)
 	}
 }
 
-// write sends one batch until it has an outcome. It reports false if the transaction cannot go on.
+// write retries a batch until it has an outcome. It reports false if the transaction cannot
+// continue.
 func (m *txnProducer) write(t *task.Task, op *chance.Stream, one *attempt, partition int32,
 	old bool) bool {
 	if old && !m.add(t, op, partition) {
@@ -232,7 +230,7 @@ func (m *txnProducer) write(t *task.Task, op *chance.Stream, one *attempt, parti
 	return code == kafka.None
 }
 
-// batchFor makes the next batch for a partition, and says how many records it has.
+// batchFor returns a partition's next batch and its record count.
 func (m *txnProducer) batchFor(op *chance.Stream, one *attempt,
 	partition int32) (batch.Batch, int32) {
 	b := batch.NewBuilder().Producer(m.producer, m.epoch, m.sequences[partition]).Transactional()
@@ -247,7 +245,7 @@ func (m *txnProducer) batchFor(op *chance.Stream, one *attempt,
 	return b.Build(), records
 }
 
-// abortHastily sends another batch, and aborts the transaction while that is on its way.
+// abortHastily aborts the transaction with a batch in flight.
 func (m *txnProducer) abortHastily(t *task.Task, op *chance.Stream, one *attempt, old bool) {
 	partition := int32(op.Below(transactedPartitions))
 	if old && !m.add(t, op, partition) {
@@ -291,7 +289,7 @@ func (m *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit,
 		}
 	}
 	if code != kafka.None || old && again {
-		// A request of before may still be under way. Old clients' could end the next transaction.
+		// An earlier request may still be in flight. An old client's could end the next transaction.
 		m.producer = kafka.NoProducerID
 		return
 	}

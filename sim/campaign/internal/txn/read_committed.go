@@ -18,7 +18,7 @@ type committedReader struct {
 	topic     string
 	partition kafka.TopicPartition
 	offset    int64
-	// aborted are the producers whose records are to be left out, until their end marker.
+	// aborted holds the producers whose records are skipped until their abort marker.
 	aborted map[kafka.ProducerID]bool
 }
 
@@ -33,7 +33,7 @@ type committedRecord struct {
 	value  string
 }
 
-// read fetches once. It returns false if nobody has answered, or there was an error.
+// read fetches once. It returns false on an error or a lost response.
 func (r *committedReader) read(t *task.Task, a *harness.Actor) (got []committedRecord, ok bool) {
 	q := kmsg.NewPtrFetchRequest()
 	q.SetVersion(11)
@@ -55,7 +55,7 @@ func (r *committedReader) read(t *task.Task, a *harness.Actor) (got []committedR
 	return got, true
 }
 
-// take takes in what a fetch gave, and goes on behind it.
+// take processes fetched batches and advances past them.
 func (r *committedReader) take(part *kmsg.FetchResponseTopicPartition) (got []committedRecord,
 	err error) {
 	over := part.AbortedTransactions

@@ -14,7 +14,7 @@ import (
 	"odradek/sim/fault"
 )
 
-// send sends a batch of the transaction until there is an answer that counts.
+// send retries a transactional batch until it has a definite outcome.
 func (m *txnProducer) send(t *task.Task, op *chance.Stream, topic string, to kafka.TopicPartition,
 	b batch.Batch, old bool) kafka.ErrorCode {
 	q := m.produceRequest(op, topic, to, b, old)
@@ -33,8 +33,8 @@ func (m *txnProducer) send(t *task.Task, op *chance.Stream, topic string, to kaf
 	return code
 }
 
-// isOpen reports whether the transaction must be open still: nobody else has the transactional id,
-// and there is time left on all clocks.
+// isOpen reports whether the transaction must still be open: its ID is not shared, and it has not
+// timed out on any clock.
 func (m *txnProducer) isOpen() bool {
 	shared := slices.ContainsFunc(m.shared.transactors,
 		func(other *txnProducer) bool { return other != m && other.id == m.id })
@@ -57,7 +57,7 @@ func (m *txnProducer) produceRequest(op *chance.Stream, topic string, to kafka.T
 	return q
 }
 
-// add says that the transaction is about to write to a partition, as old clients do.
+// add sends AddPartitionsToTxn, as old clients do.
 func (m *txnProducer) add(t *task.Task, op *chance.Stream, partition int32) bool {
 	q := kmsg.NewPtrAddPartitionsToTxnRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 3))
@@ -85,7 +85,7 @@ func (m *txnProducer) endRequest(op *chance.Stream, commit, old bool) *kmsg.EndT
 	return q
 }
 
-// until asks until there is an answer that counts, or for so long as a client has patience.
+// until retries a request until it has a definite outcome or runs out of attempts.
 func (m *txnProducer) until(t *task.Task, ask func() kafka.ErrorCode) (code kafka.ErrorCode) {
 	for tries := 0; tries < transactorTries || m.Run.Healed && tries < 10*transactorTries; tries++ {
 		if code = ask(); !rpc.IsRetriableInTxn(code) {
@@ -99,8 +99,8 @@ func (m *txnProducer) until(t *task.Task, ask func() kafka.ErrorCode) (code kafk
 	return code
 }
 
-// isFenced reports whether an error means that the transaction is not the producer's any more, or
-// is over. A member may be told that it is none any more.
+// isFenced reports whether an error means that the producer or group member is fenced, or the
+// transaction has ended.
 func (m *txnProducer) isFenced(code kafka.ErrorCode) bool {
 	switch code {
 	case kafka.ErrUnknownMemberID, kafka.ErrIllegalGeneration:
@@ -112,7 +112,8 @@ func (m *txnProducer) isFenced(code kafka.ErrorCode) bool {
 	return false
 }
 
-// coordinate asks the coordinator of the transactional id; nil if nobody knows what became of it.
+// coordinate sends a request to the transaction coordinator. It returns nil if the outcome is
+// unknown.
 func (m *txnProducer) coordinate(t *task.Task, op *chance.Stream, q kmsg.Request) kmsg.Response {
 	if m.conn == nil || m.conn.Err() != nil {
 		if m.conn = m.Client.TransactionCoordinator(t, m.id, rpc.DrawVersion(op, 1, 6)); m.conn == nil {

@@ -14,11 +14,10 @@ import (
 	"odradek/sim/chance"
 )
 
-// transformer consumes, transforms and produces: what exactly-once is for. It is a member of a
-// group, and what it has read of transacted it writes to derived in one transaction with the offset
-// that it has read up to. Now and then it leaves the group and goes on as if it had not, and what
-// it writes then must not count. In the end derived has each record that the group has read, once
-// and in order.
+// transformer is a consume-transform-produce client. As a group member it copies records from the
+// input topic to the output topic and commits its offset in the same transaction. Sometimes it
+// leaves the group and continues as a zombie, whose writes must not commit. The output must contain
+// each consumed record exactly once and in order.
 type transformer struct {
 	*txnProducer
 	// memberEpoch is 0 before it has joined.
@@ -48,7 +47,7 @@ func (f *transformer) Step(t *task.Task, op *chance.Stream) {
 		!f.beat(t, op, f.memberEpoch), len(f.assigned) == 0:
 		return
 	case f.producer == kafka.NoProducerID && !f.begin(t, op):
-		f.forgetPlaces() // it is not known what has become of the last transaction
+		f.forgetPlaces() // the last transaction's outcome is unknown
 		return
 	}
 	partition := f.assigned[op.Below(uint64(len(f.assigned)))]
@@ -70,7 +69,7 @@ func (f *transformer) Step(t *task.Task, op *chance.Stream) {
 	f.transform(t, op, partition, got)
 }
 
-// transform has one transaction.
+// transform runs one transaction.
 func (f *transformer) transform(t *task.Task, op *chance.Stream, partition int32,
 	got []committedRecord) {
 	one := f.attempt(fmt.Sprintf("a transaction of %s", f.Name))
@@ -134,8 +133,8 @@ func (f *transformer) beat(t *task.Task, op *chance.Stream, epoch int32) bool {
 	return true
 }
 
-// findPlace asks where the group has come to in a partition. While an offset is in an open
-// transaction, there is no answer.
+// findPlace fetches the group's stable offset for a partition. It fails while a transactional
+// commit is pending.
 func (f *transformer) findPlace(t *task.Task, op *chance.Stream, partition int32) bool {
 	conn := f.Client.Coordinator(t, derivedGroup, rpc.DrawVersion(op, 0, 6))
 	if conn == nil {

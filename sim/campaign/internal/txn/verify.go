@@ -20,8 +20,7 @@ import (
 	"odradek/sim/client"
 )
 
-// stablePatience is how long a transaction may stay open that nobody ends: its time, and that of a
-// start.
+// stablePatience is how long an abandoned transaction may stay open: its timeout plus a startup.
 const stablePatience = 30 * time.Second
 
 // verifier reads back the outcome of all transactions during a scan.
@@ -30,8 +29,8 @@ type verifier struct {
 	shared *workload
 }
 
-// judgeTransactions reads what is committed, and holds it against what clients with transactions
-// were told. The promises are those of jepsen/check/transactions.
+// judgeTransactions reads the committed data and checks it against the clients' history with
+// jepsen/check/transactions.
 func (s *verifier) judgeTransactions(t *task.Task) {
 	if s.shared.transactedID == (kafka.TopicID{}) || s.Run.Cluster.RefusesToStart() {
 		return
@@ -72,8 +71,8 @@ func (s *verifier) judgeTransactions(t *task.Task) {
 	}
 }
 
-// awaitComplete waits until the coordinator has completed what is decided of a transactional id.
-// Readers need not notice if it never does, but the producer cannot go on.
+// awaitComplete waits until the coordinator has completed a prepared transaction. Consumers might
+// not notice a stuck one, but it blocks the producer.
 func (s *verifier) awaitComplete(t *task.Task, id string) {
 	state := "unknown"
 	for until := t.Now().Plus(stablePatience); t.Now() < until; t.Sleep(harness.PollInterval) {
@@ -96,7 +95,7 @@ func (s *verifier) awaitComplete(t *task.Task, id string) {
 		Rule: "TL-TxnCompletes", Expected: "A prepared transaction eventually completes."})
 }
 
-// hashed are records as the checks know them.
+// hashed converts records to their form in the history.
 func hashed(all []committedRecord) []check.Record {
 	var records []check.Record
 	for _, one := range all {
@@ -106,7 +105,7 @@ func hashed(all []committedRecord) []check.Record {
 	return records
 }
 
-// look reads what is committed from somewhere on, while transactions are open.
+// look makes a read_committed fetch while transactions are open.
 func (m *txnProducer) look(t *task.Task, op *chance.Stream) {
 	partition := int32(op.Below(transactedPartitions))
 	seenTo := &m.seenTo[partition]
@@ -119,7 +118,7 @@ func (m *txnProducer) look(t *task.Task, op *chance.Stream) {
 		r.partition, kafka.Offset(from), kafka.Offset(r.offset), got))
 }
 
-// committedRead is what a client was given of a partition, now.
+// committedRead converts a fetch that has just completed to its form in the history.
 func committedRead(r *harness.Run, process int, called int64, p kafka.TopicPartition,
 	from, to kafka.Offset, got []committedRecord) transactions.Read {
 	read := transactions.Read{Operation: r.Recorder.Operation(process, called), Partition: p,
@@ -146,8 +145,8 @@ func (s *verifier) awaitStable(t *task.Task, group string, partition int32) (off
 	return 0, false
 }
 
-// stableOffset asks what a group has committed in a partition of transacted, -1 if nothing. There
-// is no answer while another offset is in an open transaction.
+// stableOffset fetches a group's committed offset, or -1 if there is none. It fails while a
+// transactional commit is pending.
 func stableOffset(t *task.Task, conn *client.Conn, group string, partition int32) (offset int64,
 	ok bool) {
 	q := kmsg.NewPtrOffsetFetchRequest()
@@ -163,8 +162,8 @@ func stableOffset(t *task.Task, conn *client.Conn, group string, partition int32
 	return answer.Topics[0].Partitions[0].Offset, true
 }
 
-// readCommitted reads all committed records of a partition, and tells where it ends. It returns
-// false if there is something to complain of.
+// readCommitted returns a partition's committed records and end offset. It returns false after
+// reporting a failure.
 func (s *verifier) readCommitted(t *task.Task, topic string, partition kafka.TopicPartition) (
 	all []committedRecord, end kafka.Offset, fine bool) {
 	until := t.Now().Plus(stablePatience)
@@ -185,7 +184,7 @@ func (s *verifier) readCommitted(t *task.Task, topic string, partition kafka.Top
 	return all, kafka.Offset(r.offset), true
 }
 
-// endOf is where a partition ends for who reads all records.
+// endOf returns a partition's read_uncommitted end offset.
 func (s *verifier) endOf(t *task.Task, topic string, partition kafka.TopicPartition,
 	until kafka.Instant) int64 {
 	q := kmsg.NewPtrListOffsetsRequest()
@@ -206,8 +205,8 @@ func (s *verifier) endOf(t *task.Task, topic string, partition kafka.TopicPartit
 	return 0
 }
 
-// readDerived reads how far the group of the transformers has come, and what that has written. It
-// returns false if there is something to complain of.
+// readDerived reads the transformers' committed offsets and output. It returns false after
+// reporting a failure.
 func (s *verifier) readDerived(t *task.Task, h *transactions.History) bool {
 	if s.shared.derivedID == (kafka.TopicID{}) {
 		return true

@@ -71,8 +71,8 @@ func (w *workload) transactedPartition(partition int32) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: w.transactedID, Partition: kafka.Partition(partition)}
 }
 
-// drawTransactors decides whether a run has some. Where acknowledged records may be lost, nobody
-// can say what must come of a transaction.
+// drawTransactors chooses the number of transactional producers. Runs that may lose acknowledged
+// records have none, since outcomes could not be checked.
 func drawTransactors(s *shape.Shape) {
 	draw := chance.New(s.Seed, "transactors")
 	if s.BackgroundFlush || s.BitRot || s.Takeover != 0 || s.LosesJournal || s.RandomSettings ||
@@ -85,8 +85,8 @@ func drawTransactors(s *shape.Shape) {
 	}
 }
 
-// drawTransformers decides whether the transactors' records are transformed. A group that forgets
-// what it has read begins anew, and that is no fault.
+// drawTransformers decides whether the run has transformers. A group whose offsets expire would
+// legally reprocess records.
 func drawTransformers(s *shape.Shape) {
 	draw := chance.New(s.Seed, "transformers")
 	if s.TxnProducers > 0 && !s.ClassicOnly && !s.OffsetsExpire() && draw.OneIn(2) {
