@@ -13,7 +13,7 @@ import (
 // little on machine load, and use the same -benchtime=Nx on both sides because seeds differ.
 func BenchmarkSeed(b *testing.B) {
 	seed, simulated, operations := uint64(1), 0.0, 0
-	began := processorTime(b)
+	began := cpuTime(b)
 	for b.Loop() {
 		r := campaign.Do(sim.Config{Seed: seed, Faults: campaign.Everything(), Swarm: true})
 		simulated += r.Report.Simulated.Seconds()
@@ -21,11 +21,11 @@ func BenchmarkSeed(b *testing.B) {
 		seed++
 	}
 	b.ReportMetric(simulated/b.Elapsed().Seconds(), "simulated-s/s")
-	b.ReportMetric(float64(operations)/(processorTime(b)-began).Seconds(), "ops/cpu-s")
+	b.ReportMetric(float64(operations)/(cpuTime(b)-began).Seconds(), "ops/cpu-s")
 }
 
-// processorTime returns the user and system CPU time of the process.
-func processorTime(b *testing.B) time.Duration {
+// cpuTime returns the user and system CPU time of the process.
+func cpuTime(b *testing.B) time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
 		b.Fatal(err)

@@ -8,7 +8,7 @@ import (
 )
 
 // A run must not leak goroutines or memory, because a campaign executes thousands in one process.
-func TestRunsLeaveNothingBehind(t *testing.T) {
+func TestRunsDoNotLeak(t *testing.T) {
 	measure := func() (goroutines int, heap uint64) {
 		runtime.GC()
 		runtime.GC()

@@ -14,7 +14,7 @@ import (
 
 // With crashes armed at every moment of every crash point, each frequently reached point is hit and
 // the broker recovers.
-func TestEveryPlaceCanBeHit(t *testing.T) {
+func TestEveryCrashPointCanBeHit(t *testing.T) {
 	// Often is how many operations are enough for three crashes, as only one comes at a time.
 	const often = 12
 	s := shape.Draw(1, shape.Mixed)

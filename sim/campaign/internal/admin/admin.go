@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// endingTopicsMax limits the temporary topics that exist at once.
-	endingTopicsMax = 4
+	// temporaryTopicsMax limits the temporary topics that exist at once.
+	temporaryTopicsMax = 4
 	// partitionsMax is how many partitions a topic grows to.
 	partitionsMax = 8
 	// One single-node run in longNamesOneIn uses topic names of maximum length.
@@ -32,12 +32,12 @@ const (
 type admin struct {
 	*harness.Actor
 	names int
-	// used counts the topics requested through auto-creation.
-	used     int
-	operator operator
-	defaults defaults
-	// forgot is set once it has sent UnregisterBroker for a running broker.
-	forgot bool
+	// autoCreated counts the topics requested through auto-creation.
+	autoCreated int
+	operator    operator
+	defaults    defaults
+	// unregistered is set once it has sent UnregisterBroker for a running broker.
+	unregistered bool
 }
 
 // New returns the admin role. A run has exactly one, which also creates the initial topics.
@@ -80,18 +80,18 @@ func (d *admin) Step(t *task.Task, op *chance.Stream) {
 		clients.CheckTopics(d.Actor, t, op)
 		return
 	}
-	if d.stepOfTraits(t, op) {
+	if d.traitStep(t, op) {
 		return
 	}
 	switch kind := op.Below(32); {
 	case kind < 3:
 		d.createTopic(t, op)
 	case kind < 5:
-		if doomed := d.ending(op); doomed != nil && d.Run.Shape.Traits.DeletionDisabled {
-			d.deleteInVain(t, op, doomed)
+		if doomed := d.pickTemporary(op); doomed != nil && d.Run.Shape.Traits.DeletionDisabled {
+			d.checkDeletionDisabled(t, op, doomed)
 		} else if doomed != nil {
 			d.deleteTopic(t, doomed)
-			d.makeAgain(t, op, doomed)
+			d.recreate(t, op, doomed)
 		}
 	case kind < 7:
 		d.createPartitions(t, op)
@@ -112,20 +112,20 @@ func (d *admin) Step(t *task.Task, op *chance.Stream) {
 
 // createTopic creates a temporary topic, possibly reusing a name.
 func (d *admin) createTopic(t *task.Task, op *chance.Stream) {
-	if d.endingTopics() >= endingTopicsMax {
+	if d.countTemporary() >= temporaryTopicsMax {
 		return
 	}
-	name := d.endingName(int(op.Below(uint64(d.names) + 1)))
+	name := d.temporaryName(int(op.Below(uint64(d.names) + 1)))
 	if old := d.Run.Ledger.Named(name); old != nil && old.Deleted == check.Never {
 		d.names++
-		name = d.endingName(d.names)
+		name = d.temporaryName(d.names)
 	}
-	d.createEnding(t, op, name)
+	d.createTemporary(t, op, name)
 }
 
-// endingName returns a name for a temporary topic. In some single-node runs it has the maximum
+// temporaryName returns a name for a temporary topic. In some single-node runs it has the maximum
 // length, which leaves no space for a directory suffix.
-func (d *admin) endingName(number int) string {
+func (d *admin) temporaryName(number int) string {
 	name := fmt.Sprintf("brief-%d", number)
 	draw := chance.New(d.Run.Shape.Seed, "topic names")
 	if d.Run.Shape.Nodes > 1 || !draw.OneIn(longNamesOneIn) {
@@ -134,8 +134,8 @@ func (d *admin) endingName(number int) string {
 	return strings.Repeat("o", kafka.TopicNameMax-len(name)) + name
 }
 
-// endingTopics counts the temporary topics that may exist.
-func (d *admin) endingTopics() (living int) {
+// countTemporary counts the temporary topics that may exist.
+func (d *admin) countTemporary() (living int) {
 	for _, other := range d.Run.Ledger.Topics {
 		if other.Temporary && !other.AutoCreated && other.Deleted == check.Never && !other.Rejected {
 			living++
@@ -144,8 +144,8 @@ func (d *admin) endingTopics() (living int) {
 	return living
 }
 
-// createEnding creates a temporary topic under an unused name.
-func (d *admin) createEnding(t *task.Task, op *chance.Stream, name string) *history.Topic {
+// createTemporary creates a temporary topic under an unused name.
+func (d *admin) createTemporary(t *task.Task, op *chance.Stream, name string) *history.Topic {
 	made := d.Run.Ledger.Add(name, 1+int32(op.Below(3)), check.Event(d.Run.Recorder.Stamp()))
 	made.Temporary = true
 	for _, entry := range shape.DrawSegments(op) {
@@ -171,13 +171,13 @@ func (d *admin) create(t *task.Task, op *chance.Stream, made *history.Topic) {
 	}
 	request.Topics = append(request.Topics, one)
 	call, response := d.Call(t, request)
-	answer, ok := response.(*kmsg.CreateTopicsResponse)
-	if !ok || len(answer.Topics) != 1 {
+	reply, ok := response.(*kmsg.CreateTopicsResponse)
+	if !ok || len(reply.Topics) != 1 {
 		return
 	}
-	switch code := kafka.ErrorCode(answer.Topics[0].ErrorCode); {
+	switch code := kafka.ErrorCode(reply.Topics[0].ErrorCode); {
 	case code == kafka.None:
-		d.created(made, answer.Topics[0].TopicID, check.Event(call.Returned))
+		d.created(made, reply.Topics[0].TopicID, check.Event(call.Returned))
 	case code == kafka.ErrTopicAlreadyExists && !made.Temporary:
 		// An earlier attempt during setup succeeded.
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
@@ -195,8 +195,8 @@ func (d *admin) created(made *history.Topic, id kafka.TopicID, now check.Event) 
 	made.PartitionsSince, made.Created = now, now
 }
 
-// ending returns a random temporary topic, or nil.
-func (d *admin) ending(op *chance.Stream) *history.Topic {
+// pickTemporary returns a random temporary topic, or nil.
+func (d *admin) pickTemporary(op *chance.Stream) *history.Topic {
 	var list []*history.Topic
 	for _, other := range d.Run.Ledger.Topics {
 		if other.Temporary && !other.AutoCreated && other.Deleted == check.Never && !other.ID.IsZero() {
@@ -209,9 +209,9 @@ func (d *admin) ending(op *chance.Stream) *history.Topic {
 	return list[op.Below(uint64(len(list)))]
 }
 
-// makeAgain recreates and deletes a topic several times in a row, as scripts do to empty it. A
+// recreate recreates and deletes a topic several times in a row, as scripts do to empty it. A
 // lagging node must distinguish the incarnations.
-func (d *admin) makeAgain(t *task.Task, op *chance.Stream, doomed *history.Topic) {
+func (d *admin) recreate(t *task.Task, op *chance.Stream, doomed *history.Topic) {
 	if d.Run.Shape.Nodes < 2 || !op.OneIn(2) {
 		return
 	}
@@ -219,7 +219,7 @@ func (d *admin) makeAgain(t *task.Task, op *chance.Stream, doomed *history.Topic
 		if doomed.Deleted == check.Never {
 			return
 		}
-		doomed = d.createEnding(t, op, doomed.Name)
+		doomed = d.createTemporary(t, op, doomed.Name)
 		if doomed.ID.IsZero() {
 			return
 		}
@@ -238,11 +238,11 @@ func (d *admin) deleteTopic(t *task.Task, doomed *history.Topic) {
 	doubted := doomed.DeleteSent != check.Never
 	doomed.DeleteSent = min(doomed.DeleteSent, check.Event(d.Run.Recorder.Stamp()))
 	call, response := d.Call(t, request)
-	answer, ok := response.(*kmsg.DeleteTopicsResponse)
-	if !ok || len(answer.Topics) != 1 {
+	reply, ok := response.(*kmsg.DeleteTopicsResponse)
+	if !ok || len(reply.Topics) != 1 {
 		return
 	}
-	switch code := kafka.ErrorCode(answer.Topics[0].ErrorCode); {
+	switch code := kafka.ErrorCode(reply.Topics[0].ErrorCode); {
 	case code == kafka.None, code == kafka.ErrUnknownTopicID && doubted:
 		doomed.Deleted = check.Event(call.Returned)
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
@@ -265,11 +265,11 @@ func (d *admin) createPartitions(t *task.Task, op *chance.Stream) {
 	request.Topics = append(request.Topics, one)
 	target.PartitionsMax = wanted
 	call, response := d.Call(t, request)
-	answer, ok := response.(*kmsg.CreatePartitionsResponse)
-	if !ok || len(answer.Topics) != 1 {
+	reply, ok := response.(*kmsg.CreatePartitionsResponse)
+	if !ok || len(reply.Topics) != 1 {
 		return
 	}
-	switch code := kafka.ErrorCode(answer.Topics[0].ErrorCode); {
+	switch code := kafka.ErrorCode(reply.Topics[0].ErrorCode); {
 	case code == kafka.None:
 		target.Partitions, target.PartitionsSince = wanted, check.Event(call.Returned)
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
@@ -308,10 +308,10 @@ func (d *admin) deleteRecords(t *task.Task, op *chance.Stream) {
 	call, response := rpc.Call(t, conn, request)
 	o := d.Run.Recorder.Operation(d.Process, called)
 	h := d.Run.Recorder.Of(target)
-	answer, ok := response.(*kmsg.DeleteRecordsResponse)
+	reply, ok := response.(*kmsg.DeleteRecordsResponse)
 	start := kafka.NoOffset
-	if ok && len(answer.Topics) == 1 && len(answer.Topics[0].Partitions) == 1 {
-		part := &answer.Topics[0].Partitions[0]
+	if ok && len(reply.Topics) == 1 && len(reply.Topics[0].Partitions) == 1 {
+		part := &reply.Topics[0].Partitions[0]
 		start = kafka.Offset(part.LowWatermark)
 		o.Outcome, o.Return = d.deleteOutcome(target, kafka.ErrorCode(part.ErrorCode), call)
 		if o.Outcome == check.OK && !d.Run.HasLedSince(conn.Broker(), id, epoch) {
@@ -342,8 +342,8 @@ func (d *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
 // One admin operation in traitsEvery is specific to the run's traits.
 const traitsEvery = 10
 
-// stepOfTraits occasionally performs a trait-specific operation and reports whether it did.
-func (d *admin) stepOfTraits(t *task.Task, op *chance.Stream) bool {
+// traitStep occasionally performs a trait-specific operation and reports whether it did.
+func (d *admin) traitStep(t *task.Task, op *chance.Stream) bool {
 	draw := op.Fork("traits")
 	if !draw.OneIn(traitsEvery) {
 		return false
@@ -353,8 +353,8 @@ func (d *admin) stepOfTraits(t *task.Task, op *chance.Stream) bool {
 	for _, one := range []struct {
 		has bool
 		job func(*task.Task, *chance.Stream)
-	}{{has.AutoCreatesTopics, d.useTopic}, {has.UnregistersBrokers, d.forgetBroker},
-		{has.CancelsReassignments, d.cancelMove}, {has.Balances, d.balance},
+	}{{has.AutoCreatesTopics, d.autoCreateTopic}, {has.UnregistersBrokers, d.unregisterBroker},
+		{has.CancelsReassignments, d.cancelReassignment}, {has.Balances, d.balance},
 		{has.AltersBrokerConfigs, d.changeDefault}} {
 		if one.has {
 			jobs = append(jobs, one.job)

@@ -14,53 +14,54 @@ import (
 	"odradek/sim/chance"
 )
 
-// useTriesMax limits the attempts to auto-create a topic.
-const useTriesMax = 20
+// autoCreateAttempts limits the attempts to auto-create a topic.
+const autoCreateAttempts = 20
 
-// usedTopicsMax limits the number of auto-created topics.
-const usedTopicsMax = 3
+// autoCreatedMax limits the number of auto-created topics.
+const autoCreatedMax = 3
 
-// useTopic requests a missing topic, as a producer does, until it is auto-created with the broker
-// defaults.
-func (d *admin) useTopic(t *task.Task, op *chance.Stream) {
-	if d.used++; d.used > usedTopicsMax {
+// autoCreateTopic requests a missing topic, as a producer does, until it is auto-created with the
+// broker defaults.
+func (d *admin) autoCreateTopic(t *task.Task, op *chance.Stream) {
+	if d.autoCreated++; d.autoCreated > autoCreatedMax {
 		return
 	}
-	made := d.Run.Ledger.Add(fmt.Sprintf("used-%d", d.used), 1, check.Event(d.Run.Recorder.Stamp()))
-	made.Temporary, made.AutoCreated = true, true
-	for tries := 0; tries < useTriesMax && made.ID.IsZero() && !d.Run.Stopping; tries++ {
+	topic := d.Run.Ledger.Add(fmt.Sprintf("used-%d", d.autoCreated), 1,
+		check.Event(d.Run.Recorder.Stamp()))
+	topic.Temporary, topic.AutoCreated = true, true
+	for tries := 0; tries < autoCreateAttempts && topic.ID.IsZero() && !d.Run.Stopping; tries++ {
 		request := kmsg.NewPtrMetadataRequest()
 		request.SetVersion(rpc.DrawVersion(op, 10, 13))
 		request.AllowAutoTopicCreation = true
 		one := kmsg.NewMetadataRequestTopic()
-		one.Topic = &made.Name
+		one.Topic = &topic.Name
 		request.Topics = append(request.Topics, one)
 		call, response := d.Call(t, request)
-		if answer, ok := response.(*kmsg.MetadataResponse); ok && len(answer.Topics) == 1 {
-			d.tookToUse(made, &answer.Topics[0], check.Event(call.Returned), tries == 0)
+		if response, ok := response.(*kmsg.MetadataResponse); ok && len(response.Topics) == 1 {
+			d.handleAutoCreate(topic, &response.Topics[0], check.Event(call.Returned), tries == 0)
 		}
 		t.Sleep(d.Run.Shape.ThinkTime)
 	}
 }
 
-// tookToUse handles the response to an auto-creation. A retry may reach a shard that learned of the
-// topic before the others.
-func (d *admin) tookToUse(made *history.Topic, answer *kmsg.MetadataResponseTopic, now check.Event,
-	first bool) {
-	code := kafka.ErrorCode(answer.ErrorCode)
+// handleAutoCreate handles the response to an auto-creation. A retry may reach a shard that learned
+// of the topic before the others.
+func (d *admin) handleAutoCreate(topic *history.Topic, response *kmsg.MetadataResponseTopic,
+	now check.Event, first bool) {
+	code := kafka.ErrorCode(response.ErrorCode)
 	switch {
 	case code == kafka.ErrUnknownTopicOrPartition: // retry
 	case code != kafka.None:
 		if !d.Run.Tolerates(code) {
-			d.FailOnLoss("topic %s was not auto-created: %v", made.Name, code)
+			d.FailOnLoss("topic %s was not auto-created: %v", topic.Name, code)
 		}
-	case len(answer.Partitions) != 1 || len(answer.Partitions[0].Replicas) != d.Run.Shape.Nodes:
-		d.Fail("auto-created topic %s has unexpected partitions %+v", made.Name,
-			answer.Partitions)
+	case len(response.Partitions) != 1 || len(response.Partitions[0].Replicas) != d.Run.Shape.Nodes:
+		d.Fail("auto-created topic %s has unexpected partitions %+v", topic.Name,
+			response.Partitions)
 	case first:
-		d.created(made, answer.TopicID, now)
+		d.created(topic, response.TopicID, now)
 	default:
-		if wrong := d.Run.Ledger.Confirm(made, answer.TopicID, now); wrong != "" {
+		if wrong := d.Run.Ledger.Confirm(topic, response.TopicID, now); wrong != "" {
 			d.FailOnLoss("%s", wrong)
 		}
 	}

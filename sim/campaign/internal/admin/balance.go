@@ -11,8 +11,9 @@ import (
 	"odradek/sim/chance"
 )
 
-// movesAtOnce limits the reassignments executed per plan. The next plan starts from their result.
-const movesAtOnce = 3
+// reassignmentsMax limits the reassignments executed per plan. The next plan starts from their
+// result.
+const reassignmentsMax = 3
 
 // balance spreads partitions over the brokers as `odradek cluster balance` does, or drains one
 // broker.
@@ -37,9 +38,9 @@ func (d *admin) balance(t *task.Task, op *chance.Stream) {
 	}
 	moves := balance.Plan(partitions, wishes)
 	for i := range moves {
-		d.checkMove(&moves[i], &wishes)
+		d.checkAssignment(&moves[i], &wishes)
 	}
-	for _, m := range moves[:min(movesAtOnce, len(moves))] {
+	for _, m := range moves[:min(reassignmentsMax, len(moves))] {
 		target := d.Run.Ledger.Named(m.Topic)
 		if leader := d.Client.Leader(t, target.Partition(m.Number)); leader != nil {
 			var to []int32
@@ -51,9 +52,9 @@ func (d *admin) balance(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// checkMove checks that a planned assignment has the requested replica count and only permitted
-// brokers.
-func (d *admin) checkMove(m *balance.Move, wishes *balance.Wishes) {
+// checkAssignment checks that a planned assignment has the requested replica count and only
+// permitted brokers.
+func (d *admin) checkAssignment(m *balance.Move, wishes *balance.Wishes) {
 	want := min(len(wishes.Nodes), max(wishes.Replicas, len(m.Replicas)))
 	to := slices.Clone(m.To)
 	slices.Sort(to)

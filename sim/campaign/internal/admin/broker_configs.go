@@ -46,11 +46,11 @@ func (d *admin) changeDefault(t *task.Task, op *chance.Stream) {
 		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: at.broker,
 		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{change}}}
 	_, response := d.Call(t, request)
-	answer, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
-	if !ok || answer.Resources[0].ErrorCode != 0 {
+	reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
+	if !ok || reply.Resources[0].ErrorCode != 0 {
 		d.defaults.inDoubt = true
-		if ok && rpc.RejectsChange(kafka.ErrorCode(answer.Resources[0].ErrorCode)) {
-			d.Fail("altering %s of broker %q failed: %+v", at.name, at.broker, answer.Resources[0])
+		if ok && rpc.RejectsChange(kafka.ErrorCode(reply.Resources[0].ErrorCode)) {
+			d.Fail("altering %s of broker %q failed: %+v", at.name, at.broker, reply.Resources[0])
 		}
 		return
 	}
@@ -75,7 +75,7 @@ func (d *admin) checkDefaults(t *task.Task, name, own string) {
 		request.Resources = append(request.Resources, resource)
 	}
 	_, response := d.Call(t, request)
-	answer, ok := response.(*kmsg.DescribeConfigsResponse)
+	reply, ok := response.(*kmsg.DescribeConfigsResponse)
 	if !ok {
 		return
 	}
@@ -85,7 +85,7 @@ func (d *admin) checkDefaults(t *task.Task, name, own string) {
 		one = all
 	}
 	shown := func(i int) (value string, dynamic bool) {
-		for _, c := range answer.Resources[i].Configs {
+		for _, c := range reply.Resources[i].Configs {
 			dynamic = c.Source == kmsg.ConfigSourceDynamicBrokerConfig ||
 				c.Source == kmsg.ConfigSourceDynamicDefaultBrokerConfig
 			if dynamic && c.Value != nil {

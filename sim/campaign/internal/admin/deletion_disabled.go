@@ -10,9 +10,9 @@ import (
 	"odradek/sim/chance"
 )
 
-// deleteInVain tries to delete a topic with delete.topic.enable=false. The scanner verifies that it
-// remains.
-func (d *admin) deleteInVain(t *task.Task, op *chance.Stream, kept *history.Topic) {
+// checkDeletionDisabled tries to delete a topic with delete.topic.enable=false. The scanner
+// verifies that it remains.
+func (d *admin) checkDeletionDisabled(t *task.Task, op *chance.Stream, kept *history.Topic) {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.SetVersion(rpc.DrawVersion(op, 1, 6))
 	request.TimeoutMillis = rpc.AdminTimeoutMillis
@@ -30,9 +30,9 @@ func (d *admin) deleteInVain(t *task.Task, op *chance.Stream, kept *history.Topi
 	if response != nil && d.Run.LostController(response) {
 		return
 	}
-	answer, ok := response.(*kmsg.DeleteTopicsResponse)
-	if ok && (len(answer.Topics) != 1 || kafka.ErrorCode(answer.Topics[0].ErrorCode) != want) {
+	reply, ok := response.(*kmsg.DeleteTopicsResponse)
+	if ok && (len(reply.Topics) != 1 || kafka.ErrorCode(reply.Topics[0].ErrorCode) != want) {
 		d.Fail("topic deletion is disabled, but DeleteTopics v%d for %s returned %+v",
-			request.Version, kept.Name, answer.Topics)
+			request.Version, kept.Name, reply.Topics)
 	}
 }

@@ -18,9 +18,10 @@ func (d *admin) electLeader(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// bounce rotates a partition's leadership under load. A new leader may have a stale high watermark
-// and lack records that other replicas have, so it is polled for its end offset until it responds.
-func (d *admin) bounce(t *task.Task, op *chance.Stream) {
+// rotateLeader rotates a partition's leadership under load. A new leader may have a stale high
+// watermark and lack records that other replicas have, so it is polled for its end offset until it
+// responds.
+func (d *admin) rotateLeader(t *task.Task, op *chance.Stream) {
 	target, partition := d.DrawPartition(op)
 	if target == nil || target.Temporary {
 		return
@@ -41,7 +42,7 @@ func (d *admin) bounce(t *task.Task, op *chance.Stream) {
 		election := broker.Send(rpc.PreferredElection(op, target, partition), true)
 		next := d.Client.Broker(t, kafka.BrokerID(replicas[0]))
 		k := &clients.Cursor{Topic: target, Partition: partition}
-		for tries := 0; tries < bounceTries && next != nil && next.Err() == nil &&
+		for tries := 0; tries < leaderPollsMax && next != nil && next.Err() == nil &&
 			clients.ListOffsetOn(d.Actor, t, next, k, kafka.LatestTimestamp, listWithEpoch) == nil; tries++ {
 			t.Yield()
 		}
@@ -50,22 +51,22 @@ func (d *admin) bounce(t *task.Task, op *chance.Stream) {
 }
 
 const (
-	// bounceTries limits the polls of a new leader.
-	bounceTries = 20
+	// leaderPollsMax limits the polls of a new leader.
+	leaderPollsMax = 20
 	// listWithEpoch is the first ListOffsets version that returns the leader epoch.
 	listWithEpoch = 4
 )
 
 func (d *admin) elect(t *task.Task, op *chance.Stream, target *history.Topic, partition int32) {
 	_, response := d.Call(t, rpc.PreferredElection(op, target, partition))
-	answer, ok := response.(*kmsg.ElectLeadersResponse)
-	if !ok || len(answer.Topics) != 1 {
+	reply, ok := response.(*kmsg.ElectLeadersResponse)
+	if !ok || len(reply.Topics) != 1 {
 		return
 	}
-	switch code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode); {
-	case code == kafka.None && answer.ErrorCode != 0:
+	switch code := kafka.ErrorCode(reply.Topics[0].Partitions[0].ErrorCode); {
+	case code == kafka.None && reply.ErrorCode != 0:
 		d.Fail("ElectLeaders reports a new leader for %s-%d but failed with %v",
-			target.Name, partition, kafka.ErrorCode(answer.ErrorCode))
+			target.Name, partition, kafka.ErrorCode(reply.ErrorCode))
 	case code == kafka.ErrElectionNotNeeded, code == kafka.ErrPreferredLeaderNotAvailable:
 	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
 		d.FailOnLoss("%s-%d: preferred leader election failed: %v", target.Name, partition, code)

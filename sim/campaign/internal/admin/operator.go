@@ -51,13 +51,13 @@ func (d *admin) operate(t *task.Task, op *chance.Stream) {
 	case what == 1 && several:
 		d.electLeader(t, op)
 	case what == 1:
-		d.askForWhatIsNot(t, op)
+		d.queryUnsupported(t, op)
 	case what == 2 && several && op.OneIn(3):
-		d.bounce(t, op)
+		d.rotateLeader(t, op)
 	case what == 2:
 		d.reassign(t, op)
 	default:
-		d.keepSetting(t, op)
+		d.alterUnknownSetting(t, op)
 	}
 }
 
@@ -68,15 +68,15 @@ func (d *admin) describeQuorum(t *task.Task, op *chance.Stream) {
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
 		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
 	_, response := d.Call(t, request)
-	answer, ok := response.(*kmsg.DescribeQuorumResponse)
+	reply, ok := response.(*kmsg.DescribeQuorumResponse)
 	if !ok {
 		return
 	}
-	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
+	if len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) != 1 {
 		d.Fail("DescribeQuorum omits the metadata log")
 		return
 	}
-	log := &answer.Topics[0].Partitions[0]
+	log := &reply.Topics[0].Partitions[0]
 	if log.ErrorCode != 0 || len(log.CurrentVoters) != 1 ||
 		log.CurrentVoters[0].ReplicaID != log.LeaderID ||
 		log.CurrentVoters[0].LogEndOffset < log.HighWatermark {
@@ -90,9 +90,9 @@ func (d *admin) describeQuorum(t *task.Task, op *chance.Stream) {
 	d.operator.highWatermark = max(d.operator.highWatermark, log.HighWatermark)
 }
 
-// askForWhatIsNot queries a feature that the broker lacks, and expects the matching error code and
+// queryUnsupported queries a feature that the broker lacks, and expects the matching error code and
 // an empty list.
-func (d *admin) askForWhatIsNot(t *task.Task, op *chance.Stream) {
+func (d *admin) queryUnsupported(t *task.Task, op *chance.Stream) {
 	questions := []struct {
 		request kmsg.Request
 		want    kafka.ErrorCode
@@ -142,9 +142,9 @@ func (d *admin) askForWhatIsNot(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// keepSetting sets or deletes an unknown broker setting, and checks that it is stored and its value
-// hidden. It skips a setting whose state is in doubt.
-func (d *admin) keepSetting(t *task.Task, op *chance.Stream) {
+// alterUnknownSetting sets or deletes an unknown broker setting, and checks that it is stored and
+// its value hidden. It skips a setting whose state is in doubt.
+func (d *admin) alterUnknownSetting(t *task.Task, op *chance.Stream) {
 	o := &d.operator
 	if o.broker == kafka.NoBroker {
 		if some := d.Client.Any(t); some != nil {
@@ -163,7 +163,7 @@ func (d *admin) keepSetting(t *task.Task, op *chance.Stream) {
 	}
 	name := fmt.Sprintf("%s.plugin.setting-%d", d.Name, o.kept)
 	if op.OneIn(2) {
-		d.checkKept(t, broker, name)
+		d.checkUnknownSetting(t, broker, name)
 		return
 	}
 	change := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
@@ -182,19 +182,19 @@ func (d *admin) keepSetting(t *task.Task, op *chance.Stream) {
 	request.Resources = append(request.Resources, resource)
 	o.keptIs = isInDoubt
 	_, response := broker.Call(t, request)
-	answer, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
+	reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
 	if !ok {
 		return
 	}
-	switch code := kafka.ErrorCode(answer.Resources[0].ErrorCode); {
+	switch code := kafka.ErrorCode(reply.Resources[0].ErrorCode); {
 	case code == kafka.None:
 		o.keptIs = next
-	case rpc.RejectsChange(code) && !d.isForgotten(code):
+	case rpc.RejectsChange(code) && !d.mayBeUnregistered(code):
 		d.Fail("altering broker setting %s failed with %v", name, code)
 	}
 }
 
-func (d *admin) checkKept(t *task.Task, broker *client.Conn, name string) {
+func (d *admin) checkUnknownSetting(t *task.Task, broker *client.Conn, name string) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	request.SetVersion(4)
 	resource := kmsg.NewDescribeConfigsRequestResource()
@@ -203,11 +203,11 @@ func (d *admin) checkKept(t *task.Task, broker *client.Conn, name string) {
 	resource.ConfigNames = []string{name}
 	request.Resources = append(request.Resources, resource)
 	_, response := broker.Call(t, request)
-	answer, ok := response.(*kmsg.DescribeConfigsResponse)
+	reply, ok := response.(*kmsg.DescribeConfigsResponse)
 	if !ok {
 		return
 	}
-	shown := answer.Resources[0].Configs
+	shown := reply.Resources[0].Configs
 	if (len(shown) == 1) != (d.operator.keptIs == isSet) {
 		d.FailOnLoss("%s is shown %d times, and was set: %v", name, len(shown),
 			d.operator.keptIs == isSet)

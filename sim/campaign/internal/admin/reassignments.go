@@ -38,11 +38,11 @@ func (d *admin) assign(t *task.Task, op *chance.Stream, broker *client.Conn, tar
 	before, known := d.Run.Ledger.Assigned[id]
 	d.Run.Ledger.Assigned[id] = nil
 	_, response := rpc.Call(t, broker, request)
-	answer, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
+	reply, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
 	if !ok {
 		return
 	}
-	code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode)
+	code := kafka.ErrorCode(reply.Topics[0].Partitions[0].ErrorCode)
 	certain := !known || before != nil
 	switch {
 	case code == kafka.None && certain:
@@ -52,7 +52,7 @@ func (d *admin) assign(t *task.Task, op *chance.Stream, broker *client.Conn, tar
 	case rpc.RejectsChange(code):
 		delete(d.Run.Ledger.Assigned, id)
 	}
-	if rpc.RejectsChange(code) && !d.Run.Tolerates(code) && !d.isForgotten(code) {
+	if rpc.RejectsChange(code) && !d.Run.Tolerates(code) && !d.mayBeUnregistered(code) {
 		d.FailOnLoss("%s-%d: reassignment failed: %v", target.Name, partition, code)
 	}
 }
@@ -72,9 +72,9 @@ func (d *admin) drawReplicas(op *chance.Stream, leader kafka.BrokerID) []int32 {
 	return all
 }
 
-// cancelMove starts a reassignment and cancels it immediately. The adding replicas must be removed,
-// and no reassignment may remain: see harness.Run.ReplicaBlocker.
-func (d *admin) cancelMove(t *task.Task, op *chance.Stream) {
+// cancelReassignment starts a reassignment and cancels it immediately. The adding replicas must be
+// removed, and no reassignment may remain: see harness.Run.ReplicaBlocker.
+func (d *admin) cancelReassignment(t *task.Task, op *chance.Stream) {
 	target, partition := d.DrawPartition(op)
 	if target == nil || target.Temporary {
 		return
@@ -95,11 +95,11 @@ func (d *admin) cancelMove(t *task.Task, op *chance.Stream) {
 	sent, known := d.Run.Ledger.Assigned[id]
 	d.Run.Ledger.Assigned[id] = nil // the response may be lost, or the request delayed
 	_, response := rpc.Call(t, broker, request)
-	answer, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
+	reply, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
 	if !ok {
 		return
 	}
-	code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode)
+	code := kafka.ErrorCode(reply.Topics[0].Partitions[0].ErrorCode)
 	d.Run.Sometimes(coverage.ReassignmentCancelled, code == kafka.None)
 	switch {
 	case code == kafka.None && sent != nil:

@@ -75,11 +75,11 @@ func (d *admin) changeSetting(t *task.Task, op *chance.Stream, s *history.Settin
 	request.Resources = append(request.Resources, resource)
 	undo := s.BeginChange(value)
 	call, response := d.Call(t, request)
-	answer, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
-	if !ok || len(answer.Resources) != 1 {
+	reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
+	if !ok || len(reply.Resources) != 1 {
 		return
 	}
-	switch code := kafka.ErrorCode(answer.Resources[0].ErrorCode); {
+	switch code := kafka.ErrorCode(reply.Resources[0].ErrorCode); {
 	case code == kafka.None:
 		undo()
 		s.Set(value, check.Event(call.Returned))
@@ -104,7 +104,7 @@ func (d *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history
 		switch {
 		case s.Name == one.Name:
 			values[i] = *one.Value
-		case s.Value != "" && (keptAlways(s.Name) || op.OneIn(2)):
+		case s.Value != "" && (preservedSettings(s.Name) || op.OneIn(2)):
 			values[i] = s.Value
 			again := kmsg.NewAlterConfigsRequestResourceConfig()
 			again.Name, again.Value = s.Name, &values[i]
@@ -116,12 +116,12 @@ func (d *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history
 	loose := target.MayBeReset
 	target.MayBeReset = true
 	call, response := d.Call(t, request)
-	answer, ok := response.(*kmsg.AlterConfigsResponse)
-	if !ok || len(answer.Resources) != 1 {
+	reply, ok := response.(*kmsg.AlterConfigsResponse)
+	if !ok || len(reply.Resources) != 1 {
 		return
 	}
 	target.MayBeReset = loose
-	switch code := kafka.ErrorCode(answer.Resources[0].ErrorCode); {
+	switch code := kafka.ErrorCode(reply.Resources[0].ErrorCode); {
 	case code == kafka.None:
 		takenBack := false
 		for i, s := range target.Settings {
@@ -135,9 +135,9 @@ func (d *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history
 	}
 }
 
-// keptAlways lists the settings that control record deletion. The history checks require them to be
-// constant.
-func keptAlways(name string) bool {
+// preservedSettings lists the settings that control record deletion. The history checks require
+// them to be constant.
+func preservedSettings(name string) bool {
 	return slices.Contains([]string{config.RetentionMs, config.RetentionBytes, config.CleanupPolicy,
 		config.DeleteRetentionMs}, name)
 }

@@ -10,19 +10,19 @@ import (
 	"odradek/sim/chance"
 )
 
-// forgetBroker unregisters a running broker. Its process must detect that, exit and register again;
-// see harness.Run.ReplicaBlocker.
-func (d *admin) forgetBroker(t *task.Task, op *chance.Stream) {
+// unregisterBroker unregisters a running broker. Its process must detect that, exit and register
+// again; see harness.Run.ReplicaBlocker.
+func (d *admin) unregisterBroker(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrUnregisterBrokerRequest()
 	request.BrokerID = 1 + int32(op.Below(uint64(d.Run.Shape.Nodes)))
-	d.forgot = true // the response may be lost, or the request delayed
+	d.unregistered = true // the response may be lost, or the request delayed
 	d.Run.Cluster.Node(kafka.BrokerID(request.BrokerID)).HaltCauses.Unregistered = true
 	_, response := d.Call(t, request)
-	answer, ok := response.(*kmsg.UnregisterBrokerResponse)
+	reply, ok := response.(*kmsg.UnregisterBrokerResponse)
 	if !ok {
 		return
 	}
-	code := kafka.ErrorCode(answer.ErrorCode)
+	code := kafka.ErrorCode(reply.ErrorCode)
 	d.Run.Sometimes(coverage.BrokerUnregistered, code == kafka.None)
 	switch {
 	case code == kafka.ErrBrokerIDNotRegistered: // it is already unregistered
@@ -32,9 +32,9 @@ func (d *admin) forgetBroker(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// isForgotten reports whether a change may be rejected because it names a broker that is still
-// unregistered.
-func (d *admin) isForgotten(code kafka.ErrorCode) bool {
-	return d.forgot && (code == kafka.ErrInvalidReplicaAssignment ||
+// mayBeUnregistered reports whether a change may be rejected because it names a broker that is
+// still unregistered.
+func (d *admin) mayBeUnregistered(code kafka.ErrorCode) bool {
+	return d.unregistered && (code == kafka.ErrInvalidReplicaAssignment ||
 		code == kafka.ErrBrokerIDNotRegistered || code == kafka.ErrInvalidUpdateVersion)
 }

@@ -18,7 +18,7 @@ import (
 func (d *admin) changeVoters(t *task.Task, op *chance.Stream) {
 	if !d.Run.Shape.DynamicQuorum && op.OneIn(3) {
 		if other := op.Fork("another level"); other.OneIn(3) {
-			d.askForOtherLevel(t, &other)
+			d.requestOtherLevel(t, &other)
 			return
 		}
 		d.raiseKRaftVersion(t, op)
@@ -48,15 +48,15 @@ func (d *admin) changeVoters(t *task.Task, op *chance.Stream) {
 		at := kmsg.NewAddRaftVoterRequestListener()
 		at.Name, at.Host, at.Port = d.Run.Cluster.Node(kafka.BrokerID(voter)).Controllers()
 		request.Listeners = append(request.Listeners, at)
-		if _, answer := d.Call(t, request); answer != nil {
-			d.judgeChange(voter, answer.(*kmsg.AddRaftVoterResponse).ErrorCode)
+		if _, response := d.Call(t, request); response != nil {
+			d.checkVoterChange(voter, response.(*kmsg.AddRaftVoterResponse).ErrorCode)
 		}
 		return
 	}
 	request := kmsg.NewPtrRemoveRaftVoterRequest()
 	request.VoterID, request.VoterDirectoryID = voter, directory
-	if _, answer := d.Call(t, request); answer != nil {
-		d.judgeChange(voter, answer.(*kmsg.RemoveRaftVoterResponse).ErrorCode)
+	if _, response := d.Call(t, request); response != nil {
+		d.checkVoterChange(voter, response.(*kmsg.RemoveRaftVoterResponse).ErrorCode)
 	}
 }
 
@@ -72,19 +72,19 @@ func (d *admin) raiseKRaftVersion(t *task.Task, op *chance.Stream) {
 	known := d.Run.Healed && d.Run.Unregistered() == nil &&
 		d.Run.QuorumBlocker() == harness.Blocker{} && d.Run.AllVotersFetched()
 	_, response := d.Call(t, request)
-	if answer, ok := response.(*kmsg.UpdateFeaturesResponse); ok {
-		code := kafka.ErrorCode(answer.ErrorCode)
+	if response, ok := response.(*kmsg.UpdateFeaturesResponse); ok {
+		code := kafka.ErrorCode(response.ErrorCode)
 		d.operator.votersInLog = d.operator.votersInLog || code == kafka.None
 		d.Run.Sometimes(coverage.KRaftVersionRaised, code == kafka.None)
 		if rpc.RejectsChange(code) && (code != kafka.ErrInvalidUpdateVersion || known) &&
-			!d.isForgotten(code) {
-			d.Fail("kraft.version cannot be raised: %v, %s", code, *answer.ErrorMessage)
+			!d.mayBeUnregistered(code) {
+			d.Fail("kraft.version cannot be raised: %v, %s", code, *response.ErrorMessage)
 		}
 	}
 }
 
-// askForOtherLevel requests an unsupported kraft.version, or that of a static quorum.
-func (d *admin) askForOtherLevel(t *task.Task, op *chance.Stream) {
+// requestOtherLevel requests an unsupported kraft.version, or that of a static quorum.
+func (d *admin) requestOtherLevel(t *task.Task, op *chance.Stream) {
 	level := 2 * int16(op.Below(2))
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	request.SetVersion(rpc.DrawVersion(op, 1, 2))
@@ -94,13 +94,13 @@ func (d *admin) askForOtherLevel(t *task.Task, op *chance.Stream) {
 	mayBe, mustBe := level == 0 && !d.operator.votersInLog, level == 0 &&
 		!d.Run.Cluster.KRaftUpgradeRequested
 	_, response := d.Call(t, request)
-	answer, ok := response.(*kmsg.UpdateFeaturesResponse)
+	reply, ok := response.(*kmsg.UpdateFeaturesResponse)
 	if !ok {
 		return
 	}
-	switch code := kafka.ErrorCode(answer.ErrorCode); {
+	switch code := kafka.ErrorCode(reply.ErrorCode); {
 	case code == kafka.None && mayBe, code == kafka.ErrInvalidUpdateVersion && !mustBe:
-	case code == kafka.None, rpc.RejectsChange(code) && !d.isForgotten(code):
+	case code == kafka.None, rpc.RejectsChange(code) && !d.mayBeUnregistered(code):
 		d.Fail("updating kraft.version to %d returned %v", level, code)
 	}
 }
@@ -112,11 +112,11 @@ func (d *admin) voters(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition 
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
 		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
 	_, response := d.Call(t, request)
-	answer, ok := response.(*kmsg.DescribeQuorumResponse)
-	if !ok || answer.ErrorCode != 0 {
+	reply, ok := response.(*kmsg.DescribeQuorumResponse)
+	if !ok || reply.ErrorCode != 0 {
 		return nil
 	}
-	now := &answer.Topics[0].Partitions[0]
+	now := &reply.Topics[0].Partitions[0]
 	if now.ErrorCode != 0 {
 		return nil
 	}
@@ -127,10 +127,10 @@ func (d *admin) voters(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition 
 	return now
 }
 
-// judgeChange checks the response to a voter change. It may be rejected because the quorum has
+// checkVoterChange checks the response to a voter change. It may be rejected because the quorum has
 // changed since the query, or is static.
-func (d *admin) judgeChange(node int32, answer int16) {
-	code := kafka.ErrorCode(answer)
+func (d *admin) checkVoterChange(node int32, response int16) {
+	code := kafka.ErrorCode(response)
 	d.Run.Sometimes(coverage.VotersChanged, code == kafka.None)
 	switch {
 	case !d.Run.Shape.DynamicQuorum:

@@ -48,22 +48,22 @@ func (i *fakeController) Received(c env.Conn, frame *env.Frame) {
 	correlation := binary.BigEndian.Uint32(frame.Payload[4:])
 	response := kmsg.RequestForKey(int16(key)).ResponseKind()
 	response.SetVersion(int16(version))
-	answer := binary.BigEndian.AppendUint32(nil, correlation)
-	answer = response.AppendTo(append(answer, 0)) // without tags in its header
+	reply := binary.BigEndian.AppendUint32(nil, correlation)
+	reply = response.AppendTo(append(reply, 0)) // without tags in its header
 	times := 1
 	switch i.draw.Below(5) {
 	case 0:
-		answer[3]++ // of another request
+		reply[3]++ // of another request
 	case 1:
-		answer = answer[:4]
+		reply = reply[:4]
 	case 2:
-		answer = answer[:len(answer)-1]
+		reply = reply[:len(reply)-1]
 	case 3:
-		answer = answer[:2]
+		reply = reply[:2]
 	default:
 		times = 2
 	}
-	whole := append(binary.BigEndian.AppendUint32(nil, uint32(len(answer))), answer...)
+	whole := append(binary.BigEndian.AppendUint32(nil, uint32(len(reply))), reply...)
 	for range times {
 		c.Send([]env.Chunk{{Bytes: whole}})
 	}

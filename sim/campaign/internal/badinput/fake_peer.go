@@ -32,7 +32,7 @@ func (s *fakePeer) Step(t *task.Task, op *chance.Stream) {
 	nodes := s.Run.Cluster.Brokers
 	n := nodes[op.Below(uint64(len(nodes)))]
 	if curious := op.Fork("curious"); curious.OneIn(20) {
-		s.askWhatIsServed(t, n)
+		s.checkAPIVersions(t, n)
 		return
 	}
 	request := s.draw(op, n)
@@ -43,10 +43,10 @@ func (s *fakePeer) Step(t *task.Task, op *chance.Stream) {
 	case op.OneIn(8):
 		frame := rpc.Frame(request)
 		frame = frame[:len(frame)-1-int(op.Below(4))]
-		mustHangUp(s.Actor, t, n.PeersAddress(), request, frame, "that is truncated")
+		expectClose(s.Actor, t, n.PeersAddress(), request, frame, "that is truncated")
 		return
 	case op.OneIn(8) && wire.ForPeers(request.Key()) && n.Up() && n.Serves():
-		mustHangUp(s.Actor, t, n.Address(), request, rpc.Frame(request), "that is not for clients")
+		expectClose(s.Actor, t, n.Address(), request, rpc.Frame(request), "that is not for clients")
 		return
 	}
 	life, epoch, ready := n.Incarnations(), quorumEpoch(n), n.Up() && n.Serves()
@@ -56,8 +56,8 @@ func (s *fakePeer) Step(t *task.Task, op *chance.Stream) {
 		return
 	}
 	defer conn.Close()
-	_, answer := conn.Call(t, request)
-	if answer == nil {
+	_, response := conn.Call(t, request)
+	if response == nil {
 		// A node that is still looking for its cluster does not respond, and a deposed controller does
 		// not know the outcome of a request.
 		if conn.Sound() && ready && n.Up() && n.Incarnations() == life && quorumEpoch(n) == epoch &&
@@ -66,13 +66,13 @@ func (s *fakePeer) Step(t *task.Task, op *chance.Stream) {
 		}
 		return
 	}
-	if !refuses(reflect.ValueOf(answer)) {
+	if !hasError(reflect.ValueOf(response)) {
 		s.Fail("the broker accepted an invalid %s: %+v", kmsg.NameForKey(request.Key()), request)
 	}
 }
 
-// askWhatIsServed checks that the controller listener advertises both client and inter-node APIs.
-func (s *fakePeer) askWhatIsServed(t *task.Task, n *harness.Node) {
+// checkAPIVersions checks that the controller listener advertises both client and inter-node APIs.
+func (s *fakePeer) checkAPIVersions(t *task.Task, n *harness.Node) {
 	conn, err := client.Dial(t, s.Options(), n.PeersAddress(), t.Now().Plus(client.DialPatience))
 	if err != nil {
 		return
@@ -82,17 +82,17 @@ func (s *fakePeer) askWhatIsServed(t *task.Task, n *harness.Node) {
 	q.SetVersion(3)
 	q.ClientSoftwareName, q.ClientSoftwareVersion = "stranger", "1"
 	_, response := conn.Call(t, q)
-	answer, answered := response.(*kmsg.ApiVersionsResponse)
-	if !answered {
+	reply, responded := response.(*kmsg.ApiVersionsResponse)
+	if !responded {
 		return
 	}
 	served := func(key int16) bool {
-		return slices.ContainsFunc(answer.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
+		return slices.ContainsFunc(reply.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
 			return k.ApiKey == key
 		})
 	}
-	if answer.ErrorCode != 0 || !served(wire.KeyProduce) || !served(wire.KeyVote) {
-		s.Fail("the controller listener advertises unexpected APIs: %+v", answer)
+	if reply.ErrorCode != 0 || !served(wire.KeyProduce) || !served(wire.KeyVote) {
+		s.Fail("the controller listener advertises unexpected APIs: %+v", reply)
 	}
 }
 
@@ -110,14 +110,14 @@ func leadsQuorum(n *harness.Node) bool {
 	return q != nil && q.Leads()
 }
 
-// refuses reports whether any part of a response has an error code.
-func refuses(part reflect.Value) bool {
+// hasError reports whether any part of a response has an error code.
+func hasError(part reflect.Value) bool {
 	switch part.Kind() {
 	case reflect.Pointer:
-		return !part.IsNil() && refuses(part.Elem())
+		return !part.IsNil() && hasError(part.Elem())
 	case reflect.Slice:
 		for i := range part.Len() {
-			if refuses(part.Index(i)) {
+			if hasError(part.Index(i)) {
 				return true
 			}
 		}
@@ -127,7 +127,7 @@ func refuses(part reflect.Value) bool {
 				if part.Field(i).Int() != 0 {
 					return true
 				}
-			} else if name != "UnknownTags" && refuses(part.Field(i)) {
+			} else if name != "UnknownTags" && hasError(part.Field(i)) {
 				return true
 			}
 		}

@@ -13,35 +13,35 @@ import (
 )
 
 const (
-	// nobody is a nonexistent broker, and otherCluster the ID of a different cluster.
-	nobody       = math.MaxInt32
-	otherCluster = "another-cluster-it-is"
+	// unknownBroker is a nonexistent broker, and otherCluster the ID of a different cluster.
+	unknownBroker = math.MaxInt32
+	otherCluster  = "another-cluster-it-is"
 )
 
 // draw returns a request that a node must reject, or nil if none applies now.
 func (s *fakePeer) draw(op *chance.Stream, to *harness.Node) kmsg.Request {
 	switch op.Below(8) {
 	case 0:
-		return strangeVote(op)
+		return invalidVote(op)
 	case 1:
-		return strangeEpoch(op)
+		return staleEpoch(op)
 	case 2:
-		return strangeFetch(op)
+		return invalidFetch(op)
 	case 3:
-		return strangeSnapshot(op)
+		return invalidSnapshot(op)
 	case 4:
-		return strangeEnvelope(op)
+		return invalidEnvelope(op)
 	case 5:
-		return s.strangeRegistration(op, to)
+		return s.invalidRegistration(op, to)
 	case 6:
-		return s.strangeVoter(op, to)
+		return s.invalidVoter(op, to)
 	}
-	return s.strangeChange(op)
+	return s.invalidISRChange(op)
 }
 
-// mistaken chooses the invalid field of a quorum request: the cluster ID, the topic or, if fits is
-// set, neither.
-func mistaken(op *chance.Stream) (cluster *string, topic string, fits bool) {
+// drawMismatch chooses the invalid field of a quorum request: the cluster ID, the topic or, if fits
+// is set, neither.
+func drawMismatch(op *chance.Stream) (cluster *string, topic string, fits bool) {
 	switch op.Below(4) {
 	case 0:
 		return kmsg.StringPtr(otherCluster), kafka.MetadataTopic, false
@@ -51,15 +51,15 @@ func mistaken(op *chance.Stream) (cluster *string, topic string, fits bool) {
 	return nil, kafka.MetadataTopic, true
 }
 
-func strangeVote(op *chance.Stream) kmsg.Request {
+func invalidVote(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrVoteRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 2))
 	var fits bool
 	topic, p := kmsg.NewVoteRequestTopic(), kmsg.NewVoteRequestTopicPartition()
-	q.ClusterID, topic.Topic, fits = mistaken(op)
-	p.CandidateID, p.CandidateEpoch = nobody, 1
+	q.ClusterID, topic.Topic, fits = drawMismatch(op)
+	p.CandidateID, p.CandidateEpoch = unknownBroker, 1
 	if fits && q.Version > 0 && op.OneIn(2) {
-		q.VoterID = nobody // the recipient
+		q.VoterID = unknownBroker // the recipient
 	} else if fits {
 		p.LastOffsetEpoch = 2 // later than the candidate's own epoch
 	}
@@ -68,15 +68,15 @@ func strangeVote(op *chance.Stream) kmsg.Request {
 	return q
 }
 
-// strangeEpoch returns a request from the leader of a stale epoch.
-func strangeEpoch(op *chance.Stream) kmsg.Request {
+// staleEpoch returns a request from the leader of a stale epoch.
+func staleEpoch(op *chance.Stream) kmsg.Request {
 	if op.OneIn(2) {
 		q := kmsg.NewPtrBeginQuorumEpochRequest()
 		q.SetVersion(rpc.DrawVersion(op, 0, 1))
 		topic := kmsg.NewBeginQuorumEpochRequestTopic()
 		p := kmsg.NewBeginQuorumEpochRequestTopicPartition()
-		q.ClusterID, topic.Topic, _ = mistaken(op)
-		p.LeaderID = nobody
+		q.ClusterID, topic.Topic, _ = drawMismatch(op)
+		p.LeaderID = unknownBroker
 		at := kmsg.NewBeginQuorumEpochRequestLeaderEndpoint()
 		at.Name, at.Host, at.Port = "CONTROLLER", "nowhere", 1
 		q.LeaderEndpoints = append(q.LeaderEndpoints, at)
@@ -87,15 +87,15 @@ func strangeEpoch(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrEndQuorumEpochRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 1))
 	topic, p := kmsg.NewEndQuorumEpochRequestTopic(), kmsg.NewEndQuorumEpochRequestTopicPartition()
-	q.ClusterID, topic.Topic, _ = mistaken(op)
-	p.LeaderID, p.PreferredSuccessors = nobody, []int32{nobody}
+	q.ClusterID, topic.Topic, _ = drawMismatch(op)
+	p.LeaderID, p.PreferredSuccessors = unknownBroker, []int32{unknownBroker}
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
 	return q
 }
 
-// strangeFetch returns an invalid fetch of the metadata log.
-func strangeFetch(op *chance.Stream) kmsg.Request {
+// invalidFetch returns an invalid fetch of the metadata log.
+func invalidFetch(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrFetchRequest()
 	q.SetVersion(rpc.DrawVersion(op, 13, 17))
 	topic, p := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
@@ -113,19 +113,19 @@ func strangeFetch(op *chance.Stream) kmsg.Request {
 	return q
 }
 
-func strangeSnapshot(op *chance.Stream) kmsg.Request {
+func invalidSnapshot(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrFetchSnapshotRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 1))
 	topic, p := kmsg.NewFetchSnapshotRequestTopic(), kmsg.NewFetchSnapshotRequestTopicPartition()
-	q.ClusterID, topic.Topic, _ = mistaken(op)
+	q.ClusterID, topic.Topic, _ = drawMismatch(op)
 	p.SnapshotID.Epoch, p.SnapshotID.EndOffset = 1, math.MaxInt64
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
 	return q
 }
 
-// strangeEnvelope wraps a request that brokers never forward.
-func strangeEnvelope(op *chance.Stream) kmsg.Request {
+// invalidEnvelope wraps a request that brokers never forward.
+func invalidEnvelope(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrEnvelopeRequest()
 	q.RequestPrincipal = []byte("\x00\x00\x05User\x02a\x00\x00")
 	q.ClientHostAddress = []byte("localhost")
@@ -144,8 +144,8 @@ func strangeEnvelope(op *chance.Stream) kmsg.Request {
 	return q
 }
 
-// strangeRegistration returns a request from a broker that may not register or has no epoch.
-func (s *fakePeer) strangeRegistration(op *chance.Stream, to *harness.Node) kmsg.Request {
+// invalidRegistration returns a request from a broker that may not register or has no epoch.
+func (s *fakePeer) invalidRegistration(op *chance.Stream, to *harness.Node) kmsg.Request {
 	quorum := to.Quorum()
 	if quorum == nil {
 		return nil
@@ -162,7 +162,7 @@ func (s *fakePeer) strangeRegistration(op *chance.Stream, to *harness.Node) kmsg
 	}
 	q := kmsg.NewPtrBrokerRegistrationRequest()
 	q.SetVersion(rpc.DrawVersion(op, 2, 4))
-	q.BrokerID, q.IncarnationID, q.ClusterID = nobody, [16]byte{1}, quorum.ClusterID
+	q.BrokerID, q.IncarnationID, q.ClusterID = unknownBroker, [16]byte{1}, quorum.ClusterID
 	switch one := [16]byte{7}; op.Below(5) { // it supports no features
 	case 0:
 		q.ClusterID = otherCluster
@@ -179,19 +179,20 @@ func (s *fakePeer) strangeRegistration(op *chance.Stream, to *harness.Node) kmsg
 	return q
 }
 
-// strangeVoter returns a voter request with an invalid voter or epoch.
-func (s *fakePeer) strangeVoter(op *chance.Stream, to *harness.Node) kmsg.Request {
+// invalidVoter returns a voter request with an invalid voter or epoch.
+func (s *fakePeer) invalidVoter(op *chance.Stream, to *harness.Node) kmsg.Request {
 	quorum := to.Quorum()
 	if quorum == nil {
 		return nil
 	}
 	if op.OneIn(3) {
 		q := kmsg.NewPtrAddRaftVoterRequest()
-		q.VoterID, q.VoterDirectoryID, q.TimeoutMillis = nobody, [16]byte{1}, rpc.AdminTimeoutMillis
+		q.VoterID, q.VoterDirectoryID = unknownBroker, [16]byte{1}
+		q.TimeoutMillis = rpc.AdminTimeoutMillis
 		return q // it has no listeners
 	}
 	q := kmsg.NewPtrUpdateRaftVoterRequest()
-	q.VoterID, q.VoterDirectoryID = nobody, [16]byte{1}
+	q.VoterID, q.VoterDirectoryID = unknownBroker, [16]byte{1}
 	q.CurrentLeaderEpoch = int32(quorum.Epoch())
 	q.KRaftVersionFeature.MaxSupportedVersion = 1
 	switch op.Below(6) {
@@ -211,8 +212,8 @@ func (s *fakePeer) strangeVoter(op *chance.Stream, to *harness.Node) kmsg.Reques
 	return q
 }
 
-// strangeChange returns an invalid AlterPartition request.
-func (s *fakePeer) strangeChange(op *chance.Stream) kmsg.Request {
+// invalidISRChange returns an invalid AlterPartition request.
+func (s *fakePeer) invalidISRChange(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrAlterPartitionRequest()
 	q.SetVersion(rpc.DrawVersion(op, 2, 3))
 	for topic := range s.metadata().Topics() {
@@ -222,21 +223,21 @@ func (s *fakePeer) strangeChange(op *chance.Stream) kmsg.Request {
 				continue
 			}
 			q.BrokerID, q.BrokerEpoch = int32(leader.ID), int64(leader.Epoch)
-			asked, change := kmsg.NewAlterPartitionRequestTopic(),
+			requested, change := kmsg.NewAlterPartitionRequestTopic(),
 				kmsg.NewAlterPartitionRequestTopicPartition()
-			asked.TopicID, change.Partition = topic.ID, int32(number)
+			requested.TopicID, change.Partition = topic.ID, int32(number)
 			change.LeaderEpoch, change.PartitionEpoch = int32(p.LeaderEpoch), int32(p.PartitionEpoch)
-			spoilChange(op, q, &asked, &change)
-			asked.Partitions = append(asked.Partitions, change)
-			q.Topics = append(q.Topics, asked)
+			invalidateChange(op, q, &requested, &change)
+			requested.Partitions = append(requested.Partitions, change)
+			q.Topics = append(q.Topics, requested)
 			return q
 		}
 	}
 	return nil
 }
 
-// spoilChange adds an error to a change that is valid apart from its ISR.
-func spoilChange(op *chance.Stream, q *kmsg.AlterPartitionRequest,
+// invalidateChange adds an error to a change that is valid apart from its ISR.
+func invalidateChange(op *chance.Stream, q *kmsg.AlterPartitionRequest,
 	topic *kmsg.AlterPartitionRequestTopic, change *kmsg.AlterPartitionRequestTopicPartition) {
 	switch op.Below(7) {
 	case 0:
@@ -250,9 +251,9 @@ func spoilChange(op *chance.Stream, q *kmsg.AlterPartitionRequest,
 	case 4:
 		change.LeaderEpoch, change.LeaderRecoveryState = -1, 1
 	case 5:
-		change.NewISR = []int32{nobody}
+		change.NewISR = []int32{unknownBroker}
 		member := kmsg.NewAlterPartitionRequestTopicPartitionNewEpochISR()
-		member.BrokerID = nobody
+		member.BrokerID = unknownBroker
 		change.NewEpochISR = append(change.NewEpochISR, member)
 	}
 }

@@ -36,7 +36,7 @@ func (h *frameFuzzer) Step(t *task.Task, op *chance.Stream) {
 	}
 	switch op.Below(5) {
 	case 0:
-		conn.SendRaw(rubbish(op, 1+int(op.Below(300))))
+		conn.SendRaw(garbage(op, 1+int(op.Below(300))))
 	case 1:
 		conn.SendRaw(binary.BigEndian.AppendUint32(nil, uint32(1<<31-1-op.Below(1<<20))))
 	case 2:
@@ -70,8 +70,8 @@ func (h *frameFuzzer) neverRead(op *chance.Stream, conn *client.Conn) {
 	}
 }
 
-// rubbish returns a frame of random bytes with a correct length.
-func rubbish(op *chance.Stream, size int) []byte {
+// garbage returns a frame of random bytes with a correct length.
+func garbage(op *chance.Stream, size int) []byte {
 	p := binary.BigEndian.AppendUint32(nil, uint32(size))
 	for range size {
 		p = append(p, byte(op.Uint64()))

@@ -20,11 +20,11 @@ import (
 	"odradek/sim/client"
 )
 
-// cutPatience is how long a healthy broker may take to disconnect after a malformed request.
-const cutPatience = time.Second
+// disconnectTimeout is how long a healthy broker may take to disconnect after a malformed request.
+const disconnectTimeout = time.Second
 
-// hangUpPoll is the interval between checks for the disconnect.
-const hangUpPoll = 20 * time.Millisecond
+// disconnectPoll is the interval between checks for the disconnect.
+const disconnectPoll = 20 * time.Millisecond
 
 // prober sends harmless requests of every advertised API and version. Each must get a correctly
 // encoded response, whatever its string lengths. A truncated request or an oversized string must
@@ -32,40 +32,40 @@ const hangUpPoll = 20 * time.Millisecond
 type prober struct {
 	*harness.Actor
 	apis []wire.API
-	// said holds the decoded invalid strings of earlier requests, which may now be group names.
-	said map[string]bool
+	// sentStrings holds the decoded invalid strings of earlier requests, which may now be group names.
+	sentStrings map[string]bool
 }
 
 // NewProber returns the role of a client that sends edge-case requests of every API.
 func NewProber(a *harness.Actor) harness.Role {
 	apis := slices.DeleteFunc(wire.Table(), func(api wire.API) bool { return api.Negotiated })
-	return &prober{Actor: a, apis: apis, said: map[string]bool{}}
+	return &prober{Actor: a, apis: apis, sentStrings: map[string]bool{}}
 }
 
 func (p *prober) Finish(*task.Task) {}
 
 func (p *prober) Step(t *task.Task, op *chance.Stream) {
-	if crowd := op.Fork("crowded"); crowd.OneIn(crowdedOneIn) {
+	if crowd := op.Fork("crowded"); crowd.OneIn(oversizedOneIn) {
 		if crowd.OneIn(4) {
-			p.askForMany(t)
+			p.fetchMany(t)
 			return
 		}
-		request, versionMin := crowded(&crowd)
+		request, versionMin := oversized(&crowd)
 		request.SetVersion(max(versionMin, p.versionOf(&crowd, request)))
-		mustHangUp(p.Actor, t, p.DrawBroker(&crowd), request, rpc.Frame(request),
+		expectClose(p.Actor, t, p.DrawBroker(&crowd), request, rpc.Frame(request),
 			"with too many elements")
 		return
 	}
-	if inner := op.Fork("internal topic"); inner.OneIn(laterOneIn) {
+	if inner := op.Fork("internal topic"); inner.OneIn(futureOneIn) {
 		p.writeInternally(t, &inner)
 		return
 	}
-	if texts := op.Fork("odd texts"); texts.OneIn(oddTextsOneIn) {
-		p.askOddly(t, &texts)
+	if texts := op.Fork("odd texts"); texts.OneIn(invalidUTF8OneIn) {
+		p.sendInvalidUTF8(t, &texts)
 		return
 	}
-	if early := op.Fork("a later client"); early.OneIn(laterOneIn) {
-		p.askAsLater(t, &early)
+	if early := op.Fork("a later client"); early.OneIn(futureOneIn) {
+		p.sendFutureVersion(t, &early)
 		return
 	}
 	api := p.apis[op.Below(uint64(len(p.apis)))]
@@ -74,11 +74,11 @@ func (p *prober) Step(t *task.Task, op *chance.Stream) {
 	if op.OneIn(4) {
 		frame := rpc.Frame(request)
 		frame = frame[:len(frame)-1-int(op.Below(uint64(len(frame)-4)))]
-		mustHangUp(p.Actor, t, p.DrawBroker(op), request, frame, "that is truncated")
+		expectClose(p.Actor, t, p.DrawBroker(op), request, frame, "that is truncated")
 		return
 	}
 	if op.OneIn(3) && lengthen(op, request, api.Flexible(request.GetVersion())) {
-		mustHangUp(p.Actor, t, p.DrawBroker(op), request, rpc.Frame(request),
+		expectClose(p.Actor, t, p.DrawBroker(op), request, rpc.Frame(request),
 			"with an oversized string")
 		return
 	}
@@ -86,39 +86,39 @@ func (p *prober) Step(t *task.Task, op *chance.Stream) {
 	if conn == nil {
 		return
 	}
-	asked := p.Run.Cluster.Node(conn.Broker())
-	if asked == nil {
+	requested := p.Run.Cluster.Node(conn.Broker())
+	if requested == nil {
 		return // it is known by its address alone
 	}
-	life := asked.Incarnations()
+	life := requested.Incarnations()
 	_, response := conn.Call(t, request)
 	if response == nil {
-		if conn.Sound() && asked.Up() && asked.Incarnations() == life {
+		if conn.Sound() && requested.Up() && requested.Incarnations() == life {
 			p.Fail("the broker closed the connection after a valid %s v%d", kmsg.NameForKey(request.Key()),
 				request.GetVersion())
 		}
 	}
 	invalid := func(s string) bool { return !utf8.ValidString(s) }
-	if text := findText(reflect.ValueOf(response), invalid); text != "" {
+	if text := findString(reflect.ValueOf(response), invalid); text != "" {
 		p.Fail("the %s v%d response contains invalid UTF-8: %.20q",
 			kmsg.NameForKey(request.Key()), request.GetVersion(), text)
 	}
 }
 
-// One probe in laterOneIn uses a future version.
-const laterOneIn = 20
+// One probe in futureOneIn uses a future version.
+const futureOneIn = 20
 
-// askAsLater sends an unsupported version of ApiVersions. The response must list the supported
-// ones.
-func (p *prober) askAsLater(t *task.Task, op *chance.Stream) {
+// sendFutureVersion sends an unsupported version of ApiVersions. The response must list the
+// supported ones.
+func (p *prober) sendFutureVersion(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	own, _ := wire.Lookup(request.Key())
 	request.SetVersion(rpc.DrawVersion(op, own.Max+1, own.Max+9))
 	_, response := p.Call(t, request)
-	answer, ok := response.(*kmsg.ApiVersionsResponse)
-	if ok && (kafka.ErrorCode(answer.ErrorCode) != kafka.ErrUnsupportedVersion ||
-		len(answer.ApiKeys) == 0 || answer.ApiKeys[0].MaxVersion != own.Max) {
-		p.Fail("unsupported ApiVersions v%d returned %+v", request.Version, answer)
+	reply, ok := response.(*kmsg.ApiVersionsResponse)
+	if ok && (kafka.ErrorCode(reply.ErrorCode) != kafka.ErrUnsupportedVersion ||
+		len(reply.ApiKeys) == 0 || reply.ApiKeys[0].MaxVersion != own.Max) {
+		p.Fail("unsupported ApiVersions v%d returned %+v", request.Version, reply)
 	}
 }
 
@@ -132,7 +132,7 @@ func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (tooLong bo
 	case *kmsg.JoinGroupRequest:
 		q.SessionTimeoutMillis, q.RebalanceTimeoutMillis = 10_000, 1000
 	}
-	texts := fillTexts(op, reflect.ValueOf(request).Elem())
+	texts := fillStrings(op, reflect.ValueOf(request).Elem())
 	if len(texts) == 0 {
 		return false
 	}
@@ -145,9 +145,9 @@ func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (tooLong bo
 	return tooLong && len(rpc.Frame(request)) > length
 }
 
-// fillTexts sets and returns the strings in part of a request. About half of the nullable ones are
-// null. A list gets one element if that contains strings, otherwise none.
-func fillTexts(op *chance.Stream, part reflect.Value) (texts []reflect.Value) {
+// fillStrings sets and returns the strings in part of a request. About half of the nullable ones
+// are null. A list gets one element if that contains strings, otherwise none.
+func fillStrings(op *chance.Stream, part reflect.Value) (texts []reflect.Value) {
 	switch part.Kind() {
 	case reflect.String:
 		part.SetString("!\xe9") // no topic can have that name, and it is not UTF-8
@@ -155,46 +155,46 @@ func fillTexts(op *chance.Stream, part reflect.Value) (texts []reflect.Value) {
 	case reflect.Pointer:
 		if op.OneIn(2) {
 			part.Set(reflect.New(part.Type().Elem()))
-			return fillTexts(op, part.Elem())
+			return fillStrings(op, part.Elem())
 		}
 	case reflect.Slice:
 		part.Set(reflect.MakeSlice(part.Type(), 1, 1))
-		if texts = fillTexts(op, part.Index(0)); len(texts) == 0 {
+		if texts = fillStrings(op, part.Index(0)); len(texts) == 0 {
 			part.SetLen(0)
 		}
 	case reflect.Struct:
 		for i := range part.NumField() {
 			if field := part.Field(i); field.CanSet() {
-				texts = append(texts, fillTexts(op, field)...)
+				texts = append(texts, fillStrings(op, field)...)
 			}
 		}
 	}
 	return texts
 }
 
-// findText returns the first string of a message that matches, or "".
-func findText(part reflect.Value, match func(string) bool) (text string) {
+// findString returns the first string of a message that matches, or "".
+func findString(part reflect.Value, match func(string) bool) (text string) {
 	switch part.Kind() {
 	case reflect.String:
 		if match(part.String()) {
 			return part.String()
 		}
 	case reflect.Pointer:
-		return findText(part.Elem(), match)
+		return findString(part.Elem(), match)
 	case reflect.Slice:
 		for i := 0; i < part.Len() && text == "" && part.Index(0).Kind() != reflect.Uint8; i++ {
-			text = findText(part.Index(i), match)
+			text = findString(part.Index(i), match)
 		}
 	case reflect.Struct:
 		for i := 0; i < part.NumField() && text == ""; i++ {
-			text = findText(part.Field(i), match)
+			text = findString(part.Field(i), match)
 		}
 	}
 	return text
 }
 
-// mustHangUp sends a malformed request with a correct length prefix and expects a disconnect.
-func mustHangUp(a *harness.Actor, t *task.Task, to env.Address, request kmsg.Request, frame []byte,
+// expectClose sends a malformed request with a correct length prefix and expects a disconnect.
+func expectClose(a *harness.Actor, t *task.Task, to env.Address, request kmsg.Request, frame []byte,
 	fault string) {
 	conn, err := client.Dial(t, a.Options(), to, t.Now().Plus(client.DialPatience))
 	if err != nil {
@@ -203,8 +203,8 @@ func mustHangUp(a *harness.Actor, t *task.Task, to env.Address, request kmsg.Req
 	defer conn.Close()
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
 	conn.SendRaw(frame)
-	for until := t.Now().Plus(cutPatience); conn.Err() == nil && t.Now() < until; {
-		t.Sleep(hangUpPoll)
+	for until := t.Now().Plus(disconnectTimeout); conn.Err() == nil && t.Now() < until; {
+		t.Sleep(disconnectPoll)
 	}
 	if conn.Err() == nil && conn.Sound() {
 		a.Fail("the broker accepted a %s v%d %s", kmsg.NameForKey(request.Key()),

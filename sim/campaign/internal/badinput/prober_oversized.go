@@ -14,13 +14,13 @@ import (
 	"odradek/sim/client"
 )
 
-// One probe in crowdedOneIn exceeds the element limit. It costs as much as hundreds of other
+// One probe in oversizedOneIn exceeds the element limit. It costs as much as hundreds of other
 // probes.
-const crowdedOneIn = 60
+const oversizedOneIn = 60
 
-// crowded returns a well-formed request with too many topics, partitions or unknown tagged fields.
-// versionMin is the first version that can encode it.
-func crowded(op *chance.Stream) (request kmsg.Request, versionMin int16) {
+// oversized returns a well-formed request with too many topics, partitions or unknown tagged
+// fields. versionMin is the first version that can encode it.
+func oversized(op *chance.Stream) (request kmsg.Request, versionMin int16) {
 	topics, partitions := wire.RequestEntriesMax+1, 0
 	if op.OneIn(2) {
 		topics, partitions = 1, wire.RequestEntriesMax
@@ -72,11 +72,11 @@ func (p *prober) writeInternally(t *task.Task, op *chance.Stream) {
 	q.Add(&history.Topic{Name: kafka.ConsumerOffsetsTopic}, 0, b)
 	q.SetVersion(rpc.DrawVersion(op, rpc.ProduceVersionMin, rpc.ProduceWithID-1))
 	_, response := p.Call(t, &q.ProduceRequest)
-	answer, answered := response.(*kmsg.ProduceResponse)
-	if !answered {
+	reply, responded := response.(*kmsg.ProduceResponse)
+	if !responded {
 		return
 	}
-	switch code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode); code {
+	switch code := kafka.ErrorCode(reply.Topics[0].Partitions[0].ErrorCode); code {
 	case kafka.ErrInvalidTopicException, kafka.ErrUnknownTopicOrPartition: // no group exists yet
 	default:
 		p.Fail("Produce to internal topic %s returned %v", kafka.ConsumerOffsetsTopic, code)
@@ -86,8 +86,8 @@ func (p *prober) writeInternally(t *task.Task, op *chance.Stream) {
 // manyPartitions is an unusually large but legal partition count.
 const manyPartitions = 10_000
 
-// askForMany fetches many partitions of a nonexistent topic and expects a result for each.
-func (p *prober) askForMany(t *task.Task) {
+// fetchMany fetches many partitions of a nonexistent topic and expects a result for each.
+func (p *prober) fetchMany(t *task.Task) {
 	q := kmsg.NewPtrFetchRequest()
 	q.SetVersion(clients.FetchVersionMin)
 	one := kmsg.NewFetchRequestTopic()
@@ -97,11 +97,11 @@ func (p *prober) askForMany(t *task.Task) {
 	}
 	q.Topics = append(q.Topics, one)
 	_, response := p.Call(t, q)
-	answer, answered := response.(*kmsg.FetchResponse)
-	if !answered {
+	reply, responded := response.(*kmsg.FetchResponse)
+	if !responded {
 		return
 	}
-	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != manyPartitions {
+	if len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) != manyPartitions {
 		p.Fail("the response to a Fetch of %d partitions lists different partitions", manyPartitions)
 	}
 }

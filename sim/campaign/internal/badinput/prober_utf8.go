@@ -13,14 +13,14 @@ import (
 	"odradek/sim/client"
 )
 
-// One probe in oddTextsOneIn contains invalid UTF-8.
-const oddTextsOneIn = 8
+// One probe in invalidUTF8OneIn contains invalid UTF-8.
+const invalidUTF8OneIn = 8
 
 // invalidUTF8 is an invalid string and Java's decoding of it.
 type invalidUTF8 struct{ raw, read string }
 
-// oddTexts holds truncated sequences, invalid lead bytes and surrogates.
-func oddTexts() []invalidUTF8 {
+// invalidStrings holds truncated sequences, invalid lead bytes and surrogates.
+func invalidStrings() []invalidUTF8 {
 	const bad = "\uFFFD"
 	return []invalidUTF8{
 		{"\xc3", bad}, {"\xe0\xa0", bad}, {"\xe0\x80", bad + bad}, {"\xe2\x82", bad},
@@ -31,44 +31,46 @@ func oddTexts() []invalidUTF8 {
 	}
 }
 
-// askOddly sends invalid UTF-8, which the response must echo as Java decodes it. A string that is
-// oversized after decoding closes the connection, unless it is the client ID.
-func (p *prober) askOddly(t *task.Task, op *chance.Stream) {
+// sendInvalidUTF8 sends invalid UTF-8, which the response must echo as Java decodes it. A string
+// that is oversized after decoding closes the connection, unless it is the client ID.
+func (p *prober) sendInvalidUTF8(t *task.Task, op *chance.Stream) {
 	const longer = wire.TextBytesMax/3 + 1 // each byte decodes to three
 	api := p.apis[op.Below(uint64(len(p.apis)))]
 	request := rpc.EmptyRequest(api.Key)
 	request.SetVersion(rpc.DrawVersion(op, api.ServedFrom, api.Max))
 	if op.OneIn(4) {
-		p.askAs(t, strings.Repeat("\xff", longer), request)
+		p.sendWithClientID(t, strings.Repeat("\xff", longer), request)
 		return
 	}
-	texts := fillTexts(op, reflect.ValueOf(request).Elem())
+	texts := fillStrings(op, reflect.ValueOf(request).Elem())
 	if len(texts) == 0 {
 		return
 	}
 	if op.OneIn(4) && api.Key != wire.KeyOffsetCommit { // whose metadata may be of any length
 		texts[op.Below(uint64(len(texts)))].SetString(strings.Repeat("\xff", longer))
 		if frame := rpc.Frame(request); len(frame) > longer { // not every version has every field
-			mustHangUp(p.Actor, t, p.DrawBroker(op), request, frame, "with a string that is oversized "+
+			expectClose(p.Actor, t, p.DrawBroker(op), request, frame, "with a string that is oversized "+
 				"after decoding")
 		}
 		return
 	}
-	odd := oddTexts()[op.Below(uint64(len(oddTexts())))]
+	odd := invalidStrings()[op.Below(uint64(len(invalidStrings())))]
 	for _, text := range texts {
 		text.SetString("!" + odd.raw)
 	}
-	p.said["!"+odd.read] = true
+	p.sentStrings["!"+odd.read] = true
 	_, response := p.Call(t, request)
-	altered := func(s string) bool { return strings.HasPrefix(s, "!") && !begins(s, p.said) }
-	if text := findText(reflect.ValueOf(response), altered); text != "" {
+	altered := func(s string) bool {
+		return strings.HasPrefix(s, "!") && !hasAnyPrefix(s, p.sentStrings)
+	}
+	if text := findString(reflect.ValueOf(response), altered); text != "" {
 		p.Fail("the %s v%d response contains %.20q, want %q", api.Name,
 			request.GetVersion(), text, "!"+odd.read)
 	}
 }
 
-// askAs sends a request with a different client ID.
-func (p *prober) askAs(t *task.Task, name string, request kmsg.Request) {
+// sendWithClientID sends a request with a different client ID.
+func (p *prober) sendWithClientID(t *task.Task, name string, request kmsg.Request) {
 	options := p.Options()
 	options.ClientID = name
 	conn, err := client.Dial(t, options, p.Run.Cluster.Brokers[0].Address(),
@@ -82,8 +84,8 @@ func (p *prober) askAs(t *task.Task, name string, request kmsg.Request) {
 	}
 }
 
-// begins reports whether a string has one of the prefixes.
-func begins(text string, those map[string]bool) bool {
+// hasAnyPrefix reports whether a string has one of the prefixes.
+func hasAnyPrefix(text string, those map[string]bool) bool {
 	for each := range those {
 		if strings.HasPrefix(text, each) {
 			return true

@@ -46,11 +46,11 @@ func (c *Consumer) Step(t *task.Task, op *chance.Stream) {
 	case kind < 2:
 		c.list(t, op, c.draw(op))
 	case kind < 3:
-		c.askEpoch(t, op, c.draw(op))
+		c.queryEpochEnd(t, op, c.draw(op))
 	case kind < 4:
 		c.seek(op, c.draw(op))
 	case kind < 10:
-		c.fetch(t, op, c.some(op))
+		c.fetch(t, op, c.pickCursors(op))
 	default:
 		c.fetchInSession(t, op)
 	}
@@ -74,8 +74,8 @@ func (c *Consumer) draw(op *chance.Stream) *Cursor {
 	return c.cursors[op.Below(uint64(len(c.cursors)))]
 }
 
-// some chooses a few distinct cursors.
-func (c *Consumer) some(op *chance.Stream) []*Cursor {
+// pickCursors chooses a few distinct cursors.
+func (c *Consumer) pickCursors(op *chance.Stream) []*Cursor {
 	from, count := op.Below(uint64(len(c.cursors))), 1+op.Below(uint64(len(c.cursors)))
 	var list []*Cursor
 	for i := range count {
@@ -109,7 +109,7 @@ func (c *Consumer) drop(k *Cursor) {
 
 // fetch reads from some partitions without a session.
 func (c *Consumer) fetch(t *task.Task, op *chance.Stream, cursors []*Cursor) {
-	if c.fetchNearby(t, op, cursors[0]) {
+	if c.fetchFromReplica(t, op, cursors[0]) {
 		return
 	}
 	if near := op.Fork("near"); c.Run.Shape.Nodes > 1 && near.OneIn(3) {
@@ -130,22 +130,22 @@ func (c *Consumer) FetchWith(t *task.Task, op *chance.Stream, conn *client.Conn,
 		AddFetch(request, k, DrawPartitionBytes(op))
 	}
 	call, response := rpc.Call(t, conn, request)
-	answer, ok := response.(*kmsg.FetchResponse)
+	reply, ok := response.(*kmsg.FetchResponse)
 	if !ok {
 		return
 	}
-	if answer.ErrorCode != 0 {
+	if reply.ErrorCode != 0 {
 		c.Fail("sessionless Fetch v%d returned %v", request.Version,
-			kafka.ErrorCode(answer.ErrorCode))
+			kafka.ErrorCode(reply.ErrorCode))
 		return
 	}
 	for _, k := range cursors {
-		part := FetchResult(answer, k)
+		part := FetchResult(reply, k)
 		if part == nil {
 			c.Fail("the Fetch response omits %s-%d", k.Topic.Name, k.Partition)
 			return
 		}
-		c.take(t, call, k, part)
+		c.handleFetch(t, call, k, part)
 	}
 }
 
@@ -167,12 +167,12 @@ func (c *Consumer) DrawFetch(op *chance.Stream, cursors []*Cursor) *kmsg.FetchRe
 	}
 	request.IsolationLevel = int8(op.Below(2))
 	request.SessionEpoch = -1
-	c.tellRack(op, request)
+	c.setRack(op, request)
 	return request
 }
 
-// take handles one partition of a Fetch response.
-func (c *Consumer) take(t *task.Task, call *client.Call, k *Cursor,
+// handleFetch handles one partition of a Fetch response.
+func (c *Consumer) handleFetch(t *task.Task, call *client.Call, k *Cursor,
 	part *kmsg.FetchResponseTopicPartition) {
 	code := kafka.ErrorCode(part.ErrorCode)
 	if c.Run.Tolerates(code) {
@@ -197,7 +197,7 @@ func (c *Consumer) take(t *task.Task, call *client.Call, k *Cursor,
 		return
 	}
 	if part.PreferredReadReplica >= 0 {
-		c.sentNearby(k, part)
+		c.handleRedirect(k, part)
 		return
 	}
 	got, fine := DecodeRecords(c.Actor, k.Topic, k.Partition, part.RecordBatches)
@@ -249,8 +249,8 @@ func (c *Consumer) list(t *task.Task, op *chance.Stream, k *Cursor) {
 	ListOffset(c.Actor, t, k, at, rpc.DrawVersion(op, low, 11))
 }
 
-// askEpoch requests the end offset of a leader epoch.
-func (c *Consumer) askEpoch(t *task.Task, op *chance.Stream, k *Cursor) {
+// queryEpochEnd requests the end offset of a leader epoch.
+func (c *Consumer) queryEpochEnd(t *task.Task, op *chance.Stream, k *Cursor) {
 	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
 	request.SetVersion(rpc.DrawVersion(op, 2, 4))
 	request.ReplicaID = -1

@@ -12,7 +12,7 @@ import (
 	"odradek/sim/chance"
 )
 
-// CheckTopics asks for all topics and compares them with the ledger.
+// CheckTopics lists all topics and compares them with the ledger.
 func CheckTopics(a *harness.Actor, t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrMetadataRequest()
 	request.SetVersion(rpc.DrawVersion(op, 10, 13))
@@ -20,13 +20,13 @@ func CheckTopics(a *harness.Actor, t *task.Task, op *chance.Stream) {
 	behind := shardsAreBehind(a.Run)
 	called := check.Event(a.Run.Recorder.Stamp())
 	call, response := a.Call(t, request)
-	answer, ok := response.(*kmsg.MetadataResponse)
+	reply, ok := response.(*kmsg.MetadataResponse)
 	if !ok {
 		return
 	}
-	all := make([]history.ListedTopic, 0, len(answer.Topics))
-	for i := range answer.Topics {
-		one := &answer.Topics[i]
+	all := make([]history.ListedTopic, 0, len(reply.Topics))
+	for i := range reply.Topics {
+		one := &reply.Topics[i]
 		if one.ErrorCode != 0 || one.Topic == nil {
 			a.Fail("Metadata of all topics lists one with %v", kafka.ErrorCode(one.ErrorCode))
 			return
@@ -65,21 +65,21 @@ func CheckTopicConfigs(a *harness.Actor, t *task.Task, op *chance.Stream, target
 		called = 0
 	}
 	_, response := a.Call(t, request)
-	answer, ok := response.(*kmsg.DescribeConfigsResponse)
+	reply, ok := response.(*kmsg.DescribeConfigsResponse)
 	if !ok {
 		return
 	}
-	if a.Run.Ledger.MayBeStale && len(answer.Resources) == 1 &&
-		kafka.ErrorCode(answer.Resources[0].ErrorCode) == kafka.ErrUnknownTopicOrPartition {
+	if a.Run.Ledger.MayBeStale && len(reply.Resources) == 1 &&
+		kafka.ErrorCode(reply.Resources[0].ErrorCode) == kafka.ErrUnknownTopicOrPartition {
 		return // the broker's metadata lacks the topic so far
 	}
-	if len(answer.Resources) != 1 || answer.Resources[0].ErrorCode != 0 {
+	if len(reply.Resources) != 1 || reply.Resources[0].ErrorCode != 0 {
 		a.FailOnLoss("DescribeConfigs returned no result for %s", target.Name)
 		return
 	}
 	for _, s := range target.Settings {
-		for i := range answer.Resources[0].Configs {
-			c := &answer.Resources[0].Configs[i]
+		for i := range reply.Resources[0].Configs {
+			c := &reply.Resources[0].Configs[i]
 			if c.Name != s.Name || c.Value == nil {
 				continue
 			}

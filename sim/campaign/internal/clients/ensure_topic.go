@@ -29,11 +29,11 @@ func EnsureTopic(a *harness.Actor, t *task.Task, name string, partitions int32, 
 	}
 	q.Topics = append(q.Topics, one)
 	_, response := a.Call(t, q)
-	answer, ok := response.(*kmsg.CreateTopicsResponse)
-	if !ok || len(answer.Topics) != 1 {
+	reply, ok := response.(*kmsg.CreateTopicsResponse)
+	if !ok || len(reply.Topics) != 1 {
 		return false
 	}
-	code := kafka.ErrorCode(answer.Topics[0].ErrorCode)
+	code := kafka.ErrorCode(reply.Topics[0].ErrorCode)
 	return (code == kafka.None || code == kafka.ErrTopicAlreadyExists) && findTopic(a, t, name, id)
 }
 
@@ -44,10 +44,10 @@ func findTopic(a *harness.Actor, t *task.Task, name string, id *kafka.TopicID) b
 	one.Topic = &name
 	q.Topics = append(q.Topics, one)
 	_, response := a.Call(t, q)
-	answer, ok := response.(*kmsg.MetadataResponse)
-	if !ok || len(answer.Topics) != 1 || answer.Topics[0].ErrorCode != 0 {
+	reply, ok := response.(*kmsg.MetadataResponse)
+	if !ok || len(reply.Topics) != 1 || reply.Topics[0].ErrorCode != 0 {
 		return false
 	}
-	*id = answer.Topics[0].TopicID
+	*id = reply.Topics[0].TopicID
 	return true
 }

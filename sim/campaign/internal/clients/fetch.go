@@ -31,11 +31,11 @@ type Cursor struct {
 	Offset    kafka.Offset
 	// BelowLogStart is set if the records at the cursor were deleted.
 	BelowLogStart bool
-	// told is the offset last sent to the fetch session, if member is set.
-	told   kafka.Offset
-	member bool
-	// near is the preferred read replica, or 0.
-	near kafka.BrokerID
+	// sessionOffset is the offset last sent to the fetch session, if member is set.
+	sessionOffset kafka.Offset
+	member        bool
+	// readReplica is the preferred read replica, or 0.
+	readReplica kafka.BrokerID
 }
 
 // mustBeKnown reports whether every shard of a single node must know the partition: its creation

@@ -10,32 +10,32 @@ import (
 	"odradek/sim/chance"
 )
 
-// tellRack sets the consumer's rack in runs with racks, so that the leader can choose a read
+// setRack sets the consumer's rack in runs with racks, so that the leader can choose a read
 // replica (KIP-392).
-func (c *Consumer) tellRack(op *chance.Stream, request *kmsg.FetchRequest) {
+func (c *Consumer) setRack(op *chance.Stream, request *kmsg.FetchRequest) {
 	if draw := op.Fork("rack"); c.Run.Shape.Traits.HasRacks && draw.OneIn(2) {
 		request.Rack = shape.RackOf(c.Process)
 	}
 }
 
-// sentNearby handles a response with a preferred read replica. It must have no records, and the
+// handleRedirect handles a response with a preferred read replica. It must have no records, and the
 // replica must be in the consumer's rack.
-func (c *Consumer) sentNearby(k *Cursor, part *kmsg.FetchResponseTopicPartition) {
+func (c *Consumer) handleRedirect(k *Cursor, part *kmsg.FetchResponseTopicPartition) {
 	near := part.PreferredReadReplica
 	if shape.RackOf(int(near)) != shape.RackOf(c.Process) || len(part.RecordBatches) > 0 {
 		c.Fail("%s-%d: a consumer in %s is sent to broker %d, with %d bytes of records",
 			k.Topic.Name, k.Partition, shape.RackOf(c.Process), near, len(part.RecordBatches))
 	}
-	k.near = kafka.BrokerID(near)
+	k.readReplica = kafka.BrokerID(near)
 }
 
-// fetchNearby fetches once from the preferred read replica and reports whether there is one.
-func (c *Consumer) fetchNearby(t *task.Task, op *chance.Stream, k *Cursor) bool {
-	if k.near == 0 {
+// fetchFromReplica fetches once from the preferred read replica and reports whether there is one.
+func (c *Consumer) fetchFromReplica(t *task.Task, op *chance.Stream, k *Cursor) bool {
+	if k.readReplica == 0 {
 		return false
 	}
-	conn := c.Client.Broker(t, k.near)
-	k.near = 0
+	conn := c.Client.Broker(t, k.readReplica)
+	k.readReplica = 0
 	only := []*Cursor{k}
 	request := c.DrawFetch(op, only)
 	before := k.Offset

@@ -25,9 +25,9 @@ const fetchBytesSmall = 4096
 
 // fetchFull fetches with a size limit below the available data and a minimum of at least that
 // limit. The fetch must not wait, and must return as many whole batches as fit.
-func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (asked bool) {
+func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (requested bool) {
 	var cursors []*Cursor
-	for _, k := range c.some(op) {
+	for _, k := range c.pickCursors(op) {
 		if !k.Topic.Temporary && !k.Topic.Retention && !k.Topic.Compacted {
 			cursors = append(cursors, k)
 		}
@@ -40,7 +40,7 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (asked bool) {
 		return false
 	}
 	cursors, _ = SplitByLeader(c.Actor, conn, cursors)
-	there, total := c.there(t, conn, cursors)
+	found, total := c.available(t, conn, cursors)
 	if total == 0 {
 		return true
 	}
@@ -54,16 +54,16 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (asked bool) {
 	}
 	counted := 0
 	for i, k := range cursors {
-		there[i].bytesMax = 1 << 20
+		found[i].bytesMax = 1 << 20
 		if op.OneIn(2) {
-			there[i].bytesMax = 1 + int(op.Below(2*uint64(len(there[i].batches))))
+			found[i].bytesMax = 1 + int(op.Below(2*uint64(len(found[i].batches))))
 		}
-		AddFetch(request, k, int32(there[i].bytesMax))
-		counted += min(len(there[i].batches), there[i].bytesMax)
+		AddFetch(request, k, int32(found[i].bytesMax))
+		counted += min(len(found[i].batches), found[i].bytesMax)
 	}
 	begun := t.Now()
 	call, response := rpc.Call(t, conn, request)
-	answer, ok := response.(*kmsg.FetchResponse)
+	reply, ok := response.(*kmsg.FetchResponse)
 	if !ok {
 		return true
 	}
@@ -71,12 +71,12 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (asked bool) {
 	c.World.Trace.Sometimes(coverage.FetchFilled, counted >= int(request.MaxBytes))
 	untouched := true
 	for i, k := range cursors {
-		part := FetchResult(answer, k)
+		part := FetchResult(reply, k)
 		if part == nil {
 			c.Fail("the Fetch response omits %s-%d", k.Topic.Name, k.Partition)
 			return true
 		}
-		there[i].given = part
+		found[i].given = part
 		// The fetch may wait if records were deleted meanwhile.
 		untouched = untouched && part.ErrorCode == 0 && kafka.Offset(part.LogStartOffset) <= k.Offset
 	}
@@ -85,10 +85,10 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (asked bool) {
 			"in %d partitions", request.Version, request.MinBytes, request.MaxBytes, counted, len(cursors))
 	}
 	if untouched {
-		c.checkFill(answer, int(request.MaxBytes), there)
+		c.checkFill(reply, int(request.MaxBytes), found)
 	}
 	for i, k := range cursors {
-		c.take(t, call, k, there[i].given)
+		c.handleFetch(t, call, k, found[i].given)
 	}
 	return true
 }
@@ -100,9 +100,9 @@ type fetchShare struct {
 	given    *kmsg.FetchResponseTopicPartition
 }
 
-// there returns what an unlimited fetch finds at each cursor, and the total size.
-func (c *Consumer) there(t *task.Task, conn *client.Conn, cursors []*Cursor) (there []fetchShare,
-	total int) {
+// available returns what an unlimited fetch finds at each cursor, and the total size.
+func (c *Consumer) available(t *task.Task, conn *client.Conn,
+	cursors []*Cursor) (found []fetchShare, total int) {
 	request := kmsg.NewPtrFetchRequest()
 	request.SetVersion(FetchVersionMax)
 	request.MaxBytes, request.SessionEpoch = 50<<20, -1
@@ -110,37 +110,37 @@ func (c *Consumer) there(t *task.Task, conn *client.Conn, cursors []*Cursor) (th
 		AddFetch(request, k, 1<<20)
 	}
 	_, response := rpc.Call(t, conn, request)
-	answer, ok := response.(*kmsg.FetchResponse)
+	reply, ok := response.(*kmsg.FetchResponse)
 	if !ok {
 		return nil, 0
 	}
 	for _, k := range cursors {
 		var one fetchShare
-		if part := FetchResult(answer, k); part != nil {
+		if part := FetchResult(reply, k); part != nil {
 			one.batches = part.RecordBatches
 		}
-		there, total = append(there, one), total+len(one.batches)
+		found, total = append(found, one), total+len(one.batches)
 	}
-	return there, total
+	return found, total
 }
 
 // checkFill checks that the first incomplete partition of a response had no space for another
 // batch.
-func (c *Consumer) checkFill(answer *kmsg.FetchResponse, bytesMax int, there []fetchShare) {
+func (c *Consumer) checkFill(response *kmsg.FetchResponse, bytesMax int, found []fetchShare) {
 	left := bytesMax
-	for i := range answer.Topics {
-		for j := range answer.Topics[i].Partitions {
-			part := &answer.Topics[i].Partitions[j]
-			at := slices.IndexFunc(there, func(p fetchShare) bool { return p.given == part })
+	for i := range response.Topics {
+		for j := range response.Topics[i].Partitions {
+			part := &response.Topics[i].Partitions[j]
+			at := slices.IndexFunc(found, func(p fetchShare) bool { return p.given == part })
 			if at < 0 || part.ErrorCode != 0 {
 				return
 			}
-			given, had := len(part.RecordBatches), there[at].batches
+			given, had := len(part.RecordBatches), found[at].batches
 			if given < len(had) {
 				next, _, err := batch.Next(had[given:])
-				if err == nil && given+len(next) <= min(left, there[at].bytesMax) {
+				if err == nil && given+len(next) <= min(left, found[at].bytesMax) {
 					c.Fail("Fetch with max_bytes=%d returned %d bytes of partition %d of %s although the next "+
-						"%d would fit", bytesMax, given, part.Partition, answer.Topics[i].Topic,
+						"%d would fit", bytesMax, given, part.Partition, response.Topics[i].Topic,
 						len(next))
 				}
 				return

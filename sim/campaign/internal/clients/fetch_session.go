@@ -51,18 +51,18 @@ func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 			c.forgetSession()
 			return
 		}
-		if fresh || !k.member || k.told != k.Offset {
+		if fresh || !k.member || k.sessionOffset != k.Offset {
 			AddFetch(request, k, DrawPartitionBytes(op))
-			k.told, k.member = k.Offset, true
+			k.sessionOffset, k.member = k.Offset, true
 		}
 	}
 	call, response := conn.Call(t, request)
-	answer, ok := response.(*kmsg.FetchResponse)
+	reply, ok := response.(*kmsg.FetchResponse)
 	if !ok {
 		c.forgetSession()
 		return
 	}
-	switch code := kafka.ErrorCode(answer.ErrorCode); code {
+	switch code := kafka.ErrorCode(reply.ErrorCode); code {
 	case kafka.None:
 	case kafka.ErrFetchSessionIDNotFound, kafka.ErrInvalidFetchSessionEpoch,
 		kafka.ErrFetchSessionTopicIDError:
@@ -72,11 +72,11 @@ func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 		c.Fail("Fetch v%d in a session returned %v", request.Version, code)
 		return
 	}
-	s.id = answer.SessionID
+	s.id = reply.SessionID
 	s.epoch = max(1, s.epoch+1)
 	for _, k := range cursors {
-		if part := FetchResult(answer, k); part != nil {
-			c.take(t, call, k, part)
+		if part := FetchResult(reply, k); part != nil {
+			c.handleFetch(t, call, k, part)
 		} else if fresh {
 			c.Fail("the full Fetch response omits %s-%d", k.Topic.Name, k.Partition)
 			return

@@ -34,15 +34,15 @@ func ListOffsetOn(a *harness.Actor, t *task.Task, conn *client.Conn, k *Cursor, 
 		committed, epoch = v.Committed(k.Topic.Partition(k.Partition))
 	}
 	call, response := rpc.Call(t, conn, request)
-	answer, ok := response.(*kmsg.ListOffsetsResponse)
+	reply, ok := response.(*kmsg.ListOffsetsResponse)
 	if !ok {
 		return nil
 	}
-	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
+	if len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) != 1 {
 		a.Fail("the ListOffsets response does not match the request")
 		return nil
 	}
-	part := &answer.Topics[0].Partitions[0]
+	part := &reply.Topics[0].Partitions[0]
 	switch kafka.ErrorCode(part.ErrorCode) {
 	case kafka.None:
 	case kafka.ErrKafkaStorageError, kafka.ErrNotLeaderOrFollower:

@@ -19,8 +19,8 @@ func (p *Producers) checkProducerID(a *harness.Actor, id kafka.ProducerID) {
 	p.ids = append(p.ids, id)
 }
 
-// checkRefusal checks that the rejection of a batch is justified.
-func checkRefusal(r *harness.Run, a *harness.Actor, t *history.Topic, b batch.Batch, called int64,
+// checkRejection checks that the rejection of a batch is justified.
+func checkRejection(r *harness.Run, a *harness.Actor, t *history.Topic, b batch.Batch, called int64,
 	code kafka.ErrorCode) {
 	if r.Tolerates(code) {
 		return

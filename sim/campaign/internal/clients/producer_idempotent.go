@@ -25,9 +25,9 @@ const (
 	inFlightMax = 5
 	// unackedMax bounds what waits to be sent or acknowledged.
 	unackedMax = 12
-	// deliveryPatience is how long a batch is retried before the producer abandons it and its producer
+	// deliveryTimeout is how long a batch is retried before the producer abandons it and its producer
 	// ID.
-	deliveryPatience = 15 * time.Second
+	deliveryTimeout = 15 * time.Second
 )
 
 // idempotentProducer behaves like a default Kafka producer. It numbers each partition's batches,
@@ -51,7 +51,7 @@ type partitionQueue struct {
 	partition int32
 	next      kafka.Sequence
 	// begun is set once the first batch is acknowledged. Until then the broker accepts any sequence,
-	// as Kafka does, so batches may be reordered. Reordering resets it; see wentInLate.
+	// as Kafka does, so batches may be reordered. Reordering resets it; see wasReordered.
 	begun bool
 	// acknowledged is the base offset of the batch that was acknowledged last.
 	acknowledged kafka.Offset
@@ -64,19 +64,20 @@ type pendingBatch struct {
 	stream *partitionQueue
 	bytes  batch.Batch
 	record *history.Produced
-	// flying is set while the batch is in flight.
-	flying bool
-	// doubtful is set if an earlier attempt may have succeeded.
-	doubtful bool
+	// inFlight is set while the batch is in flight.
+	inFlight bool
+	// inDoubt is set if an earlier attempt may have succeeded.
+	inDoubt bool
 	// overtaker is the first later batch that was acknowledged, or nil.
 	overtaker *history.Produced
-	// told is the offset returned with a timeout on the connection toldBy, which is nil if there was
-	// none.
-	told   int64
-	toldBy *client.Conn
-	// sentIn is the leader epoch of the last attempt, and toldIn that of the attempt that timed out.
-	sentIn, toldIn kafka.LeaderEpoch
-	since          kafka.Instant
+	// timeoutOffset is the offset returned with a timeout on the connection timeoutConn, which is nil
+	// if there was none.
+	timeoutOffset int64
+	timeoutConn   *client.Conn
+	// sentIn is the leader epoch of the last attempt, and timeoutEpoch that of the attempt that timed
+	// out.
+	sentIn, timeoutEpoch kafka.LeaderEpoch
+	since                kafka.Instant
 }
 
 // inFlightRequest is a request that awaits its response.
@@ -121,11 +122,11 @@ func (p *idempotentProducer) begin(t *task.Task, op *chance.Stream) bool {
 	request := kmsg.NewPtrInitProducerIDRequest()
 	request.SetVersion(rpc.DrawVersion(op, 0, 5))
 	_, response := p.Call(t, request)
-	answer, ok := response.(*kmsg.InitProducerIDResponse)
-	if !ok || answer.ErrorCode != 0 {
+	reply, ok := response.(*kmsg.InitProducerIDResponse)
+	if !ok || reply.ErrorCode != 0 {
 		return false
 	}
-	p.id, p.epoch = kafka.ProducerID(answer.ProducerID), kafka.ProducerEpoch(answer.ProducerEpoch)
+	p.id, p.epoch = kafka.ProducerID(reply.ProducerID), kafka.ProducerEpoch(reply.ProducerEpoch)
 	p.streams, p.broken = nil, false
 	p.shared.checkProducerID(p.Actor, p.id)
 	return true
@@ -165,20 +166,20 @@ func (p *idempotentProducer) stream(target *history.Topic, partition int32) *par
 
 // advance handles available responses and sends the batches that are ready.
 func (p *idempotentProducer) advance(t *task.Task, op *chance.Stream) {
-	p.land(t)
+	p.receive(t)
 	if p.broken && len(p.flights) == 0 {
-		p.giveUp()
+		p.abandon()
 		return
 	}
 	for !p.broken && p.hasWaiting() && len(p.flights) < inFlightMax {
-		if !p.launch(t, op) {
+		if !p.sendRequest(t, op) {
 			return
 		}
 	}
 	if len(p.flights) > 0 && (p.broken || p.Run.Stopping || op.OneIn(3)) {
 		// The wait needs no deadline: each request has its own.
 		_, _ = p.flights[0].call.Await(t, min(p.flights[0].deadline, t.Now().Plus(50*time.Millisecond)))
-		p.land(t)
+		p.receive(t)
 	}
 }
 
@@ -194,16 +195,16 @@ func (p *idempotentProducer) hasWaiting() bool {
 // waiting returns the first batch that is not in flight, or nil.
 func (s *partitionQueue) waiting() *pendingBatch {
 	for _, one := range s.unacked {
-		if !one.flying {
+		if !one.inFlight {
 			return one
 		}
 	}
 	return nil
 }
 
-// launch sends one request with a batch of some partitions, which have one leader. It reports
+// sendRequest sends one request with a batch of some partitions, which have one leader. It reports
 // false if that cannot be reached.
-func (p *idempotentProducer) launch(t *task.Task, op *chance.Stream) bool {
+func (p *idempotentProducer) sendRequest(t *task.Task, op *chance.Stream) bool {
 	request := rpc.NewProduce(check.AcksAll)
 	f := &inFlightRequest{}
 	partitions := 1 + int(op.Below(4))
@@ -222,7 +223,7 @@ func (p *idempotentProducer) launch(t *task.Task, op *chance.Stream) bool {
 		} else if !p.Client.Leads(f.conn, on) {
 			continue
 		}
-		one.flying = true
+		one.inFlight = true
 		request.Add(s.topic, s.partition, one.bytes)
 		one.sentIn = p.Run.LeaderEpoch(s.topic.Partition(s.partition))
 		f.parcels = append(f.parcels, one)
@@ -230,7 +231,7 @@ func (p *idempotentProducer) launch(t *task.Task, op *chance.Stream) bool {
 	f.call, f.deadline = f.conn.Send(request.Finish(op), true), f.conn.Deadline(t)
 	for _, one := range f.parcels {
 		one.record.Sends++
-		delivers(p.Run, one.record, f.conn, f.call)
+		recordSend(p.Run, one.record, f.conn, f.call)
 		if one.record.Call == check.Never {
 			one.record.Call = check.Event(f.call.Called)
 		}
@@ -239,8 +240,8 @@ func (p *idempotentProducer) launch(t *task.Task, op *chance.Stream) bool {
 	return true
 }
 
-// land handles available responses and closes connections whose requests have timed out.
-func (p *idempotentProducer) land(t *task.Task) {
+// receive handles available responses and closes connections whose requests have timed out.
+func (p *idempotentProducer) receive(t *task.Task) {
 	for len(p.flights) > 0 {
 		f := p.flights[0]
 		if !f.call.Done() {
@@ -252,21 +253,21 @@ func (p *idempotentProducer) land(t *task.Task) {
 		}
 		p.flights = p.flights[1:]
 		response, err := f.call.Await(t, kafka.Never)
-		answer, _ := response.(*kmsg.ProduceResponse)
-		if answer != nil && answer.ThrottleMillis > 0 {
+		reply, _ := response.(*kmsg.ProduceResponse)
+		if reply != nil && reply.ThrottleMillis > 0 {
 			p.World.Trace.Sometimes(coverage.ProducerThrottled, true)
 		}
 		for _, one := range f.parcels {
-			one.flying = false
-			if err != nil || answer == nil {
-				one.doubtful = true
+			one.inFlight = false
+			if err != nil || reply == nil {
+				one.inDoubt = true
 				continue
 			}
-			p.settle(one, f, rpc.ProduceResult(answer, one.stream.topic, one.stream.partition))
+			p.handleResult(one, f, rpc.ProduceResult(reply, one.stream.topic, one.stream.partition))
 		}
 	}
 	for _, s := range p.streams {
-		if len(s.unacked) > 0 && t.Now() > s.unacked[0].since.Plus(deliveryPatience) &&
+		if len(s.unacked) > 0 && t.Now() > s.unacked[0].since.Plus(deliveryTimeout) &&
 			(!p.Run.Healed || p.Run.Shape.BitRot) {
 			p.broken = true
 		}
@@ -275,48 +276,48 @@ func (p *idempotentProducer) land(t *task.Task) {
 
 // mayBeUnknown reports whether a leader may fail to recognize a retry: see MayLackState.
 func (p *idempotentProducer) mayBeUnknown(one *pendingBatch) bool {
-	return one.doubtful && p.Run.Recorder.MayLackState(one.record)
+	return one.inDoubt && p.Run.Recorder.MayLackState(one.record)
 }
 
-// wentInLate reports whether an acknowledged batch was appended after its successor, by a leader
+// wasReordered reports whether an acknowledged batch was appended after its successor, by a leader
 // that may lack the producer state (see MayLackState). That leader still expects the successor.
-func (p *idempotentProducer) wentInLate(one *pendingBatch) bool {
+func (p *idempotentProducer) wasReordered(one *pendingBatch) bool {
 	return one.overtaker != nil && one.overtaker.Base < one.record.Base &&
 		p.Run.Recorder.MayLackState(one.record)
 }
 
-// settle handles the result for one batch.
-func (p *idempotentProducer) settle(one *pendingBatch, f *inFlightRequest,
-	answer *kmsg.ProduceResponseTopicPartition) {
+// handleResult handles the result for one batch.
+func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
+	response *kmsg.ProduceResponseTopicPartition) {
 	s := one.stream
-	if answer == nil {
+	if response == nil {
 		p.Fail("the Produce response omits partition %d of %s", s.partition, s.topic.Name)
 		return
 	}
-	code := kafka.ErrorCode(answer.ErrorCode)
+	code := kafka.ErrorCode(response.ErrorCode)
 	first := len(s.unacked) > 0 && s.unacked[0] == one
 	switch {
 	case code == kafka.None:
 		one.record.Outcome, one.record.Return = check.OK, check.Event(f.call.Returned)
-		one.record.Base = kafka.Offset(answer.BaseOffset)
+		one.record.Base = kafka.Offset(response.BaseOffset)
 		s.acknowledged = one.record.Base
 		p.checkCommitted(s, one.record.Base)
-		s.begun = (s.begun || first) && !p.wentInLate(one)
+		s.begun = (s.begun || first) && !p.wasReordered(one)
 		for _, earlier := range s.unacked[:max(0, slices.Index(s.unacked, one))] {
 			earlier.overtaker = cmp.Or(earlier.overtaker, one.record)
 		}
 		sawCodec(p.Actor, s.topic, one.bytes.Codec())
-		p.TraceEvent("acked", s.topic.Name, int64(s.partition), answer.BaseOffset)
-		if one.toldBy == f.conn && one.told != answer.BaseOffset &&
-			one.toldIn == p.Run.LeaderEpoch(s.topic.Partition(s.partition)) {
+		p.TraceEvent("acked", s.topic.Name, int64(s.partition), response.BaseOffset)
+		if one.timeoutConn == f.conn && one.timeoutOffset != response.BaseOffset &&
+			one.timeoutEpoch == p.Run.LeaderEpoch(s.topic.Partition(s.partition)) {
 			p.Fail("%s-%d: a batch timed out at offset %d but was acknowledged at %d",
-				s.topic.Name, s.partition, one.told, answer.BaseOffset)
+				s.topic.Name, s.partition, one.timeoutOffset, response.BaseOffset)
 		}
 		p.drop(one)
 		return
-	case code == kafka.ErrRequestTimedOut && answer.BaseOffset >= 0:
+	case code == kafka.ErrRequestTimedOut && response.BaseOffset >= 0:
 		// It was appended, and stays there at least as long as the broker runs and leads.
-		one.told, one.toldBy, one.toldIn = answer.BaseOffset, f.conn, one.sentIn
+		one.timeoutOffset, one.timeoutConn, one.timeoutEpoch = response.BaseOffset, f.conn, one.sentIn
 	case code == kafka.ErrOutOfOrderSequenceNumber && first:
 		// A leader that does not know that it was deposed lacks what the next one has acknowledged.
 		leads := p.Run.HasLedSince(f.conn.Broker(), s.topic.Partition(s.partition), one.sentIn)
@@ -329,12 +330,12 @@ func (p *idempotentProducer) settle(one *pendingBatch, f *inFlightRequest,
 	case code == kafka.ErrOutOfOrderSequenceNumber:
 		// The earlier batches must be retried first.
 	case rpc.RejectsProduce(code):
-		checkRefusal(p.Run, p.Actor, s.topic, one.bytes, f.call.Called, code)
+		checkRejection(p.Run, p.Actor, s.topic, one.bytes, f.call.Called, code)
 		p.broken = true
 	case !rpc.IsRetriableProduce(code):
 		p.Fail("%s-%d: Produce returned %v", s.topic.Name, s.partition, code)
 	}
-	one.doubtful = one.doubtful || !rpc.RejectsProduce(code)
+	one.inDoubt = one.inDoubt || !rpc.RejectsProduce(code)
 }
 
 // drop removes a completed batch from its queue.
@@ -349,11 +350,11 @@ func (p *idempotentProducer) drop(one *pendingBatch) {
 	}
 }
 
-// giveUp abandons the pending batches and the producer ID.
-func (p *idempotentProducer) giveUp() {
+// abandon abandons the pending batches and the producer ID.
+func (p *idempotentProducer) abandon() {
 	for _, s := range p.streams {
 		for _, one := range s.unacked {
-			if !one.doubtful {
+			if !one.inDoubt {
 				one.record.Outcome = check.Failed
 			}
 		}
@@ -362,8 +363,8 @@ func (p *idempotentProducer) giveUp() {
 	p.id = kafka.NoProducerID
 }
 
-// delivers records that a batch was sent in a request.
-func delivers(r *harness.Run, p *history.Produced, conn *client.Conn, call *client.Call) {
+// recordSend records that a batch was sent in a request.
+func recordSend(r *harness.Run, p *history.Produced, conn *client.Conn, call *client.Call) {
 	for _, n := range r.Cluster.Brokers {
 		if r.Shape.Nodes > 1 && (conn.Broker() == n.ID || conn.Broker() == kafka.NoBroker) {
 			p.SentTo(n.ID, n.Incarnations(), call)

@@ -39,8 +39,8 @@ type plainBatch struct {
 	partition int32
 	bytes     batch.Batch
 	record    *history.Produced
-	// doubtful is set if an earlier attempt may have succeeded.
-	doubtful bool
+	// inDoubt is set if an earlier attempt may have succeeded.
+	inDoubt bool
 }
 
 func (s *plainBatch) on() kafka.TopicPartition { return s.topic.Partition(s.partition) }
@@ -123,43 +123,43 @@ func (p *plainProducer) await(t *task.Task, conn *client.Conn, call *client.Call
 	response := conn.Answer(t, call, 0)
 	if response == nil {
 		for _, one := range all {
-			one.doubtful = true
+			one.inDoubt = true
 		}
 		return all
 	}
-	answer := response.(*kmsg.ProduceResponse)
+	reply := response.(*kmsg.ProduceResponse)
 	for _, one := range all {
-		if p.settle(one, call, rpc.ProduceResult(answer, one.topic, one.partition)) {
+		if p.handleResult(one, call, rpc.ProduceResult(reply, one.topic, one.partition)) {
 			again = append(again, one)
 		}
 	}
 	return again
 }
 
-// settle handles the result for one batch and reports whether to retry.
-func (p *plainProducer) settle(one *plainBatch, call *client.Call,
-	answer *kmsg.ProduceResponseTopicPartition) (again bool) {
-	if answer == nil {
+// handleResult handles the result for one batch and reports whether to retry.
+func (p *plainProducer) handleResult(one *plainBatch, call *client.Call,
+	response *kmsg.ProduceResponseTopicPartition) (again bool) {
+	if response == nil {
 		p.Fail("the Produce response omits partition %d of %s", one.partition, one.topic.Name)
 		return false
 	}
-	code := kafka.ErrorCode(answer.ErrorCode)
+	code := kafka.ErrorCode(response.ErrorCode)
 	switch {
 	case code == kafka.None:
 		one.record.Outcome, one.record.Return = check.OK, check.Event(call.Returned)
-		one.record.Base = kafka.Offset(answer.BaseOffset)
+		one.record.Base = kafka.Offset(response.BaseOffset)
 		sawCodec(p.Actor, one.topic, one.bytes.Codec())
-		p.TraceEvent("acked", one.topic.Name, int64(one.partition), answer.BaseOffset)
+		p.TraceEvent("acked", one.topic.Name, int64(one.partition), response.BaseOffset)
 		return false
 	case rpc.RejectsProduce(code):
-		checkRefusal(p.Run, p.Actor, one.topic, one.bytes, call.Called, code)
-		if !one.doubtful {
+		checkRejection(p.Run, p.Actor, one.topic, one.bytes, call.Called, code)
+		if !one.inDoubt {
 			one.record.Outcome, one.record.Return = check.Failed, check.Event(call.Returned)
 		}
 		return false
 	case !rpc.IsRetriableProduce(code):
 		p.Fail("%s-%d: Produce returned %v", one.topic.Name, one.partition, code)
 	}
-	one.doubtful = true
+	one.inDoubt = true
 	return true
 }

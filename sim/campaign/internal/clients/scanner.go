@@ -55,7 +55,7 @@ func (s *Scanner) live(t *task.Task) {
 			}
 			if s.idles {
 				s.reach(t)
-				s.beQuiet(t)
+				s.stayIdle(t)
 				s.Client.Close()
 				s.idles = false
 			}
@@ -118,8 +118,8 @@ func (s *Scanner) present(t *task.Task, target *history.Topic) bool {
 	one.TopicID = target.ID
 	request.Topics = append(request.Topics, one)
 	_, response := s.Call(t, request)
-	answer, ok := response.(*kmsg.MetadataResponse)
-	return ok && len(answer.Topics) == 1 && answer.Topics[0].ErrorCode == 0
+	reply, ok := response.(*kmsg.MetadataResponse)
+	return ok && len(reply.Topics) == 1 && reply.Topics[0].ErrorCode == 0
 }
 
 // scanPartition reads a partition from its start to its end; it reports false if
@@ -129,7 +129,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 	start := ListOffset(s.Actor, t, k, kafka.EarliestTimestamp, 1)
 	end := ListOffset(s.Actor, t, k, kafka.LatestTimestamp, 1)
 	if start == nil || end == nil {
-		s.gone(k)
+		s.markUnreadable(k)
 		return true
 	}
 	scan := check.Scan{Operation: s.Run.Recorder.Operation(s.Process, called),
@@ -150,17 +150,17 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 		request.MaxBytes, request.SessionEpoch = 50<<20, -1
 		AddFetch(request, k, 1<<20)
 		call, response := s.CallLeader(t, scan.Partition, request)
-		answer, ok := response.(*kmsg.FetchResponse)
+		reply, ok := response.(*kmsg.FetchResponse)
 		if !ok {
 			return true // the failure is already reported
 		}
-		part := FetchResult(answer, k)
+		part := FetchResult(reply, k)
 		switch {
 		case part != nil && kafka.ErrorCode(part.ErrorCode) == kafka.ErrOffsetOutOfRange:
 			return !k.Topic.Retention
 		case part == nil || part.ErrorCode != 0:
 			checkStorageError(s.Actor, k.Topic, k.Partition, call)
-			s.gone(k)
+			s.markUnreadable(k)
 			return true
 		}
 		got, fine := DecodeRecords(s.Actor, k.Topic, k.Partition, part.RecordBatches)
@@ -172,7 +172,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 			return false // a new leader, which does not know yet how much is committed
 		}
 		if !fine || len(got.Batches) == 0 {
-			s.nothing(k, fine)
+			s.handleEmpty(k, fine)
 			return true
 		}
 		if k.Topic.Compacted {
@@ -195,17 +195,17 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 	return true
 }
 
-// nothing handles an unexpectedly empty fetch.
-func (s *Scanner) nothing(k *Cursor, fine bool) {
+// handleEmpty handles an unexpectedly empty fetch.
+func (s *Scanner) handleEmpty(k *Cursor, fine bool) {
 	if fine {
 		s.FailOnLoss("%s-%d: no records at offset %d, below the end offset", k.Topic.Name,
 			k.Partition, k.Offset)
 	}
-	s.gone(k)
+	s.markUnreadable(k)
 }
 
-// gone records that a partition is unreadable, which only bit rot justifies.
-func (s *Scanner) gone(k *Cursor) {
+// markUnreadable records that a partition is unreadable, which only bit rot justifies.
+func (s *Scanner) markUnreadable(k *Cursor) {
 	h := s.Run.Recorder.Of(k.Topic)
 	h.Gone = append(h.Gone, k.Topic.Partition(k.Partition))
 }

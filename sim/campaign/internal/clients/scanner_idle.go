@@ -20,10 +20,10 @@ import (
 const quietOneIn = 8
 
 const (
-	// sessionLasts is how long a fetch session is safe from eviction. Source: KIP-227.
-	sessionLasts = 2 * time.Minute
-	// idleLasts is the default idle timeout of connections plus the broker's check interval.
-	idleLasts = 10 * time.Minute * 5 / 4
+	// evictionDelay is how long a fetch session is safe from eviction. Source: KIP-227.
+	evictionDelay = 2 * time.Minute
+	// idleTimeout is the default idle timeout of connections plus the broker's check interval.
+	idleTimeout = 10 * time.Minute * 5 / 4
 )
 
 // CheckIdleTimeouts checks the expiry of idle connections and fetch sessions.
@@ -35,11 +35,11 @@ func (s *Scanner) CheckIdleTimeouts() {
 		return
 	}
 	s.idles = true
-	r.Await("a client was quiet", 2*idleLasts, func() bool { return !s.idles })
+	r.Await("a client was quiet", 2*idleTimeout, func() bool { return !s.idles })
 }
 
-// beQuiet checks which fetch sessions and connections survive inactivity.
-func (s *Scanner) beQuiet(t *task.Task) {
+// stayIdle checks which fetch sessions and connections survive inactivity.
+func (s *Scanner) stayIdle(t *task.Task) {
 	quiet, busy := s.dial(t), s.dial(t)
 	if quiet == nil || busy == nil {
 		return
@@ -47,10 +47,10 @@ func (s *Scanner) beQuiet(t *task.Task) {
 	defer quiet.Close()
 	defer busy.Close()
 	s.fetchIn(t, quiet, 0, -1, 1)
-	t.Sleep(sessionLasts) // the state of other clients may now expire
-	s.crowdSessions(t, busy)
-	for passed := time.Duration(0); passed < idleLasts; passed += idleLasts / 4 {
-		t.Sleep(idleLasts / 4)
+	t.Sleep(evictionDelay) // the state of other clients may now expire
+	s.fillSessionCache(t, busy)
+	for passed := time.Duration(0); passed < idleTimeout; passed += idleTimeout / 4 {
+		t.Sleep(idleTimeout / 4)
 		s.fetchIn(t, busy, 0, -1, 1)
 	}
 	if !s.Run.Cluster.Brokers[0].Up() || !busy.Sound() {
@@ -58,7 +58,7 @@ func (s *Scanner) beQuiet(t *task.Task) {
 	}
 	if busy.Err() != nil || quiet.Err() == nil {
 		s.Fail("after %v the idle connection has error %v and the active one %v",
-			idleLasts, quiet.Err(), busy.Err())
+			idleTimeout, quiet.Err(), busy.Err())
 	}
 }
 
@@ -71,9 +71,9 @@ func (s *Scanner) dial(t *task.Task) *client.Conn {
 	return conn
 }
 
-// crowdSessions fills the session cache with single-partition sessions. Later a new session evicts
-// the first, but only if it has more partitions.
-func (s *Scanner) crowdSessions(t *task.Task, conn *client.Conn) {
+// fillSessionCache fills the session cache with single-partition sessions. Later a new session
+// evicts the first, but only if it has more partitions.
+func (s *Scanner) fillSessionCache(t *task.Task, conn *client.Conn) {
 	var all []int32
 	for {
 		id, _ := s.fetchIn(t, conn, 0, 0, 1)
@@ -95,13 +95,13 @@ func (s *Scanner) crowdSessions(t *task.Task, conn *client.Conn) {
 	if len(all) == 0 {
 		return
 	}
-	t.Sleep(sessionLasts / 2)
+	t.Sleep(evictionDelay / 2)
 	for _, id := range all {
 		if _, code := s.fetchIn(t, conn, id, 1, 0); code != kafka.None {
 			s.Fail("an active fetch session returned %v", code)
 		}
 	}
-	t.Sleep(sessionLasts / 2)
+	t.Sleep(evictionDelay / 2)
 	small, _ := s.fetchIn(t, conn, 0, 0, 1)
 	large, _ := s.fetchIn(t, conn, 0, 0, 2)
 	_, code := s.fetchIn(t, conn, all[0], 2, 0)
@@ -124,9 +124,9 @@ func (s *Scanner) fetchIn(t *task.Task, conn *client.Conn, session, epoch int32,
 		AddFetch(request, &Cursor{Topic: s.Run.Ledger.Topics[0], Partition: partition}, 1)
 	}
 	_, response := conn.Call(t, request)
-	answer, ok := response.(*kmsg.FetchResponse)
+	reply, ok := response.(*kmsg.FetchResponse)
 	if !ok {
 		return 0, kafka.ErrNetworkException
 	}
-	return answer.SessionID, kafka.ErrorCode(answer.ErrorCode)
+	return reply.SessionID, kafka.ErrorCode(reply.ErrorCode)
 }

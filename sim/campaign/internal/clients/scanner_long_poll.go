@@ -18,10 +18,10 @@ import (
 // An append must wake a waiting fetch, without help from another event or the fetch's timeout. Busy
 // clients would hide a missed wake-up, so this is checked last, on idle brokers.
 const (
-	// waitsFor is the fetch's maximum wait, and wokenWithin the delay allowed after the
+	// longPollWait is the fetch's maximum wait, and wokenWithin the delay allowed after the
 	// acknowledgement.
-	waitsFor    = 5 * time.Second
-	wokenWithin = 10 * time.Millisecond
+	longPollWait = 5 * time.Second
+	wokenWithin  = 10 * time.Millisecond
 	// waitsMax limits the attempts; the network may delay any single response.
 	waitsMax = 3
 )
@@ -51,8 +51,8 @@ func (s *Scanner) waitForRecords(t *task.Task) {
 	}
 	k.Offset = kafka.Offset(end.Offset)
 	for range waitsMax {
-		var told bool
-		if late, told = s.waitForRecord(t, k); !told {
+		var reported bool
+		if late, reported = s.waitForRecord(t, k); !reported {
 			return // the broker has exited, or the failure is already reported
 		}
 		if late <= wokenWithin {
@@ -66,7 +66,7 @@ func (s *Scanner) waitForRecords(t *task.Task) {
 
 // waitForRecord waits for a record at the end of a partition, writes it as another client, and
 // returns how much later than its acknowledgement it came.
-func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, told bool) {
+func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, reported bool) {
 	conn := s.Client.Leader(t, k.Topic.Partition(0))
 	if conn == nil {
 		return 0, false
@@ -74,7 +74,7 @@ func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, to
 	request := kmsg.NewPtrFetchRequest()
 	request.SetVersion(FetchVersionMax)
 	request.MaxBytes, request.MinBytes, request.SessionEpoch = 1<<20, 1, -1
-	request.MaxWaitMillis = int32(waitsFor.Milliseconds())
+	request.MaxWaitMillis = int32(longPollWait.Milliseconds())
 	AddFetch(request, k, 1<<20)
 	waiting, reader := conn.Send(request, true), s.Client
 	defer reader.Close()
@@ -84,11 +84,11 @@ func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, to
 		return 0, false
 	}
 	written := t.Now()
-	answer, ok := conn.Answer(t, waiting, 0).(*kmsg.FetchResponse)
+	response, ok := conn.Answer(t, waiting, 0).(*kmsg.FetchResponse)
 	if !ok {
 		return 0, false
 	}
-	part := FetchResult(answer, k)
+	part := FetchResult(response, k)
 	return t.Now().Since(written), part != nil && part.ErrorCode == 0
 }
 
@@ -103,11 +103,11 @@ func (s *Scanner) writeOne(t *task.Task, k *Cursor) bool {
 	request.Add(k.Topic, 0, b)
 	op := chance.New(uint64(s.rounds), "write one")
 	_, response := s.CallLeader(t, k.Topic.Partition(0), request.Finish(&op))
-	answer, ok := response.(*kmsg.ProduceResponse)
+	reply, ok := response.(*kmsg.ProduceResponse)
 	if !ok {
 		return false
 	}
-	part := rpc.ProduceResult(answer, k.Topic, 0)
+	part := rpc.ProduceResult(reply, k.Topic, 0)
 	if part == nil || part.ErrorCode != 0 {
 		return false
 	}

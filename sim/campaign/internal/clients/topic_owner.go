@@ -57,8 +57,8 @@ func (o *TopicOwner) Await(what string, holds func(p *image.Partition) bool) {
 // CallController sends a request to some broker until the controller has responded.
 func (o *TopicOwner) CallController(t *task.Task, request kmsg.Request) kmsg.Response {
 	for {
-		if _, answer := o.Call(t, request); answer != nil && !o.Run.LostController(answer) {
-			return answer
+		if _, response := o.Call(t, request); response != nil && !o.Run.LostController(response) {
+			return response
 		}
 		t.Sleep(client.RetryPause)
 	}
@@ -82,15 +82,15 @@ func (o *TopicOwner) Create(t *task.Task, unclean bool, minISR int, replicas ...
 	}
 	request.Topics = append(request.Topics, one)
 	for o.Topic.ID.IsZero() {
-		answer := &o.CallController(t, request).(*kmsg.CreateTopicsResponse).Topics[0]
-		switch code := kafka.ErrorCode(answer.ErrorCode); {
+		response := &o.CallController(t, request).(*kmsg.CreateTopicsResponse).Topics[0]
+		switch code := kafka.ErrorCode(response.ErrorCode); {
 		case code == kafka.ErrTopicAlreadyExists:
 			o.Topic.ID = o.Run.NewestImage().Topic(o.Topic.Name).ID // the response was lost
 		case code != kafka.None && !o.Run.Tolerates(code):
 			o.Fail("CreateTopics for %s failed with %v", o.Topic.Name, code)
 			return
 		default:
-			o.Topic.ID = answer.TopicID
+			o.Topic.ID = response.TopicID
 		}
 	}
 }
@@ -119,8 +119,8 @@ func (o *TopicOwner) WriteBatch(t *task.Task, b batch.Batch, acks int16) bool {
 	request.SetVersion(rpc.ProduceWithID)
 	for {
 		_, response := o.CallLeader(t, o.Topic.Partition(0), &request.ProduceRequest)
-		if answer, ok := response.(*kmsg.ProduceResponse); ok {
-			switch code := kafka.ErrorCode(rpc.ProduceResult(answer, o.Topic, 0).ErrorCode); {
+		if response, ok := response.(*kmsg.ProduceResponse); ok {
+			switch code := kafka.ErrorCode(rpc.ProduceResult(response, o.Topic, 0).ErrorCode); {
 			case code == kafka.None, code == kafka.ErrRequestTimedOut:
 				return code == kafka.None
 			case !o.Run.Tolerates(code):
@@ -139,8 +139,8 @@ func (o *TopicOwner) Delete(t *task.Task) {
 	request.TimeoutMillis = rpc.AdminTimeoutMillis
 	request.Topics = append(request.Topics, kmsg.DeleteTopicsRequestTopic{TopicID: o.Topic.ID})
 	for {
-		answer := o.CallController(t, request).(*kmsg.DeleteTopicsResponse)
-		switch kafka.ErrorCode(answer.Topics[0].ErrorCode) {
+		response := o.CallController(t, request).(*kmsg.DeleteTopicsResponse)
+		switch kafka.ErrorCode(response.Topics[0].ErrorCode) {
 		case kafka.None, kafka.ErrUnknownTopicID:
 			o.Client.Close()
 			return

@@ -12,7 +12,7 @@ import (
 // Check checks the members' history against every invariant.
 func (w *Workload) Check(search check.Search) (check.Verdict, check.Searched) {
 	r := w.run
-	w.seeGroups()
+	w.countCoverage()
 	h := &w.groupRecord.History
 	h.Names, h.Coordinators = r.Recorder.WithoutRetention.Names, w.coordinatorsByGroup()
 	for _, shape := range r.Shape.Topics {
@@ -52,8 +52,8 @@ func (w *Workload) endsOf(g *group, final map[kafka.TopicPartition]check.Scan) [
 	return all
 }
 
-// seeGroups counts the coverage sites that the members have reached.
-func (w *Workload) seeGroups() {
+// countCoverage counts the coverage sites that the members have reached.
+func (w *Workload) countCoverage() {
 	sometimes := w.run.Sometimes
 	h := &w.groupRecord.History
 	for i := range h.Asks {

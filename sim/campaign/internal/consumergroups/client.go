@@ -78,8 +78,8 @@ func (c *groupClient) deleteOffset(t *task.Task, op *chance.Stream) {
 
 func (c *groupClient) Finish(*task.Task) {}
 
-// goOn consumes or stops the member, depending on the phase, without misbehaving.
-func (c *groupClient) goOn(t *task.Task) {
+// followPhase consumes or stops the member, depending on the phase, without misbehaving.
+func (c *groupClient) followPhase(t *task.Task) {
 	switch c.shared.phase {
 	case phaseWork, phaseSettle:
 	case phaseReturn:
@@ -208,7 +208,7 @@ func (c *groupClient) readClaims(t *task.Task, op *chance.Stream) {
 func (c *groupClient) consume(t *task.Task) {
 	c.Operate(t)
 	for c.shared.phase != phaseOver {
-		c.goOn(t)
+		c.followPhase(t)
 		t.Sleep(c.ThinkTime)
 	}
 	if c.member != nil {

@@ -59,9 +59,9 @@ func (w *watcher) observer(g *group) *member.Member {
 		Client: w.Client, Complain: w.Fail, Trace: w.World.Trace})
 }
 
-// tidyUp deletes some offsets and groups that appear unused. Some members are still expected back,
-// so requests may be rejected.
-func (w *watcher) tidyUp(t *task.Task) {
+// deleteUnused deletes some offsets and groups that appear unused. Some members are still expected
+// back, so requests may be rejected.
+func (w *watcher) deleteUnused(t *task.Task) {
 	for _, g := range w.shared.groups {
 		op := w.next()
 		observer := w.observer(g)
@@ -130,7 +130,7 @@ func (w *watcher) settle(t *task.Task) {
 	}
 	for left := all; len(left) > 0; t.Sleep(settlePoll) {
 		left = slices.DeleteFunc(slices.Clone(left), func(s *settling) bool {
-			w.look(t, s)
+			w.inspect(t, s)
 			return s.Finished >= 0 || record.Now() > healed+s.Bound
 		})
 	}
@@ -140,12 +140,12 @@ func (w *watcher) settle(t *task.Task) {
 	}
 }
 
-// look inspects a group once.
-func (w *watcher) look(t *task.Task, s *settling) {
+// inspect inspects a group once.
+func (w *watcher) inspect(t *task.Task, s *settling) {
 	op := w.next()
 	partitions := w.count(t, &op, s.observer)
 	if s.Settled < 0 {
-		s.Story = w.unrest(s.observer.Describe(t, &op), s.group, partitions)
+		s.Story = w.instability(s.observer.Describe(t, &op), s.group, partitions)
 		if s.Story == "" && len(partitions) > 0 {
 			s.Settled = w.shared.groupRecord.Now()
 			s.Bound += time.Duration(recordsLeft(w.Run, partitions)) * timePerRecord
@@ -177,8 +177,8 @@ func recordsLeft(r *harness.Run, partitions []kafka.TopicPartition) (count int64
 	return count
 }
 
-// unrest returns the reason why a group is not stable, or "".
-func (w *watcher) unrest(d *groups.Description, g *group,
+// instability returns the reason why a group is not stable, or "".
+func (w *watcher) instability(d *groups.Description, g *group,
 	partitions []kafka.TopicPartition) string {
 	if d == nil {
 		return "no coordinator describes the group"

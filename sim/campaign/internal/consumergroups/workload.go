@@ -56,7 +56,7 @@ func (w *Workload) Start() { w.agePeriodically() }
 func (w *Workload) AfterHeal() {
 	w.phase = phaseSettle
 	w.settleGroups()
-	w.restGroups()
+	w.stopMembers()
 }
 
 // phase is what the members of groups do.
@@ -67,8 +67,8 @@ const (
 	phaseWork phase = iota
 	// In phaseSettle members consume correctly.
 	phaseSettle
-	// In phaseRest all members have left or crashed.
-	phaseRest
+	// In phaseAway all members have left or crashed.
+	phaseAway
 	// In phaseReturn some members rejoin.
 	phaseReturn
 	// In phaseOver the clients exit.
@@ -152,13 +152,13 @@ func (w *Workload) settleGroups() {
 	w.do("the groups are watched", w.watch.settle)
 }
 
-// restGroups stops all members.
-func (w *Workload) restGroups() {
-	w.phase = phaseRest
+// stopMembers stops all members.
+func (w *Workload) stopMembers() {
+	w.phase = phaseAway
 	w.run.Await("the members of groups are gone", harness.StepTimeout, func() bool {
 		return w.everyGroupClient(func(c *groupClient) bool { return c.member == nil })
 	})
-	w.do("what groups leave behind is tidied up", w.watch.tidyUp)
+	w.do("what groups leave behind is tidied up", w.watch.deleteUnused)
 }
 
 // AfterRestart resumes the groups. The coordinator must load them and expire the missing members.

@@ -20,8 +20,8 @@ import (
 // file. Once that is removed it must serve all records, including the new ones.
 
 const (
-	// One eligible run in writtenElsewhereOneIn has this scenario.
-	writtenElsewhereOneIn = 6
+	// One eligible run in externalAppendOneIn has this scenario.
+	externalAppendOneIn = 6
 	// logStates is the file in which a clean shutdown records the state of the logs.
 	logStates = "odradek.log-states"
 )
@@ -31,13 +31,13 @@ func AppendExternally(r *harness.Run, scan *clients.Scanner) {
 	draw := chance.New(r.Shape.Seed, "written elsewhere")
 	if len(r.Cluster.Brokers) > 1 || r.Shape.BitRot || r.Shape.LosesJournal || r.Shape.Takeover != 0 ||
 		r.Shape.Groups != nil || r.BeforePowerLoss != nil || r.World.Failure() != nil ||
-		!draw.OneIn(writtenElsewhereOneIn) {
+		!draw.OneIn(externalAppendOneIn) {
 		return
 	}
 	n := r.Cluster.Brokers[0]
 	n.Stop()
 	n.AwaitDown()
-	if r.World.Failure() != nil || !appendByHand(r, n, scan.Process) {
+	if r.World.Failure() != nil || !appendToSegment(r, n, scan.Process) {
 		return
 	}
 	r.Await("the broker rejects an externally modified log", harness.StepTimeout,
@@ -54,9 +54,9 @@ func AppendExternally(r *harness.Run, scan *clients.Scanner) {
 	scan.Scan()
 }
 
-// appendByHand appends a record to the first non-empty log without retention and records it as
+// appendToSegment appends a record to the first non-empty log without retention and records it as
 // acknowledged. It reports false if there is no such log.
-func appendByHand(r *harness.Run, n *harness.Node, process int) bool {
+func appendToSegment(r *harness.Run, n *harness.Node, process int) bool {
 	for _, t := range r.Ledger.Usable() {
 		if t.Temporary || t.Retention || t.Compacted || t.DeleteSent != check.Never {
 			continue

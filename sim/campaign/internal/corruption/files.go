@@ -16,30 +16,30 @@ import (
 // rebuilt, and the final scan must find all data.
 
 const (
-	// One run in damagedOneIn corrupts files.
-	damagedOneIn = 6
-	// damagesTried is the number of corruptions in such a run.
-	damagesTried = 8
+	// One run in corruptFilesOneIn corrupts files.
+	corruptFilesOneIn = 6
+	// corruptionsPerRun is the number of corruptions in such a run.
+	corruptionsPerRun = 8
 )
 
-// damage is a modification to the files of a stopped broker.
-type damage struct {
+// fileFault is a modification to the files of a stopped broker.
+type fileFault struct {
 	what string
 	do   func(n *harness.Node)
 	// names is the text that the startup error must contain.
 	names string
-	// refuse is set if startup must fail, and mend if the broker must recover without a restore.
-	refuse, mend bool
+	// refuse is set if startup must fail, and recovers if it must succeed without a restore.
+	refuse, recovers bool
 }
 
 // CorruptFiles corrupts files one at a time.
 func CorruptFiles(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "damaged files")
-	if r.Shape.Nodes > 1 || r.Shape.BitRot || !r.Shape.IsMixed() || !draw.OneIn(damagedOneIn) {
+	if r.Shape.Nodes > 1 || r.Shape.BitRot || !r.Shape.IsMixed() || !draw.OneIn(corruptFilesOneIn) {
 		return
 	}
 	n := r.Cluster.Brokers[0]
-	for range damagesTried {
+	for range corruptionsPerRun {
 		r.Await("the broker serves again", harness.StepTimeout, func() bool {
 			return n.Up() && n.Serves()
 		})
@@ -47,29 +47,29 @@ func CorruptFiles(r *harness.Run) {
 			return
 		}
 		before, copied, ends := n.Incarnations(), map[string][]byte(nil), ends(r)
-		var one damage
+		var one fileFault
 		if draw.OneIn(2) {
 			n.Kill()
 			copied = n.CopyFiles()
-			one = anyDamage(copied, &draw)
+			one = anyFileFault(copied, &draw)
 		} else {
 			n.Stop()
 			n.AwaitDown()
 			copied = n.CopyFiles()
-			all := slices.Concat(damagedTexts(), damagedMetadata(n), shortened(copied, &draw))
+			all := slices.Concat(textFileFaults(), invalidMetadata(n), shortened(copied, &draw))
 			one = all[draw.Below(uint64(len(all)))]
 		}
 		one.do(n)
 		r.Await("the broker serves, or refuses to", harness.StepTimeout, func() bool {
 			return n.Incarnations() > before+1 || n.Up() && n.Serves()
 		})
-		if wrong := one.judge(n.Incarnations() == before+1, n.LastWord()); wrong != "" {
+		if wrong := one.check(n.Incarnations() == before+1, n.LastWord()); wrong != "" {
 			n.Fail("%s: %s", one.what, wrong)
 		}
-		if wrong := fallsBehind(r, ends); wrong != "" {
+		if wrong := findSilentLoss(r, ends); wrong != "" {
 			n.Fail("%s: %s", one.what, wrong)
 		}
-		if one.mend {
+		if one.recovers {
 			continue
 		}
 		n.Kill()
@@ -81,12 +81,12 @@ func CorruptFiles(r *harness.Run) {
 	})
 }
 
-// judge describes a wrong reaction of the broker, or returns "".
-func (d *damage) judge(serves bool, lastWord error) string {
+// check describes a wrong reaction of the broker, or returns "".
+func (d *fileFault) check(serves bool, lastWord error) string {
 	switch {
 	case serves && d.refuse:
 		return "the node started, want a startup error"
-	case !serves && d.mend:
+	case !serves && d.recovers:
 		return fmt.Sprintf("the node failed to start: %v", lastWord)
 	case !serves && !strings.Contains(fmt.Sprint(lastWord), d.names):
 		return fmt.Sprintf("the startup error does not name the cause: %v", lastWord)
@@ -94,19 +94,20 @@ func (d *damage) judge(serves bool, lastWord error) string {
 	return ""
 }
 
-// damagedTexts lists corruptions of text files.
-func damagedTexts() []damage {
-	edit := func(name, what string, refuse bool, change func(text string) string) damage {
-		return damage{what: what + " in " + name, names: name, refuse: refuse, do: func(n *harness.Node) {
-			text, _ := n.Disk().Contents(name)
-			n.Disk().Put(name, []byte(change(string(text))))
-		}}
+// textFileFaults lists corruptions of text files.
+func textFileFaults() []fileFault {
+	edit := func(name, what string, refuse bool, change func(text string) string) fileFault {
+		return fileFault{what: what + " in " + name, names: name, refuse: refuse,
+			do: func(n *harness.Node) {
+				text, _ := n.Disk().Contents(name)
+				n.Disk().Put(name, []byte(change(string(text))))
+			}}
 	}
 	const identity = "meta.properties"
 	without := func(key string) func(string) string {
 		return func(text string) string { return strings.ReplaceAll(text, key+"=", "#") }
 	}
-	all := []damage{
+	all := []fileFault{
 		edit(identity, "nothing", true, func(string) string { return "" }),
 		edit(identity, "too much", true, func(t string) string { return t + strings.Repeat("#", 1<<17) }),
 		edit(identity, "another version", true, without("version")),
@@ -129,22 +130,22 @@ func damagedTexts() []damage {
 	return all
 }
 
-// madeAnew lists the suffixes of files that can be rebuilt from the log.
-var madeAnew = []string{".index", ".timeindex", ".snapshot", "leader-epoch-checkpoint"}
+// rebuildable lists the suffixes of files that can be rebuilt from the log.
+var rebuildable = []string{".index", ".timeindex", ".snapshot", "leader-epoch-checkpoint"}
 
 // shortened lists corruptions that halve a rebuildable file.
-func shortened(files map[string][]byte, draw *chance.Stream) (all []damage) {
+func shortened(files map[string][]byte, draw *chance.Stream) (all []fileFault) {
 	var names []string
 	for name, content := range files {
-		if len(content) > 0 && strings.Contains(name, "/") && slices.ContainsFunc(madeAnew,
+		if len(content) > 0 && strings.Contains(name, "/") && slices.ContainsFunc(rebuildable,
 			func(end string) bool { return strings.HasSuffix(name, end) }) {
 			names = append(names, name)
 		}
 	}
 	slices.Sort(names)
-	for range min(len(names), damagesTried) {
+	for range min(len(names), corruptionsPerRun) {
 		name := names[draw.Below(uint64(len(names)))]
-		all = append(all, damage{what: "half of " + name, mend: true, do: func(n *harness.Node) {
+		all = append(all, fileFault{what: "half of " + name, recovers: true, do: func(n *harness.Node) {
 			n.Disk().Put(name, files[name][:len(files[name])/2])
 		}})
 	}

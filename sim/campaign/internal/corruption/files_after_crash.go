@@ -19,8 +19,8 @@ import (
 // the corruptions follow a kill, and hit common and rare kinds of file alike. The broker must start
 // or report why it cannot, and must never lose records silently.
 
-// anyDamage chooses a corruption of a file of any kind.
-func anyDamage(files map[string][]byte, draw *chance.Stream) damage {
+// anyFileFault chooses a corruption of a file of any kind.
+func anyFileFault(files map[string][]byte, draw *chance.Stream) fileFault {
 	kinds := map[string][]string{}
 	for name := range files {
 		kinds[crashpoints.FileKindOf(name)] = append(kinds[crashpoints.FileKindOf(name)], name)
@@ -28,8 +28,8 @@ func anyDamage(files map[string][]byte, draw *chance.Stream) damage {
 	names := kinds[oneKind(kinds, draw)]
 	slices.Sort(names)
 	name := names[draw.Below(uint64(len(names)))]
-	how, change := drawDamage(draw, files[name])
-	return damage{what: how + " " + name, do: func(n *harness.Node) {
+	how, change := drawCorruption(draw, files[name])
+	return fileFault{what: how + " " + name, do: func(n *harness.Node) {
 		if change == nil {
 			n.Disk().RemoveAll(name)
 			return
@@ -48,8 +48,8 @@ func oneKind(kinds map[string][]string, draw *chance.Stream) string {
 	return all[draw.Below(uint64(len(all)))]
 }
 
-// drawDamage returns a description of a corruption and the new contents, or nil for a deletion.
-func drawDamage(draw *chance.Stream, whole []byte) (how string, damaged []byte) {
+// drawCorruption returns a description of a corruption and the new contents, or nil for a deletion.
+func drawCorruption(draw *chance.Stream, whole []byte) (how string, damaged []byte) {
 	damaged = bytes.Clone(whole)
 	if len(whole) == 0 {
 		return "something in the empty", []byte{1}
@@ -88,9 +88,9 @@ func ends(r *harness.Run) map[kafka.TopicPartition]kafka.Offset {
 	return all
 }
 
-// fallsBehind describes an online partition that has silently lost records, or returns "". A fetch
-// of the last record must return it or an error.
-func fallsBehind(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset) (wrong string) {
+// findSilentLoss describes an online partition that has silently lost records, or returns "". A
+// fetch of the last record must return it or an error.
+func findSilentLoss(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset) (wrong string) {
 	ids := make([]kafka.TopicPartition, 0, len(before))
 	for id, one := range r.Replicas(true) {
 		if one.Log.Failed() != nil {
@@ -133,11 +133,11 @@ func lastRecord(a *harness.Actor, t *task.Task, id kafka.TopicPartition, at kafk
 	topic.Partitions = append(topic.Partitions, part)
 	request.Topics = append(request.Topics, topic)
 	_, response := a.Call(t, request)
-	answer, ok := response.(*kmsg.FetchResponse)
-	if !ok || answer.ErrorCode != 0 || len(answer.Topics) != 1 {
+	reply, ok := response.(*kmsg.FetchResponse)
+	if !ok || reply.ErrorCode != 0 || len(reply.Topics) != 1 {
 		return ""
 	}
-	if got := &answer.Topics[0].Partitions[0]; got.ErrorCode == 0 && len(got.RecordBatches) == 0 {
+	if got := &reply.Topics[0].Partitions[0]; got.ErrorCode == 0 && len(got.RecordBatches) == 0 {
 		return fmt.Sprintf("no record at the last offset %d of partition %d of %v", at,
 			id.Partition, id.Topic)
 	}

@@ -13,9 +13,9 @@ import (
 // obsolete, so the broker may either start with all acknowledged records or fail with an error
 // about the missing file.
 
-// cutJournal removes part of a crashed broker's journals, in half of the runs with journal loss. It
-// reports false if there are none or all are to be removed.
-func cutJournal(n *harness.Node) bool {
+// removeJournalPart removes part of a crashed broker's journals, in half of the runs with journal
+// loss. It reports false if there are none or all are to be removed.
+func removeJournalPart(n *harness.Node) bool {
 	draw := chance.New(n.Run.Shape.Seed, "part of the journals")
 	names := n.Disk().Names("journal")
 	if len(names) == 0 || draw.OneIn(2) {
@@ -62,7 +62,7 @@ func fullest(n *harness.Node, names []string) (fullest string) {
 // false if there were none, as after a clean shutdown.
 func LoseJournal(n *harness.Node) bool {
 	n.AwaitDown()
-	if cutJournal(n) {
+	if removeJournalPart(n) {
 		return true
 	}
 	n.JournalRemoved = n.Disk().RemoveAll("journal")

@@ -12,9 +12,9 @@ import (
 	"odradek/sim/campaign/internal/metadatalog"
 )
 
-// damagedMetadata lists invalid or unsupported metadata records. Skipping one would yield wrong
+// invalidMetadata lists invalid or unsupported metadata records. Skipping one would yield wrong
 // metadata.
-func damagedMetadata(n *harness.Node) []damage {
+func invalidMetadata(n *harness.Node) []fileFault {
 	m := metadatalog.Read(n)
 	if m.Image == nil {
 		return nil
@@ -25,7 +25,7 @@ func damagedMetadata(n *harness.Node) []damage {
 		some, name = topic.ID, topic.Name
 	}
 	const stranger = kafka.BrokerID(math.MaxInt32)
-	var all []damage
+	var all []fileFault
 	for _, records := range [][]record.Record{
 		{&record.RemoveTopicRecord{TopicID: nobody}},
 		{&record.PartitionRecord{TopicID: nobody}},
@@ -44,7 +44,7 @@ func damagedMetadata(n *harness.Node) []damage {
 		{&record.EndTransactionRecord{}}, {&record.AbortTransactionRecord{}},
 		{&record.BeginTransactionRecord{}, &record.BeginTransactionRecord{}},
 	} {
-		all = append(all, alienMetadata(n, records[len(records)-1].Key().String(), func() {
+		all = append(all, foreignMetadata(n, records[len(records)-1].Key().String(), func() {
 			files := metadatalog.Read(n)
 			metadatalog.Append(n, &files, records)
 		}))
@@ -53,14 +53,14 @@ func damagedMetadata(n *harness.Node) []damage {
 	for _, value := range append(malformedRecords(), nil, []byte{1}, good[:len(good)-1],
 		append(good[:len(good):len(good)], 0), []byte{9, 0, 0, 0}, []byte{1, 99, 0, 0},
 		[]byte{1, 0, 99, 0}, []byte{1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff}) {
-		all = append(all, alienMetadata(n, fmt.Sprintf("%x", value), func() {
+		all = append(all, foreignMetadata(n, fmt.Sprintf("%x", value), func() {
 			files := metadatalog.Read(n)
 			b := batch.NewBuilder()
 			b.Append(1, nil, value)
 			metadatalog.AppendBatch(n, &files, b)
 		}))
 	}
-	return append(all, damagedControls(n)...)
+	return append(all, invalidControls(n)...)
 }
 
 // malformedRecords have known types and one invalid field each: a null or oversized string or list,
@@ -87,15 +87,15 @@ func malformedRecords() (all [][]byte) {
 	return all
 }
 
-// damagedControls lists unsupported quorum control records.
-func damagedControls(n *harness.Node) (all []damage) {
+// invalidControls lists unsupported quorum control records.
+func invalidControls(n *harness.Node) (all []fileFault) {
 	leader := record.AppendControl(nil, &record.LeaderChange{LeaderID: n.ID})
 	for _, one := range []struct{ key, value []byte }{
 		{nil, nil}, {[]byte{0, 0, 0}, nil}, {[]byte{0, 0, 0, 99}, nil},
 		{[]byte{0, 0, 0, 2}, []byte{0, 99}}, {[]byte{0, 0, 0, 2}, leader[:len(leader)-1]},
 		{[]byte{0, 0, 0, 2}, append(leader[:len(leader):len(leader)], 0)},
 	} {
-		all = append(all, alienMetadata(n, fmt.Sprintf("control %x=%x", one.key, one.value), func() {
+		all = append(all, foreignMetadata(n, fmt.Sprintf("control %x=%x", one.key, one.value), func() {
 			files := metadatalog.Read(n)
 			b := batch.NewBuilder().Control()
 			b.Append(1, one.key, one.value)
@@ -105,9 +105,9 @@ func damagedControls(n *harness.Node) (all []damage) {
 	return all
 }
 
-// alienMetadata simulates appends to the metadata log by another program.
-func alienMetadata(n *harness.Node, what string, do func()) damage {
-	return damage{what: "the metadata log goes on with " + what, names: "metadata", refuse: true,
+// foreignMetadata simulates appends to the metadata log by another program.
+func foreignMetadata(n *harness.Node, what string, do func()) fileFault {
+	return fileFault{what: "the metadata log goes on with " + what, names: "metadata", refuse: true,
 		do: func(n *harness.Node) {
 			n.Disk().Put(".kafka_cleanshutdown", []byte(`{"version":0,"brokerEpoch":3}`))
 			do()

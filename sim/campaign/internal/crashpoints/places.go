@@ -53,10 +53,10 @@ var fileKinds = []fileKind{
 	{"segment", globOf("*/*.log"),
 		verbs(disk.Create, disk.Reserve, disk.Write, disk.StartWriteback, disk.Sync, disk.Truncate,
 			disk.Rename, disk.Remove)},
-	{TransactionIndex, globOf("*/*.txnindex"), ofIndexes},
+	{TransactionIndex, globOf("*/*.txnindex"), indexVerbs},
 	{DeletedByKafka, globOf("*/*.deleted"), verbs(disk.Remove)},
-	{"offset index", globOf("*/*.index"), ofIndexes},
-	{"time index", globOf("*/*.timeindex"), ofIndexes},
+	{"offset index", globOf("*/*.index"), indexVerbs},
+	{"time index", globOf("*/*.timeindex"), indexVerbs},
 	{"producer snapshot", globOf("*/*.snapshot*"), replacedOr(disk.Remove)},
 	{"epoch checkpoint", globOf("*/leader-epoch-checkpoint*"), replacedOr(disk.Remove)},
 	{"partition metadata", globOf("*/partition.metadata*"), replacedOr(disk.Remove)},
@@ -73,8 +73,8 @@ const (
 	DeletedByKafka   = "file that Kafka has deleted"
 )
 
-// ofIndexes are the operations on a segment's indexes.
-var ofIndexes = verbs(disk.Create, disk.Write, disk.Sync, disk.Truncate, disk.Rename, disk.Remove)
+// indexVerbs are the operations on a segment's indexes.
+var indexVerbs = verbs(disk.Create, disk.Write, disk.Sync, disk.Truncate, disk.Rename, disk.Remove)
 
 func verbs(list ...disk.Verb) []disk.Verb { return list }
 
@@ -101,14 +101,14 @@ func All() []disk.Place {
 	return all
 }
 
-// putAway lists the kinds of files that a clean shutdown writes or removes.
-var putAway = []string{"log states", "recovery point checkpoint", "log start checkpoint",
+// shutdownFiles lists the kinds of files that a clean shutdown writes or removes.
+var shutdownFiles = []string{"log states", "recovery point checkpoint", "log start checkpoint",
 	"cleaner checkpoint", "clean shutdown mark", "journal directory", "journal", "journal base",
 	"journal note"}
 
 // AtShutdown returns the crash points that a clean shutdown reaches.
 func AtShutdown() []disk.Place {
 	return slices.DeleteFunc(All(), func(p disk.Place) bool {
-		return !slices.Contains(putAway, p.File)
+		return !slices.Contains(shutdownFiles, p.File)
 	})
 }

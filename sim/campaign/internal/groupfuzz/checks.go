@@ -11,36 +11,36 @@ import (
 
 // unexplained describes an unjustified UNKNOWN_SERVER_ERROR. Kafka returns it in two cases: the
 // records exceed the log's size limit, or a static member joins with the ID of a pending member.
-func (j *fuzzer) unexplained(asked kmsg.Request, answer kmsg.Response) string {
-	if why := j.otherProtocols(asked, answer); why != "" {
+func (j *fuzzer) unexplained(sent kmsg.Request, response kmsg.Response) string {
+	if why := j.otherProtocols(sent, response); why != "" {
 		return why
 	}
-	_, joins := asked.(*kmsg.JoinGroupRequest)
-	_, syncs := asked.(*kmsg.SyncGroupRequest) // members waiting in SyncGroup get the leader's error
-	if joins || syncs || j.manner.heavy || len(asked.AppendTo(nil)) > j.Run.Shape.MessageBytesMax/8 {
+	_, joins := sent.(*kmsg.JoinGroupRequest)
+	_, syncs := sent.(*kmsg.SyncGroupRequest) // members waiting in SyncGroup get the leader's error
+	if joins || syncs || j.profile.heavy || len(sent.AppendTo(nil)) > j.Run.Shape.MessageBytesMax/8 {
 		return ""
 	}
-	if rpc.HasCode(answer, func(code kafka.ErrorCode) bool {
+	if rpc.HasCode(response, func(code kafka.ErrorCode) bool {
 		return code == kafka.ErrUnknownServerError
 	}) {
-		return fmt.Sprintf("%s returned UNKNOWN_SERVER_ERROR", kmsg.NameForKey(asked.Key()))
+		return fmt.Sprintf("%s returned UNKNOWN_SERVER_ERROR", kmsg.NameForKey(sent.Key()))
 	}
 	return ""
 }
 
 // otherProtocols describes a wrong response from a broker whose consumer protocol is disabled.
-func (j *fuzzer) otherProtocols(asked kmsg.Request, answer kmsg.Response) string {
-	beat, beats := answer.(*kmsg.ConsumerGroupHeartbeatResponse)
+func (j *fuzzer) otherProtocols(sent kmsg.Request, response kmsg.Response) string {
+	beat, beats := response.(*kmsg.ConsumerGroupHeartbeatResponse)
 	if !beats || !j.Run.Shape.ClassicOnly ||
 		kafka.ErrorCode(beat.ErrorCode) == kafka.ErrUnsupportedVersion {
 		return ""
 	}
 	return fmt.Sprintf("%s returned %v although the consumer protocol is disabled",
-		kmsg.NameForKey(asked.Key()), kafka.ErrorCode(beat.ErrorCode))
+		kmsg.NameForKey(sent.Key()), kafka.ErrorCode(beat.ErrorCode))
 }
 
-// checkDivision checks that no partition has two owners.
-func (j *fuzzer) checkDivision(g *kmsg.ConsumerGroupDescribeResponseGroup) {
+// checkOwnership checks that no partition has two owners.
+func (j *fuzzer) checkOwnership(g *kmsg.ConsumerGroupDescribeResponseGroup) {
 	has := map[kafka.TopicPartition]string{}
 	for i := range g.Members {
 		m := &g.Members[i]

@@ -30,10 +30,10 @@ type fuzzer struct {
 	longBytes int
 	// members have joined or have been assigned a member ID.
 	members []*groupMember
-	seats   []*connSlot
-	// manner is the group's profile, and nobody its state if it has no members.
-	manner profile
-	nobody *simpleGroup
+	slots   []*connSlot
+	// profile is the group's behaviour, and simple its state if it has no members.
+	profile profile
+	simple  *simpleGroup
 }
 
 // groupMember is a member's own view of its state.
@@ -53,9 +53,9 @@ type connSlot struct {
 	client *client.Client
 	conn   *client.Conn
 	// call is the in-flight request, or nil. The other fields are its sender and send time.
-	call  *client.Call
-	asks  *groupMember
-	since kafka.Instant
+	call   *client.Call
+	sender *groupMember
+	since  kafka.Instant
 }
 
 const (
@@ -63,8 +63,8 @@ const (
 	fuzzerOneIn = 4
 	// joinedMax limits the size of the fuzzer's group.
 	joinedMax = 5
-	// seatsMax limits its in-flight requests.
-	seatsMax = 8
+	// slotsMax limits its in-flight requests.
+	slotsMax = 8
 )
 
 // New returns the role of the group fuzzer.
@@ -103,33 +103,33 @@ func Draw(s *shape.Shape) {
 	}
 }
 
-func (j *fuzzer) Finish(*task.Task) { j.leaveSeats() }
+func (j *fuzzer) Finish(*task.Task) { j.closeSlots() }
 
-func (j *fuzzer) leaveSeats() {
-	for _, s := range j.seats {
+func (j *fuzzer) closeSlots() {
+	for _, s := range j.slots {
 		if s.conn != nil {
 			s.conn.Close()
 		}
 		s.client.Close()
 	}
-	j.seats, j.members = nil, nil
+	j.slots, j.members = nil, nil
 }
 
 // Step handles responses and sends requests, mostly for idle members.
 func (j *fuzzer) Step(t *task.Task, op *chance.Stream) {
 	if j.left == 0 {
-		j.leaveSeats()
+		j.closeSlots()
 		j.groups++
 		j.name, j.left = fmt.Sprintf("%s-group-%d", j.Actor.Name, j.groups), 1+op.Below(100)
 		next := op.Fork("manner")
-		j.drawManner(&next)
+		j.drawProfile(&next)
 	}
 	j.left--
-	if j.nobody != nil {
-		j.stepOfNobody(t, op)
+	if j.simple != nil {
+		j.stepSimple(t, op)
 		return
 	}
-	j.hear(t)
+	j.receive(t)
 	var speak []*groupMember
 	for _, m := range j.members {
 		if op.OneIn(4) || j.waits(m) && !op.OneIn(4) {
@@ -139,64 +139,66 @@ func (j *fuzzer) Step(t *task.Task, op *chance.Stream) {
 	}
 	if len(j.members) < joinedMax && (len(j.members) == 0 || op.OneIn(4)) {
 		m := &groupMember{consumer: op.OneIn(2)}
-		if j.manner.heavy {
+		if j.profile.heavy {
 			m.consumer = len(j.members) == 0
 		}
 		speak = append(speak, m)
 	}
-	together := j.manner.heavy && op.OneIn(8)
+	together := j.profile.heavy && op.OneIn(8)
 	for _, m := range speak {
-		s := j.sit(t, op)
+		s := j.acquireSlot(t, op)
 		if s == nil {
 			return
 		}
-		q := j.ask(op, m)
+		q := j.nextRequest(op, m)
 		if together {
 			q = j.versioned(op, j.commit(op, m))
 		}
-		s.asks, s.call, s.since = m, s.conn.Send(q, true), t.Now()
+		s.sender, s.call, s.since = m, s.conn.Send(q, true), t.Now()
 	}
 }
 
 // waits reports whether a member has a request in flight. It may still use another connection.
 func (j *fuzzer) waits(m *groupMember) bool {
-	return slices.ContainsFunc(j.seats, func(s *connSlot) bool { return s.call != nil && s.asks == m })
+	return slices.ContainsFunc(j.slots,
+		func(s *connSlot) bool { return s.call != nil && s.sender == m })
 }
 
-// hear handles available responses and waits for overdue ones.
-func (j *fuzzer) hear(t *task.Task) {
-	for _, s := range j.seats {
+// receive handles available responses and waits for overdue ones.
+func (j *fuzzer) receive(t *task.Task) {
+	for _, s := range j.slots {
 		if s.call == nil || !s.call.Done() && t.Now().Since(s.since) < rpc.RebalanceWait {
 			continue
 		}
 		call := s.call
 		s.call = nil
-		answer := s.conn.Answer(t, call, 0)
-		if answer == nil {
+		response := s.conn.Answer(t, call, 0)
+		if response == nil {
 			continue
 		}
-		if why := j.unexplained(call.Request, answer); why != "" {
+		if why := j.unexplained(call.Request, response); why != "" {
 			j.Fail("group %s: %s", j.name, why)
 		}
-		if rpc.HasCode(answer, rpc.IsNoCoordinator) {
+		if rpc.HasCode(response, rpc.IsNoCoordinator) {
 			j.listNow(t, s.conn)
-			s.stand()
+			s.release()
 			continue
 		}
-		j.learn(s.asks, call.Request, answer)
+		j.learn(s.sender, call.Request, response)
 	}
 }
 
-// sit returns a connection to the coordinator, or nil if that is unknown or all slots are busy.
-func (j *fuzzer) sit(t *task.Task, op *chance.Stream) *connSlot {
-	at := slices.IndexFunc(j.seats, func(s *connSlot) bool { return s.call == nil })
+// acquireSlot returns a connection to the coordinator, or nil if that is unknown or all slots are
+// busy.
+func (j *fuzzer) acquireSlot(t *task.Task, op *chance.Stream) *connSlot {
+	at := slices.IndexFunc(j.slots, func(s *connSlot) bool { return s.call == nil })
 	if at < 0 {
-		if at = len(j.seats); at == seatsMax {
+		if at = len(j.slots); at == slotsMax {
 			return nil
 		}
-		j.seats = append(j.seats, &connSlot{client: j.NewClient()})
+		j.slots = append(j.slots, &connSlot{client: j.NewClient()})
 	}
-	s := j.seats[at]
+	s := j.slots[at]
 	if s.conn == nil || s.conn.Err() != nil {
 		if s.conn = s.client.Coordinator(t, j.name, rpc.DrawVersion(op, 0, 6)); s.conn == nil {
 			return nil
@@ -205,14 +207,14 @@ func (j *fuzzer) sit(t *task.Task, op *chance.Stream) *connSlot {
 	return s
 }
 
-func (s *connSlot) stand() {
+func (s *connSlot) release() {
 	s.conn.Close()
 	s.conn = nil
 }
 
 // learn updates a member from a response.
-func (j *fuzzer) learn(m *groupMember, asked kmsg.Request, answer kmsg.Response) {
-	switch r := answer.(type) {
+func (j *fuzzer) learn(m *groupMember, requested kmsg.Request, response kmsg.Response) {
+	switch r := response.(type) {
 	case *kmsg.JoinGroupResponse:
 		code := kafka.ErrorCode(r.ErrorCode)
 		if code != kafka.None && code != kafka.ErrMemberIDRequired {
@@ -220,7 +222,7 @@ func (j *fuzzer) learn(m *groupMember, asked kmsg.Request, answer kmsg.Response)
 			return
 		}
 		m.id, m.epoch, m.consumer, m.protocol = r.MemberID, r.Generation, false, r.Protocol
-		m.instance = asked.(*kmsg.JoinGroupRequest).InstanceID
+		m.instance = requested.(*kmsg.JoinGroupRequest).InstanceID
 		j.remember(m)
 	case *kmsg.ConsumerGroupHeartbeatResponse:
 		if code := kafka.ErrorCode(r.ErrorCode); code != kafka.None || r.MemberID == nil {
@@ -228,7 +230,7 @@ func (j *fuzzer) learn(m *groupMember, asked kmsg.Request, answer kmsg.Response)
 			return
 		}
 		m.id, m.epoch, m.consumer = *r.MemberID, r.MemberEpoch, true
-		m.instance = asked.(*kmsg.ConsumerGroupHeartbeatRequest).InstanceID
+		m.instance = requested.(*kmsg.ConsumerGroupHeartbeatRequest).InstanceID
 		if r.Assignment != nil {
 			m.has = nil
 			for _, part := range r.Assignment.Topics {
@@ -243,7 +245,7 @@ func (j *fuzzer) learn(m *groupMember, asked kmsg.Request, answer kmsg.Response)
 		j.remember(m)
 	case *kmsg.ConsumerGroupDescribeResponse:
 		for i := range r.Groups {
-			j.checkDivision(&r.Groups[i])
+			j.checkOwnership(&r.Groups[i])
 		}
 	}
 }

@@ -20,21 +20,21 @@ type profile struct {
 	slow bool
 }
 
-// drawManner chooses the next group's profile.
-func (j *fuzzer) drawManner(op *chance.Stream) {
-	j.manner, j.nobody = profile{protocolType: classicConsumers}, nil
+// drawProfile chooses the next group's profile.
+func (j *fuzzer) drawProfile(op *chance.Stream) {
+	j.profile, j.simple = profile{protocolType: classicConsumers}, nil
 	switch op.Below(12) {
 	case 0, 1, 2:
-		j.name, j.nobody = j.longGroupName(5), &simpleGroup{
+		j.name, j.simple = j.longGroupName(5), &simpleGroup{
 			offsets: map[kafka.TopicPartition]*simpleOffset{}}
 	case 3:
-		j.manner.protocolType = "connect"
+		j.profile.protocolType = "connect"
 	case 4, 5:
-		j.name, j.manner.heavy = j.longGroupName(16), true
+		j.name, j.profile.heavy = j.longGroupName(16), true
 	case 6:
-		j.manner.slow = true
+		j.profile.slow = true
 	case 7:
-		j.manner.custom = true
+		j.profile.custom = true
 	}
 }
 

@@ -11,11 +11,11 @@ import (
 	"odradek/sim/chance"
 )
 
-// ask chooses a member's next request.
-func (j *fuzzer) ask(op *chance.Stream, m *groupMember) kmsg.Request {
+// nextRequest chooses a member's next request.
+func (j *fuzzer) nextRequest(op *chance.Stream, m *groupMember) kmsg.Request {
 	var q kmsg.Request
 	switch kind := op.Below(24); {
-	case j.manner.heavy && m.consumer && m.id != "" && len(j.members) > 3 && op.OneIn(3):
+	case j.profile.heavy && m.consumer && m.id != "" && len(j.members) > 3 && op.OneIn(3):
 		q = j.leave(op, m)
 	case m.id == "" || kind < 2:
 		q = j.join(op, m, m.consumer != op.OneIn(8))
@@ -24,11 +24,11 @@ func (j *fuzzer) ask(op *chance.Stream, m *groupMember) kmsg.Request {
 	case kind == 3:
 		q = j.leave(op, m)
 	case kind == 4:
-		q = j.aboutGroup(op)
+		q = j.adminRequest(op)
 	case m.consumer:
-		q = j.beat(op, m)
+		q = j.heartbeat(op, m)
 	case kind < 12:
-		q = j.divide(op, m)
+		q = j.syncGroup(op, m)
 	case kind < 18:
 		q = j.join(op, m, false)
 	default:
@@ -93,7 +93,7 @@ func (j *fuzzer) join(op *chance.Stream, m *groupMember, consumer bool) kmsg.Req
 		q.SessionTimeoutMillis = []int32{99, 1 << 30}[op.Below(2)] // which is not allowed
 	}
 	q.RebalanceTimeoutMillis = 50 * int32(1+op.Below(5))
-	q.ProtocolType = j.manner.protocolType
+	q.ProtocolType = j.profile.protocolType
 	if op.OneIn(16) {
 		q.ProtocolType = "connect"
 	}
@@ -125,7 +125,7 @@ func (j *fuzzer) subscription(op *chance.Stream, m *groupMember) []byte {
 				kmsg.ConsumerMemberMetadataOwnedPartition{Topic: one.Name, Partitions: []int32{0}})
 		}
 	}
-	if j.manner.heavy {
+	if j.profile.heavy {
 		said.UserData = make([]byte, j.Run.Shape.MessageBytesMax/5)
 	}
 	whole := said.AppendTo(nil)
@@ -144,7 +144,7 @@ func (j *fuzzer) subscribe(op *chance.Stream, q *kmsg.ConsumerGroupHeartbeatRequ
 	if op.OneIn(3) {
 		q.SubscribedTopicRegex = kmsg.StringPtr(drawRegex(op))
 	}
-	if j.manner.slow {
+	if j.profile.slow {
 		q.SubscribedTopicRegex = kmsg.StringPtr(slowRegex(op))
 	}
 	if op.OneIn(4) {
@@ -162,12 +162,12 @@ func drawRegex(op *chance.Stream) string {
 		strings.Repeat("a", 5000)}[op.Below(11)]
 }
 
-// beat picks a heartbeat of the consumer protocol.
-func (j *fuzzer) beat(op *chance.Stream, m *groupMember) kmsg.Request {
+// heartbeat picks a heartbeat of the consumer protocol.
+func (j *fuzzer) heartbeat(op *chance.Stream, m *groupMember) kmsg.Request {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Group, q.MemberID, q.MemberEpoch, q.InstanceID = j.name, m.id, m.epoch, m.instance
 	kind := op.Below(12)
-	if j.manner.slow {
+	if j.profile.slow {
 		kind %= 4
 	}
 	switch kind {
@@ -188,11 +188,11 @@ func (j *fuzzer) beat(op *chance.Stream, m *groupMember) kmsg.Request {
 	return q
 }
 
-// divide builds a SyncGroup request. The leader's contains the assignments.
-func (j *fuzzer) divide(op *chance.Stream, m *groupMember) kmsg.Request {
+// syncGroup builds a SyncGroup request. The leader's contains the assignments.
+func (j *fuzzer) syncGroup(op *chance.Stream, m *groupMember) kmsg.Request {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Group, q.MemberID, q.Generation, q.InstanceID = j.name, m.id, m.epoch, m.instance
-	q.ProtocolType, q.Protocol = &j.manner.protocolType, m.protocol
+	q.ProtocolType, q.Protocol = &j.profile.protocolType, m.protocol
 	if op.OneIn(8) {
 		q.ProtocolType = kmsg.StringPtr([]string{classicConsumers, "connect"}[op.Below(2)])
 	}
@@ -208,7 +208,7 @@ func (j *fuzzer) divide(op *chance.Stream, m *groupMember) kmsg.Request {
 					Partitions: []int32{int32(i)}})
 			}
 		}
-		if j.manner.custom {
+		if j.profile.custom {
 			part.UserData = []byte("own")
 		}
 		gets := kmsg.NewSyncGroupRequestGroupAssignment()
@@ -270,8 +270,8 @@ func (j *fuzzer) commit(op *chance.Stream, m *groupMember) kmsg.Request {
 	return q
 }
 
-// aboutGroup builds an admin request for the group.
-func (j *fuzzer) aboutGroup(op *chance.Stream) kmsg.Request {
+// adminRequest builds an admin request for the group.
+func (j *fuzzer) adminRequest(op *chance.Stream) kmsg.Request {
 	switch op.Below(8) {
 	case 3:
 		q := kmsg.NewPtrShareGroupDescribeRequest()

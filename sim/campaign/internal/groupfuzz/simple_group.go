@@ -22,8 +22,8 @@ type simpleGroup struct {
 	offsets map[kafka.TopicPartition]*simpleOffset
 	// count counts the commits, each of which has a distinct offset.
 	count int64
-	// mayGo is set once a deletion got no response and may take effect at any time.
-	mayGo bool
+	// mayBeDeleted is set once a deletion got no response and may take effect at any time.
+	mayBeDeleted bool
 }
 
 // simpleOffset holds the possible committed offsets of a partition.
@@ -60,10 +60,10 @@ func (g *simpleGroup) at(p kafka.TopicPartition) *simpleOffset {
 	return g.offsets[p]
 }
 
-// stepOfNobody commits, fetches or deletes the group's offsets.
-func (j *fuzzer) stepOfNobody(t *task.Task, op *chance.Stream) {
+// stepSimple commits, fetches or deletes the group's offsets.
+func (j *fuzzer) stepSimple(t *task.Task, op *chance.Stream) {
 	topics := j.Run.Ledger.Usable()
-	at := j.sit(t, op)
+	at := j.acquireSlot(t, op)
 	if at == nil || len(topics) == 0 {
 		return
 	}
@@ -81,19 +81,19 @@ func (j *fuzzer) stepOfNobody(t *task.Task, op *chance.Stream) {
 		one.Group, one.Topics = j.name, append(one.Topics, part)
 		q = one
 	case 2, 3, 4, 5:
-		q = j.fetchOfNobody(op, topic)
+		q = j.fetchSimple(op, topic)
 	default:
-		q = j.commitOfNobody(op, topic)
+		q = j.commitSimple(op, topic)
 	}
-	_, answer := at.conn.Call(t, j.versioned(op, q))
-	if answer != nil && rpc.HasCode(answer, rpc.IsNoCoordinator) {
+	_, response := at.conn.Call(t, j.versioned(op, q))
+	if response != nil && rpc.HasCode(response, rpc.IsNoCoordinator) {
 		j.listNow(t, at.conn)
-		at.stand()
+		at.release()
 	}
-	j.learnOfNobody(q, answer)
+	j.handleSimple(q, response)
 }
 
-func (j *fuzzer) commitOfNobody(op *chance.Stream, topic *history.Topic) kmsg.Request {
+func (j *fuzzer) commitSimple(op *chance.Stream, topic *history.Topic) kmsg.Request {
 	q := kmsg.NewPtrOffsetCommitRequest()
 	part := kmsg.NewOffsetCommitRequestTopic()
 	part.Topic, part.TopicID = topic.Name, topic.ID
@@ -102,8 +102,8 @@ func (j *fuzzer) commitOfNobody(op *chance.Stream, topic *history.Topic) kmsg.Re
 	}
 	for p := range min(topic.Partitions, 4) {
 		at := kmsg.NewOffsetCommitRequestTopicPartition()
-		j.nobody.count++
-		at.Partition, at.Offset = p, j.nobody.count
+		j.simple.count++
+		at.Partition, at.Offset = p, j.simple.count
 		if op.OneIn(2) {
 			at.Metadata = kmsg.StringPtr("of nobody")
 		}
@@ -113,8 +113,8 @@ func (j *fuzzer) commitOfNobody(op *chance.Stream, topic *history.Topic) kmsg.Re
 	return q
 }
 
-// fetchOfNobody requests a topic's offsets, listing one partition twice.
-func (j *fuzzer) fetchOfNobody(op *chance.Stream, topic *history.Topic) kmsg.Request {
+// fetchSimple requests a topic's offsets, listing one partition twice.
+func (j *fuzzer) fetchSimple(op *chance.Stream, topic *history.Topic) kmsg.Request {
 	q, one := kmsg.NewPtrOffsetFetchRequest(), kmsg.NewOffsetFetchRequestGroup()
 	partitions := []int32{0}
 	for p := range topic.Partitions {
@@ -133,8 +133,8 @@ func (j *fuzzer) fetchOfNobody(op *chance.Stream, topic *history.Topic) kmsg.Req
 // to become it.
 func (j *fuzzer) listNow(t *task.Task, conn *client.Conn) {
 	q := kmsg.NewPtrListGroupsRequest()
-	_, answer := conn.Call(t, q)
-	list, ok := answer.(*kmsg.ListGroupsResponse)
+	_, response := conn.Call(t, q)
+	list, ok := response.(*kmsg.ListGroupsResponse)
 	if code := kafka.ErrorCode(0); ok {
 		if code = kafka.ErrorCode(list.ErrorCode); code != kafka.None && !rpc.IsNoCoordinator(code) {
 			j.Fail("ListGroups returned %v", code)
@@ -142,60 +142,60 @@ func (j *fuzzer) listNow(t *task.Task, conn *client.Conn) {
 	}
 }
 
-// learnOfNobody checks a response, which is nil if it was lost, against the expected state.
-func (j *fuzzer) learnOfNobody(asked kmsg.Request, answer kmsg.Response) {
-	if answer != nil && rpc.HasCode(answer, func(code kafka.ErrorCode) bool {
+// handleSimple checks a response, which is nil if it was lost, against the expected state.
+func (j *fuzzer) handleSimple(requested kmsg.Request, response kmsg.Response) {
+	if response != nil && rpc.HasCode(response, func(code kafka.ErrorCode) bool {
 		return code == kafka.ErrUnknownServerError
 	}) {
 		j.Fail("%s for a group without members returned UNKNOWN_SERVER_ERROR",
-			kmsg.NameForKey(asked.Key()))
+			kmsg.NameForKey(requested.Key()))
 	}
-	switch q := asked.(type) {
+	switch q := requested.(type) {
 	case *kmsg.OffsetCommitRequest:
-		j.committedOfNobody(q, answer)
+		j.handleCommit(q, response)
 	case *kmsg.OffsetFetchRequest:
-		if r, ok := answer.(*kmsg.OffsetFetchResponse); ok {
-			j.toldOfNobody(r)
+		if r, ok := response.(*kmsg.OffsetFetchResponse); ok {
+			j.checkOffsets(r)
 		}
 	case *kmsg.OffsetDeleteRequest:
-		r, ok := answer.(*kmsg.OffsetDeleteResponse)
+		r, ok := response.(*kmsg.OffsetDeleteResponse)
 		if !ok || r.ErrorCode != 0 || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 ||
 			r.Topics[0].Partitions[0].ErrorCode != 0 {
-			j.nobody.mayGo = true
+			j.simple.mayBeDeleted = true
 			return
 		}
-		at := j.nobody.at(j.placeOf(q.Topics[0].Topic, kafka.TopicID{}, 0))
+		at := j.simple.at(j.partitionOf(q.Topics[0].Topic, kafka.TopicID{}, 0))
 		at.last, at.expires = -1, false
 	case *kmsg.DeleteGroupsRequest:
-		r, ok := answer.(*kmsg.DeleteGroupsResponse)
+		r, ok := response.(*kmsg.DeleteGroupsResponse)
 		if !ok || len(r.Groups) != 1 {
-			j.nobody.mayGo = true
+			j.simple.mayBeDeleted = true
 			return
 		}
-		j.deletedNobody(kafka.ErrorCode(r.Groups[0].ErrorCode))
+		j.handleDelete(kafka.ErrorCode(r.Groups[0].ErrorCode))
 	}
 }
 
-// deletedNobody records the outcome of a deletion. A nonexistent group has no offsets.
-func (j *fuzzer) deletedNobody(code kafka.ErrorCode) {
+// handleDelete records the outcome of a deletion. A nonexistent group has no offsets.
+func (j *fuzzer) handleDelete(code kafka.ErrorCode) {
 	if code != kafka.None && code != kafka.ErrGroupIDNotFound {
-		j.nobody.mayGo = true
+		j.simple.mayBeDeleted = true
 		return
 	}
 	for _, one := range j.Run.Ledger.Usable() {
 		for i := range one.Partitions {
 			p := kafka.TopicPartition{Topic: one.ID, Partition: kafka.Partition(i)}
 			if code == kafka.ErrGroupIDNotFound {
-				j.judgeOfNobody(p, 0, -1)
+				j.checkOffset(p, 0, -1)
 			}
-			at := j.nobody.at(p)
+			at := j.simple.at(p)
 			at.last, at.expires = -1, false
 		}
 	}
 }
 
-// placeOf resolves a partition by topic name or ID.
-func (j *fuzzer) placeOf(name string, id kafka.TopicID, p int32) kafka.TopicPartition {
+// partitionOf resolves a partition by topic name or ID.
+func (j *fuzzer) partitionOf(name string, id kafka.TopicID, p int32) kafka.TopicPartition {
 	if id.IsZero() {
 		for _, one := range j.Run.Ledger.Usable() {
 			if one.Name == name {
@@ -206,10 +206,10 @@ func (j *fuzzer) placeOf(name string, id kafka.TopicID, p int32) kafka.TopicPart
 	return kafka.TopicPartition{Topic: id, Partition: kafka.Partition(p)}
 }
 
-func (j *fuzzer) committedOfNobody(q *kmsg.OffsetCommitRequest, answer kmsg.Response) {
+func (j *fuzzer) handleCommit(q *kmsg.OffsetCommitRequest, response kmsg.Response) {
 	part := &q.Topics[0]
 	refused := map[int32]bool{}
-	r, ok := answer.(*kmsg.OffsetCommitResponse)
+	r, ok := response.(*kmsg.OffsetCommitResponse)
 	for i := range part.Partitions {
 		refused[part.Partitions[i].Partition] = !ok || len(r.Topics) != 1
 	}
@@ -220,7 +220,7 @@ func (j *fuzzer) committedOfNobody(q *kmsg.OffsetCommitRequest, answer kmsg.Resp
 	}
 	for i := range part.Partitions {
 		one := &part.Partitions[i]
-		at := j.nobody.at(kafka.TopicPartition{Topic: part.TopicID,
+		at := j.simple.at(kafka.TopicPartition{Topic: part.TopicID,
 			Partition: kafka.Partition(one.Partition)})
 		if refused[one.Partition] {
 			at.late = append(at.late, one.Offset)
@@ -230,36 +230,36 @@ func (j *fuzzer) committedOfNobody(q *kmsg.OffsetCommitRequest, answer kmsg.Resp
 	}
 }
 
-// toldOfNobody checks the fetched offsets.
-func (j *fuzzer) toldOfNobody(r *kmsg.OffsetFetchResponse) {
+// checkOffsets checks the fetched offsets.
+func (j *fuzzer) checkOffsets(r *kmsg.OffsetFetchResponse) {
 	for _, g := range r.Groups {
 		for _, topic := range g.Topics {
 			for _, p := range topic.Partitions {
-				j.judgeOfNobody(j.placeOf(topic.Topic, topic.TopicID, p.Partition), p.ErrorCode, p.Offset)
+				j.checkOffset(j.partitionOf(topic.Topic, topic.TopicID, p.Partition), p.ErrorCode, p.Offset)
 			}
 		}
 	}
 	for _, topic := range r.Topics {
 		for _, p := range topic.Partitions {
-			j.judgeOfNobody(j.placeOf(topic.Topic, kafka.TopicID{}, p.Partition), p.ErrorCode, p.Offset)
+			j.checkOffset(j.partitionOf(topic.Topic, kafka.TopicID{}, p.Partition), p.ErrorCode, p.Offset)
 		}
 	}
 }
 
-// judgeOfNobody fails the run for an unexplained offset. Topic deletion, lost writes and disk loss
+// checkOffset fails the run for an unexplained offset. Topic deletion, lost writes and disk loss
 // may all remove offsets.
-func (j *fuzzer) judgeOfNobody(p kafka.TopicPartition, code int16, told int64) {
+func (j *fuzzer) checkOffset(p kafka.TopicPartition, code int16, reported int64) {
 	s := j.Run.Shape
 	t := j.Run.Ledger.ByID[p.Topic]
 	if code != 0 || t == nil || t.Temporary || s.BackgroundFlush || s.BitRot || s.Nodes > 1 {
 		return
 	}
-	at := j.nobody.at(p)
-	if told == at.last || told == -1 && (at.expires || j.nobody.mayGo) ||
-		slices.Contains(at.late, told) {
+	at := j.simple.at(p)
+	if reported == at.last || reported == -1 && (at.expires || j.simple.mayBeDeleted) ||
+		slices.Contains(at.late, reported) {
 		return
 	}
 	j.FailOnLoss("a group without members committed %s-%d at %d or %d, but OffsetFetch returned %d",
 		t.Name,
-		p.Partition, at.last, at.late, told)
+		p.Partition, at.last, at.late, reported)
 }

@@ -15,7 +15,7 @@ type coders struct {
 
 var spareCoders = sync.Pool{New: func() any { return new(coders) }}
 
-func (c *coders) giveBack() {
+func (c *coders) release() {
 	c.reader.Forget()
 	spareCoders.Put(c)
 }

@@ -36,13 +36,13 @@ func (r *Run) AwaitReplicas() {
 const AllInSync = "every replica is in the ISR and knows the high watermark"
 
 // AwaitConvergence runs the cluster until nothing blocks convergence, checking after every event.
-func (r *Run) AwaitConvergence(expected string, look func() Blocker) {
+func (r *Run) AwaitConvergence(expected string, blocker func() Blocker) {
 	if r.Shape.Nodes < 2 || r.World.Failure() != nil {
 		return
 	}
 	var left Blocker
 	rests := func() bool {
-		left = look()
+		left = blocker()
 		return left == Blocker{} || r.Cluster.RefusesToStart()
 	}
 	r.World.RunWhile(r.World.Now().Plus(ConvergenceTimeout), func() bool { return !rests() })
@@ -53,7 +53,7 @@ func (r *Run) AwaitConvergence(expected string, look func() Blocker) {
 		expected = fmt.Sprintf("Within %v after the faults end, %s.", ConvergenceTimeout, expected)
 		// The first blocker may not be the only one.
 		for _, one := range []Blocker{left, r.metadataBlocker(r.NewestImage()), r.unwritable(),
-			r.lagging(), r.unanswered()} {
+			r.lagging(), r.pendingISRChange()} {
 			if one != (Blocker{}) {
 				r.Violation(one.Rule, expected, "world", "%s", one.Reason)
 			}
@@ -96,7 +96,7 @@ func (r *Run) ReplicaBlocker(judged *BlockerCache) Blocker {
 	if n := r.Unregistered(); n != nil {
 		return Blocker{"IL-BrokerUnfences", n.Name() + " is not registered"}
 	}
-	if why := r.misplaced(); why != "" {
+	if why := r.staleVoterAddress(); why != "" {
 		return Blocker{"RL-ReconfigNotStuck", why}
 	}
 	if v := r.LostVoter(); v != nil && r.Shape.DynamicQuorum {

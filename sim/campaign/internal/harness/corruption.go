@@ -24,7 +24,7 @@ func (n *Node) RefusesToStart() bool {
 	}
 	last := n.LastWord()
 	crashed := n.Run.Shape.Shutdown != shape.CleanShutdown
-	return (n.Run.Shape.BitRot || n.JournalIncomplete) && tellsOfCorruption(last) ||
+	return (n.Run.Shape.BitRot || n.JournalIncomplete) && isCorruption(last) ||
 		n.JournalRemoved && crashed && errors.Is(last, journal.ErrMissing)
 }
 
@@ -55,8 +55,8 @@ const (
 	LeaderEpochEnd = 16
 )
 
-// tellsOfCorruption reports whether an error indicates corruption.
-func tellsOfCorruption(err error) bool {
+// isCorruption reports whether an error indicates corruption.
+func isCorruption(err error) bool {
 	for _, corrupt := range []error{journal.ErrCorrupt, log.ErrCorrupt, batch.ErrCorrupt,
 		journal.ErrMissing, broker.ErrMetaProperties, broker.ErrMetadataLog} {
 		if errors.Is(err, corrupt) {

@@ -9,7 +9,7 @@ import (
 )
 
 // Bits flip where a checksum covers them, and nowhere else.
-func TestWhichBitsMayFlip(t *testing.T) {
+func TestOutsideChecksum(t *testing.T) {
 	b := batch.NewBuilder()
 	b.Append(1, nil, []byte("value"))
 	one := b.Build()

@@ -38,11 +38,11 @@ func (n *Node) hasHaltCause(reason error) bool {
 	case broker.IsUnregistered(reason):
 		return n.HaltCauses.Unregistered
 	case errors.Is(reason, env.ErrNoSpace):
-		return true // judgeHalt has the rule for a full disk
+		return true // checkHalt has the rule for a full disk
 	case errors.Is(reason, env.ErrIO) && harm.Errors > n.HaltCauses.errorsAtBoot:
 		return true // the error alone proves nothing: the journal reports every failure as ErrIO
 	case harm.Edits > 0 && !n.Serves():
 		return true // the scenario that edited the directory checks the error
 	}
-	return tellsOfCorruption(reason) && (harm.Edits > 0 || harm.Flips > 0)
+	return isCorruption(reason) && (harm.Edits > 0 || harm.Flips > 0)
 }

@@ -69,7 +69,7 @@ func (n *Node) boots(w *env.World) {
 	w.Trace = brokerTrace{w.Trace, n}
 	halt := w.Halt
 	w.Halt = func(reason error) {
-		n.judgeHalt(reason)
+		n.checkHalt(reason)
 		halt(reason)
 	}
 }
@@ -79,10 +79,10 @@ func (n *Node) Fail(format string, args ...any) {
 	n.Run.World.Fail(n.Name(), fmt.Sprintf(format, args...))
 }
 
-// judgeHalt fails the run if a broker exits because of a full disk, which should only reject
+// checkHalt fails the run if a broker exits because of a full disk, which should only reject
 // writes, or a missing or closed file. A full disk may fail a startup only if the shard count grew,
 // since a journal exceeds the reserved space, or if no space was reserved.
-func (n *Node) judgeHalt(reason error) {
+func (n *Node) checkHalt(reason error) {
 	starts := errors.Is(reason, journal.ErrNoRoom) || !n.Disk().HadAside(n.booted)
 	if errors.Is(reason, env.ErrNoSpace) && (errors.Is(reason, broker.ErrLogDirectory) || !starts) {
 		n.Fail("the broker exited because the disk is full: %v", reason)
@@ -106,7 +106,7 @@ const startsMax = 100
 // crashLoops reports whether the broker has restarted too often since healing.
 func (n *Node) crashLoops() bool {
 	return n.Run.Healed && n.Incarnations() > n.StartsAtHeal+startsMax &&
-		!(n.Run.Shape.BitRot && tellsOfCorruption(n.LastWord()))
+		!(n.Run.Shape.BitRot && isCorruption(n.LastWord()))
 }
 
 // checkLeaks checks that a broker without clients has released its resources.

@@ -30,14 +30,14 @@ const (
 	shortOutage     = 3 * paceInterval
 	longOutage      = 20 * paceInterval
 	longOutageOneIn = 4
-	// harriedOneIn is the share of outages in which faults after transitions continue: elections,
+	// overlapOneIn is the share of outages in which faults after transitions continue: elections,
 	// truncations and coordinator loads mostly happen then.
-	harriedOneIn = 2
+	overlapOneIn = 2
 	// setupFaultsLast is how long faults may delay the first topics.
 	setupFaultsLast = 2 * time.Second
-	// extensionMax bounds the extension of the fault phase, and pacedLastsMax the rest of it.
-	extensionMax  = 2 * time.Second
-	pacedLastsMax = 5 * time.Second
+	// extensionMax bounds the extension of the fault phase, and pacedTimeMax the rest of it.
+	extensionMax = 2 * time.Second
+	pacedTimeMax = 5 * time.Second
 	// hurryBefore and hurryAfter are the periods at full speed; slowdown multiplies other pauses, up
 	// to slowPauseMax.
 	hurryBefore  = 15 * time.Millisecond
@@ -81,7 +81,7 @@ type pace struct {
 // world would have to heal, and the run would have no fault phase.
 func (r *Run) PaceSetup() {
 	if r.Shape.IsPaced() {
-		r.Shape.FaultDuration = min(r.Shape.FaultDuration, pacedLastsMax)
+		r.Shape.FaultDuration = min(r.Shape.FaultDuration, pacedTimeMax)
 		r.World.RunWhile(r.World.Now().Plus(setupFaultsLast), func() bool { return !r.TopicsCreated })
 		r.World.Plan().Suspend(disruptive())
 	}
@@ -148,7 +148,7 @@ func (p *pace) advance() (relieve bool) {
 		return false
 	}
 	if p.stalled == 0 {
-		if p.exempt = 0; p.draw.OneIn(harriedOneIn) {
+		if p.exempt = 0; p.draw.OneIn(overlapOneIn) {
 			p.exempt = p.exempt.With(fault.NodeAfterTransition)
 		}
 		if p.outage = shortOutage; p.draw.OneIn(longOutageOneIn) {

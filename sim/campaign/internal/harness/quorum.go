@@ -69,11 +69,11 @@ func (r *Run) QuorumBlocker() Blocker {
 			}
 		}
 	}
-	return r.unanswered()
+	return r.pendingISRChange()
 }
 
-// unanswered names a leader with a pending ISR change.
-func (r *Run) unanswered() Blocker {
+// pendingISRChange names a leader with a pending ISR change.
+func (r *Run) pendingISRChange() Blocker {
 	for id, one := range r.Replicas(true) {
 		if p := one.Proposed(); p != nil {
 			return Blockerf("IL-AlterPartitionResolves", "the leader of %s-%d has a pending ISR change to "+
@@ -84,8 +84,8 @@ func (r *Run) unanswered() Blocker {
 	return Blocker{}
 }
 
-// misplaced names a voter for which the quorum leader has a stale address.
-func (r *Run) misplaced() string {
+// staleVoterAddress names a voter for which the quorum leader has a stale address.
+func (r *Run) staleVoterAddress() string {
 	for _, leader := range r.Cluster.All {
 		q := leader.Quorum()
 		if q == nil || !q.Leads() || !q.Dynamic() {

@@ -70,17 +70,17 @@ func New(c sim.Config, s *shape.Shape, configure ...func(*shape.Shape, *server.C
 }
 
 // Release returns the run's buffers for reuse by the next run.
-func (r *Run) Release() { r.coders.giveBack() }
+func (r *Run) Release() { r.coders.release() }
 
 // Sometimes counts a coverage site, for code that does not run on a client.
 func (r *Run) Sometimes(site string, hit bool) { r.sites.Sometimes(site, hit) }
 
 const (
-	// setupLasts is the time for creating the initial topics under disk and network faults, and
-	// setupPatience the additional time after healing.
-	setupLasts    = time.Minute
-	setupPatience = 5 * time.Minute
-	// ClusterSetupTime is setupLasts for several nodes, which are busy while they wait.
+	// setupTime is the time for creating the initial topics under disk and network faults, and
+	// setupTimeout the additional time after healing.
+	setupTime    = time.Minute
+	setupTimeout = 5 * time.Minute
+	// ClusterSetupTime is setupTime for several nodes, which are busy while they wait.
 	ClusterSetupTime = 10 * time.Second
 	// SettleTime is how long clients continue after healing.
 	SettleTime = 500 * time.Millisecond
@@ -90,7 +90,7 @@ const (
 
 // AwaitOrHeal is Await for a condition that faults may block. It heals the world if necessary.
 func (r *Run) AwaitOrHeal(what string, holds func() bool) {
-	lasts := setupLasts
+	lasts := setupTime
 	if r.Shape.Nodes > 1 {
 		lasts = ClusterSetupTime
 	}
@@ -98,7 +98,7 @@ func (r *Run) AwaitOrHeal(what string, holds func() bool) {
 	if !holds() {
 		r.Heal()
 	}
-	r.Await(what, setupPatience, holds)
+	r.Await(what, setupTimeout, holds)
 }
 
 // Heal ends the faults.

@@ -22,10 +22,10 @@ const (
 	aftermathPause = 200 * time.Millisecond
 	// layoutInterval is how often the layout is sampled.
 	layoutInterval = 50 * time.Millisecond
-	// In one cluster run of calmTrafficOneIn clients continue for calmTrafficLasts in a steady period.
+	// In one cluster run of calmTrafficOneIn clients continue for calmTrafficTime in a steady period.
 	// Some timeouts are so short that ISRs never settle, so the run waits calmWaitMax at most.
 	calmTrafficOneIn = 4
-	calmTrafficLasts = 700 * time.Millisecond
+	calmTrafficTime  = 700 * time.Millisecond
 	calmWaitMax      = 3 * time.Second
 )
 
@@ -36,8 +36,8 @@ type steadyWatch struct {
 	since  kafka.Instant
 	// earliest is the end of the aftermath.
 	earliest kafka.Instant
-	// adminRests keeps the admin from changing the layout.
-	adminRests bool
+	// adminPaused keeps the admin from changing the layout.
+	adminPaused bool
 }
 
 // WatchSteady enables the checks of steady periods until stop is called.
@@ -55,7 +55,8 @@ func (r *Run) WatchSteady() (stop func()) {
 	return func() { r.steady = nil }
 }
 
-// steadySince samples the layout and returns the start of the steady period, possibly in the future.
+// steadySince samples the layout and returns the start of the steady period, possibly in the
+// future.
 func (r *Run) steadySince() kafka.Instant {
 	watch := r.steady
 	if watch == nil {
@@ -139,12 +140,12 @@ func (r *Run) RunHealed() {
 		r.World.RunFor(SettleTime)
 		return
 	}
-	r.steady.adminRests, r.steady.earliest = true, r.World.Now().Plus(aftermath)
+	r.steady.adminPaused, r.steady.earliest = true, r.World.Now().Plus(aftermath)
 	// A half-open connection between two nodes would remain a fault until its timeout.
 	r.World.ResetSilentConnections()
 	if r.awaitSteady() {
 		r.Sometimes("campaign: clients use a calm cluster", true)
-		r.World.RunFor(calmTrafficLasts)
+		r.World.RunFor(calmTrafficTime)
 	}
 }
 
@@ -152,4 +153,4 @@ func (r *Run) RunHealed() {
 func (r *Run) WatchesSteady() bool { return r.steady != nil }
 
 // LayoutFrozen reports whether clients must leave topics, leaders and replicas as they are.
-func (r *Run) LayoutFrozen() bool { return r.steady != nil && r.steady.adminRests }
+func (r *Run) LayoutFrozen() bool { return r.steady != nil && r.steady.adminPaused }

@@ -37,10 +37,10 @@ type Topic struct {
 	// AutoCreated topics are never deleted and their names never reused, because a delayed request
 	// could create them again.
 	AutoCreated bool
-	// asked is when creation was requested, and known when the topic certainly existed. refused is set
-	// if it certainly never did.
-	asked, known check.Event
-	Rejected     bool
+	// requested is when creation was requested, and known when the topic certainly existed. refused is
+	// set if it certainly never did.
+	requested, known check.Event
+	Rejected         bool
 	// Created is when creation was acknowledged, after which every shard serves the topic. Other
 	// clients may see it earlier.
 	Created check.Event
@@ -96,7 +96,7 @@ func (l *Ledger) Usable() []*Topic {
 
 // Add records a topic that is about to be requested.
 func (l *Ledger) Add(name string, partitions int32, now check.Event) *Topic {
-	t := &Topic{Name: name, asked: now, known: check.Never, Created: check.Never,
+	t := &Topic{Name: name, requested: now, known: check.Never, Created: check.Never,
 		DeleteSent: check.Never, Deleted: check.Never, Partitions: partitions, PartitionsMax: partitions}
 	l.Topics = append(l.Topics, t)
 	return t

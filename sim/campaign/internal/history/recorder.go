@@ -14,9 +14,9 @@ type Recorder struct {
 	// WithoutRetention covers the partitions whose records are only deleted explicitly, and
 	// WithRetention those with retention.
 	WithoutRetention, WithRetention check.History
-	// thinned and passing are those of compacted topics, without retention and with it.
-	thinned, passing check.History
-	produces         []*Produced
+	// compacted and passing are those of compacted topics, without retention and with it.
+	compacted, compactDelete check.History
+	produces                 []*Produced
 	// terms are the leaderships of each partition in a cluster; see producer_state.go.
 	terms map[kafka.TopicPartition][]leadership
 	// Calls holds the operations by ID, and stamped is called at each stamp. Both are nil unless the
@@ -65,9 +65,9 @@ func (r *Recorder) Done(process int, call *client.Call) check.Operation {
 func (r *Recorder) Of(t *Topic) *check.History {
 	switch {
 	case t.Compacted && t.Retention:
-		return &r.passing
+		return &r.compactDelete
 	case t.Compacted:
-		return &r.thinned
+		return &r.compacted
 	case t.Retention:
 		return &r.WithRetention
 	}
@@ -126,9 +126,9 @@ func (r *Recorder) Check(
 		h.Produces = append(h.Produces, sent)
 	}
 	r.WithRetention.Rules.Retention = true
-	r.thinned.Rules = check.Rules{Compacted: true, TombstonesStay: tombstonesStay}
-	r.passing.Rules = r.thinned.Rules
-	r.passing.Rules.Retention = true
+	r.compacted.Rules = check.Rules{Compacted: true, TombstonesStay: tombstonesStay}
+	r.compactDelete.Rules = r.compacted.Rules
+	r.compactDelete.Rules.Retention = true
 	names := map[kafka.TopicID]string{}
 	for _, t := range l.Topics {
 		if !t.ID.IsZero() {
@@ -137,7 +137,8 @@ func (r *Recorder) Check(
 	}
 	var whole check.Verdict
 	var searched check.Searched
-	for _, h := range []*check.History{&r.WithoutRetention, &r.WithRetention, &r.thinned, &r.passing} {
+	for _, h := range []*check.History{&r.WithoutRetention, &r.WithRetention,
+		&r.compacted, &r.compactDelete} {
 		h.Names = names
 		h.Rules.StaleFetch, h.Rules.Elections = l.MayBeStale, l.MayBeStale
 		one, more := check.RunSearched(h, search)

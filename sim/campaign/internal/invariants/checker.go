@@ -16,11 +16,11 @@ import (
 // harmless until it is elected. So the Checker inspects all nodes periodically. Rules R-* cover the
 // controller quorum, and I-* partition replicas.
 
-// The Checker polls every glanceEvery. It runs a full check when a node has new metadata, and once
-// per lookEvery polls.
+// The Checker polls every pollInterval. It runs a full check when a node has new metadata, and once
+// per checkEvery polls.
 const (
-	glanceEvery = time.Millisecond
-	lookEvery   = 10
+	pollInterval = time.Millisecond
+	checkEvery   = 10
 	// timerLateMax bounds how late a timer may be handled.
 	timerLateMax = 5 * time.Millisecond
 	// unknownTurn replaces a shard's last turn while one may be in progress.
@@ -30,14 +30,13 @@ const (
 // Checker checks a cluster's invariants against its earlier observations.
 type Checker struct {
 	run *harness.Run
-	// glances counts polls, and lookedAfter is the number of other events at the last check.
-	glances, lookedAfter uint64
+	// polls counts polls, and checkedAfter is the number of other events at the last check.
+	polls, checkedAfter uint64
 	// seen holds each node's metadata at the last check.
 	seen map[kafka.BrokerID]*image.Image
-	// led is the quorum leader of each epoch, and told the election state that each node has
-	// announced.
-	led  map[kafka.LeaderEpoch]kafka.BrokerID
-	told map[kafka.BrokerID]raft.State
+	// led is the quorum leader of each epoch, and announced each node's published election state.
+	led       map[kafka.LeaderEpoch]kafka.BrokerID
+	announced map[kafka.BrokerID]raft.State
 	// logs holds the nodes' metadata logs, metadata their committed part, and directories all
 	// directory IDs seen.
 	logs        map[kafka.BrokerID]*observedLog
@@ -58,8 +57,8 @@ type Checker struct {
 	restored *harness.Node
 	// rolledBack is the node that was started from an old copy of its disk, or nil.
 	rolledBack *harness.Node
-	// nextGlance caches the polling method value.
-	nextGlance func()
+	// nextPoll caches the polling method value.
+	nextPoll func()
 }
 
 // shardReplicas caches a shard's replicas for one metadata image and move count.
@@ -113,16 +112,16 @@ func Start(r *harness.Run) *Checker {
 		return nil
 	}
 	v := &Checker{run: r, seen: map[kafka.BrokerID]*image.Image{},
-		led: map[kafka.LeaderEpoch]kafka.BrokerID{}, told: map[kafka.BrokerID]raft.State{},
+		led: map[kafka.LeaderEpoch]kafka.BrokerID{}, announced: map[kafka.BrokerID]raft.State{},
 		logs: map[kafka.BrokerID]*observedLog{}, inherited: map[kafka.LeaderEpoch]kafka.Offset{},
 		images: map[kafka.Offset]imageSummary{}, newest: image.Empty(),
 		committed: map[kafka.TopicPartition]*committed{}}
-	r.Commits, v.nextGlance = v, v.glance
+	r.Commits, v.nextPoll = v, v.poll
 	r.OnEvent(v.handleEvent)
 	for _, n := range r.Cluster.All {
 		n.KeepsCache = func() bool { return v.keepsCache(n) }
 	}
-	v.again()
+	v.schedulePoll()
 	return v
 }
 
@@ -144,7 +143,7 @@ func (v *Checker) LatestImage() *image.Image { return v.newest }
 // DiskRestored records that a node restarts from an old copy of its disk. If the cluster cannot
 // detect that, the node may be in the ELR with an incomplete log until caughtUp is called.
 func (v *Checker) DiskRestored(n *harness.Node, detectable bool) (caughtUp func()) {
-	v.told[n.ID], v.logs[n.ID] = raft.State{}, &observedLog{}
+	v.announced[n.ID], v.logs[n.ID] = raft.State{}, &observedLog{}
 	if v.rolledBack = n; !detectable {
 		v.restored = n
 	}
@@ -153,32 +152,32 @@ func (v *Checker) DiskRestored(n *harness.Node, detectable bool) (caughtUp func(
 
 // DiskLost records that a node has lost its disk, including its election state.
 func (v *Checker) DiskLost(n *harness.Node) {
-	delete(v.told, n.ID)
+	delete(v.announced, n.ID)
 	delete(v.logs, n.ID)
 }
 
-func (v *Checker) again() {
-	v.run.World.RunAt(v.run.World.Now().Plus(glanceEvery), v.nextGlance)
+func (v *Checker) schedulePoll() {
+	v.run.World.RunAt(v.run.World.Now().Plus(pollInterval), v.nextPoll)
 }
 
-// glance runs a check if one is due. Nodes change only through events, and most intervals have
+// poll runs a check if one is due. Nodes change only through events, and most intervals have
 // none.
-func (v *Checker) glance() {
-	v.glances++
-	others := v.run.World.Trace().Events() - v.glances // each poll is itself an event
-	changed := others != v.lookedAfter
-	if changed && v.hasNews() || v.glances%lookEvery == 0 {
+func (v *Checker) poll() {
+	v.polls++
+	others := v.run.World.Trace().Events() - v.polls // each poll is itself an event
+	changed := others != v.checkedAfter
+	if changed && v.hasNewMetadata() || v.polls%checkEvery == 0 {
 		if changed {
-			v.lookAtAll((*broker.Shard).LastTurn)
-			v.lookedAfter = others
+			v.checkAll((*broker.Shard).LastTurn)
+			v.checkedAfter = others
 		}
-		v.lookAtMajorities()
+		v.checkMajorities()
 	}
-	v.again()
+	v.schedulePoll()
 }
 
-// hasNews reports whether any node has new metadata.
-func (v *Checker) hasNews() (news bool) {
+// hasNewMetadata reports whether any node has new metadata.
+func (v *Checker) hasNewMetadata() (news bool) {
 	for _, n := range v.run.Cluster.All {
 		if shards := n.Shards(); len(shards) > 0 && v.seen[n.ID] != shards[0].Metadata() {
 			v.seen[n.ID], news = shards[0].Metadata(), true
@@ -189,40 +188,40 @@ func (v *Checker) hasNews() (news bool) {
 
 // Check inspects all nodes. It may be called during a shard's turn.
 func (v *Checker) Check() {
-	v.lookAtAll(func(*broker.Shard) kafka.Instant { return unknownTurn })
+	v.checkAll(func(*broker.Shard) kafka.Instant { return unknownTurn })
 }
 
-// lookAtAll updates the expected state and checks each node against it. lastTurn identifies the
+// checkAll updates the expected state and checks each node against it. lastTurn identifies the
 // shards that have not run since the last check.
-func (v *Checker) lookAtAll(lastTurn func(*broker.Shard) kafka.Instant) {
+func (v *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
 	v.replicas = v.replicas[:0]
 	shards := 0
 	for _, n := range v.run.Cluster.All {
 		if q := n.Quorum(); q != nil {
-			v.lookAtQuorum(n, q.Told())
-			v.lookAtQuorumLeader(n, q)
-			v.lookAtMetadataLog(n, q)
+			v.checkQuorum(n, q.Told())
+			v.checkQuorumLeader(n, q)
+			v.checkMetadataLog(n, q)
 		}
 		for _, shard := range n.Shards() {
 			v.replicas = append(v.replicas, v.replicasOf(n, shard, shards)...)
-			v.lookAtLeaders(&v.listed[shards], lastTurn(shard))
+			v.checkLeaders(&v.listed[shards], lastTurn(shard))
 			shards++
 		}
 	}
 	for i := range shards {
-		v.lookAtReplicas(&v.listed[i])
+		v.checkReplicas(&v.listed[i])
 	}
 }
 
-// lookAtLeaders checks a shard's leader replicas unless they are unchanged.
-func (v *Checker) lookAtLeaders(l *shardReplicas, turn kafka.Instant) {
+// checkLeaders checks a shard's leader replicas unless they are unchanged.
+func (v *Checker) checkLeaders(l *shardReplicas, turn kafka.Instant) {
 	if turn != unknownTurn && turn == l.turn && l.newest == v.newest {
 		return
 	}
 	l.turn, l.newest = turn, v.newest
 	for _, one := range l.replicas {
 		if one.Leads() {
-			v.lookAtLeader(one)
+			v.checkLeader(one)
 		} else if one.past.isr != nil {
 			// It may have deleted records since the last check, while it was still the leader.
 			one.known.start = max(one.known.start, one.Log.LogStartOffset())
@@ -230,19 +229,19 @@ func (v *Checker) lookAtLeaders(l *shardReplicas, turn kafka.Instant) {
 	}
 }
 
-// lookAtReplicas checks the replicas of a shard that may have changed.
-func (v *Checker) lookAtReplicas(l *shardReplicas) {
+// checkReplicas checks the replicas of a shard that may have changed.
+func (v *Checker) checkReplicas(l *shardReplicas) {
 	for _, one := range l.replicas {
 		facts := replicaFacts{l.turn, v.newest, v.restored, one.known.start, one.known.end}
 		same := l.turn != unknownTurn && facts == one.past.facts
 		if same && one.past.settled {
 			continue
 		}
-		if v.lookAtReplica(one); one.Leads() {
-			v.lookAtJoining(one)
+		if v.checkReplica(one); one.Leads() {
+			v.checkJoining(one)
 		}
-		v.lookAtPast(one)
-		v.lookAtRemoved(one, l.metadata)
+		v.checkProgress(one)
+		v.checkRemoved(one, l.metadata)
 		one.past.facts, one.past.settled = facts, same && !(one.Leads() && one.Proposed() != nil)
 	}
 }
@@ -258,7 +257,7 @@ func (v *Checker) replicasOf(n *harness.Node, shard *broker.Shard, index int) []
 		return l.replicas
 	}
 	if l.metadata != shard.Metadata() {
-		v.lookAtImage(n, shard.Metadata())
+		v.checkImage(n, shard.Metadata())
 	}
 	before := l.replicas
 	*l = shardReplicas{shard: shard, metadata: shard.Metadata(), moves: shard.Moves(),

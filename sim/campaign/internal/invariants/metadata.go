@@ -41,8 +41,8 @@ func summarizeImage(img *image.Image) imageSummary {
 	return seen
 }
 
-// lookAtImage compares a node's metadata with that of other nodes at the same offset.
-func (v *Checker) lookAtImage(n *harness.Node, img *image.Image) {
+// checkImage compares a node's metadata with that of other nodes at the same offset.
+func (v *Checker) checkImage(n *harness.Node, img *image.Image) {
 	at, now := img.Provenance(), summarizeImage(img)
 	before, known := v.images[at.LastOffset]
 	if known && before != now {
@@ -57,7 +57,7 @@ func (v *Checker) lookAtImage(n *harness.Node, img *image.Image) {
 	}
 	v.images[at.LastOffset] = now
 	if at.LastOffset > v.newest.Provenance().LastOffset {
-		v.checkMoves(n, v.newest, img)
+		v.checkReassignments(n, v.newest, img)
 		v.checkCoordinatorTopics(n, v.newest, img)
 		v.checkSuccession(n, v.newest, img)
 		v.newest = img

@@ -19,13 +19,13 @@ type observedLog struct {
 	kept kafka.Offset
 }
 
-// lookAtMetadataLog checks a node's metadata log against its earlier state and the other logs.
-func (v *Checker) lookAtMetadataLog(n *harness.Node, q *quorum.Quorum) {
+// checkMetadataLog checks a node's metadata log against its earlier state and the other logs.
+func (v *Checker) checkMetadataLog(n *harness.Node, q *quorum.Quorum) {
 	was := v.logs[n.ID]
 	if was == nil {
 		was = &observedLog{}
 		v.logs[n.ID] = was
-		v.lookAtIdentity(n, q.Self)
+		v.checkIdentity(n, q.Self)
 	}
 	start, end := q.Log.LogStartOffset(), q.Log.LogEndOffset()
 	committed := q.HighWatermark()
@@ -45,18 +45,18 @@ func (v *Checker) lookAtMetadataLog(n *harness.Node, q *quorum.Quorum) {
 			"its log begins at %d, and its snapshot ends at %d", start, snapshot)
 	}
 	if committed > was.committed && committed <= end { // else it is about to append them
-		v.lookAtCommit(n, q, committed)
+		v.checkCommit(n, q, committed)
 	}
 	was.committed, was.kept = committed, max(was.kept, min(committed, q.Log.FlushedEndOffset()))
 	// A follower may have got the last set with a snapshot, and missed those between.
 	if last := len(q.Sets) - 1; last > 0 && q.Leads() &&
 		q.Log.EpochAt(q.Sets[last].From) == q.Epoch() {
-		v.lookAtVoters(n, q.Sets[last-1].Nodes, q.Sets[last].Nodes)
+		v.checkVoters(n, q.Sets[last-1].Nodes, q.Sets[last].Nodes)
 	}
 }
 
-// lookAtIdentity is called when a node is first seen with a disk.
-func (v *Checker) lookAtIdentity(n *harness.Node, self raft.Voter) {
+// checkIdentity is called when a node is first seen with a disk.
+func (v *Checker) checkIdentity(n *harness.Node, self raft.Voter) {
 	if slices.Contains(v.directories, self.Directory) {
 		v.violation("R-IdentityNotReused", "Each new log directory has a unique ID.", n,
 			"directory ID %v was used before", self.Directory)
@@ -64,8 +64,8 @@ func (v *Checker) lookAtIdentity(n *harness.Node, self raft.Voter) {
 	v.directories = append(v.directories, self.Directory)
 }
 
-// lookAtCommit is called when a node's high watermark advances.
-func (v *Checker) lookAtCommit(n *harness.Node, q *quorum.Quorum, committed kafka.Offset) {
+// checkCommit is called when a node's high watermark advances.
+func (v *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka.Offset) {
 	got, want := q.Log.EpochAt(committed-1), v.metadata.epochAt(committed-1)
 	if committed <= v.metadata.end && got != want && got >= 0 && want >= 0 {
 		v.violation("R-LogMatching", "All nodes have the same committed metadata.", n,
@@ -97,8 +97,8 @@ func (v *Checker) lookAtCommit(n *harness.Node, q *quorum.Quorum, committed kafk
 	}
 }
 
-// lookAtVoters compares two consecutive voter sets.
-func (v *Checker) lookAtVoters(n *harness.Node, before, now []record.VoterNode) {
+// checkVoters compares two consecutive voter sets.
+func (v *Checker) checkVoters(n *harness.Node, before, now []record.VoterNode) {
 	both := 0
 	for _, one := range now {
 		if slices.ContainsFunc(before, func(old record.VoterNode) bool { return old.ID == one.ID }) {

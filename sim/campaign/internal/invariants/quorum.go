@@ -9,8 +9,8 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// lookAtQuorum checks a node's announced epoch and vote against all earlier announcements.
-func (v *Checker) lookAtQuorum(n *harness.Node, now raft.State) {
+// checkQuorum checks a node's announced epoch and vote against all earlier announcements.
+func (v *Checker) checkQuorum(n *harness.Node, now raft.State) {
 	leads := now.Leader == n.ID
 	if other, known := v.led[now.Epoch]; leads && known && other != n.ID {
 		v.violation("R-ElectionSafety", "An epoch of the quorum has one leader at most.", n,
@@ -18,7 +18,7 @@ func (v *Checker) lookAtQuorum(n *harness.Node, now raft.State) {
 	} else if leads {
 		v.led[now.Epoch] = n.ID
 	}
-	before := v.told[n.ID]
+	before := v.announced[n.ID]
 	switch {
 	case now.Epoch < before.Epoch:
 		v.violation("R-EpochMonotonic", "A node never goes back to an earlier epoch of the quorum.", n,
@@ -28,11 +28,11 @@ func (v *Checker) lookAtQuorum(n *harness.Node, now raft.State) {
 		v.violation("R-VotePersist", "A node votes at most once per epoch and persists its vote.", n,
 			"in epoch %d it has voted for %d, and now for %d", now.Epoch, before.Voted.ID, now.Voted.ID)
 	}
-	v.told[n.ID] = now
+	v.announced[n.ID] = now
 }
 
-// lookAtQuorumLeader checks the commits and voter changes of a quorum leader.
-func (v *Checker) lookAtQuorumLeader(n *harness.Node, q *quorum.Quorum) {
+// checkQuorumLeader checks the commits and voter changes of a quorum leader.
+func (v *Checker) checkQuorumLeader(n *harness.Node, q *quorum.Quorum) {
 	if !q.Leads() {
 		return
 	}
@@ -45,7 +45,7 @@ func (v *Checker) lookAtQuorumLeader(n *harness.Node, q *quorum.Quorum) {
 			n, "in epoch %d its log ends at %d, and offset %d was committed in epoch %d", epoch,
 			q.Log.LogEndOffset(), at.LastOffset, at.LeaderEpoch)
 	}
-	v.lookAtController(n, q)
+	v.checkController(n, q)
 	last := q.Log.EpochAt(committed - 1)
 	if committed > v.inherited[epoch] && last >= 0 && last < epoch {
 		v.violation("R-OwnTermCommit",
@@ -70,9 +70,9 @@ func (v *Checker) lookAtQuorumLeader(n *harness.Node, q *quorum.Quorum) {
 	}
 }
 
-// lookAtController checks that a controller becomes active only after applying all records of
+// checkController checks that a controller becomes active only after applying all records of
 // earlier epochs.
-func (v *Checker) lookAtController(n *harness.Node, q *quorum.Quorum) {
+func (v *Checker) checkController(n *harness.Node, q *quorum.Quorum) {
 	if len(n.Shards()) == 0 {
 		return
 	}
@@ -88,23 +88,23 @@ func (v *Checker) lookAtController(n *harness.Node, q *quorum.Quorum) {
 	}
 }
 
-// lookAtMajorities checks that a quorum leader resigns when a majority stops fetching; otherwise
+// checkMajorities checks that a quorum leader resigns when a majority stops fetching; otherwise
 // its clients would never find the new leader. It runs between turns, because during one the leader
 // may not have checked its timer yet.
-func (v *Checker) lookAtMajorities() {
+func (v *Checker) checkMajorities() {
 	for _, n := range v.run.Cluster.All {
 		if q := n.Quorum(); q != nil && q.Leads() && q.Idle() {
-			v.lookAtMajority(n, q)
+			v.checkMajority(n, q)
 		}
 	}
 }
 
-func (v *Checker) lookAtMajority(n *harness.Node, q *quorum.Quorum) {
-	patience := 3*kafka.Milliseconds(q.Cluster.FetchMs)/2 + timerLateMax
+func (v *Checker) checkMajority(n *harness.Node, q *quorum.Quorum) {
+	timeout := 3*kafka.Milliseconds(q.Cluster.FetchMs)/2 + timerLateMax
 	now, hear, voters, followers := q.World.Loop.Now(), 0, q.Voters(), q.Followers()
 	for _, voter := range voters {
 		if voter.ID == n.ID || slices.ContainsFunc(followers, func(f raft.Progress) bool {
-			return f.Voter.ID == voter.ID && !f.Observer && now < f.Heard.Plus(patience)
+			return f.Voter.ID == voter.ID && !f.Observer && now < f.Heard.Plus(timeout)
 		}) {
 			hear++
 		}
@@ -114,6 +114,6 @@ func (v *Checker) lookAtMajority(n *harness.Node, q *quorum.Quorum) {
 			"A quorum leader resigns when a majority stops fetching.",
 			n, "it leads epoch %d, but of %d voters only %d have fetched within %v",
 			q.Epoch(), len(voters), hear,
-			patience)
+			timeout)
 	}
 }

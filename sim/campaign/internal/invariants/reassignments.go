@@ -9,9 +9,9 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// checkMoves checks the reassignments completed between two images. Old replicas may be removed
-// only when the new ones have caught up and the ISR stays large enough (KAFKA-15665).
-func (v *Checker) checkMoves(n *harness.Node, before, now *image.Image) {
+// checkReassignments checks the reassignments completed between two images. Old replicas may be
+// removed only when the new ones have caught up and the ISR stays large enough (KAFKA-15665).
+func (v *Checker) checkReassignments(n *harness.Node, before, now *image.Image) {
 	for topic := range now.Topics() {
 		old := before.TopicByID(topic.ID)
 		if old == nil {
@@ -44,9 +44,9 @@ func (v *Checker) checkMoves(n *harness.Node, before, now *image.Image) {
 	}
 }
 
-// lookAtRemoved checks that a removed replica stops fetching. It is about to delete its log, so if
+// checkRemoved checks that a removed replica stops fetching. It is about to delete its log, so if
 // it were added again its leader would wrongly consider it in sync.
-func (v *Checker) lookAtRemoved(r observedReplica, own *image.Image) {
+func (v *Checker) checkRemoved(r observedReplica, own *image.Image) {
 	if r.Role() != replica.Follower || r.Epoch() == r.past.epoch {
 		return
 	}

@@ -10,9 +10,9 @@ import (
 // The history reveals lost or prematurely exposed records only at the end of a run. These rules
 // detect them immediately, even if the record is committed shortly afterwards.
 
-// lookAtCommitted checks that a leader has the last committed record of earlier epochs. A deposed
+// checkCommitted checks that a leader has the last committed record of earlier epochs. A deposed
 // leader need not have what its successors commit.
-func (v *Checker) lookAtCommitted(r observedReplica) {
+func (v *Checker) checkCommitted(r observedReplica) {
 	last := r.known.end - 1
 	if last < r.Log.LogStartOffset() || r.known.by > r.Epoch() {
 		return

@@ -46,7 +46,8 @@ type epochSince struct {
 func (c *committed) grow(l *log.Log, end kafka.Offset) {
 	start := l.LogStartOffset()
 	if c.end < start {
-		c.epochs = append(c.epochs, epochSince{kafka.NoLeaderEpoch, c.end}) // deleted before it was observed
+		// deleted before it was observed
+		c.epochs = append(c.epochs, epochSince{kafka.NoLeaderEpoch, c.end})
 	}
 	for at := max(c.end, start); at < end; {
 		epoch := l.EpochAt(at)
@@ -78,8 +79,8 @@ func (v *Checker) committedOf(id kafka.TopicPartition) *committed {
 	return known
 }
 
-// lookAtLeader checks a leader and records its high watermark.
-func (v *Checker) lookAtLeader(r observedReplica) {
+// checkLeader checks a leader and records its high watermark.
+func (v *Checker) checkLeader(r observedReplica) {
 	now := r.known.termOf(r.Epoch(), r.on.ID)
 	if now.leader != r.on.ID {
 		v.violation("I-Epochs", "A leader epoch of a partition has one leader.", r.on,
@@ -90,7 +91,7 @@ func (v *Checker) lookAtLeader(r observedReplica) {
 			r.on,
 			"%s-%d: it leads epoch %d, which its log does not know", r.Topic, r.id.Partition, r.Epoch())
 	}
-	v.lookAtCommitted(r)
+	v.checkCommitted(r)
 	if r.HighWatermark() > r.known.end {
 		r.known.by = r.Epoch()
 	}
@@ -113,11 +114,11 @@ func (v *Checker) lookAtLeader(r observedReplica) {
 	}
 }
 
-// lookAtJoining checks that a leader, whose high watermark may be stale, adds no replica to the ISR
+// checkJoining checks that a leader, whose high watermark may be stale, adds no replica to the ISR
 // that lacks records committed in earlier epochs. After a delayed fetch its follower state may be
 // older than the state it decided on. The controller rejects a superseded process, so the
 // successor's log is ignored.
-func (v *Checker) lookAtJoining(r observedReplica) {
+func (v *Checker) checkJoining(r observedReplica) {
 	proposal := r.Proposed()
 	if proposal == nil {
 		return
@@ -150,10 +151,10 @@ func (v *Checker) endsBefore(n *harness.Node, id kafka.TopicPartition, offset ka
 	})
 }
 
-// lookAtReplica checks that an electable replica has all committed records on disk. Several rules
+// checkReplica checks that an electable replica has all committed records on disk. Several rules
 // overlap here, so one bug may violate them all.
-func (v *Checker) lookAtReplica(r observedReplica) {
-	v.lookAtHistory(r)
+func (v *Checker) checkReplica(r observedReplica) {
+	v.checkHistory(r)
 	end, flushed := r.Log.LogEndOffset(), r.Log.FlushedEndOffset()
 	if flushed >= r.known.end {
 		r.past.caughtUp = true
@@ -192,8 +193,8 @@ func (v *Checker) electable(r observedReplica) *image.Partition {
 	return p
 }
 
-// lookAtPast compares a replica with its state at the last check.
-func (v *Checker) lookAtPast(r observedReplica) {
+// checkProgress compares a replica with its state at the last check.
+func (v *Checker) checkProgress(r observedReplica) {
 	was, now := *r.past, r.HighWatermark()
 	if r.past.highWatermark, r.past.isr = now, nil; r.Leads() {
 		r.past.isr = r.ISR()
@@ -230,9 +231,9 @@ func (v *Checker) lookAtPast(r observedReplica) {
 	}
 }
 
-// lookAtHistory checks that a replica's committed records match those of the others. If the last
+// checkHistory checks that a replica's committed records match those of the others. If the last
 // has the same leader epoch, all earlier ones are equal.
-func (v *Checker) lookAtHistory(r observedReplica) {
+func (v *Checker) checkHistory(r observedReplica) {
 	last := r.HighWatermark() - 1
 	if last < r.Log.LogStartOffset() || last >= r.known.end {
 		return

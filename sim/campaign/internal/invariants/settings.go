@@ -91,7 +91,8 @@ func oddClusters() []settingCase {
 		{config.InterBrokerListener, "PLAINTEXT" + cluster, "PLAINTEXT"},
 		{config.AdvertisedListeners, "PLAINTEXT://a:1,CONTROLLER://b:2" + cluster,
 			"PLAINTEXT://a:1,CONTROLLER://b:2"},
-		{config.QuorumVoters, two + "\nlisteners=PLAINTEXT://0.0.0.0:9092,CONTROLLER://0.0.0.0:9093", two},
+		{config.QuorumVoters,
+			two + "\nlisteners=PLAINTEXT://0.0.0.0:9092,CONTROLLER://0.0.0.0:9093", two},
 		{config.QuorumBootstrap, "a:9093", withoutEffect},
 		{config.QuorumVoters, two + listens, two},
 		{config.QuorumBootstrap, "a:9093,[::1]:9093" + listens, "a:9093,[::1]:9093"},
@@ -158,14 +159,14 @@ func checkOddSettings(n *harness.Node) {
 	}
 	for _, odd := range slices.Concat(oddListeners(), oddClusters(), oddTimes(), oddNames(),
 		[]settingCase{drawOdd(&draw), drawOdd(&draw), drawOdd(&draw), drawOdd(&draw)}) {
-		if wrong := odd.judge(); wrong != "" {
+		if wrong := odd.check(); wrong != "" {
 			n.Fail("given %s=%s, %s", odd.name, odd.value, wrong)
 		}
 	}
 }
 
-// judge describes how a node mishandles the setting, or returns "".
-func (o *settingCase) judge() string {
+// check describes how a node mishandles the setting, or returns "".
+func (o *settingCase) check() string {
 	static, _, err := config.Load(config.Sources{FileName: "server.properties",
 		File: o.name + "=" + o.value})
 	switch {

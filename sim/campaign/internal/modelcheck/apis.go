@@ -6,13 +6,13 @@ import (
 	"odradek/core/wire"
 )
 
-// examined lists the API keys that sim/model covers.
-func examined() []int16 {
-	return slices.Concat(examinedTopics(), examinedRecords(), examinedGroups())
+// modelledAPIs lists the API keys that sim/model covers.
+func modelledAPIs() []int16 {
+	return slices.Concat(topicAPIs(), recordAPIs(), groupAPIs())
 }
 
-// examinedTopics lists the modelled topic, configuration and cluster APIs.
-func examinedTopics() []int16 {
+// topicAPIs lists the modelled topic, configuration and cluster APIs.
+func topicAPIs() []int16 {
 	return []int16{
 		wire.KeyCreateTopics, wire.KeyDeleteTopics, wire.KeyCreatePartitions, wire.KeyMetadata,
 		wire.KeyDescribeTopicPartitions,
@@ -36,14 +36,14 @@ func examinedTopics() []int16 {
 	}
 }
 
-// examinedRecords lists the modelled record and producer APIs.
-func examinedRecords() []int16 {
+// recordAPIs lists the modelled record and producer APIs.
+func recordAPIs() []int16 {
 	return []int16{wire.KeyProduce, wire.KeyFetch, wire.KeyListOffsets, wire.KeyDeleteRecords,
 		wire.KeyInitProducerID, wire.KeyOffsetForLeaderEpoch, wire.KeyDescribeProducers}
 }
 
-// examinedGroups lists the modelled group and offset APIs.
-func examinedGroups() []int16 {
+// groupAPIs lists the modelled group and offset APIs.
+func groupAPIs() []int16 {
 	return []int16{wire.KeyFindCoordinator, wire.KeyOffsetCommit, wire.KeyOffsetFetch,
 		wire.KeyOffsetDelete, wire.KeyDeleteGroups, wire.KeyListGroups, wire.KeyDescribeGroups,
 		wire.KeyJoinGroup, wire.KeySyncGroup, wire.KeyHeartbeat, wire.KeyLeaveGroup,

@@ -23,8 +23,8 @@ import (
 // burstMax limits the client's in-flight requests.
 const burstMax = 8
 
-// examinerGivesUp is the site reached when too many responses were lost to continue checking.
-const examinerGivesUp = "an examiner begins anew"
+// modelResetSite is the site reached when too many responses were lost to continue checking.
+const modelResetSite = "an examiner begins anew"
 
 // modelClient sends requests of every version and checks each response against sim/model. It uses
 // its own topics and groups.
@@ -46,12 +46,12 @@ type modelClient struct {
 	aged int64
 	// jumps counts the clock jumps already reported to the model.
 	jumps int
-	// spoils enables invalid batches.
-	spoils bool
-	// asksRarities enables requests from ask.Rare.
-	asksRarities bool
-	// asksAtLimits enables requests from ask.Limits.
-	asksAtLimits bool
+	// badBatches enables invalid batches.
+	badBatches bool
+	// sendsRare enables requests from ask.Rare.
+	sendsRare bool
+	// sendsLimits enables requests from ask.Limits.
+	sendsLimits bool
 	// transacts enables requests from ask.Transactions.
 	transacts bool
 	// members holds a separate client per group member, since their requests block on each other.
@@ -62,10 +62,10 @@ type modelClient struct {
 func New(a *harness.Actor) harness.Role {
 	a.Run.Ledger.Ignore(reserved.IsModelName)
 	spoiling := chance.New(a.Run.Shape.Seed, "wrong batches")
-	e := &modelClient{Actor: a, spoils: spoiling.OneIn(2)}
-	keys := examined()
+	e := &modelClient{Actor: a, badBatches: spoiling.OneIn(2)}
+	keys := modelledAPIs()
 	if a.Run.Shape.ModelRecordsOnly {
-		keys = examinedRecords()
+		keys = recordAPIs()
 	}
 	for _, api := range wire.Table() {
 		if slices.Contains(keys, api.Key) {
@@ -73,9 +73,9 @@ func New(a *harness.Actor) harness.Role {
 		}
 	}
 	draw := chance.New(a.Run.Shape.Seed, "rarities")
-	e.asksRarities = !a.Run.Shape.ModelRecordsOnly && draw.OneIn(2)
+	e.sendsRare = !a.Run.Shape.ModelRecordsOnly && draw.OneIn(2)
 	limits := chance.New(a.Run.Shape.Seed, "limits")
-	e.asksAtLimits = !a.Run.Shape.ModelRecordsOnly && limits.OneIn(3)
+	e.sendsLimits = !a.Run.Shape.ModelRecordsOnly && limits.OneIn(3)
 	transactions := chance.New(a.Run.Shape.Seed, "transactional ids")
 	e.transacts = transactions.OneIn(2) || !a.Run.Shape.IsMixed()
 	e.judge = model.NewJudge(e.nextPrefix(), modelBroker(a.Run))
@@ -84,8 +84,8 @@ func New(a *harness.Actor) harness.Role {
 
 func (e *modelClient) Finish(*task.Task) {}
 
-// asks reports whether the client uses an API.
-func (e *modelClient) asks(key int16) bool {
+// usesAPI reports whether the client uses an API.
+func (e *modelClient) usesAPI(key int16) bool {
 	return slices.ContainsFunc(e.apis, func(api wire.API) bool { return api.Key == key })
 }
 
@@ -112,14 +112,14 @@ func (e *modelClient) Step(t *task.Task, op *chance.Stream) {
 		return
 	}
 	e.noticeJumps()
-	e.meet(conn, t.Now())
-	e.beginAnewIfLost()
+	e.noteConnection(conn, t.Now())
+	e.resetIfAmbiguous()
 	if !e.coordinated {
 		e.findCoordinator(t, conn)
 		return
 	}
-	if e.asks(wire.KeyJoinGroup) && op.OneIn(membersEvery) {
-		e.stepOfMembers(t, op)
+	if e.usesAPI(wire.KeyJoinGroup) && op.OneIn(membersEvery) {
+		e.stepMembers(t, op)
 		return
 	}
 	count := 1
@@ -127,30 +127,30 @@ func (e *modelClient) Step(t *task.Task, op *chance.Stream) {
 		count += int(op.Below(burstMax))
 	}
 	var calls []*client.Call
-	var asked []*model.Exchange
+	var requested []*model.Exchange
 	for i := range count {
 		x := e.exchange(t, e.draw(op, uint64(i)))
-		calls, asked = append(calls, conn.Send(x.Request, true)), append(asked, x)
+		calls, requested = append(calls, conn.Send(x.Request, true)), append(requested, x)
 	}
-	for i, x := range asked {
+	for i, x := range requested {
 		_, produces := x.Request.(*kmsg.ProduceRequest)
-		x.Overlapped = produces && i+1 < count && asked[i+1].Request.Key() == x.Request.Key()
+		x.Overlapped = produces && i+1 < count && requested[i+1].Request.Key() == x.Request.Key()
 		e.returned(t, x, conn.Answer(t, calls[i], rpc.RebalanceWait))
-		e.take(x, conn)
+		e.checkResponse(x, conn)
 	}
-	e.beginAnewIfLost()
+	e.resetIfAmbiguous()
 }
 
-// beginAnewIfLost switches to new names when the model has too many possible states.
-func (e *modelClient) beginAnewIfLost() {
+// resetIfAmbiguous switches to new names when the model has too many possible states.
+func (e *modelClient) resetIfAmbiguous() {
 	if e.judge.Lost() {
 		e.judge.Anew(e.nextPrefix())
 	}
-	e.World.Trace.Sometimes(examinerGivesUp, e.prefixes > 1)
+	e.World.Trace.Sometimes(modelResetSite, e.prefixes > 1)
 }
 
-// meet notifies the model of the first connection to a new broker process.
-func (e *modelClient) meet(conn *client.Conn, now kafka.Instant) {
+// noteConnection notifies the model of the first connection to a new broker process.
+func (e *modelClient) noteConnection(conn *client.Conn, now kafka.Instant) {
 	if conn != e.conn {
 		e.conn = conn
 		e.noticeRestart(now)
@@ -162,34 +162,34 @@ func (e *modelClient) meet(conn *client.Conn, now kafka.Instant) {
 func (e *modelClient) noticeJumps() {
 	for _, jump := range e.newJumps() {
 		e.jumps++
-		e.see(jump.From)
-		e.see(jump.To)
-		e.judged(e.judge.ClockJumped(min(jump.From, jump.To), max(jump.From, jump.To)))
+		e.observeClock(jump.From)
+		e.observeClock(jump.To)
+		e.report(e.judge.ClockJumped(min(jump.From, jump.To), max(jump.From, jump.To)))
 	}
 }
 
 // newJumps returns the clock jumps not yet reported to the model.
 func (e *modelClient) newJumps() []sim.Jump { return e.Run.Cluster.Brokers[0].Jumps()[e.jumps:] }
 
-// see records a reading of the broker's clock.
-func (e *modelClient) see(wall kafka.Timestamp) {
+// observeClock records a reading of the broker's clock.
+func (e *modelClient) observeClock(wall kafka.Timestamp) {
 	if wall > e.wall && e.wall > 0 {
 		e.aged += int64(wall - e.wall)
 	}
 	e.wall = wall
 }
 
-// loadLasts is how long coordinators may take to load in a healed world: a start that a fault has
+// loadTimeout is how long coordinators may take to load in a healed world: a start that a fault has
 // caused may end after the faults have.
-const loadLasts = 250 * time.Millisecond
+const loadTimeout = 250 * time.Millisecond
 
 // noticeRestart notifies the model of a new broker process, after which requests to the old one can
 // no longer take effect. A reachable process has started serving.
 func (e *modelClient) noticeRestart(now kafka.Instant) {
 	if life := e.Run.Cluster.Brokers[0].Incarnations(); life != e.life {
 		if e.life != 0 {
-			e.judged(e.judge.Restarted(now, life-e.life))
-			e.loadsUntil = now.Plus(loadLasts)
+			e.report(e.judge.Restarted(now, life-e.life))
+			e.loadsUntil = now.Plus(loadTimeout)
 		}
 		e.life = life
 	}
@@ -202,20 +202,20 @@ func (e *modelClient) draw(op *chance.Stream, number uint64) kmsg.Request {
 	if e.transacts && len(state.Topics) > 0 && one.OneIn(3) {
 		return ask.Transactions(&one, state)
 	}
-	if limits := op.Fork("limits"); e.asksAtLimits && limits.OneIn(16) {
+	if limits := op.Fork("limits"); e.sendsLimits && limits.OneIn(16) {
 		return ask.Limits(&limits, state)
 	}
-	if rare := op.Fork("rare"); e.asksRarities && rare.OneIn(4) {
+	if rare := op.Fork("rare"); e.sendsRare && rare.OneIn(4) {
 		return ask.Rare(&rare, state)
 	}
-	if len(state.Topics) == 0 && !e.asks(wire.KeyCreateTopics) {
+	if len(state.Topics) == 0 && !e.usesAPI(wire.KeyCreateTopics) {
 		return ask.Topics(op, state)
 	}
 	request := ask.Request(op, state, &e.apis[op.Below(uint64(len(e.apis)))])
 	if produce, is := request.(*kmsg.ProduceRequest); is && produce.Acks == 0 {
 		produce.Acks = 1 // its survival of a crash would be unknown
 	}
-	if produce, is := request.(*kmsg.ProduceRequest); is && e.spoils {
+	if produce, is := request.(*kmsg.ProduceRequest); is && e.badBatches {
 		wrong := op.Fork("wrong batches")
 		ask.Spoil(&wrong, produce)
 	}
@@ -224,15 +224,15 @@ func (e *modelClient) draw(op *chance.Stream, number uint64) kmsg.Request {
 
 // exchange is a request that is sent now.
 func (e *modelClient) exchange(t *task.Task, request kmsg.Request) *model.Exchange {
-	e.see(e.Run.Cluster.Brokers[0].Wall())
+	e.observeClock(e.Run.Cluster.Brokers[0].Wall())
 	return &model.Exchange{Request: request, Called: t.Now(), Host: "/" + e.Node.Name(),
 		ClientID: e.Options().ClientID, WallFrom: e.wall, Aged: e.aged}
 }
 
 // returned records the arrival of a response. The broker's clock may have jumped meanwhile, so the
 // possible times include the intervals before, between and after the jumps.
-func (e *modelClient) returned(t *task.Task, x *model.Exchange, answer kmsg.Response) {
-	x.Seen, x.Returned = answer, t.Now()
+func (e *modelClient) returned(t *task.Task, x *model.Exchange, response kmsg.Response) {
+	x.Seen, x.Returned = response, t.Now()
 	wall := e.Run.Cluster.Brokers[0].Wall()
 	while := kafka.Timestamp(x.Returned.Since(x.Called).Milliseconds())
 	x.WallFrom, x.WallUntil = min(x.WallFrom, wall-while-1), max(x.WallFrom+while+1, wall)
@@ -241,23 +241,23 @@ func (e *modelClient) returned(t *task.Task, x *model.Exchange, answer kmsg.Resp
 	}
 }
 
-// take checks one response.
-func (e *modelClient) take(x *model.Exchange, conn *client.Conn) {
+// checkResponse checks one response.
+func (e *modelClient) checkResponse(x *model.Exchange, conn *client.Conn) {
 	if x.Seen != nil && rpc.HasCode(x.Seen, rpc.IsNoCoordinator) {
 		e.coordinated = false // ListGroups would return an empty list without an error
 	}
 	mayPass := !e.Run.Healed || e.Run.Cluster.Brokers[0].WasStopped(e.life)
 	if x.Seen == nil || mayPass && rpc.IsTransient(x.Seen) ||
-		x.Called < e.loadsUntil && meetsLoading(x) ||
+		x.Called < e.loadsUntil && isLoading(x) ||
 		rpc.HasCode(x.Seen, isTimedOut) {
-		e.judged(e.judge.Unanswered(x))
+		e.report(e.judge.Unanswered(x))
 		return
 	}
-	e.judged(e.judge.Answered(x))
+	e.report(e.judge.Answered(x))
 }
 
-// judged reports a mismatch with the model.
-func (e *modelClient) judged(wrong error) {
+// report reports a mismatch with the model.
+func (e *modelClient) report(wrong error) {
 	if wrong != nil {
 		e.Fail("the response to %v", wrong)
 	}
@@ -266,9 +266,9 @@ func (e *modelClient) judged(wrong error) {
 // isTimedOut reports whether the disk took longer than the client wanted to wait.
 func isTimedOut(code kafka.ErrorCode) bool { return code == kafka.ErrRequestTimedOut }
 
-// meetsLoading reports whether a response indicates a loading coordinator. Produce returns
+// isLoading reports whether a response indicates a loading coordinator. Produce returns
 // NOT_ENOUGH_REPLICAS if it cannot verify its transaction.
-func meetsLoading(x *model.Exchange) bool {
+func isLoading(x *model.Exchange) bool {
 	loading := kafka.ErrCoordinatorLoadInProgress
 	if produce, is := x.Request.(*kmsg.ProduceRequest); is && produce.TransactionID != nil {
 		loading = kafka.ErrNotEnoughReplicas

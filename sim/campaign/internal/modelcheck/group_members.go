@@ -17,9 +17,9 @@ const (
 	membersEvery = 4
 )
 
-// stepOfMembers sends concurrent member requests on separate connections and waits for all
+// stepMembers sends concurrent member requests on separate connections and waits for all
 // responses.
-func (e *modelClient) stepOfMembers(t *task.Task, op *chance.Stream) {
+func (e *modelClient) stepMembers(t *task.Task, op *chance.Stream) {
 	requests := ask.Members(op, e.judge.Some())
 	conns := make([]*client.Conn, len(requests))
 	for i := range requests {
@@ -30,21 +30,21 @@ func (e *modelClient) stepOfMembers(t *task.Task, op *chance.Stream) {
 	}
 	e.noticeJumps()
 	e.noticeRestart(t.Now())
-	calls, asked := make([]*client.Call, len(requests)), make([]*model.Exchange, len(requests))
+	calls, requested := make([]*client.Call, len(requests)), make([]*model.Exchange, len(requests))
 	for i, conn := range conns {
 		if conn == nil {
 			continue
 		}
-		asked[i] = e.exchange(t, requests[i])
-		e.judge.Sent(asked[i])
+		requested[i] = e.exchange(t, requests[i])
+		e.judge.Sent(requested[i])
 		calls[i] = conn.Send(requests[i], true)
 	}
-	for i, x := range asked {
+	for i, x := range requested {
 		if x == nil {
 			continue
 		}
 		e.returned(t, x, conns[i].Answer(t, calls[i], rpc.RebalanceWait))
-		e.take(x, conns[i])
+		e.checkResponse(x, conns[i])
 	}
 }
 
@@ -62,7 +62,7 @@ func (e *modelClient) findCoordinator(t *task.Task, conn *client.Conn) {
 }
 
 // isFound reports whether a FindCoordinator response names a coordinator.
-func isFound(_ *client.Call, answer kmsg.Response) bool {
-	found, ok := answer.(*kmsg.FindCoordinatorResponse)
+func isFound(_ *client.Call, response kmsg.Response) bool {
+	found, ok := response.(*kmsg.FindCoordinatorResponse)
 	return ok && found.ErrorCode == int16(kafka.None)
 }

@@ -81,12 +81,12 @@ type flood struct {
 	// used is the cost of the requests completed since began.
 	began kafka.Instant
 	used  time.Duration
-	// told is set once a response has a throttle time.
-	told bool
+	// throttled is set once a response has a throttle time.
+	throttled bool
 }
 
 func (g *flooder) Step(t *task.Task, op *chance.Stream) {
-	g.holdProducer(t)
+	g.limitProducer(t)
 	g.floods++
 	id, loads := fmt.Sprint(g.Name, "-", g.floods), floodLoads()
 	f := &flood{flooder: g, load: loads[op.Below(uint64(len(loads)))],
@@ -101,7 +101,7 @@ func (g *flooder) Step(t *task.Task, op *chance.Stream) {
 			return
 		}
 		defer conn.Close()
-		if _, answer := conn.Call(t, kmsg.NewPtrApiVersionsRequest()); answer == nil {
+		if _, response := conn.Call(t, kmsg.NewPtrApiVersionsRequest()); response == nil {
 			return
 		}
 		f.conns = append(f.conns, conn)
@@ -115,9 +115,9 @@ func (g *flooder) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// holdProducer sets the quota of heldProducer once. It allows one maximum batch per second, so that
-// no mute exceeds the request timeout.
-func (g *flooder) holdProducer(t *task.Task) {
+// limitProducer sets the quota of heldProducer once. It allows one maximum batch per second, so
+// that no mute exceeds the request timeout.
+func (g *flooder) limitProducer(t *task.Task) {
 	if g.holds {
 		return
 	}
@@ -158,7 +158,7 @@ func (f *flood) exceed(t *task.Task) bool {
 	if took := t.Now().Since(began); f.admin.Sound() && took > f.used-before+floodLate {
 		f.Fail("%v of %v take %v", f.used-before, f.load.kind, took)
 	}
-	if f.admin.Sound() && !f.told && f.used > t.Now().Since(f.began)+f.load.credit {
+	if f.admin.Sound() && !f.throttled && f.used > t.Now().Since(f.began)+f.load.credit {
 		f.Fail("a client over its %v received no throttle time", f.load.kind)
 	}
 	return true
@@ -177,7 +177,7 @@ func (f *flood) send(t *task.Task, conns []*client.Conn, cost time.Duration) boo
 			return false
 		}
 		f.used += f.load.cost(call.Request, response)
-		f.told = f.told || client.ThrottleOf(response) > 0
+		f.throttled = f.throttled || client.ThrottleOf(response) > 0
 		took, count := t.Now().Since(f.began), time.Duration(len(f.conns))
 		allowed := took + f.load.credit
 		if !f.admin.Sound() {

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// floodTopic does not exist: refused requests count for a quota, and stay out of the history.
+	// floodTopic does not exist: rejected requests count toward a quota but stay out of the history.
 	floodTopic = "flood"
 	// floodByte is what a byte costs. A request of a flood costs from floodCost to floodCostMax.
 	floodByte               = 100 * time.Microsecond

@@ -73,8 +73,8 @@ func IsTransientInCluster(code kafka.ErrorCode) bool {
 }
 
 // IsTransient reports whether a response has a temporary error caused by startup or a slow disk.
-func IsTransient(answer kmsg.Response) bool {
-	return HasCode(answer, func(code kafka.ErrorCode) bool {
+func IsTransient(response kmsg.Response) bool {
+	return HasCode(response, func(code kafka.ErrorCode) bool {
 		switch code {
 		case kafka.ErrNotLeaderOrFollower, kafka.ErrLeaderNotAvailable, kafka.ErrRequestTimedOut,
 			kafka.ErrCoordinatorLoadInProgress, kafka.ErrCoordinatorNotAvailable,

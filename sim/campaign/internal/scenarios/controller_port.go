@@ -14,7 +14,7 @@ func controllerPorts() [2]uint16 { return [...]uint16{9093, 9094} }
 // port, because the others' settings name it.
 func mayMove(n *harness.Node) {
 	r := n.Run
-	if !r.Shape.Traits.MovesController || int(n.ID) != r.Shape.Nodes || !standsWithout(r, n) ||
+	if !r.Shape.Traits.MovesController || int(n.ID) != r.Shape.Nodes || !hasQuorumWithout(r, n) ||
 		n.HaltCauses.Misconfigured {
 		return
 	}
@@ -26,9 +26,9 @@ func mayMove(n *harness.Node) {
 	}
 }
 
-// standsWithout reports whether all other nodes know the full voter set. They can then elect a
+// hasQuorumWithout reports whether all other nodes know the full voter set. They can then elect a
 // leader without this node, which is necessary to record its new address.
-func standsWithout(r *harness.Run, one *harness.Node) bool {
+func hasQuorumWithout(r *harness.Run, one *harness.Node) bool {
 	return !r.Cluster.Any(func(n *harness.Node) bool {
 		q := n.Quorum()
 		return n != one && (q == nil || len(q.Voters()) < r.Shape.Nodes)

@@ -56,8 +56,8 @@ func (d *DiskRollback) AfterHeal(checker *invariants.Checker) {
 	r.AwaitQuorum()
 	detectable := n.Incarnations() > d.process && n.Serves() || r.Shape.Durability.BackgroundFlush
 	recoverable := !isLastInSync(n) || detectable && r.Unreplicated() == harness.Blocker{}
-	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || !othersDecide(n) || hasOnlyCopy(n) ||
-		!recoverable || r.Cluster.Any(func(other *harness.Node) bool {
+	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || !othersAreMajority(n) ||
+		hasOnlyCopy(n) || !recoverable || r.Cluster.Any(func(other *harness.Node) bool {
 		return hasMoreMetadataThan(n, other)
 	}) {
 		return

@@ -26,12 +26,12 @@ import (
 // the situation; the invariants check the outcome.
 const (
 	failoverTopic = "failover"
-	// failoversMost is how many cases a run has at most.
-	failoversMost = 6
-	// slowTrip is the latency of a slow link, long enough for an election.
-	slowTrip = 150 * time.Millisecond
-	// stepPatience limits the wait for a condition that may never hold.
-	stepPatience = 3 * time.Second
+	// failoversMax is how many cases a run has at most.
+	failoversMax = 6
+	// slowLatency is the latency of a slow link, long enough for an election.
+	slowLatency = 150 * time.Millisecond
+	// stepTimeout limits the wait for a condition that may never hold.
+	stepTimeout = 3 * time.Second
 )
 
 // failover is the partition and the roles of its replicas in the current case.
@@ -62,7 +62,7 @@ func FailOver(r *harness.Run, checker *invariants.Checker) {
 		f.Node.Spawn(0, "read", func(t *task.Task, _ *env.World) { f.readFrom(t, n) })
 	}
 	cases := f.cases()
-	for left := 1 + f.draw.Below(failoversMost); left > 0 && r.World.Failure() == nil; left-- {
+	for left := 1 + f.draw.Below(failoversMax); left > 0 && r.World.Failure() == nil; left-- {
 		other := 1 + f.draw.Below(2)
 		nodes[0], nodes[other] = nodes[other], nodes[0]
 		f.a, f.b, f.c = nodes[0], nodes[1], nodes[2]
@@ -104,9 +104,9 @@ func (f *failover) readFrom(t *task.Task, n *harness.Node) {
 		request.MaxBytes, request.SessionEpoch = 1<<20, -1
 		clients.AddFetch(request, k, 1<<20)
 		_, response := rpc.Call(t, own.Broker(t, n.ID), request)
-		if answer, ok := response.(*kmsg.FetchResponse); ok && clients.FetchResult(answer, k) != nil {
+		if response, ok := response.(*kmsg.FetchResponse); ok && clients.FetchResult(response, k) != nil {
 			got, _ := clients.DecodeRecords(f.TopicOwner.Actor, f.Topic, 0,
-				clients.FetchResult(answer, k).RecordBatches)
+				clients.FetchResult(response, k).RecordBatches)
 			k.Offset = got.Next(k.Offset)
 		}
 	}
@@ -144,8 +144,8 @@ func (f *failover) assign(to ...*harness.Node) {
 			{Replicas: clients.NodeIDs(to)}}}}
 	f.Do("the partition is assigned", func(t *task.Task) {
 		for ; ; t.Sleep(client.RetryPause) {
-			answer := f.CallController(t, request).(*kmsg.AlterPartitionAssignmentsResponse)
-			if answer.ErrorCode == 0 && answer.Topics[0].Partitions[0].ErrorCode == 0 {
+			response := f.CallController(t, request).(*kmsg.AlterPartitionAssignmentsResponse)
+			if response.ErrorCode == 0 && response.Topics[0].Partitions[0].ErrorCode == 0 {
 				return
 			}
 		}
@@ -162,7 +162,7 @@ func (f *failover) elect(n *harness.Node) bool {
 	f.Do("a leader is elected", func(t *task.Task) {
 		f.CallController(t, rpc.PreferredElection(&f.draw, f.Topic, 0))
 	})
-	return f.within(stepPatience, func() bool { r := f.replicaOn(n); return r != nil && r.Leads() })
+	return f.within(stepTimeout, func() bool { r := f.replicaOn(n); return r != nil && r.Leads() })
 }
 
 // within runs the world until something holds, for some time at most, and reports whether it does.
@@ -188,14 +188,14 @@ func (f *failover) partition() *image.Partition {
 
 func (f *failover) cut(x, y *harness.Node) { f.Run.World.Cut(x.Node.Node, y.Node.Node) }
 
-// slow sets the latency between two nodes to slowTrip.
+// slow sets the latency between two nodes to slowLatency.
 func (f *failover) slow(x, y *harness.Node) {
-	f.Run.World.Slow(x.Node.Node, y.Node.Node, int(slowTrip/f.Run.World.Latency()))
+	f.Run.World.Slow(x.Node.Node, y.Node.Node, int(slowLatency/f.Run.World.Latency()))
 }
 
 // takeDown kills a node, keeps it down and waits until it leaves the ISR.
 func (f *failover) takeDown(n *harness.Node) {
 	n.KeepDown()
 	n.Kill()
-	f.within(stepPatience, func() bool { return !slices.Contains(f.partition().ISR, n.ID) })
+	f.within(stepTimeout, func() bool { return !slices.Contains(f.partition().ISR, n.ID) })
 }

@@ -9,7 +9,7 @@ import (
 
 // cases returns the failover cases; see failover.go.
 func (f *failover) cases() []func() {
-	return []func(){f.leadInTurn, f.answerLate, f.joinEarly, f.readWhatIsCut, f.moveWithoutOne,
+	return []func(){f.leadInTurn, f.respondLate, f.joinEarly, f.readDivergent, f.reassignWhileDown,
 		f.loseEligibleLog}
 }
 
@@ -30,18 +30,18 @@ func (f *failover) leadInTurn() {
 	f.writeTo(nodes[at], f.draw.Below(3))
 }
 
-// answerLate elects b without some records and stops it while its diverging-epoch response is in
+// respondLate elects b without some records and stops it while its diverging-epoch response is in
 // flight. By the time that arrives, the others have committed the records. Source: KAFKA-13207,
 // KAFKA-18991.
-func (f *failover) answerLate() {
+func (f *failover) respondLate() {
 	const tripsToAnswer = 7 // to connect, to agree on versions, and to fetch, with one to spare
 	f.slow(f.a, f.b)
 	f.slow(f.c, f.b)
 	f.writeTo(f.a, 1+f.draw.Below(2))
 	if f.elect(f.b) {
-		f.Run.World.RunFor(f.draw.Between(0, tripsToAnswer*slowTrip))
+		f.Run.World.RunFor(f.draw.Between(0, tripsToAnswer*slowLatency))
 		f.takeDown(f.b)
-		f.Run.World.RunFor(2 * slowTrip)
+		f.Run.World.RunFor(2 * slowLatency)
 	}
 }
 
@@ -55,36 +55,36 @@ func (f *failover) joinEarly() {
 	f.takeDown(f.c)
 	f.slow(f.a, f.b)
 	f.writeTo(f.a, 1)
-	f.within(stepPatience, func() bool { return leader.HighWatermark() == leader.Log.LogEndOffset() })
+	f.within(stepTimeout, func() bool { return leader.HighWatermark() == leader.Log.LogEndOffset() })
 	f.cut(f.a, f.b)
 	if f.elect(f.b) {
 		f.slow(f.b, f.c)
 		f.c.ComeBack()
-		f.within(stepPatience, func() bool { return len(f.partition().ISR) == 3 })
+		f.within(stepTimeout, func() bool { return len(f.partition().ISR) == 3 })
 	}
 }
 
-// readWhatIsCut brings a back with divergent records at committed offsets. Its consumer fetches
+// readDivergent brings a back with divergent records at committed offsets. Its consumer fetches
 // before it truncates. Source: KAFKA-14704.
-func (f *failover) readWhatIsCut() {
+func (f *failover) readDivergent() {
 	f.cut(f.a, f.b)
 	f.cut(f.a, f.c)
 	f.writeTo(f.a, 1+f.draw.Below(2))
 	f.takeDown(f.a)
 	f.commit()
 	f.a.ComeBack()
-	f.within(stepPatience, func() bool { return f.replicaOn(f.a) != nil })
+	f.within(stepTimeout, func() bool { return f.replicaOn(f.a) != nil })
 	f.Run.World.RunFor(time.Second)
 }
 
-// moveWithoutOne removes a replica while c is down. The reassignment must complete if the target
+// reassignWhileDown removes a replica while c is down. The reassignment must complete if the target
 // excludes c, and wait otherwise. Source: KAFKA-15665, KAFKA-19975.
-func (f *failover) moveWithoutOne() {
+func (f *failover) reassignWhileDown() {
 	f.takeDown(f.c)
 	f.commit()
 	if f.draw.OneIn(2) {
 		f.assign(f.a, f.c)
-		f.Run.World.RunFor(slowTrip)
+		f.Run.World.RunFor(slowLatency)
 	} else {
 		f.assign(f.a, f.b)
 		if !f.within(harness.ConvergenceTimeout,

@@ -18,9 +18,9 @@ import (
 // rarely fill the disk during such a change, so some single-node runs fill it after healing and
 // request every kind of change.
 const (
-	fullDiskOneIn = 12
-	fullDiskAsks  = 60
-	fullPrefix    = "full_"
+	fullDiskOneIn    = 12
+	fullDiskRequests = 60
+	fullPrefix       = "full_"
 	// changeBytes is the size of a value, near the limit of the smallest journal.
 	changeBytes = 6000
 )
@@ -52,14 +52,14 @@ func FillDisk(r *harness.Run) {
 	disk := r.Cluster.Brokers[0].Disk()
 	disk.TakeAll()
 	f.Do("changes are asked for on a full disk", func(t *task.Task) {
-		for range fullDiskAsks {
+		for range fullDiskRequests {
 			f.change(t, &draw)
 		}
 	})
 	disk.Unsqueeze()
 	f.check(r.NewestImage())
 	f.Do("the topics are deleted", func(t *task.Task) {
-		for i := range 2 * fullDiskAsks {
+		for i := range 2 * fullDiskRequests {
 			for name := fmt.Sprint(fullPrefix, i); f.topics[name] != nil && r.World.Failure() == nil; {
 				f.delete(t, name)
 			}
@@ -94,15 +94,15 @@ func (f *topicAdmin) refused(what, name string, code int16) bool {
 	return code != int16(kafka.None)
 }
 
-// done sends a request and returns its response, which a healthy broker must send.
-func done[R kmsg.Response](f *topicAdmin, t *task.Task, request kmsg.Request) (answer R) {
+// mustCall sends a request and returns its response, which a healthy broker must send.
+func mustCall[R kmsg.Response](f *topicAdmin, t *task.Task, request kmsg.Request) (reply R) {
 	_, response := f.Call(t, request)
-	answer, ok := response.(R)
+	reply, ok := response.(R)
 	if !ok {
 		f.Fail("%s got no response while the disk was full", kmsg.NameForKey(request.Key()))
 		return request.ResponseKind().(R)
 	}
-	return answer
+	return reply
 }
 
 func (f *topicAdmin) create(t *task.Task, name string) {
@@ -110,7 +110,7 @@ func (f *topicAdmin) create(t *task.Task, name string) {
 	q.SetVersion(7)
 	q.TimeoutMillis = rpc.AdminTimeoutMillis
 	q.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: 1, ReplicationFactor: 1}}
-	for _, one := range done[*kmsg.CreateTopicsResponse](f, t, q).Topics {
+	for _, one := range mustCall[*kmsg.CreateTopicsResponse](f, t, q).Topics {
 		if !f.refused("CreateTopics", name, one.ErrorCode) {
 			f.topics[name] = &fullTopic{partitions: 1}
 		}
@@ -124,7 +124,7 @@ func (f *topicAdmin) collide(t *task.Task, name string) {
 	q.TimeoutMillis = rpc.AdminTimeoutMillis
 	q.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: strings.ReplaceAll(name, "_", "."),
 		NumPartitions: 1, ReplicationFactor: 1}}
-	for _, one := range done[*kmsg.CreateTopicsResponse](f, t, q).Topics {
+	for _, one := range mustCall[*kmsg.CreateTopicsResponse](f, t, q).Topics {
 		if code := kafka.ErrorCode(one.ErrorCode); code != kafka.ErrInvalidTopicException {
 			f.Fail("%s exists, but CreateTopics for the colliding %s returned %v", name, one.Topic, code)
 		}
@@ -135,7 +135,7 @@ func (f *topicAdmin) delete(t *task.Task, name string) {
 	q := kmsg.NewPtrDeleteTopicsRequest()
 	q.SetVersion(5)
 	q.TimeoutMillis, q.TopicNames = rpc.AdminTimeoutMillis, []string{name}
-	for _, one := range done[*kmsg.DeleteTopicsResponse](f, t, q).Topics {
+	for _, one := range mustCall[*kmsg.DeleteTopicsResponse](f, t, q).Topics {
 		if !f.refused("DeleteTopics", name, one.ErrorCode) {
 			delete(f.topics, name)
 		}
@@ -148,7 +148,7 @@ func (f *topicAdmin) grow(t *task.Task, name string) {
 	q.TimeoutMillis = rpc.AdminTimeoutMillis
 	q.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: name,
 		Count: int32(f.topics[name].partitions) + 1}}
-	for _, one := range done[*kmsg.CreatePartitionsResponse](f, t, q).Topics {
+	for _, one := range mustCall[*kmsg.CreatePartitionsResponse](f, t, q).Topics {
 		if !f.refused("CreatePartitions", name, one.ErrorCode) {
 			f.topics[name].partitions++
 		}
@@ -163,7 +163,7 @@ func (f *topicAdmin) configure(t *task.Task, name, value string, replace bool) {
 		q := kmsg.NewPtrAlterConfigsRequest()
 		q.Resources = []kmsg.AlterConfigsRequestResource{{ResourceType: ofTopic, ResourceName: name,
 			Configs: []kmsg.AlterConfigsRequestResourceConfig{{Name: setting, Value: &value}}}}
-		for _, one := range done[*kmsg.AlterConfigsResponse](f, t, q).Resources {
+		for _, one := range mustCall[*kmsg.AlterConfigsResponse](f, t, q).Resources {
 			code = one.ErrorCode
 		}
 	} else {
@@ -171,7 +171,7 @@ func (f *topicAdmin) configure(t *task.Task, name, value string, replace bool) {
 		q.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: ofTopic,
 			ResourceName: name, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
 				{Name: setting, Value: &value}}}}
-		for _, one := range done[*kmsg.IncrementalAlterConfigsResponse](f, t, q).Resources {
+		for _, one := range mustCall[*kmsg.IncrementalAlterConfigsResponse](f, t, q).Resources {
 			code = one.ErrorCode
 		}
 	}

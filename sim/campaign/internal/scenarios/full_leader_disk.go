@@ -60,7 +60,7 @@ func FillLeaderDisk(r *harness.Run) {
 // keepsLeading names what the node still leads although another could: an epoch of the quorum, or
 // a partition.
 func keepsLeading(n *harness.Node, epoch kafka.LeaderEpoch) harness.Blocker {
-	if q := n.Quorum(); q != nil && q.Leads() && q.Epoch() == epoch && othersDecide(n) {
+	if q := n.Quorum(); q != nil && q.Leads() && q.Epoch() == epoch && othersAreMajority(n) {
 		return harness.Blocker{Rule: fullLeaderRule, Reason: n.Name() + " still leads the quorum"}
 	}
 	other := func(id kafka.BrokerID) bool { return id != n.ID }

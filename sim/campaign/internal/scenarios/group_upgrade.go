@@ -63,7 +63,7 @@ func UpgradeGroup(r *harness.Run) {
 	m.Do("a group is served after a read has failed while it was loaded", func(t *task.Task) {
 		q := kmsg.NewPtrOffsetFetchRequest()
 		q.Version, q.Group = 5, lateName
-		askCoordinator(m, t, q, func(a *kmsg.OffsetFetchResponse) int16 { return a.ErrorCode })
+		callCoordinator(m, t, q, func(a *kmsg.OffsetFetchResponse) int16 { return a.ErrorCode })
 		m.Client.Close()
 	})
 	failures.stopped = true
@@ -102,7 +102,7 @@ func (m *upgradingMember) joinClassic(t *task.Task) {
 	join.ProtocolType = "consumer"
 	join.Protocols = []kmsg.JoinGroupRequestProtocol{
 		{Name: "range", Metadata: subscription.AppendTo(nil)}}
-	joined := askCoordinator(m, t, join, func(a *kmsg.JoinGroupResponse) int16 { return a.ErrorCode })
+	joined := callCoordinator(m, t, join, func(a *kmsg.JoinGroupResponse) int16 { return a.ErrorCode })
 	assignment := kmsg.ConsumerMemberAssignment{
 		Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: lateName, Partitions: []int32{0}}}}
 	sync := kmsg.NewPtrSyncGroupRequest()
@@ -110,7 +110,7 @@ func (m *upgradingMember) joinClassic(t *task.Task) {
 	sync.MemberID, sync.Generation = joined.MemberID, joined.Generation
 	sync.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{
 		{MemberID: joined.MemberID, MemberAssignment: assignment.AppendTo(nil)}}
-	askCoordinator(m, t, sync, func(a *kmsg.SyncGroupResponse) int16 { return a.ErrorCode })
+	callCoordinator(m, t, sync, func(a *kmsg.SyncGroupResponse) int16 { return a.ErrorCode })
 }
 
 // joinAsConsumer replaces the classic member. No revocation is needed, so the first response must
@@ -120,10 +120,10 @@ func (m *upgradingMember) joinAsConsumer(t *task.Task) {
 	q.Version, q.Group, q.MemberID, q.InstanceID = 1, lateName, lateName, kmsg.StringPtr(lateName)
 	q.RebalanceTimeoutMillis, q.SubscribedTopicNames = lateTimeoutMillis, []string{lateName}
 	q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
-	answer := askCoordinator(m, t, q,
+	response := callCoordinator(m, t, q,
 		func(a *kmsg.ConsumerGroupHeartbeatResponse) int16 { return a.ErrorCode })
 	got := 0
-	if a := answer.Assignment; a != nil && len(a.Topics) == 1 {
+	if a := response.Assignment; a != nil && len(a.Topics) == 1 {
 		got = len(a.Topics[0].Partitions)
 	}
 	if want := m.topics[lateName].partitions; got != want {
@@ -131,8 +131,8 @@ func (m *upgradingMember) joinAsConsumer(t *task.Task) {
 	}
 }
 
-// askCoordinator retries a request until the group coordinator responds. An error fails the run.
-func askCoordinator[R kmsg.Response](m *upgradingMember, t *task.Task, request kmsg.Request,
+// callCoordinator retries a request until the group coordinator responds. An error fails the run.
+func callCoordinator[R kmsg.Response](m *upgradingMember, t *task.Task, request kmsg.Request,
 	codeOf func(R) int16) R {
 	for ; ; t.Sleep(client.RetryPause) {
 		conn := m.Client.Coordinator(t, lateName, 3)
@@ -141,13 +141,13 @@ func askCoordinator[R kmsg.Response](m *upgradingMember, t *task.Task, request k
 		}
 		_, response := conn.Call(t, request)
 		conn.Close()
-		answer, ok := response.(R)
-		if !ok || rpc.IsNoCoordinator(kafka.ErrorCode(codeOf(answer))) {
+		reply, ok := response.(R)
+		if !ok || rpc.IsNoCoordinator(kafka.ErrorCode(codeOf(reply))) {
 			continue
 		}
-		if code := kafka.ErrorCode(codeOf(answer)); code != kafka.None {
+		if code := kafka.ErrorCode(codeOf(reply)); code != kafka.None {
 			m.Fail("%s returned %v", kmsg.NameForKey(request.Key()), code)
 		}
-		return answer
+		return reply
 	}
 }

@@ -10,8 +10,8 @@ import (
 const (
 	// One cluster run in isolatedOneIn isolates a voter.
 	isolatedOneIn = 4
-	// isolationLasts is enough for two elections with the default times, and for many with short ones.
-	isolationLasts = 3 * time.Second
+	// isolationTime is enough for two elections with the default times, and for many with short ones.
+	isolationTime = 3 * time.Second
 )
 
 // IsolateVoter partitions a follower voter from all other nodes. It must not increase its epoch, or
@@ -23,12 +23,12 @@ func IsolateVoter(r *harness.Run) {
 	}
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
 	q := n.Quorum()
-	if q == nil || q.Leads() || !q.Votes() || !othersDecide(n) {
+	if q == nil || q.Leads() || !q.Votes() || !othersAreMajority(n) {
 		return
 	}
 	before := q.Epoch()
 	r.Isolate(n)
-	r.World.RunFor(isolationLasts)
+	r.World.RunFor(isolationTime)
 	if q.Epoch() > before+1 {
 		n.Violation("RL-PreVoteNoDisruption", "An isolated voter keeps its epoch.",
 			"it has gone from epoch %d to %d", before, q.Epoch())

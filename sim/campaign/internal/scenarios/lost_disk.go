@@ -21,7 +21,7 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 		return
 	}
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
-	wholly := draw.OneIn(2) && !beginsCluster(n) && othersDecide(n) && !hasOnlyCopy(n) &&
+	wholly := draw.OneIn(2) && !beginsCluster(n) && othersAreMajority(n) && !hasOnlyCopy(n) &&
 		!holdsUpMajority(n)
 	var behind, ahead *harness.Node
 	if wholly && !r.Shape.Durability.DefaultMinISR {
@@ -52,7 +52,7 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 	if behind != nil {
 		r.Reconnect(behind)
 		r.Isolate(ahead)
-		r.World.RunFor(isolationLasts)
+		r.World.RunFor(isolationTime)
 		r.Reconnect(ahead)
 	} else if wholly {
 		needNewVoter(r, n)
@@ -83,7 +83,7 @@ func leaveVoterBehind(r *harness.Run, n *harness.Node) (behind, ahead *harness.N
 	}
 	has := behind.Quorum().Log
 	r.Isolate(behind)
-	r.World.RunWhile(r.World.Now().Plus(isolationLasts),
+	r.World.RunWhile(r.World.Now().Plus(isolationTime),
 		func() bool { return own.HighWatermark() <= has.LogEndOffset() })
 	return behind, ahead
 }
@@ -95,9 +95,9 @@ func beginsCluster(n *harness.Node) bool {
 		(n.Run.Shape.Traits.Secured || n.Quorum() == nil || !n.Quorum().Votes())
 }
 
-// othersDecide reports whether the other voters are a majority. A new disk makes a node another
-// voter.
-func othersDecide(n *harness.Node) bool {
+// othersAreMajority reports whether the other voters are a majority. A new disk makes a node
+// another voter.
+func othersAreMajority(n *harness.Node) bool {
 	q := n.Quorum()
 	if q == nil {
 		return false
@@ -164,14 +164,14 @@ func partitionDirs(n *harness.Node) (dirs []string) {
 // only an operator may give up what that alone might have had.
 func killToLoseData(n *harness.Node) bool {
 	r := n.Run
-	if !r.Shape.Durability.DefaultMinISR || !othersDecide(n) {
+	if !r.Shape.Durability.DefaultMinISR || !othersAreMajority(n) {
 		n.Kill()
 		return true
 	}
 	n.KeepDown()
 	n.Kill()
 	fenced := func() bool { b := r.NewestImage().Broker(n.ID); return b == nil || b.Fenced }
-	r.World.RunWhile(r.World.Now().Plus(isolationLasts), func() bool { return !fenced() })
+	r.World.RunWhile(r.World.Now().Plus(isolationTime), func() bool { return !fenced() })
 	r.World.RunAt(r.World.Now(), n.ComeBack)
 	return fenced() && !isAloneAmong(n, func(p *image.Partition) []kafka.BrokerID {
 		if len(p.Replicas) == 1 {

@@ -14,7 +14,7 @@ func needNewVoter(r *harness.Run, n *harness.Node) {
 		return
 	}
 	within := func(holds func() bool) bool {
-		r.World.RunWhile(r.World.Now().Plus(electionLasts), func() bool { return !holds() })
+		r.World.RunWhile(r.World.Now().Plus(electionTimeout), func() bool { return !holds() })
 		return holds()
 	}
 	if !within(func() bool { return n.IsVoterFor(r.QuorumLeader()) }) || n.Quorum().Votes() {
@@ -27,7 +27,7 @@ func needNewVoter(r *harness.Run, n *harness.Node) {
 	if within(func() bool { return n.IsVoterFor(third) }) && r.QuorumLeader() == leader &&
 		len(third.Quorum().Voters()) == 3 {
 		r.Isolate(leader)
-		r.World.RunFor(isolationLasts) // and so it is fenced, too
+		r.World.RunFor(isolationTime) // and so it is fenced, too
 		elected := func() bool { now := r.QuorumLeader(); return now != nil && now != leader }
 		r.World.RunWhile(r.World.Now().Plus(harness.ConvergenceTimeout), func() bool {
 			return !elected()

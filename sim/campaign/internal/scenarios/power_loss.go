@@ -67,7 +67,7 @@ func inherit(r *harness.Run, first, second *check.History, origins map[check.Has
 			return
 		}
 		r.Sometimes(coverage.RecordsLost, after.End < before.End)
-		bequeath(r, second, after, origins)
+		seedHistory(r, second, after, origins)
 	}
 }
 
@@ -87,9 +87,9 @@ func withoutLate(after, before *check.Scan, origins map[check.Hash]history.Origi
 	return &early
 }
 
-// bequeath seeds a partition's new history with the surviving batches, as acknowledged writes, and
-// with one deleted placeholder for all earlier offsets.
-func bequeath(r *harness.Run, h *check.History, found *check.Scan,
+// seedHistory seeds a partition's new history with the surviving batches, as acknowledged writes,
+// and with one deleted placeholder for all earlier offsets.
+func seedHistory(r *harness.Run, h *check.History, found *check.Scan,
 	origins map[check.Hash]history.Origin) {
 	acknowledged := func(records []check.Hash, base kafka.Offset) {
 		o := r.Recorder.Operation(0, 1)

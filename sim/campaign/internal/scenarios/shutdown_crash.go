@@ -10,13 +10,13 @@ import (
 // several times, each with a crash armed at one of those operations. The final scan verifies the
 // recovery.
 
-// stopsCut is the number of shutdowns that may be interrupted.
-const stopsCut = 6
+// shutdownCrashes is the number of shutdowns that may be interrupted.
+const shutdownCrashes = 6
 
 // CrashInShutdown crashes each broker in turn during a shutdown and restarts it.
 func CrashInShutdown(r *harness.Run) {
 	places := crashpoints.AtShutdown()
-	for i := range stopsCut {
+	for i := range shutdownCrashes {
 		n := r.Cluster.All[i%len(r.Cluster.All)]
 		if r.World.Failure() != nil || r.Shape.BitRot || !n.AimAtOneOf(places) {
 			return

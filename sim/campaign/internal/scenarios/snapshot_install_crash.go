@@ -33,13 +33,13 @@ func CrashInSnapshotInstall(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "cut install")
 	n := r.QuorumLeader()
 	if r.Shape.Workload != shape.Replication || r.World.Failure() != nil || n == nil ||
-		!othersDecide(n) || r.LostVoter() != nil || !snapshotsOften(r.Shape) {
+		!othersAreMajority(n) || r.LostVoter() != nil || !snapshotsOften(r.Shape) {
 		return
 	}
 	shared := n.Quorum().Log.LogEndOffset()
 	r.Isolate(n)
 	if slices.Contains(r.Cluster.Brokers, n) {
-		proposeInVain(r, n)
+		appendUncommitted(r, n)
 	}
 	other := func() bool {
 		leader := r.QuorumLeader()
@@ -53,15 +53,15 @@ func CrashInSnapshotInstall(r *harness.Run) {
 		r.Ledger.Ignore(func(name string) bool { return name == uncommittedTopic })
 	}
 	lacks := func() bool { return other() && r.QuorumLeader().Quorum().Log.LogStartOffset() > shared }
-	r.World.RunWhile(r.World.Now().Plus(isolationLasts), func() bool { return !lacks() })
+	r.World.RunWhile(r.World.Now().Plus(isolationTime), func() bool { return !lacks() })
 	r.Reconnect(n)
 	if lacks() {
 		before := n.Incarnations()
 		n.Disk().AimAt(disk.Place{Verb: disk.Rename, File: crashpoints.MetadataSnapshot}, disk.After,
 			func() { n.Doom(false) })
-		r.World.RunWhile(r.World.Now().Plus(electionLasts), n.Up)
+		r.World.RunWhile(r.World.Now().Plus(electionTimeout), n.Up)
 		if n.Disk().DropAims(); !n.Up() && draw.OneIn(2) {
-			losePowerAtCut(r, n, before)
+			losePowerAtReset(r, n, before)
 		}
 	}
 	r.AwaitReplicas()
@@ -84,8 +84,8 @@ func snapshotsOften(s *shape.Shape) bool {
 	})
 }
 
-// proposeInVain makes an isolated leader append many records.
-func proposeInVain(r *harness.Run, n *harness.Node) {
+// appendUncommitted makes an isolated leader append many records.
+func appendUncommitted(r *harness.Run, n *harness.Node) {
 	a := r.AddScripted("proposer")
 	a.Do("a topic is asked for", func(t *task.Task) {
 		request := kmsg.NewPtrCreateTopicsRequest()
@@ -102,13 +102,13 @@ func proposeInVain(r *harness.Run, n *harness.Node) {
 	})
 }
 
-// losePowerAtCut cuts the power if the node's next process resets its log before joining the
+// losePowerAtReset cuts the power if the node's next process resets its log before joining the
 // quorum.
-func losePowerAtCut(r *harness.Run, n *harness.Node, before int) {
+func losePowerAtReset(r *harness.Run, n *harness.Node, before int) {
 	cuts := false
 	n.Disk().AimAt(disk.Place{Verb: disk.Create, File: "segment"}, disk.After,
 		func() { cuts = true })
-	r.World.RunWhile(r.World.Now().Plus(electionLasts), func() bool {
+	r.World.RunWhile(r.World.Now().Plus(electionTimeout), func() bool {
 		return !cuts && (n.Incarnations() == before || n.Quorum() == nil)
 	})
 	if n.Disk().DropAims(); cuts {

@@ -135,7 +135,7 @@ func (e *expiry) changeLeaderDuringFill() {
 	e.compact(int(e.draw.Below(expiryPasses)))
 	e.slow(e.a, e.c)
 	e.loseLog(e.c)
-	e.within(stepPatience, func() bool {
+	e.within(stepTimeout, func() bool {
 		r := e.replicaOn(e.c)
 		return r != nil && r.Log.LogEndOffset() > r.Log.LogStartOffset()
 	})

@@ -116,7 +116,7 @@ func (e *expiry) endTransaction(commit bool) {
 
 // coordinate sends a request to the transaction coordinator, with retries, and reports success.
 func (e *expiry) coordinate(t *task.Task, q kmsg.Request) bool {
-	for deadline := t.Now().Plus(stepPatience); t.Now() < deadline; t.Sleep(client.RetryPause) {
+	for deadline := t.Now().Plus(stepTimeout); t.Now() < deadline; t.Sleep(client.RetryPause) {
 		code := int16(kafka.ErrNetworkException)
 		conn := e.Client.TransactionCoordinator(t, expiryTransactionalID, 3)
 		if conn == nil {

@@ -34,8 +34,8 @@ import (
 const (
 	// One cluster run in uncleanOneIn has this scenario.
 	uncleanOneIn = 3
-	// deletionPatience far exceeds the DeleteRecords timeout.
-	deletionPatience = 2 * time.Second
+	// deletionTimeout far exceeds the DeleteRecords timeout.
+	deletionTimeout = 2 * time.Second
 )
 
 // uncleanElection is the client of that topic.
@@ -131,7 +131,7 @@ func (g *uncleanElection) awaitReturn(a, b *harness.Node) (again bool) {
 func twoToSpare(r *harness.Run, draw *chance.Stream) (a, b *harness.Node) {
 	var spare []*harness.Node
 	for _, n := range r.Cluster.Brokers {
-		if q := n.Quorum(); q != nil && !q.Leads() && othersDecide(n) && r.LostVoter() == nil {
+		if q := n.Quorum(); q != nil && !q.Leads() && othersAreMajority(n) && r.LostVoter() == nil {
 			spare = append(spare, n)
 		}
 	}
@@ -169,7 +169,7 @@ func (g *uncleanElection) deleteRecords(t *task.Task) {
 		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}
 	began := t.Now()
 	g.CallLeader(t, g.Topic.Partition(0), request)
-	if took := t.Now().Since(began); took > deletionPatience {
+	if took := t.Now().Since(began); took > deletionTimeout {
 		g.Fail("DeleteRecords with a timeout of %d ms took %v", request.TimeoutMillis, took)
 	}
 }
@@ -185,9 +185,9 @@ func (g *uncleanElection) elect(t *task.Task) {
 	request.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: invariants.UncleanTopic,
 		Partitions: []int32{0}}}
 	for {
-		answer := g.CallController(t, request).(*kmsg.ElectLeadersResponse)
-		if len(answer.Topics) == 1 {
-			switch code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode); code {
+		response := g.CallController(t, request).(*kmsg.ElectLeadersResponse)
+		if len(response.Topics) == 1 {
+			switch code := kafka.ErrorCode(response.Topics[0].Partitions[0].ErrorCode); code {
 			case kafka.None, kafka.ErrElectionNotNeeded:
 				return
 			}
@@ -205,12 +205,12 @@ func (g *uncleanElection) read(t *task.Task) {
 		request.MaxBytes, request.SessionEpoch = 1<<20, -1
 		clients.AddFetch(request, k, 1<<20)
 		_, response := g.CallLeader(t, g.Topic.Partition(0), request)
-		answer, ok := response.(*kmsg.FetchResponse)
-		if !ok || answer.ErrorCode != 0 || clients.FetchResult(answer, k).ErrorCode != 0 {
+		reply, ok := response.(*kmsg.FetchResponse)
+		if !ok || reply.ErrorCode != 0 || clients.FetchResult(reply, k).ErrorCode != 0 {
 			t.Sleep(client.RetryPause)
 			continue
 		}
-		part := clients.FetchResult(answer, k)
+		part := clients.FetchResult(reply, k)
 		for rest := part.RecordBatches; len(rest) > 0; {
 			b, more, err := batch.Next(rest)
 			if err != nil {

@@ -15,10 +15,10 @@ import (
 // A vote is persisted by renaming a new file. A kill right after the rename leaves a vote that the
 // next process can read but a power loss would undo. The Replication workload scripts both faults.
 const (
-	// votesCutMax limits the repetitions per run.
-	votesCutMax = 2
-	// electionLasts is how long an election may take to begin, and a node to start again.
-	electionLasts = 5 * time.Second
+	// voteCrashesMax limits the repetitions per run.
+	voteCrashesMax = 2
+	// electionTimeout is how long an election may take to begin, and a node to start again.
+	electionTimeout = 5 * time.Second
 )
 
 // CrashInVote kills the quorum leader, kills another node as it votes, and cuts that node's power
@@ -28,7 +28,7 @@ func CrashInVote(r *harness.Run, checker *invariants.Checker) {
 	nodes := slices.DeleteFunc(slices.Clone(r.Cluster.All),
 		func(n *harness.Node) bool { return !n.IsController() })
 	leads := func(n *harness.Node) bool { return n.Quorum() != nil && n.Quorum().Leads() }
-	for range draw.Below(votesCutMax + 1) {
+	for range draw.Below(voteCrashesMax + 1) {
 		at := slices.IndexFunc(nodes, leads)
 		if r.Shape.Workload != shape.Replication || at < 0 || len(nodes) < 3 || r.World.Failure() != nil {
 			return
@@ -39,7 +39,7 @@ func CrashInVote(r *harness.Run, checker *invariants.Checker) {
 		n.Disk().AimAt(disk.Place{Verb: disk.Rename, File: crashpoints.QuorumState}, disk.After,
 			func() { n.Doom(false) })
 		nodes[at].Kill()
-		r.World.RunWhile(r.World.Now().Plus(electionLasts), func() bool { return !back() })
+		r.World.RunWhile(r.World.Now().Plus(electionTimeout), func() bool { return !back() })
 		if n.Disk().DropAims(); back() {
 			checker.Check()
 			r.World.Plan().During(n.PowerLoss)

@@ -17,18 +17,18 @@ import (
 const (
 	// ruleRefusedHasNoEffect requires that a denied request writes and reads nothing.
 	ruleRefusedHasNoEffect = "A-RefusedHasNoEffect"
-	// ruleGrantedByRight requires a permission that may have applied at the node for every allowed
+	// ruleAllowedByACL requires a permission that may have applied at the node for every allowed
 	// request.
-	ruleGrantedByRight = "A-GrantedByRight"
-	// ruleRightIsGranted forbids denying a request whose permission certainly applied at the node.
-	ruleRightIsGranted = "A-RightIsGranted"
+	ruleAllowedByACL = "A-GrantedByRight"
+	// ruleACLIsHonored forbids denying a request whose permission certainly applied at the node.
+	ruleACLIsHonored = "A-RightIsGranted"
 )
 
 // Coverage sites of the ACL client.
 const (
-	rightGranted  = "campaign: a request is granted by an ACL"
-	rightRevoked  = "campaign: a request is refused whose right was revoked"
-	rightChanging = "campaign: a request is answered while its right changes"
+	aclGranted  = "campaign: a request is granted by an ACL"
+	aclRevoked  = "campaign: a request is refused whose right was revoked"
+	aclChanging = "campaign: a request is answered while its right changes"
 )
 
 // aclEntry is one ACL of the user's.
@@ -99,8 +99,8 @@ func (h *aclHistory) possible(n *harness.Node, life int) [][]aclEntry {
 	return h.versions[oldest:]
 }
 
-// judge checks an authorization decision against the possible ACLs.
-func (q *aclProbe) judge(operation kmsg.ACLOperation, resource kmsg.ACLResourceType,
+// check checks an authorization decision against the possible ACLs.
+func (q *aclProbe) check(operation kmsg.ACLOperation, resource kmsg.ACLResourceType,
 	refused bool) {
 	allows := func(rights []aclEntry) bool { return permits(rights, operation, resource) }
 	mayAllow := slices.ContainsFunc(q.possible, allows)
@@ -108,24 +108,24 @@ func (q *aclProbe) judge(operation kmsg.ACLOperation, resource kmsg.ACLResourceT
 	const text = "%s: %s has %s %v on the %v to %s, whose ACLs are %+v"
 	switch user := restrictedUser(q.user); {
 	case !refused && !mayAllow:
-		q.FailOnLoss(text, ruleGrantedByRight, q.at.Name(), "granted", operation, resource, user,
+		q.FailOnLoss(text, ruleAllowedByACL, q.at.Name(), "granted", operation, resource, user,
 			q.history.latest())
 	case refused && !mayDeny:
-		q.FailOnLoss(text, ruleRightIsGranted, q.at.Name(), "refused", operation, resource, user,
+		q.FailOnLoss(text, ruleACLIsHonored, q.at.Name(), "refused", operation, resource, user,
 			q.history.latest())
 	}
 	if refused {
 		q.refused[q.serial] = true
 	}
 	sometimes := q.World.Trace.Sometimes
-	sometimes(rightGranted, !refused)
-	sometimes(rightRevoked, !mayAllow && slices.ContainsFunc(q.history.versions, allows))
-	sometimes(rightChanging, mayAllow && mayDeny)
+	sometimes(aclGranted, !refused)
+	sometimes(aclRevoked, !mayAllow && slices.ContainsFunc(q.history.versions, allows))
+	sometimes(aclChanging, mayAllow && mayDeny)
 }
 
-// lookForEffects searches the topic's setting, the group's offset and the records for effects of
+// checkNoEffects searches the topic's setting, the group's offset and the records for effects of
 // denied requests.
-func (c *aclClient) lookForEffects(t *task.Task) {
+func (c *aclClient) checkNoEffects(t *task.Task) {
 	for _, n := range c.Run.Cluster.Brokers {
 		for _, shard := range n.Shards() {
 			text, _ := shard.Metadata().Config(image.TopicResource(guarded)).Get(guardedSetting)

@@ -49,8 +49,8 @@ type aclClient struct {
 	history aclHistory
 	// conns are the user's, by address.
 	conns map[env.Address]*client.Conn
-	// serial makes each record, offset and setting distinct. refused has the serials of requests that
-	// were refused, and refusedRecords the records of these.
+	// serial makes each record, offset and setting distinct. refused holds the serials of denied
+	// requests, and refusedRecords their records.
 	serial         int64
 	refused        map[int64]bool
 	refusedRecords map[check.Hash]bool
@@ -68,7 +68,7 @@ func (c *aclClient) Step(t *task.Task, op *chance.Stream) {
 	case c.topic.IsZero():
 		clients.EnsureTopic(c.Actor, t, guarded, guardedPartitions, config.CleanupDelete, &c.topic)
 	case c.user == restrictedUsers || op.OneIn(8):
-		c.lookForEffects(t)
+		c.checkNoEffects(t)
 	case op.OneIn(2):
 		c.change(t, op)
 	default:
@@ -83,7 +83,7 @@ func (c *aclClient) Finish(t *task.Task) {
 		c.Count++
 		c.Step(t, &op)
 	}
-	c.lookForEffects(t)
+	c.checkNoEffects(t)
 	c.disconnect()
 }
 
@@ -137,7 +137,7 @@ func (c *aclClient) drawChange(op *chance.Stream) kmsg.Request {
 				ResourcePatternType: e.pattern, Principal: new("User:" + restrictedUser(c.user)),
 				Operation: e.operation, PermissionType: e.permission}}}
 	}
-	e := drawRight(op)
+	e := drawACL(op)
 	c.history.propose(append(slices.Clone(now), e))
 	one := kmsg.CreateACLsRequestCreation{ResourceType: e.resource, ResourceName: e.name,
 		ResourcePatternType: e.pattern, Principal: "User:" + restrictedUser(c.user), Host: "*",
@@ -149,7 +149,7 @@ func (c *aclClient) drawChange(op *chance.Stream) kmsg.Request {
 		Creations: []kmsg.CreateACLsRequestCreation{one, other}}
 }
 
-func drawRight(op *chance.Stream) aclEntry {
+func drawACL(op *chance.Stream) aclEntry {
 	e := aclEntry{pattern: kmsg.ACLResourcePatternTypePrefixed,
 		permission: kmsg.ACLPermissionTypeAllow,
 		resource:   drawOne(op, kmsg.ACLResourceTypeTopic, kmsg.ACLResourceTypeGroup),

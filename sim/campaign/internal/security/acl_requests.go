@@ -45,21 +45,21 @@ func (c *aclClient) work(t *task.Task, op *chance.Stream, at *harness.Node) {
 			all = append(all, q.alterInEnvelope)
 		}
 		if c.Run.Shape.Traits.InterBrokerSASL {
-			all = append(all, q.askAsNode, q.describeAtController)
+			all = append(all, q.callAsNode, q.describeAtController)
 		}
 		drawOne(op, all...)(t, op)
 	}
 }
 
-func (q *aclProbe) ask(t *task.Task, request kmsg.Request) kmsg.Response {
+func (q *aclProbe) call(t *task.Task, request kmsg.Request) kmsg.Response {
 	_, response := rpc.Call(t, q.connect(t, q.at.SecureAddress()), request)
 	return response
 }
 
-// judgeTopic checks the topic's error code. An unknown topic ID is inconclusive.
-func (q *aclProbe) judgeTopic(operation kmsg.ACLOperation, code int16) {
+// checkTopic checks the topic's error code. An unknown topic ID is inconclusive.
+func (q *aclProbe) checkTopic(operation kmsg.ACLOperation, code int16) {
 	if code != topicUnknown {
-		q.judge(operation, kmsg.ACLResourceTypeTopic, code == topicRefused)
+		q.check(operation, kmsg.ACLResourceTypeTopic, code == topicRefused)
 	}
 }
 
@@ -69,8 +69,8 @@ func (q *aclProbe) produce(t *task.Task, op *chance.Stream) {
 	request := &kmsg.ProduceRequest{Version: drawOne[int16](op, 3, 12, 13), Acks: 1,
 		TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{Topic: guarded, TopicID: q.topic,
 			Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build()}}}}}
-	if r, ok := q.ask(t, request).(*kmsg.ProduceResponse); ok {
-		q.judgeTopic(kmsg.ACLOperationWrite, r.Topics[0].Partitions[0].ErrorCode)
+	if r, ok := q.call(t, request).(*kmsg.ProduceResponse); ok {
+		q.checkTopic(kmsg.ACLOperationWrite, r.Topics[0].Partitions[0].ErrorCode)
 		q.refusedRecords[content.Hash()] = q.refused[q.serial]
 	}
 }
@@ -89,22 +89,22 @@ func (q *aclProbe) fetch(t *task.Task, op *chance.Stream) {
 	if op.OneIn(6) {
 		request.ReplicaID, request.ReplicaState.ID = 2, 2
 	}
-	r, ok := q.ask(t, request).(*kmsg.FetchResponse)
+	r, ok := q.call(t, request).(*kmsg.FetchResponse)
 	if !ok {
 		return
 	}
 	p := &r.Topics[0].Partitions[0]
 	if request.ReplicaID >= 0 {
-		q.judge(kmsg.ACLOperationClusterAction, kmsg.ACLResourceTypeCluster, p.ErrorCode == topicRefused)
+		q.check(kmsg.ACLOperationClusterAction, kmsg.ACLResourceTypeCluster, p.ErrorCode == topicRefused)
 	} else {
-		q.judgeTopic(kmsg.ACLOperationRead, p.ErrorCode)
+		q.checkTopic(kmsg.ACLOperationRead, p.ErrorCode)
 	}
 	if p.ErrorCode == topicRefused && (len(p.RecordBatches) > 0 || p.HighWatermark >= 0) {
 		q.Fail("%s: a denied fetch exposes partition data", ruleRefusedHasNoEffect)
 	}
 }
 
-// commit names a second topic, which only some ACLs cover, so that a part may be refused.
+// commit includes a second topic that only some ACLs cover, so it may be partly denied.
 func (q *aclProbe) commit(t *task.Task, op *chance.Stream) {
 	request, partition := kmsg.NewPtrOffsetCommitRequest(), kmsg.NewOffsetCommitRequestTopicPartition()
 	partition.Offset = q.serial
@@ -113,26 +113,26 @@ func (q *aclProbe) commit(t *task.Task, op *chance.Stream) {
 	request.Topics = []kmsg.OffsetCommitRequestTopic{
 		{Topic: guarded, TopicID: q.topic, Partitions: partitions},
 		{Topic: "guab", TopicID: kafka.TopicID{7}, Partitions: partitions}}
-	r, ok := q.ask(t, request).(*kmsg.OffsetCommitResponse)
+	r, ok := q.call(t, request).(*kmsg.OffsetCommitResponse)
 	for i := 0; ok && i < len(r.Topics); i++ {
 		if topic := &r.Topics[i]; topic.Topic == guarded || topic.TopicID == q.topic {
 			code := topic.Partitions[0].ErrorCode
 			refused := code == int16(kafka.ErrGroupAuthorizationFailed)
-			if q.judge(kmsg.ACLOperationRead, kmsg.ACLResourceTypeGroup, refused); !refused {
-				q.judgeTopic(kmsg.ACLOperationRead, code)
+			if q.check(kmsg.ACLOperationRead, kmsg.ACLResourceTypeGroup, refused); !refused {
+				q.checkTopic(kmsg.ACLOperationRead, code)
 			}
 			return
 		}
 	}
 }
 
-// list asks for all topics. The guarded one is older than any of its ACLs.
+// list requests all topics. The guarded one is older than any of its ACLs.
 func (q *aclProbe) list(t *task.Task, op *chance.Stream) {
 	request := &kmsg.MetadataRequest{Version: rpc.DrawVersion(op, 0, 13)}
-	if r, ok := q.ask(t, request).(*kmsg.MetadataResponse); ok {
+	if r, ok := q.call(t, request).(*kmsg.MetadataResponse); ok {
 		listed := slices.ContainsFunc(r.Topics,
 			func(one kmsg.MetadataResponseTopic) bool { return *one.Topic == guarded })
-		q.judge(kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, !listed)
+		q.check(kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, !listed)
 	}
 }
 
@@ -145,8 +145,8 @@ func (q *aclProbe) alteration() kmsg.Request {
 }
 
 func (q *aclProbe) alter(t *task.Task, _ *chance.Stream) {
-	if r, ok := q.ask(t, q.alteration()).(*kmsg.IncrementalAlterConfigsResponse); ok {
-		q.judgeTopic(kmsg.ACLOperationAlterConfigs, r.Resources[0].ErrorCode)
+	if r, ok := q.call(t, q.alteration()).(*kmsg.IncrementalAlterConfigsResponse); ok {
+		q.checkTopic(kmsg.ACLOperationAlterConfigs, r.Resources[0].ErrorCode)
 	}
 }
 
@@ -166,19 +166,19 @@ func (q *aclProbe) alterInEnvelope(t *task.Task, _ *chance.Stream) {
 			q.Fail("decoding the Envelope response: %v", err)
 			return
 		}
-		q.judgeTopic(kmsg.ACLOperationAlterConfigs, inner.Resources[0].ErrorCode)
+		q.checkTopic(kmsg.ACLOperationAlterConfigs, inner.Resources[0].ErrorCode)
 	}
 }
 
-// askAsNode sends a controller what only nodes may send.
-func (q *aclProbe) askAsNode(t *task.Task, op *chance.Stream) {
+// callAsNode sends a controller what only nodes may send.
+func (q *aclProbe) callAsNode(t *task.Task, op *chance.Stream) {
 	fetch, _ := wire.Lookup(wire.KeyFetch)
 	api := drawOne(op, append(wire.PeerTable(), fetch, fetch, fetch)...)
 	request := rpc.EmptyRequest(api.Key)
 	request.SetVersion(api.Max)
 	if _, response := rpc.Call(t, q.connect(t, q.at.PeersAddress()), request); response != nil {
 		code := reflect.ValueOf(response).Elem().FieldByName("ErrorCode").Int()
-		q.judge(kmsg.ACLOperationClusterAction, kmsg.ACLResourceTypeCluster,
+		q.check(kmsg.ACLOperationClusterAction, kmsg.ACLResourceTypeCluster,
 			code == int64(kafka.ErrClusterAuthorizationFailed))
 	}
 }
@@ -191,6 +191,6 @@ func (q *aclProbe) describeAtController(t *task.Task, _ *chance.Stream) {
 		Version: 4, Resources: []kmsg.DescribeConfigsRequestResource{{ResourceName: guarded,
 			ResourceType: kmsg.ConfigResourceTypeTopic, ConfigNames: []string{guardedSetting}}}})
 	if r, ok := response.(*kmsg.DescribeConfigsResponse); ok {
-		q.judgeTopic(kmsg.ACLOperationDescribeConfigs, r.Resources[0].ErrorCode)
+		q.checkTopic(kmsg.ACLOperationDescribeConfigs, r.Resources[0].ErrorCode)
 	}
 }

@@ -47,8 +47,8 @@ func (c *authClient) Finish(*task.Task) {}
 func (c *authClient) Step(t *task.Task, op *chance.Stream) {
 	nodes := c.Run.Cluster.Brokers
 	c.at = nodes[op.Below(uint64(len(nodes)))]
-	all := []func(*task.Task, *chance.Stream){c.askEarly, c.askBehindFailure, c.deleteUser,
-		c.expireToken, c.showBadToken, c.outliveSession}
+	all := []func(*task.Task, *chance.Stream){c.sendEarly, c.sendAfterFailure, c.deleteUser,
+		c.expireToken, c.sendBadToken, c.outliveSession}
 	all[op.Below(uint64(len(all)))](t, op)
 	for _, conn := range c.conns {
 		conn.Close()
@@ -56,8 +56,8 @@ func (c *authClient) Step(t *task.Task, op *chance.Stream) {
 	c.conns = nil
 }
 
-// askEarly sends any request before the handshake, or right after it.
-func (c *authClient) askEarly(t *task.Task, op *chance.Stream) {
+// sendEarly sends any request before the handshake, or right after it.
+func (c *authClient) sendEarly(t *task.Task, op *chance.Stream) {
 	apis := wire.Table()
 	api, conn := apis[op.Below(uint64(len(apis)))], c.connect(t)
 	if conn == nil || api.Negotiated {
@@ -72,18 +72,18 @@ func (c *authClient) askEarly(t *task.Task, op *chance.Stream) {
 	}
 	q := rpc.EmptyRequest(api.Key)
 	q.SetVersion(rpc.DrawVersion(op, api.ServedFrom, api.Max))
-	c.mustNotAnswer(t, conn, q, ruleLoginFirst, "before authentication")
+	c.mustNotRespond(t, conn, q, ruleLoginFirst, "before authentication")
 }
 
-// askBehindFailure pipelines a change after a wrong password.
-func (c *authClient) askBehindFailure(t *task.Task, _ *chance.Stream) {
+// sendAfterFailure pipelines a change after a wrong password.
+func (c *authClient) sendAfterFailure(t *task.Task, _ *chance.Stream) {
 	conn, user := c.connect(t), c.freshUser()
 	if conn == nil {
 		return
 	}
 	conn.Send(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: config.MechanismPlain}, true)
 	conn.Send(&kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte("\x00node\x00guess")}, true)
-	c.mustNotAnswer(t, conn, addUser(user, sasl.SHA256), ruleLoginFirst, "after a wrong password")
+	c.mustNotRespond(t, conn, addUser(user, sasl.SHA256), ruleLoginFirst, "after a wrong password")
 	for _, shard := range c.at.Shards() {
 		if shard.Metadata().Credential(user, int8(sasl.SHA256)) != nil {
 			c.Fail("%s: user %s was added after a wrong password", ruleLoginFirst, user)
@@ -98,15 +98,15 @@ func (c *authClient) deleteUser(t *task.Task, op *chance.Stream) {
 	admin := c.mustLogIn(t, plainLogin(nodeUser), false)
 	alters := func(q kmsg.Request) bool {
 		_, response := rpc.Call(t, admin, q)
-		answer, ok := response.(*kmsg.AlterUserSCRAMCredentialsResponse)
-		return ok && answer.Results[0].ErrorCode == 0
+		reply, ok := response.(*kmsg.AlterUserSCRAMCredentialsResponse)
+		return ok && reply.Results[0].ErrorCode == 0
 	}
 	if !alters(addUser(user, mechanism)) {
 		return
 	}
 	if wrong := as; op.OneIn(2) {
 		wrong.Password += "?"
-		c.mustRefuse(t, wrong, false, "a wrong password")
+		c.mustReject(t, wrong, false, "a wrong password")
 	}
 	session, late := c.mustLogIn(t, as, false), c.connect(t)
 	if late == nil {
@@ -126,7 +126,7 @@ func (c *authClient) deleteUser(t *task.Task, op *chance.Stream) {
 		c.Fail("%s: %s authenticated after being deleted", ruleValidCredential, user)
 	}
 	if deleted {
-		c.mustNotAnswer(t, session, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of a deleted user")
+		c.mustNotRespond(t, session, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of a deleted user")
 	}
 }
 
@@ -150,23 +150,23 @@ func (c *authClient) expireToken(t *task.Task, op *chance.Stream) {
 	_, response = owner.Call(t, &kmsg.ExpireDelegationTokenRequest{Version: rpc.DrawVersion(op, 1, 2),
 		HMAC: token.HMAC, ExpiryPeriodMillis: -1})
 	if gone, ok := response.(*kmsg.ExpireDelegationTokenResponse); ok && gone.ErrorCode == 0 {
-		c.mustNotAnswer(t, session, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of a removed token")
-		c.mustRefuse(t, as, true, "a removed token")
+		c.mustNotRespond(t, session, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of a removed token")
+		c.mustReject(t, as, true, "a removed token")
 	}
 }
 
 // goodClaims hold from 1970 to 2255, whatever a broker's clock says.
 const goodClaims = `{"sub":"bob","iss":"issuer","aud":"brokers","iat":1,"exp":9000000000}`
 
-func (c *authClient) showBadToken(t *task.Task, op *chance.Stream) {
+func (c *authClient) sendBadToken(t *task.Task, op *chance.Stream) {
 	if op.OneIn(4) {
-		c.mustRefuse(t, bearerLogin("forger", goodClaims), false, "a token signed with the wrong key")
+		c.mustReject(t, bearerLogin("forger", goodClaims), false, "a token signed with the wrong key")
 		return
 	}
 	edits := [][2]string{{"9000000000", "2"}, {"exp", "x"}, {"issuer", "x"}, {"brokers", "x"}}
 	edit := edits[op.Below(uint64(len(edits)))]
 	claims := strings.Replace(goodClaims, edit[0], edit[1], 1)
-	c.mustRefuse(t, bearerLogin("issuer", claims), false, "the claims "+claims)
+	c.mustReject(t, bearerLogin("issuer", claims), false, "the claims "+claims)
 }
 
 // outliveSession waits for a session to expire, then sends a request or re-authenticates.
@@ -177,7 +177,7 @@ func (c *authClient) outliveSession(t *task.Task, op *chance.Stream) {
 	}
 	t.Sleep(kafka.Milliseconds(bearerSessionMs * 5 / 4)) // clocks run at different speeds
 	if op.OneIn(2) {
-		c.mustNotAnswer(t, conn, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of an ended session")
+		c.mustNotRespond(t, conn, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of an ended session")
 		return
 	}
 	user := []string{"bob", "eve"}[op.Below(2)]
@@ -199,14 +199,14 @@ func (c *authClient) mustLogIn(t *task.Task, as config.Login, byToken bool) *cli
 	return nil
 }
 
-func (c *authClient) mustRefuse(t *task.Task, as config.Login, byToken bool, what string) {
+func (c *authClient) mustReject(t *task.Task, as config.Login, byToken bool, what string) {
 	if _, err := c.logIn(t, as, byToken); !errors.Is(err, sasl.ErrRefused) &&
 		!errors.Is(err, client.ErrGone) {
 		c.Fail("%s: authentication with %s was not rejected", ruleValidCredential, what)
 	}
 }
 
-func (c *authClient) mustNotAnswer(t *task.Task, conn *client.Conn, q kmsg.Request, rule,
+func (c *authClient) mustNotRespond(t *task.Task, conn *client.Conn, q kmsg.Request, rule,
 	when string) {
 	if _, response := rpc.Call(t, conn, q); response != nil {
 		c.Fail("%s: %s %s got a response", rule, kmsg.NameForKey(q.Key()), when)

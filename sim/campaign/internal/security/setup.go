@@ -25,8 +25,8 @@ const (
 	// plainSessionMs and bearerSessionMs are the session lifetimes.
 	plainSessionMs  = 4000
 	bearerSessionMs = 300
-	// tokensHoldMs is 100 years, which exceeds any clock error in a run.
-	tokensHoldMs = 100 * 365 * 24 * 3600 * 1000
+	// tokenLifetimeMs is 100 years, which exceeds any clock error in a run.
+	tokenLifetimeMs = 100 * 365 * 24 * 3600 * 1000
 )
 
 // Configure enables SASL and the authorizer on a node of a secured run.
@@ -78,8 +78,8 @@ func securedSettings(s *shape.Shape) (all []config.Entry) {
 	set(config.MechanismSetting(server.SecureListener, config.MechanismOAuthBearer,
 		config.MaxReauthMs), bearerSessionMs)
 	set(config.TokenSecret, "the secret of a run")
-	set(config.TokenExpiryMs, tokensHoldMs)
-	set(config.TokenLifetimeMs, tokensHoldMs)
+	set(config.TokenExpiryMs, tokenLifetimeMs)
+	set(config.TokenLifetimeMs, tokenLifetimeMs)
 	if s.Traits.InterBrokerSASL {
 		set(config.InterBrokerProtocol, config.SASLPlaintext)
 		set(config.MechanismSetting(server.SecureListener, config.MechanismPlain, config.MaxReauthMs),

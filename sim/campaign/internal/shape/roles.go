@@ -53,8 +53,8 @@ func (r *Roles) OnlyControllers() []kafka.BrokerID {
 		func(id kafka.BrokerID) bool { return id < FirstControllerID })
 }
 
-// tell describes the roles for a failure report, or returns "" if all nodes have both.
-func (r *Roles) tell(brokers int) string {
+// describe describes the roles for a failure report, or returns "" if all nodes have both.
+func (r *Roles) describe(brokers int) string {
 	if brokers < 2 || len(r.Voters) == brokers && len(r.OnlyControllers()) == 0 {
 		return ""
 	}

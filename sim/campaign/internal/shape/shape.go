@@ -99,8 +99,8 @@ const (
 // String names the kind of shutdown.
 func (e Shutdown) String() string { return [...]string{"stop", "kill", "power loss"}[e] }
 
-// lastsMax bounds the fault phase: minutes of busy clients take gigabytes of history.
-const lastsMax = 30 * time.Second
+// faultTimeMax bounds the fault phase: minutes of busy clients take gigabytes of history.
+const faultTimeMax = 30 * time.Second
 
 // Draw chooses the shape of a run.
 func Draw(seed uint64, workload string) *Shape {
@@ -108,7 +108,7 @@ func Draw(seed uint64, workload string) *Shape {
 	s := &Shape{Seed: seed, Workload: workload, Nodes: 1, Shards: 1 + int(draw.Below(4))}
 	s.BackgroundFlush = s.IsMixed() && draw.OneIn(5)
 	s.BitRot = s.IsMixed() && !s.BackgroundFlush && draw.OneIn(8)
-	s.FaultDuration = min(2*time.Second+draw.Tail(2*time.Second), lastsMax)
+	s.FaultDuration = min(2*time.Second+draw.Tail(2*time.Second), faultTimeMax)
 	s.ThinkTime = 2*time.Millisecond + draw.Tail(8*time.Millisecond)
 	s.IdempotentProducers, s.PlainProducers = int(draw.Below(3)), int(draw.Below(3))
 	if s.IdempotentProducers+s.PlainProducers == 0 {
@@ -141,7 +141,7 @@ func Draw(seed uint64, workload string) *Shape {
 	}
 	s.LosesJournal = !s.BitRot && !s.MayLoseRecords() && draw.OneIn(6)
 	if !s.IsMixed() {
-		s.thinOut()
+		s.reduceClients()
 	}
 	compacting := draw.Fork("compaction")
 	compacted := s.drawCompaction(&compacting)
@@ -170,7 +170,7 @@ func (s *Shape) String() string {
 		"consumers, %d frame fuzzers, %d probers, %d model clients; journal of %d files of %d bytes",
 		s.Nodes, s.Shards, s.IdempotentProducers, s.PlainProducers, s.Consumers, s.FrameFuzzers,
 		s.Probers, s.ModelClients, s.Journal.FilesMax, s.Journal.FileBytes)
-	text += s.Roles.tell(s.Nodes) + s.Durability.String()
+	text += s.Roles.describe(s.Nodes) + s.Durability.String()
 	if s.BackgroundFlush {
 		text += "; flush.policy=background"
 	}

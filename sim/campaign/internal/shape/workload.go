@@ -12,9 +12,9 @@ const (
 // IsMixed reports whether the run uses the Mixed workload.
 func (s *Shape) IsMixed() bool { return s.Workload == "" || s.Workload == Mixed }
 
-// thinOut reduces a focused workload's background load to one non-transactional producer and one
-// consumer, which share journals and shards with the other clients.
-func (s *Shape) thinOut() {
+// reduceClients reduces a focused workload's background load to one non-transactional producer and
+// one consumer, which share journals and shards with the other clients.
+func (s *Shape) reduceClients() {
 	s.IdempotentProducers, s.PlainProducers, s.Consumers, s.FrameFuzzers, s.Probers = 1, 0, 1, 0, 0
 	s.LongValues, s.LosesJournal = false, false
 	if s.Workload == Failover {

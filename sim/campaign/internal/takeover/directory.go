@@ -33,8 +33,8 @@ type directory struct {
 	refused []*offlineLog
 	// groups are those of __consumer_offsets, or nil; see groups.go.
 	groups *kafkaGroups
-	// spread is the state of the other brokers, or nil; see lost_brokers.go.
-	spread *lostBrokers
+	// lost is the state of the other brokers, or nil; see lost_brokers.go.
+	lost *lostBrokers
 }
 
 // isTaken reports whether a topic is one of Kafka's.
@@ -55,7 +55,7 @@ func (w *Workload) Setup() {
 			func() bool { return !n.Up() || n.Incarnations() > before })
 		if !n.Up() && n.Disk().Names("journal") == nil {
 			w.taken = newDirectory(r.Shape.Takeover, n)
-			w.taken.leave(n)
+			w.taken.write(n)
 			r.AwaitOrHeal("the broker serves Kafka's log directory",
 				func() bool { return n.Up() && n.Serves() })
 			return
@@ -74,21 +74,21 @@ func newDirectory(seed uint64, n *harness.Node) *directory {
 				id: kafka.TopicPartition{Topic: topic, Partition: kafka.Partition(partition)}}, n.Wall()))
 		}
 	}
-	k.refused = drawRefused(&draw, k.clean, n.Wall())
+	k.refused = drawOffline(&draw, k.clean, n.Wall())
 	if more := draw.Fork("groups"); keepsOffsets(n.Run.Shape) && !more.OneIn(4) {
-		k.groups = drawTakenGroups(&more, n.Wall())
+		k.groups = drawGroups(&more, n.Wall())
 		for _, g := range k.groups.all {
 			g.members.heard = n.Run.World.Now() // their sessions begin when the broker starts
 		}
 	}
-	if more := draw.Fork("other brokers"); more.OneIn(spreadOneIn) {
-		k.spread = drawSpread(&more, n.ID)
+	if more := draw.Fork("other brokers"); more.OneIn(lostBrokersOneIn) {
+		k.lost = drawLostBrokers(&more, n.ID)
 	}
 	return k
 }
 
-// leave writes the directory while the broker is down.
-func (k *directory) leave(n *harness.Node) {
+// write writes the directory while the broker is down.
+func (k *directory) write(n *harness.Node) {
 	disk := n.Disk()
 	disk.RemoveAll(".kafka_cleanshutdown")
 	if k.clean {
@@ -96,7 +96,7 @@ func (k *directory) leave(n *harness.Node) {
 	}
 	var recovery, starts []string
 	for _, l := range k.allLogs() {
-		l.leave(disk, k.clean)
+		l.write(disk, k.clean)
 		name := fmt.Sprint(l.topic, " ", l.id.Partition, " ")
 		recovery = append(recovery, fmt.Sprint(name, l.recoveryPoint(k.clean)))
 		if l.start > 0 {
@@ -104,22 +104,22 @@ func (k *directory) leave(n *harness.Node) {
 		}
 	}
 	for _, l := range k.refused {
-		l.leave(disk)
-		recovery = append(recovery, fmt.Sprint(refusedTopic, " ", l.id.Partition, " ", l.durable))
+		l.write(disk)
+		recovery = append(recovery, fmt.Sprint(offlineTopic, " ", l.id.Partition, " ", l.durable))
 	}
-	if k.spread != nil {
-		k.spread.leave(n)
+	if k.lost != nil {
+		k.lost.write(n)
 	}
 	addLines(disk, "recovery-point-offset-checkpoint", recovery)
 	addLines(disk, "log-start-offset-checkpoint", starts)
-	k.leaveMetadata(n)
-	if k.spread != nil {
-		k.spread.begins()
+	k.writeMetadata(n)
+	if k.lost != nil {
+		k.lost.begins()
 	}
 }
 
-// forgetEnds records that a power loss may have dropped transaction markers.
-func (k *directory) forgetEnds() {
+// markersMayBeLost records that a power loss may have dropped transaction markers.
+func (k *directory) markersMayBeLost() {
 	for _, l := range k.allLogs() {
 		for _, t := range l.transactions {
 			if t.endedHere {
@@ -130,7 +130,7 @@ func (k *directory) forgetEnds() {
 	if k.groups != nil {
 		k.groups.forget()
 	}
-	k.spread = nil // nor is it known which changes are left
+	k.lost = nil // nor is it known which changes are left
 }
 
 // allLogs returns the logs that the broker serves.

@@ -25,9 +25,9 @@ type fetchResult struct {
 	part    *kmsg.FetchResponseTopicPartition
 }
 
-// judge describes a problem with the result, or returns "".
-func (v *fetchResult) judge() string {
-	if wrong := v.judgeBounds(); wrong != "" {
+// check describes a problem with the result, or returns "".
+func (v *fetchResult) check() string {
+	if wrong := v.checkBounds(); wrong != "" {
 		return wrong
 	}
 	if v.committed {
@@ -69,8 +69,8 @@ func (v *fetchResult) judge() string {
 	return ""
 }
 
-// judgeBounds checks the high watermark and the last stable offset.
-func (v *fetchResult) judgeBounds() string {
+// checkBounds checks the high watermark and the last stable offset.
+func (v *fetchResult) checkBounds() string {
 	l := v.log
 	stable := kafka.Offset(v.part.LastStableOffset)
 	if first := l.firstUnended(); first >= 0 && stable > max(first, l.start) {

@@ -15,13 +15,13 @@ import (
 	"odradek/sim/chance"
 )
 
-// beatTaken sends heartbeats for the members that joined under Kafka.
-func (c *reader) beatTaken(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+// heartbeat sends heartbeats for the members that joined under Kafka.
+func (c *reader) heartbeat(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	switch g.kind {
 	case classicMembers:
 		began, heard := t.Now(), 0
 		for _, id := range g.members.ids {
-			if c.beatClassic(t, op, g, id) {
+			if c.heartbeatClassic(t, op, g, id) {
 				heard++
 			}
 		}
@@ -29,7 +29,7 @@ func (c *reader) beatTaken(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 			g.members.heard = began
 		}
 	case consumerMembers:
-		c.beatConsumer(t, op, g)
+		c.heartbeatConsumer(t, op, g)
 	case shareGroup, streamsGroup:
 		c.joinOther(t, op, g)
 	default:
@@ -37,17 +37,17 @@ func (c *reader) beatTaken(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	}
 }
 
-// beatClassic sends a Heartbeat and reports whether it succeeded.
-func (c *reader) beatClassic(t *task.Task, op *chance.Stream, g *kafkaGroup, id string) bool {
+// heartbeatClassic sends a Heartbeat and reports whether it succeeded.
+func (c *reader) heartbeatClassic(t *task.Task, op *chance.Stream, g *kafkaGroup, id string) bool {
 	q := kmsg.NewPtrHeartbeatRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 4))
 	q.Group, q.MemberID, q.Generation = g.id, id, g.members.epoch
 	_, response := c.Call(t, q)
-	answer, ok := response.(*kmsg.HeartbeatResponse)
-	if !ok || c.notNow(answer.ErrorCode) {
+	reply, ok := response.(*kmsg.HeartbeatResponse)
+	if !ok || c.unavailable(reply.ErrorCode) {
 		return false
 	}
-	code := kafka.ErrorCode(answer.ErrorCode)
+	code := kafka.ErrorCode(reply.ErrorCode)
 	g.members.unsettled = c.mayBeEmpty(t, g) // the group drops them or rebalances
 	if code != kafka.None && !g.members.unsettled {
 		c.Fail("member %s of group %s predates the takeover but received %v", id, g.id,
@@ -64,8 +64,8 @@ func consumerSession(s *shape.Shape) time.Duration {
 	return 45 * time.Second // the default
 }
 
-// beatConsumer sends a ConsumerGroupHeartbeat. A fenced member rejoins, as real clients do.
-func (c *reader) beatConsumer(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+// heartbeatConsumer sends a ConsumerGroupHeartbeat. A fenced member rejoins, as real clients do.
+func (c *reader) heartbeatConsumer(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	m := &g.members
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 1))
@@ -80,27 +80,27 @@ func (c *reader) beatConsumer(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	}
 	began := t.Now()
 	_, response := c.Call(t, q)
-	answer, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
-	if !ok || c.notNow(answer.ErrorCode) {
+	reply, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
+	if !ok || c.unavailable(reply.ErrorCode) {
 		m.unsettled = true // its epoch may have risen more than once
 		return
 	}
-	switch code := kafka.ErrorCode(answer.ErrorCode); {
+	switch code := kafka.ErrorCode(reply.ErrorCode); {
 	case code == kafka.None:
-		if answer.MemberEpoch < m.epoch {
+		if reply.MemberEpoch < m.epoch {
 			c.Fail("member %s of group %s has epoch %d but received epoch %d", m.ids[0], g.id, m.epoch,
-				answer.MemberEpoch)
+				reply.MemberEpoch)
 		}
-		m.epoch, m.heard = answer.MemberEpoch, began
-		if answer.Assignment != nil {
-			m.has = answer.Assignment.Topics
+		m.epoch, m.heard = reply.MemberEpoch, began
+		if reply.Assignment != nil {
+			m.has = reply.Assignment.Topics
 		}
 	case (code == kafka.ErrUnknownMemberID || code == kafka.ErrFencedMemberEpoch ||
 		code == kafka.ErrGroupIDNotFound) && c.mayBeEmpty(t, g):
 		m.epoch, m.has = 0, nil
 	default:
 		c.Fail("member %s of group %s has epoch %d but received %v %s", m.ids[0], g.id, m.epoch,
-			code, textOf(answer.ErrorMessage))
+			code, textOf(reply.ErrorMessage))
 	}
 }
 
@@ -120,18 +120,18 @@ func (m *groupMembers) owned() []kmsg.ConsumerGroupHeartbeatRequestTopic {
 	return all
 }
 
-// settleTaken sends heartbeats until a group's only member owns all partitions that it subscribes
-// to by name or regular expression.
-func (c *reader) settleTaken(t *task.Task, g *kafkaGroup) {
+// awaitAssignment sends heartbeats until a group's only member owns all partitions that it
+// subscribes to by name or regular expression.
+func (c *reader) awaitAssignment(t *task.Task, g *kafkaGroup) {
 	if g.kind != consumerMembers {
 		return
 	}
 	wanted := c.shared.taken.partitionsOf(takenRegex)
 	var has []string
-	for began := t.Now(); t.Now().Since(began) < takenSettles; t.Sleep(takenPoll) {
+	for began := t.Now(); t.Now().Since(began) < assignTimeout; t.Sleep(heartbeatPoll) {
 		c.Count++
 		op := chance.New(uint64(c.Count), "settle")
-		c.beatConsumer(t, &op, g)
+		c.heartbeatConsumer(t, &op, g)
 		has = nil
 		for _, topic := range g.members.has {
 			for _, partition := range topic.Partitions {
@@ -146,11 +146,11 @@ func (c *reader) settleTaken(t *task.Task, g *kafkaGroup) {
 	c.Fail("the member of group %s should own partitions %v but owns %v", g.id, wanted, has)
 }
 
-// takenPoll is the interval between that member's heartbeats.
-const takenPoll = 20 * time.Millisecond
+// heartbeatPoll is the interval between that member's heartbeats.
+const heartbeatPoll = 20 * time.Millisecond
 
-// takenSettles is how long a member may wait for its assignment.
-const takenSettles = 10 * time.Second
+// assignTimeout is how long a member may wait for its assignment.
+const assignTimeout = 10 * time.Second
 
 // partitionsOf returns the partitions of the first topic and of the topics that match the regular
 // expression's prefix.
@@ -177,11 +177,11 @@ func (c *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 		protocol.Name = "range"
 		q.Protocols = append(q.Protocols, protocol)
 		_, response := c.Call(t, q)
-		answer, ok := response.(*kmsg.JoinGroupResponse)
+		reply, ok := response.(*kmsg.JoinGroupResponse)
 		if !ok {
 			return
 		}
-		code = answer.ErrorCode
+		code = reply.ErrorCode
 	} else {
 		q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 		q.SetVersion(1)
@@ -189,13 +189,13 @@ func (c *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 		q.SubscribedTopicNames = []string{takenPrefix}
 		q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 		_, response := c.Call(t, q)
-		answer, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
+		reply, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
 		if !ok {
 			return
 		}
-		code, wanted = answer.ErrorCode, kafka.ErrGroupIDNotFound
+		code, wanted = reply.ErrorCode, kafka.ErrGroupIDNotFound
 	}
-	if kafka.ErrorCode(code) != wanted && !c.notNow(code) {
+	if kafka.ErrorCode(code) != wanted && !c.unavailable(code) {
 		c.Fail("joining group %s, of an unsupported type, returned %v", g.id, kafka.ErrorCode(code))
 	}
 }
@@ -205,12 +205,12 @@ func (c *reader) describeOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	q := kmsg.NewPtrStreamsGroupDescribeRequest()
 	q.Groups = []string{g.id}
 	_, response := c.Call(t, q)
-	answer, ok := response.(*kmsg.StreamsGroupDescribeResponse)
+	reply, ok := response.(*kmsg.StreamsGroupDescribeResponse)
 	if !ok {
 		return
 	}
-	one := answer.Groups[0]
-	if kafka.ErrorCode(one.ErrorCode) != kafka.ErrGroupIDNotFound && !c.notNow(one.ErrorCode) {
+	one := reply.Groups[0]
+	if kafka.ErrorCode(one.ErrorCode) != kafka.ErrGroupIDNotFound && !c.unavailable(one.ErrorCode) {
 		c.Fail("group %s is described as a streams group: %+v", g.id, one)
 	}
 }

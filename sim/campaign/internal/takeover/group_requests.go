@@ -15,32 +15,32 @@ import (
 	"odradek/sim/chance"
 )
 
-// askTakenGroups performs a random operation on Kafka's groups.
-func (c *reader) askTakenGroups(t *task.Task, op *chance.Stream) {
+// stepGroups performs a random operation on Kafka's groups.
+func (c *reader) stepGroups(t *task.Task, op *chance.Stream) {
 	k := c.shared.taken.groups
 	g := k.all[op.Below(uint64(len(k.all)))]
 	switch kind := op.Below(64); {
 	case kind < 20:
-		c.fetchTakenOffsets(t, op, g)
+		c.fetchOffsets(t, op, g)
 	case kind < 28:
 		c.endTransaction(t, op, g.log)
 	case kind < 32:
-		c.askTakenProducers(t, g.log)
+		c.checkProducers(t, g.log)
 	case kind < 40:
-		c.commitTaken(t, op, g)
+		c.commitOffset(t, op, g)
 	case kind < 54:
-		c.beatTaken(t, op, g)
+		c.heartbeat(t, op, g)
 	case kind < 60:
-		c.listTaken(t, op)
+		c.listGroups(t, op)
 	case kind < 63:
-		c.deleteTakenGroup(t, op, g)
+		c.deleteGroup(t, op, g)
 	default:
-		c.deleteTakenTopic(t)
+		c.deleteTopic(t)
 	}
 }
 
-// notNow reports whether an error only means that the coordinator is unavailable.
-func (c *reader) notNow(code int16) bool {
+// unavailable reports whether an error only means that the coordinator is unavailable.
+func (c *reader) unavailable(code int16) bool {
 	return rpc.IsNoCoordinator(kafka.ErrorCode(code)) && c.Run.HealthySince == 0
 }
 
@@ -54,13 +54,13 @@ func (k *directory) takenTopics() (names []string, ids []kafka.TopicID) {
 	return names, ids
 }
 
-// lookAtTakenGroups checks each group's committed offsets after healing.
-func (c *reader) lookAtTakenGroups(t *task.Task, op *chance.Stream) {
+// checkGroups checks each group's committed offsets after healing.
+func (c *reader) checkGroups(t *task.Task, op *chance.Stream) {
 	if c.shared.taken.groups == nil {
 		return
 	}
 	for _, g := range c.shared.taken.groups.all {
-		for tries := 0; g.kind != shareGroup && !c.fetchTakenOffsets(t, op, g); tries++ {
+		for tries := 0; g.kind != shareGroup && !c.fetchOffsets(t, op, g); tries++ {
 			if tries == clients.ScanRetries*clients.ScanRetries {
 				c.Fail("cannot fetch the offsets of group %s", g.id)
 				return
@@ -70,8 +70,8 @@ func (c *reader) lookAtTakenGroups(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// fetchTakenOffsets fetches a group's offsets and reports success.
-func (c *reader) fetchTakenOffsets(t *task.Task, op *chance.Stream, g *kafkaGroup) bool {
+// fetchOffsets fetches a group's offsets and reports success.
+func (c *reader) fetchOffsets(t *task.Task, op *chance.Stream, g *kafkaGroup) bool {
 	names, ids := c.shared.taken.takenTopics()
 	q := kmsg.NewPtrOffsetFetchRequest()
 	q.SetVersion(rpc.DrawVersion(op, 2, 10))
@@ -87,50 +87,50 @@ func (c *reader) fetchTakenOffsets(t *task.Task, op *chance.Stream, g *kafkaGrou
 	}
 	q.Groups = append(q.Groups, one)
 	_, response := c.Call(t, q)
-	answer, ok := response.(*kmsg.OffsetFetchResponse)
+	reply, ok := response.(*kmsg.OffsetFetchResponse)
 	if !ok {
 		return false
 	}
 	if q.Version < 8 {
-		whole := kmsg.OffsetFetchResponseGroup{ErrorCode: answer.ErrorCode}
-		for _, topic := range answer.Topics {
+		whole := kmsg.OffsetFetchResponseGroup{ErrorCode: reply.ErrorCode}
+		for _, topic := range reply.Topics {
 			part := kmsg.OffsetFetchResponseGroupTopic{Topic: topic.Topic}
 			for _, p := range topic.Partitions {
 				part.Partitions = append(part.Partitions, kmsg.OffsetFetchResponseGroupTopicPartition(p))
 			}
 			whole.Topics = append(whole.Topics, part)
 		}
-		answer.Groups = []kmsg.OffsetFetchResponseGroup{whole}
+		reply.Groups = []kmsg.OffsetFetchResponseGroup{whole}
 	}
-	if code := kafka.ErrorCode(answer.Groups[0].ErrorCode); code != kafka.None {
+	if code := kafka.ErrorCode(reply.Groups[0].ErrorCode); code != kafka.None {
 		if !rpc.IsNoCoordinator(code) {
 			c.Fail("OffsetFetch for group %s returned %v", g.id, code)
 		}
 		return false
 	}
-	for _, topic := range answer.Groups[0].Topics {
+	for _, topic := range reply.Groups[0].Topics {
 		if i := slices.Index(ids, kafka.TopicID(topic.TopicID)); i >= 0 {
 			topic.Topic = names[i]
 		}
 		for i := range topic.Partitions {
-			told := &topic.Partitions[i]
+			reported := &topic.Partitions[i]
 			if q.Version < 5 {
-				told.LeaderEpoch = epochNotTold
+				reported.LeaderEpoch = epochAbsent
 			}
-			c.judgeTakenOffset(g, topic.Topic, told, q.RequireStable && q.Version >= 7)
+			c.checkOffset(g, topic.Topic, reported, q.RequireStable && q.Version >= 7)
 		}
 	}
 	return true
 }
 
-// judgeTakenOffset checks a fetched offset against the known commits.
-func (c *reader) judgeTakenOffset(g *kafkaGroup, topic string,
-	told *kmsg.OffsetFetchResponseGroupTopicPartition, stable bool) {
+// checkOffset checks a fetched offset against the known commits.
+func (c *reader) checkOffset(g *kafkaGroup, topic string,
+	reported *kmsg.OffsetFetchResponseGroupTopicPartition, stable bool) {
 	k := c.shared.taken.groups
-	at := namedPartition{topic, told.Partition}
+	at := namedPartition{topic, reported.Partition}
 	deleted := topic == k.deleted.topic && k.mayBeGone
 	may, must := g.unstableAt(at)
-	switch code := kafka.ErrorCode(told.ErrorCode); {
+	switch code := kafka.ErrorCode(reported.ErrorCode); {
 	case code == kafka.ErrUnstableOffsetCommit && stable && may:
 		c.World.Trace.Sometimes(coverage.UnstableOffset, true)
 		return
@@ -138,16 +138,16 @@ func (c *reader) judgeTakenOffset(g *kafkaGroup, topic string,
 		return
 	case code != kafka.None:
 		c.Fail("OffsetFetch for group %s returned %v for %s-%d", g.id, code, topic,
-			told.Partition)
+			reported.Partition)
 		return
 	case stable && must && !deleted:
 		c.Fail("group %s: the offset of %s-%d is reported as stable during an open transaction",
-			g.id, topic, told.Partition)
+			g.id, topic, reported.Partition)
 		return
 	}
-	got := committedOffset{offset: told.Offset, leaderEpoch: told.LeaderEpoch}
-	if told.Metadata != nil {
-		got.metadata = *told.Metadata
+	got := committedOffset{offset: reported.Offset, leaderEpoch: reported.LeaderEpoch}
+	if reported.Metadata != nil {
+		got.metadata = *reported.Metadata
 	}
 	if deleted && k.goneIn == c.Run.Cluster.Brokers[0].Incarnations() && c.Run.HealthySince > 0 &&
 		got.offset >= 0 {
@@ -159,8 +159,8 @@ func (c *reader) judgeTakenOffset(g *kafkaGroup, topic string,
 	}
 }
 
-// commitTaken commits an offset without a member ID.
-func (c *reader) commitTaken(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+// commitOffset commits an offset without a member ID.
+func (c *reader) commitOffset(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	commit := &offsetCommit{at: namedPartition{topic: takenPrefix}, here: true, unsure: true,
 		value: committedOffset{offset: int64(op.Below(1000)), leaderEpoch: int32(op.Below(3)),
 			metadata: fmt.Sprint("commit here ", c.Count)}}
@@ -176,16 +176,16 @@ func (c *reader) commitTaken(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	q.Topics = append(q.Topics, topic)
 	g.commits = append(g.commits, commit)
 	_, response := c.Call(t, q)
-	answer, ok := response.(*kmsg.OffsetCommitResponse)
+	reply, ok := response.(*kmsg.OffsetCommitResponse)
 	if !ok {
 		return
 	}
-	code := kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode)
+	code := kafka.ErrorCode(reply.Topics[0].Partitions[0].ErrorCode)
 	switch {
 	case code == kafka.None && g.kind != shareGroup:
 		commit.unsure = false
 		return
-	case c.notNow(int16(code)): // it may have been written all the same
+	case c.unavailable(int16(code)): // it may have been written all the same
 		return
 	case code == kafka.ErrGroupIDNotFound && g.kind == shareGroup,
 		code == kafka.ErrUnknownMemberID && g.hasMembers():
@@ -199,17 +199,17 @@ func (g *kafkaGroup) hasMembers() bool {
 	return g.kind == classicMembers || g.kind == consumerMembers
 }
 
-// listTaken checks that all groups with offsets are listed with their types.
-func (c *reader) listTaken(t *task.Task, op *chance.Stream) {
+// listGroups checks that all groups with offsets are listed with their types.
+func (c *reader) listGroups(t *task.Task, op *chance.Stream) {
 	q := kmsg.NewPtrListGroupsRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 5))
 	_, response := c.Call(t, q)
-	answer, ok := response.(*kmsg.ListGroupsResponse)
-	if !ok || c.notNow(answer.ErrorCode) {
+	reply, ok := response.(*kmsg.ListGroupsResponse)
+	if !ok || c.unavailable(reply.ErrorCode) {
 		return
 	}
 	for _, g := range c.shared.taken.groups.all {
-		at := slices.IndexFunc(answer.Groups, func(one kmsg.ListGroupsResponseGroup) bool {
+		at := slices.IndexFunc(reply.Groups, func(one kmsg.ListGroupsResponseGroup) bool {
 			return one.Group == g.id
 		})
 		sure := !c.mayBeEmpty(t, g)
@@ -218,47 +218,47 @@ func (c *reader) listTaken(t *task.Task, op *chance.Stream) {
 			c.Fail("group %s has members, and is not listed", g.id)
 		case at >= 0 && g.kind == shareGroup:
 			c.Fail("group %s is listed although its type is unsupported", g.id)
-		case at >= 0 && q.Version >= 5 && sure && (answer.Groups[at].GroupType == "consumer") !=
+		case at >= 0 && q.Version >= 5 && sure && (reply.Groups[at].GroupType == "consumer") !=
 			(g.kind == consumerMembers):
-			c.Fail("group %s is listed as %+v", g.id, answer.Groups[at])
+			c.Fail("group %s is listed as %+v", g.id, reply.Groups[at])
 		}
 	}
 }
 
-// deleteTakenGroup deletes a group if it is empty and of a supported type.
-func (c *reader) deleteTakenGroup(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+// deleteGroup deletes a group if it is empty and of a supported type.
+func (c *reader) deleteGroup(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	q := kmsg.NewPtrDeleteGroupsRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 2))
 	q.Groups = []string{g.id}
-	mayGo := g.kind == onlyOffsets || g.hasMembers() && c.mayBeEmpty(t, g)
-	g.loose = g.loose || mayGo
+	deletable := g.kind == onlyOffsets || g.hasMembers() && c.mayBeEmpty(t, g)
+	g.mayBeDeleted = g.mayBeDeleted || deletable
 	_, response := c.Call(t, q)
-	answer, ok := response.(*kmsg.DeleteGroupsResponse)
-	if !ok || c.notNow(answer.Groups[0].ErrorCode) {
+	reply, ok := response.(*kmsg.DeleteGroupsResponse)
+	if !ok || c.unavailable(reply.Groups[0].ErrorCode) {
 		return
 	}
-	switch code := kafka.ErrorCode(answer.Groups[0].ErrorCode); {
-	case code == kafka.None && mayGo:
+	switch code := kafka.ErrorCode(reply.Groups[0].ErrorCode); {
+	case code == kafka.None && deletable:
 		g.members.unsettled = true
 		if !c.Run.Shape.MayLoseRecords() {
-			g.goes()
+			g.markDeleted()
 		}
 	case code == kafka.ErrNonEmptyGroup && g.hasMembers():
-	case code == kafka.ErrGroupIDNotFound && (mayGo || !g.hasMembers()):
+	case code == kafka.ErrGroupIDNotFound && (deletable || !g.hasMembers()):
 	default:
 		c.Fail("DeleteGroups for %s returned %v", g.id, code)
 	}
 }
 
-// goes records the group's deletion. An unconfirmed one may still take effect or be undone.
-func (g *kafkaGroup) goes() {
+// markDeleted records the group's deletion. An unconfirmed one may still take effect or be undone.
+func (g *kafkaGroup) markDeleted() {
 	g.commits = slices.DeleteFunc(g.commits, func(one *offsetCommit) bool {
 		return !one.unsure && !one.legacy
 	})
 	for _, one := range g.commits {
 		one.unsure = true
 	}
-	g.loose = false
+	g.mayBeDeleted = false
 }
 
 // mayBeEmpty reports whether the members of a group may all be gone.
@@ -270,16 +270,16 @@ func (c *reader) mayBeEmpty(t *task.Task, g *kafkaGroup) bool {
 	return g.members.unsettled || t.Now().Since(g.members.heard) >= session
 }
 
-// deleteTakenTopic deletes a topic in which groups have offsets.
-func (c *reader) deleteTakenTopic(t *task.Task) {
+// deleteTopic deletes a topic in which groups have offsets.
+func (c *reader) deleteTopic(t *task.Task) {
 	k := c.shared.taken.groups
 	q := kmsg.NewPtrDeleteTopicsRequest()
 	q.SetVersion(4)
 	q.TopicNames, q.TimeoutMillis = []string{k.deleted.topic}, 1000
 	k.mayBeGone = true
 	_, response := c.Call(t, q)
-	answer, ok := response.(*kmsg.DeleteTopicsResponse)
-	if ok && answer.Topics[0].ErrorCode == 0 && !c.Run.Shape.MayLoseRecords() {
+	reply, ok := response.(*kmsg.DeleteTopicsResponse)
+	if ok && reply.Topics[0].ErrorCode == 0 && !c.Run.Shape.MayLoseRecords() {
 		k.goneIn = c.Run.Cluster.Brokers[0].Incarnations()
 	}
 }

@@ -34,9 +34,9 @@ type kafkaGroup struct {
 	log  *kafkaLog
 	// commits are in the order of the log.
 	commits []*offsetCommit
-	// loose is set if the group and its offsets may have been deleted.
-	loose   bool
-	members groupMembers
+	// mayBeDeleted is set if the group and its offsets may have been deleted.
+	mayBeDeleted bool
+	members      groupMembers
 }
 
 // groupKind is the type of a group.
@@ -81,11 +81,11 @@ type committedOffset struct {
 	metadata    string
 }
 
-// epochNotTold is the leader epoch of responses without that field.
-const epochNotTold = -2
+// epochAbsent is the leader epoch of responses without that field.
+const epochAbsent = -2
 
-// nothingTaken is the result for a partition without a commit.
-var nothingTaken = committedOffset{offset: -1, leaderEpoch: -1}
+// noCommit is the result for a partition without a commit.
+var noCommit = committedOffset{offset: -1, leaderEpoch: -1}
 
 // takenGroupIDs lists the group IDs. The Java hash of the second is math.MinInt32, which has no
 // absolute value.
@@ -98,8 +98,8 @@ func takenGroupIDs() []kafkaGroup {
 // keepsOffsets reports whether offsets never expire, which the checks require.
 func keepsOffsets(s *shape.Shape) bool { return s.Groups == nil || !s.Groups.OffsetsExpire }
 
-// drawTakenGroups writes the logs of __consumer_offsets.
-func drawTakenGroups(draw *chance.Stream, now kafka.Timestamp) *kafkaGroups {
+// drawGroups writes the logs of __consumer_offsets.
+func drawGroups(draw *chance.Stream, now kafka.Timestamp) *kafkaGroups {
 	k := &kafkaGroups{deleted: drawLog(draw, kafkaLog{topic: takenPrefix + "-deleted",
 		id: kafka.TopicPartition{Topic: kafka.TopicID{205}}}, now)}
 	partitions := int32(1 + draw.Below(4))
@@ -145,7 +145,7 @@ func (w *logWriter) stepOfGroup(g *kafkaGroup, now kafka.Timestamp) {
 			return
 		}
 	}
-	c := &offsetCommit{at: drawTakenPlace(draw),
+	c := &offsetCommit{at: drawPartition(draw),
 		value: committedOffset{offset: int64(draw.Below(1000)),
 			leaderEpoch: -1, metadata: fmt.Sprint("commit ", w.log.end)}}
 	if p != nil {
@@ -155,8 +155,8 @@ func (w *logWriter) stepOfGroup(g *kafkaGroup, now kafka.Timestamp) {
 	w.appendCommit(p, g, c, now)
 }
 
-// drawTakenPlace chooses a partition of an existing topic.
-func drawTakenPlace(draw *chance.Stream) namedPartition {
+// drawPartition chooses a partition of an existing topic.
+func drawPartition(draw *chance.Stream) namedPartition {
 	return namedPartition{topic: []string{takenPrefix, takenPrefix + "-compacted",
 		takenPrefix + "-deleted"}[draw.Below(3)]}
 }
@@ -188,13 +188,13 @@ func (w *logWriter) appendCommit(p *kafkaProducer, g *kafkaGroup, c *offsetCommi
 }
 
 // offsetAt describes a problem with a fetched offset, or returns "".
-func (g *kafkaGroup) offsetAt(at namedPartition, told committedOffset, mayBeGone bool) string {
+func (g *kafkaGroup) offsetAt(at namedPartition, reported committedOffset, mayBeGone bool) string {
 	var legal []committedOffset
 	sure := false
 	for i := len(g.commits) - 1; i >= 0; i-- {
 		c := g.commits[i]
 		may, counts := c.counts()
-		if c.at != at || !may || sure && !c.unsure && !g.loose && !(c.legacy && mayBeGone) {
+		if c.at != at || !may || sure && !c.unsure && !g.mayBeDeleted && !(c.legacy && mayBeGone) {
 			continue
 		}
 		legal = append(legal, c.value)
@@ -203,19 +203,19 @@ func (g *kafkaGroup) offsetAt(at namedPartition, told committedOffset, mayBeGone
 			mayBeGone = mayBeGone || c.expired
 		}
 	}
-	if !sure || mayBeGone || g.loose {
-		legal = append(legal, nothingTaken)
+	if !sure || mayBeGone || g.mayBeDeleted {
+		legal = append(legal, noCommit)
 	}
 	for _, one := range legal {
-		if told.leaderEpoch == epochNotTold {
-			one.leaderEpoch = epochNotTold
+		if reported.leaderEpoch == epochAbsent {
+			one.leaderEpoch = epochAbsent
 		}
-		if one == told {
+		if one == reported {
 			return ""
 		}
 	}
 	return fmt.Sprintf("group %s committed %s-%d at %+v, but OffsetFetch returned %+v", g.id, at.topic,
-		at.partition, legal, told)
+		at.partition, legal, reported)
 }
 
 // counts reports whether a commit is possibly and whether it is certainly in effect.
@@ -235,7 +235,7 @@ func (g *kafkaGroup) unstableAt(at namedPartition) (may, does bool) {
 			does = does || c.in.state == isOpen
 		}
 	}
-	return may, does && !g.loose
+	return may, does && !g.mayBeDeleted
 }
 
 // forget records that a power loss may have undone the clients' changes.

@@ -26,9 +26,9 @@ func (l *kafkaLog) recoveryPoint(clean bool) kafka.Offset {
 	return l.segments[len(l.segments)-1].base
 }
 
-// leave puts the log's directory on a disk. If Kafka was killed, the last segment ends in half a
+// write puts the log's directory on a disk. If Kafka was killed, the last segment ends in half a
 // batch, its .txnindex need not be there, and there are files that Kafka was about to remove.
-func (l *kafkaLog) leave(to *disk.Disk, clean bool) {
+func (l *kafkaLog) write(to *disk.Disk, clean bool) {
 	dir := fmt.Sprint(l.topic, "-", l.id.Partition)
 	to.Put(dir+"/partition.metadata", fmt.Appendf(nil, "version: 0\ntopic_id: %s\n", l.id.Topic))
 	epochs := fmt.Appendf(nil, "0\n%d\n", len(l.epochs))

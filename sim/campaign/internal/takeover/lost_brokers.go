@@ -22,8 +22,8 @@ import (
 // contains it. An operator recovers the rest by reassignment, election and unregistration. The run
 // does that after healing, when each outcome is predictable.
 
-// One takeover in spreadOneIn has other brokers.
-const spreadOneIn = 2
+// One takeover in lostBrokersOneIn has other brokers.
+const lostBrokersOneIn = 2
 
 // lostBrokers is the expected metadata of the other brokers and of reserved.LostBrokersTopic.
 type lostBrokers struct {
@@ -40,8 +40,8 @@ type replicatedPartition struct {
 	adding, removing []kafka.BrokerID
 }
 
-// drawSpread chooses the replica assignments.
-func drawSpread(draw *chance.Stream, self kafka.BrokerID) *lostBrokers {
+// drawLostBrokers chooses the replica assignments.
+func drawLostBrokers(draw *chance.Stream, self kafka.BrokerID) *lostBrokers {
 	const a, b = kafka.BrokerID(78), kafka.BrokerID(79)
 	type ids = []kafka.BrokerID
 	return &lostBrokers{self: self, others: ids{a, b}, partitions: []*replicatedPartition{
@@ -90,8 +90,8 @@ func (s *lostBrokers) content(partition int) client.Content {
 	return client.Content{Value: fmt.Append(nil, reserved.LostBrokersTopic, "-", partition)}
 }
 
-// leave writes this broker's logs to the disk.
-func (s *lostBrokers) leave(n *harness.Node) {
+// write writes this broker's logs to the disk.
+func (s *lostBrokers) write(n *harness.Node) {
 	for i, p := range s.partitions {
 		if !slices.Contains(p.replicas, s.self) {
 			continue
@@ -105,41 +105,41 @@ func (s *lostBrokers) leave(n *harness.Node) {
 	}
 }
 
-// spreadChanges is the number of changes per scan.
-const spreadChanges = 4
+// changesPerScan is the number of changes per scan.
+const changesPerScan = 4
 
-// giveUpOthers changes the lost brokers or their partitions and checks the result.
-func (c *reader) giveUpOthers(t *task.Task, op *chance.Stream) {
-	s := c.shared.taken.spread
+// recoverLostBrokers changes the lost brokers or their partitions and checks the result.
+func (c *reader) recoverLostBrokers(t *task.Task, op *chance.Stream) {
+	s := c.shared.taken.lost
 	if s == nil {
 		return
 	}
-	c.checkSpread(t, op)
+	c.checkPartitions(t, op)
 	c.electEverywhere(t)
-	for range spreadChanges {
+	for range changesPerScan {
 		i := int(op.Below(uint64(len(s.partitions))))
 		var got, want kafka.ErrorCode
 		var what string
 		switch kind := op.Below(8); {
 		case kind < 1:
 			id := 78 + kafka.BrokerID(op.Below(2))
-			what, want = fmt.Sprint("unregistering broker ", id), s.forget(id)
+			what, want = fmt.Sprint("unregistering broker ", id), s.unregister(id)
 			got = c.unregister(t, id)
 		case kind < 4:
 			unclean := op.OneIn(2)
 			what, want = fmt.Sprint("an election, unclean: ", unclean), s.elect(i, unclean)
-			got = c.electSpread(t, op, i, unclean)
+			got = c.electLeader(t, op, i, unclean)
 		default:
 			to, mayShrink := s.drawReplicas(op, i), !op.OneIn(4)
 			what, want = fmt.Sprint("reassignment to ", to), s.assign(i, to, mayShrink)
-			got = c.assignSpread(t, i, to, mayShrink)
+			got = c.reassign(t, i, to, mayShrink)
 		}
 		if got != want && c.Run.World.Failure() == nil {
 			c.Fail("%s-%d: %s returned %v, want %v", reserved.LostBrokersTopic, i, what, got,
 				want)
 		}
 	}
-	c.checkSpread(t, op)
+	c.checkPartitions(t, op)
 }
 
 // drawReplicas chooses an assignment; nil cancels a reassignment.
@@ -160,8 +160,8 @@ func (s *lostBrokers) drawReplicas(op *chance.Stream, i int) []kafka.BrokerID {
 	return []kafka.BrokerID{s.self}
 }
 
-// forget models unregistering a broker and returns the expected result.
-func (s *lostBrokers) forget(id kafka.BrokerID) kafka.ErrorCode {
+// unregister models unregistering a broker and returns the expected result.
+func (s *lostBrokers) unregister(id kafka.BrokerID) kafka.ErrorCode {
 	at := slices.Index(s.others, id)
 	if at < 0 {
 		return kafka.ErrBrokerIDNotRegistered
@@ -231,7 +231,7 @@ func (c *reader) unregister(t *task.Task, id kafka.BrokerID) kafka.ErrorCode {
 	return kafka.ErrUnknownServerError
 }
 
-func (c *reader) electSpread(t *task.Task, op *chance.Stream, i int, unclean bool) kafka.ErrorCode {
+func (c *reader) electLeader(t *task.Task, op *chance.Stream, i int, unclean bool) kafka.ErrorCode {
 	q := kmsg.NewPtrElectLeadersRequest()
 	q.SetVersion(rpc.DrawVersion(op, 1, 2))
 	q.TimeoutMillis = rpc.AdminTimeoutMillis
@@ -250,7 +250,7 @@ func (c *reader) electSpread(t *task.Task, op *chance.Stream, i int, unclean boo
 // failures.
 func (c *reader) electEverywhere(t *task.Task) {
 	var want, got []int32
-	for i, p := range c.shared.taken.spread.partitions {
+	for i, p := range c.shared.taken.lost.partitions {
 		if p.leader != p.replicas[0] {
 			want = append(want, int32(i))
 		}
@@ -259,11 +259,11 @@ func (c *reader) electEverywhere(t *task.Task) {
 	q.SetVersion(2)
 	q.TimeoutMillis = rpc.AdminTimeoutMillis
 	_, response := c.Call(t, q)
-	answer, ok := response.(*kmsg.ElectLeadersResponse)
+	reply, ok := response.(*kmsg.ElectLeadersResponse)
 	if !ok {
 		return
 	}
-	for _, topic := range answer.Topics {
+	for _, topic := range reply.Topics {
 		for _, p := range topic.Partitions {
 			if topic.Topic == reserved.LostBrokersTopic &&
 				kafka.ErrorCode(p.ErrorCode) == kafka.ErrPreferredLeaderNotAvailable {
@@ -277,7 +277,7 @@ func (c *reader) electEverywhere(t *task.Task) {
 	}
 }
 
-func (c *reader) assignSpread(t *task.Task, i int, to []kafka.BrokerID,
+func (c *reader) reassign(t *task.Task, i int, to []kafka.BrokerID,
 	mayShrink bool) kafka.ErrorCode {
 	q := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	q.SetVersion(1)
@@ -293,8 +293,8 @@ func (c *reader) assignSpread(t *task.Task, i int, to []kafka.BrokerID,
 	if response == nil {
 		return kafka.ErrUnknownServerError
 	}
-	answer := response.(*kmsg.AlterPartitionAssignmentsResponse).Topics[0].Partitions
-	code, again := kafka.ErrorCode(answer[0].ErrorCode), kafka.ErrorCode(answer[1].ErrorCode)
+	reply := response.(*kmsg.AlterPartitionAssignmentsResponse).Topics[0].Partitions
+	code, again := kafka.ErrorCode(reply[0].ErrorCode), kafka.ErrorCode(reply[1].ErrorCode)
 	if again != code && (code != kafka.None || again != kafka.ErrInvalidRequest) {
 		c.Fail("%s-%d: a duplicate entry returned %v and %v", reserved.LostBrokersTopic, i,
 			code, again)
@@ -302,30 +302,30 @@ func (c *reader) assignSpread(t *task.Task, i int, to []kafka.BrokerID,
 	return code
 }
 
-// checkSpread compares the partitions' metadata with the model and reads them.
-func (c *reader) checkSpread(t *task.Task, op *chance.Stream) {
-	s := c.shared.taken.spread
+// checkPartitions compares the partitions' metadata with the model and reads them.
+func (c *reader) checkPartitions(t *task.Task, op *chance.Stream) {
+	s := c.shared.taken.lost
 	q := kmsg.NewPtrMetadataRequest()
 	q.SetVersion(9)
 	q.Topics = []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr(reserved.LostBrokersTopic)}}
 	_, response := c.Call(t, q)
-	answer, ok := response.(*kmsg.MetadataResponse)
+	reply, ok := response.(*kmsg.MetadataResponse)
 	if !ok {
 		return
 	}
-	for _, told := range answer.Topics[0].Partitions {
-		i := int(told.Partition)
+	for _, reported := range reply.Topics[0].Partitions {
+		i := int(reported.Partition)
 		p := s.partitions[i]
-		if kafka.BrokerID(told.Leader) != p.leader || !sameIDs(told.Replicas, p.replicas) ||
-			!sameIDs(told.ISR, p.isr) {
-			c.Fail("%s-%d is reported as %+v, want %+v", reserved.LostBrokersTopic, i, told, *p)
+		if kafka.BrokerID(reported.Leader) != p.leader || !sameIDs(reported.Replicas, p.replicas) ||
+			!sameIDs(reported.ISR, p.isr) {
+			c.Fail("%s-%d is reported as %+v, want %+v", reserved.LostBrokersTopic, i, reported, *p)
 			return
 		}
 		if p.leader != s.self {
 			continue
 		}
 		id := kafka.TopicPartition{Topic: s.topicID(), Partition: kafka.Partition(i)}
-		_, part := c.fetchTaken(t, op, reserved.LostBrokersTopic, id, 0)
+		_, part := c.fetchLog(t, op, reserved.LostBrokersTopic, id, 0)
 		if part == nil {
 			continue
 		}
@@ -339,8 +339,8 @@ func (c *reader) checkSpread(t *task.Task, op *chance.Stream) {
 }
 
 // sameIDs compares brokers as a message and as the metadata have them.
-func sameIDs(told []int32, want []kafka.BrokerID) bool {
-	return slices.EqualFunc(told, want, func(a int32, b kafka.BrokerID) bool {
+func sameIDs(reported []int32, want []kafka.BrokerID) bool {
+	return slices.EqualFunc(reported, want, func(a int32, b kafka.BrokerID) bool {
 		return kafka.BrokerID(a) == b
 	})
 }

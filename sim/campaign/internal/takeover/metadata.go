@@ -11,12 +11,12 @@ import (
 	"odradek/sim/campaign/internal/metadatalog"
 )
 
-// neverMade is a topic whose creation was interrupted when Kafka was killed.
-const neverMade = "never-made"
+// abortedTopic is a topic whose creation was interrupted when Kafka was killed.
+const abortedTopic = "never-made"
 
-// leaveMetadata appends to the metadata log what Kafka's controller has written: the topics, and
+// writeMetadata appends to the metadata log what Kafka's controller has written: the topics, and
 // everything else that it may write in the life of a cluster.
-func (k *directory) leaveMetadata(n *harness.Node) {
+func (k *directory) writeMetadata(n *harness.Node) {
 	m := metadatalog.Read(n)
 	if m.Image == nil {
 		return
@@ -26,18 +26,18 @@ func (k *directory) leaveMetadata(n *harness.Node) {
 			Endpoints: []record.Endpoint{{Name: "CONTROLLER", Host: "localhost", Port: 9093}}}}})
 	metadatalog.Append(n, &m, k.topics(n.ID))
 	metadatalog.Append(n, &m, otherBroker())
-	metadatalog.Append(n, &m, accessTaken())
-	if k.spread != nil {
-		metadatalog.Append(n, &m, k.spread.records())
+	metadatalog.Append(n, &m, revokedAccess())
+	if k.lost != nil {
+		metadatalog.Append(n, &m, k.lost.records())
 	}
 	if k.clean {
 		return
 	}
 	reason := "an example"
 	metadatalog.Append(n, &m, []record.Record{&record.BeginTransactionRecord{Name: &reason},
-		&record.TopicRecord{Name: neverMade, TopicID: kafka.TopicID{203}},
+		&record.TopicRecord{Name: abortedTopic, TopicID: kafka.TopicID{203}},
 		&record.AbortTransactionRecord{Reason: &reason}, &record.BeginTransactionRecord{},
-		&record.TopicRecord{Name: neverMade, TopicID: kafka.TopicID{204}}})
+		&record.TopicRecord{Name: abortedTopic, TopicID: kafka.TopicID{204}}})
 	header := &record.SnapshotHeader{LastContainedLogTimestamp: 1}
 	n.Disk().Put(fmt.Sprintf("%s/%020d-%010d.checkpoint", metadatalog.Dir, m.Next, m.Epoch),
 		buildControls(header).Build()) // the rest of the snapshot is lost
@@ -66,9 +66,9 @@ func (k *directory) topics(broker kafka.BrokerID) []record.Record {
 		partition(l.topic, l.id, l.leaderEpoch, record.UUID{}, l.settings()...)
 	}
 	for _, l := range k.refused {
-		partition(refusedTopic, l.id, l.leaderEpoch, l.directory)
+		partition(offlineTopic, l.id, l.leaderEpoch, l.directory)
 	}
-	return append(all, &record.ClearELRRecord{TopicName: refusedTopic}, &record.ClearELRRecord{})
+	return append(all, &record.ClearELRRecord{TopicName: offlineTopic}, &record.ClearELRRecord{})
 }
 
 // otherBroker are the records of a broker that was in the cluster once, and of its controller.
@@ -93,8 +93,8 @@ func otherBroker() []record.Record {
 	}
 }
 
-// accessTaken returns access control records and their removals.
-func accessTaken() (all []record.Record) {
+// revokedAccess returns access control records and their removals.
+func revokedAccess() (all []record.Record) {
 	for _, given := range accessRecords() {
 		all = append(all, given)
 		switch r := given.(type) {

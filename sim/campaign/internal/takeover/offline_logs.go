@@ -14,8 +14,8 @@ import (
 	"odradek/sim/disk"
 )
 
-// refusedTopic has a partition for each state that leaves a log's contents uncertain.
-const refusedTopic = takenPrefix + "-refused"
+// offlineTopic has a partition for each state that leaves a log's contents uncertain.
+const offlineTopic = takenPrefix + "-refused"
 
 // offlineLog is a log that must stay offline and unmodified, so that an operator can repair it.
 type offlineLog struct {
@@ -31,8 +31,8 @@ type offlineLog struct {
 	leaderEpoch kafka.LeaderEpoch
 }
 
-// drawRefused makes one log of each kind.
-func drawRefused(draw *chance.Stream, clean bool, now kafka.Timestamp) []*offlineLog {
+// drawOffline makes one log of each kind.
+func drawOffline(draw *chance.Stream, clean bool, now kafka.Timestamp) []*offlineLog {
 	builder := batch.NewBuilder()
 	builder.Append(now, nil, []byte("what must not get lost"))
 	good := builder.At(0, 0).Build()
@@ -75,7 +75,7 @@ func oldRecord() []byte {
 	return append(bytes, message...)
 }
 
-func (l *offlineLog) dir() string { return fmt.Sprint(refusedTopic, "-", l.id.Partition) }
+func (l *offlineLog) dir() string { return fmt.Sprint(offlineTopic, "-", l.id.Partition) }
 
 // names are those of the files, in order.
 func (l *offlineLog) names() []string {
@@ -87,14 +87,14 @@ func (l *offlineLog) names() []string {
 	return names
 }
 
-func (l *offlineLog) leave(to *disk.Disk) {
+func (l *offlineLog) write(to *disk.Disk) {
 	for _, name := range l.names() {
 		to.Put(l.dir()+name, l.files[name])
 	}
 }
 
-// checkRefused checks that the offline logs are unmodified.
-func (w *Workload) checkRefused(n *harness.Node) {
+// checkOffline checks that the offline logs are unmodified.
+func (w *Workload) checkOffline(n *harness.Node) {
 	if w.taken == nil {
 		return
 	}

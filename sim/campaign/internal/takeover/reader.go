@@ -25,7 +25,7 @@ type reader struct {
 func (c *reader) Finish(t *task.Task) {
 	if k := c.shared.taken; k != nil && k.groups != nil {
 		for _, g := range k.groups.all {
-			c.settleTaken(t, g)
+			c.awaitAssignment(t, g)
 		}
 	}
 }
@@ -36,27 +36,27 @@ func (c *reader) Step(t *task.Task, op *chance.Stream) {
 		return
 	}
 	if groups := op.Fork("groups"); c.shared.taken.groups != nil && groups.OneIn(2) {
-		c.askTakenGroups(t, &groups)
+		c.stepGroups(t, &groups)
 		return
 	}
 	logs := c.shared.taken.logs
 	l := logs[op.Below(uint64(len(logs)))]
 	switch kind := op.Below(16); {
 	case kind < 8:
-		c.readTaken(t, op, l, l.start+kafka.Offset(op.Below(uint64(l.end-l.start+1))))
+		c.readLog(t, op, l, l.start+kafka.Offset(op.Below(uint64(l.end-l.start+1))))
 	case kind < 10:
 		c.endTransaction(t, op, l)
 	case kind < 12:
-		c.askTakenProducers(t, l)
+		c.checkProducers(t, l)
 	case kind < 13:
-		c.askTakenEpoch(t, op, l)
+		c.checkEpochEnd(t, op, l)
 	default:
-		c.askRefused(t, op)
+		c.queryOffline(t, op)
 	}
 }
 
-// fetchTaken fetches one partition. It returns nil if the response is lost.
-func (c *reader) fetchTaken(t *task.Task, op *chance.Stream, name string, id kafka.TopicPartition,
+// fetchLog fetches one partition. It returns nil if the response is lost.
+func (c *reader) fetchLog(t *task.Task, op *chance.Stream, name string, id kafka.TopicPartition,
 	offset kafka.Offset) (*kmsg.FetchRequest, *kmsg.FetchResponseTopicPartition) {
 	request := kmsg.NewPtrFetchRequest()
 	request.SetVersion(rpc.DrawVersion(op, clients.FetchVersionMin, clients.FetchVersionMax))
@@ -66,25 +66,25 @@ func (c *reader) fetchTaken(t *task.Task, op *chance.Stream, name string, id kaf
 		Partition: int32(id.Partition), Offset: offset}
 	clients.AddFetch(request, k, clients.DrawPartitionBytes(op))
 	_, response := c.CallLeader(t, id, request)
-	answer, ok := response.(*kmsg.FetchResponse)
+	reply, ok := response.(*kmsg.FetchResponse)
 	if !ok {
 		return request, nil
 	}
-	part := clients.FetchResult(answer, k)
+	part := clients.FetchResult(reply, k)
 	if part == nil {
 		c.Fail("the Fetch response omits %s-%d", name, id.Partition)
 	}
 	return request, part
 }
 
-// readTaken fetches once from an offset and returns the next offset.
-func (c *reader) readTaken(t *task.Task, op *chance.Stream, l *kafkaLog,
+// readLog fetches once from an offset and returns the next offset.
+func (c *reader) readLog(t *task.Task, op *chance.Stream, l *kafkaLog,
 	offset kafka.Offset) (next kafka.Offset) {
-	request, part := c.fetchTaken(t, op, l.topic, l.id, offset)
+	request, part := c.fetchLog(t, op, l.topic, l.id, offset)
 	if part == nil {
 		return offset
 	}
-	if c.refusesForNow(l, kafka.ErrorCode(part.ErrorCode), request) {
+	if c.hasError(l, kafka.ErrorCode(part.ErrorCode), request) {
 		return offset
 	}
 	got, err := c.Run.Reader.ReadAll(part.RecordBatches)
@@ -95,14 +95,14 @@ func (c *reader) readTaken(t *task.Task, op *chance.Stream, l *kafkaLog,
 	view := fetchResult{log: l, from: offset, next: got.Next(offset), batches: got.Batches,
 		records: got.Records, committed: request.IsolationLevel == 1, part: part,
 		healthy: c.Run.HealthySince > 0}
-	if wrong := view.judge(); wrong != "" {
+	if wrong := view.check(); wrong != "" {
 		c.Fail("%s-%d, read from offset %d on: %s", l.topic, l.id.Partition, offset, wrong)
 	}
 	return view.next
 }
 
-// refusesForNow reports whether a response has an error, which is legal only during faults.
-func (c *reader) refusesForNow(l *kafkaLog, code kafka.ErrorCode, asked kmsg.Request) bool {
+// hasError reports whether a response has an error, which is legal only during faults.
+func (c *reader) hasError(l *kafkaLog, code kafka.ErrorCode, requested kmsg.Request) bool {
 	switch code {
 	case kafka.None:
 		return false
@@ -112,32 +112,32 @@ func (c *reader) refusesForNow(l *kafkaLog, code kafka.ErrorCode, asked kmsg.Req
 		}
 	}
 	c.Fail("%s-%d: %s returned %v", l.topic, l.id.Partition,
-		kmsg.NameForKey(asked.Key()), code)
+		kmsg.NameForKey(requested.Key()), code)
 	return true
 }
 
-// readAllTaken reads all logs after healing, at both isolation levels.
-func (c *reader) readAllTaken(t *task.Task, op *chance.Stream) {
+// readAllLogs reads all logs after healing, at both isolation levels.
+func (c *reader) readAllLogs(t *task.Task, op *chance.Stream) {
 	if c.shared.taken == nil {
 		return
 	}
 	for _, l := range c.shared.taken.logs {
-		c.checkOpenTold(l)
+		c.checkOpenWarning(l)
 		for offset := l.start; offset < l.end; {
-			next := c.readTaken(t, op, l, offset)
+			next := c.readLog(t, op, l, offset)
 			if next == offset {
 				break // the last stable offset, or an already reported failure
 			}
 			offset = next
 		}
 	}
-	c.askRefused(t, op)
-	c.lookAtTakenGroups(t, op)
-	c.giveUpOthers(t, op)
+	c.queryOffline(t, op)
+	c.checkGroups(t, op)
+	c.recoverLostBrokers(t, op)
 }
 
-// checkOpenTold checks that the broker warns of open transactions, which block consumers.
-func (c *reader) checkOpenTold(l *kafkaLog) {
+// checkOpenWarning checks that the broker warns of open transactions, which block consumers.
+func (c *reader) checkOpenWarning(l *kafkaLog) {
 	if slices.ContainsFunc(l.transactions, func(x *transaction) bool { return x.state == isOpen }) &&
 		!c.Run.Cluster.Brokers[0].Tells("topic "+l.topic+" has open transactions") {
 		c.Fail("%s-%d has an open transaction, but no warning was logged", l.topic, l.id.Partition)
@@ -167,12 +167,12 @@ func (c *reader) endTransaction(t *task.Task, op *chance.Stream, l *kafkaLog) {
 		request.Markers = append(request.Markers, marker)
 		x.state = mayHaveEnded
 		_, response := c.CallLeader(t, l.id, request)
-		answer, ok := response.(*kmsg.WriteTxnMarkersResponse)
+		reply, ok := response.(*kmsg.WriteTxnMarkersResponse)
 		if !ok {
 			return
 		}
-		code := kafka.ErrorCode(answer.Markers[0].Topics[0].Partitions[0].ErrorCode)
-		if !c.refusesForNow(l, code, request) {
+		code := kafka.ErrorCode(reply.Markers[0].Topics[0].Partitions[0].ErrorCode)
+		if !c.hasError(l, code, request) {
 			x.state, x.endedHere = hasEnded, true
 			c.World.Trace.Sometimes(coverage.TransactionEnded, true)
 		}
@@ -180,19 +180,19 @@ func (c *reader) endTransaction(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	}
 }
 
-// askTakenProducers checks that DescribeProducers lists each open transaction.
-func (c *reader) askTakenProducers(t *task.Task, l *kafkaLog) {
+// checkProducers checks that DescribeProducers lists each open transaction.
+func (c *reader) checkProducers(t *task.Task, l *kafkaLog) {
 	request := kmsg.NewPtrDescribeProducersRequest()
 	topic := kmsg.NewDescribeProducersRequestTopic()
 	topic.Topic, topic.Partitions = l.topic, []int32{int32(l.id.Partition)}
 	request.Topics = append(request.Topics, topic)
 	_, response := c.CallLeader(t, l.id, request)
-	answer, ok := response.(*kmsg.DescribeProducersResponse)
+	reply, ok := response.(*kmsg.DescribeProducersResponse)
 	if !ok {
 		return
 	}
-	part := &answer.Topics[0].Partitions[0]
-	if c.refusesForNow(l, kafka.ErrorCode(part.ErrorCode), request) {
+	part := &reply.Topics[0].Partitions[0]
+	if c.hasError(l, kafka.ErrorCode(part.ErrorCode), request) {
 		return
 	}
 	began := map[int64]int64{}
@@ -208,8 +208,8 @@ func (c *reader) askTakenProducers(t *task.Task, l *kafkaLog) {
 	}
 }
 
-// askTakenEpoch checks that a leader epoch ends where the next begins.
-func (c *reader) askTakenEpoch(t *task.Task, op *chance.Stream, l *kafkaLog) {
+// checkEpochEnd checks that a leader epoch ends where the next begins.
+func (c *reader) checkEpochEnd(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	epoch := int(op.Below(uint64(len(l.epochs))))
 	if epoch+1 == len(l.epochs) || l.epochs[epoch+1] <= l.start {
 		return
@@ -224,23 +224,23 @@ func (c *reader) askTakenEpoch(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	topic.Partitions = append(topic.Partitions, one)
 	request.Topics = append(request.Topics, topic)
 	_, response := c.CallLeader(t, l.id, request)
-	answer, ok := response.(*kmsg.OffsetForLeaderEpochResponse)
+	reply, ok := response.(*kmsg.OffsetForLeaderEpochResponse)
 	if !ok {
 		return
 	}
-	part := &answer.Topics[0].Partitions[0]
-	if !c.refusesForNow(l, kafka.ErrorCode(part.ErrorCode), request) &&
+	part := &reply.Topics[0].Partitions[0]
+	if !c.hasError(l, kafka.ErrorCode(part.ErrorCode), request) &&
 		kafka.Offset(part.EndOffset) != l.epochs[epoch+1] {
 		c.Fail("%s-%d: leader epoch %d ended at offset %d, but the broker reports %d", l.topic,
 			l.id.Partition, epoch, l.epochs[epoch+1], part.EndOffset)
 	}
 }
 
-// askRefused checks that an unusable log stays offline.
-func (c *reader) askRefused(t *task.Task, op *chance.Stream) {
+// queryOffline checks that an unusable log stays offline.
+func (c *reader) queryOffline(t *task.Task, op *chance.Stream) {
 	all := c.shared.taken.refused
 	l := all[op.Below(uint64(len(all)))]
-	_, part := c.fetchTaken(t, op, refusedTopic, l.id, 0)
+	_, part := c.fetchLog(t, op, offlineTopic, l.id, 0)
 	if part != nil && part.ErrorCode == 0 {
 		c.Fail("%s is served, though %s", l.dir(), l.why)
 	}

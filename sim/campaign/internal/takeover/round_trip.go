@@ -43,7 +43,7 @@ func (w *Workload) RoundTrip(n *harness.Node) {
 		disk.Put(dir+unknownLog, unknownRecords(n))
 	}
 	stopInMetadata(n)
-	w.kafkaHadIt = true
+	w.roundTripped = true
 }
 
 // unknownRecords returns the records of the stray log.
@@ -53,10 +53,10 @@ func unknownRecords(n *harness.Node) []byte {
 	return b.At(0, 0).Build()
 }
 
-// checkKafkaHadIt checks that the broker has preserved the stray log and the metadata of features
+// checkRoundTrip checks that the broker has preserved the stray log and the metadata of features
 // that it does not use.
-func (w *Workload) checkKafkaHadIt(n *harness.Node) {
-	if !w.kafkaHadIt || n.Run.World.Failure() != nil {
+func (w *Workload) checkRoundTrip(n *harness.Node) {
+	if !w.roundTripped || n.Run.World.Failure() != nil {
 		return
 	}
 	if !unknownIsAside(n) {
@@ -82,18 +82,18 @@ func checkQuotas(a *harness.Actor, t *task.Task) {
 	request.Components = []kmsg.DescribeClientQuotasRequestComponent{
 		{EntityType: "user", MatchType: 1}} // the default entity
 	_, response := a.Call(t, request)
-	answer, ok := response.(*kmsg.DescribeClientQuotasResponse)
+	reply, ok := response.(*kmsg.DescribeClientQuotasResponse)
 	if !ok {
 		return
 	}
-	if len(answer.Entries) == 1 {
-		entry := answer.Entries[0]
+	if len(reply.Entries) == 1 {
+		entry := reply.Entries[0]
 		if len(entry.Entity) == 1 && entry.Entity[0].Name == nil && len(entry.Values) == 2 &&
 			entry.Values[0].Key == "consumer_byte_rate" && entry.Values[0].Value == 1<<60 {
 			return
 		}
 	}
-	a.Fail("DescribeClientQuotas omits the quota that Kafka wrote: %+v", answer.Entries)
+	a.Fail("DescribeClientQuotas omits the quota that Kafka wrote: %+v", reply.Entries)
 }
 
 // raiseLevel upgrades metadata.version to the newest level.
@@ -104,10 +104,10 @@ func raiseLevel(a *harness.Actor, t *task.Task) {
 	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{UpgradeType: 1,
 		Feature: controller.MetadataVersionFeature, MaxVersionLevel: controller.MetadataVersionMax}}
 	_, response := a.Call(t, request)
-	answer, ok := response.(*kmsg.UpdateFeaturesResponse)
+	reply, ok := response.(*kmsg.UpdateFeaturesResponse)
 	level, _ := a.Run.NewestImage().Feature(controller.MetadataVersionFeature)
-	if ok && (answer.ErrorCode != 0 || level != controller.MetadataVersionMax) {
-		a.Fail("metadata.version stays at %d: %+v", level, answer)
+	if ok && (reply.ErrorCode != 0 || level != controller.MetadataVersionMax) {
+		a.Fail("metadata.version stays at %d: %+v", level, reply)
 	}
 }
 

@@ -36,15 +36,15 @@ func (w *Workload) CorruptTransactionIndexes(scan *clients.Scanner) {
 		dir := fmt.Sprint(l.topic, "-", l.id.Partition)
 		for _, name := range n.Disk().Names(dir) {
 			if strings.HasSuffix(name, ".txnindex") && !draw.OneIn(4) {
-				damageIndex(n, &draw, dir+"/"+name)
+				corruptIndex(n, &draw, dir+"/"+name)
 			}
 		}
 	}
 	scan.Scan()
 }
 
-// damageIndex removes or truncates a .txnindex, or writes an invalid entry.
-func damageIndex(n *harness.Node, draw *chance.Stream, name string) {
+// corruptIndex removes or truncates a .txnindex, or writes an invalid entry.
+func corruptIndex(n *harness.Node, draw *chance.Stream, name string) {
 	bytes, _ := n.Disk().Contents(name)
 	n.Run.Sometimes(coverage.IndexCorrupted, true)
 	const entry = 34 // bytes

@@ -13,8 +13,8 @@ type Workload struct {
 	run *harness.Run
 	// taken is the data that Kafka left before the clients started, or nil.
 	taken *directory
-	// kafkaHadIt is set by RoundTrip.
-	kafkaHadIt bool
+	// roundTripped is set by RoundTrip.
+	roundTripped bool
 }
 
 // Add returns the workload, and adds its client if the run begins with a takeover.
@@ -31,12 +31,12 @@ func Add(r *harness.Run) *Workload {
 // Verify reads back the logs and groups that Kafka has left.
 func (w *Workload) Verify(t *task.Task, op *chance.Stream, a *harness.Actor) {
 	c := &reader{Actor: a, shared: w}
-	c.readAllTaken(t, op)
+	c.readAllLogs(t, op)
 }
 
 // VerifyMetadata checks the quota and upgrades the metadata.version that RoundTrip has written.
 func (w *Workload) VerifyMetadata(t *task.Task, _ *chance.Stream, a *harness.Actor) {
-	if w.kafkaHadIt {
+	if w.roundTripped {
 		checkQuotas(a, t)
 		raiseLevel(a, t)
 	}
@@ -45,12 +45,12 @@ func (w *Workload) VerifyMetadata(t *task.Task, _ *chance.Stream, a *harness.Act
 // AfterPowerLoss records that changes to Kafka's data may have been lost.
 func (w *Workload) AfterPowerLoss() {
 	if w.taken != nil {
-		w.taken.forgetEnds()
+		w.taken.markersMayBeLost()
 	}
 }
 
 // CheckDisk checks that a node has preserved the files and metadata records that it cannot use.
 func (w *Workload) CheckDisk(n *harness.Node) {
-	w.checkKafkaHadIt(n)
-	w.checkRefused(n)
+	w.checkRoundTrip(n)
+	w.checkOffline(n)
 }

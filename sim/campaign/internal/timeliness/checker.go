@@ -196,8 +196,8 @@ func (k *checker) produce(t *task.Task, b batch.Batch) *kmsg.ProduceResponseTopi
 	}
 	for ; ; t.Sleep(client.RetryPause) {
 		_, response := k.CallLeader(t, k.Topic.Partition(0), &request.ProduceRequest)
-		if answer, ok := response.(*kmsg.ProduceResponse); ok {
-			part := rpc.ProduceResult(answer, k.Topic, 0)
+		if response, ok := response.(*kmsg.ProduceResponse); ok {
+			part := rpc.ProduceResult(response, k.Topic, 0)
 			if !rpc.IsTransientInCluster(kafka.ErrorCode(part.ErrorCode)) {
 				return part
 			}

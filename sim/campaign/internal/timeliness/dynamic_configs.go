@@ -19,7 +19,7 @@ type dynamicSetting struct {
 	topicName, brokerName, value string
 }
 
-// settingProbe tells by the brokers' behaviour whether a setting is in effect.
+// settingProbe detects from the brokers' behaviour whether a setting is in effect.
 type settingProbe struct {
 	dynamicSetting
 	inEffect func() bool
@@ -130,7 +130,7 @@ func (k *checker) alter(t *task.Task, through *harness.Node, kind kmsg.ConfigRes
 		ResourceName: resource, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{change}}}
 	k.within(t, "T-SettingApplies", harness.LatencyMax, "a change of "+name+" succeeds", func() bool {
 		_, response := rpc.Call(t, k.Client.Broker(t, through.ID), request)
-		answer, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
-		return ok && answer.Resources[0].ErrorCode == 0
+		reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
+		return ok && reply.Resources[0].ErrorCode == 0
 	})
 }

@@ -16,31 +16,31 @@ import (
 func (f *Follower) checkLog(t *task.Task, l *log.Log) error {
 	end := l.LogEndOffset()
 	least := f.flushed
-	if f.cutting != kafka.NoOffset && end < least {
+	if f.truncatingTo != kafka.NoOffset && end < least {
 		// Either a truncation was partly applied before the disk failed, or the log has lost data.
-		f.forget(max(f.cutting, end))
+		f.dropFrom(max(f.truncatingTo, end))
 		least = f.end()
 	}
 	if end < least || end > f.end() {
-		f.fails("it ends at %d, and must end between %d and %d", end, least, f.end())
+		f.fail("it ends at %d, and must end between %d and %d", end, least, f.end())
 		return nil
 	}
 	at := 0
 	err := f.eachBatch(t, l, func(b batch.Batch) {
 		if at == len(f.sent) || !bytes.Equal(b, f.sent[at]) {
-			f.fails("the batch at %d is not what the leader has sent", b.BaseOffset())
+			f.fail("the batch at %d is not what the leader has sent", b.BaseOffset())
 		}
 		at = min(at+1, len(f.sent))
 	})
 	if err != nil {
 		return err
 	}
-	f.forget(end)
+	f.dropFrom(end)
 	f.flushed = end
 	if err := f.checkTransactions(t, l); err != nil {
 		return err
 	}
-	f.looks++
+	f.verified++
 	return nil
 }
 
@@ -58,7 +58,7 @@ func (f *Follower) eachBatch(t *task.Task, l *log.Log, visit func(batch.Batch)) 
 		for len(some) > 0 {
 			b, rest, err := batch.Next(some)
 			if err != nil {
-				f.fails("invalid batch at offset %d: %v", offset, err)
+				f.fail("invalid batch at offset %d: %v", offset, err)
 				return err
 			}
 			visit(b)
@@ -92,10 +92,10 @@ func (f *Follower) checkTransactions(t *task.Task, l *log.Log) error {
 		got = append(got, fmt.Sprint(a.ProducerID, a.FirstOffset, a.LastOffset))
 	}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
-		f.fails("aborted transactions are %v, want %v", got, want)
+		f.fail("aborted transactions are %v, want %v", got, want)
 	}
 	if l.OpenTransactions() != len(began) {
-		f.fails("%d open transactions, want %d", l.OpenTransactions(), len(began))
+		f.fail("%d open transactions, want %d", l.OpenTransactions(), len(began))
 	}
 	return nil
 }
@@ -107,11 +107,11 @@ func (f *Follower) Check() {
 		return
 	}
 	looked := func(what string) {
-		before := f.looks
+		before := f.verified
 		if f.Node.Up() {
 			f.Node.Kill()
 		}
-		r.Await(what, harness.StepTimeout, func() bool { return f.looks > before })
+		r.Await(what, harness.StepTimeout, func() bool { return f.verified > before })
 	}
 	looked("the follower has its log")
 	if !r.Shape.BackgroundFlush {

@@ -26,8 +26,8 @@ import (
 //	truncated   0 .. to                       also legal if the crash interrupts a truncation
 
 const (
-	// followerThinks is how long a follower waits for its leader.
-	followerThinks = 3 * time.Millisecond
+	// followerPause is how long a follower waits for its leader.
+	followerPause = 3 * time.Millisecond
 )
 
 // Follower is the expected state of the log. It outlives the machine's processes.
@@ -39,19 +39,19 @@ type Follower struct {
 	sent []batch.Batch
 	// flushed is an end offset that the log has reported as durable.
 	flushed kafka.Offset
-	// cutting is the target of a truncation in progress, or NoOffset.
-	cutting kafka.Offset
-	epoch   kafka.LeaderEpoch
+	// truncatingTo is the target of a truncation in progress, or NoOffset.
+	truncatingTo kafka.Offset
+	epoch        kafka.LeaderEpoch
 	// open holds the producers with open transactions.
 	open []kafka.ProducerID
-	// looks counts the verified recoveries.
-	looks int
+	// verified counts the verified recoveries.
+	verified int
 }
 
 // Add adds the machine.
 func Add(r *harness.Run) *Follower {
 	f := &Follower{run: r, draw: chance.New(r.Shape.Seed, "what leaders send"),
-		cutting: kafka.NoOffset}
+		truncatingTo: kafka.NoOffset}
 	f.Node = r.World.AddNode("follower", 1, func(w *env.World) {
 		if w.Shards.Self() == 0 {
 			w.Loop.Spawn("follow", func(t *task.Task) { w.Halt(f.follow(t, w)) })
@@ -68,7 +68,7 @@ func (f *Follower) follow(t *task.Task, w *env.World) error {
 		err = f.checkLog(t, l)
 	}
 	for err == nil {
-		t.Sleep(followerThinks)
+		t.Sleep(followerPause)
 		switch {
 		case f.run.Stopping:
 			t.Sleep(harness.PollInterval)
@@ -157,23 +157,23 @@ func (f *Follower) end() kafka.Offset {
 // truncate truncates the log at a random offset, as after a leader change.
 func (f *Follower) truncate(t *task.Task, l *log.Log) error {
 	to := f.sent[f.draw.Below(uint64(len(f.sent)))].LastOffset()
-	f.cutting = to
+	f.truncatingTo = to
 	if err := l.Truncate(t, to); err != nil {
 		return err
 	}
-	f.forget(to)
+	f.dropFrom(to)
 	f.epoch++
 	if l.LogEndOffset() != f.end() {
-		f.fails("truncation to %d left end offset %d, but a batch begins at %d", to, l.LogEndOffset(),
+		f.fail("truncation to %d left end offset %d, but a batch begins at %d", to, l.LogEndOffset(),
 			f.end())
 	}
 	return nil
 }
 
-// forget drops the truncated batches, including one that contains the offset.
-func (f *Follower) forget(to kafka.Offset) {
+// dropFrom drops the truncated batches, including one that contains the offset.
+func (f *Follower) dropFrom(to kafka.Offset) {
 	f.sent = slices.DeleteFunc(f.sent, func(b batch.Batch) bool { return b.LastOffset() >= to })
-	f.flushed, f.cutting = min(f.flushed, f.end()), kafka.NoOffset
+	f.flushed, f.truncatingTo = min(f.flushed, f.end()), kafka.NoOffset
 	f.open = nil
 	for _, b := range f.sent {
 		at := slices.Index(f.open, b.ProducerID())
@@ -185,7 +185,7 @@ func (f *Follower) forget(to kafka.Offset) {
 	}
 }
 
-func (f *Follower) fails(format string, args ...any) {
+func (f *Follower) fail(format string, args ...any) {
 	f.run.World.Fail(f.Node.Name(), "its log: "+fmt.Sprintf(format, args...))
 }
 

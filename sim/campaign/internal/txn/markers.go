@@ -10,9 +10,10 @@ import (
 	"odradek/sim/chance"
 )
 
-// tellLate sends a partition of the open transaction a stale marker: a duplicate from the previous
-// transaction, or one from a deposed coordinator. The leader must detect that from its last marker.
-func (m *txnProducer) tellLate(t *task.Task, op *chance.Stream, partition int32) {
+// sendStaleMarker sends a partition of the open transaction a stale marker: a duplicate from the
+// previous transaction, or one from a deposed coordinator. The leader must detect that from its
+// last marker.
+func (m *txnProducer) sendStaleMarker(t *task.Task, op *chance.Stream, partition int32) {
 	q := kmsg.NewPtrWriteTxnMarkersRequest()
 	q.SetVersion(2)
 	marker := kmsg.NewWriteTxnMarkersRequestMarker()
@@ -26,8 +27,8 @@ func (m *txnProducer) tellLate(t *task.Task, op *chance.Stream, partition int32)
 		Partitions: []int32{partition}}}
 	q.Markers = append(q.Markers, marker)
 	_, response := m.CallLeader(t, m.shared.transactedPartition(partition), q)
-	answer, ok := response.(*kmsg.WriteTxnMarkersResponse)
-	if ok && len(answer.Markers) == 1 && answer.Markers[0].Topics[0].Partitions[0].ErrorCode ==
+	reply, ok := response.(*kmsg.WriteTxnMarkersResponse)
+	if ok && len(reply.Markers) == 1 && reply.Markers[0].Topics[0].Partitions[0].ErrorCode ==
 		int16(kafka.None) {
 		m.Fail("%s-%d accepted a stale transaction marker for %s from coordinator epoch %d",
 			transacted, partition, m.id, marker.CoordinatorEpoch)

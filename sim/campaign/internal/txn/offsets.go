@@ -20,12 +20,12 @@ func (m *txnProducer) commitOffset(t *task.Task, op *chance.Stream, one *attempt
 		q.SetVersion(rpc.DrawVersion(op, 0, 4))
 		q.TransactionalID, q.ProducerID, q.ProducerEpoch = m.id, int64(m.producer), int16(m.epoch)
 		q.Group = transactedGroup
-		if m.until(t, func() kafka.ErrorCode {
-			answer, ok := m.coordinate(t, op, q).(*kmsg.AddOffsetsToTxnResponse)
+		if m.retry(t, func() kafka.ErrorCode {
+			response, ok := m.coordinate(t, op, q).(*kmsg.AddOffsetsToTxnResponse)
 			if !ok {
 				return kafka.ErrNetworkException
 			}
-			return kafka.ErrorCode(answer.ErrorCode)
+			return kafka.ErrorCode(response.ErrorCode)
 		}) != kafka.None {
 			return false
 		}
@@ -48,10 +48,10 @@ func (m *txnProducer) commitOffset(t *task.Task, op *chance.Stream, one *attempt
 		}
 	}
 	if q.Version >= 3 && op.OneIn(8) {
-		m.commitAsStranger(t, op, q)
+		m.commitAsZombie(t, op, q)
 	}
 	if m.Run.Healed && op.OneIn(4) {
-		m.commitPlainly(t, op)
+		m.commitOutsideTxn(t, op)
 	}
 	return true
 }
@@ -62,21 +62,21 @@ func (a *attempt) commits(group string, partition kafka.TopicPartition, offset i
 		Offset: kafka.Offset(offset)}}
 }
 
-// commitAsStranger commits as an unknown member, like a client that missed a rebalance (KIP-447).
-func (m *txnProducer) commitAsStranger(t *task.Task, op *chance.Stream,
+// commitAsZombie commits as an unknown member, like a client that missed a rebalance (KIP-447).
+func (m *txnProducer) commitAsZombie(t *task.Task, op *chance.Stream,
 	q *kmsg.TxnOffsetCommitRequest) {
 	if q.MemberID, q.Generation = "gone", 1; m.count%2 == 0 {
 		q.Group = derivedGroup // which may have members
 	}
-	answer, ok := m.askGroup(t, op, q.Group, q).(*kmsg.TxnOffsetCommitResponse)
-	if ok && len(answer.Topics) == 1 && answer.Topics[0].Partitions[0].ErrorCode == 0 {
+	response, ok := m.callGroup(t, op, q.Group, q).(*kmsg.TxnOffsetCommitResponse)
+	if ok && len(response.Topics) == 1 && response.Topics[0].Partitions[0].ErrorCode == 0 {
 		m.Fail("%s accepted transactional offsets from an unknown member", q.Group)
 	}
 }
 
-// commitPlainly commits an offset outside the transaction while that has one pending. The later
+// commitOutsideTxn commits an offset outside the transaction while that has one pending. The later
 // commit wins, whatever the transaction's outcome.
-func (m *txnProducer) commitPlainly(t *task.Task, op *chance.Stream) {
+func (m *txnProducer) commitOutsideTxn(t *task.Task, op *chance.Stream) {
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.SetVersion(7)
 	q.Group = transactedGroup
@@ -84,8 +84,8 @@ func (m *txnProducer) commitPlainly(t *task.Task, op *chance.Stream) {
 	p.Partition, p.Offset = m.place, plainOffsets+int64(m.count)
 	q.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: transacted,
 		Partitions: []kmsg.OffsetCommitRequestTopicPartition{p}}}
-	answer, ok := m.askGroup(t, op, q.Group, q).(*kmsg.OffsetCommitResponse)
-	if !ok || len(answer.Topics) != 1 || answer.Topics[0].Partitions[0].ErrorCode != 0 {
+	response, ok := m.callGroup(t, op, q.Group, q).(*kmsg.OffsetCommitResponse)
+	if !ok || len(response.Topics) != 1 || response.Topics[0].Partitions[0].ErrorCode != 0 {
 		m.unsure = true
 		return
 	}
@@ -105,23 +105,23 @@ func (m *txnProducer) commit(t *task.Task, op *chance.Stream, q *kmsg.TxnOffsetC
 	p.Partition, p.Offset = partition, offset
 	q.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: transacted,
 		Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{p}}}
-	return m.until(t, func() kafka.ErrorCode {
+	return m.retry(t, func() kafka.ErrorCode {
 		conn := m.Client.Coordinator(t, q.Group, rpc.DrawVersion(op, 0, 6))
 		if conn == nil {
 			return kafka.ErrNetworkException
 		}
 		defer conn.Close()
 		_, response := conn.Call(t, q)
-		answer, ok := response.(*kmsg.TxnOffsetCommitResponse)
-		if !ok || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
+		reply, ok := response.(*kmsg.TxnOffsetCommitResponse)
+		if !ok || len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) != 1 {
 			return kafka.ErrNetworkException
 		}
-		return kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode)
+		return kafka.ErrorCode(reply.Topics[0].Partitions[0].ErrorCode)
 	})
 }
 
-// askGroup sends one request to a group's coordinator.
-func (m *txnProducer) askGroup(t *task.Task, op *chance.Stream, group string,
+// callGroup sends one request to a group's coordinator.
+func (m *txnProducer) callGroup(t *task.Task, op *chance.Stream, group string,
 	q kmsg.Request) kmsg.Response {
 	conn := m.Client.Coordinator(t, group, rpc.DrawVersion(op, 0, 6))
 	if conn == nil {

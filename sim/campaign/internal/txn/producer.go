@@ -43,9 +43,9 @@ type txnProducer struct {
 	began     kafka.Instant
 	sequences [transactedPartitions]kafka.Sequence
 	count     int
-	// hasty is set if the last transaction was aborted with a batch in flight. The epoch must be
-	// bumped before the next.
-	hasty bool
+	// abortedEarly is set if the last transaction was aborted with a batch in flight. The epoch must
+	// be bumped before the next.
+	abortedEarly bool
 	// seenTo is the position of its read_committed fetches during the workload.
 	seenTo [transactedPartitions]int64
 	// unsure is set if a non-transactional commit may still take effect.
@@ -90,16 +90,16 @@ func (w *workload) newTransactor(a *harness.Actor) harness.Role {
 
 func (m *txnProducer) Step(t *task.Task, op *chance.Stream) {
 	if m.shared.transactedID == (kafka.TopicID{}) &&
-		!m.makeTopic(t, transacted, &m.shared.transactedID) {
+		!m.ensureTopic(t, transacted, &m.shared.transactedID) {
 		return
 	}
 	// A client that switches to the new protocol bumps its epoch first. Otherwise its writes could
 	// join the previous transaction until the markers are written (KAFKA-18227).
 	old := op.OneIn(3)
-	if (m.producer == kafka.NoProducerID || m.old && !old || m.hasty) && !m.begin(t, op) {
+	if (m.producer == kafka.NoProducerID || m.old && !old || m.abortedEarly) && !m.begin(t, op) {
 		return
 	}
-	m.old, m.hasty = old, false
+	m.old, m.abortedEarly = old, false
 	m.transact(t, op, old)
 }
 
@@ -113,8 +113,8 @@ func (m *txnProducer) leave() {
 	}
 }
 
-// makeTopic creates one of the workload's topics unless it exists, and stores its ID in id.
-func (m *txnProducer) makeTopic(t *task.Task, name string, id *kafka.TopicID) bool {
+// ensureTopic creates one of the workload's topics unless it exists, and stores its ID in id.
+func (m *txnProducer) ensureTopic(t *task.Task, name string, id *kafka.TopicID) bool {
 	policy := config.CleanupDelete
 	// where each record has its own key
 	if name == transacted && len(m.Run.Shape.CleanerSettings) > 0 {
@@ -133,8 +133,8 @@ func (m *txnProducer) begin(t *task.Task, op *chance.Stream) bool {
 		q.ProducerID, q.ProducerEpoch = int64(m.producer), int16(m.epoch)
 	}
 	replaced := q.ProducerID >= 0 && m.isReplaced()
-	answer, ok := m.coordinate(t, op, q).(*kmsg.InitProducerIDResponse)
-	if !ok || answer.ErrorCode != 0 {
+	response, ok := m.coordinate(t, op, q).(*kmsg.InitProducerIDResponse)
+	if !ok || response.ErrorCode != 0 {
 		m.producer = kafka.NoProducerID
 		return false
 	}
@@ -142,8 +142,8 @@ func (m *txnProducer) begin(t *task.Task, op *chance.Stream) bool {
 		m.Fail("InitProducerId accepted fenced epoch %d of %s",
 			m.epoch, m.id)
 	}
-	m.producer = kafka.ProducerID(answer.ProducerID)
-	m.epoch = kafka.ProducerEpoch(answer.ProducerEpoch)
+	m.producer = kafka.ProducerID(response.ProducerID)
+	m.epoch = kafka.ProducerEpoch(response.ProducerEpoch)
 	m.sequences, m.marked = [transactedPartitions]kafka.Sequence{}, [transactedPartitions]bool{}
 	return true
 }
@@ -183,17 +183,17 @@ func (m *txnProducer) transact(t *task.Task, op *chance.Stream, old bool) {
 	marker := op.Fork("late marker")
 	if partition := int32(marker.Below(transactedPartitions)); !old && m.marked[partition] &&
 		one.counts[partition] > 0 && marker.OneIn(4) {
-		m.tellLate(t, &marker, partition)
+		m.sendStaleMarker(t, &marker, partition)
 	}
 	if op.OneIn(2) && !m.commitOffset(t, op, one, old) {
 		m.producer = kafka.NoProducerID
 		return
 	}
 	if op.OneIn(2) {
-		m.look(t, op)
+		m.sampleCommitted(t, op)
 	}
 	if op.OneIn(12) {
-		m.abortHastily(t, op, one, old)
+		m.abortInFlight(t, op, one, old)
 		return
 	}
 	if op.OneIn(10) {
@@ -245,8 +245,8 @@ func (m *txnProducer) batchFor(op *chance.Stream, one *attempt,
 	return b.Build(), records
 }
 
-// abortHastily aborts the transaction with a batch in flight.
-func (m *txnProducer) abortHastily(t *task.Task, op *chance.Stream, one *attempt, old bool) {
+// abortInFlight aborts the transaction with a batch in flight.
+func (m *txnProducer) abortInFlight(t *task.Task, op *chance.Stream, one *attempt, old bool) {
 	partition := int32(op.Below(transactedPartitions))
 	if old && !m.add(t, op, partition) {
 		m.producer = kafka.NoProducerID
@@ -257,7 +257,7 @@ func (m *txnProducer) abortHastily(t *task.Task, op *chance.Stream, one *attempt
 	if conn := m.Client.Leader(t, to); conn != nil {
 		conn.Send(m.produceRequest(op, transacted, to, b, old), true)
 	}
-	m.hasty = true
+	m.abortedEarly = true
 	m.end(t, op, one, false, old)
 }
 
@@ -267,13 +267,13 @@ func (m *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit,
 	if commit {
 		one.Call = check.Event(m.Run.Recorder.Stamp())
 	}
-	var answer *kmsg.EndTxnResponse
+	var response *kmsg.EndTxnResponse
 	again := false
-	code := m.until(t, func() kafka.ErrorCode {
+	code := m.retry(t, func() kafka.ErrorCode {
 		code := kafka.ErrNetworkException
 		var ok bool
-		if answer, ok = m.coordinate(t, op, q).(*kmsg.EndTxnResponse); ok {
-			code = kafka.ErrorCode(answer.ErrorCode)
+		if response, ok = m.coordinate(t, op, q).(*kmsg.EndTxnResponse); ok {
+			code = kafka.ErrorCode(response.ErrorCode)
 		}
 		if rpc.IsRetriableInTxn(code) {
 			if again = true; commit {
@@ -296,8 +296,8 @@ func (m *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit,
 	m.ended(one, old)
 	if m.late = nil; !old {
 		m.late = q
-		m.producer = kafka.ProducerID(answer.ProducerID)
-		m.epoch = kafka.ProducerEpoch(answer.ProducerEpoch)
+		m.producer = kafka.ProducerID(response.ProducerID)
+		m.epoch = kafka.ProducerEpoch(response.ProducerEpoch)
 		m.sequences = [transactedPartitions]kafka.Sequence{}
 	}
 }

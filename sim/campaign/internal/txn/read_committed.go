@@ -43,11 +43,11 @@ func (r *committedReader) read(t *task.Task, a *harness.Actor) (got []committedR
 	q.Topics = []kmsg.FetchRequestTopic{{Topic: r.topic,
 		Partitions: []kmsg.FetchRequestTopicPartition{p}}}
 	_, response := a.CallLeader(t, r.partition, q)
-	answer, ok := response.(*kmsg.FetchResponse)
-	if !ok || len(answer.Topics) != 1 || answer.Topics[0].Partitions[0].ErrorCode != 0 {
+	reply, ok := response.(*kmsg.FetchResponse)
+	if !ok || len(reply.Topics) != 1 || reply.Topics[0].Partitions[0].ErrorCode != 0 {
 		return nil, false
 	}
-	got, err := r.take(&answer.Topics[0].Partitions[0])
+	got, err := r.take(&reply.Topics[0].Partitions[0])
 	if err != nil {
 		a.Fail("%s-%d: cannot decode the fetched records: %v", r.topic, r.partition.Partition, err)
 		return nil, false

@@ -18,13 +18,13 @@ import (
 func (m *txnProducer) send(t *task.Task, op *chance.Stream, topic string, to kafka.TopicPartition,
 	b batch.Batch, old bool) kafka.ErrorCode {
 	q := m.produceRequest(op, topic, to, b, old)
-	code := m.until(t, func() kafka.ErrorCode {
+	code := m.retry(t, func() kafka.ErrorCode {
 		_, response := m.CallLeader(t, to, q)
-		answer, ok := response.(*kmsg.ProduceResponse)
-		if !ok || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
+		reply, ok := response.(*kmsg.ProduceResponse)
+		if !ok || len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) != 1 {
 			return kafka.ErrNetworkException
 		}
-		return kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode)
+		return kafka.ErrorCode(reply.Topics[0].Partitions[0].ErrorCode)
 	})
 	if code == kafka.ErrInvalidTxnState && m.isOpen() {
 		m.Fail("%s-%d rejected a batch of %s although its transaction is open", topic,
@@ -65,12 +65,12 @@ func (m *txnProducer) add(t *task.Task, op *chance.Stream, partition int32) bool
 	q.Topics = []kmsg.AddPartitionsToTxnRequestTopic{
 		{Topic: transacted, Partitions: []int32{partition}},
 	}
-	return m.until(t, func() kafka.ErrorCode {
-		answer, ok := m.coordinate(t, op, q).(*kmsg.AddPartitionsToTxnResponse)
-		if !ok || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
+	return m.retry(t, func() kafka.ErrorCode {
+		response, ok := m.coordinate(t, op, q).(*kmsg.AddPartitionsToTxnResponse)
+		if !ok || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
 			return kafka.ErrNetworkException
 		}
-		return kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode)
+		return kafka.ErrorCode(response.Topics[0].Partitions[0].ErrorCode)
 	}) == kafka.None
 }
 
@@ -85,8 +85,8 @@ func (m *txnProducer) endRequest(op *chance.Stream, commit, old bool) *kmsg.EndT
 	return q
 }
 
-// until retries a request until it has a definite outcome or runs out of attempts.
-func (m *txnProducer) until(t *task.Task, ask func() kafka.ErrorCode) (code kafka.ErrorCode) {
+// retry retries a request until it has a definite outcome or runs out of attempts.
+func (m *txnProducer) retry(t *task.Task, ask func() kafka.ErrorCode) (code kafka.ErrorCode) {
 	for tries := 0; tries < transactorTries || m.Run.Healed && tries < 10*transactorTries; tries++ {
 		if code = ask(); !rpc.IsRetriableInTxn(code) {
 			break

@@ -29,8 +29,8 @@ type transformer struct {
 const (
 	derived      = "derived"
 	derivedGroup = "derived-group"
-	// derivedMost is how many records a transaction of a transformer has at most.
-	derivedMost = 5
+	// derivedMax is how many records a transaction of a transformer has at most.
+	derivedMax = 5
 )
 
 func (w *workload) newTransformer(a *harness.Actor) harness.Role {
@@ -43,15 +43,15 @@ func (w *workload) newTransformer(a *harness.Actor) harness.Role {
 func (f *transformer) Step(t *task.Task, op *chance.Stream) {
 	switch {
 	case f.shared.transactedID == (kafka.TopicID{}),
-		f.shared.derivedID == (kafka.TopicID{}) && !f.makeTopic(t, derived, &f.shared.derivedID),
-		!f.beat(t, op, f.memberEpoch), len(f.assigned) == 0:
+		f.shared.derivedID == (kafka.TopicID{}) && !f.ensureTopic(t, derived, &f.shared.derivedID),
+		!f.heartbeat(t, op, f.memberEpoch), len(f.assigned) == 0:
 		return
 	case f.producer == kafka.NoProducerID && !f.begin(t, op):
-		f.forgetPlaces() // the last transaction's outcome is unknown
+		f.resetPositions() // the last transaction's outcome is unknown
 		return
 	}
 	partition := f.assigned[op.Below(uint64(len(f.assigned)))]
-	if f.readers[partition] == nil && !f.findPlace(t, op, partition) {
+	if f.readers[partition] == nil && !f.fetchPosition(t, op, partition) {
 		return
 	}
 	r := f.readers[partition]
@@ -59,12 +59,12 @@ func (f *transformer) Step(t *task.Task, op *chance.Stream) {
 	if len(got) == 0 {
 		return
 	}
-	if most := 1 + int(op.Below(derivedMost)); len(got) > most {
+	if most := 1 + int(op.Below(derivedMax)); len(got) > most {
 		got = got[:most]
 		f.readers[partition] = newCommittedReader(transacted, r.partition, got[most-1].offset+1)
 	}
 	if op.OneIn(10) {
-		f.beat(t, op, -1)
+		f.heartbeat(t, op, -1)
 	}
 	f.transform(t, op, partition, got)
 }
@@ -88,14 +88,15 @@ func (f *transformer) transform(t *task.Task, op *chance.Stream, partition int32
 		fine = f.commit(t, op, q, partition, f.readers[partition].offset) == kafka.None
 	}
 	if f.end(t, op, one, fine && !op.OneIn(5), false); one.Outcome != check.OK {
-		f.forgetPlaces()
+		f.resetPositions()
 	}
 }
 
-func (f *transformer) forgetPlaces() { f.readers = [transactedPartitions]*committedReader{} }
+func (f *transformer) resetPositions() { f.readers = [transactedPartitions]*committedReader{} }
 
-// beat sends a heartbeat, joins with epoch 0 and leaves with -1. It reports whether it is a member.
-func (f *transformer) beat(t *task.Task, op *chance.Stream, epoch int32) bool {
+// heartbeat sends a heartbeat, joins with epoch 0 and leaves with -1. It reports whether it is a
+// member.
+func (f *transformer) heartbeat(t *task.Task, op *chance.Stream, epoch int32) bool {
 	conn := f.Client.Coordinator(t, derivedGroup, rpc.DrawVersion(op, 0, 6))
 	if conn == nil {
 		return false
@@ -110,32 +111,32 @@ func (f *transformer) beat(t *task.Task, op *chance.Stream, epoch int32) bool {
 			TopicID: f.shared.transactedID, Partitions: f.assigned})
 	}
 	_, response := conn.Call(t, q)
-	answer, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
+	reply, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
 	switch {
 	case !ok || epoch < 0:
 		return false // it does not learn that it has left
-	case answer.ErrorCode != 0:
-		if code := kafka.ErrorCode(answer.ErrorCode); code == kafka.ErrUnknownMemberID ||
+	case reply.ErrorCode != 0:
+		if code := kafka.ErrorCode(reply.ErrorCode); code == kafka.ErrUnknownMemberID ||
 			code == kafka.ErrFencedMemberEpoch {
 			f.memberEpoch, f.assigned = 0, nil
-			f.forgetPlaces()
+			f.resetPositions()
 		}
 		return false
 	}
-	f.memberEpoch = answer.MemberEpoch
-	if answer.Assignment != nil {
+	f.memberEpoch = reply.MemberEpoch
+	if reply.Assignment != nil {
 		f.assigned = nil
-		for _, part := range answer.Assignment.Topics {
+		for _, part := range reply.Assignment.Topics {
 			f.assigned = append(f.assigned, part.Partitions...)
 		}
-		f.forgetPlaces()
+		f.resetPositions()
 	}
 	return true
 }
 
-// findPlace fetches the group's stable offset for a partition. It fails while a transactional
+// fetchPosition fetches the group's stable offset for a partition. It fails while a transactional
 // commit is pending.
-func (f *transformer) findPlace(t *task.Task, op *chance.Stream, partition int32) bool {
+func (f *transformer) fetchPosition(t *task.Task, op *chance.Stream, partition int32) bool {
 	conn := f.Client.Coordinator(t, derivedGroup, rpc.DrawVersion(op, 0, 6))
 	if conn == nil {
 		return false

@@ -20,8 +20,8 @@ import (
 	"odradek/sim/client"
 )
 
-// stablePatience is how long an abandoned transaction may stay open: its timeout plus a startup.
-const stablePatience = 30 * time.Second
+// stableTimeout is how long an abandoned transaction may stay open: its timeout plus a startup.
+const stableTimeout = 30 * time.Second
 
 // verifier reads back the outcome of all transactions during a scan.
 type verifier struct {
@@ -29,9 +29,9 @@ type verifier struct {
 	shared *workload
 }
 
-// judgeTransactions reads the committed data and checks it against the clients' history with
+// checkTransactions reads the committed data and checks it against the clients' history with
 // jepsen/check/transactions.
-func (s *verifier) judgeTransactions(t *task.Task) {
+func (s *verifier) checkTransactions(t *task.Task) {
 	if s.shared.transactedID == (kafka.TopicID{}) || s.Run.Cluster.RefusesToStart() {
 		return
 	}
@@ -75,22 +75,22 @@ func (s *verifier) judgeTransactions(t *task.Task) {
 // not notice a stuck one, but it blocks the producer.
 func (s *verifier) awaitComplete(t *task.Task, id string) {
 	state := "unknown"
-	for until := t.Now().Plus(stablePatience); t.Now() < until; t.Sleep(harness.PollInterval) {
+	for until := t.Now().Plus(stableTimeout); t.Now() < until; t.Sleep(harness.PollInterval) {
 		conn := s.Client.TransactionCoordinator(t, id, 4)
 		if conn == nil {
 			continue
 		}
 		_, response := conn.Call(t, &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}})
 		conn.Close()
-		answer, ok := response.(*kmsg.DescribeTransactionsResponse)
-		if !ok || rpc.HasCode(answer, rpc.IsNoCoordinator) {
+		reply, ok := response.(*kmsg.DescribeTransactionsResponse)
+		if !ok || rpc.HasCode(reply, rpc.IsNoCoordinator) {
 			continue
 		}
-		if state = answer.TransactionStates[0].State; !strings.HasPrefix(state, "Prepare") {
+		if state = reply.TransactionStates[0].State; !strings.HasPrefix(state, "Prepare") {
 			return
 		}
 	}
-	came := fmt.Sprintf("after %v the state of %s is %s", stablePatience, id, state)
+	came := fmt.Sprintf("after %v the state of %s is %s", stableTimeout, id, state)
 	s.Run.World.FailWith(&sim.Failure{Who: s.Name, Reason: "TL-TxnCompletes: " + came, Came: came,
 		Rule: "TL-TxnCompletes", Expected: "A prepared transaction eventually completes."})
 }
@@ -105,8 +105,8 @@ func hashed(all []committedRecord) []check.Record {
 	return records
 }
 
-// look makes a read_committed fetch while transactions are open.
-func (m *txnProducer) look(t *task.Task, op *chance.Stream) {
+// sampleCommitted makes a read_committed fetch while transactions are open.
+func (m *txnProducer) sampleCommitted(t *task.Task, op *chance.Stream) {
 	partition := int32(op.Below(transactedPartitions))
 	seenTo := &m.seenTo[partition]
 	from := int64(op.Below(uint64(*seenTo) + 1))
@@ -130,7 +130,7 @@ func committedRead(r *harness.Run, process int, called int64, p kafka.TopicParti
 // awaitStable is stableOffset once no transaction is open any more.
 func (s *verifier) awaitStable(t *task.Task, group string, partition int32) (offset int64,
 	ok bool) {
-	for until := t.Now().Plus(stablePatience); t.Now() < until; t.Sleep(harness.PollInterval) {
+	for until := t.Now().Plus(stableTimeout); t.Now() < until; t.Sleep(harness.PollInterval) {
 		conn := s.Client.Coordinator(t, group, 4)
 		if conn == nil {
 			continue
@@ -154,19 +154,19 @@ func stableOffset(t *task.Task, conn *client.Conn, group string, partition int32
 	q.Group, q.RequireStable = group, true
 	q.Topics = []kmsg.OffsetFetchRequestTopic{{Topic: transacted, Partitions: []int32{partition}}}
 	_, response := conn.Call(t, q)
-	answer, ok := response.(*kmsg.OffsetFetchResponse)
-	if !ok || answer.ErrorCode != 0 || len(answer.Topics) != 1 ||
-		answer.Topics[0].Partitions[0].ErrorCode != 0 {
+	reply, ok := response.(*kmsg.OffsetFetchResponse)
+	if !ok || reply.ErrorCode != 0 || len(reply.Topics) != 1 ||
+		reply.Topics[0].Partitions[0].ErrorCode != 0 {
 		return 0, false
 	}
-	return answer.Topics[0].Partitions[0].Offset, true
+	return reply.Topics[0].Partitions[0].Offset, true
 }
 
 // readCommitted returns a partition's committed records and end offset. It returns false after
 // reporting a failure.
 func (s *verifier) readCommitted(t *task.Task, topic string, partition kafka.TopicPartition) (
 	all []committedRecord, end kafka.Offset, fine bool) {
-	until := t.Now().Plus(stablePatience)
+	until := t.Now().Plus(stableTimeout)
 	r := newCommittedReader(topic, partition, 0)
 	for end := s.endOf(t, topic, partition, until); r.offset < end; {
 		before := r.offset
@@ -174,7 +174,7 @@ func (s *verifier) readCommitted(t *task.Task, topic string, partition kafka.Top
 		all = append(all, got...)
 		if t.Now() > until {
 			s.Fail("%s-%d: after %v an open transaction still blocks read_committed at offset %d",
-				topic, partition.Partition, stablePatience, r.offset)
+				topic, partition.Partition, stableTimeout, r.offset)
 			return all, 0, false
 		}
 		if !ok || r.offset == before {
@@ -196,9 +196,9 @@ func (s *verifier) endOf(t *task.Task, topic string, partition kafka.TopicPartit
 		Partitions: []kmsg.ListOffsetsRequestTopicPartition{one}}}
 	for ; t.Now() < until; t.Sleep(harness.PollInterval) {
 		_, response := s.CallLeader(t, partition, q)
-		answer, ok := response.(*kmsg.ListOffsetsResponse)
-		if ok && len(answer.Topics) == 1 && answer.Topics[0].Partitions[0].ErrorCode == 0 {
-			return answer.Topics[0].Partitions[0].Offset
+		reply, ok := response.(*kmsg.ListOffsetsResponse)
+		if ok && len(reply.Topics) == 1 && reply.Topics[0].Partitions[0].ErrorCode == 0 {
+			return reply.Topics[0].Partitions[0].Offset
 		}
 	}
 	s.Fail("%s-%d: cannot get the end offset", topic, partition.Partition)

@@ -63,7 +63,7 @@ func aimFaults(n *harness.Node, kind, subject string) {
 // Verify implements harness.Workload.
 func (w *workload) Verify(t *task.Task, _ *chance.Stream, a *harness.Actor) {
 	v := &verifier{Actor: a, shared: w}
-	v.judgeTransactions(t)
+	v.checkTransactions(t)
 }
 
 // transactedPartition names a partition of transacted.
