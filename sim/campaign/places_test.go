@@ -15,7 +15,7 @@ import (
 // With crashes armed at every moment of every crash point, each frequently reached point is hit and
 // the broker recovers.
 func TestEveryCrashPointCanBeHit(t *testing.T) {
-	// Often is how many operations are enough for three crashes, as only one comes at a time.
+	// This many operations suffice for three crashes, which occur one at a time.
 	const often = 12
 	s := shape.Draw(1, shape.Mixed)
 	for s.BackgroundFlush || s.BitRot || s.CleanerSettings == nil {

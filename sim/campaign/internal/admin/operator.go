@@ -28,7 +28,7 @@ type operator struct {
 	keptIs configState
 }
 
-// configState is what a client can know of a setting after it has changed it.
+// configState is a client's knowledge of a setting that it has changed.
 type configState int8
 
 const (

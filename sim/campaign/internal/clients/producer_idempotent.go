@@ -23,7 +23,7 @@ const (
 	// inFlightMax limits an idempotent producer's in-flight requests to the number of batches that the
 	// broker tracks per producer.
 	inFlightMax = 5
-	// unackedMax bounds what waits to be sent or acknowledged.
+	// unackedMax limits the unsent and unacknowledged batches.
 	unackedMax = 12
 	// deliveryTimeout is how long a batch is retried before the producer abandons it and its producer
 	// ID.
@@ -45,7 +45,7 @@ type idempotentProducer struct {
 	broken bool
 }
 
-// partitionQueue is what a producer sends to one partition.
+// partitionQueue holds a producer's batches for one partition.
 type partitionQueue struct {
 	topic     *history.Topic
 	partition int32

@@ -214,7 +214,7 @@ func (s *Scanner) markUnreadable(k *Cursor) {
 func (s *Scanner) checkTimes(t *task.Task, op *chance.Stream, k *Cursor, all []client.Read,
 	start kafka.Offset) {
 	if len(all) == 0 || k.Topic.Retention || k.Topic.Temporary || k.Topic.Compacted {
-		return // what was read may be gone by now
+		return // the records may have been deleted since
 	}
 	for range 2 {
 		at := all[op.Below(uint64(len(all)))].Timestamp

@@ -41,7 +41,7 @@ func (w *watcher) serve(t *task.Task) {
 	}
 }
 
-// do has the watcher do a job.
+// do runs a job on the watcher.
 func (w *Workload) do(what string, job func(t *task.Task)) {
 	w.watch.job = job
 	w.run.Await(what, harness.StepTimeout, func() bool { return w.watch.job == nil })

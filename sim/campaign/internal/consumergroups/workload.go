@@ -59,7 +59,7 @@ func (w *Workload) AfterHeal() {
 	w.stopMembers()
 }
 
-// phase is what the members of groups do.
+// phase controls the behaviour of group members.
 type phase uint8
 
 const (

@@ -109,11 +109,12 @@ func textFileFaults() []fileFault {
 	}
 	all := []fileFault{
 		edit(identity, "nothing", true, func(string) string { return "" }),
-		edit(identity, "too much", true, func(t string) string { return t + strings.Repeat("#", 1<<17) }),
+		edit(identity, "excess data",
+			true, func(t string) string { return t + strings.Repeat("#", 1<<17) }),
 		edit(identity, "another version", true, without("version")),
-		edit(identity, "no cluster", true, without("cluster.id")),
-		edit(identity, "no node", true, without("node.id")),
-		edit(identity, "another node", true, func(t string) string { return t + "\nnode.id=77\n" }),
+		edit(identity, "no cluster ID", true, without("cluster.id")),
+		edit(identity, "no node ID", true, without("node.id")),
+		edit(identity, "a wrong node ID", true, func(t string) string { return t + "\nnode.id=77\n" }),
 		edit(identity, "an escape", true, func(t string) string { return t + "\n" + `a=\u12` + "\n" }),
 		{what: "no " + identity, names: identity, refuse: true,
 			do: func(n *harness.Node) { n.Disk().RemoveAll(identity) }},
@@ -124,8 +125,8 @@ func textFileFaults() []fileFault {
 		"cleaner-offset-checkpoint", ".kafka_cleanshutdown", "odradek.log-states"} {
 		all = append(all,
 			edit(name, "another version", false, func(t string) string { return "1" + t }),
-			edit(name, "a line too many", false, func(t string) string { return t + "what is this\n" }),
-			edit(name, "half of it", false, func(t string) string { return t[:len(t)/2] }))
+			edit(name, "an extra line", false, func(t string) string { return t + "what is this\n" }),
+			edit(name, "truncation", false, func(t string) string { return t[:len(t)/2] }))
 	}
 	return all
 }

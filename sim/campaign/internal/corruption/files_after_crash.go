@@ -52,7 +52,7 @@ func oneKind(kinds map[string][]string, draw *chance.Stream) string {
 func drawCorruption(draw *chance.Stream, whole []byte) (how string, damaged []byte) {
 	damaged = bytes.Clone(whole)
 	if len(whole) == 0 {
-		return "something in the empty", []byte{1}
+		return "garbage in the empty", []byte{1}
 	}
 	at := int(draw.Below(uint64(len(whole))))
 	if draw.OneIn(3) {
@@ -66,13 +66,13 @@ func drawCorruption(draw *chance.Stream, whole []byte) (how string, damaged []by
 	case 2:
 		return fmt.Sprintf("the first %d bytes of", at), damaged[:at]
 	case 3:
-		return "bytes behind", append(damaged, bytes.Repeat([]byte{0xff}, 1+at%100)...)
+		return "bytes appended to", append(damaged, bytes.Repeat([]byte{0xff}, 1+at%100)...)
 	case 4:
 		clear(damaged[at:min(at+512, len(damaged))])
 		return fmt.Sprintf("nothing from byte %d of", at), damaged
 	}
 	damaged[at] ^= 1 << draw.Below(8)
-	return fmt.Sprintf("another byte %d of", at), damaged
+	return fmt.Sprintf("modified byte %d of", at), damaged
 }
 
 // ends returns the offsets below which no record may be lost silently. Corruption of unsynced data

@@ -107,7 +107,7 @@ func invalidControls(n *harness.Node) (all []fileFault) {
 
 // foreignMetadata simulates appends to the metadata log by another program.
 func foreignMetadata(n *harness.Node, what string, do func()) fileFault {
-	return fileFault{what: "the metadata log goes on with " + what, names: "metadata", refuse: true,
+	return fileFault{what: "the metadata log continues with " + what, names: "metadata", refuse: true,
 		do: func(n *harness.Node) {
 			n.Disk().Put(".kafka_cleanshutdown", []byte(`{"version":0,"brokerEpoch":3}`))
 			do()

@@ -43,7 +43,7 @@ type groupMember struct {
 	// consumer is set for the consumer protocol. Otherwise epoch is the generation.
 	consumer bool
 	epoch    int32
-	// protocol is what a classic group has agreed on.
+	// protocol is the classic group's selected protocol.
 	protocol *string
 	has      []kmsg.ConsumerGroupHeartbeatRequestTopic
 }

@@ -71,7 +71,7 @@ func (c *Cluster) Machines() []*sim.Node {
 // Any reports whether something holds for a node.
 func (c *Cluster) Any(holds func(n *Node) bool) bool { return slices.ContainsFunc(c.All, holds) }
 
-// RefusesToStart reports whether no broker starts any more, and says why: see Node.RefusesToStart.
+// RefusesToStart reports whether startup fails permanently: see Node.RefusesToStart.
 func (c *Cluster) RefusesToStart() bool {
 	return !c.Any(func(n *Node) bool { return !n.RefusesToStart() })
 }

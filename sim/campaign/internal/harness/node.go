@@ -74,7 +74,7 @@ func (n *Node) boots(w *env.World) {
 	}
 }
 
-// Fail fails the run for what the broker did.
+// Fail fails the run and attributes the failure to the node.
 func (n *Node) Fail(format string, args ...any) {
 	n.Run.World.Fail(n.Name(), fmt.Sprintf(format, args...))
 }

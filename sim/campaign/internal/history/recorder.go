@@ -14,7 +14,7 @@ type Recorder struct {
 	// WithoutRetention covers the partitions whose records are only deleted explicitly, and
 	// WithRetention those with retention.
 	WithoutRetention, WithRetention check.History
-	// compacted and passing are those of compacted topics, without retention and with it.
+	// compacted and compactDelete cover compacted topics without and with retention.
 	compacted, compactDelete check.History
 	produces                 []*Produced
 	// terms are the leaderships of each partition in a cluster; see producer_state.go.

@@ -10,7 +10,7 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// observedLog is what was seen of a node's metadata log on its present disk.
+// observedLog is the observed state of the metadata log on a node's current disk.
 type observedLog struct {
 	// process is the node's quorum instance at the last check, and committed its high watermark.
 	process   *quorum.Quorum

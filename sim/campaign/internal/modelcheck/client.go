@@ -95,7 +95,7 @@ func (e *modelClient) nextPrefix() string {
 	return fmt.Sprintf("%s-%d-", e.Name, e.prefixes)
 }
 
-// modelBroker is what the model may know of the broker.
+// modelBroker describes the broker to the model.
 func modelBroker(r *harness.Run) model.Broker {
 	n := r.Cluster.Brokers[0]
 	b := model.Broker{ID: n.ID}

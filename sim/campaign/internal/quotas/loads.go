@@ -11,7 +11,7 @@ import (
 const (
 	// floodTopic does not exist: rejected requests count toward a quota but stay out of the history.
 	floodTopic = "flood"
-	// floodByte is what a byte costs. A request of a flood costs from floodCost to floodCostMax.
+	// floodByte is the cost of a byte. A request costs between floodCost and floodCostMax.
 	floodByte               = 100 * time.Microsecond
 	floodCost, floodCostMax = 40 * time.Millisecond, 50 * time.Millisecond
 )
@@ -21,11 +21,11 @@ const (
 type floodLoad struct {
 	kind  quota.Kind
 	value float64
-	// credit is what a new client may use at once.
+	// credit is a new client's burst allowance.
 	credit time.Duration
 	// request builds a request of about the given cost, if the cost can vary.
 	request func(cost time.Duration) kmsg.Request
-	// cost is what an exchange has cost at least.
+	// cost returns the minimum cost of a request and its response.
 	cost func(kmsg.Request, kmsg.Response) time.Duration
 }
 

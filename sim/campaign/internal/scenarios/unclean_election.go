@@ -41,7 +41,7 @@ const (
 // uncleanElection is the client of that topic.
 type uncleanElection struct {
 	*clients.TopicOwner
-	// kept is what the log must hold from an offset on, batch by batch.
+	// kept holds the batches that the log must contain from an offset on.
 	kept []string
 	from kafka.Offset
 	// shared is the end offset of the replicas' common prefix.

@@ -44,7 +44,7 @@ func authorizerSettings() []config.Entry {
 type aclClient struct {
 	*harness.Actor
 	topic kafka.TopicID
-	// user is the number of the present user, history what its ACLs have been.
+	// user numbers the current user, and history holds its ACL versions.
 	user    int
 	history aclHistory
 	// conns are the user's, by address.

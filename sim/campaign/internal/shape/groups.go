@@ -110,7 +110,7 @@ func (s *Shape) drawGroup(draw *chance.Stream, index uint64, all *Groups) Group 
 	return g
 }
 
-// RetentionMinutesMax is the longest retention that there is, in minutes.
+// RetentionMinutesMax is the maximum offsets.retention.minutes.
 const RetentionMinutesMax = "2147483647"
 
 func (g *Groups) drawSettings(draw *chance.Stream) {

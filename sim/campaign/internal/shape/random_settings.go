@@ -16,7 +16,7 @@ import (
 // One run in anySettingsOneIn has such settings.
 const anySettingsOneIn = 4
 
-// anySettingsMax is how many there are at most, for the nodes and for each topic.
+// anySettingsMax limits the random settings for the nodes and for each topic.
 const anySettingsMax = 6
 
 // reservedSettings lists the prefixes of node settings that are not randomized.

@@ -19,14 +19,14 @@ type Shape struct {
 	Seed uint64
 	// Workload is one of Workloads.
 	Workload string
-	// Nodes is how many brokers there are, Shards how many each begins with.
+	// Nodes is the broker count, and Shards the initial shard count of each.
 	Nodes, Shards int
 	// DynamicQuorum is set if only the first node starts as a voter.
 	DynamicQuorum bool
 	Journal       journal.Options
 	// SegmentsOpen is how many segments a shard keeps open; 0 is any number.
 	SegmentsOpen int
-	// Settings are those of every broker.
+	// Settings apply to every broker.
 	Settings []config.Entry
 	// BackgroundFlush is flush.policy=background: the page cache is enough, so power
 	// losses and failing write-behind are left out of the faults. The power may fail

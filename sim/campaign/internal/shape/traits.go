@@ -32,7 +32,7 @@ type Traits struct {
 	// AltersBrokerConfigs: settings of all brokers and of one are changed; see
 	// admin/broker_configs.go.
 	AltersBrokerConfigs bool
-	// Secured: there is a listener with SASL. InterBrokerSASL: between nodes, too. See
+	// Secured adds a SASL listener, and InterBrokerSASL uses SASL between nodes. See
 	// security/setup.go.
 	Secured, InterBrokerSASL bool
 }

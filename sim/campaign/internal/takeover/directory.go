@@ -25,7 +25,7 @@ const (
 	cleanStopsMax = 5
 )
 
-// directory is what Kafka has left in a broker's log directory.
+// directory is a log directory as written by Kafka.
 type directory struct {
 	// clean is set if Kafka shut down cleanly.
 	clean   bool

@@ -130,7 +130,7 @@ func drawGroups(draw *chance.Stream, now kafka.Timestamp) *kafkaGroups {
 	return k
 }
 
-// stepOfGroup has a group commit, or ends a transaction.
+// stepOfGroup appends an offset commit or a transaction marker.
 func (w *logWriter) stepOfGroup(g *kafkaGroup, now kafka.Timestamp) {
 	draw := w.draw
 	w.advance()
@@ -174,7 +174,7 @@ func (w *logWriter) appendCommit(p *kafkaProducer, g *kafkaGroup, c *offsetCommi
 	switch {
 	case value.Version == 0:
 		key.Version, c.legacy = 0, true
-	case value.Version == 1: // a client could say how long the offset shall be kept
+	case value.Version == 1: // clients could set a retention per commit
 		value.ExpireTimestamp = -1
 		if w.draw.OneIn(2) && p == nil {
 			value.ExpireTimestamp, c.expired = int64(now), true

@@ -18,12 +18,12 @@ type kafkaLog struct {
 	id        kafka.TopicPartition
 	compacted bool
 	segments  []*kafkaSegment
-	// records are all of [start, end), with those that Kafka has compacted away.
+	// records covers [start, end), including compacted records.
 	records []*kafkaRecord
 	// transactions are ordered by first offset.
 	transactions []*transaction
 	start, end   kafka.Offset
-	// epochs says where each leader epoch began, by its number; leaderEpoch is the last.
+	// epochs holds the start offset of each leader epoch; leaderEpoch is the last.
 	epochs      []kafka.Offset
 	leaderEpoch kafka.LeaderEpoch
 }
@@ -74,7 +74,7 @@ type transaction struct {
 	endedHere bool
 }
 
-// transactionState is what a client can know of a transaction's end.
+// transactionState is a client's knowledge of whether a transaction has ended.
 type transactionState uint8
 
 const (
@@ -305,7 +305,7 @@ func (b *kafkaBatch) build() batch.Batch {
 	return builder.Build()
 }
 
-// settings are those of the log's topic.
+// settings returns the topic's settings.
 func (l *kafkaLog) settings() []config.Entry {
 	all := []config.Entry{{Name: config.RetentionMs, Value: "-1"},
 		{Name: config.SegmentMs, Value: "400"}, {Name: "file.delete.delay.ms", Value: "100"}}

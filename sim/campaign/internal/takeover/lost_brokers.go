@@ -36,7 +36,7 @@ type lostBrokers struct {
 type replicatedPartition struct {
 	replicas, isr []kafka.BrokerID
 	leader        kafka.BrokerID
-	// adding and removing are those of a reassignment that Kafka did not end.
+	// adding and removing describe an unfinished reassignment.
 	adding, removing []kafka.BrokerID
 }
 

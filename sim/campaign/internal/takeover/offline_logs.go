@@ -21,7 +21,7 @@ const offlineTopic = takenPrefix + "-refused"
 type offlineLog struct {
 	id  kafka.TopicPartition
 	why string
-	// files are those of its directory, by name; none if that is not there.
+	// files holds the directory's contents by name. It is empty if the directory is missing.
 	files map[string][]byte
 	// durable is its line in recovery-point-offset-checkpoint.
 	durable kafka.Offset
@@ -41,17 +41,18 @@ func drawOffline(draw *chance.Stream, clean bool, now kafka.Timestamp) []*offlin
 	damaged[len(damaged)-1-int(draw.Below(10))] ^= 1
 	const first, second = "/00000000000000000000.log", "/00000000000000000001.log"
 	all := []*offlineLog{
-		{why: "a segment is damaged, and another one follows",
+		{why: "a segment before the last is corrupt",
 			files: map[string][]byte{first: damaged, second: next}},
-		{why: "it is damaged where it was durable", files: map[string][]byte{first: damaged}, durable: 1},
-		{why: "it has records in a format of before 0.11", files: map[string][]byte{first: oldRecord()}},
-		{why: "its directory is gone", durable: 1},
+		{why: "it is corrupt below its recovery point",
+			files: map[string][]byte{first: damaged}, durable: 1},
+		{why: "it has records in a pre-0.11 format", files: map[string][]byte{first: oldRecord()}},
+		{why: "its directory is missing", durable: 1},
 		{why: "it is in another log directory", directory: record.UUID{1}},
-		{why: "its directory does not say whose it is",
+		{why: "its partition.metadata has no topic ID",
 			files: map[string][]byte{first: good, "/partition.metadata": []byte("version: 0\n")}},
 	}
 	if !clean {
-		all = append(all, &offlineLog{why: "Kafka was killed while it compacted it",
+		all = append(all, &offlineLog{why: "Kafka was killed during its compaction",
 			files: map[string][]byte{"/00000000000000000000.log.swap": good, second: next}})
 	}
 	for i, l := range all {
@@ -77,7 +78,7 @@ func oldRecord() []byte {
 
 func (l *offlineLog) dir() string { return fmt.Sprint(offlineTopic, "-", l.id.Partition) }
 
-// names are those of the files, in order.
+// names returns the sorted file names.
 func (l *offlineLog) names() []string {
 	var names []string
 	for name := range l.files {

@@ -61,7 +61,7 @@ func Add(r *harness.Run) *Follower {
 	return f
 }
 
-// follow is the machine's program. It ends with an error of the disk.
+// follow is the machine's program. It exits on a disk error.
 func (f *Follower) follow(t *task.Task, w *env.World) error {
 	l, j, err := f.openLog(t, w)
 	if err == nil {
@@ -90,7 +90,7 @@ func (f *Follower) follow(t *task.Task, w *env.World) error {
 	return err
 }
 
-// openLog recovers the log directory, and makes the log at the first start.
+// openLog recovers the log directory, and creates the log at the first startup.
 func (f *Follower) openLog(t *task.Task, w *env.World) (*log.Log, *journal.Journal, error) {
 	found, err := log.Recover(t, w.Disk)
 	if err != nil {

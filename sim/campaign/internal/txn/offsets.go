@@ -56,7 +56,7 @@ func (m *txnProducer) commitOffset(t *task.Task, op *chance.Stream, one *attempt
 	return true
 }
 
-// commits notes what a transaction commits for a group.
+// commits records a transaction's offset commit.
 func (a *attempt) commits(group string, partition kafka.TopicPartition, offset int64) {
 	a.Offsets = []transactions.Offset{{Group: group, Partition: partition,
 		Offset: kafka.Offset(offset)}}

@@ -58,7 +58,7 @@ type txnProducer struct {
 	marked [transactedPartitions]bool
 }
 
-// attempt is one transaction, and what is known of its end.
+// attempt is one transaction and its known outcome.
 type attempt struct {
 	transactions.Transaction
 	// counts are how many records it has sent to each partition.
@@ -261,7 +261,7 @@ func (m *txnProducer) abortInFlight(t *task.Task, op *chance.Stream, one *attemp
 	m.end(t, op, one, false, old)
 }
 
-// end ends the transaction, and notes what is known of it then.
+// end commits or aborts the transaction and records the outcome.
 func (m *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit, old bool) {
 	q := m.endRequest(op, commit, old)
 	if commit {
