@@ -114,8 +114,8 @@ func (a *quotaAlteration) alter(e quotaEntity, ops []kmsg.AlterClientQuotasReque
 	}
 	count, bytes := a.count+added, a.bytes+added*e.bytes()
 	if added > 0 && (count > quotasMax || bytes > quotaNamesBytesMax) {
-		return faultf(kafka.ErrPolicyViolation, "A cluster has at most %d quotas, with %d bytes of"+
-			" names.", quotasMax, quotaNamesBytesMax)
+		return faultf(kafka.ErrPolicyViolation, "The request exceeds the cluster's limit of %d quotas"+
+			" or %d bytes of entity names.", quotasMax, quotaNamesBytesMax)
 	}
 	a.records, a.count, a.bytes = records, count, bytes
 	return nil
@@ -178,7 +178,7 @@ func (e quotaEntity) check() *fault {
 			return faultf(code, "Empty %s not supported", part.Type)
 		}
 		if part.Name != nil && len(*part.Name) > configValueBytesMax {
-			return faultf(code, "A %s has at most %d bytes", part.Type, configValueBytesMax)
+			return faultf(code, "The %s name is longer than %d bytes", part.Type, configValueBytesMax)
 		}
 		byAddress = byAddress || part.Type == quota.IP
 	}

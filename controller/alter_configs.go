@@ -223,9 +223,9 @@ func unservedResource(kind record.ResourceType) *fault {
 	const code = kafka.ErrInvalidRequest
 	switch kind {
 	case record.ClientMetricsResource:
-		return faultf(code, "Client metrics have no configuration: this broker does not collect them")
+		return faultf(code, "Client metrics subscriptions require telemetry.enable=true")
 	case record.BrokerLoggerResource:
-		return faultf(code, "Loggers have no configuration: this broker has no log levels")
+		return faultf(code, "To change log levels, send IncrementalAlterConfigs to the broker")
 	}
 	return unknownResource(kind)
 }
@@ -425,7 +425,8 @@ func (a *alteration) checkBroker(result *image.Config) *fault {
 				configValueBytesMax)
 		}
 		if len(result.Entries()) >= settingsMax {
-			return faultf(kafka.ErrPolicyViolation, "A broker has at most %d settings", settingsMax-1)
+			return faultf(kafka.ErrPolicyViolation, "A broker cannot have more than %d dynamic settings",
+				settingsMax-1)
 		}
 	}
 	layers := a.view.Layers()

@@ -56,7 +56,7 @@ func AlterPartitionReassignments(v View, _ *kafka.Caller,
 			if change != nil {
 				id := kafka.TopicPartition{Topic: topic.ID, Partition: change.PartitionID}
 				if changed[id] {
-					problem = faultf(kafka.ErrInvalidRequest, "The partition is named twice.")
+					problem = faultf(kafka.ErrInvalidRequest, "The partition is listed twice in the request.")
 				} else {
 					changed[id] = true
 					records = append(records, change)
@@ -123,13 +123,13 @@ func (v View) checkStays(p *image.Partition, replicas []kafka.BrokerID) *fault {
 	const code = kafka.ErrInvalidReplicaAssignment
 	for _, id := range replicas {
 		if !slices.Contains(p.Replicas, id) {
-			return faultf(code, "The partition cannot be copied to broker %d: this cluster has one node.",
+			return faultf(code, "Cannot add a replica on broker %d: this is a single-node cluster.",
 				id)
 		}
 	}
 	if p.Leader != v.NodeID || !slices.Contains(replicas, v.NodeID) {
-		return faultf(code, "The partition can only stay on broker %d, if that leads it:"+
-			" this cluster has one node.", v.NodeID)
+		return faultf(code, "Broker %d must be the partition's leader and remain a replica: this is a"+
+			" single-node cluster.", v.NodeID)
 	}
 	return nil
 }

@@ -35,7 +35,8 @@ func (a *alteration) checkSubscription(result *image.Config) *fault {
 			a.budget.subscriptions = len(a.view.Subscriptions())
 		}
 		if a.budget.subscriptions++; a.budget.subscriptions > subscriptionsMax {
-			return faultf(kafka.ErrPolicyViolation, "There are at most %d subscriptions.", subscriptionsMax)
+			return faultf(kafka.ErrPolicyViolation,
+				"The limit of %d client metrics subscriptions has been reached.", subscriptionsMax)
 		}
 	}
 	for _, entry := range result.Entries() {
@@ -43,7 +44,7 @@ func (a *alteration) checkSubscription(result *image.Config) *fault {
 			return faultf(code, "Unknown client metrics configuration: %s", entry.Name)
 		}
 		if max(len(a.resource.Name), len(entry.Value)) > configValueBytesMax {
-			return faultf(code, "Names and values have at most %d bytes", configValueBytesMax)
+			return faultf(code, "A subscription name or value is longer than %d bytes", configValueBytesMax)
 		}
 	}
 	if _, code, problem := telemetry.Parse(result); problem != nil {

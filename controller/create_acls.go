@@ -34,7 +34,7 @@ func CreateACLs(v View, _ *kafka.Caller,
 			continue
 		}
 		if v.Image.ACLs().Len()+len(records) >= aclsMax { //sim:unreached it takes a million ACLs
-			faults[i] = faultf(kafka.ErrPolicyViolation, "There may be %d ACLs at most.", aclsMax)
+			faults[i] = faultf(kafka.ErrPolicyViolation, "The limit of %d ACLs has been reached.", aclsMax)
 			continue
 		}
 		created[e] = true
@@ -99,7 +99,8 @@ func checkACL(e *acl.Entry) *fault {
 		return faultf(code, "Could not parse principal from `%s` (no colon is present separating the"+
 			" principal type from the principal name)", e.Principal)
 	case max(len(e.Name), len(e.Principal), len(e.Host)) > configValueBytesMax:
-		return faultf(code, "A name, principal or host may have %d bytes at most.", configValueBytesMax)
+		return faultf(code, "The resource name, principal or host is longer than %d bytes.",
+			configValueBytesMax)
 	}
 	return nil
 }

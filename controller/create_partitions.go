@@ -74,11 +74,11 @@ func (g *growth) grow(request *kmsg.CreatePartitionsRequestTopic) *fault {
 		return faultf(kafka.ErrPolicyViolation,
 			"Excessively large number of partitions per request.")
 	case int(request.Count) > partitionsPerTopicMax: //sim:unreached it takes 90,000 partitions
-		return faultf(kafka.ErrPolicyViolation, "A topic has at most %d partitions.",
+		return faultf(kafka.ErrPolicyViolation, "A topic cannot have more than %d partitions.",
 			partitionsPerTopicMax)
 	//sim:unreached it takes 190,000 partitions
 	case g.view.Image.PartitionCount()+len(g.records)+additional > partitionsMax:
-		return faultf(kafka.ErrPolicyViolation, "There are %d partitions, and %d more would be over"+
+		return faultf(kafka.ErrPolicyViolation, "The cluster has %d partitions; adding %d would exceed"+
 			" the limit of %d.", g.view.Image.PartitionCount()+len(g.records), additional,
 			partitionsMax)
 	}

@@ -129,7 +129,7 @@ func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 	}
 	existing := c.view.Image.PartitionCount() + c.partitions
 	if existing+len(assignments) > partitionsMax { //sim:unreached it takes 190,000 partitions
-		return faultf(kafka.ErrPolicyViolation, "There are %d partitions, and %d more would be over"+
+		return faultf(kafka.ErrPolicyViolation, "The cluster has %d partitions; adding %d would exceed"+
 			" the limit of %d.", existing, len(assignments), partitionsMax)
 	}
 	if !IsInternal(topic.Topic) { // the first client of a coordinator does not pay for its topic

@@ -68,13 +68,14 @@ func (d *aclDeletion) find(f *acl.Filter) (found []*image.ACL, problem *fault) {
 	}
 	for one := range d.view.candidateACLs(f) {
 		if d.examined++; d.examined > aclsExaminedMax {
-			return nil, faultf(code, "Too many filters for so many ACLs: send fewer at a time.")
+			return nil, faultf(code,
+				"The filters require scanning too many ACLs: send fewer filters per request.")
 		}
 		if !f.Matches(&one.Entry) {
 			continue
 		}
 		if found = append(found, one); d.matched+len(found) > recordsPerRequestMax {
-			return nil, faultf(code, "One request may delete %d ACLs at most.", recordsPerRequestMax)
+			return nil, faultf(code, "A request cannot delete more than %d ACLs.", recordsPerRequestMax)
 		}
 	}
 	d.matched += len(found)

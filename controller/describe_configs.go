@@ -50,7 +50,8 @@ func DescribeConfigs(v View, _ *kafka.Caller,
 		case malformed:
 			problem = plainFault(kafka.ErrInvalidRequest)
 		case repeatedBytes > repeatedConfigBytesMax && seen[key]:
-			problem = faultf(kafka.ErrInvalidRequest, "The resource is named too often.")
+			problem = faultf(kafka.ErrInvalidRequest,
+				"The resource is repeated too many times in the request.")
 		default:
 			problem = d.describe()
 		}
@@ -136,7 +137,7 @@ func (d *description) describe() *fault {
 		return nil
 	}
 	assert.That(d.resource.ResourceType == kmsg.ConfigResourceType(record.GroupResource),
-		"the types of a request were looked at before")
+		"the resource type was validated")
 	if name == "" {
 		return faultf(kafka.ErrInvalidRequest, "Group name must not be empty")
 	}

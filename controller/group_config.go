@@ -18,8 +18,8 @@ func (a *alteration) checkGroupConfig(result *image.Config) *fault {
 	case name == "":
 		return faultf(kafka.ErrInvalidRequest, "Default group resources are not allowed.")
 	case len(name) > configValueBytesMax || !utf8.ValidString(name):
-		return faultf(kafka.ErrInvalidRequest, "The name of a group that is configured has at most"+
-			" %d bytes of UTF-8.", configValueBytesMax)
+		return faultf(kafka.ErrInvalidRequest, "The group name must be valid UTF-8 of at most %d bytes.",
+			configValueBytesMax)
 	}
 	// Only what the request sets must be known: a directory of Kafka's may hold
 	// settings of share groups.
@@ -41,7 +41,8 @@ func (a *alteration) checkGroupConfig(result *image.Config) *fault {
 	}
 	isNew := len(a.view.Image.Config(a.resource).Entries()) == 0 && len(a.records) > 0
 	if isNew && a.budget.take(a.view.Image, a.resource.Name) {
-		return faultf(kafka.ErrPolicyViolation, "%d groups have settings already.",
+		return faultf(kafka.ErrPolicyViolation,
+			"The limit of %d groups with configuration overrides has been reached.",
 			configuredGroupsMax)
 	}
 	return nil

@@ -88,7 +88,7 @@ func (p *placer) check(replicationFactor int) *fault {
 // place chooses the brokers of one more partition, the leader first. The caller
 // has checked that it can.
 func (p *placer) place(replicationFactor int) []kafka.BrokerID {
-	assert.That(p.active > 0, "there is a broker that can lead")
+	assert.That(p.active > 0, "at least one broker is active")
 	assert.That(replicationFactor <= p.total, "there are enough brokers for the replicas")
 	replicas := make([]kafka.BrokerID, 0, replicationFactor)
 	first := p.next
@@ -177,7 +177,7 @@ func inSync(img *image.Image, replicas []kafka.BrokerID) []kafka.BrokerID {
 // replicas lie in the first log directory of each broker.
 func newPartition(img *image.Image, topic kafka.TopicID, partition kafka.Partition,
 	replicas, isr []kafka.BrokerID) *record.PartitionRecord {
-	assert.That(len(isr) > 0, "a new partition has somebody in sync")
+	assert.That(len(isr) > 0, "a new partition has a non-empty ISR")
 	directories := make([]record.UUID, len(replicas))
 	for i, id := range replicas {
 		if broker := img.Broker(id); broker != nil && len(broker.LogDirs) > 0 {

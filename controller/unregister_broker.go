@@ -25,7 +25,7 @@ func UnregisterBroker(v View, _ *kafka.Caller,
 			"Broker ID %d is not currently registered", request.BrokerID)
 	case id == v.NodeID && v.Layers().Roles().Broker:
 		problem = faultf(kafka.ErrInvalidRequest,
-			"Broker %d cannot be unregistered: it is the node that answers", request.BrokerID)
+			"Broker %d cannot be unregistered: it is the node handling this request", request.BrokerID)
 	}
 	response.ErrorCode, response.ErrorMessage = problem.answer()
 	if problem != nil {

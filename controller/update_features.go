@@ -82,11 +82,11 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 	switch lacking := v.whoLacks(name, level); {
 	case name == TransactionVersionFeature && level == TransactionVersionMax &&
 		metadata < transactionVersionFrom:
-		return invalid("It needs metadata.version %d.", transactionVersionFrom)
+		return invalid("This level requires metadata.version %d.", transactionVersionFrom)
 	case name == EligibleFeature && level > 0 && metadata < eligibleFrom:
-		return invalid("It needs metadata.version %d.", eligibleFrom)
+		return invalid("This level requires metadata.version %d.", eligibleFrom)
 	case name == EligibleFeature && level > 0 && !othersHave(v.Image, kafka.NoBroker, name):
-		return invalid("A broker has not said that it knows what this means.")
+		return invalid("At least one broker has not registered support for this feature.")
 	case level != now && lacking != "":
 		return invalid("%s", lacking)
 	case level >= now:
@@ -96,14 +96,15 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 			" to either safe or unsafe downgrade.")
 	case name == TransactionVersionFeature && level == 0:
 		// Level 0 can't be told from metadata that are older than the feature, which Bootstrap raises.
-		return invalid("Level 1 has clients do the same, and stays when a controller starts.")
+		return invalid("Use level 1: clients behave the same, and it persists across controller" +
+			" restarts.")
 	case name == TransactionVersionFeature:
 		return nil // clients of all levels are served
 	case name == EligibleFeature:
 		return nil // see SettleEligible
 	case name == GroupVersionFeature:
-		return invalid("This broker has groups of the consumer protocol as long as" +
-			" group.coordinator.rebalance.protocols names it.")
+		return invalid("To disable the consumer protocol, remove it from" +
+			" group.coordinator.rebalance.protocols.")
 	}
 	reason := "Refusing to perform the requested downgrade because it might delete metadata" +
 		" information."

@@ -104,9 +104,9 @@ func (r *Replica) LowWatermark() kafka.Offset {
 // Append writes a validated batch under the leader's epoch, without waiting. The
 // code is the client's fault (see log.Log.Append), err is the disk's.
 func (r *Replica) Append(b batch.Batch) (log.Appended, kafka.ErrorCode, error) {
-	assert.That(r.role == Leader, "only a leader appends for others")
+	assert.That(r.role == Leader, "only a leader appends produced batches")
 	appended, code, err := r.Log.Append(b, r.epoch)
-	assert.That(r.highWatermark <= r.Log.LogEndOffset(), "the highWatermark is within the log")
+	assert.That(r.highWatermark <= r.Log.LogEndOffset(), "highWatermark <= logEndOffset")
 	r.waiting.followerWatches.tell()
 	return appended, code, err
 }
@@ -117,8 +117,8 @@ func (r *Replica) Append(b batch.Batch) (log.Appended, kafka.ErrorCode, error) {
 func (r *Replica) advance() {
 	own, stable, before := r.Log.FlushedEndOffset(), r.LastStableOffset(), r.highWatermark
 	r.highWatermark = r.FlushedByAll()
-	assert.That(r.highWatermark >= before, "the highWatermark only moves up")
-	assert.That(r.LastStableOffset() >= stable, "the lastStableOffset only moves up")
+	assert.That(r.highWatermark >= before, "the high watermark never decreases")
+	assert.That(r.LastStableOffset() >= stable, "the last stable offset never decreases")
 	moved := r.highWatermark > before
 	r.waiting.deletions.release(r.LowWatermark())
 	r.waiting.flushes.release(own)
@@ -142,21 +142,21 @@ func (r *Replica) giveUpWaiting() {
 
 // ErrNotLeader ends a wait: this broker does not lead the partition any more. What was waited
 // for may happen all the same, or not.
-var ErrNotLeader = errors.New("the broker does not lead the partition")
+var ErrNotLeader = errors.New("the broker is not the partition leader")
 
 // AwaitHighWatermark has the waiter told, with its tag, once the highWatermark has reached an
 // offset, or once this broker does not lead any more. It is for offsets that are above it now;
 // waits are released in the order of their offsets.
 func (r *Replica) AwaitHighWatermark(offset kafka.Offset, waiter AckWaiter, tag int) {
-	assert.That(r.role == Leader, "only a leader is waited for")
-	assert.That(offset > r.highWatermark, "only what is not yet acknowledged is waited for")
+	assert.That(r.role == Leader, "only a leader accepts waiters")
+	assert.That(offset > r.highWatermark, "the awaited offset is above the high watermark")
 	r.waiting.acks.push(ack{offset: offset, waiter: waiter, tag: tag})
 }
 
 // AwaitFlushed is AwaitHighWatermark for what this broker alone has to have on disk.
 func (r *Replica) AwaitFlushed(offset kafka.Offset, waiter AckWaiter, tag int) {
-	assert.That(r.role == Leader, "only a leader is waited for")
-	assert.That(offset > r.Log.FlushedEndOffset(), "only what is not yet flushed is waited for")
+	assert.That(r.role == Leader, "only a leader accepts waiters")
+	assert.That(offset > r.Log.FlushedEndOffset(), "the awaited offset is not yet flushed")
 	r.waiting.flushes.push(ack{offset: offset, waiter: waiter, tag: tag})
 }
 
@@ -174,7 +174,7 @@ func (r *Replica) AwaitAcknowledged(t *task.Task, offset kafka.Offset,
 // it. ErrNotLeader, task.ErrDeadline, or an error of the log.
 func (r *Replica) DeleteRecords(t *task.Task, before kafka.Offset,
 	deadline kafka.Instant) (kafka.Offset, error) {
-	assert.That(before <= r.highWatermark, "only what is committed is deleted")
+	assert.That(before <= r.highWatermark, "only committed records are deleted")
 	if err := r.Log.DeleteRecords(before); err != nil {
 		return 0, err
 	}
@@ -209,12 +209,12 @@ func (w *waitingTask) Abandoned(int)    { w.done.Resolve(struct{}{}, ErrNotLeade
 // Watch has the watch's owner told of every move of the highWatermark until Unwatch, and of the
 // end of the role, which ends the watch.
 func (r *Replica) Watch(w *Watch) {
-	assert.That(r.role != Offline, "who serves nobody is not watched")
+	assert.That(r.role != Offline, "an offline replica is not watched")
 	r.waiting.watches.add(w)
 }
 
 // WatchEnd is Watch for a follower: it is told of everything that is appended.
 func (r *Replica) WatchEnd(w *Watch) {
-	assert.That(r.role == Leader, "only a leader is watched")
+	assert.That(r.role == Leader, "only a leader's log end is watched")
 	r.waiting.followerWatches.add(w)
 }

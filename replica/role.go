@@ -34,7 +34,7 @@ func (r Role) String() string { return [...]string{"offline", "follower", "leade
 // SetLeader gives the replica the role that follows from who leads the partition at an epoch,
 // NoBroker for nobody. Who waits for a leader that is none any more is told before it returns.
 func (r *Replica) SetLeader(leader kafka.BrokerID, epoch kafka.LeaderEpoch) {
-	assert.That(epoch >= r.epoch, "a leader epoch only rises")
+	assert.That(epoch >= r.epoch, "the leader epoch never decreases")
 	assert.That(leader == r.leader || epoch > r.epoch, "an epoch has one leader")
 	began := epoch > r.epoch
 	r.leader, r.epoch = leader, epoch

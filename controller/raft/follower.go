@@ -115,7 +115,7 @@ func (n *Node) divergesAt(diverging Position) kafka.Offset {
 // truncate removes what the leader does not have. The response has no violation.
 func (f *follower) truncate(n *Node, diverging Position) {
 	to := n.divergesAt(diverging)
-	assert.That(to >= n.highWatermark, "what is committed is never truncated")
+	assert.That(to >= n.highWatermark, "committed records are never truncated")
 	f.changing = true
 	n.forgetVoters(to)
 	n.do(&Truncate{to})

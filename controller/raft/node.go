@@ -145,7 +145,7 @@ func (n *Node) Wake() kafka.Instant {
 
 // Step takes in what has happened, and returns what is to be done. The slice is the caller's.
 func (n *Node) Step(now kafka.Instant, event Event) []Effect {
-	assert.That(now >= n.now, "time goes forth")
+	assert.That(now >= n.now, "time never moves backwards")
 	n.now, n.effects = now, nil
 	if n.unsaved {
 		n.unsaved = false

@@ -44,17 +44,17 @@ type transition struct {
 //
 //tidy:allow package-variable a read-only table
 var transitions = [...]transition{
-	{Unattached, Prospective, false, "the election timer runs out"},
-	{Follower, Prospective, false, "the leader does not answer"},
-	{Candidate, Prospective, false, "there was no majority"},
-	{Prospective, Candidate, true, "a majority would vote for it"},
-	{Prospective, Unattached, false, "a majority would not, or does not answer; it has voted"},
-	{Prospective, Follower, false, "the same, and the leader is known; or it tells"},
-	{Candidate, Leader, false, "a majority has voted for it"},
-	{Candidate, Follower, false, "another one leads the epoch"},
-	{Unattached, Follower, false, "it hears who leads"},
-	{Leader, Resigned, false, "a majority does not fetch, or the node stops"},
-	{Resigned, Unattached, true, "the election timer runs out"},
+	{Unattached, Prospective, false, "the election timeout expires"},
+	{Follower, Prospective, false, "the leader does not respond"},
+	{Candidate, Prospective, false, "the election fails"},
+	{Prospective, Candidate, true, "a majority grants the pre-vote"},
+	{Prospective, Unattached, false, "the pre-vote fails and no leader is known"},
+	{Prospective, Follower, false, "the pre-vote fails with a known leader, or one appears"},
+	{Candidate, Leader, false, "a majority grants the vote"},
+	{Candidate, Follower, false, "another node wins the election"},
+	{Unattached, Follower, false, "the node discovers the leader"},
+	{Leader, Resigned, false, "a majority stops fetching, or the node shuts down"},
+	{Resigned, Unattached, true, "the election timeout expires"},
 }
 
 // become changes the role. It has to be in the table.
@@ -64,7 +64,7 @@ func (n *Node) become(next role, higher bool) {
 	for _, t := range &transitions {
 		known = known || t.from == from && t.to == to && t.higher == higher
 	}
-	assert.That(known, "the change of role is in the table")
+	assert.That(known, "the role transition is valid")
 	if l, led := n.role.(*leader); led {
 		l.cede(n)
 	}
@@ -73,7 +73,7 @@ func (n *Node) become(next role, higher bool) {
 
 // enter goes to a higher epoch, whose leader may be known.
 func (n *Node) enter(epoch kafka.LeaderEpoch, leader kafka.BrokerID) {
-	assert.That(epoch > n.state.Epoch, "epochs rise")
+	assert.That(epoch > n.state.Epoch, "the epoch increases")
 	if leader == n.Self.ID {
 		leader = kafka.NoBroker // it would know
 	}

@@ -132,5 +132,5 @@ func parseName[T ~int8](kind, names, text string) (T, error) {
 		}
 	}
 	known := strings.ReplaceAll(strings.ToLower(strings.Join(concrete, ", ")), "_", "-")
-	return 0, fmt.Errorf("unknown %s %q; there are %s", kind, text, known)
+	return 0, fmt.Errorf("unknown %s %q; valid values are %s", kind, text, known)
 }

@@ -52,13 +52,13 @@ func TestStampingATimeRenewsTheChecksum(t *testing.T) {
 
 func TestCheckSaysWhatIsWrong(t *testing.T) {
 	for want, b := range map[string]batch.Batch{
-		"a header alone has 61":   sample()[:60],
-		"length field is":         append(sample(), 0),
-		"magic is 1":              set(sample(), 16, 1),
-		"CRC-32C is":              set(sample(), 60, 9),
-		"2 records in 1 offsets":  resealed(set(sample(), 26, 0)),
-		"-1 records in 2 offsets": resealed(set(sample(), 57, 0xff, 0xff, 0xff, 0xff)),
-		"2 records in -1 offsets": resealed(set(sample(), 23, 0xff, 0xff, 0xff, 0xfe)),
+		"shorter than the 61-byte header": sample()[:60],
+		"does not match the batch size":   append(sample(), 0),
+		"magic is 1":                      set(sample(), 16, 1),
+		"CRC-32C mismatch":                set(sample(), 60, 9),
+		"2 records in 1 offsets":          resealed(set(sample(), 26, 0)),
+		"-1 records in 2 offsets":         resealed(set(sample(), 57, 0xff, 0xff, 0xff, 0xff)),
+		"2 records in -1 offsets":         resealed(set(sample(), 23, 0xff, 0xff, 0xff, 0xfe)),
 	} {
 		err := b.Check()
 		if !errors.Is(err, batch.ErrCorrupt) || !strings.Contains(err.Error(), want) {

@@ -52,7 +52,7 @@ func (b *Builder) Reset() *Builder {
 // Compress makes Build compress the records. level is DefaultLevel or one of
 // the codec's own.
 func (b *Builder) Compress(codec Codec, level int) *Builder {
-	assert.That(codec.Valid(), "a batch is built with a codec that exists")
+	assert.That(codec.Valid(), "the batch's codec is valid")
 	b.header.attributes = b.header.attributes&^codecMask | Attributes(codec)
 	b.level = level
 	return b

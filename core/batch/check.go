@@ -8,14 +8,14 @@ import (
 
 // ErrShort is returned where the bytes end before the batch does: the rest of
 // a fetch that was cut at its size limit, or a torn write.
-var ErrShort = errors.New("the bytes end before the batch does")
+var ErrShort = errors.New("incomplete record batch")
 
 // ErrCorrupt is wrapped by every error that means: these bytes are not what
 // somebody wrote on purpose.
 var ErrCorrupt = errors.New("corrupt record batch")
 
 // ErrTooLarge is wrapped where records would decompress to more than allowed.
-var ErrTooLarge = errors.New("the records decompress to more than is allowed")
+var ErrTooLarge = errors.New("decompressed records exceed the size limit")
 
 // Next cuts the first whole batch off b. The batch aliases b and ends exactly
 // where its length field says, so that writing to it cannot run into rest. Only
@@ -29,7 +29,7 @@ func Next(b []byte) (batch Batch, rest []byte, err error) {
 	}
 	length := int64(int32(binary.BigEndian.Uint32(b[lengthAt:])))
 	if length < HeaderSize-PrefixSize {
-		return nil, b, fmt.Errorf("%w: length field is %d, a header alone has %d",
+		return nil, b, fmt.Errorf("%w: length field is %d, below the minimum of %d",
 			ErrCorrupt, length, HeaderSize-PrefixSize)
 	}
 	size := PrefixSize + length
@@ -49,17 +49,18 @@ func Next(b []byte) (batch Batch, rest []byte, err error) {
 // records and keeps the offsets.
 func (b Batch) Check() error {
 	if len(b) < HeaderSize {
-		return fmt.Errorf("%w: %d bytes, a header alone has %d", ErrCorrupt, len(b), HeaderSize)
+		return fmt.Errorf("%w: %d bytes is shorter than the %d-byte header", ErrCorrupt, len(b),
+			HeaderSize)
 	}
 	if b.lengthField() != int64(len(b)-PrefixSize) {
-		return fmt.Errorf("%w: length field is %d in %d bytes",
+		return fmt.Errorf("%w: length field %d does not match the batch size of %d bytes",
 			ErrCorrupt, b.lengthField(), len(b))
 	}
 	if b.Magic() != MagicV2 {
-		return fmt.Errorf("%w: magic is %d, only %d is kept", ErrCorrupt, b.Magic(), MagicV2)
+		return fmt.Errorf("%w: magic is %d, but only %d is supported", ErrCorrupt, b.Magic(), MagicV2)
 	}
 	if computed := b.checksum(); computed != b.CRC() {
-		return fmt.Errorf("%w: CRC-32C is %08x, the header says %08x",
+		return fmt.Errorf("%w: CRC-32C mismatch: computed %08x, stored %08x",
 			ErrCorrupt, computed, b.CRC())
 	}
 	count, delta := b.RecordCount(), b.LastOffsetDelta()

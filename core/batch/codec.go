@@ -24,7 +24,7 @@ const (
 )
 
 // ErrCodec is wrapped where a codec's number or name is not one of Kafka's.
-var ErrCodec = errors.New("not a compression codec")
+var ErrCodec = errors.New("unknown compression codec")
 
 // Valid reports whether c is a codec: the attributes have room for eight.
 func (c Codec) Valid() bool { return c >= Uncompressed && c <= Zstd }
@@ -60,7 +60,7 @@ func ParseCodec(name string) (Codec, error) {
 	case "zstd":
 		return Zstd, nil
 	}
-	return 0, fmt.Errorf("%w: %q; take none, gzip, snappy, lz4 or zstd", ErrCodec, name)
+	return 0, fmt.Errorf("%w: %q; use none, gzip, snappy, lz4 or zstd", ErrCodec, name)
 }
 
 // DefaultLevel stands for each codec's own default level. No codec of Kafka's
@@ -110,7 +110,7 @@ func (c *Codecs) Compress(dst []byte, codec Codec, level int, src []byte) []byte
 	case Zstd:
 		return c.compressZstd(dst, level, src)
 	}
-	assert.Unreachable("only a valid codec is asked to compress")
+	assert.Unreachable("the compression codec is valid")
 	return nil
 }
 

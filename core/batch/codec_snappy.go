@@ -122,7 +122,8 @@ func cutXerialBlock(src []byte) (block, rest []byte, err error) {
 	length := int64(int32(binary.BigEndian.Uint32(src)))
 	src = src[4:]
 	if length < 0 || length > int64(len(src)) {
-		return nil, nil, fmt.Errorf("%w: snappy block of %d bytes in %d", ErrCorrupt, length, len(src))
+		return nil, nil, fmt.Errorf("%w: snappy block length is %d, but %d bytes remain", ErrCorrupt,
+			length, len(src))
 	}
 	return src[:length], src[length:], nil
 }
@@ -177,7 +178,8 @@ func decompressSnappyBlock(dst, src []byte, maxBytes int) ([]byte, error) {
 		return dst, ErrTooLarge
 	}
 	if size > snappyExpansionMax*len(src) {
-		return dst, fmt.Errorf("%w: snappy block of %d bytes claims %d", ErrCorrupt, len(src), size)
+		return dst, fmt.Errorf("%w: snappy block of %d bytes declares a decompressed size of %d",
+			ErrCorrupt, len(src), size)
 	}
 	dst = grow(dst, size)
 	decoded, err := snappy.Decode(dst[len(dst):len(dst)+size:len(dst)+size], src)

@@ -77,7 +77,7 @@ func (c *Codecs) gzipTo(out *appender, level int) *gzip.Writer {
 	kept := &c.gzipWriters[max(level, 0)]
 	if *kept == nil {
 		writer, err := gzip.NewWriterLevel(out, level)
-		assert.That(err == nil, "a level within gzip's range makes a writer")
+		assert.That(err == nil, "the gzip level is valid")
 		*kept = writer
 	} else {
 		(*kept).Reset(out)
@@ -126,7 +126,7 @@ func (c *Codecs) lz4To(out *appender, level int) *lz4.Writer {
 		lz4.ConcurrencyOption(1),
 		lz4.CompressionLevelOption(lz4Level(level)),
 	)
-	assert.That(err == nil, "the options of the LZ4 writer are legal")
+	assert.That(err == nil, "the LZ4 writer options are valid")
 	return c.lz4Writer
 }
 

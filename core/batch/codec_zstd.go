@@ -40,7 +40,7 @@ func (c *Codecs) zstdEncoder(level int) *zstd.Encoder {
 			zstd.WithEncoderCRC(false),
 			zstd.WithLowerEncoderMem(true),
 			zstd.WithZeroFrames(true))
-		assert.That(err == nil, "the options of the zstd writer are legal")
+		assert.That(err == nil, "the zstd writer options are valid")
 		c.zstdWriters[effort] = writer
 	}
 	return c.zstdWriters[effort]
@@ -53,7 +53,7 @@ func streamZstd(src []byte) io.Reader {
 		zstd.WithDecoderConcurrency(1), // no goroutine of the library's
 		zstd.WithDecoderLowmem(true),
 		zstd.WithDecoderMaxWindow(zstdWindowMax))
-	assert.That(err == nil, "the options of the zstd reader are legal")
+	assert.That(err == nil, "the zstd reader options are valid")
 	return reader
 }
 
@@ -68,7 +68,7 @@ func (c *Codecs) decompressZstd(dst, src []byte, maxBytes int) ([]byte, error) {
 			zstd.WithDecoderLowmem(true),
 			zstd.WithDecoderMaxWindow(zstdWindowMax),
 			zstd.WithDecodeAllCapLimit(true))
-		assert.That(err == nil, "the options of the zstd reader are legal")
+		assert.That(err == nil, "the zstd reader options are valid")
 		c.zstdReader = reader
 	}
 	most, err := zstdMost(src)
@@ -89,7 +89,7 @@ func (c *Codecs) decompressZstd(dst, src []byte, maxBytes int) ([]byte, error) {
 	case most > maxBytes:
 		return dst, ErrTooLarge
 	case err == nil:
-		return dst, fmt.Errorf("%w: zstd frames make more than their blocks say", ErrCorrupt)
+		return dst, fmt.Errorf("%w: zstd frames decompress to more than their declared size", ErrCorrupt)
 	}
 	return dst, fmt.Errorf("%w: %w", ErrCorrupt, err)
 }
@@ -113,7 +113,7 @@ func zstdMost(src []byte) (int, error) {
 		}
 		if frame.Skippable {
 			if uint64(frame.SkippableSize) > uint64(len(rest)) {
-				return 0, fmt.Errorf("%w: skippable zstd frame is cut", ErrCorrupt)
+				return 0, fmt.Errorf("%w: skippable zstd frame is truncated", ErrCorrupt)
 			}
 			src = rest[frame.SkippableSize:]
 			continue
@@ -124,7 +124,8 @@ func zstdMost(src []byte) (int, error) {
 			rest = rest[min(4, len(rest)):]
 		}
 		if !ok || frame.HasFCS && frame.FrameContentSize > uint64(size) {
-			return 0, fmt.Errorf("%w: zstd frame is cut, or claims too much", ErrCorrupt)
+			return 0, fmt.Errorf("%w: zstd frame is truncated or declares an invalid content size",
+				ErrCorrupt)
 		}
 		if frame.HasFCS {
 			size = int(frame.FrameContentSize)

@@ -46,10 +46,10 @@ func (b *Builder) AppendControl(timestamp kafka.Timestamp, kind ControlType, val
 // those known here are returned as they are: readers skip them.
 func ReadControl(r Record) (ControlType, error) {
 	if len(r.Key) < controlKeySize {
-		return 0, fmt.Errorf("%w: control record with a key of %d bytes", ErrCorrupt, len(r.Key))
+		return 0, fmt.Errorf("%w: control record key has only %d bytes", ErrCorrupt, len(r.Key))
 	}
 	if version := int16(binary.BigEndian.Uint16(r.Key)); version < 0 {
-		return 0, fmt.Errorf("%w: control record of version %d", ErrCorrupt, version)
+		return 0, fmt.Errorf("%w: invalid control record version %d", ErrCorrupt, version)
 	}
 	return ControlType(binary.BigEndian.Uint16(r.Key[2:])), nil
 }
@@ -77,10 +77,11 @@ func (m EndMarker) Append(dst []byte) []byte {
 // later version may be longer; what is known of it comes first.
 func ReadEndMarker(r Record) (EndMarker, error) {
 	if len(r.Value) < endMarkerSize {
-		return EndMarker{}, fmt.Errorf("%w: end marker of %d bytes", ErrCorrupt, len(r.Value))
+		return EndMarker{}, fmt.Errorf("%w: transaction marker has only %d bytes", ErrCorrupt,
+			len(r.Value))
 	}
 	if version := int16(binary.BigEndian.Uint16(r.Value)); version < 0 {
-		return EndMarker{}, fmt.Errorf("%w: end marker of version %d", ErrCorrupt, version)
+		return EndMarker{}, fmt.Errorf("%w: invalid transaction marker version %d", ErrCorrupt, version)
 	}
 	epoch := kafka.LeaderEpoch(binary.BigEndian.Uint32(r.Value[2:]))
 	return EndMarker{CoordinatorEpoch: epoch}, nil

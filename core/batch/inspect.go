@@ -40,14 +40,14 @@ func (v *Verdict) judge(b Batch, s *surveyor, target Codec, r *Rules) {
 		if p.err != nil {
 			v.refuse(p.fault())
 			if v.Error == kafka.ErrMessageTooLarge {
-				v.Message = fmt.Sprintf("The records are more than %d bytes without compression",
+				v.Message = fmt.Sprintf("The decompressed records exceed the limit of %d bytes",
 					r.DecompressedMax)
 			}
 			return
 		}
 	}
 	if !s.sound() {
-		v.refuse(fault{kafka.ErrInvalidRecord, "the records are not what the header says"})
+		v.refuse(fault{kafka.ErrInvalidRecord, "the records do not match the batch header"})
 		return
 	}
 	if s.suspicious(b, r) && v.refuseRecords(b, r) {
@@ -67,7 +67,7 @@ func (v *Verdict) judge(b Batch, s *surveyor, target Codec, r *Rules) {
 	rebuilt := r.Codecs.rebuild(b, size, &s.survey, target, r)
 	if rebuilt == nil {
 		v.refuse(fault{kafka.ErrMessageTooLarge,
-			"the batch is larger than max.message.bytes once it is compressed anew"})
+			"the batch is larger than max.message.bytes after recompression"})
 		v.Message = fmt.Sprintf("The batch is larger than the topic's max.message.bytes (%d) "+
 			"with its compression.type (%v)", r.MaxMessageBytes, r.Compression)
 		return
@@ -79,9 +79,9 @@ func (v *Verdict) judge(b Batch, s *surveyor, target Codec, r *Rules) {
 // fault is what a batch is refused for whose records do not decompress.
 func (p *plain) fault() fault {
 	if errors.Is(p.err, ErrTooLarge) {
-		return fault{kafka.ErrMessageTooLarge, "the records decompress to too much"}
+		return fault{kafka.ErrMessageTooLarge, "the decompressed records are too large"}
 	}
-	return fault{kafka.ErrInvalidRecord, "the records do not decompress"}
+	return fault{kafka.ErrInvalidRecord, "the records cannot be decompressed"}
 }
 
 // suspicious reports whether some record may be against the rules, so that each
@@ -118,7 +118,7 @@ func (v *Verdict) refuseRecords(b Batch, r *Rules) (refused bool) {
 	if code == kafka.None {
 		return false
 	}
-	v.refuse(fault{code, "some records are against the topic's rules"})
+	v.refuse(fault{code, "some records fail the topic's validation"})
 	v.RecordErrors = found
 	v.Message = "One or more records have been rejected due to invalid timestamp"
 	if code == kafka.ErrInvalidRecord {

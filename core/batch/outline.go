@@ -76,7 +76,7 @@ func (o *Outlines) Next(block []Outline) []Outline {
 				o.left--
 				n++
 			} else if n == 0 {
-				o.fail("not a record")
+				o.fail("invalid record")
 			}
 			return block[:n]
 		}
@@ -86,7 +86,7 @@ func (o *Outlines) Next(block []Outline) []Outline {
 		o.left--
 	}
 	if n == 0 && o.err == nil && (o.left < 0 || p.have(1) || p.err != nil) {
-		o.fail("more than the records")
+		o.fail("trailing bytes")
 	}
 	return block[:n]
 }

@@ -85,6 +85,6 @@ func (c *Codecs) compressor(codec Codec, level int, out *appender) io.WriteClose
 		w.Reset(out)
 		return w
 	}
-	assert.Unreachable("only a valid codec is asked to compress")
+	assert.Unreachable("the compression codec is valid")
 	return nil
 }

@@ -97,7 +97,7 @@ func (c *Codecs) goOn(codec Codec, src []byte) io.Reader {
 	case Zstd:
 		return streamZstd(src)
 	}
-	assert.Unreachable("only what a codec has begun goes on")
+	assert.Unreachable("only a started decompression is continued")
 	return nil
 }
 

@@ -32,7 +32,7 @@ func (c *Codecs) rebuild(b Batch, size int64, s *survey, target Codec, r *Rules)
 	}
 	packed := w.finish()
 	if err != nil || packed == nil {
-		assert.That(packed == nil, "records that were surveyed can be copied")
+		assert.That(packed == nil, "validated records can be copied")
 		return nil
 	}
 	return assemble(h, packed)

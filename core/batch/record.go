@@ -45,14 +45,15 @@ const headersMax = 1 << 16
 const recordMin = 7
 
 // errRecord is what is wrong with a record's own bytes.
-var errRecord = errors.New("a record's bytes do not make a record")
+var errRecord = errors.New("malformed record")
 
 // recordFrame cuts the first record off b: its body after the length, and what
 // follows it.
 func recordFrame(b []byte) (body, rest []byte, err error) {
 	length, n := varint32(b)
 	if n == 0 || length < recordMin-1 || int64(length) > int64(len(b)-n) {
-		return nil, nil, fmt.Errorf("%w: %w: length in %d bytes", ErrCorrupt, errRecord, len(b))
+		return nil, nil, fmt.Errorf("%w: %w: invalid length with %d bytes remaining", ErrCorrupt,
+			errRecord, len(b))
 	}
 	end := n + int(length)
 	return b[n:end:end], b[end:], nil
@@ -191,7 +192,7 @@ func decodeRecord(body []byte) (Record, error) {
 	count := c.varint32()
 	// A header takes two bytes at least.
 	if c.bad || count < 0 || int64(count)*2 > int64(len(c.b)) {
-		return Record{}, fmt.Errorf("%w: %w: before the headers", ErrCorrupt, errRecord)
+		return Record{}, fmt.Errorf("%w: %w: invalid field before the headers", ErrCorrupt, errRecord)
 	}
 	if count > headersMax {
 		return Record{}, fmt.Errorf("%w: %d headers in a record", ErrTooLarge, count)
@@ -203,7 +204,7 @@ func decodeRecord(body []byte) (Record, error) {
 		r.Headers[i] = Header{Key: string(c.headerKey()), Value: c.bytes()}
 	}
 	if c.bad || len(c.b) != 0 {
-		return Record{}, fmt.Errorf("%w: %w: its headers or its end", ErrCorrupt, errRecord)
+		return Record{}, fmt.Errorf("%w: %w: invalid headers or trailing bytes", ErrCorrupt, errRecord)
 	}
 	return r, nil
 }

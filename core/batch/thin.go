@@ -69,7 +69,7 @@ func (s *Selection) Count() int32 { return s.count }
 func (c *Codecs) Thin(
 	dst []byte, b Batch, outlines *Outlines, s *Selection, horizon kafka.Timestamp,
 ) Batch {
-	assert.That(s.count > 0, "a batch without records is Emptied")
+	assert.That(s.count > 0, "the batch retains a record; Emptied handles the other case")
 	h := b.header()
 	h.attributes &= knownFlags
 	h.recordCount = s.count
@@ -88,7 +88,7 @@ func (c *Codecs) Thin(
 		records = c.open(b, false, outlines.plain.bytesMax)
 	}
 	err := s.copyTo(w, &records, shift)
-	assert.That(err == nil, "records that were outlined can be copied")
+	assert.That(err == nil, "parsed records can be copied")
 	return assemble(h, w.finish())
 }
 

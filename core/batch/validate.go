@@ -103,11 +103,11 @@ func cutOnly(records []byte, version int16) (Batch, fault) {
 	size, code := firstSize(records)
 	switch {
 	case code != kafka.None:
-		return nil, fault{code, "the first length or magic is impossible"}
+		return nil, fault{code, "the first batch has an invalid length or magic"}
 	case size == 0:
-		return nil, fault{kafka.ErrInvalidRecord, "there is no whole batch"}
+		return nil, fault{kafka.ErrInvalidRecord, "there is no complete batch"}
 	case records[magicAt] != MagicV2:
-		return nil, fault{kafka.ErrInvalidRecord, "the batch is not of format 2"}
+		return nil, fault{kafka.ErrInvalidRecord, "the batch is not in message format v2"}
 	case size < HeaderSize:
 		return nil, fault{kafka.ErrCorruptMessage, "the batch is shorter than its header"}
 	}
@@ -118,7 +118,7 @@ func cutOnly(records []byte, version int16) (Batch, fault) {
 	}
 	switch size, code := firstSize(rest); {
 	case code != kafka.None:
-		return nil, fault{code, "the second length or magic is impossible"}
+		return nil, fault{code, "the second batch has an invalid length or magic"}
 	case size != 0:
 		return nil, fault{kafka.ErrInvalidRecord, "there is more than one batch"}
 	}
@@ -184,7 +184,7 @@ func checkHeader(b Batch, sum uint32) fault {
 	case sum != b.CRC():
 		return fault{kafka.ErrCorruptMessage, "the CRC does not match"}
 	case !b.Codec().Valid():
-		return fault{kafka.ErrUnsupportedCompressionType, "there is no such codec"}
+		return fault{kafka.ErrUnsupportedCompressionType, "the compression codec is unknown"}
 	}
 	count, delta := b.RecordCount(), b.LastOffsetDelta()
 	switch {

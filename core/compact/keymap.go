@@ -109,14 +109,14 @@ func (m *KeyMap) Bytes() int64 {
 // as it was, when the map is full. Source: Kafka, Cleaner.buildOffsetMapForSegment,
 // which does not look whether the key is there already, either.
 func (m *KeyMap) put(f fingerprint, offset kafka.Offset) bool {
-	assert.That(m.slots > 0, "a map is used after Reset")
+	assert.That(m.slots > 0, "Reset is called before the key map is used")
 	place := uint64(offset-m.from) + 1
 	if m.keys >= m.limit || place > placeMask {
 		return false
 	}
 	s := m.find(f, true)
 	was := s.rest & placeMask
-	assert.That(was <= place, "a key's offsets rise")
+	assert.That(was <= place, "a key's offsets increase")
 	if was == 0 {
 		m.keys++
 	}

@@ -79,7 +79,7 @@ func (t *Thinning) Batch(b batch.Batch, stays bool) (batch.Batch, error) {
 	t.Stats.BytesRead += int64(len(b))
 	if left != nil {
 		assert.That(left.BaseOffset() == b.BaseOffset() && left.LastOffset() == b.LastOffset(),
-			"compaction leaves a batch its offsets")
+			"compaction preserves a batch's offset range")
 		t.Stats.RecordsKept += int64(left.RecordCount())
 		t.Stats.BytesKept += int64(len(left))
 	}

@@ -15,7 +15,7 @@ var (
 	ErrExist = errors.New("file exists")
 	// ErrNoSpace: the disk or the quota is full. What was written of the call
 	// is unknown; the caller truncates or rewrites it.
-	ErrNoSpace = errors.New("there is no room")
+	ErrNoSpace = errors.New("out of space")
 	// ErrIO: the device failed.
 	ErrIO = errors.New("input/output error")
 	// ErrCold: ReadNow found that the bytes are not in memory.

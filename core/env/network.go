@@ -22,7 +22,7 @@ var (
 	ErrAddressInUse = errors.New("address in use")
 	// ErrEvicted: the connection was under Options.InitialFrameBytesMax, and others needed its
 	// memory or, on a real node that is full, its place among the connections.
-	ErrEvicted = errors.New("closed to make room for other connections")
+	ErrEvicted = errors.New("evicted to free resources for other connections")
 	// ErrHandshake: the TLS handshake of Dial failed; the error that wraps it says why.
 	ErrHandshake = errors.New("TLS handshake failed")
 )
@@ -191,7 +191,7 @@ func (f *Frame) Retain() { //sim:unreached it is for other programs
 func (f *Frame) Release() {
 	f.holders--
 	if f.holders < 0 { //sim:unreached a run that gets here has found a fault
-		panic("a frame was released more often than it was held")
+		panic("a frame was released more often than it was retained")
 	}
 	if f.holders == 0 && f.home != nil {
 		f.home.Recycle(f)

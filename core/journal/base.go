@@ -134,7 +134,7 @@ func readBase(t *task.Task, disk env.Disk, name string) (base, error) {
 	defer func() { _ = file.Close() }() // it was only read
 	size := file.Size()
 	if size < baseHeaderSize {
-		return base{}, fmt.Errorf("%w: %s has %d bytes", ErrCorrupt, name, size)
+		return base{}, fmt.Errorf("%w: %s has only %d bytes", ErrCorrupt, name, size)
 	}
 	bytes := make([]byte, size)
 	for at := int64(0); at < size; at += baseReadBytes {
@@ -147,7 +147,7 @@ func readBase(t *task.Task, disk env.Disk, name string) (base, error) {
 	if binary.LittleEndian.Uint64(bytes) != baseMagic ||
 		binary.LittleEndian.Uint64(bytes[24:]) != uint64(size-baseHeaderSize) ||
 		binary.LittleEndian.Uint32(bytes[60:]) != baseChecksum(bytes) {
-		return base{}, fmt.Errorf("%w: %s fails its checksum", ErrCorrupt, name)
+		return base{}, fmt.Errorf("%w: checksum mismatch in %s", ErrCorrupt, name)
 	}
 	run := Run{Number: binary.LittleEndian.Uint64(bytes[8:]),
 		Salt: binary.LittleEndian.Uint64(bytes[16:])}

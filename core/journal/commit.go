@@ -48,7 +48,7 @@ func (j *Journal) awaitWork(t *task.Task) {
 		if j.unsealed {
 			deadline = t.Now().Plus(sealAfter)
 		}
-		err := j.work.Wait(t, deadline, "something to commit")
+		err := j.work.Wait(t, deadline, "entries to commit")
 		if err != nil && j.failed == nil {
 			j.stage(&Entry{Kind: Nothing})
 		}
@@ -101,7 +101,7 @@ func (j *Journal) put(t *task.Task, f *frame, next uint32) error {
 	err := at.file.WriteThrough(t, blocks, kafka.Position(at.position))
 	for isFull(err) {
 		// A deadline that passes is the moment to try again.
-		_ = j.files.Wait(t, t.Now().Plus(fileRetryInterval), "room for a commit")
+		_ = j.files.Wait(t, t.Now().Plus(fileRetryInterval), "journal space for a commit")
 		if j.failed != nil {
 			return j.failed
 		}
@@ -117,9 +117,9 @@ func (j *Journal) put(t *task.Task, f *frame, next uint32) error {
 
 // publish tells everybody that a frame is durable.
 func (j *Journal) publish(f *frame) {
-	assert.That(f.first == j.committed+1, "commits are in order and without a gap")
+	assert.That(f.first == j.committed+1, "commits are contiguous and in order")
 	j.committed = f.last()
-	assert.That(j.committed <= j.appended, "what is committed was appended")
+	assert.That(j.committed <= j.appended, "committed <= appended")
 	j.stagedBytes -= int64(padded(f.used))
 	j.bypassedBytes -= f.bypassedBytes
 	j.unsealed = f.events > 0

@@ -196,7 +196,7 @@ func (j *Journal) awaitFile(t *task.Task) error {
 	j.janitor.Broadcast()
 	deadline := t.Now().Plus(fileRetryInterval)
 	for len(j.ready) == 0 && j.failed == nil && !j.givingUp {
-		if j.files.Wait(t, deadline, "a journal file to be given up") != nil {
+		if j.files.Wait(t, deadline, "a journal file to be released") != nil {
 			break
 		}
 	}
@@ -208,7 +208,7 @@ func (j *Journal) awaitFile(t *task.Task) error {
 		return err
 	}
 	// A deadline that passes is the moment to try again.
-	_ = j.files.Wait(t, t.Now().Plus(fileRetryInterval), "room for a journal file")
+	_ = j.files.Wait(t, t.Now().Plus(fileRetryInterval), "disk space for a journal file")
 	return j.failed
 }
 
@@ -241,7 +241,7 @@ func (j *Journal) janitorLoop(t *task.Task) {
 			err = j.checkpointWanted(t)
 		case j.noSpace:
 			// The disk may have room again, and perhaps no file is left to give up.
-			if j.janitor.Wait(t, t.Now().Plus(fileRetryInterval), "room for a journal file") != nil {
+			if j.janitor.Wait(t, t.Now().Plus(fileRetryInterval), "disk space for a journal file") != nil {
 				j.noSpace = false
 			}
 		default:
@@ -251,7 +251,7 @@ func (j *Journal) janitorLoop(t *task.Task) {
 		if isFull(err) {
 			// A log has batches that are only here and in memory. A deadline that passes is the
 			// moment to try again.
-			_ = j.janitor.Wait(t, t.Now().Plus(fileRetryInterval), "room for a log's checkpoint")
+			_ = j.janitor.Wait(t, t.Now().Plus(fileRetryInterval), "disk space for a log checkpoint")
 		} else if err != nil {
 			j.Fail(err)
 		}
@@ -282,7 +282,7 @@ func (j *Journal) grow(t *task.Task) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("make a journal file for shard %d: %w", j.shard, err)
+		return fmt.Errorf("create a journal file for shard %d: %w", j.shard, err)
 	}
 	j.files.Broadcast()
 	return nil
@@ -300,7 +300,7 @@ func (j *Journal) giveUpOldest(t *task.Task) error {
 			return nil
 		}
 		assert.That(j.writers.first != w || w.generation > f.generation,
-			"a log that took a checkpoint needs no older file")
+			"a checkpointed log needs no older journal file")
 		if j.mustGrow() {
 			if err := j.grow(t); err != nil {
 				return err

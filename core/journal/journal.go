@@ -22,7 +22,7 @@ var (
 )
 
 // ErrNoRoom: a shard that has no journal yet can't have one, as the disk is full.
-var ErrNoRoom = errors.New("there is no room for the journal of another shard")
+var ErrNoRoom = errors.New("not enough disk space for the journal of another shard")
 
 // ErrCorrupt: the journal is not what was written. Nothing is repaired.
 var ErrCorrupt = errors.New("corrupt journal")
@@ -160,9 +160,9 @@ func (o Options) check() {
 	assert.That(o.FileBytes%env.BlockSize == 0 && o.FileBytes >= 8*env.BlockSize,
 		"a journal file is at least 8 whole blocks")
 	assert.That(o.CommitBytes%env.BlockSize == 0 && o.CommitBytes > 0,
-		"a staging buffer is whole blocks")
+		"the staging buffer size is a multiple of BlockSize")
 	assert.That(int64(o.CommitBytes) <= o.FileBytes/2, "a commit takes at most half a file")
-	assert.That(o.FilesMax > filesMin, "one file fills, one is full, one is given up")
+	assert.That(o.FilesMax > filesMin, "FilesMax allows a current, a full and a releasing file")
 }
 
 // Open makes a shard's journal ready for a run that Begin has begun. It takes
@@ -172,7 +172,7 @@ func Open(
 ) (*Journal, error) {
 	options = options.withDefaults()
 	options.check()
-	assert.That(options.Run.Number > 0, "a journal is opened in a run that was begun")
+	assert.That(options.Run.Number > 0, "Begin is called before a journal is opened")
 	j := &Journal{
 		disk: disk, loop: loop, options: options, shard: uint32(shard), table: castagnoli(),
 		writers: writers{usualMax: options.FileBytes - 2*env.BlockSize},
@@ -252,7 +252,7 @@ func (j *Journal) AwaitReady(t *task.Task, dataBytes int, deadline kafka.Instant
 	j.queue = append(j.queue, ticket)
 	defer j.leaveQueue(ticket)
 	for {
-		if err := j.files.Wait(t, deadline, "room in the journal"); err != nil {
+		if err := j.files.Wait(t, deadline, "free space in the journal"); err != nil {
 			return err
 		}
 		if j.queue[0] != ticket && j.failed == nil {
@@ -280,7 +280,7 @@ func (j *Journal) Run() Run { return j.options.Run }
 // have again after a restart.
 func (j *Journal) Unique() uint64 {
 	j.unique++
-	assert.That(j.unique < 1<<30 && j.shard < 1<<10, "unique numbers have not run out")
+	assert.That(j.unique < 1<<30 && j.shard < 1<<10, "unique numbers are not exhausted")
 	return j.options.Run.Number<<40 | uint64(j.shard)<<30 | j.unique
 }
 

@@ -83,7 +83,7 @@ func (j *Journal) PrepareState(t *task.Task, stateBytes int) (waited bool, err e
 	}
 	f, err := j.makeNamed(t, withMargin(sizeOf(stateBytes)+env.BlockSize))
 	if err != nil {
-		return true, fmt.Errorf("make a large journal file for shard %d: %w", j.shard, err)
+		return true, fmt.Errorf("create a large journal file for shard %d: %w", j.shard, err)
 	}
 	j.large = append(j.large, f)
 	return true, nil
@@ -128,7 +128,7 @@ func (j *Journal) makeLarge(t *task.Task) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("make a large journal file for shard %d: %w", j.shard, err)
+		return fmt.Errorf("create a large journal file for shard %d: %w", j.shard, err)
 	}
 	j.large = append(j.large, f)
 	return nil
@@ -152,7 +152,7 @@ func (j *Journal) takeLarge(t *task.Task, size int64) error {
 		}
 		if f == nil {
 			// A deadline that passes is the moment to try again.
-			_ = j.files.Wait(t, t.Now().Plus(fileRetryInterval), "room for a large journal file")
+			_ = j.files.Wait(t, t.Now().Plus(fileRetryInterval), "disk space for a large journal file")
 		}
 		if j.failed != nil {
 			return j.failed

@@ -101,20 +101,20 @@ func (p *Past) checkNote() error {
 	what := ""
 	switch {
 	case p.base.run.Number == 0:
-		what = "is not there"
+		what = "does not exist"
 	case p.base.run.Number < n.run:
-		what = fmt.Sprintf("is that of run %d", p.base.run.Number)
+		what = fmt.Sprintf("belongs to run %d", p.base.run.Number)
 	case p.base.run.Number == n.run:
 		if shard, missing := p.shardWithout(n); missing {
-			what = fmt.Sprintf("lacks a file of shard %d", shard)
+			what = fmt.Sprintf("is missing a file of shard %d", shard)
 		}
 	}
 	if what == "" {
 		return nil // or a later run has begun, from all that was there, and written no note yet
 	}
-	return fmt.Errorf("%w: run %d did not end with a clean stop, so %s may have acknowledged "+
-		"records that are nowhere else, but it %s; put it back or, to do without these records, "+
-		"remove the file %s", ErrMissing, n.run, directory, what, noteName)
+	return fmt.Errorf("%w: run %d did not shut down cleanly, so the directory %s may hold the only"+
+		" copy of acknowledged records, but it %s; restore it or, to accept the loss of those records,"+
+		" remove the file %s", ErrMissing, n.run, directory, what, noteName)
 }
 
 // shardWithout finds a shard that has no file or, where each journal had an entry, none with one:

@@ -51,18 +51,19 @@ func noteTests() []noteTest {
 	}
 	return []noteTest{
 		{name: "all is there"},
-		{name: "the journal is gone", spoil: remove(""), says: "run 2 did not end with a clean stop, " +
-			"so journal may have acknowledged records that are nowhere else, but it is not there"},
+		{name: "the journal is gone", spoil: remove(""), says: "run 2 did not shut down cleanly, so" +
+			" the directory journal may hold the only copy of acknowledged records, but it does not exist"},
 		{name: "the journal is gone after a clean stop", spoil: stopped},
-		{name: "one shard's files are gone", spoil: remove("1-"), says: "it lacks a file of shard 1"},
+		{name: "one shard's files are gone", spoil: remove("1-"),
+			says: "it is missing a file of shard 1"},
 		{name: "the file with one shard's entries is gone", spoil: remove("1-1"),
-			says: "it lacks a file of shard 1"},
+			says: "it is missing a file of shard 1"},
 		{name: "a file without entries is gone", spoil: remove("1-2")},
-		{name: "the journal is an old one", spoil: needs(3), says: "it is that of run 2"},
+		{name: "the journal is an old one", spoil: needs(3), says: "it belongs to run 2"},
 		{name: "a run began and wrote no note", spoil: needs(1)},
 		{name: "the note is damaged", spoil: damaged},
 		{name: "the note is damaged and the journal is gone", spoil: both(damaged, remove("")),
-			says: "it is not there"},
+			says: "it does not exist"},
 	}
 }
 

@@ -196,7 +196,7 @@ func (p *Past) readFirstHeader(t *task.Task, f *oldFile) error {
 		return err
 	}
 	if p.base.run.Number == 0 && isFrame(block) {
-		return fmt.Errorf("%w: there is %s, but no %s", ErrCorrupt, f.name, baseName)
+		return fmt.Errorf("%w: %s exists, but %s is missing", ErrCorrupt, f.name, baseName)
 	}
 	h, ok := parseFrameHeader(block, p.base.run.Salt)
 	if ok && h.run == p.base.run.Number && h.shard == f.shard {
@@ -291,19 +291,19 @@ func (s *scanned) mayHoldMore(chain, others []*oldFile) ([]*oldFile, error) {
 			continue
 		}
 		if f.file.Size() < env.BlockSize { // it had its whole length before it was named
-			return nil, fmt.Errorf("%w: %s says that %s goes on, which has only %d bytes", ErrCorrupt,
+			return nil, fmt.Errorf("%w: %s continues in %s, which has only %d bytes", ErrCorrupt,
 				last.name, f.name, f.file.Size())
 		}
 		return []*oldFile{f}, nil
 	}
-	return nil, fmt.Errorf("%w: %s says that %s goes on, which is missing",
+	return nil, fmt.Errorf("%w: %s continues in %s, which is missing",
 		ErrCorrupt, last.name, fileName(last.shard, int(s.nextFile)))
 }
 
 // misplaced says that a file is not the one that should follow.
 func (f *oldFile) misplaced(generation uint64, first Sequence) error {
-	return fmt.Errorf("%w: before %s a file is missing or damaged: "+
-		"generation %d begins at entry %d, want generation %d at entry %d",
+	return fmt.Errorf("%w: a file before %s is missing or corrupt: generation %d starts at entry"+
+		" %d, want generation %d at entry %d",
 		ErrCorrupt, f.name, f.generation, f.first, generation, first)
 }
 
@@ -391,7 +391,7 @@ func (p *Past) scan(
 			return end, nil
 		}
 		if h.size() > f.file.Size()-end.position {
-			return end, fmt.Errorf("%w: %s at %d: a frame longer than the file",
+			return end, fmt.Errorf("%w: %s at %d: frame extends past the end of the file",
 				ErrCorrupt, f.name, end.position)
 		}
 		bytes, err := f.read(t, end.position, int(h.size()))
@@ -442,7 +442,7 @@ func (p *Past) checkTail(t *task.Task, f *oldFile, end scanned) error {
 			return err
 		}
 		if h, ok := p.header(block, f); ok && h.sequence > end.next {
-			return fmt.Errorf("%w: %s at %d: a frame is damaged, and entry %d is behind it at %d",
+			return fmt.Errorf("%w: %s at %d: corrupt frame is followed by entry %d at %d",
 				ErrCorrupt, f.name, end.position, h.sequence, at)
 		}
 	}
@@ -460,7 +460,7 @@ func (p *Past) checkOthers(t *task.Task, files []*oldFile, end scanned) error {
 			}
 			h, ok := parseFrameHeader(block, p.base.run.Salt)
 			if ok && h.run == p.base.run.Number && h.shard == f.shard && h.sequence > end.next {
-				return fmt.Errorf("%w: %s begins with a damaged frame, and entry %d is behind it",
+				return fmt.Errorf("%w: %s starts with a corrupt frame, followed by entry %d",
 					ErrCorrupt, f.name, h.sequence)
 			}
 		}
@@ -504,7 +504,7 @@ func visitEntries(
 	for i := range count {
 		e, rest, ok := nextEntry(payload)
 		if !ok {
-			return fmt.Errorf("%w: entry %d of %d ends after its frame", ErrCorrupt, i, count)
+			return fmt.Errorf("%w: entry %d of %d extends past the end of its frame", ErrCorrupt, i, count)
 		}
 		e.Shard = shard
 		if first > 0 {

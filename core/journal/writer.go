@@ -235,7 +235,7 @@ func (l *writers) remove(w *Writer) {
 		return
 	}
 	l.count(w.stateRoom, -1)
-	assert.That(l.stateRoom >= 0, "what is kept free for States is what was counted")
+	assert.That(l.stateRoom >= 0, "the space reserved for States is never negative")
 	if w.previous != nil {
 		w.previous.next = w.next
 	} else {

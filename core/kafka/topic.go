@@ -23,7 +23,7 @@ func (id TopicID) Compare(other TopicID) int { return bytes.Compare(id[:], other
 func (id TopicID) String() string { return base64.RawURLEncoding.EncodeToString(id[:]) }
 
 // ErrTopicID is returned for text that is not 16 bytes of URL-safe base64.
-var ErrTopicID = errors.New("not a topic id: want 22 characters of URL-safe base64")
+var ErrTopicID = errors.New("invalid topic ID: expected 22 characters of URL-safe base64")
 
 // ParseTopicID reads what String writes.
 func ParseTopicID(text string) (TopicID, error) {

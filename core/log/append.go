@@ -79,7 +79,7 @@ func (l *Log) AppendFetched(b batch.Batch) error {
 		return err
 	}
 	if b.BaseOffset() < l.logEndOffset {
-		return fmt.Errorf("append %s at %d, a batch from %d: %w",
+		return fmt.Errorf("append %s at %d: batch with base offset %d: %w",
 			l.chain.dir, l.logEndOffset, b.BaseOffset(), ErrBadFollow)
 	}
 	gap, err := l.LeavesGap(b), l.put(b)
@@ -92,7 +92,7 @@ func (l *Log) AppendFetched(b batch.Batch) error {
 // put writes a stamped batch to the active segment and to the journal. All that
 // can fail comes first; from the write on, nothing does.
 func (l *Log) put(b batch.Batch) error {
-	assert.That(!l.truncating, "nothing is appended while the log is being cut")
+	assert.That(!l.truncating, "nothing is appended during truncation")
 	durable := l.config.FlushPolicy == Durable
 	if durable {
 		if err := l.home.Journal.Ready(len(b)); err != nil {

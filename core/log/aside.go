@@ -20,7 +20,7 @@ func (l *Log) SetAside(t *task.Task) (dir string, err error) {
 		err = l.home.Disk.SyncDir(t, "")
 	}
 	if err != nil {
-		return "", fmt.Errorf("set %s aside: %w", l.chain.dir, err)
+		return "", fmt.Errorf("move %s aside: %w", l.chain.dir, err)
 	}
 	// Only now: a directory that still has its name when its log was deleted goes at the
 	// next start. A crash before it leaves a log without a directory that nobody misses.

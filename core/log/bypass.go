@@ -62,7 +62,7 @@ func (l *Log) allowBypass() {
 
 // Sync implements journal.Syncer.
 func (s *segment) Sync(t *task.Task) error {
-	assert.That(!s.retired, "a segment is given up only after its entries were committed")
+	assert.That(!s.retired, "a segment is retired only after its entries are committed")
 	s.acquire()
 	defer s.release()
 	return s.syncBatches(t)
@@ -76,7 +76,7 @@ func headerOf(e *journal.Entry) (header batch.Batch, size int64, err error) {
 			return header, size, nil
 		}
 	}
-	return nil, 0, fmt.Errorf("%w: log %v: entry %d is not the header of a batch of records",
+	return nil, 0, fmt.Errorf("%w: log %v: entry %d is not a record batch header",
 		journal.ErrCorrupt, e.Log, e.Sequence)
 }
 
@@ -92,7 +92,7 @@ func (r *recovery) applyHeader(l *RecoveredLog, header batch.Batch, at place) er
 		return err
 	}
 	if end := at.position + header.SizeInHeader(); s.file.Size() < end {
-		return fmt.Errorf("%w: %s has %d bytes, %d are known to have been durable",
+		return fmt.Errorf("%w: %s has %d bytes, but %d were durably written",
 			ErrCorrupt, s.name, s.file.Size(), end)
 	}
 	l.touched = true

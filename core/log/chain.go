@@ -94,7 +94,7 @@ func (c *chain) buffer() []byte {
 // before a crash, or from an attempt that found the disk full; every segment
 // that counts is in the chain, so they go.
 func (c *chain) add(base kafka.Offset) (*segment, error) {
-	assert.That(len(c.segments) == 0 || c.end() <= base, "segments follow one another")
+	assert.That(len(c.segments) == 0 || c.end() <= base, "segments are ordered and do not overlap")
 	return c.addAnywhere(base)
 }
 
@@ -116,7 +116,7 @@ func (c *chain) addAnywhere(base kafka.Offset) (*segment, error) {
 		// Best effort: whoever makes a segment of that base removes what is left.
 		_ = s.closeFiles()
 		_ = s.remove()
-		return nil, fmt.Errorf("make segment %s: %w", s.name, err)
+		return nil, fmt.Errorf("create segment %s: %w", s.name, err)
 	}
 	c.dirChanged = true
 	if len(c.segments) > 0 {
@@ -167,7 +167,8 @@ func (c *chain) truncate(
 	}
 	s := c.active()
 	if s.base != base || position > s.size {
-		return fmt.Errorf("%w: %s: cut at %d of segment %d, but the log ends at %d of segment %d",
+		return fmt.Errorf("%w: %s: cannot truncate to byte %d of segment %d: the log ends at byte %d"+
+			" of segment %d",
 			ErrCorrupt, c.dir, position, base, s.size, s.base)
 	}
 	return s.truncate(t, position, offset, c.buffer())
@@ -187,10 +188,10 @@ func (c *chain) at(run []*segment) (first int, ok bool) {
 func (c *chain) replace(run, made []*segment) {
 	first, ok := c.at(run)
 	assert.That(ok && first+len(run) < len(c.segments),
-		"C-ActiveUntouched: what is replaced is in the chain, and not the active segment")
+		"C-ActiveUntouched: replaced segments are in the chain and exclude the active segment")
 	c.segments = slices.Replace(c.segments, first, first+len(run), made...)
 	for i := max(first, 1); i < len(c.segments); i++ {
-		assert.That(c.segments[i-1].next <= c.segments[i].base, "segments follow one another")
+		assert.That(c.segments[i-1].next <= c.segments[i].base, "segments are ordered and do not overlap")
 	}
 }
 

@@ -89,7 +89,7 @@ func (c *Cleaner) Clean(t *task.Task, l *Log, d Dirt) (Cleaned, error) {
 // leaves the log while hold returns true, even if the pass began earlier. hold must not wait.
 func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (Cleaned, error) {
 	assert.That(d.dirty > 0 && d.end <= d.upTo,
-		"C-NotAboveHW: what is compacted is below the highWatermark")
+		"C-NotAboveHW: only records below the high watermark are compacted")
 	p := &pass{cleaner: c, log: l, task: t, cuts: l.compaction.cuts, from: d.from, end: d.end,
 		upTo: d.upTo, lastMapped: map[kafka.ProducerID]kafka.Offset{}, hold: hold}
 	err := p.run()
@@ -118,8 +118,8 @@ func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (
 // What may be wrong with a part of a log: its bytes make no sense, or there are none to
 // be had from the disk.
 var (
-	errUnreadable = errors.New("a batch can't be read")
-	errUnread     = errors.New("the disk can't read it")
+	errUnreadable = errors.New("unreadable batch")
+	errUnread     = errors.New("disk read failed")
 )
 
 // errFull ends a scan when the key map is full.

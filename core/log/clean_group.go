@@ -109,7 +109,7 @@ func (p *pass) thinLot(s *segment, at int64, lot []byte) (changed bool, err erro
 	places := p.places[:0]
 	for b, rest := batch.Batch(nil), lot; len(rest) > 0; {
 		b, rest, err = batch.Next(rest)
-		assert.That(err == nil, "a lot has whole batches")
+		assert.That(err == nil, "the cleaner's input consists of complete batches")
 		places = append(places, p.stays(b))
 	}
 	p.places, p.thin.Hold = places, p.hold()
@@ -128,7 +128,7 @@ func (p *pass) thinLot(s *segment, at int64, lot []byte) (changed bool, err erro
 	for rest := c.left; len(rest) > 0 && err == nil; {
 		var b batch.Batch
 		b, rest, err = batch.Next(rest)
-		assert.That(err == nil, "what is left are whole batches")
+		assert.That(err == nil, "the cleaner's output consists of complete batches")
 		err = p.put(b)
 	}
 	return changed, err
@@ -192,7 +192,7 @@ func (p *pass) make(base kafka.Offset) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("make %s: %w", s.name, err)
+		return fmt.Errorf("create %s: %w", s.name, err)
 	}
 	return nil
 }

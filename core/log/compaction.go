@@ -13,10 +13,10 @@ import (
 var (
 	// ErrUncleanable: a batch can't be read, so the log is not compacted any more until
 	// it is opened anew. Nothing of it was dropped, and it is served as before.
-	ErrUncleanable = errors.New("the log can't be compacted")
+	ErrUncleanable = errors.New("the log cannot be compacted")
 	// ErrPutOff: the disk could not read a part of the log, which may pass. The log is as
 	// it was, and has no Dirt for putOffFor: others come first.
-	ErrPutOff = errors.New("a part of the log can't be read now; its compaction is put off")
+	ErrPutOff = errors.New("compaction deferred: part of the log is currently unreadable")
 	// ErrInterrupted: the log was closed, removed, cut or let go of while it was being
 	// compacted. It is as whole as before; another pass begins anew.
 	ErrInterrupted = errors.New("the compaction was interrupted")
@@ -158,7 +158,7 @@ func (l *Log) forbidSwaps(t *task.Task) {
 	l.compaction.forbidden++
 	for l.swaps() {
 		// Without a deadline the wait only ends by a notification.
-		_ = l.compaction.swapped.Wait(t, kafka.Never, "the swap of segments")
+		_ = l.compaction.swapped.Wait(t, kafka.Never, "a segment swap")
 	}
 }
 

@@ -116,7 +116,7 @@ func (s *segment) dropCorruption(position int64) {
 
 // ErrDifferentCopy means that a peer's batches are not the ones that a corrupt range held: the two
 // logs were compacted differently, or have diverged.
-var ErrDifferentCopy = errors.New("the peer's batches differ from those that were stored here")
+var ErrDifferentCopy = errors.New("the peer's batches differ from the local ones")
 
 // Repair overwrites a corrupt range with a peer's copy, and waits until that is durable. copies are
 // all of the peer's batches from c.Offset to c.End. No byte outside the range changes, so a crash

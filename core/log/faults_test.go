@@ -300,8 +300,9 @@ func recoveryTests() []recoveryTest {
 		{name: "closed segment removed", harm: remove(first + ".log"),
 			failed: first + ".log is missing"},
 		{name: "closed segment cut, and records to add", crash: true, harm: cut(first+".log", 15_000),
-			boot: "mend the directory, or move it away"},
-		{name: "base removed", crash: true, harm: remove("journal/base"), boot: "but no journal/base"},
+			boot: "repair the directory, or move it away"},
+		{name: "base removed", crash: true, harm: remove("journal/base"),
+			boot: "but journal/base is missing"},
 	}
 }
 

@@ -136,7 +136,7 @@ func (s *segment) writeOut() error {
 	if s.waiting == 0 {
 		return nil
 	}
-	assert.That(s.size <= s.reserved, "what waits to be written has its room")
+	assert.That(s.size <= s.reserved, "disk space is reserved for buffered appends")
 	at := s.size - s.waiting
 	g := s.gathering
 	g.pieces = g.pieces[:0]

@@ -152,7 +152,7 @@ func (x *index) forgetUnstored() bool {
 // entry returns entry i, valid until the next call. With a nil task it does
 // not wait: env.ErrCold when the file is not in memory.
 func (x *index) entry(t *task.Task, i int) ([]byte, error) {
-	assert.That(i >= 0 && i < x.count(), "an index is asked for entries it has")
+	assert.That(i >= 0 && i < x.count(), "the index entry exists")
 	if i >= x.stored {
 		at := (i - x.stored) * x.entrySize
 		return x.pending[at : at+x.entrySize], nil
@@ -184,7 +184,7 @@ func (x *index) fill(t *task.Task, i int) error {
 		return err
 	}
 	if n < want*x.entrySize {
-		return fmt.Errorf("%w: %s has %d bytes less than it should",
+		return fmt.Errorf("%w: %s is %d bytes too short",
 			ErrCorrupt, x.name, want*x.entrySize-n)
 	}
 	x.cachedFrom, x.cached = from, want
@@ -218,7 +218,7 @@ func (x *index) search(t *task.Task, reached func(entry []byte) bool) (int, erro
 
 // truncate keeps the first n entries.
 func (x *index) truncate(n int) error {
-	assert.That(n <= x.count(), "an index is cut, not grown")
+	assert.That(n <= x.count(), "truncation does not grow an index")
 	if n >= x.stored {
 		x.pending = x.pending[:(n-x.stored)*x.entrySize]
 		return nil

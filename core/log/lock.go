@@ -16,13 +16,13 @@ type lock struct {
 func (l *lock) acquire(t *task.Task) {
 	for l.held {
 		// Without a deadline the wait only ends by a notification.
-		_ = l.free.Wait(t, kafka.Never, "another task to be done with the log")
+		_ = l.free.Wait(t, kafka.Never, "the log's maintenance lock")
 	}
 	l.held = true
 }
 
 func (l *lock) release() {
-	assert.That(l.held, "a lock is released by who holds it")
+	assert.That(l.held, "only a held lock is released")
 	l.held = false
 	l.free.Notify()
 }

@@ -18,7 +18,7 @@ var (
 	// ErrClosed: the log was closed or removed.
 	ErrClosed = errors.New("the log is closed")
 	// ErrBadFollow: a batch of the leader does not begin where the log ends.
-	ErrBadFollow = errors.New("the batch does not follow the log's end")
+	ErrBadFollow = errors.New("the batch starts before the log end offset")
 )
 
 // Home is where the logs of one shard live.

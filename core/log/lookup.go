@@ -164,7 +164,7 @@ func (l *Log) searchBatch(
 	}
 	h := l.home
 	for h.searches {
-		if err := h.searched.Wait(t, kafka.Never, "a search in another batch"); err != nil {
+		if err := h.searched.Wait(t, kafka.Never, "another timestamp lookup"); err != nil {
 			return nothingFound(), err
 		}
 	}

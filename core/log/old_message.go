@@ -39,6 +39,6 @@ func (r *batchReader) oldMessage(position int64) error {
 		crc32.ChecksumIEEE(message[4:]) != binary.BigEndian.Uint32(message) {
 		return err
 	}
-	return fmt.Errorf("%w: a record in message format v%d, of which Kafka wrote its last before "+
-		"4.0; only v2 is read here, so have Kafka copy the topic to a new one", ErrCorrupt, magic)
+	return fmt.Errorf("%w: found message format v%d, written by Kafka before 4.0; only v2 is"+
+		" supported, so use Kafka to copy the records to a new topic", ErrCorrupt, magic)
 }

@@ -47,7 +47,7 @@ func (f *openFiles) remove(s *segment) {
 	if f.most == 0 {
 		return
 	}
-	assert.That(f.segments[s.place] == s, "a segment knows its place among the open ones")
+	assert.That(f.segments[s.place] == s, "an open segment's list index is correct")
 	last := len(f.segments) - 1
 	f.segments[s.place], f.segments[last].place = f.segments[last], s.place
 	f.segments[last] = nil

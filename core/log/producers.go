@@ -282,6 +282,6 @@ func (s *producers) snapshots() []ProducerSnapshot {
 		}
 		list = append(list, one)
 	}
-	assert.That(len(list) <= math.MaxInt32, "producers are counted by an int32 in snapshots")
+	assert.That(len(list) <= math.MaxInt32, "the producer count fits a snapshot's int32")
 	return list
 }

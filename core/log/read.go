@@ -110,7 +110,7 @@ func (l *Log) readTail(i int, q *query) (Range, error) {
 
 // between is the range of the batches from one boundary to another.
 func (s *segment) between(first, last mark) Range {
-	assert.That(last.position <= s.size-s.waiting, "what is read was written")
+	assert.That(last.position <= s.size-s.waiting, "reads do not include buffered appends")
 	return Range{
 		File: s.file, Position: kafka.Position(first.position),
 		Length: last.position - first.position, BaseOffset: first.base, NextOffset: last.base,

@@ -178,14 +178,14 @@ func (r *recovery) run() (err error) {
 		return err
 	}
 	if !slices.Equal(again.Shards, r.found.Journal.Shards) {
-		return fmt.Errorf("%w: it was read twice, and was not the same", journal.ErrCorrupt)
+		return fmt.Errorf("%w: two reads returned different contents", journal.ErrCorrupt)
 	}
 	applied := r.now()
 	for partition, l := range r.logs.Entries() {
 		if l.Dir != "" {
 			r.found.Logs = append(r.found.Logs, l)
 		} else if l.known && !l.deleted {
-			l.Err = &MissingError{"its directory is gone, and the journal has records of it"}
+			l.Err = &MissingError{"its directory is missing, but the journal has records for it"}
 			r.found.Missing = append(r.found.Missing, partition)
 			r.found.missing = append(r.found.missing, l)
 		}
@@ -300,7 +300,7 @@ func (r *recovery) survey(e journal.Entry) error {
 			l.bases = append(l.bases, first)
 		}
 	default:
-		return fmt.Errorf("%w: log %v: entry %d is of kind %d, which this version does not know",
+		return fmt.Errorf("%w: log %v: entry %d has type %d, which this version does not support",
 			journal.ErrCorrupt, e.Log, e.Sequence, e.Kind)
 	}
 	return nil
@@ -480,8 +480,8 @@ func (r *recovery) finish(l *RecoveredLog) error {
 		return l.Err
 	}
 	if l.pending() {
-		return fmt.Errorf("%w; the journal has acknowledged records for it, which can't be put "+
-			"anywhere: mend the directory, or move it away to give the partition up", l.Err)
+		return fmt.Errorf("%w; cannot replay the partition's acknowledged records from the journal:"+
+			" repair the directory, or move it away to discard the partition", l.Err)
 	}
 	if l.known {
 		l.state.logStartOffset = max(l.state.logStartOffset, l.live.logStartOffset)
@@ -529,7 +529,7 @@ func (r *recovery) complete(l *RecoveredLog) error {
 		return nil
 	}
 	if l.chain.end() != l.live.end.offset {
-		return fmt.Errorf("%w: %s ends at offset %d, the journal says %d",
+		return fmt.Errorf("%w: %s ends at offset %d, but the journal expects %d",
 			ErrCorrupt, l.Dir, l.chain.end(), l.live.end.offset)
 	}
 	if err := r.removeOthers(l, files); err != nil {

@@ -89,7 +89,7 @@ func (r *recovery) openSegment(s *segment, recount bool) (err error) {
 		return err
 	}
 	if s.file.Size() < s.size {
-		return fmt.Errorf("%w: %s has %d bytes, %d are known to have been durable",
+		return fmt.Errorf("%w: %s has %d bytes, but %d were durably written",
 			ErrCorrupt, s.name, s.file.Size(), s.size)
 	}
 	whole, err := openIndexes(s)
@@ -133,8 +133,8 @@ func openIndexes(s *segment) (whole bool, err error) {
 // mustEndAt refuses a batch of the journal that does not follow the last one of the files.
 func (s *segment) mustEndAt(dir string, at place) error {
 	if at.base != s.base || at.position != s.size || at.offset < s.next {
-		return fmt.Errorf("%w: %s: the journal has offset %d at %d of segment %d, "+
-			"but the files end at %d of segment %d with offset %d", ErrCorrupt, dir,
+		return fmt.Errorf("%w: %s: the journal has offset %d at byte %d of segment %d, but the files"+
+			" end at byte %d of segment %d with offset %d", ErrCorrupt, dir,
 			at.offset, at.position, at.base, s.size, s.base, s.next)
 	}
 	return nil

@@ -13,7 +13,7 @@ import (
 
 // ErrForeign: the journal was put back, or left, in a directory that something else, such as
 // Apache Kafka, has written to since the node was stopped.
-var ErrForeign = errors.New("somebody else's records")
+var ErrForeign = errors.New("log modified by another program")
 
 // readCleanShutdown finds out how the directory was left, and forgets what a run of this
 // node says of the logs if somebody else has had them since.
@@ -66,9 +66,8 @@ func (r *recovery) checkLeft(l *RecoveredLog, list files) error {
 			return err
 		}
 		if found != nil && found.BaseOffset() >= end.offset {
-			return fmt.Errorf("%w: %s was left at offset %d when this node was stopped, and has records "+
-				"from %d on now: something else has written to the directory, so what the node knew of it "+
-				"does not fit any more; remove %s to go on with what the files hold",
+			return fmt.Errorf("%w: %s ended at offset %d when this node shut down, but now has records"+
+				" from offset %d, so the saved log state is stale; remove %s to recover from the segment files",
 				ErrForeign, l.Dir, end.offset, found.BaseOffset(), r.known)
 		}
 	}

@@ -43,7 +43,7 @@ func (r *recovery) finishSwap(l *RecoveredLog) error {
 				}
 			} else if suffix == logSuffix && list.size(name) != l.state.sizeOf(base) {
 				// Neither the new file nor what it would have become is there.
-				l.Err = fmt.Errorf("%w: %s is missing, and %s has %d bytes of %d",
+				l.Err = fmt.Errorf("%w: %s is missing, and %s has %d bytes instead of %d",
 					ErrCorrupt, cleaned, name, list.size(name), l.state.sizeOf(base))
 			}
 		}
@@ -75,8 +75,8 @@ const kafkaSwapSuffix = ".swap"
 func (f files) mustBeWhole(dir string) error {
 	for _, e := range f {
 		if strings.HasSuffix(e.Name, kafkaSwapSuffix) {
-			return fmt.Errorf("%w: %s/%s: Kafka was killed in the middle of a compaction; "+
-				"start it on this directory once more, and stop it in good order",
+			return fmt.Errorf("%w: %s/%s: Kafka was killed during compaction; start Kafka on this"+
+				" directory again and shut it down cleanly",
 				ErrCorrupt, dir, e.Name)
 		}
 	}

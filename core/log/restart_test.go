@@ -215,8 +215,8 @@ func leftTests() []left {
 		{"Kafka was killed, and the journal put back", all(remove(marker), putBack), ""},
 		// What a stop by the first release leaves has the journal, and no states.
 		{"Kafka was stopped, and only the journal is left",
-			all(kafka, remove("odradek.log-states"), putBack), "remove journal to go on"},
-		{"it was neither Kafka nor this node", all(), "remove odradek.log-states to go on"},
+			all(kafka, remove("odradek.log-states"), putBack), "remove journal to recover"},
+		{"it was neither Kafka nor this node", all(), "remove odradek.log-states to recover"},
 	}
 }
 

@@ -93,7 +93,8 @@ func (l *Log) DeleteRecords(before kafka.Offset) error {
 
 // moveStart moves logStartOffset and lets go of what is wholly below it.
 func (l *Log) moveStart(to kafka.Offset) {
-	assert.That(to >= l.logStartOffset && to <= l.logEndOffset, "logStartOffset only moves up")
+	assert.That(to >= l.logStartOffset && to <= l.logEndOffset,
+		"deleting records advances logStartOffset within the log")
 	l.logStartOffset = to
 	l.epochs.cutStart(to)
 	first := l.firstLive()

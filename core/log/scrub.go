@@ -188,7 +188,7 @@ func (a *indexAudit) apply() (names []string, err error) {
 			err = x.file.WriteAt(corrected, kafka.Position(audited.wrongFrom))
 		}
 		if err != nil {
-			return names, fmt.Errorf("correct %s: %w", x.name, err)
+			return names, fmt.Errorf("repair %s: %w", x.name, err)
 		}
 		names = append(names, x.name)
 	}

@@ -115,7 +115,7 @@ func (s *segment) keepOpen() error {
 // turn is not nil, among what the turn gathers. On an error the segment is as it
 // was: half a batch in the file is beyond its size, and overwritten next time.
 func (s *segment) append(b batch.Batch, indexIntervalBytes int64, turn *gathering) error {
-	assert.That(b.BaseOffset() >= s.next, "offsets rise within a segment")
+	assert.That(b.BaseOffset() >= s.next, "offsets increase within a segment")
 	if err := s.open(); err != nil {
 		return err
 	}
@@ -183,7 +183,7 @@ func (s *segment) seal() {
 func (s *segment) truncate(
 	t *task.Task, position int64, offset kafka.Offset, scratch []byte,
 ) error {
-	assert.That(position <= s.size, "a segment is cut, not grown")
+	assert.That(position <= s.size, "truncation does not grow a segment")
 	s.acquire()
 	defer s.release()
 	if err := errors.Join(s.open(), s.writeOut()); err != nil {

@@ -120,7 +120,7 @@ func PutAway(t *task.Task, disk env.Disk, run journal.Run, brokerEpoch kafka.Bro
 		err = journal.NeedNoMore(t, disk)
 	}
 	if err != nil {
-		return fmt.Errorf("put the log directory away: %w", err)
+		return fmt.Errorf("finalize the log directory for shutdown: %w", err)
 	}
 	return nil
 }

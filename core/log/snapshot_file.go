@@ -68,10 +68,10 @@ func snapshotChecksum(bytes []byte) uint32 {
 // decodeSnapshot adds the producers of a snapshot file.
 func (s *producers) decodeSnapshot(bytes []byte) error {
 	if len(bytes) < snapshotHeaderSize || binary.BigEndian.Uint16(bytes) != snapshotVersion {
-		return fmt.Errorf("%w: not version %d", ErrSnapshot, snapshotVersion)
+		return fmt.Errorf("%w: expected version %d", ErrSnapshot, snapshotVersion)
 	}
 	if binary.BigEndian.Uint32(bytes[2:]) != snapshotChecksum(bytes) {
-		return fmt.Errorf("%w: wrong checksum", ErrSnapshot)
+		return fmt.Errorf("%w: checksum mismatch", ErrSnapshot)
 	}
 	count := int64(int32(binary.BigEndian.Uint32(bytes[6:])))
 	if count < 0 || count*snapshotEntrySize != int64(len(bytes)-snapshotHeaderSize) {
@@ -104,7 +104,7 @@ func readWhole(t *task.Task, disk env.Disk, name string, max int64) ([]byte, err
 	}
 	defer func() { _ = file.Close() }() // it was only read
 	if file.Size() > max {
-		return nil, fmt.Errorf("%s has %d bytes, more than the %d it may have",
+		return nil, fmt.Errorf("%s has %d bytes, exceeding the limit of %d",
 			name, file.Size(), max)
 	}
 	bytes := make([]byte, file.Size())

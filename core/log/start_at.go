@@ -62,7 +62,7 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 // startFailed fails the journal, if there is an error.
 func (l *Log) startFailed(offset kafka.Offset, err error) error {
 	if err != nil && l.Failed() == nil {
-		err = fmt.Errorf("have %s begin at %d: %w", l.chain.dir, offset, err)
+		err = fmt.Errorf("reset %s to start at offset %d: %w", l.chain.dir, offset, err)
 		l.home.Journal.Fail(err)
 	}
 	return err

@@ -111,7 +111,7 @@ const (
 )
 
 // ErrState: a State entry can't be read.
-var ErrState = errors.New("malformed state of a log")
+var ErrState = errors.New("malformed log state")
 
 // encode writes the state; little-endian, every number as 8 bytes, since it is
 // read once at boot and written some times a minute.

@@ -35,7 +35,7 @@ func (r *tail) clear() { r.first, r.count = 0, 0 }
 // add remembers a batch. Marks below needed may be forgotten, the others only
 // when there are tailMax of them.
 func (r *tail) add(m mark, needed kafka.Offset) {
-	assert.That(r.count == 0 || r.at(r.count-1).base < m.base, "a tail is in order")
+	assert.That(r.count == 0 || r.at(r.count-1).base < m.base, "tail entries are in offset order")
 	if r.count == len(r.ring) {
 		if len(r.ring) == 0 || len(r.ring) < tailMax && r.at(1).base > needed {
 			r.grow()

@@ -46,10 +46,10 @@ func checkpointLines(text string) ([]string, error) {
 	}
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	if len(lines) < 2 || lines[0] != "0" {
-		return nil, fmt.Errorf("%w: a checkpoint begins with its version, 0", ErrTextFile)
+		return nil, fmt.Errorf("%w: the first line of a checkpoint must be the version, 0", ErrTextFile)
 	}
 	if n, err := strconv.Atoi(lines[1]); err != nil || n != len(lines)-2 {
-		return nil, fmt.Errorf("%w: %d lines, the second line says %s",
+		return nil, fmt.Errorf("%w: found %d entries, but the count on line 2 is %s",
 			ErrTextFile, len(lines)-2, lines[1])
 	}
 	return lines[2:], nil
@@ -125,7 +125,8 @@ func readMetadata(t *task.Task, disk env.Disk, dir string) (kafka.TopicID, error
 	value, ok := strings.CutPrefix(lines[1], "topic_id:")
 	id, err := kafka.ParseTopicID(strings.TrimSpace(value))
 	if !ok || err != nil || id.IsZero() {
-		return kafka.TopicID{}, fmt.Errorf("%s/%s: %w: no topic id", dir, metadataName, ErrTextFile)
+		return kafka.TopicID{}, fmt.Errorf("%s/%s: %w: missing or invalid topic ID", dir, metadataName,
+			ErrTextFile)
 	}
 	return id, nil
 }

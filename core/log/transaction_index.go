@@ -73,7 +73,7 @@ func (x *transactionIndex) at(t *task.Task, i int) (AbortedTransaction, error) {
 	}
 	a, ok := decodeAborted(entry)
 	if !ok {
-		return a, fmt.Errorf("%w: %s: entry %d makes no sense", ErrCorrupt, x.name, i)
+		return a, fmt.Errorf("%w: %s: entry %d is invalid", ErrCorrupt, x.name, i)
 	}
 	return a, nil
 }

@@ -52,7 +52,7 @@ func (s *transactions) begin(t openTransaction) {
 // all is decided once that is final: the first of the next open transaction.
 func (s *transactions) end(t openTransaction, last kafka.Offset) kafka.Offset {
 	i := slices.Index(s.open, t)
-	assert.That(i >= 0, "a producer's open transaction is among those of the log")
+	assert.That(i >= 0, "the log tracks each producer's open transaction")
 	s.open = slices.Delete(s.open, i, i+1)
 	at := len(s.ended)
 	for at > 0 && s.ended[at-1].first > t.first {
@@ -130,7 +130,7 @@ func (s *producers) restoreTransaction(p *producer, start kafka.Offset) {
 func (l *Log) MayEnd(marker batch.Batch, bumped bool) kafka.ErrorCode {
 	p := l.producers.byID[marker.ProducerID()]
 	m, _, ok := batch.ReadEnd(marker)
-	assert.That(ok, "what ends a transaction is an end marker")
+	assert.That(ok, "a transaction ends with a transaction marker")
 	switch {
 	case p == nil:
 		return kafka.None

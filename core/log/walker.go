@@ -49,7 +49,7 @@ func readHeader(b batch.Batch) header {
 func (w *walker) at(position int64) (header, error) {
 	s := w.segment
 	if position+batch.HeaderSize > s.size {
-		return header{}, w.corrupt(position, "the segment ends within a header")
+		return header{}, w.corrupt(position, "truncated batch header")
 	}
 	if position < w.from || position+batch.HeaderSize > w.from+int64(w.n) {
 		if err := w.fill(position); err != nil {
@@ -60,11 +60,11 @@ func (w *walker) at(position int64) (header, error) {
 	h := readHeader(b)
 	switch {
 	case b.Magic() != batch.MagicV2:
-		return h, w.corrupt(position, "no batch begins here")
+		return h, w.corrupt(position, "invalid magic byte")
 	case h.size < batch.HeaderSize || position+h.size > s.size:
-		return h, w.corrupt(position, "a batch's length can't be true")
+		return h, w.corrupt(position, "invalid batch length")
 	case h.base < s.base || h.next <= h.base || h.next > s.next:
-		return h, w.corrupt(position, "a batch's offsets can't be true")
+		return h, w.corrupt(position, "invalid batch offsets")
 	}
 	return h, nil
 }

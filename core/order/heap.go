@@ -45,7 +45,7 @@ func (h *Heap[T]) Peek() (value T, ok bool) {
 
 // Pop takes the least element out. There must be one.
 func (h *Heap[T]) Pop() T {
-	assert.That(len(h.items) > 0, "only a heap with elements gives one out")
+	assert.That(len(h.items) > 0, "the heap is not empty")
 	value := h.items[0].value
 	last := len(h.items) - 1
 	h.items[0] = h.items[last]

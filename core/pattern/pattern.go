@@ -36,17 +36,17 @@ func (p Pattern) Matches(name string) bool {
 // sentence.
 func Compile(text string) (p Pattern, reason string) {
 	if len(text) > bytesMax {
-		return Pattern{}, "it is too long"
+		return Pattern{}, "the expression is too long"
 	}
 	tree, err := syntax.Parse(text, syntax.Perl)
 	var problem *syntax.Error
 	if errors.As(err, &problem) {
 		return Pattern{}, problem.Code.String()
 	}
-	assert.That(err == nil, "the parser has no other errors")
+	assert.That(err == nil, "the parser returns only syntax errors")
 	size := sizeOf(tree)
 	if size > sizeMax {
-		return Pattern{}, "it is too large"
+		return Pattern{}, "the compiled expression is too large"
 	}
 	// Of the first match in a name the longest is looked for: if any is the whole name, it is that.
 	compiled := regexp.MustCompile(text)

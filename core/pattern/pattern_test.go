@@ -18,9 +18,9 @@ func TestPatterns(t *testing.T) {
 		{text: "a|ab", name: "ab", matches: true},
 		{text: "", name: "", matches: true},
 		{text: "(", reason: "missing closing )"},
-		{text: strings.Repeat("a", 4097), reason: "it is too long"},
+		{text: strings.Repeat("a", 4097), reason: "the expression is too long"},
 		{text: "((a{100}){100}){2}", reason: "invalid repeat count"},
-		{text: strings.Repeat("(ab){400}", 20), reason: "it is too large"},
+		{text: strings.Repeat("(ab){400}", 20), reason: "the compiled expression is too large"},
 	} {
 		p, reason := pattern.Compile(c.text)
 		if reason != c.reason {

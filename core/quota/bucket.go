@@ -65,7 +65,7 @@ func (b *Bucket) Debt(now kafka.Instant) time.Duration { return max(0, b.paidAt.
 
 // Charge counts an amount, in the unit of the bucket's kind, and returns how long it takes to earn.
 func (b *Bucket) Charge(amount int64, now kafka.Instant) (cost time.Duration) {
-	assert.That(amount >= 0, "nothing is given back to a quota")
+	assert.That(amount >= 0, "quota usage is never negative")
 	cost = b.Rate.cost(b.Kind, amount)
 	b.add(cost, now)
 	return cost

@@ -49,7 +49,7 @@ func (x *bearer) Step(message []byte, _ Store, now kafka.Timestamp) Result {
 	}
 	identity, err := x.verify(strings.TrimSpace(token), now)
 	if err != nil {
-		x.refused = fmt.Sprintf("the token is refused: %.200q", err)
+		x.refused = fmt.Sprintf("the token was rejected: %.200q", err)
 		return Result{Reply: []byte(invalidToken)}
 	}
 	if actsFor != "" && actsFor != identity.Principal.Name {
@@ -68,7 +68,7 @@ func (x *bearer) verify(token string, now kafka.Timestamp) (*Identity, error) {
 	s := x.settings
 	user, _ := all[s.SubjectClaim].(string)
 	if claims.Expiry == nil || claims.IssuedAt == nil || user == "" || len(user) > subjectBytesMax {
-		return nil, fmt.Errorf("it needs the claims exp, iat and %s", s.SubjectClaim)
+		return nil, fmt.Errorf("the claims exp, iat and %s are required", s.SubjectClaim)
 	}
 	expected := jwt.Expected{Issuer: s.Issuer, AnyAudience: s.Audiences,
 		Time: time.UnixMilli(int64(now))}
@@ -85,7 +85,7 @@ func (x *bearer) verify(token string, now kafka.Timestamp) (*Identity, error) {
 // signedClaims decodes the claims of a token that one of the issuer's keys has signed.
 func (x *bearer) signedClaims(token string, into ...any) error {
 	if len(token) > tokenBytesMax {
-		return fmt.Errorf("it has %d bytes", len(token))
+		return fmt.Errorf("token too large: %d bytes", len(token))
 	}
 	// Only algorithms with public keys: with HMAC, anybody who has the key set could sign.
 	parsed, err := jwt.ParseSigned(token, []jose.SignatureAlgorithm{jose.RS256, jose.RS384, jose.RS512,
@@ -93,7 +93,7 @@ func (x *bearer) signedClaims(token string, into ...any) error {
 	if err != nil {
 		return err
 	}
-	err = errors.New("the issuer has no key of its key id and algorithm")
+	err = errors.New("no issuer key matches the token's key ID and algorithm")
 	if x.keys == nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // ErrRefused is wrapped by the error of a login that the server has refused.
-var ErrRefused = errors.New("the login is refused")
+var ErrRefused = errors.New("authentication failed")
 
 // Client is the client's side of a login, for nodes and simulated clients.
 type Client struct {
@@ -37,7 +37,7 @@ func (c Client) LogIn() (sessionMs int64, err error) {
 		return 0, err
 	}
 	if r := answer.(*kmsg.SASLHandshakeResponse); r.ErrorCode != 0 {
-		return 0, fmt.Errorf("%w: %w: the listener has the mechanisms %q", ErrRefused,
+		return 0, fmt.Errorf("%w: %w: the listener supports the mechanisms %q", ErrRefused,
 			kafka.ErrorCode(r.ErrorCode), r.SupportedMechanisms)
 	}
 	session, message, err := c.mechanism().Authenticate(context.Background(), "")
@@ -48,7 +48,7 @@ func (c Client) LogIn() (sessionMs int64, err error) {
 		}
 		r := answer.(*kmsg.SASLAuthenticateResponse)
 		if r.ErrorCode != 0 || string(r.SASLAuthBytes) == invalidToken {
-			return 0, fmt.Errorf("%w: user %q by %s", ErrRefused, c.User, c.Mechanism)
+			return 0, fmt.Errorf("%w: user %q, mechanism %s", ErrRefused, c.User, c.Mechanism)
 		}
 		sessionMs = r.SessionLifetimeMillis
 		done, message, err = session.Challenge(r.SASLAuthBytes)

@@ -52,7 +52,7 @@ func (m SCRAM) String() string {
 // SaltPassword is RFC 5802's SaltedPassword. As in Kafka, the password is not normalized.
 func (m SCRAM) SaltPassword(password string, salt []byte, iterations int32) []byte {
 	salted, err := pbkdf2.Key(m.newHash, password, salt, int(iterations), m.newHash().Size())
-	assert.That(err == nil, "a key may be as long as a hash")
+	assert.That(err == nil, "the hash size is a valid key length")
 	return salted
 }
 

@@ -50,7 +50,7 @@ func invalidCredentials(mechanism string) string {
 // otherIdentity refuses a client that wants to act for somebody else.
 func otherIdentity(user string) Result {
 	return fail("Authentication failed: Client requested an authorization id that is different from"+
-		" username", "user %.64q asked to act for another", user)
+		" username", "user %.64q requested a different authorization ID", user)
 }
 
 // Identity is who has logged in, and by what.

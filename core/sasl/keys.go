@@ -20,7 +20,7 @@ type KeySource func(url, keyID string) *Keys
 func ParseKeys(text []byte) (*Keys, error) {
 	var set struct{ Keys []json.RawMessage }
 	if err := json.Unmarshal(text, &set); err != nil {
-		return nil, fmt.Errorf("it is no JSON Web Key Set: %w", err)
+		return nil, fmt.Errorf("invalid JSON Web Key Set: %w", err)
 	}
 	keys := &Keys{}
 	for _, one := range set.Keys {
@@ -33,7 +33,7 @@ func ParseKeys(text []byte) (*Keys, error) {
 		}
 	}
 	if len(keys.all) == 0 {
-		return nil, errors.New("it has no RSA, EC or Ed25519 key for signatures")
+		return nil, errors.New("the key set has no RSA, EC or Ed25519 signing key")
 	}
 	return keys, nil
 }

@@ -27,11 +27,11 @@ func (p plain) Step(message []byte, _ Store, _ kafka.Timestamp) Result {
 	const invalid = "Authentication failed: Invalid username or password"
 	switch {
 	case user == "":
-		return fail("Authentication failed: username not specified", "no user is named")
+		return fail("Authentication failed: username not specified", "the user name is empty")
 	case password == "":
 		return fail("Authentication failed: password not specified", "no password for %.64q", user)
 	case !known && !knownLatin1:
-		return fail(invalid, "there is no user %.64q", user)
+		return fail(invalid, "unknown user %.64q", user)
 	case !right && !rightLatin1:
 		return fail(invalid, "wrong password for %.64q", user)
 	case actsFor != "" && actsFor != user:

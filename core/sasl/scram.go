@@ -45,7 +45,7 @@ type account struct {
 // Step implements Exchange.
 func (x *scramExchange) Step(message []byte, store Store, now kafka.Timestamp) Result {
 	if len(message) > scramMessageBytesMax {
-		return x.fail("the message has %d bytes", len(message))
+		return x.fail("message too large: %d bytes", len(message))
 	}
 	if x.said == "" {
 		return x.first(string(message), store, now)
@@ -86,7 +86,7 @@ func (x *scramExchange) final(message string, store Store, now kafka.Timestamp) 
 	// Older versions of librdkafka put their own nonce in front once more.
 	if err != nil || len(fields) < 2 || fields[0] != "c="+encode([]byte(x.header)) ||
 		!strings.HasPrefix(fields[1], "r=") || !strings.HasSuffix(fields[1], x.nonce) {
-		return x.fail("the final message is malformed, or of another exchange")
+		return x.fail("the final message is malformed or belongs to another exchange")
 	}
 	a, problem := x.lookUp(store, now) // it may have been deleted or changed since the first step
 	if problem != "" {
@@ -123,7 +123,7 @@ func (x *scramExchange) lookUp(store Store, now kafka.Timestamp) (a account, pro
 	if x.byToken {
 		secret, token := x.server.Settings.TokenSecret, store.Token(x.user)
 		if secret == "" || token == nil {
-			return a, "there is no such delegation token"
+			return a, "unknown delegation token"
 		}
 		if token.ExpirationTimestamp <= now {
 			return a, "the delegation token has expired"
@@ -139,7 +139,7 @@ func (x *scramExchange) lookUp(store Store, now kafka.Timestamp) (a account, pro
 		a.password = node.Password
 	}
 	if a.stored = store.Credential(x.user, int8(x.mechanism)); a.stored == nil && a.password == "" {
-		return a, "there is no such user for this mechanism"
+		return a, "unknown user for this mechanism"
 	}
 	return a, ""
 }

@@ -49,7 +49,7 @@ func (l *Loop) AtTurnEnd(fn func()) { l.atEnd = append(l.atEnd, fn) }
 // callback after a long silence must see now, not the time of the last turn.
 // No timer fires and no task runs before the Turn that follows.
 func (l *Loop) Advance(now kafka.Instant) {
-	assert.That(l.running == nil, "the clock does not move inside a task")
+	assert.That(l.running == nil, "Advance is not called from a task")
 	l.now = max(l.now, now)
 }
 
@@ -59,7 +59,7 @@ func (l *Loop) Advance(now kafka.Instant) {
 //
 // The world calls it after every batch of events it delivered.
 func (l *Loop) Turn(now kafka.Instant) (more bool) {
-	assert.That(l.running == nil, "a turn does not start inside a task")
+	assert.That(l.running == nil, "Turn is not called from a task")
 	if now > l.now {
 		l.now = now
 	}
@@ -92,7 +92,7 @@ func (l *Loop) NextDeadline() kafka.Instant {
 // Close cancels every task, oldest first, runs their defers and frees their
 // coroutines. The loop can't be used afterwards.
 func (l *Loop) Close() {
-	assert.That(l.running == nil, "a loop is not closed from inside a task")
+	assert.That(l.running == nil, "Close is not called from a task")
 	l.closing = true
 	for l.live != nil {
 		t := l.live

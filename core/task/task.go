@@ -13,7 +13,7 @@ import (
 )
 
 // ErrDeadline is returned by a wait whose deadline passed first.
-var ErrDeadline = errors.New("the deadline passed")
+var ErrDeadline = errors.New("deadline exceeded")
 
 type state uint8
 
@@ -158,7 +158,7 @@ func (t *Task) Story() string {
 // park waits for makeReady or the deadline; it reports which.
 func (t *Task) park(deadline kafka.Instant) (inTime bool) {
 	t.checkUnwinding()
-	assert.That(t.loop.running == t, "a task waits on its own behalf")
+	assert.That(t.loop.running == t, "only the running task can block")
 	t.timedOut = false
 	if deadline != kafka.Never {
 		t.timer.Set(deadline)
@@ -312,7 +312,7 @@ type Failure struct {
 
 // Error tells the story: which task, since when, what happened, and where.
 func (f *Failure) Error() string { //sim:unreached a run that gets here has found a fault
-	return fmt.Sprintf("task %q, begun %v ago, panicked: %v\n%s",
+	return fmt.Sprintf("task %q, started %v ago, panicked: %v\n%s",
 		f.Task, f.Now.Since(f.Since), f.Value, f.Stack)
 }
 

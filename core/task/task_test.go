@@ -66,8 +66,8 @@ func TestSignalWakesInOrderAndTimesOut(t *testing.T) {
 		s.Broadcast()
 	})
 	run(l)
-	want := []string{"late the deadline passed at 0", "a <nil> at 0",
-		"b the deadline passed at 2", "c <nil> at 5"}
+	want := []string{"late deadline exceeded at 0", "a <nil> at 0",
+		"b deadline exceeded at 2", "c <nil> at 5"}
 	if !slices.Equal(got, want) {
 		t.Fatalf("got %q", got)
 	}
@@ -96,7 +96,7 @@ func TestFutureAndQueue(t *testing.T) {
 		got = append(got, fmt.Sprint(n, f.Done(), q.Len()))
 	})
 	run(l)
-	want := []string{"x<nil>", "y<nil>", "the deadline passed", "42 <nil>", "42 true 0"}
+	want := []string{"x<nil>", "y<nil>", "deadline exceeded", "42 <nil>", "42 true 0"}
 	if !slices.Equal(got, want) {
 		t.Fatalf("got %q", got)
 	}
@@ -187,7 +187,7 @@ func TestAPanicTellsAStory(t *testing.T) {
 			t.Fatalf("recovered %v", f)
 		}
 		for _, want := range []string{
-			`task "camel", begun 7ms ago, panicked: the last straw`, "task_test.go"} {
+			`task "camel", started 7ms ago, panicked: the last straw`, "task_test.go"} {
 			if !strings.Contains(f.Error(), want) {
 				t.Errorf("no %q in %s", want, f.Error())
 			}

@@ -70,7 +70,7 @@ func (h *timers) add(t *Timer) {
 
 func (h *timers) remove(t *Timer) {
 	i, last := t.index, len(h.heap)-1
-	assert.That(h.heap[i] == t, "a timer knows its place")
+	assert.That(h.heap[i] == t, "a timer's heap index is correct")
 	h.swap(i, last)
 	h.heap[last] = nil
 	h.heap = h.heap[:last]

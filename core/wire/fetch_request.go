@@ -124,7 +124,7 @@ func (r *FetchRequest) Parse(version int16, body []byte) error {
 		partitions: rewind(r.partitions), forgotten: rewind(r.forgotten),
 		ReplicaID: kafka.NoBroker, ReplicaEpoch: -1, SessionEpoch: -1,
 	}
-	assert.That(lookup(KeyFetch).Serves(version), "a request is parsed in a version that is served")
+	assert.That(lookup(KeyFetch).Serves(version), "the request version is supported")
 	in := reader{data: body}
 	err := r.parse(&in, version, version >= 12)
 	if err == nil && in.failed {

@@ -154,7 +154,7 @@ func (r *FetchResponse) AppendFrame(
 func (r *FetchResponse) Append(
 	dst []byte, splices []Splice, version int16,
 ) ([]byte, []Splice) {
-	assert.That(lookup(KeyFetch).Serves(version), "a response has its request's version")
+	assert.That(lookup(KeyFetch).Serves(version), "the response version is supported")
 	flexible := version >= 12
 	dst = appendInt32(dst, r.ThrottleMillis)
 	if version >= 7 {
@@ -227,7 +227,7 @@ func (r *FetchResponse) appendPartition(
 	if version >= 11 {
 		dst = appendInt32(dst, int32(p.PreferredReadReplica))
 	}
-	assert.That(p.RecordsBytes >= 0, "records take no negative space")
+	assert.That(p.RecordsBytes >= 0, "RecordsBytes is not negative")
 	dst = appendLength(dst, flexible, int(p.RecordsBytes))
 	if p.RecordsBytes > 0 {
 		splices = append(splices, Splice{len(dst), index, p.RecordsBytes})

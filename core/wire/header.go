@@ -100,7 +100,7 @@ func BeginFrame(dst []byte) []byte { return append(dst, 0, 0, 0, 0) }
 // leave from files. A frame that is too long to be sent has the length -1: see TooLong.
 func EndFrame(dst []byte, start int, splicedBytes int64) {
 	length := int64(len(dst)-start-lengthBytes) + splicedBytes
-	assert.That(length >= 0, "a frame ends behind its length")
+	assert.That(length >= 0, "the frame length is not negative")
 	if length > math.MaxInt32 || len(dst)-start > frameBytesMax {
 		length = -1
 	}

@@ -21,7 +21,7 @@ func ParseKmsg(key, version int16, body []byte) (kmsg.Request, error) {
 // ParseKmsgWithin is ParseKmsg for a request that may have only so many array elements.
 func ParseKmsgWithin(key, version int16, body []byte, elements int) (kmsg.Request, error) {
 	api := lookup(key)
-	assert.That(api.Serves(version), "a request is parsed in a version that is served")
+	assert.That(api.Serves(version), "the request version is supported")
 	body, err := shapes[key].walk(version, api.Flexible(version), body, elements)
 	if err != nil {
 		return nil, fmt.Errorf("%s v%d: %w", api.Name, version, err)

@@ -29,7 +29,7 @@ import (
 // ErrTooLarge.
 func ParseOffsetCommit(q *kmsg.OffsetCommitRequest, version int16, body []byte) error {
 	api := lookup(KeyOffsetCommit)
-	assert.That(api.Serves(version), "a request is parsed in a version that is served")
+	assert.That(api.Serves(version), "the request version is supported")
 	flexible := api.Flexible(version)
 	in := reader{data: body}
 	q.Version, q.RetentionTimeMillis = version, -1

@@ -65,7 +65,7 @@ func (r *ProduceRequest) Reset() {
 // Errors: ErrMalformed, ErrTooLarge.
 func (r *ProduceRequest) Parse(version int16, body []byte) error {
 	r.Topics, r.partitions = rewind(r.Topics), rewind(r.partitions)
-	assert.That(lookup(KeyProduce).Serves(version), "a request is parsed in a version that is served")
+	assert.That(lookup(KeyProduce).Serves(version), "the request version is supported")
 	in := reader{data: body}
 	flexible := version >= 9
 	r.TransactionalID = in.nullableText(flexible)

@@ -110,7 +110,7 @@ func (r *ProduceResponse) AppendFrame(dst []byte, version int16, correlationID i
 
 // Append appends the response's body in a version from 3 to 13.
 func (r *ProduceResponse) Append(dst []byte, version int16) []byte {
-	assert.That(lookup(KeyProduce).Serves(version), "a response has its request's version")
+	assert.That(lookup(KeyProduce).Serves(version), "the response version is supported")
 	flexible := version >= 9
 	partitions := r.Partitions
 	dst = appendLength(dst, flexible, len(r.Topics))

@@ -40,8 +40,8 @@ func RightsOf(key int16) Rights {
 }
 
 const (
-	omitted = "Lists leave out what the caller may not describe."
-	byType  = "One of these, by the type of each resource."
+	omitted = "Listings omit resources that the caller cannot describe."
+	byType  = "One of these, depending on the resource type."
 	renewer = "The caller must be the token's owner or renewer."
 )
 
@@ -50,16 +50,18 @@ const (
 //tidy:allow package-variable a read-only table, filled at compile time
 var rights = [...]Rights{
 	KeyProduce: {TransactionalID: acl.Write, Topic: acl.Write,
-		Notes: "The transactional id only for transactional batches."},
+		Notes: "The transactional ID is checked only for transactional batches."},
 	KeyFetch: {Cluster: acl.ClusterAction, Topic: acl.Read,
-		Notes: "The cluster for followers and for the metadata log, the topic for consumers."},
+		Notes: "Followers and metadata fetches need the cluster permission; consumers need the topic" +
+			" permission."},
 	KeyListOffsets: {Topic: acl.Describe},
 	KeyMetadata: {Topic: acl.Describe,
-		Notes: omitted + " Automatic creation needs the rights of CreateTopics, too."},
+		Notes: omitted + " Automatic topic creation also requires the permissions of CreateTopics."},
 	KeyOffsetCommit: {Group: acl.Read, Topic: acl.Read},
 	KeyOffsetFetch:  {Group: acl.Describe, Topic: acl.Describe, Notes: omitted},
 	KeyFindCoordinator: {Cluster: acl.ClusterAction, TransactionalID: acl.Describe,
-		Group: acl.Describe, Notes: "One of these, by the type of the key; the cluster for share keys."},
+		Group: acl.Describe,
+		Notes: "One of these, depending on the key type; share keys need the cluster permission."},
 	KeyJoinGroup:      {Group: acl.Read},
 	KeyHeartbeat:      {Group: acl.Read},
 	KeyLeaveGroup:     {Group: acl.Read},
@@ -69,14 +71,16 @@ var rights = [...]Rights{
 	KeySASLHandshake:  {Open: true},
 	KeyAPIVersions:    {Open: true},
 	KeyCreateTopics: {Topic: acl.Create, Instead: acl.Create,
-		Notes: "The settings in the answer need DESCRIBE_CONFIGS on the topic."},
+		Notes: "The response includes the topic's configuration only with DESCRIBE_CONFIGS on the" +
+			" topic."},
 	KeyDeleteTopics:  {Topic: acl.Delete, Instead: acl.Delete},
 	KeyDeleteRecords: {Topic: acl.Delete},
 	KeyInitProducerID: {Cluster: acl.IdempotentWrite, TransactionalID: acl.Write, Topic: acl.Write,
-		Notes: "The transactional id if there is one; else the cluster, or any one topic."},
+		Notes: "The transactional ID is checked if present; otherwise the cluster or any one topic" +
+			" suffices."},
 	KeyOffsetForLeaderEpoch: {Topic: acl.Describe, Instead: acl.ClusterAction},
 	KeyAddPartitionsToTxn: {Cluster: acl.ClusterAction, TransactionalID: acl.Write, Topic: acl.Write,
-		Notes: "The cluster from v4 on, the others before."},
+		Notes: "v4 and later check the cluster; earlier versions check the transactional ID and topics."},
 	KeyAddOffsetsToTxn: {TransactionalID: acl.Write, Group: acl.Read},
 	KeyEndTxn:          {TransactionalID: acl.Write},
 	KeyWriteTxnMarkers: {Cluster: acl.ClusterAction, Instead: acl.Alter},
@@ -97,7 +101,7 @@ var rights = [...]Rights{
 	KeyRenewDelegationToken:  {Open: true, Notes: renewer},
 	KeyExpireDelegationToken: {Open: true, Notes: renewer},
 	KeyDescribeDelegationToken: {Open: true,
-		Notes: "Tokens of others need DESCRIBE on the token, or DESCRIBE_TOKENS on its owner."},
+		Notes: "Other users' tokens require DESCRIBE on the token or DESCRIBE_TOKENS on its owner."},
 	KeyDeleteGroups: {Group: acl.Delete},
 	KeyElectLeaders: {Cluster: acl.Alter},
 	KeyIncrementalAlterConfigs: {Cluster: acl.AlterConfigs, Group: acl.AlterConfigs,
@@ -116,21 +120,22 @@ var rights = [...]Rights{
 	KeyAlterPartition:               {Cluster: acl.ClusterAction},
 	KeyUpdateFeatures:               {Cluster: acl.Alter},
 	KeyEnvelope: {Cluster: acl.ClusterAction,
-		Notes: "That is for the sender; the client needs what its own request needs."},
+		Notes: "Applies to the forwarding broker; the enclosed request is authorized as the client."},
 	KeyFetchSnapshot:      {Cluster: acl.ClusterAction},
-	KeyDescribeCluster:    {Cluster: acl.Alter, Notes: "Only at a listener for controllers."},
+	KeyDescribeCluster:    {Cluster: acl.Alter, Notes: "Checked only on the controller listener."},
 	KeyDescribeProducers:  {Topic: acl.Read},
 	KeyBrokerRegistration: {Cluster: acl.ClusterAction},
 	KeyBrokerHeartbeat:    {Cluster: acl.ClusterAction},
 	KeyUnregisterBroker:   {Cluster: acl.Alter},
 	KeyDescribeTransactions: {TransactionalID: acl.Describe, Topic: acl.Describe,
-		Notes: "Other topics are left out."},
+		Notes: "Unauthorized topics are omitted."},
 	KeyListTransactions:    {TransactionalID: acl.Describe, Notes: omitted},
 	KeyAllocateProducerIDs: {Cluster: acl.ClusterAction},
 	KeyConsumerGroupHeartbeat: {Group: acl.Read, Topic: acl.Describe,
-		Notes: "Every subscribed topic; a regular expression does not match other topics."},
+		Notes: "Checked for every subscribed topic; a regular expression matches only authorized" +
+			" topics."},
 	KeyConsumerGroupDescribe: {Group: acl.Describe, Topic: acl.Describe,
-		Notes: "Every topic that is assigned to a member."},
+		Notes: "Checked for every topic assigned to a member."},
 	KeyControllerRegistration:    {Cluster: acl.ClusterAction},
 	KeyGetTelemetrySubscriptions: {Open: true},
 	KeyPushTelemetry:             {Open: true},

@@ -118,52 +118,51 @@ func (a *API) Flexible(version int16) bool { return version >= a.FlexibleFrom }
 var apis = [...]API{
 	KeyProduce: {
 		Name: "Produce", Min: 0, Max: 13, ServedFrom: 3, FlexibleFrom: 9,
-		Notes: "0-2 are advertised and refused, as Kafka does: librdkafka before 2.11 stops " +
-			"compressing when they are missing (KAFKA-18659). v3 record batch v2, v7 zstd " +
-			"(KIP-110), v8 per-record errors (KIP-467), v10 leader hints (KIP-951), v12 " +
-			"transactions of KIP-890, v13 topic ids (KIP-516).",
+		Notes: "v0-v2 are advertised but rejected, as in Kafka: librdkafka before 2.11 stops" +
+			" compressing when they are missing (KAFKA-18659). v3 record batch v2, v7 zstd (KIP-110), v8" +
+			" per-record errors (KIP-467), v10 leader hints (KIP-951), v12 transaction version 2" +
+			" (KIP-890), v13 topic IDs (KIP-516).",
 	},
 	KeyFetch: {
 		Name: "Fetch", Min: 4, Max: 18, ServedFrom: 4, FlexibleFrom: 12,
-		Notes: "v4 isolation level (KIP-98), v5 log start offset (KIP-107), v7 sessions " +
-			"(KIP-227), v9 leader epoch (KIP-320), v10 zstd (KIP-110), v11 rack (KIP-392), " +
-			"v12 diverging epoch (KIP-595), v13 topic ids (KIP-516), v14 tiered storage " +
-			"(KIP-405), v15 replica epoch (KIP-903), v16 leader hints (KIP-951), v17 " +
-			"directory id (KIP-853), v18 the follower's high watermark (KIP-1166).",
+		Notes: "v4 isolation level (KIP-98), v5 log start offset (KIP-107), v7 sessions (KIP-227), v9" +
+			" leader epoch (KIP-320), v10 zstd (KIP-110), v11 rack (KIP-392), v12 diverging epoch" +
+			" (KIP-595), v13 topic IDs (KIP-516), v14 tiered storage (KIP-405), v15 replica epoch" +
+			" (KIP-903), v16 leader hints (KIP-951), v17 directory ID (KIP-853), v18 the follower's" +
+			" high watermark (KIP-1166).",
 	},
 	KeyListOffsets: {
 		Name: "ListOffsets", Min: 1, Max: 11, ServedFrom: 1, FlexibleFrom: 6,
-		Notes: "v2 isolation level (KIP-98), v4 leader epoch (KIP-320), v7 offset of the " +
-			"largest timestamp (KIP-734), v8 earliest local (KIP-405), v9 latest tiered " +
-			"(KIP-1005), v10 time-out (KIP-1075), v11 earliest pending upload (KIP-1023).",
+		Notes: "v2 isolation level (KIP-98), v4 leader epoch (KIP-320), v7 offset of the largest" +
+			" timestamp (KIP-734), v8 earliest local (KIP-405), v9 latest tiered (KIP-1005), v10 timeout" +
+			" (KIP-1075), v11 earliest pending upload (KIP-1023).",
 	},
 	KeyMetadata: {
 		Name: "Metadata", Min: 0, Max: 13, ServedFrom: 0, FlexibleFrom: 9,
-		Notes: "v0: no topics means all; v1: null means all. v4 auto-creation flag, v5 " +
-			"offline replicas (KIP-112), v7 leader epoch (KIP-320), v8 authorized " +
-			"operations (KIP-430), v10 topic ids (KIP-516), v12 topics by id, v13 top-level " +
-			"error (KIP-1102).",
+		Notes: "v0: an empty list means all topics; v1: null means all. v4 auto-creation flag, v5" +
+			" offline replicas (KIP-112), v7 leader epoch (KIP-320), v8 authorized operations (KIP-430)," +
+			" v10 topic IDs (KIP-516), v12 topics by ID, v13 top-level error (KIP-1102).",
 	},
 	KeyOffsetCommit: {
 		Name: "OffsetCommit", Min: 2, Max: 10, ServedFrom: 2, FlexibleFrom: 8,
-		Notes: "v5 no retention time of its own (KIP-211), v6 leader epoch (KIP-320), v7 static " +
-			"members (KIP-345), v9 consumer protocol (KIP-848), v10 topic ids.",
+		Notes: "v5 retention time removed (KIP-211), v6 leader epoch (KIP-320), v7 static members" +
+			" (KIP-345), v9 consumer protocol (KIP-848), v10 topic IDs.",
 	},
 	KeyOffsetFetch: {
 		Name: "OffsetFetch", Min: 1, Max: 10, ServedFrom: 1, FlexibleFrom: 6,
-		Notes: "v2 null means all topics, v5 leader epoch (KIP-320), v7 stable offsets only " +
-			"(KIP-447), v8 several groups (KIP-709), v9 consumer protocol (KIP-848), v10 topic ids.",
+		Notes: "v2 null means all topics, v5 leader epoch (KIP-320), v7 stable offsets only (KIP-447)," +
+			" v8 batched groups (KIP-709), v9 consumer protocol (KIP-848), v10 topic IDs.",
 	},
 	KeyFindCoordinator: {
 		Name: "FindCoordinator", Min: 0, Max: 6, ServedFrom: 0, FlexibleFrom: 3,
-		Notes: "v1 coordinator type (KIP-98), v4 many keys at once (KIP-699), v5 new error " +
-			"of KIP-890, v6 share groups (KIP-932).",
+		Notes: "v1 coordinator type (KIP-98), v4 batched keys (KIP-699), v5 TRANSACTION_ABORTABLE" +
+			" (KIP-890), v6 share groups (KIP-932).",
 	},
 	KeyJoinGroup: {
 		Name: "JoinGroup", Min: 0, Max: 9, ServedFrom: 0, FlexibleFrom: 6,
-		Notes: "v1 rebalance time-out, v4 the member's id comes before it joins (KIP-394), v5 " +
-			"static members (KIP-345), v7 protocol type (KIP-559), v8 reason (KIP-800), v9 the " +
-			"leader may leave the assignment as it is (KIP-814).",
+		Notes: "v1 rebalance timeout, v4 member ID required to join (KIP-394), v5 static members" +
+			" (KIP-345), v7 protocol type (KIP-559), v8 reason (KIP-800), v9 the leader can skip" +
+			" assignment (KIP-814).",
 	},
 	KeyHeartbeat: {
 		Name: "Heartbeat", Min: 0, Max: 4, ServedFrom: 0, FlexibleFrom: 4,
@@ -171,7 +170,7 @@ var apis = [...]API{
 	},
 	KeyLeaveGroup: {
 		Name: "LeaveGroup", Min: 0, Max: 5, ServedFrom: 0, FlexibleFrom: 4,
-		Notes: "v3 several members, also by instance id (KIP-345), v5 reason (KIP-800).",
+		Notes: "v3 batched members and instance IDs (KIP-345), v5 reason (KIP-800).",
 	},
 	KeySyncGroup: {
 		Name: "SyncGroup", Min: 0, Max: 5, ServedFrom: 0, FlexibleFrom: 4,
@@ -179,31 +178,32 @@ var apis = [...]API{
 	},
 	KeyDescribeGroups: {
 		Name: "DescribeGroups", Min: 0, Max: 6, ServedFrom: 0, FlexibleFrom: 5,
-		Notes: "v3 authorized operations (KIP-430), v4 instance ids (KIP-345), v6 " +
-			"GROUP_ID_NOT_FOUND and a message (KIP-1043).",
+		Notes: "v3 authorized operations (KIP-430), v4 instance IDs (KIP-345), v6 GROUP_ID_NOT_FOUND" +
+			" and a message (KIP-1043).",
 	},
 	KeyListGroups: {
 		Name: "ListGroups", Min: 0, Max: 5, ServedFrom: 0, FlexibleFrom: 3,
-		Notes: "v4 by state (KIP-518), v5 by type (KIP-848).",
+		Notes: "v4 state filter (KIP-518), v5 type filter (KIP-848).",
 	},
 	KeySASLHandshake: {
 		Name: "SaslHandshake", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 2, Negotiated: true,
-		Notes: "KIP-43; after v0 messages come without a header, after v1 in SaslAuthenticate.",
+		Notes: "KIP-43. After v0, SASL messages have no request header; after v1, they are sent in" +
+			" SaslAuthenticate.",
 	},
 	KeyAPIVersions: {
 		Name: "ApiVersions", Min: 0, Max: 5, ServedFrom: 0, FlexibleFrom: 3,
-		Notes: "v3 client's name and features (KIP-511, KIP-584), v4 features from level 0 " +
-			"(KIP-1022), v5 the client says which cluster and node it expects (KIP-1242). " +
-			"An unknown version is answered in v0 with UNSUPPORTED_VERSION.",
+		Notes: "v3 client software name and features (KIP-511, KIP-584), v4 features with minimum" +
+			" level 0 (KIP-1022), v5 expected cluster ID and node ID (KIP-1242). An unknown version gets" +
+			" a v0 response with UNSUPPORTED_VERSION.",
 	},
 	KeyCreateTopics: {
 		Name: "CreateTopics", Min: 2, Max: 7, ServedFrom: 2, FlexibleFrom: 5,
-		Notes: "v4 defaults of the broker by -1 (KIP-464), v5 the configuration in the " +
-			"answer (KIP-525), v6 quota error (KIP-599), v7 topic id (KIP-516).",
+		Notes: "v4 -1 selects the broker defaults (KIP-464), v5 configuration in the response" +
+			" (KIP-525), v6 quota error (KIP-599), v7 topic ID (KIP-516).",
 	},
 	KeyDeleteTopics: {
 		Name: "DeleteTopics", Min: 1, Max: 6, ServedFrom: 1, FlexibleFrom: 4,
-		Notes: "v5 error message and quota error (KIP-599), v6 topics by id (KIP-516).",
+		Notes: "v5 error message and quota error (KIP-599), v6 topics by ID (KIP-516).",
 	},
 	KeyDeleteRecords: {
 		Name: "DeleteRecords", Min: 0, Max: 2, ServedFrom: 0, FlexibleFrom: 2,
@@ -211,26 +211,26 @@ var apis = [...]API{
 	},
 	KeyInitProducerID: {
 		Name: "InitProducerId", Min: 0, Max: 5, ServedFrom: 0, FlexibleFrom: 2,
-		Notes: "v3 the producer's present id and epoch (KIP-360), v4 PRODUCER_FENCED, v5 " +
-			"new error of KIP-890.",
+		Notes: "v3 current producer ID and epoch (KIP-360), v4 PRODUCER_FENCED, v5" +
+			" TRANSACTION_ABORTABLE (KIP-890).",
 	},
 	KeyOffsetForLeaderEpoch: {
 		Name: "OffsetForLeaderEpoch", Min: 2, Max: 4, ServedFrom: 2, FlexibleFrom: 4,
-		Notes: "The end offset of a leader epoch (KIP-101, KIP-279); v2 fencing by epoch " +
-			"(KIP-320), v3 replica id (KIP-392).",
+		Notes: "The end offset of a leader epoch (KIP-101, KIP-279); v2 fencing by epoch (KIP-320), v3" +
+			" replica ID (KIP-392).",
 	},
 	KeyAddPartitionsToTxn: {
 		Name: "AddPartitionsToTxn", Min: 0, Max: 5, ServedFrom: 0, FlexibleFrom: 3,
-		Notes: "KIP-98; v2 PRODUCER_FENCED, v4 several transactions, for brokers, which may just " +
-			"ask, v5 new error of KIP-890.",
+		Notes: "KIP-98; v2 PRODUCER_FENCED, v4 batched and verify-only requests from brokers, v5" +
+			" TRANSACTION_ABORTABLE (KIP-890).",
 	},
 	KeyAddOffsetsToTxn: {
 		Name: "AddOffsetsToTxn", Min: 0, Max: 4, ServedFrom: 0, FlexibleFrom: 3,
-		Notes: "KIP-98; v2 PRODUCER_FENCED, v4 new error of KIP-890.",
+		Notes: "KIP-98; v2 PRODUCER_FENCED, v4 TRANSACTION_ABORTABLE (KIP-890).",
 	},
 	KeyEndTxn: {
 		Name: "EndTxn", Min: 0, Max: 5, ServedFrom: 0, FlexibleFrom: 3,
-		Notes: "KIP-98; v2 PRODUCER_FENCED, v5 the next epoch in the answer (KIP-890).",
+		Notes: "KIP-98; v2 PRODUCER_FENCED, v5 next producer epoch in the response (KIP-890).",
 	},
 	KeyWriteTxnMarkers: {
 		Name: "WriteTxnMarkers", Min: 1, Max: 2, ServedFrom: 1, FlexibleFrom: 1,
@@ -238,8 +238,8 @@ var apis = [...]API{
 	},
 	KeyTxnOffsetCommit: {
 		Name: "TxnOffsetCommit", Min: 0, Max: 5, ServedFrom: 0, FlexibleFrom: 3,
-		Notes: "KIP-98; v2 leader epoch (KIP-320), v3 the group's member (KIP-447), v5 the group " +
-			"need not be added before (KIP-890).",
+		Notes: "KIP-98; v2 leader epoch (KIP-320), v3 member ID and generation (KIP-447), v5" +
+			" AddOffsetsToTxn is not required (KIP-890).",
 	},
 	KeyDescribeACLs: {
 		Name: "DescribeAcls", Min: 1, Max: 3, ServedFrom: 1, FlexibleFrom: 2,
@@ -248,11 +248,11 @@ var apis = [...]API{
 	},
 	KeyCreateACLs: {
 		Name: "CreateAcls", Min: 1, Max: 3, ServedFrom: 1, FlexibleFrom: 2,
-		Notes: "As DescribeAcls.",
+		Notes: "See DescribeAcls.",
 	},
 	KeyDeleteACLs: {
 		Name: "DeleteAcls", Min: 1, Max: 3, ServedFrom: 1, FlexibleFrom: 2,
-		Notes: "As DescribeAcls.",
+		Notes: "See DescribeAcls.",
 	},
 	KeyDescribeConfigs: {
 		Name: "DescribeConfigs", Min: 1, Max: 4, ServedFrom: 1, FlexibleFrom: 4,
@@ -273,7 +273,7 @@ var apis = [...]API{
 	},
 	KeySASLAuthenticate: {
 		Name: "SaslAuthenticate", Min: 0, Max: 2, ServedFrom: 0, FlexibleFrom: 2, Negotiated: true,
-		Notes: "KIP-152; v1 the session's lifetime (KIP-368).",
+		Notes: "KIP-152; v1 session lifetime (KIP-368).",
 	},
 	KeyCreatePartitions: {
 		Name: "CreatePartitions", Min: 0, Max: 3, ServedFrom: 0, FlexibleFrom: 2,
@@ -281,7 +281,7 @@ var apis = [...]API{
 	},
 	KeyCreateDelegationToken: {
 		Name: "CreateDelegationToken", Min: 1, Max: 3, ServedFrom: 1, FlexibleFrom: 2,
-		Notes: "KIP-48; v3 a token for somebody else (KIP-373).",
+		Notes: "KIP-48; v3 tokens for another owner (KIP-373).",
 	},
 	KeyRenewDelegationToken: {
 		Name: "RenewDelegationToken", Min: 1, Max: 2, ServedFrom: 1, FlexibleFrom: 2,
@@ -297,11 +297,11 @@ var apis = [...]API{
 	},
 	KeyDeleteGroups: {
 		Name: "DeleteGroups", Min: 0, Max: 3, ServedFrom: 0, FlexibleFrom: 2,
-		Notes: "KIP-229; v3 message (KIP-1331).",
+		Notes: "KIP-229; v3 error message (KIP-1331).",
 	},
 	KeyElectLeaders: {
 		Name: "ElectLeaders", Min: 0, Max: 2, ServedFrom: 0, FlexibleFrom: 2,
-		Notes: "v1 unclean elections (KIP-460). With one node there is nobody to elect.",
+		Notes: "v1 unclean elections (KIP-460). A single node has no other replica to elect.",
 	},
 	KeyIncrementalAlterConfigs: {
 		Name: "IncrementalAlterConfigs", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 1,
@@ -309,8 +309,8 @@ var apis = [...]API{
 	},
 	KeyAlterPartitionReassignments: {
 		Name: "AlterPartitionReassignments", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-455; v1 whether the number of replicas may change (KIP-860). With one " +
-			"node, replicas can only be given up.",
+		Notes: "KIP-455; v1 flag to allow replication factor changes (KIP-860). A single node can only" +
+			" remove replicas.",
 	},
 	KeyListPartitionReassignments: {
 		Name: "ListPartitionReassignments", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
@@ -326,7 +326,7 @@ var apis = [...]API{
 	},
 	KeyAlterClientQuotas: {
 		Name: "AlterClientQuotas", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 1,
-		Notes: "KIP-546. An ip is an address, not a host name.",
+		Notes: "KIP-546. An ip entity must be an IP address, not a host name.",
 	},
 	KeyDescribeUserSCRAMCredentials: {
 		Name: "DescribeUserScramCredentials", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
@@ -338,19 +338,20 @@ var apis = [...]API{
 	},
 	KeyVote: {
 		Name: "Vote", Min: 0, Max: 2, ServedFrom: 0, FlexibleFrom: 0, Peers: true,
-		Notes: "KIP-595; v1 directories (KIP-853), v2 asks before it votes (KIP-996).",
+		Notes: "KIP-595; v1 directory IDs (KIP-853), v2 pre-vote (KIP-996).",
 	},
 	KeyBeginQuorumEpoch: {
 		Name: "BeginQuorumEpoch", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 1, Peers: true,
-		Notes: "KIP-595; v1 directories (KIP-853).",
+		Notes: "KIP-595; v1 directory IDs (KIP-853).",
 	},
 	KeyEndQuorumEpoch: {
 		Name: "EndQuorumEpoch", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 1, Peers: true,
-		Notes: "KIP-595; v1 directories (KIP-853).",
+		Notes: "KIP-595; v1 directory IDs (KIP-853).",
 	},
 	KeyDescribeQuorum: {
 		Name: "DescribeQuorum", Min: 0, Max: 2, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-595; v1 times (KIP-836), v2 directories and listeners (KIP-853).",
+		Notes: "KIP-595; v1 fetch and catch-up timestamps (KIP-836), v2 directory IDs and listeners" +
+			" (KIP-853).",
 	},
 	KeyAlterPartition: {
 		Name: "AlterPartition", Min: 2, Max: 3, ServedFrom: 2, FlexibleFrom: 0, Peers: true,
@@ -358,7 +359,7 @@ var apis = [...]API{
 	},
 	KeyUpdateFeatures: {
 		Name: "UpdateFeatures", Min: 0, Max: 2, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-584; v1 kinds of downgrades (KIP-778), v2 no results of single features.",
+		Notes: "KIP-584; v1 downgrade types (KIP-778), v2 no per-feature results.",
 	},
 	KeyEnvelope: {
 		Name: "Envelope", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0, Peers: true,
@@ -366,7 +367,7 @@ var apis = [...]API{
 	},
 	KeyFetchSnapshot: {
 		Name: "FetchSnapshot", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0, Peers: true,
-		Notes: "KIP-630; v1 directories (KIP-853).",
+		Notes: "KIP-630; v1 directory IDs (KIP-853).",
 	},
 	KeyDescribeCluster: {
 		Name: "DescribeCluster", Min: 0, Max: 2, ServedFrom: 0, FlexibleFrom: 0,
@@ -378,8 +379,8 @@ var apis = [...]API{
 	},
 	KeyBrokerRegistration: {
 		Name: "BrokerRegistration", Min: 0, Max: 4, ServedFrom: 0, FlexibleFrom: 0, Peers: true,
-		Notes: "KIP-631; v2 log directories (KIP-858), v3 the epoch before (KIP-966), v4 features " +
-			"from level 0 (KIP-1022).",
+		Notes: "KIP-631; v2 log directories (KIP-858), v3 previous broker epoch (KIP-966), v4 features" +
+			" with minimum level 0 (KIP-1022).",
 	},
 	KeyBrokerHeartbeat: {
 		Name: "BrokerHeartbeat", Min: 0, Max: 2, ServedFrom: 0, FlexibleFrom: 0, Peers: true,
@@ -395,7 +396,7 @@ var apis = [...]API{
 	},
 	KeyListTransactions: {
 		Name: "ListTransactions", Min: 0, Max: 2, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-664; v1 by duration (KIP-994), v2 by pattern (KIP-1152).",
+		Notes: "KIP-664; v1 duration filter (KIP-994), v2 ID pattern filter (KIP-1152).",
 	},
 	KeyAllocateProducerIDs: {
 		Name: "AllocateProducerIds", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0, Peers: true,
@@ -403,7 +404,7 @@ var apis = [...]API{
 	},
 	KeyConsumerGroupHeartbeat: {
 		Name: "ConsumerGroupHeartbeat", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-848; v1 the member makes its own id (KIP-1082), regular expressions.",
+		Notes: "KIP-848; v1 client-generated member IDs (KIP-1082), regular expressions.",
 	},
 	KeyConsumerGroupDescribe: {
 		Name: "ConsumerGroupDescribe", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
@@ -415,11 +416,11 @@ var apis = [...]API{
 	},
 	KeyGetTelemetrySubscriptions: {
 		Name: "GetTelemetrySubscriptions", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
-		Negotiated: true, Notes: "KIP-714. Advertised and served only with telemetry.enable.",
+		Negotiated: true, Notes: "KIP-714. Available only with telemetry.enable=true.",
 	},
 	KeyPushTelemetry: {
 		Name: "PushTelemetry", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
-		Negotiated: true, Notes: "KIP-714. Advertised and served only with telemetry.enable.",
+		Negotiated: true, Notes: "KIP-714. Available only with telemetry.enable=true.",
 	},
 	KeyListConfigResources: {
 		Name: "ListConfigResources", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
@@ -427,15 +428,15 @@ var apis = [...]API{
 	},
 	KeyDescribeTopicPartitions: {
 		Name: "DescribeTopicPartitions", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "Describes topics page by page (KIP-966).",
+		Notes: "Describes topics with pagination (KIP-966).",
 	},
 	KeyShareGroupDescribe: {
 		Name: "ShareGroupDescribe", Min: 1, Max: 1, ServedFrom: 1, FlexibleFrom: 0,
-		Notes: "KIP-932. There are none.",
+		Notes: "KIP-932. Share groups are not supported, so none is ever found.",
 	},
 	KeyAddRaftVoter: {
 		Name: "AddRaftVoter", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-853; v1 when to answer (KIP-1186).",
+		Notes: "KIP-853; v1 optional response before the commit (KIP-1186).",
 	},
 	KeyRemoveRaftVoter: {
 		Name: "RemoveRaftVoter", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
@@ -447,7 +448,7 @@ var apis = [...]API{
 	},
 	KeyStreamsGroupDescribe: {
 		Name: "StreamsGroupDescribe", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-1071. There are none.",
+		Notes: "KIP-1071. Streams groups are not supported, so none is ever found.",
 	},
 }
 

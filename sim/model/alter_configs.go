@@ -122,7 +122,7 @@ func (a *alteration) alter(r resource, changes []change) *refusal {
 	case ofGroup:
 		return a.alterGroup(r.name, changes)
 	case ofClientMetrics:
-		return refuse(code, "Client metrics have no configuration: this broker does not collect them")
+		return refuse(code, "Client metrics subscriptions require telemetry.enable=true")
 	case ofLogger:
 		return a.alterLogger(r.name, changes)
 	}
@@ -273,7 +273,8 @@ func (a *alteration) refuseOfBroker(settings Settings, name string) *refusal {
 	case len(value) > valueBytesMax:
 		return tooLong(code, name)
 	case len(settings) > brokerSettingsMax:
-		return refuse(kafka.ErrPolicyViolation, "A broker has at most %d settings", brokerSettingsMax)
+		return refuse(kafka.ErrPolicyViolation, "A broker cannot have more than %d dynamic settings",
+			brokerSettingsMax)
 	}
 	return nil
 }

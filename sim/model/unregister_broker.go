@@ -14,7 +14,7 @@ func (k *Kafka) unregisterBroker(q *kmsg.UnregisterBrokerRequest) kmsg.Response 
 		q.BrokerID)
 	if q.BrokerID == int32(k.Broker.ID) {
 		why = refuse(kafka.ErrInvalidRequest,
-			"Broker %d cannot be unregistered: it is the node that answers", q.BrokerID)
+			"Broker %d cannot be unregistered: it is the node handling this request", q.BrokerID)
 	}
 	answer.ErrorCode, answer.ErrorMessage = why.answer()
 	return answer

@@ -76,8 +76,8 @@ func (k *Kafka) refuseLevel(name string, level int16, kind int8) *refusal {
 		return invalid("Can't downgrade the version of this feature without setting the upgrade type " +
 			"to either safe or unsafe downgrade.")
 	case name == "group.version":
-		return invalid("This broker has groups of the consumer protocol as long as " +
-			"group.coordinator.rebalance.protocols names it.")
+		return invalid("To disable the consumer protocol, remove it from" +
+			" group.coordinator.rebalance.protocols.")
 	}
 	reason := "Refusing to perform the requested downgrade because it might delete metadata " +
 		"information."

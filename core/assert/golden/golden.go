@@ -11,7 +11,7 @@ import (
 )
 
 //tidy:allow package-variable a flag of tests
-var rewrite = flag.Bool("rewrite", false, "write the golden files anew; then read the diff")
+var rewrite = flag.Bool("rewrite", false, "update the golden files; review the diff afterwards")
 
 // Rewriting reports whether the golden files are to be written anew.
 func Rewriting() bool { return *rewrite }
@@ -30,7 +30,7 @@ func Check(t testing.TB, file, got string) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (-want +got; -rewrite writes it anew):\n%s", file, diff)
+		t.Errorf("%s (-want +got; run with -rewrite to update):\n%s", file, diff)
 	}
 }
 

@@ -35,7 +35,7 @@ func (c *Coordinator) consumerGroupHeartbeat(s *Step, q *kmsg.ConsumerGroupHeart
 		return
 	}
 	d, down := made.Heartbeat(s.consumer(q.Group), s.Ticket, q)
-	assert.That(down == nil, "a group that a consumer has just joined is no classic one")
+	assert.That(down == nil, "a consumer-protocol join does not downgrade the group")
 	if len(d.Records) == 0 {
 		// The member was refused: nothing has happened.
 		*s.Decision = coordinator.Decision{}

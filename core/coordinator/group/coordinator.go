@@ -106,7 +106,7 @@ func (c *Coordinator) Loaded(m coordinator.Moment) coordinator.Decision {
 // ShareGroupDescribe (1) and StreamsGroupDescribe (0).
 func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Request) (
 	d coordinator.Decision, taken int) {
-	assert.That(c.loaded, "a coordinator is asked when it is loaded")
+	assert.That(c.loaded, "the coordinator is loaded before it is used")
 	if commits := c.commitsTogether(requests); commits > 0 {
 		return c.commit(m, requests[:commits]), commits
 	}
@@ -156,6 +156,6 @@ func (c *Coordinator) handle(s *Step, q kmsg.Request) {
 	case *kmsg.StreamsGroupDescribeRequest:
 		c.streamsGroupDescribe(s, q)
 	default:
-		assert.Unreachable("a coordinator is given only requests about groups")
+		assert.Unreachable("the group coordinator receives only group requests")
 	}
 }

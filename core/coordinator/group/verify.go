@@ -23,13 +23,13 @@ func (c *Coordinator) Verify() {
 			g.Verify(id)
 		case consumerGroup:
 			g.Verify(id)
-			assert.That(g.Exists(), "a consumer group is there as long as its records are")
+			assert.That(g.Exists(), "a consumer group in memory has records")
 			assert.That(g.due.Set() == (g.NextDeadline() != kafka.Never),
-				"what a group waits for is waited for")
+				"a group's timer is set exactly when it has a deadline")
 		}
 	}
 	for id := range c.offsets.Groups("") {
-		assert.That(c.groups.Has(id), "a group that has offsets is there")
+		assert.That(c.groups.Has(id), "committed offsets belong to an existing group")
 	}
 	if c.verified%storedVerifiedEvery == 0 {
 		c.verifyStored()
@@ -45,11 +45,11 @@ func (c *Coordinator) verifyStored() {
 		key, value := r.AppendKey(nil), r.AppendValue(nil)
 		before = append(append(before, key...), value...)
 		read, err := other.Parse(key, value)
-		assert.That(err == nil && read != nil, "what is stored can be read")
+		assert.That(err == nil && read != nil, "stored records can be parsed")
 		other.Apply(read)
 	}
 	for r := range other.Stored() {
 		after = r.AppendValue(r.AppendKey(after))
 	}
-	assert.That(bytes.Equal(before, after), "what is stored says all that there is to say")
+	assert.That(bytes.Equal(before, after), "the stored records reproduce the state")
 }

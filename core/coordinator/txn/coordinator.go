@@ -117,7 +117,7 @@ func (c *Coordinator) Apply(r coordinator.Record) {
 		c.ids.Put(said.ID, e)
 	}
 	assert.That(!c.loaded || !known || e.value.ProducerID != said.Value.ProducerID ||
-		e.value.Epoch <= said.Value.Epoch, "the epoch of a producer does not fall")
+		e.value.Epoch <= said.Value.Epoch, "a producer epoch never decreases")
 	e.value, e.untold, e.due = said.Value, nil, deadline{}
 	if c.loaded {
 		c.follow(e)
@@ -165,7 +165,7 @@ func (c *Coordinator) NextDeadline() kafka.Instant {
 // ListTransactions (0-2).
 func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Request) (
 	d coordinator.Decision, taken int) {
-	assert.That(c.loaded, "a coordinator is asked when it is loaded")
+	assert.That(c.loaded, "the coordinator is loaded before it is used")
 	c.moment = m
 	room := coordinator.NewRoom(&d, c.options.BatchBytesMax())
 	named := map[string]bool{}
@@ -223,7 +223,7 @@ func (c *Coordinator) decide(q kmsg.Request) (value *record.Value, answer kmsg.R
 	case *kmsg.ListTransactionsRequest:
 		return nil, c.list(q)
 	}
-	assert.Unreachable("a coordinator is given only requests about transactions")
+	assert.Unreachable("the transaction coordinator receives only transaction requests")
 	return nil, nil
 }
 

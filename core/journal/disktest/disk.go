@@ -195,7 +195,7 @@ func (d *Disk) MakeDir(name string) error {
 		return err
 	}
 	if dir.entries.Has(last) {
-		return fmt.Errorf("make directory %s: %w", name, env.ErrExist)
+		return fmt.Errorf("create directory %s: %w", name, env.ErrExist)
 	}
 	dir.apply(change{name: last, node: &node{dir: newDirectory()}})
 	return nil
@@ -247,7 +247,7 @@ func (d *Disk) SyncDir(t *task.Task, name string) error {
 
 // Buffer implements env.Disk.
 func (d *Disk) Buffer(size int) []byte {
-	assert.That(size%env.BlockSize == 0, "a buffer is whole blocks")
+	assert.That(size%env.BlockSize == 0, "the buffer size is a multiple of BlockSize")
 	return make([]byte, size)
 }
 

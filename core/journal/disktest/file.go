@@ -173,7 +173,7 @@ func (f *file) Truncate(size int64) error {
 	if err := f.disk.before(Op{Kind: "truncate", Name: f.name, Length: size}); err != nil {
 		return err
 	}
-	assert.That(f.inode.pins == 0 || size >= f.Size(), "no pinned range is cut")
+	assert.That(f.inode.pins == 0 || size >= f.Size(), "a pinned range is never truncated")
 	f.inode.resize(size)
 	f.inode.reserved = min(f.inode.reserved, size)
 	return nil

@@ -22,17 +22,17 @@ const StandardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthori
 func aclDefinitions() []Definition {
 	return []Definition{
 		{Name: AllowIfNoACL, Type: Boolean, Default: "false", Importance: Medium,
-			Doc: "Whether everybody may use a resource that no ACL covers. The cluster is such a" +
-				" resource, too: until it has an ACL, everybody may change the ACLs."},
+			Doc: "Whether a resource without any ACL is open to all principals. This includes the cluster" +
+				" resource: until it has an ACL, any principal can change ACLs."},
 		{Name: AuthorizerClass, Type: String, Importance: High,
-			Doc: StandardAuthorizer + " has every request authorized by the ACLs. Empty: whoever can" +
-				" connect may do everything."},
+			Doc: StandardAuthorizer + " enables ACL authorization of every request. If empty, any client" +
+				" that can connect has full access."},
 		{Name: AuthorizerLogChanges, Type: Boolean, Default: "false", Importance: Low,
-			Doc: "Whether the audit log has, besides what was denied, what was allowed to be created," +
-				" deleted or altered. Apache Kafka has no such setting."},
+			Doc: "Whether the audit log records allowed create, delete and alter operations in addition" +
+				" to denials. Apache Kafka has no such setting."},
 		{Name: SuperUsers, Type: String, Importance: High,
-			Doc: "Principals that may do everything, separated by semicolons: User:admin;User:broker." +
-				" Those that the nodes of a cluster have at each other's listeners must be among them."},
+			Doc: "Semicolon-separated principals that bypass ACLs, such as User:admin;User:broker. The" +
+				" list must include the principals that nodes use to connect to each other."},
 	}
 }
 
@@ -66,17 +66,18 @@ func (l Layers) checkAuthorization(clustered bool) error {
 	open, _ := l.Static.Get(AllowIfNoACL)
 	switch {
 	case class != "" && class != StandardAuthorizer:
-		return fmt.Errorf("%s=%s: the only authorizer is %s", AuthorizerClass, class, StandardAuthorizer)
+		return fmt.Errorf("%s=%s: the only supported authorizer is %s", AuthorizerClass, class,
+			StandardAuthorizer)
 	case class == "" && (len(users) > 0 || open == "false"):
-		return fmt.Errorf("%s and %s restrict nobody without an authorizer: set %s=%s", SuperUsers,
+		return fmt.Errorf("%s and %s have no effect without an authorizer: set %s=%s", SuperUsers,
 			AllowIfNoACL, AuthorizerClass, StandardAuthorizer)
 	case class != "" && clustered && len(users) == 0:
-		return fmt.Errorf("%s must name the principal of the cluster's nodes: they elect a controller"+
-			" before they have the ACLs", SuperUsers)
+		return fmt.Errorf("%s must include the principal of the cluster's nodes, because they elect a"+
+			" controller before the ACLs are loaded", SuperUsers)
 	}
 	for _, user := range users {
 		if !strings.Contains(user, ":") {
-			return fmt.Errorf("%s: %q is not a principal; write User:%s", SuperUsers, user, user)
+			return fmt.Errorf("%s: %q is not a principal; use User:%s", SuperUsers, user, user)
 		}
 	}
 	return nil

@@ -57,7 +57,7 @@ func (s *Static) takeMetadataLogDir(value string) error {
 		return nil
 	}
 	if directory, err := layers.logDir(); err == nil && path.Clean(directory) != path.Clean(value) {
-		return fmt.Errorf("%w: %s differs from %s, and a node has one directory: move"+
+		return fmt.Errorf("%w: %s differs from %s, but a node has only one log directory: move"+
 			" __cluster_metadata-0 there if it exists, and remove %[2]s",
 			ErrNotServed, metadataLogDir, LogDirs)
 	}

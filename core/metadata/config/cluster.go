@@ -114,8 +114,8 @@ func (l Layers) cluster() (*Cluster, error) {
 	c.NearbyReads = selector == RackAwareSelector
 	if c.SessionMs < 2*c.HeartbeatMs {
 		return nil, invalid(BrokerSessionMs, fmt.Sprint(c.SessionMs), fmt.Sprintf(
-			"it must be at least twice %s, which is %d, or nodes are taken for gone between two of their"+
-				" words", BrokerHeartbeatMs, c.HeartbeatMs))
+			"must be at least twice %s (%d), or brokers can be fenced between heartbeats",
+			BrokerHeartbeatMs, c.HeartbeatMs))
 	}
 	if c.Controllers, err = l.controllerListener(); err != nil {
 		return nil, err
@@ -124,8 +124,8 @@ func (l Layers) cluster() (*Cluster, error) {
 		return nil, err
 	}
 	if !roles.Controller && len(voters)+len(c.Bootstrap) == 0 {
-		return nil, invalid(ProcessRoles, RoleBroker, "a node that is only a broker needs controllers:"+
-			" name them in "+QuorumVoters+" or "+QuorumBootstrap+", or use --join")
+		return nil, invalid(ProcessRoles, RoleBroker, "a broker-only node requires controllers: list"+
+			" them in "+QuorumVoters+" or "+QuorumBootstrap+", or use --join")
 	}
 	if roles.Broker {
 		brokers, err := l.brokerListener()
@@ -203,14 +203,14 @@ func parseVoters(value string) ([]Voter, error) {
 		number, rest, found := strings.Cut(text, "@")
 		id, err := strconv.ParseInt(number, 10, 32)
 		if !found || err != nil || id < 0 {
-			return nil, invalid(QuorumVoters, text, "write ID@host:port, for example 1@localhost:9093")
+			return nil, invalid(QuorumVoters, text, "expected ID@host:port, for example 1@localhost:9093")
 		}
 		at, err := parseEndpoint(QuorumVoters, "CONTROLLER://"+rest)
 		if err != nil {
 			return nil, err
 		}
 		if slices.ContainsFunc(voters, func(v Voter) bool { return v.ID == kafka.BrokerID(id) }) {
-			return nil, invalid(QuorumVoters, text, fmt.Sprintf("node %d is named twice", id))
+			return nil, invalid(QuorumVoters, text, fmt.Sprintf("node %d is listed twice", id))
 		}
 		voters = append(voters, Voter{kafka.BrokerID(id), at.host, at.port})
 	}
@@ -234,9 +234,9 @@ func (l Layers) controllerListener() (Listener, error) {
 			return l.advertiseController(e)
 		}
 	}
-	return Listener{}, invalid(ControllerListenerNames, strings.Join(names, ","), "the other nodes of"+
-		" the cluster need a listener for this node's controller: write "+ControllerListenerNames+
-		"=CONTROLLER, and CONTROLLER://host:port among the "+Listeners)
+	return Listener{}, invalid(ControllerListenerNames, strings.Join(names, ","),
+		"a controller requires a controller listener: set "+ControllerListenerNames+
+			"=CONTROLLER and add CONTROLLER://host:port to "+Listeners)
 }
 
 // advertiseController says where others reach this node's controller: by advertised.listeners, or
@@ -283,8 +283,9 @@ func (l Layers) brokerListener() (Listener, error) {
 		}
 	}
 	if name == "" {
-		return Listener{}, invalid(InterBrokerProtocol, protocol, "none of the "+Listeners+" has it")
+		return Listener{}, invalid(InterBrokerProtocol, protocol, "none of the "+Listeners+
+			" uses this protocol")
 	}
 	return Listener{}, invalid(InterBrokerListener, name,
-		"it is not one of the "+Listeners+" for clients")
+		"must be one of the "+Listeners+", and not a controller listener")
 }

@@ -57,13 +57,14 @@ broker.session.timeout.ms=9000
 
 func TestClusterRefusals(t *testing.T) {
 	for _, c := range []struct{ file, want string }{
-		{"controller.quorum.voters=1@a:1,b:1", "write ID@host:port, for example 1@localhost:9093"},
-		{"controller.quorum.voters=1@a:1,1@b:1", "node 1 is named twice"},
-		{"controller.quorum.voters=2@a:1,3@b:1", "node.id is 1, and every controller is a voter"},
-		{"controller.quorum.voters=1@a:1,3@b:1", "need a listener for this node's controller"},
+		{"controller.quorum.voters=1@a:1,b:1", "expected ID@host:port, for example 1@localhost:9093"},
+		{"controller.quorum.voters=1@a:1,1@b:1", "node 1 is listed twice"},
+		{"controller.quorum.voters=2@a:1,3@b:1",
+			"node.id 1 is not listed, but every controller must be a voter"},
+		{"controller.quorum.voters=1@a:1,3@b:1", "requires a controller listener"},
 		{"controller.quorum.voters=1@a:1,3@b:1\ncontroller.listener.names=C\n" +
 			"listeners=A://:1,C://:2\nlistener.security.protocol.map=A:PLAINTEXT,C:PLAINTEXT\n" +
-			"inter.broker.listener.name=B", "it is not one of the listeners for clients"},
+			"inter.broker.listener.name=B", "must be one of the listeners, and not a controller listener"},
 	} {
 		_, _, err := config.Load(config.Sources{File: c.file})
 		if err == nil || !strings.Contains(err.Error(), c.want) {

@@ -12,8 +12,8 @@ const MaxConnectionsOverrides = "max.connections.per.ip.overrides"
 func connectionDefinitions() []Definition {
 	return []Definition{{Name: MaxConnectionsOverrides, Type: String, Importance: Medium,
 		Update: ClusterWide,
-		Doc: "Limits that replace " + MaxConnectionsPerIP + " for some clients, as ADDRESS:COUNT," +
-			" separated by commas. ADDRESS is an IP address or localhost."}}
+		Doc: "Per-address overrides of " + MaxConnectionsPerIP +
+			", as a comma-separated list of ADDRESS:COUNT. ADDRESS is an IP address or localhost."}}
 }
 
 // HostLimits returns max.connections.per.ip.overrides by IP address, in canonical form.
@@ -32,7 +32,7 @@ func (l Layers) HostLimits() (map[string]int, error) {
 			limits[address.Unmap().String()] = int(count)
 		default:
 			return nil, invalid(MaxConnectionsOverrides, item,
-				"write ADDRESS:COUNT with an IP address, for example 192.0.2.7:200")
+				"expected ADDRESS:COUNT with an IP address, for example 192.0.2.7:200")
 		}
 	}
 	return limits, nil

@@ -20,15 +20,17 @@ const (
 var dynamicDefinitions = [...]Definition{
 	{Name: FollowerThrottledRate, Type: Long, Default: longMax, Importance: Medium,
 		Update: ClusterWide, check: least(0),
-		Doc: "How many bytes a second a broker copies at most of what its topics'" +
-			" follower.replication.throttled.replicas name. Replicas in sync are not held back."},
+		Doc: "The maximum rate in bytes per second at which a broker fetches the replicas listed in" +
+			" follower.replication.throttled.replicas, divided evenly among its shards. ISR members are" +
+			" not throttled."},
 	{Name: LeaderThrottledRate, Type: Long, Default: longMax, Importance: Medium,
 		Update: ClusterWide, check: least(0),
-		Doc: "How many bytes a second a broker gives others at most of what its topics'" +
-			" leader.replication.throttled.replicas name. Replicas in sync are not held back."},
+		Doc: "The maximum rate in bytes per second at which a broker sends data to the replicas listed" +
+			" in leader.replication.throttled.replicas, divided evenly among its shards. ISR members are" +
+			" not throttled."},
 	{Name: "replica.alter.log.dirs.io.max.bytes.per.second", Type: Long, Default: longMax,
 		Importance: Medium, Inert: true, Update: ClusterWide, check: least(0),
-		Doc: "Has no effect: no partition moves between log directories."},
+		Doc: "Has no effect: a node has only one log directory."},
 }
 
 // Dynamic returns the definition of a broker's setting that can only be set while it runs; ok

@@ -55,5 +55,5 @@ func (g given) passOver(err error) (warning string, ok bool) {
 	if !g.optional || !errors.Is(err, ErrUnknownSetting) {
 		return "", false
 	}
-	return g.name + " is no setting of a broker and has no effect", true
+	return g.name + " is not a broker setting and has no effect", true
 }

@@ -22,18 +22,19 @@ var groupDefinitions = [...]Definition{
 	{Name: GroupAssignmentIntervalMs, Type: Int, Default: "1000", Importance: Medium,
 		check:    least(0),
 		Synonyms: follows(ConsumerAssignmentIntervalMs),
-		Doc: "How many milliseconds pass at least between two assignments of the group, so that" +
-			" members who come together are assigned together; 0 makes one for every change."},
+		Doc: "The minimum interval in milliseconds between target assignments of the group, so" +
+			" that members joining together cause one rebalance. 0 computes an assignment after every" +
+			" change."},
 	{Name: GroupHeartbeatIntervalMs, Type: Int, Default: "5000", Importance: Medium,
 		check:    least(1),
 		Synonyms: follows(ConsumerHeartbeatIntervalMs),
-		Doc: "Every how many milliseconds a member of the group is told to send a heartbeat. It must" +
-			" be less than consumer.session.timeout.ms."},
+		Doc: "The heartbeat interval in milliseconds for members of the group. It must be less" +
+			" than consumer.session.timeout.ms."},
 	{Name: GroupSessionTimeoutMs, Type: Int, Default: "45000", Importance: Medium,
 		check:    least(1),
 		Synonyms: follows(ConsumerSessionTimeoutMs),
-		Doc: "After how many milliseconds without a heartbeat a member of the group is taken for" +
-			" gone."},
+		Doc: "The session timeout in milliseconds. A member that sends no heartbeat for this long" +
+			" is removed from the group."},
 }
 
 // Group returns the definition of a group's setting; ok is false when there is
@@ -87,7 +88,7 @@ func (l Layers) GroupConfig(group Overrides) GroupConfig {
 // name must be one of Groups.
 func (l Layers) GroupValue(group Overrides, name string) string {
 	definition, known := Group(name)
-	assert.That(known, "a group is only asked for settings there are")
+	assert.That(known, "the group setting is defined")
 	return l.OwnValue(group, definition)
 }
 

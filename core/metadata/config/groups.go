@@ -153,7 +153,7 @@ func (l Layers) GroupSettings() GroupSettings {
 	text := func(name string) string { value, _, _ := l.BrokerValue(name); return value }
 	long := func(name string) int64 { return number(text(name)) }
 	codec := batch.Codec(long(OffsetsTopicCompressionCodec))
-	assert.That(codec.Valid(), "a codec that was checked is one of Kafka's")
+	assert.That(codec.Valid(), "a validated codec is a known codec")
 	return GroupSettings{
 		ConsumerProtocol: slices.Contains(splitList(text(GroupRebalanceProtocols)),
 			ProtocolConsumer),

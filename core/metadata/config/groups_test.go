@@ -100,12 +100,13 @@ func TestGroupSettingsAgainstKafka(t *testing.T) {
 func TestWhatHasNoEffectHereIsSaid(t *testing.T) {
 	for setting, want := range map[string]string{
 		"group.coordinator.rebalance.protocols=classic,consumer,streams": "line 1: streams in" +
-			" group.coordinator.rebalance.protocols is taken and has no effect. ",
-		"group.coordinator.append.linger.ms=5": "line 1: group.coordinator.append.linger.ms is taken" +
-			" and has no effect. ",
-		"group.streams.max.size=5": "line 1: group.streams.max.size is taken and has no effect: it is" +
-			" about streams groups",
-		"group.coordinator.threads=5": "line 1: group.coordinator.threads is taken and has no effect:",
+			" group.coordinator.rebalance.protocols has no effect. ",
+		"group.coordinator.append.linger.ms=5": "line 1:" +
+			" group.coordinator.append.linger.ms has no effect. ",
+		"group.streams.max.size=5": "line 1:" +
+			" group.streams.max.size has no effect: it configures streams groups",
+		"group.coordinator.threads=5": "line 1:" +
+			" group.coordinator.threads has no effect:",
 	} {
 		_, warnings, err := config.Load(config.Sources{File: setting})
 		if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], want) {

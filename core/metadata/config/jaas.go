@@ -71,7 +71,7 @@ func parseModule(tokens []jaasToken, line int) (m jaasModule, err error) {
 	flags := []string{"required", "requisite", "sufficient", "optional"}
 	if len(tokens) < 2 || tokens[0].mark != 0 ||
 		!slices.Contains(flags, strings.ToLower(tokens[1].text)) {
-		return m, fmt.Errorf(`line %d: write a login module as CLASS required name="value" ...;`, line)
+		return m, fmt.Errorf(`line %d: expected a login module: CLASS required name="value" ...;`, line)
 	}
 	m.class, m.flag = tokens[0].text, tokens[1].text
 	for option := range slices.Chunk(tokens[2:], 3) {

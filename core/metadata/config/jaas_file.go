@@ -58,7 +58,7 @@ func parseJAASFile(text string) (sections []jaasSection, err error) {
 	for len(tokens) > 0 {
 		name, end := tokens[0], indexOfMark(tokens, '}')
 		if name.mark != 0 || end < 2 || tokens[1].mark != '{' {
-			return nil, fmt.Errorf("line %d: write a section as NAME { ... };", name.line)
+			return nil, fmt.Errorf("line %d: expected a section of the form NAME { ... };", name.line)
 		}
 		if seen[name.text] {
 			return nil, fmt.Errorf("line %d: section %s appears twice: keep one", name.line, name.text)

@@ -54,7 +54,7 @@ func cutWord(text string) (word, rest string, err error) {
 	}
 	word, rest = text[:end], text[end:]
 	if strings.ContainsAny(word, "“”„‘’") {
-		return "", "", errors.New(`replace typographic quotation marks by "`)
+		return "", "", errors.New(`replace typographic quotation marks with "`)
 	}
 	// Java drops the line from the slash on. Unless that loses the semicolon, it silently has a
 	// shorter password.

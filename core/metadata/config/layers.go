@@ -99,7 +99,7 @@ func (l Layers) Find(names ...string) []Set {
 	for _, place := range places {
 		for _, name := range names {
 			definition, known := Broker(name)
-			assert.That(known, "a setting of a node has a definition")
+			assert.That(known, "the broker setting is defined")
 			if value, ok := canonicalIn(place.overrides, definition); ok {
 				sets = append(sets, Set{name, value, place.source})
 			}
@@ -117,7 +117,7 @@ func (l Layers) Find(names ...string) []Set {
 // no value. The name must be one of Brokers.
 func (l Layers) BrokerValue(name string) (value string, source Source, ok bool) {
 	definition, known := Broker(name)
-	assert.That(known, "a setting of a node has a definition")
+	assert.That(known, "the broker setting is defined")
 	if value, ok = canonicalIn(l.Broker, definition); ok {
 		return value, FromBroker, true
 	}
@@ -137,7 +137,7 @@ func (l Layers) BrokerValue(name string) (value string, source Source, ok bool) 
 // name must be one of Topics.
 func (l Layers) TopicValue(topic Overrides, name string) string {
 	definition, known := Topic(name)
-	assert.That(known, "a topic is only asked for settings there are")
+	assert.That(known, "the topic setting is defined")
 	return l.OwnValue(topic, definition)
 }
 
@@ -185,6 +185,6 @@ func (s Synonym) convert(value string) string {
 // number reads a canonical Int or Long.
 func number(canonical string) int64 {
 	value, err := strconv.ParseInt(canonical, 10, 64)
-	assert.That(err == nil, "a canonical number is a number")
+	assert.That(err == nil, "a canonical integer parses")
 	return value
 }

@@ -13,6 +13,7 @@ func leaderRebalanceDefinitions() []Definition {
 				" leader. Set it on every controller."},
 		{Name: LeaderImbalanceCheckSeconds, Type: Long, Default: "10", Importance: High,
 			check: least(1),
-			Doc:   "The interval in seconds of " + AutoLeaderRebalance + ". Kafka's default is 300."},
+			Doc: "The interval in seconds between preferred leader checks; see " + AutoLeaderRebalance +
+				". Kafka's default is 300."},
 	}
 }

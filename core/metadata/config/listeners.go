@@ -52,24 +52,24 @@ func parseEndpoint(setting, text string) (endpoint, error) {
 	}
 	name, rest, found := strings.Cut(text, "://")
 	if !found || name == "" {
-		return wrong("write NAME://host:port, for example PLAINTEXT://127.0.0.1:9092")
+		return wrong("expected NAME://host:port, for example PLAINTEXT://127.0.0.1:9092")
 	}
 	colon := strings.LastIndexByte(rest, ':')
 	if colon < 0 {
-		return wrong("the port is missing: write " + text + ":9092, or :0 for any free port")
+		return wrong("the port is missing: use " + text + ":9092, or :0 for any free port")
 	}
 	port, err := strconv.ParseUint(rest[colon+1:], 10, 16)
 	if err != nil {
-		return wrong(fmt.Sprintf("%q is not a port: write a number from 0 to 65535", rest[colon+1:]))
+		return wrong(fmt.Sprintf("%q is not a port: expected a number from 0 to 65535", rest[colon+1:]))
 	}
 	host := rest[:colon]
 	if inner, ok := strings.CutPrefix(host, "["); ok {
 		host, ok = strings.CutSuffix(inner, "]")
 		if !ok || !strings.Contains(host, ":") || strings.Trim(host, "0123456789abcdefABCDEF:.") != "" {
-			return wrong("what stands in brackets must be an IPv6 address, for example [::1]")
+			return wrong("brackets must contain an IPv6 address, for example [::1]")
 		}
 	} else if strings.Contains(host, ":") {
-		return wrong("write an IPv6 address in brackets, for example [::1]:9092")
+		return wrong("an IPv6 address must be in brackets, for example [::1]:9092")
 	}
 	if strings.ContainsAny(host, " \t/@?#") {
 		return wrong(fmt.Sprintf("%q is not a host name or address", host))
@@ -87,8 +87,9 @@ func parseEndpoints(setting, value string) ([]endpoint, error) {
 		}
 		same := func(e endpoint) bool { return e.name == parsed.name }
 		if slices.ContainsFunc(endpoints, same) {
-			return nil, invalid(setting, text, "two listeners are called "+parsed.name+
-				": give each a name of its own and say in "+ListenerProtocolMap+" that it is PLAINTEXT")
+			return nil, invalid(setting, text, "duplicate listener name "+parsed.name+
+				": give each listener a unique name, and use "+ListenerProtocolMap+
+				" to set its security protocol")
 		}
 		endpoints = append(endpoints, parsed)
 	}
@@ -124,11 +125,11 @@ func (l Layers) listeners() ([]Listener, error) {
 		result = append(result, listener)
 	}
 	if broker := l.Roles().Broker; !broker && len(result) > 0 {
-		return nil, invalid(Listeners, value, "a node that is only a controller has none for clients:"+
-			" write CONTROLLER://host:port alone, or add broker to "+ProcessRoles)
+		return nil, invalid(Listeners, value, "a controller-only node cannot have client listeners:"+
+			" list only CONTROLLER://host:port, or add broker to "+ProcessRoles)
 	} else if broker && len(result) == 0 {
-		return nil, invalid(Listeners, value, "there must be one for clients, for example "+
-			"PLAINTEXT://127.0.0.1:9092")
+		return nil, invalid(Listeners, value,
+			"a broker requires a client listener, for example PLAINTEXT://127.0.0.1:9092")
 	}
 	return result, l.advertise(result)
 }
@@ -162,11 +163,11 @@ func (l Layers) advertise(listeners []Listener) error {
 		at := slices.IndexFunc(listeners, func(l Listener) bool { return l.Name == e.name })
 		if at < 0 {
 			return invalid(AdvertisedListeners, value,
-				e.name+" is not one of the "+Listeners+": add it there, or take it out here")
+				e.name+" is not one of the "+Listeners+": add it there, or remove it here")
 		}
 		if e.host != "" && isEverywhere(e.host) {
 			return invalid(AdvertisedListeners, value, fmt.Sprintf(
-				"clients cannot connect to %q: write the name or address they can reach", e.host))
+				"clients cannot connect to %q: use a host name or address that they can reach", e.host))
 		}
 		listeners[at].AdvertisedHost, listeners[at].AdvertisedPort = e.host, e.port
 	}
@@ -183,7 +184,8 @@ func (l Layers) logDir() (string, error) {
 	}
 	directories := splitList(value)
 	if len(directories) != 1 || directories[0] == "" {
-		return "", invalid(name, value, "write one directory: a node keeps all of its data in one")
+		return "", invalid(name, value,
+			"expected one directory: multiple log directories are not supported")
 	}
 	return directories[0], nil
 }

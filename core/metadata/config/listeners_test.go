@@ -71,23 +71,23 @@ func TestBadListeners(t *testing.T) {
 	for _, c := range []struct{ listeners, advertised, want string }{
 		{"", "", "must not be empty"},
 		{"A://h:1,", "", "values must not be empty"},
-		{"9092", "", "write NAME://host:port"},
-		{"://h:1", "", "write NAME://host:port"},
-		{"PLAINTEXT://h", "", "the port is missing: write PLAINTEXT://h:9092"},
+		{"9092", "", "expected NAME://host:port"},
+		{"://h:1", "", "expected NAME://host:port"},
+		{"PLAINTEXT://h", "", "the port is missing: use PLAINTEXT://h:9092"},
 		{"PLAINTEXT://h:http", "", `"http" is not a port`},
 		{"PLAINTEXT://h:65536", "", `"65536" is not a port`},
 		{"PLAINTEXT://h:-1", "", `"-1" is not a port`},
-		{"PLAINTEXT://::1:9092", "", "write an IPv6 address in brackets"},
-		{"PLAINTEXT://[h]:9092", "", "must be an IPv6 address"},
-		{"PLAINTEXT://[::1:9092", "", "must be an IPv6 address"},
+		{"PLAINTEXT://::1:9092", "", "an IPv6 address must be in brackets"},
+		{"PLAINTEXT://[h]:9092", "", "must contain an IPv6 address"},
+		{"PLAINTEXT://[::1:9092", "", "must contain an IPv6 address"},
 		{"PLAINTEXT://a b:9092", "", "is not a host name"},
-		{"PLAINTEXT://h:1,plaintext://h:2", "", "two listeners are called PLAINTEXT"},
+		{"PLAINTEXT://h:1,plaintext://h:2", "", "duplicate listener name PLAINTEXT"},
 		{"A://h:1,B://h:1", "", "A and B have the same address"},
-		{"C://h:1", "", "it says nothing of listener C: add C:PLAINTEXT"},
-		{"TLS://h:1", "", "the protocols are PLAINTEXT, SSL"},
+		{"C://h:1", "", "no security protocol is defined for listener C: add C:PLAINTEXT"},
+		{"TLS://h:1", "", "the protocol must be one of PLAINTEXT, SSL"},
 		{"A://h:1", "B://h:1", "B is not one of the listeners"},
 		{"A://:1", "A://0.0.0.0:1", `clients cannot connect to "0.0.0.0"`},
-		{"A://:1", "A", "write NAME://host:port"},
+		{"A://:1", "A", "expected NAME://host:port"},
 	} {
 		flags := []config.Entry{{Name: "listener.security.protocol.map", Value: names},
 			{Name: "listeners", Value: c.listeners}}
@@ -102,12 +102,12 @@ func TestBadListeners(t *testing.T) {
 	_, _, err := config.Load(config.Sources{Flags: []config.Entry{
 		{Name: "listeners", Value: "CONTROLLER://:9093"},
 		{Name: "controller.listener.names", Value: "CONTROLLER"}}})
-	if err == nil || !strings.Contains(err.Error(), "there must be one for clients") {
+	if err == nil || !strings.Contains(err.Error(), "requires a client listener") {
 		t.Errorf("only controllers: %v", err)
 	}
 	_, _, err = config.Load(config.Sources{Flags: []config.Entry{
 		{Name: "listener.security.protocol.map", Value: "PLAINTEXT"}}})
-	if err == nil || !strings.Contains(err.Error(), "write NAME:PROTOCOL") {
+	if err == nil || !strings.Contains(err.Error(), "expected NAME:PROTOCOL") {
 		t.Errorf("a map without protocols: %v", err)
 	}
 }

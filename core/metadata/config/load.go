@@ -69,8 +69,8 @@ func Load(sources Sources) (static *Static, warnings []string, err error) {
 	}
 	layers := StaticLayers(static)
 	if value, _, _ := layers.BrokerValue(QuorumBootstrap); value != "" && !layers.Clustered() {
-		warnings = append(warnings, QuorumBootstrap+" is taken and has no effect: the node has no"+
-			" listener for controllers, or "+QuorumVoters+" names the voters")
+		warnings = append(warnings, QuorumBootstrap+
+			" has no effect: the node has no controller listener, or "+QuorumVoters+" is set")
 	}
 	warnings = slices.Concat(warnings, static.tlsWarnings(), static.jaasWarnings())
 	return static, append(warnings, static.strayPrefixes()...), nil
@@ -142,11 +142,11 @@ func (s *Static) take(g given) (warning string, err error) {
 		s.provided = append(s.provided, g.name)
 	}
 	if definition.Inert && (definition.Unset || canonical != definition.Default) {
-		return g.name + " is taken and has no effect. " + definition.Doc, nil
+		return g.name + " has no effect. " + definition.Doc, nil
 	}
 	for _, item := range splitList(canonical) {
 		if slices.Contains(definition.Idle, item) {
-			return item + " in " + g.name + " is taken and has no effect. " + definition.Doc, nil
+			return item + " in " + g.name + " has no effect. " + definition.Doc, nil
 		}
 	}
 	return "", nil

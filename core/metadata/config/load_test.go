@@ -115,8 +115,8 @@ log.retention.check.interval.ms=300000
 		[]string{"localhost:9093"}) || c.Controllers.AdvertisedHost != "localhost" {
 		t.Errorf("others can't join it: %+v", c)
 	}
-	if len(warnings) != 5 || !strings.HasPrefix(warnings[0], "server.properties line 10: "+
-		"num.network.threads is taken and has no effect: it ") {
+	if len(warnings) != 5 || !strings.HasPrefix(warnings[0],
+		"server.properties line 10: num.network.threads has no effect: it ") {
 		t.Errorf("%d warnings: %s", len(warnings), strings.Join(warnings, "\n"))
 	}
 }
@@ -131,12 +131,12 @@ func TestRefusals(t *testing.T) {
 		{"lsiteners", "1", `unknown setting "lsiteners": did you mean "listeners"?`},
 		{"something.else.entirely", "1", `unknown setting "something.else.entirely"`},
 		{strings.Repeat("x", 200), "1", `unknown setting "` + strings.Repeat("x", 200) + `"`},
-		{"retention.ms", "5", `unknown setting "retention.ms": it belongs to a topic; for all topics` +
-			` write "log.retention.ms"`},
-		{"remote.storage.enable", "true", `unknown setting "remote.storage.enable": it belongs to a` +
-			` topic and can only be set there`},
-		{"consumer.session.timeout.ms", "5", `unknown setting "consumer.session.timeout.ms": it belongs` +
-			` to a group; for all groups write "group.consumer.session.timeout.ms"`},
+		{"retention.ms", "5", `unknown setting "retention.ms": it is a topic setting; use` +
+			` "log.retention.ms" to set the default for all topics`},
+		{"remote.storage.enable", "true", `unknown setting "remote.storage.enable": it is a` +
+			` topic setting and has no broker-level default`},
+		{"consumer.session.timeout.ms", "5", `unknown setting "consumer.session.timeout.ms": it is a` +
+			` group setting; use "group.consumer.session.timeout.ms" to set the default for all groups`},
 		{"num.partitions", "none", "Invalid value none for configuration num.partitions: Not a number" +
 			" of type INT"},
 		{"num.partitions", "0", "Invalid value 0 for configuration num.partitions: Value must be at" +
@@ -145,13 +145,14 @@ func TestRefusals(t *testing.T) {
 			" 1024"},
 		{"flush.policy", "never", "Invalid value never for configuration flush.policy: String must be" +
 			" one of: durable, background"},
-		{"log.dirs", "/a,/b", `Invalid value "/a,/b" for configuration log.dirs: write one directory: a` +
-			` node keeps all of its data in one`},
-		{"zookeeper.connect", "localhost", "not served: zookeeper.connect is about ZooKeeper, which is" +
-			" not needed: take it out"},
-		{"authorizer.class.name", "x", "authorizer.class.name=x: the only authorizer is " +
+		{"log.dirs", "/a,/b",
+			`Invalid value "/a,/b" for configuration log.dirs: expected one directory:` +
+				` multiple log directories are not supported`},
+		{"zookeeper.connect", "localhost",
+			"unsupported setting: zookeeper.connect configures ZooKeeper, which is not used: remove it"},
+		{"authorizer.class.name", "x", "authorizer.class.name=x: the only supported authorizer is " +
 			config.StandardAuthorizer},
-		{"super.users", "User:a", "super.users and allow.everyone.if.no.acl.found restrict nobody" +
+		{"super.users", "User:a", "super.users and allow.everyone.if.no.acl.found have no effect" +
 			" without an authorizer: set authorizer.class.name=" + config.StandardAuthorizer},
 		{"log.retention.ms", "0", "requirement failed: log.retention.ms must be unlimited (-1) or," +
 			" greater than or equal to 1"},

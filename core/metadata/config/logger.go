@@ -15,7 +15,7 @@ func loggerDefinitions() []Definition {
 			Doc:   "The format of the log on stderr: \"text\", or \"json\" for one object per line."},
 		{Name: LoggerLevel, Type: String, Default: "INFO", Importance: Low,
 			check: either("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"),
-			Doc: "The lowest level that is logged. At run time it is the logger \"root\" of the" +
+			Doc: "The minimum log level. To change it at runtime, alter the logger \"root\" of the" +
 				" entity type broker-loggers."},
 	}
 }

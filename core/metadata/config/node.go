@@ -66,408 +66,412 @@ const (
 //tidy:allow package-variable a read-only table
 var nodeDefinitions = [...]Definition{
 	{Name: AdvertisedListeners, Type: List, Unset: true, Importance: High,
-		Doc: "What clients are told to connect to, as NAME://host:port for each listener, when it" +
-			" differs from where the node listens: behind a proxy or in a container. Not set: the" +
-			" listeners themselves."},
+		Doc: "The addresses advertised to clients, as NAME://host:port for each listener. Set it when" +
+			" they differ from the bind addresses, such as behind a proxy or in a container. Defaults to" +
+			" listeners."},
 	{Name: AutoCreateTopicsEnable, Type: Boolean, Default: "true", Importance: High,
-		Doc: "Whether a topic that a client asks for and nobody made comes into being, with" +
+		Doc: "Whether a topic is created automatically when a client requests its metadata. It gets" +
 			" num.partitions and default.replication.factor."},
 	{Name: BrokerHeartbeatMs, Type: Int, Default: "250", Importance: Medium, check: least(1),
-		Doc: "Every how many milliseconds a node of a cluster tells the active controller that it is" +
-			" there. Kafka's default is 2000: its nodes may stand still for as long."},
+		Doc: "The interval in milliseconds between a broker's heartbeats to the active controller." +
+			" Kafka's default is 2000, which allows for longer process pauses."},
 	{Name: BrokerRack, Type: String, Unset: true, Importance: Medium,
-		Doc: "The rack or zone the node stands in: replicas are spread over racks, and clients may" +
-			" prefer their own. Not set: none."},
+		Doc: "The node's rack or availability zone. Replicas are spread across racks, and consumers" +
+			" can fetch from their own rack; see replica.selector.class."},
 	{Name: BrokerSessionMs, Type: Int, Default: "1500", Importance: Medium, check: least(1),
-		Doc: "After how many milliseconds without a word from a node others take over what it leads." +
-			" One whose process has ended is noticed at once. Kafka's default is 9000."},
+		Doc: "The broker session timeout in milliseconds. The controller fences a broker that sends no" +
+			" heartbeat for this long, and elects new leaders for its partitions. A process exit is" +
+			" detected immediately. Kafka's default is 9000."},
 	{Name: CompressionGzipLevel, Type: Int, Default: "-1", Importance: Medium, Update: ClusterWide,
 		check: withinOr(limits{1, 9}, -1),
-		Doc:   "The compression.gzip.level of topics that have none of their own."},
+		Doc:   "The default compression.gzip.level for topics."},
 	{Name: CompressionLz4Level, Type: Int, Default: "9", Importance: Medium, Update: ClusterWide,
 		check: within(limits{1, 17}),
-		Doc:   "The compression.lz4.level of topics that have none of their own."},
+		Doc:   "The default compression.lz4.level for topics."},
 	{Name: CompressionType, Type: String, Default: CompressionProducer, Importance: High,
 		Update: ClusterWide,
 		check:  either(CompressionNone, "zstd", "lz4", "snappy", "gzip", CompressionProducer),
-		Doc:    "The compression.type of topics that have none of their own."},
+		Doc:    "The default compression.type for topics."},
 	{Name: CompressionZstdLevel, Type: Int, Default: "3", Importance: Medium, Update: ClusterWide,
 		check: within(limits{-131072, 22}),
-		Doc:   "The compression.zstd.level of topics that have none of their own."},
+		Doc:   "The default compression.zstd.level for topics."},
 	{Name: ConnectionsMaxIdleMs, Type: Long, Default: "600000", Importance: Medium,
-		Doc: "After how many milliseconds without a request a connection is closed; -1 is never."},
+		Doc: "The idle timeout in milliseconds: a connection without a request for this long is" +
+			" closed. 0 or -1 disables the timeout."},
 	{Name: ControllerListenerNames, Type: List, Unset: true, Importance: High,
-		Doc: "Which of the listeners are for controllers. The first is where the nodes of a cluster" +
-			" speak to each other; a node that nobody can join opens none. Not set: CONTROLLER."},
+		Doc: "The names of the controller listeners. Nodes use the first one to reach the controller" +
+			" quorum; a standalone node opens none. Defaults to CONTROLLER, unless" +
+			" listener.security.protocol.map is set."},
 	{Name: QuorumAutoJoin, Type: Boolean, Default: "false", Importance: Low,
-		Doc: "Whether a node that is no voter of the quorum becomes one by itself, as soon as that" +
-			" makes an odd number of them, and five at most. Only where the metadata say who votes, see" +
-			" controller.quorum.voters."},
+		Doc: "Whether a controller adds itself to the voter set when that leads to an odd number of" +
+			" voters, up to five. Requires a dynamic quorum; see controller.quorum.voters."},
 	{Name: QuorumBootstrap, Type: List, Unset: true, Importance: High,
-		Doc: "Where a new node finds the cluster that it is to join, as host:port of any of its nodes," +
-			" separated by commas. Not set, or only this node's own address: it begins a cluster."},
+		Doc: "A comma-separated list of host:port addresses of existing nodes, which a new node uses" +
+			" to find its cluster. If unset, or if it lists only this node, the node creates a new" +
+			" cluster."},
 	{Name: QuorumElectionBackoff, Type: Int, Default: "500", Importance: High, check: least(0),
-		Doc: "How many milliseconds the later successors of a controller that stops wait at most before" +
-			" they stand for election. Kafka's default is 1000."},
+		Doc: "The maximum backoff in milliseconds before a less preferred successor of a resigning" +
+			" controller starts an election. Kafka's default is 1000."},
 	{Name: QuorumElectionTimeout, Type: Int, Default: "400", Importance: High, check: least(1),
-		Doc: "How many milliseconds a candidate waits for votes, up to twice as long by chance. Kafka's" +
-			" default is 1000."},
+		Doc: "The controller election timeout in milliseconds. A candidate waits for votes for a" +
+			" random time of up to twice this value. Kafka's default is 1000."},
 	{Name: QuorumFetchTimeout, Type: Int, Default: "1000", Importance: High, check: least(1),
-		Doc: "After how many milliseconds without an answer of the active controller a node looks for" +
-			" another one. Kafka's default is 2000."},
+		Doc: "The metadata fetch timeout in milliseconds. A node that gets no response from the active" +
+			" controller for this long looks for a new one. Kafka's default is 2000."},
 	{Name: QuorumRetryBackoff, Type: Int, Default: "20", Importance: Low, check: least(0),
-		Doc: "For how many milliseconds a node of the quorum is left alone after it did not answer."},
+		Doc: "The backoff in milliseconds before retrying a failed request to a quorum member."},
 	{Name: QuorumVoters, Type: List, Unset: true, Importance: High,
-		Doc: "The nodes of the cluster as ID@host:port of their listeners for controllers, separated by" +
-			" commas, the same on all of them. It holds until kraft.version is 1. Not set: the metadata" +
-			" say who votes, so that nodes can join and leave. The node IDs in the list cannot" +
-			" change once the cluster has run."},
+		Doc: "The voters of a static controller quorum, as a comma-separated list of ID@host:port of" +
+			" their controller listeners. It must be identical on all nodes, and its node IDs cannot" +
+			" change once the cluster has run. It applies until kraft.version is 1. If unset, the quorum" +
+			" is dynamic: the voter set is stored in the metadata log, and voters can be added and" +
+			" removed."},
 	{Name: DefaultReplication, Type: Int, Default: "1", Importance: Medium,
 		check: least(1),
-		Doc:   "How many replicas a topic gets that does not say."},
+		Doc: "The replication factor of topics created without one. If it is not set, a cluster uses" +
+			" its number of registered brokers, up to 3."},
 	{Name: DeleteTopicEnable, Type: Boolean, Default: "true", Importance: High,
-		Doc: "Whether topics may be deleted at all."},
+		Doc: "Whether topics can be deleted."},
 	{Name: FetchMaxBytes, Type: Int, Default: "57671680", Importance: Medium,
 		check: least(1024),
-		Doc:   "How many bytes of records one fetch is answered with at most, whatever it asks for."},
+		Doc:   "The maximum bytes of records in a Fetch response, even if the request allows more."},
 	{Name: FlushPolicy, Type: String, Default: FlushDurable, Importance: High,
 		check: either(FlushDurable, FlushBackground),
-		Doc: "When a write is acknowledged. \"durable\": when it is on disk, so that not even a loss" +
-			" of power loses it. \"background\": when the operating system has it, as Apache Kafka does."},
+		Doc: "When a write is acknowledged. \"durable\": after it is flushed to disk, so it survives" +
+			" a power loss. \"background\": once it is in the page cache, as in Apache Kafka."},
 	{Name: ConsumerAssignmentIntervalMs, Type: Int, Default: "1000", Importance: Medium,
 		Update: ClusterWide, check: least(0),
-		Doc: "How many milliseconds pass at least between two assignments of one consumer group, so" +
-			" that members who come together are assigned together; 0 makes one for every change."},
+		Doc: "The minimum interval in milliseconds between target assignments of a consumer group, so" +
+			" that members joining together cause one rebalance. 0 computes an assignment after every" +
+			" change."},
 	{Name: ConsumerAssignors, Type: List, Default: AssignorUniform + "," + AssignorRange,
 		Importance: Medium,
 		check:      someOf(AssignorUniform, AssignorRange),
-		Doc: "Which assignors the members of a consumer group may choose from; the first is for those" +
-			" that choose none. \"uniform\" spreads partitions evenly, \"range\" gives equal numbers of" +
-			" several topics to one member. Kafka also takes Java classes; here they are refused."},
+		Doc: "The server-side assignors available to consumer groups; the first is the default." +
+			" \"uniform\" spreads partitions evenly, and \"range\" gives a member the same partition" +
+			" numbers of each topic. Java class names are rejected."},
 	{Name: ConsumerHeartbeatIntervalMs, Type: Int, Default: "5000", Importance: Medium,
 		check: least(1),
-		Doc: "Every how many milliseconds a member of a consumer group is told to send a heartbeat," +
-			" if its group has no consumer.heartbeat.interval.ms of its own."},
+		Doc: "The heartbeat interval in milliseconds for consumer groups that do not set" +
+			" consumer.heartbeat.interval.ms."},
 	{Name: ConsumerMaxAssignmentIntervalMs, Type: Int, Default: "15000", Importance: Medium,
 		check: least(0),
-		Doc:   "The largest consumer.assignment.interval.ms that a group may have."},
+		Doc:   "The maximum consumer.assignment.interval.ms that a group can set."},
 	{Name: ConsumerMaxHeartbeatIntervalMs, Type: Int, Default: "15000", Importance: Medium,
 		check: least(1),
-		Doc:   "The largest consumer.heartbeat.interval.ms that a group may have."},
+		Doc:   "The maximum consumer.heartbeat.interval.ms that a group can set."},
 	{Name: ConsumerMaxSessionTimeoutMs, Type: Int, Default: "60000", Importance: Medium,
 		check: least(1),
-		Doc:   "The largest consumer.session.timeout.ms that a group may have."},
+		Doc:   "The maximum consumer.session.timeout.ms that a group can set."},
 	{Name: ConsumerMaxSize, Type: Int, Default: "2147483647", Importance: Medium,
 		check: least(1),
-		Doc: "How many members a consumer group has at most; a further one is refused. For classic" +
-			" groups see group.max.size."},
+		Doc: "The maximum number of members in a consumer group. Additional members are rejected." +
+			" For classic groups, see group.max.size."},
 	{Name: ConsumerMigrationPolicy, Type: String, Default: "bidirectional", Importance: Medium,
 		check: eitherAnyCase("DISABLED", "DOWNGRADE", "UPGRADE", "BIDIRECTIONAL"),
-		Doc: "Whether a group that has members may change its protocol while they stay: \"upgrade\"" +
-			" from classic to consumer, \"downgrade\" back, \"bidirectional\" both, \"disabled\" neither." +
-			" A group without members may always."},
+		Doc: "Which online migrations between group protocols are allowed: \"upgrade\" (classic to" +
+			" consumer), \"downgrade\" (consumer to classic), \"bidirectional\" or \"disabled\". An empty" +
+			" group can always change protocol."},
 	{Name: ConsumerMinAssignmentIntervalMs, Type: Int, Default: "0", Importance: Medium,
 		check: least(0),
-		Doc:   "The smallest consumer.assignment.interval.ms that a group may have."},
+		Doc:   "The minimum consumer.assignment.interval.ms that a group can set."},
 	{Name: ConsumerMinHeartbeatIntervalMs, Type: Int, Default: "5000", Importance: Medium,
 		check: least(1),
-		Doc:   "The smallest consumer.heartbeat.interval.ms that a group may have."},
+		Doc:   "The minimum consumer.heartbeat.interval.ms that a group can set."},
 	{Name: ConsumerMinSessionTimeoutMs, Type: Int, Default: "45000", Importance: Medium,
 		check: least(1),
-		Doc:   "The smallest consumer.session.timeout.ms that a group may have."},
+		Doc:   "The minimum consumer.session.timeout.ms that a group can set."},
 	{Name: ConsumerRegexRefreshIntervalMs, Type: Int, Default: "600000", Importance: Medium,
 		check: least(10_000),
-		Doc: "After how many milliseconds a consumer group's subscription by pattern is matched with" +
-			" the topics again, though none came or went."},
+		Doc: "The interval in milliseconds at which a consumer group's regular expression" +
+			" subscriptions are re-evaluated, even if no topic was created or deleted."},
 	{Name: ConsumerSessionTimeoutMs, Type: Int, Default: "45000", Importance: Medium,
 		check: least(1),
-		Doc: "After how many milliseconds without a heartbeat a member of a consumer group is taken" +
-			" for gone, if its group has no consumer.session.timeout.ms of its own."},
+		Doc: "The session timeout in milliseconds for consumer groups that do not set" +
+			" consumer.session.timeout.ms. A member that sends no heartbeat for this long is removed."},
 	{Name: "group.coordinator.append.linger.ms", Type: Int, Default: "-1", Importance: Medium,
 		Inert: true, check: least(-1),
-		Doc: "Kafka's coordinator waits so many milliseconds for more to write. Here it has no effect:" +
-			" what comes while the disk is busy is flushed together, and nothing waits otherwise."},
+		Doc: "Has no effect: the coordinator never lingers, and writes that arrive during a flush" +
+			" share the next one."},
 	{Name: GroupRebalanceProtocols, Type: List, Default: ProtocolClassic + "," + ProtocolConsumer,
 		Importance: Medium,
 		check:      someOf(ProtocolConsumer, ProtocolClassic, protocolShare, protocolStreams),
 		Idle:       []string{protocolShare, protocolStreams},
-		Doc: "Which protocols of groups are served. \"classic\" always must be; without \"consumer\"" +
-			" clients fall back or end with an error. \"share\" and \"streams\" may be named and have no" +
-			" effect: this broker does not coordinate such groups."},
+		Doc: "The enabled group protocols. \"classic\" is required. Without \"consumer\"," +
+			" clients fall back to the classic protocol or fail. \"share\" and \"streams\" are accepted" +
+			" but have no effect, because those group types are not supported."},
 	{Name: GroupInitialRebalanceDelayMs, Type: Int, Default: "3000", Importance: Medium,
 		check: least(0),
-		Doc: "For how many milliseconds a new classic group waits for more members before its first" +
-			" assignment."},
+		Doc: "The delay in milliseconds before the first rebalance of a new classic group, which" +
+			" gives more members time to join."},
 	{Name: GroupMaxSessionTimeoutMs, Type: Int, Default: "1800000", Importance: Medium,
 		check: least(0),
-		Doc: "The longest session time-out in milliseconds that a member of a classic group may ask" +
-			" for; a longer one is refused."},
+		Doc:   "The maximum session timeout in milliseconds that a classic group member can request."},
 	{Name: GroupMaxSize, Type: Int, Default: "2147483647", Importance: Medium,
 		check: least(1),
-		Doc: "How many members a classic group has at most; a further one is refused. For consumer" +
-			" groups see group.consumer.max.size."},
+		Doc: "The maximum number of members in a classic group. Additional members are rejected. For" +
+			" consumer groups, see group.consumer.max.size."},
 	{Name: GroupMinSessionTimeoutMs, Type: Int, Default: "6000", Importance: Medium,
 		check: least(0),
-		Doc: "The shortest session time-out in milliseconds that a member of a classic group may ask" +
-			" for; a shorter one is refused."},
+		Doc:   "The minimum session timeout in milliseconds that a classic group member can request."},
 	{Name: InterBrokerListener, Type: String, Unset: true, Importance: Medium,
-		Doc: "The name of the listener by which nodes copy partitions from each other. Not set: the" +
-			" first one for clients."},
+		Doc: "The listener used for replication between brokers. Defaults to the first client" +
+			" listener, or the first that matches security.inter.broker.protocol if that is set."},
 	{Name: ListenerProtocolMap, Type: String, Importance: Low,
 		Default: "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
-		Doc: "Which security protocol each listener name speaks, as NAME:PROTOCOL, separated by" +
-			" commas. The protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL."},
+		Doc: "The security protocol of each listener, as a comma-separated list of NAME:PROTOCOL." +
+			" The protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL."},
 	{Name: Listeners, Type: List, Default: "PLAINTEXT://127.0.0.1:9092", Importance: High,
-		FixedHere: "this node opens its listeners when it starts: set it where the node is started," +
-			" and start it again",
+		FixedHere: "listeners are opened at startup: change the node's static configuration and" +
+			" restart it",
 		check: check{kind: notEmpty},
-		Doc: "Where the node listens, as NAME://host:port, separated by commas. An empty host or" +
-			" 0.0.0.0 is every address of the machine; port 0 is any free one."},
+		Doc: "The addresses to listen on, as a comma-separated list of NAME://host:port. An" +
+			" empty host or 0.0.0.0 binds to all interfaces, and port 0 selects a free port."},
 	{Name: CleanerBackoffMs, Type: Long, Default: "15000", Importance: Medium,
 		Update: ClusterWide, check: least(0),
-		Doc: "For how many milliseconds the cleaner of compacted topics sleeps when no log is to be" +
-			" compacted."},
+		Doc: "The time in milliseconds that the log cleaner sleeps when no log needs compaction."},
 	{Name: CleanerDedupeBufferSize, Type: Long, Default: "134217728", Importance: Medium,
 		Update: ClusterWide,
-		Doc: "The memory for the keys of logs that are being compacted, in bytes, 16 for a key. The" +
-			" shards have equal parts of it. When the new keys of a log do not fit, it is compacted in" +
-			" several passes."},
+		Doc: "The memory in bytes for the log cleaner's key maps, divided evenly among the shards." +
+			" Each key takes 16 bytes. A log whose dirty keys do not fit is compacted in several passes."},
 	{Name: "log.cleaner.delete.retention.ms", Type: Long, Default: "86400000", Importance: Medium,
 		Update: ClusterWide, check: least(0),
-		Doc: "The delete.retention.ms of topics that have none of their own."},
+		Doc: "The default delete.retention.ms for topics."},
 	{Name: CleanerEnable, Type: Boolean, Default: "true", Importance: Medium,
-		Doc: "Whether compacted topics are compacted. Without it they grow forever."},
+		Doc: "Whether the log cleaner runs. Without it, compacted topics grow without limit."},
 	{Name: CleanerLoadFactor, Type: Double, Default: "0.9", Importance: Medium,
 		Update: ClusterWide,
-		Doc: "Up to which part log.cleaner.dedupe.buffer.size is filled, between 0 and 1: a fuller" +
-			" one holds more keys and takes longer to search."},
+		Doc: "The maximum load factor of log.cleaner.dedupe.buffer.size, from 0 to 1. A higher" +
+			" value fits more keys but slows lookups."},
 	{Name: CleanerIOBufferSize, Type: Int, Default: "524288", Importance: Medium,
 		Update: ClusterWide, check: least(0),
-		Doc: "How many bytes of logs that are being compacted are read at a time, by all shards" +
-			" together. A batch that is larger is read whole."},
+		Doc: "The log cleaner's read buffer size in bytes, divided evenly among the shards. A larger" +
+			" batch is still read whole."},
 	{Name: CleanerIOBytesPerSecond, Type: Double, Default: "1.7976931348623157E308",
 		Importance: Medium, Update: ClusterWide,
-		Doc: "How many bytes are read and written in a second for compaction. The shards have equal" +
-			" parts of it. Less than one counts as one."},
+		Doc: "The log cleaner's I/O limit in bytes per second, for reads and writes combined, divided" +
+			" evenly among the shards. Values below 1 are treated as 1."},
 	{Name: "log.cleaner.max.compaction.lag.ms", Type: Long, Default: longMax, Importance: Medium,
 		Update: ClusterWide, check: least(1),
-		Doc: "The max.compaction.lag.ms of topics that have none of their own."},
+		Doc: "The default max.compaction.lag.ms for topics."},
 	{Name: "log.cleaner.min.cleanable.ratio", Type: Double, Default: "0.5", Importance: Medium,
 		Update: ClusterWide, check: within(limits{0, 1}),
-		Doc: "The min.cleanable.dirty.ratio of topics that have none of their own."},
+		Doc: "The default min.cleanable.dirty.ratio for topics."},
 	{Name: "log.cleaner.min.compaction.lag.ms", Type: Long, Default: "0", Importance: Medium,
 		Update: ClusterWide, check: least(0),
-		Doc: "The min.compaction.lag.ms of topics that have none of their own."},
+		Doc: "The default min.compaction.lag.ms for topics."},
 	{Name: "log.cleanup.policy", Type: List, Default: CleanupDelete, Importance: Medium,
 		Update: ClusterWide, check: listOf(CleanupCompact, CleanupDelete),
-		Doc: "The cleanup.policy of topics that have none of their own."},
+		Doc: "The default cleanup.policy for topics."},
 	{Name: LogDir, Type: List, Default: "odradek-data", Importance: High,
 		check: check{kind: notEmpty},
-		Doc:   "The directory that holds all of the node's data, when log.dirs is not set."},
+		Doc:   "The node's data directory, used if log.dirs is not set."},
 	{Name: LogDirs, Type: List, Unset: true, Importance: High,
-		Doc: "The directory that holds all of the node's data. Kafka takes several; a node here has" +
-			" one. Not set: log.dir."},
+		Doc: "The node's data directory. Unlike in Kafka, only one is supported. Defaults to log.dir."},
 	{Name: "log.flush.interval.messages", Type: Long, Default: longMax, Importance: High, Inert: true,
 		Update: ClusterWide, check: least(1),
-		Doc: "Has no effect, see flush.messages; flush.policy says when writes reach the disk."},
+		Doc: "Has no effect: flush.policy controls when writes are flushed. See flush.messages."},
 	{Name: "log.flush.interval.ms", Type: Long, Unset: true, Importance: High, Inert: true,
 		Update: ClusterWide,
-		Doc:    "Has no effect, see flush.messages; flush.policy says when writes reach the disk."},
+		Doc:    "Has no effect: flush.policy controls when writes are flushed. See flush.messages."},
 	{Name: "log.flush.scheduler.interval.ms", Type: Long, Default: longMax, Importance: High,
 		Inert: true,
-		Doc:   "Has no effect, see flush.messages; flush.policy says when writes reach the disk."},
+		Doc:   "Has no effect: flush.policy controls when writes are flushed. See flush.messages."},
 	{Name: "log.index.interval.bytes", Type: Int, Default: "4096", Importance: Medium,
 		Update: ClusterWide, check: least(0),
-		Doc: "The index.interval.bytes of topics that have none of their own."},
+		Doc: "The default index.interval.bytes for topics."},
 	{Name: "log.index.size.max.bytes", Type: Int, Default: "10485760", Importance: Medium,
 		Update: ClusterWide, check: least(4),
-		Doc: "The segment.index.bytes of topics that have none of their own."},
+		Doc: "The default segment.index.bytes for topics."},
 	{Name: "log.local.retention.bytes", Type: Long, Default: "-2", Importance: Medium, Inert: true,
 		Update: ClusterWide, check: least(-2),
-		Doc: "Has no effect: there is no remote storage."},
+		Doc: "Has no effect: tiered storage is not supported."},
 	{Name: "log.local.retention.ms", Type: Long, Default: "-2", Importance: Medium, Inert: true,
 		Update: ClusterWide, check: least(-2),
-		Doc: "Has no effect: there is no remote storage."},
+		Doc: "Has no effect: tiered storage is not supported."},
 	{Name: "log.message.timestamp.after.max.ms", Type: Long, Default: "3600000", Importance: Medium,
 		Update: ClusterWide, check: least(0),
-		Doc: "The message.timestamp.after.max.ms of topics that have none of their own."},
+		Doc: "The default message.timestamp.after.max.ms for topics."},
 	{Name: "log.message.timestamp.before.max.ms", Type: Long, Default: longMax, Importance: Medium,
 		Update: ClusterWide, check: least(0),
-		Doc: "The message.timestamp.before.max.ms of topics that have none of their own."},
+		Doc: "The default message.timestamp.before.max.ms for topics."},
 	{Name: "log.message.timestamp.type", Type: String, Default: CreateTime, Importance: Medium,
 		Update: ClusterWide, check: either(CreateTime, LogAppendTime),
-		Doc: "The message.timestamp.type of topics that have none of their own."},
+		Doc: "The default message.timestamp.type for topics."},
 	{Name: "log.preallocate", Type: Boolean, Default: "false", Importance: Medium, Inert: true,
 		Update: ClusterWide,
-		Doc:    "Has no effect, see preallocate."},
+		Doc:    "Has no effect; see the topic setting preallocate."},
 	{Name: "log.retention.bytes", Type: Long, Default: "-1", Importance: High, Update: ClusterWide,
-		Doc: "The retention.bytes of topics that have none of their own."},
+		Doc: "The default retention.bytes for topics."},
 	{Name: RetentionCheckMs, Type: Long, Default: "300000", Importance: Medium,
 		check: least(1),
-		Doc:   "Every how many milliseconds the node looks for segments to drop."},
+		Doc:   "The interval in milliseconds between checks for segments that have exceeded retention."},
 	{Name: "log.retention.hours", Type: Int, Default: "168", Importance: High,
-		Doc: "The retention.ms of topics that have none of their own, in hours, when neither" +
-			" log.retention.ms nor log.retention.minutes is set; -1 is forever."},
+		Doc: "The default retention time for topics, in hours; -1 means unlimited. Used if neither" +
+			" log.retention.ms nor log.retention.minutes is set."},
 	{Name: "log.retention.minutes", Type: Int, Unset: true, Importance: High,
-		Doc: "The retention.ms of topics that have none of their own, in minutes, when" +
-			" log.retention.ms is not set. Not set: log.retention.hours."},
+		Doc: "The default retention time for topics, in minutes. Used if log.retention.ms is not set." +
+			" If unset, log.retention.hours applies."},
 	{Name: "log.retention.ms", Type: Long, Unset: true, Importance: High, Update: ClusterWide,
 		Synonyms: []Synonym{{"log.retention.minutes", minuteMs}, {"log.retention.hours", hourMs}},
-		Doc: "The retention.ms of topics that have none of their own; -1 is forever. Not set:" +
-			" log.retention.minutes, then log.retention.hours."},
+		Doc: "The default retention.ms for topics; -1 means unlimited. If unset," +
+			" log.retention.minutes applies, then log.retention.hours."},
 	{Name: "log.roll.hours", Type: Int, Default: "168", Importance: High,
 		check: least(1),
-		Doc: "The segment.ms of topics that have none of their own, in hours, when log.roll.ms is" +
-			" not set."},
+		Doc:   "The default segment.ms for topics, in hours. Used if log.roll.ms is not set."},
 	{Name: "log.roll.jitter.hours", Type: Int, Default: "0", Importance: High,
 		check: least(0),
-		Doc: "The segment.jitter.ms of topics that have none of their own, in hours, when" +
-			" log.roll.jitter.ms is not set."},
+		Doc: "The default segment.jitter.ms for topics, in hours. Used if log.roll.jitter.ms is not" +
+			" set."},
 	{Name: "log.roll.jitter.ms", Type: Long, Unset: true, Importance: High, Update: ClusterWide,
 		Synonyms: []Synonym{{"log.roll.jitter.hours", hourMs}},
-		Doc: "The segment.jitter.ms of topics that have none of their own. Not set:" +
-			" log.roll.jitter.hours."},
+		Doc:      "The default segment.jitter.ms for topics. If unset, log.roll.jitter.hours applies."},
 	{Name: "log.roll.ms", Type: Long, Unset: true, Importance: High, Update: ClusterWide,
 		Synonyms: []Synonym{{"log.roll.hours", hourMs}},
-		Doc:      "The segment.ms of topics that have none of their own. Not set: log.roll.hours."},
+		Doc:      "The default segment.ms for topics. If unset, log.roll.hours applies."},
 	{Name: "log.segment.bytes", Type: Int, Default: "1073741824", Importance: High,
 		Update: ClusterWide, check: least(1 << 20),
-		Doc: "The segment.bytes of topics that have none of their own."},
+		Doc: "The default segment.bytes for topics."},
 	{Name: "log.segment.delete.delay.ms", Type: Long, Default: "60000", Importance: High,
 		Update: ClusterWide, check: least(0),
-		Doc: "The file.delete.delay.ms of topics that have none of their own."},
+		Doc: "The default file.delete.delay.ms for topics."},
 	{Name: MaxConnections, Type: Int, Default: "2147483647", Importance: Medium,
 		Update: ClusterWide,
 		check:  least(1), Scope: PerListener,
-		Doc: "How many connections the node keeps at once; a further one is closed, and open ones stay." +
-			" A listener's own value applies in addition. The node's does not apply to the controller" +
-			" listener, nor to the inter-broker listener if there are others."},
+		Doc: "The maximum number of open connections to the node. New connections over the limit are" +
+			" closed, and existing ones are kept. A per-listener limit applies in addition. The node-wide" +
+			" limit exempts the controller listener, and the inter-broker listener if there are other" +
+			" client listeners."},
 	{Name: MaxConnectionsPerIP, Type: Int, Default: "2147483647", Importance: Medium,
 		Update: ClusterWide,
 		check:  least(0),
-		Doc: "How many connections from one address the node keeps at once, as max.connections for" +
-			" all together."},
+		Doc: "The maximum number of open connections from one IP address. New connections over the" +
+			" limit are closed."},
 	{Name: FetchSessionCacheSlots, Type: Int, Default: "1000", Importance: Medium,
 		check: least(0),
-		Doc: "How many incremental fetch sessions the node remembers. Clients beyond that send whole" +
-			" requests."},
+		Doc: "The maximum number of cached incremental fetch sessions, divided evenly among the" +
+			" shards. Clients without a session send full Fetch requests."},
 	{Name: MaxRequestPartitions, Type: Int, Default: "2000", Importance: Medium,
 		check: least(1),
-		Doc:   "How many partitions one answer to DescribeTopicPartitions holds at most."},
+		Doc:   "The maximum number of partitions in a DescribeTopicPartitions response."},
 	{Name: "message.max.bytes", Type: Int, Default: "1048588", Importance: High, Update: ClusterWide,
 		check: least(0),
-		Doc:   "The max.message.bytes of topics that have none of their own."},
+		Doc:   "The default max.message.bytes for topics."},
 	{Name: MetadataSnapshotBytes, Type: Long, Default: "20971520", Importance: High,
 		check: least(1),
-		Doc: "After how many bytes of metadata records a snapshot is written, from which the next" +
-			" start goes on."},
+		Doc: "The bytes of metadata records after which a new metadata snapshot is written. Startup" +
+			" replays the metadata log from the latest snapshot."},
 	{Name: MetricsListener, Type: String, Unset: true, Importance: Medium,
-		Doc: "Where the node tells metrics over HTTP, as host:port. GET /metrics answers in" +
-			" Prometheus' format with the offsets of topics and the lag of consumer groups. Not set:" +
-			" nowhere."},
+		Doc: "The host:port of the HTTP server for Prometheus metrics (/metrics), which include topic" +
+			" offsets and consumer lag, and for health checks (/healthz, /readyz). Disabled if unset."},
 	{Name: MinInsyncReplicas, Type: Int, Default: "1", Importance: High, Update: ClusterWide,
 		check: least(1),
-		Doc:   "The min.insync.replicas of topics that have none of their own."},
+		Doc:   "The default min.insync.replicas for topics."},
 	{Name: NodeID, Type: Int, Default: "1", Importance: High,
 		check: least(0),
-		Doc:   "The number of this node in its cluster. It must stay the same as long as its data."},
+		Doc: "The node's unique ID in its cluster. It must not change for the life of the data" +
+			" directory."},
 	{Name: NumPartitions, Type: Int, Default: "1", Importance: Medium,
 		check: least(1),
-		Doc:   "How many partitions a topic gets that does not say."},
+		Doc:   "The number of partitions of topics created without a partition count."},
 	{Name: OffsetMetadataMaxBytes, Type: Int, Default: "4096", Importance: High,
 		check: least(0),
-		Doc:   "How many bytes of text may be committed with an offset."},
+		Doc:   "The maximum size in bytes of the metadata string committed with an offset."},
 	{Name: OffsetsCommitTimeoutMs, Type: Int, Default: "5000", Importance: High,
 		check: least(1),
-		Doc: "After how many milliseconds a commit of offsets, or any other write of a group's" +
-			" coordinator, is answered with an error if it is not durable yet."},
+		Doc: "The timeout in milliseconds for an offset commit, or any other group coordinator" +
+			" write, to become durable. The request then fails."},
 	{Name: OffsetsRetentionCheckIntervalMs, Type: Long, Default: "600000", Importance: High,
 		check: least(1),
-		Doc:   "Every how many milliseconds the node looks for committed offsets to drop."},
+		Doc:   "The interval in milliseconds between checks for expired committed offsets."},
 	{Name: OffsetsRetentionMinutes, Type: Int, Default: "10080", Importance: High,
 		check: least(1),
-		Doc: "For how many minutes a committed offset is kept after its group lost its last member, or" +
-			" after the commit if the group does not subscribe to its topic."},
+		Doc: "The retention time of committed offsets in minutes. It starts when the group becomes" +
+			" empty, or at the commit if the group does not subscribe to the topic."},
 	{Name: OffsetsTopicCompressionCodec, Type: Int, Default: "0", Importance: High,
 		check: within(limits{0, 4}),
-		Doc: "How the coordinator compresses what it writes to __consumer_offsets: 0 not at all, 1" +
-			" gzip, 2 snappy, 3 lz4, 4 zstd."},
+		Doc:   "The compression codec for __consumer_offsets: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd."},
 	{Name: OffsetsTopicNumPartitions, Type: Int, Default: "50", Importance: High,
 		check: within(limits{1, offsetsTopicPartitionsMax}),
-		Doc: "How many partitions __consumer_offsets gets when it is made. Groups are spread over" +
-			" them, so it must not grow later."},
+		Doc: "The partition count with which __consumer_offsets is created. Group IDs are hashed to" +
+			" its partitions, so do not add partitions later."},
 	{Name: OffsetsTopicReplicationFactor, Type: Short, Default: "1", Importance: High,
 		check: least(1),
-		Doc: "How many replicas __consumer_offsets gets when it is made. Kafka's default is 3; here it" +
-			" is 1 while a cluster is one node, since with more the topic could not be made at all."},
+		Doc: "The replication factor with which __consumer_offsets is created. If it is not set, a" +
+			" cluster uses its number of registered brokers or static voters, whichever is greater, up to" +
+			" 3. Kafka's default is always 3."},
 	{Name: OffsetsTopicSegmentBytes, Type: Int, Default: "104857600", Importance: High,
 		check: least(1 << 20),
-		Doc: "The segment.bytes that __consumer_offsets gets when it is made: smaller ones are" +
-			" compacted sooner and loaded faster."},
+		Doc: "The segment.bytes with which __consumer_offsets is created. Smaller segments are" +
+			" compacted sooner, so the coordinator loads faster."},
 	{Name: ProducerIDExpirationMs, Type: Int, Default: "86400000", Importance: Low,
 		Update: ClusterWide, check: least(1),
-		Doc: "After how many milliseconds without a write the node forgets an idempotent producer."},
+		Doc: "The time in milliseconds without a write after which an idempotent producer's state" +
+			" expires."},
 	{Name: QueuedMaxRequestBytes, Type: Long, Default: "-1", Importance: Medium,
-		Doc: "How many bytes of requests that are not answered yet the node holds at once; beyond" +
-			" that it stops reading. -1 is without bound."},
+		Doc: "The maximum bytes of requests that are being received or processed, divided evenly among" +
+			" the shards. At the limit, a shard stops reading from its connections. -1 or 0 means 512" +
+			" MiB, whereas in Kafka it means unlimited."},
 	{Name: ReplicaFetchBytes, Type: Int, Default: "1048576", Importance: Medium, check: least(0),
-		Doc: "How many bytes of each partition a node asks of another one at a time."},
+		Doc: "The maximum bytes per partition that a follower requests in one fetch."},
 	{Name: ReplicaFetchWaitMs, Type: Int, Default: "500", Importance: High, check: least(0),
-		Doc: "For how many milliseconds a node's question for new records may wait at another one."},
+		Doc: "The maximum time in milliseconds that a follower's fetch waits at the leader for new" +
+			" records."},
 	{Name: ReplicaLagTimeMs, Type: Long, Default: "10000", Importance: High, check: least(1),
-		Doc: "After how many milliseconds a replica that does not catch up is no longer in sync, so" +
-			" that writes do not wait for it; six times as many while it makes progress." +
-			" Kafka's default is 30000."},
+		Doc: "The time in milliseconds after which a follower that has not caught up is removed from" +
+			" the ISR, so that it no longer delays writes. A follower that is making progress gets six" +
+			" times as long. Kafka's default is 30000."},
 	{Name: ReplicaSelector, Type: String, Unset: true, Importance: Medium,
 		check: either(RackAwareSelector),
-		Doc: "Which replica consumers read from. With " + RackAwareSelector + " it is one in the rack" +
-			" that their client.rack says, if there is one in sync. Not set: the leader."},
+		Doc: "Selects the replica that consumers fetch from. With " + RackAwareSelector +
+			", a consumer fetches from an in-sync replica in its client.rack if there is one. If unset," +
+			" consumers fetch from the leader."},
 	{Name: Shards, Type: Int, Default: "0", Importance: High,
 		check: within(limits{0, shardsMax}),
-		Doc: "How many event loops the node runs, each with its own partitions and connections. 0 is" +
-			" one for each core that the process may use, in a container by its quota."},
+		Doc: "The number of shards (event loops), each with its own partitions and connections. 0" +
+			" means one per available CPU, taking a container's CPU quota into account."},
 	{Name: SocketReceiveBuffer, Type: Int, Default: "-1", Importance: High,
 		check: withinOr(limits{1, math.MaxInt32}, -1),
-		Doc: "How many bytes that a client sent and the node has not read the operating system holds" +
-			" for each connection (SO_RCVBUF). -1 lets it choose, by the connection's speed and" +
-			" distance; any number also bounds how fast a distant client can write."},
+		Doc: "The socket receive buffer size (SO_RCVBUF) of each connection, in bytes. -1 lets the" +
+			" operating system tune it. A fixed size limits produce throughput on high-latency links."},
 	{Name: SocketRequestMaxBytes, Type: Int, Default: "104857600", Importance: Medium,
 		check: least(1),
-		Doc:   "The largest request in bytes; a larger one closes its connection."},
+		Doc:   "The maximum request size in bytes. A connection that sends a larger request is closed."},
 	{Name: SocketSendBuffer, Type: Int, Default: "-1", Importance: High,
 		check: withinOr(limits{1, math.MaxInt32}, -1),
-		Doc: "How many bytes that a client has not confirmed yet the operating system holds for each" +
-			" connection (SO_SNDBUF). -1 lets it choose, by the connection's speed and distance; any" +
-			" number also bounds how fast a distant client can read."},
+		Doc: "The socket send buffer size (SO_SNDBUF) of each connection, in bytes. -1 lets the" +
+			" operating system tune it. A fixed size limits fetch throughput on high-latency links."},
 	{Name: TransactionMaxTimeoutMs, Type: Int, Default: "900000", Importance: High, check: least(1),
-		Doc: "For how many milliseconds a transaction may be open at most. A producer that asks for" +
-			" more is refused."},
+		Doc: "The maximum transaction timeout in milliseconds. A producer that requests a longer one" +
+			" is rejected."},
 	{Name: TransactionVerification, Type: Boolean, Default: "true", Importance: Low,
 		Update: ClusterWide,
-		Doc: "Whether a partition asks if it is in the transaction that a record says it is of. Newer" +
-			" clients have it entered into the transaction by that, whatever is set."},
+		Doc: "Whether a leader verifies with the transaction coordinator that a partition belongs" +
+			" to a transaction before appending its records. For clients that use transaction.version 2," +
+			" the leader always adds the partition itself."},
 	{Name: TransactionCleanupIntervalMs, Type: Int, Default: "3600000", Importance: Low,
 		check: least(1),
-		Doc:   "Every how many milliseconds the node looks for transactional ids to forget."},
+		Doc:   "The interval in milliseconds between checks for expired transactional IDs."},
 	{Name: TransactionTopicMinISR, Type: Int, Default: "2", Importance: High, check: least(1),
-		Doc: "The min.insync.replicas that __transaction_state gets when it is made. Where a partition" +
-			" has fewer replicas, all of them are enough."},
+		Doc: "The min.insync.replicas with which __transaction_state is created. The effective value" +
+			" is capped at a partition's replication factor."},
 	{Name: TransactionTopicPartitions, Type: Int, Default: "50", Importance: High,
 		check: within(limits{1, transactionTopicPartitionsMax}),
-		Doc: "How many partitions __transaction_state gets when it is made. Transactional ids are" +
-			" spread over them, so it must not grow later."},
+		Doc: "The partition count with which __transaction_state is created. Transactional IDs are" +
+			" hashed to its partitions, so do not add partitions later."},
 	{Name: TransactionTopicReplicas, Type: Short, Default: "1", Importance: High, check: least(1),
-		Doc: "How many replicas __transaction_state gets when it is made. Kafka's default is 3; here it" +
-			" is 1 while a cluster is one node, since with more the topic could not be made at all."},
+		Doc: "The replication factor with which __transaction_state is created. If it is not set, a" +
+			" cluster uses its number of registered brokers or static voters, whichever is greater, up to" +
+			" 3. Kafka's default is always 3."},
 	{Name: TransactionTopicSegmentBytes, Type: Int, Default: "104857600", Importance: High,
 		check: least(1 << 20),
-		Doc: "The segment.bytes that __transaction_state gets when it is made: smaller ones are" +
-			" compacted sooner and loaded faster."},
+		Doc: "The segment.bytes with which __transaction_state is created. Smaller segments are" +
+			" compacted sooner, so the coordinator loads faster."},
 	{Name: TransactionalIDExpirationMs, Type: Int, Default: "604800000", Importance: High,
 		check: least(1),
-		Doc: "After how many milliseconds a transactional id is forgotten that nobody has used. Its" +
-			" producer begins anew then."},
+		Doc: "The time in milliseconds after which an unused transactional ID expires. Its producer" +
+			" must then reinitialize."},
 	{Name: UncleanLeaderElection, Type: Boolean, Default: "false", Importance: High,
 		Update: ClusterWide,
-		Doc:    "The unclean.leader.election.enable of topics that have none of their own."},
+		Doc:    "The default unclean.leader.election.enable for topics."},
 }

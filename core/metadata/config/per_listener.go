@@ -90,8 +90,8 @@ func (s *Static) strayPrefixes() (warnings []string) {
 	for _, entry := range s.entries {
 		owner, base, ok := cutPrefix(entry.Name)
 		if scope, known := needs[owner]; ok && (!known || base.Scope < scope) {
-			warnings = append(warnings, entry.Name+" has no effect: "+owner+" is not the name, in"+
-				" lower case, of one of the "+Listeners)
+			warnings = append(warnings, entry.Name+" has no effect: "+owner+
+				" is not the lower-case name of one of the "+Listeners)
 		}
 	}
 	return warnings

@@ -66,7 +66,7 @@ func (r *principalRule) compile(pattern, replacement string) (err error) {
 		case len(token) > 1 && token[1] != '{':
 			return r.numberedGroup(token[1:])
 		case r.pattern.SubexpIndex(strings.Trim(token, "${}")) < 0:
-			err = errors.New(token + ` in the replacement names no group: write \$ for a dollar sign`)
+			err = errors.New(token + ` in the replacement names no group: use \$ for a dollar sign`)
 		}
 		return token
 	})

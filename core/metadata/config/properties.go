@@ -26,7 +26,7 @@ const propertiesBytesMax = 1 << 20
 // all are returned, in order. Source: java.util.Properties.
 func ParseProperties(text string) ([]Property, error) {
 	if len(text) > propertiesBytesMax {
-		return nil, fmt.Errorf("the file has %d bytes; a properties file has at most %d",
+		return nil, fmt.Errorf("the properties file has %d bytes; the limit is %d",
 			len(text), propertiesBytesMax)
 	}
 	return parseLines(text)

@@ -51,10 +51,10 @@ func TestPropertiesKnowTheirLines(t *testing.T) {
 func TestBadProperties(t *testing.T) {
 	for text, want := range map[string]string{
 		"a=1\nb=\\u12": "line 2: \\u must be followed by four hexadecimal digits",
-		"a=\\uzzzz":    "line 1: \\u must be followed by four hexadecimal digits, not \"zzzz\"",
-		"\\u12=1":      "line 1: \\u must be followed by four hexadecimal digits",
-		strings.Repeat("#", 2<<20): "the file has 2097152 bytes; a properties file has at most" +
-			" 1048576",
+		"a=\\uzzzz": "line 1: \\u must be followed by four hexadecimal digits, not" +
+			" \"zzzz\"",
+		"\\u12=1":                  "line 1: \\u must be followed by four hexadecimal digits",
+		strings.Repeat("#", 2<<20): "the properties file has 2097152 bytes; the limit is 1048576",
 	} {
 		if _, err := config.ParseProperties(text); err == nil || err.Error() != want {
 			t.Errorf("%.20q: %v", text, err)

@@ -40,7 +40,7 @@ func (l Layers) protocolOf(name string) (Protocol, error) {
 		listener, text, found := strings.Cut(pair, ":")
 		if !found {
 			return 0, invalid(ListenerProtocolMap, pair,
-				"write NAME:PROTOCOL, for example INTERNAL:PLAINTEXT")
+				"expected NAME:PROTOCOL, for example INTERNAL:PLAINTEXT")
 		}
 		if !strings.EqualFold(strings.TrimSpace(listener), name) {
 			continue
@@ -48,14 +48,15 @@ func (l Layers) protocolOf(name string) (Protocol, error) {
 		protocol, ok := ParseProtocol(text)
 		if !ok {
 			return 0, invalid(ListenerProtocolMap, pair,
-				"the protocols are "+strings.Join(protocolNames(), ", "))
+				"the protocol must be one of "+strings.Join(protocolNames(), ", "))
 		}
 		return protocol, nil
 	}
 	if from == FromDefault && slices.Contains(l.controllerNames(), name) && !l.namesSecurity() {
 		return Plaintext, nil // as in Kafka, where nobody has written a map
 	}
-	return 0, invalid(ListenerProtocolMap, value, "it says nothing of listener "+name+": add "+
+	return 0, invalid(ListenerProtocolMap, value, "no security protocol is defined for listener "+name+
+		": add "+
 		name+":PLAINTEXT")
 }
 

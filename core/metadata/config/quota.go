@@ -13,19 +13,21 @@ const (
 func quotaDefinitions() []Definition {
 	return []Definition{
 		{Name: QuotaWindowNum, Type: Int, Default: "11", Importance: Low, check: least(1),
-			Doc: "A client may save unused quota for one window fewer than this, and at least for" +
-				" one, and use it in a burst."},
+			Doc: "The number of quota windows. A client can burst by the unused quota of this many" +
+				" windows minus one, and of at least one window."},
 		{Name: QuotaWindowSeconds, Type: Int, Default: "1", Importance: Low, check: least(1),
-			Doc: "The length of a window of " + QuotaWindowNum + "."},
+			Doc: "The duration in seconds of each window; see " + QuotaWindowNum + "."},
 		{Name: ControllerQuotaWindowNum, Type: Int, Default: "11", Importance: Low, check: least(1),
-			Doc: "For how many windows a client may save unused controller_mutation_rate."},
+			Doc: "The number of windows of unused controller_mutation_rate quota that a client can use in" +
+				" a burst."},
 		{Name: ControllerQuotaWindowSeconds, Type: Int, Default: "1", Importance: Low,
-			check: least(1), Doc: "The length of a window of " + ControllerQuotaWindowNum + "."},
+			check: least(1), Doc: "The duration in seconds of each window; see " +
+				ControllerQuotaWindowNum + "."},
 		{Name: MaxConnectionCreationRate, Type: Int, Default: "2147483647", Importance: Medium,
 			Update: ClusterWide, Scope: PerListener, check: least(0),
-			Doc: "How many new connections a second the node serves; further ones wait. A" +
-				" listener's own value applies in addition. The node's does not apply to the" +
-				" inter-broker listener if there are others."},
+			Doc: "The maximum number of new connections per second. Connections over the limit are" +
+				" delayed. A per-listener limit applies in addition. The node-wide limit exempts the" +
+				" inter-broker listener if there are other client listeners."},
 	}
 }
 

@@ -130,7 +130,7 @@ func redact(err error, all ...given) error {
 	if out.WriteString(message); out.String() == err.Error() {
 		return err
 	}
-	return errors.New(out.String() + " (*** hides what a config provider returned)")
+	return errors.New(out.String() + " (*** hides a value from a config provider)")
 }
 
 // Sensitive reports whether the value of a node's setting must not be shown: a password, or free

@@ -10,14 +10,15 @@ const (
 func replicationDefinitions() []Definition {
 	return []Definition{
 		{Name: ControlledShutdown, Type: Boolean, Default: "true", Importance: Medium,
-			Doc: "Whether a broker moves its leaderships to other brokers before it stops."},
+			Doc: "Whether a broker transfers partition leadership to other brokers before it shuts down."},
 		{Name: ReplicaFetchMinBytes, Type: Int, Default: "1", Importance: High, check: least(0),
-			Doc: "How many bytes a follower's fetch waits for, up to " + ReplicaFetchWaitMs + ". Larger" +
+			Doc: "The minimum bytes that a follower's fetch waits for, up to " + ReplicaFetchWaitMs +
+				". Larger" +
 				" values mean fewer requests and slower acks=all."},
 		{Name: ReplicaFetchResponseBytes, Type: Int, Default: "10485760", Importance: Medium,
 			check: least(0),
-			Doc: "The most bytes that a follower requests in one fetch, over all partitions. A larger" +
-				" first batch is still returned. Values above 128 MiB count as 128 MiB."},
+			Doc: "The maximum bytes that a follower requests in one fetch, across all partitions. A" +
+				" larger first batch is still returned. The value is capped at 128 MiB."},
 	}
 }
 

@@ -25,8 +25,8 @@ type Roles struct {
 func roleDefinitions() []Definition {
 	return []Definition{{Name: ProcessRoles, Type: List, Default: RoleBroker + "," + RoleController,
 		Importance: High, check: someOf(RoleBroker, RoleController),
-		Doc: "What the node is. A broker has partitions and serves clients; a controller may vote in" +
-			" the quorum of the metadata. A node that is only one of them is part of a cluster."}}
+		Doc: "The node's roles. A broker hosts partitions and serves clients; a controller can vote in" +
+			" the metadata quorum. A node with only one role must be part of a cluster."}}
 }
 
 // Roles are the node's.
@@ -40,11 +40,12 @@ func checkVoters(roles Roles, self kafka.BrokerID, voters []Voter, value string)
 	votes := slices.ContainsFunc(voters, func(v Voter) bool { return v.ID == self })
 	switch {
 	case votes && !roles.Controller:
-		return invalid(QuorumVoters, value, fmt.Sprintf("node.id is %d, and a node that is only a broker"+
-			" has no vote: give it another id, or add controller to %s", self, ProcessRoles))
+		return invalid(QuorumVoters, value, fmt.Sprintf("node.id %d is listed, but a broker-only node"+
+			" cannot be a voter: use another node.id, or add controller to %s", self, ProcessRoles))
 	case !votes && roles.Controller && len(voters) > 0:
-		return invalid(QuorumVoters, value, fmt.Sprintf("node.id is %d, and every controller is a voter:"+
-			" add it, give this node the id of one, or write %s=broker", self, ProcessRoles))
+		return invalid(QuorumVoters, value, fmt.Sprintf("node.id %d is not listed, but every"+
+			" controller must be a voter: add it, use a listed node.id, or set %s=broker", self,
+			ProcessRoles))
 	}
 	return nil
 }
@@ -54,13 +55,13 @@ func checkVoters(roles Roles, self kafka.BrokerID, voters []Voter, value string)
 func (l Layers) controllersOfOthers(own []endpoint) (Listener, error) {
 	names := l.controllerNames()
 	if len(names) == 0 {
-		return Listener{}, invalid(ControllerListenerNames, "", "a broker has to know what its"+
-			" controllers' listener is called: write "+ControllerListenerNames+"=CONTROLLER")
+		return Listener{}, invalid(ControllerListenerNames, "", "a broker-only node requires the name"+
+			" of the controller listener: set "+ControllerListenerNames+"=CONTROLLER")
 	}
 	for _, e := range own {
 		if slices.Contains(names, e.name) {
-			return Listener{}, invalid(Listeners, e.name, "a node that is only a broker has no listener"+
-				" for controllers: take it out, or add controller to "+ProcessRoles)
+			return Listener{}, invalid(Listeners, e.name, "a broker-only node cannot have a controller"+
+				" listener: remove it, or add controller to "+ProcessRoles)
 		}
 	}
 	return l.listenerAt(endpoint{name: names[0]})

@@ -14,12 +14,13 @@ func TestRoles(t *testing.T) {
 		"process.roles=controller listeners=CONTROLLER://:9093":            "",
 		"process.roles=broker node.id=2 " + voters:                         "",
 		"process.roles=broker controller.quorum.bootstrap.servers=a:9093":  "",
-		"process.roles=broker":                                                    "needs controllers",
-		"process.roles=broker " + voters:                                          "has no vote",
-		"process.roles=controller " + voters:                                      "has none for clients",
-		"process.roles=controller node.id=2 listeners=CONTROLLER://b:1 " + voters: "is a voter",
+		"process.roles=broker":           "requires controllers",
+		"process.roles=broker " + voters: "cannot be a voter",
+		"process.roles=controller " +
+			voters: "cannot have client listeners",
+		"process.roles=controller node.id=2 listeners=CONTROLLER://b:1 " + voters: "must be a voter",
 		"process.roles=broker node.id=2 listeners=PLAINTEXT://b:1,CONTROLLER://b:2 " +
-			voters: "has no listener for controllers",
+			voters: "cannot have a controller listener",
 		"process.roles=observer": "broker, controller",
 	} {
 		var flags []config.Entry

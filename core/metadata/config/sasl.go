@@ -44,71 +44,72 @@ const oauthValidator = "org.apache.kafka.common.security.oauthbearer." +
 	"OAuthBearerValidatorCallbackHandler"
 
 func saslDefinitions() []Definition {
-	const restart = "a listener's logins are set up when the node starts"
+	const restart = "SASL authentication is configured at startup"
 	return slices.Concat(oauthDefinitions(), tokenDefinitions(), []Definition{
 		{Name: FailedLoginDelayMs, Type: Int, Default: "100", Importance: Low, check: least(0),
-			Doc: "How many milliseconds pass before a client is told that its login has failed."},
+			Doc: "The delay in milliseconds before a failed authentication is reported to the client."},
 		{Name: MaxReauthMs, Type: Long, Default: "0", Importance: Medium, Scope: PerMechanism,
-			Doc: "After how many milliseconds a client must log in again on its connection, which is" +
-				" closed otherwise. 0: only when its token expires."},
+			Doc: "The SASL session lifetime in milliseconds. A client must re-authenticate within this" +
+				" time, or its connection is closed. With 0, a session ends only when its token expires."},
 		{Name: SASLMechanisms, Type: List, Default: MechanismSCRAM256 + "," + MechanismSCRAM512,
 			Importance: Medium, Scope: PerListener, FixedHere: restart,
 			check: listOf(append(Mechanisms(), mechanismKerberos)...), Idle: []string{mechanismKerberos},
-			Doc: "The mechanisms by which clients of SASL listeners log in. GSSAPI (Kerberos), which is" +
-				" Kafka's default, is not served."},
+			Doc: "The authentication mechanisms enabled on SASL listeners. GSSAPI (Kerberos), which is" +
+				" Kafka's default, is not supported."},
 		{Name: SASLJAAS, Type: Password, Unset: true, Importance: Medium, Scope: PerMechanism,
 			FixedHere: restart,
-			Doc: "JAAS login modules. The options user_NAME=\"PASSWORD\" of a PlainLoginModule are the" +
-				" users of PLAIN. The options username and password of it, or of a ScramLoginModule, are" +
-				" how this node logs in at the others."},
+			Doc: "The JAAS login modules. The user_NAME=\"PASSWORD\" options of a PlainLoginModule" +
+				" define the PLAIN users. The username and password options of a PlainLoginModule or" +
+				" ScramLoginModule are this node's credentials for connecting to other nodes."},
 		{Name: SASLReceiveBytes, Type: Int, Default: "524288", Importance: Low, Scope: PerListener,
-			check: least(1), Doc: "The longest request, in bytes, of a client that has not logged in."},
+			check: least(1), Doc: "The maximum request size in bytes before a client has authenticated."},
 		{Name: ControllerMechanism, Type: String, Unset: true, Importance: Medium,
-			Doc: "The mechanism by which this node logs in at listeners for controllers: PLAIN or one of" +
-				" SCRAM. Not set: the first that the listener has."},
+			Doc: "The SASL mechanism that this node uses to connect to controllers: PLAIN, SCRAM-SHA-256" +
+				" or SCRAM-SHA-512. Defaults to the listener's first mechanism."},
 		{Name: InterBrokerMechanism, Type: String, Unset: true, Importance: Medium,
-			Doc: "The mechanism by which this node logs in at inter-broker listeners: PLAIN or one of" +
-				" SCRAM. Not set: the first that the listener has."},
+			Doc: "The SASL mechanism that this node uses to connect to other brokers: PLAIN," +
+				" SCRAM-SHA-256 or SCRAM-SHA-512. Defaults to the listener's first mechanism."},
 		{Name: InterBrokerProtocol, Type: String, Unset: true, Importance: Medium,
 			check: eitherAnyCase(protocolNames()...),
-			Doc: "Where inter.broker.listener.name is not set, nodes use the first listener with this" +
-				" security protocol."},
+			Doc: "If inter.broker.listener.name is not set, brokers connect to each other through the" +
+				" first listener with this security protocol."},
 	})
 }
 
 func oauthDefinitions() []Definition {
 	return []Definition{
 		{Name: OAuthAudience, Type: List, Unset: true, Importance: Medium, Scope: PerMechanism,
-			Doc: "A bearer token's aud claim must have one of these. OAUTHBEARER requires it."},
+			Doc: "The accepted audiences: a bearer token's aud claim must contain one of them. Required" +
+				" for OAUTHBEARER."},
 		{Name: OAuthClockSkew, Type: Int, Default: "30", Importance: Low, Scope: PerMechanism,
 			check: least(0),
-			Doc:   "By how many seconds the clock of the issuer of bearer tokens may differ."},
+			Doc:   "The allowed clock skew in seconds between the node and the issuer of bearer tokens."},
 		{Name: OAuthIssuer, Type: String, Unset: true, Importance: Medium, Scope: PerMechanism,
-			Doc: "What a bearer token's iss claim must be. OAUTHBEARER requires it."},
+			Doc: "The expected issuer (iss claim) of bearer tokens. Required for OAUTHBEARER."},
 		{Name: OAuthKeysRefreshMs, Type: Long, Default: "3600000", Importance: Low,
 			Scope: PerMechanism, check: least(1000),
-			Doc: "Every how many milliseconds the issuer's keys are read again. A token with an unknown" +
-				" key id has them read sooner."},
+			Doc: "The interval in milliseconds between reloads of the issuer's JSON Web Key Set. A token" +
+				" with an unknown key ID triggers an earlier reload."},
 		{Name: OAuthKeysURL, Type: String, Unset: true, Importance: Medium, Scope: PerMechanism,
-			Doc: "Where the issuer's public keys are, as a JSON Web Key Set: file:PATH or https://..." +
-				" OAUTHBEARER requires it: tokens without a signature are never taken."},
+			Doc: "The file: or https: URL of the issuer's JSON Web Key Set (JWKS). Required for" +
+				" OAUTHBEARER, because unsigned tokens are never accepted."},
 		{Name: OAuthSubjectClaim, Type: String, Default: "sub", Importance: Low, Scope: PerMechanism,
-			check: check{kind: notEmpty}, Doc: "The claim of a bearer token that names the user."},
+			check: check{kind: notEmpty}, Doc: "The bearer token claim that contains the user name."},
 		{Name: "sasl.server.callback.handler.class", Type: String, Unset: true, Importance: Low,
 			Scope: PerMechanism, check: either("", oauthValidator,
 				kafkaSecurity+"plain.internals.PlainServerCallbackHandler"),
-			Doc: "Not needed. Only Kafka's own handlers for bearer tokens and PLAIN may be named."},
+			Doc: "Not required. Only Kafka's built-in OAUTHBEARER and PLAIN handler classes are accepted."},
 	}
 }
 
 func tokenDefinitions() []Definition {
 	return []Definition{
 		{Name: TokenExpiryMs, Type: Long, Default: "86400000", Importance: Low, check: least(1),
-			Doc: "For how many milliseconds a delegation token holds before it must be renewed."},
+			Doc: "The time in milliseconds after which a delegation token expires unless it is renewed."},
 		{Name: TokenLifetimeMs, Type: Long, Default: "604800000", Importance: Low, check: least(1),
-			Doc: "For how many milliseconds a delegation token holds at most, renewed or not."},
+			Doc: "The maximum lifetime of a delegation token in milliseconds, including renewals."},
 		{Name: TokenSecret, Type: Password, Unset: true, Importance: Medium,
-			Doc: "The secret from which the passwords of delegation tokens are derived, the same on all" +
-				" nodes. Not set: there are no such tokens."},
+			Doc: "The secret from which delegation token HMACs are derived. It must be identical on all" +
+				" nodes. If unset, delegation tokens are disabled."},
 	}
 }

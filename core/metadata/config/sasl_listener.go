@@ -68,7 +68,7 @@ func (l Layers) sasl(listener string) (*SASL, error) {
 	}
 	if len(s.Mechanisms) == 0 {
 		return nil, invalid(SASLMechanisms, enabled, "listener "+listener+" needs one of "+
-			strings.Join(Mechanisms(), ", ")+"; GSSAPI (Kerberos) is not served")
+			strings.Join(Mechanisms(), ", ")+"; GSSAPI (Kerberos) is not supported")
 	}
 	return s, nil
 }
@@ -85,7 +85,7 @@ func (l Layers) passwords(listener string) (users, latin1 map[string]string, err
 	optional := context.setting == "" && l.ListenerValue(listener, SASLMechanisms) != MechanismPlain ||
 		!l.Roles().Controller && slices.Contains(l.controllerNames(), listener)
 	if len(users) == 0 && !optional {
-		return nil, nil, fmt.Errorf(`listener %s has PLAIN and no users for it: write %s=%s required`+
+		return nil, nil, fmt.Errorf(`listener %s enables PLAIN but has no users: set %s=%s required`+
 			` user_NAME="PASSWORD";`, listener, MechanismSetting(listener, MechanismPlain, SASLJAAS),
 			simpleName(plainModule))
 	}
@@ -100,7 +100,7 @@ func (l Layers) oauth(listener string) (*OAuth, error) {
 	missing := slices.DeleteFunc([]string{OAuthKeysURL, OAuthIssuer, OAuthAudience},
 		func(name string) bool { return text(name) != "" })
 	if len(missing) > 0 {
-		return nil, fmt.Errorf("listener %s has OAUTHBEARER, and cannot verify tokens without %s",
+		return nil, fmt.Errorf("listener %s enables OAUTHBEARER but cannot verify tokens without %s",
 			listener, strings.Join(missing, ", "))
 	}
 	return &OAuth{KeysURL: text(OAuthKeysURL), KeysRefreshMs: number(text(OAuthKeysRefreshMs)),
@@ -117,8 +117,9 @@ func (l Layers) login(listener Listener, setting string) (*Login, error) {
 	mechanism, _, _ := l.BrokerValue(setting)
 	mechanism = cmp.Or(mechanism, listener.SASL.Mechanisms[0])
 	if !slices.Contains(listener.SASL.Mechanisms, mechanism) || mechanism == MechanismOAuthBearer {
-		return nil, invalid(setting, mechanism, "nodes log in by PLAIN or SCRAM, and listener "+
-			listener.Name+" must have the mechanism in "+SASLMechanisms)
+		return nil, invalid(setting, mechanism,
+			"nodes must authenticate with PLAIN or SCRAM, and listener "+
+				listener.Name+" must enable the mechanism in "+SASLMechanisms)
 	}
 	context, err := l.jaasContext(listener.Name, mechanism)
 	if err != nil {
@@ -130,7 +131,7 @@ func (l Layers) login(listener Listener, setting string) (*Login, error) {
 	}
 	login.User, login.Password = context.credentials(class)
 	if login.User == "" || login.Password == "" {
-		return nil, fmt.Errorf(`this node has to log in at listener %s of the others: write %s=%s`+
+		return nil, fmt.Errorf(`this node needs credentials for listener %s of other nodes: set %s=%s`+
 			` required username="NAME" password="PASSWORD";`, listener.Name,
 			MechanismSetting(listener.Name, mechanism, SASLJAAS), simpleName(class))
 	}

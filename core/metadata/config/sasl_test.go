@@ -45,13 +45,13 @@ func TestSASLThatCannotWorkIsRefused(t *testing.T) {
 	const protocols = "controller.listener.names=CONTROLLER\n" +
 		"listener.security.protocol.map=SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT\n"
 	for _, c := range [][2]string{
-		{"sasl.enabled.mechanisms=GSSAPI", "GSSAPI (Kerberos) is not served"},
+		{"sasl.enabled.mechanisms=GSSAPI", "GSSAPI (Kerberos) is not supported"},
 		{"sasl.enabled.mechanisms=PLAIN", "no users"},
 		{"sasl.enabled.mechanisms=OAUTHBEARER\n" + OAuthKeysURL + "=file:k", OAuthAudience},
 		{"sasl.server.callback.handler.class=com.example.Own", "must be one of"},
-		{cluster, "says nothing of listener CONTROLLER"},
-		{cluster + protocols, "this node has to log in"},
-		{cluster + protocols + InterBrokerMechanism + "=PLAIN", "must have the mechanism"},
+		{cluster, "no security protocol is defined for listener CONTROLLER"},
+		{cluster + protocols, "this node needs credentials"},
+		{cluster + protocols + InterBrokerMechanism + "=PLAIN", "must enable the mechanism"},
 		{cluster + protocols + InterBrokerProtocol + "=SSL", "none of the listeners"},
 	} {
 		_, _, err := Load(Sources{File: "listeners=SASL_PLAINTEXT://:1\n" + c[0]})

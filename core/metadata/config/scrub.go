@@ -18,8 +18,8 @@ func scrubDefinitions() []Definition {
 	return []Definition{
 		{Name: ScrubBytesPerSecond, Type: Long, Default: "8388608", Importance: Medium,
 			Update: ClusterWide, check: least(0),
-			Doc: "The rate at which a node reads its logs in the background to find corruption. " +
-				"0 disables the scrub."},
+			Doc: "The rate in bytes per second at which a node reads its logs in the background to detect" +
+				" corruption. 0 disables the scrub."},
 		{Name: ScrubIntervalMs, Type: Long, Default: "86400000", Importance: Low,
 			Update: ClusterWide, check: least(100),
 			Doc: "The minimum interval in milliseconds between the starts of two scrub passes."},

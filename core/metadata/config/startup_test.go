@@ -24,14 +24,14 @@ func TestSettingsThatKafkaStartsWith(t *testing.T) {
 		"listener.name.plaintext." + builder: "node 1",
 
 		"listener.name.plaintext.num.network.threads=2":   "node 1",
-		"listener.name.plaintext.ssl.client.aut=required": "not served",
+		"listener.name.plaintext.ssl.client.aut=required": "unsupported setting",
 		"sasl.mechanism=PLAIN\nsecurity.protocol=SSL":     "node 1",
-		"ssl.client.authentication=required":              "not served",
+		"ssl.client.authentication=required":              "unsupported setting",
 		"KAFKA_SSL_PORT_9093_TCP=tcp://a:9093":            "node 1",
 		"KAFKA_SASL_USERNAME=a":                           "node 1",
 		"KAFKA_ZOOKEEPER_SERVICE_HOST=a":                  "node 1",
 		"KAFKA_SSL_ENGINE_FACTORY_CLASS=a":                "Java class",
-		"KAFKA_SSL_CLIENT_AUTHENTICATION=required":        "write ssl.client.auth",
+		"KAFKA_SSL_CLIENT_AUTHENTICATION=required":        "use ssl.client.auth",
 		"KAFKA_LISTENER_NAME_A_PRINCIPAL_BUILDER_CLASS=a": "Java class",
 		"max.connections.per.ip.overrides=a:1":            "IP address",
 

@@ -19,7 +19,8 @@ func telemetryDefinitions() []Definition {
 			Doc: "Whether clients may push their own metrics, which are then served at " +
 				MetricsListener + ". Set it on all nodes. Kafka has metric.reporters instead."},
 		{Name: TelemetryMaxBytes, Type: Int, Default: "1048576", Importance: Low, check: least(1),
-			Doc: "The most bytes of metrics that a client may push at once, compressed or not."},
+			Doc: "The maximum size in bytes of one client metrics push, both before and after" +
+				" decompression."},
 	}
 }
 
@@ -27,11 +28,12 @@ func telemetryDefinitions() []Definition {
 func Subscriptions() []Definition {
 	return []Definition{
 		{Name: SubscriptionInterval, Type: Int, Default: "300000",
-			Doc: "How often clients push their metrics, from 100 ms to an hour."},
+			Doc: "The push interval in milliseconds, from 100 ms to 1 hour."},
 		{Name: SubscriptionMatch, Type: List,
-			Doc: "Which clients push, as PROPERTY=REGEX. All have to match; none means every client."},
+			Doc: "The clients that the subscription applies to, as a list of PROPERTY=REGEX. All entries" +
+				" must match. An empty list matches every client."},
 		{Name: SubscriptionMetrics, Type: List,
-			Doc: "Prefixes of the names of the metrics that clients push; * stands for all."},
+			Doc: "The name prefixes of the metrics that clients push; * selects all metrics."},
 	}
 }
 

@@ -36,11 +36,11 @@ func DecodeText(raw []byte) (string, error) {
 	}
 	text = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
 	if at := strings.IndexByte(text, 0); at >= 0 {
-		return "", fmt.Errorf("line %d has a zero byte: it is no text, or in an encoding that is"+
-			" not read", lineAt(text, at))
+		return "", fmt.Errorf("line %d contains a NUL byte: the file is binary or uses an unsupported"+
+			" encoding", lineAt(text, at))
 	}
 	if at := strings.IndexRune(text, utf8.RuneError); marked && at >= 0 {
-		return "", fmt.Errorf("line %d has a character that is broken", lineAt(text, at))
+		return "", fmt.Errorf("line %d contains an invalid character encoding", lineAt(text, at))
 	}
 	return text, nil
 }

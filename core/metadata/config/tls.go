@@ -37,30 +37,30 @@ func tlsDefinitions() []Definition {
 
 // keystoreDefinitions can change while the node runs.
 func keystoreDefinitions() []Definition {
-	const detected = "JKS, PKCS12 or PEM. It need not be set: the format is detected from the " +
-		"contents."
+	const detected = "The store format: JKS, PKCS12 or PEM. Optional, because the format is" +
+		" detected from the contents."
 	formats := eitherAnyCase("JKS", "PKCS12", "PEM")
 	all := []Definition{
 		{Name: SSLKeystoreLocation, Type: String,
-			Doc: "The file with the node's certificate, its issuers and its private key: PEM, PKCS#12 " +
-				"or JKS. It is read again when it changes."},
+			Doc: "The keystore file with the node's certificate chain and private key: PEM, PKCS#12 or" +
+				" JKS. It is reloaded when it changes."},
 		{Name: SSLKeyLocation, Type: String,
-			Doc: "A PEM file with the private key, where " + SSLKeystoreLocation + " has only " +
-				"certificates. Apache Kafka has no such setting."},
-		{Name: SSLKeystorePassword, Type: Password, Doc: "The password of a PKCS#12 or JKS key store."},
+			Doc: "A PEM file with the private key, for use when " + SSLKeystoreLocation +
+				" contains only certificates. Apache Kafka has no such setting."},
+		{Name: SSLKeystorePassword, Type: Password, Doc: "The password of a PKCS#12 or JKS keystore."},
 		{Name: SSLKeyPassword, Type: Password,
-			Doc: "The password of a private key in PEM or JKS; without it, that of the key store."},
+			Doc: "The password of a PEM or JKS private key. Defaults to the keystore password."},
 		{Name: SSLKeystoreChain, Type: Password,
-			Doc: "The node's certificate and its issuers as PEM text, instead of a file."},
+			Doc: "The node's certificate chain as PEM text, instead of a file."},
 		{Name: SSLKeystoreKey, Type: Password, Doc: "The private key as PEM text, instead of a file."},
 		{Name: "ssl.keystore.type", Type: String, Default: "JKS", check: formats, Doc: detected},
 		{Name: SSLTruststoreLocation, Type: String,
-			Doc: "The file with the authorities that issue the certificates of clients and other " +
-				"nodes: PEM, PKCS#12 or JKS. It is read again when it changes."},
+			Doc: "The truststore file with the CA certificates used to verify clients and other nodes:" +
+				" PEM, PKCS#12 or JKS. It is reloaded when it changes."},
 		{Name: SSLTruststorePassword, Type: Password,
-			Doc: "The password of a PKCS#12 or JKS trust store."},
+			Doc: "The password of a PKCS#12 or JKS truststore."},
 		{Name: SSLTruststoreCertificates, Type: Password,
-			Doc: "The trusted authorities as PEM text, instead of a file."},
+			Doc: "The trusted CA certificates as PEM text, instead of a file."},
 		{Name: "ssl.truststore.type", Type: String, Default: "JKS", check: formats, Doc: detected},
 	}
 	for i := range all {
@@ -70,34 +70,34 @@ func keystoreDefinitions() []Definition {
 }
 
 func handshakeDefinitions() []Definition {
-	const java = "Has no effect: it chooses a part of Java."
+	const java = "Has no effect: it selects a Java security implementation."
 	return []Definition{
 		{Name: SSLClientAuth, Type: String, Default: "none", Importance: Medium, Update: ClusterWide,
 			check: eitherAnyCase("required", "requested", "none"),
-			Doc: "Whether clients must show a certificate, may, or are not asked. For a SASL_SSL " +
-				"listener it counts only with the listener's prefix."},
+			Doc: "Whether a client certificate (mutual TLS) is \"required\", optional (\"requested\")" +
+				" or not requested (\"none\"). On a SASL_SSL listener it applies only when set with the" +
+				" listener's prefix."},
 		{Name: SSLEnabledProtocols, Type: List, Default: "TLSv1.2,TLSv1.3", Importance: Medium,
 			Update: ClusterWide, check: listOf("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"),
 			Idle: []string{"TLSv1", "TLSv1.1"},
-			Doc:  "The versions of TLS. Those before TLSv1.2 are never used."},
+			Doc:  "The enabled TLS versions. Versions before TLSv1.2 are never used."},
 		{Name: SSLCipherSuites, Type: List, Importance: Medium, Update: ClusterWide,
-			Doc: "The cipher suites, by their IANA names; empty for all secure ones. The three of " +
-				"TLSv1.3 are enabled together, if any of them is listed."},
+			Doc: "The enabled cipher suites, by IANA name. If empty, all secure suites are enabled." +
+				" Listing any of the three TLSv1.3 suites enables all three."},
 		{Name: SSLEndpointIdentification, Type: String, Default: "https", Importance: Low,
 			Update: ClusterWide, check: eitherAnyCase("https", ""),
-			Doc: "With https, another node's certificate must name the host that was dialled. Empty " +
-				"turns that check off."},
+			Doc: "Controls host name verification between nodes. With https, a node's certificate must" +
+				" match the host name used to connect to it. An empty value disables the check."},
 		{Name: SSLPrincipalRules, Type: String, Default: "DEFAULT", Importance: Low,
-			Doc: "How the subject of a client's certificate becomes a user's name on an SSL listener: " +
-				"RULE:pattern/replacement/ with an optional L or U for the case, or DEFAULT for the " +
-				"whole subject, separated by commas. A client that no rule matches is disconnected."},
+			Doc: "Comma-separated rules that map a client certificate's subject to a user name on an SSL" +
+				" listener. A rule is RULE:pattern/replacement/ with an optional L (lower case) or U (upper" +
+				" case), or DEFAULT for the whole subject. A client that matches no rule is disconnected."},
 		{Name: SSLAllowDNChanges, Type: Boolean, Default: "false", Importance: Low,
-			Doc: "Whether a certificate with another subject may replace that of a running node."},
+			Doc: "Whether a certificate reload may change the subject's distinguished name."},
 		{Name: SSLAllowSANChanges, Type: Boolean, Default: "false", Importance: Low,
-			Doc: "Whether a certificate that lacks some of the alternative names may replace that of a " +
-				"running node."},
+			Doc: "Whether a certificate reload may remove subject alternative names."},
 		{Name: "ssl.protocol", Type: String, Default: "TLSv1.3", Importance: Low, Inert: true,
-			Doc: "Has no effect: " + SSLEnabledProtocols + " chooses the versions."},
+			Doc: "Has no effect: " + SSLEnabledProtocols + " selects the TLS versions."},
 		{Name: "ssl.keymanager.algorithm", Type: String, Default: "SunX509", Importance: Low,
 			Inert: true, Doc: java},
 		{Name: "ssl.trustmanager.algorithm", Type: String, Default: "PKIX", Importance: Low,
@@ -205,13 +205,13 @@ func (s *Static) tlsWarnings() (warnings []string) {
 	at := slices.IndexFunc(s.entries, func(e Entry) bool { return isTLSSetting(e.Name) })
 	if at >= 0 && len(listeners) == 0 {
 		return []string{s.entries[at].Name + " has no effect, and nothing is encrypted: none of the " +
-			Listeners + " has the protocol SSL or SASL_SSL"}
+			Listeners + " uses SSL or SASL_SSL"}
 	}
 	auth, _, _ := l.BrokerValue(SSLClientAuth)
 	for _, name := range listeners {
 		if !strings.EqualFold(auth, "none") && l.TLS(name).ClientAuth == "" {
 			warnings = append(warnings, SSLClientAuth+" has no effect on listener "+name+
-				", which has SASL: set "+ListenerSetting(name, SSLClientAuth))
+				", which uses SASL: set "+ListenerSetting(name, SSLClientAuth))
 		}
 	}
 	return warnings

@@ -67,151 +67,156 @@ var topicDefinitions = [...]Definition{
 	{Name: CleanupPolicy, Type: List, Default: CleanupDelete, Importance: Medium,
 		check:    listOf(CleanupCompact, CleanupDelete),
 		Synonyms: follows("log.cleanup.policy"),
-		Doc: "What becomes of old segments: \"delete\" drops them by age and size, \"compact\" keeps" +
-			" the last record of every key, and both together do both. An empty list keeps everything." +
-			" Records of a compacted topic must have keys."},
+		Doc: "How old records are removed: \"delete\" deletes segments by age and size, and" +
+			" \"compact\" retains the latest record of each key. The two can be combined, and an empty" +
+			" list retains everything. Records of a compacted topic must have keys."},
 	{Name: CompressionGzipLevel, Type: Int, Default: "-1", Importance: Medium,
 		check:    withinOr(limits{1, 9}, -1),
 		Synonyms: follows(CompressionGzipLevel),
-		Doc: "How hard gzip tries when compression.type is gzip: 1 is fast, 9 is small, -1 leaves the" +
-			" choice to the codec."},
+		Doc: "The compression level when compression.type is gzip: 1 is fastest, 9 compresses" +
+			" best, and -1 is the codec's default."},
 	{Name: CompressionLz4Level, Type: Int, Default: "9", Importance: Medium,
 		check:    within(limits{1, 17}),
 		Synonyms: follows(CompressionLz4Level),
-		Doc:      "How hard lz4 tries when compression.type is lz4: 1 is fast, 17 is small."},
+		Doc: "The compression level when compression.type is lz4: 1 is fastest and 17 compresses" +
+			" best."},
 	{Name: CompressionType, Type: String, Default: CompressionProducer, Importance: Medium,
 		check:    either(CompressionNone, "zstd", "lz4", "snappy", "gzip", CompressionProducer),
 		Synonyms: follows(CompressionType),
-		Doc: "How batches are compressed in the log. \"producer\" stores them as they came; any codec," +
-			" or \"uncompressed\", makes the broker convert batches that are compressed otherwise."},
+		Doc: "The compression codec of stored batches. \"producer\" keeps the producer's codec." +
+			" With any other value, the broker converts batches that use a different codec."},
 	{Name: CompressionZstdLevel, Type: Int, Default: "3", Importance: Medium,
 		check:    within(limits{-131072, 22}),
 		Synonyms: follows(CompressionZstdLevel),
-		Doc: "How hard zstd tries when compression.type is zstd: 22 is smallest, negative levels are" +
-			" fastest."},
+		Doc: "The compression level when compression.type is zstd: negative levels are fastest" +
+			" and 22 compresses best."},
 	{Name: DeleteRetentionMs, Type: Long, Default: "86400000", Importance: Medium,
 		check:    least(0),
 		Synonyms: follows("log.cleaner.delete.retention.ms"),
-		Doc: "For how many milliseconds a compacted topic keeps the marks of deleted keys, so that a" +
-			" reader who began at the start still learns of the deletion."},
+		Doc: "The time in milliseconds that a compacted topic retains tombstones, so that a" +
+			" consumer reading from the beginning still sees the deletions."},
 	{Name: FileDeleteDelayMs, Type: Long, Default: "60000", Importance: Medium,
 		check:    least(0),
 		Synonyms: follows("log.segment.delete.delay.ms"),
-		Doc: "For how many milliseconds a segment that was dropped keeps its files, renamed, for" +
-			" readers who are in the middle of them."},
+		Doc: "The delay in milliseconds before the renamed files of a deleted segment are" +
+			" removed, so that reads in progress can finish."},
 	{Name: FlushMessages, Type: Long, Default: longMax, Importance: Medium, Inert: true,
 		check:    least(1),
 		Synonyms: follows("log.flush.interval.messages"),
-		Doc: "Kafka flushes a log after so many messages. Here it has no effect: with flush.policy" +
-			" durable every acknowledged message is flushed already, and with background the flushing" +
-			" goes on in small steady steps."},
+		Doc: "In Kafka, the number of messages between flushes. It has no effect here:" +
+			" flush.policy=durable flushes every message before acknowledging it, and" +
+			" flush.policy=background flushes continuously."},
 	{Name: FlushMs, Type: Long, Default: longMax, Importance: Medium, Inert: true,
 		check:    least(0),
 		Synonyms: []Synonym{{"log.flush.interval.ms", 1}, {"log.flush.scheduler.interval.ms", 1}},
-		Doc: "Kafka flushes a log after so many milliseconds. Here it has no effect, for the same" +
-			" reason as flush.messages."},
+		Doc: "In Kafka, the interval in milliseconds between flushes. It has no effect here; see" +
+			" flush.messages."},
 	{Name: FollowerThrottledReplicas, Type: List, Importance: Medium,
 		check: check{kind: throttledReplicas},
-		Doc: "Which replicas a broker copies at follower.replication.throttled.rate at most, until they" +
-			" are in sync: \"*\" for all, or a list of partition:broker."},
+		Doc: "The replicas limited by follower.replication.throttled.rate while they are outside the" +
+			" ISR: \"*\" for all, or a list of partition:broker."},
 	{Name: IndexIntervalBytes, Type: Int, Default: "4096", Importance: Medium,
 		check:    least(0),
 		Synonyms: follows("log.index.interval.bytes"),
-		Doc: "After how many bytes of log the offset index gets another entry. Fewer bytes make reads" +
-			" start closer to their offset and the index larger."},
+		Doc: "The bytes of log between offset index entries. A smaller value shortens lookups and" +
+			" enlarges the index."},
 	{Name: LeaderThrottledReplicas, Type: List, Importance: Medium,
 		check: check{kind: throttledReplicas},
-		Doc: "Which replicas a broker gives records at leader.replication.throttled.rate at most, until" +
-			" they are in sync: \"*\" for all, or a list of partition:broker."},
+		Doc: "The followers that the leader limits to leader.replication.throttled.rate while they" +
+			" are outside the ISR: \"*\" for all, or a list of partition:broker."},
 	{Name: LocalRetentionBytes, Type: Long, Default: "-2", Importance: Medium, Inert: true,
 		check:    least(-2),
 		Synonyms: follows("log.local.retention.bytes"),
-		Doc: "How many bytes of a partition stay on this disk when the rest is in remote storage; -2" +
-			" follows retention.bytes. It has no effect: there is no remote storage."},
+		Doc: "In Kafka, the size limit of a partition's local segments; -2 means retention.bytes." +
+			" It has no effect here: tiered storage is not supported."},
 	{Name: LocalRetentionMs, Type: Long, Default: "-2", Importance: Medium, Inert: true,
 		check:    least(-2),
 		Synonyms: follows("log.local.retention.ms"),
-		Doc: "For how many milliseconds segments stay on this disk when the rest is in remote storage;" +
-			" -2 follows retention.ms. It has no effect: there is no remote storage."},
+		Doc: "In Kafka, the retention time of local segments; -2 means retention.ms. It has no" +
+			" effect here: tiered storage is not supported."},
 	{Name: MaxCompactionLagMs, Type: Long, Default: longMax, Importance: Medium,
 		check:    least(1),
 		Synonyms: follows("log.cleaner.max.compaction.lag.ms"),
-		Doc:      "After how many milliseconds at most a record of a compacted topic may be compacted."},
+		Doc:      "The maximum time in milliseconds before a record becomes eligible for compaction."},
 	{Name: MaxMessageBytes, Type: Int, Default: "1048588", Importance: Medium,
 		check:    least(0),
 		Synonyms: follows("message.max.bytes"),
-		Doc:      "The largest batch that may be written, in bytes as stored, so after compression."},
+		Doc:      "The maximum size of a record batch in bytes, after compression."},
 	{Name: MessageTimestampAfterMaxMs, Type: Long, Default: "3600000", Importance: Medium,
 		check:    least(0),
 		Synonyms: follows("log.message.timestamp.after.max.ms"),
-		Doc: "How many milliseconds a record's time may lie after the broker's clock when" +
-			" message.timestamp.type is CreateTime; batches with a later one are refused."},
+		Doc: "How far in milliseconds a record's timestamp may be ahead of the broker's clock" +
+			" when message.timestamp.type is CreateTime. A batch with a later timestamp is rejected."},
 	{Name: MessageTimestampBeforeMaxMs, Type: Long, Default: longMax, Importance: Medium,
 		check:    least(0),
 		Synonyms: follows("log.message.timestamp.before.max.ms"),
-		Doc: "How many milliseconds a record's time may lie before the broker's clock when" +
-			" message.timestamp.type is CreateTime; batches with an earlier one are refused."},
+		Doc: "How far in milliseconds a record's timestamp may be behind the broker's clock when" +
+			" message.timestamp.type is CreateTime. A batch with an earlier timestamp is rejected."},
 	{Name: MessageTimestampType, Type: String, Default: CreateTime, Importance: Medium,
 		check:    either(CreateTime, LogAppendTime),
 		Synonyms: follows("log.message.timestamp.type"),
-		Doc: "Whose clock a record's time is from: CreateTime is the producer's, LogAppendTime the" +
-			" broker's."},
+		Doc: "The source of record timestamps: the producer (CreateTime) or the broker" +
+			" (LogAppendTime)."},
 	{Name: MinCleanableDirtyRatio, Type: Double, Default: "0.5", Importance: Medium,
 		check:    within(limits{0, 1}),
 		Synonyms: follows("log.cleaner.min.cleanable.ratio"),
-		Doc: "Which part of a compacted log must be new before it is compacted again, between 0" +
-			" and 1: a lower ratio wastes less space and does more work."},
+		Doc: "The fraction of a log, from 0 to 1, that must be dirty (not yet compacted) to" +
+			" trigger compaction. A lower ratio saves space but costs more I/O."},
 	{Name: MinCompactionLagMs, Type: Long, Default: "0", Importance: Medium,
 		check:    least(0),
 		Synonyms: follows("log.cleaner.min.compaction.lag.ms"),
-		Doc:      "For how many milliseconds at least a record of a compacted topic stays as it is."},
+		Doc:      "The minimum age in milliseconds of a record before it can be compacted."},
 	{Name: MinInsyncReplicas, Type: Int, Default: "1", Importance: Medium,
 		check:    least(1),
 		Synonyms: follows(MinInsyncReplicas),
-		Doc: "How many replicas must be in sync for a write with acks=all to be taken. With fewer it" +
-			" is refused with NOT_ENOUGH_REPLICAS."},
+		Doc: "The minimum ISR size for writes with acks=all, capped at the replication factor." +
+			" With a smaller ISR they fail with NOT_ENOUGH_REPLICAS."},
 	{Name: Preallocate, Type: Boolean, Default: "false", Importance: Medium, Inert: true,
 		Synonyms: follows("log.preallocate"),
-		Doc: "Kafka reserves a segment's bytes when it makes the file. Here it has no effect: the" +
-			" journal is reserved ahead always, segments never."},
+		Doc: "In Kafka, whether new segment files are preallocated. It has no effect here: the" +
+			" journal is always preallocated, and segments reserve up to 8 MiB of disk space ahead of" +
+			" their writes."},
 	{Name: RemoteLogCopyDisable, Type: Boolean, Default: "false", Importance: Medium, Inert: true,
-		Doc: "Stops copying segments to remote storage. It has no effect: there is no remote storage."},
+		Doc: "In Kafka, stops uploading segments to remote storage. It has no effect here: tiered" +
+			" storage is not supported."},
 	{Name: RemoteLogDeleteOnDisable, Type: Boolean, Default: "false", Importance: Medium, Inert: true,
-		Doc: "Deletes what is in remote storage when that is switched off. It has no effect: there is" +
-			" no remote storage."},
+		Doc: "In Kafka, deletes remote segments when tiered storage is disabled. It has no effect" +
+			" here: tiered storage is not supported."},
 	{Name: RemoteStorageEnable, Type: Boolean, Default: "false", Importance: Medium, Inert: true,
-		Doc: "Keeps old segments in remote storage. Only false is taken: there is no remote storage."},
+		Doc: "In Kafka, enables tiered storage for the topic. Only false is accepted: tiered storage" +
+			" is not supported."},
 	{Name: RetentionBytes, Type: Long, Default: "-1", Importance: Medium,
 		Synonyms: follows("log.retention.bytes"),
-		Doc: "How many bytes a partition may have before its oldest segments are dropped, when" +
-			" cleanup.policy has delete; -1 is without bound."},
+		Doc: "The size in bytes above which a partition's oldest segments are deleted, if" +
+			" cleanup.policy includes delete. -1 means unlimited."},
 	{Name: RetentionMs, Type: Long, Default: "604800000", Importance: Medium,
 		check: least(-1),
 		Synonyms: []Synonym{{"log.retention.ms", 1}, {"log.retention.minutes", minuteMs},
 			{"log.retention.hours", hourMs}},
-		Doc: "How many milliseconds old a segment's newest record may be before the segment is" +
-			" dropped, when cleanup.policy has delete; -1 is forever."},
+		Doc: "The retention time in milliseconds, if cleanup.policy includes delete. A segment is" +
+			" deleted when its newest record is older than this. -1 means unlimited."},
 	{Name: SegmentBytes, Type: Int, Default: "1073741824", Importance: Medium,
 		check:    least(1 << 20),
 		Synonyms: follows("log.segment.bytes"),
-		Doc: "How many bytes a segment may have before the next one is begun. Retention drops whole" +
-			" segments."},
+		Doc: "The maximum size of a segment in bytes, at which the log rolls to a new one." +
+			" Retention deletes whole segments."},
 	{Name: SegmentIndexBytes, Type: Int, Default: "10485760", Importance: Medium,
 		check:    least(4),
 		Synonyms: follows("log.index.size.max.bytes"),
-		Doc:      "How many bytes a segment's offset index may have before the next segment is begun."},
+		Doc: "The maximum size in bytes of a segment's offset index or time index. The log rolls" +
+			" to a new segment when either is full."},
 	{Name: SegmentJitterMs, Type: Long, Default: "0", Importance: Medium,
 		check:    least(0),
 		Synonyms: []Synonym{{"log.roll.jitter.ms", 1}, {"log.roll.jitter.hours", hourMs}},
-		Doc: "By how many milliseconds at most a segment is ended early, at random, so that many" +
-			" partitions do not end theirs at once."},
+		Doc: "The maximum random jitter in milliseconds by which a segment rolls before" +
+			" segment.ms, so that partitions do not all roll at once."},
 	{Name: SegmentMs, Type: Long, Default: "604800000", Importance: Medium,
 		check:    least(1),
 		Synonyms: []Synonym{{"log.roll.ms", 1}, {"log.roll.hours", hourMs}},
-		Doc: "After how many milliseconds a segment is ended even if it is not full, so that retention" +
-			" can drop it."},
+		Doc: "The time in milliseconds after which a segment rolls even if it is not full, so" +
+			" that retention can delete it."},
 	{Name: UncleanLeaderElection, Type: Boolean, Default: "false", Importance: Medium,
 		Synonyms: follows(UncleanLeaderElection),
-		Doc: "Whether a replica that is not in sync may become leader when no other is left. Records" +
-			" that were acknowledged can be lost by it."},
+		Doc: "Whether a replica outside the ISR can be elected leader when no other is available." +
+			" This can lose acknowledged records."},
 }

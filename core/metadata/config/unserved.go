@@ -12,7 +12,7 @@ var ErrUnknownSetting = errors.New("unknown setting")
 
 // ErrNotServed is wrapped by the error for a setting of Kafka's that would have
 // to change what the node does and cannot.
-var ErrNotServed = errors.New("not served")
+var ErrNotServed = errors.New("unsupported setting")
 
 // unserved is a setting of Kafka's that a node here does not have. It may end
 // in a dot, for all that begin so.
@@ -94,7 +94,7 @@ func takeUnserved(g given) (warning string, err error) {
 	case !ok, g.optional && row.guessed:
 		return "", unknownSetting(name)
 	case !row.refused:
-		return name + " is taken and has no effect: it " + row.reason, nil
+		return name + " has no effect: it " + row.reason, nil
 	case value == "", slices.Contains(splitList(row.harmless), value):
 		return "", nil
 	}
@@ -114,14 +114,14 @@ func WhyNotServed(name string) error {
 func unknownSetting(name string) error {
 	if topic, ok := Topic(name); ok {
 		if len(topic.Synonyms) > 0 {
-			return fmt.Errorf("%w %q: it belongs to a topic; for all topics write %q",
+			return fmt.Errorf("%w %q: it is a topic setting; use %q to set the default for all topics",
 				ErrUnknownSetting, name, topic.Synonyms[0].Name)
 		}
-		return fmt.Errorf("%w %q: it belongs to a topic and can only be set there",
+		return fmt.Errorf("%w %q: it is a topic setting and has no broker-level default",
 			ErrUnknownSetting, name)
 	}
 	if group, ok := Group(name); ok {
-		return fmt.Errorf("%w %q: it belongs to a group; for all groups write %q",
+		return fmt.Errorf("%w %q: it is a group setting; use %q to set the default for all groups",
 			ErrUnknownSetting, name, group.Synonyms[0].Name)
 	}
 	if near, ok := Nearest(name, servedNames()); ok {

@@ -4,25 +4,25 @@ import "strings"
 
 // Reasons that several settings share.
 const (
-	noThreads   = "sizes threads or buffers that this broker does not have"
-	noShare     = "is about share groups, which this broker does not coordinate"
-	noStreams   = "is about streams groups, which this broker does not coordinate"
+	noThreads   = "configures thread pools or buffers that this broker does not have"
+	noShare     = "configures share groups, which are not supported"
+	noStreams   = "configures streams groups, which are not supported"
 	noPlugins   = "names a Java class, which this broker cannot load: remove it"
-	noRemote    = "is about remote storage, which this broker does not have"
-	noMetrics   = "is about Java metrics: metrics.listener serves this broker's"
-	noQuotas    = "is not a setting of quotas: they are set with `odradek quotas set`"
-	noFlushing  = "tunes Kafka's checkpoints; flush.policy says when writes reach the disk"
-	noTelemetry = "is not a setting of client metrics: see telemetry.enable"
-	noZooKeeper = "is about ZooKeeper, which is not needed: take it out"
+	noRemote    = "configures tiered storage, which is not supported"
+	noMetrics   = "configures Java metrics: use metrics.listener instead"
+	noQuotas    = "does not configure quotas: use `odradek quotas set`"
+	noFlushing  = "tunes Kafka's checkpoints; flush.policy controls when writes are flushed"
+	noTelemetry = "does not configure client metrics: see telemetry.enable"
+	noZooKeeper = "configures ZooKeeper, which is not used: remove it"
 	noTimeout   = "is not needed: requests between nodes time out when they stop making progress"
-	noDeadline  = "limits startup; here a node waits for its quorum indefinitely, and logs why"
+	noDeadline  = "is a startup timeout; a node waits for its quorum indefinitely and logs why"
 	noOAuth     = "configures a node as an OAUTHBEARER client; nodes authenticate by SCRAM or PLAIN"
 	noSuchName  = "is not listed by `odradek serve --settings`"
-	oneLogDir   = "is about several log directories: a node has one"
-	onlyDynamic = "is only a dynamic setting: use `odradek configs alter broker`"
+	oneLogDir   = "applies to multiple log directories; a node has only one"
+	onlyDynamic = "can only be set dynamically: use `odradek configs alter broker`"
 	bySnapshots = "is not needed: " + MetadataSnapshotBytes + " bounds the metadata log"
-	unfinished  = "asks for what is not finished in Kafka itself"
-	ofClients   = "is a setting of clients"
+	unfinished  = "enables a feature that is unstable in Apache Kafka"
+	ofClients   = "is a client setting"
 	removed     = "was removed from Apache Kafka"
 )
 
@@ -60,7 +60,7 @@ var unservedSettings = [...]unserved{
 	{name: "server.max.startup.time.ms", reason: noDeadline},
 	{name: "initial.broker.registration.timeout.ms", reason: noDeadline},
 	{name: "early.start.listeners",
-		reason: "is fixed: only the controller listener serves before the metadata is loaded"},
+		reason: "is fixed: only the controller listener starts before the metadata is loaded"},
 	{name: "request.timeout.ms", reason: noTimeout},
 
 	// Replication and leadership.
@@ -84,7 +84,7 @@ var unservedSettings = [...]unserved{
 
 	{name: "num.replica.alter.log.dirs.threads", reason: oneLogDir},
 	{name: "alter.log.dirs.", reason: oneLogDir},
-	{name: "log.dir.failure.timeout.ms", reason: oneLogDir + ", and stops at once if it fails"},
+	{name: "log.dir.failure.timeout.ms", reason: oneLogDir + ", and stops immediately if it fails"},
 	{name: "cordoned.log.dirs", refused: true,
 		reason: "is not supported: `odradek cluster drain` moves the replicas off a node"},
 
@@ -96,7 +96,8 @@ var unservedSettings = [...]unserved{
 	{name: "socket.listen.backlog.size", reason: "is fixed: 4096, or net.core.somaxconn if lower"},
 	{name: "socket.", reason: noSuchName},
 	{name: "queued.max.requests",
-		reason: "counts requests: " + QueuedMaxRequestBytes + " bounds them"},
+		reason: "limits the request count: use " + QueuedMaxRequestBytes +
+			" to limit queued bytes instead"},
 	{name: "fetch.purgatory.purge.interval.requests", reason: noThreads},
 	{name: "producer.purgatory.purge.interval.requests", reason: noThreads},
 	{name: "delete.records.purgatory.purge.interval.requests", reason: noThreads},
@@ -109,22 +110,23 @@ var unservedSettings = [...]unserved{
 	{name: "offsets.load.buffer.size", reason: noThreads},
 	{name: "transaction.state.log.load.buffer.size", reason: noThreads},
 	{name: "transaction.abort.timed.out.transaction.cleanup.interval.ms",
-		reason: "is not needed: a transaction is aborted when its time is over"},
+		reason: "is not needed: a transaction is aborted as soon as it times out"},
 	{name: "transaction.two.phase.commit.enable", harmless: "false",
 		reason: unfinished},
 	{name: "producer.id.expiration.check.interval.ms",
-		reason: "is not needed: producers are looked after with the retention of their partitions"},
+		reason: "is not needed: producer IDs expire during the log retention check"},
 	{name: "add.partitions.to.txn.",
-		reason: "is not needed: a producer's request waits for the end of its last transaction"},
+		reason: "is not needed: a producer's request waits for its previous transaction to complete"},
 	{name: "unstable.", harmless: "false", refused: true, reason: unfinished},
-	{name: "log.cleaner.threads", reason: "sizes threads: here each shard has one cleaner"},
+	{name: "log.cleaner.threads", reason: "is fixed: each shard has one log cleaner"},
 	{name: "log.flush.", reason: noFlushing},
-	{name: "log.initial.task.delay.ms", reason: "delays work that begins here when it is due"},
-	{name: "log.message.format.version", reason: "is of the past: there is one message format"},
+	{name: "log.initial.task.delay.ms",
+		reason: "is not needed: background tasks have no initial delay"},
+	{name: "log.message.format.version", reason: "is obsolete: only message format v2 is supported"},
 	{name: "log.message.timestamp.difference.max.ms", refused: true,
-		reason: "is of the past: write log.message.timestamp.before.max.ms and" +
+		reason: "is obsolete: use log.message.timestamp.before.max.ms and" +
 			" log.message.timestamp.after.max.ms"},
-	{name: "inter.broker.protocol.version", reason: "is of the past: there is metadata.version"},
+	{name: "inter.broker.protocol.version", reason: "is obsolete: metadata.version replaces it"},
 	{name: "remote.log.storage.system.enable", harmless: "false", refused: true, reason: noRemote},
 	{name: "remote.", reason: noRemote},
 	{name: "quota.", reason: noQuotas},
@@ -142,15 +144,16 @@ var unservedSettings = [...]unserved{
 	{name: "ssl.engine.factory.class", harmless: kafkaSecurity + "ssl.DefaultSslEngineFactory",
 		refused: true, reason: noPlugins},
 	{name: "ssl.client.authentication", harmless: "none,NONE", refused: true,
-		reason: "is not a setting of brokers: write " + SSLClientAuth},
+		reason: "is not a broker setting: use " + SSLClientAuth},
 	{name: "ssl.", refused: true, guessed: true,
-		reason: "is not among the settings of TLS: `odradek serve --settings` lists all of them"},
+		reason: "is not a known TLS setting: `odradek serve --settings` lists them"},
 	{name: "security.providers", refused: true, reason: noPlugins},
 	{name: "sasl.mechanism", reason: ofClients + ": see " + SASLMechanisms},
-	{name: "sasl.kerberos.", reason: "is about Kerberos, which this broker does not have"},
-	{name: "sasl.oauthbearer.scope.claim.name", reason: "is not needed: scopes grant nothing here"},
+	{name: "sasl.kerberos.", reason: "configures Kerberos, which is not supported"},
+	{name: "sasl.oauthbearer.scope.claim.name",
+		reason: "is not needed: scopes are not used for authorization"},
 	{name: "sasl.oauthbearer.jwks.endpoint.retry.",
-		reason: "is not needed: keys that could not be read are tried again within a minute"},
+		reason: "is not needed: a failed JWKS load is retried within a minute"},
 	{name: "sasl.oauthbearer.jwt.validator.class", refused: true, reason: noPlugins,
 		harmless: kafkaSecurity + "oauthbearer.DefaultJwtValidator," +
 			kafkaSecurity + "oauthbearer.BrokerJwtValidator"},
@@ -165,11 +168,11 @@ var unservedSettings = [...]unserved{
 	{name: "sasl.login.class", refused: true, reason: noPlugins},
 	{name: "sasl.login.", reason: noOAuth},
 	{name: "sasl.", refused: true, guessed: true, reason: noSuchName},
-	{name: listenerPrefix, refused: true, reason: "is no setting that a listener has for itself"},
+	{name: listenerPrefix, refused: true, reason: "cannot be set per listener"},
 	{name: "delegation.token.expiry.check.interval.ms",
-		reason: "is not needed: expired tokens are refused, and removed when new ones are made"},
+		reason: "is not needed: expired tokens are rejected, and removed when new ones are created"},
 	{name: "delegation.token.", refused: true,
-		reason: "is of the past: write delegation.token.secret.key"},
+		reason: "is obsolete: use delegation.token.secret.key"},
 	{name: "principal.builder.class", refused: true,
 		harmless: kafkaSecurity + "authenticator.DefaultKafkaPrincipalBuilder",
 		reason:   noPlugins + ", and use " + SSLPrincipalRules},

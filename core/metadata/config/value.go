@@ -196,7 +196,7 @@ func wholeOf(canonical string, times int64) int64 {
 		return scaled
 	}
 	number, ok := parseDecimal(canonical)
-	assert.That(ok, "a canonical decimal is a decimal")
+	assert.That(ok, "a canonical decimal parses")
 	scaled := new(big.Int).Mul(number.Num(), big.NewInt(times))
 	scaled.Quo(scaled, number.Denom())
 	if scaled.IsInt64() {

@@ -40,13 +40,13 @@ func (d *Delta) idOf(name string) (id kafka.TopicID, ok bool) {
 
 func (d *Delta) addTopic(r *record.TopicRecord) error {
 	if r.TopicID.IsZero() || r.Name == "" {
-		return contradiction("topic %q has the id %s", r.Name, r.TopicID)
+		return contradiction("invalid topic name %q or ID %s", r.Name, r.TopicID)
 	}
 	if other, taken := d.idOf(r.Name); taken {
-		return contradiction("topic %s exists as %s", r.Name, other)
+		return contradiction("topic %s already exists with ID %s", r.Name, other)
 	}
 	if d.topic(r.TopicID) != nil {
-		return contradiction("topic id %s is taken", r.TopicID)
+		return contradiction("topic ID %s is already in use", r.TopicID)
 	}
 	d.topics[r.TopicID] = &Topic{Name: r.Name, ID: r.TopicID}
 	d.named[r.Name] = r.TopicID
@@ -57,7 +57,7 @@ func (d *Delta) addTopic(r *record.TopicRecord) error {
 func (d *Delta) removeTopic(r *record.RemoveTopicRecord) error {
 	topic := d.topic(r.TopicID)
 	if topic == nil {
-		return contradiction("topic %s is removed and does not exist", r.TopicID)
+		return contradiction("cannot remove unknown topic %s", r.TopicID)
 	}
 	d.topics[r.TopicID] = nil
 	delete(d.named, topic.Name)
@@ -79,7 +79,7 @@ func (d *Delta) addPartition(r *record.PartitionRecord) error {
 			r.PartitionID, r.TopicID)
 	}
 	if r.PartitionID < 0 || r.PartitionID > partitionIndexMax {
-		return contradiction("partition %d of topic %s", r.PartitionID, topic.Name)
+		return contradiction("invalid partition %d of topic %s", r.PartitionID, topic.Name)
 	}
 	for int(r.PartitionID) >= len(topic.partitions) {
 		topic.partitions = append(topic.partitions, nil)
@@ -91,7 +91,7 @@ func (d *Delta) addPartition(r *record.PartitionRecord) error {
 func (d *Delta) changePartition(r *record.PartitionChangeRecord) error {
 	topic := d.topic(r.TopicID)
 	if topic == nil || topic.Partition(r.PartitionID) == nil {
-		return contradiction("partition %d of topic %s changes and does not exist",
+		return contradiction("cannot change unknown partition %d of topic %s",
 			r.PartitionID, r.TopicID)
 	}
 	topic.partitions[r.PartitionID] = topic.partitions[r.PartitionID].changed(r)
@@ -190,7 +190,7 @@ func (d *Delta) setFeature(r *record.FeatureLevelRecord) {
 
 func (d *Delta) setNextProducerID(r *record.ProducerIDsRecord) error {
 	if r.NextProducerID < d.next.nextProducerID {
-		return contradiction("the next producer id falls from %d to %d",
+		return contradiction("the next producer ID decreases from %d to %d",
 			d.next.nextProducerID, r.NextProducerID)
 	}
 	d.next.nextProducerID = r.NextProducerID

@@ -15,9 +15,9 @@ import (
 // been damaged or written by something else. The node must not go on with it.
 var (
 	// ErrContradiction: a record cannot follow those before it.
-	ErrContradiction = errors.New("metadata record contradicts those before it")
+	ErrContradiction = errors.New("metadata record conflicts with earlier records")
 	// ErrUnknown: a record of a kind that this image has no place for.
-	ErrUnknown = errors.New("metadata record of a kind that is not supported")
+	ErrUnknown = errors.New("unsupported metadata record type")
 )
 
 // Delta takes in records that follow an image. It belongs to one owner, and
@@ -100,14 +100,14 @@ func (d *Delta) Apply(entry record.Record) error {
 // a topic has a hole among its partitions or a transaction is open.
 func (d *Delta) Finish(provenance Provenance) (*Image, Changes, error) {
 	if d.InTransaction() {
-		return nil, Changes{}, contradiction("a transaction was not ended")
+		return nil, Changes{}, contradiction("unfinished metadata transaction")
 	}
 	if err := d.settle(); err != nil {
 		return nil, Changes{}, err
 	}
 	next := d.next
 	next.provenance = provenance
-	assert.That(next.topics.len() == next.topicsByID.len(), "each topic has one name and one id")
+	assert.That(next.topics.len() == next.topicsByID.len(), "each topic has one name and one ID")
 	return &next, d.changes(&next), nil
 }
 
@@ -128,7 +128,7 @@ func (d *Delta) settle() error {
 			continue
 		}
 		if slices.Contains(topic.partitions, nil) {
-			return contradiction("topic %s (%s) lacks a partition", topic.Name, id)
+			return contradiction("topic %s (%s) is missing a partition", topic.Name, id)
 		}
 		d.next.addName(topic)
 		d.next.topicsByID = d.next.topicsByID.set(id, topic)
@@ -141,7 +141,7 @@ func (d *Delta) settle() error {
 
 func (d *Delta) begin() error {
 	if d.InTransaction() {
-		return contradiction("a transaction begins within another")
+		return contradiction("nested metadata transaction")
 	}
 	if err := d.settle(); err != nil {
 		return err
@@ -158,7 +158,7 @@ func (d *Delta) begin() error {
 
 func (d *Delta) end() error {
 	if !d.InTransaction() {
-		return contradiction("a transaction ends that did not begin")
+		return contradiction("no open metadata transaction to end")
 	}
 	d.saved = nil
 	return nil
@@ -166,7 +166,7 @@ func (d *Delta) end() error {
 
 func (d *Delta) abort() error {
 	if !d.InTransaction() {
-		return contradiction("a transaction is aborted that did not begin")
+		return contradiction("no open metadata transaction to abort")
 	}
 	quorum := d.next.quorum
 	*d = *d.saved

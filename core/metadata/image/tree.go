@@ -120,7 +120,7 @@ func (t tree[K, V]) insert(n *node[K, V], key K, value V) *node[K, V] {
 }
 
 func (t tree[K, V]) remove(n *node[K, V], key K) *node[K, V] {
-	assert.That(n != nil, "a key that is removed is in the tree")
+	assert.That(n != nil, "the key to remove is in the tree")
 	switch order := t.compare(key, n.key); {
 	case order < 0:
 		return n.balanced(t.remove(n.left, key), n.right)

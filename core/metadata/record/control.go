@@ -62,7 +62,7 @@ func AppendControl(dst []byte, control Control) []byte {
 // ErrMalformed and ErrUnknownRecord.
 func ParseControl(key, value []byte) (Control, error) {
 	if len(key) < 4 {
-		return nil, fmt.Errorf("%w: a control key of %d bytes", ErrMalformed, len(key))
+		return nil, fmt.Errorf("%w: control key has only %d bytes", ErrMalformed, len(key))
 	}
 	control, maxVersion := newControl(ControlType(binary.BigEndian.Uint16(key[2:])))
 	if control == nil {
@@ -81,7 +81,7 @@ func ParseControl(key, value []byte) (Control, error) {
 		return nil, fmt.Errorf("%w: control type %d: %w", ErrMalformed, control.Type(), c.Err())
 	}
 	if len(c.Bytes()) != 0 {
-		return nil, fmt.Errorf("%w: control type %d: %d bytes too many",
+		return nil, fmt.Errorf("%w: control type %d: %d trailing bytes",
 			ErrMalformed, control.Type(), len(c.Bytes()))
 	}
 	return control, nil

@@ -15,7 +15,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the golden files anew")
+var rewrite = flag.Bool("rewrite", false, "update the golden files")
 
 // TestKafkasBytes reads records that Apache Kafka 4.3 wrote, prints what they
 // say beside their bytes, and writes the same bytes again.

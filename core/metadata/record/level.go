@@ -20,7 +20,7 @@ func VersionAt(entry Record, level int16) int16 {
 func At(entry Record, level int16) Record {
 	if version := VersionAt(entry, level); version < entry.Version() {
 		read, err := Parse(AppendVersion(nil, entry, version))
-		assert.That(err == nil, "what was just written can be read")
+		assert.That(err == nil, "an encoded record can be parsed")
 		return read
 	}
 	return entry

@@ -61,7 +61,7 @@ var (
 	// ErrUnknownRecord: a whole record of a kind or version this package does
 	// not know. Whoever meets one must stop: skipping it would be to disagree
 	// with the rest of the cluster.
-	ErrUnknownRecord = errors.New("metadata record of an unknown kind or version")
+	ErrUnknownRecord = errors.New("unknown metadata record type or version")
 )
 
 // frameVersion is the version of the frame around every record.
@@ -77,7 +77,7 @@ func Append(dst []byte, record Record) []byte {
 // lacks are left out.
 func AppendVersion(dst []byte, record Record, version int16) []byte {
 	assert.That(version >= 0 && version <= maxVersion(record.Key()),
-		"a record is written in a version that exists")
+		"the record version is supported")
 	dst = binary.AppendUvarint(dst, frameVersion)
 	dst = binary.AppendUvarint(dst, uint64(record.Key()))
 	dst = binary.AppendUvarint(dst, uint64(version))
@@ -108,7 +108,7 @@ func Parse(value []byte) (Record, error) {
 		return nil, fmt.Errorf("%w: %s: %w", ErrMalformed, record.Key(), c.Err())
 	}
 	if len(c.Bytes()) != 0 {
-		return nil, fmt.Errorf("%w: %s: %d bytes too many", ErrMalformed, record.Key(), len(c.Bytes()))
+		return nil, fmt.Errorf("%w: %s: %d trailing bytes", ErrMalformed, record.Key(), len(c.Bytes()))
 	}
 	return record, nil
 }

@@ -237,7 +237,7 @@ func TestBadRecords(t *testing.T) {
 		"a huge key":           {[]byte{1, 0xff, 0xff, 0xff, 0xff, 0x0f, 0, 0}, unknown},
 		"a key beyond 32 bits": {[]byte{1, 0xff, 0xff, 0xff, 0xff, 0xff, 1, 0, 0}, malformed},
 		"a newer version":      {[]byte{1, 20, 1, 0}, unknown},
-		"bytes too many":       {[]byte{1, 20, 0, 0, 0}, malformed},
+		"trailing bytes":       {[]byte{1, 20, 0, 0, 0}, malformed},
 		"a null name":          {append([]byte{1, 2, 0, 0}, zeros...), malformed},
 		"4 G of replicas":      {huge, malformed},
 		"tags that go back":    {[]byte{1, 20, 0, 2, 5, 0, 4, 0}, malformed},

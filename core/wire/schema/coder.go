@@ -11,10 +11,10 @@ import (
 
 // Why bytes are not a record.
 var (
-	errShort  = errors.New("the bytes end within a field")
-	errVarint = errors.New("a varint is longer than it may be")
-	errLength = errors.New("a length reaches beyond the bytes")
-	errNull   = errors.New("a field is null that must not be")
+	errShort  = errors.New("truncated field")
+	errVarint = errors.New("varint too long")
+	errLength = errors.New("length exceeds the remaining bytes")
+	errNull   = errors.New("non-nullable field is null")
 	errBool   = errors.New("a boolean is neither 0 nor 1")
 )
 
@@ -156,7 +156,7 @@ func (c *Coder) textLength() int {
 }
 
 func (c *Coder) putTextLength(length int) {
-	assert.That(length <= wire.TextBytesMax, "a string of a record fits its length")
+	assert.That(length <= wire.TextBytesMax, "a string's length fits its length field")
 	if c.Compact {
 		c.putUvarint(length + 1)
 		return

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-var errTags = errors.New("tags are not ascending, or a tagged field has another length")
+var errTags = errors.New("tags are out of order, or a tagged field has the wrong length")
 
 // Tagged is an optional field, made by Tag.
 type Tagged struct {

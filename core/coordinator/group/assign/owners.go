@@ -35,7 +35,7 @@ func present(spec *Spec) *owners {
 				continue
 			}
 			t, known := spec.topicIndex(held.Topic)
-			assert.That(known, "a member is subscribed to topics of the spec")
+			assert.That(known, "every subscribed topic is in the spec")
 			for _, p := range held.Partitions {
 				if p >= 0 && int(p) < len(o.of[t]) && o.of[t][p] == nobody {
 					o.give(t, int(p), m)
@@ -48,7 +48,7 @@ func present(spec *Spec) *owners {
 
 // give gives a partition that is nobody's.
 func (o *owners) give(topic, partition, member int) {
-	assert.That(o.of[topic][partition] == nobody, "a partition is given to one member")
+	assert.That(o.of[topic][partition] == nobody, "a partition is assigned to only one member")
 	o.of[topic][partition] = int32(member)
 	o.counts[member]++
 }
@@ -56,7 +56,7 @@ func (o *owners) give(topic, partition, member int) {
 // take takes a partition from its owner.
 func (o *owners) take(topic, partition int) {
 	owner := o.of[topic][partition]
-	assert.That(owner != nobody, "a partition is taken from its owner")
+	assert.That(owner != nobody, "a partition being unassigned has an owner")
 	o.of[topic][partition] = nobody
 	o.counts[owner]--
 }

@@ -102,7 +102,7 @@ func (g *Group) Idle() bool { return g.state == Empty && g.pending.Len() == 0 }
 
 // transition moves the group to another state.
 func (g *Group) transition(to State, now kafka.Timestamp) {
-	assert.That(to.mayFollow(g.state), "a group's states follow each other as in the table")
+	assert.That(to.mayFollow(g.state), "the group state transition is valid")
 	g.previous, g.state, g.currentStateTimestamp = g.state, to, now
 }
 
@@ -121,7 +121,7 @@ func (g *Group) add(m *member) {
 func (g *Group) index(m *member) {
 	g.byID[m.memberID] = m
 	if m.isStatic() {
-		assert.That(g.static[*m.groupInstanceID] == "", "an instance id has one member")
+		assert.That(g.static[*m.groupInstanceID] == "", "an instance ID maps to one member")
 		g.static[*m.groupInstanceID] = m.memberID
 	}
 	if m.join != nil {

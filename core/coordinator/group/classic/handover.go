@@ -61,7 +61,7 @@ func (g *Group) HandedOver(s *Step) {
 // Source: Kafka, ClassicGroup.fromConsumerGroup.
 func TakeOver(id string, timers *timer.Queue, s *Step, generation kafka.Generation,
 	members []Member, rebalance bool) *Group {
-	assert.That(len(members) > 0, "a group that is taken over has members")
+	assert.That(len(members) > 0, "a converted group has members")
 	s.Decision.Volatile = true
 	g := New(id, timers, s.Wall)
 	g.generation, g.protocolType = generation, ProtocolType

@@ -16,7 +16,7 @@ func (g *Group) Heartbeat(s *Step, q *kmsg.HeartbeatRequest) kafka.ErrorCode {
 	if kafka.Generation(q.Generation) != g.generation {
 		return kafka.ErrIllegalGeneration
 	}
-	assert.That(g.state != Empty, "an empty group has no member that could ask")
+	assert.That(g.state != Empty, "a group with a known member is not Empty")
 	s.Decision.Volatile = true
 	g.prolong(s, g.byID[q.MemberID])
 	if g.state == PreparingRebalance {

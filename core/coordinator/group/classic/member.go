@@ -39,7 +39,7 @@ func (m *member) metadata(protocol string) []byte {
 	i := slices.IndexFunc(m.protocols, func(p record.ClassicProtocol) bool {
 		return p.Name == protocol
 	})
-	assert.That(i >= 0, "the protocol of a group is supported by every member")
+	assert.That(i >= 0, "every member supports the group's protocol")
 	return m.protocols[i].Metadata
 }
 

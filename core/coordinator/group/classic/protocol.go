@@ -52,7 +52,7 @@ func (g *Group) supports(protocolType string, protocols []kmsg.JoinGroupRequestP
 // support, and returns the one with the most votes, of several the one that was voted
 // for first.
 func (g *Group) selectProtocol() string {
-	assert.That(len(g.members) > 0, "a protocol is chosen by members")
+	assert.That(len(g.members) > 0, "a group selecting a protocol has members")
 	votes := map[string]int{}
 	var candidates []string
 	for _, m := range g.members {

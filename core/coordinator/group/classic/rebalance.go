@@ -101,7 +101,7 @@ const absentPauseMsMin = 1000
 // static ones, which may be about to come back. Whoever is there makes the next
 // generation; if nobody is, the group is empty.
 func (g *Group) completeJoin(s *Step) {
-	assert.That(g.state == PreparingRebalance, "members are waited for while a rebalance is prepared")
+	assert.That(g.state == PreparingRebalance, "the join phase ends in PreparingRebalance")
 	s.Decision.Volatile = true
 	g.timers.Stop(&g.join)
 	g.delay = initialDelay{}

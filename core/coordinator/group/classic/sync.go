@@ -35,7 +35,7 @@ func (g *Group) Sync(s *Step, q *kmsg.SyncGroupRequest) {
 		g.synced(m)
 		s.answerSync(w, g.syncResponse(m))
 	default:
-		assert.Unreachable("an empty group has no member that could ask")
+		assert.Unreachable("a group with a known member is not Empty")
 	}
 }
 

@@ -12,15 +12,15 @@ import (
 // Verify asserts what must hold of a group between any two steps. It looks at every
 // member, and is for tests and the simulator.
 func (g *Group) Verify(id string) {
-	assert.That(g.id == id, "a group knows its id")
+	assert.That(g.id == id, "a group is stored under its own ID")
 	assert.That((g.state == Empty) == (len(g.members) == 0) || g.state == PreparingRebalance,
-		"a group is Empty when it has no member and none is waited for")
+		"outside PreparingRebalance, a group is Empty exactly when it has no members")
 	g.verifyMembers()
 	g.verifyCounts()
 	assert.That(g.leaderID == "" && len(g.members) == 0 || g.byID[g.leaderID] != nil,
 		"the leader is a member")
-	assert.That(g.state != PreparingRebalance || g.join.Set(), "a wait for members has an end")
-	assert.That(g.owingSync == 0 || g.sync.Set(), "a wait for SyncGroups has an end")
+	assert.That(g.state != PreparingRebalance || g.join.Set(), "the join phase has a timeout")
+	assert.That(g.owingSync == 0 || g.sync.Set(), "the sync phase has a timeout")
 	if g.state == Stable || g.state == CompletingRebalance {
 		assert.That(g.protocol != nil && g.supported[*g.protocol] == len(g.members),
 			"the protocol is supported by every member")
@@ -29,22 +29,22 @@ func (g *Group) Verify(id string) {
 
 func (g *Group) verifyMembers() {
 	for _, m := range g.members {
-		assert.That(g.byID[m.memberID] == m, "a member is found by its id")
+		assert.That(g.byID[m.memberID] == m, "a member is indexed by its ID")
 		assert.That(!m.isStatic() || g.static[*m.groupInstanceID] == m.memberID,
-			"a static member is found by its instance id")
-		assert.That(!g.pending.Has(m.memberID), "who has joined is not waited for")
+			"a static member is indexed by its instance ID")
+		assert.That(!g.pending.Has(m.memberID), "a joined member is not pending")
 		assert.That(m.join == nil || g.state == PreparingRebalance,
-			"a JoinGroup waits while a rebalance is prepared")
+			"a JoinGroup is pending only in PreparingRebalance")
 		assert.That(m.sync == nil || g.state == CompletingRebalance,
-			"a SyncGroup waits while the leader divides")
+			"a SyncGroup is pending only in CompletingRebalance")
 		assert.That(m.session.Set() || m.join != nil || m.sync != nil,
-			"a member that does not wait has a session")
+			"a member without a pending request has a session timer")
 		names := slices.Clone(m.protocols)
 		order.Sort(names, func(a, b record.ClassicProtocol) int {
 			return cmp.Compare(a.Name, b.Name)
 		})
 		assert.That(len(slices.CompactFunc(names, sameName)) == len(m.protocols),
-			"a member names a protocol once")
+			"a member lists each protocol once")
 	}
 }
 
@@ -65,12 +65,12 @@ func (g *Group) verifyCounts() {
 		}
 		for _, p := range m.protocols {
 			supported[p.Name]++
-			assert.That(supported[p.Name] <= g.supported[p.Name], "support is counted")
+			assert.That(supported[p.Name] <= g.supported[p.Name], "protocol counts include every member")
 		}
 	}
-	assert.That(len(supported) == len(g.supported), "only what is supported is counted")
-	assert.That(joining == g.awaitingJoin, "who waits to join is counted")
-	assert.That(owing == g.owingSync, "who owes a SyncGroup is counted")
+	assert.That(len(supported) == len(g.supported), "protocol counts have no stale entries")
+	assert.That(joining == g.awaitingJoin, "awaitingJoin matches the members")
+	assert.That(owing == g.owingSync, "owingSync matches the members")
 	assert.That(len(g.byID) == len(g.members) && len(g.static) == static,
-		"only members are found by an id")
+		"the member indexes have no stale entries")
 }

@@ -26,7 +26,7 @@ func (g *Group) Apply(r record.Record) {
 	case *record.ConsumerGroupRegularExpression:
 		g.applyRegex(r.RegularExpression, r.Value)
 	default:
-		assert.Unreachable("a consumer group is made of the records of KIP-848")
+		assert.Unreachable("a consumer group applies only KIP-848 records")
 	}
 }
 

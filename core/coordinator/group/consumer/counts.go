@@ -78,7 +78,7 @@ func (c *counts) count(m *member, by int) {
 func countText(m *order.Map[string, int], key string, by int) {
 	count, _ := m.Get(key)
 	count += by
-	assert.That(count >= 0, "nothing is uncounted that was not counted")
+	assert.That(count >= 0, "a count is never negative")
 	if count == 0 {
 		m.Delete(key)
 		return
@@ -91,7 +91,7 @@ func (c *counts) countName(name string, by nameCount) {
 	count.members += by.members
 	count.regexes += by.regexes
 	assert.That(count.members >= 0 && count.regexes >= 0,
-		"nobody is unsubscribed who was not subscribed")
+		"subscription counts are never negative")
 	if count == (nameCount{}) {
 		c.names.Delete(name)
 		return
@@ -123,7 +123,7 @@ func (c *counts) countHeld(m *member, by int) {
 			for _, p := range t.Partitions {
 				at := kafka.TopicPartition{Topic: t.TopicID, Partition: p}
 				c.held[at] += by
-				assert.That(c.held[at] >= 0, "no partition is released that is not held")
+				assert.That(c.held[at] >= 0, "only an owned partition is released")
 				if c.held[at] == 0 {
 					delete(c.held, at)
 				}

@@ -123,7 +123,8 @@ func (b *ownedBuilder) build() owned {
 		last.AssignmentEpochs = append(last.AssignmentEpochs, p.epoch)
 	}
 	for _, t := range o {
-		assert.That(len(t.Partitions) == len(t.AssignmentEpochs), "every partition has its epoch")
+		assert.That(len(t.Partitions) == len(t.AssignmentEpochs),
+			"every partition has an assignment epoch")
 	}
 	return o
 }

@@ -18,7 +18,7 @@ func (s *step) reconcile(m *member, p plan, held *reported) *member {
 	if next.sameCurrent(m) {
 		return m
 	}
-	assert.That(next.epoch <= p.targetEpoch, "no member is ahead of the targets")
+	assert.That(next.epoch <= p.targetEpoch, "member epoch <= assignment epoch")
 	s.write(next.currentRecord(s.g.id))
 	return next
 }

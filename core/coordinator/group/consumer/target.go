@@ -21,7 +21,7 @@ func (s *step) retarget(known, updated *member, p *plan) {
 		return
 	}
 	assignor, found := assign.Named(s.g.assignorAfter(&s.Settings, known, updated))
-	assert.That(found, "members ask for assignors that there are")
+	assert.That(found, "the requested assignor exists")
 	spec := s.spec(updated)
 	p.targetEpoch = p.epoch
 	for i, set := range assignor(spec) {

@@ -15,7 +15,7 @@ import (
 	"odradek/core/coordinator/group/record"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the golden files anew")
+var rewrite = flag.Bool("rewrite", false, "update the golden files")
 
 // TestKafkasBytes reads the records in testdata, prints what they say beside their
 // bytes, and writes them again. A line beginning "says" or "ours" is ours; the others

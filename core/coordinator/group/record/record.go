@@ -13,10 +13,10 @@ import (
 // ErrUnknown is returned for a record whose key is of a kind that this broker does not
 // have (share and streams groups, or something newer). It is kept in the log and
 // otherwise passed over.
-var ErrUnknown = errors.New("a record of an unknown kind")
+var ErrUnknown = errors.New("unknown record type")
 
 // ErrMalformed is wrapped by the error for a record that cannot be read.
-var ErrMalformed = errors.New("a malformed record of __consumer_offsets")
+var ErrMalformed = errors.New("malformed __consumer_offsets record")
 
 // StringBytesMax is the longest string that a record can hold, in bytes. Whoever makes a record
 // of what a client sent checks first.
@@ -95,7 +95,7 @@ func Parse(key, value []byte) (Record, error) {
 	var k kind
 	schema.Int16(&c, &k)
 	if c.Err() != nil {
-		return nil, fmt.Errorf("%w: no kind in the key: %w", ErrMalformed, c.Err())
+		return nil, fmt.Errorf("%w: key has no record type: %w", ErrMalformed, c.Err())
 	}
 	record, versionMax := newRecord(k)
 	if record == nil {
@@ -103,7 +103,7 @@ func Parse(key, value []byte) (Record, error) {
 	}
 	record.keyFields(&c)
 	if c.Err() != nil {
-		return nil, fmt.Errorf("%w: key of kind %d: %w", ErrMalformed, k, c.Err())
+		return nil, fmt.Errorf("%w: key of type %d: %w", ErrMalformed, k, c.Err())
 	}
 	if value == nil {
 		return record, nil
@@ -112,12 +112,12 @@ func Parse(key, value []byte) (Record, error) {
 	var version int16
 	schema.Int16(&c, &version)
 	if c.Err() != nil || version < 0 || version > versionMax {
-		return nil, fmt.Errorf("%w: value of kind %d has version %d, want 0 to %d",
+		return nil, fmt.Errorf("%w: value of type %d has version %d, want 0 to %d",
 			ErrMalformed, k, version, versionMax)
 	}
 	record.newValue().fields(&c, version)
 	if c.Err() != nil {
-		return nil, fmt.Errorf("%w: value of kind %d, version %d: %w", ErrMalformed, k, version, c.Err())
+		return nil, fmt.Errorf("%w: value of type %d, version %d: %w", ErrMalformed, k, version, c.Err())
 	}
 	return record, nil
 }

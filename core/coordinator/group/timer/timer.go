@@ -27,7 +27,7 @@ func (t *Timer) Set() bool { return t.set }
 
 // Due is the deadline of a timer that runs.
 func (t *Timer) Due() kafka.Instant {
-	assert.That(t.set, "only a timer that runs has a deadline")
+	assert.That(t.set, "only an active timer has a deadline")
 	return t.due
 }
 

@@ -14,10 +14,10 @@ import (
 
 // ErrUnknown is returned for a record of a kind or version that this broker does not have. It is
 // kept in the log and otherwise passed over, as Kafka does.
-var ErrUnknown = errors.New("a record of an unknown kind")
+var ErrUnknown = errors.New("unknown record type")
 
 // ErrMalformed is wrapped by the error for a record that cannot be read.
-var ErrMalformed = errors.New("a malformed record of __transaction_state")
+var ErrMalformed = errors.New("malformed __transaction_state record")
 
 // State is how far the present transaction of an id has come.
 type State int8
@@ -140,7 +140,7 @@ func Parse(key, value []byte) (*Transaction, error) {
 		LastEpoch: kafka.NoProducerEpoch}
 	r.Value.fields(&c, version)
 	if c.Err() == nil && (r.Value.State < Empty || r.Value.State > CompleteAbort) {
-		return nil, fmt.Errorf("%w: %s is in state %d", ErrMalformed, r.ID, r.Value.State)
+		return nil, fmt.Errorf("%w: %s has invalid state %d", ErrMalformed, r.ID, r.Value.State)
 	}
 	if c.Err() != nil {
 		return nil, fmt.Errorf("%w: value of version %d: %w", ErrMalformed, version, c.Err())
