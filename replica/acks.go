@@ -5,11 +5,11 @@ import (
 	"odradek/core/kafka"
 )
 
-// AckWaiter is told that what it appended is acknowledged, or never will be.
+// AckWaiter receives the outcome of a wait for an offset. Exactly one method is called per wait.
 type AckWaiter interface {
-	// Acknowledged: the highWatermark reached the offset waited for.
+	// Acknowledged is called when the awaited offset is reached.
 	Acknowledged(tag int)
-	// Abandoned: before that, the log failed or this broker ceased to lead the partition.
+	// Abandoned is called if the log fails or the broker loses leadership first.
 	Abandoned(tag int)
 }
 
@@ -19,9 +19,8 @@ type ack struct {
 	tag    int
 }
 
-// ackQueue is a ring of acknowledgements that are owed. Invariant: offsets rise
-// from first to last, because appends do; a duplicate's wait for an older
-// offset is put in its place.
+// ackQueue is a ring buffer of pending acknowledgements, sorted by offset. Appends arrive in that
+// order; a duplicate batch waits for an older offset and is inserted at its sorted position.
 type ackQueue struct {
 	ring  []ack
 	first int
@@ -54,7 +53,7 @@ func (q *ackQueue) pop() ack {
 	return a
 }
 
-// release tells every waiter whose offset the highWatermark has reached.
+// release acknowledges every waiter whose offset is at or below highWatermark.
 func (q *ackQueue) release(highWatermark kafka.Offset) {
 	for q.count > 0 && q.at(0).offset <= highWatermark {
 		a := q.pop()

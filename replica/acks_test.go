@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// told records who was told what.
+// told records the callbacks that waiters receive.
 type told struct {
 	acknowledged, abandoned []int
 }
@@ -37,8 +37,8 @@ func TestAcknowledgementsComeInOrderOfOffsets(t *testing.T) {
 	}
 }
 
-// TestNobodyIsToldEarlyOrForgotten is the law of the queue.
-func TestNobodyIsToldEarlyOrForgotten(t *testing.T) {
+// TestWaitersCompleteOnTime checks that no waiter is completed early or lost.
+func TestWaitersCompleteOnTime(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var q ackQueue
 		var who told
@@ -72,7 +72,7 @@ func TestNobodyIsToldEarlyOrForgotten(t *testing.T) {
 	})
 }
 
-// counting counts how often it was told, and may end its own watch.
+// counting counts its notifications, and may end its own watch.
 type counting struct {
 	times int
 	once  bool
@@ -92,14 +92,14 @@ func TestWatchersAreToldUntilTheyUnwatch(t *testing.T) {
 	l.add(a)
 	l.add(b)
 	l.add(c)
-	l.tell()
-	l.tell()
+	l.notify()
+	l.notify()
 	if once.times != 2 || always.times != 2 {
 		t.Fatalf("told %d and %d times", once.times, always.times)
 	}
 	b.Unwatch()
 	b.Unwatch()
-	l.tell()
+	l.notify()
 	if always.times != 2 || l.first != nil || l.last != nil {
 		t.Fatal("an ended watch was told")
 	}

@@ -8,8 +8,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// Retention has moved the start beyond what somebody asks to delete, who is told that start. A
-// follower that still has records below it could lead later, and tell a lower one.
+// Retention has advanced the log start offset past the offset in a DeleteRecords request, so the
+// response reports the higher one. A follower with records below it must not join the ISR: as
+// leader it would report a lower start offset.
 func TestNobodyJoinsBelowAStartThatWasTold(t *testing.T) {
 	const other = 2
 	w := newWorld(t)
@@ -42,7 +43,7 @@ func TestNobodyJoinsBelowAStartThatWasTold(t *testing.T) {
 	}
 }
 
-// A fetch that was long on its way says that the follower's log starts earlier than it does.
+// A delayed fetch reports a stale log start offset for the follower.
 func TestALateFetchTakesNoToldStartBack(t *testing.T) {
 	const other = 2
 	w := newWorld(t)

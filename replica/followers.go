@@ -7,29 +7,29 @@ import (
 	"odradek/core/kafka"
 )
 
-// Assignment is what the metadata say of a partition.
+// Assignment is a partition's leader, replicas, ISR and ELR according to the metadata.
 type Assignment struct {
-	// Leader is who leads at the Epoch, or NoBroker.
+	// Leader is the leader in Epoch, or NoBroker.
 	Leader kafka.BrokerID
 	Epoch  kafka.LeaderEpoch
-	// Replicas, ISR and ELR, the eligible leader replicas, are as of the Version.
+	// Replicas, ISR and ELR (eligible leader replicas) are as of the partition epoch in Version.
 	Replicas, ISR, ELR []kafka.BrokerID
 	Version            kafka.PartitionEpoch
 }
 
-// follower is another replica, as the leader knows it by its fetches.
+// follower is the leader's view of another replica, derived from its Fetch requests.
 type follower struct {
 	id kafka.BrokerID
-	// process is the broker epoch of who fetched last.
+	// process is the broker epoch in the follower's last fetch.
 	process kafka.BrokerEpoch
-	// end is up to where it has the log on disk, NoOffset before its first fetch under this leader
-	// epoch; start is where its log begins.
+	// end is the follower's flushed log end offset, or NoOffset before its first fetch in this leader
+	// epoch. start is its log start offset.
 	end, start kafka.Offset
 	// sentStart is the last log start offset for which its fetch was completed early.
 	sentStart kafka.Offset
-	// caughtUp is when it had all that this log had last. fetched is when it asked last, and
-	// leaderEnd where this log ended then: who comes that far with the next fetch had all at that
-	// time.
+	// caughtUp is the last time the follower had the leader's whole log. fetched is the time of its
+	// last fetch, and leaderEnd the leader's log end offset at that time. If the next fetch reaches
+	// leaderEnd, the follower counts as caught up as of fetched.
 	caughtUp, fetched kafka.Instant
 	leaderEnd         kafka.Offset
 	progress
@@ -39,9 +39,9 @@ func (f *follower) forget() {
 	f.process, f.end, f.start, f.leaderEnd = -1, kafka.NoOffset, kafka.NoOffset, kafka.NoOffset
 }
 
-// Assign gives the replica what follows from the metadata: its role, and for a leader who is in
-// sync. Members of the isr count as caught up when a leader begins: they have had no chance to say
-// so. So does a follower that joins it.
+// Assign applies the partition's metadata: the role, replicas, ISR and ELR. In a new leader epoch
+// all followers count as caught up, because they have not yet had a chance to fetch. So does a
+// follower that has just joined the ISR.
 func (r *Replica) Assign(now kafka.Instant, a Assignment) {
 	before := r.followers
 	r.followers = make([]follower, 0, len(a.Replicas))
@@ -60,7 +60,7 @@ func (r *Replica) Assign(now kafka.Instant, a Assignment) {
 		r.followers = append(r.followers, f)
 	}
 	if a.Version > r.version {
-		r.proposal = nil // whatever came of it is in the metadata, or can't be any more
+		r.proposal = nil // it has been applied, or its partition epoch is stale
 	}
 	r.isr, r.elr, r.version = a.ISR, a.ELR, a.Version
 	r.SetLeader(a.Leader, a.Epoch)
@@ -69,7 +69,7 @@ func (r *Replica) Assign(now kafka.Instant, a Assignment) {
 	}
 }
 
-// follower finds another replica, nil if there is none of that id.
+// follower returns the state of another replica, or nil if id is not one.
 func (r *Replica) follower(id kafka.BrokerID) *follower {
 	for i := range r.followers {
 		if r.followers[i].id == id {
@@ -79,24 +79,26 @@ func (r *Replica) follower(id kafka.BrokerID) *follower {
 	return nil
 }
 
-// HasFollower reports whether a broker has a replica of the partition, beside this one.
+// HasFollower reports whether id is another replica of the partition.
 func (r *Replica) HasFollower(id kafka.BrokerID) bool { return r.follower(id) != nil }
 
-// MayBeInSync reports whether a replica is in sync, or may be by now.
+// MayBeInSync reports whether a replica is in the maximal ISR: the committed ISR plus the members
+// of a pending proposal.
 func (r *Replica) MayBeInSync(id kafka.BrokerID) bool {
 	return slices.Contains(r.isr, id) || r.proposal != nil && r.proposal.has(id)
 }
 
-// WaitsFor reports whether a leader commits only what a replica has: whoever may be elected.
+// WaitsFor reports whether the high watermark waits for a replica. It waits for every replica that
+// could be elected: the maximal ISR and the ELR.
 func (r *Replica) WaitsFor(id kafka.BrokerID) bool {
 	return r.MayBeInSync(id) || slices.Contains(r.elr, id)
 }
 
-// Proposed is the change of the isr of which the leader does not know what became of it, or nil.
+// Proposed returns the pending ISR change, whose outcome is not yet known, or nil.
 func (r *Replica) Proposed() *Proposal { return r.proposal }
 
-// FlushedByAll is the least flushed end of the members of the isr, of those who are about to be,
-// and of eligible ones. As long as one has not said, it is the highWatermark.
+// FlushedByAll returns the lowest flushed end offset in the maximal ISR and the ELR. Until all of
+// those replicas have fetched, it returns the current high watermark.
 func (r *Replica) FlushedByAll() kafka.Offset {
 	least := r.Log.FlushedEndOffset()
 	for i := range r.followers {
@@ -108,7 +110,7 @@ func (r *Replica) FlushedByAll() kafka.Offset {
 	return max(least, r.highWatermark)
 }
 
-// FetchedBy takes in a fetch of a follower: it has all below the offset on disk.
+// FetchedBy records a follower's fetch, which confirms that it has flushed everything below offset.
 func (r *Replica) FetchedBy(now kafka.Instant, id kafka.BrokerID, process kafka.BrokerEpoch,
 	offset, start kafka.Offset) {
 	f, end := r.follower(id), r.Log.LogEndOffset()
@@ -126,18 +128,19 @@ func (r *Replica) FetchedBy(now kafka.Instant, id kafka.BrokerID, process kafka.
 	r.advance()
 }
 
-// Member is a replica that is to be in sync, and its process: another one may have an older log.
+// Member is a proposed ISR member. It includes the broker epoch because a restarted broker may have
+// a shorter log.
 type Member struct {
 	ID      kafka.BrokerID
 	Process kafka.BrokerEpoch
 }
 
-// Proposal is whom a leader wants to be in sync, for the controller to decide.
+// Proposal is an ISR change that the leader sends to the controller in an AlterPartition request.
 type Proposal struct {
 	ISR     []Member
 	Epoch   kafka.LeaderEpoch
 	Version kafka.PartitionEpoch
-	// asked is set while the controller is asked or has answered.
+	// asked is true while the request is in flight, and after its response.
 	asked bool
 }
 
@@ -145,10 +148,10 @@ func (p *Proposal) has(id kafka.BrokerID) bool {
 	return slices.ContainsFunc(p.ISR, func(m Member) bool { return m.ID == id })
 }
 
-// Propose returns a change of the isr that the controller is to be asked for, nil if there is none:
-// a follower that has all that is committed is added, one that did not catch up for too long is
-// dropped. mayJoin says whether a process is there, and serves. There is one proposal at a time,
-// until Refused or the metadata say what became of it.
+// Propose returns an ISR change to send to the controller, or nil. It expands the ISR with
+// followers that have all committed records, and shrinks it by those that have lagged for too long.
+// mayJoin reports whether the broker with that epoch is registered and active. Only one proposal is
+// pending at a time, until Refused or a metadata update resolves it.
 func (r *Replica) Propose(now kafka.Instant, lag time.Duration,
 	mayJoin func(kafka.BrokerID, kafka.BrokerEpoch) bool) *Proposal {
 	if r.role != Leader {
@@ -185,9 +188,9 @@ func (r *Replica) Propose(now kafka.Instant, lag time.Duration,
 	return r.proposal
 }
 
-// HandOver returns the proposal by which a leader with a corrupt log leaves the ISR to its other
-// members. It is nil if there are none, or while another proposal is unresolved: that one may have
-// added a follower, for which the leader must keep waiting.
+// HandOver returns a proposal that removes a leader with a corrupt log from the ISR. It returns nil
+// if the ISR has no other member, or while another proposal is pending: that one may have added a
+// follower, for which the leader must keep waiting.
 func (r *Replica) HandOver() *Proposal {
 	if r.role != Leader || r.proposal != nil {
 		return nil
@@ -205,7 +208,7 @@ func (r *Replica) HandOver() *Proposal {
 	return r.proposal
 }
 
-// Refused: the controller has said that a proposal is not carried out, and will not be.
+// Refused discards a proposal that the controller has definitively rejected.
 func (r *Replica) Refused(p *Proposal) {
 	if r.proposal == p {
 		r.proposal = nil
@@ -215,14 +218,15 @@ func (r *Replica) Refused(p *Proposal) {
 	}
 }
 
-// Unanswered: nobody knows whether a proposal was carried out. It is made again.
+// Unanswered marks a proposal whose outcome is unknown, so that Propose returns it for a retry.
 func (r *Replica) Unanswered(p *Proposal) { p.asked = false }
 
-// ForgetHighWatermark has the replica know nothing of what is committed: its log may end with what
-// no other replica has. It is for a new Replica whose partition others have, too.
+// ForgetHighWatermark resets the high watermark to the log start offset. Call it on a new Replica
+// of a replicated partition, whose log may end with uncommitted records.
 func (r *Replica) ForgetHighWatermark() { r.highWatermark = r.Log.LogStartOffset() }
 
-// Followed takes in how far the leader has committed, as a follower.
+// Followed advances a follower's high watermark to the leader's, capped at its own flushed end
+// offset.
 func (r *Replica) Followed(highWatermark kafka.Offset) {
 	if r.role != Follower {
 		return
@@ -230,11 +234,11 @@ func (r *Replica) Followed(highWatermark kafka.Offset) {
 	before := r.highWatermark
 	r.highWatermark = max(before, min(highWatermark, r.Log.FlushedEndOffset()))
 	if r.highWatermark > before {
-		r.waiting.watches.tell()
+		r.waiting.watches.notify()
 	}
 }
 
-// FollowerLog is what a leader knows of a follower's log: where it begins, and ends on disk.
+// FollowerLog returns a follower's log start offset and flushed end offset as of its last fetch.
 func (r *Replica) FollowerLog(id kafka.BrokerID) (start, end kafka.Offset, known bool) {
 	for i := range r.followers {
 		if f := &r.followers[i]; f.id == id && f.end != kafka.NoOffset {
@@ -244,12 +248,12 @@ func (r *Replica) FollowerLog(id kafka.BrokerID) (start, end kafka.Offset, known
 	return 0, 0, false
 }
 
-// LogCut: the log was cut to what the leader has, at its end or its beginning. What was deleted
-// there was committed.
+// LogCut clamps the high watermark to the log after either end was truncated to match the leader.
+// Records deleted from the start are known to be committed.
 func (r *Replica) LogCut() {
 	r.highWatermark = min(max(r.highWatermark, r.Log.LogStartOffset()), r.Log.LogEndOffset())
 }
 
-// IsSettled reports whether a new leader has committed all that it has begun with: before, it can't
-// tell where the records end that consumers may know of.
+// IsSettled reports whether a new leader has committed all the records that it had when it was
+// elected. Until then, consumers may have seen a higher high watermark from the previous leader.
 func (r *Replica) IsSettled() bool { return r.highWatermark >= r.began }

@@ -7,20 +7,20 @@ import (
 	"odradek/core/kafka"
 )
 
-// backlogLagFactor is how many times replica.lag.time.max.ms a follower may lag as long as it
-// advances. Backpressure holds producers meanwhile, so it can drain the backlog that a burst
-// or a sudden loss of bandwidth has left. By default that is half of a producer's
-// delivery.timeout.ms: a slower follower would make writes fail.
+// backlogLagFactor multiplies replica.lag.time.max.ms for a follower that is making progress.
+// Backpressure slows producers in the meantime, so the follower can drain a backlog caused by a
+// burst or a drop in bandwidth. With default settings the result is half of a producer's
+// delivery.timeout.ms; waiting for a slower follower would make writes fail.
 const backlogLagFactor = 6
 
 // progress tracks a follower that never reaches the end of a busy leader's log.
 type progress struct {
-	// advanced is when its fetch last confirmed everything that it was sent. That includes a
-	// partition that waits its turn while others fill the responses.
+	// advanced is the last time a fetch confirmed the data sent to the follower. It is also updated
+	// when nothing was sent because other partitions filled the responses.
 	advanced kafka.Instant
-	// unconfirmed counts the bytes sent since its fetch offset last rose.
+	// unconfirmed counts the bytes sent since the fetch offset last increased.
 	unconfirmed int64
-	// targets are past ends of the leader's log that it has yet to reach, oldest first.
+	// targets are past leader log end offsets that the follower has not reached, oldest first.
 	targets []target
 }
 
@@ -30,8 +30,8 @@ type target struct {
 	at  kafka.Instant
 }
 
-// Targets are at least targetInterval apart, which is the precision of a follower's lag, and at
-// most targetsMax.
+// A follower has at most targetsMax targets, at least targetInterval apart. The interval is the
+// resolution of the lag measurement.
 const (
 	targetInterval = time.Second
 	targetsMax     = 64
@@ -55,8 +55,8 @@ func (f *follower) trackProgress(now kafka.Instant, offset, leaderEnd kafka.Offs
 	}
 }
 
-// SentTo accounts for records in a response to a follower. Negative bytes take back what did not
-// fit into the response after all.
+// SentTo records the bytes of records sent to a follower. A negative value subtracts records that
+// did not fit in the response.
 func (r *Replica) SentTo(id kafka.BrokerID, bytes int64) {
 	if f := r.follower(id); f != nil {
 		f.unconfirmed += bytes

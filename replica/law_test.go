@@ -10,9 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The law of roles: whoever waits for a leader is told once, whatever the metadata say and when.
-// Nobody hears of an acknowledgement from a broker that does not lead, or of an offset that is
-// not below the highWatermark, which never falls.
+// For any sequence of metadata changes, every waiter is completed exactly once. Only a leader
+// acknowledges, and only offsets below the high watermark, which never decreases.
 func TestWhoWaitsIsToldOnce(t *testing.T) {
 	acknowledged, abandoned := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -83,7 +82,7 @@ func TestWhoWaitsIsToldOnce(t *testing.T) {
 	}
 }
 
-// begin has somebody begin to wait.
+// begin starts a wait.
 func (w *world) begin(t *rapid.T, op, name string, ends map[string]kafka.Offset,
 	readers map[string]*reader) {
 	switch op {

@@ -6,7 +6,7 @@ import "odradek/core/kafka"
 func (r *Replica) announceLogStart() {
 	if start := r.Log.FlushedStartOffset(); start != r.announcedStart {
 		r.announcedStart = start
-		r.waiting.followerWatches.tell()
+		r.waiting.followerWatches.notify()
 	}
 }
 

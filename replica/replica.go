@@ -10,8 +10,8 @@ import (
 	"odradek/core/task"
 )
 
-// Replica is this broker's replica of a partition, on the shard that owns it: its log, and
-// the role that the broker has for it.
+// Replica is this broker's replica of a partition: its log and its role. Only the owning shard may
+// use it.
 type Replica struct {
 	Topic     string
 	Partition kafka.TopicPartition
@@ -19,78 +19,77 @@ type Replica struct {
 
 	self kafka.BrokerID
 	role Role
-	// leader is who leads the partition at the epoch, or NoBroker.
+	// leader is the partition's leader in epoch, or NoBroker.
 	leader kafka.BrokerID
 	epoch  kafka.LeaderEpoch
-	// began is where the log ended when this broker began to lead.
+	// began is the log end offset at which this broker became leader.
 	began kafka.Offset
-	// deletedTo is up to where somebody may have been told that records are gone: who still has
-	// some of them can't be in sync.
+	// deletedTo is the highest log start offset that may have been reported to a client. A follower
+	// that still has records below it cannot join the ISR.
 	deletedTo kafka.Offset
-	// announcedStart is the log start offset for which followers were woken last.
+	// announcedStart is the log start offset for which followers were last woken.
 	announcedStart kafka.Offset
-	// isr are the in-sync replicas as the metadata have them at a version, and elr those that may be
-	// elected without being in sync.
+	// isr and elr are the in-sync and eligible leader replicas as of the partition epoch in version.
 	isr, elr []kafka.BrokerID
 	version  kafka.PartitionEpoch
-	// followers are the other replicas, as a leader knows them, and proposal what it has asked the
-	// controller to make of the isr: until that is known, the highWatermark waits for the members
-	// of both.
+	// followers is the leader's view of the other replicas, and proposal is its pending ISR change.
+	// Until that is resolved, the high watermark waits for both the current and the proposed ISR.
 	followers []follower
 	proposal  *Proposal
-	// highWatermark is the first offset not yet flushed by every member of the
-	// isr and the elr. Invariant: logStartOffset <= highWatermark <= logEndOffset; it only
-	// moves up, but for an unclean election.
+	// highWatermark is the first offset not yet flushed by every member of the ISR and the ELR.
+	// Invariant: logStartOffset <= highWatermark <= logEndOffset. It decreases only after an unclean
+	// leader election.
 	highWatermark kafka.Offset
 
-	// What waits is here only while the role is Leader, but for waiting.watches.
+	// waiting is empty unless the role is Leader, except for waiting.watches.
 	waiting waiting
-	// stopAdvancing ends being told what the log has flushed.
+	// stopAdvancing unsubscribes from the log's flush notifications.
 	stopAdvancing func()
 }
 
-// waiting is all that waits for a leader.
+// waiting holds the operations that are waiting on the replica.
 type waiting struct {
-	// acks wait for the highWatermark, flushes for the flushed end of this broker's log alone,
-	// deletions for the lowWatermark.
+	// acks wait for the high watermark, flushes for the local flushed end offset, and deletions for
+	// the low watermark.
 	acks, flushes, deletions ackQueue
-	// watches are told of the highWatermark, followerWatches of the log's end.
+	// watches are notified when the high watermark advances, followerWatches when the log end offset
+	// does.
 	watches, followerWatches watchList
 }
 
-// New makes a replica from its recovered log. It is Offline until SetLeader. Everything
-// recovered is flushed, and the highWatermark begins at its end.
+// New returns a replica for a recovered log. It is Offline until SetLeader is called. A recovered
+// log is fully flushed, and the high watermark starts at its end.
 func New(topic string, l *log.Log, id kafka.TopicPartition, self kafka.BrokerID) *Replica {
 	return &Replica{Topic: topic, Partition: id, Log: l, self: self, leader: kafka.NoBroker,
 		epoch: kafka.NoLeaderEpoch, isr: []kafka.BrokerID{self}, highWatermark: l.FlushedEndOffset()}
 }
 
-// Leads reports whether this broker leads the partition. Only then may anything be appended,
-// read for clients or waited for.
+// Leads reports whether this broker is the partition's leader. Only a leader accepts appends and
+// waits for acknowledgements.
 func (r *Replica) Leads() bool { return r.role == Leader }
 
-// Role is what the broker is to the partition.
+// Role returns the replica's role.
 func (r *Replica) Role() Role { return r.role }
 
-// Leader is who leads the partition, or NoBroker.
+// Leader returns the partition's leader, or NoBroker.
 func (r *Replica) Leader() kafka.BrokerID { return r.leader }
 
-// Epoch is the leader epoch of the role. A leader stamps batches with it.
+// Epoch returns the current leader epoch, which a leader writes into each batch.
 func (r *Replica) Epoch() kafka.LeaderEpoch { return r.epoch }
 
-// ISR are the in-sync replicas.
+// ISR returns the in-sync replicas.
 func (r *Replica) ISR() []kafka.BrokerID { return r.isr }
 
-// HighWatermark is the first offset that consumers may not see yet.
+// HighWatermark returns the first offset that is not yet visible to consumers.
 func (r *Replica) HighWatermark() kafka.Offset { return r.highWatermark }
 
-// LastStableOffset is the first offset that a read_committed consumer may not see yet: every
-// transaction with a record below it has its end marker below the highWatermark. It is at or
-// below the highWatermark and, like that, only moves up, at the same moments.
+// LastStableOffset returns the first offset that is not yet visible to read_committed consumers.
+// Every transaction with a record below it has its marker below the high watermark. It never
+// exceeds the high watermark, and advances only when that does.
 func (r *Replica) LastStableOffset() kafka.Offset { return r.Log.LastStableOffset(r.highWatermark) }
 
-// LowWatermark is the least flushed logStartOffset of those it WaitsFor: what is below it is
-// gone everywhere. Source: KIP-107.
+// LowWatermark returns the lowest flushed log start offset in the maximal ISR and the ELR. All of
+// those replicas have deleted the records below it. Source: KIP-107.
 func (r *Replica) LowWatermark() kafka.Offset {
 	low := r.Log.FlushedStartOffset()
 	for i := range r.followers {
@@ -101,19 +100,19 @@ func (r *Replica) LowWatermark() kafka.Offset {
 	return low
 }
 
-// Append writes a validated batch under the leader's epoch, without waiting. The
-// code is the client's fault (see log.Log.Append), err is the disk's.
+// Append appends a validated batch in the current leader epoch, without blocking. The error code
+// reports a client error (see log.Log.Append), and the error a storage failure.
 func (r *Replica) Append(b batch.Batch) (log.Appended, kafka.ErrorCode, error) {
 	assert.That(r.role == Leader, "only a leader appends produced batches")
 	appended, code, err := r.Log.Append(b, r.epoch)
 	assert.That(r.highWatermark <= r.Log.LogEndOffset(), "highWatermark <= logEndOffset")
-	r.waiting.followerWatches.tell()
+	r.waiting.followerWatches.notify()
 	return appended, code, err
 }
 
-// advance moves the highWatermark to FlushedByAll and tells who waited
-// for that, for what is flushed here, or for the lowWatermark. It has moved before anybody is told:
-// they may read at once.
+// advance raises the high watermark to FlushedByAll, then completes the waits for the high
+// watermark, the local flush and the low watermark. It updates the high watermark first because
+// waiters may read immediately.
 func (r *Replica) advance() {
 	own, stable, before := r.Log.FlushedEndOffset(), r.LastStableOffset(), r.highWatermark
 	r.highWatermark = r.FlushedByAll()
@@ -125,14 +124,14 @@ func (r *Replica) advance() {
 	r.announceLogStart()
 	if moved {
 		r.waiting.acks.release(r.highWatermark)
-		r.waiting.watches.tell()
+		r.waiting.watches.notify()
 	} else if r.Log.Failed() != nil {
-		r.giveUpWaiting()
+		r.abandonWaiters()
 	}
 }
 
-// giveUpWaiting tells everybody who waits that it was in vain.
-func (r *Replica) giveUpWaiting() {
+// abandonWaiters fails all pending waits and ends all watches.
+func (r *Replica) abandonWaiters() {
 	r.waiting.acks.abandon()
 	r.waiting.flushes.abandon()
 	r.waiting.deletions.abandon()
@@ -140,27 +139,28 @@ func (r *Replica) giveUpWaiting() {
 	r.waiting.followerWatches.end()
 }
 
-// ErrNotLeader ends a wait: this broker does not lead the partition any more. What was waited
-// for may happen all the same, or not.
+// ErrNotLeader is returned by a wait if the broker is no longer the leader. The outcome of the
+// operation is unknown.
 var ErrNotLeader = errors.New("the broker is not the partition leader")
 
-// AwaitHighWatermark has the waiter told, with its tag, once the highWatermark has reached an
-// offset, or once this broker does not lead any more. It is for offsets that are above it now;
-// waits are released in the order of their offsets.
+// AwaitHighWatermark registers a waiter, which is called with tag when the high watermark reaches
+// offset or the broker loses leadership. The offset must be above the current high watermark.
+// Waiters complete in offset order.
 func (r *Replica) AwaitHighWatermark(offset kafka.Offset, waiter AckWaiter, tag int) {
 	assert.That(r.role == Leader, "only a leader accepts waiters")
 	assert.That(offset > r.highWatermark, "the awaited offset is above the high watermark")
 	r.waiting.acks.push(ack{offset: offset, waiter: waiter, tag: tag})
 }
 
-// AwaitFlushed is AwaitHighWatermark for what this broker alone has to have on disk.
+// AwaitFlushed is like AwaitHighWatermark but waits only for the local flush.
 func (r *Replica) AwaitFlushed(offset kafka.Offset, waiter AckWaiter, tag int) {
 	assert.That(r.role == Leader, "only a leader accepts waiters")
 	assert.That(offset > r.Log.FlushedEndOffset(), "the awaited offset is not yet flushed")
 	r.waiting.flushes.push(ack{offset: offset, waiter: waiter, tag: tag})
 }
 
-// AwaitAcknowledged is AwaitHighWatermark for a task. ErrNotLeader, task.ErrDeadline.
+// AwaitAcknowledged blocks the task until the high watermark reaches offset. It fails with
+// ErrNotLeader or task.ErrDeadline.
 func (r *Replica) AwaitAcknowledged(t *task.Task, offset kafka.Offset,
 	deadline kafka.Instant) error {
 	if r.role == Leader && offset <= r.highWatermark {
@@ -169,16 +169,16 @@ func (r *Replica) AwaitAcknowledged(t *task.Task, offset kafka.Offset,
 	return r.await(t, &r.waiting.acks, offset, deadline)
 }
 
-// DeleteRecords moves the logStartOffset up to before, and waits until that is durable on every
-// replica. It returns the start that may be told then: nobody becomes in sync who has records below
-// it. ErrNotLeader, task.ErrDeadline, or an error of the log.
+// DeleteRecords advances the log start offset to before, and blocks until the low watermark reaches
+// it. It returns the start offset to report to the client; a replica with records below that cannot
+// join the ISR. It fails with ErrNotLeader, task.ErrDeadline or a log error.
 func (r *Replica) DeleteRecords(t *task.Task, before kafka.Offset,
 	deadline kafka.Instant) (kafka.Offset, error) {
 	assert.That(before <= r.highWatermark, "only committed records are deleted")
 	if err := r.Log.DeleteRecords(before); err != nil {
 		return 0, err
 	}
-	// The LowWatermark may be below what was told: a fetch that comes late takes it back.
+	// A delayed fetch can move LowWatermark below an offset that was already reported.
 	before = max(before, r.deletedTo)
 	if r.role != Leader || before > r.LowWatermark() {
 		if err := r.await(t, &r.waiting.deletions, before, deadline); err != nil {
@@ -200,20 +200,20 @@ func (r *Replica) await(t *task.Task, q *ackQueue, offset kafka.Offset,
 	return err
 }
 
-// waitingTask is the AckWaiter that is a task.
+// waitingTask is an AckWaiter that wakes a task.
 type waitingTask struct{ done task.Future[struct{}] }
 
 func (w *waitingTask) Acknowledged(int) { w.done.Resolve(struct{}{}, nil) }
 func (w *waitingTask) Abandoned(int)    { w.done.Resolve(struct{}{}, ErrNotLeader) }
 
-// Watch has the watch's owner told of every move of the highWatermark until Unwatch, and of the
-// end of the role, which ends the watch.
+// Watch notifies w's owner whenever the high watermark advances, until Unwatch. A role change sends
+// a final notification and ends the watch.
 func (r *Replica) Watch(w *Watch) {
 	assert.That(r.role != Offline, "an offline replica is not watched")
 	r.waiting.watches.add(w)
 }
 
-// WatchEnd is Watch for a follower: it is told of everything that is appended.
+// WatchEnd is like Watch but notifies on every append. It is used for follower fetches.
 func (r *Replica) WatchEnd(w *Watch) {
 	assert.That(r.role == Leader, "only a leader's log end is watched")
 	r.waiting.followerWatches.add(w)

@@ -5,34 +5,33 @@ import (
 	"odradek/core/kafka"
 )
 
-// Role is what a broker is to a partition of which it has a replica. The cluster's metadata
-// decide it, by naming the partition's leader:
+// Role is a replica's role in its partition. It follows from the leader named in the metadata:
 //
-//	                 this broker            another one          nobody
-//	Offline          leads                  follows              -
-//	Follower         leads                  follows that one     goes offline
-//	Leader           goes on, at the        all waits end,       all waits end,
-//	                 new epoch              follows              goes offline
+//	current role     new leader:
+//	                 this broker            another broker       none
+//	Offline          Leader                 Follower             Offline
+//	Follower         Leader                 Follower             Offline
+//	Leader           Leader, new epoch      Follower;            Offline;
+//	                                        waits fail           waits fail
 //
-// A leader that is named again under a new epoch goes on with all that waits: nobody else has
-// led in between without its knowing, and its log is the same.
+// A leader that is re-elected in a new epoch keeps its pending waits: no other broker was leader in
+// between, so its log is unchanged.
 type Role uint8
 
 const (
-	// Offline: nobody leads the partition, or nobody has said who does.
+	// Offline means that the partition has no leader, or that the leader is not yet known.
 	Offline Role = iota
-	// Follower: another broker leads. This one copies its log, and lets consumers read what is
-	// committed.
+	// Follower replicates the leader's log and can serve committed records to consumers.
 	Follower
-	// Leader: this broker takes what is produced, and serves who fetches.
+	// Leader accepts Produce requests and serves consumers and followers.
 	Leader
 )
 
-// String is the role in a word, for traces.
+// String returns the role's name, for traces.
 func (r Role) String() string { return [...]string{"offline", "follower", "leader"}[r] }
 
-// SetLeader gives the replica the role that follows from who leads the partition at an epoch,
-// NoBroker for nobody. Who waits for a leader that is none any more is told before it returns.
+// SetLeader sets the leader (NoBroker for none) and the leader epoch, and changes the role to
+// match. If this broker loses leadership, pending waits fail before SetLeader returns.
 func (r *Replica) SetLeader(leader kafka.BrokerID, epoch kafka.LeaderEpoch) {
 	assert.That(epoch >= r.epoch, "the leader epoch never decreases")
 	assert.That(leader == r.leader || epoch > r.epoch, "an epoch has one leader")
@@ -69,7 +68,7 @@ func (r *Replica) SetLeader(leader kafka.BrokerID, epoch kafka.LeaderEpoch) {
 	}
 }
 
-// Retire ends the role for good: the partition was deleted.
+// Retire takes the replica offline permanently after its partition is deleted.
 func (r *Replica) Retire() {
 	if r.role == Leader {
 		r.endLeading(Offline)
@@ -78,11 +77,11 @@ func (r *Replica) Retire() {
 	r.waiting.watches.end()
 }
 
-// endLeading takes up another role, and then tells everybody who waits: what they do next finds
-// the new one. Nothing of the old role is left.
+// endLeading switches to the next role and then fails all pending waits, so that their callbacks
+// observe the new role.
 func (r *Replica) endLeading(next Role) {
 	r.role = next
 	r.stopAdvancing()
 	r.stopAdvancing = nil
-	r.giveUpWaiting()
+	r.abandonWaiters()
 }

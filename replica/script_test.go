@@ -15,14 +15,14 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write what the scripts of testdata come to")
 
-// The scripts of testdata tell what becomes of a replica and of who waits for it. A line is
-// done, and what follows it, indented, is what that has come to:
+// The scripts in testdata drive a replica and its waiters. Each command is followed by its indented
+// output:
 //
-//	leader 1 epoch 5         the metadata name broker 1, which is this one, or none
+//	leader 1 epoch 5         the metadata names broker 1 (this broker), or none, as leader
 //	produce a 3              a appends 3 records and waits for the acknowledgement
 //	fetch f                  f waits for records
-//	delete d 2               d has the records below offset 2 deleted
-//	flush                    the disk is done with everything
+//	delete d 2               d deletes the records below offset 2
+//	flush                    all pending disk I/O completes
 func TestScripts(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
@@ -54,7 +54,7 @@ func runScript(t *testing.T, script string) string {
 	w.told = func(who, what string) { fmt.Fprintf(&out, "    %s: %s\n", who, what) }
 	for line := range strings.Lines(script) {
 		if strings.HasPrefix(line, " ") {
-			continue // what it came to the last time
+			continue // output of the previous run
 		}
 		out.WriteString(line)
 		if words := strings.Fields(line); len(words) > 0 && !strings.HasPrefix(line, "#") {
@@ -67,7 +67,7 @@ func runScript(t *testing.T, script string) string {
 	return out.String()
 }
 
-// do does one line of a script.
+// do executes one script command.
 func (w *world) do(words []string) error {
 	var name string
 	var number int

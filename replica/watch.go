@@ -1,22 +1,21 @@
 package replica
 
-// Watcher is told that a partition it watches has more to read, or is not led by this broker
-// any more.
+// Watcher is notified when a watched partition has new data or the replica's role changes.
 type Watcher interface {
 	Moved(w *Watch)
 }
 
-// Watch is one watcher's place at one partition. It belongs to the watcher and
-// may be used again after Unwatch.
+// Watch is a Watcher's registration with one partition. The watcher owns it and may reuse it after
+// Unwatch.
 type Watch struct {
 	Owner Watcher
-	// Tag is the owner's: which of its partitions this is.
+	// Tag identifies the partition to the owner.
 	Tag        int
 	list       *watchList
 	prev, next *Watch
 }
 
-// Unwatch ends the watch; one that is not set is left alone.
+// Unwatch ends the watch. It does nothing if the watch is not registered.
 func (w *Watch) Unwatch() {
 	if w.list == nil {
 		return
@@ -49,9 +48,9 @@ func (l *watchList) add(w *Watch) {
 	l.last = w
 }
 
-// tell calls every watcher of now, oldest first. A watcher may end its own
-// watches, all of them, while it is told; it must not end another's.
-func (l *watchList) tell() {
+// notify calls the currently registered watchers, oldest first. A callback may end its own watches,
+// but not those of another watcher.
+func (l *watchList) notify() {
 	end := l.last
 	for w := l.first; w != nil; {
 		next, last := w.next, w == end
@@ -63,7 +62,7 @@ func (l *watchList) tell() {
 	}
 }
 
-// end tells every watcher for the last time: its watch has ended.
+// end removes every watch and notifies its owner one last time.
 func (l *watchList) end() {
 	for l.first != nil {
 		w := l.first

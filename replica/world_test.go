@@ -15,12 +15,11 @@ import (
 // self is the broker whose replica is tested.
 const self = 1
 
-// world has one replica of one partition, with a log on a disk in memory. What is appended is
-// flushed when the loop turns.
+// world holds one replica with a log on an in-memory disk. Appends are flushed when the loop runs.
 type world struct {
 	loop    *task.Loop
 	replica *Replica
-	// told is called with what somebody who waits was told.
+	// told is called with the outcome of each wait.
 	told func(who, what string)
 }
 
@@ -54,7 +53,7 @@ func newWorld(t fatal) *world {
 	return w
 }
 
-// settle turns the loop until nothing happens any more: everything is flushed then.
+// settle runs the loop until it is idle, which flushes all appends.
 func (w *world) settle() {
 	for w.loop.Turn(w.loop.Now()) {
 	}
@@ -65,7 +64,7 @@ func (w *world) Wall() kafka.Timestamp  { return 1_700_000_000_000 }
 func (w *world) Uint64() uint64         { return 4711 }
 func (w *world) Fork(string) env.Random { return w }
 
-// append appends a batch of some records, and returns the offset behind it.
+// append appends a batch and returns its end offset.
 func (w *world) append(records int) (kafka.Offset, error) {
 	b := batch.NewBuilder()
 	for range records {
@@ -104,7 +103,7 @@ func (w *world) produce(name string, records int) (kafka.Offset, error) {
 	return end, err
 }
 
-// read waits for what comes next.
+// read waits for new records.
 func (w *world) read(name string) *reader {
 	r := &reader{world: w, name: name}
 	r.Owner = r
@@ -112,7 +111,7 @@ func (w *world) read(name string) *reader {
 	return r
 }
 
-// deleteRecords deletes what is below an offset, as a task that tells how that went.
+// deleteRecords starts a task that deletes the records below an offset and reports the result.
 func (w *world) deleteRecords(name string, before kafka.Offset) {
 	w.loop.Spawn("delete records", func(t *task.Task) {
 		start, err := w.replica.DeleteRecords(t, before, kafka.Never)

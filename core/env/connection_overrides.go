@@ -7,7 +7,7 @@ import (
 
 // ConnectionOverrides refine ConnectionLimits. Listeners are named by Options.Listener.
 type ConnectionOverrides struct {
-	// ListenerMax bounds the connections of single listeners, in addition.
+	// ListenerMax sets additional per-listener connection limits.
 	ListenerMax map[string]int
 	// HostMax replaces ConnectionLimits.PerHostMax for some IP addresses, in canonical form.
 	HostMax map[string]int
@@ -22,7 +22,8 @@ type ConnectionOverrider interface {
 	OverrideConnectionLimits(overrides ConnectionOverrides)
 }
 
-// Apply returns the limits for a new connection from a host, and that of its listener. For worlds.
+// Apply returns the node limits and the listener limit that apply to a new connection from host. It
+// is for implementations of Network.
 func (o *ConnectionOverrides) Apply(limits ConnectionLimits, listener, host string) (
 	_ ConnectionLimits, listenerMax int) {
 	if slices.Contains(o.Exempt, listener) {

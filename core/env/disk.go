@@ -7,62 +7,61 @@ import (
 	"odradek/core/task"
 )
 
-// Errors of a disk. Both worlds wrap exactly these; compare with errors.Is.
+// Disk errors. Every implementation wraps only these; test for them with errors.Is.
 var (
-	// ErrNotExist: there is no such file or directory.
+	// ErrNotExist means that the file or directory does not exist.
 	ErrNotExist = errors.New("no such file")
-	// ErrExist: the name is taken.
+	// ErrExist means that the name is already in use.
 	ErrExist = errors.New("file exists")
-	// ErrNoSpace: the disk or the quota is full. What was written of the call
-	// is unknown; the caller truncates or rewrites it.
+	// ErrNoSpace means that the disk is full or a quota is exhausted. The write may be partial, so the
+	// caller must truncate or rewrite the range.
 	ErrNoSpace = errors.New("out of space")
-	// ErrIO: the device failed.
+	// ErrIO means that the device failed.
 	ErrIO = errors.New("input/output error")
-	// ErrCold: ReadNow found that the bytes are not in memory.
+	// ErrCold is returned by ReadNow if the range is not in the page cache.
 	ErrCold = errors.New("not in the page cache")
-	// ErrClosed: the file or connection was closed.
+	// ErrClosed means that the file or connection is closed.
 	ErrClosed = errors.New("closed")
 )
 
-// BlockSize is the unit of File.WriteThrough, in bytes: positions and lengths
-// are its multiples.
+// BlockSize is the alignment in bytes of the positions and lengths passed to File.WriteThrough.
 const BlockSize = 4096
 
-// NameBytesMax is the longest name of a file or directory, on every file system there is.
+// NameBytesMax is the maximum length of a file or directory name on common file systems.
 const NameBytesMax = 255
 
-// Disk is one log directory. Names are relative to it, with slashes; the empty
-// name is the directory itself.
+// Disk is one log directory. Names are slash-separated paths relative to it; the empty name is the
+// directory itself.
 type Disk interface {
-	// Create makes an empty file that must not exist. ErrExist, ErrNotExist
-	// (its directory is missing), ErrNoSpace, ErrIO.
+	// Create creates a new, empty file. It fails with ErrExist, ErrNotExist (the parent directory is
+	// missing), ErrNoSpace or ErrIO.
 	Create(name string) (File, error)
-	// Open opens a file that exists, for reading and writing.
+	// Open opens an existing file for reading and writing.
 	Open(name string) (File, error)
-	// Rename gives a file or directory another name, replacing a file of that
-	// name in one step. Durable after SyncDir of both directories.
+	// Rename renames a file or directory, atomically replacing any file at the target. The rename is
+	// durable after SyncDir of both directories.
 	Rename(from, to string) error
 	// Remove deletes a file or an empty directory. A file that is open or
 	// pinned stays readable through its handle.
 	Remove(name string) error
-	// MakeDir makes one directory. ErrExist if the name is taken.
+	// MakeDir creates one directory. It returns ErrExist if the name is in use.
 	MakeDir(name string) error
-	// List returns the entries of a directory in the order of their names.
+	// List returns the entries of a directory, sorted by name.
 	List(dir string) ([]Entry, error)
 	// SyncDir makes the entries of a directory durable.
 	SyncDir(t *task.Task, dir string) error
-	// Buffer returns size bytes (a multiple of BlockSize) that WriteThrough
-	// can send to the device without a copy. It is never freed: keep it.
+	// Buffer allocates size bytes (a multiple of BlockSize) that WriteThrough can write without
+	// copying. The buffer is never freed, so reuse it.
 	Buffer(size int) []byte
-	// Space is the room left and in all, in bytes, for DescribeLogDirs.
+	// Space returns the free and total space in bytes, for DescribeLogDirs.
 	Space() (free, total int64)
-	// Full reports whether the room is used up but for what the disk keeps aside. Preallocate
-	// and Reserve leave that alone; everything else may use it. So whoever can do without
-	// writing does, and starts, deletions and commits go on.
+	// Full reports whether only the disk's emergency reserve is left. Preallocate and Reserve never
+	// use the reserve, but other calls may. Callers then skip nonessential writes, so that startup,
+	// deletions and commits can continue.
 	Full() bool
 }
 
-// Entry is one name in a directory.
+// Entry is a directory entry.
 type Entry struct {
 	Name string
 	Dir  bool
@@ -70,66 +69,63 @@ type Entry struct {
 	Size int64
 }
 
-// File is an open file. Positions count bytes from its start.
+// File is an open file. Positions are in bytes from the start of the file.
 type File interface {
-	// Name is the name it was opened by.
+	// Name returns the name with which the file was opened.
 	Name() string
-	// Size is the length, as seen by this handle: its own writes and truncates
-	// are counted, others' are not.
+	// Size returns the file's length. It reflects writes and truncations through this handle, but not
+	// through others.
 	Size() int64
-	// WriteAt puts p into the page cache at position, growing the file; bytes
-	// in between read as zero. ErrNoSpace, ErrIO. It never writes half of p and
-	// returns nil.
+	// WriteAt writes p to the page cache at position, extending the file if needed; any gap reads as
+	// zeros. It writes all of p, or fails with ErrNoSpace or ErrIO.
 	WriteAt(p []byte, position kafka.Position) error
-	// WriteVector is WriteAt for several pieces, one after the other.
+	// WriteVector is like WriteAt but writes several buffers consecutively.
 	WriteVector(pieces [][]byte, position kafka.Position) error
-	// ReadAt fills p from position, waiting for the device where it must. It
-	// returns how many bytes there were before the end of the file; fewer than
-	// len(p) is not an error.
+	// ReadAt reads into p from position, blocking the task if device I/O is needed. It returns the
+	// number of bytes read. A short read at the end of the file is not an error.
 	ReadAt(t *task.Task, p []byte, position kafka.Position) (int, error)
-	// ReadNow is ReadAt for bytes that are in memory; ErrCold when they aren't.
+	// ReadNow is like ReadAt but never blocks. It returns ErrCold if the range is not cached.
 	ReadNow(p []byte, position kafka.Position) (int, error)
-	// Resident reports whether a range can be sent without waiting for the
-	// device; it may be wrong a moment later.
+	// Resident reports whether a range is cached and can be sent without device I/O. The range may be
+	// evicted at any time.
 	Resident(position kafka.Position, length int64) bool
-	// Prefetch brings a range into memory, and waits until it is there: then ReadNow finds
-	// it, unless it was dropped again.
+	// Prefetch loads a range into the page cache and blocks until that is done. ReadNow then succeeds
+	// unless the range is evicted again.
 	Prefetch(t *task.Task, position kafka.Position, length int64) error
-	// Sync makes everything written to the file so far durable, its length
-	// included. On error, which is always ErrIO, see the rules: never again.
+	// Sync makes all earlier writes and the file's length durable. It fails only with ErrIO, and must
+	// not be retried; see the package documentation.
 	Sync(t *task.Task) error
-	// WriteThrough writes p, which came from Disk.Buffer, to a range that lies
-	// within the file's Size, and makes it durable before it returns. Position
-	// and length are multiples of BlockSize. A crash meanwhile leaves any mix of old
-	// and new blocks, and so does ErrNoSpace, after which the same may be written again.
-	// Don't mix with WriteAt on one file.
+	// WriteThrough writes p, which must come from Disk.Buffer, and makes it durable before returning.
+	// The range must lie within Size and be aligned to BlockSize. A crash during the call leaves any
+	// mix of old and new blocks. So does ErrNoSpace, after which the write may be retried. Do not mix
+	// WriteThrough and WriteAt on one file.
 	WriteThrough(t *task.Task, p []byte, position kafka.Position) error
-	// Preallocate makes the file size bytes long, with room on the device for
-	// all of them, reading as zeros where nothing was written.
+	// Preallocate extends the file to size bytes and allocates disk space for all of them. Unwritten
+	// ranges read as zeros.
 	Preallocate(size int64) error
-	// Reserve takes room on the device for a range that begins at or before the
-	// file's Size, and leaves the Size as it is: a WriteAt into the range then
-	// finds its room. Truncate gives back what is behind the new size. ErrNoSpace
-	// when there is no room, or the file system makes no such promise; ErrIO.
+	// Reserve allocates disk space for a range that starts at or before Size, without changing Size,
+	// so that a later WriteAt to the range does not run out of space. Truncate releases space reserved
+	// after the new size. Reserve returns ErrNoSpace if the disk is full or the file system does not
+	// support reservations, or ErrIO.
 	Reserve(position kafka.Position, length int64) error
-	// StartWriteback asks the kernel to begin writing a range to the device
-	// without waiting: write-behind in small steady steps.
+	// StartWriteback starts asynchronous writeback of a range. Calling it regularly spreads the cost
+	// of flushing.
 	StartWriteback(position kafka.Position, length int64)
-	// Truncate cuts the file to size. It asserts that no pinned range is cut: see PinnedFile.
+	// Truncate truncates the file to size. It asserts that no pinned range is affected; see
+	// PinnedFile.
 	Truncate(size int64) error
-	// Pin keeps the bytes of the file readable through Close and Remove until
-	// as many Unpins; a connection pins what it has queued. Any shard may call
-	// them.
+	// Pin keeps the file's contents readable, even after Close and Remove, until the matching Unpin. A
+	// connection pins the files that it has queued. Any shard may call Pin and Unpin.
 	Pin()
 	Unpin()
-	// Close gives the handle up. Nothing is synced.
+	// Close releases the handle without syncing.
 	Close() error
 }
 
-// PinnedFile is what a File is, too, where connections send ranges of files as they are when
-// they leave. Whoever truncates a file that others may be reading asks it first.
+// PinnedFile is implemented by a File whose queued ranges are read only when they are transmitted.
+// Check it before truncating a file that a connection may be sending.
 type PinnedFile interface {
-	// PinnedBehind reports whether something behind a position is still to be sent: a connection
-	// has queued a range that ends there, or somebody keeps all of the file pinned.
+	// PinnedBehind reports whether any byte after position is pinned, either by a range queued on a
+	// connection or by a pin on the whole file.
 	PinnedBehind(position kafka.Position) bool
 }

@@ -1,8 +1,8 @@
 package env
 
-// Limit is a bound that the program gives itself: how much it reads at once, or does in one step.
-// It has a name, and is usual in production. In a simulated world it may be lower, down to lowest:
-// the little that a run has would never come to the usual one, nor to what happens beyond it.
+// Limit returns the value of a named internal limit, such as a read size or the work per step. In
+// production it returns usual. The simulator may return as little as lowest, so that its small
+// workloads also exercise the code that handles reaching the limit.
 func (w *World) Limit(name string, lowest, usual int) int {
 	if w.Lower == nil {
 		return usual

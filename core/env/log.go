@@ -11,12 +11,12 @@ const (
 	LevelError Level = 8
 )
 
-// Log receives the events that an operator reads. The world adds the time, filters by level and
-// limits repeats. A nil Log discards everything.
+// Log receives events for the operator's log. The implementation adds the time, filters by level
+// and rate-limits repeats. A nil Log discards all events.
 //
-// The message is a constant. What varies goes into attrs, which alternate between string keys and
-// values, as in log/slog. Values are formatted before the call returns and never contain secrets.
-// Passing them allocates, so the data path logs only failures and changes of state.
+// The message must be a constant. Variable data goes in attrs, as alternating string keys and
+// values like in log/slog. Values are formatted before the call returns and must not contain
+// secrets. Passing them allocates, so the data path logs only failures and state changes.
 type Log func(level Level, message string, attrs ...any)
 
 // Debug logs detail that is off by default.
@@ -25,10 +25,10 @@ func (l Log) Debug(message string, attrs ...any) { l.emit(LevelDebug, message, a
 // Info logs an expected change of state.
 func (l Log) Info(message string, attrs ...any) { l.emit(LevelInfo, message, attrs) }
 
-// Warn logs a fault that the node works around or waits out.
+// Warn logs a fault that the node can tolerate or recover from.
 func (l Log) Warn(message string, attrs ...any) { l.emit(LevelWarn, message, attrs) }
 
-// Error logs a fault that needs an operator. The attribute "remedy" says what to do.
+// Error logs a fault that requires operator action, which the "remedy" attribute describes.
 func (l Log) Error(message string, attrs ...any) { l.emit(LevelError, message, attrs) }
 
 func (l Log) emit(level Level, message string, attrs []any) {

@@ -7,86 +7,82 @@ import (
 	"odradek/core/task"
 )
 
-// Errors that end a connection, as given to Door.Closed or returned by Dial.
+// Network errors, passed to Door.Closed or returned by Dial and Listen.
 var (
-	// ErrReset: the peer or the network broke the connection.
+	// ErrReset means that the peer or the network reset the connection.
 	ErrReset = errors.New("connection reset")
-	// ErrRefused: nobody listens at the address.
+	// ErrRefused means that nothing is listening on the address.
 	ErrRefused = errors.New("connection refused")
-	// ErrTimedOut: no answer to Dial in time.
+	// ErrTimedOut means that Dial did not complete before its deadline.
 	ErrTimedOut = errors.New("connection timed out")
-	// ErrFrameTooLarge: the peer announced a frame over the limit, or one of a
-	// negative length.
+	// ErrFrameTooLarge means that the peer sent a frame length that is negative or over the limit.
 	ErrFrameTooLarge = errors.New("frame length out of bounds")
-	// ErrAddressInUse: another listener has the address.
+	// ErrAddressInUse means that another listener is bound to the address.
 	ErrAddressInUse = errors.New("address in use")
-	// ErrEvicted: the connection was under Options.InitialFrameBytesMax, and others needed its
-	// memory or, on a real node that is full, its place among the connections.
+	// ErrEvicted means that a connection still subject to Options.InitialFrameBytesMax was closed to
+	// free its memory or, on a real node at its connection limit, its slot.
 	ErrEvicted = errors.New("evicted to free resources for other connections")
-	// ErrHandshake: the TLS handshake of Dial failed; the error that wraps it says why.
+	// ErrHandshake means that the TLS handshake in Dial failed. The wrapping error gives the cause.
 	ErrHandshake = errors.New("TLS handshake failed")
 )
 
 // Address is host:port.
 type Address string
 
-// Network carries streams of bytes and cuts them into Kafka's frames: a 4-byte
-// big-endian length, then that many bytes.
+// Network provides byte streams and splits incoming data into Kafka frames: a 4-byte big-endian
+// length followed by that many bytes.
 type Network interface {
-	// Listen accepts connections at an address. Every shard of a node listens
-	// at the same address and the world spreads the connections over them.
-	// Port 0 asks for any free port; see Listener.Address.
+	// Listen accepts connections on an address. All shards of a node listen on the same address, and
+	// connections are distributed among them. Port 0 selects a free port; see Listener.Address.
 	Listen(at Address, options Options, door Door) (Listener, error)
-	// Dial opens a connection to another node; the deadline bounds the wait.
-	// Door.Opened is not called for it.
+	// Dial connects to another node, blocking until the deadline at most. Door.Opened is not called
+	// for outbound connections.
 	Dial(t *task.Task, to Address, options Options, door Door, deadline kafka.Instant) (Conn, error)
-	// LimitConnections bounds, from now on, how many connections that came in the
-	// node keeps at once, those of all shards and listeners together, and how many
-	// of them from one host. A further one is closed at once; those that are open
-	// stay. Before it is called, there is no limit.
+	// LimitConnections limits the node's inbound connections across all shards and listeners, in total
+	// and per host. New connections over a limit are closed immediately; existing ones are kept. There
+	// is no limit until it is called.
 	LimitConnections(limits ConnectionLimits)
 }
 
-// ConnectionLimits say how many connections a node keeps at once.
+// ConnectionLimits limits a node's concurrent inbound connections.
 type ConnectionLimits struct {
-	// Max is for all of them, PerHostMax for those from one host.
+	// Max is the total limit and PerHostMax the limit per remote host.
 	Max, PerHostMax int
 }
 
-// Options limit what the connections of a listener may use.
+// Options configures connections and their resource limits.
 type Options struct {
-	// FrameBytesMax is the longest frame taken in (socket.request.max.bytes); a
-	// longer one closes its connection before anything is allocated for it.
+	// FrameBytesMax is the maximum incoming frame size (socket.request.max.bytes). A larger frame
+	// closes the connection before any memory is allocated for it.
 	FrameBytesMax int
-	// UnsentBytesMax: while more bytes than this wait to leave a connection,
-	// no further frame of it is delivered. A client that doesn't read costs
-	// this much and no more.
+	// UnsentBytesMax applies backpressure: while a connection has more unsent bytes than this, its
+	// incoming frames are not delivered. This bounds the memory used for a client that does not read.
 	UnsentBytesMax int
-	// BufferedBytesMax bounds the bytes of all frames of the shard that were
-	// received, whole or in part, and not yet released; over it, connections
-	// wait to be read. One frame is always let in. Zero: no limit.
+	// BufferedBytesMax limits the total size of the shard's unreleased frames, complete or partial.
+	// Above it, connections are not read, except that one frame is always admitted. Zero means no
+	// limit.
 	BufferedBytesMax int64
-	// SendBufferBytes is how much the kernel holds of what a connection sent and the
-	// peer has not confirmed, ReceiveBufferBytes how much of what came in and was not
-	// taken yet. A kernel has limits of its own, and may hold more or less. Zero or
-	// less: the kernel's choice, which grows with the connection's speed and distance.
+	// SendBufferBytes and ReceiveBufferBytes are the kernel's socket buffer sizes (SO_SNDBUF and
+	// SO_RCVBUF), which the kernel may adjust. With zero or less, the kernel tunes them to the
+	// connection's bandwidth and latency.
 	SendBufferBytes, ReceiveBufferBytes int
-	// InitialFrameBytesMax is a lower FrameBytesMax with which accepted connections begin
-	// (sasl.server.max.receive.size), until FrameLimiter.LiftFrameLimit. Zero: none. Together
-	// they hold about InitialBufferedBytesMax; beyond it, some end with ErrEvicted.
+	// InitialFrameBytesMax is a lower frame limit (sasl.server.max.receive.size) that applies to
+	// accepted connections until FrameLimiter.LiftFrameLimit. Zero disables it. Such connections
+	// together buffer about InitialBufferedBytesMax; beyond that, some are closed with ErrEvicted.
 	InitialFrameBytesMax int
-	// TLS names the certificates and settings with which connections are encrypted: the name of
-	// a listener. Empty: plaintext. Door.Opened is called, and Dial returns, after the handshake.
-	// A simulated world encrypts nothing.
+	// TLS is the name of the listener whose certificates and TLS settings to use, or empty for
+	// plaintext. Door.Opened is called, and Dial returns, after the handshake. The simulator does not
+	// encrypt.
 	TLS string
 	// Listener is the name by which ConnectionOverrides refer to a listener.
 	Listener string
 }
 
-// InitialBufferedBytesMax bounds the bytes of frames, whole or in part, of all connections of a
-// shard that are under InitialFrameBytesMax: a quarter of BufferedBytesMax at most. For worlds.
+// InitialBufferedBytesMax returns the limit on frame bytes buffered for all of a shard's
+// connections that are subject to InitialFrameBytesMax. It is at most a quarter of
+// BufferedBytesMax. It is for implementations of Network.
 func (o *Options) InitialBufferedBytesMax() int64 {
-	const usual = 16 << 20 // thousands of logins at once
+	const usual = 16 << 20 // enough for thousands of concurrent authentications
 	most := max(usual, 2*int64(o.InitialFrameBytesMax))
 	if o.BufferedBytesMax > 0 {
 		most = min(most, o.BufferedBytesMax/4)
@@ -94,64 +90,63 @@ func (o *Options) InitialBufferedBytesMax() int64 {
 	return most
 }
 
-// FrameLimiter is what a Conn is, too, in a world that has Options.InitialFrameBytesMax.
+// FrameLimiter is implemented by a Conn that supports Options.InitialFrameBytesMax.
 type FrameLimiter interface {
 	// LiftFrameLimit raises the connection's limit to Options.FrameBytesMax. A frame's length is
-	// checked after Door.Received of the frame before has returned, and not during a Pause.
+	// checked only after Door.Received has returned for the previous frame, and never while paused.
 	LiftFrameLimit()
 }
 
-// TLSConn is what a Conn is, too, in a world that has Options.TLS.
+// TLSConn is implemented by a Conn that supports Options.TLS.
 type TLSConn interface {
-	// PeerSubject is the subject of the peer's verified certificate, in the form of RFC 2253.
-	// ok is false if the peer showed none, or the connection is not encrypted.
+	// PeerSubject returns the subject of the peer's verified certificate in RFC 2253 format. ok is
+	// false if the peer presented no certificate or the connection is not encrypted.
 	PeerSubject() (subject string, ok bool)
 }
 
-// Listener is an open door.
+// Listener is a listening socket.
 type Listener interface {
-	// Address is where it listens, with the real port.
+	// Address returns the bound address, including the actual port.
 	Address() Address
-	// Close stops accepting; open connections stay.
+	// Close stops accepting connections. Existing connections remain open.
 	Close()
 }
 
-// Door is called by the network, on the shard's thread, between tasks.
+// Door handles connection events. The network calls it on the shard's thread, between tasks.
 type Door interface {
-	// Opened: a connection came in.
+	// Opened is called when a connection is accepted.
 	Opened(c Conn)
-	// Received: a whole frame came in, in the order of the stream. The callee
-	// owns the frame and must Release it, on this shard.
+	// Received is called for each complete frame, in stream order. The callee owns the frame and must
+	// Release it on this shard.
 	Received(c Conn, frame *Frame)
-	// Closed: the connection ended, by the peer (nil for a clean end of
-	// stream), by an error, or by Close (ErrClosed). It is the last call for
-	// the connection; what had not left is dropped.
+	// Closed is the last call for a connection. The cause is nil if the peer closed it cleanly,
+	// ErrClosed after Close, or another error. Unsent data is discarded.
 	Closed(c Conn, cause error)
 }
 
 // Conn is one connection.
 type Conn interface {
-	// Send queues chunks to leave in order. Bytes are copied before it
-	// returns; file ranges are pinned and read when they leave. Sending on a
-	// closed connection does nothing.
+	// Send queues chunks for transmission in order. Bytes are copied before it returns; file ranges
+	// are pinned, and read when they are transmitted. Send on a closed connection does nothing.
 	Send(chunks []Chunk)
 	// Pause stops or resumes the delivery of frames.
 	Pause(paused bool)
-	// Unsent is how many bytes wait to leave.
+	// Unsent returns the number of queued bytes.
 	Unsent() int64
-	// Close ends the connection at once. Door.Closed follows, later.
+	// Close closes the connection immediately. Door.Closed is called later.
 	Close()
-	// CloseAfterSend ends the connection once everything queued has left.
+	// CloseAfterSend closes the connection once all queued data has been sent.
 	CloseAfterSend()
-	// Local is this end's address, a specific one also under a wildcard listener; Remote the peer's.
+	// Local returns the local address, which is specific even on a wildcard listener. Remote returns
+	// the peer's address.
 	Local() Address
 	Remote() Address
-	// Attach keeps the owner's state of the connection; Attached returns it.
+	// Attach stores the owner's per-connection state, and Attached returns it.
 	Attach(state any)
 	Attached() any
 }
 
-// Chunk is a piece of what a connection sends: either Bytes, or a range of File.
+// Chunk is a piece of outgoing data: either Bytes or a range of File.
 type Chunk struct {
 	Bytes    []byte
 	File     File
@@ -159,7 +154,7 @@ type Chunk struct {
 	Length   int64
 }
 
-// Frame is one received frame, without its length, in a pooled buffer.
+// Frame is a received frame, without its length prefix, in a reference-counted pooled buffer.
 type Frame struct {
 	// Payload is valid until the last Release. Its owner may write to it.
 	Payload []byte
@@ -167,27 +162,27 @@ type Frame struct {
 	holders int32
 }
 
-// FramePool takes a frame's buffer back.
+// FramePool recycles released frames.
 type FramePool interface {
 	Recycle(f *Frame)
 }
 
-// NewFrame makes a frame with one holder; for worlds.
+// NewFrame returns a frame with one reference. It is for implementations of Network.
 func NewFrame(payload []byte, home FramePool) *Frame {
 	return &Frame{Payload: payload, home: home, holders: 1}
 }
 
-// Renew makes a recycled frame ready for new use; for worlds.
+// Renew resets a recycled frame for reuse. It is for implementations of Network.
 func (f *Frame) Renew(payload []byte) {
 	f.Payload, f.holders = payload, 1
 }
 
-// Retain adds a holder.
+// Retain adds a reference.
 func (f *Frame) Retain() { //sim:unreached it is for other programs
 	f.holders++
 }
 
-// Release drops a holder; the last one gives the buffer back to its pool.
+// Release drops a reference. The last Release returns the buffer to its pool.
 func (f *Frame) Release() {
 	f.holders--
 	if f.holders < 0 { //sim:unreached a run that gets here has found a fault

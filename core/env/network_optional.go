@@ -7,19 +7,19 @@ type TransferConn interface {
 	InTransit() (sending, receiving int64)
 }
 
-// NamedConn is implemented by a Conn in a world that has Options.TLS.
+// NamedConn is implemented by a Conn that supports Options.TLS.
 type NamedConn interface {
-	// ServerName is the host name that the client sent in its TLS handshake (SNI), or "".
+	// ServerName returns the host name from the client's TLS handshake (SNI), or "".
 	ServerName() string
 }
 
-// Resolver is implemented by a Network that caches the addresses of host names. No method waits.
+// Resolver is implemented by a Network that caches DNS results. Its methods never block.
 type Resolver interface {
 	// Prefetch resolves a name in the background unless a recent result is cached, so that a later
 	// Dial does not wait for the name service.
 	Prefetch(to Address)
 	// Addresses returns the cached addresses of a name, in the order in which Dial tries them.
 	Addresses(to Address) []Address
-	// Demote makes later dials of a name try one of its addresses, a Conn.Remote, last.
+	// Demote makes later dials of a name try the address remote, taken from Conn.Remote, last.
 	Demote(to, remote Address)
 }

@@ -8,9 +8,9 @@ import (
 	"odradek/core/task"
 )
 
-// ReplaceFile puts a file in place of what may have its name, in one step: after a crash it is
-// the old one or the new one, whole. Until then the new one has the name temporary, in the same
-// directory. The new name is durable after SyncDir.
+// ReplaceFile creates or replaces a file atomically: after a crash, name has either its old or its
+// complete new contents. The data is first written to temporary, which must be in the same
+// directory. The replacement is durable after SyncDir.
 func ReplaceFile(t *task.Task, disk Disk, name, temporary string, contents []byte) error {
 	if err := disk.Remove(temporary); err != nil && !errors.Is(err, ErrNotExist) {
 		return err
@@ -24,7 +24,7 @@ func ReplaceFile(t *task.Task, disk Disk, name, temporary string, contents []byt
 		err = file.Sync(t)
 	}
 	if err = errors.Join(err, file.Close()); err != nil {
-		_ = disk.Remove(temporary) // gives back the room, if that is what was missing
+		_ = disk.Remove(temporary) // frees the space in case the disk is full
 		return fmt.Errorf("write %s: %w", temporary, err)
 	}
 	return disk.Rename(temporary, name)

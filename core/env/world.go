@@ -5,39 +5,38 @@ import (
 	"odradek/core/task"
 )
 
-// World is what one shard of one node is booted with. All of its members are
-// owned by the shard's thread.
+// World is the environment of one shard, passed to it at startup. Only the shard's thread may use
+// its fields.
 type World struct {
 	Loop    *task.Loop
 	Clock   Clock
 	Random  Random
 	Network Network
-	// Disk is the log directory. Each shard has its own handle of the same
-	// directory; names never collide because a shard only touches what it owns.
+	// Disk is the log directory. Each shard has its own handle to the same directory, and accesses
+	// only the files that it owns.
 	Disk   Disk
 	Shards Shards
 	Trace  Trace
-	// Beside runs work that only computes beside the shard, on another thread where there
-	// is one, and waits for its end: others have their turns meanwhile. The work may use
-	// what nobody else touches before Beside returns, and nothing of the world. If the
-	// task is unwound while it waits, the work may go on.
+	// Beside runs CPU-bound work on a worker thread, if one is available, and blocks the task until it
+	// completes. Other tasks run in the meantime. The work must not use the World, or any data that
+	// other code accesses before Beside returns. If the task is cancelled, the work may continue.
 	Beside func(t *task.Task, work func())
-	// Halt gives up the node: it stops serving as a killed process would, with
-	// reason as its last words. It returns; the shard gets no further events.
+	// Halt stops the node as if its process were killed, and reports reason as the fatal error. Halt
+	// returns, but the shard receives no more events.
 	Halt func(reason error)
-	// Verifies is set where all of a state may be looked at after each step, to assert what
-	// must hold of it: in the simulator. A real node has no time for it.
+	// Verifies enables full invariant checks after each step. The simulator sets it; the checks are
+	// too expensive for production.
 	Verifies bool
-	// Lower is set where limits may be lower than usual; see Limit.
+	// Lower, if set, overrides internal limits; see Limit.
 	Lower func(name string, lowest, usual int) int
-	// ReadClock is set where time passes within a turn; see Precise.
+	// ReadClock, if set, reads a clock that advances within a turn; see Precise.
 	ReadClock func() kafka.Instant
 	// Log receives events for the operator. It may be nil.
 	Log Log
 }
 
-// Precise is Clock.Now plus the time that has passed within the turn, for measuring work. In the
-// simulator none passes.
+// Precise returns Clock.Now plus the time elapsed in the current turn, for measuring work. In the
+// simulator no time elapses within a turn.
 func (w *World) Precise() kafka.Instant {
 	if w.ReadClock == nil {
 		return w.Loop.Now()
@@ -45,45 +44,44 @@ func (w *World) Precise() kafka.Instant {
 	return w.ReadClock() //sim:unreached it is for the real world
 }
 
-// Clock tells two times. Now is the loop's instant: monotonic, constant within
-// a turn, for time-outs. Wall is for what records say; it may jump.
+// Clock provides two clocks. Now is the loop's monotonic time, used for timeouts; it is constant
+// within a turn. Wall is the wall-clock time, used for record timestamps; it may jump.
 type Clock interface {
 	Now() kafka.Instant
 	Wall() kafka.Timestamp
 }
 
-// Random is a named stream of random numbers. A stream's numbers depend on the
-// seed, its name and how often it was asked, on nothing else.
+// Random is a named stream of random numbers. Each value depends only on the seed, the stream's
+// name and the number of earlier calls.
 type Random interface {
 	Uint64() uint64
-	// Fork makes an independent stream for a purpose.
+	// Fork returns an independent stream named after its purpose.
 	Fork(purpose string) Random
 }
 
-// Shards are the mailboxes between the shards of a node. Messages from one
-// shard to another arrive in the order they were sent.
+// Shards passes messages between the shards of a node. Messages from one shard to another are
+// delivered in order. Shards may also share read-only data, such as the metadata image.
 type Shards interface {
-	// Self is this shard's index, from 0.
+	// Self returns this shard's zero-based index.
 	Self() int
-	// Count is how many shards the node has.
+	// Count returns the number of shards in the node.
 	Count() int
-	// Send puts a message into a shard's mailbox, also its own. The sender
-	// must not touch what the message points to until it is answered.
+	// Send queues a message for a shard, which may be the sender. The sender must not access mutable
+	// data that the message refers to until it receives the reply.
 	Send(to int, message any)
-	// Receive sets who is called with each message. It is called once, at boot.
+	// Receive sets the message handler. Call it once, at startup.
 	Receive(handler func(from int, message any))
 }
 
-// Trace takes in what happened, for the determinism hash, the story of a run
-// and the coverage signal. In production it does nothing. Nothing is formatted
-// on the way in.
+// Trace records events for the simulator's determinism hash, run history and coverage. In
+// production it does nothing. Arguments are not formatted when they are recorded.
 type Trace interface {
-	// Event records that kind happened to subject, with two numbers whose
-	// meaning belongs to the kind.
+	// Event records an event of a given kind for subject. The meaning of a and b
+	// depends on the kind.
 	//
 	//tidy:allow bare-int64 the numbers of a story have as many meanings as kinds
 	Event(kind, subject string, a, b int64)
-	// Sometimes records that a rare place was reached, and whether the rare
-	// condition held: over a campaign every site must hit both.
+	// Sometimes records that a site was reached, and whether its rare condition was true. A simulation
+	// campaign must observe both outcomes at every site.
 	Sometimes(site string, hit bool)
 }

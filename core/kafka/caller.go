@@ -1,36 +1,35 @@
 package kafka
 
-// Caller is who sent a request. It goes with the request wherever that is answered: on
-// another shard, or forwarded to another node.
+// Caller identifies the sender of a request. It accompanies the request to another shard or node.
 type Caller struct {
-	// Principal is who the caller has proven to be.
+	// Principal is the caller's authenticated identity.
 	Principal Principal
-	// Host is the IP address that the caller's connection comes from, without a port.
+	// Host is the caller's IP address, without a port.
 	Host string
-	// ClientID is the client.id of the request's header: a name for logs and quotas, which
-	// proves nothing.
+	// ClientID is the client.id from the request header. It is used for logging and quotas, and is not
+	// authenticated.
 	ClientID string
-	// Listener is the name of the listener that the connection came in by.
+	// Listener is the name of the listener that accepted the connection.
 	Listener string
-	// ByToken: the caller has logged in with a delegation token of the principal's.
+	// ByToken is true if the caller authenticated with a delegation token.
 	ByToken bool
 }
 
-// Principal is an identity that access is granted to, as Kafka's KafkaPrincipal.
+// Principal is an identity that ACLs refer to, like Kafka's KafkaPrincipal.
 type Principal struct {
-	// Type is "User" for everybody whom Kafka itself authenticates.
+	// Type is "User" for all of Kafka's built-in authentication methods.
 	Type string
 	Name string
 }
 
-// Anonymous is the principal of a connection without authentication.
+// Anonymous returns the principal of an unauthenticated connection.
 func Anonymous() Principal { return User("ANONYMOUS") }
 
-// UserType is the type of all principals that log in.
+// UserType is the type of all authenticated principals.
 const UserType = "User"
 
-// User is the principal of a user's name.
+// User returns the principal for a user name.
 func User(name string) Principal { return Principal{UserType, name} }
 
-// String is the principal as ACLs and records have it: User:alice.
+// String returns the form used in ACLs and records, such as User:alice.
 func (p Principal) String() string { return p.Type + ":" + p.Name }

@@ -2,9 +2,8 @@ package kafka
 
 import "strconv"
 
-// ErrorCode is the answer to a client's mistake or to a state it has to wait
-// out, as Kafka numbers them. Zero is success. Every code that a request may
-// get is documented with the API that gives it.
+// ErrorCode is a Kafka protocol error code. It reports an invalid request or a condition that the
+// client should retry. Zero means success. Each API documents the codes that it returns.
 //
 // Source: Kafka protocol guide, error codes.
 type ErrorCode int16
@@ -153,10 +152,10 @@ const (
 	ErrControllerIDNotRegistered              ErrorCode = 136
 )
 
-// Error makes a code usable as an error. None is not an error.
+// Error implements the error interface. None must not be used as an error.
 func (c ErrorCode) Error() string { return c.String() }
 
-// String returns Kafka's own name of the code.
+// String returns Kafka's name for the code.
 func (c ErrorCode) String() string {
 	index := int(c) + 1
 	if index < 0 || index >= len(errorNames) || errorNames[index] == "" {

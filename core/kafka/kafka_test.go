@@ -22,7 +22,7 @@ func TestSequenceWrapsAsKafkasDoes(t *testing.T) {
 	}
 }
 
-// A setting of Long.MAX milliseconds means never, not at once.
+// A setting of Long.MAX_VALUE milliseconds means never and must not overflow.
 func TestTimesDoNotWrap(t *testing.T) {
 	for n, want := range map[int64]time.Duration{
 		0: 0, 1500: 1500 * time.Millisecond, -1: -time.Millisecond,

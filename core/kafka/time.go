@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// Instant is a moment of a node's monotonic clock, in nanoseconds since some
-// start that means nothing. It is for time-outs and never leaves the node.
+// Instant is a reading of a node's monotonic clock, in nanoseconds since an arbitrary origin. It is
+// used for timeouts and is never sent to other nodes.
 type Instant int64
 
-// Plus returns the instant d later; Never where that is further than instants go.
+// Plus returns i+d, or Never on overflow.
 func (i Instant) Plus(d time.Duration) Instant {
 	if later := i + Instant(d); later >= i || d < 0 {
 		return later
@@ -20,19 +20,18 @@ func (i Instant) Plus(d time.Duration) Instant {
 // Since returns the duration from earlier to i.
 func (i Instant) Since(earlier Instant) time.Duration { return time.Duration(i - earlier) }
 
-// Never is an instant that does not come: the deadline of a wait without one.
+// Never is the largest Instant. As a deadline, it means no timeout.
 const Never Instant = 1<<63 - 1
 
-// Timestamp is wall-clock time in milliseconds since the Unix epoch. It is for
-// records only: it may jump either way.
+// Timestamp is wall-clock time in milliseconds since the Unix epoch. Use it only for records: the
+// wall clock can jump in either direction.
 type Timestamp int64
 
 // NoTimestamp is Kafka's -1.
 const NoTimestamp Timestamp = -1
 
-// Milliseconds is a setting's number of milliseconds as a duration. Settings may be up
-// to Long.MAX, for never: what a duration can't hold is the longest there is, some 292
-// years, and not a negative one.
+// Milliseconds converts a setting in milliseconds to a Duration. Settings use Long.MAX_VALUE to
+// mean never, so the result saturates at about 292 years instead of overflowing.
 func Milliseconds(n int64) time.Duration {
 	const most = math.MaxInt64 / int64(time.Millisecond)
 	if n > most {

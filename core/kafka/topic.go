@@ -6,26 +6,26 @@ import (
 	"errors"
 )
 
-// TopicID is a topic's 16-byte identity: a name that is created again gets a
-// new one. The zero id is never valid. Source: KIP-516.
+// TopicID is a topic's 16-byte unique ID. A topic that is recreated with the same name gets a new
+// ID. The zero ID is invalid. Source: KIP-516.
 type TopicID [16]byte
 
-// MetadataTopicID is the fixed id of __cluster_metadata.
+// MetadataTopicID returns the fixed ID of __cluster_metadata.
 func MetadataTopicID() TopicID { return TopicID{15: 1} }
 
-// IsZero reports whether the id is the invalid one.
+// IsZero reports whether id is the invalid zero ID.
 func (id TopicID) IsZero() bool { return id == TopicID{} }
 
-// Compare orders ids by their bytes.
+// Compare orders IDs bytewise.
 func (id TopicID) Compare(other TopicID) int { return bytes.Compare(id[:], other[:]) }
 
-// String writes the id as Kafka does: URL-safe base64 without padding.
+// String formats the ID as Kafka does: URL-safe base64 without padding.
 func (id TopicID) String() string { return base64.RawURLEncoding.EncodeToString(id[:]) }
 
 // ErrTopicID is returned for text that is not 16 bytes of URL-safe base64.
 var ErrTopicID = errors.New("invalid topic ID: expected 22 characters of URL-safe base64")
 
-// ParseTopicID reads what String writes.
+// ParseTopicID parses the format that String returns.
 func ParseTopicID(text string) (TopicID, error) {
 	var id TopicID
 	raw, err := base64.RawURLEncoding.DecodeString(text)
@@ -36,14 +36,14 @@ func ParseTopicID(text string) (TopicID, error) {
 	return id, nil
 }
 
-// TopicPartition names one partition by its topic's id, so that a topic which
-// is deleted and made again is another one.
+// TopicPartition identifies a partition by topic ID, which distinguishes a recreated topic from its
+// predecessor.
 type TopicPartition struct {
 	Topic     TopicID
 	Partition Partition
 }
 
-// Compare orders by topic id, then partition.
+// Compare orders by topic ID, then partition.
 func (p TopicPartition) Compare(other TopicPartition) int {
 	if c := p.Topic.Compare(other.Topic); c != 0 {
 		return c
@@ -55,14 +55,13 @@ func (p TopicPartition) Compare(other TopicPartition) int {
 const (
 	// MetadataTopic is the name of the metadata log.
 	MetadataTopic = "__cluster_metadata"
-	// ConsumerOffsetsTopic is the name of the topic that keeps groups and offsets.
+	// ConsumerOffsetsTopic stores group metadata and committed offsets.
 	ConsumerOffsetsTopic = "__consumer_offsets"
-	// TransactionStateTopic is the name of the topic that keeps transactions.
+	// TransactionStateTopic stores transaction state.
 	TransactionStateTopic = "__transaction_state"
-	// ShareGroupStateTopic is the name of the topic where Kafka keeps the state of
-	// share groups.
+	// ShareGroupStateTopic stores share group state in Apache Kafka.
 	ShareGroupStateTopic = "__share_group_state"
-	// TopicNameMax is the longest legal topic name, in bytes: directory names
-	// must leave room for the partition and a suffix.
+	// TopicNameMax is the maximum topic name length in bytes. It leaves space in a directory name for
+	// the partition number and a suffix.
 	TopicNameMax = 249
 )

@@ -2,10 +2,9 @@ package task
 
 import "odradek/core/kafka"
 
-// Each runs work for every i in [0, count) and returns when all have ended: up
-// to width of them at the same time, begun in order. It is for work that mostly
-// waits, such as many syncs that the device can do together. If the caller is
-// cancelled, so is the work.
+// Each calls work for every i in [0, count) and returns when all calls have finished. Calls start
+// in order, and up to width run concurrently. It suits I/O-bound work, such as syncs that the
+// device can overlap. Cancelling the caller cancels the work.
 func Each(t *Task, name string, count, width int, work func(t *Task, i int)) {
 	next, running := 0, 0
 	var ended Signal
@@ -30,6 +29,6 @@ func Each(t *Task, name string, count, width int, work func(t *Task, i int)) {
 		}))
 	}
 	for running > 0 {
-		_ = ended.Wait(t, kafka.Never, name) // without a deadline it only ends by a notification
+		_ = ended.Wait(t, kafka.Never, name) // cannot fail without a deadline
 	}
 }

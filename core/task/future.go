@@ -5,7 +5,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// Future is a value that comes later, once.
+// Future is the result of an asynchronous operation. It is resolved once.
 type Future[T any] struct {
 	signal Signal
 	done   bool
@@ -13,8 +13,7 @@ type Future[T any] struct {
 	err    error
 }
 
-// Resolve gives the value, or the error, and wakes who awaits it. It is called
-// exactly once.
+// Resolve sets the result and wakes all waiting tasks. It must be called exactly once.
 func (f *Future[T]) Resolve(value T, err error) {
 	assert.That(!f.done, "a future is resolved once")
 	f.done, f.value, f.err = true, value, err
@@ -24,8 +23,8 @@ func (f *Future[T]) Resolve(value T, err error) {
 // Done reports whether the future was resolved.
 func (f *Future[T]) Done() bool { return f.done }
 
-// Await waits for the value; it returns ErrDeadline if the deadline
-// (kafka.Never for none) passes first.
+// Await blocks until the future is resolved and returns its result. It returns ErrDeadline if the
+// deadline (kafka.Never for none) expires first.
 func (f *Future[T]) Await(t *Task, deadline kafka.Instant, reason string) (T, error) {
 	for !f.done {
 		if err := f.signal.Wait(t, deadline, reason); err != nil {

@@ -5,59 +5,57 @@ import (
 	"odradek/core/kafka"
 )
 
-// runsPerTurnMax bounds how many task switches one Turn makes before it hands
-// control back to the world, so that a chatty pair of tasks cannot starve the
-// sockets.
+// runsPerTurnMax limits the task switches in one Turn, so that tasks that keep waking each other
+// cannot starve network I/O.
 const runsPerTurnMax = 4096
 
-// idleTasksMax bounds how many finished coroutines a loop keeps for reuse.
+// idleTasksMax limits the number of finished coroutines pooled for reuse.
 const idleTasksMax = 1024
 
-// Loop is the single-threaded scheduler of one shard. All of its methods are
-// called from the thread that drives it, or from tasks on it.
+// Loop is the single-threaded scheduler of one shard. Its methods must be called from the thread
+// that drives it, or from its tasks.
 type Loop struct {
 	now    kafka.Instant
 	ready  queue[*Task]
-	later  queue[*Task] // yielded: they run in the next turn
+	later  queue[*Task] // tasks that yielded until the next turn
 	timers timers
 	atEnd  []func()
 	live   *Task // oldest first, doubly linked
 	newest *Task
 	idle   []*Task
-	// running is the task that has control, or nil between tasks.
+	// running is the current task, or nil between tasks.
 	running *Task
 	closing bool
 	count   int
-	// Observe, when set, is told of every switch to a task, before it runs.
+	// Observe, if set, is called before every switch to a task.
 	Observe func(t *Task)
 }
 
-// NewLoop makes a loop whose clock starts at now.
+// NewLoop returns a loop whose clock starts at now.
 func NewLoop(now kafka.Instant) *Loop { return &Loop{now: now} }
 
-// Now is the instant of the current turn. It does not move within a turn.
+// Now returns the time of the current turn. It is constant within a turn.
 func (l *Loop) Now() kafka.Instant { return l.now }
 
-// Tasks is the number of tasks that have not finished.
+// Tasks returns the number of unfinished tasks.
 func (l *Loop) Tasks() int { return l.count }
 
-// AtTurnEnd registers fn to run at the end of every turn, after the ready tasks
-// have run, for work that is gathered over a turn. It may make tasks ready.
+// AtTurnEnd registers fn to run at the end of every turn, after the ready tasks. Use it to batch
+// work across a turn. fn may wake tasks.
 func (l *Loop) AtTurnEnd(fn func()) { l.atEnd = append(l.atEnd, fn) }
 
-// Advance sets the clock for the callbacks that the world is about to make: a
-// callback after a long silence must see now, not the time of the last turn.
-// No timer fires and no task runs before the Turn that follows.
+// Advance sets the clock before the environment delivers callbacks, so that a callback after an
+// idle period sees the current time. No timer fires and no task runs until the next Turn.
 func (l *Loop) Advance(now kafka.Instant) {
 	assert.That(l.running == nil, "Advance is not called from a task")
 	l.now = max(l.now, now)
 }
 
-// Turn sets the clock, fires due timers, runs every ready task until it waits,
-// then runs the turn-end functions. It reports whether there is more to do at
-// once: the world then calls Turn again after a look at its sockets.
+// Turn runs one iteration of the loop. It sets the clock, fires expired timers, runs ready tasks
+// until they block, and calls the AtTurnEnd functions. It reports whether tasks are still ready, in
+// which case the caller should poll for I/O and call Turn again.
 //
-// The world calls it after every batch of events it delivered.
+// The environment calls Turn after delivering each batch of events.
 func (l *Loop) Turn(now kafka.Instant) (more bool) {
 	assert.That(l.running == nil, "Turn is not called from a task")
 	if now > l.now {
@@ -80,8 +78,8 @@ func (l *Loop) runReady() {
 	}
 }
 
-// NextDeadline is when the next timer is due, kafka.Never when there is none.
-// A loop with ready tasks answers its own now.
+// NextDeadline returns the expiry of the next timer, or kafka.Never if there is none. If tasks are
+// ready, it returns the current time.
 func (l *Loop) NextDeadline() kafka.Instant {
 	if l.ready.len() > 0 {
 		return l.now
@@ -89,8 +87,8 @@ func (l *Loop) NextDeadline() kafka.Instant {
 	return l.timers.next()
 }
 
-// Close cancels every task, oldest first, runs their defers and frees their
-// coroutines. The loop can't be used afterwards.
+// Close cancels all tasks, oldest first, runs their deferred functions and frees their coroutines.
+// The loop cannot be used afterwards.
 func (l *Loop) Close() {
 	assert.That(l.running == nil, "Close is not called from a task")
 	l.closing = true
@@ -114,8 +112,8 @@ func (l *Loop) Close() {
 	l.atEnd = nil
 }
 
-// Stories lists the tasks that have not finished, oldest first, with what each
-// waits for: the first thing to read when a loop seems stuck.
+// Stories describes each unfinished task and what it is blocked on, oldest first. Use it to
+// diagnose a hang.
 func (l *Loop) Stories() []string {
 	var lines []string
 	for t := l.live; t != nil; t = t.nextLive {

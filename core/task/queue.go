@@ -2,25 +2,25 @@ package task
 
 import "odradek/core/kafka"
 
-// Queue hands values from one task to another in order. It has no limit of its
-// own: whoever puts must have one.
+// Queue is an unbounded FIFO queue between tasks. Producers must enforce their own limit.
 type Queue[T any] struct {
 	items  queue[T]
 	signal Signal
 }
 
-// Put appends a value and wakes one taker.
+// Put appends a value and wakes one task blocked in Take.
 func (q *Queue[T]) Put(value T) {
 	q.items.push(value)
 	q.signal.Notify()
 }
 
-// Len is the number of values not yet taken.
+// Len returns the number of queued values.
 func (q *Queue[T]) Len() int { //sim:unreached it is for other programs
 	return q.items.len()
 }
 
-// Take waits for the next value; ErrDeadline if the deadline passes first.
+// Take removes and returns the oldest value, blocking while the queue is empty. It returns
+// ErrDeadline if the deadline expires first.
 func (q *Queue[T]) Take(t *Task, deadline kafka.Instant, reason string) (T, error) {
 	for q.items.len() == 0 {
 		if err := q.signal.Wait(t, deadline, reason); err != nil {
@@ -31,7 +31,7 @@ func (q *Queue[T]) Take(t *Task, deadline kafka.Instant, reason string) (T, erro
 	return q.items.pop(), nil
 }
 
-// queue is a growing ring.
+// queue is a growable ring buffer.
 type queue[T any] struct {
 	ring  []T
 	first int

@@ -2,16 +2,16 @@ package task
 
 import "odradek/core/kafka"
 
-// Signal is a place where tasks wait for a state to change. It remembers
-// nothing: check the state, wait, check again.
+// Signal is a condition variable for tasks. Notifications are not stored, so call Wait in a loop
+// that checks the condition.
 type Signal struct {
 	first *Task
 	last  *Task
 }
 
-// Wait waits until Notify or Broadcast picks the task, or the deadline
-// (kafka.Never for none) passes, which returns ErrDeadline. The reason
-// completes "waits for ..." in stories.
+// Wait blocks until Notify or Broadcast wakes the task. It returns ErrDeadline if the deadline
+// (kafka.Never for none) expires first. The reason completes the phrase "waits for ..." in
+// diagnostics.
 func (s *Signal) Wait(t *Task, deadline kafka.Instant, reason string) error {
 	t.checkUnwinding()
 	if deadline <= t.loop.now {
@@ -39,14 +39,14 @@ func (s *Signal) Notify() {
 	}
 }
 
-// Broadcast wakes every task that waits now, in the order in which they came.
+// Broadcast wakes all waiting tasks in FIFO order.
 func (s *Signal) Broadcast() {
 	for s.first != nil {
 		s.first.wake()
 	}
 }
 
-// Waiting reports whether any task waits here.
+// Waiting reports whether any task is waiting on s.
 func (s *Signal) Waiting() bool { return s.first != nil }
 
 func (t *Task) leavePlace() {

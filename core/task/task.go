@@ -12,7 +12,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// ErrDeadline is returned by a wait whose deadline passed first.
+// ErrDeadline is returned by a blocking call whose deadline has expired.
 var ErrDeadline = errors.New("deadline exceeded")
 
 type state uint8
@@ -24,20 +24,18 @@ const (
 	waiting
 )
 
-// Task is a coroutine on a loop. It is handed to the function it runs, which
-// passes it down to everything that may wait: a function with a *Task among its
-// parameters is one that waits.
+// Task is a coroutine on a loop. The task's function receives it and passes it to every call that
+// may block. By convention, a function can block only if it takes a *Task.
 type Task struct {
 	loop  *Loop
 	name  string
 	since kafka.Instant
 	fn    func(*Task)
 	state state
-	// unwinding is set by cancel: every wait then panics with unwind, so that
-	// defers run and nothing else does.
+	// unwinding is set by cancel. Every blocking call then panics with unwind, so only deferred
+	// functions run.
 	unwinding bool
-	// generation rises when the coroutine is given a new function, so that a
-	// Handle of the old one does nothing.
+	// generation increases when the coroutine is reused, which invalidates old Handles.
 	generation uint64
 	failure    *Failure
 
@@ -45,7 +43,7 @@ type Task struct {
 	stop  func()
 	yield func(struct{}) bool
 
-	// what the task waits for
+	// State of the current wait.
 	waitsFor string
 	timer    Timer
 	timedOut bool
@@ -57,17 +55,17 @@ type Task struct {
 	nextLive *Task
 }
 
-// Handle names one run of a task and stays harmless after its end.
+// Handle refers to a spawned task. It remains safe to use after the task finishes.
 type Handle struct {
 	task       *Task
 	generation uint64
 }
 
-// Spawn makes a task that runs fn, beginning in this turn or the next. The name
-// is for people: a constant, or built from what the task is about.
+// Spawn creates a task that runs fn, starting in this turn or the next. The name appears in
+// diagnostics and traces; use a constant, or derive it from the task's subject.
 func (l *Loop) Spawn(name string, fn func(*Task)) Handle {
 	if l.closing {
-		return Handle{} // the defers of unwound tasks may get here
+		return Handle{} // reachable from the deferred functions of cancelled tasks
 	}
 	t := l.take()
 	t.name, t.fn, t.since = name, fn, l.now
@@ -85,8 +83,8 @@ func (l *Loop) Spawn(name string, fn func(*Task)) Handle {
 	return Handle{t, t.generation}
 }
 
-// Cancel unwinds the task: its present or next wait does not return, its defers
-// run. A task that has finished is left alone.
+// Cancel unwinds the task: its current or next blocking call does not return, and its deferred
+// functions run. Cancelling a finished task does nothing.
 func (h Handle) Cancel() {
 	if h.Alive() {
 		h.task.cancel()
@@ -98,18 +96,18 @@ func (h Handle) Alive() bool {
 	return h.task != nil && h.task.generation == h.generation && h.task.state != finished
 }
 
-// Name is what the task was spawned as.
+// Name returns the name passed to Spawn.
 func (t *Task) Name() string { return t.name }
 
-// Loop is the loop the task runs on.
+// Loop returns the task's loop.
 func (t *Task) Loop() *Loop { //sim:unreached it is for other programs
 	return t.loop
 }
 
-// Now is the instant of the current turn.
+// Now returns the time of the current turn.
 func (t *Task) Now() kafka.Instant { return t.loop.now }
 
-// Sleep waits until d has passed. A duration of zero or less yields.
+// Sleep blocks the task for d. If d is zero or negative, it yields.
 func (t *Task) Sleep(d time.Duration) {
 	if d <= 0 {
 		t.Yield()
@@ -121,7 +119,7 @@ func (t *Task) Sleep(d time.Duration) {
 // Sleeping is the Reason of a Wait in Sleep or SleepUntil.
 const Sleeping = "a sleep"
 
-// SleepUntil waits for an instant.
+// SleepUntil blocks the task until the given time. If that has passed, it yields.
 func (t *Task) SleepUntil(at kafka.Instant) {
 	if at <= t.loop.now {
 		t.Yield()
@@ -131,8 +129,8 @@ func (t *Task) SleepUntil(at kafka.Instant) {
 	t.park(at)
 }
 
-// Yield lets the other tasks and the world's events have a turn: for long work
-// that is cut into bounded steps.
+// Yield suspends the task until the next turn, so that other tasks and I/O can proceed. Call it
+// between the steps of long-running work.
 func (t *Task) Yield() {
 	t.checkUnwinding()
 	t.state = ready
@@ -141,7 +139,7 @@ func (t *Task) Yield() {
 	t.switchOut()
 }
 
-// Story is one line about the task for a person.
+// Story returns a one-line description of the task: its name, age and state.
 func (t *Task) Story() string {
 	at := "is ready"
 	switch t.state {
@@ -155,7 +153,7 @@ func (t *Task) Story() string {
 	return fmt.Sprintf("%s, for %v, %s", t.name, t.loop.now.Since(t.since), at)
 }
 
-// park waits for makeReady or the deadline; it reports which.
+// park blocks until the task is woken or the deadline expires. It returns false on timeout.
 func (t *Task) park(deadline kafka.Instant) (inTime bool) {
 	t.checkUnwinding()
 	assert.That(t.loop.running == t, "only the running task can block")
@@ -182,7 +180,7 @@ func (t *Task) checkUnwinding() {
 	}
 }
 
-// unwind is what a cancelled task's waits panic with; the root recovers it.
+// unwind is the panic value that unwinds a cancelled task. Task.run recovers it.
 type unwind struct{}
 
 func (t *Task) makeReady() {
@@ -191,7 +189,7 @@ func (t *Task) makeReady() {
 	t.loop.ready.push(t)
 }
 
-// wake ends a wait that is not a time-out.
+// wake makes a blocked task ready before its deadline.
 func (t *Task) wake() {
 	t.timer.Stop()
 	t.leavePlace()
@@ -211,7 +209,7 @@ func (t *Task) cancel() {
 	}
 }
 
-// resume gives control to t until it waits or finishes.
+// resume runs t until it blocks or finishes.
 func (l *Loop) resume(t *Task) {
 	assert.That(t.state == ready, "only a ready task is resumed")
 	if l.Observe != nil {
@@ -223,7 +221,7 @@ func (l *Loop) resume(t *Task) {
 	l.running = nil
 	if t.failure != nil { //sim:unreached a run that gets here has found a fault
 		t.state = finished
-		l.unlist(t) // its coroutine is over, so the loop can still be closed
+		l.unlist(t) // its coroutine has exited, so Close must not resume it
 		panic(t.failure)
 	}
 	if t.state == running {
@@ -242,7 +240,7 @@ func (l *Loop) finish(t *Task) {
 	}
 }
 
-// unlist takes a task that is over out of the loop's list.
+// unlist removes a finished task from the list of live tasks.
 func (l *Loop) unlist(t *Task) {
 	if t.prevLive != nil {
 		t.prevLive.nextLive = t.nextLive
@@ -258,7 +256,7 @@ func (l *Loop) unlist(t *Task) {
 	l.count--
 }
 
-// take returns an idle coroutine, or makes one.
+// take returns a pooled coroutine, or creates one.
 func (l *Loop) take() *Task {
 	if n := len(l.idle); n > 0 {
 		t := l.idle[n-1]
@@ -271,8 +269,8 @@ func (l *Loop) take() *Task {
 	return t
 }
 
-// serve is the coroutine's body: it runs one function after another, and
-// between two of them waits on the idle list.
+// serve is the coroutine's body. It runs task functions one after another, and is parked in the
+// idle pool between them.
 func (t *Task) serve(yield func(struct{}) bool) {
 	t.yield = yield
 	for {
@@ -283,7 +281,7 @@ func (t *Task) serve(yield func(struct{}) bool) {
 	}
 }
 
-// run calls the task's function and turns a panic into a Failure with a story.
+// run calls the task's function and converts a panic into a Failure.
 func (t *Task) run() {
 	defer func() {
 		r := recover()
@@ -299,24 +297,24 @@ func (t *Task) run() {
 	}
 }
 
-// Failure is what Loop.Turn panics with when a task panicked.
+// Failure is the value that Loop.Turn panics with when a task panics.
 type Failure struct {
 	Task  string
 	Since kafka.Instant
 	Now   kafka.Instant
-	// Value is what the task panicked with.
+	// Value is the task's panic value.
 	Value any
-	// Stack is the task's own stack at the panic.
+	// Stack is the task's stack trace at the panic.
 	Stack []byte
 }
 
-// Error tells the story: which task, since when, what happened, and where.
+// Error returns the task's name, age, panic value and stack trace.
 func (f *Failure) Error() string { //sim:unreached a run that gets here has found a fault
 	return fmt.Sprintf("task %q, started %v ago, panicked: %v\n%s",
 		f.Task, f.Now.Since(f.Since), f.Value, f.Stack)
 }
 
-// Unwrap gives the panic's value when it was an error.
+// Unwrap returns the panic value if it is an error.
 func (f *Failure) Unwrap() error { //sim:unreached a run that gets here has found a fault
 	err, _ := f.Value.(error)
 	return err

@@ -16,7 +16,7 @@ import (
 
 const ms = kafka.Instant(time.Millisecond)
 
-// run drives a loop until it has nothing left to do, as a world would.
+// run drives a loop until it is idle.
 func run(l *task.Loop) {
 	for l.Turn(l.Now()) {
 	}
@@ -246,8 +246,8 @@ func TestAtTurnEndRunsAfterTheTasks(t *testing.T) {
 	}
 }
 
-// TestTimersFireInOrder is a law: whatever is set, reset and stopped, timers
-// fire at their instants, equal instants in the order of setting.
+// TestTimersFireInOrder checks that after any sequence of Set and Stop calls, timers fire on time,
+// with ties in the order in which they were set.
 func TestTimersFireInOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := task.NewLoop(0)

@@ -6,8 +6,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// Timed calls fn and returns how long it ran by a clock, without the time that it waited. Calls do
-// not nest.
+// Timed calls fn and returns its running time according to clock, excluding time spent blocked.
+// Calls must not be nested.
 func (t *Task) Timed(clock func() kafka.Instant, fn func()) time.Duration {
 	var waited time.Duration
 	yield := t.yield

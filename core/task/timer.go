@@ -5,23 +5,23 @@ import (
 	"odradek/core/kafka"
 )
 
-// Timer calls a function on the loop at an instant. It is not a task: the
-// function must not wait.
+// Timer calls a function on the loop at a given time. The function does not run in a task and must
+// not block.
 type Timer struct {
 	loop *Loop
 	fire func()
 	at   kafka.Instant
 	seq  uint64
-	// index is the timer's place in the heap, -1 when it is not set.
+	// index is the timer's heap index, or -1 if it is not armed.
 	index int
 }
 
-// NewTimer makes a timer, not yet set.
+// NewTimer returns a timer that is not yet armed.
 func (l *Loop) NewTimer(fire func()) *Timer {
 	return &Timer{loop: l, fire: fire, index: -1}
 }
 
-// Set arms the timer for an instant, replacing an earlier setting.
+// Set arms the timer, replacing any earlier expiry time.
 func (t *Timer) Set(at kafka.Instant) {
 	t.Stop()
 	t.at = at
@@ -35,8 +35,8 @@ func (t *Timer) Stop() {
 	}
 }
 
-// timers is a 4-ary heap ordered by (at, seq): equal instants fire in the order
-// in which they were set.
+// timers is a 4-ary heap ordered by (at, seq), so timers with the same expiry fire in the order in
+// which they were set.
 type timers struct {
 	heap []*Timer
 	seq  uint64
@@ -49,8 +49,7 @@ func (h *timers) next() kafka.Instant {
 	return h.heap[0].at
 }
 
-// fire runs every timer that is due. A timer set by one of them for the same
-// instant fires too.
+// fire runs all expired timers, including any that their callbacks set for the current time.
 func (h *timers) fire(now kafka.Instant) {
 	for len(h.heap) > 0 && h.heap[0].at <= now {
 		t := h.heap[0]

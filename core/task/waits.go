@@ -4,13 +4,13 @@ import "time"
 
 // Wait describes a task that is waiting.
 type Wait struct {
-	// Task is its name and Reason what it waits for now.
+	// Task is the task's name, and Reason describes what it is blocked on.
 	Task, Reason string
 	// Age is the time since the task was spawned.
 	Age time.Duration
 }
 
-// Waits lists the waiting tasks of at least an age, oldest first.
+// Waits returns the blocked tasks that are at least ageMin old, oldest first.
 func (l *Loop) Waits(ageMin time.Duration) (waits []Wait) {
 	for t := l.live; t != nil && l.now.Since(t.since) >= ageMin; t = t.nextLive {
 		if t.state == waiting {

@@ -118,7 +118,7 @@ type Node struct {
 	SocketRequestMaxBytes int
 	// SocketSendBufferBytes and SocketReceiveBufferBytes are -1 for the kernel's choice.
 	SocketSendBufferBytes, SocketReceiveBufferBytes int
-	// QueuedMaxRequestBytes is -1 for no bound.
+	// QueuedMaxRequestBytes is -1 or 0 for the default of 512 MiB.
 	QueuedMaxRequestBytes int64
 	MaxConnections        int
 	MaxConnectionsPerIP   int
