@@ -9,10 +9,10 @@ import (
 	"odradek/core/kafka"
 )
 
-// byteCases are about reading and writing at positions.
+// byteCases test reading and writing at positions.
 func byteCases() []Case {
 	cases := slices.Concat(writeCases(), readCases())
-	// Every edge of a page, a block and a sector, within and across.
+	// Test within and across every page, block and sector boundary.
 	for _, edge := range []int{1, 511, 512, 513, 4095, 4096, 4097, 8191, 8192, 65536, 1 << 20} {
 		cases = append(cases, one(fmt.Sprintf("%d bytes at every edge", edge), func(s *Scene) {
 			writeAtEdges(s, edge)
@@ -21,7 +21,7 @@ func byteCases() []Case {
 	return cases
 }
 
-// writeCases are about writing at positions.
+// writeCases test writing at positions.
 func writeCases() []Case {
 	return []Case{
 		one("write extends the file", func(s *Scene) {
@@ -74,7 +74,7 @@ func writeCases() []Case {
 	}
 }
 
-// readCases are about reading at positions.
+// readCases test reading at positions.
 func readCases() []Case {
 	return []Case{
 		one("read at the end", func(s *Scene) {
@@ -140,8 +140,7 @@ func readCases() []Case {
 	}
 }
 
-// writeAtEdges writes a piece of length bytes around page edges and compares
-// with a plain slice.
+// writeAtEdges writes length bytes around page boundaries and compares the file with a slice.
 func writeAtEdges(s *Scene, length int) {
 	f := s.create("a")
 	var model []byte
@@ -161,7 +160,7 @@ func writeAtEdges(s *Scene, length int) {
 	s.stored("a", string(model))
 }
 
-// vectorCases are about WriteVector.
+// vectorCases test WriteVector.
 func vectorCases() []Case {
 	write := func(s *Scene, f env.File, at kafka.Position, pieces ...string) {
 		var vector [][]byte
@@ -171,13 +170,13 @@ func vectorCases() []Case {
 		s.Must(f.WriteVector(vector, at))
 	}
 	return []Case{
-		one("a vector is written one after the other", func(s *Scene) {
+		one("vector buffers are written consecutively", func(s *Scene) {
 			f := s.create("a")
 			write(s, f, 0, "one ", "two ", "three")
 			s.holds(f, "one two three")
 			s.close(f)
 		}),
-		one("a vector of nothing", func(s *Scene) {
+		one("an empty vector", func(s *Scene) {
 			f := s.file("a", "x")
 			write(s, f, 0)
 			write(s, f, 1, "", "")
@@ -202,7 +201,7 @@ func vectorCases() []Case {
 			s.holds(f, "01aabb6789")
 			s.close(f)
 		}),
-		one("a vector longer than the kernel's", func(s *Scene) {
+		one("a vector longer than IOV_MAX", func(s *Scene) {
 			f := s.create("a")
 			var pieces []string
 			for i := range 3000 {
@@ -219,7 +218,7 @@ func vectorCases() []Case {
 			s.holds(f, zeros(100)+x+y+z)
 			s.close(f)
 		}),
-		one("a vector's pieces stay the caller's", func(s *Scene) {
+		one("vector buffers can be reused", func(s *Scene) {
 			f := s.create("a")
 			p, q := []byte("one"), []byte("two")
 			s.Must(f.WriteVector([][]byte{p, q}, 0))
@@ -231,10 +230,10 @@ func vectorCases() []Case {
 	}
 }
 
-// truncateCases are about Truncate.
+// truncateCases test Truncate.
 func truncateCases() []Case {
 	cases := []Case{
-		one("truncate to nothing", func(s *Scene) {
+		one("truncate to zero", func(s *Scene) {
 			f := s.file("a", "abc")
 			s.Must(f.Truncate(0))
 			s.holds(f, "")
@@ -247,14 +246,14 @@ func truncateCases() []Case {
 			s.holds(f, "abc")
 			s.close(f)
 		}),
-		one("what was cut does not come back", func(s *Scene) {
+		one("truncated data does not reappear", func(s *Scene) {
 			f := s.file("a", pattern(1, 10000))
 			s.Must(f.Truncate(5000))
 			s.write(f, "end", 9000)
 			s.holds(f, pattern(1, 10000)[:5000]+zeros(4000)+"end")
 			s.close(f)
 		}),
-		one("what was cut within a page does not come back", func(s *Scene) {
+		one("truncated data within a page does not reappear", func(s *Scene) {
 			f := s.file("a", "0123456789")
 			s.Must(f.Truncate(3))
 			s.write(f, "x", 6)

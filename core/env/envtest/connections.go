@@ -10,15 +10,15 @@ import (
 	"odradek/core/kafka"
 )
 
-// connectCases are about listening, dialling and what connections know.
+// connectCases test listening, dialling and connection state.
 func connectCases() []Case {
 	return slices.Concat(listenCases(), dialCases(), stateCases(), crowdCases())
 }
 
-// listenCases are about listening and addresses.
+// listenCases test listening and addresses.
 func listenCases() []Case {
 	return []Case{
-		one("a listener knows its port", func(s *Scene) {
+		one("a listener reports its port", func(s *Scene) {
 			p := s.listen(roomy())
 			at := string(p.listener.Address())
 			s.That(strings.HasPrefix(at, "127.0.0.1:") && !strings.HasSuffix(at, ":0"), "at %s", at)
@@ -50,10 +50,10 @@ func listenCases() []Case {
 	}
 }
 
-// dialCases are about dialling.
+// dialCases test dialling.
 func dialCases() []Case {
 	return []Case{
-		one("dial where nobody listens", func(s *Scene) {
+		one("dial a closed port", func(s *Scene) {
 			p := s.listen(roomy())
 			at := p.listener.Address()
 			p.listener.Close()
@@ -67,7 +67,7 @@ func dialCases() []Case {
 			s.Want(err, env.ErrTimedOut)
 			p.listener.Close()
 		}),
-		one("a closed listener leaves its connections", func(s *Scene) {
+		one("closing a listener keeps its connections", func(s *Scene) {
 			p := s.connect(roomy())
 			p.listener.Close()
 			send(p.dialled, "still open")
@@ -92,7 +92,7 @@ func dialCases() []Case {
 	}
 }
 
-// stateCases are about what a connection knows.
+// stateCases test per-connection state.
 func stateCases() []Case {
 	return []Case{
 		one("closing a listener twice is harmless", func(s *Scene) {
@@ -134,7 +134,7 @@ func stateCases() []Case {
 	}
 }
 
-// crowdCases are about many connections.
+// crowdCases test many connections.
 func crowdCases() []Case {
 	return []Case{
 		one("many connections", manyConnections),
@@ -170,7 +170,7 @@ func crowdCases() []Case {
 	}
 }
 
-// manyConnections keeps 100 connections open and talks over all of them.
+// manyConnections exchanges frames over 100 concurrent connections.
 func manyConnections(s *Scene) {
 	p := s.listen(roomy())
 	p.server.onFrame = func(c env.Conn, payload []byte) { send(c, string(payload)+"!") }
@@ -188,7 +188,7 @@ func manyConnections(s *Scene) {
 	p.client.awaitFrames(300)
 	for i, c := range all {
 		want := fmt.Sprintf("%d.0!%d.1!%d.2!", i, i, i)
-		s.That(answers[c] == want, "answers %q, want %q", answers[c], want)
+		s.That(answers[c] == want, "responses %q, want %q", answers[c], want)
 		c.Close()
 	}
 	for _, c := range all {
@@ -198,15 +198,15 @@ func manyConnections(s *Scene) {
 	p.listener.Close()
 }
 
-// closeCases are about the ends of connections.
+// closeCases test connection shutdown.
 func closeCases() []Case {
 	return slices.Concat(endCases(), flushCases(), lateCases())
 }
 
-// endCases are about Close.
+// endCases test Close.
 func endCases() []Case {
 	return []Case{
-		one("close tells both sides", func(s *Scene) {
+		one("close notifies both sides", func(s *Scene) {
 			p := s.connect(roomy())
 			p.dialled.Close()
 			s.Want(p.client.awaitEnd(p.dialled), env.ErrClosed)
@@ -229,7 +229,7 @@ func endCases() []Case {
 			p.dialled.Close()
 			p.done()
 		}),
-		one("close is not answered from inside", func(s *Scene) {
+		one("close does not call Closed synchronously", func(s *Scene) {
 			p := s.connect(roomy())
 			p.dialled.Close()
 			s.That(len(p.client.ended) == 0, "Closed was called by Close")
@@ -249,7 +249,7 @@ func endCases() []Case {
 	}
 }
 
-// flushCases are about what is delivered before an end.
+// flushCases test which data is delivered before a connection closes.
 func flushCases() []Case {
 	return []Case{
 		one("no frame is delivered after close", func(s *Scene) {
@@ -268,7 +268,7 @@ func flushCases() []Case {
 			s.That(joined(p.server.frames) == "a|b|c", "frames %q", p.server.frames)
 			p.done()
 		}),
-		one("close after send flushes much", func(s *Scene) {
+		one("close after send flushes a large queue", func(s *Scene) {
 			p := s.connect(roomy())
 			send(p.dialled, pattern(1, 6<<20), "last")
 			p.dialled.CloseAfterSend()
@@ -287,7 +287,7 @@ func flushCases() []Case {
 	}
 }
 
-// lateCases are about ends that cross others.
+// lateCases test closes that race with other operations.
 func lateCases() []Case {
 	return []Case{
 		one("send after close after send does nothing", func(s *Scene) {
@@ -299,7 +299,7 @@ func lateCases() []Case {
 			s.That(joined(p.server.frames) == "kept", "frames %q", p.server.frames)
 			p.done()
 		}),
-		one("a close of the peer ends what waits to leave", func(s *Scene) {
+		one("a peer's close discards unsent data", func(s *Scene) {
 			p := s.connect(roomy())
 			p.accepted.Pause(true)
 			send(p.dialled, pattern(1, 8<<20))
@@ -309,7 +309,7 @@ func lateCases() []Case {
 			s.That(p.dialled.Unsent() == 0, "%d bytes still wait", p.dialled.Unsent())
 			p.done()
 		}),
-		one("an end in the middle of a frame", func(s *Scene) {
+		one("close in the middle of a frame", func(s *Scene) {
 			p := s.connect(roomy())
 			p.dialled.Send([]env.Chunk{{Bytes: framed("whole")}, {Bytes: framed("cut off")[:6]}})
 			p.dialled.CloseAfterSend()

@@ -8,27 +8,27 @@ import (
 	"odradek/core/env"
 )
 
-// anyPort lets the world choose.
+// anyPort selects a free port.
 const anyPort env.Address = "127.0.0.1:0"
 
-// roomy are options that no case runs into by accident.
+// roomy has limits that no case reaches by accident.
 func roomy() env.Options {
 	return env.Options{FrameBytesMax: 16 << 20, UnsentBytesMax: 64 << 20}
 }
 
-// door is a Door that remembers what came through it.
+// door is a Door that records its events.
 type door struct {
 	s      *Scene
 	opened []env.Conn
-	// frames are the payloads received, in order, of all connections.
+	// frames are the payloads received on all connections, in order.
 	frames []string
 	// held are frames not yet released, when hold is set.
 	held  []*env.Frame
 	hold  bool
 	ended []ending
-	// onFrame, when set, is called with each frame before it is kept.
+	// onFrame, if set, is called with each frame before it is recorded.
 	onFrame func(c env.Conn, payload []byte)
-	// onOpen, when set, is called with each connection that comes in.
+	// onOpen, if set, is called with each accepted connection.
 	onOpen func(c env.Conn)
 }
 
@@ -48,7 +48,7 @@ func (d *door) Opened(c env.Conn) {
 
 func (d *door) Received(c env.Conn, frame *env.Frame) {
 	if d.endingOf(c) != nil {
-		d.s.tb.Errorf("a frame came in after the end of its connection")
+		d.s.tb.Errorf("a frame was delivered after Closed")
 	}
 	if d.onFrame != nil {
 		d.onFrame(c, frame.Payload)
@@ -63,7 +63,7 @@ func (d *door) Received(c env.Conn, frame *env.Frame) {
 
 func (d *door) Closed(c env.Conn, cause error) {
 	if d.endingOf(c) != nil {
-		d.s.tb.Errorf("a connection ended twice")
+		d.s.tb.Errorf("Closed was called twice")
 	}
 	d.ended = append(d.ended, ending{c, cause})
 }
@@ -77,13 +77,13 @@ func (d *door) endingOf(c env.Conn) *ending {
 	return nil
 }
 
-// release gives back the oldest held frame.
+// release releases the oldest held frame.
 func (d *door) release() {
 	d.held[0].Release()
 	d.held = d.held[1:]
 }
 
-// awaitFrames waits until count frames have come in, in all.
+// awaitFrames waits until count frames have been received in total.
 func (d *door) awaitFrames(count int) {
 	d.s.tb.Helper()
 	d.s.until(fmt.Sprintf("%d frames, got %d", count, len(d.frames)), func() bool {
@@ -92,7 +92,7 @@ func (d *door) awaitFrames(count int) {
 	d.s.That(len(d.frames) == count, "%d frames, want %d", len(d.frames), count)
 }
 
-// awaitEnd waits for the end of a connection and returns its cause.
+// awaitEnd waits for a connection to close and returns the cause.
 func (d *door) awaitEnd(c env.Conn) error {
 	d.s.tb.Helper()
 	d.s.until("the end of a connection", func() bool { return d.endingOf(c) != nil })
@@ -118,7 +118,7 @@ func (d *door) received(want ...string) {
 	}
 }
 
-// pair is a connection of the shard with itself: client dialled server's door.
+// pair is a loopback connection with both ends on one shard.
 type pair struct {
 	s            *Scene
 	listener     env.Listener
@@ -171,24 +171,24 @@ func (p *pair) done() {
 	p.listener.Close()
 }
 
-// framed is a payload with its length before it, as on the wire.
+// framed returns a payload with its length prefix.
 func framed(payload string) []byte {
 	p := binary.BigEndian.AppendUint32(nil, uint32(len(payload)))
 	return append(p, payload...)
 }
 
-// send puts payloads on a connection, each as one chunk.
+// send sends each payload as one framed chunk.
 func send(c env.Conn, payloads ...string) {
 	for _, payload := range payloads {
 		c.Send([]env.Chunk{{Bytes: framed(payload)}})
 	}
 }
 
-// sendRaw puts bytes on a connection, without a length.
+// sendRaw sends bytes without a length prefix.
 func sendRaw(c env.Conn, raw ...byte) { c.Send([]env.Chunk{{Bytes: raw}}) }
 
-// closedOrReset accepts what a peer may see when the other side closed with
-// bytes on the way: a clean end or a reset, depending on what had arrived.
+// closedOrReset accepts a clean close or a reset. Either can occur when the peer closes with data
+// in flight.
 func (s *Scene) closedOrReset(cause error) {
 	s.tb.Helper()
 	if cause != nil {

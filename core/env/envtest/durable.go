@@ -8,13 +8,13 @@ import (
 	"odradek/core/kafka"
 )
 
-// durableCases are about Sync, Preallocate and write-behind, as far as they
-// show without a crash.
+// durableCases test the behaviour of Sync, Preallocate and writeback that is observable without a
+// crash.
 func durableCases() []Case {
 	return slices.Concat(syncCases(), preallocateCases(), reserveCases())
 }
 
-// syncCases are about Sync.
+// syncCases test Sync.
 func syncCases() []Case {
 	return []Case{
 		one("sync keeps the content", func(s *Scene) {
@@ -46,7 +46,7 @@ func syncCases() []Case {
 	}
 }
 
-// preallocateCases are about Preallocate, write-behind and what outlives a restart.
+// preallocateCases test Preallocate, writeback and persistence across a restart.
 func preallocateCases() []Case {
 	return []Case{
 		one("preallocate makes zeros", func(s *Scene) {
@@ -112,10 +112,10 @@ func preallocateCases() []Case {
 	}
 }
 
-// reserveCases are about Reserve.
+// reserveCases test Reserve.
 func reserveCases() []Case {
 	return []Case{
-		one("reserve room behind the end", func(s *Scene) {
+		one("reserve space past the end", func(s *Scene) {
 			f := s.file("a", "head")
 			s.reserve(f, 4, 100000)
 			s.holds(f, "head")
@@ -126,7 +126,7 @@ func reserveCases() []Case {
 			s.close(f)
 			s.stored("a", "headtail")
 		}),
-		one("reserve room in an empty file", func(s *Scene) {
+		one("reserve space in an empty file", func(s *Scene) {
 			f := s.create("a")
 			s.reserve(f, 0, 1<<20)
 			s.holds(f, "")
@@ -136,7 +136,7 @@ func reserveCases() []Case {
 			s.close(f)
 			s.stored("a", zeros(5000)+"x")
 		}),
-		restarted("reserved room is no part of a file after a restart", func(s *Scene) {
+		restarted("reserved space does not count as size after a restart", func(s *Scene) {
 			f := s.file("a", "head")
 			s.reserve(f, 4, 100000)
 			s.close(f)
@@ -159,12 +159,12 @@ func writeWhileSyncing(s *Scene) {
 	s.close(f)
 }
 
-// throughCases are about WriteThrough.
+// throughCases test WriteThrough.
 func throughCases() []Case {
 	return slices.Concat(bufferCases(), throughAgainCases())
 }
 
-// bufferCases are about buffers and single blocks.
+// bufferCases test buffers and single blocks.
 func bufferCases() []Case {
 	return []Case{
 		one("buffers have the size asked for", func(s *Scene) {
@@ -174,11 +174,11 @@ func bufferCases() []Case {
 				p[0], p[size-1] = 1, 2
 			}
 		}),
-		one("buffers are apart", func(s *Scene) {
+		one("buffers do not overlap", func(s *Scene) {
 			p, q := s.disk().Buffer(env.BlockSize), s.disk().Buffer(env.BlockSize)
 			fill(p, "p")
 			fill(q, "q")
-			s.That(p[0] == 'p' && p[env.BlockSize-1] == 'p', "one buffer lies in the other")
+			s.That(p[0] == 'p' && p[env.BlockSize-1] == 'p', "the buffers overlap")
 		}),
 		one("write through", func(s *Scene) {
 			f := s.journal(4)
@@ -212,7 +212,7 @@ func bufferCases() []Case {
 	}
 }
 
-// throughAgainCases are about many write-throughs.
+// throughAgainCases test repeated and concurrent WriteThrough calls.
 func throughAgainCases() []Case {
 	return []Case{
 		one("write through the same block again", func(s *Scene) {
@@ -258,7 +258,7 @@ func throughAgainCases() []Case {
 	}
 }
 
-// journal makes a preallocated, synced file of some blocks.
+// journal creates a preallocated, synced file of count blocks.
 func (s *Scene) journal(count int) env.File { return s.journalNamed("journal", count) }
 
 func (s *Scene) journalNamed(name string, count int) env.File {
@@ -309,14 +309,14 @@ func throughTwiceAtOnce(s *Scene) {
 	s.close(f)
 }
 
-// fill repeats a text over p.
+// fill fills p with repetitions of a text.
 func fill(p []byte, text string) {
 	for i := range p {
 		p[i] = text[i%len(text)]
 	}
 }
 
-// blocks is the content of a file of blocks, each filled with a text.
+// blocks returns the expected file contents, with each block filled with one text.
 func blocks(texts ...string) string {
 	p := make([]byte, len(texts)*env.BlockSize)
 	for i, text := range texts {

@@ -9,15 +9,15 @@ import (
 	"odradek/core/kafka"
 )
 
-// settle gives a world the time to do what it should not do.
+// settle waits long enough for an unwanted event to occur.
 const settle = 20 * time.Millisecond
 
-// limitCases are about Options and Pause.
+// limitCases test Options and Pause.
 func limitCases() []Case {
 	return slices.Concat(pauseCases(), boundCases(), bufferedCases())
 }
 
-// pauseCases are about Pause.
+// pauseCases test Pause.
 func pauseCases() []Case {
 	return []Case{
 		one("a paused connection delivers nothing", func(s *Scene) {
@@ -58,7 +58,7 @@ func pauseCases() []Case {
 			p.client.received("down")
 			p.done()
 		}),
-		one("a paused connection holds only itself up", func(s *Scene) {
+		one("a paused connection does not block others", func(s *Scene) {
 			p := s.connect(roomy())
 			other := p.dial()
 			p.server.awaitOpened(2)
@@ -75,22 +75,22 @@ func pauseCases() []Case {
 	}
 }
 
-// boundCases are about the bounds of connections.
+// boundCases test backpressure and connection limits.
 func boundCases() []Case {
 	return []Case{
-		one("a sender is held up by a receiver that pauses", func(s *Scene) {
+		one("a paused receiver blocks the sender", func(s *Scene) {
 			p := s.connect(roomy())
 			p.accepted.Pause(true)
 			send(p.dialled, pattern(1, 12<<20))
 			s.T.Sleep(settle)
-			s.That(p.dialled.Unsent() > 0, "12 MiB left for a receiver that doesn't read")
+			s.That(p.dialled.Unsent() > 0, "12 MiB were sent to a paused receiver")
 			p.accepted.Pause(false)
 			p.server.received(pattern(1, 12<<20))
 			s.until("everything to leave", func() bool { return p.dialled.Unsent() == 0 })
 			p.done()
 		}),
-		one("a client that doesn't read gets no further frames in", unreadAnswers),
-		one("a send buffer bounds what leaves for a receiver that pauses", func(s *Scene) {
+		one("unread responses stop request delivery", unreadAnswers),
+		one("the send buffer limits data sent to a paused receiver", func(s *Scene) {
 			options := roomy()
 			options.SendBufferBytes = 16 << 10
 			p := s.connect(options)
@@ -128,8 +128,8 @@ func boundCases() []Case {
 	}
 }
 
-// smallBuffers sends bytes and file ranges both ways, each many times as long as the
-// buffers of the side that listens.
+// smallBuffers sends bytes and file ranges in both directions, each much larger than the server's
+// socket buffers.
 func smallBuffers(s *Scene) {
 	options := roomy()
 	options.SendBufferBytes, options.ReceiveBufferBytes = 8<<10, 32<<10
@@ -146,8 +146,7 @@ func smallBuffers(s *Scene) {
 	p.done()
 }
 
-// changedLimits lowers and raises limits under connections that are open. All of
-// them come from this host.
+// changedLimits lowers and raises the limits while connections from one host are open.
 func changedLimits(s *Scene) {
 	limit := func(all, perHost int) {
 		s.World.Network.LimitConnections(env.ConnectionLimits{Max: all, PerHostMax: perHost})
@@ -160,7 +159,7 @@ func changedLimits(s *Scene) {
 	limit(100, 3)
 	third := p.dial()
 	p.server.awaitOpened(3)
-	limit(1, 100) // those that are open stay
+	limit(1, 100) // existing connections are kept
 	s.closedOrReset(p.client.awaitEnd(p.dial()))
 	for _, c := range []env.Conn{p.dialled, second, third} {
 		send(c, "a")
@@ -170,7 +169,7 @@ func changedLimits(s *Scene) {
 	third.Close()
 	s.Must(p.server.awaitEnd(p.server.opened[1]))
 	s.Must(p.server.awaitEnd(p.server.opened[2]))
-	s.closedOrReset(p.client.awaitEnd(p.dial())) // one is left, and one is the limit
+	s.closedOrReset(p.client.awaitEnd(p.dial())) // one remains, which is the limit
 	limit(2, 100)
 	fourth := p.dial()
 	send(fourth, "b")
@@ -180,7 +179,7 @@ func changedLimits(s *Scene) {
 	p.done()
 }
 
-// bufferedCases are about the bound of buffered bytes.
+// bufferedCases test Options.BufferedBytesMax.
 func bufferedCases() []Case {
 	return []Case{
 		one("a limit of buffered bytes", bufferedBytes),
@@ -211,7 +210,7 @@ func bufferedCases() []Case {
 			p.client.awaitEnd(other)
 			p.done()
 		}),
-		one("a connection that ends gives its buffered bytes back", func(s *Scene) {
+		one("closing a connection frees its buffered bytes", func(s *Scene) {
 			options := roomy()
 			options.BufferedBytesMax = 1000
 			p := s.connect(options)
@@ -229,8 +228,8 @@ func bufferedCases() []Case {
 	}
 }
 
-// unreadAnswers has a client that asks and never reads: once more than
-// UnsentBytesMax waits for it, no further question is delivered.
+// unreadAnswers uses a client that sends requests but never reads. Once its unsent responses exceed
+// UnsentBytesMax, no more requests are delivered.
 func unreadAnswers(s *Scene) {
 	options := roomy()
 	options.UnsentBytesMax = 1 << 20
@@ -242,20 +241,20 @@ func unreadAnswers(s *Scene) {
 	for range questions {
 		send(p.dialled, "question")
 	}
-	s.until("answers to pile up", func() bool { return p.accepted.Unsent() > 1<<20 })
+	s.until("responses to accumulate", func() bool { return p.accepted.Unsent() > 1<<20 })
 	asked := s.settled(func() int { return len(p.server.frames) })
 	s.T.Sleep(settle)
-	s.That(asked < questions, "all questions were delivered to a client that doesn't read")
-	s.That(len(p.server.frames) == asked, "questions are still delivered")
+	s.That(asked < questions, "all requests were delivered although the client does not read")
+	s.That(len(p.server.frames) == asked, "requests are still delivered")
 	s.That(p.accepted.Unsent() <= 1<<20+int64(len(answer))+4, "%d bytes wait", p.accepted.Unsent())
 	p.dialled.Pause(false)
 	p.client.awaitFrames(questions)
-	s.That(p.client.frames[questions-1] == answer, "the last answer is another")
+	s.That(p.client.frames[questions-1] == answer, "the last response is wrong")
 	p.done()
 }
 
-// settled waits until a count has stood still for a while: on a busy machine the
-// kernel may still be filling its buffers.
+// settled waits until a count stops changing. On a busy machine, the kernel may still be filling
+// its buffers.
 func (s *Scene) settled(count func() int) int {
 	for {
 		before := count()
@@ -266,9 +265,9 @@ func (s *Scene) settled(count func() int) int {
 	}
 }
 
-// bufferedBytes has five connections bring 600 bytes each to a shard that
-// buffers 1000 and releases nothing until told: one frame is in, a second may
-// be, since a world may look at the bound before it reads or after.
+// bufferedBytes sends 600 bytes on each of five connections to a shard that holds all frames and
+// has a 1000-byte limit. One or two frames are delivered, because an implementation may check the
+// limit before or after reading.
 func bufferedBytes(s *Scene) {
 	options := roomy()
 	options.BufferedBytesMax = 1000
@@ -301,10 +300,10 @@ func bufferedBytes(s *Scene) {
 	p.listener.Close()
 }
 
-// sendCases are about Unsent.
+// sendCases test Unsent.
 func sendCases() []Case {
 	return []Case{
-		one("everything leaves in the end", func(s *Scene) {
+		one("all queued data is eventually sent", func(s *Scene) {
 			p := s.connect(roomy())
 			send(p.dialled, "x", pattern(1, 100000))
 			p.server.awaitFrames(2)
@@ -322,14 +321,14 @@ func sendCases() []Case {
 				})
 			}
 			s.T.Sleep(settle)
-			s.That(p.dialled.Unsent() > 0, "12 MiB of ranges left for a receiver that doesn't read")
+			s.That(p.dialled.Unsent() > 0, "12 MiB of ranges were sent to a paused receiver")
 			p.accepted.Pause(false)
 			p.server.awaitFrames(12)
 			s.until("unsent bytes to leave", func() bool { return p.dialled.Unsent() == 0 })
 			s.close(f)
 			p.done()
 		}),
-		one("answers and questions cross", func(s *Scene) {
+		one("both sides send concurrently", func(s *Scene) {
 			p := s.connect(roomy())
 			for i := range 200 {
 				send(p.dialled, fmt.Sprint("up ", i))
@@ -343,12 +342,12 @@ func sendCases() []Case {
 	}
 }
 
-// rangeCases are about file ranges among the bytes.
+// rangeCases test sending file ranges.
 func rangeCases() []Case {
 	return slices.Concat(mixCases(), outliveCases(), lostRangeCases())
 }
 
-// mixCases are about ranges among bytes.
+// mixCases test file ranges interleaved with bytes.
 func mixCases() []Case {
 	return []Case{
 		one("a frame of a file range", func(s *Scene) {
@@ -396,7 +395,7 @@ func mixCases() []Case {
 	}
 }
 
-// outliveCases are about ranges and the lives of their files.
+// outliveCases test queued ranges whose files are closed, removed or renamed.
 func outliveCases() []Case {
 	return []Case{
 		one("many ranges of one file", func(s *Scene) {
@@ -442,7 +441,7 @@ func outliveCases() []Case {
 	}
 }
 
-// lostRangeCases are about ranges that never leave.
+// lostRangeCases test ranges that are never sent.
 func lostRangeCases() []Case {
 	return []Case{
 		one("a range past the end of its file ends the connection", func(s *Scene) {
@@ -452,11 +451,11 @@ func lostRangeCases() []Case {
 			p.dialled.Send([]env.Chunk{{Bytes: framed(zeros(10))[:4]}, {File: f, Length: 10}})
 			s.That(p.client.awaitEnd(p.dialled) != nil, "a clean end")
 			s.closedOrReset(p.server.awaitEnd(p.accepted))
-			s.That(len(p.server.frames) <= 1, "a frame that can't be: %q", p.server.frames)
+			s.That(len(p.server.frames) <= 1, "unexpected frame: %q", p.server.frames)
 			s.close(f)
 			p.done()
 		}),
-		one("a closed connection gives its ranges up", func(s *Scene) {
+		one("a closed connection unpins its ranges", func(s *Scene) {
 			p := s.connect(roomy())
 			f := s.file("a", pattern(8, 8<<20))
 			p.accepted.Pause(true)

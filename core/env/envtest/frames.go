@@ -9,12 +9,12 @@ import (
 	"odradek/core/env"
 )
 
-// frameCases are about cutting a stream into frames.
+// frameCases test splitting a stream into frames.
 func frameCases() []Case {
 	return slices.Concat(pieceCases(), wholeCases(), lengthCases(), initialCases(), ownerCases())
 }
 
-// pieceCases are about frames that come in pieces.
+// pieceCases test fragmented frames.
 func pieceCases() []Case {
 	return []Case{
 		one("one frame", func(s *Scene) {
@@ -70,11 +70,11 @@ func pieceCases() []Case {
 			p.server.received("one", "two", "", "three")
 			p.done()
 		}),
-		one("frames cut at every place", cutEverywhere),
+		one("frames split at every position", cutEverywhere),
 	}
 }
 
-// wholeCases are about frames in order.
+// wholeCases test frame contents and order.
 func wholeCases() []Case {
 	return []Case{
 		one("empty sends", func(s *Scene) {
@@ -123,7 +123,7 @@ func wholeCases() []Case {
 	}
 }
 
-// lengthCases are about lengths out of bounds.
+// lengthCases test lengths out of bounds.
 func lengthCases() []Case {
 	return []Case{
 		one("a frame of the largest length", func(s *Scene) {
@@ -157,7 +157,7 @@ func lengthCases() []Case {
 	}
 }
 
-// ownerCases are about who owns what.
+// ownerCases test buffer ownership.
 func ownerCases() []Case {
 	return []Case{
 		one("other connections outlive a bad frame", func(s *Scene) {
@@ -211,7 +211,7 @@ func badLength(s *Scene, length uint32) {
 	p.done()
 }
 
-// cutEverywhere sends three frames, cut in two at each place of the stream.
+// cutEverywhere sends three frames, splitting the stream at each possible position.
 func cutEverywhere(s *Scene) {
 	p := s.connect(roomy())
 	var stream []byte
@@ -231,7 +231,7 @@ func cutEverywhere(s *Scene) {
 	p.done()
 }
 
-// heldFrames keeps 200 frames of various sizes while others come and go.
+// heldFrames holds 200 frames of various sizes while others are received and released.
 func heldFrames(s *Scene) {
 	p := s.connect(roomy())
 	p.server.hold = true

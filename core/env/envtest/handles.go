@@ -19,14 +19,14 @@ func (s *Scene) until(what string, holds func() bool) {
 	limit := s.deadline()
 	for !holds() {
 		if s.T.Now() >= limit {
-			s.Fatalf("gave up waiting for %s", what)
+			s.Fatalf("timed out waiting for %s", what)
 		}
 		s.T.Sleep(time.Millisecond)
 	}
 }
 
-// residentCases are about what is in memory. A world may call any byte cold at
-// any time, so they check answers, not residence.
+// residentCases test cached reads. An implementation may evict any page at any time, so they check
+// the data returned, not residency.
 func residentCases() []Case {
 	readNow := func(s *Scene, f env.File, at kafka.Position, length int) []byte {
 		p := make([]byte, length)
@@ -94,12 +94,12 @@ func residentCases() []Case {
 	}
 }
 
-// handleCases are about handles: sizes, pins, closing.
+// handleCases test handles: sizes, pins, closing.
 func handleCases() []Case {
 	return slices.Concat(sizeCases(), manyHandleCases())
 }
 
-// sizeCases are about what a handle knows.
+// sizeCases test a handle's size and closed state.
 func sizeCases() []Case {
 	return []Case{
 		one("size counts own writes", func(s *Scene) {
@@ -111,7 +111,7 @@ func sizeCases() []Case {
 				s.That(f.Size() == int64(step.size), "size %d after %+v", f.Size(), step)
 			}
 			s.Must(f.Truncate(50))
-			s.That(f.Size() == 50, "size %d after the cut", f.Size())
+			s.That(f.Size() == 50, "size %d after truncation", f.Size())
 			s.close(f)
 		}),
 		one("size does not count others' writes", func(s *Scene) {
@@ -124,7 +124,7 @@ func sizeCases() []Case {
 			s.That(h.Size() == 8, "third handle: %d", h.Size())
 			s.close(f, g, h)
 		}),
-		one("a closed file says so", func(s *Scene) {
+		one("a closed file returns ErrClosed", func(s *Scene) {
 			f := s.file("a", "x")
 			s.close(f)
 			_, err := f.ReadAt(s.T, make([]byte, 1), 0)
@@ -143,7 +143,7 @@ func sizeCases() []Case {
 	}
 }
 
-// manyHandleCases are about pins and many handles.
+// manyHandleCases test pins and many handles.
 func manyHandleCases() []Case {
 	return []Case{
 		one("pins survive close and remove", func(s *Scene) {
@@ -155,10 +155,10 @@ func manyHandleCases() []Case {
 			f.Unpin()
 			f.Unpin()
 		}),
-		one("who truncates can ask for pins", func(s *Scene) {
+		one("PinnedBehind reports pins", func(s *Scene) {
 			f := s.file("a", "xyz")
 			pinned, ok := f.(env.PinnedFile)
-			s.That(ok && !pinned.PinnedBehind(0), "nobody has pinned it")
+			s.That(ok && !pinned.PinnedBehind(0), "the file was never pinned")
 			f.Pin()
 			s.That(pinned.PinnedBehind(0) && pinned.PinnedBehind(3), "all of it is pinned")
 			f.Unpin()
@@ -186,7 +186,7 @@ func manyHandleCases() []Case {
 			}
 			s.close(handles...)
 		}),
-		one("a file is given up without a sync", func(s *Scene) {
+		one("close without a sync", func(s *Scene) {
 			f := s.file("a", "x")
 			s.close(f)
 			s.Must(s.disk().Remove("a"))
@@ -195,7 +195,7 @@ func manyHandleCases() []Case {
 	}
 }
 
-// pattern26 is a short name that differs by number.
+// pattern26 returns a distinct short name for each number.
 func pattern26(n int) string {
 	return string([]byte{'a' + byte(n/26%26), 'a' + byte(n%26)}) + "-file"
 }

@@ -8,30 +8,28 @@ import (
 	"odradek/core/task"
 )
 
-// Body is what a case runs on one shard, in a task of its own.
+// Body is the part of a case that runs on one shard, in its own task.
 type Body func(t *task.Task, w *env.World)
 
-// Directory is a log directory of a harness; only its harness looks inside.
+// Directory is an opaque handle to a harness's log directory.
 type Directory any
 
-// Harness makes nodes in a world. Suite calls it from the test's goroutine,
-// for one case at a time.
+// Harness runs nodes on the implementation under test. Suite calls it from the test's goroutine,
+// one case at a time.
 type Harness interface {
-	// Directory makes an empty log directory that lives as long as the test.
+	// Directory creates an empty log directory for the duration of the test.
 	Directory(t testing.TB) Directory
-	// Run boots one node on the directory, with a shard for each body, and runs
-	// every body in a task on its shard. It returns when all of them have
-	// returned and the node has been stopped cleanly, so a second Run on the same
-	// directory is a restart. It fails the test, with the loops' stories, if
-	// they do not return within a time that no healthy world needs. A message
-	// sent to a shard before it called Shards.Receive is kept for it.
+	// Run starts a node on the directory with one shard per body, and runs each body in a task on its
+	// shard. It returns after all bodies have returned and the node has shut down cleanly, so a second
+	// Run on the same directory is a restart. If the bodies hang, it fails the test and lists the
+	// blocked tasks. A message sent to a shard before it calls Shards.Receive is buffered.
 	Run(t testing.TB, on Directory, bodies ...Body)
 }
 
-// Case is one named body of the suite.
+// Case is one named conformance test.
 type Case struct {
 	Name string
-	// Bodies run together on one node, a shard each.
+	// Bodies run concurrently on one node, one per shard.
 	Bodies []func(s *Scene)
 	// Again, when set, runs after a clean restart on the same directory.
 	Again func(s *Scene)
@@ -46,7 +44,7 @@ func Suite(t *testing.T, h Harness) {
 	t.Run("random", func(t *testing.T) { randomSuite(t, h) })
 }
 
-// Cases lists the suite's table, for harnesses that want to run one by name.
+// Cases returns all cases, for harnesses that run them individually.
 func Cases() []Case {
 	var all []Case
 	for _, group := range [][]Case{
@@ -60,7 +58,7 @@ func Cases() []Case {
 	return all
 }
 
-// NetworkCases are those of Cases that are about connections.
+// NetworkCases returns the cases that test connections.
 func NetworkCases() []Case {
 	return slices.Concat(
 		frameCases(), connectCases(), closeCases(), limitCases(), sendCases(), rangeCases(),

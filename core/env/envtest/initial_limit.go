@@ -5,8 +5,8 @@ import "odradek/core/env"
 // initialBytes is the InitialFrameBytesMax of these cases.
 const initialBytes = 1000
 
-// initialCases are about the frame limit with which connections begin. They ask nothing of a
-// world whose connections are no env.FrameLimiter.
+// initialCases test Options.InitialFrameBytesMax. They check nothing if connections do not
+// implement env.FrameLimiter.
 func initialCases() []Case {
 	return []Case{
 		limited("a frame over the initial limit", func(s *Scene, p *pair, _ func()) {
@@ -44,7 +44,7 @@ func limited(name string, body func(s *Scene, p *pair, lift func())) Case {
 	})
 }
 
-// leaveRoom begins more frames than BufferedBytesMax holds, and completes none.
+// leaveRoom sends more partial frames than fit in BufferedBytesMax.
 func leaveRoom(s *Scene, p *pair, lift func()) {
 	const stalled, fit = 20, 4
 	lift()

@@ -10,15 +10,15 @@ import (
 	"odradek/core/task"
 )
 
-// loopCases are about time and tasks as a world drives them.
+// loopCases test how an implementation drives timers and tasks.
 func loopCases() []Case {
 	return slices.Concat(timeCases(), turnCases())
 }
 
-// timeCases are about clocks and timers.
+// timeCases test clocks and timers.
 func timeCases() []Case {
 	return []Case{
-		one("sleep waits at least as long as it says", func(s *Scene) {
+		one("sleep lasts at least its duration", func(s *Scene) {
 			for _, d := range []time.Duration{time.Microsecond, time.Millisecond, 20 * time.Millisecond} {
 				before := s.World.Clock.Now()
 				s.T.Sleep(d)
@@ -26,7 +26,7 @@ func timeCases() []Case {
 				s.That(took >= d, "slept %v of %v", took, d)
 			}
 		}),
-		one("the clock stands still within a turn", func(s *Scene) {
+		one("the clock is constant within a turn", func(s *Scene) {
 			before := s.World.Clock.Now()
 			sum := 0
 			for i := range 1 << 20 {
@@ -44,7 +44,7 @@ func timeCases() []Case {
 				last = now
 			}
 		}),
-		one("the wall clock tells this century", func(s *Scene) {
+		one("the wall clock is plausible", func(s *Scene) {
 			wall := s.World.Clock.Wall()
 			s.That(wall > 1_500_000_000_000 && wall < 4_200_000_000_000, "%d", wall)
 		}),
@@ -69,7 +69,7 @@ func timeCases() []Case {
 	}
 }
 
-// turnCases are about turns.
+// turnCases test turns.
 func turnCases() []Case {
 	return []Case{
 		one("a timer in the past fires at once", func(s *Scene) {
@@ -110,17 +110,17 @@ func turnCases() []Case {
 			s.World.Loop.NewTimer(func() { fired = true }).Set(s.T.Now().Plus(2 * time.Millisecond))
 			limit := s.deadline()
 			for !fired {
-				s.That(s.T.Now() < limit, "the timer did not fire beside a yielding task")
+				s.That(s.T.Now() < limit, "a yielding task starved the timer")
 				s.T.Yield()
 			}
 		}),
-		one("computations beside the shard", besideTheShard),
+		one("work on a worker thread", besideTheShard),
 		one("deadlines are taken from a callback's clock", callbackClock),
 	}
 }
 
-// besideTheShard checks that others have their turns while a task waits for what is
-// computed beside it, and that the task then sees what that has written.
+// besideTheShard checks that other tasks run during World.Beside, and that the caller then sees the
+// work's writes.
 func besideTheShard(s *Scene) {
 	turns, over := 0, false
 	s.World.Loop.Spawn("another", func(t *task.Task) {
@@ -136,13 +136,12 @@ func besideTheShard(s *Scene) {
 			}
 		})
 		s.That(sum == 99_999*50_000, "the work is not done: %d", sum)
-		s.That(turns > before, "nobody had a turn during work %d", i)
+		s.That(turns > before, "no other task ran during work %d", i)
 	}
 	over = true
 }
 
-// callbackClock checks that a callback of the network sees the turn's time, not
-// that of the turn before a long silence.
+// callbackClock checks that a network callback after an idle period sees the current time.
 func callbackClock(s *Scene) {
 	p := s.connect(roomy())
 	var at kafka.Instant
@@ -155,7 +154,7 @@ func callbackClock(s *Scene) {
 	p.done()
 }
 
-// worldCases are about randomness, trace and the shard's own place.
+// worldCases test random numbers, tracing and the shard index.
 func worldCases() []Case {
 	return []Case{
 		one("random numbers differ", func(s *Scene) {
@@ -175,7 +174,7 @@ func worldCases() []Case {
 			}
 			s.That(same == 0, "%d of 100 are the same", same)
 		}),
-		one("trace takes anything", func(s *Scene) {
+		one("trace accepts any event", func(s *Scene) {
 			s.World.Trace.Event("kind", "subject", 1, -2)
 			s.World.Trace.Event("", "", 0, 0)
 			s.World.Trace.Sometimes("site", true)

@@ -8,12 +8,12 @@ import (
 	"odradek/core/env"
 )
 
-// nameCases are about files and their names.
+// nameCases test files and their names.
 func nameCases() []Case {
 	return slices.Concat(createCases(), removeCases(), renameCases(), replaceCases())
 }
 
-// createCases are about making and opening files.
+// createCases test creating and opening files.
 func createCases() []Case {
 	return []Case{
 		one("create makes an empty file", func(s *Scene) {
@@ -23,7 +23,7 @@ func createCases() []Case {
 			s.close(f)
 			s.names("", "a")
 		}),
-		one("create refuses a name that is taken", func(s *Scene) {
+		one("create rejects an existing name", func(s *Scene) {
 			s.close(s.file("a", "kept"))
 			_, err := s.disk().Create("a")
 			s.Want(err, env.ErrExist)
@@ -74,7 +74,7 @@ func createCases() []Case {
 	}
 }
 
-// removeCases are about removing files.
+// removeCases test removing files.
 func removeCases() []Case {
 	return []Case{
 		one("remove needs the file", func(s *Scene) {
@@ -112,7 +112,7 @@ func removeCases() []Case {
 	}
 }
 
-// renameCases are about renaming files.
+// renameCases test renaming files.
 func renameCases() []Case {
 	return []Case{
 		one("rename needs the file", func(s *Scene) {
@@ -138,7 +138,7 @@ func renameCases() []Case {
 	}
 }
 
-// replaceCases are about renaming over, around and between.
+// replaceCases test renames over existing files, of open files and between directories.
 func replaceCases() []Case {
 	return []Case{
 		one("a replaced file stays readable through its handle", func(s *Scene) {
@@ -183,15 +183,15 @@ func replaceCases() []Case {
 	}
 }
 
-// directoryCases are about directories.
+// directoryCases test directories.
 func directoryCases() []Case {
 	return slices.Concat(makeDirCases(), moveDirCases(), listCases())
 }
 
-// makeDirCases are about making and removing directories.
+// makeDirCases test creating and removing directories.
 func makeDirCases() []Case {
 	return []Case{
-		one("the root is there and empty", func(s *Scene) { s.names("") }),
+		one("the root exists and is empty", func(s *Scene) { s.names("") }),
 		one("make a directory", func(s *Scene) {
 			s.Must(s.disk().MakeDir("d"))
 			s.names("", "d/")
@@ -203,7 +203,7 @@ func makeDirCases() []Case {
 			s.close(s.file("a", ""))
 			s.Want(s.disk().MakeDir("a"), env.ErrExist)
 		}),
-		one("a name has a longest length", func(s *Scene) {
+		one("name length is limited", func(s *Scene) {
 			longest := strings.Repeat("n", env.NameBytesMax)
 			s.Must(s.disk().MakeDir(longest))
 			s.Want(s.disk().MakeDir(longest+"n"), env.ErrIO)
@@ -235,7 +235,7 @@ func makeDirCases() []Case {
 	}
 }
 
-// moveDirCases are about renaming and listing directories.
+// moveDirCases test renaming and listing directories.
 func moveDirCases() []Case {
 	return []Case{
 		one("rename a directory with its files", func(s *Scene) {
@@ -259,14 +259,14 @@ func moveDirCases() []Case {
 			_, err := s.disk().List("d")
 			s.Want(err, env.ErrNotExist)
 		}),
-		one("list is in the order of names", func(s *Scene) {
+		one("list is sorted by name", func(s *Scene) {
 			for _, name := range []string{"b", "a-1", "a", "D", "10", "9", "a.1", "c"} {
 				s.close(s.file(name, ""))
 			}
 			s.Must(s.disk().MakeDir("aa"))
 			s.names("", "10", "9", "D", "a", "a-1", "a.1", "aa/", "b", "c")
 		}),
-		one("list tells sizes", func(s *Scene) {
+		one("list reports sizes", func(s *Scene) {
 			s.close(s.file("a", "12345"), s.file("b", ""))
 			s.Must(s.disk().MakeDir("c"))
 			entries, err := s.disk().List("")
@@ -279,7 +279,7 @@ func moveDirCases() []Case {
 	}
 }
 
-// listCases are about many entries and what outlives a restart.
+// listCases test large directories and persistence across a restart.
 func listCases() []Case {
 	return []Case{
 		one("list shows unsynced sizes", func(s *Scene) {
@@ -297,7 +297,7 @@ func listCases() []Case {
 			s.Must(s.disk().SyncDir(s.T, "d"))
 			s.names("", "a", "d/")
 		}),
-		one("sync a directory that is not there", func(s *Scene) {
+		one("sync a missing directory", func(s *Scene) {
 			s.Want(s.disk().SyncDir(s.T, "d"), env.ErrNotExist)
 		}),
 		one("many files", func(s *Scene) {

@@ -28,7 +28,7 @@ func overriddenLimits(s *Scene) {
 	}
 	network.OverrideConnectionLimits(env.ConnectionOverrides{Exempt: []string{"A"}, HostMax: hosts,
 		ListenerMax: map[string]int{"A": 2, "B": 1}})
-	for opened := 2; opened <= 3; opened++ { // a connection that ends frees its place
+	for opened := 2; opened <= 3; opened++ { // a closed connection frees its slot
 		next := p.dial()
 		p.server.awaitOpened(opened)
 		s.closedOrReset(p.client.awaitEnd(p.dial()))

@@ -11,12 +11,11 @@ import (
 	"odradek/core/kafka"
 )
 
-// stepsMax is how many operations one random sequence has at most.
+// stepsMax is the maximum length of a random operation sequence.
 const stepsMax = 60
 
-// randomSuite draws sequences of disk operations and compares every answer
-// with a model that is a map of byte slices, then restarts the node and
-// compares what is stored.
+// randomSuite generates sequences of disk operations and compares every result with a model, a map
+// of byte slices. It then restarts the node and compares the stored files.
 func randomSuite(t *testing.T, h Harness) {
 	t.Run("disk", func(t *testing.T) {
 		rapid.Check(t, func(r *rapid.T) { randomDisk(t, r, h) })
@@ -26,8 +25,8 @@ func randomSuite(t *testing.T, h Harness) {
 	})
 }
 
-// sequence is one random run on a disk. The whole list is drawn before the
-// world runs, so that a world with threads can't disturb the drawing.
+// sequence runs one random sequence on a disk. All operations are generated first, so thread
+// scheduling cannot affect them.
 type operation struct {
 	kind     int
 	file     int
@@ -93,11 +92,11 @@ func randomDisk(t *testing.T, r *rapid.T, h Harness) {
 	}
 }
 
-// diskModel is what the disk should hold.
+// diskModel is the expected state of the disk.
 type diskModel struct {
 	files map[string]*[]byte
-	// open holds at most one handle a name; its content is what the handle
-	// sees, even after the name went to another file.
+	// open holds at most one handle per name, with the contents that the handle sees even after the
+	// name is reused.
 	open map[string]openFile
 }
 
@@ -126,7 +125,7 @@ func (m *diskModel) openNames() []string {
 	return names
 }
 
-// step does one operation on both and reports whether they agree.
+// step applies one operation to the disk and the model, and reports whether they agree.
 func (m *diskModel) step(s *Scene, op operation) bool {
 	name, other := fmt.Sprint("f", op.file), fmt.Sprint("f", op.other)
 	switch op.kind {
@@ -192,7 +191,7 @@ func (m *diskModel) rename(s *Scene, from, to string) bool {
 	return true
 }
 
-// onFile does an operation on an open handle.
+// onFile applies an operation to an open handle.
 func (m *diskModel) onFile(s *Scene, name string, o openFile, op operation) bool {
 	content := o.content
 	switch op.kind {
@@ -243,8 +242,8 @@ func grown(p []byte, size int) []byte {
 	return append(p, make([]byte, size-len(p))...)
 }
 
-// randomStream sends frames of random sizes, cut into random chunks, through
-// limits that are drawn too, and expects them whole and in order.
+// randomStream sends frames with random sizes, fragmentation and limits, and expects them to arrive
+// intact and in order.
 func randomStream(t *testing.T, r *rapid.T, h Harness) {
 	sizes := rapid.SliceOfN(rapid.IntRange(0, 3000), 1, 40).Draw(r, "sizes")
 	cuts := rapid.SliceOfN(rapid.IntRange(1, 5000), 1, 20).Draw(r, "cuts")

@@ -12,18 +12,18 @@ import (
 	"odradek/core/task"
 )
 
-// patience bounds every wait of a case. It only turns a hang into a failure: no
-// healthy world comes near it.
-const patience = 20 * time.Second
+// waitTimeout limits every wait in a case. It only turns a hang into a failure; a correct
+// implementation never approaches it.
+const waitTimeout = 20 * time.Second
 
-// Scene is what a body works with: its task, its world, and ways to fail.
+// Scene gives a test body its task, its world and assertion helpers.
 type Scene struct {
 	T     *task.Task
 	World *env.World
 	tb    testing.TB
 }
 
-// abandoned ends a body whose check failed; onStage recovers it.
+// abandoned is the panic value that aborts a failed body; onStage recovers it.
 type abandoned struct{}
 
 func onStage(tb testing.TB, body func(s *Scene)) Body {
@@ -71,8 +71,8 @@ func (s *Scene) That(ok bool, format string, args ...any) {
 	}
 }
 
-// deadline is when a wait of the case gives up.
-func (s *Scene) deadline() kafka.Instant { return s.World.Clock.Now().Plus(patience) }
+// deadline returns the deadline for a wait that starts now.
+func (s *Scene) deadline() kafka.Instant { return s.World.Clock.Now().Plus(waitTimeout) }
 
 // disk is short for the world's disk.
 func (s *Scene) disk() env.Disk { return s.World.Disk }
@@ -91,7 +91,7 @@ func (s *Scene) open(name string) env.File {
 	return f
 }
 
-// file makes a file with content and leaves it open.
+// file creates a file with the given content and leaves it open.
 func (s *Scene) file(name, content string) env.File {
 	s.tb.Helper()
 	f := s.create(name)
@@ -164,7 +164,7 @@ func (s *Scene) names(dir string, want ...string) {
 	s.That(fmt.Sprint(got) == fmt.Sprint(want), "%q holds %q, want %q", dir, got, want)
 }
 
-// pattern is length bytes that differ by place and by seed.
+// pattern returns length bytes that depend on position and seed.
 func pattern(seed, length int) string {
 	p := make([]byte, length)
 	x := uint32(seed)*2654435761 + 12345
@@ -177,7 +177,7 @@ func pattern(seed, length int) string {
 
 func zeros(length int) string { return string(make([]byte, length)) }
 
-// brief shows the first bytes of a long content.
+// brief formats the first bytes of long content.
 func brief(p []byte) string {
 	if len(p) > 48 {
 		return fmt.Sprintf("%d bytes %q...", len(p), p[:48])

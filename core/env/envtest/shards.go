@@ -40,10 +40,10 @@ func (m *mailbox) takeFrom(shard int) any {
 	return message
 }
 
-// shardCases are about nodes of several shards.
+// shardCases test nodes with multiple shards.
 func shardCases() []Case {
 	return []Case{
-		{Name: "shards know their place", Bodies: []func(*Scene){
+		{Name: "shards report their index", Bodies: []func(*Scene){
 			func(s *Scene) { placed(s, 0, 3) },
 			func(s *Scene) { placed(s, 1, 3) },
 			func(s *Scene) { placed(s, 2, 3) },
@@ -51,12 +51,12 @@ func shardCases() []Case {
 		{Name: "messages between two shards arrive in order", Bodies: []func(*Scene){
 			func(s *Scene) { counts(s, 1, 2000) }, func(s *Scene) { counts(s, 0, 2000) },
 		}},
-		{Name: "a question and its answer", Bodies: []func(*Scene){
+		{Name: "request and reply", Bodies: []func(*Scene){
 			func(s *Scene) {
 				m := s.mailbox()
 				for i := range 100 {
 					s.World.Shards.Send(1, i)
-					s.That(m.takeFrom(1) == i*i, "another answer")
+					s.That(m.takeFrom(1) == i*i, "wrong reply")
 				}
 			},
 			func(s *Scene) {
@@ -175,13 +175,13 @@ func sharesDirectory(s *Scene) {
 	m.takeFrom(1 - self)
 	s.names("", "file-0", "file-1")
 	s.stored(fmt.Sprint("file-", 1-self), fmt.Sprint("written by shard ", 1-self))
-	// Neither may stop before the other has looked.
+	// Neither shard may stop before the other has checked.
 	s.World.Shards.Send(1-self, "seen")
 	m.takeFrom(1 - self)
 }
 
-// dialsMany is shard 0 of three that listen at one address: with 64
-// connections each of them gets some.
+// dialsMany runs on shard 0 of three that share an address. It opens 64 connections, so that each
+// shard accepts some.
 func dialsMany(s *Scene) {
 	m := s.mailbox()
 	p := s.listen(roomy())
