@@ -92,6 +92,10 @@ func TestParseRecovery(t *testing.T) {
 	if err != nil || got != want {
 		t.Errorf("got %+v, %v", got, err)
 	}
+	got, err = parseRecovery([]byte(strings.Replace(text, "made whole", "recovered", 1)))
+	if err != nil || got != want {
+		t.Errorf("current wording: got %+v, %v", got, err)
+	}
 	if _, err := parseRecovery([]byte(text[:40])); err == nil {
 		t.Error("an incomplete line was accepted")
 	}
