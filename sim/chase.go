@@ -33,7 +33,7 @@ func (m *nemesis) chase(times int, pick chance.Stream) bool {
 		if m.stopped || !first.Up() {
 			return
 		}
-		led := fmt.Sprintf("it led %d", first.Leading())
+		led := fmt.Sprintf("(leaderships: %d)", first.Leading())
 		m.world.tell(first.name, fault.NodeChase.String(), led, 0, 0)
 		m.world.reshard(first)
 		first.crash(power)

@@ -59,7 +59,7 @@ func (n *Node) lose(pick *chance.Stream) bool {
 	power, cut := pick.OneIn(2), pick.OneIn(2)
 	d := 10*time.Millisecond + pick.Tail(time.Second)
 	if cut && n.cutOff(d) {
-		w.tell(n.name, fault.NodeLostAtWrite.String(), "no other node for "+d.String(), 0, 0)
+		w.tell(n.name, fault.NodeLostAtWrite.String(), "isolated for "+d.String(), 0, 0)
 		return true
 	}
 	how := "kill"

@@ -148,7 +148,7 @@ func (m *nemesis) aimOutage(slow *Node, pick *chance.Stream) {
 	a, d := &aim{kind: fault.NodeOutage}, 10*time.Millisecond+pick.Tail(100*time.Millisecond)
 	w.aims = append(w.aims, a)
 	slow.disk.StallUntil(w.Now().Plus(d))
-	w.tell(slow.name, fault.NodeOutage.String(), "a disk stands still for "+d.String()+" before", 0, 0)
+	w.tell(slow.name, fault.NodeOutage.String(), "preceded by a disk stall for "+d.String(), 0, 0)
 	w.later(d, schedule.Fault, func() {
 		if !a.over {
 			a.over = true
@@ -179,16 +179,16 @@ func (m *nemesis) harmNode(k fault.Kind, n *Node, pick *chance.Stream) (bool, st
 	switch k {
 	case fault.NodeClockJump:
 		n.jump(jump(pick))
-		return true, "now off by " + n.skew.String()
+		return true, "skew is now " + n.skew.String()
 	case fault.DiskFull:
 		left := int64(pick.Below(1 << 20))
 		m.world.faultEnds(d, n.disk.Unsqueeze)
 		if pick.OneIn(4) {
 			n.disk.TakeAll()
-			return true, "nothing left for " + d.String() + ", nor aside"
+			return true, "no free or reserved space for " + d.String()
 		}
 		n.disk.Squeeze(left)
-		return true, fmt.Sprintf("%d bytes left for %v", left, d)
+		return true, fmt.Sprintf("%d bytes free for %v", left, d)
 	case fault.DiskStall:
 		n.disk.StallUntil(m.world.Now().Plus(d))
 		return true, "for " + d.String()

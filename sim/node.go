@@ -105,7 +105,7 @@ func (n *Node) Wall() kafka.Timestamp {
 // days have to pass.
 func (n *Node) JumpClock(by time.Duration) {
 	n.jump(by)
-	n.world.tell(n.name, "clock", "now off by "+n.skew.String(), 0, 0)
+	n.world.tell(n.name, "clock", "skew is now "+n.skew.String(), 0, 0)
 }
 
 // Jump is what a wall clock said right before it jumped, and right after.

@@ -30,7 +30,7 @@ func (m *nemesis) partition(pick *chance.Stream) bool {
 	case kind == 0 && leader != nil:
 		at := slices.Index(nodes, leader)
 		nodes[0], nodes[at] = leader, nodes[0]
-		shape, apart = "who leads most", func(i, _ int) bool { return i == 0 }
+		shape, apart = "the busiest leader", func(i, _ int) bool { return i == 0 }
 	case kind == 1 && count > 3:
 		shape, apart = "a ring", func(i, j int) bool { return j-i > 1 && j-i < count-1 }
 	case kind <= 2:
