@@ -11,13 +11,13 @@ import (
 // boundChecks are about the two ends of the log as clients are told them.
 func boundChecks() []Check {
 	return []Check{
-		{"high-watermark-rises", "Whoever asks later is never told a lower high watermark.",
+		{"high-watermark-rises", "A later request never returns a lower high watermark.",
 			checkHighWatermarkRises},
-		{"log-start-rises", "Whoever asks later is never told a lower log start offset.",
+		{"log-start-rises", "A later request never returns a lower log start offset.",
 			checkLogStartRises},
-		{"log-start-justified", "The log start offset moves only as far as somebody asked " +
-			"for.", checkLogStartJustified},
-		{"bounds-in-order", "The log starts at or before its high watermark.",
+		{"log-start-justified", "The log start offset advances only as far as a client requested.",
+			checkLogStartJustified},
+		{"bounds-in-order", "The log start offset never exceeds the high watermark.",
 			checkBoundsInOrder},
 	}
 }
@@ -44,8 +44,8 @@ func checkHighWatermarkRises(v *view) []finding {
 		if high, low, ok := inversion(steps); ok {
 			first, second := marks[high.index], marks[low.index]
 			all = append(all, found([]int{first.by.ID, second.by.ID},
-				"operation %d was told that the high watermark is %d; operation %d asked later "+
-					"and was told %d", first.by.ID, first.end, second.by.ID, second.end))
+				"operation %d returned high watermark %d, but the later operation %d returned %d",
+				first.by.ID, first.end, second.by.ID, second.end))
 		}
 	}
 	report(together)
@@ -104,8 +104,8 @@ func checkLogStartRises(v *view) []finding {
 	}
 	first, second := starts[high.index], starts[low.index]
 	return []finding{found([]int{first.by.ID, second.by.ID},
-		"operation %d was told that the log starts at %d; operation %d asked later and was "+
-			"told %d", first.by.ID, first.offset, second.by.ID, second.offset)}
+		"operation %d returned log start offset %d, but the later operation %d returned %d",
+		first.by.ID, first.offset, second.by.ID, second.offset)}
 }
 
 func checkLogStartJustified(v *view) []finding {
@@ -124,8 +124,8 @@ func checkLogStartJustified(v *view) []finding {
 		}
 		if s.offset > asked {
 			all = append(all, found([]int{s.by.ID},
-				"operation %d was told that the log starts at %d, but nobody had asked to "+
-					"delete beyond %d", s.by.ID, s.offset, asked))
+				"operation %d returned log start offset %d, but no client had requested deletion beyond "+
+					"offset %d", s.by.ID, s.offset, asked))
 		}
 	}
 	return all
@@ -148,14 +148,14 @@ func checkBoundsInOrder(v *view) []finding {
 	for _, f := range v.fetches {
 		if f.LogStart > f.HighWatermark {
 			all = append(all, found([]int{f.ID},
-				"fetch %d was told that the log starts at %d, above its high watermark %d",
+				"fetch %d returned log start offset %d, above its high watermark %d",
 				f.ID, f.LogStart, f.HighWatermark))
 		}
 	}
 	for _, s := range v.scans {
 		if s.LogStart > s.End {
 			all = append(all, found([]int{s.ID},
-				"scan %d was told that the log starts at %d, above its end %d",
+				"scan %d returned log start offset %d, above its end offset %d",
 				s.ID, s.LogStart, s.End))
 		}
 	}

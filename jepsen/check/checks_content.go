@@ -12,17 +12,17 @@ func contentChecks() []Check {
 	return []Check{
 		{"nothing-made-up", "Every record that is read was produced, byte for byte.",
 			checkNothingMadeUp},
-		{"failure-without-effect", "A batch that was refused for good is never read.",
+		{"failure-without-effect", "A batch that was definitely rejected is never read.",
 			checkFailureWithoutEffect},
 		{"one-value-per-offset", "No two batches have the same offset, at any time, for " +
 			"any reader.", checkOneValuePerOffset},
-		{"place-as-told", "A batch is where the broker said it is.", checkPlaceAsTold},
-		{"no-duplicates", "An idempotent batch is in the log at most once; another at most " +
+		{"place-as-told", "A batch is stored at the offset in its acknowledgement.", checkPlaceAsTold},
+		{"no-duplicates", "An idempotent batch is in the log at most once, and any other batch at most " +
 			"as often as it was sent.", checkNoDuplicates},
-		{"acknowledged-kept", "What was acknowledged to acks=all, or was ever read, is there " +
-			"in the end, unless it was deleted.", checkKept},
-		{"final-scan-whole", "The final scan gives one record for each offset it claims to " +
-			"cover, and claims all that was ever committed.", checkFinalScan},
+		{"acknowledged-kept", "Every record that was read, or acknowledged with acks=all, is in the " +
+			"final log unless it was deleted.", checkKept},
+		{"final-scan-whole", "The final scan returns one record for each offset in its range, and that " +
+			"range reaches the last committed offset.", checkFinalScan},
 	}
 }
 
@@ -30,8 +30,8 @@ func checkNothingMadeUp(v *view) []finding {
 	var all []finding
 	for _, s := range v.strangers {
 		all = append(all, found([]int{s.by.ID},
-			"operation %d read a record at offset %d that nobody produced: lost bytes, "+
-				"changed bytes, or another partition's", s.by.ID, s.record.Offset))
+			"operation %d read a record at offset %d that was never produced: it is truncated, corrupt or "+
+				"from another partition", s.by.ID, s.record.Offset))
 	}
 	return all
 }
@@ -42,7 +42,7 @@ func checkFailureWithoutEffect(v *view) []finding {
 		at := &v.places[i]
 		if p := v.of(at); p.Outcome == Failed {
 			all = append(all, found([]int{p.ID, at.readBy},
-				"produce %d was refused, yet operation %d read it at offset %d",
+				"produce %d was rejected, but operation %d read it at offset %d",
 				p.ID, at.readBy, at.base))
 		}
 	}
@@ -57,7 +57,7 @@ func checkOneValuePerOffset(v *view) []finding {
 		at := &sorted[i]
 		if widest != nil && at.base < v.end(widest) {
 			all = append(all, found(slices.Concat(v.concerned(widest), v.concerned(at)),
-				"offset %d is given twice: %s with %s, and %s", at.base, v.proof(widest),
+				"offset %d was assigned twice: %s with %s, and %s", at.base, v.proof(widest),
 				plural(len(v.of(widest).Records), "record"), v.proof(at)))
 		}
 		if widest == nil || v.end(at) > v.end(widest) {
@@ -75,7 +75,7 @@ func checkPlaceAsTold(v *view) []finding {
 		}
 		if p.Base < 0 {
 			all = append(all, found([]int{p.ID},
-				"produce %d was acknowledged at the impossible offset %d", p.ID, p.Base))
+				"produce %d was acknowledged at the invalid offset %d", p.ID, p.Base))
 			continue
 		}
 		if !p.Idempotent() && p.Sends > 1 {
@@ -130,11 +130,11 @@ func checkKept(v *view) []finding {
 		if p.Outcome == Failed || there[i] >= expected {
 			continue
 		}
-		why := "yet it is not there in the end"
+		why := "but it is missing from the final log"
 		if v.end(at) > v.final.End {
-			why = fmt.Sprintf("yet in the end the log ends at %d", v.final.End)
+			why = fmt.Sprintf("but the final log ends at %d", v.final.End)
 		} else if there[i] > 0 {
-			why = fmt.Sprintf("yet in the end only %d of its %s are there",
+			why = fmt.Sprintf("but the final log has only %d of its %s",
 				there[i], plural(expected, "record"))
 		}
 		all = append(all, found(append(v.concerned(at), v.final.ID), "%s, %s", v.proof(at), why))
@@ -170,7 +170,7 @@ func (v *view) lostWithoutPlace() []finding {
 		}
 		if v.final.LogStart == 0 {
 			all = append(all, found([]int{p.ID, v.final.ID},
-				"produce %d was acknowledged, but is not there in the end", p.ID))
+				"produce %d was acknowledged, but is missing from the final log", p.ID))
 			continue
 		}
 		v.open = append(v.open, fmt.Sprintf("produce %d was acknowledged without an offset, "+
@@ -187,8 +187,8 @@ func checkFinalScan(v *view) []finding {
 	for _, mark := range v.marks() {
 		if mark.end > v.final.End {
 			all = append(all, found([]int{mark.by.ID, v.final.ID},
-				"operation %d was told that everything before %d is committed, but in the "+
-					"end the log ends at %d", mark.by.ID, mark.end, v.final.End))
+				"operation %d returned high watermark %d, but the final log ends at %d",
+				mark.by.ID, mark.end, v.final.End))
 		}
 	}
 	return all
@@ -203,13 +203,13 @@ func (v *view) finalHoles() (all []finding) {
 	for _, record := range v.final.Records {
 		if record.Offset != next {
 			all = append(all, found([]int{v.final.ID},
-				"the final scan gives offset %d where %d should come", record.Offset, next))
+				"the final scan returned offset %d instead of %d", record.Offset, next))
 		}
 		next = record.Offset + 1
 	}
 	if next != v.final.End {
 		all = append(all, found([]int{v.final.ID},
-			"the final scan gives nothing from offset %d on, though the log is said to end at %d",
+			"the final scan returned no records from offset %d on, but the reported end offset is %d",
 			next, v.final.End))
 	}
 	return all

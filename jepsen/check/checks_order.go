@@ -12,9 +12,9 @@ import (
 // other.
 func orderChecks() []Check {
 	return []Check{
-		{"linearizable", "Appends and reads of the end can be put into one order that gives " +
-			"every answer and contradicts no clock: whoever was done before another began " +
-			"comes first.", checkLinearizable},
+		{"linearizable", "Appends and reads of the end offset are linearizable: one order explains " +
+			"every response, and an operation that completed before another began comes first in it.",
+			checkLinearizable},
 		{"own-order", "Batches of one idempotent producer are in the log in the order in " +
 			"which it sent them.", checkOwnOrder},
 	}
@@ -80,7 +80,7 @@ func checkLinearizable(v *view) []finding {
 	for i := range places {
 		if at := &places[i]; at.before < v.of(at).Call {
 			all = append(all, found([]int{v.of(at).ID, at.readBy},
-				"%s, before it was sent for the first time", v.sightingOf(at)))
+				"%s, before it was first sent", v.sightingOf(at)))
 		}
 	}
 	steps := v.steps(places, marks)
@@ -102,13 +102,13 @@ func (v *view) explain(later, earlier step, places []place, marks []mark) findin
 			return v.of(at).ID, v.proof(at)
 		}
 		m := marks[s.index-len(places)]
-		return m.by.ID, fmt.Sprintf("operation %d was told that the log ends at %d",
+		return m.by.ID, fmt.Sprintf("operation %d returned end offset %d",
 			m.by.ID, m.end)
 	}
 	laterID, laterTold := tell(later)
 	earlierID, earlierTold := tell(earlier)
 	return found([]int{laterID, earlierID},
-		"%s, and that was over (event %d) before operation %d began (event %d); yet %s",
+		"%s, which completed (event %d) before operation %d began (event %d), but %s",
 		laterTold, later.before, earlierID, earlier.call, earlierTold)
 }
 

@@ -10,11 +10,11 @@ import (
 // readChecks are about what one fetch may give.
 func readChecks() []Check {
 	return []Check{
-		{"fetch-contiguous", "A fetch gives consecutive offsets, from the batch with the " +
-			"offset that was asked.", checkFetchContiguous},
-		{"committed-only", "A fetch gives nothing at or above the high watermark it tells.",
+		{"fetch-contiguous", "A fetch returns consecutive offsets, starting with the batch that " +
+			"contains the fetch offset.", checkFetchContiguous},
+		{"committed-only", "A fetch returns no record at or above the high watermark in its response.",
 			checkCommittedOnly},
-		{"deleted-stays-deleted", "After records were deleted, no fetch gives them any more.",
+		{"deleted-stays-deleted", "No fetch returns records after they were deleted.",
 			checkDeletedStaysDeleted},
 	}
 }
@@ -30,17 +30,17 @@ func checkFetchContiguous(v *view) []finding {
 		}
 		if first := f.Records[0].Offset; first > f.Offset {
 			all = append(all, found([]int{f.ID},
-				"fetch %d asked for offset %d and got %d first: %d were skipped",
+				"fetch %d requested offset %d, but the response starts at %d and skips %d",
 				f.ID, f.Offset, first, first-f.Offset))
 		} else if first < f.Offset && !v.sameBatch(f.Records[0], f.Offset) {
 			all = append(all, found([]int{f.ID},
-				"fetch %d asked for offset %d and got %d first, of a batch that ends before",
+				"fetch %d requested offset %d, but the response starts at %d, in an earlier batch",
 				f.ID, f.Offset, first))
 		}
 		for i := 1; i < len(f.Records); i++ {
 			if before, at := f.Records[i-1].Offset, f.Records[i].Offset; at != before+1 {
 				all = append(all, found([]int{f.ID},
-					"fetch %d gave offset %d right after %d", f.ID, at, before))
+					"fetch %d returned offset %d directly after %d", f.ID, at, before))
 				break
 			}
 		}
@@ -66,7 +66,7 @@ func checkCommittedOnly(v *view) []finding {
 		for _, record := range f.Records {
 			if record.Offset >= f.HighWatermark {
 				all = append(all, found([]int{f.ID},
-					"fetch %d gave offset %d, though its high watermark is %d",
+					"fetch %d returned offset %d, but its high watermark is %d",
 					f.ID, record.Offset, f.HighWatermark))
 				break
 			}
@@ -99,8 +99,8 @@ func checkDeletedStaysDeleted(v *view) []finding {
 		}
 		if furthest != nil && len(f.Records) > 0 && f.Offset < furthest.LogStart {
 			all = append(all, found([]int{furthest.ID, f.ID},
-				"operation %d deleted everything before offset %d, but fetch %d asked for "+
-					"%d later and got records", furthest.ID, furthest.LogStart, f.ID, f.Offset))
+				"operation %d deleted the records before offset %d, but the later fetch %d at offset %d "+
+					"returned records", furthest.ID, furthest.LogStart, f.ID, f.Offset))
 		}
 	}
 	return all

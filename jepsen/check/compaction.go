@@ -29,20 +29,20 @@ import (
 // highWatermark that it was told (C-NotAboveHW again).
 func compactionChecks() []Check {
 	return []Check{
-		{"C-SubsetOrder", "What is read of a compacted log is some of what was written, each " +
-			"record at its offset, in order.", checkSubsetOrder},
-		{"C-LastValue", "A record of a compacted log is gone only when a newer one of its key " +
-			"is there; a key that was deleted does not come back.", checkLastValue},
-		{"C-NotAboveHW", "A record of a compacted log is not gone because of one that is not " +
-			"committed.", checkNotAboveHighWatermark},
-		{"C-TombstoneGrace", "A tombstone that nothing has written over stays for " +
+		{"C-SubsetOrder", "A compacted log contains a subset of the produced records, in order and at " +
+			"their original offsets.", checkSubsetOrder},
+		{"C-LastValue", "Compaction removes a record only if its key has a newer one, and a deleted " +
+			"key does not reappear.", checkLastValue},
+		{"C-NotAboveHW", "Compaction never removes a record in favor of an uncommitted one.",
+			checkNotAboveHighWatermark},
+		{"C-TombstoneGrace", "A tombstone that is its key's latest record is retained for " +
 			"delete.retention.ms.", checkTombstoneGrace},
-		{"C-KeepLastSeq", "The last batch of an idempotent producer stays in a compacted log, " +
-			"and the log's last batch ends where the log does.", checkKeepLastSeq},
-		{"C-ControlKept", "A marker stays as long as there are batches of the transaction that " +
-			"it ends.", checkControlKept},
-		{"C-CrashAtomic", "From one scan of a compacted log to the next, over any crash, every " +
-			"key keeps its record or gets a newer one.", checkCrashAtomic},
+		{"C-KeepLastSeq", "Compaction retains the last batch of each idempotent producer, and the " +
+			"log's last batch ends at the log end offset.", checkKeepLastSeq},
+		{"C-ControlKept", "A transaction marker is retained as long as any batch of its transaction is.",
+			checkControlKept},
+		{"C-CrashAtomic", "Between two scans of a compacted log, even across a crash, every key keeps " +
+			"its record or gets a newer one.", checkCrashAtomic},
 	}
 }
 
@@ -249,8 +249,8 @@ func (v *view) resurrected(k *keys, s *Scan) (all []finding) {
 		}
 		if last >= 0 && versions[last].tombstone && versions[last].offset > r.Offset &&
 			!there[versions[last].offset] {
-			all = append(all, found([]int{s.ID}, "scan %d finds offset %d, whose key was deleted at "+
-				"offset %d; that is not there any more", s.ID, r.Offset, versions[last].offset))
+			all = append(all, found([]int{s.ID}, "scan %d found offset %d, but the tombstone that deleted "+
+				"its key at offset %d has been removed", s.ID, r.Offset, versions[last].offset))
 		}
 	}
 	return all
@@ -269,7 +269,7 @@ func checkNotAboveHighWatermark(v *view) []finding {
 func checkTombstoneGrace(v *view) []finding {
 	return v.eachMiss(func(_ *look, m *miss) string {
 		if m.verdict == newest && m.tombstone && v.rules.TombstonesStay {
-			return "a tombstone that its topic keeps, and nothing has written over it"
+			return "a tombstone that is its key's latest record and must be retained"
 		}
 		return ""
 	})
@@ -283,14 +283,14 @@ func checkSubsetOrder(v *view) []finding {
 	for _, l := range v.looks() {
 		for i := 1; i < len(l.records); i++ {
 			if before, at := l.records[i-1].Offset, l.records[i].Offset; at <= before {
-				all = append(all, found([]int{l.by.ID}, "%s %d gave offset %d right after %d",
+				all = append(all, found([]int{l.by.ID}, "%s %d returned offset %d directly after %d",
 					l.what, l.by.ID, at, before))
 				break
 			}
 		}
 		for _, r := range l.records {
 			if r.Offset >= l.to {
-				all = append(all, found([]int{l.by.ID}, "%s %d gave offset %d, beyond the end %d",
+				all = append(all, found([]int{l.by.ID}, "%s %d returned offset %d, beyond the end offset %d",
 					l.what, l.by.ID, r.Offset, l.to))
 				break
 			}
@@ -322,13 +322,13 @@ func checkKeepLastSeq(v *view) []finding {
 		if !slices.ContainsFunc(s.Batches, func(b Batch) bool {
 			return b.ProducerID == id && b.Base >= at.base
 		}) {
-			all = append(all, found([]int{v.of(at).ID, s.ID}, "%s, the last batch of producer %d; "+
-				"scan %d finds not even an empty one there", v.proof(at), id, s.ID))
+			all = append(all, found([]int{v.of(at).ID, s.ID}, "%s and is the last batch of producer %d, "+
+				"but scan %d found no batch there, not even an empty one", v.proof(at), id, s.ID))
 		}
 	}
 	if n := len(s.Batches); s.End > s.LogStart && (n == 0 || s.Batches[n-1].Last+1 != s.End) {
 		all = append(all, found([]int{s.ID},
-			"scan %d: no batch ends where the log does, at %d", s.ID, s.End))
+			"scan %d: no batch ends at the log end offset %d", s.ID, s.End))
 	}
 	return all
 }
@@ -350,8 +350,8 @@ func checkControlKept(v *view) []finding {
 				open[one.ProducerID] = open[one.ProducerID] || there[one.Base]
 			case one.Control:
 				if open[one.ProducerID] && !there[one.Base] && one.Base >= b.LogStart {
-					all = append(all, found([]int{a.ID, b.ID}, "scan %d found a marker of producer %d at "+
-						"offset %d; scan %d does not, and finds the transaction", a.ID, one.ProducerID,
+					all = append(all, found([]int{a.ID, b.ID}, "scan %d found a transaction marker of producer "+
+						"%d at offset %d; scan %d found the transaction without it", a.ID, one.ProducerID,
 						one.Base, b.ID))
 				}
 				delete(open, one.ProducerID)
@@ -391,8 +391,8 @@ func checkCrashAtomic(v *view) []finding {
 			if v.keyed().newer(key, r.Offset, b.End, b.Return) == superseded && !has {
 				continue
 			}
-			all = append(all, found([]int{a.ID, b.ID}, "scan %d found offset %d; scan %d finds neither "+
-				"that nor a newer record of its key", a.ID, r.Offset, b.ID))
+			all = append(all, found([]int{a.ID, b.ID}, "scan %d found offset %d; scan %d found neither "+
+				"that record nor a newer one with its key", a.ID, r.Offset, b.ID))
 			return
 		}
 	})

@@ -1,35 +1,31 @@
-// Package check decides from the outside whether a log broker kept its word: it
-// takes the history of what clients asked and were told, and names what cannot
-// have happened.
+// Package check is a black-box consistency checker for Kafka-compatible logs. It takes a [History]
+// of client requests and responses, and reports anomalies such as lost, duplicated or reordered
+// records.
 //
-// The same history, and the same checks, serve the simulator and runs against
-// real processes. The package is pure: it never does I/O, reads no clock, and
-// the same history always gives the same verdict, word for word. RunSearched alone
-// has a limit of time, and says Undecided when it is reached.
+// The simulator and the tests against real processes use the same checks. The package does no I/O,
+// and a history always yields the same verdict. The exception is [RunSearched], which has a timeout
+// and returns Undecided when it expires.
 //
-// # What it relies on
+// # Requirements on a history
 //
-//   - Calls and returns are numbered in one order, as the recorder saw them
-//     (Event). Time in milliseconds would make half of all operations
-//     concurrent.
-//   - Every record that is produced has contents of its own, so that its Hash
-//     says which operation wrote it.
-//   - Failed means: proven without effect. Everything else that is not a success
-//     is Unknown. Getting this wrong makes every check lie.
-//   - Partitions start at offset 0, and are not written to by transactions.
+//   - Calls and returns are numbered in the order in which the recorder saw them ([Event]).
+//     Millisecond timestamps would make half of all operations appear concurrent.
+//   - Every produced record is unique, so that its [Hash] identifies the operation that wrote it.
+//   - An operation is Failed only if it certainly had no effect. Any other error is Unknown.
+//     Misclassifying an outcome invalidates every check.
+//   - Partitions start at offset 0 and contain no transactions.
 //
-// # How it decides
+// # Method
 //
-// Kafka hands out offsets, so whether appends and reads of the end are
-// linearizable needs no search: sort by offset, and look for an operation that
-// ended before one at a lower offset began (sweep.go). Operations with unknown
-// outcome are placed where somebody read them, and else left out, or fitted into
-// offsets that were deleted before anybody looked (gaps.go). What stays open is
+// Offsets reveal the order of appends, so checking linearizability needs no search. The sweep
+// (sweep.go) sorts by offset and looks for an operation that completed before one with a lower
+// offset began. A batch with an unknown outcome is placed where a client read it. Otherwise it is
+// omitted, or fitted into offsets that were deleted unread (gaps.go). An inconclusive history is
 // Undecided, never a pass.
 //
-// RunSearched asks for a second opinion: a search through all orders, in windows
-// cut at quiet moments (search.go, window.go). If it disagrees with the sweep, one
-// of the two is wrong, and the run fails for that.
+// RunSearched cross-checks the sweep with Porcupine's exhaustive search, on windows that end where
+// no operation is in flight (search.go, window.go). A disagreement is a bug in one of the two, and
+// fails the run.
 //
-// Read history.go first, then view.go and sweep.go. The page is docs/simulation.md.
+// Read history.go first, then view.go and sweep.go. See docs/simulation.md.
 package check

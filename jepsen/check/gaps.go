@@ -42,7 +42,7 @@ func (v *view) checkHoles(places []place, marks []mark, steps []step) []finding 
 		next, _ := slices.BinarySearch(ends, at.base+1)
 		if next < len(ends) && ends[next] < v.end(at) {
 			all = append(all, found(v.concerned(at),
-				"%s with %s, yet the log is said to have ended in their midst, at %d",
+				"%s with %s, but the reported end offset %d is inside that batch",
 				v.proof(at), plural(len(v.of(at).Records), "record"), ends[next]))
 		}
 	}
@@ -50,7 +50,7 @@ func (v *view) checkHoles(places []place, marks []mark, steps []step) []finding 
 	for _, g := range gaps {
 		if g.seen {
 			all = append(all, found(nil,
-				"%s committed, but nobody wrote there", span(g.from, g.to)))
+				"%s committed, but never produced", span(g.from, g.to)))
 		}
 	}
 	if len(all) > 0 || len(gaps) == 0 {
@@ -58,11 +58,11 @@ func (v *view) checkHoles(places []place, marks []mark, steps []step) []finding 
 	}
 	switch v.fill(gaps) {
 	case Fail:
-		all = append(all, found(nil, "%s committed and then deleted, but no batch whose outcome "+
-			"is unknown fits in there", span(gaps[0].from, gaps[0].to)))
+		all = append(all, found(nil, "%s committed and then deleted, but no batch with an unknown "+
+			"outcome fits that range", span(gaps[0].from, gaps[0].to)))
 	case Undecided:
-		v.open = append(v.open, "too many batches with unknown outcome, and too many deleted "+
-			"offsets that nobody read")
+		v.open = append(v.open, "too many batches have an unknown outcome, and too many offsets were "+
+			"deleted unread")
 	}
 	return all
 }

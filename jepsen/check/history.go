@@ -12,32 +12,29 @@ import (
 // the recorder saw them. No two calls or returns share a number.
 type Event int64
 
-// Never is the event that does not come: the return of a call without answer.
+// Never is the return event of a call that got no response.
 const Never Event = math.MaxInt64
 
 // Outcome is what a client knows of its operation.
 type Outcome uint8
 
 const (
-	// Unknown: it may have happened, may happen later, or never. A time-out, a
-	// broken connection, an error that does not prove the contrary.
+	// Unknown means that the operation may have taken effect or may still do so, as after a timeout, a
+	// lost connection or an inconclusive error.
 	Unknown Outcome = iota
-	// OK: the broker said yes.
+	// OK means that the broker reported success.
 	OK
-	// Failed: the broker said no, in a way that excludes any effect, for each
-	// time the operation was sent.
+	// Failed means that the broker rejected every attempt with an error that rules out any effect.
 	Failed
 )
 
-// Operation is what all operations have.
+// Operation holds the fields common to all operations.
 type Operation struct {
-	// ID names the operation in violations. It is the recorder's own and
-	// should be unique.
+	// ID identifies the operation in violations. The recorder should make it unique.
 	ID int
-	// Process is the client that called. A process has one session: what it
-	// was told once, it may rely on.
+	// Process identifies the client. Each process is one session, whose reads must be monotonic.
 	Process int
-	// Call is when it was first sent, Return when its last answer came.
+	// Call is the event of the first attempt, and Return that of the last response.
 	Call, Return Event
 	Outcome      Outcome
 }
@@ -49,20 +46,18 @@ const (
 	AcksAll    int16 = -1
 )
 
-// Produce is one batch sent to one partition. All times the client sent it
-// again belong to the same operation.
+// Produce is one batch sent to one partition, including all retries.
 type Produce struct {
 	Operation
 	Partition kafka.TopicPartition
 	// Records are the hashes of the batch's records, in their order.
 	Records []Hash
-	// Keys are the hashes of their keys, and Tombstones says which have no value, where
-	// the topic is a compacted one.
+	// For a compacted topic, Keys holds the hashes of the records' keys, and Tombstones marks those
+	// with a null value.
 	Keys       []Hash
 	Tombstones []bool
 	Acks       int16
-	// Base is the first record's offset as the broker told it, or
-	// kafka.NoOffset.
+	// Base is the base offset in the response, or kafka.NoOffset.
 	Base kafka.Offset
 	// ProducerID is that of an idempotent producer, or kafka.NoProducerID.
 	ProducerID kafka.ProducerID
@@ -75,32 +70,31 @@ type Produce struct {
 // often it was sent.
 func (p *Produce) Idempotent() bool { return p.ProducerID != kafka.NoProducerID }
 
-// Record is a record as somebody read it.
+// Record is a record that a client read.
 type Record struct {
 	Offset kafka.Offset
 	Hash   Hash
 }
 
-// Fetch is one partition's part of a Fetch. One that is not OK says nothing.
+// Fetch is one partition's part of a Fetch request. It is ignored unless its outcome is OK.
 type Fetch struct {
 	Operation
 	Partition kafka.TopicPartition
-	// Offset is where the client wanted to read on.
+	// Offset is the fetch offset.
 	Offset kafka.Offset
-	// Records are what came, in that order. Those before Offset, which come
-	// because batches are sent whole, may be there or not.
+	// Records are the returned records, in order. Those of the first batch that precede Offset may be
+	// omitted.
 	Records []Record
-	// HighWatermark and LogStart are as the broker told them.
+	// HighWatermark and LogStart are the values in the response.
 	HighWatermark kafka.Offset
 	LogStart      kafka.Offset
 }
 
-// ListOffsets asks where a partition ends or begins.
+// ListOffsets is a request for a partition's earliest or latest offset.
 type ListOffsets struct {
 	Operation
 	Partition kafka.TopicPartition
-	// Earliest asks for the log start offset, otherwise for the end: the high
-	// watermark.
+	// Earliest selects the log start offset instead of the high watermark.
 	Earliest bool
 	Offset   kafka.Offset
 }
@@ -112,36 +106,35 @@ type DeleteRecords struct {
 	// Before is the first offset to keep, or kafka.NoOffset for the high
 	// watermark.
 	Before kafka.Offset
-	// LogStart is the log start offset as the broker told it after success.
+	// LogStart is the log start offset in a successful response.
 	LogStart kafka.Offset
 }
 
-// Scan is a read of a whole partition while no produce was under way, such as
-// after the final restart. The last scan of a partition is what there is.
+// Scan is a read of a whole partition with no produce in flight, for example after the final
+// restart. A partition's last scan defines its final log.
 type Scan struct {
 	Operation
 	Partition kafka.TopicPartition
-	// LogStart and End bound what there is to read: [LogStart, End).
+	// LogStart and End are the readable range, [LogStart, End).
 	LogStart, End kafka.Offset
 	// Records are those from LogStart on.
 	Records []Record
-	// Batches are those that were read, with records or without, where the topic is a
-	// compacted one; nil if the scanner did not look.
+	// Batches lists the batches of a compacted topic, including empty ones. It is nil if the scanner
+	// did not record them.
 	Batches []Batch
 }
 
-// Rules say what the cluster under test promises.
+// Rules describes the guarantees of the cluster under test.
 type Rules struct {
-	// StaleFetch: a fetch may be answered by a follower, or a leader that does
-	// not know it was deposed. Its high watermark is then only held against
-	// what the same process was told before.
+	// StaleFetch allows a follower or a deposed leader to serve fetches. A high watermark is then
+	// compared only with earlier responses to the same process.
 	StaleFetch bool
-	// Elections: another broker may lead by now than the one that answers, and the next leader may
-	// know of less that is committed. What they say of where a log begins or ends proves nothing.
+	// Elections allows leader changes. A response may come from a deposed leader, or from a new one
+	// whose high watermark lags, so reported start and end offsets may be stale.
 	Elections bool
 	// Retention: the log start offset may move without DeleteRecords.
 	Retention bool
-	// Compacted: records go when their key has a newer one; see compaction.go.
+	// Compacted allows a record to be removed once its key has a newer one; see compaction.go.
 	Compacted bool
 	// TombstonesStay: the compacted topics never drop a tombstone that is its key's
 	// newest record.
@@ -159,12 +152,11 @@ type History struct {
 	Scans    []Scan
 	// Gone are partitions that were deleted and could not be scanned.
 	Gone []kafka.TopicPartition
-	// Names of topics make violations readable; an id stands in for a missing
-	// one.
+	// Names holds the topic names for messages. A topic without one is shown by its ID.
 	Names map[kafka.TopicID]string
 }
 
-// Hash stands for a record's whole contents.
+// Hash identifies a record by its contents.
 type Hash uint64
 
 // HashOf hashes the parts of a record (key, value, headers ...), each with its

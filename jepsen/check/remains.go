@@ -11,25 +11,27 @@ import "fmt"
 func Remains(before, after *Scan, retention bool) string {
 	switch {
 	case after.LogStart < before.LogStart:
-		return fmt.Sprintf("the log starts at %d, and started at %d", after.LogStart, before.LogStart)
+		return fmt.Sprintf("the log start offset moved back to %d from %d",
+			after.LogStart, before.LogStart)
 	case after.LogStart > before.LogStart && !retention:
-		return fmt.Sprintf("the log starts at %d instead of %d, and nobody deleted anything",
+		return fmt.Sprintf("the log start offset is %d instead of %d, but no records were deleted",
 			after.LogStart, before.LogStart)
 	case after.End > max(before.End, after.LogStart):
-		return fmt.Sprintf("the log ends at %d, beyond its old end %d", after.End, before.End)
+		return fmt.Sprintf("the log end offset is %d, beyond its previous value %d",
+			after.End, before.End)
 	}
 	next := after.LogStart
 	for _, record := range after.Records {
 		switch index := int(record.Offset - before.LogStart); {
 		case record.Offset != next:
-			return fmt.Sprintf("offset %d comes where %d should", record.Offset, next)
+			return fmt.Sprintf("found offset %d instead of %d", record.Offset, next)
 		case index >= len(before.Records) || before.Records[index] != record:
-			return fmt.Sprintf("offset %d does not hold what it held", record.Offset)
+			return fmt.Sprintf("the record at offset %d has changed", record.Offset)
 		}
 		next++
 	}
 	if next != after.End {
-		return fmt.Sprintf("there is nothing from offset %d on, though the log ends at %d",
+		return fmt.Sprintf("records are missing from offset %d to the log end offset %d",
 			next, after.End)
 	}
 	return ""

@@ -32,12 +32,12 @@ func TestRemains(t *testing.T) {
 		"nothing left":            {scanned(10), false, ""},
 		"retention":               {scanned(12, 3, 4), true, ""},
 		"retention beyond":        {scanned(20), true, ""},
-		"a start out of the blue": {scanned(12, 3, 4), false, "nobody deleted"},
-		"a start that fell":       {scanned(9, 9, 1, 2), true, "started at 10"},
-		"more than there was":     {scanned(10, 1, 2, 3, 4, 5), false, "beyond its old end"},
-		"another record":          {scanned(10, 1, 7), false, "offset 11 does not hold"},
-		"a hole":                  {holed, false, "offset 12 comes where 11"},
-		"an end that is not read": {short, false, "nothing from offset 12"},
+		"a start out of the blue": {scanned(12, 3, 4), false, "no records were deleted"},
+		"a start that fell":       {scanned(9, 9, 1, 2), true, "back to 9 from 10"},
+		"more than there was":     {scanned(10, 1, 2, 3, 4, 5), false, "beyond its previous value"},
+		"another record":          {scanned(10, 1, 7), false, "offset 11 has changed"},
+		"a hole":                  {holed, false, "offset 12 instead of 11"},
+		"an end that is not read": {short, false, "missing from offset 12"},
 	} {
 		got := Remains(before, c.after, c.retention)
 		if c.want == "" && got != "" || !strings.Contains(got, c.want) {

@@ -19,12 +19,13 @@ import (
 // moments at which nothing was under way; see window.go. What a window begins
 // with follows from the windows before it.
 
-// SecondOpinion is the name of a violation that is nobody's but the checker's: the
-// sweep and the search disagree about a partition.
+// SecondOpinion names the violation that indicates a bug in the checker: the sweep and the search
+// disagree about a partition.
 const SecondOpinion = "second-opinion"
 
-// SecondOpinionPromise is what such a violation breaks.
-const SecondOpinionPromise = "The checks and a search through all orders come to one verdict."
+// SecondOpinionPromise is the guarantee that such a violation breaks.
+const SecondOpinionPromise = "The checks and an exhaustive linearizability search reach the same " +
+	"verdict."
 
 const (
 	// windowOperationsMin is how many operations a window has before it is cut:
@@ -41,16 +42,15 @@ const (
 	windowDoubtfulMax = 4
 )
 
-// Search is how a second opinion is sought. The zero value searches everything
-// that can be searched.
+// Search configures the linearizability search. The zero value sets no limits.
 type Search struct {
 	// Seed chooses the windows when there are more than OperationsMax allows.
 	Seed uint64
 	// OperationsMax is how many operations are searched, 0 for all. Windows of
 	// partitions that the sweep accuses are always searched.
 	OperationsMax int
-	// Patience is how long the search of one window may take, twice over; after
-	// that it is undecided. Zero waits for ever.
+	// Patience is the timeout for each of two attempts to search a window, after which the window is
+	// undecided. Zero means no timeout.
 	Patience time.Duration
 	// windowMin replaces windowOperationsMin where it is not 0.
 	windowMin int
@@ -60,8 +60,8 @@ type Search struct {
 type Searched struct {
 	// Windows and Operations are those that were searched.
 	Windows, Operations int
-	// Wide is how many windows had too much under way at a time to be searched,
-	// and Left how many were left out by Search.OperationsMax.
+	// Wide counts the windows skipped for too many concurrent operations, and Left those skipped
+	// because of Search.OperationsMax.
 	Wide, Left int
 }
 
@@ -73,10 +73,9 @@ func (s *Searched) Add(other Searched) {
 	s.Left += other.Left
 }
 
-// RunSearched is Run with a second opinion. Unlike all else of this package it
-// reads the clock and starts goroutines, which have ended when it returns but for
-// those of a window that ran out of patience. Only that can make two calls with
-// the same history differ: one is Undecided.
+// RunSearched is like Run, but cross-checks the verdict with a linearizability search. It reads the
+// clock and starts goroutines, which outlive the call only if a search times out. A timeout yields
+// Undecided, and is the only source of nondeterminism.
 func RunSearched(h *History, s Search) (Verdict, Searched) {
 	return s.judge(views(h), Checks())
 }
@@ -105,8 +104,8 @@ func (s Search) judge(all []*view, checks []Check) (Verdict, Searched) {
 	return verdict, searched
 }
 
-// Order looks for an order of operations that a model allows. It tries twice: a process that was
-// suspended has used up its patience without searching.
+// Order searches for a linearization of operations under a model. It retries once, because a
+// suspended process can time out without having searched.
 func (s Search) Order(model porcupine.Model, all []porcupine.Operation) porcupine.CheckResult {
 	result := porcupine.CheckOperationsTimeout(model, all, s.Patience)
 	if result == porcupine.Unknown {
@@ -154,18 +153,18 @@ func compare(windows []*window, verdict *Verdict) {
 			case w.result == porcupine.Illegal:
 				whole = false
 				if !v.accused {
-					disagree(v, "no order of its %d operations between events %d and %d gives "+
-						"every answer, though no check objects", len(w.operations), w.from, w.to)
+					disagree(v, "the search found no linearization of the %d operations between events %d and "+
+						"%d, but no check failed", len(w.operations), w.from, w.to)
 				}
 			case w.result == porcupine.Unknown:
 				whole = false
-				v.open = append(v.open, fmt.Sprintf("the search for an order of %d operations "+
-					"between events %d and %d ran out of patience", len(w.operations), w.from, w.to))
+				v.open = append(v.open, fmt.Sprintf("the linearizability search of %d operations between "+
+					"events %d and %d timed out", len(w.operations), w.from, w.to))
 			}
 		}
 		if v.inverted && whole {
-			disagree(v, "the sweep finds two operations in the wrong order, though a search "+
-				"finds an order of all that gives every answer")
+			disagree(v, "the sweep found two operations in the wrong order, but the search found a "+
+				"linearization")
 		}
 		first = next
 	}

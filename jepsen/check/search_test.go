@@ -103,7 +103,7 @@ func TestSearchFindsABrokenChecker(t *testing.T) {
 	for _, windowMin := range []int{1, 10} {
 		verdict, _ := Search{windowMin: windowMin}.judge(views(stolen()), blindChecks())
 		all := disagreements(verdict)
-		if verdict.Result != Fail || len(all) == 0 || !strings.Contains(all[0], "no check objects") {
+		if verdict.Result != Fail || len(all) == 0 || !strings.Contains(all[0], "no check failed") {
 			t.Errorf("windows of %d, a blind sweep: %v", windowMin, verdict)
 		}
 	}
@@ -113,7 +113,7 @@ func TestSearchFindsABrokenChecker(t *testing.T) {
 	}}}
 	verdict, _ := Search{}.judge(views(manyAppends(40)), suspicious)
 	all := disagreements(verdict)
-	if len(all) != 1 || !strings.Contains(all[0], "a search finds an order") {
+	if len(all) != 1 || !strings.Contains(all[0], "the search found a linearization") {
 		t.Errorf("a suspicious sweep: %v", verdict)
 	}
 	if verdict, _ := RunSearched(stolen(), Search{}); len(disagreements(verdict)) > 0 {
@@ -140,7 +140,7 @@ func TestSearchWithoutPatience(t *testing.T) {
 	verdict, searched := Search{windowMin: windowOperationsMax, Patience: time.Nanosecond}.judge(
 		views(h), blindChecks())
 	if verdict.Result != Undecided || searched.Windows != 1 ||
-		!strings.Contains(verdict.Open[0], "ran out of patience") {
+		!strings.Contains(verdict.Open[0], "timed out") {
 		t.Errorf("%v, %+v", verdict, searched)
 	}
 }

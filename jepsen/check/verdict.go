@@ -12,52 +12,50 @@ import (
 type Result uint8
 
 const (
-	// Pass: nothing that was seen is impossible, and nothing stayed open.
+	// Pass means that there is no violation and every check was conclusive.
 	Pass Result = iota
-	// Fail: something that was seen cannot have happened.
+	// Fail means that the history violates a guarantee.
 	Fail
-	// Undecided: nothing impossible was found, but the history does not say
-	// enough. It is not a pass.
+	// Undecided means that no violation was found, but the history is inconclusive. It is not a pass.
 	Undecided
 )
 
-// String is the word that commands print.
+// String returns "pass", "fail" or "undecided".
 func (r Result) String() string { return [...]string{"pass", "fail", "undecided"}[r] }
 
-// Add adds the verdict of another history: the worse result is that of both.
+// Add merges another history's verdict into this one and keeps the worse result.
 func (verdict *Verdict) Add(other Verdict) {
 	verdict.Violations = append(verdict.Violations, other.Violations...)
 	verdict.Open = append(verdict.Open, other.Open...)
 	verdict.close()
 }
 
-// Violation is one thing that cannot have happened.
+// Violation is an observation that contradicts a guarantee.
 type Violation struct {
 	// Check is the name of the check that found it.
 	Check string
-	// Sentence says what was seen and why it cannot be.
+	// Sentence describes the observation and the contradiction.
 	Sentence string
-	// Operations are the IDs of those concerned.
+	// Operations holds the IDs of the operations involved.
 	Operations []int
 	// About names the partition or the group, as "stable-0-1" or "group readers".
 	About string
-	// Expected is the promise that was broken, and Came what was seen instead: Sentence without
-	// About.
+	// Expected is the violated guarantee, and Came the observation: Sentence without About.
 	Expected, Came string
 }
 
-// String is the violation as one line.
+// String formats the violation as one line.
 func (v Violation) String() string { return v.Check + ": " + v.Sentence }
 
 // Verdict is what Run found.
 type Verdict struct {
 	Result     Result
 	Violations []Violation
-	// Open says what keeps an Undecided history from a pass.
+	// Open lists the reasons why the history is inconclusive.
 	Open []string
 }
 
-// String lists the violations, or what is open, one a line.
+// String returns the result, the violations and the Open reasons, one per line.
 func (v Verdict) String() string {
 	lines := []string{v.Result.String()}
 	for _, violation := range v.Violations {
@@ -66,21 +64,20 @@ func (v Verdict) String() string {
 	return strings.Join(append(lines, v.Open...), "\n")
 }
 
-// violationsMax is how many violations one check reports of one partition: the
-// first few tell the story, thousands bury it.
+// violationsMax limits the violations reported per check and partition, to keep reports readable.
 const violationsMax = 3
 
-// Check is one promise that a history is held against, partition by partition.
+// Check is a guarantee that is verified for each partition of a history.
 type Check struct {
-	// Name is how violations are found again: short, of lower-case words.
+	// Name is the short, stable identifier used in violations.
 	Name string
-	// Doc is the promise, in one or two sentences.
+	// Doc states the guarantee in one or two sentences.
 	Doc string
 	// check looks at one partition.
 	check func(v *view) []finding
 }
 
-// finding is a Violation in the making.
+// finding is a Violation without its check and partition.
 type finding struct {
 	sentence   string
 	operations []int
@@ -106,7 +103,7 @@ func span(from, to kafka.Offset) string {
 	return fmt.Sprintf("offsets %d to %d were", from, to-1)
 }
 
-// Run holds a history against every check.
+// Run applies every check to a history.
 func Run(h *History) Verdict {
 	var verdict Verdict
 	for _, v := range views(h) {
@@ -117,7 +114,7 @@ func Run(h *History) Verdict {
 	return verdict
 }
 
-// run holds a partition against checks.
+// run applies checks to one partition.
 func (v *view) run(checks []Check, verdict *Verdict) {
 	for _, c := range checks {
 		if v.blind {

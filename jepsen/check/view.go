@@ -157,11 +157,11 @@ func (v *view) findFinal() {
 	switch {
 	case len(v.scans) == 0:
 		if !v.gone {
-			v.open = append(v.open, "there is no final scan, so nothing says what is left")
+			v.open = append(v.open, "there is no final scan, so the final log is unknown")
 		}
 	case v.scans[len(v.scans)-1].Call < last.Call:
 		v.open = append(v.open, fmt.Sprintf(
-			"produce %d was sent after the last scan, so nothing says what is left", last.ID))
+			"produce %d was sent after the last scan, so the final log is unknown", last.ID))
 	default:
 		v.final = v.scans[len(v.scans)-1]
 	}
@@ -177,8 +177,8 @@ func (v *view) indexOwners() {
 		for j, hash := range p.Records {
 			if first, twice := v.owners[hash]; twice {
 				v.open = append(v.open, fmt.Sprintf(
-					"produce %d and produce %d have a record in common, so a read does not "+
-						"say which it saw: the workload must write distinct records",
+					"produce %d and produce %d have a record in common, so reads are ambiguous: the workload "+
+						"must write distinct records",
 					v.produces[first.produce].ID, p.ID))
 				v.blind = true
 				return

@@ -97,7 +97,7 @@ func (b *batchSpec) option(name string, value any) error {
 	if name == "payload" {
 		payload, ok := value.([]byte)
 		if !ok {
-			return fmt.Errorf("payload wants bytes")
+			return fmt.Errorf("payload requires bytes")
 		}
 		b.payload = payload
 		return nil
@@ -131,7 +131,7 @@ func (b *batchSpec) option(name string, value any) error {
 	case "crc", "length", "attributes", "lastDelta", "baseTs", "maxTs", "count":
 		b.lies[name] = number
 	default:
-		return fmt.Errorf("no option %s", name)
+		return fmt.Errorf("unknown option %s", name)
 	}
 	return nil
 }
@@ -148,7 +148,7 @@ func (b *batchSpec) setCodec(value any) error {
 		b.codec, b.raw = codecSnappy, true
 		return nil
 	}
-	return fmt.Errorf("no codec %v", value)
+	return fmt.Errorf("unknown codec %v", value)
 }
 
 func (r *recordSpec) fields(fields *object) error {
@@ -169,7 +169,7 @@ func (r *recordSpec) fields(fields *object) error {
 		case "Headers":
 			r.headers, err = wantHeaders(value)
 		default:
-			err = fmt.Errorf("a record has no %s", name)
+			err = fmt.Errorf("unknown record field %s", name)
 		}
 		if err != nil {
 			return err
@@ -256,7 +256,7 @@ func appendVarBytes(dst, content []byte) []byte {
 // batches, which every broker since Kafka 4 refuses.
 func evalMessageSet(args []argument, s *scope) (any, error) {
 	if len(args) == 0 {
-		return nil, fmt.Errorf("messages needs a magic")
+		return nil, fmt.Errorf("messages requires a magic value")
 	}
 	first, err := args[0].value.eval(s)
 	if err != nil {
@@ -297,7 +297,7 @@ func wantNumber(value any) (int64, error) {
 	}
 	number, ok := value.(int64)
 	if !ok {
-		return 0, fmt.Errorf("%v is no number", value)
+		return 0, fmt.Errorf("%v is not a number", value)
 	}
 	return number, nil
 }
@@ -311,19 +311,19 @@ func nullableBytes(value any) ([]byte, error) {
 	case []byte:
 		return v, nil
 	}
-	return nil, fmt.Errorf("%v are no bytes", value)
+	return nil, fmt.Errorf("%v is not a byte string", value)
 }
 
 func wantHeaders(value any) ([][2][]byte, error) {
 	list, ok := value.([]any)
 	if !ok {
-		return nil, fmt.Errorf("headers are a list of pairs")
+		return nil, fmt.Errorf("headers must be a list of pairs")
 	}
 	var out [][2][]byte
 	for _, item := range list {
 		pair, ok := item.([]any)
 		if !ok || len(pair) != 2 {
-			return nil, fmt.Errorf("a header is a pair")
+			return nil, fmt.Errorf("a header must be a pair")
 		}
 		var header [2][]byte
 		for i := range header {

@@ -37,7 +37,7 @@ func bind(target reflect.Value, value any) error {
 	case reflect.Array:
 		id, ok := value.([16]byte)
 		if !ok {
-			return fmt.Errorf("%T is no id", value)
+			return fmt.Errorf("cannot use %T as an ID", value)
 		}
 		target.Set(reflect.ValueOf(id))
 		return nil
@@ -75,7 +75,7 @@ func bindScalar(target reflect.Value, value any) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%v (%T) does not fit a %s", value, value, target.Type())
+	return fmt.Errorf("cannot use %v (%T) as %s", value, value, target.Type())
 }
 
 func bindSlice(target reflect.Value, value any) error {
@@ -105,7 +105,7 @@ func bindSlice(target reflect.Value, value any) error {
 		target.Set(out)
 		return nil
 	}
-	return fmt.Errorf("%T does not fit a %s", value, target.Type())
+	return fmt.Errorf("cannot use %T as %s", value, target.Type())
 }
 
 func bindStruct(target reflect.Value, value *object) error {

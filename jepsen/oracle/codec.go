@@ -60,7 +60,7 @@ func Compress(codec int64, raw bool, plain []byte) ([]byte, error) {
 		}
 		return writer.EncodeAll(plain, nil), nil
 	}
-	return nil, fmt.Errorf("no codec %d", codec)
+	return nil, fmt.Errorf("unknown codec %d", codec)
 }
 
 func closeInto(out *bytes.Buffer, writer io.Closer, err error) ([]byte, error) {
@@ -94,7 +94,7 @@ func Decompress(codec int, packed []byte) ([]byte, error) {
 		defer reader.Close()
 		return reader.DecodeAll(packed, nil)
 	}
-	return nil, fmt.Errorf("no codec %d", codec)
+	return nil, fmt.Errorf("unknown codec %d", codec)
 }
 
 func unpackSnappy(packed []byte) ([]byte, error) {

@@ -173,7 +173,8 @@ func Compare(name, transcript string) ([]Difference, error) {
 func Recorded(name string) (string, error) {
 	content, err := kafkaFiles.ReadFile("testdata/kafka/" + name + ".txt")
 	if err != nil {
-		return "", fmt.Errorf("no transcript of %s by Kafka: record it", name)
+		return "", fmt.Errorf("script %s has no Apache Kafka transcript; record one with `go run "+
+			"./cmd/oracle record`", name)
 	}
 	return string(content), nil
 }

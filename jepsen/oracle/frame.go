@@ -37,7 +37,7 @@ func newFrame(s *statement, version int16, scope *scope, correlation int32) (*fr
 	request := kmsg.RequestForKey(s.key)
 	defaults, ok := request.(interface{ Default() })
 	if !ok {
-		return nil, fmt.Errorf("no request for key %d", s.key)
+		return nil, fmt.Errorf("unknown API key %d", s.key)
 	}
 	defaults.Default()
 	request.SetVersion(version)
@@ -47,7 +47,7 @@ func newFrame(s *statement, version int16, scope *scope, correlation int32) (*fr
 	}
 	fields, ok := value.(*object)
 	if !ok {
-		return nil, errors.New("a body is {Field: value, ...}")
+		return nil, errors.New("a body must have the form {Field: value, ...}")
 	}
 	if err := bindStruct(reflect.ValueOf(request).Elem(), fields); err != nil {
 		return nil, err
@@ -138,7 +138,7 @@ func (f *frame) apply(e edit, s *scope) error {
 	}
 	number, ok := only[int64](args)
 	if !ok {
-		return errors.New("wants one number")
+		return errors.New("expected one number")
 	}
 	switch e.name {
 	case "key":
@@ -150,7 +150,7 @@ func (f *frame) apply(e edit, s *scope) error {
 	case "cut":
 		f.cut = number
 	default:
-		return errors.New("no such edit")
+		return errors.New("unknown edit")
 	}
 	return nil
 }
@@ -162,7 +162,7 @@ func (f *frame) setClient(args []any) error {
 	}
 	name, ok := only[string](args)
 	if !ok {
-		return errors.New("wants a text or null")
+		return errors.New("expected a string or null")
 	}
 	f.client = &name
 	return nil
@@ -171,7 +171,7 @@ func (f *frame) setClient(args []any) error {
 func (f *frame) setBytes(name string, args []any) error {
 	content, ok := only[[]byte](args)
 	if !ok {
-		return errors.New("wants bytes")
+		return errors.New("expected bytes")
 	}
 	switch name {
 	case "tags":
@@ -186,7 +186,7 @@ func (f *frame) setBytes(name string, args []any) error {
 
 func (f *frame) overwrite(args []any) error {
 	if len(args) != 2 {
-		return errors.New("wants a place and bytes")
+		return errors.New("expected a position and bytes")
 	}
 	at, isNumber := args[0].(int64)
 	content, isBytes := args[1].([]byte)
@@ -194,7 +194,8 @@ func (f *frame) overwrite(args []any) error {
 		at += int64(len(f.body))
 	}
 	if !isNumber || !isBytes || at < 0 || at+int64(len(content)) > int64(len(f.body)) {
-		return fmt.Errorf("no %d bytes at that place of a body of %d", len(content), len(f.body))
+		return fmt.Errorf("%d bytes at that position do not fit in a body of %d bytes",
+			len(content), len(f.body))
 	}
 	copy(f.body[at:], content)
 	return nil
@@ -217,7 +218,7 @@ func (f *frame) encode() ([]byte, error) {
 	}
 	out = append(out, f.body...)
 	if f.cut < 0 || f.cut > int64(len(out)-4) {
-		return nil, fmt.Errorf("cut %d of %d bytes", f.cut, len(out)-4)
+		return nil, fmt.Errorf("cannot cut %d bytes from a frame of %d", f.cut, len(out)-4)
 	}
 	out = out[:int64(len(out))-f.cut]
 	length := int64(len(out) - 4)

@@ -14,7 +14,7 @@ func (r *runner) grant(s statement) error {
 	r.head(s, 0)
 	words := strings.Fields(r.scope(0).topic(s.text))
 	if len(words) != 5 {
-		return errors.New("allow and deny want a user, an operation, a type of resources and a name")
+		return errors.New("allow and deny require a user, an operation, a resource type and a name")
 	}
 	one := kmsg.CreateACLsRequestCreation{Principal: "User:" + words[1], Host: "*",
 		ResourceName: words[4], ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral}
@@ -45,7 +45,7 @@ func (r *runner) changeACLs(request kmsg.Request) error {
 	}
 	code, err := follow(response, "Results[0].ErrorCode")
 	if err == nil && code.Int() != 0 {
-		return fmt.Errorf("the change of ACLs is refused with error %d", code.Int())
+		return fmt.Errorf("the ACL change failed with error code %d", code.Int())
 	}
 	return err
 }

@@ -33,7 +33,7 @@ const newestOfMembers = 3
 func encodeMember(into codec, args []any) ([]byte, error) {
 	fields, ok := only[*object](args)
 	if !ok {
-		return nil, errors.New("wants one {Field: value, ...}")
+		return nil, errors.New("expected one {Field: value, ...}")
 	}
 	target := newDefault(reflect.TypeOf(into).Elem())
 	if err := bindStruct(target.Elem(), fields); err != nil {

@@ -89,7 +89,7 @@ func (p *parser) single() expr {
 	case p.take(scanner.String), p.take(scanner.RawString):
 		unquoted, err := strconv.Unquote(found)
 		if err != nil {
-			p.fail("bad text %s", found)
+			p.fail("invalid string %s", found)
 		}
 		return text{unquoted}
 	case p.take(scanner.Ident):
@@ -117,7 +117,7 @@ func bareWord(name string) expr {
 func (p *parser) number(digits string) expr {
 	value, err := strconv.ParseInt(digits, 0, 64)
 	if err != nil {
-		p.fail("bad number %s", digits)
+		p.fail("invalid number %s", digits)
 	}
 	return literal{value}
 }
@@ -179,7 +179,7 @@ func (p *parser) argument() argument {
 		delta, err := strconv.ParseInt(p.lex.TokenText(), 0, 64)
 		p.expect(scanner.Int)
 		if err != nil {
-			p.fail("bad time after @")
+			p.fail("invalid timestamp after @")
 		}
 		if negative {
 			delta = -delta

@@ -15,13 +15,13 @@ type missing struct{}
 func follow(reply any, path string) (reflect.Value, error) {
 	v := reflect.ValueOf(reply)
 	if !v.IsValid() {
-		return v, fmt.Errorf("there is no reply")
+		return v, fmt.Errorf("there is no response")
 	}
 	for _, step := range strings.Split(path, ".") {
 		name, index, indexed := strings.Cut(strings.TrimSuffix(step, "]"), "[")
 		v = reflect.Indirect(v)
 		if v.Kind() != reflect.Struct {
-			return v, fmt.Errorf("nothing at %s", step)
+			return v, fmt.Errorf("no value at %s", step)
 		}
 		if v = v.FieldByName(name); !v.IsValid() {
 			return v, fmt.Errorf("no field %s", name)
@@ -31,7 +31,7 @@ func follow(reply any, path string) (reflect.Value, error) {
 		}
 		at, err := strconv.Atoi(index)
 		if err != nil || v.Kind() != reflect.Slice || at < 0 || at >= v.Len() {
-			return v, fmt.Errorf("nothing at %s", step)
+			return v, fmt.Errorf("no value at %s", step)
 		}
 		v = v.Index(at)
 	}

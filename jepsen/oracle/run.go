@@ -224,7 +224,7 @@ func (r *runner) receive(s statement) error {
 	r.head(s, 0)
 	c := r.connection(s.conn)
 	if len(c.posted) == 0 {
-		return errors.New("nothing was posted")
+		return errors.New("receive requires an earlier post")
 	}
 	f := c.posted[0]
 	c.posted = c.posted[1:]
@@ -268,7 +268,7 @@ func (r *runner) raw(s statement) error {
 	}
 	content, ok := value.([]byte)
 	if !ok {
-		return errors.New("raw wants bytes")
+		return errors.New("raw requires bytes")
 	}
 	c := r.connection(s.conn)
 	if err := c.sendBytes(content); err != nil {
@@ -304,7 +304,7 @@ func (r *runner) remember(s statement) {
 func (r *runner) define(s statement) error {
 	r.head(s, 0)
 	if _, known := r.variables[s.name]; known {
-		return fmt.Errorf("$%s has a value already", s.name)
+		return fmt.Errorf("$%s is already defined", s.name)
 	}
 	_, err := s.body.eval(r.scope(0))
 	r.variables[s.name] = s.body

@@ -47,7 +47,8 @@ func names(class string) []string {
 func Load(name string) (Script, error) {
 	source, err := scriptFiles.ReadFile("scripts/" + name + ".txt")
 	if err != nil {
-		return Script{}, fmt.Errorf("no script %q; there are %s", name, strings.Join(Names(), ", "))
+		return Script{}, fmt.Errorf("unknown script %q; the scripts are %s",
+			name, strings.Join(Names(), ", "))
 	}
 	return Parse(name, string(source))
 }

@@ -85,17 +85,17 @@ func TestTranscriptsBelongToTheScripts(t *testing.T) {
 
 func TestScriptsMistakesAreExplained(t *testing.T) {
 	for _, c := range []struct{ source, want string }{
-		{"sned Metadata v1 {}", "no statement \"sned\""},
-		{"send Metadate v1 {}", "no API \"Metadate\""},
-		{"send Metadata 1 {}", "\"1\" is no version"},
-		{"send Metadata v3-1 {}", "is no version"},
+		{"sned Metadata v1 {}", "unknown statement \"sned\""},
+		{"send Metadate v1 {}", "unknown API \"Metadate\""},
+		{"send Metadata 1 {}", "invalid version \"1\""},
+		{"send Metadata v3-1 {}", "invalid version"},
 		{"send Metadata v1 {Topics [}", "expected \":\""},
 		{"send Metadata v1 {Topics: [1 2]}", "expected , or ]"},
-		{"send Metadata v1 {Topics: 99999999999999999999}", "bad number"},
-		{"let x", "let wants name = Path"},
-		{"define x", "define wants name = VALUE"},
+		{"send Metadata v1 {Topics: 99999999999999999999}", "invalid number"},
+		{"let x", "let requires name = Path"},
+		{"define x", "define requires name = VALUE"},
 		{"pause soon", "invalid syntax"},
-		{"until x send Metadata v1", "until wants a condition"},
+		{"until x send Metadata v1", "until requires a condition"},
 	} {
 		_, err := Parse("bad", "# first line\n"+c.source)
 		if err == nil || !strings.Contains(err.Error(), c.want) ||
@@ -109,21 +109,21 @@ func TestScriptsMistakesAreExplained(t *testing.T) {
 func TestRequestsMistakesAreExplained(t *testing.T) {
 	for _, c := range []struct{ source, want string }{
 		{"send Metadata v1 {Topic: []}", "has no field Topic"},
-		{"send Metadata v1 {Topics: 5}", "does not fit"},
+		{"send Metadata v1 {Topics: 5}", "cannot use"},
 		{"send Metadata v1 {AllowAutoTopicCreation: true}",
 			"version 1: field AllowAutoTopicCreation is not sent"},
-		{"send Metadata v4 {Topics: [{Topic: $x}]}", "no variable $x"},
-		{"send Produce v9 {Acks: 40000}", "does not fit a int16"},
-		{"send Fetch v4 | shuffle 3", "shuffle: no such edit"},
-		{"send Fetch v4 | cut 100", "cut 100 of"},
-		{"send Fetch v4 | set 90 hex(\"00\")", "no 1 bytes at that place"},
-		{"raw frames(3)", "no function frames"},
+		{"send Metadata v4 {Topics: [{Topic: $x}]}", "undefined variable $x"},
+		{"send Produce v9 {Acks: 40000}", "as int16"},
+		{"send Fetch v4 | shuffle 3", "shuffle: unknown edit"},
+		{"send Fetch v4 | cut 100", "cannot cut 100 bytes"},
+		{"send Fetch v4 | set 90 hex(\"00\")", "at that position do not fit"},
+		{"raw frames(3)", "unknown function frames"},
 		{"raw hex(\"0\")", "odd length"},
-		{"receive", "nothing was posted"},
-		{"define x = $x", "no variable $x"},
-		{"define x = 1\ndefine x = [$x]", "$x has a value already"},
+		{"receive", "receive requires an earlier post"},
+		{"define x = $x", "undefined variable $x"},
+		{"define x = 1\ndefine x = [$x]", "$x is already defined"},
 		{"send JoinGroup v0 {Protocols: [{Metadata: subscription({Topic: []})}]}", "has no field Topic"},
-		{"send JoinGroup v0 {Protocols: [{Metadata: assignment(5)}]}", "wants one {Field"},
+		{"send JoinGroup v0 {Protocols: [{Metadata: assignment(5)}]}", "expected one {Field"},
 	} {
 		script, err := Parse("bad", c.source)
 		if err != nil {

@@ -30,7 +30,7 @@ func (r *runner) topic(s statement) error {
 	for _, setting := range strings.Fields(s.path) {
 		key, value, ok := strings.Cut(setting, "=")
 		if !ok {
-			return fmt.Errorf("a topic's setting is key=value, not %q", setting)
+			return fmt.Errorf("a topic setting must have the form key=value, not %q", setting)
 		}
 		if key == "partitions" {
 			count, err := strconv.ParseInt(value, 10, 32)
@@ -105,7 +105,7 @@ func (r *runner) createTopic(name string, partitions int32, replicas []int32,
 	}
 	created, ok := response.(*kmsg.CreateTopicsResponse)
 	if !ok || len(created.Topics) != 1 {
-		return 0, fmt.Errorf("topic %s: no answer to CreateTopics", name)
+		return 0, fmt.Errorf("topic %s: no response to CreateTopics", name)
 	}
 	if code := kafka.ErrorCode(created.Topics[0].ErrorCode); code != kafka.None {
 		return code, nil
@@ -142,7 +142,7 @@ func (r *runner) awaitPartition(name string, partition int32) error {
 		}
 		r.transport.Pause(pauseMillis)
 	}
-	return fmt.Errorf("topic %s is not served after %d questions", name, untilLimit)
+	return fmt.Errorf("topic %s is still unavailable after %d attempts", name, untilLimit)
 }
 
 // groupsAsked is how many names awaitGroups asks for: so many that each partition of the
@@ -169,7 +169,7 @@ func (r *runner) awaitGroups() error {
 		}
 		described, ok := response.(*kmsg.DescribeGroupsResponse)
 		if !ok {
-			return errors.New("groups: no answer to DescribeGroups")
+			return errors.New("groups: no response to DescribeGroups")
 		}
 		if !slices.ContainsFunc(described.Groups,
 			func(g kmsg.DescribeGroupsResponseGroup) bool { return g.ErrorCode != 0 }) {
@@ -177,7 +177,7 @@ func (r *runner) awaitGroups() error {
 		}
 		r.transport.Pause(pauseMillis)
 	}
-	return fmt.Errorf("coordinators do not answer after %d questions", untilLimit)
+	return fmt.Errorf("the coordinators are still unavailable after %d attempts", untilLimit)
 }
 
 func (r *runner) setup(request kmsg.Request) (any, error) {

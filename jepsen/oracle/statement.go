@@ -91,7 +91,7 @@ func parseStatement(line string) (statement, error) {
 		name, path, ok := strings.Cut(rest, "=")
 		parsed.name, parsed.path = strings.TrimSpace(name), strings.TrimSpace(path)
 		if !ok {
-			return parsed, fmt.Errorf("let wants name = Path")
+			return parsed, fmt.Errorf("let requires name = Path")
 		}
 		return parsed, nil
 	case "define":
@@ -99,7 +99,7 @@ func parseStatement(line string) (statement, error) {
 		name, value, ok := strings.Cut(rest, "=")
 		parsed.name = strings.TrimSpace(name)
 		if !ok {
-			return parsed, errors.New("define wants name = VALUE")
+			return parsed, errors.New("define requires name = VALUE")
 		}
 		var err error
 		parsed.body, err = parseValue(value)
@@ -137,8 +137,8 @@ func (s *statement) parseSecure(first, rest string) (err error) {
 	case "revoke":
 		s.verb = revoke
 	default:
-		err = fmt.Errorf("no statement %q; there are send, post, receive, until, raw, let, define, "+
-			"topic, groups, sync, close, pause, login, allow, deny, revoke and # remarks", first)
+		err = fmt.Errorf("unknown statement %q; expected send, post, receive, until, raw, let, define, "+
+			"topic, groups, sync, close, pause, login, allow, deny, revoke or a # comment", first)
 	}
 	return err
 }
@@ -147,7 +147,7 @@ func (s *statement) parseUntil(rest string) error {
 	before, request, ok := strings.Cut(rest, " send ")
 	path, value, ok2 := strings.Cut(before, "==")
 	if !ok || !ok2 {
-		return errors.New("until wants a condition, Path == VALUE, and a request")
+		return errors.New("until requires a condition, Path == VALUE, and a request")
 	}
 	s.until = &condition{strings.TrimSpace(path), strings.TrimSpace(value)}
 	return s.parseRequest(request)
@@ -168,11 +168,11 @@ func (s *statement) parseRequest(source string) error {
 	parts := splitOutside(source, '|')
 	words := strings.SplitN(strings.TrimSpace(parts[0]), " ", 3)
 	if len(words) < 2 {
-		return fmt.Errorf("a request is API vN {body}")
+		return fmt.Errorf("a request must have the form API vN {body}")
 	}
 	key, ok := keyOf(words[0])
 	if !ok {
-		return fmt.Errorf("no API %q", words[0])
+		return fmt.Errorf("unknown API %q", words[0])
 	}
 	s.key = key
 	body := "{}"
@@ -221,7 +221,7 @@ func keyOf(name string) (int16, bool) {
 func parseVersions(source string) (versions []int16, several bool, err error) {
 	list, ok := strings.CutPrefix(source, "v")
 	if !ok {
-		return nil, false, fmt.Errorf("%q is no version", source)
+		return nil, false, fmt.Errorf("invalid version %q", source)
 	}
 	for _, part := range strings.Split(list, ",") {
 		low, high, isRange := strings.Cut(part, "-")
@@ -231,7 +231,7 @@ func parseVersions(source string) (versions []int16, several bool, err error) {
 		from, err1 := strconv.ParseInt(low, 10, 16)
 		to, err2 := strconv.ParseInt(high, 10, 16)
 		if err1 != nil || err2 != nil || from > to {
-			return nil, false, fmt.Errorf("%q is no version", source)
+			return nil, false, fmt.Errorf("invalid version %q", source)
 		}
 		for v := from; v <= to; v++ {
 			versions = append(versions, int16(v))

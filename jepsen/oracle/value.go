@@ -62,7 +62,7 @@ func (t text) eval(s *scope) (any, error) { return s.topic(t.raw), nil }
 func (v variable) eval(s *scope) (any, error) {
 	value, ok := s.variables[v.name]
 	if !ok {
-		return nil, fmt.Errorf("no variable $%s", v.name)
+		return nil, fmt.Errorf("undefined variable $%s", v.name)
 	}
 	if defined, ok := value.(expr); ok {
 		return defined.eval(s) // anew, since it may have {v} in it
@@ -183,7 +183,7 @@ func callPlain(name string, args []any) (any, error) {
 			return repeat(args[0], args[1])
 		}
 	default:
-		return nil, fmt.Errorf("no function %s", name)
+		return nil, fmt.Errorf("unknown function %s", name)
 	}
 	return nil, fmt.Errorf("%s does not take these arguments", name)
 }

@@ -15,15 +15,15 @@ const leftForNow Epoch = -2
 // descriptionInvariants are about what a coordinator tells of a whole group at once.
 func descriptionInvariants() []Invariant {
 	return []Invariant{
-		{"G-LegalTarget", "In one description no partition is in two members' targets, nor in that " +
-			"of a member that does not subscribe to it; and while the target is that of the group's " +
-			"epoch, every partition that somebody subscribes to is in one.", checkLegalTarget},
-		{"G-ValidMemberEpoch", "No member has an epoch above its group's, nor holds what another " +
-			"one holds; what a member is told is never more than its group's epoch.",
+		{"G-LegalTarget", "A described target assignment gives each partition to at most one member, " +
+			"which subscribes to its topic. If the assignment epoch equals the group epoch, every " +
+			"subscribed partition is assigned.", checkLegalTarget},
+		{"G-ValidMemberEpoch", "No member epoch, described or returned to the member, exceeds the " +
+			"group epoch, and no two members own the same partition.",
 			checkValidMemberEpoch},
-		{"G-StableMeansConverged", "A group that is said to be stable has every member at the " +
-			"group's epoch, with exactly its target; or, of the classic protocol, every partition " +
-			"with one member.", checkStableMeansConverged},
+		{"G-StableMeansConverged", "In a Stable group, every member is at the group epoch and owns " +
+			"exactly its target assignment. With the classic protocol, every partition has one owner.",
+			checkStableMeansConverged},
 	}
 }
 
@@ -44,13 +44,13 @@ func (v *view) checkTargets(d *Description) []finding {
 		m := &d.Members[i]
 		for _, p := range m.Target {
 			if other := owner[p]; other != nil {
-				all = append(all, found([]int{d.ID}, "description %d has %s in the targets of both %s "+
-					"and %s", d.ID, v.partitionName(p), other.Member, m.Member))
+				all = append(all, found([]int{d.ID}, "description %d has %s in the target assignments of "+
+					"both %s and %s", d.ID, v.partitionName(p), other.Member, m.Member))
 			}
 			owner[p] = m
 			if d.AssignmentEpoch == d.Epoch && !m.Regex && !slices.Contains(m.Subscribed, p.Topic) {
-				all = append(all, found([]int{d.ID}, "description %d has %s in the target of %s, which "+
-					"does not subscribe to it", d.ID, v.partitionName(p), m.Member))
+				all = append(all, found([]int{d.ID}, "description %d has %s in the target assignment of %s, "+
+					"which does not subscribe to it", d.ID, v.partitionName(p), m.Member))
 			}
 		}
 	}
@@ -59,8 +59,8 @@ func (v *view) checkTargets(d *Description) []finding {
 	}
 	for _, p := range v.subscribed(d) {
 		if owner[p] == nil {
-			all = append(all, found([]int{d.ID}, "description %d has %s in nobody's target at epoch "+
-				"%d, though a member subscribes to it", d.ID, v.partitionName(p), d.Epoch))
+			all = append(all, found([]int{d.ID}, "description %d has %s in no target assignment at epoch "+
+				"%d, but a member subscribes to it", d.ID, v.partitionName(p), d.Epoch))
 		}
 	}
 	return all
@@ -99,15 +99,15 @@ func checkValidMemberEpoch(v *view) []finding {
 			}
 			for _, p := range m.Assigned {
 				if other, twice := holder[p]; twice {
-					all = append(all, found([]int{d.ID}, "description %d has %s in the hands of both %s "+
-						"and %s", d.ID, v.partitionName(p), other, m.Member))
+					all = append(all, found([]int{d.ID}, "description %d assigns %s to both %s and %s",
+						d.ID, v.partitionName(p), other, m.Member))
 				}
 				holder[p] = m.Member
 			}
 		}
 		if a := v.toldMoreThan(d); a != nil {
-			all = append(all, found([]int{a.ID, d.ID}, "%s was told epoch %d by operation %d, and the "+
-				"group is at epoch %d later (description %d)", a.Member, a.Told, a.ID, d.Epoch, d.ID))
+			all = append(all, found([]int{a.ID, d.ID}, "%s received epoch %d in operation %d, but the "+
+				"group epoch was later %d (description %d)", a.Member, a.Told, a.ID, d.Epoch, d.ID))
 		}
 	}
 	return all
@@ -141,18 +141,18 @@ func checkStableMeansConverged(v *view) []finding {
 			continue
 		}
 		if d.AssignmentEpoch != d.Epoch {
-			all = append(all, found([]int{d.ID}, "description %d says that it is stable, though its "+
-				"epoch is %d and that of the target %d", d.ID, d.Epoch, d.AssignmentEpoch))
+			all = append(all, found([]int{d.ID}, "description %d reports Stable, but the group epoch is "+
+				"%d and the assignment epoch is %d", d.ID, d.Epoch, d.AssignmentEpoch))
 		}
 		for i := range d.Members {
 			m := &d.Members[i]
 			switch {
 			case m.Epoch != d.AssignmentEpoch:
-				all = append(all, found([]int{d.ID}, "description %d says that it is stable, though %s "+
-					"is at epoch %d and the target at %d", d.ID, m.Member, m.Epoch, d.AssignmentEpoch))
+				all = append(all, found([]int{d.ID}, "description %d reports Stable, but %s is at epoch %d "+
+					"and the assignment epoch is %d", d.ID, m.Member, m.Epoch, d.AssignmentEpoch))
 			case !sameSet(m.Assigned, m.due()):
-				all = append(all, found([]int{d.ID}, "description %d says that it is stable, though %s "+
-					"has [%s] and shall have [%s]", d.ID, m.Member, v.partitionNames(m.Assigned),
+				all = append(all, found([]int{d.ID}, "description %d reports Stable, but %s owns [%s] and "+
+					"its target assignment is [%s]", d.ID, m.Member, v.partitionNames(m.Assigned),
 					v.partitionNames(m.Target)))
 			}
 		}
@@ -181,8 +181,8 @@ func (v *view) checkStableClassic(d *Description) []finding {
 	for i := range d.Members {
 		for _, p := range d.Members[i].Assigned {
 			if other, twice := holder[p]; twice {
-				all = append(all, found([]int{d.ID}, "description %d says that it is stable, and has "+
-					"%s in the hands of both %s and %s", d.ID, v.partitionName(p), other,
+				all = append(all, found([]int{d.ID}, "description %d reports Stable, but assigns %s to both "+
+					"%s and %s", d.ID, v.partitionName(p), other,
 					d.Members[i].Member))
 			}
 			holder[p] = d.Members[i].Member

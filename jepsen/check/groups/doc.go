@@ -1,38 +1,33 @@
-// Package groups decides from the outside whether a broker kept its word to consumer
-// groups: it takes the history of what members asked and were told, and names what
-// cannot have happened.
+// Package groups is a black-box checker for consumer groups. It takes a history of the members'
+// requests and responses, and reports violations of the guarantees on partition ownership, epochs
+// and committed offsets.
 //
-// The same history, and the same invariants, serve the simulator and runs against
-// real processes. The package is pure, as jepsen/check is, whose events, outcomes and
-// verdicts it shares; only RunSearched reads a clock, and says Undecided when it runs
-// out of patience.
+// The simulator and the tests against real processes use the same invariants. The package shares
+// its event, outcome and verdict types with jepsen/check, and is equally deterministic: only
+// RunSearched reads a clock, and returns Undecided on a timeout.
 //
-// # What a client can know
+// # Partition ownership
 //
-// A member that believes to own a partition may be wrong: its session may have run out,
-// and nobody has told it yet. That is no fault of anybody, and a checker that calls it
-// one cries wolf. What is certain is narrower:
+// A member may believe that it owns a partition after its session has expired. That is normal, and
+// reporting it would be a false positive. The checker uses a narrower interval:
 //
-//	given                       asked, and answered: fine       gives it up
-//	  |----------------------------->|                              |
-//	  '---- certainly its owner -----'......... it believes so .....'
+//	assigned          last successful heartbeat is sent         revoked
+//	  |----------------------------->|                             |
+//	  '---- certainly the owner -----'..... possibly the owner ....'
 //
-// A broker that answers a heartbeat at a generation, or at a member epoch, vouches for
-// everything that was given at it, up to the moment at which the heartbeat was sent:
-// it was taken in later than that, and a member that was thrown out does not come back
-// without asking. So every invariant about members is about such times.
+// A successful heartbeat confirms the assignment of its generation or member epoch up to the time
+// at which it was sent: the coordinator processed it later, and a removed member returns only by
+// rejoining. All invariants about members use these intervals.
 //
-// A generation of the classic protocol that nobody has synchronised yet is in no log,
-// and a crash of the coordinator may take it back. So what counts as proven is what
-// SyncGroup was answered, and never what JoinGroup was.
+// In the classic protocol, a generation is not persisted until SyncGroup, so a coordinator crash
+// can undo it. Only SyncGroup responses therefore count as evidence, not JoinGroup responses.
 //
 // # Committed offsets
 //
-// Each group has a register for each partition. Every commit carries a value of its
-// own (its metadata sees to it), so that a fetch tells which commit it saw, and whether
-// the register is linearizable needs no search; see register.go. An error is a definite
-// no-op only if it proves one; all else may take effect at any later time, also a
-// request that a client gave up long ago. RunSearched asks Porcupine for a second opinion.
+// A group's committed offset for a partition is modelled as a register. Every commit has unique
+// metadata, so a fetch identifies the commit that it saw, and checking linearizability needs no
+// search (register.go). Unless its error rules out an effect, a commit may apply at any later
+// time, even after the client has timed out. RunSearched cross-checks the result with Porcupine.
 //
-// Read history.go first, then view.go and invariants.go. The page is docs/simulation.md.
+// Read history.go first, then view.go and invariants.go. See docs/simulation.md.
 package groups

@@ -7,11 +7,12 @@ import (
 // endInvariants are about what has to come about once everything works again.
 func endInvariants() []Invariant {
 	return []Invariant{
-		{"GL-Converges", "Within a bound after the world has healed, every group is at rest: it has " +
-			"all its living members and no other, and each partition with one of them.", checkConverges},
-		{"GL-UnseenZero", "Within a bound after the world has healed, every group has read every " +
-			"record there is, and has passed over none that was not deleted.", checkUnseenZero},
-		{"GL-CoordinatorLoads", "Within a bound after a restart, the coordinator answers for every " +
+		{"GL-Converges", "Within a time limit after all faults have healed, every group converges: it " +
+			"consists of exactly its live members, and each partition is assigned to one of them.",
+			checkConverges},
+		{"GL-UnseenZero", "Within a time limit after all faults have healed, every group has consumed " +
+			"every record, skipping only deleted ones.", checkUnseenZero},
+		{"GL-CoordinatorLoads", "Within a time limit after a restart, the coordinator serves every " +
 			"group.", checkCoordinatorLoads},
 	}
 }
@@ -20,7 +21,8 @@ func checkConverges(v *view) []finding {
 	var all []finding
 	for _, s := range v.settlements {
 		if s.Settled < 0 || s.Settled > s.Healed+s.Bound {
-			all = append(all, found(nil, "it is not at rest %v after all has healed: %s", s.Bound,
+			all = append(all, found(nil, "the group has not converged %v after all faults healed: %s",
+				s.Bound,
 				s.Story))
 		}
 	}
@@ -42,16 +44,16 @@ func checkUnseenZero(v *view) []finding {
 		}
 		start, known := starts[t.Partition]
 		if t.Skipped && known && t.To > start {
-			all = append(all, found([]int{t.ID}, "%s: %s passed over the offsets from %d to %d, as it "+
-				"was told that they were deleted, though the log starts at %d", v.partitionName(t.Partition),
+			all = append(all, found([]int{t.ID}, "%s: %s skipped offsets %d to %d because they were "+
+				"reported as deleted, but the log start offset is %d", v.partitionName(t.Partition),
 				t.Member, t.From, t.To-1, start))
 		}
 		read[t.Partition].add(t.From, t.To)
 	}
 	for _, s := range v.settlements {
 		if s.Finished < 0 || s.Finished > s.Healed+s.Bound {
-			all = append(all, found(nil, "it has not read and committed everything %v after all has "+
-				"healed: %s", s.Bound, s.Story))
+			all = append(all, found(nil, "the group has not consumed and committed every record %v after "+
+				"all faults healed: %s", s.Bound, s.Story))
 			continue
 		}
 		for _, end := range s.Ends {
@@ -59,7 +61,7 @@ func checkUnseenZero(v *view) []finding {
 				read[end.Partition] = new(ranges)
 			}
 			if gap, left := read[end.Partition].gap(end.LogStart, end.End); left {
-				all = append(all, found(nil, "%s: nobody has read offset %d, though the log goes from %d "+
+				all = append(all, found(nil, "%s: no member consumed offset %d, but the log spans offsets %d "+
 					"to %d", v.partitionName(end.Partition), gap, end.LogStart, end.End))
 			}
 		}
@@ -71,8 +73,8 @@ func checkCoordinatorLoads(v *view) []finding {
 	var all []finding
 	for _, l := range v.loads {
 		if l.Answered < 0 || l.Answered > l.Began+l.Bound {
-			all = append(all, found(nil, "its coordinator does not serve it %v after a restart, and says "+
-				"%v", l.Bound, l.Code))
+			all = append(all, found(nil, "%v after a restart, the coordinator still returns %v",
+				l.Bound, l.Code))
 		}
 	}
 	return all

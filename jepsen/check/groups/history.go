@@ -212,7 +212,7 @@ type Load struct {
 	Code kafka.ErrorCode
 }
 
-// Rules say what the cluster under test promises.
+// Rules describes the guarantees of the cluster under test.
 type Rules struct {
 	// Expires: an offset may expire as soon as no member subscribes to its topic. The
 	// retention is short, or clocks jump far enough to make it so.

@@ -11,7 +11,7 @@ import (
 type Invariant struct {
 	// Name is as in the literature on the protocols: G- for safety, GL- for liveness.
 	Name string
-	// Doc is the promise, in one or two sentences.
+	// Doc states the guarantee in one or two sentences.
 	Doc string
 	// check looks at one group, and says what cannot be.
 	check func(v *view) []finding

@@ -11,18 +11,18 @@ import (
 // memberInvariants are about who is in a group, and who owns what.
 func memberInvariants() []Invariant {
 	return []Invariant{
-		{"G-SingleOwner", "No two members whom their coordinator vouches for own one partition at " +
-			"the same time.", checkSingleOwner},
-		{"G-EpochMonotonic", "Generations, group epochs and member epochs never fall: not for a " +
-			"member, and not for a group.", checkEpochMonotonic},
-		{"G-UniqueMemberID", "A coordinator gives each id to one member only.", checkUniqueIDs},
-		{"G-StaticIdentity", "As soon as a member with a group.instance.id is in a group, an older " +
-			"one with the same id is not: whatever it asks is refused.", checkStaticIdentity},
-		{"G-NoEarlyExpiry", "A member is not thrown out before its session, or a rebalance that it " +
-			"keeps waiting, has run out; an offset does not expire while somebody subscribes to its " +
-			"topic.", func(v *view) []finding {
-			return append(v.checkMemberExpiry(), v.checkOffsetExpiry()...)
-		}},
+		{"G-SingleOwner", "No two members that the coordinator considers live own the same partition " +
+			"at the same time.", checkSingleOwner},
+		{"G-EpochMonotonic", "Generations, group epochs and member epochs never decrease.",
+			checkEpochMonotonic},
+		{"G-UniqueMemberID", "A coordinator never assigns a member ID twice.", checkUniqueIDs},
+		{"G-StaticIdentity", "Once a static member has joined, any older member with the same " +
+			"group.instance.id is fenced: all its requests are rejected.", checkStaticIdentity},
+		{"G-NoEarlyExpiry", "A member is not removed before its session timeout or rebalance timeout " +
+			"expires, and a committed offset does not expire while a member subscribes to its topic.",
+			func(v *view) []finding {
+				return append(v.checkMemberExpiry(), v.checkOffsetExpiry()...)
+			}},
 	}
 }
 
@@ -48,9 +48,9 @@ func checkSingleOwner(v *view) []finding {
 		}
 		for _, other := range byPartition[t.Partition] {
 			if other.Member != t.Member && other.until > t.Begin {
-				all = append(all, found(nil, "%s was given to %s at epoch %d (event %d) and was "+
-					"still its own at event %d, when %s had it, given at epoch %d (event %d), and "+
-					"still at event %d", v.partitionName(t.Partition), other.Member, other.Epoch,
+				all = append(all, found(nil, "%s had two owners: %s from epoch %d (event %d) until at least "+
+					"event %d, and %s from epoch %d (event %d) until at least event %d",
+					v.partitionName(t.Partition), other.Member, other.Epoch,
 					other.Begin, min(other.until, until), t.Member, t.Epoch, t.Begin, until))
 				break
 			}
@@ -97,8 +97,8 @@ func (v *view) checkMemberEpochs(l *life) []finding {
 			continue
 		}
 		if last != nil && a.Told < last.Told {
-			all = append(all, found([]int{last.ID, a.ID}, "%s was told epoch %d by operation %d, and "+
-				"later epoch %d by operation %d", l.member, last.Told, last.ID, a.Told, a.ID))
+			all = append(all, found([]int{last.ID, a.ID}, "%s received epoch %d in operation %d, and "+
+				"later epoch %d in operation %d", l.member, last.Told, last.ID, a.Told, a.ID))
 		}
 		if a.Consumer || a.Kind == Syncs { // what else was told, a crash may take back
 			pending = append(pending, a)
@@ -122,9 +122,9 @@ func (v *view) checkGenerations() []finding {
 			continue
 		}
 		if s := best.before(a.Call); s != nil && a.Told < s.Told {
-			all = append(all, found([]int{s.ID, a.ID}, "generation %d was synchronised by %s "+
-				"(operation %d, over at event %d), and later %s was told generation %d (operation %d, "+
-				"sent at event %d)", s.Told, s.Member, s.ID, s.Return, a.Member, a.Told, a.ID, a.Call))
+			all = append(all, found([]int{s.ID, a.ID}, "generation %d was synced by %s (operation %d, "+
+				"completed at event %d), but %s later received generation %d (operation %d, sent at event %d)",
+				s.Told, s.Member, s.ID, s.Return, a.Member, a.Told, a.ID, a.Call))
 		}
 	}
 	return all
@@ -177,8 +177,8 @@ func (v *view) checkGroupEpochs() []finding {
 			}
 		}
 		if d.Consumer && last != nil && d.Epoch < last.Epoch {
-			all = append(all, found([]int{last.ID, d.ID}, "its epoch was %d (description %d), and "+
-				"later it was %d (description %d)", last.Epoch, last.ID, d.Epoch, d.ID))
+			all = append(all, found([]int{last.ID, d.ID}, "the group epoch was %d (description %d), and "+
+				"later %d (description %d)", last.Epoch, last.ID, d.Epoch, d.ID))
 		}
 	}
 	return all
@@ -194,8 +194,8 @@ func checkUniqueIDs(v *view) []finding {
 			continue
 		}
 		if first := given[a.Member]; first != nil {
-			all = append(all, found([]int{first.ID, a.ID}, "the id %s was given by operation %d, and "+
-				"again by operation %d", a.Member, first.ID, a.ID))
+			all = append(all, found([]int{first.ID, a.ID}, "member ID %s was assigned by operation %d, "+
+				"and again by operation %d", a.Member, first.ID, a.ID))
 		}
 		given[a.Member] = a
 	}
@@ -217,8 +217,8 @@ func checkStaticIdentity(v *view) []finding {
 			}
 			// Both were vouched for: the one that joined later is who the id stands for.
 			if by, kind := v.vouchedAfter(old, l.first); by != 0 && old.first < l.asks[0].Call {
-				all = append(all, found([]int{by}, "%s has been instance %s since event %d, and the "+
-					"%s of %s, which was it before, is granted afterwards (operation %d)", l.member,
+				all = append(all, found([]int{by}, "%s has held instance ID %s since event %d, but a later "+
+					"%s from its predecessor %s succeeded (operation %d)", l.member,
 					l.instance, l.first, kind, old.member, by))
 			}
 		}
@@ -237,7 +237,7 @@ func (v *view) vouchedAfter(l *life, after check.Event) (operation int, kind str
 	}
 	for _, a := range l.asks {
 		if a.Call > after && a.fine() && a.Kind != Leaves {
-			return a.ID, "question"
+			return a.ID, "request"
 		}
 	}
 	for _, c := range l.commits {
@@ -268,9 +268,9 @@ func (v *view) checkMemberExpiry() []finding {
 			case a.Code == kafka.ErrUnknownMemberID:
 				if alive != nil && alive.Return < a.Call && !v.replaced(l, a.Return) &&
 					a.Answered < alive.Sent+min(alive.Session, alive.Rebalance) {
-					all = append(all, found([]int{alive.ID, a.ID}, "%s was vouched for when it asked at "+
-						"%v (operation %d), and was unknown at %v (operation %d), though its session "+
-						"lasts %v and its rebalances %v", l.member, alive.Sent, alive.ID, a.Answered, a.ID,
+					all = append(all, found([]int{alive.ID, a.ID}, "%s was a member at %v (operation %d) and "+
+						"unknown at %v (operation %d), but its session timeout is %v and its rebalance timeout is "+
+						"%v", l.member, alive.Sent, alive.ID, a.Answered, a.ID,
 						alive.Session, alive.Rebalance))
 				}
 				alive = nil

@@ -12,13 +12,13 @@ import (
 // offsetInvariants are about committed offsets, and what was read by them.
 func offsetInvariants() []Invariant {
 	return []Invariant{
-		{"G-OffsetStable", "OffsetFetch gives what was committed last: nothing older, nothing that " +
-			"nobody committed, whatever restarts, loads and compactions lie between.",
+		{"G-OffsetStable", "OffsetFetch returns the latest committed offset, never a stale or " +
+			"uncommitted one, across restarts, coordinator loads and compaction.",
 			checkOffsetStable},
-		{"G-FencedCommitNoEffect", "A commit that is refused has no effect; and one at a generation " +
-			"that is over, or of a member that is gone, is refused.", checkFencedCommit},
-		{"G-CommitBeforeRevoke", "A member begins to read a partition where everything before was " +
-			"read by the group, or deleted.", checkCommitBeforeRevoke},
+		{"G-FencedCommitNoEffect", "A rejected commit has no effect, and a commit from a stale " +
+			"generation or a removed member is rejected.", checkFencedCommit},
+		{"G-CommitBeforeRevoke", "A member starts consuming a partition at an offset before which " +
+			"every record was consumed by the group or deleted.", checkCommitBeforeRevoke},
 	}
 }
 
@@ -30,12 +30,12 @@ func checkOffsetStable(v *view) []finding {
 			switch {
 			case read.Value == None():
 			case c == nil:
-				all = append(all, found([]int{read.ID}, "%s: fetch %d was told %d %q, which nobody "+
+				all = append(all, found([]int{read.ID}, "%s: fetch %d returned %d %q, which was never "+
 					"committed", v.partitionName(r.partition), read.ID, read.Value.Offset,
 					read.Value.Metadata))
 			case c.Call > read.Return:
-				all = append(all, found([]int{c.ID, read.ID}, "%s: fetch %d was told what commit %d "+
-					"asked for only later", v.partitionName(r.partition), read.ID, c.ID))
+				all = append(all, found([]int{c.ID, read.ID}, "%s: fetch %d returned the value of commit %d "+
+					"before that was sent", v.partitionName(r.partition), read.ID, c.ID))
 			}
 		}
 		a, b := conflict(r.zones(v.emptied(r)))
@@ -63,7 +63,7 @@ func (v *view) checkOffsetExpiry() []finding {
 func (v *view) conflicting(r *register, a, b *zone) finding {
 	return found([]int{a.first.ID, a.last.ID, b.first.ID, b.last.ID},
 		"%s: the committed offset was %d %q from event %d (operation %d) to event %d (operation %d), "+
-			"and yet %d %q at some time between event %d (operation %d) and event %d (operation %d)",
+			"but also %d %q at some point between event %d (operation %d) and event %d (operation %d)",
 		v.partitionName(r.partition), a.value().Offset, a.value().Metadata, a.f(), a.first.ID, a.s(),
 		a.last.ID, b.value().Offset, b.value().Metadata, min(b.f(), b.s()), b.last.ID,
 		max(b.f(), b.s()), b.first.ID)
@@ -156,8 +156,8 @@ func checkFencedCommit(v *view) []finding {
 				continue
 			}
 			if c.Outcome == check.Failed {
-				all = append(all, found([]int{c.ID, read.ID}, "%s: commit %d was refused with %v, and "+
-					"yet fetch %d was told its offset %d", v.partitionName(r.partition), c.ID, c.Code,
+				all = append(all, found([]int{c.ID, read.ID}, "%s: commit %d was rejected with %v, but fetch "+
+					"%d returned its offset %d", v.partitionName(r.partition), c.ID, c.Code,
 					read.ID, c.Value.Offset))
 			}
 			seen[c] = read
@@ -174,15 +174,15 @@ func checkFencedCommit(v *view) []finding {
 		}
 		s := generations.before(c.Call)
 		if s != nil && s.Told > c.Epoch && !v.consumer && !v.history.Rules.Vanishes {
-			all = append(all, found([]int{s.ID, c.ID}, "%s: commit %d of %s %s at generation %d, though "+
-				"it was sent (event %d) after %s had synchronised generation %d (operation %d, over at "+
-				"event %d)", v.partitionName(c.Partition), c.ID, c.Member, effect, c.Epoch, c.Call,
+			all = append(all, found([]int{s.ID, c.ID}, "%s: commit %d of %s %s at generation %d, but it "+
+				"was sent (event %d) after %s had synced generation %d (operation %d, completed at event %d)",
+				v.partitionName(c.Partition), c.ID, c.Member, effect, c.Epoch, c.Call,
 				s.Member, s.Told, s.ID, s.Return))
 			continue
 		}
 		if end := v.ended(c); end != nil {
-			all = append(all, found([]int{end.ID, c.ID}, "%s: commit %d of %s %s, though it was sent "+
-				"(event %d) after the member had ceased to be one (operation %d, over at event %d)",
+			all = append(all, found([]int{end.ID, c.ID}, "%s: commit %d of %s %s, but it was sent (event "+
+				"%d) after the member was removed (operation %d, completed at event %d)",
 				v.partitionName(c.Partition), c.ID, c.Member, effect, c.Call, end.ID, end.Return))
 		}
 	}
@@ -245,8 +245,8 @@ func checkCommitBeforeRevoke(v *view) []finding {
 			p.read.add(list[p.next].From, list[p.next].To)
 		}
 		if gap, left := p.read.gap(0, s.Offset); left {
-			all = append(all, found([]int{s.ID}, "%s: %s begins at offset %d (event %d), though nobody "+
-				"in the group has read offset %d", v.partitionName(s.Partition), s.Member, s.Offset,
+			all = append(all, found([]int{s.ID}, "%s: %s started at offset %d (event %d), but no member "+
+				"had consumed offset %d", v.partitionName(s.Partition), s.Member, s.Offset,
 				s.At, gap))
 		}
 	}

@@ -56,8 +56,8 @@ func splitRegisters(h *History, of func(Group) *view) {
 		v.commits = append(v.commits, c)
 		r.commits = append(r.commits, c)
 		if r.byValue[c.Value] != nil {
-			v.open = append(v.open, "two commits have one value, so a fetch does not say which it "+
-				"saw: the workload must commit distinct metadata")
+			v.open = append(v.open, "two commits have the same value, so fetches are ambiguous: the "+
+				"workload must commit distinct metadata")
 		}
 		r.byValue[c.Value] = c
 	}

@@ -62,11 +62,12 @@ func (v *view) second(r *register, s check.Search, verdict *check.Verdict,
 	switch {
 	case result == porcupine.Unknown:
 		v.open = append(v.open, v.partitionName(r.partition)+
-			": the search for an order of its commits and fetches ran out of patience")
+			": the linearizability search of its commits and fetches timed out")
 	case result == porcupine.Illegal && a == nil:
-		disagree("no order of its commits and fetches gives every answer, though no invariant objects")
+		disagree("the search found no linearization of its commits and fetches, but no invariant is " +
+			"violated")
 	case result == porcupine.Ok && a != nil && !lenient:
-		disagree("two values are said to be in each other's way, though there is an order of all")
+		disagree("an invariant reports two conflicting values, but the search found a linearization")
 	}
 }
 

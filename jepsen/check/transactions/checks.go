@@ -12,7 +12,7 @@ type Check struct {
 	// Name is T- for what transactions promise, P- for what producers do, TL- for what has to happen
 	// in time.
 	Name string
-	// Doc is the promise, in one or two sentences.
+	// Doc states the guarantee in one or two sentences.
 	Doc string
 	// check says what cannot be.
 	check func(v *view) []finding
@@ -34,7 +34,7 @@ func Checks() []Check { return slices.Concat(recordChecks(), readChecks(), group
 // violationsMax is how many violations one check reports: the first few tell the story.
 const violationsMax = 3
 
-// Run holds a history against every check.
+// Run applies every check to a history.
 func Run(h *History) check.Verdict {
 	var verdict check.Verdict
 	v := newView(h)

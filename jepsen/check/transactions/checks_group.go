@@ -11,10 +11,10 @@ import (
 // groupChecks are about offsets that are committed in transactions.
 func groupChecks() []Check {
 	return []Check{
-		{"T-OffsetsToo", "What a group has committed is what the last committed transaction said.",
+		{"T-OffsetsToo", "A group's committed offset is the one from the last committed transaction.",
 			checkOffsetsToo},
-		{"T-ExactlyOnce", "A group that reads, transforms and writes has written one record for each " +
-			"that it has read by its committed offset, in order, and none for the others.",
+		{"T-ExactlyOnce", "A consume-transform-produce group has produced exactly one record, in " +
+			"order, for each input record below its committed offset, and none for any other.",
 			checkExactlyOnce},
 	}
 }
@@ -37,8 +37,8 @@ func checkOffsetsToo(v *view) []finding {
 			}
 		}
 		if !slices.Contains(may, p.Committed) && !v.Rules.Loses {
-			all = append(all, found("group "+p.Group, nil, "it has committed offset %d of %s, and %s was "+
-				"the last to commit one: %d", p.Committed, v.name(p.Partition), last, may[0]))
+			all = append(all, found("group "+p.Group, nil, "the group has committed offset %d of %s, but "+
+				"the last commit, by %s, was %d", p.Committed, v.name(p.Partition), last, may[0]))
 		}
 	}
 	return all
@@ -53,7 +53,7 @@ func checkExactlyOnce(v *view) []finding {
 			continue
 		}
 		if came := v.compareDerived(p, s.Records[:s.from(p.Committed)]); came != "" {
-			all = append(all, found("group "+p.Group, nil, "it has committed offset %d of %s, and %s",
+			all = append(all, found("group "+p.Group, nil, "the group has committed offset %d of %s, but %s",
 				p.Committed, v.name(p.Partition), came))
 		}
 	}
@@ -66,15 +66,15 @@ func (v *view) compareDerived(p *Progress, read []check.Record) string {
 	for i := range max(len(read), len(p.Derived)) {
 		switch {
 		case i >= len(read):
-			return fmt.Sprintf("written a record for offset %d", p.Derived[i].Offset)
+			return fmt.Sprintf("produced an extra record for offset %d", p.Derived[i].Offset)
 		case i < len(p.Derived) && p.Derived[i] == read[i]:
 			continue
 		case v.Rules.Loses:
 			return ""
 		case i >= len(p.Derived):
-			return fmt.Sprintf("written nothing for offset %d", read[i].Offset)
+			return fmt.Sprintf("produced no record for offset %d", read[i].Offset)
 		}
-		return fmt.Sprintf("written a record for offset %d where that for offset %d belongs",
+		return fmt.Sprintf("produced a record for offset %d instead of offset %d",
 			p.Derived[i].Offset, read[i].Offset)
 	}
 	return ""

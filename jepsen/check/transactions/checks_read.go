@@ -12,12 +12,12 @@ import (
 // readChecks are about what readers of committed records are shown while transactions are open.
 func readChecks() []Check {
 	return []Check{
-		{"T-ReadAfterCommit", "Nobody reads a record before somebody has asked for the commit of its " +
-			"transaction.", checkReadAfterCommit},
-		{"T-SameReads", "Each reader is given what is there in the end at the same offsets, all of it " +
-			"and nothing else.", checkSameReads},
-		{"TL-TransactionEnds", "No transaction stays open, and holds up readers, for longer than its " +
-			"time.", checkTransactionEnds},
+		{"T-ReadAfterCommit", "No consumer reads a record before its producer has requested the commit.",
+			checkReadAfterCommit},
+		{"T-SameReads", "Every read returns exactly the committed records that the final log has in " +
+			"the same offset range.", checkSameReads},
+		{"TL-TransactionEnds", "No transaction stays open, blocking read_committed consumers, beyond " +
+			"its timeout.", checkTransactionEnds},
 	}
 }
 
@@ -27,8 +27,8 @@ func checkReadAfterCommit(v *view) []finding {
 		for _, r := range read.Records {
 			w := v.writers[Record{read.Partition, r.Hash}]
 			if w.written != nil && w.Outcome != check.Failed && read.Return < w.Call {
-				all = append(all, found(v.name(read.Partition), []int{w.ID, read.ID}, "operation %d read "+
-					"the record at offset %d before anybody had asked for the commit of %s", read.ID,
+				all = append(all, found(v.name(read.Partition), []int{w.ID, read.ID}, "operation %d read the "+
+					"record at offset %d before the commit of %s was requested", read.ID,
 					r.Offset, w.Name))
 			}
 		}
@@ -49,8 +49,8 @@ func checkSameReads(v *view) []finding {
 			if j < len(want) && j < len(read.Records) && want[j] == read.Records[j] {
 				continue
 			}
-			all = append(all, found(v.name(read.Partition), []int{read.ID}, "operation %d read offsets "+
-				"%d to %d, and was given %s where %s is in the end", read.ID, read.From, read.To-1,
+			all = append(all, found(v.name(read.Partition), []int{read.ID}, "operation %d read offsets %d "+
+				"to %d and received %s where the final log has %s", read.ID, read.From, read.To-1,
 				v.recordAt(read.Partition, read.Records, j), v.recordAt(read.Partition, want, j)))
 			break
 		}
@@ -82,8 +82,8 @@ func checkTransactionEnds(v *view) []finding {
 	var all []finding
 	for _, s := range v.Scans {
 		if s.Stable < s.End {
-			all = append(all, found(v.name(s.Partition), []int{s.ID}, "readers of committed records get "+
-				"no further than offset %d, and the partition ends at %d", s.Stable, s.End))
+			all = append(all, found(v.name(s.Partition), []int{s.ID}, "the last stable offset is stuck at "+
+				"%d, and the end offset is %d", s.Stable, s.End))
 		}
 	}
 	return all

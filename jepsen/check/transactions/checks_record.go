@@ -15,17 +15,17 @@ func recordChecks() []Check {
 	return []Check{
 		{"T-NothingMadeUp", "Every record that is read was sent to that partition in a transaction, " +
 			"byte for byte.", checkNothingMadeUp},
-		{"P-Once", "No record is there twice, however often it was sent.", checkOnce},
-		{"P-Order", "What a client sent to a partition is there in the order in which it was sent.",
+		{"P-Once", "No record is duplicated, however often it was sent.", checkOnce},
+		{"P-Order", "A client's records appear in a partition in the order in which it sent them.",
 			checkOrder},
-		{"T-Committed", "All records of a transaction are there if its client was told that it is " +
-			"committed.", checkCommitted},
-		{"T-AbortedInvisible", "Nobody ever reads a record of a transaction that was aborted, or " +
-			"whose commit was refused.", checkAbortedInvisible},
-		{"T-Atomic", "A transaction of which nobody knows how it ended is there as a whole, or not " +
-			"at all.", checkAtomic},
-		{"T-Fencing", "No transaction is committed for a client that asks for it after another one " +
-			"was given a later epoch of the same producer id.", checkFencing},
+		{"T-Committed", "If a commit was acknowledged, all records of the transaction are visible.",
+			checkCommitted},
+		{"T-AbortedInvisible", "No consumer reads a record of a transaction that was aborted or whose " +
+			"commit was rejected.", checkAbortedInvisible},
+		{"T-Atomic", "A transaction with an unknown outcome is visible either completely or not at all.",
+			checkAtomic},
+		{"T-Fencing", "A commit has no effect if it is requested after another client received a later " +
+			"epoch for the same producer ID.", checkFencing},
 	}
 }
 
@@ -34,8 +34,8 @@ func checkNothingMadeUp(v *view) []finding {
 	look := func(id int, p kafka.TopicPartition, records []check.Record) {
 		for _, r := range records {
 			if _, known := v.writers[Record{p, r.Hash}]; !known {
-				all = append(all, found(v.name(p), []int{id}, "operation %d read a record at offset %d "+
-					"that nobody sent there in a transaction", id, r.Offset))
+				all = append(all, found(v.name(p), []int{id}, "operation %d read a record at offset %d that "+
+					"no transaction sent to this partition", id, r.Offset))
 			}
 		}
 	}
@@ -55,8 +55,8 @@ func checkOnce(v *view) []finding {
 			record := Record{s.Partition, r.Hash}
 			first, w := v.places[record], v.writers[record]
 			if first != r.Offset && w.written != nil {
-				all = append(all, found(v.name(s.Partition), []int{w.ID}, "a record of %s is there twice, "+
-					"at offset %d and at %d", w.Name, first, r.Offset))
+				all = append(all, found(v.name(s.Partition), []int{w.ID}, "a record of %s is duplicated at "+
+					"offsets %d and %d", w.Name, first, r.Offset))
 			}
 		}
 	}
@@ -75,7 +75,7 @@ func checkOrder(v *view) []finding {
 			}
 			if before := last[w.Process]; before.written != nil && before.number > w.number {
 				all = append(all, found(v.name(s.Partition), []int{before.ID, w.ID}, "a record of %s is at "+
-					"offset %d, behind one of %s that was sent later", w.Name, r.Offset, before.Name))
+					"offset %d, after a record of %s that was sent later", w.Name, r.Offset, before.Name))
 			}
 			last[w.Process] = w
 		}
@@ -116,7 +116,7 @@ func checkAtomic(v *view) []finding {
 	var all []finding
 	for _, t := range v.transactions {
 		if t.Outcome == check.Unknown && 0 < t.there && t.there < t.sent && !v.Rules.Loses {
-			all = append(all, v.parts(t, "may have been committed, or not"))
+			all = append(all, v.parts(t, "has an unknown outcome"))
 		}
 	}
 	return all
@@ -127,11 +127,12 @@ func (v *view) parts(t *written, what string) finding {
 	missing := ""
 	for i, r := range t.Records {
 		if _, is := v.places[r]; !is && v.scans[r.Partition] != nil {
-			missing = fmt.Sprintf("; number %d, sent to %s, is not", i+1, v.name(r.Partition))
+			missing = fmt.Sprintf("; record %d, sent to %s, is missing", i+1, v.name(r.Partition))
 			break
 		}
 	}
-	return found(t.Name, []int{t.ID}, "it %s, and %d of its %d records are there%s", what, t.there,
+	return found(t.Name, []int{t.ID}, "the transaction %s, and %d of its %d records are visible%s",
+		what, t.there,
 		t.sent, missing)
 }
 
@@ -171,8 +172,8 @@ func checkFencing(v *view) []finding {
 			continue
 		}
 		if by := known[before-1].latest; by.Producer.Epoch > t.Producer.Epoch {
-			all = append(all, found(t.Name, []int{t.ID, by.ID}, "it was committed at epoch %d, though "+
-				"%s had begun at epoch %d before its client asked for that", t.Producer.Epoch, by.Name,
+			all = append(all, found(t.Name, []int{t.ID, by.ID}, "the transaction was committed at epoch "+
+				"%d, but %s had begun at epoch %d before the commit was requested", t.Producer.Epoch, by.Name,
 				by.Producer.Epoch))
 		}
 	}

@@ -1,27 +1,27 @@
-// Package transactions decides from the outside whether a broker kept its word to clients with
-// transactions: it takes the history of what they asked and were told, and names what cannot have
-// happened.
+// Package transactions is a black-box checker for Kafka transactions. It takes a history of client
+// requests and responses, and reports violations of atomicity, isolation, fencing and exactly-once
+// processing.
 //
-// The same history, and the same checks, serve the simulator and runs against real processes. The
-// package is pure, as jepsen/check is, whose events, outcomes and verdicts it shares.
+// The simulator and the tests against real processes use the same checks. The package is
+// deterministic, and shares its event, outcome and verdict types with jepsen/check.
 //
-// # What a client can know
+// # Visibility under read_committed
 //
-//	given an epoch        asks for the commit      is answered
+//	epoch assigned       commit requested           response
 //	  |---- sends records ---->|----------------------->|
-//	  '--- nobody reads any ---'--- all of it, or ...---'--- OK: all of it
-//	                                nothing                  Failed: nothing, ever
-//	                                                         Unknown: one of the two, for good
+//	  '----- none visible -----'----- all or none ------'--- OK: all
+//	                                                         Failed: none, ever
+//	                                                         Unknown: all or none
 //
-// A request that got no answer is still under way, so an Unknown transaction may be committed much
-// later, but never by halves. Once another client has a later epoch of the same producer id, a
-// commit that is asked for after that must have no effect.
+// A request without a response may still be in flight, so an Unknown transaction can commit much
+// later, but never partially. A commit must have no effect if it is requested after another client
+// received a later epoch for the same producer ID.
 //
-// # What it relies on
+// # Requirements on a history
 //
-//   - Every record has contents of its own, so that its hash says which transaction wrote it.
-//   - Transactions are in the order in which they began, and a client has one at a time.
-//   - After all clients have ended, somebody reads every partition to its end (Scan).
+//   - Every record is unique, so that its hash identifies the transaction that wrote it.
+//   - Transactions are listed in the order in which they began, and a client runs one at a time.
+//   - Every partition is read to its end (Scan) after all clients have stopped.
 //
-// Read history.go first, then view.go and checks.go. The page is docs/transactions.md.
+// Read history.go first, then view.go and checks.go. See docs/transactions.md.
 package transactions

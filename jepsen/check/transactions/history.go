@@ -77,7 +77,7 @@ type Progress struct {
 	Derived []check.Record
 }
 
-// Rules say what the cluster under test promises.
+// Rules describes the guarantees of the cluster under test.
 type Rules struct {
 	// Loses: an unclean election may have taken away what was committed.
 	Loses bool

@@ -73,7 +73,7 @@ func (v *view) open() []string {
 		for _, r := range t.Records {
 			if v.scans[r.Partition] == nil && !said[r.Partition] {
 				said[r.Partition] = true
-				all = append(all, fmt.Sprintf("%s was not read in the end", v.name(r.Partition)))
+				all = append(all, fmt.Sprintf("%s has no final scan", v.name(r.Partition)))
 			}
 		}
 	}
