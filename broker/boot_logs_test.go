@@ -152,7 +152,7 @@ func TestMissingLogStaysOffline(t *testing.T) {
 			if err := disk.Rename(dir, "somewhere"); err != nil {
 				t.Fatal(err)
 			}
-		}, "its directory is gone"},
+		}, "its directory is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newTestNode(t, 1)

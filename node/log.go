@@ -76,7 +76,7 @@ func recoveryMessage(r broker.Report) string {
 	for _, s := range r.Journal.Shards {
 		bytes += s.Bytes
 	}
-	return fmt.Sprintf("journal: %s of %s replayed in %v, %s made whole in %v, opened in %v",
+	return fmt.Sprintf("journal: %s of %s replayed in %v, %s recovered in %v, opened in %v",
 		units.ByteSize(bytes), units.Plural(int64(len(r.Journal.Shards)), "shard"),
 		r.Recovery.Replay.Round(precision), units.Plural(int64(r.Logs), "log"),
 		r.Recovery.Logs.Round(precision), r.Opening.Round(precision))

@@ -54,7 +54,7 @@ func TestDumpFindsCorruptGroupRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	stdout, stderr, status := runCommand(false, "", "dump-log", dir, "--records")
-	const corrupt = "the record at offset 0: a malformed record"
+	const corrupt = "the record at offset 0: malformed __consumer_offsets record"
 	if status != clierr.ExitFailed || !strings.Contains(stderr, corrupt) ||
 		!strings.Contains(stdout, "record\t1\t1000\tOffsetCommit group=g ") {
 		t.Errorf("status %d\n%s%s", status, stdout, stderr)

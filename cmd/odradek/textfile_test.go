@@ -40,10 +40,10 @@ func TestDecodeText(t *testing.T) {
 		"":                                   "",
 		config.MarkUTF8:                      "",
 		"log.dirs=/caf\xe9":                  "log.dirs=/caf\xe9",
-		"a=1\nb=\x00":                        "line 2 has a zero byte",
-		"\xff\xfe\x00\x00a\x00\x00\x00":      "line 1 has a zero byte", // UTF-32
-		config.MarkLittleEndian + little[:5]: "line 1 has a character that is broken",
-		config.MarkBigEndian + "\x00\n\xd8\x3d\x00a": "line 2 has a character that is broken",
+		"a=1\nb=\x00":                        "line 2 contains a NUL byte",
+		"\xff\xfe\x00\x00a\x00\x00\x00":      "line 1 contains a NUL byte", // UTF-32
+		config.MarkLittleEndian + little[:5]: "line 1 contains an invalid character encoding",
+		config.MarkBigEndian + "\x00\n\xd8\x3d\x00a": "line 2 contains an invalid character encoding",
 	} {
 		got, err := config.DecodeText([]byte(raw))
 		if err != nil {

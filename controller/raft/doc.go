@@ -31,5 +31,5 @@
 // The package never blocks or interprets records, and takes random numbers only from the Random
 // it is given.
 //
-// Read message.go, then node.go, follower.go and leader.go. See docs/cluster.md.
+// Read message.go, then node.go, follower.go and leader.go. See docs/replication.md.
 package raft

@@ -21,7 +21,7 @@ func TestOpenErrors(t *testing.T) {
 		halts, again bool
 		until        string
 	}{
-		{err: fmt.Errorf("%w: its directory is gone", log.ErrCorrupt), until: "the next start"},
+		{err: fmt.Errorf("%w: its directory is missing", log.ErrCorrupt), until: "the next start"},
 		{err: fmt.Errorf("open: %w", env.ErrIO), halts: true, until: "the next start"},
 		{err: fmt.Errorf("open: %w", env.ErrNoSpace), again: true, until: "there is room"},
 	} {
