@@ -81,19 +81,21 @@ func (h *partition) recordReceived(bytes int64) {
 
 // IsThrottled reports whether the leader throttle currently withholds records from a follower.
 func (s *Manager) IsThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool {
-	return isLeaderThrottled(h, follower) && !s.leaderThrottle.allows(s.World.Loop.Now())
+	return s.isLeaderThrottled(h, follower) && !s.leaderThrottle.allows(s.World.Loop.Now())
 }
 
 // RecordSent counts the bytes sent to a follower.
 func (s *Manager) RecordSent(h *partitions.Hosted, follower kafka.BrokerID, bytes int64) {
 	h.SentTo(follower, bytes)
-	if bytes > 0 && isLeaderThrottled(h, follower) {
+	if bytes > 0 && s.isLeaderThrottled(h, follower) {
 		s.leaderThrottle.consume(bytes)
 	}
 }
 
-// isLeaderThrottled reports whether the leader throttle applies to a follower.
-func isLeaderThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool {
+// isLeaderThrottled reports whether the leader throttle applies to a follower. Kafka's tools list
+// the leader's replica; listing the follower's selects that follower alone.
+func (s *Manager) isLeaderThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool {
+	listed, p := h.Throttled.Leader, h.Partition.Partition
 	return follower != kafka.NoBroker && !slices.Contains(h.ISR(), follower) &&
-		h.Throttled.Leader.Has(h.Partition.Partition, follower)
+		(listed.Has(p, s.Node.NodeID) || listed.Has(p, follower))
 }

@@ -4,7 +4,11 @@ import (
 	"testing"
 	"time"
 
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/shard/shardtest"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/replica"
 )
 
 // A throttle keeps its average rate for any transfer size.
@@ -31,5 +35,17 @@ func TestThrottle(t *testing.T) {
 	th.consume(1 << 40)
 	if !th.allows(0) {
 		t.Error("an unbounded throttle blocks")
+	}
+}
+
+func TestLeaderThrottleSelectsReplicas(t *testing.T) {
+	s := New(shardtest.New(t).Context, Dependencies{}) // the rate is 0
+	s.Node.NodeID = 1
+	for list, want := range map[config.ReplicaList]bool{
+		"*": true, "0:1": true, "0:2": true, "": false, "0:3": false, "1:1": false} {
+		h := &partitions.Hosted{Replica: &replica.Replica{}, Throttled: config.Throttled{Leader: list}}
+		if got := s.IsThrottled(h, 2); got != want {
+			t.Errorf("%q throttles follower 2 of leader 1: %v, want %v", list, got, want)
+		}
 	}
 }

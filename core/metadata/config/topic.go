@@ -122,8 +122,8 @@ var topicDefinitions = [...]Definition{
 			" enlarges the index."},
 	{Name: LeaderThrottledReplicas, Type: List, Importance: Medium,
 		check: check{kind: throttledReplicas},
-		Doc: "The followers that the leader limits to leader.replication.throttled.rate while they" +
-			" are outside the ISR: \"*\" for all, or a list of partition:broker."},
+		Doc: "The replicas that serve followers outside the ISR at leader.replication.throttled.rate:" +
+			" \"*\" for all, or a list of partition:broker. An entry may also name such a follower."},
 	{Name: LocalRetentionBytes, Type: Long, Default: "-2", Importance: Medium, Inert: true,
 		check:    least(-2),
 		Synonyms: follows("log.local.retention.bytes"),
