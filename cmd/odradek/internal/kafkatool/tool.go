@@ -58,9 +58,9 @@ type kafkaFlags struct {
 // kafkaSwitches returns the flags that take no value.
 func kafkaSwitches() []string {
 	return []string{"all-groups", "all-topics", "alter", "create", "delete", "delete-offsets",
-		"describe", "dry-run", "exclude-internal", "execute", "from-beginning", "if-exists",
-		"if-not-exists", "list", "members", "offsets", "reset-offsets", "state", "to-current",
-		"to-earliest", "to-latest", "verbose"}
+		"describe", "dry-run", "entity-default", "exclude-internal", "execute", "from-beginning",
+		"if-exists", "if-not-exists", "list", "members", "offsets", "reset-offsets", "state",
+		"to-current", "to-earliest", "to-latest", "verbose"}
 }
 
 func parseKafkaFlags(args []string) (*kafkaFlags, error) {
