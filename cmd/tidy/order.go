@@ -29,12 +29,12 @@ const importOrder = `
 
 	replica, controller < broker;
 
-	# The two real worlds know the seams, and neither each other nor the broker.
+	# Real I/O implements core/env. Neither package imports the other or the broker.
 	core/env, core/wire < netio;
 	core/env < diskio;
 	core/metadata/config < netio/certs, diskio/providers;
 
-	# The simulated world, and what judges both worlds.
+	# The simulator, and the checkers of simulated and real runs.
 	core/kafka, core/order < jepsen/check;
 	core/wire < jepsen/oracle;
 	broker, jepsen/check, jepsen/oracle < sim;
@@ -187,7 +187,7 @@ func checkImportOrder(t *tree) {
 				}
 				t.reportAt(f, spec.Pos(), "import-order",
 					fmt.Sprintf("%s may not import %s", p.dir, to),
-					"what both need belongs lower, or is handed in by the caller")
+					"move the shared code to a lower package, or have the caller pass it in")
 			})
 		}
 	}
