@@ -81,17 +81,7 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 	offline := make([][]error, s.ctx.World.Shards.Count())
 	s.shards.OnAll(t, "serve", func(_ *task.Task, other *Shard) {
 		offline[other.ctx.Index()] = other.partitions.TakeOffline()
-		other.sessions.Serve()
-		other.scrubber.Configure(other.ctx.View(other.ctx.Image).Layers())
-		other.ctx.World.Loop.Spawn("retention", other.partitions.RetentionLoop)
-		other.ctx.World.Loop.Spawn("retention of offsets", other.groups.CleanupLoop)
-		other.ctx.World.Loop.Spawn("retention of transactional ids", other.transactions.CleanupLoop)
-		if other.ctx.Node.Cleaner.Enabled {
-			other.ctx.World.Loop.Spawn("cleaner", other.partitions.CompactionLoop)
-		}
-		if other.ctx.Node.Cluster != nil {
-			other.ctx.World.Loop.Spawn("in-sync replicas", other.replication.ISRLoop)
-		}
+		other.serve()
 	})
 	if s.partitions.CheckpointsWatermarks() {
 		s.ctx.World.Loop.Spawn("high watermark checkpoint", s.partitions.WatermarksLoop)
@@ -104,6 +94,21 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 		c.Ready(listeners, report)
 	}
 	return nil
+}
+
+// serve starts serving clients and starts the shard's background tasks.
+func (s *Shard) serve() {
+	s.sessions.Serve()
+	s.scrubber.Configure(s.ctx.View(s.ctx.Image).Layers())
+	s.ctx.World.Loop.Spawn("retention", s.partitions.RetentionLoop)
+	s.ctx.World.Loop.Spawn("retention of offsets", s.groups.CleanupLoop)
+	s.ctx.World.Loop.Spawn("retention of transactional ids", s.transactions.CleanupLoop)
+	if s.ctx.Node.Cleaner.Enabled {
+		s.ctx.World.Loop.Spawn("cleaner", s.partitions.CompactionLoop)
+	}
+	if s.ctx.Node.Cluster != nil {
+		s.ctx.World.Loop.Spawn("in-sync replicas", s.replication.ISRLoop)
+	}
 }
 
 // openJournals opens each shard's journal for the new run and passes it the recovered logs.

@@ -161,8 +161,12 @@ func (t *tree) checkVariables(f *file, d *ast.GenDecl) {
 	}
 }
 
-// isSentinel reports whether a variable is ErrX = errors.New("...").
+// isSentinel reports whether a variable is ErrX = errors.New("...") or its re-export,
+// ErrX = pkg.ErrX.
 func isSentinel(name string, value ast.Expr) bool {
+	if alias, ok := value.(*ast.SelectorExpr); ok {
+		return strings.HasPrefix(name, "Err") && alias.Sel.Name == name
+	}
 	call, ok := value.(*ast.CallExpr)
 	if !ok || !strings.HasPrefix(name, "Err") && !strings.HasPrefix(name, "err") {
 		return false

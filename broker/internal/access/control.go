@@ -34,7 +34,6 @@ func New(ctx *shard.Context, cluster Cluster) *Control {
 // Guard returns the guard that authorizes a caller's request. A request is authorized on its
 // connection's shard when processing starts, and again by the active controller if it is forwarded.
 // Produce, Fetch and OffsetCommit use session.Session.Authorize instead.
-
 func (s *Control) Guard(caller *kafka.Caller, controllerListener bool) *authorize.Guard {
 	return &authorize.Guard{Authorizer: s.Authorizer(controllerListener), Caller: caller,
 		View: s.View(s.ACLImage(controllerListener)), Audit: s.AuditLog(),

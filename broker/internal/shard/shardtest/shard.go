@@ -110,6 +110,8 @@ func (w *world) Self() int { return 0 }
 func (w *world) Count() int { return 1 }
 
 // Event implements env.Trace.
+//
+//tidy:allow bare-int64 env.Trace defines the signature
 func (w *world) Event(string, string, int64, int64) {}
 
 // Sometimes implements env.Trace.
