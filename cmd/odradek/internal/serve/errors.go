@@ -37,7 +37,7 @@ func settingsError(err error) error {
 			lines = append(lines, unit.Error())
 		}
 	}
-	return &clierr.UsageError{strings.Join(lines, "\n")}
+	return &clierr.UsageError{Message: strings.Join(lines, "\n")}
 }
 
 // invalidValues returns the invalid values in a possibly joined error.
