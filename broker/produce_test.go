@@ -135,7 +135,7 @@ func TestABatchTooLargeForTheJournal(t *testing.T) {
 	}
 	got := r.Topics[0].Partitions[0]
 	if kafka.ErrorCode(got.ErrorCode) != kafka.ErrMessageTooLarge || got.ErrorMessage == nil ||
-		!strings.Contains(*got.ErrorMessage, "the journal takes no batch of 94") {
+		!strings.Contains(*got.ErrorMessage, "exceeds the journal's size limit") {
 		t.Errorf("%+v", got)
 	}
 }

@@ -141,7 +141,7 @@ func (c *Coordinator) Call(t *task.Task, from coordinator.Client, body kmsg.Requ
 	one := &call{}
 	c.Submit(from, body, one)
 	// Await cannot fail without a deadline.
-	_, _ = one.done.Await(t, kafka.Never, "the answer of a coordinator")
+	_, _ = one.done.Await(t, kafka.Never, "the coordinator's response")
 	return one.response, one.refused
 }
 

@@ -22,7 +22,7 @@ func (c *Coordinator) Between(t *task.Task, fn func(t *task.Task)) kafka.ErrorCo
 	c.jobs = append(c.jobs, j)
 	c.work.Notify()
 	// Without a deadline the wait only ends by the job's end.
-	refused, _ := j.done.Await(t, kafka.Never, "its turn at a coordinator")
+	refused, _ := j.done.Await(t, kafka.Never, "exclusive access to a coordinator")
 	return refused
 }
 

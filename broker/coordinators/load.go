@@ -32,7 +32,7 @@ const Writes = "coordinator writes"
 const retryPause = time.Second
 
 // errEnded ends the load of a coordinator that has ended.
-var errEnded = errors.New("the coordinator has ended")
+var errEnded = errors.New("the coordinator has stopped")
 
 // load gives all records of the log to a new machine. Until it is done, requests are told to
 // come back.

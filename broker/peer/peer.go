@@ -27,7 +27,7 @@ const (
 
 // ErrGone is wrapped by the error of a request whose answer will not come: it may have been done,
 // or not, or may be done later.
-var ErrGone = errors.New("the other node does not answer")
+var ErrGone = errors.New("no response from the peer")
 
 // errInterrupted marks the requests of a connection that this node has closed.
 var errInterrupted = errors.New("interrupted")
@@ -238,7 +238,7 @@ func (c *connection) Received(_ env.Conn, frame *env.Frame) {
 }
 
 // errAnswer means that what came is not the answer that was due.
-var errAnswer = errors.New("the answer can't be read")
+var errAnswer = errors.New("cannot decode the response")
 
 // decode reads an answer. The header of ApiVersions never has tags (KIP-511).
 func decode(to *call, answer []byte) (kmsg.Response, error) {

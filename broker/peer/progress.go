@@ -36,7 +36,7 @@ func (c *connection) roundTrip(t *task.Task, q kmsg.Request, timeout time.Durati
 		interval = min(interval, p.ProgressInterval)
 	}
 	interval = max(interval, time.Millisecond)
-	reason := "an answer to " + kmsg.NameForKey(q.Key())
+	reason := "a response to " + kmsg.NameForKey(q.Key())
 	var sendingBefore, receivingBefore int64
 	for checks := 0; ; {
 		_, _ = sent.answer.Await(t, min(deadline, t.Now().Plus(interval)), reason) // Done tells

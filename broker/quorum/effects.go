@@ -74,7 +74,7 @@ func (q *Quorum) store(t *task.Task, answer *raft.Answer) error {
 			}
 		}
 		if err != nil {
-			return fmt.Errorf("append what the leader has sent: %w", err)
+			return fmt.Errorf("append records from the quorum leader: %w", err)
 		}
 		if voters, err := VotersIn(b); err != nil {
 			return err

@@ -29,7 +29,7 @@ const (
 	snapshotBytesMax = 1 << 20
 )
 
-var errForeignAnswer = errors.New("the answer is about something else")
+var errForeignAnswer = errors.New("the response does not match the request")
 
 // exchange asks another node.
 func (q *Quorum) exchange(t *task.Task, to *peer.Peer, e *raft.Send, deadline kafka.Instant) (

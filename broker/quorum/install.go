@@ -58,7 +58,7 @@ func FinishInstall(t *task.Task, disk env.Disk, l *log.Log, snapshot raft.Positi
 	}
 	// The crash may have come before the sync of the snapshot's name, too.
 	if err := disk.SyncDir(t, l.Dir()); err != nil {
-		return fmt.Errorf("sync the directory of the metadata's snapshot: %w", err)
+		return fmt.Errorf("sync the metadata snapshot directory: %w", err)
 	}
 	return beginBehind(t, l, snapshot)
 }

@@ -145,7 +145,7 @@ func (q *Quorum) Run(t *task.Task) error {
 				err = q.carryOut(t, effect)
 			}
 			if err != nil {
-				return fmt.Errorf("the quorum of the metadata: %w", err)
+				return fmt.Errorf("metadata quorum: %w", err)
 			}
 		}
 		q.told = q.node.State()
@@ -218,7 +218,7 @@ func (q *Quorum) Followers() []raft.Progress { return q.node.Followers() }
 
 // AwaitMove waits until another node leads than when it was called, or until the deadline.
 func (q *Quorum) AwaitMove(t *task.Task, deadline kafka.Instant) {
-	_ = q.moved.Wait(t, deadline, "a leader of the quorum") // either way the caller looks again
+	_ = q.moved.Wait(t, deadline, "a quorum leader") // either way the caller looks again
 }
 
 // Appended: the Machine has appended records, as the leader of an epoch.
@@ -242,6 +242,6 @@ func (q *Quorum) nextQuestion() int {
 func (q *Quorum) answerTo(t *task.Task, tag int) *raft.Answer {
 	// Without a deadline the wait only ends by an answer, which every request gets that comes before
 	// the Stop; those after it end with the process.
-	answer, _ := q.questions[tag].answer.Await(t, kafka.Never, "the quorum's answer")
+	answer, _ := q.questions[tag].answer.Await(t, kafka.Never, "the quorum's response")
 	return answer
 }

@@ -42,7 +42,7 @@ type stateVoter struct {
 }
 
 // ErrState: quorum-state can't be read. The node must not start: it might vote twice in an epoch.
-var ErrState = errors.New("the quorum's state can't be read")
+var ErrState = errors.New("cannot read the quorum state")
 
 func (q *Quorum) loadState(t *task.Task) (raft.State, error) {
 	name := q.Log.Dir() + "/" + stateName
@@ -107,7 +107,7 @@ func ReadSaved(t *task.Task, disk env.Disk, dir string) (Saved, error) {
 }
 
 // ErrOthers: a node that has been one of several is about to begin a cluster of its own.
-var ErrOthers = errors.New("this node was part of a cluster, and its settings do not say of which")
+var ErrOthers = errors.New("this node belongs to a cluster but has no cluster settings")
 
 // mayBegin refuses a node that would be the only voter of a new cluster, as nothing says otherwise,
 // and has had other voters, or a leader.
@@ -115,9 +115,9 @@ func (q *Quorum) mayBegin(state raft.State, before []kafka.BrokerID) error {
 	alone := q.Founds && !q.WithoutLost
 	switch {
 	case alone && len(before) > 1:
-		return fmt.Errorf("%w: set %s, as before", ErrOthers, config.QuorumVoters)
+		return fmt.Errorf("%w: restore the setting %s", ErrOthers, config.QuorumVoters)
 	case alone && state.Leader != kafka.NoBroker && state.Leader != q.Self.ID:
-		return fmt.Errorf("%w: set %s, as before", ErrOthers, config.QuorumBootstrap)
+		return fmt.Errorf("%w: restore the setting %s", ErrOthers, config.QuorumBootstrap)
 	}
 	return nil
 }

@@ -78,8 +78,8 @@ func AsNode(client *kafka.Caller) *kafka.Caller {
 // WarnUnenforcedACLs logs a warning if ACLs exist but no authorizer is configured.
 func (s *Control) WarnUnenforcedACLs() {
 	if n := s.Image.ACLs().Len(); n > 0 && s.Node.Authorization == nil {
-		s.Notify(fmt.Errorf("the metadata have ACLs (%d) that are not applied, so that whoever can"+
-			" connect may do everything: set %s=%s", n, config.AuthorizerClass, config.StandardAuthorizer))
+		s.Notify(fmt.Errorf("%d ACLs exist but are not enforced, so every client has full access; set "+
+			"%s=%s", n, config.AuthorizerClass, config.StandardAuthorizer))
 	}
 }
 

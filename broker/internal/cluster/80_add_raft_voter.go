@@ -60,12 +60,13 @@ func voterChangeError(code kafka.ErrorCode, voter record.Voter) (int16, *string)
 	case kafka.ErrDuplicateVoter:
 		text = fmt.Sprintf("The voter id for %s is already part of the set of voters", key)
 	case kafka.ErrVoterNotFound:
-		text = fmt.Sprintf("Cannot remove voter %s: it is no voter, or the only one", key)
+		text = fmt.Sprintf("Cannot remove voter %s: it is not in the voter set, or is the only voter",
+			key)
 	case kafka.ErrNotLeaderOrFollower:
-		text = "This node does not lead the quorum"
+		text = "This node is not the quorum leader"
 	default:
-		text = fmt.Sprintf("%s cannot be reached, does not have the whole metadata log yet, or another"+
-			" change of the voters is under way", key)
+		text = fmt.Sprintf("%s is unreachable or has not caught up with the metadata log, or another "+
+			"voter change is in progress", key)
 	}
 	return int16(code), &text
 }

@@ -22,8 +22,8 @@ import (
 func (s *Manager) startControllerOnly(t *task.Task, found *log.Recovered) error {
 	for _, known := range found.Logs {
 		if known.Partition.Topic != kafka.MetadataTopicID() {
-			return fmt.Errorf("the log directory has partitions, as %s, and the node is no broker: add"+
-				" broker to %s, and move them away first", known.Dir, config.ProcessRoles)
+			return fmt.Errorf("the log directory has partitions, such as %s, but the node lacks the "+
+				"broker role; add broker to %s and reassign them first", known.Dir, config.ProcessRoles)
 		}
 	}
 	if err := s.joinQuorum(t); err != nil {
@@ -41,7 +41,7 @@ func (s *Manager) startControllerOnly(t *task.Task, found *log.Recovered) error 
 		}
 		_ = s.metadataLog.advanced.Wait(t, t.Now().Plus(retryBackoff), "the first metadata")
 	}
-	return errors.New("the node was stopped before the cluster had a controller")
+	return errors.New("the node was stopped while waiting for an active controller")
 }
 
 // awaitDynamicQuorum polls startVoterLoop, as a broker does between heartbeats.

@@ -13,7 +13,8 @@ import (
 )
 
 // ErrUnregistered halts a node whose registration was removed or replaced by another process.
-var ErrUnregistered = errors.New("the cluster does not know this process any more: start it again")
+var ErrUnregistered = errors.New("the broker's registration was removed or replaced; restart the " +
+	"node")
 
 // sendHeartbeat sends a BrokerHeartbeat, which requests a controlled shutdown if stop is set. It
 // returns nil on failure.

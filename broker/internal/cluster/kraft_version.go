@@ -40,7 +40,7 @@ func (c *activeController) upgradeKRaftVersion(t *task.Task,
 		reason = fmt.Sprintf("Local controller %d only supports versions 0-%d", self,
 			membership.KRaftVersion)
 	case update.MaxVersionLevel < now:
-		reason = "The log says who votes, and no settings do."
+		reason = "A dynamic quorum cannot be downgraded to a static one."
 	case update.MaxVersionLevel == now:
 		reason = ""
 	}
@@ -88,7 +88,7 @@ func (c *activeController) votersWithDirectories() (voters []record.VoterNode, r
 			v.DirectoryID = b.LogDirs[0]
 		}
 		if v.KRaftMax = membership.KRaftVersion; v.DirectoryID == (record.UUID{}) {
-			return nil, fmt.Sprintf("Node %d has not said that it knows what this means.", v.ID)
+			return nil, fmt.Sprintf("Node %d has not reported support for this version.", v.ID)
 		}
 		voters = append(voters, v)
 	}

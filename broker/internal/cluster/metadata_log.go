@@ -104,7 +104,7 @@ func (m *metadataLog) propose(t *task.Task, level int16, records []record.Record
 		if err := m.append(t, b); err != nil {
 			if i > 0 && !errors.Is(err, errNotLeader) {
 				// The open transaction cannot be completed. The next startup aborts it.
-				m.manager.World.Halt(fmt.Errorf("a change of metadata was cut short: %w", err))
+				m.manager.World.Halt(fmt.Errorf("a metadata transaction was only partly written: %w", err))
 			}
 			return err
 		}

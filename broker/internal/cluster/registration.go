@@ -33,17 +33,17 @@ func (s *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistratio
 			// The session of this node's previous process may not have expired yet.
 			if t.Now() >= warnAt {
 				warnAt = kafka.Never
-				s.Notify(fmt.Errorf("another node that runs has node.id %d: this one needs another, and an"+
-					" empty log directory", s.Node.NodeID))
+				s.Notify(fmt.Errorf("node.id %d is in use by a running node; set a unique node.id and use an "+
+					"empty log directory", s.Node.NodeID))
 			}
 			t.Sleep(retryBackoff)
 		case kafka.ErrNotController, kafka.ErrKafkaStorageError:
 			t.Sleep(retryBackoff)
 		default:
-			return fmt.Errorf("the active controller refuses this node: %w", code)
+			return fmt.Errorf("the active controller rejected the broker registration: %w", code)
 		}
 	}
-	return errors.New("the node was stopped before the cluster had a controller")
+	return errors.New("the node was stopped while waiting for an active controller")
 }
 
 const (
@@ -87,7 +87,7 @@ func Features() []record.Feature {
 func (s *Manager) awaitRegistration(t *task.Task) error {
 	for s.brokerEpochIn(s.metadataLoader) != s.registered {
 		if s.Stopping {
-			return errors.New("the node was stopped while it started")
+			return errors.New("the node was stopped during startup")
 		}
 		if s.metadataLoader.image.Provenance().LastOffset >= kafka.Offset(s.registered) {
 			return ErrUnregistered

@@ -99,7 +99,7 @@ func (s *Manager) startBroker(t *task.Task, found *log.Recovered, listeners []co
 		s.heartbeatLoop(t, func() { unfenced.Resolve(struct{}{}, nil) })
 	})
 	s.startVoterLoop()
-	_, err = unfenced.Await(t, kafka.Never, "the active controller's word")
+	_, err = unfenced.Await(t, kafka.Never, "the controller to unfence this broker")
 	return aside, err
 }
 
@@ -124,7 +124,7 @@ func (s *Manager) Join(t *task.Task, found *log.Recovered, removed []kafka.Topic
 func (s *Manager) startStandalone(t *task.Task, listeners []config.Listener) error {
 	c := newActiveController(s)
 	if err := c.activateStandalone(t); err != nil {
-		return fmt.Errorf("begin the epoch of the controller: %w", err)
+		return fmt.Errorf("activate the controller: %w", err)
 	}
 	registration := controller.Registration{BrokerID: s.Node.NodeID,
 		Missing: s.store.Recovered.Missing,

@@ -55,7 +55,7 @@ func New(ctx *shard.Context, store *storage.Store, table *partitions.Table, clus
 			return version >= 6 && strings.Count(key, ":") >= 2 // group, topic ID and partition
 		},
 		unsupported: func(int16) foundCoordinator {
-			return noCoordinator(kafka.ErrUnsupportedVersion, "This broker has no share groups yet.")
+			return noCoordinator(kafka.ErrUnsupportedVersion, "This broker does not support share groups.")
 		},
 	}
 	return s

@@ -52,7 +52,7 @@ func (s *Dialer) authenticator(address env.Address, as config.Login) peer.LogIn 
 	return func(send func(kmsg.Request) (kmsg.Response, error)) (int64, error) {
 		sessionMs, err := sasl.Client{Login: as, Nonce: s.sessions.Nonce(), Ask: send}.LogIn()
 		if errors.Is(err, sasl.ErrRefused) {
-			s.sessions.ReportAuthFailure(fmt.Errorf("this node cannot log in at %s: %w", address, err))
+			s.sessions.ReportAuthFailure(fmt.Errorf("SASL authentication to %s failed: %w", address, err))
 		}
 		return sessionMs, err
 	}

@@ -37,8 +37,8 @@ const (
 )
 
 // errNoControllerListener means that the contacted node is standalone and cannot be joined.
-var errNoControllerListener = errors.New("it has no listener for controllers, so nobody can join " +
-	"it")
+var errNoControllerListener = errors.New("the node is standalone and cannot be joined; configure " +
+	"a controller listener on it")
 
 // errNodeIDInUse means that a live broker has this node's ID. After a disk replacement that may be
 // this node's previous process, whose session will expire soon.
@@ -75,7 +75,7 @@ func (s *Member) findCluster(t *task.Task, others []string) (*discoveredCluster,
 			}
 			if !warned && t.Now().Since(began) > discoveryWarnAfter {
 				warned = true
-				s.Notify(fmt.Errorf("it waits for a cluster to join: %s: %w", others[i], err))
+				s.Notify(fmt.Errorf("waiting for a cluster to join: %s: %w", others[i], err))
 			}
 		}
 		if len(others) == 0 {
@@ -188,7 +188,7 @@ func (s *Member) discoverAt(t *task.Task, at env.Address, name string) (*discove
 		found.voters = append(found.voters, v)
 	}
 	if len(found.voters) == 0 || found.id == "" {
-		return nil, errors.New("it has no cluster yet")
+		return nil, errors.New("the node has not joined a cluster yet")
 	}
 	if len(s.otherIDs(voterIDs(found.voters))) == 0 {
 		return nil, fmt.Errorf("node.id %d is its only voter: set a unique node.id or, if that voter's "+

@@ -50,7 +50,7 @@ func (s *Member) Identify(t *task.Task, clusterID string) (MetaProperties, error
 }
 
 // ErrMetaProperties is wrapped by errors about a missing, invalid or mismatched meta.properties.
-var ErrMetaProperties = errors.New("the log directory's meta.properties can't be used")
+var ErrMetaProperties = errors.New("cannot use the log directory's meta.properties")
 
 // loadMetaProperties reads the file, or creates it in a new directory with the result of clusterID.
 // An empty ID is replaced by a random one.
@@ -104,8 +104,8 @@ func checkUnused(disk env.Disk) error {
 	}
 	for _, entry := range entries {
 		if entry.Name == log.DirName(kafka.MetadataTopic, 0) {
-			return fmt.Errorf("%w: it is missing, and the directory has data; put it back, "+
-				"or name another directory", ErrMetaProperties)
+			return fmt.Errorf("%w: it is missing, but the directory has data; restore the file or use "+
+				"another directory", ErrMetaProperties)
 		}
 	}
 	return nil
@@ -172,7 +172,7 @@ func parseMetaProperties(text string) (MetaProperties, error) {
 	}
 	id, err := strconv.ParseInt(values["node.id"], 10, 32)
 	if err != nil || id < 0 {
-		return m, fmt.Errorf("%w: node.id is %q, not a number from 0",
+		return m, fmt.Errorf("%w: node.id is %q, not a non-negative integer",
 			ErrMetaProperties, values["node.id"])
 	}
 	m.nodeID = kafka.BrokerID(id)

@@ -48,11 +48,11 @@ func (s *Table) reportOffline(topic string, errs []error) {
 	if len(errs) == 0 || !s.offlineReported {
 		return
 	}
-	until := "the next start"
+	until := "the next restart"
 	if shard.IsFullDisk(errs[0]) {
-		until = "there is room"
+		until = "disk space is available"
 	}
-	s.Notify(fmt.Errorf("%d partitions of topic %s are offline until %s, the first: %w",
+	s.Notify(fmt.Errorf("%d partitions of topic %s are offline until %s; first error: %w",
 		len(errs), topic, until, errs[0]))
 }
 

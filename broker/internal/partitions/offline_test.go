@@ -21,9 +21,9 @@ func TestOpenErrors(t *testing.T) {
 		halts, again bool
 		until        string
 	}{
-		{err: fmt.Errorf("%w: its directory is missing", log.ErrCorrupt), until: "the next start"},
-		{err: fmt.Errorf("open: %w", env.ErrIO), halts: true, until: "the next start"},
-		{err: fmt.Errorf("open: %w", env.ErrNoSpace), again: true, until: "there is room"},
+		{err: fmt.Errorf("%w: its directory is missing", log.ErrCorrupt), until: "the next restart"},
+		{err: fmt.Errorf("open: %w", env.ErrIO), halts: true, until: "the next restart"},
+		{err: fmt.Errorf("open: %w", env.ErrNoSpace), again: true, until: "disk space is available"},
 	} {
 		node := shardtest.New(t)
 		s := New(node.Context, nil, nil)
@@ -44,7 +44,8 @@ func TestOpenErrors(t *testing.T) {
 		}
 		s.offlineReported = true
 		s.reportOffline("orders", s.offline)
-		want := "1 partitions of topic orders are offline until " + c.until + ", the first: orders-3: "
+		want := "1 partitions of topic orders are offline until " + c.until +
+			"; first error: orders-3: "
 		if notice := fmt.Sprint(node.Notice); !strings.HasPrefix(notice, want) {
 			t.Errorf("%v: notice %s", c.err, notice)
 		}

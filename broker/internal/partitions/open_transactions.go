@@ -28,8 +28,8 @@ func (s *Table) reportOpenTransactions(next *image.Image, topic string,
 	if partitions == 0 {
 		return
 	}
-	s.Notify(fmt.Errorf("topic %s has open transactions in %d partitions, the first from offset %d "+
-		"of partition %d on: consumers with isolation.level=read_committed wait there until somebody "+
-		"ends them, as `odradek transactions abort` does", topic, partitions,
+	s.Notify(fmt.Errorf("topic %s has open transactions in %d partitions, the first at offset %d of "+
+		"partition %d; they block consumers with isolation.level=read_committed until you run "+
+		"`odradek transactions abort`", topic, partitions,
 		first.LastStableOffset(), first.Partition.Partition))
 }

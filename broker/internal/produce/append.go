@@ -104,8 +104,8 @@ func (h *partition) rejectAppend(outcome *wire.ProduceResponsePartition, code ka
 	b batch.Batch) {
 	rejection := batch.Verdict{Error: code}
 	if code == kafka.ErrMessageTooLarge {
-		rejection.Message = fmt.Sprintf("the journal takes no batch of %d bytes, whatever "+
-			"max.message.bytes says", len(b))
+		rejection.Message = fmt.Sprintf("a batch of %d bytes exceeds the journal's size limit, "+
+			"regardless of max.message.bytes", len(b))
 	}
 	h.reject(outcome, &rejection)
 }

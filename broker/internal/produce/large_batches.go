@@ -38,7 +38,7 @@ func (s *Handler) deferProduce(leg *produceLeg, entry int, hosted *partition) {
 	if len(s.deferred) > 0 && s.deferredBytes+d.bytes() > deferredBytesMax {
 		outcome := &leg.produce.response.Partitions[entry]
 		outcome.Error = kafka.ErrRequestTimedOut
-		outcome.ErrorMessage = "too much waits for large batches to be decompressed"
+		outcome.ErrorMessage = "the queue of large batches awaiting validation is full"
 		leg.produce.entries[entry].pending = false
 		return
 	}

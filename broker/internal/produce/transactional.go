@@ -64,7 +64,7 @@ func (s *Handler) queueForVerification(leg *produceLeg, entry int, hosted *parti
 	if len(hosted.verifying) > 0 && s.verifyingBytes+len(e.records) > deferredBytesMax {
 		outcome := &leg.produce.response.Partitions[entry]
 		outcome.Error = kafka.ErrRequestTimedOut
-		outcome.ErrorMessage = "too much waits for transaction coordinators"
+		outcome.ErrorMessage = "the queue of batches awaiting transaction verification is full"
 		e.pending = false
 		return
 	}

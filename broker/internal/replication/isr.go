@@ -52,7 +52,7 @@ func (s *Manager) ISRLoop(t *task.Task) {
 	lag := kafka.Milliseconds(s.Node.Cluster.LagMs)
 	for all := t.Now().Plus(lag / 2); !s.Stopping; {
 		if len(s.caughtUp) == 0 {
-			_ = s.isrCheckDue.Wait(t, all, "a change of who is in sync") // a timeout starts a full scan
+			_ = s.isrCheckDue.Wait(t, all, "an ISR change") // a timeout starts a full scan
 		}
 		candidates := s.caughtUp
 		s.caughtUp = nil

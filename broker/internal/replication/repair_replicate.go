@@ -45,7 +45,7 @@ func (s *Manager) recordReplacement(topic *image.Topic, id kafka.TopicPartition,
 	s.store.Discard(id)
 	s.repairs.Replaced++
 	s.World.Trace.Event("fetched again", topic.Name, int64(id.Partition), int64(leader))
-	s.Notify(fmt.Errorf("%s-%d is fetched again from broker %d: %w", topic.Name, id.Partition, leader,
+	s.Notify(fmt.Errorf("re-replicating %s-%d from broker %d: %w", topic.Name, id.Partition, leader,
 		corruption))
 }
 

@@ -29,7 +29,7 @@ func (s *Server) saslHandshake(t *task.Task, q *Request,
 		return response
 	}
 	if l.state == exchanging {
-		return reject(kafka.ErrIllegalSASLState, "it sent a second SaslHandshake")
+		return reject(kafka.ErrIllegalSASLState, "the client sent a second SaslHandshake")
 	}
 	response.SupportedMechanisms = l.settings.Mechanisms
 	if l.state == authenticated {
@@ -38,7 +38,8 @@ func (s *Server) saslHandshake(t *task.Task, q *Request,
 	}
 	if !slices.Contains(response.SupportedMechanisms, body.Mechanism) {
 		return reject(kafka.ErrUnsupportedSASLMechanism,
-			fmt.Sprintf("it asked for the mechanism %.32q, and may use %q", body.Mechanism,
+			fmt.Sprintf("the client requested mechanism %.32q; the enabled mechanisms are %q",
+				body.Mechanism,
 				response.SupportedMechanisms))
 	}
 	server := sasl.Server{Settings: l.settings, Keys: s.auth.keys}

@@ -102,8 +102,8 @@ func (s *Session) admits(key int16) bool {
 		return true
 	}
 	api, _ := wire.Lookup(key)
-	s.authenticationFailed("it sent " + api.Name + " without logging in; is the client set up for " +
-		"SASL?")
+	s.authenticationFailed("the client sent " + api.Name +
+		" before authenticating; configure it for SASL")
 	return false
 }
 
@@ -115,7 +115,8 @@ func (s *Session) stepAuthentication(t *task.Task, message []byte) (r sasl.Resul
 	exchange, store, now := l.exchange, s.server.Image, world.Clock.Wall()
 	world.Beside(t, func() { r = exchange.Step(message, store, now) })
 	if r.Identity != nil && l.identity != nil && r.Identity.Principal != l.identity.Principal {
-		r = sasl.Result{Failure: &sasl.Failure{Cause: "it logged in again as somebody else",
+		r = sasl.Result{Failure: &sasl.Failure{Cause: "the client re-authenticated as a different " +
+			"principal",
 			Message: fmt.Sprintf("Cannot change principals during re-authentication from User.%s: User.%s",
 				l.identity.Principal.Name, r.Identity.Principal.Name)}}
 	}
@@ -170,7 +171,7 @@ func (s *Session) rejectAuthentication(t *task.Task, cause string) {
 
 func (s *Session) authenticationFailed(cause string) {
 	s.server.auth.counts.Failed++
-	s.server.ReportAuthFailure(fmt.Errorf("a login from %s at listener %s has failed: %s",
+	s.server.ReportAuthFailure(fmt.Errorf("authentication from %s on listener %s failed: %s",
 		s.Caller.Host,
 		s.Caller.Listener, cause))
 }
@@ -183,7 +184,7 @@ func (s *Server) ReportAuthFailure(failure error) {
 		return
 	}
 	if all.unreported > 0 {
-		failure = fmt.Errorf("%w (and %d others before it)", failure, all.unreported)
+		failure = fmt.Errorf("%w (%d earlier failures were not logged)", failure, all.unreported)
 	}
 	all.nextReport, all.unreported = now.Plus(time.Second), 0
 	s.Notify(failure)

@@ -45,7 +45,7 @@ func (d *acceptor) mapSubject(subject string, from env.Address) (kafka.Principal
 	name, ok := d.subjects.rules.Name(subject)
 	if now := d.server.World.Loop.Now(); !ok && now >= d.subjects.quietUntil {
 		d.subjects.quietUntil = now.Plus(unmappedLogInterval)
-		d.server.Notify(fmt.Errorf("listener %s: %s is disconnected: none of %s matches %q", d.listener,
+		d.server.Notify(fmt.Errorf("listener %s: disconnected %s: no rule in %s matches %q", d.listener,
 			from, config.SSLPrincipalRules, subject))
 	}
 	return kafka.Principal{Type: "User", Name: name}, ok

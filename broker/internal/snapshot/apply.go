@@ -11,7 +11,7 @@ import (
 )
 
 // ErrMetadataLog is wrapped by metadata log errors that prevent startup.
-var ErrMetadataLog = errors.New("the metadata log can't be read")
+var ErrMetadataLog = errors.New("cannot read the metadata log")
 
 // ApplyBatch applies a batch's records to a delta.
 func ApplyBatch(delta *image.Delta, b batch.Batch) error {

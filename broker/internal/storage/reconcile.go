@@ -75,7 +75,7 @@ func (s *Store) dropUnknown(t *task.Task, known *log.RecoveredLog, removed bool)
 		aside, err = l.SetAside(t)
 	}
 	if err != nil {
-		return "", fmt.Errorf("a log that the metadata do not know: %w", err)
+		return "", fmt.Errorf("remove or move aside a log that is not in the metadata: %w", err)
 	}
 	return aside, nil
 }
@@ -88,17 +88,18 @@ func (s *Store) checkMissingLog(found *log.Recovered, topic *image.Topic, id kaf
 	switch at := p.Directory(s.Node.NodeID); {
 	case found.WhyMissing(id) != nil:
 	case slices.Contains(found.Strays, dir):
-		found.Miss(topic.Name, id, "no partition.metadata can be read in the directory %s; if that is "+
-			"a link, make it lead there again, else write the lines \"version: 0\" and \"topic_id: %s\" "+
-			"to the file to take the records in", dir, topic.ID)
+		found.Miss(topic.Name, id, "cannot read partition.metadata in %s; if the directory is a "+
+			"symbolic link, restore its target; otherwise write the lines \"version: 0\" and \"topic_id: "+
+			"%s\" to that file to recover the records", dir, topic.ID)
 	case at.IsAssigned() && at != record.UUID(s.DirectoryID):
 		found.Miss(topic.Name, id, "it is in another log directory, the one with directory.id=%s; "+
 			"move its directory %s here, or link it", kafka.TopicID(at), dir)
 	case found.RecoveryPoint(topic.Name, id.Partition) > 0 && (found.FromKafka || p.LeaderEpoch > 0):
 		// In leader epoch 0, the recovery point belongs to a deleted topic of the same name, and a crash
 		// interrupted the creation.
-		found.Miss(topic.Name, id, "the directory %s is gone, and had records up to offset %d; put it "+
-			"back or, to begin anew, take its line out of recovery-point-offset-checkpoint", dir,
+		found.Miss(topic.Name, id, "the directory %s is missing but had records up to offset %d; "+
+			"restore it or, to start with an empty log, remove its line from "+
+			"recovery-point-offset-checkpoint", dir,
 			found.RecoveryPoint(topic.Name, id.Partition))
 	}
 }

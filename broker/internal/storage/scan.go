@@ -48,7 +48,7 @@ func EachBatchRead(t *task.Task, l *log.Log,
 			continue // the log start offset advanced during the read
 		}
 		if err == nil && records.Length == 0 {
-			err = fmt.Errorf("%w: nothing is there, and the log ends at %d", log.ErrCorrupt, end)
+			err = fmt.Errorf("%w: no records found below the end offset %d", log.ErrCorrupt, end)
 		}
 		if err != nil {
 			return fmt.Errorf("read at offset %d: %w", offset, err)

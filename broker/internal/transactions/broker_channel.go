@@ -46,7 +46,7 @@ func (q *brokerChannel[Q, A]) call(t *task.Task, requested Q) *A {
 		q.handler.World.Loop.Spawn(fmt.Sprintf("questions to broker %d", q.to), q.run)
 	}
 	// Await cannot fail without a deadline.
-	result, _ := item.done.Await(t, kafka.Never, "a broker's answer about a transaction")
+	result, _ := item.done.Await(t, kafka.Never, "a broker's response to a transaction request")
 	return result
 }
 
