@@ -73,7 +73,7 @@ func (m *Monitor) NotReady() string {
 	case s.stopRequested:
 		return "shutting down: " + s.shutdownStage()
 	case !s.ctx.Serving:
-		return "starting: " + s.startupStage()
+		return "starting: " + s.StartupStage()
 	case m.quorum.logged && !s.cluster.Quorum().HasLeader():
 		return "no quorum leader"
 	case s.cluster.IsFenced():
@@ -82,9 +82,11 @@ func (m *Monitor) NotReady() string {
 	return ""
 }
 
-// startupStage describes the current phase of startup.
-func (s *Shard) startupStage() string {
+// StartupStage describes the current phase of startup. Call it on shard 0, between tasks.
+func (s *Shard) StartupStage() string {
 	switch {
+	case s.member.DiscoveryError() != nil:
+		return s.member.DiscoveryError().Error()
 	case s.store.Recovered == nil && !s.identified:
 		return "reading meta.properties or contacting the nodes to join"
 	case s.store.Recovered == nil:
@@ -105,7 +107,7 @@ func (m *Monitor) checkLifecycle() {
 	if !m.lifecycle.due(s.ctx.World, s.stopRequested || !s.ctx.Serving) {
 		return
 	}
-	message, name, stage := "startup is waiting", startTask, s.startupStage()
+	message, name, stage := "startup is waiting", startTask, s.StartupStage()
 	if s.stopRequested {
 		message, name, stage = "shutdown is waiting", stopTask, s.shutdownStage()
 	}

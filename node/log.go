@@ -82,9 +82,12 @@ func recoveryMessage(r broker.Report) string {
 		r.Recovery.Logs.Round(precision), r.Opening.Round(precision))
 }
 
-func stoppedMessage(clean bool) string {
+func stoppedMessage(ready, clean bool) string {
 	if clean {
 		return "stopped cleanly"
+	}
+	if !ready {
+		return "stopped before startup completed"
 	}
 	return "stopped; not every log could be closed, so the next start recovers from the journal"
 }

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +15,8 @@ import (
 
 // Errors of Start, for use with errors.Is.
 var (
-	// ErrConfig means that a setting is unknown, invalid, or in conflict with another.
+	// ErrConfig means that a setting is unknown, invalid, or in conflict with another, or that
+	// the log directory belongs to another node.id.
 	ErrConfig = nodeopts.ErrConfig
 	// ErrDirectoryLocked means that another node, in any process, is using the log directory.
 	ErrDirectoryLocked = logdir.ErrLocked
@@ -62,7 +62,8 @@ type Node struct {
 // concurrently.
 //
 // ctx bounds startup only. If it is done first, Start stops the node and returns an error that
-// wraps ctx.Err(). After a successful Start, the caller must call Close.
+// wraps ctx.Err() and says what startup was waiting for. After a successful Start, the caller
+// must call Close.
 func Start(ctx context.Context, c Config) (*Node, error) {
 	r := &runner{config: c, options: nodeopts.From(ctx), ready: make(chan struct{})}
 	if ctx.Err() != nil {
@@ -78,8 +79,14 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 			return nil, n.err
 		}
 	case <-ctx.Done():
-		return nil, &nodeopts.Error{Kind: ctx.Err(),
-			Err: cmp.Or(n.Close(), fmt.Errorf("start node: %w", ctx.Err()))}
+		err := n.Close()
+		if err == nil { // the runner has finished, so its fields can be read
+			err = fmt.Errorf("start node: %w", ctx.Err())
+			if r.stage != "" {
+				err = fmt.Errorf("%w: %s", err, r.stage)
+			}
+		}
+		return nil, &nodeopts.Error{Kind: ctx.Err(), Err: err}
 	}
 	n.addrs, n.metricsAddr = r.addrs, r.metrics.Addr()
 	return n, nil

@@ -118,6 +118,7 @@ func TestStartErrors(t *testing.T) {
 	}{
 		{"num.partition=3", ErrConfig, "num.partitions"},
 		{"num.partitions=many", ErrConfig, "setting num.partitions: "},
+		{"log.dirs=", ErrConfig, "log.dirs is empty"},
 		{"telemetry.enable=true", ErrConfig, "metrics.listener"},
 		{"listeners=PLAINTEXT://" + taken, ErrAddressInUse, taken},
 		{"listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://" + taken, ErrAddressInUse, taken},
@@ -133,6 +134,41 @@ func TestStartErrors(t *testing.T) {
 	for _, c := range []Config{badID, badJoin} {
 		if _, err := Start(t.Context(), c); !errors.Is(err, ErrConfig) {
 			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
+
+func TestDirectoryOfAnotherNode(t *testing.T) {
+	c := testConfig(t)
+	closeNode(t, start(t, c))
+	c.Settings["node.id"] = "7"
+	_, err := Start(t.Context(), c)
+	if !errors.Is(err, ErrConfig) || !strings.Contains(err.Error(), "belongs to node.id 1") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// The timeout grows until the first attempt to join has had time to fail.
+func TestJoinTimeoutReportsTheCause(t *testing.T) {
+	standalone, closed := start(t, testConfig(t)).Addrs()[0], listen(t)
+	closed.Close()
+	for target, want := range map[string]string{standalone: "is standalone",
+		closed.Addr().String(): "connection refused"} {
+		var log bytes.Buffer
+		c := testConfig(t, "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
+		c.Join, c.Logger = []string{target}, slog.New(slog.NewTextHandler(&log, nil))
+		var err error
+		for timeout := 50 * time.Millisecond; !strings.Contains(fmt.Sprint(err), want); timeout *= 2 {
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
+			_, err = Start(ctx, c)
+			cancel()
+			if !errors.Is(err, context.DeadlineExceeded) || timeout > 5*time.Second {
+				t.Fatalf("got %v, want a timeout with %q", err, want)
+			}
+		}
+		if !strings.Contains(err.Error(), "waiting for") ||
+			strings.Contains(log.String(), "not every log") {
+			t.Errorf("got %v, with the log:\n%s", err, &log)
 		}
 	}
 }
@@ -180,7 +216,7 @@ func TestCancelledStartLeavesAUsableDirectory(t *testing.T) {
 			closeNode(t, n)
 			return
 		}
-		if err.Error() != "start node: context deadline exceeded" {
+		if !strings.HasPrefix(err.Error(), "start node: context deadline exceeded") {
 			t.Fatalf("timeout %v: %v", timeout, err)
 		}
 	}
@@ -252,7 +288,7 @@ func TestJoin(t *testing.T) {
 }
 
 func TestUncleanShutdownIsNotLoggedAsClean(t *testing.T) {
-	if got := stoppedMessage(false); strings.Contains(got, "cleanly") {
+	if got := stoppedMessage(true, false); strings.Contains(got, "cleanly") {
 		t.Error(got)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"sync"
 	"syscall"
 	"time"
@@ -33,6 +34,8 @@ type runner struct {
 	addrs []string
 	// abandoned is closed when Close stops waiting for the shutdown.
 	abandoned <-chan struct{}
+	// stage describes what an interrupted startup was waiting for. Read it after run returns.
+	stage string
 
 	static       *config.Static
 	node         config.Node
@@ -129,6 +132,7 @@ func (r *runner) runWithSpace(ctx context.Context) error {
 			return err
 		case wait.Await(ctx, before, err):
 		case ctx.Err() != nil && diskio.IsFull(err):
+			r.stage = "waiting for disk space: " + err.Error()
 			r.milestone("stopped while waiting for disk space")
 			return nil
 		default:
@@ -166,9 +170,21 @@ func (r *runner) runShards(ctx context.Context) (err error) {
 	defer r.metrics.Observe(nil)
 	err = r.monitor(ctx, shards)
 	if halted, ok := errors.AsType[*netio.Halted](err); ok {
-		return halted.Reason
+		return r.classify(halted.Reason)
 	}
 	return err
+}
+
+// classify makes the reason for a halt match ErrConfig if the log directory has another node ID.
+func (r *runner) classify(reason error) error {
+	if !errors.Is(reason, broker.ErrMetaProperties) {
+		return reason
+	}
+	text, _ := logdir.Property(r.node.LogDir, config.NodeID) // reason covers an unreadable file
+	if id, err := strconv.Atoi(text); err == nil && id >= 0 && id != int(r.node.NodeID) {
+		return &nodeopts.Error{Kind: ErrConfig, Err: reason}
+	}
+	return reason
 }
 
 // monitor runs the watchdog until the shards have ended, and shuts them down when ctx is done.
@@ -185,6 +201,9 @@ func (r *runner) monitor(ctx context.Context, shards *health.Shards) error {
 			stop = nil
 			r.milestone("stopping ...")
 			shards.Post(func(first *broker.Shard) {
+				if !r.isReady() {
+					r.stage = first.StartupStage()
+				}
 				first.Stop(func(allClosed bool) {
 					clean = allClosed
 					shards.Network.Stop()
@@ -195,7 +214,7 @@ func (r *runner) monitor(ctx context.Context, shards *health.Shards) error {
 			return <-ended
 		case err := <-ended:
 			if err == nil {
-				r.milestone("%s", stoppedMessage(clean))
+				r.milestone("%s", stoppedMessage(r.isReady(), clean))
 			}
 			return err
 		}

@@ -28,6 +28,11 @@ func (r *runner) configure(ctx context.Context) error {
 		return nodeopts.Configf("invalid cluster ID %q: use letters, digits, - and _, as in "+
 			"MkU3OEVBNTcwNTJENDM2Qg", id)
 	}
+	for _, name := range []string{"log.dirs", "log.dir"} {
+		if dir, ok := r.config.Settings[name]; ok && strings.TrimSpace(dir) == "" {
+			return nodeopts.Configf("setting %s is empty: name a directory, or omit the setting", name)
+		}
+	}
 	warnings, err := r.load(ctx)
 	if err != nil {
 		return err
@@ -57,7 +62,8 @@ func (r *runner) layers() config.Layers { return config.StaticLayers(r.static) }
 // load sets r.static. The log is opened before joining, which may have to retry.
 func (r *runner) load(ctx context.Context) (warnings []string, err error) {
 	load := config.Load
-	joiner := &join.Joiner{Addresses: r.config.Join, Diagnose: r.options.Diagnose}
+	joiner := &join.Joiner{Addresses: r.config.Join, Diagnose: r.options.Diagnose,
+		Waiting: func(stage string) { r.stage = stage }}
 	if len(r.config.Join) > 0 {
 		load = joiner.Load
 	}

@@ -116,6 +116,7 @@ func TestMisuseFailsTheTest(t *testing.T) {
 		"INVALID_CONFIG":         with(nodetest.Topic("a", 1, "retention.ms=x")),
 		"TOPIC_ALREADY_EXISTS":   with(topic, topic),
 		"has no partition 1":     func(t testing.TB) { nodetest.Start(t, topic).Leader("a", 1) },
+		"topic b does not exist": func(t testing.TB) { nodetest.Start(t, topic).Leader("b", 0) },
 		"ready after":            func(t testing.TB) { nodetest.Start(t); t.Errorf("prints the log") },
 		"without a majority": func(t testing.TB) {
 			c := nodetest.StartCluster(t)

@@ -16,6 +16,9 @@ import (
 // pollInterval is the pause between two checks of the metadata.
 const pollInterval = 10 * time.Millisecond
 
+// topicGrace is the time for a topic that a client has just created to appear on any node.
+const topicGrace = 2 * time.Second
+
 // CreateTopic creates a topic and waits until its partitions have leaders. Each config has the form
 // "cleanup.policy=compact". The replication factor is default.replication.factor if that is set,
 // and otherwise the number of nodes, up to 3.
@@ -58,6 +61,7 @@ func (c *Cluster) CreateTopic(name string, partitions int32, configs ...string) 
 // the result is a running node on the majority side of the network, and that side agrees on it.
 func (c *Cluster) Leader(topic string, partition int32) int32 {
 	c.t.Helper()
+	c.requireTopic(topic)
 	states := c.waitForPartitions(topic, "a leader", func(m *majority, p partitionState) bool {
 		return p.Partition != partition || m.has(p.Leader)
 	})
@@ -72,10 +76,36 @@ func (c *Cluster) Leader(topic string, partition int32) int32 {
 // are running on the majority side of the network.
 func (c *Cluster) WaitForISR(topic string) {
 	c.t.Helper()
+	c.requireTopic(topic)
 	c.waitForPartitions(topic, "the ISR", func(m *majority, p partitionState) bool {
 		return !slices.ContainsFunc(p.Replicas,
 			func(id int32) bool { return m.has(id) != slices.Contains(p.ISR, id) })
 	})
+}
+
+// requireTopic fails the test if no node of the majority has the topic within topicGrace.
+func (c *Cluster) requireTopic(topic string) {
+	c.t.Helper()
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
+	deadline, exists := time.Now().Add(topicGrace), false
+	c.poll("find topic "+topic, func(ctx context.Context, m *majority) error {
+		last := time.Now().After(deadline)
+		for i := 0; i < len(m.brokers) && !exists; i++ {
+			response, err := request.RequestWith(ctx, m.brokers[i])
+			if err != nil {
+				return err
+			}
+			exists = response.Topics[0].ErrorCode != kerr.UnknownTopicOrPartition.Code
+		}
+		if exists || last {
+			return nil
+		}
+		return kerr.UnknownTopicOrPartition
+	})
+	if !exists {
+		c.t.Fatalf("nodetest: topic %s does not exist", topic)
+	}
 }
 
 type partitionState = kmsg.MetadataResponseTopicPartition

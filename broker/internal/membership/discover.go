@@ -60,6 +60,7 @@ func (s *Member) findCluster(t *task.Task, others []string) (*discoveredCluster,
 		}
 		defer own.Close()
 	}
+	defer func() { s.discoveryErr = nil }()
 	others = slices.Clone(others)
 	for began, warned := t.Now(), false; !s.Stopping; t.Sleep(discoveryBackoff) {
 		for i := 0; i < len(others); i++ {
@@ -73,9 +74,10 @@ func (s *Member) findCluster(t *task.Task, others []string) (*discoveredCluster,
 				i--
 				continue
 			}
+			s.discoveryErr = fmt.Errorf("waiting for a cluster to join: %s: %w", others[i], err)
 			if !warned && t.Now().Since(began) > discoveryWarnAfter {
 				warned = true
-				s.Notify(fmt.Errorf("waiting for a cluster to join: %s: %w", others[i], err))
+				s.Notify(s.discoveryErr)
 			}
 		}
 		if len(others) == 0 {
@@ -84,6 +86,9 @@ func (s *Member) findCluster(t *task.Task, others []string) (*discoveredCluster,
 	}
 	return nil, errors.New("the node was stopped before it found its cluster")
 }
+
+// DiscoveryError returns the latest failure while the node is looking for its cluster, or nil.
+func (s *Member) DiscoveryError() error { return s.discoveryErr }
 
 // listenBeforeQuorum opens the controller listener of a node that has no cluster yet.
 func (s *Member) listenBeforeQuorum(door env.Door) (env.Listener, error) {

@@ -27,6 +27,8 @@ type Member struct {
 	joins *discoveredCluster
 	// lost are the voters that the operator has declared permanently lost.
 	lost []kafka.BrokerID
+	// discoveryErr is the latest failure of a findCluster call in progress.
+	discoveryErr error
 }
 
 // New returns the Member of a shard.

@@ -33,6 +33,8 @@ type Joiner struct {
 	Addresses []string
 	// Diagnose is nodeopts.Options.Diagnose.
 	Diagnose func(ctx context.Context, address string, tls *certs.Profile, auth sasl.Mechanism) error
+	// Waiting is called with a description of the wait for a node ID, and with "" when it succeeds.
+	Waiting func(stage string)
 
 	sources  config.Sources
 	given    config.Layers
@@ -86,6 +88,7 @@ func (j *Joiner) Complete(ctx context.Context, log env.Log) (
 	if err != nil {
 		return nil, nil, err
 	}
+	j.Waiting("")
 	j.setDefault(config.NodeID, id)
 	return j.reload()
 }

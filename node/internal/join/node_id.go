@@ -27,6 +27,7 @@ var errNoQuorumLeader = errors.New("the quorum has no leader")
 // chooseNodeID returns the ID for a joining node with an empty directory.
 func (j *Joiner) chooseNodeID(ctx context.Context, log env.Log, node *config.Node) (
 	string, error) {
+	j.Waiting("waiting for a node ID: no response from " + strings.Join(j.seeds, ", "))
 	for deadline, first := time.Now().Add(timeout), true; ; first = false {
 		id, err := j.requestNodeID(ctx, node)
 		if ctx.Err() != nil {
@@ -36,6 +37,7 @@ func (j *Joiner) chooseNodeID(ctx context.Context, log env.Log, node *config.Nod
 		if !down && !errors.Is(err, errNoQuorumLeader) || time.Now().After(deadline) {
 			return strconv.Itoa(int(id)), err
 		}
+		j.Waiting("waiting for a node ID: " + err.Error())
 		if first {
 			log.Warn("cannot join the cluster yet; retrying", "address", strings.Join(j.seeds, ","),
 				"error", err)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"odradek/broker"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/settings"
@@ -21,6 +22,9 @@ func commandError(c *console.Console, err error) error {
 	}
 	for _, warning := range detailed.Warnings {
 		fmt.Fprintf(c.Err, "odradek: note: %s\n", warning)
+	}
+	if errors.Is(err, broker.ErrMetaProperties) {
+		return detailed.Err // the directory of another node is a failure, not a usage error
 	}
 	if errors.Is(err, node.ErrConfig) {
 		return settingsError(detailed.Err)
