@@ -47,7 +47,7 @@ func commitsCommand(c *console.Console) *cobra.Command {
 commits synchronously, so --connections is the number of commits in flight.
 
 The topic ` + commitsTopic + ` is created and not deleted. The groups expire after
-offsets.retention.minutes.`,
+offsets.retention.minutes. TLS and SASL are not supported.`,
 		Example: cmdline.Examples(
 			"odradek bench commits --connections 1         # latency of a single commit",
 			"odradek bench commits --connections 256 --json",
@@ -79,6 +79,9 @@ func (b *commitBench) prepare(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	defer client.Close()
+	if security := b.connection.Security; security.TLS != nil || security.SASL != nil {
+		return nil, clierr.Usagef("bench commits does not support TLS or SASL: use a PLAINTEXT listener")
+	}
 	adm := kadm.NewClient(client)
 	_, err = adm.CreateTopic(ctx, b.partitions, -1, nil, commitsTopic)
 	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {

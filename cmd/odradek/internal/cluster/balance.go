@@ -100,7 +100,9 @@ func (o *reassignOptions) register(command *cobra.Command) {
 	flags.BoolVar(&o.execute, "execute", false, "perform the reassignment")
 	flags.IntVar(&o.atOnce, "at-once", 10, "reassign `N` partitions at a time")
 	flags.Var(&o.limit, "limit",
-		"replication throttle per node and second, such as 50MiB; 0 removes it")
+		"replication throttle per node and second, such as 50MiB;\n"+
+			"--limit 0 removes an existing throttle")
+	flags.Lookup("limit").DefValue = "0" // hides the default, which differs from --limit 0
 	command.PreRun = func(*cobra.Command, []string) { o.limitGiven = flags.Changed("limit") }
 	flags.BoolVar(&o.allowFewer, "allow-fewer-replicas", false,
 		"lower the replication factor where too few brokers are available")

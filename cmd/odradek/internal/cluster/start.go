@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync"
@@ -87,6 +88,18 @@ func (s *localCluster) arguments(node int) []string {
 		s.member(node).Arguments(all...)...)
 }
 
+// shellCommand returns the command line of a node, quoted for a shell.
+func (s *localCluster) shellCommand(node int) string {
+	plain := regexp.MustCompile(`^[\w@:,./=-]+$`)
+	words := s.arguments(node)
+	for i, word := range words {
+		if !plain.MatchString(word) {
+			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+	}
+	return fmt.Sprintf("GOMAXPROCS=%d odradek %s", s.cores(), strings.Join(words, " "))
+}
+
 // cores returns the number of cores per node. If every node ran a shard on every core, the shards
 // would compete for CPU, and each would flush its own journal.
 func (s *localCluster) cores() int { return (runtime.GOMAXPROCS(0) + s.nodes - 1) / s.nodes }
@@ -113,6 +126,9 @@ func (s *localCluster) run(ctx context.Context) error {
 		if err := node.Start(); err != nil {
 			return clierr.Wrap(fmt.Sprintf("start node %d", n), err)
 		}
+		lock.Lock()
+		fmt.Fprintf(s.console.Err, "node %d has PID %d\n", n, node.Process.Pid)
+		lock.Unlock()
 		all.Add(2)
 		go func() { // exits when the pipe closes
 			defer all.Done()
@@ -126,6 +142,7 @@ func (s *localCluster) run(ctx context.Context) error {
 			defer lock.Unlock()
 			if ctx.Err() == nil {
 				fmt.Fprintf(s.console.Err, "node %d exited: %v\n", n, err)
+				fmt.Fprintf(s.console.Err, "to restart it, run in this directory:\n  %s\n", s.shellCommand(n))
 				exitErrors = append(exitErrors, err)
 			}
 		}()
@@ -173,7 +190,7 @@ func (s *localCluster) printInstructions(ctx context.Context, lock *sync.Mutex) 
   export ODRADEK_BOOTSTRAP=%s
 Try:
   odradek topics create orders --partitions 3 && odradek topics describe orders
-  kill -9 a node, then describe the topic again
+  kill -9 a node (the PIDs are above), then describe the topic again
 
 `, s.nodes, strings.Join(addresses, ","))
 }

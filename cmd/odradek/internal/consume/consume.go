@@ -85,7 +85,8 @@ that are not valid UTF-8 appear as keyBase64 or valueBase64.`,
 		"start `POSITION`: an offset, earliest, latest, -N (the last N\nper partition), @TIME "+
 			"(@2026-01-31T18:00:00Z, @-2h, @milliseconds)")
 	flags.Int32SliceVarP(&o.partitions, "partition", "p", nil,
-		"select `partitions`, such as 0,3 (default all)")
+		"select `partitions`, such as 0,3")
+	flags.Lookup("partition").DefValue = "all"
 	flags.BoolVarP(&o.follow, "follow", "f", false, "wait for more records at the end")
 	flags.BoolVarP(&o.untilEnd, "until-end", "e", false, "exit at the end offsets seen at startup")
 	flags.Int64VarP(&o.recordsMax, "max", "n", -1, "exit after `N` records; -1 means no limit")
@@ -93,6 +94,7 @@ that are not valid UTF-8 appear as keyBase64 or valueBase64.`,
 		"output `FORMAT`, with placeholders such as %s, %k and %o")
 	flags.StringVarP(&o.delimiter, "delimiter", "D", "\\n",
 		"`TEXT` to print after each value, such as \\0; may be empty")
+	flags.Lookup("delimiter").DefValue = "\n" // the help escapes it
 	flags.BoolVar(&o.chomp, "chomp", false, "omit the delimiter after the last record")
 	flags.BoolVar(&o.committed, "committed", false, "use the read_committed isolation level")
 	flags.StringVarP(&o.group, "group", "g", "", "read as a member of this consumer `GROUP`")

@@ -36,7 +36,8 @@ This advances the log start offset. Disk space is freed one segment at a time.`,
 	flags := command.Flags()
 	flags.StringVar(&before, "before", "", "the first `OFFSET` to keep; or latest, or @TIME")
 	flags.Int32SliceVarP(&partitions, "partition", "p", nil,
-		"select `partitions`, such as 0,3 (default all)")
+		"select `partitions`, such as 0,3")
+	flags.Lookup("partition").DefValue = "all"
 	k := connection.Register(c, command)
 	command.RunE = func(command *cobra.Command, args []string) error {
 		if before == "" {

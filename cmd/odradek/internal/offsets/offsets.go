@@ -46,8 +46,8 @@ partition, offset, timestamp in milliseconds.`,
 	flags.StringVar(&o.at, "at", "",
 		"`POSITION` to look up: earliest, latest, committed (last stable\noffset), local (local log "+
 			"start offset), max-timestamp, or a time")
-	flags.Int32SliceVarP(&o.partitions, "partition", "p", nil, "select `partitions`, such as 0,3 "+
-		"(default all)")
+	flags.Int32SliceVarP(&o.partitions, "partition", "p", nil, "select `partitions`, such as 0,3")
+	flags.Lookup("partition").DefValue = "all"
 	o.asJSON = console.JSONFlag(command)
 	o.Connector = connection.Register(c, command)
 	return command

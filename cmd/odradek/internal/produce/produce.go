@@ -87,6 +87,7 @@ past an open transaction.`,
 		"`TEXT` between key and value, such as : or \\t;\nby default, records have no key")
 	flags.StringVarP(&o.delimiter, "delimiter", "D", "\\n", "`TEXT` that terminates a record, such "+
 		"as \\0")
+	flags.Lookup("delimiter").DefValue = "\n" // the help escapes it
 	flags.StringVar(&o.null, "null", "", "send a key or value equal to this `TEXT` as null")
 	flags.StringArrayVarP(&o.headers, "header", "H", nil,
 		"add a header (`NAME=VALUE`) to each record; may be repeated")

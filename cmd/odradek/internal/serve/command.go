@@ -43,8 +43,8 @@ file. Flags override the environment, which overrides the file.
 
 To form a cluster, give the first node a CONTROLLER listener, and start the others with --join and
 the address of its client listener. A joining node takes the next free node.id, listens on its own
-address and replicates the metadata. It becomes a voter when that strengthens the controller
-quorum. Pass --join again when you restart it.`,
+address and replicates the metadata. Joined nodes become voters of the controller quorum when that
+results in an odd number of voters, up to five. Pass --join again when you restart a node.`,
 		Example: cmdline.Examples(
 			"odradek serve",
 			"odradek serve --listeners PLAINTEXT://0.0.0.0:9092 --log.dirs /var/lib/odradek",
