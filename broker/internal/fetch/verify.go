@@ -15,18 +15,22 @@ import (
 //   - the reader is a follower outside the ISR, or a peer that repairs its replica;
 //   - the reader fetches the same offset again, as it does after rejecting a batch.
 
-// rereadAfter is how long a reader has to stay at an offset before its records are verified. It
-// also bounds how often that happens.
-const rereadAfter = 50 * time.Millisecond
+const (
+	// rereadAfter is how long a reader has to stay at an offset before its records are verified.
+	rereadAfter = 50 * time.Millisecond
+	// reverifyAfter is the interval at which they are verified again for consumers. Many consumers
+	// may start at the same offset, and that is no sign of corruption.
+	reverifyAfter = 5 * time.Second
+)
 
-// lastRead is the offset at which a reader was last sent records, and since when.
+// lastRead is the offset at which a reader was last sent records, and when a repeat is verified.
 type lastRead struct {
 	// reader is a follower, or NoBroker for all consumers. Those have two entries, so that consumers
 	// at the end of the log do not hide one that lags.
-	reader kafka.BrokerID
-	lags   bool
-	offset kafka.Offset
-	since  kafka.Instant
+	reader   kafka.BrokerID
+	lags     bool
+	offset   kafka.Offset
+	verifyAt kafka.Instant
 }
 
 // mustVerify reports whether the records that a fetch has found in memory need verification.
@@ -42,15 +46,23 @@ func (h *partition) mustVerify(e *fetchEntry, limits *fetchLimits, upTo kafka.Of
 	if !follows && h.Log.NoteRead(e.offset, next, now) {
 		return true
 	}
-	this := lastRead{limits.follower, !follows && next < upTo, e.offset, now}
+	this := lastRead{limits.follower, !follows && next < upTo, e.offset, now.Plus(rereadAfter)}
+	return h.isRepeated(this, now)
+}
+
+// isRepeated records a read and reports whether it is a repeat that is due for verification.
+func (h *partition) isRepeated(this lastRead, now kafka.Instant) bool {
 	for i := range h.reads {
 		last := &h.reads[i]
 		if last.reader != this.reader || last.lags != this.lags {
 			continue
 		}
 		again := last.offset == this.offset
-		if again && this.since < last.since.Plus(rereadAfter) {
+		if again && now < last.verifyAt {
 			return false
+		}
+		if again && this.reader == kafka.NoBroker {
+			this.verifyAt = now.Plus(reverifyAfter)
 		}
 		*last = this
 		return again
