@@ -97,7 +97,7 @@ func (s *suite) leftForKafka(ctx context.Context) error {
 	}
 	data := filepath.Join(dir, "data")
 	if _, err := os.Stat(filepath.Join(data, ".kafka_cleanshutdown")); err != nil {
-		return fmt.Errorf("Kafka's clean shutdown marker is missing: %w", err)
+		return fmt.Errorf("the clean shutdown marker for Kafka is missing: %w", err)
 	}
 	if err := onlyPartitions(data); err != nil {
 		return err

@@ -256,7 +256,7 @@ func leaveStray(ctx context.Context, s *suite, k *broker) error {
 	}
 	strays, err := filepath.Glob(filepath.Join(k.dir, "data", "ghost-0.*-stray"))
 	if err == nil && len(strays) != 1 {
-		err = fmt.Errorf("Kafka marked %v as stray, want the unknown log", strays)
+		err = fmt.Errorf("the logs that Kafka marked as stray are %v, want the unknown log", strays)
 	}
 	return err
 }
