@@ -17,7 +17,11 @@ const (
 	Replication = shape.Replication
 	// Failover is for clusters: a short fault phase, then scripted leader changes at critical moments.
 	Failover = shape.Failover
+	// Queues runs share groups and streams groups, with few other clients.
+	Queues = shape.Queues
 )
 
 // Workloads are the names of all workloads.
-func Workloads() []string { return []string{Mixed, Transactions, Model, Replication, Failover} }
+func Workloads() []string {
+	return []string{Mixed, Transactions, Model, Replication, Failover, Queues}
+}

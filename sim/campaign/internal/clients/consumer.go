@@ -24,7 +24,7 @@ type Consumer struct {
 // NewConsumer returns the role of a consumer outside of any group.
 func NewConsumer(a *harness.Actor) harness.Role {
 	a.ShortTimeouts = true
-	yieldToTransactions(a)
+	slowBystander(a)
 	return &Consumer{Actor: a}
 }
 

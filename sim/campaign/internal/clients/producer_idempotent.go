@@ -91,7 +91,7 @@ type inFlightRequest struct {
 // NewIdempotent returns the role of an idempotent producer.
 func (p *Producers) NewIdempotent(a *harness.Actor) harness.Role {
 	a.ShortTimeouts = true
-	yieldToTransactions(a)
+	slowBystander(a)
 	return &idempotentProducer{Actor: a, shared: p, id: kafka.NoProducerID}
 }
 

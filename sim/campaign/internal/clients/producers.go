@@ -68,12 +68,12 @@ func (p *Producers) mayBeLong(r *harness.Run) bool {
 		(p.lastLong == 0 || r.World.Now() >= p.lastLong.Plus(longPause))
 }
 
-// bystanderPace multiplies the pauses of non-transactional clients in the Transactions workload.
+// bystanderPace multiplies the pauses of clients that only provide background load.
 const bystanderPace = 8
 
-// yieldToTransactions slows an actor down under the Transactions workload.
-func yieldToTransactions(a *harness.Actor) {
-	if a.Run.Shape.Workload == shape.Transactions {
+// slowBystander slows an actor down under the Transactions and Queues workloads.
+func slowBystander(a *harness.Actor) {
+	if a.Run.Shape.Workload == shape.Transactions || a.Run.Shape.Workload == shape.Queues {
 		a.ThinkTime *= bystanderPace
 	}
 }

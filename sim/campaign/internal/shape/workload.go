@@ -7,6 +7,7 @@ const (
 	Model        = "model"
 	Replication  = "replication"
 	Failover     = "failover"
+	Queues       = "queues"
 )
 
 // IsMixed reports whether the run uses the Mixed workload.

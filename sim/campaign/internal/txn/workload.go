@@ -76,7 +76,7 @@ func (w *workload) transactedPartition(partition int32) kafka.TopicPartition {
 func drawTransactors(s *shape.Shape) {
 	draw := chance.New(s.Seed, "transactors")
 	if s.BackgroundFlush || s.BitRot || s.Takeover != 0 || s.LosesJournal || s.RandomSettings ||
-		s.Workload == shape.Replication || s.Workload == shape.Failover ||
+		s.Workload == shape.Replication || s.Workload == shape.Failover || s.Workload == shape.Queues ||
 		s.IsMixed() && !draw.OneIn(transactorsOneIn) {
 		return
 	}
