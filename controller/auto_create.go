@@ -26,8 +26,7 @@ type AutoCreation struct {
 
 // NewAutoCreation looks at the names that a request asked for in vain, each once.
 // Nothing is created unless the request allows it (Metadata v4) and the node's
-// auto.create.topics.enable is on. The internal topics of groups and transactions get what
-// OffsetsTopicRequest and TransactionTopicRequest say; that of share groups is not created.
+// auto.create.topics.enable is on. Internal topics get their own settings.
 func NewAutoCreation(v View, names []string, allowed bool) *AutoCreation {
 	a := &AutoCreation{names: names, Codes: make([]kafka.ErrorCode, len(names))}
 	var topics []kmsg.CreateTopicsRequestTopic
@@ -36,9 +35,7 @@ func NewAutoCreation(v View, names []string, allowed bool) *AutoCreation {
 		if CheckTopicName(name) != "" || name == kafka.MetadataTopic {
 			a.Codes[i] = kafka.ErrInvalidTopicException
 		} else if allowed && v.enabled(config.AutoCreateTopicsEnable) {
-			if topic, ok := autoTopic(v, name); ok {
-				topics = append(topics, topic)
-			}
+			topics = append(topics, autoTopic(v, name))
 		}
 	}
 	if len(topics) > 0 {

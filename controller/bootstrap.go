@@ -40,6 +40,8 @@ func Features() []record.Feature {
 	return []record.Feature{
 		{Name: GroupVersionFeature, Min: 0, Max: GroupVersionMax},
 		{Name: MetadataVersionFeature, Min: MetadataVersionMin, Max: MetadataVersionMax},
+		{Name: ShareVersionFeature, Min: 0, Max: 1},
+		{Name: StreamsVersionFeature, Min: 0, Max: 1},
 		{Name: TransactionVersionFeature, Min: 0, Max: TransactionVersionMax},
 	}
 }
@@ -48,7 +50,8 @@ func Features() []record.Feature {
 // group.version is also missing in one that is older than the consumer protocol here, and in one of
 // Apache Kafka's where the protocol was not in use; this broker serves it all the same. So it is
 // with transaction.version, unless there are brokers beside this one that do not have it yet.
-// Only a new log gets the first users: one who was deleted must not come back.
+// Only a new log gets the first users: one who was deleted must not come back. An existing log gets
+// share.version and streams.version from completeUpgrade.
 func Bootstrap(img *image.Image, self kafka.BrokerID,
 	firstUsers ...*record.UserScramCredentialRecord) []record.Record {
 	var missing []record.Record
@@ -56,7 +59,9 @@ func Bootstrap(img *image.Image, self kafka.BrokerID,
 	if !ok {
 		level = MetadataVersionMax
 		missing = append(missing,
-			&record.FeatureLevelRecord{Name: MetadataVersionFeature, Level: level})
+			&record.FeatureLevelRecord{Name: MetadataVersionFeature, Level: level},
+			&record.FeatureLevelRecord{Name: ShareVersionFeature, Level: 1},
+			&record.FeatureLevelRecord{Name: StreamsVersionFeature, Level: 1})
 		for _, user := range firstUsers {
 			missing = append(missing, user)
 		}
@@ -126,6 +131,9 @@ func RegisterBroker(v View, registration Registration, next kafka.Offset,
 			Protocol: record.SecurityProtocol(listener.Protocol)})
 	}
 	records := []record.Record{broker}
+	if before := v.Image.Broker(broker.BrokerID); before != nil {
+		records = append(records, v.completeUpgrade(before.Features, broker)...)
+	}
 	for other := range v.Image.Brokers() {
 		if other.ID != registration.BrokerID && !other.Fenced {
 			records = append(records, &record.BrokerRegistrationChangeRecord{BrokerID: other.ID,

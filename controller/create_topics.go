@@ -286,6 +286,9 @@ func (c *topicCreation) describe(overrides *image.Config) []kmsg.CreateTopicsRes
 	layers := c.view.Layers()
 	definitions := config.Topics()
 	for i := range definitions {
+		if !definitions[i].Listed(overrides) {
+			continue
+		}
 		set := effectiveTopicSetting(layers, overrides, &definitions[i])
 		entry := kmsg.NewCreateTopicsResponseTopicConfig()
 		entry.Name = definitions[i].Name

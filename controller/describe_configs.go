@@ -157,7 +157,8 @@ func (d *description) describeOwn(definitions []config.Definition, overrides *im
 	own config.Source) {
 	for i := range definitions {
 		definition := &definitions[i]
-		if !d.wanted(definition.Name) {
+		if !d.wanted(definition.Name) ||
+			len(d.resource.ConfigNames) == 0 && !definition.Listed(overrides) {
 			continue
 		}
 		value := d.layers.OwnValue(overrides, definition)

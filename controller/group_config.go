@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"strings"
 	"unicode/utf8"
 
 	"odradek/core/kafka"
@@ -22,7 +23,7 @@ func (a *alteration) checkGroupConfig(result *image.Config) *fault {
 			configValueBytesMax)
 	}
 	// Only what the request sets must be known: a directory of Kafka's may hold
-	// settings of share groups.
+	// settings of a newer version.
 	for _, entry := range a.records {
 		change := entry.(*record.ConfigRecord)
 		if change.Value == nil {
@@ -35,6 +36,12 @@ func (a *alteration) checkGroupConfig(result *image.Config) *fault {
 			return faultf(kafka.ErrInvalidConfig, "The value of %s is longer than %d bytes",
 				change.Name, configValueBytesMax)
 		}
+		if change.Name == config.GroupDeadLetterTopic {
+			topic := a.view.Layers().GroupValue(result, change.Name)
+			if problem := a.view.CheckDeadLetterName(topic); topic != "" && problem != "" {
+				return faultf(kafka.ErrInvalidConfig, "%s: %s", change.Name, problem)
+			}
+		}
 	}
 	if err := a.view.Layers().CheckGroup(result); err != nil {
 		return invalidConfig(err)
@@ -46,6 +53,18 @@ func (a *alteration) checkGroupConfig(result *image.Config) *fault {
 			configuredGroupsMax)
 	}
 	return nil
+}
+
+// CheckDeadLetterName returns why a dead-letter topic cannot have a name, or "" if it can.
+func (v View) CheckDeadLetterName(topic string) string {
+	prefix, _, _ := v.Layers().BrokerValue(config.DeadLetterTopicPrefix)
+	switch {
+	case strings.HasPrefix(topic, "__"):
+		return "DLQ topic name must not start with '__'"
+	case !strings.HasPrefix(topic, prefix):
+		return "DLQ topic name must start with '" + prefix + "' (" + config.DeadLetterTopicPrefix + ")"
+	}
+	return CheckTopicName(topic)
 }
 
 // groupBudget counts, for one request, how many groups have settings, and how long their

@@ -52,6 +52,25 @@ func transactionTopic(v View) kmsg.CreateTopicsRequestTopic {
 		setting{config.UncleanLeaderElection, "false"})
 }
 
+// ShareStateTopicRequest is OffsetsTopicRequest for __share_group_state. Only the share coordinator
+// may delete its records, so the topic overrides the broker's compaction and retention defaults.
+func ShareStateTopicRequest(v View) *kmsg.CreateTopicsRequest {
+	return creationOf(shareStateTopic(v))
+}
+
+func shareStateTopic(v View) kmsg.CreateTopicsRequestTopic {
+	settings := v.Layers().ShareSettings()
+	return internalTopic(kafka.ShareGroupStateTopic, settings.TopicPartitions,
+		v.coordinatorReplicas(config.ShareTopicReplicas),
+		setting{config.CleanupPolicy, config.CleanupDelete},
+		setting{config.CompressionType, config.CompressionProducer},
+		setting{config.MinInsyncReplicas, strconv.Itoa(int(settings.TopicMinISR))},
+		setting{config.RetentionBytes, "-1"},
+		setting{config.RetentionMs, "-1"},
+		setting{config.SegmentBytes, strconv.Itoa(settings.TopicSegmentBytes)},
+		setting{config.UncleanLeaderElection, "false"})
+}
+
 // coordinatorReplicas is replicasOf for the topic of a coordinator, which the first client calls
 // into being. Voters that the settings name count before they have registered: clients ask again
 // until they have, and the topic would otherwise keep too few replicas for ever.
@@ -75,16 +94,16 @@ func internalTopic(name string, partitions int32, replicas int16,
 }
 
 // autoTopic is what a topic is made with that was asked for and does not exist.
-// There is nothing for internal topics whose part of the broker is missing: they
-// would get partitions that do not fit it later.
-func autoTopic(v View, name string) (topic kmsg.CreateTopicsRequestTopic, ok bool) {
+func autoTopic(v View, name string) kmsg.CreateTopicsRequestTopic {
 	switch name {
 	case kafka.ConsumerOffsetsTopic:
-		return offsetsTopic(v), true
+		return offsetsTopic(v)
 	case kafka.TransactionStateTopic:
-		return transactionTopic(v), true
+		return transactionTopic(v)
+	case kafka.ShareGroupStateTopic:
+		return shareStateTopic(v)
 	}
-	topic = kmsg.NewCreateTopicsRequestTopic()
+	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
-	return topic, !IsInternal(name)
+	return topic
 }

@@ -59,7 +59,11 @@ func (v View) RegisterRequest(request *kmsg.BrokerRegistrationRequest, live bool
 	}
 	records = append(records, v.with(records).moveDirectories(id, dirs)...)
 	response.BrokerEpoch = int64(broker.BrokerEpoch)
-	return append(records, broker), response
+	records = append(records, broker)
+	if before != nil {
+		records = append(records, v.completeUpgrade(before.Features, broker)...)
+	}
+	return records, response
 }
 
 func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before *image.Broker,
@@ -91,7 +95,9 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 				return f.Name == feature.Name && f.MinSupportedVersion <= level &&
 					level <= f.MaxSupportedVersion
 			})
-		if finalized && !known {
+		// A broker without share and streams groups preserves their records. Admitting it allows a
+		// downgrade, and a restart during the upgrade of a cluster in which Kafka enabled them.
+		if finalized && !known && !isGroupFeature(feature.Name) {
 			return kafka.ErrUnsupportedVersion
 		}
 	}

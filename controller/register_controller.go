@@ -17,8 +17,8 @@ func RegisterController(v View, _ *kafka.Caller, request *kmsg.ControllerRegistr
 	response := request.ResponseKind().(*kmsg.ControllerRegistrationResponse)
 	response.ErrorMessage = kmsg.StringPtr("") // as Kafka's is
 	id := kafka.BrokerID(request.ControllerID)
-	if before := v.Image.Controller(id); before != nil &&
-		before.IncarnationID == record.UUID(request.IncarnationID) {
+	before := v.Image.Controller(id)
+	if before != nil && before.IncarnationID == record.UUID(request.IncarnationID) {
 		return nil, response // the answer was lost
 	}
 	controller := &record.RegisterControllerRecord{ControllerID: id,
@@ -32,5 +32,9 @@ func RegisterController(v View, _ *kafka.Caller, request *kmsg.ControllerRegistr
 		controller.Features = append(controller.Features, record.Feature{Name: f.Name,
 			Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion})
 	}
-	return []record.Record{controller}, response
+	records := []record.Record{controller}
+	if before != nil && v.votes(id) {
+		records = append(records, v.completeUpgrade(before.Features, controller)...)
+	}
+	return records, response
 }

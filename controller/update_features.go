@@ -100,6 +100,8 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 			" restarts.")
 	case name == TransactionVersionFeature:
 		return nil // clients of all levels are served
+	case isGroupFeature(name):
+		return nil // the groups keep their state
 	case name == EligibleFeature:
 		return nil // see SettleEligible
 	case name == GroupVersionFeature:

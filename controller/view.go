@@ -54,6 +54,16 @@ func (v View) GroupConfig(group string) config.GroupConfig {
 	return v.Layers().GroupConfig(v.Image.Config(image.GroupResource(group)))
 }
 
+// ShareGroupConfig returns the effective settings of a share group.
+func (v View) ShareGroupConfig(group string) config.ShareGroupConfig {
+	return v.Layers().ShareGroupConfig(v.Image.Config(image.GroupResource(group)))
+}
+
+// StreamsGroupConfig returns the effective settings of a streams group.
+func (v View) StreamsGroupConfig(group string) config.StreamsGroupConfig {
+	return v.Layers().StreamsGroupConfig(v.Image.Config(image.GroupResource(group)))
+}
+
 // setting returns a number among this node's settings.
 func (v View) setting(name string) int64 {
 	value, _, _ := v.Layers().BrokerValue(name)

@@ -59,7 +59,7 @@ const (
 	ConsumerOffsetsTopic = "__consumer_offsets"
 	// TransactionStateTopic stores transaction state.
 	TransactionStateTopic = "__transaction_state"
-	// ShareGroupStateTopic stores share group state in Apache Kafka.
+	// ShareGroupStateTopic stores the delivery state of share groups.
 	ShareGroupStateTopic = "__share_group_state"
 	// TopicNameMax is the maximum topic name length in bytes. It leaves space in a directory name for
 	// the partition number and a suffix.

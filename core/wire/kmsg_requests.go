@@ -77,11 +77,23 @@ var requests = [...]func() kmsg.Request{
 	KeyPushTelemetry:                empty[kmsg.PushTelemetryRequest],
 	KeyListConfigResources:          empty[kmsg.ListConfigResourcesRequest],
 	KeyDescribeTopicPartitions:      empty[kmsg.DescribeTopicPartitionsRequest],
+	KeyShareGroupHeartbeat:          empty[kmsg.ShareGroupHeartbeatRequest],
 	KeyShareGroupDescribe:           empty[kmsg.ShareGroupDescribeRequest],
+	KeyShareFetch:                   empty[kmsg.ShareFetchRequest],
+	KeyShareAcknowledge:             empty[kmsg.ShareAcknowledgeRequest],
 	KeyAddRaftVoter:                 empty[kmsg.AddRaftVoterRequest],
 	KeyRemoveRaftVoter:              empty[kmsg.RemoveRaftVoterRequest],
 	KeyUpdateRaftVoter:              empty[kmsg.UpdateRaftVoterRequest],
+	KeyInitializeShareGroupState:    empty[kmsg.InitializeShareGroupStateRequest],
+	KeyReadShareGroupState:          empty[kmsg.ReadShareGroupStateRequest],
+	KeyWriteShareGroupState:         empty[kmsg.WriteShareGroupStateRequest],
+	KeyDeleteShareGroupState:        empty[kmsg.DeleteShareGroupStateRequest],
+	KeyReadShareGroupStateSummary:   empty[kmsg.ReadShareGroupStateSummaryRequest],
+	KeyStreamsGroupHeartbeat:        empty[kmsg.StreamsGroupHeartbeatRequest],
 	KeyStreamsGroupDescribe:         empty[kmsg.StreamsGroupDescribeRequest],
+	KeyDescribeShareGroupOffsets:    empty[kmsg.DescribeShareGroupOffsetsRequest],
+	KeyAlterShareGroupOffsets:       empty[kmsg.AlterShareGroupOffsetsRequest],
+	KeyDeleteShareGroupOffsets:      empty[kmsg.DeleteShareGroupOffsetsRequest],
 }
 
 // empty makes a request without its defaults: reading one sets them.

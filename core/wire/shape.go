@@ -343,8 +343,21 @@ var shapes = [...]shape{
 	KeyDescribeTopicPartitions: {
 		structs(text()), fixed(4), option(text(), fixed(4)),
 	},
+	KeyShareGroupHeartbeat: {
+		text(), text(), fixed(4), text(), orNull(list(text())),
+	},
 	KeyShareGroupDescribe: {
 		list(text()), fixed(1),
+	},
+	KeyShareFetch: {
+		text(), text(), fixed(4), fixed(4), fixed(4), fixed(4), fixed(4), fixed(4),
+		since(2, fixed(1)), since(2, fixed(1)),
+		structs(fixed(16), structs(fixed(4), structs(fixed(8), fixed(8), list(fixed(1))))),
+		structs(fixed(16), list(fixed(4))),
+	},
+	KeyShareAcknowledge: {
+		text(), text(), fixed(4), since(2, fixed(1)),
+		structs(fixed(16), structs(fixed(4), structs(fixed(8), fixed(8), list(fixed(1))))),
 	},
 	KeyAddRaftVoter: {
 		text(), fixed(4), fixed(4), fixed(16), structs(text(), text(), fixed(2)),
@@ -357,10 +370,48 @@ var shapes = [...]shape{
 		text(), fixed(4), fixed(4), fixed(16), structs(text(), text(), fixed(2)),
 		inner(fixed(2), fixed(2)),
 	},
+	KeyInitializeShareGroupState: {
+		text(), structs(fixed(16), structs(fixed(4), fixed(4), fixed(8))),
+	},
+	KeyReadShareGroupState: {
+		text(), structs(fixed(16), structs(fixed(4), fixed(4))),
+	},
+	KeyWriteShareGroupState: {
+		text(), structs(fixed(16), structs(fixed(4), fixed(4), fixed(4), fixed(8),
+			since(1, fixed(4)), structs(fixed(8), fixed(8), fixed(1), fixed(2)))),
+	},
+	KeyDeleteShareGroupState: {
+		text(), structs(fixed(16), structs(fixed(4))),
+	},
+	KeyReadShareGroupStateSummary: {
+		text(), structs(fixed(16), structs(fixed(4), fixed(4))),
+	},
+	KeyStreamsGroupHeartbeat: {
+		text(), text(), fixed(4), fixed(4), text(), text(), fixed(4),
+		option(fixed(4), structs(text(), list(text()), list(text()), streamsTopics(), list(text()),
+			streamsTopics(), structs(list(fixed(2)), list(fixed(2)), list(fixed(2))))),
+		streamsTasks(), streamsTasks(), streamsTasks(), text(), option(text(), fixed(2)),
+		orNull(structs(text(), text())), streamsOffsets(), streamsOffsets(), fixed(1),
+	},
 	KeyStreamsGroupDescribe: {
 		list(text()), fixed(1),
 	},
+	KeyDescribeShareGroupOffsets: {
+		structs(text(), orNull(structs(text(), list(fixed(4))))),
+	},
+	KeyAlterShareGroupOffsets: {
+		text(), structs(text(), structs(fixed(4), fixed(8))),
+	},
+	KeyDeleteShareGroupOffsets: {
+		text(), structs(text()),
+	},
 }
+
+func streamsTopics() field { return structs(text(), fixed(4), fixed(2), structs(text(), text())) }
+
+func streamsTasks() field { return orNull(structs(text(), list(fixed(4)))) }
+
+func streamsOffsets() field { return orNull(structs(text(), fixed(4), fixed(8))) }
 
 // walker goes over one request along its shape.
 type walker struct {

@@ -73,11 +73,23 @@ const (
 	KeyPushTelemetry                int16 = 72
 	KeyListConfigResources          int16 = 74
 	KeyDescribeTopicPartitions      int16 = 75
+	KeyShareGroupHeartbeat          int16 = 76
 	KeyShareGroupDescribe           int16 = 77
+	KeyShareFetch                   int16 = 78
+	KeyShareAcknowledge             int16 = 79
 	KeyAddRaftVoter                 int16 = 80
 	KeyRemoveRaftVoter              int16 = 81
 	KeyUpdateRaftVoter              int16 = 82
+	KeyInitializeShareGroupState    int16 = 83
+	KeyReadShareGroupState          int16 = 84
+	KeyWriteShareGroupState         int16 = 85
+	KeyDeleteShareGroupState        int16 = 86
+	KeyReadShareGroupStateSummary   int16 = 87
+	KeyStreamsGroupHeartbeat        int16 = 88
 	KeyStreamsGroupDescribe         int16 = 89
+	KeyDescribeShareGroupOffsets    int16 = 90
+	KeyAlterShareGroupOffsets       int16 = 91
+	KeyDeleteShareGroupOffsets      int16 = 92
 )
 
 // API is one row of the table of what this broker serves.
@@ -430,9 +442,21 @@ var apis = [...]API{
 		Name: "DescribeTopicPartitions", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
 		Notes: "Describes topics with pagination (KIP-966).",
 	},
+	KeyShareGroupHeartbeat: {
+		Name: "ShareGroupHeartbeat", Min: 1, Max: 1, ServedFrom: 1, FlexibleFrom: 0,
+		Notes: "KIP-932.",
+	},
 	KeyShareGroupDescribe: {
 		Name: "ShareGroupDescribe", Min: 1, Max: 1, ServedFrom: 1, FlexibleFrom: 0,
-		Notes: "KIP-932. Share groups are not supported, so none is ever found.",
+		Notes: "KIP-932.",
+	},
+	KeyShareFetch: {
+		Name: "ShareFetch", Min: 1, Max: 2, ServedFrom: 1, FlexibleFrom: 0,
+		Notes: "KIP-932; v2 strict record limit (KIP-1206) and lock renewal (KIP-1222).",
+	},
+	KeyShareAcknowledge: {
+		Name: "ShareAcknowledge", Min: 1, Max: 2, ServedFrom: 1, FlexibleFrom: 0,
+		Notes: "KIP-932; v2 lock renewal (KIP-1222).",
 	},
 	KeyAddRaftVoter: {
 		Name: "AddRaftVoter", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
@@ -446,9 +470,47 @@ var apis = [...]API{
 		Name: "UpdateRaftVoter", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0, Peers: true,
 		Notes: "KIP-853.",
 	},
+	KeyInitializeShareGroupState: {
+		Name: "InitializeShareGroupState", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "KIP-932. Sent by brokers to the share coordinator.",
+	},
+	KeyReadShareGroupState: {
+		Name: "ReadShareGroupState", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "KIP-932. Sent by brokers to the share coordinator.",
+	},
+	KeyWriteShareGroupState: {
+		Name: "WriteShareGroupState", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "KIP-932. Sent by brokers to the share coordinator. v1 count of completed records" +
+			" (KIP-1226).",
+	},
+	KeyDeleteShareGroupState: {
+		Name: "DeleteShareGroupState", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "KIP-932. Sent by brokers to the share coordinator.",
+	},
+	KeyReadShareGroupStateSummary: {
+		Name: "ReadShareGroupStateSummary", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "KIP-932. Sent by brokers to the share coordinator. v1 count of completed records" +
+			" (KIP-1226).",
+	},
+	KeyStreamsGroupHeartbeat: {
+		Name: "StreamsGroupHeartbeat", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "KIP-1071.",
+	},
 	KeyStreamsGroupDescribe: {
 		Name: "StreamsGroupDescribe", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-1071. Streams groups are not supported, so none is ever found.",
+		Notes: "KIP-1071.",
+	},
+	KeyDescribeShareGroupOffsets: {
+		Name: "DescribeShareGroupOffsets", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "KIP-932; v1 lag (KIP-1226).",
+	},
+	KeyAlterShareGroupOffsets: {
+		Name: "AlterShareGroupOffsets", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "KIP-932. The group must be empty.",
+	},
+	KeyDeleteShareGroupOffsets: {
+		Name: "DeleteShareGroupOffsets", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "KIP-932. The group must be empty.",
 	},
 }
 

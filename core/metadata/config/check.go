@@ -35,6 +35,7 @@ const (
 	itemsOneOfNotEmpty
 	throttledReplicas
 	notEmpty
+	offsetReset
 )
 
 func least(low int64) check { return check{kind: atLeast, limits: limits{low: low}} }
@@ -72,6 +73,8 @@ func (d *Definition) Valid() string { //sim:unreached it is for the reference pa
 		return "* or partition:broker, separated by commas"
 	case notEmpty:
 		return "not empty"
+	case offsetReset:
+		return "one of latest, earliest, by_duration:PnDTnHnMn.nS"
 	}
 	return ""
 }
@@ -111,6 +114,12 @@ func (c check) problem(canonical string) string {
 		if !slices.ContainsFunc(c.allowed,
 			func(text string) bool { return strings.EqualFold(text, canonical) }) {
 			return "String must be one of (case insensitive): " + strings.Join(c.allowed, ", ")
+		}
+	case offsetReset:
+		if _, ok := parseOffsetReset(canonical); !ok {
+			return "Invalid value `" + canonical + "` for configuration " + GroupShareAutoOffsetReset +
+				". The value must be either 'earliest', 'latest' or of the format" +
+				" 'by_duration:<PnDTnHnMn.nS>'."
 		}
 	case notEmpty:
 		if canonical == "" {

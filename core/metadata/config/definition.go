@@ -76,8 +76,20 @@ type Definition struct {
 	// Inert: the setting is checked, kept and shown, and has no effect; Doc says
 	// why.
 	Inert bool
+	// Extension marks a topic or group setting that Kafka 4.3 lacks. It is described only if it is set
+	// or requested by name, so that a described configuration can be applied to a Kafka cluster.
+	Extension bool
 	// Doc is one or more sentences for a person.
 	Doc string
+}
+
+// Listed reports whether the full description of a topic or group includes the setting.
+func (d *Definition) Listed(own Overrides) bool {
+	if !d.Extension {
+		return true
+	}
+	_, set := own.Get(d.Name)
+	return set
 }
 
 // Synonym is another setting that stands in, in its own unit.
@@ -119,14 +131,15 @@ func Broker(name string) (definition *Definition, ok bool) {
 func Brokers() []Definition { return brokerDefinitions }
 
 // General returns Brokers without the settings of security, quotas and roles, which name files and
-// secrets, or keep clients out.
+// secrets, or keep clients out, and without those of share and streams groups.
 func General() []Definition { return nodeDefinitions[:] }
 
 //tidy:allow package-variable a read-only table
 var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinitions(),
 	providerDefinitions(), replicationDefinitions(), connectionDefinitions(),
 	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions(),
-	loggerDefinitions(),
+	loggerDefinitions(), shareMembershipDefinitions(), shareDeliveryDefinitions(),
+	shareCoordinatorDefinitions(), streamsDefinitions(),
 	scrubDefinitions(), leaderRebalanceDefinitions())
 
 // All settings of a node and of a topic are looked up whenever one of them changes.

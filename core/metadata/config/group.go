@@ -1,11 +1,6 @@
 package config
 
-import (
-	"fmt"
-	"strings"
-
-	"odradek/core/assert"
-)
+import "odradek/core/assert"
 
 // Names of a group's own settings. Source: Kafka 4.3, GroupConfig; KIP-848.
 const (
@@ -14,11 +9,12 @@ const (
 	GroupSessionTimeoutMs     = "consumer.session.timeout.ms"
 )
 
-// groupDefinitions is ordered by name. Kafka's settings of share and streams
-// groups are not here: there are no such groups.
-//
 //tidy:allow package-variable a read-only table
-var groupDefinitions = [...]Definition{
+var groupDefinitions = byName(consumerGroupDefinitions[:], shareGroupDefinitions(),
+	redeliveryDefinitions(), streamsGroupDefinitions())
+
+//tidy:allow package-variable a read-only table
+var consumerGroupDefinitions = [...]Definition{
 	{Name: GroupAssignmentIntervalMs, Type: Int, Default: "1000", Importance: Medium,
 		check:    least(0),
 		Synonyms: follows(ConsumerAssignmentIntervalMs),
@@ -40,31 +36,22 @@ var groupDefinitions = [...]Definition{
 // Group returns the definition of a group's setting; ok is false when there is
 // none of that name.
 func Group(name string) (definition *Definition, ok bool) {
-	return find(groupDefinitions[:], name)
+	return find(groupDefinitions, name)
 }
 
 // Groups returns the definitions of all of a group's settings, by name. They
 // must not be changed.
-func Groups() []Definition { return groupDefinitions[:] }
+func Groups() []Definition { return groupDefinitions }
 
 // WhyNoGroupSetting is the sentence about a name that is none of Groups.
 func WhyNoGroupSetting(name string) string {
-	for _, absent := range []struct{ prefix, reason string }{
-		{"share.", noShare}, {"streams.", noStreams},
-	} {
-		if strings.HasPrefix(name, absent.prefix) {
-			return name + " " + absent.reason
-		}
-	}
 	return "Unknown group config name: " + name
 }
 
-// GroupConfig is what holds for one group of the consumer protocol. All times
-// are in milliseconds.
+// GroupConfig holds the membership settings of one consumer, share or streams group.
 type GroupConfig struct {
-	// SessionTimeoutMs and the others lie within the limits of
-	// ConsumerGroupSettings. HeartbeatIntervalMs < SessionTimeoutMs, unless the node
-	// was started with other limits after the group's settings were checked.
+	// SessionTimeoutMs and the others are within the node's bounds. HeartbeatIntervalMs is less than
+	// SessionTimeoutMs, unless the bounds have changed since the group's settings were validated.
 	SessionTimeoutMs     int64
 	HeartbeatIntervalMs  int64
 	AssignmentIntervalMs int64
@@ -74,13 +61,10 @@ type GroupConfig struct {
 // it comes in; use Nothing for a group that set nothing. What lies outside of the
 // node's limits is brought within them, as Kafka does it.
 func (l Layers) GroupConfig(group Overrides) GroupConfig {
-	of := func(name string) int64 {
-		return bounded(number(l.GroupValue(group, name)), l.groupLimits(name))
-	}
 	return GroupConfig{
-		SessionTimeoutMs:     of(GroupSessionTimeoutMs),
-		HeartbeatIntervalMs:  of(GroupHeartbeatIntervalMs),
-		AssignmentIntervalMs: of(GroupAssignmentIntervalMs),
+		SessionTimeoutMs:     l.groupNumber(group, GroupSessionTimeoutMs),
+		HeartbeatIntervalMs:  l.groupNumber(group, GroupHeartbeatIntervalMs),
+		AssignmentIntervalMs: l.groupNumber(group, GroupAssignmentIntervalMs),
 	}
 }
 
@@ -90,24 +74,6 @@ func (l Layers) GroupValue(group Overrides, name string) string {
 	definition, known := Group(name)
 	assert.That(known, "the group setting is defined")
 	return l.OwnValue(group, definition)
-}
-
-// groupBounds are the names of the node's settings that bound a group's.
-func groupBounds(name string) (low, high string) {
-	switch name {
-	case GroupSessionTimeoutMs:
-		return ConsumerMinSessionTimeoutMs, ConsumerMaxSessionTimeoutMs
-	case GroupHeartbeatIntervalMs:
-		return ConsumerMinHeartbeatIntervalMs, ConsumerMaxHeartbeatIntervalMs
-	}
-	return ConsumerMinAssignmentIntervalMs, ConsumerMaxAssignmentIntervalMs
-}
-
-func (l Layers) groupLimits(name string) limits {
-	lowName, highName := groupBounds(name)
-	low, _, _ := l.BrokerValue(lowName)
-	high, _, _ := l.BrokerValue(highName)
-	return limits{number(low), number(high)}
 }
 
 // CheckGroup checks what was set for a group, one by one and together. The error
@@ -120,28 +86,5 @@ func (l Layers) CheckGroup(group Overrides) error {
 			}
 		}
 	}
-	for _, name := range []string{GroupHeartbeatIntervalMs, GroupSessionTimeoutMs,
-		GroupAssignmentIntervalMs} {
-		written, ok := group.Get(name)
-		if !ok {
-			continue
-		}
-		value, limits := number(l.GroupValue(group, name)), l.groupLimits(name)
-		low, high := groupBounds(name)
-		problem := ""
-		if value < limits.low {
-			problem = fmt.Sprintf("%s must be greater than or equal to %s", name, low)
-		} else if value > limits.high {
-			problem = fmt.Sprintf("%s must be less than or equal to %s", name, high)
-		}
-		if problem != "" {
-			return &InvalidValue{Name: name, Value: written, Whole: true, Problem: problem}
-		}
-	}
-	session := l.GroupValue(group, GroupSessionTimeoutMs)
-	if number(session) <= number(l.GroupValue(group, GroupHeartbeatIntervalMs)) {
-		return &InvalidValue{Name: GroupSessionTimeoutMs, Value: session, Whole: true,
-			Problem: GroupSessionTimeoutMs + " must be greater than " + GroupHeartbeatIntervalMs}
-	}
-	return nil
+	return l.checkGroupBounds(group)
 }

@@ -40,7 +40,6 @@ const (
 )
 
 // The protocols of groups that group.coordinator.rebalance.protocols names.
-// Share and streams groups are not coordinated here.
 const (
 	ProtocolClassic  = "classic"
 	ProtocolConsumer = "consumer"
@@ -202,32 +201,5 @@ func (l Layers) checkGroups() error {
 		return &InvalidValue{Name: GroupRebalanceProtocols, Value: value, Whole: true,
 			Problem: "Disabling the 'classic' protocol is not supported."}
 	}
-	const atLeast, atMost, below = "greater than or equal to", "less than or equal to", "less than"
-	for _, c := range []struct{ name, relation, other string }{
-		{ConsumerMaxHeartbeatIntervalMs, atLeast, ConsumerMinHeartbeatIntervalMs},
-		{ConsumerHeartbeatIntervalMs, atLeast, ConsumerMinHeartbeatIntervalMs},
-		{ConsumerHeartbeatIntervalMs, atMost, ConsumerMaxHeartbeatIntervalMs},
-		{ConsumerMaxSessionTimeoutMs, atLeast, ConsumerMinSessionTimeoutMs},
-		{ConsumerSessionTimeoutMs, atLeast, ConsumerMinSessionTimeoutMs},
-		{ConsumerSessionTimeoutMs, atMost, ConsumerMaxSessionTimeoutMs},
-		{ConsumerHeartbeatIntervalMs, below, ConsumerSessionTimeoutMs},
-		{ConsumerMaxAssignmentIntervalMs, atLeast, ConsumerMinAssignmentIntervalMs},
-		{ConsumerAssignmentIntervalMs, atLeast, ConsumerMinAssignmentIntervalMs},
-		{ConsumerAssignmentIntervalMs, atMost, ConsumerMaxAssignmentIntervalMs},
-	} {
-		value, _, _ := l.BrokerValue(c.name)
-		other, _, _ := l.BrokerValue(c.other)
-		holds := number(value) >= number(other)
-		switch c.relation {
-		case atMost:
-			holds = number(value) <= number(other)
-		case below:
-			holds = number(value) < number(other)
-		}
-		if !holds {
-			return &InvalidValue{Name: c.name, Value: value, Whole: true,
-				Problem: c.name + " must be " + c.relation + " " + c.other}
-		}
-	}
-	return nil
+	return l.checkGroupDefaults()
 }

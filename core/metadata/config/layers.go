@@ -133,6 +133,13 @@ func (l Layers) BrokerValue(name string) (value string, source Source, ok bool) 
 	return definition.Default, FromDefault, true
 }
 
+func (l Layers) brokerText(name string) string {
+	value, _, _ := l.BrokerValue(name)
+	return value
+}
+
+func (l Layers) brokerNumber(name string) int64 { return number(l.brokerText(name)) }
+
 // TopicValue returns a topic's setting as it holds now, in canonical form. The
 // name must be one of Topics.
 func (l Layers) TopicValue(topic Overrides, name string) string {

@@ -193,13 +193,13 @@ var nodeDefinitions = [...]Definition{
 		Inert: true, check: least(-1),
 		Doc: "Has no effect: the coordinator never lingers, and writes that arrive during a flush" +
 			" share the next one."},
-	{Name: GroupRebalanceProtocols, Type: List, Default: ProtocolClassic + "," + ProtocolConsumer,
+	{Name: GroupRebalanceProtocols, Type: List, Default: "classic,consumer,streams",
 		Importance: Medium,
 		check:      someOf(ProtocolConsumer, ProtocolClassic, protocolShare, protocolStreams),
-		Idle:       []string{protocolShare, protocolStreams},
+		Idle:       []string{protocolShare},
 		Doc: "The enabled group protocols. \"classic\" is required. Without \"consumer\"," +
-			" clients fall back to the classic protocol or fail. \"share\" and \"streams\" are accepted" +
-			" but have no effect, because those group types are not supported."},
+			" clients fall back to the classic protocol or fail. \"share\" has no effect: the" +
+			" share.version feature enables share groups."},
 	{Name: GroupInitialRebalanceDelayMs, Type: Int, Default: "3000", Importance: Medium,
 		check: least(0),
 		Doc: "The delay in milliseconds before the first rebalance of a new classic group, which" +

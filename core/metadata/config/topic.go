@@ -23,6 +23,7 @@ const (
 	CompressionLz4Level         = "compression.lz4.level"
 	CompressionType             = "compression.type"
 	CompressionZstdLevel        = "compression.zstd.level"
+	DeadLetterEnable            = "errors.deadletterqueue.group.enable"
 	DeleteRetentionMs           = "delete.retention.ms"
 	FileDeleteDelayMs           = "file.delete.delay.ms"
 	FlushMessages               = "flush.messages"
@@ -95,6 +96,8 @@ var topicDefinitions = [...]Definition{
 		Synonyms: follows("log.cleaner.delete.retention.ms"),
 		Doc: "The time in milliseconds that a compacted topic retains tombstones, so that a" +
 			" consumer reading from the beginning still sees the deletions."},
+	{Name: DeadLetterEnable, Type: Boolean, Default: "false", Importance: Medium, Extension: true,
+		Doc: "Whether share groups can use the topic as their dead-letter topic."},
 	{Name: FileDeleteDelayMs, Type: Long, Default: "60000", Importance: Medium,
 		check:    least(0),
 		Synonyms: follows("log.segment.delete.delay.ms"),

@@ -42,6 +42,8 @@ type TopicConfig struct {
 	UncleanLeaderElection bool
 	// Throttled are the replicas that are copied at a bounded rate.
 	Throttled Throttled
+	// DeadLetterEnabled is set if share groups may write dead letters to the topic.
+	DeadLetterEnabled bool
 }
 
 // Throttled names replicas: for the brokers that copy them, and for those that they copy from.
@@ -90,6 +92,7 @@ func (l Layers) TopicConfig(topic Overrides) TopicConfig {
 		SegmentJitterMs:        long(SegmentJitterMs),
 		SegmentMs:              long(SegmentMs),
 		UncleanLeaderElection:  text(UncleanLeaderElection) == "true",
+		DeadLetterEnabled:      text(DeadLetterEnable) == "true",
 	}
 }
 
@@ -137,6 +140,9 @@ type Node struct {
 	Authorization *Authorization
 	// Groups is what holds for groups and committed offsets.
 	Groups GroupSettings
+	// Share and Streams configure share groups and streams groups.
+	Share   ShareSettings
+	Streams StreamsSettings
 	// Transactions is what holds for transactions.
 	Transactions TransactionSettings
 	// Cleaner is what holds for the cleaner of compacted topics.
@@ -194,6 +200,8 @@ func (l Layers) Node() (Node, error) {
 		Cluster:                  cluster,
 		Authorization:            l.Authorization(),
 		Groups:                   l.GroupSettings(),
+		Share:                    l.ShareSettings(),
+		Streams:                  l.StreamsSettings(),
 		Transactions:             l.TransactionSettings(),
 		Cleaner:                  l.cleaner(),
 	}

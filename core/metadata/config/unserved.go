@@ -56,10 +56,12 @@ func findUnserved(name string) (row unserved, ok bool) {
 	if _, ofTopic := Topic(name); ofTopic {
 		return unserved{}, false
 	}
+	// Unknown share and streams settings only cause a warning: existing files may contain them.
 	if _, ofGroup := Group(name); ofGroup {
-		return unserved{}, false
+		return unserved{reason: "is a group setting: use `odradek configs alter group`"},
+			strings.HasPrefix(name, "share.")
 	}
-	if isSlip(name) {
+	if !strings.Contains(name, "share.") && !strings.Contains(name, "streams.") && isSlip(name) {
 		return unserved{}, false
 	}
 	for _, row := range unservedSettings {
@@ -121,6 +123,10 @@ func unknownSetting(name string) error {
 			ErrUnknownSetting, name)
 	}
 	if group, ok := Group(name); ok {
+		if len(group.Synonyms) == 0 {
+			return fmt.Errorf("%w %q: it is a group setting and has no broker-level default",
+				ErrUnknownSetting, name)
+		}
 		return fmt.Errorf("%w %q: it is a group setting; use %q to set the default for all groups",
 			ErrUnknownSetting, name, group.Synonyms[0].Name)
 	}

@@ -5,8 +5,6 @@ import "strings"
 // Reasons that several settings share.
 const (
 	noThreads   = "configures thread pools or buffers that this broker does not have"
-	noShare     = "configures share groups, which are not supported"
-	noStreams   = "configures streams groups, which are not supported"
 	noPlugins   = "names a Java class, which this broker cannot load: remove it"
 	noRemote    = "configures tiered storage, which is not supported"
 	noMetrics   = "configures Java metrics: use metrics.listener instead"
@@ -101,9 +99,18 @@ var unservedSettings = [...]unserved{
 	{name: "fetch.purgatory.purge.interval.requests", reason: noThreads},
 	{name: "producer.purgatory.purge.interval.requests", reason: noThreads},
 	{name: "delete.records.purgatory.purge.interval.requests", reason: noThreads},
-	{name: "share.", reason: noShare},
-	{name: "group.share.", reason: noShare},
-	{name: "group.streams.", reason: noStreams},
+	{name: "share.fetch.purgatory.purge.interval.requests", reason: noThreads},
+	{name: "share.coordinator.threads", reason: noThreads},
+	{name: "share.coordinator.cached.buffer.max.bytes", reason: noThreads},
+	{name: "share.coordinator.load.buffer.size", reason: noThreads},
+	{name: "share.coordinator.append.linger.ms",
+		reason: "is not needed: writes that arrive during a flush share the next one"},
+	{name: "share.", reason: noSuchName},
+	{name: "group.share.assignors", reason: "is fixed: share groups use the simple assignor"},
+	{name: "group.share.persister.class.name", reason: noPlugins},
+	{name: "group.share.enable", reason: "is obsolete: the share.version feature replaces it"},
+	{name: "group.share.", reason: noSuchName},
+	{name: "group.streams.", reason: noSuchName},
 	{name: "group.coordinator.threads", reason: noThreads},
 	{name: "group.coordinator.background.threads", reason: noThreads},
 	{name: "group.coordinator.cached.buffer.max.bytes", reason: noThreads},

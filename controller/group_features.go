@@ -1,0 +1,63 @@
+package controller
+
+import (
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+)
+
+// The features that enable share groups (KIP-932) and streams groups (KIP-1071) at level 1.
+const (
+	ShareVersionFeature   = "share.version"
+	StreamsVersionFeature = "streams.version"
+)
+
+// ownMetadataFrom is the lowest metadata.version of a cluster that Odradek has created.
+const ownMetadataFrom = 30
+
+// ShareGroupsEnabled reports whether the share group APIs are enabled.
+func (v View) ShareGroupsEnabled() bool {
+	level, _ := v.Image.Feature(ShareVersionFeature)
+	return level > 0
+}
+
+// StreamsGroupsEnabled reports whether both the feature and this node's
+// group.coordinator.rebalance.protocols enable the streams group APIs.
+func (v View) StreamsGroupsEnabled() bool {
+	level, _ := v.Image.Feature(StreamsVersionFeature)
+	return level > 0 && v.Layers().StreamsSettings().Protocol
+}
+
+func isGroupFeature(name string) bool {
+	return name == ShareVersionFeature || name == StreamsVersionFeature
+}
+
+// completeUpgrade enables the share and streams features if a registration replaces the last one
+// that lacked them. previous holds the features of the replaced registration.
+//
+// Snapshots do not distinguish a disabled feature from one that was never enabled. Acting only on
+// this transition therefore keeps a feature off that an operator has disabled.
+func (v View) completeUpgrade(previous []record.Feature,
+	registration record.Record) (records []record.Record) {
+	for _, name := range []string{ShareVersionFeature, StreamsVersionFeature} {
+		if _, on := v.Image.Feature(name); on || rangeOf(previous, name).Max > 0 ||
+			comesFromKafka(v.Image) {
+			continue
+		}
+		if v.with([]record.Record{registration}).whoLacks(name, 1) == "" {
+			records = append(records, &record.FeatureLevelRecord{Name: name, Level: 1})
+		}
+	}
+	return records
+}
+
+// comesFromKafka reports whether the metadata shows that Apache Kafka has run the cluster: by an
+// older metadata.version, or by a node that registered both as a broker and as a controller.
+func comesFromKafka(img *image.Image) bool {
+	for c := range img.Controllers() {
+		if img.Broker(c.ControllerID) != nil {
+			return true
+		}
+	}
+	level, _ := img.Feature(MetadataVersionFeature)
+	return level < ownMetadataFrom
+}

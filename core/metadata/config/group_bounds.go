@@ -1,0 +1,106 @@
+package config
+
+// groupBounds lists, in Kafka's order of validation, the group settings that node settings bound.
+// low is empty if there is no lower bound.
+//
+//tidy:allow package-variable a read-only table
+var groupBounds = [...]struct{ name, low, high string }{
+	{GroupHeartbeatIntervalMs, ConsumerMinHeartbeatIntervalMs, ConsumerMaxHeartbeatIntervalMs},
+	{GroupSessionTimeoutMs, ConsumerMinSessionTimeoutMs, ConsumerMaxSessionTimeoutMs},
+	{GroupAssignmentIntervalMs, ConsumerMinAssignmentIntervalMs, ConsumerMaxAssignmentIntervalMs},
+	{GroupShareHeartbeatIntervalMs, shareMinHeartbeatIntervalMs, shareMaxHeartbeatIntervalMs},
+	{GroupShareSessionTimeoutMs, shareMinSessionTimeoutMs, shareMaxSessionTimeoutMs},
+	{GroupShareRecordLockDurationMs, shareMinRecordLockDurationMs, shareMaxRecordLockDurationMs},
+	{GroupShareDeliveryCountLimit, shareMinDeliveryCountLimit, shareMaxDeliveryCountLimit},
+	{GroupShareRecordLocks, shareMinRecordLocks, shareMaxRecordLocks},
+	{GroupShareAssignmentIntervalMs, shareMinAssignmentIntervalMs, shareMaxAssignmentIntervalMs},
+	{GroupStreamsHeartbeatIntervalMs, streamsMinHeartbeatIntervalMs, streamsMaxHeartbeatIntervalMs},
+	{GroupStreamsSessionTimeoutMs, streamsMinSessionTimeoutMs, streamsMaxSessionTimeoutMs},
+	{GroupStreamsStandbyReplicas, "", streamsMaxStandbyReplicas},
+	{GroupStreamsAssignmentIntervalMs, streamsMinAssignmentIntervalMs, streamsMaxAssignmentIntervalMs},
+}
+
+// The relations between two settings, as error messages name them.
+const (
+	notLess    = "greater than or equal to"
+	notGreater = "less than or equal to"
+	less       = "less than"
+	greater    = "greater than"
+)
+
+// constraint requires a relation between two numeric settings.
+type constraint struct{ name, relation, other string }
+
+// checkConstraints returns an *InvalidValue for the first violated constraint. It skips those that
+// name no other setting.
+func checkConstraints(constraints []constraint, valueOf func(name string) string) error {
+	for _, c := range constraints {
+		if c.other == "" {
+			continue
+		}
+		a, b := number(valueOf(c.name)), number(valueOf(c.other))
+		if c.relation == notLess && a < b || c.relation == notGreater && a > b ||
+			c.relation == less && a >= b || c.relation == greater && a <= b {
+			return &InvalidValue{Name: c.name, Value: valueOf(c.name), Whole: true,
+				Problem: c.name + " must be " + c.relation + " " + c.other}
+		}
+	}
+	return nil
+}
+
+// checkGroupDefaults validates the node's defaults for groups against its bounds.
+func (l Layers) checkGroupDefaults() error {
+	var constraints []constraint
+	for _, b := range groupBounds {
+		definition, _ := Group(b.name)
+		name := definition.Synonyms[0].Name
+		constraints = append(constraints, constraint{b.high, notLess, b.low},
+			constraint{name, notLess, b.low}, constraint{name, notGreater, b.high})
+	}
+	constraints = append(constraints,
+		constraint{ConsumerHeartbeatIntervalMs, less, ConsumerSessionTimeoutMs},
+		constraint{ShareHeartbeatIntervalMs, less, ShareSessionTimeoutMs},
+		constraint{StreamsHeartbeatIntervalMs, less, StreamsSessionTimeoutMs},
+		constraint{ShareMaxSessions, notLess, ShareMaxSize})
+	return checkConstraints(constraints, l.brokerText)
+}
+
+// checkGroupBounds validates a group's overrides against the node's bounds and each other.
+func (l Layers) checkGroupBounds(group Overrides) error {
+	var constraints []constraint
+	for _, b := range groupBounds {
+		if _, set := group.Get(b.name); set {
+			constraints = append(constraints,
+				constraint{b.name, notLess, b.low}, constraint{b.name, notGreater, b.high})
+		}
+	}
+	constraints = append(constraints,
+		constraint{GroupSessionTimeoutMs, greater, GroupHeartbeatIntervalMs},
+		constraint{GroupShareSessionTimeoutMs, greater, GroupShareHeartbeatIntervalMs},
+		constraint{GroupStreamsSessionTimeoutMs, greater, GroupStreamsHeartbeatIntervalMs})
+	if _, set := group.Get(GroupShareBackoffMaxMs); set {
+		constraints = append(constraints,
+			constraint{GroupShareBackoffMaxMs, notLess, GroupShareBackoffMs})
+	}
+	return checkConstraints(constraints, func(name string) string {
+		if definition, ok := Group(name); ok {
+			return l.OwnValue(group, definition)
+		}
+		return l.brokerText(name)
+	})
+}
+
+// groupNumber returns a group's numeric setting, clamped to the node's bounds.
+func (l Layers) groupNumber(group Overrides, name string) int64 {
+	value := number(l.GroupValue(group, name))
+	for _, b := range groupBounds {
+		if b.name != name {
+			continue
+		}
+		if b.low != "" {
+			value = max(value, l.brokerNumber(b.low))
+		}
+		return min(value, l.brokerNumber(b.high))
+	}
+	return value
+}

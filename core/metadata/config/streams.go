@@ -1,0 +1,134 @@
+package config
+
+import "slices"
+
+// Names of the node settings for streams groups. Source: KIP-1071.
+const (
+	StreamsHeartbeatIntervalMs     = "group.streams.heartbeat.interval.ms"
+	streamsMinHeartbeatIntervalMs  = "group.streams.min.heartbeat.interval.ms"
+	streamsMaxHeartbeatIntervalMs  = "group.streams.max.heartbeat.interval.ms"
+	StreamsSessionTimeoutMs        = "group.streams.session.timeout.ms"
+	streamsMinSessionTimeoutMs     = "group.streams.min.session.timeout.ms"
+	streamsMaxSessionTimeoutMs     = "group.streams.max.session.timeout.ms"
+	StreamsAssignmentIntervalMs    = "group.streams.assignment.interval.ms"
+	streamsMinAssignmentIntervalMs = "group.streams.min.assignment.interval.ms"
+	streamsMaxAssignmentIntervalMs = "group.streams.max.assignment.interval.ms"
+	StreamsStandbyReplicas         = "group.streams.num.standby.replicas"
+	StreamsInitialRebalanceDelayMs = "group.streams.initial.rebalance.delay.ms"
+	streamsMaxStandbyReplicas      = "group.streams.max.standby.replicas"
+	StreamsMaxSize                 = "group.streams.max.size"
+)
+
+// Names of a streams group's settings. Source: KIP-1071.
+const (
+	GroupStreamsHeartbeatIntervalMs     = "streams.heartbeat.interval.ms"
+	GroupStreamsSessionTimeoutMs        = "streams.session.timeout.ms"
+	GroupStreamsAssignmentIntervalMs    = "streams.assignment.interval.ms"
+	GroupStreamsStandbyReplicas         = "streams.num.standby.replicas"
+	GroupStreamsInitialRebalanceDelayMs = "streams.initial.rebalance.delay.ms"
+)
+
+// StreamsSettings holds the node settings for streams groups that a group cannot override.
+type StreamsSettings struct {
+	// Protocol is set if group.coordinator.rebalance.protocols includes streams.
+	Protocol bool
+	// MaxSize limits the members of a group.
+	MaxSize int
+}
+
+// StreamsSettings returns the current node settings for streams groups.
+func (l Layers) StreamsSettings() StreamsSettings {
+	protocols, _, _ := l.BrokerValue(GroupRebalanceProtocols)
+	return StreamsSettings{
+		Protocol: slices.Contains(splitList(protocols), protocolStreams),
+		MaxSize:  int(l.brokerNumber(StreamsMaxSize)),
+	}
+}
+
+// StreamsGroupConfig holds the effective settings of one streams group.
+type StreamsGroupConfig struct {
+	GroupConfig
+	StandbyReplicas         int
+	InitialRebalanceDelayMs int64
+}
+
+// StreamsGroupConfig resolves a streams group's overrides, clamped to the node's bounds.
+func (l Layers) StreamsGroupConfig(group Overrides) StreamsGroupConfig {
+	return StreamsGroupConfig{
+		GroupConfig: GroupConfig{
+			SessionTimeoutMs:     l.groupNumber(group, GroupStreamsSessionTimeoutMs),
+			HeartbeatIntervalMs:  l.groupNumber(group, GroupStreamsHeartbeatIntervalMs),
+			AssignmentIntervalMs: l.groupNumber(group, GroupStreamsAssignmentIntervalMs),
+		},
+		StandbyReplicas:         int(l.groupNumber(group, GroupStreamsStandbyReplicas)),
+		InitialRebalanceDelayMs: l.groupNumber(group, GroupStreamsInitialRebalanceDelayMs),
+	}
+}
+
+func streamsDefinitions() []Definition {
+	return []Definition{
+		{Name: StreamsHeartbeatIntervalMs, Type: Int, Default: "5000", Importance: Medium,
+			check: least(1),
+			Doc:   "The default streams.heartbeat.interval.ms for groups."},
+		{Name: streamsMinHeartbeatIntervalMs, Type: Int, Default: "5000", Importance: Medium,
+			check: least(1),
+			Doc:   "The minimum streams.heartbeat.interval.ms that a group can set."},
+		{Name: streamsMaxHeartbeatIntervalMs, Type: Int, Default: "15000", Importance: Medium,
+			check: least(1),
+			Doc:   "The maximum streams.heartbeat.interval.ms that a group can set."},
+		{Name: StreamsSessionTimeoutMs, Type: Int, Default: "45000", Importance: Medium,
+			check: least(1),
+			Doc:   "The default streams.session.timeout.ms for groups."},
+		{Name: streamsMinSessionTimeoutMs, Type: Int, Default: "45000", Importance: Medium,
+			check: least(1),
+			Doc:   "The minimum streams.session.timeout.ms that a group can set."},
+		{Name: streamsMaxSessionTimeoutMs, Type: Int, Default: "60000", Importance: Medium,
+			check: least(1),
+			Doc:   "The maximum streams.session.timeout.ms that a group can set."},
+		{Name: StreamsAssignmentIntervalMs, Type: Int, Default: "1000", Importance: Medium,
+			check: least(0), Update: ClusterWide,
+			Doc: "The default streams.assignment.interval.ms for groups."},
+		{Name: streamsMinAssignmentIntervalMs, Type: Int, Default: "0", Importance: Medium,
+			check: least(0),
+			Doc:   "The minimum streams.assignment.interval.ms that a group can set."},
+		{Name: streamsMaxAssignmentIntervalMs, Type: Int, Default: "15000", Importance: Medium,
+			check: least(0),
+			Doc:   "The maximum streams.assignment.interval.ms that a group can set."},
+		{Name: StreamsStandbyReplicas, Type: Int, Default: "0", Importance: Medium,
+			check: least(0),
+			Doc:   "The default streams.num.standby.replicas for groups."},
+		{Name: StreamsInitialRebalanceDelayMs, Type: Int, Default: "3000", Importance: Medium,
+			check: least(0),
+			Doc:   "The default streams.initial.rebalance.delay.ms for groups."},
+		{Name: streamsMaxStandbyReplicas, Type: Int, Default: "2", Importance: Medium,
+			check: least(0),
+			Doc:   "The maximum streams.num.standby.replicas that a group can set."},
+		{Name: StreamsMaxSize, Type: Int, Default: "2147483647", Importance: Medium,
+			check: least(1),
+			Doc:   "The maximum number of members in a streams group."},
+	}
+}
+
+func streamsGroupDefinitions() []Definition {
+	return []Definition{
+		{Name: GroupStreamsHeartbeatIntervalMs, Type: Int, Default: "5000", Importance: Medium,
+			check: least(1), Synonyms: follows(StreamsHeartbeatIntervalMs),
+			Doc: "The heartbeat interval in milliseconds for members of a streams group. It must" +
+				" be less than streams.session.timeout.ms."},
+		{Name: GroupStreamsSessionTimeoutMs, Type: Int, Default: "45000", Importance: Medium,
+			check: least(1), Synonyms: follows(StreamsSessionTimeoutMs),
+			Doc: "The time in milliseconds without a heartbeat after which a member is removed" +
+				" from a streams group."},
+		{Name: GroupStreamsAssignmentIntervalMs, Type: Int, Default: "1000", Importance: Medium,
+			check: least(0), Synonyms: follows(StreamsAssignmentIntervalMs),
+			Doc: "The minimum interval in milliseconds between target assignments of a streams" +
+				" group."},
+		{Name: GroupStreamsStandbyReplicas, Type: Int, Default: "0", Importance: Medium,
+			check: least(0), Synonyms: follows(StreamsStandbyReplicas),
+			Doc: "The number of standby copies of each stateful task of a streams group."},
+		{Name: GroupStreamsInitialRebalanceDelayMs, Type: Int, Default: "3000", Importance: Medium,
+			check: least(0), Synonyms: follows(StreamsInitialRebalanceDelayMs),
+			Doc: "The delay in milliseconds before the first assignment of an empty streams group," +
+				" which gives more members time to join."},
+	}
+}
