@@ -30,6 +30,8 @@ func (c *Coordinator) Apply(r record.Record) {
 		c.applyOffsetCommit(r)
 	case *record.GroupMetadata:
 		c.applyGroupMetadata(r)
+	case record.ShareRecord:
+		c.applyShare(r)
 	case *record.OtherGroup:
 		c.applyOther(r)
 	default:

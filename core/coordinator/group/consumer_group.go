@@ -124,11 +124,8 @@ func (c *Coordinator) consumer(id string) (g consumerGroup, ok bool) {
 
 // putConsumer puts a group of KIP-848 in the place of whatever has its id.
 func (c *Coordinator) putConsumer(made *consumer.Group) consumerGroup {
-	if old := c.group(made.ID()); old != nil {
-		old.Retire()
-	}
 	g := consumerGroup{made, c.timers, &timer.Timer{Group: made.ID()}}
-	c.groups.Put(made.ID(), g)
+	c.put(made.ID(), g)
 	return g
 }
 
@@ -155,13 +152,8 @@ func (c *Coordinator) applyConsumer(id string, r record.Record, tombstone bool) 
 
 // dropConsumer takes a group out if no record says anything of it.
 func (c *Coordinator) dropConsumer(g consumerGroup) {
-	if g.Exists() {
-		return
-	}
-	g.Retire()
-	c.groups.Delete(g.ID())
-	if c.offsets.Has(g.ID()) {
-		c.newClassic(g.ID(), kafka.NoTimestamp)
+	if !g.Exists() {
+		c.remove(g.ID())
 	}
 }
 

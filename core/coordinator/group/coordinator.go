@@ -8,6 +8,7 @@ import (
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/offset"
 	"odradek/core/coordinator/group/record"
+	"odradek/core/coordinator/group/share"
 	"odradek/core/coordinator/group/timer"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -53,6 +54,8 @@ type Options struct {
 	// GroupConfig is what is set for one group (resources of type GROUP). Nil: nothing is
 	// set for any.
 	GroupConfig func(group string) consumer.GroupConfig
+	// ShareSettings returns the effective settings of a share group. If nil, the defaults apply.
+	ShareSettings func(group string) share.Settings
 	// Fits reports whether the partition takes a batch of these records. It is asked where a
 	// client can bring as much as it likes and more than the request hangs on it. Nil: it
 	// takes any.
@@ -103,7 +106,7 @@ func (c *Coordinator) Loaded(m coordinator.Moment) coordinator.Decision {
 // The APIs are JoinGroup (0-9), SyncGroup (0-5), Heartbeat (0-4), LeaveGroup (0-5), OffsetCommit
 // (2-10), TxnOffsetCommit (0-5), OffsetFetch (1-10), DescribeGroups (0-6), ListGroups (0-5),
 // DeleteGroups (0-3), OffsetDelete (0), ConsumerGroupHeartbeat (0-1), ConsumerGroupDescribe (0-1),
-// ShareGroupDescribe (1) and StreamsGroupDescribe (0).
+// ShareGroupHeartbeat (1), ShareGroupDescribe (1) and StreamsGroupDescribe (0).
 func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Request) (
 	d coordinator.Decision, taken int) {
 	assert.That(c.loaded, "the coordinator is loaded before it is used")
@@ -151,6 +154,8 @@ func (c *Coordinator) handle(s *Step, q kmsg.Request) {
 		c.consumerGroupHeartbeat(s, q)
 	case *kmsg.ConsumerGroupDescribeRequest:
 		c.consumerGroupDescribe(s, q)
+	case *kmsg.ShareGroupHeartbeatRequest:
+		c.shareGroupHeartbeat(s, q)
 	case *kmsg.ShareGroupDescribeRequest:
 		c.shareGroupDescribe(s, q)
 	case *kmsg.StreamsGroupDescribeRequest:

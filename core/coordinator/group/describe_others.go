@@ -6,20 +6,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// shareGroupDescribe decides on a ShareGroupDescribe (KIP-932). There are no share groups: each
-// group is not found, or of another kind.
-func (c *Coordinator) shareGroupDescribe(s *Step, q *kmsg.ShareGroupDescribeRequest) {
-	answer := kmsg.NewPtrShareGroupDescribeResponse()
-	answer.Version = q.Version
-	for _, id := range q.GroupIDs {
-		group := kmsg.NewShareGroupDescribeResponseGroup()
-		group.GroupID = id
-		group.ErrorCode, group.ErrorMessage = c.notOfKind(id, "share")
-		answer.Groups = append(answer.Groups, group)
-	}
-	s.answer(answer)
-}
-
 // streamsGroupDescribe decides on a StreamsGroupDescribe (KIP-1071) likewise.
 func (c *Coordinator) streamsGroupDescribe(s *Step, q *kmsg.StreamsGroupDescribeRequest) {
 	answer := kmsg.NewPtrStreamsGroupDescribeResponse()

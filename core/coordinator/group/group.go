@@ -89,6 +89,23 @@ func (c *Coordinator) group(id string) Group {
 	return g
 }
 
+// put adds a group, replacing any other with its ID.
+func (c *Coordinator) put(id string, g Group) {
+	if old := c.group(id); old != nil {
+		old.Retire()
+	}
+	c.groups.Put(id, g)
+}
+
+// remove removes an existing group. Any committed offsets pass to an empty classic group.
+func (c *Coordinator) remove(id string) {
+	c.group(id).Retire()
+	c.groups.Delete(id)
+	if c.offsets.Has(id) {
+		c.newClassic(id, kafka.NoTimestamp)
+	}
+}
+
 // classic returns a group of the classic protocol, nil when there is none of that id.
 func (c *Coordinator) classic(id string) *classic.Group {
 	if g, ok := c.group(id).(classicGroup); ok {

@@ -81,8 +81,6 @@ func (c *Coordinator) mayCommit(s *Step, q *kmsg.OffsetCommitRequest, who offset
 	}
 	g := c.group(q.Group)
 	switch {
-	case c.others[q.Group] == shareType:
-		return kafka.ErrGroupIDNotFound
 	case g != nil:
 		return g.MayCommit(s, who, commit.Topics)
 	case q.Generation < 0:

@@ -5,9 +5,6 @@ import (
 	"odradek/core/kafka"
 )
 
-// shareType is that of share groups.
-const shareType Type = "share"
-
 // applyOther notes that there is a group of a type that this broker does not have, or that it is
 // gone. Kafka may have left some in the log, and may take the log back. It then refuses to load
 // the partition, and with it all other groups there, if one id has records of two types; and the

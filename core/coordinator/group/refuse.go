@@ -71,6 +71,9 @@ func refuseWhole(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 	case *kmsg.ConsumerGroupHeartbeatResponse:
 		answer.ErrorCode = int16(code)
 		return answer
+	case *kmsg.ShareGroupHeartbeatResponse:
+		answer.ErrorCode = int16(code)
+		return answer
 	default:
 		return answer
 	}

@@ -21,6 +21,8 @@ func (c *Coordinator) Verify() {
 		switch g := g.(type) {
 		case classicGroup:
 			g.Verify(id)
+		case shareGroup:
+			g.Verify()
 		case consumerGroup:
 			g.Verify(id)
 			assert.That(g.Exists(), "a consumer group in memory has records")

@@ -15,8 +15,8 @@ type TopicHashes struct {
 	byID map[kafka.TopicID]int64
 }
 
-// of is the hash of a topic.
-func (h *TopicHashes) of(topics Topics, id kafka.TopicID, name string) int64 {
+// Of returns the hash of a topic.
+func (h *TopicHashes) Of(topics Topics, id kafka.TopicID, name string) int64 {
 	if h.byID == nil || h.version != topics.Version() {
 		h.version, h.byID = topics.Version(), map[kafka.TopicID]int64{}
 	}

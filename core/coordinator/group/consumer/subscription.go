@@ -104,7 +104,7 @@ func (c *change) hash(call *Call) int64 {
 	var hashes []int64
 	include := func(name string) {
 		if id, found := call.Topics.TopicID(name); found {
-			hashes = append(hashes, call.Hashes.of(call.Topics, id, name))
+			hashes = append(hashes, call.Hashes.Of(call.Topics, id, name))
 		}
 	}
 	// Both maps are in the order of names, and are merged.

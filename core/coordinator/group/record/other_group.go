@@ -8,7 +8,6 @@ import (
 
 // The kinds that say that there is a share or a streams group.
 const (
-	kindShareGroupMetadata   kind = 11
 	kindStreamsGroupMetadata kind = 17
 )
 

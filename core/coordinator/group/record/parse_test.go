@@ -45,7 +45,6 @@ func TestNotRecords(t *testing.T) {
 	}{
 		{"no key", "", "-", record.ErrMalformed},
 		{"half a kind", "\x00", "-", record.ErrMalformed},
-		{"a share group's", "\x00\x0a\x00\x01g\x00\x01m", "-", record.ErrUnknown},
 		{"a kind below zero", "\xff\xff\x00\x01g", "-", record.ErrUnknown},
 		{"a kind to come", "\x00\x63", "-", record.ErrUnknown},
 		{"a key that ends early", "\x00\x02\x00\x05ab", "-", record.ErrMalformed},

@@ -84,7 +84,7 @@ func newRecord(k kind) (record keyed, versionMax int16) {
 	case kindRegularExpression:
 		return &ConsumerGroupRegularExpression{}, 0
 	}
-	return nil, 0
+	return newShareRecord(k), 0
 }
 
 // Parse reads a record. A nil value is a tombstone's. The record shares no memory with

@@ -1,0 +1,103 @@
+package share
+
+import (
+	"slices"
+
+	"odradek/core/assert"
+	"odradek/core/coordinator/group/assign"
+	"odradek/core/kafka"
+	"odradek/core/order"
+)
+
+// assignorName is the only value of group.share.assignors.
+const assignorName = "simple"
+
+// assignSimple returns a target for each member. Every assignable topic has a subscriber. If all
+// members have the same subscription, its partitions are balanced together, and otherwise topic by
+// topic.
+func assignSimple(members []assign.Member, assignable assign.Set) []assign.Set {
+	pools := [][]kafka.TopicPartition{flatten(assignable)}
+	differs := func(m assign.Member) bool { return !slices.Equal(m.Topics, members[0].Topics) }
+	if len(assignable) == 0 || slices.ContainsFunc(members, differs) {
+		pools = nil
+		for i := range assignable {
+			pools = append(pools, flatten(assignable[i:i+1]))
+		}
+	}
+	holders := make([]holder, len(members))
+	for _, partitions := range pools {
+		var subscribers []*holder
+		for i, m := range members {
+			if _, ok := slices.BinarySearchFunc(m.Topics, partitions[0].Topic, kafka.TopicID.Compare); ok {
+				holders[i].previous, holders[i].count = m.Target, 0
+				subscribers = append(subscribers, &holders[i])
+			}
+		}
+		// The least loaded subscribers come first, so they get the remainder.
+		order.SortStable(subscribers, func(a, b *holder) int { return len(a.next) - len(b.next) })
+		newPool(partitions, subscribers).balance()
+	}
+	targets := make([]assign.Set, len(members))
+	for i := range holders {
+		targets[i] = setOf(holders[i].next)
+	}
+	return targets
+}
+
+// holder is a member during an assignment.
+type holder struct {
+	previous assign.Set
+	next     []kafka.TopicPartition
+	// count is its number of partitions in the current pool.
+	count int
+}
+
+// pool divides partitions among members that subscribe to all of them. Each partition gets
+// ceil(members / partitions) holders, and each member quota or quota+1 partitions.
+type pool struct {
+	partitions []kafka.TopicPartition
+	members    []*holder
+	// holders has the holders of each partition, at most sharing.
+	holders        [][]*holder
+	sharing, quota int
+	// remainder is the number of members that may still exceed the quota.
+	remainder int
+}
+
+func newPool(partitions []kafka.TopicPartition, members []*holder) *pool {
+	sharing := (len(members) + len(partitions) - 1) / len(partitions)
+	slots := sharing * len(partitions)
+	return &pool{partitions: partitions, members: members, holders: make([][]*holder, len(partitions)),
+		sharing: sharing, quota: slots / len(members), remainder: slots % len(members)}
+}
+
+// balance keeps as much of the previous assignment as the quotas allow, then assigns the rest.
+func (p *pool) balance() {
+	p.fill(p.quota, true)
+	p.fill(p.quota+1, true)
+	p.fill(p.quota, false)
+	p.fill(p.quota+1, false)
+	assert.That(p.remainder == 0, "the simple assignor fills every slot")
+}
+
+// fill gives free slots to members with fewer than limit partitions. If sticky is set, a member
+// gets only partitions that it held before.
+func (p *pool) fill(limit int, sticky bool) {
+	for i, partition := range p.partitions {
+		for _, m := range p.members {
+			if len(p.holders[i]) == p.sharing {
+				break
+			}
+			if m.count >= limit || m.count == p.quota && p.remainder == 0 ||
+				sticky && !m.previous.Has(partition.Topic, partition.Partition) ||
+				slices.Contains(p.holders[i], m) {
+				continue
+			}
+			if m.count == p.quota {
+				p.remainder--
+			}
+			m.count++
+			m.next, p.holders[i] = append(m.next, partition), append(p.holders[i], m)
+		}
+	}
+}

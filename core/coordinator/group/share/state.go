@@ -1,0 +1,164 @@
+package share
+
+import (
+	"slices"
+
+	"odradek/core/coordinator/group/assign"
+	"odradek/core/coordinator/group/consumer"
+	"odradek/core/coordinator/group/record"
+	"odradek/core/kafka"
+)
+
+// states is a working copy of the group's ShareGroupStatePartitionMetadata, without deleted topics,
+// whose state the share coordinator removes by itself.
+//
+// All partitions of a topic become initializing when the group first uses the topic. A partition of
+// a listed topic that is in no set was therefore added later. It starts at offset 0 regardless of
+// share.auto.offset.reset, so that the group skips none of its records.
+type states struct {
+	initializing, initialized assign.Set
+	// deleting holds whole topics.
+	deleting assign.Set
+	// changed is set if the copy differs from the record.
+	changed bool
+}
+
+// Work lists the share coordinator requests that a group is waiting for. The records that it was
+// derived from must be committed before they are sent, and a group's requests must not overlap.
+type Work struct {
+	// Delete is reported with Group.StateDeleted.
+	Delete []kafka.TopicPartition
+	// Initialize is reported with Group.StateInitialized.
+	Initialize []Start
+	// StateEpoch is the state epoch for Initialize.
+	StateEpoch kafka.MemberEpoch
+}
+
+// Start is a partition's start offset. With kafka.NoOffset, share.auto.offset.reset applies.
+type Start struct {
+	Partition kafka.TopicPartition
+	Offset    kafka.Offset
+}
+
+// Empty reports whether there is nothing to do.
+func (w Work) Empty() bool { return len(w.Delete)+len(w.Initialize) == 0 }
+
+// Work returns the pending requests. It depends only on the group's records and the topics, so a
+// new coordinator continues where the previous one stopped.
+func (g *Group) Work(topics consumer.Topics) Work {
+	if g.isSettled(topics) {
+		return Work{}
+	}
+	w := g.states(topics).work(topicIDs(g.subscription(nil), topics), topics)
+	w.StateEpoch = g.epoch()
+	return w
+}
+
+// StateInitialized records that partitions have state, which makes them assignable.
+func (g *Group) StateInitialized(c *Call, partitions []kafka.TopicPartition) {
+	s := g.states(c.Topics)
+	done := slices.DeleteFunc(setOf(partitions), func(t assign.TopicPartitions) bool {
+		return !s.uses(t.Topic)
+	})
+	s.update(&s.initializing, subtract(s.initializing, done))
+	s.update(&s.initialized, union(s.initialized, done))
+	g.writeStates(c, s)
+}
+
+// StateDeleted records that partitions have no state. A topic stays in the deleting list unless all
+// its partitions are given.
+func (g *Group) StateDeleted(c *Call, partitions []kafka.TopicPartition) {
+	s := g.states(c.Topics)
+	s.update(&s.deleting, wholeTopics(topicsOf(subtract(s.deleting, setOf(partitions))), c.Topics))
+	g.writeStates(c, s)
+}
+
+// HasState reports whether the share coordinator may have state for the group.
+func (g *Group) HasState(topics consumer.Topics) bool {
+	s := g.states(topics)
+	return len(s.initializing)+len(s.initialized)+len(s.deleting) > 0
+}
+
+func (g *Group) states(topics consumer.Topics) *states {
+	s := &states{}
+	if g.listed == nil {
+		return s
+	}
+	existing := func(list []record.ShareTopic) (found []assign.TopicPartitions) {
+		for _, t := range list {
+			if _, ok := topics.TopicName(t.TopicID); ok {
+				found = append(found, assign.TopicPartitions{Topic: t.TopicID, Partitions: t.Partitions})
+			}
+		}
+		s.changed = s.changed || len(found) < len(list)
+		return found
+	}
+	s.initializing = assign.MakeSet(existing(g.listed.InitializingTopics))
+	s.initialized = assign.MakeSet(existing(g.listed.InitializedTopics))
+	// Kafka can leave a topic both in use and deleting. Its state must be kept.
+	deleting := slices.DeleteFunc(topicsOf(existing(g.listed.DeletingTopics)), s.uses)
+	s.deleting = wholeTopics(deleting, topics)
+	return s
+}
+
+func (g *Group) writeStates(c *Call, s *states) {
+	if !s.changed {
+		return
+	}
+	value := &record.ShareGroupStatePartitionMetadataValue{
+		InitializingTopics: encodeTopics(s.initializing, c.Topics),
+		InitializedTopics:  encodeTopics(s.initialized, c.Topics),
+		DeletingTopics:     encodeTopics(s.deleting, c.Topics)}
+	for i := range value.DeletingTopics {
+		value.DeletingTopics[i].Partitions = nil
+	}
+	c.Decision.Write(&record.ShareGroupStatePartitionMetadata{GroupID: g.id, Value: value})
+}
+
+func (s *states) update(set *assign.Set, value assign.Set) {
+	s.changed = s.changed || !set.Equal(value)
+	*set = value
+}
+
+// uses reports whether a topic is initializing or initialized.
+func (s *states) uses(id kafka.TopicID) bool {
+	return s.initializing.Of(id) != nil || s.initialized.Of(id) != nil
+}
+
+// lists reports whether a topic may have state.
+func (s *states) lists(id kafka.TopicID) bool { return s.uses(id) || s.deleting.Of(id) != nil }
+
+// add marks unlisted topics as initializing. A topic whose state is being deleted has to wait.
+func (s *states) add(ids []kafka.TopicID, topics consumer.Topics) {
+	added := wholeTopics(slices.DeleteFunc(slices.Clone(ids), s.lists), topics)
+	s.update(&s.initializing, union(s.initializing, added))
+}
+
+func (s *states) work(subscribed []kafka.TopicID, topics consumer.Topics) Work {
+	w := Work{Delete: flatten(s.deleting)}
+	for _, p := range flatten(subtract(wholeTopics(subscribed, topics), s.initialized)) {
+		switch {
+		case s.initializing.Has(p.Topic, p.Partition):
+			w.Initialize = append(w.Initialize, Start{p, kafka.NoOffset})
+		case s.uses(p.Topic):
+			w.Initialize = append(w.Initialize, Start{p, 0})
+		}
+	}
+	return w
+}
+
+func topicsOf(topics []assign.TopicPartitions) (ids []kafka.TopicID) {
+	for _, t := range topics {
+		ids = append(ids, t.Topic)
+	}
+	return ids
+}
+
+func encodeTopics(set assign.Set, topics consumer.Topics) (list []record.ShareTopic) {
+	for _, t := range set {
+		name, _ := topics.TopicName(t.Topic)
+		list = append(list, record.ShareTopic{TopicID: t.Topic, TopicName: name,
+			Partitions: t.Partitions})
+	}
+	return list
+}

@@ -1,0 +1,82 @@
+package share
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"odradek/core/coordinator/group/assign"
+	"odradek/core/coordinator/group/metadatahash"
+	"odradek/core/coordinator/group/record"
+	"odradek/core/kafka"
+	"odradek/core/order"
+)
+
+// rebalance writes a new group epoch.
+func (g *Group) rebalance(c *Call, epoch kafka.MemberEpoch, hash int64, cause string) {
+	c.Decision.Write(g.epochRecord(epoch, hash))
+	c.Log.Info("group rebalance started", "group", g.id, "epoch", epoch, "cause", cause,
+		"client_id", c.Client.ID)
+}
+
+// metadataHash hashes the named topics, which are sorted (KIP-1101).
+func metadataHash(c *Call, names []string) int64 {
+	var hashes []int64
+	for _, name := range names {
+		if id, ok := c.Topics.TopicID(name); ok {
+			hashes = append(hashes, c.Hashes.Of(c.Topics, id, name))
+		}
+	}
+	return metadatahash.Group(hashes)
+}
+
+// targeted returns the union of the members' target assignments.
+func (g *Group) targeted() assign.Set {
+	var all []assign.TopicPartitions
+	for id := range g.members.Entries() {
+		target, _ := g.targets.Get(id)
+		all = append(all, target...)
+	}
+	return assign.MakeSet(all)
+}
+
+// assignmentDelay returns the rest of the assignment interval. A timestamp in the future means
+// that the clock was set back, and causes no delay.
+func (h *heartbeat) assignmentDelay() time.Duration {
+	last := h.g.assignment
+	if last == nil || last.AssignmentTimestamp == 0 || last.AssignmentTimestamp > h.Wall {
+		return 0
+	}
+	age := kafka.Milliseconds(int64(h.Wall - last.AssignmentTimestamp))
+	return max(h.Settings.AssignmentInterval-age, 0)
+}
+
+// retarget computes the target assignment and writes the targets that change.
+func (h *heartbeat) retarget(assignable assign.Set) {
+	g := h.g
+	members := []assign.Member{{ID: h.memberID, Topics: topicIDs(h.names, h.Topics), Target: h.target}}
+	for id, m := range g.members.Entries() {
+		if id != h.memberID {
+			target, _ := g.targets.Get(id)
+			members = append(members, assign.Member{ID: id, Target: target,
+				Topics: topicIDs(m.SubscribedTopicNames, h.Topics)})
+		}
+	}
+	order.Sort(members, func(a, b assign.Member) int { return cmp.Compare(a.ID, b.ID) })
+	for _, m := range members {
+		slices.SortFunc(m.Topics, kafka.TopicID.Compare)
+	}
+	for i, target := range assignSimple(members, assignable) {
+		id := members[i].ID
+		if id == h.memberID {
+			h.target = target
+		}
+		if !g.targets.Has(id) || !target.Equal(members[i].Target) {
+			h.Decision.Write(g.targetRecord(id, target))
+		}
+	}
+	h.assignmentEpoch = h.epoch
+	h.Decision.Write(&record.ShareGroupTargetAssignmentMetadata{GroupID: g.id,
+		Value: &record.ShareGroupTargetAssignmentMetadataValue{AssignmentEpoch: h.epoch,
+			AssignmentTimestamp: h.Wall}})
+}
