@@ -48,8 +48,14 @@ var checks = [...]check{
 	wire.KeyConsumerGroupHeartbeat:  typed((*Guard).consumerGroupHeartbeat),
 	wire.KeyConsumerGroupDescribe:   typed((*Guard).consumerGroupDescribe),
 	wire.KeyDescribeTopicPartitions: typed((*Guard).describeTopicPartitions),
-	wire.KeyShareGroupDescribe:      typed((*Guard).shareGroupDescribe),
-	wire.KeyStreamsGroupDescribe:    typed((*Guard).streamsGroupDescribe),
+
+	wire.KeyShareGroupHeartbeat:       typed((*Guard).shareGroupHeartbeat),
+	wire.KeyShareGroupDescribe:        typed((*Guard).shareGroupDescribe),
+	wire.KeyStreamsGroupHeartbeat:     typed((*Guard).streamsGroupHeartbeat),
+	wire.KeyStreamsGroupDescribe:      typed((*Guard).streamsGroupDescribe),
+	wire.KeyDescribeShareGroupOffsets: typed((*Guard).describeShareGroupOffsets),
+	wire.KeyAlterShareGroupOffsets:    typed((*Guard).alterShareGroupOffsets),
+	wire.KeyDeleteShareGroupOffsets:   typed((*Guard).deleteShareGroupOffsets),
 }
 
 func checkOf(key int16) check {

@@ -82,6 +82,9 @@ func (g *Guard) describeGroups(q *kmsg.DescribeGroupsRequest) kmsg.Response {
 	})
 }
 
+const hiddenTopics = "The group has described topic(s) that the client is not authorized to" +
+	" describe."
+
 func (g *Guard) consumerGroupDescribe(q *kmsg.ConsumerGroupDescribeRequest) kmsg.Response {
 	refused := refuseGroups(
 		&kmsg.ConsumerGroupDescribeRequest{Groups: distinct(take(&q.Groups, g.group))})
@@ -95,27 +98,10 @@ func (g *Guard) consumerGroupDescribe(q *kmsg.ConsumerGroupDescribeRequest) kmsg
 			one := &r.Groups[i]
 			if slices.ContainsFunc(one.Members, hasHidden) {
 				*one = kmsg.ConsumerGroupDescribeResponseGroup{Group: one.Group, ErrorCode: topicDenied,
-					AuthorizedOperations: operationsNotAsked, ErrorMessage: kmsg.StringPtr(
-						"The group has described topic(s) that the client is not authorized to describe.")}
+					AuthorizedOperations: operationsNotAsked, ErrorMessage: kmsg.StringPtr(hiddenTopics)}
 			}
 			g.limitOperations(&one.AuthorizedOperations, acl.Group, one.Group)
 		}
 		r.Groups = append(refused.(*kmsg.ConsumerGroupDescribeResponse).Groups, r.Groups...)
-	})
-}
-
-// shareGroupDescribe and streamsGroupDescribe need not look at members and their topics: there are
-// no groups of these types.
-func (g *Guard) shareGroupDescribe(q *kmsg.ShareGroupDescribeRequest) kmsg.Response {
-	refused := refuseGroups(&kmsg.ShareGroupDescribeRequest{GroupIDs: take(&q.GroupIDs, g.group)})
-	return amend(g, func(r *kmsg.ShareGroupDescribeResponse) {
-		r.Groups = append(refused.(*kmsg.ShareGroupDescribeResponse).Groups, r.Groups...)
-	})
-}
-
-func (g *Guard) streamsGroupDescribe(q *kmsg.StreamsGroupDescribeRequest) kmsg.Response {
-	refused := refuseGroups(&kmsg.StreamsGroupDescribeRequest{Groups: take(&q.Groups, g.group)})
-	return amend(g, func(r *kmsg.StreamsGroupDescribeResponse) {
-		r.Groups = append(refused.(*kmsg.StreamsGroupDescribeResponse).Groups, r.Groups...)
 	})
 }

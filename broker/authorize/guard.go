@@ -79,6 +79,8 @@ func (g *Guard) group(id string) bool { return g.require(g.rights.Group, acl.Gro
 
 func (g *Guard) topic(name string) bool { return g.require(g.rights.Topic, acl.Topic, name) }
 
+func (g *Guard) deniesTopic(name string) bool { return !g.topic(name) }
+
 func (g *Guard) require(operation acl.Operation, resource acl.ResourceType, name string) bool {
 	action := acl.Action{Operation: operation, Resource: resource, Name: name}
 	decision := g.instead

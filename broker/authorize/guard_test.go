@@ -68,7 +68,8 @@ func ask(t *testing.T, key, version int16, entries []acl.Entry) (answer, handled
 // Every version of every API is handled with the rights of its row, and refused without.
 func TestEveryAPIIsAuthorizedByItsRow(t *testing.T) {
 	refusal := regexp.MustCompile(`"ErrorCode":(29|30|31|53)\b`)
-	withoutHandler := []int16{wire.KeyProduce, wire.KeyFetch, wire.KeyOffsetCommit}
+	withoutHandler := []int16{wire.KeyProduce, wire.KeyFetch, wire.KeyOffsetCommit,
+		wire.KeyShareFetch, wire.KeyShareAcknowledge}
 	filtered := []int16{wire.KeyListGroups, wire.KeyListTransactions, wire.KeyDescribeTopicPartitions}
 	for _, api := range append(wire.Table(), wire.PeerTable()...) {
 		rights := wire.RightsOf(api.Key)

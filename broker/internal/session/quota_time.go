@@ -76,7 +76,10 @@ func (s *Server) handleTimed(t *task.Task, q *Request, handle Handler,
 // isInterBroker reports whether a request claims to come from another broker.
 func isInterBroker(body kmsg.Request) bool {
 	switch q := body.(type) {
-	case *kmsg.WriteTxnMarkersRequest:
+	case *kmsg.WriteTxnMarkersRequest,
+		*kmsg.InitializeShareGroupStateRequest, *kmsg.ReadShareGroupStateRequest,
+		*kmsg.WriteShareGroupStateRequest, *kmsg.DeleteShareGroupStateRequest,
+		*kmsg.ReadShareGroupStateSummaryRequest:
 		return true
 	case *kmsg.AddPartitionsToTxnRequest:
 		return q.Version >= 4

@@ -1,0 +1,53 @@
+package authorize
+
+import (
+	"slices"
+
+	"odradek/core/acl"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// streamsGroupHeartbeat does not authorize the creation of internal topics: only the handler knows
+// which are missing.
+func (g *Guard) streamsGroupHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) kmsg.Response {
+	hasHidden := func(s kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) bool {
+		return g.deniesAny(slices.Concat(s.SourceTopics, s.RepartitionSinkTopics),
+			slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics))
+	}
+	code := groupDenied
+	if g.group(q.Group) {
+		if q.Topology == nil || !slices.ContainsFunc(q.Topology.Subtopologies, hasHidden) {
+			return g.handle()
+		}
+		code = topicDenied
+	}
+	return &kmsg.StreamsGroupHeartbeatResponse{ErrorCode: code,
+		Status: []kmsg.StreamsGroupHeartbeatResponseStatus{}}
+}
+
+func (g *Guard) streamsGroupDescribe(q *kmsg.StreamsGroupDescribeRequest) kmsg.Response {
+	denied := refuseGroups(&kmsg.StreamsGroupDescribeRequest{Groups: take(&q.Groups, g.group)})
+	hasHidden := func(s kmsg.StreamsGroupDescribeResponseGroupTopologySubtopology) bool {
+		return g.deniesAny(slices.Concat(s.SourceTopics, s.RepartitionSinkTopics),
+			slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics))
+	}
+	return amend(g, func(r *kmsg.StreamsGroupDescribeResponse) {
+		for i := range r.Groups {
+			group := &r.Groups[i]
+			if group.Topology != nil && slices.ContainsFunc(group.Topology.Subtopologies, hasHidden) {
+				*group = kmsg.StreamsGroupDescribeResponseGroup{Group: group.Group, ErrorCode: topicDenied,
+					AuthorizedOperations: operationsNotAsked, ErrorMessage: kmsg.StringPtr(
+						"The described group uses topics that the client is not authorized to describe.")}
+			}
+			g.limitOperations(&group.AuthorizedOperations, acl.Group, group.Group)
+		}
+		r.Groups = append(denied.(*kmsg.StreamsGroupDescribeResponse).Groups, r.Groups...)
+	})
+}
+
+// deniesAny reports whether the caller lacks the API's permission for any of the topics.
+func (g *Guard) deniesAny(names []string, internal []kmsg.TopicInfo) bool {
+	return slices.ContainsFunc(names, g.deniesTopic) ||
+		slices.ContainsFunc(internal, func(t kmsg.TopicInfo) bool { return !g.topic(t.Topic) })
+}
