@@ -43,7 +43,8 @@ func (k *Kafka) bound(name, which string) int64 {
 }
 
 func boundName(name, which string) string {
-	return strings.Replace(name, "consumer.", "group.consumer."+which+".", 1)
+	protocol, rest, _ := strings.Cut(name, ".")
+	return "group." + protocol + "." + which + "." + strings.TrimPrefix(rest, "num.")
 }
 
 // alterGroup changes the settings of a group.
@@ -57,8 +58,14 @@ func (a *alteration) alterGroup(name string, changes []change) *refusal {
 	}
 	for _, c := range changes { // in the order of the request
 		_, known := config.Group(c.name)
-		if _, isSet := valueIn(settings, c.name); isSet && !known {
+		value, isSet := valueIn(settings, c.name)
+		if isSet && !known {
 			return refuse(kafka.ErrInvalidConfig, "%s", config.WhyNoGroupSetting(c.name))
+		}
+		if c.name == config.GroupDeadLetterTopic {
+			if why := refuseDeadLetterName(strings.TrimSpace(value)); why != nil {
+				return why
+			}
 		}
 	}
 	if why := a.refuseGroupSettings(name, settings); why != nil || a.validateOnly {
@@ -91,18 +98,44 @@ func (k *Kafka) refuseGroupSettings(group string, settings Settings) *refusal {
 		}
 		return k.Broker.number("group." + name)
 	}
-	for _, name := range []string{config.GroupHeartbeatIntervalMs, config.GroupSessionTimeoutMs,
-		config.GroupAssignmentIntervalMs} {
+	for _, name := range boundedGroupSettings() {
 		switch {
-		case value(name) < k.bound(name, "min"):
+		case name != config.GroupStreamsStandbyReplicas && value(name) < k.bound(name, "min"):
 			return refuse(code, "%s must be greater than or equal to %s", name, boundName(name, "min"))
 		case value(name) > k.bound(name, "max"):
 			return refuse(code, "%s must be less than or equal to %s", name, boundName(name, "max"))
 		}
 	}
-	if value(config.GroupSessionTimeoutMs) <= value(config.GroupHeartbeatIntervalMs) {
-		return refuse(code, "%s must be greater than %s", config.GroupSessionTimeoutMs,
-			config.GroupHeartbeatIntervalMs)
+	for _, protocol := range []string{"consumer", "share", "streams"} {
+		session, heartbeat := protocol+".session.timeout.ms", protocol+".heartbeat.interval.ms"
+		if value(session) <= value(heartbeat) {
+			return refuse(code, "%s must be greater than %s", session, heartbeat)
+		}
+	}
+	const first, limit = config.GroupShareBackoffMs, config.GroupShareBackoffMaxMs
+	_, hasFirst := valueIn(settings, first)
+	if _, hasLimit := valueIn(settings, limit); hasFirst && hasLimit && value(limit) < value(first) {
+		return refuse(code, "%s must be greater than or equal to %s", limit, first)
 	}
 	return nil
+}
+
+// boundedGroupSettings returns the settings with broker-level bounds, in the order of validation.
+func boundedGroupSettings() []string {
+	return []string{config.GroupHeartbeatIntervalMs, config.GroupSessionTimeoutMs,
+		config.GroupAssignmentIntervalMs, config.GroupShareHeartbeatIntervalMs,
+		config.GroupShareSessionTimeoutMs, config.GroupShareRecordLockDurationMs,
+		config.GroupShareDeliveryCountLimit, config.GroupShareRecordLocks,
+		config.GroupShareAssignmentIntervalMs, config.GroupStreamsHeartbeatIntervalMs,
+		config.GroupStreamsSessionTimeoutMs, config.GroupStreamsStandbyReplicas,
+		config.GroupStreamsAssignmentIntervalMs}
+}
+
+// refuseDeadLetterName rejects a dead-letter topic that lacks the default prefix.
+func refuseDeadLetterName(topic string) *refusal {
+	if topic == "" || strings.HasPrefix(topic, "dlq.") {
+		return nil
+	}
+	return refuse(kafka.ErrInvalidConfig, "%s: DLQ topic name must start with 'dlq.' (%s)",
+		config.GroupDeadLetterTopic, config.DeadLetterTopicPrefix)
 }

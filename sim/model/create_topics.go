@@ -246,6 +246,9 @@ func (k *Kafka) settingsOfNew(t *Topic) []kmsg.CreateTopicsResponseTopicConfig {
 	var all []kmsg.CreateTopicsResponseTopicConfig
 	definitions := config.Topics()
 	for i := range definitions {
+		if _, set := valueIn(t.Settings, definitions[i].Name); definitions[i].Extension && !set {
+			continue
+		}
 		one := kmsg.NewCreateTopicsResponseTopicConfig()
 		one.Name = definitions[i].Name
 		value, source := k.Value(t, one.Name), k.source(t, &definitions[i])

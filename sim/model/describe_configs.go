@@ -102,6 +102,8 @@ func (d *description) describeTopic(t *Topic) {
 		var sets []set
 		if _, ok := valueIn(t.Settings, definition.Name); ok {
 			sets = append(sets, set{Setting{definition.Name, value}, config.FromTopic})
+		} else if definition.Extension && len(d.asked.ConfigNames) == 0 {
+			continue
 		}
 		var standIns []string
 		for _, s := range definition.Synonyms {

@@ -13,11 +13,10 @@ type feature struct {
 	least, most int16
 }
 
-// features are those that there are. Source: Kafka 4.3, MetadataVersion, GroupVersion and
-// TransactionVersion.
+// features are those that there are. Source: Kafka 4.3, Feature.
 func features() []feature {
 	return []feature{{"group.version", 0, 1}, {"metadata.version", 7, 30},
-		{"transaction.version", 0, 2}}
+		{"share.version", 0, 1}, {"streams.version", 0, 1}, {"transaction.version", 0, 2}}
 }
 
 // Kinds of updates. Source: KIP-778.

@@ -51,7 +51,7 @@ func (a *Asker) clusterID() *string {
 
 func (a *Asker) apiVersions() kmsg.Request {
 	q := kmsg.NewPtrApiVersionsRequest()
-	q.ClientSoftwareName, q.ClientSoftwareVersion = "examiner", "1.0"
+	q.ClientSoftwareName, q.ClientSoftwareVersion = "model-client", "1.0"
 	q.ClusterID, q.NodeID = a.clusterID(), int32(a.state.Broker.ID)
 	return q
 }

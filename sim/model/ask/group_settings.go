@@ -1,6 +1,9 @@
 package ask
 
 import (
+	"slices"
+	"strings"
+
 	"odradek/core/metadata/config"
 	"odradek/core/wire"
 
@@ -53,10 +56,19 @@ func (a *Asker) alterGroupSettings() kmsg.Request {
 // then one that they do not have.
 func (a *Asker) groupSetting() (name, value string) {
 	if !a.state.Broker.Apache && a.draw.OneIn(16) {
-		return oneOf(a.draw, []string{"share.session.timeout.ms", "streams.session.timeout.ms",
+		return oneOf(a.draw, []string{"share.unknown", "streams.num.warmup.replicas",
 			"session.timeout.ms", "consumer.unknown", ""}), "45000"
 	}
-	definition := oneOf(a.draw, config.Groups())
+	// Favor consumer settings: the model checks their effects too.
+	consumer := a.draw.OneIn(2)
+	definition := oneOf(a.draw, slices.DeleteFunc(slices.Clone(config.Groups()),
+		func(d config.Definition) bool {
+			return strings.HasPrefix(d.Name, "consumer.") != consumer || d.Extension && a.state.Broker.Apache
+		}))
+	if definition.Type == config.String {
+		return definition.Name, oneOf(a.draw, []string{"", "dlq.jobs", "earliest", "read_committed",
+			"by_duration:P1DT2H-3.5S", "by_duration:-PT1S", "by_duration:PT1.5H", "by_duration:P"})
+	}
 	if a.draw.OneIn(4) {
 		return definition.Name, Value(a.draw, &definition)
 	}

@@ -1,18 +1,20 @@
 package ask
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/metadata/config"
 	"odradek/sim/chance"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // setting draws a setting of topics.
 func (a *Asker) setting() *config.Definition {
-	definitions := config.Topics()
+	definitions := slices.DeleteFunc(slices.Clone(config.Topics()),
+		func(d config.Definition) bool { return d.Extension && a.state.Broker.Apache })
 	return &definitions[a.draw.Below(uint64(len(definitions)))]
 }
 

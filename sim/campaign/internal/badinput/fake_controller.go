@@ -16,7 +16,7 @@ import (
 // returns invalid responses, and the node must try the next one.
 
 // fakeControllerAddress is where that program listens.
-const fakeControllerAddress env.Address = "impostor:9093"
+const fakeControllerAddress env.Address = "fake-controller:9093"
 
 // fakeController sends an invalid response to every request. It implements env.Door.
 type fakeController struct{ draw chance.Stream }
@@ -26,11 +26,11 @@ func AddFakeController(r *harness.Run) {
 	if !r.Shape.Traits.FakeController {
 		return
 	}
-	door := &fakeController{chance.New(r.Shape.Seed, "impostor")}
-	r.World.AddClient("impostor", func(w *env.World) {
+	door := &fakeController{chance.New(r.Shape.Seed, "fake-controller")}
+	r.World.AddClient("fake-controller", func(w *env.World) {
 		options := env.Options{FrameBytesMax: 1 << 20, UnsentBytesMax: 1 << 20}
 		if _, err := w.Network.Listen(fakeControllerAddress, options, door); err != nil {
-			r.World.Fail("impostor", err.Error())
+			r.World.Fail("fake-controller", err.Error())
 		}
 	})
 }

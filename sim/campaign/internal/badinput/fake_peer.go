@@ -80,7 +80,7 @@ func (s *fakePeer) checkAPIVersions(t *task.Task, n *harness.Node) {
 	defer conn.Close()
 	q := kmsg.NewPtrApiVersionsRequest()
 	q.SetVersion(3)
-	q.ClientSoftwareName, q.ClientSoftwareVersion = "stranger", "1"
+	q.ClientSoftwareName, q.ClientSoftwareVersion = "fake-peer", "1"
 	_, response := conn.Call(t, q)
 	reply, responded := response.(*kmsg.ApiVersionsResponse)
 	if !responded {

@@ -24,7 +24,7 @@ import (
 const burstMax = 8
 
 // modelResetSite is the site reached when too many responses were lost to continue checking.
-const modelResetSite = "an examiner begins anew"
+const modelResetSite = "a model client resets"
 
 // modelClient sends requests of every version and checks each response against sim/model. It uses
 // its own topics and groups.

@@ -29,7 +29,7 @@ const (
 // connections.
 const (
 	heldProducer = "idempotent-1"
-	heldClientID = "greedy-producer"
+	heldClientID = "flood-producer"
 )
 
 // flooder sets a quota for a new client ID and floods a broker over several connections, ignoring
@@ -58,7 +58,7 @@ func Add(r *harness.Run) {
 			o.ClientID, o.Unthrottled = heldClientID, false
 		}
 	})
-	r.AddActor("greedy", func(a *harness.Actor) harness.Role {
+	r.AddActor("flood", func(a *harness.Actor) harness.Role {
 		a.ExpectsDelays = true
 		return &flooder{Actor: a}
 	})

@@ -7,7 +7,7 @@ import (
 )
 
 // IsModelName reports whether a topic or group belongs to a model client.
-func IsModelName(name string) bool { return strings.HasPrefix(name, "examiner-") }
+func IsModelName(name string) bool { return strings.HasPrefix(name, "model-client-") }
 
 // IsQuotaRecord reports whether a record belongs to the quota workload.
 func IsQuotaRecord(entry record.Record) bool {
@@ -16,7 +16,7 @@ func IsQuotaRecord(entry record.Record) bool {
 }
 
 // IsQuotaClientID reports whether a client ID belongs to the quota workload.
-func IsQuotaClientID(id *string) bool { return id != nil && strings.HasPrefix(*id, "greedy-") }
+func IsQuotaClientID(id *string) bool { return id != nil && strings.HasPrefix(*id, "flood-") }
 
 // IsGeneratedUser reports whether the authentication client or a model client added the user.
 func IsGeneratedUser(name string) bool {

@@ -38,9 +38,9 @@ func ResumeAfterPowerLoss(r *harness.Run, scan *clients.Scanner, writers *client
 	inherit(r, &first.WithoutRetention, &r.Recorder.WithoutRetention, origins, false)
 	inherit(r, &first.WithRetention, &r.Recorder.WithRetention, origins, true)
 	r.Stopping = false
-	r.AddActor("heir-idempotent", writers.NewIdempotent)
-	r.AddActor("heir-plain", writers.NewPlain)
-	r.AddActor("heir-consumer", clients.NewConsumer)
+	r.AddActor("recovery-idempotent", writers.NewIdempotent)
+	r.AddActor("recovery-plain", writers.NewPlain)
+	r.AddActor("recovery-consumer", clients.NewConsumer)
 	r.World.RunFor(harness.SettleTime)
 	r.Stopping = true
 	r.Await("the clients finish after the power loss", harness.StepTimeout, r.AllDone)

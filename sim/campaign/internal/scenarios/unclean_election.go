@@ -60,7 +60,7 @@ func ElectUncleanly(r *harness.Run) {
 	if a == nil {
 		return
 	}
-	g := &uncleanElection{TopicOwner: clients.AddTopicOwner(r, "gambler", invariants.UncleanTopic)}
+	g := &uncleanElection{TopicOwner: clients.AddTopicOwner(r, "unclean", invariants.UncleanTopic)}
 	byRequest := draw.OneIn(2)
 	g.Do("the topic is made", func(t *task.Task) { g.Create(t, !byRequest, 1, a, b) })
 	g.Do("first records", func(t *task.Task) { g.shared = g.write(t, 2, true) })

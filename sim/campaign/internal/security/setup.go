@@ -47,7 +47,7 @@ func Add(r *harness.Run) {
 		o.LoginAt = func(to env.Address) *config.Login { return loginAt(r, to) }
 	})
 	r.AddActors(2, "login", newAuthClient)
-	r.AddActors(1, "rights", newACLClient)
+	r.AddActors(1, "acl-client", newACLClient)
 }
 
 func passwordOf(user string) string { return user + "-secret" }

@@ -22,7 +22,7 @@ func Add(r *harness.Run) *Workload {
 	w := &Workload{run: r}
 	if r.Shape.Takeover != 0 {
 		r.Ledger.Ignore(isTaken)
-		r.AddActor("taken-reader",
+		r.AddActor("takeover-reader",
 			func(a *harness.Actor) harness.Role { return &reader{Actor: a, shared: w} })
 	}
 	return w

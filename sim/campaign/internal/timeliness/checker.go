@@ -51,7 +51,7 @@ func Check(r *harness.Run) {
 		!draw.OneIn(timelyOneIn) {
 		return
 	}
-	k := &checker{TopicOwner: clients.AddTopicOwner(r, "timekeeper", ""), draw: draw,
+	k := &checker{TopicOwner: clients.AddTopicOwner(r, "timeliness", ""), draw: draw,
 		replicas: r.Cluster.Brokers[:min(3, r.Shape.Nodes)]}
 	k.prepare()
 	defer r.WatchSteady()()

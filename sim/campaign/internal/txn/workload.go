@@ -33,7 +33,7 @@ func Draw(s *shape.Shape) {
 func Add(r *harness.Run) harness.Workload {
 	w := &workload{}
 	r.Ledger.Ignore(func(name string) bool { return name == transacted || name == derived })
-	r.AddActors(r.Shape.TxnProducers, "transactor", w.newTransactor)
+	r.AddActors(r.Shape.TxnProducers, "txn-producer", w.newTransactor)
 	r.AddActors(r.Shape.Transformers, "transformer", w.newTransformer)
 	if r.Shape.TxnProducers > 0 || r.Shape.Nodes > 1 { // cluster scenarios use transactions too
 		r.OnEvent(aimFaults)
