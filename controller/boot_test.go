@@ -24,7 +24,8 @@ func TestBootstrapIsWrittenOnce(t *testing.T) {
 	for name, level := range n.view.Image.Features() {
 		got[name] = level
 	}
-	want := map[string]int16{"group.version": 1, "metadata.version": 30, "transaction.version": 2}
+	want := map[string]int16{"group.version": 1, "metadata.version": 30, "share.version": 1,
+		"streams.version": 1, "transaction.version": 2}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}

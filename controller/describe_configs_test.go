@@ -34,7 +34,7 @@ func TestResourcesAreRepeatedWithinBounds(t *testing.T) {
 	refused := 0
 	for i, r := range response.Resources[:mentions] {
 		switch {
-		case r.ErrorCode == int16(kafka.ErrInvalidRequest) && i > 500:
+		case r.ErrorCode == int16(kafka.ErrInvalidRequest) && i > 300:
 			refused++
 		case r.ErrorCode != 0 || len(r.Configs) != settings:
 			t.Fatalf("mention %d: code %d, %d settings", i, r.ErrorCode, len(r.Configs))

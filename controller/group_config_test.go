@@ -99,19 +99,18 @@ func TestSoManyGroupsHaveSettings(t *testing.T) {
 	}
 }
 
-// TestSettingsOfKafkasOtherGroups: a directory that Kafka made may have settings
-// of share groups; they stay, and may be deleted.
-func TestSettingsOfKafkasOtherGroups(t *testing.T) {
+// Settings that a newer Kafka has stored are preserved and can be deleted.
+func TestUnknownGroupSettings(t *testing.T) {
 	n := newNode(t)
 	value := "50000"
 	n.apply(t, []record.Record{&record.ConfigRecord{ResourceType: record.GroupResource,
-		ResourceName: "g", Name: "share.session.timeout.ms", Value: &value}})
+		ResourceName: "g", Name: "streams.num.warmup.replicas", Value: &value}})
 	request := setForGroups("consumer.session.timeout.ms", "51000", "g")
 	records, response := controller.IncrementalAlterConfigs(n.view, client(), request)
 	if len(records) != 1 || response.Resources[0].ErrorCode != 0 {
 		t.Errorf("%d records, %+v", len(records), response.Resources[0])
 	}
-	request.Resources[0].Configs[0].Name = "share.session.timeout.ms"
+	request.Resources[0].Configs[0].Name = "streams.num.warmup.replicas"
 	request.Resources[0].Configs[0].Op = kmsg.IncrementalAlterConfigOpDelete
 	records, response = controller.IncrementalAlterConfigs(n.view, client(), request)
 	if len(records) != 1 || response.Resources[0].ErrorCode != 0 {
@@ -120,5 +119,22 @@ func TestSettingsOfKafkasOtherGroups(t *testing.T) {
 	n.apply(t, records)
 	if left := n.view.Image.Config(image.GroupResource("g")).Entries(); len(left) != 0 {
 		t.Errorf("%v", left)
+	}
+}
+
+func TestDeadLetterTopicNames(t *testing.T) {
+	for _, c := range []struct {
+		prefix, topic string
+		valid         bool
+	}{
+		{"dlq.", "dlq.jobs", true}, {"dlq.", "", true}, {"dlq.", "jobs", false},
+		{"dlq.", "dlq./jobs", false}, {"", "jobs", true}, {"", "__consumer_offsets", false},
+	} {
+		n := newNode(t, config.Entry{Name: config.DeadLetterTopicPrefix, Value: c.prefix})
+		records, response := controller.IncrementalAlterConfigs(n.view, client(),
+			setForGroups(config.GroupDeadLetterTopic, c.topic, "g"))
+		if r := response.Resources[0]; (r.ErrorCode == 0) != c.valid || (len(records) > 0) != c.valid {
+			t.Errorf("%+v: %d records, error %d", c, len(records), r.ErrorCode)
+		}
 	}
 }

@@ -41,10 +41,8 @@ func TestAGroupFollowsTheNode(t *testing.T) {
 // TestWhyAGroupHasNoSuchSetting: what Kafka has and what it has not.
 func TestWhyAGroupHasNoSuchSetting(t *testing.T) {
 	for name, want := range map[string]string{
-		"share.isolation.level":      "configures share groups",
-		"streams.session.timeout.ms": "configures streams groups",
-		"shared":                     "Unknown group config name: shared",
-		"retention.ms":               "Unknown group config name: retention.ms",
+		"shared":       "Unknown group config name: shared",
+		"retention.ms": "Unknown group config name: retention.ms",
 	} {
 		if got := config.WhyNoGroupSetting(name); !strings.Contains(got, want) {
 			t.Errorf("%s: %s", name, got)

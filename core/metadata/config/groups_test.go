@@ -96,15 +96,14 @@ func TestGroupSettingsAgainstKafka(t *testing.T) {
 	}
 }
 
-// TestWhatHasNoEffectHereIsSaid: share and streams groups are Kafka's.
 func TestWhatHasNoEffectHereIsSaid(t *testing.T) {
 	for setting, want := range map[string]string{
-		"group.coordinator.rebalance.protocols=classic,consumer,streams": "line 1: streams in" +
+		"group.coordinator.rebalance.protocols=classic,consumer,share": "line 1: share in" +
 			" group.coordinator.rebalance.protocols has no effect. ",
 		"group.coordinator.append.linger.ms=5": "line 1:" +
 			" group.coordinator.append.linger.ms has no effect. ",
-		"group.streams.max.size=5": "line 1:" +
-			" group.streams.max.size has no effect: it configures streams groups",
+		"group.streams.max.siz=5":          "line 1: group.streams.max.siz has no effect",
+		"share.auto.offset.reset=earliest": "line 1: share.auto.offset.reset has no effect",
 		"group.coordinator.threads=5": "line 1:" +
 			" group.coordinator.threads has no effect:",
 	} {

@@ -51,6 +51,11 @@ func TestDefaultsNeedNothing(t *testing.T) {
 			Offsets: config.OffsetSettings{MetadataMaxBytes: 4096, RetentionMs: 7 * 24 * 3600_000,
 				RetentionCheckIntervalMs: 600000, CommitTimeoutMs: 5000, TopicPartitions: 50,
 				TopicReplicationFactor: 1, TopicSegmentBytes: 100 << 20}},
+		Share: config.ShareSettings{MaxSize: 200, MaxSessions: 2000, InitializeRetryIntervalMs: 30_000,
+			DeadLetterTopicPrefix: "dlq.", UpdatesPerSnapshot: 500, WriteTimeoutMs: 5000,
+			PruneIntervalMs: 300_000, ColdSnapshotIntervalMs: 300_000, TopicPartitions: 50,
+			TopicMinISR: 2, TopicSegmentBytes: 100 << 20},
+		Streams: config.StreamsSettings{Protocol: true, MaxSize: 1<<31 - 1},
 		Cleaner: config.Cleaner{Enabled: true, BackoffMs: 15000, DedupeBytes: 134217728,
 			LoadFactor: 900_000, ReadBytes: 524288}}
 	if diff := cmp.Diff(want, node); diff != "" || len(warnings) > 0 {
@@ -115,7 +120,7 @@ log.retention.check.interval.ms=300000
 		[]string{"localhost:9093"}) || c.Controllers.AdvertisedHost != "localhost" {
 		t.Errorf("others can't join it: %+v", c)
 	}
-	if len(warnings) != 5 || !strings.HasPrefix(warnings[0],
+	if len(warnings) != 3 || !strings.HasPrefix(warnings[0],
 		"server.properties line 10: num.network.threads has no effect: it ") {
 		t.Errorf("%d warnings: %s", len(warnings), strings.Join(warnings, "\n"))
 	}

@@ -61,6 +61,9 @@ func TestDefinitionsHold(t *testing.T) {
 		if found, ok := config.Group(d.Name); !ok || found.Name != d.Name {
 			t.Errorf("group setting %s is not found", d.Name)
 		}
+		if len(d.Synonyms) == 0 {
+			continue
+		}
 		follows, _ := config.Broker(d.Synonyms[0].Name)
 		if follows.Default != d.Default || follows.Type != d.Type {
 			t.Errorf("%s and %s have other defaults", d.Name, follows.Name)
