@@ -4,23 +4,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/coordination"
+	"odradek/broker/internal/dial"
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/storage"
-	"odradek/broker/peer"
 	"odradek/controller"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/txn"
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 )
-
-// Dialer is the part of dial.Dialer that this package uses.
-type Dialer interface {
-	NewBrokerPeer(address env.Address, clientID string) *peer.Peer
-}
 
 // Controller is the part of cluster.Manager that this package uses.
 type Controller interface {
@@ -35,16 +29,15 @@ type Handler struct {
 	store      *storage.Store
 	partitions *partitions.Table
 	router     *coordination.Router
-	dialer     Dialer
 	cluster    Controller
 
 	// producerIDs is the rest of this shard's block of producer IDs.
 	producerIDs producerIDs
 	// transactionsEnded counts the transactions completed here; transactionEnded signals each.
-	transactionsEnded    int
-	transactionEnded     task.Signal
-	markerChannels       map[kafka.BrokerID]*markerChannel
-	verificationChannels map[kafka.BrokerID]*verificationChannel
+	transactionsEnded int
+	transactionEnded  task.Signal
+	markers           *dial.Channel[markerItem, int64, markerResult]
+	verifications     *dial.Channel[verificationItem, string, verificationResult]
 }
 
 // Dependencies are the components that a Handler uses.
@@ -52,15 +45,16 @@ type Dependencies struct {
 	Store      *storage.Store
 	Partitions *partitions.Table
 	Router     *coordination.Router
-	Dialer     Dialer
+	Dialer     dial.Brokers
 	Cluster    Controller
 }
 
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
 	s := &Handler{Context: ctx, store: d.Store, partitions: d.Partitions, router: d.Router,
-		dialer: d.Dialer, cluster: d.Cluster, markerChannels: map[kafka.BrokerID]*markerChannel{},
-		verificationChannels: map[kafka.BrokerID]*verificationChannel{}}
+		cluster: d.Cluster}
+	s.markers = dial.NewChannel(ctx, d.Dialer, s.markerProtocol())
+	s.verifications = dial.NewChannel(ctx, d.Dialer, verificationProtocol())
 	s.shards = shard.Register(ctx, s)
 	s.router.Kinds.Transaction = coordination.Kind{
 		Topic:    kafka.TransactionStateTopic,

@@ -85,7 +85,7 @@ func (s *Handler) sendMarkers(t *task.Task, hosted *partitions.Hosted, end *txn.
 	results := make([]*kmsg.WriteTxnMarkersResponseMarker, len(leaders))
 	task.Each(t, "tell a broker of an end", len(leaders), len(leaders), func(t *task.Task, i int) {
 		marker := markerOf(end, hosted.Epoch(), byLeader[leaders[i]])
-		results[i] = s.markerChannelTo(leaders[i]).call(t, marker)
+		results[i] = s.markers.Call(t, leaders[i], marker, kafka.Never)
 	})
 	for i, result := range results {
 		codes := markerCodes(result)

@@ -45,7 +45,7 @@ func (s *Handler) sendVerification(t *task.Task,
 	}
 	leader := s.Image.Partition(location.Partition).Leader
 	if leader != s.Node.NodeID {
-		result := s.verificationChannelTo(leader).call(t, *item)
+		result := s.verifications.Call(t, leader, *item, kafka.Never)
 		if result == nil || len(result.Topics) != 1 || len(result.Topics[0].Partitions) != 1 {
 			return nil
 		}
