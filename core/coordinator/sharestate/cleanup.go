@@ -1,0 +1,65 @@
+package sharestate
+
+import (
+	"slices"
+
+	"odradek/core/coordinator"
+	"odradek/core/coordinator/sharestate/record"
+	"odradek/core/kafka"
+)
+
+// Scan is the position of a pass over all share partitions, which can take several steps. It must
+// be discarded if the records of a step cannot be written.
+type Scan struct {
+	next record.Key
+	// records is the number of records that preceded the pass.
+	records int
+}
+
+// BeginScan starts a pass for SnapshotAll or RemoveTopics.
+func (c *Coordinator) BeginScan() *Scan { return &Scan{records: c.records} }
+
+// Redundant returns by how many records SnapshotAll and pruning would shorten the log.
+func (c *Coordinator) Redundant() int { return c.records - c.Len() }
+
+// SnapshotAll writes a snapshot of every share partition, so that idle ones do not prevent pruning.
+// Once its last step is committed, the records before BeginScan can be deleted.
+func (c *Coordinator) SnapshotAll(m coordinator.Moment, s *Scan) coordinator.Decision {
+	return c.scan(s, func(key record.Key, p *partition) *record.Snapshot {
+		state := p.State
+		state.SnapshotEpoch, state.Written = p.SnapshotEpoch+1, m.Wall
+		state.Ranges = slices.Clone(p.Ranges)
+		return &record.Snapshot{Key: key, Value: &state}
+	})
+}
+
+// Pruned records that the log before a completed SnapshotAll has been deleted.
+func (c *Coordinator) Pruned(s *Scan) { c.records -= s.records }
+
+// RemoveTopics writes tombstones for the share partitions of deleted topics.
+func (c *Coordinator) RemoveTopics(s *Scan, deleted func(kafka.TopicID) bool) coordinator.Decision {
+	return c.scan(s, func(key record.Key, _ *partition) *record.Snapshot {
+		if !deleted(key.Partition.Topic) {
+			return nil
+		}
+		return &record.Snapshot{Key: key}
+	})
+}
+
+// scan collects the records that visit returns until a batch is full.
+func (c *Coordinator) scan(s *Scan, visit func(record.Key, *partition) *record.Snapshot) (
+	d coordinator.Decision) {
+	space := c.newSpace()
+	for key, p := range c.partitions.From(s.next) {
+		r := visit(key, p)
+		if r == nil {
+			continue
+		}
+		if !space.take(r) {
+			s.next, d.More = key, true
+			break
+		}
+		d.Write(r)
+	}
+	return d
+}

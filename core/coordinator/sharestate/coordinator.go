@@ -1,0 +1,141 @@
+package sharestate
+
+import (
+	"errors"
+
+	"odradek/core/assert"
+	"odradek/core/coordinator"
+	"odradek/core/coordinator/sharestate/record"
+	"odradek/core/kafka"
+	"odradek/core/order"
+)
+
+// Options connect a Coordinator to the broker's current settings and metadata.
+type Options struct {
+	// UpdatesPerSnapshot returns share.coordinator.snapshot.update.records.per.snapshot.
+	UpdatesPerSnapshot func() int
+	// BatchBytesMax returns the state topic's max.message.bytes.
+	BatchBytesMax func() int
+	// Exists reports whether a partition is in the metadata. It is called only for share partitions
+	// that have no state.
+	Exists func(kafka.TopicPartition) bool
+}
+
+// Coordinator is the state machine of one partition of __share_group_state.
+type Coordinator struct {
+	options    Options
+	partitions *order.Map[record.Key, *partition]
+	// records counts the applied records that have not been pruned.
+	records int
+	// written is Handle's scratch set of the keys in the current batch.
+	written map[record.Key]bool
+}
+
+// partition is the state of a share partition. It shares its ranges with no record or response.
+type partition struct {
+	record.State
+	// updates counts the update records since the last snapshot.
+	updates int
+}
+
+// New returns a coordinator without state.
+func New(o Options) *Coordinator {
+	return &Coordinator{options: o, written: map[record.Key]bool{},
+		partitions: order.NewMap[record.Key, *partition](record.Key.Compare)}
+}
+
+// Parse implements coordinator.Machine.
+func (c *Coordinator) Parse(key, value []byte) (coordinator.Record, error) {
+	r, err := record.Parse(key, value)
+	if errors.Is(err, record.ErrUnknown) {
+		return nil, nil
+	}
+	return r, err
+}
+
+// Apply implements coordinator.Machine.
+func (c *Coordinator) Apply(r coordinator.Record) {
+	c.records++
+	switch r := r.(type) {
+	case *record.Snapshot:
+		if r.Value == nil {
+			c.partitions.Delete(r.Key)
+			return
+		}
+		p := &partition{State: *r.Value}
+		p.Ranges = trim(normalize(p.Ranges, replayOrder), p.StartOffset)
+		c.partitions.Put(r.Key, p)
+	case *record.Update:
+		p, ok := c.partitions.Get(r.Key)
+		if !ok { // its snapshot was pruned, so a later snapshot or a tombstone follows
+			p = &partition{}
+			p.SnapshotEpoch, p.StartOffset = r.Value.SnapshotEpoch, kafka.NoOffset
+			c.partitions.Put(r.Key, p)
+		}
+		p.apply(&r.Value)
+	default:
+		assert.Unreachable("a share state record is a snapshot or an update")
+	}
+}
+
+// apply merges an update. Kafka 4.3 can log reordered writes, whose lower start offset is ignored.
+func (p *partition) apply(u *record.Progress) {
+	p.updates++
+	if u.StartOffset == kafka.NoOffset || u.StartOffset >= p.StartOffset {
+		p.DeliveryCompleteCount = u.DeliveryCompleteCount
+	}
+	p.LeaderEpoch = max(p.LeaderEpoch, u.LeaderEpoch)
+	p.StartOffset = max(p.StartOffset, u.StartOffset)
+	p.Ranges = trim(mergeInPlace(p.Ranges, normalize(u.Ranges, replayOrder)), p.StartOffset)
+}
+
+// Handle implements coordinator.Machine for bodies of type *Request. It takes requests until the
+// batch is full or one depends on a record in it.
+func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Request) (
+	d coordinator.Decision, taken int) {
+	clear(c.written)
+	space := c.newSpace()
+	for _, q := range requests {
+		op := &q.Body.(*Request).Operation
+		if c.written[op.Key] {
+			break
+		}
+		r, outcome := c.decide(m.Wall, op)
+		if r != nil {
+			if !space.take(r) {
+				break
+			}
+			c.written[op.Key] = true
+			d.Write(r)
+		}
+		d.Answer(q.Ticket, &Response{Outcome: outcome})
+	}
+	return d, len(d.Answers)
+}
+
+// Loaded implements coordinator.Machine.
+func (c *Coordinator) Loaded(coordinator.Moment) (d coordinator.Decision) { return d }
+
+// NextDeadline implements coordinator.Machine. Share state does not expire.
+func (c *Coordinator) NextDeadline() kafka.Instant { return kafka.Never }
+
+// Expire implements coordinator.Machine.
+func (c *Coordinator) Expire(coordinator.Moment) (d coordinator.Decision) { return d }
+
+// Len returns the number of share partitions that have state.
+func (c *Coordinator) Len() int { return c.partitions.Len() }
+
+// Verify implements coordinator.Verifier.
+func (c *Coordinator) Verify() {
+	assert.That(c.records >= c.Len(), "pruning keeps a record of every share partition")
+	for _, p := range c.partitions.Entries() {
+		for i, r := range p.Ranges {
+			assert.That(r.ValidOffsets(), "a stored range is not empty")
+			assert.That(r.First >= p.StartOffset, "no stored range is below the start offset")
+			if i > 0 {
+				assert.That(p.Ranges[i-1].Last < r.First, "stored ranges are sorted and disjoint")
+				assert.That(!continues(p.Ranges[i-1], r), "stored ranges are coalesced")
+			}
+		}
+	}
+}
