@@ -1,0 +1,38 @@
+package deadletter
+
+import (
+	"errors"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+)
+
+var (
+	errName       = errors.New("invalid dead-letter topic name")
+	errNoTopic    = errors.New("the dead-letter topic does not exist")
+	errNotEnabled = errors.New("the topic does not accept dead letters")
+	errUnreadable = errors.New("cannot read the source record")
+)
+
+// remedy returns what an operator can do about an error that persists.
+func remedy(err error) string {
+	switch {
+	case errors.Is(err, errName):
+		return "change the group's " + config.GroupDeadLetterTopic
+	case errors.Is(err, errNoTopic):
+		return "create the topic with " + config.DeadLetterEnable + "=true"
+	case errors.Is(err, errNotEnabled):
+		return "set " + config.DeadLetterEnable + "=true on the dead-letter topic"
+	case errors.Is(err, errUnreadable):
+		return "repair the source partition, or set " + config.GroupDeadLetterCopyRecord + "=false"
+	case errors.Is(err, kafka.ErrMessageTooLarge), errors.Is(err, kafka.ErrRecordListTooLarge):
+		return "raise max.message.bytes of the dead-letter topic"
+	case errors.Is(err, kafka.ErrInvalidRecord):
+		return "set cleanup.policy=delete on the dead-letter topic"
+	case errors.Is(err, kafka.ErrInvalidTimestamp):
+		return "set message.timestamp.type=LogAppendTime on the dead-letter topic"
+	case errors.Is(err, kafka.ErrTopicAuthorizationFailed):
+		return "add this node's principal to super.users, or allow it to write the dead-letter topic"
+	}
+	return "check the leader, ISR and disk space of the dead-letter partition"
+}

@@ -1,0 +1,89 @@
+package deadletter
+
+import (
+	"slices"
+
+	"odradek/broker/internal/partitions"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// readBytesMax limits a read of several source batches. A larger batch is decoded on a worker
+// thread, as is a compressed one, whose size says little about its cost.
+const readBytesMax = 64 << 10
+
+// copyRecords fills a batch with copies from the source log. A corrupt batch is an error, because
+// it may still be repaired from another replica.
+func (w *Writer) copyRecords(t *task.Task, source *partitions.Hosted, e *encoder) error {
+	codecs := new(batch.Codecs)
+	for ; e.wants(endOfLog); t.Yield() {
+		switch {
+		case source.Retired || !source.Leads():
+			return kafka.ErrNotLeaderOrFollower
+		case e.next < source.Log.LogStartOffset():
+			e.addUncopied(source.Log.LogStartOffset())
+			continue
+		case e.next >= source.Log.LogEndOffset(): // lost in an unclean leader election
+			e.addUncopied(endOfLog)
+			continue
+		}
+		batches, err := w.read(t, source, e.next)
+		if err == nil {
+			err = w.decode(t, e, batches, codecs)
+		}
+		if err != nil && e.next >= source.Log.LogStartOffset() {
+			return err
+		}
+	}
+	return nil
+}
+
+// read returns at least one batch, starting with the first that ends at or after offset.
+func (w *Writer) read(t *task.Task, source *partitions.Hosted, offset kafka.Offset) (
+	batches []batch.Batch, err error) {
+	found, err := w.replication.ReadVerified(t, source, offset, source.Log.LogEndOffset(),
+		readBytesMax, true)
+	if err != nil {
+		source.ReportReadError(err)
+		return nil, err
+	}
+	var bytes []byte
+	if found.Length > 0 {
+		bytes, err = found.ReadAll(t)
+	}
+	for err == nil && len(bytes) > 0 {
+		var b batch.Batch
+		b, bytes, err = batch.Next(bytes)
+		batches = append(batches, b)
+	}
+	if err == nil && (len(batches) == 0 || batches[0].LastOffset() < offset) {
+		err = kafka.ErrOffsetOutOfRange // the log was truncated during the read
+	}
+	return batches, err
+}
+
+// decode verifies the batches that the encoder needs and passes them to it.
+func (w *Writer) decode(t *task.Task, e *encoder, batches []batch.Batch,
+	codecs *batch.Codecs) error {
+	var err error
+	work := func() {
+		for _, b := range batches {
+			if !e.wants(b.NextOffset()) {
+				continue
+			}
+			if err = b.Check(); err != nil {
+				return
+			}
+			e.addBatch(b, codecs)
+		}
+	}
+	if slices.ContainsFunc(batches, func(b batch.Batch) bool {
+		return len(b) > readBytesMax || b.Codec() != batch.Uncompressed
+	}) {
+		w.World.Beside(t, work)
+	} else {
+		work()
+	}
+	return err
+}

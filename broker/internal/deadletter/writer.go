@@ -1,0 +1,163 @@
+package deadletter
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/broker/internal/coordination"
+	"odradek/broker/internal/dial"
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/shard"
+	"odradek/broker/stats"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+const (
+	// batchBytesMax limits a batch of several dead letters.
+	batchBytesMax = 512 << 10
+	// concurrentWritesMax bounds a shard's memory: each write holds a source batch and a target batch.
+	concurrentWritesMax = 16
+)
+
+// Cause is why a record is dead-lettered.
+type Cause int8
+
+// The causes.
+const (
+	Rejected Cause = iota
+	DeliveryLimit
+)
+
+// Range is the offsets [First, Last], each of which gets a dead letter.
+type Range struct {
+	First, Last   kafka.Offset
+	DeliveryCount int16
+	Cause         Cause
+}
+
+// Request describes the dead letters of one share partition.
+type Request struct {
+	// Topic and CopyRecord are the group's errors.deadletterqueue.* settings.
+	Group, Topic string
+	CopyRecord   bool
+	// Ranges are ascending and disjoint.
+	Ranges []Range
+}
+
+// Appender is the part of produce.Handler that this package uses.
+type Appender interface {
+	AppendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch,
+		timeout time.Duration) kafka.ErrorCode
+}
+
+// Dependencies are the components that a Writer uses.
+type Dependencies struct {
+	Produce     Appender
+	Replication coordination.Reader
+	Dialer      dial.Brokers
+	Cluster     coordination.Controller
+}
+
+// Writer writes the dead letters of the partitions that a shard leads.
+type Writer struct {
+	*shard.Context
+	produce     Appender
+	replication coordination.Reader
+	cluster     coordination.Controller
+	remote      *dial.Channel[outgoing, kafka.TopicPartition, produceResult]
+
+	// writing counts the writes in progress, and finished signals the end of one.
+	writing  int
+	finished task.Signal
+	// Counters: acknowledged dead letters, those of them that lack a requested copy, failed writes.
+	written, uncopied, failures int64
+}
+
+// New returns the Writer of a shard.
+func New(ctx *shard.Context, d Dependencies) *Writer {
+	return &Writer{Context: ctx, produce: d.Produce, replication: d.Replication, cluster: d.Cluster,
+		remote: dial.NewChannel(ctx, d.Dialer, produceProtocol())}
+}
+
+// Write writes dead letters and waits for their acknowledgement. It must run on the source's shard.
+// Every requested offset below end has a dead letter. If others remain, it logs and returns the
+// error, and the caller must retry them after a delay.
+func (w *Writer) Write(t *task.Task, source *partitions.Hosted, q Request) (
+	end kafka.Offset, err error) {
+	if len(q.Ranges) == 0 {
+		return 0, nil
+	}
+	q.Ranges = slices.Clone(q.Ranges) // a worker thread may read them
+	for w.writing >= w.World.Limit("concurrent dead-letter writes", 1, concurrentWritesMax) {
+		_ = w.finished.Wait(t, kafka.Never, "other dead letters") // cannot fail without a deadline
+	}
+	w.writing++
+	defer func() {
+		w.writing--
+		w.finished.Notify()
+	}()
+	if end, err = w.write(t, source, &q); err != nil && source.Leads() && !w.Stopping {
+		w.failures++
+		w.World.Log.Warn("failed to write dead letters; retrying", source.LogAttrs("group", q.Group,
+			"offset", end, "dead_letter_topic", q.Topic, "error", err, "remedy", remedy(err))...)
+	}
+	return end, err
+}
+
+func (w *Writer) write(t *task.Task, source *partitions.Hosted, q *Request) (kafka.Offset, error) {
+	at := cursor{q.Ranges, q.Ranges[0].First}
+	to, err := w.resolve(t, q.Topic, source.Partition.Partition)
+	if err != nil {
+		return at.next, err
+	}
+	goal, limit := w.World.Limit("bytes of a dead-letter batch", 300, batchBytesMax), to.bytesMax
+	for !at.done() {
+		e := &encoder{cursor: at, builder: batch.NewBuilder(), now: w.World.Clock.Wall(),
+			group: q.Group, topic: source.Topic, partition: source.Partition.Partition,
+			bytesGoal: min(goal, limit), bytesMax: limit}
+		if !q.CopyRecord {
+			e.addUncopied(endOfLog)
+		} else if err := w.copyRecords(t, source, e); err != nil {
+			return at.next, fmt.Errorf("%w at offset %d: %w", errUnreadable, e.next, err)
+		}
+		b := e.build()
+		code := w.send(t, to.partition, b)
+		// Recompression, the segment size and the journal can reject less than max.message.bytes.
+		tooLarge := code == kafka.ErrMessageTooLarge || code == kafka.ErrRecordListTooLarge
+		switch {
+		case code == kafka.None:
+			at, limit = e.cursor, to.bytesMax
+			w.count(source, q, e)
+		case tooLarge && e.builder.Count() > 1:
+			goal = len(b) / 2
+		case tooLarge && e.uncopied == 0:
+			limit = 0
+		default:
+			return at.next, fmt.Errorf("produce to %s-%d: %w", q.Topic, to.partition.Partition, code)
+		}
+	}
+	return at.next, nil
+}
+
+// count records an acknowledged batch.
+func (w *Writer) count(source *partitions.Hosted, q *Request, e *encoder) {
+	if w.written += int64(e.builder.Count()); q.CopyRecord {
+		w.uncopied += int64(e.uncopied)
+	}
+	if e.oversized > 0 {
+		w.World.Log.Warn("record is too large to copy into its dead letter", source.LogAttrs(
+			"group", q.Group, "dead_letter_topic", q.Topic, "remedy", remedy(kafka.ErrMessageTooLarge))...)
+	}
+}
+
+// AddMetrics adds the shard's counters, once dead letters are in use.
+func (w *Writer) AddMetrics(into *stats.Snapshot) {
+	if w.written+w.failures > 0 {
+		into.Add(w.written, "odradek_dead_letters_written_total")
+		into.Add(w.uncopied, "odradek_dead_letters_without_copy_total")
+		into.Add(w.failures, "odradek_dead_letter_write_errors_total")
+	}
+}

@@ -1,0 +1,61 @@
+package produce
+
+import (
+	"errors"
+	"time"
+
+	"odradek/broker/internal/partitions"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/core/wire"
+)
+
+// AppendOwn appends a non-transactional batch that this broker has built, like a Produce request
+// with acks=all but without ACLs and quotas. It may be called on any shard, and waits for the
+// acknowledgement.
+func (s *Handler) AppendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch,
+	timeout time.Duration) (code kafka.ErrorCode) {
+	s.shards.On(t, partitions.OwnerOf(id, s.World.Shards.Count()), "append the broker's batch",
+		func(t *task.Task, owner *Handler) { code = owner.appendOwn(t, id, b, t.Now().Plus(timeout)) })
+	return code
+}
+
+func (s *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch,
+	deadline kafka.Instant) kafka.ErrorCode {
+	api, _ := wire.Lookup(wire.KeyProduce)
+	e := produceEntry{id: id, records: b}
+	for ; t.Now() < deadline; t.Yield() {
+		// If the journal has failed, the append reports the error.
+		_ = s.store.Journal.AwaitReady(t, max(len(b), e.spaceNeeded), deadline)
+		h := s.get(id)
+		if h == nil || h.Retired {
+			return s.partitions.AbsentCode(id)
+		}
+		var outcome wire.ProduceResponsePartition
+		next, done := h.produce(s, &e, api.Max, -1, false, &outcome)
+		switch {
+		case outcome.Error != kafka.None:
+			return outcome.Error
+		case done:
+			return h.awaitReplication(t, next, deadline)
+		case e.large && e.verdict == nil:
+			e.verdict = s.validateOnWorker(t, h, b, api.Max, new(batch.Codecs))
+		}
+	}
+	return kafka.ErrRequestTimedOut
+}
+
+// awaitReplication returns the result of an acks=all append that ends before next.
+func (h *partition) awaitReplication(t *task.Task, next kafka.Offset,
+	deadline kafka.Instant) kafka.ErrorCode {
+	switch err := h.AwaitAcknowledged(t, next, deadline); {
+	case errors.Is(err, task.ErrDeadline):
+		return kafka.ErrRequestTimedOut
+	case err != nil:
+		return kafka.ErrNotLeaderOrFollower
+	case h.UnderMinISR():
+		return kafka.ErrNotEnoughReplicasAfterAppend
+	}
+	return kafka.None
+}
