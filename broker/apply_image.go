@@ -74,6 +74,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	s.partitions.Reconfigure(changes.Configs)
 	s.telemetry.NoteChanges(changes.Configs)
 	s.groups.TopicsDeleted(deleted)
+	s.persister.TopicsDeleted(deleted)
 }
 
 func isBroker(r image.Resource) bool { return r.Type == record.BrokerResource }

@@ -21,6 +21,8 @@ func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 				other.store.AddMetrics(into)
 				into.Add(int64(other.produce.WaitingAppends()), "odradek_journal_waiting_appends")
 				other.snapshotIntegrity(into)
+				other.persister.AddMetrics(into)
+				other.deadLetters.AddMetrics(into)
 			}
 		})
 		s.cluster.AddMetrics(t, &all[0])

@@ -6,11 +6,13 @@ import (
 	"odradek/broker/internal/clientmetrics"
 	"odradek/broker/internal/cluster"
 	"odradek/broker/internal/coordination"
+	"odradek/broker/internal/deadletter"
 	"odradek/broker/internal/dial"
 	"odradek/broker/internal/fetch"
 	"odradek/broker/internal/groups"
 	"odradek/broker/internal/membership"
 	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/persister"
 	"odradek/broker/internal/produce"
 	"odradek/broker/internal/quotas"
 	"odradek/broker/internal/replication"
@@ -39,9 +41,11 @@ type Shard struct {
 	partitions   *partitions.Table
 	replication  *replication.Manager
 	router       *coordination.Router
+	persister    *persister.Client
 	groups       *groups.Handler
 	transactions *transactions.Handler
 	produce      *produce.Handler
+	deadLetters  *deadletter.Writer
 	fetch        *fetch.Handler
 	telemetry    *clientmetrics.Handler // nil without telemetry.enable
 
@@ -72,11 +76,15 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.replication = replication.New(ctx, replication.Dependencies{Store: s.store,
 		Partitions: s.partitions, Dialer: s.dialer, Cluster: s.cluster, Scrubber: s.scrubber})
 	s.router = coordination.New(ctx, s.store, s.partitions, s.cluster, s.replication)
+	s.persister = persister.New(ctx, persister.Dependencies{Partitions: s.partitions,
+		Router: s.router, Dialer: s.dialer, Cluster: s.cluster})
 	s.groups = groups.New(ctx, s.router, s.cluster)
 	s.transactions = transactions.New(ctx, transactions.Dependencies{Store: s.store,
 		Partitions: s.partitions, Router: s.router, Dialer: s.dialer, Cluster: s.cluster})
 	s.produce = produce.New(ctx, produce.Dependencies{Store: s.store, Partitions: s.partitions,
 		Sessions: s.sessions, Quotas: s.quotas, Cluster: s.cluster, Transactions: s.transactions})
+	s.deadLetters = deadletter.New(ctx, deadletter.Dependencies{Produce: s.produce,
+		Replication: s.replication, Dialer: s.dialer, Cluster: s.cluster})
 	s.fetch = fetch.New(ctx, fetch.Dependencies{Partitions: s.partitions, Sessions: s.sessions,
 		Quotas: s.quotas, Cluster: s.cluster, Replication: s.replication, Scrubber: s.scrubber})
 	s.telemetry = clientmetrics.New(ctx, c.Telemetry)

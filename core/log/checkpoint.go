@@ -12,6 +12,9 @@ import (
 	"odradek/core/task"
 )
 
+// RequestCheckpoint schedules a checkpoint, which advances SyncedEndOffset. It does not wait.
+func (l *Log) RequestCheckpoint() { l.writer.RequestCheckpoint() }
+
 // Checkpoint implements journal.Owner: it makes durable what was appended
 // before the call, in the files, and appends a State, so that the journal's
 // older entries are not needed any more. Appends go on meanwhile.

@@ -9,13 +9,11 @@ import (
 	"odradek/core/task"
 )
 
-// FindCoordinator (key 10) returns the broker that coordinates a group or a transactional ID.
+// FindCoordinator (key 10) returns the broker that coordinates a group, a transactional ID or a
+// share partition.
 //
-// The first lookup creates __consumer_offsets or __transaction_state; see Kind. Kafka returns
+// The first lookup creates the coordinator's internal topic; see Kind. Kafka returns
 // COORDINATOR_NOT_AVAILABLE during the creation, whereas this response waits for it.
-//
-// Share groups are not implemented. A valid share key fails with UNSUPPORTED_VERSION, which is
-// fatal to the client. With COORDINATOR_NOT_AVAILABLE, a Java client would silently retry forever.
 //
 // Versions: 1 coordinator type (KIP-98); 4 batched keys (KIP-699); 6 share groups (KIP-932).
 func (s *Router) findCoordinator(t *task.Task, q *session.Request,
@@ -60,14 +58,12 @@ func (s *Router) coordinatorOf(t *task.Task, q *session.Request, number int8, ke
 	version int16) foundCoordinator {
 	kind := s.Kinds.byKeyType(number)
 	switch {
-	case kind == nil || version < kind.versionMin:
+	case kind == nil || number == shareKeyType && version < 4:
 		return noCoordinator(kafka.ErrInvalidRequest, "This most likely occurs because of a request"+
 			" being malformed by the client library or the message was sent to an incompatible"+
 			" broker. See the broker logs for more details.")
-	case kind.validKey != nil && !kind.validKey(key, version):
+	case kind.ValidKey != nil && !kind.ValidKey(key, version):
 		return noCoordinator(kafka.ErrInvalidRequest, "")
-	case kind.unsupported != nil:
-		return kind.unsupported(version)
 	}
 	location, ok := s.LocateOrCreate(t, q, kind, key)
 	if !ok { // the client retries

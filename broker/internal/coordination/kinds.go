@@ -13,13 +13,8 @@ import (
 
 // Kind describes one type of coordinator: how to locate it by key and how to run it.
 type Kind struct {
-	// versionMin is the first version of FindCoordinator that knows the type.
-	versionMin int16
-	// validKey reports whether a key is valid for this type. If nil, all keys are.
-	validKey func(key string, version int16) bool
-	// unsupported, if set, returns the error for an unimplemented type. The fields below are then
-	// unset.
-	unsupported func(version int16) foundCoordinator
+	// ValidKey reports whether a version of FindCoordinator accepts a key. If nil, all are valid.
+	ValidKey func(key string, version int16) bool
 
 	// Topic is the internal topic that stores the state. The key's hash selects a partition, whose
 	// leader is the coordinator.
@@ -29,11 +24,15 @@ type Kind struct {
 	// Options returns the runtime options. The router fills in the partition and its log.
 	Options func() coordinators.Options
 	// Reject builds an error response from a code that coordinators.Caller.Refused can receive.
+	// Only Send, SendEach and Call use it.
 	Reject func(kmsg.Request, kafka.ErrorCode) kmsg.Response
 }
 
+// shareKeyType is the FindCoordinator key type of share partitions.
+const shareKeyType = 2
+
 // Kinds are all types of coordinators.
-type Kinds struct{ Group, Transaction, share Kind }
+type Kinds struct{ Group, Transaction, Share Kind }
 
 // byKeyType returns the kind for a FindCoordinator key type, or nil.
 func (kinds *Kinds) byKeyType(number int8) *Kind {
@@ -42,8 +41,8 @@ func (kinds *Kinds) byKeyType(number int8) *Kind {
 		return &kinds.Group
 	case 1:
 		return &kinds.Transaction
-	case 2:
-		return &kinds.share
+	case shareKeyType:
+		return &kinds.Share
 	}
 	return nil
 }

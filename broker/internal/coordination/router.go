@@ -1,8 +1,6 @@
 package coordination
 
 import (
-	"strings"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/coordinators"
@@ -49,15 +47,6 @@ func New(ctx *shard.Context, store *storage.Store, table *partitions.Table, clus
 	s := &Router{Context: ctx, store: store, partitions: table, cluster: cluster,
 		replication: replication, coordinators: map[kafka.TopicPartition]*coordinators.Coordinator{}}
 	s.shards = shard.Register(ctx, s)
-	s.Kinds.share = Kind{
-		versionMin: 4,
-		validKey: func(key string, version int16) bool {
-			return version >= 6 && strings.Count(key, ":") >= 2 // group, topic ID and partition
-		},
-		unsupported: func(int16) foundCoordinator {
-			return noCoordinator(kafka.ErrUnsupportedVersion, "This broker does not support share groups.")
-		},
-	}
 	return s
 }
 

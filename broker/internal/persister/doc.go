@@ -1,0 +1,14 @@
+// Package persister stores the state of share partitions. It runs the share coordinators, serves
+// their APIs (keys 83 to 87), prunes __share_group_state, and is the client through which group
+// coordinators and partition leaders reach the coordinator of a key.
+//
+//	Client.Write --+-- local coordinator ---------------------------+--> sharestate.Coordinator
+//	               +-- remote --> dial.Channel --> API handler -----+
+//
+// The local path encodes nothing. Requests can be retried and can overtake each other; package
+// sharestate explains why that is safe.
+//
+// Invariant: the start of the state topic never passes a live key's last committed snapshot.
+//
+// Read client.go, then routing.go and cleanup.go. Source: KIP-932.
+package persister

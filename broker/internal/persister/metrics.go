@@ -1,0 +1,43 @@
+package persister
+
+import (
+	"time"
+
+	"odradek/broker/stats"
+	"odradek/core/kafka"
+)
+
+// metrics are a shard's counters.
+type metrics struct {
+	// writes is nil before the first write.
+	writes               *stats.Latency
+	failedWrites, pruned int64
+}
+
+func (m *metrics) recordWrite(code kafka.ErrorCode, took time.Duration) {
+	if m.writes == nil {
+		m.writes = new(stats.Latency)
+	}
+	if m.writes.Observe(took); code != kafka.None {
+		m.failedWrites++
+	}
+}
+
+// AddMetrics adds the shard's share state metrics, once share groups are in use.
+func (s *Client) AddMetrics(into *stats.Snapshot) {
+	if s.metrics.writes != nil {
+		into.AddLatency(s.metrics.writes, "odradek_share_state_write_seconds")
+		into.Add(s.metrics.failedWrites, "odradek_share_state_write_errors_total")
+	}
+	if s.cleaner == nil {
+		return
+	}
+	keys := 0
+	for _, c := range s.router.CoordinatorsOf(&s.router.Kinds.Share) {
+		if machine := machineOf(c); machine != nil {
+			keys += machine.Len()
+		}
+	}
+	into.Add(int64(keys), "odradek_share_state_keys")
+	into.Add(s.metrics.pruned, "odradek_share_state_pruned_records_total")
+}
