@@ -1,0 +1,154 @@
+package queues
+
+import (
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/jepsen/check"
+)
+
+// History is what clients observed of one share partition.
+type History struct {
+	// Name identifies the group and partition in violations.
+	Name     string
+	Settings Settings
+	// Log has an entry for every offset from 0, including those that were later deleted.
+	Log []Entry
+	// Periods are separated by offset resets, oldest first.
+	Periods []*Period
+	// DeadLetters must be read after the last Progress.
+	DeadLetters []DeadLetter
+}
+
+// Settings are the group's settings, which are constant throughout a history.
+type Settings struct {
+	Lock          time.Duration
+	DeliveryLimit int16
+	ReadCommitted bool
+	DeadLetters   bool
+	// Backoff is the first redelivery delay, or 0. It grows by Multiplier up to BackoffMax.
+	Backoff, BackoffMax time.Duration
+	Multiplier          int
+}
+
+// delay returns the redelivery delay after count deliveries.
+func (s *Settings) delay(count int16) time.Duration {
+	delay := s.Backoff
+	for ; count > 1; count-- {
+		delay = min(delay*time.Duration(s.Multiplier), s.BackoffMax)
+	}
+	return delay
+}
+
+// Entry describes one offset of the log.
+type Entry struct {
+	// Hash is 0 for a control record, and for a record that was removed before it was read.
+	Hash             check.Hash
+	Control, Aborted bool
+	// Removable is set if DeleteRecords, retention or compaction may have removed the record.
+	Removable bool
+	// OpenUntil is an event before which the record's transaction had not ended, or 0.
+	OpenUntil check.Event
+}
+
+// Period is the part of a history between two offset resets.
+type Period struct {
+	// Start is the initial start offset, or kafka.NoOffset if the leader chooses it.
+	Start kafka.Offset
+	// MayReset is set if a reset without a response may take effect during the period. Only contents
+	// and liveness are then checked.
+	MayReset bool
+	Fetches  []*Fetch
+	Acks     []*Ack
+	Progress []Progress
+}
+
+// Request is one partition's part of a ShareFetch or ShareAcknowledge request. If its outcome is
+// unknown, Return is an event after which it cannot take effect, usually check.Never.
+type Request struct {
+	check.Operation
+	Member         string
+	Sent, Received kafka.Instant
+	// Term identifies the leader's in-memory state, which holds the locks. It changes with the leader
+	// epoch and with each reload. It is 0 if it is unknown or changed during the request.
+	Term uint64
+}
+
+func (r *Request) sameTerm(other *Request) bool { return r.Term != 0 && r.Term == other.Term }
+
+// Session is a share session.
+type Session struct {
+	// OpenUntil is an event before which the session had not ended: the call of its last successful
+	// request.
+	OpenUntil check.Event
+}
+
+// Fetch is an attempt to acquire records.
+type Fetch struct {
+	Request
+	Session *Session
+	// Stale is set if a newer leader or an offset reset may have superseded the broker's state.
+	Stale      bool
+	Deliveries []Delivery
+}
+
+// Delivery is one offset of an acquired range.
+type Delivery struct {
+	Offset kafka.Offset
+	Count  int16
+	// Hash is 0 if the response has no data record at the offset.
+	Hash check.Hash
+}
+
+// AckType is an acknowledgement type, numbered as in the protocol.
+type AckType int8
+
+// The acknowledgement types.
+const (
+	Gap AckType = iota
+	Accept
+	Release
+	Reject
+	Renew
+)
+
+// String returns the type's name in lower case.
+func (t AckType) String() string {
+	return [...]string{"gap", "accept", "release", "reject", "renew"}[t]
+}
+
+func (t AckType) isFinal() bool { return t != Release && t != Renew }
+
+// Ack is a set of acknowledgements, which take effect together or not at all.
+type Ack struct {
+	Request
+	Offsets []AckedOffset
+	// NotHeld is set if the request failed because the member did not hold all of the records.
+	NotHeld bool
+}
+
+// AckedOffset is the acknowledgement of one offset.
+type AckedOffset struct {
+	Offset kafka.Offset
+	Type   AckType
+}
+
+// Progress is a successful read of the durable start offset and the lag. Each is -1 if unknown.
+type Progress struct {
+	check.Operation
+	Start kafka.Offset
+	Lag   int64
+	// Stale is set if a former coordinator or leader may have contributed to the response.
+	Stale bool
+	// Drained is set if a healthy worker has had time to accept all records below End.
+	Drained bool
+	End     kafka.Offset
+}
+
+// DeadLetter is a record of the dead-letter topic.
+type DeadLetter struct {
+	// Offset is that of the source record.
+	Offset kafka.Offset
+	// Hash covers the copy of the source record. It is 0 if there is none.
+	Hash check.Hash
+}
