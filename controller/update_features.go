@@ -40,7 +40,8 @@ func UpdateFeatures(v View, _ *kafka.Caller,
 			return nil, response
 		}
 		level := update.MaxVersionLevel
-		if now, _ := v.Image.Feature(update.Feature); level != now && level != levels[update.Feature] {
+		written, repeated := levels[update.Feature]
+		if now, _ := v.Image.Feature(update.Feature); level != now && (!repeated || level != written) {
 			levels[update.Feature] = level
 			records = append(records, &record.FeatureLevelRecord{Name: update.Feature, Level: level})
 		}
