@@ -67,6 +67,16 @@ func (g *Guard) refuseEntries(request kmsg.Request, needs *string) kmsg.Response
 		return refuseMarkers(q)
 	case *kmsg.AlterReplicaLogDirsRequest:
 		return refuseLogDirs(q)
+	case *kmsg.InitializeShareGroupStateRequest:
+		return denyInitializeState(q)
+	case *kmsg.ReadShareGroupStateRequest:
+		return denyReadState(q)
+	case *kmsg.WriteShareGroupStateRequest:
+		return denyWriteState(q)
+	case *kmsg.DeleteShareGroupStateRequest:
+		return denyDeleteState(q)
+	case *kmsg.ReadShareGroupStateSummaryRequest:
+		return denyReadStateSummary(q)
 	}
 	return controller.ErrorResponse(g.Caller, request, kafka.ErrClusterAuthorizationFailed, needs)
 }
