@@ -11,9 +11,6 @@ import (
 func (c *Coordinator) Parse(key, value []byte) (record.Record, error) {
 	r, err := record.Parse(key, value)
 	if errors.Is(err, record.ErrUnknown) {
-		if other := record.ParseOther(key, value); other != nil {
-			return other, nil
-		}
 		return nil, nil
 	}
 	return r, err
@@ -32,8 +29,8 @@ func (c *Coordinator) Apply(r record.Record) {
 		c.applyGroupMetadata(r)
 	case record.ShareRecord:
 		c.applyShare(r)
-	case *record.OtherGroup:
-		c.applyOther(r)
+	case record.Streams:
+		c.applyStreams(r)
 	default:
 		c.applyConsumerRecord(r)
 	}

@@ -9,6 +9,7 @@ import (
 	"odradek/core/coordinator/group/offset"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/coordinator/group/share"
+	"odradek/core/coordinator/group/streams"
 	"odradek/core/coordinator/group/timer"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -27,8 +28,6 @@ type Coordinator struct {
 	offsets *offset.Store
 	timers  *timer.Queue
 	hashes  consumer.TopicHashes
-	// others are the types of groups that only another broker has, by their ids.
-	others map[string]Type
 	// loaded is set by Loaded: Apply then is of what the coordinator itself decided.
 	loaded bool
 	// cleaning is where CleanUp goes on, when it has stopped at the limit of its work: the
@@ -56,6 +55,8 @@ type Options struct {
 	GroupConfig func(group string) consumer.GroupConfig
 	// ShareSettings returns the effective settings of a share group. If nil, the defaults apply.
 	ShareSettings func(group string) share.Settings
+	// StreamsSettings is ShareSettings for a streams group.
+	StreamsSettings func(group string) streams.Settings
 	// Fits reports whether the partition takes a batch of these records. It is asked where a
 	// client can bring as much as it likes and more than the request hangs on it. Nil: it
 	// takes any.
@@ -80,7 +81,6 @@ func New(o Options) *Coordinator {
 		groups:  order.NewMap[string, Group](cmp.Compare[string]),
 		offsets: offset.NewStore(),
 		timers:  timer.NewQueue(),
-		others:  map[string]Type{},
 	}
 }
 
@@ -106,7 +106,8 @@ func (c *Coordinator) Loaded(m coordinator.Moment) coordinator.Decision {
 // The APIs are JoinGroup (0-9), SyncGroup (0-5), Heartbeat (0-4), LeaveGroup (0-5), OffsetCommit
 // (2-10), TxnOffsetCommit (0-5), OffsetFetch (1-10), DescribeGroups (0-6), ListGroups (0-5),
 // DeleteGroups (0-3), OffsetDelete (0), ConsumerGroupHeartbeat (0-1), ConsumerGroupDescribe (0-1),
-// ShareGroupHeartbeat (1), ShareGroupDescribe (1) and StreamsGroupDescribe (0).
+// ShareGroupHeartbeat (1), ShareGroupDescribe (1), StreamsGroupHeartbeat (0) and
+// StreamsGroupDescribe (0).
 func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Request) (
 	d coordinator.Decision, taken int) {
 	assert.That(c.loaded, "the coordinator is loaded before it is used")
@@ -158,6 +159,8 @@ func (c *Coordinator) handle(s *Step, q kmsg.Request) {
 		c.shareGroupHeartbeat(s, q)
 	case *kmsg.ShareGroupDescribeRequest:
 		c.shareGroupDescribe(s, q)
+	case *kmsg.StreamsGroupHeartbeatRequest:
+		c.streamsGroupHeartbeat(s, q)
 	case *kmsg.StreamsGroupDescribeRequest:
 		c.streamsGroupDescribe(s, q)
 	default:

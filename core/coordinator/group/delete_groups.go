@@ -36,3 +36,12 @@ func (c *Coordinator) deleteGroups(s *Step, q *kmsg.DeleteGroupsRequest) {
 	s.Decision.Write(gone...)
 	s.answer(answer)
 }
+
+// mayDelete checks that a group exists and can be deleted.
+func (c *Coordinator) mayDelete(id string) kafka.ErrorCode {
+	g := c.group(id)
+	if g == nil {
+		return kafka.ErrGroupIDNotFound
+	}
+	return g.MayDelete()
+}

@@ -45,3 +45,15 @@ func (c *Coordinator) notClassic(id string) string {
 	}
 	return "Group " + id + " is not a classic group."
 }
+
+// notOfKind returns the error for describing an ID that no share or streams group has.
+func (c *Coordinator) notOfKind(id, kind string) (code int16, message *string) {
+	switch {
+	case id == "":
+		return int16(kafka.ErrInvalidGroupID), nil
+	case c.group(id) != nil:
+		return int16(kafka.ErrGroupIDNotFound), kmsg.StringPtr("Group " + id + " is not a " +
+			kind + " group.")
+	}
+	return int16(kafka.ErrGroupIDNotFound), kmsg.StringPtr("Group " + id + " not found.")
+}

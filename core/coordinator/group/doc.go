@@ -9,8 +9,8 @@
 // requests waiting for a rebalance and their deadlines. A decision that changes this state is
 // marked Volatile.
 //
-// Classic groups and consumer groups (KIP-848) both implement the Group interface. Package
-// offset stores committed offsets independently of the group type.
+// Classic, consumer (KIP-848), share (KIP-932) and streams groups (KIP-1071) implement the Group
+// interface. Package offset stores committed offsets independently of the group type.
 //
 // Invariants: a coordinator loaded from the records written so far, compacted or not, has the
 // same persistent state as the live one (law_test.go). Every ticket gets exactly one response.

@@ -66,9 +66,6 @@ func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 
 // cleanUp decides on one group, and returns how many offsets it has looked at.
 func (c *Coordinator) cleanUp(s *Step, room *coordinator.Room, id string, g Group) (seen int) {
-	if c.isOther(id) {
-		return 0
-	}
 	gone := true
 	if c.offsets.Has(id) {
 		from, ok := g.Expiry()

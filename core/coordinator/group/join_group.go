@@ -24,6 +24,10 @@ func (c *Coordinator) joinGroup(s *Step, q *kmsg.JoinGroupRequest) {
 			s.Decision.Write(g.Tombstones()...)
 		}
 	}
+	if g, ok := c.streams(q.Group); ok && q.MemberID == "" { // it is empty: see acceptableJoin
+		g.Retire()
+		s.Decision.Write(g.Tombstones()...)
+	}
 	g := c.classic(q.Group)
 	made := g == nil
 	if made {

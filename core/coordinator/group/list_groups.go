@@ -14,6 +14,9 @@ func (c *Coordinator) listGroups(s *Step, q *kmsg.ListGroupsRequest) {
 	for _, state := range q.StatesFilter {
 		states[strings.ToLower(strings.TrimSpace(state))] = true
 	}
+	if states["not_ready"] { // Kafka's filter name for the NotReady state of streams groups
+		states["notready"] = true
+	}
 	types := make(map[string]bool, len(q.TypesFilter))
 	for _, name := range q.TypesFilter {
 		types[strings.ToLower(name)] = true

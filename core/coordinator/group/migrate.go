@@ -61,7 +61,7 @@ func (c *Coordinator) forConsumer(s *Step, id string) (*consumer.Group, kafka.Er
 	}
 	old := c.classic(id)
 	switch {
-	case c.isOther(id) || c.ShareGroup(id) != nil:
+	case old == nil && c.group(id) != nil:
 		return nil, kafka.ErrGroupIDNotFound, "Group " + id + " is not a consumer group."
 	case old == nil:
 		return consumer.New(id), kafka.None, ""

@@ -2,6 +2,7 @@ package group
 
 import (
 	"odradek/core/coordinator/group/offset"
+	"odradek/core/coordinator/group/streams"
 	"odradek/core/kafka"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -53,6 +54,8 @@ func refuse(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 		return refuseConsumerDescribe(q, code)
 	case *kmsg.ShareGroupDescribeRequest:
 		return refuseShareDescribe(q, code)
+	case *kmsg.StreamsGroupHeartbeatRequest:
+		return (&streams.Rejection{Code: code}).Response()
 	case *kmsg.StreamsGroupDescribeRequest:
 		return refuseStreamsDescribe(q, code)
 	}

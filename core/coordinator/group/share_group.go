@@ -93,7 +93,7 @@ func (c *Coordinator) forShare(id string) (*share.Group, *share.Rejection) {
 	if g := c.ShareGroup(id); g != nil {
 		return g, nil
 	}
-	if c.group(id) != nil || c.isOther(id) {
+	if c.group(id) != nil {
 		return nil, &share.Rejection{Code: kafka.ErrGroupIDNotFound,
 			Message: kmsg.StringPtr("Group " + id + " is not a share group.")}
 	}

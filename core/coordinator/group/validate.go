@@ -59,7 +59,7 @@ func (c *Coordinator) acceptableJoin(from coordinator.Client,
 	if len(name)+classic.MemberIDSuffixBytes > record.StringBytesMax {
 		return kafka.ErrInvalidRequest
 	}
-	if c.isOther(q.Group) || c.ShareGroup(q.Group) != nil {
+	if g, ok := c.streams(q.Group); ok && !g.Empty() || c.ShareGroup(q.Group) != nil {
 		return kafka.ErrInconsistentGroupProtocol
 	}
 	return kafka.None

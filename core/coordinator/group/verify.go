@@ -23,6 +23,8 @@ func (c *Coordinator) Verify() {
 			g.Verify(id)
 		case shareGroup:
 			g.Verify()
+		case streamsGroup:
+			g.Verify()
 		case consumerGroup:
 			g.Verify(id)
 			assert.That(g.Exists(), "a consumer group in memory has records")

@@ -6,13 +6,8 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// The kinds that say that there is a share or a streams group.
-const (
-	kindStreamsGroupMetadata kind = 17
-)
-
-// OtherGroup says that there is a group of a protocol that this broker does not have, or, as a
-// tombstone, that it is gone. Only a broker that has the protocol writes it.
+// OtherGroup is the undecoded epoch record of a share or streams group. The coordinator does not
+// use it, because Parse decodes these records.
 type OtherGroup struct {
 	Group string
 	// Type is "share" or "streams".
@@ -34,7 +29,7 @@ func (r *OtherGroup) AppendValue(dst []byte) []byte {
 	return append(dst, r.value...)
 }
 
-// ParseOther reads an OtherGroup of what Parse does not know. It returns nil for anything else.
+// ParseOther reads an OtherGroup. It returns nil for any other record type.
 func ParseOther(key, value []byte) *OtherGroup {
 	c := schema.Reader(key)
 	var k kind

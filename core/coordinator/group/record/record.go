@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -10,9 +11,8 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// ErrUnknown is returned for a record whose key is of a kind that this broker does not
-// have (share and streams groups, or something newer). It is kept in the log and
-// otherwise passed over.
+// ErrUnknown is returned for a record whose key type this broker does not know. The record stays
+// in the log and is otherwise ignored.
 var ErrUnknown = errors.New("unknown record type")
 
 // ErrMalformed is wrapped by the error for a record that cannot be read.
@@ -84,7 +84,7 @@ func newRecord(k kind) (record keyed, versionMax int16) {
 	case kindRegularExpression:
 		return &ConsumerGroupRegularExpression{}, 0
 	}
-	return newShareRecord(k), 0
+	return cmp.Or(newShareRecord(k), newStreamsRecord(k)), 0
 }
 
 // Parse reads a record. A nil value is a tombstone's. The record shares no memory with

@@ -1,0 +1,17 @@
+// Package streams implements streams groups (KIP-1071), the rebalance protocol of Kafka Streams.
+//
+// The first member supplies a topology. The group derives its tasks and internal topics from it,
+// computes a target assignment of active and standby tasks, and moves each member towards the
+// target in its heartbeats. The epochs work as in package consumer.
+//
+// Invariants: a task has at most one active owner, and exactly one in a Stable group. It moves only
+// after its owner has revoked it or has been fenced. A process never gets a second copy of a task.
+// No task is handed out while topics are missing.
+//
+// Persistent state changes only in Apply, which accepts records in any order, so every compacted
+// form of the log loads to the same group. The in-memory state stays valid if a decision's records
+// are not written.
+//
+// Read group.go first, then heartbeat.go. See docs/groups.md. Sources: KIP-1071; Kafka 4.3's
+// GroupMetadataManager and StreamsGroup.
+package streams

@@ -1,0 +1,147 @@
+package streams
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/assert"
+	"odradek/core/coordinator/group/record"
+	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
+	"odradek/core/kafka"
+)
+
+// step is one decision in progress.
+type step struct {
+	*Call
+	g *Group
+	resolved
+	records []record.Record
+}
+
+func (s *step) write(records ...record.Record) { s.records = append(s.records, records...) }
+
+// Heartbeat handles a request that has passed Validate. It returns the records to write and the
+// response, which is a *MissingTopics if the broker must create internal topics.
+func (g *Group) Heartbeat(c *Call,
+	q *kmsg.StreamsGroupHeartbeatRequest) ([]record.Record, kmsg.Response) {
+	s := &step{Call: c, g: g}
+	handle := s.heartbeat
+	if kafka.MemberEpoch(q.MemberEpoch) == kafka.LeaveEpoch {
+		handle = s.leave
+	}
+	response, rejection := handle(q)
+	if rejection != nil {
+		return nil, rejection.Response()
+	}
+	if q.ShutdownApplication && g.shutdownBy == "" {
+		g.shutdownBy = q.MemberID
+		c.Log.Warn("streams group member requested an application shutdown", "group", g.id,
+			"member", q.MemberID)
+	}
+	if s.layout != nil && len(s.layout.Missing) > 0 {
+		return s.records, &MissingTopics{response, s.layout.Missing}
+	}
+	return s.records, response
+}
+
+func (s *step) heartbeat(q *kmsg.StreamsGroupHeartbeatRequest) (
+	*kmsg.StreamsGroupHeartbeatResponse, *Rejection) {
+	g, owned := s.g, reportedTasks(q)
+	before, r := s.admit(q, owned)
+	if r != nil {
+		return nil, r
+	}
+	m := before.updated(s.Client, q)
+	changed := !m.hasMetadata || !sameValue(g.metadataRecord(before), g.metadataRecord(m))
+	if changed {
+		s.write(g.metadataRecord(m))
+	}
+	if r := s.useTopology(q); r != nil {
+		return nil, r
+	}
+	if r := s.checkTasks(m, q); r != nil {
+		return nil, r
+	}
+
+	epoch := s.updateEpoch(changed)
+	if g.Empty() {
+		g.timers.startInitialDelay(s.Call)
+	}
+	targetEpoch, delay := g.assignmentEpoch(), s.assignmentDelay(epoch)
+	if targetEpoch < epoch && delay == "" {
+		targetEpoch = epoch
+		s.assign(epoch, m)
+	}
+	m.current = s.reconcile(m, targetEpoch, owned)
+	advanced := !m.current.equal(&before.current)
+	if advanced {
+		s.write(g.currentRecord(m))
+	}
+	g.timers.renew(s.Call, m, advanced)
+
+	response := newResponse()
+	response.MemberID, response.MemberEpoch = m.id, int32(m.epoch)
+	response.HeartbeatIntervalMillis = int32(s.Settings.HeartbeatInterval.Milliseconds())
+	s.addStatus(response, q, m, delay)
+	reassigned := q.Topology != nil || !m.assigned.Equal(before.assigned)
+	// A member that reports other tasks may have missed the response with its assignment.
+	if reassigned || owned != nil && !owned.Equal(m.assigned) {
+		response.ActiveTasks, response.StandbyTasks = m.assigned.Active.Wire(), m.assigned.Standby.Wire()
+		response.WarmupTasks = []kmsg.TaskIDs{}
+	}
+	s.addEndpoints(response, q, m, reassigned)
+	return response, nil
+}
+
+// reportedTasks returns the tasks that a member claims to own, or nil if it does not report them.
+func reportedTasks(q *kmsg.StreamsGroupHeartbeatRequest) *tasks.Assignment {
+	if q.ActiveTasks == nil {
+		return nil
+	}
+	return &tasks.Assignment{Active: tasks.FromWire(q.ActiveTasks),
+		Standby: tasks.FromWire(q.StandbyTasks)}
+}
+
+// useTopology resolves the group's topology. The first member's topology becomes the group's.
+func (s *step) useTopology(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
+	t, sent := s.g.topology, (*record.StreamsGroupTopologyValue)(q.Topology)
+	if t == nil {
+		// Encoding and parsing drops unknown tagged fields, which refer to the request's buffer.
+		r := &record.StreamsGroupTopology{GroupID: s.g.id, Value: sent}
+		parsed, err := record.Parse(r.AppendKey(nil), r.AppendValue(nil))
+		assert.That(err == nil, "an encoded topology can be parsed")
+		s.write(parsed)
+		t = topology.New(parsed.(*record.StreamsGroupTopology).Value)
+	} else if sent != nil && sent.Epoch >= t.Epoch && !t.Equal(sent) {
+		return invalid("Topology updates are not supported yet.")
+	}
+	s.resolved = s.g.resolve(t, s.Topics)
+	if p := s.layout.Problem; p != nil && p.Status == topology.Invalid {
+		return &Rejection{kafka.ErrStreamsInvalidTopology, p.Detail}
+	}
+	return nil
+}
+
+// checkTasks rejects reported tasks that do not exist. It accepts those that the member still owns
+// after a topic was recreated with fewer partitions.
+func (s *step) checkTasks(m *member, q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
+	if !s.layout.Ready() {
+		return nil
+	}
+	for _, entry := range slices.Concat(q.ActiveTasks, q.StandbyTasks) {
+		count, found := s.layout.TaskCounts[entry.SubtopologyID]
+		if !found {
+			return unknownSubtopology(entry.SubtopologyID)
+		}
+		for _, p := range entry.Partitions {
+			id := tasks.ID{Subtopology: entry.SubtopologyID, Partition: p}
+			if !s.layout.Has(id) && !m.assigned.Has(id) && !m.revoking.Has(id) {
+				return reject(kafka.ErrInvalidRequest, "Task %d for subtopology %s is invalid. "+
+					"Number of tasks for this subtopology: %d", p, id.Subtopology, count)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,137 @@
+package sticky
+
+import (
+	"cmp"
+	"slices"
+
+	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/order"
+)
+
+// Spec is the input of Assign.
+type Spec struct {
+	// Members must not be empty. Their order breaks ties.
+	Members []Member
+	// Tasks has all tasks, and Stateful those with a changelog.
+	Tasks, Stateful tasks.Set
+	// Standbys is the desired number of standbys per stateful task.
+	Standbys int
+	// Former lists processes that may have a task's state on disk from an earlier membership.
+	Former map[tasks.ID][]string
+}
+
+// Member is a member with its previous target assignment.
+type Member struct {
+	Process  string
+	Previous tasks.Assignment
+}
+
+type assignor struct {
+	*Spec
+	*loads
+	// wasActive and wasStandby are the previous owners of each task.
+	wasActive, wasStandby map[tasks.ID][]*member
+}
+
+// Assign returns the target assignment of each member, in the order of spec.Members.
+func Assign(spec *Spec) []tasks.Assignment {
+	a := assignor{spec, newLoads(spec.Members), map[tasks.ID][]*member{}, map[tasks.ID][]*member{}}
+	for i, m := range spec.Members {
+		for _, id := range m.Previous.Active {
+			a.wasActive[id] = append(a.wasActive[id], a.members[i])
+		}
+		for _, id := range m.Previous.Standby {
+			a.wasStandby[id] = append(a.wasStandby[id], a.members[i])
+		}
+	}
+	a.assignActive()
+	a.assignStandbys(min(spec.Standbys, len(a.processes)-1))
+	result := make([]tasks.Assignment, len(a.members))
+	for i, m := range a.members {
+		result[i] = tasks.Assignment{Active: tasks.NewSet(m.active), Standby: tasks.NewSet(m.standby)}
+	}
+	return result
+}
+
+func (a *assignor) assignActive() {
+	a.setQuota(len(a.Tasks))
+	left := interleave(a.Tasks)
+	left = slices.DeleteFunc(left, func(id tasks.ID) bool { return a.offer(id, a.wasActive[id]) })
+	left = slices.DeleteFunc(left, func(id tasks.ID) bool { return a.offer(id, a.wasStandby[id]) })
+	// Tasks with fewer candidates choose first.
+	order.SortStable(left, func(x, y tasks.ID) int { return len(a.Former[x]) - len(a.Former[y]) })
+	left = slices.DeleteFunc(left, func(id tasks.ID) bool { return a.offer(id, a.returned(id)) })
+
+	queue := a.processQueue()
+	for _, id := range tasks.NewSet(left) {
+		p := queue.Pop()
+		for !a.belowQuota(p.leastLoaded()) { // the quotas add up to the number of tasks
+			p = queue.Pop()
+		}
+		a.give(id, p.leastLoaded())
+		queue.Push(p)
+	}
+}
+
+// assignStandbys visits the tasks in reverse, so that a member first gets standbys for the active
+// tasks that it has just lost.
+func (a *assignor) assignStandbys(count int) {
+	a.setQuota(len(a.Tasks) + count*len(a.Stateful))
+	for _, id := range slices.Backward(interleave(a.Stateful)) {
+		for range count {
+			if !a.offer(id, a.wasActive[id]) && !a.offer(id, a.wasStandby[id]) &&
+				!a.offer(id, a.returned(id)) {
+				break
+			}
+		}
+	}
+	queue := a.processQueue()
+	var visited []*process
+	for _, id := range slices.Backward(a.Stateful) {
+		for visited = visited[:0]; len(a.copies[id]) <= count; {
+			p := queue.Pop()
+			visited = append(visited, p)
+			if !slices.Contains(a.copies[id], p) {
+				a.give(id, p.leastLoaded())
+			}
+		}
+		for _, p := range visited {
+			queue.Push(p)
+		}
+	}
+}
+
+// offer gives a copy of a task to the least loaded eligible candidate, if there is one.
+func (a *assignor) offer(id tasks.ID, candidates []*member) bool {
+	var best *member
+	for _, m := range candidates {
+		if a.belowQuota(m) && !slices.Contains(a.copies[id], m.process) &&
+			(best == nil || m.process.compareLoad(best.process) < 0) {
+			best = m
+		}
+	}
+	if best != nil {
+		a.give(id, best)
+	}
+	return best != nil
+}
+
+// returned lists one member of each present process that had the task in an earlier membership.
+func (a *assignor) returned(id tasks.ID) (members []*member) {
+	for _, name := range a.Former[id] {
+		if p := a.byName[name]; p != nil {
+			members = append(members, p.leastLoaded())
+		}
+	}
+	return members
+}
+
+// interleave orders tasks by partition, so that a member above its quota keeps a part of every
+// subtopology.
+func interleave(set tasks.Set) []tasks.ID {
+	ids := slices.Clone(set)
+	order.Sort(ids, func(x, y tasks.ID) int {
+		return cmp.Or(cmp.Compare(x.Partition, y.Partition), x.Compare(y))
+	})
+	return ids
+}

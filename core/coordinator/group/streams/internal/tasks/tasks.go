@@ -1,0 +1,94 @@
+package tasks
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/order"
+)
+
+// ID identifies a task, which processes one partition of each input topic of a subtopology.
+type ID struct {
+	Subtopology string
+	Partition   int32
+}
+
+// Compare orders tasks by subtopology, then by partition.
+func (id ID) Compare(other ID) int {
+	return cmp.Or(cmp.Compare(id.Subtopology, other.Subtopology),
+		cmp.Compare(id.Partition, other.Partition))
+}
+
+// Set is a sorted list of distinct tasks.
+type Set []ID
+
+// NewSet sorts ids in place and removes duplicates.
+func NewSet(ids []ID) Set {
+	order.Sort(ids, ID.Compare)
+	return slices.Compact(ids)
+}
+
+// FromWire returns the tasks that a message lists.
+func FromWire(list []kmsg.TaskIDs) Set {
+	var ids []ID
+	for _, entry := range list {
+		for _, p := range entry.Partitions {
+			ids = append(ids, ID{entry.SubtopologyID, p})
+		}
+	}
+	return NewSet(ids)
+}
+
+// Wire groups the tasks by subtopology. It never returns nil, which means "unchanged" on the wire.
+func (s Set) Wire() []kmsg.TaskIDs {
+	list := []kmsg.TaskIDs{}
+	for i, id := range s {
+		if i == 0 || id.Subtopology != s[i-1].Subtopology {
+			list = append(list, kmsg.TaskIDs{SubtopologyID: id.Subtopology})
+		}
+		last := &list[len(list)-1]
+		last.Partitions = append(last.Partitions, id.Partition)
+	}
+	return list
+}
+
+// Has reports whether the set contains a task.
+func (s Set) Has(id ID) bool {
+	_, found := slices.BinarySearchFunc(s, id, ID.Compare)
+	return found
+}
+
+// Without returns the tasks for which drop is false.
+func (s Set) Without(drop func(ID) bool) Set { return slices.DeleteFunc(slices.Clone(s), drop) }
+
+// Assignment is a member's tasks by role.
+type Assignment struct{ Active, Standby Set }
+
+// Empty reports whether there are no tasks.
+func (a Assignment) Empty() bool { return len(a.Active) == 0 && len(a.Standby) == 0 }
+
+// Has reports whether a task is present in either role.
+func (a Assignment) Has(id ID) bool { return a.Active.Has(id) || a.Standby.Has(id) }
+
+// Equal reports whether both have the same tasks in the same roles.
+func (a Assignment) Equal(b Assignment) bool {
+	return slices.Equal(a.Active, b.Active) && slices.Equal(a.Standby, b.Standby)
+}
+
+// Overlaps reports whether both have some task in the same role.
+func (a Assignment) Overlaps(b Assignment) bool {
+	return slices.ContainsFunc(a.Active, b.Active.Has) || slices.ContainsFunc(a.Standby, b.Standby.Has)
+}
+
+// Minus returns the difference for each role.
+func (a Assignment) Minus(b Assignment) Assignment {
+	return Assignment{a.Active.Without(b.Active.Has), a.Standby.Without(b.Standby.Has)}
+}
+
+// Plus returns the union for each role.
+func (a Assignment) Plus(b Assignment) Assignment {
+	return Assignment{NewSet(slices.Concat(a.Active, b.Active)),
+		NewSet(slices.Concat(a.Standby, b.Standby))}
+}

@@ -1,0 +1,76 @@
+package streams
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/coordinator/group/record"
+	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/kafka"
+)
+
+// admit returns the sender of a heartbeat, which is a new member if it joins for the first time.
+func (s *step) admit(q *kmsg.StreamsGroupHeartbeatRequest,
+	owned *tasks.Assignment) (*member, *Rejection) {
+	epoch := kafka.MemberEpoch(q.MemberEpoch)
+	m, found := s.g.members.Get(q.MemberID)
+	switch {
+	case found && epoch == kafka.JoinEpoch:
+		return m, nil // a fenced member rejoins under its ID, even if the group is full
+	case found:
+		return m, s.checkEpoch(m, epoch, owned)
+	case epoch != kafka.JoinEpoch:
+		return nil, unknownMember(q)
+	case s.g.members.Len() >= s.Settings.MaxSize:
+		return nil, reject(kafka.ErrGroupMaxSizeReached,
+			"The streams group has reached its maximum capacity of %d members.", s.Settings.MaxSize)
+	}
+	return newMember(q.MemberID), nil
+}
+
+// checkEpoch accepts the member's epoch. It also accepts the previous one, since a response may
+// have been lost, provided that the member reports only tasks that are still assigned to it.
+func (s *step) checkEpoch(m *member, epoch kafka.MemberEpoch, owned *tasks.Assignment) *Rejection {
+	relation := "smaller"
+	switch {
+	case m.state < stable || m.state > unreleased || !m.hasMetadata || s.g.topology == nil:
+		// A newer broker wrote the state, or records were lost.
+		return reject(kafka.ErrFencedMemberEpoch, "The streams group member is in a unknown state. "+
+			"The member must abandon all its tasks and rejoin.")
+	case epoch == m.epoch, epoch == m.previousEpoch && owned != nil && owned.Minus(m.assigned).Empty():
+		return nil
+	case epoch > m.epoch:
+		relation = "greater"
+	}
+	return reject(kafka.ErrFencedMemberEpoch, "The streams group member has a %s member epoch (%d) "+
+		"than the one known by the group coordinator (%d). The member must abandon all its "+
+		"partitions and rejoin.", relation, epoch, m.epoch)
+}
+
+func unknownMember(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
+	return reject(kafka.ErrUnknownMemberID, "Member %s is not a member of group %s.", q.MemberID,
+		q.Group)
+}
+
+func (s *step) leave(q *kmsg.StreamsGroupHeartbeatRequest) (
+	*kmsg.StreamsGroupHeartbeatResponse, *Rejection) {
+	if !s.g.members.Has(q.MemberID) {
+		return nil, unknownMember(q)
+	}
+	s.write(s.g.memberTombstones(q.MemberID)...)
+	s.write(s.g.epochAfterRemoving(1)...)
+	response := newResponse()
+	response.MemberID, response.MemberEpoch = q.MemberID, q.MemberEpoch
+	return response, nil
+}
+
+// epochAfterRemoving returns the records that raise the group epoch when count members are removed.
+// If none remains, no heartbeat will compute the empty assignment, so its epoch is raised too.
+func (g *Group) epochAfterRemoving(count int) []record.Record {
+	next := g.inputs()
+	next.Epoch += kafka.MemberEpoch(count)
+	records := []record.Record{g.epochRecord(next)}
+	if count == g.members.Len() {
+		records = append(records, g.assignmentRecord(next.Epoch, 0))
+	}
+	return records
+}

@@ -1,0 +1,99 @@
+package streams
+
+import (
+	"strconv"
+
+	"odradek/core/coordinator/group/record"
+	"odradek/core/coordinator/group/streams/internal/sticky"
+	"odradek/core/kafka"
+)
+
+// presentInputs returns the group epoch with the present topics and settings, and whether these
+// differ from the recorded ones.
+func (s *step) presentInputs() (present record.StreamsGroupMetadataValue, changed bool) {
+	recorded := s.g.inputs()
+	present = record.StreamsGroupMetadataValue{Epoch: recorded.Epoch, MetadataHash: s.hash,
+		ValidatedTopologyEpoch: -1, LastAssignmentConfigs: []record.KeyValue{
+			{Key: "num.standby.replicas", Value: strconv.Itoa(s.Settings.StandbyReplicas)}}}
+	if s.layout.Ready() {
+		present.ValidatedTopologyEpoch = s.topology.Epoch
+	}
+	return present, !sameValue(s.g.epochRecord(present), s.g.epochRecord(recorded))
+}
+
+// updateEpoch raises the group epoch if an input of the assignment has changed, and returns it.
+func (s *step) updateEpoch(memberChanged bool) kafka.MemberEpoch {
+	next, changed := s.presentInputs()
+	if changed && !s.layout.Ready() {
+		s.Log.Info("streams group is not ready", "group", s.g.id, "reason", s.layout.Problem.Detail)
+	}
+	if changed || memberChanged {
+		next.Epoch++
+		s.write(s.g.epochRecord(next))
+	}
+	return next.Epoch
+}
+
+// assignmentDelay names the setting that defers the assignment for a group epoch, or returns "".
+func (s *step) assignmentDelay(epoch kafka.MemberEpoch) string {
+	if s.g.timers.initialDelay.Set() {
+		return "initial rebalance delay"
+	}
+	last := s.g.assignment
+	if last == nil || last.AssignmentEpoch >= epoch || last.AssignmentTimestamp == 0 {
+		return ""
+	}
+	// A negative age means that the wall clock was set back, which must not block the group.
+	age := int64(s.Wall - last.AssignmentTimestamp)
+	if age >= 0 && age < s.Settings.AssignmentInterval.Milliseconds() {
+		return "assignment interval"
+	}
+	return ""
+}
+
+// assign writes the target assignment for a group epoch. sender, unless nil, is the updated copy of
+// a member or a new member, and receives its new target.
+func (s *step) assign(epoch kafka.MemberEpoch, sender *member) {
+	var members []*member
+	for id, m := range s.g.members.Entries() {
+		if sender != nil && id == sender.id {
+			m = sender
+		}
+		members = append(members, m)
+	}
+	if sender != nil && !s.g.members.Has(sender.id) {
+		members = append(members, sender)
+	}
+	spec := sticky.Spec{Standbys: s.Settings.StandbyReplicas, Former: s.g.owners.former}
+	spec.Tasks, spec.Stateful = s.topology.Tasks(s.layout)
+	for _, m := range members {
+		spec.Members = append(spec.Members,
+			sticky.Member{Process: m.metadata.ProcessID, Previous: m.target})
+	}
+	for i, target := range sticky.Assign(&spec) {
+		m := members[i]
+		if !m.hasTarget || !m.target.Equal(target) {
+			s.write(s.g.targetRecord(m.id, target))
+		}
+		if m == sender {
+			m.target = target
+		}
+	}
+	s.write(s.g.assignmentRecord(epoch, s.Wall))
+	s.Log.Info("streams group rebalanced", "group", s.g.id, "epoch", epoch, "members", len(members),
+		"tasks", len(spec.Tasks))
+}
+
+// assignAfterDelay returns the assignment that the initial delay has deferred. If its inputs have
+// changed meanwhile, it leaves the work to the next heartbeat, which raises the epoch.
+func (g *Group) assignAfterDelay(c *Call) []record.Record {
+	if g.Empty() || g.topology == nil {
+		return nil
+	}
+	s := &step{Call: c, g: g, resolved: g.resolve(g.topology, c.Topics)}
+	present, changed := s.presentInputs()
+	if !changed && present.Epoch > g.assignmentEpoch() && s.assignmentDelay(present.Epoch) == "" {
+		s.assign(present.Epoch, nil)
+	}
+	return s.records
+}

@@ -1,0 +1,142 @@
+package streams
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/coordinator/group/record"
+	"odradek/core/coordinator/group/streams/internal/topology"
+	"odradek/core/kafka"
+)
+
+// clientTagsMax bounds a member's tags. Kafka Streams uses at most 5.
+const clientTagsMax = 1000
+
+// Rejection is the error of a heartbeat. A rejected heartbeat changes nothing.
+type Rejection struct {
+	Code    kafka.ErrorCode
+	Message string
+}
+
+// Response returns the error response, without a message if Message is empty.
+func (r *Rejection) Response() *kmsg.StreamsGroupHeartbeatResponse {
+	response := newResponse()
+	response.ErrorCode = int16(r.Code)
+	if r.Message != "" {
+		// The message may quote IDs that are as long as a string can be.
+		response.ErrorMessage = kmsg.StringPtr(truncate(r.Message))
+	}
+	return response
+}
+
+func truncate(text string) string {
+	return strings.ToValidUTF8(text[:min(len(text), record.StringBytesMax)], "")
+}
+
+func reject(code kafka.ErrorCode, format string, arguments ...any) *Rejection {
+	return &Rejection{code, fmt.Sprintf(format, arguments...)}
+}
+
+func invalid(message string) *Rejection { return &Rejection{kafka.ErrInvalidRequest, message} }
+
+func unknownSubtopology(id string) *Rejection {
+	return invalid("Subtopology " + id + " does not exist in the topology.")
+}
+
+// Validate performs the checks of a heartbeat that do not depend on its group.
+func Validate(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
+	if r := checkSupported(q); r != nil {
+		return r
+	}
+	epoch := kafka.MemberEpoch(q.MemberEpoch)
+	switch {
+	case strings.TrimSpace(q.MemberID) == "":
+		return invalid("MemberId can't be empty.")
+	case strings.TrimSpace(q.Group) == "":
+		return invalid("GroupId can't be empty.")
+	case q.RackID != nil && strings.TrimSpace(*q.RackID) == "":
+		return invalid("RackId can't be empty.")
+	case epoch == kafka.JoinEpoch:
+		return cmp.Or(checkJoin(q), checkLists(q))
+	case epoch == kafka.StaticLeaveEpoch:
+		return invalid("InstanceId can't be null.")
+	case epoch < kafka.StaticLeaveEpoch:
+		return reject(kafka.ErrInvalidRequest,
+			"MemberEpoch is %d, but must be greater than or equal to -2.", epoch)
+	case (q.ActiveTasks == nil) != (q.StandbyTasks == nil),
+		(q.ActiveTasks == nil) != (q.WarmupTasks == nil):
+		return invalid("If one task-type is non-null, all must be non-null.")
+	case q.Topology != nil:
+		return invalid("Topology can only be provided when (re-)joining.")
+	}
+	return checkLists(q)
+}
+
+// checkSupported rejects the parts of KIP-1071 that Kafka 4.3 does not implement.
+func checkSupported(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
+	hasRegex := func(s topology.Subtopology) bool { return len(s.SourceTopicRegex) > 0 }
+	switch {
+	case q.InstanceID != nil:
+		return invalid("Static membership is not yet supported.")
+	case q.TaskOffsets != nil:
+		return invalid("TaskOffsets are not supported yet.")
+	case q.TaskEndOffsets != nil:
+		return invalid("TaskEndOffsets are not supported yet.")
+	case len(q.WarmupTasks) > 0:
+		return invalid("WarmupTasks are not supported yet.")
+	case q.Topology != nil && slices.ContainsFunc(q.Topology.Subtopologies, hasRegex):
+		return invalid("Regular expressions for source topics are not supported yet.")
+	}
+	return nil
+}
+
+func checkJoin(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
+	switch {
+	case q.RebalanceTimeoutMillis == -1:
+		return invalid("RebalanceTimeoutMs must be provided in first request.")
+	case q.ActiveTasks == nil || len(q.ActiveTasks) > 0:
+		return invalid("ActiveTasks must be empty when (re-)joining.")
+	case q.StandbyTasks == nil || len(q.StandbyTasks) > 0:
+		return invalid("StandbyTasks must be empty when (re-)joining.")
+	case q.WarmupTasks == nil:
+		return invalid("WarmupTasks must be empty when (re-)joining.")
+	case q.Topology == nil:
+		return invalid("Topology must be non-null when (re-)joining.")
+	}
+	if problem := topology.Check((*record.StreamsGroupTopologyValue)(q.Topology)); problem != "" {
+		return &Rejection{kafka.ErrStreamsInvalidTopology, problem}
+	}
+	return nil
+}
+
+// checkLists bounds the reported tasks and the client tags. It also rejects duplicate tags, with
+// which Kafka could not load the member's record.
+func checkLists(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
+	for _, list := range [][]kmsg.TaskIDs{q.ActiveTasks, q.StandbyTasks} {
+		count := 0
+		for _, entry := range list {
+			if len(entry.SubtopologyID) > topology.IDBytesMax {
+				return unknownSubtopology(entry.SubtopologyID)
+			}
+			count += max(len(entry.Partitions), 1)
+		}
+		if count > topology.TasksMax {
+			return reject(kafka.ErrInvalidRequest, "More than %d tasks are reported.", topology.TasksMax)
+		}
+	}
+	if len(q.ClientTags) > clientTagsMax {
+		return reject(kafka.ErrInvalidRequest, "There are more than %d client tags.", clientTagsMax)
+	}
+	seen := map[string]bool{}
+	for _, tag := range q.ClientTags {
+		if seen[tag.Key] {
+			return reject(kafka.ErrInvalidRequest, "Client tag %s is set twice.", tag.Key)
+		}
+		seen[tag.Key] = true
+	}
+	return nil
+}

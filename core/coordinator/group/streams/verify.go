@@ -1,0 +1,32 @@
+package streams
+
+import (
+	"slices"
+
+	"odradek/core/assert"
+	"odradek/core/coordinator/group/streams/internal/tasks"
+)
+
+// Verify asserts the invariants that hold between decisions, whatever the clients send. It visits
+// every task, and is meant for tests and the simulator.
+func (g *Group) Verify() {
+	assert.That(g.Exists(), "a streams group in memory has records")
+	assert.That(g.assignmentEpoch() <= g.inputs().Epoch, "assignment epoch <= group epoch")
+	recount, targeted := newOwners(), map[tasks.ID]bool{}
+	for _, m := range g.members.Entries() {
+		assert.That(m.epoch <= g.assignmentEpoch(), "member epoch <= assignment epoch")
+		own := g.timers.members[m.id]
+		assert.That(own != nil && own.session.Set(), "every member has a session")
+		assert.That(m.state != unrevoked || own.revocation.Set(), "every revocation has a deadline")
+		recount.count(m, 1)
+		for _, id := range slices.Concat(m.assigned.Active, m.revoking.Active) {
+			assert.That(g.owners.active[id] == 1, "a task has one active owner")
+		}
+		for _, id := range m.target.Active {
+			assert.That(!targeted[id], "a task is active in only one target assignment")
+			targeted[id] = true
+		}
+	}
+	assert.That(len(recount.active) == len(g.owners.active) &&
+		len(recount.copies) == len(g.owners.copies), "the owner index matches the members")
+}
