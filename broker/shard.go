@@ -78,7 +78,8 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.router = coordination.New(ctx, s.store, s.partitions, s.cluster, s.replication)
 	s.persister = persister.New(ctx, persister.Dependencies{Partitions: s.partitions,
 		Router: s.router, Dialer: s.dialer, Cluster: s.cluster})
-	s.groups = groups.New(ctx, s.router, s.cluster)
+	s.groups = groups.New(ctx, groups.Dependencies{Router: s.router, Cluster: s.cluster,
+		Partitions: s.partitions, Persister: s.persister, Dialer: s.dialer})
 	s.transactions = transactions.New(ctx, transactions.Dependencies{Store: s.store,
 		Partitions: s.partitions, Router: s.router, Dialer: s.dialer, Cluster: s.cluster})
 	s.produce = produce.New(ctx, produce.Dependencies{Store: s.store, Partitions: s.partitions,

@@ -5,10 +5,14 @@ import (
 
 	"odradek/broker/internal/coordination"
 	"odradek/broker/internal/session"
+	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/share"
+	"odradek/core/kafka"
 	"odradek/core/task"
 )
 
-// DeleteGroups (key 42) deletes empty groups and their offsets, ignoring duplicates.
+// DeleteGroups (key 42) deletes empty groups and their offsets, ignoring duplicates. The
+// coordinator rejects a share group that has state, so such a group takes a second pass.
 //
 // Versions: 3 error message (KIP-1331).
 func (s *Handler) deleteGroups(t *task.Task, q *session.Request, body *kmsg.DeleteGroupsRequest,
@@ -25,5 +29,36 @@ func (s *Handler) deleteGroups(t *task.Task, q *session.Request, body *kmsg.Dele
 			response.Groups[index] = result.(*kmsg.DeleteGroupsResponse).Groups[i]
 		}
 	})
+	var retried []*kmsg.DeleteGroupsResponseGroup
+	for i := range response.Groups {
+		if kafka.ErrorCode(response.Groups[i].ErrorCode) == kafka.ErrCoordinatorNotAvailable {
+			retried = append(retried, &response.Groups[i])
+		}
+	}
+	task.Each(t, "delete share groups", len(retried), shareGroupsAtOnceMax, func(t *task.Task, i int) {
+		retried[i].ErrorCode = int16(s.deleteShareGroup(t, retried[i].Group))
+	})
 	return response
+}
+
+// deleteShareGroup deletes a share group's state, and then the group.
+func (s *Handler) deleteShareGroup(t *task.Task, id string) kafka.ErrorCode {
+	rejected := s.administerShareGroup(t, id, func(t *task.Task, o *shareOperation) *share.Rejection {
+		if shareGroupAt(o.coordinator, id) == nil {
+			return rejection(kafka.ErrCoordinatorNotAvailable) // the first pass had another cause
+		}
+		if _, rejected := o.deleteTopics(t, func(kafka.TopicID) bool { return true }); rejected != nil {
+			return rejected
+		}
+		response, code := o.coordinator.Call(t, coordinator.Client{},
+			&kmsg.DeleteGroupsRequest{Groups: []string{id}})
+		if code == kafka.None {
+			code = kafka.ErrorCode(response.(*kmsg.DeleteGroupsResponse).Groups[0].ErrorCode)
+		}
+		return rejection(code)
+	})
+	if rejected != nil {
+		return rejected.Code
+	}
+	return kafka.None
 }

@@ -5,17 +5,19 @@ import (
 
 	"odradek/broker/internal/coordination"
 	"odradek/broker/internal/session"
+	"odradek/core/coordinator/group"
+	"odradek/core/kafka"
 	"odradek/core/task"
 )
 
-// ShareGroupDescribe (key 77) describes share groups (KIP-932). They are not implemented, so each
-// fails with GROUP_ID_NOT_FOUND, and the message shows whether a group of another type has the ID.
-//
-// Kafka also serves this API when share groups are disabled. Clients detect support through
-// ShareGroupHeartbeat and share.version, which are not advertised.
+// ShareGroupDescribe (key 77) returns the state, epochs, members and assignments of share groups
+// (KIP-932). It ignores duplicates.
 func (s *Handler) shareGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.ShareGroupDescribeRequest) kmsg.Response {
-	names := body.GroupIDs
+	if !s.View(s.Image).ShareGroupsEnabled() {
+		return group.Refuse(body, kafka.ErrUnsupportedVersion)
+	}
+	names, _ := coordination.Distinct(body.GroupIDs)
 	response := kmsg.NewPtrShareGroupDescribeResponse()
 	response.Groups = make([]kmsg.ShareGroupDescribeResponseGroup, len(names))
 	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {

@@ -5,40 +5,54 @@ import (
 	"odradek/core/coordinator/group/classic"
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/offset"
+	"odradek/core/coordinator/group/share"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 )
 
-// groupConfigs caches the consumer group configs of one image, because every heartbeat reads them.
-type groupConfigs struct {
+// configCache caches the group configs of one image, because every heartbeat reads them.
+type configCache[T any] struct {
 	image *image.Image
 	// defaults applies to groups without overrides, and is nil until first used. overridden has the
 	// other groups.
-	defaults   *consumer.GroupConfig
-	overridden map[string]*consumer.GroupConfig
+	defaults   *T
+	overridden map[string]*T
+}
+
+// get returns a group's config, and calls compute on a cache miss.
+func (c *configCache[T]) get(now *image.Image, name string, compute func(string) *T) T {
+	if c.image != now {
+		*c = configCache[T]{image: now, overridden: map[string]*T{}}
+	}
+	if len(now.Config(image.GroupResource(name)).Entries()) == 0 {
+		if c.defaults == nil {
+			c.defaults = compute(name)
+		}
+		return *c.defaults
+	}
+	if c.overridden[name] == nil {
+		c.overridden[name] = compute(name)
+	}
+	return *c.overridden[name]
+}
+
+// shareSettings returns the effective settings of a share group.
+func (s *Handler) shareSettings(name string) share.Settings {
+	return s.shareConfigs.get(s.Image, name, func(name string) *share.Settings {
+		own := s.View(s.Image).ShareGroupConfig(name)
+		return &share.Settings{
+			SessionTimeout:     kafka.Milliseconds(own.SessionTimeoutMs),
+			HeartbeatInterval:  kafka.Milliseconds(own.HeartbeatIntervalMs),
+			AssignmentInterval: kafka.Milliseconds(own.AssignmentIntervalMs),
+			MaxSize:            s.Node.Share.MaxSize,
+		}
+	})
 }
 
 // groupConfig returns the effective config of a consumer protocol group.
 func (s *Handler) groupConfig(name string) consumer.GroupConfig {
-	known := &s.groupConfigs
-	if known.image != s.Image {
-		*known = groupConfigs{image: s.Image, overridden: map[string]*consumer.GroupConfig{}}
-	}
-	hasOverrides := len(s.Image.Config(image.GroupResource(name)).Entries()) > 0
-	config := known.defaults
-	if hasOverrides {
-		config = known.overridden[name]
-	}
-	if config == nil {
-		config = s.effectiveGroupConfig(name)
-		if hasOverrides {
-			known.overridden[name] = config
-		} else {
-			known.defaults = config
-		}
-	}
-	return *config
+	return s.groupConfigs.get(s.Image, name, s.effectiveGroupConfig)
 }
 
 // effectiveGroupConfig merges the group's overrides, the node's settings and the defaults.

@@ -23,10 +23,11 @@ func (s *Handler) groupCoordinatorOptions() coordinators.Options {
 // newGroupMachine creates the state machine of a group coordinator.
 func (s *Handler) newGroupMachine(c *coordinators.Coordinator) coordinator.Machine {
 	return group.New(group.Options{
-		Settings:    func() group.Settings { return groupSettings(&s.Node.Groups) },
-		Random:      s.memberIDs,
-		Topics:      func() group.Topics { return groupTopics{s.Image, s.topicVersions} },
-		GroupConfig: s.groupConfig, Fits: c.Fits, Trace: s.World.Trace, Log: s.World.Log,
+		Settings:      func() group.Settings { return groupSettings(&s.Node.Groups) },
+		Random:        s.memberIDs,
+		Topics:        func() group.Topics { return s.topics() },
+		ShareSettings: s.shareSettings,
+		GroupConfig:   s.groupConfig, Fits: c.Fits, Trace: s.World.Trace, Log: s.World.Log,
 		BatchBytesMax: c.Log.BatchBytesMax})
 }
 

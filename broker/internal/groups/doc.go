@@ -1,4 +1,5 @@
-// Package groups serves the consumer group and offset APIs. It routes each request to its group
+// Package groups serves the group and offset APIs. It routes each request to its group
 // coordinator, whose state machine is in core/coordinator/group. OffsetCommit runs without a task.
-// See docs/groups.md.
+// For share groups it also initializes and deletes state at the share coordinators; see
+// share_state.go and docs/groups.md.
 package groups

@@ -4,10 +4,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/coordination"
+	"odradek/broker/internal/dial"
+	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
 	"odradek/controller"
 	"odradek/core/coordinator/group"
+	"odradek/core/coordinator/group/consumer"
+	"odradek/core/coordinator/group/share"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -18,22 +22,40 @@ type Metadata interface {
 	AwaitMetadataApplied(t *task.Task) (changed bool)
 }
 
+// Dependencies are the components that a Handler uses.
+type Dependencies struct {
+	Router     *coordination.Router
+	Cluster    Metadata
+	Partitions *partitions.Table
+	Persister  Persister
+	Dialer     dial.Brokers
+}
+
 // Handler serves the group and offset APIs of a shard.
 type Handler struct {
 	*shard.Context
-	shards  shard.Siblings[*Handler]
-	router  *coordination.Router
-	cluster Metadata
+	shards     shard.Siblings[*Handler]
+	router     *coordination.Router
+	cluster    Metadata
+	partitions *partitions.Table
+	persister  Persister
 
 	// memberIDs outlives each coordinator, so that a reloaded one never repeats a member ID.
 	memberIDs     env.Random
-	groupConfigs  groupConfigs
+	groupConfigs  configCache[consumer.GroupConfig]
+	shareConfigs  configCache[share.Settings]
 	topicVersions topicVersions
+	// shareOperations has the running operation of each share group that this shard coordinates.
+	shareOperations map[string]*shareOperation
+	// leaders reads end offsets from other brokers.
+	leaders *endOffsetChannel
 }
 
 // New returns the Handler of a shard.
-func New(ctx *shard.Context, router *coordination.Router, cluster Metadata) *Handler {
-	s := &Handler{Context: ctx, router: router, cluster: cluster,
+func New(ctx *shard.Context, d Dependencies) *Handler {
+	s := &Handler{Context: ctx, router: d.Router, cluster: d.Cluster, partitions: d.Partitions,
+		persister: d.Persister, shareOperations: map[string]*shareOperation{},
+		leaders:   newEndOffsetChannel(ctx, d.Dialer),
 		memberIDs: ctx.World.Random.Fork("member ids")}
 	s.shards = shard.Register(ctx, s)
 	s.router.Kinds.Group = coordination.Kind{
@@ -60,7 +82,11 @@ func (s *Handler) AddRoutes(routes session.Routes) {
 	session.Route(routes, s.offsetDelete)
 	session.Route(routes, s.consumerGroupHeartbeat)
 	session.Route(routes, s.consumerGroupDescribe)
+	session.Route(routes, s.shareGroupHeartbeat)
 	session.Route(routes, s.shareGroupDescribe)
+	session.Route(routes, s.describeShareGroupOffsets)
+	session.Route(routes, s.alterShareGroupOffsets)
+	session.Route(routes, s.deleteShareGroupOffsets)
 	session.Route(routes, s.streamsGroupDescribe)
 }
 

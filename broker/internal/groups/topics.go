@@ -13,6 +13,9 @@ type groupTopics struct {
 	topicVersions
 }
 
+// topics returns the topics of the shard's current image.
+func (s *Handler) topics() groupTopics { return groupTopics{s.Image, s.topicVersions} }
+
 // topicVersions are offsets of the metadata log.
 type topicVersions struct {
 	// changed is the offset of the last image that created, deleted or altered a topic, and created of

@@ -54,6 +54,16 @@ func (g *Group) Work(topics consumer.Topics) Work {
 	return w
 }
 
+// BeginWork returns Work. DeleteShareGroupState has no epoch, so before a deletion it rewrites the
+// topic list: a deposed coordinator cannot commit that record, and therefore sends nothing.
+func (g *Group) BeginWork(c *Call) Work {
+	w := g.Work(c.Topics)
+	if len(w.Delete) > 0 {
+		c.Decision.Write(&record.ShareGroupStatePartitionMetadata{GroupID: g.id, Value: g.listed})
+	}
+	return w
+}
+
 // StateInitialized records that partitions have state, which makes them assignable.
 func (g *Group) StateInitialized(c *Call, partitions []kafka.TopicPartition) {
 	s := g.states(c.Topics)

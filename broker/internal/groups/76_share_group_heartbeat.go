@@ -1,0 +1,44 @@
+package groups
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/coordinators"
+	"odradek/broker/internal/session"
+	"odradek/core/coordinator/group"
+	"odradek/core/coordinator/group/share"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// ShareGroupHeartbeat (key 76) lets a member join a share group, stay alive and leave (KIP-932).
+// The response carries any new assignment. Partitions are assigned once their share state is
+// initialized, which happens in the background.
+func (s *Handler) shareGroupHeartbeat(t *task.Task, q *session.Request,
+	body *kmsg.ShareGroupHeartbeatRequest) (response kmsg.Response) {
+	if !s.View(s.Image).ShareGroupsEnabled() {
+		return group.Refuse(body, kafka.ErrUnsupportedVersion)
+	}
+	from := q.Client()
+	send := func(t *task.Task, owner *Handler, c *coordinators.Coordinator) *share.Rejection {
+		if kafka.MemberEpoch(body.MemberEpoch) == kafka.JoinEpoch {
+			if rejected := owner.awaitShareOperations(t, c, body.GroupID, true); rejected != nil {
+				return rejected
+			}
+		}
+		var code kafka.ErrorCode
+		if response, code = c.Call(t, from, body); code == kafka.None {
+			owner.startShareWork(c, body.GroupID)
+		}
+		return rejection(code)
+	}
+	rejected := share.ValidateHeartbeat(body)
+	if rejected == nil {
+		rejected = s.atCoordinator(t, body.GroupID, send)
+	}
+	if rejected != nil {
+		return &kmsg.ShareGroupHeartbeatResponse{ErrorCode: int16(rejected.Code),
+			ErrorMessage: rejected.Message}
+	}
+	return response
+}

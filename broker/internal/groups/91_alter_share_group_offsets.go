@@ -1,0 +1,100 @@
+package groups
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/core/coordinator/group/share"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// AlterShareGroupOffsets (key 91) sets the start offsets of an empty share group and discards the
+// delivery state of those partitions. It creates the group if necessary. Unknown partitions fail
+// individually, and the last of duplicate partitions applies.
+func (s *Handler) alterShareGroupOffsets(t *task.Task, _ *session.Request,
+	body *kmsg.AlterShareGroupOffsetsRequest) kmsg.Response {
+	response := kmsg.NewPtrAlterShareGroupOffsetsResponse()
+	rejected := s.changeShareOffsets(t, body.GroupID,
+		func(t *task.Task, o *shareOperation) *share.Rejection {
+			var starts []share.Start
+			starts, response.Topics = o.resolveStarts(body.Topics)
+			return o.reset(t, starts)
+		})
+	if rejected != nil {
+		return &kmsg.AlterShareGroupOffsetsResponse{ErrorCode: int16(rejected.Code),
+			ErrorMessage: rejected.Message}
+	}
+	return response
+}
+
+// changeShareOffsets validates a request that alters or deletes offsets, and runs its operation.
+func (s *Handler) changeShareOffsets(t *task.Task, id string,
+	fn func(*task.Task, *shareOperation) *share.Rejection) *share.Rejection {
+	switch {
+	case !s.View(s.Image).ShareGroupsEnabled():
+		return &share.Rejection{Code: kafka.ErrUnsupportedVersion,
+			Message: kmsg.StringPtr("The version of API is not supported.")}
+	case id == "":
+		return &share.Rejection{Code: kafka.ErrInvalidGroupID,
+			Message: kmsg.StringPtr("The group id is invalid.")}
+	}
+	s.cluster.AwaitMetadataApplied(t) // the client may have just created the topic
+	return s.administerShareGroup(t, id, fn)
+}
+
+// resolveStarts returns the offsets of the existing partitions, and the response for the case that
+// their reset succeeds. As in Kafka, unknown topics come first.
+func (s *Handler) resolveStarts(topics []kmsg.AlterShareGroupOffsetsRequestTopic) (
+	starts []share.Start, _ []kmsg.AlterShareGroupOffsetsResponseTopic) {
+	var known, unknown []kmsg.AlterShareGroupOffsetsResponseTopic
+	indexes := map[kafka.TopicPartition]int{}
+	for _, topic := range topics {
+		topicID, exists := s.topics().TopicID(topic.Topic)
+		result := kmsg.AlterShareGroupOffsetsResponseTopic{Topic: topic.Topic, TopicID: topicID}
+		for _, p := range topic.Partitions {
+			entry := kmsg.AlterShareGroupOffsetsResponseTopicPartition{Partition: p.Partition}
+			id := kafka.TopicPartition{Topic: topicID, Partition: kafka.Partition(p.Partition)}
+			start := share.Start{Partition: id, Offset: max(kafka.Offset(p.StartOffset), kafka.NoOffset)}
+			switch i, duplicate := indexes[id]; {
+			case s.Image.Partition(id) == nil:
+				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
+				entry.ErrorMessage = kmsg.StringPtr(session.NotHosted)
+			case duplicate:
+				starts[i] = start
+			default:
+				indexes[id], starts = len(starts), append(starts, start)
+			}
+			result.Partitions = append(result.Partitions, entry)
+		}
+		if exists {
+			known = append(known, result)
+		} else if len(result.Partitions) > 0 {
+			unknown = append(unknown, result)
+		}
+	}
+	return starts, append(unknown, known...)
+}
+
+// reset replaces the state of partitions. After a retriable error, any of them may have changed.
+func (o *shareOperation) reset(t *task.Task, starts []share.Start) *share.Rejection {
+	o.work(t) // completes an interrupted deletion; BeginReset fails if that is still in the way
+	ids := partitionsOf(starts)
+	var epoch kafka.MemberEpoch
+	for _, summary := range o.persister.Summary(t, shareKeys(o.groupID, ids)) {
+		if summary.Code != kafka.None {
+			return rejection(kafka.ErrCoordinatorNotAvailable)
+		}
+		epoch = max(epoch, kafka.MemberEpoch(summary.StateEpoch))
+	}
+	rejected := o.update(t, func(g *share.Group, c *share.Call) (rejected *share.Rejection) {
+		epoch, rejected = g.BeginReset(c, ids, epoch)
+		return rejected
+	})
+	if rejected != nil || len(ids) == 0 {
+		return rejected
+	}
+	o.World.Log.Info("resetting share group offsets", "group", o.groupID, "partitions", len(ids),
+		"epoch", epoch)
+	return o.finish(t, "reset", ids, o.initialize(t, starts, epoch), (*share.Group).StateInitialized)
+}

@@ -1,0 +1,155 @@
+package share_test
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/assert/golden"
+	"odradek/core/coordinator/group/share"
+	"odradek/core/kafka"
+)
+
+// A script has one command per line, followed by its indented output. Records are shown by key
+// type, negative for tombstones. Run with -rewrite to update the output.
+//
+//	topic NAME PARTITIONS     create or grow a topic; 0 deletes it
+//	join MEMBER TOPIC...      heartbeat with epoch 0
+//	beat MEMBER [TOPIC...]    heartbeat with the last epoch received
+//	epoch MEMBER EPOCH        heartbeat with the given epoch; -1 leaves
+//	work [lost]               run the pending work; with lost, its result is not recorded
+//	reset TOPIC OFFSET        reset partition 0
+//	delete TOPIC              mark the topic's state for deletion
+//	commit TOPIC              OffsetCommit
+//	advance MS, max-size N, delete-group, list, clean-up, failover
+func TestScripts(t *testing.T) {
+	golden.Scripts(t, "testdata/*.txt", func(t *testing.T, text string) string {
+		w := newWorld(t)
+		for line := range strings.Lines(text) {
+			if line[0] == ' ' {
+				continue
+			}
+			if w.out.WriteString(line); line[0] != '#' && line[0] != '\n' {
+				w.run(line)
+			}
+		}
+		return w.out.String()
+	})
+}
+
+func (w *world) run(line string) {
+	words := strings.Fields(line)
+	number, _ := strconv.Atoi(words[len(words)-1]) // not every command has one
+	switch words[0] {
+	case "topic":
+		w.topics.set(words[1], int32(number))
+	case "join":
+		w.heartbeat(words[1], 0, words[2:])
+	case "beat":
+		w.heartbeat(words[1], w.epochs[words[1]], append([]string(nil), words[2:]...))
+	case "epoch":
+		w.heartbeat(words[1], int32(number), nil)
+	case "work":
+		w.work(len(words) > 1)
+	case "reset":
+		w.reset(words[1], kafka.Offset(number))
+	case "delete":
+		w.update(func(g *share.Group, c *share.Call) *share.Rejection {
+			_, rejected := g.BeginDelete(c,
+				func(id kafka.TopicID) bool { return w.topics.name(id) == words[1] })
+			return rejected
+		})
+	case "commit":
+		r := w.send(&kmsg.OffsetCommitRequest{Version: 8, Group: "g", Generation: -1,
+			Topics: []kmsg.OffsetCommitRequestTopic{{Topic: words[1],
+				Partitions: []kmsg.OffsetCommitRequestTopicPartition{{}}}}})
+		w.print(kafka.ErrorCode(r.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode))
+	case "delete-group":
+		r := w.send(&kmsg.DeleteGroupsRequest{Groups: []string{"g"}})
+		w.print(kafka.ErrorCode(r.(*kmsg.DeleteGroupsResponse).Groups[0].ErrorCode))
+	case "list":
+		for _, g := range w.send(&kmsg.ListGroupsRequest{}).(*kmsg.ListGroupsResponse).Groups {
+			w.print(g.Group, g.GroupType, g.GroupState)
+		}
+	case "advance":
+		w.advance(number)
+	case "max-size":
+		w.settings.MaxSize = number
+	case "clean-up":
+		w.write(w.CleanUp(w.moment))
+	case "failover":
+		w.Coordinator = w.load(w.compacted(len(w.log), true))
+	default:
+		w.t.Fatalf("unknown command %q", line)
+	}
+	w.advance(0)
+}
+
+func (w *world) heartbeat(member string, epoch int32, names []string) {
+	r := w.send(&kmsg.ShareGroupHeartbeatRequest{GroupID: "g", MemberID: member, MemberEpoch: epoch,
+		SubscribedTopicNames: names}).(*kmsg.ShareGroupHeartbeatResponse)
+	if r.ErrorCode != 0 {
+		w.print(kafka.ErrorCode(r.ErrorCode), *r.ErrorMessage)
+		return
+	}
+	if !w.failWrites {
+		w.epochs[member] = r.MemberEpoch
+	}
+	text := fmt.Sprintf("epoch %d, interval %d", r.MemberEpoch, r.HeartbeatIntervalMillis)
+	if r.Assignment != nil {
+		text += ", assignment:"
+		for _, t := range r.Assignment.TopicPartitions {
+			text += fmt.Sprint(" ", w.topics.name(t.TopicID), t.Partitions)
+		}
+	}
+	w.print(text)
+}
+
+func (w *world) work(lost bool) {
+	var work share.Work
+	if !w.update(func(g *share.Group, c *share.Call) *share.Rejection {
+		work = g.BeginWork(c)
+		return nil
+	}) {
+		return
+	}
+	for _, p := range work.Delete {
+		w.print("delete", w.topics.name(p.Topic), p.Partition)
+		delete(w.state, p)
+	}
+	var initialized []kafka.TopicPartition
+	for _, start := range work.Initialize {
+		p := start.Partition
+		w.print("initialize", w.topics.name(p.Topic), p.Partition, "at", start.Offset)
+		w.state[p], initialized = start.Offset, append(initialized, p)
+	}
+	if !lost {
+		w.report((*share.Group).StateDeleted, work.Delete)
+		w.report((*share.Group).StateInitialized, initialized)
+	}
+}
+
+func (w *world) reset(topic string, offset kafka.Offset) {
+	id, exists := w.topics.TopicID(topic)
+	partitions := []kafka.TopicPartition{{Topic: id}}
+	var epoch kafka.MemberEpoch
+	if exists && w.update(func(g *share.Group, c *share.Call) (rejected *share.Rejection) {
+		epoch, rejected = g.BeginReset(c, partitions, 0)
+		return rejected
+	}) {
+		w.print("state epoch", epoch)
+		w.state[partitions[0]] = offset
+		w.report((*share.Group).StateInitialized, partitions)
+	}
+}
+
+func (w *world) report(result func(*share.Group, *share.Call, []kafka.TopicPartition),
+	partitions []kafka.TopicPartition) {
+	w.update(func(g *share.Group, c *share.Call) *share.Rejection {
+		result(g, c, partitions)
+		return nil
+	})
+}
