@@ -9,12 +9,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Group describes a group of the classic or the consumer (KIP-848) protocol.
+// Group describes a group of any type.
 type Group struct {
 	Name  string
-	Type  string // Classic or Consumer
+	Type  string // Classic, Consumer, Share or Streams
 	State string
 	// Protocol is the protocol type of the members, such as "consumer" or "connect".
 	Protocol string
@@ -30,13 +31,16 @@ type Group struct {
 	// Err is set if the group could not be described. It is kerr.GroupIDNotFound for an unknown
 	// group.
 	Err error
+
+	// lagUnknown is set if a share partition could not be described.
+	lagUnknown bool
 }
 
 // Member is a member of a group.
 type Member struct {
 	ID         string
 	InstanceID *string // nil unless the member is static
-	Type       string  // the protocol that the member uses: Classic or Consumer
+	Type       string  // the protocol that the member uses, named like Group.Type
 	ClientID   string
 	Host       string
 	Rack       *string
@@ -44,7 +48,7 @@ type Member struct {
 	// Subscribed lists the topics, followed by the pattern between slashes if there is one.
 	Subscribed []string
 	// Assigned is the current assignment. Target is the assignment that the member is converging
-	// to; it is nil in a classic group.
+	// to; it is nil in a classic or share group.
 	Assigned, Target Assignment
 }
 
@@ -52,11 +56,11 @@ type Member struct {
 func (g *Group) Active() bool { return g.Err == nil && g.State != "Empty" }
 
 // DescribeGroups returns the members, committed offsets and lag of the named groups. Like Kafka's
-// tools, it tries the consumer protocol first and falls back to the classic protocol.
+// tools, it tries the consumer protocol first, and then the other group types.
 func DescribeGroups(
-	ctx context.Context, adm *kadm.Client, names []string,
+	ctx context.Context, client *kgo.Client, names []string,
 ) (map[string]*Group, error) {
-	groups := map[string]*Group{}
+	adm, groups := kadm.NewClient(client), map[string]*Group{}
 	if len(names) == 0 {
 		return groups, nil // kadm would describe every group
 	}
@@ -64,7 +68,7 @@ func DescribeGroups(
 	var classic []string
 	for _, name := range names {
 		d, ok := consumer[name]
-		if !ok || errors.Is(d.Err, kerr.GroupIDNotFound) || errors.Is(d.Err, kerr.UnsupportedVersion) {
+		if !ok || isOtherType(d.Err) {
 			classic = append(classic, name)
 			continue
 		}
@@ -83,7 +87,25 @@ func DescribeGroups(
 			groups[name] = fromClassic(d)
 		}
 	}
+	findShareGroups(ctx, adm, groups)
+	findStreamsGroups(ctx, client, groups)
 	return groups, addOffsets(ctx, adm, groups)
+}
+
+// isOtherType reports whether a describe error means that there is no group of the requested type.
+func isOtherType(err error) bool {
+	return errors.Is(err, kerr.GroupIDNotFound) || errors.Is(err, kerr.UnsupportedVersion)
+}
+
+// groupsWhere returns the sorted names of the matching groups.
+func groupsWhere(groups map[string]*Group, match func(*Group) bool) (names []string) {
+	for name, g := range groups {
+		if match(g) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 func fromConsumer(d kadm.DescribedConsumerGroup) *Group {

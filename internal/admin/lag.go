@@ -9,7 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// GroupPartition is a partition that has a committed offset or is assigned to a member.
+// GroupPartition is a partition that has a committed offset or is assigned to a member. In a share
+// group, Committed is the start offset, Lag counts the unfinished records, and Member is nil.
 type GroupPartition struct {
 	Topic     string
 	Partition int32
@@ -25,6 +26,9 @@ type GroupPartition struct {
 // Lag returns the total lag in records, or -1 if it is unknown. Partitions without a committed
 // offset do not count, because the consumer's reset policy decides where they start.
 func (g *Group) Lag() (total int64) {
+	if g.lagUnknown {
+		return -1
+	}
 	for _, p := range g.Partitions {
 		if p.Committed < 0 {
 			continue
@@ -48,22 +52,18 @@ func ListedOffset(offsets kadm.ListedOffsets, topic string, partition int32) int
 
 // addOffsets fills in the Partitions of the groups that have no error.
 func addOffsets(ctx context.Context, adm *kadm.Client, groups map[string]*Group) error {
-	var names []string
-	for _, name := range slices.Sorted(maps.Keys(groups)) {
-		if groups[name].Err == nil {
-			names = append(names, name)
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
+	names := groupsWhere(groups, func(g *Group) bool { return g.Err == nil && g.Type != "Share" })
 	fetched := adm.FetchManyOffsets(ctx, names...)
-	topics := kadm.TopicsSet{}
 	for _, name := range names {
 		if err := fetched[name].Err; err != nil {
 			return wrap("fetch the offsets of group "+name, err)
 		}
 		groups[name].setPartitions(fetched[name].Fetched)
+	}
+	addShareOffsets(ctx, adm, groups)
+	names = groupsWhere(groups, func(g *Group) bool { return g.Err == nil })
+	topics := kadm.TopicsSet{}
+	for _, name := range names {
 		for _, p := range groups[name].Partitions {
 			topics.Add(p.Topic)
 		}
@@ -103,15 +103,21 @@ func (g *Group) setPartitions(committed kadm.OffsetResponses) {
 			}
 		}
 	}
-	g.Partitions = slices.SortedFunc(maps.Values(found), func(a, b GroupPartition) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-	})
+	g.Partitions = slices.SortedFunc(maps.Values(found), compareGroupPartitions)
+}
+
+func compareGroupPartitions(a, b GroupPartition) int {
+	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }
 
 func (g *Group) setLag(ends kadm.ListedOffsets) {
 	for i := range g.Partitions {
 		p := &g.Partitions[i]
-		p.End, p.Lag = ListedOffset(ends, p.Topic, p.Partition), -1
+		p.End = ListedOffset(ends, p.Topic, p.Partition)
+		if g.Type == "Share" {
+			continue // the broker has computed the lag
+		}
+		p.Lag = -1
 		if p.End >= 0 && p.Committed >= 0 {
 			p.Lag = max(0, p.End-p.Committed)
 		}

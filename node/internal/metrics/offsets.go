@@ -31,7 +31,7 @@ func (s *Server) addOffsets(ctx context.Context, set gauges) error {
 	if err != nil {
 		return fmt.Errorf("list topics: %w", err)
 	}
-	return errors.Join(set.addTopics(ctx, adm, topics, s.nodeID), set.addGroups(ctx, s.client, adm))
+	return errors.Join(set.addTopics(ctx, adm, topics, s.nodeID), set.addGroups(ctx, s.client))
 }
 
 func (g gauges) addTopics(
@@ -69,7 +69,7 @@ func (g gauges) addTopics(
 
 // addGroups adds the committed offsets and lag of each group. A partition without a committed
 // offset has neither.
-func (g gauges) addGroups(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
+func (g gauges) addGroups(ctx context.Context, client *kgo.Client) error {
 	listed, err := admin.ListGroups(ctx, client, admin.GroupFilter{})
 	if err != nil {
 		return fmt.Errorf("list groups: %w", err)
@@ -79,7 +79,7 @@ func (g gauges) addGroups(ctx context.Context, client *kgo.Client, adm *kadm.Cli
 		names[i] = listed[i].Name
 	}
 	names = slices.Compact(names) // this node responded in place of every broker
-	described, err := admin.DescribeGroups(ctx, adm, names)
+	described, err := admin.DescribeGroups(ctx, client, names)
 	if err != nil {
 		return err
 	}

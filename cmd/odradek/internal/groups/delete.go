@@ -98,7 +98,7 @@ func deleteOffsets(
 	ctx context.Context, k *connection.Connector, client *kgo.Client, adm *kadm.Client, group string,
 	selections []admin.TopicPartitions,
 ) error {
-	committed, err := describeExisting(ctx, client, adm, group)
+	committed, err := describeExisting(ctx, client, group)
 	if err != nil {
 		return err
 	}

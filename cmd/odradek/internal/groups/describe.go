@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -40,6 +41,9 @@ or subscriptions change. The assignment epoch follows when a new target assignme
 a member epoch follows when that member has reconciled. Until then, the member's target differs
 from its current assignment.
 
+In a share group, the committed offset is the start offset, and lag counts unfinished records. In a
+streams group, a member's assignment is the input partitions of its active tasks.
+
 Piped output is tab-separated:
   default    group, topic, partition, committed, end, lag, member, client, host
   --members  group, member, instance, client, host, protocol, epoch, partitions, assigned, target,
@@ -57,7 +61,7 @@ Without a section flag, --json prints one object per group that contains all sec
 		RunE: o.run,
 	}
 	flags := command.Flags()
-	flags.BoolVarP(&o.all, "all", "a", false, "describe all consumer groups")
+	flags.BoolVarP(&o.all, "all", "a", false, "describe all groups")
 	flags.BoolVar(&o.offsets, "offsets", false, "show only offsets and lag")
 	flags.BoolVar(&o.members, "members", false, "show only members and assignments")
 	flags.BoolVar(&o.state, "state", false, "show only one summary line per group")
@@ -74,11 +78,10 @@ func (o *describeOptions) run(command *cobra.Command, names []string) error {
 		return clierr.Usagef("--offsets, --members and --state are mutually exclusive")
 	}
 	return o.WithClients(command, func(
-		ctx context.Context, client *kgo.Client, adm *kadm.Client,
+		ctx context.Context, client *kgo.Client, _ *kadm.Client,
 	) error {
 		if o.all {
-			listed, err := admin.ListGroups(ctx, client,
-				admin.GroupFilter{Types: []string{"Classic", "Consumer"}})
+			listed, err := admin.ListGroups(ctx, client, admin.GroupFilter{})
 			if err != nil {
 				return clierr.Wrap("list groups", err)
 			}
@@ -86,7 +89,7 @@ func (o *describeOptions) run(command *cobra.Command, names []string) error {
 				names = append(names, g.Name)
 			}
 		}
-		described, err := admin.DescribeGroups(ctx, adm, names)
+		described, err := admin.DescribeGroups(ctx, client, names)
 		if err != nil {
 			return err
 		}
@@ -109,7 +112,7 @@ func (o *describeOptions) run(command *cobra.Command, names []string) error {
 
 func (o *describeOptions) print(groups []*admin.Group) error {
 	terminal := o.Console.OutTerminal && !*o.asJSON
-	empty := "no consumer groups; `odradek groups list` shows groups of all types"
+	empty := "no groups; create one with `odradek consume TOPIC --group NAME`"
 	switch {
 	case o.state:
 		return o.Console.Print(groupStateRows(groups, empty), *o.asJSON)
@@ -163,12 +166,9 @@ func (o *describeOptions) printRows(groups []*admin.Group) error {
 
 // groupHeading returns the summary that precedes a group's tables on a terminal.
 func groupHeading(g *admin.Group) string {
-	kind := "classic group"
-	if g.Type == "Consumer" {
-		kind = "consumer group"
-	}
-	head := fmt.Sprintf("%s: %s, %s", console.Escape(g.Name), kind, g.State)
-	if g.Protocol != "consumer" && g.Protocol != "" {
+	kind := strings.ToLower(g.Type)
+	head := fmt.Sprintf("%s: %s group, %s", console.Escape(g.Name), kind, g.State)
+	if g.Protocol != "consumer" && g.Protocol != kind && g.Protocol != "" {
 		head += ", protocol " + console.Escape(g.Protocol)
 	}
 	head += ", " + units.Plural(int64(len(g.Members)), "member")

@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -67,8 +66,8 @@ func unknownGroup(ctx context.Context, client *kgo.Client, name string) error {
 			return f
 		}
 		if g.Name == name {
-			f.Message = fmt.Sprintf("%s is a %s group, not a consumer group", name, g.Type)
-			f.Hint = "this command supports only the classic and consumer protocols"
+			f.Message = fmt.Sprintf("%s is a %s group, which the broker did not describe", name, g.Type)
+			f.Hint = "check share.version, streams.version and group.coordinator.rebalance.protocols"
 			return f
 		}
 		known = append(known, g.Name)
@@ -115,16 +114,19 @@ func (s *selectionFlags) parse() ([]admin.TopicPartitions, error) {
 	return selection.ParseTopicFlags(s.topics)
 }
 
-// describeExisting describes one group and fails if it does not exist.
-func describeExisting(
-	ctx context.Context, client *kgo.Client, adm *kadm.Client, name string,
-) (*admin.Group, error) {
-	described, err := admin.DescribeGroups(ctx, adm, []string{name})
+// describeExisting describes one group. It fails if the group does not exist or cannot have
+// committed offsets.
+func describeExisting(ctx context.Context, client *kgo.Client, name string) (*admin.Group, error) {
+	described, err := admin.DescribeGroups(ctx, client, []string{name})
 	if err != nil {
 		return nil, err
 	}
 	if err := described[name].Err; err != nil {
 		return nil, groupError(ctx, client, "describe group "+name, name, err, "")
+	}
+	if described[name].Type == "Share" {
+		return nil, &clierr.Error{Message: name + " is a share group, which has no committed offsets",
+			Hint: "see `odradek queues --help`, or use kafka-share-groups.sh"}
 	}
 	return described[name], nil
 }

@@ -29,9 +29,8 @@ func listCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "list [SUBSTRING] [flags]",
 		Short: "List groups, with their types and states",
-		Long: `List groups with their types and states. The type is the rebalance protocol: Classic, or
-Consumer, in which the broker assigns the partitions (KIP-848). --lag adds each group's member count
-and total lag.
+		Long: `List groups with their types and states. The type is Classic, Consumer (KIP-848),
+Share (a queue) or Streams. --lag adds each group's member count and total lag.
 
 Piped output is tab-separated: group, type, protocol, state, coordinator; --lag adds members, lag.`,
 		Example: cmdline.Examples(
@@ -58,7 +57,7 @@ Piped output is tab-separated: group, type, protocol, state, coordinator; --lag 
 		}
 		part := strings.Join(args, "")
 		return k.WithClients(command, func(
-			ctx context.Context, client *kgo.Client, adm *kadm.Client,
+			ctx context.Context, client *kgo.Client, _ *kadm.Client,
 		) error {
 			listed, err := admin.ListGroups(ctx, client, filter)
 			if err != nil {
@@ -68,7 +67,7 @@ Piped output is tab-separated: group, type, protocol, state, coordinator; --lag 
 				return !strings.Contains(g.Name, part)
 			})
 			if lag {
-				return printLags(ctx, k, adm, listed, *asJSON)
+				return printLags(ctx, k, client, listed, *asJSON)
 			}
 			rows := &console.Table{
 				Columns: []string{"group", "type", "protocol", "state", "coordinator"},
@@ -95,7 +94,7 @@ func parseFilter(f admin.GroupFilter) (admin.GroupFilter, error) {
 
 // printLags prints groups with their member counts and lag.
 func printLags(
-	ctx context.Context, k *connection.Connector, adm *kadm.Client, listed []admin.ListedGroup,
+	ctx context.Context, k *connection.Connector, client *kgo.Client, listed []admin.ListedGroup,
 	asJSON bool,
 ) error {
 	rows := &console.Table{
@@ -104,11 +103,9 @@ func printLags(
 	}
 	var names []string
 	for _, g := range listed {
-		if g.Type == "" || g.Type == "Classic" || g.Type == "Consumer" {
-			names = append(names, g.Name)
-		}
+		names = append(names, g.Name)
 	}
-	described, err := admin.DescribeGroups(ctx, adm, names)
+	described, err := admin.DescribeGroups(ctx, client, names)
 	if err != nil {
 		return err
 	}

@@ -119,7 +119,7 @@ func (o *resetOptions) run(command *cobra.Command) error {
 	return o.WithClients(command, func(
 		ctx context.Context, client *kgo.Client, adm *kadm.Client,
 	) error {
-		committed, err := o.describeInactive(ctx, client, adm)
+		committed, err := o.describeInactive(ctx, client)
 		if err != nil {
 			return err
 		}
@@ -141,9 +141,9 @@ func (o *resetOptions) run(command *cobra.Command) error {
 // describeInactive describes the group and fails if it has members. A missing group counts as
 // empty.
 func (o *resetOptions) describeInactive(
-	ctx context.Context, client *kgo.Client, adm *kadm.Client,
+	ctx context.Context, client *kgo.Client,
 ) (*admin.Group, error) {
-	g, err := describeExisting(ctx, client, adm, o.group)
+	g, err := describeExisting(ctx, client, o.group)
 	if errors.Is(err, errUnknownGroup) {
 		var missing *clierr.Error
 		errors.As(err, &missing)
