@@ -20,7 +20,7 @@ const importOrder = `
 		< core/order, core/batch, core/pattern, core/task, core/acl
 		< core/env, core/compact
 		< core/wire, core/journal
-		< core/log, core/coordinator
+		< core/log, core/coordinator, core/sharepartition
 		< replica, core/metadata/record, core/metadata/config;
 
 	core/metadata/record, core/metadata/config
@@ -59,7 +59,7 @@ const importOrder = `
 // testOrder is what tests may import beyond importOrder.
 const testOrder = `
 	core/assert/golden < core/compact, core/journal, core/log, core/coordinator,
-		core/metadata/record, replica, controller, jepsen, cmd;
+		core/sharepartition, core/metadata/record, replica, controller, jepsen, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
 	diskio, netio/certs < netio;
 	internal/loopback < node;

@@ -1,0 +1,32 @@
+package sharepartition
+
+import "odradek/core/kafka"
+
+// DeadLetter is a range that is durably Archiving.
+type DeadLetter struct {
+	Range
+	// Rejected distinguishes a rejection from the delivery limit. It is not stored, so after a
+	// reload a rejection of the last delivery counts as the limit.
+	Rejected bool
+}
+
+// DeadLetters returns the first ranges that need dead letters, with up to records offsets in all.
+func (p *Partition) DeadLetters(records int64) (due []DeadLetter) {
+	records = min(records, p.counts.Archiving)
+	for i := 0; i < len(p.spans) && records > 0; i++ {
+		if s := p.spans[i]; s.State == Archiving && s.durability == clean {
+			s.End = s.First + kafka.Offset(min(records, s.Len()))
+			records -= s.Len()
+			due = append(due, DeadLetter{s.Range, s.rejected})
+		}
+	}
+	return due
+}
+
+// Archive finishes ranges from DeadLetters whose dead letters have been written.
+func (p *Partition) Archive(written []DeadLetter) {
+	for _, d := range written {
+		p.update(d.Offsets, func(s *span) { s.become(Archived) })
+	}
+	p.commit()
+}

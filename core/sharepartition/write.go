@@ -1,0 +1,67 @@
+package sharepartition
+
+import (
+	"slices"
+
+	"odradek/core/assert"
+	"odradek/core/kafka"
+)
+
+// Write is an update of the stored state.
+type Write struct {
+	Start kafka.Offset
+	// Finished is the number of finished offsets from Start on.
+	Finished int64
+	// Ranges are the changes from Start on, in ascending order.
+	Ranges []Range
+}
+
+// Dirty reports whether there are changes that no write has taken yet.
+func (p *Partition) Dirty() bool { return p.dirty }
+
+// BeginWrite merges all changes since the previous write. The caller retries the write until it
+// succeeds and then calls EndWrite, or discards the partition. The result is valid until then.
+func (p *Partition) BeginWrite() *Write {
+	assert.That(!p.writing, "one state write is in flight at a time")
+	p.writing, p.dirty = true, false
+	w := &p.write
+	*w = Write{Start: p.start, Finished: p.counts.Finished, Ranges: w.Ranges[:0]}
+	for i := range p.spans {
+		s := &p.spans[i]
+		if s.First == w.Start && s.State.final() {
+			w.Start, w.Finished = s.End, w.Finished-s.Len()
+		} else if s.durability == dirty {
+			w.Ranges = append(w.Ranges, s.Range)
+		}
+		if s.durability == dirty {
+			s.durability = inWrite
+		}
+	}
+	return w
+}
+
+// EndWrite records that the write is durable, and advances the start offset.
+func (p *Partition) EndWrite() {
+	assert.That(p.writing, "a state write is in flight")
+	p.writing, p.start = false, p.write.Start
+	if n := len(p.write.Ranges); n > 0 {
+		p.storedEnd = max(p.storedEnd, p.write.Ranges[n-1].End)
+	}
+	p.spans = slices.Delete(p.spans, 0, p.find(p.start))
+	for i := range p.spans {
+		if s := &p.spans[i]; s.durability == inWrite {
+			s.durability = clean
+		}
+	}
+	p.commit()
+}
+
+// Matches reports whether a state that was read between writes has the extent that this partition
+// has stored. It detects a group that was deleted and recreated with the same state epoch.
+func (p *Partition) Matches(start kafka.Offset, stored []Range) bool {
+	end := start
+	for _, r := range stored {
+		end = max(end, r.End)
+	}
+	return start == p.start && end == max(p.start, p.storedEnd)
+}
