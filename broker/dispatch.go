@@ -13,7 +13,7 @@ func (s *Shard) addRoutes(administration *admin.Handler) {
 	session.Route(s.handlers, s.metadata)
 	session.Route(s.handlers, s.apiVersions)
 	for _, component := range []interface{ AddRoutes(session.Routes) }{s.sessions, s.cluster,
-		s.router, s.persister, s.groups, s.transactions, s.fetch, s.telemetry, administration} {
+		s.router, s.persister, s.groups, s.transactions, s.fetch, s.share, s.telemetry, administration} {
 		component.AddRoutes(s.handlers)
 	}
 }
@@ -27,6 +27,8 @@ func (s *Shard) dispatch(k session.Ticket, r *session.RawRequest) {
 		s.cluster.BeginPeerFetch(k, *r)
 	case key == wire.KeyFetch:
 		s.fetch.Begin(k, r)
+	case key == wire.KeyShareFetch, key == wire.KeyShareAcknowledge:
+		s.share.Begin(k, r)
 	case key == wire.KeyOffsetCommit:
 		s.groups.BeginCommit(k, r)
 	case wire.ForPeers(key) && !k.Session.ControllerListener, wire.ForTelemetry(key) &&
@@ -41,6 +43,7 @@ func (s *Shard) dispatch(k session.Ticket, r *session.RawRequest) {
 // receive passes a message from another shard to its component, the busiest first.
 func (s *Shard) receive(_ int, message any) {
 	handled := s.produce.Receive(message) || s.fetch.Receive(message) || s.groups.Receive(message) ||
-		s.ctx.Receive(message) || s.cluster.Receive(message) || s.quotas.Receive(message)
+		s.ctx.Receive(message) || s.share.Receive(message) || s.cluster.Receive(message) ||
+		s.quotas.Receive(message)
 	assert.That(handled, "every message between shards is known")
 }

@@ -20,6 +20,7 @@ func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 				other.partitions.AddMetrics(t, into)
 				other.store.AddMetrics(into)
 				into.Add(int64(other.produce.WaitingAppends()), "odradek_journal_waiting_appends")
+				other.share.AddMetrics(into)
 				other.snapshotIntegrity(into)
 				other.persister.AddMetrics(into)
 				other.deadLetters.AddMetrics(into)

@@ -19,6 +19,7 @@ import (
 	"odradek/broker/internal/scrub"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
+	"odradek/broker/internal/share"
 	"odradek/broker/internal/storage"
 	"odradek/broker/internal/transactions"
 )
@@ -47,6 +48,7 @@ type Shard struct {
 	produce      *produce.Handler
 	deadLetters  *deadletter.Writer
 	fetch        *fetch.Handler
+	share        *share.Handler
 	telemetry    *clientmetrics.Handler // nil without telemetry.enable
 
 	handlers     session.Routes
@@ -88,6 +90,9 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 		Replication: s.replication, Dialer: s.dialer, Cluster: s.cluster})
 	s.fetch = fetch.New(ctx, fetch.Dependencies{Partitions: s.partitions, Sessions: s.sessions,
 		Quotas: s.quotas, Cluster: s.cluster, Replication: s.replication, Scrubber: s.scrubber})
+	s.share = share.New(ctx, share.Dependencies{Partitions: s.partitions, Sessions: s.sessions,
+		Quotas: s.quotas, Persister: s.persister, DeadLetters: s.deadLetters,
+		Replication: s.replication, Scrubber: s.scrubber})
 	s.telemetry = clientmetrics.New(ctx, c.Telemetry)
 	s.addRoutes(admin.New(ctx, s.partitions, s.cluster, c.Certificates, c.SetLogLevel))
 	ctx.World.Shards.Receive(s.receive)

@@ -138,7 +138,7 @@ func hostOf(address env.Address) string {
 }
 
 // mayBegin reports whether a request can start without pausing the connection: a Produce if only
-// Produce requests are in flight, or a Fetch if nothing is.
+// Produce requests are in flight, or a consumer's request if nothing is.
 func (s *Session) mayBegin(key int16) bool {
 	switch {
 	case s.holding || s.exclusive:
@@ -146,7 +146,13 @@ func (s *Session) mayBegin(key int16) bool {
 	case key == wire.KeyProduce:
 		return s.idle() || s.produces
 	}
-	return key == wire.KeyFetch && s.idle()
+	return isConsuming(key) && s.idle()
+}
+
+// isConsuming reports whether a request is on a consumer's data path. The connection is still read
+// while one is in flight, so that a long poll notices a disconnect.
+func isConsuming(key int16) bool {
+	return key == wire.KeyFetch || key == wire.KeyShareFetch || key == wire.KeyShareAcknowledge
 }
 
 // begin charges quotas for a request and dispatches it.
@@ -161,7 +167,7 @@ func (s *Session) begin(r *RawRequest) {
 	switch {
 	case s.produces:
 		s.chargeProduce(r)
-	case r.Header.Key != wire.KeyFetch && !s.exclusive:
+	case !isConsuming(r.Header.Key) && !s.exclusive:
 		s.PauseUntilIdle()
 	}
 	s.server.dispatcher.Dispatch(s.newTicket(), r)

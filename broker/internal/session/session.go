@@ -80,6 +80,9 @@ type Session struct {
 	SoftwareName, SoftwareVersion string
 	// Telemetry holds the state of package clientmetrics.
 	Telemetry shard.Attachment
+	// Share holds the share sessions, and OnClose, if set, ends them when the connection closes.
+	Share   shard.Attachment
+	OnClose func()
 }
 
 // slot holds a response until all earlier ones are sent. Invariant: bytes is empty unless done is
@@ -268,6 +271,9 @@ func (s *Session) close() {
 	s.releasePending()
 	for _, f := range s.waiting {
 		f.Expire()
+	}
+	if s.OnClose != nil {
+		s.OnClose()
 	}
 	if s.muted {
 		s.quota.unmute.Stop()

@@ -1,0 +1,129 @@
+package share
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/persister"
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+	"odradek/core/sharepartition"
+	"odradek/core/task"
+)
+
+// ShareAcknowledge (key 79) accepts, releases, rejects or renews acquired records, and responds
+// when the result is durable. After COORDINATOR_NOT_AVAILABLE or NOT_LEADER_OR_FOLLOWER, the
+// acknowledgement may still take effect.
+//
+// Versions: 2 lock renewal (KIP-1222).
+func (r *request) shareAcknowledge(t *task.Task,
+	body *kmsg.ShareAcknowledgeRequest) kafka.ErrorCode {
+	if code := r.identify(body.GroupID, body.MemberID); code != kafka.None {
+		return code
+	}
+	if body.ShareSessionEpoch == initialEpoch {
+		return kafka.ErrInvalidShareSessionEpoch
+	}
+	if code := r.findSession(body.ShareSessionEpoch); code != kafka.None {
+		return code
+	}
+	for _, topic := range body.Topics {
+		for _, p := range topic.Partitions {
+			r.acks = append(r.acks, newAck(topic.TopicID, p.Partition, p.AcknowledgementBatches))
+		}
+	}
+	r.acknowledge(t, body.IsRenewAck)
+	if body.ShareSessionEpoch == finalEpoch {
+		r.handler.closeSession(t, r.session, false)
+	}
+	return kafka.None
+}
+
+// ack holds a request's acknowledgements for one partition.
+type ack struct {
+	id      kafka.TopicPartition
+	batches []sharepartition.Acknowledgement
+	// shard owns the partition and the remaining fields. It is -1 if there is nothing to apply.
+	shard  int
+	result sharepartition.Result
+	// write is the number of the state write of partition that confirms the acknowledgements.
+	partition *partition
+	write     uint64
+}
+
+type wireBatch = kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch
+
+func newAck[B wireBatch | kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch](
+	topic kafka.TopicID, partition int32, batches []B) ack {
+	a := ack{id: partitionID(topic, partition), shard: -1,
+		batches: make([]sharepartition.Acknowledgement, len(batches))}
+	for i := range batches {
+		b := wireBatch(batches[i])
+		a.batches[i] = sharepartition.Acknowledgement{First: kafka.Offset(b.FirstOffset),
+			Last: kafka.Offset(b.LastOffset), Types: b.AcknowledgeTypes}
+	}
+	return a
+}
+
+// acknowledge applies the request's acknowledgements on their shards, and waits for the results.
+func (r *request) acknowledge(t *task.Task, renews bool) {
+	shards := make([]int, 0, 8)
+	for i := range r.acks {
+		a := &r.acks[i]
+		owner, code := r.route(a.id)
+		if code != kafka.ErrUnknownTopicID && !sharepartition.WellFormed(a.batches, renews) {
+			code = kafka.ErrInvalidRequest
+		}
+		if a.result.Code = code; code != kafka.None || len(a.batches) == 0 {
+			continue
+		}
+		if a.shard = owner; !slices.Contains(shards, owner) {
+			shards = append(shards, owner)
+		}
+	}
+	if len(shards) == 0 { // Kafka then reports only the errors
+		r.acks = slices.DeleteFunc(r.acks, func(a ack) bool { return a.result.Code == kafka.None })
+		return
+	}
+	r.handler.shards.OnEach(t, shards, "share acknowledgements", r.charged(r.acknowledgeOn))
+}
+
+func (r *request) acknowledgeOn(t *task.Task, s *Handler) {
+	self := s.Index()
+	for i := range r.acks {
+		if a := &r.acks[i]; a.shard == self {
+			s.apply(r.key, a)
+		}
+	}
+	deadline := t.Now().Plus(kafka.Milliseconds(s.Node.Share.WriteTimeoutMs))
+	for i := range r.acks {
+		if a := &r.acks[i]; a.shard == self && a.partition != nil {
+			a.result.Code = a.partition.awaitWrite(t, a.write, deadline)
+		}
+	}
+}
+
+func (s *Handler) apply(by sessionKey, a *ack) {
+	p, _ := s.loaded.Get(persister.Key{Group: by.group, Partition: a.id})
+	if p == nil || p.state == nil || p.isClosed() {
+		if _, a.result.Code = s.leading(a.id); a.result.Code == kafka.None {
+			a.result = sharepartition.Result{Code: kafka.ErrUnknownTopicOrPartition,
+				Message: session.NotHosted}
+		}
+		return
+	}
+	p.refresh()
+	p.used = s.World.Loop.Now()
+	var tally sharepartition.Tally
+	tally, a.result = p.state.Acknowledge(p.used, by.member, a.batches)
+	s.World.Trace.Sometimes("an acknowledgement is rejected", a.result.Code != kafka.None)
+	for kind, records := range tally {
+		s.counters.acknowledged[kind] += records
+	}
+	if tally.Stores() {
+		a.partition, a.write = p, p.writes.begun+1
+		p.writes.wanted = a.write
+	}
+	p.settle()
+}

@@ -1,0 +1,143 @@
+package share
+
+import (
+	"errors"
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/sharepartition"
+	"odradek/core/task"
+)
+
+const (
+	// partitionBytesMax limits the records of one partition in a response, and so the work of one
+	// acquisition. It is the default of max.partition.fetch.bytes, which ShareFetch lacks.
+	partitionBytesMax = 1 << 20
+	// tailBytes is the size of a segment's tail that is assumed to be in the page cache.
+	tailBytes = 1 << 20
+	// verifyInterval bounds how often redeliveries verify their records.
+	verifyInterval = 50 * time.Millisecond
+)
+
+// query selects the batches for an acquisition.
+type query struct {
+	sharepartition.Wanted
+	upTo                  kafka.Offset
+	bytesMax              int
+	atLeastOne, committed bool
+}
+
+// acquire locks records for a fetch. It blocks only to read from disk or to verify.
+func (p *partition) acquire(t *task.Task, f *fetch, o *outcome) {
+	p.refresh()
+	wanted, ok := p.state.Next(f.limits.RecordsMax)
+	q := query{Wanted: wanted, upTo: p.fetchLimit(), atLeastOne: !f.hasRecords,
+		bytesMax: int(min(f.bytesLeft, partitionBytesMax)), committed: p.config.ReadCommitted}
+	if !ok || q.First >= q.upTo {
+		p.settle()
+		return
+	}
+	s, found := p.handler, &p.handler.scan
+	cached := p.readCached(found, &q)
+	if s.World.Trace.Sometimes("a share fetch reads from disk or verifies", !cached); !cached {
+		found = new(scan)
+		defer found.unpin()
+		err := p.readCold(t, found, &q)
+		if p.isClosed() {
+			return
+		}
+		if err != nil {
+			if !errors.Is(err, log.ErrOutOfRange) { // the next refresh skips the deleted records
+				s.Replication.ReportVerified(p.hosted, q.First, q.First+1, err)
+				o.code = kafka.ErrKafkaStorageError
+			}
+			p.settle()
+			return
+		}
+	}
+	p.stalled = len(found.batches) == 0 && q.atLeastOne
+	o.acquired = p.state.Acquire(o.acquired, t.Now(), f.limits, q.First, found.batches)
+	if n := len(o.acquired); n > 0 {
+		o.records = found.chunk(o.acquired[0].First, o.acquired[n-1].End)
+		o.records.File.Pin()
+		f.hasRecords, f.bytesLeft = true, f.bytesLeft-o.records.Length
+		p.trace("share records acquired", int64(o.acquired[0].First))
+	}
+	for _, r := range o.acquired {
+		f.limits.RecordsMax -= r.Len()
+		if s.counters.delivered += r.Len(); r.Deliveries > 1 {
+			s.counters.redelivered += r.Len()
+		}
+	}
+	p.settle()
+}
+
+// readCached finds the batches without blocking. It returns false if that needs readCold.
+func (p *partition) readCached(found *scan, q *query) bool {
+	l := p.hosted.Log
+	records, err := l.Read(q.First, q.upTo, q.bytesMax, q.atLeastOne)
+	if err != nil || found.read(nil, l, records, q) != nil {
+		return false
+	}
+	if len(found.batches) == 0 {
+		return true
+	}
+	end := found.batches[len(found.batches)-1].End
+	return isResident(found.chunk(q.First, end)) && !p.mustVerify(found, q, end)
+}
+
+func isResident(c env.Chunk) bool {
+	return int64(c.Position) >= c.File.Size()-tailBytes || c.File.Resident(c.Position, c.Length)
+}
+
+// mustVerify reports whether to check the batches for corruption first. Besides old segments, as in
+// Fetch, that covers redeliveries, which a corrupt batch causes, and missing records, which a
+// corrupt header could feign.
+func (p *partition) mustVerify(found *scan, q *query, end kafka.Offset) bool {
+	if !p.handler.Scrubber.VerifiesReads() {
+		return false
+	}
+	now := p.handler.World.Loop.Now()
+	if q.Retry && now >= p.verifyAt {
+		p.verifyAt = now.Plus(verifyInterval)
+		return true
+	}
+	if p.hosted.Log.NoteRead(q.First, end, now) {
+		return true
+	}
+	if found.hasGaps {
+		q.bytesMax = int(found.chunk(q.First, end).Length)
+	}
+	return found.hasGaps
+}
+
+// readCold verifies the batches and loads them into the page cache. It pins their file.
+func (p *partition) readCold(t *task.Task, found *scan, q *query) error {
+	records, err := p.handler.Replication.ReadVerified(t, p.hosted, q.First, q.upTo, q.bytesMax,
+		q.atLeastOne)
+	if err != nil || records.Length == 0 {
+		return err
+	}
+	found.file = records.File
+	found.file.Pin()
+	if err := records.File.Prefetch(t, records.Position, records.Length); err != nil {
+		return err
+	}
+	return found.read(t, p.hosted.Log, records, q)
+}
+
+// availableBytes returns the size of the log from the next record on. It returns enough if there is
+// more than that, or if waiting would not help.
+func (p *partition) availableBytes(enough int64) int64 {
+	next, ok := p.state.Next(1)
+	if !ok || next.First >= p.fetchLimit() {
+		return 0
+	}
+	records, err := p.hosted.Log.Read(next.First, p.fetchLimit(), int(enough), true)
+	if err != nil || records.NextOffset < p.fetchLimit() {
+		return enough
+	}
+	return records.Length
+}

@@ -1,0 +1,78 @@
+package share
+
+import (
+	"time"
+
+	"odradek/broker/internal/deadletter"
+	"odradek/core/sharepartition"
+	"odradek/core/task"
+)
+
+const (
+	// deadLettersPerStep bounds the dead letters between state writes, and so the duplicates after
+	// a failover.
+	deadLettersPerStep = 1000
+	// deadLetterRetryMax is the longest pause between attempts.
+	deadLetterRetryMax = 5 * time.Second
+)
+
+func (p *partition) startArchiving() {
+	if !p.archiving && p.state.Counts().Archiving > 0 {
+		p.archiving = true
+		p.handler.World.Loop.Spawn("write dead letters", p.runArchiving)
+	}
+}
+
+// runArchiving writes the dead letters that are due. It retries indefinitely: a record is archived
+// without one only if the group no longer has a dead-letter topic.
+func (p *partition) runArchiving(t *task.Task) {
+	world := p.handler.World
+	for pause := retryInterval; !p.isClosed(); {
+		due := p.state.DeadLetters(int64(world.Limit("dead letters per step", 2, deadLettersPerStep)))
+		if len(due) == 0 {
+			break
+		}
+		written, err := p.writeDeadLetters(t, due)
+		if p.isClosed() {
+			break
+		}
+		p.state.Archive(written)
+		p.settle()
+		if world.Trace.Sometimes("dead letters are retried", err != nil); err == nil {
+			pause = retryInterval
+			continue
+		}
+		if p.isStale() {
+			p.requestRead(p.reads.done + 1) // ends the retries if the group was deleted
+		}
+		t.Sleep(pause)
+		pause = min(2*pause, deadLetterRetryMax)
+	}
+	p.archiving = false
+}
+
+// writeDeadLetters returns the prefix of due that may be archived. The writer logs any error.
+func (p *partition) writeDeadLetters(t *task.Task,
+	due []sharepartition.DeadLetter) ([]sharepartition.DeadLetter, error) {
+	c := p.handler.configOf(p.key.Group)
+	if c.DeadLetterTopic == "" {
+		return due, nil
+	}
+	q := deadletter.Request{Group: p.key.Group, Topic: c.DeadLetterTopic,
+		CopyRecord: c.DeadLetterCopyRecord}
+	for _, d := range due {
+		r := deadletter.Range{First: d.First, Last: d.End - 1, DeliveryCount: d.Deliveries,
+			Cause: deadletter.DeliveryLimit}
+		if d.Rejected {
+			r.Cause = deadletter.Rejected
+		}
+		q.Ranges = append(q.Ranges, r)
+	}
+	end, err := p.handler.DeadLetters.Write(t, p.hosted, q)
+	for i := 0; err != nil && i < len(due); i++ {
+		if due[i].End = min(due[i].End, end); due[i].Len() <= 0 {
+			return due[:i], err
+		}
+	}
+	return due, err
+}

@@ -1,0 +1,98 @@
+package share
+
+import (
+	"cmp"
+
+	"odradek/broker/internal/deadletter"
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/persister"
+	"odradek/broker/internal/quotas"
+	"odradek/broker/internal/session"
+	"odradek/broker/internal/shard"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/order"
+	"odradek/core/task"
+)
+
+// Persister is the part of persister.Client that this package uses.
+type Persister interface {
+	Read(t *task.Task, key persister.Key, epoch kafka.LeaderEpoch) (persister.State, kafka.ErrorCode)
+	Write(t *task.Task, key persister.Key, u persister.Update) kafka.ErrorCode
+}
+
+// Replication is the part of replication.Manager that this package uses.
+type Replication interface {
+	ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,
+		atLeastOne bool) (log.Range, error)
+	ReportVerified(p *partitions.Hosted, from, end kafka.Offset, err error)
+}
+
+// Scrubber is the part of scrub.Scrubber that this package uses.
+type Scrubber interface {
+	VerifiesReads() bool
+}
+
+// Dependencies are the components that a Handler uses.
+type Dependencies struct {
+	Partitions  *partitions.Table
+	Sessions    *session.Server
+	Quotas      *quotas.Manager
+	Persister   Persister
+	DeadLetters *deadletter.Writer
+	Replication Replication
+	Scrubber    Scrubber
+}
+
+// Handler owns the share sessions and share partitions of a shard.
+type Handler struct {
+	*shard.Context
+	Dependencies
+	shards shard.Siblings[*Handler]
+
+	registry registry
+	loaded   *order.Map[persister.Key, *partition]
+	configs  configCache
+	counters counters
+
+	// scan, rows and chunks are buffers for work that does not block.
+	scan   scan
+	rows   []row
+	chunks []env.Chunk
+}
+
+// New returns the Handler of a shard.
+func New(ctx *shard.Context, d Dependencies) *Handler {
+	s := &Handler{Context: ctx, Dependencies: d,
+		loaded: order.NewMap[persister.Key, *partition](compareKeys)}
+	s.registry.sessions = map[sessionKey]*shareSession{}
+	s.shards = shard.Register(ctx, s)
+	return s
+}
+
+func compareKeys(a, b persister.Key) int {
+	return cmp.Or(cmp.Compare(a.Group, b.Group), a.Partition.Compare(b.Partition))
+}
+
+// Receive handles a message from another shard and reports whether it was for this package.
+func (s *Handler) Receive(message any) bool {
+	switch m := message.(type) {
+	case legWoken:
+		m.leg.resume()
+	case legEnded:
+		m.leg.dequeue()
+	default:
+		return false
+	}
+	return true
+}
+
+// send delivers a message to a shard, immediately if it is this one.
+func (s *Handler) send(to int, message any) {
+	if to == s.Index() {
+		s.Receive(message)
+	} else {
+		s.World.Shards.Send(to, message)
+	}
+}

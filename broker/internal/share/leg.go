@@ -1,0 +1,106 @@
+package share
+
+import (
+	"odradek/broker/internal/persister"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/sharepartition"
+	"odradek/core/task"
+)
+
+// entry is one partition of a session.
+type entry struct {
+	id kafka.TopicPartition
+	// unreported is set if the entry is new or has failed, so that a response must include it.
+	unreported bool
+	// partition is used only on its shard. The entry acquires nothing until the state read with the
+	// number in read has succeeded.
+	partition *partition
+	read      uint64
+	outcome
+}
+
+// outcome is an entry's part of the current fetch.
+type outcome struct {
+	code kafka.ErrorCode
+	// records is pinned, if it has a file.
+	records  env.Chunk
+	acquired []sharepartition.Range
+	// bound is set once the fetch has reached the share partition, served once it could acquire
+	// from it, and queued while it waits there.
+	bound, served, queued bool
+}
+
+// leg is the part of a fetch for one shard.
+type leg struct {
+	request       *request
+	shard, origin int
+	entries       []*entry
+	// due belongs to the origin. It is set if a visit may find records.
+	due bool
+	// queues and woken belong to the leg's shard.
+	queues []*partition
+	woken  bool
+}
+
+// visit acquires records on the leg's shard, or queues for them.
+func (l *leg) visit(t *task.Task, s *Handler) {
+	r := l.request
+	l.woken = true // until the end of the visit
+	l.bind(t, s)
+	for _, e := range l.entries {
+		if e.isUsable() {
+			if e.served = true; !r.isFull() {
+				e.partition.acquire(t, &r.fetch, &e.outcome)
+			}
+		}
+	}
+	if r.waits && !r.hasRecords {
+		l.enqueue(s)
+	} else {
+		l.dequeue()
+	}
+}
+
+// bind finds the share partitions of the entries, and briefly waits for their state.
+func (l *leg) bind(t *task.Task, s *Handler) {
+	group := l.request.key.group
+	for _, e := range l.entries {
+		e.bind(s, group)
+	}
+	for _, e := range l.entries {
+		for e.code == kafka.None && !e.isUsable() && e.partition.awaitRead(t) {
+			e.bind(s, group)
+		}
+	}
+}
+
+// bind attaches an entry to its share partition, or sets its error.
+func (e *entry) bind(s *Handler, group string) {
+	switch p := e.partition; {
+	case e.code != kafka.None:
+		return
+	case p != nil && !p.isClosed():
+		if !e.bound && p.isStale() {
+			e.read = max(e.read, p.reads.done+1)
+			p.requestRead(e.read)
+		}
+	case p != nil && e.bound && !p.wasReset:
+		e.code = p.code
+		return
+	default:
+		e.queued = false
+		e.partition, e.code = s.open(persister.Key{Group: group, Partition: e.id})
+		if e.code != kafka.None {
+			return
+		}
+		// Offsets are reset only while a group is empty, so a new entry follows every reset.
+		e.read = e.partition.reads.begun + 1
+		e.partition.requestRead(e.read)
+	}
+	e.bound, e.partition.used = true, s.World.Loop.Now()
+}
+
+func (e *entry) isUsable() bool {
+	return e.code == kafka.None && !e.partition.isClosed() && e.partition.reads.done >= e.read
+}

@@ -1,0 +1,97 @@
+package share
+
+import (
+	"odradek/broker/internal/persister"
+	"odradek/core/kafka"
+	"odradek/core/sharepartition"
+	"odradek/core/task"
+)
+
+// readState loads the partition, or checks that its state is still the stored one. It retries until
+// it succeeds or the partition closes.
+func (p *partition) readState(t *task.Task) {
+	p.reads.begun++
+	for s := p.handler; !p.isClosed(); {
+		began := t.Now()
+		stored, code := s.Persister.Read(t, p.key, p.leaderEpoch)
+		if code != kafka.None || p.isClosed() {
+			p.fail(t, code)
+			continue
+		}
+		p.contacted = began
+		if p.state == nil {
+			p.load(t, stored)
+		} else if stored.StateEpoch != p.stateEpoch ||
+			!p.state.Matches(stored.StartOffset, rangesOf(stored)) {
+			s.World.Log.Info("share partition was reset", p.logAttrs("offset", stored.StartOffset)...)
+			p.reset()
+		}
+		if !p.isClosed() {
+			p.reads.complete()
+			p.wakeNext()
+		}
+		return
+	}
+}
+
+// load builds the partition's state, or closes the partition.
+func (p *partition) load(t *task.Task, stored persister.State) {
+	s := p.handler
+	p.stateEpoch, p.config = stored.StateEpoch, s.configOf(p.key.Group)
+	if stored.StartOffset < 0 {
+		// The choice is stored before any delivery. The next leader could otherwise choose a later
+		// offset and skip records.
+		stored.StartOffset = p.initialOffset(t)
+		if !p.write(t, persister.Update{StartOffset: stored.StartOffset}) {
+			return
+		}
+	}
+	if end := p.hosted.Log.LogEndOffset(); stored.StartOffset > end {
+		s.World.Log.Warn("share group starts after the end of the log", p.logAttrs("offset",
+			stored.StartOffset, "log_end_offset", end, "remedy", "reset the group's offsets")...)
+	}
+	p.state = sharepartition.Load(&p.config.delivery, t.Now(), stored.StartOffset, rangesOf(stored))
+	s.counters.loads++
+	s.World.Trace.Sometimes("a share partition loads records in flight", len(stored.Ranges) > 0)
+	p.trace("share partition loaded", int64(p.stateEpoch))
+	s.World.Log.Debug("share partition loaded", p.logAttrs("offset", stored.StartOffset)...)
+	p.used = t.Now()
+	p.startArchiving()
+	p.onTimer()
+}
+
+// initialOffset applies share.auto.offset.reset. It closes the partition on an error.
+func (p *partition) initialOffset(t *task.Task) kafka.Offset {
+	h, policy := p.hosted, p.config.OffsetReset
+	if policy.Earliest {
+		return h.Log.FlushedStartOffset()
+	}
+	for !h.IsSettled() { // a new leader's high watermark may lag
+		if t.Sleep(retryInterval); p.isClosed() {
+			return kafka.NoOffset
+		}
+	}
+	latest := h.HighWatermark()
+	if !policy.ByDuration {
+		return latest
+	}
+	since := max(0, p.handler.World.Clock.Wall()-kafka.Timestamp(policy.DurationMs))
+	found, err := h.Log.OffsetForTimestamp(t, since, latest)
+	if err != nil && !p.isClosed() {
+		h.ReportReadError(err)
+		p.close(kafka.ErrKafkaStorageError)
+	}
+	if found.Found {
+		return found.Offset
+	}
+	return latest
+}
+
+func rangesOf(stored persister.State) []sharepartition.Range {
+	ranges := make([]sharepartition.Range, len(stored.Ranges))
+	for i, r := range stored.Ranges {
+		ranges[i] = sharepartition.Range{State: sharepartition.State(r.State),
+			Offsets: sharepartition.Offsets{First: r.First, End: r.Last + 1}, Deliveries: r.DeliveryCount}
+	}
+	return ranges
+}

@@ -1,0 +1,83 @@
+package share
+
+import (
+	"odradek/broker/stats"
+	"odradek/core/sharepartition"
+)
+
+// reportedGroupsMax bounds the groups that a shard reports by name.
+const reportedGroupsMax = 1000
+
+type counters struct {
+	// acknowledged, delivered, redelivered and expired count records.
+	acknowledged                      sharepartition.Tally
+	delivered, redelivered, expired   int64
+	loads, failedWrites, sessionsLost int64
+}
+
+// count records the errors and the traffic of a response.
+func (r *request) count(p *response) {
+	s := r.handler
+	if s.Counters == nil {
+		return
+	}
+	api := s.Counters.Requests.Of(p.header.Key)
+	api.CountError(p.code)
+	for i := range p.rows {
+		w := &p.rows[i]
+		api.CountError(w.code)
+		api.CountError(w.ack.Code)
+		s.Partitions.CountTraffic(w.id.Topic, stats.BytesOut, w.records.Length)
+	}
+}
+
+// AddMetrics adds the share group metrics to a snapshot.
+func (s *Handler) AddMetrics(into *stats.Snapshot) {
+	c := &s.counters
+	into.Add(int64(len(s.registry.sessions)), "odradek_share_sessions")
+	into.Add(c.sessionsLost, "odradek_share_sessions_lost_total")
+	into.Add(int64(s.loaded.Len()), "odradek_share_partitions")
+	into.Add(c.loads, "odradek_share_partition_loads_total")
+	into.Add(c.failedWrites, "odradek_share_state_write_failures_total")
+	into.Add(c.delivered, "odradek_share_deliveries_total")
+	into.Add(c.redelivered, "odradek_share_redeliveries_total")
+	into.Add(c.expired, "odradek_share_expired_locks_total")
+	for kind, name := range [...]string{"gap", "accept", "release", "reject", "renew"} {
+		into.Add(c.acknowledged[kind], "odradek_share_acknowledgements_total", "type", name)
+	}
+	for _, g := range s.groupTotals() {
+		into.Add(g.backlog, "odradek_share_backlog_records", "group", g.name)
+		into.Add(g.Acquired, "odradek_share_acquired_records", "group", g.name)
+		into.Add(g.Delayed, "odradek_share_delayed_records", "group", g.name)
+		into.Add(g.Archiving, "odradek_share_archiving_records", "group", g.name)
+		into.Add(g.Ranges, "odradek_share_ranges", "group", g.name)
+	}
+}
+
+// groupTotal sums the loaded share partitions of a group.
+type groupTotal struct {
+	name    string
+	backlog int64
+	sharepartition.Counts
+}
+
+func (s *Handler) groupTotals() (totals []groupTotal) {
+	for key, p := range s.loaded.Entries() {
+		if p.state == nil {
+			continue
+		}
+		if n := len(totals); n == 0 || totals[n-1].name != key.Group {
+			if n == reportedGroupsMax {
+				break
+			}
+			totals = append(totals, groupTotal{name: key.Group})
+		}
+		g, c := &totals[len(totals)-1], p.state.Counts()
+		g.backlog += max(0, int64(p.hosted.HighWatermark()-p.state.InFlight().First)-c.Finished)
+		g.Acquired += c.Acquired
+		g.Delayed += c.Delayed
+		g.Archiving += c.Archiving
+		g.Ranges += c.Ranges
+	}
+	return totals
+}

@@ -1,0 +1,171 @@
+package share
+
+import (
+	"time"
+
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/persister"
+	"odradek/core/kafka"
+	"odradek/core/sharepartition"
+	"odradek/core/task"
+	"odradek/replica"
+)
+
+const (
+	// idleSeconds is how long an unused share partition stays in memory.
+	idleSeconds = 60
+	// partitionsMax bounds the share partitions of a shard. Each takes about 1 kB when idle.
+	partitionsMax = 100_000
+)
+
+// partition is a share partition that this shard leads.
+type partition struct {
+	handler *Handler
+	key     persister.Key
+	hosted  *partitions.Hosted
+	config  *groupConfig
+	// state is nil until it is loaded.
+	state *sharepartition.Partition
+	store
+
+	watch replica.Watch
+	queue []waiter
+	// stalled is set if the log had no batch for the next record. It suspends wake-ups.
+	stalled bool
+	// timer fires at timerAt, which is no later than the next lock expiry, redelivery or eviction.
+	timer         *task.Timer
+	timerAt, used kafka.Instant
+	// verifyAt is the earliest time at which a redelivery verifies its records again.
+	verifyAt  kafka.Instant
+	archiving bool
+
+	// code is set when the partition closes. With wasReset, fetches reload it instead of failing.
+	code     kafka.ErrorCode
+	wasReset bool
+}
+
+// leading returns a partition if this shard leads it.
+func (s *Handler) leading(id kafka.TopicPartition) (*partitions.Hosted, kafka.ErrorCode) {
+	switch hosted := s.Partitions.Get(id); {
+	case hosted == nil || hosted.Retired:
+		return nil, s.Partitions.AbsentCode(id)
+	case hosted.Log.Failed() != nil:
+		return nil, kafka.ErrKafkaStorageError
+	case !hosted.Leads():
+		return nil, kafka.ErrNotLeaderOrFollower
+	default:
+		return hosted, kafka.None
+	}
+}
+
+// open returns a share partition, which is loaded by its first state read.
+func (s *Handler) open(key persister.Key) (*partition, kafka.ErrorCode) {
+	if p, ok := s.loaded.Get(key); ok && !p.isClosed() {
+		return p, kafka.None
+	}
+	hosted, code := s.leading(key.Partition)
+	if code != kafka.None {
+		return nil, code
+	}
+	if s.loaded.Len() >= partitionsMax {
+		s.World.Log.Warn("share partition limit reached", "limit", partitionsMax,
+			"group", key.Group, "remedy", "add brokers, or use fewer share groups or partitions")
+		return nil, kafka.ErrKafkaStorageError // clients retry it
+	}
+	p := &partition{handler: s, key: key, hosted: hosted, timerAt: kafka.Never}
+	p.leaderEpoch, p.watch.Owner = hosted.Epoch(), p
+	p.timer = s.World.Loop.NewTimer(p.onTimer)
+	hosted.Watch(&p.watch)
+	s.loaded.Put(key, p)
+	return p, kafka.None
+}
+
+// Moved implements replica.Watcher.
+func (p *partition) Moved(*replica.Watch) {
+	if !p.isClosed() {
+		p.stalled = false
+		p.wakeNext()
+	}
+}
+
+// isClosed reports whether the partition is closed, and closes it if its replica no longer serves.
+func (p *partition) isClosed() bool {
+	if p.hosted.Retired || !p.hosted.Leads() {
+		p.close(kafka.ErrNotLeaderOrFollower)
+	} else if p.hosted.Log.Failed() != nil {
+		p.close(kafka.ErrKafkaStorageError)
+	}
+	return p.code != kafka.None
+}
+
+// close discards the locks and the unstored changes, and fails the waiting requests with code. The
+// partition's tasks end when they next resume.
+func (p *partition) close(code kafka.ErrorCode) {
+	if p.code != kafka.None {
+		return
+	}
+	p.trace("share partition closed", int64(code))
+	p.code, p.state = code, nil
+	p.handler.loaded.Delete(p.key)
+	p.watch.Unwatch()
+	p.timer.Stop()
+	for _, w := range p.queue {
+		w.leg.wake(p.handler)
+	}
+	p.queue = nil
+	p.reads.abandon()
+	p.writes.abandon()
+}
+
+// refresh applies changes of the group's settings and of the log start offset. settle must follow.
+func (p *partition) refresh() {
+	p.config = p.handler.configOf(p.key.Group)
+	p.state.Config = &p.config.delivery
+	p.state.SetLogStart(p.hosted.Log.FlushedStartOffset())
+}
+
+// settle starts the work that a change of the state calls for.
+func (p *partition) settle() {
+	if p.state.Dirty() {
+		p.startStoring()
+	}
+	if p.state.Deadline() < p.timerAt {
+		p.timerAt = p.state.Deadline()
+		p.timer.Set(p.timerAt)
+	}
+	p.wakeNext()
+}
+
+// onTimer expires locks and backoffs, and evicts the partition if it is idle.
+func (p *partition) onTimer() {
+	if p.isClosed() {
+		return
+	}
+	s, now := p.handler, p.handler.World.Loop.Now()
+	idle := time.Duration(s.World.Limit("idle seconds of a share partition", 2, idleSeconds)) *
+		time.Second
+	if now.Since(p.used) >= idle && len(p.queue) == 0 && p.state.Idle() {
+		p.reset()
+		return
+	}
+	p.refresh()
+	expired := p.state.Expire(now)
+	if s.World.Trace.Sometimes("record locks expire", expired > 0); expired > 0 {
+		s.counters.expired += expired
+		p.trace("share locks expired", expired)
+	}
+	p.timerAt, p.stalled = now.Plus(idle), false
+	p.timer.Set(p.timerAt)
+	p.settle()
+}
+
+// fetchLimit returns the end of the records that the group may receive.
+func (p *partition) fetchLimit() kafka.Offset { return p.hosted.FetchLimit(p.config.ReadCommitted) }
+
+func (p *partition) trace(kind string, value int64) {
+	p.handler.World.Trace.Event(kind, p.key.Group, int64(p.key.Partition.Partition), value)
+}
+
+func (p *partition) logAttrs(more ...any) []any {
+	return append(p.hosted.LogAttrs("group", p.key.Group), more...)
+}

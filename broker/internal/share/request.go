@@ -1,0 +1,122 @@
+package share
+
+import (
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/core/acl"
+	"odradek/core/kafka"
+	"odradek/core/quota"
+	"odradek/core/task"
+	"odradek/core/wire"
+)
+
+// memberIDLengthMax is the length of a UUID in text form.
+const memberIDLengthMax = 36
+
+// request is a ShareFetch or ShareAcknowledge in flight. It belongs to the connection's shard,
+// which lends it to the partitions' shards.
+type request struct {
+	handler    *Handler
+	ticket     session.Ticket
+	raw        session.RawRequest
+	connection *connection
+	key        sessionKey
+	session    *shareSession
+	// code is the top-level error.
+	code kafka.ErrorCode
+	acks []ack
+	fetch
+}
+
+// Begin starts a ShareFetch or ShareAcknowledge request.
+func (s *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
+	body, err := wire.ParseKmsg(raw.Header.Key, raw.Header.Version, raw.Body)
+	raw.Frame.Release() // neither request has a field that refers to the frame
+	if err != nil {
+		k.Disconnect()
+		return
+	}
+	r := &request{handler: s, ticket: k, raw: *raw, connection: s.connectionOf(k.Session)}
+	r.connection.busy = true
+	s.World.Loop.Spawn("share request", func(t *task.Task) {
+		if r.raw.TimeQuota == nil {
+			r.handle(t, body)
+		} else {
+			spent := t.Timed(s.World.Precise, func() { r.handle(t, body) })
+			if b := k.Session.Bucket(quota.RequestTime, r.raw.Caller); b != nil {
+				k.Session.Charge(b, int64(spent))
+			}
+		}
+		r.connection.busy = false
+		if r.connection.closed {
+			r.connection.onClose()
+		}
+		r.respond()
+	})
+}
+
+func (r *request) handle(t *task.Task, body kmsg.Request) {
+	switch body := body.(type) {
+	case *kmsg.ShareFetchRequest:
+		r.code = r.shareFetch(t, body)
+	case *kmsg.ShareAcknowledgeRequest:
+		r.code = r.shareAcknowledge(t, body)
+	}
+}
+
+// identify validates and authorizes the group and the member, in Kafka's order.
+func (r *request) identify(group, member *string) kafka.ErrorCode {
+	switch s := r.handler; {
+	case !s.View(s.Image).ShareGroupsEnabled():
+		return kafka.ErrUnsupportedVersion
+	case group == nil:
+		return kafka.ErrInvalidRequest
+	case !r.mayRead(acl.Group, *group):
+		return kafka.ErrGroupAuthorizationFailed
+	case member == nil || *member == "" || utf8.RuneCountInString(*member) > memberIDLengthMax:
+		return kafka.ErrInvalidRequest
+	}
+	r.key = sessionKey{*group, *member}
+	return kafka.None
+}
+
+func (r *request) mayRead(resource acl.ResourceType, name string) bool {
+	return r.handler.Node.Authorization == nil ||
+		r.ticket.Session.Authorize(r.raw.Header.Key, resource, name)
+}
+
+// route authorizes a partition and returns the shard that owns it.
+func (r *request) route(id kafka.TopicPartition) (int, kafka.ErrorCode) {
+	topic := r.handler.Partitions.FindID(&r.connection.topic, id.Topic)
+	switch {
+	case topic == nil:
+		return 0, kafka.ErrUnknownTopicID
+	case !r.mayRead(acl.Topic, topic.Name()):
+		return 0, kafka.ErrTopicAuthorizationFailed
+	case topic.Partition(id.Partition) == nil:
+		return 0, kafka.ErrUnknownTopicOrPartition
+	}
+	return topic.Partition(id.Partition).Shard, kafka.None
+}
+
+// charged wraps work so that its time on other shards counts towards the request quota.
+func (r *request) charged(work func(*task.Task, *Handler)) func(*task.Task, *Handler) {
+	if r.raw.TimeQuota == nil {
+		return work
+	}
+	return func(t *task.Task, s *Handler) {
+		if s == r.handler {
+			work(t, s)
+			return
+		}
+		spent := t.Timed(s.World.Precise, func() { work(t, s) })
+		s.Quotas.Charge(s.Quotas.BucketOf(r.raw.TimeQuota), int64(spent))
+	}
+}
+
+func partitionID(topic kafka.TopicID, partition int32) kafka.TopicPartition {
+	return kafka.TopicPartition{Topic: topic, Partition: kafka.Partition(partition)}
+}

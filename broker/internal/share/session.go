@@ -1,0 +1,189 @@
+package share
+
+import (
+	"math"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/persister"
+	"odradek/broker/internal/session"
+	"odradek/broker/internal/shard"
+	"odradek/core/kafka"
+	"odradek/core/sharepartition"
+	"odradek/core/task"
+)
+
+// The share session epochs that open and close a session.
+const (
+	initialEpoch = 0
+	finalEpoch   = -1
+)
+
+// sessionPartitionsMax bounds the partitions of a session, which need not exist.
+const sessionPartitionsMax = 10_000
+
+type sessionKey struct{ group, member string }
+
+// shareSession is the set of partitions that a member fetches from this node.
+type shareSession struct {
+	// key, shard and holder are immutable once the session is registered.
+	key    sessionKey
+	shard  int
+	holder *sharepartition.Holder
+
+	connection *connection
+	// epoch is the epoch of the next request.
+	epoch   int32
+	entries []*entry
+	byID    map[kafka.TopicPartition]*entry
+	// fetches rotates the order in which the entries are served.
+	fetches uint64
+	ended   bool
+}
+
+// registry lists the node's sessions on shard 0, to limit their number and to find the one that a
+// member replaces from another connection.
+type registry struct {
+	sessions map[sessionKey]*shareSession
+	opened   uint64
+}
+
+// connection holds the sessions of a client connection, which has at most one request in flight.
+type connection struct {
+	handler  *Handler
+	sessions []*shareSession
+	topic    *partitions.TopicRoute
+	// wake interrupts the wait of the request.
+	wake         task.Signal
+	busy, closed bool
+}
+
+func (s *Handler) connectionOf(client *session.Session) *connection {
+	c := shard.Attached[connection](&client.Share)
+	if c.handler == nil {
+		c.handler, client.OnClose = s, c.onClose
+	}
+	return c
+}
+
+// onClose ends the connection's sessions. A request in flight may still acquire records, so it
+// calls onClose again when it finishes.
+func (c *connection) onClose() {
+	c.closed = true
+	c.wake.Notify()
+	if c.busy || len(c.sessions) == 0 || c.handler.Stopping {
+		return
+	}
+	c.handler.World.Loop.Spawn("end share sessions", func(t *task.Task) {
+		for len(c.sessions) > 0 {
+			c.handler.counters.sessionsLost++
+			c.handler.closeSession(t, c.sessions[0], true)
+		}
+	})
+}
+
+// openSession opens a session, or replaces the member's previous one without releasing its locks.
+func (r *request) openSession(t *task.Task) kafka.ErrorCode {
+	s := r.handler
+	opened := &shareSession{key: r.key, shard: s.Index(), connection: r.connection, epoch: 1,
+		byID: map[kafka.TopicPartition]*entry{}}
+	r.connection.sessions = append(r.connection.sessions, opened)
+	var replaced *shareSession
+	s.shards.On(t, 0, "open a share session", func(_ *task.Task, first *Handler) {
+		all := &first.registry
+		replaced = all.sessions[opened.key]
+		if replaced != nil || len(all.sessions) < first.Node.Share.MaxSessions {
+			all.opened++
+			opened.holder = &sharepartition.Holder{Member: opened.key.member, Session: all.opened}
+			all.sessions[opened.key] = opened
+		}
+	})
+	if opened.holder == nil {
+		opened.detach()
+		s.World.Log.Warn("share session limit reached", "limit", s.Node.Share.MaxSessions,
+			"group", r.key.group, "remedy", "raise group.share.max.share.sessions")
+		return kafka.ErrShareSessionLimitReached
+	}
+	s.World.Trace.Sometimes("a share session replaces another", replaced != nil)
+	if replaced != nil {
+		s.shards.On(t, replaced.shard, "replace a share session",
+			func(*task.Task, *Handler) { replaced.detach() })
+	}
+	r.session, opened.fetches = opened, opened.holder.Session
+	return kafka.None
+}
+
+// findSession looks up the session of a request that does not open one.
+func (r *request) findSession(epoch int32) kafka.ErrorCode {
+	for _, found := range r.connection.sessions {
+		if found.key != r.key {
+			continue
+		}
+		if epoch != found.epoch && epoch != finalEpoch {
+			return kafka.ErrInvalidShareSessionEpoch
+		}
+		r.session, found.epoch = found, found.epoch%math.MaxInt32+1
+		return kafka.None
+	}
+	return kafka.ErrShareSessionNotFound
+}
+
+// closeSession ends a session, and releases the member's locks unless it has a newer session.
+func (s *Handler) closeSession(t *task.Task, closed *shareSession, lost bool) {
+	closed.detach()
+	current := false
+	s.shards.On(t, 0, "close a share session", func(_ *task.Task, first *Handler) {
+		if current = first.registry.sessions[closed.key] == closed; current {
+			delete(first.registry.sessions, closed.key)
+		}
+	})
+	if !current {
+		return
+	}
+	s.shards.OnAll(t, "release share locks", func(t *task.Task, owner *Handler) {
+		for key, p := range owner.loaded.From(persister.Key{Group: closed.key.group}) {
+			if key.Group != closed.key.group {
+				break
+			}
+			if p.state != nil && p.state.Counts().Acquired > 0 {
+				p.refresh()
+				released := p.state.EndSession(t.Now(), closed.holder, lost)
+				owner.World.Trace.Sometimes("a share session ends with locks", released > 0)
+				p.settle()
+			}
+		}
+	})
+}
+
+// detach removes the session from its connection and ends its long poll.
+func (s *shareSession) detach() {
+	c := s.connection
+	c.sessions = slices.DeleteFunc(c.sessions, func(other *shareSession) bool { return other == s })
+	s.ended = true
+	c.wake.Notify()
+}
+
+// update adds and removes the partitions that a request names. It returns false if there are too
+// many.
+func (s *shareSession) update(body *kmsg.ShareFetchRequest) bool {
+	for i := range body.Topics {
+		topic := &body.Topics[i]
+		for k := range topic.Partitions {
+			if id := partitionID(topic.TopicID, topic.Partitions[k].Partition); s.byID[id] == nil {
+				s.byID[id] = &entry{id: id, unreported: true}
+				s.entries = append(s.entries, s.byID[id])
+			}
+		}
+	}
+	if len(body.ForgottenTopicsData) > 0 && body.ShareSessionEpoch != initialEpoch {
+		for _, topic := range body.ForgottenTopicsData {
+			for _, partition := range topic.Partitions {
+				delete(s.byID, partitionID(topic.TopicID, partition))
+			}
+		}
+		s.entries = slices.DeleteFunc(s.entries, func(e *entry) bool { return s.byID[e.id] == nil })
+	}
+	return len(s.entries) <= sessionPartitionsMax
+}

@@ -1,0 +1,178 @@
+package share
+
+import (
+	"math"
+	"time"
+
+	"odradek/broker/internal/persister"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+const (
+	// staleAfter is how long a share partition is used without a response from its coordinator. It
+	// then reads its state again, to notice a reset, a deleted group or a newer leader.
+	staleAfter = 5 * time.Second
+	// readGrace is how long a state read holds up the fetches that need it, whatever their max_wait.
+	// After that they continue with their other partitions.
+	readGrace = 250 * time.Millisecond
+	// retryInterval separates the attempts of a state read or write.
+	retryInterval = 100 * time.Millisecond
+)
+
+// store is a share partition's link to its coordinator. One task performs the reads and writes, one
+// at a time.
+type store struct {
+	// leaderEpoch and stateEpoch are those with which the state was loaded.
+	leaderEpoch kafka.LeaderEpoch
+	stateEpoch  int32
+	// contacted is when the last successful read or write began.
+	contacted     kafka.Instant
+	graceUntil    kafka.Instant
+	reads, writes sequence
+	storing       bool
+	ranges        []persister.Range
+}
+
+// sequence numbers the operations of one kind, starting at 1.
+type sequence struct {
+	// wanted is the last operation that a request needs. Invariant: done <= begun <= done + 1.
+	wanted, begun, done uint64
+	// signals are for the operation in flight and the next one, by parity.
+	signals [2]task.Signal
+}
+
+func (q *sequence) complete() {
+	q.done = q.begun
+	q.signals[q.done%2].Broadcast()
+}
+
+func (q *sequence) abandon() {
+	q.signals[0].Broadcast()
+	q.signals[1].Broadcast()
+}
+
+func (p *partition) isStale() bool {
+	return p.handler.World.Loop.Now().Since(p.contacted) >= staleAfter
+}
+
+// requestRead schedules the state read with the given number.
+func (p *partition) requestRead(number uint64) {
+	if p.reads.wanted <= p.reads.done {
+		p.graceUntil = p.handler.World.Loop.Now().Plus(readGrace)
+	}
+	p.reads.wanted = max(p.reads.wanted, number)
+	p.startStoring()
+}
+
+// awaitRead waits until a state read succeeds or the partition closes. It returns false after
+// readGrace.
+func (p *partition) awaitRead(t *task.Task) bool {
+	return p.isClosed() ||
+		p.reads.signals[(p.reads.done+1)%2].Wait(t, p.graceUntil, "a share state read") == nil
+}
+
+// awaitWrite waits until the state write with the given number is durable.
+func (p *partition) awaitWrite(t *task.Task, number uint64,
+	deadline kafka.Instant) kafka.ErrorCode {
+	for p.writes.done < number {
+		if p.isClosed() {
+			return p.code
+		}
+		if p.writes.signals[number%2].Wait(t, deadline, "a share state write") != nil {
+			return kafka.ErrCoordinatorNotAvailable
+		}
+	}
+	return kafka.None
+}
+
+func (p *partition) startStoring() {
+	if !p.storing {
+		p.storing = true
+		p.handler.World.Loop.Spawn("store share state", p.runStore)
+	}
+}
+
+func (p *partition) runStore(t *task.Task) {
+	for !p.isClosed() && (p.reads.wanted > p.reads.done || p.state.Dirty()) {
+		// A write that no consumer waits for may belong to a group that has been recreated since.
+		if p.reads.wanted > p.reads.done || p.isStale() && p.writes.wanted <= p.writes.done {
+			p.readState(t)
+		}
+		if !p.isClosed() && p.state.Dirty() {
+			p.writeChanges(t)
+		}
+	}
+	p.storing = false
+}
+
+// writeChanges stores all changes since the previous write.
+func (p *partition) writeChanges(t *task.Task) {
+	w := p.state.BeginWrite()
+	p.writes.begun++
+	p.ranges = p.ranges[:0]
+	for _, r := range w.Ranges {
+		p.ranges = append(p.ranges, persister.Range{First: r.First, Last: r.End - 1,
+			State: int8(r.State), DeliveryCount: r.Deliveries})
+	}
+	if !p.write(t, persister.Update{StartOffset: w.Start, Ranges: p.ranges,
+		DeliveryCompleteCount: int32(min(w.Finished, math.MaxInt32))}) {
+		return
+	}
+	p.handler.World.Trace.Sometimes("share state changes during a write", p.state.Dirty())
+	p.state.EndWrite()
+	p.stalled = false
+	p.wakeNext() // ahead of the consumers that have just acknowledged
+	p.writes.complete()
+	p.startArchiving()
+}
+
+// write retries an update until it is durable. It returns false if the partition has closed.
+func (p *partition) write(t *task.Task, u persister.Update) bool {
+	u.StateEpoch, u.LeaderEpoch = p.stateEpoch, p.leaderEpoch
+	for s := p.handler; !p.isClosed(); {
+		began := t.Now()
+		code := s.Persister.Write(t, p.key, u)
+		if s.World.Trace.Sometimes("a share state write fails", code != kafka.None); code == kafka.None {
+			p.contacted = began
+			p.trace("share state stored", int64(u.StartOffset))
+			return !p.isClosed()
+		}
+		s.counters.failedWrites++
+		p.fail(t, code)
+	}
+	return false
+}
+
+// fail handles an error from the coordinator. It closes the partition, or waits before a retry.
+// Source of the codes for clients: Kafka, SharePartition.fetchPersisterError.
+func (p *partition) fail(t *task.Task, code kafka.ErrorCode) {
+	if p.isClosed() {
+		return
+	}
+	switch log := p.handler.World.Log; code {
+	case kafka.ErrFencedStateEpoch:
+		p.reset()
+	case kafka.ErrFencedLeaderEpoch:
+		p.close(kafka.ErrNotLeaderOrFollower)
+	case kafka.ErrUnknownTopicOrPartition, kafka.ErrGroupIDNotFound:
+		p.close(code)
+	case kafka.ErrInvalidRequest:
+		log.Debug("share partition is not initialized", p.logAttrs()...)
+		p.close(kafka.ErrUnknownServerError)
+	default:
+		log.Warn("share state is unavailable", p.logAttrs("error", code, "remedy",
+			"check the leaders, ISR and ACLs of "+kafka.ShareGroupStateTopic)...)
+		if p.state == nil && len(p.queue) == 0 && t.Now().Since(p.used) >= staleAfter {
+			p.reset()
+			return
+		}
+		t.Sleep(retryInterval)
+	}
+}
+
+// reset closes the partition so that the next fetch reloads it.
+func (p *partition) reset() {
+	p.wasReset = true
+	p.close(kafka.ErrNotLeaderOrFollower)
+}
