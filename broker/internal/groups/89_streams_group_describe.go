@@ -5,14 +5,19 @@ import (
 
 	"odradek/broker/internal/coordination"
 	"odradek/broker/internal/session"
+	"odradek/core/coordinator/group"
+	"odradek/core/kafka"
 	"odradek/core/task"
 )
 
-// StreamsGroupDescribe (key 89) describes streams groups (KIP-1071). They are not implemented, and
-// it behaves like ShareGroupDescribe.
+// StreamsGroupDescribe (key 89) returns the state, topology and members of streams groups, with
+// current and target assignments (KIP-1071). It ignores duplicates.
 func (s *Handler) streamsGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.StreamsGroupDescribeRequest) kmsg.Response {
-	names := body.Groups
+	if !s.View(s.Image).StreamsGroupsEnabled() {
+		return group.Refuse(body, kafka.ErrUnsupportedVersion)
+	}
+	names, _ := coordination.Distinct(body.Groups)
 	response := kmsg.NewPtrStreamsGroupDescribeResponse()
 	response.Groups = make([]kmsg.StreamsGroupDescribeResponseGroup, len(names))
 	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {

@@ -26,8 +26,8 @@ func (s *Handler) newGroupMachine(c *coordinators.Coordinator) coordinator.Machi
 		Settings:      func() group.Settings { return groupSettings(&s.Node.Groups) },
 		Random:        s.memberIDs,
 		Topics:        func() group.Topics { return s.topics() },
-		ShareSettings: s.shareSettings,
-		GroupConfig:   s.groupConfig, Fits: c.Fits, Trace: s.World.Trace, Log: s.World.Log,
+		ShareSettings: s.shareSettings, StreamsSettings: s.streamsSettings,
+		GroupConfig: s.groupConfig, Fits: c.Fits, Trace: s.World.Trace, Log: s.World.Log,
 		BatchBytesMax: c.Log.BatchBytesMax})
 }
 

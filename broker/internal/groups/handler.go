@@ -12,6 +12,7 @@ import (
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/share"
+	"odradek/core/coordinator/group/streams"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -20,6 +21,7 @@ import (
 // Metadata is the part of cluster.Manager that this package uses.
 type Metadata interface {
 	AwaitMetadataApplied(t *task.Task) (changed bool)
+	SendToController(t *task.Task, caller *kafka.Caller, q kmsg.Request) kmsg.Response
 }
 
 // Dependencies are the components that a Handler uses.
@@ -41,10 +43,14 @@ type Handler struct {
 	persister  Persister
 
 	// memberIDs outlives each coordinator, so that a reloaded one never repeats a member ID.
-	memberIDs     env.Random
-	groupConfigs  configCache[consumer.GroupConfig]
-	shareConfigs  configCache[share.Settings]
-	topicVersions topicVersions
+	memberIDs      env.Random
+	groupConfigs   configCache[consumer.GroupConfig]
+	shareConfigs   configCache[share.Settings]
+	streamsConfigs configCache[streams.Settings]
+	topicVersions  topicVersions
+	// creations has the internal topics of streams groups that are being created (""), or the error of
+	// a recent attempt.
+	creations map[string]string
 	// shareOperations has the running operation of each share group that this shard coordinates.
 	shareOperations map[string]*shareOperation
 	// leaders reads end offsets from other brokers.
@@ -56,6 +62,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	s := &Handler{Context: ctx, router: d.Router, cluster: d.Cluster, partitions: d.Partitions,
 		persister: d.Persister, shareOperations: map[string]*shareOperation{},
 		leaders:   newEndOffsetChannel(ctx, d.Dialer),
+		creations: map[string]string{},
 		memberIDs: ctx.World.Random.Fork("member ids")}
 	s.shards = shard.Register(ctx, s)
 	s.router.Kinds.Group = coordination.Kind{
@@ -87,6 +94,7 @@ func (s *Handler) AddRoutes(routes session.Routes) {
 	session.Route(routes, s.describeShareGroupOffsets)
 	session.Route(routes, s.alterShareGroupOffsets)
 	session.Route(routes, s.deleteShareGroupOffsets)
+	session.Route(routes, s.streamsGroupHeartbeat)
 	session.Route(routes, s.streamsGroupDescribe)
 }
 
