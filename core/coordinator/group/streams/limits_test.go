@@ -1,0 +1,58 @@
+package streams_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/coordinator/group/streams/internal/topology"
+	"odradek/core/kafka"
+)
+
+func TestMalformedAndOversizedTopologies(t *testing.T) {
+	badIndex := parseTopology("in,=")
+	badIndex[0].CopartitionGroups[0].SourceTopics[0] = 1
+	for want, subtopologies := range map[string][]topology.Subtopology{
+		"out of range":       badIndex,
+		"defined twice":      slices.Repeat(parseTopology("in"), 2),
+		"negative":           parseTopology("<r:-1"),
+		"longer than":        {{SubtopologyID: strings.Repeat("x", 256)}},
+		"2000 subtopologies": parseTopology(slices.Repeat([]string{"in"}, 2001)...),
+		"50000 topics":       parseTopology("in" + strings.Repeat(",>r", 50_000)),
+		"4294967294 tasks":   parseTopology("<r:2147483647", "<s:2147483647"),
+	} {
+		w := newWorld(t)
+		w.topology.Subtopologies = subtopologies
+		r := w.call(w.request(&client{id: "a"})).(*kmsg.StreamsGroupHeartbeatResponse)
+		if kafka.ErrorCode(r.ErrorCode) != kafka.ErrStreamsInvalidTopology ||
+			!strings.Contains(*r.ErrorMessage, want) || len(w.log) > 0 {
+			t.Errorf("%s: got %+v and %d records", want, r, len(w.log))
+		}
+	}
+}
+
+// The topology is a chain in reverse order, so its partition counts need the most passes.
+func TestLargestTopology(t *testing.T) {
+	const length, partitions = 2000, topology.TasksMax / 2000
+	var words []string
+	for i := range length - 1 {
+		words = append(words, fmt.Sprintf("<r%d,>r%d,+c%d", i+1, i, i))
+	}
+	w, c := newWorld(t), &client{id: "a"}
+	w.topology.Subtopologies = parseTopology(append(words, fmt.Sprint("in,>r", length-1))...)
+	w.setTopic("in", partitions)
+	for range 2 {
+		c.receive(w.call(w.request(c)).(*kmsg.StreamsGroupHeartbeatResponse))
+		w.createMissing()
+	}
+	size := 0
+	for _, r := range w.log {
+		size += len(r.AppendValue(nil))
+	}
+	if len(c.assigned.Active) != topology.TasksMax || size > 1<<20 {
+		t.Errorf("%d tasks are assigned in %d bytes", len(c.assigned.Active), size)
+	}
+}

@@ -1,0 +1,223 @@
+package streams_test
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"pgregory.net/rapid"
+
+	"odradek/core/coordinator"
+	"odradek/core/coordinator/group"
+	"odradek/core/coordinator/group/record"
+	"odradek/core/coordinator/group/streams"
+	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/env"
+	"odradek/core/kafka"
+)
+
+type heartbeat = kmsg.StreamsGroupHeartbeatRequest
+
+// world runs a group coordinator with a log, a clock and topics. Its only group is "g".
+type world struct {
+	t rapid.TB
+	*cluster
+	settings streams.Settings
+	topology kmsg.StreamsGroupHeartbeatRequestTopology
+	machine  *group.Coordinator
+	now      coordinator.Moment
+	log      []record.Record
+	// failWrite makes the next write fail.
+	failWrite bool
+	// missing has the topics that the last heartbeat asked the broker to create.
+	missing []kmsg.CreateTopicsRequestTopic
+}
+
+func newWorld(t rapid.TB) *world {
+	w := &world{t: t, cluster: &cluster{partitions: map[string]int32{}},
+		settings: streams.DefaultSettings(), now: coordinator.Moment{Wall: 1_000_000}}
+	w.settings.InitialRebalanceDelay, w.settings.AssignmentInterval = 0, 0
+	w.load()
+	return w
+}
+
+func (w *world) load() {
+	w.machine = group.New(group.Options{Settings: group.DefaultSettings, Random: new(counter),
+		Trace: noTrace{}, Topics: func() group.Topics { return w.cluster },
+		StreamsSettings: func(string) streams.Settings { return w.settings }})
+	for _, r := range w.log {
+		w.machine.Apply(r)
+	}
+	w.write(w.machine.Loaded(w.now))
+}
+
+// failOver compacts the first n records, loads a new coordinator and compares it with the old one.
+func (w *world) failOver(n int, dropTombstones bool) {
+	last := map[string]int{}
+	for i, r := range w.log[:n] {
+		last[string(r.AppendKey(nil))] = i
+	}
+	var kept []record.Record
+	for i, r := range w.log {
+		if i >= n || last[string(r.AppendKey(nil))] == i && (!dropTombstones || r.AppendValue(nil) != nil) {
+			kept = append(kept, r)
+		}
+	}
+	before := w.stored()
+	w.log = kept
+	w.load()
+	if after := w.stored(); after != before {
+		w.t.Fatalf("the compacted log loads as\n%swant\n%s", after, before)
+	}
+}
+
+func (w *world) stored() (text string) {
+	for r := range w.machine.Stored() {
+		text += fmt.Sprintf("%x %x\n", r.AppendKey(nil), r.AppendValue(nil))
+	}
+	return text + w.describe().State
+}
+
+// write applies a decision as the coordinator runtime does, and reports whether it succeeded.
+func (w *world) write(d coordinator.Decision) bool {
+	defer func() { w.machine.Verify() }()
+	if w.failWrite && len(d.Records) > 0 {
+		if w.failWrite = false; d.Volatile {
+			w.load()
+		}
+		return false
+	}
+	for _, r := range d.Records {
+		parsed, err := record.Parse(r.AppendKey(nil), r.AppendValue(nil))
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		w.log = append(w.log, parsed)
+		w.machine.Apply(parsed)
+	}
+	return true
+}
+
+// call returns nil if the write has failed.
+func (w *world) call(q kmsg.Request) kmsg.Response {
+	d, _ := w.machine.Handle(w.now, []coordinator.Request{{Body: q}})
+	if !w.write(d) {
+		return nil
+	}
+	w.missing = nil
+	if r, ok := d.Answers[0].Response.(*streams.MissingTopics); ok {
+		w.missing = r.Topics
+		return r.StreamsGroupHeartbeatResponse
+	}
+	return d.Answers[0].Response
+}
+
+func (w *world) wait(d time.Duration) {
+	w.now.Now = w.now.Now.Plus(d)
+	w.now.Wall += kafka.Timestamp(d.Milliseconds())
+	for w.machine.NextDeadline() <= w.now.Now {
+		w.write(w.machine.Expire(w.now))
+	}
+}
+
+func (w *world) createMissing() {
+	for _, topic := range w.missing {
+		w.setTopic(topic.Topic, topic.NumPartitions)
+	}
+}
+
+func (w *world) describe() kmsg.StreamsGroupDescribeResponseGroup {
+	r := w.call(&kmsg.StreamsGroupDescribeRequest{Groups: []string{"g"}})
+	return r.(*kmsg.StreamsGroupDescribeResponse).Groups[0]
+}
+
+func (w *world) commit(member string, epoch int32, topic string, partition int32,
+	transactional bool) kafka.ErrorCode {
+	var q kmsg.Request = &kmsg.OffsetCommitRequest{Version: 9, Group: "g", MemberID: member,
+		Generation: epoch, RetentionTimeMillis: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: topic,
+			Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: partition}}}}}
+	if transactional {
+		q = &kmsg.TxnOffsetCommitRequest{Version: 5, Group: "g", MemberID: member, Generation: epoch,
+			Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: topic,
+				Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Partition: partition}}}}}
+	}
+	switch r := w.call(q).(type) {
+	case *kmsg.OffsetCommitResponse:
+		return kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode)
+	case *kmsg.TxnOffsetCommitResponse:
+		return kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode)
+	}
+	return kafka.ErrNotCoordinator
+}
+
+// client is a stream thread. Its process is the first letter of its ID.
+type client struct {
+	id                   string
+	epoch, endpointEpoch int32
+	// It runs the owned tasks, and has been told to run the assigned ones.
+	owned, assigned tasks.Assignment
+}
+
+func (w *world) request(c *client) *heartbeat {
+	q := &heartbeat{Group: "g", MemberID: c.id, MemberEpoch: c.epoch, RebalanceTimeoutMillis: -1,
+		EndpointInformationEpoch: c.endpointEpoch, ActiveTasks: c.owned.Active.Wire(),
+		StandbyTasks: c.owned.Standby.Wire(), WarmupTasks: []kmsg.TaskIDs{}}
+	if c.epoch == 0 {
+		sent := w.topology
+		q.Topology, q.RebalanceTimeoutMillis, q.ProcessID = &sent, 20_000, kmsg.StringPtr(c.id[:1])
+	}
+	return q
+}
+
+func (c *client) receive(r *kmsg.StreamsGroupHeartbeatResponse) {
+	if r.ErrorCode != 0 || r.MemberEpoch < 0 {
+		*c = client{id: c.id}
+		return
+	}
+	c.epoch, c.endpointEpoch = r.MemberEpoch, r.EndpointInformationEpoch
+	if r.ActiveTasks != nil {
+		c.assigned = tasks.Assignment{Active: tasks.FromWire(r.ActiveTasks),
+			Standby: tasks.FromWire(r.StandbyTasks)}
+	}
+}
+
+// cluster implements the part of group.Topics that streams groups use. A topic's ID is its name.
+type cluster struct {
+	group.Topics
+	partitions map[string]int32
+	version    int64
+}
+
+func (c *cluster) setTopic(name string, partitions int32) {
+	c.partitions[name] = partitions
+	c.version++
+}
+
+func (c *cluster) TopicID(name string) (id kafka.TopicID, ok bool) {
+	copy(id[:], name)
+	return id, c.partitions[name] > 0
+}
+
+func (c *cluster) TopicName(id kafka.TopicID) (name string, ok bool) {
+	name = strings.TrimRight(string(id[:]), "\x00")
+	return name, c.partitions[name] > 0
+}
+
+func (c *cluster) PartitionCount(id kafka.TopicID) int32 {
+	name, _ := c.TopicName(id)
+	return c.partitions[name]
+}
+
+func (c *cluster) Racks(kafka.TopicID, kafka.Partition) []string { return nil }
+func (c *cluster) Version() int64                                { return c.version }
+
+type counter uint64
+
+func (c *counter) Uint64() uint64         { *c++; return uint64(*c) }
+func (c *counter) Fork(string) env.Random { return c }
+
+type noTrace struct{}
+
+func (noTrace) Event(string, string, int64, int64) {}
+func (noTrace) Sometimes(string, bool)             {}
