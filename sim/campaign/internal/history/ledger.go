@@ -149,6 +149,7 @@ func (l *Ledger) Compare(all []ListedTopic, called, returned check.Event, behind
 	for i := range all {
 		s := &all[i]
 		if s.Name == kafka.ConsumerOffsetsTopic || s.Name == kafka.TransactionStateTopic ||
+			s.Name == kafka.ShareGroupStateTopic ||
 			slices.ContainsFunc(l.ignored, func(match func(string) bool) bool { return match(s.Name) }) {
 			continue // created by FindCoordinator, or managed by another workload
 		}

@@ -164,11 +164,14 @@ func (k *directory) partitionsOf(regex string) (all []string) {
 	return all
 }
 
-// joinOther checks that a group of an unsupported type cannot be joined. Kafka would not load a
-// partition in which one group ID has two types.
+// joinOther checks that a consumer cannot join a share or streams group. A classic member would
+// replace an empty streams group.
 func (c *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+	if g.members.unsettled {
+		return
+	}
 	code, wanted := int16(0), kafka.ErrInconsistentGroupProtocol
-	if op.OneIn(2) {
+	if op.OneIn(2) && g.kind == shareGroup {
 		q := kmsg.NewPtrJoinGroupRequest()
 		q.SetVersion(rpc.DrawVersion(op, 0, 9))
 		q.Group, q.SessionTimeoutMillis, q.RebalanceTimeoutMillis = g.id, takenSessionMillis, 100
@@ -196,7 +199,7 @@ func (c *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 		code, wanted = reply.ErrorCode, kafka.ErrGroupIDNotFound
 	}
 	if kafka.ErrorCode(code) != wanted && !c.unavailable(code) {
-		c.Fail("joining group %s, of an unsupported type, returned %v", g.id, kafka.ErrorCode(code))
+		c.Fail("joining group %s as a consumer returned %v", g.id, kafka.ErrorCode(code))
 	}
 }
 

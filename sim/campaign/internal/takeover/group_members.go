@@ -17,7 +17,7 @@ type groupMembers struct {
 	ids []string
 	// epoch is that of the consumer protocol, or the generation.
 	epoch int32
-	// unsettled is set if the broker may force them to rejoin.
+	// unsettled is set if the broker may force them to rejoin, or the group may have been deleted.
 	unsettled bool
 	// heard is when all members last sent a heartbeat or began their sessions.
 	heard kafka.Instant
@@ -30,7 +30,7 @@ func contentOf(key, value []byte) client.Content { return client.Content{Key: ke
 
 // appendUnknown writes records of kinds that this broker does not have.
 func (w *logWriter) appendUnknown() {
-	w.appendAll(nil, 0, contentOf([]byte{0, 10, 0, 1, 'g'}, []byte{0, 0}),
+	w.appendAll(nil, 0, contentOf([]byte{0, 98, 0, 1, 'g'}, []byte{0, 0}),
 		contentOf([]byte{0, 99}, nil))
 }
 
@@ -42,15 +42,20 @@ func (w *logWriter) appendGroup(g *kafkaGroup) {
 	case consumerMembers:
 		w.appendConsumers(g)
 	case shareGroup:
-		w.appendOther(11, g.id, []byte{0, 0, 0, 0, 0, 1, 0})
-		w.appendOther(11, "taken-gone", []byte{0, 0, 0, 0, 0, 1, 0})
+		w.appendOther(11, g.id, []byte(groupEpochValue))
+		w.appendOther(11, "taken-gone", []byte(groupEpochValue))
 		w.appendOther(11, "taken-gone", nil)
 	case streamsGroup:
-		w.appendOther(17, g.id, []byte{0, 0, 0, 0, 0, 1, 0})
+		w.appendOther(17, g.id, []byte(groupEpochValue))
 	}
 }
 
-// appendOther writes the record or tombstone of a group of an unsupported type.
+// groupEpochValue is the value of a share or streams group's metadata record: version 0, epoch 1,
+// a zero metadata hash and no tags.
+const groupEpochValue = "\x00\x00" + "\x00\x00\x00\x01" +
+	"\x00\x00\x00\x00\x00\x00\x00\x00" + "\x00"
+
+// appendOther writes the metadata record or tombstone of a share or streams group.
 func (w *logWriter) appendOther(kind uint16, id string, value []byte) {
 	key := binary.BigEndian.AppendUint16(nil, kind)
 	key = binary.BigEndian.AppendUint16(key, uint16(len(id)))

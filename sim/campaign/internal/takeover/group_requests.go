@@ -182,7 +182,7 @@ func (c *reader) commitOffset(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	}
 	code := kafka.ErrorCode(reply.Topics[0].Partitions[0].ErrorCode)
 	switch {
-	case code == kafka.None && g.kind != shareGroup:
+	case code == kafka.None && (g.kind != shareGroup || g.members.unsettled):
 		commit.unsure = false
 		return
 	case c.unavailable(int16(code)): // it may have been written all the same
@@ -197,6 +197,11 @@ func (c *reader) commitOffset(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 
 func (g *kafkaGroup) hasMembers() bool {
 	return g.kind == classicMembers || g.kind == consumerMembers
+}
+
+// otherType returns the type of a share or streams group, and "" for any other.
+func (g *kafkaGroup) otherType() string {
+	return map[groupKind]string{shareGroup: "share", streamsGroup: "streams"}[g.kind]
 }
 
 // listGroups checks that all groups with offsets are listed with their types.
@@ -216,8 +221,9 @@ func (c *reader) listGroups(t *task.Task, op *chance.Stream) {
 		switch {
 		case at < 0 && g.hasMembers() && sure:
 			c.Fail("group %s has members, and is not listed", g.id)
-		case at >= 0 && g.kind == shareGroup:
-			c.Fail("group %s is listed although its type is unsupported", g.id)
+		case g.otherType() != "" && !g.members.unsettled &&
+			(at < 0 || q.Version >= 5 && reply.Groups[at].GroupType != g.otherType()):
+			c.Fail("group %s is not listed as a %s group: %+v", g.id, g.otherType(), reply.Groups)
 		case at >= 0 && q.Version >= 5 && sure && (reply.Groups[at].GroupType == "consumer") !=
 			(g.kind == consumerMembers):
 			c.Fail("group %s is listed as %+v", g.id, reply.Groups[at])
@@ -225,12 +231,13 @@ func (c *reader) listGroups(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// deleteGroup deletes a group if it is empty and of a supported type.
+// deleteGroup deletes a group if it is empty.
 func (c *reader) deleteGroup(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	q := kmsg.NewPtrDeleteGroupsRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 2))
 	q.Groups = []string{g.id}
-	deletable := g.kind == onlyOffsets || g.hasMembers() && c.mayBeEmpty(t, g)
+	deletable := !g.hasMembers() || c.mayBeEmpty(t, g)
+	g.members.unsettled = g.members.unsettled || g.otherType() != ""
 	g.mayBeDeleted = g.mayBeDeleted || deletable
 	_, response := c.Call(t, q)
 	reply, ok := response.(*kmsg.DeleteGroupsResponse)
@@ -244,7 +251,7 @@ func (c *reader) deleteGroup(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 			g.markDeleted()
 		}
 	case code == kafka.ErrNonEmptyGroup && g.hasMembers():
-	case code == kafka.ErrGroupIDNotFound && (deletable || !g.hasMembers()):
+	case code == kafka.ErrGroupIDNotFound && deletable:
 	default:
 		c.Fail("DeleteGroups for %s returned %v", g.id, code)
 	}

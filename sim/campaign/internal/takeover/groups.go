@@ -47,7 +47,7 @@ const (
 	onlyOffsets groupKind = iota
 	classicMembers
 	consumerMembers
-	// shareGroup and streamsGroup are groups that only Kafka has.
+	// shareGroup and streamsGroup are empty groups of these types.
 	shareGroup
 	streamsGroup
 )
@@ -127,7 +127,22 @@ func drawGroups(draw *chance.Stream, now kafka.Timestamp) *kafkaGroups {
 	for _, w := range writers {
 		w.end()
 	}
+	for _, g := range k.all {
+		if g.kind == streamsGroup && !g.hasLastingOffset() {
+			g.members.unsettled = true // an empty group without offsets expires
+		}
+	}
 	return k
+}
+
+// hasLastingOffset reports whether the group has an offset that only DeleteGroups can remove.
+func (g *kafkaGroup) hasLastingOffset() (lasting bool) {
+	for _, c := range g.commits {
+		if c.at.topic == takenPrefix && c.in == nil {
+			lasting = !c.expired
+		}
+	}
+	return lasting
 }
 
 // stepOfGroup appends an offset commit or a transaction marker.
