@@ -99,7 +99,7 @@ func (s *Handler) readShareOffsets(t *task.Task, groupID string, ids []kafka.Top
 	for i, end := range s.endOffsets(t, coordination.Pick(ids, started)) {
 		entry, summary := entries[started[i]], summaries[started[i]]
 		if entry.ErrorCode = int16(end.code); end.code == kafka.None {
-			entry.Lag = int64(end.offset-summary.StartOffset) - int64(summary.DeliveryCompleteCount)
+			entry.Lag = max(int64(end.offset-summary.StartOffset)-int64(summary.DeliveryCompleteCount), 0)
 		}
 	}
 }
