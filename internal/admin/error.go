@@ -3,6 +3,8 @@ package admin
 import (
 	"cmp"
 	"errors"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // ErrMissingResult means that a response omits a resource that the request named.
@@ -29,4 +31,17 @@ func wrap(op string, err error) error {
 		return nil
 	}
 	return &Error{Op: op, Err: err}
+}
+
+// ResponseError returns an *Error for the error code and message of a response, or nil if the code
+// is 0.
+func ResponseError(op string, code int16, message *string) error {
+	if code == 0 {
+		return nil
+	}
+	e := &Error{Op: op, Err: kerr.ErrorForCode(code)}
+	if message != nil {
+		e.Detail = *message
+	}
+	return e
 }

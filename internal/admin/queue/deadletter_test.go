@@ -1,0 +1,44 @@
+package queue
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func FuzzParseDeadLetter(f *testing.F) {
+	f.Add("mail", "1", "7")
+	f.Add("other", "1", "7")
+	f.Add("mail", "4294967295", "7")
+	f.Add("mail", "1", "-7")
+	f.Fuzz(func(t *testing.T, group, partition, offset string) {
+		letter, ok := parseDeadLetter(&kgo.Record{Headers: []kgo.RecordHeader{
+			{Key: "trace"},
+			{Key: headerPrefix + "topic", Value: []byte("jobs")},
+			{Key: headerPrefix + "group", Value: []byte(group)},
+			{Key: headerPrefix + "partition", Value: []byte(partition)},
+			{Key: headerPrefix + "offset", Value: []byte(offset)}}}, "mail")
+		if ok && (group != "mail" || letter.Source.Partition < 0 || letter.Source.Offset < 0 ||
+			len(letter.job.Headers) != 1) {
+			t.Errorf("parsed as %+v", letter)
+		}
+	})
+}
+
+func TestDuplicateFilter(t *testing.T) {
+	var seen duplicateFilter
+	letter := func(offset int64, value string) DeadLetter {
+		return DeadLetter{Source: Location{Offset: offset}, job: &kgo.Record{Value: []byte(value)}}
+	}
+	for offset := range int64(duplicateWindow + 1) {
+		if !seen.add(letter(offset, "a")) {
+			t.Fatalf("offset %d is not a duplicate", offset)
+		}
+	}
+	if seen.add(letter(1, "a")) {
+		t.Error("a duplicate within the window was missed")
+	}
+	if !seen.add(letter(1, "b")) {
+		t.Error("a different job at a reused offset was dropped")
+	}
+}
