@@ -16,6 +16,7 @@ import (
 	"odradek/cmd/odradek/internal/logdirs"
 	"odradek/cmd/odradek/internal/offsets"
 	"odradek/cmd/odradek/internal/produce"
+	"odradek/cmd/odradek/internal/queues"
 	"odradek/cmd/odradek/internal/quotas"
 	"odradek/cmd/odradek/internal/security"
 	"odradek/cmd/odradek/internal/serve"
@@ -68,6 +69,7 @@ against any Kafka-compatible broker.`,
 		inGroup(groupRecords, consume.Command(c)),
 		inGroup(groupRecords, offsets.Command(c)),
 		inGroup(groupRecords, groups.Command(c)),
+		inGroup(groupRecords, queues.Command(c)),
 		inGroup(groupRecords, transactions.Command(c)),
 		inGroup(groupRecords, configs.Command(c)),
 		inGroup(groupRecords, quotas.Command(c)),

@@ -68,3 +68,11 @@ func (m escapeWriter) Write(p []byte) (int, error) {
 
 // EscapeWriter returns a writer that applies Escape to each write but keeps newlines and tabs.
 func EscapeWriter(out io.Writer) io.Writer { return escapeWriter{out} }
+
+// RawErr returns stderr without escaping.
+func (c *Console) RawErr() io.Writer {
+	if m, ok := c.Err.(escapeWriter); ok {
+		return m.out
+	}
+	return c.Err
+}

@@ -24,10 +24,7 @@ type Progress struct {
 func NewProgress(c *Console) *Progress {
 	p := &Progress{now: c.Now}
 	if c.ErrTerminal {
-		p.out = c.Err
-		if m, ok := c.Err.(escapeWriter); ok {
-			p.out = m.out // carriage returns must not be escaped
-		}
+		p.out = c.RawErr() // carriage returns must not be escaped
 	}
 	return p
 }

@@ -86,9 +86,5 @@ func parseResetTo(text string, now time.Time) (admin.ResetRule, error) {
 		return admin.ResetRule{}, clierr.Usagef("--to: invalid value %q: expected an offset, earliest, "+
 			"latest, current, -N or @TIME", text)
 	}
-	kinds := map[position.Kind]admin.ResetKind{position.Earliest: admin.ResetToEarliest,
-		position.Latest: admin.ResetToLatest,
-		position.Offset: admin.ResetToOffset, position.Tail: admin.ResetToTail,
-		position.Time: admin.ResetToTime}
-	return admin.ResetRule{Kind: kinds[from.Kind], Value: from.Value}, nil
+	return from.ResetRule(), nil
 }

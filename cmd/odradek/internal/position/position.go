@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/internal/admin"
 	"odradek/internal/units"
 )
 
@@ -78,4 +79,11 @@ func (s Position) Resolve(first, end, byTime int64) (int64, error) {
 		return s.Value, nil
 	}
 	return first, nil
+}
+
+// ResetRule returns the rule that resets an offset to the position.
+func (s Position) ResetRule() admin.ResetRule {
+	kinds := map[Kind]admin.ResetKind{Earliest: admin.ResetToEarliest, Latest: admin.ResetToLatest,
+		Offset: admin.ResetToOffset, Tail: admin.ResetToTail, Time: admin.ResetToTime}
+	return admin.ResetRule{Kind: kinds[s.Kind], Value: s.Value}
 }

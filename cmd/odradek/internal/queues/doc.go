@@ -1,0 +1,3 @@
+// Package queues implements `odradek queues`, on top of internal/admin/queue and
+// internal/admin/worker.
+package queues

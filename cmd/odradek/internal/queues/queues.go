@@ -1,0 +1,115 @@
+package queues
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/position"
+	"odradek/internal/admin"
+	"odradek/internal/admin/queue"
+)
+
+// Command returns `odradek queues`.
+func Command(c *console.Console) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "queues",
+		Short: "Create job queues, run workers, retry dead letters",
+		Long: `Create job queues, run workers and retry dead letters.
+
+A queue is a share group. Each record of its topics is a job, which one worker at a time holds and
+acknowledges. A failed job is retried without blocking the others. Any Kafka producer can add jobs,
+and any share consumer can be a worker.`,
+		Example: cmdline.Examples(
+			"odradek queues create mail --topic jobs --backoff 1s..5m --dead-letters dlq.jobs",
+			"echo hello | odradek produce jobs",
+			"odradek queues work mail --concurrency 8 -- ./send-mail",
+			"odradek queues describe mail",
+			"odradek queues redrive mail",
+		),
+	}
+	k := connection.Register(c, command)
+	return cmdline.Group(command, createCommand(k), workCommand(k), listCommand(k),
+		describeCommand(k), redriveCommand(k), alterCommand(k), resetCommand(k), deleteCommand(k))
+}
+
+// clients are the views of one connection to the cluster.
+type clients struct {
+	*queue.Client
+	kafka *kgo.Client
+}
+
+// connect runs body with clients for a cluster that supports queues.
+func connect(ctx context.Context, k *connection.Connector, body func(clients) error) error {
+	client, err := k.NewClient(ctx, queue.ClientOptions()...)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	c := clients{queue.NewClient(client), client}
+	if err = c.CheckSupport(ctx); err == nil {
+		err = body(c)
+	}
+	if err != nil && ctx.Err() != nil {
+		return clierr.ErrInterrupted
+	}
+	return err
+}
+
+// withQueue is like connect for a command on one queue, and adds hints to its errors.
+func withQueue(
+	ctx context.Context, k *connection.Connector, name string, body func(clients) error,
+) error {
+	if strings.TrimSpace(name) == "" {
+		return clierr.Usagef("the queue name must not be empty")
+	}
+	return connect(ctx, k, func(c clients) error { return c.explain(ctx, name, body(c)) })
+}
+
+func (c clients) explain(ctx context.Context, name string, err error) error {
+	f := &clierr.Error{Cause: err}
+	switch {
+	case errors.Is(err, queue.ErrNotFound):
+		f.Message = fmt.Sprintf("queue %q does not exist", name)
+		f.Hint = fmt.Sprintf("create it with `odradek queues create %s --topic TOPIC`", name)
+		known, _ := c.Names(ctx) // only for a suggestion
+		if best := cmdline.Suggest(name, known); best != "" {
+			f.Hint = fmt.Sprintf("did you mean %s? Otherwise %s", best, f.Hint)
+		}
+	case errors.Is(err, queue.ErrNoDeadLetterTopic):
+		f.Message = fmt.Sprintf("queue %s has no dead-letter topic", name)
+		f.Hint = fmt.Sprintf("keep future failures with `odradek queues alter %s --dead-letters "+
+			"dlq.NAME`, or replay jobs with `odradek queues reset`", name)
+	case errors.Is(err, kerr.NonEmptyGroup):
+		f.Message = clierr.Message(err)
+		f.Hint = fmt.Sprintf("stop the workers first; `odradek queues describe %s --workers` shows "+
+			"them. A crashed worker is removed after its session timeout", name)
+	case errors.Is(err, kerr.InvalidConfig):
+		f.Message = clierr.Message(err)
+		f.Hint = fmt.Sprintf("`odradek configs describe group %s --all` lists the configs; the "+
+			"broker configs group.share.min.* and group.share.max.* set their bounds", name)
+	default:
+		return err
+	}
+	return f
+}
+
+// parsePosition parses the value of a flag that selects start offsets.
+func parsePosition(flag, text string, now time.Time) (admin.ResetRule, error) {
+	at, err := position.Parse(text, now)
+	if err != nil {
+		return admin.ResetRule{}, clierr.Usagef("%s: invalid value %q: expected earliest, latest, "+
+			"an offset, -N or @TIME, such as @-2h", flag, text)
+	}
+	return at.ResetRule(), nil
+}

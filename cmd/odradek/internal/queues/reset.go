@@ -1,0 +1,101 @@
+package queues
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/selection"
+	"odradek/internal/units"
+)
+
+type resetOptions struct {
+	*connection.Connector
+	topics          []string
+	to              string
+	execute, dryRun bool
+	asJSON          *bool
+}
+
+func resetCommand(k *connection.Connector) *cobra.Command {
+	o := &resetOptions{Connector: k}
+	command := &cobra.Command{
+		Use:   "reset QUEUE --to POSITION [flags]",
+		Short: "Move a queue's start offsets to replay or skip jobs",
+		Long: `Move a queue's start offsets. Every record from the new offset on becomes a new job, even
+if it was accepted before. Earlier records are skipped.
+
+Without --execute this is a dry run. Stop the workers first.
+
+Piped output is tab-separated: topic, partition, start offset, new offset, end, resulting backlog.`,
+		Example: cmdline.Examples(
+			"odradek queues reset mail --to @-2h                 # a dry run",
+			"odradek queues reset mail --to latest --execute     # discard the backlog",
+			"odradek queues reset mail --topic jobs:0 --to 1500 --execute",
+		),
+		Args: cmdline.Args(1, 1, "the queue"),
+		RunE: func(command *cobra.Command, args []string) error {
+			return o.run(command.Context(), args[0])
+		},
+	}
+	flags := command.Flags()
+	flags.StringVar(&o.to, "to", "", "reset to `POSITION`: earliest, latest, an offset, -N, @TIME")
+	flags.StringArrayVarP(&o.topics, "topic", "t", nil,
+		"reset only a `TOPIC` or some partitions, as in jobs:0,2-4;\nmay be repeated")
+	flags.BoolVar(&o.execute, "execute", false, "apply the new offsets")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "only show the new offsets (the default)")
+	o.asJSON = console.JSONFlag(command)
+	return command
+}
+
+func (o *resetOptions) run(ctx context.Context, name string) error {
+	if o.to == "" {
+		return clierr.Usagef("specify the new offsets with --to POSITION, such as --to earliest")
+	}
+	if o.execute && o.dryRun {
+		return clierr.Usagef("--execute and --dry-run are mutually exclusive")
+	}
+	rule, err := parsePosition("--to", o.to, o.Console.Now())
+	if err != nil {
+		return err
+	}
+	selected, err := selection.ParseTopicFlags(o.topics)
+	if err != nil {
+		return err
+	}
+	return withQueue(ctx, o.Connector, name, func(c clients) (err error) {
+		if len(selected) > 0 {
+			if selected, err = selection.Expand(ctx, kadm.NewClient(c.kafka), selected); err != nil {
+				return err
+			}
+		}
+		plan, err := c.PlanReset(ctx, name, selected, rule)
+		if err != nil {
+			return err
+		}
+		summary := "dry run: pass --execute to reset the offsets"
+		if o.execute {
+			if err := c.Reset(ctx, name, plan); err != nil {
+				return err
+			}
+			summary = fmt.Sprintf("reset %s of queue %s", units.Plural(int64(len(plan)), "offset"), name)
+		}
+		rows := &console.Table{Columns: []string{"topic", "partition", "start", "new", "end", "backlog"},
+			Empty: "the queue has no partitions"}
+		for _, r := range plan {
+			if r.Note != "" {
+				fmt.Fprintf(o.Console.Err, "%s partition %d: %s\n", r.Topic, r.Partition, r.Note)
+			}
+			rows.Add(r.Topic, r.Partition, console.NonNegative(r.Committed), r.Offset, r.End, r.End-r.Offset)
+		}
+		err = o.Console.Print(rows, *o.asJSON)
+		fmt.Fprintln(o.Console.Err, summary)
+		return err
+	})
+}
