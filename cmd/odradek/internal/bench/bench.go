@@ -26,11 +26,12 @@ alternate their runs on an otherwise idle machine, and rely on the ratio of the 
 			"odradek bench compaction --bytes 1GiB --keys 1000000",
 			"odradek bench committed --records 10",
 			"odradek bench quota --limit 10MB/s",
+			"odradek bench queue --workers 1,64",
 		),
 	}
 	return cmdline.Group(command, recordsCommand(c), commitsCommand(c),
 		transactionsCommand(c), committedCommand(c), compactionCommand(c),
-		quotaCommand(c))
+		quotaCommand(c), queueCommand(c))
 }
 
 // gcPercent makes garbage collection rare. With a small heap it would otherwise run many times per
