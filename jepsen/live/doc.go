@@ -12,6 +12,6 @@
 // Invariants: every produced record is unique. Calls and returns are numbered in real-time order: a
 // call before the client library is invoked, and a return after it has reported the result.
 //
-// Read kill.go first, then workload.go. failover.go measures downtime and checks no history. See
-// docs/simulation.md.
+// Read kill.go first, then workload.go. failover.go measures downtime and checks no history.
+// queue.go tests share groups through the queue commands. See docs/simulation.md.
 package live

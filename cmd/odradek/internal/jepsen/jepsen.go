@@ -23,7 +23,7 @@ func Command(c *console.Console) *cobra.Command {
 finds bugs faster; these tests verify the same guarantees on a real kernel and file system.`,
 		Example: cmdline.Examples("odradek jepsen kill --rounds 200", "odradek jepsen failover"),
 	}
-	return cmdline.Group(command, killCommand(c), failoverCommand(c))
+	return cmdline.Group(command, killCommand(c), failoverCommand(c), queueCommand(c))
 }
 
 // serveArguments converts the values of --set to arguments for odradek serve.
