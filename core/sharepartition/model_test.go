@@ -87,7 +87,8 @@ func (m *model) acquire(t *rapid.T) {
 		}
 	}
 	locks := m.p.counts.Acquired - m.config.LocksMax
-	if f.Strict && total > f.RecordsMax || locks >= 9 || last && m.config.DeliveryLimit > 2 && total > 1 {
+	if f.Strict && total > f.RecordsMax || locks >= 9 ||
+		last && m.config.DeliveryLimit > 2 && total > 1 {
 		t.Fatalf("%+v acquired %d records: %s", f, total, m.describe())
 	}
 	if ready && int(next.First) < len(m.records) && m.p.counts == before {

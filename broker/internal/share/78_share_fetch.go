@@ -72,7 +72,7 @@ type fetch struct {
 func (r *request) enterSession(t *task.Task, body *kmsg.ShareFetchRequest) (code kafka.ErrorCode) {
 	switch {
 	case body.ShareAcquireMode != batchOptimized && body.ShareAcquireMode != recordLimit:
-		return kafka.ErrUnknownServerError // as in Kafka
+		return kafka.ErrInvalidRequest
 	case body.ShareSessionEpoch != initialEpoch:
 		code = r.findSession(body.ShareSessionEpoch)
 	case r.acks != nil:

@@ -19,7 +19,7 @@ import (
 // are 0, and the start offset is -1, if the share partition is not loaded.
 const liveCountsTag = 10002
 
-// AddRoutes intercepts the requests with liveCountsTag. It must follow the routes of package groups.
+// AddRoutes intercepts the requests with liveCountsTag. It wraps the route of package groups.
 func (s *Handler) AddRoutes(routes session.Routes) {
 	stored := routes[wire.KeyDescribeShareGroupOffsets]
 	session.Route(routes, func(t *task.Task, q *session.Request,

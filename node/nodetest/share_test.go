@@ -1,0 +1,149 @@
+package nodetest_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/core/sharepartition"
+	"odradek/node/nodetest"
+)
+
+func TestShareSessionLifecycle(t *testing.T) {
+	q := startQueue(t, 1, nodetest.Setting("group.share.max.share.sessions", "2"),
+		nodetest.Setting("group.share.max.size", "2"))
+	q.produce(0, 1)
+	q.produce(0, 1)
+	old, a, b := q.consumer("a"), q.consumer("a"), q.consumer("b")
+	old.send().expect("0:0-1x1")
+	b.sendNow().expect()
+	q.consumer("c").sendNow().expect("SHARE_SESSION_LIMIT_REACHED")
+
+	// A new session inherits the locks, and the old connection no longer affects them.
+	a.sendNow().expect()
+	old.send().expect("SHARE_SESSION_NOT_FOUND")
+	q.check(old.conn.Close())
+	b.ack(0, sharepartition.Accept).sendNow().expect("INVALID_RECORD_STATE")
+	a.ack(0, sharepartition.Accept).sendNow().expect()
+
+	// A disconnect during a long poll releases the locks and the session's slot.
+	a.next.MaxWaitMillis = 600_000
+	q.check(a.send().conn.Close())
+	b.send().expect("0:1-1x2")
+	q.consumer("c").sendNow().expect()
+}
+
+func TestShareFetchesWakeInTurn(t *testing.T) {
+	q := startQueue(t, 4)
+	var consumers []*shareConsumer
+	for _, member := range []string{"a", "b", "c", "d"} {
+		c := q.consumer(member)
+		c.next.MaxBytes = 1
+		consumers = append(consumers, c.send())
+	}
+	var got []string
+	for p := range consumers {
+		q.produce(int32(p), 1)
+	}
+	for _, c := range consumers {
+		got = append(got, c.receive()[0])
+	}
+	slices.Sort(got)
+	if want := []string{"0:0-0x1", "1:0-0x1", "2:0-0x1", "3:0-0x1"}; !slices.Equal(got, want) {
+		t.Errorf("received %v, want %v", got, want)
+	}
+}
+
+func TestShareFetchWaitsForMinBytes(t *testing.T) {
+	q := startQueue(t, 1)
+	q.produce(0, 600)
+	a := q.consumer("a")
+	a.next.MinBytes = 1000
+	a.send()
+	q.produce(0, 600)
+	a.expect("0:0-1x1")
+}
+
+func TestShareStateSurvivesKillAndFollowsReset(t *testing.T) {
+	q := startQueue(t, 1)
+	for range 3 {
+		q.produce(0, 1)
+	}
+	a := q.consumer("a")
+	a.send().expect("0:0-2x1")
+	a.ack(0, sharepartition.Release).ack(1, sharepartition.Accept).send().expect("0:0-0x2")
+	leader := q.Leader("jobs", 0)
+	q.Kill(leader)
+	q.Restart(leader)
+	q.consumer("b").send().expect("0:0-0x2", "0:2-2x1")
+	q.reset(1) // while the session of b keeps the partition loaded
+	q.consumer("c").send().expect("0:1-2x1")
+}
+
+func TestShareFetchSkipsAbortedRecords(t *testing.T) {
+	q := startQueue(t, 1, nodetest.Setting("transaction.state.log.num.partitions", "1"))
+	q.configure("share.isolation.level", "read_committed")
+	producer := q.newClient(kgo.TransactionalID("producer"))
+	q.check(producer.BeginTransaction())
+	q.check(producer.ProduceSync(t.Context(), kgo.StringRecord("aborted")).FirstErr())
+	q.produce(0, 1)
+	a := q.consumer("a").send()
+	q.check(producer.EndTransaction(t.Context(), kgo.TryAbort))
+	a.expect("0:1-2x1") // offset 2 is the marker
+}
+
+func TestShareFetchIsAuthorizedAndThrottled(t *testing.T) {
+	q := startQueue(t, 1, nodetest.Setting("allow.everyone.if.no.acl.found", "true"),
+		nodetest.Setting("authorizer.class.name",
+			"org.apache.kafka.metadata.authorizer.StandardAuthorizer"))
+	deny := func(b *kadm.ACLBuilder) {
+		_, err := q.admin.CreateACLs(t.Context(), b.Deny("User:ANONYMOUS").DenyHosts("*").
+			Operations(kadm.OpRead).ResourcePatternType(kadm.ACLPatternLiteral))
+		q.check(err)
+	}
+	q.produce(0, 500_000)
+	_, err := q.admin.AlterClientQuotas(t.Context(), []kadm.AlterClientQuotaEntry{{
+		Entity: kadm.ClientQuotaEntity{{Type: "user"}},
+		Ops:    []kadm.AlterClientQuotaOp{{Key: "consumer_byte_rate", Value: 1000}}}})
+	q.check(err)
+	a, b := q.consumer("a"), q.consumer("b")
+	a.send().expect("throttled", "0:0-0x1")
+	_, err = q.admin.AlterClientQuotas(t.Context(), []kadm.AlterClientQuotaEntry{{
+		Entity: kadm.ClientQuotaEntity{{Type: "user"}},
+		Ops:    []kadm.AlterClientQuotaOp{{Key: "consumer_byte_rate", Remove: true}}}})
+	q.check(err)
+	deny(kadm.NewACLs().Topics("jobs"))
+	a.ack(0, sharepartition.Accept).send().
+		expect("TOPIC_AUTHORIZATION_FAILED", "TOPIC_AUTHORIZATION_FAILED")
+	deny(kadm.NewACLs().Groups("mail"))
+	b.send().expect("GROUP_AUTHORIZATION_FAILED")
+}
+
+func TestShareConsumerRetriesThenDeadLetters(t *testing.T) {
+	q := startQueue(t, 1)
+	q.configure("share.delivery.count.limit", "3")
+	q.configure("share.redelivery.backoff.ms", "10")
+	q.configure("errors.deadletterqueue.topic.name", "dlq.jobs")
+	q.produce(0, 1)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	consumer := q.newClient(kgo.ShareGroup("mail"), kgo.ConsumeTopics("jobs"),
+		kgo.FetchMaxWait(50*time.Millisecond))
+	for want := int32(1); want <= 3; want++ {
+		records := consumer.PollFetches(ctx).Records()
+		if len(records) != 1 || records[0].DeliveryCount() != want {
+			t.Fatalf("delivery %d has records %v", want, records)
+		}
+		records[0].Ack(kgo.AckRelease)
+		q.check(consumer.FlushAcks(ctx))
+	}
+	// The dead letter is retried until its topic exists.
+	q.CreateTopic("dlq.jobs", 1, "errors.deadletterqueue.group.enable=true")
+	if n := q.newClient(kgo.ConsumeTopics("dlq.jobs")).PollFetches(ctx).NumRecords(); n != 1 {
+		t.Errorf("%d dead letters, want 1", n)
+	}
+}
