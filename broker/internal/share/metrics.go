@@ -10,9 +10,9 @@ const reportedGroupsMax = 1000
 
 type counters struct {
 	// acknowledged, delivered, redelivered and expired count records.
-	acknowledged                      sharepartition.Tally
-	delivered, redelivered, expired   int64
-	loads, failedWrites, sessionsLost int64
+	acknowledged                    sharepartition.Tally
+	delivered, redelivered, expired int64
+	loads, sessionsLost             int64
 }
 
 // count records the errors and the traffic of a response.
@@ -38,7 +38,6 @@ func (s *Handler) AddMetrics(into *stats.Snapshot) {
 	into.Add(c.sessionsLost, "odradek_share_sessions_lost_total")
 	into.Add(int64(s.loaded.Len()), "odradek_share_partitions")
 	into.Add(c.loads, "odradek_share_partition_loads_total")
-	into.Add(c.failedWrites, "odradek_share_state_write_failures_total")
 	into.Add(c.delivered, "odradek_share_deliveries_total")
 	into.Add(c.redelivered, "odradek_share_redeliveries_total")
 	into.Add(c.expired, "odradek_share_expired_locks_total")

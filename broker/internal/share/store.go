@@ -138,7 +138,6 @@ func (p *partition) write(t *task.Task, u persister.Update) bool {
 			p.trace("share state stored", int64(u.StartOffset))
 			return !p.isClosed()
 		}
-		s.counters.failedWrites++
 		p.fail(t, code)
 	}
 	return false
