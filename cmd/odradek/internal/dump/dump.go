@@ -30,7 +30,7 @@ Supported files are .log, .checkpoint (metadata snapshot), .index, .timeindex, .
 (producer state) and text checkpoints. The command needs no broker and is safe to run alongside one,
 although an active segment may appear to end in a torn write. The exit status is 1 if a check fails.
 
-Records of __cluster_metadata and __consumer_offsets (groups, members and offsets) are decoded.
+Records of __cluster_metadata, __consumer_offsets and __share_group_state are decoded.
 
 Piped output is tab-separated, and each line starts with its type: batch, record, index, ...`,
 		Example: cmdline.Examples(

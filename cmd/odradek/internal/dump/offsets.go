@@ -74,7 +74,7 @@ func textOf(value any) string {
 	return console.FormatTerminal(value)
 }
 
-// groupRecord is a decoded __consumer_offsets record.
+// groupRecord is a decoded record of __consumer_offsets or __share_group_state.
 type groupRecord struct {
 	kind string
 	key  object
@@ -89,27 +89,38 @@ func (r *groupRecord) String() string {
 	return fmt.Sprintf("%s %s: %s", r.kind, r.key, r.value)
 }
 
-// holdsOffsets reports whether the current file belongs to __consumer_offsets.
-func (d *dump) holdsOffsets() bool {
-	dir := filepath.Base(filepath.Dir(d.file))
-	return d.offsetsDecoder || strings.HasPrefix(dir, kafka.ConsumerOffsetsTopic+"-")
+// inTopic reports whether the current file is in a partition directory of a topic.
+func (d *dump) inTopic(topic string) bool {
+	return strings.HasPrefix(filepath.Base(filepath.Dir(d.file)), topic+"-")
 }
 
-// groupRecord decodes a __consumer_offsets record. It returns nil for other records, unknown types
-// and corrupt records, and reports corruption as a problem.
-func (d *dump) groupRecord(w *segmentWalk, b batch.Batch, r batch.Record) *groupRecord {
-	if b.IsControl() || !d.holdsOffsets() {
-		return nil
-	}
-	parsed, err := record.Parse(r.Key, r.Value)
-	if errors.Is(err, record.ErrUnknown) {
-		return nil
+// groupRecord decodes a group or share coordinator's record. It returns nil for other records,
+// unknown types and corrupt records, and reports corruption as a problem.
+func (d *dump) groupRecord(w *segmentWalk, b batch.Batch, r batch.Record) (shown *groupRecord) {
+	var err error
+	switch {
+	case b.IsControl():
+	case d.offsetsDecoder || d.inTopic(kafka.ConsumerOffsetsTopic):
+		shown, err = decodeOffsets(r)
+	case d.inTopic(kafka.ShareGroupStateTopic):
+		shown, err = decodeShareState(r)
 	}
 	if err != nil {
 		d.problem(w.position, "the record at offset %d: %v", b.Offset(r), err)
-		return nil
 	}
-	return showGroupRecord(parsed)
+	return shown
+}
+
+// decodeOffsets decodes a __consumer_offsets record. It returns nil for an unknown type.
+func decodeOffsets(r batch.Record) (*groupRecord, error) {
+	parsed, err := record.Parse(r.Key, r.Value)
+	switch {
+	case errors.Is(err, record.ErrUnknown):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	return showGroupRecord(parsed), nil
 }
 
 // showGroupRecord converts a record using the field names of kafka-dump-log. All struct fields
@@ -185,6 +196,8 @@ func displayValue(of reflect.Value) any {
 		return of.String()
 	case reflect.Bool:
 		return of.Bool()
+	case reflect.Uint16:
+		return int64(of.Uint())
 	}
 	return of.Int()
 }

@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -98,9 +99,24 @@ func consumerRecords() []recordCase {
 	}
 }
 
-// TestShowGroupRecords covers every record type.
+func shareAndStreamsRecords() []recordCase {
+	return []recordCase{
+		{&record.ShareGroupStatePartitionMetadata{GroupID: "g",
+			Value: &record.ShareGroupStatePartitionMetadataValue{InitializedTopics: []record.ShareTopic{
+				{TopicID: shownTopic, TopicName: "jobs", Partitions: []kafka.Partition{0}}}}},
+			`ShareGroupStatePartitionMetadata groupId=g: initializingTopics=[] initializedTopics=[{` +
+				`topicId=` + shownTopicID + ` topicName=jobs partitions=[0]}] deletingTopics=[]`, ``},
+		{&record.StreamsGroupMemberMetadata{GroupID: "g", MemberID: "m",
+			Value: &record.StreamsGroupMemberMetadataValue{ClientID: "c", ClientHost: "/h", ProcessID: "p",
+				UserEndpoint: &record.Endpoint{Host: "h", Port: 40000}}},
+			`StreamsGroupMemberMetadata groupId=g memberId=m: instanceId=null rackId=null clientId=c ` +
+				`clientHost=/h rebalanceTimeoutMs=0 topologyEpoch=0 processId=p ` +
+				`userEndpoint={host=h port=40000} clientTags=[]`, ``},
+	}
+}
+
 func TestShowGroupRecords(t *testing.T) {
-	for _, c := range append(classicRecords(), consumerRecords()...) {
+	for _, c := range slices.Concat(classicRecords(), consumerRecords(), shareAndStreamsRecords()) {
 		shown := showGroupRecord(c.record)
 		if got := shown.String(); got != c.text {
 			t.Errorf("got  %s\nwant %s", got, c.text)
