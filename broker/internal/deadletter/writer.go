@@ -134,7 +134,7 @@ func (w *Writer) write(t *task.Task, source *partitions.Hosted, q *Request) (kaf
 		case tooLarge && e.builder.Count() > 1:
 			goal = len(b) / 2
 		case tooLarge && e.uncopied == 0:
-			limit = 0
+			limit = 0 // retry without the copy
 		default:
 			return at.next, fmt.Errorf("produce to %s-%d: %w", q.Topic, to.partition.Partition, code)
 		}

@@ -17,6 +17,9 @@ import (
 // offset from any other sender overwrites the state.
 func (s *Client) initializeState(t *task.Task, q *session.Request,
 	body *kmsg.InitializeShareGroupStateRequest) kmsg.Response {
+	if body.GroupID == "" {
+		return body.ResponseKind() // as in Kafka
+	}
 	var ops []operation
 	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {

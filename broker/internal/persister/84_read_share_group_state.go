@@ -12,6 +12,9 @@ import (
 // leader epoch is committed before the response.
 func (s *Client) readState(t *task.Task, _ *session.Request,
 	body *kmsg.ReadShareGroupStateRequest) kmsg.Response {
+	if body.GroupID == "" {
+		return body.ResponseKind() // as in Kafka
+	}
 	var ops []operation
 	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {

@@ -11,6 +11,9 @@ import (
 // DeleteShareGroupState (key 86) removes the state of share partitions for a group coordinator.
 func (s *Client) deleteState(t *task.Task, _ *session.Request,
 	body *kmsg.DeleteShareGroupStateRequest) kmsg.Response {
+	if body.GroupID == "" {
+		return body.ResponseKind() // as in Kafka
+	}
 	var ops []operation
 	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {

@@ -14,6 +14,9 @@ import (
 // Versions: 1 delivery complete count (KIP-1226).
 func (s *Client) readSummary(t *task.Task, _ *session.Request,
 	body *kmsg.ReadShareGroupStateSummaryRequest) kmsg.Response {
+	if body.GroupID == "" {
+		return body.ResponseKind() // as in Kafka
+	}
 	var ops []operation
 	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {

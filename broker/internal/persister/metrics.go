@@ -26,7 +26,7 @@ func (m *metrics) recordWrite(code kafka.ErrorCode, took time.Duration) {
 // AddMetrics adds the shard's share state metrics, once share groups are in use.
 func (s *Client) AddMetrics(into *stats.Snapshot) {
 	if s.metrics.writes != nil {
-		into.AddLatency(s.metrics.writes, "odradek_share_state_write_seconds")
+		into.AddLatency(s.metrics.writes, "odradek_share_state_write_time_ms")
 		into.Add(s.metrics.failedWrites, "odradek_share_state_write_errors_total")
 	}
 	if s.cleaner == nil {
