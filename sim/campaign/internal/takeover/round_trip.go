@@ -62,7 +62,7 @@ func (w *Workload) checkRoundTrip(n *harness.Node) {
 	if !unknownIsAside(n) {
 		n.Fail("the broker did not set aside a stray log")
 	}
-	if secured := n.Run.Shape.Traits.Secured; n.Tells("ACLs (1)") == secured {
+	if secured := n.Run.Shape.Traits.Secured; n.Tells("1 ACLs exist") == secured {
 		n.Fail("it must warn of ACLs if, and only if, it has no authorizer (secured: %v)", secured)
 	}
 	if m := metadatalog.Read(n); m.Image != nil {
