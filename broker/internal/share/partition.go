@@ -94,6 +94,8 @@ func (p *partition) isClosed() bool {
 		p.close(kafka.ErrNotLeaderOrFollower)
 	} else if p.hosted.Log.Failed() != nil {
 		p.close(kafka.ErrKafkaStorageError)
+	} else if p.hosted.Epoch() > p.leaderEpoch+1 {
+		p.reset() // one image can span another broker's leadership, which changed the state
 	}
 	return p.code != kafka.None
 }
