@@ -45,6 +45,10 @@ var javaTools = map[string]string{
 	"transactions":        "org.apache.kafka.tools.TransactionsCommand",
 	"topics":              "org.apache.kafka.tools.TopicCommand",
 	"verifiable-consumer": "org.apache.kafka.tools.VerifiableConsumer",
+
+	"console-share-consumer":   "org.apache.kafka.tools.consumer.ConsoleShareConsumer",
+	"share-consumer-perf-test": "org.apache.kafka.tools.ShareConsumerPerformance",
+	"share-groups":             "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
 }
 
 // javaClient is Kafka's own console producer and consumer.

@@ -19,6 +19,10 @@
 //
 // # Cases
 //
+// share/* runs the share consumers of franz-go and Java, and Kafka's share group tools, against the
+// broker and against a new cluster of three nodes. Each job must arrive with exactly the expected
+// delivery counts, and the lag must reach 0.
+//
 // groups/* runs franz-go, sarama, kcat, confluent-kafka, kafka-python, kafkajs and the Java
 // consumers in one group. Each member is a process that prints its assignments, records and commits
 // (member.go, programs/), and package history checks the combined output. sarama is built in a
