@@ -328,6 +328,28 @@ var unordered = map[string]bool{
 	"Assignment.TopicPartitions":                                   true,
 	"AssignmentTopicPartition.Partitions":                          true,
 	"DescribeProducersResponseTopicPartition.ActiveProducers":      true,
+
+	"ShareGroupHeartbeatResponseAssignment.TopicPartitions":                           true,
+	"ShareGroupHeartbeatResponseAssignmentTopicPartition.Partitions":                  true,
+	"ShareGroupDescribeResponseGroup.Members":                                         true,
+	"ShareGroupDescribeResponseGroupMember.SubscribedTopicNames":                      true,
+	"ShareGroupDescribeResponseGroupMemberAssignment.TopicPartitions":                 true,
+	"ShareGroupDescribeResponseGroupMemberAssignmentTopicPartition.Partitions":        true,
+	"ShareFetchResponse.Topics":                                                       true,
+	"ShareFetchResponseTopic.Partitions":                                              true,
+	"ShareAcknowledgeResponse.Topics":                                                 true,
+	"ShareAcknowledgeResponseTopic.Partitions":                                        true,
+	"DescribeShareGroupOffsetsResponseGroup.Topics":                                   true,
+	"DescribeShareGroupOffsetsResponseGroupTopic.Partitions":                          true,
+	"AlterShareGroupOffsetsResponse.Topics":                                           true,
+	"AlterShareGroupOffsetsResponseTopic.Partitions":                                  true,
+	"DeleteShareGroupOffsetsResponse.Topics":                                          true,
+	"StreamsGroupHeartbeatResponse.ActiveTasks":                                       true,
+	"StreamsGroupHeartbeatResponse.StandbyTasks":                                      true,
+	"StreamsGroupHeartbeatResponsePartitionsByUserEndpoint.ActivePartitions":          true,
+	"StreamsGroupHeartbeatResponsePartitionsByUserEndpointActivePartition.Partitions": true,
+	"StreamsGroupDescribeResponseGroup.Members":                                       true,
+	"TaskIDs.Partitions":                                                              true,
 }
 
 // hidden says whether a list's entry about a topic or group is none of this script's

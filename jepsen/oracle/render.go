@@ -104,7 +104,7 @@ func isDefault(field reflect.Value) bool {
 // nested returns the lines of a field that needs lines of its own, or nil.
 func (r *renderer) nested(of, field reflect.Value, name, at string) []string {
 	switch {
-	case name == "RecordBatches" && field.Len() > 0:
+	case (name == "RecordBatches" || name == "Records") && field.Len() > 0:
 		return r.normal.describeBatches(field.Bytes())
 	case field.Kind() == reflect.Struct:
 		return r.structure(field, at)
