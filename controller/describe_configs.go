@@ -172,6 +172,10 @@ func (d *description) describeOwn(definitions []config.Definition, overrides *im
 				names[i] = synonym.Name
 			}
 			sets = append(sets, d.standIns(names[0], names)...)
+		} else if own == config.FromGroup {
+			// Unlike a topic setting, a group setting without a synonym lists its own default.
+			sets = append(sets, config.Set{Name: definition.Name, Value: definition.Default,
+				Source: config.FromDefault})
 		}
 		d.add(definition, &value, sets, false)
 	}
