@@ -35,7 +35,9 @@ func (s *Client) readSummary(t *task.Task, _ *session.Request,
 			p.ErrorCode, p.ErrorMessage = int16(o.Code), o.Message
 			p.StateEpoch, p.StartOffset = o.StateEpoch, int64(o.StartOffset)
 			p.LeaderEpoch = int32(o.LeaderEpoch)
-			p.DeliveryCompleteCount = o.DeliveryCompleteCount
+			if o.Code == kafka.None {
+				p.DeliveryCompleteCount = o.DeliveryCompleteCount
+			}
 			topic.Partitions = append(topic.Partitions, p)
 		}
 		response.Topics = append(response.Topics, topic)
