@@ -1,0 +1,134 @@
+package node_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/admin"
+	"odradek/node/nodetest"
+)
+
+// A share group's state and partition leaders are spread over three nodes.
+func TestShareGroupAdministration(t *testing.T) {
+	cluster := nodetest.StartCluster(t, nodetest.Setting("shards", "2"), nodetest.Topic("jobs", 3),
+		nodetest.Setting("share.coordinator.state.topic.num.partitions", "3"),
+		nodetest.Setting("group.share.assignment.interval.ms", "0"))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	g := &shareGroup{t: t, ctx: ctx}
+	g.connect(cluster.Addrs()...)
+	for i := range int32(9) {
+		g.check(g.client.ProduceSync(ctx, &kgo.Record{Topic: "jobs", Partition: i % 3}).FirstErr())
+	}
+
+	g.check(g.reset(0, 0, 0))
+	g.check(g.reset(1, 2))
+	g.await(false, "Share Empty 1+2 2+1 0+3")
+	_, err := kadm.NewClient(g.client).CreatePartitions(ctx, 1, "jobs")
+	g.check(err)
+	coordinator := g.await(true, "Share Stable 1+2 2+1 0+3 0+0 holds 4")
+	cluster.Stop(coordinator)
+	g.connect(cluster.Addr(coordinator%3 + 1)) // kgo would keep describing at the stopped node
+	g.await(false, "Share Stable 1+2 2+1 0+3 0+0 holds 4")
+	if err := g.reset(0); err != kerr.NonEmptyGroup {
+		t.Fatalf("reset with a member: %v", err)
+	}
+
+	g.heartbeat(-1)
+	deleted, err := (&kmsg.DeleteShareGroupOffsetsRequest{GroupID: "g",
+		Topics: []kmsg.DeleteShareGroupOffsetsRequestTopic{{Topic: "jobs"}}}).RequestWith(ctx, g.client)
+	g.check(err)
+	g.check(kerr.ErrorForCode(deleted.ErrorCode))
+	g.await(false, "Share Empty")
+	g.check(g.reset(3))
+	g.await(true, "Share Stable 3+0 - - - holds 4")
+
+	g.heartbeat(-1)
+	_, err = kadm.NewClient(g.client).DeleteGroup(ctx, "g")
+	g.check(err)
+	g.await(true, "Share Stable - - - - holds 4")
+}
+
+// shareGroup sends requests for group "g", member "m" and topic "jobs".
+type shareGroup struct {
+	t      *testing.T
+	ctx    context.Context
+	client *kgo.Client
+}
+
+func (g *shareGroup) check(err error) {
+	if g.t.Helper(); err != nil {
+		g.t.Fatal(err)
+	}
+}
+
+func (g *shareGroup) connect(addrs ...string) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(addrs...), kgo.DisableClientMetrics(),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(10*time.Millisecond))
+	g.check(err)
+	g.t.Cleanup(client.Close)
+	g.client = client
+}
+
+func (g *shareGroup) heartbeat(epoch int32) {
+	g.t.Helper()
+	response, err := (&kmsg.ShareGroupHeartbeatRequest{GroupID: "g", MemberID: "m", MemberEpoch: epoch,
+		SubscribedTopicNames: []string{"jobs"}}).RequestWith(g.ctx, g.client)
+	g.check(err)
+	g.check(kerr.ErrorForCode(response.ErrorCode))
+}
+
+// reset sets the start offsets of the first partitions.
+func (g *shareGroup) reset(offsets ...int64) error {
+	topic := kmsg.AlterShareGroupOffsetsRequestTopic{Topic: "jobs"}
+	for i, offset := range offsets {
+		topic.Partitions = append(topic.Partitions,
+			kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: int32(i), StartOffset: offset})
+	}
+	response, err := (&kmsg.AlterShareGroupOffsetsRequest{GroupID: "g",
+		Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{topic}}).RequestWith(g.ctx, g.client)
+	if err != nil {
+		return err
+	}
+	return kerr.ErrorForCode(response.ErrorCode)
+}
+
+// await polls until the group matches a description, which has START+LAG for each partition.
+func (g *shareGroup) await(join bool, want string) (coordinator int32) {
+	g.t.Helper()
+	got := ""
+	for ; g.ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+		if join {
+			g.heartbeat(0)
+		}
+		groups, err := admin.DescribeGroups(g.ctx, g.client, []string{"g"})
+		if err != nil {
+			g.t.Log(err)
+			continue
+		}
+		group := groups["g"]
+		got = group.Type + " " + group.State
+		for _, p := range group.Partitions {
+			if p.Committed < 0 {
+				got += " -"
+			} else {
+				got += fmt.Sprintf(" %d+%d", p.Committed, p.Lag)
+			}
+		}
+		for _, m := range group.Members {
+			got += fmt.Sprint(" holds ", m.Assigned.Count())
+		}
+		if got == want && group.Err == nil && group.Lag() >= 0 {
+			return group.Coordinator.NodeID
+		}
+	}
+	g.t.Fatalf("the group is %q, want %q", got, want)
+	return -1
+}
