@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/sharepartition"
 	"odradek/node/nodetest"
@@ -35,6 +36,22 @@ func TestShareSessionLifecycle(t *testing.T) {
 	q.check(a.send().conn.Close())
 	b.send().expect("0:1-1x2")
 	q.consumer("c").sendNow().expect()
+}
+
+func TestShareFetchRejectsInvalidPartitionLists(t *testing.T) {
+	q := startQueue(t, 1)
+	q.produce(0, 1)
+	a := q.consumer("a")
+	a.send().expect("0:0-0x1")
+	listed := &a.ack(0, sharepartition.Accept).next.Topics[0].Partitions
+	*listed = append(*listed, (*listed)[0])
+	a.sendNow().expect("INVALID_RECORD_STATE")
+	*listed = nil
+	for p := range int32(1000) {
+		*listed = append(*listed, kmsg.ShareFetchRequestTopicPartition{Partition: p})
+	}
+	a.sendNow().expect("SHARE_SESSION_NOT_FOUND")
+	q.consumer("b").send().expect("0:0-0x2")
 }
 
 func TestShareFetchesWakeInTurn(t *testing.T) {

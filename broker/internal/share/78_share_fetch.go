@@ -83,9 +83,11 @@ func (r *request) enterSession(t *task.Task, body *kmsg.ShareFetchRequest) (code
 			_ = r.connection.wake.Wait(t, r.deadline, "max_wait at the share session limit")
 		}
 	}
-	if code == kafka.None && !r.session.update(body) {
+	if code != kafka.None {
+		return code
+	}
+	if code = r.session.update(body); code != kafka.None {
 		r.handler.closeSession(t, r.session, false)
-		return kafka.ErrInvalidRequest
 	}
 	return code
 }

@@ -68,6 +68,7 @@ func newAck[B wireBatch | kmsg.ShareFetchRequestTopicPartitionAcknowledgementBat
 
 // acknowledge applies the request's acknowledgements on their shards, and waits for the results.
 func (r *request) acknowledge(t *task.Task, renews bool) {
+	r.mergeAcks()
 	shards := make([]int, 0, 8)
 	for i := range r.acks {
 		a := &r.acks[i]
@@ -87,6 +88,20 @@ func (r *request) acknowledge(t *task.Task, renews bool) {
 		return
 	}
 	r.handler.shards.OnEach(t, shards, "share acknowledgements", r.charged(r.acknowledgeOn))
+}
+
+// mergeAcks joins the entries of a partition that is listed twice, so that it has one result.
+func (r *request) mergeAcks() {
+	slices.SortStableFunc(r.acks, func(a, b ack) int { return a.id.Compare(b.id) })
+	merged := r.acks[:0]
+	for _, a := range r.acks {
+		if n := len(merged); n > 0 && merged[n-1].id == a.id {
+			merged[n-1].batches = append(merged[n-1].batches, a.batches...)
+		} else {
+			merged = append(merged, a)
+		}
+	}
+	r.acks = merged
 }
 
 func (r *request) acknowledgeOn(t *task.Task, s *Handler) {

@@ -81,7 +81,7 @@ func (e *entry) bind(s *Handler, group string) {
 	case e.code != kafka.None:
 		return
 	case p != nil && !p.isClosed():
-		if !e.bound && p.isStale() {
+		if p.isStale() {
 			e.read = max(e.read, p.reads.done+1)
 			p.requestRead(e.read)
 		}

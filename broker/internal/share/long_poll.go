@@ -115,12 +115,14 @@ func (r *request) awaitMinBytes(t *task.Task) {
 func (l *leg) enqueue(s *Handler) {
 	l.woken = false
 	for _, e := range l.entries {
-		switch p := e.partition; {
+		p := e.partition
+		if e.queued && !e.isUsable() { // it has failed, or needs a later read
+			e.queued = false
+			l.queues = slices.DeleteFunc(l.queues, func(other *partition) bool { return other == p })
+			p.leave(l)
+		}
+		switch {
 		case e.code != kafka.None:
-			if e.queued {
-				e.queued = false
-				p.leave(l)
-			}
 		case p.isClosed():
 			l.wake(s)
 		default:

@@ -57,7 +57,7 @@ func (r *request) addRows(p *response) {
 	for i := range rows {
 		if n := len(p.rows); n == 0 || p.rows[n-1].id != rows[i].id {
 			p.rows = append(p.rows, rows[i])
-		} else if rows[i].ack.Code != kafka.None {
+		} else {
 			p.rows[n-1].ack = rows[i].ack
 		}
 	}

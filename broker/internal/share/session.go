@@ -21,8 +21,12 @@ const (
 	finalEpoch   = -1
 )
 
-// sessionPartitionsMax bounds the partitions of a session, which need not exist.
-const sessionPartitionsMax = 10_000
+const (
+	// sessionPartitionsMax bounds the partitions of a session.
+	sessionPartitionsMax = 10_000
+	// unknownPartitionsMax bounds those that do not exist, which any client can invent.
+	unknownPartitionsMax = 256
+)
 
 type sessionKey struct{ group, member string }
 
@@ -165,9 +169,10 @@ func (s *shareSession) detach() {
 	c.wake.Notify()
 }
 
-// update adds and removes the partitions that a request names. It returns false if there are too
-// many.
-func (s *shareSession) update(body *kmsg.ShareFetchRequest) bool {
+// update adds and removes the partitions that a request names. After an error, the session must be
+// closed.
+func (s *shareSession) update(body *kmsg.ShareFetchRequest) kafka.ErrorCode {
+	before := len(s.entries)
 	for i := range body.Topics {
 		topic := &body.Topics[i]
 		for k := range topic.Partitions {
@@ -177,6 +182,12 @@ func (s *shareSession) update(body *kmsg.ShareFetchRequest) bool {
 			}
 		}
 	}
+	if len(s.entries) > sessionPartitionsMax {
+		return kafka.ErrInvalidRequest
+	}
+	if len(s.entries) > before && s.countUnknown() > unknownPartitionsMax {
+		return kafka.ErrShareSessionNotFound // retriable, because this node's metadata may lag
+	}
 	if len(body.ForgottenTopicsData) > 0 && body.ShareSessionEpoch != initialEpoch {
 		for _, topic := range body.ForgottenTopicsData {
 			for _, partition := range topic.Partitions {
@@ -185,5 +196,15 @@ func (s *shareSession) update(body *kmsg.ShareFetchRequest) bool {
 		}
 		s.entries = slices.DeleteFunc(s.entries, func(e *entry) bool { return s.byID[e.id] == nil })
 	}
-	return len(s.entries) <= sessionPartitionsMax
+	return kafka.None
+}
+
+// countUnknown counts the entries that are not in the metadata and were never served.
+func (s *shareSession) countUnknown() (count int) {
+	for _, e := range s.entries {
+		if e.partition == nil && s.connection.handler.Image.Partition(e.id) == nil {
+			count++
+		}
+	}
+	return count
 }
