@@ -65,7 +65,8 @@ func (s *Shard) AskForMetrics(to env.Address, payload []byte, done func(frame []
 func isForMetrics(key int16) bool {
 	switch key {
 	case wire.KeyAPIVersions, wire.KeyMetadata, wire.KeyListOffsets, wire.KeyFindCoordinator,
-		wire.KeyListGroups, wire.KeyDescribeGroups, wire.KeyConsumerGroupDescribe, wire.KeyOffsetFetch:
+		wire.KeyListGroups, wire.KeyDescribeGroups, wire.KeyConsumerGroupDescribe, wire.KeyOffsetFetch,
+		wire.KeyShareGroupDescribe, wire.KeyDescribeShareGroupOffsets, wire.KeyStreamsGroupDescribe:
 		return true
 	}
 	return false
