@@ -6,6 +6,7 @@ import (
 	"odradek/sim/campaign/internal/coverage"
 	"odradek/sim/campaign/internal/groupfuzz"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/queues"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/campaign/internal/txn"
 	"odradek/sim/chance"
@@ -39,6 +40,7 @@ func Do(c sim.Config) *Result {
 	s.DrawTraits()
 	groupfuzz.Draw(s)
 	txn.Draw(s)
+	queues.Draw(s)
 	s.DrawCoordinatorTopics()
 	if !c.Faults.Has(fault.DiskBitRot) {
 		s.NoBitFlips, s.BitRotAtRest = true, 0

@@ -12,6 +12,7 @@ import (
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/invariants"
 	"odradek/sim/campaign/internal/modelcheck"
+	"odradek/sim/campaign/internal/queues"
 	"odradek/sim/campaign/internal/quotas"
 	"odradek/sim/campaign/internal/scenarios"
 	"odradek/sim/campaign/internal/security"
@@ -83,6 +84,7 @@ func (r *Run) addClients() {
 		groups.AddWatcher()
 	}
 	badinput.AddFakeController(h)
+	r.workloads = append(r.workloads, queues.Add(h))
 	quotas.Add(h)
 }
 

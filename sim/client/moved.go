@@ -49,6 +49,15 @@ func moved(response kmsg.Response) bool {
 				}
 			}
 		}
+	case *kmsg.ShareFetchResponse:
+		for i := range r.Topics {
+			for j := range r.Topics[i].Partitions {
+				if p := &r.Topics[i].Partitions[j]; elsewhere(p.ErrorCode) ||
+					elsewhere(p.AcknowledgeErrorCode) {
+					return true
+				}
+			}
+		}
 	}
 	return false
 }

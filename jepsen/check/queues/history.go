@@ -67,10 +67,11 @@ type Period struct {
 // unknown, Return is an event after which it cannot take effect, usually check.Never.
 type Request struct {
 	check.Operation
-	Member         string
+	Member string
+	// Sent and Received are on a clock that all clients share.
 	Sent, Received kafka.Instant
-	// Term identifies the leader's in-memory state, which holds the locks. It changes with the leader
-	// epoch and with each reload. It is 0 if it is unknown or changed during the request.
+	// Term identifies the leader's in-memory state, which holds the locks. It changes whenever a
+	// leader loads the partition. It is 0 if it is unknown or changed during the request.
 	Term uint64
 }
 
@@ -87,7 +88,7 @@ type Session struct {
 type Fetch struct {
 	Request
 	Session *Session
-	// Stale is set if a newer leader or an offset reset may have superseded the broker's state.
+	// Stale is set if the broker may have served it after a newer leader was elected.
 	Stale      bool
 	Deliveries []Delivery
 }

@@ -34,10 +34,11 @@ func EnsureTopic(a *harness.Actor, t *task.Task, name string, partitions int32, 
 		return false
 	}
 	code := kafka.ErrorCode(reply.Topics[0].ErrorCode)
-	return (code == kafka.None || code == kafka.ErrTopicAlreadyExists) && findTopic(a, t, name, id)
+	return (code == kafka.None || code == kafka.ErrTopicAlreadyExists) && FindTopic(a, t, name, id)
 }
 
-func findTopic(a *harness.Actor, t *task.Task, name string, id *kafka.TopicID) bool {
+// FindTopic stores a topic's ID in id, and reports whether that succeeded.
+func FindTopic(a *harness.Actor, t *task.Task, name string, id *kafka.TopicID) bool {
 	q := kmsg.NewPtrMetadataRequest()
 	q.SetVersion(12)
 	one := kmsg.NewMetadataRequestTopic()

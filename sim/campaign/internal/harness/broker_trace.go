@@ -30,7 +30,8 @@ func (c brokerTrace) Event(kind, subject string, a, b int64) {
 	for _, hook := range r.hooks.event {
 		hook(c.node, kind, subject)
 	}
-	if subject == kafka.ConsumerOffsetsTopic || subject == kafka.TransactionStateTopic {
+	if subject == kafka.ConsumerOffsetsTopic || subject == kafka.TransactionStateTopic ||
+		subject == kafka.ShareGroupStateTopic {
 		kind += " " + subject
 	}
 	c.node.Transition(kind)

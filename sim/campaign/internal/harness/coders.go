@@ -3,6 +3,7 @@ package harness
 import (
 	"sync"
 
+	"odradek/core/batch"
 	"odradek/sim/client"
 )
 
@@ -11,7 +12,11 @@ import (
 type coders struct {
 	builder client.Builder
 	reader  client.Reader
+	codecs  batch.Codecs
 }
+
+// Codecs returns the compression state for clients that build or decode their own batches.
+func (r *Run) Codecs() *batch.Codecs { return &r.coders.codecs }
 
 var spareCoders = sync.Pool{New: func() any { return new(coders) }}
 

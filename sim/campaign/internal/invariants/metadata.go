@@ -144,7 +144,8 @@ func (v *Checker) checkCoordinatorTopics(n *harness.Node, before, now *image.Ima
 	if s.DynamicQuorum || s.RandomSettings || s.Roles.BrokersJoin || len(s.Roles.Voters) < 3 {
 		return // the final cluster size is unknown, or a setting may require fewer
 	}
-	for _, name := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic} {
+	for _, name := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic,
+		kafka.ShareGroupStateTopic} {
 		made := now.Topic(name)
 		if made == nil || before.Topic(name) != nil {
 			continue

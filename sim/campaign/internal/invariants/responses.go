@@ -51,6 +51,8 @@ func (c *responseChecker) checkLatency(a *harness.Actor, call *client.Call, late
 	switch request := call.Request.(type) {
 	case *kmsg.FetchRequest:
 		due += time.Duration(max(0, request.MaxWaitMillis)) * time.Millisecond
+	case *kmsg.ShareFetchRequest:
+		due += time.Duration(max(0, request.MaxWaitMillis)) * time.Millisecond
 	case *kmsg.ProduceRequest:
 		due += c.queueing(request, latency)
 	case *kmsg.JoinGroupRequest, *kmsg.SyncGroupRequest:

@@ -74,6 +74,9 @@ type Shape struct {
 	ClassicOnly bool
 	// HasFollower adds the standalone log of package truncation.
 	HasFollower bool
+	// ShareGroups is the number of share groups. QueueNotes describes them for a failure report.
+	ShareGroups int
+	QueueNotes  string
 }
 
 // Topic is an initial topic.
@@ -201,7 +204,7 @@ func (s *Shape) String() string {
 	if s.Groups != nil {
 		text += s.Groups.String()
 	}
-	return text
+	return text + s.QueueNotes
 }
 
 func (s *Shape) drawSettings(draw *chance.Stream) []config.Entry {

@@ -1,0 +1,40 @@
+package campaign_test
+
+import (
+	"testing"
+
+	"odradek/sim"
+	"odradek/sim/campaign"
+	"odradek/sim/campaign/internal/coverage"
+)
+
+func queuesRun(seed uint64, nodes int) sim.Config {
+	c := usual(seed)
+	c.Workload, c.Nodes = campaign.Queues, nodes
+	return c
+}
+
+// A short campaign with share groups passes and reaches its coverage sites.
+func TestQueues(t *testing.T) {
+	runs := []seedRun{{queuesRun(1, 3), "queues, 3 nodes"}, {queuesRun(2, 5), "queues, 5 nodes"}}
+	for seed := range uint64(20) {
+		runs = append(runs, seedRun{queuesRun(seed+1, 1), "queues"})
+	}
+	hits := map[string]uint64{}
+	runAll(t, runs, func(r *campaign.Result) {
+		for _, site := range r.Report.Sites {
+			hits[site.Name] += site.Hit
+		}
+	})
+	for _, name := range coverage.QueueSites() {
+		if hits[name] == 0 {
+			t.Errorf("coverage site not reached: %s", name)
+		}
+	}
+}
+
+func TestQueuesAreDeterministic(t *testing.T) {
+	if _, d := sim.RunTwice(campaign.Runner, queuesRun(3, 3)); d != nil {
+		t.Fatal(d)
+	}
+}
