@@ -27,6 +27,8 @@ type kafkaState struct {
 	more func(ctx context.Context, s *suite, k *broker) error
 	// ask is done each time that this tree's broker has the directory.
 	ask func(ctx context.Context, s *suite, b *broker) error
+	// resume runs on either broker after each migration, once its contents are verified.
+	resume func(ctx context.Context, address string) error
 	// kept says what this tree's broker keeps and does not tell: Kafka must find it again.
 	kept func(ctx context.Context, address string) (string, error)
 	// take makes the directory ours, back makes it Kafka's again: people do both by hand.
@@ -56,8 +58,10 @@ func kafkaStates() []kafkaState {
 			setup: kafkaSetup{format: []string{"--release-version", "3.3"}}},
 		{name: "access", more: limitAccess, kept: accessIn, setup: with(kafkaAuthorizer),
 			ours: []string{"--" + snapshotBytes, "2000"}},
-		{name: "share-group", setup: standalone, more: shareTopic, kept: sharingIn,
-			ask: refusesToShare},
+		{name: "share-group", more: startSharing, resume: continueSharing, kept: sharingIn,
+			ask: refusesToShare, setup: kafkaSetup{standalone: true, settings: []string{
+				"share.coordinator.state.topic.num.partitions=3",
+				"share.coordinator.state.topic.prune.interval.ms=500"}}},
 		{name: "stray", setup: standalone, more: leaveStray},
 		{name: "metadata-directory", setup: with("metadata.log.dir={dir}/meta"), ours: []string{},
 			take: linkInto("meta"), back: unlink},
@@ -170,7 +174,7 @@ func (s *suite) goOnFromKafka(ctx context.Context, state kafkaState, dir string,
 			return nil, err
 		}
 	}
-	after, err := s.goOn(ctx, b.address, state.protocol(), want)
+	after, err := s.goOn(ctx, b.address, state, want)
 	if err != nil {
 		return nil, fmt.Errorf("%w; broker output: %s", err, b.said())
 	}
@@ -200,21 +204,25 @@ func (s *suite) goOnInKafka(ctx context.Context, k *broker, state kafkaState, wa
 			return nil, err
 		}
 	}
-	after, err := s.goOn(ctx, k.address, state.protocol(), want)
+	after, err := s.goOn(ctx, k.address, state, want)
 	return after, errors.Join(err, k.end())
 }
 
 // goOn compares what a broker serves with what it should, then has clients go on.
-func (s *suite) goOn(ctx context.Context, address, protocol string, want picture) (picture, error) {
+func (s *suite) goOn(ctx context.Context, address string, state kafkaState, want picture) (
+	picture, error) {
 	got, err := s.takePicture(ctx, address)
 	if err == nil {
 		err = got.differsFrom(want)
+	}
+	if err == nil && state.resume != nil {
+		err = state.resume(ctx, address)
 	}
 	for _, step := range [][]string{
 		{"produce", "plain", "-k", ":", "-q"},
 		{"produce", keyedTopic, "-k", ":", "-q"},
 		{"consume", "plain", "--group", "old", "--max", "50"},
-		{"consume", "plain", "--group", "new", "--protocol", protocol, "--max", "50"},
+		{"consume", "plain", "--group", "new", "--protocol", state.protocol(), "--max", "50"},
 		{"topics", "create", s.topicName()},
 	} {
 		if err == nil {
