@@ -50,7 +50,8 @@ func TestEncoding(t *testing.T) {
 
 func TestParseKey(t *testing.T) {
 	const id = "AAAAAAAAAAAAAAAAAAAAAQ"
-	if got, ok := ParseKey("a:b:" + id + ":2"); !ok || got != testKey || got.String() != "a:b:"+id+":2" {
+	got, ok := ParseKey("a:b:" + id + ":2")
+	if !ok || got != testKey || got.String() != "a:b:"+id+":2" {
 		t.Errorf("got %v, %v", got, ok)
 	}
 	for _, text := range []string{"", "g", id + ":0", " :" + id + ":0", "g:x:0", "g:" + id + ":x"} {

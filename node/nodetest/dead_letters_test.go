@@ -1,0 +1,71 @@
+package nodetest_test
+
+import (
+	"context"
+	"maps"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/metadata/config"
+	"odradek/node/nodetest"
+)
+
+// Each node leads one partition of jobs, so two of them write their share state and their dead
+// letters to another node.
+func TestDeadLettersAcrossNodes(t *testing.T) {
+	c := nodetest.StartCluster(t, nodetest.Topic("jobs", 3),
+		nodetest.Topic("dlq.jobs", 1, config.DeadLetterEnable+"=true"),
+		nodetest.Setting(config.AuthorizerClass, config.StandardAuthorizer),
+		nodetest.Setting("super.users", "User:ANONYMOUS"),
+		nodetest.Setting("offsets.topic.num.partitions", "1"),
+		nodetest.Setting(config.ShareTopicPartitions, "1"))
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	check := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.ConsumeTopics("dlq.jobs"),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	check(err)
+	defer client.Close()
+	_, err = client.Request(ctx, &kmsg.IncrementalAlterConfigsRequest{
+		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+			ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: "mail",
+			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+				{Name: "share.auto.offset.reset", Value: kmsg.StringPtr("earliest")},
+				{Name: config.GroupDeadLetterTopic, Value: kmsg.StringPtr("dlq.jobs")},
+				{Name: config.GroupDeadLetterCopyRecord, Value: kmsg.StringPtr("true")}}}}})
+	check(err)
+	c.CreateTopic("barrier", 3) // each of its leaders has applied the group's settings
+	for p, value := range []string{"a", "b", "c"} {
+		job := &kgo.Record{Topic: "jobs", Partition: int32(p), Value: []byte(value)}
+		check(client.ProduceSync(ctx, job).FirstErr())
+	}
+
+	worker, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.ShareGroup("mail"),
+		kgo.ConsumeTopics("jobs"), kgo.FetchMaxWait(50*time.Millisecond))
+	check(err)
+	defer worker.Close()
+	for rejected := map[int32]bool{}; len(rejected) < 3; check(ctx.Err()) {
+		for _, job := range worker.PollFetches(ctx).Records() {
+			job.Ack(kgo.AckReject)
+			rejected[job.Partition] = true
+		}
+	}
+	check(worker.FlushAcks(ctx))
+
+	got, want := map[string]string{}, map[string]string{"0": "a", "1": "b", "2": "c"}
+	for len(got) < len(want) && ctx.Err() == nil {
+		for _, letter := range client.PollFetches(ctx).Records() {
+			got[string(letter.Headers[1].Value)] = string(letter.Value)
+		}
+	}
+	if !maps.Equal(got, want) {
+		t.Errorf("dead letters by source partition: got %v, want %v", got, want)
+	}
+}
