@@ -3,6 +3,9 @@ package node_test
 import (
 	"context"
 	"fmt"
+	"io"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/admin"
+	"odradek/node"
 	"odradek/node/nodetest"
 )
 
@@ -54,6 +58,43 @@ func TestShareGroupAdministration(t *testing.T) {
 	_, err = kadm.NewClient(g.client).DeleteGroup(ctx, "g")
 	g.check(err)
 	g.await(true, "Share Stable - - - - holds 4")
+}
+
+func TestMetricsCoverShareAndStreamsGroups(t *testing.T) {
+	g := &shareGroup{t: t, ctx: t.Context()}
+	n, err := node.Start(g.ctx, node.Config{Settings: map[string]string{
+		"listeners": "PLAINTEXT://127.0.0.1:0", "metrics.listener": "127.0.0.1:0",
+		"log.dirs": t.TempDir(), "shards": "1", "offsets.topic.num.partitions": "1",
+		"share.coordinator.state.topic.num.partitions": "1"}})
+	g.check(err)
+	t.Cleanup(func() { g.check(n.Close()) })
+	g.connect(n.Addrs()...)
+	_, err = kadm.NewClient(g.client).CreateTopic(g.ctx, 1, 1, nil, "jobs")
+	g.check(err)
+	g.check(g.client.ProduceSync(g.ctx, &kgo.Record{Topic: "jobs"}).FirstErr())
+	g.check(g.reset(0))
+	none := []kmsg.TaskIDs{}
+	joined, err := (&kmsg.StreamsGroupHeartbeatRequest{Group: "app", MemberID: "m",
+		RebalanceTimeoutMillis: 30_000, ActiveTasks: none, StandbyTasks: none, WarmupTasks: none,
+		ProcessID: new("p"), Topology: &kmsg.StreamsGroupHeartbeatRequestTopology{},
+	}).RequestWith(g.ctx, g.client.Broker(1))
+	g.check(err)
+	g.check(kerr.ErrorForCode(joined.ErrorCode))
+
+	response, err := http.Get("http://" + n.MetricsAddr() + "/metrics")
+	g.check(err)
+	defer http.DefaultClient.CloseIdleConnections()
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	g.check(err)
+	for _, want := range []string{
+		`kafka_consumergroup_lag{consumergroup="g",topic="jobs",partition="0"} 1`,
+		`kafka_consumergroup_members{consumergroup="app"} 1`,
+	} {
+		if !strings.Contains(string(text), want) {
+			t.Errorf("the metrics lack %s", want)
+		}
+	}
 }
 
 // shareGroup sends requests for group "g", member "m" and topic "jobs".
