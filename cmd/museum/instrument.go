@@ -79,7 +79,7 @@ func instrument(packages []*mutate.Package) (map[string][]byte, []block, error) 
 	var blocks []block
 	var paths, counters []string
 	for i, p := range packages {
-		paths = append(paths, p.Path)
+		var variables []string
 		for j, name := range p.Files() {
 			variable := fmt.Sprintf("MuseumCounters%d", j)
 			out, err := exec.Command("go", "tool", "cover", "-mode=set", "-var="+variable,
@@ -87,10 +87,11 @@ func instrument(packages []*mutate.Package) (map[string][]byte, []block, error) 
 			if err != nil {
 				return nil, nil, fmt.Errorf("go tool cover %s: %w", name, err)
 			}
-			replaced[name] = out
+			replaced[name], variables = out, append(variables, variable)
 			counters = append(counters, fmt.Sprintf("p%d.%s.Count[:],", i, variable))
 			blocks = append(blocks, blocksOf(name, out)...)
 		}
+		paths = append(paths, importable(replaced, p.Path, variables...))
 	}
 	replaced[builtFile] = built(paths, counters, nil)
 	return replaced, blocks, nil
@@ -141,10 +142,28 @@ func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 		replaced[filepath.Join(of, "museum_mutation.go")] = fmt.Appendf(nil,
 			"package %s\n\nvar %s [%d]bool\n", p.Name(), mutate.Chosen, greatest+1)
 		choices = append(choices, fmt.Sprintf("p%d.%s[mutation] = on", len(paths), mutate.Chosen))
-		paths = append(paths, p.Path)
+		paths = append(paths, importable(replaced, p.Path, mutate.Chosen))
 	}
 	replaced[builtFile] = built(paths, nil, choices)
 	return replaced
+}
+
+// importable returns a path from which builtFile can import a package's variables. For an internal
+// package it adds a bridge package to replaced, which exports pointers to them.
+func importable(replaced map[string][]byte, path string, variables ...string) string {
+	for operator := "&"; ; operator = "" {
+		i := strings.LastIndex(path, "/internal/")
+		if i < 0 {
+			return path
+		}
+		source := fmt.Appendf(nil, "package bridge\n\nimport p %q\n", path)
+		for _, name := range variables {
+			source = fmt.Appendf(source, "var %s = %sp.%s\n", name, operator, name)
+		}
+		path = path[:i] + "/museumbridge" + strings.TrimPrefix(path[i:], "/internal")
+		_, dir, _ := strings.Cut(path, "/") // removes the module name
+		replaced[filepath.Join(dir, "bridge.go")] = source
+	}
 }
 
 // built is builtFile for packages, which it calls p0, p1 and so on.
