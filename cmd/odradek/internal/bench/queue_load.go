@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
@@ -24,6 +25,8 @@ const (
 	queueFetchWait = 500 * time.Millisecond
 	// queueTimeout limits the wait for assignments, and for the last records of the steady phase.
 	queueTimeout = time.Minute
+	// queueIdleTimeout keeps the share sessions open while the backlog is written.
+	queueIdleTimeout = 10 * time.Minute
 	// memoryPoll is the interval between samples of the broker's memory.
 	memoryPoll = 100 * time.Millisecond
 )
@@ -32,7 +35,7 @@ const (
 type queueLoad struct {
 	*queueBench
 	producer  *kgo.Client
-	consumers []*kgo.Client
+	consumers []*shareConsumer
 	// epoch is the origin of the send times in the records.
 	epoch time.Time
 	// produced includes the records that the current phase has yet to send.
@@ -42,6 +45,14 @@ type queueLoad struct {
 	failure atomic.Pointer[error]
 }
 
+// shareConsumer is a worker.
+type shareConsumer struct {
+	*kgo.Client
+	// lockLost is set if the records of the current poll were released before their accept. That
+	// happens to a fetch that completes between phases, if the fill outlasts the lock.
+	lockLost atomic.Bool
+}
+
 func (l *queueLoad) fail(op string, err error) {
 	if err != nil {
 		l.failure.CompareAndSwap(nil, new(clierr.Wrap(op, err)))
@@ -49,14 +60,21 @@ func (l *queueLoad) fail(op string, err error) {
 }
 
 // join creates the workers and waits until each has its final assignment.
-func (l *queueLoad) join(ctx context.Context, group string, workers int) error {
+func (l *queueLoad) join(ctx context.Context, group string, workers int) (err error) {
 	for range workers {
+		consumer := &shareConsumer{}
 		// Without prefetching, an acknowledgement does not queue behind a waiting fetch.
-		consumer, err := l.connection.NewClient(ctx, kgo.ShareGroup(group), kgo.ConsumeTopics(queueTopic),
+		consumer.Client, err = l.connection.NewClient(ctx,
+			kgo.ShareGroup(group), kgo.ConsumeTopics(queueTopic),
 			kgo.ShareMaxRecords(int32(l.batch)), kgo.ShareMaxRecordsStrict(),
-			kgo.FetchMaxWait(queueFetchWait),
+			kgo.FetchMaxWait(queueFetchWait), kgo.ConnIdleTimeout(queueIdleTimeout),
 			kgo.ShareAckCallback(func(_ *kgo.Client, results kgo.ShareAckResults) {
-				l.fail("acknowledge", results.Error())
+				switch code, _ := errors.AsType[*kerr.Error](results.Error()); code {
+				case kerr.InvalidRecordState, kerr.ShareSessionNotFound, kerr.InvalidShareSessionEpoch:
+					consumer.lockLost.Store(true)
+				default:
+					l.fail("acknowledge", results.Error())
+				}
 			}))
 		if err != nil {
 			return err
@@ -184,7 +202,7 @@ func (l *queueLoad) consume(ctx context.Context, phase *queuePhase, limit time.D
 
 // accept accepts the records of a poll and waits for the confirmation.
 func (l *queueLoad) accept(
-	ctx context.Context, consumer *kgo.Client, fetches kgo.Fetches, phase *queuePhase,
+	ctx context.Context, consumer *shareConsumer, fetches kgo.Fetches, phase *queuePhase,
 ) {
 	delivered := time.Since(l.epoch)
 	if err := fetches.Err(); !errors.Is(err, context.Canceled) &&
@@ -193,6 +211,9 @@ func (l *queueLoad) accept(
 	}
 	consumer.MarkAcks(kgo.AckAccept)
 	l.fail("acknowledge", consumer.FlushAcks(ctx))
+	if consumer.lockLost.Swap(false) {
+		return // the records count when they are delivered again
+	}
 	confirmed := time.Since(l.epoch)
 	l.accepted.Add(int64(fetches.NumRecords()))
 	if !phase.timed {
