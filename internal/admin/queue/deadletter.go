@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"maps"
 	"slices"
@@ -100,6 +101,10 @@ type span struct {
 // pendingSpans returns the parts of a dead-letter topic that the queue has not redriven.
 func (c *Client) pendingSpans(ctx context.Context, name, topic string) (spans []span, err error) {
 	detail, err := c.topic(ctx, topic)
+	if errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return nil, fmt.Errorf("the dead-letter topic %s does not exist; creating queue %s again "+
+			"recreates it", topic, name)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -103,6 +103,13 @@ func (c *Client) Summarize(ctx context.Context, name string) (*Queue, error) {
 		ends, err = c.adm.ListEndOffsets(ctx, q.Topics...)
 		return wrap("list end offsets", err)
 	})
+	ends.Each(func(end kadm.ListedOffset) {
+		// A partition that was added while the queue had no workers has no state yet.
+		known := offsets[end.Topic]
+		if _, found := known[end.Partition]; !found && known != nil && end.Err == nil {
+			known[end.Partition] = kadm.ShareOffset{Topic: end.Topic, Partition: end.Partition, Lag: -1}
+		}
+	})
 	for _, o := range sortedOffsets(offsets) {
 		q.Partitions = append(q.Partitions, newPartition(o, starts, ends))
 		if o.Err != nil {

@@ -96,8 +96,7 @@ func (c clients) explain(ctx context.Context, name string, err error) error {
 			"them. A crashed worker is removed after its session timeout", name)
 	case errors.Is(err, kerr.InvalidConfig):
 		f.Message = clierr.Message(err)
-		f.Hint = fmt.Sprintf("`odradek configs describe group %s --all` lists the configs; the "+
-			"broker configs group.share.min.* and group.share.max.* set their bounds", name)
+		f.Hint = "`odradek queues create --help` shows the valid settings"
 	default:
 		return err
 	}
