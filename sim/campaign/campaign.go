@@ -42,6 +42,7 @@ func Do(c sim.Config) *Result {
 	txn.Draw(s)
 	queues.Draw(s)
 	s.DrawCoordinatorTopics()
+	s.DrawStreams()
 	if !c.Faults.Has(fault.DiskBitRot) {
 		s.NoBitFlips, s.BitRotAtRest = true, 0
 	}

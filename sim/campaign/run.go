@@ -17,6 +17,7 @@ import (
 	"odradek/sim/campaign/internal/scenarios"
 	"odradek/sim/campaign/internal/security"
 	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/campaign/internal/streamsgroups"
 	"odradek/sim/campaign/internal/takeover"
 	"odradek/sim/campaign/internal/truncation"
 	"odradek/sim/campaign/internal/txn"
@@ -86,6 +87,7 @@ func (r *Run) addClients() {
 	badinput.AddFakeController(h)
 	r.workloads = append(r.workloads, queues.Add(h))
 	quotas.Add(h)
+	r.workloads = append(r.workloads, streamsgroups.Add(h))
 }
 
 func (r *Run) verifyWorkloads(t *task.Task, op *chance.Stream, a *harness.Actor) {

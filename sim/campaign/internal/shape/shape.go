@@ -77,6 +77,8 @@ type Shape struct {
 	// ShareGroups is the number of share groups. QueueNotes describes them for a failure report.
 	ShareGroups int
 	QueueNotes  string
+	// Streams is nil if there is no streams group.
+	Streams *Streams
 }
 
 // Topic is an initial topic.
@@ -200,6 +202,9 @@ func (s *Shape) String() string {
 		for _, entry := range t.Settings {
 			text += " " + entry.Name + "=" + entry.Value
 		}
+	}
+	if s.Streams != nil {
+		text += fmt.Sprintf("\nstreams group: %+v", *s.Streams)
 	}
 	if s.Groups != nil {
 		text += s.Groups.String()

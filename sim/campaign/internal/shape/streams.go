@@ -1,0 +1,56 @@
+package shape
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/core/metadata/config"
+	"odradek/sim/chance"
+)
+
+// Streams is the streams group of a run.
+type Streams struct {
+	// Processes is the number of application instances, and Threads the members of each.
+	Processes, Threads int
+	Standbys           int
+	// SourcePartitions and StorePartitions are the task counts of the two subtopologies.
+	SourcePartitions, StorePartitions int32
+	Session                           time.Duration
+	// Migrates commits an offset first, so that the group replaces a classic one.
+	Migrates bool
+}
+
+// DrawStreams decides whether the run has a streams group. It must follow the group fuzzer's draw.
+// Runs that may lose acknowledged records have none.
+func (s *Shape) DrawStreams() {
+	draw := chance.New(s.Seed, "streams group")
+	wanted := s.Workload == Queues && draw.OneIn(3) || s.IsMixed() && draw.OneIn(8)
+	if !wanted || s.BitRot || s.MayLoseRecords() || s.LosesJournal || s.Takeover != 0 ||
+		s.ModelClients > 0 || s.GroupFuzzers > 0 {
+		return
+	}
+	g := &Streams{Processes: 2 + int(draw.Below(2)), Threads: 1 + int(draw.Below(2)),
+		Standbys: int(draw.Below(3)), SourcePartitions: 1 + int32(draw.Below(3)),
+		StorePartitions: 1 + int32(draw.Below(3)), Migrates: draw.OneIn(2),
+		Session: draw.Between(300*time.Millisecond, 600*time.Millisecond)}
+	settings := []config.Entry{
+		{Name: "group.streams.min.session.timeout.ms", Value: "1"},
+		{Name: "group.streams.min.heartbeat.interval.ms", Value: "1"},
+		{Name: config.StreamsSessionTimeoutMs, Value: fmt.Sprint(g.Session.Milliseconds())},
+		{Name: config.StreamsHeartbeatIntervalMs, Value: fmt.Sprint(g.Heartbeat().Milliseconds())},
+		{Name: config.StreamsInitialRebalanceDelayMs, Value: fmt.Sprint(50 * draw.Below(3))},
+		{Name: config.StreamsAssignmentIntervalMs, Value: fmt.Sprint(50 * draw.Below(3))},
+		{Name: config.StreamsStandbyReplicas, Value: fmt.Sprint(g.Standbys)},
+		{Name: config.OffsetsRetentionMinutes, Value: RetentionMinutesMax},
+	}
+	var compaction Groups
+	if s.Groups == nil && draw.OneIn(2) {
+		compaction.drawCompaction(&draw)
+	}
+	// Later entries win, so the settings of other clients stay in effect.
+	s.Streams, s.Settings = g, slices.Concat(settings, compaction.settings, s.Settings)
+}
+
+// Heartbeat returns the heartbeat interval.
+func (g *Streams) Heartbeat() time.Duration { return g.Session / 10 }

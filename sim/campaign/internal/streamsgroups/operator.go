@@ -1,0 +1,67 @@
+package streamsgroups
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+)
+
+// operator manages the topics and watches the group.
+type operator struct {
+	caller
+	source kafka.TopicID
+}
+
+// Step implements harness.Role.
+func (o *operator) Step(t *task.Task, op *chance.Stream) {
+	w := o.shared
+	switch {
+	case !w.started:
+		w.started = !w.Migrates || o.createSource(t) && o.commit(t, "", -1, nil)
+	case o.source.IsZero():
+		if op.OneIn(2) {
+			o.createSource(t)
+		}
+	case op.OneIn(100): // the broker must create it again
+		o.Call(t, &kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{changelogTopic},
+			TimeoutMillis: rpc.AdminTimeoutMillis})
+	case op.OneIn(2):
+		o.describe(t)
+	}
+}
+
+func (o *operator) createSource(t *task.Task) bool {
+	o.shared.sourceRequested = true
+	return !o.source.IsZero() || clients.EnsureTopic(o.Actor, t, sourceTopic,
+		o.shared.SourcePartitions, config.CleanupDelete, &o.source)
+}
+
+// Finish implements harness.Role. It waits until the group is stable and every thread runs exactly
+// the tasks that the coordinator lists for it.
+func (o *operator) Finish(t *task.Task) {
+	w := o.shared
+	d, ok := o.await(t, func(d *description) bool {
+		agreeing := 0
+		for _, described := range d.Members {
+			for _, m := range w.threads {
+				if m.id == described.MemberID && slices.Equal(m.running, assignedTo(described)) {
+					agreeing++
+				}
+			}
+		}
+		return o.createSource(t) && d.State == "Stable" && agreeing == len(w.threads) &&
+			agreeing == len(d.Members)
+	})
+	if !ok {
+		o.violates(converges, "%s", summary(d))
+	}
+	w.converged = true
+	o.disconnect()
+}

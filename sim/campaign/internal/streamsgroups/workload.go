@@ -1,0 +1,78 @@
+package streamsgroups
+
+import (
+	"fmt"
+	"strings"
+
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+)
+
+const groupID = "streams-app"
+
+// workload is the state that the clients of the streams group share.
+type workload struct {
+	harness.NopWorkload
+	*shape.Streams
+	run     *harness.Run
+	threads []*thread
+	// started lets the members join, and converged lets them stop.
+	started, converged bool
+	// sourceRequested is set before the first attempt to create the source topic.
+	sourceRequested bool
+	// committedEpoch is the highest member epoch of an acknowledged commit.
+	committedEpoch int32
+	// final is the group after its last member has gone, or nil.
+	final *description
+}
+
+// Add adds the streams group's clients, if the run has any.
+func Add(r *harness.Run) harness.Workload {
+	if r.Shape.Streams == nil {
+		return harness.NopWorkload{}
+	}
+	w := &workload{Streams: r.Shape.Streams, run: r}
+	r.Ledger.Ignore(func(name string) bool { return strings.HasPrefix(name, groupID) })
+	r.AddActor("streams-operator", func(a *harness.Actor) harness.Role {
+		return &operator{caller: w.newCaller(a)}
+	})
+	for process := range w.Processes {
+		name := fmt.Sprint("streams-", process+1)
+		r.AddActors(w.Threads, name, func(a *harness.Actor) harness.Role {
+			m := &thread{caller: w.newCaller(a), process: name}
+			m.restart()
+			w.threads = append(w.threads, m)
+			return m
+		})
+	}
+	return w
+}
+
+func (w *workload) newCaller(a *harness.Actor) caller {
+	a.ShortTimeouts, a.ThinkTime = true, w.Heartbeat()
+	return caller{Actor: a, shared: w}
+}
+
+// Verify implements harness.Workload. The members have left or crashed, so the group must become
+// empty. Its offsets keep it from being deleted, and a restart must not change it.
+func (w *workload) Verify(t *task.Task, _ *chance.Stream, a *harness.Actor) {
+	if w.committedEpoch == 0 || w.run.Shape.OffsetsExpire() {
+		return
+	}
+	c := caller{Actor: a, shared: w}
+	defer c.disconnect()
+	d, ok := c.await(t, func(d *description) bool { return d.ErrorCode != 0 || d.State == "Empty" })
+	switch {
+	case !ok:
+		c.violates(converges, "the group is not empty: %s", summary(d))
+	case d.ErrorCode != 0 || d.Epoch < w.committedEpoch:
+		c.violates(durable, "after a commit at epoch %d: %s", w.committedEpoch, summary(d))
+	case d.Topology == nil || len(d.Topology.Subtopologies) != len(w.topology().Subtopologies):
+		c.violates(durable, "the topology is %+v", d.Topology)
+	case w.final != nil && d.Epoch < w.final.Epoch:
+		c.violates(durable, "%s, and before the restart %s", summary(d), summary(w.final))
+	}
+	w.final = d
+}
