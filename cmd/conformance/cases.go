@@ -35,6 +35,7 @@ func (s *suite) cases() []testCase {
 	all = append(all, s.crashCases()...)
 	all = append(all, s.transactionalClientCases()...)
 	all = append(all, s.transactionCases()...)
+	all = append(all, s.streamsGroupCase())
 	all = append(all, s.directoryCases()...)
 	all = append(all, s.ownDirectoryCase())
 	return append(all, s.kafkaDirectoryCases()...)

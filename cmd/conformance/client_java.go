@@ -42,6 +42,7 @@ var javaTools = map[string]string{
 	"groups":              "org.apache.kafka.tools.GroupsCommand",
 	"log-dirs":            "org.apache.kafka.tools.LogDirsCommand",
 	"storage":             "kafka.tools.StorageTool",
+	"streams-groups":      "org.apache.kafka.tools.streams.StreamsGroupCommand",
 	"transactions":        "org.apache.kafka.tools.TransactionsCommand",
 	"topics":              "org.apache.kafka.tools.TopicCommand",
 	"verifiable-consumer": "org.apache.kafka.tools.VerifiableConsumer",

@@ -1,0 +1,221 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	streamsGroupID = "word-count"
+	// streamsGroupTasks counts the task that reads the lines and those that count the words.
+	streamsGroupTasks = 1 + countPartitions
+
+	streamsGroupProperties = `application.id=` + streamsGroupID + `
+group.protocol=streams
+processing.guarantee=exactly_once_v2
+state.dir={dir}/state
+commit.interval.ms=500
+enable.metrics.push=false
+`
+)
+
+// streamsGroupRun is a word count by two Kafka Streams instances in a streams group.
+type streamsGroupRun struct {
+	// suite is a copy that uses the run's own broker.
+	suite
+	kafka     *kgo.Client
+	instances []*application
+	judge     *wordJudge
+}
+
+func (s *suite) streamsGroupCase() testCase {
+	return testCase{"streams-group/word-count", func(ctx context.Context) error {
+		if s.java == nil || !onPath("javac") {
+			return fmt.Errorf("%w: it needs javac and Kafka's class path", errSkip)
+		}
+		r := &streamsGroupRun{suite: *s, judge: newWordJudge(&wordInput{})}
+		r.broker = nil
+		defer r.close()
+		for _, step := range []func(context.Context) error{r.startBroker, r.startInstances,
+			r.failOver, r.administer} {
+			if err := step(ctx); err != nil {
+				return r.withLogs(err)
+			}
+		}
+		return nil
+	}}
+}
+
+// startBroker starts a broker with short sessions, since a streams client cannot choose its own.
+func (r *streamsGroupRun) startBroker(ctx context.Context) (err error) {
+	if r.dir, err = os.MkdirTemp(r.dir, "streams-group-"); err != nil {
+		return err
+	}
+	b, err := startOther(ctx, append(ownServe(r.binary), "--group.streams.num.standby.replicas=1",
+		"--group.streams.min.session.timeout.ms=6000", "--group.streams.session.timeout.ms=6000",
+		"--group.streams.min.heartbeat.interval.ms=500", "--group.streams.heartbeat.interval.ms=500",
+		"--group.streams.initial.rebalance.delay.ms=500"), r.dir)
+	if err == nil {
+		r.broker, r.bootstrap = b, b.address
+	}
+	return err
+}
+
+func (r *streamsGroupRun) startInstances(ctx context.Context) error {
+	lines, linesErr := r.topic(ctx, 1)
+	counts, countsErr := r.topic(ctx, countPartitions)
+	jar, err := buildWordCount(ctx, r.dir, r.java.classPath)
+	if err = errors.Join(linesErr, countsErr, err); err != nil {
+		return err
+	}
+	for _, name := range []string{"first", "second"} {
+		a, err := newApplication(name, r.dir, jar+string(os.PathListSeparator)+r.java.classPath,
+			"WordCount", streamsGroupProperties+"bootstrap.servers="+r.bootstrap,
+			lines, counts, fmt.Sprint(countPartitions))
+		if err != nil {
+			return err
+		}
+		r.instances = append(r.instances, a)
+		if err := a.start(); err != nil {
+			return err
+		}
+	}
+	r.kafka, err = kgo.NewClient(kgo.SeedBrokers(r.bootstrap), kgo.DisableClientMetrics(),
+		kgo.DefaultProduceTopic(lines), kgo.ConsumeTopics(counts), kgo.MetadataMinAge(time.Second),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	return err
+}
+
+// failOver kills an instance and the broker while input arrives. The other instance must take over
+// all tasks, and every count must be written exactly once.
+func (r *streamsGroupRun) failOver(ctx context.Context) error {
+	withStandbys := groupSummary{"Stable", 2, streamsGroupTasks, countPartitions}
+	if err := r.awaitGroup(ctx, withStandbys); err != nil {
+		return err
+	}
+	if err := r.catchUp(ctx); err != nil {
+		return err
+	}
+	if err := r.tool(ctx, "--describe --members --group "+streamsGroupID, "STANDBY"); err != nil {
+		return err
+	}
+	for range 20 {
+		if err := r.feed(ctx, r.judge.input.addRandom()); err != nil {
+			return err
+		}
+		time.Sleep(lineTime)
+	}
+	r.instances[0].kill()
+	r.broker.kill()
+	if err := r.broker.start(ctx); err != nil {
+		return err
+	}
+	if err := r.awaitGroup(ctx, groupSummary{"Stable", 1, streamsGroupTasks, 0}); err != nil {
+		return err
+	}
+	return r.catchUp(ctx)
+}
+
+// administer stops the application, and then inspects, resets and deletes its group.
+func (r *streamsGroupRun) administer(ctx context.Context) error {
+	const group = " --group " + streamsGroupID
+	if err := r.tool(ctx, "--describe --offsets"+group, "words-repartition"); err != nil {
+		return err
+	}
+	r.instances[1].kill()
+	if err := r.awaitGroup(ctx, groupSummary{state: "Empty"}); err != nil {
+		return err
+	}
+	return errors.Join(r.tool(ctx, "--list --state", "Empty"),
+		r.tool(ctx, "--reset-offsets --all-input-topics --to-earliest --execute"+group, "conformance-"),
+		r.tool(ctx, "--delete --delete-all-internal-topics"+group, "was successful"),
+		r.awaitGroup(ctx, groupSummary{}))
+}
+
+// tool runs kafka-streams-groups and checks that its output contains a text.
+func (r *streamsGroupRun) tool(ctx context.Context, arguments, want string) error {
+	out, err := command(ctx, nil, "java", r.java.toolArguments("streams-groups",
+		append(strings.Fields(arguments), "--bootstrap-server", r.bootstrap))...)
+	if err == nil && !strings.Contains(string(out), want) {
+		err = fmt.Errorf("kafka-streams-groups %s: want %q in %q", arguments, want, out)
+	}
+	return err
+}
+
+func (r *streamsGroupRun) feed(ctx context.Context, line string) error {
+	return errors.Join(r.judge.line(line), r.kafka.ProduceSync(ctx, kgo.StringRecord(line)).FirstErr())
+}
+
+// catchUp writes a line with every word, and checks the counts up to that line.
+func (r *streamsGroupRun) catchUp(ctx context.Context) error {
+	err := errors.Join(r.feed(ctx, r.judge.input.addRandom()), r.feed(ctx, r.judge.input.addLast()))
+	for err == nil && ctx.Err() == nil && r.judge.missing() != nil {
+		for _, count := range r.kafka.PollFetches(ctx).Records() {
+			if err := r.judge.count(string(count.Key), string(count.Value)); err != nil {
+				return err
+			}
+		}
+	}
+	return errors.Join(err, r.judge.missing())
+}
+
+// groupSummary is a streams group's state and counts. It is zero if the group does not exist.
+type groupSummary struct {
+	state                    string
+	members, active, standby int
+}
+
+func (r *streamsGroupRun) awaitGroup(ctx context.Context, want groupSummary) error {
+	count := func(list []kmsg.TaskIDs) (n int) {
+		for _, entry := range list {
+			n += len(entry.Partitions)
+		}
+		return n
+	}
+	return waitFor(ctx, caseTime, func() error {
+		q := &kmsg.StreamsGroupDescribeRequest{Groups: []string{streamsGroupID}}
+		response, err := q.RequestWith(ctx, r.kafka.SeedBrokers()[0])
+		if err != nil {
+			return err
+		}
+		got := groupSummary{state: response.Groups[0].State}
+		for _, m := range response.Groups[0].Members {
+			got.members++
+			got.active += count(m.Assignment.ActiveTasks)
+			got.standby += count(m.Assignment.StandbyTasks)
+		}
+		if got != want {
+			return fmt.Errorf("the group is %+v, want %+v", got, want)
+		}
+		return nil
+	})
+}
+
+// withLogs adds the last lines of each instance's log to an error.
+func (r *streamsGroupRun) withLogs(err error) error {
+	for _, a := range r.instances {
+		if log, unread := os.ReadFile(a.logFile()); unread == nil {
+			err = fmt.Errorf("%w; %s instance: %s", err, a.name, excerpt(string(log)))
+		}
+	}
+	return err
+}
+
+func (r *streamsGroupRun) close() {
+	if r.kafka != nil {
+		r.kafka.Close()
+	}
+	for _, a := range r.instances {
+		a.kill()
+	}
+	if r.broker != nil {
+		r.broker.kill()
+	}
+}
