@@ -126,7 +126,7 @@ func TestNothingIsShared(t *testing.T) {
 		second, _ := record.Parse(keys[i], values[i])
 		clear(keys[i])
 		clear(values[i])
-		if diff := cmp.Diff(r, second); diff != "" {
+		if diff := cmp.Diff(r, second, cmp.AllowUnexported(kmsg.Tags{})); diff != "" {
 			t.Fatal(diff)
 		}
 	}
@@ -187,7 +187,7 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(r, second); diff != "" {
+		if diff := cmp.Diff(r, second, cmp.AllowUnexported(kmsg.Tags{})); diff != "" {
 			t.Fatal(diff)
 		}
 	})
