@@ -69,7 +69,8 @@ func (s *Handler) createStreamsTopics(q *session.Request, response *streams.Miss
 func (s *Handler) runCreation(t *task.Task, caller *kafka.Caller,
 	request *kmsg.CreateTopicsRequest, backoff time.Duration) {
 	var failure string
-	if response, ok := s.cluster.SendToController(t, caller, request).(*kmsg.CreateTopicsResponse); ok {
+	result := s.cluster.SendToController(t, caller, request)
+	if response, ok := result.(*kmsg.CreateTopicsResponse); ok {
 		for _, topic := range response.Topics {
 			code := kafka.ErrorCode(topic.ErrorCode)
 			if code == kafka.None || code == kafka.ErrTopicAlreadyExists {

@@ -15,7 +15,8 @@ func (q *Request) UncreatableTopics(topics []kmsg.CreateTopicsRequestTopic) (nam
 	}
 	// With an empty response for the authorized topics, only the guard's errors remain.
 	probe := &kmsg.CreateTopicsRequest{Topics: slices.Clone(topics)}
-	response := s.access.Guard(q.Caller, q.Session.ControllerListener).Answer(probe, probe.ResponseKind)
+	guard := s.access.Guard(q.Caller, q.Session.ControllerListener)
+	response := guard.Answer(probe, probe.ResponseKind)
 	for _, topic := range response.(*kmsg.CreateTopicsResponse).Topics {
 		names = append(names, topic.Topic)
 	}

@@ -20,7 +20,8 @@ func (g *Group) Stored() iter.Seq[record.Record] {
 		}
 	}
 	if g.topology != nil {
-		add(true, &record.StreamsGroupTopology{GroupID: g.id, Value: g.topology.StreamsGroupTopologyValue})
+		add(true, &record.StreamsGroupTopology{GroupID: g.id,
+			Value: g.topology.StreamsGroupTopologyValue})
 	}
 	add(g.metadata != nil, g.epochRecord(g.inputs()))
 	add(g.assignment != nil,
@@ -95,4 +96,6 @@ func encodeTasks(a tasks.Assignment) record.Tasks {
 	return record.Tasks{Active: encode(a.Active), Standby: encode(a.Standby)}
 }
 
-func sameValue(a, b record.Record) bool { return bytes.Equal(a.AppendValue(nil), b.AppendValue(nil)) }
+func sameValue(a, b record.Record) bool {
+	return bytes.Equal(a.AppendValue(nil), b.AppendValue(nil))
+}

@@ -60,7 +60,8 @@ func (w *world) failOver(n int, dropTombstones bool) {
 	}
 	var kept []record.Record
 	for i, r := range w.log {
-		if i >= n || last[string(r.AppendKey(nil))] == i && (!dropTombstones || r.AppendValue(nil) != nil) {
+		latest := last[string(r.AppendKey(nil))] == i
+		if i >= n || latest && (!dropTombstones || r.AppendValue(nil) != nil) {
 			kept = append(kept, r)
 		}
 	}

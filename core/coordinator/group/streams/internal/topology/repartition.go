@@ -57,7 +57,8 @@ func (r *resolver) checkDerived() (p *Problem) {
 	unknown := func(name string) bool { return r.derived[name] == 0 }
 	for _, s := range r.visit {
 		if slices.ContainsFunc(s.RepartitionSinkTopics, unknown) {
-			return &Problem{Invalid, failed + ". There may be loops in the topology that cannot be resolved."}
+			return &Problem{Invalid,
+				failed + ". There may be loops in the topology that cannot be resolved."}
 		}
 		if slices.ContainsFunc(names(s.RepartitionSourceTopics), unknown) {
 			p = &Problem{Invalid,
