@@ -22,6 +22,7 @@
 //	clients, admin                producers, consumers, the scanner and the admin client
 //	consumergroups, txn, takeover workloads with their own state and checks
 //	queues                        share groups
+//	streamsgroups                 streams groups
 //	badinput, groupfuzz           invalid and unusual requests
 //	modelcheck, quotas, security  clients that check each response as it arrives
 //	scenarios, corruption         scripted failures

@@ -42,7 +42,6 @@ func (s *Shape) DrawStreams() {
 		{Name: config.StreamsInitialRebalanceDelayMs, Value: fmt.Sprint(50 * draw.Below(3))},
 		{Name: config.StreamsAssignmentIntervalMs, Value: fmt.Sprint(50 * draw.Below(3))},
 		{Name: config.StreamsStandbyReplicas, Value: fmt.Sprint(g.Standbys)},
-		{Name: config.OffsetsRetentionMinutes, Value: RetentionMinutesMax},
 	}
 	var compaction Groups
 	if s.Groups == nil && draw.OneIn(2) {

@@ -58,7 +58,7 @@ func (w *workload) newCaller(a *harness.Actor) caller {
 // Verify implements harness.Workload. The members have left or crashed, so the group must become
 // empty. Its offsets keep it from being deleted, and a restart must not change it.
 func (w *workload) Verify(t *task.Task, _ *chance.Stream, a *harness.Actor) {
-	if w.committedEpoch == 0 || w.run.Shape.OffsetsExpire() {
+	if groups := w.run.Shape.Groups; w.committedEpoch == 0 || groups != nil && groups.OffsetsExpire {
 		return
 	}
 	c := caller{Actor: a, shared: w}
