@@ -89,7 +89,7 @@ func (m *member) record(s *session, x *exchange, results []partitionResult) []in
 		case code == kafka.None && len(r.AcquiredRecords) == 0:
 		case code == kafka.None && x.acquires() && slices.Contains(s.partitions, r.Partition):
 			acquired += m.recordFetch(s, x, &r)
-		case isTransient(code) || code == kafka.ErrCorruptMessage &&
+		case x.isTransient(code) || code == kafka.ErrCorruptMessage &&
 			m.Run.MayBeCorrupt(m.shared.jobs.partition(r.Partition)):
 			served = slices.DeleteFunc(served, func(p int32) bool { return p == r.Partition })
 		default:
@@ -107,7 +107,7 @@ func (m *member) recordAck(s *session, x *exchange, partition int32, code kafka.
 	a := &queues.Ack{Offsets: x.acks[partition]}
 	switch {
 	case x.invalid != nil:
-		if code != kafka.ErrInvalidRequest && !isTransient(code) {
+		if code != kafka.ErrInvalidRequest && !x.isTransient(code) {
 			m.Fail("the invalid acknowledgement batch %+v returned %v", *x.invalid, code)
 		}
 		m.Run.Sometimes(coverage.InvalidAckRejected, true)
@@ -121,7 +121,7 @@ func (m *member) recordAck(s *session, x *exchange, partition int32, code kafka.
 		a.Request, _ = m.completed(s, x, partition)
 		a.Outcome, a.NotHeld = check.Failed, true
 		m.Run.Sometimes(coverage.LateAckRejected, true)
-	case isTransient(code):
+	case x.isTransient(code):
 		a.Request = m.unknown(x)
 	default:
 		m.Fail("an acknowledgement for %s-%d returned %v", jobsTopic, partition, code)

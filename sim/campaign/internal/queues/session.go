@@ -48,9 +48,17 @@ type exchange struct {
 	sent      kafka.Instant
 	terms     [partitionsMax]term
 	termCount uint64
+	// deposed is set if a deposed leader or coordinator was running.
+	deposed bool
 }
 
 func (x *exchange) acquires() bool { return x.fetches && !x.closes && !x.renews }
+
+// isTransient also covers a deposed share coordinator that has missed a partition's initialization.
+// As in Kafka, that causes UNKNOWN_SERVER_ERROR, after which consumers fetch again.
+func (x *exchange) isTransient(code kafka.ErrorCode) bool {
+	return isTransient(code) || x.deposed && code == kafka.ErrUnknownServerError
+}
 
 // sessionFor returns the session with a partition's leader, or nil if there is no connection.
 func (m *member) sessionFor(t *task.Task, partition int32) *session {
@@ -81,6 +89,7 @@ func (m *member) send(t *task.Task, s *session, x *exchange) []int32 {
 	for p := range x.terms {
 		x.terms[p] = m.shared.termOf(s.conn.Broker(), m.group, int32(p))
 	}
+	x.deposed = m.shared.hasDeposedLeader()
 	x.sent, x.termCount, x.call = m.Run.World.Now(), m.shared.terms.count, s.conn.Send(request, true)
 	if x.abandonAfter > 0 {
 		if _, err := x.call.Await(t, t.Now().Plus(x.abandonAfter)); err != nil {
