@@ -100,8 +100,9 @@ func shouldAddVoter(voters, otherCandidates int) bool {
 	return voters < votersAutoMax && (voters%2 == 0 || otherCandidates > 0)
 }
 
-// otherActiveObservers counts the observers other than self that have fetched recently.
-func otherActiveObservers(now *kmsg.DescribeQuorumResponseTopicPartition, self kafka.BrokerID) int {
+// otherActiveObservers counts the other observers that have fetched recently and are registered. A
+// node that was just removed is no candidate.
+func (s *Manager) otherActiveObservers(now *kmsg.DescribeQuorumResponseTopicPartition) int {
 	latest := int64(0)
 	for i := range now.CurrentVoters { // the leader's entry has its current time
 		latest = max(latest, now.CurrentVoters[i].LastFetchTimestamp)
@@ -109,7 +110,8 @@ func otherActiveObservers(now *kmsg.DescribeQuorumResponseTopicPartition, self k
 	others := 0
 	for i := range now.Observers {
 		item := &now.Observers[i]
-		if item.ReplicaID != int32(self) &&
+		id := kafka.BrokerID(item.ReplicaID)
+		if id != s.Node.NodeID && (s.Image.Broker(id) != nil || s.Image.Controller(id) != nil) &&
 			latest-item.LastFetchTimestamp < observerTimeout.Milliseconds() {
 			others++
 		}
@@ -192,7 +194,7 @@ func (s *Manager) joinVoterSet(t *task.Task, now *kmsg.DescribeQuorumResponseTop
 			change = remove
 		}
 	}
-	if change == nil && shouldAddVoter(len(now.CurrentVoters), otherActiveObservers(now, self.ID)) {
+	if change == nil && shouldAddVoter(len(now.CurrentVoters), s.otherActiveObservers(now)) {
 		add := kmsg.NewPtrAddRaftVoterRequest()
 		add.Version, add.ClusterID = 1, &s.ClusterID
 		add.VoterID, add.VoterDirectoryID = int32(self.ID), self.DirectoryID
