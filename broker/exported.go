@@ -7,7 +7,6 @@ import (
 	"odradek/broker/internal/membership"
 	"odradek/broker/internal/produce"
 	"odradek/broker/internal/replication"
-	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/snapshot"
 	"odradek/broker/internal/transactions"
@@ -48,7 +47,11 @@ var (
 )
 
 // LoginCounts counts the SASL authentications of a shard.
-type LoginCounts = session.LoginCounts
+type LoginCounts struct {
+	Succeeded, Failed, Renewed int64
+	// Expired counts connections closed because their session or credential expired.
+	Expired int64
+}
 
 // IsUnregistered reports whether a node has halted because the controller no longer has its
 // registration.

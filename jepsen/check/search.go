@@ -24,8 +24,7 @@ import (
 const SecondOpinion = "second-opinion"
 
 // SecondOpinionPromise is the guarantee that such a violation breaks.
-const SecondOpinionPromise = "The checks and an exhaustive linearizability search reach the same " +
-	"verdict."
+const SecondOpinionPromise = "The checks and a search through all orders come to one verdict."
 
 const (
 	// windowOperationsMin is how many operations a window has before it is cut:

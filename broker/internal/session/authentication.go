@@ -63,14 +63,14 @@ const (
 type authShared struct {
 	nonces env.Random
 	keys   sasl.KeySource
-	counts LoginCounts
+	counts authCounts
 	// nextReport is the earliest time to log another failure. unreported counts the suppressed ones.
 	nextReport kafka.Instant
 	unreported int
 }
 
-// LoginCounts counts the results of a shard's SASL authentications since startup.
-type LoginCounts struct {
+// authCounts counts the results of a shard's SASL authentications since startup.
+type authCounts struct {
 	Succeeded, Failed, Renewed int64
 	// Expired counts connections closed because their session or credential expired.
 	Expired int64
