@@ -83,7 +83,7 @@ seeds:
 cluster-seeds:
 	@$(GO) build -o bin/odradek ./cmd/odradek
 	@for round in $$(seq $(subst -, ,$(ROUNDS))); do at=$$((round * 2000)); \
-		for part in "1000 3 replication" "200 3 failover" "500 3 mixed" "100 3 transactions" \
+		for part in "800 3 replication" "200 3 queues" "200 3 failover" "500 3 mixed" "100 3 transactions" \
 			"100 5 replication" "100 5 mixed"; do \
 			set -- $$part; seeds=$$((at + 1))-$$((at + $$1)); at=$$((at + $$1)); \
 			echo "seeds $$seeds: $$3 on $$2 nodes"; \

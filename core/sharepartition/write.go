@@ -19,6 +19,9 @@ type Write struct {
 // Dirty reports whether there are changes that no write has taken yet.
 func (p *Partition) Dirty() bool { return p.dirty }
 
+// RequestWrite makes the partition dirty even if nothing has changed.
+func (p *Partition) RequestWrite() { p.dirty = true }
+
 // BeginWrite merges all changes since the previous write. The caller retries the write until it
 // succeeds and then calls EndWrite, or discards the partition. The result is valid until then.
 func (p *Partition) BeginWrite() *Write {

@@ -29,6 +29,7 @@ type outcome struct {
 	// bound is set once the fetch has reached the share partition, served once it could acquire
 	// from it, and queued while it waits there.
 	bound, served, queued bool
+	confirmation          confirmation
 }
 
 // leg is the part of a fetch for one shard.
@@ -48,9 +49,15 @@ func (l *leg) visit(t *task.Task, s *Handler) {
 	r := l.request
 	l.woken = true // until the end of the visit
 	l.bind(t, s)
+	for _, e := range l.entries { // so that the writes overlap
+		if e.isUsable() {
+			r.requestConfirmation(e)
+		}
+	}
+	deadline := t.Now().Plus(staleAfter)
 	for _, e := range l.entries {
 		if e.isUsable() {
-			if e.served = true; !r.isFull() {
+			if e.served = true; !r.isFull() && r.awaitConfirmation(t, e, deadline) {
 				e.partition.acquire(t, &r.fetch, &e.outcome)
 			}
 		}

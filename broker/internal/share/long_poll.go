@@ -164,10 +164,7 @@ func (p *partition) leave(l *leg) {
 
 // wakeNext wakes the first fetch in the queue if the partition has records for it.
 func (p *partition) wakeNext() {
-	if len(p.queue) == 0 || p.state == nil || p.stalled {
-		return
-	}
-	if next, ok := p.state.Next(1); !ok || next.First >= p.fetchLimit() {
+	if len(p.queue) == 0 || p.state == nil || p.stalled || !p.hasRecords() {
 		return
 	}
 	for _, w := range p.queue {

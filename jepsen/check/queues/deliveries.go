@@ -72,7 +72,7 @@ func (c *checker) final(r *record) {
 				c.report([]int{a.ID, d.ID}, "%v follows %v, which was confirmed", d, a)
 			}
 		}
-		if p := r.passed(); !d.Stale && (r.offset < r.view.start || p != nil && p.Return < d.Call) {
+		if p := r.passed(); r.offset < r.view.start || p != nil && p.Return < d.Call {
 			c.report([]int{d.ID}, "%v is below the start offset", d)
 		}
 	}

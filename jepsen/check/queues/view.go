@@ -182,5 +182,5 @@ func (r *record) follows(d delivery, a ack) bool {
 	if d.sameTerm(a.Request) {
 		return d.Call > a.Return || d.Count > r.countAt(a) && r.heldBy(a.Request)
 	}
-	return d.Call > a.Return && !d.Stale
+	return d.Call > a.Return
 }
