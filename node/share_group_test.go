@@ -145,7 +145,7 @@ func (g *shareGroup) reset(offsets ...int64) error {
 func (g *shareGroup) await(join bool, want string) (coordinator int32) {
 	g.t.Helper()
 	got := ""
-	for ; g.ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+	for g.ctx.Err() == nil { // the round trips pace it
 		if join {
 			g.heartbeat(0)
 		}

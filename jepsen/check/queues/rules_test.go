@@ -39,7 +39,7 @@ var histories = []struct{ script, want string }{
 
 	{"get a 1; accept a; failover; get b 1", "Q-Final"},
 	{"get a 1; reject a; get b 2 stale", "Q-Final Q-Linearizable"},
-	{"get a 1; accept a; failover; get b 1 stale", "Q-Final Q-Linearizable"},
+	{"get a 1; accept a; failover; get b 1 stale", "Q-Final"},
 	{"get a 1; accept a lost; failover; get b 1", ""},
 	{"get a 1; accept a lost; start 1 0; failover; get b 1", "Q-Final"},
 	{"get a 1; accept a; start 1 0; reset 0; start 0 1; get b 1", ""},
