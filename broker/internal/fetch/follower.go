@@ -21,6 +21,8 @@ func (h *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorC
 		return kafka.ErrUnknownLeaderEpoch
 	case e.offset < h.Log.LogStartOffset():
 		return kafka.ErrOffsetOutOfRange
+	case h.awaitsLogStart(e):
+		return kafka.ErrOffsetNotAvailable
 	}
 	return kafka.None
 }
@@ -70,4 +72,13 @@ func (h *partition) divergesInGap(e *fetchEntry, limits fetchLimits) bool {
 	e.outcome.diverging = true
 	e.outcome.divergingEpoch, e.outcome.divergingEnd = e.lastFetchedEpoch, e.outcome.logStartOffset
 	return true
+}
+
+// awaitsLogStart reports whether a follower has to retry once the log start offset is flushed. The
+// leader has no epochs below that offset, so it cannot check the follower's records there, and it
+// may tell the follower to delete them only after the flush.
+func (h *partition) awaitsLogStart(e *fetchEntry) bool {
+	start := h.Log.LogStartOffset()
+	return e.offset == start && h.Log.FlushedStartOffset() < start &&
+		e.lastFetchedEpoch != kafka.NoLeaderEpoch && e.lastFetchedEpoch < h.Epoch()
 }

@@ -1,0 +1,39 @@
+package broker
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/replica"
+)
+
+// Retention has deleted the records that would show a follower's divergence. Until the follower
+// can be told to delete them too, it must not receive a high watermark.
+func TestFollowerWaitsForTheLogStartFlush(t *testing.T) {
+	h := newTestNode(t, 1)
+	r, self := h.shard.Replica(kafka.TopicPartition{Topic: h.topic}), h.shard.ctx.Node.NodeID
+	old := r.Epoch()
+	r.Assign(h.Now(), replica.Assignment{Leader: self, Epoch: old + 1, Version: 1,
+		Replicas: []kafka.BrokerID{self, self + 1}, ISR: []kafka.BrokerID{self}})
+	h.send(0, smallBatch(7, 0)).expect("the new epoch's record", kafka.None, 0)
+	h.shard.ctx.Node.Cluster = &config.Cluster{}
+	if err := r.Log.DeleteRecords(1); err != nil {
+		t.Fatal(err)
+	}
+	q := &kmsg.FetchRequest{Version: 12, ReplicaID: int32(self + 1), SessionEpoch: -1,
+		Topics: []kmsg.FetchRequestTopic{{Topic: testTopic,
+			Partitions: []kmsg.FetchRequestTopicPartition{{FetchOffset: 1,
+				CurrentLeaderEpoch: int32(r.Epoch()), LastFetchedEpoch: int32(old)}}}}}
+	p := exchange[*kmsg.FetchResponse](h.connect(), q).Topics[0].Partitions[0]
+	if kafka.ErrorCode(p.ErrorCode) != kafka.ErrOffsetNotAvailable {
+		t.Errorf("before the flush: %+v", p)
+	}
+	h.runUntilIdle()
+	p = exchange[*kmsg.FetchResponse](h.connect(), q).Topics[0].Partitions[0]
+	if p.ErrorCode != 0 || p.LogStartOffset != 1 {
+		t.Errorf("after the flush: %+v", p)
+	}
+}
