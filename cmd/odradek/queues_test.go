@@ -57,6 +57,34 @@ func TestSlowJobBlocksOnlyItsSlot(t *testing.T) {
 	expect("odradek queues describe mail --json", `"workers":0,"backlog":0,"inFlight":0,`)
 }
 
+// --until-empty says why it is waiting, and exits after the suggested repair.
+func TestWorkExplainsStalledDeadLetters(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t)
+	defer b.stop(t)
+	for _, line := range []string{
+		"odradek queues create mail --topic jobs --dead-letters dlq.jobs",
+		`printf 'a\n' | odradek produce jobs`,
+		"odradek topics delete dlq.jobs",
+	} {
+		if out := b.runLine(t, line); strings.Contains(out, "exit status") {
+			t.Fatalf("%s: %s", line, out)
+		}
+	}
+	w := &testBroker{log: newWatchedBuffer(), status: make(chan int, 1)}
+	c := &console.Console{Out: w.log, Err: w.log, Now: time.Now,
+		Getenv: func(string) string { return "" }}
+	go func() { // exits when the queue is empty
+		w.status <- run(t.Context(), []string{"queues", "work", "mail", "-b", b.address,
+			"--until-empty", "--reject-status", "1", "--", "false"}, c)
+	}()
+	b.runLine(t, w.awaitLog(t, "topic dlq.jobs does not exist\nhint: repair it with `(.*)`"))
+	status := <-w.status
+	if status != clierr.ExitOK || strings.Count(w.log.String(), "waiting for dead letters") != 1 {
+		t.Errorf("status %d: %s", status, w.log)
+	}
+}
+
 func TestBenchQueue(t *testing.T) {
 	t.Parallel()
 	b := startTestBroker(t, "--group.share.min.heartbeat.interval.ms", "1000",

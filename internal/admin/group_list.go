@@ -61,3 +61,15 @@ func capitalize(word string) string {
 	}
 	return strings.ToUpper(word[:1]) + word[1:]
 }
+
+// GroupType returns the type of a group in lower case, such as classic or share. It returns "" if
+// no reachable broker lists the group.
+func GroupType(ctx context.Context, client *kgo.Client, name string) string {
+	groups, _ := ListGroups(ctx, client, GroupFilter{}) // a partial list may still have it
+	for _, g := range groups {
+		if g.Name == name {
+			return strings.ToLower(g.Type)
+		}
+	}
+	return ""
+}

@@ -90,6 +90,18 @@ func (c *Client) alterConfigs(
 	return admin.ResponseError(op, response.Resources[0].ErrorCode, response.Resources[0].ErrorMessage)
 }
 
+// BrokerConfig returns the value of a config on one of the brokers, or "" if it cannot be read.
+func (c *Client) BrokerConfig(ctx context.Context, key string) string {
+	ctx, cancel := context.WithTimeout(ctx, detailTimeout)
+	defer cancel()
+	brokers, err := c.adm.ListBrokers(ctx)
+	if err != nil || len(brokers) == 0 {
+		return ""
+	}
+	configs, _ := c.adm.DescribeBrokerConfigs(ctx, brokers[0].NodeID) // empty after an error
+	return configValue(configs, key)
+}
+
 // configValue returns the value of a config of the only resource, or "".
 func configValue(resources kadm.ResourceConfigs, key string) string {
 	for _, resource := range resources {

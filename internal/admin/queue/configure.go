@@ -15,10 +15,13 @@ import (
 	"odradek/internal/admin"
 )
 
+// ErrTopicNotFound means that a topic cannot be added because it does not exist.
+var ErrTopicNotFound = errors.New("the topic does not exist")
+
 // Spec is the desired state of a queue. Whatever it omits is left unchanged.
 type Spec struct {
 	Name string
-	// MustExist makes Plan return ErrNotFound instead of creating the queue.
+	// MustExist makes Plan fail instead of creating the queue or one of Topics.
 	MustExist bool
 	// Topics are added to the queue, and created if necessary.
 	Topics []string
@@ -28,6 +31,8 @@ type Spec struct {
 	Replicas   int16
 	// From determines the start offset of the partitions that have none.
 	From admin.ResetRule
+	// FromText describes From in the effects of a change.
+	FromText string
 	// Configs are group configs. A nil value restores the default.
 	Configs map[string]*string
 }
@@ -81,13 +86,21 @@ func (c *Client) Plan(ctx context.Context, spec Spec) ([]Change, error) {
 		if len(offsets[topic]) > 0 {
 			continue // auto.offset.reset covers partitions that were added later
 		}
-		if err := requireIdle("add topic "+topic+" to queue "+spec.Name, group); err != nil {
+		op := "add topic " + topic + " to queue " + spec.Name
+		if _, err := c.topic(ctx, topic); spec.MustExist && errors.Is(err, kerr.UnknownTopicOrPartition) {
+			return nil, fmt.Errorf("%s: %w", op, ErrTopicNotFound)
+		}
+		if err := requireIdle(op, group); err != nil {
 			return nil, err
 		}
 		if _, err := p.planTopic(ctx, topic, spec.Partitions, nil); err != nil {
 			return nil, err
 		}
-		p.add("set the start offsets of topic "+topic, func(ctx context.Context) error {
+		effect := "set the start offsets of topic " + topic
+		if spec.From.Kind != admin.ResetToEarliest {
+			effect += " to " + spec.FromText
+		}
+		p.add(effect, func(ctx context.Context) error {
 			return retry(ctx, func() error { return c.initialize(ctx, spec.Name, topic, spec.From) })
 		})
 	}
@@ -104,12 +117,8 @@ func (c *Client) checkNewName(ctx context.Context, name string) error {
 		return fmt.Errorf("queue names that end in %s are reserved", progressSuffix)
 	}
 	// If a broker is down, the coordinator still rejects the conflict, in the last step.
-	groups, _ := admin.ListGroups(ctx, c.kafka, admin.GroupFilter{})
-	for _, g := range groups {
-		if g.Name == name && g.Type != "Share" {
-			return fmt.Errorf("%s is already the name of a %s group; choose another name",
-				name, strings.ToLower(g.Type))
-		}
+	if kind := admin.GroupType(ctx, c.kafka, name); kind != "" && kind != "share" {
+		return fmt.Errorf("%s is already the name of a %s group; choose another name", name, kind)
 	}
 	return nil
 }
@@ -147,7 +156,11 @@ func (p *planner) planConfigs(configs map[string]*string) {
 	}
 	var effects []string
 	for _, key := range slices.Sorted(maps.Keys(configs)) {
-		effects = append(effects, "set "+key+"="+*cmp.Or(configs[key], new("(default)")))
+		effect := "set " + key + "=" + *cmp.Or(configs[key], new("(default)"))
+		if key == autoOffsetReset && p.From.Kind != admin.ResetToEarliest {
+			effect += " (only for partitions that are added later)"
+		}
+		effects = append(effects, effect)
 	}
 	p.changes = append(p.changes, Change{effects, func(ctx context.Context) error {
 		return p.alterConfigs(ctx, p.Name, configs, false)

@@ -19,6 +19,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/position"
 	"odradek/cmd/odradek/internal/selection"
+	"odradek/internal/admin"
 	"odradek/internal/units"
 )
 
@@ -85,7 +86,7 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 	r.pause = func(partition int32) {
 		client.PauseFetchPartitions(map[string][]int32{o.topic: {partition}})
 	}
-	err = monitor.AuthErrorOr(r.run(ctx))
+	err = o.explainQueue(ctx, plain, monitor.AuthErrorOr(r.run(ctx)))
 	interrupted := errors.Is(err, clierr.ErrInterrupted)
 	if leaveErr := r.leave(); leaveErr != nil && interrupted {
 		return leaveErr
@@ -99,6 +100,17 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 		return nil // an interrupt is the normal way to stop following
 	}
 	return err
+}
+
+// explainQueue replaces the error of a failed join if the group is a queue.
+func (o *consume) explainQueue(ctx context.Context, client *kgo.Client, err error) error {
+	mismatch := errors.Is(err, kerr.InconsistentGroupProtocol) || errors.Is(err, kerr.GroupIDNotFound)
+	if !mismatch || admin.GroupType(ctx, client, o.group) != "share" {
+		return err
+	}
+	return &clierr.Error{Cause: err, Message: o.group + " is a queue, not a consumer group",
+		Hint: fmt.Sprintf("take its jobs with `odradek queues work %s -- COMMAND`, or choose another "+
+			"--group", o.group)}
 }
 
 // checkGroup rejects flags that are invalid with --group.

@@ -1,6 +1,8 @@
 package queues
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -64,7 +66,7 @@ func alterCommand(k *connection.Connector) *cobra.Command {
 		Use:   "alter QUEUE [flags]",
 		Short: "Change a queue's settings, or add a topic",
 		Long: `Change a queue's settings. Settings that you omit keep their values. Workers can keep
-running, except when you add a topic.`,
+running, except when you add a topic. A topic that you add must already exist.`,
 		Example: cmdline.Examples(
 			"odradek queues alter mail --max-deliveries 10 --backoff 5s..1h",
 			"odradek queues alter mail --dead-letters off",
@@ -73,6 +75,7 @@ running, except when you add a topic.`,
 	})
 	command.Flags().StringArrayVar(&o.settings.Unset, "unset", nil,
 		"restore the default of the group config `NAME`; may be repeated")
+	command.Flags().Lookup("partitions").Hidden = true // parse explains why it does not apply
 	return command
 }
 
@@ -108,15 +111,17 @@ func (o *configureOptions) parse(given func(flag string) bool) (err error) {
 	switch s := o.spec; {
 	case len(s.Topics) == 0 && !s.MustExist, slices.Contains(s.Topics, ""):
 		return clierr.Usagef("specify the topic that holds the jobs with --topic TOPIC")
-	case len(s.Topics) == 0 && (given("from") || given("partitions")):
-		return clierr.Usagef("--from and --partitions apply only to a new --topic; see " +
-			"`odradek queues reset` and `odradek topics alter`")
+	case s.MustExist && given("partitions"):
+		return clierr.Usagef("--partitions applies only to create; see `odradek topics alter`")
+	case len(s.Topics) == 0 && given("from"):
+		return clierr.Usagef("--from applies only to a new --topic; see `odradek queues reset`")
 	case len(s.Topics)+len(s.Configs) == 0:
 		return clierr.Usagef("specify a change, such as --max-deliveries, --backoff or --dead-letters")
 	case s.Partitions == 0 || s.Partitions < -1 || s.Replicas == 0 || s.Replicas < -1:
 		return clierr.Usagef("--partitions and --replicas must be at least 1, or -1 for the broker " +
 			"default")
 	}
+	o.spec.FromText = o.from
 	o.spec.From, err = parsePosition("--from", o.from, o.Console.Now())
 	return err
 }
@@ -188,7 +193,7 @@ func (o *configureOptions) run(command *cobra.Command, args []string) error {
 		if err != nil {
 			return err
 		}
-		descriptions := []string{}
+		note, descriptions := o.failureNote(ctx, c), []string{}
 		for _, change := range changes {
 			if !o.dryRun {
 				if err := change.Apply(ctx); err != nil {
@@ -197,6 +202,9 @@ func (o *configureOptions) run(command *cobra.Command, args []string) error {
 			}
 			descriptions = append(descriptions, change.Effects...)
 			fmt.Fprintln(o.Console.Err, strings.Join(change.Effects, "\n"))
+		}
+		if note != "" && len(changes) > 0 {
+			fmt.Fprintln(o.Console.Err, "note: "+note)
 		}
 		switch {
 		case len(changes) == 0:
@@ -212,4 +220,27 @@ func (o *configureOptions) run(command *cobra.Command, args []string) error {
 		return o.Console.Print(&console.Table{Columns: []string{"queue", "changes", "dry run"},
 			Rows: [][]any{{o.spec.Name, descriptions, o.dryRun}}}, true)
 	})
+}
+
+// failureNote returns what the creator of a queue should know about its failed jobs, or "".
+func (o *configureOptions) failureNote(ctx context.Context, c clients) string {
+	if o.spec.MustExist {
+		return ""
+	}
+	policy, err := c.FailurePolicy(ctx, o.spec.Name)
+	topic := policy.DeadLetterTopic
+	if value, changed := o.spec.Configs[queue.DeadLetterTopic]; changed {
+		topic = *cmp.Or(value, new(""))
+	}
+	switch {
+	case err != nil:
+		return ""
+	case topic == "":
+		return "jobs that are rejected or fail their last delivery are discarded; keep them with " +
+			"--dead-letters dlq.NAME"
+	case topic != policy.DeadLetterTopic && c.MayHaveDeadLetters(ctx, o.spec.Name, topic):
+		return fmt.Sprintf("%s already has records; `odradek queues redrive %s` would also republish "+
+			"earlier dead letters of a queue of this name", topic, o.spec.Name)
+	}
+	return ""
 }

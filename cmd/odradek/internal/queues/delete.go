@@ -30,8 +30,10 @@ Its topics and dead letters remain. A new queue on the same topics delivers thei
 			err := c.Delete(ctx, name)
 			if err == nil {
 				fmt.Fprintf(k.Console.Err, "deleted queue %s; its topics remain\n", name)
-			} else if !*ifExists || !errors.Is(err, queue.ErrNotFound) {
+			} else if !errors.Is(err, queue.ErrNotFound) {
 				return err
+			} else if !*ifExists {
+				return c.notFound(ctx, name, "pass --if-exists to ignore a missing queue")
 			}
 			if !*asJSON {
 				return nil

@@ -12,6 +12,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/admin/queue"
 	"odradek/internal/admin/worker"
 	"odradek/internal/units"
 )
@@ -22,6 +23,9 @@ type jobLog struct {
 	// jobStdout and jobStderr receive the output of the commands.
 	jobStdout, jobStderr io.Writer
 	stdout, stderr       io.Writer
+
+	// policy is nil while the queue's configs cannot be read.
+	policy atomic.Pointer[queue.FailurePolicy]
 
 	running, unconfirmed atomic.Int64
 	// confirmed counts acknowledgements by status.
@@ -76,7 +80,11 @@ func (l *jobLog) done(job worker.Job, outcome worker.Outcome, ackErr error) {
 		job.Record.Topic, job.Record.Partition, job.Record.Offset, job.Delivery)
 	if outcome.Err != nil {
 		event.Error = outcome.Err.Error()
-		l.printf("%s: %s", name, event.Error)
+		text := event.Error
+		if fate := l.fate(job, outcome); fate != "" && ackErr == nil {
+			text += "; " + fate
+		}
+		l.printf("%s: %s", name, text)
 	}
 	if ackErr != nil {
 		l.unconfirmed.Add(1)
@@ -87,6 +95,25 @@ func (l *jobLog) done(job worker.Job, outcome worker.Outcome, ackErr error) {
 		l.confirmed[outcome.Status].Add(1)
 	}
 	l.emit(job, event)
+}
+
+// fate describes what happens to a failed job, or returns "" if it may be retried.
+func (l *jobLog) fate(job worker.Job, outcome worker.Outcome) string {
+	policy := l.policy.Load()
+	if policy == nil {
+		return ""
+	}
+	fate := "the job is discarded"
+	if policy.DeadLetterTopic != "" {
+		fate = "the job is dead-lettered to " + policy.DeadLetterTopic
+	}
+	switch {
+	case outcome.Status == kgo.AckReject:
+		return fate
+	case policy.MaxDeliveries > 0 && int(job.Delivery) >= policy.MaxDeliveries:
+		return "no deliveries remain, so " + fate
+	}
+	return ""
 }
 
 func (l *jobLog) emit(job worker.Job, e jobEvent) {

@@ -80,12 +80,11 @@ func (c clients) explain(ctx context.Context, name string, err error) error {
 	f := &clierr.Error{Cause: err}
 	switch {
 	case errors.Is(err, queue.ErrNotFound):
-		f.Message = fmt.Sprintf("queue %q does not exist", name)
-		f.Hint = fmt.Sprintf("create it with `odradek queues create %s --topic TOPIC`", name)
-		known, _ := c.Names(ctx) // only for a suggestion
-		if best := cmdline.Suggest(name, known); best != "" {
-			f.Hint = fmt.Sprintf("did you mean %s? Otherwise %s", best, f.Hint)
-		}
+		return c.notFound(ctx, name,
+			fmt.Sprintf("create it with `odradek queues create %s --topic TOPIC`", name))
+	case errors.Is(err, queue.ErrTopicNotFound):
+		f.Message = err.Error()
+		f.Hint = "check the name with `odradek topics list`, or run `odradek topics create` first"
 	case errors.Is(err, queue.ErrNoDeadLetterTopic):
 		f.Message = fmt.Sprintf("queue %s has no dead-letter topic", name)
 		f.Hint = fmt.Sprintf("keep future failures with `odradek queues alter %s --dead-letters "+
@@ -96,11 +95,41 @@ func (c clients) explain(ctx context.Context, name string, err error) error {
 			"them. A crashed worker is removed after its session timeout", name)
 	case errors.Is(err, kerr.InvalidConfig):
 		f.Message = clierr.Message(err)
+		f.Message += c.limitValue(ctx, f.Message)
 		f.Hint = "`odradek queues create --help` shows the valid settings"
 	default:
 		return err
 	}
 	return f
+}
+
+// notFound returns the error for a missing queue. remedy applies unless another group has the name.
+func (c clients) notFound(ctx context.Context, name, remedy string) error {
+	if kind := admin.GroupType(ctx, c.kafka, name); kind != "" && kind != "share" {
+		return &clierr.Error{Message: fmt.Sprintf("%s is a %s group, not a queue", name, kind),
+			Hint: fmt.Sprintf("see `odradek groups describe %s`; a queue needs a name of its own", name)}
+	}
+	known, _ := c.Names(ctx) // only for a suggestion
+	if best := cmdline.Suggest(name, known); best != "" {
+		remedy = fmt.Sprintf("did you mean %s? Otherwise %s", best, remedy)
+	}
+	return &clierr.Error{Message: fmt.Sprintf("queue %q does not exist", name), Hint: remedy}
+}
+
+// limitValue returns a clause with the value of the broker config that ends message, or "".
+func (c clients) limitValue(ctx context.Context, message string) string {
+	key := message[strings.LastIndex(message, " ")+1:]
+	if !strings.HasPrefix(key, "group.") {
+		return ""
+	}
+	value := c.BrokerConfig(ctx, key)
+	if value == "" {
+		return ""
+	}
+	if d, err := time.ParseDuration(value + "ms"); err == nil && strings.HasSuffix(key, ".ms") {
+		value += " (" + d.String() + ")"
+	}
+	return ", which is " + value
 }
 
 // parsePosition parses the value of a flag that selects start offsets.

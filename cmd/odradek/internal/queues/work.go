@@ -164,7 +164,13 @@ func (o *workOptions) work(interrupt context.Context, c clients) error {
 			kill()
 		}
 	})
+	if denied := o.readPolicy(fetching, c, log); !denied {
+		watchers.Go(func() {
+			poll(jobs, watchInterval, func() bool { return o.readPolicy(jobs, c, log) })
+		})
+	}
 	if o.untilEmpty {
+		watchers.Go(func() { o.reportStall(fetching, c, log) })
 		watchers.Go(func() {
 			o.awaitEmpty(fetching, c)
 			stop(nil)

@@ -1,0 +1,73 @@
+package queues
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"odradek/internal/admin/queue"
+)
+
+const (
+	// watchInterval is how often a worker rereads the failure policy and looks for stalled dead
+	// letters.
+	watchInterval = time.Second
+	// stalledChecks is the number of checks without progress after which a stall is reported even
+	// though its cause is unknown.
+	stalledChecks = 10
+)
+
+// poll calls step at intervals until it returns true or ctx is done.
+func poll(ctx context.Context, interval time.Duration, step func() (done bool)) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(interval):
+		}
+		if step() {
+			return
+		}
+	}
+}
+
+// readPolicy updates the log's copy of the failure policy. It reports whether access was denied.
+func (o *workOptions) readPolicy(ctx context.Context, c clients, log *jobLog) (denied bool) {
+	policy, err := c.FailurePolicy(ctx, o.config.Queue)
+	if err == nil {
+		log.policy.Store(&policy)
+	} else {
+		log.policy.Store(nil)
+	}
+	return errors.Is(err, kerr.GroupAuthorizationFailed)
+}
+
+// reportStall explains, at most once, that unwritten dead letters keep the backlog above 0.
+func (o *workOptions) reportStall(ctx context.Context, c clients, log *jobLog) {
+	var previous []queue.Location
+	checks := 0
+	poll(ctx, watchInterval, func() bool {
+		waiting := c.Archiving(ctx, o.config.Queue, o.config.Topics)
+		if checks++; !slices.Equal(waiting, previous) {
+			previous, checks = waiting, 0
+		}
+		if len(waiting) == 0 {
+			return false
+		}
+		if policy := log.policy.Load(); policy != nil && policy.DeadLetterTopic != "" {
+			if problem := c.DeadLetterProblem(ctx, policy.DeadLetterTopic); problem != "" {
+				log.printf("waiting for dead letters to be written: %s\nhint: repair it with `odradek "+
+					"queues alter %s --dead-letters %s`", problem, o.config.Queue, policy.DeadLetterTopic)
+				return true
+			}
+		}
+		if checks < stalledChecks {
+			return false
+		}
+		log.printf("waiting for dead letters to be written; the broker log has the cause")
+		return true
+	})
+}

@@ -1,0 +1,64 @@
+package queue
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// FailurePolicy determines what happens to a job that keeps failing.
+type FailurePolicy struct {
+	// MaxDeliveries is 0 if the broker does not report it.
+	MaxDeliveries int
+	// DeadLetterTopic is empty if such jobs are discarded.
+	DeadLetterTopic string
+}
+
+// FailurePolicy returns the current policy of a queue.
+func (c *Client) FailurePolicy(ctx context.Context, name string) (FailurePolicy, error) {
+	ctx, cancel := context.WithTimeout(ctx, detailTimeout)
+	defer cancel()
+	configs, err := c.describeConfigs(ctx, name, []string{MaxDeliveries, DeadLetterTopic})
+	limit, _ := strconv.Atoi(configs[MaxDeliveries].Value) // 0 if absent
+	return FailurePolicy{limit, configs[DeadLetterTopic].Value}, err
+}
+
+// Archiving returns the start offsets of those partitions of the topics in which a job is known to
+// be waiting for its dead letter.
+func (c *Client) Archiving(ctx context.Context, name string, topics []string) (starts []Location) {
+	q, err := c.Summarize(ctx, name)
+	if err != nil {
+		return nil
+	}
+	q.addDetail(ctx, func(ctx context.Context) error { return c.addLiveCounts(ctx, q) })
+	for _, p := range q.Partitions {
+		if p.Archiving > 0 && slices.Contains(topics, p.Topic) {
+			starts = append(starts, Location{p.Topic, p.Partition, p.Start})
+		}
+	}
+	return starts
+}
+
+// DeadLetterProblem returns why brokers cannot write dead letters to a topic, or "" if it finds no
+// reason.
+func (c *Client) DeadLetterProblem(ctx context.Context, topic string) string {
+	if _, err := c.topic(ctx, topic); errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return "topic " + topic + " does not exist"
+	}
+	configs, err := c.adm.DescribeTopicConfigs(ctx, topic)
+	if err == nil && configValue(configs, deadLetterOptIn) == "false" {
+		return "topic " + topic + " has " + deadLetterOptIn + "=false"
+	}
+	return ""
+}
+
+// MayHaveDeadLetters reports whether a redrive from the topic could republish jobs. It is false if
+// the topic cannot be read, and true if it is too long to search. The queue need not exist.
+func (c *Client) MayHaveDeadLetters(ctx context.Context, name, topic string) bool {
+	q := &Queue{Name: name}
+	q.addDetail(ctx, func(ctx context.Context) error { return c.countDead(ctx, q, topic) })
+	return q.Dead > 0 || q.DeadIsPartial
+}
