@@ -111,7 +111,9 @@ func TestDeadLetterFailureLogsItsRemedy(t *testing.T) {
 		if c.settings != "" {
 			h.createConfiguredTopic(c.topic, c.settings)
 		}
-		h.shard.ctx.World.Log = func(_ env.Level, _ string, attrs ...any) { logged = fmt.Sprint(attrs) }
+		h.shard.ctx.World.Log = func(_ env.Level, _ string, attrs ...any) {
+			logged = fmt.Sprint(attrs...)
+		}
 		_, end, err := h.writeDeadLetters(c.topic)
 		if err == nil || end != c.end || !strings.Contains(logged, c.remedy) {
 			t.Errorf("%s: end %d, %v; logged %s", c.topic, end, err, logged)

@@ -23,10 +23,11 @@ func TestFollowerWaitsForTheLogStartFlush(t *testing.T) {
 	if err := r.Log.DeleteRecords(1); err != nil {
 		t.Fatal(err)
 	}
-	q := &kmsg.FetchRequest{Version: 12, ReplicaID: int32(self + 1), SessionEpoch: -1,
-		Topics: []kmsg.FetchRequestTopic{{Topic: testTopic,
-			Partitions: []kmsg.FetchRequestTopicPartition{{FetchOffset: 1,
-				CurrentLeaderEpoch: int32(r.Epoch()), LastFetchedEpoch: int32(old)}}}}}
+	q, wanted := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
+	wanted.FetchOffset, wanted.LastFetchedEpoch = 1, int32(old)
+	q.Version, q.ReplicaID = 12, int32(self+1)
+	q.Topics = []kmsg.FetchRequestTopic{{Topic: testTopic,
+		Partitions: []kmsg.FetchRequestTopicPartition{wanted}}}
 	p := exchange[*kmsg.FetchResponse](h.connect(), q).Topics[0].Partitions[0]
 	if kafka.ErrorCode(p.ErrorCode) != kafka.ErrOffsetNotAvailable {
 		t.Errorf("before the flush: %+v", p)

@@ -164,3 +164,19 @@ func TestShareConsumerRetriesThenDeadLetters(t *testing.T) {
 		t.Errorf("%d dead letters, want 1", n)
 	}
 }
+
+func TestDeposedLeaderDeliversNothing(t *testing.T) {
+	q := startQueue(t, 1, nodetest.Nodes(3))
+	q.produce(0, 1)
+	a := q.consumer("a")
+	a.send().expect("0:0-0x1")
+	q.produce(0, 1)
+	// The first read of a successor that the leader does not know about. One node coordinates it.
+	for id := 1; id <= 3; id++ {
+		_, err := q.client.Broker(id).Request(t.Context(), &kmsg.ReadShareGroupStateRequest{
+			GroupID: "mail", Topics: []kmsg.ReadShareGroupStateRequestTopic{{TopicID: q.topic.ID,
+				Partitions: []kmsg.ReadShareGroupStateRequestTopicPartition{{LeaderEpoch: 100}}}}})
+		q.check(err)
+	}
+	a.send().expect("NOT_LEADER_OR_FOLLOWER")
+}
