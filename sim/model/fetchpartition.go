@@ -172,6 +172,9 @@ func (l *Log) learnDivergence(m *Member, seen *fetched) {
 			}
 			end = l.Later[i].Start
 		}
+		if l.mayBeOfLeaderBefore(m.Offset - 1) { // an unobserved leader may have written that marker
+			l.learnEnd(asked, asked, m.Offset)
+		}
 	}
 }
 
