@@ -12,11 +12,11 @@ import (
 	"odradek/core/wire"
 )
 
-// Every API has a handler, except those that are served without a task.
+// Every API has a handler, except those that dispatch begins directly.
 func TestEveryAPIHasAHandler(t *testing.T) {
 	table := newTestNode(t, 1).shard.handlers
 	taskless := map[int16]bool{wire.KeyProduce: true, wire.KeyFetch: true,
-		wire.KeyOffsetCommit: true}
+		wire.KeyOffsetCommit: true, wire.KeyShareFetch: true, wire.KeyShareAcknowledge: true}
 	for _, api := range slices.Concat(wire.Table(), wire.PeerTable()) {
 		if (table[api.Key] == nil) != taskless[api.Key] {
 			t.Errorf("%s (%d) has a handler: %v", api.Name, api.Key, table[api.Key] != nil)
