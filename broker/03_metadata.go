@@ -1,6 +1,8 @@
 package broker
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/session"
@@ -179,7 +181,9 @@ func (d *topicDescriber) describe(topic *image.Topic) kmsg.MetadataResponseTopic
 			Replicas: brokerIDs(p.Replicas), ISR: brokerIDs(p.ISR),
 			OfflineReplicas: brokerIDs(controller.OfflineReplicas(d.shard.ctx.Image, p)),
 		}
-		if !d.isReachable(p.Leader) {
+		// A standalone node remains the leader of the partitions on a failed disk.
+		if !d.isReachable(p.Leader) ||
+			len(d.shard.store.Dirs) > 1 && slices.Contains(partition.OfflineReplicas, partition.Leader) {
 			partition.Leader = int32(kafka.NoBroker)
 			partition.ErrorCode = int16(kafka.ErrLeaderNotAvailable)
 		}

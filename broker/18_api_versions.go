@@ -1,11 +1,14 @@
 package broker
 
 import (
+	"strings"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/cluster"
 	"odradek/broker/internal/membership"
 	"odradek/broker/internal/session"
+	"odradek/broker/peer"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
@@ -44,6 +47,9 @@ func (s *Shard) apiVersions(_ *task.Task, q *session.Request,
 	q.Session.VersionsNegotiated()
 	response.ApiKeys = s.servedKeys(q.Session.ControllerListener)
 	s.addFeatures(response, body.Version)
+	if body.ClientSoftwareName == peer.SoftwareName {
+		response.UnknownTags.Set(peer.SoftwareTag, nil)
+	}
 	return response
 }
 
@@ -75,8 +81,7 @@ func (s *Shard) addFeatures(response *kmsg.ApiVersionsResponse, version int16) {
 		supported = cluster.Features()
 	}
 	for _, f := range supported {
-		if f.Min == 0 && version < 4 || f.Name == controller.DurableFeature ||
-			f.Name == controller.RecoveryFeature {
+		if f.Min == 0 && version < 4 || strings.HasPrefix(f.Name, controller.OwnFeaturePrefix) {
 			continue
 		}
 		response.SupportedFeatures = append(response.SupportedFeatures,

@@ -52,8 +52,8 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	s.partitions.DropDeleted(t, changes.Topics)
 	for _, change := range changes.Topics {
 		if change.New != nil {
-			s.replication.ReplaceMissing(t, change.New)
-			s.partitions.OpenTopic(t, next, change.New)
+			s.replication.ReplaceMissing(t, change)
+			s.partitions.OpenTopic(t, next, change)
 		}
 	}
 	before := s.ctx.Image
@@ -63,15 +63,21 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	deleted := s.partitions.DropRoutes(changes.Topics)
 	for _, change := range changes.Topics {
 		if change.New != nil {
-			s.partitions.SetRoute(change.New)
-			s.partitions.SetRoles(t, change.New)
-			s.partitions.DropReassigned(t, change.New)
-			s.replication.DisqualifyCorrupt(change.New)
-			s.replication.BeginUncleanRecovery(change.New)
+			s.partitions.SetRoute(change)
+		}
+	}
+	// From here on the task may yield, so the routes must already match the image.
+	for _, change := range changes.Topics {
+		if change.New != nil {
+			s.partitions.SetRoles(t, change)
+			s.partitions.DropReassigned(t, change)
+			s.replication.DisqualifyCorrupt(change)
+			s.replication.BeginUncleanRecovery(change)
 		}
 	}
 	s.replication.UpdateFetchers()
-	s.partitions.Reconfigure(changes.Configs)
+	s.partitions.Reconfigure(t, changes.Configs)
+	s.logDirs.ImageApplied(before, changes.Topics)
 	s.telemetry.NoteChanges(changes.Configs)
 	s.groups.TopicsDeleted(deleted)
 	s.persister.TopicsDeleted(deleted)

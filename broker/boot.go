@@ -7,12 +7,11 @@ import (
 	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/core/log"
 	"odradek/core/task"
 )
 
 // Boot creates one shard of a broker. Call it once for each shard, on that shard's thread. Shard 0
-// then starts the node: it recovers the log directory, loads the metadata, registers the broker,
+// then starts the node: it recovers the log directories, loads the metadata, registers the broker,
 // and has every shard open its partitions and listeners. A node that cannot start halts.
 func Boot(w *env.World, c Config) *Shard {
 	ctx, err := shard.NewContext(w, c.Static, c.Tell)
@@ -25,7 +24,7 @@ func Boot(w *env.World, c Config) *Shard {
 		w.Loop.Spawn(startTask, func(t *task.Task) {
 			// A shutdown makes an unfinished startup fail, and then ends the process itself.
 			if err := s.start(t, &c); err != nil && !ctx.Stopping {
-				w.Halt(err)
+				s.refuse(err)
 			}
 		})
 	}
@@ -34,16 +33,17 @@ func Boot(w *env.World, c Config) *Shard {
 
 // start runs the startup sequence on shard 0 and returns when the node is ready.
 func (s *Shard) start(t *task.Task, c *Config) error {
-	identity, err := s.member.Identify(t, c.ClusterID)
+	if err := s.store.FailUnopened(); err != nil {
+		return err
+	}
+	identity, err := s.member.Identify(t, c.ClusterID, s.store)
 	if err != nil {
 		return err
 	}
 	s.identified = true
-	found, err := log.Recover(t, s.ctx.World.Disk)
-	if err != nil {
+	if err := s.store.Recover(t); err != nil {
 		return err
 	}
-	found.CatchUp(s.ctx.World.Clock.Wall(), s.ctx.Node.ProducerIDExpirationMs)
 	recovered := t.Now()
 	// Bind the listeners before creating journals. Until then Kafka can still start on the directory,
 	// so startup should fail as early as possible.
@@ -54,30 +54,29 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 	if err != nil {
 		return err
 	}
-	if err := s.openJournals(t, found, identity); err != nil {
+	var removed []kafka.TopicID
+	err = s.store.Setup(func() (err error) {
+		if err = s.openJournals(t, identity); err == nil {
+			removed, err = s.cluster.OpenMetadata(t)
+		}
 		return err
-	}
-	removed, err := s.cluster.OpenMetadata(t, found)
-	if err != nil && s.cluster.LoadedImage() == nil {
-		return errors.Join(err, s.store.AbortStartup(t, found))
-	}
+	})
 	if err != nil {
-		return err // the log may have changed since recovery
+		return err
 	}
 	s.ctx.Image = s.cluster.LoadedImage()
 	s.access.WarnUnenforcedACLs()
-	aside, err := s.cluster.Join(t, found, removed, listeners)
-	if err == nil && found.FromKafka {
-		err = s.store.RequireJournals(t, s.store.Journal.Run(), true)
+	aside, err := s.cluster.Join(t, removed, listeners)
+	if err == nil {
+		err = s.store.Setup(func() error { return s.store.RequireJournals(t, true) })
 	}
-	if err != nil {
+	if err != nil || s.refused {
 		return err
 	}
-	s.store.RemoveLeftovers(found)
-	report := Report{ClusterID: identity.ClusterID, Brokers: s.ctx.Image.BrokerCount(),
-		Journal: found.Journal, Logs: len(found.Logs), Recovery: found.Spent,
-		Opening: t.Now().Since(recovered), Topics: s.ctx.Image.TopicCount(),
-		Partitions: s.ctx.Image.PartitionCount(), Strays: found.Strays, Aside: aside}
+	s.store.RemoveLeftovers()
+	s.store.StartProbes()
+	report := s.recoveryReport()
+	report.Opening, report.Aside = t.Now().Since(recovered), aside
 	offline := make([][]error, s.ctx.World.Shards.Count())
 	s.shards.OnAll(t, "serve", func(_ *task.Task, other *Shard) {
 		offline[other.ctx.Index()] = other.partitions.TakeOffline()
@@ -98,6 +97,7 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 
 // serve starts serving clients and starts the shard's background tasks.
 func (s *Shard) serve() {
+	s.logDirs.Resume()
 	s.sessions.Serve()
 	s.scrubber.Configure(s.ctx.View(s.ctx.Image).Layers())
 	s.ctx.World.Loop.Spawn("retention", s.partitions.RetentionLoop)
@@ -111,12 +111,13 @@ func (s *Shard) serve() {
 	}
 }
 
-// openJournals opens each shard's journal for the new run and passes it the recovered logs.
-func (s *Shard) openJournals(t *task.Task, found *log.Recovered,
-	identity membership.MetaProperties) error {
+// openJournals opens each shard's journals for the new run and passes it the recovered logs.
+func (s *Shard) openJournals(t *task.Task, identity membership.MetaProperties) error {
+	if err := s.member.FormatNewDirs(t, s.store); err != nil {
+		return err
+	}
 	checkpoints := s.partitions.LoadWatermarks(t)
-	salt := s.ctx.World.Random.Fork("journal run").Uint64()
-	run, err := found.Begin(t, s.ctx.World.Disk, salt, s.ctx.World.Shards.Count())
+	runs, err := s.store.BeginRuns(t)
 	if err != nil {
 		return err
 	}
@@ -124,18 +125,38 @@ func (s *Shard) openJournals(t *task.Task, found *log.Recovered,
 	s.shards.OnAll(t, "open journal", func(t *task.Task, other *Shard) {
 		other.ctx.ClusterID, other.ctx.DirectoryID = identity.ClusterID, identity.DirectoryID
 		other.partitions.RestoreWatermarks(checkpoints)
-		first, err := other.store.OpenJournal(t, found, run)
-		if err != nil {
+		if err := other.store.OpenJournals(t, runs); err != nil {
 			errs[other.ctx.Index()] = err
 			return
 		}
 		// This must run after the logs' end-of-turn hook, which may advance high watermarks and wake
 		// fetches. Otherwise those fetches would wait for the next turn of the loop.
 		other.ctx.World.Loop.AtTurnEnd(other.fetch.RetryWoken)
-		errs[other.ctx.Index()] = other.store.Journal.Await(t, first, kafka.Never)
+		errs[other.ctx.Index()] = other.store.AwaitJournals(t)
 	})
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	return s.store.RequireJournals(t, run, !found.FromKafka)
+	return s.store.RequireJournals(t, false)
+}
+
+// recoveryReport summarizes the metadata and the recovery of all log directories.
+func (s *Shard) recoveryReport() Report {
+	r := Report{ClusterID: s.ctx.ClusterID, Brokers: s.ctx.Image.BrokerCount(),
+		Topics: s.ctx.Image.TopicCount(), Partitions: s.ctx.Image.PartitionCount()}
+	r.Journal.Run = s.store.Metadata.Recovered.Journal.Run
+	for _, d := range s.store.All {
+		found := d.Recovered
+		if found == nil {
+			continue
+		}
+		r.Journal.Shards = append(r.Journal.Shards, found.Journal.Shards...)
+		r.Logs += len(found.Logs)
+		r.Recovery.Replay = max(r.Recovery.Replay, found.Spent.Replay)
+		r.Recovery.Logs = max(r.Recovery.Logs, found.Spent.Logs)
+		for _, name := range found.Strays {
+			r.Strays = append(r.Strays, d.PathOf(name))
+		}
+	}
+	return r
 }

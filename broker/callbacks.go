@@ -29,10 +29,18 @@ func (c callbacks) EnqueueImage(update cluster.ImageUpdate) { c.shard.enqueueIma
 func (c callbacks) AwaitDisqualified(t *task.Task) { c.shard.replication.AwaitDisqualified(t) }
 
 // BecameLeader implements partitions.Observer.
-func (c callbacks) BecameLeader(p *partitions.Hosted) { c.shard.router.BecameLeader(p) }
+func (c callbacks) BecameLeader(p *partitions.Hosted) {
+	c.shard.replication.AddToISRSweep(p)
+	c.shard.router.BecameLeader(p)
+}
 
 // LostLeadership implements partitions.Observer.
 func (c callbacks) LostLeadership(p *partitions.Hosted) { c.shard.router.LostLeadership(p) }
+
+// AssignmentChanged implements partitions.Observer.
+func (c callbacks) AssignmentChanged(p *partitions.Hosted) {
+	c.shard.replication.AssignmentChanged(p)
+}
 
 // UpdateFetchers implements partitions.Observer.
 func (c callbacks) UpdateFetchers() { c.shard.replication.UpdateFetchers() }
@@ -41,3 +49,6 @@ func (c callbacks) UpdateFetchers() { c.shard.replication.UpdateFetchers() }
 func (c callbacks) ReportReadError(p *partitions.Hosted, err error) {
 	c.shard.replication.ReportReadError(p, err)
 }
+
+// ReportFullDir implements partitions.Observer.
+func (c callbacks) ReportFullDir(p *partitions.Hosted) { c.shard.replication.ReportFullDir(p) }

@@ -33,6 +33,9 @@ type Config struct {
 	// SegmentsOpen limits the segments that a shard keeps open, in addition to those it needs; 0 means
 	// no limit.
 	SegmentsOpen int
+	// MemoryBytes is the memory available to the node, which lowers its buffer limits; 0 means no
+	// limit.
+	MemoryBytes int64
 	// Telemetry receives the metrics that clients push if telemetry.enable is set. It may be called on
 	// any thread, and returns an error for a malformed payload.
 	Telemetry func(*telemetry.Push) error

@@ -13,7 +13,8 @@ func (s *Shard) addRoutes(administration *admin.Handler) {
 	session.Route(s.handlers, s.metadata)
 	session.Route(s.handlers, s.apiVersions)
 	for _, component := range []interface{ AddRoutes(session.Routes) }{s.sessions, s.cluster,
-		s.router, s.persister, s.groups, s.transactions, s.fetch, s.share, s.telemetry, administration} {
+		s.router, s.persister, s.groups, s.transactions, s.fetch, s.share, s.telemetry, s.logDirs,
+		administration} {
 		component.AddRoutes(s.handlers)
 	}
 }

@@ -7,6 +7,7 @@
 //
 //	connections  session, access, quotas, dial
 //	APIs         produce, fetch, groups, transactions, admin, clientmetrics, coordination
+//	queues       share, persister, deadletter
 //	data         partitions, replication, storage, scrub
 //	metadata     cluster, membership, snapshot
 //

@@ -10,6 +10,7 @@ import (
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/snapshot"
 	"odradek/broker/internal/transactions"
+	"odradek/core/metadata/record"
 )
 
 // Names of trace events, at which simulations aim faults.
@@ -52,6 +53,9 @@ type LoginCounts struct {
 	// Expired counts connections closed because their session or credential expired.
 	Expired int64
 }
+
+// Features returns the feature ranges with which a node registers in a cluster.
+func Features() []record.Feature { return cluster.Features() } //sim:unreached for migrate check
 
 // IsUnregistered reports whether a node has halted because the controller no longer has its
 // registration.

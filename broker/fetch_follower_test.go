@@ -38,3 +38,23 @@ func TestFollowerWaitsForTheLogStartFlush(t *testing.T) {
 		t.Errorf("after the flush: %+v", p)
 	}
 }
+
+// A Kafka follower needs the log end offset to resume, even while the high watermark waits for it.
+func TestListOffsetsGivesAFollowerTheLogEndOffset(t *testing.T) {
+	h := newTestNode(t, 1)
+	h.send(0, smallBatch(7, 0)).expect("the first record", kafka.None, 0)
+	r, self := h.shard.Replica(kafka.TopicPartition{Topic: h.topic}), h.shard.ctx.Node.NodeID
+	both := []kafka.BrokerID{self, self + 1}
+	r.Assign(h.Now(), replica.Assignment{Leader: self, Epoch: r.Epoch() + 1, Version: 1,
+		Replicas: both, ISR: both})
+	r.ForgetHighWatermark()
+	for from, want := range map[kafka.BrokerID]int64{self + 1: 1, kafka.NoBroker: 0} {
+		q := &kmsg.ListOffsetsRequest{Version: 7, ReplicaID: int32(from),
+			Topics: []kmsg.ListOffsetsRequestTopic{{Topic: testTopic,
+				Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: -1}}}}}
+		p := exchange[*kmsg.ListOffsetsResponse](h.connect(), q).Topics[0].Partitions[0]
+		if p.Offset != want {
+			t.Errorf("replica %d: %+v, want offset %d", from, p, want)
+		}
+	}
+}

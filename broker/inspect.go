@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"errors"
 	"iter"
 
 	"odradek/broker/quorum"
@@ -36,6 +37,19 @@ func (s *Shard) Replica(id kafka.TopicPartition) *replica.Replica {
 	return nil
 }
 
+// CheckIdle returns an error if a fetch session or a sweep skips a partition that it must
+// visit. Call it between turns.
+func (s *Shard) CheckIdle(id kafka.TopicPartition) error {
+	hosted := s.partitions.Get(id)
+	if hosted == nil || hosted.Retired || hosted.Dir.Journal.Failed() != nil {
+		return nil
+	}
+	if hosted.MayShrinkISR() && !s.replication.InISRSweep(hosted) {
+		return errors.New("a follower lags, but the ISR sweep skips the partition")
+	}
+	return errors.Join(hosted.CheckSchedules(), s.fetch.CheckIdle(id))
+}
+
 // LastTurn returns when the event loop last ran, by the shard's clock. The shard's state cannot
 // change unless this value does.
 func (s *Shard) LastTurn() kafka.Instant { return s.ctx.World.Loop.Now() }
@@ -56,4 +70,22 @@ func (s *Shard) Replicas() iter.Seq2[kafka.TopicPartition, *replica.Replica] {
 			}
 		}
 	}
+}
+
+// LogDirOf returns the path of the log directory that has the shard's replica of a partition.
+func (s *Shard) LogDirOf(id kafka.TopicPartition) (path string, ok bool) {
+	if d := s.store.DirOf(id); d != nil {
+		return d.Path, true
+	}
+	return "", false
+}
+
+// FailedLogDirs returns the paths of the log directories that are offline on this shard.
+func (s *Shard) FailedLogDirs() (paths []string) {
+	for _, d := range s.store.Dirs {
+		if d.Failed() != nil {
+			paths = append(paths, d.Path)
+		}
+	}
+	return paths
 }

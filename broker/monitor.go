@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/storage"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -34,14 +35,16 @@ type Monitor struct {
 	requests map[string]bool
 
 	lifecycle, quorum, fenced      wait
-	journal, journalSpace          wait
 	metadataCommit, metadataReplay wait
 	partitions                     partitionWaits
+	// journals is indexed by log directory.
+	journals []journalWaits
 }
 
 // NewMonitor returns a monitor for a shard that Boot has returned.
 func NewMonitor(s *Shard) *Monitor {
-	m := &Monitor{shard: s, checked: s.ctx.World.Loop.Now(), requests: map[string]bool{}}
+	m := &Monitor{shard: s, checked: s.ctx.World.Loop.Now(), requests: map[string]bool{},
+		journals: make([]journalWaits, len(s.store.All))}
 	for _, api := range append(wire.Table(), wire.PeerTable()...) {
 		m.requests[kmsg.NameForKey(api.Key)] = true
 	}
@@ -61,7 +64,9 @@ func (m *Monitor) Check() {
 		m.checkRequests()
 		m.partitions.check(s)
 	}
-	m.checkJournal()
+	for i, d := range s.store.All {
+		m.journals[i].check(s, d)
+	}
 	m.checked = s.ctx.World.Loop.Now()
 }
 
@@ -87,9 +92,9 @@ func (s *Shard) StartupStage() string {
 	switch {
 	case s.member.DiscoveryError() != nil:
 		return s.member.DiscoveryError().Error()
-	case s.store.Recovered == nil && !s.identified:
+	case !s.identified:
 		return "reading meta.properties or contacting the nodes to join"
-	case s.store.Recovered == nil:
+	case s.store.Metadata.Journal == nil:
 		return "replaying the journal and recovering logs"
 	}
 	return s.cluster.StartupStage()
@@ -158,18 +163,21 @@ func (m *Monitor) checkMetadata() {
 	}
 }
 
-func (m *Monitor) checkJournal() {
-	s, j := m.shard, m.shard.store.Journal
-	if j == nil {
+// journalWaits tracks the waits for the journal of one log directory.
+type journalWaits struct{ commit, space wait }
+
+func (w *journalWaits) check(s *Shard, d *storage.Dir) {
+	j, appends := d.Journal, s.produce.WaitingAppendsIn(d)
+	if j == nil || d.Failed() != nil {
 		return
 	}
-	if m.journal.stalled(s.ctx.World, j.Committed() < j.Appended(), int64(j.Committed())) {
-		m.journal.log(s.ctx.World, "journal commit is waiting for the disk", "shard", s.ctx.Index(),
-			"staged_bytes", j.Stats().StagedBytes, "disk_full", s.ctx.World.Disk.Full())
+	if w.commit.stalled(s.ctx.World, j.Committed() < j.Appended(), int64(j.Committed())) {
+		w.commit.log(s.ctx.World, "journal commit is waiting for the disk", "shard", s.ctx.Index(),
+			"staged_bytes", j.Stats().StagedBytes, "disk_full", d.Disk.Full(), "directory", d.Path)
 	}
-	if m.journalSpace.stalled(s.ctx.World, s.produce.WaitingAppends() > 0, int64(j.Appended())) {
-		m.journalSpace.log(s.ctx.World, "appends are waiting for journal space", "shard", s.ctx.Index(),
-			"appends", s.produce.WaitingAppends(), "disk_full", s.ctx.World.Disk.Full())
+	if w.space.stalled(s.ctx.World, appends > 0, int64(j.Appended())) {
+		w.space.log(s.ctx.World, "appends are waiting for journal space", "shard", s.ctx.Index(),
+			"appends", appends, "disk_full", d.Disk.Full(), "directory", d.Path)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"odradek/broker/internal/dial"
 	"odradek/broker/internal/fetch"
 	"odradek/broker/internal/groups"
+	"odradek/broker/internal/logdirs"
 	"odradek/broker/internal/membership"
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/persister"
@@ -41,6 +42,7 @@ type Shard struct {
 	cluster      *cluster.Manager
 	partitions   *partitions.Table
 	replication  *replication.Manager
+	logDirs      *logdirs.Manager
 	router       *coordination.Router
 	persister    *persister.Client
 	groups       *groups.Handler
@@ -57,12 +59,16 @@ type Shard struct {
 	updates []cluster.ImageUpdate
 	// identified is set on shard 0 once meta.properties is read, and stopRequested by Stop.
 	identified, stopRequested bool
+	// refused is set while a failed startup closes the log directories.
+	refused bool
 }
 
 // newShard builds the components and connects them.
 func newShard(ctx *shard.Context, c *Config) *Shard {
+	ctx.MemoryBytes = c.MemoryBytes
 	s := &Shard{ctx: ctx, certificates: c.Certificates}
 	s.shards = shard.Register(ctx, s)
+	ctx.Refuse = s.refuse
 	up := callbacks{s}
 	s.store = storage.New(ctx, c.Journal, c.SegmentsOpen)
 	s.scrubber = scrub.New(ctx, s.scrubLogs)
@@ -77,12 +83,13 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.partitions = partitions.New(ctx, s.store, up)
 	s.replication = replication.New(ctx, replication.Dependencies{Store: s.store,
 		Partitions: s.partitions, Dialer: s.dialer, Cluster: s.cluster, Scrubber: s.scrubber})
-	s.router = coordination.New(ctx, s.store, s.partitions, s.cluster, s.replication)
+	s.logDirs = logdirs.New(ctx, s.store, s.partitions, s.cluster)
+	s.router = coordination.New(ctx, s.partitions, s.cluster, s.replication)
 	s.persister = persister.New(ctx, persister.Dependencies{Partitions: s.partitions,
 		Router: s.router, Dialer: s.dialer, Cluster: s.cluster})
 	s.groups = groups.New(ctx, groups.Dependencies{Router: s.router, Cluster: s.cluster,
 		Partitions: s.partitions, Persister: s.persister, Dialer: s.dialer})
-	s.transactions = transactions.New(ctx, transactions.Dependencies{Store: s.store,
+	s.transactions = transactions.New(ctx, transactions.Dependencies{
 		Partitions: s.partitions, Router: s.router, Dialer: s.dialer, Cluster: s.cluster})
 	s.produce = produce.New(ctx, produce.Dependencies{Store: s.store, Partitions: s.partitions,
 		Sessions: s.sessions, Quotas: s.quotas, Cluster: s.cluster, Transactions: s.transactions})

@@ -1,12 +1,17 @@
 package broker
 
 import (
-	"odradek/core/log"
+	"errors"
+	"time"
+
+	"odradek/broker/internal/storage"
+	"odradek/core/env"
 	"odradek/core/task"
 )
 
-// concurrentClosesMax limits the logs that a shard closes concurrently.
-const concurrentClosesMax = 128
+// refusalTimeout limits how long a failed startup tries to close the log directories, which can
+// block on a full disk.
+const refusalTimeout = 30 * time.Second
 
 // Stop shuts the node down: it stops serving and closes every log and journal. It then calls done
 // on this shard, with clean set if everything was closed and the clean shutdown was recorded.
@@ -22,36 +27,39 @@ func (s *Shard) Stop(done func(clean bool)) {
 	s.ctx.World.Loop.Spawn(stopTask, func(t *task.Task) { done(s.stopAll(t)) })
 }
 
+// refuse implements shard.Context.Refuse.
+func (s *Shard) refuse(reason error) {
+	w := s.ctx.World
+	switch {
+	case s.refused:
+	case s.ctx.Serving || !s.store.HasJournals() || errors.Is(reason, env.ErrIO):
+		w.Halt(reason)
+	default:
+		s.refused = true
+		timeout := w.Loop.NewTimer(func() { w.Halt(reason) })
+		timeout.Set(w.Loop.Now().Plus(refusalTimeout))
+		s.Stop(func(bool) { w.Halt(reason) })
+	}
+}
+
 // stopAll stops all shards. If all close cleanly, the Kafka-format files hold all data: the
 // journals are removed, and Apache Kafka can start on the directory. After any failure the next
-// startup runs crash recovery, which loses nothing.
+// startup runs crash recovery, which loses nothing. All this also holds for an unfinished startup.
 func (s *Shard) stopAll(t *task.Task) (clean bool) {
 	s.cluster.Leave(t)
 	s.shards.OnAll(t, "stop serving", func(_ *task.Task, other *Shard) {
 		other.stopServing()
 	})
-	ends := make([]stopResult, s.ctx.World.Shards.Count())
+	s.store.AwaitSetup(t)
+	closed := make([][]storage.Closed, s.ctx.World.Shards.Count())
+	begun := s.store.HasJournals()
 	s.shards.OnAll(t, "stop", func(t *task.Task, other *Shard) {
-		ends[other.ctx.Index()] = other.stop(t)
-	})
-	if s.partitions.StoreWatermarks(t) != nil {
-		return false
-	}
-	var logs []log.Left
-	for _, end := range ends {
-		if !end.clean {
-			return false
+		if begun {
+			closed[other.ctx.Index()] = other.stop(t)
 		}
-		logs = append(logs, end.logs...)
-	}
-	return s.store.MarkCleanShutdown(t, append(logs, s.store.Recovered.LeftMissing(logs)...)) == nil
-}
-
-// stopResult is the result of stopping one shard.
-type stopResult struct {
-	logs []log.Left
-	// clean is set if the shard had finished startup and closed all its logs without a failure.
-	clean bool
+	})
+	return begun && s.partitions.StoreWatermarks(t) == nil &&
+		s.store.Finalize(t, closed, s.cluster.ShutdownEpoch()) && s.ctx.Serving
 }
 
 // stopServing runs on every shard before any shard releases its partitions, after which a response
@@ -61,29 +69,15 @@ func (s *Shard) stopServing() {
 	s.sessions.CloseListeners()
 }
 
-func (s *Shard) stop(t *task.Task) (end stopResult) {
-	if s.store.Journal == nil {
-		return end // startup has not opened the journal yet
-	}
+// stop closes the shard's logs and journals. It returns nil if a log could not be opened, because
+// only the journal has the state of that log.
+func (s *Shard) stop(t *task.Task) []storage.Closed {
 	// Wait until no task opens or writes a log.
 	s.finishApplying(t)
-	metadata := s.cluster.FinishMetadata(t)
-	logs := s.partitions.RetireAll()
-	if metadata != nil {
-		logs = append(logs, metadata)
+	s.cluster.FinishMetadata(t)
+	closed := s.store.CloseLogs(t, s.partitions.RetireAll(), s.partitions.Owns)
+	if s.ctx.Serving && !s.partitions.HostsAll() {
+		return nil
 	}
-	end.clean = s.ctx.Serving && s.partitions.HostsAll()
-	end.logs = make([]log.Left, len(logs))
-	// Closing a log writes files, so closing thousands sequentially would take too long.
-	task.Each(t, "close a log", len(logs), concurrentClosesMax, func(t *task.Task, i int) {
-		// The next startup recovers from a journal failure.
-		err := logs[i].Close(t)
-		left, ok := logs[i].Left()
-		end.clean = end.clean && err == nil && ok
-		end.logs[i] = left
-	})
-	if s.store.Journal.Close(t) != nil {
-		end.clean = false // as above
-	}
-	return end
+	return closed
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
+	"odradek/core/coordinator"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/wire"
@@ -33,6 +34,25 @@ func TestTransactionVerificationCanBeDisabled(t *testing.T) {
 		}
 		if got := kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode); got != want {
 			t.Errorf("%s=%s: %v, want %v", config.TransactionVerification, value, got, want)
+		}
+	}
+}
+
+// Kafka 4.0 sends markers without a transaction version. With version 2, one at the epoch under
+// verification ends the previous transaction. With older versions it ends this one.
+func TestUnversionedMarkerDuringVerification(t *testing.T) {
+	for _, version2 := range []bool{true, false} {
+		h := newTestNode(t, 1)
+		hosted := h.shard.partitions.Get(kafka.TopicPartition{Topic: h.topic})
+		code := hosted.Verify(coordinator.Producer{ID: 7, Epoch: 3}, version2, func() kafka.ErrorCode {
+			exchange[*kmsg.WriteTxnMarkersResponse](h.connect(), &kmsg.WriteTxnMarkersRequest{Version: 1,
+				Markers: []kmsg.WriteTxnMarkersRequestMarker{{ProducerID: 7, ProducerEpoch: 3,
+					Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{
+						{Topic: testTopic, Partitions: []int32{0}}}}}})
+			return kafka.None
+		})
+		if (code == kafka.None) != version2 {
+			t.Errorf("transaction version 2: %v; verification: %v", version2, code)
 		}
 	}
 }

@@ -115,7 +115,7 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 			return nil, kafka.ErrIneligibleReplica
 		}
 	}
-	if c.rejectsFullJoiners() {
+	if c.addsOffline() || c.rejectsFullJoiners() {
 		return nil, kafka.ErrIneligibleReplica
 	}
 	c.recovered = !recovering

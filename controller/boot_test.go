@@ -31,46 +31,28 @@ func TestBootstrapIsWrittenOnce(t *testing.T) {
 	}
 }
 
-// A log that has no transaction.version gets it at the next start, unless another broker does not
-// know it.
-func TestTransactionVersionIsMadeUpFor(t *testing.T) {
-	known := []record.Feature{{Name: "transaction.version", Max: 2}}
-	for _, c := range []struct {
-		metadataVersion int16
-		others          []record.Feature
-		want            bool
-	}{{23, known, false}, {24, known, true}, {30, known, true}, {30, nil, false}} {
+// Only the upgrade of an older Odradek node enables group.version and transaction.version.
+func TestBootstrapOfAnExistingLog(t *testing.T) {
+	older := &record.RegisterBrokerRecord{BrokerID: 1, BrokerEpoch: 9}
+	for name, c := range map[string]struct {
+		history            []record.Record
+		group, transaction int16
+	}{
+		"upgraded": {[]record.Record{older}, 1, 2},
+		"upgraded before another broker": {[]record.Record{older,
+			&record.RegisterBrokerRecord{BrokerID: 2, BrokerEpoch: 1}}, 1, 0},
+		"left off by Kafka 4.3, and since restarted": {nil, 0, 0},
+		"from Kafka 4.0": {[]record.Record{older,
+			&record.FeatureLevelRecord{Name: "metadata.version", Level: 25}}, 0, 0},
+	} {
 		n := newNode(t)
-		n.apply(t, []record.Record{
-			&record.RegisterBrokerRecord{BrokerID: 1, BrokerEpoch: 1},
-			&record.RegisterBrokerRecord{BrokerID: 2, BrokerEpoch: 1, Fenced: true, Features: c.others},
-			&record.FeatureLevelRecord{Name: "transaction.version", Level: 0},
-			&record.FeatureLevelRecord{Name: "metadata.version", Level: c.metadataVersion},
-		})
+		n.apply(t, append(c.history, &record.FeatureLevelRecord{Name: "group.version"},
+			&record.FeatureLevelRecord{Name: "transaction.version"}))
 		n.apply(t, controller.Bootstrap(n.view.Image, 1))
-		level, ok := n.view.Image.Feature("transaction.version")
-		if ok != c.want || ok && level != 2 {
-			t.Errorf("%+v: transaction.version %d, %v", c, level, ok)
-		}
-	}
-}
-
-// A log that has no group.version gets it at the next start: Apache Kafka would refuse the
-// members of its consumer groups. One that Kafka 3 may read again is left as it is.
-func TestGroupVersionIsMadeUpFor(t *testing.T) {
-	for metadataVersion, want := range map[int16]bool{21: false, 22: true, 30: true} {
-		n := newNode(t)
-		n.apply(t, []record.Record{
-			&record.FeatureLevelRecord{Name: "group.version", Level: 0},
-			&record.FeatureLevelRecord{Name: "metadata.version", Level: metadataVersion},
-		})
-		n.apply(t, controller.Bootstrap(n.view.Image, 1))
-		level, ok := n.view.Image.Feature("group.version")
-		if ok != want || ok && level != 1 {
-			t.Errorf("metadata.version %d: group.version %d, %v", metadataVersion, level, ok)
-		}
-		if level, _ := n.view.Image.Feature("metadata.version"); level != metadataVersion {
-			t.Errorf("metadata.version %d became %d", metadataVersion, level)
+		group, _ := n.view.Image.Feature("group.version")
+		transaction, _ := n.view.Image.Feature("transaction.version")
+		if group != c.group || transaction != c.transaction {
+			t.Errorf("%s: group.version %d, transaction.version %d", name, group, transaction)
 		}
 	}
 }

@@ -30,9 +30,6 @@ const (
 	TransactionVersionMax     = 2
 	// transactionVersionFrom is the metadata.version from which on that may be, 4.0-IV2.
 	transactionVersionFrom = 24
-	// metadataVersionKafka4 is 4.0-IV0: Apache Kafka 4.0 and later know group.version, and
-	// what has this level is never read by an older one.
-	metadataVersionKafka4 = 22
 )
 
 // Features are the ranges that a broker registers and ApiVersions reports, by name.
@@ -47,30 +44,28 @@ func Features() []record.Feature {
 }
 
 // Bootstrap returns the records that a metadata log has to begin with and does not have yet.
-// group.version is also missing in one that is older than the consumer protocol here, and in one of
-// Apache Kafka's where the protocol was not in use; this broker serves it all the same. So it is
-// with transaction.version, unless there are brokers beside this one that do not have it yet.
+// An existing log gets group.version and transaction.version only if this node last ran an Odradek
+// version without them. The levels of a cluster that Apache Kafka created are never raised.
 // Only a new log gets the first users: one who was deleted must not come back. An existing log gets
 // share.version and streams.version from completeUpgrade.
 func Bootstrap(img *image.Image, self kafka.BrokerID,
 	firstUsers ...*record.UserScramCredentialRecord) []record.Record {
 	var missing []record.Record
-	level, ok := img.Feature(MetadataVersionFeature)
+	_, ok := img.Feature(MetadataVersionFeature)
 	if !ok {
-		level = MetadataVersionMax
 		missing = append(missing,
-			&record.FeatureLevelRecord{Name: MetadataVersionFeature, Level: level},
+			&record.FeatureLevelRecord{Name: MetadataVersionFeature, Level: MetadataVersionMax},
 			&record.FeatureLevelRecord{Name: ShareVersionFeature, Level: 1},
 			&record.FeatureLevelRecord{Name: StreamsVersionFeature, Level: 1})
 		for _, user := range firstUsers {
 			missing = append(missing, user)
 		}
 	}
-	if _, ok := img.Feature(GroupVersionFeature); !ok && level >= metadataVersionKafka4 {
+	if !ok || predates(img, self, GroupVersionFeature) {
 		missing = append(missing,
 			&record.FeatureLevelRecord{Name: GroupVersionFeature, Level: GroupVersionMax})
 	}
-	if _, ok := img.Feature(TransactionVersionFeature); !ok && level >= transactionVersionFrom &&
+	if (!ok || predates(img, self, TransactionVersionFeature)) &&
 		othersHave(img, self, TransactionVersionFeature) {
 		missing = append(missing,
 			&record.FeatureLevelRecord{Name: TransactionVersionFeature, Level: TransactionVersionMax})
@@ -81,6 +76,13 @@ func Bootstrap(img *image.Image, self kafka.BrokerID,
 	name := "Bootstrap records"
 	records := append([]record.Record{&record.BeginTransactionRecord{Name: &name}}, missing...)
 	return append(records, &record.EndTransactionRecord{})
+}
+
+// predates reports whether a feature is off because an older Odradek broker did not have it.
+func predates(img *image.Image, id kafka.BrokerID, feature string) bool {
+	_, on := img.Feature(feature)
+	b := img.Broker(id)
+	return !on && b != nil && rangeOf(b.Features, feature).Max == 0 && !comesFromKafka(img)
 }
 
 // othersHave reports whether all other brokers have a feature, those that may come back, too.
@@ -99,6 +101,8 @@ type Registration struct {
 	BrokerID kafka.BrokerID
 	// LogDir is the id of its log directory.
 	LogDir record.UUID
+	// LogDirs replaces LogDir on a broker with several log directories. It lists the online ones.
+	LogDirs []record.UUID
 	// Listeners are where it listens, with the ports that are really open.
 	Listeners []config.Listener
 	Rack      *string
@@ -124,6 +128,9 @@ func RegisterBroker(v View, registration Registration, next kafka.Offset,
 		Features:      Features(),
 		Rack:          registration.Rack,
 		LogDirs:       []record.UUID{registration.LogDir},
+	}
+	if registration.LogDirs != nil {
+		broker.LogDirs = registration.LogDirs
 	}
 	for _, listener := range registration.Listeners {
 		broker.Endpoints = append(broker.Endpoints, record.Endpoint{Name: listener.Name,
@@ -171,6 +178,9 @@ func RegisterBroker(v View, registration Registration, next kafka.Offset,
 // for lost with the other directory. Metadata without directories stay so.
 func (r *Registration) directories(topic kafka.TopicID, p kafka.Partition,
 	partition *image.Partition) []record.UUID {
+	if r.LogDirs != nil {
+		return nil // the broker sends AssignReplicasToDirs
+	}
 	at := slices.Index(partition.Replicas, r.BrokerID)
 	if at < 0 || at >= len(partition.Directories) || partition.Directories[at] == r.LogDir ||
 		slices.Contains(r.Missing, kafka.TopicPartition{Topic: topic, Partition: p}) {

@@ -23,7 +23,7 @@ func (s *Sessions) Decisions(now func() kafka.Instant) []Decision {
 		}, func(r *kmsg.BrokerRegistrationResponse, each func(*int16)) { each(&r.ErrorCode) }),
 		decides(func(v View, _ *kafka.Caller, q *kmsg.BrokerHeartbeatRequest) (
 			[]record.Record, *kmsg.BrokerHeartbeatResponse) {
-			return v.Heartbeat(s, now(), q)
+			return v.heartbeatWithDirs(s, now(), q)
 		}, func(r *kmsg.BrokerHeartbeatResponse, each func(*int16)) { each(&r.ErrorCode) }),
 		decides(RegisterController, func(r *kmsg.ControllerRegistrationResponse, each func(*int16)) {
 			each(&r.ErrorCode)
@@ -40,6 +40,8 @@ func Refuse(request kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 	case *kmsg.BrokerRegistrationResponse:
 		r.ErrorCode = int16(code)
 	case *kmsg.BrokerHeartbeatResponse:
+		r.ErrorCode = int16(code)
+	case *kmsg.AssignReplicasToDirsResponse:
 		r.ErrorCode = int16(code)
 	case *kmsg.AllocateProducerIDsResponse:
 		r.ErrorCode = int16(code)

@@ -21,8 +21,8 @@ type Decision struct {
 	Fail func(response kmsg.Response, code kafka.ErrorCode)
 }
 
-// Decisions lists the APIs whose requests the controller decides. AllocateProducerIds is
-// asked by brokers only, the others by clients.
+// Decisions lists the APIs whose requests the controller decides. AllocateProducerIds and
+// AssignReplicasToDirs come from brokers, the others from clients.
 func Decisions() []Decision {
 	createACLs, deleteACLs := aclDecisions()
 	return append(credentialDecisions(), []Decision{createACLs, deleteACLs,
@@ -71,6 +71,7 @@ func Decisions() []Decision {
 		decides(AllocateProducerIDs, func(r *kmsg.AllocateProducerIDsResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),
+		decides(assignReplicasToDirs, assignmentCodes),
 	}...)
 }
 
@@ -88,6 +89,17 @@ func reassignmentCodes(r *kmsg.AlterPartitionAssignmentsResponse, each func(*int
 	for _, topic := range r.Topics {
 		for i := range topic.Partitions {
 			each(&topic.Partitions[i].ErrorCode)
+		}
+	}
+}
+
+func assignmentCodes(r *kmsg.AssignReplicasToDirsResponse, each func(*int16)) {
+	each(&r.ErrorCode)
+	for _, dir := range r.Directories {
+		for _, topic := range dir.Topics {
+			for i := range topic.Partitions {
+				each(&topic.Partitions[i].ErrorCode)
+			}
 		}
 	}
 }

@@ -152,12 +152,13 @@ func (p *topicPage) partition(topic *image.Topic,
 	return entry
 }
 
-// OfflineReplicas returns the replicas of a partition whose broker is not there
-// or fenced, as Metadata reports them.
+// OfflineReplicas returns the replicas of a partition whose broker is unregistered or fenced, or
+// whose log directory is offline.
 func OfflineReplicas(img *image.Image, partition *image.Partition) []kafka.BrokerID {
 	var offline []kafka.BrokerID
 	for _, id := range partition.Replicas {
-		if broker := img.Broker(id); broker == nil || broker.Fenced {
+		if broker := img.Broker(id); broker == nil || broker.Fenced ||
+			!broker.HasOnlineDir(partition.Directory(id)) {
 			offline = append(offline, id)
 		}
 	}

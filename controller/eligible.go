@@ -41,8 +41,11 @@ func ClusterFeatures() []record.Feature {
 // standalone node. Once a broker has registered the feature, an operator may have turned it off.
 func BootstrapCluster(img *image.Image) []record.Record {
 	level, known := img.Feature(MetadataVersionFeature)
-	if _, on := img.Feature(EligibleFeature); on || known && level < eligibleFrom {
+	if _, on := img.Feature(EligibleFeature); on || known && level < ownMetadataFrom {
 		return nil
+	}
+	for range img.Controllers() {
+		return nil // it has been a cluster before, possibly of Apache Kafka
 	}
 	for b := range img.Brokers() {
 		if (View{Image: img}).hasFeature(b.ID, EligibleFeature) {

@@ -15,12 +15,13 @@ import (
 // leaveAll are the changes of all partitions when a broker is not there any more.
 func (v View) leaveAll(id kafka.BrokerID) (records []record.Record) {
 	for topic := range v.Image.Topics() {
+		unclean := v.unclean(topic)
 		for p, old := range topic.Partitions() {
 			if old.Leader != id && !slices.Contains(old.ISR, id) {
 				continue
 			}
 			c := v.changeOf(topic.ID, kafka.Partition(p), old)
-			c.gone, c.unclean = id, v.unclean(topic)
+			c.gone, c.unclean = id, unclean
 			if rest := without(old.ISR, id); len(rest) > 0 {
 				c.isr = rest
 			}

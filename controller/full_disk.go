@@ -22,9 +22,12 @@ func ReportFullDisk(q *kmsg.BrokerHeartbeatRequest) { q.UnknownTags.Set(diskFull
 
 // noteDisk stores what a heartbeat reports about the disk.
 func (s *Sessions) noteDisk(q *kmsg.BrokerHeartbeatRequest) {
-	full := false
+	s.diskFull[kafka.BrokerID(q.BrokerID)] = reportsFullDisk(q)
+}
+
+func reportsFullDisk(q *kmsg.BrokerHeartbeatRequest) (full bool) {
 	q.UnknownTags.Each(func(tag uint32, _ []byte) { full = full || tag == diskFullTag })
-	s.diskFull[kafka.BrokerID(q.BrokerID)] = full
+	return full
 }
 
 // IsFull reports whether a broker's last heartbeat reported a full disk. s may be nil.

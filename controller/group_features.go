@@ -27,6 +27,20 @@ func (v View) StreamsGroupsEnabled() bool {
 	return level > 0 && v.Layers().StreamsSettings().Protocol
 }
 
+// ConsumerGroupsEnabled reports whether every broker can coordinate groups of the consumer
+// protocol. Apache Kafka, unlike Odradek, requires group.version 1.
+func ConsumerGroupsEnabled(img *image.Image) bool {
+	if level, _ := img.Feature(GroupVersionFeature); level > 0 {
+		return true
+	}
+	for b := range img.Brokers() {
+		if !b.Fenced && registeredByKafka(b.Features) {
+			return false
+		}
+	}
+	return true
+}
+
 func isGroupFeature(name string) bool {
 	return name == ShareVersionFeature || name == StreamsVersionFeature
 }

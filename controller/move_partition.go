@@ -63,17 +63,17 @@ func lastHolders(p *image.Partition, stay []kafka.BrokerID) []kafka.BrokerID {
 		func(id kafka.BrokerID) bool { return !holds(id) })
 }
 
-// directoriesOf are the log directories of replicas: where they are, or the broker's first one.
+// directoriesOf are the log directories of replicas: where they are, or the broker's default.
 func (v View) directoriesOf(p *image.Partition, replicas []kafka.BrokerID) []record.UUID {
-	if len(p.Directories) != len(p.Replicas) {
+	if len(p.Directories) != len(p.Replicas) && !TracksDirectories(v.Image) {
 		return nil
 	}
 	places := make([]record.UUID, len(replicas))
 	for i, id := range replicas {
-		if at := slices.Index(p.Replicas, id); at >= 0 {
-			places[i] = p.Directories[at]
-		} else if b := v.Image.Broker(id); b != nil && len(b.LogDirs) > 0 {
-			places[i] = b.LogDirs[0]
+		if slices.Contains(p.Replicas, id) {
+			places[i] = p.Directory(id)
+		} else {
+			places[i] = defaultDirectory(v.Image.Broker(id))
 		}
 	}
 	return places

@@ -55,17 +55,13 @@ func without(list []kafka.BrokerID, id kafka.BrokerID) []kafka.BrokerID {
 		func(other kafka.BrokerID) bool { return other == id })
 }
 
-// mayLead reports whether a broker can lead a partition now: it is there, and so is its log. One
-// that registered when metadata.version knew no directories yet has none, and all may be there.
-// Source: Kafka, DirectoryId.isOnline.
+// mayLead reports whether a broker is active and its replica is in an online log directory.
 func (c *partitionChange) mayLead(id kafka.BrokerID) bool {
 	b := c.view.Image.Broker(id)
 	if b == nil || !b.Active() || id == c.gone || c.avoidsFull(id) {
 		return false
 	}
-	at := c.old.Directory(id)
-	return !at.IsAssigned() || len(b.LogDirs) == 0 || slices.Contains(b.LogDirs, at) ||
-		slices.Contains(c.directories, b.LogDirs[0])
+	return b.HasOnlineDir(c.directory(id))
 }
 
 // record returns the record, or nil if nothing changes.

@@ -35,6 +35,9 @@ type rack struct {
 func newPlacer(img *image.Image, random Random) *placer {
 	p := &placer{}
 	for broker := range img.Brokers() {
+		if isCordoned(broker) {
+			continue
+		}
 		r := p.rackOf(broker)
 		p.total++
 		if broker.Active() {
@@ -149,6 +152,10 @@ func checkAssignment(img *image.Image, replicas []kafka.BrokerID, replicationFac
 			return faultf(code, "The manual partition assignment includes broker %d, but no such"+
 				" broker is registered.", id)
 		}
+		if isCordoned(img.Broker(id)) {
+			return faultf(code, "The manual partition assignment includes broker %d, but all its log"+
+				" directories are cordoned.", id)
+		}
 		if i > 0 && sorted[i-1] == id {
 			return faultf(code, "The manual partition assignment includes the broker %d more than"+
 				" once.", id)
@@ -173,16 +180,13 @@ func inSync(img *image.Image, replicas []kafka.BrokerID) []kafka.BrokerID {
 	return isr
 }
 
-// newPartition is the record of a partition that has never been led. Its
-// replicas lie in the first log directory of each broker.
+// newPartition is the record of a partition that has never been led.
 func newPartition(img *image.Image, topic kafka.TopicID, partition kafka.Partition,
 	replicas, isr []kafka.BrokerID) *record.PartitionRecord {
 	assert.That(len(isr) > 0, "a new partition has a non-empty ISR")
 	directories := make([]record.UUID, len(replicas))
 	for i, id := range replicas {
-		if broker := img.Broker(id); broker != nil && len(broker.LogDirs) > 0 {
-			directories[i] = broker.LogDirs[0]
-		}
+		directories[i] = defaultDirectory(img.Broker(id))
 	}
 	return &record.PartitionRecord{
 		PartitionID: partition,

@@ -16,7 +16,7 @@ import (
 //
 //   - INCONSISTENT_CLUSTER_ID;
 //   - DUPLICATE_BROKER_REGISTRATION: another process has the same id and has been heard of. One
-//     that has the same log directory is its successor: nobody else can have opened that;
+//     that shares a log directory is its successor: nobody else can have opened that;
 //   - INVALID_REGISTRATION: log directories that cannot be, or are another broker's;
 //   - UNSUPPORTED_VERSION: a feature is finalized at a level that the broker does not know.
 //
@@ -27,10 +27,7 @@ func (v View) RegisterRequest(request *kmsg.BrokerRegistrationRequest, live bool
 	response.BrokerEpoch = -1
 	id := kafka.BrokerID(request.BrokerID)
 	before := v.Image.Broker(id)
-	dirs := make([]record.UUID, len(request.LogDirs))
-	for i := range request.LogDirs {
-		dirs[i] = request.LogDirs[i]
-	}
+	dirs := directoryIDs(request.LogDirs)
 	if before != nil && before.IncarnationID == record.UUID(request.IncarnationID) {
 		response.BrokerEpoch = int64(before.Epoch) // the answer was lost
 		return nil, response
@@ -53,11 +50,8 @@ func (v View) RegisterRequest(request *kmsg.BrokerRegistrationRequest, live bool
 			Host: listener.Host, Port: listener.Port,
 			Protocol: record.SecurityProtocol(listener.SecurityProtocol)})
 	}
-	for _, f := range request.Features {
-		broker.Features = append(broker.Features, record.Feature{Name: f.Name,
-			Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion})
-	}
-	records = append(records, v.with(records).moveDirectories(id, dirs)...)
+	broker.Features = featuresOf(request)
+	records = append(records, v.with(records).registerDirs(broker)...)
 	response.BrokerEpoch = int64(broker.BrokerEpoch)
 	records = append(records, broker)
 	if before != nil {
@@ -74,7 +68,7 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 	if len(dirs) == 0 {
 		return kafka.ErrInvalidRegistration
 	}
-	if live && before != nil && !slices.Equal(before.LogDirs, dirs) {
+	if live && before != nil && !hasAnyDir(before, dirs) {
 		return kafka.ErrDuplicateBrokerRegistration
 	}
 	for i, dir := range dirs {

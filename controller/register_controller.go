@@ -7,6 +7,9 @@ import (
 	"odradek/core/metadata/record"
 )
 
+// controllerRecordFrom is the first metadata.version with controller registrations, 3.7-IV0.
+const controllerRecordFrom = 15
+
 // RegisterController decides a ControllerRegistration request, version 0, by which a controller
 // tells where it listens and which levels of features it knows. The newest one of an id counts. A
 // node that is a broker, too, sends none: its registration as a broker says as much.
@@ -16,6 +19,11 @@ func RegisterController(v View, _ *kafka.Caller, request *kmsg.ControllerRegistr
 	[]record.Record, *kmsg.ControllerRegistrationResponse) {
 	response := request.ResponseKind().(*kmsg.ControllerRegistrationResponse)
 	response.ErrorMessage = kmsg.StringPtr("") // as Kafka's is
+	if level, ok := v.Image.Feature(MetadataVersionFeature); ok && level < controllerRecordFrom {
+		response.ErrorCode = int16(kafka.ErrUnsupportedVersion)
+		response.ErrorMessage = kmsg.StringPtr("Controller registration requires metadata.version 3.7.")
+		return nil, response
+	}
 	id := kafka.BrokerID(request.ControllerID)
 	before := v.Image.Controller(id)
 	if before != nil && before.IncarnationID == record.UUID(request.IncarnationID) {

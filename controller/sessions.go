@@ -15,7 +15,9 @@ import (
 // of each, and how far each has the metadata. The next controller begins with new ones.
 type Sessions struct {
 	timeout time.Duration
-	brokers []session
+	// slowTimeout replaces timeout for brokers with a long heartbeat interval.
+	slowTimeout time.Duration
+	brokers     []session
 	// These change only within a decision, so another decision may read them on a worker thread.
 	diskFull   map[kafka.BrokerID]bool
 	recoveries map[kafka.TopicPartition]*recovery
@@ -25,6 +27,8 @@ type session struct {
 	id    kafka.BrokerID
 	epoch kafka.BrokerEpoch
 	heard kafka.Instant
+	// slow is set for Apache Kafka and for a broker with SlowHeartbeatFeature.
+	slow bool
 	// silent is set while a broker that this controller found unfenced has not contacted it.
 	silent bool
 	// asking counts the heartbeats that wait for an answer: who waits can't send the next one.
@@ -39,21 +43,37 @@ type session struct {
 // NewSessions gives every broker that is not fenced half a session from now on: who died while
 // there was no controller would lead for ever otherwise (KAFKA-18138). Those who live speak to a
 // new controller at once, and the one who is silent may be the last controller, for which the
-// others have waited already.
+// others have waited already. A broker with slow heartbeats gets a whole session.
 func NewSessions(now kafka.Instant, timeout time.Duration, img *image.Image) *Sessions {
-	s := &Sessions{timeout: timeout, diskFull: map[kafka.BrokerID]bool{},
+	s := &Sessions{timeout: timeout, slowTimeout: timeout, diskFull: map[kafka.BrokerID]bool{},
 		recoveries: map[kafka.TopicPartition]*recovery{}}
 	for b := range img.Brokers() {
 		if !b.Fenced {
-			inherited := s.of(b.ID, b.Epoch)
+			inherited := s.of(b)
 			inherited.heard, inherited.silent = now.Plus(-timeout/2), true
+			if inherited.slow {
+				inherited.heard = now
+			}
 		}
 	}
 	return s
 }
 
+// SetSlowTimeout sets the session timeout of Apache Kafka brokers, and of brokers with
+// SlowHeartbeatFeature.
+func (s *Sessions) SetSlowTimeout(timeout time.Duration) { s.slowTimeout = timeout }
+
+// expiry returns when a session ends unless a heartbeat arrives.
+func (s *Sessions) expiry(b *session) kafka.Instant {
+	if b.slow {
+		return b.heard.Plus(s.slowTimeout)
+	}
+	return b.heard.Plus(s.timeout)
+}
+
 // of finds a broker's session, and begins one for another epoch of it.
-func (s *Sessions) of(id kafka.BrokerID, epoch kafka.BrokerEpoch) *session {
+func (s *Sessions) of(broker *image.Broker) *session {
+	id, epoch := broker.ID, broker.Epoch
 	at := slices.IndexFunc(s.brokers, func(b session) bool { return b.id == id })
 	if at < 0 {
 		at = len(s.brokers)
@@ -61,6 +81,8 @@ func (s *Sessions) of(id kafka.BrokerID, epoch kafka.BrokerEpoch) *session {
 	}
 	if b := &s.brokers[at]; b.epoch != epoch {
 		*b = session{id: id, epoch: epoch, metadata: kafka.NoOffset, leaves: kafka.NoOffset}
+		b.slow = registeredByKafka(broker.Features) ||
+			rangeOf(broker.Features, SlowHeartbeatFeature).Max > 0
 	}
 	return &s.brokers[at]
 }
@@ -104,7 +126,7 @@ func (s *Sessions) Excuse(busy time.Duration) {
 // Live reports whether a broker has been heard of.
 func (s *Sessions) Live(now kafka.Instant, id kafka.BrokerID) bool {
 	return slices.ContainsFunc(s.brokers, func(b session) bool {
-		return b.id == id && now < b.heard.Plus(s.timeout)
+		return b.id == id && now < s.expiry(&b)
 	})
 }
 
@@ -115,11 +137,10 @@ func (s *Sessions) Live(now kafka.Instant, id kafka.BrokerID) bool {
 func (s *Sessions) defersRegistration(now kafka.Instant, img *image.Image,
 	q *kmsg.BrokerRegistrationRequest) bool {
 	before := img.Broker(kafka.BrokerID(q.BrokerID))
-	if before == nil || before.Fenced || len(q.LogDirs) == 0 ||
-		!slices.Contains(before.LogDirs, record.UUID(q.LogDirs[0])) {
+	if before == nil || before.Fenced || !hasAnyDir(before, directoryIDs(q.LogDirs)) {
 		return false
 	}
-	own := s.of(before.ID, before.Epoch)
+	own := s.of(before)
 	own.silent = false
 	defers := slices.ContainsFunc(s.brokers, func(other session) bool {
 		b := img.Broker(other.id)
@@ -135,7 +156,7 @@ func (s *Sessions) defersRegistration(now kafka.Instant, img *image.Image,
 // what becomes of its partitions decides what can become of those of the next (KAFKA-13173).
 func (s *Sessions) Expired(now kafka.Instant, img *image.Image) (id kafka.BrokerID, ok bool) {
 	for b := range img.Brokers() {
-		if at := s.of(b.ID, b.Epoch); !b.Fenced && at.asking == 0 && now >= at.heard.Plus(s.timeout) {
+		if at := s.of(b); !b.Fenced && at.asking == 0 && now >= s.expiry(at) {
 			return b.ID, true
 		}
 	}
@@ -160,7 +181,7 @@ func (v View) Heartbeat(s *Sessions, now kafka.Instant, request *kmsg.BrokerHear
 		return nil, response
 	}
 	s.noteDisk(request)
-	at := s.of(b.ID, b.Epoch)
+	at := s.of(b)
 	at.heard, at.metadata = now, kafka.Offset(request.CurrentMetadataOffset)
 	response.IsCaughtUp = at.metadata >= kafka.Offset(b.Epoch)
 	response.IsFenced = b.Fenced
@@ -179,17 +200,48 @@ func (v View) Heartbeat(s *Sessions, now kafka.Instant, request *kmsg.BrokerHear
 			BrokerEpoch: b.Epoch, InControlledShutdown: record.Set}), response
 	case b.InControlledShutdown:
 		if at.leaves == kafka.NoOffset {
-			at.leaves = v.Next // another controller has begun it
+			at.leaves = v.Next - 1 // another controller began it, and no record may follow
 		}
 		response.ShouldShutdown = !v.leads(b.ID) && s.know(v.Image, at.leaves)
+		// The probe misses a JVM that is slow to exit, and a Kafka controller has no probe.
+		if response.ShouldShutdown && (RunsKafka(v.Image, b.ID) || v.hasKafkaVoter()) {
+			response.IsFenced = true
+			return v.Fence(b.ID), response
+		}
 	}
 	return nil, response
+}
+
+// Renew handles a heartbeat that changes nothing, from a broker that is active in both the
+// committed and the proposed metadata. The response depends on no uncommitted record, and Renew may
+// be called during another decision. It returns nil if the request needs View.Heartbeat.
+func (s *Sessions) Renew(now kafka.Instant, committed, proposed *image.Image,
+	q *kmsg.BrokerHeartbeatRequest) *kmsg.BrokerHeartbeatResponse {
+	at := s.known(q)
+	if at == nil || q.WantFence || q.WantShutdown {
+		return nil
+	}
+	if full, known := s.diskFull[at.id]; !known || full != reportsFullDisk(q) {
+		return nil
+	}
+	if changedDirs(committed, q) != nil || changedDirs(proposed, q) != nil {
+		return nil
+	}
+	for _, b := range []*image.Broker{committed.Broker(at.id), proposed.Broker(at.id)} {
+		if b == nil || b.Epoch != at.epoch || !b.Active() {
+			return nil
+		}
+	}
+	at.heard, at.metadata = now, kafka.Offset(q.CurrentMetadataOffset)
+	response := q.ResponseKind().(*kmsg.BrokerHeartbeatResponse)
+	response.IsFenced, response.IsCaughtUp = false, at.metadata >= kafka.Offset(at.epoch)
+	return response
 }
 
 // know reports whether all brokers that serve have the metadata up to an offset.
 func (s *Sessions) know(img *image.Image, upTo kafka.Offset) bool {
 	for b := range img.Brokers() {
-		if b.Active() && s.of(b.ID, b.Epoch).metadata < upTo {
+		if b.Active() && s.of(b).metadata < upTo {
 			return false
 		}
 	}

@@ -31,17 +31,20 @@ func (v View) RestartsUncleanly(request *kmsg.BrokerRegistrationRequest) bool {
 		return previous == UncleanEpoch
 	case previous < 0:
 		// Older versions neither store nor send the epoch. The flush policy that counts is that of
-		// the previous process.
-		return !v.hasFeature(id, DurableFeature)
+		// the previous process, but Apache Kafka does not replay its journal.
+		return !v.hasFeature(id, DurableFeature) || registeredByKafka(featuresOf(request))
 	}
 	// The directory is newer than the metadata after the loss of a majority of the voters.
 	return previous < before.Epoch
 }
 
 // excludeUnclean returns the records that remove a broker from every ISR and ELR. A partition left
-// with neither begins unclean recovery. moveDirectories handles replicas whose directory is gone.
+// with neither begins unclean recovery. registerDirs handles replicas whose directory is gone.
 func (v View) excludeUnclean(id kafka.BrokerID, dirs []record.UUID) (records []record.Record) {
 	level, _ := v.Image.Feature(MetadataVersionFeature)
+	// Without the ELR feature, a Kafka controller elects no leader for an empty ISR.
+	_, keepsELR := v.Image.Feature(EligibleFeature)
+	recovers := level >= eligibleFrom && (keepsELR || !v.hasKafkaVoter())
 	for topic := range v.Image.Topics() {
 		for p, old := range topic.Partitions() {
 			if at := old.Directory(id); len(old.Replicas) == 1 || !isCandidate(old, id) ||
@@ -50,7 +53,7 @@ func (v View) excludeUnclean(id kafka.BrokerID, dirs []record.UUID) (records []r
 			}
 			c := v.changeOf(topic.ID, kafka.Partition(p), old)
 			c.gone = id
-			last := !c.disqualify(id) && level >= eligibleFrom
+			last := !c.disqualify(id) && recovers
 			if last {
 				c.isr = []kafka.BrokerID{}
 			}

@@ -96,7 +96,7 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 		return invalid("Can't downgrade the version of this feature without setting the upgrade type" +
 			" to either safe or unsafe downgrade.")
 	case name == TransactionVersionFeature && level == 0:
-		// Level 0 can't be told from metadata that are older than the feature, which Bootstrap raises.
+		// A controller of an older version would raise level 0 when it becomes active.
 		return invalid("Use level 1: clients behave the same, and it persists across controller" +
 			" restarts.")
 	case name == TransactionVersionFeature:

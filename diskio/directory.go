@@ -1,6 +1,7 @@
 package diskio
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -52,6 +53,8 @@ type Options struct {
 	// FilesMax is the number of open files at which Create fails, or 0 for no limit. It keeps
 	// descriptors available for connections and directories.
 	FilesMax int64
+	// OpenFiles, if set, counts the open files of all directories that share FilesMax.
+	OpenFiles *atomic.Int64
 	// ShortReads emulates the non-blocking reads of Linux 5.9 and 5.10, for tests; see short.go.
 	ShortReads bool
 	// Tell, if set, is called on any thread when the disk becomes full or is no longer full.
@@ -75,7 +78,9 @@ type Directory struct {
 	// copiesOnWrite is set on Btrfs.
 	copiesOnWrite bool
 	// files is the number of open files on all shards.
-	files atomic.Int64
+	files *atomic.Int64
+	// created are the paths that did not exist before Open, innermost first.
+	created []string
 
 	mutex    sync.Mutex
 	reactors map[*task.Loop]Reactor
@@ -88,6 +93,7 @@ type Directory struct {
 // is already locked.
 func Open(path string, options Options) (*Directory, error) {
 	options.ShortReads = options.ShortReads || alwaysShortReads
+	created := missingPaths(path)
 	if err := mkdirAllDurable(path); err != nil {
 		return nil, fmt.Errorf("create log directory %s: %w", path, err)
 	}
@@ -104,7 +110,25 @@ func Open(path string, options Options) (*Directory, error) {
 		path: path, options: options, root: root, lock: lock, copiesOnWrite: isBtrfs(root),
 		workers: newWorkers(), reclaimer: newReclaimer(), aside: keepAside(root, options),
 		reactors: map[*task.Loop]Reactor{}, held: map[*File]bool{},
+		files: cmp.Or(options.OpenFiles, new(atomic.Int64)), created: created,
 	}, nil
+}
+
+// missingPaths returns the files and directories that Open would create.
+func missingPaths(dir string) (paths []string) {
+	note := func(path string) bool {
+		_, err := os.Lstat(path)
+		if errors.Is(err, os.ErrNotExist) {
+			paths = append(paths, path)
+		}
+		return errors.Is(err, os.ErrNotExist)
+	}
+	note(filepath.Join(dir, asideName))
+	note(filepath.Join(dir, lockName))
+	for dir = filepath.Clean(dir); dir != filepath.Dir(dir) && note(dir); {
+		dir = filepath.Dir(dir)
+	}
+	return paths
 }
 
 // Room returns the file system's space usage and reports whether it is known.
@@ -133,7 +157,13 @@ func mkdirAllDurable(path string) error {
 func (d *Directory) Path() string { return d.path }
 
 // Close waits for the workers and releases the lock. Every Disk must already be closed.
-func (d *Directory) Close() error {
+func (d *Directory) Close() error { return d.closeAndRemove(nil) }
+
+// Abandon is Close after a failed startup. If Open created the lock file, the reserve file or a
+// directory that is still empty, it removes them.
+func (d *Directory) Abandon() error { return d.closeAndRemove(d.created) }
+
+func (d *Directory) closeAndRemove(paths []string) error {
 	d.aside.close()
 	d.workers.close()
 	d.reclaimer.close()
@@ -143,6 +173,9 @@ func (d *Directory) Close() error {
 	}
 	for _, buffer := range d.buffers {
 		unmapBuffer(buffer)
+	}
+	for _, path := range paths {
+		_ = os.Remove(path) // fails for a directory with contents
 	}
 	return errors.Join(unix.Close(d.root), unix.Close(d.lock))
 }

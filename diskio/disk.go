@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -184,15 +186,18 @@ func (d *Disk) List(dir string) ([]env.Entry, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list %s: %w", dir, err)
 	}
-	opened := os.NewFile(uintptr(fd), dir)
-	names, err := opened.Readdirnames(-1)
-	if err == nil {
-		slices.Sort(names)
-	}
-	var entries []env.Entry
-	for _, name := range names {
-		var stat unix.Stat_t
-		if err == nil {
+	return d.listAndClose(fd, dir)
+}
+
+// listAndClose is List for an open directory. Any thread may call it.
+func (d *Disk) listAndClose(fd int, dir string) ([]env.Entry, error) {
+	opened := os.NewFile(uintptr(fd), filepath.Join(d.directory.path, dir))
+	found, err := opened.ReadDir(-1)
+	slices.SortFunc(found, func(a, b os.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
+	entries := slices.Grow([]env.Entry(nil), len(found))
+	for _, one := range found {
+		name, stat := one.Name(), unix.Stat_t{Mode: unix.S_IFDIR}
+		if err == nil && !one.IsDir() {
 			err = unix.Fstatat(fd, name, &stat, unix.AT_SYMLINK_NOFOLLOW)
 		}
 		if errors.Is(err, unix.ENOENT) {

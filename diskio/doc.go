@@ -2,7 +2,8 @@
 //
 // A Directory is a locked log directory. Each shard accesses it through its own Disk, which
 // delivers completions to the shard's thread through a Reactor. File syncs, directory syncs and
-// prefetches run on the Directory's worker goroutines.
+// prefetches run on the Directory's worker goroutines. Each Directory has its own workers and
+// rings, so a slow device does not hold up the queued I/O of another.
 //
 // # Linux backend
 //

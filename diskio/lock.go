@@ -24,6 +24,10 @@ func takeLock(root int, path string) (int, error) {
 	if err == nil {
 		err = excludeRecordLocks(fd)
 	}
+	var stat unix.Stat_t
+	if err == nil && unix.Fstat(fd, &stat) == nil && stat.Nlink == 0 {
+		err = unix.EAGAIN // the previous holder removed the file, so this lock excludes nobody
+	}
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
 		err = &InUseError{Path: path, PID: readPID(fd)}
 	}

@@ -81,6 +81,9 @@ func (c *conn) ready(events uint32) {
 	}
 	if events&(eventRead|eventPeerClosed|eventFailed) != 0 {
 		c.readable(events)
+		if c.lender != nil {
+			c.lender.FrameProgress(c.body.bytes[:c.have])
+		}
 	}
 }
 

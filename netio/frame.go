@@ -39,7 +39,6 @@ func (s *Shard) wrap(c *conn, b buffer, size int) *env.Frame {
 func (h *frameHome) Recycle(f *env.Frame) {
 	s := h.shard
 	s.framesOut--
-	s.releases++
 	s.deliveredBytes -= h.size
 	h.conn.delivered -= h.size
 	h.conn.count(-h.size)

@@ -51,6 +51,8 @@ type memory struct {
 	cached     [orderMax + 1][]buffer
 	large      []buffer
 	largeBytes int
+	// largeLimit is Config.PooledBytesMax.
+	largeLimit int64
 	// largeUsed counts what was taken from large since the last trim.
 	largeUsed int
 	// inUse counts buffers that have an owner.
@@ -205,7 +207,8 @@ func (m *memory) takeLarge(size int) buffer {
 }
 
 func (m *memory) giveLarge(b buffer) {
-	if m.largeBytes+len(b.bytes) > largeBytesMax {
+	total := int64(m.largeBytes + len(b.bytes))
+	if total > largeBytesMax || m.largeLimit > 0 && total > m.largeLimit {
 		unmapMemory(b.bytes)
 		return
 	}

@@ -33,6 +33,8 @@ type Config struct {
 	// ConnectionsMax is how many accepted connections the node has at once, whatever
 	// LimitConnections allows: the rest of the process needs descriptors, too. 0: any.
 	ConnectionsMax int
+	// PooledBytesMax, if positive, lowers the total size of the large free buffers that a shard keeps.
+	PooledBytesMax int64
 	// Refused, when set, is told on any thread why connections are refused, once a minute at
 	// most for each reason: ErrNodeFull, ErrTooMany or ErrTooManyOfHost.
 	Refused func(why error)
@@ -99,6 +101,7 @@ func Start(c Config) (*Node, error) {
 			n.Release()
 			return nil, fmt.Errorf("start shard %d: %w", i, err)
 		}
+		s.memory.largeLimit = c.PooledBytesMax
 		n.shards = append(n.shards, s)
 	}
 	n.running.Add(c.Shards)

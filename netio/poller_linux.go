@@ -32,6 +32,9 @@ type poller struct {
 	events []unix.EpollEvent
 	// millisOnly is set if epoll_pwait2 is missing (before Linux 5.11) or blocked by seccomp.
 	millisOnly bool
+	// timeout is the argument of epoll_pwait2. It must not move, as a stack variable could.
+	timeout unix.Timespec
+	idle    idleDetector
 }
 
 func newPoller() (*poller, error) {
@@ -106,19 +109,23 @@ func (p *poller) sleep(span time.Duration) int {
 }
 
 func (p *poller) wait(span time.Duration) (int, unix.Errno) {
+	call := unix.Syscall6
+	if p.idle.beginSleep(time.Now()) {
+		call = blockingSyscall
+	}
 	events := uintptr(unsafe.Pointer(unsafe.SliceData(p.events)))
 	if span == forever || p.millisOnly {
 		millis := -1
 		if span != forever {
 			millis = int(min((span+time.Millisecond-1)/time.Millisecond, 1<<30))
 		}
-		n, _, errno := unix.Syscall6(unix.SYS_EPOLL_PWAIT, uintptr(p.epoll), events,
+		n, _, errno := call(unix.SYS_EPOLL_PWAIT, uintptr(p.epoll), events,
 			uintptr(len(p.events)), uintptr(millis), 0, 0)
 		return int(n), errno
 	}
-	limit := unix.NsecToTimespec(int64(span))
-	n, _, errno := unix.Syscall6(unix.SYS_EPOLL_PWAIT2, uintptr(p.epoll), events,
-		uintptr(len(p.events)), uintptr(unsafe.Pointer(&limit)), 0, 0)
+	p.timeout = unix.NsecToTimespec(int64(span))
+	n, _, errno := call(unix.SYS_EPOLL_PWAIT2, uintptr(p.epoll), events,
+		uintptr(len(p.events)), uintptr(unsafe.Pointer(&p.timeout)), 0, 0)
 	return int(n), errno
 }
 

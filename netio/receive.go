@@ -35,6 +35,10 @@ const (
 	// What is left over is read in the next turn.
 	workPerTurnMax = 8 << 20
 	frameWork      = 2 << 10
+	// Connections with frames up to smallFrameBytes, such as heartbeats, share smallWorkReserve when
+	// bulk transfers have used up the turn. Sends of that size are never deferred.
+	smallFrameBytes  = 1 << 10
+	smallWorkReserve = workPerTurnMax / 8
 	// unprovenBytesMax is the buffer of a frame of which little has arrived;
 	// it grows by growthFactor as the bytes come.
 	unprovenBytesMax = 32 << 10
@@ -57,6 +61,8 @@ type receiving struct {
 	body buffer
 	size int
 	have int
+	// lender is set if body belongs to the door and not to the shard's pool.
+	lender env.StreamingDoor
 	// stash holds bytes behind a frame that could not be delivered:
 	// stash.bytes[stashFrom:stashTo]. Nothing is read while there are any.
 	stash     buffer
@@ -84,7 +90,7 @@ type receiving struct {
 // delivery stops.
 func (c *conn) readable(events uint32) {
 	budget := readBytesPerTurnMax
-	for c.shard.workLeft > 0 && (budget > 0 || budget > -finishBytesMax && c.missesMuch()) {
+	for c.hasWorkLeft() && (budget > 0 || budget > -finishBytesMax && c.missesMuch()) {
 		if !c.mayRead() {
 			if events&eventFailed != 0 && c.state != connEnded {
 				c.end(causeOf(pendingError(c.fd)))
@@ -131,10 +137,21 @@ func (c *conn) readable(events uint32) {
 	}
 }
 
+// hasWorkLeft reports whether the turn's budget allows another read.
+func (c *conn) hasWorkLeft() bool {
+	left := c.shard.workLeft
+	return left > 0 || left > -smallWorkReserve && max(c.latest, c.size) <= smallFrameBytes
+}
+
 // readInto chooses where the next bytes go: the rest of a large frame to its
-// own buffer, anything else to the scratch.
+// own buffer, anything else to the scratch. Over the limit, a read ends with the current length or
+// payload, so that each frame is admitted separately.
 func (c *conn) readInto(budget int) (into []byte, direct bool) {
-	if c.missesMuch() {
+	overLimit := c.overLimit()
+	if overLimit && c.body.bytes == nil {
+		return c.shard.scratch[:len(c.lengthBytes)-c.lengthHave], false
+	}
+	if c.missesMuch() || overLimit && c.have < c.size {
 		if !c.makeRoom() {
 			return nil, false
 		}
@@ -230,12 +247,30 @@ func (c *conn) takeNext(in []byte) (rest []byte) {
 		return rest[size:]
 	}
 	c.size, c.have = size, 0
-	if !c.swapBody(c.roomFor(len(rest))) {
+	if c.borrowBody() {
+		c.have = copy(c.body.bytes, rest)
+		return nil
+	}
+	room := len(rest)
+	if !c.overLimit() {
+		room = c.roomFor(room)
+	}
+	if !c.swapBody(room) {
 		c.end(errNoMemory)
 		return nil
 	}
 	c.have = copy(c.body.bytes, rest)
 	return nil
+}
+
+// borrowBody reports whether the door has provided the buffer of the current frame.
+func (c *conn) borrowBody() bool {
+	if door, ok := c.door.(env.StreamingDoor); ok && c.options.BufferedBytesMax == 0 {
+		if c.body.bytes = door.FrameBuffer(c.size); c.body.bytes != nil {
+			c.lender = door
+		}
+	}
+	return c.lender != nil
 }
 
 // takeLength completes the 4-byte length in front of a frame.
@@ -293,6 +328,11 @@ func (c *conn) charge(bytes int64) {
 func (c *conn) deliverBody() {
 	b, size := c.body, c.size
 	c.body, c.size, c.have = buffer{}, 0, 0
+	if c.lender != nil {
+		c.lender, c.latest = nil, size
+		c.door.Received(c, env.NewFrame(b.bytes, nil))
+		return
+	}
 	c.charge(0)
 	c.count(int64(size))
 	c.deliver(b, size)
@@ -376,11 +416,11 @@ func (c *conn) dropReceiving() {
 	s := c.shard
 	s.endExemption(c)
 	c.LiftFrameLimit()
-	if c.body.bytes != nil {
+	if c.body.bytes != nil && c.lender == nil {
 		s.memory.give(c.body)
 	}
 	c.charge(0)
-	c.body = buffer{}
+	c.body, c.lender = buffer{}, nil
 	c.dropStash()
 }
 

@@ -5,31 +5,58 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"odradek/internal/admission"
 )
 
-// stuckSpan is how long connections wait for room under BufferedBytesMax while
-// not one frame is released. Then those that hold the most are ended.
+// stuckSpan is how long the first connection in the queue waits for memory under BufferedBytesMax.
+// Then the connections that hold the most are closed.
 const stuckSpan = 10 * time.Second
 
 // errHeldRoom ends a connection that holds much while others wait for room.
 var errHeldRoom = errors.New("connection closed to free request memory for other connections")
 
-// admits reports whether a connection may be read although frames wait to be
-// released. Over the limit nobody is, but for one case: when what fills it are
-// frames in part, of which none will ever be released, one connection goes on.
-// If nothing comes of it, makeRoom makes room.
+// overLimit reports whether the shard's buffers have reached the connection's BufferedBytesMax.
+func (c *conn) overLimit() bool {
+	return c.options.BufferedBytesMax > 0 && c.shard.bufferedBytes >= c.options.BufferedBytesMax
+}
+
+// admits reports whether a connection may be read. Over the limit, the read must need no new memory
+// or fit in the reserve. If the buffers are mostly partial frames, which are never released, one
+// connection is exempt. If that does not help either, makeRoom closes connections.
 func (s *Shard) admits(c *conn) bool {
-	limit := c.options.BufferedBytesMax
-	if limit == 0 || s.bufferedBytes < limit {
+	if !c.overLimit() || c.readsInPlace() || c.takeReserve() {
 		return true
 	}
-	if s.deliveredBytes > 0 {
+	if !admission.Limit(c.options.BufferedBytesMax).AdmitsOversized(s.deliveredBytes) {
 		return false
 	}
 	if s.exempt == nil {
 		s.exempt = c
 	}
 	return s.exempt == c
+}
+
+// readsInPlace reports whether the next read needs no new memory: it reads a frame's length, or
+// the rest of a frame whose full size is already counted.
+func (c *conn) readsInPlace() bool {
+	if c.body.bytes == nil {
+		return c.encryption == nil // TLS reads whole records
+	}
+	return c.charged >= int64(c.size)
+}
+
+// takeReserve allocates the current frame from the reserve if it fits; see package admission.
+func (c *conn) takeReserve() bool {
+	if c.delivered > 0 {
+		return false
+	}
+	most := admission.Limit(c.options.BufferedBytesMax).ReserveFrameBytes(c.shard.bufferedBytes)
+	if c.body.bytes == nil {
+		// With TLS the size is unknown before a read, so the previous frame is the estimate.
+		return int64(min(cmp.Or(c.latest, scratchBytes), scratchBytes)) <= most
+	}
+	return int64(c.size) <= most && c.swapBody(c.size)
 }
 
 // endExemption lets another connection go on over the limit.
@@ -41,10 +68,14 @@ func (s *Shard) endExemption(c *conn) {
 
 // resumeWaiting resumes connections that waited for room, oldest first.
 func (s *Shard) resumeWaiting() {
-	for len(s.waitingForRoom) > 0 && s.admits(s.waitingForRoom[0]) {
-		c := s.waitingForRoom[0]
-		s.waitingForRoom[0] = nil
-		s.waitingForRoom = s.waitingForRoom[1:]
+	waiting := s.waitingForRoom[:0]
+	for i, c := range s.waitingForRoom {
+		s.waitingForRoom[i] = nil
+		if c.state == connOpen && !s.admits(c) {
+			waiting = append(waiting, c)
+			continue
+		}
+		s.queueAdvanced = s.queueAdvanced || i == 0
 		c.waitsForRoom = false
 		if c.state != connOpen {
 			s.endExemption(c)
@@ -55,6 +86,7 @@ func (s *Shard) resumeWaiting() {
 			s.endExemption(c)
 		}
 	}
+	s.waitingForRoom = waiting
 }
 
 // waitForRoom has a connection wait for room.
@@ -70,10 +102,10 @@ func (c *conn) waitForRoom() {
 	}
 }
 
-// watchRoom looks after stuckSpan whether any frame was released meanwhile.
+// watchRoom checks after stuckSpan whether the queue has advanced.
 func (s *Shard) watchRoom() {
 	s.watchingRoom = true
-	s.releasesSeen = s.releases
+	s.queueAdvanced = false
 	s.roomTimer.Set(s.loop.Now().Plus(stuckSpan))
 }
 
@@ -86,7 +118,7 @@ func (s *Shard) makeRoom() {
 	if len(s.waitingForRoom) == 0 || s.closing {
 		return
 	}
-	if s.releases == s.releasesSeen {
+	if !s.queueAdvanced {
 		limit := s.waitingForRoom[0].options.BufferedBytesMax
 		excess := s.bufferedBytes - limit/2
 		holders := slices.Clone(s.conns)

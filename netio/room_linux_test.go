@@ -37,47 +37,111 @@ func connected(t *testing.T, s *Shard, door env.Door, options *env.Options) (c *
 	return c, pair[1]
 }
 
-// One connection has requests that wait for ever and fill the room; others wait for
-// that. When nothing has been released for a while, it is the one to go.
-func TestWhoHoldsWhatOthersWaitForIsEnded(t *testing.T) {
+// limitedShard is a shard with a limit of 1 KiB, whose door releases nothing.
+type limitedShard struct {
+	*Shard
+	keeping
+	t *testing.T
+}
+
+func newLimitedShard(t *testing.T) *limitedShard {
 	s, err := newShard(&Node{count: 1}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.release()
-	door := new(keeping)
+	t.Cleanup(s.release)
+	return &limitedShard{Shard: s, t: t}
+}
+
+// receive opens a connection that sends frames of these sizes, and reads what the shard admits.
+func (s *limitedShard) receive(sizes ...int) *conn {
 	options := &env.Options{FrameBytesMax: 1 << 20, BufferedBytesMax: 1 << 10}
-	hoarder, hoards := connected(t, s, door, options)
-	modest, asks := connected(t, s, door, options)
-	send := func(c *conn, peer, size int) {
+	c, peer := connected(s.t, s.Shard, &s.keeping, options)
+	s.t.Cleanup(func() { c.end(env.ErrClosed) })
+	for _, size := range sizes {
 		frame := binary.BigEndian.AppendUint32(nil, uint32(size))
 		if _, err := unix.Write(peer, append(frame, make([]byte, size)...)); err != nil {
-			t.Fatal(err)
+			s.t.Fatal(err)
 		}
-		s.workLeft = workPerTurnMax
-		c.readable(eventRead)
 	}
-	send(modest, asks, 100)
-	send(hoarder, hoards, 2<<10)
-	send(modest, asks, 100)
-	if len(door.frames) != 2 || !modest.waitsForRoom {
-		t.Fatalf("%d frames came in, and there is room for 2", len(door.frames))
+	s.workLeft = workPerTurnMax
+	c.readable(eventRead)
+	return c
+}
+
+// Produce requests that wait for replication must not block the fetches that complete them.
+func TestSmallRequestsPassAFullShard(t *testing.T) {
+	s := newLimitedShard(t)
+	s.receive(1024)
+	for range 20 {
+		if producer := s.receive(600); producer.holds() != 0 {
+			t.Fatalf("a waiting connection holds %d bytes", producer.holds())
+		}
 	}
-	door.frames[0].Release()
-	s.makeRoom()
-	if hoarder.state == connEnded {
-		t.Fatal("ended although a request was answered meanwhile")
+	follower := s.receive(100, 101)
+	if follower.holds() != 100 {
+		t.Fatalf("the follower holds %d bytes, want only its first request", follower.holds())
 	}
+	s.keeping.frames[1].Release()
+	s.resumeWaiting()
+	follower.readable(eventRead)
+	if follower.delivered != 101 || len(s.waitingForRoom) != 20 {
+		t.Errorf("%d bytes delivered, %d connections wait", follower.delivered, len(s.waitingForRoom))
+	}
+}
+
+func TestLongPollDoesNotBlockAnOversizedFrame(t *testing.T) {
+	s := newLimitedShard(t)
+	s.receive(100)
+	if c := s.receive(100_000); c.delivered != 100_000 {
+		t.Errorf("%d bytes delivered", c.delivered)
+	}
+}
+
+// The largest holder is closed if the queue does not advance, even while small requests pass.
+func TestStuckQueueClosesTheLargestHolder(t *testing.T) {
+	s := newLimitedShard(t)
+	holder := s.receive(2048)
+	s.receive(100, 100)
+	waiter := s.receive(600)
+	s.keeping.frames[1].Release()
+	s.resumeWaiting()
+	if s.makeRoom(); holder.state == connEnded {
+		t.Fatal("closed although the queue has advanced")
+	}
+	s.receive(100)
+	s.keeping.frames[2].Release()
+	s.resumeWaiting()
 	s.makeRoom()
 	s.notifyAllClosed()
-	if len(door.causes) != 1 || !errors.Is(door.causes[0], errHeldRoom) {
-		t.Fatalf("ended were: %v", door.causes)
+	if len(s.causes) != 1 || !errors.Is(s.causes[0], errHeldRoom) {
+		t.Fatalf("closed with %v", s.causes)
 	}
-	door.frames[1].Release() // as its owner does when it hears of the end
+	s.keeping.frames[0].Release()
 	s.resumeWaiting()
-	modest.readable(eventRead)
-	if len(door.frames) != 3 || s.bufferedBytes != 100 || modest.holds() != 100 {
-		t.Errorf("%d frames came in, %d bytes are held", len(door.frames), s.bufferedBytes)
+	if waiter.readable(eventRead); waiter.delivered != 600 {
+		t.Errorf("%d bytes delivered", waiter.delivered)
 	}
-	modest.end(env.ErrClosed)
+}
+
+func TestSmallFramesPassAnExhaustedTurn(t *testing.T) {
+	for size, passes := range map[int]bool{smallFrameBytes / 2: true, 2 * smallFrameBytes: false} {
+		s := newLimitedShard(t)
+		c, peer := connected(t, s.Shard, &s.keeping, &env.Options{FrameBytesMax: 1 << 20})
+		frame := append(binary.BigEndian.AppendUint32(nil, uint32(size)), make([]byte, size)...)
+		for _, s.workLeft = range []int{workPerTurnMax, 0} {
+			if _, err := unix.Write(peer, frame); err != nil {
+				t.Fatal(err)
+			}
+			c.readable(eventRead)
+		}
+		c.Send([]env.Chunk{{Bytes: frame}})
+		s.sendLeft = 0
+		s.flush()
+		received := len(s.keeping.frames)
+		if (received == 2) != passes || (c.unsent == 0) != passes || (len(s.dirty) == 0) != passes {
+			t.Errorf("%d bytes: received %d frames, %d bytes are unsent", size, received, c.unsent)
+		}
+		c.end(env.ErrClosed)
+	}
 }

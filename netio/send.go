@@ -64,6 +64,8 @@ type sending struct {
 	dirty bool
 	// blocked is set while the socket's send buffer is full.
 	blocked bool
+	// bufferFixed is set once growSendBuffer has nothing more to do.
+	bufferFixed bool
 	// warming is set while a task prefetches the next range.
 	warming bool
 	// lagged is set from a full socket until the queue is empty. During that time queued ranges may
@@ -338,6 +340,7 @@ func (c *conn) checkSend(errno unix.Errno) bool {
 func (c *conn) block() {
 	c.blocked = true
 	c.lagged = true
+	c.bufferFixed = c.bufferFixed || c.options.SendBufferBytes > 0 || growSendBuffer(c.fd)
 	c.watch(c.isReading())
 }
 

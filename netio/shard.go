@@ -43,8 +43,8 @@ type Shard struct {
 	// roomTimer runs, and watchingRoom is set, while connections are throttled; see makeRoom.
 	roomTimer    *task.Timer
 	watchingRoom bool
-	// releases counts released frames. releasesSeen is its value when roomTimer was set.
-	releases, releasesSeen uint64
+	// queueAdvanced is set if the first of waitingForRoom was resumed since roomTimer was set.
+	queueAdvanced bool
 
 	// scratch is the shared read buffer; see receive.go.
 	scratch     []byte
@@ -85,7 +85,7 @@ func newShard(n *Node, index int) (*Shard, error) {
 	s := &Shard{node: n, index: index, poller: p}
 	s.clock.start = n.start
 	s.loop = task.NewLoop(s.clock.read())
-	s.clock.loop = s.loop
+	s.clock.loop, s.loop.ReadClock = s.loop, s.clock.read
 	s.roomTimer = s.loop.NewTimer(s.makeRoom)
 	s.mail = mailboxes{shard: s, woken: make([]bool, n.count)}
 	for range n.count {
@@ -281,15 +281,16 @@ func (s *Shard) resume() {
 // flush sends the queued data of dirty connections, with one call each if possible.
 func (s *Shard) flush() {
 	s.dirtyNow, s.dirty = s.dirty, s.dirtyNow[:0]
-	for i, c := range s.dirtyNow {
-		if s.sendLeft <= 0 { // the remaining connections go first in the next turn
-			s.dirty = slices.Insert(s.dirty, 0, s.dirtyNow[i:]...)
-			clear(s.dirtyNow[i:])
-			break
+	deferred := s.dirtyNow[:0]
+	for _, c := range s.dirtyNow {
+		if s.sendLeft <= 0 && c.unsent > smallFrameBytes {
+			deferred = append(deferred, c)
+		} else {
+			c.flush()
 		}
-		s.dirtyNow[i] = nil
-		c.flush()
 	}
+	s.dirty = slices.Insert(s.dirty, 0, deferred...) // they go first in the next turn
+	clear(s.dirtyNow)
 	for i, c := range s.ending {
 		s.ending[i] = nil
 		c.end(nil)

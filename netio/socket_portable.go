@@ -251,3 +251,6 @@ func (b *sendBuffers) sendFile(s socket, file int, position int64, length int) (
 	}
 	return sent, 0
 }
+
+// growSendBuffer leaves the buffer to the operating system.
+func growSendBuffer(socket) (final bool) { return true }

@@ -31,6 +31,14 @@ const (
 	segmentBytesMax = 32767
 	// sendBufferLimits holds the minimum, initial and maximum size of autotuned send buffers.
 	sendBufferLimits = "/proc/sys/net/ipv4/tcp_wmem"
+	// explicitBufferLimit holds the largest SO_SNDBUF, which the kernel doubles.
+	explicitBufferLimit = "/proc/sys/net/core/wmem_max"
+	// autotunedBufferBytes is the kernel's default maximum for autotuned send buffers.
+	autotunedBufferBytes = 4 << 20
+	// distantBufferBytes is the largest SO_SNDBUF that growSendBuffer requests, for connections with
+	// a round-trip time of at least distantMicroseconds.
+	distantBufferBytes  = 16 << 20
+	distantMicroseconds = 10_000
 )
 
 // setBuffers applies the configured buffer sizes before connect or listen. Accepted sockets inherit
@@ -57,17 +65,37 @@ func sendBufferMax(fd int, options *env.Options) int {
 		}
 		return options.SendBufferBytes
 	}
-	const large = 4 << 20 // the kernel's own default
-	text, err := os.ReadFile(sendBufferLimits)
-	if err != nil {
-		return large
+	return lastNumber(sendBufferLimits, autotunedBufferBytes)
+}
+
+// growSendBuffer enlarges the full send buffer of a distant connection once autotuning has reached
+// its default maximum, if the system allows a larger explicit size. A connection sends at most one
+// buffer per round trip. It reports whether later calls would have no effect.
+func growSendBuffer(fd socket) (final bool) {
+	size, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF)
+	if err != nil || size < autotunedBufferBytes {
+		return false
 	}
-	if sizes := strings.Fields(string(text)); len(sizes) == 3 {
-		if size, err := strconv.Atoi(sizes[2]); err == nil {
-			return size
+	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+	if err != nil || info.Min_rtt < distantMicroseconds {
+		return false
+	}
+	allowed := min(lastNumber(explicitBufferLimit, 0), distantBufferBytes)
+	if 2*allowed > lastNumber(sendBufferLimits, autotunedBufferBytes) {
+		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, allowed) // best effort
+	}
+	return true
+}
+
+// lastNumber returns the last field of a sysctl file, or fallback if it is unreadable.
+func lastNumber(path string, fallback int) int {
+	text, err := os.ReadFile(path)
+	if fields := strings.Fields(string(text)); err == nil && len(fields) > 0 {
+		if n, err := strconv.Atoi(fields[len(fields)-1]); err == nil {
+			return n
 		}
 	}
-	return large
+	return fallback
 }
 
 // unpace disables pacing and returns the previous congestion control, or "" if it is unchanged.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"time"
 
 	"odradek/broker"
@@ -46,7 +47,11 @@ func (r *runner) logReady(listeners []config.Listener, report broker.Report) {
 		r.milestone("node %d listens on %s://%s", r.node.NodeID, l.Name, l.Address())
 	}
 	r.milestone("%d topics, %d partitions in %s, %d shards, ready after %v", report.Topics,
-		report.Partitions, r.node.LogDir, r.node.Shards, time.Since(r.started).Round(time.Millisecond))
+		report.Partitions, strings.Join(r.node.LogDirs, ","), r.node.Shards,
+		time.Since(r.started).Round(time.Millisecond))
+	if len(r.node.Directories()) > 1 {
+		r.milestone("metadata log in %s", r.node.LogDir)
+	}
 	r.milestone("%s", recoveryMessage(report))
 	if r.node.Cluster != nil {
 		noun := "node"
@@ -93,12 +98,12 @@ func stoppedMessage(ready, clean bool) string {
 }
 
 // logDiskSpace logs that the disk has become full or has free space again.
-func (r *runner) logDiskSpace(space diskio.Room) {
+func (r *runner) logDiskSpace(path string, space diskio.Room) {
 	level := env.LevelInfo
 	if space.Full {
 		level = env.LevelError
 	}
-	r.log.Log(level, space.String())
+	r.log.Log(level, space.String(), "directory", path)
 }
 
 func (r *runner) logRejectedConnection(cause error) {

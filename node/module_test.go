@@ -11,11 +11,10 @@ import (
 )
 
 var externalModule = flag.Bool("external-module", false,
-	"build and test the module of docs/embedding.md, which may download dependencies")
+	"build and test the modules in the manual, which may download dependencies")
 
-// The module consists of the page's code blocks that begin with a file name. See `make embedding`.
+// See `make embedding`.
 func TestDocumentedModule(t *testing.T) {
-	dir, checkout := t.TempDir(), must(filepath.Abs(".."))
 	page := string(must(os.ReadFile("../docs/embedding.md")))
 	directives := regexp.MustCompile(`(?m)^(go|godebug) .*\n`)
 	for _, line := range directives.FindAllString(string(must(os.ReadFile("../go.mod"))), -1) {
@@ -23,31 +22,64 @@ func TestDocumentedModule(t *testing.T) {
 			t.Errorf("docs/embedding.md lacks %q from go.mod", line)
 		}
 	}
-	if !*externalModule {
-		return
+	if *externalModule {
+		dir := testModule(t, documentedFiles("embedding.md"), "TestFailover")
+		checkNotLinked(t, runGo(t, dir, "list", "-deps", "-test"), `odradek/(sim|cmd|jepsen)|spf13`)
 	}
-	files := regexp.MustCompile("(?s)```\\w*\n// (\\w+\\.\\w+)\n(.*?)```")
-	for _, file := range files.FindAllStringSubmatch(page, -1) {
-		text := strings.Replace(file[2], "../odradek", `"`+checkout+`"`, 1)
-		if err := os.WriteFile(filepath.Join(dir, file[1]), []byte(text), 0o600); err != nil {
+}
+
+func TestDocumentedStreamsModule(t *testing.T) {
+	files := documentedFiles("streams.md")
+	for _, name := range []string{"main.go", "main_test.go"} {
+		if files[name] != string(must(os.ReadFile("../examples/wordcount/"+name))) {
+			t.Errorf("docs/streams.md differs from examples/wordcount/%s", name)
+		}
+	}
+	if *externalModule {
+		files["go.mod"] = documentedFiles("embedding.md")["go.mod"]
+		dir := testModule(t, files, "TestUnderFaults")
+		checkNotLinked(t, runGo(t, dir, "list", "-deps"), `odradek/(sim|broker)|pebble`)
+	}
+}
+
+// documentedFiles returns a page's code blocks that begin with a file name.
+func documentedFiles(page string) map[string]string {
+	blocks := regexp.MustCompile("(?s)```\\w*\n// (\\w+\\.\\w+)\n(.*?)```")
+	files := map[string]string{}
+	for _, block := range blocks.FindAllSubmatch(must(os.ReadFile("../docs/"+page)), -1) {
+		files[string(block[1])] = string(block[2])
+	}
+	return files
+}
+
+// testModule writes a module outside the checkout, and requires that the named test passes there.
+func testModule(t *testing.T, files map[string]string, test string) (dir string) {
+	dir = t.TempDir()
+	for name, text := range files {
+		text = strings.Replace(text, "../odradek", `"`+must(filepath.Abs(".."))+`"`, 1)
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	run := func(args ...string) string {
-		command := exec.CommandContext(t.Context(), "go", args...)
-		command.Dir = dir
-		output, err := command.CombinedOutput()
-		if err != nil {
-			t.Fatalf("go %v: %v\n%s", args, err, output)
-		}
-		return string(output)
-	}
-	run("mod", "tidy")
-	if output := run("test", "-v"); !strings.Contains(output, "--- PASS: TestFailover") {
+	runGo(t, dir, "mod", "tidy")
+	if output := runGo(t, dir, "test", "-v"); !strings.Contains(output, "--- PASS: "+test) {
 		t.Error(output)
 	}
-	unwanted := regexp.MustCompile(`odradek/(sim|cmd|jepsen).*|spf13.*`)
-	if found := unwanted.FindAllString(run("list", "-deps", "-test"), -1); found != nil {
+	return dir
+}
+
+func checkNotLinked(t *testing.T, packages, unwanted string) {
+	if found := regexp.MustCompile("("+unwanted+").*").FindAllString(packages, -1); found != nil {
 		t.Errorf("the module links %v", found)
 	}
+}
+
+func runGo(t *testing.T, dir string, args ...string) string {
+	command := exec.CommandContext(t.Context(), "go", args...)
+	command.Dir = dir
+	output, err := command.CombinedOutput()
+	if err != nil {
+		t.Fatalf("go %v: %v\n%s", args, err, output)
+	}
+	return string(output)
 }

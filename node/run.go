@@ -17,6 +17,7 @@ import (
 	"odradek/diskio"
 	"odradek/internal/logdir"
 	"odradek/internal/logging"
+	"odradek/internal/memlimit"
 	"odradek/internal/nodeopts"
 	"odradek/netio"
 	"odradek/netio/certs"
@@ -42,9 +43,10 @@ type runner struct {
 	log          *logging.Handler
 	started      time.Time
 	limits       descriptorLimits
+	memory       memlimit.Limit
 	metrics      *metrics.Server
 	certificates *certs.Store
-	directory    *diskio.Directory
+	directories  *logdir.Set
 	broker       broker.Config
 }
 
@@ -56,6 +58,7 @@ func (r *runner) run(ctx context.Context) (err error) {
 	defer r.log.Flush()
 	r.started = time.Now()
 	r.events().Info("starting", "version", metrics.Version(), "node", r.node.NodeID)
+	r.logMemoryLimit()
 	if r.options.Configured != nil {
 		r.options.Configured(r.node)
 	}
@@ -66,7 +69,7 @@ func (r *runner) run(ctx context.Context) (err error) {
 	if r.metrics, err = metrics.Listen(r.log, &r.node, r.layers().Telemetry()); err != nil {
 		return err
 	}
-	defer r.release()
+	defer func() { r.release(err) }()
 	var watchers sync.WaitGroup
 	defer watchers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -77,15 +80,17 @@ func (r *runner) run(ctx context.Context) (err error) {
 	return r.runWithSpace(ctx)
 }
 
-// open loads certificates and keys, and locks the log directory. The goroutines that it adds to
+// open loads certificates and keys, and locks the directories. The goroutines that it adds to
 // watchers run until ctx is done.
 func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error) {
 	if r.certificates, err = certs.Open(&r.node, r.layers(), r.log.Notice); err != nil {
 		return err
 	}
 	watchers.Go(func() { r.certificates.Watch(ctx) })
-	r.directory, err = logdir.Open(ctx, r.node.LogDir, diskio.Options{FilesMax: int64(r.limits.files),
-		Tell: r.logDiskSpace, NoReserve: r.options.NoReserve})
+	r.directories, err = logdir.OpenAll(ctx, &r.node, func(path string) diskio.Options {
+		return diskio.Options{FilesMax: int64(r.limits.files), NoReserve: r.options.NoReserve,
+			Tell: func(space diskio.Room) { r.logDiskSpace(path, space) }}
+	})
 	if err != nil {
 		return err
 	}
@@ -96,6 +101,7 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 		Certificates: r.certificates,
 		Journal:      journal.Options{FileBytes: r.options.JournalFileBytes},
 		SegmentsOpen: max(r.limits.segments/r.node.Shards, 1),
+		MemoryBytes:  r.memory.Bytes,
 		Telemetry:    r.metrics.ReceiveTelemetry,
 		Ready:        r.onReady,
 		Tell:         r.log.Notice,
@@ -107,23 +113,26 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 	if r.broker.SigningKeys, err = jwks.Watch(ctx, watchers, &r.node, r.log.Notice); err != nil {
 		return err
 	}
-	r.metrics.Attach(r.directory, r.certificates)
-	if err := logdir.ImportLinkedStartOffsets(r.node.LogDir); err != nil {
-		return fmt.Errorf("import the log start offsets of linked partitions: %w", err)
-	}
-	return nil
+	r.metrics.Attach(r.directories.Opened, r.certificates)
+	return r.directories.ImportStartOffsets()
 }
 
-func (r *runner) release() {
-	r.metrics.Close() // first, because a scrape uses the directory
-	if r.directory != nil {
-		_ = r.directory.Close() // everything that matters has been synced
+// release frees the resources of a run that ended with err.
+func (r *runner) release(err error) {
+	r.metrics.Close() // first, because a scrape uses the directories
+	switch {
+	case r.directories == nil:
+	case err != nil && !r.isReady():
+		r.directories.Abandon()
+	default:
+		r.directories.Close()
 	}
 }
 
 // runWithSpace calls runShards, and retries while startup fails on a full disk.
 func (r *runner) runWithSpace(ctx context.Context) error {
-	wait := &logdir.SpaceWait{Directory: r.directory, Shards: r.node.Shards, Log: r.events()}
+	wait := &logdir.SpaceWait{Directories: r.directories.Opened, Shards: r.node.Shards,
+		Log: r.events()}
 	for {
 		before := wait.Available()
 		err := r.runShards(ctx)
@@ -148,12 +157,14 @@ func (r *runner) runShards(ctx context.Context) (err error) {
 		Shards:          r.node.Shards,
 		KeepGOMAXPROCS:  true,
 		ConnectionsMax:  r.limits.connections,
+		PooledBytesMax:  r.pooledBytesMax(),
 		Refused:         r.logRejectedConnection,
 		TLS:             r.certificates,
 		HandshakeFailed: r.log.Notice,
-		OpenDisk:        func(s *netio.Shard) (netio.Disk, error) { return r.directory.Disk(s) },
+		OpenDisk:        func(s *netio.Shard) (netio.Disk, error) { return r.directories.Disks(s) },
 		Boot: func(w *env.World) {
 			w.Log = r.events()
+			w.Disk.(*logdir.Disks).Install(w)
 			if r.options.Boot != nil {
 				r.options.Boot(w)
 			}

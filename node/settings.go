@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"net"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
 	"odradek/internal/logdir"
+	"odradek/internal/memlimit"
 	"odradek/internal/nodeopts"
 	"odradek/netio"
 	"odradek/node/internal/join"
@@ -50,9 +50,9 @@ func (r *runner) configure(ctx context.Context) error {
 	}
 	r.configureSingleVoter()
 	r.configureWildcardHost(ctx)
+	r.memory = memlimit.Detect()
 	if r.node.Shards == 0 {
-		// Unlike NumCPU, GOMAXPROCS reflects a container's CPU quota.
-		r.node.Shards = runtime.GOMAXPROCS(0)
+		r.node.Shards = r.defaultShards()
 	}
 	return nil
 }

@@ -43,8 +43,11 @@ func (f *follower) forget() {
 // all followers count as caught up, because they have not yet had a chance to fetch. So does a
 // follower that has just joined the ISR.
 func (r *Replica) Assign(now kafka.Instant, a Assignment) {
+	if a.Version != r.version {
+		r.notifyChange()
+	}
 	before := r.followers
-	r.followers = make([]follower, 0, len(a.Replicas))
+	r.followers = make([]follower, 0, max(len(a.Replicas)-1, 0))
 	for _, id := range a.Replicas {
 		if id == r.self {
 			continue
@@ -116,6 +119,9 @@ func (r *Replica) FetchedBy(now kafka.Instant, id kafka.BrokerID, process kafka.
 	f, end := r.follower(id), r.Log.LogEndOffset()
 	if f == nil || r.role != Leader || offset > end {
 		return
+	}
+	if process != f.process || offset != f.end || start != f.start {
+		r.notifyChange()
 	}
 	switch {
 	case offset >= end:
@@ -223,7 +229,10 @@ func (r *Replica) Unanswered(p *Proposal) { p.asked = false }
 
 // ForgetHighWatermark resets the high watermark to the log start offset. Call it on a new Replica
 // of a replicated partition, whose log may end with uncommitted records.
-func (r *Replica) ForgetHighWatermark() { r.highWatermark = r.Log.LogStartOffset() }
+func (r *Replica) ForgetHighWatermark() {
+	r.highWatermark = r.Log.LogStartOffset()
+	r.notifyChange()
+}
 
 // Followed advances a follower's high watermark to the leader's, capped at its own flushed end
 // offset.
@@ -234,6 +243,7 @@ func (r *Replica) Followed(highWatermark kafka.Offset) {
 	before := r.highWatermark
 	r.highWatermark = max(before, min(highWatermark, r.Log.FlushedEndOffset()))
 	if r.highWatermark > before {
+		r.notifyChange()
 		r.waiting.watches.notify()
 	}
 }
@@ -252,6 +262,7 @@ func (r *Replica) FollowerLog(id kafka.BrokerID) (start, end kafka.Offset, known
 // Records deleted from the start are known to be committed.
 func (r *Replica) LogCut() {
 	r.highWatermark = min(max(r.highWatermark, r.Log.LogStartOffset()), r.Log.LogEndOffset())
+	r.notifyChange()
 }
 
 // IsSettled reports whether a new leader has committed all the records that it had when it was

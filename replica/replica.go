@@ -43,6 +43,8 @@ type Replica struct {
 
 	// waiting is empty unless the role is Leader, except for waiting.watches.
 	waiting waiting
+	// changeWatches end at the next change; see WatchChange.
+	changeWatches watchList
 	// stopAdvancing unsubscribes from the log's flush notifications.
 	stopAdvancing func()
 }
@@ -107,6 +109,7 @@ func (r *Replica) Append(b batch.Batch) (log.Appended, kafka.ErrorCode, error) {
 	appended, code, err := r.Log.Append(b, r.epoch)
 	assert.That(r.highWatermark <= r.Log.LogEndOffset(), "highWatermark <= logEndOffset")
 	r.waiting.followerWatches.notify()
+	r.notifyChange()
 	return appended, code, err
 }
 
@@ -119,6 +122,9 @@ func (r *Replica) advance() {
 	assert.That(r.highWatermark >= before, "the high watermark never decreases")
 	assert.That(r.LastStableOffset() >= stable, "the last stable offset never decreases")
 	moved := r.highWatermark > before
+	if moved || r.Log.FlushedStartOffset() != r.announcedStart || r.Log.Failed() != nil {
+		r.notifyChange()
+	}
 	r.waiting.deletions.release(r.LowWatermark())
 	r.waiting.flushes.release(own)
 	r.announceLogStart()

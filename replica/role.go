@@ -36,6 +36,9 @@ func (r *Replica) SetLeader(leader kafka.BrokerID, epoch kafka.LeaderEpoch) {
 	assert.That(epoch >= r.epoch, "the leader epoch never decreases")
 	assert.That(leader == r.leader || epoch > r.epoch, "an epoch has one leader")
 	began := epoch > r.epoch
+	if began {
+		r.notifyChange()
+	}
 	r.leader, r.epoch = leader, epoch
 	role := Follower
 	switch leader {
@@ -70,6 +73,7 @@ func (r *Replica) SetLeader(leader kafka.BrokerID, epoch kafka.LeaderEpoch) {
 
 // Retire takes the replica offline permanently after its partition is deleted.
 func (r *Replica) Retire() {
+	r.notifyChange()
 	if r.role == Leader {
 		r.endLeading(Offline)
 	}

@@ -30,7 +30,7 @@ const (
 // aim has the node crash at one of its next disk operations.
 func (n *Node) aim(k fault.Kind, value uint64) {
 	w := n.world
-	if n.disk.Aimed() || !n.Up() && k != fault.NodeCrashInRecovery {
+	if n.diskOf(value).Aimed() || !n.Up() && k != fault.NodeCrashInRecovery {
 		w.plan.Void(k)
 		return
 	}
@@ -40,12 +40,12 @@ func (n *Node) aim(k fault.Kind, value uint64) {
 	w.aims = append(w.aims, a)
 	after := w.Now().Plus(pick.Tail(aimedWithinTime))
 	count := 1 + int(pick.Below(aimedWithinOperations))
-	n.crashInIO(a, after, count, power)
+	n.crashInIO(n.diskOf(value), a, after, count, power)
 }
 
 // crashInIO crashes the node at its count-th disk operation after an instant.
-func (n *Node) crashInIO(a *aim, after kafka.Instant, count int, power bool) {
-	n.disk.AimCrash(after, count, func(in time.Duration) {
+func (n *Node) crashInIO(d *disk.Disk, a *aim, after kafka.Instant, count int, power bool) {
+	d.AimCrash(after, count, func(in time.Duration) {
 		if in == 0 {
 			n.hit(a, power)
 			return
@@ -74,7 +74,7 @@ func (n *Node) AimAtOneOf(places []disk.Place) bool {
 // DropAims gives up the crashes that still wait.
 func (w *World) DropAims() {
 	for _, n := range w.nodes {
-		n.disk.DropAims()
+		n.eachDisk((*disk.Disk).DropAims)
 	}
 	w.void()
 }
@@ -97,7 +97,7 @@ func (n *Node) aimAtOneOf(places []disk.Place, value uint64) {
 	a := &aim{kind: fault.NodeCrashAtPlace, where: fmt.Sprintf(" %s %s", moment, place)}
 	power := pick.OneIn(2)
 	w.aims = append(w.aims, a)
-	n.disk.AimAt(place, moment, func() { n.hit(a, power) })
+	n.diskOf(value).AimAt(place, moment, func() { n.hit(a, power) })
 }
 
 // failAtPlace has an operation fail when the node next comes to a place.
@@ -107,7 +107,7 @@ func (n *Node) failAtPlace(value uint64) {
 		n.world.plan.Void(fault.DiskErrorAtPlace)
 		return
 	}
-	n.disk.FailAt(place, value)
+	n.diskOf(value).FailAt(place, value)
 }
 
 // FailAtOneOf has an operation fail at one of some places, also when the faults are over.
@@ -116,7 +116,7 @@ func (n *Node) FailAtOneOf(places []disk.Place) {
 	w.plan.During(func() {
 		if v, fails := w.plan.Draw(fault.DiskErrorAtPlace, n.index); fails {
 			if place, there := drawPlace(places, v); there {
-				n.disk.FailAt(place, v)
+				n.diskOf(v).FailAt(place, v)
 				return
 			}
 			w.plan.Void(fault.DiskErrorAtPlace)
@@ -204,10 +204,10 @@ func (n *Node) aimAtRecovery() {
 	if v, aims := n.world.plan.Draw(fault.NodeCrashInRecovery, n.index); aims {
 		n.aim(fault.NodeCrashInRecovery, v)
 	}
-	n.disk.DropFailing(fault.DiskStartError)
+	n.dropFailing(fault.DiskStartError)
 	fail := func() {
 		if v, fails := n.world.plan.Draw(fault.DiskStartError, n.index); fails {
-			n.disk.FailAtStart(v)
+			n.diskOf(v).FailAtStart(v)
 		}
 	}
 	if n.failsStart {
@@ -221,9 +221,9 @@ func (n *Node) aimAtRecovery() {
 // void settles the aims that never found an operation.
 func (w *World) void() {
 	for _, n := range w.nodes {
-		n.disk.DropFailing(fault.DiskStartError)
-		n.disk.DropFailing(fault.DiskErrorAtPlace)
-		n.disk.DropFailing(fault.NodeAfterTransition)
+		n.dropFailing(fault.DiskStartError)
+		n.dropFailing(fault.DiskErrorAtPlace)
+		n.dropFailing(fault.NodeAfterTransition)
 	}
 	for _, a := range w.aims {
 		if !a.over {
@@ -231,4 +231,9 @@ func (w *World) void() {
 			w.plan.Void(a.kind)
 		}
 	}
+}
+
+// dropFailing cancels the pending disk errors of a kind.
+func (n *Node) dropFailing(by fault.Kind) {
+	n.eachDisk(func(d *disk.Disk) { d.DropFailing(by) })
 }

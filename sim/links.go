@@ -3,6 +3,7 @@ package sim
 import (
 	"time"
 
+	"odradek/sim/disk"
 	"odradek/sim/fault"
 	"odradek/sim/schedule"
 )
@@ -53,8 +54,8 @@ func (w *World) Relieve() {
 			w.Mend(n, other)
 		}
 		if n.restarts && !n.Up() {
-			n.disk.Heal()
-			n.disk.DropFailing(fault.DiskErrorAtPlace)
+			n.eachDisk((*disk.Disk).Heal)
+			n.dropFailing(fault.DiskErrorAtPlace)
 			w.scheduler.After(0, schedule.Start, n, nil, uint64(n.index), 0)
 		}
 	}

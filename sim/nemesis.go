@@ -7,6 +7,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/kafka"
 	"odradek/sim/chance"
+	"odradek/sim/disk"
 	"odradek/sim/fault"
 	"odradek/sim/schedule"
 )
@@ -147,7 +148,7 @@ func (m *nemesis) aimOutage(slow *Node, pick *chance.Stream) {
 	}
 	a, d := &aim{kind: fault.NodeOutage}, 10*time.Millisecond+pick.Tail(100*time.Millisecond)
 	w.aims = append(w.aims, a)
-	slow.disk.StallUntil(w.Now().Plus(d))
+	slow.drawDisk(pick).StallUntil(w.Now().Plus(d))
 	w.tell(slow.name, fault.NodeOutage.String(), "preceded by a disk stall for "+d.String(), 0, 0)
 	w.later(d, schedule.Fault, func() {
 		if !a.over {
@@ -181,16 +182,16 @@ func (m *nemesis) harmNode(k fault.Kind, n *Node, pick *chance.Stream) (bool, st
 		n.jump(jump(pick))
 		return true, "skew is now " + n.skew.String()
 	case fault.DiskFull:
-		left := int64(pick.Below(1 << 20))
-		m.world.faultEnds(d, n.disk.Unsqueeze)
+		left, full := int64(pick.Below(1<<20)), n.drawDisk(pick)
+		m.world.faultEnds(d, full.Unsqueeze)
 		if pick.OneIn(4) {
-			n.disk.TakeAll()
+			full.TakeAll()
 			return true, "no free or reserved space for " + d.String()
 		}
-		n.disk.Squeeze(left)
+		full.Squeeze(left)
 		return true, fmt.Sprintf("%d bytes free for %v", left, d)
 	case fault.DiskStall:
-		n.disk.StallUntil(m.world.Now().Plus(d))
+		n.drawDisk(pick).StallUntil(m.world.Now().Plus(d))
 		return true, "for " + d.String()
 	case fault.DiskBitRot:
 		return n.flipBit(pick.Uint64())
@@ -333,7 +334,7 @@ func (w *World) Calm() {
 	}
 	w.network.Heal()
 	for _, n := range w.nodes {
-		n.disk.Heal()
+		n.eachDisk((*disk.Disk).Heal)
 		if n.restarts && !n.Up() {
 			w.later(0, schedule.Start, n.Start)
 		}

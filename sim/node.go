@@ -28,9 +28,13 @@ type Node struct {
 	index  int
 	shards int
 	boot   Boot
-	disk   *disk.Disk
 	host   *network.Host
 	noise  chance.Stream
+	// disk is env.World.Disk, and the first of disks.
+	disk  *disk.Disk
+	disks []*disk.Disk
+	// LogDirs, when set, are the log directories of the next process.
+	LogDirs []LogDir
 	// Places, when set, are those that the program is known to come to on its disk: where
 	// crashes are aimed at.
 	Places []disk.Place
@@ -77,6 +81,7 @@ func (w *World) AddNode(name string, shards int, boot Boot) *Node {
 	}
 	n.host = w.network.AddHost(name)
 	n.disk = disk.New(w.scheduler, w.plan, n.index, name, w.config.Disk, n.noise.Fork("disk"))
+	n.disks = []*disk.Disk{n.disk}
 	w.nodes = append(w.nodes, n)
 	n.startIn(0)
 	return n
@@ -136,7 +141,7 @@ func (n *Node) Shards() int { return n.shards }
 // Incarnations counts the processes that the node has had.
 func (n *Node) Incarnations() int { return n.incarnations }
 
-// Disk is the node's disk.
+// Disk is the node's first disk.
 func (n *Node) Disk() *disk.Disk { return n.disk }
 
 // LastWord is the reason the program gave the last time it halted, or nil.
@@ -260,6 +265,7 @@ func (n *Node) newShard(index int) *shard {
 		Loop: lane.Loop, Clock: s, Random: &random{s.random}, Network: s.stack,
 		Disk: n.disk.Mount(lane), Shards: s, Trace: s, Halt: s.halt, Verifies: true, Log: s.log,
 	}
+	s.world.LogDirs = n.mountLogDirs(lane, s.world.Disk)
 	another := life.Fork("beside")
 	s.world.Beside = func(t *task.Task, work func()) {
 		// At the end of its time the work sees what others have done to its memory, if they
@@ -273,20 +279,20 @@ func (n *Node) newShard(index int) *shard {
 
 // Kill ends the node's process as kill -9 does.
 func (n *Node) Kill() {
-	n.end(n.host.Kill, n.disk.Kill)
+	n.end(n.host.Kill, (*disk.Disk).Kill)
 }
 
 // PowerLoss ends the node's process and its kernel.
 func (n *Node) PowerLoss() {
 	if n.KeepsCache != nil && n.KeepsCache() {
-		n.end(n.host.PowerLoss, n.disk.Kill)
+		n.end(n.host.PowerLoss, (*disk.Disk).Kill)
 		return
 	}
-	n.end(n.host.PowerLoss, n.disk.PowerLoss)
+	n.end(n.host.PowerLoss, (*disk.Disk).PowerLoss)
 }
 
 // end unwinds the program, then has its network and disk take the end in.
-func (n *Node) end(host, disk func()) {
+func (n *Node) end(host func(), disks func(*disk.Disk)) {
 	p := n.process
 	if p == nil {
 		return
@@ -301,7 +307,7 @@ func (n *Node) end(host, disk func()) {
 		assert.That(s.lane.Loop.Tasks() == 0, "no task outlives its process")
 	}
 	host()
-	disk()
+	n.eachDisk(disks)
 	if n.restarts && !n.world.closed {
 		n.startIn(n.restartDelay())
 	}
@@ -348,4 +354,13 @@ func (n *Node) Pause() (resume func()) {
 	}
 	s.begin()
 	return s.end
+}
+
+// Occupy queues tasks on a shard that each use the CPU for the given time.
+func (n *Node) Occupy(shard, tasks int, each time.Duration) {
+	for range tasks {
+		n.Spawn(shard, "use the CPU", func(*task.Task, *env.World) {
+			n.process.shards[shard].lane.Compute(each)
+		})
+	}
 }

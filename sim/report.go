@@ -72,7 +72,7 @@ func (w *World) Close() *Report {
 	r.Recording = w.Trace().Recording
 	r.Recording.Close()
 	for _, n := range w.nodes {
-		n.disk.Close()
+		n.eachDisk((*disk.Disk).Close)
 	}
 	for _, k := range fault.All() {
 		if t := w.plan.Tally(k); t.Planned > 0 {
@@ -97,7 +97,7 @@ func (c *Config) flags() (flags string) {
 func (w *World) placesReached() []disk.Reached {
 	var lists [][]disk.Reached
 	for _, n := range w.nodes {
-		lists = append(lists, n.disk.Reached())
+		n.eachDisk(func(d *disk.Disk) { lists = append(lists, d.Reached()) })
 	}
 	return disk.Merge(lists...)
 }
@@ -106,7 +106,9 @@ func (w *World) placesReached() []disk.Reached {
 func (w *World) endAll() {
 	for _, n := range w.nodes {
 		w.guard(n.Kill)
-		if open := n.disk.Open(); open > 0 {
+		open := 0
+		n.eachDisk(func(d *disk.Disk) { open += d.Open() })
+		if open > 0 {
 			w.failFor(ruleLeak, n.name, fmt.Sprintf("%d files are still open after the run", open))
 		}
 		if open := n.host.Connections(); open > 0 {

@@ -77,19 +77,20 @@ func (n *Node) harmAfter(where string, pick *chance.Stream) {
 		fault.NodeShardStall, fault.NetworkPartition, fault.DiskStall, fault.DiskFull,
 		fault.DiskErrorAtPlace}
 	effect := effects[pick.Below(uint64(len(effects)))]
-	if !allowed.Has(effect) || effect == fault.NodeCrashInIO && n.disk.Aimed() {
+	d := n.drawDisk(pick)
+	if !allowed.Has(effect) || effect == fault.NodeCrashInIO && d.Aimed() {
 		w.plan.Void(fault.NodeAfterTransition)
 		return
 	}
 	if effect == fault.DiskErrorAtPlace {
-		n.disk.FailSoon(fault.NodeAfterTransition, pick.Uint64())
+		d.FailSoon(fault.NodeAfterTransition, pick.Uint64())
 		return
 	}
 	a := &aim{kind: fault.NodeAfterTransition, where: where}
 	w.aims = append(w.aims, a)
 	if effect == fault.NodeCrashInIO {
 		steps := 1 + pick.Below(1<<pick.Below(transitionStepBits+1))
-		n.crashInIO(a, w.Now(), int(steps), allowed.Has(fault.NodePowerLoss) && !pick.OneIn(3))
+		n.crashInIO(d, a, w.Now(), int(steps), allowed.Has(fault.NodePowerLoss) && !pick.OneIn(3))
 		return
 	}
 	delay := time.Duration(pick.Below(1<<pick.Below(transitionDelayBits+1))) * time.Microsecond

@@ -1,6 +1,7 @@
 package fetchsession
 
 import (
+	"slices"
 	"time"
 
 	"odradek/core/assert"
@@ -85,11 +86,22 @@ func (c *Cache) Remove(id int32) {
 	if c.sessions[id] == nil {
 		return
 	}
+	c.sessions[id].removed = true
+	c.sessions[id].ActivateAll() // ends the subscriptions
 	delete(c.sessions, id)
 	for i, other := range c.ids {
 		if other == id {
 			c.ids = append(c.ids[:i], c.ids[i+1:]...)
 			break
+		}
+	}
+}
+
+// RemoveFunc ends the sessions for which remove returns true.
+func (c *Cache) RemoveFunc(remove func(*Session) bool) {
+	for _, id := range slices.Clone(c.ids) {
+		if remove(c.sessions[id]) {
+			c.Remove(id)
 		}
 	}
 }

@@ -2,7 +2,7 @@
 // partitions once; later requests and responses carry only changes.
 //
 // The package does no I/O, never waits and reads no clock. A Cache belongs to one shard. Read
-// cache.go, then session.go.
+// cache.go, then session.go and idle.go.
 //
 // Invariants: a session has no duplicate partitions. Its epoch only increases, wrapping from 2^31-1
 // to 1. The cache never exceeds its session limit.

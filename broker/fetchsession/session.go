@@ -38,6 +38,14 @@ type Partition struct {
 	logStartOffset kafka.Offset
 	// resolved is set once the topic was there.
 	resolved bool
+	// listed is set while the partition is in Session.active, and forgotten once it has left the
+	// session.
+	listed, forgotten bool
+	omissions         uint32
+	// subscription is set while the partition is idle.
+	subscription Subscription
+	// rank increases along the serving order.
+	rank uint64
 
 	prev, next *Partition
 	session    *Session
@@ -46,6 +54,9 @@ type Partition struct {
 // Session is one client's remembered list of partitions, in the order in which
 // they will be served.
 type Session struct {
+	// State is for the user of the cache.
+	State any
+
 	id       int32
 	epoch    int32
 	topicIDs bool
@@ -54,10 +65,17 @@ type Session struct {
 	last     *Partition
 	created  kafka.Instant
 	lastUsed kafka.Instant
+	// active holds the active partitions, and those that were active at the last call of Active.
+	active   []*Partition
+	lastRank uint64
+	removed  bool
 }
 
 // ID is what the client names the session by; never zero.
 func (s *Session) ID() int32 { return s.id }
+
+// Removed reports whether the session has been closed or evicted.
+func (s *Session) Removed() bool { return s.removed }
 
 // Len is the number of partitions.
 func (s *Session) Len() int { return len(s.index) }
@@ -82,6 +100,7 @@ func (p *Partition) Resolve(there bool) (everThere bool) {
 func (s *Session) want(key Key, wanted Wanted) {
 	if p := s.index[key]; p != nil {
 		p.Wanted = wanted
+		p.Activate()
 		if wanted.Follower {
 			p.highWatermark = kafka.NoOffset
 		}
@@ -94,17 +113,21 @@ func (s *Session) want(key Key, wanted Wanted) {
 		highWatermark: kafka.NoOffset, logStartOffset: kafka.NoOffset}
 	s.index[key] = p
 	s.append(p)
+	p.Activate()
 }
 
 func (s *Session) forget(key Key) {
 	if p := s.index[key]; p != nil {
 		delete(s.index, key)
 		s.unlink(p)
+		p.forgotten = true
+		p.unsubscribe()
 	}
 }
 
 func (s *Session) append(p *Partition) {
-	p.prev, p.next = s.last, nil
+	s.lastRank++
+	p.prev, p.next, p.rank = s.last, nil, s.lastRank
 	if s.last != nil {
 		s.last.next = p
 	} else {
@@ -153,7 +176,12 @@ func (s *Session) Tell(p *Partition, a Answered) (include bool) {
 		p.highWatermark = kafka.NoOffset
 		include = true
 	}
-	if a.Bytes > 0 {
+	if include {
+		p.Activate()
+	} else {
+		p.omissions++
+	}
+	if a.Bytes > 0 && !p.forgotten {
 		s.unlink(p)
 		s.append(p)
 	}

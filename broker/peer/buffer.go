@@ -1,5 +1,7 @@
 package peer
 
+import "slices"
+
 // oversizedMax is how many answers in a row may use less than a quarter of a buffer before it is
 // given up. Under load long answers and short ones take turns.
 const oversizedMax = 64
@@ -14,14 +16,19 @@ type answerBuffer struct {
 	oversized int
 }
 
-// copyOf copies an answer: over the last one, if that is free.
+// copyOf copies a response into the buffer.
 func (b *answerBuffer) copyOf(payload []byte) []byte {
-	if b.oversized++; len(payload) >= cap(b.bytes)/4 {
+	return append(b.take(len(payload))[:0], payload...)
+}
+
+// take returns memory for a response. It reuses that of the previous one if it is free.
+func (b *answerBuffer) take(size int) []byte {
+	if b.oversized++; size >= cap(b.bytes)/4 {
 		b.oversized = 0
 	}
 	if !b.free || b.oversized > oversizedMax {
 		*b = answerBuffer{}
 	}
-	b.bytes, b.free = append(b.bytes[:0], payload...), false
+	b.bytes, b.free = slices.Grow(b.bytes[:0], size)[:size], false
 	return b.bytes
 }

@@ -4,6 +4,9 @@
 // A Peer is a connection to one address of one node, and reconnects on demand. Responses arrive in
 // request order, so a long poll needs its own Peer.
 //
+// Each connection starts with ApiVersions, because the peer may be an older version or Apache
+// Kafka, and may have been replaced since the last connection.
+//
 // It never retries a request, because only the caller knows whether that is safe.
 //
 // Read peer.go, and see docs/architecture.md.

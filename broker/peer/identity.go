@@ -7,8 +7,6 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 const (
@@ -34,7 +32,7 @@ func (p *Peer) Expect(clusterID string, id kafka.BrokerID) *Peer {
 }
 
 // ExpectLazily is Expect for requests that are safe to send to any node. The first one on a
-// connection is not delayed, and its response is returned; the check follows it.
+// connection gets a response from whichever node is there; the check follows it.
 func (p *Peer) ExpectLazily(clusterID string, id kafka.BrokerID) *Peer {
 	p.lazy = true
 	return p.Expect(clusterID, id)
@@ -45,13 +43,13 @@ func (p *Peer) responded(c *connection, timeout time.Duration) {
 	if c.responded {
 		return
 	}
-	if c.responded = true; !p.lazy {
+	if c.responded = true; !p.lazy || p.MaxVersion(apiVersions) < identityVersion {
 		c.served = true
 		p.logSuccess(p.world.Loop.Now())
 		return
 	}
 	p.world.Loop.Spawn("verify a peer", func(t *task.Task) {
-		if err := p.verify(t, c, timeout); err != nil {
+		if err := p.negotiate(t, c, true, timeout); err != nil {
 			p.logFailure(t.Now(), err)
 			return
 		}
@@ -60,30 +58,9 @@ func (p *Peer) responded(c *connection, timeout time.Duration) {
 	})
 }
 
-// verify checks the identity on a new connection, and closes the connection if that fails.
-func (p *Peer) verify(t *task.Task, c *connection, timeout time.Duration) error {
-	done := false
-	defer func() { // also when the task is cancelled
-		if !done {
-			c.close()
-		}
-	}()
-	q := kmsg.NewPtrApiVersionsRequest()
-	q.Version, q.ClientSoftwareName, q.ClientSoftwareVersion = identityVersion, "odradek", "peer"
-	q.ClusterID, q.NodeID = &p.clusterID, int32(p.id)
-	response, err := c.roundTrip(t, q, timeout)
-	if err != nil {
-		return err
-	}
-	switch kafka.ErrorCode(response.(*kmsg.ApiVersionsResponse).ErrorCode) {
-	case kafka.None:
-	case kafka.ErrRebootstrapRequired:
-		p.dialAt = t.Now().Plus(wrongNodeBackoff)
-		return fmt.Errorf("%w: %s is not node %d of cluster %s", ErrWrongNode, c.conn.Remote(), p.id,
-			p.clusterID)
-	default:
-		c.expiresAt = t.Now().Plus(unverifiedLifetime)
-	}
-	done = true
-	return nil
+// wrongNode delays the next connection, and returns the error for c.
+func (p *Peer) wrongNode(now kafka.Instant, c *connection) error {
+	p.dialAt = now.Plus(wrongNodeBackoff)
+	return fmt.Errorf("%w: %s is not node %d of cluster %s", ErrWrongNode, c.conn.Remote(), p.id,
+		p.clusterID)
 }

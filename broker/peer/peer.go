@@ -1,16 +1,17 @@
 package peer
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 const (
@@ -42,6 +43,9 @@ type Peer struct {
 	// for that several times within their timeout, and at least every ProgressInterval if it is set.
 	OnProgress       func()
 	ProgressInterval time.Duration
+	// OnPartialFetch, if set, is called between tasks with the part of a Fetch response's body that
+	// has arrived. The response may never complete.
+	OnPartialFetch func(body []byte)
 
 	world     *env.World
 	address   env.Address
@@ -56,6 +60,9 @@ type Peer struct {
 	clusterID string
 	id        kafka.BrokerID
 	lazy      bool
+	// apis and software are from the latest ApiVersions response.
+	apis     []kmsg.ApiVersionsResponseApiKey
+	software Software
 	// dialAt is the earliest time for the next connection.
 	dialAt        kafka.Instant
 	responseBytes int
@@ -76,16 +83,28 @@ func (p *Peer) Address() env.Address { return p.address }
 // Connected reports whether there is a connection now.
 func (p *Peer) Connected() bool { return p.conn != nil }
 
-// Ask sends a request, in the version that it has, and waits for the response. The time until the
-// deadline is a timeout on lack of progress: it restarts with each step of connecting, and while a
-// large request or response is moving. What the response points to is the caller's, until it calls
-// Recycle. Errors wrap ErrGone; the connection has ended then.
+// Ask sends a request, in the version that VersionFor selects, and waits for the response. The time
+// until the deadline is a timeout on lack of progress: it restarts with each step of connecting,
+// and while a large request or response is moving. What the response points to is the caller's,
+// until it calls Recycle. Errors wrap ErrGone. Only ErrUnsupported may leave the connection open.
 func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.Response, error) {
 	timeout := deadline.Since(t.Now())
 	c, err := p.connect(t, deadline)
 	if err != nil {
 		p.logFailure(t.Now(), err)
 		return nil, fmt.Errorf("%w: connect to %s: %w", ErrGone, p.address, err)
+	}
+	version, err := p.VersionFor(q)
+	if err != nil {
+		if p.MaxVersion(q.Key()) < 0 && !c.served { // it may be the wrong listener
+			c.close()
+			p.logFailure(t.Now(), err)
+		}
+		return nil, fmt.Errorf("%w: %w", ErrGone, err)
+	}
+	if version != q.GetVersion() {
+		defer q.SetVersion(q.GetVersion())
+		q.SetVersion(version)
 	}
 	response, err := c.roundTrip(t, q, timeout)
 	if err != nil {
@@ -147,10 +166,8 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 			return nil, err
 		}
 		c.conn, p.conn = conn, c
-		if p.id != kafka.NoBroker && !p.lazy {
-			if err := p.verify(t, c, timeout); err != nil {
-				return nil, err
-			}
+		if err := p.negotiate(t, c, p.id != kafka.NoBroker && !p.lazy, timeout); err != nil {
+			return nil, err
 		}
 		return c, p.logIn(t, c, timeout)
 	}
@@ -163,6 +180,10 @@ type connection struct {
 	frame   []byte
 	next    int32
 	pending []*call
+	// inPlace is set if the current frame is read directly into Peer.answers.
+	inPlace bool
+	// woken is the value of next after the last Wake, which limits it to one per request.
+	woken int32
 	// renewAt is from when on it has to log in again before it sends.
 	renewAt kafka.Instant
 	// expiresAt is when it is replaced, see unverifiedLifetime.
@@ -219,7 +240,11 @@ func (c *connection) Closed(_ env.Conn, cause error) { c.end(cause) }
 
 // Received implements env.Door. Answers come in the order of their requests.
 func (c *connection) Received(_ env.Conn, frame *env.Frame) {
-	answer := c.peer.answers.copyOf(frame.Payload) // the decoded answer points into it
+	answer := frame.Payload // the decoded response points into it
+	if !c.inPlace {
+		answer = c.peer.answers.copyOf(answer)
+	}
+	c.inPlace = false
 	frame.Release()
 	if len(c.pending) == 0 {
 		c.close()
@@ -240,18 +265,24 @@ func (c *connection) Received(_ env.Conn, frame *env.Frame) {
 // errAnswer means that what came is not the answer that was due.
 var errAnswer = errors.New("cannot decode the response")
 
-// decode reads an answer. The header of ApiVersions never has tags (KIP-511).
-func decode(to *call, answer []byte) (kmsg.Response, error) {
-	const apiVersions = 18
+const apiVersions = 18
+
+// bodyOf checks and removes a response header. That of ApiVersions never has tags (KIP-511).
+func bodyOf(to *call, answer []byte) (body []byte, ok bool) {
 	if len(answer) < 4 || int32(binary.BigEndian.Uint32(answer)) != to.correlation {
-		return nil, errAnswer
+		return nil, false
 	}
-	body := answer[4:]
 	if to.request.IsFlexible() && to.request.Key() != apiVersions {
-		if len(body) == 0 || body[0] != 0 {
-			return nil, errAnswer
-		}
-		body = body[1:]
+		return bytes.CutPrefix(answer[4:], []byte{0})
+	}
+	return answer[4:], true
+}
+
+// decode decodes the response to a call.
+func decode(to *call, answer []byte) (kmsg.Response, error) {
+	body, ok := bodyOf(to, answer)
+	if !ok {
+		return nil, errAnswer
 	}
 	response := to.request.ResponseKind()
 	response.SetVersion(to.request.GetVersion())

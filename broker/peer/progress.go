@@ -78,6 +78,15 @@ func (p *Peer) Interrupt() {
 	}
 }
 
+// Wake sends an ApiVersions request after the one in flight, and discards its response. An Odradek
+// leader then completes a follower's long poll; other peers only respond in order.
+func (p *Peer) Wake() {
+	if c := p.conn; c != nil && !p.dialing && len(c.pending) > 0 && c.woken != c.next {
+		c.send(p.formatter, kmsg.NewPtrApiVersionsRequest())
+		c.woken = c.next
+	}
+}
+
 // ResponseBytes is how many bytes to request, up to most, so that a response takes only a few
 // progress intervals on this link. The peer takes the next request as its sign of life.
 func (p *Peer) ResponseBytes(most int) int { return min(most, p.responseBytes) }

@@ -6,7 +6,8 @@
 //	   the log, quorum-state, requests to other nodes, Machine.Leads / Ceded / Committed
 //
 // One task steps raft.Node and executes its effects in order, so that state is durable before any
-// message that depends on it is sent. Each outgoing request runs in its own task.
+// message that depends on it is sent. Each outgoing request runs in its own task. These tasks
+// are urgent, and overload.go keeps a slow disk or a local stall from causing an election.
 //
 // The voter set comes from the configuration or, with KIP-853, from the log; see voters.go. Only
 // the Machine interprets other records.

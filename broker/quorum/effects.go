@@ -26,6 +26,7 @@ func (q *Quorum) carryOut(t *task.Task, effect raft.Effect) error {
 		}
 		q.events.Put(raft.Flushed{})
 	case *raft.Store:
+		q.keepAlive()
 		return q.store(t, e.Answer)
 	case *raft.Install:
 		return q.install(t, e)
@@ -95,7 +96,10 @@ func (q *Quorum) send(e *raft.Send) {
 		q.events.Put(&raft.Failed{To: e.To, Request: e.Request})
 		return
 	}
-	q.World.Loop.Spawn("ask voter", func(t *task.Task) {
+	if _, fetches := e.Request.(*raft.Fetch); fetches {
+		q.flushing = nil
+	}
+	q.World.Loop.SpawnUrgent("ask voter", func(t *task.Task) {
 		wait := kafka.Milliseconds(q.Cluster.FetchMs)
 		if fetch, is := e.Request.(*raft.Fetch); is {
 			wait = fetch.MaxWait + answerPatience

@@ -40,6 +40,9 @@ func (q *Quorum) exchange(t *task.Task, to *peer.Peer, e *raft.Send, deadline ka
 		fetch.Topics[0].Partitions[0].PartitionMaxBytes = fetch.MaxBytes
 	}
 	response, err := to.Ask(t, request, deadline)
+	if vote, is := e.Request.(*raft.Vote); is && vote.Pre && errors.Is(err, peer.ErrUnsupported) {
+		return q.emulatePreVote(t, to, e.To, vote, deadline)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -205,6 +208,9 @@ func (q *Quorum) fetchMessage(r *raft.Fetch) kmsg.Request {
 	m.Version, m.ClusterID = fetchVersion, &q.ClusterID
 	m.ReplicaState.ID, m.ReplicaState.Epoch = int32(r.From.ID), -1
 	most := int32(q.World.Limit("fetched bytes of metadata", 1, fetchBytesMax))
+	if r == q.flushing {
+		most = 1 // the records will be discarded
+	}
 	m.MaxWaitMillis, m.MaxBytes = int32(r.MaxWait/time.Millisecond), most
 	m.SessionEpoch = -1
 	p := kmsg.NewFetchRequestTopicPartition()

@@ -59,6 +59,9 @@ type Config struct {
 	WithoutLost bool
 	// EpochMin is the ForkEpoch of this node's latest fork, or 0.
 	EpochMin kafka.LeaderEpoch
+	// FetchTimeout, if set, replaces Cluster.FetchMs as the time after which a silent leader or
+	// majority causes an election. It is called before each step.
+	FetchTimeout func() time.Duration
 }
 
 // Quorum is this node's part in the quorum. It belongs to one shard.
@@ -71,6 +74,10 @@ type Quorum struct {
 	ahead  []raft.Event
 	// flushed is set while a Flushed is among them.
 	flushed bool
+	// stepped is the time of the node's last step.
+	stepped kafka.Instant
+	// flushing is the request that keepAlive repeats. The node's next Fetch resets it to nil.
+	flushing *raft.Fetch
 	// contacts are the nodes that were asked for something.
 	contacts []contact
 	// directories are those that voters have named when they fetched last.
@@ -102,7 +109,7 @@ type question struct{ answer task.Future[*raft.Answer] }
 // Open makes the node's part of what is on its disk. Run begins it.
 func Open(t *task.Task, c Config) (*Quorum, error) {
 	q := &Quorum{Config: c, questions: map[int]*question{},
-		fetched: t.Now(), outsiders: map[kafka.BrokerID]bool{},
+		fetched: t.Now(), stepped: t.Now(), outsiders: map[kafka.BrokerID]bool{},
 		directories: map[kafka.BrokerID]kafka.TopicID{c.Self.ID: c.Self.Directory}}
 	state, err := q.loadState(t)
 	if err == nil && state.Epoch < c.EpochMin {
@@ -137,10 +144,15 @@ func (q *Quorum) Run(t *task.Task) error {
 	})
 	var event raft.Event
 	for !q.stopped {
+		q.excuseStall(t.Now())
+		if q.FetchTimeout != nil {
+			q.node.Timing.Fetch = q.FetchTimeout()
+		}
 		before := q.node.State()
 		for _, effect := range q.node.Step(t.Now(), event) {
 			err := q.carryOut(t, effect)
 			for isFull(err) {
+				q.flushing = nil
 				t.Sleep(roomPause)
 				err = q.carryOut(t, effect)
 			}
@@ -159,6 +171,7 @@ func (q *Quorum) Run(t *task.Task) error {
 		}
 		var err error
 		wake := max(q.node.Wake(), t.Now()+1) // others have their turn in any case
+		wake = min(wake, t.Now().Plus(q.tick()))
 		q.idle = true
 		if event, err = q.events.Take(t, wake, "the quorum"); err != nil {
 			event = nil // time has passed

@@ -1,7 +1,9 @@
 package quorum
 
 import (
-	"time"
+	"cmp"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/controller/raft"
 	"odradek/core/kafka"
@@ -9,8 +11,6 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/core/wire"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Vote answers a Vote request.
@@ -189,14 +189,10 @@ func (q *Quorum) Fetch(t *task.Task, asked *wire.FetchRequest) kmsg.Response {
 		return response
 	}
 	q.hearDirectory(asked.ReplicaID, from.ReplicaDirectoryID)
-	known := from.HighWatermark
-	if known == wire.NoHighWatermark {
-		known = kafka.NoOffset
-	}
 	answer := q.ask(t, &raft.Fetch{Epoch: from.CurrentLeaderEpoch,
 		From:          q.voter(int32(asked.ReplicaID), from.ReplicaDirectoryID),
 		Last:          raft.Position{Epoch: max(from.LastFetchedEpoch, 0), End: from.FetchOffset},
-		HighWatermark: known, MaxWait: time.Duration(asked.MaxWaitMillis) * time.Millisecond})
+		HighWatermark: from.HighWatermark, MaxWait: kafka.Milliseconds(int64(asked.MaxWaitMillis))})
 	p := kmsg.NewFetchResponseTopicPartition()
 	p.ErrorCode, p.HighWatermark = int16(answer.Code), int64(answer.HighWatermark)
 	p.LogStartOffset = int64(q.Log.LogStartOffset())
@@ -211,7 +207,9 @@ func (q *Quorum) Fetch(t *task.Task, asked *wire.FetchRequest) kmsg.Response {
 		p.SnapshotID.Epoch, p.SnapshotID.EndOffset = int32(answer.Snapshot.Epoch),
 			int64(answer.Snapshot.End)
 	default:
-		records, err := q.read(t, from.FetchOffset, min(int(from.MaxBytes), fetchBytesMax))
+		// Apache Kafka sets only the limit of the whole request.
+		bytesMax := cmp.Or(int(from.MaxBytes), int(asked.MaxBytes))
+		records, err := q.read(t, from.FetchOffset, min(bytesMax, fetchBytesMax))
 		if err != nil || q.Epoch() != answer.Epoch {
 			// What was read may be of another log than the one that was spoken of.
 			p.ErrorCode, records = int16(kafka.ErrNotLeaderOrFollower), nil
@@ -233,7 +231,7 @@ func (q *Quorum) leaderEndpoint(leader kafka.BrokerID) (at kmsg.FetchResponseBro
 	at = kmsg.NewFetchResponseBroker()
 	host, port, known := q.Endpoint(leader)
 	at.NodeID, at.Host, at.Port = int32(leader), host, int32(port)
-	return at, known && q.Dynamic()
+	return at, known
 }
 
 // Endpoint is where the controller of a voter listens.
@@ -298,6 +296,12 @@ func (q *Quorum) FetchSnapshot(t *task.Task, body *kmsg.FetchSnapshotRequest) km
 		p.Bytes = rest[:min(len(rest), max(int(body.MaxBytes), 0), snapshotBytesMax)]
 		q.events.Put(&raft.SnapshotPart{Peer: q.voter(body.ReplicaID, asked.ReplicaDirectoryID),
 			Epoch: kafka.LeaderEpoch(asked.CurrentLeaderEpoch)})
+	}
+	if host, port, known := q.Endpoint(kafka.BrokerID(p.CurrentLeader.LeaderID)); known &&
+		body.Version >= 1 {
+		at := kmsg.NewFetchSnapshotResponseNodeEndpoint()
+		at.NodeID, at.Host, at.Port = p.CurrentLeader.LeaderID, host, port
+		response.NodeEndpoints = append(response.NodeEndpoints, at)
 	}
 	topic := kmsg.NewFetchSnapshotResponseTopic()
 	topic.Topic = kafka.MetadataTopic

@@ -45,7 +45,7 @@ func (q *Quorum) WatchTransfer(conn env.Conn, to kafka.BrokerID, response kmsg.R
 		return
 	}
 	progress := &raft.SnapshotPart{Peer: q.voter(int32(to), q.DirectoryHeard(to)), Epoch: q.Epoch()}
-	q.World.Loop.Spawn("watch a transfer of metadata", func(t *task.Task) {
+	q.World.Loop.SpawnUrgent("watch a transfer of metadata", func(t *task.Task) {
 		timeout := kafka.Milliseconds(q.Cluster.FetchMs)
 		for moved := t.Now(); t.Now().Since(moved) < timeout; {
 			t.Sleep(q.progressInterval())

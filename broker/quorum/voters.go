@@ -37,8 +37,12 @@ func (q *Quorum) Voters() []record.VoterNode {
 
 // Dynamic reports whether the log says who votes, and not the settings (KIP-853). Only the log
 // names directories.
-func (q *Quorum) Dynamic() bool {
-	return len(q.Cluster.Voters) == 0 || slices.ContainsFunc(q.Voters(),
+func (q *Quorum) Dynamic() bool { return len(q.Cluster.Voters) == 0 || q.Reconfigurable() }
+
+// Reconfigurable reports whether the voters have directory IDs, as with kraft.version 1. Unlike
+// Dynamic, it is false on a node that has found a static quorum through its bootstrap servers.
+func (q *Quorum) Reconfigurable() bool {
+	return slices.ContainsFunc(q.Voters(),
 		func(v record.VoterNode) bool { return v.DirectoryID != record.UUID{} })
 }
 
@@ -186,6 +190,9 @@ func (q *Quorum) Remove(t *task.Task, voter record.Voter) kafka.ErrorCode {
 }
 
 func (q *Quorum) change(t *task.Task, change *raft.Change) kafka.ErrorCode {
+	if q.Leads() && !q.Reconfigurable() {
+		return kafka.ErrUnsupportedVersion
+	}
 	change.Tag = q.nextQuestion()
 	q.events.Put(change)
 	return q.answerTo(t, change.Tag).Code

@@ -66,7 +66,10 @@ func (f *follower) due(n *Node) {
 		n.send(n.peers[f.next%len(n.peers)].ID, n.question())
 		return
 	}
-	n.send(n.state.Leader, n.question())
+	// After a retry or a slow flush, a full long poll would outlast the fetch timeout.
+	q := n.question()
+	q.MaxWait = min(q.MaxWait, f.until.Since(n.now)/2)
+	n.send(n.state.Leader, q)
 }
 
 func (f *follower) wake(*Node) kafka.Instant { return f.until }

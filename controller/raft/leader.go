@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"math"
 	"slices"
 
 	"odradek/core/kafka"
@@ -30,6 +31,8 @@ type progress struct {
 	reminded kafka.Instant
 	// caughtUp is when it had the whole log last; 0 if never.
 	caughtUp kafka.Instant
+	// told is a lower bound of the high watermark in the response to its last Fetch.
+	told kafka.Offset
 }
 
 // parkedFetch waits for something to tell.
@@ -154,6 +157,11 @@ func (l *leader) fetch(n *Node, tag int, q *Fetch) {
 	default:
 		l.hear(n, q)
 		answer.HighWatermark = n.highWatermark
+		if q.HighWatermark == math.MaxInt64 {
+			f, assumed := l.progressOf(q.From), *q
+			assumed.HighWatermark, f.told = f.told, n.highWatermark
+			q = &assumed
+		}
 		if n.Log.End() == q.Last.End && q.HighWatermark >= n.highWatermark && q.MaxWait > 0 {
 			l.parked = append(l.parked, parkedFetch{tag, q, n.now.Plus(q.MaxWait)})
 			return

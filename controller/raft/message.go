@@ -69,7 +69,8 @@ type Fetch struct {
 	From  Voter
 	// Last is where that log ends.
 	Last Position
-	// HighWatermark is what the follower knows of it, or NoOffset.
+	// HighWatermark is what the follower knows of it, or NoOffset. Before Fetch version 18 it is
+	// math.MaxInt64, and the leader goes by what it has sent.
 	HighWatermark kafka.Offset
 	// MaxWait is how long the leader may wait for something to tell.
 	MaxWait time.Duration

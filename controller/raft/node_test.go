@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"math"
 	"testing"
 	"time"
 )
@@ -27,6 +28,20 @@ func TestElect(t *testing.T) {
 		w.settle(10 * time.Second)
 		if len(w.committed) != 3 {
 			t.Errorf("%d voters, the leader is gone: %s\n%v", voters, w.broken, w)
+		}
+	}
+}
+
+// Kafka before 4.1 does not report its high watermark. It gets a new one at once, and then waits.
+func TestFetchWithoutAHighWatermarkIsParked(t *testing.T) {
+	w := newWorld(1, 0, 1)
+	w.settle(time.Second)
+	n := w.machine(1).node
+	for tag, want := range []int{1, 0} {
+		effects := n.Step(n.now, &Asked{Tag: tag, Request: &Fetch{Epoch: n.State().Epoch,
+			From: Voter{ID: 9}, Last: n.Log.Durable(), HighWatermark: math.MaxInt64, MaxWait: longPoll}})
+		if len(effects) != want {
+			t.Errorf("fetch %d: %d responses, want %d", tag, len(effects), want)
 		}
 	}
 }

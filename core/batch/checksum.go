@@ -13,14 +13,28 @@ func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }
 
 // checksum is the CRC-32C of what the batch's CRC covers: everything from the
 // attributes on.
-func (b Batch) checksum() uint32 { return crc32.Checksum(b[attributesAt:], castagnoli()) }
+func (b Batch) checksum() uint32 { return updateChecksum(0, b[attributesAt:]) }
+
+// checksumStepBytes is the most that is passed to hash/crc32 at once. From 4,032 bytes on, its
+// amd64 code reads three distant streams, which is less than half as fast on data that is not in
+// the CPU cache. A step is seven of its shorter 504-byte rounds, plus 8 bytes for alignment.
+const checksumStepBytes = 7*504 + 8
+
+// updateChecksum extends a CRC-32C by p.
+func updateChecksum(sum uint32, p []byte) uint32 {
+	table := castagnoli()
+	for ; len(p) > checksumStepBytes; p = p[checksumStepBytes:] {
+		sum = crc32.Update(sum, table, p[:checksumStepBytes])
+	}
+	return crc32.Update(sum, table, p)
+}
 
 // checksumBeside is checksum for a batch whose records a survey of is due: it
 // takes the survey along, so that a large batch is brought into the cache once.
 func (b Batch) checksumBeside(s *surveyor) (sum uint32) {
 	for from := attributesAt; from < len(b); from += besideBytes {
 		end := min(from+besideBytes, len(b))
-		sum = crc32.Update(sum, castagnoli(), b[from:end])
+		sum = updateChecksum(sum, b[from:end])
 		s.walk(end - HeaderSize)
 	}
 	return sum

@@ -61,6 +61,16 @@ type Disk interface {
 	Full() bool
 }
 
+// LogDir is one entry of log.dirs.
+type LogDir struct {
+	// Path is the entry as it was configured.
+	Path string
+	// Disk is nil if Err is set.
+	Disk Disk
+	// Err is why the directory could not be opened. It is the same on every shard.
+	Err error
+}
+
 // Entry is a directory entry.
 type Entry struct {
 	Name string

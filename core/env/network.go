@@ -59,8 +59,8 @@ type Options struct {
 	// incoming frames are not delivered. This bounds the memory used for a client that does not read.
 	UnsentBytesMax int
 	// BufferedBytesMax limits the total size of the shard's unreleased frames, complete or partial.
-	// Above it, connections are not read, except that one frame is always admitted. Zero means no
-	// limit.
+	// Above it, only a bounded reserve of smaller frames and one frame of any size are admitted. Zero
+	// means no limit.
 	BufferedBytesMax int64
 	// SendBufferBytes and ReceiveBufferBytes are the kernel's socket buffer sizes (SO_SNDBUF and
 	// SO_RCVBUF), which the kernel may adjust. With zero or less, the kernel tunes them to the

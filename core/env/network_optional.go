@@ -7,6 +7,16 @@ type TransferConn interface {
 	InTransit() (sending, receiving int64)
 }
 
+// StreamingDoor is implemented by a Door that processes frames while they arrive. It is used only
+// without Options.BufferedBytesMax, and not necessarily for a frame that arrives in one piece.
+type StreamingDoor interface {
+	// FrameBuffer returns size bytes to read the next frame into, or nil to use a pooled buffer. The
+	// network writes to them until it passes them to Door.Received or the connection closes.
+	FrameBuffer(size int) []byte
+	// FrameProgress is called with the filled part of that buffer after more may have arrived.
+	FrameProgress(prefix []byte)
+}
+
 // NamedConn is implemented by a Conn that supports Options.TLS.
 type NamedConn interface {
 	// ServerName returns the host name from the client's TLS handshake (SNI), or "".

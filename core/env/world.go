@@ -12,11 +12,14 @@ type World struct {
 	Clock   Clock
 	Random  Random
 	Network Network
-	// Disk is the log directory. Each shard has its own handle to the same directory, and accesses
-	// only the files that it owns.
-	Disk   Disk
-	Shards Shards
-	Trace  Trace
+	// Disk is the directory of the metadata log. Each shard has its own handle to a directory, and
+	// accesses only the files that it owns.
+	Disk Disk
+	// LogDirs are the directories of the partitions, in the order of log.dirs. One of them may be
+	// Disk. Nil means that Disk is the node's only directory.
+	LogDirs []LogDir
+	Shards  Shards
+	Trace   Trace
 	// Beside runs CPU-bound work on a worker thread, if one is available, and blocks the task until it
 	// completes. Other tasks run in the meantime. The work must not use the World, or any data that
 	// other code accesses before Beside returns. If the task is cancelled, the work may continue.

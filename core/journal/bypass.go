@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"cmp"
 	"slices"
 
 	"odradek/core/kafka"
@@ -22,16 +21,22 @@ type Bypassed struct {
 	// Header is what the journal keeps of the batch, and Bytes the length of all of it.
 	Header []byte
 	Bytes  int
+	// Unsynced selects an UnsyncedHeader entry: recovery can tell from Header if the batch is torn.
+	Unsynced bool
 }
 
 // syncsAtATime is how many segments of a commit are synced at a time.
 const syncsAtATime = 32
 
-// AppendHeader is Append for a batch that bypasses the journal: the commit with its Header begins
-// with a sync of the segment. Room for the whole batch must have been asked for with Journal.Ready:
+// AppendHeader is Append for a batch that bypasses the journal: the commit with its header also
+// syncs the segment. Room for the whole batch must have been asked for with Journal.Ready:
 // it counts towards Options.StagedBytesMax.
 func (w *Writer) AppendHeader(b Bypassed, end kafka.Offset) Sequence {
-	sequence := w.Append(Header, b.Base, b.Position, b.Header, end)
+	kind := Header
+	if b.Unsynced {
+		kind = UnsyncedHeader
+	}
+	sequence := w.Append(kind, b.Base, b.Position, b.Header, end)
 	if sequence == never {
 		return never
 	}
@@ -44,15 +49,38 @@ func (w *Writer) AppendHeader(b Bypassed, end kafka.Offset) Sequence {
 	return sequence
 }
 
-// syncSegments makes durable the batches of which a frame has only the headers.
-func (j *Journal) syncSegments(t *task.Task, f *frame) error {
-	if len(f.syncs) == 0 {
-		return nil
+// kindSet is the set of entry kinds in a frame.
+type kindSet uint64
+
+// add includes an entry's kind, unless it is a Nothing entry without data.
+func (s *kindSet) add(e *Entry) {
+	if e.Kind != Nothing || len(e.Data) > 0 {
+		*s |= 1 << e.Kind
 	}
-	var failed error
-	task.Each(t, "sync before a commit", len(f.syncs), syncsAtATime, func(t *task.Task, i int) {
-		err := f.syncs[i].Sync(t)
-		failed = cmp.Or(failed, err)
+}
+
+// overlapsSyncs reports whether the frame is written while its segments are synced. Such a frame
+// has only appends: replaying any other entry could remove the batches that a repeated recovery
+// needs to reach the same decision.
+func (s kindSet) overlapsSyncs() bool { return s&^(1<<Data) == 1<<UnsyncedHeader }
+
+// kindsIn returns the kinds of the entries in a frame's payload.
+func kindsIn(payload []byte) (kinds kindSet) {
+	for e, rest, ok := nextEntry(payload); ok; e, rest, ok = nextEntry(rest) {
+		kinds.add(&e)
+	}
+	return kinds
+}
+
+// syncSegments makes durable the batches of which a frame has only the headers, or fails the
+// journal.
+func (j *Journal) syncSegments(t *task.Task, f *frame) {
+	if len(f.syncs) == 0 {
+		return
+	}
+	task.Each(t, "sync a segment", len(f.syncs), syncsAtATime, func(t *task.Task, i int) {
+		if err := f.syncs[i].Sync(t); err != nil {
+			j.Fail(err)
+		}
 	})
-	return failed
 }

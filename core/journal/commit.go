@@ -10,7 +10,7 @@ import (
 )
 
 // commitLoop is the committer: whenever the disk is free it takes everything
-// that has come meanwhile and makes it durable with one write, after a sync of
+// that has come meanwhile and makes it durable with one write, and a sync of
 // the segments whose batches have bypassed the journal. There is no
 // time window: at low load a commit holds one entry, at high load hundreds.
 func (j *Journal) commitLoop(t *task.Task) {
@@ -19,18 +19,32 @@ func (j *Journal) commitLoop(t *task.Task) {
 			return
 		}
 		f := j.nextFrame()
-		if err := j.syncSegments(t, f); err != nil {
-			j.Fail(err)
-			return
-		}
-		if err := j.write(t, f); err != nil {
-			j.Fail(err)
-			return
-		}
+		j.commit(t, f)
 		if j.failed != nil {
-			return // a log failed to sync meanwhile: acknowledge nothing more
+			return // the commit or a checkpoint failed: acknowledge nothing more
 		}
 		j.publish(f)
+	}
+}
+
+// commit makes a frame and its bypassed batches durable, or fails the journal.
+func (j *Journal) commit(t *task.Task, f *frame) {
+	if !f.kinds.overlapsSyncs() {
+		j.syncSegments(t, f)
+		j.writeOrFail(t, f)
+		return
+	}
+	steps := []func(*task.Task, *frame){j.writeOrFail, j.syncSegments}
+	task.Each(t, "commit", len(steps), len(steps), func(t *task.Task, i int) { steps[i](t, f) })
+}
+
+// writeOrFail writes a frame unless the journal has failed. An error fails the journal.
+func (j *Journal) writeOrFail(t *task.Task, f *frame) {
+	if j.failed != nil {
+		return
+	}
+	if err := j.write(t, f); err != nil {
+		j.Fail(err)
 	}
 }
 
@@ -39,6 +53,10 @@ func (j *Journal) commitLoop(t *task.Task) {
 // one small write more each time.
 const sealAfter = time.Second
 
+// sealOverlappedAfter replaces sealAfter for a frame that was written during its segment syncs.
+// Only the seal proves that they finished, and it is cheap next to a large batch.
+const sealOverlappedAfter = 10 * time.Millisecond
+
 // awaitWork waits for something to commit, or until the last commit is to be
 // sealed: by a frame with Nothing in it. A frame behind another says that the
 // other was durable, so what damages the other later is not taken for a crash.
@@ -46,7 +64,7 @@ func (j *Journal) awaitWork(t *task.Task) {
 	for len(j.full) == 0 && j.filling.entries == 0 && j.failed == nil {
 		deadline := kafka.Never
 		if j.unsealed {
-			deadline = t.Now().Plus(sealAfter)
+			deadline = t.Now().Plus(j.sealDelay)
 		}
 		err := j.work.Wait(t, deadline, "entries to commit")
 		if err != nil && j.failed == nil {
@@ -122,7 +140,10 @@ func (j *Journal) publish(f *frame) {
 	assert.That(j.committed <= j.appended, "committed <= appended")
 	j.stagedBytes -= int64(padded(f.used))
 	j.bypassedBytes -= f.bypassedBytes
-	j.unsealed = f.events > 0
+	j.unsealed, j.sealDelay = f.events > 0, sealAfter
+	if f.kinds.overlapsSyncs() {
+		j.sealDelay = sealOverlappedAfter
+	}
 	for _, touched := range f.touched {
 		if touched.writer.owner != nil {
 			touched.writer.owner.Flushed(touched.end)

@@ -85,6 +85,9 @@
 // the journal therefore seals that frame by appending another with a Nothing entry. Only
 // corruption of a frame that was still unsealed at a crash goes undetected.
 //
+// A frame with UnsyncedHeader entries can reach the device before its batches. It is sealed after
+// 10 ms. Until then replay marks its entries as InDoubt, and package log checks the batches.
+//
 // Startup reads the files with needed entries, the remainder of the newest file, and only the
 // first block of the others: without an end frame that names a following file, there are no
 // newer entries.
@@ -93,7 +96,8 @@
 //
 //   - committed <= appended, and neither decreases. Owner.Flushed reports only committed
 //     entries.
-//   - A frame with a Header entry is written only after the batch's segment is synced.
+//   - A frame with a Header entry is written only after the batch's segment is synced. For an
+//     UnsyncedHeader, the sync finishes before the commit is reported and the next one starts.
 //   - A used file is released only when every log that may need it has a newer State. The State
 //     is durable before a frame records the release, and that frame is durable before the file
 //     is overwritten.

@@ -30,6 +30,9 @@ const (
 	Delete Kind = 4
 	// Header is the header of a batch that is durable at a position of a segment: bypass.go.
 	Header Kind = 5
+	// UnsyncedHeader is like Header, but its frame may be written while the segment is being synced.
+	// The batch is durable unless the entry is InDoubt.
+	UnsyncedHeader Kind = 6
 )
 
 // Entry is one durable event.
@@ -47,6 +50,9 @@ type Entry struct {
 	// Sequence and Shard are set by Past. Entries of the base have sequence 0.
 	Sequence Sequence
 	Shard    int
+	// InDoubt is set by Past on all entries of a last frame whose segment syncs may not have
+	// finished. If the batch of one UnsyncedHeader is torn, the caller must ignore them all.
+	InDoubt bool
 }
 
 // entryHeaderSize is the size of an entry without its data; doc.go draws it.

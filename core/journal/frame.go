@@ -112,6 +112,7 @@ type frame struct {
 	// events are the entries that are not Nothing.
 	events uint32
 	crc    uint32
+	kinds  kindSet
 	// touched are the logs that have entries in the frame, each with its end.
 	touched []touch
 	// syncs are the segments with the batches of its Header entries, bypassedBytes their size.
@@ -127,7 +128,7 @@ type touch struct {
 // begin empties the frame for a new use.
 func (f *frame) begin(number uint64, first Sequence, most int) {
 	f.used, f.number, f.first, f.most = frameHeaderSize, number, first, most
-	f.entries, f.events, f.crc = 0, 0, 0
+	f.entries, f.events, f.crc, f.kinds = 0, 0, 0, 0
 	clear(f.touched)
 	clear(f.syncs)
 	f.touched, f.syncs, f.bypassedBytes = f.touched[:0], f.syncs[:0], 0
@@ -147,6 +148,7 @@ func (f *frame) add(e *Entry, table *crc32.Table) {
 	f.used = start + entryHeaderSize + len(e.Data)
 	f.crc = crc32.Update(f.crc, table, f.bytes[start:f.used])
 	f.entries++
+	f.kinds.add(e)
 	if e.Kind != Nothing {
 		f.events++
 	}

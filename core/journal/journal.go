@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"time"
 
 	"odradek/core/assert"
 	"odradek/core/env"
@@ -58,6 +59,8 @@ type Journal struct {
 	// unsealed is set when the last commit holds events: no frame behind it says
 	// that it was whole.
 	unsealed bool
+	// sealDelay is the idle time after which that commit is sealed.
+	sealDelay time.Duration
 
 	current *journalFile
 	// used files are full and still needed, oldest first; ready ones are free.
@@ -228,7 +231,8 @@ func (j *Journal) roomFor(size int64) error {
 	if size > j.options.FileBytes/2 {
 		return ErrTooLarge
 	}
-	if j.stagedBytes+j.bypassedBytes+size > j.options.StagedBytesMax {
+	// An entry that exceeds the limit by itself is staged alone.
+	if held := j.stagedBytes + j.bypassedBytes; held > 0 && held+size > j.options.StagedBytesMax {
 		return ErrCongested
 	}
 	if j.room(size) < j.stagedBytes+size+j.reserve() {

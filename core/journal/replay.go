@@ -212,6 +212,8 @@ type shardJournal struct {
 	files  []*oldFile
 	torn   bool
 	window window
+	// inDoubt is the first entry that is Entry.InDoubt, or 0.
+	inDoubt Sequence
 }
 
 func (s *shardJournal) fault(err error) error {
@@ -258,6 +260,9 @@ func (p *Past) findChain(t *task.Task, s *shardJournal) error {
 		return err
 	}
 	s.torn = end.torn
+	if !end.torn { // even a torn frame proves that the previous commit finished
+		s.inDoubt = end.overlapped
+	}
 	if others, err = end.mayHoldMore(chain, others); err != nil {
 		return err
 	}
@@ -317,7 +322,10 @@ func (p *Past) visitShard(
 		if i > 0 && f.first != next {
 			return summary, f.misplaced(f.generation, next)
 		}
-		scanned, err := p.scan(t, f, visit)
+		scanned, err := p.scan(t, f, func(e Entry) error {
+			e.InDoubt = s.inDoubt > 0 && e.Sequence >= s.inDoubt
+			return visit(e)
+		})
 		if err != nil {
 			return summary, err
 		}
@@ -374,6 +382,9 @@ type scanned struct {
 	// nextFile is the number of the file that the mark of the end names, 0 if
 	// there is no mark.
 	nextFile uint32
+	// overlapped is the first entry of the last frame if that was written during its segment syncs,
+	// or 0. Only a scan without a visit sets it.
+	overlapped Sequence
 }
 
 // scan reads frames from the start of a file until there is none.
@@ -403,11 +414,14 @@ func (p *Past) scan(
 			end.torn = true
 			return end, nil
 		}
+		end.overlapped = 0
 		if visit != nil {
 			err := visitEntries(payload, h.entries, h.sequence, int(h.shard), visit)
 			if err != nil {
 				return end, err
 			}
+		} else if kindsIn(payload).overlapsSyncs() {
+			end.overlapped = h.sequence
 		}
 		end.position += h.size()
 		end.frames++

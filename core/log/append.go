@@ -32,7 +32,7 @@ type Appended struct {
 // OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, RECORD_LIST_TOO_LARGE (a
 // batch over segment.bytes), MESSAGE_TOO_LARGE (one the journal can't take).
 // The error is the world's fault, and nothing was appended either:
-// journal.ErrCongested (wait with journal.AwaitReady, then try again),
+// journal.ErrCongested (wait with AwaitReady, then try again),
 // env.ErrNoSpace (nothing is wrong with the log), and the log's failure, which
 // wraps env.ErrIO, ErrCorrupt or ErrClosed. Source: Kafka's UnifiedLog.append.
 func (l *Log) Append(b batch.Batch, epoch kafka.LeaderEpoch) (Appended, kafka.ErrorCode, error) {
@@ -53,6 +53,9 @@ func (l *Log) Append(b batch.Batch, epoch kafka.LeaderEpoch) (Appended, kafka.Er
 	}
 	if int64(len(b)) > l.config.SegmentBytes {
 		return Appended{}, kafka.ErrRecordListTooLarge, nil
+	}
+	if l.move.paused { // a stamped batch would not pass validation again
+		return Appended{}, kafka.None, journal.ErrCongested
 	}
 	b.SetBaseOffset(l.logEndOffset)
 	b.SetLeaderEpoch(epoch)
@@ -93,11 +96,17 @@ func (l *Log) AppendFetched(b batch.Batch) error {
 // can fail comes first; from the write on, nothing does.
 func (l *Log) put(b batch.Batch) error {
 	assert.That(!l.truncating, "nothing is appended during truncation")
+	if l.move.paused {
+		return journal.ErrCongested
+	}
 	durable := l.config.FlushPolicy == Durable
 	if durable {
 		if err := l.home.Journal.Ready(len(b)); err != nil {
 			return err
 		}
+	}
+	if err := l.ensureDirectory(); err != nil {
+		return l.writeFailed(err)
 	}
 	if err := l.rollIfDue(b); err != nil {
 		return l.writeFailed(err)
@@ -116,6 +125,8 @@ func (l *Log) put(b batch.Batch) error {
 	}
 	l.tail.add(mark{b.BaseOffset(), position}, l.flushedEndOffset)
 	l.logEndOffset = b.NextOffset()
+	l.notifyChange()
+	l.markDirty()
 	assert.That(l.logEndOffset == s.next, "the log ends where its active segment does")
 	if durable {
 		l.journalBatch(s, kafka.Position(position), b)
@@ -141,6 +152,9 @@ func (l *Log) writeFailed(err error) error {
 // only the room that is kept aside is left or the file system has no call for it, it makes sure
 // that so much can be written now.
 func (l *Log) TakeRoom(bytes int64) error {
+	if err := l.ensureDirectory(); err != nil {
+		return l.writeFailed(err)
+	}
 	s := l.chain.active()
 	if err := s.open(); err != nil {
 		return err

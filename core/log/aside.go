@@ -10,8 +10,12 @@ import (
 
 // SetAside gives a log up that nobody knows, and keeps its files: its directory becomes
 // <topic>-<partition>.<unique>-stray, as in Kafka, which no start looks into. Under its old
-// name it is a partition's again. It returns the new name, durably.
+// name it is a partition's again. It returns the new name, durably. A deferred log without a
+// directory is removed, and the name is empty.
 func (l *Log) SetAside(t *task.Task) (dir string, err error) {
+	if l.chain.status == dirAbsent {
+		return "", l.Remove(t)
+	}
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
 	dir = l.uniqueName(straySuffix)

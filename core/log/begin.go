@@ -29,7 +29,7 @@ func (r *Recovered) states() iter.Seq[journal.Entry] {
 			if l.Err != nil && !l.known {
 				continue // there is nothing to say but what the files say
 			}
-			s := l.state
+			s := *l.state
 			s.syncedSequence, s.truncated = 0, false
 			e := journal.Entry{Kind: journal.State, Log: l.Partition, Data: s.encode(nil)}
 			l.stateBytes = len(e.Data)

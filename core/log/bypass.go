@@ -1,6 +1,7 @@
 package log
 
 import (
+	"encoding/binary"
 	"fmt"
 
 	"odradek/core/assert"
@@ -11,10 +12,10 @@ import (
 )
 
 // A batch in the journal reaches the device twice. For a large one that costs more than a sync of
-// its segment, so the journal gets only its header, and syncs the segment before it commits that:
+// its segment, so the journal gets only its header, and the commit also syncs the segment:
 //
-//	segment   | a | B B B B B B B B | c |      synced first
-//	journal   | a | header of B | c |          committed then
+//	segment   | a | B B B B B B B B | c |      both are flushed concurrently;
+//	journal   | a | header of B | c |          see recover_commit.go
 //
 // Recovery cannot write such a batch again, so nothing that it replays may touch it:
 //
@@ -40,22 +41,31 @@ func (l *Log) journalBatch(s *segment, position kafka.Position, b batch.Batch) {
 	// Recovery needs the record of a control batch, too.
 	if len(b) >= l.home.limits.bypassedBytes && s.waiting == 0 && !b.IsControl() {
 		if s.base == l.bypass.base {
-			l.bypass.last = l.writer.AppendHeader(journal.Bypassed{
-				Segment: s, Base: s.base, Position: position,
-				Header: b[:batch.HeaderSize], Bytes: len(b),
-			}, l.logEndOffset)
+			l.bypass.last = l.writer.AppendHeader(s.bypassed(position, b), l.logEndOffset)
 			return
 		}
-		if l.syncedSequence < l.bypass.cut {
+		if l.syncedSequence < l.bypass.cut || l.chain.status != dirDurable {
 			l.writer.RequestCheckpoint()
 		}
 	}
 	l.writer.Append(journal.Data, s.base, position, b, l.logEndOffset)
 }
 
+// bypassed describes a batch of the segment for the journal.
+func (s *segment) bypassed(position kafka.Position, b batch.Batch) journal.Bypassed {
+	header := b[:batch.HeaderSize:batch.HeaderSize]
+	if s.blankTail {
+		header = binary.LittleEndian.AppendUint32(header, blankSectors(b, position))
+	}
+	return journal.Bypassed{
+		Segment: s, Base: s.base, Position: position,
+		Header: header, Bytes: len(b), Unsynced: s.blankTail,
+	}
+}
+
 // allowBypass is called when the journal has a State with the log's durable point.
 func (l *Log) allowBypass() {
-	if l.syncedSequence >= l.bypass.cut {
+	if l.syncedSequence >= l.bypass.cut && l.chain.status == dirDurable {
 		l.bypass.base = l.durable.base
 	}
 }
@@ -65,13 +75,18 @@ func (s *segment) Sync(t *task.Task) error {
 	assert.That(!s.retired, "a segment is retired only after its entries are committed")
 	s.acquire()
 	defer s.release()
+	s.blankTail = true // later batches go into later frames, which are written after this sync
 	return s.syncBatches(t)
 }
 
-// headerOf checks the data of a Header entry, and returns the length of its batch.
+// headerOf checks the data of a Header or UnsyncedHeader entry, and returns its batch's length.
 func headerOf(e *journal.Entry) (header batch.Batch, size int64, err error) {
-	header = batch.Batch(e.Data)
-	if len(header) == batch.HeaderSize {
+	want := batch.HeaderSize
+	if e.Kind == journal.UnsyncedHeader {
+		want = unsyncedHeaderSize
+	}
+	if len(e.Data) == want {
+		header = e.Data[:batch.HeaderSize]
 		if size = header.SizeInHeader(); size >= batch.HeaderSize && !header.IsControl() {
 			return header, size, nil
 		}

@@ -41,6 +41,7 @@ func withBypass(t *testing.T, body func(b *bypassing)) (*disktest.Disk, []string
 			return nil
 		}
 		body(b)
+		disk = disk.Kill() // before the journal seals its last commit
 	})
 	return disk, b.want
 }

@@ -27,7 +27,9 @@ type chain struct {
 	// leaving is set while the log is being removed: nothing of it has to become
 	// durable any more, and a sync of the files ends early.
 	leaving bool
-	scratch []byte
+	// status and created, the directory's number in rootSync, matter only to a deferred log.
+	status  dirStatus
+	created int
 }
 
 func newChain(disk *openFiles, dir string) chain { return chain{disk: disk, dir: dir} }
@@ -82,12 +84,12 @@ func (c *chain) from(offset kafka.Offset) *segment {
 	return nil
 }
 
-// buffer is where headers are read to.
+// buffer returns the shard's buffer for reading headers without waiting.
 func (c *chain) buffer() []byte {
-	if c.scratch == nil {
-		c.scratch = make([]byte, scratchBytes)
+	if c.disk.scratch == nil {
+		c.disk.scratch = make([]byte, scratchBytes)
 	}
-	return c.scratch
+	return c.disk.scratch
 }
 
 // add makes a new active segment. Files of that name may be left over from
@@ -171,7 +173,7 @@ func (c *chain) truncate(
 			" of segment %d",
 			ErrCorrupt, c.dir, position, base, s.size, s.base)
 	}
-	return s.truncate(t, position, offset, c.buffer())
+	return s.truncate(t, position, offset, make([]byte, scratchBytes))
 }
 
 // at is where a run of segments is in the chain; ok is false when they are not all
@@ -209,6 +211,9 @@ func (c *chain) sync(t *task.Task) error {
 			failed = err
 		}
 	})
+	if failed == nil {
+		failed = c.syncCreation(t)
+	}
 	if failed != nil || !c.dirChanged {
 		return failed
 	}

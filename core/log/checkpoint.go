@@ -33,8 +33,12 @@ func (l *Log) Checkpoint(t *task.Task) error {
 var errLeaving = errors.New("the log is being removed")
 
 func (l *Log) checkpoint(t *task.Task) error {
+	home := l.home
 	l.maintenance.acquire(t)
 	defer l.maintenance.release()
+	if l.move.departed || l.home != home {
+		return nil // the journal that asked has the log's Delete entry
+	}
 	if l.closed {
 		return l.writer.SayAgain(t)
 	}
@@ -45,6 +49,7 @@ func (l *Log) checkpoint(t *task.Task) error {
 		// Without entries in the journal, nothing would tell what the producers
 		// were at the durable point but a State of that very moment.
 		before.syncedSequence, before.durable = l.home.Journal.Appended(), l.pointNow()
+		before.deferred = l.chain.status == dirAbsent // syncFiles makes any other durable
 		encoded = before.encode(make([]byte, 0, l.stateSize))
 	}
 	if err := l.syncFiles(t); err != nil {
@@ -103,6 +108,9 @@ func (l *Log) pointNow() point {
 
 // writeEpochs writes leader-epoch-checkpoint if it is behind.
 func (l *Log) writeEpochs(t *task.Task) error {
+	if l.chain.status == dirAbsent {
+		return nil
+	}
 	if !l.epochs.changed && (l.hasEpochs || l.epochsAreStored(t)) {
 		l.hasEpochs = true
 		return nil
@@ -208,6 +216,7 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 	if err := l.Failed(); err != nil {
 		return 0, err
 	}
+	opened := l.durable
 	for first := true; first || l.durable.offset < l.logEndOffset; first = false {
 		// Who had begun to append may come while the files are synced.
 		if l.snapshotAt != l.logEndOffset {
@@ -222,10 +231,19 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 	}
 	final := l.state()
 	encoded := final.encode(make([]byte, 0, l.stateSize))
-	sequence := l.journalEncoded(encoded)
+	// The State in the run's base still describes a log that has not changed.
+	unchanged := l.stateSize == 0 && l.durable == opened && l.flushedStartOffset == l.logStartOffset
+	l.home.sometimes("an unchanged log is closed without a State", unchanged)
+	var sequence journal.Sequence
+	if !unchanged {
+		sequence = l.journalEncoded(encoded)
+	}
 	// From here on the journal asks nothing of the log any more.
 	l.closed, l.failed = true, ErrClosed
 	l.lastState = encoded
 	l.writer.Rest(encoded)
+	if unchanged {
+		return 0, l.chain.close()
+	}
 	return sequence, nil
 }

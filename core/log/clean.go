@@ -92,7 +92,9 @@ func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (
 		"C-NotAboveHW: only records below the high watermark are compacted")
 	p := &pass{cleaner: c, log: l, task: t, cuts: l.compaction.cuts, from: d.from, end: d.end,
 		upTo: d.upTo, lastMapped: map[kafka.ProducerID]kafka.Offset{}, hold: hold}
+	l.compaction.running = true
 	err := p.run()
+	l.compaction.running = false
 	l.dropMade()
 	cleaned := Cleaned{From: d.from, End: p.done, Stats: p.thin.Stats,
 		Keys: p.keysSeen, KeyMapBytes: p.keyBytes}
@@ -110,7 +112,7 @@ func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (
 		l.compaction.putOffUntil = c.home.Clock.Now().Plus(putOffFor)
 		return cleaned, fmt.Errorf("%w: %w", ErrPutOff, err)
 	case !errors.Is(err, ErrInterrupted) && !errors.Is(err, env.ErrNoSpace):
-		c.home.Journal.Fail(err)
+		l.home.Journal.Fail(err)
 	}
 	return cleaned, err
 }

@@ -47,6 +47,8 @@ type compaction struct {
 	// forbidden counts those who keep swaps from beginning: they change the log as a
 	// whole.
 	forbidden int
+	// running is set during a pass.
+	running bool
 	// cuts counts the truncations: a pass that began before one is not to be trusted.
 	cuts int
 	// uncleanable is why the log is not compacted any more, or nil.
@@ -104,7 +106,7 @@ func (d Dirt) Due() bool {
 // lastStableOffset. It does not wait. Source: Kafka, LogCleanerManager.cleanableOffsets.
 func (l *Log) Dirt(now kafka.Timestamp, upTo kafka.Offset) Dirt {
 	d := Dirt{ratioMin: l.config.DirtyRatioMin, upTo: upTo}
-	if l.failed != nil || !l.config.Compact || l.compaction.uncleanable != nil ||
+	if l.failed != nil || !l.config.Compact || l.compaction.uncleanable != nil || l.move.copying ||
 		l.home.Clock.Now() < l.compaction.putOffUntil {
 		return d
 	}
@@ -155,6 +157,7 @@ func (l *Log) RollForCompaction(now kafka.Timestamp) error {
 // under way has ended: the caller is about to change the log as a whole. It must not
 // hold the maintenance lock, as the swap may have to wait for a checkpoint.
 func (l *Log) forbidSwaps(t *task.Task) {
+	_ = l.awaitMove(t, &l.move.frozen, kafka.Never) // it has no deadline
 	l.compaction.forbidden++
 	for l.swaps() {
 		// Without a deadline the wait only ends by a notification.

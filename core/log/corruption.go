@@ -125,7 +125,7 @@ func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	l.maintenance.acquire(t)
 	defer l.maintenance.release()
 	s := c.segment
-	if !slices.Contains(l.Corruptions(), c) {
+	if l.move.frozen || !slices.Contains(l.Corruptions(), c) {
 		return ErrInterrupted
 	}
 	s.acquire()
@@ -184,6 +184,7 @@ func (l *Log) overwrite(t *task.Task, c *Corruption, good []byte) error {
 	err := ErrInterrupted
 	if slices.Contains(l.Corruptions(), c) {
 		err, s.synced = s.file.WriteAt(good, kafka.Position(c.Position)), -1
+		s.rewrites++
 	}
 	s.syncing.release()
 	if err != nil {

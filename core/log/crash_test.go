@@ -59,8 +59,10 @@ type crashTest struct {
 	fullEvery int
 	// bypassFrom is the size from which batches bypass the journal.
 	bypassFrom int
-	ops        []int
-	epoch      kafka.LeaderEpoch
+	// create is log.Create or log.CreateDeferred.
+	create func(*task.Task, *log.Home, string, kafka.TopicPartition, log.Config) (*log.Log, error)
+	ops    []int
+	epoch  kafka.LeaderEpoch
 }
 
 // The law of the log: crash anywhere, and what comes back is what was flushed,
@@ -90,6 +92,9 @@ func crashAnywhere(t *rapid.T, policy log.FlushPolicy, keep bool) {
 	}
 	c.fullEvery = rapid.SampledFrom([]int{0, 0, 7, 50}).Draw(t, "full")
 	c.bypassFrom = rapid.SampledFrom([]int{math.MaxInt, 2_000, 100}).Draw(t, "bypass")
+	if c.create = log.Create; rapid.Bool().Draw(t, "deferred") {
+		c.create = log.CreateDeferred
+	}
 	disk := disktest.New()
 	for round := range rapid.IntRange(1, 3).Draw(t, "rounds") {
 		c.epoch = kafka.LeaderEpoch(round)
@@ -161,7 +166,7 @@ func (c *crashTest) open(t *task.Task, n *node, i int) (*log.Log, error) {
 	if ok {
 		l, err = log.Open(t, n.home, found, c.config)
 	} else {
-		l, err = log.Create(t, n.home, "orders", partition(i), c.config)
+		l, err = c.create(t, n.home, "orders", partition(i), c.config)
 	}
 	if err != nil {
 		return nil, err
@@ -462,9 +467,9 @@ func (c *crashTest) recreate(t *task.Task, n *node, logs []*log.Log, i int) {
 	if err := logs[i].Remove(t); err != nil {
 		panic(err)
 	}
-	l, err := log.Create(t, n.home, "orders", partition(i), c.config)
+	l, err := c.create(t, n.home, "orders", partition(i), c.config)
 	for errors.Is(err, env.ErrNoSpace) {
-		l, err = log.Create(t, n.home, "orders", partition(i), c.config)
+		l, err = c.create(t, n.home, "orders", partition(i), c.config)
 	}
 	if err != nil {
 		panic(err)

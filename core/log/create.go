@@ -22,12 +22,7 @@ func Create(
 	dir := DirName(topic, partition.Partition)
 	l := newLog(home, dir, topic, partition, config)
 	l.incarnation = home.Journal.Unique()
-	err := home.Disk.MakeDir(dir)
-	if errors.Is(err, env.ErrExist) {
-		if err = home.Disk.Rename(dir, l.uniqueName(straySuffix)); err == nil {
-			err = home.Disk.MakeDir(dir)
-		}
-	}
+	err := l.makeDirectory()
 	if err != nil {
 		return nil, fmt.Errorf("create log %s: %w", dir, err)
 	}
@@ -40,11 +35,28 @@ func Create(
 		home.Journal.Fail(err)
 		return nil, err
 	}
-	// Best effort: what stays behind has no data, and the next start removes it.
-	_ = l.chain.close()
-	_ = removeFiles(home.Disk, dir)
-	_ = home.Disk.Remove(dir)
+	_ = l.chain.close() // the files are empty
+	l.discardDirectory()
 	return nil, err
+}
+
+// makeDirectory creates the log's directory, after moving aside any other of that name.
+func (l *Log) makeDirectory() error {
+	disk, dir := l.home.Disk, l.chain.dir
+	err := disk.MakeDir(dir)
+	if errors.Is(err, env.ErrExist) {
+		if err = disk.Rename(dir, l.uniqueName(straySuffix)); err == nil {
+			err = disk.MakeDir(dir)
+		}
+	}
+	return err
+}
+
+// discardDirectory removes an incomplete directory.
+func (l *Log) discardDirectory() {
+	// Best effort: what remains has no data, and recovery handles it.
+	_ = removeFiles(l.home.Disk, l.chain.dir)
+	_ = l.home.Disk.Remove(l.chain.dir)
 }
 
 func (l *Log) create(t *task.Task) error {
@@ -53,17 +65,22 @@ func (l *Log) create(t *task.Task) error {
 	if err != nil {
 		return err
 	}
-	s, err := l.chain.add(0)
-	if err != nil {
+	if _, err := l.chain.add(0); err != nil {
 		return err
 	}
-	s.created, s.jitter = l.home.Clock.Wall(), l.drawJitter()
 	if err := l.chain.sync(t); err != nil {
 		return err
 	}
 	if err := disk.SyncDir(t, ""); err != nil {
 		return err
 	}
+	return l.journalCreation(t)
+}
+
+// journalCreation commits the first State of a log.
+func (l *Log) journalCreation(t *task.Task) error {
+	s := l.chain.active()
+	s.created, s.jitter = l.home.Clock.Wall(), l.drawJitter()
 	// A log of the same name and id that was deleted before has nothing to do
 	// with this one.
 	l.syncedSequence, l.durable = l.home.Journal.Appended(), l.pointNow()
@@ -77,7 +94,7 @@ func newLog(
 		home: home, topic: topic, partition: partition, config: config,
 		chain: newChain(home.files, dir),
 	}
-	l.compaction.firstDirty = kafka.NoOffset
+	l.compaction.firstDirty, l.bypass.base = kafka.NoOffset, kafka.NoOffset
 	l.writer = home.Journal.NewWriter(partition, l)
 	return l
 }
@@ -87,7 +104,7 @@ func newLog(
 // Failed.
 func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, error) {
 	l := newLog(home, found.Dir, found.Topic, found.Partition, config)
-	known := &found.state
+	known := found.state
 	l.logStartOffset, l.logEndOffset = known.logStartOffset, known.end.offset
 	l.flushedEndOffset, l.flushedStartOffset = l.logEndOffset, l.logStartOffset
 	if l.snapshotAt = kafka.NoOffset; found.hasSnapshot || l.logEndOffset == 0 {
@@ -117,11 +134,12 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 	l.sweepSoon()
 	l.restoreAborted(known.aborted)
 	active := l.chain.active()
-	if err := active.open(); err != nil {
-		return nil, fmt.Errorf("open log %s: %w", l.chain.dir, err)
-	}
-	if home.files.tooMany() {
-		active.rest() // a start opens all logs, in one turn
+	if found.absent {
+		l.chain.status = dirAbsent
+	} else if home.files.hasRoom() { // otherwise its first use opens it
+		if err := active.open(); err != nil {
+			return nil, fmt.Errorf("open log %s: %w", l.chain.dir, err)
+		}
 	}
 	active.jitter = l.drawJitter()
 	l.durable = l.pointNow()
@@ -155,6 +173,9 @@ func (l *Log) Remove(t *task.Task) error {
 	if err := l.home.Journal.Await(t, deletion, kafka.Never); err != nil {
 		return err
 	}
+	if l.chain.status == dirAbsent {
+		return nil
+	}
 	doomed := l.uniqueName(deleteSuffix)
 	err = l.home.Disk.Rename(l.chain.dir, doomed)
 	if err == nil {
@@ -177,6 +198,12 @@ func (l *Log) journalDeletion(t *task.Task) (journal.Sequence, error) {
 		return 0, nil
 	}
 	if err := l.home.Journal.Failed(); err != nil {
+		return 0, err
+	}
+	// Recovery identifies the directory of a deleted log by its partition.metadata. Without a file
+	// descriptor the deletion proceeds, and a power loss may leave a stray directory.
+	if err := l.chain.syncCreation(t); errors.Is(err, env.ErrIO) {
+		l.home.Journal.Fail(err)
 		return 0, err
 	}
 	l.goOffline(fmt.Errorf("%s was deleted: %w", l.chain.dir, ErrClosed))

@@ -24,6 +24,8 @@
 //	  leader-epoch-checkpoint            start offset of each leader epoch
 //	  partition.metadata                 the topic ID
 //
+// A log from CreateDeferred has no directory until its first append (deferred.go).
+//
 // # Offsets
 //
 //	logStartOffset        durable point     flushedEndOffset    logEndOffset

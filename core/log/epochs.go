@@ -118,6 +118,15 @@ func (e *epochs) cutEnd(offset kafka.Offset) {
 	}
 }
 
+// abandon is cutEnd at the log end offset or later. Dropping an epoch that begin added does not
+// outdate leader-epoch-checkpoint: its readers ignore epochs without a batch.
+func (e *epochs) abandon(offset kafka.Offset) {
+	behind := e.changed
+	if e.cutEnd(offset); e.begun {
+		e.changed = behind
+	}
+}
+
 // cutStart forgets epochs that ended before offset; the one that holds it
 // begins there.
 func (e *epochs) cutStart(offset kafka.Offset) {

@@ -46,6 +46,8 @@ type gathering struct {
 	// arena grows to bytesMax at most.
 	arena    []byte
 	bytesMax int
+	// batchMax is gatheredBatchMax, or less in a simulation in which small batches bypass the journal.
+	batchMax int
 	// segments have unwritten batches in the arena, or had.
 	segments []*segment
 	// pieces is what a segment's file is given, kept to be used again.
@@ -75,7 +77,7 @@ type unwritten struct {
 // gather takes a batch that is to follow the last one, if it is small and there
 // is room for it. It reports false if the batch has to be written now.
 func (s *segment) gather(b batch.Batch, g *gathering) bool {
-	if len(b) > gatheredBatchMax || !s.reserve(int64(len(b))) {
+	if len(b) > g.batchMax || !s.reserve(int64(len(b))) {
 		return false
 	}
 	if len(g.arena)+len(b) > g.bytesMax && g.writeOut() != nil {

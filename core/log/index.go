@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"odradek/core/assert"
 	"odradek/core/env"
@@ -128,6 +129,9 @@ func (x *index) sync(t *task.Task) error {
 	if err := x.store(); err != nil && !errors.Is(err, env.ErrNoSpace) {
 		return err
 	}
+	if len(x.pending) == 0 {
+		x.pending = nil // an idle or closed segment keeps no buffer
+	}
 	stored := x.stored
 	if stored == x.synced {
 		return x.rest()
@@ -171,15 +175,13 @@ func (x *index) fill(t *task.Task, i int) error {
 	if err := x.open(); err != nil {
 		return err
 	}
-	if x.cache == nil {
-		x.cache = make([]byte, indexBlockBytes)
-	}
 	perBlock := indexBlockBytes / x.entrySize
 	from := i - i%perBlock
 	want := min(perBlock, x.stored-from)
-	x.cached = 0
+	block := slices.Grow(x.cache[:0], want*x.entrySize)[:want*x.entrySize]
+	x.dropCache() // the read may wait, and owns the block until it ends
 	at := kafka.Position(from * x.entrySize)
-	n, err := x.read(t, x.cache[:want*x.entrySize], at)
+	n, err := x.read(t, block, at)
 	if err != nil {
 		return err
 	}
@@ -187,9 +189,11 @@ func (x *index) fill(t *task.Task, i int) error {
 		return fmt.Errorf("%w: %s is %d bytes too short",
 			ErrCorrupt, x.name, want*x.entrySize-n)
 	}
-	x.cachedFrom, x.cached = from, want
+	x.cache, x.cachedFrom, x.cached = block, from, want
 	return nil
 }
+
+func (x *index) dropCache() { x.cache, x.cached = nil, 0 }
 
 // read reads from the file, which stays open meanwhile.
 func (x *index) read(t *task.Task, p []byte, at kafka.Position) (int, error) {

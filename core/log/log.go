@@ -35,6 +35,8 @@ type Home struct {
 	files     *openFiles
 	gathering gathering
 	writeback writeback
+	dirty     dirtyLogs
+	trace     env.Trace
 	// moved are the logs that movesAtTurnEnd was called for in this turn;
 	// movedBefore is the list of the turn before, to be used again.
 	moved, movedBefore []*Log
@@ -44,6 +46,8 @@ type Home struct {
 	// waitsForRoom is set while a task waits to end a turn again.
 	waitsForRoom bool
 	limits       limits
+	// newDirectories counts the directories created since the turn began or Pace last yielded.
+	newDirectories int
 	// verifyBuffer is reused by verifications; nil while one has it.
 	verifyBuffer []byte
 }
@@ -52,7 +56,7 @@ type Home struct {
 type limits struct {
 	gatheredBytes, segmentsPerStep, producersPerStep       int
 	cleanStepBytes, cleanWriteBytes, cleanedBytes, grouped int
-	bypassedBytes                                          int
+	bypassedBytes, directoriesPerStep                      int
 }
 
 func limitsOf(w *env.World) limits {
@@ -65,6 +69,8 @@ func limitsOf(w *env.World) limits {
 		cleanedBytes:     w.Limit("cleaned bytes behind the device", 1, writebackBytesMax),
 		grouped:          w.Limit("segments cleaned together", 1, groupSegmentsMax),
 		bypassedBytes:    w.Limit("bytes that bypass the journal", batch.HeaderSize, bypassedBytesMin),
+
+		directoriesPerStep: w.Limit("directories per step", 1, directoriesPerStep),
 	}
 }
 
@@ -75,14 +81,25 @@ func NewHome(world *env.World, j *journal.Journal) *Home {
 		Random: world.Random.Fork("segment jitter"), Journal: j, Beside: world.Beside,
 		files: &openFiles{Disk: world.Disk,
 			scanBytes: world.Limit("scanned bytes", batch.HeaderSize, scanBytes)},
-		limits: limitsOf(world),
+		limits: limitsOf(world), trace: world.Trace,
+		dirty: dirtyLogs{kept: world.Limit("dirty logs", 1, dirtyLogsKept),
+			idleAfter: kafka.Milliseconds(int64(world.Limit("ms until a log is idle", 50, idleAfterMs)))},
 		writeback: writeback{since: world.Loop.Now(),
 			large: world.Limit("bytes of a writeback step", 4096, writebackBytesMax)},
 	}
 	h.gathering.bytesMax = h.limits.gatheredBytes
+	h.gathering.batchMax = min(gatheredBatchMax, h.limits.bypassedBytes)
 	h.Loop.AtTurnEnd(h.endTurn)
 	h.Loop.AtTurnEnd(h.files.closeSome)
+	h.Loop.AtTurnEnd(func() { h.newDirectories = 0 })
 	return h
+}
+
+// sometimes records a coverage mark, if the world has a trace.
+func (h *Home) sometimes(site string, hit bool) {
+	if h.trace != nil {
+		h.trace.Sometimes(site, hit)
+	}
 }
 
 // Log is one partition's log. All of its methods are called on its shard.
@@ -147,15 +164,20 @@ type Log struct {
 	foundOffline *Left
 	// moves is set while the log is among its home's moved.
 	moves bool
+	// listedDirty is set while the log is in its home's dirtyLogs.
+	listedDirty bool
+	appendedAt  kafka.Instant
 
 	compaction compaction
 	integrity  integrity
+	move       moveState
 
+	onChange  func()
 	onFlushed []*flushSubscriber
 	flushed   task.Signal
 }
 
-// Dir is the log's directory.
+// Dir is the log's directory. That of a deferred log exists from its first append.
 func (l *Log) Dir() string { return l.chain.dir }
 
 // Failed is why the log is offline, or nil: it wraps ErrCorrupt, ErrClosed or,
@@ -215,6 +237,7 @@ func (l *Log) Producers() []ProducerSnapshot { return l.producers.snapshots() }
 func (l *Log) SetConfig(config Config) {
 	config.FlushPolicy = l.config.FlushPolicy
 	l.config = config
+	l.notifyChange()
 	if l.failed == nil {
 		l.chain.active().jitter = l.drawJitter()
 	}
@@ -318,6 +341,7 @@ func (l *Log) state() state {
 		end:        place{active.base, active.size, l.logEndOffset},
 		firstDirty: l.compaction.firstDirty, swaps: l.compaction.swaps,
 		swapping: l.compaction.swapping, aborted: l.recentlyAborted,
+		deferred: l.chain.status != dirDurable,
 		segments: make([]segmentState, 0, len(l.chain.segments)),
 	}
 	for i, one := range l.chain.segments {

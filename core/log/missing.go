@@ -14,6 +14,11 @@ import (
 // or may have, records elsewhere. It is an ErrCorrupt, of this partition alone.
 type MissingError struct{ why string }
 
+// Missing returns a MissingError with a formatted reason.
+func Missing(format string, args ...any) error {
+	return &MissingError{fmt.Sprintf(format, args...)}
+}
+
 // Error implements error.
 func (e *MissingError) Error() string { return e.why }
 
@@ -32,8 +37,8 @@ func (r *Recovered) WhyMissing(partition kafka.TopicPartition) error {
 
 // Miss adds a partition to the missing ones, before any log is opened.
 func (r *Recovered) Miss(topic string, partition kafka.TopicPartition, format string, args ...any) {
-	l := &RecoveredLog{Topic: topic, Partition: partition,
-		Err: &MissingError{fmt.Sprintf(format, args...)}}
+	l := &RecoveredLog{Topic: topic, Partition: partition, state: new(state),
+		Err: Missing(format, args...)}
 	l.kafkaLeft = r.kafka.left(topic, partition)
 	r.missing = append(r.missing, l)
 	r.Missing = append(r.Missing, partition)

@@ -81,3 +81,9 @@ func parseDirName(name string) (topic string, partition kafka.Partition, ok bool
 	}
 	return name[:at], kafka.Partition(n), true
 }
+
+// IsDirName reports whether a name has the form of a partition's directory.
+func IsDirName(name string) bool {
+	_, _, ok := parseDirName(name)
+	return ok
+}

@@ -26,6 +26,8 @@ type openFiles struct {
 	looks int
 	// scanBytes is how much of a segment is read at a time by those who read all of it.
 	scanBytes int
+	scratch   []byte
+	root      rootSync
 }
 
 // looksPerOpen is how many files the hand passes for one that was opened. It comes by twice before
@@ -56,6 +58,8 @@ func (f *openFiles) remove(s *segment) {
 
 func (f *openFiles) tooMany() bool { return f.most > 0 && len(f.segments) > f.most }
 
+func (f *openFiles) hasRoom() bool { return f.most == 0 || len(f.segments) < f.most }
+
 // closeSome closes files at rest if there are too many open.
 func (f *openFiles) closeSome() {
 	for ; f.looks > 0 && f.tooMany(); f.looks-- {
@@ -79,6 +83,9 @@ func (s *segment) rest() bool {
 		return false // a log that is cut has to know
 	}
 	s.written = s.size
+	s.offsets.dropCache()
+	s.times.dropCache()
+	s.aborted.dropCache()
 	_ = s.closeFile() // all of it is durable
 	return true
 }
@@ -96,7 +103,11 @@ func (s *segment) closeFile() error {
 
 // LimitFiles has the home keep no more files of segments open than it has to, beyond so many. It is
 // called before there are logs.
-func (h *Home) LimitFiles(most int) { h.files.most = most }
+func (h *Home) LimitFiles(most int) {
+	if h.files.most = most; most > 0 {
+		h.dirty.kept = min(h.dirty.kept, most)
+	}
+}
 
 // isSent reports whether a connection has something to send of the log file, behind a position.
 func (s *segment) isSent(position kafka.Position) bool {

@@ -304,9 +304,12 @@ func (l *Log) warm(t *task.Task) error {
 // recentReads remembers where the last reads ended, since most readers of older
 // segments go on there.
 type recentReads struct {
-	ends [8]recentRead
+	// ends is a ring, allocated at the first read.
+	ends []recentRead
 	next int
 }
+
+const recentReadsMax = 8
 
 type recentRead struct {
 	segment kafka.Offset
@@ -314,6 +317,9 @@ type recentRead struct {
 }
 
 func (r *recentReads) add(segment kafka.Offset, end mark) {
+	if r.ends == nil {
+		r.ends = make([]recentRead, recentReadsMax)
+	}
 	r.ends[r.next] = recentRead{segment, end}
 	r.next = (r.next + 1) % len(r.ends)
 }

@@ -23,9 +23,14 @@ type Recovered struct {
 	// Leftovers are directories that deletions or creations left unfinished:
 	// give them to RemoveLeftover.
 	Leftovers []string
+	// Futures are the incomplete copies that Apache Kafka has left of replicas in other directories.
+	Futures []string
 	// Strays are directories named like a partition's that could not be told
 	// whose they are. They are left alone.
 	Strays []string
+	// TornSegments has one file name for each shard whose last commit was discarded because a batch
+	// in that file is incomplete.
+	TornSegments []string
 	// Missing are logs that have records in the journal but no directory. They
 	// stay missing in the runs to come: who made them anew would hide the loss.
 	Missing []kafka.TopicPartition
@@ -38,6 +43,8 @@ type Recovered struct {
 	// BrokerEpoch is then that of the broker who did.
 	Clean       bool
 	BrokerEpoch kafka.BrokerEpoch
+	// Restored counts the deferred logs whose directories were completed from the journal.
+	Restored int
 	// Spent is how long it took.
 	Spent Spent
 }
@@ -61,7 +68,8 @@ type RecoveredLog struct {
 	// says which file and where.
 	Err error
 
-	state state
+	// state is nil after Release.
+	state *state
 	// stateBytes is how long the State is that Begin wrote.
 	stateBytes int
 	// known is set when the journal or its base has a State of the log,
@@ -80,8 +88,12 @@ type RecoveredLog struct {
 	start kafka.Offset
 	// live is the log's state as far as replay has come; chain its files once
 	// they had to be opened.
-	live  state
+	live  *state
 	chain *chain
+	// listing is the directory as it was inspected, or nil. It and live are dropped after recovery.
+	listing files
+	// absent is set for a deferred log that has no directory and needs none.
+	absent bool
 	// retrace is set when a .txnindex does not have what it should.
 	retrace bool
 	// passed are segments below the first one, from which its producers were learnt. They stay until
@@ -102,6 +114,10 @@ func (r *RecoveredLog) LogStartOffset() kafka.Offset { return r.state.logStartOf
 
 // LogEndOffset is the end of the recovered log.
 func (r *RecoveredLog) LogEndOffset() kafka.Offset { return r.state.end.offset }
+
+// Release frees the recovered state of a log that has been opened. Afterwards only the exported
+// fields may be used, and Recovered.Left omits the log.
+func (r *RecoveredLog) Release() { r.state, r.bases = nil, nil }
 
 func (r *RecoveredLog) pending() bool { return r.newest > r.state.syncedSequence }
 
@@ -141,6 +157,7 @@ type recovery struct {
 	files *openFiles
 	task  *task.Task
 	found *Recovered
+	last  lastCommits
 	// stopped is set when the last run ended in good order: see checkLeft.
 	stopped bool
 	// known is the name of what the last run has left of the logs.
@@ -150,6 +167,8 @@ type recovery struct {
 	// before is what a State that is not believed any more says of producers; see rememberProducers.
 	before map[kafka.TopicPartition]*producers
 	logs   *order.Map[kafka.TopicPartition, *RecoveredLog]
+	// deferred is the index of deferredOwner, built at its first call.
+	deferred map[string]*RecoveredLog
 }
 
 func (r *recovery) run() (err error) {
@@ -173,6 +192,12 @@ func (r *recovery) run() (err error) {
 	}
 	r.found.FromKafka = !served && len(r.found.kafka.recovery) > 0
 	found := r.now()
+	if err := r.resolveCommits(); err != nil {
+		return err
+	}
+	if err := r.restoreDeferred(); err != nil {
+		return err
+	}
 	again, err := past.Visit(r.task, r.apply)
 	if err != nil {
 		return err
@@ -234,7 +259,9 @@ func (r *recovery) finishAll() error {
 	task.Each(r.task, "recover a log", len(errs), finishedAtATime, func(t *task.Task, i int) {
 		own := *r
 		own.task = t
-		errs[i] = own.finish(r.found.Logs[i])
+		l := r.found.Logs[i]
+		errs[i] = own.finish(l)
+		l.live, l.listing = nil, nil
 	})
 	for _, err := range errs {
 		if err != nil {
@@ -246,12 +273,16 @@ func (r *recovery) finishAll() error {
 
 // survey is the first pass over the journals: it learns each log's last State.
 func (r *recovery) survey(e journal.Entry) error {
-	if e.Kind == journal.Nothing {
+	if e.InDoubt {
+		r.last.hold(e)
+		return nil
+	}
+	if e = unhide(e); e.Kind == journal.Nothing {
 		return nil
 	}
 	l, _ := r.logs.Get(e.Log)
 	if l == nil {
-		l = &RecoveredLog{Partition: e.Log}
+		l = &RecoveredLog{Partition: e.Log, state: new(state), live: new(state)}
 		r.logs.Put(e.Log, l)
 	}
 	if e.Kind == journal.Delete {
@@ -269,7 +300,7 @@ func (r *recovery) survey(e journal.Entry) error {
 		if s.incarnation != l.state.incarnation {
 			l.start = 0
 		}
-		l.state, l.known, l.deleted = s, true, false
+		*l.state, l.known, l.deleted = s, true, false
 		if s.truncated {
 			l.newest = e.Sequence
 		}
@@ -280,7 +311,7 @@ func (r *recovery) survey(e journal.Entry) error {
 			}
 			l.bases = append(l.bases, known.base)
 		}
-	case journal.Header:
+	case journal.Header, journal.UnsyncedHeader:
 		_, size, err := headerOf(&e)
 		if err != nil {
 			return err
@@ -309,7 +340,7 @@ func (r *recovery) survey(e journal.Entry) error {
 // apply is the second pass: it brings each log's state up to date and gives its
 // files what they lack.
 func (r *recovery) apply(e journal.Entry) error {
-	if e.Kind == journal.Nothing {
+	if e = unhide(e); e.Kind == journal.Nothing || r.last.discards(&e) {
 		return nil
 	}
 	l, _ := r.logs.Get(e.Log)
@@ -327,7 +358,7 @@ func (r *recovery) apply(e journal.Entry) error {
 			s.logStartOffset = max(s.logStartOffset, l.live.logStartOffset)
 		}
 		s.swapping = nil // finishSwaps has seen to the newest
-		l.live = s
+		*l.live = s
 		if pending && s.truncated && s.policy == Durable {
 			l.Err = r.applyTruncate(l, s.end)
 		}
@@ -343,7 +374,7 @@ func (r *recovery) apply(e journal.Entry) error {
 			l.Err = r.applyData(l, b, place{e.Base, int64(e.Position), b.BaseOffset()})
 		}
 		l.live.end = place{e.Base, int64(e.Position) + int64(len(b)), b.NextOffset()}
-	case journal.Header:
+	case journal.Header, journal.UnsyncedHeader:
 		header, size, err := headerOf(&e)
 		if err != nil {
 			return err
@@ -405,6 +436,9 @@ func (r *recovery) open(l *RecoveredLog) (*chain, error) {
 		return l.chain, nil
 	}
 	c := newChain(r.files, l.Dir)
+	if l.state.deferred {
+		c.markUnsynced()
+	}
 	at := l.state.durable
 	for _, known := range l.state.segments {
 		if known.base > at.base || known.base < l.bases[0] {
@@ -463,127 +497,4 @@ func (r *recovery) openFirst(l *RecoveredLog, c *chain) error {
 	}
 	c.segments = append(c.segments, s)
 	return err
-}
-
-// finish makes a log's files durable and its state final.
-func (r *recovery) finish(l *RecoveredLog) error {
-	if l.Err == nil {
-		l.Err = r.complete(l)
-	}
-	if l.Err == nil {
-		return nil
-	}
-	if l.chain != nil {
-		_ = l.chain.close() // what was written to it does not count
-	}
-	if isDisk(l.Err) || errors.Is(l.Err, ErrForeign) {
-		return l.Err
-	}
-	if l.pending() {
-		return fmt.Errorf("%w; cannot replay the partition's acknowledged records from the journal:"+
-			" repair the directory, or move it away to discard the partition", l.Err)
-	}
-	if l.known {
-		l.state.logStartOffset = max(l.state.logStartOffset, l.live.logStartOffset)
-	}
-	return nil
-}
-
-// complete ends the recovery of a log that is well so far.
-func (r *recovery) complete(l *RecoveredLog) error {
-	if !l.known {
-		return r.scanUnknown(l)
-	}
-	files, err := r.listFiles(l.Dir)
-	if err != nil {
-		return err
-	}
-	if err := r.checkLeft(l, files); err != nil {
-		return err
-	}
-	background := l.state.policy == Background
-	unsure := background &&
-		(files.beyond(l.state.durable) || l.state.durable.offset != l.state.end.offset)
-	if l.pending() || unsure || files.needRepair(l) {
-		if _, err := r.open(l); err != nil {
-			return err
-		}
-		l.touched = true
-	}
-	if background && l.chain != nil {
-		if err := r.scanBeyond(l, files); err != nil {
-			return err
-		}
-	}
-	if err := r.retraceTransactions(l); err != nil {
-		return err
-	}
-	if l.chain == nil {
-		if err := r.removeOthers(l, files); err != nil {
-			return err
-		}
-		l.state = l.live
-		l.state.cutEpochs()
-		l.state.durable = endPoint(&l.live)
-		l.hasSnapshot = files.size(fileName(l.Dir, l.state.end.offset, snapshotSuffix)) >= 0
-		return nil
-	}
-	if l.chain.end() != l.live.end.offset {
-		return fmt.Errorf("%w: %s ends at offset %d, but the journal expects %d",
-			ErrCorrupt, l.Dir, l.chain.end(), l.live.end.offset)
-	}
-	if err := r.removeOthers(l, files); err != nil {
-		return err
-	}
-	return r.settle(l)
-}
-
-// settle makes an open log durable and writes down where it ends.
-func (r *recovery) settle(l *RecoveredLog) error {
-	c := l.chain
-	for _, s := range c.segments {
-		if s.file.Size() > s.size {
-			if err := s.file.Truncate(s.size); err != nil {
-				return err
-			}
-			s.synced = -1
-		}
-		if l.touched && s.base >= l.state.durable.base {
-			s.synced = -1 // written by the last run, perhaps not synced
-		}
-	}
-	// Under Durable every segment that the chain has is one whose name was durable
-	// before a State spoke of it, or was made just now. Otherwise it is what was
-	// found.
-	c.dirChanged = c.dirChanged || !l.known || l.state.policy == Background
-	if err := c.sync(r.task); err != nil {
-		return err
-	}
-	l.state = l.live
-	l.state.cutEpochs()
-	l.state.segments = nil
-	for _, s := range c.segments {
-		if err := s.forgetUnstored(r.task); err != nil {
-			return err
-		}
-		l.state.segments = append(l.state.segments, s.state())
-	}
-	active := c.active()
-	l.state.end = place{active.base, active.size, active.next}
-	l.state.durable = endPoint(&l.state)
-	err := c.close()
-	l.chain = nil
-	return err
-}
-
-// cutEpochs forgets the epochs of records that are gone.
-func (s *state) cutEpochs() {
-	e := epochs{entries: s.epochs}
-	e.cutStart(s.logStartOffset)
-	s.epochs = e.entries
-}
-
-// endPoint is the end of a state whose files are all durable.
-func endPoint(s *state) point {
-	return point{place: s.end, segment: s.segments[len(s.segments)-1]}
 }

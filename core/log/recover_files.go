@@ -102,7 +102,8 @@ func (r *recovery) openSegment(s *segment, recount bool) (err error) {
 	if recount {
 		return s.reload(r.task, s.size, s.next, make([]byte, scratchBytes))
 	}
-	return nil
+	// Replay must not need more descriptors than the run that wrote the logs.
+	return errors.Join(s.offsets.rest(), s.times.rest())
 }
 
 // openIndexes opens a segment's indexes and cuts them to the entries they

@@ -8,8 +8,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// producersBefore makes a log's producers what they were when its first segment was begun, and its
-// last State is of an earlier moment. The segments in between are let go of, but their files stay
+// producersBefore restores a log's producers and leader epochs as of the start of its first
+// segment, when its last State is older. The segments in between are deleted, but their files stay
 // until there is another State: see afterNextState.
 func (r *recovery) producersBefore(l *RecoveredLog, first kafka.Offset) error {
 	list, err := r.listFiles(l.Dir)
@@ -33,10 +33,13 @@ func (r *recovery) producersBefore(l *RecoveredLog, first kafka.Offset) error {
 	if whole && at.offset == first {
 		return nil
 	}
-	return r.producersAt(l, first) // something is missing, as after a loss of power
+	// Batches are missing, as after a power loss, and may have had newer epochs. An outdated last
+	// epoch would look like divergence to other replicas; an unknown one does not.
+	l.live.epochs = nil
+	return r.producersAt(l, first)
 }
 
-// followProducers takes note of who has written the batches of a segment from a place on, and
+// followProducers applies the producers and epochs of a segment's batches from a place on, and
 // returns the place behind the last one that is whole.
 func (r *recovery) followProducers(l *RecoveredLog, at place) (place, error) {
 	file, err := r.disk.Open(fileName(l.Dir, at.base, logSuffix))
@@ -58,7 +61,7 @@ func (r *recovery) followProducers(l *RecoveredLog, at place) (place, error) {
 		if err != nil {
 			return at, errors.Join(err, file.Close())
 		}
-		l.live.producers.apply(b)
+		l.live.note(b, at.offset)
 		at.position, at.offset = at.position+int64(len(b)), b.NextOffset()
 	}
 	return at, file.Close()

@@ -18,10 +18,13 @@ func (r *recovery) readDirectories() error {
 	if err != nil {
 		return err
 	}
-	changed := false
+	inspected, changed := r.inspect(entries), false
 	for _, entry := range entries {
 		if !entry.Dir {
 			continue
+		}
+		if _, _, future, ok := ParseMoveDir(entry.Name); ok && future {
+			r.found.Futures = append(r.found.Futures, entry.Name)
 		}
 		if isDeletedName(entry.Name) {
 			r.found.Leftovers = append(r.found.Leftovers, entry.Name)
@@ -34,7 +37,7 @@ func (r *recovery) readDirectories() error {
 		if !ok {
 			continue
 		}
-		renamed, err := r.readDirectory(entry.Name, topic, partition)
+		renamed, err := r.readDirectory(entry.Name, topic, partition, inspected[entry.Name])
 		if err != nil {
 			return err
 		}
@@ -58,7 +61,7 @@ func (r *recovery) readDeleted(dir string) error {
 	dot := strings.LastIndexByte(dir, '.')
 	_, partition, _ := parseDirName(dir[:dot])
 	l, _ := r.logs.Get(kafka.TopicPartition{Topic: id, Partition: partition})
-	if l == nil || l.Dir != "" {
+	if l == nil || l.Dir != "" || l.isDeferred() {
 		return nil
 	}
 	// A partition may have moved away and come back. Then the number that uniqueName has put into the
@@ -71,12 +74,19 @@ func (r *recovery) readDeleted(dir string) error {
 // readDirectory finds the log of a directory; it renames those that a creation
 // or a deletion left unfinished, and reports whether it did.
 func (r *recovery) readDirectory(
-	dir, topic string, partition kafka.Partition,
+	dir, topic string, partition kafka.Partition, seen inspection,
 ) (renamed bool, err error) {
-	id, err := readMetadata(r.task, r.disk, dir)
+	id, err := parseMetadata(dir, seen.metadata)
+	if err != nil {
+		id, err = readMetadata(r.task, r.disk, dir)
+	}
 	switch {
 	case err == nil:
 	case errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrTextFile):
+		if owner := r.deferredOwner(dir); owner != nil {
+			id = owner.Partition.Topic
+			break
+		}
 		empty, err := r.hasNoData(dir)
 		if errors.Is(err, env.ErrNotExist) {
 			empty, err = false, nil // a link, and what it leads to is not there
@@ -96,7 +106,7 @@ func (r *recovery) readDirectory(
 	l, _ := r.logs.Get(at)
 	switch {
 	case l == nil:
-		l = &RecoveredLog{Partition: at}
+		l = &RecoveredLog{Partition: at, state: new(state), live: new(state)}
 		r.logs.Put(at, l)
 	case l.Dir != "":
 		r.found.Strays = append(r.found.Strays, dir)
@@ -104,7 +114,7 @@ func (r *recovery) readDirectory(
 	case l.deleted:
 		return true, r.doom(dir)
 	}
-	l.Dir, l.Topic = dir, topic
+	l.Dir, l.Topic, l.listing = dir, topic, seen.listing
 	r.transactional = r.transactional || topic == transactionTopic
 	return false, nil
 }
@@ -220,6 +230,7 @@ func (r *recovery) scanBeyond(l *RecoveredLog, list files) error {
 		if _, err := c.add(l.live.logStartOffset); err != nil {
 			return err
 		}
+		l.live.epochs = nil // the lost batches may have had newer epochs
 	}
 	active := c.active()
 	l.live.end = place{active.base, active.size, active.next}

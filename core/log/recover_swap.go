@@ -52,7 +52,7 @@ func (r *recovery) finishSwap(l *RecoveredLog) error {
 	if err := r.disk.SyncDir(r.task, l.Dir); err != nil {
 		return err
 	}
-	l.state.swapping = nil
+	l.state.swapping, l.listing = nil, nil
 	return nil
 }
 

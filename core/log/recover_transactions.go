@@ -239,7 +239,7 @@ func (l *Log) RepairTransactionIndex(t *task.Task) error {
 	defer l.allowSwaps()
 	l.maintenance.acquire(t)
 	defer l.maintenance.release()
-	if err := l.Failed(); err != nil {
+	if err := l.Failed(); err != nil || l.chain.status == dirAbsent {
 		return err
 	}
 	end := l.logEndOffset

@@ -85,7 +85,9 @@ func (l *Log) DeleteRecords(before kafka.Offset) error {
 	if before > l.logEndOffset {
 		return ErrOutOfRange
 	}
-	if before > l.logStartOffset {
+	if l.move.frozen {
+		l.logStartOffset = max(l.logStartOffset, before) // Move.Switch does the rest
+	} else if before > l.logStartOffset {
 		l.moveStart(before)
 	}
 	return nil
@@ -97,6 +99,7 @@ func (l *Log) moveStart(to kafka.Offset) {
 		"deleting records advances logStartOffset within the log")
 	l.logStartOffset = to
 	l.epochs.cutStart(to)
+	l.notifyChange()
 	first := l.firstLive()
 	after := l.journalStart()
 	l.movedStarts = append(l.movedStarts, movedStart{to, after})
@@ -138,8 +141,8 @@ func (l *Log) journalStart() journal.Sequence {
 // more than retention.bytes and its oldest segment, and with retention.bytes=0 nothing.
 // An empty active segment stays. Source: Kafka 4.3, UnifiedLog.deletableSegments.
 func (l *Log) RetentionStep(now kafka.Timestamp, highWatermark kafka.Offset) (bool, error) {
-	if l.failed != nil || l.truncating {
-		return false, nil // offline, or being cut: the next round will do
+	if l.failed != nil || l.truncating || l.move.frozen {
+		return false, nil // the next round retries
 	}
 	if err := l.Failed(); err != nil {
 		return false, err

@@ -19,12 +19,13 @@ func (l *Log) rollIfDue(b batch.Batch) error {
 	return l.rollTo(b.BaseOffset())
 }
 
-// Roll begins a new segment at the log's end, unless the active one is empty.
+// Roll begins a new segment at the log's end, unless the active one is empty or the log is
+// switching disks.
 func (l *Log) Roll() error {
 	if err := l.Failed(); err != nil {
 		return err
 	}
-	if l.chain.active().size == 0 {
+	if l.chain.active().size == 0 || l.move.frozen {
 		return nil
 	}
 	return l.rollTo(l.logEndOffset)
@@ -40,6 +41,7 @@ func (l *Log) rollTo(base kafka.Offset) error {
 	}
 	s.created, s.jitter = l.home.Clock.Wall(), l.drawJitter()
 	l.tail.clear()
+	l.notifyChange()
 	l.snapshots = append(l.snapshots, pendingSnapshot{base, l.producers.encodeSnapshot()})
 	l.writer.RequestCheckpoint()
 	return nil

@@ -185,6 +185,7 @@ func (a *indexAudit) apply() (names []string, err error) {
 		}
 		if err = x.open(); err == nil {
 			x.cached, x.synced = 0, -1
+			a.segment.rewrites++
 			err = x.file.WriteAt(corrected, kafka.Position(audited.wrongFrom))
 		}
 		if err != nil {

@@ -67,8 +67,13 @@ type segment struct {
 	// that the last of them closes the files.
 	readers int
 	retired bool
+	// blankTail is set if the device cannot hold truncated data after the end of the file, so a torn
+	// append leaves zeros. Only then may a commit write its frame before the sync has finished.
+	blankTail bool
 	// corrupt are the ranges known to be corrupt, in order.
 	corrupt []*Corruption
+	// rewrites counts the changes of the files other than appends.
+	rewrites int
 }
 
 func newSegment(disk *openFiles, dir string, base kafka.Offset) *segment {
@@ -133,7 +138,7 @@ func (s *segment) append(b batch.Batch, indexIntervalBytes int64, turn *gatherin
 		if errors.Is(err, env.ErrNoSpace) {
 			// This gives back the room; it only matters to the disk's usage.
 			_ = s.file.Truncate(max(s.size, s.bypassedTo))
-			s.reserved = s.size
+			s.reserved, s.blankTail = s.size, false
 		}
 		return fmt.Errorf("append to %s at %d: %w", s.name, s.size, err)
 	}
@@ -184,6 +189,8 @@ func (s *segment) truncate(
 	t *task.Task, position int64, offset kafka.Offset, scratch []byte,
 ) error {
 	assert.That(position <= s.size, "truncation does not grow a segment")
+	s.rewrites++
+	defer func() { s.rewrites++ }()
 	s.acquire()
 	defer s.release()
 	if err := errors.Join(s.open(), s.writeOut()); err != nil {
@@ -201,7 +208,7 @@ func (s *segment) truncate(
 	if err := s.file.Truncate(position); err != nil {
 		return fmt.Errorf("truncate %s to %d: %w", s.name, position, err)
 	}
-	s.reserved = position
+	s.reserved, s.blankTail = position, false
 	s.dropCorruption(position)
 	s.synced, s.written = -1, min(s.written, position) // the cut itself must be synced, too
 	return s.reload(t, position, offset, scratch)

@@ -26,6 +26,8 @@ type Left struct {
 	state []byte
 	// unsure is set when Kafka had not left the log in order, and nobody has mended it since.
 	unsure bool
+	// absent is set for a deferred log without a directory.
+	absent bool
 }
 
 // Left is what the log leaves, once it was closed. ok is false when the journal has to
@@ -36,16 +38,21 @@ func (l *Log) Left() (left Left, ok bool) {
 	}
 	return Left{topic: l.topic, partition: l.partition, recoveryPoint: l.logEndOffset,
 		logStartOffset: l.logStartOffset, firstDirty: l.compaction.firstDirty,
-		state: l.lastState}, l.lastState != nil
+		state: l.lastState, absent: l.chain.status == dirAbsent}, l.lastState != nil
 }
 
 // Left is what there is to leave of the recovered logs while none was opened. Nobody may have found
 // out yet which ones are missing: what Kafka's checkpoints say of others than those that are there
 // is left as it was.
-func (r *Recovered) Left() []Left {
-	all := r.LeftMissing(nil)
+func (r *Recovered) Left() []Left { return r.LeftWith(nil) }
+
+// LeftWith is like Left for a startup that has opened, released and closed some of the logs.
+func (r *Recovered) LeftWith(closed []Left) []Left {
+	all := append(r.LeftMissing(closed), closed...)
 	for _, l := range r.Logs {
-		all = append(all, l.left())
+		if !l.Released() {
+			all = append(all, l.left())
+		}
 	}
 	type name struct {
 		topic     string
@@ -93,10 +100,11 @@ func (r *RecoveredLog) left() Left {
 	if r.Err != nil && !r.known {
 		return r.kafkaLeft
 	}
-	s := r.state
+	s := *r.state
 	s.syncedSequence, s.truncated = 0, false
 	return Left{topic: r.Topic, partition: r.Partition, recoveryPoint: s.end.offset,
-		logStartOffset: s.logStartOffset, firstDirty: s.firstDirty, state: s.encode(nil)}
+		logStartOffset: s.logStartOffset, firstDirty: s.firstDirty, state: s.encode(nil),
+		absent: r.absent}
 }
 
 // PutAway leaves a log directory so that Apache Kafka can start on it as it is, and this
@@ -129,6 +137,10 @@ func lastStates(logs []Left) iter.Seq[journal.Entry] {
 	return func(yield func(journal.Entry) bool) {
 		for _, l := range logs {
 			e := journal.Entry{Kind: journal.State, Log: l.partition, Data: l.state}
+			if l.absent {
+				// Older versions skip this kind and, like Kafka, create the empty log themselves.
+				e.Kind = journal.Nothing
+			}
 			if l.state != nil && !yield(e) {
 				return
 			}

@@ -49,6 +49,9 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 		}
 		return l.home.Journal.Await(t, l.home.Journal.Appended(), kafka.Never)
 	}
+	if err := l.ensureDirectory(); err != nil {
+		return l.writeFailed(err)
+	}
 	s, err := l.chain.addAnywhere(offset)
 	if errors.Is(err, env.ErrNoSpace) {
 		return err
@@ -106,6 +109,7 @@ func (l *Log) startWith(t *task.Task, s *segment) error {
 	l.chain.segments = []*segment{s}
 	l.setStart(s.base)
 	l.logEndOffset, l.flushedEndOffset = s.base, s.base
+	l.notifyChange()
 	l.snapshots, l.recentlyAborted = nil, nil
 	l.epochs.entries, l.epochs.changed = nil, true
 	l.compaction.cut(kafka.NoOffset)

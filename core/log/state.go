@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"odradek/core/journal"
 	"odradek/core/kafka"
@@ -20,7 +21,9 @@ type state struct {
 	// truncated is set when the log was cut to end: entries before this one
 	// may have gone further.
 	truncated bool
-	topic     string
+	// deferred is set while the log's directory may be missing or incomplete: see deferred.go.
+	deferred bool
+	topic    string
 	// incarnation tells a log from one of the same name and id that was deleted
 	// before it was made: their entries must not be mixed up.
 	incarnation uint64
@@ -108,6 +111,9 @@ const (
 	stateVersion       = 3
 	firstCompacted     = 2
 	firstTransactional = 3
+	// deferredVersion has the layout of version 3 and marks a deferred log. Older versions of the
+	// program, which would report its directory as lost, reject it.
+	deferredVersion = 4
 )
 
 // ErrState: a State entry can't be read.
@@ -116,8 +122,12 @@ var ErrState = errors.New("malformed log state")
 // encode writes the state; little-endian, every number as 8 bytes, since it is
 // read once at boot and written some times a minute.
 func (s *state) encode(dst []byte) []byte {
-	w := writer{dst}
-	w.number(stateVersion)
+	w := writer{slices.Grow(dst, smallStateSize)}
+	if s.deferred {
+		w.number(deferredVersion)
+	} else {
+		w.number(stateVersion)
+	}
 	w.number(int64(s.policy))
 	w.flag(s.truncated)
 	w.text(s.topic)
@@ -152,9 +162,10 @@ func (s *state) encode(dst []byte) []byte {
 func decodeState(bytes []byte) (s state, err error) {
 	r := reader{bytes: bytes}
 	version := r.number()
-	if version < 1 || version > stateVersion {
+	if version < 1 || version > deferredVersion {
 		return state{}, fmt.Errorf("%w: version %d", ErrState, version)
 	}
+	s.deferred = version == deferredVersion
 	s.policy = FlushPolicy(r.number())
 	s.truncated = r.number() != 0
 	s.topic = r.text()
@@ -191,6 +202,9 @@ func decodeState(bytes []byte) (s state, err error) {
 	}
 	return s, nil
 }
+
+// smallStateSize is enough for the State of a log with one segment and one producer.
+const smallStateSize = 512
 
 // Sizes of the repeated parts, in bytes, to check counts against what is there.
 const (

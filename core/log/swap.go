@@ -136,6 +136,7 @@ func (l *Log) beginSwap(
 	}
 	l.compaction.firstDirty = firstDirty
 	l.compaction.noteSwap(p)
+	l.notifyChange()
 	behind := l.chain.endOf(slices.Index(l.chain.segments, group[len(group)-1]))
 	l.recentlyAborted = dropAborted(l.recentlyAborted, group[0].base, behind)
 	before.aborted = dropAborted(before.aborted, group[0].base, behind)

@@ -118,6 +118,10 @@ func readMetadata(t *task.Task, disk env.Disk, dir string) (kafka.TopicID, error
 	if err != nil {
 		return kafka.TopicID{}, err
 	}
+	return parseMetadata(dir, text)
+}
+
+func parseMetadata(dir string, text []byte) (kafka.TopicID, error) {
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	if len(lines) != 2 || strings.TrimSpace(lines[0]) != "version: 0" {
 		return kafka.TopicID{}, fmt.Errorf("%s/%s: %w", dir, metadataName, ErrTextFile)

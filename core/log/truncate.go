@@ -32,7 +32,7 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	if offset >= l.logEndOffset {
 		// There is nothing to cut but an epoch that this replica has led, or was
 		// about to, without a batch: KAFKA-10706.
-		l.epochs.cutEnd(offset)
+		l.epochs.abandon(offset)
 		return nil
 	}
 	l.truncating = true
@@ -100,6 +100,7 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 		return err
 	}
 	l.logEndOffset = to.offset
+	l.notifyChange()
 	l.flushedEndOffset = min(l.flushedEndOffset, to.offset)
 	l.tail.clear()
 	l.reads.clear()

@@ -7,12 +7,12 @@
 // calling Turn, and NextDeadline reports when the next turn is due. The same code therefore
 // runs in the simulator and on a real epoll loop.
 //
-// The package never reads a clock or starts a goroutine. The order in which tasks run depends
-// only on the order of calls into the package.
+// The package never reads the system clock or starts a goroutine. The order in which tasks run
+// depends only on the order of calls into the package and on Loop.ReadClock.
 //
 // Invariants: at most one task per loop runs at a time. A task has at most one pending wait. A
 // cancelled task runs only its deferred functions. Tasks run in the order in which they became
-// ready.
+// ready, except that urgent tasks run before ordinary ones.
 //
 // Read loop.go first. See docs/simulation.md.
 package task

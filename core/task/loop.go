@@ -1,6 +1,8 @@
 package task
 
 import (
+	"time"
+
 	"odradek/core/assert"
 	"odradek/core/kafka"
 )
@@ -8,6 +10,13 @@ import (
 // runsPerTurnMax limits the task switches in one Turn, so that tasks that keep waking each other
 // cannot starve network I/O.
 const runsPerTurnMax = 4096
+
+// turnTimeMax limits the time for which a Turn runs ordinary tasks. The clock is read once in
+// runsPerClockRead switches, so a short turn never reads it.
+const (
+	turnTimeMax      = 20 * time.Millisecond
+	runsPerClockRead = 4
+)
 
 // idleTasksMax limits the number of finished coroutines pooled for reuse.
 const idleTasksMax = 1024
@@ -17,6 +26,7 @@ const idleTasksMax = 1024
 type Loop struct {
 	now    kafka.Instant
 	ready  queue[*Task]
+	urgent queue[*Task] // ready tasks of SpawnUrgent
 	later  queue[*Task] // tasks that yielded until the next turn
 	timers timers
 	atEnd  []func()
@@ -29,6 +39,9 @@ type Loop struct {
 	count   int
 	// Observe, if set, is called before every switch to a task.
 	Observe func(t *Task)
+	// ReadClock, if set, reads a clock that advances within a turn. A long turn then leaves its
+	// remaining tasks to the next one, so that I/O and urgent tasks do not wait for all of them.
+	ReadClock func() kafka.Instant
 }
 
 // NewLoop returns a loop whose clock starts at now.
@@ -69,19 +82,38 @@ func (l *Loop) Turn(now kafka.Instant) (more bool) {
 	for l.later.len() > 0 {
 		l.ready.push(l.later.pop())
 	}
-	return l.ready.len() > 0
+	return l.hasReady()
+}
+
+func (l *Loop) hasReady() bool { return l.urgent.len()+l.ready.len() > 0 }
+
+// popReady removes the next task to run. There must be one.
+func (l *Loop) popReady() *Task {
+	if l.urgent.len() > 0 {
+		return l.urgent.pop()
+	}
+	return l.ready.pop()
 }
 
 func (l *Loop) runReady() {
-	for runs := 0; l.ready.len() > 0 && runs < runsPerTurnMax; runs++ {
-		l.resume(l.ready.pop())
+	until, ordinary := kafka.Never, 0
+	for runs := 0; l.hasReady() && runs < runsPerTurnMax; runs++ {
+		if l.urgent.len() == 0 && l.ReadClock != nil {
+			if ordinary++; ordinary%runsPerClockRead == 0 {
+				now := l.ReadClock()
+				if until = min(until, now.Plus(turnTimeMax)); now >= until {
+					return
+				}
+			}
+		}
+		l.resume(l.popReady())
 	}
 }
 
 // NextDeadline returns the expiry of the next timer, or kafka.Never if there is none. If tasks are
 // ready, it returns the current time.
 func (l *Loop) NextDeadline() kafka.Instant {
-	if l.ready.len() > 0 {
+	if l.hasReady() {
 		return l.now
 	}
 	return l.timers.next()
@@ -95,13 +127,13 @@ func (l *Loop) Close() {
 	for l.live != nil {
 		t := l.live
 		t.cancel()
-		for l.ready.len() > 0 {
-			l.resume(l.ready.pop())
+		for l.hasReady() {
+			l.resume(l.popReady())
 		}
 		for l.later.len() > 0 {
 			l.ready.push(l.later.pop())
 		}
-		if l.live == t && t.state != waiting && l.ready.len() == 0 {
+		if l.live == t && t.state != waiting && !l.hasReady() {
 			assert.Unreachable("a cancelled task finishes")
 		}
 	}

@@ -32,6 +32,8 @@ type Task struct {
 	since kafka.Instant
 	fn    func(*Task)
 	state state
+	// urgent is set by SpawnUrgent.
+	urgent bool
 	// unwinding is set by cancel. Every blocking call then panics with unwind, so only deferred
 	// functions run.
 	unwinding bool
@@ -63,14 +65,20 @@ type Handle struct {
 
 // Spawn creates a task that runs fn, starting in this turn or the next. The name appears in
 // diagnostics and traces; use a constant, or derive it from the task's subject.
-func (l *Loop) Spawn(name string, fn func(*Task)) Handle {
+func (l *Loop) Spawn(name string, fn func(*Task)) Handle { return l.spawn(name, fn, false) }
+
+// SpawnUrgent is like Spawn, but the task starts and wakes ahead of all ordinary tasks. After Yield
+// it queues behind them. Use it for short work whose delay a peer would mistake for a failure.
+func (l *Loop) SpawnUrgent(name string, fn func(*Task)) Handle { return l.spawn(name, fn, true) }
+
+func (l *Loop) spawn(name string, fn func(*Task), urgent bool) Handle {
 	if l.closing {
 		return Handle{} // reachable from the deferred functions of cancelled tasks
 	}
 	t := l.take()
 	t.name, t.fn, t.since = name, fn, l.now
 	t.generation++
-	t.unwinding = false
+	t.unwinding, t.urgent = false, urgent
 	t.prevLive, t.nextLive = l.newest, nil
 	if l.newest != nil {
 		l.newest.nextLive = t
@@ -186,7 +194,11 @@ type unwind struct{}
 func (t *Task) makeReady() {
 	assert.That(t.state != ready && t.state != running, "only a waiting or new task becomes ready")
 	t.state = ready
-	t.loop.ready.push(t)
+	if t.urgent {
+		t.loop.urgent.push(t)
+	} else {
+		t.loop.ready.push(t)
+	}
 }
 
 // wake makes a blocked task ready before its deadline.

@@ -75,6 +75,7 @@ var requests = [...]func() kmsg.Request{
 	KeyControllerRegistration:       empty[kmsg.ControllerRegistrationRequest],
 	KeyGetTelemetrySubscriptions:    empty[kmsg.GetTelemetrySubscriptionsRequest],
 	KeyPushTelemetry:                empty[kmsg.PushTelemetryRequest],
+	KeyAssignReplicasToDirs:         empty[kmsg.AssignReplicasToDirsRequest],
 	KeyListConfigResources:          empty[kmsg.ListConfigResourcesRequest],
 	KeyDescribeTopicPartitions:      empty[kmsg.DescribeTopicPartitionsRequest],
 	KeyShareGroupHeartbeat:          empty[kmsg.ShareGroupHeartbeatRequest],

@@ -139,6 +139,7 @@ var rights = [...]Rights{
 	KeyControllerRegistration:    {Cluster: acl.ClusterAction},
 	KeyGetTelemetrySubscriptions: {Open: true},
 	KeyPushTelemetry:             {Open: true},
+	KeyAssignReplicasToDirs:      {Cluster: acl.ClusterAction},
 	KeyListConfigResources:       {Cluster: acl.DescribeConfigs},
 	KeyDescribeTopicPartitions:   {Topic: acl.Describe, Notes: omitted},
 	KeyShareGroupHeartbeat: {Group: acl.Read, Topic: acl.Describe,

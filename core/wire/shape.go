@@ -299,6 +299,9 @@ var shapes = [...]shape{
 	KeyAllocateProducerIDs: {
 		fixed(4), fixed(8),
 	},
+	KeyAssignReplicasToDirs: {
+		fixed(4), fixed(8), structs(fixed(16), structs(fixed(16), structs(fixed(4)))),
+	},
 	KeyDescribeQuorum: {
 		structs(text(), structs(fixed(4))),
 	},

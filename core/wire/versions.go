@@ -71,6 +71,7 @@ const (
 	KeyControllerRegistration       int16 = 70
 	KeyGetTelemetrySubscriptions    int16 = 71
 	KeyPushTelemetry                int16 = 72
+	KeyAssignReplicasToDirs         int16 = 73
 	KeyListConfigResources          int16 = 74
 	KeyDescribeTopicPartitions      int16 = 75
 	KeyShareGroupHeartbeat          int16 = 76
@@ -276,7 +277,7 @@ var apis = [...]API{
 	},
 	KeyAlterReplicaLogDirs: {
 		Name: "AlterReplicaLogDirs", Min: 1, Max: 2, ServedFrom: 1, FlexibleFrom: 2,
-		Notes: "KIP-113. A node has one log directory.",
+		Notes: "KIP-113.",
 	},
 	KeyDescribeLogDirs: {
 		Name: "DescribeLogDirs", Min: 1, Max: 5, ServedFrom: 1, FlexibleFrom: 2,
@@ -433,6 +434,10 @@ var apis = [...]API{
 	KeyPushTelemetry: {
 		Name: "PushTelemetry", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
 		Negotiated: true, Notes: "KIP-714. Available only with telemetry.enable=true.",
+	},
+	KeyAssignReplicasToDirs: {
+		Name: "AssignReplicasToDirs", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0, Peers: true,
+		Notes: "KIP-858.",
 	},
 	KeyListConfigResources: {
 		Name: "ListConfigResources", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,

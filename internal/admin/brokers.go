@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -26,7 +27,7 @@ func metadataFrom(ctx context.Context, broker kmsg.Requestor) (*kadm.Metadata, e
 	if err != nil {
 		return nil, wrap("fetch cluster metadata", err)
 	}
-	m := &kadm.Metadata{Topics: kadm.TopicDetails{}}
+	m := &kadm.Metadata{Cluster: *cmp.Or(response.ClusterID, new("")), Topics: kadm.TopicDetails{}}
 	for _, b := range response.Brokers {
 		m.Brokers = append(m.Brokers, kadm.BrokerDetail{NodeID: b.NodeID, Host: b.Host, Port: b.Port})
 	}

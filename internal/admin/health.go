@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -18,11 +19,13 @@ type Health struct {
 	Brokers map[int32]*BrokerHealth
 	// Partitions is the total number of partitions.
 	Partitions int
-	// Offline partitions have no leader, UnderReplicated ones have a replica outside the ISR, and
-	// SingleISR ones have one in-sync replica. Names have the form TOPIC-PARTITION.
+	// Offline partitions have no working leader, UnderReplicated ones have a replica outside the ISR,
+	// and SingleISR ones have one in-sync replica. Names have the form TOPIC-PARTITION.
 	Offline, UnderReplicated, SingleISR []string
 	// Quorum is set by Probe.
 	Quorum QuorumProbe
+	// Metadata is the source of the counts.
+	Metadata *kadm.Metadata
 }
 
 // BrokerHealth is the state of one broker.
@@ -39,6 +42,12 @@ type BrokerHealth struct {
 	Unreachable error
 	DiskFull    *bool
 	Quorum      QuorumProbe
+	// FailedDirs are the paths of the offline log directories.
+	FailedDirs []string
+
+	// failed and pending are the partitions that the broker should lead but does not serve, because
+	// of a storage error and for any other reason.
+	failed, pending []partitionKey
 }
 
 // Up reports whether the broker is unfenced and has not failed a probe.
@@ -61,16 +70,33 @@ func ReadHealth(ctx context.Context, broker kmsg.Requestor) (*Health, error) {
 
 // HealthOf summarizes metadata without sending a request.
 func HealthOf(metadata *kadm.Metadata) *Health {
-	h := &Health{Brokers: map[int32]*BrokerHealth{}}
+	h := &Health{Brokers: map[int32]*BrokerHealth{}, Metadata: metadata}
 	for _, b := range metadata.Brokers {
 		h.Brokers[b.NodeID] = &BrokerHealth{Endpoint: &b, Unfenced: true}
 	}
-	for _, topic := range metadata.Topics.Sorted() {
-		for _, p := range topic.Partitions.Sorted() {
-			h.add(fmt.Sprintf("%s-%d", p.Topic, p.Partition), &p)
+	h.countPartitions()
+	return h
+}
+
+// countPartitions derives the partition counts from the metadata and the probes.
+func (h *Health) countPartitions() {
+	h.Partitions, h.Offline, h.UnderReplicated, h.SingleISR = 0, nil, nil, nil
+	failed := map[partitionKey]bool{}
+	for _, b := range h.Brokers {
+		b.Replicas, b.Leaders, b.OutOfSync, b.Offline, b.SingleISR = 0, 0, 0, 0, 0
+		for _, key := range b.failed {
+			failed[key] = true
 		}
 	}
-	return h
+	for _, topic := range h.Metadata.Topics.Sorted() {
+		for _, p := range topic.Partitions.Sorted() {
+			key := partitionKey{p.Topic, p.Partition}
+			if failed[key] {
+				p.Leader = -1
+			}
+			h.add(key.String(), &p)
+		}
+	}
 }
 
 // BrokerIDs returns the keys of Brokers in ascending order.
@@ -81,6 +107,10 @@ type Problem struct {
 	Summary string
 	// Cause is the error of a failed probe, or nil.
 	Cause error
+}
+
+func problemf(format string, args ...any) Problem {
+	return Problem{Summary: fmt.Sprintf(format, args...)}
 }
 
 // Problems returns the reasons why the cluster is unhealthy. A healthy cluster has none.
@@ -97,8 +127,12 @@ func (h *Health) Problems() (all []Problem) {
 			add(nil, "broker %d is down or fenced", id)
 		case b.Unreachable != nil:
 			add(b.Unreachable, "broker %d is unreachable", id)
+		case len(b.FailedDirs) > 0:
+			add(nil, "broker %d has a failed log directory: %s", id, strings.Join(b.FailedDirs, ", "))
 		case b.hasFullDisk():
 			add(nil, "the disk of broker %d is full", id)
+		case len(b.failed) > 0:
+			add(nil, "broker %d has a storage error for %s", id, Abbreviate(b.failed))
 		case b.Quorum.Lost && !h.Quorum.Lost:
 			add(nil, "broker %d cannot reach the quorum leader", id)
 		}

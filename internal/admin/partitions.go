@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -58,6 +59,11 @@ func (a Assignment) String() string {
 	return strings.Join(parts, " ")
 }
 
+// Contains reports whether a includes the partition.
+func (a Assignment) Contains(topic string, partition int32) bool {
+	return slices.ContainsFunc(a, func(t TopicPartitions) bool { return t.Contains(topic, partition) })
+}
+
 // Count returns the number of partitions.
 func (a Assignment) Count() int {
 	n := 0
@@ -88,4 +94,21 @@ func (a Assignment) topics() (names []string) {
 type partitionKey struct {
 	topic     string
 	partition int32
+}
+
+func (k partitionKey) String() string { return fmt.Sprintf("%s-%d", k.topic, k.partition) }
+
+// namesMax is the number of items that a message lists by name.
+const namesMax = 5
+
+// Abbreviate lists the first few items and counts the rest.
+func Abbreviate[T any](items []T) string {
+	var names []string
+	for _, item := range items[:min(len(items), namesMax)] {
+		names = append(names, fmt.Sprint(item))
+	}
+	if len(items) > namesMax {
+		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), len(items)-namesMax)
+	}
+	return strings.Join(names, ", ")
 }

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -18,8 +20,8 @@ import (
 // quorumRetryInterval is the backoff between DescribeQuorum requests.
 const quorumRetryInterval = 200 * time.Millisecond
 
-// Probe queries the disks and the quorum through all unfenced brokers concurrently. The client's
-// first seed broker must be the source of h.
+// Probe queries the disks, partition leaders and quorum through all unfenced brokers concurrently.
+// The client's first seed broker must be the source of h.
 //
 // Metadata alone is not enough: without a quorum, nothing fences dead brokers. Each request goes to
 // a specific broker, because kgo might otherwise choose one that hangs.
@@ -29,11 +31,12 @@ func (h *Health) Probe(ctx context.Context, client *kgo.Client, timeout time.Dur
 	var all sync.WaitGroup
 	for _, b := range h.Brokers {
 		if b.Unfenced {
-			all.Go(func() { b.Unreachable = b.probe(ctx, client.Opts()) })
+			all.Go(func() { b.Unreachable = b.probe(ctx, client, h.Metadata) })
 		}
 	}
 	h.Quorum = probeQuorum(ctx, client.SeedBrokers()[0])
 	all.Wait()
+	h.countPartitions()
 	for _, b := range h.Brokers {
 		if h.Quorum.State == nil && b.Quorum.State != nil {
 			h.Quorum = b.Quorum
@@ -41,29 +44,87 @@ func (h *Health) Probe(ctx context.Context, client *kgo.Client, timeout time.Dur
 	}
 }
 
-func (b *BrokerHealth) probe(ctx context.Context, options []kgo.Opt) error {
-	address := net.JoinHostPort(b.Endpoint.Host, fmt.Sprint(b.Endpoint.Port))
-	client, err := kgo.NewClient(append(slices.Clip(options), kgo.SeedBrokers(address),
-		kgo.WithContext(ctx))...)
+// withBroker calls use with a new connection to one broker, regardless of the client's metadata.
+func withBroker(ctx context.Context, client *kgo.Client, at *kadm.BrokerDetail,
+	use func(kmsg.Requestor) error) error {
+	direct, err := kgo.NewClient(append(slices.Clip(client.Opts()), kgo.WithContext(ctx),
+		kgo.SeedBrokers(net.JoinHostPort(at.Host, fmt.Sprint(at.Port))))...)
 	if err != nil {
 		return err
 	}
-	defer client.Close()
-	broker := client.SeedBrokers()[0]
+	defer direct.Close()
+	if err = use(direct.SeedBrokers()[0]); err != nil && ctx.Err() != nil {
+		return errors.New("timed out")
+	}
+	return err
+}
+
+func (b *BrokerHealth) probe(ctx context.Context, client *kgo.Client, m *kadm.Metadata) error {
+	return withBroker(ctx, client, b.Endpoint, func(broker kmsg.Requestor) error {
+		if err := b.probeDirs(ctx, broker); err != nil {
+			return err
+		}
+		if err := b.probeLeaders(ctx, broker, m); err != nil {
+			return err
+		}
+		b.Quorum = probeQuorum(ctx, broker)
+		return nil
+	})
+}
+
+func (b *BrokerHealth) probeDirs(ctx context.Context, broker kmsg.Requestor) error {
 	q := kmsg.NewPtrDescribeLogDirsRequest()
 	q.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would list every partition
 	response, err := q.RequestWith(ctx, broker)
-	if err != nil && ctx.Err() != nil {
-		return errors.New("timed out")
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	for _, dir := range response.Dirs {
-		if dir.TotalBytes > 0 {
+		if dir.ErrorCode != 0 {
+			b.FailedDirs = append(b.FailedDirs, dir.Dir)
+		} else if dir.TotalBytes > 0 {
 			b.DiskFull = new(b.hasFullDisk() || dir.UsableBytes == 0)
 		}
 	}
-	b.Quorum = probeQuorum(ctx, broker)
+	return nil
+}
+
+// probeLeaders requests the latest offset of each partition that the broker should lead. The
+// metadata still names a leader whose log is corrupt if no other replica can take over.
+func (b *BrokerHealth) probeLeaders(ctx context.Context, broker kmsg.Requestor,
+	m *kadm.Metadata) error {
+	q := kmsg.NewPtrListOffsetsRequest()
+	for _, t := range m.Topics.Sorted() {
+		topic := kmsg.ListOffsetsRequestTopic{Topic: t.Topic}
+		for _, p := range t.Partitions.Sorted() {
+			if p.Leader == b.Endpoint.NodeID {
+				one := kmsg.NewListOffsetsRequestTopicPartition()
+				one.Partition, one.Timestamp = p.Partition, int64(kafka.LatestTimestamp)
+				topic.Partitions = append(topic.Partitions, one)
+			}
+		}
+		if len(topic.Partitions) > 0 {
+			q.Topics = append(q.Topics, topic)
+		}
+	}
+	if len(q.Topics) == 0 {
+		return nil
+	}
+	response, err := q.RequestWith(ctx, broker)
+	if err != nil {
+		return err
+	}
+	for _, t := range response.Topics {
+		for _, p := range t.Partitions {
+			switch key := (partitionKey{t.Topic, p.Partition}); kafka.ErrorCode(p.ErrorCode) {
+			case kafka.None:
+			case kafka.ErrKafkaStorageError:
+				b.failed = append(b.failed, key)
+			default:
+				b.pending = append(b.pending, key)
+			}
+		}
+	}
 	return nil
 }
 
@@ -75,12 +136,11 @@ type QuorumProbe struct {
 
 func probeQuorum(ctx context.Context, broker kmsg.Requestor) QuorumProbe {
 	for {
-		r, err := describeQuorumRequest().RequestWith(ctx, broker)
-		if err == nil && kafka.ErrorCode(r.ErrorCode) == kafka.ErrClusterAuthorizationFailed {
+		r, err := describeQuorum(ctx, broker)
+		if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 			return QuorumProbe{}
 		}
-		if err == nil && len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 &&
-			r.Topics[0].Partitions[0].ErrorCode == 0 {
+		if err == nil {
 			return QuorumProbe{State: &r.Topics[0].Partitions[0]}
 		}
 		select {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
@@ -22,27 +21,37 @@ func describeQuorumRequest() *kmsg.DescribeQuorumRequest {
 	return q
 }
 
-// DescribeQuorum returns the state of the controller quorum.
-func DescribeQuorum(ctx context.Context, client *kgo.Client) (*QuorumState, error) {
+// describeQuorum returns a response that has exactly one partition and no error.
+func describeQuorum(ctx context.Context, client kmsg.Requestor) (
+	*kmsg.DescribeQuorumResponse, error) {
+	const op = "describe the controller quorum"
 	response, err := describeQuorumRequest().RequestWith(ctx, client)
-	if err == nil && (len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1) {
-		err = errors.New("the response does not include the metadata log")
+	switch {
+	case err != nil:
+		return nil, wrap(op, err)
+	case response.ErrorCode != 0:
+		return nil, ResponseError(op, response.ErrorCode, response.ErrorMessage)
+	case len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1:
+		return nil, wrap(op, errors.New("the response does not include the metadata log"))
 	}
-	if err != nil {
-		return nil, wrap("describe the controller quorum", err)
-	}
-	return &response.Topics[0].Partitions[0], nil
+	return response, ResponseError(op, response.Topics[0].Partitions[0].ErrorCode, nil)
 }
 
 // staleVoterMillis is how far a voter's last fetch may trail the most recent one in the quorum.
 const staleVoterMillis = 5000
 
-// StaleVoters returns the voters that are not fetching from the leader.
-func StaleVoters(q *QuorumState) (ids []int32) {
-	now := int64(0)
+// leaderClock returns the time of the response in Unix milliseconds. The leader reports the current
+// time as its own last fetch.
+func leaderClock(q *QuorumState) (now int64) {
 	for _, v := range q.CurrentVoters {
 		now = max(now, v.LastFetchTimestamp)
 	}
+	return now
+}
+
+// StaleVoters returns the voters that are not fetching from the leader.
+func StaleVoters(q *QuorumState) (ids []int32) {
+	now := leaderClock(q)
 	for _, v := range q.CurrentVoters {
 		if v.ReplicaID != q.LeaderID &&
 			(now-v.LastFetchTimestamp > staleVoterMillis || v.LogEndOffset < 0) {

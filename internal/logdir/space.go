@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"odradek/core/env"
@@ -21,26 +22,29 @@ const (
 
 // SpaceWait waits for free space between startup attempts.
 type SpaceWait struct {
-	Directory *diskio.Directory
-	Shards    int
-	Log       env.Log
-	loggedAt  time.Time
+	Directories []*diskio.Directory
+	Shards      int
+	Log         env.Log
+	loggedAt    time.Time
 }
 
-// Available returns how many bytes startup may use, or -1 if the file system does not report it.
-func (w *SpaceWait) Available() int64 {
-	space, known := w.Directory.Room()
-	if !known {
-		return -1
+// Available returns how many bytes startup may use in each directory, or -1 where the file system
+// does not report it.
+func (w *SpaceWait) Available() (bytes []int64) {
+	for i, d := range w.Directories {
+		bytes = append(bytes, -1)
+		if space, known := d.Room(); known {
+			bytes[i] = space.Free + space.Aside
+		}
 	}
-	return space.Free + space.Aside
+	return bytes
 }
 
-// Await reports whether to retry a startup that failed with err. If the disk was full, it waits
-// until ctx is done or more space is available than before or after that attempt.
-func (w *SpaceWait) Await(ctx context.Context, before int64, err error) bool {
-	least := min(before, w.Available()) // space may have been freed since the failure
-	if least < 0 || !diskio.IsFull(err) {
+// Await reports whether to retry a startup that failed with err. If a disk was full, it waits
+// until ctx is done or a directory has more space than before or after that attempt.
+func (w *SpaceWait) Await(ctx context.Context, before []int64, err error) bool {
+	after := w.Available() // space may have been freed since the failure
+	if slices.Max(after) < 0 || !diskio.IsFull(err) {
 		return false
 	}
 	for {
@@ -50,20 +54,31 @@ func (w *SpaceWait) Await(ctx context.Context, before int64, err error) bool {
 			return false
 		case <-time.After(spacePollInterval):
 		}
-		if w.Available() > least {
-			return true
+		for i, bytes := range w.Available() {
+			if bytes > min(before[i], after[i]) {
+				return true
+			}
 		}
 	}
 }
 
-func (w *SpaceWait) report(now time.Time, free int64, err error) {
+// report logs the directory that lacks the most space.
+func (w *SpaceWait) report(now time.Time, available []int64, err error) {
 	if now.Sub(w.loggedAt) < spaceLogInterval {
 		return
 	}
 	w.loggedAt = now
-	attrs := []any{"cause", "the disk is full", "directory", w.Directory.Path(), "free_bytes", free}
+	var path string
+	var free, needed int64
+	for i, d := range w.Directories {
+		bytes := w.unallocatedJournalBytes(d.Path())
+		if available[i] >= 0 && (path == "" || bytes-available[i] > needed-free) {
+			path, free, needed = d.Path(), available[i], bytes
+		}
+	}
+	attrs := []any{"cause", "the disk is full", "directory", path, "free_bytes", free}
 	remedy := "delete files or grow the file system"
-	if needed := w.unallocatedJournalBytes(); needed > free {
+	if needed > free {
 		attrs = append(attrs, "needed_bytes", needed)
 		remedy = fmt.Sprintf("free at least %s more (the journal takes %s per shard, and shards=%d)",
 			units.ByteSize(needed-free), units.ByteSize(journal.StartBytes), w.Shards)
@@ -73,8 +88,8 @@ func (w *SpaceWait) report(now time.Time, free int64, err error) {
 }
 
 // unallocatedJournalBytes returns the space that the journals need beyond their existing files.
-func (w *SpaceWait) unallocatedJournalBytes() (total int64) {
-	files, _ := os.ReadDir(filepath.Join(w.Directory.Path(), "journal")) // may not exist yet
+func (w *SpaceWait) unallocatedJournalBytes(dir string) (total int64) {
+	files, _ := os.ReadDir(filepath.Join(dir, "journal")) // may not exist yet
 	allocated := map[int]int64{}
 	for _, file := range files {
 		var shard, number int

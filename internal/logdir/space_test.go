@@ -21,7 +21,7 @@ func newSpaceWait(t *testing.T, lines *[]string) *SpaceWait {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { d.Close() })
-	return &SpaceWait{Directory: d, Shards: 2,
+	return &SpaceWait{Directories: []*diskio.Directory{d}, Shards: 2,
 		Log: func(_ env.Level, _ string, attrs ...any) { *lines = append(*lines, fmt.Sprint(attrs)) }}
 }
 
@@ -39,7 +39,7 @@ func TestStartupWaitsOnlyOnAFullDisk(t *testing.T) {
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
-		if !w.Await(t.Context(), 0, full) {
+		if !w.Await(t.Context(), []int64{0}, full) {
 			t.Error("space that was freed right after the failure was not noticed")
 		}
 	})
@@ -48,13 +48,13 @@ func TestStartupWaitsOnlyOnAFullDisk(t *testing.T) {
 func TestSpaceWaitRepeatsHowMuchIsNeeded(t *testing.T) {
 	var lines []string
 	w, now := newSpaceWait(t, &lines), time.Now()
-	dir := w.Directory.Path() + "/journal"
+	dir := w.Directories[0].Path() + "/journal"
 	if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(dir+"/0-1", nil, 0o600),
 		os.Truncate(dir+"/0-1", 64<<20)); err != nil {
 		t.Fatal(err)
 	}
 	for i := range time.Duration(61) {
-		w.report(now.Add(i*time.Second), 61<<20, env.ErrNoSpace)
+		w.report(now.Add(i*time.Second), []int64{61 << 20}, env.ErrNoSpace)
 	}
 	if len(lines) != 3 {
 		t.Fatalf("want 3 lines in 61 seconds, got %q", lines)

@@ -97,6 +97,11 @@ func (r *renderer) learn(v reflect.Value) {
 
 // isDefault spots a tagged struct that is not sent, since nothing in it is set.
 func isDefault(field reflect.Value) bool {
+	// Without a leader hint, a ShareFetch error has zeros in Kafka and -1 in Odradek.
+	hint, ok := reflect.TypeAssert[kmsg.ShareFetchResponseTopicPartitionCurrentLeader](field)
+	if ok && hint.LeaderID == -1 && hint.LeaderEpoch == -1 {
+		return true
+	}
 	return field.Kind() == reflect.Struct &&
 		reflect.DeepEqual(field.Interface(), newDefault(field.Type()).Elem().Interface())
 }

@@ -24,8 +24,11 @@ type Profile struct {
 }
 
 // Load reads the files that settings name. Its errors name the setting at fault.
-func Load(settings config.TLS) (*Profile, error) {
-	s, err := readSources(settings)
+func Load(settings config.TLS) (*Profile, error) { return LoadWith(settings, readFile) }
+
+// LoadWith is like Load, for a caller that restricts which files may be read.
+func LoadWith(settings config.TLS, readFile func(path string) (string, error)) (*Profile, error) {
+	s, err := readSources(settings, readFile)
 	if err != nil {
 		return nil, err
 	}

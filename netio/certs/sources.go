@@ -29,7 +29,7 @@ type source struct {
 	data string
 }
 
-func readSources(t config.TLS) (s sources, err error) {
+func readSources(t config.TLS, readFile func(string) (string, error)) (s sources, err error) {
 	read := func(fileSetting, path, inlineSetting, inline string) source {
 		switch {
 		case err != nil || path == "" && inline == "":

@@ -57,7 +57,7 @@ func Open(node *config.Node, layers config.Layers, log func(news error)) (*Store
 }
 
 func loadListener(settings config.TLS) (*Profile, error) {
-	read, err := readSources(settings)
+	read, err := readSources(settings, readFile)
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +160,7 @@ func (s *Store) poll() {
 // half of a PEM file can be a valid one.
 func (s *Store) reload(l *listener) error {
 	old, before := l.profile.Load(), l.seen
-	read, err := readSources(*l.settings.Load())
+	read, err := readSources(*l.settings.Load(), readFile)
 	l.seen = read
 	if err != nil || read == old.sources || read != before && read.settings == old.sources.settings {
 		return err

@@ -59,7 +59,7 @@ func Logger(logger *slog.Logger) Option { return func(o *options) { o.logger = l
 // reservedSettings cannot be changed with Setting.
 var reservedSettings = []string{config.NodeID, config.LogDir, config.LogDirs, config.Listeners,
 	config.AdvertisedListeners, config.ListenerProtocolMap, config.InterBrokerListener,
-	config.ControllerListenerNames, config.QuorumVoters, config.ProcessRoles}
+	config.ControllerListenerNames, config.QuorumVoters, config.ProcessRoles, config.MetadataLogDir}
 
 // defaultSettings make a node small and consumer groups quick to form.
 var defaultSettings = map[string]string{

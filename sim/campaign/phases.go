@@ -91,6 +91,7 @@ func (r *Run) drainClients() {
 func (r *Run) runScenarios() {
 	h := r.harness
 	h.AwaitReplicas()
+	r.disks.RunScenarios()
 	r.bitRot.AfterHeal()
 	scenarios.CrashInVote(h, r.checker)
 	r.oldDisk.AfterHeal(r.checker)
@@ -106,6 +107,7 @@ func (r *Run) runScenarios() {
 	scenarios.FailOver(h, r.checker)
 	scenarios.RaceTombstoneExpiry(h, r.checker)
 	scenarios.SaturateLink(h)
+	scenarios.Overload(h)
 	scenarios.ChangeAddresses(h)
 	scenarios.StartMisconfigured(h)
 	scenarios.IsolateVoter(h)

@@ -20,13 +20,19 @@ func TestQueues(t *testing.T) {
 	for seed := range uint64(20) {
 		runs = append(runs, seedRun{queuesRun(seed+1, 1), "queues"})
 	}
+	expectSites(t, runs, coverage.QueueSites())
+}
+
+// expectSites checks that all runs pass, and that they reach some coverage sites.
+func expectSites(t *testing.T, runs []seedRun, sites []string) {
+	t.Helper()
 	hits := map[string]uint64{}
 	runAll(t, runs, func(r *campaign.Result) {
 		for _, site := range r.Report.Sites {
 			hits[site.Name] += site.Hit
 		}
 	})
-	for _, name := range coverage.QueueSites() {
+	for _, name := range sites {
 		if hits[name] == 0 {
 			t.Errorf("coverage site not reached: %s", name)
 		}

@@ -8,6 +8,7 @@ import (
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/consumergroups"
 	"odradek/sim/campaign/internal/corruption"
+	"odradek/sim/campaign/internal/disks"
 	"odradek/sim/campaign/internal/groupfuzz"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/invariants"
@@ -31,6 +32,7 @@ type Run struct {
 	producers clients.Producers
 	scanner   *clients.Scanner
 	takeover  *takeover.Workload
+	disks     *disks.Workload
 	bitRot    *corruption.BitRot
 	oldDisk   *scenarios.DiskRollback
 	// checker is nil for a single node.
@@ -88,6 +90,8 @@ func (r *Run) addClients() {
 	r.workloads = append(r.workloads, queues.Add(h))
 	quotas.Add(h)
 	r.workloads = append(r.workloads, streamsgroups.Add(h))
+	r.disks = disks.Add(h)
+	r.workloads = append(r.workloads, r.disks)
 }
 
 func (r *Run) verifyWorkloads(t *task.Task, op *chance.Stream, a *harness.Actor) {

@@ -2,6 +2,7 @@ package campaign_test
 
 import (
 	"bufio"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -109,7 +110,12 @@ func regressions(t *testing.T, name string, config func(seed uint64) sim.Config)
 	return runs
 }
 
+var runRegressions = flag.Bool("regressions", false, "run the seeds of sim/seeds/regressions.txt")
+
 func TestRegressions(t *testing.T) {
+	if !*runRegressions {
+		t.Skip("takes 40 s; `make seeds` runs it with -regressions")
+	}
 	runAll(t, regressions(t, "regressions.txt", usual), func(*campaign.Result) {})
 }
 

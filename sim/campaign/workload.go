@@ -19,9 +19,11 @@ const (
 	Failover = shape.Failover
 	// Queues runs share groups and streams groups, with few other clients.
 	Queues = shape.Queues
+	// Disks gives brokers several log directories, fails them and moves replicas between them.
+	Disks = shape.Disks
 )
 
 // Workloads are the names of all workloads.
 func Workloads() []string {
-	return []string{Mixed, Transactions, Model, Replication, Failover, Queues}
+	return []string{Mixed, Transactions, Model, Replication, Failover, Queues, Disks}
 }

@@ -63,3 +63,6 @@ func moved(response kmsg.Response) bool {
 }
 
 func elsewhere(code int16) bool { return kafka.ErrorCode(code) == kafka.ErrNotLeaderOrFollower }
+
+// Refresh makes the client fetch metadata before it next looks for a broker.
+func (c *Client) Refresh() { c.outdated = true }

@@ -63,9 +63,12 @@ type Disk struct {
 	operations   []*operation
 	writeBehinds []*writeBehind
 	stallUntil   kafka.Instant
+	writeDelay   time.Duration
 	aim          *aim
 	targets      []*target
 	failing      []failing
+	// broken and readable are set by Break.
+	broken, readable bool
 	// struck is what the crash that is about to come is counted as; see countCrash.
 	struck  *uint64
 	crashes int
@@ -153,6 +156,10 @@ func (d *Disk) Unsqueeze() {
 // StallUntil has no operation finish before an instant.
 func (d *Disk) StallUntil(at kafka.Instant) { d.stallUntil = max(d.stallUntil, at) }
 
+// DelayWrites adds a delay to each durable write and file sync, as a saturated device does. Zero
+// ends that.
+func (d *Disk) DelayWrites(delay time.Duration) { d.writeDelay = delay }
+
 // Unclean reports whether a power loss now could lose anything.
 func (d *Disk) Unclean() bool {
 	return len(d.unclean) > 0 || len(d.changes) > 0 || len(d.operations) > 0
@@ -165,6 +172,7 @@ func (d *Disk) Heal() {
 		d.endStall()
 	}
 	d.Unsqueeze()
+	d.Repair()
 	d.stallUntil = 0
 	d.DropAims()
 	d.eachFile(d.root, func(n *inode) {

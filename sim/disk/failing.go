@@ -73,8 +73,21 @@ func (d *Disk) DropFailing(by fault.Kind) {
 	})
 }
 
+// Break makes all writes and syncs fail until Repair or Heal, as on a file system that was
+// remounted read-only. Unless readable is set, opening, listing and blocking reads fail too.
+func (d *Disk) Break(readable bool) { d.broken, d.readable = true, readable }
+
+// Repair undoes Break. The data that was durable is intact.
+func (d *Disk) Repair() { d.broken = false }
+
+// Broken reports whether Break is in effect.
+func (d *Disk) Broken() bool { return d.broken }
+
 // failsNow counts an operation on a file of some kind, and returns an error if it is to fail.
 func (d *Disk) failsNow(verb Verb, kind *fileKind, subject string) (value uint64, err error) {
+	if d.broken && (verb != looks || !d.readable) {
+		return d.noise.Uint64(), d.injectedError()
+	}
 	for i := range d.failing {
 		f := &d.failing[i]
 		if f.where != nil && *f.where != (Place{verb, kind.name}) {

@@ -235,7 +235,7 @@ func (f *file) Sync(t *task.Task) error {
 	if len(o.frozen) > 0 {
 		o.fail(m.disk, n.kind, fault.DiskSyncError)
 	}
-	m.start(o, n.writesUntil(m.disk.takes(m.disk.config.Sync, len(o.frozen))))
+	m.start(o, n.writesUntil(m.disk.writeDelay+m.disk.takes(m.disk.config.Sync, len(o.frozen))))
 	if err := o.await(t, "a sync"); err != nil {
 		f.told = n.failures
 		return err
@@ -269,7 +269,7 @@ func (f *file) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	if v, lost := m.disk.losesReserve(n); lost && o.fails == nil {
 		o.fails, o.failure = env.ErrNoSpace, v
 	}
-	m.start(o, m.disk.after(m.disk.takes(m.disk.config.Through, len(p)/pageSize)))
+	m.start(o, m.disk.after(m.disk.writeDelay+m.disk.takes(m.disk.config.Through, len(p)/pageSize)))
 	return o.await(t, "a write-through")
 }
 

@@ -96,7 +96,7 @@ func (m *Mount) refuses(verb Verb, name string) error {
 	if m.lane.Gone() {
 		return nil
 	}
-	if len(d.failing) > 0 {
+	if len(d.failing) > 0 || d.broken {
 		if _, err := d.failsNow(verb, d.kindOf(name), name); err != nil {
 			return err
 		}

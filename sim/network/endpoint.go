@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/env"
+	"odradek/core/task"
 	"odradek/sim/fault"
 	"odradek/sim/schedule"
 )
@@ -51,8 +52,10 @@ type endpoint struct {
 	delayed, due bool
 	out          stream
 
-	arrivals     arrivals
-	frame        partial
+	arrivals arrivals
+	frame    partial
+	// stuck is armed while heldByBytes is set.
+	stuck        *task.Timer
 	paused       bool
 	posted       bool
 	heldByUnsent bool

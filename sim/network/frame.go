@@ -2,8 +2,11 @@ package network
 
 import (
 	"encoding/binary"
+	"slices"
+	"time"
 
 	"odradek/core/env"
+	"odradek/internal/admission"
 )
 
 // arrivals is what the kernel holds for the program.
@@ -62,13 +65,15 @@ const lengthSize = 4
 type partial struct {
 	head   [lengthSize]byte
 	known  int // bytes of head
-	frame  *held
+	frame  *env.Frame
 	filled int
+	// lender is set if the frame's buffer belongs to the door.
+	lender env.StreamingDoor
 }
 
 func (p *partial) drop() {
 	if p.frame != nil {
-		p.frame.frame.Release()
+		p.frame.Release()
 	}
 	*p = partial{}
 }
@@ -98,12 +103,15 @@ func (e *endpoint) takeFrame() bool {
 	if p.frame == nil && !e.admit(int(int32(binary.BigEndian.Uint32(p.head[:])))) {
 		return false
 	}
-	payload := p.frame.frame.Payload
+	payload := p.frame.Payload
 	p.filled += e.take(payload[p.filled:])
 	if p.filled < len(payload) {
+		if p.lender != nil {
+			p.lender.FrameProgress(payload[:p.filled])
+		}
 		return e.seeEnd()
 	}
-	whole := &p.frame.frame
+	whole := p.frame
 	*p = partial{}
 	s := e.network().scheduler
 	s.Trace.Recording.Receive(s.Now(), e.peer.number, payload)
@@ -139,19 +147,33 @@ func (e *endpoint) admit(length int) bool {
 	if e.limited && !e.evictLimited(int64(length)) {
 		return false
 	}
+	if door, ok := e.door.(env.StreamingDoor); ok && e.options.BufferedBytesMax == 0 {
+		if buffer := door.FrameBuffer(length); buffer != nil {
+			spoil(buffer)
+			e.frame.frame, e.frame.lender = env.NewFrame(buffer, nil), door
+			return true
+		}
+	}
 	s := e.stack
-	most := e.options.BufferedBytesMax
-	if most > 0 && s.buffered > 0 && s.buffered+int64(length) > most ||
-		len(s.waiting) > 0 && s.waiting[0] != e {
+	if !e.fits(int64(length)) {
 		s.wait(e)
 		return false
 	}
 	s.unwait(e)
-	e.frame.frame = s.frames.take(length, s)
-	e.frame.frame.from = e
+	h := s.frames.take(length, s)
+	h.from, e.frame.frame = e, &h.frame
 	e.buffered += int64(length)
 	s.buffered += int64(length)
 	return true
+}
+
+// fits reports whether the shard has memory for the connection's next frame; see package admission.
+func (e *endpoint) fits(length int64) bool {
+	s, limit := e.stack, admission.Limit(e.options.BufferedBytesMax)
+	first := len(s.waiting) == 0 || s.waiting[0] == e
+	return limit == 0 ||
+		first && (s.buffered+length <= int64(limit) || limit.AdmitsOversized(s.buffered)) ||
+		e.buffered == 0 && length <= limit.ReserveFrameBytes(s.buffered)
 }
 
 // wait holds a connection until frames are released; the one that has waited
@@ -160,6 +182,21 @@ func (s *Stack) wait(e *endpoint) {
 	if !e.heldByBytes {
 		e.heldByBytes = true
 		s.waiting = append(s.waiting, e)
+		e.stuck = s.lane.Loop.NewTimer(s.evictPartial)
+		e.stuck.Set(s.lane.Loop.Now().Plus(stuckTime))
+	}
+}
+
+// stuckTime is how long a connection waits for memory before others are closed, as in netio.
+const stuckTime = 10 * time.Second
+
+// evictPartial closes the connections with incomplete frames, whose senders may have vanished.
+// Unlike netio it spares complete frames, so that a program that never releases them is caught.
+func (s *Stack) evictPartial() {
+	for _, e := range slices.Clone(s.host.endpoints) {
+		if e.stack == s && e.state == open && e.frame.frame != nil && e.frame.lender == nil {
+			e.reset()
+		}
 	}
 }
 
@@ -168,6 +205,7 @@ func (s *Stack) unwait(e *endpoint) {
 		return
 	}
 	e.heldByBytes = false
+	e.stuck.Stop()
 	for i, w := range s.waiting {
 		if w == e {
 			s.waiting = append(s.waiting[:i], s.waiting[i+1:]...)
@@ -178,8 +216,10 @@ func (s *Stack) unwait(e *endpoint) {
 }
 
 func (s *Stack) wakeWaiting() {
-	if len(s.waiting) > 0 {
-		s.waiting[0].post()
+	for i, e := range s.waiting {
+		if i == 0 || e.buffered == 0 {
+			e.post()
+		}
 	}
 }
 

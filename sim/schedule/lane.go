@@ -58,6 +58,7 @@ func (s *Scheduler) NewLane(name string, start kafka.Instant, cost time.Duration
 		Name: name, Loop: task.NewLoop(start), TurnCost: max(cost, turnCostMin),
 		scheduler: s, number: int32(len(s.lanes)), base: start - s.now,
 	}
+	l.Loop.ReadClock = func() kafka.Instant { return max(l.busyUntil, s.now) + l.base }
 	l.wake = NewEvent(Wake, l, l)
 	s.lanes = append(s.lanes, l)
 	return l
@@ -170,6 +171,9 @@ func (l *Lane) Resume() {
 
 // Busy keeps the lane from running until an instant: it waits for a device.
 func (l *Lane) Busy(until kafka.Instant) { l.busyUntil = max(l.busyUntil, until) }
+
+// Compute adds CPU time to the current turn, which delays the next one.
+func (l *Lane) Compute(d time.Duration) { l.busyUntil = max(l.busyUntil, l.scheduler.now).Plus(d) }
 
 func (l *Lane) turn() {
 	s := l.scheduler

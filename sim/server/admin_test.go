@@ -31,7 +31,7 @@ func newAdminScript(t *testing.T, settings ...config.Entry) *adminScript {
 	ids := []kafka.BrokerID{1, 2, 3}
 	for _, id := range ids {
 		n, err := server.Add(s.world, server.Config{ID: id, Cluster: ids, Shards: 2,
-			Settings: config.Sources{Flags: settings}, Boots: smallSnapshotParts})
+			Settings: config.Sources{Flags: settings}, Boots: smallLimits})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,9 +46,9 @@ func newAdminScript(t *testing.T, settings ...config.Entry) *adminScript {
 	return s
 }
 
-func smallSnapshotParts(w *env.World) {
+func smallLimits(w *env.World) {
 	w.Lower = func(name string, lowest, usual int) int {
-		if name == "bytes of a part of a snapshot" {
+		if name == "bytes of a part of a snapshot" || name == "partitions of a discarded fetch session" {
 			return lowest
 		}
 		return usual

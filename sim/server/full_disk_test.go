@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
+	"odradek/sim"
 	"odradek/sim/server"
 )
 
@@ -66,5 +67,30 @@ func TestFullQuorumLeaderResigns(t *testing.T) {
 		}
 		s.commit()
 		s.expectStableLeaders()
+	}
+}
+
+func TestAReplicaOnTheFullOneOfTwoDisksLeavesTheISR(t *testing.T) {
+	for _, leads := range []bool{true, false} {
+		s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
+		full, leader := s.third, s.first
+		if leads {
+			full, leader = s.first, s.second
+		}
+		full.LogDirs = []sim.LogDir{{Path: "/old", Disk: full.Disk()}, full.AddDisk("/new")}
+		s.steps(full.Kill, full.Start)
+		s.world.RunFor(twoRebalances)
+		s.steps(fillDisks(full))
+		s.expect(s.first, 3)
+		// A replica that is at the log end rejoins, so the writes must continue.
+		for range 30 {
+			s.commit()
+		}
+		s.world.RunFor(time.Second)
+		s.expect(leader, 2)
+		full.Disk().Unsqueeze()
+		s.world.RunFor(twoRebalances)
+		s.expect(s.first, 3)
+		s.do(s.readAll)
 	}
 }

@@ -23,6 +23,8 @@ func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 			defer of.Close()
 			of.Any(on)
 			for round := range 60 {
+				// A voter that is still flushing the previous topic would not have received the next.
+				on.Sleep(50 * time.Millisecond)
 				maker, leader := kafka.BrokerID(1+round%3), kafka.BrokerID(1+round/3%3)
 				name, to := fmt.Sprint("new-", round), of.Broker(on, leader)
 				_, made := of.Broker(on, maker).Call(on, creation(name, leader))

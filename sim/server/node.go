@@ -46,6 +46,8 @@ type Config struct {
 	Journal journal.Options
 	// SegmentsOpen is broker.Config's.
 	SegmentsOpen int
+	// MemoryBytes is broker.Config's.
+	MemoryBytes int64
 	// ControllerPort is where other brokers of the cluster reach it; 0 is where they usually do.
 	ControllerPort uint16
 	// Boots, when set, is called on each shard before the broker boots there. What it
@@ -62,6 +64,8 @@ type Node struct {
 	// Static are the settings that it starts with, and Lost the nodes that it gives up.
 	Static *config.Static
 	Lost   []kafka.BrokerID
+	// ClusterID is that of broker.Config.
+	ClusterID string
 	// first is shard 0 of the present process, serves whether that has begun to serve.
 	first  *broker.Shard
 	serves bool
@@ -96,7 +100,8 @@ func Add(w *sim.World, c Config) (*Node, error) {
 			c.Boots(w)
 		}
 		shard := broker.Boot(w, broker.Config{Static: n.Static, Journal: c.Journal, Lost: n.Lost,
-			SegmentsOpen: c.SegmentsOpen, SigningKeys: c.Security.SigningKeys,
+			SegmentsOpen: c.SegmentsOpen, MemoryBytes: c.MemoryBytes,
+			SigningKeys: c.Security.SigningKeys, ClusterID: n.ClusterID,
 			Tell: func(news error) {
 				n.news = append(n.news, news.Error())
 				w.Trace.Event("tells", news.Error(), 0, 0)

@@ -75,14 +75,32 @@ func TestReplicaFetchSizes(t *testing.T) {
 		active, a, b := s.roles()
 		s.create(active, "t", int32(a.ID), int32(b.ID))
 		s.world.RunFor(time.Second)
-		records, _ := new(client.Builder).Build(client.Origin{Client: 1},
-			client.Shape{Records: 1, ValueBytes: 100, Timestamp: 1}, client.Anonymous())
-		r := s.call(a, &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 1000,
-			Topics: []kmsg.ProduceRequestTopic{{Topic: "t",
-				Partitions: []kmsg.ProduceRequestTopicPartition{{Records: records}}}}})
-		code := r.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode
+		code := s.produceAcksAll(a, "t")
 		if (code == 0) != wantAcknowledged {
 			t.Errorf("responses of %s bytes: error %d", responseBytes, code)
 		}
 	}
+}
+
+// A follower's long poll does not delay the first write to a new partition.
+func TestNewPartitionEndsTheLongPoll(t *testing.T) {
+	s := newAdminScript(t, config.Entry{Name: config.ReplicaFetchWaitMs, Value: "5000"})
+	active, a, b := s.roles()
+	for _, topic := range []string{"a", "b", "c", "d"} {
+		s.create(active, topic, int32(a.ID), int32(b.ID))
+		s.world.RunFor(time.Second)
+		if code := s.produceAcksAll(a, topic); code != 0 {
+			t.Errorf("topic %s: error %d", topic, code)
+		}
+	}
+}
+
+// produceAcksAll writes one record with a timeout of 1 s, and returns the error code.
+func (s *adminScript) produceAcksAll(n *server.Node, topic string) int16 {
+	records, _ := new(client.Builder).Build(client.Origin{Client: 1},
+		client.Shape{Records: 1, ValueBytes: 100, Timestamp: 1}, client.Anonymous())
+	r := s.call(n, &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 1000,
+		Topics: []kmsg.ProduceRequestTopic{{Topic: topic,
+			Partitions: []kmsg.ProduceRequestTopicPartition{{Records: records}}}}})
+	return r.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode
 }

@@ -27,13 +27,15 @@ type replicaSet struct {
 	*cluster
 	all    []*server.Node
 	driver *sim.Node
+	// boots is called for each process that starts.
+	boots func(*env.World)
 	// first is the preferred leader.
 	first, second, third *server.Node
 }
 
 func newReplicaSet(t *testing.T, policy, minISR string, voters ...kafka.BrokerID) *replicaSet {
 	s := &replicaSet{cluster: &cluster{t: t, world: sim.New(sim.Config{Seed: 1}),
-		acknowledged: map[kafka.Offset]uint32{}}}
+		acknowledged: map[kafka.Offset]uint32{}}, boots: func(*env.World) {}}
 	t.Cleanup(func() {
 		if report := s.world.Close(); report.Failure != nil {
 			t.Error(report)
@@ -43,6 +45,7 @@ func newReplicaSet(t *testing.T, policy, minISR string, voters ...kafka.BrokerID
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
 		n, err := server.Add(s.world, server.Config{ID: id, Cluster: voters, OnlyController: id > 3,
+			Boots:  func(w *env.World) { s.boots(w) },
 			Shards: 1, Settings: config.Sources{Flags: []config.Entry{
 				{Name: config.FlushPolicy, Value: policy}, {Name: config.MinInsyncReplicas, Value: minISR}}}})
 		if err != nil {

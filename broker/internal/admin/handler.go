@@ -48,8 +48,6 @@ func (s *Handler) AddRoutes(routes session.Routes) {
 	session.Route(routes, s.deleteACLs)
 	session.Route(routes, s.describeConfigs)
 	session.Route(routes, s.incrementalAlterConfigs)
-	session.Route(routes, s.alterReplicaLogDirs)
-	session.Route(routes, s.describeLogDirs)
 	session.Route(routes, s.describeClientQuotas)
 	session.Route(routes, s.alterClientQuotas)
 	session.Route(routes, s.describeUserSCRAMCredentials)

@@ -29,22 +29,33 @@ func (s *Manager) listPartitionReassignments(t *task.Task, q *session.Request,
 // committedImage returns a metadata image that reaches the quorum leader's high watermark, or nil
 // after a timeout.
 func (s *Manager) committedImage(t *task.Task, caller *kafka.Caller) (current *image.Image) {
+	end, ok := s.committedEnd(t, caller)
+	if !ok {
+		return nil
+	}
+	s.shards.On(t, 0, "catch up with the quorum leader", func(t *task.Task, first *Manager) {
+		deadline := t.Now().Plus(quorumRequestTimeout)
+		for t.Now() < deadline && !first.Stopping {
+			if first.metadataLoader.next >= end {
+				current = first.metadataLoader.image
+				return
+			}
+			_ = first.metadataLoader.advanced.Wait(t, deadline, "committed metadata")
+		}
+	})
+	return current
+}
+
+// committedEnd requests the quorum leader's high watermark.
+func (s *Manager) committedEnd(t *task.Task, caller *kafka.Caller) (end kafka.Offset, ok bool) {
 	body := kmsg.NewPtrDescribeQuorumRequest()
 	body.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
 		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
 	q := &session.Request{Caller: caller, Session: &session.Session{}, Body: body}
 	described := describedMetadataLog(s.describeQuorum(t, q, body))
 	if described == nil || described.ErrorCode != 0 {
-		return nil
+		return 0, false
 	}
-	s.shards.On(t, 0, "catch up with the quorum leader", func(t *task.Task, first *Manager) {
-		deadline := t.Now().Plus(quorumRequestTimeout)
-		for ; t.Now() < deadline && !first.Stopping; t.Sleep(retryBackoff) {
-			if first.metadataLoader.next >= kafka.Offset(described.HighWatermark) {
-				current = first.metadataLoader.image
-				return
-			}
-		}
-	})
-	return current
+	// A new Kafka leader reports -1 until it has committed a record.
+	return kafka.Offset(described.HighWatermark), described.HighWatermark >= 0
 }

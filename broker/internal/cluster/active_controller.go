@@ -9,6 +9,7 @@ import (
 	"odradek/broker/internal/snapshot"
 	"odradek/controller"
 	"odradek/core/assert"
+	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
@@ -38,6 +39,8 @@ type activeController struct {
 	resigned bool
 	// sessions tracks broker heartbeats. It is nil on a standalone node.
 	sessions *controller.Sessions
+	// balancedAt is the last offset of the image that preferLeaders has scanned.
+	balancedAt kafka.Offset
 }
 
 func newActiveController(s *Manager) *activeController {
@@ -56,6 +59,9 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	if beat, ok := q.(*kmsg.BrokerHeartbeatRequest); ok && c.sessions != nil {
 		c.sessions.Hears(t.Now(), beat)
 		defer func() { c.sessions.Answers(t.Now(), beat) }()
+		if response := c.sessions.Renew(t.Now(), c.loader.image, c.image, beat); response != nil {
+			return response
+		}
 	}
 	if !c.lock(t) {
 		if c.resigned {
@@ -83,6 +89,9 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	if err != nil {
 		decision.Fail(response, kafka.ErrKafkaStorageError)
 	}
+	if _, changesISR := q.(*kmsg.AlterPartitionRequest); changesISR && c.awaitCommitted(t, basis) {
+		return response // a partition leader does not depend on this node's shards
+	}
 	if !c.awaitApplied(t, basis) {
 		return nil
 	}
@@ -107,6 +116,16 @@ func (c *activeController) lock(t *task.Task) bool {
 func (c *activeController) unlock() {
 	c.deciding = false
 	c.unlocked.Notify()
+}
+
+// awaitCommitted waits until the metadata up to an offset is committed. It returns false if
+// leadership is lost.
+func (c *activeController) awaitCommitted(t *task.Task, upTo kafka.Offset) bool {
+	for c.loader.image.Provenance().LastOffset < upTo && !c.resigned {
+		// Wait cannot fail without a deadline.
+		_ = c.loader.advanced.Wait(t, kafka.Never, "the metadata to be committed")
+	}
+	return !c.resigned
 }
 
 // awaitApplied waits until the metadata up to an offset is committed and, after startup, applied by
@@ -148,9 +167,11 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 		Timestamp: c.manager.World.Clock.Wall()}
 	var next *image.Image
 	var err error
-	before := c.image
+	var batches []batch.Batch
+	before, batchMax := c.image, c.log.batchMax()
 	c.compute(t, len(records), func() {
 		next, err = snapshot.ApplyRecords(before, level, records, provenance)
+		batches = encodeBatches(records, level, batchMax, provenance.Timestamp)
 	})
 	if err != nil {
 		assert.Unreachable(err.Error())
@@ -158,7 +179,7 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 	if c.resigned { // during compute; this node may lead again with different metadata
 		return errNotLeader
 	}
-	if err := c.log.propose(t, level, records); err != nil {
+	if err := c.log.appendAll(t, batches); err != nil {
 		c.manager.diskWatch.appendFailed = shard.IsFullDisk(err)
 		return err
 	}
@@ -192,17 +213,6 @@ func (c *activeController) activateStandalone(t *task.Task) error {
 	c.log.awaitCommitted(t)
 	c.image = c.loader.image
 	return c.propose(t, controller.Bootstrap(c.image, c.manager.Node.NodeID, c.manager.firstUsers...))
-}
-
-// handleForwarded authorizes and handles a request that arrived in an Envelope.
-func (c *activeController) handleForwarded(t *task.Task, caller *kafka.Caller,
-	q kmsg.Request) kmsg.Response {
-	if c.manager.Node.Authorization == nil {
-		return c.handle(t, caller, q)
-	}
-	guard := c.manager.access.Guard(caller, true)
-	guard.Forwarded = true
-	return guard.Answer(q, func() kmsg.Response { return c.handle(t, caller, q) })
 }
 
 // logUnclean logs an unclean restart or recovery that the controller has decided on, before the

@@ -85,12 +85,11 @@ func (s *Manager) registerWithEpoch(t *task.Task, request *kmsg.BrokerRegistrati
 // previousEpoch combines the file with what recovery has found.
 func (s *Manager) previousEpoch(t *task.Task) (epochFile, error) {
 	stored, err := loadEpochFile(t, s.World.Disk)
-	switch {
-	case s.store.Recovered.Clean && s.store.Recovered.BrokerEpoch > stored.epoch:
-		stored = epochFile{epoch: s.store.Recovered.BrokerEpoch}
-	case !s.store.Recovered.Clean && s.store.Recovered.Journal.Run.Number == 0 &&
-		len(s.store.Recovered.Logs) > 0:
-		stored = epochFile{epoch: controller.UncleanEpoch} // the journals were removed
+	switch clean, incomplete := s.store.LastShutdown(); {
+	case incomplete:
+		stored = epochFile{epoch: controller.UncleanEpoch}
+	case clean > stored.epoch:
+		stored = epochFile{epoch: clean}
 	}
 	return stored, err
 }
@@ -125,4 +124,13 @@ func (s *Manager) storeEpoch(t *task.Task, f epochFile) error {
 		s.World.Log.Error("cannot store the broker epoch", "error", err, "remedy", "free disk space")
 		t.Sleep(retryBackoff)
 	}
+}
+
+// ShutdownEpoch returns the broker epoch for the clean shutdown marker, or -1 if this process has
+// not registered.
+func (s *Manager) ShutdownEpoch() kafka.BrokerEpoch {
+	if s.Serving {
+		return s.BrokerEpoch()
+	}
+	return s.registered
 }

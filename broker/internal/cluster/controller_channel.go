@@ -21,6 +21,7 @@ const (
 	lifecycleChannel channel = iota
 	isrChannel
 	forwardingChannel
+	directoriesChannel
 	channelCount
 )
 
@@ -113,4 +114,14 @@ func (s *Manager) SendLogReports(t *task.Task, q *kmsg.AlterPartitionRequest,
 		q.BrokerEpoch = int64(first.registered)
 		first.AlterPartition(t, q, timeout)
 	})
+}
+
+// ControllerIsKafka reports whether the last AlterPartition went to an Apache Kafka controller that
+// is still active. Kafka accepts only a leader's ISR changes.
+func (s *Manager) ControllerIsKafka(t *task.Task) (is bool) {
+	s.shards.On(t, 0, "identify the controller", func(_ *task.Task, first *Manager) {
+		at := first.activePeers[isrChannel]
+		is = at.peer != nil && at.id == first.quorum.Leader() && at.peer.Software() == peer.Kafka
+	})
+	return is
 }

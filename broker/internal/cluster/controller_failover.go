@@ -22,6 +22,7 @@ func (s *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch, begu
 	c := newActiveController(s)
 	cluster := s.Node.Cluster
 	c.sessions = controller.NewSessions(t.Now(), kafka.Milliseconds(cluster.SessionMs), c.image)
+	c.sessions.SetSlowTimeout(s.slowSessionTimeout())
 	for _, decision := range c.sessions.Decisions(s.World.Loop.Now) {
 		c.decisions[decision.Key] = decision
 	}
@@ -51,7 +52,7 @@ func (s *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch, begu
 	c.unlock()
 	if err == nil {
 		s.World.Trace.Event("active controller", "", int64(epoch), 0)
-		s.World.Loop.Spawn("watch over brokers", c.watchBrokers)
+		s.World.Loop.SpawnUrgent("watch over brokers", c.watchBrokers)
 		for b := range c.image.Brokers() {
 			if b.ID != s.Node.NodeID {
 				c.probeBroker(b.ID) // it may have exited with the previous controller

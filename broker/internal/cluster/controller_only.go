@@ -11,6 +11,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
 	"odradek/core/task"
 )
 
@@ -71,7 +72,7 @@ func (s *Manager) controllerRegistration() *kmsg.ControllerRegistrationRequest {
 	l := s.Node.Cluster.Controllers
 	q.Listeners = []kmsg.ControllerRegistrationRequestListener{{Name: l.Name, Host: l.AdvertisedHost,
 		Port: l.AdvertisedPort, SecurityProtocol: int16(l.Protocol)}}
-	for _, f := range Features() {
+	for _, f := range append(Features(), record.Feature{Name: controller.ControllerFeature, Max: 1}) {
 		q.Features = append(q.Features, kmsg.ControllerRegistrationRequestFeature{Name: f.Name,
 			MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max})
 	}

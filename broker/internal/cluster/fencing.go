@@ -77,9 +77,7 @@ func (s *Manager) BrokerDisconnected(id kafka.BrokerID) {
 func (c *activeController) watchBrokers(t *task.Task) {
 	prefer, settled := c.manager.View(c.image).NextLeaderRebalance(t.Now()), image.Empty()
 	for !c.resigned && !c.manager.Stopping {
-		if id, silent := c.sessions.Expired(t.Now(), c.image); silent &&
-			c.runDecision(t, func(v controller.View) []record.Record { return v.Fence(id) }) {
-			c.manager.World.Log.Warn("broker session expired without a heartbeat", "broker", id)
+		if c.fenceExpired(t) {
 			continue
 		}
 		if now := c.image; !now.SharesSettings(settled) &&
@@ -89,7 +87,7 @@ func (c *activeController) watchBrokers(t *task.Task) {
 		}
 		if t.Now() >= prefer {
 			prefer = c.manager.View(c.image).NextLeaderRebalance(t.Now())
-			c.runDecision(t, controller.View.PreferLeaders)
+			c.preferLeaders(t)
 		}
 		c.watchDisks(t)
 		interval := kafka.Milliseconds(c.manager.Node.Cluster.SessionMs) / 16
@@ -101,18 +99,47 @@ func (c *activeController) watchBrokers(t *task.Task) {
 	}
 }
 
+// preferLeaders elects preferred leaders. It skips the scan if the last one found nothing, and
+// neither the metadata nor the state of a disk has changed since.
+func (c *activeController) preferLeaders(t *task.Task) {
+	at := c.image.Provenance().LastOffset
+	if at != c.balancedAt && c.runDecision(t, controller.View.PreferLeaders) && !c.anyDiskFull() {
+		c.balancedAt = at
+	}
+}
+
+// fenceExpired fences one broker whose session has expired, and reports whether it did.
+func (c *activeController) fenceExpired(t *task.Task) bool {
+	if _, expired := c.sessions.Expired(t.Now(), c.image); !expired || !c.lock(t) {
+		return false
+	}
+	defer c.unlock()
+	id, expired := c.sessions.Expired(t.Now(), c.image) // a heartbeat may have arrived meanwhile
+	if !expired || !c.decide(t, func(v controller.View) []record.Record { return v.Fence(id) }) {
+		return false
+	}
+	c.manager.World.Log.Warn("broker session expired without a heartbeat", "broker", id)
+	return true
+}
+
 // runDecision makes a decision that no request has triggered, and reports whether its records were
 // appended. It fails after a loss of leadership, or on a failed or full disk.
 func (c *activeController) runDecision(t *task.Task,
 	decide func(controller.View) []record.Record) (written bool) {
 	if c.lock(t) {
-		var records []record.Record
-		view := c.view()
-		c.compute(t, c.image.PartitionCount(), func() { records = decide(view) })
-		written = c.propose(t, records) == nil
+		written = c.decide(t, decide)
 		c.unlock()
 	}
 	return written
+}
+
+// decide is runDecision for a caller that holds the lock.
+func (c *activeController) decide(t *task.Task,
+	decide func(controller.View) []record.Record) (written bool) {
+	var records []record.Record
+	view := c.view()
+	c.compute(t, c.image.PartitionCount(), func() { records = decide(view) })
+	return c.propose(t, records) == nil
 }
 
 // addressOf returns a node's controller address, or else its inter-broker address.

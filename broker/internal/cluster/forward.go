@@ -7,11 +7,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/access"
 	"odradek/broker/internal/session"
 	"odradek/broker/peer"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/core/wire"
 )
 
 // A client's request for the active controller is forwarded by shard 0 and executed at most once:
@@ -39,23 +41,17 @@ func (s *Manager) forwardToController(t *task.Task, caller *kafka.Caller,
 		if leader == nil {
 			continue // this node may be about to become the active controller
 		}
-		reply, err := leader.Ask(t, newEnvelope(caller, q), deadline)
-		if err != nil {
+		response, tags, err := s.forwardTo(t, leader, caller, q, deadline)
+		if errors.Is(err, kafka.ErrNotController) {
+			continue
+		} else if err != nil {
 			break
 		}
-		envelope := reply.(*kmsg.EnvelopeResponse)
-		if kafka.ErrorCode(envelope.ErrorCode) == kafka.ErrNotController {
-			continue
+		if !s.isKafka(leader) {
+			s.awaitMetadata(t, metadataOffsetIn(&tags))
+		} else if q.Key() != wire.KeyAllocateProducerIDs {
+			s.awaitMetadata(t, s.lastCommittedOffset(t))
 		}
-		response, err := openEnvelope(q, envelope)
-		if err != nil {
-			s.World.Log.Error("the controller rejected a forwarded request",
-				"api", kmsg.NameForKey(q.Key()), "address", leader.Address(), "error", err,
-				"remedy", "check the controller's version and this node's CLUSTER_ACTION permission")
-			return controller.ErrorResponse(caller, q, kafka.ErrUnknownServerError,
-				kmsg.StringPtr("The controller rejected the forwarded request; see the broker's log."))
-		}
-		s.awaitEnvelopeMetadata(t, envelope)
 		return response
 	}
 	return s.forwardingFailed(caller, q, deadline)
@@ -78,7 +74,7 @@ func (s *Manager) connectToQuorumLeader(t *task.Task, deadline kafka.Instant) *p
 		if t.Now() >= until {
 			timeout *= 2
 		}
-		t.Sleep(retryBackoff)
+		s.quorum.AwaitMove(t, t.Now().Plus(retryBackoff)) // a new leader ends the backoff
 	}
 	return nil
 }
@@ -97,42 +93,30 @@ func (s *Manager) forwardingFailed(caller *kafka.Caller, q kmsg.Request,
 	return controller.ErrorResponse(caller, q, code, &message)
 }
 
-func newEnvelope(caller *kafka.Caller, q kmsg.Request) *kmsg.EnvelopeRequest {
-	e := kmsg.NewPtrEnvelopeRequest()
-	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID(caller.ClientID))
-	e.RequestData = format.AppendRequest(nil, q, 0)[4:]
-	e.RequestPrincipal = appendPrincipal(caller.Principal)
-	e.ClientHostAddress = []byte(caller.Host)
-	return e
-}
-
-var errEnvelope = errors.New("the response in the envelope is truncated")
-
-// openEnvelope decodes the response to q.
-func openEnvelope(q kmsg.Request, envelope *kmsg.EnvelopeResponse) (kmsg.Response, error) {
-	if envelope.ErrorCode != 0 {
-		return nil, kafka.ErrorCode(envelope.ErrorCode)
-	}
-	body := envelope.ResponseData
-	if len(body) < 5 {
-		return nil, errEnvelope
-	}
-	if body = body[4:]; q.IsFlexible() {
-		body = body[1:]
-	}
-	response := q.ResponseKind()
-	response.SetVersion(q.GetVersion())
-	return response, response.ReadFrom(body)
-}
-
-// awaitEnvelopeMetadata waits until this node has applied the metadata that a response is based on.
-func (s *Manager) awaitEnvelopeMetadata(t *task.Task, envelope *kmsg.EnvelopeResponse) {
+// metadataOffsetIn returns the value of metadataTag, or NoOffset.
+func metadataOffsetIn(tags *kmsg.Tags) kafka.Offset {
 	upTo := kafka.NoOffset
-	envelope.UnknownTags.Each(func(tag uint32, value []byte) {
+	tags.Each(func(tag uint32, value []byte) {
 		if tag == metadataTag && len(value) == 8 {
 			upTo = kafka.Offset(binary.BigEndian.Uint64(value))
 		}
 	})
+	return upTo
+}
+
+// lastCommittedOffset requests the quorum leader's last committed offset, in place of the
+// metadataTag that Kafka lacks. It returns NoOffset if that fails.
+func (s *Manager) lastCommittedOffset(t *task.Task) kafka.Offset {
+	end, ok := s.committedEnd(t, access.Self())
+	s.World.Trace.Sometimes("a broker catches up after forwarding as to Kafka", ok)
+	if !ok {
+		return kafka.NoOffset
+	}
+	return end - 1
+}
+
+// awaitMetadata waits until this node has applied the metadata that a response is based on.
+func (s *Manager) awaitMetadata(t *task.Task, upTo kafka.Offset) {
 	until := t.Now().Plus(forwardTimeout)
 	for !s.metadataLoader.isApplied(upTo) && t.Now() < until && !s.Stopping {
 		_ = s.metadataLoader.advanced.Wait(t, until, "the metadata of a forwarded request")
@@ -152,7 +136,11 @@ func (s *Manager) forwardToQuorumLeader(t *task.Task, q *session.Request,
 		_, readOnly := q.Body.(*kmsg.DescribeQuorumRequest)
 		for ; t.Now() < deadline && !first.Stopping; t.Sleep(retryBackoff) {
 			if leader := first.connectToQuorumLeader(t, deadline); leader != nil {
-				response, _ = leader.Ask(t, q.Body, deadline) // nil after an error
+				var err error
+				response, _, err = first.forwardTo(t, leader, q.Caller, q.Body, deadline)
+				if errors.Is(err, kafka.ErrNotController) {
+					continue
+				}
 			} else if first.quorum.Leads() {
 				local := *q
 				local.Session = &session.Session{ControllerListener: true}

@@ -78,3 +78,12 @@ func (c *activeController) resignIfFull(now kafka.Instant) {
 	s.World.Log.Warn("resigning as quorum leader: the disk is full", "epoch", s.quorum.Epoch())
 	s.quorum.Resign()
 }
+
+func (c *activeController) anyDiskFull() bool {
+	for b := range c.image.Brokers() {
+		if c.sessions.IsFull(b.ID) {
+			return true
+		}
+	}
+	return false
+}

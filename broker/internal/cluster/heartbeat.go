@@ -22,9 +22,10 @@ func (s *Manager) sendHeartbeat(t *task.Task, stop bool) *kmsg.BrokerHeartbeatRe
 	q := kmsg.NewPtrBrokerHeartbeatRequest()
 	q.Version, q.BrokerID, q.BrokerEpoch = 1, int32(s.Node.NodeID), int64(s.registered)
 	q.CurrentMetadataOffset, q.WantShutdown = int64(s.metadataLoader.appliedEverywhere()), stop
-	if s.World.Disk.Full() {
+	if s.store.Full() {
 		controller.ReportFullDisk(q)
 	}
+	q.OfflineLogDirs = rawIDs(s.store.FailedIDs())
 	interval := kafka.Milliseconds(s.Node.Cluster.HeartbeatMs)
 	response, _ := s.callController(t, lifecycleChannel, q, t.Now().Plus(max(interval,
 		time.Second))).(*kmsg.BrokerHeartbeatResponse)
@@ -40,7 +41,7 @@ func (s *Manager) sendHeartbeat(t *task.Task, stop bool) *kmsg.BrokerHeartbeatRe
 // heartbeatLoop sends heartbeats. It calls unfenced once this broker may serve.
 func (s *Manager) heartbeatLoop(t *task.Task, unfenced func()) {
 	interval := kafka.Milliseconds(s.Node.Cluster.HeartbeatMs)
-	for !s.Stopping {
+	for !s.Stopping && !s.leaving {
 		response := s.sendHeartbeat(t, false)
 		switch {
 		case response == nil:
@@ -76,6 +77,7 @@ func (s *Manager) Leave(t *task.Task) {
 	if enabled, _ := s.Static.Get(config.ControlledShutdown); enabled == "false" {
 		until = t.Now()
 	}
+	s.leaving = true // a regular heartbeat after the shutdown is granted would unfence the broker
 	for s.registered >= 0 && t.Now() < until && t.Now().Since(lastResponse) < noControllerTimeout {
 		if response := s.sendHeartbeat(t, true); response != nil {
 			lastResponse = t.Now()

@@ -30,7 +30,7 @@ func (c *activeController) upgradeKRaftVersion(t *task.Task,
 	q *kmsg.UpdateFeaturesRequest) *kmsg.UpdateFeaturesResponse {
 	response := q.ResponseKind().(*kmsg.UpdateFeaturesResponse)
 	update, now := q.FeatureUpdates[0], int16(0)
-	if c.manager.quorum.Dynamic() { // even if uncommitted, so that the record is written once
+	if c.manager.quorum.Reconfigurable() { // even if uncommitted, so that the record is written once
 		now = membership.KRaftVersion
 	}
 	voters, reason := c.votersWithDirectories()
@@ -76,16 +76,12 @@ func (c *activeController) awaitKRaftVersion(t *task.Task, q *kmsg.UpdateFeature
 	return true
 }
 
-// votersWithDirectories returns the voters with their directory IDs, taken from broker
-// registrations or, for controller-only nodes, from fetches. If one is unknown, it returns a reason
-// instead.
+// votersWithDirectories returns the voters with the directory IDs in their fetches. A registration
+// does not tell which directory holds the metadata log. If one is unknown, it returns a reason.
 func (c *activeController) votersWithDirectories() (voters []record.VoterNode, reason string) {
 	for _, v := range c.manager.quorum.Voters() {
-		b := c.image.Broker(v.ID)
-		if b == nil {
+		if b := c.image.Broker(v.ID); b == nil || membership.SupportsKRaftVersion(b.Features) {
 			v.DirectoryID = record.UUID(c.manager.quorum.DirectoryHeard(v.ID))
-		} else if len(b.LogDirs) > 0 && membership.SupportsKRaftVersion(b.Features) {
-			v.DirectoryID = b.LogDirs[0]
 		}
 		if v.KRaftMax = membership.KRaftVersion; v.DirectoryID == (record.UUID{}) {
 			return nil, fmt.Sprintf("Node %d has not reported support for this version.", v.ID)

@@ -65,6 +65,8 @@ type Manager struct {
 	voterLoopStarted bool
 	// registered is the broker epoch of this process, or -1.
 	registered kafka.BrokerEpoch
+	// leaving is set once a controlled shutdown has begun.
+	leaving bool
 	// activePeers are the connections to the active controller, or to a former one.
 	activePeers [channelCount]activePeer
 
@@ -97,6 +99,7 @@ func New(ctx *shard.Context, d Dependencies,
 		access: d.Access, quotas: d.Quotas, scrubber: d.Scrubber, sessions: d.Sessions,
 		firstUsers: firstUsers, registered: -1, topicIDs: ctx.World.Random.Fork("topic ids")}
 	s.shards = shard.Register(ctx, s)
+	d.Store.OnDirFailed(s.recordFailedDir)
 	return s
 }
 
@@ -113,7 +116,8 @@ func (s *Manager) AddRoutes(routes session.Routes) {
 	session.Route(routes, s.fetchSnapshot)
 	session.Route(routes, s.envelope)
 	for _, key := range []int16{wire.KeyAlterPartition, wire.KeyBrokerRegistration,
-		wire.KeyBrokerHeartbeat, wire.KeyAllocateProducerIDs, wire.KeyControllerRegistration} {
+		wire.KeyBrokerHeartbeat, wire.KeyAllocateProducerIDs, wire.KeyControllerRegistration,
+		wire.KeyAssignReplicasToDirs} {
 		routes[key] = s.handleBrokerRequest
 	}
 }

@@ -30,6 +30,8 @@ type metadataLoader struct {
 	next kafka.Offset
 	// removed lists the topics that were deleted before publishing started.
 	removed []kafka.TopicID
+	// failed is set once a batch could not be applied.
+	failed bool
 	// publishing is set once images are sent to the shards.
 	publishing bool
 	publisher  *publisher
@@ -50,17 +52,15 @@ func newMetadataLoader(s *Manager, from *image.Image) *metadataLoader {
 
 // OpenMetadata opens and loads the metadata log. It returns the topics deleted since the last
 // snapshot. A topic that is in neither this list nor the image is unknown to the metadata.
-func (s *Manager) OpenMetadata(t *task.Task, found *log.Recovered) (
-	removed []kafka.TopicID, err error) {
+func (s *Manager) OpenMetadata(t *task.Task) (removed []kafka.TopicID, err error) {
 	id := kafka.TopicPartition{Topic: kafka.MetadataTopicID()}
-	if _, ok := found.Find(id); !ok && len(found.Logs) > 0 {
-		return nil, fmt.Errorf("%w: it is missing, and there are %d partitions in the log"+
-			" directory", snapshot.ErrMetadataLog, len(found.Logs))
+	if err := s.store.CheckMetadataLog(); err != nil {
+		return nil, fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, err)
 	}
 	// The metadata log is durable regardless of flush.policy. Only snapshots trim it, never retention.
 	settings := log.DefaultConfig()
 	settings.RetentionMs = -1
-	l, err := s.store.OpenLog(t, kafka.MetadataTopic, id, settings)
+	l, err := s.store.OpenMetadataLog(t, settings)
 	if err == nil {
 		err = l.Failed()
 	}
@@ -111,10 +111,14 @@ func (s *Manager) OpenMetadata(t *task.Task, found *log.Recovered) (
 // metadataCommitted loads and publishes a committed batch of the metadata log.
 func (s *Manager) metadataCommitted(b batch.Batch) {
 	l := s.metadataLoader
+	if l.failed {
+		return
+	}
 	before := l.image
 	changes, err := l.load(b)
 	if err != nil {
-		s.World.Halt(fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, err))
+		l.failed = true
+		s.Refuse(fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, err))
 		return
 	}
 	l.logChanges(before, changes)
@@ -208,14 +212,11 @@ func changesFromEmpty(whole *image.Image) image.Changes {
 	return changes
 }
 
-// FinishMetadata waits for a snapshot that is being written and returns the metadata log for the
-// caller to close, or nil if this shard has none.
-func (s *Manager) FinishMetadata(t *task.Task) *log.Log {
-	if s.metadataLog == nil {
-		return nil
+// FinishMetadata waits for a snapshot that is being written.
+func (s *Manager) FinishMetadata(t *task.Task) {
+	if s.metadataLog != nil {
+		s.metadataSnapshots.finish(t)
 	}
-	s.metadataSnapshots.finish(t)
-	return s.MetadataLog()
 }
 
 // receivedMetadataTimeout limits AwaitReceivedMetadata, because received records may never commit.

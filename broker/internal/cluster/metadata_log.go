@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"odradek/core/assert"
 	"odradek/core/batch"
@@ -83,17 +84,29 @@ func (m *metadataLog) atomic(level int16, records []record.Record) []record.Reco
 // possible. It waits for journal space but not for the commit. On error nothing was appended,
 // unless leadership was lost or the node halts.
 func (m *metadataLog) propose(t *task.Task, level int16, records []record.Record) error {
-	wall := m.manager.World.Clock.Wall()
-	var batches []batch.Batch
-	bytes := int64(0)
-	for len(records) > 0 {
-		n := min(len(records), m.batchMax())
+	return m.appendAll(t, encodeBatches(records, level, m.batchMax(), m.manager.World.Clock.Wall()))
+}
+
+// encodeBatches is the first half of propose. It may run on a worker thread.
+func encodeBatches(records []record.Record, level int16, batchMax int,
+	wall kafka.Timestamp) (batches []batch.Batch) {
+	var value []byte
+	for chunk := range slices.Chunk(records, batchMax) {
 		b := batch.NewBuilder()
-		for _, entry := range records[:n] {
-			b.Append(wall, nil, record.AppendVersion(nil, entry, record.VersionAt(entry, level)))
+		for _, entry := range chunk {
+			value = record.AppendVersion(value[:0], entry, record.VersionAt(entry, level))
+			b.Append(wall, nil, value)
 		}
-		records, batches = records[n:], append(batches, b.Build())
-		bytes += int64(len(batches[len(batches)-1]))
+		batches = append(batches, b.Build())
+	}
+	return batches
+}
+
+// appendAll is the second half of propose.
+func (m *metadataLog) appendAll(t *task.Task, batches []batch.Batch) error {
+	bytes := int64(0)
+	for _, b := range batches {
+		bytes += int64(len(b))
 	}
 	if len(batches) > 1 {
 		if err := m.leader.Log.TakeRoom(bytes); err != nil { // a full disk rejects all batches or none
@@ -119,7 +132,8 @@ func (m *metadataLog) proposeLeader(t *task.Task) error {
 	if m.manager.quorum != nil {
 		voters = nil
 		for _, v := range m.manager.quorum.Voters() {
-			voters = append(voters, v.Voter)
+			// Directory IDs would need version 1, and Apache Kafka parses the record as version 0.
+			voters = append(voters, record.Voter{ID: v.ID})
 		}
 	}
 	change := &record.LeaderChange{LeaderID: self, Voters: voters, GrantingVoters: voters}
@@ -135,7 +149,7 @@ func (m *metadataLog) append(t *task.Task, b batch.Batch) error {
 	}
 	var appended log.Appended
 	var code kafka.ErrorCode
-	err := m.manager.store.Journal.AwaitReady(t, len(b), kafka.Never)
+	err := m.manager.store.Metadata.Journal.AwaitReady(t, len(b), kafka.Never)
 	if err == nil {
 		appended, code, err = m.leader.Append(b)
 	}

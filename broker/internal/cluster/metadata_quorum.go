@@ -31,7 +31,7 @@ var _ quorum.Machine = metadataMachine{}
 func (m *metadataLog) appendAsVoter(t *task.Task, b batch.Batch) error {
 	q := m.manager.quorum
 	for epoch := q.Epoch(); ; {
-		if err := m.manager.store.Journal.AwaitReady(t, len(b), kafka.Never); err != nil {
+		if err := m.manager.store.Metadata.Journal.AwaitReady(t, len(b), kafka.Never); err != nil {
 			m.manager.DiskFailed(err)
 			return err
 		}
@@ -90,7 +90,7 @@ func (m metadataMachine) Committed(to kafka.Offset) {
 // followMetadata loads batches as they are committed.
 func (s *Manager) followMetadata(t *task.Task) {
 	loader, log := s.metadataLoader, s.metadataLog
-	for !s.Stopping {
+	for !s.Stopping && !loader.failed {
 		if loader.next >= log.committedTo {
 			// Wait cannot fail without a deadline.
 			_ = log.advanced.Wait(t, kafka.Never, "metadata to be committed")
@@ -142,7 +142,9 @@ func (m metadataMachine) Install(t *task.Task, at raft.Position, contents []byte
 	[]record.VoterNode, error) {
 	s := m.manager
 	id := snapshot.ID{End: at.End, Epoch: at.Epoch}
-	loaded, err := snapshot.Parse(contents, id)
+	var loaded *image.Image
+	var err error
+	s.World.Beside(t, func() { loaded, err = snapshot.Parse(contents, id) })
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: %w", quorum.ErrSnapshot, id.Name(), err)
 	}
@@ -159,6 +161,7 @@ func (m metadataMachine) Install(t *task.Task, at raft.Position, contents []byte
 	s.metadataSnapshots.newest = id
 	s.World.Log.Info("metadata snapshot installed", "offset", id.End, "bytes", len(contents))
 	s.metadataLoader.replace(loaded)
+	s.metadataLoader.advanced.Broadcast()
 	return loaded.Quorum().Voters, nil
 }
 

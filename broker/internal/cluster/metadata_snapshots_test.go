@@ -16,7 +16,7 @@ func TestOwnSnapshotYieldsToAnInstalledOne(t *testing.T) {
 	s := New(node.Context, Dependencies{Store: store, Member: membership.New(node.Context, nil, nil)},
 		nil)
 	node.Run(func(on *task.Task) error {
-		if _, err := s.OpenMetadata(on, store.Recovered); err != nil {
+		if _, err := s.OpenMetadata(on); err != nil {
 			return err
 		}
 		return newActiveController(s).activateStandalone(on)

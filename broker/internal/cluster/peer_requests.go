@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"encoding/binary"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/session"
@@ -66,54 +64,10 @@ func (s *Manager) BeginPeerFetch(k session.Ticket, r session.RawRequest) {
 		k.RespondKmsg(rejection, r.Header.Version, r.Header.CorrelationID)
 		return
 	}
-	s.World.Loop.Spawn("Fetch of the metadata", func(t *task.Task) {
+	s.World.Loop.SpawnUrgent("Fetch of the metadata", func(t *task.Task) {
 		defer r.Frame.Release()
 		response := s.quorum.Fetch(t, request)
 		s.quorum.WatchTransfer(k.Session.Conn, request.ReplicaID, response)
 		k.RespondKmsg(response, r.Header.Version, r.Header.CorrelationID)
 	})
-}
-
-// metadataTag is a tagged field of the Envelope response, which Apache Kafka ignores. It holds the
-// metadata offset that the forwarding broker must apply before it responds to the client.
-const metadataTag = 10_000
-
-// envelope handles a client request that another broker has forwarded.
-func (s *Manager) envelope(t *task.Task, _ *session.Request,
-	body *kmsg.EnvelopeRequest) kmsg.Response {
-	response := kmsg.NewPtrEnvelopeResponse()
-	principal, ok := parsePrincipal(body.RequestPrincipal)
-	if !ok {
-		response.ErrorCode = int16(kafka.ErrPrincipalDeserializationFailure)
-		return response
-	}
-	header, inner, err := wire.ParseRequestHeader(body.RequestData)
-	if err != nil {
-		response.ErrorCode = int16(kafka.ErrUnsupportedVersion)
-		return response
-	}
-	c := s.controller
-	if c == nil {
-		response.ErrorCode = int16(kafka.ErrNotController)
-		return response
-	}
-	var q kmsg.Request
-	if _, decided := c.decisions[header.Key]; decided { // ParseKmsg supports only some keys
-		q, err = wire.ParseKmsg(header.Key, header.Version, inner)
-	}
-	if q == nil || err != nil {
-		response.ErrorCode = int16(kafka.ErrInvalidRequest)
-		return response
-	}
-	caller := &kafka.Caller{Principal: principal, ClientID: string(header.ClientID),
-		Host: string(body.ClientHostAddress)}
-	reply := c.handleForwarded(t, caller, q)
-	if reply == nil {
-		return nil
-	}
-	frame := wire.AppendKmsgResponse(nil, reply, header.Version, header.CorrelationID)
-	response.ResponseData = frame[4:]
-	response.UnknownTags.Set(metadataTag,
-		binary.BigEndian.AppendUint64(nil, uint64(c.image.Provenance().LastOffset)))
-	return response
 }

@@ -17,7 +17,7 @@ import (
 
 // sendRegistration retries until the active controller has assigned a broker epoch.
 func (s *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistrationRequest) error {
-	warnAt := t.Now().Plus(2 * kafka.Milliseconds(s.Node.Cluster.SessionMs))
+	duplicateSince, warned := kafka.Never, false
 	for !s.Stopping {
 		response, _ := s.callController(t, lifecycleChannel, request,
 			t.Now().Plus(registrationTimeout)).(*kmsg.BrokerRegistrationResponse)
@@ -30,11 +30,13 @@ func (s *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistratio
 			s.registered = kafka.BrokerEpoch(response.BrokerEpoch)
 			return nil
 		case kafka.ErrDuplicateBrokerRegistration:
-			// The session of this node's previous process may not have expired yet.
-			if t.Now() >= warnAt {
-				warnAt = kafka.Never
-				s.Notify(fmt.Errorf("node.id %d is in use by a running node; set a unique node.id and use an "+
-					"empty log directory", s.Node.NodeID))
+			if duplicateSince == kafka.Never {
+				duplicateSince = t.Now()
+				s.World.Log.Info("waiting for the session of the previous process with this node ID to expire")
+			}
+			if !warned && t.Now().Since(duplicateSince) >= 2*s.previousSessionTimeout() {
+				warned = true
+				s.Notify(s.errDuplicate())
 			}
 			t.Sleep(retryBackoff)
 		case kafka.ErrNotController, kafka.ErrKafkaStorageError:
@@ -44,6 +46,30 @@ func (s *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistratio
 		}
 	}
 	return errors.New("the node was stopped while waiting for an active controller")
+}
+
+// previousSessionTimeout estimates how long the session of this node's previous process lasts.
+func (s *Manager) previousSessionTimeout() time.Duration {
+	if s.hasKafkaVoter() || controller.RunsKafka(s.metadataLoader.image, s.Node.NodeID) ||
+		s.hasSlowHeartbeats() {
+		return s.slowSessionTimeout()
+	}
+	return kafka.Milliseconds(s.Node.Cluster.SessionMs)
+}
+
+func (s *Manager) hasSlowHeartbeats() bool {
+	return kafka.Milliseconds(s.Node.Cluster.HeartbeatMs) > fastHeartbeatMax
+}
+
+// errDuplicate explains a persistent DUPLICATE_BROKER_REGISTRATION.
+func (s *Manager) errDuplicate() error {
+	if s.store.HasPartitions() {
+		return fmt.Errorf("node.id %d still has a session at the controller; keep the log directory, "+
+			"stop any other process with this ID, and wait for the controller's %s", s.Node.NodeID,
+			config.BrokerSessionMs)
+	}
+	return fmt.Errorf("node.id %d is in use by a running node; set a unique node.id and use an "+
+		"empty log directory", s.Node.NodeID)
 }
 
 const (
@@ -67,12 +93,16 @@ func (s *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistra
 	if s.Node.FlushDurable {
 		features = append(features, record.Feature{Name: controller.DurableFeature, Max: 1})
 	}
+	if s.hasSlowHeartbeats() {
+		features = append(features, record.Feature{Name: controller.SlowHeartbeatFeature, Max: 1})
+	}
 	for _, f := range features {
 		item := kmsg.NewBrokerRegistrationRequestFeature()
 		item.Name, item.MinSupportedVersion, item.MaxSupportedVersion = f.Name, f.Min, f.Max
 		q.Features = append(q.Features, item)
 	}
-	q.Rack, q.LogDirs = s.Node.Rack, [][16]byte{s.DirectoryID}
+	q.Rack = s.Node.Rack
+	s.addLogDirs(q)
 	return q
 }
 

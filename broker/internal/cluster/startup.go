@@ -10,7 +10,6 @@ import (
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
-	"odradek/core/metadata/record"
 	"odradek/core/task"
 	"odradek/replica"
 )
@@ -39,8 +38,9 @@ func (s *Manager) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
 		return err
 	}
 	s.metadataLog.committedTo = loader.next
-	c := quorum.Config{World: s.World, Log: l, Journal: s.store.Journal,
-		Machine: metadataMachine{s}, NewPeer: s.dialer.NewControllerPeer}
+	c := quorum.Config{World: s.World, Log: l, Journal: s.store.Metadata.Journal,
+		Machine: metadataMachine{s}, NewPeer: s.dialer.NewControllerPeer,
+		FetchTimeout: s.quorumFetchTimeout}
 	if err := s.member.ConfigureQuorum(t, &c, loader.image); err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (s *Manager) joinQuorum(t *task.Task) error {
 			return err
 		}
 	}
-	s.World.Loop.Spawn("quorum", func(t *task.Task) {
+	s.World.Loop.SpawnUrgent("quorum", func(t *task.Task) {
 		if err := s.quorum.Run(t); err != nil {
 			s.DiskFailed(err)
 		}
@@ -76,7 +76,7 @@ func (s *Manager) joinCluster(t *task.Task, listeners []config.Listener) error {
 
 // startBroker joins the cluster, reconciles the recovered logs, opens the assigned partitions, and
 // waits until the controller unfences the broker.
-func (s *Manager) startBroker(t *task.Task, found *log.Recovered, listeners []config.Listener) (
+func (s *Manager) startBroker(t *task.Task, listeners []config.Listener) (
 	aside []string, err error) {
 	if err := s.joinCluster(t, listeners); err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (s *Manager) startBroker(t *task.Task, found *log.Recovered, listeners []co
 	loader := s.metadataLoader
 	for before := (*image.Image)(nil); before != loader.image; {
 		now := loader.image
-		more, err := s.store.ReconcileInCluster(t, found, now, loader.removed)
+		more, err := s.store.ReconcileInCluster(t, now, loader.removed)
 		if err != nil {
 			return nil, err
 		}
@@ -95,7 +95,7 @@ func (s *Manager) startBroker(t *task.Task, found *log.Recovered, listeners []co
 	loader.awaitApplied(t, loader.image.Provenance().LastOffset)
 	s.host.AwaitDisqualified(t)
 	var unfenced task.Future[struct{}]
-	s.World.Loop.Spawn("heartbeats", func(t *task.Task) {
+	s.World.Loop.SpawnUrgent("heartbeats", func(t *task.Task) {
 		s.heartbeatLoop(t, func() { unfenced.Resolve(struct{}{}, nil) })
 	})
 	s.startVoterLoop()
@@ -105,18 +105,18 @@ func (s *Manager) startBroker(t *task.Task, found *log.Recovered, listeners []co
 
 // Join registers the node and waits until every shard has opened its assigned partitions. It
 // returns the new names of directories that were moved aside.
-func (s *Manager) Join(t *task.Task, found *log.Recovered, removed []kafka.TopicID,
+func (s *Manager) Join(t *task.Task, removed []kafka.TopicID,
 	listeners []config.Listener) (aside []string, err error) {
 	if !s.IsBroker() {
-		return nil, s.startControllerOnly(t, found)
+		return nil, s.startControllerOnly(t, s.store.Metadata.Recovered)
 	}
 	if s.Node.Cluster != nil {
-		return s.startBroker(t, found, listeners)
+		return s.startBroker(t, listeners)
 	}
-	if aside, err = s.store.Reconcile(t, found, removed); err != nil {
+	if aside, err = s.store.Reconcile(t, removed); err != nil {
 		return nil, err
 	}
-	return aside, s.startStandalone(t, listeners)
+	return aside, s.store.Setup(func() error { return s.startStandalone(t, listeners) })
 }
 
 // startStandalone makes this node the active controller, registers it as a broker, and waits until
@@ -127,8 +127,11 @@ func (s *Manager) startStandalone(t *task.Task, listeners []config.Listener) err
 		return fmt.Errorf("activate the controller: %w", err)
 	}
 	registration := controller.Registration{BrokerID: s.Node.NodeID,
-		Missing: s.store.Recovered.Missing,
-		LogDir:  record.UUID(s.DirectoryID), Listeners: listeners, Rack: s.Node.Rack}
+		Missing: s.store.Missing(),
+		LogDir:  s.store.Dirs[0].ID, Listeners: listeners, Rack: s.Node.Rack}
+	if len(s.store.Dirs) > 1 {
+		registration.LogDirs = s.store.OnlineIDs()
+	}
 	records := controller.RegisterBroker(c.view(), registration, c.log.end(), c.manager.topicIDs)
 	if err := c.propose(t, records); err != nil {
 		return fmt.Errorf("register the broker: %w", err)

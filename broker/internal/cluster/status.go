@@ -82,6 +82,8 @@ func (s *Manager) AddMetrics(t *task.Task, into *stats.Snapshot) {
 		into.Add(stats.One(q.HasLeader()), "odradek_quorum_has_leader")
 		into.Add(int64(q.Epoch()), "kafka_server_raftmetrics_current_epoch")
 		into.Add(int64(q.HighWatermark()), "kafka_server_raftmetrics_high_watermark")
+	} else if s.Node.Cluster != nil {
+		into.Add(0, "odradek_quorum_has_leader") // the node has not found its cluster yet
 	}
 	img, controls := s.Image, s.controller != nil
 	s.World.Beside(t, func() { into.AddCluster(img, controls) })

@@ -24,7 +24,7 @@ const VotersChangeEvent = "who votes changes"
 // endpoints have changed, or it includes lost voters. The caller holds the controller's lock.
 func (c *activeController) initializeVoters(t *task.Task) error {
 	q := c.manager.quorum
-	if !q.Dynamic() {
+	if !q.Reconfigurable() {
 		return nil
 	}
 	self := c.manager.member.SelfAsVoter()

@@ -25,7 +25,6 @@ func (s *Router) BecameLeader(hosted *partitions.Hosted) {
 // LostLeadership stops the partition's coordinator, which appends nothing afterwards. It is also
 // called at shutdown.
 func (s *Router) LostLeadership(hosted *partitions.Hosted) {
-
 	if c := s.coordinators[hosted.Partition]; c != nil {
 		delete(s.coordinators, hosted.Partition)
 		c.End()
@@ -34,8 +33,13 @@ func (s *Router) LostLeadership(hosted *partitions.Hosted) {
 
 // CoordinatorsOf lists the shard's coordinators of a type by partition.
 func (s *Router) CoordinatorsOf(kind *Kind) (list []*coordinators.Coordinator) {
-	for _, hosted := range s.partitions.All() {
-		if c := s.coordinators[hosted.Partition]; c != nil && c.Topic == kind.Topic {
+	topic := s.partitions.TopicNamed(kind.Topic)
+	if topic == nil {
+		return nil
+	}
+	for i := range topic.Partitions {
+		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+		if c := s.coordinators[id]; c != nil {
 			list = append(list, c)
 		}
 	}

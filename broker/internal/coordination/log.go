@@ -37,7 +37,7 @@ func (l coordinatorLog) EachBatch(t *task.Task, fn func(batch.Batch) error) erro
 // AwaitRoom implements coordinators.Log.
 func (l coordinatorLog) AwaitRoom(t *task.Task, bytes int) {
 	// If the journal has failed, the append reports the error.
-	_ = l.router.store.Journal.AwaitReady(t, bytes, kafka.Never)
+	_ = l.Log.AwaitReady(t, bytes, kafka.Never)
 }
 
 // Append implements coordinators.Log.
@@ -53,7 +53,7 @@ func (l coordinatorLog) Append(b batch.Batch) (code kafka.ErrorCode, congested b
 	case errors.Is(err, journal.ErrCongested):
 		return kafka.None, true
 	case err != nil:
-		l.router.DiskFailed(err)
+		l.Dir.Fail(err)
 		return kafka.ErrCoordinatorNotAvailable, false
 	}
 	if code == kafka.None && b.IsTransactional() {

@@ -7,7 +7,6 @@ import (
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
-	"odradek/broker/internal/storage"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
@@ -29,7 +28,6 @@ type Reader interface {
 type Router struct {
 	*shard.Context
 	shards      shard.Siblings[*Router]
-	store       *storage.Store
 	partitions  *partitions.Table
 	cluster     Controller
 	replication Reader
@@ -42,9 +40,9 @@ type Router struct {
 }
 
 // New returns the Router of a shard.
-func New(ctx *shard.Context, store *storage.Store, table *partitions.Table, cluster Controller,
+func New(ctx *shard.Context, table *partitions.Table, cluster Controller,
 	replication Reader) *Router {
-	s := &Router{Context: ctx, store: store, partitions: table, cluster: cluster,
+	s := &Router{Context: ctx, partitions: table, cluster: cluster,
 		replication: replication, coordinators: map[kafka.TopicPartition]*coordinators.Coordinator{}}
 	s.shards = shard.Register(ctx, s)
 	return s

@@ -38,7 +38,12 @@ type fetch struct {
 	splices  []wire.Splice
 	chunks   []env.Chunk
 
-	session *fetchsession.Session
+	// limits are those of every leg, without bytesLeft.
+	limits       fetchLimits
+	sessionCache *fetchsession.Cache
+	session      *fetchsession.Session
+	// state is set while this is the latest fetch of a session.
+	state *sessionState
 	// incremental is set if the response omits unchanged partitions.
 	incremental bool
 	entries     []fetchEntry
@@ -53,6 +58,8 @@ type fetch struct {
 	// waiting is set while the fetch watches its partitions, woken while it is in wokenFetches, and
 	// expired after its deadline.
 	waiting, woken, expired bool
+	// rejected counts the entries that route has not assigned to a leg.
+	rejected int
 	// rereads counts the rereads that shrink has started.
 	rereads int
 	// authorizedAt is the offset of the metadata by which the entries were authorized.
@@ -77,7 +84,11 @@ type fetchLeg struct {
 	// rereadFrom is the first entry to reread with a lower limit; see fetch.shrink. Entry 0 is never
 	// reread, so 0 means none.
 	rereadFrom int
+	// barrier is set if the leg runs even without entries; see fetch.beginBarrier.
+	barrier bool
 }
+
+func (leg *fetchLeg) isNeeded() bool { return len(leg.entries) > 0 || leg.barrier }
 
 // Begin starts a Fetch request. It never blocks.
 func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
@@ -97,11 +108,15 @@ func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
 	if !f.admit() {
 		return
 	}
+	f.limits = fetchLimits{committed: f.request.IsolationLevel == 1,
+		follower: max(f.request.ReplicaID, kafka.NoBroker), brokerEpoch: f.request.ReplicaEpoch}
+	f.allowFollowerReads(&f.limits)
 	if code := f.openSession(); code != kafka.None {
 		f.reject(code)
 		return
 	}
 	f.route()
+	f.beginBarrier()
 	f.read()
 }
 
@@ -158,6 +173,7 @@ func (f *fetch) route() {
 			e.outcome = failedFetch(code)
 			e.outcome.unread = code != kafka.ErrNotLeaderOrFollower
 			f.shortenFollowerWait()
+			f.rejected++
 			continue
 		}
 		e.id = kafka.TopicPartition{Topic: route.ID, Partition: name.partition}
@@ -184,19 +200,20 @@ func (f *fetch) routeOf(name *fetchName) (*partitions.TopicRoute, kafka.ErrorCod
 // read starts each leg on its shard. Processing continues in legDone.
 func (f *fetch) read() {
 	self := f.handler.Index()
+	f.sendHeartbeats()
 	f.pendingLegs = 1
 	for i := range f.legs {
 		leg := &f.legs[i]
-		if len(leg.entries) == 0 {
+		if !leg.isNeeded() {
 			continue
 		}
 		f.pendingLegs++
-		leg.limits = fetchLimits{bytesLeft: f.bytesMax, committed: f.request.IsolationLevel == 1,
-			follower: max(f.request.ReplicaID, kafka.NoBroker), brokerEpoch: f.request.ReplicaEpoch}
-		f.allowFollowerReads(&leg.limits)
+		leg.limits = f.limits
+		leg.limits.bytesLeft = f.bytesMax
 		if i == self {
 			leg.begin(f.handler)
 		} else {
+			f.handler.sendEvents(i)
 			f.handler.World.Shards.Send(i, leg)
 		}
 	}
@@ -281,13 +298,14 @@ func (leg *fetchLeg) finish() {
 		f.legDone()
 		return
 	}
+	leg.handler.sendEvents(f.handler.Index())
 	leg.handler.World.Shards.Send(f.handler.Index(), fetchLegDone{leg})
 }
 
 // isOnlyLocalLeg reports whether this is the only leg and runs on the connection's shard.
 func (leg *fetchLeg) isOnlyLocalLeg() bool {
 	for i := range leg.fetch.legs {
-		if other := &leg.fetch.legs[i]; other != leg && len(other.entries) > 0 {
+		if other := &leg.fetch.legs[i]; other != leg && other.isNeeded() {
 			return false
 		}
 	}
@@ -312,6 +330,11 @@ func (f *fetch) legDone() {
 	if f.pendingLegs > 0 {
 		return
 	}
+	if f.endBarrier() {
+		f.unpin()
+		f.readAgain()
+		return
+	}
 	if f.rereads > 0 || f.isReady() {
 		f.finish()
 		return
@@ -323,7 +346,7 @@ func (f *fetch) legDone() {
 // isReady reports whether to respond now. min_bytes is capped at max_bytes. Source: Kafka,
 // KafkaApis.handleFetchRequest.
 func (f *fetch) isReady() bool {
-	total, known := int64(0), false
+	total, known := int64(0), f.session != nil && f.session.Len() > len(f.entries)
 	for i := range f.entries {
 		o := &f.entries[i].outcome
 		if o.urgent() {
@@ -333,7 +356,8 @@ func (f *fetch) isReady() bool {
 		known = known || !o.unread
 	}
 	return total >= min(int64(f.request.MinBytes), f.bytesMax) || f.expired || !known ||
-		f.deadline <= f.handler.World.Loop.Now() || f.ticket.Session.Closed
+		f.deadline <= f.handler.World.Loop.Now() || f.ticket.Session.Closed ||
+		f.ticket.Session.IsWoken()
 }
 
 // finish enforces the size limit and sends the response.
@@ -346,6 +370,7 @@ func (f *fetch) finish() {
 	}
 	f.trim()
 	f.respond()
+	f.subscribeIdle()
 	f.send()
 }
 
@@ -418,6 +443,7 @@ func noneAborted() []wire.AbortedTransaction { return []wire.AbortedTransaction{
 // send encodes the response around its records and gives it to the connection.
 func (f *fetch) send() {
 	s, header := f.handler, f.raw.Header
+	f.leaveSession() // the response may start the next request
 	s.sessions.Scratch, f.splices = f.response.AppendFrame(
 		s.sessions.Scratch[:0], f.splices[:0], header.Version, header.CorrelationID)
 	f.throttle()
@@ -489,19 +515,24 @@ func (s *Handler) takeFetch() *fetch {
 func (s *Handler) recycleFetch(f *fetch) {
 	f.timer.Stop()
 	f.raw.Frame.Release()
-	f.raw, f.ticket, f.session = session.RawRequest{}, session.Ticket{}, nil
+	f.raw, f.ticket = session.RawRequest{}, session.Ticket{}
 	f.incremental, f.waiting, f.woken, f.expired = false, false, false, false
 	f.rereads = 0
-	clear(f.entries)
-	clear(f.names)
+	f.clearEntries()
 	clear(f.chunks)
-	f.entries, f.names, f.chunks = f.entries[:0], f.names[:0], f.chunks[:0]
-	for i := range f.legs {
-		f.legs[i].entries = f.legs[i].entries[:0]
-	}
+	f.chunks = f.chunks[:0]
 	f.number = 0
 	if len(s.idleFetches) < shard.PooledRequestsMax && cap(f.entries) <= shard.PooledEntriesMax {
 		s.idleFetches = append(s.idleFetches, f)
+	}
+}
+
+func (f *fetch) clearEntries() {
+	clear(f.entries)
+	clear(f.names)
+	f.entries, f.names, f.rejected = f.entries[:0], f.names[:0], 0
+	for i := range f.legs {
+		f.legs[i].entries = f.legs[i].entries[:0]
 	}
 }
 

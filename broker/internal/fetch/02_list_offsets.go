@@ -79,7 +79,7 @@ func (s *Handler) listOffsetsNow(t *task.Task,
 		code kafka.ErrorCode, i int) {
 		found := nothingListed()
 		if hosted != nil {
-			found, code = listOffset(t, hosted, requested[i], committed)
+			found, code = listOffset(t, hosted, requested[i], committed, kafka.BrokerID(body.ReplicaID))
 		}
 		if code == kafka.None && !hosted.Leads() {
 			code = kafka.ErrNotLeaderOrFollower // leadership was lost, so the offset may be truncated
@@ -116,13 +116,18 @@ func nothingListed() listedOffset {
 }
 
 // listOffset looks up one partition's offset, on the shard that owns it.
-func listOffset(t *task.Task, h *partitions.Hosted,
-	q kmsg.ListOffsetsRequestTopicPartition, committed bool) (listedOffset, kafka.ErrorCode) {
+func listOffset(t *task.Task, h *partitions.Hosted, q kmsg.ListOffsetsRequestTopicPartition,
+	committed bool, from kafka.BrokerID) (listedOffset, kafka.ErrorCode) {
 	if h.Log.Failed() != nil {
 		return nothingListed(), kafka.ErrKafkaStorageError
 	}
 	if code := h.CheckLeader(kafka.LeaderEpoch(q.CurrentLeaderEpoch)); code != kafka.None {
 		return nothingListed(), code
+	}
+	if h.HasFollower(from) && kafka.Timestamp(q.Timestamp) == kafka.LatestTimestamp {
+		// A Kafka follower truncates to this after OFFSET_OUT_OF_RANGE, and the high watermark may be
+		// waiting for that follower.
+		return listedOffset{h.Log.LogEndOffset(), kafka.NoTimestamp, h.Epoch()}, kafka.None
 	}
 	if !h.IsSettled() && kafka.Timestamp(q.Timestamp) != kafka.EarliestTimestamp {
 		return nothingListed(), kafka.ErrOffsetNotAvailable

@@ -4,5 +4,5 @@
 //
 // The common path starts no task and allocates nothing; cold reads and checksum verification use a
 // task. Invariant: a consumer receives nothing at or above the high watermark. Read 01_fetch.go,
-// read.go and long_poll.go.
+// read.go, long_poll.go and idle.go.
 package fetch

@@ -9,6 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/core/metadata/image"
 	"odradek/core/task"
 )
 
@@ -42,8 +43,16 @@ type Handler struct {
 	replication Replication
 	scrubber    Scrubber
 
-	fetchSessions *fetchsession.Cache
-	sessionIDs    env.Random
+	// Followers have their own cache, so that consumers cannot take their slots.
+	consumerSessions, followerSessions *fetchsession.Cache
+	sessionIDs                         env.Random
+	omissionsBeforeIdle                int
+	// outbox holds the events of this turn for each shard: at most two per subscription, and the
+	// heartbeats.
+	outbox [][]event
+	// aclVersion counts the ACL changes up to aclImage.
+	aclVersion int
+	aclImage   *image.Image
 	// idleFetches are finished requests, kept for reuse.
 	idleFetches []*fetch
 	// wokenFetches read again at the end of the turn; spareFetches is the list's second buffer.
@@ -73,7 +82,11 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 		sessionIDs: ctx.World.Random.Fork("fetch session ids"), remoteWaiters: map[uint64]*fetch{},
 		remoteWatches: map[unwatchRequest]*remoteWatch{}}
 	shards := ctx.World.Shards.Count()
-	s.fetchSessions = fetchsession.NewCache((ctx.Node.FetchSessionCacheSlots + shards - 1) / shards)
+	s.consumerSessions = fetchsession.NewCache((ctx.Node.FetchSessionCacheSlots + shards - 1) / shards)
+	s.followerSessions = fetchsession.NewCache(ctx.Node.FetchSessionCacheSlots)
+	s.omissionsBeforeIdle = ctx.World.Limit("omissions before a fetched partition is idle", 1,
+		omissionsBeforeIdle)
+	s.outbox = make([][]event, shards)
 	return s
 }
 
@@ -96,6 +109,10 @@ func (s *Handler) Receive(message any) bool {
 		s.removeRemoteWatch(m)
 	case watchFired:
 		s.onWatchFired(m)
+	case []event:
+		for _, e := range m {
+			e.apply(s)
+		}
 	default:
 		return false
 	}

@@ -34,6 +34,9 @@ func (f *fetch) wait() {
 			f.watchRemote(leg, i)
 		}
 	}
+	if f.hasActivated() {
+		f.wake()
+	}
 }
 
 // isEmpty reports whether no partition had a record to send.
@@ -76,8 +79,8 @@ func (f *fetch) Expire() {
 	f.wake()
 }
 
-// RetryWoken reads the woken fetches again. It runs at the end of every turn, after everything that
-// can wake them.
+// RetryWoken reads the woken fetches again and sends the queued events. It runs at the end of every
+// turn, after everything that can wake them.
 func (s *Handler) RetryWoken() {
 	for len(s.wokenFetches) > 0 {
 		woken := s.wokenFetches
@@ -85,9 +88,12 @@ func (s *Handler) RetryWoken() {
 		for i, f := range woken {
 			woken[i] = nil
 			f.stopWaiting()
-			f.read()
+			f.readAgain()
 		}
 		s.spareFetches = woken[:0]
+	}
+	for shard := range s.outbox {
+		s.sendEvents(shard)
 	}
 }
 

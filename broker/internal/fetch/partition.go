@@ -4,6 +4,7 @@ import (
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/shard"
 	"odradek/core/kafka"
+	"odradek/replica"
 )
 
 // partition is a hosted partition with the state that this package keeps for it.
@@ -11,6 +12,11 @@ type partition struct {
 	*partitions.Hosted
 	handler *Handler
 	reads   []lastRead
+	// subscriptions has one element for each session in which the partition is idle. While there are
+	// any, watch is registered, and on a follower unwatchLog is set.
+	subscriptions []*subscription
+	watch         replica.Watch
+	unwatchLog    func()
 }
 
 // of returns this package's view of a hosted partition, or nil if hosted is nil.

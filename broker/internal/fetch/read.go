@@ -64,6 +64,8 @@ type fetchOutcome struct {
 	// complete is set if waiting cannot add records: the log continues in another segment, or the
 	// response is full.
 	complete bool
+	// caughtUp is set if the partition may become idle; see partition.isCaughtUp.
+	caughtUp bool
 }
 
 func failedFetch(code kafka.ErrorCode) fetchOutcome {
@@ -128,12 +130,12 @@ func (l *fetchLimits) mark(h *partition) kafka.Offset {
 	return h.HighWatermark()
 }
 
-// read fills an entry's outcome without blocking. With atLeastOne, the first batch may exceed the
-// limits.
-func (h *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
+// validate sets an entry's outcome, without records. It returns false for an error, a divergence or
+// a redirect. It does not change the partition.
+func (h *partition) validate(e *fetchEntry, limits fetchLimits) bool {
 	if h.Log.Failed() != nil {
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
-		return
+		return false
 	}
 	// Only Fetch treats every negative epoch as no epoch.
 	code := h.CheckEpoch(max(e.currentLeaderEpoch, kafka.NoLeaderEpoch))
@@ -142,25 +144,34 @@ func (h *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	}
 	if code != kafka.None {
 		e.outcome = failedFetch(code)
-		return
+		return false
 	}
 	if limits.follower != kafka.NoBroker {
 		if code := h.checkFollower(e, limits.follower); code != kafka.None {
 			e.outcome = failedFetch(code)
-			return
+			return false
 		}
 	}
-	upTo := limits.end(h)
 	e.outcome = fetchOutcome{mark: limits.mark(h), highWatermark: h.HighWatermark(),
 		lastStableOffset: h.LastStableOffset(), logStartOffset: h.Log.FlushedStartOffset()}
 	if limits.rack != "" && h.selectReadReplica(e, limits.rack) ||
 		h.divergesInGap(e, limits) || h.diverges(e) {
-		return
+		return false
 	}
 	if e.offset < h.Log.LogStartOffset() || e.offset > h.Log.LogEndOffset() {
 		e.outcome = failedFetch(kafka.ErrOffsetOutOfRange)
+		return false
+	}
+	return true
+}
+
+// read fills an entry's outcome without blocking. With atLeastOne, the first batch may exceed the
+// limits.
+func (h *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
+	if !h.validate(e, limits) {
 		return
 	}
+	upTo := limits.end(h)
 	if limits.follower != kafka.NoBroker {
 		h.recordFollowerFetch(e, limits)
 		if h.handler.replication.IsThrottled(h.Hosted, limits.follower) {
@@ -169,6 +180,7 @@ func (h *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	}
 	bytesMax := int(min(int64(e.bytesMax), limits.bytesLeft))
 	if e.offset >= upTo {
+		e.outcome.caughtUp = h.isCaughtUp(e.offset, &limits)
 		return
 	}
 	if e.bytesMax < 0 {

@@ -6,11 +6,18 @@ import (
 	"odradek/core/wire"
 )
 
+// sessionPartitionsMax bounds the partitions that incremental requests can add to a session.
+const sessionPartitionsMax = 2 * wire.RequestEntriesMax
+
 // openSession lists the fetch's partitions: those of the request, or, in an
-// incremental fetch, those that the session remembers. Source: KIP-227.
+// incremental fetch, the active ones of the session. Source: KIP-227.
 func (f *fetch) openSession() kafka.ErrorCode {
 	r := &f.request
-	cache := f.handler.fetchSessions
+	cache := f.handler.consumerSessions
+	if r.ReplicaID >= 0 && f.handler.Node.Cluster != nil && f.ticket.Session.MayActAsNode() {
+		cache, f.ticket.Session.Follower = f.handler.followerSessions, true
+	}
+	f.sessionCache = cache
 	now := f.handler.World.Loop.Now()
 	topicIDs := f.raw.Header.Version >= 13
 	if r.SessionEpoch == fetchsession.InitialEpoch || r.SessionEpoch == fetchsession.FinalEpoch {
@@ -18,7 +25,7 @@ func (f *fetch) openSession() kafka.ErrorCode {
 			cache.Remove(r.SessionID)
 		}
 		if r.SessionEpoch == fetchsession.InitialEpoch {
-			f.session = cache.Create(now, topicIDs, r.Entries(), f.handler.sessionIDs.Uint64)
+			f.createSession(topicIDs)
 		}
 		f.listRequest()
 		return kafka.None
@@ -27,22 +34,46 @@ func (f *fetch) openSession() kafka.ErrorCode {
 	if code != kafka.None {
 		return code
 	}
-	f.session, f.incremental = session, true
+	f.joinSession(session)
+	f.incremental = true
 	f.updateSession()
 	if session.Len() == 0 {
 		cache.Remove(session.ID())
-		f.session = nil
+		f.leaveSession()
 		return kafka.None
 	}
-	for p := session.First(); p != nil; p = p.Next() {
-		f.listMember(p)
+	if session.Len() > sessionPartitionsMax { //sim:unreached its sessions are small
+		cache.Remove(session.ID())
+		return kafka.ErrFetchSessionIDNotFound // the client starts over with a full fetch
 	}
+	f.listActive()
 	return kafka.None
+}
+
+// createSession opens a session if the cache has a slot. It first frees the sessions of followers
+// that have disconnected, which are large and never resumed.
+func (f *fetch) createSession(topicIDs bool) {
+	s := f.handler
+	s.followerSessions.RemoveFunc(func(other *fetchsession.Session) bool {
+		return other.State.(*sessionState).connection.Closed
+	})
+	created := f.sessionCache.Create(s.World.Loop.Now(), topicIDs, f.request.Entries(),
+		s.sessionIDs.Uint64)
+	if created != nil {
+		f.joinSession(created)
+	}
+}
+
+func (f *fetch) leaveSession() {
+	if f.state != nil {
+		f.state.fetch = nil
+	}
+	f.session, f.state = nil, nil
 }
 
 // updateSession applies an incremental request to its session.
 func (f *fetch) updateSession() {
-	cache := f.handler.fetchSessions
+	cache := f.sessionCache
 	f.eachWanted(func(key fetchsession.Key, wanted fetchsession.Wanted) {
 		cache.Want(f.session, key, wanted)
 	})
@@ -59,13 +90,11 @@ func (f *fetch) updateSession() {
 // session.
 func (f *fetch) listRequest() {
 	if f.session != nil {
-		cache := f.handler.fetchSessions
+		cache := f.sessionCache
 		f.eachWanted(func(key fetchsession.Key, wanted fetchsession.Wanted) {
 			cache.Want(f.session, key, wanted)
 		})
-		for p := f.session.First(); p != nil; p = p.Next() {
-			f.listMember(p)
-		}
+		f.listActive()
 		return
 	}
 	for i := range f.request.Topics {
@@ -131,11 +160,15 @@ func (f *fetch) listMember(p *fetchsession.Partition) {
 
 func (f *fetch) list(name fetchName, wanted fetchsession.Wanted) {
 	f.names = append(f.names, name)
-	f.entries = append(f.entries, fetchEntry{
+	f.entries = append(f.entries, newEntry(wanted))
+}
+
+func newEntry(wanted fetchsession.Wanted) fetchEntry {
+	return fetchEntry{
 		offset:             wanted.Offset,
 		currentLeaderEpoch: wanted.CurrentLeaderEpoch,
 		lastFetchedEpoch:   wanted.LastFetchedEpoch,
 		bytesMax:           int(wanted.BytesMax),
 		logStart:           wanted.LogStartOffset,
-	})
+	}
 }

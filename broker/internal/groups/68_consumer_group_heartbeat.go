@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/session"
+	"odradek/controller"
 	"odradek/core/coordinator/group"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -17,7 +18,7 @@ import (
 // Versions: 1 client-generated member IDs (KIP-1082), regex subscriptions.
 func (s *Handler) consumerGroupHeartbeat(t *task.Task, q *session.Request,
 	body *kmsg.ConsumerGroupHeartbeatRequest) kmsg.Response {
-	if !s.Node.Groups.ConsumerProtocol {
+	if !s.Node.Groups.ConsumerProtocol || !controller.ConsumerGroupsEnabled(s.Image) {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
 	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -43,8 +44,8 @@ func (s *Member) chooseCluster(t *task.Task, given string) (id string, m members
 	return s.joins.id, m, nil
 }
 
-// staticClusterID derives the ID from the voter list, so that all nodes agree without a request. A
-// single voter that is also a broker has a random ID, which other brokers request from it.
+// staticClusterID returns the ID of the voters' cluster. A new cluster derives it from the voter
+// list, except that a single voter that is also a broker has a random ID.
 func (s *Member) staticClusterID(t *task.Task) (string, error) {
 	c := s.Node.Cluster
 	if len(c.Voters) == 1 && c.Roles.Broker {
@@ -63,7 +64,10 @@ func (s *Member) staticClusterID(t *task.Task) (string, error) {
 	}
 	id := kafka.TopicID(h.Sum(nil))
 	id[0] &= 0x7f // avoid a leading dash
-	return id.String(), nil
+	if len(c.Voters) == 1 && c.Roles.Controller {
+		return id.String(), nil
+	}
+	return s.surveyVoters(t, id.String())
 }
 
 // awaitFormerCluster listens for longer than a leader's interval between two BeginQuorumEpoch
@@ -82,7 +86,10 @@ func (s *Member) awaitFormerCluster(t *task.Task) (*discoveredCluster, string, e
 	defer own.Close()
 	for wait := kafka.Milliseconds(c.FetchMs) * 3 / 4; ; wait = 3 * kafka.Milliseconds(c.FetchMs) {
 		door.expected = false
-		if t.Sleep(wait); s.Stopping {
+		if t.Sleep(wait); door.negotiated && !door.expected {
+			t.Sleep(kafka.Milliseconds(c.FetchMs))
+		}
+		if s.Stopping {
 			return nil, "", errors.New("the node was stopped before it found its cluster")
 		}
 		if !door.expected {
@@ -101,19 +108,27 @@ func (s *Member) awaitFormerCluster(t *task.Task) (*discoveredCluster, string, e
 	}
 }
 
-// quorumDetector notes quorum requests without responding. It implements env.Door.
+// quorumDetector notes quorum requests and responds only to ApiVersions. It implements env.Door.
 type quorumDetector struct {
 	dial.SilentDoor
 	self     kafka.BrokerID
 	expected bool
 	leader   string
+	// negotiated is set once a quorum member has sent ApiVersions, which precedes its request.
+	negotiated bool
 }
 
 // Received implements env.Door.
 func (l *quorumDetector) Received(c env.Conn, frame *env.Frame) {
-	defer c.Close()
 	defer frame.Release()
 	header, body, err := wire.ParseRequestHeader(frame.Payload)
+	if err == nil && header.Key == wire.KeyAPIVersions && isQuorumClient(string(header.ClientID)) {
+		l.negotiated = true
+		c.Send([]env.Chunk{{Bytes: wire.AppendKmsgResponse(nil, allAPIVersions(), header.Version,
+			header.CorrelationID)}})
+		return
+	}
+	defer c.Close()
 	if err != nil {
 		return
 	}
@@ -136,4 +151,18 @@ func (l *quorumDetector) Received(c env.Conn, frame *env.Frame) {
 			}
 		}
 	}
+}
+
+// isQuorumClient recognizes the client ID of a quorum connection of Odradek or Apache Kafka.
+func isQuorumClient(id string) bool {
+	return strings.HasPrefix(id, "quorum-") || strings.HasPrefix(id, "raft-client-")
+}
+
+func allAPIVersions() kmsg.Response {
+	response := kmsg.NewPtrApiVersionsResponse()
+	for _, api := range slices.Concat(wire.Table(), wire.PeerTable()) {
+		response.ApiKeys = append(response.ApiKeys,
+			kmsg.ApiVersionsResponseApiKey{ApiKey: api.Key, MinVersion: api.Min, MaxVersion: api.Max})
+	}
+	return response
 }

@@ -117,7 +117,7 @@ func (s *Member) checkVoterSet(past *quorumHistory, m membership, others []kafka
 	}
 	return fmt.Errorf("%w: %s lists nodes %s, but the directory's voter set is %s, and a different "+
 		"majority could overwrite its metadata. Restore the setting. To add voters, run "+
-		"`kafka-features.sh upgrade --feature kraft.version=1` (a single voter can drop the setting "+
+		"`odradek features upgrade kraft.version=1` (a single voter can drop the setting "+
 		"instead), then start the new nodes with empty directories and --join",
 		ErrMembership, config.QuorumVoters, joinIDs(voterIDs(listed)), joinIDs(before))
 }

@@ -20,11 +20,15 @@ const metaPropertiesName = "meta.properties"
 // metaPropertiesBytesMax limits the size of the file, which has only a few lines.
 const metaPropertiesBytesMax = 64 << 10
 
+// dataOnlyProperty marks a directory that was formatted while another one held the metadata log.
+const dataOnlyProperty = membershipPrefix + "data.only"
+
 // MetaProperties identify a log directory. Source: Kafka, MetaProperties v1.
 type MetaProperties struct {
 	ClusterID   string
 	DirectoryID kafka.TopicID
 	nodeID      kafka.BrokerID
+	dataOnly    bool
 	// member is current on shard 0 only. Text is the file as it was at startup.
 	member membership
 	text   string
@@ -35,38 +39,14 @@ func (m *MetaProperties) formattedByKafka() bool {
 	return !strings.HasPrefix(m.text, "#\ncluster.id=")
 }
 
-// Identify loads or creates the identity of the log directory, before its logs are recovered.
-func (s *Member) Identify(t *task.Task, clusterID string) (MetaProperties, error) {
-	m, err := loadMetaProperties(t, s.World, s.Node.NodeID,
-		func() (string, membership, error) { return s.chooseCluster(t, clusterID) })
-	s.identity = m
-	if err == nil {
-		err = s.checkRecordedPeers(m.member)
-	}
-	if err == nil && m.formattedByKafka() {
-		err = log.AdoptFormatted(t, s.World.Disk)
-	}
-	return m, err
-}
-
 // ErrMetaProperties is wrapped by errors about a missing, invalid or mismatched meta.properties.
 var ErrMetaProperties = errors.New("cannot use the log directory's meta.properties")
 
-// loadMetaProperties reads the file, or creates it in a new directory with the result of clusterID.
-// An empty ID is replaced by a random one.
-func loadMetaProperties(t *task.Task, w *env.World, nodeID kafka.BrokerID,
-	clusterID func() (string, membership, error)) (MetaProperties, error) {
-	file, err := w.Disk.Open(metaPropertiesName)
-	if errors.Is(err, env.ErrNotExist) {
-		if err := checkUnused(w.Disk); err != nil {
-			return MetaProperties{}, err
-		}
-		id, member, err := clusterID()
-		if err != nil {
-			return MetaProperties{}, err
-		}
-		return createMetaProperties(t, w, nodeID, id, member)
-	}
+// readMetaProperties reads the file of one of this node's directories. The error wraps
+// env.ErrNotExist if there is none.
+func readMetaProperties(t *task.Task, disk env.Disk, nodeID kafka.BrokerID) (MetaProperties,
+	error) {
+	file, err := disk.Open(metaPropertiesName)
 	if err != nil {
 		return MetaProperties{}, fmt.Errorf("open %s: %w", metaPropertiesName, err)
 	}
@@ -111,18 +91,9 @@ func checkUnused(disk env.Disk) error {
 	return nil
 }
 
-func createMetaProperties(
-	t *task.Task, w *env.World, nodeID kafka.BrokerID, clusterID string, member membership,
-) (MetaProperties, error) {
-	ids := w.Random.Fork("cluster and directory ids")
-	m := MetaProperties{ClusterID: randomID(ids).String(), DirectoryID: randomID(ids), nodeID: nodeID}
-	if clusterID != "" {
-		m.ClusterID = clusterID
-	}
-	m.member = member
-	m.text = fmt.Sprintf("#\ncluster.id=%s\ndirectory.id=%s\nnode.id=%d\nversion=1\n",
-		m.ClusterID, m.DirectoryID, m.nodeID)
-	return m, writeMetaProperties(t, w.Disk, m.text+member.String())
+func newMetaProperties(clusterID string, id kafka.TopicID, nodeID kafka.BrokerID) MetaProperties {
+	return MetaProperties{ClusterID: clusterID, DirectoryID: id, nodeID: nodeID, text: fmt.Sprintf(
+		"#\ncluster.id=%s\ndirectory.id=%s\nnode.id=%d\nversion=1\n", clusterID, id, nodeID)}
 }
 
 func writeMetaProperties(t *task.Task, disk env.Disk, text string) error {
@@ -175,7 +146,7 @@ func parseMetaProperties(text string) (MetaProperties, error) {
 		return m, fmt.Errorf("%w: node.id is %q, not a non-negative integer",
 			ErrMetaProperties, values["node.id"])
 	}
-	m.nodeID = kafka.BrokerID(id)
+	m.nodeID, m.dataOnly = kafka.BrokerID(id), values[dataOnlyProperty] == "true"
 	if m.DirectoryID, err = kafka.ParseTopicID(values["directory.id"]); err != nil {
 		return m, fmt.Errorf("%w: directory.id: %w", ErrMetaProperties, err)
 	}

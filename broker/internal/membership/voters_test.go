@@ -5,7 +5,6 @@ import (
 
 	"odradek/broker/internal/shard/shardtest"
 	"odradek/core/batch"
-	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
@@ -23,8 +22,7 @@ func TestUncommittedVotersHaveAFallback(t *testing.T) {
 	b.Append(0, record.AppendControlKey(nil, voters), record.AppendControl(nil, voters))
 	var first []record.VoterNode
 	node.Run(func(on *task.Task) error {
-		id := kafka.TopicPartition{Topic: kafka.MetadataTopicID()}
-		l, err := store.OpenLog(on, kafka.MetadataTopic, id, log.DefaultConfig())
+		l, err := store.OpenMetadataLog(on, log.DefaultConfig())
 		if err == nil {
 			_, _, err = l.Append(b.Build(), 1)
 		}

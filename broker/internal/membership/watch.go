@@ -26,7 +26,7 @@ func (s *Member) watchMembership(t *task.Task) {
 			s.DiskFailed(err) // a full disk is retried
 		}
 		if displaced {
-			s.World.Halt(s.errDisplaced())
+			s.Refuse(s.errDisplaced())
 			return
 		}
 	}

@@ -4,11 +4,12 @@ import (
 	"errors"
 	"time"
 
+	"odradek/broker/internal/shard"
 	"odradek/core/compact"
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/replica"
 )
 
 // cleanerBackoffMin is the minimum sleep of an idle cleaner, because log.cleaner.backoff.ms may be
@@ -18,7 +19,8 @@ const cleanerBackoffMin = 10 * time.Millisecond
 // CompactionLoop repeatedly compacts the shard's dirtiest log, in small steps between requests.
 // Source: Kafka, LogCleaner.CleanerThread.
 func (s *Table) CompactionLoop(t *task.Task) {
-	s.cleaner = log.NewCleaner(s.store.Logs, s.World.Random.Fork("cleaner"), s.cleanerConfig())
+	s.cleaner = log.NewCleaner(&log.Home{Clock: s.World.Clock}, s.World.Random.Fork("cleaner"),
+		s.cleanerConfig())
 	for s.DiskError == nil && !s.Stopping {
 		if !s.cleanDirtiest(t) {
 			s.cleaner.Rest()
@@ -31,7 +33,7 @@ func (s *Table) CompactionLoop(t *task.Task) {
 // cleanerConfig returns this shard's share of the node's cleaner limits.
 func (s *Table) cleanerConfig() log.CleanerConfig {
 	c, shards := &s.Node.Cleaner, int64(s.World.Shards.Count())
-	config := log.CleanerConfig{KeyMapBytes: c.DedupeBytes / shards,
+	config := log.CleanerConfig{KeyMapBytes: s.keyMapBytes(),
 		LoadFactor: compact.LoadFactor(c.LoadFactor), ReadBytes: c.ReadBytes / shards}
 	if c.BytesPerSecondMax > 0 {
 		config.BytesPerSecondMax = max(c.BytesPerSecondMax/shards, 1)
@@ -39,11 +41,26 @@ func (s *Table) cleanerConfig() log.CleanerConfig {
 	return config
 }
 
+// keyMapBytes returns this shard's share of log.cleaner.dedupe.buffer.size. The memory limit lowers
+// only the default.
+func (s *Table) keyMapBytes() int64 {
+	bytes := s.Node.Cleaner.DedupeBytes / int64(s.World.Shards.Count())
+	_, source, _ := s.View(s.Image).Layers().BrokerValue(config.CleanerDedupeBufferSize)
+	if source != config.FromDefault {
+		return bytes
+	}
+	return int64(s.MemoryShare(shard.CleanerMemoryDivisor, int(bytes)))
+}
+
 // cleanDirtiest compacts the log with the highest dirty ratio and reports whether it made progress.
 func (s *Table) cleanDirtiest(t *task.Task) bool {
-	hosted, dirt, err := s.dirtiest()
+	hosted, err := s.dirtiest(t)
 	if err != nil || hosted == nil {
 		s.cleaningFailed(hosted, err)
+		return false
+	}
+	dirt := hosted.Log.Dirt(s.World.Clock.Wall(), hosted.LastStableOffset())
+	if !hosted.isMaintainable() || !dirt.Due() { // it changed while the search yielded
 		return false
 	}
 	size := hosted.Log.SizeBytes()
@@ -65,24 +82,27 @@ func (s *Table) cleanDirtiest(t *task.Task) bool {
 
 // dirtiest returns the eligible log with the highest dirty ratio. It rolls logs that would
 // otherwise exceed the maximum compaction lag.
-func (s *Table) dirtiest() (found *Hosted, most log.Dirt, err error) {
-	now := s.World.Clock.Wall()
-	for _, hosted := range s.All() {
-		if hosted.Retired || hosted.Truncating || hosted.Role() == replica.Offline {
+func (s *Table) dirtiest(t *task.Task) (found *Hosted, err error) {
+	var most log.Dirt
+	for hosted := range s.due(t, compactionSweep) {
+		if !hosted.isMaintainable() {
+			hosted.skipUntil(compactionSweep, log.NeverDue)
 			continue
 		}
+		now := s.World.Clock.Wall()
 		if hosted.Log.HoldsExpired() && !hosted.HoldsTombstones() {
 			hosted.Log.ReleaseExpired()
 		}
 		if err := hosted.Log.RollForCompaction(now); err != nil {
-			return hosted, most, err
+			return hosted, err
 		}
 		d := hosted.Log.Dirt(now, hosted.LastStableOffset())
 		if d.Due() && (found == nil || d.Ratio() > most.Ratio()) {
 			found, most = hosted, d
 		}
+		hosted.skipUntil(compactionSweep, hosted.Log.CompactionDeadline(now, hosted.LastStableOffset()))
 	}
-	return found, most, nil
+	return found, nil
 }
 
 // cleaningFailed handles a cleaner error. An unreadable log is reported and skipped, temporarily or
@@ -94,7 +114,7 @@ func (s *Table) cleaningFailed(hosted *Hosted, err error) {
 		s.World.Trace.Event("can't be compacted", hosted.Topic, int64(hosted.Partition.Partition), 0)
 		s.Notify(err)
 	default:
-		s.DiskFailed(err)
+		hosted.Dir.Fail(err)
 	}
 }
 

@@ -26,8 +26,8 @@ func TestCompactionErrors(t *testing.T) {
 		{err: fmt.Errorf("compact orders-3: %w", env.ErrIO), halts: true},
 	} {
 		node := shardtest.New(t)
-		s := New(node.Context, nil, nil)
-		hosted := &Hosted{Replica: &replica.Replica{Topic: "orders",
+		s := newTable(node)
+		hosted := &Hosted{Dir: s.store.Metadata, Replica: &replica.Replica{Topic: "orders",
 			Partition: kafka.TopicPartition{Partition: 3}}}
 		s.cleaningFailed(hosted, c.err)
 		if halted, notice := node.Halted != nil, node.Notice; halted != c.halts ||
@@ -44,7 +44,7 @@ func (fourShards) Count() int { return 4 }
 
 // The node's cleaner limits are divided among the shards.
 func TestShardsShareTheCleanersLimits(t *testing.T) {
-	s := New(shardtest.New(t).Context, nil, nil)
+	s := newTable(shardtest.New(t))
 	s.World.Shards = fourShards{}
 	s.Node.Cleaner = config.Cleaner{DedupeBytes: 4 << 20, LoadFactor: 900_000, ReadBytes: 8192,
 		BytesPerSecondMax: 3}
@@ -56,5 +56,22 @@ func TestShardsShareTheCleanersLimits(t *testing.T) {
 	s.Node.Cleaner.BytesPerSecondMax = 0
 	if got := s.cleanerConfig(); got.BytesPerSecondMax != 0 {
 		t.Errorf("the rate limit is %d, want none", got.BytesPerSecondMax)
+	}
+}
+
+func TestMemoryLimitLowersOnlyTheDefaultKeyMap(t *testing.T) {
+	s := newTable(shardtest.New(t))
+	s.World.Shards, s.MemoryBytes = fourShards{}, 256<<20
+	if got := s.keyMapBytes(); got != 8<<20 {
+		t.Errorf("%d bytes by default", got)
+	}
+	var err error
+	s.Static, _, err = config.Load(config.Sources{
+		Flags: []config.Entry{{Name: config.CleanerDedupeBufferSize, Value: "134217728"}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := s.keyMapBytes(); got != 32<<20 {
+		t.Errorf("%d bytes with an explicit setting", got)
 	}
 }

@@ -8,29 +8,31 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/task"
 )
 
 // Reconfigure applies changed configurations to the partitions concerned.
-func (s *Table) Reconfigure(changed []image.Resource) {
+func (s *Table) Reconfigure(t *task.Task, changed []image.Resource) {
 	for _, resource := range changed {
 		switch resource.Type {
 		case record.TopicResource:
 			if topic := s.Image.Topic(resource.Name); topic != nil {
-				s.reconfigureTopic(topic)
+				s.reconfigureTopic(t, topic)
 			}
 		case record.BrokerResource:
 			for topic := range s.Image.Topics() {
-				s.reconfigureTopic(topic)
+				s.reconfigureTopic(t, topic)
 			}
 		}
 	}
 }
 
-func (s *Table) reconfigureTopic(topic *image.Topic) {
+func (s *Table) reconfigureTopic(t *task.Task, topic *image.Topic) {
 	settings := s.View(s.Image).TopicConfig(topic.Name)
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 		if hosted := s.byID[id]; hosted != nil {
+			s.paceChange(t)
 			hosted.configure(s.Node, settings)
 		}
 	}

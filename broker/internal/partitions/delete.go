@@ -15,35 +15,50 @@ func (s *Table) dropTopic(t *task.Task, topic *image.Topic) {
 		if hosted := s.byID[id]; hosted != nil {
 			s.Drop(t, hosted)
 		}
+		s.store.Forget(id)
 	}
 }
 
 // DropReassigned removes a topic's partitions that have been reassigned to other brokers.
-func (s *Table) DropReassigned(t *task.Task, topic *image.Topic) {
-	for i, p := range topic.Partitions() {
+func (s *Table) DropReassigned(t *task.Task, change image.TopicChange) {
+	topic := change.New
+	for i, p := range Changed(change) {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 		hosted := s.byID[id]
-		if hosted == nil || s.Node.Cluster == nil || slices.Contains(p.Replicas, s.Node.NodeID) {
+		if s.Node.Cluster == nil || slices.Contains(p.Replicas, s.Node.NodeID) {
+			continue
+		}
+		if hosted == nil {
+			if s.store.IsUnavailable(id) {
+				s.store.Discard(id)
+			}
 			continue
 		}
 		s.World.Trace.Event("moved away", topic.Name, int64(i), int64(p.LeaderEpoch))
 		s.store.Discard(id)
 		s.Drop(t, hosted)
+		s.routes.byID[topic.ID].Partitions[i].Hosted = nil
 	}
 }
 
 // Drop removes a partition from the shard and deletes its log.
 func (s *Table) Drop(t *task.Task, hosted *Hosted) {
+	s.retire(t, hosted)
+	if err := hosted.Log.Remove(t); err != nil {
+		hosted.Dir.Fail(err)
+	}
+}
+
+// retire removes a partition from the shard and ends its role.
+func (s *Table) retire(t *task.Task, hosted *Hosted) {
 	hosted.awaitTruncation(t)
 	hosted.Retired = true
 	s.remove(hosted.Partition)
-	if hosted.Leads() {
-		hosted.Retire()
+	led := hosted.Leads()
+	if hosted.Retire(); led {
 		s.endLeadership(hosted)
 	}
-	if err := hosted.Log.Remove(t); err != nil {
-		s.DiskFailed(err)
-	}
+	s.observer.AssignmentChanged(hosted)
 }
 
 // isDeletion reports whether a change deletes a topic, or replaces it with one of the same name.

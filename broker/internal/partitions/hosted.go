@@ -2,6 +2,7 @@ package partitions
 
 import (
 	"odradek/broker/internal/shard"
+	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -13,6 +14,8 @@ import (
 // Hosted is a partition on the shard that owns it: the replica and its topic's write settings.
 type Hosted struct {
 	*replica.Replica
+	// Dir is the log directory. It may change whenever a task waits.
+	Dir *storage.Dir
 	// Rules validate produced batches. The time and request version are set for each batch.
 	Rules batch.Rules
 	// minISR is min.insync.replicas, and ReplicaCount the replication factor. acks=all requires an ISR
@@ -35,6 +38,12 @@ type Hosted struct {
 	Truncating bool
 	truncated  task.Signal
 
+	// dueAt is when each sweep next visits the partition, and watch reports changes of the replica.
+	dueAt [sweepCount]kafka.Timestamp
+	watch replica.Watch
+	// checkpointed is the high watermark that was last collected for the checkpoint.
+	checkpointed replica.Checkpoint
+
 	// State of packages produce, fetch and replication.
 	ProduceState, FetchState, ReplicationState shard.Attachment
 }
@@ -44,6 +53,7 @@ func (h *Hosted) BeginTruncation() (end func()) {
 	h.Truncating = true
 	return func() {
 		h.Truncating = false
+		h.markChanged()
 		h.truncated.Broadcast()
 	}
 }
@@ -56,8 +66,16 @@ func (h *Hosted) awaitTruncation(t *task.Task) {
 	}
 }
 
+// isMaintainable reports whether retention and compaction may change the log now.
+func (h *Hosted) isMaintainable() bool {
+	return !h.Retired && !h.Truncating && h.Role() != replica.Offline
+}
+
 // UnderMinISR reports whether the ISR is smaller than the effective min.insync.replicas.
 func (h *Hosted) UnderMinISR() bool { return len(h.ISR()) < min(h.minISR, h.ReplicaCount) }
+
+// AboveMinISR reports whether the ISR can lose a member without falling below that size.
+func (h *Hosted) AboveMinISR() bool { return len(h.ISR()) > min(h.minISR, h.ReplicaCount) }
 
 // FetchLimit returns the last stable offset if committed is set, and otherwise the high watermark.
 func (h *Hosted) FetchLimit(committed bool) kafka.Offset {
@@ -97,3 +115,6 @@ func (h *Hosted) CheckEpoch(epoch kafka.LeaderEpoch) kafka.ErrorCode {
 
 // ReportReadError reports a failed read of the log, which starts a repair if it is corrupt.
 func (h *Hosted) ReportReadError(err error) { h.table.observer.ReportReadError(h, err) }
+
+// ReportFullDir reports that an append was rejected because the log directory is full.
+func (h *Hosted) ReportFullDir() { h.table.observer.ReportFullDir(h) }

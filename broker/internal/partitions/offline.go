@@ -1,13 +1,11 @@
 package partitions
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
 	"odradek/broker/internal/shard"
 	"odradek/core/kafka"
-	"odradek/core/log"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
 )
@@ -38,9 +36,6 @@ func (s *Table) markOffline(topic *image.Topic, id kafka.TopicPartition, err err
 	if shard.IsFullDisk(err) {
 		s.unopened = append(s.unopened, id)
 	}
-	if !errors.Is(err, log.ErrCorrupt) {
-		s.DiskFailed(err)
-	}
 }
 
 // reportOffline notifies the operator of partitions that went offline after startup.
@@ -63,7 +58,7 @@ func (s *Table) BeginChange(t *task.Task) {
 		// Wait cannot fail without a deadline.
 		_ = s.partitionsChanged.Wait(t, kafka.Never, "another change of the shard's partitions")
 	}
-	s.changingPartitions = true
+	s.changingPartitions, s.updatedInTurn = true, 0
 }
 
 // EndChange releases the lock that BeginChange took.
@@ -100,7 +95,8 @@ func (s *Table) TakeOffline() []error {
 
 // Reopen opens the partitions of a topic that are not open, and assigns their roles.
 func (s *Table) Reopen(t *task.Task, topic *image.Topic) {
-	s.OpenTopic(t, s.Image, topic)
-	s.SetRoute(topic)
-	s.SetRoles(t, topic)
+	whole := image.TopicChange{New: topic}
+	s.OpenTopic(t, s.Image, whole)
+	s.SetRoute(whole)
+	s.SetRoles(t, whole)
 }

@@ -7,11 +7,16 @@ import (
 
 	"odradek/broker/internal/shard/shardtest"
 	"odradek/core/env"
+	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/task"
 )
+
+func newTable(node *shardtest.Shard) *Table { return New(node.Context, node.OpenStore(), nil) }
 
 // A corrupt partition is reported by name, a disk failure halts the node, and a full disk is
 // retried.
@@ -26,9 +31,14 @@ func TestOpenErrors(t *testing.T) {
 		{err: fmt.Errorf("open: %w", env.ErrNoSpace), again: true, until: "disk space is available"},
 	} {
 		node := shardtest.New(t)
-		s := New(node.Context, nil, nil)
+		s := newTable(node)
 		id := kafka.TopicPartition{Partition: 3}
-		s.markOffline(&image.Topic{Name: "orders"}, id, c.err)
+		s.World.Disk.(*disktest.Disk).Before = func(disktest.Op) error { return c.err }
+		node.Run(func(on *task.Task) error {
+			_, err := s.openPartition(on, "orders", id, record.UUID{}, config.TopicConfig{})
+			s.markOffline(&image.Topic{Name: "orders"}, id, err)
+			return nil
+		})
 		if halted := node.Halted != nil; halted != c.halts {
 			t.Errorf("%v: halted %v, want %v", c.err, halted, c.halts)
 		}
@@ -59,7 +69,7 @@ func TestAbsentCode(t *testing.T) {
 	self := []kafka.BrokerID{node.Node.NodeID}
 	node.Apply(&record.TopicRecord{Name: "orders", TopicID: topic},
 		&record.PartitionRecord{TopicID: topic, Replicas: self, ISR: self, Leader: self[0]})
-	s := New(node.Context, nil, nil)
+	s := newTable(node)
 	existing := kafka.TopicPartition{Topic: topic}
 	if got := s.AbsentCode(existing); got != kafka.ErrKafkaStorageError {
 		t.Errorf("existing topic: %v", got)

@@ -9,18 +9,23 @@ import (
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
 	"odradek/core/task"
 	"odradek/replica"
 )
 
-// OpenTopic opens the topic's partitions that this shard owns and doesn't have. They have no
+// OpenTopic opens the changed partitions that this shard owns and doesn't have. They have no
 // role until SetRoles.
-func (s *Table) OpenTopic(t *task.Task, next *image.Image, topic *image.Topic) {
+func (s *Table) OpenTopic(t *task.Task, next *image.Image, change image.TopicChange) {
+	topic := change.New
 	var missing, led []kafka.TopicPartition
-	for i, p := range topic.Partitions() {
+	for i, p := range Changed(change) {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 		if !s.HasReplica(id, p) || s.byID[id] != nil {
 			continue
+		}
+		if s.offlineReported && s.store.IsUnavailable(id) {
+			continue // already reported
 		}
 		missing = append(missing, id)
 		if p.Leader == s.Node.NodeID {
@@ -33,13 +38,15 @@ func (s *Table) OpenTopic(t *task.Task, next *image.Image, topic *image.Topic) {
 	}
 	offline := len(s.offline)
 	task.Each(t, "open a partition", len(missing), concurrentOpensMax, func(t *task.Task, i int) {
+		s.paceChange(t)
 		id := missing[i]
-		hosted, err := s.openPartition(t, topic.Name, id, settings)
+		assigned := topic.Partition(id.Partition).Directory(s.Node.NodeID)
+		hosted, err := s.openPartition(t, topic.Name, id, assigned, settings)
 		if err != nil {
 			s.markOffline(topic, id, err)
 			return
 		}
-		if failed := hosted.Log.Failed(); errors.Is(failed, log.ErrCorrupt) {
+		if failed := hosted.Log.Failed(); errors.Is(failed, log.ErrCorrupt) || s.store.IsLost(id) {
 			s.markOffline(topic, id, failed) // it stays hosted and returns errors
 			hosted.ReportReadError(failed)
 		}
@@ -53,16 +60,16 @@ func (s *Table) OpenTopic(t *task.Task, next *image.Image, topic *image.Topic) {
 }
 
 // concurrentOpensMax limits the partitions that a shard opens concurrently. Opening mostly waits
-// for fsync, and a device completes many as fast as one.
-const concurrentOpensMax = 32
+// for a journal commit, which they share.
+const concurrentOpensMax = 128
 
 func (s *Table) openPartition(t *task.Task, topic string, id kafka.TopicPartition,
-	settings config.TopicConfig) (*Hosted, error) {
-	l, err := s.store.OpenLog(t, topic, id, logConfig(s.Node, settings))
+	assigned record.UUID, settings config.TopicConfig) (*Hosted, error) {
+	l, dir, err := s.store.OpenLog(t, topic, id, assigned, logConfig(s.Node, settings))
 	if err != nil {
 		return nil, err
 	}
-	h := &Hosted{Replica: replica.New(topic, l, id, s.Node.NodeID), table: s}
+	h := &Hosted{Replica: replica.New(topic, l, id, s.Node.NodeID), Dir: dir, table: s}
 	if s.Node.Cluster != nil {
 		h.ForgetHighWatermark()
 		h.Restore(s.watermarks.loaded[id])

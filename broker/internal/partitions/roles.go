@@ -32,15 +32,17 @@ func (s *Table) assignmentOf(p *image.Partition) replica.Assignment {
 	return a
 }
 
-// SetRoles assigns leader and follower roles to a topic's partitions on this shard. The shard
+// SetRoles assigns leader and follower roles to this shard's changed partitions. The shard
 // already exposes the new image, so a client that gets NOT_LEADER_OR_FOLLOWER can find the new
 // leader.
-func (s *Table) SetRoles(t *task.Task, topic *image.Topic) {
-	for i, p := range topic.Partitions() {
+func (s *Table) SetRoles(t *task.Task, change image.TopicChange) {
+	topic := change.New
+	for i, p := range Changed(change) {
 		hosted := s.byID[kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}]
 		if hosted == nil {
 			continue
 		}
+		s.paceChange(t)
 		hosted.awaitTruncation(t)
 		if err := hosted.checkAssignment(s.assignmentOf(p)); err != nil {
 			s.World.Halt(err)
@@ -50,6 +52,7 @@ func (s *Table) SetRoles(t *task.Task, topic *image.Topic) {
 		led := hosted.Leads()
 		hosted.Assign(s.World.Loop.Now(), s.assignmentOf(p))
 		s.sorted.version++
+		s.observer.AssignmentChanged(hosted)
 		if hosted.Leads() == led {
 			continue
 		}

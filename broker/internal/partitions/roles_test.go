@@ -11,7 +11,7 @@ import (
 
 // If it kept fetching and were added again, it would join the ISR just before its log is deleted.
 func TestARemovedReplicaFollowsNoLeader(t *testing.T) {
-	s := New(shardtest.New(t).Context, nil, nil)
+	s := newTable(shardtest.New(t))
 	s.Node = &config.Node{NodeID: 1, Cluster: &config.Cluster{}}
 	others := []kafka.BrokerID{2, 3}
 	a := s.assignmentOf(&image.Partition{Leader: 2, Replicas: others, ISR: others})

@@ -73,8 +73,20 @@ func OwnerOf(id kafka.TopicPartition, shards int) int {
 	return int((uint64(begin) + uint64(id.Partition)) % uint64(shards))
 }
 
-// SetRoute rebuilds a topic's route from the image and the hosted partitions.
-func (s *Table) SetRoute(topic *image.Topic) {
+// SetRoute updates the routes of a topic's changed partitions.
+func (s *Table) SetRoute(change image.TopicChange) {
+	r := s.routes.byID[change.New.ID]
+	if r == nil || len(r.Partitions) != change.New.PartitionCount() {
+		s.buildRoute(change.New)
+		return
+	}
+	for i := range Changed(change) {
+		r.Partitions[i].Hosted = s.byID[kafka.TopicPartition{Topic: r.ID, Partition: kafka.Partition(i)}]
+	}
+}
+
+// buildRoute replaces a topic's route, using the image and the hosted partitions.
+func (s *Table) buildRoute(topic *image.Topic) {
 	r := &TopicRoute{name: topic.Name, NameBytes: []byte(topic.Name), ID: topic.ID,
 		Internal:   controller.IsInternal(topic.Name),
 		Partitions: make([]PartitionRoute, topic.PartitionCount())}

@@ -1,8 +1,6 @@
 package partitions
 
 import (
-	"slices"
-
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/storage"
 	"odradek/core/batch"
@@ -17,10 +15,14 @@ type Observer interface {
 	// BecameLeader and LostLeadership are called when the node gains and loses leadership.
 	BecameLeader(p *Hosted)
 	LostLeadership(p *Hosted)
+	// AssignmentChanged is called after a replica is given its leader and ISR, or is retired.
+	AssignmentChanged(p *Hosted)
 	// UpdateFetchers is called when partitions were opened outside a metadata update.
 	UpdateFetchers()
 	// ReportReadError is called when reading a log has failed.
 	ReportReadError(p *Hosted, err error)
+	// ReportFullDir is called when a full log directory has rejected an append.
+	ReportFullDir(p *Hosted)
 }
 
 // Table holds the partitions that a shard hosts, and the routes to those of all shards.
@@ -35,6 +37,8 @@ type Table struct {
 	lastTopic *TopicRoute
 	byID      map[kafka.TopicPartition]*Hosted
 	sorted    sortedList
+	// schedules order the partitions by the time of each sweep's next visit.
+	schedules [sweepCount]*order.Map[visit, struct{}]
 	// cleaner is nil before the node serves, or if log.cleaner.enable is false.
 	cleaner    *log.Cleaner
 	watermarks watermarks
@@ -52,6 +56,8 @@ type Table struct {
 	// changingPartitions is set while a task opens or removes partitions.
 	changingPartitions bool
 	partitionsChanged  task.Signal
+	// updatedInTurn counts the partitions that this task has updated since it last yielded.
+	updatedInTurn int
 }
 
 // New returns the Table of a shard.
@@ -59,7 +65,11 @@ func New(ctx *shard.Context, store *storage.Store, observer Observer) *Table {
 	s := &Table{Context: ctx, store: store, observer: observer, codecs: new(batch.Codecs),
 		byID: map[kafka.TopicPartition]*Hosted{}}
 	s.shards = shard.Register(ctx, s)
+	store.OnDirFailed(s.dirFailed)
 	s.routes = routes{map[string]*TopicRoute{}, map[kafka.TopicID]*TopicRoute{}}
+	for k := range sweepCount {
+		s.schedules[k] = newSchedule()
+	}
 	return s
 }
 
@@ -77,12 +87,14 @@ type sortedList struct {
 // add inserts a partition into the table.
 func (s *Table) add(id kafka.TopicPartition, hosted *Hosted) {
 	s.byID[id] = hosted
+	hosted.beginSweeps()
 	s.sorted.added = append(s.sorted.added, hosted)
 	s.sorted.version++
 }
 
 // remove deletes a partition from the table.
 func (s *Table) remove(id kafka.TopicPartition) {
+	s.byID[id].endSweeps()
 	delete(s.byID, id)
 	s.sorted.removed = true
 	s.sorted.version++
@@ -120,15 +132,15 @@ func (s *Table) All() []*Hosted {
 	return merged
 }
 
-// RetireAll ends the service of all partitions at shutdown, and returns their logs.
-func (s *Table) RetireAll() []*log.Log {
-	var logs []*log.Log
+// RetireAll ends the service of all partitions at shutdown, and returns their logs by directory.
+func (s *Table) RetireAll() [][]*log.Log {
+	logs := make([][]*log.Log, len(s.store.All))
 	for _, hosted := range s.All() {
 		s.endLeadership(hosted)
 	}
 	for _, hosted := range s.All() {
 		hosted.Retired = true
-		logs = append(logs, hosted.Log)
+		logs[hosted.Dir.Index] = append(logs[hosted.Dir.Index], hosted.Log)
 	}
 	s.sorted.version++
 	return logs
@@ -150,7 +162,8 @@ func (s *Table) HostsAll() bool {
 	for topic := range s.Image.Topics() {
 		for i, p := range topic.Partitions() {
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-			if s.HasReplica(id, p) && s.byID[id] == nil && !slices.Contains(s.store.Recovered.Missing, id) {
+			if s.HasReplica(id, p) && s.byID[id] == nil && !s.store.IsUnavailable(id) &&
+				s.store.RecoveryError(id) == nil {
 				return false
 			}
 		}

@@ -21,6 +21,8 @@ type verification struct {
 	epoch kafka.ProducerEpoch
 	// confirmed is set once the coordinator has accepted the partition.
 	confirmed bool
+	// adds is set for a producer of transaction version 2, which adds partitions implicitly.
+	adds bool
 }
 
 // IsVerified reports whether a transactional batch may be appended now.
@@ -58,8 +60,8 @@ func (h *Hosted) CancelVerification(marker batch.Batch, bumped bool) {
 
 // Verify checks that a producer may write to the partition in its transaction. If the log does not
 // show that, it calls confirm, which may wait for the transaction coordinator.
-func (h *Hosted) Verify(producer coordinator.Producer, confirm func() kafka.ErrorCode,
-) kafka.ErrorCode {
+func (h *Hosted) Verify(producer coordinator.Producer, adds bool,
+	confirm func() kafka.ErrorCode) kafka.ErrorCode {
 	if h.Log.InTransaction(producer.ID, producer.Epoch) {
 		return kafka.None
 	}
@@ -69,7 +71,7 @@ func (h *Hosted) Verify(producer coordinator.Producer, confirm func() kafka.Erro
 	if h.verifications == nil {
 		h.verifications = map[kafka.ProducerID]*verification{}
 	}
-	e := &verification{epoch: producer.Epoch}
+	e := &verification{epoch: producer.Epoch, adds: adds}
 	h.verifications[producer.ID] = e
 	term := h.LeadershipsLost
 	code := confirm()
@@ -83,4 +85,10 @@ func (h *Hosted) Verify(producer coordinator.Producer, confirm func() kafka.Erro
 		delete(h.verifications, producer.ID)
 	}
 	return code
+}
+
+// IsAdding reports whether a producer of transaction version 2 is being verified.
+func (h *Hosted) IsAdding(id kafka.ProducerID) bool {
+	e := h.verifications[id]
+	return e != nil && e.adds
 }

@@ -243,8 +243,11 @@ func (leg *produceLeg) begin(s *Handler) {
 	leg.handler = s
 	leg.waiting = 1
 	for _, i := range leg.entries {
-		if len(s.delayed) > 0 || s.isCongested(leg, i) || !leg.appendEntry(s, i) {
-			s.delayProduce(leg, i)
+		e := &leg.produce.entries[i]
+		hosted := s.hostedOf(e)
+		if queue := s.queueOf(e, hosted); len(s.delayed[queue]) > 0 ||
+			hosted != nil && hosted.isCongested(e) || !leg.appendEntry(s, i, hosted) {
+			s.delayProduce(leg, i, queue)
 		}
 	}
 	if leg.waiting > 1 && s != leg.produce.handler {
@@ -253,21 +256,17 @@ func (leg *produceLeg) begin(s *Handler) {
 	leg.entryDone()
 }
 
-// isCongested reports whether an entry must wait for journal space.
-func (s *Handler) isCongested(leg *produceLeg, entry int) bool {
-	return s.Node.FlushDurable &&
-		s.store.Journal.Ready(len(leg.produce.entries[entry].records)) == journal.ErrCongested
+// isCongested reports whether an entry must wait for journal space, or for the next turn.
+func (h *partition) isCongested(e *produceEntry) bool {
+	return h.Dir.Logs.Busy() || h.Log.Paused() ||
+		h.handler.Node.FlushDurable && h.Log.Ready(len(e.records)) == journal.ErrCongested
 }
 
 // appendEntry appends or queues one entry. It returns false if the entry must wait for journal
 // space, which can happen when rebuilding has enlarged the batch.
-func (leg *produceLeg) appendEntry(s *Handler, i int) (done bool) {
+func (leg *produceLeg) appendEntry(s *Handler, i int, hosted *partition) (done bool) {
 	p := leg.produce
 	e := &p.entries[i]
-	hosted := e.local
-	if hosted == nil {
-		hosted = s.get(e.id)
-	}
 	if hosted == nil || hosted.Retired {
 		p.response.Partitions[i].Error, e.pending = s.partitions.AbsentCode(e.id), false
 		return true

@@ -33,9 +33,8 @@ func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, qu
 		outcome.Error = kafka.ErrNotEnoughReplicas
 		return 0, true
 	}
-	if s.World.Disk.Full() {
-		// The error is retriable. The remaining space is reserved for deletions and startup.
-		outcome.Error, outcome.ErrorMessage = kafka.ErrKafkaStorageError, "the broker's disk is full"
+	if h.Dir.Disk.Full() {
+		h.rejectFull(outcome)
 		return 0, true
 	}
 	var verdict batch.Verdict
@@ -67,7 +66,7 @@ func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, qu
 			e.spaceNeeded = len(verdict.Batch)
 			return 0, false
 		}
-		s.DiskFailed(err)
+		h.Dir.Fail(err)
 		outcome.Error = kafka.ErrKafkaStorageError
 		return 0, true
 	}
@@ -97,6 +96,12 @@ func (h *partition) validate(s *Handler, e *produceEntry, version int16, verdict
 	}
 	h.Rules.Now, h.Rules.ProduceVersion = s.World.Clock.Wall(), version
 	verdict.Validate(e.records, &h.Rules)
+}
+
+// rejectFull sets a retriable error. The remaining space is reserved for deletions and startup.
+func (h *partition) rejectFull(outcome *wire.ProduceResponsePartition) {
+	outcome.Error, outcome.ErrorMessage = kafka.ErrKafkaStorageError, "the broker's disk is full"
+	h.ReportFullDir()
 }
 
 // rejectAppend sets the outcome of a batch that Append has rejected.

@@ -26,7 +26,6 @@ type Verifier interface {
 type Handler struct {
 	*shard.Context
 	shards       shard.Siblings[*Handler]
-	store        *storage.Store
 	partitions   *partitions.Table
 	sessions     *session.Server
 	quotas       *quotas.Manager
@@ -41,8 +40,9 @@ type Handler struct {
 	produceSweep                 *task.Timer
 	// remoteLegs are the legs of other shards' requests that wait here.
 	remoteLegs []*produceLeg
-	// delayed are the appends that wait for journal space, in order.
-	delayed []delayedEntry
+	// delayed are the appends that wait for journal space, in order, by log directory.
+	delayed           [][]delayedEntry
+	delayedPartitions map[kafka.TopicPartition]delayedPartition
 	// deferred are the large batches and the batches queued after them, in order.
 	deferred      []deferredEntry
 	deferredBytes int
@@ -62,8 +62,10 @@ type Dependencies struct {
 
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
-	s := &Handler{Context: ctx, store: d.Store, partitions: d.Partitions, sessions: d.Sessions,
-		quotas: d.Quotas, cluster: d.Cluster, transactions: d.Transactions}
+	s := &Handler{Context: ctx, partitions: d.Partitions, sessions: d.Sessions,
+		quotas: d.Quotas, cluster: d.Cluster, transactions: d.Transactions,
+		delayed:           make([][]delayedEntry, len(d.Store.All)),
+		delayedPartitions: map[kafka.TopicPartition]delayedPartition{}}
 	s.shards = shard.Register(ctx, s)
 	s.produceSweep = ctx.World.Loop.NewTimer(s.sweepProduces)
 	return s

@@ -80,7 +80,7 @@ func (s *Handler) appendWaiting(t *task.Task, d *deferredEntry, codecs *batch.Co
 			p.response.Partitions[d.entry].Error, e.pending = s.partitions.AbsentCode(e.id), false
 			return
 		}
-		if !s.isCongested(d.leg, d.entry) && d.leg.appendTo(d.hosted, d.entry) {
+		if !d.hosted.isCongested(e) && d.leg.appendTo(d.hosted, d.entry) {
 			return
 		}
 		if e.unverified {
@@ -88,8 +88,7 @@ func (s *Handler) appendWaiting(t *task.Task, d *deferredEntry, codecs *batch.Co
 			return
 		}
 		if !e.large || e.verdict != nil {
-			// If the journal has failed, the append reports the error.
-			_ = s.store.Journal.AwaitReady(t, max(len(e.records), e.spaceNeeded), kafka.Never)
+			d.hosted.awaitSpace(t, e)
 		}
 	}
 }

@@ -26,9 +26,11 @@ func (s *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch
 	api, _ := wire.Lookup(wire.KeyProduce)
 	e := produceEntry{id: id, records: b}
 	for ; t.Now() < deadline; t.Yield() {
-		// If the journal has failed, the append reports the error.
-		_ = s.store.Journal.AwaitReady(t, max(len(b), e.spaceNeeded), deadline)
 		h := s.get(id)
+		if h != nil {
+			// If the journal has failed, the append reports the error.
+			_ = h.Log.AwaitReady(t, max(len(b), e.spaceNeeded), deadline)
+		}
 		if h == nil || h.Retired {
 			return s.partitions.AbsentCode(id)
 		}

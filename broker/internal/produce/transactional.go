@@ -115,11 +115,10 @@ func (s *Handler) verifyAndAppend(t *task.Task, hosted *partition, d *delayedEnt
 			outcome.Error, e.pending = s.partitions.AbsentCode(e.id), false
 			return
 		}
-		if !s.isCongested(d.leg, d.entry) && d.leg.appendTo(hosted, d.entry) {
+		if !hosted.isCongested(e) && d.leg.appendTo(hosted, d.entry) {
 			return
 		}
-		// If the journal has failed, the append reports the error.
-		_ = s.store.Journal.AwaitReady(t, max(len(e.records), e.spaceNeeded), kafka.Never)
+		hosted.awaitSpace(t, e)
 	}
 }
 

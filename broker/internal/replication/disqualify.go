@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/partitions"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -17,8 +18,9 @@ import (
 
 // DisqualifyCorrupt starts reporting a topic's corrupt replicas on this shard. The shard's image
 // must already include the topic.
-func (s *Manager) DisqualifyCorrupt(topic *image.Topic) {
-	for i := range topic.Partitions() {
+func (s *Manager) DisqualifyCorrupt(change image.TopicChange) {
+	topic := change.New
+	for i := range partitions.Changed(change) {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 		if !s.mustDisqualify(id, topic.Partition(id.Partition)) || slices.Contains(s.disqualifying, id) {
 			continue
@@ -57,13 +59,21 @@ func (s *Manager) disqualifyLoop(t *task.Task) {
 		s.World.Trace.Event("not eligible", "", int64(len(q.Topics)), 0)
 		// The next iteration reads the result from the metadata.
 		s.cluster.AlterPartition(t, q, alterTimeout)
+		if s.cannotDisqualify = s.cluster.ControllerIsKafka(t); s.cannotDisqualify {
+			id := s.disqualifying[0]
+			s.World.Log.Error("an Apache Kafka controller cannot remove corrupt replicas from the ELR",
+				"partitions", len(s.disqualifying), "topic_id", id.Topic, "partition", id.Partition,
+				"remedy", "start the other replicas; if this broker is elected, stop it until another leads")
+			t.Sleep(unsupportedBackoff)
+		}
 	}
 }
 
-// AwaitDisqualified waits until no shard has a replica left to disqualify.
+// AwaitDisqualified waits until no shard has a replica left to disqualify. It does not wait for a
+// Kafka controller: a corrupt replica that is elected stays offline, and the others must be served.
 func (s *Manager) AwaitDisqualified(t *task.Task) {
 	s.shards.OnAll(t, "await disqualified replicas", func(t *task.Task, other *Manager) {
-		for len(other.disqualifying) > 0 {
+		for len(other.disqualifying) > 0 && !other.cannotDisqualify {
 			t.Sleep(alterBackoff)
 		}
 	})

@@ -13,12 +13,13 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/replica"
 )
 
 // A shard runs one fetcher task for each leader that it follows. The task fetches, appends, waits
 // for the flush and fetches again. The fetch offset therefore shows the leader what is durable on
-// the follower, without any extension to Kafka's protocol.
+// the follower, without any extension to Kafka's protocol. fetcher_partitions.go selects the
+// partitions of a request, fetcher_size.go its size, and fetcher_stream.go overlaps receiving with
+// flushing.
 //
 //	leader  append ----------------> flushed ---------------- highWatermark, acknowledged
 //	              \                                          /
@@ -37,132 +38,102 @@ const (
 type fetcher struct {
 	manager *Manager
 	leader  kafka.BrokerID
-	sizes   config.ReplicaFetch
+	sizer   fetchSizer
+	stream  responseStream
 	// peer connects to the address in the leader's registration.
 	peer         *peer.Peer
 	registration *image.Broker
-	// followed caches the leader's partitions in order, as of this version of the partition table.
-	followed []*partition
-	version  int
-	// session is kept as long as the connection.
-	session fetchSession
-	poll    commitPoll
-	// inFlight is set during a fetch. A long poll is interrupted when a partition is added.
-	inFlight bool
-}
-
-// UpdateFetchers ensures that every follower partition of the shard has a fetcher.
-func (s *Manager) UpdateFetchers() {
-	if s.Node.Cluster == nil || s.Stopping {
-		return
-	}
-	for _, hosted := range s.partitions.All() {
-		if hosted.Role() != replica.Follower || s.of(hosted).followed == hosted.Epoch() {
-			continue
-		}
-		s.of(hosted).followed = hosted.Epoch()
-		at := slices.IndexFunc(s.fetchers, func(f *fetcher) bool { return f.leader == hosted.Leader() })
-		if at >= 0 {
-			if f := s.fetchers[at]; f.inFlight {
-				f.peer.Interrupt()
-			}
-			continue
-		}
-		f := &fetcher{manager: s, leader: hosted.Leader(),
-			sizes: config.StaticLayers(s.Static).ReplicaFetch()}
-		s.fetchers = append(s.fetchers, f)
-		s.World.Loop.Spawn(fmt.Sprint("follow broker ", f.leader), f.run)
-	}
+	// followed counts the partitions that are assigned to this fetcher.
+	followed int
+	session  fetchSession
+	poll     commitPoll
+	// inFlight is set during a fetch. added is set if a partition has joined or changed its leader
+	// epoch since the last request was built.
+	inFlight, added bool
 }
 
 // run fetches until no partition follows this leader.
 func (f *fetcher) run(t *task.Task) {
 	s := f.manager
-	for !s.Stopping {
-		followed := f.partitions()
-		if len(followed) == 0 {
-			break
-		}
-		if !awaitFlushed(t, followed) {
-			f.followed = nil // rebuild the list: a failed log never flushes
-			continue
-		}
-		if !f.connect() {
-			t.Sleep(FetchBackoff)
-			continue
-		}
-		requested := f.fetchStates(followed)
-		if len(requested) == 0 {
-			t.Sleep(FetchBackoff)
-			continue
-		}
-		f.peer.Recycle()
-		f.inFlight = true
-		response, err := f.peer.Ask(t, f.request(requested), t.Now().Plus(
-			kafka.Milliseconds(s.Node.Cluster.FetchWaitMs)+fetchTimeout))
-		f.inFlight = false
-		result, _ := response.(*kmsg.FetchResponse)
-		if err != nil {
-			result = nil
-		}
-		if !f.session.handleResponse(result) || !f.applyResponse(t, result) {
+	for !s.Stopping && f.followed > 0 {
+		if !f.connect(t) || !f.fetch(t) {
 			t.Sleep(FetchBackoff)
 		}
-		f.awaitLogStarts(t, followed)
 	}
 	if f.peer != nil {
 		f.peer.Close()
 	}
 	s.fetchers = slices.DeleteFunc(s.fetchers, func(other *fetcher) bool { return other == f })
-	s.UpdateFetchers() // partitions may have been added in the meantime
 }
 
-// partitions returns the partitions that follow this leader, in order.
-func (f *fetcher) partitions() []*partition {
-	if version := f.manager.partitions.Version(); f.followed == nil || f.version != version {
-		f.followed, f.version = nil, version
-		for _, hosted := range f.manager.partitions.All() {
-			if hosted.Role() == replica.Follower && hosted.Leader() == f.leader &&
-				hosted.Log.Failed() == nil {
-				f.followed = append(f.followed, f.manager.of(hosted))
+// fetch sends one request and applies the response. It returns false if the fetcher should back
+// off.
+func (f *fetcher) fetch(t *task.Task) bool {
+	f.awaitDurable(t)
+	q := f.request()
+	if f.manager.Stopping || q.SessionID == 0 && len(q.Topics) == 0 {
+		return false
+	}
+	if q.SessionID == 0 && f.peer.Software() == peer.Kafka {
+		q.SessionID = f.session.abandoned // closes it; Kafka keeps sessions beyond their connection
+	}
+	f.peer.Recycle()
+	f.stream.reset()
+	f.inFlight, f.added = true, false
+	response, _ := f.peer.Ask(t, q, f.deadline()) // the peer logs failures
+	f.inFlight, f.stream.firstByte = false, min(f.stream.firstByte, t.Now())
+	result, _ := response.(*kmsg.FetchResponse)
+	return f.session.handleResponse(result) && f.applyResponse(t, result)
+}
+
+func (f *fetcher) deadline() kafka.Instant {
+	s := f.manager
+	return s.World.Loop.Now().Plus(kafka.Milliseconds(s.Node.Cluster.FetchWaitMs) + fetchTimeout)
+}
+
+// awaitDurable waits until the changed partitions are durable, as the next request will claim.
+// Unflushed records can remain from a term as leader or a partly applied response. A DeleteRecords
+// request at the leader waits for the log start offset.
+func (f *fetcher) awaitDurable(t *task.Task) {
+	if slices.ContainsFunc(f.session.changed, func(e *sessionEntry) bool {
+		h := f.partition(e.id)
+		return h != nil && h.Log.FlushedStartOffset() < h.Log.LogStartOffset()
+	}) {
+		_ = f.manager.store.AwaitJournals(t) // a failed journal takes its partitions offline
+	}
+	// Roles may change during a wait, so the last pass must be one without waiting.
+	for waited := true; waited; {
+		waited = false
+		for _, e := range f.session.changed {
+			if h := f.partition(e.id); h != nil && h.awaitFlushed(t) {
+				waited = true
 			}
 		}
 	}
-	return f.followed
 }
 
-// fetchStates returns the fetch state of each partition that is neither delayed nor failed.
-func (f *fetcher) fetchStates(followed []*partition) []fetchState {
-	requested := make([]fetchState, 0, len(followed))
-	for _, hosted := range followed {
-		switch {
-		case hosted.Log.Failed() != nil:
-			f.followed = nil
-		case !hosted.mustDelayFetch():
-			requested = append(requested, hosted.fetchState())
-		}
+// awaitFlushed waits until the log is flushed or has failed, and reports whether it had to wait.
+func (h *partition) awaitFlushed(t *task.Task) bool {
+	end := h.Log.LogEndOffset()
+	if h.Log.FlushedEndOffset() >= end {
+		return false
 	}
-	return requested
+	_ = h.Log.AwaitFlushed(t, end, kafka.Never) // the next user of the log sees the failure
+	return true
 }
 
-// awaitFlushed waits until the logs are flushed, as the next fetch offset will claim. Unflushed
-// records can remain from a term as leader or a partly applied response. It returns false if it
-// waited, because roles may have changed.
-func awaitFlushed(t *task.Task, followed []*partition) bool {
-	waited := false
-	for _, hosted := range followed {
-		if end := hosted.Log.LogEndOffset(); hosted.Log.FlushedEndOffset() < end {
-			waited = true
-			// The next user of the log sees the failure.
-			_ = hosted.Log.AwaitFlushed(t, end, kafka.Never)
-		}
+// connect reports whether there is a connection to the leader, and opens one if necessary. No
+// request is built without one, because a full fetch visits every partition.
+func (f *fetcher) connect(t *task.Task) bool {
+	if !f.locateLeader() {
+		return false
 	}
-	return !waited
+	return f.peer.Connect(t, f.deadline()) == nil
 }
 
-// connect points the peer at the leader's current address. It returns false if the metadata has
-// none.
-func (f *fetcher) connect() bool {
+// locateLeader points the peer at the leader's current address. It returns false if the metadata
+// has none.
+func (f *fetcher) locateLeader() bool {
 	b := f.manager.Image.Broker(f.leader)
 	if b == nil {
 		return false
@@ -183,19 +154,26 @@ func (f *fetcher) connect() bool {
 		f.peer = f.manager.dialer.NewBrokerPeer(address,
 			fmt.Sprintf("broker-%d-fetcher", f.manager.Node.NodeID))
 		f.peer.Expect(f.manager.ClusterID, f.leader)
-		f.session = fetchSession{}
+		f.peer.OnPartialFetch = f.receive
+		f.session.reset()
 	}
 	return true
 }
 
 // request builds a Fetch from the end of each log.
-func (f *fetcher) request(requested []fetchState) *kmsg.FetchRequest {
+func (f *fetcher) request() *kmsg.FetchRequest {
 	s := f.manager
 	q := kmsg.NewPtrFetchRequest()
 	q.Version = fetchVersion
 	q.ReplicaState.ID, q.ReplicaState.Epoch = int32(s.Node.NodeID), int64(s.BrokerEpoch())
-	q.MaxWaitMillis, q.MinBytes = int32(f.maxWaitMs()), f.sizes.MinBytes
-	q.MaxBytes = int32(f.peer.ResponseBytes(int(f.sizes.ResponseBytes)))
-	f.session.buildRequest(q, requested)
+	memory := s.MemoryShare(fetchMemoryDivisor, fetchMemoryBytes) / len(s.fetchers)
+	responseBytes := f.sizer.responseBytes(memory)
+	q.MaxWaitMillis, q.MaxBytes = int32(f.maxWaitMs()), int32(f.peer.ResponseBytes(responseBytes))
+	f.sizer.prepare(q, s.World.Loop.Now())
+	partitionBytes := f.sizer.partitionBytes(responseBytes)
+	s.World.Trace.Sometimes("a follower's fetch size grows", partitionBytes > f.sizer.partition.bytes)
+	f.session.buildRequest(q, func(id kafka.TopicPartition) fetchPlan {
+		return f.plan(id, partitionBytes)
+	})
 	return q
 }

@@ -23,23 +23,24 @@ const TruncationEvent = "log is cut"
 func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool {
 	s, succeeded := f.manager, true
 	var grown []fetched
-	received := 0
+	received, listed, began := 0, 0, t.Now()
 	for i := range response.Topics {
 		topic := &response.Topics[i]
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
-			first := received == 0
+			first, early := received == 0, f.stream.appendedOf(listed)
+			listed++
 			received += len(p.RecordBatches)
 			id := kafka.TopicPartition{Topic: topic.TopicID, Partition: kafka.Partition(p.Partition)}
-			hosted, from := s.get(id), f.session.of(id)
+			hosted, from := s.get(id), f.session.responded(id)
 			if from == nil {
 				continue
 			}
-			if hosted == nil {
+			if hosted == nil || hosted.Log.Failed() != nil {
 				from.invalidate()
 				continue
 			}
-			item := fetched{f, hosted, from, p, first}
+			item := fetched{f, hosted, from, p, first, early}
 			if err := item.apply(t); errors.Is(err, errLeaderBusy) {
 				succeeded = false
 			} else if err != nil {
@@ -55,18 +56,22 @@ func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool
 		}
 	}
 	for _, item := range grown {
-		awaitFlushed(t, []*partition{item.hosted})
+		item.hosted.awaitFlushed(t)
 		if item.isCurrent() {
 			item.hosted.Followed(kafka.Offset(item.response.HighWatermark))
 		} else {
 			item.requested.invalidate()
 		}
 	}
+	if received > 0 {
+		f.stream.flushTime = t.Now().Since(began)
+	}
+	f.sizer.observe(received, f.stream.firstByte, t.Now())
 	return succeeded
 }
 
 // applyFailed handles an error in applying a response. Only a failure of this node's own disk
-// stops the node.
+// takes the log directory offline.
 func (s *Manager) applyFailed(hosted *partition, err error) {
 	switch {
 	case hosted.Retired || errors.Is(err, log.ErrClosed):
@@ -79,7 +84,7 @@ func (s *Manager) applyFailed(hosted *partition, err error) {
 		hosted.readFailed(err) // the truncation is retried after the repair
 		hosted.pauseFetching()
 	default:
-		s.DiskFailed(fmt.Errorf("follow %s-%d: %w", hosted.Topic, hosted.Partition.Partition, err))
+		hosted.Dir.Fail(fmt.Errorf("follow %s-%d: %w", hosted.Topic, hosted.Partition.Partition, err))
 	}
 }
 
@@ -97,6 +102,7 @@ type fetched struct {
 	response  *kmsg.FetchResponseTopicPartition
 	// first is set if no partition before it in the response has records.
 	first bool
+	early earlyAppend
 }
 
 // isCurrent reports whether the replica still follows in the leader epoch of the request
@@ -108,7 +114,7 @@ func (f *fetched) isCurrent() bool {
 
 func (f *fetched) apply(t *task.Task) error {
 	h := f.hosted
-	if !f.isCurrent() || h.fetchOffset() != f.requested.offset {
+	if !f.continuesLog() || f.early.bytes > len(f.response.RecordBatches) {
 		f.requested.invalidate()
 		return nil
 	}
@@ -138,15 +144,22 @@ func (f *fetched) apply(t *task.Task) error {
 	return nil
 }
 
-// append appends the leader's batches unchanged. It rejects a batch with an epoch above the
-// requested one, because that leader may have truncated the preceding records (KAFKA-18723).
+// continuesLog reports whether only this response has changed the replica since the request.
+func (f *fetched) continuesLog() bool {
+	return f.isCurrent() && f.hosted.fetchOffset() == f.requested.offset+f.early.offsets
+}
+
+// append appends the leader's remaining batches unchanged.
 func (f *fetched) append(t *task.Task) error {
-	h, s := f.hosted, f.fetcher.manager
+	h := f.hosted
 	if h.savesSpace() {
 		f.requested.invalidate()
 		return nil
 	}
-	for rest := f.response.RecordBatches; len(rest) > 0; {
+	if len(f.response.RecordBatches) > 0 {
+		h.manager.ReportFullDir(h.Hosted)
+	}
+	for rest := f.response.RecordBatches[f.early.bytes:]; len(rest) > 0; {
 		b, more, err := batch.Next(rest)
 		if errors.Is(err, batch.ErrShort) {
 			if f.first && len(rest) == len(f.response.RecordBatches) {
@@ -154,16 +167,10 @@ func (f *fetched) append(t *task.Task) error {
 			}
 			return nil // the last one did not fit
 		}
-		if err == nil {
-			err = b.Check()
-		}
 		if err != nil {
 			return badResponse("%v", err)
 		}
-		if b.LeaderEpoch() > f.requested.leaderEpoch {
-			return badResponse("a batch has the future leader epoch %d", b.LeaderEpoch())
-		}
-		if err := f.checkHeader(b, more); err != nil {
+		if err := f.checkBatch(b, more); err != nil {
 			return err
 		}
 		end, start := h.Log.LogEndOffset(), kafka.Offset(f.response.LogStartOffset)
@@ -175,7 +182,8 @@ func (f *fetched) append(t *task.Task) error {
 			return err
 		}
 		for err = journal.ErrCongested; errors.Is(err, journal.ErrCongested); {
-			if err = s.store.Journal.AwaitReady(t, len(b), kafka.Never); err != nil {
+			h.Dir.Logs.Pace(t)
+			if err = h.Log.AwaitReady(t, len(b), kafka.Never); err != nil {
 				return err
 			}
 			if !f.isCurrent() {

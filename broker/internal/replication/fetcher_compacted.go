@@ -31,10 +31,7 @@ const ExpiredEndTag = 10_000
 // admit applies the second rule to the next fetched batch, and reports whether to append it.
 func (f *fetched) admit(t *task.Task, b batch.Batch) (bool, error) {
 	l, epoch := f.hosted.Log, f.requested.leaderEpoch
-	if l.LogStartOffset() >= l.LogEndOffset() && l.OpenTransactions() == 0 {
-		l.MarkVerified(epoch) // nothing here waits for a tombstone or a marker
-	}
-	if !l.LeavesGap(b) || l.IsVerified(epoch) {
+	if f.isAdmitted(b) {
 		return true, nil
 	}
 	expiredEnd, ok := f.leaderExpiredEnd(t)
@@ -46,6 +43,15 @@ func (f *fetched) admit(t *task.Task, b batch.Batch) (bool, error) {
 	}
 	l.MarkVerified(epoch)
 	return true, nil
+}
+
+// isAdmitted reports whether a batch satisfies the second rule without a request to the leader.
+func (f *fetched) isAdmitted(b batch.Batch) bool {
+	l, epoch := f.hosted.Log, f.requested.leaderEpoch
+	if l.LogStartOffset() >= l.LogEndOffset() && l.OpenTransactions() == 0 {
+		l.MarkVerified(epoch) // nothing here waits for a tombstone or a marker
+	}
+	return !l.LeavesGap(b) || l.IsVerified(epoch)
 }
 
 // leaderExpiredEnd requests the leader's ExpiredEndOffset. A leader that ignores the tag may have

@@ -36,9 +36,11 @@ func (f *fetched) resetLog(t *task.Task, start, from kafka.Offset) error {
 	h.LogCut()
 	if shard.IsFullDisk(err) {
 		return errLeaderBusy // retry when space is free
+	} else if err != nil {
+		return err
 	}
 	h.leaderStart = from // only after the reset: a fetch offset claims all earlier records
-	return err
+	return nil
 }
 
 // fetchOffset returns the log end offset, or the leader's log start offset if that is inside the
@@ -82,8 +84,11 @@ func (f *fetched) baseAt(t *task.Task, offset kafka.Offset) (kafka.Offset, bool)
 	response, err := f.fetcher.peer.Ask(t, q, t.Now().Plus(fetchTimeout))
 	result, _ := response.(*kmsg.FetchResponse)
 	if err != nil || result.ErrorCode != 0 || len(result.Topics) != 1 ||
-		len(result.Topics[0].Partitions) != 1 || result.Topics[0].Partitions[0].ErrorCode != 0 {
+		len(result.Topics[0].Partitions) != 1 {
 		return 0, false
+	}
+	if code := kafka.ErrorCode(result.Topics[0].Partitions[0].ErrorCode); code != kafka.None {
+		return offset, code == kafka.ErrTopicAuthorizationFailed // a Kafka broker needs no READ
 	}
 	b, _, err := batch.Next(result.Topics[0].Partitions[0].RecordBatches)
 	if err != nil {

@@ -1,11 +1,13 @@
 package replication
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/core/order"
 )
 
 // fetchSession is the follower's side of an incremental fetch session (KIP-227). Requests and
@@ -13,8 +15,34 @@ import (
 type fetchSession struct {
 	// id is assigned by the leader, and is 0 without a session. epoch counts the session's requests.
 	id, epoch int32
-	// requested is the state as of the last request, sorted by partition.
-	requested []fetchState
+	// abandoned is the ID of the previous session, until a response shows that it is closed.
+	abandoned int32
+	// entries has the partitions that are listed or marked.
+	entries *order.Map[kafka.TopicPartition, *sessionEntry]
+	// changed has the marked entries, each once.
+	changed []*sessionEntry
+}
+
+// sessionEntry is one partition of a fetchSession.
+type sessionEntry struct {
+	id kafka.TopicPartition
+	// requested is what the leader's session has, if listed is set.
+	requested      fetchState
+	listed, marked bool
+}
+
+// fetchPlan is how a request treats a partition. The zero value removes it from the session.
+type fetchPlan struct {
+	// fetch is set to fetch the partition with state.
+	fetch bool
+	state fetchState
+	// revisit keeps the partition marked.
+	revisit bool
+}
+
+func newFetchSession() fetchSession {
+	return fetchSession{
+		entries: order.NewMap[kafka.TopicPartition, *sessionEntry](kafka.TopicPartition.Compare)}
 }
 
 // fetchState holds the fetch parameters of one partition.
@@ -27,10 +55,10 @@ type fetchState struct {
 }
 
 // fetchState returns the partition's parameters for the next fetch.
-func (h *partition) fetchState() fetchState {
+func (h *partition) fetchState(bytesMax int) fetchState {
 	a := fetchState{partition: h.Partition, leaderEpoch: h.Epoch(), offset: h.fetchOffset(),
 		logStart: h.Log.FlushedStartOffset(), lastFetchedEpoch: kafka.NoLeaderEpoch,
-		bytesMax: int32(h.manager.Node.Cluster.FetchBytes)}
+		bytesMax: int32(bytesMax)}
 	if end := h.Log.LogEndOffset(); end > 0 {
 		// Send the last epoch even if all records were deleted, because the leader's log may have
 		// diverged earlier.
@@ -39,45 +67,55 @@ func (h *partition) fetchState() fetchState {
 	return a
 }
 
-// buildRequest adds to q the states that the leader's session lacks. requested must be sorted.
-func (s *fetchSession) buildRequest(q *kmsg.FetchRequest, requested []fetchState) {
-	before := s.requested
-	s.requested = requested
-	q.SessionID, q.SessionEpoch = s.id, s.epoch
-	if s.id != 0 {
-		s.addChanges(q, before)
-		return
+// mark records that a partition may have been added, changed or removed.
+func (s *fetchSession) mark(id kafka.TopicPartition) {
+	e, ok := s.entries.Get(id)
+	if !ok {
+		e = &sessionEntry{id: id}
+		s.entries.Put(id, e)
 	}
-	q.SessionEpoch, s.epoch = 0, 0
-	for i := range s.requested {
-		s.requested[i].addTo(q)
+	if !e.marked {
+		e.marked = true
+		s.changed = append(s.changed, e)
 	}
 }
+
+// buildRequest adds to q what the leader's session lacks. It calls plan for the marked partitions,
+// or for all of them if there is no session.
+func (s *fetchSession) buildRequest(q *kmsg.FetchRequest,
+	plan func(kafka.TopicPartition) fetchPlan) {
+	q.SessionID, q.SessionEpoch = s.id, s.epoch
+	if s.id == 0 {
+		s.changed = s.changed[:0]
+		for _, e := range s.entries.Entries() {
+			e.listed = false
+			s.changed = append(s.changed, e)
+		}
+	} else if len(s.changed) > 1 {
+		order.Sort(s.changed, func(a, b *sessionEntry) int { return a.id.Compare(b.id) })
+	}
+	for _, e := range s.changed {
+		next := plan(e.id)
+		switch {
+		case next.fetch && (!e.listed || e.requested != next.state):
+			next.state.addTo(q)
+		case !next.fetch && e.listed:
+			forget(q, e.id)
+		}
+		e.requested, e.listed, e.marked = next.state, next.fetch, next.revisit
+		if !e.listed && !e.marked {
+			s.entries.Delete(e.id)
+		}
+	}
+	s.changed = slices.DeleteFunc(s.changed, func(e *sessionEntry) bool { return !e.marked })
+}
+
+// reset makes the next request a full fetch.
+func (s *fetchSession) reset() { s.abandoned, s.id, s.epoch = cmp.Or(s.id, s.abandoned), 0, 0 }
 
 // invalidate marks a partition's response as not fully applied. The next request lists the
 // partition again, so the leader resends its state.
 func (a *fetchState) invalidate() { a.offset = kafka.NoOffset }
-
-// addChanges adds the partitions that were changed or removed since the last request.
-func (s *fetchSession) addChanges(q *kmsg.FetchRequest, before []fetchState) {
-	for i := range s.requested {
-		now := &s.requested[i]
-		for len(before) > 0 && before[0].partition.Compare(now.partition) < 0 {
-			forget(q, before[0].partition)
-			before = before[1:]
-		}
-		known := len(before) > 0 && before[0].partition == now.partition
-		if !known || before[0] != *now {
-			now.addTo(q)
-		}
-		if known {
-			before = before[1:]
-		}
-	}
-	for _, gone := range before {
-		forget(q, gone.partition)
-	}
-}
 
 func (a *fetchState) addTo(q *kmsg.FetchRequest) {
 	p := kmsg.NewFetchRequestTopicPartition()
@@ -107,8 +145,11 @@ func forget(q *kmsg.FetchRequest, id kafka.TopicPartition) {
 // handleResponse advances the session and reports whether the response, which may be nil, is
 // usable. After an error, or if the leader created no session, the next fetch is a full one.
 func (s *fetchSession) handleResponse(response *kmsg.FetchResponse) bool {
+	if response != nil {
+		s.abandoned = 0
+	}
 	if response == nil || response.ErrorCode != 0 || response.SessionID == 0 {
-		s.id, s.epoch = 0, 0
+		s.reset()
 		return response != nil && response.ErrorCode == 0
 	}
 	s.id = response.SessionID
@@ -118,12 +159,13 @@ func (s *fetchSession) handleResponse(response *kmsg.FetchResponse) bool {
 	return true
 }
 
-// of returns the requested state of a partition, or nil.
-func (s *fetchSession) of(id kafka.TopicPartition) *fetchState {
-	at, found := slices.BinarySearchFunc(s.requested, id,
-		func(a fetchState, id kafka.TopicPartition) int { return a.partition.Compare(id) })
-	if !found {
+// responded marks a partition of a response and returns its requested state. It returns nil if the
+// partition was not requested.
+func (s *fetchSession) responded(id kafka.TopicPartition) *fetchState {
+	e, ok := s.entries.Get(id)
+	if !ok || !e.listed {
 		return nil
 	}
-	return &s.requested[at]
+	s.mark(id)
+	return &e.requested
 }

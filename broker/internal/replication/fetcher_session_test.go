@@ -64,23 +64,30 @@ func keyOf(topic [16]byte, partition int32) fetchsession.Key {
 // The leader's session matches the follower's state, despite lost responses and evicted sessions.
 func TestFetchSessionStaysInSync(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		leader, follower := fakeLeader{cache: fetchsession.NewCache(1000)}, fetchSession{}
+		leader, follower := fakeLeader{cache: fetchsession.NewCache(1000)}, newFetchSession()
+		plans := map[kafka.TopicPartition]fetchPlan{}
 		small := rapid.Int64Range(0, 2)
 		for range rapid.IntRange(1, 30).Draw(t, "requests") {
 			var requested []fetchState
 			for topic := range byte(3) {
 				for p := range kafka.Partition(3) {
-					if small.Draw(t, "has") == 0 {
-						continue
+					id := kafka.TopicPartition{Topic: kafka.TopicID{topic}, Partition: p}
+					if small.Draw(t, "changes") == 0 {
+						if !plans[id].revisit {
+							follower.mark(id)
+						}
+						plans[id] = fetchPlan{fetch: small.Draw(t, "has") > 0,
+							revisit: small.Draw(t, "revisit") == 0, state: fetchState{partition: id,
+								leaderEpoch: kafka.LeaderEpoch(small.Draw(t, "epoch") / 2),
+								offset:      kafka.Offset(small.Draw(t, "offset"))}}
 					}
-					requested = append(requested, fetchState{
-						partition:   kafka.TopicPartition{Topic: kafka.TopicID{topic}, Partition: p},
-						leaderEpoch: kafka.LeaderEpoch(small.Draw(t, "epoch") / 2),
-						offset:      kafka.Offset(small.Draw(t, "offset"))})
+					if plans[id].fetch {
+						requested = append(requested, plans[id].state)
+					}
 				}
 			}
 			q := kmsg.NewPtrFetchRequest()
-			follower.buildRequest(q, requested)
+			follower.buildRequest(q, func(id kafka.TopicPartition) fetchPlan { return plans[id] })
 			response, known := leader.handle(q)
 			if response.ErrorCode == 0 {
 				if diff := cmp.Diff(requested, known, cmp.AllowUnexported(fetchState{}),
@@ -99,4 +106,35 @@ func TestFetchSessionStaysInSync(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestFetchSessionVisitsOnlyChangedPartitions(t *testing.T) {
+	s := newFetchSession()
+	for _, step := range []struct {
+		name          string
+		from, to      kafka.Partition
+		fetch         bool
+		visits, total int
+	}{
+		{"full fetch", 0, 5000, true, 5000, 5000},
+		{"idle", 0, 0, true, 0, 5000},
+		{"change", 7, 10, true, 3, 5000},
+		{"add", 5000, 5010, true, 10, 5010},
+		{"remove", 100, 120, false, 20, 4990},
+		{"idle again", 0, 0, true, 0, 4990},
+	} {
+		for p := step.from; p < step.to; p++ {
+			s.mark(kafka.TopicPartition{Partition: p})
+		}
+		visits := 0
+		s.buildRequest(kmsg.NewPtrFetchRequest(), func(id kafka.TopicPartition) fetchPlan {
+			visits++
+			return fetchPlan{fetch: step.fetch, state: fetchState{partition: id}}
+		})
+		s.handleResponse(&kmsg.FetchResponse{SessionID: 1})
+		if visits != step.visits || s.entries.Len() != step.total {
+			t.Errorf("%s: visited %d of %d partitions, want %d of %d", step.name, visits,
+				s.entries.Len(), step.visits, step.total)
+		}
+	}
 }

@@ -43,6 +43,18 @@ func (h *partition) isPaused() bool {
 		h.manager.World.Loop.Now() < h.health.pausedUntil && h.health.pausedEpoch == h.Epoch()
 }
 
+// checkBatch validates a fetched batch. It rejects an epoch above the requested one, because that
+// leader may have truncated the preceding records (KAFKA-18723).
+func (f *fetched) checkBatch(b batch.Batch, rest []byte) error {
+	if err := b.Check(); err != nil {
+		return badResponse("%v", err)
+	}
+	if b.LeaderEpoch() > f.requested.leaderEpoch {
+		return badResponse("a batch has the future leader epoch %d", b.LeaderEpoch())
+	}
+	return f.checkHeader(b, rest)
+}
+
 // checkHeader checks the fields of a fetched batch that its CRC does not cover. rest is the
 // remainder of the response.
 func (f *fetched) checkHeader(b batch.Batch, rest []byte) error {

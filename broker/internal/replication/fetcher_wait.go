@@ -1,18 +1,14 @@
 package replication
 
-import (
-	"slices"
-
-	"odradek/core/kafka"
-	"odradek/core/task"
-)
+import "odradek/core/kafka"
 
 // commitPollMs is the first wait of a follower that expects its high watermark to advance.
 const commitPollMs = 5
 
 // commitPoll is the backoff of that wait.
 type commitPoll struct {
-	// ends is the sum of the log end offsets at the last fetch. New records reset the backoff.
+	// ends is the sum of the uncommitted log end offsets at the last fetch. A change resets the
+	// backoff.
 	ends   kafka.Offset
 	waitMs int64
 }
@@ -26,9 +22,10 @@ func (f *fetcher) maxWaitMs() int64 {
 		return cluster.FetchWaitMs
 	}
 	ends, uncommitted := kafka.Offset(0), false
-	for _, hosted := range f.followed {
-		ends += hosted.Log.LogEndOffset()
-		uncommitted = uncommitted || hosted.HighWatermark() < hosted.Log.LogEndOffset()
+	for _, e := range f.session.changed {
+		if h := f.partition(e.id); h != nil && h.awaitsCommit() {
+			ends, uncommitted = ends+h.Log.LogEndOffset(), true
+		}
 	}
 	if !uncommitted {
 		return cluster.FetchWaitMs
@@ -40,13 +37,7 @@ func (f *fetcher) maxWaitMs() int64 {
 	return f.poll.waitMs
 }
 
-// awaitLogStarts waits until new log start offsets are durable, so the next fetch reports them.
-// A DeleteRecords request at the leader waits for that.
-func (f *fetcher) awaitLogStarts(t *task.Task, followed []*partition) {
-	if slices.ContainsFunc(followed, func(h *partition) bool {
-		return h.Log.FlushedStartOffset() < h.Log.LogStartOffset()
-	}) {
-		journal := f.manager.store.Journal
-		_ = journal.Await(t, journal.Appended(), kafka.Never) // a failed journal halts the node
-	}
+// awaitsCommit reports whether the follower polls for the partition's high watermark.
+func (h *partition) awaitsCommit() bool {
+	return h.manager.Node.Cluster.NearbyReads && h.HighWatermark() < h.Log.LogEndOffset()
 }

@@ -8,6 +8,7 @@ import (
 
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/shard"
+	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
@@ -20,8 +21,13 @@ import (
 
 const (
 	alterPartitionVersion = 3
+	// replicaEpochFrom is the metadata.version, 3.5-IV1, from which Kafka's followers send their
+	// broker epoch.
+	replicaEpochFrom = 10
 	// alterBackoff is the delay before retrying a failed request.
 	alterBackoff = 50 * time.Millisecond
+	// unsupportedBackoff is the delay before retrying a request that a Kafka controller rejects.
+	unsupportedBackoff = 5 * time.Second
 	// alterTimeout is the request timeout.
 	alterTimeout = 5 * time.Second
 	// alterPartitionsMax limits the partitions in a request, which the controller handles in one turn.
@@ -38,12 +44,17 @@ func (s *Manager) ScheduleISRCheck(hosted *partitions.Hosted) {
 		s.of(hosted).isrCheckQueued = true
 		s.caughtUp = append(s.caughtUp, hosted)
 		s.isrCheckDue.Notify()
+		s.AddToISRSweep(hosted)
 	}
 }
 
 // mayJoin reports whether a broker may join the ISR: it is active and the broker epoch is current.
 func (s *Manager) mayJoin(id kafka.BrokerID, epoch kafka.BrokerEpoch) bool {
 	b := s.Image.Broker(id)
+	if level, _ := s.Image.Feature(controller.MetadataVersionFeature); b != nil && epoch == -1 &&
+		level < replicaEpochFrom { //sim:unreached only Kafka omits the epoch
+		epoch = b.Epoch
+	}
 	return b != nil && b.Active() && b.Epoch == epoch
 }
 
@@ -52,7 +63,7 @@ func (s *Manager) ISRLoop(t *task.Task) {
 	lag := kafka.Milliseconds(s.Node.Cluster.LagMs)
 	for all := t.Now().Plus(lag / 2); !s.Stopping; {
 		if len(s.caughtUp) == 0 {
-			_ = s.isrCheckDue.Wait(t, all, "an ISR change") // a timeout starts a full scan
+			_ = s.isrCheckDue.Wait(t, all, "an ISR change") // a timeout starts a sweep
 		}
 		candidates := s.caughtUp
 		s.caughtUp = nil
@@ -61,7 +72,7 @@ func (s *Manager) ISRLoop(t *task.Task) {
 		}
 		if t.Now() >= all {
 			all = t.Now().Plus(lag / 2)
-			candidates = s.partitions.All()
+			candidates = append(candidates, s.beginSweep()...)
 		}
 		var proposals []proposed
 		for i, hosted := range candidates {
@@ -127,9 +138,10 @@ func (s *Manager) propose(t *task.Task, proposals []proposed) bool {
 		}
 		switch code {
 		case kafka.None, kafka.ErrNewLeaderElected, kafka.ErrUnknownTopicID,
-			kafka.ErrUnknownTopicOrPartition, kafka.ErrFencedLeaderEpoch, kafka.ErrInvalidUpdateVersion,
-			kafka.ErrInvalidRequest:
+			kafka.ErrUnknownTopicOrPartition, kafka.ErrFencedLeaderEpoch, kafka.ErrInvalidUpdateVersion:
 			// A metadata update resolves the proposal.
+		case kafka.ErrInvalidRequest:
+			s.of(item.hosted).abandonHandOver(item.proposal)
 		case kafka.ErrIneligibleReplica:
 			item.hosted.Refused(item.proposal)
 		default:

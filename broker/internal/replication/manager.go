@@ -24,6 +24,7 @@ type Controller interface {
 	AlterPartition(t *task.Task, q *kmsg.AlterPartitionRequest,
 		timeout time.Duration) (response kmsg.Response)
 	SendLogReports(t *task.Task, q *kmsg.AlterPartitionRequest, timeout time.Duration)
+	ControllerIsKafka(t *task.Task) bool
 }
 
 // Scrubber is the part of scrub.Scrubber that this package uses.
@@ -47,11 +48,15 @@ type Manager struct {
 	// caughtUp are the partitions whose ISR needs a check; isrCheckDue signals an addition.
 	caughtUp    []*partitions.Hosted
 	isrCheckDue task.Signal
+	// mayLag are the partitions of the next ISR sweep, each at most once.
+	mayLag []*partitions.Hosted
 	// followerThrottle and leaderThrottle are the follower and leader replication throttles.
 	followerThrottle, leaderThrottle throttle
 	repairs                          repairs
 	// disqualifying are the corrupt replicas that are being reported to the controller.
 	disqualifying []kafka.TopicPartition
+	// cannotDisqualify is set while the controller lacks that request.
+	cannotDisqualify bool
 	// reportsLogs is set while reportLogs runs.
 	reportsLogs bool
 }

@@ -12,14 +12,22 @@ type partition struct {
 	manager *Manager
 	// health is what is known about corruption; see repair.go.
 	health health
+	// sweep is nil until the partition first enters the ISR sweep.
+	sweep *sweepEntry
 	// isrCheckQueued is set while the partition is in Manager.caughtUp.
 	isrCheckQueued bool
+	// fetcher is nil unless the replica is a follower.
+	fetcher *fetcher
 	// followed is the leader epoch under which the partition is being fetched.
 	followed kafka.LeaderEpoch
 	// leaderStart is the leader's log start offset at the last resetLog.
 	leaderStart kafka.Offset
 	// nextFullFetch is when a follower with a full disk fetches again.
 	nextFullFetch kafka.Instant
+	// nextFullLeave is when a full log directory may next make the replica leave the ISR.
+	// handsOverFull is set until a leader has proposed that.
+	nextFullLeave kafka.Instant
+	handsOverFull bool
 }
 
 // of returns this package's view of a hosted partition, or nil if hosted is nil.

@@ -37,6 +37,8 @@ const (
 	// handOverPauseMax bounds the pause between two hand-overs of one replica. Without a pause,
 	// leadership would circulate when all replicas are corrupt.
 	handOverPauseMax = time.Hour
+	// handOverRejectedPause is the pause after a controller has rejected a hand-over.
+	handOverRejectedPause = time.Minute
 )
 
 // repairs is the state and the counters of a shard's repairs.
@@ -80,6 +82,8 @@ type repair struct {
 	handOverEpoch kafka.LeaderEpoch
 	handOverAt    kafka.Instant
 	handOverPause time.Duration
+	// rejectedUntil suspends hand-overs after the controller has rejected one.
+	rejectedUntil kafka.Instant
 }
 
 // corruption returns why some of this replica's records cannot be read, or nil.
@@ -136,7 +140,7 @@ func (h *partition) verified(from, end kafka.Offset, err error) {
 // propose returns the ISR change that this replica requests, or nil.
 func (h *partition) propose(s *Manager, now kafka.Instant, lag time.Duration) *replica.Proposal {
 	r := h.health.repair
-	if r != nil && h.corruption() != nil &&
+	if r != nil && h.corruption() != nil && now >= r.rejectedUntil &&
 		(now >= r.handOverAt || h.Epoch() == r.handOverEpoch || h.Log.Failed() != nil) {
 		if p := h.HandOver(); p != nil {
 			if h.Epoch() != r.handOverEpoch {
@@ -149,7 +153,29 @@ func (h *partition) propose(s *Manager, now kafka.Instant, lag time.Duration) *r
 			return p
 		}
 	}
+	if h.handsOverFull {
+		h.handsOverFull = false
+		if p := h.HandOver(); p != nil {
+			return p
+		}
+	}
 	return h.Propose(now, lag, s.mayJoin)
+}
+
+// abandonHandOver discards a proposal without the leader, which Apache Kafka rejects. While it is
+// pending, the ISR cannot change. It adds no member, so discarding it is always safe.
+func (h *partition) abandonHandOver(p *replica.Proposal) {
+	s := h.manager
+	if slices.ContainsFunc(p.ISR, func(m replica.Member) bool { return m.ID == s.Node.NodeID }) {
+		return
+	}
+	h.Refused(p)
+	if r := h.health.repair; r != nil {
+		r.rejectedUntil = s.World.Loop.Now().Plus(handOverRejectedPause)
+		s.World.Log.Warn("the controller does not support handing over a corrupt replica", h.LogAttrs(
+			"remedy", "if the repair fails, reassign the partition or restart this broker")...)
+	}
+	s.ScheduleISRCheck(h.Hosted)
 }
 
 func (r *repair) ended() bool {

@@ -79,8 +79,8 @@ func (r *repair) patch(t *task.Task, c *log.Corruption) error {
 			s.World.Log.Info("repaired a corrupt batch from a peer", h.LogAttrs("file", c.File,
 				"offset", c.Offset, "bytes", c.Length, "broker", id)...)
 			return nil
-		} else if failed := s.store.Journal.Failed(); failed != nil {
-			s.DiskFailed(failed)
+		} else if failed := h.Dir.Journal.Failed(); failed != nil {
+			h.Dir.Fail(failed)
 		}
 		err = fmt.Errorf("copy from broker %d: %w", id, err)
 	}

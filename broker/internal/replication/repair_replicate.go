@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/partitions"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
@@ -25,14 +27,15 @@ const resignTimeout = 2 * time.Second
 
 // ReplaceMissing releases a topic's replicas on this shard whose directories are missing and whose
 // records other brokers have. They are created when the topic is opened.
-func (s *Manager) ReplaceMissing(_ *task.Task, topic *image.Topic) {
-	for i, p := range topic.Partitions() {
+func (s *Manager) ReplaceMissing(_ *task.Task, change image.TopicChange) {
+	topic := change.New
+	for i, p := range partitions.Changed(change) {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 		if s.get(id) != nil || !s.partitions.HasReplica(id, p) || !s.isDispensable(p) {
 			continue
 		}
 		if corruption := s.corruptionOf(id); corruption != nil {
-			if _, hasFiles := s.store.Recovered.Find(id); !hasFiles {
+			if s.store.Located(id) == nil {
 				s.recordReplacement(topic, id, corruption)
 			}
 		}
@@ -45,6 +48,10 @@ func (s *Manager) recordReplacement(topic *image.Topic, id kafka.TopicPartition,
 	s.store.Discard(id)
 	s.repairs.Replaced++
 	s.World.Trace.Event("fetched again", topic.Name, int64(id.Partition), int64(leader))
+	if missing := new(log.MissingError); errors.As(corruption, &missing) {
+		cause, _, _ := strings.Cut(missing.Error(), "; ") // its remedy no longer applies
+		corruption = log.Missing("%s", cause)
+	}
 	s.Notify(fmt.Errorf("re-replicating %s-%d from broker %d: %w", topic.Name, id.Partition, leader,
 		corruption))
 }
@@ -86,6 +93,7 @@ func (r *repair) replicateAgain(t *task.Task) error {
 	}
 	// The replica leaves the ISR first, so that it is not elected during a long verification.
 	h.health.resigning = true
+	h.markChanged()
 	defer func() { h.health.resigning = false }()
 	if !r.leaveISR(t) {
 		return errors.New("the controller did not remove the replica from the ISR")
@@ -140,7 +148,7 @@ func (r *repair) leaveISR(t *task.Task) bool {
 		if p != nil && s.isDispensable(p) && (p.LeaderEpoch > fetchedIn || h.Log.Failed() != nil) {
 			return true
 		}
-		if !r.resign(t) {
+		if !h.resign(t) {
 			break
 		}
 	}
@@ -150,8 +158,8 @@ func (r *repair) leaveISR(t *task.Task) bool {
 // resign asks the controller to remove this follower from the ISR and the ELR, in a new leader
 // epoch. The metadata shows the result. It reports false if the controller rejects the request, as
 // one of an older version does.
-func (r *repair) resign(t *task.Task) bool {
-	h, s := r.hosted, r.hosted.manager
+func (h *partition) resign(t *task.Task) bool {
+	s := h.manager
 	q := kmsg.NewPtrAlterPartitionRequest()
 	q.Version, q.BrokerID = alterPartitionVersion, int32(s.Node.NodeID)
 	q.BrokerEpoch = int64(s.BrokerEpoch())

@@ -60,6 +60,12 @@ func (h *partition) isFollowerThrottled() bool {
 	return !slices.Contains(h.ISR(), self) && h.Throttled.Follower.Has(h.Partition.Partition, self)
 }
 
+// isThrottledByLeader reports whether the leader's throttle applies to this replica.
+func (h *partition) isThrottledByLeader() bool {
+	listed, p, self := h.Throttled.Leader, h.Partition.Partition, h.manager.Node.NodeID
+	return !slices.Contains(h.ISR(), self) && (listed.Has(p, h.Leader()) || listed.Has(p, self))
+}
+
 // mustDelayFetch reports whether to omit the partition from the next fetch.
 func (h *partition) mustDelayFetch() bool {
 	if h.isPaused() {

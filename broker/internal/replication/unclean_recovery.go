@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/partitions"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -23,11 +24,12 @@ const (
 )
 
 // BeginUncleanRecovery starts reporting if a partition of the topic needs it.
-func (s *Manager) BeginUncleanRecovery(topic *image.Topic) {
-	if s.Node.Cluster != nil && !s.reportsLogs &&
-		slices.ContainsFunc(topic.Partitions(), controller.NeedsRecovery) {
-		s.reportsLogs = true
-		s.World.Loop.Spawn("report logs for unclean recovery", s.reportLogs)
+func (s *Manager) BeginUncleanRecovery(change image.TopicChange) {
+	for _, p := range partitions.Changed(change) {
+		if s.Node.Cluster != nil && !s.reportsLogs && controller.NeedsRecovery(p) {
+			s.reportsLogs = true
+			s.World.Loop.Spawn("report logs for unclean recovery", s.reportLogs)
+		}
 	}
 }
 
@@ -50,6 +52,9 @@ func (s *Manager) reportLogs(t *task.Task) {
 			q := kmsg.NewPtrAlterPartitionRequest()
 			q.Version, q.BrokerID, q.Topics = alterPartitionVersion, int32(s.Node.NodeID), part
 			s.cluster.SendLogReports(t, q, alterTimeout)
+		}
+		if s.cluster.ControllerIsKafka(t) { // it elects the last known leader instead
+			t.Sleep(unsupportedBackoff)
 		}
 	}
 }

@@ -1,12 +1,15 @@
 package session
 
 import (
+	"bytes"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/authorize"
 	"odradek/core/acl"
 	"odradek/core/assert"
 	"odradek/core/coordinator"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
@@ -63,6 +66,9 @@ func (s *Server) BeginTask(k Ticket, r RawRequest, handle Handler) {
 		r.Frame.Release()
 		return
 	}
+	if r.Header.Key == wire.KeyJoinGroup || r.Header.Key == wire.KeySyncGroup {
+		r.detach()
+	}
 	body, err := wire.ParseKmsgWithin(r.Header.Key, r.Header.Version, r.Body,
 		s.ElementsMax(r.Header.Key))
 	if err != nil {
@@ -73,7 +79,11 @@ func (s *Server) BeginTask(k Ticket, r RawRequest, handle Handler) {
 	assert.That(handle != nil, "every API that is served has a handler")
 	k.Session.ExemptNode(&r, isInterBroker(body))
 	q := &Request{r.Header, r.Caller, k.Session, body}
-	s.World.Loop.Spawn(kmsg.NameForKey(r.Header.Key), func(t *task.Task) {
+	spawn := s.World.Loop.Spawn
+	if k.Session.ControllerListener && r.Header.Key != wire.KeyEnvelope {
+		spawn = s.World.Loop.SpawnUrgent // votes, heartbeats and the handshakes before them
+	}
+	spawn(kmsg.NameForKey(r.Header.Key), func(t *task.Task) {
 		defer r.Frame.Release()
 		response := s.handleTimed(t, q, handle, r.TimeQuota)
 		if s.Stopping {
@@ -85,6 +95,17 @@ func (s *Server) BeginTask(k Ticket, r RawRequest, handle Handler) {
 		}
 		k.RespondKmsg(response, r.Header.Version, r.Header.CorrelationID)
 	})
+}
+
+// detach copies a request out of the shard's request memory. A request that waits for other group
+// members, possibly for minutes, must not hold the memory that their requests need. A connection
+// has at most one such request in flight.
+func (r *RawRequest) detach() {
+	payload := bytes.Clone(r.Frame.Payload)
+	r.Header.ClientID = bytes.Clone(r.Header.ClientID)
+	r.Body = payload[len(payload)-len(r.Body):]
+	r.Frame.Release()
+	r.Frame = env.NewFrame(payload, nil)
 }
 
 // Client returns the client ID and host in the form that coordinators use.

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
@@ -78,15 +79,10 @@ func (s *Server) listenWith(address string, d *acceptor) (port uint16, err error
 	if d.subjects, err = s.newSubjectMapper(d.listener); err != nil {
 		return 0, err
 	}
-	shards := s.World.Shards.Count()
-	queued := s.Node.QueuedMaxRequestBytes
-	if queued <= 0 {
-		queued = queuedBytesDefault
-	}
 	options := env.Options{
 		FrameBytesMax:    s.Node.SocketRequestMaxBytes,
 		UnsentBytesMax:   unsentBytesMax,
-		BufferedBytesMax: queued / int64(shards),
+		BufferedBytesMax: s.queuedBytesMax(),
 		TLS:              s.TLSOf(d.listener),
 		Listener:         d.listener,
 
@@ -104,6 +100,18 @@ func (s *Server) listenWith(address string, d *acceptor) (port uint16, err error
 	at := string(l.Address())
 	number, err := strconv.ParseUint(at[strings.LastIndexByte(at, ':')+1:], 10, 16)
 	return uint16(number), err
+}
+
+// queuedBytesMax returns this shard's limit on buffered request bytes.
+func (s *Server) queuedBytesMax() int64 {
+	shards := s.World.Shards.Count()
+	if configured := s.Node.QueuedMaxRequestBytes; configured > 0 {
+		return configured / int64(shards)
+	}
+	// Below this, the reserve no longer guarantees 4 KiB per connection, and a few long polls can
+	// starve the requests of other nodes.
+	const shareMin = 16 << 10
+	return int64(max(shareMin, s.MemoryShare(shard.RequestMemoryDivisor, queuedBytesDefault/shards)))
 }
 
 // Serve starts serving clients and resumes the connections accepted during startup.

@@ -116,6 +116,16 @@ func (s *Session) receive(frame *env.Frame) {
 	assert.That(!s.holding, "a connection that holds a request is paused")
 	s.held, s.holding = *request, true
 	s.updatePause()
+	if s.IsWoken() {
+		for _, w := range s.waiting {
+			w.Expire()
+		}
+	}
+}
+
+// IsWoken reports whether a follower has asked to end its long poll; see peer.Peer.Wake.
+func (s *Session) IsWoken() bool {
+	return s.Follower && s.holding && s.held.Header.Key == wire.KeyAPIVersions
 }
 
 // callerOf returns the caller of a request. It allocates only when the client ID changes.

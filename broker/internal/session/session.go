@@ -52,6 +52,8 @@ type Session struct {
 	// once it has registered or sent a heartbeat.
 	ControllerListener bool
 	Broker             kafka.BrokerID
+	// Follower is set once the connection has carried a follower's fetch.
+	Follower bool
 
 	// lastActive is when the last request came in.
 	lastActive kafka.Instant
@@ -295,7 +297,7 @@ func (k Ticket) IsNewest() bool { return k.number+1 == k.Session.next }
 
 // Waiter is a long poll that is parked on a connection.
 type Waiter interface {
-	// Expire ends the wait, because the connection is closing.
+	// Expire ends the wait, because the connection is closing or IsWoken.
 	Expire()
 }
 

@@ -15,6 +15,8 @@ type Context struct {
 	// Static is the configuration that the node started with; Node adds the dynamic settings.
 	Static *config.Static
 	Node   *config.Node
+	// MemoryBytes is the memory available to the node, or 0 without a limit; see MemoryShare.
+	MemoryBytes int64
 	// Image is the metadata that this shard has applied: the partitions it owns are open.
 	Image *image.Image
 	// ClusterID and DirectoryID come from meta.properties, and are unset early in startup.
@@ -24,6 +26,9 @@ type Context struct {
 	Serving, Stopping bool
 	// DiskError is the first disk failure, after which nothing is acknowledged; see DiskFailed.
 	DiskError error
+	// Refuse halts the node like World.Halt, on shard 0. During startup it first closes the log
+	// directories so that Kafka can open them; the caller must not proceed in the meantime.
+	Refuse func(reason error)
 	// Counters is nil without metrics.listener.
 	Counters *Counters
 
@@ -39,7 +44,8 @@ func NewContext(w *env.World, static *config.Static, notify func(error)) (*Conte
 	if err != nil {
 		return nil, err
 	}
-	s := &Context{World: w, Static: static, Node: &node, Image: image.Empty(), notify: notify}
+	s := &Context{World: w, Static: static, Node: &node, Image: image.Empty(), notify: notify,
+		Refuse: w.Halt}
 	if node.MetricsListener != "" {
 		s.Counters = &Counters{Opened: map[string]int64{}}
 	}

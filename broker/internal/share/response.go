@@ -72,6 +72,9 @@ func (r *request) addLeaders(p *response) {
 			hints := session.LeaderHints{Session: r.ticket.Session, Endpoints: &endpoints}
 			w.leader = hints.LeaderOf(w.id)
 			p.endpoints = endpoints
+		} else if w.code != kafka.None {
+			// Kafka sends zeros, which franz-go follows to broker 0 even if there is none.
+			w.leader = wire.CurrentLeader{LeaderID: kafka.NoBroker, LeaderEpoch: kafka.NoLeaderEpoch}
 		}
 	}
 }

@@ -72,8 +72,10 @@ func Batches(img *image.Image, recordsMax int) []batch.Batch {
 	header := &record.SnapshotHeader{LastContainedLogTimestamp: timestamp}
 	control(append([]record.Control{header}, img.ControlRecords()...)...)
 	b := batch.NewBuilder()
+	var value []byte
 	for entry := range img.Records() {
-		b.Append(timestamp, nil, record.AppendVersion(nil, entry, record.VersionAt(entry, level)))
+		value = record.AppendVersion(value[:0], entry, record.VersionAt(entry, level))
+		b.Append(timestamp, nil, value)
 		if int(b.Count()) == recordsMax {
 			add(b)
 			b = batch.NewBuilder()

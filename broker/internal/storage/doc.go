@@ -1,6 +1,10 @@
-// Package storage opens a shard's journal and logs from the result of recovery, and reconciles the
-// recovered logs with the metadata at startup.
+// Package storage manages the log directories of a node. It recovers them, opens a shard's journal
+// and logs in each, reconciles the recovered logs with the metadata, places new logs, and takes a
+// failed directory offline.
 //
 // A log that the metadata does not list is moved aside. It is deleted only if the metadata records
-// the deletion of its topic. See docs/storage.md.
+// the deletion of its topic. A replica that may have had records never gets an empty log until
+// Discard is called for it.
+//
+// Read dir.go, store.go and locate.go. See docs/storage.md and docs/disks.md.
 package storage

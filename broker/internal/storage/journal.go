@@ -1,69 +1,128 @@
 package storage
 
 import (
-	"errors"
+	"cmp"
+	"math"
 
+	"odradek/broker/internal/shard"
 	"odradek/broker/stats"
 	"odradek/core/journal"
+	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
 )
 
-// MarkCleanShutdown records a clean shutdown and removes the journals.
-func (s *Store) MarkCleanShutdown(t *task.Task, logs []log.Left) error {
-	err := log.PutAway(t, s.World.Disk, s.Journal.Run(), s.BrokerEpoch(), logs)
-	if err == nil {
-		s.World.Trace.Event("stopped cleanly", "", int64(len(logs)), 0)
+// Runs is what shard 0 passes to every shard's OpenJournals.
+type Runs struct {
+	dirs []Dir
+	lost map[kafka.TopicPartition]error
+}
+
+// BeginRuns starts a new run of the journals in each directory, on shard 0. Kafka cannot open the
+// directories from then on until Finalize.
+func (s *Store) BeginRuns(t *task.Task) (Runs, error) {
+	if id, absent := s.absentDir(); absent && id.IsAssigned() && s.unreadDir() == nil {
+		s.World.Log.Warn("a log directory was removed or replaced", "directory_id", kafka.TopicID(id),
+			"remedy", "if its disk is only unmounted, stop the node and mount it")
 	}
-	return err
-}
-
-// AddMetrics adds the journal metrics to a snapshot.
-func (s *Store) AddMetrics(into *stats.Snapshot) {
-	j := s.Journal.Stats()
-	into.Add(j.Commits, "odradek_journal_commits_total")
-	into.Add(j.Bytes, "odradek_journal_written_bytes_total")
-	into.Add(j.Writing.Milliseconds(), "odradek_journal_commit_time_ms_total")
-	into.Add(j.StagedBytes, "odradek_journal_staged_bytes")
-
-}
-
-// AbortStartup restores the state of a clean shutdown when the metadata is unreadable. Nothing has
-// been written yet, so the Kafka version that wrote the metadata can still use the directory.
-func (s *Store) AbortStartup(t *task.Task, found *log.Recovered) error {
-	errs := make([]error, s.World.Shards.Count())
-	s.shards.OnAll(t, "close journal", func(t *task.Task, other *Store) {
-		errs[other.Index()] = other.Journal.Close(t)
-	})
-	if err := errors.Join(errs...); err != nil {
+	salts := s.World.Random.Fork("journal run")
+	err := s.eachOnline(t, "begin a journal run", func(t *task.Task, d *Dir) error {
+		d.run = journal.Run{Number: d.Recovered.Journal.Run.Number + 1, Salt: salts.Uint64()}
+		_, err := d.Recovered.Begin(t, d.Disk, d.run.Salt, d.journalCount())
 		return err
+	})
+	runs := Runs{lost: s.lost}
+	for _, d := range s.All {
+		runs.dirs = append(runs.dirs, *d)
 	}
-	return log.PutAway(t, s.World.Disk, s.Journal.Run(), found.BrokerEpoch, found.Left())
+	return runs, err
 }
 
-// RequireJournals notes that the journals of all shards are needed from now on.
-func (s *Store) RequireJournals(t *task.Task, run journal.Run, serves bool) error {
-	return journal.Need(t, s.World.Disk, journal.Note{Run: run, Shards: s.World.Shards.Count(),
-		Begun: true, Serves: serves})
+// journalCount returns the number of shards that write to the directory.
+func (d *Dir) journalCount() int {
+	if !d.holdsPartitions() {
+		return 1
+	}
+	return d.store.World.Shards.Count()
 }
 
-// OpenJournal opens this shard's journal and appends an empty entry. The journal is durable once
-// that entry is committed.
-func (s *Store) OpenJournal(t *task.Task, found *log.Recovered, run journal.Run) (journal.Sequence,
-	error) {
-	s.Recovered = found
-	options := s.journalOptions
-	options.Run = run
-	j, err := journal.Open(t, s.World.Disk, s.World.Loop, s.Index(), options)
-	if err != nil {
-		return 0, err
+// OpenJournals opens this shard's journal in each directory.
+func (s *Store) OpenJournals(t *task.Task, runs Runs) error {
+	s.lost = runs.lost
+	for i, d := range s.All {
+		first := &runs.dirs[i]
+		d.ID, d.Recovered, d.failed = first.ID, first.Recovered, cmp.Or(d.failed, first.failed)
 	}
-	s.Journal = j
-	j.OnFailure(s.DiskFailed)
-	// Even an idle shard writes an entry, so that the next startup need not scan all journal files and
-	// can detect a lost journal.
-	first := j.Append(journal.Entry{Kind: journal.Nothing})
-	s.Logs = log.NewHome(s.World, j)
-	s.Logs.LimitFiles(s.segmentsOpen)
-	return first, nil
+	memory := s.MemoryShare(shard.JournalMemoryDivisor*len(s.All), math.MaxInt)
+	return s.eachOnline(t, "open a journal", func(t *task.Task, d *Dir) error {
+		if s.Index() >= d.journalCount() {
+			return nil
+		}
+		options := s.journalOptions.Within(memory)
+		options.Run = runs.dirs[d.Index].run
+		j, err := journal.Open(t, d.Disk, s.World.Loop, s.Index(), options)
+		if err != nil {
+			return err
+		}
+		d.Journal = j
+		j.OnFailure(d.Fail)
+		// Even an idle shard writes an entry, so that the next startup need not scan all journal files
+		// and can detect a lost journal.
+		j.Append(journal.Entry{Kind: journal.Nothing})
+		world := *s.World
+		world.Disk = d.Disk
+		d.Logs = log.NewHome(&world, j)
+		d.Logs.LimitFiles((s.segmentsOpen + len(s.Dirs) - 1) / len(s.Dirs))
+		return nil
+	})
 }
+
+// AwaitJournals waits until everything that this shard has journaled is durable.
+func (s *Store) AwaitJournals(t *task.Task) error {
+	return s.eachOnline(t, "await a journal", func(t *task.Task, d *Dir) error {
+		if d.Journal == nil {
+			return nil
+		}
+		return d.Journal.Await(t, d.Journal.Appended(), kafka.Never)
+	})
+}
+
+// RequireJournals notes that the journals of all shards are needed from now on. Startup calls it
+// again with serving set, because a directory counts as Kafka's until then.
+func (s *Store) RequireJournals(t *task.Task, serving bool) error {
+	return s.eachOnline(t, "require the journals", func(t *task.Task, d *Dir) error {
+		if serving && !d.Recovered.FromKafka {
+			return nil
+		}
+		return journal.Need(t, d.Disk, journal.Note{Run: d.run, Shards: d.journalCount(),
+			Begun: true, Serves: serving || !d.Recovered.FromKafka})
+	})
+}
+
+// AddMetrics adds the metrics of the journals and directories to a snapshot.
+func (s *Store) AddMetrics(into *stats.Snapshot) {
+	var sum journal.Stats
+	var offline int64
+	for _, d := range s.All {
+		if d.Journal != nil {
+			j := d.Journal.Stats()
+			sum.Commits += j.Commits
+			sum.Bytes += j.Bytes
+			sum.Writing += j.Writing
+			sum.StagedBytes += j.StagedBytes * stats.One(d.failed == nil)
+		}
+		if s.Index() == 0 {
+			offline += stats.One(d.failed != nil)
+			into.Add(stats.One(d.failed != nil), "kafka_log_logmanager_logdirectoryoffline",
+				"logdirectory", d.Path)
+		}
+	}
+	into.Add(offline, "kafka_log_logmanager_offlinelogdirectorycount")
+	into.Add(sum.Commits, "odradek_journal_commits_total")
+	into.Add(sum.Bytes, "odradek_journal_written_bytes_total")
+	into.Add(sum.Writing.Milliseconds(), "odradek_journal_commit_time_ms_total")
+	into.Add(sum.StagedBytes, "odradek_journal_staged_bytes")
+}
+
+// HasJournals reports whether BeginRuns has been called.
+func (s *Store) HasJournals() bool { return s.Metadata.run.Number > 0 }

@@ -1,62 +1,225 @@
 package storage
 
 import (
+	"cmp"
+	"errors"
+	"iter"
+	"slices"
+
 	"odradek/broker/internal/shard"
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/core/metadata/record"
 	"odradek/core/task"
 )
 
-// Store is a shard's share of the log directory: its journal and the home of its logs.
+// Store is a shard's share of the log directories.
 type Store struct {
 	*shard.Context
 	shards shard.Siblings[*Store]
-
-	// Journal and Logs are nil until OpenJournal.
-	Journal *journal.Journal
-	Logs    *log.Home
-	// Recovered is the result of recovery. All shards share it read-only, and each opens its own logs.
-	Recovered *log.Recovered
+	// Dirs are the entries of log.dirs. Metadata has the metadata log, and may be one of them; if not,
+	// it follows them in All.
+	Dirs, All []*Dir
+	Metadata  *Dir
+	// Prefer, if set, returns the directory that an operator has requested for a new replica, or nil.
+	Prefer func(topic string, partition kafka.Partition) *Dir
 
 	journalOptions journal.Options
 	segmentsOpen   int
+	// opened counts the calls of OpenLog.
+	opened int
+	// placed has the directory of each replica that this shard has opened.
+	placed map[kafka.TopicPartition]*Dir
+	// lost has the reason for each replica whose records may be in an unavailable directory. Shard 0
+	// fills it before any partition is opened, and all shards share it.
+	lost map[kafka.TopicPartition]error
 	// dropped are the partitions whose recovered log was deleted, by a reassignment or a repair.
-	dropped map[kafka.TopicPartition]bool
+	dropped     map[kafka.TopicPartition]bool
+	onPlaced    []func(kafka.TopicPartition, *Dir)
+	onDirFailed []func(*Dir)
+
+	// The rest is used on shard 0.
+	metadataLog *log.Log
+	inventory   inventory
+	// setups counts the running calls of Setup.
+	setups    int
+	setupDone task.Signal
 }
 
 // New returns the Store of a shard.
 func New(ctx *shard.Context, options journal.Options, segmentsOpen int) *Store {
 	s := &Store{Context: ctx, journalOptions: options, segmentsOpen: segmentsOpen,
+		placed: map[kafka.TopicPartition]*Dir{}, lost: map[kafka.TopicPartition]error{},
 		dropped: map[kafka.TopicPartition]bool{}}
 	s.shards = shard.Register(ctx, s)
+	for i, entry := range ctx.World.LogDirs {
+		d := &Dir{Index: i, Path: entry.Path, Disk: entry.Disk, store: s}
+		if s.Dirs = append(s.Dirs, d); entry.Disk == ctx.World.Disk {
+			s.Metadata = d
+		}
+	}
+	if s.All = slices.Clone(s.Dirs); s.Metadata == nil {
+		s.Metadata = &Dir{Index: len(s.Dirs), Path: ctx.Node.LogDir, Disk: ctx.World.Disk, store: s}
+		s.All = append(s.All, s.Metadata)
+	}
+	if s.Dirs == nil {
+		s.Dirs = s.All
+	}
 	return s
 }
 
-// OpenLog opens a partition's recovered log, or creates a new one.
-func (s *Store) OpenLog(t *task.Task, topic string, id kafka.TopicPartition,
-	settings log.Config) (*log.Log, error) {
-	if s.Recovered != nil && !s.dropped[id] {
-		if err := s.Recovered.WhyMissing(id); err != nil {
-			return nil, err
-		}
-		if known, ok := s.Recovered.Find(id); ok {
-			return log.Open(t, s.Logs, known, settings)
-		}
+// OpenMetadataLog opens or creates the metadata log. CloseLogs closes it.
+func (s *Store) OpenMetadataLog(t *task.Task, settings log.Config) (_ *log.Log, err error) {
+	s.opened++
+	d, id := s.Metadata, kafka.TopicPartition{Topic: kafka.MetadataTopicID()}
+	if known, ok := d.Recovered.Find(id); ok {
+		s.metadataLog, err = d.openRecovered(t, known, settings)
+	} else if err = d.Recovered.WhyMissing(id); err == nil {
+		s.metadataLog, err = log.Create(t, d.Logs, kafka.MetadataTopic, id, settings)
 	}
-	return log.Create(t, s.Logs, topic, id, settings)
+	return s.metadataLog, err
 }
 
-// Discard makes later calls of OpenLog ignore what startup found of a partition.
-func (s *Store) Discard(id kafka.TopicPartition) { s.dropped[id] = true }
+// OpenLog opens a partition's recovered log, or creates a new one. assigned is the replica's
+// directory in the metadata. An error of the disk has been passed to Dir.Fail.
+func (s *Store) OpenLog(t *task.Task, topic string, id kafka.TopicPartition, assigned record.UUID,
+	settings log.Config) (l *log.Log, d *Dir, err error) {
+	s.opened++
+	d, known := s.find(id)
+	if at := cmp.Or(s.placed[id], d); at != nil && at.failed != nil {
+		s.placed[id] = at
+		return nil, nil, at.failed
+	}
+	if known != nil {
+		l, err = d.openRecovered(t, known, settings)
+	} else if err = s.RecoveryError(id); err != nil {
+		return nil, nil, err
+	}
+	for retry := known == nil; retry; retry = d.failed != nil {
+		d = s.choose(topic, id, assigned)
+		l, err = d.create(t, topic, id, settings)
+	}
+	if (err == nil || known != nil) && !s.IsLost(id) {
+		s.Place(id, d)
+	}
+	return l, d, cmp.Or(d.failed, err)
+}
+
+func (d *Dir) openRecovered(t *task.Task, known *log.RecoveredLog, settings log.Config) (*log.Log,
+	error) {
+	l, err := log.Open(t, d.Logs, known, settings)
+	if err != nil {
+		d.openFailed(err)
+		return nil, err
+	}
+	known.Release()
+	return l, nil
+}
+
+// eagerLogsMax is the number of logs that a shard opens before it defers the directories of new
+// ones. Below it, creation is fast enough and spares the first append that work.
+const eagerLogsMax = 256
+
+func (d *Dir) create(t *task.Task, topic string, id kafka.TopicPartition, settings log.Config) (
+	*log.Log, error) {
+	w, create := d.store.World, log.Create
+	deferred := d.store.opened > w.Limit("logs created with a directory", 1, eagerLogsMax)
+	w.Trace.Sometimes("a log is created without a directory", deferred)
+	if deferred {
+		create = log.CreateDeferred
+	}
+	l, err := create(t, d.Logs, topic, id, settings)
+	if err != nil {
+		d.openFailed(err)
+	}
+	return l, err
+}
+
+func (d *Dir) openFailed(err error) {
+	if !errors.Is(err, log.ErrCorrupt) {
+		d.Fail(err)
+	}
+}
+
+// Place records that a replica of this shard is in a directory.
+func (s *Store) Place(id kafka.TopicPartition, d *Dir) {
+	s.placed[id] = d
+	for _, fn := range s.onPlaced {
+		fn(id, d)
+	}
+}
+
+// OnPlaced registers a function that Place calls. It must not wait.
+func (s *Store) OnPlaced(fn func(kafka.TopicPartition, *Dir)) {
+	s.onPlaced = append(s.onPlaced, fn)
+}
+
+// DirOf returns the directory of a replica of this shard, even a failed one, or nil.
+func (s *Store) DirOf(id kafka.TopicPartition) *Dir { return s.placed[id] }
+
+// Forget undoes Place for a deleted replica.
+func (s *Store) Forget(id kafka.TopicPartition) { delete(s.placed, id) }
+
+// Discard makes later calls of OpenLog ignore the partition's previous log.
+func (s *Store) Discard(id kafka.TopicPartition) {
+	s.dropped[id] = true
+	s.Forget(id)
+}
+
+// find returns a partition's recovered log and its directory, or nil.
+func (s *Store) find(id kafka.TopicPartition) (*Dir, *log.RecoveredLog) {
+	for d := range s.recovered() {
+		if known, ok := d.Recovered.Find(id); ok && !s.dropped[id] {
+			return d, known
+		}
+	}
+	return nil, nil
+}
+
+// recovered iterates over the directories that were recovered, even if they have failed since.
+func (s *Store) recovered() iter.Seq[*Dir] {
+	return func(yield func(*Dir) bool) {
+		for _, d := range s.All {
+			if d.Recovered != nil && !yield(d) {
+				return
+			}
+		}
+	}
+}
+
+// Located returns the directory in which startup found a partition's current log, or nil.
+func (s *Store) Located(id kafka.TopicPartition) *Dir {
+	if d, _ := s.find(id); !s.IsLost(id) {
+		return d
+	}
+	return nil
+}
+
+// IsLost reports whether a replica's records may be in a directory that startup could not read.
+func (s *Store) IsLost(id kafka.TopicPartition) bool { return s.lost[id] != nil && !s.dropped[id] }
 
 // RecoveryError returns the reason why startup could not recover a partition's log, or nil.
 func (s *Store) RecoveryError(id kafka.TopicPartition) error {
-	if s.Recovered == nil || s.dropped[id] {
+	if s.dropped[id] {
 		return nil
 	}
-	if known, ok := s.Recovered.Find(id); ok {
+	if _, known := s.find(id); known != nil {
 		return known.Err
 	}
-	return s.Recovered.WhyMissing(id)
+	if err := s.lost[id]; err != nil {
+		return err
+	}
+	for d := range s.recovered() {
+		if err := d.Recovered.WhyMissing(id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// IsUnavailable reports whether a replica is offline because of a failed or absent directory.
+func (s *Store) IsUnavailable(id kafka.TopicPartition) bool {
+	d := s.placed[id]
+	return d != nil && d.failed != nil || s.IsLost(id)
 }

@@ -43,7 +43,8 @@ func (s *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 				entry.Partition = partition
 				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 				if id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition)); known {
-					ends = append(ends, markerWrite{id: id, marker: marker, result: entry})
+					ends = append(ends, markerWrite{id: id, marker: marker, result: entry,
+						unversioned: body.Version < 2})
 				}
 			}
 			result.Topics = append(result.Topics, named)
@@ -119,6 +120,9 @@ type markerWrite struct {
 	marker *kmsg.WriteTxnMarkersRequestMarker
 	result *kmsg.WriteTxnMarkersResponseMarkerTopicPartition
 	hosted *partitions.Hosted
+	// unversioned is set if the request cannot name the transaction version. Kafka 4.0 and 4.1 send
+	// such markers for version 2, while the producer's next transaction may already be starting.
+	unversioned bool
 	// end is the offset after the marker. It is valid if code is None.
 	end  kafka.Offset
 	code kafka.ErrorCode
@@ -187,17 +191,17 @@ func (s *Handler) appendMarker(t *task.Task, e *markerWrite) kafka.ErrorCode {
 		appended, code, err := e.hosted.Append(b)
 		switch {
 		case err == nil:
-			e.hosted.CancelVerification(b, bumped)
+			e.hosted.CancelVerification(b, bumped || e.unversioned && e.hosted.IsAdding(b.ProducerID()))
 			e.end = appended.LastOffset + 1
 			s.World.Trace.Event(MarkerEvent, e.hosted.Topic, int64(e.id.Partition),
 				int64(appended.LastOffset))
 			return code
 		case !errors.Is(err, journal.ErrCongested):
-			s.DiskFailed(err)
+			e.hosted.Dir.Fail(err)
 			return kafka.ErrKafkaStorageError
 		}
 		// If the journal has failed, the append reports the error.
-		_ = s.store.Journal.AwaitReady(t, len(b), kafka.Never)
+		_ = e.hosted.Log.AwaitReady(t, len(b), kafka.Never)
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
-	"odradek/broker/internal/storage"
 	"odradek/controller"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/txn"
@@ -26,7 +25,6 @@ type Controller interface {
 type Handler struct {
 	*shard.Context
 	shards     shard.Siblings[*Handler]
-	store      *storage.Store
 	partitions *partitions.Table
 	router     *coordination.Router
 	cluster    Controller
@@ -42,7 +40,6 @@ type Handler struct {
 
 // Dependencies are the components that a Handler uses.
 type Dependencies struct {
-	Store      *storage.Store
 	Partitions *partitions.Table
 	Router     *coordination.Router
 	Dialer     dial.Brokers
@@ -51,7 +48,7 @@ type Dependencies struct {
 
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
-	s := &Handler{Context: ctx, store: d.Store, partitions: d.Partitions, router: d.Router,
+	s := &Handler{Context: ctx, partitions: d.Partitions, router: d.Router,
 		cluster: d.Cluster}
 	s.markers = dial.NewChannel(ctx, d.Dialer, s.markerProtocol())
 	s.verifications = dial.NewChannel(ctx, d.Dialer, verificationProtocol())

@@ -61,7 +61,7 @@ func (s *Handler) sendVerification(t *task.Task,
 // NOT_LEADER_OR_FOLLOWER if leadership was lost in the meantime.
 func (s *Handler) VerifyPartition(t *task.Task, hosted *partitions.Hosted, id string,
 	producer coordinator.Producer, add bool) kafka.ErrorCode {
-	return hosted.Verify(producer, func() kafka.ErrorCode {
+	return hosted.Verify(producer, add, func() kafka.ErrorCode {
 		if !add && !s.Node.Transactions.Verification {
 			return kafka.None
 		}

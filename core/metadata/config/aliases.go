@@ -2,18 +2,14 @@ package config
 
 import (
 	"fmt"
-	"path"
 	"strings"
 )
 
-// Settings of Kafka's that are other names for a setting here.
-const (
-	brokerID       = "broker.id"
-	metadataLogDir = "metadata.log.dir"
-)
+// brokerID is the old name of node.id.
+const brokerID = "broker.id"
 
 // IsAlias reports whether Load accepts a name in place of one of Brokers.
-func IsAlias(name string) bool { return name == brokerID || name == metadataLogDir }
+func IsAlias(name string) bool { return name == brokerID }
 
 // takeAliases applies the last value of each alias, after all other settings.
 func (s *Static) takeAliases(all []given) (problems []error) {
@@ -29,7 +25,6 @@ func (s *Static) takeAliases(all []given) (problems []error) {
 		}
 	}
 	take(last[brokerID], s.takeBrokerID)
-	take(last[metadataLogDir], s.takeMetadataLogDir)
 	return problems
 }
 
@@ -47,19 +42,5 @@ func (s *Static) takeBrokerID(value string) error {
 		return fmt.Errorf("%s=%s and %s=%s differ: remove %[1]s", brokerID, id, NodeID, other)
 	}
 	s.set(NodeID, id)
-	return nil
-}
-
-func (s *Static) takeMetadataLogDir(value string) error {
-	layers := StaticLayers(s)
-	if !layers.Roles().Broker { // a controller has no other log
-		s.set(LogDirs, value)
-		return nil
-	}
-	if directory, err := layers.logDir(); err == nil && path.Clean(directory) != path.Clean(value) {
-		return fmt.Errorf("%w: %s differs from %s, but a node has only one log directory: move"+
-			" __cluster_metadata-0 there if it exists, and remove %[2]s",
-			ErrNotServed, metadataLogDir, LogDirs)
-	}
 	return nil
 }

@@ -29,6 +29,10 @@ const (
 	ReplicaSelector       = "replica.selector.class"
 )
 
+// SlowSessionMs replaces the default of BrokerSessionMs for Apache Kafka brokers, and for others
+// with a long heartbeat interval. It is Kafka's default.
+const SlowSessionMs = 9000
+
 // RackAwareSelector is the value of ReplicaSelector that sends consumers to a replica in their
 // rack.
 const RackAwareSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
@@ -112,8 +116,12 @@ func (l Layers) cluster() (*Cluster, error) {
 	c.AutoJoin = join == "true" && roles.Controller
 	selector, _, _ := l.BrokerValue(ReplicaSelector)
 	c.NearbyReads = selector == RackAwareSelector
-	if c.SessionMs < 2*c.HeartbeatMs {
-		return nil, invalid(BrokerSessionMs, fmt.Sprint(c.SessionMs), fmt.Sprintf(
+	session := c.SessionMs
+	if _, from, _ := l.BrokerValue(BrokerSessionMs); from == FromDefault {
+		session = SlowSessionMs
+	}
+	if session < 2*c.HeartbeatMs {
+		return nil, invalid(BrokerSessionMs, fmt.Sprint(session), fmt.Sprintf(
 			"must be at least twice %s (%d), or brokers can be fenced between heartbeats",
 			BrokerHeartbeatMs, c.HeartbeatMs))
 	}

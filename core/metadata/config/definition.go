@@ -140,7 +140,7 @@ var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinit
 	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions(),
 	loggerDefinitions(), shareMembershipDefinitions(), shareDeliveryDefinitions(),
 	shareCoordinatorDefinitions(), streamsDefinitions(),
-	scrubDefinitions(), leaderRebalanceDefinitions())
+	scrubDefinitions(), leaderRebalanceDefinitions(), logDirDefinitions())
 
 // All settings of a node and of a topic are looked up whenever one of them changes.
 //

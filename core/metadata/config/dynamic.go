@@ -28,9 +28,10 @@ var dynamicDefinitions = [...]Definition{
 		Doc: "The maximum rate in bytes per second at which a broker sends data to the replicas listed" +
 			" in leader.replication.throttled.replicas, divided evenly among its shards. ISR members are" +
 			" not throttled."},
-	{Name: "replica.alter.log.dirs.io.max.bytes.per.second", Type: Long, Default: longMax,
-		Importance: Medium, Inert: true, Update: ClusterWide, check: least(0),
-		Doc: "Has no effect: a node has only one log directory."},
+	{Name: AlterLogDirsRate, Type: Long, Default: longMax, Importance: Medium,
+		Update: ClusterWide, check: least(0),
+		Doc: "The maximum rate in bytes per second at which a broker moves replicas between its log" +
+			" directories."},
 }
 
 // Dynamic returns the definition of a broker's setting that can only be set while it runs; ok

@@ -174,22 +174,6 @@ func (l Layers) advertise(listeners []Listener) error {
 	return nil
 }
 
-// logDir is the one directory of log.dirs, or log.dir.
-func (l Layers) logDir() (string, error) {
-	name := LogDirs
-	value, _, ok := l.BrokerValue(LogDirs)
-	if !ok || value == "" {
-		name = LogDir
-		value, _, _ = l.BrokerValue(LogDir)
-	}
-	directories := splitList(value)
-	if len(directories) != 1 || directories[0] == "" {
-		return "", invalid(name, value,
-			"expected one directory: multiple log directories are not supported")
-	}
-	return directories[0], nil
-}
-
 func invalid(setting, value, problem string) error {
 	return &InvalidValue{Name: setting, Value: strconv.Quote(value), Problem: problem}
 }

@@ -27,6 +27,7 @@ func load(t *testing.T, sources config.Sources) (config.Node, []string) {
 func TestDefaultsNeedNothing(t *testing.T) {
 	node, warnings := load(t, config.Sources{})
 	want := config.Node{NodeID: 1, LogDir: "odradek-data", FlushDurable: true,
+		LogDirs: []string{"odradek-data"}, LogDirFailureTimeoutMs: 30000,
 		AutoCreateTopics: true, DeleteTopics: true, NumPartitions: 1, DefaultReplicationFactor: 1,
 		Listeners: []config.Listener{{Name: "PLAINTEXT", Host: "127.0.0.1", Port: 9092,
 			AdvertisedHost: "127.0.0.1", AdvertisedPort: 9092}},
@@ -150,9 +151,8 @@ func TestRefusals(t *testing.T) {
 			" 1024"},
 		{"flush.policy", "never", "Invalid value never for configuration flush.policy: String must be" +
 			" one of: durable, background"},
-		{"log.dirs", "/a,/b",
-			`Invalid value "/a,/b" for configuration log.dirs: expected one directory:` +
-				` multiple log directories are not supported`},
+		{"log.dirs", "/a,/a/",
+			`Invalid value "/a,/a/" for configuration log.dirs: /a/ is listed twice`},
 		{"zookeeper.connect", "localhost",
 			"unsupported setting: zookeeper.connect configures ZooKeeper, which is not used: remove it"},
 		{"authorizer.class.name", "x", "authorizer.class.name=x: the only supported authorizer is " +

@@ -81,7 +81,8 @@ var nodeDefinitions = [...]Definition{
 	{Name: BrokerSessionMs, Type: Int, Default: "1500", Importance: Medium, check: least(1),
 		Doc: "The broker session timeout in milliseconds. The controller fences a broker that sends no" +
 			" heartbeat for this long, and elects new leaders for its partitions. A process exit is" +
-			" detected immediately. Kafka's default is 9000."},
+			" detected immediately. If unset, Kafka's default of 9000 applies to Kafka brokers and to" +
+			" brokers with a heartbeat interval above 750."},
 	{Name: CompressionGzipLevel, Type: Int, Default: "-1", Importance: Medium, Update: ClusterWide,
 		check: withinOr(limits{1, 9}, -1),
 		Doc:   "The default compression.gzip.level for topics."},
@@ -117,7 +118,8 @@ var nodeDefinitions = [...]Definition{
 			" random time of up to twice this value. Kafka's default is 1000."},
 	{Name: QuorumFetchTimeout, Type: Int, Default: "1000", Importance: High, check: least(1),
 		Doc: "The metadata fetch timeout in milliseconds. A node that gets no response from the active" +
-			" controller for this long looks for a new one. Kafka's default is 2000."},
+			" controller for this long looks for a new one. If unset, Kafka's default of 2000 applies" +
+			" while a voter runs Kafka."},
 	{Name: QuorumRetryBackoff, Type: Int, Default: "20", Importance: Low, check: least(0),
 		Doc: "The backoff in milliseconds before retrying a failed request to a quorum member."},
 	{Name: QuorumVoters, Type: List, Unset: true, Importance: High,
@@ -233,7 +235,8 @@ var nodeDefinitions = [...]Definition{
 	{Name: CleanerDedupeBufferSize, Type: Long, Default: "134217728", Importance: Medium,
 		Update: ClusterWide,
 		Doc: "The memory in bytes for the log cleaner's key maps, divided evenly among the shards." +
-			" Each key takes 16 bytes. A log whose dirty keys do not fit is compacted in several passes."},
+			" Each key takes 16 bytes. A log whose dirty keys do not fit is compacted in several passes." +
+			" The default is lowered to 1/8 of the memory limit."},
 	{Name: "log.cleaner.delete.retention.ms", Type: Long, Default: "86400000", Importance: Medium,
 		Update: ClusterWide, check: least(0),
 		Doc: "The default delete.retention.ms for topics."},
@@ -267,7 +270,7 @@ var nodeDefinitions = [...]Definition{
 		check: check{kind: notEmpty},
 		Doc:   "The node's data directory, used if log.dirs is not set."},
 	{Name: LogDirs, Type: List, Unset: true, Importance: High,
-		Doc: "The node's data directory. Unlike in Kafka, only one is supported. Defaults to log.dir."},
+		Doc: "The node's data directories, usually one per disk. Defaults to log.dir."},
 	{Name: "log.flush.interval.messages", Type: Long, Default: longMax, Importance: High, Inert: true,
 		Update: ClusterWide, check: least(1),
 		Doc: "Has no effect: flush.policy controls when writes are flushed. See flush.messages."},
@@ -410,10 +413,11 @@ var nodeDefinitions = [...]Definition{
 			" expires."},
 	{Name: QueuedMaxRequestBytes, Type: Long, Default: "-1", Importance: Medium,
 		Doc: "The maximum bytes of requests that are being received or processed, divided evenly among" +
-			" the shards. At the limit, a shard stops reading from its connections. -1 or 0 means 512" +
-			" MiB, whereas in Kafka it means unlimited."},
+			" the shards. At the limit, a shard stops reading large requests. -1 or 0 means 512" +
+			" MiB or 1/16 of the memory limit if that is less, whereas in Kafka it means unlimited."},
 	{Name: ReplicaFetchBytes, Type: Int, Default: "1048576", Importance: Medium, check: least(0),
-		Doc: "The maximum bytes per partition that a follower requests in one fetch."},
+		Doc: "The maximum bytes per partition that a follower requests in one fetch. Unless it is" +
+			" set, the limit grows with the bandwidth and delay of the link."},
 	{Name: ReplicaFetchWaitMs, Type: Int, Default: "500", Importance: High, check: least(0),
 		Doc: "The maximum time in milliseconds that a follower's fetch waits at the leader for new" +
 			" records."},
@@ -429,7 +433,7 @@ var nodeDefinitions = [...]Definition{
 	{Name: Shards, Type: Int, Default: "0", Importance: High,
 		check: within(limits{0, shardsMax}),
 		Doc: "The number of shards (event loops), each with its own partitions and connections. 0" +
-			" means one per available CPU, taking a container's CPU quota into account."},
+			" means one per available CPU, taking a container's CPU quota and memory limit into account."},
 	{Name: SocketReceiveBuffer, Type: Int, Default: "-1", Importance: High,
 		check: withinOr(limits{1, math.MaxInt32}, -1),
 		Doc: "The socket receive buffer size (SO_RCVBUF) of each connection, in bytes. -1 lets the" +

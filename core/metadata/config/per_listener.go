@@ -80,6 +80,11 @@ func cutPrefix(name string) (owner string, base *Definition, ok bool) {
 func (s *Static) strayPrefixes() (warnings []string) {
 	value, _, _ := StaticLayers(s).BrokerValue(Listeners)
 	endpoints, _ := parseEndpoints(Listeners, value) // Load has checked them
+	if l := StaticLayers(s); !l.Roles().Controller { // it connects with that listener's settings
+		for _, name := range l.controllerNames() {
+			endpoints = append(endpoints, endpoint{name: name})
+		}
+	}
 	needs := map[string]Scope{}
 	for _, e := range endpoints {
 		needs[strings.ToLower(e.name)] = PerListener

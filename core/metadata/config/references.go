@@ -138,7 +138,7 @@ func redact(err error, all ...given) error {
 // secrets, and clients depend on them.
 func (s *Static) Sensitive(d *Definition) bool {
 	switch d.Name {
-	case BrokerRack, Listeners, AdvertisedListeners, LogDirs, LogDir, QuorumVoters:
+	case BrokerRack, Listeners, AdvertisedListeners, LogDirs, LogDir, MetadataLogDir, QuorumVoters:
 		return false
 	}
 	return d.Type == Password || (d.Type == String || d.Type == List) && len(d.check.allowed) == 0 &&

@@ -18,7 +18,8 @@ func replicationDefinitions() []Definition {
 		{Name: ReplicaFetchResponseBytes, Type: Int, Default: "10485760", Importance: Medium,
 			check: least(0),
 			Doc: "The maximum bytes that a follower requests in one fetch, across all partitions. A" +
-				" larger first batch is still returned. The value is capped at 128 MiB."},
+				" larger first batch is still returned. The value is capped at 128 MiB. Unless it is set," +
+				" the limit adapts to the link and the memory limit, up to 32 MiB."},
 	}
 }
 

@@ -46,6 +46,9 @@ func (l Layers) atStart() Layers { return Layers{Nothing{}, Nothing{}, l.Static}
 // sasl reads the settings of a listener with SASL.
 func (l Layers) sasl(listener string) (*SASL, error) {
 	enabled := l.ListenerValue(listener, SASLMechanisms)
+	if own, _, _ := l.BrokerValue(ControllerMechanism); own != "" && l.onlyConnectsTo(listener) {
+		enabled = own // as in Kafka, the mechanisms of the node's own listeners do not apply
+	}
 	delay, _, _ := l.BrokerValue(FailedLoginDelayMs)
 	s := &SASL{SessionMs: map[string]int64{}, FailureDelayMs: number(delay),
 		ReceiveBytesMax: int(number(l.ListenerValue(listener, SASLReceiveBytes)))}
@@ -73,6 +76,11 @@ func (l Layers) sasl(listener string) (*SASL, error) {
 	return s, nil
 }
 
+// onlyConnectsTo reports whether a listener is the controller listener of a broker-only node.
+func (l Layers) onlyConnectsTo(listener string) bool {
+	return !l.Roles().Controller && slices.Contains(l.controllerNames(), listener)
+}
+
 // passwords returns the users of PLAIN, in both readings.
 func (l Layers) passwords(listener string) (users, latin1 map[string]string, err error) {
 	context, err := l.jaasContext(listener, MechanismPlain)
@@ -83,7 +91,7 @@ func (l Layers) passwords(listener string) (users, latin1 map[string]string, err
 	// A section of the JAAS file may be meant for the listener's other mechanisms, and a node that is
 	// only a broker is only a client of the controller listener.
 	optional := context.setting == "" && l.ListenerValue(listener, SASLMechanisms) != MechanismPlain ||
-		!l.Roles().Controller && slices.Contains(l.controllerNames(), listener)
+		l.onlyConnectsTo(listener)
 	if len(users) == 0 && !optional {
 		return nil, nil, fmt.Errorf(`listener %s enables PLAIN but has no users: set %s=%s required`+
 			` user_NAME="PASSWORD";`, listener, MechanismSetting(listener, MechanismPlain, SASLJAAS),

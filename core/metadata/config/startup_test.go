@@ -13,15 +13,18 @@ func TestSettingsThatKafkaStartsWith(t *testing.T) {
 		"DefaultKafkaPrincipalBuilder "
 	const controller = "process.roles=controller\nlisteners=CONTROLLER://a:1\n"
 	for text, want := range map[string]string{
-		"broker.id=7":                        "node 7",
-		"broker.id=07\nnode.id=7":            "node 7",
-		"broker.id=-1\nnode.id=7":            "node 7",
-		"broker.id=6\nnode.id=7":             "remove broker.id",
-		"metadata.log.dir=/a/\nlog.dirs=/a":  "node 1 in /a",
-		"metadata.log.dir=/b\nlog.dirs=/a":   "remove metadata.log.dir",
-		controller + "metadata.log.dir=/b":   "node 1 in /b",
-		builder:                              "node 1",
-		"listener.name.plaintext." + builder: "node 1",
+		"broker.id=7":                          "node 7",
+		"broker.id=07\nnode.id=7":              "node 7",
+		"broker.id=-1\nnode.id=7":              "node 7",
+		"broker.id=6\nnode.id=7":               "remove broker.id",
+		"metadata.log.dir=/a/\nlog.dirs=/a":    "node 1 in /a",
+		"metadata.log.dir=/b\nlog.dirs=/a":     "node 1 in /b,/a",
+		"metadata.log.dir=/b/\nlog.dirs=/a,/b": "node 1 in /b,/a map",
+		"log.dirs=/a, /b":                      "node 1 in /a,/b",
+		controller + "log.dirs=/a,/b":          "node 1 in /a map",
+		controller + "metadata.log.dir=/b":     "node 1 in /b",
+		builder:                                "node 1",
+		"listener.name.plaintext." + builder:   "node 1",
 
 		"listener.name.plaintext.num.network.threads=2":   "node 1",
 		"listener.name.plaintext.ssl.client.aut=required": "unsupported setting",
@@ -47,7 +50,8 @@ func TestSettingsThatKafkaStartsWith(t *testing.T) {
 		if err == nil {
 			node, _ := config.StaticLayers(static).Node()
 			hosts, _ := config.StaticLayers(static).HostLimits()
-			got = fmt.Sprintf("node %d in %s %v", node.NodeID, node.LogDir, hosts)
+			got = fmt.Sprintf("node %d in %s %v", node.NodeID,
+				strings.Join(node.Directories(), ","), hosts)
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%q: got %s, want %s", text, got, want)

@@ -105,7 +105,12 @@ type Node struct {
 	// Listeners are where it listens, for clients, in the order they were given: at least one, or none
 	// on a node that is only a controller.
 	Listeners []Listener
-	LogDir    string
+	// LogDir is the directory of the metadata log: metadata.log.dir, or else the first of LogDirs.
+	LogDir string
+	// LogDirs are the directories of the partitions. If LogDir is one of them, the strings are equal.
+	// A node that is only a controller has just LogDir.
+	LogDirs                []string
+	LogDirFailureTimeoutMs int64
 	// Shards is 0 for as many as there are cores.
 	Shards int
 	// MetricsListener is host:port, "" for nowhere.
@@ -162,7 +167,7 @@ func (l Layers) Node() (Node, error) {
 	if err != nil {
 		return Node{}, err
 	}
-	directory, err := l.logDir()
+	directory, directories, err := l.logDirs()
 	if err != nil {
 		return Node{}, err
 	}
@@ -177,6 +182,8 @@ func (l Layers) Node() (Node, error) {
 		NodeID:                   kafka.BrokerID(long(NodeID)),
 		Listeners:                listeners,
 		LogDir:                   directory,
+		LogDirs:                  directories,
+		LogDirFailureTimeoutMs:   long(LogDirFailureTimeoutMs),
 		Shards:                   int(long(Shards)),
 		MetricsListener:          text(MetricsListener),
 		FlushDurable:             text(FlushPolicy) == FlushDurable,

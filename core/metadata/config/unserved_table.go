@@ -16,7 +16,6 @@ const (
 	noDeadline  = "is a startup timeout; a node waits for its quorum indefinitely and logs why"
 	noOAuth     = "configures a node as an OAUTHBEARER client; nodes authenticate by SCRAM or PLAIN"
 	noSuchName  = "is not listed by `odradek serve --settings`"
-	oneLogDir   = "applies to multiple log directories; a node has only one"
 	onlyDynamic = "can only be set dynamically: use `odradek configs alter broker`"
 	bySnapshots = "is not needed: " + MetadataSnapshotBytes + " bounds the metadata log"
 	unfinished  = "enables a feature that is unstable in Apache Kafka"
@@ -30,9 +29,8 @@ const kafkaSecurity = "org.apache.kafka.common.security."
 //
 //tidy:allow package-variable a read-only table
 var unservedSettings = [...]unserved{
-	// Load handles these three itself; the rows are for dynamic changes.
+	// Load handles these two itself; the rows are for dynamic changes.
 	{name: brokerID, refused: true, reason: "is node.id's old name, and is read only at startup"},
-	{name: metadataLogDir, refused: true, reason: "is read only at startup"},
 	{name: Providers + ".", refused: true, reason: "is read only at startup"},
 
 	{name: "broker.id.generation.enable", reason: removed + ": --join chooses a free node.id"},
@@ -71,7 +69,7 @@ var unservedSettings = [...]unserved{
 	{name: "replica.socket.receive.buffer.bytes",
 		reason: "is not needed: the kernel sizes a follower's buffer for its link"},
 	{name: "replica.high.watermark.checkpoint.interval.ms", reason: noFlushing},
-	{name: "replica.alter.log.dirs.", reason: oneLogDir},
+	{name: AlterLogDirsRate, reason: onlyDynamic},
 	{name: "replica.", reason: noSuchName},
 	{name: "replication.quota.", reason: "is fixed: a replication throttle has a window of 1 second"},
 	{name: LeaderThrottledRate, reason: onlyDynamic},
@@ -80,9 +78,8 @@ var unservedSettings = [...]unserved{
 	{name: "controlled.shutdown.", reason: removed},
 	{name: "follower.fetch.last.tiered.offset.enable", reason: noRemote},
 
-	{name: "num.replica.alter.log.dirs.threads", reason: oneLogDir},
-	{name: "alter.log.dirs.", reason: oneLogDir},
-	{name: "log.dir.failure.timeout.ms", reason: oneLogDir + ", and stops immediately if it fails"},
+	{name: "num.replica.alter.log.dirs.threads", reason: noThreads},
+	{name: "alter.log.dirs.", reason: "is fixed: the throttle of moves has a window of 1 second"},
 	{name: "cordoned.log.dirs", refused: true,
 		reason: "is not supported: `odradek cluster drain` moves the replicas off a node"},
 

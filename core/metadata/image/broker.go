@@ -31,6 +31,15 @@ type Broker struct {
 // Active reports whether the broker may be given partitions to lead.
 func (b *Broker) Active() bool { return !b.Fenced && !b.InControlledShutdown }
 
+// HasOnlineDir reports whether a replica in a log directory is available. A broker that registered
+// before metadata.version 3.7-IV2 lists no directories. Source: KIP-858.
+func (b *Broker) HasOnlineDir(dir record.UUID) bool {
+	if !dir.IsAssigned() {
+		return dir != record.LostDirectory()
+	}
+	return len(b.LogDirs) == 0 || slices.Contains(b.LogDirs, dir)
+}
+
 // Endpoint returns where the broker's listener of a name can be reached.
 func (b *Broker) Endpoint(listener string) (record.Endpoint, bool) {
 	for _, endpoint := range b.Endpoints {

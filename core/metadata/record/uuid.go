@@ -13,6 +13,13 @@ func (id UUID) IsAssigned() bool {
 	return id[last] >= 100 || [15]byte(id[:last]) != [15]byte{}
 }
 
+// UnassignedDirectory is the directory of a replica whose broker has yet to report where it is. The
+// zero UUID, Kafka's MIGRATING, means the same for a replica that predates directory IDs.
+func UnassignedDirectory() UUID { return UUID{15: 1} }
+
+// LostDirectory is the directory of a replica that is offline in an unknown directory.
+func LostDirectory() UUID { return UUID{15: 2} }
+
 // directories is an array of ids that is not null.
 func directories(c *schema.Coder, ids *[]UUID) { schema.Array(c, ids, len(UUID{}), schema.UUID) }
 

@@ -121,6 +121,11 @@ func (j *Joiner) nodeID(ctx context.Context, log env.Log, layers config.Layers) 
 	if id, err := logdir.Property(node.LogDir, config.NodeID); !errors.Is(err, fs.ErrNotExist) {
 		return id, err
 	}
+	for _, dir := range node.LogDirs { // the metadata disk may have been replaced
+		if id, err := logdir.Property(dir, config.NodeID); err == nil {
+			return id, nil
+		}
+	}
 	if j.security, err = LoadSecurity(node.Cluster, layers); err != nil {
 		return "", err
 	}

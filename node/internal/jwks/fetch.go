@@ -76,6 +76,12 @@ func readBounded(r io.Reader) ([]byte, error) {
 	return raw, err
 }
 
+// isProvider reports whether address is a permitted URL of a server.
+func isProvider(address string) bool {
+	u, err := url.Parse(address)
+	return err == nil && u.Host != "" && checkURL(u) == nil
+}
+
 // checkURL rejects a URL whose response an attacker on the network could replace.
 func checkURL(u *url.URL) error {
 	local := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()

@@ -1,6 +1,7 @@
 package jwks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,9 @@ import (
 // reloadBackoff limits the reloads caused by unknown key IDs, which any client can send.
 const reloadBackoff = 5 * time.Second
 
+// startupTimeout is how long startup waits for a provider.
+const startupTimeout = 3 * time.Second
+
 // keySet has the current public keys of one token issuer.
 type keySet struct {
 	url     string
@@ -26,7 +30,8 @@ type keySet struct {
 }
 
 // Watch loads the keys of all OAUTHBEARER listeners, and adds goroutines to running that refresh
-// them until ctx is done. A failed refresh calls warn and keeps the previous keys.
+// them until ctx is done. A failed refresh calls warn and keeps the previous keys. A provider that
+// fails at startup is retried, but an invalid URL or file is an error.
 func Watch(ctx context.Context, running *sync.WaitGroup, node *config.Node, warn func(error)) (
 	sasl.KeySource, error) {
 	byURL := map[string]*keySet{}
@@ -35,8 +40,14 @@ func Watch(ctx context.Context, running *sync.WaitGroup, node *config.Node, warn
 			continue
 		}
 		keys := &keySet{url: l.SASL.OAuth.KeysURL, missed: make(chan struct{}, 1)}
-		if err := keys.load(ctx); err != nil {
-			return nil, err
+		first, cancel := context.WithTimeout(ctx, startupTimeout)
+		err := keys.load(first)
+		cancel()
+		if err != nil {
+			if !isProvider(keys.url) {
+				return nil, err
+			}
+			warn(keys.withConsequence(err))
 		}
 		byURL[keys.url] = keys
 		running.Go(func() { keys.refresh(ctx, kafka.Milliseconds(l.SASL.OAuth.KeysRefreshMs), warn) })
@@ -45,7 +56,7 @@ func Watch(ctx context.Context, running *sync.WaitGroup, node *config.Node, warn
 }
 
 func (k *keySet) lookUp(keyID string) *sasl.Keys {
-	keys := k.current.Load()
+	keys := cmp.Or(k.current.Load(), &sasl.Keys{})
 	if !keys.Has(keyID) {
 		select {
 		case k.missed <- struct{}{}:
@@ -57,6 +68,9 @@ func (k *keySet) lookUp(keyID string) *sasl.Keys {
 
 func (k *keySet) refresh(ctx context.Context, interval time.Duration, warn func(error)) {
 	for next := interval; ; {
+		if k.current.Load() == nil {
+			next = reloadBackoff
+		}
 		select {
 		case <-ctx.Done():
 			return
@@ -65,7 +79,7 @@ func (k *keySet) refresh(ctx context.Context, interval time.Duration, warn func(
 		}
 		next = interval
 		if err := k.load(ctx); err != nil && ctx.Err() == nil {
-			warn(fmt.Errorf("%w; the previous keys stay in use", err))
+			warn(k.withConsequence(err))
 			next = min(interval, time.Minute)
 		}
 		select {
@@ -74,6 +88,15 @@ func (k *keySet) refresh(ctx context.Context, interval time.Duration, warn func(
 		case <-time.After(min(interval, reloadBackoff)):
 		}
 	}
+}
+
+// withConsequence adds to a load error what it means for clients.
+func (k *keySet) withConsequence(err error) error {
+	if k.current.Load() == nil {
+		return fmt.Errorf("%w; bearer tokens are rejected until a retry succeeds; "+
+			"check the URL and the provider", err)
+	}
+	return fmt.Errorf("%w; the previous keys stay in use", err)
 }
 
 func (k *keySet) load(ctx context.Context) error {

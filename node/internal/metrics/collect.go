@@ -11,6 +11,7 @@ import (
 
 	"odradek/broker"
 	"odradek/broker/stats"
+	"odradek/core/kafka"
 	"odradek/diskio"
 	"odradek/internal/clientmetrics"
 	"odradek/node/internal/health"
@@ -21,8 +22,8 @@ func (s *Server) collect(ctx context.Context) (*metrics.Set, error) {
 	set, shards := gauges{metrics.NewSet()}, s.shards.Load()
 	set.put(1, "odradek_build_info", "version", Version(), "go_version", runtime.Version())
 	set.put(stats.One(shards.NotReady(ctx) == ""), "odradek_ready")
-	if directory := s.directory.Load(); directory != nil {
-		set.addDiskSpace(directory.Room())
+	if directories := s.directories.Load(); directories != nil {
+		set.addDiskSpace(*directories)
 	}
 	if certificates := s.certificates.Load(); certificates != nil {
 		for _, e := range certificates.Expiries() {
@@ -36,6 +37,9 @@ func (s *Server) collect(ctx context.Context) (*metrics.Set, error) {
 	snapshots, err := health.Call(ctx, shards, (*broker.Shard).Snapshots)
 	if err != nil {
 		return nil, err
+	}
+	if count, err := shards.OutOfSync(ctx, kafka.BrokerID(s.nodeID)); err == nil {
+		set.put(int64(count), "odradek_out_of_sync_replicas")
 	}
 	succeeded, failed := shards.Network.Handshakes()
 	snapshots[0].Add(succeeded, "odradek_tls_handshakes_total", "result", "succeeded")
@@ -72,15 +76,22 @@ func seriesText(name string, labels ...string) string {
 	return text.String()
 }
 
-// addDiskSpace adds the free space of the log directory, if the file system reports it.
-func (g gauges) addDiskSpace(r diskio.Room, known bool) {
-	if !known {
-		return
+// addDiskSpace adds the space of each directory whose file system reports it.
+func (g gauges) addDiskSpace(directories []*diskio.Directory) {
+	for _, d := range directories {
+		r, known := d.Room()
+		if !known {
+			continue
+		}
+		var labels []string
+		if len(directories) > 1 {
+			labels = []string{"directory", d.Path()}
+		}
+		g.put(r.Free, "odradek_disk_free_bytes", labels...)
+		g.put(r.Total, "odradek_disk_total_bytes", labels...)
+		g.put(r.Aside, "odradek_disk_kept_aside_bytes", labels...)
+		g.put(stats.One(r.Full), "odradek_disk_full", labels...)
 	}
-	g.put(r.Free, "odradek_disk_free_bytes")
-	g.put(r.Total, "odradek_disk_total_bytes")
-	g.put(r.Aside, "odradek_disk_kept_aside_bytes")
-	g.put(stats.One(r.Full), "odradek_disk_full")
 }
 
 // quantileWindow is the shortest period that quantiles cover. With a scrape in every window, they

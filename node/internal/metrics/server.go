@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/env"
+	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/telemetry"
 	"odradek/diskio"
@@ -47,7 +48,7 @@ type Server struct {
 
 	// These are set as startup proceeds.
 	shards       atomic.Pointer[health.Shards]
-	directory    atomic.Pointer[diskio.Directory]
+	directories  atomic.Pointer[[]*diskio.Directory]
 	certificates atomic.Pointer[certs.Store]
 	serving      atomic.Bool
 
@@ -87,6 +88,9 @@ func Listen(log *logging.Handler, node *config.Node, withTelemetry bool) (*Serve
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
 		writeProbe(w, s.shards.Load().NotReady(r.Context()))
 	})
+	mux.HandleFunc("GET /insyncz", func(w http.ResponseWriter, r *http.Request) {
+		writeProbe(w, s.shards.Load().NotInSync(r.Context(), kafka.BrokerID(s.nodeID)))
+	})
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.http = http.Server{Handler: mux, ReadHeaderTimeout: scrapeTimeout,
 		WriteTimeout: 6 * scrapeTimeout, ErrorLog: slog.NewLogLogger(log, slog.LevelWarn),
@@ -100,8 +104,8 @@ func Listen(log *logging.Handler, node *config.Node, withTelemetry bool) (*Serve
 func (s *Server) Addr() string { return s.addr }
 
 // Attach sets the sources of the metrics that need no shard.
-func (s *Server) Attach(directory *diskio.Directory, certificates *certs.Store) {
-	s.directory.Store(directory)
+func (s *Server) Attach(directories []*diskio.Directory, certificates *certs.Store) {
+	s.directories.Store(&directories)
 	s.certificates.Store(certificates)
 }
 

@@ -10,7 +10,6 @@ import (
 	"odradek/core/journal"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
-	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
@@ -77,13 +76,12 @@ func (s *Shard) OpenStore() *storage.Store {
 	s.t.Helper()
 	store := storage.New(s.Context, journal.Options{FileBytes: 1 << 20}, 0)
 	s.Run(func(t *task.Task) error {
-		found, err := log.Recover(t, s.World.Disk)
-		if err != nil {
+		if err := store.Recover(t); err != nil {
 			return err
 		}
-		run, err := found.Begin(t, s.World.Disk, 1, 1)
+		runs, err := store.BeginRuns(t)
 		if err == nil {
-			_, err = store.OpenJournal(t, found, run)
+			err = store.OpenJournals(t, runs)
 		}
 		return err
 	})

@@ -19,6 +19,8 @@ type session struct {
 	broker kafka.BrokerID
 	// withIDs says whether the session names topics by ID.
 	withIDs bool
+	// last is the previous request.
+	last *kmsg.FetchRequest
 }
 
 // fetchInSession reads from all partitions that one broker leads, naming only what
@@ -44,6 +46,7 @@ func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 	} else if request.Version >= fetchWithID || request.Version < fetchSessions {
 		request.SetVersion(rpc.DrawVersion(op, fetchSessions, fetchWithID-1))
 	}
+	s.keepOptions(op, request)
 	request.SessionID, request.SessionEpoch = s.id, s.epoch
 	for _, k := range cursors {
 		if k.Topic.Temporary && !s.withIDs {
@@ -85,6 +88,16 @@ func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 	if s.id == 0 {
 		c.forgetSession()
 	}
+}
+
+// keepOptions usually repeats the options of the previous request, as real consumers do. A change
+// reactivates the session's idle partitions.
+func (s *session) keepOptions(op *chance.Stream, request *kmsg.FetchRequest) {
+	if draw := op.Fork("session options"); s.last != nil && !draw.OneIn(10) {
+		request.SetVersion(s.last.Version)
+		request.IsolationLevel, request.Rack = s.last.IsolationLevel, s.last.Rack
+	}
+	s.last = request
 }
 
 // sessionBroker returns the connection to the broker that has the session, or is to have a new

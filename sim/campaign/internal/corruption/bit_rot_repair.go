@@ -6,7 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/history"
 	"odradek/sim/campaign/internal/shape"
@@ -24,6 +26,9 @@ func (s *BitRot) AfterHeal() {
 	s.awaitRepairs()
 	draw := chance.New(r.Shape.Seed, "corrupt replicas")
 	for range 2 {
+		if r.Shape.ClusterRot() != shape.RotScrubbed {
+			checkpointNewLogs(r)
+		}
 		id, before := drawReplicated(r, &draw)
 		if r.World.Failure() != nil || len(before) == 0 {
 			return
@@ -37,6 +42,22 @@ func (s *BitRot) AfterHeal() {
 		s.awaitRepairs()
 		expectBatches(r, id, before)
 	}
+}
+
+// checkpointNewLogs gives every log with records its first checkpoint. Without one, a follower may
+// restore a deleted directory from its journal, and never read the leader's corrupt batch.
+func checkpointNewLogs(r *harness.Run) {
+	for id := range r.Replicas(true) {
+		for _, n := range r.Cluster.All {
+			for i, shard := range n.Shards() {
+				one := shard.Replica(id)
+				if one != nil && one.Log.SyncedEndOffset() == 0 && one.Log.LogEndOffset() > 0 {
+					n.Spawn(i, "checkpoint", func(*task.Task, *env.World) { one.Log.RequestCheckpoint() })
+				}
+			}
+		}
+	}
+	r.World.RunFor(2 * time.Second)
 }
 
 // drawReplicated chooses a partition with three replicas or more, and returns its leader's batches.

@@ -11,6 +11,7 @@ import (
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/coverage"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -31,7 +32,7 @@ func AppendExternally(r *harness.Run, scan *clients.Scanner) {
 	draw := chance.New(r.Shape.Seed, "written elsewhere")
 	if len(r.Cluster.Brokers) > 1 || r.Shape.BitRot || r.Shape.LosesJournal || r.Shape.Takeover != 0 ||
 		r.Shape.Groups != nil || r.BeforePowerLoss != nil || r.World.Failure() != nil ||
-		!draw.OneIn(externalAppendOneIn) {
+		r.Shape.Workload == shape.Disks || !draw.OneIn(externalAppendOneIn) {
 		return
 	}
 	n := r.Cluster.Brokers[0]

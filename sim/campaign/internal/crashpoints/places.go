@@ -112,3 +112,16 @@ func AtShutdown() []disk.Place {
 		return !slices.Contains(shutdownFiles, p.File)
 	})
 }
+
+// OfMoves returns the crash points of a move between log directories. The copy has the name of a
+// deleted partition until it is complete.
+func OfMoves() []disk.Place {
+	return []disk.Place{
+		{Verb: disk.Write, File: "file of a deleted partition"},
+		{Verb: disk.Sync, File: "file of a deleted partition"},
+		{Verb: disk.SyncDir, File: "deleted partition directory"},
+		{Verb: disk.Rename, File: "partition directory"},
+		{Verb: disk.SyncDir, File: "log directory"},
+		{Verb: disk.Rename, File: "deleted partition directory"},
+	}
+}

@@ -33,7 +33,7 @@ func (n *Node) hasHaltCause(reason error) bool {
 	switch {
 	case reason == nil:
 		return n.WasStopped(n.Incarnations())
-	case n.HaltCauses.Misconfigured:
+	case n.HaltCauses.Misconfigured, n.logDirsJustify(reason):
 		return true
 	case broker.IsUnregistered(reason):
 		return n.HaltCauses.Unregistered

@@ -13,6 +13,7 @@ import (
 	"odradek/sim/campaign/internal/coverage"
 	"odradek/sim/campaign/internal/crashpoints"
 	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
 	"odradek/sim/server"
 	"odradek/sim/trace"
 )
@@ -26,6 +27,8 @@ type Node struct {
 	// booted is when its process began to start.
 	booted     kafka.Instant
 	HaltCauses HaltCauses
+	// mounted is empty for a node with one directory.
+	mounted []mountedDir
 	// endCorrupt is set by recoveryBegins.
 	endCorrupt bool
 	// JournalRemoved is set once all journal files have been removed.
@@ -43,12 +46,15 @@ func newNode(r *Run, id kafka.BrokerID,
 	c := server.Config{
 		ID: id, Cluster: voters, OnlyController: id >= shape.FirstControllerID, Joins: joins,
 		Shards: r.Shape.Shards, Settings: r.Shape.ConfigSources(id), Journal: r.Shape.Journal,
-		SegmentsOpen: r.Shape.SegmentsOpen, Boots: n.boots}
+		SegmentsOpen: r.Shape.SegmentsOpen, MemoryBytes: r.Shape.MemoryBytes(), Boots: n.boots}
 	for _, edit := range configure {
 		edit(r.Shape, &c)
 	}
 	if n.Node, err = server.Add(r.World, c); err != nil {
 		return nil, err
+	}
+	if draw := chance.New(r.Shape.Seed, "cluster ID"); r.Shape.Nodes > 1 && !joins && draw.OneIn(2) {
+		n.ClusterID = "formattedByKafkaTool0A"
 	}
 	n.Disk().Spare = OutsideChecksum
 	n.Disk().FileKind, n.Places = crashpoints.FileKindOf, r.Shape.CrashPoints()
@@ -60,6 +66,7 @@ func (n *Node) boots(w *env.World) {
 	if w.Shards.Self() == 0 {
 		n.booted, n.HaltCauses.errorsAtBoot = n.Run.World.Now(), n.Disk().Harm().Errors
 		w.Trace.Sometimes(coverage.RecoveriesInterrupted, n.CutShort() >= 5)
+		n.noteLogDirs()
 		n.recoveryBegins()
 	}
 	w.Lower = n.Run.Shape.LowerLimit
@@ -83,7 +90,7 @@ func (n *Node) Fail(format string, args ...any) {
 // writes, or a missing or closed file. A full disk may fail a startup only if the shard count grew,
 // since a journal exceeds the reserved space, or if no space was reserved.
 func (n *Node) checkHalt(reason error) {
-	starts := errors.Is(reason, journal.ErrNoRoom) || !n.Disk().HadAside(n.booted)
+	starts := errors.Is(reason, journal.ErrNoRoom) || n.lackedReserve()
 	if errors.Is(reason, env.ErrNoSpace) && (errors.Is(reason, broker.ErrLogDirectory) || !starts) {
 		n.Fail("the broker exited because the disk is full: %v", reason)
 	}
@@ -137,7 +144,9 @@ func (n *Node) Restart(how shape.Shutdown) {
 		n.Stop()
 		if r.Shape.PowerLossAfterStop {
 			n.AwaitDown()
-			r.World.Plan().During(n.Disk().PowerLoss)
+			for _, d := range n.Disks() {
+				r.World.Plan().During(d.PowerLoss)
+			}
 			r.Sometimes(coverage.PowerLossAfterStop, true)
 		}
 	}

@@ -112,7 +112,7 @@ func (r *Run) Heal() {
 // them.
 func (r *Run) AwaitSlowDisks() {
 	for _, n := range r.Cluster.All {
-		if until := n.Disk().SlowUntil().Plus(SettleTime); until > r.World.Now() {
+		if until := n.slowUntil().Plus(SettleTime); until > r.World.Now() {
 			r.World.RunUntil(until)
 		}
 	}

@@ -86,7 +86,7 @@ func (r *Run) layout() uint64 {
 	digest := uint64(1)
 	for _, n := range r.Cluster.All {
 		if len(n.Shards()) == 0 || n.WasStopped(n.Incarnations()) ||
-			n.Disk().SlowUntil() > r.World.Now() {
+			n.HasFailedLogDir() || n.slowUntil() > r.World.Now() {
 			return 0
 		}
 		digest = chance.Combine(digest, uint64(n.Incarnations()))

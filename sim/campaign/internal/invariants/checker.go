@@ -241,8 +241,20 @@ func (v *Checker) checkReplicas(l *shardReplicas) {
 			v.checkJoining(one)
 		}
 		v.checkProgress(one)
+		if l.turn != unknownTurn {
+			v.checkIdle(one, l.shard)
+		}
 		v.checkRemoved(one, l.metadata)
 		one.past.facts, one.past.settled = facts, same && !(one.Leads() && one.Proposed() != nil)
+	}
+}
+
+// checkIdle checks that a shard has missed no change of a partition that it treats as idle.
+func (v *Checker) checkIdle(r observedReplica, shard *broker.Shard) {
+	if err := shard.CheckIdle(r.id); err != nil {
+		v.violation("I-Idle", "Fetch sessions and sweeps skip only unchanged partitions.", r.on,
+			"%s-%d (%v, epoch %d, high watermark %d, log end offset %d): %v", r.Topic, r.id.Partition,
+			r.Role(), r.Epoch(), r.HighWatermark(), r.Log.LogEndOffset(), err)
 	}
 }
 

@@ -88,7 +88,7 @@ func (v *Checker) compareStates(leader, other observedReplica) {
 // time, so no compaction interferes. It returns nil if a fault has corrupted them.
 func (r observedReplica) replay(start kafka.Offset) *effectiveState {
 	s := &effectiveState{latest: map[string]keyVersion{}, open: map[kafka.ProducerID][]keyVersion{}}
-	disk := r.on.Disk()
+	disk := r.on.DiskOf(r.Log.Dir())
 	if r.Log.Failed() != nil || len(disk.FlippedBits()) > 0 {
 		return nil
 	}

@@ -1,10 +1,13 @@
 package invariants
 
 import (
+	"bytes"
 	"slices"
+	"strings"
 
 	"odradek/broker/quorum"
 	"odradek/controller/raft"
+	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/sim/campaign/internal/harness"
@@ -74,6 +77,9 @@ func (v *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka
 	if !q.Leads() || committed <= v.metadata.end {
 		return
 	}
+	if q.Log.EpochAt(v.metadata.end-1) != q.Epoch() {
+		v.checkControlVersions(n, q)
+	}
 	v.metadata.grow(q.Log, committed)
 	if last := len(q.Sets) - 1; last >= 0 && q.Sets[last].From >= committed {
 		return // other voters may have committed it
@@ -94,6 +100,27 @@ func (v *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka
 	if have <= len(voters)/2 {
 		v.violation(rule, "Committed metadata is on the disks of a majority of voters.", n,
 			"it has committed up to %d, which %d of %d voters have", committed, have, len(voters))
+	}
+}
+
+// checkControlVersions checks the control records of a leader's epoch at its first commit.
+func (v *Checker) checkControlVersions(n *harness.Node, q *quorum.Quorum) {
+	for _, name := range n.Disk().Names(q.Log.Dir()) {
+		if !strings.HasSuffix(name, ".log") {
+			continue
+		}
+		segment, _ := n.Disk().Contents(q.Log.Dir() + "/" + name)
+		for b, rest, err := batch.Next(segment); err == nil; b, rest, err = batch.Next(rest) {
+			if b.LeaderEpoch() != q.Epoch() || !b.IsControl() || b.Check() != nil {
+				continue
+			}
+			for records := b.Records(batch.Limits{}); records.Next(); {
+				if value := records.Record().Value; !bytes.HasPrefix(value, []byte{0, 0}) {
+					v.violation("R-KafkaReadsControls", "Control records have version 0, as Kafka assumes.",
+						n, "the batch at %d has the record %x", b.BaseOffset(), value)
+				}
+			}
+		}
 	}
 }
 

@@ -64,7 +64,7 @@ func oddListeners() []settingCase {
 		{config.ListenerProtocolMap, "PLAINTEXT", ""},
 		{config.ListenerProtocolMap, "PLAINTEXT:TLS", ""},
 		{config.ListenerProtocolMap, "OTHER:PLAINTEXT", ""},
-		{config.LogDirs, "/one,/two", ""},
+		{config.LogDirs, "/one,/one/", ""},
 		{config.Listeners, "plaintext://[::1]:9092", "plaintext://[::1]:9092"},
 		{advertised, "PLAINTEXT://example.com:9092", "PLAINTEXT://example.com:9092"},
 	}

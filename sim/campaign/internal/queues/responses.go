@@ -89,6 +89,10 @@ func (m *member) record(s *session, x *exchange, results []partitionResult) []in
 		case code == kafka.None && len(r.AcquiredRecords) == 0:
 		case code == kafka.None && x.acquires() && slices.Contains(s.partitions, r.Partition):
 			acquired += m.recordFetch(s, x, &r)
+		case code != kafka.None && code != kafka.ErrNotLeaderOrFollower &&
+			r.CurrentLeader.LeaderID >= 0 &&
+			kafka.ErrorCode(r.AcknowledgeErrorCode) != kafka.ErrNotLeaderOrFollower:
+			m.Fail("ShareFetch returned %v and redirected to broker %d", code, r.CurrentLeader.LeaderID)
 		case x.isTransient(code) || code == kafka.ErrCorruptMessage &&
 			m.Run.MayBeCorrupt(m.shared.jobs.partition(r.Partition)):
 			served = slices.DeleteFunc(served, func(p int32) bool { return p == r.Partition })

@@ -66,8 +66,7 @@ func SaturateLink(r *harness.Run) {
 	first := draw.Below(3)
 	l := &saturatedLink{failover{TopicOwner: clients.AddTopicOwner(r, "bulk", "bulk"),
 		a: nodes[first], b: nodes[(first+1)%3], c: nodes[(first+2)%3]}}
-	l.Settings = [][2]string{{"segment.bytes", "4194304"}, {"max.message.bytes", "1048576"},
-		{"segment.ms", shape.Forever}, {"retention.bytes", "-1"}}
+	l.Settings = bulkSettings()
 	l.Do("the topic is created", func(t *task.Task) { l.Create(t, false, 2, l.a, l.b, l.c) })
 	l.commit()
 	r.AwaitReplicas()
@@ -79,10 +78,16 @@ func SaturateLink(r *harness.Run) {
 	r.AwaitReplicas()
 }
 
-func (l *saturatedLink) bulkBatch() batch.Batch {
-	l.Count++
-	b, _ := l.Run.Builder.Build(client.Origin{Client: uint32(l.Process), Operation: l.Count},
-		client.Shape{Records: 1, ValueBytes: bulkBatchBytes, Timestamp: l.World.Clock.Wall()},
+// bulkSettings are the settings of a topic that accepts bulkBatch.
+func bulkSettings() [][2]string {
+	return [][2]string{{"segment.bytes", "4194304"}, {"max.message.bytes", "1048576"},
+		{"segment.ms", shape.Forever}, {"retention.bytes", "-1"}}
+}
+
+func bulkBatch(o *clients.TopicOwner) batch.Batch {
+	o.Count++
+	b, _ := o.Run.Builder.Build(client.Origin{Client: uint32(o.Process), Operation: o.Count},
+		client.Shape{Records: 1, ValueBytes: bulkBatchBytes, Timestamp: o.World.Clock.Wall()},
 		client.Anonymous())
 	return slices.Clone(b)
 }
@@ -93,7 +98,7 @@ func (l *saturatedLink) catchUp() {
 	l.b.Kill()
 	l.Do("a backlog is written", func(t *task.Task) {
 		for range backlogBatches {
-			l.WriteBatch(t, l.bulkBatch(), check.AcksLeader)
+			l.WriteBatch(t, bulkBatch(l.TopicOwner), check.AcksLeader)
 		}
 	})
 	l.b.ComeBack()
@@ -111,7 +116,7 @@ func (l *saturatedLink) overload(acks int16) {
 	l.Node.Spawn(0, "overload", func(t *task.Task, _ *env.World) {
 		for conn := l.Client.Broker(t, l.a.ID); conn != nil && r.World.Now() < until; {
 			request := rpc.NewProduce(acks)
-			request.Add(l.Topic, 0, l.bulkBatch())
+			request.Add(l.Topic, 0, bulkBatch(l.TopicOwner))
 			request.SetVersion(rpc.ProduceWithID)
 			request.TimeoutMillis = 30_000
 			conn.Send(&request.ProduceRequest, acks != 0)

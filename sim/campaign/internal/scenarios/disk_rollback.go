@@ -5,6 +5,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/trace"
 )
@@ -35,7 +36,7 @@ func NewDiskRollback(r *harness.Run) *DiskRollback { return &DiskRollback{run: r
 func (d *DiskRollback) Start() {
 	r := d.run
 	draw := chance.New(r.Shape.Seed, "old disk")
-	if r.Shape.Nodes < 2 || !draw.OneIn(oldDiskOneIn) {
+	if r.Shape.Nodes < 2 || r.Shape.Workload == shape.Disks || !draw.OneIn(oldDiskOneIn) {
 		return
 	}
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]

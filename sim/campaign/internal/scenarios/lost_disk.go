@@ -37,6 +37,9 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 		for _, name := range n.Disk().Names("") {
 			n.Disk().RemoveAll(name)
 		}
+		if !r.Cluster.KRaftUpgradeRequested { // otherwise the voter list may be outdated
+			n.ClusterID = "" // it must get the ID from the other voters
+		}
 		what = "its disk"
 	} else {
 		lost := partitionDirs(n)

@@ -45,7 +45,7 @@ const transitionsOneIn = 4
 // aims its own.
 func (s *Shape) LimitTransitions(allowed fault.Set) fault.Set {
 	draw := chance.New(s.Seed, "transitions")
-	if s.Workload == Failover || s.Nodes < 2 && !draw.OneIn(transitionsOneIn) {
+	if s.Workload == Failover || s.Nodes < 2 && s.Workload != Disks && !draw.OneIn(transitionsOneIn) {
 		return allowed.Without(fault.NodeAfterTransition)
 	}
 	return allowed

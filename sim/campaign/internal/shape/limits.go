@@ -19,3 +19,13 @@ func (s *Shape) LowerLimit(name string, lowest, usual int) int {
 	scale := draw.Below(uint64(bits.Len(uint(usual/lowest))) + 1)
 	return min(lowest+int(draw.Below(1<<scale)), usual)
 }
+
+// MemoryBytes returns the brokers' memory limit: none in most runs, and otherwise 64 KiB to 8 MiB
+// per shard, so that small workloads fill the buffers.
+func (s *Shape) MemoryBytes() int64 {
+	draw := chance.New(s.Seed, "memory limit")
+	if !draw.OneIn(4) {
+		return 0
+	}
+	return int64(s.Shards) * (64 << 10) << draw.Below(8)
+}

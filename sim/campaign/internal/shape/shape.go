@@ -153,11 +153,14 @@ func Draw(seed uint64, workload string) *Shape {
 	s.Settings = append(s.drawSettings(&draw), s.CleanerSettings...)
 	s.drawTopics(&draw)
 	s.Topics = append(s.Topics, compacted...)
-	if !s.IsMixed() {
+	if !s.IsMixed() && workload != Disks {
 		return s
 	}
 	if s.drawGroups(draw.Fork("groups")); s.Groups != nil {
 		s.Settings = append(s.Settings, s.Groups.settings...)
+	}
+	if workload == Disks {
+		return s
 	}
 	s.drawTakeover(draw.Fork("takeover"))
 	following := draw.Fork("following")

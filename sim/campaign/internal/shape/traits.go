@@ -53,9 +53,9 @@ func (s *Shape) DrawTraits() {
 		HasRacks:             several && !s.RandomSettings && has("racks", 4),
 		FakeController:       s.DynamicQuorum && has("misleads", 3),
 		Throttles:            s.IsMixed() && s.ModelClients == 0 && has("applies throttles", 16),
-		DeletionDisabled:     !several && has("keeps topics", 16),
+		DeletionDisabled:     !several && s.Workload != Disks && has("keeps topics", 16),
 		AltersBrokerConfigs: !several && !s.MayLoseRecords() && s.ModelClients == 0 &&
-			has("defaults", 8)}
+			s.Workload != Disks && has("defaults", 8)} // it would throttle moves to a few bytes
 	// The model does not cover security, and Kafka's directory has its own users.
 	s.Traits.Secured = s.IsMixed() && s.ModelClients == 0 && s.Takeover == 0 && !s.BitRot &&
 		has("secured", 6)

@@ -8,6 +8,7 @@ const (
 	Replication  = "replication"
 	Failover     = "failover"
 	Queues       = "queues"
+	Disks        = "disks"
 )
 
 // IsMixed reports whether the run uses the Mixed workload.

@@ -23,9 +23,9 @@ import (
 // Busy clients hide a missed wake-up or timer, because the next request does the work, and no
 // history shows a setting without effect or data that is never deleted. So some runs end with a
 // single client on idle brokers. It triggers one thing at a time and checks the effect against a
-// deadline: see long_poll.go, dynamic_configs.go and expiry.go.
+// deadline: see long_poll.go, idle_session.go, dynamic_configs.go and expiry.go.
 const (
-	// timelyOneIn is the share of runs that end this way, with timelyChecks checks each.
+	// timelyOneIn is the share of runs that end this way, with timelyChecks random checks each.
 	timelyOneIn  = 4
 	timelyChecks = 3
 	// housekeeping is the interval of the brokers' periodic tasks during the checks.
@@ -58,12 +58,16 @@ func Check(r *harness.Run) {
 	checks := []func(*task.Task){k.checkLongPoll, k.checkLongPoll, k.checkSetting, k.checkSetting,
 		k.checkSetting, k.checkSetting, k.checkRetention, k.checkRetention, k.checkCompaction,
 		k.checkProducerExpiry, k.checkOffsetExpiry, k.checkTransactionExpiry}
-	for i := range timelyChecks {
+	for i := range timelyChecks + 1 {
 		k.Topic = &history.Topic{Name: fmt.Sprint("timely-", i)}
 		k.Do("a check of timeliness ends", func(t *task.Task) {
 			k.Create(t, false, 1, k.replicas...)
 			k.settle(t)
-			checks[k.draw.Below(uint64(len(checks)))](t)
+			if i < timelyChecks {
+				checks[k.draw.Below(uint64(len(checks)))](t)
+			} else {
+				k.checkIdleSessions(t)
+			}
 			k.checkTopicDeletion(t)
 		})
 	}

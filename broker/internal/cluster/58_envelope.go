@@ -1,0 +1,101 @@
+package cluster
+
+import (
+	"encoding/binary"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/session"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/core/wire"
+)
+
+// metadataTag is a tagged field of the Envelope response, which Apache Kafka ignores. It holds the
+// metadata offset that the forwarding broker must apply before it responds to the client.
+const metadataTag = 10_000
+
+// Envelope (key 58) carries a client's request from a broker to the active controller, which
+// authorizes it as the client's. A Kafka broker forwards without authorizing. Source: KIP-590.
+func (s *Manager) envelope(t *task.Task, outer *session.Request,
+	body *kmsg.EnvelopeRequest) kmsg.Response {
+	reject := func(code kafka.ErrorCode) kmsg.Response {
+		return &kmsg.EnvelopeResponse{ErrorCode: int16(code)}
+	}
+	caller, ok := parsePrincipal(body.RequestPrincipal)
+	if !ok {
+		return reject(kafka.ErrPrincipalDeserializationFailure)
+	}
+	header, inner, err := wire.ParseRequestHeader(body.RequestData)
+	if err != nil {
+		return reject(kafka.ErrUnsupportedVersion)
+	}
+	// The quorum leader can be described before it is active, provided that it has loaded the ACLs.
+	c := s.controller
+	if c == nil && !(isQuorumRequest(header.Key) && s.quorum.Leads() && s.Serving) {
+		return reject(kafka.ErrNotController)
+	}
+	caller.ClientID = string(header.ClientID)
+	caller.Host = parseClientHost(body.ClientHostAddress, outer.Session.SoftwareName == "")
+	q := &session.Request{Header: header, Caller: &caller, Session: outer.Session}
+	if isQuorumRequest(header.Key) || header.Key == wire.KeyListPartitionReassignments ||
+		c.decisions[header.Key].Decide != nil { // ParseKmsg supports only some keys
+		q.Body, err = wire.ParseKmsg(header.Key, header.Version, inner)
+	}
+	if q.Body == nil || err != nil {
+		return reject(kafka.ErrInvalidRequest)
+	}
+	reply := s.authorizeForwarded(t, c, q)
+	if reply == nil {
+		return nil
+	}
+	response := kmsg.NewPtrEnvelopeResponse()
+	frame := wire.AppendKmsgResponse(nil, reply, header.Version, header.CorrelationID)
+	response.ResponseData = frame[4:]
+	if c != nil {
+		response.UnknownTags.Set(metadataTag,
+			binary.BigEndian.AppendUint64(nil, uint64(c.image.Provenance().LastOffset)))
+	}
+	return response
+}
+
+func isQuorumRequest(key int16) bool {
+	return key == wire.KeyDescribeQuorum || key == wire.KeyAddRaftVoter ||
+		key == wire.KeyRemoveRaftVoter
+}
+
+// authorizeForwarded passes the authorized part of a request to handleForwarded.
+func (s *Manager) authorizeForwarded(t *task.Task, c *activeController,
+	q *session.Request) kmsg.Response {
+	if s.Node.Authorization == nil {
+		return s.handleForwarded(t, c, q)
+	}
+	guard := s.access.Guard(q.Caller, true)
+	guard.Forwarded = q.Session.SoftwareName != kafkaSoftwareName // which has no audit log entry
+	return guard.Answer(q.Body, func() kmsg.Response { return s.handleForwarded(t, c, q) })
+}
+
+// kafkaSoftwareName is the client software name of Apache Kafka's brokers.
+const kafkaSoftwareName = "apache-kafka-java"
+
+// handleForwarded handles the content of an Envelope. c may be nil for a quorum request.
+func (s *Manager) handleForwarded(t *task.Task, c *activeController,
+	q *session.Request) kmsg.Response {
+	switch body := q.Body.(type) {
+	case *kmsg.DescribeQuorumRequest:
+		return s.describeQuorum(t, q, body)
+	case *kmsg.AddRaftVoterRequest:
+		return s.addRaftVoter(t, q, body)
+	case *kmsg.RemoveRaftVoterRequest:
+		return s.removeRaftVoter(t, q, body)
+	case *kmsg.ListPartitionReassignmentsRequest:
+		return controller.ListPartitionReassignments(s.View(c.loader.image), q.Caller, body)
+	case *kmsg.CreateDelegationTokenRequest, *kmsg.RenewDelegationTokenRequest,
+		*kmsg.ExpireDelegationTokenRequest:
+		if q.Caller.ByToken {
+			return controller.RefuseTokens(q.Caller, body, kafka.ErrDelegationTokenRequestNotAllowed)
+		}
+	}
+	return c.handle(t, q.Caller, q.Body)
+}

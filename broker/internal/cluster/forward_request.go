@@ -1,0 +1,121 @@
+package cluster
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/peer"
+	"odradek/controller"
+	"odradek/core/acl"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// The form of a forwarded request depends on the controller's software:
+//
+//	                        Odradek    Legacy    Kafka
+//	a client's request      Envelope   Envelope  Envelope
+//	  about the quorum      Envelope   direct    Envelope
+//	this node's request     Envelope   Envelope  direct
+//	client address          binary     text      binary
+//
+// Kafka does not know the principal acl.Node, and authorizes a direct request by the connection's
+// principal. With an Envelope, that principal needs only CLUSTER_ACTION.
+
+// forwardTo sends a request to a connected quorum leader, and returns the response and the tags of
+// its Envelope. The error is kafka.ErrNotController if the request can be retried. Any other leaves
+// the outcome unknown.
+func (s *Manager) forwardTo(t *task.Task, leader *peer.Peer, caller *kafka.Caller, q kmsg.Request,
+	deadline kafka.Instant) (response kmsg.Response, tags kmsg.Tags, err error) {
+	version, err := leader.VersionFor(q)
+	if err != nil {
+		return controller.ErrorResponse(caller, q, kafka.ErrUnsupportedVersion, kmsg.StringPtr(
+			"The active controller is too old for this request.")), tags, nil
+	}
+	legacy := leader.Software() == peer.Legacy
+	if legacy && isQuorumRequest(q.Key()) || s.isKafka(leader) && caller.Principal == acl.Node() {
+		if response, err = leader.Ask(t, q, deadline); isNotController(response) {
+			return nil, tags, kafka.ErrNotController
+		}
+		return response, tags, err
+	}
+	reply, err := leader.Ask(t, newEnvelope(caller, q, version, legacy), deadline)
+	if err != nil {
+		return nil, tags, err
+	}
+	envelope := reply.(*kmsg.EnvelopeResponse)
+	response, err = openEnvelope(q, version, envelope)
+	if err == nil || errors.Is(err, kafka.ErrNotController) {
+		return response, envelope.UnknownTags, err
+	}
+	s.World.Log.Error("the controller rejected a forwarded request",
+		"api", kmsg.NameForKey(q.Key()), "address", leader.Address(), "error", err,
+		"remedy", "check the controller's version and this node's CLUSTER_ACTION permission")
+	return controller.ErrorResponse(caller, q, kafka.ErrUnknownServerError, kmsg.StringPtr(
+		"The controller rejected the forwarded request; see the broker's log.")), tags, nil
+}
+
+// isKafka reports whether to forward as to Apache Kafka. Our controller accepts that form too, so
+// some simulated runs use it.
+func (s *Manager) isKafka(leader *peer.Peer) bool {
+	return leader.Software() == peer.Kafka || s.World.Limit("forms of forwarding", 1, 2) == 1
+}
+
+// isNotController reports whether a former controller rejected one of this node's own requests.
+func isNotController(response kmsg.Response) bool {
+	const code = int16(kafka.ErrNotController)
+	switch r := response.(type) {
+	case *kmsg.AllocateProducerIDsResponse:
+		return r.ErrorCode == code
+	case *kmsg.CreateTopicsResponse:
+		return len(r.Topics) > 0 && r.Topics[0].ErrorCode == code
+	}
+	return false
+}
+
+// newEnvelope wraps q, encoded in the given version.
+func newEnvelope(caller *kafka.Caller, q kmsg.Request, version int16,
+	legacy bool) *kmsg.EnvelopeRequest {
+	defer q.SetVersion(q.GetVersion())
+	q.SetVersion(version)
+	e := kmsg.NewPtrEnvelopeRequest()
+	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID(caller.ClientID))
+	e.RequestData = format.AppendRequest(nil, q, 0)[4:]
+	e.RequestPrincipal = encodePrincipal(caller)
+	e.ClientHostAddress = encodeClientHost(caller.Host, legacy)
+	return e
+}
+
+var errEnvelope = errors.New("the response in the envelope is truncated")
+
+// openEnvelope decodes the response to a request that was sent in the given version, and converts
+// it to the request's own.
+func openEnvelope(q kmsg.Request, version int16,
+	envelope *kmsg.EnvelopeResponse) (kmsg.Response, error) {
+	if envelope.ErrorCode != 0 {
+		return nil, kafka.ErrorCode(envelope.ErrorCode)
+	}
+	body := envelope.ResponseData
+	if len(body) < 5 {
+		return nil, errEnvelope
+	}
+	response := q.ResponseKind()
+	response.SetVersion(version)
+	if body = body[4:]; response.IsFlexible() {
+		body = body[1:]
+	}
+	if err := response.ReadFrom(body); err != nil {
+		return nil, err
+	}
+	response.SetVersion(q.GetVersion())
+	// UpdateFeatures v2 has no result per feature.
+	if r, ok := response.(*kmsg.UpdateFeaturesResponse); ok && r.Version >= 2 && r.ErrorCode == 0 {
+		failed := func(f kmsg.UpdateFeaturesResponseResult) bool { return f.ErrorCode != 0 }
+		if i := slices.IndexFunc(r.Results, failed); i >= 0 {
+			r.ErrorCode, r.ErrorMessage = r.Results[i].ErrorCode, r.Results[i].ErrorMessage
+		}
+	}
+	return response, nil
+}

@@ -1,0 +1,42 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+)
+
+// Apache Kafka heartbeats every 2 s and pauses for garbage collection. Unless a timeout is set
+// explicitly, Kafka's default therefore applies to Kafka's nodes.
+const (
+	kafkaSessionTimeout = config.SlowSessionMs * time.Millisecond
+	kafkaFetchTimeout   = 2 * time.Second
+	// fastHeartbeatMax is the longest heartbeat interval that suits the default session timeout.
+	fastHeartbeatMax = 750 * time.Millisecond
+)
+
+// slowSessionTimeout returns the session timeout of brokers with a long heartbeat interval.
+func (s *Manager) slowSessionTimeout() time.Duration {
+	if _, set := s.Static.Get(config.BrokerSessionMs); set {
+		return kafka.Milliseconds(s.Node.Cluster.SessionMs)
+	}
+	return kafkaSessionTimeout
+}
+
+// quorumFetchTimeout returns the fetch timeout for the current voters.
+func (s *Manager) quorumFetchTimeout() time.Duration {
+	if _, set := s.Static.Get(config.QuorumFetchTimeout); !set && s.hasKafkaVoter() {
+		return kafkaFetchTimeout
+	}
+	return kafka.Milliseconds(s.Node.Cluster.FetchMs)
+}
+
+func (s *Manager) hasKafkaVoter() bool {
+	return slices.ContainsFunc(s.quorum.Voters(), func(v record.VoterNode) bool {
+		return v.ID != s.Node.NodeID && controller.RunsKafka(s.metadataLoader.image, v.ID)
+	})
+}

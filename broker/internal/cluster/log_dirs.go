@@ -1,0 +1,49 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/access"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// assignmentTimeout limits the wait for an AssignReplicasToDirs response.
+const assignmentTimeout = 5 * time.Second
+
+// addLogDirs adds the online log directories to a registration.
+func (s *Manager) addLogDirs(q *kmsg.BrokerRegistrationRequest) {
+	if q.LogDirs = rawIDs(s.store.OnlineIDs()); len(s.store.All) > 1 {
+		q.Features = append(q.Features, kmsg.BrokerRegistrationRequestFeature{
+			Name: controller.LogDirsFeature, MaxSupportedVersion: 1})
+	}
+}
+
+func rawIDs(ids []record.UUID) (raw [][16]byte) {
+	for _, id := range ids {
+		raw = append(raw, id)
+	}
+	return raw
+}
+
+// AssignReplicasToDirs sends q to the active controller, and returns the error of the request. The
+// metadata shows the result for each partition.
+func (s *Manager) AssignReplicasToDirs(t *task.Task,
+	q *kmsg.AssignReplicasToDirsRequest) kafka.ErrorCode {
+	var response kmsg.Response
+	s.shards.On(t, 0, "AssignReplicasToDirs", func(t *task.Task, first *Manager) {
+		if first.quorum == nil {
+			response = first.handleLocally(t, access.Self(), q)
+		} else {
+			response = first.callController(t, directoriesChannel, q, t.Now().Plus(assignmentTimeout))
+		}
+	})
+	if r, ok := response.(*kmsg.AssignReplicasToDirsResponse); ok {
+		return kafka.ErrorCode(r.ErrorCode)
+	}
+	return kafka.ErrRequestTimedOut
+}

@@ -1,0 +1,175 @@
+package fetch
+
+import (
+	"odradek/broker/fetchsession"
+	"odradek/broker/internal/session"
+	"odradek/core/kafka"
+)
+
+// An incremental fetch routes, authorizes, reads and watches only the active partitions of its
+// session. Each idle partition has a subscription on the shard that owns it (subscription.go).
+//
+//	         the reader is caught up, and omissionsBeforeIdle responses omitted the partition
+//	active ------------------------------------------------------------------------------> idle
+//	       <------------------------------------------------------------------------------
+//	         the replica changes, a request names the partition, or the fetchContext changes
+//
+// A partition stays active while it has an error or unsent records, and while the follower is
+// outside the ISR. Size limits, throttles and ISR expansion therefore never involve an idle one.
+
+const (
+	// omissionsBeforeIdle keeps a busy partition from subscribing after every record.
+	omissionsBeforeIdle = 4
+	// heartbeatsPerLag is the most heartbeats that a follower's session sends to a shard within
+	// replica.lag.time.max.ms. It sets the resolution of an idle follower's caught-up time.
+	heartbeatsPerLag = 100
+)
+
+// sessionState is this package's state of a fetch session, on the connection's shard.
+type sessionState struct {
+	handler *Handler
+	context fetchContext
+	// subscribers has an element for each shard, which is nil until a partition there is idle.
+	subscribers []*subscriber
+	// fetch is the latest request while it is in progress.
+	fetch *fetch
+	// connection is that of a follower's latest request.
+	connection *session.Session
+	// activated is set if a partition has become active since the fetch listed its entries.
+	activated bool
+	// nextHeartbeat is the earliest time of the next heartbeat.
+	nextHeartbeat kafka.Instant
+}
+
+// fetchContext holds the inputs that affect the outcome of every partition in a session.
+type fetchContext struct {
+	limits     fetchLimits
+	caller     kafka.Caller
+	aclVersion int
+}
+
+// joinSession makes the fetch the latest of its session. An earlier one, which can only be on
+// another connection, completes because it no longer learns of changes.
+func (f *fetch) joinSession(joined *fetchsession.Session) {
+	if joined.State == nil {
+		joined.State = &sessionState{handler: f.handler, subscribers: make([]*subscriber, len(f.legs))}
+	}
+	f.session, f.state = joined, joined.State.(*sessionState)
+	if earlier := f.state.fetch; earlier != nil {
+		earlier.state = nil
+		earlier.Expire()
+	}
+	f.state.fetch = f
+	if f.sessionCache == f.handler.followerSessions {
+		f.state.connection = f.ticket.Session
+	}
+}
+
+// checkContext activates all partitions if they became idle in a different context.
+func (f *fetch) checkContext() {
+	now := fetchContext{f.limits, *f.ticket.Session.Caller, f.handler.currentACLVersion()}
+	if now != f.state.context {
+		f.state.context = now
+		f.session.ActivateAll()
+		clear(f.state.subscribers)
+	}
+}
+
+// currentACLVersion returns a number that changes whenever the ACLs do.
+func (s *Handler) currentACLVersion() int {
+	if s.Node.Authorization != nil && s.aclImage != s.Image {
+		if s.aclImage == nil || !s.aclImage.SharesAccess(s.Image) {
+			s.aclVersion++
+		}
+		s.aclImage = s.Image
+	}
+	return s.aclVersion
+}
+
+// listActive lists the session's active partitions as the entries of the fetch.
+func (f *fetch) listActive() {
+	f.checkContext()
+	f.state.activated = false
+	for _, p := range f.session.Active() {
+		f.listMember(p)
+	}
+}
+
+// hasActivated reports whether the fetch lacks an entry for an active partition.
+func (f *fetch) hasActivated() bool { return f.state != nil && f.state.activated }
+
+// readAgain repeats the read, including the partitions that have become active.
+func (f *fetch) readAgain() {
+	if f.state != nil {
+		f.checkContext()
+	}
+	if f.hasActivated() {
+		rejected := f.rejected
+		f.clearEntries()
+		f.listActive()
+		f.route()
+		f.expired = f.expired || f.rejected > rejected // report a deleted topic immediately
+	}
+	f.read()
+}
+
+// beginBarrier makes a consumer's first read visit the other shards that have idle partitions.
+// Their notifications arrive before the leg returns, so the fetch sees every record that was
+// acknowledged before it began.
+func (f *fetch) beginBarrier() {
+	if f.state == nil || f.limits.follower != kafka.NoBroker {
+		return
+	}
+	for i, b := range f.state.subscribers {
+		f.legs[i].barrier = b != nil && b.idle > 0 && i != f.handler.Index()
+	}
+}
+
+// endBarrier reports whether a barrier has found changes that the fetch must still read.
+func (f *fetch) endBarrier() (missed bool) {
+	for i := range f.legs {
+		if f.legs[i].barrier {
+			f.legs[i].barrier, missed = false, f.hasActivated()
+			f.handler.World.Trace.Sometimes("a fetch overtakes the change of an idle partition", missed)
+		}
+	}
+	return missed
+}
+
+// sendHeartbeats reports a follower's fetch to the shards of its idle partitions.
+func (f *fetch) sendHeartbeats() {
+	s, now := f.handler, f.handler.World.Loop.Now()
+	if f.state == nil || f.limits.follower == kafka.NoBroker || now < f.state.nextHeartbeat {
+		return
+	}
+	for i, b := range f.state.subscribers {
+		if b != nil && b.idle > 0 {
+			f.state.nextHeartbeat = now.Plus(kafka.Milliseconds(s.Node.Cluster.LagMs) / heartbeatsPerLag)
+			s.post(i, heartbeat{b})
+		}
+	}
+}
+
+// subscribeIdle makes partitions idle, after the response is recorded in the session.
+func (f *fetch) subscribeIdle() {
+	s := f.handler
+	if f.state == nil || f.session.Removed() {
+		return
+	}
+	for i := range f.entries {
+		e, member := &f.entries[i], f.names[i].member
+		if !e.outcome.caughtUp || member.Omissions() < s.omissionsBeforeIdle {
+			continue
+		}
+		b := f.state.subscribers[e.shard]
+		if b == nil {
+			b = &subscriber{origin: s.Index(), owner: e.shard, limits: f.limits, state: f.state}
+			f.state.subscribers[e.shard] = b
+		}
+		b.idle++
+		u := &subscription{subscriber: b, member: member, id: e.id, wanted: member.Wanted,
+			highWatermark: e.outcome.highWatermark, logStartOffset: e.outcome.logStartOffset}
+		member.SetIdle(u)
+		s.post(e.shard, subscribe{u})
+	}
+}

@@ -1,0 +1,102 @@
+package logdirs
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/session"
+	"odradek/broker/internal/storage"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// describedLog is a current or future replica. dir is the Index of its directory.
+type describedLog struct {
+	topic string
+	dir   int
+	entry kmsg.DescribeLogDirsResponseDirTopicPartition
+}
+
+// DescribeLogDirs (key 35) returns the capacity of each log directory and the size of its replicas.
+// The copy of a move is a future replica, and a failed directory has KAFKA_STORAGE_ERROR.
+//
+// Versions: 3 top-level error (KIP-784); 4 total and usable bytes (KIP-827); 5 cordoned directories
+// (KIP-1066), which are never reported.
+func (s *Manager) describeLogDirs(t *task.Task, _ *session.Request,
+	body *kmsg.DescribeLogDirsRequest) kmsg.Response {
+	ids := s.requestedReplicas(body)
+	logs := make([][]describedLog, len(ids))
+	s.shards.OnEach(t, s.ownersOf(ids), "DescribeLogDirs", func(_ *task.Task, owner *Manager) {
+		for i, id := range ids {
+			if h := owner.partitions.Get(id); h != nil && !h.Retired {
+				logs[i] = owner.describeReplica(h)
+			}
+		}
+	})
+	response, all := kmsg.NewPtrDescribeLogDirsResponse(), slices.Concat(logs...)
+	for _, d := range s.store.Dirs {
+		response.Dirs = append(response.Dirs, describeDir(d, all))
+	}
+	return response
+}
+
+// requestedReplicas lists each requested local replica once. A null topic list means all.
+func (s *Manager) requestedReplicas(q *kmsg.DescribeLogDirsRequest) (ids []kafka.TopicPartition) {
+	if q.Topics == nil {
+		for topic := range s.Image.Topics() {
+			for p := range topic.Partitions() {
+				ids = append(ids, kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(p)})
+			}
+		}
+	}
+	seen := map[kafka.TopicPartition]bool{}
+	for _, topic := range q.Topics {
+		for _, p := range topic.Partitions {
+			id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(p))
+			if known && !seen[id] {
+				seen[id], ids = true, append(ids, id)
+			}
+		}
+	}
+	return slices.DeleteFunc(ids,
+		func(id kafka.TopicPartition) bool { return s.lacksReplica(s.Image.Partition(id)) })
+}
+
+func (s *Manager) describeReplica(h *partitions.Hosted) []describedLog {
+	current := describedLog{topic: h.Topic, dir: h.Dir.Index}
+	current.entry.Partition, current.entry.Size = int32(h.Partition.Partition), h.Log.SizeBytes()
+	m, found := s.moves.Get(h.Partition)
+	if !found || m.hosted != h {
+		return []describedLog{current}
+	}
+	future := current
+	future.dir, future.entry.IsFuture = m.target.Index, true
+	future.entry.Size, future.entry.OffsetLag = m.Progress()
+	return []describedLog{current, future}
+}
+
+func describeDir(d *storage.Dir, logs []describedLog) kmsg.DescribeLogDirsResponseDir {
+	dir := kmsg.NewDescribeLogDirsResponseDir()
+	if dir.Dir = d.Path; d.Failed() != nil {
+		dir.ErrorCode = int16(kafka.ErrKafkaStorageError)
+		return dir
+	}
+	if dir.UsableBytes, dir.TotalBytes = d.Disk.Space(); d.Disk.Full() {
+		dir.UsableBytes = 0 // the remaining space is reserved
+	}
+	topics := map[string]int{}
+	for _, l := range logs {
+		if l.dir != d.Index {
+			continue
+		}
+		if _, found := topics[l.topic]; !found {
+			topics[l.topic] = len(dir.Topics)
+			dir.Topics = append(dir.Topics, kmsg.DescribeLogDirsResponseDirTopic{Topic: l.topic})
+		}
+		topic := &dir.Topics[topics[l.topic]]
+		topic.Partitions = append(topic.Partitions, l.entry)
+	}
+	return dir
+}

@@ -1,0 +1,140 @@
+package partitions
+
+import (
+	"cmp"
+	"errors"
+	"iter"
+
+	"odradek/broker/internal/shard"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/order"
+	"odradek/core/task"
+	"odradek/replica"
+)
+
+// sweep is a periodic job that visits only the partitions that are due. A change of a partition
+// makes it due for every sweep. After a visit, the sweep sets the wall time at which the unchanged
+// partition next needs one.
+type sweep int
+
+const (
+	retentionSweep sweep = iota
+	compactionSweep
+	watermarkSweep
+	sweepCount
+)
+
+// visit is a key in the schedule of a sweep, which has at most one for each hosted partition.
+type visit struct {
+	at     kafka.Timestamp
+	hosted *Hosted
+}
+
+func newSchedule() *order.Map[visit, struct{}] {
+	return order.NewMap[visit, struct{}](func(a, b visit) int {
+		if a.at != b.at {
+			return cmp.Compare(a.at, b.at)
+		}
+		return a.hosted.Partition.Compare(b.hosted.Partition)
+	})
+}
+
+// beginSweeps adds a new partition to the schedules.
+func (h *Hosted) beginSweeps() {
+	for k := range sweepCount {
+		h.dueAt[k] = log.NeverDue
+	}
+	h.watch.Owner = h
+	h.Log.OnChange(h.markChanged)
+	h.markChanged()
+}
+
+// endSweeps removes a retired partition from the schedules.
+func (h *Hosted) endSweeps() {
+	for k := range sweepCount {
+		h.setDue(k, log.NeverDue)
+	}
+}
+
+// Moved implements replica.Watcher.
+func (h *Hosted) Moved(*replica.Watch) { h.markChanged() }
+
+func (h *Hosted) markChanged() {
+	for k := range sweepCount {
+		if h.dueAt[k] != log.AlwaysDue && !h.Retired {
+			h.setDue(k, log.AlwaysDue)
+		}
+	}
+}
+
+// skipUntil makes a sweep skip the partition until a wall time or its next change.
+func (h *Hosted) skipUntil(k sweep, at kafka.Timestamp) {
+	if h.Retired || h.Truncating {
+		return
+	}
+	h.setDue(k, at)
+	h.WatchChange(&h.watch)
+}
+
+func (h *Hosted) setDue(k sweep, at kafka.Timestamp) {
+	if h.dueAt[k] == at {
+		return
+	}
+	schedule := h.table.schedules[k]
+	schedule.Delete(visit{h.dueAt[k], h})
+	if h.dueAt[k] = at; at != log.NeverDue {
+		schedule.Put(visit{at, h}, struct{}{})
+	}
+}
+
+// due iterates over the partitions that a sweep must visit now. They stay due until skipUntil.
+func (s *Table) due(t *task.Task, k sweep) iter.Seq[*Hosted] {
+	var list []*Hosted
+	now := s.World.Clock.Wall()
+	for v := range s.schedules[k].Entries() {
+		if v.at > now {
+			break
+		}
+		s.World.Trace.Sometimes("an unchanged partition reaches a sweep deadline", v.at != log.AlwaysDue)
+		list = append(list, v.hosted)
+	}
+	return s.paced(t, list)
+}
+
+// paced iterates over the partitions of a list that are still hosted, and yields at intervals.
+func (s *Table) paced(t *task.Task, list []*Hosted) iter.Seq[*Hosted] {
+	return func(yield func(*Hosted) bool) {
+		perTurn := s.partitionsPerTurn()
+		for i, hosted := range list {
+			if i > 0 && i%perTurn == 0 {
+				t.Yield()
+			}
+			if s.byID[hosted.Partition] == hosted && !yield(hosted) {
+				return
+			}
+		}
+	}
+}
+
+func (s *Table) partitionsPerTurn() int {
+	return s.World.Limit("hosted partitions per turn", 2, shard.PartitionsPerTurn)
+}
+
+// CheckSchedules returns an error if a sweep would skip the partition when it has work to do.
+func (h *Hosted) CheckSchedules() error {
+	if h.Truncating || h.Log.Failed() != nil {
+		return nil
+	}
+	now := h.table.World.Clock.Wall()
+	switch {
+	case h.dueAt[watermarkSweep] > now && h.checkpointed != h.watermark():
+		return errors.New("the high watermark has changed, but its checkpoint skips the partition")
+	case h.dueAt[retentionSweep] > now && h.dueAt[retentionSweep] > h.retentionDeadline():
+		return errors.New("retention skips the partition beyond its deadline")
+	case h.dueAt[compactionSweep] > now && h.isMaintainable() &&
+		h.Log.Dirt(now, h.LastStableOffset()).Due():
+		return errors.New("compaction is due, but the cleaner skips the partition")
+	}
+	return nil
+}

@@ -1,0 +1,120 @@
+package partitions
+
+import (
+	"slices"
+	"testing"
+
+	"odradek/broker/internal/shard/shardtest"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// silentObserver ignores role changes.
+type silentObserver struct{ Observer }
+
+func (silentObserver) BecameLeader(*Hosted)      {}
+func (silentObserver) LostLeadership(*Hosted)    {}
+func (silentObserver) AssignmentChanged(*Hosted) {}
+
+// ledPartitions returns a table that leads 20 partitions with one record each. Every limit has its
+// lowest value.
+func ledPartitions(t *testing.T) (*shardtest.Shard, *Table) {
+	node := shardtest.New(t)
+	s := New(node.Context, node.OpenStore(), silentObserver{})
+	s.World.Lower = func(_ string, lowest, _ int) int { return lowest }
+	self, id := []kafka.BrokerID{s.Node.NodeID}, kafka.TopicID{1}
+	records := []record.Record{&record.TopicRecord{Name: "orders", TopicID: id}}
+	for p := range kafka.Partition(20) {
+		records = append(records, &record.PartitionRecord{TopicID: id, PartitionID: p,
+			Replicas: self, ISR: self, Leader: self[0]})
+	}
+	node.Apply(records...)
+	node.Run(func(t *task.Task) error {
+		s.Reopen(t, s.Image.TopicByID(id))
+		return nil
+	})
+	appendTo(node, s.All()...)
+	return node, s
+}
+
+func appendTo(node *shardtest.Shard, list ...*Hosted) {
+	for _, h := range list {
+		node.Run(func(t *task.Task) error {
+			b := batch.NewBuilder()
+			b.Append(node.World.Clock.Wall(), nil, []byte("value"))
+			if _, _, err := h.Append(b.Build()); err != nil {
+				return err
+			}
+			return h.AwaitAcknowledged(t, h.Log.LogEndOffset(), kafka.Never)
+		})
+	}
+}
+
+func TestSweepsVisitOnlyChangedPartitions(t *testing.T) {
+	node, s := ledPartitions(t)
+	expectVisits := func(want ...*Hosted) {
+		node.Run(func(tt *task.Task) error {
+			for k := range sweepCount {
+				if got := slices.Collect(s.due(tt, k)); !slices.Equal(got, want) {
+					t.Errorf("sweep %d visits %d partitions, want %d", k, len(got), len(want))
+				}
+			}
+			s.retainDue(tt)
+			s.changedWatermarks(tt)
+			_, err := s.dirtiest(tt)
+			return err
+		})
+	}
+	expectVisits(s.All()...)
+	expectVisits()
+	appendTo(node, s.All()[7])
+	expectVisits(s.All()[7])
+	s.All()[3].configure(s.Node, s.View(s.Image).TopicConfig("orders"))
+	expectVisits(s.All()[3])
+	expectVisits()
+}
+
+func TestOnlyChangedPartitionsAreAssignedRoles(t *testing.T) {
+	node, s := ledPartitions(t)
+	h, before := s.All()[7], s.Version()
+	changes := node.Apply(&record.PartitionChangeRecord{TopicID: h.Partition.Topic, PartitionID: 7,
+		Leader: kafka.NoBroker, RecoveryState: record.RecoveryUnchanged})
+	node.Run(func(t *task.Task) error {
+		s.SetRoles(t, changes.Topics[0])
+		return nil
+	})
+	if assigned := s.Version() - before; assigned != 1 || h.Leads() {
+		t.Errorf("%d assignments; the role is %v", assigned, h.Role())
+	}
+}
+
+func TestFewChangedWatermarksGoToTheSecondFile(t *testing.T) {
+	node, s := ledPartitions(t)
+	s.World.Lower, s.Node.Cluster = nil, &config.Cluster{}
+	s.Node.Cluster.Roles.Broker = true
+	for _, step := range []struct {
+		from, to, wantRecent int
+		stopping             bool
+	}{{0, 0, 0, false}, {0, 2, 2, false}, {1, 3, 3, false}, {0, 9, 0, false}, {4, 5, 1, false},
+		{0, 0, 0, true}} {
+		appendTo(node, s.All()[step.from:step.to]...)
+		s.Stopping = step.stopping
+		node.Run(s.writeWatermarks)
+		node.Run(func(tt *task.Task) error {
+			if recent, err := readWatermarks(tt, s.World.Disk, recentFileName); len(recent) !=
+				step.wantRecent {
+				t.Errorf("%+v: %d recent entries, error %v", step, len(recent), err)
+			}
+			loaded := s.LoadWatermarks(tt)
+			for _, h := range s.All() {
+				if got := loaded[h.Partition].Offset; got != h.HighWatermark() {
+					t.Errorf("%+v: loaded %d, want %d", step, got, h.HighWatermark())
+				}
+			}
+			return nil
+		})
+	}
+}

@@ -1,0 +1,163 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// The controller learns a replica's directory some time after its creation, so the metadata cannot
+// prove that a replica without a log is new. A node that has had several directories therefore
+// lists them next to the metadata log, one "ID state" per line, before it opens any partition.
+const (
+	inventoryName = "odradek.log-dirs"
+	// inventoryEntriesMax is the length from which retired directories are no longer listed.
+	inventoryEntriesMax = 1024
+	inventoryBytesMax   = 1 << 20
+)
+
+// States of a directory in the inventory.
+const (
+	// dirPresent: the last startup recovered it.
+	dirPresent = "present"
+	// dirAbsent: it may hold replicas that the metadata does not assign to it.
+	dirAbsent = "absent"
+	// dirRemoved: like dirAbsent, and the broker has since registered as having lost records.
+	dirRemoved = "removed"
+	// dirRetired: it is gone, and all its replicas are accounted for.
+	dirRetired = "retired"
+)
+
+type inventoryEntry struct {
+	id    record.UUID
+	state string
+}
+
+// inventory is the list that startup has found, and the current text of the file.
+type inventory struct {
+	entries []inventoryEntry
+	text    string
+}
+
+func (s *Store) loadInventory(t *task.Task) error {
+	file, err := s.Metadata.Disk.Open(inventoryName)
+	if errors.Is(err, env.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer file.Close()
+	text := make([]byte, min(file.Size(), inventoryBytesMax))
+	if _, err := file.ReadAt(t, text, 0); err != nil {
+		return err
+	}
+	s.inventory = inventory{text: string(text)}
+	for line := range strings.Lines(s.inventory.text) {
+		name, state, _ := strings.Cut(strings.TrimSpace(line), " ")
+		id, err := kafka.ParseTopicID(name)
+		entry := inventoryEntry{record.UUID(id), state}
+		if err != nil {
+			entry = unknownEntry()
+		}
+		s.inventory.entries = append(s.inventory.entries, entry)
+	}
+	return nil
+}
+
+// unknownEntry stands for any directory that a lost or corrupt inventory may have listed.
+func unknownEntry() inventoryEntry { return inventoryEntry{state: dirAbsent} }
+
+// MarkInventoryLost records that the metadata directory is new while other directories are not.
+func (s *Store) MarkInventoryLost(t *task.Task) error {
+	return s.writeInventory(t, []inventoryEntry{unknownEntry()})
+}
+
+// updateInventory lists the current directories. settled retires the absent ones.
+func (s *Store) updateInventory(t *task.Task, settled bool) error {
+	if len(s.All) == 1 && s.inventory.text == "" {
+		return nil
+	}
+	var entries []inventoryEntry
+	for _, d := range s.Dirs {
+		if d.Recovered != nil && d.failed == nil {
+			entries = append(entries, inventoryEntry{d.ID, dirPresent})
+		}
+	}
+	for _, e := range s.inventory.entries {
+		switch d := s.DirByID(e.id); {
+		case d != nil && d.failed == nil:
+		case e.state != dirRetired && !settled && d == nil && s.unreadDir() == nil:
+			entries = append(entries, inventoryEntry{e.id, dirRemoved})
+		case e.state != dirRetired && (!settled || d != nil):
+			entries = append(entries, inventoryEntry{e.id, dirAbsent})
+		case len(entries) < inventoryEntriesMax:
+			entries = append(entries, inventoryEntry{e.id, dirRetired})
+		}
+	}
+	return s.writeInventory(t, entries)
+}
+
+func (s *Store) writeInventory(t *task.Task, entries []inventoryEntry) error {
+	var text []byte
+	for _, e := range entries {
+		text = fmt.Appendf(text, "%s %s\n", kafka.TopicID(e.id), e.state)
+	}
+	if string(text) == s.inventory.text {
+		return nil
+	}
+	err := env.ReplaceFile(t, s.Metadata.Disk, inventoryName, inventoryName+".new", text)
+	if err == nil {
+		err = s.Metadata.Disk.SyncDir(t, "")
+	}
+	if err != nil {
+		return fmt.Errorf("write %s: %w", inventoryName, err)
+	}
+	s.inventory.text = string(text)
+	return nil
+}
+
+// absentDir returns a listed directory that startup has not recovered and that is not retired.
+func (s *Store) absentDir() (record.UUID, bool) {
+	for _, e := range s.inventory.entries {
+		if e.state != dirRetired && !s.isRecovered(e.id) {
+			return e.id, true
+		}
+	}
+	return record.UUID{}, false
+}
+
+// hasNewRemoval reports whether this is the first startup after a directory was removed.
+func (s *Store) hasNewRemoval() bool {
+	return s.unreadDir() == nil && slices.ContainsFunc(s.inventory.entries,
+		func(e inventoryEntry) bool {
+			return e.state != dirRetired && e.state != dirRemoved && !s.isRecovered(e.id)
+		})
+}
+
+func (s *Store) isRecovered(id record.UUID) bool {
+	d := s.DirByID(id)
+	return d != nil && d.Recovered != nil
+}
+
+// hasReturned reports whether the node has last run without the directory.
+func (d *Dir) hasReturned() bool {
+	return slices.ContainsFunc(d.store.inventory.entries,
+		func(e inventoryEntry) bool { return e.id == d.ID && e.state != dirPresent })
+}
+
+// knowsEveryDir reports whether the previous process has maintained the inventory.
+func (s *Store) knowsEveryDir() bool {
+	return s.inventory.text != "" && !s.Metadata.Recovered.FromKafka
+}
+
+// hasEveryDir reports whether startup has recovered every directory that the node has ever used.
+func (s *Store) hasEveryDir() bool {
+	return s.knowsEveryDir() && !slices.ContainsFunc(s.inventory.entries,
+		func(e inventoryEntry) bool { return !s.isRecovered(e.id) })
+}

@@ -1,0 +1,119 @@
+package storage
+
+import (
+	"iter"
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// assignedReplica is a replica that the metadata assigns to this node.
+type assignedReplica struct {
+	*image.Partition
+	topic *image.Topic
+	id    kafka.TopicPartition
+	// dir is its directory in the metadata.
+	dir record.UUID
+}
+
+func (s *Store) replicas(now *image.Image) iter.Seq[assignedReplica] {
+	return func(yield func(assignedReplica) bool) {
+		for topic := range now.Topics() {
+			for i, p := range topic.Partitions() {
+				id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+				if slices.Contains(p.Replicas, s.Node.NodeID) &&
+					!yield(assignedReplica{p, topic, id, p.Directory(s.Node.NodeID)}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// currentCopy returns the directory with the log to use for a replica, or nil if there is none. A
+// second copy is left by an interrupted move, or on a disk that was unavailable for a while.
+func (s *Store) currentCopy(id kafka.TopicPartition, assigned record.UUID) (best *Dir) {
+	var newest *log.RecoveredLog
+	for d := range s.recovered() {
+		known, ok := d.Recovered.Find(id)
+		if !ok {
+			continue
+		}
+		if best != nil {
+			s.World.Trace.Sometimes("a partition is in two log directories", true)
+			if c := known.CompareProgress(newest); c < 0 || c == 0 && d.ID != assigned {
+				continue
+			}
+		}
+		best, newest = d, known
+	}
+	if best != nil && !newest.Adopted() && best.hasReturned() && assigned.IsAssigned() &&
+		!s.isRecovered(assigned) {
+		return nil // the replica was recreated while the disk was away
+	}
+	return best
+}
+
+// findLost keeps the replicas offline whose records may be in a failed, removed or replaced
+// directory, and then updates the inventory.
+func (s *Store) findLost(t *task.Task, now *image.Image) error {
+	unread := s.unreadDir()
+	absent, anyAbsent := s.absentDir()
+	settled := unread == nil
+	clear(s.lost)
+	for r := range s.replicas(now) {
+		_, known := s.find(r.id)
+		elsewhere := r.dir.IsAssigned() && !s.isRecovered(r.dir) ||
+			r.dir == record.LostDirectory() && known == nil
+		switch {
+		case known != nil && known.Adopted():
+		case elsewhere && unread != nil:
+			if s.lost[r.id] = unread.failed; known != nil {
+				known.Err = unread.failed // the failed directory may have a newer copy
+			}
+		case known != nil:
+		case elsewhere && r.dir.IsAssigned():
+			s.lost[r.id] = log.Missing("it is in another log directory, the one with directory.id=%s; "+
+				"mount that disk and add it to log.dirs", kafka.TopicID(r.dir))
+		case elsewhere && s.hasEveryDir():
+			// It was reported as lost while a directory was offline, but had never been created.
+		case elsewhere:
+			s.lost[r.id] = log.Missing("its log directory is gone; restore it and add it to log.dirs")
+		case unread != nil:
+			s.lost[r.id] = log.Missing("it may be in the failed log directory %s", unread.Path)
+		case anyAbsent:
+			settled = false
+			s.lost[r.id] = log.Missing("it may be in the absent log directory with directory.id=%s; "+
+				"restore that and add it to log.dirs", kafka.TopicID(absent))
+		}
+	}
+	if len(s.lost) > 0 && !s.knowsEveryDir() {
+		s.inventory.entries = append(s.inventory.entries, inventoryEntry{state: dirRetired})
+	}
+	s.World.Trace.Sometimes("a replica's log directory is unavailable at startup", len(s.lost) > 0)
+	return s.updateInventory(t, settled)
+}
+
+// unreadDir returns a directory that failed before it was recovered, or nil.
+func (s *Store) unreadDir() *Dir {
+	for _, d := range s.Dirs {
+		if d.Recovered == nil {
+			return d
+		}
+	}
+	return nil
+}
+
+// Missing returns the replicas of a standalone node whose logs Reconcile has not found.
+func (s *Store) Missing() (ids []kafka.TopicPartition) {
+	for r := range s.replicas(s.Image) {
+		if s.Located(r.id) == nil && s.RecoveryError(r.id) != nil {
+			ids = append(ids, r.id)
+		}
+	}
+	return ids
+}

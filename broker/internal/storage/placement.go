@@ -1,0 +1,55 @@
+package storage
+
+import (
+	"encoding/binary"
+	"math/bits"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+)
+
+// choose returns the online directory for a new log: the one that an operator or the metadata
+// names, unless it is full, and otherwise one chosen by free space.
+func (s *Store) choose(topic string, id kafka.TopicPartition, assigned record.UUID) *Dir {
+	if len(s.Dirs) == 1 {
+		return s.Dirs[0]
+	}
+	if s.Prefer != nil {
+		if d := s.Prefer(topic, id.Partition); d != nil && d.hasSpace() {
+			return d
+		}
+	}
+	if d := s.DirByID(assigned); d != nil && d.hasSpace() {
+		return d
+	}
+	weights := make([]uint64, len(s.Dirs))
+	for i, d := range s.Dirs {
+		if d.failed == nil {
+			weights[i] = 1 // counts only if all are full
+		}
+		if d.hasSpace() {
+			free, _ := d.Disk.Space()
+			weights[i] += uint64(min(max(free, 0), freeBytesMax))
+		}
+	}
+	return s.Dirs[spread(id, weights)]
+}
+
+// freeBytesMax keeps the sum of the weights in range on file systems that report unlimited space.
+const freeBytesMax = 1 << 52
+
+// spread maps a partition to an index, in proportion to the weights. Multiples of the golden ratio
+// cover an interval evenly, so even a few partitions of a topic land on different disks, although
+// they use no space yet and their shards do not coordinate.
+func spread(id kafka.TopicPartition, weights []uint64) (index int) {
+	const golden = 0x9e3779b97f4a7c15
+	var total uint64
+	for _, w := range weights {
+		total += w
+	}
+	point, _ := bits.Mul64((binary.BigEndian.Uint64(id.Topic[:])+uint64(id.Partition))*golden, total)
+	for ; point >= weights[index]; index++ {
+		point -= weights[index]
+	}
+	return index
+}

@@ -1,0 +1,123 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/broker/internal/shard"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+// FailUnopened takes the directories offline that the environment could not open.
+func (s *Store) FailUnopened() error {
+	for i, entry := range s.World.LogDirs {
+		if d := s.Dirs[i]; entry.Err != nil && d.isEssential() {
+			return fmt.Errorf("%w: no entry of log.dirs is usable: %w", shard.ErrLogDirectory, entry.Err)
+		} else if entry.Err != nil {
+			d.Fail(errors.New(entry.Err.Error())) // even if it is only full
+		}
+	}
+	return nil
+}
+
+// Recover recovers all directories concurrently, on shard 0.
+func (s *Store) Recover(t *task.Task) error {
+	if err := s.eachOnline(t, "recover a log directory", s.recoverDir); err != nil {
+		return err
+	}
+	for _, known := range s.Metadata.Recovered.Logs {
+		if !s.Metadata.holdsPartitions() && known.Topic != kafka.MetadataTopic {
+			return fmt.Errorf("the metadata directory %s has partitions, such as %s; add it to log.dirs",
+				s.Metadata.Path, known.Dir)
+		}
+	}
+	for from := range s.recovered() {
+		for to := range s.recovered() {
+			if l := from.Recovered.IncompleteMove(to.Recovered); l != nil {
+				return fmt.Errorf("%s may lack records that it had in %s; move it back, and move partitions "+
+					"only after a clean shutdown", to.PathOf(l.Dir), from.Path)
+			}
+		}
+	}
+	return s.loadInventory(t)
+}
+
+func (s *Store) recoverDir(t *task.Task, d *Dir) error {
+	found, err := log.Recover(t, d.Disk)
+	if err != nil {
+		return err
+	}
+	w := s.World
+	w.Trace.Sometimes("recovery discards a commit with a torn batch", len(found.TornSegments) > 0)
+	for _, name := range found.TornSegments {
+		w.Log.Warn("discarded the last commit because a batch is incomplete", "file", d.PathOf(name),
+			"remedy", "none after a power loss or kernel crash; otherwise check the disk")
+	}
+	found.CatchUp(w.Clock.Wall(), s.Node.ProducerIDExpirationMs)
+	w.Trace.Sometimes("a directory is restored from the journal", found.Restored > 0)
+	d.Recovered = found
+	return nil
+}
+
+// MetadataDirRemedy is the advice for a node that starts without its metadata directory.
+const MetadataDirRemedy = "set metadata.log.dir to the directory that has __cluster_metadata-0 " +
+	"or, if that is lost and other nodes have the metadata, to an empty directory"
+
+// CheckMetadataLog fails if the metadata log is missing and an empty one cannot replace it. A node
+// of a cluster fetches it again if the whole metadata directory is new.
+func (s *Store) CheckMetadataLog() error {
+	found := s.Metadata.Recovered
+	if _, ok := found.Find(kafka.TopicPartition{Topic: kafka.MetadataTopicID()}); ok {
+		return nil
+	}
+	for d := range s.recovered() {
+		if len(d.Recovered.Logs) > 0 && (d == s.Metadata || s.Node.Cluster == nil) {
+			return fmt.Errorf("it is missing, but %s has partitions; %s", d.Path, MetadataDirRemedy)
+		}
+	}
+	if end := found.RecoveryPoint(kafka.MetadataTopic, 0); end > 0 {
+		return fmt.Errorf("it is missing, but had records up to offset %d; restore it, or empty %s",
+			end, s.Metadata.Path)
+	}
+	return nil
+}
+
+// LastShutdown returns the broker epoch of the last shutdown if that was clean in every recovered
+// directory, and otherwise -1. incomplete is set if flushed records may be gone, because journals
+// were removed or a directory was removed or replaced.
+func (s *Store) LastShutdown() (epoch kafka.BrokerEpoch, incomplete bool) {
+	incomplete = s.hasNewRemoval()
+	var epochs []kafka.BrokerEpoch
+	for d := range s.recovered() {
+		if found := d.Recovered; d.holdsPartitions() && (found.Clean || len(found.Logs) > 0) {
+			epochs = append(epochs, d.foundEpoch())
+		}
+	}
+	if len(epochs) == 0 {
+		return -1, incomplete
+	}
+	return slices.Min(epochs), incomplete || slices.Contains(epochs, controller.UncleanEpoch)
+}
+
+// foundEpoch returns the epoch in the clean shutdown marker. Without one it returns -1, or
+// UncleanEpoch if there were no journals either.
+func (d *Dir) foundEpoch() kafka.BrokerEpoch {
+	found := d.Recovered
+	if !found.Clean && found.Journal.Run.Number == 0 && len(found.Logs) > 0 {
+		return controller.UncleanEpoch
+	}
+	return found.BrokerEpoch
+}
+
+// HasPartitions reports whether recovery has found more than the metadata log.
+func (s *Store) HasPartitions() bool {
+	logs := 0
+	for d := range s.recovered() {
+		logs += len(d.Recovered.Logs)
+	}
+	return logs > 1
+}

@@ -1,0 +1,139 @@
+package peer
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/core/wire"
+)
+
+const (
+	// SoftwareName is the client software name in a node's ApiVersions requests.
+	SoftwareName = "odradek"
+	// SoftwareTag is an empty tagged field in a node's response to such a request.
+	SoftwareTag = 10_000
+)
+
+// Software is the implementation that a peer runs.
+type Software int
+
+const (
+	// Unknown is a peer that has never been connected.
+	Unknown Software = iota
+	// Kafka is Apache Kafka, which has none of our protocol extensions.
+	Kafka
+	// Legacy is a version of Odradek without SoftwareTag. It cannot share a cluster with Kafka.
+	Legacy
+	// Odradek is this version, or a later one.
+	Odradek
+)
+
+// ErrUnsupported is wrapped by the error of a request that was not sent, because the peer supports
+// no version that can express it.
+var ErrUnsupported = errors.New("the peer does not support the request")
+
+// Software returns what the peer ran when it was last connected; see Connect.
+func (p *Peer) Software() Software { return p.software }
+
+// MaxVersion returns the highest version of an API that the peer supported when it was last
+// connected, or -1.
+func (p *Peer) MaxVersion(key int16) int16 {
+	for i := range p.apis {
+		if p.apis[i].ApiKey == key {
+			return p.apis[i].MaxVersion
+		}
+	}
+	return -1
+}
+
+// VersionFor returns the highest version, up to q's own, in which the peer accepts q.
+func (p *Peer) VersionFor(q kmsg.Request) (int16, error) {
+	version := min(q.GetVersion(), p.MaxVersion(q.Key()))
+	if needed := min(q.GetVersion(), lowestVersion(q)); version < needed {
+		return 0, fmt.Errorf("%w: %s v%d at %s", ErrUnsupported, kmsg.NameForKey(q.Key()), needed,
+			p.address)
+	}
+	return version, nil
+}
+
+// lowestVersion returns the version below which encoding would change the meaning of a request.
+func lowestVersion(request kmsg.Request) int16 {
+	switch q := request.(type) {
+	case *kmsg.VoteRequest:
+		if len(q.Topics) > 0 && len(q.Topics[0].Partitions) > 0 && q.Topics[0].Partitions[0].PreVote {
+			return 2 // it would become a binding vote
+		}
+	case *kmsg.AlterPartitionAssignmentsRequest:
+		if !q.AllowReplicationFactorChange {
+			return 1
+		}
+	case *kmsg.ProduceRequest:
+		return 13 // TopicID
+	case *kmsg.FetchRequest:
+		return 15 // ReplicaState
+	case *kmsg.AlterPartitionRequest:
+		return 3 // NewEpochISR
+	case *kmsg.AddPartitionsToTxnRequest:
+		return 4 // Transactions
+	case *kmsg.UpdateFeaturesRequest:
+		return 1 // ValidateOnly
+	}
+	return 0
+}
+
+// negotiate sends ApiVersions, and closes the connection if that fails. With identify set, the peer
+// also confirms that it is the expected node.
+func (p *Peer) negotiate(t *task.Task, c *connection, identify bool, timeout time.Duration) error {
+	done := false
+	defer func() { // also when the task is cancelled
+		if !done {
+			c.close()
+		}
+	}()
+	q := kmsg.NewPtrApiVersionsRequest()
+	q.Version, q.ClientSoftwareName, q.ClientSoftwareVersion = identityVersion, SoftwareName, "peer"
+	if identify {
+		q.ClusterID, q.NodeID = &p.clusterID, int32(p.id)
+	}
+	for {
+		response, err := c.roundTrip(t, q, timeout)
+		if err != nil {
+			return err
+		}
+		r := response.(*kmsg.ApiVersionsResponse)
+		switch code := kafka.ErrorCode(r.ErrorCode); {
+		case code == kafka.None:
+			p.apis = r.ApiKeys
+			p.software, done = p.softwareOf(r), true
+			return nil
+		case code == kafka.ErrRebootstrapRequired:
+			return p.wrongNode(t.Now(), c)
+		case code == kafka.ErrUnsupportedVersion && q.Version > 0:
+			q.Version--
+			c.expiresAt = t.Now().Plus(unverifiedLifetime)
+		default:
+			return fmt.Errorf("negotiate API versions: %w", code)
+		}
+	}
+}
+
+// softwareOf classifies the response that p.apis came from. Kafka with identityVersion differs from
+// a Legacy node in that its brokers have ShareFetch, and no listener has both Produce and Envelope.
+func (p *Peer) softwareOf(r *kmsg.ApiVersionsResponse) Software {
+	tagged := false
+	r.UnknownTags.Each(func(tag uint32, _ []byte) { tagged = tagged || tag == SoftwareTag })
+	has := func(key int16) bool { return p.MaxVersion(key) >= 0 }
+	switch {
+	case tagged:
+		return Odradek
+	case r.Version >= identityVersion && has(wire.KeyProduce) &&
+		(has(wire.KeyEnvelope) || !has(wire.KeyShareFetch)):
+		return Legacy
+	}
+	return Kafka
+}

@@ -1,0 +1,29 @@
+package quorum
+
+import (
+	"odradek/broker/peer"
+	"odradek/controller/raft"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// emulatePreVote stands in for the pre-vote of a voter that has none, such as Kafka 3.9. That voter
+// would join any election, so it counts as granting if it responds to a Fetch and is not the
+// leader. An isolated node therefore still does not raise its epoch.
+func (q *Quorum) emulatePreVote(t *task.Task, to *peer.Peer, id kafka.BrokerID, vote *raft.Vote,
+	deadline kafka.Instant) (*raft.Answer, error) {
+	fetched, err := q.exchange(t, to, &raft.Send{To: id, Request: &raft.Fetch{Epoch: vote.Epoch,
+		From: vote.Candidate, Last: vote.Last, HighWatermark: kafka.NoOffset}}, deadline)
+	if err != nil {
+		return nil, err
+	}
+	return preVoteFrom(fetched), nil
+}
+
+func preVoteFrom(fetched *raft.Answer) *raft.Answer {
+	answer := &raft.Answer{Code: fetched.Code, Epoch: fetched.Epoch, Leader: fetched.Leader}
+	if answer.Code == kafka.ErrNotLeaderOrFollower || answer.Code == kafka.ErrUnknownLeaderEpoch {
+		answer.Code, answer.Granted = kafka.None, true
+	}
+	return answer
+}

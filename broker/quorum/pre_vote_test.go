@@ -1,0 +1,22 @@
+package quorum
+
+import (
+	"testing"
+
+	"odradek/controller/raft"
+	"odradek/core/kafka"
+)
+
+func TestAFetchResponseStandsInForAPreVote(t *testing.T) {
+	for code, want := range map[kafka.ErrorCode]raft.Answer{
+		kafka.None:                     {},
+		kafka.ErrNotLeaderOrFollower:   {Granted: true},
+		kafka.ErrUnknownLeaderEpoch:    {Granted: true},
+		kafka.ErrInconsistentClusterID: {Code: kafka.ErrInconsistentClusterID},
+	} {
+		got := preVoteFrom(&raft.Answer{Code: code, Epoch: 4, Leader: 2})
+		if got.Code != want.Code || got.Granted != want.Granted || got.Epoch != 4 || got.Leader != 2 {
+			t.Errorf("%v: %+v", code, got)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package controller
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+)
+
+// Registered features that describe a node. They are never finalized.
+const (
+	// OwnFeaturePrefix begins the names of features that Apache Kafka does not have.
+	OwnFeaturePrefix = "odradek."
+	// ControllerFeature distinguishes an Odradek controller from one of Apache Kafka.
+	ControllerFeature = OwnFeaturePrefix + "controller"
+	// SlowHeartbeatFeature is registered by a broker whose heartbeat interval is too long for the
+	// default session timeout.
+	SlowHeartbeatFeature = OwnFeaturePrefix + "slow.heartbeats"
+)
+
+// RunsKafka reports whether a node's latest registration is that of Apache Kafka. A node with both
+// roles is judged as a broker, because Odradek does not replace its controller registration.
+func RunsKafka(img *image.Image, id kafka.BrokerID) bool {
+	if b := img.Broker(id); b != nil {
+		return registeredByKafka(b.Features)
+	}
+	c := img.Controller(id)
+	return c != nil && registeredByKafka(c.Features)
+}
+
+// registeredByKafka recognizes Apache Kafka by its features. An Odradek node without a feature of
+// its own is standalone and lacks kraft.version, or is older and lacks share.version.
+func registeredByKafka(features []record.Feature) bool {
+	newest := rangeOf(features, MetadataVersionFeature).Max
+	if newest == 0 || slices.ContainsFunc(features,
+		func(f record.Feature) bool { return strings.HasPrefix(f.Name, OwnFeaturePrefix) }) {
+		return false
+	}
+	return newest < ownMetadataFrom ||
+		rangeOf(features, ShareVersionFeature).Max > 0 && rangeOf(features, "kraft.version").Max > 0
+}
+
+// hasKafkaVoter reports whether Apache Kafka may become the active controller.
+func (v View) hasKafkaVoter() bool {
+	for c := range v.Image.Controllers() {
+		if RunsKafka(v.Image, c.ControllerID) && v.votes(c.ControllerID) {
+			return true
+		}
+	}
+	return false
+}
+
+// featuresOf returns the features in a registration request.
+func featuresOf(q *kmsg.BrokerRegistrationRequest) (features []record.Feature) {
+	for _, f := range q.Features {
+		features = append(features, record.Feature{Name: f.Name, Min: f.MinSupportedVersion,
+			Max: f.MaxSupportedVersion})
+	}
+	return features
+}

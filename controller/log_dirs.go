@@ -1,0 +1,161 @@
+package controller
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+)
+
+// The metadata has each broker's online log directories and each replica's directory. A replica in
+// any other directory is offline: it is never elected, and is in neither the ISR nor the ELR unless
+// it is the last one with all committed records. Source: KIP-858, KIP-1066.
+const (
+	// LogDirsFeature is registered by a broker with several log directories. It is never finalized.
+	LogDirsFeature = OwnFeaturePrefix + "log.dirs"
+	// The metadata.version levels with directory IDs (3.7-IV2) and cordoned directories (4.3-IV0).
+	directoriesFrom, cordonsFrom = 17, 30
+)
+
+// TracksDirectories reports whether the metadata records the log directory of each replica.
+func TracksDirectories(img *image.Image) bool {
+	level, _ := img.Feature(MetadataVersionFeature)
+	return level >= directoriesFrom
+}
+
+// defaultDirectory is the directory of a new replica on a broker, which may be nil.
+func defaultDirectory(b *image.Broker) record.UUID {
+	switch {
+	case b == nil || len(b.LogDirs) == 0:
+		return record.UUID{}
+	case len(b.LogDirs) == 1:
+		return b.LogDirs[0]
+	}
+	return record.UnassignedDirectory()
+}
+
+// isCordoned reports whether a broker has no directory that accepts new replicas.
+func isCordoned(b *image.Broker) bool {
+	return len(b.LogDirs) > 0 && !slices.ContainsFunc(b.LogDirs,
+		func(dir record.UUID) bool { return !slices.Contains(b.CordonedLogDirs, dir) })
+}
+
+// isSingleDir reports whether features are those of an Odradek broker with one log directory. It
+// has no offline replicas, and may be too old to send AssignReplicasToDirs.
+func isSingleDir(features []record.Feature) bool {
+	return rangeOf(features, LogDirsFeature).Max == 0 && slices.ContainsFunc(features,
+		func(f record.Feature) bool { return strings.HasPrefix(f.Name, OwnFeaturePrefix) })
+}
+
+func directoryIDs(raw [][16]byte) []record.UUID {
+	ids := make([]record.UUID, len(raw))
+	for i := range raw {
+		ids[i] = raw[i]
+	}
+	return ids
+}
+
+// hasAnyDir reports whether a broker, which may be nil, is registered with one of dirs.
+func hasAnyDir(b *image.Broker, dirs []record.UUID) bool {
+	return b != nil && slices.ContainsFunc(dirs,
+		func(dir record.UUID) bool { return slices.Contains(b.LogDirs, dir) })
+}
+
+// registerDirs returns the partition changes for a broker that registers without directories that
+// held replicas. A broker that may have other, failed directories chooses their new places itself:
+// recreating the replicas of a failed disk could fill the remaining ones.
+func (v View) registerDirs(r *record.RegisterBrokerRecord) []record.Record {
+	replaced := !hasAnyDir(v.Image.Broker(r.BrokerID), r.LogDirs)
+	if len(r.LogDirs) == 1 && (replaced || isSingleDir(r.Features)) {
+		return v.moveDirectories(r.BrokerID, r.LogDirs)
+	}
+	return v.excludeOffline(&image.Broker{ID: r.BrokerID, LogDirs: r.LogDirs})
+}
+
+// excludeOffline returns the changes for the replicas that are outside a broker's directories.
+func (v View) excludeOffline(b *image.Broker) (records []record.Record) {
+	for topic := range v.Image.Topics() {
+		for p, old := range topic.Partitions() {
+			if !isCandidate(old, b.ID) || b.HasOnlineDir(old.Directory(b.ID)) {
+				continue
+			}
+			c := v.changeOf(topic.ID, kafka.Partition(p), old)
+			c.gone, c.unclean = b.ID, v.unclean(topic)
+			c.disqualify(b.ID)
+			if change := c.record(); change != nil {
+				records = append(records, change)
+			}
+		}
+	}
+	return records
+}
+
+// changedDirs returns the change of a broker's directories that a heartbeat reports, or nil. Its
+// LogDirs is empty, but not nil, if no directory is left.
+func changedDirs(img *image.Image,
+	q *kmsg.BrokerHeartbeatRequest) *record.BrokerRegistrationChangeRecord {
+	b := img.Broker(kafka.BrokerID(q.BrokerID))
+	if b == nil || b.Epoch != kafka.BrokerEpoch(q.BrokerEpoch) {
+		return nil
+	}
+	var online, cordoned []record.UUID
+	if offline := directoryIDs(q.OfflineLogDirs); hasAnyDir(b, offline) {
+		online = slices.DeleteFunc(slices.Clone(b.LogDirs),
+			func(dir record.UUID) bool { return slices.Contains(offline, dir) })
+	}
+	level, _ := img.Feature(MetadataVersionFeature)
+	if q.CordonedLogDirs != nil && level >= cordonsFrom {
+		reported := slices.DeleteFunc(append([]record.UUID{}, b.LogDirs...),
+			func(dir record.UUID) bool { return !slices.Contains(q.CordonedLogDirs, [16]byte(dir)) })
+		if !slices.Equal(reported, b.CordonedLogDirs) {
+			cordoned = reported
+		}
+	}
+	if online == nil && cordoned == nil {
+		return nil
+	}
+	return &record.BrokerRegistrationChangeRecord{BrokerID: b.ID, BrokerEpoch: b.Epoch,
+		LogDirs: online, CordonedLogDirs: cordoned}
+}
+
+// heartbeatWithDirs handles the offline and cordoned directories of a heartbeat, and then the rest.
+func (v View) heartbeatWithDirs(s *Sessions, now kafka.Instant, q *kmsg.BrokerHeartbeatRequest) (
+	[]record.Record, *kmsg.BrokerHeartbeatResponse) {
+	change := changedDirs(v.Image, q)
+	if change == nil {
+		return v.Heartbeat(s, now, q)
+	}
+	if change.LogDirs != nil && len(change.LogDirs) == 0 { // a record cannot express this
+		fenced := *q
+		fenced.WantFence = true
+		return v.Heartbeat(s, now, &fenced)
+	}
+	// The broker's record comes last: if only some are committed, the next heartbeat adds the rest.
+	records := append(v.excludeOffline(&image.Broker{ID: change.BrokerID, LogDirs: change.LogDirs}),
+		change)
+	next := v.with(records)
+	next.Next += kafka.Offset(len(records))
+	rest, response := next.Heartbeat(s, now, q)
+	return append(records, rest...), response
+}
+
+// directory returns a replica's log directory after the change.
+func (c *partitionChange) directory(id kafka.BrokerID) record.UUID {
+	if at := slices.Index(c.replicas, id); at >= 0 && at < len(c.directories) {
+		return c.directories[at]
+	}
+	return c.old.Directory(id)
+}
+
+// addsOffline reports whether the change adds a replica in an offline directory to the ISR.
+func (c *partitionChange) addsOffline() bool {
+	return slices.ContainsFunc(c.isr, func(id kafka.BrokerID) bool {
+		b := c.view.Image.Broker(id)
+		return b != nil && !slices.Contains(c.old.ISR, id) && !b.HasOnlineDir(c.directory(id)) &&
+			!isSingleDir(b.Features)
+	})
+}

@@ -1,0 +1,91 @@
+package log
+
+import (
+	"cmp"
+
+	"odradek/core/assert"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// A node with several log directories recovers each one separately. These functions compare the
+// results, and end the use of one directory.
+
+// Adopted reports whether the directory's journal has no record of the log: Kafka has written it,
+// or an operator has copied it there.
+func (r *RecoveredLog) Adopted() bool { return !r.known }
+
+// CompareProgress orders two copies of a partition by last leader epoch, end offset and start
+// offset. The greater one has every committed record of the other. A copy of unknown extent is the
+// greatest, so that it is repaired and not replaced by an older one.
+func (r *RecoveredLog) CompareProgress(other *RecoveredLog) int {
+	switch {
+	case r.Err != nil && !r.known:
+		return 1
+	case other.Err != nil && !other.known:
+		return -1
+	}
+	a, b := r.lastEpoch(), other.lastEpoch()
+	if a != b && a != kafka.NoLeaderEpoch && b != kafka.NoLeaderEpoch {
+		return cmp.Compare(a, b)
+	}
+	return cmp.Or(cmp.Compare(r.LogEndOffset(), other.LogEndOffset()),
+		cmp.Compare(r.LogStartOffset(), other.LogStartOffset()))
+}
+
+func (r *RecoveredLog) lastEpoch() kafka.LeaderEpoch {
+	e := epochs{entries: r.state.epochs}
+	return e.at(r.LogEndOffset() - 1)
+}
+
+// IncompleteMove returns a log that an operator has moved from this directory to another one
+// without all of its records, or nil.
+func (r *Recovered) IncompleteMove(to *Recovered) *RecoveredLog {
+	for _, gone := range r.missing {
+		moved, ok := to.Find(gone.Partition)
+		if ok && !moved.known && (gone.pending() || gone.CompareProgress(moved) > 0) {
+			return moved
+		}
+	}
+	return nil
+}
+
+// Released reports whether Release has been called.
+func (r *RecoveredLog) Released() bool { return r.state == nil }
+
+// RequireRecovery makes PutAway omit the clean shutdown marker.
+func RequireRecovery(logs []Left) {
+	for i := range logs {
+		logs[i].unsure = true
+	}
+}
+
+// Abandon ends all waits for a log whose journal has failed.
+func (l *Log) Abandon() {
+	assert.That(l.Failed() != nil, "only a failed log is abandoned")
+	if !l.move.frozen { // Move.Switch may still save it
+		l.goOffline(l.Failed())
+	}
+}
+
+// Ready is journal.Journal.Ready for the log's journal. A move also makes it congested.
+func (l *Log) Ready(dataBytes int) error {
+	if l.move.paused {
+		return journal.ErrCongested
+	}
+	return l.home.Journal.Ready(dataBytes)
+}
+
+// AwaitReady is journal.Journal.AwaitReady for the log's journal.
+func (l *Log) AwaitReady(t *task.Task, dataBytes int, deadline kafka.Instant) error {
+	for {
+		if err := l.awaitMove(t, &l.move.paused, deadline); err != nil {
+			return err
+		}
+		home := l.home
+		if err := home.Journal.AwaitReady(t, dataBytes, deadline); l.home == home && !l.move.paused {
+			return err
+		}
+	}
+}

@@ -1,0 +1,116 @@
+package log
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/order"
+	"odradek/core/task"
+)
+
+// A log with appends after its last checkpoint is dirty: it keeps a file open, and recovery has to
+// rewrite and sync it. The journal asks for checkpoints by bytes, which does not bound the number
+// of such logs. A shard with many of them therefore checkpoints the least recently written.
+
+const (
+	// dirtyLogsKept is the number of dirty logs that are left to the journal.
+	dirtyLogsKept = 512
+	// idleAfterMs is the time without appends after which the others are checkpointed.
+	idleAfterMs = 30_000
+	// checkpointsPerRound limits the logs that are selected at once.
+	checkpointsPerRound = 512
+	// Concurrent checkpoints: of idle logs, and while the limit of open files is exceeded.
+	idleCheckpointsMax, urgentCheckpointsMax = 4, 32
+	// dirtyScanInterval is the pause after a round that checkpointed nothing.
+	dirtyScanInterval = time.Second
+)
+
+// dirtyLogs are the dirty logs of a shard.
+type dirtyLogs struct {
+	// logs may also have logs that were checkpointed or closed since the last round.
+	logs      []*Log
+	kept      int
+	idleAfter time.Duration
+	running   bool
+	// overLimit is notified when logs has more entries than files may be open.
+	overLimit task.Signal
+}
+
+// markDirty is called for every append.
+func (l *Log) markDirty() {
+	h, d := l.home, &l.home.dirty
+	if l.appendedAt = h.Loop.Now(); l.listedDirty {
+		return
+	}
+	l.listedDirty, d.logs = true, append(d.logs, l)
+	if !d.running && len(d.logs) > d.kept {
+		d.running = true
+		h.Loop.Spawn("checkpoint idle logs", h.checkpointDirty)
+	} else if len(d.logs) == h.files.most+1 {
+		d.overLimit.Notify()
+	}
+}
+
+func (l *Log) isDirty() bool { return l.failed == nil && l.durable.offset < l.logEndOffset }
+
+// checkpointDirty runs until few dirty logs remain.
+func (h *Home) checkpointDirty(t *task.Task) {
+	d := &h.dirty
+	defer func() { d.running = false }()
+	for h.Journal.Failed() == nil {
+		d.logs = slices.DeleteFunc(d.logs, func(l *Log) bool {
+			l.listedDirty = l.isDirty()
+			return !l.listedDirty
+		})
+		if len(d.logs) <= d.kept {
+			return
+		}
+		if due, width := h.dueLogs(t.Now()); !h.checkpointEach(t, due, width) {
+			// Reaching the deadline is the usual case.
+			_ = d.overLimit.Wait(t, t.Now().Plus(dirtyScanInterval), "dirty logs to become idle")
+		}
+	}
+}
+
+// dueLogs selects the logs of a round, and how many to checkpoint concurrently.
+func (h *Home) dueLogs(now kafka.Instant) (due []*Log, width int) {
+	d := &h.dirty
+	count, width := len(d.logs)-d.kept, idleCheckpointsMax
+	urgent := h.files.most > 0 && len(d.logs) > h.files.most
+	if urgent {
+		width = urgentCheckpointsMax
+	}
+	for _, l := range d.logs {
+		if urgent || now.Since(l.appendedAt) >= d.idleAfter {
+			due = append(due, l)
+		}
+	}
+	order.SortStable(due, func(a, b *Log) int { return cmp.Compare(a.appendedAt, b.appendedAt) })
+	h.sometimes("idle logs are checkpointed", !urgent && len(due) > 0)
+	h.sometimes("logs are checkpointed to close their files", urgent)
+	return due[:min(len(due), count, checkpointsPerRound)], width
+}
+
+// checkpointEach reports whether it checkpointed any log. It skips logs while the journal is
+// congested or the disk is full.
+func (h *Home) checkpointEach(t *task.Task, logs []*Log, width int) (progress bool) {
+	task.Each(t, "checkpoint a log", len(logs), width, func(t *task.Task, i int) {
+		l := logs[i]
+		if !l.isDirty() || h.Journal.Ready(l.stateSize) != nil {
+			return
+		}
+		if err := l.Checkpoint(t); err == nil {
+			progress = true
+		} else if !errors.Is(err, env.ErrNoSpace) || errors.Is(err, env.ErrIO) {
+			h.Journal.Fail(err)
+		}
+	})
+	if progress {
+		h.files.looks = 2 * len(h.files.segments) // their files can now be closed
+	}
+	return progress
+}

@@ -1,0 +1,135 @@
+package log
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// A log moves to another disk by copying its files while it is in use (move_copy.go), and then
+// switching to the copy with appends paused (move_switch.go). The Log value stays the same.
+//
+//	step                                     after a crash
+//	---------------------------------------  -------------------------------------------
+//	copy to <dir>.move<unique>-delete        the source; the copy is a leftover
+//	pause appends, copy the rest, sync       the same
+//	commit a State in the target's journal   the same
+//	rename the copy to <dir>, sync           two equal logs; the caller keeps the source
+//	commit a Delete in the source's journal  the target
+//	resume appends
+//
+// The name of an incomplete copy makes Apache Kafka and older versions delete it, too.
+const (
+	moveInfix    = ".move"
+	futureSuffix = "-future"
+)
+
+// Move is the move of one log. Call Copy until little is left, then Switch, and always End.
+type Move struct {
+	log            *Log
+	source, target *Home
+	// dir is the directory of the copy, and copies has the progress of its segments.
+	dir    string
+	copies []*segmentCopy
+	buffer []byte
+}
+
+// moveState is what a log knows about its move.
+type moveState struct {
+	// copying suspends compaction, which would replace the files that are copied.
+	copying bool
+	// frozen defers every change of the log, and paused only appends. resumed signals their end.
+	frozen, paused bool
+	resumed        task.Signal
+	// departed is set from the Delete entry until the log has its new journal.
+	departed bool
+}
+
+// NewMove creates the directory for a copy of the log in another home of the same shard. A log may
+// have several moves, of which only one is between Copy and End.
+func (l *Log) NewMove(target *Home) (*Move, error) {
+	topic := l.topic
+	suffix := fmt.Sprintf("-%d%s%x%s", l.partition.Partition, moveInfix, target.Journal.Unique(),
+		deleteSuffix)
+	if space := env.NameBytesMax - len(suffix); len(topic) > space {
+		// The name must sort after the log's own, or readDeleted would discard that log.
+		topic = topic[:space-1] + "~"
+	}
+	m := &Move{log: l, target: target, dir: topic + suffix}
+	if err := target.Disk.MakeDir(m.dir); err != nil {
+		return nil, m.targetError(err)
+	}
+	return m, nil
+}
+
+// ParseMoveDir parses the directory name of an incomplete copy. future is set for a future replica
+// of Apache Kafka; the others are among Recovered.Leftovers.
+func ParseMoveDir(name string) (topic string, partition kafka.Partition, future, ok bool) {
+	dot := strings.LastIndexByte(name, '.')
+	if dot < 0 {
+		return "", 0, false, false
+	}
+	topic, partition, ok = parseDirName(name[:dot])
+	future = strings.HasSuffix(name, futureSuffix)
+	ours := strings.HasPrefix(name[dot:], moveInfix) && strings.HasSuffix(name, deleteSuffix)
+	return topic, partition, future, ok && (future || ours)
+}
+
+// Progress returns the bytes of batches that have been copied, and an estimate of the number of
+// offsets that are left.
+func (m *Move) Progress() (bytes, lag int64) {
+	for _, c := range m.copies {
+		if s := c.segment; m.isCurrent(c) && s.size > 0 {
+			bytes += c.copied[0]
+			lag -= int64(s.next-s.base) * min(c.copied[0], s.size) / s.size
+		}
+	}
+	for _, s := range m.log.chain.segments {
+		if s.size > 0 {
+			lag += int64(s.next - s.base)
+		}
+	}
+	return bytes, lag
+}
+
+// End resumes appends and compaction, and removes the copy unless the log has switched to it.
+func (m *Move) End(t *task.Task) {
+	if l := m.log; m.source != nil {
+		l.move.copying, l.move.paused = false, false
+		l.move.resumed.Broadcast()
+		l.notifyChange()
+	}
+	if m.dir == "" || m.target.Journal.Failed() != nil {
+		return
+	}
+	err := RemoveLeftover(t, m.target.Disk, m.dir)
+	if err == nil {
+		err = m.target.Disk.SyncDir(t, "")
+	}
+	_ = m.targetError(err) // the next startup removes what is left
+}
+
+// targetError returns the result of an operation on the target, and fails that disk if necessary.
+func (m *Move) targetError(err error) error {
+	if errors.Is(err, env.ErrIO) {
+		m.target.Journal.Fail(err)
+	}
+	return err
+}
+
+// Paused reports whether a move makes appends fail with journal.ErrCongested.
+func (l *Log) Paused() bool { return l.move.paused }
+
+// awaitMove waits while a flag of moveState is set.
+func (l *Log) awaitMove(t *task.Task, flag *bool, deadline kafka.Instant) error {
+	for *flag {
+		if err := l.move.resumed.Wait(t, deadline, "a log to switch disks"); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,212 @@
+package log
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// stepsPerSync limits the unsynced data of a copy, which would delay the target's commits.
+const stepsPerSync = 32
+
+// segmentCopy is the progress of one segment. Its files only grow until rewrites changes.
+type segmentCopy struct {
+	segment  *segment
+	rewrites int
+	// copied has the durable length of each of the segment's contents; created, whether it has a file.
+	copied      [4]int64
+	created     [4]bool
+	hasSnapshot bool
+}
+
+// content is one file of a segment: stored bytes in the file, followed by pending ones in memory.
+type content struct {
+	name, suffix string
+	stored       int64
+	pending      []byte
+}
+
+func (c content) size() int64 { return c.stored + int64(len(c.pending)) }
+
+func (s *segment) contents() [4]content {
+	of := func(x *index, suffix string) content {
+		return content{x.name, suffix, int64(x.stored * x.entrySize), slices.Clone(x.pending)}
+	}
+	return [4]content{{name: s.name, suffix: logSuffix, stored: s.size - s.waiting},
+		of(&s.offsets.index, indexSuffix), of(&s.times.index, timeIndexSuffix),
+		of(&s.aborted.index, transactionIndexSuffix)}
+}
+
+// Copy brings the copy up to date, apart from changes during the call, and syncs it. It reads
+// stepBytes at a time, and then calls pace, which may wait or end the call with an error.
+//
+// ErrInterrupted means that the log is being truncated or compacted. Copy may be called again after
+// any error.
+func (m *Move) Copy(t *task.Task, stepBytes int, pace func(bytes int64) error) error {
+	l := m.log
+	m.source, l.move.copying = l.home, true
+	m.buffer = slices.Grow(m.buffer[:0], stepBytes)[:stepBytes]
+	if err := m.check(); err != nil {
+		return err
+	}
+	if err := l.ensureDirectory(); err != nil {
+		return l.writeFailed(err)
+	}
+	if err := m.copySegments(t, pace); err != nil {
+		return err
+	}
+	l.maintenance.acquire(t)
+	defer l.maintenance.release()
+	return m.syncSource(t)
+}
+
+// check returns why the move cannot continue now.
+func (m *Move) check() error {
+	l := m.log
+	err := cmp.Or(l.Failed(), m.target.Journal.Failed())
+	if err == nil && (l.compaction.running || l.compaction.forbidden > 0) {
+		return ErrInterrupted
+	}
+	return err
+}
+
+// syncSource reveals failed writebacks, after which reads may have returned old data. The
+// maintenance lock is held.
+func (m *Move) syncSource(t *task.Task) error {
+	if err := m.check(); err != nil {
+		return err
+	}
+	err := m.log.chain.sync(t)
+	if errors.Is(err, env.ErrIO) {
+		m.source.Journal.Fail(err)
+	}
+	return err
+}
+
+// isCurrent reports whether the log still has the bytes that were copied.
+func (m *Move) isCurrent(c *segmentCopy) bool {
+	chain, s := &m.log.chain, c.segment
+	return s.rewrites == c.rewrites && chain.segments[chain.find(s.base)] == s
+}
+
+func (m *Move) copySegments(t *task.Task, pace func(int64) error) error {
+	if err := m.planCopies(); err != nil {
+		return err
+	}
+	for _, c := range m.copies {
+		err := m.copySegment(t, c, pace)
+		if err != nil && m.isCurrent(c) { // otherwise its files may be gone
+			return cmp.Or(m.check(), err)
+		}
+	}
+	return nil
+}
+
+// planCopies removes the files of outdated copies, and lists one copy for each segment.
+func (m *Move) planCopies() error {
+	current := map[*segment]*segmentCopy{}
+	for _, c := range m.copies {
+		m.source.sometimes("a copied segment is truncated or deleted", !m.isCurrent(c))
+		if m.isCurrent(c) {
+			current[c.segment] = c
+			continue
+		}
+		for _, suffix := range []string{logSuffix, indexSuffix, timeIndexSuffix,
+			transactionIndexSuffix, snapshotSuffix} {
+			if err := removeIfThere(m.target.Disk, fileName(m.dir, c.segment.base, suffix)); err != nil {
+				return m.targetError(err)
+			}
+		}
+	}
+	m.copies = nil
+	for _, s := range m.log.chain.segments {
+		m.copies = append(m.copies, cmp.Or(current[s], &segmentCopy{segment: s, rewrites: s.rewrites}))
+	}
+	return nil
+}
+
+func (m *Move) copySegment(t *task.Task, c *segmentCopy, pace func(int64) error) error {
+	if err := m.check(); err != nil || !m.isCurrent(c) {
+		return err
+	}
+	for i, from := range c.segment.contents() {
+		if from.size() == c.copied[i] && (c.created[i] || from.suffix == transactionIndexSuffix) {
+			continue
+		}
+		to, err := createOrOpen(m.target.Disk, fileName(m.dir, c.segment.base, from.suffix))
+		if err != nil {
+			return m.targetError(err)
+		}
+		err = m.copyContent(t, from, to, &c.copied[i], pace)
+		// Also after an error: the kernel may forget a failed writeback once the file is closed.
+		if err = errors.Join(err, m.targetError(errors.Join(to.Sync(t), to.Close()))); err != nil {
+			return err
+		}
+		c.created[i] = true
+	}
+	return m.copySnapshot(t, c)
+}
+
+// copyContent appends what a file lacks, and advances its length, at.
+func (m *Move) copyContent(t *task.Task, from content, to env.File, at *int64,
+	pace func(int64) error) error {
+	file, err := m.source.Disk.Open(from.name)
+	if err == nil {
+		defer file.Close()
+	} else if *at < from.stored {
+		return err
+	}
+	for step := 1; *at < from.size(); step++ {
+		data := from.pending[max(*at-from.stored, 0):]
+		if *at < from.stored {
+			data = m.buffer[:min(int64(len(m.buffer)), from.stored-*at)]
+			if n, err := file.ReadAt(t, data, kafka.Position(*at)); err != nil || n < len(data) {
+				return fmt.Errorf("read %s at %d: %w", from.name, *at, cmp.Or(err, ErrCorrupt))
+			}
+		}
+		if m.target.Disk.Full() {
+			return env.ErrNoSpace
+		}
+		err := to.WriteAt(data, kafka.Position(*at))
+		if err == nil && step%stepsPerSync == 0 {
+			err = to.Sync(t)
+		}
+		if err != nil {
+			return m.targetError(err)
+		}
+		to.StartWriteback(kafka.Position(*at), int64(len(data)))
+		*at += int64(len(data))
+		if err := pace(int64(len(data))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// copySnapshot copies the producer snapshot at the start of a segment, if there is one.
+func (m *Move) copySnapshot(t *task.Task, c *segmentCopy) error {
+	if c.hasSnapshot {
+		return nil
+	}
+	l, base := m.log, c.segment.base
+	data, err := readWhole(t, m.source.Disk, fileName(l.chain.dir, base, snapshotSuffix),
+		snapshotBytesMax)
+	for _, pending := range l.snapshots {
+		if pending.offset == base {
+			data, err = pending.bytes, nil
+		}
+	}
+	if errors.Is(err, env.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	err = replaceFile(t, m.target.Disk, fileName(m.dir, base, snapshotSuffix), data)
+	c.hasSnapshot = err == nil
+	return m.targetError(err)
+}

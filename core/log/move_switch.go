@@ -1,0 +1,209 @@
+package log
+
+import (
+	"errors"
+	"slices"
+
+	"odradek/core/assert"
+	"odradek/core/env"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// Switch completes the copy and makes the log use it. After an error the log stays where it was,
+// and Copy and Switch may be called again. The leader epoch must not change during the call.
+//
+// After success, appends stay paused until End. If the source's journal has failed by then, the
+// old log may reappear at the next startup, so the caller must first record which one counts.
+func (m *Move) Switch(t *task.Task) error {
+	l := m.log
+	l.maintenance.acquire(t)
+	if err := m.check(); err != nil {
+		l.maintenance.release()
+		return err
+	}
+	l.move.frozen, l.move.paused = true, true
+	a := m.newArrival()
+	err := m.completeCopy(t)
+	l.maintenance.release() // a commit may have to wait for a checkpoint of this log
+	if err == nil {
+		err = m.source.Journal.Await(t, m.source.Journal.Appended(), kafka.Never)
+	}
+	if err == nil {
+		err = m.commit(t, a)
+	}
+	l.move.frozen, l.move.paused = false, err == nil
+	l.move.resumed.Broadcast()
+	if l.Failed() != nil {
+		l.Abandon()
+	} else if l.logStartOffset > a.start {
+		l.moveStart(l.logStartOffset) // DeleteRecords has deferred this
+	}
+	return err
+}
+
+// completeCopy makes the copy of a frozen log complete and durable.
+func (m *Move) completeCopy(t *task.Task) error {
+	l, disk := m.log, m.target.Disk
+	if err := m.syncSource(t); err != nil {
+		return err
+	}
+	if err := m.copySegments(t, func(int64) error { return nil }); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(m.copies, func(c *segmentCopy) bool { return !m.isCurrent(c) }) {
+		return ErrInterrupted // the scrubber has corrected an index
+	}
+	err := replaceFile(t, disk, m.dir+"/"+epochsName, l.epochs.encode())
+	if err == nil {
+		err = replaceFile(t, disk, m.dir+"/"+metadataName, encodeMetadata(l.partition.Topic))
+	}
+	if _, absent := disk.List(l.chain.dir); err == nil && !errors.Is(absent, env.ErrNotExist) {
+		err = disk.Rename(l.chain.dir, l.uniqueName(straySuffix))
+	}
+	for _, dir := range []string{m.dir, ""} {
+		if err == nil {
+			err = disk.SyncDir(t, dir)
+		}
+	}
+	return m.targetError(err)
+}
+
+// arrival is a log's first State in the target's journal, and owns it until the log has switched.
+type arrival struct {
+	log         *Log
+	writer      *journal.Writer
+	incarnation uint64
+	synced      journal.Sequence
+	start       kafka.Offset
+	encoded     []byte
+}
+
+func (m *Move) newArrival() *arrival {
+	l, j := m.log, m.target.Journal
+	a := &arrival{log: l, incarnation: j.Unique(), synced: j.Appended(), start: l.logStartOffset}
+	s := l.state()
+	s.incarnation, s.syncedSequence, s.durable = a.incarnation, a.synced, l.pointNow()
+	s.deferred, s.aborted = false, nil
+	for i, one := range l.chain.segments {
+		s.segments[i] = one.state()
+	}
+	a.encoded, a.writer = s.encode(nil), j.NewWriter(l.partition, a)
+	return a
+}
+
+// Flushed implements journal.Owner.
+func (a *arrival) Flushed(end kafka.Offset) {
+	if a.log.writer == a.writer {
+		a.log.Flushed(end)
+	}
+}
+
+// Checkpoint implements journal.Owner.
+func (a *arrival) Checkpoint(t *task.Task) error {
+	if a.log.writer == a.writer {
+		return a.log.Checkpoint(t)
+	}
+	if a.encoded != nil {
+		mark := a.writer.Mark()
+		a.writer.Append(journal.State, 0, 0, a.encoded, 0)
+		a.writer.Forget(mark)
+	}
+	return nil
+}
+
+// bury appends the deletion of a log.
+func bury(w *journal.Writer, incarnation uint64) journal.Sequence {
+	deletion := w.Append(journal.Delete, kafka.Offset(incarnation), 0, nil, 0)
+	w.Bury(kafka.Offset(incarnation))
+	return deletion
+}
+
+// commit creates the log in the target, and then deletes it in the source.
+func (m *Move) commit(t *task.Task, a *arrival) error {
+	l, target := m.log, m.target
+	if err := target.Journal.AwaitReadyForSwap(t, len(a.encoded)); err != nil {
+		return err
+	}
+	err := target.Journal.Await(t, a.writer.Append(journal.State, 0, 0, a.encoded, 0), kafka.Never)
+	if err == nil {
+		err = m.targetError(target.Disk.Rename(m.dir, l.chain.dir))
+	}
+	if err != nil {
+		a.encoded = nil
+		bury(a.writer, a.incarnation)
+		return err
+	}
+	if err := target.Disk.SyncDir(t, ""); err != nil {
+		target.Journal.Fail(err)
+	}
+	l.maintenance.acquire(t) // a running checkpoint would append a State after the Delete
+	l.maintenance.release()
+	if err := target.Journal.Failed(); err != nil {
+		return err
+	}
+	l.move.departed = true
+	deletion := bury(l.writer, l.incarnation)
+	_ = m.source.Journal.Await(t, deletion, kafka.Never) // see Switch for a failure
+	obsolete := l.uniqueName(deleteSuffix)
+	m.switchSegments()
+	m.switchJournal(a)
+	m.removeSource(obsolete)
+	m.dir, m.copies, l.move.departed = "", nil, false
+	return nil
+}
+
+// switchSegments replaces the segments by their copies. Current readers keep the old files open.
+func (m *Move) switchSegments() {
+	l := m.log
+	next := newChain(m.target.files, l.chain.dir)
+	for i, old := range l.chain.segments {
+		assert.That(m.copies[i].copied[0] == old.size, "a log switches to a complete copy")
+		s := newSegment(next.disk, next.dir, old.base)
+		s.restore(old.state())
+		s.jitter, s.corrupt = old.jitter, slices.Clone(old.corrupt)
+		for _, c := range s.corrupt {
+			c.segment = s
+		}
+		next.segments = append(next.segments, s)
+	}
+	_ = l.chain.close() // the files are obsolete
+	for i, one := range l.doomed {
+		_ = one.segment.retire() // the same
+		l.doomed[i] = doomedSegment{segment: one.segment, replaced: true}
+	}
+	l.chain, l.cold = next, coldRange{}
+	l.snapshots, l.snapshotAt, l.recentlyAborted = nil, kafka.NoOffset, nil
+}
+
+// switchJournal replaces everything that refers to the source's journal.
+func (m *Move) switchJournal(a *arrival) {
+	l, dirty := m.log, &m.source.dirty
+	dirty.logs = slices.DeleteFunc(dirty.logs, func(other *Log) bool { return other == l })
+	l.home, l.writer, l.incarnation, l.listedDirty = m.target, a.writer, a.incarnation, false
+	l.syncedSequence, l.durable = a.synced, l.pointNow()
+	l.bypass, l.stateSize, a.encoded = bypass{base: l.durable.base}, len(a.encoded), nil
+	assert.That(len(l.movedStarts) == 0, "a log switches after its entries are committed")
+}
+
+// removeSource renames the old directory, and removes it in the background.
+func (m *Move) removeSource(obsolete string) {
+	source := m.source
+	if source.Journal.Failed() != nil {
+		return
+	}
+	if err := source.Disk.Rename(m.log.chain.dir, obsolete); err != nil {
+		source.Journal.Fail(err)
+		return
+	}
+	source.Loop.Spawn("remove "+obsolete, func(t *task.Task) {
+		err := source.Disk.SyncDir(t, "")
+		if err == nil {
+			err = RemoveLeftover(t, source.Disk, obsolete)
+		}
+		if errors.Is(err, env.ErrIO) {
+			source.Journal.Fail(err)
+		}
+	})
+}

@@ -1,0 +1,132 @@
+package log
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+)
+
+// A commit writes its frame while it syncs the segments of its large batches, so a crash can leave
+// a complete last frame without those batches. Recovery reads them to decide:
+//
+//	the batch                                  cause        the commit
+//	is intact                                               is replayed
+//	is cut short, or has new blank sectors     torn write   is discarded: it was not acknowledged
+//	is invalid in any other way                corruption   is replayed; see corruption.go
+//
+// An appended sector that did not reach the device reads as zeros. Records can contain zeros too,
+// so the journal entry has the number of blank sectors in the original batch.
+
+const (
+	// sectorBytes is the smallest unit that a device writes atomically.
+	sectorBytes = 512
+	// unsyncedHeaderSize is the data size of a journal.UnsyncedHeader entry: the batch header, then
+	// the result of blankSectors as a little-endian uint32.
+	unsyncedHeaderSize = batch.HeaderSize + 4
+)
+
+// blankSectors counts the sectors in which b, stored at position, has only zeros.
+func blankSectors(b []byte, position kafka.Position) (count uint32) {
+	var zeros [sectorBytes]byte
+	for n := sectorBytes - int(position%sectorBytes); len(b) > 0; n = sectorBytes {
+		n = min(n, len(b))
+		if b[0] == 0 && bytes.Equal(b[:n], zeros[:n]) {
+			count++
+		}
+		b = b[n:]
+	}
+	return count
+}
+
+// lastCommits are the commits that a crash may have interrupted, at most one per shard.
+type lastCommits struct {
+	entries    []journal.Entry
+	tornShards []int
+}
+
+// hold saves an entry that is in doubt until resolveCommits.
+func (c *lastCommits) hold(e journal.Entry) {
+	e.Data = bytes.Clone(e.Data)
+	c.entries = append(c.entries, e)
+}
+
+// discards reports whether an entry is part of a torn commit.
+func (c *lastCommits) discards(e *journal.Entry) bool {
+	return e.InDoubt && slices.Contains(c.tornShards, e.Shard)
+}
+
+// resolveCommits finds the torn commits and surveys the entries of the others.
+func (r *recovery) resolveCommits() error {
+	for _, e := range r.last.entries {
+		l, _ := r.logs.Get(e.Log)
+		if e.Kind != journal.UnsyncedHeader || l == nil || l.Dir == "" || r.last.discards(&e) {
+			continue
+		}
+		name := fileName(l.Dir, e.Base, logSuffix)
+		torn, err := r.resolveBatch(l, name, &e)
+		if err != nil {
+			return fmt.Errorf("check the last commit to %s: %w", name, err)
+		}
+		if torn {
+			r.last.tornShards = append(r.last.tornShards, e.Shard)
+			r.found.TornSegments = append(r.found.TornSegments, name)
+		}
+	}
+	for _, e := range r.last.entries {
+		if r.last.discards(&e) {
+			continue
+		}
+		e.InDoubt = false
+		if err := r.survey(e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// resolveBatch reports whether the batch of an UnsyncedHeader entry is torn, and makes it durable
+// if it is intact. Damage that a crash cannot cause is left for replay and verification to report.
+func (r *recovery) resolveBatch(l *RecoveredLog, name string, e *journal.Entry) (bool, error) {
+	header, size, err := headerOf(e)
+	if err != nil {
+		return false, err
+	}
+	file, err := r.disk.Open(name)
+	if errors.Is(err, env.ErrNotExist) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	defer func() { _ = file.Close() }() // Sync reports write errors
+	if file.Size() < int64(e.Position)+size {
+		return file.Size() >= l.syncedBytes(), nil
+	}
+	b := make(batch.Batch, size)
+	if _, err := file.ReadAt(r.task, b, e.Position); err != nil {
+		return false, err
+	}
+	if !bytes.HasPrefix(b, header) || b.Check() != nil {
+		return blankSectors(b, e.Position) > binary.LittleEndian.Uint32(e.Data[len(header):]), nil
+	}
+	// After a failed sync, the cached pages are clean although the device does not have them.
+	if err := file.WriteAt(b, e.Position); err != nil {
+		return false, err
+	}
+	return false, file.Sync(r.task)
+}
+
+// syncedBytes is the size that the segment with the durable point has at least after a crash.
+func (r *RecoveredLog) syncedBytes() int64 {
+	if r.bypassed > r.state.syncedSequence {
+		return r.bypassedTo
+	}
+	return r.state.durable.position
+}

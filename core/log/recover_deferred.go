@@ -1,0 +1,80 @@
+package log
+
+import (
+	"errors"
+	"fmt"
+
+	"odradek/core/env"
+	"odradek/core/journal"
+)
+
+// A crash can leave any part of a deferred log's directory, or none. Recovery creates the missing
+// files, and then replays the journal as for any other log.
+
+// unhide returns the State in an entry that lastStates hid from older versions, and any other entry
+// unchanged.
+func unhide(e journal.Entry) journal.Entry {
+	if e.Kind == journal.Nothing && len(e.Data) > 0 {
+		e.Kind = journal.State
+	}
+	return e
+}
+
+func (r *RecoveredLog) isDeferred() bool { return r.state.deferred && !r.deleted }
+
+// deferredOwner returns the deferred log that has a directory name, or nil.
+func (r *recovery) deferredOwner(dir string) *RecoveredLog {
+	if r.deferred == nil {
+		r.deferred = map[string]*RecoveredLog{}
+		for id, l := range r.logs.Entries() {
+			if l.isDeferred() {
+				r.deferred[DirName(l.state.topic, id.Partition)] = l
+			}
+		}
+	}
+	return r.deferred[dir]
+}
+
+// restoreDeferred prepares the deferred logs for replay. One that was never written needs no I/O.
+func (r *recovery) restoreDeferred() error {
+	for id, l := range r.logs.Entries() {
+		if !l.isDeferred() {
+			continue
+		}
+		exists := l.Dir != ""
+		if !exists {
+			l.Topic, l.Dir = l.state.topic, DirName(l.state.topic, id.Partition)
+		}
+		if l.absent = !exists && !l.pending(); l.absent {
+			continue
+		}
+		if err := r.restoreDirectory(l, exists); err != nil {
+			return fmt.Errorf("restore %s from the journal: %w", l.Dir, err)
+		}
+		r.found.Restored++
+	}
+	return nil
+}
+
+func (r *recovery) restoreDirectory(l *RecoveredLog, exists bool) error {
+	if !exists {
+		if err := r.disk.MakeDir(l.Dir); errors.Is(err, env.ErrExist) {
+			return fmt.Errorf("%w; it belongs to another topic, so move it away", err)
+		} else if err != nil {
+			return err
+		}
+	}
+	// Rewrite even an intact file: after a failed sync it may exist only in the page cache.
+	if err := writeMetadata(r.disk, l.Dir, l.Partition.Topic); err != nil {
+		return err
+	}
+	file, err := createOrOpen(r.disk, fileName(l.Dir, 0, logSuffix))
+	if err == nil {
+		err = file.Close()
+	}
+	if err != nil {
+		return err
+	}
+	l.listing = nil
+	return nil
+}

@@ -1,0 +1,85 @@
+package log
+
+import (
+	"odradek/core/env"
+	"odradek/core/task"
+)
+
+// Recovery checks an idle log against its State using only its topic ID and its file sizes. It
+// reads those for all directories concurrently, which matters most with a cold page cache.
+
+const (
+	// inspectedPerCall is the number of directories in one call of Inspect.
+	inspectedPerCall = 64
+	// inspectionsMax limits the concurrent calls.
+	inspectionsMax = 32
+)
+
+// inspector is implemented by a disk that can read directories on other threads, as diskio's does.
+type inspector interface {
+	// Inspect returns the entries of each directory, and the contents of one small file in it. The
+	// entries are nil for a directory in which either could not be read.
+	Inspect(t *task.Task, dirs []string, file string) (entries [][]env.Entry, contents [][]byte)
+}
+
+// inspection is what was read of a partition directory.
+type inspection struct {
+	listing  files
+	metadata []byte
+}
+
+// inspect reads the partition directories among entries. It omits those that fail, for which the
+// caller repeats the reads and handles the error.
+func (r *recovery) inspect(entries []env.Entry) map[string]inspection {
+	var dirs []string
+	for _, entry := range entries {
+		if _, _, ok := parseDirName(entry.Name); ok && entry.Dir {
+			dirs = append(dirs, entry.Name)
+		}
+	}
+	disk, ok := r.disk.(inspector)
+	perCall := inspectedPerCall
+	if !ok {
+		disk, perCall = plainInspector{r.disk}, 2
+	}
+	found := make(map[string]inspection, len(dirs))
+	calls := (len(dirs) + perCall - 1) / perCall
+	task.Each(r.task, "inspect directories", calls, inspectionsMax, func(t *task.Task, call int) {
+		part := dirs[call*perCall : min((call+1)*perCall, len(dirs))]
+		listings, contents := disk.Inspect(t, part, metadataName)
+		for i, dir := range part {
+			if listings[i] != nil {
+				found[dir] = inspection{listings[i], contents[i]}
+			}
+		}
+	})
+	return found
+}
+
+// plainInspector implements inspector with the methods of any disk.
+type plainInspector struct{ env.Disk }
+
+// Inspect implements inspector.
+func (d plainInspector) Inspect(
+	t *task.Task, dirs []string, file string,
+) ([][]env.Entry, [][]byte) {
+	entries, contents := make([][]env.Entry, len(dirs)), make([][]byte, len(dirs))
+	for i, dir := range dirs {
+		text, err := readWhole(t, d, dir+"/"+file, textBytesMax)
+		if err != nil {
+			continue
+		}
+		if listing, err := d.List(dir); err == nil {
+			entries[i], contents[i] = listing, text
+		}
+	}
+	return entries, contents
+}
+
+// currentFiles lists a log's directory, unless it is unchanged since its inspection.
+func (r *recovery) currentFiles(l *RecoveredLog) (files, error) {
+	if l.listing != nil && l.chain == nil {
+		return l.listing, nil
+	}
+	return r.listFiles(l.Dir)
+}

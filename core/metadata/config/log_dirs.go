@@ -1,0 +1,68 @@
+package config
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Settings of a node with several directories.
+const (
+	MetadataLogDir         = "metadata.log.dir"
+	LogDirFailureTimeoutMs = "log.dir.failure.timeout.ms"
+	// AlterLogDirsRate is read with Layers.DynamicNumber.
+	AlterLogDirsRate = "replica.alter.log.dirs.io.max.bytes.per.second"
+)
+
+// logDirsMax limits the entries of log.dirs. Each has a journal per shard.
+const logDirsMax = 128
+
+func logDirDefinitions() []Definition {
+	return []Definition{
+		{Name: LogDirFailureTimeoutMs, Type: Long, Default: "30000", Importance: Low, check: least(1),
+			Doc: "How long in milliseconds a broker may try to report a failed log directory to the" +
+				" controller. It then stops, so that its partitions get new leaders."},
+		{Name: MetadataLogDir, Type: String, Unset: true, Importance: High,
+			Doc: "The directory of the metadata log. Defaults to the first of log.dirs. The node stops" +
+				" if this directory fails."},
+	}
+}
+
+// Directories returns every directory of the node once, starting with that of the metadata log.
+func (n *Node) Directories() []string {
+	others := slices.DeleteFunc(slices.Clone(n.LogDirs), func(d string) bool { return d == n.LogDir })
+	return append([]string{n.LogDir}, others...)
+}
+
+// logDirs returns the values of Node.LogDir and Node.LogDirs.
+func (l Layers) logDirs() (metadata string, data []string, err error) {
+	name := LogDirs
+	value, _, ok := l.BrokerValue(LogDirs)
+	if !ok || value == "" {
+		name = LogDir
+		value, _, _ = l.BrokerValue(LogDir)
+	}
+	data = splitList(value)
+	if len(data) == 0 || len(data) > logDirsMax || slices.Contains(data, "") {
+		return "", nil, invalid(name, value,
+			fmt.Sprintf("expected 1 to %d directories, separated by commas", logDirsMax))
+	}
+	metadata, _, _ = l.BrokerValue(MetadataLogDir)
+	if metadata = strings.TrimSpace(metadata); metadata == "" {
+		metadata = data[0]
+	}
+	if !l.Roles().Broker { // a controller has no other log
+		return metadata, []string{metadata}, nil
+	}
+	for i, dir := range data {
+		same := func(other string) bool { return path.Clean(other) == path.Clean(dir) }
+		if slices.ContainsFunc(data[:i], same) {
+			return "", nil, invalid(name, value, dir+" is listed twice")
+		}
+		if same(metadata) {
+			metadata = dir
+		}
+	}
+	return metadata, data, nil
+}

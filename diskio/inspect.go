@@ -1,0 +1,51 @@
+package diskio
+
+import (
+	"bytes"
+
+	"golang.org/x/sys/unix"
+
+	"odradek/core/env"
+	"odradek/core/task"
+)
+
+// inspectedBytesMax limits the size of the file that Inspect reads.
+const inspectedBytesMax = 256
+
+// Inspect lists several directories and reads one small file in each, on a worker. The entries are
+// nil for a directory in which either failed or the file is too large; List and Open report why.
+func (d *Disk) Inspect(t *task.Task, dirs []string, file string) ([][]env.Entry, [][]byte) {
+	entries, contents := make([][]env.Entry, len(dirs)), make([][]byte, len(dirs))
+	if checkName(file) != nil {
+		return entries, contents
+	}
+	// This fails only if the job never starts.
+	_ = d.directory.onWorker(t, "directories to be read", func(*worker) error {
+		for i, dir := range dirs {
+			fd, err := d.openDir(dir)
+			if err != nil {
+				continue
+			}
+			text, ok := readSmall(fd, file)
+			if listing, err := d.listAndClose(fd, dir); err == nil && ok {
+				entries[i], contents[i] = listing, text
+			}
+		}
+		return nil
+	})
+	return entries, contents
+}
+
+func readSmall(dir int, name string) (contents []byte, ok bool) {
+	fd, err := openConfined(dir, name, unix.O_RDONLY)
+	if err != nil {
+		return nil, false
+	}
+	var buffer [inspectedBytesMax + 1]byte
+	n, err := unix.Read(fd, buffer[:])
+	_ = unix.Close(fd) // read-only
+	if err != nil || n > inspectedBytesMax {
+		return nil, false
+	}
+	return bytes.Clone(buffer[:n]), true
+}

@@ -1,0 +1,8 @@
+// Package migration checks whether Odradek can replace or join the nodes of an Apache Kafka
+// cluster. It uses the settings tables, feature ranges and loaders of a starting node.
+//
+// What it must never do: change the cluster, write or lock a file, open a listener, print, or put a
+// secret in a finding.
+//
+// Read check.go first. The page is docs/migration.md.
+package migration

@@ -1,0 +1,50 @@
+package gateway
+
+// Admin manages topics and looks up offsets. Results are in the order of the arguments. If any
+// element fails, the call fails; every call is safe to repeat.
+type Admin interface {
+	// CountBrokers returns the number of live brokers.
+	CountBrokers() (int, error)
+	// DescribeTopics never creates a topic. One that does not exist, or that the responding broker
+	// has not learned of yet, has no partitions.
+	DescribeTopics(names []string) ([]Topic, error)
+	// ListTopics returns all topics but the brokers' internal ones, sorted by name.
+	ListTopics() ([]Topic, error)
+	// CreateTopics creates the topics that do not exist, and leaves the others unchanged.
+	CreateTopics(topics []TopicSpec) error
+	// ListOffsets returns a boundary of each partition.
+	ListOffsets(boundary Boundary, partitions []TopicPartition) ([]int64, error)
+	// DeleteRecords deletes the records before each offset.
+	DeleteRecords(before []Offset) error
+	// FetchOffsets returns a group's committed offsets, or NoOffset. While an open transaction has
+	// an offset for one of the partitions, it fails with a retriable error (KIP-447).
+	FetchOffsets(group string, partitions []TopicPartition) ([]Offset, error)
+}
+
+// Topic describes a topic.
+type Topic struct {
+	Name       string
+	ID         [16]byte // changes when the topic is deleted and created again
+	Partitions int32
+}
+
+// TopicSpec is a topic to create.
+type TopicSpec struct {
+	Name              string
+	Partitions        int32
+	ReplicationFactor int16 // 0 or -1 selects the broker's default
+	Configs           []TopicConfig
+}
+
+// TopicConfig is a topic setting, such as cleanup.policy.
+type TopicConfig struct{ Name, Value string }
+
+// Boundary selects the offset that ListOffsets returns.
+type Boundary int
+
+// The boundaries of a partition, in ascending order.
+const (
+	LogStartOffset   Boundary = iota // the first offset that has not been deleted
+	LastStableOffset                 // the start of the first open transaction, or HighWatermark
+	HighWatermark                    // the end of the replicated log, with open transactions
+)

@@ -1,0 +1,252 @@
+package franz
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/gateway"
+)
+
+// The protocol's isolation level read_committed, and ListOffsets' special timestamps.
+const (
+	readCommitted     = 1
+	latestTimestamp   = -1
+	earliestTimestamp = -2
+)
+
+// CountBrokers implements gateway.Admin.
+func (g *Gateway) CountBrokers() (count int, err error) {
+	err = g.call("list brokers", func(ctx context.Context) error {
+		response, err := metadataRequest(nil).RequestWith(ctx, g.admin)
+		if err == nil {
+			count = len(response.Brokers)
+		}
+		return err
+	})
+	return count, err
+}
+
+// DescribeTopics implements gateway.Admin.
+func (g *Gateway) DescribeTopics(names []string) ([]gateway.Topic, error) {
+	found := map[string]gateway.Topic{}
+	err := g.call("describe topics", func(ctx context.Context) error {
+		response, err := metadataRequest(names).RequestWith(ctx, g.admin)
+		if err != nil {
+			return err
+		}
+		for _, t := range response.Topics {
+			name := text(t.Topic)
+			if t.ErrorCode != 0 && t.ErrorCode != kerr.UnknownTopicOrPartition.Code {
+				return fmt.Errorf("%s: %w", name, gateway.CodeError(t.ErrorCode))
+			}
+			found[name] = gateway.Topic{Name: name, ID: t.TopicID, Partitions: int32(len(t.Partitions))}
+		}
+		return nil
+	})
+	return inOrder(names, found, err)
+}
+
+// ListTopics implements gateway.Admin.
+func (g *Gateway) ListTopics() (topics []gateway.Topic, err error) {
+	err = g.call("list topics", func(ctx context.Context) error {
+		response, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, g.admin)
+		if err != nil {
+			return err
+		}
+		for _, t := range response.Topics {
+			if !t.IsInternal {
+				topics = append(topics, gateway.Topic{
+					Name: text(t.Topic), ID: t.TopicID, Partitions: int32(len(t.Partitions))})
+			}
+		}
+		return nil
+	})
+	slices.SortFunc(topics, func(a, b gateway.Topic) int { return cmp.Compare(a.Name, b.Name) })
+	return topics, err
+}
+
+// CreateTopics implements gateway.Admin.
+func (g *Gateway) CreateTopics(topics []gateway.TopicSpec) error {
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.TimeoutMillis = int32(g.callTimeout.Milliseconds())
+	for _, spec := range topics {
+		t := kmsg.CreateTopicsRequestTopic{Topic: spec.Name, NumPartitions: spec.Partitions,
+			ReplicationFactor: cmp.Or(spec.ReplicationFactor, -1)}
+		for _, c := range spec.Configs {
+			t.Configs = append(t.Configs,
+				kmsg.CreateTopicsRequestTopicConfig{Name: c.Name, Value: &c.Value})
+		}
+		request.Topics = append(request.Topics, t)
+	}
+	return g.call("create topics", func(ctx context.Context) error {
+		response, err := request.RequestWith(ctx, g.admin)
+		if err != nil {
+			return err
+		}
+		for _, t := range response.Topics {
+			if t.ErrorCode != 0 && t.ErrorCode != kerr.TopicAlreadyExists.Code {
+				return fmt.Errorf("%s: %w %s",
+					t.Topic, gateway.CodeError(t.ErrorCode), text(t.ErrorMessage))
+			}
+		}
+		return nil
+	})
+}
+
+// ListOffsets implements gateway.Admin.
+func (g *Gateway) ListOffsets(
+	boundary gateway.Boundary, partitions []gateway.TopicPartition,
+) ([]int64, error) {
+	if len(partitions) == 0 {
+		return nil, nil
+	}
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.TimeoutMillis = 1000 // kgo adds this to its own timeout; only remote storage needs it
+	timestamp := int64(latestTimestamp)
+	switch boundary {
+	case gateway.LogStartOffset:
+		timestamp = earliestTimestamp
+	case gateway.LastStableOffset:
+		request.IsolationLevel = readCommitted
+	}
+	for topic, indexes := range partitionsByTopic(partitions) {
+		t := kmsg.ListOffsetsRequestTopic{Topic: topic}
+		for _, index := range indexes {
+			p := kmsg.NewListOffsetsRequestTopicPartition()
+			p.Partition, p.Timestamp = index, timestamp
+			t.Partitions = append(t.Partitions, p)
+		}
+		request.Topics = append(request.Topics, t)
+	}
+	found := map[gateway.TopicPartition]int64{}
+	err := g.call("list offsets", func(ctx context.Context) (err error) {
+		for _, shard := range g.admin.RequestSharded(ctx, request) {
+			if shard.Err != nil {
+				t := shard.Req.(*kmsg.ListOffsetsRequest).Topics[0]
+				return partitionError{at(t.Topic, t.Partitions[0].Partition), shard.Err}
+			}
+			for _, t := range shard.Resp.(*kmsg.ListOffsetsResponse).Topics {
+				for _, p := range t.Partitions {
+					err = cmp.Or(err, partitionCode(t.Topic, p.Partition, p.ErrorCode))
+					found[at(t.Topic, p.Partition)] = p.Offset
+				}
+			}
+		}
+		return err
+	})
+	return inOrder(partitions, found, err)
+}
+
+// DeleteRecords implements gateway.Admin. It does not retry and waits only briefly for followers:
+// deleting is never urgent, and the caller has records to process.
+func (g *Gateway) DeleteRecords(before []gateway.Offset) error {
+	if len(before) == 0 {
+		return nil
+	}
+	request := &kmsg.DeleteRecordsRequest{TimeoutMillis: 1000}
+	for topic, offsets := range offsetsByTopic(before) {
+		t := kmsg.DeleteRecordsRequestTopic{Topic: topic}
+		for _, o := range offsets {
+			t.Partitions = append(t.Partitions,
+				kmsg.DeleteRecordsRequestTopicPartition{Partition: o.Partition, Offset: o.Offset})
+		}
+		request.Topics = append(request.Topics, t)
+	}
+	ctx, cancel := context.WithTimeout(g.ctx, g.callTimeout/4)
+	defer cancel()
+	response, err := request.RequestWith(ctx, g.admin)
+	if err == nil {
+		for _, t := range response.Topics {
+			for _, p := range t.Partitions {
+				err = cmp.Or(err, partitionCode(t.Topic, p.Partition, p.ErrorCode))
+			}
+		}
+	}
+	return g.wrap("delete records", classify(err))
+}
+
+// FetchOffsets implements gateway.Admin.
+func (g *Gateway) FetchOffsets(
+	group string, partitions []gateway.TopicPartition,
+) ([]gateway.Offset, error) {
+	if len(partitions) == 0 {
+		return nil, nil
+	}
+	found := map[gateway.TopicPartition]gateway.Offset{}
+	err := g.call("fetch offsets of group "+group, func(ctx context.Context) error {
+		request := &kmsg.OffsetFetchRequest{Group: group, RequireStable: true}
+		for topic, indexes := range partitionsByTopic(partitions) {
+			request.Topics = append(request.Topics,
+				kmsg.OffsetFetchRequestTopic{Topic: topic, Partitions: indexes})
+		}
+		response, err := request.RequestWith(ctx, g.admin)
+		if err != nil {
+			return err
+		}
+		err = gateway.CodeError(response.ErrorCode)
+		for _, t := range response.Topics {
+			for _, p := range t.Partitions {
+				err = cmp.Or(err, partitionCode(t.Topic, p.Partition, p.ErrorCode))
+				key := at(t.Topic, p.Partition)
+				found[key] = gateway.Offset{
+					TopicPartition: key, Offset: p.Offset, Metadata: text(p.Metadata)}
+			}
+		}
+		return err
+	})
+	return inOrder(partitions, found, err)
+}
+
+// inOrder returns the results of a call in the order of its arguments, unless it failed.
+func inOrder[K comparable, V any](keys []K, found map[K]V, err error) ([]V, error) {
+	if err != nil {
+		return nil, err
+	}
+	values := make([]V, len(keys))
+	for i, key := range keys {
+		var ok bool
+		if values[i], ok = found[key]; !ok {
+			return nil, fmt.Errorf("the broker's response omits %v", key)
+		}
+	}
+	return values, nil
+}
+
+// partitionsByTopic also removes duplicates, which brokers reject.
+func partitionsByTopic(partitions []gateway.TopicPartition) map[string][]int32 {
+	topics, seen := map[string][]int32{}, map[gateway.TopicPartition]bool{}
+	for _, p := range partitions {
+		if !seen[p] {
+			topics[p.Topic], seen[p] = append(topics[p.Topic], p.Partition), true
+		}
+	}
+	return topics
+}
+
+func offsetsByTopic(offsets []gateway.Offset) map[string][]gateway.Offset {
+	topics := map[string][]gateway.Offset{}
+	for _, o := range offsets {
+		topics[o.Topic] = append(topics[o.Topic], o)
+	}
+	return topics
+}
+
+// text converts a nullable string of the protocol, and nullable is its inverse.
+func text(s *string) string {
+	if s == nil {
+		return ""
+	}
+	return *s
+}
+
+func nullable(s string) *string {
+	if s == "" {
+		return nil
+	}
+	return &s
+}

@@ -1,0 +1,201 @@
+package franz
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/internal/gateway"
+)
+
+const (
+	defaultFetchBytesMax     = 4 << 20
+	defaultPartitionBytesMax = 1 << 20
+	// completionsMax is how many responses can wait for Poll without blocking their goroutines.
+	completionsMax = 64
+	noLeader       = -1
+)
+
+// reader keeps fetched data encoded until Poll returns it. Each request runs on a goroutine that
+// hands its completion back to Poll, so only the reader's owner touches its state.
+type reader struct {
+	gateway *Gateway
+	config  gateway.ReaderConfig
+	client  *kgo.Client
+
+	ctx         context.Context
+	cancel      context.CancelFunc
+	requests    sync.WaitGroup
+	completions chan func()
+
+	cursors  map[gateway.TopicPartition]*cursor
+	ordered  []*cursor      // in the order of assignment
+	fetching map[int32]bool // by broker ID
+	fetches  int64          // counts the fetch responses
+
+	lookingUp   bool
+	lastLookup  time.Time
+	lastWarning time.Time
+	err         error // permanent
+
+	decoder decoder
+	batches []gateway.Batch
+}
+
+// cursor is the state of one assignment of a partition. Assign replaces it, so a response to an
+// earlier request changes nothing that is still in use.
+type cursor struct {
+	gateway.TopicPartition
+	position         int64
+	lastStableOffset int64 // -1 until the first fetch
+	paused           bool
+	err              error // permanent
+
+	topicID             [16]byte
+	leader, leaderEpoch int32
+	missingSince        time.Time
+
+	fetching bool
+	servedAt int64                            // reader.fetches when it last received data
+	fetched  kmsg.FetchResponseTopicPartition // what Poll has not returned yet
+	partial  *batch.Records                   // the position in the first batch, or nil
+}
+
+// NewReader implements gateway.Gateway.
+func (g *Gateway) NewReader(config gateway.ReaderConfig) (gateway.Reader, error) {
+	client, err := g.newClient()
+	if err != nil {
+		return nil, err
+	}
+	config.FetchBytesMax = cmp.Or(config.FetchBytesMax, defaultFetchBytesMax)
+	config.PartitionBytesMax = cmp.Or(config.PartitionBytesMax, defaultPartitionBytesMax)
+	r := &reader{gateway: g, config: config, client: client,
+		completions: make(chan func(), completionsMax),
+		cursors:     map[gateway.TopicPartition]*cursor{}, fetching: map[int32]bool{},
+		decoder: decoder{decompressor: kgo.DefaultDecompressor()}}
+	r.ctx, r.cancel = context.WithCancel(g.ctx)
+	return r, nil
+}
+
+func (r *reader) Assign(p gateway.TopicPartition, offset int64) {
+	r.Unassign(p)
+	c := &cursor{TopicPartition: p, position: offset, lastStableOffset: -1, leader: noLeader}
+	r.cursors[p], r.ordered = c, append(r.ordered, c)
+	r.lastLookup = time.Time{}
+}
+
+func (r *reader) Unassign(p gateway.TopicPartition) {
+	if c := r.cursors[p]; c != nil {
+		delete(r.cursors, p)
+		r.ordered = slices.DeleteFunc(r.ordered, func(other *cursor) bool { return other == c })
+	}
+}
+
+func (r *reader) Pause(p gateway.TopicPartition) {
+	if c := r.cursors[p]; c != nil {
+		c.paused = true
+	}
+}
+
+func (r *reader) Resume(p gateway.TopicPartition) {
+	if c := r.cursors[p]; c != nil {
+		c.paused = false
+	}
+}
+
+func (r *reader) Lag(p gateway.TopicPartition) (int64, bool) {
+	c := r.cursors[p]
+	if c == nil || c.lastStableOffset < 0 {
+		return 0, false
+	}
+	return max(c.lastStableOffset-c.position, 0), true
+}
+
+func (r *reader) Poll(timeout time.Duration) ([]gateway.Batch, error) {
+	r.advance()
+	if len(r.batches) == 0 && timeout > 0 {
+		select {
+		case complete := <-r.completions:
+			complete()
+		case <-time.After(min(timeout, metadataInterval)):
+		case <-r.ctx.Done():
+		}
+		r.advance()
+	}
+	if err := r.gateway.wrap("fetch", r.err); err != nil {
+		return nil, err
+	}
+	return r.batches, nil
+}
+
+func (r *reader) Close() {
+	r.cancel()
+	r.client.Close()
+	r.requests.Wait()
+}
+
+// advance applies responses, decodes the next batches and sends the requests that are due.
+func (r *reader) advance() {
+	for len(r.completions) > 0 {
+		(<-r.completions)()
+	}
+	r.batches = r.batches[:0]
+	r.decoder.reset()
+	for _, c := range r.ordered {
+		if c.paused || !c.buffered() && c.err == nil {
+			continue
+		}
+		batch := gateway.Batch{TopicPartition: c.TopicPartition}
+		if c.err != nil {
+			batch.Err = partitionError{c.TopicPartition, c.err}
+		} else {
+			batch.Records = r.decoder.decode(c)
+		}
+		batch.Next = c.position
+		r.batches = append(r.batches, batch)
+	}
+	for _, batch := range r.batches {
+		if batch.Err != nil {
+			r.Unassign(batch.TopicPartition)
+		}
+	}
+	r.lookUpLeaders()
+	r.startFetches()
+}
+
+// send sends a request in the background. A later Poll calls complete, with nil after a failure.
+func (r *reader) send(to kmsg.Requestor, request kmsg.Request, complete func(kmsg.Response)) {
+	r.requests.Go(func() {
+		response, err := to.Request(r.ctx, request)
+		completion := func() {
+			if err != nil {
+				response = nil
+				r.requestFailed(classify(err))
+			}
+			complete(response)
+		}
+		select {
+		case r.completions <- completion:
+		case <-r.ctx.Done():
+		}
+	})
+}
+
+func (r *reader) requestFailed(err error) {
+	const warningInterval = 30 * time.Second
+	if !gateway.Retriable(err) {
+		r.err = err
+	} else if time.Since(r.lastWarning) > warningInterval && r.ctx.Err() == nil {
+		r.lastWarning = time.Now()
+		r.gateway.logger.Warn("fetch failed and will be retried; check the brokers, and on a slow "+
+			"network raise kgo.RequestTimeoutOverhead", "error", err)
+	}
+}
+
+func (c *cursor) buffered() bool { return len(c.fetched.RecordBatches) > 0 }

@@ -1,0 +1,164 @@
+package franz
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/gateway"
+)
+
+const (
+	// sendBytesMax bounds the memory of a producer's unacknowledged records, give or take a chunk.
+	sendBytesMax = 8 << 20
+	// chunkBytes is the size at which a chunk is full.
+	chunkBytes = 64 << 10
+	// recordOverhead approximates what kgo needs per record besides its bytes.
+	recordOverhead = 256
+	// sendRecordsMax follows from the above. As kgo's limit, it keeps kgo itself from blocking.
+	sendRecordsMax = 2 * sendBytesMax / recordOverhead
+)
+
+// sendBuffer copies records into recycled chunks and passes them to kgo, so that sending does not
+// allocate. After the first failure it drops all records.
+type sendBuffer struct {
+	client   *kgo.Client
+	timeout  time.Duration
+	bytesMax int
+	failure  atomic.Pointer[error]
+
+	current      *chunk
+	sealedBytes  int         // of the chunks that have not been received from acknowledged
+	acknowledged chan *chunk // has capacity for every chunk
+
+	// kgo's callbacks, which run one at a time, own these until a flush succeeds.
+	ranges []gateway.Range // at most one per record batch
+}
+
+// chunk holds consecutive records until all are acknowledged.
+type chunk struct {
+	records  []kgo.Record
+	data     []byte
+	size     int
+	callback func(*kgo.Record, error)
+	// pending falls with each callback and rises by len(records) when the chunk is sealed, so it
+	// returns to zero exactly once.
+	pending atomic.Int32
+}
+
+func newSendBuffer(client *kgo.Client, config gateway.ProducerConfig) *sendBuffer {
+	b := &sendBuffer{client: client, timeout: config.Timeout,
+		bytesMax:     min(cmp.Or(config.BufferBytes, sendBytesMax), sendBytesMax),
+		acknowledged: make(chan *chunk, sendBytesMax/chunkBytes+1)}
+	b.current = b.newChunk()
+	return b
+}
+
+func (b *sendBuffer) send(p gateway.TopicPartition, r *gateway.Record) {
+	if b.failure.Load() != nil {
+		return
+	}
+	c := b.current
+	c.records = c.records[:len(c.records)+1]
+	out := &c.records[len(c.records)-1]
+	out.Topic, out.Partition, out.Timestamp = p.Topic, p.Partition, time.UnixMilli(r.Timestamp)
+	out.Key, out.Value, out.Headers = c.copy(r.Key), c.copy(r.Value), out.Headers[:0]
+	for _, h := range r.Headers {
+		out.Headers = append(out.Headers, kgo.RecordHeader{Key: h.Key, Value: c.copy(h.Value)})
+		c.size += len(h.Key)
+	}
+	b.client.Produce(context.Background(), out, c.callback)
+	if c.size += recordOverhead; c.size >= chunkBytes {
+		b.sealedBytes += c.size
+		b.addPending(c, int32(len(c.records)))
+		b.current = b.nextChunk()
+	}
+}
+
+// flush waits for all records, and returns the end offsets written since takeRanges.
+func (b *sendBuffer) flush(ctx context.Context) ([]gateway.Offset, error) {
+	if b.failure.Load() == nil && b.client.Flush(ctx) != nil {
+		b.failTimeout()
+	}
+	if err := b.failure.Load(); err != nil {
+		return nil, *err
+	}
+	var ends []gateway.Offset
+	for _, r := range b.ranges {
+		ends = append(ends, gateway.Offset{TopicPartition: r.TopicPartition, Offset: r.End})
+	}
+	slices.SortFunc(ends, func(a, b gateway.Offset) int {
+		return cmp.Or(a.Compare(b.TopicPartition), cmp.Compare(b.Offset, a.Offset))
+	})
+	return slices.CompactFunc(ends,
+		func(a, b gateway.Offset) bool { return a.TopicPartition == b.TopicPartition }), nil
+}
+
+// takeRanges may only follow a successful flush.
+func (b *sendBuffer) takeRanges() (ranges []gateway.Range) {
+	ranges, b.ranges = b.ranges, nil
+	return ranges
+}
+
+func (b *sendBuffer) fail(err error) { b.failure.CompareAndSwap(nil, &err) }
+
+func (b *sendBuffer) failTimeout() {
+	b.fail(errors.New("records were not acknowledged within " + b.timeout.String()))
+}
+
+// nextChunk returns an empty chunk, waiting while the buffer is full. It returns nil on a timeout.
+func (b *sendBuffer) nextChunk() *chunk {
+	for b.sealedBytes >= b.bytesMax || len(b.acknowledged) > 0 {
+		select {
+		case c := <-b.acknowledged:
+			b.sealedBytes -= c.size
+			if b.sealedBytes < b.bytesMax && c.size < 2*chunkBytes {
+				c.records, c.data, c.size = c.records[:0], c.data[:0], 0
+				return c
+			}
+		case <-time.After(b.timeout):
+			b.failTimeout()
+			return nil
+		}
+	}
+	return b.newChunk()
+}
+
+func (b *sendBuffer) newChunk() *chunk {
+	c := &chunk{records: make([]kgo.Record, 0, chunkBytes/recordOverhead), data: []byte{}}
+	c.callback = func(r *kgo.Record, err error) {
+		b.recordResult(at(r.Topic, r.Partition), r.Offset, err)
+		b.addPending(c, -1)
+	}
+	return c
+}
+
+func (b *sendBuffer) recordResult(p gateway.TopicPartition, offset int64, err error) {
+	if err != nil {
+		b.fail(partitionError{p, classify(err)})
+		return
+	}
+	b.ranges = gateway.AppendOffset(b.ranges, p, offset)
+}
+
+func (b *sendBuffer) addPending(c *chunk, delta int32) {
+	if c.pending.Add(delta) == 0 {
+		b.acknowledged <- c
+	}
+}
+
+// copy keeps null and empty apart. When data grows, earlier records keep the old array.
+func (c *chunk) copy(bytes []byte) []byte {
+	if bytes == nil {
+		return nil
+	}
+	start := len(c.data)
+	c.data = append(c.data, bytes...)
+	c.size += len(bytes)
+	return slices.Clip(c.data[start:])
+}

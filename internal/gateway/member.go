@@ -1,0 +1,71 @@
+package gateway
+
+import "time"
+
+// Member is a member of a group that uses the classic protocol. Between joins it sends heartbeats
+// in the background, also while its owner is blocked in another call.
+type Member interface {
+	// Join joins or rejoins the group, and blocks until the rebalance has completed. Commit first:
+	// the previous generation ends here. After a retriable error, call Join again.
+	//
+	// To request a rebalance, call Join with changed metadata. With unchanged metadata, and for a
+	// restarted static member, the coordinator may return the current assignment instead.
+	Join(metadata []byte) (Assignment, error)
+	// Status returns what the heartbeats have found, without blocking. If neither Status nor Join
+	// is called for RebalanceTimeout, heartbeats may stop, so that a hung process is replaced.
+	Status() MemberStatus
+	// Leave stops the heartbeats and makes one brief attempt to leave the group, also for a
+	// static member and after an interrupted Join. The member cannot join again.
+	Leave()
+}
+
+// MemberConfig configures a Member. Only InstanceID is optional.
+type MemberConfig struct {
+	Group      string
+	InstanceID string // makes the member static (KIP-345)
+	// ProtocolType and Protocol are the same for all members. With the type "consumer", tools show
+	// the group's lag, and metadata and assignments must be in the consumer protocol's format.
+	ProtocolType, Protocol string
+
+	SessionTimeout    time.Duration
+	RebalanceTimeout  time.Duration
+	HeartbeatInterval time.Duration
+
+	// Assign runs inside the leader's Join, and may use the Gateway. It receives the members sorted
+	// by ID and returns their assignments in that order. Join returns its error.
+	Assign func(members []MemberMetadata) ([][]byte, error)
+}
+
+// MemberMetadata is what one member passed to Join.
+type MemberMetadata struct {
+	MemberID, InstanceID string
+	Metadata             []byte
+}
+
+// Generation identifies a member in one generation of its group. It fences offset commits.
+type Generation struct {
+	Group, MemberID, InstanceID string
+	ID                          int32
+}
+
+// Assignment is the result of a rebalance.
+type Assignment struct {
+	// Generation is the new generation. Unless its ID follows the previous one and the member ID is
+	// unchanged, another member may have owned this member's work in between.
+	Generation Generation
+	Leader     bool
+	Data       []byte // from the leader's Assign
+}
+
+// MemberStatus is a member's view of its group. Every status but Stable calls for a Join.
+type MemberStatus int
+
+const (
+	// Lost means that the member has no valid generation: it has not joined, its last Join failed,
+	// or the coordinator rejected a heartbeat. If the cause is permanent, Join returns it.
+	Lost MemberStatus = iota
+	// Stable means that no rebalance is known. The coordinator may be unreachable.
+	Stable
+	// Rebalancing means that the group is waiting for this member, which can still commit.
+	Rebalancing
+)

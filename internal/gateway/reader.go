@@ -1,0 +1,49 @@
+package gateway
+
+import "time"
+
+// Reader reads explicit partitions with the isolation level read_committed. Only Poll blocks.
+type Reader interface {
+	// Assign starts to read a partition at an offset, which is not negative. If the partition is
+	// already assigned, Assign drops its prefetched records and resumes it.
+	Assign(p TopicPartition, offset int64)
+	// Unassign stops reading a partition, if it is assigned.
+	Unassign(p TopicPartition)
+	// Pause excludes an assigned partition from Poll. Repeating it is cheap.
+	Pause(p TopicPartition)
+	// Resume undoes Pause. Repeating it is cheap.
+	Resume(p TopicPartition)
+	// Poll returns at most one batch per partition. If there is none, it waits up to timeout, and
+	// may return early. Fetching continues between calls, so a timeout of 0 makes progress too.
+	//
+	// The batches and their Records slices are valid until the next Poll. Keys, values and headers
+	// are never overwritten, but retaining one retains its whole fetch response.
+	//
+	// An unreachable broker is not an error. Poll fails only with ErrStopped or a permanent error.
+	Poll(timeout time.Duration) ([]Batch, error)
+	// Lag returns the distance from the position that Poll has reached to the latest known last
+	// stable offset. It becomes known some polls after Assign, also for an empty partition.
+	Lag(p TopicPartition) (lag int64, known bool)
+	// Close releases the reader's connections and buffers.
+	Close()
+}
+
+// ReaderConfig configures a Reader. Zero values select the implementation's defaults.
+type ReaderConfig struct {
+	// FetchBytesMax and PartitionBytesMax bound a fetch response and one partition's share of it,
+	// except that one record batch always fits. A reader prefetches one response per broker.
+	FetchBytesMax, PartitionBytesMax int32
+}
+
+// Batch is the progress of one partition.
+type Batch struct {
+	TopicPartition
+	// Records are committed records in offset order. There are none if only Next has advanced.
+	Records []Record
+	// Next is the position after this batch. It passes transaction markers, aborted records and
+	// compacted offsets, so it eventually reaches the last stable offset.
+	Next int64
+	// Err is a permanent error of this partition, such as ErrOffsetOutOfRange or ErrUnknownTopic.
+	// The batch then has no records, and the partition has been unassigned.
+	Err error
+}

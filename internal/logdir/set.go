@@ -1,0 +1,121 @@
+package logdir
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/diskio"
+)
+
+// Set is the locked directories of a node.
+type Set struct {
+	// Opened starts with the directory of the metadata log.
+	Opened []*diskio.Directory
+	// data is log.dirs without the disks, or nil if the node has one directory.
+	data []env.LogDir
+}
+
+// OpenAll creates and locks a node's directories. They share the limit on open files. A directory
+// that cannot be opened is left offline, unless it is locked, holds the metadata log, or is the
+// last of log.dirs.
+func OpenAll(ctx context.Context, node *config.Node,
+	options func(path string) diskio.Options) (*Set, error) {
+	if err := CheckOverlap(node); err != nil {
+		return nil, err
+	}
+	s, files, failed := &Set{}, new(atomic.Int64), map[string]error{}
+	for _, path := range node.Directories() {
+		o := options(path)
+		o.OpenFiles = files
+		directory, err := Open(ctx, path, o)
+		if err == nil {
+			s.Opened = append(s.Opened, directory)
+			continue
+		}
+		failed[path] = err
+		if path == node.LogDir || errors.Is(err, ErrLocked) || len(failed) == len(node.LogDirs) {
+			s.Abandon()
+			return nil, err
+		}
+	}
+	if len(node.Directories()) > 1 {
+		for _, path := range node.LogDirs {
+			s.data = append(s.data, env.LogDir{Path: path, Err: failed[path]})
+		}
+	}
+	return s, nil
+}
+
+// ImportStartOffsets calls ImportLinkedStartOffsets for each directory. An error takes a directory
+// offline, and is returned only for that of the metadata log.
+func (s *Set) ImportStartOffsets() error {
+	for i, d := range s.Opened {
+		if err := ImportLinkedStartOffsets(d.Path()); err != nil {
+			err = fmt.Errorf("import the log start offsets of linked partitions: %w", err)
+			if i == 0 {
+				return err
+			}
+			s.data[s.indexOf(d)].Err = err
+		}
+	}
+	return nil
+}
+
+// indexOf returns a directory's position in s.data, or -1.
+func (s *Set) indexOf(d *diskio.Directory) int {
+	return slices.IndexFunc(s.data, func(l env.LogDir) bool { return l.Path == d.Path() })
+}
+
+// Close releases the locks.
+func (s *Set) Close() {
+	for _, d := range s.Opened {
+		_ = d.Close() // everything that matters has been synced
+	}
+}
+
+// Abandon is Close after a failed startup. It removes what OpenAll has created.
+func (s *Set) Abandon() {
+	for _, d := range slices.Backward(s.Opened) {
+		_ = d.Abandon() // the startup error matters more
+	}
+}
+
+// Disks are one shard's handles for a Set. The embedded one is that of the metadata log.
+type Disks struct {
+	*diskio.Disk
+	all  []*diskio.Disk
+	data []env.LogDir
+}
+
+// Disks opens a shard's handles. Call it on the shard's thread.
+func (s *Set) Disks(r diskio.Reactor) (*Disks, error) {
+	disks := &Disks{data: slices.Clone(s.data)}
+	for _, d := range s.Opened {
+		disk, err := d.Disk(r)
+		if err != nil {
+			disks.Close()
+			return nil, err
+		}
+		disks.all = append(disks.all, disk)
+		if i := s.indexOf(d); i >= 0 && s.data[i].Err == nil {
+			disks.data[i].Disk = disk
+		}
+	}
+	disks.Disk = disks.all[0]
+	return disks, nil
+}
+
+// Install sets the directories of the shard's world.
+func (d *Disks) Install(w *env.World) { w.Disk, w.LogDirs = d.Disk, d.data }
+
+// Close closes all handles.
+func (d *Disks) Close() {
+	for _, disk := range d.all {
+		disk.Close()
+	}
+}

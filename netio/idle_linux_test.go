@@ -1,0 +1,27 @@
+//go:build !portable
+
+package netio
+
+import (
+	"testing"
+	"time"
+)
+
+func TestOnlyAnIdleShardReleasesItsP(t *testing.T) {
+	var d idleDetector
+	now := time.Unix(1, 0)
+	for _, step := range []struct {
+		gap  time.Duration
+		want int
+	}{{time.Second, 100}, {time.Millisecond, idleSleeps - 1}, {time.Millisecond, 0}, {idleGap, 100}} {
+		idle := 0
+		for range 100 {
+			if now = now.Add(step.gap); d.beginSleep(now) {
+				idle++
+			}
+		}
+		if idle != step.want {
+			t.Errorf("%d of 100 sleeps %v apart are idle, want %d", idle, step.gap, step.want)
+		}
+	}
+}

@@ -1,0 +1,30 @@
+package campaign_test
+
+import (
+	"testing"
+
+	"odradek/sim"
+	"odradek/sim/campaign"
+	"odradek/sim/campaign/internal/disks"
+)
+
+func disksRun(seed uint64, nodes int) sim.Config {
+	c := usual(seed)
+	c.Workload, c.Nodes = campaign.Disks, nodes
+	return c
+}
+
+// A short campaign with several disks passes and runs every scenario.
+func TestDisks(t *testing.T) {
+	runs := []seedRun{
+		{disksRun(434, 1), "a directory fails while the process ends"},
+		{disksRun(2017, 1), "a half-open connection holds request memory"},
+		{disksRun(132, 3), "a replica is reported as lost before it is created"},
+	}
+	for seed := range uint64(8) {
+		if runs = append(runs, seedRun{disksRun(seed+1, 1), "disks"}); seed < 4 {
+			runs = append(runs, seedRun{disksRun(seed+1, 3), "disks, 3 nodes"})
+		}
+	}
+	expectSites(t, runs, disks.Sites())
+}

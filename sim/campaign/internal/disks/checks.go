@@ -1,0 +1,185 @@
+package disks
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/sim"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// The rules; see docs/simulation.md.
+const (
+	ruleOneCopy    = "D-OneCopy"
+	ruleAssignment = "D-Assignment"
+	ruleDescribed  = "D-Described"
+	ruleMove       = "D-MoveCompletes"
+	ruleIsolation  = "D-Isolation"
+	ruleFailover   = "D-Failover"
+)
+
+// replica is a partition that the metadata assigns to a node.
+type replica struct {
+	*image.Partition
+	node  *harness.Node
+	topic string
+	index kafka.Partition
+}
+
+func (r replica) name() string { return log.DirName(r.topic, r.index) }
+
+func (r replica) isOn(dir sim.LogDir) bool { return slices.Contains(r.copies(), dir) }
+
+// copies returns the log directories that hold the replica. An empty log may exist only in a
+// journal, so then the broker is asked or, if it does not know, the metadata.
+func (r replica) copies() []sim.LogDir {
+	n, topic := r.node, r.node.Run.NewestImage().Topic(r.topic)
+	if found := n.Copies(r.name()); len(found) > 0 || topic == nil {
+		return found
+	}
+	holds := func(d sim.LogDir) bool { return hasID(d, topic.Partition(r.index).Directory(n.ID)) }
+	for _, shard := range n.Shards() {
+		if path, ok := shard.LogDirOf(kafka.TopicPartition{Topic: topic.ID, Partition: r.index}); ok {
+			holds = func(d sim.LogDir) bool { return d.Path == path }
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(n.LogDirs), func(d sim.LogDir) bool { return !holds(d) })
+}
+
+// replicasOf returns a node's replicas in the newest metadata.
+func replicasOf(n *harness.Node) (all []replica) {
+	for topic := range n.Run.NewestImage().Topics() {
+		for i, p := range topic.Partitions() {
+			if slices.Contains(p.Replicas, n.ID) {
+				all = append(all, replica{p, n, topic.Name, kafka.Partition(i)})
+			}
+		}
+	}
+	return all
+}
+
+// await runs the world until nothing blocks, and fails the run on timeout.
+func (w *Workload) await(expected string, blocker func() harness.Blocker) {
+	world := w.run.World
+	for end := world.Now().Plus(harness.ConvergenceTimeout); world.Failure() == nil; {
+		left := blocker()
+		if left == (harness.Blocker{}) {
+			return
+		}
+		if world.Now() >= end {
+			w.run.Violation(left.Rule, fmt.Sprintf("Within %v, %s.", harness.ConvergenceTimeout, expected),
+				"world", "%s", left.Reason)
+			return
+		}
+		world.RunFor(harness.PollInterval)
+	}
+}
+
+// awaitPlacement waits until the disks of all brokers agree with the metadata.
+func (w *Workload) awaitPlacement() {
+	for _, n := range w.run.Cluster.Brokers {
+		w.await("each replica is served from the one directory that the metadata names",
+			func() harness.Blocker { return misplaced(n) })
+	}
+}
+
+// misplaced names a difference between a healthy node's disks and the metadata.
+func misplaced(n *harness.Node) harness.Blocker {
+	if len(n.Shards()) == 0 {
+		return harness.Blockerf(ruleIsolation, "%s does not serve: %v", n.Name(), n.LastWord())
+	}
+	for _, dir := range n.LogDirs {
+		for _, name := range dir.Disk.Names("") {
+			if strings.Contains(name, ".move") {
+				return harness.Blockerf(ruleMove, "%s still has %s/%s", n.Name(), dir.Path, name)
+			}
+		}
+	}
+	for _, r := range replicasOf(n) {
+		copies := r.copies()
+		switch {
+		case len(copies) != 1:
+			return harness.Blockerf(ruleOneCopy, "%s has %s in [%s]", n.Name(), r.name(), pathsOf(copies))
+		case !serves(n, r):
+			return harness.Blockerf(ruleIsolation, "%s does not serve %s", n.Name(), r.name())
+		case !hasID(copies[0], r.Directory(n.ID)):
+			return harness.Blockerf(ruleAssignment, "%s has %s in %s, but replicas %v are assigned to %x",
+				n.Name(), r.name(), copies[0].Path, r.Replicas, r.Directories)
+		}
+	}
+	return harness.Blocker{}
+}
+
+func hasID(dir sim.LogDir, id record.UUID) bool {
+	text, _ := dir.Disk.Contents("meta.properties")
+	return bytes.Contains(text, []byte("directory.id="+base64.RawURLEncoding.EncodeToString(id[:])))
+}
+
+// serves reports whether a node's replica is open and in the ISR, and leads if it should.
+func serves(n *harness.Node, r replica) bool {
+	open := n.Replica(r.topic, r.index)
+	return open != nil && open.Log.Failed() == nil && slices.Contains(r.ISR, n.ID) &&
+		r.Leader != kafka.NoBroker && open.Leads() == (r.Leader == n.ID)
+}
+
+// notIsolated names a replica whose state is wrong for a node with one failed directory.
+func notIsolated(n *harness.Node, failed sim.LogDir) harness.Blocker {
+	if len(n.Shards()) == 0 {
+		return harness.Blockerf(ruleIsolation, "%s does not serve: %v", n.Name(), n.LastWord())
+	}
+	for _, r := range replicasOf(n) {
+		switch {
+		case !r.isOn(failed):
+			if !serves(n, r) {
+				return harness.Blockerf(ruleIsolation, "%s does not serve %s, which is not in %s", n.Name(),
+					r.name(), failed.Path)
+			}
+		case len(r.copies()) > 1 || serves(n, r):
+			return harness.Blockerf(ruleOneCopy, "%s serves or has recreated %s, which is in %s",
+				n.Name(), r.name(), failed.Path)
+		case len(r.Replicas) == 1:
+		case r.Leader == n.ID, len(r.ISR) > 1 && slices.Contains(r.ISR, n.ID),
+			r.Leader == kafka.NoBroker && !slices.Contains(r.ISR, n.ID):
+			return harness.Blockerf(ruleFailover, "%s is in %s of %s, and has leader %d and ISR %v",
+				r.name(), failed.Path, n.Name(), r.Leader, r.ISR)
+		}
+	}
+	return harness.Blocker{}
+}
+
+// misdescribed compares a DescribeLogDirs response with the disks of a node that moves nothing.
+func misdescribed(n *harness.Node, response kmsg.Response) harness.Blocker {
+	var got, want []string
+	if reply, ok := response.(*kmsg.DescribeLogDirsResponse); ok {
+		for _, dir := range reply.Dirs {
+			got = append(got, fmt.Sprint(dir.Dir, " offline=", dir.ErrorCode != 0))
+			for _, topic := range dir.Topics {
+				for _, p := range topic.Partitions {
+					got = append(got, dir.Dir+"/"+log.DirName(topic.Topic, kafka.Partition(p.Partition)))
+				}
+			}
+		}
+	}
+	for _, dir := range n.LogDirs {
+		want = append(want, fmt.Sprint(dir.Path, " offline=", dir.Disk.Broken()))
+		for _, r := range replicasOf(n) {
+			if r.isOn(dir) && !dir.Disk.Broken() {
+				want = append(want, dir.Path+"/"+r.name())
+			}
+		}
+	}
+	slices.Sort(got)
+	if slices.Sort(want); !slices.Equal(got, want) {
+		return harness.Blockerf(ruleDescribed, "%s describes %q, but has %q", n.Name(), got, want)
+	}
+	return harness.Blocker{}
+}

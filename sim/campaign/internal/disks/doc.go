@@ -1,0 +1,11 @@
+// Package disks is the workload for brokers with several log directories.
+//
+// During the faults an operator moves replicas, and breaks, adds and reorders disks. A failed
+// directory stays offline until its node restarts, so a supervisor restarts such nodes. Afterwards
+// scripted scenarios fail, fill, replace and remove one disk at a time.
+//
+// What it must never do: destroy the last copy of a committed record. The run's other checks apply
+// unchanged.
+//
+// Read workload.go first; checks.go has the rules. See docs/simulation.md.
+package disks

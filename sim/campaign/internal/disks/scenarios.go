@@ -1,0 +1,253 @@
+package disks
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
+)
+
+// The coverage sites of the scenarios.
+const (
+	siteFails     = "disks: a disk fails at run time"
+	siteFailsDown = "disks: a node starts with a failed disk"
+	siteReturns   = "disks: a failed disk returns"
+	siteReplaced  = "disks: a failed disk is replaced or removed"
+	siteDrained   = "disks: a disk is drained and removed"
+	siteFull      = "disks: one disk is full"
+)
+
+// Sites returns the coverage sites that a campaign of this workload must reach.
+func Sites() []string {
+	return []string{siteFails, siteFailsDown, siteReturns, siteReplaced, siteDrained, siteFull}
+}
+
+// scenario is a script about one disk of a healed cluster.
+type scenario struct {
+	*Workload
+	owner *clients.TopicOwner
+	// probe is the owner's partition, whose preferred leader is node.
+	probe replica
+	node  *harness.Node
+	// target does not hold the metadata log. others are the node's remaining log directories.
+	target sim.LogDir
+	others []sim.LogDir
+}
+
+// AfterRestart implements harness.Workload.
+func (w *Workload) AfterRestart() {
+	if w.run.Shape.Workload == shape.Disks {
+		w.awaitPlacement()
+	}
+}
+
+// RunScenarios checks the state that the faults have left, and then runs the scripts.
+func (w *Workload) RunScenarios() {
+	r := w.run
+	if r.Shape.Workload != shape.Disks || r.World.Failure() != nil {
+		return
+	}
+	s := &scenario{Workload: w, owner: clients.AddTopicOwner(r, "disk-prober", "disk-probe"),
+		probe: replica{topic: "disk-probe"}}
+	first := w.draw.Below(uint64(r.Shape.Nodes))
+	nodes := slices.Concat(r.Cluster.Brokers[first:], r.Cluster.Brokers[:first])
+	s.node, s.probe.node = nodes[0], nodes[0]
+	s.owner.Do("the topic is created", func(t *task.Task) {
+		s.owner.CallController(t, throttleRequest(nil))
+		s.owner.Create(t, false, min(2, len(nodes)), nodes...)
+	})
+	s.settle()
+	for range 2 {
+		if s.chooseTarget(); r.World.Failure() == nil {
+			oneOf(&w.draw, []func(){s.fail, s.fail, s.drain, s.fill})()
+			s.settle()
+		}
+	}
+	s.owner.Close()
+	r.AwaitReplicas()
+}
+
+// settle checks that the cluster is healthy.
+func (s *scenario) settle() {
+	s.awaitPlacement()
+	s.run.AwaitReplicas()
+	s.awaitDescription()
+	s.write()
+}
+
+// chooseTarget sets target and others, and adds a disk if the node has only one log directory.
+func (s *scenario) chooseTarget() {
+	n := s.node
+	if len(n.LogDirs) == 1 {
+		s.restartWith(func() { setLogDirs(n, append(n.LogDirs, newDisk(n))) })
+		s.settle()
+	}
+	s.target = oneOf(&s.draw, without(n.LogDirs, metadataPath))
+	s.others = without(n.LogDirs, s.target.Path)
+}
+
+func without(dirs []sim.LogDir, path string) []sim.LogDir {
+	return slices.DeleteFunc(slices.Clone(dirs), func(d sim.LogDir) bool { return d.Path == path })
+}
+
+// fail breaks the disk, and later repairs, replaces or removes it.
+func (s *scenario) fail() {
+	n := s.node
+	s.move(s.probe, s.target)
+	s.settle()
+	// A writeback error from the fault phase may be pending, and would fail another disk. A halt by
+	// timeout would hide that the controller is never told.
+	s.restartWith(func() { set(n, config.LogDirFailureTimeoutMs, "3600000") })
+	s.settle()
+	s.scripted = true
+	defer func() { s.scripted = false }()
+	breakDisk := func() {
+		note(n, "disk breaks", s.target.Path)
+		s.target.Disk.Break(s.draw.OneIn(2))
+	}
+	if !s.draw.OneIn(3) {
+		s.run.Sometimes(siteFails, true)
+		breakDisk()
+		s.awaitIsolation()
+	}
+	if !s.target.Disk.Broken() || s.draw.OneIn(2) {
+		s.run.Sometimes(siteFailsDown, true)
+		s.restartWith(breakDisk)
+		s.awaitIsolation()
+	}
+	needed := slices.ContainsFunc(replicasOf(n), func(r replica) bool {
+		return r.isOn(s.target) && (len(r.Replicas) == 1 || r.Leader == kafka.NoBroker)
+	})
+	if needed || s.draw.OneIn(3) {
+		s.run.Sometimes(siteReturns, true)
+		s.restartWith(s.target.Disk.Repair)
+		return
+	}
+	s.run.Sometimes(siteReplaced, true)
+	if s.draw.OneIn(2) {
+		s.others = append(s.others, n.AddDisk(s.target.Path))
+	}
+	s.restartWith(func() { setLogDirs(n, s.others) })
+}
+
+// awaitIsolation sends writes until the broken disk, and nothing else, is offline.
+func (s *scenario) awaitIsolation() {
+	s.await("a failed disk takes only its replicas offline, and they get other leaders",
+		func() harness.Blocker {
+			s.send(1)
+			return notIsolated(s.node, s.target)
+		})
+	s.awaitDescription()
+	if s.run.Shape.Nodes > 2 {
+		s.write()
+	}
+}
+
+// drain moves all replicas off the disk and removes it.
+func (s *scenario) drain() {
+	s.run.Sometimes(siteDrained, true)
+	for _, r := range replicasOf(s.node) {
+		if r.isOn(s.target) {
+			s.move(r, oneOf(&s.draw, s.others))
+		}
+	}
+	s.awaitPlacement()
+	s.restartWith(func() { setLogDirs(s.node, s.others) })
+}
+
+// fill checks that a full disk does not block the replicas of other disks, even one that is being
+// moved to it.
+func (s *scenario) fill() {
+	s.run.Sometimes(siteFull, true)
+	s.move(s.probe, oneOf(&s.draw, s.others))
+	note(s.node, "disk fills", s.target.Path)
+	s.target.Disk.Squeeze(0)
+	s.write()
+	s.owner.Do("a move is requested", func(t *task.Task) {
+		requestMove(t, s.owner.Actor, s.node, s.probe, s.target)
+	})
+	s.run.World.RunFor(harness.SettleTime)
+	if !s.probe.isOn(s.target) {
+		s.write()
+	}
+	s.target.Disk.Unsqueeze()
+}
+
+// move moves a replica and waits until it has arrived. Only a restart may cancel an accepted move.
+func (s *scenario) move(r replica, to sim.LogDir) {
+	n, acceptedBy, last := s.node, 0, kafka.None
+	s.await("a move completes and leaves one copy", func() harness.Blocker {
+		if process := n.Incarnations(); process != acceptedBy {
+			s.owner.Do("a move is requested", func(t *task.Task) {
+				code, responded := requestMove(t, s.owner.Actor, n, r, to)
+				if last = code; responded && code == kafka.None {
+					acceptedBy = process
+				}
+			})
+		}
+		if copies := pathsOf(r.copies()); copies != to.Path {
+			return harness.Blockerf(ruleMove, "%s has %s in [%s] after a move to %s with response %v",
+				n.Name(), r.name(), copies, to.Path, last)
+		}
+		return harness.Blocker{}
+	})
+}
+
+// restartWith ends the node's process in any way, calls change, and starts the node.
+func (s *scenario) restartWith(change func()) {
+	n := s.node
+	if s.run.World.Failure() != nil {
+		return
+	}
+	n.KeepDown()
+	restart(n, oneOf(&s.draw, []shape.Shutdown{shape.CleanShutdown, shape.Kill, shape.PowerLoss}))
+	n.AwaitDown()
+	change()
+	s.run.World.RunAt(s.run.World.Now(), n.ComeBack)
+	s.run.Await("the broker serves again", harness.StepTimeout,
+		func() bool { return len(n.Shards()) > 0 })
+}
+
+func (s *scenario) awaitDescription() {
+	s.await("DescribeLogDirs matches the disks", func() harness.Blocker {
+		var response kmsg.Response
+		s.owner.Do("the directories are described", func(t *task.Task) {
+			response = callNode(t, s.owner.Actor, s.node, &kmsg.DescribeLogDirsRequest{Version: 4})
+		})
+		return misdescribed(s.node, response)
+	})
+}
+
+// write retries until a batch is committed.
+func (s *scenario) write() {
+	s.await("a partition with enough healthy replicas accepts writes", func() harness.Blocker {
+		if code := s.send(check.AcksAll); code != kafka.None {
+			return harness.Blockerf(ruleIsolation, "Produce to %s fails with %v", s.probe.name(), code)
+		}
+		return harness.Blocker{}
+	})
+}
+
+// send produces one batch to the probe.
+func (s *scenario) send(acks int16) kafka.ErrorCode {
+	o, code := s.owner, kafka.ErrNetworkException
+	o.Do("a batch is sent", func(t *task.Task) {
+		request := rpc.NewProduce(acks)
+		request.Add(o.Topic, 0, o.NextBatch())
+		request.SetVersion(rpc.ProduceWithID)
+		_, response := o.CallLeader(t, o.Topic.Partition(0), &request.ProduceRequest)
+		if reply, ok := response.(*kmsg.ProduceResponse); ok {
+			code = kafka.ErrorCode(rpc.ProduceResult(reply, o.Topic, 0).ErrorCode)
+		}
+	})
+	return code
+}

@@ -1,0 +1,143 @@
+package disks
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/sim"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+	"odradek/sim/trace"
+)
+
+const (
+	// metadataPath is the directory on a node's first disk.
+	metadataPath = "/disk-0"
+	// logDirsMax bounds the log directories of a node.
+	logDirsMax = 4
+	// superviseInterval is how often nodes are checked for failed directories.
+	superviseInterval = 5 * time.Millisecond
+	// offlineTime is the typical time until such a node is restarted during the faults.
+	offlineTime = 400 * time.Millisecond
+)
+
+// Workload manages the disks of a run. It implements harness.Workload.
+type Workload struct {
+	harness.NopWorkload
+	run *harness.Run
+	// draw chooses layouts and scenarios, which thus depend on the seed alone.
+	draw, restarts chance.Stream
+	// restartAt is when each node with a failed directory is restarted.
+	restartAt map[*harness.Node]kafka.Instant
+	// scripted suspends the supervisor while a scenario controls the disks.
+	scripted bool
+}
+
+// Add gives the brokers their disks and adds the operator, if the run has this workload.
+func Add(r *harness.Run) *Workload {
+	w := &Workload{run: r, draw: chance.New(r.Shape.Seed, "disks"),
+		restarts:  chance.New(r.Shape.Seed, "disk restarts"),
+		restartAt: map[*harness.Node]kafka.Instant{}}
+	if r.Shape.Workload != shape.Disks {
+		return w
+	}
+	for _, n := range r.Cluster.Brokers {
+		dirs := []sim.LogDir{{Path: metadataPath, Disk: n.Disk()}}
+		for range 1 + w.draw.Below(2) {
+			dirs = append(dirs, newDisk(n))
+		}
+		if w.draw.OneIn(2) { // the first disk holds only the metadata log
+			dirs = dirs[1:]
+		}
+		setLogDirs(n, dirs)
+		if w.draw.OneIn(4) {
+			set(n, config.LogDirFailureTimeoutMs, "500")
+		}
+	}
+	r.AddActor("disk-operator", newOperator)
+	r.OnResponse(refreshOnStorageError)
+	w.supervise()
+	return w
+}
+
+// refreshOnStorageError makes a client look for a new leader, as real clients do.
+func refreshOnStorageError(a *harness.Actor, _ *client.Call, r kmsg.Response, _ time.Duration) {
+	if a.Run.Cluster.Any((*harness.Node).HasFailedLogDir) &&
+		rpc.HasCode(r, func(code kafka.ErrorCode) bool { return code == kafka.ErrKafkaStorageError }) {
+		a.Client.Refresh()
+	}
+}
+
+// supervise restarts nodes with failed directories: after a while during the faults, and
+// immediately once they have ended.
+func (w *Workload) supervise() {
+	r, now := w.run, w.run.World.Now()
+	r.World.RunAt(now.Plus(superviseInterval), w.supervise)
+	if w.scripted {
+		return
+	}
+	for _, n := range r.Cluster.Brokers {
+		at, scheduled := w.restartAt[n]
+		switch {
+		case !n.Up() || !n.HasFailedLogDir():
+			delete(w.restartAt, n)
+		case r.Healed:
+			restart(n, shape.Kill)
+		case !scheduled:
+			w.restartAt[n] = now.Plus(w.restarts.Tail(offlineTime))
+		case at <= now:
+			delete(w.restartAt, n)
+			restart(n, []shape.Shutdown{shape.Kill, shape.CleanShutdown}[w.restarts.Below(2)])
+		}
+	}
+}
+
+// restart ends the node's process without waiting.
+func restart(n *harness.Node, how shape.Shutdown) {
+	if how != shape.CleanShutdown {
+		n.Restart(how)
+	} else if !n.WasStopped(n.Incarnations()) {
+		note(n, "ends by", how.String())
+		n.Stop()
+	}
+}
+
+func newDisk(n *harness.Node) sim.LogDir { return n.AddDisk(fmt.Sprint("/disk-", len(n.Disks()))) }
+
+// setLogDirs configures the directories of the node's next process.
+func setLogDirs(n *harness.Node, dirs []sim.LogDir) {
+	n.LogDirs = dirs
+	set(n, config.MetadataLogDir, metadataPath)
+	set(n, config.LogDirs, pathsOf(dirs))
+	note(n, config.LogDirs, pathsOf(dirs))
+}
+
+func set(n *harness.Node, name, value string) {
+	if err := n.AddFlags(config.Entry{Name: name, Value: value}); err != nil {
+		n.Fail("%v", err)
+	}
+}
+
+func pathsOf(dirs []sim.LogDir) string {
+	var paths []string
+	for _, d := range dirs {
+		paths = append(paths, d.Path)
+	}
+	return strings.Join(paths, ",")
+}
+
+// note adds a line to the run's list of faults.
+func note(n *harness.Node, kind, subject string) {
+	w := n.Run.World
+	w.Trace().Alarm(trace.Note{At: w.Now(), Who: n.Name(), Kind: kind, Subject: subject})
+}
+
+func oneOf[T any](draw *chance.Stream, list []T) T { return list[draw.Below(uint64(len(list)))] }

@@ -1,0 +1,66 @@
+package harness
+
+import (
+	"slices"
+	"strings"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/sim"
+	"odradek/sim/disk"
+)
+
+// mountedDir is a log directory of a node's current process.
+type mountedDir struct {
+	disk         *disk.Disk
+	errorsAtBoot int
+	brokenAtBoot bool
+}
+
+func (m mountedDir) failed() bool { return m.brokenAtBoot || m.disk.Harm().Errors > m.errorsAtBoot }
+
+// noteLogDirs records the directories of a process that is starting.
+func (n *Node) noteLogDirs() {
+	n.mounted = nil
+	for _, d := range n.LogDirs {
+		n.mounted = append(n.mounted, mountedDir{d.Disk, d.Disk.Harm().Errors, d.Disk.Broken()})
+	}
+}
+
+// HasFailedLogDir reports whether a node with several directories has had an I/O error in one of
+// them since it started. That directory may be offline until a restart.
+func (n *Node) HasFailedLogDir() bool { return slices.ContainsFunc(n.mounted, mountedDir.failed) }
+
+// logDirsJustify reports whether failed log directories explain a halt: either none is left, or the
+// controller could not be told in time.
+func (n *Node) logDirsJustify(reason error) bool {
+	return n.HasFailedLogDir() && (strings.Contains(reason.Error(), config.LogDirFailureTimeoutMs) ||
+		!slices.ContainsFunc(n.mounted, func(m mountedDir) bool { return !m.failed() }))
+}
+
+// Copies returns the entries of LogDirs that contain a directory.
+func (n *Node) Copies(name string) []sim.LogDir {
+	return slices.DeleteFunc(slices.Clone(n.LogDirs),
+		func(d sim.LogDir) bool { return d.Disk.Names(name) == nil })
+}
+
+// DiskOf returns the disk that contains a partition's directory.
+func (n *Node) DiskOf(name string) *disk.Disk {
+	if copies := n.Copies(name); len(copies) > 0 {
+		return copies[0].Disk
+	}
+	return n.Disk()
+}
+
+// slowUntil returns when the last disk operation that a fault has delayed ends.
+func (n *Node) slowUntil() (until kafka.Instant) {
+	for _, d := range n.Disks() {
+		until = max(until, d.SlowUntil())
+	}
+	return until
+}
+
+// lackedReserve reports whether any disk has been without its reserved space since startup.
+func (n *Node) lackedReserve() bool {
+	return slices.ContainsFunc(n.Disks(), func(d *disk.Disk) bool { return !d.HadAside(n.booted) })
+}

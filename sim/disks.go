@@ -1,0 +1,65 @@
+package sim
+
+import (
+	"odradek/core/env"
+	"odradek/sim/chance"
+	"odradek/sim/disk"
+	"odradek/sim/schedule"
+)
+
+// LogDir is one of a node's disks as an entry of env.World.LogDirs.
+type LogDir struct {
+	Path string
+	Disk *disk.Disk
+}
+
+// AddDisk adds an empty disk to the machine. Programs see it once it is in LogDirs.
+func (n *Node) AddDisk(path string) LogDir {
+	w := n.world
+	d := disk.New(w.scheduler, w.plan, n.index, n.name, w.config.Disk,
+		n.noise.ForkNumber("added disk", uint64(len(n.disks))))
+	d.FileKind, d.Spare = n.disk.FileKind, n.disk.Spare
+	n.disks = append(n.disks, d)
+	return LogDir{Path: path, Disk: d}
+}
+
+// Disks returns Disk followed by all disks that were added.
+func (n *Node) Disks() []*disk.Disk { return n.disks }
+
+func (n *Node) eachDisk(do func(*disk.Disk)) {
+	for _, d := range n.disks {
+		do(d)
+	}
+}
+
+// drawDisk chooses the disk that a fault hits. It draws nothing if the node has only one.
+func (n *Node) drawDisk(pick *chance.Stream) *disk.Disk {
+	if len(n.disks) == 1 {
+		return n.disk
+	}
+	return n.disks[pick.Below(uint64(len(n.disks)))]
+}
+
+// diskOf is drawDisk for the value of a decision.
+func (n *Node) diskOf(value uint64) *disk.Disk {
+	pick := chance.New(value, "disk")
+	return n.drawDisk(&pick)
+}
+
+// mountLogDirs returns a shard's view of LogDirs. For every other process a broken disk cannot be
+// opened; for the rest it fails on first use.
+func (n *Node) mountLogDirs(lane *schedule.Lane, metadata env.Disk) (dirs []env.LogDir) {
+	for _, d := range n.LogDirs {
+		dir := env.LogDir{Path: d.Path}
+		switch {
+		case d.Disk == n.disk:
+			dir.Disk = metadata
+		case d.Disk.Broken() && n.incarnations%2 == 0:
+			dir.Err = env.ErrIO
+		default:
+			dir.Disk = d.Disk.Mount(lane)
+		}
+		dirs = append(dirs, dir)
+	}
+	return dirs
+}

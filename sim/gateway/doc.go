@@ -1,0 +1,12 @@
+// Package gateway implements internal/gateway in the simulator, on the connections of sim/client.
+// It passes the same contract test as the production implementation.
+//
+// It uses the classic group protocol and transaction version 2 (KIP-890). Heartbeats, fetches and
+// produce requests run in background tasks. A harness can inject a fault at each [Point] of a
+// commit or rebalance; package sim/testbed does so.
+//
+// The package must not give a program stronger guarantees than a real client does: its metadata
+// can be stale, and its requests can take effect after it has abandoned them.
+//
+// Read gateway.go first, then router.go. See docs/simulation.md.
+package gateway

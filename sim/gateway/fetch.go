@@ -1,0 +1,166 @@
+package gateway
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/order"
+	"odradek/core/task"
+	"odradek/internal/gateway"
+)
+
+// fetchWait is also the longest delay before a newly assigned partition is fetched.
+const fetchWait = 100 * time.Millisecond
+
+// startFetches starts a task for each idle broker that leads a partition without prefetched data.
+func (r *reader) startFetches() {
+	needsFetch := func(c *cursor) bool { return !c.paused && !c.fetching && c.fetched == nil }
+	for _, first := range r.cursors {
+		if !needsFetch(first) {
+			continue
+		}
+		to := r.router.leaders[first.TopicPartition].address
+		if r.busy[to] {
+			continue
+		}
+		var cursors []*cursor
+		for _, c := range r.cursors {
+			if needsFetch(c) && r.router.leaders[c.TopicPartition].address == to {
+				c.fetching = true
+				cursors = append(cursors, c)
+			}
+		}
+		r.busy[to] = true
+		r.task.Loop().Spawn("fetch", func(t *task.Task) {
+			if to == "" {
+				r.findLeaders(t, cursors)
+			} else {
+				r.fetch(t, to, cursors)
+			}
+			for _, c := range cursors {
+				c.fetching = false
+			}
+			r.busy[to] = false
+			r.wake.Broadcast()
+		})
+	}
+}
+
+// findLeaders refreshes the metadata once, after a backoff.
+func (r *reader) findLeaders(t *task.Task, cursors []*cursor) {
+	t.Sleep(backoffMax / 2)
+	for _, c := range cursors {
+		if _, err := r.router.leader(t, c.TopicPartition); err != nil {
+			r.fail(c, err)
+			return
+		}
+	}
+}
+
+// fail invalidates a partition's leader, and queues the error for Poll if it is permanent.
+func (r *reader) fail(c *cursor, err error) {
+	if err = r.router.check(c.TopicPartition, err); !gateway.Retriable(err) {
+		c.fetched = &gateway.Batch{TopicPartition: c.TopicPartition, Next: c.position, Err: err}
+	}
+}
+
+func (r *reader) fetch(t *task.Task, to env.Address, cursors []*cursor) {
+	response, err := call[*kmsg.FetchResponse](t, &r.router, to, r.request(cursors))
+	if err == nil {
+		err = gateway.CodeError(response.ErrorCode)
+	}
+	if err != nil {
+		for _, c := range cursors {
+			r.fail(c, err)
+		}
+		return
+	}
+	for _, topic := range response.Topics {
+		for i := range topic.Partitions {
+			part := &topic.Partitions[i]
+			at, _ := slices.BinarySearchFunc(cursors,
+				gateway.TopicPartition{Topic: topic.Topic, Partition: part.Partition}, (*cursor).Compare)
+			if c := cursors[at]; part.ErrorCode != 0 {
+				r.fail(c, gateway.CodeError(part.ErrorCode))
+			} else if err := c.decode(part); err != nil {
+				r.options.Violation(fmt.Sprintf("decode the records of %v: %v", c.TopicPartition, err))
+			}
+		}
+	}
+}
+
+func (r *reader) request(cursors []*cursor) *kmsg.FetchRequest {
+	q := kmsg.NewPtrFetchRequest()
+	q.Version, q.IsolationLevel, q.SessionEpoch = 12, readCommitted, -1
+	q.MinBytes, q.MaxBytes, q.MaxWaitMillis = 1, r.config.FetchBytesMax, millis(fetchWait)
+	for _, c := range cursors {
+		if c.lastStableOffset < 0 {
+			q.MaxWaitMillis = 0
+		}
+		if len(q.Topics) == 0 || q.Topics[len(q.Topics)-1].Topic != c.Topic {
+			q.Topics = append(q.Topics, kmsg.FetchRequestTopic{Topic: c.Topic})
+		}
+		p := kmsg.NewFetchRequestTopicPartition()
+		p.Partition, p.FetchOffset = c.Partition, c.position
+		p.PartitionMaxBytes = r.config.PartitionBytesMax
+		p.CurrentLeaderEpoch = r.router.leaders[c.TopicPartition].epoch
+		topic := &q.Topics[len(q.Topics)-1]
+		topic.Partitions = append(topic.Partitions, p)
+	}
+	return q
+}
+
+// decode keeps the committed records of a response for Poll.
+func (c *cursor) decode(part *kmsg.FetchResponseTopicPartition) (err error) {
+	c.lastStableOffset = part.LastStableOffset
+	upcoming := part.AbortedTransactions
+	order.SortStable(upcoming, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
+		return cmp.Compare(a.FirstOffset, b.FirstOffset)
+	})
+	aborted := map[int64]bool{} // by producer ID, until the abort marker
+	for rest := part.RecordBatches; len(rest) > 0 && err == nil; {
+		var b batch.Batch
+		if b, rest, err = batch.Next(rest); err != nil {
+			return err
+		}
+		for len(upcoming) > 0 && upcoming[0].FirstOffset <= int64(b.LastOffset()) {
+			aborted[upcoming[0].ProducerID] = true
+			upcoming = upcoming[1:]
+		}
+		if c.fetched == nil {
+			c.fetched = &gateway.Batch{TopicPartition: c.TopicPartition}
+		}
+		c.fetched.Next = int64(b.NextOffset())
+		if b.IsControl() {
+			if _, kind, ok := batch.ReadEnd(b); ok && kind == batch.Abort {
+				delete(aborted, int64(b.ProducerID()))
+			}
+		} else if !aborted[int64(b.ProducerID())] {
+			err = c.appendRecords(b)
+		}
+	}
+	return err
+}
+
+func (c *cursor) appendRecords(b batch.Batch) error {
+	records := b.Records(batch.Limits{})
+	for records.Next() {
+		one := records.Record()
+		r := gateway.Record{Key: bytes.Clone(one.Key), Value: bytes.Clone(one.Value),
+			Timestamp: int64(b.Timestamp(one)), Offset: int64(b.Offset(one))}
+		for _, h := range one.Headers {
+			r.Headers = append(r.Headers, gateway.Header{Key: h.Key, Value: bytes.Clone(h.Value)})
+		}
+		if r.Offset >= c.position {
+			c.fetched.Records = append(c.fetched.Records, r)
+		}
+	}
+	return records.Err()
+}

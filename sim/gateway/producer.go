@@ -1,0 +1,203 @@
+package gateway
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/internal/gateway"
+)
+
+const (
+	linger = 10 * time.Millisecond
+	// bufferBytesMax bounds the unsent records, and thus a batch of more than one record.
+	bufferBytesMax = 256 << 10
+)
+
+// producer implements gateway.Producer. This file sends records; commit.go ends transactions.
+type producer struct {
+	*Gateway
+	config  gateway.ProducerConfig
+	id      int64
+	epoch   int16
+	outputs []*output // sorted by partition
+	// bufferedBytes is the size of the outputs' open batches.
+	bufferedBytes int
+	sending       bool  // the sender task is running
+	inTransaction bool  // EndTxn is due and has not been attempted
+	err           error // the first failure; nothing is sent afterwards
+}
+
+// output is a producer's state for one partition.
+type output struct {
+	gateway.TopicPartition
+	open     *batch.Builder // nil without unsent records
+	inFlight batch.Batch
+	sequence kafka.Sequence // of the next record
+	offsets  []int64        // of the records acknowledged since the last commit
+}
+
+// NewProducer implements gateway.Gateway.
+func (g *Gateway) NewProducer(c gateway.ProducerConfig) (gateway.Producer, error) {
+	q := &kmsg.InitProducerIDRequest{Version: 5, TransactionalID: optional(c.TransactionalID),
+		TransactionTimeoutMillis: millis(c.Timeout), ProducerID: -1, ProducerEpoch: -1}
+	var r *kmsg.InitProducerIDResponse
+	err := g.retry(func() (err error) {
+		if c.TransactionalID != "" {
+			r, err = callCoordinator(g.task, &g.router, transactionKey(c.TransactionalID), q,
+				func(r *kmsg.InitProducerIDResponse) int16 { return r.ErrorCode })
+			return err
+		}
+		r, err = call[*kmsg.InitProducerIDResponse](g.task, &g.router, g.router.anyBroker(), q)
+		if err != nil {
+			return err
+		}
+		return gateway.CodeError(r.ErrorCode)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &producer{Gateway: g, config: c, id: r.ProducerID, epoch: r.ProducerEpoch}, nil
+}
+
+// Acknowledged returns the offsets of the records that p, a producer of this package, has written
+// to a partition since its last commit.
+func Acknowledged(p gateway.Producer, to gateway.TopicPartition) []int64 {
+	return p.(*producer).output(to).offsets
+}
+
+func (p *producer) transactional() bool { return p.config.TransactionalID != "" }
+
+// Send implements gateway.Producer.
+func (p *producer) Send(to gateway.TopicPartition, r gateway.Record) {
+	if p.bufferedBytes+len(r.Key)+len(r.Value) > bufferBytesMax {
+		p.drain()
+	}
+	if p.err != nil {
+		return
+	}
+	p.inTransaction = p.transactional()
+	o := p.output(to)
+	if o.open == nil {
+		o.open = batch.NewBuilder()
+		o.open.Producer(kafka.ProducerID(p.id), kafka.ProducerEpoch(p.epoch), o.sequence)
+		if p.transactional() {
+			o.open.Transactional()
+		}
+	}
+	var headers []batch.Header
+	for _, h := range r.Headers {
+		headers = append(headers, batch.Header(h))
+	}
+	before := o.open.Size()
+	o.open.Append(kafka.Timestamp(r.Timestamp), r.Key, r.Value, headers...)
+	o.sequence++
+	p.bufferedBytes += o.open.Size() - before
+	if !p.sending {
+		p.sending = true
+		p.task.Loop().Spawn("sender", p.sendAll)
+	}
+}
+
+func (p *producer) output(to gateway.TopicPartition) *output {
+	i, found := slices.BinarySearchFunc(p.outputs, to, (*output).Compare)
+	if !found {
+		p.outputs = slices.Insert(p.outputs, i, &output{TopicPartition: to})
+	}
+	return p.outputs[i]
+}
+
+// drain waits until all records are acknowledged or p.err is set.
+func (p *producer) drain() {
+	deadline := p.task.Now().Plus(p.config.Timeout)
+	for p.sending && p.err == nil {
+		if p.wake.Wait(p.task, deadline, "produce responses") != nil {
+			p.err = cmp.Or(p.err, errTimeout)
+		}
+	}
+}
+
+// sendAll is the sender task. It keeps at most one batch per partition in flight.
+func (p *producer) sendAll(t *task.Task) {
+	t.Sleep(linger)
+	for p.bufferedBytes > 0 && p.err == nil {
+		var round []*output
+		for _, o := range p.outputs {
+			if o.open != nil {
+				o.inFlight, o.open = o.open.Build(), nil
+				round = append(round, o)
+			}
+		}
+		p.bufferedBytes = 0
+		err := retry(t, t.Now().Plus(p.config.Timeout), func() error { return p.sendRound(t, round) })
+		p.err = cmp.Or(p.err, err)
+	}
+	p.sending = false
+	p.wake.Broadcast()
+}
+
+// sendRound sends the unacknowledged batches, with one request per leader.
+func (p *producer) sendRound(t *task.Task, round []*output) error {
+	for _, o := range round {
+		if o.inFlight == nil || p.err != nil {
+			continue
+		}
+		l, err := p.router.leader(t, o.TopicPartition)
+		if err != nil {
+			return err
+		}
+		r, err := call[*kmsg.ProduceResponse](t, &p.router, l.address, p.request(l.address))
+		if err != nil {
+			return p.router.check(o.TopicPartition, err)
+		}
+		if err := p.acknowledge(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *producer) request(to env.Address) *kmsg.ProduceRequest {
+	q := &kmsg.ProduceRequest{Version: 12, TransactionID: optional(p.config.TransactionalID),
+		Acks: -1, TimeoutMillis: millis(requestTimeout)}
+	for _, o := range p.outputs {
+		if o.inFlight == nil || p.router.leaders[o.TopicPartition].address != to {
+			continue
+		}
+		if len(q.Topics) == 0 || q.Topics[len(q.Topics)-1].Topic != o.Topic {
+			q.Topics = append(q.Topics, kmsg.ProduceRequestTopic{Topic: o.Topic})
+		}
+		topic := &q.Topics[len(q.Topics)-1]
+		topic.Partitions = append(topic.Partitions,
+			kmsg.ProduceRequestTopicPartition{Partition: o.Partition, Records: o.inFlight})
+	}
+	return q
+}
+
+// acknowledge completes the batches that succeeded, and returns the first error of the others.
+func (p *producer) acknowledge(r *kmsg.ProduceResponse) (err error) {
+	for _, topic := range r.Topics {
+		for _, part := range topic.Partitions {
+			o := p.output(gateway.TopicPartition{Topic: topic.Topic, Partition: part.Partition})
+			switch part.ErrorCode {
+			case 0:
+				for i := range int64(o.inFlight.RecordCount()) {
+					o.offsets = append(o.offsets, part.BaseOffset+i)
+				}
+				o.inFlight = nil
+			case kerr.ConcurrentTransactions.Code:
+				err = cmp.Or(err, gateway.CodeError(part.ErrorCode))
+			default:
+				err = cmp.Or(err, p.router.check(o.TopicPartition, gateway.CodeError(part.ErrorCode)))
+			}
+		}
+	}
+	return err
+}

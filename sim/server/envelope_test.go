@@ -1,0 +1,110 @@
+package server_test
+
+import (
+	"fmt"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/sim/client"
+	"odradek/sim/server"
+)
+
+// Principals as Kafka encodes them.
+const (
+	alice        = "\x00\x00\x05User\x06alice\x00\x00"
+	aliceByToken = "\x00\x00\x05User\x06alice\x01\x00"
+)
+
+// envelope forwards a flexible request like a broker, which names its software unless that is
+// empty. It returns the error code of the Envelope, or else of the response in it.
+func (s *adminScript) envelope(to *server.Node, software, principal, host string,
+	q kmsg.Request) kafka.ErrorCode {
+	s.t.Helper()
+	var response kmsg.Response
+	s.clients++
+	s.world.AddClient(fmt.Sprint("forwarder-", s.clients), func(w *env.World) {
+		w.Loop.Spawn("forward", func(t *task.Task) {
+			options := client.Options{World: w, Stamp: func() int64 { return 1 },
+				Healed: func() bool { return true }, Complain: func(text string) { s.t.Error(text) }}
+			conn, err := client.Dial(t, options, to.PeersAddress(), t.Now().Plus(time.Second))
+			if err != nil {
+				return
+			}
+			defer conn.Close()
+			if software != "" {
+				conn.Call(t, &kmsg.ApiVersionsRequest{Version: 4, ClientSoftwareName: software,
+					ClientSoftwareVersion: "1"})
+			}
+			_, response = conn.Call(t, &kmsg.EnvelopeRequest{
+				RequestData:      kmsg.NewRequestFormatter().AppendRequest(nil, q, 0)[4:],
+				RequestPrincipal: []byte(principal), ClientHostAddress: []byte(host)})
+		})
+	})
+	s.world.RunWhile(s.world.Now().Plus(time.Minute), func() bool { return response == nil })
+	outer, ok := response.(*kmsg.EnvelopeResponse)
+	if !ok {
+		s.t.Fatal("no response to the Envelope")
+	} else if outer.ErrorCode != 0 {
+		return kafka.ErrorCode(outer.ErrorCode)
+	}
+	inner := q.ResponseKind()
+	if err := inner.ReadFrom(outer.ResponseData[5:]); err != nil {
+		s.t.Fatal(err)
+	}
+	return kafka.ErrorCode(reflect.ValueOf(inner).Elem().FieldByName("ErrorCode").Int())
+}
+
+func TestTheControllerAuthorizesForwardedRequests(t *testing.T) {
+	s := newAdminScript(t,
+		config.Entry{Name: config.AuthorizerClass, Value: config.StandardAuthorizer},
+		config.Entry{Name: "super.users", Value: "User:ANONYMOUS"})
+	active, other, _ := s.roles()
+	for _, host := range []string{"10.0.0.7", "1:0:0:0:0:0:0:1"} {
+		s.call(active, &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
+			ResourceType: kmsg.ACLResourceTypeCluster, ResourceName: "kafka-cluster", Host: host,
+			ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, Principal: "User:alice",
+			Operation: kmsg.ACLOperationAlter, PermissionType: kmsg.ACLPermissionTypeAllow}}})
+	}
+	const java, allowed, denied = "apache-kafka-java", "\x0a\x00\x00\x07", "\x0a\x00\x00\x08"
+	const unauthorized = kafka.ErrClusterAuthorizationFailed
+	describe, list := &kmsg.DescribeQuorumRequest{}, &kmsg.ListPartitionReassignmentsRequest{}
+	add := &kmsg.AddRaftVoterRequest{VoterDirectoryID: [16]byte{1}}
+	remove := &kmsg.RemoveRaftVoterRequest{VoterDirectoryID: [16]byte{1}}
+	for _, test := range []struct {
+		software, principal, host string
+		request                   kmsg.Request
+		want                      kafka.ErrorCode
+	}{
+		{java, alice, allowed, describe, kafka.None},
+		{java, alice, denied, describe, unauthorized},
+		{java, alice, allowed, list, kafka.None},
+		{java, alice, denied, list, unauthorized},
+		{java, alice, allowed, add, kafka.ErrUnsupportedVersion}, // the quorum is static
+		{java, alice, denied, add, unauthorized},
+		{java, alice, allowed, remove, kafka.ErrUnsupportedVersion},
+		{java, alice, denied, remove, unauthorized},
+		{java, alice, string([]byte{1: 1, 15: 1}), list, kafka.None},
+		{java, alice, "1::1", list, unauthorized}, // 49.58.58.49
+		{"", alice, "1::1", list, kafka.None},
+		{"", alice, "10.0.0.7", list, kafka.None},
+		{"", alice, "10.0.0.8", list, unauthorized},
+		{java, aliceByToken, allowed, &kmsg.CreateDelegationTokenRequest{Version: 3},
+			kafka.ErrDelegationTokenRequestNotAllowed},
+	} {
+		got := s.envelope(active, test.software, test.principal, test.host, test.request)
+		if got != test.want {
+			t.Errorf("%T from %q via %q: %v, want %v", test.request, test.host, test.software, got,
+				test.want)
+		}
+	}
+	if got := s.envelope(other, java, alice, allowed, describe); got != kafka.ErrNotController {
+		t.Errorf("DescribeQuorum at a follower: %v", got)
+	}
+}

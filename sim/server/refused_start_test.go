@@ -1,0 +1,89 @@
+package server_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/sim/server"
+)
+
+// expectOpenableByKafka waits for a node to exit, and checks what it leaves.
+func (s *adminScript) expectOpenableByKafka(n *server.Node) {
+	s.t.Helper()
+	s.world.RunWhile(s.world.Now().Plus(time.Minute), n.Up)
+	names := n.Disk().Names("")
+	if n.Up() || strings.Contains(fmt.Sprint(names), "journal") ||
+		!slices.Contains(names, ".kafka_cleanshutdown") {
+		s.t.Fatalf("up: %v, halted by %v, files %v", n.Up(), n.LastWord(), names)
+	}
+}
+
+func (s *adminScript) expectToRejoin(nodes ...*server.Node) {
+	s.t.Helper()
+	for _, n := range nodes {
+		n.ComeBack()
+	}
+	s.world.RunFor(15 * time.Second)
+	if p := s.partition(s.nodes[0], "orders"); len(p.ISR) != 3 {
+		s.t.Errorf("ISR %v", p.ISR)
+	}
+}
+
+func TestAStopAtAnyPointOfStartupLeavesNoJournal(t *testing.T) {
+	s := newAdminScript(t)
+	_, n, _ := s.roles()
+	s.create(n, "orders", 1, 2, 3)
+	n.KeepDown()
+	n.Stop()
+	s.expectOpenableByKafka(n)
+	for delay, served := 100*time.Microsecond, false; !served; delay += delay / 3 {
+		n.Start()
+		s.world.RunFor(delay)
+		served = n.Serves()
+		n.Stop()
+		s.expectOpenableByKafka(n)
+	}
+	s.expectToRejoin(n)
+}
+
+func TestACrashedNodeStopsWithoutAQuorum(t *testing.T) {
+	s := newAdminScript(t)
+	n := s.nodes[0]
+	s.create(n, "orders", 1, 2, 3)
+	for _, n := range s.nodes {
+		s.kill(n, 0)
+	}
+	n.Start()
+	s.world.RunFor(5 * time.Second)
+	n.Stop()
+	s.expectOpenableByKafka(n)
+	// A valid epoch would hide the crash from the controller.
+	if text, _ := n.Disk().Contents(".kafka_cleanshutdown"); !bytes.Contains(text, []byte(":-1,")) {
+		t.Errorf("marker: %s", text)
+	}
+	s.expectToRejoin(s.nodes...)
+}
+
+func TestARejectedRegistrationLeavesNoJournal(t *testing.T) {
+	s := newAdminScript(t)
+	other, n, _ := s.roles()
+	s.create(n, "orders", 1, 2, 3)
+	s.kill(n, 15*time.Second)
+	own, _ := n.Disk().Contents("meta.properties")
+	foreign, _ := other.Disk().Contents("meta.properties")
+	id := regexp.MustCompile(`directory\.id=.*`)
+	n.Disk().Put("meta.properties", id.ReplaceAll(own, id.Find(foreign)))
+	n.Start()
+	if s.expectOpenableByKafka(n); !errors.Is(n.LastWord(), kafka.ErrInvalidRegistration) {
+		t.Errorf("halted by %v", n.LastWord())
+	}
+	n.Disk().Put("meta.properties", own)
+	s.expectToRejoin(n)
+}

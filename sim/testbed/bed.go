@@ -1,0 +1,227 @@
+package testbed
+
+import (
+	"fmt"
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/internal/gateway"
+	"odradek/sim"
+	"odradek/sim/chance"
+	"odradek/sim/fault"
+	simgateway "odradek/sim/gateway"
+	"odradek/sim/server"
+	"odradek/sim/trace"
+)
+
+// The program should use these timeouts. Pauses and outages are scaled to them.
+const (
+	SessionTimeout     = 600 * time.Millisecond
+	TransactionTimeout = 1500 * time.Millisecond
+)
+
+// RecoveryTimeout is how long anything may take once the faults have ended.
+const RecoveryTimeout = time.Minute
+
+// Config describes a run.
+type Config struct {
+	Seed    uint64
+	Brokers int
+	// Instances is the initial number of instances. Scaling varies it between 1 and one more.
+	Instances int
+	// Main is one process of the program. It should return nil after gateway.ErrStopped. An error
+	// fails the run with RuleExit.
+	Main func(*Process) error
+	// Stretch, if set, makes the fault phase that many times longer, and the faults of instances
+	// that many times rarer. It suits a program that commits often or recovers in many steps.
+	Stretch int
+	// Log adds the logs of brokers and instances to the report's story. It changes nothing else.
+	Log bool
+}
+
+// The rules of the testbed's own failures.
+const (
+	RuleExit    = "no-fatal-error" // Main returned an error
+	RuleCluster = "cluster-serves" // a request of the testbed failed permanently or hung
+	RuleOutcome = "commit-outcome" // the log contradicts the reported outcome of a commit
+)
+
+// Bed is one run. Its methods are called from outside the simulation. Once the run has failed,
+// those that would advance it return at once.
+type Bed struct {
+	World     *sim.World
+	config    Config
+	brokers   []*server.Node
+	tester    *sim.Node // runs the testbed's own clients
+	instances []*instance
+	faults    faults
+	audit     audit
+	commits   []*Commit // all attempts, by receipt number
+	// lastCommit is when a process last saw a commit succeed.
+	lastCommit kafka.Instant
+	reached    map[string]int
+}
+
+// New starts the brokers and waits until they serve. There are no faults or instances until Run.
+func New(c Config) *Bed {
+	c.Stretch = max(c.Stretch, 1)
+	kinds := fault.Everything()
+	if c.Brokers == 1 {
+		kinds = kinds.Without(fault.NetworkPartition, fault.NodeRollingRestart)
+	}
+	b := &Bed{config: c, reached: map[string]int{}, World: sim.New(sim.Config{Seed: c.Seed,
+		Faults: kinds, Swarm: true, Nodes: c.Brokers, Log: c.Log})}
+	b.faults = faults{Bed: b, random: chance.New(c.Seed, "instance faults")}
+	b.World.Plan().Suspend(kinds)
+	b.tester = b.World.AddClient("tester", func(*env.World) {})
+	b.startBrokers()
+	return b
+}
+
+// Input is a record for Run to produce.
+type Input struct {
+	To gateway.TopicPartition
+	gateway.Record
+}
+
+// Run starts the instances, and produces the input in order and exactly once while it injects
+// faults. It returns when the faults have ended and the input is acknowledged.
+func (b *Bed) Run(input []Input) {
+	b.CreateTopics([]gateway.TopicSpec{{Name: receipts().Topic, Partitions: 1}})
+	b.Follow(receipts())
+	if b.Failed() {
+		return
+	}
+	b.Spawn("auditor", b.audit.tail)
+	fed := b.Spawn("input", func(g gateway.Gateway) error { return b.feed(g, input) })
+	for i := range b.config.Instances + 1 {
+		b.addInstance(i < b.config.Instances)
+	}
+	b.faults.inject()
+	b.require("produce the input", fed)
+}
+
+// feed spreads the remaining input over the fault phase. It commits its position with each
+// transaction. Idempotence would not suffice: brokers expire producer state by record timestamps,
+// and test input often has old ones.
+func (b *Bed) feed(g gateway.Gateway, input []Input) error {
+	const id = "testbed.input"
+	p, err := g.NewProducer(gateway.ProducerConfig{TransactionalID: id, Timeout: TransactionTimeout})
+	if err != nil {
+		return err
+	}
+	defer p.Close()
+	position, err := g.FetchOffsets(id, []gateway.TopicPartition{receipts()})
+	if err != nil {
+		return err
+	}
+	for next := max(int(position[0].Offset), 0); next < len(input) && err == nil; {
+		due := min(len(input), 1+len(input)*b.faults.progress/(progressEnd*b.config.Stretch))
+		if err = g.Sleep(tick); err != nil || due == next {
+			continue
+		}
+		for ; next < due; next++ {
+			p.Send(input[next].To, input[next].Record)
+		}
+		position[0].Offset = int64(next)
+		err = p.Commit(gateway.Generation{Group: id, ID: -1}, position).Err
+	}
+	return err
+}
+
+// CreateTopics creates topics and waits for their leaders.
+func (b *Bed) CreateTopics(topics []gateway.TopicSpec) {
+	b.Do("create topics", func(g gateway.Gateway) error {
+		err := g.CreateTopics(topics)
+		for i := 0; i < len(topics) && err == nil; i++ {
+			_, err = g.ListOffsets(gateway.HighWatermark,
+				[]gateway.TopicPartition{{Topic: topics[i].Name}})
+		}
+		return err
+	})
+}
+
+// Do runs a client to completion, and again after each retriable error. Any other error fails the
+// run with RuleCluster.
+func (b *Bed) Do(what string, client func(gateway.Gateway) error) {
+	b.require(what, b.Spawn(what, client))
+}
+
+// Spawn is Do in the background.
+func (b *Bed) Spawn(what string, client func(gateway.Gateway) error) (done func() bool) {
+	finished := false
+	b.tester.Spawn(0, what, func(t *task.Task, w *env.World) {
+		g := simgateway.New(t, b.Options(w, "tester"))
+		err := client(g)
+		for ; gateway.Retriable(err); err = client(g) {
+			t.Sleep(tick)
+		}
+		if err != nil {
+			b.fail(RuleCluster, "tester", "%s: %v", what, err)
+		}
+		finished = true
+	})
+	return func() bool { return finished }
+}
+
+// Options returns the gateway options for a client of the cluster.
+func (b *Bed) Options(w *env.World, name string) simgateway.Options {
+	o := simgateway.Options{World: w, ClientID: name,
+		Violation: func(text string) { b.World.Fail(name, text) }}
+	for _, n := range b.brokers {
+		o.Bootstrap = append(o.Bootstrap, n.Address())
+	}
+	return o
+}
+
+// Await advances the run until done, and reports whether that took less than RecoveryTimeout.
+func (b *Bed) Await(done func() bool) bool {
+	for deadline := b.World.Now().Plus(RecoveryTimeout); !b.Failed() && !done(); {
+		if b.World.Now() > deadline {
+			return false
+		}
+		b.World.RunFor(tick / 2)
+	}
+	return !b.Failed()
+}
+
+func (b *Bed) require(what string, done func() bool) {
+	if !b.Await(done) {
+		b.fail(RuleCluster, "tester", "%s: not finished after %v without faults", what,
+			RecoveryTimeout)
+	}
+}
+
+// Failed reports whether the run has failed.
+func (b *Bed) Failed() bool { return b.World.Failure() != nil }
+
+func (b *Bed) fail(rule, who, format string, args ...any) {
+	b.World.FailWith(&sim.Failure{Rule: rule, Who: who, Reason: fmt.Sprintf(format, args...)})
+}
+
+// note counts an event and adds it to the story.
+func (b *Bed) note(who, event string) {
+	b.reached[event]++
+	b.World.Trace().Alarm(trace.Note{At: b.World.Now(), Who: who, Kind: event})
+}
+
+// Report is the result of a run.
+type Report struct {
+	*sim.Report
+	// Reached counts the faults that took effect and the outcomes of commits, by name.
+	Reached map[string]int
+}
+
+// Close ends the run.
+func (b *Bed) Close() Report {
+	b.countOutcomes()
+	r := Report{b.World.Close(), b.reached}
+	for _, f := range r.Faults {
+		if f.Fired > 0 {
+			r.Reached[f.Kind.String()] = int(f.Fired)
+		}
+	}
+	return r
+}

@@ -1,0 +1,100 @@
+package testbed
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"odradek/broker"
+	"odradek/core/env"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/internal/gateway"
+	"odradek/sim/server"
+)
+
+func (b *Bed) startBrokers() {
+	count := kafka.BrokerID(b.config.Brokers)
+	var voters []kafka.BrokerID
+	for id := kafka.BrokerID(1); id <= count && count > 1; id++ {
+		voters = append(voters, id)
+	}
+	for id := range count {
+		n, err := server.Add(b.World, server.Config{ID: id + 1, Cluster: voters, Shards: 1,
+			Settings: config.Sources{Flags: brokerSettings(b.config.Brokers)},
+			Journal:  journal.Options{FileBytes: 2 << 20, FilesMax: 4},
+			Boots:    func(w *env.World) { w.Trace = transitions{w.Trace, b.brokers[id]} }})
+		if err != nil {
+			b.fail(RuleCluster, "tester", "%v", err)
+			return
+		}
+		b.brokers = append(b.brokers, n)
+	}
+	b.require("start the brokers", func() bool {
+		return !slices.ContainsFunc(b.brokers, func(n *server.Node) bool { return !n.Serves() })
+	})
+}
+
+// transitions lets the simulator aim faults at a broker's events.
+type transitions struct {
+	env.Trace
+	node *server.Node
+}
+
+// Event implements env.Trace.
+func (t transitions) Event(kind, subject string, a, b int64) {
+	t.Trace.Event(kind, subject, a, b)
+	t.node.Transition(kind)
+	if kind == broker.EndsTransaction {
+		t.node.HasWritten()
+	}
+}
+
+// brokerSettings make failover and compaction fast, and keep clock jumps from expiring the input.
+func brokerSettings(brokers int) (entries []config.Entry) {
+	set := func(name string, value any) {
+		entries = append(entries, config.Entry{Name: name, Value: fmt.Sprint(value)})
+	}
+	set(config.FlushPolicy, config.FlushDurable)
+	set(config.AutoCreateTopicsEnable, false)
+	set(config.DefaultReplication, min(brokers, 3))
+	set(config.OffsetsTopicNumPartitions, 1)
+	set(config.TransactionTopicPartitions, 2)
+	set(config.GroupInitialRebalanceDelayMs, 0)
+	set(config.GroupMinSessionTimeoutMs, 100)
+	set(config.CleanerBackoffMs, 400)
+	set(config.CleanerDedupeBufferSize, 1<<20+1)
+	set(config.RetentionCheckMs, 1000)
+	set(config.ProducerIDExpirationMs, math.MaxInt32)
+	set("log.retention.ms", -1)
+	set("log.message.timestamp.after.max.ms", int64(math.MaxInt64))
+	if brokers > 1 {
+		set(config.MinInsyncReplicas, 2)
+		set(config.BrokerSessionMs, 600)
+		set(config.BrokerHeartbeatMs, 150)
+		set(config.ReplicaLagTimeMs, 600)
+		set(config.ReplicaFetchWaitMs, 200)
+		set(config.QuorumFetchTimeout, 400)
+		set(config.QuorumElectionTimeout, 100)
+		set(config.QuorumElectionBackoff, 100)
+	}
+	return entries
+}
+
+// CompactEagerly makes a compacted topic roll every few batches and be cleaned at once.
+func CompactEagerly(t gateway.TopicSpec) gateway.TopicSpec {
+	if !slices.ContainsFunc(t.Configs, func(c gateway.TopicConfig) bool {
+		return c.Name == config.CleanupPolicy && strings.Contains(c.Value, config.CleanupCompact)
+	}) {
+		return t
+	}
+	for _, c := range []gateway.TopicConfig{{Name: "index.interval.bytes", Value: "0"},
+		{Name: config.SegmentIndexBytes, Value: "96"},
+		{Name: config.MinCleanableDirtyRatio, Value: "0.1"}} {
+		t.Configs = append(slices.DeleteFunc(slices.Clone(t.Configs),
+			func(old gateway.TopicConfig) bool { return old.Name == c.Name }), c)
+	}
+	return t
+}

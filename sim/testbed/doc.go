@@ -1,0 +1,20 @@
+// Package testbed runs several instances of a client program against simulated brokers, under
+// faults that a seed chooses. The program is any function of internal/gateway.
+//
+//	bed := testbed.New(testbed.Config{Seed: 7, Brokers: 3, Instances: 2, Main: run})
+//	bed.CreateTopics(topics)
+//	bed.Follow(partitions)
+//	bed.Run(input)              // feeds the input under faults, then heals everything
+//	bed.Await(finished)
+//	commits := bed.Committed()  // check these against bed.Records
+//	report := bed.Close()
+//
+// Brokers, disks and the network get the faults of sim/fault. Instances crash, pause and time out,
+// at random times and at each step of a commit. They are added and removed, and restart with lost,
+// stale or corrupt files. Compacted topics are cleaned within the run.
+//
+// The testbed never relies on what the program believes. It adds a receipt record to each
+// transaction, so the brokers' log shows which transactions committed, and in which order.
+//
+// Read bed.go first, then faults.go. See docs/simulation.md.
+package testbed

@@ -1,0 +1,174 @@
+package testbed
+
+import (
+	"slices"
+	"time"
+
+	"odradek/core/task"
+	"odradek/sim"
+	"odradek/sim/chance"
+	"odradek/sim/fault"
+	simgateway "odradek/sim/gateway"
+)
+
+// The faults of instances. A crash, pause or timeout at a gateway Point has its name as a suffix.
+const (
+	crash        = "instance.crash"
+	pause        = "instance.pause"
+	timeout      = "instance.timeout"
+	restart      = "instance.restart"
+	scaleIn      = "instance.scale-in"
+	scaleOut     = "instance.scale-out"
+	filesLost    = "files.lost"
+	filesStale   = "files.stale"
+	filesCorrupt = "files.corrupt"
+	filesError   = "files.error"
+)
+
+// Events lists the testbed's own names in Report.Reached. A long campaign should reach them all.
+func Events() []string {
+	names := []string{crash, pause, restart, scaleIn, scaleOut, filesLost, filesStale, filesCorrupt,
+		filesError, compacted, "commit.committed", "commit.aborted", "commit.fenced",
+		"commit.unknown.committed", "commit.unknown.aborted"}
+	for _, at := range simgateway.Points() {
+		names = append(names, aimed(crash, at), aimed(pause, at), aimed(timeout, at))
+	}
+	return names
+}
+
+func aimed(kind string, at simgateway.Point) string { return kind + "." + string(at) }
+
+// A fault without traffic tests little, so the fault phase is measured in progress, not in time.
+// A tick counts once while commits are stalled, and progressPerTick times otherwise.
+const (
+	tick            = 50 * time.Millisecond
+	stallTime       = 300 * time.Millisecond
+	progressPerTick = 4
+	progressEnd     = 80 * progressPerTick
+)
+
+// faults injects the faults of instances, and paces those of the cluster.
+type faults struct {
+	*Bed
+	random   chance.Stream
+	active   bool
+	progress int
+	resumes  []func() // end the pauses
+}
+
+// inject runs the fault phase and heals everything.
+func (f *faults) inject() {
+	w := f.World
+	var targets []*sim.Node
+	for _, n := range f.brokers {
+		targets = append(targets, n.Node)
+	}
+	w.Unleash(targets...)
+	f.active = true
+	for f.progress < progressEnd*f.config.Stretch && w.RunFor(tick) {
+		for range f.pace() {
+			f.progress++
+			w.RunAt(w.Now().Plus(f.random.Between(0, tick)), f.harmInstance)
+		}
+	}
+	f.active = false
+	for _, resume := range f.resumes {
+		resume()
+	}
+	w.Calm()
+	w.ResetSilentConnections()
+}
+
+// pace suspends new outages of the cluster while commits are stalled, and ends long ones. It
+// returns the progress of this tick.
+func (f *faults) pace() int {
+	w := f.World
+	stalled := w.Now().Since(f.lastCommit)
+	if f.lastCommit > 0 && stalled < stallTime {
+		w.Plan().Suspend(0)
+		return progressPerTick
+	}
+	outages := fault.Set(0).With(fault.NodeAfterTransition, fault.NodeLostAtWrite)
+	for _, k := range fault.All() {
+		if k.Describe().Moment == fault.Scheduled {
+			outages = outages.With(k)
+		}
+	}
+	if stalled > SessionTimeout+stallTime {
+		outages = fault.Everything() // crashes during recovery could otherwise last the whole run
+	}
+	w.Plan().Suspend(outages)
+	if stalled > TransactionTimeout && stalled%TransactionTimeout < tick {
+		w.Relieve()
+	}
+	return 1
+}
+
+// enabled reports whether the run has a kind of fault. Each seed disables a third of them.
+func (f *faults) enabled(kind string) bool {
+	swarm := f.random.Fork(kind)
+	return !swarm.OneIn(3)
+}
+
+// strikes decides whether a fault happens now, and records it if so.
+func (f *faults) strikes(in *instance, kind string, oneIn uint64) bool {
+	if !f.active || !f.random.OneIn(oneIn*uint64(f.config.Stretch)) || !f.enabled(kind) {
+		return false
+	}
+	f.note(in.node.Name(), kind)
+	return true
+}
+
+// harmInstance is called once per unit of progress.
+func (f *faults) harmInstance() {
+	const oneIn = progressEnd / 2
+	in := f.instances[f.random.Below(uint64(len(f.instances)))]
+	isOther := func(other *instance) bool { return other != in && other.wanted }
+	switch {
+	case !in.wanted:
+		if in.wanted = f.strikes(in, scaleOut, oneIn/3); in.wanted {
+			in.node.Start()
+		}
+	case !in.node.Up():
+	case f.strikes(in, crash, oneIn):
+		f.exit(in, f.random.OneIn(2))
+	case f.strikes(in, pause, oneIn):
+		f.pause(in)
+	case f.strikes(in, restart, oneIn):
+		in.terminate()
+	case slices.ContainsFunc(f.instances, isOther) && f.strikes(in, scaleIn, oneIn):
+		in.wanted = false
+		in.terminate()
+	}
+}
+
+// atPoint implements simgateway.Options.Inject.
+func (f *faults) atPoint(p *Process, t *task.Task, at simgateway.Point) (timesOut bool) {
+	const oneIn = 100
+	if !f.interrupt(p.instance, at, oneIn) {
+		return f.strikes(p.instance, aimed(timeout, at), oneIn)
+	}
+	t.Sleep(time.Microsecond) // a crash or pause takes effect when the task blocks
+	return false
+}
+
+// interrupt may crash or pause an instance, and reports whether it did.
+func (f *faults) interrupt(in *instance, at simgateway.Point, oneIn uint64) bool {
+	switch {
+	case f.strikes(in, aimed(crash, at), oneIn):
+		f.exit(in, f.random.OneIn(2))
+	case f.strikes(in, aimed(pause, at), oneIn):
+		f.pause(in)
+	default:
+		return false
+	}
+	return true
+}
+
+// pause freezes a process, usually until its session has expired, which makes it a zombie.
+func (f *faults) pause(in *instance) {
+	resume := in.node.Pause()
+	f.resumes = append(f.resumes, resume)
+	d := f.random.Between(SessionTimeout/2, TransactionTimeout+SessionTimeout/2)
+	f.World.RunAt(f.World.Now().Plus(d), resume)
+}
