@@ -1,0 +1,49 @@
+package streams
+
+import "odradek/streams/internal/task"
+
+// ErrorPolicy decides what happens when a record fails to decode or encode, has a timestamp
+// outside 1970 to 2262, or makes a callback return an error or panic.
+// The zero value stops the application
+// with a [*RecordError]; after a restart, the same record is processed again.
+//
+// Under every policy, the record's store writes, timers, output and effect on stream time are
+// rolled back. The unit is one record of one topic, so a failure after a repartition topic leaves
+// the steps before that topic in effect. A timer or a closed window that fails is skipped or
+// dead-lettered alone, without the record that advanced the time.
+//
+// The policy does not cover output that the broker rejects, for example as too large.
+type ErrorPolicy struct {
+	// Skip counts the failure and continues.
+	Skip bool
+	// DeadLetterTopic, if set, implies Skip and receives each failed record in the same transaction
+	// as other output. A dead letter has the original key, value, timestamp and headers, followed
+	// by [HeaderErrorTopic] and the related headers. That of a timer has the timer's key, and its
+	// name as the value; that of a closed window has the encoded result.
+	DeadLetterTopic string
+}
+
+// The headers of a dead letter hold the fields of its [RecordError] as text. The message is
+// truncated to 1,024 bytes.
+const (
+	HeaderErrorTopic     = task.HeaderTopic     // __streams.errors.topic
+	HeaderErrorPartition = task.HeaderPartition // __streams.errors.partition
+	HeaderErrorOffset    = task.HeaderOffset    // __streams.errors.offset
+	HeaderErrorMessage   = task.HeaderMessage   // __streams.errors.message
+)
+
+// RecordError is the failure to process a record.
+type RecordError struct {
+	Topic     string
+	Partition int32
+	// Offset is -1 if a timer, a closed window or a coalesced update failed. Topic is then the
+	// task's first input, and Err names the key.
+	Offset int64
+	Err    error
+}
+
+// Error names the record and the cause.
+func (e *RecordError) Error() string { return (*task.Failure)(e).Error() }
+
+// Unwrap returns the cause.
+func (e *RecordError) Unwrap() error { return e.Err }

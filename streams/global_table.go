@@ -1,0 +1,50 @@
+package streams
+
+import (
+	"odradek/streams/internal/flow"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/table"
+)
+
+// GlobalTable is a read-only copy of a whole topic on every instance, so a stream can join it by
+// any key without repartitioning. It is loaded before processing starts. Later updates apply as
+// they arrive, and are not ordered with other input by timestamp.
+type GlobalTable[K, V any] struct{ rows table.Table[K, V] }
+
+// FromGlobalTable reads all partitions of a topic into the named store. The topic should be
+// compacted, because the store is restored from it. Lookups compare encoded keys, and decode the
+// value that they find: a malformed value fails the stream record that joins it.
+func FromGlobalTable[K, V any](
+	t *Topology, topic, name string, key Codec[K], value Codec[V],
+) *GlobalTable[K, V] {
+	codecs := givenCodecs(t, "FromGlobalTable", key, value)
+	spec := t.builder.AddStore(graph.Store{Name: name, Changelog: topic, Global: true, Schema: codecs})
+	return &GlobalTable[K, V]{table.ReadOnly(table.Storage[K, V]{Store: spec, Codecs: codecs})}
+}
+
+// JoinGlobal joins each record with the current row of the key that selectKey returns. The result
+// keeps the record's key and timestamp. Records with a null value or without a row are dropped.
+func JoinGlobal[K, L, G, R, Out any](
+	s *Stream[K, L], g *GlobalTable[G, R], selectKey func(K, L) G, join func(L, R) Out,
+) *Stream[K, Out] {
+	return joinGlobal(s, g, selectKey, table.Inner("JoinGlobal", join))
+}
+
+// LeftJoinGlobal is [JoinGlobal], but passes nil if the selected key is null or has no row.
+func LeftJoinGlobal[K, L, G, R, Out any](
+	s *Stream[K, L], g *GlobalTable[G, R], selectKey func(K, L) G, join func(L, *R) Out,
+) *Stream[K, Out] {
+	return joinGlobal(s, g, selectKey, table.Left("LeftJoinGlobal", join))
+}
+
+func joinGlobal[K, L, G, R, Out any](
+	s *Stream[K, L], g *GlobalTable[G, R], selectKey func(K, L) G, j *table.Joiner[L, R, Out],
+) *Stream[K, Out] {
+	s.topology.requireFunc(j.Kind, j.Valid && selectKey != nil)
+	null := flow.NullOf[G]()
+	keyOf := func(r flow.Record[K, L]) (G, bool) {
+		key := selectKey(r.Key, r.Value)
+		return key, null.Is(key)
+	}
+	return derive(s, table.JoinStream(s.port, g.rows, keyOf, j), false)
+}

@@ -1,0 +1,212 @@
+package assign
+
+import (
+	"cmp"
+	"slices"
+)
+
+// LagMax is the number of changelog offsets by which a replica may lag and still take over its
+// task. Restoring that many takes less time than another rebalance.
+const LagMax = 10_000
+
+// Task is a unit of work. Tasks are identified by their index in the list passed to Assign.
+type Task struct {
+	Subtopology int
+	Stateful    bool
+	LagMax      int64 // 0 selects the constant LagMax
+}
+
+// Member is what a member reports about itself.
+type Member struct {
+	// Process is shared by members that fail together, and so hold no standbys for each other.
+	Process  string    `json:"process"`
+	Replicas []Replica `json:"replicas,omitempty"`
+}
+
+// Replica is a task that a member runs or has state for.
+type Replica struct {
+	Task     int   `json:"task"`
+	Position int64 `json:"position,omitempty"` // the sum of its stores' changelog offsets
+	Active   bool  `json:"active,omitempty"`
+	// CaughtUp means that the replica follows its changelogs within LagMax. Positions alone cannot
+	// show this under load, because members report them at different times.
+	CaughtUp bool `json:"caughtUp,omitempty"`
+}
+
+// Share is one member's tasks, in ascending order. The three lists are disjoint.
+type Share struct {
+	Active  []int `json:"active,omitempty"`
+	Standby []int `json:"standby,omitempty"`
+	Warmup  []int `json:"warmup,omitempty"` // standbys that become active once they have caught up
+}
+
+// Assign returns each member's share, with up to standbys standby replicas per stateful task. There
+// must be at least one member.
+func Assign(tasks []Task, members []Member, standbys int) []Share {
+	p := newPlan(tasks, members)
+	p.place()
+	holders := slices.Clone(p.owner)
+	for subtopology, counts := range p.counts {
+		for p.moveOne(counts, func(t, _ int) bool { return tasks[t].Subtopology == subtopology }) {
+		}
+	}
+	for p.moveOne(p.total, p.keepsSubtopologyBalanced) {
+	}
+	shares := make([]Share, len(members))
+	copies := make([][]int, len(tasks))
+	for t, m := range p.owner {
+		if m != holders[t] && !p.ready(t, m) {
+			shares[m].Warmup = append(shares[m].Warmup, t)
+			copies[t] = append(copies[t], m)
+			m = holders[t]
+		}
+		shares[m].Active = append(shares[m].Active, t)
+		copies[t] = append(copies[t], m)
+	}
+	p.addStandbys(shares, copies, standbys)
+	return shares
+}
+
+// plan is an assignment of active tasks under construction.
+type plan struct {
+	tasks    []Task
+	members  []Member
+	replicas [][]Replica // by task and member
+	furthest []int64     // by task: the highest position reported
+	owner    []int       // by task
+	counts   [][]int     // by subtopology and member
+	total    []int       // by member
+}
+
+func newPlan(tasks []Task, members []Member) *plan {
+	p := &plan{tasks: tasks, members: members, furthest: make([]int64, len(tasks)),
+		owner: make([]int, len(tasks)), total: make([]int, len(members))}
+	for _, task := range tasks {
+		p.replicas = append(p.replicas, make([]Replica, len(members)))
+		for len(p.counts) <= task.Subtopology {
+			p.counts = append(p.counts, make([]int, len(members)))
+		}
+	}
+	for m, member := range members {
+		for _, r := range member.Replicas {
+			if r.Task >= 0 && r.Task < len(tasks) {
+				p.replicas[r.Task][m] = r
+				p.furthest[r.Task] = max(p.furthest[r.Task], r.Position)
+			}
+		}
+	}
+	return p
+}
+
+// ready reports whether member m could run task t about as soon as any other member.
+func (p *plan) ready(t, m int) bool {
+	r := p.replicas[t][m]
+	return !p.tasks[t].Stateful || r.CaughtUp ||
+		p.furthest[t]-r.Position <= cmp.Or(p.tasks[t].LagMax, LagMax)
+}
+
+// cost ranks member m as the owner of task t. Lower is better.
+func (p *plan) cost(t, m int) int {
+	r, ready := p.replicas[t][m], p.ready(t, m)
+	switch {
+	case ready && r.Active:
+		return 0
+	case ready && (r.CaughtUp || r.Position > 0):
+		return 1
+	case ready:
+		return 2
+	case r.Position > 0:
+		return 3
+	}
+	return 4
+}
+
+// place gives each task to a member of the lowest cost, regardless of balance.
+func (p *plan) place() {
+	for t, task := range p.tasks {
+		var best choice
+		for m := range p.members {
+			best.offer(t, m, rank{p.cost(t, m), p.counts[task.Subtopology][m], p.total[m]})
+		}
+		p.owner[t] = best.member
+		p.count(t, 1)
+	}
+}
+
+// moveOne makes the cheapest allowed move from a member with the highest load to one with the
+// lowest. It returns false if the load is balanced.
+func (p *plan) moveOne(load []int, allowed func(t, to int) bool) bool {
+	highest, lowest := slices.Max(load), slices.Min(load)
+	if highest-lowest <= 1 {
+		return false
+	}
+	var best choice
+	for t, from := range p.owner {
+		if load[from] != highest {
+			continue
+		}
+		for to := range p.members {
+			if load[to] == lowest && allowed(t, to) {
+				best.offer(t, to, rank{p.cost(t, to), -p.cost(t, from), p.total[to] - p.total[from]})
+			}
+		}
+	}
+	p.count(best.task, -1)
+	p.owner[best.task] = best.member
+	p.count(best.task, 1)
+	return true
+}
+
+func (p *plan) keepsSubtopologyBalanced(t, to int) bool {
+	counts := p.counts[p.tasks[t].Subtopology]
+	return counts[p.owner[t]] > counts[to]
+}
+
+func (p *plan) count(t, delta int) {
+	p.counts[p.tasks[t].Subtopology][p.owner[t]] += delta
+	p.total[p.owner[t]] += delta
+}
+
+// addStandbys places standbys in processes that have no copy of the task. It prefers members that
+// have the state, until they hold their even share of all standbys.
+func (p *plan) addStandbys(shares []Share, copies [][]int, standbys int) {
+	standbys = min(standbys, len(p.members)-1)
+	var stateful []int
+	for t, task := range p.tasks {
+		if task.Stateful {
+			stateful = append(stateful, t)
+		}
+	}
+	quota := (len(stateful)*standbys + len(p.members) - 1) / len(p.members)
+	for _, t := range stateful {
+		for range standbys {
+			var best choice
+			for m, member := range p.members {
+				together := func(other int) bool { return p.members[other].Process == member.Process }
+				if held := len(shares[m].Standby); !slices.ContainsFunc(copies[t], together) {
+					best.offer(t, m, rank{max(held+1-quota, 0), p.cost(t, m), held})
+				}
+			}
+			if best.found {
+				shares[best.member].Standby = append(shares[best.member].Standby, t)
+				copies[t] = append(copies[t], best.member)
+			}
+		}
+	}
+}
+
+// rank is compared lexicographically.
+type rank [3]int
+
+// choice keeps the first candidate of the lowest rank.
+type choice struct {
+	task, member int
+	rank         rank
+	found        bool
+}
+
+func (c *choice) offer(task, member int, r rank) {
+	if !c.found || slices.Compare(r[:], c.rank[:]) < 0 {
+		*c = choice{task, member, r, true}
+	}
+}

@@ -1,0 +1,98 @@
+package assign
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/gateway"
+)
+
+// The group protocol. Messages have the consumer protocol's format, so that tools show the lag and
+// brokers retain the offsets, with JSON as the user data. An incompatible change needs a new name.
+const (
+	ProtocolType = "consumer"
+	Protocol     = "odradek-streams-v1"
+)
+
+// Layout identifies the meaning of task indexes. Members can share work only if theirs are equal.
+type Layout struct {
+	Topology   string `json:"topology"`   // a hash of each subtopology's inputs and stores
+	Partitions string `json:"partitions"` // a hash of the task counts
+}
+
+// Subscription is what a member sends to the leader.
+type Subscription struct {
+	Member
+	Layout  Layout `json:"layout"`
+	Address string `json:"address,omitempty"`
+	// Incumbent means that this process has had an assignment, so its topology is the group's.
+	Incumbent bool `json:"incumbent,omitempty"`
+	// Nonce differs in every join, which makes the coordinator start a rebalance.
+	Nonce string `json:"nonce"`
+}
+
+// Assignment is what the leader sends to a member.
+type Assignment struct {
+	Share
+	// Layout is the group's. A member with another layout receives no tasks.
+	Layout Layout `json:"layout"`
+	// Deferred means that the member was left out of the assignment, because layouts differ.
+	Deferred bool `json:"deferred,omitempty"`
+	// Nonce and Address repeat the subscription. They reveal an assignment that the coordinator
+	// kept from before a static member's restart.
+	Nonce   string  `json:"nonce"`
+	Address string  `json:"address,omitempty"`
+	Owners  []Owner `json:"owners,omitempty"`
+}
+
+// Owner lists the tasks of a member that advertises an address.
+type Owner struct {
+	Address string `json:"address"`
+	Active  []int  `json:"active,omitempty"`
+}
+
+// Encode returns the member metadata of a subscription to topics.
+func (s Subscription) Encode(topics []string) []byte {
+	data, _ := json.Marshal(s) // strings and numbers cannot fail
+	return (&kmsg.ConsumerMemberMetadata{Topics: topics, UserData: data}).AppendTo(nil)
+}
+
+// DecodeSubscription is the inverse of Subscription.Encode.
+func DecodeSubscription(data []byte) (s Subscription, err error) {
+	var envelope kmsg.ConsumerMemberMetadata
+	if err = envelope.ReadFrom(data); err == nil {
+		err = json.Unmarshal(envelope.UserData, &s)
+	}
+	if err != nil {
+		return Subscription{}, fmt.Errorf("decode subscription: %w", err)
+	}
+	return s, nil
+}
+
+// Encode returns the member assignment. inputs are the active tasks' partitions, sorted by topic.
+func (a Assignment) Encode(inputs []gateway.TopicPartition) []byte {
+	var topics []kmsg.ConsumerMemberAssignmentTopic
+	for i, p := range inputs {
+		if i == 0 || inputs[i-1].Topic != p.Topic {
+			topics = append(topics, kmsg.ConsumerMemberAssignmentTopic{Topic: p.Topic})
+		}
+		last := &topics[len(topics)-1]
+		last.Partitions = append(last.Partitions, p.Partition)
+	}
+	data, _ := json.Marshal(a) // strings and numbers cannot fail
+	return (&kmsg.ConsumerMemberAssignment{Topics: topics, UserData: data}).AppendTo(nil)
+}
+
+// DecodeAssignment is the inverse of Assignment.Encode.
+func DecodeAssignment(data []byte) (a Assignment, err error) {
+	var envelope kmsg.ConsumerMemberAssignment
+	if err = envelope.ReadFrom(data); err == nil {
+		err = json.Unmarshal(envelope.UserData, &a)
+	}
+	if err != nil {
+		return Assignment{}, fmt.Errorf("decode assignment: %w", err)
+	}
+	return a, nil
+}

@@ -1,0 +1,210 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/internal/gateway"
+	"odradek/streams/internal/replica"
+)
+
+const (
+	// bufferedBytesMax is the size of all uncommitted store writes that forces a commit.
+	bufferedBytesMax = 16 << 20
+	// transactionTimeoutMax is a broker's default transaction.max.timeout.ms.
+	transactionTimeoutMax = 15 * time.Minute
+	// raisedTimeoutAgeMax is how long a raised timeout outlasts the last slow transaction.
+	raisedTimeoutAgeMax = 10 * time.Minute
+)
+
+// transaction is the producer and the work since the last commit.
+type transaction struct {
+	producer gateway.Producer // nil after an abort
+	timeout  time.Duration    // of the producer
+	slowAt   time.Time        // when a transaction last came close to the initial timeout
+
+	began         time.Time // zero until a task has run
+	dueAt         time.Time
+	bufferedBytes int
+}
+
+func (t *transaction) open() bool { return !t.began.IsZero() }
+
+func (t *transaction) full() bool { return t.bufferedBytes >= bufferedBytesMax }
+
+func (t *transaction) begin(now time.Time) {
+	if !t.open() {
+		t.began = now
+	}
+}
+
+func (t *transaction) end() { t.began, t.bufferedBytes = time.Time{}, 0 }
+
+func (t *transaction) closeProducer() {
+	if t.producer != nil {
+		t.producer.Close()
+		t.producer = nil
+	}
+}
+
+// newProducer also ends the open transaction of this instance's previous producer or process.
+func (e *Engine) newProducer() error {
+	config := gateway.ProducerConfig{Timeout: e.txn.timeout}
+	if !e.config.AtLeastOnce {
+		config.TransactionalID = e.config.Graph.Application + "-" + e.config.InstanceID
+	}
+	producer, err := e.gateway.NewProducer(config)
+	if errors.Is(err, gateway.ErrInvalid) {
+		return fmt.Errorf("%w; check that the brokers' transaction.max.timeout.ms is at least %d",
+			err, config.Timeout.Milliseconds())
+	} else if err == nil {
+		e.txn.producer = producer
+	}
+	return err
+}
+
+func (e *Engine) send(p gateway.TopicPartition, r gateway.Record) { e.txn.producer.Send(p, r) }
+
+func (t *assigned) dirty() bool { return t.runner.Dirty() }
+
+// commitDue counts the interval from the previous commit, so sparse input is committed at once.
+func (e *Engine) commitDue(now time.Time) bool {
+	return e.txn.full() || !now.Before(e.txn.dueAt) &&
+		(e.txn.open() || slices.ContainsFunc(e.running, (*assigned).dirty))
+}
+
+// commitBefore commits the work that preceded a handler's failure, and returns err. If the commit
+// fails, that work is repeated instead, and so is the failure.
+func (e *Engine) commitBefore(err error) error {
+	if isFailure(err) {
+		if commitErr := e.commit(); commitErr != nil {
+			return commitErr
+		}
+	}
+	return err
+}
+
+// commit commits the work of all running tasks, or aborts it and returns why.
+func (e *Engine) commit() error {
+	dirty := slices.DeleteFunc(slices.Clone(e.running), func(t *assigned) bool { return !t.dirty() })
+	if len(dirty) == 0 {
+		e.txn.end()
+		return nil
+	}
+	start := e.gateway.Now()
+	e.txn.begin(start)
+	err := e.sendPending(dirty)
+	worked := e.gateway.Now().Sub(e.txn.began)
+	if err == nil {
+		err = e.commitOffsets(dirty)
+	}
+	e.adaptTimeout(worked, err)
+	if err != nil {
+		e.totals.FailedCommits++
+		e.abort()
+		return err
+	}
+	now := e.gateway.Now()
+	e.txn.end()
+	e.txn.dueAt, e.retry = now.Add(e.config.CommitInterval), 0
+	e.totals.Commits++
+	e.totals.CommitTime += now.Sub(start)
+	e.publish()
+	return nil
+}
+
+// sendPending sends the output that operators have held back, and then the changelog records.
+func (e *Engine) sendPending(tasks []*assigned) error {
+	for _, t := range tasks {
+		step, err := t.runner.Flush(e.gateway.Now().UnixMilli())
+		if err := e.observe(t, step, err); err != nil {
+			return err
+		}
+	}
+	if e.config.AtLeastOnce {
+		// A changelog must not record that a timer fired or a window closed while its output can
+		// still be lost.
+		if result := e.txn.producer.Commit(e.group.generation, nil); result.Err != nil {
+			return fmt.Errorf("write output: %w", result.Err)
+		}
+	}
+	for _, t := range tasks {
+		for _, s := range t.stores {
+			if err := s.SendChanges(e.txn.producer.Send); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// commitOffsets ends the transaction. It includes offsets that have not moved, as after a timer,
+// because only offsets make the coordinator check the generation.
+func (e *Engine) commitOffsets(tasks []*assigned) error {
+	ends := e.txn.producer.Flush()
+	var ids []TaskID
+	var offsets []gateway.Offset
+	for _, t := range tasks {
+		ids = append(ids, t.id)
+		suffix := replica.EncodeEnds(t.stores, ends)
+		for _, offset := range t.runner.Offsets() {
+			offset.Metadata += suffix
+			offsets = append(offsets, offset)
+		}
+	}
+	e.config.Observer.Committing(ids)
+	result := e.txn.producer.Commit(e.group.generation, offsets)
+	e.config.Observer.Committed(result.Outcome)
+	if result.Outcome != gateway.Committed {
+		e.group.rejoin = e.group.rejoin || result.Outcome == gateway.Fenced
+		return fmt.Errorf("commit (outcome %s): %w", result.Outcome, result.Err)
+	}
+	return e.applyCommitted(tasks, result.Ends)
+}
+
+func (e *Engine) applyCommitted(tasks []*assigned, ends []gateway.Offset) error {
+	now := e.gateway.Now()
+	e.config.Lock.Lock()
+	defer e.config.Lock.Unlock()
+	for _, t := range tasks {
+		t.runner.Committed()
+		t.offsets = t.runner.Offsets()
+		e.logLate(t)
+		e.totals.count(t)
+		for _, s := range t.stores {
+			if err := s.Apply(ends, now); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// abort discards all uncommitted work. The next producer settles the transaction, and the tasks
+// then learn its outcome from the committed offsets and the changelogs.
+func (e *Engine) abort() {
+	e.txn.closeProducer()
+	e.txn.end()
+	e.suspendAll()
+}
+
+// adaptTimeout doubles the transaction timeout after a failed transaction whose own work used much
+// of it, since a slow handler or a large fan-out would otherwise fail forever. The timeout returns
+// to its initial value later, because it also delays recovery from a crash.
+func (e *Engine) adaptTimeout(worked time.Duration, err error) {
+	t, initial, now := &e.txn, e.config.TransactionTimeout, e.gateway.Now()
+	if worked >= initial/2 {
+		t.slowAt = now
+	}
+	switch {
+	case gateway.Retriable(err) && !isFailure(err) && worked >= t.timeout/2:
+		t.timeout = min(2*t.timeout, transactionTimeoutMax)
+		e.logger.Warn("a slow transaction failed, so the transaction timeout is raised; look for a "+
+			"slow handler or broker", "elapsed", worked, "timeout", t.timeout)
+	case t.timeout > initial && now.Sub(t.slowAt) > raisedTimeoutAgeMax:
+		t.timeout = initial
+		t.closeProducer()
+	}
+}

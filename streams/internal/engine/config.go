@@ -1,0 +1,78 @@
+package engine
+
+import (
+	"cmp"
+	"log/slog"
+	"time"
+
+	"odradek/internal/gateway"
+	"odradek/streams/internal/assign"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/replica"
+	"odradek/streams/internal/task"
+	"odradek/streams/state"
+)
+
+// Config configures an Engine. Graph, Gateway and InstanceID are required. streams.Config documents
+// the fields that it shares.
+type Config struct {
+	Graph   *graph.Graph
+	Gateway gateway.Gateway
+	// InstanceID is the static member ID, and the suffix of the transactional ID.
+	InstanceID string
+	// Process is shared by the engines of one process. The default is InstanceID.
+	Process string
+	Address string
+
+	Backend state.Backend
+	Dir     string
+	// Inventory is what an earlier engine with this Dir last passed to SaveInventory.
+	Inventory     []LocalStore
+	SaveInventory func([]LocalStore)
+
+	Policy            task.Policy
+	AtLeastOnce       bool
+	Standbys          int
+	ReplicationFactor int16
+	// TakeoverLagMax replaces assign.LagMax, so that short simulations have warm-up replicas.
+	TakeoverLagMax int64
+
+	CommitInterval     time.Duration
+	SessionTimeout     time.Duration
+	ProcessingTimeout  time.Duration // the group's rebalance timeout
+	TransactionTimeout time.Duration // the initial value; see adaptTimeout
+	// MaintenanceInterval separates the checks for changed topics and the trimming of repartition
+	// topics.
+	MaintenanceInterval time.Duration
+
+	Logger   *slog.Logger
+	Observer Observer
+	// Lock is held while the View or a store's committed state changes.
+	Lock replica.Locker
+}
+
+func (c Config) withDefaults() Config {
+	c.Process = cmp.Or(c.Process, c.InstanceID)
+	c.CommitInterval = cmp.Or(c.CommitInterval, 100*time.Millisecond)
+	c.SessionTimeout = cmp.Or(c.SessionTimeout, 10*time.Second)
+	c.ProcessingTimeout = cmp.Or(c.ProcessingTimeout, 5*time.Minute)
+	c.TransactionTimeout = cmp.Or(c.TransactionTimeout, max(10*time.Second, 4*c.CommitInterval))
+	c.MaintenanceInterval = cmp.Or(c.MaintenanceInterval, 30*time.Second)
+	c.TakeoverLagMax = cmp.Or(c.TakeoverLagMax, assign.LagMax)
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	if c.Backend == nil {
+		c.Backend = state.Memory{}
+	}
+	if c.Observer == nil {
+		c.Observer = NoObserver{}
+	}
+	if c.Lock == nil {
+		c.Lock = noLock{}
+	}
+	return c
+}
+
+type noLock struct{}
+
+func (noLock) Lock()   {}
+func (noLock) Unlock() {}

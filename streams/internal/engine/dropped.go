@@ -1,0 +1,27 @@
+package engine
+
+import (
+	"time"
+
+	"odradek/streams/internal/task"
+)
+
+// logFailure reports a record that the error policy has tolerated.
+func (e *Engine) logFailure(f *task.Failure) {
+	if topic := e.config.Policy.DeadLetterTopic; topic != "" {
+		e.logger.warnLimited("sent a record to the dead-letter topic; the metrics count them all",
+			"topic", topic, "error", f)
+		return
+	}
+	e.logger.warnLimited("skipped a record; the metrics count all such records", "error", f)
+}
+
+// logLate reports the late records of a commit, before they are added to the totals. It includes
+// stream time because one timestamp in the future makes all following records late.
+func (e *Engine) logLate(t *assigned) {
+	if t.runner.Counters().Late > t.counted.Late {
+		e.logger.warnLimited("dropped late records; raise the window's Grace, or if stream time is "+
+			"in the future, fix the input's timestamps and reprocess",
+			"task", t.id.String(), "stream_time", time.UnixMilli(t.runner.StreamTime()).UTC())
+	}
+}

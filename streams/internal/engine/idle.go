@@ -1,0 +1,138 @@
+package engine
+
+import (
+	"slices"
+	"time"
+
+	"odradek/internal/gateway"
+	"odradek/streams/internal/graph"
+)
+
+const (
+	// upstreamCheckInterval, plus the commit interval, is how far upstream tasks may lag while they
+	// count as keeping up.
+	upstreamCheckInterval = 500 * time.Millisecond
+	// upstreamSampleAgeMax is the number of those intervals for which a sample of ends is usable.
+	upstreamSampleAgeMax = 4
+)
+
+// backlog is whether records may be on their way to a task.
+type backlog int
+
+const (
+	backlogUnknown backlog = iota
+	backlogNone
+	backlogPresent
+)
+
+// upstreamCheck is the last comparison of a subtopology's upstream topics with their offsets.
+type upstreamCheck struct {
+	at     time.Time
+	ends   []int64
+	result backlog
+}
+
+// advanceIdle advances the stream time of idle tasks. An outage or a stalled upstream task also
+// leaves a task without input, and advancing then would make the delayed records late. So the
+// brokers must confirm that there is no backlog.
+func (e *Engine) advanceIdle() error {
+	if e.config.Graph.IdleMillis <= 0 {
+		return nil
+	}
+	now := e.gateway.Now()
+	var idle []*assigned
+	for _, t := range e.running {
+		if !t.runner.Idle(now.UnixMilli()) || now.Before(e.adminAt) {
+			continue
+		}
+		result, err := e.checkBacklog(t)
+		switch {
+		case gateway.Retriable(err):
+			e.postponeAdmin(now)
+			t.runner.ResetIdle()
+		case err != nil:
+			return err
+		case result == backlogPresent:
+			t.runner.ResetIdle()
+		case result == backlogNone:
+			idle = append(idle, t)
+		}
+	}
+	for _, t := range idle {
+		e.txn.begin(e.gateway.Now())
+		step, err := t.runner.Advance(now.UnixMilli())
+		if err := e.observe(t, step, err); err != nil {
+			return err
+		}
+		e.txn.bufferedBytes += t.bufferedBytes()
+	}
+	return nil
+}
+
+func (e *Engine) checkBacklog(t *assigned) (backlog, error) {
+	if result, err := e.checkUpstream(t.sub); result != backlogNone {
+		return result, err
+	}
+	inputs := e.layout.inputs(t.index)
+	ends, err := e.gateway.ListOffsets(gateway.HighWatermark, inputs)
+	if err != nil {
+		return backlogUnknown, err
+	}
+	for i, p := range inputs {
+		if t.runner.Input(p.Topic).Position() < ends[i] {
+			return backlogPresent, nil
+		}
+	}
+	return backlogNone, nil
+}
+
+// checkUpstream finds no backlog if the tasks that feed sub have committed all their input, or, if
+// they are busy, all that existed at the previous check.
+func (e *Engine) checkUpstream(sub *graph.Subtopology) (backlog, error) {
+	last, now := &e.upstream[sub.ID], e.gateway.Now()
+	interval := upstreamCheckInterval + e.config.CommitInterval
+	if now.Sub(last.at) < interval {
+		return last.result, nil
+	}
+	var partitions []gateway.TopicPartition
+	for _, topic := range e.config.Graph.Upstream(sub) {
+		partitions = append(partitions, e.layout.All(topic.Name)...)
+	}
+	if len(partitions) == 0 {
+		return backlogNone, nil
+	}
+	// Offsets come first, so that the ends include the output of the work that they cover.
+	positions, err := e.committedPositions(partitions)
+	if err != nil {
+		return backlogUnknown, err
+	}
+	ends, err := e.gateway.ListOffsets(gateway.HighWatermark, partitions)
+	if err != nil {
+		return backlogUnknown, err
+	}
+	reached := func(position, end int64) bool { return position >= end }
+	result := backlogPresent
+	switch {
+	case slices.EqualFunc(positions, ends, reached):
+		result = backlogNone
+	case now.Sub(last.at) > upstreamSampleAgeMax*interval:
+		result = backlogUnknown
+	case slices.EqualFunc(positions, last.ends, reached):
+		result = backlogNone
+	}
+	*last = upstreamCheck{now, ends, result}
+	return result, nil
+}
+
+// committedPositions returns where the group would resume each partition.
+func (e *Engine) committedPositions(partitions []gateway.TopicPartition) ([]int64, error) {
+	positions, err := e.gateway.ListOffsets(gateway.LogStartOffset, partitions)
+	if err != nil {
+		return nil, err
+	}
+	committed, err := e.gateway.FetchOffsets(e.config.Graph.Application, partitions)
+	for i, c := range committed {
+		positions[i] = max(positions[i], c.Offset)
+	}
+	return positions, err
+}

@@ -1,0 +1,250 @@
+package engine
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/internal/gateway"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/replica"
+	"odradek/streams/internal/store"
+	"odradek/streams/internal/task"
+)
+
+type role int
+
+const (
+	unassigned role = iota
+	active
+	standby
+	warmup
+	roles
+)
+
+// assigned is a task of this member. Standbys and warm-up replicas remain in the second state.
+//
+//	suspended --prepare--> restoring --start--> running
+//	    ^----------------------+-----suspend------+
+type assigned struct {
+	index  int // in the layout
+	id     TaskID
+	sub    *graph.Subtopology
+	role   role
+	stores []*replica.Store // a prefix of sub.Stores, and all of them once prepared
+
+	prepared bool
+	runner   *task.Task       // nil unless running
+	offsets  []gateway.Offset // the last committed ones, if active and prepared
+	fresh    bool             // the group had no offsets for the task
+	counted  task.Counters    // the part of runner's counters that is in the totals
+	used     time.Duration    // processing time beyond that of the least served task
+
+	retry    backoff
+	retryAt  time.Time
+	rejected *gateway.Offset // an input position that a broker found out of range
+	progress restoreProgress
+}
+
+func (e *Engine) find(index int) *assigned {
+	compare := func(t *assigned, index int) int { return t.index - index }
+	if i, found := slices.BinarySearchFunc(e.tasks, index, compare); found {
+		return e.tasks[i]
+	}
+	return nil
+}
+
+// prepareTasks prepares suspended tasks for about one turn, the active ones first.
+func (e *Engine) prepareTasks() error {
+	start := e.gateway.Now()
+	if start.Before(e.adminAt) {
+		return nil
+	}
+	for role := active; role < roles; role++ {
+		for _, t := range e.tasks {
+			if t.role != role || t.prepared || start.Before(t.retryAt) {
+				continue
+			}
+			err := e.prepare(t)
+			now := e.gateway.Now()
+			if gateway.Retriable(err) {
+				e.postponeAdmin(start)
+				delay := t.retry.next()
+				// The other suspended tasks go first.
+				t.retryAt = now.Add(delay + 2*now.Sub(start))
+				if delay == backoffMax || now.Sub(start) >= backoffMax {
+					e.logger.warnLimited("a task is waiting for a broker, or for the transaction of "+
+						"its previous owner to end", "task", t.id.String(), "error", err)
+				}
+			} else if err != nil {
+				return fmt.Errorf("start task %s: %w", t.id, err)
+			}
+			if now.Sub(start) >= turnMax {
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+// postponeAdmin gives running tasks as much time as failed admin calls have taken since start.
+func (e *Engine) postponeAdmin(start time.Time) {
+	if now := e.gateway.Now(); len(e.running) > 0 {
+		e.adminAt = now.Add(now.Sub(start))
+	}
+}
+
+// prepare starts a task's restore. The offsets come first: once they are stable, the changelogs
+// hold everything that a former owner will ever commit.
+func (e *Engine) prepare(t *assigned) error {
+	for _, spec := range t.sub.Stores[len(t.stores):] {
+		s, err := e.openStore(spec, t.id.Partition)
+		if err != nil {
+			return err
+		}
+		t.stores = append(t.stores, s)
+	}
+	if t.role == active {
+		if err := e.fetchOffsets(t); err != nil {
+			return err
+		}
+	}
+	for _, s := range t.stores {
+		if err := e.changelogs.Follow(s); err != nil {
+			return err
+		}
+	}
+	t.prepared, t.retry = true, 0
+	t.progress = restoreProgress{total: t.remaining(), start: e.gateway.Now()}
+	return nil
+}
+
+// fetchOffsets sets a task's start positions. An input without an offset starts at its beginning.
+func (e *Engine) fetchOffsets(t *assigned) (err error) {
+	inputs := e.layout.inputs(t.index)
+	if t.offsets, err = e.gateway.FetchOffsets(e.config.Graph.Application, inputs); err != nil {
+		return err
+	}
+	if err := replica.LoadEnds(t.stores, t.offsets); err != nil {
+		return err
+	}
+	starts, err := e.gateway.ListOffsets(gateway.LogStartOffset, inputs)
+	if err != nil {
+		return err
+	}
+	t.fresh = true
+	for i, committed := range t.offsets {
+		t.fresh = t.fresh && committed.Offset == gateway.NoOffset
+		if committed.Offset != gateway.NoOffset && committed.Offset < starts[i] {
+			e.logger.Warn("input was deleted before it was processed; raise the topic's retention",
+				"partition", inputs[i].String(), "from", committed.Offset, "to", starts[i])
+		}
+		t.offsets[i].Offset = max(committed.Offset, starts[i])
+	}
+	if t.rejected == nil {
+		return nil
+	}
+	ends, err := e.gateway.ListOffsets(gateway.HighWatermark, inputs)
+	if err != nil {
+		return err
+	}
+	for i, committed := range t.offsets {
+		if committed.Offset > ends[i] && committed.Offset == t.rejected.Offset &&
+			inputs[i] == t.rejected.TopicPartition {
+			return fmt.Errorf("%w: %s ends at %d, before the committed offset %d; reset the offsets "+
+				"of group %q", gateway.ErrOffsetOutOfRange, inputs[i], ends[i], committed.Offset,
+				e.config.Graph.Application)
+		}
+	}
+	t.rejected = nil
+	return nil
+}
+
+// startRestored starts the active tasks whose stores have reached their targets.
+func (e *Engine) startRestored() error {
+	before := len(e.running)
+	for _, t := range e.tasks {
+		switch {
+		case !t.prepared || t.runner != nil:
+		case slices.ContainsFunc(t.stores, func(s *replica.Store) bool { return !s.Following() }):
+			e.suspend(t)
+			t.retryAt = e.gateway.Now().Add(backoffMax)
+		default:
+			remaining := t.remaining()
+			e.reportRestore(&t.progress, remaining, "task", t.id)
+			if t.role == active && remaining == 0 {
+				if err := e.start(t); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	if len(e.running) != before {
+		e.publish()
+	}
+	return nil
+}
+
+func (e *Engine) start(t *assigned) (err error) {
+	for _, s := range t.stores {
+		e.changelogs.Unfollow(s)
+		if t.fresh && !s.Empty() {
+			e.logger.warnLimited("a task has state but no committed offsets, so it adds all input to "+
+				"that state; to start from scratch, also delete the internal topics", "task", t.id.String())
+		}
+	}
+	t.runner, err = task.New(task.Config{
+		Graph: e.config.Graph, Subtopology: t.id.Subtopology, Partition: t.id.Partition,
+		Partitions: e.layout.Partitions, Offsets: t.offsets, Policy: e.config.Policy,
+		Send: e.send,
+		Store: func(spec *graph.Store) *store.Store {
+			if spec.Global {
+				return e.globals[slices.Index(e.config.Graph.Globals, spec)].store.Store
+			}
+			return t.stores[slices.Index(t.sub.Stores, spec)].Store
+		},
+		OnFailure: e.logFailure,
+	})
+	if err != nil {
+		return fmt.Errorf("%w: %w", gateway.ErrInvalid, err)
+	}
+	for _, offset := range t.offsets {
+		e.inputs[offset.TopicPartition] = t
+		e.input.Assign(offset.TopicPartition, offset.Offset)
+	}
+	e.running = append(e.running, t)
+	e.config.Observer.Opened(t.id, t.offsets)
+	return nil
+}
+
+// suspend discards a task's uncommitted work, which must not be in a transaction that can still
+// commit. The stores stay open.
+func (e *Engine) suspend(t *assigned) {
+	if t.runner != nil {
+		for _, in := range t.runner.Inputs() {
+			delete(e.inputs, in.TopicPartition)
+			e.input.Unassign(in.TopicPartition)
+		}
+		for _, s := range t.stores {
+			s.Abort()
+		}
+		e.running = slices.DeleteFunc(e.running, func(other *assigned) bool { return other == t })
+	}
+	t.prepared, t.runner, t.counted = false, nil, task.Counters{}
+}
+
+func (e *Engine) suspendAll() {
+	for _, t := range e.tasks {
+		if t.role == active {
+			e.suspend(t)
+		}
+	}
+	e.publish()
+}
+
+func (t *assigned) remaining() (offsets int64) {
+	for _, s := range t.stores {
+		offsets += s.Remaining()
+	}
+	return offsets
+}

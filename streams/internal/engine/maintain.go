@@ -1,0 +1,53 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+
+	"odradek/internal/gateway"
+)
+
+// maintain does the periodic work. What fails is repeated in the next interval.
+func (e *Engine) maintain() error {
+	if e.gateway.Now().Before(e.maintenanceAt) {
+		return nil
+	}
+	e.trimRepartitionTopics()
+	e.deleteDormant()
+	e.saveInventory()
+	err := e.checkTopics()
+	e.maintenanceAt = e.gateway.Now().Add(e.config.MaintenanceInterval)
+	if gateway.Retriable(err) {
+		e.logger.warnLimited("cannot reach the cluster; check the brokers", "error", err)
+		return nil
+	}
+	return err
+}
+
+func (e *Engine) checkTopics() error {
+	name, err := e.layout.Changed(e.gateway)
+	if name != "" {
+		return fmt.Errorf("%w: %q has new partitions or was recreated", errTopicsChanged, name)
+	}
+	return err
+}
+
+// trimRepartitionTopics deletes the records before the committed offsets.
+func (e *Engine) trimRepartitionTopics() {
+	var before []gateway.Offset
+	for _, t := range e.running {
+		for _, topic := range t.sub.Sources {
+			for _, o := range t.offsets {
+				if topic.Repartition && o.Topic == topic.Name && o.Offset > 0 {
+					before = append(before, o)
+				}
+			}
+		}
+	}
+	if len(before) == 0 {
+		return
+	}
+	if err := e.gateway.DeleteRecords(before); err != nil && !errors.Is(err, gateway.ErrStopped) {
+		e.logger.warnLimited("cannot trim a repartition topic; retrying later", "error", err)
+	}
+}

@@ -1,0 +1,194 @@
+package engine
+
+import (
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	"odradek/internal/gateway"
+	"odradek/streams/internal/replica"
+	"odradek/streams/internal/task"
+)
+
+const (
+	// inputBytesMax is the queue size at which a partition is paused. One batch can exceed it.
+	inputBytesMax = 128 << 10
+	// timeSlice is how long a task runs before the next one does.
+	timeSlice = 2 * time.Millisecond
+	// restoreWaitMax bounds a wait for one reader while another one expects data.
+	restoreWaitMax = 5 * time.Millisecond
+	// Reading the clock costs as much as a simple step. It is read once per stride of records, which
+	// grows up to strideMax while a stride takes less than strideDurationMax.
+	strideMax         = 32
+	strideDurationMax = 500 * time.Microsecond
+)
+
+// poll reads changelogs and input. It waits only if there is nothing else to do.
+func (e *Engine) poll() error {
+	wait, changelogWait := e.waitTime(), time.Duration(0)
+	behind := func(t *assigned) bool { return t.prepared && t.runner == nil && e.restoreLag(t) > 0 }
+	if wait > 0 && slices.ContainsFunc(e.tasks, behind) {
+		if wait, changelogWait = 0, wait; len(e.running) > 0 {
+			changelogWait = min(changelogWait, restoreWaitMax)
+		}
+	}
+	for _, t := range e.running {
+		for _, in := range t.runner.Inputs() {
+			if in.BufferedBytes() >= inputBytesMax {
+				e.input.Pause(in.TopicPartition)
+			} else {
+				e.input.Resume(in.TopicPartition)
+			}
+		}
+	}
+	batches, err := e.input.Poll(wait)
+	if err != nil {
+		return err
+	}
+	for _, batch := range batches {
+		if err := e.enqueue(batch); err != nil {
+			return err
+		}
+		changelogWait = 0
+	}
+	for _, t := range e.running {
+		for _, in := range t.runner.Inputs() {
+			in.SetLag(e.input.Lag(in.TopicPartition))
+		}
+	}
+	return e.pollChangelogs(changelogWait)
+}
+
+// waitTime returns the time until the next work that needs no new data.
+func (e *Engine) waitTime() time.Duration {
+	if e.restoreBusy {
+		return 0
+	}
+	now, wait := e.gateway.Now(), turnMax
+	for _, g := range e.globals {
+		if g.restorer.Lag(g.store) > 0 {
+			wait = restoreWaitMax
+		}
+	}
+	for _, t := range e.tasks {
+		switch {
+		case !t.prepared:
+			wait = min(wait, backoffMin)
+		case t.runner == nil:
+			if t.role == active && t.remaining() == 0 {
+				return 0
+			}
+		case t.runner.Ready():
+			return 0
+		default:
+			millis := min(max(t.runner.Deadline(), now.UnixMilli())-now.UnixMilli(), turnMax.Milliseconds())
+			wait = min(wait, time.Duration(millis)*time.Millisecond)
+			if t.runner.Dirty() {
+				wait = min(wait, e.txn.dueAt.Sub(now))
+			}
+		}
+	}
+	return max(wait, 0)
+}
+
+func (e *Engine) enqueue(batch gateway.Batch) error {
+	t := e.inputs[batch.TopicPartition]
+	switch {
+	case t == nil:
+	case errors.Is(batch.Err, gateway.ErrOffsetOutOfRange):
+		position := t.runner.Input(batch.Topic).Position()
+		t.rejected = &gateway.Offset{TopicPartition: batch.TopicPartition, Offset: position}
+		e.abort()
+	case batch.Err != nil:
+		return batch.Err
+	default:
+		t.runner.Input(batch.Topic).Add(batch.Records, batch.Next)
+	}
+	return nil
+}
+
+// process gives the tasks that have work a time slice each, until the turn or buffer space ends.
+// A task that has used more time than another one waits. With an equal number of batches instead, a
+// task with large batches or a large fan-out would starve the tasks downstream.
+func (e *Engine) process() error {
+	now := e.gateway.Now()
+	deadline := now.Add(min(turnMax, e.config.CommitInterval))
+	least := time.Duration(math.MaxInt64)
+	for _, t := range e.running {
+		if t.hasWork(now) {
+			least = min(least, t.used)
+		}
+	}
+	for _, t := range e.running {
+		t.used = max(t.used-least, 0)
+	}
+	for range e.running {
+		e.nextTurn = (e.nextTurn + 1) % len(e.running)
+		t, start := e.running[e.nextTurn], now
+		if t.used >= timeSlice || !t.hasWork(now) {
+			continue
+		}
+		if err := e.runTask(t, now, now.Add(timeSlice)); err != nil {
+			return err
+		}
+		now = e.gateway.Now()
+		if t.used += min(now.Sub(start), turnMax); !now.Before(deadline) || e.txn.full() {
+			break
+		}
+	}
+	return nil
+}
+
+func (t *assigned) hasWork(now time.Time) bool {
+	return t.runner.Ready() || now.UnixMilli() >= t.runner.Deadline()
+}
+
+func (e *Engine) runTask(t *assigned, now, deadline time.Time) error {
+	e.txn.begin(now)
+	othersBytes := e.txn.bufferedBytes - t.bufferedBytes()
+	step, err := t.runner.Tick(now.UnixMilli())
+	if err := e.observe(t, step, err); err != nil {
+		return err
+	}
+	for stride := 1; ; {
+		millis := now.UnixMilli()
+		for range stride {
+			if step, err = t.runner.Process(millis); step == nil {
+				break
+			}
+			e.config.Observer.Step(t.id, step)
+		}
+		e.txn.bufferedBytes = othersBytes + t.bufferedBytes()
+		previous := now
+		if now = e.gateway.Now(); step == nil || !now.Before(deadline) || e.txn.full() {
+			return stepError(err)
+		}
+		if stride = min(2*stride, strideMax); now.Sub(previous) >= strideDurationMax {
+			stride = 1
+		}
+	}
+}
+
+// observe handles the results of a task's step.
+func (e *Engine) observe(t *assigned, step *task.Step, err error) error {
+	if step != nil {
+		e.config.Observer.Step(t.id, step)
+	}
+	return stepError(err)
+}
+
+// stepError classifies a step's error, which comes from a handler or else from a store.
+func stepError(err error) error {
+	if isFailure(err) {
+		return err
+	}
+	return replica.DiskError(err)
+}
+
+func (t *assigned) bufferedBytes() (n int) {
+	for _, s := range t.stores {
+		n += s.BufferedBytes()
+	}
+	return n
+}

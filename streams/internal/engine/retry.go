@@ -1,0 +1,41 @@
+package engine
+
+import (
+	"log/slog"
+	"time"
+
+	"odradek/internal/gateway"
+)
+
+const (
+	backoffMin = 20 * time.Millisecond
+	backoffMax = 500 * time.Millisecond
+	// logInterval separates repetitions of a warning or of a progress message.
+	logInterval = 10 * time.Second
+)
+
+// backoff is a delay that doubles with each failure. The zero value has seen none.
+type backoff time.Duration
+
+func (b *backoff) next() time.Duration {
+	*b = backoff(min(max(2*time.Duration(*b), backoffMin), backoffMax))
+	return time.Duration(*b)
+}
+
+// limitedLogger keeps an outage or a run of bad records from flooding the log.
+type limitedLogger struct {
+	*slog.Logger
+	clock gateway.Clock
+	last  map[string]time.Time // by message, which is a constant
+}
+
+func newLimitedLogger(logger *slog.Logger, clock gateway.Clock) *limitedLogger {
+	return &limitedLogger{logger, clock, map[string]time.Time{}}
+}
+
+func (l *limitedLogger) warnLimited(message string, args ...any) {
+	if now := l.clock.Now(); now.Sub(l.last[message]) >= logInterval {
+		l.last[message] = now
+		l.Warn(message, args...)
+	}
+}

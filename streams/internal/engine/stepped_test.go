@@ -1,0 +1,130 @@
+package engine_test
+
+import (
+	"errors"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/gateway"
+	"odradek/internal/gateway/franz"
+	"odradek/streams"
+	"odradek/streams/internal/engine"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/topics"
+)
+
+// stepped is an engine that the test steps, on a gateway whose clock and commits it controls.
+type stepped struct {
+	gateway.Gateway
+	f      *fixture
+	engine *engine.Engine
+
+	skew          time.Duration // added to the clock; counts toward the transaction timeout
+	timeout       time.Duration // of the latest producer
+	loseResponses bool          // commits succeed, but their outcome is unknown
+}
+
+func (s *stepped) start(f *fixture, t *streams.Topology) {
+	g, err := graph.Of(t).Build()
+	f.check(err)
+	cluster, err := franz.New(
+		f.Context(), slog.New(slog.DiscardHandler), kgo.SeedBrokers(f.cluster.Addrs()...))
+	f.check(err)
+	f.Cleanup(cluster.Close)
+	s.f, s.Gateway = f, cluster
+	s.engine, err = engine.New(
+		engine.Config{Graph: g, Gateway: s, InstanceID: "1", CommitInterval: time.Millisecond})
+	f.check(err)
+	f.Cleanup(func() { f.check(s.engine.Close()) })
+}
+
+func (s *stepped) until(what string, done func(*engine.View) bool) {
+	s.f.Helper()
+	s.f.await(what, func() bool {
+		s.f.check(s.engine.Step())
+		return done(s.engine.View())
+	})
+}
+
+func (s *stepped) process(total int64) {
+	s.f.Helper()
+	s.until("the input", func(v *engine.View) bool { return v.Processed >= total })
+}
+
+func (s *stepped) Now() time.Time { return time.Now().Add(s.skew) }
+
+// ListOffsets responds for changelogs like a deposed leader that has seen no writes.
+func (s *stepped) ListOffsets(b gateway.Boundary, p []gateway.TopicPartition) ([]int64, error) {
+	if p[0].Topic == changelog {
+		b = gateway.LogStartOffset
+	}
+	return s.Gateway.ListOffsets(b, p)
+}
+
+func (s *stepped) NewProducer(config gateway.ProducerConfig) (gateway.Producer, error) {
+	p, err := s.Gateway.NewProducer(config)
+	s.timeout = config.Timeout
+	return &steppedProducer{p, s, s.skew}, err
+}
+
+type steppedProducer struct {
+	gateway.Producer
+	s    *stepped
+	skew time.Duration // at the previous commit
+}
+
+func (p *steppedProducer) Commit(g gateway.Generation, o []gateway.Offset) gateway.CommitResult {
+	if p.s.skew-p.skew > p.s.timeout {
+		return gateway.Failed(errors.New("transaction timed out"))
+	}
+	p.skew = p.s.skew
+	result := p.Producer.Commit(g, o)
+	if p.s.loseResponses {
+		return gateway.CommitResult{Outcome: gateway.Unknown, Err: errors.New("response lost")}
+	}
+	return result
+}
+
+func slowHandler(f *fixture) {
+	var s stepped
+	s.start(f, wordCountWith(func(line string) []string {
+		s.skew += 25 * time.Second
+		return strings.Fields(line)
+	}))
+	f.write(5)
+	s.process(6)
+	if f.expectCounts(); s.timeout != 40*time.Second {
+		f.Errorf("the transaction timeout is %v", s.timeout)
+	}
+}
+
+func unknownOutcome(f *fixture) {
+	s := stepped{loseResponses: true}
+	s.start(f, wordCount())
+	f.write(1)
+	s.until("both subtopologies", func(v *engine.View) bool { return v.FailedCommits == 2 })
+	s.loseResponses = false
+	f.write(1)
+	s.process(2)
+	f.expectCounts()
+}
+
+func maintenance(f *fixture) {
+	var s stepped
+	s.start(f, wordCount())
+	f.write(10)
+	s.process(11)
+	s.until("trimming", func(*engine.View) bool {
+		s.skew += time.Minute
+		starts, err := f.admin.ListStartOffsets(f.Context(), repartition)
+		return err == nil && starts[repartition][0].Offset+starts[repartition][1].Offset >= 10
+	})
+	f.succeed(f.admin.CreatePartitions(f.Context(), 1, "lines"))
+	s.skew += time.Minute
+	f.await("the error about the new partition", func() bool {
+		return errors.Is(s.engine.Step(), topics.ErrPartitions)
+	})
+}

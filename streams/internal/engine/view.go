@@ -1,0 +1,130 @@
+package engine
+
+import (
+	"slices"
+	"time"
+
+	"odradek/streams/internal/assign"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/store"
+	"odradek/streams/internal/task"
+)
+
+// View is what other goroutines may see of an engine while they exclude Config.Lock's holder.
+type View struct {
+	Totals
+	// Assigned means that the engine has an assignment and is not rebalancing.
+	Assigned bool
+	Tasks    []TaskStatus
+	// GlobalLag is the number of offsets that global stores have yet to apply.
+	GlobalLag int64
+	// Stores are those of running tasks, and the loaded global stores.
+	Stores []ReadableStore
+
+	layout *layout
+	owners []assign.Owner
+}
+
+// Totals count committed work since the engine was created. streams.Metrics documents them.
+type Totals struct {
+	Processed, Produced, Skipped, DeadLettered, Late, Dropped int64
+	Restored, Commits, FailedCommits, Rebalances              int64
+	CommitTime                                                time.Duration
+}
+
+// TaskStatus describes an assigned task.
+type TaskStatus struct {
+	ID              TaskID
+	Active, Running bool
+	// Lag counts input offsets if the task is running, and otherwise changelog offsets.
+	Lag        int64
+	StreamTime int64
+}
+
+// ReadableStore is an up-to-date partition of a store.
+type ReadableStore struct {
+	store.Committed
+	Spec      *graph.Store
+	Partition int32
+}
+
+// View returns the current view.
+func (e *Engine) View() *View { return &e.view }
+
+// Partitions returns the topics' partition counts, or nil if they are not known yet.
+func (v *View) Partitions() graph.Partitions {
+	if v.layout == nil {
+		return nil
+	}
+	return v.layout.Partitions
+}
+
+// Owner returns the address that a task's owner advertises, or "".
+func (v *View) Owner(id TaskID) string {
+	if v.layout != nil {
+		index := slices.Index(v.layout.ids, id)
+		for _, owner := range v.owners {
+			if slices.Contains(owner.Active, index) {
+				return owner.Address
+			}
+		}
+	}
+	return ""
+}
+
+// publish updates the View. A store must leave it before the store is closed, cleared or restored.
+func (e *Engine) publish() {
+	e.publishAt = e.gateway.Now().Add(turnMax)
+	e.config.Lock.Lock()
+	defer e.config.Lock.Unlock()
+	v := &e.view
+	clear(v.Stores)
+	*v = View{Totals: e.totals, Tasks: v.Tasks[:0], Stores: v.Stores[:0],
+		layout: e.layout, owners: e.group.owners}
+	if e.layout == nil {
+		return
+	}
+	v.Assigned = !e.group.rejoin
+	for _, t := range e.tasks {
+		v.Tasks = append(v.Tasks, e.status(t))
+	}
+	for _, t := range e.running {
+		for _, s := range t.stores {
+			v.Stores = append(v.Stores, ReadableStore{s.Committed(), s.Spec, t.id.Partition})
+		}
+	}
+	for _, g := range e.globals {
+		if g.store != nil {
+			v.GlobalLag += g.restorer.Lag(g.store)
+		}
+		if !g.loading() {
+			v.Stores = append(v.Stores, ReadableStore{g.store.Committed(), g.spec, 0})
+		}
+	}
+}
+
+func (e *Engine) status(t *assigned) TaskStatus {
+	s := TaskStatus{ID: t.id, Active: t.role == active, StreamTime: task.NoTime}
+	if t.runner == nil {
+		s.Lag = e.restoreLag(t)
+		return s
+	}
+	s.Running, s.StreamTime = true, t.runner.StreamTime()
+	for _, in := range t.runner.Inputs() {
+		lag, _ := e.input.Lag(in.TopicPartition)
+		s.Lag += lag + int64(in.Buffered())
+	}
+	return s
+}
+
+// count adds the work that a task has just committed.
+func (s *Totals) count(t *assigned) {
+	now, before := t.runner.Counters(), t.counted
+	s.Processed += now.Processed - before.Processed
+	s.Produced += now.Produced - before.Produced
+	s.Skipped += now.Skipped - before.Skipped
+	s.DeadLettered += now.DeadLettered - before.DeadLettered
+	s.Late += now.Late - before.Late
+	s.Dropped += now.Dropped - before.Dropped
+	t.counted = now
+}

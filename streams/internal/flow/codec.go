@@ -1,0 +1,108 @@
+package flow
+
+import (
+	"fmt"
+	"reflect"
+
+	"odradek/streams/internal/task"
+)
+
+// Codec has the methods of streams.Codec, which documents them.
+type Codec[T any] interface {
+	Append(dst []byte, value T) ([]byte, error)
+	Decode(data []byte) (T, error)
+}
+
+// Codecs are the codecs of a stream, topic or key-value store. One that is unknown is nil.
+type Codecs[K, V any] struct {
+	Key   Codec[K]
+	Value Codec[V]
+}
+
+// PartitionKeyer is a key codec for which only a part of the encoding selects the partition.
+type PartitionKeyer interface {
+	PartitionKey(encoded []byte) []byte
+}
+
+// PartitionKey returns the part of an encoded key that selects the partition.
+func PartitionKey(codec any, encoded []byte) []byte {
+	if keyer, ok := codec.(PartitionKeyer); ok && encoded != nil {
+		return keyer.PartitionKey(encoded)
+	}
+	return encoded
+}
+
+// Coder is a codec with a buffer, for one operator of one task. An error fails the step.
+type Coder[T any] struct {
+	op     *task.Operator
+	codec  Codec[T]
+	what   string
+	buffer []byte
+}
+
+// NewCoder returns a coder. What names the data in errors, such as "key".
+func NewCoder[T any](op *task.Operator, what string, codec Codec[T]) *Coder[T] {
+	return &Coder[T]{op: op, codec: codec, what: what, buffer: []byte{}}
+}
+
+// Coders returns new coders for the key and the value.
+func (c Codecs[K, V]) Coders(op *task.Operator) (*Coder[K], *Coder[V]) {
+	return NewCoder(op, "key", c.Key), NewCoder(op, "value", c.Value)
+}
+
+// Append appends the encoding of value to dst.
+func (c *Coder[T]) Append(dst []byte, value T) []byte {
+	dst, err := c.codec.Append(dst, value)
+	if err != nil {
+		c.op.Fail(fmt.Errorf("encode %s: %w", c.what, err))
+	}
+	return dst
+}
+
+// Encode returns the encoding of value, which is not nil and is valid until the next Encode.
+func (c *Coder[T]) Encode(value T) []byte {
+	if c.buffer = c.Append(c.buffer[:0], value); c.buffer == nil {
+		c.buffer = []byte{}
+	}
+	return c.buffer
+}
+
+// EncodeNullable is Encode, but returns nil if null is set.
+func (c *Coder[T]) EncodeNullable(value T, null bool) []byte {
+	if null {
+		return nil
+	}
+	return c.Encode(value)
+}
+
+// Decode returns the value that data encodes, or the zero value if data is nil.
+func (c *Coder[T]) Decode(data []byte) (value T) {
+	if data == nil {
+		return value
+	}
+	value, err := c.codec.Decode(data)
+	if err != nil {
+		c.op.Fail(fmt.Errorf("decode %s: %w", c.what, err))
+	}
+	return value
+}
+
+// Null recognizes the results of callbacks that mean null: a nil pointer, interface or []byte.
+type Null[T any] struct{ test func(T) bool }
+
+// NullOf inspects T, so call it once and not for each record.
+func NullOf[T any]() Null[T] {
+	var zero T
+	switch t := reflect.TypeFor[T](); {
+	case t.Kind() == reflect.Pointer || t.Kind() == reflect.Interface:
+		return Null[T]{func(v T) bool { return any(v) == any(zero) }}
+	case t == reflect.TypeFor[[]byte]():
+		return Null[T]{func(v T) bool { return any(v).([]byte) == nil }}
+	case t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Uint8:
+		return Null[T]{func(v T) bool { return reflect.ValueOf(v).IsNil() }}
+	}
+	return Null[T]{}
+}
+
+// Is reports whether value means null.
+func (n Null[T]) Is(value T) bool { return n.test != nil && n.test(value) }

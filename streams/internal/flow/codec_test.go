@@ -1,0 +1,28 @@
+package flow
+
+import (
+	"encoding/json"
+	"testing"
+)
+
+func TestNull(t *testing.T) {
+	checkNull(t, true, new(int))
+	checkNull(t, true, []byte{})
+	checkNull(t, true, json.RawMessage{})
+	checkNull[any](t, true, []int{})
+	checkNull(t, false, "a")
+	checkNull(t, false, []int{})
+	checkNull(t, false, map[int]int{})
+}
+
+func checkNull[T any](t *testing.T, zeroIsNull bool, notNull T) {
+	t.Helper()
+	var zero T
+	null := NullOf[T]()
+	if null.Is(zero) != zeroIsNull || null.Is(notNull) {
+		t.Errorf("%T: Is(zero) = %t, Is(%[1]v) = %[3]t", notNull, null.Is(zero), null.Is(notNull))
+	}
+	if n := testing.AllocsPerRun(10, func() { null.Is(notNull) }); n > 0 {
+		t.Errorf("%T: Is allocates", notNull)
+	}
+}

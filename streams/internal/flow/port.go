@@ -1,0 +1,95 @@
+package flow
+
+import (
+	"odradek/internal/gateway"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/task"
+)
+
+// Record is what stream operators exchange. A null part holds the zero value.
+type Record[K, V any] struct {
+	Key                K
+	Value              V
+	NullKey, NullValue bool
+	Time               int64            // Unix milliseconds
+	Headers            []gateway.Header // read-only
+}
+
+// WithValue returns r with another value.
+func WithValue[K, V, W any](r Record[K, V], value W, null bool) Record[K, W] {
+	return Record[K, W]{r.Key, value, r.NullKey, null, r.Time, r.Headers}
+}
+
+// WithKey returns r with another key.
+func WithKey[K, V, L any](r Record[K, V], key L, null bool) Record[L, V] {
+	return Record[L, V]{key, r.Value, null, r.NullValue, r.Time, r.Headers}
+}
+
+// Port is an output of a node.
+type Port[T any] struct {
+	Node      *graph.Node
+	consumers []func(*task.Operator) func(T)
+}
+
+// NewPort returns an output of node without consumers.
+func NewPort[T any](node *graph.Node) *Port[T] { return &Port[T]{Node: node} }
+
+// Connect adds a consumer, which is a child of the port's node. Each task calls open once.
+func (p *Port[T]) Connect(node *graph.Node, open func(*task.Operator) func(T)) {
+	if node.Builder != p.Node.Builder {
+		return // AddNode has reported the mistake
+	}
+	p.consumers = append(p.consumers, func(op *task.Operator) func(T) { return open(op.For(node)) })
+}
+
+// Open returns the function that calls the port's consumers in op's task, in order of connection.
+func (p *Port[T]) Open(op *task.Operator) func(T) {
+	return task.Shared(op, p, func() func(T) {
+		var consumers []func(T)
+		for _, open := range p.consumers {
+			consumers = append(consumers, open(op))
+		}
+		if len(consumers) == 1 {
+			return consumers[0]
+		}
+		return func(v T) {
+			for _, consume := range consumers {
+				consume(v)
+			}
+		}
+	})
+}
+
+// Then adds an operator with one input. Each task calls open once.
+func Then[In, Out any](
+	in *Port[In], kind string,
+	open func(op *task.Operator, emit func(Out)) func(In), stores ...*graph.Store,
+) *Port[Out] {
+	out := NewPort[Out](in.Node.Builder.AddNode(kind, in.Node))
+	out.Node.Use(stores...)
+	in.Connect(out.Node, func(op *task.Operator) func(In) { return open(op, out.Open(op)) })
+	return out
+}
+
+// Join adds an operator with two co-partitioned inputs. Each task calls open once.
+func Join[L, R, Out any](
+	left *Port[L], right *Port[R], kind string,
+	open func(op *task.Operator, emit func(Out)) (func(L), func(R)), stores ...*graph.Store,
+) *Port[Out] {
+	out := NewPort[Out](left.Node.Builder.AddNode(kind, left.Node, right.Node))
+	out.Node.Use(stores...)
+	both := func(op *task.Operator) sides[L, R] {
+		return task.Shared(op, out.Node, func() (s sides[L, R]) {
+			s.left, s.right = open(op, out.Open(op))
+			return s
+		})
+	}
+	left.Connect(out.Node, func(op *task.Operator) func(L) { return both(op).left })
+	right.Connect(out.Node, func(op *task.Operator) func(R) { return both(op).right })
+	return out
+}
+
+type sides[L, R any] struct {
+	left  func(L)
+	right func(R)
+}

@@ -1,0 +1,199 @@
+package graph
+
+import (
+	"fmt"
+	"path"
+	"runtime" //tidy:allow banned-import for the file and line in error messages
+	"slices"
+	"strings"
+)
+
+// Builder is a topology under construction.
+type Builder struct {
+	// IdleMillis, if positive, is how long a task is idle before its stream time advances.
+	IdleMillis int64
+
+	application string
+	nodes       []*Node
+	topics      []*Topic
+	stores      []*Store
+	mistakes    []error
+}
+
+// Node is one step of a topology.
+type Node struct {
+	Builder *Builder
+	ID      int    // ascends in order of creation, so it is higher than the parents' IDs
+	Kind    string // such as "Filter"
+	Site    string // the user's file:line
+	Parents []*Node
+	// Stores are those that the node reads or writes. Nodes that share a store run in the same
+	// task, and their inputs must be co-partitioned, unless the store is global.
+	Stores []*Store
+	// Interleaves exempts the node's parents from being co-partitioned.
+	Interleaves bool
+	// Reads is set for a source, and Writes for a sink.
+	Reads, Writes *Topic
+	// Open is a source's task.OpenSource.
+	Open any
+}
+
+// Topic is a topic that a source reads or a sink writes.
+type Topic struct {
+	Name        string
+	Repartition bool  // the application creates the topic, and deletes consumed records
+	Partitions  int32 // of a repartition topic; 0 derives the count
+	site        string
+}
+
+// Store describes a state store.
+type Store struct {
+	Name string
+	// Changelog is the topic from which the store is restored. AddStore sets it, unless Global.
+	Changelog string
+	// Global marks a read-only copy of all partitions of the user's topic Changelog.
+	Global bool
+	// TTLMillis, if positive, expires entries by stream time.
+	TTLMillis int64
+	// Schema tells typed queries the store's layout. It is a flow.Codecs for a key-value store,
+	// and nil for a store that cannot be queried.
+	Schema any
+	site   string
+}
+
+// NewBuilder returns an empty topology.
+func NewBuilder(application string) *Builder {
+	b := &Builder{application: application}
+	b.checkName("application ID", application, application)
+	return b
+}
+
+// AddNode adds a step.
+func (b *Builder) AddNode(kind string, parents ...*Node) *Node {
+	n := &Node{Builder: b, ID: len(b.nodes), Kind: kind, Site: callSite()}
+	for _, parent := range parents {
+		if parent.Builder != b {
+			b.Errorf("%s: the inputs belong to different topologies", kind)
+			continue
+		}
+		n.Parents = append(n.Parents, parent)
+	}
+	b.nodes = append(b.nodes, n)
+	return n
+}
+
+// Use adds to the node's stores.
+func (n *Node) Use(stores ...*Store) {
+	for _, s := range stores {
+		if !slices.Contains(n.Builder.stores, s) {
+			n.Builder.Errorf("%s: store %q belongs to another topology", n.Kind, s.Name)
+		} else if !slices.Contains(n.Stores, s) {
+			n.Stores = append(n.Stores, s)
+		}
+	}
+}
+
+// AddStore adds a store, whose name must be unique.
+func (b *Builder) AddStore(s Store) *Store {
+	s.site = callSite()
+	if s.Global {
+		b.checkName("topic name", s.Changelog, s.Changelog)
+		b.checkName("store name", s.Name, s.Name)
+	} else {
+		s.Changelog = b.application + "-" + s.Name + "-changelog"
+		b.checkName("store name", s.Name, s.Changelog)
+	}
+	if i := slices.IndexFunc(b.stores, func(o *Store) bool { return o.Name == s.Name }); i >= 0 {
+		b.Errorf("duplicate store name %q, first used at %s; choose another name",
+			s.Name, b.stores[i].site)
+	}
+	b.stores = append(b.stores, &s)
+	return &s
+}
+
+// Topic returns the user's topic of that name.
+func (b *Builder) Topic(name string) *Topic {
+	t := b.findTopic(name)
+	if t == nil {
+		b.checkName("topic name", name, name)
+		t = &Topic{Name: name, site: callSite()}
+		b.topics = append(b.topics, t)
+	} else if t.Repartition {
+		b.Errorf("topic %q is the repartition topic of %s; choose another name", name, t.site)
+	}
+	return t
+}
+
+// AddRepartition adds the topic <application>-<name>-repartition.
+func (b *Builder) AddRepartition(name string) *Topic {
+	t := &Topic{Name: b.application + "-" + name + "-repartition", Repartition: true}
+	t.site = callSite()
+	b.checkName("repartition name", name, t.Name)
+	if other := b.findTopic(t.Name); other != nil {
+		b.Errorf("duplicate repartition name %q, first used at %s; choose another name",
+			name, other.site)
+	}
+	b.topics = append(b.topics, t)
+	return t
+}
+
+func (b *Builder) findTopic(name string) *Topic {
+	if i := slices.IndexFunc(b.topics, func(t *Topic) bool { return t.Name == name }); i >= 0 {
+		return b.topics[i]
+	}
+	return nil
+}
+
+// Errorf records a mistake at the user's file:line. Build returns it.
+func (b *Builder) Errorf(format string, args ...any) {
+	b.mistakes = append(b.mistakes, fmt.Errorf("%s: %w", callSite(), fmt.Errorf(format, args...)))
+}
+
+func (b *Builder) checkName(what, name, topic string) {
+	if err := checkName(what, name, topic); err != nil {
+		b.Errorf("%w", err)
+	}
+}
+
+// topicNameBytesMax is Kafka's limit.
+const topicNameBytesMax = 249
+
+// checkName validates a name that becomes part of the name of a topic.
+func checkName(what, name, topic string) error {
+	const legal = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+	switch {
+	case len(topic) > topicNameBytesMax:
+		return fmt.Errorf("%s %.40q... makes a topic name of %d bytes; shorten it to fit %d",
+			what, name, len(topic), topicNameBytesMax)
+	case name == "" || name == "." || name == ".." || strings.Trim(name, legal) != "":
+		return fmt.Errorf("invalid %s %q; use ASCII letters, digits, '.', '_' and '-'", what, name)
+	}
+	return nil
+}
+
+// callSite returns the file:line of the innermost caller outside the library.
+func callSite() string {
+	var callers [32]uintptr
+	frames := runtime.CallersFrames(callers[:runtime.Callers(1, callers[:])])
+	self, _ := frames.Next()
+	root := path.Dir(path.Dir(path.Dir(self.File)))
+	for {
+		f, more := frames.Next()
+		inLibrary := path.Dir(f.File) == root || strings.HasPrefix(f.File, root+"/internal/")
+		if !inLibrary || strings.HasSuffix(f.File, "_test.go") || !more {
+			return fmt.Sprintf("%s:%d", path.Base(f.File), f.Line)
+		}
+	}
+}
+
+// Handle is embedded in streams.Topology. It lets streamstest reach the builder although
+// Topology exports no method for that.
+type Handle struct{ b *Builder }
+
+// Handle returns the builder's handle.
+func (b *Builder) Handle() Handle { return Handle{b} }
+
+func (h Handle) unwrap() *Builder { return h.b }
+
+// Of returns the builder of a *streams.Topology.
+func Of(topology interface{ unwrap() *Builder }) *Builder { return topology.unwrap() }

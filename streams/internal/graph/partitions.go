@@ -1,0 +1,86 @@
+package graph
+
+import (
+	"fmt"
+	"maps"
+)
+
+// Partitions maps topic names to partition counts.
+type Partitions map[string]int32
+
+// Tasks returns the number of tasks of a subtopology: the highest count among its sources.
+func (p Partitions) Tasks(sub *Subtopology) int32 { return p.highest(sub.Sources) }
+
+func (p Partitions) highest(topics []*Topic) (count int32) {
+	for _, t := range topics {
+		count = max(count, p[t.Name])
+	}
+	return count
+}
+
+// Resolve returns known plus the required counts of the repartition and changelog topics. Known
+// must have the user's source topics. Resolve fails if co-partitioned topics differ.
+//
+// A repartition topic takes the count of the topics that it is co-partitioned with, or else the
+// highest count among the topics that feed it.
+func (g *Graph) Resolve(known Partitions) (Partitions, error) {
+	counts := Partitions{}
+	maps.Copy(counts, known)
+	for _, t := range g.Topics {
+		if t.Repartition {
+			counts[t.Name] = t.Partitions
+		} else if counts[t.Name] <= 0 && g.Reader(t.Name) != nil {
+			return nil, fmt.Errorf("source topic %q does not exist; create it", t.Name)
+		}
+	}
+	var derived [][]*Topic
+	for _, group := range g.copartitioned() {
+		fixed := filter(group, func(t *Topic) bool { return counts[t.Name] > 0 })
+		for _, t := range fixed {
+			if first := fixed[0].Name; counts[t.Name] != counts[first] {
+				return nil, fmt.Errorf("topics %q and %q must be co-partitioned, but have %d and %d "+
+					"partitions; give them equal partition counts, or call Repartition on one input",
+					first, t.Name, counts[first], counts[t.Name])
+			}
+		}
+		counts.raise(group, counts.highest(fixed))
+		if len(fixed) == 0 {
+			derived = append(derived, group)
+		}
+	}
+	for range derived { // a count passes through each group at most once
+		for _, group := range derived {
+			for _, t := range group {
+				counts.raise(group, counts.highest(g.feeders(t)))
+			}
+		}
+	}
+	for _, sub := range g.Subtopologies {
+		for _, s := range sub.Stores {
+			counts[s.Changelog] = counts.Tasks(sub)
+		}
+	}
+	return counts, nil
+}
+
+func (p Partitions) raise(topics []*Topic, count int32) {
+	for _, t := range topics {
+		p[t.Name] = max(p[t.Name], count)
+	}
+}
+
+// copartitioned groups the source topics whose records meet in a join or a store.
+func (g *Graph) copartitioned() [][]*Topic {
+	var sets [][]*Topic
+	for _, n := range g.nodes {
+		if len(n.Parents) > 1 && !n.Interleaves {
+			sets = append(sets, sources(n.Parents))
+		}
+	}
+	for _, s := range g.Stores {
+		if !s.Global {
+			sets = append(sets, sources(users(g.nodes, s)))
+		}
+	}
+	return components(sources(g.nodes), sets)
+}

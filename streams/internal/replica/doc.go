@@ -1,0 +1,6 @@
+// Package replica keeps local stores equal to a committed prefix of their changelogs.
+//
+// A [Store] advances in one of two ways. While a [Restorer] follows it, it receives the changelog's
+// records: this serves restoring tasks, standbys and global stores. While its task runs, it
+// receives the task's writes after their transaction has committed. Read store.go first.
+package replica

@@ -1,0 +1,121 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"odradek/internal/gateway"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/store"
+	"odradek/streams/internal/topics"
+	"odradek/streams/state"
+)
+
+// ErrDisk is the class of failures of a backend.
+const ErrDisk gateway.PermanentError = "check the free space and permissions of the state " +
+	"directory, or delete it to restore from the changelogs"
+
+// Store is one partition of a task's store, or a whole global store.
+type Store struct {
+	*store.Store
+	Spec *graph.Store
+
+	logs      []*changelog
+	global    *globalBackend // nil unless Spec.Global
+	following bool
+}
+
+// changelog is one partition from which a store is restored.
+type changelog struct {
+	gateway.TopicPartition
+	store      *Store
+	topicID    [16]byte
+	checkpoint state.Checkpoint
+	// committedEnd is the end of the task's last committed write, or 0 if that is unknown.
+	committedEnd int64
+	// target is the offset that the current restore must reach.
+	target int64
+}
+
+// Open opens the store spec. A global store has the partition 0.
+func Open(b state.Backend, at state.Location, spec *graph.Store, set *topics.Set) (*Store, error) {
+	backend, err := b.Open(at)
+	if err != nil {
+		return nil, DiskError(err)
+	}
+	s := &Store{Spec: spec}
+	partitions := set.All(spec.Changelog)
+	if spec.Global {
+		s.global = &globalBackend{Store: backend}
+		backend = s.global
+	} else {
+		partitions = partitions[at.Partition:][:1]
+	}
+	s.Store = store.New(backend, store.Options{TTLMillis: spec.TTLMillis})
+	for _, p := range partitions {
+		l := &changelog{
+			TopicPartition: p, store: s, topicID: set.IDs[p.Topic], checkpoint: backend.Checkpoint()}
+		// Files with another topic ID may not have the global layout. Follow discards them.
+		if spec.Global && l.checkpoint.TopicID == l.topicID {
+			if l.checkpoint, err = s.global.checkpointOf(p.Partition); err != nil {
+				return nil, DiskError(errors.Join(err, s.Clear(), s.Close()))
+			}
+		}
+		s.logs = append(s.logs, l)
+	}
+	return s, nil
+}
+
+// DiskError adds the class ErrDisk to a backend's error, unless it is nil.
+func DiskError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%w; %w", err, ErrDisk)
+}
+
+// Following reports whether a Restorer is reading the store's changelog.
+func (s *Store) Following() bool { return s.following }
+
+// Remaining returns the number of offsets between the store and the target of its restore.
+func (s *Store) Remaining() (offsets int64) {
+	for _, l := range s.logs {
+		offsets += max(l.target-l.checkpoint.Offset, 0)
+	}
+	return offsets
+}
+
+// Restored reports whether the store is followed and has reached its target.
+func (s *Store) Restored() bool { return s.following && s.Remaining() == 0 }
+
+// SendChanges passes the changelog records of the uncommitted writes to send.
+func (s *Store) SendChanges(send func(gateway.TopicPartition, gateway.Record)) error {
+	s.Expire()
+	for r := range s.Changes {
+		if r.Key == nil {
+			r.Key = []byte{} // a compacted topic rejects null keys
+		}
+		send(s.logs[0].TopicPartition,
+			gateway.Record{Key: r.Key, Value: r.Value, Timestamp: max(r.Time, 0)})
+	}
+	return DiskError(s.Err())
+}
+
+// Apply applies the uncommitted writes, whose transaction has committed with the given ends.
+func (s *Store) Apply(ends []gateway.Offset, now time.Time) error {
+	l := s.logs[0]
+	l.checkpoint = state.Checkpoint{Offset: l.end(ends), TopicID: l.topicID, Time: now.UnixMilli()}
+	l.committedEnd = l.checkpoint.Offset
+	return DiskError(s.Commit(l.checkpoint))
+}
+
+// Empty reports whether the store has no entries.
+func (s *Store) Empty() bool {
+	empty := true
+	s.Range(nil, nil, func(_, _ []byte, _ int64) bool {
+		empty = false
+		return false
+	})
+	return empty
+}

@@ -1,0 +1,45 @@
+package store
+
+import (
+	"bytes"
+
+	"github.com/tidwall/btree"
+)
+
+// index orders the dirty entries by key. Scans update it on demand, so a store
+// that is never scanned does not pay for it.
+type index struct {
+	tree  *btree.BTreeG[*entry] // holds a prefix of Store.dirty
+	hint  btree.PathHint
+	pivot *entry
+}
+
+func newIndex() index {
+	less := func(a, b *entry) bool { return bytes.Compare(a.key, b.key) < 0 }
+	return index{tree: btree.NewBTreeGOptions(less, btree.Options{NoLocks: true}), pivot: &entry{}}
+}
+
+func (x *index) update(dirty []*entry) {
+	for _, e := range dirty[x.tree.Len():] {
+		x.tree.SetHint(e, &x.hint)
+	}
+}
+
+func (x *index) removeLast(dirty []*entry) {
+	if x.tree.Len() == len(dirty) {
+		x.tree.Delete(dirty[len(dirty)-1])
+	}
+}
+
+// walk visits the entries from key on, inclusive. A nil key is unlimited.
+func (x *index) walk(key []byte, reverse bool, visit func(*entry) bool) {
+	x.pivot.key = key
+	switch {
+	case !reverse:
+		x.tree.AscendHint(x.pivot, visit, &x.hint)
+	case key == nil:
+		x.tree.Reverse(visit)
+	default:
+		x.tree.DescendHint(x.pivot, visit, &x.hint)
+	}
+}

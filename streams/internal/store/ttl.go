@@ -1,0 +1,54 @@
+package store
+
+import "math"
+
+// sweepEntriesMin is the number of entries that Expire checks besides two for
+// each written key, which keeps it ahead of the store's growth.
+const sweepEntriesMin = 256
+
+// sweep is the position of the cyclic scan that deletes expired entries. Reads
+// already hide those entries, so the position need not survive a crash.
+type sweep struct {
+	next    []byte // nil between passes
+	horizon int64  // at the start of the latest pass
+}
+
+// SetTime sets the stream time by which entries expire.
+func (s *Store) SetTime(streamTime int64) {
+	if s.ttlMillis > 0 {
+		s.horizon = max(streamTime, math.MinInt64+s.ttlMillis) - s.ttlMillis + 1
+	}
+}
+
+// SetCommittedTime is SetTime for a stream time that is already committed, so it
+// also applies to queries. Call it when a task starts.
+func (s *Store) SetCommittedTime(streamTime int64) {
+	s.SetTime(streamTime)
+	s.committedHorizon = s.horizon
+}
+
+// Expire deletes some of the expired entries. Call it before Changes.
+func (s *Store) Expire() {
+	if s.ttlMillis <= 0 {
+		return
+	}
+	from := s.sweep.next
+	if from == nil {
+		if s.sweep.horizon == s.horizon && !s.Dirty() {
+			return
+		}
+		s.sweep.horizon = s.horizon
+	}
+	s.sweep.next = nil
+	budget := sweepEntriesMin + 2*len(s.dirty)
+	s.fail(s.backend.Range(from, nil, false, func(key, stamped []byte) bool {
+		if budget--; budget < 0 {
+			s.sweep.next = append([]byte{}, key...)
+			return false
+		}
+		if _, timestamp := unstamp(stamped); timestamp < s.horizon && !s.cache.entry(key).dirty {
+			s.Delete(key, timestamp+s.ttlMillis)
+		}
+		return true
+	}))
+}

@@ -1,0 +1,193 @@
+package table
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"odradek/internal/gateway"
+	"odradek/streams/internal/flow"
+	"odradek/streams/internal/task"
+)
+
+// coalescedKeysMax bounds the changes that one operator holds back. Their size is bounded by the
+// write buffers of the stores that they came from, which force a commit.
+const coalescedKeysMax = 100_000
+
+// compactKeysMin is the least number of new keys between two removals of void changes.
+const compactKeysMin = 1024
+
+// Coalesce merges the changes of each key until the next commit. Lookups return the rows that it
+// has emitted: a join that saw a deletion early would never emit its tombstone.
+func Coalesce[K, V any](in Table[K, V]) Table[K, V] {
+	out := in
+	bufferOf := func(op *task.Operator) *coalescer[K, V] {
+		node := out.Port.Node
+		return task.Shared(op, node, func() *coalescer[K, V] {
+			c := newCoalescer(op.For(node), in.Codecs)
+			for _, s := range in.Stores {
+				c.rowsExpire = c.rowsExpire || s.TTLMillis > 0
+			}
+			return c
+		})
+	}
+	open := func(op *task.Operator, emit func(Change[K, V])) func(Change[K, V]) {
+		c := bufferOf(op)
+		c.emit = emit
+		return c.add
+	}
+	out.Port = flow.Then(in.Port, "Coalesce", open)
+	in.Need(OldRows)
+	out.OpenLookup = func(op *task.Operator) Lookup[K, V] {
+		c, lookup := bufferOf(op), in.OpenLookup(op)
+		return func(key K) Row[V] {
+			if i, held := c.index[string(c.keys.Encode(key))]; held && i >= c.flushed {
+				return c.held[i].Old
+			}
+			return lookup(key)
+		}
+	}
+	return out
+}
+
+// coalescer is empty at every commit, so it needs no store.
+type coalescer[K, V any] struct {
+	op     *task.Operator
+	emit   func(Change[K, V])
+	keys   *flow.Coder[K]
+	values flow.Codec[V] // for dead letters; may be nil
+	// rowsExpire is set if rows vanish without a tombstone, so that every deletion matters.
+	rowsExpire bool
+
+	held      []heldChange[K, V] // in the order of each key's first change
+	index     map[string]int     // of held, by encoded key
+	undo      []overwritten[V]   // by the current step
+	flushed   int                // the number of held changes that the current flush has reached
+	compactAt int                // twice the length of held after the last removal of void changes
+
+	// The task restores these lengths of held and undo before it calls rollback.
+	heldLength, undoLength *int64
+}
+
+type heldChange[K, V any] struct {
+	Change[K, V]
+	encodedKey string
+}
+
+// void reports whether the row is absent both before and after the change.
+func (c *coalescer[K, V]) void(h *heldChange[K, V]) bool {
+	return !h.New.Present && !h.Old.Present && !c.rowsExpire
+}
+
+// overwritten is the previous state of held[index].
+type overwritten[V any] struct {
+	index   int
+	row     Row[V]
+	headers []gateway.Header
+}
+
+func newCoalescer[K, V any](op *task.Operator, codecs flow.Codecs[K, V]) *coalescer[K, V] {
+	c := &coalescer[K, V]{
+		op: op, keys: flow.NewCoder(op, "key", codecs.Key), values: codecs.Value,
+		index: map[string]int{}, heldLength: op.Volatile(0), undoLength: op.Volatile(0),
+	}
+	op.BeforeStep(c.beginStep)
+	op.OnRollback(c.rollback)
+	op.OnFlush(c.flush)
+	return c
+}
+
+// beginStep removes void changes from time to time. A growing session leaves one per record.
+func (c *coalescer[K, V]) beginStep() {
+	c.undo, *c.undoLength = c.undo[:0], 0
+	if len(c.held) < c.compactAt+compactKeysMin {
+		return
+	}
+	kept := 0
+	for i := range c.held {
+		h := &c.held[i]
+		if c.void(h) {
+			delete(c.index, h.encodedKey)
+			continue
+		}
+		if kept != i {
+			c.held[kept], c.index[h.encodedKey] = *h, kept
+		}
+		kept++
+	}
+	c.held, *c.heldLength, c.compactAt = truncate(c.held, int64(kept)), int64(kept), 2*kept
+}
+
+func (c *coalescer[K, V]) add(change Change[K, V]) {
+	key := c.keys.Encode(change.Key)
+	i, held := c.index[string(key)]
+	switch {
+	case held:
+		c.undo = append(c.undo, overwritten[V]{i, c.held[i].New, c.held[i].Headers})
+		*c.undoLength++
+		c.held[i].New, c.held[i].Headers = change.New, cloneHeaders(change.Headers)
+	case len(c.held) < coalescedKeysMax:
+		change.Headers = cloneHeaders(change.Headers)
+		h := heldChange[K, V]{change, string(key)}
+		c.index[h.encodedKey] = len(c.held)
+		c.held = append(c.held, h)
+		*c.heldLength++
+	default:
+		c.emit(change)
+	}
+}
+
+// rollback cannot undo a flush, and need not: a task whose flush fails is never committed.
+func (c *coalescer[K, V]) rollback() {
+	for _, u := range slices.Backward(c.undo[*c.undoLength:]) {
+		if u.index < len(c.held) {
+			c.held[u.index].New, c.held[u.index].Headers = u.row, u.headers
+		}
+	}
+	*c.heldLength = min(*c.heldLength, int64(len(c.held)))
+	for _, h := range c.held[*c.heldLength:] {
+		delete(c.index, h.encodedKey)
+	}
+	c.held, c.undo = truncate(c.held, *c.heldLength), truncate(c.undo, *c.undoLength)
+}
+
+func (c *coalescer[K, V]) flush() {
+	key := []byte{}
+	for i := range c.held {
+		h := &c.held[i]
+		if c.flushed++; c.void(h) {
+			continue
+		}
+		key = append(key[:0], h.encodedKey...)
+		var value []byte
+		if h.New.Present && c.values != nil && c.op.WritesDeadLetters() {
+			value = tryEncode(c.values, h.New.Value)
+		}
+		c.op.Isolate("update", key, value, h.New.Time, func() { c.emit(h.Change) })
+		c.op.SendFlushed()
+	}
+	clear(c.index)
+	c.held, *c.heldLength, c.compactAt, c.flushed = truncate(c.held, 0), 0, 0, 0
+}
+
+// tryEncode returns nil if the codec fails or panics, which must not fail the whole flush.
+func tryEncode[V any](codec flow.Codec[V], value V) []byte {
+	defer func() { _ = recover() }() // the step that encodes the value reports the failure
+	if data, err := codec.Append([]byte{}, value); err == nil {
+		return data
+	}
+	return nil
+}
+
+// cloneHeaders keeps a held change from retaining the fetch response that it came from.
+func cloneHeaders(headers []gateway.Header) (cloned []gateway.Header) {
+	for _, h := range headers {
+		cloned = append(cloned, gateway.Header{Key: strings.Clone(h.Key), Value: bytes.Clone(h.Value)})
+	}
+	return cloned
+}
+
+func truncate[T any](s []T, length int64) []T {
+	clear(s[length:])
+	return s[:length]
+}

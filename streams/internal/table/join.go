@@ -1,0 +1,139 @@
+package table
+
+import (
+	"slices"
+
+	"odradek/streams/internal/flow"
+	"odradek/streams/internal/task"
+)
+
+// Joiner describes a join: the sides that a result can lack, and how to compute its value.
+type Joiner[L, R, Out any] struct {
+	Kind string
+	// Valid is false if the user's function is nil.
+	Valid                       bool
+	leftOptional, rightOptional bool
+	combine                     func(Row[L], Row[R]) Out
+	null                        flow.Null[Out]
+}
+
+// Inner returns the joiner that requires both sides.
+func Inner[L, R, Out any](kind string, f func(L, R) Out) *Joiner[L, R, Out] {
+	return &Joiner[L, R, Out]{
+		Kind: kind, Valid: f != nil, null: flow.NullOf[Out](),
+		combine: func(l Row[L], r Row[R]) Out { return f(l.Value, r.Value) },
+	}
+}
+
+// Left returns the joiner that requires the left side.
+func Left[L, R, Out any](kind string, f func(L, *R) Out) *Joiner[L, R, Out] {
+	return &Joiner[L, R, Out]{
+		Kind: kind, Valid: f != nil, null: flow.NullOf[Out](), rightOptional: true,
+		combine: func(l Row[L], r Row[R]) Out { return f(l.Value, r.Pointer()) },
+	}
+}
+
+// Outer returns the joiner that requires either side.
+func Outer[L, R, Out any](kind string, f func(*L, *R) Out) *Joiner[L, R, Out] {
+	return &Joiner[L, R, Out]{
+		Kind: kind, Valid: f != nil, null: flow.NullOf[Out](), leftOptional: true, rightOptional: true,
+		combine: func(l Row[L], r Row[R]) Out { return f(l.Pointer(), r.Pointer()) },
+	}
+}
+
+// IsInner reports whether a result requires both sides.
+func (j *Joiner[L, R, Out]) IsInner() bool { return !j.rightOptional }
+
+// join returns the result for two rows, with the latest of their times and earliest.
+func (j *Joiner[L, R, Out]) join(l Row[L], r Row[R], earliest int64) Row[Out] {
+	timestamp := l.latest(r.latest(earliest))
+	if l.Present && (r.Present || j.rightOptional) || r.Present && j.leftOptional {
+		return rowOf(j.null, j.combine(l, r), timestamp)
+	}
+	return Row[Out]{Time: timestamp}
+}
+
+// mirrored returns the same join with its sides exchanged.
+func mirrored[L, R, Out any](j *Joiner[L, R, Out]) *Joiner[R, L, Out] {
+	return &Joiner[R, L, Out]{
+		leftOptional: j.rightOptional, rightOptional: j.leftOptional, null: j.null,
+		combine: func(r Row[R], l Row[L]) Out { return j.combine(l, r) },
+	}
+}
+
+// Join returns the view that joins two co-partitioned tables by key. It has no value codec.
+func Join[K, L, R, Out any](
+	left Table[K, L], right Table[K, R], j *Joiner[L, R, Out],
+) Table[K, Out] {
+	var needs Needs
+	out := Table[K, Out]{
+		Codecs: flow.Codecs[K, Out]{Key: left.Codecs.Key},
+		Stores: slices.Concat(left.Stores, right.Stores),
+		Need: func(more Needs) {
+			needs |= more
+			left.Need(more)
+			right.Need(more)
+		},
+		OpenLookup: func(op *task.Operator) Lookup[K, Out] {
+			l, r := left.OpenLookup(op), right.OpenLookup(op)
+			return func(key K) Row[Out] { return j.join(l(key), r(key), 0) }
+		},
+	}
+	out.Need(Lookups)
+	if j.rightOptional {
+		left.Need(OldRows)
+	}
+	if j.leftOptional {
+		right.Need(OldRows)
+	}
+	out.Port = flow.Join(left.Port, right.Port, j.Kind,
+		func(op *task.Operator, emit func(Change[K, Out])) (func(Change[K, L]), func(Change[K, R])) {
+			return joinChanges(j, right.OpenLookup(op), needs, emit),
+				joinChanges(mirrored(j), left.OpenLookup(op), needs, emit)
+		}, out.Stores...)
+	return out
+}
+
+// joinChanges returns the consumer of the changes of j's left side.
+func joinChanges[K, L, R, Out any](
+	j *Joiner[L, R, Out], lookup Lookup[K, R], needs Needs, emit func(Change[K, Out]),
+) func(Change[K, L]) {
+	return func(c Change[K, L]) {
+		other := lookup(c.Key)
+		if other.Present || j.rightOptional && (c.New.Present || c.Old.Present) {
+			out := Change[K, Out]{Key: c.Key, New: j.join(c.New, other, c.New.Time), Headers: c.Headers}
+			if needs&OldRows != 0 {
+				out.Old = j.join(c.Old, other, 0)
+			}
+			emit(out)
+		}
+	}
+}
+
+// JoinStream joins each record with the current row of the key that selectKey returns.
+func JoinStream[K, L, T, R, Out any](
+	in *flow.Port[flow.Record[K, L]], right Table[T, R],
+	selectKey func(flow.Record[K, L]) (key T, null bool), j *Joiner[L, R, Out],
+) *flow.Port[flow.Record[K, Out]] {
+	right.Need(Lookups)
+	open := func(op *task.Operator, emit func(flow.Record[K, Out])) func(flow.Record[K, L]) {
+		lookup := right.OpenLookup(op)
+		return func(r flow.Record[K, L]) {
+			if r.NullValue {
+				op.CountDropped()
+				return
+			}
+			var row Row[R]
+			if key, null := selectKey(r); !null {
+				row = lookup(key)
+			} else if j.IsInner() {
+				op.CountDropped()
+			}
+			if row.Present || j.rightOptional {
+				value := j.combine(Row[L]{Value: r.Value, Present: true}, row)
+				emit(flow.WithValue(r, value, j.null.Is(value)))
+			}
+		}
+	}
+	return flow.Then(in, j.Kind, open, right.Stores...)
+}

@@ -1,0 +1,108 @@
+package table
+
+import (
+	"odradek/internal/gateway"
+	"odradek/streams/internal/flow"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/store"
+	"odradek/streams/internal/task"
+)
+
+// Storage is a key-value store with its codecs.
+type Storage[K, V any] struct {
+	Store  *graph.Store
+	Codecs flow.Codecs[K, V]
+}
+
+// FromStream stores the latest value of each key, in the order of arrival.
+func FromStream[K, V any](in *flow.Port[flow.Record[K, V]], to Storage[K, V]) Table[K, V] {
+	return stored(in, "ToTable", to, func(w *writer[K, V]) func(flow.Record[K, V]) {
+		return func(r flow.Record[K, V]) {
+			if r.NullKey {
+				w.op.CountDropped()
+				return
+			}
+			w.replace(r.Key, Row[V]{r.Value, !r.NullValue, r.Time}, r.Headers)
+		}
+	})
+}
+
+// Materialize stores the rows of a table.
+func Materialize[K, V any](in Table[K, V], to Storage[K, V]) Table[K, V] {
+	return stored(in.Port, "Materialize", to, func(w *writer[K, V]) func(Change[K, V]) {
+		return func(c Change[K, V]) { w.replace(c.Key, c.New, c.Headers) }
+	})
+}
+
+// ReadOnly returns a table without a port, for lookups in a store that no operator writes.
+func ReadOnly[K, V any](from Storage[K, V]) Table[K, V] {
+	return Table[K, V]{
+		Codecs: from.Codecs, Stores: []*graph.Store{from.Store}, Need: func(Needs) {},
+		OpenLookup: func(op *task.Operator) Lookup[K, V] { return newReader(op, from).lookup },
+	}
+}
+
+// stored adds an operator that writes its rows to a store.
+func stored[In, K, V any](
+	in *flow.Port[In], kind string, to Storage[K, V], open func(*writer[K, V]) func(In),
+) Table[K, V] {
+	var needs Needs
+	out := ReadOnly(to)
+	out.Need = func(more Needs) { needs |= more }
+	out.Port = flow.Then(in, kind, func(op *task.Operator, emit func(Change[K, V])) func(In) {
+		return open(&writer[K, V]{newReader(op, to), op, emit, needs&OldRows != 0})
+	}, to.Store)
+	return out
+}
+
+type reader[K, V any] struct {
+	store  *store.Store
+	keys   *flow.Coder[K]
+	values *flow.Coder[V]
+	null   flow.Null[V]
+}
+
+func newReader[K, V any](op *task.Operator, from Storage[K, V]) *reader[K, V] {
+	keys, values := from.Codecs.Coders(op)
+	return &reader[K, V]{op.Store(from.Store), keys, values, flow.NullOf[V]()}
+}
+
+func (r *reader[K, V]) lookup(key K) Row[V] { return r.read(r.keys.Encode(key)) }
+
+func (r *reader[K, V]) read(encodedKey []byte) Row[V] {
+	data, timestamp, found := r.store.Get(encodedKey)
+	if !found {
+		return Row[V]{}
+	}
+	return rowOf(r.null, r.values.Decode(data), timestamp)
+}
+
+// rowOf returns the row for the result of a callback or a codec, which may mean null.
+func rowOf[V any](null flow.Null[V], value V, timestamp int64) Row[V] {
+	return Row[V]{value, !null.Is(value), timestamp}
+}
+
+type writer[K, V any] struct {
+	*reader[K, V]
+	op      *task.Operator
+	emit    func(Change[K, V])
+	oldRows bool
+}
+
+func (w *writer[K, V]) replace(key K, row Row[V], headers []gateway.Header) {
+	w.write(w.keys.Encode(key), Change[K, V]{Key: key, New: row, Headers: headers})
+}
+
+// write stores and emits a change. It decodes the old row itself, because an aggregator may have
+// modified the copy that it received.
+func (w *writer[K, V]) write(encodedKey []byte, c Change[K, V]) {
+	if w.oldRows {
+		c.Old = w.read(encodedKey)
+	}
+	if c.New.Present {
+		w.store.Put(encodedKey, w.values.Encode(c.New.Value), c.New.Time)
+	} else {
+		w.store.Delete(encodedKey, c.New.Time)
+	}
+	w.emit(c)
+}

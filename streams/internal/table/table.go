@@ -1,0 +1,77 @@
+package table
+
+import (
+	"odradek/internal/gateway"
+	"odradek/streams/internal/flow"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/task"
+)
+
+// Row is the state of one key. An absent row holds the zero value.
+type Row[V any] struct {
+	Value   V
+	Present bool
+	Time    int64 // Unix milliseconds
+}
+
+// Pointer returns a pointer to a copy of the value, or nil if the row is absent.
+func (r Row[V]) Pointer() *V {
+	if !r.Present {
+		return nil
+	}
+	value := r.Value
+	return &value
+}
+
+// latest returns the later of timestamp and the row's time, if the row is present.
+func (r Row[V]) latest(timestamp int64) int64 {
+	if r.Present {
+		return max(r.Time, timestamp)
+	}
+	return timestamp
+}
+
+// Change is an update of one key, which is never null. Its timestamp is New.Time, also for a
+// deletion. Old is meaningful only if a consumer has requested [OldRows].
+type Change[K, V any] struct {
+	Key      K
+	New, Old Row[V]
+	Headers  []gateway.Header
+}
+
+// Lookup returns the current row of a key.
+type Lookup[K, V any] = func(K) Row[V]
+
+// Needs is the optional work that consumers request while the topology is built.
+type Needs uint8
+
+const (
+	// OldRows requests Change.Old, which costs a read or another call of a callback.
+	OldRows Needs = 1 << iota
+	// Lookups announces calls of Table.OpenLookup.
+	Lookups
+)
+
+// Table is the output of an operator. Its key codec is always known.
+type Table[K, V any] struct {
+	Port   *flow.Port[Change[K, V]]
+	Codecs flow.Codecs[K, V]
+	// Need adds to the work that the operator and its inputs must do.
+	Need func(Needs)
+	// OpenLookup returns a lookup for an operator whose node uses Stores.
+	OpenLookup func(*task.Operator) Lookup[K, V]
+	Stores     []*graph.Store
+}
+
+// ToStream emits the new row of each change, with a null value for a deletion.
+func ToStream[K, V any](in Table[K, V]) *flow.Port[flow.Record[K, V]] {
+	open := func(_ *task.Operator, emit func(flow.Record[K, V])) func(Change[K, V]) {
+		return func(c Change[K, V]) {
+			emit(flow.Record[K, V]{
+				Key: c.Key, Value: c.New.Value, NullValue: !c.New.Present,
+				Time: c.New.Time, Headers: c.Headers,
+			})
+		}
+	}
+	return flow.Then(in.Port, "ToStream", open)
+}

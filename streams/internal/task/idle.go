@@ -1,0 +1,57 @@
+package task
+
+import (
+	"slices"
+
+	"odradek/streams/internal/graph"
+)
+
+// idleIntervalMillisMax is the longest interval between idle advances. Each costs a commit.
+const idleIntervalMillisMax = 1000
+
+// idleClock measures how long a task has had no input.
+type idleClock struct {
+	running bool
+	from    int64 // wall-clock time after this has not been added to stream time yet
+}
+
+// Idle reports whether an idle advance is due. Call it regularly: the idle period starts at the
+// first call that finds all inputs empty and without lag.
+//
+// The task knows only the lag that SetLag reported, which may be stale, and nothing about
+// upstream tasks. The caller checks both, and then calls Advance or ResetIdle.
+func (t *Task) Idle(now int64) bool {
+	wait := t.config.Graph.IdleMillis
+	if wait <= 0 || t.streamTime == NoTime || !t.usesStreamTime() {
+		return false
+	}
+	for _, in := range t.inputs {
+		if in.Buffered() > 0 || !in.caughtUp {
+			t.ResetIdle()
+			return false
+		}
+	}
+	if !t.idle.running {
+		t.idle = idleClock{running: true, from: now + wait}
+	}
+	return now >= t.idle.from+min(wait, idleIntervalMillisMax)
+}
+
+// ResetIdle restarts the idle period.
+func (t *Task) ResetIdle() { t.idle.running = false }
+
+// Advance adds the elapsed idle time to stream time, if Idle. Its results are those of Process.
+func (t *Task) Advance(now int64) (*Step, error) {
+	if !t.Idle(now) {
+		return nil, nil
+	}
+	t.step = Step{Kind: IdleStep, Now: now, StreamTime: min(t.streamTime+now-t.idle.from, TimeMax)}
+	t.idle.from = now
+	return t.run(nil)
+}
+
+func (t *Task) usesStreamTime() bool {
+	stores := t.config.Graph.Subtopologies[t.config.Subtopology].Stores
+	return len(t.hooks.advance) > 0 ||
+		slices.ContainsFunc(stores, func(s *graph.Store) bool { return s.TTLMillis > 0 })
+}

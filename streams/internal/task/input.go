@@ -1,0 +1,118 @@
+package task
+
+import (
+	"math"
+
+	"odradek/internal/gateway"
+)
+
+// recordOverheadBytes is the size of a gateway.Record, and headerOverheadBytes of a header.
+const recordOverheadBytes, headerOverheadBytes = 88, 40
+
+// OpenSource creates a source, and the operators downstream of it, for one task.
+type OpenSource func(*Operator) Source
+
+// Source feeds a topic's records to typed operators.
+type Source interface {
+	// Decode decodes a record and returns its event time.
+	Decode(*gateway.Record) int64
+	// Emit processes the record that was decoded last.
+	Emit()
+}
+
+// Input is the queue of one input partition. The caller bounds it by pausing the partition.
+type Input struct {
+	gateway.TopicPartition
+	task   *Task
+	source Source
+
+	records  []gateway.Record // those before head have been processed
+	head     int
+	bytes    int
+	next     int64 // the position after records
+	caughtUp bool
+
+	decoded  bool // source holds the head record, whose event time is headTime
+	headTime int64
+}
+
+// Add queues records, copying the slice but not their bytes. Next is the position after them,
+// which may pass transaction markers.
+func (in *Input) Add(records []gateway.Record, next int64) {
+	if in.head >= in.Buffered() {
+		n := copy(in.records, in.records[in.head:])
+		clear(in.records[in.head:])
+		in.records, in.head = in.records[:n], 0
+	}
+	before := in.Position()
+	in.records, in.next = append(in.records, records...), next
+	for i := range records {
+		in.bytes += recordBytes(&records[i])
+	}
+	in.task.dirty = in.task.dirty || in.Position() != before
+}
+
+// SetLag reports how far the partition extends beyond what was added. Lag starts as unknown.
+func (in *Input) SetLag(lag int64, known bool) { in.caughtUp = known && lag <= 0 }
+
+// Buffered returns the number of queued records.
+func (in *Input) Buffered() int { return len(in.records) - in.head }
+
+// BufferedBytes estimates the memory of the queued records.
+func (in *Input) BufferedBytes() int { return in.bytes }
+
+// Position returns the offset of the next record to process.
+func (in *Input) Position() int64 {
+	if in.Buffered() > 0 {
+		return in.records[in.head].Offset
+	}
+	return in.next
+}
+
+func (in *Input) pop() {
+	in.bytes -= recordBytes(&in.records[in.head])
+	in.records[in.head] = gateway.Record{}
+	in.head++
+}
+
+// peekTime returns the event time of the head record. A record that fails to decode goes first,
+// and fails again in its own step, where the error policy applies.
+func (in *Input) peekTime() int64 {
+	if !in.decoded {
+		in.headTime = math.MinInt64
+		decode := func() { in.headTime = in.source.Decode(&in.records[in.head]) }
+		in.decoded = in.task.try(decode) == nil
+	}
+	return in.headTime
+}
+
+func recordBytes(r *gateway.Record) int {
+	n := recordOverheadBytes + len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		n += headerOverheadBytes + len(h.Key) + len(h.Value)
+	}
+	return n
+}
+
+// Ready reports whether Process would take a record. An empty input with lag, or with unknown
+// lag, blocks the others, because its next record may be the earliest.
+func (t *Task) Ready() (ready bool) {
+	for _, in := range t.inputs {
+		if in.Buffered() > 0 {
+			ready = true
+		} else if !in.caughtUp {
+			return false
+		}
+	}
+	return ready
+}
+
+// earliestInput returns the input whose head record has the lowest event time.
+func (t *Task) earliestInput() (earliest *Input) {
+	for _, in := range t.inputs {
+		if in.Buffered() > 0 && (earliest == nil || in.peekTime() < earliest.peekTime()) {
+			earliest = in
+		}
+	}
+	return earliest
+}

@@ -1,0 +1,138 @@
+package task
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/assert"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/store"
+)
+
+// Operator is one node's access to its task. Stores, sinks, variables and hooks are requested
+// while the task is being created. Hooks run in topological order, as part of a step.
+type Operator struct {
+	task  *Task
+	node  *graph.Node
+	hooks hooks
+}
+
+type hooks struct {
+	begin, record, advance, tick, flush, rollback []func()
+	deadline                                      []func() int64
+}
+
+func (h *hooks) add(other hooks) {
+	h.begin = append(h.begin, other.begin...)
+	h.record = append(h.record, other.record...)
+	h.advance = append(h.advance, other.advance...)
+	h.tick = append(h.tick, other.tick...)
+	h.flush = append(h.flush, other.flush...)
+	h.rollback = append(h.rollback, other.rollback...)
+	h.deadline = append(h.deadline, other.deadline...)
+}
+
+// For returns the operator of another node of the same task.
+func (o *Operator) For(node *graph.Node) *Operator {
+	i := slices.IndexFunc(o.task.operators, func(op *Operator) bool { return op.node == node })
+	assert.That(i >= 0, "connected nodes are in the same subtopology")
+	return o.task.operators[i]
+}
+
+// Shared returns the task's value for key, which the first call creates.
+func Shared[T any](o *Operator, key any, create func() T) T {
+	if _, ok := o.task.shared[key]; !ok {
+		o.task.shared[key] = create()
+	}
+	return o.task.shared[key].(T)
+}
+
+// Store returns a store of the subtopology, or a global one.
+func (o *Operator) Store(spec *graph.Store) *store.Store {
+	s := o.task.config.Store(spec)
+	assert.That(s != nil, "an operator's store is in its subtopology")
+	if !slices.Contains(o.task.stores, s) {
+		o.task.stores = append(o.task.stores, s)
+	}
+	return s
+}
+
+// Sink returns the writer of the node's topic.
+func (o *Operator) Sink() *Sink { return o.task.newSink(o.node.Writes.Name) }
+
+// Durable returns a variable that is committed with the offsets and restored by a rollback. Its
+// name is stable, such as a store's name and a suffix; equal names share a variable. The variable
+// receives its committed value after all operators have been created.
+func (o *Operator) Durable(name string, initial int64) *int64 {
+	id := variableID(name)
+	for _, v := range o.task.variables {
+		if v.durable && v.id == id {
+			return v.value
+		}
+	}
+	o.task.variables = append(o.task.variables, variable{&initial, true, id})
+	return &initial
+}
+
+// Volatile returns a variable that is restored by a rollback but lost in a crash.
+func (o *Operator) Volatile(initial int64) *int64 {
+	o.task.variables = append(o.task.variables, variable{value: &initial})
+	return &initial
+}
+
+// BeforeStep calls hook before each step's savepoint, when earlier steps can no longer roll back.
+func (o *Operator) BeforeStep(hook func()) { o.hooks.begin = append(o.hooks.begin, hook) }
+
+// OnIdle calls hook when stream time has advanced without a record.
+func (o *Operator) OnIdle(hook func(streamTime int64)) {
+	o.hooks.advance = append(o.hooks.advance, func() { hook(o.task.streamTime) })
+}
+
+// OnStreamTime calls hook at the end of every record, tick and idle advance.
+func (o *Operator) OnStreamTime(hook func(streamTime int64)) {
+	o.OnIdle(hook)
+	o.hooks.record = append(o.hooks.record, func() { hook(o.task.streamTime) })
+}
+
+// OnTick calls hook once the wall clock has reached deadline, and possibly earlier.
+func (o *Operator) OnTick(deadline func() int64, hook func()) {
+	o.hooks.deadline, o.hooks.tick = append(o.hooks.deadline, deadline), append(o.hooks.tick, hook)
+}
+
+// OnFlush calls hook before each commit.
+func (o *Operator) OnFlush(hook func()) { o.hooks.flush = append(o.hooks.flush, hook) }
+
+// OnRollback calls hook after stores and variables have been rolled back, also by Isolate.
+func (o *Operator) OnRollback(hook func()) { o.hooks.rollback = append(o.hooks.rollback, hook) }
+
+// StreamTime returns the task's stream time, which includes the current record.
+func (o *Operator) StreamTime() int64 { return o.task.streamTime }
+
+// Step returns the current step, read-only.
+func (o *Operator) Step() *Step { return &o.task.step }
+
+// Partition returns the task's partition.
+func (o *Operator) Partition() int32 { return o.task.config.Partition }
+
+// WritesDeadLetters reports whether the error policy has a dead-letter topic.
+func (o *Operator) WritesDeadLetters() bool { return o.task.output.deadLetters != nil }
+
+// CountLate counts a record that was dropped because its window had closed.
+func (o *Operator) CountLate() { o.task.counters.Late++ }
+
+// CountDropped counts a record that was dropped because of a null key or value.
+func (o *Operator) CountDropped() { o.task.counters.Dropped++ }
+
+// CheckTime fails the step unless timestamp is in [0, TimeMax].
+func (o *Operator) CheckTime(timestamp int64) { o.task.checkTime(timestamp) }
+
+// Fail abandons the step, or the innermost Isolate, for the error policy. It does not return.
+func (o *Operator) Fail(err error) { o.task.fail(o.locate(err)) }
+
+// Stop is Fail for a mistake in the topology. It stops the task under every policy, since
+// skipping would discard valid records.
+func (o *Operator) Stop(err error) { o.task.fail(stopping{o.task.stepFailure(o.locate(err))}) }
+
+func (o *Operator) locate(err error) error {
+	return fmt.Errorf("%s at %s: %w", o.node.Kind, o.node.Site, err)
+}

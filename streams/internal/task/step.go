@@ -1,0 +1,201 @@
+package task
+
+import (
+	"fmt"
+
+	"odradek/internal/gateway"
+)
+
+// Step is everything besides the task's state that determines a unit of processing.
+type Step struct {
+	Kind       StepKind
+	Now        int64          // wall-clock time
+	Topic      string         // of a RecordStep
+	Record     gateway.Record // of a RecordStep
+	StreamTime int64          // to which an IdleStep advances
+}
+
+// StepKind is the cause of a step.
+type StepKind uint8
+
+// The steps of Process, Tick, Advance and Flush.
+const (
+	RecordStep StepKind = iota
+	TickStep
+	IdleStep
+	FlushStep
+)
+
+// Process processes the earliest queued record, if Ready. It returns the step, which is valid
+// until the next one, or nil if there was none or it failed.
+//
+// After a *Failure the step has been rolled back, and earlier steps can still be committed. Any
+// other error comes from a store, and the transaction must be aborted.
+func (t *Task) Process(now int64) (*Step, error) {
+	if !t.Ready() {
+		return nil, nil
+	}
+	t.ResetIdle()
+	in := t.earliestInput()
+	t.step = Step{Kind: RecordStep, Now: now, Topic: in.Topic, Record: in.records[in.head]}
+	step, err := t.run(in)
+	if err == nil {
+		in.pop()
+	}
+	return step, err
+}
+
+// Deadline returns the wall-clock time before which Tick does nothing, or Never.
+func (t *Task) Deadline() int64 {
+	deadline := int64(Never)
+	for _, next := range t.hooks.deadline {
+		deadline = min(deadline, next())
+	}
+	return deadline
+}
+
+// Tick fires a bounded number of due wall-clock timers. Its results are those of Process.
+func (t *Task) Tick(now int64) (*Step, error) {
+	if now < t.Deadline() {
+		return nil, nil
+	}
+	t.step = Step{Kind: TickStep, Now: now}
+	return t.run(nil)
+}
+
+// Flush emits what operators hold back until a commit. Its results are those of Process, except
+// that the task must not be committed after any error.
+func (t *Task) Flush(now int64) (*Step, error) {
+	if !t.dirty || len(t.hooks.flush) == 0 {
+		return nil, nil
+	}
+	t.step = Step{Kind: FlushStep, Now: now}
+	return t.run(nil)
+}
+
+// Apply runs a given step, bypassing the input queues, which must be empty.
+func (t *Task) Apply(step Step) error {
+	t.step = step
+	in := t.Input(step.Topic)
+	_, err := t.run(in)
+	if err == nil && in != nil {
+		t.ResetIdle()
+		in.next = step.Record.Offset + 1
+	}
+	return err
+}
+
+// run executes t.step atomically.
+func (t *Task) run(in *Input) (*Step, error) {
+	for _, s := range t.stores {
+		s.Savepoint()
+	}
+	t.runHooks(t.hooks.begin)
+	t.saved = t.saved[:0]
+	start := t.save()
+	var stop *Failure
+	if err := t.try(func() { t.execute(in) }); err != nil {
+		t.rollback(start)
+		_, stops := err.(stopping)
+		if failure := t.stepFailure(err); stops || t.config.Policy.stops() {
+			stop = failure
+		} else {
+			t.tolerate(failure, t.step.Record)
+		}
+	}
+	for _, s := range t.stores {
+		if err := s.Err(); err != nil {
+			return nil, err
+		}
+	}
+	if stop != nil {
+		return nil, stop
+	}
+	if in != nil {
+		t.counters.Processed++
+	}
+	t.dirty = true
+	t.sendOutput()
+	t.reportFailures()
+	return &t.step, nil
+}
+
+func (t *Task) execute(in *Input) {
+	switch t.step.Kind {
+	case RecordStep:
+		if !in.decoded {
+			in.headTime = in.source.Decode(&t.step.Record)
+		}
+		in.decoded = false
+		t.checkTime(in.headTime)
+		t.setStreamTime(max(t.streamTime, in.headTime))
+		in.source.Emit()
+		t.runHooks(t.hooks.record)
+	case TickStep:
+		t.runHooks(t.hooks.tick)
+		t.runHooks(t.hooks.record)
+	case IdleStep:
+		t.setStreamTime(max(t.streamTime, t.step.StreamTime))
+		t.runHooks(t.hooks.advance)
+	case FlushStep:
+		t.runHooks(t.hooks.flush)
+	}
+}
+
+func (t *Task) runHooks(hooks []func()) {
+	for _, hook := range hooks {
+		hook()
+	}
+}
+
+func (t *Task) checkTime(timestamp int64) {
+	if timestamp < 0 || timestamp > TimeMax {
+		t.fail(fmt.Errorf("invalid timestamp %d ms; set a time between 1970 and 2262, "+
+			"for input with EventTime", timestamp))
+	}
+}
+
+func (t *Task) setStreamTime(streamTime int64) {
+	if streamTime != t.streamTime {
+		t.streamTime = streamTime
+		for _, s := range t.stores {
+			s.SetTime(streamTime)
+		}
+	}
+}
+
+// savepoint is a state within a step to which the task can return. Savepoints nest.
+type savepoint struct {
+	saved             int // the index in Task.saved of the variables, which the store marks follow
+	outputs, failures int
+	streamTime        int64
+	late, dropped     int64
+}
+
+func (t *Task) save() savepoint {
+	p := savepoint{
+		saved: len(t.saved), outputs: len(t.output.records), failures: len(t.failures),
+		streamTime: t.streamTime, late: t.counters.Late, dropped: t.counters.Dropped,
+	}
+	for _, v := range t.variables {
+		t.saved = append(t.saved, *v.value)
+	}
+	for _, s := range t.stores {
+		t.saved = append(t.saved, int64(s.Mark()))
+	}
+	return p
+}
+
+func (t *Task) rollback(p savepoint) {
+	saved := t.saved[p.saved:]
+	for i, v := range t.variables {
+		*v.value = saved[i]
+	}
+	for i, s := range t.stores {
+		s.RollbackTo(int(saved[len(t.variables)+i]))
+	}
+	t.setStreamTime(p.streamTime)
+	t.output.records, t.failures = t.output.records[:p.outputs], t.failures[:p.failures]
+	t.counters.Late, t.counters.Dropped = p.late, p.dropped
+	t.runHooks(t.hooks.rollback)
+}

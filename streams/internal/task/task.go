@@ -1,0 +1,164 @@
+package task
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"odradek/internal/gateway"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/store"
+)
+
+const (
+	// NoTime is the stream time before the first record.
+	NoTime = -1
+	// TimeMax is the highest valid timestamp. It is in 2262: franz-go converts timestamps to
+	// nanoseconds, so it would write a later one incorrectly. Adding durations cannot overflow.
+	TimeMax = math.MaxInt64 / 1_000_000
+	// Never is a deadline that does not arrive.
+	Never = math.MaxInt64
+)
+
+// Config configures a Task.
+type Config struct {
+	Graph       *graph.Graph
+	Subtopology int
+	Partition   int32
+	// Partitions has the counts of the sources, the sinks and the dead-letter topic.
+	Partitions graph.Partitions
+	// Store returns a restored store of this task, or a global one. The caller commits the stores.
+	Store func(*graph.Store) *store.Store
+	// Offsets has the start position and committed metadata of each input. The default is 0.
+	Offsets []gateway.Offset
+	// Send receives the output at the end of each step. It must copy what it retains.
+	Send   func(gateway.TopicPartition, gateway.Record)
+	Policy Policy
+	// OnFailure, if set, receives each failure that was skipped or dead-lettered.
+	OnFailure func(*Failure)
+}
+
+// Task is used by one goroutine. After an aborted transaction, create a new one.
+type Task struct {
+	config    Config
+	inputs    []*Input
+	operators []*Operator // in topological order
+	stores    []*store.Store
+	shared    map[any]any
+	hooks     hooks
+	idle      idleClock
+
+	streamTime int64
+	variables  []variable
+	dirty      bool
+	counters   Counters
+
+	step     Step // the current or latest one
+	output   output
+	saved    []int64    // a stack of variables and store marks; see savepoint
+	raised   error      // by Operator.Fail, in case a user's callback recovers the panic
+	failures []*Failure // tolerated in this step
+}
+
+// Counters count events since the task was created.
+type Counters struct {
+	Processed    int64 // input records, including skipped and dead-lettered ones
+	Produced     int64 // output records, including dead letters
+	Skipped      int64 // failures
+	DeadLettered int64 // failures
+	Late         int64 // records dropped because their window had closed
+	Dropped      int64 // records dropped because of a null key or value
+}
+
+// Add adds other to c.
+func (c *Counters) Add(other Counters) {
+	c.Processed += other.Processed
+	c.Produced += other.Produced
+	c.Skipped += other.Skipped
+	c.DeadLettered += other.DeadLettered
+	c.Late += other.Late
+	c.Dropped += other.Dropped
+}
+
+// New creates the task's operators and restores their variables.
+func New(config Config) (*Task, error) {
+	if err := config.Graph.CheckDeadLetterTopic(config.Policy.DeadLetterTopic); err != nil {
+		return nil, err
+	}
+	t := &Task{config: config, shared: map[any]any{}, streamTime: NoTime}
+	sub := config.Graph.Subtopologies[config.Subtopology]
+	for _, n := range sub.Nodes {
+		t.operators = append(t.operators, &Operator{task: t, node: n})
+	}
+	err := t.try(t.open)
+	if err == nil {
+		err = t.restoreMetadata()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("start task %d_%d: %w", sub.ID, config.Partition, err)
+	}
+	for _, s := range sub.Stores {
+		config.Store(s).SetCommittedTime(t.streamTime)
+	}
+	return t, nil
+}
+
+func (t *Task) open() {
+	for _, op := range t.operators {
+		if op.node.Reads == nil {
+			continue
+		}
+		p := gateway.TopicPartition{Topic: op.node.Reads.Name, Partition: t.config.Partition}
+		if p.Partition < t.config.Partitions[p.Topic] {
+			source := op.node.Open.(OpenSource)(op)
+			t.inputs = append(t.inputs, &Input{TopicPartition: p, source: source, task: t})
+		}
+	}
+	for _, op := range t.operators {
+		t.hooks.add(op.hooks)
+	}
+	for _, offset := range t.config.Offsets {
+		if in := t.Input(offset.Topic); in != nil && in.TopicPartition == offset.TopicPartition {
+			in.next = max(offset.Offset, 0)
+		}
+	}
+	if topic := t.config.Policy.DeadLetterTopic; topic != "" {
+		t.output.deadLetters = t.newSink(topic)
+	}
+}
+
+// Inputs returns the partitions that the task reads. A source topic with fewer partitions than
+// the subtopology has tasks may be missing.
+func (t *Task) Inputs() []*Input { return t.inputs }
+
+// Input returns the task's partition of a topic, or nil.
+func (t *Task) Input(topic string) *Input {
+	if i := slices.IndexFunc(t.inputs, func(in *Input) bool { return in.Topic == topic }); i >= 0 {
+		return t.inputs[i]
+	}
+	return nil
+}
+
+// StreamTime returns the highest event time so far, or NoTime.
+func (t *Task) StreamTime() int64 { return t.streamTime }
+
+// Counters returns the task's counters.
+func (t *Task) Counters() Counters { return t.counters }
+
+// Dirty reports whether there is anything to commit.
+func (t *Task) Dirty() bool { return t.dirty }
+
+// Offsets returns the positions and metadata to commit, all of them together. Call Flush first.
+func (t *Task) Offsets() []gateway.Offset {
+	metadata := t.encodeMetadata()
+	offsets := make([]gateway.Offset, len(t.inputs))
+	for i, in := range t.inputs {
+		offsets[i] = gateway.Offset{
+			TopicPartition: in.TopicPartition, Offset: in.Position(), Metadata: metadata,
+		}
+	}
+	return offsets
+}
+
+// Committed clears Dirty.
+func (t *Task) Committed() { t.dirty = false }

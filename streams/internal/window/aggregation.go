@@ -1,0 +1,166 @@
+package window
+
+import "odradek/streams/internal/store"
+
+// Accumulator is the typed half of an aggregation. It holds the current record and
+// one decoded aggregate. An encoded aggregate is nil if it is null or absent.
+type Accumulator interface {
+	// Load sets the aggregate, to the initial value if stored is nil.
+	Load(stored []byte)
+	// Merge merges the aggregate of another session into the aggregate.
+	Merge(stored []byte)
+	// Add adds the current record to the aggregate, and returns the encoded result,
+	// which is valid until the next Add.
+	Add() []byte
+	// Emit forwards the aggregate under the current record's key. It replaces old.
+	Emit(w Window, old []byte, time int64)
+	// EmitStored is Emit for an encoded result. It leaves the aggregate unchanged.
+	EmitStored(result Result, old []byte)
+	// EmitFinal forwards the result of a window that has closed.
+	EmitFinal(result Result)
+}
+
+// Result is the aggregate of one key in one window.
+type Result struct {
+	Window
+	Key, Value []byte
+	Time       int64 // the highest time of its records
+}
+
+// Aggregation is the windowed aggregation of one task. If the accumulator panics,
+// the caller must roll the store back.
+type Aggregation struct {
+	operator
+	spec        Spec
+	accumulator Accumulator
+	view        view
+
+	late       bool     // the current record has missed a window
+	neighbors  []Result // stored windows near the current record
+	valueArena []byte   // backs the values of neighbors
+}
+
+// NewAggregation returns an aggregation whose state is in s.
+func NewAggregation(spec Spec, s *store.Store, accumulator Accumulator) *Aggregation {
+	return &Aggregation{
+		operator: operator{store: s}, spec: spec, accumulator: accumulator,
+		view: view{spec: spec, from: s}, valueArena: []byte{},
+	}
+}
+
+// Process adds the accumulator's current record to its open windows, and then
+// closes and expires windows. It reports whether any of its windows was closed.
+func (a *Aggregation) Process(key []byte, time int64) (late bool, err error) {
+	if err := a.begin(a.spec.Kind, time); err != nil {
+		return false, err
+	}
+	a.late, a.neighbors, a.valueArena = false, a.neighbors[:0], a.valueArena[:0]
+	switch a.spec.Kind {
+	case Hopping:
+		a.addHopping(key, time)
+	case Sliding:
+		a.addSliding(key, time)
+	default:
+		a.addSession(key, time)
+	}
+	a.finish()
+	return a.late, nil
+}
+
+// Advance closes and expires windows as a record at time would.
+func (a *Aggregation) Advance(time int64) error {
+	if err := a.begin(a.spec.Kind, time); err != nil {
+		return err
+	}
+	a.finish()
+	return nil
+}
+
+func (a *Aggregation) addHopping(key []byte, time int64) {
+	first := a.spec.alignUp(time - a.spec.Size + 1)
+	if open := a.spec.openFrom(a.observed); first < open {
+		first, a.late = a.spec.alignUp(open), true
+	}
+	for start := first; start <= time; start += a.spec.Advance {
+		old, oldTime, _ := a.store.Get(a.key.byTime(spaceByTime, start, key))
+		base := Result{a.spec.startingAt(start), key, old, max(time, oldTime)}
+		a.update(a.key, base, old)
+	}
+}
+
+// update adds the current record to base, and stores and emits the result.
+func (a *Aggregation) update(storeKey []byte, base Result, old []byte) {
+	a.accumulator.Load(base.Value)
+	value := a.accumulator.Add()
+	a.write(storeKey, value, base.Time)
+	a.due = min(a.due, base.Start)
+	if !a.spec.EmitOnClose {
+		a.accumulator.Emit(base.Window, old, base.Time)
+	}
+}
+
+func (a *Aggregation) write(storeKey, value []byte, time int64) {
+	if value == nil {
+		a.store.Delete(storeKey, time)
+	} else {
+		a.store.Put(storeKey, value, time)
+	}
+}
+
+// addNeighbor copies a result out of a scan.
+func (a *Aggregation) addNeighbor(r Result) {
+	a.valueArena = append(a.valueArena, r.Value...)
+	r.Value = a.valueArena[len(a.valueArena)-len(r.Value):]
+	a.neighbors = append(a.neighbors, r)
+}
+
+// finish ends a step. It emits before it expires, so that no jump in time loses a
+// final result.
+func (a *Aggregation) finish() {
+	if open := a.spec.openFrom(a.observed); !a.spec.EmitOnClose {
+		a.due = open
+	} else if a.due < open {
+		a.emitClosed(open)
+	}
+	if horizon := a.spec.expiryHorizon(a.observed); horizon > a.expired[0] {
+		limit := expiriesPerStepMax
+		if a.spec.Kind == Hopping {
+			limit += int(a.spec.Size / a.spec.Advance) // what one record may add
+		}
+		a.expire(spaceByTime, &a.expired[0], horizon, limit, a.remove)
+	}
+	a.save()
+}
+
+// emitClosed emits the windows with an index time in [due, open).
+func (a *Aggregation) emitClosed(open int64) {
+	from := a.due
+	a.due = never
+	a.scanFrom(spaceByTime, from, func(indexKey, value []byte, time int64) bool {
+		indexTime, _ := parseByTime(indexKey)
+		if indexTime >= open {
+			a.due = indexTime
+			return false
+		}
+		if a.spec.Kind == Session && a.reindex(indexKey) {
+			return true
+		}
+		if result := a.view.resolve(indexKey, value, time); result.Value != nil {
+			a.accumulator.EmitFinal(result)
+		}
+		return true
+	})
+}
+
+// remove deletes the window of an expired index entry.
+func (a *Aggregation) remove(indexKey, _ []byte) {
+	if a.spec.Kind == Session {
+		a.expireSession(indexKey)
+		return
+	}
+	if a.spec.Kind == Sliding {
+		start, key := parseByTime(indexKey)
+		a.store.Delete(a.key.byKey(key, start), a.observed)
+	}
+	a.store.Delete(indexKey, a.observed)
+}

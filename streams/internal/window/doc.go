@@ -1,0 +1,26 @@
+// Package window implements windowed aggregations and stream-stream joins over
+// encoded keys and values. Times are Unix milliseconds.
+//
+// An operator keeps all of its state in one store, including its observed time and
+// its watermarks, so a rollback or a restore needs no help from it. It deletes
+// expired entries itself, by event time. The changelog must be compacted without a
+// retention limit: the broker's clock says nothing about which windows are open.
+//
+// The first byte of a store key selects a key space:
+//
+//	m                          progress
+//	c space                    the key at which expiry of a space resumes
+//	t start key                hopping: aggregate; sliding: index entry
+//	t end start key            session: index entry
+//	k length key start         sliding: aggregate
+//	k length key end start     session: aggregate, except for the newest
+//	n key                      session: the key's newest session
+//	l segment key              join: list of left records (r: right records)
+//	p time side key            join: list of unmatched records
+//	o list-key number          join: a full chunk of a list
+//
+// Only sliding windows and out-of-order session records need a range scan per
+// record. Emission and expiry scan from a watermark, past the deleted keys.
+//
+// Read aggregation.go or join.go first. The typed_*.go files connect them to a task.
+package window

@@ -1,0 +1,78 @@
+package window
+
+// Kind selects the algorithm and the store layout. Its values are stored.
+type Kind uint8
+
+// The kinds of windows. Tumbling windows are hopping windows that advance by their size.
+const (
+	Hopping Kind = iota + 1
+	Sliding
+	Session
+	joined
+)
+
+// Window is a time interval. Only a hopping window excludes its End.
+type Window struct{ Start, End int64 }
+
+// Append turns an encoded key into the windowed key that Kafka Streams writes to topics.
+func (w Window) Append(key []byte, session bool) []byte {
+	if session {
+		key = appendTime(key, w.End)
+	}
+	return appendTime(key, w.Start)
+}
+
+// Spec defines the windows of an aggregation. Durations are in milliseconds.
+type Spec struct {
+	Kind        Kind
+	Size        int64 // for sessions, the inactivity gap
+	Advance     int64 // for hopping windows
+	Grace       int64
+	Retention   int64 // how long after its end a closed window can be queried
+	EmitOnClose bool
+}
+
+// startingAt returns a hopping or sliding window.
+func (s *Spec) startingAt(start int64) Window { return Window{start, start + s.Size} }
+
+// openFrom returns the lowest index time of an open window. The index time is the
+// end of a session, and the start of any other window.
+func (s *Spec) openFrom(observed int64) int64 {
+	if s.Kind == Hopping {
+		observed++
+	}
+	return observed - s.Grace - s.Size
+}
+
+// retainedFrom returns the lowest index time of a window that queries return.
+func (s *Spec) retainedFrom(observed int64) int64 {
+	openAfterEnd := s.Grace
+	if s.Kind == Session {
+		openAfterEnd += s.Size
+	}
+	return s.openFrom(observed) - max(s.Retention-openAfterEnd, 0)
+}
+
+// storedFrom returns the lowest index time of a window that must not be deleted.
+func (s *Spec) storedFrom(observed int64) int64 {
+	if s.Kind == Sliding {
+		// An open window may be derived from the one that ends just before it starts.
+		return min(s.retainedFrom(observed), s.openFrom(observed)-s.Size-1)
+	}
+	return s.retainedFrom(observed)
+}
+
+// expiryHorizon is storedFrom, rounded so that one scan deletes many windows.
+func (s *Spec) expiryHorizon(observed int64) int64 {
+	from := max(s.storedFrom(observed), 0)
+	if s.Kind == Hopping {
+		return s.alignUp(from)
+	}
+	const scansPerSize = 8
+	return from - from%(s.Size/scansPerSize+1)
+}
+
+// alignUp returns the first start of a hopping window at or after time.
+func (s *Spec) alignUp(time int64) int64 {
+	return (max(time, 0) + s.Advance - 1) / s.Advance * s.Advance
+}

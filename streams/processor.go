@@ -1,0 +1,176 @@
+package streams
+
+import (
+	"errors"
+	"time"
+
+	"odradek/internal/gateway"
+	"odradek/streams/internal/flow"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/task"
+	"odradek/streams/internal/timer"
+)
+
+// Processor is a custom step that turns records of K and V into records of L and W.
+//
+// All tasks share its functions. Keep state in stores and timers, which survive crashes and move
+// with their partition; a plain variable does neither. An error follows the [ErrorPolicy].
+type Processor[K, V, L, W any] struct {
+	// OnRecord is called for each record, including those with a null key or value.
+	OnRecord func(*Context[K, L, W], Record[K, V]) error
+	// OnTimer, if set, is called once for each timer that becomes due.
+	OnTimer func(*Context[K, L, W], Timer[K]) error
+	// Stores lists the stores that the functions use.
+	Stores []AnyStore
+	// KeepsKey declares that output has the key of its input, so later steps need not repartition.
+	KeepsKey bool
+}
+
+// Timer is a durable request for a call of [Processor].OnTimer.
+//
+// An event-time timer fires when stream time reaches Time, before the processor receives a record
+// of that time or later. Timers of one clock fire in order of time.
+type Timer[K any] struct {
+	// Key and the optional Name identify the timer within its processor and partition.
+	Key  K
+	Name string
+	Time time.Time
+	// WallClock makes Time refer to [Context.Now] instead of stream time. Such a timer fires also
+	// without input, and after a restart if it became due meanwhile.
+	WallClock bool
+}
+
+// Process adds a processor. If it has stores or timers and a step may have changed the key, the
+// stream is first repartitioned under the processor's name. Timers are in the store <name>-timers.
+func Process[K, V, L, W any](s *Stream[K, V], name string, p Processor[K, V, L, W]) *Stream[L, W] {
+	s.topology.requireFunc("Process: OnRecord", p.OnRecord != nil)
+	if len(p.Stores) > 0 || p.OnTimer != nil {
+		s = s.partitioned("Process", name, false)
+	}
+	var stores []*graph.Store
+	for _, store := range p.Stores {
+		if store == nil || store.declaration() == nil {
+			s.topology.builder.Errorf("Process: a store is nil; create it with NewStore")
+			continue
+		}
+		stores = append(stores, store.declaration())
+	}
+	var timers *graph.Store
+	if p.OnTimer != nil {
+		requireCodec(s.topology, "Process", "key", s.codecs.Key)
+		timers = s.topology.builder.AddStore(graph.Store{Name: name + "-timers"})
+		stores = append(stores, timers)
+	}
+	open := func(op *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {
+		c := &Context[K, L, W]{
+			scope: openScope(op, p.Stores), keys: flow.NewCoder(op, "timer key", s.codecs.Key),
+			emit: emit, nullKey: flow.NullOf[L](), nullValue: flow.NullOf[W](),
+		}
+		if timers != nil {
+			c.timers = timer.NewQueue(op, op.Store(timers), func(t timer.Timer) { p.fire(c, t) })
+		}
+		return func(r flow.Record[K, V]) { p.process(c, r) }
+	}
+	return derive(s, flow.Then(s.port, "Process", open, stores...), !p.KeepsKey)
+}
+
+func (p *Processor[K, V, L, W]) process(c *Context[K, L, W], r flow.Record[K, V]) {
+	if c.timers != nil {
+		c.timers.FireUntil(r.Time)
+	}
+	c.time, c.headers = r.Time, r.Headers
+	if err := p.OnRecord(c, publicRecord(r)); err != nil {
+		c.op.Fail(err)
+	}
+}
+
+func (p *Processor[K, V, L, W]) fire(c *Context[K, L, W], t timer.Timer) {
+	c.time, c.headers = t.Time, nil
+	if t.Clock == timer.Wall {
+		c.time = max(c.op.StreamTime(), 0)
+	}
+	public := Timer[K]{c.keys.Decode(t.Key), t.Name, timeOf(t.Time), t.Clock == timer.Wall}
+	if err := p.OnTimer(c, public); err != nil {
+		c.op.Fail(err)
+	}
+}
+
+// Context gives a [Processor] its output of L and W, its timers with keys of K, and its stores. It
+// is valid only during the call that received it, on that goroutine.
+//
+// The current time is that of the record or event-time timer. For a wall-clock timer it is stream
+// time, so that the wall clock does not close windows downstream.
+//
+// If a later step or a codec fails, the methods of Context and [Store] do not return: the call is
+// abandoned and the [ErrorPolicy] applies.
+type Context[K, L, W any] struct {
+	scope
+	headers   []gateway.Header
+	timers    *timer.Queue
+	keys      *flow.Coder[K]
+	emit      func(flow.Record[L, W])
+	nullKey   flow.Null[L]
+	nullValue flow.Null[W]
+}
+
+// Emit passes a record with the current time and the input's headers to the next steps.
+func (c *Context[K, L, W]) Emit(key L, value W) {
+	c.emit(flow.Record[L, W]{
+		Key: key, Value: value, Time: c.time, Headers: c.headers,
+		NullKey: c.nullKey.Is(key), NullValue: c.nullValue.Is(value),
+	})
+}
+
+// Forward passes a complete record to the next steps. A zero Time means the current time.
+func (c *Context[K, L, W]) Forward(r Record[L, W]) {
+	out := flow.Record[L, W]{Time: c.time, Headers: copyHeaders[gateway.Header](r.Headers)}
+	if out.NullKey = r.NullKey || c.nullKey.Is(r.Key); !out.NullKey {
+		out.Key = r.Key
+	}
+	if out.NullValue = r.NullValue || c.nullValue.Is(r.Value); !out.NullValue {
+		out.Value = r.Value
+	}
+	if !r.Time.IsZero() {
+		out.Time = r.Time.UnixMilli()
+		c.op.CheckTime(out.Time)
+	}
+	c.emit(out)
+}
+
+// SetTimer adds a timer, replacing any with the same key and name. A timer that is already due
+// fires after the current record or, if OnTimer sets it, when its clock next advances.
+func (c *Context[K, L, W]) SetTimer(t Timer[K]) {
+	queue, clock := c.timerQueue(), timer.Stream
+	if t.WallClock {
+		clock = timer.Wall
+	}
+	key := c.keys.Encode(t.Key)
+	queue.Set(timer.Timer{Key: key, Name: t.Name, Clock: clock, Time: t.Time.UnixMilli()})
+}
+
+// CancelTimer deletes the timer with this key and name, if there is one.
+func (c *Context[K, L, W]) CancelTimer(key K, name string) {
+	c.timerQueue().Cancel(c.keys.Encode(key), name)
+}
+
+func (c *Context[K, L, W]) timerQueue() *timer.Queue {
+	if c.timers == nil {
+		c.op.Stop(errors.New("the processor uses a timer; set Processor.OnTimer"))
+	}
+	return c.timers
+}
+
+// StreamTime returns the highest event time that the task has reached.
+func (c *Context[K, L, W]) StreamTime() time.Time { return timeOf(c.op.StreamTime()) }
+
+// Now returns the wall-clock time. Unlike time.Now, it follows the test driver and the simulator.
+func (c *Context[K, L, W]) Now() time.Time { return timeOf(c.op.Step().Now) }
+
+// Source returns the position of the input record that the task is processing, which may be in a
+// repartition topic. If there is none, as for a wall-clock timer, topic is "" and offset is -1.
+func (c *Context[K, L, W]) Source() (topic string, partition int32, offset int64) {
+	if step := c.op.Step(); step.Kind == task.RecordStep {
+		return step.Topic, c.op.Partition(), step.Record.Offset
+	}
+	return "", c.op.Partition(), gateway.NoOffset
+}

@@ -1,0 +1,164 @@
+package streams
+
+import (
+	"slices"
+
+	"odradek/streams/internal/flow"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/task"
+)
+
+// Filter keeps the records for which keep returns true.
+func (s *Stream[K, V]) Filter(keep func(K, V) bool) *Stream[K, V] {
+	s.topology.requireFunc("Filter", keep != nil)
+	open := func(_ *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
+		return func(r flow.Record[K, V]) {
+			if keep(r.Key, r.Value) {
+				emit(r)
+			}
+		}
+	}
+	return derive(s, flow.Then(s.port, "Filter", open), false)
+}
+
+// Peek calls observe for each record and passes the record on. Its side effects are outside the
+// transaction, so they may be repeated after a failure.
+func (s *Stream[K, V]) Peek(observe func(K, V)) *Stream[K, V] {
+	s.topology.requireFunc("Peek", observe != nil)
+	open := func(_ *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
+		return func(r flow.Record[K, V]) {
+			observe(r.Key, r.Value)
+			emit(r)
+		}
+	}
+	return derive(s, flow.Then(s.port, "Peek", open), false)
+}
+
+// Branch splits the stream into the records for which match returns true and the rest. For more
+// branches, split the rest again.
+func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V]) {
+	s.topology.requireFunc("Branch", match != nil)
+	node := s.topology.builder.AddNode("Branch", s.port.Node)
+	yes, no := flow.NewPort[flow.Record[K, V]](node), flow.NewPort[flow.Record[K, V]](node)
+	s.port.Connect(node, func(op *task.Operator) func(flow.Record[K, V]) {
+		emitMatched, emitRest := yes.Open(op), no.Open(op)
+		return func(r flow.Record[K, V]) {
+			if match(r.Key, r.Value) {
+				emitMatched(r)
+			} else {
+				emitRest(r)
+			}
+		}
+	})
+	return derive(s, yes, false), derive(s, no, false)
+}
+
+// Merge interleaves streams, preserving the order within each. The result has the first known
+// codecs. The inputs need equal partition counts only if a stateful step follows.
+func (s *Stream[K, V]) Merge(others ...*Stream[K, V]) *Stream[K, V] {
+	inputs := append([]*Stream[K, V]{s}, others...)
+	var parents []*graph.Node
+	for _, in := range inputs {
+		parents = append(parents, in.port.Node)
+	}
+	node := s.topology.builder.AddNode("Merge", parents...)
+	node.Interleaves = true
+	out := derive(s, flow.NewPort[flow.Record[K, V]](node), false)
+	for _, in := range slices.Backward(inputs) {
+		in.port.Connect(node, out.port.Open)
+		out = out.WithCodecs(in.codecs.Key, in.codecs.Value)
+		out.rekeyed = out.rekeyed || in.rekeyed
+	}
+	return out
+}
+
+// MapValues replaces each value. Unlike [Map], it causes no repartitioning.
+func MapValues[K, V, W any](s *Stream[K, V], f func(V) W) *Stream[K, W] {
+	s.topology.requireFunc("MapValues", f != nil)
+	null := flow.NullOf[W]()
+	open := func(_ *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
+		return func(r flow.Record[K, V]) {
+			value := f(r.Value)
+			emit(flow.WithValue(r, value, null.Is(value)))
+		}
+	}
+	return derive(s, flow.Then(s.port, "MapValues", open), false)
+}
+
+// TryMapValues is [MapValues] for a function that can fail. An error follows the [ErrorPolicy].
+// For other steps that return errors, see [Process].
+func TryMapValues[K, V, W any](s *Stream[K, V], f func(V) (W, error)) *Stream[K, W] {
+	s.topology.requireFunc("TryMapValues", f != nil)
+	null := flow.NullOf[W]()
+	open := func(op *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
+		return func(r flow.Record[K, V]) {
+			value, err := f(r.Value)
+			if err != nil {
+				op.Fail(err)
+			}
+			emit(flow.WithValue(r, value, null.Is(value)))
+		}
+	}
+	return derive(s, flow.Then(s.port, "TryMapValues", open), false)
+}
+
+// FlatMapValues replaces each record by one for each returned value, with the same key.
+func FlatMapValues[K, V, W any](s *Stream[K, V], f func(V) []W) *Stream[K, W] {
+	s.topology.requireFunc("FlatMapValues", f != nil)
+	null := flow.NullOf[W]()
+	open := func(_ *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
+		return func(r flow.Record[K, V]) {
+			for _, value := range f(r.Value) {
+				emit(flow.WithValue(r, value, null.Is(value)))
+			}
+		}
+	}
+	return derive(s, flow.Then(s.port, "FlatMapValues", open), false)
+}
+
+// SelectKey replaces each key. A later stateful step repartitions the stream.
+func SelectKey[K, V, L any](s *Stream[K, V], f func(K, V) L) *Stream[L, V] {
+	s.topology.requireFunc("SelectKey", f != nil)
+	null := flow.NullOf[L]()
+	open := func(_ *task.Operator, emit func(flow.Record[L, V])) func(flow.Record[K, V]) {
+		return func(r flow.Record[K, V]) {
+			key := f(r.Key, r.Value)
+			emit(flow.WithKey(r, key, null.Is(key)))
+		}
+	}
+	return derive(s, flow.Then(s.port, "SelectKey", open), true)
+}
+
+// Map replaces each key and value. A later stateful step repartitions the stream.
+func Map[K, V, L, W any](s *Stream[K, V], f func(K, V) (L, W)) *Stream[L, W] {
+	s.topology.requireFunc("Map", f != nil)
+	nullKey, nullValue := flow.NullOf[L](), flow.NullOf[W]()
+	open := func(_ *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {
+		return func(r flow.Record[K, V]) {
+			key, value := f(r.Key, r.Value)
+			emit(flow.Record[L, W]{
+				Key: key, Value: value, Time: r.Time, Headers: r.Headers,
+				NullKey: nullKey.Is(key), NullValue: nullValue.Is(value),
+			})
+		}
+	}
+	return derive(s, flow.Then(s.port, "Map", open), true)
+}
+
+// FlatMap replaces each record by one for each returned pair. A later stateful step repartitions
+// the stream.
+func FlatMap[K, V, L, W any](s *Stream[K, V], f func(K, V) []KeyValue[L, W]) *Stream[L, W] {
+	s.topology.requireFunc("FlatMap", f != nil)
+	nullKey, nullValue := flow.NullOf[L](), flow.NullOf[W]()
+	open := func(_ *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {
+		return func(r flow.Record[K, V]) {
+			for _, pair := range f(r.Key, r.Value) {
+				emit(flow.Record[L, W]{
+					Key: pair.Key, Value: pair.Value, Time: r.Time, Headers: r.Headers,
+					NullKey: nullKey.Is(pair.Key), NullValue: nullValue.Is(pair.Value),
+				})
+			}
+		}
+	}
+	return derive(s, flow.Then(s.port, "FlatMap", open), true)
+}

@@ -1,0 +1,114 @@
+package streams
+
+import (
+	"reflect"
+	"time"
+
+	"odradek/streams/internal/flow"
+)
+
+// Stream is an unbounded sequence of records. Several steps may consume one stream; each receives
+// every record, in the order in which the steps were added. They share the decoded key and value,
+// so a callback must not modify what its arguments point to.
+type Stream[K, V any] struct {
+	topology *Topology
+	port     *flow.Port[flow.Record[K, V]]
+	codecs   flow.Codecs[K, V]
+	rekeyed  bool // a record may be in another partition than its key selects
+}
+
+// From returns the stream of a topic's records. A topology reads each topic at most once.
+func From[K, V any](
+	t *Topology, topic string, key Codec[K], value Codec[V], options ...SourceOption[K, V],
+) *Stream[K, V] {
+	var eventTime func(flow.Record[K, V]) int64
+	for _, o := range options {
+		t.requireFunc("EventTime", o.eventTime != nil)
+		eventTime = func(r flow.Record[K, V]) int64 {
+			if r.NullValue {
+				return r.Time
+			}
+			return o.eventTime(r.Key, r.Value).UnixMilli()
+		}
+	}
+	codecs := givenCodecs(t, "From", key, value)
+	port := flow.Source(t.builder, t.builder.Topic(topic), codecs, eventTime)
+	return &Stream[K, V]{topology: t, port: port, codecs: codecs}
+}
+
+// SourceOption is an option of [From].
+type SourceOption[K, V any] struct{ eventTime func(K, V) time.Time }
+
+// EventTime takes each record's time from its contents instead of its Kafka timestamp. A record
+// with a null value keeps its timestamp.
+func EventTime[K, V any](extract func(K, V) time.Time) SourceOption[K, V] {
+	return SourceOption[K, V]{extract}
+}
+
+// To writes the stream to a topic. Keys are partitioned as by Java's producer. A record with a
+// null key keeps the number of its input partition, modulo the topic's partition count.
+func (s *Stream[K, V]) To(topic string, key Codec[K], value Codec[V]) {
+	flow.Sink(s.port, s.topology.builder.Topic(topic), givenCodecs(s.topology, "To", key, value))
+}
+
+// WithCodecs sets the codecs that later steps use for stores and repartition topics. It is needed
+// after a step has changed the key or value type. A nil codec leaves the current one in place.
+func (s *Stream[K, V]) WithCodecs(key Codec[K], value Codec[V]) *Stream[K, V] {
+	out := *s
+	if key != nil {
+		out.codecs.Key = key
+	}
+	if value != nil {
+		out.codecs.Value = value
+	}
+	return &out
+}
+
+// Repartition moves each record to its key's partition of the internal topic
+// <application>-<name>-repartition. If partitions is 0, the topic has as many partitions as the
+// topics that it is joined with, or else as its input. Records with a null key pass through,
+// whereas Kafka Streams drops them.
+//
+// Stateful steps repartition a stream whose key may have changed. Call Repartition to share one
+// topic among them, to change the parallelism, or if the producer used another partitioner.
+func (s *Stream[K, V]) Repartition(name string, partitions int32) *Stream[K, V] {
+	if partitions < 0 {
+		s.topology.builder.Errorf("Repartition: %d partitions; pass a positive count or 0", partitions)
+	}
+	out := s.repartition("Repartition", name, false)
+	out.port.Node.Reads.Partitions = partitions
+	return out
+}
+
+// partitioned returns the stream, repartitioned if its key may have changed.
+func (s *Stream[K, V]) partitioned(step, name string, dropNullKeys bool) *Stream[K, V] {
+	if !s.rekeyed {
+		return s
+	}
+	return s.repartition(step, name, dropNullKeys)
+}
+
+func (s *Stream[K, V]) repartition(step, name string, dropNullKeys bool) *Stream[K, V] {
+	requireCodec(s.topology, step, "key", s.codecs.Key)
+	requireCodec(s.topology, step, "value", s.codecs.Value)
+	port := flow.Repartition(s.port, name, s.codecs, dropNullKeys)
+	return &Stream[K, V]{topology: s.topology, port: port, codecs: s.codecs}
+}
+
+// requireCodec records a mistake if the codec of a step's input is unknown.
+func requireCodec[T any](t *Topology, step, part string, codec flow.Codec[T]) {
+	if codec == nil {
+		t.builder.Errorf("%s needs a codec for the %s type %v; call WithCodecs on its input",
+			step, part, reflect.TypeFor[T]())
+	}
+}
+
+// derive returns the stream of a step that consumes s.
+func derive[K, V, L, W any](
+	s *Stream[K, V], port *flow.Port[flow.Record[L, W]], rekeys bool,
+) *Stream[L, W] {
+	codecs := flow.Codecs[L, W]{
+		Key: inheritCodec[L](s.codecs.Key), Value: inheritCodec[W](s.codecs.Value),
+	}
+	return &Stream[L, W]{s.topology, port, codecs, s.rekeyed || rekeys}
+}

@@ -1,0 +1,133 @@
+package streamstest
+
+import (
+	"reflect"
+	"time"
+
+	"odradek/streams"
+	"odradek/streams/internal/driver"
+	"odradek/streams/internal/flow"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/task"
+)
+
+// T is the part of testing.TB that reports a failure. Fatalf must not return.
+type T interface {
+	Helper()
+	Fatalf(format string, args ...any)
+}
+
+// DriverConfig configures a [Driver]. The zero value is ready to use.
+type DriverConfig struct {
+	// Partitions sets the partition counts of input and output topics. The default is 1.
+	Partitions map[string]int32
+	// OnError is the error policy. A record that would stop the application fails the test, unless
+	// it was written with [InputTopic.TryPipe].
+	OnError streams.ErrorPolicy
+	// Start is the initial wall-clock time. The default is the Unix epoch.
+	Start time.Time
+	// ManualCommit commits only in Commit and Restart, instead of after every record. Commits decide
+	// when coalesced updates and changelog records appear; other output appears at once.
+	ManualCommit bool
+}
+
+// Driver runs a topology without a broker, goroutines or a real clock. Each call returns when all
+// its effects have been processed, including those that pass through other topics. Pending records
+// are taken in order of timestamp, as by Java's TopologyTestDriver. Unlike there, each task has its
+// own stream time, as in production.
+type Driver struct {
+	t      T
+	graph  *graph.Graph
+	driver *driver.Driver
+}
+
+// NewDriver starts a topology, and fails the test if it has mistakes. There is nothing to close.
+func NewDriver(t T, topology *streams.Topology, config DriverConfig) *Driver {
+	t.Helper()
+	d := &Driver{t: t}
+	var err error
+	d.graph, err = graph.Of(topology).Build()
+	d.check(err)
+	d.driver, err = driver.New(driver.Config{
+		Graph: d.graph, Partitions: config.Partitions, Policy: task.Policy(config.OnError),
+		Now: max(config.Start.UnixMilli(), 0), ManualCommit: config.ManualCommit,
+	})
+	d.check(err)
+	return d
+}
+
+// Now returns the driver's wall-clock time.
+func (d *Driver) Now() time.Time { return time.UnixMilli(d.driver.Now()).UTC() }
+
+// AdvanceWallClock moves the wall clock in one jump. It fires the wall-clock timers that are due,
+// and counts as idle time for [streams.Topology.AdvanceWhenIdle].
+func (d *Driver) AdvanceWallClock(by time.Duration) {
+	d.t.Helper()
+	if by < 0 {
+		d.t.Fatalf("streamstest: AdvanceWallClock(%v): the duration must not be negative", by)
+	}
+	d.check(d.driver.Advance(by.Milliseconds()))
+}
+
+// Commit commits all tasks. It is needed only with [DriverConfig].ManualCommit.
+func (d *Driver) Commit() {
+	d.t.Helper()
+	d.check(d.driver.Commit())
+}
+
+// Restart commits, discards all tasks and stores, and restores them from the changelogs and the
+// committed offsets, as an instance without local state would. An idle period starts again.
+func (d *Driver) Restart() {
+	d.t.Helper()
+	d.check(d.driver.Restart())
+}
+
+// Counters are totals over all tasks and restarts of a [Driver].
+type Counters struct {
+	Processed    int64 // records read, including failed ones and those of repartition topics
+	Produced     int64 // records written, except to changelogs
+	Skipped      int64 // failures that were skipped
+	DeadLettered int64 // failures that were written to the dead-letter topic
+	Late         int64 // records dropped because their window had closed
+	Dropped      int64 // records dropped because of a null key or value
+}
+
+// Counters returns the current totals.
+func (d *Driver) Counters() Counters { return Counters(d.driver.Counters()) }
+
+// Failures returns all failures that were skipped or dead-lettered so far.
+func (d *Driver) Failures() (failures []*streams.RecordError) {
+	for _, f := range d.driver.Failures() {
+		failures = append(failures, (*streams.RecordError)(f))
+	}
+	return failures
+}
+
+// ReadStore returns the entries of all partitions of a table's or processor's key-value store, in
+// the byte order of the encoded keys.
+func ReadStore[K, V any](d *Driver, name string) (entries []streams.Record[K, V]) {
+	d.t.Helper()
+	spec, _ := d.graph.Store(name)
+	if spec == nil {
+		d.t.Fatalf("streamstest: there is no store %q in %v", name, d.graph)
+		return nil
+	}
+	codecs, ok := spec.Schema.(flow.Codecs[K, V])
+	if !ok {
+		d.t.Fatalf("streamstest: store %q is not a key-value store from %v to %v",
+			name, reflect.TypeFor[K](), reflect.TypeFor[V]())
+	}
+	for _, r := range d.driver.Contents(spec) {
+		entry, err := decodeRecord(codecs, r)
+		d.check(err)
+		entries = append(entries, entry)
+	}
+	return entries
+}
+
+func (d *Driver) check(err error) {
+	if err != nil {
+		d.t.Helper()
+		d.t.Fatalf("streamstest: %v", err)
+	}
+}

@@ -1,0 +1,65 @@
+package simulation
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"odradek/internal/gateway"
+	"odradek/sim/testbed"
+	"odradek/streams/internal/store"
+)
+
+// noHorizon is the horizon of a store without a TTL.
+const noHorizon = math.MinInt64
+
+// contents are the entries of a store, by key.
+type contents map[string]gateway.Record
+
+func contentsOf(s store.Committed) contents {
+	c := contents{}
+	_ = s.Range(nil, nil, func(key, value []byte, timestamp int64) bool { // memory cannot fail
+		c[string(key)] = gateway.Record{Key: append([]byte{}, key...),
+			Value: append([]byte{}, value...), Timestamp: timestamp}
+		return true
+	})
+	return c
+}
+
+// apply applies changelog records and returns c.
+func (c contents) apply(records []gateway.Record) contents {
+	for _, r := range records {
+		switch {
+		case r.Key == nil:
+		case r.Value == nil:
+			delete(c, string(r.Key))
+		default:
+			r.Headers = nil
+			c[string(r.Key)] = r
+		}
+	}
+	return c
+}
+
+// compare returns the entries of the lowest key at which two stores differ, or nil. It ignores
+// entries older than horizon, since the time at which expired entries are deleted may vary.
+func (c contents) compare(want contents, horizon int64) *difference {
+	if maps.EqualFunc(c, want, testbed.Equal) {
+		return nil
+	}
+	keys := slices.AppendSeq(slices.Collect(maps.Keys(c)), maps.Keys(want))
+	slices.Sort(keys)
+	for _, key := range keys {
+		if d := compare(c.live(key, horizon), want.live(key, horizon)); d != nil {
+			return d
+		}
+	}
+	return nil
+}
+
+func (c contents) live(key string, horizon int64) []gateway.Record {
+	if r, found := c[key]; found && r.Timestamp >= horizon {
+		return []gateway.Record{r}
+	}
+	return nil
+}

@@ -1,0 +1,9 @@
+// Package simulation runs one seed of streamstest.Simulate: the production engine on sim/testbed.
+//
+// Each process records the steps of its tasks and attaches them to its transactions. After the run,
+// the steps of the transactions that the log shows as committed are replayed, on tasks that never
+// crash or move. The checks compare the two executions commit by commit, so a failure reports the
+// earliest difference.
+//
+// Read run.go first, then replay.go. See docs/simulation.md.
+package simulation

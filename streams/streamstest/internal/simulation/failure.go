@@ -1,0 +1,116 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"odradek/internal/gateway"
+	"odradek/sim"
+	"odradek/sim/testbed"
+	"odradek/streams/internal/task"
+)
+
+// Failure is a violated rule.
+type Failure struct {
+	Rule  string
+	Text  string // the first difference
+	Cause string // the likely one, with its remedy
+}
+
+// The rules. docs/simulation.md describes them.
+const (
+	ruleExactlyOnce = "S-ExactlyOnce"
+	ruleOutput      = "S-Output"
+	ruleState       = "S-State"
+	ruleRestore     = "S-Restore"
+	ruleReplica     = "S-Replica"
+	ruleLog         = "S-Log"
+	ruleProgress    = "S-Progress"
+)
+
+const (
+	causeLibrary  = "a bug in Odradek, not in the topology. Please report it with this seed."
+	causeVariable = "a callback keeps state in a plain variable, which is lost in a crash, is not " +
+		"rolled back after an abort, and does not move with its task. Keep it in a store; see " +
+		"streams.NewStore."
+	causeNondeterminism = "two replays of the same steps also differ, so a callback or codec " +
+		"depends on a package-level variable, time.Now, random numbers or map order. Use only its " +
+		"arguments, its stores and Context.Now."
+	causeHandler = "a callback or codec failed. Fix it, or set Simulation.OnError."
+	causeRecord  = "the brokers rejected a record or a topic; see the error."
+)
+
+func failf(rule, cause, format string, args ...any) *Failure {
+	return &Failure{rule, fmt.Sprintf(format, args...), cause}
+}
+
+func stalled(what string) *Failure {
+	return failf(ruleProgress, causeLibrary, "after %v without faults, %s",
+		testbed.RecoveryTimeout, what)
+}
+
+// bedFailure converts a failure that ended the simulation.
+func (r *run) bedFailure(f *sim.Failure) *Failure {
+	cause := causeLibrary
+	if strings.Contains(f.Reason, string(gateway.ErrRecordTooLarge)) ||
+		strings.Contains(f.Reason, string(gateway.ErrInvalid)) {
+		cause = causeRecord
+	}
+	for _, p := range r.processes {
+		if _, ok := errors.AsType[*task.Failure](p.err); ok {
+			cause = causeHandler
+		}
+	}
+	return &Failure{f.Rule, strings.TrimSpace(f.Error() + "\n" + f.Detail), cause}
+}
+
+// difference has two sequences from the first position at which they differ.
+type difference struct{ got, want []gateway.Record }
+
+// compare returns nil if two sequences are equal.
+func compare(got, want []gateway.Record) *difference {
+	for len(got) > 0 && len(want) > 0 && testbed.Equal(got[0], want[0]) {
+		got, want = got[1:], want[1:]
+	}
+	if len(got)+len(want) == 0 {
+		return nil
+	}
+	return &difference{got, want}
+}
+
+// show formats the two records on labelled lines.
+func (d *difference) show(got, want string) string {
+	return line(got, d.got...) + line(want, d.want...)
+}
+
+// line formats the first of some records.
+func line(label string, records ...gateway.Record) string {
+	text := fmt.Sprintf("\n  %-11s", label+":")
+	if len(records) == 0 {
+		return text + "nothing"
+	}
+	r := records[0]
+	text += fmt.Sprintf("key %s, value %s, time %d ms", quote(r.Key), quote(r.Value), r.Timestamp)
+	for _, h := range r.Headers {
+		text += fmt.Sprintf(", header %q=%s", h.Key, quote(h.Value))
+	}
+	return text
+}
+
+// quotedBytesMax keeps a large value from flooding the report.
+const quotedBytesMax = 1000
+
+func quote(data []byte) string {
+	text := string(data)
+	switch {
+	case data == nil:
+		return "null"
+	case len(data) > quotedBytesMax:
+		return fmt.Sprintf("%s... (%d bytes)", quote(data[:quotedBytesMax]), len(data))
+	case strings.Contains(text, `"`):
+		return fmt.Sprintf("%#q", text)
+	}
+	return strconv.Quote(text)
+}

@@ -1,0 +1,130 @@
+package simulation
+
+import (
+	"encoding/json"
+	"io"
+	"slices"
+	"time"
+
+	"odradek/internal/gateway"
+	"odradek/sim/testbed"
+	"odradek/streams/internal/engine"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/store"
+	"odradek/streams/internal/task"
+	"odradek/streams/state"
+)
+
+const inventoryFile = "inventory"
+
+// process is an engine and its engine.Observer.
+type process struct {
+	*testbed.Process
+	engine.NoObserver
+	graph   *graph.Graph
+	engine  *engine.Engine
+	err     error   // that ended the engine
+	pending []event // not yet attached to a commit
+	// globals has, for each of graph.Globals, the updates that produce its current contents.
+	globals [][]store.Record
+}
+
+// event is a task's start or one of its steps.
+type event struct {
+	task    engine.TaskID
+	start   *start // nil for a step
+	step    task.Step
+	globals [][]store.Record // that the step saw
+}
+
+// start is the state that a task restored.
+type start struct {
+	offsets []gateway.Offset
+	stores  map[string]contents
+}
+
+// main is the program of each simulated process.
+func (r *run) main(host *testbed.Process) error {
+	g, err := r.Build()
+	if err != nil {
+		return err
+	}
+	p := &process{Process: host, graph: g, globals: make([][]store.Record, len(g.Globals))}
+	p.engine, err = engine.New(engine.Config{
+		Graph: g, Gateway: host.Gateway, InstanceID: host.ID, Logger: host.Logger, Observer: p,
+		Backend:   state.Memory{Files: host.Files, SnapshotBytes: r.snapshotBytes},
+		Inventory: p.loadInventory(), SaveInventory: p.saveInventory,
+		Policy: r.Policy, Standbys: r.standbys, CommitInterval: r.commitInterval,
+		TakeoverLagMax: r.takeoverLagMax,
+		SessionTimeout: testbed.SessionTimeout, ProcessingTimeout: 2 * testbed.SessionTimeout,
+		TransactionTimeout: testbed.TransactionTimeout, MaintenanceInterval: 2 * time.Second,
+	})
+	if err != nil {
+		return err
+	}
+	r.processes = append(r.processes, p)
+	p.err = p.engine.Run()
+	return p.err
+}
+
+func (p *process) loadInventory() (stores []engine.LocalStore) {
+	if f, err := p.Files.Open(inventoryFile); err != nil || json.NewDecoder(f).Decode(&stores) != nil {
+		return nil
+	}
+	return stores
+}
+
+func (p *process) saveInventory(stores []engine.LocalStore) {
+	write := func(w io.Writer) error { return json.NewEncoder(w).Encode(stores) }
+	_ = p.Files.Replace(inventoryFile, write) // it is only a hint
+}
+
+// Opened implements engine.Observer.
+func (p *process) Opened(id engine.TaskID, offsets []gateway.Offset) {
+	s := &start{offsets: slices.Clone(offsets), stores: map[string]contents{}}
+	specs := p.graph.Subtopologies[id.Subtopology].Stores
+	for local, partition := range p.engine.Stores {
+		if partition == id.Partition && slices.Contains(specs, local.Spec) {
+			s.stores[local.Spec.Name] = contentsOf(local.Committed())
+		}
+	}
+	p.pending = slices.DeleteFunc(p.pending, func(e event) bool { return e.task == id })
+	p.pending = append(p.pending, event{task: id, start: s})
+}
+
+// Step implements engine.Observer.
+func (p *process) Step(id engine.TaskID, step *task.Step) {
+	p.pending = append(p.pending, event{task: id, step: *step, globals: slices.Clone(p.globals)})
+}
+
+// Committing implements engine.Observer.
+func (p *process) Committing(ids []engine.TaskID) {
+	var included, rest []event
+	for _, e := range p.pending {
+		if slices.Contains(ids, e.task) {
+			included = append(included, e)
+		} else {
+			rest = append(rest, e)
+		}
+	}
+	p.Note, p.pending = included, rest
+}
+
+// GlobalOpened implements engine.Observer.
+func (p *process) GlobalOpened(spec *graph.Store, initial store.Committed) {
+	p.GlobalCleared(spec)
+	for _, r := range contentsOf(initial) {
+		p.GlobalUpdated(spec, []store.Record{{Key: r.Key, Value: r.Value, Time: r.Timestamp}})
+	}
+}
+
+// GlobalUpdated implements engine.Observer.
+func (p *process) GlobalUpdated(spec *graph.Store, records []store.Record) {
+	i := slices.Index(p.graph.Globals, spec)
+	p.globals[i] = append(p.globals[i], records...)
+}
+
+// GlobalCleared implements engine.Observer.
+func (p *process) GlobalCleared(spec *graph.Store) {
+	p.globals[slices.Index(p.graph.Globals, spec)] = nil
+}

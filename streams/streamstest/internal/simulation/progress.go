@@ -1,0 +1,129 @@
+package simulation
+
+import (
+	"fmt"
+
+	"odradek/internal/gateway"
+	"odradek/streams/internal/replica"
+)
+
+// drainRoundsMax bounds the wait for records that pass from topic to topic. Periodic timers can
+// produce them forever.
+const drainRoundsMax = 50
+
+// offsets has one offset per partition.
+type offsets map[gateway.TopicPartition]int64
+
+// awaitProcessed waits until the input and the records that follow from it are committed.
+func (r *run) awaitProcessed() *Failure {
+	for range drainRoundsMax {
+		// Offsets come first, so that the ends include the output of the work that they cover.
+		committed := r.committedOffsets()
+		r.bed.Sync()
+		ends := r.ends()
+		if r.bed.Failed() || r.backlog(committed, ends) == "" {
+			break
+		}
+		if f := r.await(func() string { return r.backlog(r.committedOffsets(), ends) }); f != nil {
+			return f
+		}
+	}
+	return nil
+}
+
+// await waits until obstacle returns "".
+func (r *run) await(obstacle func() string) *Failure {
+	if r.bed.Await(func() bool { return obstacle() == "" }) || r.bed.Failed() {
+		return nil
+	}
+	return stalled(obstacle())
+}
+
+func (r *run) committedOffsets() offsets {
+	committed := offsets{}
+	for _, c := range r.bed.Committed() {
+		for _, o := range c.Offsets {
+			committed[o.TopicPartition] = o.Offset
+		}
+	}
+	return committed
+}
+
+// ends returns the offsets after the last committed records.
+func (r *run) ends() offsets {
+	ends := offsets{}
+	for _, p := range r.partitions {
+		if records := r.bed.Records(p); len(records) > 0 {
+			ends[p] = records[len(records)-1].Offset + 1
+		}
+	}
+	return ends
+}
+
+func (r *run) backlog(committed, ends offsets) string {
+	for _, p := range r.partitions {
+		if committed[p] < ends[p] && r.Graph.Reader(p.Topic) != nil {
+			return fmt.Sprintf("%v is processed up to offset %d of %d", p, committed[p], ends[p])
+		}
+	}
+	return ""
+}
+
+// awaitReplicas waits until each task runs on one instance, and all stores have caught up.
+func (r *run) awaitReplicas() *Failure {
+	ends, tasks := r.ends(), 0
+	for _, sub := range r.Graph.Subtopologies {
+		tasks += int(r.Partitions.Tasks(sub))
+	}
+	return r.await(func() string {
+		running := 0
+		for p := range r.alive {
+			view := p.engine.View()
+			if !view.Assigned {
+				return p.Name + " has no assignment"
+			}
+			for _, t := range view.Tasks {
+				if t.Running {
+					running++
+				}
+			}
+			for s, partition := range p.engine.Stores {
+				if lag := r.lag(s, partition, ends); lag != "" {
+					return fmt.Sprintf("store %q on %s %s", s.Spec.Name, p.Name, lag)
+				}
+			}
+		}
+		if running != tasks {
+			return fmt.Sprintf("%d tasks are running instead of %d", running, tasks)
+		}
+		return ""
+	})
+}
+
+// lag describes how a store is behind its topic, or returns "".
+func (r *run) lag(s *replica.Store, partition int32, ends offsets) string {
+	p := gateway.TopicPartition{Topic: s.Spec.Changelog, Partition: partition}
+	if !s.Spec.Global {
+		if at := s.Checkpoint().Offset; at < ends[p] {
+			return fmt.Sprintf("has applied %v up to offset %d of %d", p, at, ends[p])
+		}
+		return ""
+	}
+	want := contents{}
+	for p.Partition = range r.Partitions[p.Topic] {
+		want.apply(r.bed.Records(p))
+	}
+	if d := contentsOf(s.Committed()).compare(want, noHorizon); d != nil {
+		return "differs from its topic" + d.show("store", "topic")
+	}
+	return ""
+}
+
+// alive is an iterator over the running processes.
+func (r *run) alive(yield func(*process) bool) {
+	for _, p := range r.processes {
+		if p.Alive() && !yield(p) {
+			return
+		}
+	}
+}

@@ -1,0 +1,226 @@
+package simulation_test
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"time"
+
+	"odradek/streams"
+	"odradek/streams/streamstest"
+)
+
+type (
+	record  = streams.Record[string, int64]
+	stream  = *streams.Stream[string, int64]
+	table   = *streams.Table[string, int64]
+	context = *streams.Context[string, string, int64]
+)
+
+const ms = time.Millisecond
+
+// family is a simulation of related operators.
+type family struct {
+	name string
+	streamstest.Simulation
+}
+
+func families() []family {
+	all := []family{
+		{"wordcount", streamstest.Simulation{Topology: wordCount, Input: lines, Check: checkCounts}},
+		newFamily("tables", tables, "a", "b"),
+		newFamily("foreign-key", foreignKey, "a", "b"),
+		newFamily("lookups", lookups, "a", "b", "c"),
+		newFamily("windows", windows(func(w streams.Windows) streams.Windows { return w }), "a"),
+		newFamily("closed-windows", windows(streams.Windows.EmitOnClose), "a"),
+		newFamily("stream-joins", streamJoins, "a", "b"),
+		newFamily("timers", timers, "a"),
+	}
+	skip, deadLetters := newFamily("skip", failing, "a"), newFamily("dead-letter", failing, "a")
+	skip.OnError.Skip, deadLetters.OnError.DeadLetterTopic = true, "dead"
+	return append(all, skip, deadLetters)
+}
+
+func newFamily(name string, build func(*streams.Topology), topics ...string) family {
+	return family{name, streamstest.Simulation{
+		Topology: func() *streams.Topology {
+			t := streams.NewTopology(name)
+			build(t)
+			return t
+		},
+		Input: func(run *streamstest.Run) { numbers(run, topics) },
+		Idle:  500 * ms,
+	}}
+}
+
+// numbers generates input with null keys, tombstones, headers, and out-of-order and late records.
+func numbers(run *streamstest.Run, topics []string) {
+	random := run.Rand
+	for i := range int64(200) {
+		r := record{Key: bucket(random.Int64N(8), 8), Value: random.Int64N(100),
+			NullKey: random.IntN(30) == 0, NullValue: random.IntN(8) == 0,
+			Time: time.UnixMilli(2000 + 20*i - random.Int64N(30<<random.IntN(6)))}
+		if i%10 == 0 {
+			r.Headers = []streams.Header{{Key: "index", Value: fmt.Append(nil, i)}}
+		}
+		streamstest.Produce(run, topics[random.IntN(len(topics))], streams.String, streams.Decimal, r)
+	}
+}
+
+func bucket(n, buckets int64) string { return fmt.Sprint("k", n%buckets) }
+func sum(a, b int64) int64           { return a + b }
+func pair(a, b int64) int64          { return 1000*a + b }
+func left(a int64, b *int64) int64   { return outer(&a, b) }
+func to(s stream, topic string)      { s.To(topic, streams.String, streams.Decimal) }
+
+func outer(a, b *int64) int64 {
+	missing := new(int64(999))
+	return pair(*cmp.Or(a, missing), *cmp.Or(b, missing))
+}
+
+func from(t *streams.Topology, topic string) stream {
+	return streams.From(t, topic, streams.String, streams.Decimal)
+}
+
+func fromTable(t *streams.Topology, topic string, options ...streams.StoreOption) table {
+	return streams.FromTable(t, topic, topic, streams.String, streams.Decimal, options...)
+}
+
+func wordCount() *streams.Topology {
+	t := streams.NewTopology("wordcount")
+	lines := streams.From(t, "lines", streams.String, streams.String)
+	byWord := streams.GroupBy(streams.FlatMapValues(lines, strings.Fields), "words",
+		func(_, word string) string { return word }, streams.String, streams.String)
+	to(byWord.Count("counts").ToStream(), "counts")
+	return t
+}
+
+func lines(run *streamstest.Run) {
+	for range 200 {
+		line := bucket(run.Rand.Int64(), 5) + " " + bucket(run.Rand.Int64(), 50)
+		streamstest.Produce(run, "lines", streams.String, streams.String,
+			streams.Record[string, string]{NullKey: true, Value: line})
+	}
+}
+
+func checkCounts(run *streamstest.Run) error {
+	got, want := map[string]int64{}, map[string]int64{}
+	for _, r := range streamstest.Consume(run, "lines", streams.String, streams.String) {
+		for word := range strings.FieldsSeq(r.Value) {
+			want[word]++
+		}
+	}
+	for _, r := range streamstest.Consume(run, "counts", streams.String, streams.Decimal) {
+		if got[r.Key]++; r.Value != got[r.Key] {
+			return fmt.Errorf("update %d of %q is %d", got[r.Key], r.Key, r.Value)
+		}
+	}
+	if len(got) == 0 || !maps.Equal(got, want) {
+		return fmt.Errorf("the counts are %v, want %v", got, want)
+	}
+	return nil
+}
+
+func tables(t *streams.Topology) {
+	a := fromTable(t, "a").Filter(func(_ string, v int64) bool { return v%9 != 0 })
+	joined := streams.OuterJoinTables(a, fromTable(t, "b"), outer).WithCodec(streams.Decimal)
+	groups := streams.GroupTableBy(joined.Coalesce(), "groups",
+		func(_ string, v int64) (string, int64) { return bucket(v, 3), v },
+		streams.String, streams.Decimal)
+	sums := groups.Reduce("sums", sum, func(a, b int64) int64 { return a - b })
+	to(sums.Coalesce().ToStream(), "out")
+}
+
+func foreignKey(t *streams.Topology) {
+	reference := func(_ string, v int64) (string, bool) { return bucket(v, 8), v%11 != 0 }
+	to(streams.LeftJoinForeignKey(fromTable(t, "a"), fromTable(t, "b"), "join", reference, left,
+		streams.Decimal).ToStream(), "out")
+}
+
+func lookups(t *streams.Topology) {
+	even, odd := from(t, "a").Branch(func(_ string, v int64) bool { return v%2 == 0 })
+	global := streams.FromGlobalTable(t, "c", "c", streams.String, streams.Decimal)
+	even = streams.LeftJoinTable(even, fromTable(t, "b", streams.TTL(400*ms)), "join", left)
+	odd = streams.LeftJoinGlobal(odd, global, func(_ string, v int64) string { return bucket(v, 7) },
+		left)
+	merged := even.Merge(odd).WithCodecs(streams.String, streams.Decimal).Repartition("merged", 2)
+	to(merged.GroupByKey().Reduce("sums", sum, streams.TTL(300*ms)).ToStream(), "out")
+}
+
+func windows(emit func(streams.Windows) streams.Windows) func(*streams.Topology) {
+	return func(t *streams.Topology) {
+		t.AdvanceWhenIdle(150 * ms)
+		grouped := from(t, "a").GroupByKey()
+		for i, w := range []streams.Windows{streams.TumblingWindows(300 * ms),
+			streams.HoppingWindows(300*ms, 100*ms), streams.SlidingWindows(200 * ms),
+			streams.SessionWindows(150 * ms)} {
+			sums := streams.WindowedBy(grouped, emit(w.Grace(100*ms))).Reduce(fmt.Sprint("w", i), sum)
+			sums.ToStream().To("out", streams.SessionWindowed(streams.String), streams.Decimal)
+		}
+	}
+}
+
+func streamJoins(t *streams.Topology) {
+	t.AdvanceWhenIdle(150 * ms)
+	b := streams.SelectKey(from(t, "b"), func(_ string, v int64) string { return bucket(v, 8) })
+	within := streams.JoinWindows{Before: 200 * ms, After: 100 * ms, Grace: 300 * ms}
+	to(streams.OuterJoin(from(t, "a"), b, "join", within, outer), "out")
+}
+
+func timers(t *streams.Topology) { to(batches(t, from(t, "a")), "out") }
+
+// batches sums each key's values until an event-time or wall-clock timer fires.
+func batches(t *streams.Topology, in stream) stream {
+	sums := streams.NewStore(t, "pending", streams.String, streams.Decimal)
+	return streams.Process(in, "batches", streams.Processor[string, int64, string, int64]{
+		Stores: []streams.AnyStore{sums}, KeepsKey: true,
+		OnRecord: func(c context, r record) error {
+			total, _ := sums.Get(c, r.Key)
+			sums.Put(c, r.Key, total+r.Value)
+			switch r.Value % 4 {
+			case 0:
+				c.SetTimer(streams.Timer[string]{Key: r.Key, Name: "event", Time: r.Time.Add(200 * ms)})
+			case 1:
+				c.SetTimer(streams.Timer[string]{Key: r.Key, Name: "wall", WallClock: true,
+					Time: c.Now().Add(300 * ms)})
+			case 2:
+				c.CancelTimer(r.Key, "event")
+			}
+			c.Emit(r.Key, c.StreamTime().UnixMilli())
+			return nil
+		},
+		OnTimer: func(c context, timer streams.Timer[string]) error {
+			total, _ := sums.Get(c, timer.Key)
+			sums.Delete(c, timer.Key)
+			c.Emit(timer.Key, total)
+			return nil
+		},
+	})
+}
+
+// picky is a codec that cannot decode some values.
+type picky struct{ streams.Codec[int64] }
+
+func (p picky) Decode(data []byte) (int64, error) {
+	return p.Codec.Decode(bytes.ReplaceAll(data, []byte("7"), []byte("?")))
+}
+
+// failing fails in a codec, and downstream of records, timers, closed windows and flushes.
+func failing(t *streams.Topology) {
+	fail := func(v int64) (int64, error) {
+		if v%7 == 3 {
+			return 0, errors.New("unlucky")
+		}
+		return v / (v % 13), nil // panics for a multiple of 13
+	}
+	in := batches(t, streams.From(t, "a", streams.String, picky{streams.Decimal}))
+	grouped := in.WithCodecs(streams.String, streams.Decimal).GroupByKey()
+	closed := streams.WindowedBy(grouped, streams.TumblingWindows(200*ms).EmitOnClose())
+	streams.TryMapValues(closed.Reduce("windows", sum).ToStream(), fail).
+		To("out", streams.SessionWindowed(streams.String), streams.Decimal)
+	to(streams.TryMapValues(grouped.Reduce("sums", sum).Coalesce().ToStream(), fail), "out")
+	to(streams.TryMapValues(in, fail), "out")
+}

@@ -1,0 +1,73 @@
+package streams
+
+import (
+	"time"
+
+	"odradek/streams/internal/graph"
+)
+
+// Topology describes an application: the topics that it reads, its steps and its output.
+//
+// Building a topology never fails at once. Mistakes are collected with their file and line, and
+// are returned before any processing. Build a topology on one goroutine, and do not change it
+// once it runs.
+type Topology struct {
+	handle
+	builder *graph.Builder
+}
+
+type handle = graph.Handle
+
+// NewTopology returns an empty topology. The application ID names the consumer group and prefixes
+// the internal topics, so instances with the same ID share the work.
+func NewTopology(applicationID string) *Topology {
+	b := graph.NewBuilder(applicationID)
+	return &Topology{b.Handle(), b}
+}
+
+// AdvanceWhenIdle lets windows close, event-time timers fire and entries expire without new input.
+// Once a task has had neither records nor lag for wait, its stream time starts to advance at the
+// rate of the wall clock, in steps of wait or one second, whichever is shorter. The next record
+// stops the advance.
+//
+// Records that arrive afterwards may be late, so choose a wait above the producers' longest delay.
+// By default, only records advance stream time.
+func (t *Topology) AdvanceWhenIdle(wait time.Duration) {
+	if wait < time.Millisecond {
+		t.builder.Errorf("AdvanceWhenIdle: the wait is %v; pass at least 1ms", wait)
+	}
+	t.builder.IdleMillis = wait.Milliseconds()
+}
+
+// Err returns the topology's mistakes, or nil.
+func (t *Topology) Err() error {
+	_, err := t.build()
+	return err
+}
+
+// String lists the subtopologies with their steps, topics and stores, or else the mistakes.
+func (t *Topology) String() string {
+	g, err := t.build()
+	if err != nil {
+		return err.Error()
+	}
+	return g.String()
+}
+
+// Mermaid returns the topology as a Mermaid flowchart, or "" if it has mistakes.
+func (t *Topology) Mermaid() string {
+	g, err := t.build()
+	if err != nil {
+		return ""
+	}
+	return g.Mermaid()
+}
+
+func (t *Topology) build() (*graph.Graph, error) { return t.builder.Build() }
+
+// requireFunc records a mistake unless a step's callback is set.
+func (t *Topology) requireFunc(step string, set bool) {
+	if !set {
+		t.builder.Errorf("%s: the function is nil", step)
+	}
+}

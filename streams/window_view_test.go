@@ -1,0 +1,93 @@
+package streams_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/node/nodetest"
+	"odradek/streams"
+)
+
+// The event times are decades old, and each instance starts without local state.
+func TestQueryWindowsAfterRestore(t *testing.T) {
+	t.Parallel()
+	cluster := nodetest.Start(t, nodetest.Topic("in", 3),
+		nodetest.Setting("group.initial.rebalance.delay.ms", "0"))
+	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Addrs()...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	for _, run := range []struct {
+		seconds []int64
+		want    string
+	}{
+		{[]int64{10, 15, 100}, "[a 10-15=2 a 100-100=1] [a 100-100=1 b 100-100=1]"},
+		{[]int64{105}, "[a 10-15=2 a 100-105=2] [a 100-105=2 b 100-105=2]"},
+	} {
+		for _, second := range run.seconds {
+			for _, key := range []string{"a", "b"} {
+				r := &kgo.Record{Topic: "in", Key: []byte(key), Timestamp: time.Unix(second, 0)}
+				if err := client.ProduceSync(t.Context(), r).FirstErr(); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		runUntilSessions(t, cluster.Addrs(), run.want)
+	}
+}
+
+// runUntilSessions runs an instance until it has the wanted sessions: all those of key a, and those
+// of all keys at second 100.
+//
+//tidy:allow sleeping-test a query has no event to wait for, so the test polls
+func runUntilSessions(t *testing.T, bootstrap []string, want string) {
+	topology := streams.NewTopology("app")
+	in := streams.From(topology, "in", streams.String, streams.String).GroupByKey()
+	streams.WindowedBy(in, streams.SessionWindows(10*time.Second).Retention(time.Hour)).Count("s")
+	app, err := streams.NewApp(topology, streams.Config{
+		Bootstrap: bootstrap, StateDir: t.TempDir(), Logger: slog.New(slog.DiscardHandler),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := streams.QueryWindows[string, string](app, "s"); err == nil {
+		t.Error("QueryWindows accepted the wrong value type")
+	}
+	view, err := streams.QueryWindows[string, int64](app, "s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	done := make(chan error)
+	go func() { done <- app.Run(ctx) }()
+	into := func(list *[]string) func(streams.Windowed[string], int64) bool {
+		return func(w streams.Windowed[string], n int64) bool {
+			*list = append(*list, fmt.Sprintf("%s %d-%d=%d", w.Key, w.Start.Unix(), w.End.Unix(), n))
+			return true
+		}
+	}
+	got := ""
+	for poll := time.Tick(5 * time.Millisecond); got != want && ctx.Err() == nil; <-poll {
+		var one, all []string
+		err = errors.Join(view.Fetch("a", time.Time{}, time.Time{}, into(&one)),
+			view.FetchAll(time.Unix(100, 0), time.Unix(100, 0), into(&all)))
+		slices.Sort(all)
+		got = fmt.Sprint(one, all)
+	}
+	owner, ownerErr := view.Owner("a")
+	cancel()
+	if err := errors.Join(ownerErr, <-done); err != nil || !owner.Local {
+		t.Errorf("owner %+v, error %v", owner, err)
+	}
+	if got != want {
+		t.Fatalf("got %s, %v; want %s", got, err, want)
+	}
+}

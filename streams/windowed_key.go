@@ -1,0 +1,84 @@
+package streams
+
+import (
+	"encoding/binary"
+	"fmt"
+	"time"
+
+	"odradek/streams/internal/flow"
+	"odradek/streams/internal/window"
+)
+
+// Windowed is the key of a windowed aggregate. Tumbling and hopping windows exclude End; sliding
+// and session windows include it. Times are in UTC.
+type Windowed[K any] struct {
+	Key        K
+	Start, End time.Time
+}
+
+func windowedKey[K any](key K, w window.Window) Windowed[K] {
+	return Windowed[K]{key, timeOf(w.Start), timeOf(w.End)}
+}
+
+func windowOf(start, end time.Time) window.Window {
+	return window.Window{Start: start.UnixMilli(), End: end.UnixMilli()}
+}
+
+// TimeWindowed returns the codec for the keys of tumbling, hopping or sliding windows of a size.
+// Like Java's TimeWindowedSerde, it writes the inner key and then the start in Unix milliseconds,
+// as an [Int64]. Only the inner key selects the partition.
+func TimeWindowed[K any](key Codec[K], size time.Duration) Codec[Windowed[K]] {
+	if key == nil {
+		return nil // the step that receives it reports the mistake
+	}
+	return windowedCodec[K]{inner: key, size: size}
+}
+
+// SessionWindowed returns the codec for the keys of session windows. Like Java's
+// SessionWindowedSerde, it writes the inner key, the end and the start. Only the inner key selects
+// the partition.
+func SessionWindowed[K any](key Codec[K]) Codec[Windowed[K]] {
+	if key == nil {
+		return nil
+	}
+	return windowedCodec[K]{inner: key, session: true}
+}
+
+type windowedCodec[K any] struct {
+	inner   Codec[K]
+	size    time.Duration
+	session bool
+}
+
+func (c windowedCodec[K]) suffixBytes() int {
+	if c.session {
+		return 16
+	}
+	return 8
+}
+
+// Append implements Codec.
+func (c windowedCodec[K]) Append(dst []byte, w Windowed[K]) ([]byte, error) {
+	dst, err := c.inner.Append(dst, w.Key)
+	return windowOf(w.Start, w.End).Append(dst, c.session), err
+}
+
+// Decode implements Codec.
+func (c windowedCodec[K]) Decode(data []byte) (w Windowed[K], err error) {
+	n := len(data) - c.suffixBytes()
+	if n < 0 {
+		return w, fmt.Errorf("a windowed key has at least %d bytes, not %d; check the key codec",
+			c.suffixBytes(), len(data))
+	}
+	w.Start = timeOf(int64(binary.BigEndian.Uint64(data[len(data)-8:])))
+	if w.End = w.Start.Add(c.size); c.session {
+		w.End = timeOf(int64(binary.BigEndian.Uint64(data[n:])))
+	}
+	w.Key, err = c.inner.Decode(data[:n:n])
+	return w, err
+}
+
+// PartitionKey implements flow.PartitionKeyer.
+func (c windowedCodec[K]) PartitionKey(encoded []byte) []byte {
+	return flow.PartitionKey(c.inner, encoded[:max(len(encoded)-c.suffixBytes(), 0)])
+}

@@ -1,0 +1,97 @@
+package streams
+
+import (
+	"time"
+
+	"odradek/streams/internal/window"
+)
+
+// windowsPerRecordMax bounds the work and the output of one record in hopping windows.
+const windowsPerRecordMax = 100_000
+
+// Windows defines how [WindowedBy] groups records by event time. Durations are whole milliseconds.
+//
+// A window closes when the highest time that the aggregation has seen in the partition, for any
+// key, passes the window's end plus its grace; see also [Topology.AdvanceWhenIdle]. A closed
+// window ignores records. A record that misses any of its windows is counted as late.
+type Windows struct {
+	kind                            window.Kind
+	size, advance, grace, retention time.Duration
+	emitOnClose                     bool
+}
+
+// TumblingWindows returns adjacent windows [start, start+size), aligned to the Unix epoch.
+func TumblingWindows(size time.Duration) Windows { return HoppingWindows(size, size) }
+
+// HoppingWindows returns overlapping windows [start, start+size) that start at each multiple of
+// advance since the Unix epoch. A record updates size/advance windows, at most 100,000.
+func HoppingWindows(size, advance time.Duration) Windows {
+	return Windows{kind: window.Hopping, size: size, advance: advance}
+}
+
+// SlidingWindows returns windows [start, start+size] that are aligned to a key's records: one
+// ends at each record, and one starts 1 ms after each record unless it would be empty. A record
+// updates every window that contains it, so prefer hopping windows for frequent keys.
+func SlidingWindows(size time.Duration) Windows { return Windows{kind: window.Sliding, size: size} }
+
+// SessionWindows returns windows [first record, last record] in which a key's records are at most
+// gap apart. When a session grows or two sessions merge, the table deletes the old windows and
+// adds the new one. A session closes gap plus grace after its end.
+func SessionWindows(gap time.Duration) Windows { return Windows{kind: window.Session, size: gap} }
+
+// Grace returns windows that stay open longer, for out-of-order records. The default is 0.
+// Repartitioning reorders the records of different partitions, so it usually calls for a grace.
+func (w Windows) Grace(grace time.Duration) Windows {
+	w.grace = grace
+	return w
+}
+
+// EmitOnClose returns windows that emit one final result when they close, instead of every update.
+// The result keeps the time of the window's records, so a later windowed step needs a grace that
+// covers this delay.
+func (w Windows) EmitOnClose() Windows {
+	w.emitOnClose = true
+	return w
+}
+
+// Retention returns windows that remain available to queries and table joins for the given event
+// time after their end, even if they have closed. By default a window expires when it closes.
+// Expiry emits nothing.
+func (w Windows) Retention(retention time.Duration) Windows {
+	w.retention = retention
+	return w
+}
+
+// spec converts the windows, and records their mistakes.
+func (w Windows) spec(t *Topology) window.Spec {
+	const step = "WindowedBy"
+	if w.kind == 0 {
+		t.builder.Errorf("%s: the windows are undefined; use a function such as TumblingWindows", step)
+		return window.Spec{}
+	}
+	spec := window.Spec{
+		Kind: w.kind, EmitOnClose: w.emitOnClose,
+		Size:      t.windowMillis(step, "the size or gap", w.size, time.Millisecond),
+		Grace:     t.windowMillis(step, "the grace", w.grace, 0),
+		Retention: t.windowMillis(step, "the retention", w.retention, 0),
+	}
+	if spec.Advance = spec.Size; w.kind != window.Hopping || w.advance == w.size {
+		return spec
+	}
+	least := max(w.size/windowsPerRecordMax, time.Millisecond)
+	spec.Advance = t.windowMillis(step, "the advance", w.advance, least)
+	if w.advance > w.size {
+		t.builder.Errorf("%s: the advance is %v; pass at most the size, %v", step, w.advance, w.size)
+	}
+	return spec
+}
+
+// windowMillis converts a duration, and records a mistake if it is too short or too precise.
+func (t *Topology) windowMillis(step, what string, d, least time.Duration) int64 {
+	if d < least {
+		t.builder.Errorf("%s: %s is %v; pass at least %v", step, what, d, least)
+	} else if d%time.Millisecond != 0 {
+		t.builder.Errorf("%s: %s is %v; pass whole milliseconds", step, what, d)
+	}
+	return d.Milliseconds()
+}
