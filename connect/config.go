@@ -1,0 +1,133 @@
+package connect
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"odradek/internal/editdistance"
+)
+
+// typoDistanceMax is how far an unknown key may be from the setting that is suggested for it.
+const typoDistanceMax = 2
+
+// Config is an immutable set of validated settings. A getter returns the configured value, else the
+// default, else zero. It panics if the setting has not been declared.
+type Config struct {
+	settings []Setting
+	values   map[string]string
+}
+
+// NewConfig validates values against settings. The error joins a *SettingError for each key that is
+// invalid, missing or undeclared; the Config then has the remaining values.
+func NewConfig(settings []Setting, values map[string]string) (Config, error) {
+	c := Config{settings: settings, values: make(map[string]string, len(values))}
+	var problems []error
+	for _, s := range settings {
+		if s.Required && !s.Prefix && strings.TrimSpace(values[s.Name]) == "" {
+			problems = append(problems, &SettingError{s.Name, "a value is required"})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		s, declared := c.find(name)
+		if !declared {
+			problems = append(problems, &SettingError{name, "unsupported setting; " + c.hint(name)})
+			continue
+		}
+		if s.Required && strings.TrimSpace(values[name]) == "" {
+			continue
+		}
+		if value, err := s.normalize(values[name]); err != nil {
+			problems = append(problems, &SettingError{name, err.Error()})
+		} else {
+			c.values[name] = value
+		}
+	}
+	return c, errors.Join(problems...)
+}
+
+// find returns the setting with the name, or else with the longest prefix of it.
+func (c Config) find(name string) (best Setting, found bool) {
+	for _, s := range c.settings {
+		if s.Name == name {
+			return s, true
+		}
+		if s.Prefix && strings.HasPrefix(name, s.Name) && len(s.Name) >= len(best.Name) {
+			best, found = s, true
+		}
+	}
+	return best, found
+}
+
+func (c Config) hint(unknown string) string {
+	for _, s := range c.settings {
+		if len(unknown) <= len(s.Name)+typoDistanceMax &&
+			editdistance.Between(unknown, s.Name) <= typoDistanceMax {
+			return "did you mean " + s.Name + "?"
+		}
+	}
+	return "remove it"
+}
+
+// Has reports whether the setting was given explicitly.
+func (c Config) Has(name string) bool {
+	_, has := c.values[name]
+	return has
+}
+
+// String returns a setting of any type as text.
+func (c Config) String(name string) string {
+	if value, has := c.values[name]; has {
+		return value
+	}
+	s, declared := c.find(name)
+	if !declared {
+		panic("connect: setting " + name + " is not declared")
+	}
+	return s.Default
+}
+
+// Bool returns a Boolean.
+func (c Config) Bool(name string) bool { return c.String(name) == "true" }
+
+// Int returns a Short or an Int.
+func (c Config) Int(name string) int { return int(c.Int64(name)) }
+
+// Int64 returns a Long.
+func (c Config) Int64(name string) int64 {
+	n, _ := strconv.ParseInt(c.String(name), 10, 64) // validated, or empty
+	return n
+}
+
+// Float64 returns a Double.
+func (c Config) Float64(name string) float64 {
+	f, _ := strconv.ParseFloat(c.String(name), 64) // validated, or empty
+	return f
+}
+
+// Duration returns a number of milliseconds, limited to 100 years.
+func (c Config) Duration(name string) time.Duration {
+	const limit = 100 * 365 * 24 * 3600 * 1000
+	return time.Duration(max(min(c.Int64(name), limit), -limit)) * time.Millisecond
+}
+
+// List returns the non-empty elements of a List.
+func (c Config) List(name string) []string { return splitList(c.String(name)) }
+
+// Prefixed returns the explicit settings that start with prefix, with it removed from their keys.
+func (c Config) Prefixed(prefix string) map[string]string {
+	values := map[string]string{}
+	for name, value := range c.values {
+		if rest, ok := strings.CutPrefix(name, prefix); ok {
+			values[rest] = value
+		}
+	}
+	return values
+}
+
+// Format prints only the keys, so that logging a Config reveals no secret.
+func (c Config) Format(f fmt.State, _ rune) { fmt.Fprint(f, slices.Sorted(maps.Keys(c.values))) }

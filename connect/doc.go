@@ -1,0 +1,13 @@
+// Package connect defines connectors: sources, which copy records from another system into topics,
+// and sinks, which copy them out. Package worker runs them.
+//
+// A connector is a [Plugin] that opens a [Source] or a [Sink] for each of its tasks. The worker
+// handles conversion, transforms, offsets, transactions, fencing and restarts. To test a connector
+// without a worker, pass the result of [Plugin.NewTask] to its open function.
+//
+// The methods of one source or sink are never called concurrently. Their context is the one that it
+// was opened with, which is cancelled before Close. After an error, the worker closes the source or
+// sink, and later opens another at the committed offsets.
+//
+// Read plugin.go first, then source.go or sink.go. See docs/connect.md.
+package connect

@@ -1,0 +1,3 @@
+// Package lines splits encoded text into UTF-8 lines. It keeps no state between calls, so a
+// reader can resume at the end of any line.
+package lines

@@ -1,0 +1,127 @@
+package tail
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"odradek/connect"
+)
+
+// fixture is a source in the working directory, with a manual clock and the committed results.
+type fixture struct {
+	rapid.TB
+	options Options
+	source  *Source
+	clock   time.Time
+	offsets map[string]connect.SourceOffset
+	lines   []string
+	log     strings.Builder
+}
+
+func newFixture(t rapid.TB, pattern string) *fixture {
+	return &fixture{
+		TB: t, options: Options{Pattern: pattern, BatchSize: 3, MaxLineBytes: 100 << 10},
+		clock: time.Now().Add(time.Second), offsets: map[string]connect.SourceOffset{},
+	}
+}
+
+func (f *fixture) must(err error) {
+	if f.Helper(); err != nil {
+		f.Fatal(err)
+	}
+}
+
+func (f *fixture) stop() {
+	if f.source != nil {
+		f.must(f.source.Close())
+		f.source = nil
+	}
+}
+
+func (f *fixture) scan() {
+	if f.source == nil {
+		access, err := connect.NewAccess([]string{"."}, nil)
+		f.must(err)
+		f.source, err = Open(&connect.Task{
+			Access: access, Logger: slog.New(slog.NewTextHandler(&f.log, nil)),
+			Offsets: slices.Collect(maps.Values(f.offsets)),
+		}, f.options)
+		f.must(err)
+		f.source.now = func() time.Time { return f.clock }
+	}
+	f.must(f.source.scan(context.Background()))
+}
+
+// read commits one batch, and reports whether it had anything.
+func (f *fixture) read() bool {
+	batch := f.source.readBatch(context.Background())
+	for _, r := range batch.Records {
+		f.lines = append(f.lines, r.Value.Data.(string))
+	}
+	for _, o := range batch.Offsets {
+		if f.offsets[fmt.Sprint(o.Partition)] = o; o.Offset == nil {
+			delete(f.offsets, fmt.Sprint(o.Partition))
+		}
+	}
+	return len(batch.Offsets) > 0
+}
+
+// expect reads everything, and checks the lines since the last call.
+func (f *fixture) expect(want ...string) {
+	f.Helper()
+	for f.scan(); f.read(); {
+		f.scan()
+	}
+	if !slices.Equal(f.lines, want) {
+		f.Fatalf("got %.30q, want %.30q\n%s", f.lines, want, &f.log)
+	}
+	f.lines = nil
+}
+
+func (f *fixture) write(path, text string, flag int) {
+	f.must(os.MkdirAll(filepath.Dir(path), 0o700))
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|flag, 0o600)
+	f.must(err)
+	_, err = file.WriteString(text)
+	f.must(err)
+	f.must(file.Close())
+	f.clock = f.clock.Add(10 * time.Millisecond)
+	f.must(os.Chtimes(path, f.clock, f.clock))
+}
+
+func (f *fixture) contents(path string) string {
+	text, err := os.ReadFile(path)
+	f.must(err)
+	return string(text)
+}
+
+// compress works like gzip, and calls midway at each intermediate state.
+func (f *fixture) compress(path string, midway func()) {
+	var packed bytes.Buffer
+	writer, _ := gzip.NewWriterLevel(&packed, gzip.HuffmanOnly)
+	_, _ = writer.Write([]byte(f.contents(path)))
+	f.must(writer.Close())
+	f.writeSlowly(path+".gz", packed.String(), midway)
+	info, err := os.Stat(path)
+	f.must(err)
+	f.must(os.Chtimes(path+".gz", info.ModTime(), info.ModTime()))
+	f.must(os.Remove(path))
+}
+
+func (f *fixture) writeSlowly(path, text string, midway func()) {
+	for _, part := range []string{"", text[:len(text)/2], text[len(text)/2:]} {
+		f.write(path, part, os.O_APPEND)
+		midway()
+	}
+}

@@ -1,0 +1,134 @@
+package bridge_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/connect"
+	"odradek/connect/internal/bridge"
+	"odradek/connect/internal/pipeline"
+	"odradek/connect/internal/task"
+	"odradek/internal/gateway"
+	"odradek/node/nodetest"
+)
+
+// fixture is a broker, and the owner of the tasks that a test runs against it.
+type fixture struct {
+	*testing.T
+	ctx               context.Context
+	cluster           *nodetest.Cluster
+	admin             *kadm.Client
+	records, rejected atomic.Int64
+}
+
+func (f *fixture) Confirm(gateway.Clock) error { return nil }
+func (f *fixture) Started()                    {}
+func (f *fixture) UseTopic(string)             {}
+func (f *fixture) Add(records, rejected int64) {
+	f.records.Add(records)
+	f.rejected.Add(rejected)
+}
+
+func newFixture(t *testing.T, options ...nodetest.Option) *fixture {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	t.Cleanup(cancel)
+	f := &fixture{T: t, ctx: ctx, cluster: nodetest.Start(t, append(options,
+		nodetest.Topic("offsets", 2, "cleanup.policy=compact"),
+		nodetest.Setting("group.initial.rebalance.delay.ms", "0"),
+		nodetest.Setting("group.min.session.timeout.ms", "100"))...)}
+	f.admin = kadm.NewClient(f.newClient())
+	return f
+}
+
+func (f *fixture) newClient(options ...kgo.Opt) *kgo.Client {
+	client := must(kgo.NewClient(append(options, kgo.SeedBrokers(f.cluster.Addrs()...))...))
+	f.Cleanup(client.Close)
+	return client
+}
+
+// start runs a task with settings of the form key=value. Both results wait for its end.
+func (f *fixture) start(plugin connect.Plugin, settings ...string) (wait, stop func() error) {
+	values := map[string]string{
+		"key.converter": "StringConverter", "value.converter.schemas.enable": "false"}
+	for _, s := range settings {
+		key, value, _ := strings.Cut(s, "=")
+		values[key] = value
+	}
+	config := task.Config{Spec: must(pipeline.Parse(plugin, values, nil)), Owner: f,
+		OffsetTopic: "offsets", TransactionalID: "c-0", InstanceID: "c-0",
+		SessionTimeout: 2 * time.Second,
+		Task: connect.Task{Connector: "c", Count: 1,
+			Logger:        slog.New(slog.NewTextHandler(f.Output(), nil)),
+			ClientOptions: []kgo.Opt{kgo.SeedBrokers(f.cluster.Addrs()...)}}}
+	ctx, cancel := context.WithCancel(f.ctx)
+	wait = sync.OnceValue(func() error { return bridge.Run(ctx, config) })
+	go wait()
+	f.Cleanup(func() { _ = wait() })
+	return wait, func() error { cancel(); return wait() }
+}
+
+func (f *fixture) produce(topic string, partition int32, values ...string) {
+	f.Helper()
+	var records []*kgo.Record
+	for _, v := range values {
+		records = append(records, &kgo.Record{Topic: topic, Partition: partition, Value: []byte(v),
+			Headers: []kgo.RecordHeader{{Key: "h", Value: []byte("v")}}})
+	}
+	client := f.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	f.equal(client.ProduceSync(f.ctx, records...).FirstErr(), "<nil>")
+}
+
+func (f *fixture) consume(topic string, count int) (records []*kgo.Record) {
+	f.Helper()
+	client := f.newClient(kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	for len(records) < count {
+		fetches := client.PollFetches(f.ctx)
+		f.equal(fetches.Err(), "<nil>")
+		records = append(records, fetches.Records()...)
+	}
+	return records
+}
+
+func (f *fixture) equal(got any, want string) {
+	if f.Helper(); fmt.Sprint(got) != want {
+		f.Fatalf("got %v, want %s", got, want)
+	}
+}
+
+func (f *fixture) contains(got any, parts ...string) {
+	for _, part := range parts {
+		if f.Helper(); !strings.Contains(fmt.Sprint(got), part) {
+			f.Fatalf("got %v, want it to contain %q", got, part)
+		}
+	}
+}
+
+// expect receives the next events of a connector.
+func (f *fixture) expect(events <-chan string, want ...string) {
+	f.Helper()
+	for _, w := range want {
+		select {
+		case got := <-events:
+			f.equal(got, w)
+		case <-f.ctx.Done():
+			f.Fatalf("no event, want %s", w)
+		}
+	}
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}

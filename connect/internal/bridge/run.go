@@ -1,0 +1,43 @@
+package bridge
+
+import (
+	"context"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/connect/internal/task"
+	"odradek/internal/gateway/franz"
+)
+
+// Run runs a task until it fails, or returns nil once ctx has ended or the task has been replaced.
+func Run(ctx context.Context, c task.Config) error {
+	settings := c.Spec.Common
+	limit := int32(settings.Int("producer.override.max.request.size"))
+	options := append(slices.Clone(c.Task.ClientOptions), kgo.ProducerBatchMaxBytes(limit))
+	if settings.String("producer.override.compression.type") == "none" {
+		// A topic's limit applies after compression, and kgo's before it.
+		admin, err := kadm.NewOptClient(append(slices.Clone(options), kgo.DisableClientMetrics())...)
+		if err != nil {
+			return err
+		}
+		defer admin.Close()
+		limits := &batchLimits{admin: admin, configured: limit}
+		options = append(options, kgo.ProducerBatchMaxBytesFn(limits.of))
+	}
+	codecs := map[string]kgo.CompressionCodec{"none": kgo.NoCompression(),
+		"gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
+		"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression()}
+	if name := "producer.override.compression.type"; settings.Has(name) {
+		options = append(options, kgo.ProducerBatchCompression(codecs[settings.String(name)]))
+	}
+	g, err := franz.New(ctx, c.Task.Logger, options...)
+	if err != nil {
+		return err
+	}
+	defer g.Close()
+	// The connector's context outlives ctx, so that a sink can flush.
+	c.NewThread = func() task.Thread { return newThread(context.WithoutCancel(ctx)) }
+	return task.Run(g, c)
+}

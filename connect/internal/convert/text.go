@@ -1,0 +1,134 @@
+package convert
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"strings"
+	"time"
+
+	"odradek/connect/data"
+	"odradek/connect/internal/jsontext"
+)
+
+// DayMillis is the length of a day in milliseconds.
+const DayMillis = 24 * 60 * 60 * 1000
+
+// Instant returns the time of a Date, a Time or a Timestamp, and false for other values.
+func Instant(v data.Value) (time.Time, bool) {
+	if v.Schema == nil {
+		return time.Time{}, false
+	}
+	switch n := v.Data.(type) {
+	case int64:
+		return time.UnixMilli(n).UTC(), v.Schema.Name == data.TimestampName
+	case int32:
+		if v.Schema.Name == data.DateName {
+			return time.UnixMilli(int64(n) * DayMillis).UTC(), true
+		}
+		return time.UnixMilli(int64(n)).UTC(), v.Schema.Name == data.TimeName
+	}
+	return time.Time{}, false
+}
+
+// AppendText appends v as the string converter writes it, such as Struct{id=1}.
+func AppendText(dst []byte, v data.Value) []byte {
+	return notation{structOpen: "Struct{", assign: "=", separator: ", "}.append(dst, v)
+}
+
+// Header returns v as the simple header converter writes it, such as {"id":1}.
+func Header(v data.Value) []byte {
+	switch v.Data.(type) {
+	case nil:
+		return nil
+	case string, []byte:
+		return appendScalar([]byte{}, v)
+	}
+	return notation{header: true, structOpen: "{", assign: ":", separator: ","}.append(nil, v)
+}
+
+// notation is a way to write nested values as text.
+type notation struct {
+	header                        bool // quote strings, and write null fields
+	structOpen, assign, separator string
+}
+
+var quoteEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
+
+func (n notation) append(dst []byte, v data.Value) []byte {
+	var keys, values *data.Schema
+	if v.Schema != nil {
+		keys, values = v.Schema.Key, v.Schema.Value
+	}
+	separator := ""
+	switch d := v.Data.(type) {
+	case *data.Struct:
+		return n.appendStruct(dst, d)
+	case []any:
+		dst = append(dst, '[')
+		for _, element := range d {
+			dst = n.append(append(dst, separator...), data.Value{Schema: values, Data: element})
+			separator = n.separator
+		}
+		return append(dst, ']')
+	case data.Map:
+		dst = append(dst, '{')
+		for _, entry := range d {
+			dst = n.append(append(dst, separator...), data.Value{Schema: keys, Data: entry.Key})
+			dst = n.append(append(dst, n.assign...), data.Value{Schema: values, Data: entry.Value})
+			separator = n.separator
+		}
+		return append(dst, '}')
+	case string, []byte:
+		if _, decimal := v.Schema.Scale(); n.header && !decimal {
+			return append(dst, `"`+quoteEscaper.Replace(string(appendScalar(nil, v)))+`"`...)
+		}
+	}
+	return appendScalar(dst, v)
+}
+
+func (n notation) appendStruct(dst []byte, s *data.Struct) []byte {
+	dst = append(dst, n.structOpen...)
+	separator := ""
+	for i, field := range s.Schema.Fields {
+		value := s.Values[i]
+		if value == nil {
+			if !n.header {
+				continue
+			}
+			value = field.Schema.Default
+		}
+		dst = n.append(append(dst, separator...), data.Value{Data: field.Name})
+		dst = n.append(append(dst, n.assign...), data.Value{Schema: field.Schema, Data: value})
+		separator = ","
+	}
+	return append(dst, '}')
+}
+
+var instantLayouts = map[string]string{
+	data.DateName:      "2006-01-02",
+	data.TimeName:      "15:04:05.000Z",
+	data.TimestampName: "2006-01-02T15:04:05.000Z",
+}
+
+func appendScalar(dst []byte, v data.Value) []byte {
+	switch d := v.Data.(type) {
+	case nil:
+		return append(dst, "null"...)
+	case string:
+		return append(dst, d...)
+	case []byte:
+		if scale, ok := v.Schema.Scale(); ok {
+			return data.AppendDecimal(dst, d, scale)
+		}
+		return base64.StdEncoding.AppendEncode(dst, d)
+	case float32:
+		return append(dst, bytes.Trim(jsontext.AppendFloat(nil, float64(d), 32), `"`)...)
+	case float64:
+		return append(dst, bytes.Trim(jsontext.AppendFloat(nil, d, 64), `"`)...)
+	}
+	if t, ok := Instant(v); ok {
+		return t.AppendFormat(dst, instantLayouts[v.Schema.Name])
+	}
+	return fmt.Append(dst, v.Data)
+}

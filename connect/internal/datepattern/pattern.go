@@ -1,0 +1,108 @@
+package datepattern
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const letters = "yYMdDEaHhmsSzZX"
+
+// textLayouts has Go's layout for 1, 2, 3 and more repetitions of a letter, or "" for a number.
+var textLayouts = map[byte][4]string{
+	'M': {"", "", "Jan", "January"},
+	'E': {"Mon", "Mon", "Mon", "Monday"},
+	'a': {"PM", "PM", "PM", "PM"},
+	'z': {"MST", "MST", "MST", "MST"},
+	'Z': {"-0700", "-0700", "-0700", "-0700"},
+	'X': {"Z07", "Z0700", "Z07:00", "Z07:00"},
+}
+
+// Pattern is a compiled date pattern.
+type Pattern struct {
+	parts []part
+}
+
+// part is a repeated letter or, with a width of 0, one literal byte.
+type part struct {
+	letter byte
+	width  int
+	layout string
+}
+
+func (p part) numeric() bool { return p.width > 0 && p.layout == "" }
+
+// Compile parses a pattern.
+func Compile(text string) (Pattern, error) {
+	var parts []part
+	quoted := false
+	for text != "" {
+		c, width := text[0], 1
+		switch {
+		case strings.HasPrefix(text, "''"):
+			parts, width = append(parts, part{letter: c}), 2
+		case c == '\'':
+			quoted = !quoted
+		case quoted || !(c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'):
+			parts = append(parts, part{letter: c})
+		case !strings.Contains(letters, text[:1]):
+			return Pattern{}, fmt.Errorf("unsupported pattern letter %c; use one of %s, "+
+				"or put text in single quotes", c, letters)
+		default:
+			width = len(text) - len(strings.TrimLeft(text, text[:1]))
+			if c == 'Y' {
+				c = 'y'
+			}
+			parts = append(parts, part{c, width, textLayouts[c][min(width, 4)-1]})
+		}
+		text = text[width:]
+	}
+	if quoted {
+		return Pattern{}, errors.New("the pattern lacks a closing single quote")
+	}
+	return Pattern{parts}, nil
+}
+
+// Format formats t in its location.
+func (p Pattern) Format(t time.Time) string {
+	text := make([]byte, 0, 64)
+	for _, part := range p.parts {
+		switch {
+		case part.width == 0:
+			text = append(text, part.letter)
+		case part.numeric():
+			digits := strconv.Itoa(part.number(t))
+			text = append(text, strings.Repeat("0", max(0, part.width-len(digits)))+digits...)
+		default:
+			text = t.AppendFormat(text, part.layout)
+		}
+	}
+	return string(text)
+}
+
+func (p part) number(t time.Time) int {
+	switch p.letter {
+	case 'y':
+		if p.width == 2 {
+			return t.Year() % 100
+		}
+		return t.Year()
+	case 'M':
+		return int(t.Month())
+	case 'd':
+		return t.Day()
+	case 'D':
+		return t.YearDay()
+	case 'H':
+		return t.Hour()
+	case 'h':
+		return (t.Hour()+11)%12 + 1
+	case 'm':
+		return t.Minute()
+	case 's':
+		return t.Second()
+	}
+	return t.Nanosecond() / int(time.Millisecond)
+}

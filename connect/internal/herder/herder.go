@@ -1,0 +1,174 @@
+package herder
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"log/slog"
+	"time"
+
+	"odradek/connect/internal/control"
+	"odradek/core/order"
+	"odradek/internal/gateway"
+)
+
+// ErrReplaced means that the connector named by Config.Only no longer has Config.OnlySpec.
+const ErrReplaced gateway.PermanentError = "another process has taken over the connector"
+
+const (
+	// Brief failures are normal, because concurrent writers fence each other.
+	warningDelay    = 2 * time.Second
+	warningInterval = 30 * time.Second
+	catchUpInterval = time.Minute
+)
+
+// Config configures a Herder.
+type Config struct {
+	Layout
+	WorkerID       string
+	SessionTimeout time.Duration
+	Logger         *slog.Logger
+
+	// Spawn runs a task concurrently, on its own gateway, and finally calls its Exit. Neither
+	// Spawn nor the function that asks the task to stop may block.
+	Spawn func(*Task) (stop func())
+	// Observe is optional. It is called after each step, and by Close.
+	Observe func(Snapshot)
+
+	// Only, if set, restricts the herder to one connector, which it owns while the connector has
+	// OnlySpec. It then joins no group, and both OnlySpec and WorkerID must be unique.
+	Only     string
+	OnlySpec Spec
+}
+
+// Snapshot is the state of a worker.
+type Snapshot struct {
+	Member bool // it has joined the group, and can reach it
+	Tasks  []control.Task
+	// The totals include tasks that the worker no longer has.
+	Records, Rejected int64
+	Failures          int
+}
+
+// Herder runs a worker's share of the tasks.
+type Herder struct {
+	config  Config
+	gateway gateway.Gateway
+	view    view
+	group   group
+	fencing map[string]fencing
+	owned   *order.Map[statusKey, *ownedTask]
+	totals  Snapshot
+
+	producer  gateway.Producer // for statuses and markers; nil after a failure
+	newTopics *order.Map[statusKey, struct{}]
+	swept     time.Time
+}
+
+// New sends no request.
+func New(g gateway.Gateway, config Config) *Herder {
+	return &Herder{config: config, gateway: g, view: view{Layout: config.Layout, gateway: g},
+		owned:     order.NewMap[statusKey, *ownedTask](statusKey.compare),
+		newTopics: order.NewMap[statusKey, struct{}](statusKey.compare)}
+}
+
+// Run returns nil when the gateway stops, or a permanent error. It has then asked all tasks to
+// stop. Wait for them, then call Close.
+func (h *Herder) Run() error {
+	defer h.stopTasks()
+	err := h.newMember()
+	failures, warnAt := 0, h.gateway.Now().Add(warningDelay)
+	for err == nil {
+		err = h.step()
+		if errors.Is(err, gateway.ErrInstanceFenced) && h.mayReclaimID() {
+			h.group.member.Leave()
+			h.view.complete, err = false, h.newMember()
+		}
+		h.observe()
+		now := h.gateway.Now()
+		if !gateway.Retriable(err) {
+			failures, warnAt = 0, now.Add(warningDelay)
+			continue
+		}
+		if now.After(warnAt) {
+			h.config.Logger.Warn("a request to the cluster failed and will be retried", "error", err)
+			warnAt = now.Add(warningInterval)
+		}
+		failures++
+		err = h.gateway.Sleep(retryDelay(failures, now))
+	}
+	if errors.Is(err, gateway.ErrStopped) {
+		return nil
+	}
+	return err
+}
+
+// Close leaves the group, so that the tasks move at once.
+func (h *Herder) Close() {
+	var records []Write
+	for key, o := range h.owned.Entries() {
+		h.collect(o)
+		records = append(records, h.statusWrite(key, nil))
+	}
+	h.observe()
+	// A successor in a shared group learns of the exit from the rebalance.
+	if h.producer != nil && h.config.Only != "" && !h.group.cutOff {
+		_, _ = h.write(records) // after a failure, the successor's wait times out
+	}
+	if h.producer != nil {
+		h.producer.Close()
+	}
+	if h.group.member != nil {
+		h.group.member.Leave()
+	}
+	h.view.close()
+}
+
+func (h *Herder) step() error {
+	unreachable := h.probe()
+	if err := h.read(); err != nil {
+		return err
+	}
+	if h.replaced() {
+		return ErrReplaced
+	}
+	h.reconcile()
+	if unreachable != nil {
+		return unreachable
+	}
+	// An unavailable status topic must not keep the worker out of the group, or the reverse.
+	unpublished := h.publish()
+	if err := h.join(); err != nil {
+		return err
+	}
+	return cmp.Or(h.lead(), unpublished)
+}
+
+func (h *Herder) read() error {
+	if !h.view.complete || h.view.age() > catchUpInterval {
+		err := h.view.catchUp()
+		if err != nil && (!h.view.complete || !gateway.Retriable(err)) {
+			return err
+		}
+	}
+	return h.view.poll()
+}
+
+func (h *Herder) manages(name string) bool { return h.config.Only == "" || h.config.Only == name }
+
+func (h *Herder) replaced() bool {
+	return h.config.Only != "" &&
+		!bytes.Equal(encode(h.view.connector(h.config.Only).Spec), encode(h.config.OnlySpec))
+}
+
+func (h *Herder) observe() {
+	if h.config.Observe == nil {
+		return
+	}
+	s := h.totals
+	s.Member = len(h.group.members) > 0 && !h.group.cutOff
+	for _, o := range h.owned.Entries() {
+		s.Tasks = append(s.Tasks, o.status.Task)
+	}
+	h.config.Observe(s)
+}

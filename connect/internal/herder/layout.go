@@ -1,0 +1,83 @@
+package herder
+
+import (
+	"fmt"
+	"strconv"
+
+	"odradek/internal/gateway"
+)
+
+// ErrForeign means that a group or topic belongs to other software or to another group.
+const ErrForeign gateway.PermanentError = "choose another group and other config and status " +
+	"topics; they cannot be shared with Java workers, or between workers and foreground runs"
+
+const (
+	replicationFactorDefault = 3
+	// segmentBytes is small, because the topics are read whole and only closed segments compact.
+	segmentBytes = 4 << 20
+)
+
+// Layout names what the workers of a group share.
+type Layout struct {
+	Group                                 string
+	ConfigTopic, OffsetTopic, StatusTopic string
+	ReplicationFactor                     int16 // 0 selects one that suits the cluster
+	// Foreground marks the topics of herders with Config.Only, which other herders must not use.
+	Foreground bool
+}
+
+// owner is the value of the config topic's markers.
+func (l Layout) owner() string {
+	if l.Foreground {
+		return "foreground runs of group " + strconv.Quote(l.Group)
+	}
+	return "workers of group " + strconv.Quote(l.Group)
+}
+
+// Topics returns the names of the internal topics.
+func (l Layout) Topics() []string { return []string{l.ConfigTopic, l.StatusTopic, l.OffsetTopic} }
+
+func (l Layout) configPartition() gateway.TopicPartition {
+	return gateway.TopicPartition{Topic: l.ConfigTopic}
+}
+
+func (l Layout) statusPartition() gateway.TopicPartition {
+	return gateway.TopicPartition{Topic: l.StatusTopic}
+}
+
+func (l Layout) transactionalID(connector string, index int) string {
+	return l.Group + ":" + connector + ":" + strconv.Itoa(index)
+}
+
+// createTopics creates the missing topics, unless an existing one is unsuitable.
+func (l Layout) createTopics(admin gateway.Admin) error {
+	topics, err := admin.DescribeTopics(l.Topics())
+	if err != nil {
+		return fmt.Errorf("%w; check that a broker is running at the bootstrap address", err)
+	}
+	brokers, err := admin.CountBrokers()
+	if err != nil {
+		return err
+	}
+	// A lone broker may be the first of a cluster, so its default applies.
+	if l.ReplicationFactor == 0 && brokers > 1 {
+		l.ReplicationFactor = int16(min(brokers, replicationFactorDefault))
+	}
+	var missing []gateway.TopicSpec
+	for _, t := range topics {
+		if t.Partitions > 1 && t.Name != l.OffsetTopic {
+			return fmt.Errorf("topic %q has %d partitions instead of 1: %w",
+				t.Name, t.Partitions, ErrForeign)
+		}
+		if t.Partitions == 0 {
+			missing = append(missing, gateway.TopicSpec{
+				Name: t.Name, Partitions: 1, ReplicationFactor: l.ReplicationFactor,
+				Configs: []gateway.TopicConfig{{Name: "cleanup.policy", Value: "compact"},
+					{Name: "segment.bytes", Value: strconv.Itoa(segmentBytes)}}})
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	return admin.CreateTopics(missing)
+}

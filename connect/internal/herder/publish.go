@@ -1,0 +1,113 @@
+package herder
+
+import (
+	"fmt"
+	"time"
+
+	"odradek/core/order"
+	"odradek/internal/gateway"
+)
+
+// statusInterval limits how often record counts are published and obsolete statuses deleted.
+const statusInterval = 2 * time.Second
+
+// publish writes the statuses that have changed, and a marker for tasks that wait in Confirm.
+func (h *Herder) publish() error {
+	now := h.gateway.Now()
+	writes := h.sweep(now)
+	var due []*ownedTask
+	var waiting []*run
+	for key, o := range h.owned.Entries() {
+		if o.finished() {
+			due, writes = append(due, o), append(writes, h.statusWrite(key, nil))
+		} else if h.statusDue(o, now) {
+			due, writes = append(due, o), append(writes, h.statusWrite(key, encode(o.status)))
+		}
+		if o.run != nil && o.run.confirms > o.run.marked {
+			waiting = append(waiting, o.run)
+		}
+	}
+	for key := range h.newTopics.Entries() {
+		writes = append(writes, h.statusWrite(key, encode(status{})))
+	}
+	if len(waiting) > 0 {
+		writes = append(writes, Write{h.view.configPartition(), h.view.marker()})
+	}
+	markerEnd, err := h.write(writes)
+	if err != nil {
+		return err
+	}
+	h.newTopics = order.NewMap[statusKey, struct{}](statusKey.compare)
+	for _, o := range due {
+		if o.published, o.publishedAt = o.status, now; o.finished() {
+			h.owned.Delete(o.key)
+		}
+	}
+	for _, r := range waiting {
+		r.marked, r.markerEnd = r.confirms, markerEnd
+	}
+	return nil
+}
+
+func (o *ownedTask) finished() bool { return o.revoked && o.run == nil }
+
+// statusDue also compares with the topic, where a write that had timed out may arrive late.
+func (h *Herder) statusDue(o *ownedTask, now time.Time) bool {
+	stored, _ := h.view.statuses.Get(o.key)
+	current, published := o.status.Task, o.published.Task
+	return current.State != published.State || current.Failures != published.Failures ||
+		!o.revoked && stored != o.status && now.Sub(o.publishedAt) > statusInterval
+}
+
+func (h *Herder) addTopics(c connector, topics []string) {
+	for _, topic := range topics {
+		key := statusKey{Connector: c.Name, Topic: topic, Epoch: c.TopicsEpoch}
+		if !h.view.statuses.Has(key) && h.newTopics.Len() < topicsMax {
+			h.newTopics.Put(key, struct{}{})
+		}
+	}
+}
+
+// sweep returns tombstones for this member's obsolete statuses, and on the leader also for those
+// that belong to no live member.
+func (h *Herder) sweep(now time.Time) (tombstones []Write) {
+	if now.Sub(h.swept) < statusInterval || !h.group.stable() {
+		return nil
+	}
+	h.swept = now
+	for key, s := range h.view.statuses.Entries() {
+		responsible := s.MemberID == h.group.generation.MemberID ||
+			h.group.leader && !h.group.has(s.MemberID)
+		if responsible && !h.owned.Has(key) && h.manages(key.Connector) && h.view.obsolete(key) {
+			tombstones = append(tombstones, h.statusWrite(key, nil))
+		}
+	}
+	return tombstones
+}
+
+func (h *Herder) statusWrite(key statusKey, value []byte) Write {
+	return Write{h.view.statusPartition(), h.view.record(statusPrefix+string(encode(key)), value)}
+}
+
+// write produces without a transaction, and returns the end of what it wrote to the config topic.
+func (h *Herder) write(writes []Write) (configEnd int64, err error) {
+	if len(writes) == 0 {
+		return 0, nil
+	}
+	if h.producer == nil {
+		h.producer, err = h.gateway.NewProducer(gateway.ProducerConfig{Timeout: writeTimeout})
+		if err != nil {
+			return 0, err
+		}
+	}
+	for _, w := range writes {
+		h.producer.Send(w.Partition, w.Record)
+	}
+	result := h.producer.Commit(gateway.Generation{}, nil)
+	if result.Outcome != gateway.Committed {
+		h.producer.Close()
+		h.producer = nil
+		return 0, fmt.Errorf("publish task statuses: %w", result.Err)
+	}
+	return h.view.configEnd(result), nil
+}

@@ -1,0 +1,106 @@
+package herder
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"odradek/connect/internal/control"
+)
+
+// The keys of the config topic, and the prefix of those of the status topic.
+const (
+	connectorPrefix = "v1/connector/"
+	markerKey       = "v1/group" // it names the group; writing it reveals the log's end
+	statusPrefix    = "v1/status/"
+)
+
+// Spec is a validated connector config.
+type Spec struct {
+	Source bool              `json:"source"`
+	Tasks  int               `json:"tasks"`
+	Config map[string]string `json:"config"` // unresolved, and never modified
+}
+
+// connector is a record of the config topic. An epoch identifies a transaction on that topic.
+type connector struct {
+	Name string `json:"name"`
+	Spec
+	Target  control.State `json:"target"`
+	Deleted bool          `json:"deleted,omitempty"` // the record remains until Unfenced is 0
+	// Unfenced is the number of earlier tasks that may still commit. No task starts until it is 0.
+	Unfenced int    `json:"unfenced,omitempty"`
+	Slots    []slot `json:"slots"`
+
+	Version     int64 `json:"version"`     // the epoch that last replaced all tasks
+	TopicsEpoch int64 `json:"topicsEpoch"` // of the last reset of the active topics
+	// Requests are the epochs of the operator's latest changes. They settle an unknown outcome.
+	Requests []int64 `json:"requests"`
+}
+
+// member is one process in the group.
+type member struct {
+	Worker string `json:"worker"` // stays the same after a restart
+	ID     string `json:"member"`
+}
+
+// slot is the assignment of a task. Without a member ID, Worker is only the preferred owner.
+type slot struct {
+	member
+	Epoch int64 `json:"epoch"`
+}
+
+func (s slot) assigned() bool { return s.ID != "" }
+
+func (c connector) exists() bool { return c.Version != 0 && !c.Deleted }
+
+func (c connector) clone() connector {
+	c.Slots, c.Requests = slices.Clone(c.Slots), slices.Clone(c.Requests)
+	return c
+}
+
+// replaceTasks revokes all tasks, and creates unassigned ones for a new spec and target.
+func (c *connector) replaceTasks(spec Spec, target control.State, epoch int64) {
+	previous := c.Slots
+	if c.Source && slices.ContainsFunc(previous, slot.assigned) {
+		c.Unfenced = max(c.Unfenced, len(previous))
+	}
+	c.Spec, c.Target, c.Version, c.Slots = spec, target, epoch, nil
+	if target != control.Stopped {
+		c.Slots = make([]slot, spec.Tasks)
+	}
+	for i := range min(len(previous), len(c.Slots)) {
+		c.Slots[i].Worker = previous[i].Worker
+	}
+}
+
+func (c connector) taskKey(index int) statusKey {
+	return statusKey{Connector: c.Name, Task: index, Epoch: c.Slots[index].Epoch}
+}
+
+// statusKey identifies an active topic or, if Topic is empty, one assignment of a task.
+type statusKey struct {
+	Connector string `json:"connector"`
+	Topic     string `json:"topic,omitempty"`
+	Task      int    `json:"task"`
+	Epoch     int64  `json:"epoch"`
+}
+
+func (a statusKey) compare(b statusKey) int {
+	return cmp.Or(cmp.Compare(a.Connector, b.Connector), cmp.Compare(a.Topic, b.Topic),
+		cmp.Compare(a.Task, b.Task), cmp.Compare(a.Epoch, b.Epoch))
+}
+
+// status is a record of the status topic. Its writer deletes it once a revoked task has exited.
+type status struct {
+	Task     control.Task `json:"task,omitzero"`
+	MemberID string       `json:"member,omitempty"`
+}
+
+func encode(record any) []byte {
+	data, err := json.Marshal(record)
+	if err != nil {
+		panic(err) // records have only strings, integers and booleans
+	}
+	return data
+}

@@ -1,0 +1,172 @@
+package herder
+
+import (
+	"cmp"
+	"errors"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/connect/internal/control"
+	"odradek/internal/gateway"
+)
+
+const (
+	// handoffTimeout is how long a revoked task may delay its successor.
+	handoffTimeout  = 5 * time.Second
+	restartDelayMin = 250 * time.Millisecond
+	// restartDelayMax is also the length of a run that resets the backoff.
+	restartDelayMax = 30 * time.Second
+	errorBytesMax   = 8 << 10
+)
+
+// ownedTask is one assignment of a task to this worker.
+type ownedTask struct {
+	key     statusKey
+	logger  *slog.Logger
+	since   time.Time
+	revoked bool
+	run     *run // nil while nothing runs
+
+	failures  int // consecutive
+	restartAt time.Time
+
+	status, published status
+	publishedAt       time.Time
+}
+
+// run is the herder's side of a Task.
+type run struct {
+	task     *Task
+	stop     func()
+	stopping bool
+	since    time.Time
+	// Of the calls of Confirm, marked preceded the marker that ends at markerEnd.
+	confirms, marked int
+	markerEnd        int64
+}
+
+func (r *run) requestStop() {
+	if r != nil && !r.stopping {
+		r.stopping = true
+		r.stop()
+	}
+}
+
+func (h *Herder) stopTasks() {
+	for _, o := range h.owned.Entries() {
+		o.run.requestStop()
+	}
+}
+
+// reconcile starts and stops tasks to match the view.
+func (h *Herder) reconcile() {
+	for _, o := range h.owned.Entries() {
+		o.revoked = true
+	}
+	for name, c := range h.view.connectors.Entries() {
+		for i, s := range c.Slots {
+			if s.assigned() && s.ID == h.group.generation.MemberID && h.manages(name) {
+				h.own(c.taskKey(i)).revoked = false
+			}
+		}
+	}
+	for _, o := range h.owned.Entries() {
+		h.collect(o)
+		h.supervise(o)
+	}
+}
+
+func (h *Herder) own(key statusKey) *ownedTask {
+	o, found := h.owned.Get(key)
+	if !found {
+		o = &ownedTask{key: key, since: h.gateway.Now(),
+			logger: h.config.Logger.With("connector", key.Connector, "task", key.Task),
+			status: status{MemberID: h.group.generation.MemberID,
+				Task: control.Task{State: control.Unassigned, Worker: h.config.WorkerID}}}
+		h.owned.Put(key, o)
+	}
+	return o
+}
+
+func (h *Herder) supervise(o *ownedTask) {
+	c, now := h.view.connector(o.key.Connector), h.gateway.Now()
+	switch r := o.run; {
+	case o.revoked || h.group.cutOff:
+		r.requestStop()
+	case c.Target == control.Paused:
+		if r.requestStop(); r == nil {
+			o.status.Task.State, o.failures, o.restartAt = control.Paused, 0, now
+		}
+	case r != nil:
+		if !r.stopping && h.view.reached(r.markerEnd) {
+			r.task.locked(func() { r.task.confirmed = r.marked })
+		}
+	case !now.Before(o.restartAt) && h.handedOff(c.Name, o.since):
+		o.logger.Info("starting task")
+		t := &Task{Connector: c.Name, Index: o.key.Task, Count: len(c.Slots), Source: c.Source,
+			Config: c.Config, TransactionalID: h.view.transactionalID(c.Name, o.key.Task),
+			seen: map[string]bool{}}
+		o.run = &run{task: t, since: now, stop: h.config.Spawn(t)}
+	}
+}
+
+// handedOff reports whether the revoked tasks of live workers have exited or run out of time.
+// Fencing does not depend on it; it spares an at-least-once sink duplicates.
+func (h *Herder) handedOff(name string, since time.Time) bool {
+	if h.gateway.Now().Sub(since) > handoffTimeout {
+		return true
+	}
+	for key, o := range h.owned.Entries() {
+		if o.revoked && o.run != nil && key.Connector == name {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(h.view.stopping(name), h.group.has)
+}
+
+// collect applies what a task has reported.
+func (h *Herder) collect(o *ownedTask) {
+	if o.run == nil {
+		return
+	}
+	report, s := o.run.task.takeReport(), &o.status.Task
+	o.run.confirms = report.confirms
+	s.Records += report.records
+	s.Rejected += report.rejected
+	h.totals.Records += report.records
+	h.totals.Rejected += report.rejected
+	if c := h.view.connector(o.key.Connector); !o.revoked {
+		h.addTopics(c, report.topics)
+	}
+	if report.records > 0 {
+		o.failures = 0
+	}
+	switch {
+	case report.exited && o.run.stopping:
+		if report.err != nil && !errors.Is(report.err, gateway.ErrStopped) {
+			o.logger.Warn("task failed while stopping", "error", report.err)
+		}
+		o.logger.Info("stopped task")
+		s.State, o.run = control.Unassigned, nil
+	case report.exited:
+		h.totals.Failures++
+		o.fail(cmp.Or(report.err, errors.New("the task exited unexpectedly")), h.gateway.Now())
+	case report.started:
+		s.State = control.Running
+	}
+}
+
+func (o *ownedTask) fail(err error, now time.Time) {
+	if now.Sub(o.run.since) > restartDelayMax {
+		o.failures = 0
+	}
+	o.failures++
+	delay := backoff(o.failures, restartDelayMin, restartDelayMax)
+	o.run, o.restartAt = nil, now.Add(delay)
+	text, s := err.Error(), &o.status.Task
+	s.State, s.Error = control.Failed, strings.ToValidUTF8(text[:min(len(text), errorBytesMax)], "?")
+	s.Failures++
+	o.logger.Error("task failed and will restart", "error", s.Error, "delay", delay)
+}

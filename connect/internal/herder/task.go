@@ -1,0 +1,93 @@
+package herder
+
+import (
+	"errors"
+	"sync"
+	"time"
+
+	"odradek/internal/gateway"
+)
+
+const (
+	confirmInterval = 10 * time.Millisecond
+	confirmTimeout  = 30 * time.Second
+	// topicsMax bounds the active topics that wait to be published.
+	topicsMax = 10_000
+)
+
+// Task is one run of a task. Its methods are all that the task's goroutine shares with the herder.
+type Task struct {
+	Connector       string
+	Index, Count    int
+	Source          bool
+	Config          map[string]string // unresolved and read-only
+	TransactionalID string            // the same on every worker; also a sink's instance ID
+
+	mutex     sync.Mutex // never held while blocking
+	report    report
+	seen      map[string]bool // report.topics as a set
+	confirmed int
+}
+
+// report is what a task has told the herder.
+type report struct {
+	started, exited bool
+	err             error
+	confirms        int // the number of calls of Confirm
+
+	// These cover the time since the previous report.
+	records, rejected int64
+	topics            []string
+}
+
+// Confirm returns nil if the task was still assigned at some time during the call. A source calls
+// it before it creates a producer, to spare its successor, and again afterwards: any later change
+// then fences that producer. If the task was revoked, its clock stops with gateway.ErrStopped.
+func (t *Task) Confirm(clock gateway.Clock) error {
+	var request, confirmed int
+	t.locked(func() { t.report.confirms++; request = t.report.confirms })
+	for start := clock.Now(); confirmed < request; t.locked(func() { confirmed = t.confirmed }) {
+		if clock.Now().Sub(start) > confirmTimeout {
+			return errors.New("confirming the task's assignment timed out; check the brokers")
+		}
+		if err := clock.Sleep(confirmInterval); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Started reports that the task is running.
+func (t *Task) Started() { t.locked(func() { t.report.started = true }) }
+
+// Add counts committed and rejected records.
+func (t *Task) Add(records, rejected int64) {
+	t.locked(func() { t.report.records += records; t.report.rejected += rejected })
+}
+
+// UseTopic marks a topic as active. Call it for every batch, because the list can be reset.
+func (t *Task) UseTopic(name string) {
+	t.locked(func() {
+		if name != "" && !t.seen[name] && len(t.seen) < topicsMax {
+			t.seen[name], t.report.topics = true, append(t.report.topics, name)
+		}
+	})
+}
+
+// Exit reports the end of the run. The error is published, so it must contain no secrets.
+func (t *Task) Exit(err error) { t.locked(func() { t.report.exited, t.report.err = true, err }) }
+
+func (t *Task) takeReport() (r report) {
+	t.locked(func() {
+		r = t.report
+		t.report.records, t.report.rejected, t.report.topics = 0, 0, nil
+		clear(t.seen)
+	})
+	return r
+}
+
+func (t *Task) locked(f func()) {
+	t.mutex.Lock()
+	defer t.mutex.Unlock()
+	f()
+}

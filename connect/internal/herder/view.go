@@ -1,0 +1,231 @@
+package herder
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"strings"
+	"time"
+
+	"odradek/connect/internal/control"
+	"odradek/core/order"
+	"odradek/internal/gateway"
+)
+
+const (
+	pollInterval = 50 * time.Millisecond
+	readTimeout  = 5 * time.Second
+	// viewAgeMax is far below delete.retention.ms. An older view may miss tombstones, so it reloads.
+	viewAgeMax = time.Hour
+)
+
+// view is a copy of the config and status topics.
+type view struct {
+	Layout
+	gateway gateway.Gateway
+	reader  gateway.Reader // nil until the first catchUp
+
+	connectors *order.Map[string, connector]
+	statuses   *order.Map[statusKey, status]
+
+	configOffset, statusOffset int64 // the next offsets to read
+	caughtUp                   time.Time
+	complete                   bool // it has reached the end since it was opened
+	changed                    bool // set by each record
+}
+
+func (v *view) open() error {
+	v.close()
+	if err := v.createTopics(v.gateway); err != nil {
+		return err
+	}
+	starts, err := v.listOffsets(gateway.LogStartOffset)
+	if err != nil {
+		return err
+	}
+	if v.reader, err = v.gateway.NewReader(gateway.ReaderConfig{}); err != nil {
+		return err
+	}
+	v.connectors = order.NewMap[string, connector](strings.Compare)
+	v.statuses = order.NewMap[statusKey, status](statusKey.compare)
+	v.configOffset, v.statusOffset, v.caughtUp = starts[0], starts[1], v.gateway.Now()
+	v.reader.Assign(v.configPartition(), v.configOffset)
+	v.reader.Assign(v.statusPartition(), v.statusOffset)
+	return nil
+}
+
+func (v *view) close() {
+	if v.reader != nil {
+		v.reader.Close()
+	}
+	v.reader, v.complete = nil, false
+}
+
+func (v *view) listOffsets(boundary gateway.Boundary) ([]int64, error) {
+	return v.gateway.ListOffsets(boundary,
+		[]gateway.TopicPartition{v.configPartition(), v.statusPartition()})
+}
+
+func (v *view) age() time.Duration { return v.gateway.Now().Sub(v.caughtUp) }
+
+// catchUp reads all that was committed before the call.
+func (v *view) catchUp() error {
+	if v.reader == nil || v.age() > viewAgeMax {
+		if err := v.open(); err != nil {
+			return err
+		}
+	}
+	ends, err := v.listOffsets(gateway.LastStableOffset)
+	if err == nil {
+		err = v.readTo(ends[0], ends[1])
+	}
+	if err == nil {
+		v.caughtUp, v.complete = v.gateway.Now(), true
+	}
+	return err
+}
+
+func (v *view) readTo(configEnd, statusEnd int64) error {
+	for start := v.gateway.Now(); !v.reached(configEnd) || v.statusOffset < statusEnd; {
+		if v.gateway.Now().Sub(start) > readTimeout {
+			return fmt.Errorf("reading topics %q and %q timed out; check the brokers",
+				v.ConfigTopic, v.StatusTopic)
+		}
+		if err := v.poll(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// reached reports whether the view reflects the config topic up to an offset. It requires no lag,
+// because compaction may have replaced a record before the offset with one after it.
+func (v *view) reached(offset int64) bool {
+	lag, _ := v.reader.Lag(v.configPartition())
+	return v.configOffset >= offset && lag == 0
+}
+
+// poll applies new records. It closes the view if it cannot.
+func (v *view) poll() error {
+	batches, err := v.reader.Poll(pollInterval)
+	for _, batch := range batches {
+		if err := v.apply(batch); err != nil {
+			v.close()
+			return err
+		}
+	}
+	return err
+}
+
+func (v *view) apply(batch gateway.Batch) error {
+	if errors.Is(batch.Err, gateway.ErrOffsetOutOfRange) {
+		return fmt.Errorf("topic %q was truncated, and will be read again", batch.Topic)
+	} else if batch.Err != nil {
+		return fmt.Errorf("read internal topic: %w", batch.Err)
+	}
+	apply, offset := v.applyStatus, &v.statusOffset
+	if batch.Topic == v.ConfigTopic {
+		apply, offset = v.applyConfig, &v.configOffset
+	}
+	for _, r := range batch.Records {
+		if !apply(string(r.Key), r.Value) {
+			return fmt.Errorf("topic %q has a record at offset %d that Odradek's %s did not write: %w",
+				batch.Topic, r.Offset, v.owner(), ErrForeign)
+		}
+		v.changed = true
+	}
+	*offset = batch.Next
+	return nil
+}
+
+func (v *view) applyConfig(key string, value []byte) (valid bool) {
+	name, ok := strings.CutPrefix(key, connectorPrefix)
+	var c connector
+	switch {
+	case !ok:
+		return key == markerKey && string(value) == v.owner()
+	case value == nil:
+		v.connectors.Delete(name)
+	case json.Unmarshal(value, &c) != nil || c.Name != name ||
+		c.Tasks < 0 || max(c.Tasks, c.Unfenced, len(c.Slots)) > tasksMax:
+		return false
+	default:
+		v.connectors.Put(name, c)
+	}
+	return true
+}
+
+func (v *view) applyStatus(key string, value []byte) (valid bool) {
+	text, ok := strings.CutPrefix(key, statusPrefix)
+	var k statusKey
+	var s status
+	switch {
+	case !ok || json.Unmarshal([]byte(text), &k) != nil || k.Task < 0:
+		return false
+	case value == nil:
+		v.statuses.Delete(k)
+	case json.Unmarshal(value, &s) != nil:
+		return false
+	default:
+		v.statuses.Put(k, s)
+	}
+	return true
+}
+
+// connector returns a record that must be cloned before it is changed. It may not exist.
+func (v *view) connector(name string) connector {
+	c, _ := v.connectors.Get(name)
+	c.Name = name
+	return c
+}
+
+// obsolete reports whether a later epoch has replaced the key.
+func (v *view) obsolete(k statusKey) bool {
+	switch c := v.connector(k.Connector); {
+	case k.Epoch >= v.configOffset:
+		return false // its writer has read further
+	case k.Topic != "":
+		return c.TopicsEpoch != k.Epoch
+	default:
+		return k.Task >= len(c.Slots) || c.taskKey(k.Task) != k
+	}
+}
+
+func (v *view) statusesOf(name string) iter.Seq2[statusKey, status] {
+	return func(yield func(statusKey, status) bool) {
+		for k, s := range v.statuses.From(statusKey{Connector: name}) {
+			if k.Connector != name || !yield(k, s) {
+				return
+			}
+		}
+	}
+}
+
+// stopping returns the IDs of the members whose revoked tasks have not reported their exit.
+func (v *view) stopping(name string) (members []string) {
+	for k, s := range v.statusesOf(name) {
+		if k.Topic == "" && v.obsolete(k) {
+			members = append(members, s.MemberID)
+		}
+	}
+	return members
+}
+
+func (v *view) describe(c connector) control.Connector {
+	d := control.Connector{Name: c.Name, Source: c.Source, Config: c.Config, State: c.Target}
+	for i, slot := range c.Slots {
+		s, found := v.statuses.Get(c.taskKey(i))
+		if !found || s.MemberID != slot.ID {
+			s.Task = control.Task{State: control.Unassigned, Worker: slot.Worker}
+		}
+		d.Tasks = append(d.Tasks, s.Task)
+		d.Worker = c.Slots[0].Worker
+	}
+	for k := range v.statusesOf(c.Name) {
+		if k.Topic != "" && k.Epoch == c.TopicsEpoch {
+			d.Topics = append(d.Topics, k.Topic)
+		}
+	}
+	return d
+}

@@ -1,0 +1,3 @@
+// Package jsontext reads and writes JSON tokens. It writes the same bytes as
+// Kafka's JSON converter, because the bytes of a key choose its partition.
+package jsontext

@@ -1,0 +1,113 @@
+package pipeline
+
+import (
+	"fmt"
+	"strings"
+
+	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/connect/internal/convert"
+	"odradek/connect/internal/transform"
+)
+
+// bufferBytesMax bounds the buffer that a converter keeps between records.
+const bufferBytesMax = 1 << 20
+
+// Pipeline converts and transforms the records of one task. It is not safe for concurrent use.
+type Pipeline struct {
+	key, value converter
+	steps      []step
+}
+
+// Error is the failure of one stage for one record.
+type Error struct {
+	Stage string // KEY_CONVERTER, VALUE_CONVERTER or TRANSFORMATION
+	Class string
+	Err   error
+}
+
+// Error implements error.
+func (e *Error) Error() string {
+	stage := strings.ReplaceAll(strings.ToLower(e.Stage), "_", ".")
+	return fmt.Sprintf("%s %s: %v", stage, simpleName(e.Class), e.Err)
+}
+
+// Unwrap returns the cause.
+func (e *Error) Unwrap() error { return e.Err }
+
+// New returns a pipeline with its own caches.
+func (s *Spec) New() *Pipeline { return &parse(s.Plugin, s.values).pipeline }
+
+// Encode transforms a source's record in place and, unless a transform drops it, returns its key
+// and value. They are valid until the next call. Any error is an *Error.
+func (p *Pipeline) Encode(r *connect.Record) (key, value []byte, keep bool, err error) {
+	if keep, err = p.transform(r, connect.NoOffset); !keep {
+		return nil, nil, false, err
+	}
+	if key, err = p.key.encode(r.Key); err == nil {
+		value, err = p.value.encode(r.Value)
+	}
+	return key, value, err == nil, err
+}
+
+// Decode fills r.Record from r.Origin, and reports whether the transforms keep it. Any error is an
+// *Error.
+func (p *Pipeline) Decode(r *connect.SinkRecord) (keep bool, err error) {
+	o := &r.Origin
+	r.Record = connect.Record{Topic: o.Topic, Partition: o.Partition, HasPartition: true,
+		Headers: o.Headers, Time: o.Time}
+	if r.Key, err = p.key.Decode(o.Key); err != nil {
+		return false, &Error{p.key.stage, p.key.class, err}
+	}
+	if r.Value, err = p.value.Decode(o.Value); err != nil {
+		return false, &Error{p.value.stage, p.value.class, err}
+	}
+	return p.transform(&r.Record, o.Offset)
+}
+
+func (p *Pipeline) transform(r *connect.Record, offset int64) (bool, error) {
+	for i := range p.steps {
+		s := &p.steps[i]
+		if keep, err := s.run(r, offset); err != nil {
+			return false, &Error{"TRANSFORMATION", s.class, fmt.Errorf("%s: %w", s.alias, err)}
+		} else if !keep {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+type step struct {
+	alias, class     string
+	apply, predicate transform.Func
+	negate           bool
+}
+
+func (s *step) run(r *connect.Record, offset int64) (keep bool, err error) {
+	if s.predicate != nil {
+		if matches, err := s.predicate(r, offset); err != nil || matches == s.negate {
+			return true, err
+		}
+	}
+	return s.apply(r, offset)
+}
+
+type converter struct {
+	convert.Converter
+	stage, class string
+	buffer       []byte
+}
+
+func (c *converter) encode(v data.Value) ([]byte, error) {
+	if c.buffer == nil {
+		c.buffer = []byte{}
+	}
+	encoded, err := c.Append(c.buffer, v)
+	if err != nil {
+		return nil, &Error{c.stage, c.class, err}
+	}
+	if encoded != nil && cap(encoded) <= bufferBytesMax {
+		c.buffer = encoded[:0]
+	}
+	return encoded, nil
+}

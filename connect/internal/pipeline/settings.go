@@ -1,0 +1,74 @@
+package pipeline
+
+import (
+	"odradek/connect"
+	"odradek/connect/internal/convert"
+)
+
+const topicCreation = "topic.creation.default."
+
+// commonSettings are the settings that the worker interprets for every connector.
+var commonSettings = []connect.Setting{
+	{Name: "name", Doc: "The unique name of the connector."},
+	{Name: "connector.class", Doc: "The name or an alias of the plugin."},
+	{Name: "tasks.max", Type: connect.Int, Default: "1", Doc: "The maximum number of tasks."},
+	{Name: "key.converter", Type: connect.Class, Default: convert.JSONClass,
+		Doc: "The format of keys in topics."},
+	{Name: "value.converter", Type: connect.Class, Default: convert.JSONClass,
+		Doc: "The format of values in topics."},
+	{Name: "header.converter", Type: connect.Class, Default: convert.HeaderClass,
+		Doc: "Headers keep their bytes; transforms write theirs as text."},
+	{Name: "transforms", Type: connect.List, Doc: "The aliases of the transforms, in order."},
+	{Name: "predicates", Type: connect.List, Doc: "The aliases of the transforms' predicates."},
+	{Name: "errors.tolerance", Default: "none", Values: []string{"none", "all"},
+		Doc: "Whether a bad record fails the task (none) or is skipped (all)."},
+	{Name: "errors.log.enable", Type: connect.Boolean, Default: "false",
+		Doc: "Log each skipped record."},
+	{Name: "errors.log.include.messages", Type: connect.Boolean, Default: "false",
+		Doc: "Also log the start of a skipped record's key and value."},
+	{Name: "errors.retry.timeout", Type: connect.Long, Default: "0",
+		Doc: "Milliseconds to retry a connector's error before the task fails; -1 is unlimited."},
+	{Name: "errors.retry.delay.max.ms", Type: connect.Long, Default: "60000",
+		Doc: "The maximum delay between those retries."},
+	{Name: "producer.override.max.request.size", Type: connect.Int, Default: "1048588",
+		Doc: "The maximum bytes of a record batch. Match the topics' max.message.bytes."},
+	{Name: "producer.override.compression.type", Default: "none",
+		Values: []string{"none", "gzip", "snappy", "lz4", "zstd"}, Doc: "The codec of record batches."},
+}
+
+var sourceSettings = []connect.Setting{
+	{Name: "exactly.once.support", Default: "requested", Values: []string{"requested", "required"},
+		Doc: "With either value, records and offsets commit in one transaction."},
+	{Name: "transaction.boundary", Default: "poll", Values: []string{"poll"},
+		Doc: "A transaction contains whole batches."},
+	{Name: topicCreation + "partitions", Type: connect.Int, Default: "-1",
+		Doc: "The partitions of new topics, or -1 for the broker's default."},
+	{Name: topicCreation + "replication.factor", Type: connect.Short, Default: "-1",
+		Doc: "The replication factor of new topics, or -1 for the broker's default."},
+	{Name: topicCreation, Prefix: true, Doc: "Settings of new topics, such as cleanup.policy."},
+}
+
+var sinkSettings = []connect.Setting{
+	{Name: "topics", Type: connect.List, Doc: "The topics to consume."},
+	{Name: "topics.regex", Doc: "Matches the whole names of the topics to consume."},
+	{Name: "consumer.override.auto.offset.reset", Default: "earliest",
+		Values: []string{"earliest", "latest", "none"},
+		Doc:    "Where a partition without a valid offset starts; none fails the task."},
+	{Name: "consumer.override.max.poll.interval.ms", Type: connect.Int, Default: "300000",
+		Doc: "How long one write or flush may take before the task fails."},
+	{Name: "errors.deadletterqueue.topic.name", Doc: "The topic that receives skipped records."},
+	{Name: "errors.deadletterqueue.topic.replication.factor", Type: connect.Short, Default: "-1",
+		Doc: "The replication factor of that topic, or -1 for the broker's default."},
+	{Name: "errors.deadletterqueue.context.headers.enable", Type: connect.Boolean, Default: "false",
+		Doc: "Add the position and the error to dead letters as __connect.errors.* headers."},
+}
+
+var predicateSettings = []connect.Setting{
+	{Name: "type", Type: connect.Class, Required: true, Doc: "The class of the predicate."},
+}
+
+var transformSettings = []connect.Setting{
+	{Name: "type", Type: connect.Class, Required: true, Doc: "The class of the transform."},
+	{Name: "predicate", Doc: "The alias of a predicate that selects the records to transform."},
+	{Name: "negate", Type: connect.Boolean, Default: "false", Doc: "Invert the predicate."},
+}

@@ -1,0 +1,167 @@
+package pipeline
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+
+	"odradek/connect"
+	"odradek/core/pattern"
+)
+
+// maxTasks bounds tasks.max.
+const maxTasks = 1000
+
+// Spec is the validated configuration of a connector. It is immutable.
+type Spec struct {
+	Name   string
+	Plugin connect.Plugin
+	// Config has the plugin's settings, and Common those of the worker.
+	Config, Common connect.Config
+	Tasks          int
+	// A sink has either Topics or TopicsRegex.
+	Topics      []string
+	TopicsRegex string
+	Errors      Errors
+
+	values map[string]string // with defaults
+}
+
+// Errors is the policy for bad records.
+type Errors struct {
+	Tolerate, Log      bool
+	DeadLetterTopic    string
+	DeadLetterReplicas int // -1 for the broker's default
+	ContextHeaders     bool
+}
+
+// Parse validates a configuration whose references have been resolved. The plugin's defaults take
+// precedence over the worker's. Use Problems to split the error by setting.
+func Parse(plugin connect.Plugin, values, workerDefaults map[string]string) (*Spec, error) {
+	p := parse(plugin, merge(workerDefaults, plugin.Defaults, values))
+	c := p.common
+	spec := &Spec{Name: c.String("name"), Plugin: plugin, Config: p.config, Common: c,
+		Tasks: c.Int("tasks.max"), values: p.values}
+	spec.Errors.Tolerate = c.String("errors.tolerance") == "all"
+	spec.Errors.Log = c.Bool("errors.log.enable")
+	p.checkRange("tasks.max", 1, maxTasks)
+	p.checkRange("producer.override.max.request.size", 1<<10, 64<<20)
+	if plugin.OpenSink != nil {
+		p.sink(spec)
+	} else {
+		p.countOrDefault(topicCreation + "partitions")
+		p.countOrDefault(topicCreation + "replication.factor")
+	}
+	if len(p.problems) > 0 {
+		return nil, errors.Join(p.problems...)
+	}
+	if plugin.Tasks != nil {
+		spec.Tasks = max(1, min(spec.Tasks, plugin.Tasks(spec.Config, spec.Tasks)))
+	} else if plugin.OpenSink == nil {
+		spec.Tasks = 1
+	}
+	return spec, nil
+}
+
+// Settings lists the settings of a connector, including those of the converters, transforms and
+// predicates that values selects. The plugin's own come last.
+func Settings(plugin connect.Plugin, values map[string]string) []connect.Setting {
+	settings := parse(plugin, merge(plugin.Defaults, values)).settings
+	for i, s := range settings {
+		if value, ok := plugin.Defaults[s.Name]; ok {
+			settings[i].Default = value
+		}
+	}
+	return settings
+}
+
+// Problems splits an error by setting. An error that names none is assigned to connector.class.
+func Problems(err error) (problems []*connect.SettingError) {
+	if err == nil {
+		return nil
+	}
+	var joined interface{ Unwrap() []error }
+	if errors.As(err, &joined) {
+		for _, part := range joined.Unwrap() {
+			problems = append(problems, Problems(part)...)
+		}
+		return problems
+	}
+	problem, ok := errors.AsType[*connect.SettingError](err)
+	if !ok {
+		problem = &connect.SettingError{Name: "connector.class", Message: err.Error()}
+	}
+	return append(problems, problem)
+}
+
+// TopicConfigs returns the settings of the topics that a source creates.
+func (s *Spec) TopicConfigs() map[string]string {
+	configs := s.Common.Prefixed(topicCreation)
+	delete(configs, "partitions")
+	delete(configs, "replication.factor")
+	return configs
+}
+
+// Format prints only the name, so that logging a Spec reveals no secret.
+func (s *Spec) Format(f fmt.State, _ rune) { fmt.Fprint(f, s.Name) }
+
+func (p *parser) sink(spec *Spec) {
+	const deadLetters = "errors.deadletterqueue."
+	c, policy := p.common, &spec.Errors
+	spec.Topics = slices.Compact(slices.Sorted(slices.Values(c.List("topics"))))
+	spec.TopicsRegex = strings.TrimSpace(c.String("topics.regex"))
+	policy.DeadLetterTopic = strings.TrimSpace(c.String(deadLetters + "topic.name"))
+	policy.DeadLetterReplicas = p.countOrDefault(deadLetters + "topic.replication.factor")
+	policy.ContextHeaders = c.Bool(deadLetters + "context.headers.enable")
+	p.checkRange("consumer.override.max.poll.interval.ms", 1, math.MaxInt32)
+
+	if (len(spec.Topics) == 0) == (spec.TopicsRegex == "") {
+		p.report("topics", "set exactly one of topics and topics.regex")
+	}
+	for _, topic := range spec.Topics {
+		p.checkTopic("topics", topic)
+	}
+	regex, reason := pattern.Compile(spec.TopicsRegex)
+	if reason != "" {
+		p.report("topics.regex", "not an RE2 regular expression: "+reason)
+	}
+	if topic := policy.DeadLetterTopic; topic != "" {
+		p.checkTopic(deadLetters+"topic.name", topic)
+		if slices.Contains(spec.Topics, topic) || reason == "" && regex.Matches(topic) {
+			p.report(deadLetters+"topic.name", "the connector consumes this topic; choose another")
+		}
+	}
+}
+
+var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
+
+// CheckTopic returns an error unless Kafka accepts the name for a topic.
+func CheckTopic(name string) error {
+	if !topicName.MatchString(name) || len(name) > 249 || name == "." || name == ".." {
+		return errors.New("a topic name has up to 249 ASCII letters, digits, '.', '_' and '-'")
+	}
+	return nil
+}
+
+func (p *parser) checkTopic(setting, topic string) {
+	if err := CheckTopic(topic); err != nil {
+		p.report(setting, err.Error())
+	}
+}
+
+func (p *parser) checkRange(setting string, low, high int) {
+	if n := p.common.Int(setting); n < low || n > high {
+		p.report(setting, fmt.Sprintf("must be from %d to %d", low, high))
+	}
+}
+
+func (p *parser) countOrDefault(setting string) int {
+	n := p.common.Int(setting)
+	if n < 1 && n != -1 {
+		p.report(setting, "must be positive, or -1 for the broker's default")
+	}
+	return n
+}

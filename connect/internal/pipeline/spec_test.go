@@ -1,0 +1,120 @@
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"odradek/connect"
+	"odradek/connect/data"
+)
+
+var testSink = connect.Plugin{Name: "test-sink",
+	Aliases: []string{"com.example.TableSinkConnector"},
+	Settings: []connect.Setting{
+		{Name: "batch.size", Type: connect.Int},
+		{Name: "pin", Type: connect.Password},
+		{Name: "token.url"},
+		{Name: "headers.", Prefix: true, Type: connect.Password},
+	},
+	OpenSink: func(context.Context, *connect.Task) (connect.Sink, error) {
+		return nil, errors.ErrUnsupported
+	},
+}
+
+// pairs parses "a=1; b=2".
+func pairs(text string) map[string]string {
+	values := map[string]string{}
+	for pair := range strings.SplitSeq(text, "; ") {
+		if name, value, ok := strings.Cut(pair, "="); ok {
+			values[name] = value
+		}
+	}
+	return values
+}
+
+func TestEachMistakeIsOneProblem(t *testing.T) {
+	const typed = "transforms=a; transforms.a.type="
+	for _, c := range []struct{ config, setting, message string }{
+		{"task.max=2", "task.max", "did you mean tasks.max?"},
+		{"batchsize=2", "batchsize", "did you mean batch.size?"},
+		{"batch.size=x", "batch.size", "integer"},
+		{"tasks.max=0", "tasks.max", "from 1"},
+		{"topics.regex=.*", "topics", "exactly one"},
+		{"topics=; topics.regex=(", "topics.regex", "RE2"},
+		{"topics=a b", "topics", "topic name"},
+		{"errors.deadletterqueue.topic.name=t", "errors.deadletterqueue.topic.name", "consumes"},
+		{"key.converter=io.AvroConverter; key.converter.url=x", "key.converter", "one of: Json"},
+		{"key.converter.schema.enable=false", "key.converter.schema.enable", "converter.schemas.enable?"},
+		{"key.converter.schema.content={}", "key.converter.schema.content", "type must be"},
+		{"header.converter=JsonConverter", "header.converter", "SimpleHeaderConverter"},
+		{"transforms=a", "transforms.a.type", "required"},
+		{"transforms=a,a", "transforms", "each once"},
+		{"transforms.a.type=Filter", "transforms.a.type", "not listed in transforms"},
+		{typed + "Cast; transforms.a.spec=int8", "transforms.a.type", "did you mean Cast$Value?"},
+		{typed + "RegexRoutr", "transforms.a.type", "did you mean RegexRouter?"},
+		{typed + "org.apache.kafka.connect.transforms.Cast$Key", "transforms.a.spec", "required"},
+		{typed + "Flatten$Key; transforms.a.delimter=_", "transforms.a.delimter", "a.delimiter?"},
+		{typed + "Filter; transforms.a.predicate=p", "transforms.a.predicate", "in predicates"},
+	} {
+		_, err := Parse(testSink, pairs("topics=t; "+c.config), nil)
+		if p := Problems(err); len(p) != 1 || p[0].Name != c.setting ||
+			!strings.Contains(p[0].Message, c.message) {
+			t.Errorf("%s: got %v, want %s: %s", c.config, err, c.setting, c.message)
+		}
+	}
+}
+
+func TestConverterDefaults(t *testing.T) {
+	worker := pairs("value.converter.schemas.enable=false")
+	for _, c := range []struct{ plugin, connector, want string }{
+		{"", "", `"x"`},
+		{"value.converter=String", "", `x`},
+		{"value.converter=String", "value.converter=Json", `{"schema":null,"payload":"x"}`},
+		{"", "value.converter.schemas.enable=true", `{"schema":null,"payload":"x"}`},
+	} {
+		spec, err := Parse(connect.Plugin{Defaults: pairs(c.plugin)}, pairs(c.connector), worker)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, value, _, err := spec.New().Encode(&connect.Record{Value: data.Value{Data: "x"}})
+		if err != nil || string(value) != c.want {
+			t.Errorf("%+v: got %s, %v", c, value, err)
+		}
+	}
+}
+
+func TestEmptyDiffersFromNull(t *testing.T) {
+	for _, class := range []string{"String", "ByteArray"} {
+		spec, err := Parse(connect.Plugin{},
+			pairs("key.converter="+class+"; value.converter="+class), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := spec.New()
+		got := roundTrip(p, p, connect.Origin{Key: []byte{}}) +
+			roundTrip(p, p, connect.Origin{Value: []byte{}})
+		if got != " |  | nil | nil | " {
+			t.Errorf("%s: got %q", class, got)
+		}
+	}
+}
+
+func TestFind(t *testing.T) {
+	for class, want := range map[string]bool{"test-sink": true, "TableSink": true,
+		"TableSinkConnector": true, "org.other.TableSinkConnector": false, "": false} {
+		if _, err := Find([]connect.Plugin{testSink}, class); (err == nil) != want {
+			t.Errorf("%q: %v", class, err)
+		}
+	}
+}
+
+func TestSecret(t *testing.T) {
+	for name, want := range map[string]bool{"pin": true, "headers.X": true, "db.Password": true,
+		"token.url": false, "topics": false} {
+		if Secret(testSink, name) != want {
+			t.Errorf("%s: want %t", name, want)
+		}
+	}
+}

@@ -1,0 +1,90 @@
+package rest
+
+import (
+	"cmp"
+	"log/slog"
+	"net/http"
+	"strings"
+	"time"
+
+	"odradek/internal/connectapi"
+)
+
+// rootLogger is the worker's only logger.
+const rootLogger = "root"
+
+// levels are Log4j's levels, from the most verbose.
+var levels = []struct {
+	name  string
+	level slog.Level
+}{
+	{"TRACE", slog.LevelDebug - 4}, {"DEBUG", slog.LevelDebug}, {"INFO", slog.LevelInfo},
+	{"WARN", slog.LevelWarn}, {"ERROR", slog.LevelError}, {"FATAL", slog.LevelError + 4},
+}
+
+type loggerLevel struct {
+	Level        string `json:"level"`
+	LastModified *int64 `json:"last_modified"`
+}
+
+func (a *API) root(r *http.Request) (response, error) {
+	id, err := a.ClusterID(r.Context())
+	return ok(map[string]string{"version": version, "commit": "odradek", "kafka_cluster_id": id}), err
+}
+
+// health gives no cause, because it is served without authentication.
+func (a *API) health(*http.Request) (response, error) {
+	if a.Operations.Health() != nil {
+		return response{status: http.StatusServiceUnavailable, body: map[string]string{
+			"status": "starting", "message": "Worker is joining its group; see its log."}}, nil
+	}
+	return ok(map[string]string{"status": "healthy",
+		"message": "Worker has completed startup and is ready to handle requests."}), nil
+}
+
+func (a *API) logLevel(r *http.Request) loggerLevel {
+	for _, l := range levels {
+		if a.Logger.Enabled(r.Context(), l.level) {
+			return loggerLevel{l.name, a.levelModified.Load()}
+		}
+	}
+	return loggerLevel{Level: "OFF"}
+}
+
+func checkLogger(r *http.Request) error {
+	if name := r.PathValue("logger"); !strings.EqualFold(name, rootLogger) {
+		return connectapi.Errorf(http.StatusNotFound, "Logger %s not found.", name)
+	}
+	return nil
+}
+
+func (a *API) listLoggers(r *http.Request) (response, error) {
+	return ok(map[string]loggerLevel{rootLogger: a.logLevel(r)}), nil
+}
+
+func (a *API) getLogger(r *http.Request) (response, error) {
+	return ok(a.logLevel(r)), checkLogger(r)
+}
+
+func (a *API) putLogger(r *http.Request) (response, error) {
+	var request loggerLevel
+	if err := cmp.Or(checkLogger(r), readBody(r, &request)); err != nil {
+		return response{}, err
+	}
+	switch {
+	case request.Level == "":
+		return response{}, badRequest("Desired 'level' parameter was not specified in request.")
+	case strings.EqualFold(r.URL.Query().Get("scope"), "cluster"):
+		return response{}, badRequest("scope=cluster is not supported; send the request to each worker")
+	case a.SetLogLevel == nil:
+		return response{}, badRequest("The log level is fixed; the program must set API.SetLogLevel")
+	}
+	for _, l := range levels {
+		if strings.EqualFold(l.name, request.Level) {
+			a.SetLogLevel(l.level)
+			a.levelModified.Store(new(time.Now().UnixMilli()))
+			return ok([]string{rootLogger}), nil
+		}
+	}
+	return response{}, connectapi.Errorf(http.StatusNotFound, "invalid log level '%s'.", request.Level)
+}

@@ -1,0 +1,116 @@
+package rest
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"odradek/connect"
+	"odradek/connect/internal/control"
+	"odradek/connect/internal/pipeline"
+	"odradek/internal/connectapi"
+)
+
+// settingGroup is the only group of settings. Web consoles build their forms by group.
+const settingGroup = "Common"
+
+func (a *API) listPlugins(r *http.Request) (response, error) {
+	plugins := []connectapi.Plugin{}
+	for _, p := range a.Plugins {
+		plugins = append(plugins,
+			connectapi.Plugin{Class: p.Name, Type: kind(p.OpenSource != nil), Version: version})
+	}
+	if r.URL.Query().Has("connectorsOnly") && !isTrue(r, "connectorsOnly") {
+		for _, b := range pipeline.Builtins() {
+			plugins = append(plugins, connectapi.Plugin{Class: b.Class, Type: b.Kind, Version: version})
+		}
+	}
+	return ok(plugins), nil
+}
+
+func (a *API) getSettings(r *http.Request) (response, error) {
+	class := r.PathValue("class")
+	if plugin, err := pipeline.Find(a.Plugins, class); err == nil {
+		return ok(definitions(pipeline.Settings(plugin, nil))), nil
+	}
+	for _, b := range pipeline.Builtins() {
+		if b.Class == class || strings.HasSuffix(b.Class, "."+class) {
+			return ok(definitions(b.Settings)), nil
+		}
+	}
+	return response{}, connectapi.Errorf(http.StatusNotFound, "Unknown plugin %s.", class)
+}
+
+func definitions(settings []connect.Setting) []connectapi.Setting {
+	all := make([]connectapi.Setting, len(settings))
+	for i, s := range settings {
+		all[i] = connectapi.Setting{Name: s.Name, Type: s.Type.String(), Required: s.Required,
+			Importance: "MEDIUM", Documentation: s.Doc, Group: new(settingGroup), Order: i + 1,
+			Width: "NONE", DisplayName: s.Name, Dependents: []string{}}
+		if s.Required {
+			all[i].Importance = "HIGH"
+		}
+		if s.Default != "" && s.Type != connect.Password {
+			all[i].Default = &s.Default
+		}
+	}
+	return all
+}
+
+func (a *API) validate(r *http.Request) (response, error) {
+	class := r.PathValue("class")
+	request := connectapi.Config{classSetting: class}
+	if err := readBody(r, &request); err != nil {
+		return response{}, err
+	}
+	plugin, err := pipeline.Find(a.Plugins, class)
+	if err != nil {
+		return response{}, badRequest("%v", err)
+	}
+	if a.pluginOf(request).Name != plugin.Name {
+		return response{}, badRequest("Included connector type %s does not match request type %s",
+			request[classSetting], class)
+	}
+	config, unresolved := a.unmask(request, nil)
+	if len(unresolved) > 0 { // a console validates the edited copy of a stored connector
+		c, err := a.Operations.Get(r.Context(), request[nameSetting])
+		if ignoreNotFound(err) != nil {
+			return response{}, err
+		}
+		config, unresolved = a.unmask(request, c.Config)
+	}
+	return ok(a.validation(plugin, config, a.problems(config, unresolved))), nil
+}
+
+func (a *API) validation(
+	plugin connect.Plugin, config map[string]string, problems []control.Problem,
+) connectapi.Validation {
+	messages := map[string][]string{}
+	for _, p := range problems {
+		name := cmp.Or(p.Setting, classSetting)
+		messages[name] = append(messages[name], p.Message)
+	}
+	settings, undeclared := pipeline.Settings(plugin, config), maps.Clone(messages)
+	for _, s := range settings {
+		delete(undeclared, s.Name)
+	}
+	masked := a.mask(config)
+	for _, name := range slices.Sorted(maps.Keys(undeclared)) {
+		settings = append(settings, connect.Setting{Name: name})
+		delete(masked, name) // it may be a misspelled password setting
+	}
+	result := connectapi.Validation{Name: config[classSetting], ErrorCount: len(problems),
+		Groups: []string{settingGroup}}
+	for i, d := range definitions(settings) {
+		value := connectapi.SettingValue{Name: d.Name, Value: d.Default, Visible: true,
+			Recommended: append([]string{}, settings[i].Values...),
+			Errors:      append([]string{}, messages[d.Name]...)}
+		if text, given := masked[d.Name]; given {
+			value.Value = &text
+		}
+		result.Configs = append(result.Configs, connectapi.ValidatedSetting{Definition: d, Value: value})
+	}
+	return result
+}

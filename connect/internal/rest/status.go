@@ -1,0 +1,116 @@
+package rest
+
+import (
+	"errors"
+	"net/http"
+	"strconv"
+
+	"odradek/connect/internal/control"
+	"odradek/internal/connectapi"
+)
+
+const unknownConnector = "Unknown connector: %s"
+
+func (a *API) status(c control.Connector) connectapi.Status {
+	status := connectapi.Status{Name: c.Name, Type: kind(c.Source), Tasks: []connectapi.TaskState{},
+		Connector: connectapi.State{State: string(c.State), Worker: c.Worker, Version: version}}
+	for i, task := range c.Tasks {
+		state := connectapi.State{State: string(task.State), Worker: task.Worker, Version: version,
+			Trace: task.Error}
+		status.Tasks = append(status.Tasks, connectapi.TaskState{ID: i, State: state})
+	}
+	return status
+}
+
+// getStatus adds the counters only on request, because some clients reject unknown fields.
+func (a *API) getStatus(r *http.Request) (response, error) {
+	c, err := a.connector(r, "No status found for connector %s")
+	status := a.status(c)
+	if isTrue(r, "counters") {
+		for i, task := range c.Tasks {
+			t := &status.Tasks[i]
+			t.Records, t.Rejected, t.Failures = &task.Records, &task.Rejected, &task.Failures
+		}
+	}
+	return ok(status), err
+}
+
+func taskIndex(r *http.Request) (int, error) {
+	index, err := strconv.Atoi(r.PathValue("task"))
+	if err != nil || index < 0 {
+		return 0, connectapi.StatusError(http.StatusNotFound)
+	}
+	return index, nil
+}
+
+func (a *API) getTaskStatus(r *http.Request) (response, error) {
+	index, err := taskIndex(r)
+	if err != nil {
+		return response{}, err
+	}
+	name := r.PathValue("name")
+	c, err := a.Operations.Get(r.Context(), name)
+	if err == nil && index >= len(c.Tasks) {
+		err = control.ErrNotFound
+	}
+	if err != nil {
+		return response{}, notFoundAs(err, "No status found for task %s-%d", name, index)
+	}
+	return ok(a.status(c).Tasks[index]), nil
+}
+
+func (a *API) setState(target control.State, status int) func(*http.Request) (response, error) {
+	return func(r *http.Request) (response, error) {
+		name := r.PathValue("name")
+		err := a.Operations.SetState(r.Context(), name, target)
+		return response{status: status}, notFoundAs(err, "Unknown connector %s", name)
+	}
+}
+
+// restart restarts tasks even without includeTasks: a connector has no other running part.
+func (a *API) restart(r *http.Request) (response, error) {
+	name, onlyFailed := r.PathValue("name"), isTrue(r, "onlyFailed")
+	c, err := a.Operations.Restart(r.Context(), name, control.AllTasks, onlyFailed)
+	err = notFoundAs(err, unknownConnector, name)
+	if !onlyFailed && !isTrue(r, "includeTasks") {
+		return response{status: http.StatusNoContent}, err
+	}
+	if !onlyFailed {
+		c.State = control.Restarting
+	}
+	return response{status: http.StatusAccepted, body: a.status(c)}, err
+}
+
+func (a *API) restartTask(r *http.Request) (response, error) {
+	index, err := taskIndex(r)
+	if err != nil {
+		return response{}, err
+	}
+	c, err := a.connector(r, unknownConnector)
+	if err != nil {
+		return response{}, err
+	}
+	_, err = a.Operations.Restart(r.Context(), c.Name, index, false)
+	err = notFoundAs(err, "Unknown task: %s-%d", c.Name, index)
+	return response{status: http.StatusNoContent}, err
+}
+
+func (a *API) getTopics(r *http.Request) (response, error) {
+	name := r.PathValue("name")
+	c, err := a.Operations.Get(r.Context(), name)
+	topics := map[string][]string{"topics": append([]string{}, c.Topics...)}
+	return ok(map[string]any{name: topics}), ignoreNotFound(err)
+}
+
+func (a *API) resetTopics(r *http.Request) (response, error) {
+	err := a.Operations.ResetTopics(r.Context(), r.PathValue("name"))
+	return response{status: http.StatusAccepted}, ignoreNotFound(err)
+}
+
+// ignoreNotFound is for the topic routes, on which Kafka accepts any name.
+func ignoreNotFound(err error) error {
+	if errors.Is(err, control.ErrNotFound) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,50 @@
+package secrets
+
+import (
+	"context"
+	"log/slog"
+)
+
+// Logger returns a logger that scrubs messages and attributes before it passes them to next.
+func (s *Scrubber) Logger(next *slog.Logger) *slog.Logger {
+	return slog.New(handler{next.Handler(), s})
+}
+
+type handler struct {
+	slog.Handler
+	scrubber *Scrubber
+}
+
+func (h handler) Handle(ctx context.Context, r slog.Record) error {
+	scrubbed := slog.NewRecord(r.Time, r.Level, h.scrubber.Text(r.Message), r.PC)
+	for attr := range r.Attrs {
+		scrubbed.AddAttrs(h.scrub(attr)...)
+	}
+	return h.Handler.Handle(ctx, scrubbed)
+}
+
+func (h handler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return handler{h.Handler.WithAttrs(h.scrub(attrs...)), h.scrubber}
+}
+
+func (h handler) WithGroup(name string) slog.Handler {
+	return handler{h.Handler.WithGroup(name), h.scrubber}
+}
+
+// scrub turns arbitrary values into text, because a handler could follow their pointers.
+func (h handler) scrub(attrs ...slog.Attr) (scrubbed []slog.Attr) {
+	for _, attr := range attrs {
+		value := attr.Value.Resolve()
+		if raw, ok := value.Any().([]byte); ok {
+			value = slog.StringValue(string(raw))
+		}
+		switch value.Kind() {
+		case slog.KindGroup:
+			value = slog.GroupValue(h.scrub(value.Group()...)...)
+		case slog.KindString, slog.KindAny:
+			value = slog.StringValue(h.scrubber.Text(value.String()))
+		}
+		scrubbed = append(scrubbed, slog.Attr{Key: attr.Key, Value: value})
+	}
+	return scrubbed
+}

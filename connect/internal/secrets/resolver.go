@@ -1,0 +1,99 @@
+package secrets
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"odradek/connect"
+	"odradek/core/metadata/config"
+	"odradek/diskio/providers"
+)
+
+// resolvedBytesMax bounds what the references of one config expand to.
+const resolvedBytesMax = 4 << 20
+
+// Resolver has the providers file, directory and env. It is safe for concurrent use.
+type Resolver struct {
+	providers config.Resolver
+	hasDirs   bool
+	variables *regexp.Regexp
+}
+
+// NewResolver allows only the given directories and variables. A * in a variable is a wildcard.
+func NewResolver(dirs, variables []string) (*Resolver, error) {
+	var paths, patterns []string
+	for _, dir := range dirs {
+		path, err := filepath.Abs(dir)
+		if err != nil || dir == "" || strings.Contains(path, ",") {
+			return nil, fmt.Errorf("secret directory %q: use an absolute path without commas", dir)
+		}
+		paths = append(paths, path+string(filepath.Separator))
+	}
+	for _, name := range variables {
+		patterns = append(patterns, strings.ReplaceAll(regexp.QuoteMeta(name), `\*`, ".*"))
+	}
+	allowed, err := regexp.Compile("^(?:" + strings.Join(patterns, "|") + ")$")
+	if err != nil {
+		return nil, fmt.Errorf("secret variables: %w", err)
+	}
+	all, err := providers.New(map[string]string{
+		"config.providers":                               "file,directory,env",
+		"config.providers.env.class":                     providers.EnvClass,
+		"config.providers.file.class":                    providers.FileClass,
+		"config.providers.file.param.allowed.paths":      strings.Join(paths, ","),
+		"config.providers.directory.class":               providers.DirectoryClass,
+		"config.providers.directory.param.allowed.paths": strings.Join(paths, ","),
+	})
+	if err != nil {
+		return nil, fmt.Errorf("secret directories: %w", err)
+	}
+	return &Resolver{providers: all, hasDirs: len(paths) > 0, variables: allowed}, nil
+}
+
+// Resolve returns the resolved settings, and a scrubber for what was resolved and for passwords.
+// The error joins a *connect.SettingError for each reference that failed.
+func (r *Resolver) Resolve(
+	settings map[string]string, isPassword func(name string) bool,
+) (map[string]string, *Scrubber, error) {
+	resolved, size := map[string]string{}, 0
+	var hidden []string
+	var problems []error
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		value := config.ReplaceReferences(settings[name], func(ref config.Reference) string {
+			if size > resolvedBytesMax {
+				return ""
+			}
+			value, err := r.lookUp(ref)
+			if size += len(value); size > resolvedBytesMax {
+				err = fmt.Errorf("the references expand to more than %d bytes", resolvedBytesMax)
+			}
+			if err != nil {
+				problems = append(problems, &connect.SettingError{Name: name, Message: err.Error()})
+			} else if value != ref.Text {
+				hidden = append(hidden, value)
+			}
+			return value
+		})
+		if resolved[name] = value; isPassword(name) {
+			hidden = append(hidden, value)
+		}
+		hidden = append(hidden, embeddedPasswords(value)...)
+	}
+	return resolved, newScrubber(hidden), errors.Join(problems...)
+}
+
+func (r *Resolver) lookUp(ref config.Reference) (string, error) {
+	switch {
+	case ref.Provider == "env" && !r.variables.MatchString(ref.Key):
+		return "", fmt.Errorf("%s is not allowed: start the worker with --allow-env", ref.Text)
+	case (ref.Provider == "file" || ref.Provider == "directory") && !r.hasDirs:
+		// To package providers, an empty list allows everything.
+		return "", fmt.Errorf("%s is not allowed: start the worker with --allow-dir", ref.Text)
+	}
+	return r.providers.Resolve(ref.Text)
+}

@@ -1,0 +1,155 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"odradek/connect"
+	"odradek/connect/internal/control"
+	"odradek/connect/internal/herder"
+	"odradek/connect/internal/task"
+	"odradek/internal/gateway"
+)
+
+// The rules, as docs/simulation.md lists them.
+const (
+	ruleExactlyOnce  = "C-ExactlyOnce"
+	ruleFencing      = "C-Fencing"
+	ruleAcknowledged = "C-Acknowledged"
+	ruleNoLoss       = "C-NoLoss"
+	ruleSinkOnce     = "C-SinkOnce"
+	ruleOperator     = "C-Operator"
+	ruleProgress     = "C-Progress"
+)
+
+// errNotYet makes the testbed repeat a client.
+var errNotYet = errors.New("not yet")
+
+// expected returns the items that a shard must have in its topic, given the operator's seeks.
+func (o *origin) expected(shard int) (items []item) {
+	next := item{shard: shard}
+	for _, s := range append(slices.Clip(o.seeks[shard]), seek{from: o.end}) {
+		for ; next.position < s.from; next.position++ {
+			if !next.unencodable() {
+				items = append(items, next)
+			}
+		}
+		next.position = s.to
+	}
+	return items
+}
+
+// checkSource checks that the topics have a prefix of each shard, and reports whether that is all.
+func (r *run) checkSource() (complete bool) {
+	var remaining [shardCount][]item
+	for shard := range remaining {
+		remaining[shard] = r.origin.expected(shard)
+	}
+	for _, p := range dataPartitions() {
+		for _, record := range r.bed.Records(p) {
+			got := parseItem(record.Key)
+			want := remaining[got.shard]
+			if len(want) == 0 || got != want[0] || got.partition() != p {
+				r.fail(ruleExactlyOnce, "%v has item %v at offset %d, but %v is next; seeks: %+v",
+					p, got, record.Offset, want[:min(len(want), 1)], r.origin.seeks[got.shard])
+				return false
+			}
+			remaining[got.shard] = want[1:]
+		}
+	}
+	return len(slices.Concat(remaining[:]...)) == 0
+}
+
+// checkFencing checks that no source task commits after one with a later configuration.
+func (r *run) checkFencing() {
+	latest := 0
+	for _, c := range r.bed.Committed() {
+		for _, p := range dataPartitions() {
+			for _, record := range c.Records[p] {
+				revision, _ := strconv.Atoi(header(record, "revision"))
+				if latest = max(latest, revision); revision < latest {
+					r.fail(ruleFencing, "%s committed with revision %d at %v, after revision %d",
+						c.Process.Name, revision, c.At, latest)
+				}
+			}
+		}
+	}
+}
+
+func (r *run) checkAcknowledged() {
+	logged := map[acknowledgement]bool{}
+	for _, p := range dataPartitions() {
+		for _, record := range r.bed.Records(p) {
+			logged[acknowledgement{parseItem(record.Key), record.Offset}] = true
+		}
+	}
+	for _, a := range r.origin.acknowledged {
+		if skipped := a.unencodable() && a.target == connect.NoOffset; !skipped && !logged[a] {
+			r.fail(ruleAcknowledged, "item %v was reported at offset %d of %v, but is not there",
+				a.item, a.target, a.partition())
+		}
+	}
+}
+
+func (r *run) checkSink() {
+	dead := map[string]bool{}
+	for _, l := range r.bed.Records(gateway.TopicPartition{Topic: deadLetterTopic}) {
+		const prefix = "__connect.errors."
+		dead[fmt.Sprintf("item %s (%s-%s offset %s)", l.Key, header(l, prefix+"topic"),
+			header(l, prefix+"partition"), header(l, prefix+"offset"))] = true
+	}
+	for _, p := range dataPartitions() {
+		for _, record := range r.bed.Records(p) {
+			i, at := parseItem(record.Key), position{connect.TopicPartition(p), record.Offset}
+			name := fmt.Sprintf("item %v (%v offset %d)", i, p, record.Offset)
+			copies, bad := r.target.copies[at], i.undecodable() || i.unwritable()
+			if bad != dead[name] || bad != (copies == 0) {
+				r.fail(ruleNoLoss, "%s: bad %t, dead letter %t, %d copies", name, bad, dead[name], copies)
+			} else if copies > 1 && r.target.kind != appending {
+				r.fail(ruleSinkOnce, "the target has %d copies of %s", copies, name)
+			}
+			delete(r.target.copies, at)
+			delete(dead, name)
+		}
+	}
+	if extra := len(r.target.copies) + len(dead); extra > 0 {
+		r.fail(ruleSinkOnce, "the sink received %d records that were never committed", extra)
+	}
+}
+
+func (r *run) awaitNoLag(g gateway.Gateway) error {
+	committed, err := g.FetchOffsets(task.Group(sinkName), dataPartitions())
+	for _, o := range committed {
+		if records := r.bed.Records(o.TopicPartition); o.Offset <= records[len(records)-1].Offset {
+			return errNotYet
+		}
+	}
+	return err
+}
+
+func (r *run) awaitStatuses(g gateway.Gateway) error {
+	store := herder.OpenStore(g, r.layout)
+	defer store.Close()
+	notRunning := func(t control.Task) bool { return t.State != control.Running }
+	for _, name := range []string{sourceName, sinkName} {
+		c, err := store.Get(name)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(c.Tasks, notRunning) || len(c.Topics) != topicCount {
+			return errNotYet
+		}
+	}
+	return nil
+}
+
+func header(r gateway.Record, key string) string {
+	for _, h := range r.Headers {
+		if h.Key == key {
+			return string(h.Value)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,141 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"odradek/connect/internal/control"
+	"odradek/connect/internal/herder"
+	"odradek/connect/internal/offsets"
+	"odradek/internal/gateway"
+	"odradek/sim/testbed"
+	"odradek/sim/trace"
+)
+
+const (
+	tasksMax      = 4
+	actionGapMax  = 2 * time.Second
+	retryInterval = 100 * time.Millisecond
+)
+
+// operator changes the connectors during the fault phase. Each action leaves them running.
+type operator struct {
+	*run
+	gateway  gateway.Gateway
+	store    *herder.Store
+	revision int
+}
+
+func (r *run) operate(g gateway.Gateway) error {
+	o := &operator{run: r, gateway: g, store: herder.OpenStore(g, r.layout)}
+	defer o.store.Close()
+	o.configure(sourceName)
+	o.configure(sinkName)
+	for o.sleep(actionGapMax); !r.calm; o.sleep(actionGapMax) {
+		switch name := []string{sourceName, sourceName, sinkName}[r.below(3)]; r.below(8) {
+		case 0:
+			o.setState(name, control.Paused)
+			o.sleep(testbed.SessionTimeout)
+			o.setState(name, control.Running)
+		case 1:
+			o.request("restart", name, func() error {
+				_, err := o.store.Restart(name, control.AllTasks, false)
+				return err
+			})
+		case 2:
+			o.delete(name)
+			o.sleep(testbed.SessionTimeout)
+			o.configure(name)
+		case 3, 4:
+			o.setState(sourceName, control.Stopped)
+			o.seek(r.below(shardCount))
+			o.setState(sourceName, control.Running)
+		default:
+			o.configure(name)
+		}
+	}
+	return nil
+}
+
+func (o *operator) sleep(upTo time.Duration) {
+	_ = o.gateway.Sleep(o.random.Between(0, upTo)) // this gateway never stops
+}
+
+// request repeats a request until it succeeds. None is invalid, so none may be rejected.
+func (o *operator) request(action, connector string, attempt func() error) {
+	w := o.bed.World
+	w.Trace().Alarm(trace.Note{At: w.Now(), Who: "operator", Kind: action + " " + connector})
+	for err := attempt(); err != nil; err = attempt() {
+		if _, rejected := errors.AsType[*control.Error](err); rejected || !gateway.Retriable(err) {
+			o.fail(ruleOperator, "%s %s: %v", action, connector, err)
+		}
+		o.sleep(retryInterval)
+	}
+	o.reached["operator."+action]++
+}
+
+func (o *operator) setState(name string, state control.State) {
+	o.request(string(state), name, func() error { return o.store.SetState(name, state) })
+}
+
+func (o *operator) delete(name string) {
+	attempts := 0
+	o.request("delete", name, func() error {
+		attempts++
+		if err := o.store.Delete(name); attempts == 1 || !errors.Is(err, control.ErrNotFound) {
+			return err
+		}
+		return nil
+	})
+}
+
+// configure creates or replaces a connector, with a random number of tasks.
+func (o *operator) configure(name string) {
+	o.revision++
+	c := map[string]string{"revision": fmt.Sprint(o.revision), "errors.tolerance": "all",
+		"errors.retry.timeout": fmt.Sprint(1000 * o.below(2)), "key.converter": "StringConverter"}
+	if name == sourceName {
+		c["value.converter"] = "ByteArrayConverter"
+		c["topic.creation.default.partitions"] = fmt.Sprint(partitionCount)
+	} else {
+		c["value.converter.schemas.enable"] = "false"
+		c["consumer.override.max.poll.interval.ms"] = "2000"
+		c["errors.deadletterqueue.topic.name"] = deadLetterTopic
+		c["errors.deadletterqueue.context.headers.enable"] = "true"
+		if o.random.OneIn(2) {
+			c["topics.regex"] = `events\d`
+		} else {
+			c["topics"] = topicName(0) + "," + topicName(1)
+		}
+	}
+	spec := herder.Spec{Source: name == sourceName, Tasks: 1 + o.below(tasksMax), Config: c}
+	o.request("configure", name, func() error {
+		_, _, err := o.store.Put(name, control.Running,
+			func(map[string]string) (herder.Spec, error) { return spec, nil })
+		return err
+	})
+}
+
+// seek moves or deletes the offset of a shard, and records the offset that it replaces.
+func (o *operator) seek(shard int) {
+	change := seek{from: -1, to: max(o.available()-int64(o.below(30)), 0)}
+	offset := item{shard, change.to}.offset()
+	if o.random.OneIn(4) {
+		change.to, offset.Offset = 0, nil
+	}
+	prepare := func(herder.Spec) ([]herder.Write, error) {
+		stored, err := offsets.ReadFinal(o.gateway, o.layout.OffsetTopic, sourceName, time.Second)
+		if err != nil {
+			return nil, err
+		}
+		if change.from < 0 { // a later attempt may see the result of this one
+			change.from = storedPosition(stored.All(), shard)
+		}
+		to, record, err := stored.Encode(offset)
+		record.Timestamp = o.gateway.Now().UnixMilli()
+		return []herder.Write{{Partition: to, Record: record}}, err
+	}
+	o.request("seek", sourceName, func() error { return o.store.AlterOffsets(sourceName, prepare) })
+	o.origin.seeks[shard] = append(o.origin.seeks[shard], change)
+}

@@ -1,0 +1,125 @@
+package simulation
+
+import (
+	"fmt"
+	"maps"
+
+	"odradek/connect/internal/herder"
+	"odradek/internal/gateway"
+	"odradek/sim"
+	"odradek/sim/chance"
+	"odradek/sim/testbed"
+)
+
+const (
+	sourceName, sinkName = "source", "sink"
+	deadLetterTopic      = "dead"
+	topicCount           = 2
+	partitionCount       = 2
+)
+
+// run is the state that outlives the workers: the external systems, and what the checks need.
+type run struct {
+	bed     *testbed.Bed
+	random  chance.Stream
+	layout  herder.Layout
+	calm    bool // the fault phase has ended
+	reached map[string]int
+
+	origin origin
+	target target
+}
+
+// Run runs one seed. With log set, the report's story includes the logs of brokers and workers.
+func Run(seed uint64, log bool) testbed.Report {
+	r := &run{random: chance.New(seed, "connect"), reached: map[string]int{},
+		target: newTarget(sinkKind(seed % uint64(sinkKinds))),
+		layout: herder.Layout{
+			Group: "workers", ConfigTopic: "configs", OffsetTopic: "offsets", StatusTopic: "status"}}
+	brokers := 1 + 2*r.below(2)
+	r.layout.ReplicationFactor = int16(brokers)
+	r.bed = testbed.New(testbed.Config{
+		Seed: seed, Brokers: brokers, Instances: 2 + r.below(2), Main: r.worker, Stretch: 3, Log: log})
+	for _, p := range append(dataPartitions(), gateway.TopicPartition{Topic: deadLetterTopic}) {
+		r.bed.Follow(p)
+	}
+	r.bed.Follow(gateway.TopicPartition{Topic: r.layout.OffsetTopic})
+	if r.random.OneIn(2) {
+		r.createInternalTopics()
+	}
+	operatorDone := r.bed.Spawn("operator", r.operate)
+	r.bed.Run(nil)
+	r.calm = true
+	r.await("the operator's last request has not completed", operatorDone)
+	r.finish()
+	report := r.bed.Close()
+	maps.Copy(report.Reached, r.reached)
+	return report
+}
+
+// createInternalTopics replaces the workers' defaults with topics that compact within the run, and
+// an offset topic with several partitions, like a Java worker's.
+func (r *run) createInternalTopics() {
+	for _, name := range r.layout.Topics() {
+		spec := gateway.TopicSpec{Name: name, Partitions: 1,
+			Configs: []gateway.TopicConfig{{Name: "cleanup.policy", Value: "compact"}}}
+		if name == r.layout.OffsetTopic {
+			spec.Partitions = 3
+		}
+		r.bed.CreateTopics([]gateway.TopicSpec{testbed.CompactEagerly(spec)})
+	}
+}
+
+// finish ends the source's input, waits for the connectors and checks the results.
+func (r *run) finish() {
+	r.origin.end = r.available() + batchRecordsMax
+	r.await("the source has not committed all records", r.checkSource)
+	r.await("the sink has not committed the end offsets", r.bed.Spawn("lag", r.awaitNoLag))
+	r.await("the statuses do not show running tasks and their topics",
+		r.bed.Spawn("statuses", r.awaitStatuses))
+	if !r.bed.Stop() {
+		r.fail(ruleProgress, "a worker did not stop")
+	}
+	if r.bed.Sync(); !r.bed.Failed() {
+		r.checkSource()
+		r.checkFencing()
+		r.checkAcknowledged()
+		r.checkSink()
+		r.bed.Reread(gateway.TopicPartition{Topic: r.layout.OffsetTopic}) // counts compaction
+	}
+}
+
+func (r *run) await(problem string, done func() bool) {
+	if !r.bed.Await(done) {
+		r.fail(ruleProgress, "%s after %v without faults", problem, testbed.RecoveryTimeout)
+	}
+}
+
+func (r *run) fail(rule, format string, args ...any) {
+	if !r.bed.Failed() {
+		r.bed.World.FailWith(
+			&sim.Failure{Rule: rule, Who: "checker", Reason: fmt.Sprintf(format, args...)})
+	}
+}
+
+func (r *run) below(n int) int { return int(r.random.Below(uint64(n))) }
+
+// strikes decides whether a fault of a connector happens now.
+func (r *run) strikes(event string, oneIn uint64) bool {
+	if r.calm || !r.random.OneIn(oneIn) {
+		return false
+	}
+	r.reached[event]++
+	return true
+}
+
+func topicName(i int) string { return fmt.Sprint("events", i) }
+
+func dataPartitions() (all []gateway.TopicPartition) {
+	for i := range topicCount {
+		for p := range int32(partitionCount) {
+			all = append(all, gateway.TopicPartition{Topic: topicName(i), Partition: p})
+		}
+	}
+	return all
+}

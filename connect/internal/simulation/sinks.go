@@ -1,0 +1,188 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"odradek/connect"
+	"odradek/sim/testbed"
+)
+
+// sinkKind is one of the commit protocols that the real sinks use.
+type sinkKind int
+
+const (
+	appending sinkKind = iota // at least once, like the file and HTTP sinks
+	table                     // offsets stored with the rows, like the PostgreSQL sink
+	objects                   // ranges committed before their upload, like the S3 sink
+	sinkKinds
+)
+
+// position identifies a record in a topic.
+type position struct {
+	connect.TopicPartition
+	offset int64
+}
+
+// target is the system that the sink writes.
+type target struct {
+	kind    sinkKind
+	copies  map[position]int
+	offsets map[connect.TopicPartition]int64 // of a table
+	objects map[position][]position          // by the start of their range
+}
+
+func newTarget(kind sinkKind) target {
+	return target{kind, map[position]int{}, map[connect.TopicPartition]int64{},
+		map[position][]position{}}
+}
+
+func (t *target) add(records []position, copies int) {
+	for _, p := range records {
+		t.copies[p] += copies
+	}
+}
+
+func (r *run) sinkPlugin(host testbed.Thread) connect.Plugin {
+	return connect.Plugin{Name: sinkName,
+		OpenSink: func(_ context.Context, t *connect.Task) (connect.Sink, error) {
+			s := &appendingSink{run: r, host: host, task: t}
+			return [...]connect.Sink{appending: s, table: &tableSink{appendingSink: s},
+				objects: &objectSink{appendingSink: s}}[r.target.kind], nil
+		}}
+}
+
+// appendingSink buffers records until Flush.
+type appendingSink struct {
+	*run
+	host   testbed.Thread
+	task   *connect.Task
+	buffer []position
+}
+
+func (s *appendingSink) Write(_ context.Context, records []connect.SinkRecord) error {
+	for _, r := range records {
+		if !parseItem(r.Origin.Key).unwritable() {
+			s.buffer = append(s.buffer, position{r.Origin.TopicPartition, r.Origin.Offset})
+		} else if err := s.task.Reject(r, errors.New("unwritable")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// request changes the target atomically. The request or its response may be delayed or lost.
+func (s *appendingSink) request(change func() error) error {
+	const oneIn = 40
+	if s.host.Reach("before-write", oneIn); s.strikes("sink.request-lost", oneIn) {
+		return errExternal
+	}
+	err := change()
+	if s.host.Reach("after-write", oneIn); s.strikes("sink.response-lost", oneIn) {
+		return errExternal
+	}
+	return err
+}
+
+func (s *appendingSink) Flush(context.Context) error {
+	return s.request(func() error {
+		s.target.add(s.buffer, 1)
+		s.buffer = nil
+		return nil
+	})
+}
+
+func (s *appendingSink) Close() error { return nil }
+
+// tableSink writes its rows together with a compare-and-set of their offsets.
+type tableSink struct {
+	*appendingSink
+	stored map[connect.TopicPartition]int64
+}
+
+func (s *tableSink) Resume(_ context.Context, offsets []connect.SinkOffset) error {
+	s.stored = map[connect.TopicPartition]int64{}
+	for i, o := range offsets {
+		offsets[i].Offset = s.target.offsets[o.TopicPartition]
+		s.stored[o.TopicPartition] = offsets[i].Offset
+	}
+	return nil
+}
+
+func (s *tableSink) Flush(context.Context) error {
+	return s.request(func() error {
+		for _, p := range s.buffer {
+			if s.target.offsets[p.TopicPartition] != s.stored[p.TopicPartition] {
+				s.reached["sink.conflict"]++
+				return fmt.Errorf("another task has written %v", p.TopicPartition)
+			}
+		}
+		for _, p := range s.buffer {
+			s.target.offsets[p.TopicPartition], s.stored[p.TopicPartition] = p.offset+1, p.offset+1
+		}
+		s.target.add(s.buffer, 1)
+		s.buffer = nil
+		return nil
+	})
+}
+
+// objectSink ends its objects at random offsets. It commits the end as metadata before the upload,
+// so that a successor uploads the same object.
+type objectSink struct {
+	*appendingSink
+	ranges []connect.SinkOffset
+}
+
+func (s *objectSink) Resume(_ context.Context, offsets []connect.SinkOffset) error {
+	for i, o := range offsets {
+		if offsets[i].Offset = max(o.Offset, 0); o.Metadata != "" {
+			s.reached["sink.range-repeated"]++
+		}
+	}
+	s.ranges = slices.Clone(offsets)
+	return nil
+}
+
+func (s *objectSink) Flush(context.Context) error { return nil }
+
+func (s *objectSink) Checkpoint(_ context.Context, consumed []connect.SinkOffset, closing bool) (
+	[]connect.SinkOffset, error,
+) {
+	for i, c := range consumed {
+		open := &s.ranges[i]
+		if open.Metadata == "" && c.Offset > open.Offset && (closing || s.calm || s.random.OneIn(4)) {
+			open.Metadata = strconv.FormatInt(c.Offset, 10)
+			if err := s.task.Commit(s.ranges[i : i+1]); err != nil {
+				return nil, err
+			}
+		}
+		if end, err := strconv.ParseInt(open.Metadata, 10, 64); err == nil && c.Offset >= end {
+			if err := s.upload(position{open.TopicPartition, open.Offset}, end); err != nil {
+				return nil, err
+			}
+			open.Offset, open.Metadata = end, ""
+		}
+	}
+	return s.ranges, nil
+}
+
+func (s *objectSink) upload(start position, end int64) error {
+	var object, rest []position
+	for _, p := range s.buffer {
+		if p.TopicPartition == start.TopicPartition && p.offset < end {
+			object = append(object, p)
+		} else {
+			rest = append(rest, p)
+		}
+	}
+	s.buffer = rest
+	return s.request(func() error {
+		s.target.add(s.target.objects[start], -1)
+		s.target.add(object, 1)
+		s.target.objects[start] = object
+		return nil
+	})
+}

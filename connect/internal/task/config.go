@@ -1,0 +1,73 @@
+package task
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"odradek/connect"
+	"odradek/connect/internal/pipeline"
+	"odradek/internal/gateway"
+)
+
+// Config describes a task.
+type Config struct {
+	Spec *pipeline.Spec
+	// Task has the identity, logger and permissions. Each session fills in a copy.
+	Task  connect.Task
+	Owner Owner
+
+	OffsetTopic     string
+	TransactionalID string
+	// InstanceID makes a sink a static member, which resumes at once after a crash.
+	InstanceID string
+	// SessionTimeout and TransactionTimeout default to 10 s and 60 s.
+	SessionTimeout, TransactionTimeout time.Duration
+
+	// IsInternal, if set, selects the topics that topics.regex never matches.
+	IsInternal func(topic string) bool
+	// Redact, if set, removes secrets from the error messages in dead letters.
+	Redact func(string) string
+	// NewThread returns the thread of a session.
+	NewThread func() Thread
+}
+
+func (c *Config) setDefaults() {
+	c.SessionTimeout = cmp.Or(c.SessionTimeout, 10*time.Second)
+	c.TransactionTimeout = cmp.Or(c.TransactionTimeout, time.Minute)
+	c.Task.Config = c.Spec.Config
+	if c.Redact == nil {
+		c.Redact = func(text string) string { return text }
+	}
+}
+
+// Owner is the worker's side of a task.
+type Owner interface {
+	// Confirm returns gateway.ErrStopped if the task has been reconfigured or reassigned.
+	Confirm(gateway.Clock) error
+	// Started reports that a source or sink has been opened.
+	Started()
+	// Add counts committed and rejected records.
+	Add(records, rejected int64)
+	// UseTopic reports traffic in a topic.
+	UseTopic(name string)
+}
+
+// Call is work for a Thread. Its context ends with Thread.Stop.
+type Call func(context.Context) error
+
+// Thread runs a connector's code, one call at a time, and turns its panics into errors.
+type Thread interface {
+	// Start begins a call. Wait must have reported the end of the previous one.
+	Start(Call)
+	// Wait waits up to timeout for the call's result, and may return early.
+	Wait(timeout time.Duration) (done bool, err error)
+	// OnLoop is for the running call: it has the task's loop run f, which may use the gateway.
+	OnLoop(f func() error) error
+	// Stop cancels the running call and then runs last. If they take longer than timeout, it
+	// returns an error and leaves them to finish in the background.
+	Stop(last Call, timeout time.Duration) error
+}
+
+// Group returns the consumer group of a sink connector.
+func Group(connector string) string { return "connect-" + connector }

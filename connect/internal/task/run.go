@@ -1,0 +1,156 @@
+package task
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"odradek/internal/gateway"
+)
+
+const (
+	// waitMax is how long a loop waits before it checks for a stop request or a rebalance.
+	waitMax = 100 * time.Millisecond
+	// A cluster error is retried for clusterRetryTimeout before it shows as a failed task.
+	clusterRetryTimeout = 30 * time.Second
+	clusterBackoffMax   = time.Second
+	clusterBackoffMin   = 20 * time.Millisecond
+	connectorBackoffMin = 300 * time.Millisecond
+	// healthyAfter is the age at which a session counts as a recovery even without a commit.
+	healthyAfter = 10 * time.Minute
+)
+
+// runner is the state of a task that outlives its sessions.
+type runner struct {
+	Config
+	gateway gateway.Gateway
+	// The runs of failures since the last commit.
+	clusterFailures, connectorFailures failures
+	loggedRejection                    bool
+}
+
+// connectorError is a failure of a source or sink, to which errors.retry.timeout applies.
+type connectorError struct{ error }
+
+func (e connectorError) Unwrap() error { return e.error }
+
+// recordError is a record that no retry would fix.
+type recordError struct{ error }
+
+func (e recordError) Unwrap() error { return e.error }
+
+// Run runs a task until it fails, or returns nil when the gateway or the owner stops it.
+func Run(g gateway.Gateway, c Config) error {
+	c.setDefaults()
+	r := &runner{Config: c, gateway: g}
+	session := r.runSource
+	if c.Spec.Plugin.OpenSource == nil {
+		m := newMembership(r)
+		defer m.leave()
+		session = func() error { return r.runSink(m) }
+	}
+	for {
+		began := g.Now()
+		err := session()
+		if err == nil || g.Now().Sub(began) > healthyAfter {
+			r.recovered()
+		}
+		if err != nil {
+			err = r.backOff(err)
+		}
+		if errors.Is(err, gateway.ErrStopped) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+// backOff returns nil when it is time to retry after an error, and otherwise the task's result.
+func (r *runner) backOff(err error) error {
+	var delay time.Duration
+	var retry bool
+	switch now, settings := r.gateway.Now(), r.Spec.Common; {
+	case errors.As(err, new(recordError)):
+	case errors.As(err, new(connectorError)):
+		delay, retry = r.connectorFailures.next(now, settings.Duration("errors.retry.timeout"),
+			connectorBackoffMin, settings.Duration("errors.retry.delay.max.ms"))
+	case gateway.Retriable(err):
+		delay, retry = r.clusterFailures.next(
+			now, clusterRetryTimeout, clusterBackoffMin, clusterBackoffMax)
+	}
+	if !retry {
+		return err
+	}
+	r.Task.Logger.Warn("task will retry from its committed offsets", "error", err, "delay", delay)
+	return r.gateway.Sleep(delay)
+}
+
+func (r *runner) recovered() { r.clusterFailures, r.connectorFailures = failures{}, failures{} }
+
+func (r *runner) stopping() bool { return r.gateway.Sleep(0) != nil }
+
+// failures is a run of consecutive failures.
+type failures struct {
+	since time.Time
+	delay time.Duration
+}
+
+// next counts a failure and returns its exponential backoff. A negative timeout never expires.
+func (f *failures) next(now time.Time, timeout, first, limit time.Duration) (
+	delay time.Duration, retry bool,
+) {
+	if f.delay == 0 {
+		f.since = now
+	}
+	f.delay = max(min(max(2*f.delay, first), limit), time.Millisecond)
+	if timeout < 0 {
+		return f.delay, true
+	}
+	remaining := timeout - now.Sub(f.since)
+	return min(f.delay, remaining), remaining > 0
+}
+
+// call runs a call that must end in bounded time. While it waits, an error from check abandons it.
+// After an error, the caller must not touch what the call uses.
+func (r *runner) call(t Thread, what string, call Call, check func() error) error {
+	timeout := r.callTimeout()
+	began := r.gateway.Now()
+	t.Start(call)
+	for {
+		if done, err := t.Wait(waitMax); err != nil {
+			return connectorError{err}
+		} else if done {
+			return nil
+		}
+		if err := check(); err != nil {
+			return err
+		}
+		if r.gateway.Now().Sub(began) > timeout {
+			return connectorError{fmt.Errorf("%s took more than %v; check the system that the "+
+				"connector uses", what, timeout)}
+		}
+	}
+}
+
+// callTimeout bounds every call of a connector but Poll.
+func (r *runner) callTimeout() time.Duration {
+	if r.Spec.Plugin.OpenSource != nil {
+		return 5 * time.Minute
+	}
+	return r.Spec.Common.Duration("consumer.override.max.poll.interval.ms")
+}
+
+// stopTimeout bounds a sink's last flush, and again the closing of a source or sink.
+func (r *runner) stopTimeout() time.Duration { return r.SessionTimeout / 2 }
+
+func (r *runner) stopThread(t Thread, last Call) {
+	if err := t.Stop(last, r.stopTimeout()); err != nil {
+		r.Task.Logger.Warn("connector did not close cleanly", "error", err)
+	}
+}
+
+func (r *runner) newProducer(transactionalID string) (gateway.Producer, error) {
+	return r.gateway.NewProducer(gateway.ProducerConfig{
+		TransactionalID: transactionalID, Timeout: r.TransactionTimeout, BufferBytes: sendBufferBytes})
+}

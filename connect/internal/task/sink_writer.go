@@ -1,0 +1,126 @@
+package task
+
+import (
+	"context"
+	"time"
+
+	"odradek/connect"
+	"odradek/connect/internal/pipeline"
+	"odradek/internal/gateway"
+)
+
+// These bound the records that are decoded at a time, give or take one.
+const (
+	writeRecordsMax = 2048
+	writeBytesMax   = 1 << 20
+)
+
+// writer is the part of a sink's session that runs on its thread.
+type writer struct {
+	*Config
+	reject func([]deadLetter) error
+	commit func([]connect.SinkOffset) error
+
+	pipeline     *pipeline.Pipeline
+	sink         connect.Sink
+	checkpointer connect.Checkpointer
+
+	// The next Write.
+	records []connect.SinkRecord
+	letters []deadLetter
+	bytes   int
+
+	written   int64       // records passed to the sink since the last flush
+	stoppedAt *deadLetter // a record that is not tolerated; those before it were written
+}
+
+func (w *writer) open(ctx context.Context) error {
+	task := w.Task
+	task.Commit = w.commit
+	task.Reject = func(r connect.SinkRecord, cause error) error {
+		return w.reject([]deadLetter{{Origin: r.Origin, cause: cause, written: true}})
+	}
+	sink, err := w.Spec.Plugin.OpenSink(ctx, &task)
+	if err == nil {
+		w.sink, w.pipeline = sink, w.Spec.New()
+		w.checkpointer, _ = sink.(connect.Checkpointer)
+	}
+	return err
+}
+
+func (w *writer) resume(ctx context.Context, offsets []connect.SinkOffset) error {
+	if resumer, ok := w.sink.(connect.Resumer); ok {
+		return resumer.Resume(ctx, offsets)
+	}
+	return nil
+}
+
+func (w *writer) write(ctx context.Context, batches []gateway.Batch) error {
+	for _, b := range batches {
+		for i := range b.Records {
+			w.decode(b.TopicPartition, &b.Records[i])
+			if len(w.records)+len(w.letters) < writeRecordsMax && w.bytes < writeBytesMax &&
+				w.stoppedAt == nil {
+				continue
+			}
+			if err := w.deliver(ctx); err != nil || w.stoppedAt != nil {
+				return err
+			}
+		}
+	}
+	return w.deliver(ctx)
+}
+
+func (w *writer) decode(p gateway.TopicPartition, in *gateway.Record) {
+	w.bytes += len(in.Key) + len(in.Value)
+	w.records = append(w.records, connect.SinkRecord{})
+	r := &w.records[len(w.records)-1]
+	r.Origin = connect.Origin{TopicPartition: connect.TopicPartition(p), Offset: in.Offset,
+		Key: in.Key, Value: in.Value, Time: time.UnixMilli(in.Timestamp).UTC()}
+	if len(in.Headers) > 0 {
+		r.Origin.Headers = make([]connect.Header, len(in.Headers))
+		for i, h := range in.Headers {
+			r.Origin.Headers[i] = connect.Header(h)
+		}
+	}
+	switch keep, err := w.pipeline.Decode(r); {
+	case err != nil && w.Spec.Errors.Tolerate:
+		w.letters = append(w.letters, deadLetter{Origin: r.Origin, cause: err})
+	case err != nil:
+		w.stoppedAt = &deadLetter{Origin: r.Origin, cause: err}
+	case keep:
+		return
+	}
+	*r, w.records = connect.SinkRecord{}, w.records[:len(w.records)-1]
+}
+
+// deliver writes the dead letters first, because Write may store offsets that are past them.
+func (w *writer) deliver(ctx context.Context) (err error) {
+	if len(w.letters) > 0 {
+		err = w.reject(w.letters)
+	}
+	if len(w.records) > 0 && err == nil {
+		err = w.sink.Write(ctx, w.records)
+	}
+	w.written += int64(len(w.records))
+	clear(w.records)
+	w.records, w.letters, w.bytes = w.records[:0], nil, 0
+	return err
+}
+
+// flush returns the offsets that may be committed.
+func (w *writer) flush(ctx context.Context, consumed []connect.SinkOffset, closing bool) (
+	[]connect.SinkOffset, error,
+) {
+	if err := w.sink.Flush(ctx); err != nil || w.checkpointer == nil {
+		return consumed, err
+	}
+	return w.checkpointer.Checkpoint(ctx, consumed, closing)
+}
+
+func (w *writer) close(context.Context) error {
+	if w.sink == nil {
+		return nil
+	}
+	return w.sink.Close()
+}

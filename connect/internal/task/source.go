@@ -1,0 +1,201 @@
+package task
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"odradek/connect"
+	"odradek/connect/internal/offsets"
+	"odradek/internal/gateway"
+)
+
+// A source that returns emptyPollsMax empty batches within idleDelay is slowed down by idleDelay.
+const (
+	emptyPollsMax = 20
+	idleDelay     = 10 * time.Millisecond
+)
+
+// sendBufferBytes bounds a task's unacknowledged records. It is the largest part of its memory.
+const sendBufferBytes = 2 << 20
+
+// sourceSession sends the batches of one source through one transactional producer.
+type sourceSession struct {
+	*runner
+	thread   Thread
+	poller   *poller // belongs to the thread
+	producer gateway.Producer
+	routes   routes
+
+	open       transaction
+	commitAt   time.Time
+	unreported []connect.Commit
+
+	emptyPolls int
+	emptySince time.Time
+}
+
+// runSource runs one session. The order of its first steps is what makes a source exactly-once.
+func (r *runner) runSource() error {
+	// A zombie must not fence its successor.
+	if err := r.Owner.Confirm(r.gateway); err != nil {
+		return err
+	}
+	producer, err := r.newProducer(r.TransactionalID)
+	if err != nil {
+		return err
+	}
+	defer producer.Close()
+	// The producer may be newer than the fencing that followed a reconfiguration. If the task is
+	// still current now, any later fencing covers it.
+	if err := r.Owner.Confirm(r.gateway); err != nil {
+		return err
+	}
+	// No predecessor can commit any more, so these offsets are final.
+	stored, err := offsets.ReadFinal(r.gateway, r.OffsetTopic, r.Task.Connector, r.SessionTimeout)
+	if err == nil {
+		err = stored.Check()
+	}
+	if err != nil {
+		return err
+	}
+	s := &sourceSession{runner: r, thread: r.NewThread(), poller: newPoller(&r.Config, stored),
+		producer: producer, routes: newRoutes(r)}
+	defer r.stopThread(s.thread,
+		func(ctx context.Context) error { return s.poller.close(ctx, s.unreported) })
+	err = r.call(s.thread, "opening the source", s.poller.open,
+		func() error { return r.gateway.Sleep(0) })
+	if err != nil {
+		return err
+	}
+	r.Owner.Started()
+	if err = s.loop(); errors.Is(err, errRepartitioned) {
+		return nil
+	}
+	return err
+}
+
+// loop sends one batch while the thread polls and encodes the next.
+func (s *sourceSession) loop() error {
+	polling, spare := &sourceBatch{}, &sourceBatch{}
+	s.startPoll(polling)
+	for {
+		wait := waitMax
+		if s.open.batches > 0 {
+			wait = min(wait, s.commitAt.Sub(s.gateway.Now()))
+		}
+		done, err := s.thread.Wait(wait)
+		if err != nil {
+			return s.finish(connectorError{err})
+		}
+		if done {
+			polling, spare = spare, polling
+			s.startPoll(polling)
+			if err := s.send(spare); err != nil {
+				return err
+			}
+		}
+		if s.open.batches > 0 && !s.open.full() && s.gateway.Now().Before(s.commitAt) {
+			continue
+		}
+		if err := s.commit(); err != nil {
+			return err
+		}
+		if s.stopping() {
+			return gateway.ErrStopped
+		}
+		if err := s.routes.refresh(); err != nil {
+			return err
+		}
+	}
+}
+
+// finish commits the batches that preceded a failure of the source.
+func (s *sourceSession) finish(cause error) error {
+	if err := s.commit(); err != nil {
+		s.Task.Logger.Warn("the last batches will be polled again", "error", err)
+	}
+	return cause
+}
+
+func (s *sourceSession) startPoll(into *sourceBatch) {
+	commits := s.unreported
+	s.unreported = nil
+	s.thread.Start(func(ctx context.Context) error { return s.poller.poll(ctx, commits, into) })
+}
+
+// send adds a whole batch to the transaction.
+func (s *sourceSession) send(b *sourceBatch) error {
+	if b.polled == 0 && len(b.offsets) == 0 {
+		s.throttle()
+		return nil
+	}
+	s.emptyPolls = 0
+	if !s.routes.cover(b.topics) {
+		// Creating topics could outlast the transaction.
+		if err := s.commit(); err != nil {
+			return err
+		}
+		if err := s.routes.add(b.topics); err != nil {
+			return err
+		}
+	}
+	for _, rejected := range b.rejected {
+		s.logRejection(rejected)
+	}
+	s.routes.choosePartitions(b.records)
+	now := s.gateway.Now().UnixMilli()
+	for i := range b.records {
+		r := &b.records[i]
+		if !r.hasTime {
+			r.Timestamp = now
+		}
+		s.producer.Send(r.to, r.Record)
+	}
+	for _, t := range b.topics {
+		s.Owner.UseTopic(t.name)
+	}
+	s.open.add(b)
+	return nil
+}
+
+// throttle keeps a Poll that never blocks from using a whole CPU.
+func (s *sourceSession) throttle() {
+	if s.emptyPolls++; s.emptyPolls == 1 {
+		s.emptySince = s.gateway.Now()
+	} else if s.emptyPolls == emptyPollsMax {
+		if s.gateway.Now().Sub(s.emptySince) < idleDelay {
+			_ = s.gateway.Sleep(idleDelay) // the loop notices a stop request
+		}
+		s.emptyPolls = 0
+	}
+}
+
+// commit ends the transaction, if there is one. The offsets are sent last, because an open
+// transaction in their topic delays the start of other tasks.
+func (s *sourceSession) commit() error {
+	t := &s.open
+	if t.batches == 0 {
+		return nil
+	}
+	began := s.gateway.Now()
+	for _, o := range t.offsets {
+		o.Timestamp = began.UnixMilli()
+		s.producer.Send(o.to, o.Record)
+	}
+	result := s.producer.Commit(gateway.Generation{}, nil)
+	if errors.Is(result.Err, gateway.ErrRecordTooLarge) {
+		return fmt.Errorf("the topic's max.message.bytes is below %s; make them equal, and large "+
+			"enough for %s: %w", recordLimitSetting, t.largest, result.Err)
+	} else if result.Outcome != gateway.Committed {
+		return fmt.Errorf("transaction outcome %v: %w", result.Outcome, result.Err)
+	}
+	s.unreported = append(s.unreported, t.commits(result)...)
+	s.Owner.Add(t.records, t.rejected)
+	s.recovered()
+	now := s.gateway.Now()
+	s.commitAt = now.Add(commitGap(t.records+int64(t.batches), now.Sub(began)))
+	*t = transaction{}
+	return nil
+}

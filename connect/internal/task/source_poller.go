@@ -1,0 +1,219 @@
+package task
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+
+	"odradek/connect"
+	"odradek/connect/internal/offsets"
+	"odradek/connect/internal/pipeline"
+	"odradek/internal/gateway"
+)
+
+const (
+	recordLimitSetting = "producer.override.max.request.size"
+	// These are upper bounds of the framing of a record in a batch of its own, and of a header.
+	recordOverhead = 84
+	headerOverhead = 6
+
+	anyPartition = -1
+)
+
+// sourceBatch is an encoded connect.Batch, which shares no memory with the source.
+type sourceBatch struct {
+	polled   int // records, before any were filtered or rejected
+	records  []sourceRecord
+	offsets  []sourceRecord
+	topics   []topicUse
+	rejected []rejection
+	largest  largestRecord
+
+	observed      bool // the source is a connect.CommitObserver
+	sourceOffsets []connect.SourceOffset
+
+	// These back the records.
+	bytes   []byte
+	headers []gateway.Header
+}
+
+type sourceRecord struct {
+	gateway.Record
+	to                gateway.TopicPartition
+	index             int // in the connect.Batch
+	hasTime, rerouted bool
+}
+
+// largestRecord is the suspect if a broker rejects a batch as too large.
+type largestRecord struct {
+	size, index int
+	position    string
+}
+
+func (l largestRecord) String() string { return fmt.Sprintf("%s (%d bytes)", l.position, l.size) }
+
+// poller is the part of a source's session that runs on its thread.
+type poller struct {
+	*Config
+	stored      *offsets.Snapshot
+	recordLimit int
+	pipeline    *pipeline.Pipeline
+	source      connect.Source
+	observer    connect.CommitObserver
+	record      connect.Record // the one being transformed
+	topicIndex  map[string]int // in the current sourceBatch.topics
+}
+
+func newPoller(c *Config, stored *offsets.Snapshot) *poller {
+	return &poller{Config: c, stored: stored, recordLimit: c.Spec.Common.Int(recordLimitSetting),
+		topicIndex: map[string]int{}}
+}
+
+func (p *poller) open(ctx context.Context) error {
+	task := p.Task
+	task.Offsets = p.stored.All()
+	source, err := p.Spec.Plugin.OpenSource(ctx, &task)
+	if err == nil {
+		p.source, p.pipeline = source, p.Spec.New()
+		p.observer, _ = source.(connect.CommitObserver)
+	}
+	return err
+}
+
+func (p *poller) close(ctx context.Context, commits []connect.Commit) (err error) {
+	if p.source == nil {
+		return nil
+	}
+	defer func() { err = errors.Join(err, p.source.Close()) }()
+	if err := p.report(ctx, commits); !errors.Is(err, context.Canceled) {
+		return err
+	}
+	return nil
+}
+
+func (p *poller) report(ctx context.Context, commits []connect.Commit) error {
+	for i := 0; i < len(commits) && p.observer != nil; i++ {
+		if err := p.observer.Committed(ctx, commits[i]); err != nil {
+			p.observer = nil // later reports would leave a gap
+			return err
+		}
+	}
+	return nil
+}
+
+// poll reports commits, and then overwrites b with the next batch.
+func (p *poller) poll(ctx context.Context, commits []connect.Commit, b *sourceBatch) error {
+	clear(b.records)
+	clear(p.topicIndex)
+	*b = sourceBatch{records: b.records[:0], offsets: b.offsets[:0], topics: b.topics[:0],
+		bytes: b.bytes[:0], headers: b.headers[:0], observed: p.observer != nil}
+	if err := p.report(ctx, commits); err != nil {
+		return err
+	}
+	batch, err := p.source.Poll(ctx)
+	if err != nil {
+		return err
+	}
+	b.polled = len(batch.Records)
+	for i := range batch.Records {
+		p.record = batch.Records[i]
+		if err := p.encode(b, i); err != nil {
+			rejected := p.sourceRejection(position(batch, i), &batch.Records[i], err)
+			if !p.Spec.Errors.Tolerate {
+				return rejected.fatal()
+			}
+			b.rejected = append(b.rejected, rejected)
+		}
+	}
+	if len(b.records) > 0 {
+		b.largest.position = position(batch, b.largest.index)
+	}
+	for _, o := range batch.Offsets {
+		to, record, err := p.stored.Encode(o)
+		if err != nil {
+			return err
+		}
+		b.offsets = append(b.offsets, sourceRecord{Record: record, to: to})
+		if b.observed {
+			b.sourceOffsets = append(b.sourceOffsets, connect.SourceOffset{
+				Partition: maps.Clone(o.Partition), Offset: maps.Clone(o.Offset)})
+		}
+	}
+	return nil
+}
+
+// encode adds p.record to b, unless a transform drops it.
+func (p *poller) encode(b *sourceBatch, index int) error {
+	r := &p.record
+	topic, partition, hasPartition := r.Topic, r.Partition, r.HasPartition
+	key, value, keep, err := p.pipeline.Encode(r)
+	if err != nil || !keep {
+		return err
+	}
+	size := recordOverhead + len(key) + len(value)
+	for _, h := range r.Headers {
+		size += headerOverhead + len(h.Key) + len(h.Value)
+	}
+	to := gateway.TopicPartition{Topic: r.Topic, Partition: anyPartition}
+	switch {
+	case size > p.recordLimit:
+		return fmt.Errorf("record of %d bytes exceeds the limit of %d; raise %s and the "+
+			"max.message.bytes of topic %s", size, p.recordLimit, recordLimitSetting, r.Topic)
+	case r.HasPartition && r.Partition+1 <= 0:
+		return fmt.Errorf("partition %d is out of range", r.Partition)
+	case r.HasPartition:
+		to.Partition = r.Partition
+	}
+	if err := p.useTopic(b, to); err != nil {
+		return err
+	}
+	if size > b.largest.size {
+		b.largest = largestRecord{size: size, index: index}
+	}
+	start := len(b.headers)
+	for _, h := range r.Headers {
+		b.headers = append(b.headers, gateway.Header{Key: h.Key, Value: b.copy(h.Value)})
+	}
+	b.records = append(b.records, sourceRecord{
+		to: to, index: index, hasTime: !r.Time.IsZero(),
+		rerouted: r.Topic != topic || hasPartition && to.Partition != partition,
+		Record: gateway.Record{Key: b.copy(key), Value: b.copy(value), Headers: b.headers[start:],
+			Timestamp: r.Time.UnixMilli()}})
+	return nil
+}
+
+func (p *poller) useTopic(b *sourceBatch, to gateway.TopicPartition) error {
+	i, known := p.topicIndex[to.Topic]
+	if !known {
+		if err := pipeline.CheckTopic(to.Topic); err != nil {
+			return fmt.Errorf("topic %.300q: %w", to.Topic, err)
+		} else if to.Topic == p.OffsetTopic {
+			return fmt.Errorf("topic %s stores the workers' offsets; choose another", to.Topic)
+		}
+		i = len(b.topics)
+		p.topicIndex[to.Topic], b.topics = i, append(b.topics, topicUse{to.Topic, 1})
+	}
+	b.topics[i].partitionsMin = max(b.topics[i].partitionsMin, to.Partition+1)
+	return nil
+}
+
+// copy keeps null and empty apart. When b.bytes grows, earlier records keep the old array.
+func (b *sourceBatch) copy(data []byte) []byte {
+	if len(data) == 0 {
+		return data
+	}
+	b.bytes = append(b.bytes, data...)
+	return b.bytes[len(b.bytes)-len(data):]
+}
+
+func position(batch connect.Batch, i int) string {
+	if batch.Position != nil {
+		return batch.Position(i)
+	}
+	if len(batch.Offsets) == 0 {
+		return fmt.Sprintf("record %d of a batch", i+1)
+	}
+	last := batch.Offsets[len(batch.Offsets)-1]
+	return fmt.Sprintf("record %d of the batch that ends at %v %v", i+1, last.Partition, last.Offset)
+}

@@ -1,0 +1,109 @@
+package task
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"odradek/internal/gateway"
+)
+
+const (
+	// routeRefreshInterval is how often a source checks its topics for new partitions.
+	routeRefreshInterval = time.Minute
+	// routesMax bounds the topics of one session, which a transform can name by date or content.
+	routesMax = 100_000
+)
+
+// errRepartitioned ends a session, because its producer may not know the new partitions.
+var errRepartitioned = errors.New("a topic has new partitions")
+
+// topicUse is a topic that a batch writes to.
+type topicUse struct {
+	name          string
+	partitionsMin int32
+}
+
+// routes knows the partition counts of a source's topics.
+type routes struct {
+	*runner
+	partitions map[string]int32
+	refreshed  time.Time
+	turn       uint32 // spreads the batches of records without keys
+}
+
+func newRoutes(r *runner) routes {
+	return routes{runner: r, partitions: map[string]int32{}, refreshed: r.gateway.Now()}
+}
+
+func (r *routes) cover(topics []topicUse) bool {
+	return !slices.ContainsFunc(topics,
+		func(t topicUse) bool { return r.partitions[t.name] < t.partitionsMin })
+}
+
+// add looks up or creates the topics that are not covered.
+func (r *routes) add(topics []topicUse) error {
+	for _, t := range topics {
+		known := r.partitions[t.name]
+		if known >= t.partitionsMin {
+			continue
+		}
+		if len(r.partitions) >= routesMax {
+			return recordError{fmt.Errorf("the task writes to more than %d topics", routesMax)}
+		}
+		count, err := r.ensureTopic(r.topicSpec(t.name), t.partitionsMin)
+		if err != nil {
+			return err
+		} else if known > 0 {
+			return errRepartitioned
+		}
+		r.partitions[t.name] = count
+	}
+	return nil
+}
+
+func (r *routes) topicSpec(name string) gateway.TopicSpec {
+	settings, configs := r.Spec.Common, r.Spec.TopicConfigs()
+	spec := gateway.TopicSpec{Name: name,
+		Partitions:        int32(settings.Int("topic.creation.default.partitions")),
+		ReplicationFactor: int16(settings.Int("topic.creation.default.replication.factor"))}
+	for _, key := range slices.Sorted(maps.Keys(configs)) {
+		spec.Configs = append(spec.Configs, gateway.TopicConfig{Name: key, Value: configs[key]})
+	}
+	return spec
+}
+
+func (r *routes) refresh() error {
+	if r.gateway.Now().Sub(r.refreshed) < routeRefreshInterval {
+		return nil
+	}
+	// A failure leaves the counts as they are until the next time.
+	topics, _ := r.gateway.DescribeTopics(slices.Sorted(maps.Keys(r.partitions)))
+	r.refreshed = r.gateway.Now()
+	for _, t := range topics {
+		if t.Partitions > r.partitions[t.Name] {
+			return errRepartitioned
+		}
+	}
+	return nil
+}
+
+func (r *routes) choosePartitions(records []sourceRecord) {
+	r.turn++
+	topic, count := "", int32(0)
+	for i := range records {
+		record := &records[i]
+		if record.to.Topic != topic {
+			topic, count = record.to.Topic, r.partitions[record.to.Topic]
+		}
+		switch {
+		case record.to.Partition != anyPartition:
+		case record.Key == nil || count == 1:
+			record.to.Partition = int32(r.turn % uint32(count))
+		default:
+			record.to.Partition = gateway.Partition(record.Key, count)
+		}
+	}
+}

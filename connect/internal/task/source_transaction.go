@@ -1,0 +1,99 @@
+package task
+
+import (
+	"slices"
+
+	"odradek/connect"
+	"odradek/internal/gateway"
+)
+
+// These bound what a transaction keeps in memory, give or take a batch.
+const (
+	transactionRecordsMax = 200_000
+	transactionBatchesMax = 5_000
+)
+
+// transaction is what a source has sent since its last commit.
+type transaction struct {
+	batches                   int
+	polled, records, rejected int64
+	largest                   largestRecord
+
+	offsets     []sourceRecord // the last of each source partition
+	offsetIndex map[string]int // by key
+
+	// Only for a connect.CommitObserver.
+	observed []connect.Commit
+	runs     []run
+}
+
+// run is consecutive records of one batch in one partition.
+type run struct {
+	to      gateway.TopicPartition
+	count   int
+	targets []int64 // their part of Commit.Targets, or nil if they were rerouted
+}
+
+func (t *transaction) full() bool {
+	return t.polled >= transactionRecordsMax || t.batches >= transactionBatchesMax
+}
+
+func (t *transaction) add(b *sourceBatch) {
+	if t.batches++; t.batches == 1 {
+		t.offsetIndex = map[string]int{}
+	}
+	t.polled += int64(b.polled)
+	t.records += int64(len(b.records))
+	t.rejected += int64(len(b.rejected))
+	if b.largest.size > t.largest.size {
+		t.largest = b.largest
+	}
+	for _, o := range b.offsets {
+		if i, exists := t.offsetIndex[string(o.Key)]; exists {
+			t.offsets[i] = o
+		} else {
+			t.offsetIndex[string(o.Key)], t.offsets = len(t.offsets), append(t.offsets, o)
+		}
+	}
+	if b.observed {
+		t.observe(b)
+	}
+}
+
+func (t *transaction) observe(b *sourceBatch) {
+	targets := slices.Repeat([]int64{connect.NoOffset}, b.polled)
+	t.observed = append(t.observed, connect.Commit{Offsets: b.sourceOffsets, Targets: targets})
+	for records := b.records; len(records) > 0; {
+		first, n := &records[0], 1
+		for n < len(records) && records[n].to == first.to && records[n].index == first.index+n &&
+			records[n].rerouted == first.rerouted {
+			n++
+		}
+		next := run{to: first.to, count: n}
+		if !first.rerouted {
+			next.targets = targets[first.index:][:n]
+		}
+		t.runs, records = append(t.runs, next), records[n:]
+	}
+}
+
+// commits returns the observed batches, with their targets taken from the written ranges.
+func (t *transaction) commits(result gateway.CommitResult) []connect.Commit {
+	written := map[gateway.TopicPartition][]gateway.Range{}
+	for _, r := range result.Ranges {
+		written[r.TopicPartition] = append(written[r.TopicPartition], r)
+	}
+	for _, r := range t.runs {
+		ranges := written[r.to]
+		for i := range r.count {
+			if r.targets != nil {
+				r.targets[i] = ranges[0].Start
+			}
+			if ranges[0].Start++; ranges[0].Start == ranges[0].End {
+				ranges = ranges[1:]
+			}
+		}
+		written[r.to] = ranges
+	}
+	return t.observed
+}

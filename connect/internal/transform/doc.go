@@ -1,0 +1,8 @@
+// Package transform implements Kafka Connect's transforms and predicates, and
+// Debezium's ExtractNewRecordState.
+//
+// A transform replaces the key, value or headers of a record and never changes
+// them in place, because records share them. Errors never quote record data.
+//
+// Read transform.go first. See docs/connectors/transforms.md.
+package transform

@@ -1,0 +1,90 @@
+package transform
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/connect/internal/convert"
+)
+
+var replaceSettings = []connect.Setting{replaceNull,
+	{Name: "include", Type: connect.List, Doc: "The fields to keep. By default, all."},
+	{Name: "exclude", Type: connect.List, Doc: "The fields to remove, even if they are included."},
+	{Name: "renames", Type: connect.List, Doc: "Pairs of old:new field names."},
+}
+
+func newReplaceField(c connect.Config) (valueFunc, error) {
+	s := selection{include: c.List("include"), exclude: c.List("exclude"),
+		renames: map[string]string{}, defaults: c.Bool(replaceNull.Name)}
+	for _, pair := range c.List("renames") {
+		from, to, _ := strings.Cut(pair, ":")
+		if from == "" || to == "" || strings.Contains(to, ":") {
+			return nil, invalid("renames", "must be pairs of old:new")
+		}
+		s.renames[from] = to
+	}
+	return unlessNull(s.compile()), nil
+}
+
+// selection removes and renames fields.
+type selection struct {
+	include, exclude []string
+	renames          map[string]string
+	defaults         bool
+}
+
+// projection is a selection for one schema.
+type projection struct {
+	schema  *data.Schema
+	sources []int // ascending
+}
+
+func (s selection) keeps(name string) bool {
+	return !slices.Contains(s.exclude, name) && (s.include == nil || slices.Contains(s.include, name))
+}
+
+func (s selection) compile() func(data.Value) (data.Value, error) {
+	project := cached(s.project)
+	return func(v data.Value) (data.Value, error) {
+		if err := requireObject(v); err != nil {
+			return v, err
+		}
+		if m, ok := v.Data.(data.Map); ok {
+			return data.Value{Data: s.entries(m)}, nil
+		}
+		p, err := project(v.Schema)
+		values := fieldValues(v.Data.(*data.Struct), s.defaults, 0)
+		for i, source := range p.sources {
+			values[i] = values[source]
+		}
+		return structValue(p.schema, values[:len(p.sources)]), err
+	}
+}
+
+func (s selection) project(schema *data.Schema) (p projection, err error) {
+	var fields []data.Field
+	for i, field := range schema.Fields {
+		if s.keeps(field.Name) {
+			field.Name = cmp.Or(s.renames[field.Name], field.Name)
+			fields, p.sources = append(fields, field), append(p.sources, i)
+		}
+	}
+	p.schema, err = withFields(schema, fields)
+	return p, err
+}
+
+func (s selection) entries(m data.Map) data.Map {
+	kept := make(data.Map, 0, len(m))
+	for _, entry := range m {
+		if name := entry.Key.(string); s.keeps(name) {
+			if renamed, ok := s.renames[name]; ok {
+				entry.Key = renamed
+			}
+			kept = append(kept, entry)
+		}
+	}
+	return convert.Deduplicate(kept)
+}

@@ -1,0 +1,204 @@
+package transform
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/connect/internal/convert"
+)
+
+const deletedField = "__deleted"
+
+var unwrapSettings = []connect.Setting{replaceNull,
+	{Name: "delete.tombstone.handling.mode", Default: "tombstone",
+		Values: []string{"drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"},
+		Doc:    "What becomes of a delete event and of the tombstone after it."},
+	{Name: "route.by.field", Doc: "The column whose value replaces the topic."},
+	{Name: "add.fields", Type: connect.List,
+		Doc: "Metadata to add to the row, such as op, table or source.ts_ms:new_name."},
+	{Name: "add.fields.prefix", Default: "__", Doc: "The prefix of added fields."},
+	{Name: "add.headers", Type: connect.List, Doc: "Metadata to add as headers."},
+	{Name: "add.headers.prefix", Default: "__", Doc: "The prefix of added headers."},
+}
+
+// unwrapper replaces a change event with its row.
+type unwrapper struct {
+	dropDeletes, keepTombstones, rewrite, defaults bool
+
+	routeBy         string
+	fields, headers []eventField
+	schema          func(rowSchemas) (*data.Schema, error)
+}
+
+type rowSchemas struct {
+	event, row *data.Schema
+}
+
+func newUnwrap(c connect.Config) (_ Func, err error) {
+	mode := c.String("delete.tombstone.handling.mode")
+	u := &unwrapper{
+		dropDeletes:    mode == "drop",
+		keepTombstones: mode == "rewrite-with-tombstone",
+		rewrite:        strings.HasPrefix(mode, "rewrite"),
+		defaults:       c.Bool(replaceNull.Name),
+		routeBy:        c.String("route.by.field"),
+	}
+	u.schema = cached(u.extendSchema)
+	if u.fields, err = parseEventFields(c, "add.fields"); err == nil {
+		u.headers, err = parseEventFields(c, "add.headers")
+	}
+	return u.apply, err
+}
+
+// isChangeEvent recognizes an envelope by the name of its schema, or else by its members.
+func isChangeEvent(v data.Value) bool {
+	if v.Schema != nil {
+		return strings.HasSuffix(v.Schema.Name, ".Envelope")
+	}
+	_, hasOp := v.Field("op")
+	_, hasSource := v.Field("source")
+	_, hasAfter := v.Field("after")
+	return hasOp && hasSource && hasAfter
+}
+
+func (u *unwrapper) apply(r *connect.Record, _ int64) (_ bool, err error) {
+	event := r.Value
+	if event.Data == nil {
+		for _, header := range u.headers {
+			if header.field == "op" {
+				addHeader(r, header.name, []byte("d"))
+			}
+		}
+		return u.keepTombstones, nil
+	}
+	if !isChangeEvent(event) {
+		return true, nil
+	}
+	row, _ := event.Field("after")
+	deleted := row.Data == nil
+	if deleted {
+		if op, _ := event.Field("op"); u.dropDeletes || op.Data == "t" {
+			return false, nil
+		}
+		row, _ = event.Field("before")
+	}
+	if err := u.annotate(r, row); err != nil {
+		return false, err
+	}
+	if deleted && (!u.rewrite || row.Data == nil) {
+		r.Value = data.Value{}
+	} else {
+		r.Value, err = u.extend(event, row, deleted)
+	}
+	return true, err
+}
+
+// annotate sets the headers and the topic of a change event.
+func (u *unwrapper) annotate(r *connect.Record, row data.Value) error {
+	for _, header := range u.headers {
+		value, err := header.read(r.Value)
+		if err != nil {
+			return err
+		}
+		addHeader(r, header.name, convert.Header(value))
+	}
+	if u.routeBy != "" {
+		topic, _ := row.Field(u.routeBy)
+		if topic.Data == nil {
+			return fmt.Errorf("route.by.field: the column %q is null or missing", u.routeBy)
+		}
+		r.Topic = string(convert.AppendText(nil, topic))
+	}
+	return nil
+}
+
+func (u *unwrapper) extend(event, row data.Value, deleted bool) (data.Value, error) {
+	if err := requireObject(row); err != nil {
+		return row, err
+	}
+	var values []any
+	m, schemaless := row.Data.(data.Map)
+	add := func(_ string, value any) { values = append(values, value) }
+	if schemaless {
+		m = slices.Clone(m)
+		add = func(name string, value any) { m = put(m, name, value) }
+	} else {
+		values = fieldValues(row.Data.(*data.Struct), u.rewrite && u.defaults, len(u.fields)+1)
+	}
+	if u.rewrite {
+		add(deletedField, strconv.FormatBool(deleted))
+	}
+	for _, field := range u.fields {
+		value, err := field.read(event)
+		if err != nil {
+			return row, err
+		}
+		add(field.name, value.Data)
+	}
+	if schemaless {
+		return data.Value{Data: m}, nil
+	}
+	schema, err := u.schema(rowSchemas{event.Schema, row.Schema})
+	return structValue(schema, values), err
+}
+
+func (u *unwrapper) extendSchema(s rowSchemas) (*data.Schema, error) {
+	fields := slices.Clone(s.row.Fields)
+	add := func(name string, schema data.Schema) {
+		schema.Optional, schema.Default = true, nil
+		fields = append(fields, data.Field{Name: name, Schema: &schema})
+	}
+	if u.rewrite {
+		add(deletedField, data.Schema{Type: data.TypeString})
+	}
+	for _, field := range u.fields {
+		value, err := field.read(data.Value{Schema: s.event})
+		if err != nil {
+			return nil, err
+		}
+		add(field.name, *value.Schema)
+	}
+	return withFields(s.row, fields)
+}
+
+// eventField is an element of add.fields or add.headers: [parent.]field[:name].
+type eventField struct {
+	parent, field, name string
+}
+
+func parseEventFields(c connect.Config, setting string) (fields []eventField, err error) {
+	for _, text := range c.List(setting) {
+		path, name, _ := strings.Cut(text, ":")
+		if path == "" || strings.Count(path, ".") > 1 || strings.Contains(name, ":") {
+			return nil, invalid(setting, "must list field or struct.field, each with an optional :name")
+		}
+		f := eventField{parent: "source", field: path}
+		switch parent, field, qualified := strings.Cut(path, "."); {
+		case qualified:
+			f.parent, f.field = parent, field
+		case slices.Contains([]string{"op", "ts_ms", "ts_us", "ts_ns"}, path):
+			f.parent = ""
+		case slices.Contains([]string{"id", "total_order", "data_collection_order"}, path):
+			f.parent = "transaction"
+		}
+		f.name = c.String(setting+".prefix") + cmp.Or(name, strings.ReplaceAll(path, ".", "_"))
+		fields = append(fields, f)
+	}
+	return fields, nil
+}
+
+func (f eventField) read(event data.Value) (data.Value, error) {
+	if f.parent != "" {
+		if parent, err := member(event, f.parent, false); err == nil {
+			if value, err := member(parent, f.field, false); err == nil {
+				return value, nil
+			}
+		}
+	}
+	return member(event, f.field, false)
+}

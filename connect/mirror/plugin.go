@@ -1,0 +1,38 @@
+package mirror
+
+import (
+	"slices"
+
+	"odradek/connect"
+)
+
+const javaPackage = "org.apache.kafka.connect.mirror."
+
+// Source returns the connector that copies records, partitions and topic settings.
+func Source() connect.Plugin {
+	p := newPlugin("MirrorSource", sourceSettings)
+	p.OpenSource, p.CheckOffsets = openSource, checkOffsets
+	return p
+}
+
+// Checkpoint returns the connector that translates consumer group offsets for the topics that a
+// Source copies.
+func Checkpoint() connect.Plugin {
+	p := newPlugin("MirrorCheckpoint", checkpointSettings)
+	p.OpenSource = openCheckpointer
+	return p
+}
+
+func newPlugin(name string, own []connect.Setting) connect.Plugin {
+	const converter = "org.apache.kafka.connect.converters.ByteArrayConverter"
+	settings := slices.Concat(commonSettings, own,
+		clientSettings(sourcePrefix), clientSettings(targetPrefix))
+	return connect.Plugin{
+		Name:     javaPackage + name + "Connector",
+		Aliases:  []string{name + "Connector", name},
+		Settings: settings,
+		Defaults: map[string]string{"key.converter": converter, "value.converter": converter},
+		Validate: func(c connect.Config) error { return validate(c, settings) },
+		Tasks:    func(_ connect.Config, limit int) int { return limit },
+	}
+}

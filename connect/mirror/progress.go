@@ -1,0 +1,136 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/connect"
+	"odradek/connect/mirror/internal/offsetmap"
+)
+
+// flushTimeout is how long a closing task waits for its last segments to be written.
+const flushTimeout = 2 * time.Second
+
+// span is records of a batch that have consecutive source offsets. With a count of zero it is a
+// position, and later records are copied to targetMin or after it.
+type span struct {
+	partition *partition
+	start     int64
+	count     int
+	targetMin int64
+}
+
+// extend adds a record to the span if it is the next one.
+func (s *span) extend(p *partition, offset int64) bool {
+	if s.partition != p || s.count == 0 || s.start+int64(s.count) != offset {
+		return false
+	}
+	s.count++
+	return true
+}
+
+// progress maintains the offset maps of a task's partitions.
+type progress struct {
+	client     *kgo.Client
+	repeatsMax int64
+	identity   bool
+	// stored is what mapTopic contained when the task started.
+	stored mapReader
+	// uncommitted has the spans of each batch that the worker holds, which it bounds.
+	uncommitted [][]span
+	changed     map[*partition]bool
+	writeErr    atomic.Pointer[error]
+}
+
+func (g *progress) open(ctx context.Context, l *link) error {
+	g.client, g.changed = l.target.client, map[*partition]bool{}
+	g.repeatsMax, g.identity = l.task.Config.Int64("offset.lag.max"), l.names.identity
+	topics, err := l.target.admin.ListTopics(ctx)
+	if err != nil {
+		return fmt.Errorf("list the target cluster's topics: %w", err)
+	}
+	// Another task may have just created the topic. It then has nothing that this one needs.
+	err = g.stored.catchUp(ctx, l.target, topics)
+	if err != nil && (len(l.task.Offsets) > 0 || !kerr.IsRetriable(err)) {
+		return err
+	}
+	g.client.PurgeTopicsFromConsuming(mapTopic)
+	return l.target.createCompactedTopic(ctx, mapTopic,
+		l.task.Config.Int("offset-syncs.topic.replication.factor"))
+}
+
+// expect notes a batch that Poll returns. The worker does not report empty ones.
+func (g *progress) expect(spans []span) {
+	if len(spans) > 0 {
+		g.uncommitted = append(g.uncommitted, spans)
+	}
+}
+
+// committed adds the oldest batch to the maps. Positions wait for the commit like records: it
+// proves that no newer task had copied anything when targetMin was read.
+func (g *progress) committed(targets []int64) {
+	for _, s := range g.uncommitted[0] {
+		offsets := s.partition.offsets
+		if s.count == 0 {
+			g.addPosition(s)
+		}
+		for first, end := 0, 1; first < s.count; first, end = end, end+1 {
+			if targets[first] == connect.NoOffset {
+				continue
+			}
+			for end < s.count && targets[end] == targets[end-1]+1 {
+				end++
+			}
+			run := offsetmap.Run(s.start+int64(first), targets[first], int64(end-first))
+			offsets.Append(run, g.repeatsMax)
+		}
+		targets = targets[s.count:]
+	}
+	g.uncommitted[0], g.uncommitted = nil, g.uncommitted[1:]
+}
+
+// addPosition avoids extending the last segment over transaction markers, because only the end of
+// a segment translates exactly, and a group that has caught up is at its last record.
+func (g *progress) addPosition(s span) {
+	offsets := s.partition.offsets
+	last, _ := offsets.Last()
+	position := offsetmap.Run(s.start, max(s.targetMin, last.TargetEnd), 0)
+	if s.targetMin != connect.NoOffset {
+		offsets.Append(position, 0)
+	} else if g.identity { // the opposite direction translates past the records that were skipped
+		offsets.Append(position, g.repeatsMax)
+	}
+	g.changed[s.partition] = true
+}
+
+// write starts writing the changed segments, and returns the error of any earlier write.
+func (g *progress) write() error {
+	for p := range g.changed {
+		p.offsets.TakeChanges(func(start int64, segment *offsetmap.Segment) {
+			g.client.TryProduce(context.Background(), segmentRecord(p.mapID, start, segment), g.written)
+		})
+	}
+	clear(g.changed)
+	if err := g.writeErr.Load(); err != nil {
+		return fmt.Errorf("write to topic %s: %w", mapTopic, *err)
+	}
+	return nil
+}
+
+func (g *progress) written(_ *kgo.Record, err error) {
+	if err != nil {
+		g.writeErr.CompareAndSwap(nil, &err)
+	}
+}
+
+func (g *progress) flush() error {
+	ctx, cancel := context.WithTimeout(context.Background(), flushTimeout)
+	defer cancel()
+	return errors.Join(g.write(), g.client.Flush(ctx))
+}

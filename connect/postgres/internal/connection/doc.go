@@ -1,0 +1,6 @@
+// Package connection opens the PostgreSQL connections of the source and the sink.
+//
+// A connection has only the identity that its connector's settings give it. The worker's PG*
+// variables, .pgpass, service file and client certificates have no effect, and Unix sockets are
+// rejected because peer authentication would lend the connector the worker's account.
+package connection

@@ -1,0 +1,167 @@
+package sink
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"strings"
+	"testing"
+
+	"odradek/connect"
+	"odradek/connect/internal/pipeline"
+	"odradek/internal/testserver"
+)
+
+var (
+	server    *testserver.PostgresServer
+	databases int
+)
+
+func TestMain(m *testing.M) {
+	if testserver.Enabled() {
+		var err error
+		if server, err = testserver.StartPostgres(); err != nil {
+			fmt.Println(err)
+			os.Exit(1)
+		}
+		defer server.Close()
+	}
+	m.Run()
+}
+
+// database is a test's own database.
+type database struct {
+	*testing.T
+	name string
+}
+
+func newDatabase(t *testing.T, setup string) database {
+	if server == nil {
+		t.Skip("needs PostgreSQL; run `make connectors` or set ODRADEK_TEST_SERVERS=1")
+	}
+	databases++
+	d := database{t, fmt.Sprint("test", databases)}
+	database{t, "postgres"}.rows("CREATE DATABASE " + d.name)
+	d.rows(setup)
+	return d
+}
+
+func (d database) must(err error) {
+	d.Helper()
+	if err != nil {
+		d.Fatal(err)
+	}
+}
+
+func (d database) rows(sql string) [][]string {
+	d.Helper()
+	rows, err := server.Query(d.Context(), d.name, sql)
+	d.must(err)
+	return rows
+}
+
+func (d database) expect(sql, want string) {
+	d.Helper()
+	if got := fmt.Sprint(d.rows(sql)); got != "["+want+"]" {
+		d.Errorf("%s\n got %s\nwant [%s]", sql, got, want)
+	}
+}
+
+func expectError(t *testing.T, err error, part string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), part) {
+		t.Errorf("got the error %v, want one with %q", err, part)
+	}
+}
+
+// properties parses NAME=VALUE pairs that white space separates.
+func properties(text string) map[string]string {
+	values := map[string]string{}
+	for pair := range strings.FieldsSeq(text) {
+		name, value, _ := strings.Cut(pair, "=")
+		values[name] = value
+	}
+	return values
+}
+
+const (
+	replicate   = "insert.mode=upsert primary.key.mode=record_key delete.enabled=true "
+	withSchemas = "key.converter.schemas.enable=true value.converter.schemas.enable=true "
+)
+
+// running is a sink that is assigned t-0, with JSON converters.
+type running struct {
+	database
+	sink     *sink
+	pipeline *pipeline.Pipeline
+	next     int64
+	rejected []string
+}
+
+var partition = connect.TopicPartition{Topic: "t"}
+
+func (d database) open(settings string) *running { return d.openAt(settings, 1, connect.NoOffset) }
+
+func (d database) openAt(settings string, topicID byte, groupOffset int64) *running {
+	d.Helper()
+	values := properties(`name=test connector.class=postgres-sink topics=t
+		key.converter=org.apache.kafka.connect.json.JsonConverter key.converter.schemas.enable=false
+		value.converter=org.apache.kafka.connect.json.JsonConverter value.converter.schemas.enable=false
+		value.converter.replace.null.with.default=false connection.url=` + server.URL(d.name))
+	maps.Copy(values, properties(settings))
+	spec, err := pipeline.Parse(Plugin(), values, nil)
+	d.must(err)
+	task, err := connect.Plugin{}.NewTask(spec.Name, nil)
+	d.must(err)
+	task.Config = spec.Config
+	opened, err := open(d.Context(), task)
+	d.must(err)
+	d.Cleanup(func() { opened.Close() })
+	r := &running{database: d, sink: opened.(*sink), pipeline: spec.New()}
+	task.Reject = func(record connect.SinkRecord, cause error) error {
+		err := fmt.Errorf("%s: %w", record.Origin, cause)
+		if r.rejected = append(r.rejected, err.Error()); spec.Errors.Tolerate {
+			return nil
+		}
+		return err
+	}
+	at := []connect.SinkOffset{
+		{TopicPartition: partition, TopicID: [16]byte{topicID}, Offset: groupOffset}}
+	d.must(r.sink.Resume(d.Context(), at))
+	r.next = max(at[0].Offset, 0)
+	return r
+}
+
+// message is a record in JSON. An empty key or value is null, and topic replaces "t".
+type message struct{ topic, key, value, header, headerValue string }
+
+func (r *running) try(messages ...message) error {
+	r.Helper()
+	records := make([]connect.SinkRecord, len(messages))
+	for i, m := range messages {
+		records[i].Origin = connect.Origin{TopicPartition: partition, Offset: r.next,
+			Key: append([]byte(nil), m.key...), Value: append([]byte(nil), m.value...),
+			Headers: []connect.Header{{Key: m.header, Value: []byte(m.headerValue)}}}
+		r.next++
+		_, err := r.pipeline.Decode(&records[i])
+		r.must(err)
+		if m.topic != "" {
+			records[i].Topic = m.topic
+		}
+	}
+	return r.sink.Write(r.Context(), records)
+}
+
+func (r *running) write(messages ...message) {
+	r.Helper()
+	r.must(r.try(messages...))
+}
+
+func flat(id int, value string) message {
+	return message{key: fmt.Sprintf(`{"id":%d}`, id), value: value}
+}
+
+func event(op string, id int, after string) message {
+	return flat(id, fmt.Sprintf(
+		`{"op":%q,"after":%s,"source":{"schema":"shop","table":"t","lsn":1}}`, op, after))
+}

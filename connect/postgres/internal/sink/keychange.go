@@ -1,0 +1,171 @@
+package sink
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/connect/postgres/internal/connection"
+	"odradek/connect/postgres/internal/sink/sqlvalue"
+)
+
+// A key change is a delete event and a create event, and the create lacks unchanged TOAST values.
+// The two can be in different transactions and tasks, so the delete saves the old row in a table,
+// from which the create takes it. If the create comes first, the saved row is left to expire.
+const (
+	newKeyHeader, oldKeyHeader = "__debezium.newkey", "__debezium.oldkey"
+
+	keyChangesTable  = "odradek_connect_key_changes"
+	createKeyChanges = "CREATE TABLE IF NOT EXISTS " + keyChangesTable + " (id text PRIMARY KEY, " +
+		"old_row json NOT NULL, saved timestamptz NOT NULL DEFAULT now(), UNIQUE (saved, id))"
+	expireKeyChanges = "DELETE FROM " + keyChangesTable + " WHERE saved < now() - interval '30 days'"
+)
+
+// textColumn stands for the id column of keyChangesTable.
+var textColumn = &column{name: "id", oid: 25, Type: sqlvalue.Type{Name: "text"}}
+
+// keyChangeSQL returns a statement whose parameters are the old key and the ID of the key change.
+func (s statement) keyChangeSQL(where string) string {
+	var columns []string
+	for _, c := range s.table.columns {
+		if c.toastable {
+			columns = append(columns, connection.Quote(c.name)+"::text")
+		}
+	}
+	id := fmt.Sprint("$", len(s.key)+1)
+	saved := " FROM " + keyChangesTable + " WHERE id = " + id
+	current := fmt.Sprintf("to_json(r.*) FROM (SELECT %s FROM %s%s LIMIT 1) r",
+		strings.Join(columns, ", "), s.table.name, where)
+	switch s.action {
+	case saveRow:
+		return "INSERT INTO " + keyChangesTable + " SELECT " + id + ", " + current +
+			" ON CONFLICT (id) DO UPDATE SET old_row = excluded.old_row, saved = now()"
+	case loadRow:
+		return "SELECT (SELECT old_row" + saved + "), (SELECT " + current + ")"
+	default:
+		return "DELETE" + saved
+	}
+}
+
+// followKeyChange carries TOAST values to the new key, if the record is half of a key change.
+func (w *writer) followKeyChange(ctx context.Context, t *table, r *connect.SinkRecord) error {
+	c := &w.change
+	s, header := statement{action: releaseRow, table: t, key: c.key}, oldKeyHeader
+	if c.action == deleteRow {
+		s.action, header = saveRow, newKeyHeader
+	}
+	i := slices.IndexFunc(r.Headers, func(h connect.Header) bool { return h.Key == header })
+	if i < 0 || w.keyMode != "record_key" || c.action == truncateTable ||
+		!slices.ContainsFunc(t.columns, func(c *column) bool { return c.toastable }) {
+		return nil
+	}
+	if s.action == releaseRow {
+		s.key = parseOldKey(r.Headers[i].Value, c.key)
+		if s.key == nil && slices.ContainsFunc(c.values, w.unavailable) {
+			return badRecord("the header %s is not a JSON object with the key's fields, so unchanged "+
+				"TOAST values cannot be found; set REPLICA IDENTITY FULL on the source table", header)
+		} else if s.key == nil {
+			return nil
+		}
+		c.addOmitted(t)
+	}
+	if err := w.encode(s); err != nil {
+		return err
+	}
+	lsn, _ := c.source.Field("lsn")
+	id := sha256.Sum256(fmt.Appendf(nil, "%q %s %q %v",
+		w.task.Connector, t.name, w.parameters, lsn.Data))
+	s.values = []cell{{Value: data.Value{Data: fmt.Sprintf("%x", id)}, column: textColumn}}
+	if slices.ContainsFunc(c.values, w.unavailable) {
+		if err := w.restore(ctx, statement{loadRow, t, s.key, s.values}, r); err != nil {
+			return err
+		}
+	}
+	return w.queue(ctx, s, r)
+}
+
+// restore replaces the placeholders of the current change with the values of the old row.
+func (w *writer) restore(ctx context.Context, load statement, r *connect.SinkRecord) error {
+	if err := w.send(ctx); err != nil {
+		return err
+	}
+	name, err := w.prepare(ctx, load)
+	if err != nil {
+		return err
+	}
+	result := w.conn.ExecPrepared(ctx, name, w.parameters, nil, nil).Read()
+	if result.Err != nil {
+		return result.Err
+	}
+	text := result.Rows[0][0]
+	if text == nil {
+		if text = result.Rows[0][1]; text == nil {
+			return nil // patchRow reports it
+		}
+		if w.deletes {
+			w.warn("a key change arrived before its delete event, so its TOAST values may be stale",
+				load.table, r)
+		}
+	}
+	var old map[string]any
+	if err := json.Unmarshal(text, &old); err != nil {
+		return fmt.Errorf("read %s: %w", keyChangesTable, err)
+	}
+	for i, v := range w.change.values {
+		if value, ok := old[v.column.name]; ok && w.unavailable(v) {
+			w.change.values[i] = cell{Value: data.Value{Data: value}, column: v.column, literal: true}
+		}
+	}
+	return nil
+}
+
+// parseOldKey returns the fields of key with the values in a header, or nil if it is invalid.
+func parseOldKey(header []byte, key []cell) []cell {
+	var fields map[string]any
+	decoder := json.NewDecoder(bytes.NewReader(header))
+	decoder.UseNumber()
+	if decoder.Decode(&fields) != nil {
+		return nil
+	}
+	if payload, ok := fields["payload"].(map[string]any); ok && fields["schema"] != nil {
+		fields = payload
+	}
+	old := slices.Clone(key)
+	for i := range old {
+		if old[i].Data = fromJSON(fields[old[i].name], old[i].Data); old[i].Data == nil {
+			return nil
+		}
+	}
+	return old
+}
+
+// fromJSON converts a decoded JSON value to the data model. like is another value of its field.
+func fromJSON(value, like any) any {
+	switch v := value.(type) {
+	case json.Number:
+		if n, err := v.Int64(); err == nil {
+			return n
+		}
+		return data.Number(v)
+	case string:
+		if _, binary := like.([]byte); binary {
+			if decoded, err := base64.StdEncoding.DecodeString(v); err == nil {
+				return decoded
+			}
+		}
+		return v
+	case bool:
+		return v
+	case map[string]any: // a VariableScaleDecimal
+		return data.Map{{Key: "scale", Value: fromJSON(v["scale"], nil)},
+			{Key: "value", Value: fromJSON(v["value"], nil)}}
+	}
+	return nil
+}

@@ -1,0 +1,45 @@
+package sink
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestInvalidSettings(t *testing.T) {
+	const valid = "connection.user=u connection.url=jdbc:postgresql://db.invalid/shop?password=secret"
+	if _, err := Plugin().Configure(properties(valid + "&ssl=true&currentSchema=a")); err != nil {
+		t.Fatal(err)
+	}
+	for suffix, want := range map[string]string{
+		"&passfile=x":                          "unsupported parameter;",
+		"&sslmode=maybe":                       "sslmode must be one of",
+		"%zz":                                  "percent-encoded",
+		" connection.url=jdbc:mysql://secret":  "expected jdbc:postgresql",
+		" connection.url=postgres:///shop":     "Unix sockets are not supported",
+		" connection.user=":                    "a user name",
+		" insert.mode=upsert":                  "insert.mode: upsert and update need a key",
+		" delete.enabled=true":                 "requires primary.key.mode=record_key",
+		" pk.mode=kafka pk.fields=a":           "pk.fields: must name three",
+		" pk.mode=kafka primary.key.mode=none": "pk.mode: contradicts primary.key.mode",
+		" table.name.format=${key}":            "table.name.format: the supported variables",
+		" collection.name.format=a.b.c":        "expected TABLE or SCHEMA.TABLE",
+		" batch.size=0":                        "batch.size: must be from 1",
+		" db.timezone=CET":                     "db.timezone: unsupported value",
+	} {
+		_, err := Plugin().Configure(properties(valid + suffix))
+		if expectError(t, err, want); err != nil && strings.Contains(err.Error(), "secret") {
+			t.Errorf("the error reveals the password: %v", err)
+		}
+	}
+}
+
+func FuzzNameFormat(f *testing.F) {
+	f.Add("${source.schema}.copy_${topic}$")
+	f.Fuzz(func(t *testing.T, text string) {
+		format, err := parseNameFormat(text)
+		joined := strings.Join(format.schema, "") + "." + strings.Join(format.table, "")
+		if err == nil && strings.TrimPrefix(joined, ".") != text {
+			t.Errorf("parsed as %q", joined)
+		}
+	})
+}

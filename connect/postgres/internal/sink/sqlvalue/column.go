@@ -1,0 +1,115 @@
+package sqlvalue
+
+import (
+	"fmt"
+	"strconv"
+
+	"odradek/connect/data"
+)
+
+const (
+	debeziumTime, debeziumData = "io.debezium.time.", "io.debezium.data."
+	// bitsMax bounds the padding of a bit string that a record's schema can cause.
+	bitsMax = 1 << 16
+)
+
+// Type is the type of a column, without domains.
+type Type struct {
+	// Name is the pg_type.typname of the column or, with Array, of its elements.
+	Name string
+	// Modifier is the pg_attribute.atttypmod, which is -1 if there is none.
+	Modifier int
+	Array    bool
+}
+
+// logicalType is the column type for a schema name and, for integers, the ticks in a second.
+type logicalType struct {
+	name      string
+	perSecond int64
+}
+
+var logicalTypes = map[string]logicalType{
+	data.DecimalName:                      {name: "numeric"},
+	data.DateName:                         {name: "date"},
+	data.TimeName:                         {"time", 1e3},
+	data.TimestampName:                    {"timestamp", 1e3},
+	debeziumTime + "Date":                 {name: "date"},
+	debeziumTime + "IsoDate":              {name: "date"},
+	debeziumTime + "Time":                 {"time", 1e3},
+	debeziumTime + "MicroTime":            {"time", 1e6},
+	debeziumTime + "NanoTime":             {"time", 1e9},
+	debeziumTime + "IsoTime":              {name: "time"},
+	debeziumTime + "ZonedTime":            {name: "timetz"},
+	debeziumTime + "Timestamp":            {"timestamp", 1e3},
+	debeziumTime + "MicroTimestamp":       {"timestamp", 1e6},
+	debeziumTime + "NanoTimestamp":        {"timestamp", 1e9},
+	debeziumTime + "IsoTimestamp":         {name: "timestamp"},
+	debeziumTime + "ZonedTimestamp":       {name: "timestamptz"},
+	debeziumTime + "MicroDuration":        {"interval", 1e6},
+	debeziumTime + "NanoDuration":         {"interval", 1e9},
+	debeziumTime + "Interval":             {name: "interval"},
+	debeziumData + "VariableScaleDecimal": {name: "numeric"},
+	debeziumData + "Json":                 {name: "json"},
+	debeziumData + "Xml":                  {name: "xml"},
+	debeziumData + "Uuid":                 {name: "uuid"},
+	debeziumData + "Bits":                 {name: "varbit"},
+	debeziumData + "geometry.Point":       {name: "point"},
+}
+
+var physicalTypes = map[data.Type]string{
+	data.TypeInt8: "int2", data.TypeInt16: "int2", data.TypeInt32: "int4", data.TypeInt64: "int8",
+	data.TypeFloat32: "float4", data.TypeFloat64: "float8", data.TypeBoolean: "bool",
+	data.TypeString: "text", data.TypeBytes: "bytea",
+	data.TypeArray: "jsonb", data.TypeMap: "jsonb", data.TypeStruct: "jsonb",
+}
+
+func logicalTypeOf(s *data.Schema) logicalType {
+	if s == nil || s.Name == "" {
+		return logicalType{}
+	}
+	return logicalTypes[s.Name]
+}
+
+// TypeFor returns the type of a new column for a value.
+func TypeFor(v data.Value) Type {
+	t, s := Type{Modifier: -1}, v.Schema
+	if s == nil {
+		t.Name = "numeric" // the next number may have a fraction
+		if physical := data.TypeOf(v.Data); physical >= data.TypeBoolean {
+			t.Name = physicalTypes[physical]
+		}
+		return t
+	}
+	if t.Name = logicalTypeOf(s).name; t.Name == "" {
+		t.Name = physicalTypes[s.Type]
+	}
+	if n, _ := strconv.Atoi(s.Parameter("length")); t.Name == "varbit" && n > 0 && n <= bitsMax {
+		t.Name, t.Modifier = "bit", n
+	}
+	if s.Type == data.TypeArray {
+		if element := TypeFor(data.Value{Schema: s.Value}); !element.Array && element.Name != "jsonb" {
+			return Type{element.Name, element.Modifier, true}
+		}
+	}
+	return t
+}
+
+// SQL returns the declaration of a type from TypeFor.
+func (t Type) SQL() string {
+	sql := t.Name
+	if t.Modifier >= 0 {
+		sql += fmt.Sprintf("(%d)", t.Modifier)
+	}
+	if t.Array {
+		sql += "[]"
+	}
+	return sql
+}
+
+// scale returns the number of decimal places, if the type fixes it.
+func (t Type) scale() (int, bool) {
+	if t.Name == "money" {
+		return 2, true
+	}
+	return ((t.Modifier-4)&0x7ff ^ 0x400) - 0x400, t.Modifier >= 4 // 11 bits with a sign
+}

@@ -1,0 +1,228 @@
+package sqlvalue
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/big"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/connect/data"
+)
+
+// decimalBytesMax covers the 147,455 digits of PostgreSQL's numeric, and bounds the conversion.
+const decimalBytesMax = 64 << 10
+
+// Encoder converts values to text.
+type Encoder struct {
+	// Base64Decimals reads a schemaless string for a numeric column as an unscaled integer in base64.
+	// This cannot be detected: "1234" is valid in both formats.
+	Base64Decimals bool
+}
+
+// Append appends a value other than null as input for a column.
+func (e Encoder) Append(dst []byte, v data.Value, t Type) ([]byte, error) {
+	if n, ok := integer(v.Data); ok {
+		return appendInteger(dst, n, v.Schema, t), nil
+	}
+	switch d := v.Data.(type) {
+	case string:
+		return e.appendString(dst, d, v.Schema, t)
+	case []byte:
+		return appendBytes(dst, d, v.Schema, t)
+	case bool:
+		if t.Name != "bit" && t.Name != "varbit" {
+			return strconv.AppendBool(dst, d), nil
+		} else if d {
+			return append(dst, '1'), nil
+		}
+		return append(dst, '0'), nil
+	case data.Number:
+		return append(dst, d...), nil
+	case float32:
+		return strconv.AppendFloat(dst, float64(d), 'f', -1, 32), nil
+	case float64:
+		return strconv.AppendFloat(dst, d, 'f', -1, 64), nil
+	case []any:
+		if t.Array {
+			return e.appendArray(dst, d, v.Schema, t)
+		}
+	case data.Map, *data.Struct:
+		return appendObject(dst, v, t)
+	}
+	return data.AppendJSON(dst, v)
+}
+
+func integer(v any) (int64, bool) {
+	switch n := v.(type) {
+	case int8:
+		return int64(n), true
+	case int16:
+		return int64(n), true
+	case int32:
+		return int64(n), true
+	case int64:
+		return n, true
+	}
+	return 0, false
+}
+
+func (e Encoder) appendString(dst []byte, v string, s *data.Schema, t Type) ([]byte, error) {
+	binary := false
+	switch t.Name {
+	case "date", "timestamp", "timestamptz":
+		return appendISO(dst, v), nil
+	case "hstore":
+		var object map[string]any
+		if json.Unmarshal([]byte(v), &object) == nil {
+			var entries data.Map
+			for key, value := range object {
+				entries = append(entries, data.Entry{Key: key, Value: value})
+			}
+			return appendHstore(dst, entries)
+		}
+	case "bytea":
+		if s != nil && !strings.HasPrefix(v, `\x`) {
+			return nil, errors.New("a string is ambiguous for bytea; " +
+				"use a text column, or binary.handling.mode=bytes in the source")
+		}
+		binary = !strings.HasPrefix(v, `\x`)
+	case "bit", "varbit":
+		binary = strings.Trim(v, "01") != "" || t.Name == "bit" && len(v) != t.Modifier
+	case "numeric", "money":
+		binary = e.Base64Decimals
+		if s != nil || !binary {
+			v = cmp.Or(infiniteDecimals[v], v)
+		}
+	}
+	if !binary || s != nil {
+		return append(dst, v...), nil
+	}
+	decoded, err := base64.StdEncoding.DecodeString(v)
+	if err != nil {
+		return nil, fmt.Errorf("a schemaless string for %s must be base64: %w", t.Name, err)
+	}
+	return appendBytes(dst, decoded, nil, t)
+}
+
+// infiniteDecimals translates the spelling of decimal.handling.mode=string.
+var infiniteDecimals = map[string]string{
+	"POSITIVE_INFINITY": "Infinity", "NEGATIVE_INFINITY": "-Infinity"}
+
+func appendBytes(dst, v []byte, s *data.Schema, t Type) ([]byte, error) {
+	if scale, ok := s.Scale(); ok {
+		return appendDecimal(dst, v, scale)
+	}
+	switch t.Name {
+	case "bytea":
+		return hex.AppendEncode(append(dst, `\x`...), v), nil
+	case "numeric", "money":
+		if scale, ok := t.scale(); ok {
+			return appendDecimal(dst, v, scale)
+		}
+		return nil, errors.New("the decimal's scale is unknown; give the column the source's scale")
+	case "bit", "varbit":
+		bigEndian := slices.Clone(v)
+		slices.Reverse(bigEndian)
+		bits := strings.TrimLeft(new(big.Int).SetBytes(bigEndian).Text(2), "0")
+		if t.Name == "bit" {
+			dst = append(dst, strings.Repeat("0", max(0, t.Modifier-len(bits)))...)
+		}
+		return append(dst, bits...), nil
+	}
+	return append(dst, v...), nil // include.unknown.datatypes sends a value's text as bytes
+}
+
+func appendDecimal(dst, unscaled []byte, scale int) ([]byte, error) {
+	if len(unscaled) > decimalBytesMax {
+		return nil, errors.New("the decimal has more digits than numeric can store")
+	}
+	return data.AppendDecimal(dst, unscaled, scale), nil
+}
+
+func appendObject(dst []byte, v data.Value, t Type) (_ []byte, err error) {
+	field := func(name string) any {
+		f, _ := v.Field(name)
+		return f.Data
+	}
+	switch cmp.Or(logicalTypeOf(v.Schema).name, t.Name) {
+	case "numeric":
+		scale, hasScale := integer(field("scale"))
+		unscaled, _ := field("value").([]byte)
+		if text, ok := field("value").(string); ok {
+			unscaled, err = base64.StdEncoding.DecodeString(text)
+		}
+		if !hasScale || len(unscaled) == 0 || err != nil {
+			return nil, errors.New("an object for numeric needs an integer scale and a base64 value")
+		}
+		return appendDecimal(dst, unscaled, int(scale))
+	case "point":
+		return fmt.Appendf(dst, "(%v,%v)", field("x"), field("y")), nil
+	case "hstore":
+		if entries, ok := v.Data.(data.Map); ok {
+			return appendHstore(dst, entries)
+		}
+	}
+	return data.AppendJSON(dst, v)
+}
+
+func appendHstore(dst []byte, entries data.Map) ([]byte, error) {
+	for i, entry := range entries {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(appendQuoted(dst, fmt.Sprint(entry.Key)), "=>"...)
+		switch value := entry.Value.(type) {
+		case nil:
+			dst = append(dst, "NULL"...)
+		case string:
+			dst = appendQuoted(dst, value)
+		default:
+			return nil, errors.New("the values of an hstore must be strings or null")
+		}
+	}
+	return dst, nil
+}
+
+func (e Encoder) appendArray(dst []byte, v []any, s *data.Schema, t Type) (_ []byte, err error) {
+	if s != nil {
+		s = s.Value
+	}
+	var text []byte
+	dst = append(dst, '{')
+	for i, element := range v {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		switch d := element.(type) {
+		case nil:
+			dst = append(dst, "NULL"...)
+		case []any:
+			dst, err = e.appendArray(dst, d, s, t)
+		default:
+			text, err = e.Append(text[:0], data.Value{Schema: s, Data: d}, t)
+			dst = appendQuoted(dst, text)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return append(dst, '}'), nil
+}
+
+// appendQuoted appends an element of an array or an hstore.
+func appendQuoted[T string | []byte](dst []byte, text T) []byte {
+	dst = append(dst, '"')
+	for i := range len(text) {
+		if text[i] == '"' || text[i] == '\\' {
+			dst = append(dst, '\\')
+		}
+		dst = append(dst, text[i])
+	}
+	return append(dst, '"')
+}

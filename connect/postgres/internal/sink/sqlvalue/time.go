@@ -1,0 +1,87 @@
+package sqlvalue
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"odradek/connect/data"
+)
+
+// Debezium's values for infinity. Timestamps in any unit are at or beyond these.
+const (
+	timestampInfinity, timestampMinusInfinity = 9223372036825200000, -9223372036832400000
+	dateInfinity, dateMinusInfinity           = 2146033979, -2147472691
+	// yearMax is the last year of PostgreSQL's date. ISO strings for infinity are far beyond it.
+	yearMax = 5874897
+)
+
+// appendInteger appends a number, or a time if the column has a temporal type.
+func appendInteger(dst []byte, n int64, s *data.Schema, t Type) []byte {
+	perSecond := int64(1e6)
+	switch t.Name {
+	case "int2", "int4", "int8", "numeric":
+		return strconv.AppendInt(dst, n, 10)
+	case "time", "timestamp", "timestamptz":
+		if t.Modifier >= 0 && t.Modifier <= 3 {
+			perSecond = 1e3
+		}
+	}
+	logical := logicalTypeOf(s)
+	perSecond = cmp.Or(logical.perSecond, perSecond)
+	seconds, nanos := n/perSecond, n%perSecond*(1e9/perSecond)
+	switch cmp.Or(logical.name, t.Name) {
+	case "date":
+		if n == dateInfinity || n == dateMinusInfinity {
+			return appendInfinity(dst, n == dateInfinity)
+		}
+		days := max(min(n, 1<<31), -1<<31) // still out of range for the server, but cannot overflow
+		return appendTime(dst, time.Unix(days*86400, 0), "-01-02")
+	case "timestamp", "timestamptz":
+		if n >= timestampInfinity || n <= timestampMinusInfinity {
+			return appendInfinity(dst, n > 0)
+		}
+		return appendTime(dst, time.Unix(seconds, nanos), "-01-02 15:04:05.999999999")
+	case "time", "timetz", "interval":
+		if n < 0 {
+			dst, seconds, nanos = append(dst, '-'), -seconds, -nanos
+		}
+		return fmt.Appendf(dst, "%02d:%02d:%02d.%09d", seconds/3600, seconds/60%60, seconds%60, nanos)
+	}
+	return strconv.AppendInt(dst, n, 10)
+}
+
+func appendInfinity(dst []byte, positive bool) []byte {
+	if !positive {
+		dst = append(dst, '-')
+	}
+	return append(dst, "infinity"...)
+}
+
+// appendTime appends the year and then the rest of t in a layout. ISO year 0 is 1 BC.
+func appendTime(dst []byte, t time.Time, layout string) []byte {
+	if t = t.UTC(); t.Year() > 0 {
+		return t.AppendFormat(t.AppendFormat(dst, "2006"), layout)
+	}
+	return fmt.Appendf(dst, "%04d%s BC", 1-t.Year(), t.Format(layout))
+}
+
+// appendISO rewrites the ISO 8601 years that PostgreSQL rejects: zero, and those with a sign.
+func appendISO(dst []byte, v string) []byte {
+	if v == "" || v[0] != '+' && v[0] != '-' && !strings.HasPrefix(v, "0000-") {
+		return append(dst, v...)
+	}
+	end := 1 + strings.IndexByte(v[1:], '-')
+	year, err := strconv.Atoi(v[:end])
+	switch {
+	case err != nil:
+		return append(dst, v...)
+	case year > yearMax || year < -yearMax:
+		return appendInfinity(dst, year > 0)
+	case year > 0:
+		return append(dst, v[1:]...)
+	}
+	return fmt.Appendf(dst, "%04d%s BC", 1-year, v[end:])
+}

@@ -1,0 +1,128 @@
+package column
+
+import (
+	"encoding/asn1"
+	"math/big"
+	"reflect"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"odradek/connect/data"
+	"odradek/connect/postgres/internal/source/catalog"
+)
+
+func base(name string, modifier int32) catalog.Type {
+	return catalog.Type{Name: name, Kind: catalog.Base, Modifier: modifier}
+}
+
+func format(t *testing.T, c Codec, value any) string {
+	c.Schema.Optional = true
+	text, err := data.AppendJSON(nil, data.Value{Schema: &c.Schema, Data: value})
+	if err != nil {
+		t.Fatalf("%#v does not match %+v: %v", value, c.Schema, err)
+	}
+	return string(text)
+}
+
+// TestDecode has the edge cases that the recordings of Debezium lack.
+func TestDecode(t *testing.T) {
+	for _, c := range []struct {
+		dataType   catalog.Type
+		text, want string
+	}{
+		{base("numeric", 3<<16|-2&0x7ff+4), "12300", "123E+2"},
+		{base("money", -1), "-$92,233,720,368,547,758.08", "-9223372036854775808"},
+		{base("timestamp", -1), "294276-12-31 23:59:59", "9223372036854775807"},
+		{base("timetz", -1), "23:00:00-01:02:03", `"00:02:03Z"`},
+		{base("interval", -1), "PT-0.000001S", "-1"},
+		{base("interval", -1), "P178000000Y", errIntervalRange.Error()},
+		{base("int2", -1), "32768", errSyntax.Error()},
+	} {
+		codec, _ := Modes{}.Codec(c.dataType)
+		value, err := codec.Decode(c.text)
+		got := format(t, codec, value)
+		if err != nil {
+			got = err.Error()
+		}
+		if got != c.want {
+			t.Errorf("%s %s: got %s, want %s", c.dataType.Name, c.text, got, c.want)
+		}
+	}
+}
+
+func TestDefault(t *testing.T) {
+	for _, c := range [][3]string{
+		{"text", `'it''s'::character varying`, `"it's"`},
+		{"text", `('a'::text || 'b'::text)`, "null"},
+		{"text", `NULL::character varying`, "null"},
+		{"text", "", "null"},
+		{"int4", `'-7'::integer`, "-7"},
+		{"int4", "1.5", "null"},
+		{"float8", "(2)::double precision", "2.0"},
+		{"bool", "true", "true"},
+		{"date", "CURRENT_DATE", "0"},
+		{"uuid", "public.uuid_generate_v4()", `"00000000-0000-0000-0000-000000000000"`},
+	} {
+		codec, _ := Modes{}.Codec(base(c[0], -1))
+		if got := format(t, codec, codec.Default(c[1])); got != c[2] {
+			t.Errorf("%s DEFAULT %s: got %s, want %s", c[0], c[1], got, c[2])
+		}
+	}
+}
+
+func TestZonedTimestampAgreesWithPackageTime(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		instant := time.UnixMicro(rapid.Int64Range(-6e16, 25e16).Draw(t, "microseconds")).UTC()
+		zone := time.FixedZone("", 3600*rapid.IntRange(-1, 1).Draw(t, "zone"))
+		got, err := zonedTimestamp(-1).Decode(instant.In(zone).Format("2006-01-02 15:04:05.999999-07"))
+		if want := instant.Format("2006-01-02T15:04:05.000000Z"); got != want {
+			t.Fatalf("got %v, %v, want %s", got, err, want)
+		}
+	})
+}
+
+// FuzzDecode checks that every codec fails or returns a value of its schema.
+func FuzzDecode(f *testing.F) {
+	var codecs []Codec
+	for _, modes := range []Modes{
+		{Placeholder: "p", Time: "adaptive"},
+		{Placeholder: "p", Time: "connect", Decimal: "double", Hstore: "map"},
+		{Placeholder: "p", Time: "isostring", Decimal: "string", Interval: "string", Binary: "hex"},
+	} {
+		for _, name := range []string{"bool", "int4", "float4", "numeric", "money", "uuid", "bytea",
+			"varbit", "point", "hstore", "date", "time", "timetz", "timestamp", "timestamptz", "interval"} {
+			scalar, _ := modes.Codec(base(name, -1))
+			codecs = append(codecs, scalar, modes.array(scalar))
+		}
+	}
+	for _, seed := range []string{"", "-1.50", `{"a\`, `{1,NULL}`, `"k"=>NULL`, "P-1MT1.5S", `\x0`,
+		"2024-02-29 12:34:56.78+00", "0044-03-15 BC", "(1,2)", "$1.00", "NaN"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		for _, c := range codecs {
+			decoded, _ := c.Decode(text)
+			for _, value := range []any{decoded, c.Default(text), c.Zero, c.Unavailable} {
+				format(t, c, value)
+			}
+		}
+	})
+}
+
+func TestDecimalsAreExactAndMinimal(t *testing.T) {
+	codec := Modes{}.decimal(0)
+	for shift := range uint(80) {
+		for _, base := range []int64{-1, 1, 125} {
+			for delta := range int64(3) {
+				n := new(big.Int).Lsh(big.NewInt(base), shift)
+				n.Add(n, big.NewInt(delta-1))
+				want, _ := asn1.Marshal(n) // a tag, a length, and the shortest two's complement
+				if got, err := codec.Decode(n.String()); !reflect.DeepEqual(got, want[2:]) {
+					t.Errorf("%s: got %x, %v, want %x", n, got, err, want[2:])
+				}
+			}
+		}
+	}
+}

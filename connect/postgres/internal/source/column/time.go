@@ -1,0 +1,164 @@
+package column
+
+import (
+	"math"
+	"strings"
+	"time"
+
+	"odradek/connect/data"
+)
+
+const (
+	timePackage = "io.debezium.time."
+	epoch       = "1970-01-01"
+	midnight    = "00:00:00"
+	clockLayout = "15:04:05.999999Z"
+	daySeconds  = 24 * 60 * 60
+)
+
+// Debezium's stand-ins for infinity.
+var (
+	minDate      = time.Unix(-2147472691*daySeconds, 0).UTC()
+	maxDate      = time.Unix(2146033979*daySeconds, 0).UTC()
+	minTimestamp = time.UnixMilli(-9223372036832400000).UTC()
+	maxTimestamp = time.UnixMilli(9223372036825200000).UTC()
+)
+
+// temporal returns a codec that parses a time and then converts it.
+func temporal[T int32 | int64 | string](
+	name, zero string, parse func(string) (time.Time, error), convert func(time.Time) T,
+) Codec {
+	return newCodec(data.TypeOf(*new(T)), name, zero, func(text string) (any, error) {
+		t, err := parse(text)
+		return checked(convert(t), err)
+	})
+}
+
+func (m Modes) date() Codec {
+	name := timePackage + "Date"
+	switch m.Time {
+	case "isostring":
+		return temporal(timePackage+"IsoDate", epoch, parseDate, formatter("2006-01-02Z"))
+	case "connect":
+		name = data.DateName
+	}
+	return temporal(name, epoch, parseDate,
+		func(t time.Time) int32 { return int32(t.Unix() / daySeconds) })
+}
+
+func (m Modes) clock(precision int) Codec {
+	milliseconds := func(t time.Time) int32 { return int32(t.UnixMilli()) }
+	switch {
+	case m.Time == "isostring":
+		return temporal(timePackage+"IsoTime", midnight, parseClock, formatter(clockLayout))
+	case m.Time == "connect":
+		return temporal(data.TimeName, midnight, parseClock, milliseconds)
+	case m.Time == "adaptive" && 0 <= precision && precision <= 3:
+		return temporal(timePackage+"Time", midnight, parseClock, milliseconds)
+	}
+	return temporal(timePackage+"MicroTime", midnight, parseClock, time.Time.UnixMicro)
+}
+
+func zonedClock() Codec {
+	return temporal(timePackage+"ZonedTime", midnight, parseClock, formatter(clockLayout))
+}
+
+func (m Modes) timestamp(precision int) Codec {
+	switch {
+	case m.Time == "isostring":
+		format := formatter("2006-01-02T" + clockLayout)
+		return temporal(timePackage+"IsoTimestamp", epoch, parseTimestamp, format)
+	case m.Time == "connect":
+		return temporal(data.TimestampName, epoch, parseTimestamp, time.Time.UnixMilli)
+	case 0 <= precision && precision <= 3:
+		return temporal(timePackage+"Timestamp", epoch, parseTimestamp, time.Time.UnixMilli)
+	}
+	return temporal(timePackage+"MicroTimestamp", epoch, parseTimestamp, func(t time.Time) int64 {
+		switch {
+		case t.After(time.UnixMicro(math.MaxInt64)):
+			return math.MaxInt64
+		case t.Equal(minTimestamp):
+			return math.MinInt64
+		}
+		return t.UnixMicro()
+	})
+}
+
+func zonedTimestamp(precision int) Codec {
+	if precision < 0 || precision > 6 {
+		precision = 6
+	}
+	fraction := strings.TrimSuffix(".000000"[:precision+1], ".")
+	format := formatter("2006-01-02T15:04:05" + fraction + "Z")
+	c := temporal(timePackage+"ZonedTimestamp", epoch, parseTimestamp, func(t time.Time) string {
+		switch {
+		case t.Equal(maxTimestamp):
+			return "infinity"
+		case t.Equal(minTimestamp):
+			return "-infinity"
+		}
+		return format(t)
+	})
+	c.Zero = "1970-01-01T00:00:00Z"
+	decode := c.Decode
+	c.Decode = func(text string) (any, error) {
+		// Nearly every value is in UTC with a four-digit year, and only needs other punctuation.
+		const dateEnd = len(time.DateOnly)
+		local, utc := strings.CutSuffix(text, "+00")
+		present := len(local) - len(time.DateTime)
+		if !utc || present < 0 || present > len(fraction) || local[dateEnd] != ' ' {
+			return decode(text)
+		}
+		return local[:dateEnd] + "T" + local[dateEnd+1:] + fraction[present:] + "Z", nil
+	}
+	return c
+}
+
+// formatter follows ISO 8601, which requires a sign for years of more than four digits.
+func formatter(layout string) func(time.Time) string {
+	return func(t time.Time) string {
+		if t.Year() > 9999 {
+			return "+" + t.Format(layout)
+		}
+		return t.Format(layout)
+	}
+}
+
+func parseDate(text string) (time.Time, error) {
+	switch text {
+	case "infinity":
+		return maxDate, nil
+	case "-infinity":
+		return minDate, nil
+	}
+	return parseTimestamp(text)
+}
+
+// parseTimestamp parses a date with an optional time, zone and era. time.Parse supports neither
+// PostgreSQL's range of years nor the time 24:00.
+func parseTimestamp(text string) (time.Time, error) {
+	switch text {
+	case "infinity":
+		return maxTimestamp, nil
+	case "-infinity":
+		return minTimestamp, nil
+	}
+	text, bc := strings.CutSuffix(text, " BC")
+	s := scanner{rest: text}
+	year, month, day := s.number(), s.after('-'), s.after('-')
+	if bc {
+		year = 1 - year
+	}
+	t := time.Date(int(year), time.Month(month), int(day), 0, 0, 0, 0, time.UTC)
+	if s.skip(' ') {
+		t = t.Add(s.zonedClock())
+	}
+	return t, s.finish()
+}
+
+// parseClock returns a time of day as a time after the epoch.
+func parseClock(text string) (time.Time, error) {
+	s := scanner{rest: text}
+	t := time.Unix(0, int64(s.zonedClock())).UTC()
+	return t, s.finish()
+}

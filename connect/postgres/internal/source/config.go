@@ -1,0 +1,124 @@
+package source
+
+import (
+	"cmp"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/connect"
+	"odradek/connect/postgres/internal/connection"
+	"odradek/connect/postgres/internal/source/column"
+	"odradek/connect/postgres/internal/source/event"
+)
+
+const (
+	defaultHeartbeat   = 10 * time.Second
+	maxIdentifierBytes = 63
+)
+
+var slotName = regexp.MustCompile(`^[a-z0-9_]{1,63}$`)
+
+type config struct {
+	connection connection.Options
+	events     event.Options
+
+	slot, snapshotMode           string
+	publication, publicationMode string
+	explicitMode, viaRoot        bool
+
+	schemas, tables, columns, messages filter
+	keys                               []keyRule
+	includeUnknown                     bool
+
+	batchRecords              int
+	statusInterval, heartbeat time.Duration
+}
+
+// parser collects all problems of a configuration.
+type parser struct {
+	connect.Config
+	problems []error
+}
+
+func (p *parser) require(ok bool, name, message string) {
+	if !ok {
+		p.problems = append(p.problems, &connect.SettingError{Name: name, Message: message})
+	}
+}
+
+func parseConfig(values connect.Config) (config, error) {
+	p := &parser{Config: values}
+	c := config{
+		connection:      p.connection(),
+		events:          p.events(),
+		slot:            p.String("slot.name"),
+		snapshotMode:    p.String("snapshot.mode"),
+		publication:     p.String("publication.name"),
+		publicationMode: p.String("publication.autocreate.mode"),
+		explicitMode:    p.Has("publication.autocreate.mode"),
+		viaRoot:         p.Bool("publish.via.partition.root"),
+		schemas:         p.filter("schema"),
+		tables:          p.filter("table"),
+		columns:         p.filter("column"),
+		messages:        p.filter("message.prefix"),
+		keys:            p.keyRules(),
+		includeUnknown:  p.Bool("include.unknown.datatypes"),
+		batchRecords:    p.Int("max.batch.size"),
+		statusInterval:  p.Duration("status.update.interval.ms"),
+		heartbeat:       cmp.Or(p.Duration("heartbeat.interval.ms"), defaultHeartbeat),
+	}
+	p.require(slotName.MatchString(c.slot), "slot.name",
+		"must be 1 to 63 lower-case letters, digits and underscores")
+	p.require(c.publication != "" && len(c.publication) <= maxIdentifierBytes &&
+		!strings.Contains(c.publication, "\x00"), "publication.name", "must be 1 to 63 bytes of text")
+	p.require(c.batchRecords > 0, "max.batch.size", "must be positive")
+	p.require(c.statusInterval > 0, "status.update.interval.ms", "must be positive")
+	p.require(c.heartbeat > 0, "heartbeat.interval.ms", "must not be negative")
+	return c, errors.Join(append(p.problems, c.connection.Validate())...)
+}
+
+func (p *parser) connection() connection.Options {
+	return connection.Options{
+		Host:        p.String("database.hostname"),
+		Port:        p.Int("database.port"),
+		Database:    p.String("database.dbname"),
+		User:        p.String("database.user"),
+		Password:    p.String("database.password"),
+		SSLMode:     p.String("database.sslmode"),
+		SSLRootCert: p.String("database.sslrootcert"),
+		SSLCert:     p.String("database.sslcert"),
+		SSLKey:      p.String("database.sslkey"),
+	}
+}
+
+func (p *parser) events() event.Options {
+	skips := func(op string) bool { return slices.Contains(p.List("skipped.operations"), op) }
+	o := event.Options{
+		Prefix:         p.String("topic.prefix"),
+		Database:       p.String("database.dbname"),
+		Tombstones:     p.Bool("tombstones.on.delete"),
+		ContextHeaders: p.Bool("extended.headers.enabled"),
+		Skipped: event.Skipped{
+			Create: skips("c"), Update: skips("u"), Delete: skips("d"), Truncate: skips("t")},
+		Modes: column.Modes{
+			Decimal:     p.String("decimal.handling.mode"),
+			Time:        p.String("time.precision.mode"),
+			Interval:    p.String("interval.handling.mode"),
+			Binary:      p.String("binary.handling.mode"),
+			Hstore:      p.String("hstore.handling.mode"),
+			MoneyScale:  p.Int("money.fraction.digits"),
+			Placeholder: p.String("unavailable.value.placeholder"),
+		},
+	}
+	p.require(event.TopicName(o.Prefix) == o.Prefix, "topic.prefix",
+		"may contain only letters, digits, dots, hyphens and underscores")
+	p.require(!skips("none") || o.Skipped == event.Skipped{}, "skipped.operations",
+		"none cannot be combined with an operation")
+	p.require(o.Modes.MoneyScale >= 0, "money.fraction.digits", "must not be negative")
+	p.require(o.Modes.Placeholder != "" && !strings.HasPrefix(o.Modes.Placeholder, "hex:"),
+		"unavailable.value.placeholder", "must be non-empty text; hex: is not supported")
+	return o
+}

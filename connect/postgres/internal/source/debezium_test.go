@@ -1,0 +1,138 @@
+package source
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"os"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/connect/internal/convert"
+)
+
+type object = map[string]any
+
+// TestEventsEqualDebeziums replays the scripts of testdata/debezium; see README.md there.
+func TestEventsEqualDebeziums(t *testing.T) {
+	var cases map[string]map[string]string
+	if err := json.Unmarshal(recording(t, "cases.json"), &cases); err != nil {
+		t.Fatal(err)
+	}
+	for name, settings := range cases {
+		t.Run(name, func(t *testing.T) {
+			h := newHarness(t, string(recording(t, "setup.sql")))
+			maps.Copy(h.settings, settings)
+			h.open()
+			var got []object
+			converter, schemas := h.jsonConverter("true"), object{}
+			collect := func(r connect.Record) { got = append(got, h.event(r, converter, schemas)) }
+			h.drain(collect)
+			h.sql(string(recording(t, "changes.sql")))
+			h.drain(collect)
+			lines := bytes.Split(bytes.TrimSpace(recording(t, name+".jsonl")), []byte("\n"))
+			for i := range min(len(got), len(lines)) {
+				want := h.parse(lines[i])
+				applyKnownDifferences(want)
+				if diff := cmp.Diff(maskVolatile(want), maskVolatile(got[i])); diff != "" {
+					t.Errorf("line %d: -Debezium +got:\n%s", i+1, diff)
+				}
+			}
+			h.equal(len(got), len(lines))
+		})
+	}
+}
+
+func recording(t *testing.T, name string) []byte {
+	content, err := os.ReadFile("testdata/debezium/" + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return content
+}
+
+func (h *harness) jsonConverter(schemas string) convert.Converter {
+	class := convert.Classes[0]
+	h.equal(class.Name, convert.JSONClass)
+	config, err := connect.NewConfig(class.Settings, map[string]string{"schemas.enable": schemas})
+	h.check(err)
+	converter, err := class.New(config)
+	h.check(err)
+	return converter
+}
+
+func (h *harness) parse(text []byte) (o object) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	h.check(decoder.Decode(&o))
+	return o
+}
+
+// event returns a record in the format of Record.java, which omits a schema that repeats.
+func (h *harness) event(r connect.Record, converter convert.Converter, schemas object) object {
+	event := object{"topic": r.Topic}
+	for name, value := range map[string]data.Value{"key": r.Key, "value": r.Value} {
+		text, err := converter.Append([]byte{}, value)
+		if h.check(err); text == nil {
+			continue
+		}
+		parsed := h.parse(text)
+		event[name] = parsed["payload"]
+		if !reflect.DeepEqual(schemas[r.Topic+name], parsed["schema"]) {
+			schemas[r.Topic+name], event[name+" schema"] = parsed["schema"], parsed["schema"]
+		}
+	}
+	for _, header := range r.Headers {
+		if event[header.Key] = string(header.Value); strings.HasSuffix(header.Key, "key") {
+			event[header.Key] = h.parse(header.Value)
+		}
+	}
+	return event
+}
+
+// maskVolatile keeps only the JSON type of each value that differs between runs.
+func maskVolatile(event object) object {
+	mask := func(parent any, names ...string) object {
+		o, _ := parent.(object)
+		for _, name := range names {
+			if o[name] != nil {
+				o[name] = reflect.TypeOf(o[name]).Name()
+			}
+		}
+		return o
+	}
+	mask(event, "__debezium.context.runId")
+	value := mask(event["value"], "ts_ms", "ts_us", "ts_ns")
+	mask(value["source"], "ts_ms", "ts_us", "ts_ns", "db", "sequence", "txId", "lsn")
+	return event
+}
+
+// applyKnownDifferences changes a recorded event where this source differs on purpose.
+func applyKnownDifferences(node any) {
+	if list, ok := node.([]any); ok {
+		for _, element := range list {
+			applyKnownDifferences(element)
+		}
+	}
+	o, _ := node.(object)
+	switch {
+	case o["connector"] != nil && o["snapshot"] == nil:
+		o["snapshot"] = "false" // as Kafka's default converter writes it
+	case o["connector"] != nil:
+		o["txId"] = nil // a read-only snapshot has no transaction ID
+	case o["type"] == "array":
+		o["items"].(object)["optional"] = true // an array of enums can contain NULL too
+	case o["optional"] == true && o["field"] != "snapshot":
+		delete(o, "default") // converters would replace NULL with it
+	}
+	for name, member := range o {
+		if applyKnownDifferences(member); strings.HasPrefix(name, "__debezium") {
+			delete(o, name+" schema") // headers are bytes
+		}
+	}
+}

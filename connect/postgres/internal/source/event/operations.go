@@ -1,0 +1,117 @@
+package event
+
+import (
+	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/connect/postgres/internal/source/replication"
+)
+
+// Marker is a row's place in a snapshot.
+type Marker int
+
+// The places in a snapshot.
+const (
+	Middle Marker = iota
+	First
+	FirstInTable
+	LastInTable
+	Last
+)
+
+// The values of source.snapshot.
+var (
+	markers = [...]any{
+		"true", "first", "first_in_data_collection", "last_in_data_collection", "last"}
+	streamed any = "false"
+)
+
+// Read adds a row of the snapshot at lsn.
+func (b *Builder) Read(t *Table, cells []replication.Cell, lsn replication.LSN, m Marker) error {
+	b.start(lsn, len(t.Columns))
+	row, err := b.decode(t, cells, false)
+	if err == nil {
+		b.add(t.Topic, b.key(t, row), b.envelope(t, "r", markers[m], nil, row), b.headers)
+	}
+	return err
+}
+
+// Change adds the records for an insert, update, delete or truncate.
+func (b *Builder) Change(t *Table, m *replication.Message) error {
+	b.start(m.LSN, len(t.Columns))
+	switch {
+	case m.Kind == replication.Insert && !b.Skipped.Create && !b.RemovalsOnly:
+		row, err := b.decode(t, m.New, false)
+		if err != nil {
+			return err
+		}
+		b.create(t, row, b.headers)
+	case m.Kind == replication.Update && !b.Skipped.Update:
+		return b.update(t, m)
+	case m.Kind == replication.Delete && !b.Skipped.Delete:
+		row, err := b.decode(t, m.Old, true)
+		if err != nil {
+			return err
+		}
+		b.delete(t, row, b.headers)
+	case m.Kind == replication.Truncate && !b.Skipped.Truncate:
+		b.add(t.Topic, data.Value{}, b.envelope(t, "t", streamed, nil, nil), b.headers)
+	}
+	return nil
+}
+
+func (b *Builder) create(t *Table, row []any, headers []connect.Header) {
+	b.add(t.Topic, b.key(t, row), b.envelope(t, "c", streamed, nil, row), headers)
+}
+
+func (b *Builder) delete(t *Table, row []any, headers []connect.Header) {
+	key := b.key(t, row)
+	b.add(t.Topic, key, b.envelope(t, "d", streamed, row, nil), headers)
+	if b.Tombstones {
+		b.add(t.Topic, key, data.Value{}, headers)
+	}
+}
+
+func (b *Builder) update(t *Table, m *replication.Message) error {
+	fillUnchanged(m)
+	after, err := b.decode(t, m.New, false)
+	if err != nil {
+		return err
+	}
+	var before []any
+	if len(m.Old) > 0 {
+		if before, err = b.decode(t, m.Old, true); err != nil {
+			return err
+		}
+		if t.keyChanged(m, before, after) {
+			b.changeKey(t, before, after)
+			return nil
+		}
+	}
+	if !b.RemovalsOnly {
+		b.add(t.Topic, b.key(t, after), b.envelope(t, "u", streamed, before, after), b.headers)
+	}
+	return nil
+}
+
+func (b *Builder) changeKey(t *Table, before, after []any) {
+	withNew := b.keyHeaders("__debezium.newkey", b.key(t, after))
+	withOld := b.keyHeaders("__debezium.oldkey", b.key(t, before))
+	if b.RemovalsOnly {
+		withNew = b.headers // no create follows
+	}
+	if !b.Skipped.Delete {
+		b.delete(t, before, withNew)
+	}
+	if !b.Skipped.Create && !b.RemovalsOnly {
+		b.create(t, after, withOld)
+	}
+}
+
+// Message adds the record for a call of pg_logical_emit_message.
+func (b *Builder) Message(m *replication.Message) {
+	b.start(m.LSN, 0)
+	content, _ := b.content.Decode(m.Content) // accepts any bytes
+	value := b.newValue(b.message, "m", b.now.ms, b.source("", "", streamed), nil,
+		b.newStruct(b.messageBody, m.Label, content))
+	b.add(b.Prefix+".message", b.newValue(messageKeySchema, m.Label), value, nil)
+}

@@ -1,0 +1,87 @@
+package event
+
+import (
+	"regexp"
+
+	"odradek/connect/data"
+	"odradek/connect/postgres/internal/source/catalog"
+	"odradek/connect/postgres/internal/source/column"
+)
+
+// maxLayouts bounds the cached layouts of one table.
+const maxLayouts = 64
+
+// How a column appears in one event.
+const (
+	declared = iota
+	nullable // it is null although the catalog, which may be newer than the row, has NOT NULL
+	omitted  // it is an unchanged TOAST value of a type that has no placeholder
+)
+
+var illegalInTopic = regexp.MustCompile(`[^a-zA-Z0-9._-]`)
+
+// TopicName replaces the characters that a topic name cannot have with underscores.
+func TopicName(name string) string { return illegalInTopic.ReplaceAllString(name, "_") }
+
+// Column is one column of a table's rows. Without a codec, it is not decoded.
+type Column struct {
+	column.Codec
+	Name     string
+	InValue  bool // false if excluded or needed only for the key
+	Identity bool // the old row of an update or delete has it
+
+	warned bool
+}
+
+// Table is one version of a captured table's definition.
+type Table struct {
+	Name    catalog.Name
+	Topic   string
+	Columns []Column
+
+	key           []int
+	schema, table any // Name, converted once
+	layouts       map[string]*layout
+}
+
+// layout has the schemas for one combination of column appearances.
+type layout struct {
+	key, row, envelope *data.Schema
+	columns            []int // of row's fields
+}
+
+// NewTable returns a table whose record key consists of the columns with the given indexes.
+func NewTable(prefix string, name catalog.Name, columns []Column, key []int) *Table {
+	return &Table{Name: name, Topic: TopicName(prefix + "." + name.String()), Columns: columns,
+		key: key, schema: name.Schema, table: name.Table, layouts: map[string]*layout{}}
+}
+
+func (t *Table) layout(appearances []byte) *layout {
+	if l := t.layouts[string(appearances)]; l != nil {
+		return l
+	}
+	fieldOf := func(i int) data.Field {
+		if appearances[i] != declared {
+			return field(t.Columns[i].Name, optional(t.Columns[i].Schema))
+		}
+		return field(t.Columns[i].Name, &t.Columns[i].Schema)
+	}
+	l := &layout{
+		key: structSchema(t.Topic+".Key", 0),
+		row: optional(*structSchema(t.Topic+".Value", 0)),
+	}
+	for _, i := range t.key {
+		l.key.Fields = append(l.key.Fields, fieldOf(i))
+	}
+	for i, c := range t.Columns {
+		if c.InValue && appearances[i] != omitted {
+			l.row.Fields, l.columns = append(l.row.Fields, fieldOf(i)), append(l.columns, i)
+		}
+	}
+	l.envelope = envelopeSchema(t.Topic, l.row)
+	if len(t.layouts) == maxLayouts {
+		clear(t.layouts)
+	}
+	t.layouts[string(appearances)] = l
+	return l
+}

@@ -1,0 +1,70 @@
+package source
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"odradek/connect/postgres/internal/source/catalog"
+)
+
+// listElement extends to the next comma that is neither escaped nor in a repetition such as {1,3}.
+var listElement = regexp.MustCompile(`(?:\\.|\{\d+,\d*\}|[^,])+`)
+
+// patterns match whole names in any case, as in Debezium.
+type patterns []*regexp.Regexp
+
+func (p patterns) match(name string) bool {
+	return slices.ContainsFunc(p, func(r *regexp.Regexp) bool { return r.MatchString(name) })
+}
+
+type filter struct{ include, exclude patterns }
+
+// allows reports whether one of an object's names is included and none is excluded.
+func (f filter) allows(names ...string) bool {
+	return (f.include == nil || slices.ContainsFunc(names, f.include.match)) &&
+		!slices.ContainsFunc(names, f.exclude.match)
+}
+
+// captures reports whether the lists select a table, by its own name or that of its root.
+func (c *config) captures(table, root catalog.Name) bool {
+	return c.schemas.allows(table.Schema, root.Schema) &&
+		c.tables.allows(table.String(), root.String())
+}
+
+// keyRule is one entry of message.key.columns.
+type keyRule struct{ table, columns patterns }
+
+func (p *parser) patterns(setting, list string) (compiled patterns) {
+	for _, element := range listElement.FindAllString(list, -1) {
+		if element = strings.TrimSpace(element); element == "" {
+			continue
+		}
+		r, err := regexp.Compile("(?is)^(?:" + element + ")$")
+		p.require(err == nil, setting, "must be regular expressions in RE2 syntax (no lookaround)")
+		compiled = append(compiled, r)
+	}
+	return compiled
+}
+
+func (p *parser) filter(kind string) filter {
+	include, exclude := kind+".include.list", kind+".exclude.list"
+	f := filter{p.patterns(include, p.String(include)), p.patterns(exclude, p.String(exclude))}
+	p.require(f.include == nil || f.exclude == nil, exclude, "cannot be combined with "+include)
+	return f
+}
+
+func (p *parser) keyRules() (rules []keyRule) {
+	const setting = "message.key.columns"
+	for entry := range strings.SplitSeq(p.String(setting), ";") {
+		if strings.TrimSpace(entry) == "" {
+			continue
+		}
+		table, columns, _ := strings.Cut(entry, ":")
+		rule := keyRule{p.patterns(setting, table), p.patterns(setting, columns)}
+		p.require(rule.table != nil && rule.columns != nil, setting,
+			"each entry must have the form schema.table:column,column")
+		rules = append(rules, rule)
+	}
+	return rules
+}

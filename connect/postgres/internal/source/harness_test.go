@@ -1,0 +1,262 @@
+package source
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/internal/testserver"
+)
+
+// hangTimeout ends a test that waits for something that never happens.
+const hangTimeout = 60 * time.Second
+
+const createItems = "CREATE TABLE items (id int PRIMARY KEY, v text);"
+
+var (
+	sharedServer *testserver.PostgresServer
+	databases    int
+)
+
+func TestMain(m *testing.M) {
+	if testserver.Enabled() {
+		var err error
+		if sharedServer, err = testserver.StartPostgres("autovacuum=off"); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		defer sharedServer.Close()
+	}
+	m.Run()
+}
+
+// harness plays the worker for a source with its own database and slot.
+type harness struct {
+	testing.TB
+	ctx      context.Context
+	server   *testserver.PostgresServer
+	name     string // of the database and the slot
+	admin    *pgconn.PgConn
+	settings map[string]string
+	log      bytes.Buffer
+
+	source  *source
+	offsets []connect.SourceOffset // committed
+}
+
+func newHarness(t testing.TB, setup string, settings ...string) *harness {
+	if sharedServer == nil {
+		t.Skip("set ODRADEK_TEST_SERVERS=1 to test with PostgreSQL")
+	}
+	return newHarnessOn(t, sharedServer, setup, settings...)
+}
+
+func newHarnessOn(
+	t testing.TB, server *testserver.PostgresServer, setup string, settings ...string,
+) *harness {
+	databases++
+	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout)
+	t.Cleanup(cancel)
+	h := &harness{TB: t, ctx: ctx, server: server, name: fmt.Sprint("test", databases)}
+	h.settings = map[string]string{"topic.prefix": "db", "slot.name": h.name,
+		"database.hostname": "127.0.0.1", "database.port": strconv.Itoa(server.Port),
+		"database.user": server.User, "database.password": server.Password,
+		"database.dbname": h.name, "database.sslmode": "disable"}
+	h.set(settings...)
+	_, err := server.Query(ctx, "postgres", "CREATE DATABASE "+h.name)
+	h.check(err)
+	h.admin = h.session()
+	t.Cleanup(func() {
+		h.close()
+		// Frees the slot for other tests. It may fail while the backend exits.
+		_, _ = server.Query(ctx, "postgres", "SELECT pg_drop_replication_slot('"+h.name+"')")
+	})
+	h.sql(setup)
+	return h
+}
+
+func (h *harness) check(err error) {
+	h.Helper()
+	if err != nil {
+		h.Fatal(err)
+	}
+}
+
+func (h *harness) equal(got, want any) {
+	h.Helper()
+	if diff := cmp.Diff(want, got); diff != "" {
+		h.Fatalf("-want +got:\n%s", diff)
+	}
+}
+
+func (h *harness) contains(got any, want string) {
+	h.Helper()
+	if !strings.Contains(fmt.Sprint(got), want) {
+		h.Fatalf("got %v, want %q in it", got, want)
+	}
+}
+
+func (h *harness) set(settings ...string) {
+	for _, setting := range settings {
+		name, value, _ := strings.Cut(setting, "=")
+		h.settings[name] = value
+	}
+}
+
+func (h *harness) session() *pgconn.PgConn {
+	conn, err := pgconn.Connect(h.ctx, h.server.URL(h.name))
+	h.check(err)
+	h.Cleanup(func() { conn.Close(h.ctx) })
+	return conn
+}
+
+// sql runs statements, with @ for the harness's name, and returns the last value selected.
+func (h *harness) sql(statements string) (value string) {
+	h.Helper()
+	results, err := h.admin.Exec(h.ctx, strings.ReplaceAll(statements, "@", h.name)).ReadAll()
+	h.check(err)
+	for _, result := range results {
+		for _, row := range result.Rows {
+			value = string(row[0])
+		}
+	}
+	return value
+}
+
+// slotHas evaluates a condition on the slot and its sender.
+func (h *harness) slotHas(condition string) bool {
+	h.Helper()
+	return h.sql("SELECT "+condition+" FROM pg_replication_slots "+
+		"LEFT JOIN pg_stat_replication ON pid = active_pid WHERE slot_name = '@'") == "t"
+}
+
+func (h *harness) awaitSlot(condition string) {
+	h.Helper()
+	for !h.slotHas(condition) {
+		h.check(sleep(h.ctx, releaseInterval))
+	}
+}
+
+// tryOpen replaces the source with one that starts at the committed offsets.
+func (h *harness) tryOpen(settings ...string) error {
+	h.close()
+	h.set(settings...)
+	task, err := Plugin().NewTask("test", h.settings)
+	h.check(err)
+	task.Offsets, task.Access = h.offsets, connect.UnrestrictedAccess()
+	task.Logger = slog.New(slog.NewTextHandler(&h.log, nil))
+	opened, err := open(h.ctx, task)
+	h.source, _ = opened.(*source)
+	return err
+}
+
+func (h *harness) open(settings ...string) {
+	h.Helper()
+	h.check(h.tryOpen(settings...))
+}
+
+func (h *harness) close() {
+	if h.source != nil {
+		h.source.Close()
+		h.source = nil
+	}
+}
+
+func (h *harness) poll() connect.Batch {
+	h.Helper()
+	batch, err := h.source.Poll(h.ctx)
+	h.check(err)
+	return batch
+}
+
+// next polls and commits one batch.
+func (h *harness) next() []connect.Record {
+	h.Helper()
+	batch := h.poll()
+	if batch.Offsets != nil {
+		h.offsets = batch.Offsets
+		h.check(h.source.Committed(h.ctx, connect.Commit{Offsets: batch.Offsets}))
+	}
+	return batch.Records
+}
+
+// drain commits and visits all records up to the current end of the WAL.
+func (h *harness) drain(visit func(connect.Record)) {
+	h.Helper()
+	end := h.sql("SELECT pg_logical_emit_message(true, 'end', '') - '0/0'")
+	for reached := false; !reached; {
+		for _, r := range h.next() {
+			if r.Topic != "db.message" || get(r.Key, "prefix").Data != "end" {
+				visit(r)
+			} else {
+				reached = fmt.Sprint(get(r.Value, "source", "lsn").Data) == end
+			}
+		}
+	}
+}
+
+// expect checks the summaries of all remaining records.
+func (h *harness) expect(want ...string) {
+	h.Helper()
+	var got []string
+	h.drain(func(r connect.Record) { got = append(got, h.summary(r)) })
+	h.equal(got, want)
+}
+
+// expectNext checks the summaries of the next batch that has records.
+func (h *harness) expectNext(want ...string) {
+	h.Helper()
+	var got []string
+	for got == nil {
+		for _, r := range h.next() {
+			got = append(got, h.summary(r))
+		}
+	}
+	h.equal(got, want)
+}
+
+// summary returns the table, the operation, and the new row or else the key.
+func (h *harness) summary(r connect.Record) string {
+	h.text(r.Value) // checks it against its schema
+	op, row := get(r.Value, "op").Data, get(r.Value, "after")
+	if op == nil {
+		op = "tombstone"
+	}
+	if row.Data == nil {
+		row = r.Key
+	}
+	return fmt.Sprint(strings.TrimPrefix(r.Topic, "db.public."), " ", op, " ", h.text(row))
+}
+
+// text returns JSON without quotes, with the null handling of the default converter.
+func (h *harness) text(v data.Value) string {
+	text, err := data.JSONFormat{NumericDecimals: true, ReplaceNull: true}.Append(nil, v)
+	h.check(err)
+	return strings.ReplaceAll(string(text), `"`, "")
+}
+
+func (h *harness) pollUntilError() error {
+	for {
+		if _, err := h.source.Poll(h.ctx); err != nil {
+			return err
+		}
+	}
+}
+
+func get(v data.Value, path ...string) data.Value {
+	for _, name := range path {
+		v, _ = v.Field(name)
+	}
+	return v
+}

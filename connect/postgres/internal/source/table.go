@@ -1,0 +1,143 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"odradek/connect/postgres/internal/source/catalog"
+	"odradek/connect/postgres/internal/source/event"
+	"odradek/connect/postgres/internal/source/replication"
+)
+
+// describeRelation returns the table of a Relation message, or nil if it is not captured. The
+// message has the columns at the time of the change; the catalog, which may be newer, adds
+// constraints and defaults.
+func (s *source) describeRelation(
+	ctx context.Context, m *replication.Message,
+) (*event.Table, error) {
+	root, err := catalog.ReadRoot(ctx, s.conn, m.Tables[0])
+	if err != nil {
+		return nil, err
+	}
+	if root = cmp.Or(root, m.Name); !s.captures(m.Name, root) {
+		return nil, nil
+	}
+	current, err := catalog.ReadColumns(ctx, s.conn, m.Tables[0])
+	if err != nil {
+		return nil, err
+	}
+	for i := range m.Columns {
+		c := &m.Columns[i]
+		var now catalog.Column
+		if j := slices.IndexFunc(current, named(c.Name)); j >= 0 {
+			now = current[j]
+		} else if len(current) == len(m.Columns) && current[i].Type == c.Type &&
+			!slices.ContainsFunc(m.Columns, named(current[i].Name)) {
+			now = current[i] // renamed since the change
+		}
+		c.NotNull, c.Default, c.PrimaryOrder = now.NotNull, now.Default, now.PrimaryOrder
+		switch unknownOrder := len(current) + i + 1; {
+		case m.Identity == 'd' && c.Identity:
+			c.NotNull, c.PrimaryOrder = true, cmp.Or(now.PrimaryOrder, unknownOrder)
+		case m.Identity == 'i' && c.Identity:
+			c.NotNull, c.IndexOrder = true, cmp.Or(now.IndexOrder, unknownOrder)
+		case m.Identity == 'd':
+			c.PrimaryOrder = 0
+		}
+	}
+	return s.describe(ctx, m.Name, root, m.Columns)
+}
+
+func named(name string) func(catalog.Column) bool {
+	return func(c catalog.Column) bool { return c.Name == name }
+}
+
+// describe applies the settings to a table's columns.
+func (s *source) describe(
+	ctx context.Context, name, root catalog.Name, columns []catalog.Column,
+) (*event.Table, error) {
+	key, err := s.customKey(name, root, columns)
+	if err != nil {
+		return nil, err
+	}
+	if key == nil {
+		key = defaultKey(columns)
+	}
+	described := make([]event.Column, len(columns))
+	for i, c := range columns {
+		inKey := slices.Contains(key, i)
+		inValue := s.columns.allows(name.String()+"."+c.Name, root.String()+"."+c.Name)
+		if !inKey && !inValue {
+			continue
+		}
+		dataType, err := s.types.Read(ctx, s.conn, c.Type, c.Modifier)
+		if err != nil {
+			return nil, err
+		}
+		codec, known := s.events.Modes.Codec(dataType)
+		if !known && !inKey && !s.includeUnknown {
+			s.logger.Warn("omitting a column of an unknown type; set include.unknown.datatypes=true",
+				"table", name.String(), "column", c.Name, "type", dataType.Name)
+			continue
+		}
+		// A nullable column gets no default, because converters would replace its NULLs with it.
+		if codec.Schema.Optional = !c.NotNull; c.NotNull {
+			codec.Schema.Default = codec.Default(c.Default)
+		}
+		described[i] = event.Column{Codec: codec, Name: c.Name, InValue: inValue, Identity: c.Identity}
+	}
+	return event.NewTable(s.events.Prefix, name, described, key), nil
+}
+
+// customKey returns the indexes of the columns that message.key.columns selects, if any.
+func (s *source) customKey(name, root catalog.Name, columns []catalog.Column) (key []int, _ error) {
+	for _, rule := range s.keys {
+		if !rule.table.match(name.String()) && !rule.table.match(root.String()) {
+			continue
+		}
+		for _, pattern := range rule.columns {
+			for i, c := range columns {
+				if pattern.MatchString(c.Name) && !slices.Contains(key, i) {
+					key = append(key, i)
+				}
+			}
+		}
+		if key == nil {
+			s.logger.Warn("message.key.columns matches no column", "table", name.String())
+		}
+	}
+	if !s.events.Skipped.Delete && !deletesHave(key, columns) {
+		return nil, fmt.Errorf("message.key.columns is outside the replica identity, so deletes "+
+			"would have no key; run ALTER TABLE %s REPLICA IDENTITY FULL before setting it, "+
+			"or add d to skipped.operations", name.SQL())
+	}
+	return key, nil
+}
+
+// defaultKey is the primary key if deletes have it, and otherwise the replica identity's index.
+func defaultKey(columns []catalog.Column) []int {
+	key := ordered(columns, func(c catalog.Column) int { return c.PrimaryOrder })
+	if key != nil && deletesHave(key, columns) {
+		return key
+	}
+	return ordered(columns, func(c catalog.Column) int { return c.IndexOrder })
+}
+
+// deletesHave reports whether every delete has the key. A table without an identity has no deletes.
+func deletesHave(key []int, columns []catalog.Column) bool {
+	return !slices.ContainsFunc(key, func(i int) bool { return !columns[i].Identity }) ||
+		!slices.ContainsFunc(columns, func(c catalog.Column) bool { return c.Identity })
+}
+
+// ordered returns the indexes of the columns with a positive order, sorted by it.
+func ordered(columns []catalog.Column, order func(catalog.Column) int) (indexes []int) {
+	for i, c := range columns {
+		if order(c) > 0 {
+			indexes = append(indexes, i)
+		}
+	}
+	slices.SortFunc(indexes, func(a, b int) int { return order(columns[a]) - order(columns[b]) })
+	return indexes
+}

@@ -1,0 +1,52 @@
+package objectformat
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+
+	"github.com/parquet-go/parquet-go"
+
+	"odradek/connect/data"
+)
+
+// The size of the largest decimal that common readers support.
+const maxPrecision, maxDecimalBytes = 38, 16
+
+// decimal is a decimal column. One that readers would not support is written as text.
+type decimal struct {
+	scale, precision int
+	text             bool
+}
+
+// newDecimal returns nil unless s is a decimal.
+func newDecimal(s *data.Schema) *decimal {
+	scale, ok := s.Scale()
+	if !ok {
+		return nil
+	}
+	precision, err := strconv.Atoi(s.Parameter("connect.decimal.precision"))
+	if err != nil || precision < 1 {
+		precision = maxPrecision
+	}
+	return &decimal{scale, precision, scale < 0 || scale > precision || precision > maxPrecision}
+}
+
+func (d *decimal) column() parquet.Node {
+	if d.text {
+		return parquet.String()
+	}
+	return parquet.Decimal(d.scale, d.precision, signedType{parquet.ByteArrayType})
+}
+
+func (d *decimal) encode(unscaled []byte) ([]byte, error) {
+	if d.text {
+		return data.AppendDecimal(nil, unscaled, d.scale), nil
+	}
+	var buffer [maxPrecision + 2]byte
+	if len(unscaled) == 0 || len(unscaled) > maxDecimalBytes ||
+		len(bytes.TrimLeft(data.AppendDecimal(buffer[:0], unscaled, 0), "-")) > d.precision {
+		return nil, fmt.Errorf("the decimal must have 1 to %d digits; Cast it to a string", d.precision)
+	}
+	return unscaled, nil
+}

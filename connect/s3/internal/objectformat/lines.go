@@ -1,0 +1,81 @@
+package objectformat
+
+import (
+	"bytes"
+	"errors"
+	"io"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/klauspost/compress/zstd"
+
+	"odradek/connect/data"
+)
+
+// Lines writes one record on each line.
+type Lines struct {
+	// Raw writes bytes and strings as they are, instead of JSON.
+	Raw  bool
+	JSON data.JSONFormat
+	// Compression is none, gzip or zstd. Level applies to gzip.
+	Compression string
+	Level       int
+
+	compressor interface {
+		io.WriteCloser
+		Reset(io.Writer)
+	}
+}
+
+// Extension implements Format.
+func (l *Lines) Extension() string {
+	suffix := map[string]string{"gzip": ".gz", "zstd": ".zst"}[l.Compression]
+	if l.Raw {
+		return ".bin" + suffix
+	}
+	return ".json" + suffix
+}
+
+// Append implements Format.
+func (l *Lines) Append(dst []byte, v data.Value) (_ []byte, err error) {
+	if !l.Raw {
+		dst, err = l.JSON.Append(dst, v)
+		return append(dst, '\n'), err
+	}
+	switch raw := v.Data.(type) {
+	case []byte:
+		return append(append(dst, raw...), '\n'), nil
+	case string:
+		return append(append(dst, raw...), '\n'), nil
+	}
+	return dst, errors.New("ByteArrayFormat needs bytes; set value.converter to ByteArrayConverter")
+}
+
+// Compatible implements Format.
+func (*Lines) Compatible(_, _ *data.Schema) bool { return true }
+
+// Encode implements Format.
+func (l *Lines) Encode(b *Buffer) (_ []byte, err error) {
+	var out bytes.Buffer
+	switch {
+	case l.compressor != nil:
+		l.compressor.Reset(&out)
+	case l.Compression == "gzip":
+		l.compressor, err = gzip.NewWriterLevel(&out, l.Level)
+	case l.Compression == "zstd":
+		l.compressor, err = zstd.NewWriter(&out,
+			zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true))
+	default:
+		return bytes.Join(b.chunks, nil), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer l.compressor.Reset(io.Discard)
+	for _, chunk := range b.chunks {
+		if _, err := l.compressor.Write(chunk); err != nil {
+			return nil, err
+		}
+	}
+	err = l.compressor.Close()
+	return out.Bytes(), err
+}

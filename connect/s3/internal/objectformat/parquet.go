@@ -1,0 +1,98 @@
+package objectformat
+
+import (
+	"bytes"
+	"errors"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/compress"
+
+	"odradek/connect/data"
+)
+
+const (
+	// maxTables bounds the cache of translated schemas.
+	maxTables = 64
+	// pageMemory is shared by the page buffers of all columns.
+	pageMemory = 4 << 20
+	// rowsPerWrite is how many rows are passed to the Parquet writer at a time.
+	rowsPerWrite = 64
+)
+
+var codecs = map[string]struct {
+	codec  compress.Codec
+	suffix string
+}{
+	"none":   {&parquet.Uncompressed, ""},
+	"snappy": {&parquet.Snappy, ".snappy"},
+	"gzip":   {&parquet.Gzip, ".gz"},
+	"zstd":   {&parquet.Zstd, ".zstd"},
+}
+
+// Parquet writes records of one schema as one row group.
+type Parquet struct {
+	// Codec is none, snappy, gzip or zstd.
+	Codec  string
+	tables map[*data.Schema]*table
+}
+
+// Extension implements Format.
+func (p *Parquet) Extension() string { return codecs[p.Codec].suffix + ".parquet" }
+
+// Compatible implements Format.
+func (*Parquet) Compatible(a, b *data.Schema) bool { return a.Equal(b) }
+
+func (p *Parquet) table(s *data.Schema) *table {
+	t := p.tables[s]
+	if t == nil {
+		if p.tables == nil || len(p.tables) == maxTables {
+			p.tables = map[*data.Schema]*table{}
+		}
+		t = newTable(s)
+		p.tables[s] = t
+	}
+	return t
+}
+
+// Append implements Format.
+func (p *Parquet) Append(dst []byte, v data.Value) ([]byte, error) {
+	if v.Schema == nil {
+		return dst, errors.New("the value has no schema, which Parquet needs; " +
+			"write the topic with schemas, or set value.converter.schema.content")
+	}
+	t := p.table(v.Schema)
+	if t.err != nil {
+		return dst, t.err
+	}
+	s := shredder{out: dst}
+	err := s.value(t.root, v.Data, levels{})
+	return append(s.out, endOfRow), err
+}
+
+// Encode implements Format.
+func (p *Parquet) Encode(b *Buffer) ([]byte, error) {
+	t := p.table(b.Schema)
+	options := []parquet.WriterOption{t.schema, parquet.Compression(codecs[p.Codec].codec),
+		parquet.PageBufferSize(min(pageMemory/len(t.kinds), parquet.DefaultPageBufferSize)),
+		// Every reader supports these, unlike the library's defaults.
+		parquet.DataPageVersion(1), parquet.DefaultEncoding(&parquet.Plain)}
+	var out bytes.Buffer
+	w := parquet.NewWriter(&out, options...)
+	var rows [rowsPerWrite]parquet.Row
+	var values []parquet.Value
+	for _, chunk := range b.chunks {
+		for len(chunk) > 0 {
+			n := 0
+			for values = values[:0]; n < len(rows) && len(chunk) > 0; n++ {
+				start := len(values)
+				values, chunk = readRow(values, chunk, t.kinds)
+				rows[n] = values[start:]
+			}
+			if _, err := w.WriteRows(rows[:n]); err != nil {
+				return nil, err
+			}
+		}
+	}
+	err := w.Close()
+	return out.Bytes(), err
+}

@@ -1,0 +1,95 @@
+package s3
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/connect"
+	"odradek/connect/worker"
+	"odradek/internal/testserver"
+	"odradek/node/nodetest"
+)
+
+// workerVariable makes the test binary run a connector with the settings that it holds.
+const workerVariable = "S3_TEST_CONNECTOR"
+
+func runWorker(broker, encoded string) error {
+	var settings map[string]string
+	if err := json.Unmarshal([]byte(encoded), &settings); err != nil {
+		return err
+	}
+	access, err := storeAccess(settings)
+	if err != nil {
+		return err
+	}
+	return worker.RunConnector(context.Background(), worker.Config{Plugins: []connect.Plugin{Sink()},
+		ClientOptions: []kgo.Opt{kgo.SeedBrokers(broker)}, Access: access}, settings, nil)
+}
+
+// TestKilledWorkers sends SIGKILL in the middle of uploads, and changes the settings each time.
+func TestKilledWorkers(t *testing.T) {
+	if seaweed == nil {
+		t.Skip("set ODRADEK_TEST_SERVERS=1")
+	}
+	const records, kills = 20_000, 4
+	f := newFixture(t)
+	broker := nodetest.Start(t, nodetest.Topic("t", 3)).Addr(1)
+	client, err := kgo.NewClient(kgo.SeedBrokers(broker))
+	check(t, err)
+	defer client.Close()
+	var batch []*kgo.Record
+	for i := range records {
+		batch = append(batch, &kgo.Record{Topic: "t", Key: fmt.Append(nil, i), Value: fmt.Append(nil, i)})
+	}
+	check(t, client.ProduceSync(t.Context(), batch...).FirstErr())
+
+	formats := []string{"s3.compression.type=gzip", "format.class=ParquetFormat",
+		"partitioner.class=HourlyPartitioner"}
+	for i := range kills {
+		var steps atomic.Int64
+		reached, killed, last := make(chan struct{}), make(chan struct{}), int64(16+3*i)
+		endpoint := f.intercept(func() bool {
+			if steps.Add(1) == last {
+				close(reached)
+				<-killed
+			}
+			return true
+		})
+		process := f.startWorker(broker, fmt.Sprintf("store.url=%s flush.size=%d %s", endpoint, 100+7*i,
+			formats[i%len(formats)]))
+		<-reached
+		process.Stop(syscall.SIGKILL)
+		close(killed)
+	}
+	process := f.startWorker(broker, "rotate.schedule.interval.ms=100")
+	defer process.Stop(syscall.SIGKILL)
+	for sum := int64(0); sum < records; {
+		offsets, err := kadm.NewClient(client).FetchOffsets(t.Context(), "connect-archive")
+		check(t, cmp.Or(err, process.Err()))
+		sum = 0
+		offsets.Each(func(o kadm.OffsetResponse) { sum += o.At })
+	}
+	f.expectEachOnce(records)
+}
+
+func (f *fixture) startWorker(broker, settings string) *testserver.Process {
+	encoded, err := json.Marshal(f.with(settings + " name=archive connector.class=s3-sink topics=t " +
+		`value.converter.schema.content={"type":"int64"}`))
+	check(f, err)
+	command := exec.Command(os.Args[0], broker)
+	command.Env = []string{workerVariable + "=" + string(encoded)}
+	process, err := testserver.Start(command, filepath.Join(f.TempDir(), "worker.log"))
+	check(f, err)
+	return process
+}

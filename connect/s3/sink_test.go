@@ -1,0 +1,168 @@
+package s3
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"odradek/connect"
+	"odradek/connect/data"
+)
+
+func TestRotation(t *testing.T) {
+	const byRecord = "timestamp.extractor=Record "
+	for _, c := range []struct{ settings, want string }{
+		{"flush.size=3 s3.compression.type=gzip", "t+0+0.json.gz:[0 1 2] t+0+3.json.gz:[3]"},
+		{"rotate.size.bytes=4 s3.compression.type=zstd", "t+0+0.json.zst:[0 1] t+0+2.json.zst:[2 3]"},
+		{byRecord + "rotate.interval.ms=3600000", "t+0+0.json:[0 1 2] t+0+3.json:[3]"},
+		{"format.class=ParquetFormat parquet.codec=zstd", "t+0+0.zstd.parquet:[0 1 2 3]"},
+		{"partitioner.class=HourlyPartitioner",
+			"t/year=2024/month=02/day=29/hour=22/t+0+0.json:[0 1 2 3]"},
+		{byRecord + "partitioner.class=TimeBasedPartitioner path.format=MM-dd/HH " +
+			"partition.duration.ms=86400000 timezone=Europe/Prague",
+			"t/02-29/00/t+0+0.json:[0 1] t/03-01/00/t+0+2.json:[2 3]"},
+	} {
+		f := newFixture(t)
+		s := f.open(c.settings)
+		check(t, errors.Join(s.consume(0, 4), s.checkpoint(true)))
+		f.expect(c.want)
+	}
+}
+
+func TestOffsetsWaitForTheScheduledUpload(t *testing.T) {
+	f := newFixture(t)
+	s := f.open("flush.size=2")
+	check(t, errors.Join(s.consume(0, 3), s.consume(1, 1), s.checkpoint(false)))
+	f.expect("t+0+0.json:[0 1]")
+	before := f.committed[0]
+	f.now = f.now.Add(10 * time.Minute)
+	check(t, s.checkpoint(false))
+	f.expect("t+0+0.json:[0 1] t+0+2.json:[2] t+1+0.json:[0]")
+	if after := f.committed[0]; before.Offset != 2 || after.Offset != 3 || after.Metadata != "" {
+		t.Errorf("committed %#v, then %#v", before, after)
+	}
+}
+
+func TestFullBufferUploadsTheLargestObject(t *testing.T) {
+	f := newFixture(t)
+	s := f.open("buffer.memory=8")
+	check(t, errors.Join(s.consume(0, 3), s.consume(1, 4)))
+	f.expect("t+0+0.json:[0 1 2]")
+}
+
+func TestSchemaChangesAndBadRecords(t *testing.T) {
+	f := newFixture(t)
+	s := f.open("format.class=ParquetFormat parquet.codec=none")
+	var rejected []int64
+	s.task.Reject = func(r connect.SinkRecord, _ error) error {
+		rejected = append(rejected, r.Origin.Offset)
+		return nil
+	}
+	check(t, s.consume(0, 6, func(r *connect.SinkRecord) {
+		r.Value.Schema = &data.Schema{Type: data.TypeInt64, Optional: r.Origin.Offset > 3}
+		switch r.Origin.Offset {
+		case 1:
+			r.Value.Schema = nil
+		case 2:
+			r.Value.Data = nil
+		}
+	}))
+	check(t, s.checkpoint(true))
+	f.expect("t+0+0.parquet:[0 3] t+0+4.parquet:[4 5]")
+	if !slices.Equal(rejected, []int64{1, 2}) {
+		t.Errorf("rejected %v", rejected)
+	}
+}
+
+func TestRawLinesSkipTombstones(t *testing.T) {
+	f := newFixture(t)
+	s := f.open("format.class=ByteArrayFormat behavior.on.null.values=ignore flush.size=2")
+	check(t, s.consume(0, 3, func(r *connect.SinkRecord) {
+		r.Value = data.Value{Data: []any{[]byte("7"), nil, "8"}[r.Origin.Offset]}
+	}))
+	f.expect("t+0+0.bin:[7 8]")
+}
+
+func TestTransformedTopicIsOnePathSegment(t *testing.T) {
+	f := newFixture(t)
+	s := f.open("flush.size=1")
+	check(t, s.consume(0, 2, func(r *connect.SinkRecord) {
+		r.Topic = []string{"..", "../a?b"}[r.Origin.Offset]
+	}))
+	f.expect("%2E%2E/partition=0/t+0+0.json:[0] ..%2Fa%3Fb/partition=0/t+0+1.json:[1]")
+}
+
+func TestRecreatedTopicKeepsTheOldArchive(t *testing.T) {
+	f := newFixture(t)
+	check(t, f.open("flush.size=2").consume(0, 2))
+	f.topicID = 0xab
+	check(t, f.open("flush.size=1").consume(0, 1))
+	f.expect("t+0+0.ab" + strings.Repeat("0", 30) + ".json:[0] t+0+0.json:[0 1]")
+}
+
+// TestTakeover pauses a task before and after each of its requests. Meanwhile a successor with
+// other keys and ranges finishes the partition. The first then fails, or continues as a zombie.
+func TestTakeover(t *testing.T) {
+	const steps = 2 * 4 * 2 // objects, requests, sides
+	for step := range steps {
+		for _, zombie := range []bool{false, true} {
+			t.Run(fmt.Sprint(step, zombie), func(t *testing.T) { testTakeover(t, step, zombie) })
+		}
+	}
+}
+
+func testTakeover(t *testing.T, step int, zombie bool) {
+	f := newFixture(t)
+	var remaining atomic.Int64
+	paused, resumed := make(chan struct{}), make(chan struct{})
+	resume := sync.OnceFunc(func() { close(resumed) })
+	defer resume()
+	first := f.open("flush.size=3 store.url=" + f.intercept(func() bool {
+		if remaining.Add(-1) != 0 {
+			return true
+		}
+		close(paused)
+		<-resumed
+		return zombie
+	}))
+	remaining.Store(int64(step + 1))
+	done := make(chan error, 1)
+	go func() { done <- first.consume(0, 9) }()
+	select {
+	case <-paused:
+	case err := <-done:
+		t.Fatalf("the first task ended early: %v", err)
+	}
+	f.open("") // a successor that crashes after resolving the upload
+	second := f.open("flush.size=4 format.class=ParquetFormat partitioner.class=DailyPartitioner")
+	check(t, errors.Join(second.consume(0, 9), second.checkpoint(true)))
+	resume()
+	if <-done == nil {
+		t.Error("the first task was not fenced")
+	}
+	f.expectEachOnce(9)
+}
+
+// intercept returns an endpoint that calls proceed before and after it forwards each request.
+func (f *fixture) intercept(proceed func() bool) string {
+	return f.serve(func(w http.ResponseWriter, r *http.Request) {
+		response := httptest.NewRecorder()
+		if proceed() {
+			if f.backend.ServeHTTP(response, r); proceed() {
+				maps.Copy(w.Header(), response.Header())
+				w.WriteHeader(response.Code)
+				_, _ = response.Body.WriteTo(w) // the client may be gone
+				return
+			}
+		}
+		w.WriteHeader(http.StatusBadRequest)
+	})
+}

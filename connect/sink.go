@@ -1,0 +1,48 @@
+package connect
+
+import "context"
+
+// NoOffset is the offset of a partition for which nothing has been committed.
+const NoOffset = -1
+
+// Sink writes to another system. It is opened for one assignment of partitions and closed when that
+// ends. It receives each record at least once; a Resumer or Checkpointer can achieve exactly once.
+type Sink interface {
+	// Write writes or buffers records, which are in offset order within each partition. The slice
+	// is reused after the call. Its elements may be copied and kept, but each one retains the
+	// memory of its whole fetch response.
+	Write(ctx context.Context, records []SinkRecord) error
+	// Flush makes the written records durable, after which the worker commits their offsets. It is
+	// called soon after the task has caught up, and about once a second under load.
+	Flush(ctx context.Context) error
+	// Close releases the sink's resources. It may discard what has not been flushed.
+	Close() error
+}
+
+// SinkOffset is the position of a sink in a partition.
+type SinkOffset struct {
+	TopicPartition
+	// TopicID changes when the topic is deleted and created again. Commits ignore it.
+	TopicID [16]byte
+	// Offset is that of the next record, or NoOffset.
+	Offset int64
+	// Metadata is committed with the offset. Brokers accept 4,096 bytes by default.
+	Metadata string
+}
+
+// Resumer is a Sink that needs to know its partitions, or that stores offsets in its target.
+type Resumer interface {
+	// Resume is called once, before Write, with the group's offset of each assigned partition. It
+	// may change Offset in place to start elsewhere, and Metadata to have it committed with later
+	// offsets. NoOffset starts where a new connector would, by default at the earliest record.
+	Resume(ctx context.Context, offsets []SinkOffset) error
+}
+
+// Checkpointer is a Sink that keeps records buffered across calls of Flush.
+type Checkpointer interface {
+	// Checkpoint follows each Flush; both are also called about once a second while the task is
+	// idle. It receives the position of each assigned partition, which is past filtered records
+	// and transaction markers, and returns the offsets to commit. Omitted partitions keep theirs.
+	// With closing set, the assignment is about to end.
+	Checkpoint(ctx context.Context, consumed []SinkOffset, closing bool) ([]SinkOffset, error)
+}

@@ -1,0 +1,49 @@
+package connect
+
+import (
+	"bytes"
+	"encoding/json"
+	"log/slog"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Task is what a source or sink is opened with.
+type Task struct {
+	Connector string
+	// Index is from 0 to Count-1. The tasks of a source divide its partitions by these two.
+	Index, Count int
+	Config       Config
+	Logger       *slog.Logger
+	Access       Access
+	// ClientOptions connect a client to the worker's cluster.
+	ClientOptions []kgo.Opt
+
+	// Offsets are the committed offsets of all tasks of a source connector.
+	Offsets []SourceOffset
+
+	// Reject reports a record that a sink can never write. If it returns nil, errors.tolerance
+	// allows the sink to skip the record, and any dead letter is durable. Otherwise the sink must
+	// return the error, which names the record's position. It only uses the record's Origin.
+	//
+	// Reject and Commit may be called only while a method of the sink other than Close is running.
+	Reject func(record SinkRecord, cause error) error
+	// Commit commits offsets and metadata for a Checkpointer at once, and fails if the partitions
+	// have been reassigned. Use it to record an intent before a side effect. The sink must return
+	// its error; the next sink learns from Resume whether the commit took effect.
+	Commit func([]SinkOffset) error
+}
+
+// Offset returns the committed offset of a source partition, or nil.
+func (t *Task) Offset(partition map[string]any) map[string]any {
+	want, err := json.Marshal(partition)
+	if err != nil {
+		return nil
+	}
+	for _, o := range t.Offsets {
+		if got, err := json.Marshal(o.Partition); err == nil && bytes.Equal(got, want) {
+			return o.Offset
+		}
+	}
+	return nil
+}

@@ -1,0 +1,99 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/connect/internal/control"
+	"odradek/connect/internal/herder"
+	"odradek/internal/gateway"
+	"odradek/internal/gateway/franz"
+)
+
+const (
+	connectInterval = 500 * time.Millisecond
+	warningInterval = 30 * time.Second
+)
+
+// cluster is the connections that serve operations, one at a time. The herder has its own.
+type cluster struct {
+	gateway *franz.Gateway
+	store   *herder.Store
+	admin   *kadm.Client
+}
+
+// newCluster does not connect.
+func newCluster(ctx context.Context, config *Config) (*cluster, error) {
+	g, err := franz.New(ctx, config.Logger, config.ClientOptions...)
+	if err != nil {
+		return nil, err
+	}
+	admin, err := kadm.NewOptClient(config.ClientOptions...)
+	if err != nil {
+		g.Close()
+		return nil, err
+	}
+	return &cluster{gateway: g, store: herder.OpenStore(g, config.layout()), admin: admin}, nil
+}
+
+// openCluster waits for the brokers, and creates and validates the internal topics.
+func openCluster(ctx context.Context, config *Config) (*cluster, error) {
+	c, err := newCluster(ctx, config)
+	if err != nil {
+		return nil, err
+	}
+	err = c.await(config, func() error {
+		_, err := c.store.List()
+		return err
+	})
+	if err == nil {
+		err = c.checkCompacted(ctx, config.layout().Topics())
+	}
+	if err != nil {
+		c.close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// await repeats a step of the startup until it succeeds or fails permanently.
+func (c *cluster) await(config *Config, attempt func() error) error {
+	for warned := (time.Time{}); ; {
+		err := attempt()
+		if !gateway.Retriable(err) || errors.Is(err, control.ErrInvalid) {
+			return err
+		}
+		if time.Since(warned) > warningInterval {
+			config.Logger.Warn("waiting for the cluster", "error", err)
+			warned = time.Now()
+		}
+		if err := c.gateway.Sleep(connectInterval); err != nil {
+			return err
+		}
+	}
+}
+
+// checkCompacted rejects topics whose retention would delete connectors or offsets. It skips a
+// topic that it cannot describe, so that the worker needs no ACL for that.
+func (c *cluster) checkCompacted(ctx context.Context, topics []string) error {
+	described, _ := c.admin.DescribeTopicConfigs(ctx, topics...)
+	for _, topic := range described {
+		for _, setting := range topic.Configs {
+			if value := setting.MaybeValue(); setting.Key == "cleanup.policy" && value != "compact" {
+				return fmt.Errorf("internal topic %q has cleanup.policy=%s, which would lose the "+
+					"worker's state; set it to compact, or choose another topic", topic.Name, value)
+			}
+		}
+	}
+	return nil
+}
+
+func (c *cluster) close() {
+	c.store.Close()
+	c.admin.Close()
+	c.gateway.Close()
+}

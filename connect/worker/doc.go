@@ -1,0 +1,6 @@
+// Package worker runs connectors. A Worker shares the connectors of its group with other workers;
+// RunConnector runs a single connector in the foreground. Both keep all their state in topics, on
+// any Kafka-compatible cluster that supports transactions.
+//
+// Read config.go and worker.go first. See docs/connect.md.
+package worker

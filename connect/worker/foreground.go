@@ -1,0 +1,112 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"regexp"
+	"time"
+
+	"odradek/connect/internal/control"
+	"odradek/connect/internal/herder"
+)
+
+const (
+	foregroundGroup = groupDefault + "-run"
+	// takeoverTimeout is how long a run waits for a predecessor, which may be dead, to commit.
+	takeoverTimeout  = 2 * time.Second
+	progressInterval = 250 * time.Millisecond
+)
+
+var notInTopicName = regexp.MustCompile(`[^a-zA-Z0-9]`)
+
+// ErrReplaced is wrapped by the error of a RunConnector that a later one has replaced.
+var ErrReplaced = errors.New("another run has taken over; to run both, give them different names")
+
+// Progress is the state of a RunConnector. Counts start with the call.
+type Progress struct {
+	Connector      string
+	Tasks, Running int
+	Failures       int
+	Records        int64  // committed
+	Rejected       int64  // skipped or sent to the dead-letter topic
+	Error          string // of a task that has not recovered yet
+}
+
+// RunConnector runs all tasks of one connector until ctx ends, then commits and returns nil. The
+// setting "name" identifies the connector's offsets. A later run with that name and Config.Group
+// fences this one and continues from them. Settings are not stored, and Config.ID is ignored.
+//
+// progress, if not nil, is called a few times per second and at the end. It must not block.
+func RunConnector(
+	ctx context.Context, config Config, settings map[string]string, progress func(Progress),
+) error {
+	config.Group, config.ID = cmp.Or(config.Group, foregroundGroup), rand.Text()
+	// In a shared topic, the open transaction of a killed run would delay the start of all others.
+	name := notInTopicName.ReplaceAllString(settings["name"], "-")
+	config.OffsetTopic = cmp.Or(config.OffsetTopic,
+		config.Group+"-offsets-"+name[:min(len(name), nameBytesMax)])
+	w, err := New(config)
+	if err != nil {
+		return err
+	}
+	w.config.foreground = true
+	p, err := w.parse(settings)
+	if err != nil {
+		return err
+	}
+	spec := p.spec(map[string]string{"run": config.ID})
+	if err := w.takeOver(ctx, p.Name, spec); err != nil {
+		return unlessStopped(ctx, err)
+	}
+	hc := herder.Config{Only: p.Name, OnlySpec: spec}
+	if progress != nil {
+		var latest herder.Snapshot
+		var reported time.Time
+		defer func() { progress(summarize(p, latest)) }()
+		hc.Observe = func(s herder.Snapshot) {
+			if latest = s; time.Since(reported) >= progressInterval {
+				reported = time.Now()
+				progress(summarize(p, s))
+			}
+		}
+	}
+	err = w.herd(ctx, hc, func(*herder.Task) map[string]string { return settings })
+	if errors.Is(err, herder.ErrReplaced) {
+		return fmt.Errorf("connector %q: %w", p.Name, ErrReplaced)
+	}
+	return err
+}
+
+// takeOver stores a run's unique spec, which revokes the tasks of all earlier runs.
+func (w *Worker) takeOver(ctx context.Context, name string, spec herder.Spec) error {
+	c, err := openCluster(ctx, &w.config)
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	return c.await(&w.config, func() error {
+		_, _, err := c.store.Put(name, control.Running,
+			func(map[string]string) (herder.Spec, error) { return spec, nil })
+		if err != nil {
+			return err
+		}
+		return c.store.AwaitExit(name, takeoverTimeout)
+	})
+}
+
+func summarize(p parsed, s herder.Snapshot) Progress {
+	sum := Progress{Connector: p.Name, Tasks: p.Tasks,
+		Records: s.Records, Rejected: s.Rejected, Failures: s.Failures}
+	for _, t := range s.Tasks {
+		switch t.State {
+		case control.Running:
+			sum.Running++
+		case control.Failed:
+			sum.Error = t.Error
+		}
+	}
+	return sum
+}

@@ -1,0 +1,95 @@
+package worker
+
+import (
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"odradek/connect/internal/control"
+	"odradek/connect/internal/herder"
+	"odradek/connect/internal/pipeline"
+	"odradek/connect/internal/secrets"
+)
+
+const (
+	nameBytesMax = 200
+	nameRule     = "must be 1 to 200 bytes of UTF-8, without control characters, " +
+		"surrounding spaces or ${"
+)
+
+func validName(name string) bool {
+	return name != "" && len(name) <= nameBytesMax && name == strings.TrimSpace(name) &&
+		utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl) &&
+		!strings.Contains(name, "${")
+}
+
+// parsed is a resolved and validated config.
+type parsed struct {
+	*pipeline.Spec
+	scrubber *secrets.Scrubber
+}
+
+// parse fails with a *control.Error that has no secrets.
+func (w *Worker) parse(settings map[string]string) (p parsed, err error) {
+	plugin, err := pipeline.Find(w.config.Plugins, settings["connector.class"])
+	if err != nil {
+		return p, invalidConfig(problems(err, &secrets.Scrubber{}))
+	}
+	var resolved map[string]string
+	resolved, p.scrubber, err = w.resolver.Resolve(settings,
+		func(name string) bool { return pipeline.Secret(plugin, name) })
+	if err == nil {
+		err = recovered(func() (err error) {
+			p.Spec, err = pipeline.Parse(plugin, resolved, nil)
+			return err
+		})
+	}
+	if err != nil {
+		return p, invalidConfig(problems(err, p.scrubber))
+	}
+	if !validName(settings["name"]) {
+		return p, invalidConfig([]control.Problem{{Setting: "name", Message: nameRule}})
+	}
+	return p, nil
+}
+
+func (p parsed) spec(stored map[string]string) herder.Spec {
+	return herder.Spec{Source: p.Plugin.OpenSource != nil, Tasks: p.Tasks, Config: stored}
+}
+
+// call runs a plugin's code, and returns its error or panic without secrets.
+func (p parsed) call(f func() error) error {
+	if err := recovered(f); err != nil {
+		return errors.New(p.scrubber.Text(err.Error()))
+	}
+	return nil
+}
+
+// recovered keeps one connector's bug from ending every worker that receives its config.
+func recovered(f func() error) (err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("panic: %v\n%s", cause, debug.Stack())
+		}
+	}()
+	return f()
+}
+
+func problems(err error, scrubber *secrets.Scrubber) (all []control.Problem) {
+	for _, e := range pipeline.Problems(err) {
+		all = append(all, control.Problem{Setting: e.Name, Message: scrubber.Text(e.Message)})
+	}
+	return all
+}
+
+func invalidConfig(problems []control.Problem) error {
+	lines := []string{"invalid connector config:"}
+	for _, p := range problems {
+		lines = append(lines, strings.TrimPrefix(p.Setting+": "+p.Message, ": "))
+	}
+	return &control.Error{
+		Class: control.ErrInvalid, Message: strings.Join(lines, "\n  "), Problems: problems}
+}

@@ -1,0 +1,69 @@
+package worker
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net"
+	"os"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/connect/internal/rest"
+)
+
+// API configures the REST API. The zero value serves plain HTTP to every local user.
+type API struct {
+	// Users maps names to passwords for HTTP basic authentication. It is required unless the
+	// listener has a loopback address. Every user may do everything.
+	Users map[string]string
+	// TLS, if set, enables HTTPS.
+	TLS *tls.Config
+	// SetLogLevel, if set, lets PUT /admin/loggers/root change the level of Config.Logger.
+	SetLogLevel func(slog.Level)
+}
+
+// Serve runs a worker with Kafka Connect's REST API, and returns nil after ctx is done. It closes
+// the listener. Config.ID defaults to the host name and the listener's port.
+func Serve(ctx context.Context, listener net.Listener, config Config, api API) error {
+	defer listener.Close()
+	if config.ID == "" {
+		host, hostErr := os.Hostname()
+		_, port, portErr := net.SplitHostPort(listener.Addr().String())
+		if err := errors.Join(hostErr, portErr); err != nil {
+			return fmt.Errorf("choose a worker ID: %w; set one explicitly", err)
+		}
+		config.ID = net.JoinHostPort(host, port)
+	}
+	w, err := New(config)
+	if err != nil {
+		return err
+	}
+	client, err := kgo.NewClient(config.ClientOptions...)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	server := &rest.API{Operations: w.operations, Plugins: config.Plugins, Logger: w.config.Logger,
+		Users: maps.Clone(api.Users), SetLogLevel: api.SetLogLevel,
+		ClusterID: func(ctx context.Context) (string, error) {
+			metadata, err := kadm.NewClient(client).BrokerMetadata(ctx)
+			return metadata.Cluster, err
+		}}
+	if err := server.Check(listener.Addr()); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	served := make(chan error, 1)
+	go func() { // ends with ctx
+		defer cancel()
+		served <- server.Serve(ctx, listener, api.TLS)
+	}()
+	err = w.Run(ctx)
+	cancel()
+	return errors.Join(err, <-served)
+}

@@ -1,0 +1,134 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"odradek/connect"
+	"odradek/connect/internal/control"
+	"odradek/connect/internal/task"
+)
+
+// The keys of a sink's offsets in the REST API.
+const (
+	topicKey     = "kafka_topic"
+	partitionKey = "kafka_partition"
+	offsetKey    = "kafka_offset"
+)
+
+func (c *cluster) sinkOffsets(ctx context.Context, name string) (all []control.Offset, err error) {
+	fetched, err := c.admin.FetchOffsets(ctx, task.Group(name))
+	for _, o := range fetched.Sorted() {
+		if o.At >= 0 {
+			all = append(all, control.Offset{Offset: map[string]any{offsetKey: o.At},
+				Partition: map[string]any{topicKey: o.Topic, partitionKey: o.Partition}})
+		}
+	}
+	return all, groupError("read offsets", task.Group(name), err, fetched.Error())
+}
+
+func (o operations) changeSinkOffsets(
+	ctx context.Context, c *cluster, p parsed, changes []control.Offset,
+) error {
+	all, err := c.parseSinkOffsets(changes)
+	if err != nil {
+		return err
+	}
+	group := task.Group(p.Name)
+	if err := c.removeTasks(ctx, group, o.config.Group+":"); err != nil {
+		return err
+	}
+	if alter := p.Plugin.AlterSinkOffsets; alter != nil {
+		if err := p.call(func() error { return alter(ctx, new(o.newTask(p, 0, 1)), all) }); err != nil {
+			return fmt.Errorf("change the offsets in the sink's target: %w", err)
+		}
+	}
+	if all == nil {
+		deleted, err := c.admin.DeleteGroup(ctx, group)
+		return groupError("reset offsets", group, err, deleted.Err)
+	}
+	return c.commitSinkOffsets(ctx, group, all)
+}
+
+func (c *cluster) parseSinkOffsets(changes []control.Offset) (all []connect.SinkOffset, err error) {
+	var names []string
+	for _, change := range changes {
+		topic, _ := change.Partition[topicKey].(string)
+		partition, badPartition := strconv.ParseUint(fmt.Sprint(change.Partition[partitionKey]), 10, 31)
+		offset, badOffset := strconv.ParseUint(fmt.Sprint(change.Offset[offsetKey]), 10, 63)
+		o := connect.SinkOffset{Offset: int64(offset),
+			TopicPartition: connect.TopicPartition{Topic: topic, Partition: int32(partition)}}
+		if change.Offset == nil {
+			o.Offset, badOffset = connect.NoOffset, nil
+		}
+		if !topicName.MatchString(topic) || badPartition != nil || badOffset != nil {
+			return nil, control.Errorf(control.ErrInvalid, "a sink's partition needs %s and %s, and "+
+				"its offset is null or has %s; numbers must be non-negative integers",
+				topicKey, partitionKey, offsetKey)
+		}
+		all, names = append(all, o), append(names, topic)
+	}
+	topics, err := c.gateway.DescribeTopics(names)
+	for i, topic := range topics {
+		if all[i].TopicID = topic.ID; all[i].Partition >= topic.Partitions {
+			return nil, control.Errorf(control.ErrInvalid,
+				"partition %s does not exist", all[i].TopicPartition)
+		}
+	}
+	return all, err
+}
+
+// removeTasks fences the tasks of dead or unreachable workers by removing them from the sink's
+// group. They cannot join again, because they confirm their assignment first.
+func (c *cluster) removeTasks(ctx context.Context, group, instancePrefix string) error {
+	described, err := c.admin.DescribeGroups(ctx, group)
+	var instances []string
+	for _, m := range described[group].Members {
+		if m.InstanceID == nil || !strings.HasPrefix(*m.InstanceID, instancePrefix) {
+			return control.Errorf(control.ErrConflict, "group %q has member %q, which is not a task "+
+				"of these workers; stop it first", group, m.MemberID)
+		}
+		instances = append(instances, *m.InstanceID)
+	}
+	if len(instances) > 0 {
+		// A member's own error means that it has left already.
+		_, err = c.admin.LeaveGroup(ctx, kadm.LeaveGroup(group).InstanceIDs(instances...))
+	}
+	return groupError("remove members", group, err, described.Error())
+}
+
+func (c *cluster) commitSinkOffsets(
+	ctx context.Context, group string, all []connect.SinkOffset,
+) error {
+	var commits kadm.Offsets
+	var deletes kadm.TopicsSet
+	for _, o := range all {
+		if o.Offset == connect.NoOffset {
+			deletes.Add(o.Topic, o.Partition)
+		} else {
+			commits.AddOffset(o.Topic, o.Partition, o.Offset, -1)
+		}
+	}
+	if len(commits) > 0 {
+		if err := c.admin.CommitAllOffsets(ctx, group, commits); err != nil {
+			return fmt.Errorf("commit offsets of group %q: %w", group, err)
+		}
+	}
+	deleted, err := c.admin.DeleteOffsets(ctx, group, deletes)
+	return groupError("delete offsets", group, err, deleted.Error())
+}
+
+// groupError returns the first error. A sink that has never run has no group, which is not one.
+func groupError(operation, group string, errs ...error) error {
+	if err := cmp.Or(errs...); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+		return fmt.Errorf("%s of group %q: %w", operation, group, err)
+	}
+	return nil
+}

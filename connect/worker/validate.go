@@ -1,0 +1,38 @@
+package worker
+
+import (
+	"errors"
+
+	"odradek/connect"
+	"odradek/connect/internal/pipeline"
+	"odradek/connect/internal/secrets"
+)
+
+// Validate checks a connector's settings and resolves their references, but connects to nothing,
+// so config needs no ClientOptions. The error joins one error per problem, which is a
+// *connect.SettingError if it concerns a single setting.
+func Validate(config Config, settings map[string]string) error {
+	resolver, err := secrets.NewResolver(config.SecretDirs, config.SecretVariables)
+	if err != nil {
+		return err
+	}
+	var all []error
+	offline := operations{Worker: &Worker{config: config, resolver: resolver}}
+	for _, p := range offline.Validate(settings) {
+		if p.Setting == "" {
+			all = append(all, errors.New(p.Message))
+		} else {
+			all = append(all, &connect.SettingError{Name: p.Setting, Message: p.Message})
+		}
+	}
+	return errors.Join(all...)
+}
+
+// Settings returns the settings of a connector.class, including those that the worker interprets.
+func Settings(plugins []connect.Plugin, class string) ([]connect.Setting, error) {
+	plugin, err := pipeline.Find(plugins, class)
+	if err != nil {
+		return nil, err
+	}
+	return pipeline.Settings(plugin, nil), nil
+}

@@ -1,0 +1,130 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"odradek/connect"
+	"odradek/connect/internal/bridge"
+	"odradek/connect/internal/control"
+	"odradek/connect/internal/herder"
+	"odradek/connect/internal/secrets"
+	"odradek/connect/internal/task"
+	"odradek/internal/gateway/franz"
+)
+
+// Worker is a member of a group that shares connectors and their tasks.
+type Worker struct {
+	config     Config
+	resolver   *secrets.Resolver
+	operations control.Operations
+
+	started atomic.Bool
+	member  atomic.Bool
+	stopped chan struct{}
+	// Each holds a cluster between operations. Those on offsets can be slow, so they have their own.
+	general, forOffsets chan *cluster
+}
+
+// New validates the config. It does not connect.
+func New(config Config) (*Worker, error) {
+	config.setDefaults()
+	if err := config.check(); err != nil {
+		return nil, err
+	}
+	resolver, err := secrets.NewResolver(config.SecretDirs, config.SecretVariables)
+	if err != nil {
+		return nil, err
+	}
+	w := &Worker{config: config, resolver: resolver, stopped: make(chan struct{}),
+		general: make(chan *cluster, 1), forOffsets: make(chan *cluster, 1)}
+	w.operations = operations{w, w.general}
+	return w, nil
+}
+
+// Run runs tasks until ctx ends, then commits, leaves the group and returns nil. It waits for
+// unreachable brokers, and fails only if a retry would not help. It can be called once.
+func (w *Worker) Run(ctx context.Context) error {
+	if w.started.Swap(true) {
+		return errors.New("the worker has already run; create another")
+	}
+	defer close(w.stopped)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	c, err := openCluster(ctx, &w.config)
+	if err != nil {
+		return unlessStopped(ctx, err)
+	}
+	release := func(idle chan *cluster) {
+		cancel()
+		(<-idle).close()
+	}
+	w.general <- c
+	defer release(w.general)
+	if c, err = newCluster(ctx, &w.config); err != nil {
+		return err
+	}
+	w.forOffsets <- c
+	defer release(w.forOffsets)
+	defer w.member.Store(false)
+	return w.herd(ctx, herder.Config{Observe: func(s herder.Snapshot) { w.member.Store(s.Member) }},
+		func(t *herder.Task) map[string]string { return t.Config })
+}
+
+// herd completes a herder's config, and runs the herder and its tasks.
+func (w *Worker) herd(
+	ctx context.Context, config herder.Config, settings func(*herder.Task) map[string]string,
+) error {
+	g, err := franz.New(ctx, w.config.Logger, w.config.ClientOptions...)
+	if err != nil {
+		return err
+	}
+	defer g.Close()
+	var tasks sync.WaitGroup
+	config.Layout, config.WorkerID = w.config.layout(), w.config.ID
+	config.SessionTimeout, config.Logger = w.config.SessionTimeout, w.config.Logger
+	config.Spawn = func(t *herder.Task) func() {
+		// Only the herder stops a task, so that it can tell a stop from a failure.
+		ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+		tasks.Go(func() {
+			defer cancel()
+			t.Exit(w.runTask(ctx, t, settings(t)))
+		})
+		return cancel
+	}
+	h := herder.New(g, config)
+	defer h.Close()
+	defer tasks.Wait()
+	return h.Run()
+}
+
+// runTask resolves the settings at every start, which picks up rotated secrets.
+func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[string]string) error {
+	p, err := w.parse(settings)
+	if err != nil {
+		return err
+	}
+	return p.call(func() error {
+		return bridge.Run(ctx, task.Config{
+			Spec: p.Spec, Task: w.newTask(p, t.Index, t.Count), Owner: t,
+			OffsetTopic: w.config.OffsetTopic, TransactionalID: t.TransactionalID,
+			InstanceID: t.TransactionalID, SessionTimeout: w.config.SessionTimeout,
+			Redact: p.scrubber.Text, IsInternal: w.config.isInternal,
+		})
+	})
+}
+
+func (w *Worker) newTask(p parsed, index, count int) connect.Task {
+	return connect.Task{Connector: p.Name, Index: index, Count: count, Config: p.Config,
+		Logger: p.scrubber.Logger(w.config.Logger.With("connector", p.Name, "task", index)),
+		Access: w.config.Access, ClientOptions: w.config.ClientOptions}
+}
+
+func unlessStopped(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return nil
+	}
+	return err
+}
