@@ -9,6 +9,7 @@
 //	go run ./cmd/conformance -long groups-kill-9        kill the broker 200 times under groups
 //	go run ./cmd/conformance -long groups-many          1,000 members; 10,000 groups
 //	go run ./cmd/conformance -long exactly-once         Connect and Streams under kill -9
+//	go run ./cmd/conformance -long migration            replace Kafka nodes; see package migration
 //
 // The clients are kcat (librdkafka), kafka-python, franz-go and the odradek CLI. kcat and
 // kafka-python are installed with apt-get if missing. Kafka's Java tools require java and

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -15,11 +16,16 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/cmd/conformance/migration"
 )
+
+const migrationName = "migration"
 
 // wishes are what the command line asks for.
 type wishes struct {
 	bootstrap  string
+	binary     string
 	serve      []string
 	only       *regexp.Regexp
 	classPath  string
@@ -28,6 +34,7 @@ type wishes struct {
 	bytes      byteCount
 	json       bool
 	kills      int
+	rounds     int
 	partitions int
 	time       time.Duration
 	// atLeastOnce names the application that runs without transactions, if one does.
@@ -43,17 +50,19 @@ func readWishes(arguments []string, errs io.Writer) (wishes, error) {
 		"and start one)")
 	serve := flags.String("serve", "", "start the broker with this `COMMAND`, in which {address} or "+
 		"{port}\nand {dir} (the log directory) are substituted")
+	flags.StringVar(&w.binary, "binary", "", "`PATH` of the odradek binary (default: build it)")
 	only := flags.String("run", "", "run the cases whose names match this `REGEXP`")
 	flags.StringVar(&w.classPath, "kafka-classpath", "", "`CLASSPATH` of Kafka's Java tools, such "+
 		"as its libs/*\n(default $"+
 		classPathVariable+"; without it, their cases are skipped)")
 	flags.StringVar(&w.keep, "keep", "",
 		"keep the output of group members, and the data and logs of -long "+exactlyOnceName+
-			",\nin this `DIR`")
+			"\nand "+migrationName+", in this `DIR`")
 	flags.StringVar(&w.long, "long", "", "run this long `CHECK` instead of the cases:\n"+
 		realInputName+": transfer a text file between all clients with every codec;\n"+
 		groupsManyName+": time a group of 1,000 members, and 10,000 groups;\n"+
 		groupsKillName+": kill the broker repeatedly while groups consume;\n"+
+		migrationName+": replace the nodes of a Kafka cluster under load, and put them back;\n"+
 		exactlyOnceName+": kill Kafka Connect, Kafka Streams and three nodes repeatedly")
 	flags.DurationVar(&w.time, "time", 30*time.Minute, "with -long "+exactlyOnceName+
 		": `DURATION` of the kill phase")
@@ -61,6 +70,7 @@ func readWishes(arguments []string, errs io.Writer) (wishes, error) {
 		": run this `APPLICATION`, "+connectName+" or "+streamsName+
 		",\nwithout transactions, to see the check fail")
 	flags.IntVar(&w.kills, "kills", 200, "with -long "+groupsKillName+": `NUMBER` of kills")
+	flags.IntVar(&w.rounds, "rounds", 20, "with -long "+migrationName+": `NUMBER` of kill rounds")
 	flags.Var(&w.bytes, "bytes", "with -long "+realInputName+": file `SIZE`, such as 64MiB")
 	flags.BoolVar(&w.json, "json", false, "with -long "+realInputName+
 		": print results as JSON lines, and progress on stderr")
@@ -87,7 +97,7 @@ func readWishes(arguments []string, errs io.Writer) (wishes, error) {
 
 // check refuses values that there are not, and flags that do not go together.
 func (w wishes) check() error {
-	long := []string{realInputName, groupsManyName, groupsKillName, exactlyOnceName}
+	long := []string{realInputName, groupsManyName, groupsKillName, exactlyOnceName, migrationName}
 	switch {
 	case len(w.serve) > 0 && w.bootstrap != "":
 		return errors.New("-serve and -bootstrap are mutually exclusive")
@@ -97,8 +107,11 @@ func (w wishes) check() error {
 		return errors.New("-partitions must be at least 2, and -kills at least 1")
 	case w.long != realInputName && w.json:
 		return fmt.Errorf("-json requires -long %s", realInputName)
-	case w.long == exactlyOnceName && (len(w.serve) > 0 || w.bootstrap != ""):
+	case (w.long == exactlyOnceName || w.long == migrationName) &&
+		(len(w.serve) > 0 || w.bootstrap != ""):
 		return fmt.Errorf("-long %s starts its own nodes: omit -serve and -bootstrap", w.long)
+	case w.rounds < 1:
+		return errors.New("-rounds must be at least 1")
 	case w.time <= 0:
 		return errors.New("-time must be positive, such as 30m")
 	case w.long != exactlyOnceName && w.atLeastOnce != "":
@@ -142,8 +155,14 @@ func run(ctx context.Context, w wishes) error {
 	defer os.RemoveAll(dir)
 	s := &suite{dir: dir, only: w.only, keep: w.keep, out: os.Stdout,
 		caseTime: caseTime, stamp: time.Now().UnixNano() % 1e9}
-	if s.binary, err = buildBinary(ctx, dir); err != nil {
-		return err
+	if s.binary = w.binary; s.binary == "" {
+		if s.binary, err = buildBinary(ctx, dir); err != nil {
+			return err
+		}
+	}
+	if w.long == migrationName {
+		return migration.Run(ctx, migration.Options{Binary: s.binary, Only: w.only, Keep: w.keep,
+			ClassPath: cmp.Or(w.classPath, os.Getenv(classPathVariable)), Rounds: w.rounds, Out: s.out})
 	}
 	if w.long == exactlyOnceName {
 		return s.exactlyOnce(ctx, w)

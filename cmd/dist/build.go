@@ -80,15 +80,14 @@ func build(work, arch string) (programs, error) {
 	var p programs
 	binary := filepath.Join(work, "odradek-"+arch)
 	environment := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch}
-	err := command("", environment, "go", "build", "-buildvcs=auto", "-trimpath",
-		"-tags=nethttpomithttp2", "-ldflags=-s -w", "-o", binary, "./cmd/odradek")
+	err := buildBroker(binary, environment)
 	if err != nil {
 		return p, err
 	}
 	if p.odradek, err = os.ReadFile(binary); err != nil {
 		return p, err
 	}
-	if p.completions, err = completions(); err != nil {
+	if p.completions, err = completions(work); err != nil {
 		return p, err
 	}
 	if p.licenses, err = licenses("", environment, "./cmd/odradek"); err != nil {
@@ -97,11 +96,20 @@ func build(work, arch string) (programs, error) {
 	return p, p.buildShell(filepath.Join(work, "shell"), environment)
 }
 
+func buildBroker(binary string, environment []string) error {
+	return command("", environment, "go", "build", "-buildvcs=auto", "-trimpath",
+		"-tags=nethttpomithttp2", "-ldflags=-s -w", "-o", binary, "./cmd/odradek")
+}
+
 // completions are scripts for shells, which are the same for all architectures.
-func completions() (map[string][]byte, error) {
+func completions(work string) (map[string][]byte, error) {
+	native := filepath.Join(work, "odradek-native")
+	if err := buildBroker(native, []string{"CGO_ENABLED=0"}); err != nil {
+		return nil, err
+	}
 	scripts := map[string][]byte{}
 	for _, shell := range []string{"bash", "zsh", "fish"} {
-		script, err := exec.Command("go", "run", "./cmd/odradek", "completion", shell).Output()
+		script, err := exec.Command(native, "completion", shell).Output()
 		if err != nil {
 			return nil, fmt.Errorf("generate %s completions: %w", shell, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -71,6 +72,10 @@ func TestDebianPackage(t *testing.T) {
 	if got := string(members["debian-binary"]); got != "2.0\n" {
 		t.Errorf("debian-binary is %q", got)
 	}
+	config := unpack(t, members["data.tar.gz"])["./etc/odradek/server.properties"]
+	if !strings.HasPrefix(config, "640 ") {
+		t.Errorf("the configuration is not private: %.3s", config)
+	}
 	about := unpack(t, members["control.tar.gz"])
 	if !strings.Contains(about["./control"], "Version: 1.2.3\nArchitecture: arm64\n") {
 		t.Errorf("control is %q", about["./control"])
@@ -115,7 +120,11 @@ func TestImage(t *testing.T) {
 		}
 		return m
 	}
-	for _, one := range read(blob(read(parts["index.json"]).Manifests[0])).Manifests {
+	var classic []dockerImage
+	if err := json.Unmarshal(parts["manifest.json"], &classic); err != nil {
+		t.Fatal(err)
+	}
+	for i, one := range read(blob(read(parts["index.json"]).Manifests[0])).Manifests {
 		image := read(blob(one))
 		var config struct {
 			Architecture string
@@ -128,6 +137,13 @@ func TestImage(t *testing.T) {
 			t.Errorf("%s is said to be %v", config.Architecture, one.Platform)
 		}
 		tree := unpack(t, blob(image.Layers[0]))
+		if !bytes.Equal(parts[classic[i].Config], blob(image.Config)) ||
+			!bytes.Equal(parts[classic[i].Layers[0]], blob(image.Layers[0])) {
+			t.Errorf("manifest.json differs from the index: %v", classic[i])
+		}
+		if !x509.NewCertPool().AppendCertsFromPEM([]byte(tree["etc/ssl/certs/ca-certificates.crt"])) {
+			t.Error("the image has no root certificates")
+		}
 		for path, want := range map[string]string{
 			"usr/bin/odradek": "755 the broker", "var/lib/kafka/data/": "775 ",
 			"opt/kafka/bin/kafka-topics.sh": "777 /usr/bin/odradek", "usr/bin/sh": "777 programs",
@@ -145,5 +161,19 @@ func TestReproducible(t *testing.T) {
 	r, p := sample()
 	if !bytes.Equal(archive(r, installedTree(p)), archive(r, installedTree(p))) {
 		t.Error("two archives of the same tree differ")
+	}
+}
+
+func TestLicensesIncludeNoticesAndNestedFiles(t *testing.T) {
+	texts, err := licenses("", nil, "go.yaml.in/yaml/v3", "github.com/go-jose/go-jose/v4")
+	if err != nil {
+		t.Fatal(err)
+	}
+	tree := unpack(t, tarball(release{}, "", texts))
+	for _, name := range []string{"go/LICENSE", "go.yaml.in/yaml/v3/NOTICE",
+		"github.com/go-jose/go-jose/v4/LICENSE", "github.com/go-jose/go-jose/v4/json/LICENSE"} {
+		if !strings.Contains(tree[licenseDir+name], "Copyright") {
+			t.Errorf("%s is not among %v", name, sortedKeys(tree))
+		}
 	}
 }

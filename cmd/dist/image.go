@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 )
 
 // platform is the image of one architecture.
@@ -32,7 +33,16 @@ type (
 		Layers        []*descriptor `json:"layers,omitempty"`
 		Manifests     []*descriptor `json:"manifests,omitempty"`
 	}
+	// dockerImage is an entry of manifest.json, which Docker's classic image store reads instead
+	// of the index. That store has one architecture per tag.
+	dockerImage struct {
+		Config           string
+		RepoTags, Layers []string
+	}
 )
+
+// path returns the name of the blob in the archive.
+func (d *descriptor) path() string { return "blobs/" + strings.Replace(d.Digest, ":", "/", 1) }
 
 const mediaType = "application/vnd.oci.image."
 
@@ -55,12 +65,16 @@ func (b blobs) addJSON(kind string, value any) *descriptor {
 func ociArchive(r release, platforms []platform) []byte {
 	all := blobs{"oci-layout": []byte(`{"imageLayoutVersion":"1.0.0"}`)}
 	list := manifest{SchemaVersion: 2, MediaType: mediaType + "index.v1+json"}
+	var classic []dockerImage
 	for _, p := range platforms {
 		layer := tarball(r, "", p.tree)
 		config := all.addJSON("config.v1+json", imageConfig(r, p.arch, layer))
+		stored := all.add("layer.v1.tar+gzip", layer)
+		classic = append(classic, dockerImage{Config: config.path(), Layers: []string{stored.path()},
+			RepoTags: []string{"odradek:latest-" + p.arch}})
 		one := all.addJSON("manifest.v1+json", manifest{SchemaVersion: 2,
 			MediaType: mediaType + "manifest.v1+json", Config: config,
-			Layers: []*descriptor{all.add("layer.v1.tar+gzip", layer)}})
+			Layers: []*descriptor{stored}})
 		one.Platform = map[string]string{"os": "linux", "architecture": p.arch}
 		list.Manifests = append(list.Manifests, one)
 	}
@@ -71,6 +85,9 @@ func ociArchive(r release, platforms []platform) []byte {
 		Manifests: []*descriptor{whole}})
 	must(err)
 	all["index.json"] = index
+	classic[0].RepoTags = append(classic[0].RepoTags, "odradek:latest")
+	all["manifest.json"], err = json.Marshal(classic)
+	must(err)
 	var packed bytes.Buffer
 	out := tar.NewWriter(&packed)
 	for _, name := range sortedKeys(all) {

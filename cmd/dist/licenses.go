@@ -3,37 +3,62 @@ package main
 import (
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
+	"regexp"
 	"strings"
 )
 
-// licenses are the texts that have to come with the programs: those of every module that a
-// package in dir is built from.
+const licenseDir = "usr/share/doc/odradek/licenses/"
+
+var licenseName = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)\b`)
+
+// licenses returns the licenses and notices of Go and of all third-party code that the packages in
+// dir are built from. A dependency that has none is an error.
 func licenses(dir string, environment []string, packages ...string) ([]entry, error) {
-	args := append([]string{"list", "-deps", "-f", "{{with .Module}}{{.Path}} {{.Dir}}{{end}}"},
-		packages...)
-	listed, err := outputIn(dir, environment, "go", args...)
+	const format = "{{if and .Module (not .Module.Main)}}" +
+		"{{.ImportPath}}\t{{.Module.Path}}\t{{.Dir}}{{end}}"
+	listed, err := outputIn(dir, environment, "go",
+		append([]string{"list", "-deps", "-f", format}, packages...)...)
 	if err != nil {
-		return nil, fmt.Errorf("list the modules of %s: %w", packages[0], err)
+		return nil, fmt.Errorf("list the dependencies of %s: %w", packages[0], err)
 	}
-	modules := map[string]string{}
-	for _, line := range strings.Split(listed, "\n") {
-		if module, root, ok := strings.Cut(line, " "); ok {
-			modules[module] = root
-		}
-	}
-	var texts []entry
-	for _, module := range sortedKeys(modules) {
-		found, err := filepath.Glob(filepath.Join(modules[module], "LICENSE*"))
-		if err != nil || len(found) == 0 {
-			continue // our own module, or one whose files say it
-		}
-		text, err := os.ReadFile(found[0])
-		if err != nil {
+	// Some distributions remove the license from GOROOT.
+	texts := map[string][]byte{"go/LICENSE": file("go-license")}
+	for line := range strings.Lines(listed) {
+		fields := strings.SplitN(strings.TrimSpace(line), "\t", 3)
+		if err := readLicenses(texts, fields[0], fields[1], fields[2]); err != nil {
 			return nil, err
 		}
-		name := "usr/share/doc/odradek/licenses/" + strings.ReplaceAll(module, "/", "_")
-		texts = append(texts, entry{path: name, mode: 0o644, contents: text})
 	}
-	return texts, nil
+	var tree []entry
+	for _, name := range sortedKeys(texts) {
+		tree = append(tree, entry{path: licenseDir + name, mode: 0o644, contents: texts[name]})
+	}
+	return tree, nil
+}
+
+// readLicenses adds the texts in a package's directory and in its parents within the module.
+func readLicenses(texts map[string][]byte, importPath, module, dir string) error {
+	found := false
+	for at := importPath; strings.HasPrefix(at, module); at, dir = path.Dir(at), filepath.Dir(dir) {
+		entries, err := os.ReadDir(dir)
+		if err != nil {
+			return err
+		}
+		for _, e := range entries {
+			name := e.Name()
+			if e.IsDir() || path.Ext(name) == ".go" || !licenseName.MatchString(name) {
+				continue
+			}
+			if texts[at+"/"+name], err = os.ReadFile(filepath.Join(dir, name)); err != nil {
+				return err
+			}
+			found = true
+		}
+	}
+	if !found {
+		return fmt.Errorf("%s has no license file; check that it may be distributed", importPath)
+	}
+	return nil
 }

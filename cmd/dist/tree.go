@@ -28,7 +28,7 @@ func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys
 func installedTree(p programs) []entry {
 	return append([]entry{
 		{path: "usr/bin/odradek", mode: 0o755, contents: p.odradek},
-		{path: "etc/odradek/server.properties", mode: 0o644, contents: file("server.properties")},
+		{path: "etc/odradek/server.properties", mode: 0o640, contents: file("server.properties")},
 		{path: "usr/lib/systemd/system/odradek.service", mode: 0o644, contents: file("odradek.service")},
 		{path: "usr/share/bash-completion/completions/odradek", mode: 0o644,
 			contents: p.completions["bash"]},
@@ -51,6 +51,8 @@ func imageTree(p programs) []entry {
 		{path: "usr/bin/nc", mode: 0o755, contents: []byte("#!/bin/sh\nnetcat \"$@\"\n")},
 		{path: "etc/passwd", mode: 0o644, contents: file("passwd")},
 		{path: "etc/group", mode: 0o644, contents: file("group")},
+		{path: "etc/ssl/certs/ca-certificates.crt", mode: 0o644, contents: rootCertificates()},
+		{path: licenseDir + "ca-certificates/NOTICE", mode: 0o644, contents: file("roots-notice")},
 		{path: "tmp/", mode: 0o1777},
 		{path: "home/appuser/", mode: 0o755, owner: imageUser},
 		{path: "var/lib/kafka/data/", mode: 0o775, owner: imageUser},

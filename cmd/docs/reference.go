@@ -54,8 +54,7 @@ func topicConfigsPage() string {
 func groupConfigsPage() string {
 	return generatedNote + "# Consumer group settings\n\n" +
 		"These apply to groups that use the consumer protocol (KIP-848). Set them with\n\n" +
-		"    kafka-configs --entity-type groups --entity-name GROUP" +
-		" --alter --add-config NAME=VALUE\n\n" +
+		"    odradek configs alter group GROUP NAME=VALUE\n\n" +
 		"The group need not exist yet. A group without an override uses the broker setting in the\n" +
 		"last column. The corresponding `min` and `max` broker settings limit the value.\n\n" +
 		settingsTable(config.Groups(), "broker setting", synonyms)

@@ -1,10 +1,8 @@
 package main
 
 import (
-	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"odradek/cmd/odradek/internal/clitest"
 )
@@ -30,24 +28,12 @@ func TestClusterShrinksToOneVoter(t *testing.T) {
 	clitest.ExpectText(t, first.runLine(t, "odradek cluster remove 2 --voter-only"), "not a voter")
 	third := startTestBroker(t, append(withControllers(t), "--join", first.address)...)
 	// Voter changes and fencing are asynchronous.
-	retry := func(line, want string) {
-		t.Helper()
-		for deadline := time.Now().Add(time.Minute); ; {
-			got := first.runLine(t, line)
-			if regexp.MustCompile(want).MatchString(got) {
-				return
-			}
-			if time.Now().After(deadline) {
-				t.Fatalf("%s: got %s, want %s", line, got, want)
-			}
-		}
-	}
-	retry("tty odradek cluster health", "Controllers: 1.*, 2.*, 3.*tolerates")
+	first.eventually(t, "tty odradek cluster health", "Controllers: 1.*, 2.*, 3.*tolerates")
 	third.stop(t)
-	retry("odradek cluster remove 3", "removed node 3")
+	first.eventually(t, "odradek cluster remove 3", "removed node 3")
 	clitest.ExpectText(t, first.runLine(t, "odradek cluster remove 2"), "--voter-only")
-	retry("odradek cluster remove 2 --voter-only", "removed node 2 from the voter set")
+	first.eventually(t, "odradek cluster remove 2 --voter-only", "removed node 2 from the voter set")
 	second.stop(t)
-	retry("odradek cluster remove 2", "removed node 2\n")
-	retry("odradek cluster health --json", `"quorum":true,"healthy":true`)
+	first.eventually(t, "odradek cluster remove 2", "removed node 2\n")
+	first.eventually(t, "odradek cluster health --json", `"quorum":true,"healthy":true`)
 }

@@ -8,22 +8,29 @@ import (
 	"odradek/cmd/odradek/internal/cluster"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/configs"
+	"odradek/cmd/odradek/internal/connect"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/consume"
 	"odradek/cmd/odradek/internal/dump"
+	"odradek/cmd/odradek/internal/features"
 	"odradek/cmd/odradek/internal/groups"
 	"odradek/cmd/odradek/internal/jepsen"
+	"odradek/cmd/odradek/internal/leaders"
 	"odradek/cmd/odradek/internal/logdirs"
+	"odradek/cmd/odradek/internal/migrate"
 	"odradek/cmd/odradek/internal/offsets"
 	"odradek/cmd/odradek/internal/produce"
 	"odradek/cmd/odradek/internal/queues"
 	"odradek/cmd/odradek/internal/quotas"
+	"odradek/cmd/odradek/internal/reassignments"
 	"odradek/cmd/odradek/internal/security"
 	"odradek/cmd/odradek/internal/serve"
 	"odradek/cmd/odradek/internal/sim"
+	"odradek/cmd/odradek/internal/tokens"
 	"odradek/cmd/odradek/internal/topics"
 	"odradek/cmd/odradek/internal/transactions"
 	"odradek/cmd/odradek/internal/users"
+	"odradek/cmd/odradek/internal/voters"
 )
 
 // The groups of commands in the root's help.
@@ -63,6 +70,7 @@ against any Kafka-compatible broker.`,
 		inGroup(groupBroker, serve.Command(c)),
 		inGroup(groupBroker, security.Command(c)),
 		inGroup(groupBroker, users.Command(c)),
+		inGroup(groupBroker, tokens.Command(c)),
 		inGroup(groupBroker, acls.Command(c)),
 		inGroup(groupRecords, topics.Command(c)),
 		inGroup(groupRecords, produce.Command(c)),
@@ -70,11 +78,17 @@ against any Kafka-compatible broker.`,
 		inGroup(groupRecords, offsets.Command(c)),
 		inGroup(groupRecords, groups.Command(c)),
 		inGroup(groupRecords, queues.Command(c)),
+		inGroup(groupRecords, connect.Command(c)),
 		inGroup(groupRecords, transactions.Command(c)),
 		inGroup(groupRecords, configs.Command(c)),
 		inGroup(groupRecords, quotas.Command(c)),
 		inGroup(groupRecords, offsets.DeleteRecordsCommand(c)),
 		inGroup(groupInside, cluster.Command(c)),
+		inGroup(groupInside, reassignments.Command(c)),
+		inGroup(groupInside, leaders.Command(c)),
+		inGroup(groupInside, voters.Command(c)),
+		inGroup(groupInside, features.Command(c)),
+		inGroup(groupInside, migrate.Command(c)),
 		inGroup(groupInside, logdirs.Command(c)),
 		inGroup(groupInside, dump.Command(c)),
 		inGroup(groupInside, sim.Command(c)),

@@ -77,8 +77,11 @@ func (t *tree) eachDeterministic(visit func(p *pkg, f *file)) {
 }
 
 func checkBannedImports(t *tree) {
-	t.eachDeterministic(func(_ *pkg, f *file) {
+	t.eachDeterministic(func(p *pkg, f *file) {
 		t.eachImport(f, func(spec *ast.ImportSpec, path string) {
+			if path == "log/slog" && !inBroker(p.dir) {
+				return // client libraries write to their caller's logger
+			}
 			for _, b := range bannedImports {
 				below := strings.HasSuffix(b.what, "/") && strings.HasPrefix(path, b.what)
 				if path == b.what || below {
@@ -182,7 +185,10 @@ func isSentinel(name string, value ast.Expr) bool {
 // checkSignatures finds two parameters in a row of type int64, which a caller
 // can swap without anybody noticing.
 func checkSignatures(t *tree) {
-	t.eachDeterministic(func(_ *pkg, f *file) {
+	t.eachDeterministic(func(p *pkg, f *file) {
+		if !inBroker(p.dir) {
+			return // client libraries use kgo's plain offsets and timestamps
+		}
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
 			fn, ok := n.(*ast.FuncType)
 			if !ok {

@@ -31,6 +31,7 @@ const importOrder = `
 
 	# Real I/O implements core/env. Neither package imports the other or the broker.
 	core/env, core/wire < netio;
+	internal/admission < netio, sim;
 	core/env < diskio;
 	core/metadata/config < netio/certs, diskio/providers;
 
@@ -46,12 +47,27 @@ const importOrder = `
 	internal/logging, netio/certs < internal/nodeopts;
 	broker, diskio, internal/nodeopts, internal/units < internal/logdir;
 	core/telemetry < internal/clientmetrics;
+	internal/memlimit < node;
 	netio, diskio/providers, internal/admin, internal/clientmetrics, internal/logdir < node < cmd;
 
+	# Libraries that are Kafka clients. Only their test packages link the broker.
+	core/batch, core/order < internal/gateway < sim, streams;
+	internal/editdistance, internal/units < streams < jepsen/live;
+	sim, streams < streams/streamstest < examples, cmd;
+	diskio/providers, netio/certs, internal/gateway, internal/units
+		< connect < examples, jepsen/live;
+	core/metadata/config < internal/clientconfig < connect;
+	internal/connectapi < connect;
+	internal/testserver, netio/certs < deploy;
+	connect, sim < connect/internal/simulation;
+	internal/loopback < internal/testserver < jepsen/live;
+
 	core/env < internal/logging < sim;
-	core/wire, internal/units < internal/admin < cmd;
+	core/metadata/config, internal/units < internal/admin < cmd;
+	diskio/providers, internal/admin, internal/logdir < internal/admin/migration < cmd;
 	internal/editdistance < core/metadata/config;
 	internal/loopback < jepsen/live;
+	internal/truncation < connect, jepsen/live;
 	core/env < core/env/envtest;
 	core/assert < core/assert/golden;
 `
@@ -63,24 +79,42 @@ const testOrder = `
 	core/env/envtest < sim, netio, diskio, cmd;
 	diskio, netio/certs < netio;
 	internal/loopback < node;
+	core/assert/golden < internal/admin/migration;
+	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
+	jepsen/live < streams;
+	node < internal/truncation;
+	core/assert/golden, internal/testserver, node < connect, examples;
 `
 
 // moduleOrder is where other modules may be used: "module < packages". A ^
 // before a package adds everything that may import it. "tests" is every test
 // file. It is not transitive.
 const moduleOrder = `
-	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, tests;
+	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, internal/gateway,
+		streams/internal/assign, connect, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
-		github.com/twmb/franz-go/pkg/kerr, github.com/twmb/franz-go/pkg/kversion
-		< jepsen/live, internal/admin, node, cmd, tests;
-	github.com/twmb/franz-go/pkg/sasl < core/sasl, internal/nodeopts, node, cmd, tests;
+		github.com/twmb/franz-go/pkg/kversion
+		< jepsen/live, internal/admin, internal/gateway, streams, connect, node, cmd,
+		internal/truncation, examples/connector, tests;
+	github.com/twmb/franz-go/pkg/kerr
+		< jepsen/live, internal/admin, internal/gateway, sim/gateway, connect, node, cmd, tests;
+	github.com/twmb/franz-go/pkg/sasl
+		< core/sasl, internal/clientconfig, internal/nodeopts, connect, node, cmd, tests;
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;
 	github.com/anishathalye/porcupine < jepsen/check;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
 		< sim, core/env/envtest, core/assert/golden, tests;
-	github.com/klauspost/compress, github.com/pierrec/lz4/v4 < core/batch;
+	github.com/klauspost/compress, github.com/pierrec/lz4/v4 < core/batch, connect/s3;
+	github.com/tidwall/btree, github.com/gofrs/flock < streams;
+	github.com/cockroachdb/pebble/v2 < streams/pebblestore;
+	github.com/jackc/pgx/v5, github.com/jackc/pglogrepl
+		< connect/postgres, internal/testserver, jepsen/live, cmd, tests;
+	github.com/minio/minio-go/v7, github.com/parquet-go/parquet-go < connect/s3, internal/testserver;
+	github.com/johannesboyne/gofakes3, go.yaml.in/yaml/v3 < tests;
+	golang.org/x/crypto/x509roots/fallback < cmd;
+	github.com/bmatcuk/doublestar/v4 < connect/file;
 	github.com/dchest/siphash < core/compact;
-	github.com/zeebo/xxh3 < core/coordinator;
+	github.com/zeebo/xxh3 < core/coordinator, streams/internal/foreignkey;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
 		github.com/youmark/pkcs8 < netio/certs;
 	golang.org/x/sys < netio, diskio, cmd;

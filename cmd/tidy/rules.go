@@ -10,8 +10,8 @@ type rule struct {
 
 // rules is the table of everything checked, in the order it is printed.
 //
-// Those marked (deterministic code) hold in core, replica, controller and
-// broker, outside of tests.
+// Those marked (deterministic code) hold in core, replica, controller,
+// broker and the stream engine, outside of tests.
 func rules() []rule {
 	return []rule{
 		{"compile", "all code must compile", nil},

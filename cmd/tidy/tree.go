@@ -43,8 +43,15 @@ type file struct {
 }
 
 // inDeterministicHalf reports whether the bans on nondeterminism hold for a
-// directory: everything that runs unchanged in the simulator.
+// directory: the broker and the stream engine.
 func inDeterministicHalf(dir string) bool {
+	if name, ok := strings.CutPrefix(dir, "streams/internal/"); ok {
+		return name != "statedir" && name != "statetest"
+	}
+	return inBroker(dir)
+}
+
+func inBroker(dir string) bool {
 	top, _, _ := strings.Cut(dir, "/")
 	switch top {
 	case "core", "replica", "controller", "broker":

@@ -41,7 +41,7 @@ type bulk struct {
 
 // newBulk creates the bulk topic and its client.
 func newBulk(
-	ctx context.Context, of Bulk, r *recorder, admin *kgo.Client, bootstrap []string,
+	ctx context.Context, of Bulk, r *recorder, admin *kgo.Client, bootstrap target,
 ) (*bulk, error) {
 	created, err := kadm.NewClient(admin).CreateTopic(ctx, of.Partitions, -1, nil, "bulk")
 	if err != nil {

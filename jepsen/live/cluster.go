@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"odradek/internal/loopback"
 )
 
@@ -53,6 +55,16 @@ func StartCluster(ctx context.Context, binary, dir string, nodes int,
 		return nil, err
 	}
 	return c.processes, c.start(ctx)
+}
+
+// Heal restarts the killed brokers of a cluster from StartCluster, and waits until all ISRs are
+// full. admin is a client of that cluster.
+func Heal(ctx context.Context, processes []*Process, admin *kgo.Client) error {
+	c := &cluster{processes: processes}
+	if err := c.start(ctx); err != nil {
+		return err
+	}
+	return c.awaitFullISR(ctx, admin)
 }
 
 // relay routes all connections to the brokers through relays. Call it before start.
@@ -110,12 +122,12 @@ func kill(all []*Process) {
 }
 
 // bootstrap returns the client addresses of the brokers.
-func (c *cluster) bootstrap() []string {
+func (c *cluster) bootstrap() target {
 	var all []string
 	for _, p := range c.processes {
 		all = append(all, p.Self.Clients)
 	}
-	return all
+	return target{seeds: all}
 }
 
 // chooseVictims returns one random broker, or occasionally several or all.

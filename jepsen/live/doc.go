@@ -6,12 +6,14 @@
 // reproducible: each yields a verdict and measurements, and a failed run leaves the brokers' data
 // directories and logs for inspection.
 //
-// The package must never touch a broker that it did not start, or record an operation as failed if
-// it may have taken effect.
+// The package must never touch a broker that the test did not start, or record an operation as
+// failed if it may have taken effect.
 //
 // Invariants: every produced record is unique. Calls and returns are numbered in real-time order: a
 // call before the client library is invoked, and a return after it has reported the result.
 //
 // Read kill.go first, then workload.go. failover.go measures downtime and checks no history.
-// queue.go tests share groups through the queue commands. See docs/simulation.md.
+// queue.go tests share groups through the queue commands, and the subpackages test stream
+// processing and connectors. traffic.go runs the clients on a cluster that the caller has started.
+// See docs/simulation.md.
 package live

@@ -129,18 +129,18 @@ func (r *failoverRun) awaitNewLeaders(ctx context.Context, failed int) error {
 }
 
 // start starts a probe that produces with the client.
-func (c Client) start(ctx context.Context, bootstrap []string) (*probe, error) {
+func (c Client) start(ctx context.Context, bootstrap target) (*probe, error) {
 	switch c {
 	case FranzGo:
-		return startProduceProbe(ctx, clientInterval, kgo.SeedBrokers(bootstrap...))
+		return startProduceProbe(ctx, clientInterval, kgo.SeedBrokers(bootstrap.seeds...))
 	case FranzGoTuned:
-		return startProduceProbe(ctx, clientInterval, kgo.SeedBrokers(bootstrap...),
+		return startProduceProbe(ctx, clientInterval, kgo.SeedBrokers(bootstrap.seeds...),
 			kgo.MetadataMinAge(tunedBackoff),
 			kgo.RetryBackoffFn(func(int) time.Duration { return tunedBackoff }))
 	case Librdkafka:
-		return startLibrdkafkaProbe(ctx, bootstrap)
+		return startLibrdkafkaProbe(ctx, bootstrap.seeds)
 	case LibrdkafkaTuned:
-		return startLibrdkafkaProbe(ctx, bootstrap, "topic.metadata.refresh.interval.ms=100",
+		return startLibrdkafkaProbe(ctx, bootstrap.seeds, "topic.metadata.refresh.interval.ms=100",
 			"metadata.max.age.ms=900000", "retry.backoff.ms=50")
 	}
 	return nil, fmt.Errorf("unknown client; the clients are %v", Clients())

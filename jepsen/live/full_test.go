@@ -146,7 +146,7 @@ func (d *fullDisk) start() {
 		return
 	}
 	// Disable retries so that the test sees errors.
-	d.client, err = kgo.NewClient(clientOptions([]string{d.process.Self.Clients},
+	d.client, err = kgo.NewClient(clientOptions(target{seeds: []string{d.process.Self.Clients}},
 		kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.ProducerLinger(0))...)
 	d.must(err)
 	d.admin = kadm.NewClient(d.client)
@@ -285,7 +285,7 @@ func (d *fullDisk) check() {
 	for name, want := range d.acknowledged {
 		r := &recorder{}
 		d.must(scan(d.stepContext(), 1, &topic{name: name, partitions: 1}, r,
-			[]string{d.process.Self.Clients}))
+			target{seeds: []string{d.process.Self.Clients}}))
 		got := r.history.Scans[0]
 		if int64(got.LogStart) != d.first[name] {
 			d.Errorf("%s starts at %d, want %d", name, got.LogStart, d.first[name])

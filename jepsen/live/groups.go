@@ -60,7 +60,7 @@ type groupWorkload struct {
 	Groups
 	topic     *topic
 	recorder  *recorder
-	bootstrap []string
+	bootstrap target
 	admin     *kadm.Client
 	process   int
 	// steady is closed to stop replacing members.
@@ -74,7 +74,7 @@ func groupName(index int) groups.Group { return groups.Group(fmt.Sprintf("group-
 // startGroups starts the groups. Their clients get consecutive process numbers, starting at
 // process.
 func startGroups(ctx context.Context, of Groups, t *topic, r *recorder, admin *kgo.Client,
-	bootstrap []string, process int, seed uint64) *groupWorkload {
+	bootstrap target, process int, seed uint64) *groupWorkload {
 	ctx, stop := context.WithCancel(ctx)
 	c := &groupWorkload{Groups: of, topic: t, recorder: r, bootstrap: bootstrap, process: process,
 		admin: kadm.NewClient(admin), steady: make(chan struct{}), stop: stop}
@@ -95,7 +95,7 @@ func startGroups(ctx context.Context, of Groups, t *topic, r *recorder, admin *k
 
 // pollOffsets fetches a group's committed offsets repeatedly.
 func (c *groupWorkload) pollOffsets(ctx context.Context, group int) {
-	for sleep(ctx, committedPoll) {
+	for sleep(ctx, max(committedPoll, c.bootstrap.pace)) {
 		if _, err := c.committed(ctx, group); err != nil && isBrokerError(err) && !retriable(err) {
 			c.recorder.addViolation(fmt.Sprintf("%s: OffsetFetch failed: %v", groupName(group), err))
 		}
@@ -106,6 +106,10 @@ func (c *groupWorkload) pollOffsets(ctx context.Context, group int) {
 func (c *groupWorkload) committed(ctx context.Context, group int) ([]groups.Value, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
+	if c.bootstrap.kafka {
+		// Otherwise a new Kafka coordinator returns stale offsets until its high watermark catches up.
+		ctx = kadm.RequireStable(ctx)
+	}
 	call := c.recorder.now()
 	all, err := c.admin.FetchOffsets(ctx, string(groupName(group)))
 	if err == nil {
@@ -199,7 +203,7 @@ func (m *groupMember) lifetime() time.Duration {
 	case <-m.steady:
 		return 2 * settleTimeout
 	default:
-		return time.Duration(m.random.Int64N(int64(memberLifetimeMax)))
+		return m.bootstrap.lifetime(m.random, memberLifetimeMax)
 	}
 }
 
@@ -232,6 +236,7 @@ func (m *groupMember) runSession(ctx context.Context) {
 	m.client = client
 	for ctx.Err() == nil {
 		m.poll(ctx)
+		sleep(ctx, m.bootstrap.pace)
 	}
 	if m.random.IntN(2) == 0 {
 		m.disconnect()
@@ -241,8 +246,7 @@ func (m *groupMember) runSession(ctx context.Context) {
 
 // dial connects to a broker unless the member has been disconnected.
 func (m *groupMember) dial(ctx context.Context, network, host string) (net.Conn, error) {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, network, host)
+	conn, err := m.bootstrap.dial(ctx, network, host)
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	if err == nil && m.disconnected {

@@ -193,7 +193,7 @@ func (r *killRun) setUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.topic, err = r.createTopic(ctx, "kill"); err != nil {
+	if r.topic, err = createTopic(ctx, kadm.NewClient(r.admin), r.Partitions, "kill"); err != nil {
 		r.admin.Close()
 		return err
 	}
@@ -222,14 +222,15 @@ func (r *killRun) setUp(ctx context.Context) error {
 }
 
 // createTopic creates a workload topic with small segments.
-func (r *killRun) createTopic(ctx context.Context, name string) (*topic, error) {
+func createTopic(ctx context.Context, admin *kadm.Client, partitions int32,
+	name string) (*topic, error) {
 	bytes := segmentBytes
-	created, err := kadm.NewClient(r.admin).CreateTopic(ctx, r.Partitions, -1,
+	created, err := admin.CreateTopic(ctx, partitions, -1,
 		map[string]*string{"segment.bytes": &bytes}, name)
 	if err != nil {
 		return nil, fmt.Errorf("create topic %s: %w", name, err)
 	}
-	return &topic{name: created.Topic, id: kafka.TopicID(created.ID), partitions: r.Partitions}, nil
+	return &topic{name: created.Topic, id: kafka.TopicID(created.ID), partitions: partitions}, nil
 }
 
 // underLoad runs the rounds under the client workload, and then the final scan.
@@ -262,7 +263,9 @@ func (r *killRun) underLoad(ctx context.Context) error {
 		defer r.groups.close()
 	}
 	if r.Transactions.Producers > 0 {
-		if err := r.startTransactions(producing, stop); err != nil {
+		r.transactions = &transactionWorkload{Transactions: r.Transactions, recorder: &r.recorder,
+			seed: r.Seed, stop: stop, bootstrap: r.cluster.bootstrap(), admin: kadm.NewClient(r.admin)}
+		if err := r.transactions.start(producing, r.Partitions); err != nil {
 			return err
 		}
 	}
@@ -360,6 +363,9 @@ func (r *killRun) rounds(ctx context.Context) error {
 
 // sleep waits for d. It returns false if ctx is done first.
 func sleep(ctx context.Context, d time.Duration) bool {
+	if d == 0 {
+		return ctx.Err() == nil
+	}
 	select {
 	case <-ctx.Done():
 		return false

@@ -15,6 +15,9 @@ type Member struct {
 	Clients, Peers string
 	// toClients and toPeers, if set, are the relay addresses to advertise instead.
 	toClients, toPeers string
+	// replicas, if set, is the address of a separate inter-broker listener, and toReplicas that of its
+	// relay.
+	replicas, toReplicas string
 }
 
 // Arguments returns the odradek serve arguments for this node in a cluster whose members are all
@@ -22,6 +25,14 @@ type Member struct {
 func (m Member) Arguments(cluster ...Member) []string {
 	listeners := "PLAINTEXT://" + m.Clients
 	arguments := []string{"--node.id", fmt.Sprint(m.ID)}
+	advertised := "PLAINTEXT://" + cmp.Or(m.toClients, m.Clients)
+	protocols := "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"
+	if m.replicas != "" {
+		listeners += ",REPLICATION://" + m.replicas
+		advertised += ",REPLICATION://" + m.toReplicas
+		protocols += ",REPLICATION:PLAINTEXT"
+		arguments = append(arguments, "--inter.broker.listener.name", "REPLICATION")
+	}
 	if len(cluster) > 0 {
 		listeners += ",CONTROLLER://" + m.Peers
 		var voters []string
@@ -29,12 +40,11 @@ func (m Member) Arguments(cluster ...Member) []string {
 			voters = append(voters, fmt.Sprintf("%d@%s", other.ID, cmp.Or(other.toPeers, other.Peers)))
 		}
 		arguments = append(arguments, "--controller.listener.names", "CONTROLLER",
-			"--listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
+			"--listener.security.protocol.map", protocols,
 			"--controller.quorum.voters", strings.Join(voters, ","))
 	}
-	if m.toClients != "" {
-		arguments = append(arguments, "--advertised.listeners",
-			"PLAINTEXT://"+m.toClients+",CONTROLLER://"+m.toPeers)
+	if m.toPeers != "" {
+		arguments = append(arguments, "--advertised.listeners", advertised+",CONTROLLER://"+m.toPeers)
 	}
 	return append(arguments, "--listeners", listeners)
 }

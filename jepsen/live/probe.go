@@ -61,7 +61,7 @@ func createProbeTopic(ctx context.Context, admin *kgo.Client) error {
 }
 
 // probeOptions configures a client that adds as little delay of its own as possible.
-func probeOptions(bootstrap []string) []kgo.Opt {
+func probeOptions(bootstrap target) []kgo.Opt {
 	// A node may die before its first response, which franz-go otherwise takes for a TLS mismatch.
 	return clientOptions(bootstrap, kgo.AlwaysRetryEOF(), kgo.ProducerLinger(0),
 		kgo.ProduceRequestTimeout(probeTimeout), kgo.RequestTimeoutOverhead(probeTimeout),
@@ -84,12 +84,12 @@ func startProduceProbe(ctx context.Context, interval time.Duration,
 }
 
 // startRecordsProbe starts a produce probe with probeOptions.
-func startRecordsProbe(ctx context.Context, bootstrap []string) (*probe, error) {
+func startRecordsProbe(ctx context.Context, bootstrap target) (*probe, error) {
 	return startProduceProbe(ctx, probeInterval, probeOptions(bootstrap)...)
 }
 
 // startConfigProbe starts a probe that alters a topic configuration, which needs the controller.
-func startConfigProbe(ctx context.Context, bootstrap []string) (*probe, error) {
+func startConfigProbe(ctx context.Context, bootstrap target) (*probe, error) {
 	client, err := kgo.NewClient(probeOptions(bootstrap)...)
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -43,9 +45,13 @@ type Process struct {
 	Cluster []Member
 	// Settings are additional arguments for odradek serve.
 	Settings []string
+	// Arguments, if not nil, replaces all arguments of Binary, which may then be any broker.
+	Arguments []string
 	// LosePower, if not nil, is called before the first start after each Kill. It must discard
 	// unsynced data from the broker's disk.
 	LosePower func() error
+	// StartTimeout limits Await. The default is one minute.
+	StartTimeout time.Duration
 
 	command *exec.Cmd
 	exited  chan error
@@ -72,19 +78,44 @@ func (p *Process) Launch() error {
 	p.killed = false
 	arguments := append([]string{"serve", "--log.dirs", p.DataDir()},
 		p.Self.Arguments(p.Cluster...)...)
-	p.command = exec.Command(p.Binary, append(arguments, p.Settings...)...)
+	if arguments = append(arguments, p.Settings...); p.Arguments != nil {
+		arguments = p.Arguments
+	}
+	p.command = exec.Command(p.Binary, arguments...)
 	p.command.Stdout, p.command.Stderr = p.log, p.log
 	position, err := p.log.Seek(0, io.SeekEnd)
 	if err != nil {
 		return err
 	}
 	p.logStart = position
-	if err := p.command.Start(); err != nil {
+	p.exited = make(chan error, 1)
+	started := make(chan error)
+	go supervise(p.command, started, p.exited) // until the process exits
+	if err := <-started; err != nil {
+		p.command = nil
 		return fmt.Errorf("start %s: %w", p.Binary, err)
 	}
-	p.exited = make(chan error, 1)
-	go func(c *exec.Cmd, exited chan<- error) { exited <- c.Wait() }(p.command, p.exited)
 	return nil
+}
+
+// supervise runs a command, and reports the results of its start and its exit.
+func supervise(c *exec.Cmd, started, exited chan<- error) {
+	// For killWithParent, the parent is the thread that starts the process.
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	c.SysProcAttr = killWithParent()
+	err := c.Start()
+	if started <- err; err == nil {
+		exited <- c.Wait()
+	}
+}
+
+// PID returns the broker's process ID, or 0 if it is not running.
+func (p *Process) PID() int {
+	if p.command == nil {
+		return 0
+	}
+	return p.command.Process.Pid
 }
 
 // prepare chooses a port and opens the log, once.
@@ -121,7 +152,8 @@ func (p *Process) Start(ctx context.Context) (time.Duration, error) {
 
 // Await waits until a launched broker responds.
 func (p *Process) Await(ctx context.Context) error {
-	deadline := time.After(readyTimeout)
+	timeout := cmp.Or(p.StartTimeout, readyTimeout)
+	deadline := time.After(timeout)
 	for {
 		err := ping(p.Self.Clients)
 		if err == nil {
@@ -134,7 +166,7 @@ func (p *Process) Await(ctx context.Context) error {
 				ended, p.Said())
 		case <-deadline:
 			return fmt.Errorf("the broker did not respond within %v (%w); its log ends with: %s",
-				readyTimeout, err, p.Said())
+				timeout, err, p.Said())
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(readyPoll):

@@ -121,7 +121,7 @@ func queueSettings() []string {
 // command returns an odradek queues command for the run's queue.
 func (r *queueRun) command(ctx context.Context, verb string, arguments ...string) *exec.Cmd {
 	return exec.CommandContext(ctx, r.Binary, append([]string{"queues", verb, queueName,
-		"--bootstrap", strings.Join(r.cluster.bootstrap(), ",")}, arguments...)...)
+		"--bootstrap", strings.Join(r.cluster.bootstrap().seeds, ",")}, arguments...)...)
 }
 
 func (r *queueRun) setUp(ctx context.Context) error {

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
+	"odradek/internal/truncation"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/transactions"
 )
@@ -21,7 +22,7 @@ type committedReader struct {
 }
 
 func newCommittedReader(process int, t *topic, r *recorder,
-	bootstrap []string) (*committedReader, error) {
+	bootstrap target) (*committedReader, error) {
 	starts := map[int32]kgo.Offset{}
 	for p := range t.partitions {
 		starts[p] = kgo.NewOffset().At(0)
@@ -33,7 +34,7 @@ func newCommittedReader(process int, t *topic, r *recorder,
 
 // newCommittedClient returns a read_committed consumer. It keeps transaction markers, so that the
 // caller can track its position.
-func newCommittedClient(t *topic, starts map[int32]kgo.Offset, bootstrap []string) (*kgo.Client,
+func newCommittedClient(t *topic, starts map[int32]kgo.Offset, bootstrap target) (*kgo.Client,
 	error) {
 	return kgo.NewClient(clientOptions(bootstrap, kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.KeepControlRecords(),
@@ -54,7 +55,7 @@ func (f *committedReader) run(ctx context.Context) {
 
 func (f *committedReader) record(p kgo.FetchPartition) {
 	from := f.next[p.Partition]
-	if isBrokerError(p.Err) {
+	if isBrokerError(p.Err) && !truncation.Harmless(p.Err, int64(from)) {
 		f.recorder.addViolation(fmt.Sprintf(
 			"a read_committed consumer of %s-%d received an unexpected error "+
 				"at offset %d: %v",
@@ -82,7 +83,7 @@ func committedRecords(all []*kgo.Record) []check.Record {
 // readCommitted reads the committed records of a partition into s and calls visit for each. If a
 // transaction is still open, the offset of the last readable record is unknown, so the read ends
 // with a short timeout instead.
-func readCommitted(ctx context.Context, t *topic, bootstrap []string, s *transactions.Scan,
+func readCommitted(ctx context.Context, t *topic, bootstrap target, s *transactions.Scan,
 	visit func(*kgo.Record)) error {
 	number, wait := int32(s.Partition.Partition), stepTimeout
 	if s.Stable < s.End {

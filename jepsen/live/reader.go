@@ -19,12 +19,14 @@ type reader struct {
 	recorder *recorder
 	client   *kgo.Client
 	next     []int64
+	// kafka is target.kafka.
+	kafka bool
 	// last and before are the call events of the last two polls. The client prefetches, so a poll may
 	// return records that were requested during the previous one.
 	last, before check.Event
 }
 
-func newReader(process int, t *topic, r *recorder, bootstrap []string) (*reader, error) {
+func newReader(process int, t *topic, r *recorder, bootstrap target) (*reader, error) {
 	starts := map[int32]kgo.Offset{}
 	for p := range t.partitions {
 		starts[p] = kgo.NewOffset().At(0)
@@ -35,7 +37,7 @@ func newReader(process int, t *topic, r *recorder, bootstrap []string) (*reader,
 		return nil, err
 	}
 	first := r.now()
-	return &reader{process: process, topic: t, recorder: r, client: client,
+	return &reader{process: process, topic: t, recorder: r, client: client, kafka: bootstrap.kafka,
 		next: make([]int64, t.partitions), last: first, before: first}, nil
 }
 
@@ -81,6 +83,10 @@ func (r *reader) record(p kgo.FetchPartition) {
 			check.Record{Offset: kafka.Offset(record.Offset), Hash: hashOf(record)})
 	}
 	r.next[p.Partition] = p.Records[len(p.Records)-1].Offset + 1
+	if r.kafka {
+		// Kafka samples the high watermark that it reports before it reads the records.
+		f.HighWatermark = max(f.HighWatermark, kafka.Offset(r.next[p.Partition]))
+	}
 	r.recorder.fetched(r.process, r.before, f)
 }
 
@@ -105,7 +111,7 @@ func listEndOffsets(ctx context.Context, process int, t *topic, r *recorder,
 }
 
 // scan reads every partition in full. All producers must have stopped.
-func scan(ctx context.Context, process int, t *topic, r *recorder, bootstrap []string) error {
+func scan(ctx context.Context, process int, t *topic, r *recorder, bootstrap target) error {
 	client, err := kgo.NewClient(clientOptions(bootstrap)...)
 	if err != nil {
 		return err

@@ -16,6 +16,8 @@ import (
 type relays struct {
 	listeners []net.Listener
 	running   sync.WaitGroup
+	// delay is the latency added in each direction. Relays with a delay do not partition the network.
+	delay time.Duration
 
 	mutex sync.Mutex
 	// isolated is the ID of the isolated node, or 0, and pid is its process ID.
@@ -74,6 +76,10 @@ func (r *relays) proxy(from net.Conn, node int, address string) {
 	}
 	defer r.release(to)
 	pass := func(into, out net.Conn) {
+		if r.delay > 0 {
+			copyDelayed(into, out, r.delay)
+			return
+		}
 		defer into.Close()
 		buffer := make([]byte, 32<<10)
 		for {

@@ -47,7 +47,7 @@ type transactionWorkload struct {
 	// written is the producers' output topic, and derived the transformers'.
 	written, derived *topic
 	recorder         *recorder
-	bootstrap        []string
+	bootstrap        target
 	admin            *kadm.Client
 	seed             uint64
 	// clients exit when stop is closed, and the read_committed readers on stopReaders.
@@ -56,16 +56,13 @@ type transactionWorkload struct {
 	stopReaders      context.CancelFunc
 }
 
-// startTransactions creates the topics and starts the clients, which run until stop is closed.
-func (r *killRun) startTransactions(ctx context.Context, stop <-chan struct{}) error {
-	x := &transactionWorkload{Transactions: r.Transactions, recorder: &r.recorder, seed: r.Seed,
-		stop:      stop,
-		bootstrap: r.cluster.bootstrap(), admin: kadm.NewClient(r.admin)}
+// start creates the topics and starts the clients, which run until stop is closed.
+func (x *transactionWorkload) start(ctx context.Context, partitions int32) error {
 	var err error
-	if x.written, err = r.createTopic(ctx, "transacted"); err != nil {
+	if x.written, err = createTopic(ctx, x.admin, partitions, "transacted"); err != nil {
 		return err
 	}
-	if x.derived, err = r.createTopic(ctx, "transformed"); err != nil {
+	if x.derived, err = createTopic(ctx, x.admin, partitions, "transformed"); err != nil {
 		return err
 	}
 	x.recorder.transacted.Names = map[kafka.TopicID]string{
@@ -73,7 +70,7 @@ func (r *killRun) startTransactions(ctx context.Context, stop <-chan struct{}) e
 	following, end := context.WithCancel(ctx)
 	x.stopReaders = end
 	for _, t := range []*topic{x.written, x.derived} {
-		f, err := newCommittedReader(r.recorder.newClient(), t, &r.recorder, x.bootstrap)
+		f, err := newCommittedReader(x.recorder.newClient(), t, x.recorder, x.bootstrap)
 		if err != nil {
 			end()
 			return err
@@ -90,7 +87,6 @@ func (r *killRun) startTransactions(ctx context.Context, stop <-chan struct{}) e
 	for i := range x.Transformers {
 		x.clients.Go(func() { x.transform(ctx, fmt.Sprint("transformer-", i+1)) })
 	}
-	r.transactions = x
 	return nil
 }
 

@@ -39,7 +39,7 @@ func (x *transactionWorkload) produceWithFencing(ctx context.Context, id string)
 			return
 		}
 		over := make(chan struct{})
-		lifetime := time.Duration(c.random.Int64N(int64(transactorLifetimeMax)))
+		lifetime := x.bootstrap.lifetime(c.random, transactorLifetimeMax)
 		clients.Go(func() {
 			defer close(over)
 			c.run(ctx, x.stopped)
@@ -99,11 +99,11 @@ func (x *transactionWorkload) newTransactor(id string) (*transactor, error) {
 	}
 	process := x.recorder.newClient()
 	return &transactor{id: id, producer: producer{process: process, topic: x.written,
-		recorder: x.recorder, random: x.random(process), client: client}}, nil
+		recorder: x.recorder, random: x.random(process), client: client, pace: x.bootstrap.pace}}, nil
 }
 
 // transactionalOptions returns the options shared by all transactional clients.
-func transactionalOptions(bootstrap []string, id string, more ...kgo.Opt) []kgo.Opt {
+func transactionalOptions(bootstrap target, id string, more ...kgo.Opt) []kgo.Opt {
 	return clientOptions(bootstrap, append(more, kgo.TransactionalID(id),
 		kgo.TransactionTimeout(transactionTimeout), kgo.ProducerLinger(0),
 		kgo.ConcurrentTransactionsBackoff(retryBackoff),
@@ -116,6 +116,7 @@ func (c *transactor) run(ctx context.Context, stopped func() bool) {
 	// An in-flight record ignores its context; only closing the client cancels it.
 	defer context.AfterFunc(ctx, c.client.Close)()
 	for !stopped() && ctx.Err() == nil && c.transact(ctx) {
+		sleep(ctx, c.pace)
 	}
 }
 

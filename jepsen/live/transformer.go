@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/internal/truncation"
 	"odradek/jepsen/check"
 )
 
@@ -24,7 +25,7 @@ func (x *transactionWorkload) transform(ctx context.Context, id string) {
 			x.recorder.addViolation(err.Error())
 			return
 		}
-		lifetime := time.Duration(f.random.Int64N(int64(memberLifetimeMax)))
+		lifetime := x.bootstrap.lifetime(f.random, memberLifetimeMax)
 		f.run(ctx, time.Now().Add(lifetime), x.stopped)
 	}
 }
@@ -36,6 +37,8 @@ type transformer struct {
 	// from is the input topic.
 	from    *topic
 	session *kgo.GroupTransactSession
+	// next is the offset after the last record received from each partition.
+	next map[int32]int64
 }
 
 func (x *transactionWorkload) newTransformer(id string) (*transformer, error) {
@@ -48,9 +51,9 @@ func (x *transactionWorkload) newTransformer(id string) (*transformer, error) {
 		return nil, err
 	}
 	process := x.recorder.newClient()
-	return &transformer{id: id, from: x.written, session: session, producer: producer{process: process,
-		topic: x.derived, recorder: x.recorder, random: x.random(process),
-		client: session.Client()}}, nil
+	return &transformer{id: id, from: x.written, session: session, next: map[int32]int64{},
+		producer: producer{process: process, topic: x.derived, recorder: x.recorder,
+			random: x.random(process), client: session.Client(), pace: x.bootstrap.pace}}, nil
 }
 
 // run runs transactions until the deadline, or until the client fails or is stopped.
@@ -58,6 +61,7 @@ func (f *transformer) run(ctx context.Context, until time.Time, stopped func() b
 	defer f.session.Close()
 	defer context.AfterFunc(ctx, f.session.Close)()
 	for !stopped() && ctx.Err() == nil && time.Now().Before(until) && f.transform(ctx) {
+		sleep(ctx, f.pace)
 	}
 }
 
@@ -66,9 +70,12 @@ func (f *transformer) transform(ctx context.Context) bool {
 	polling, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	fetches := f.session.PollRecords(polling, 1+f.random.IntN(transformsMax))
-	fetches.EachError(func(_ string, _ int32, err error) {
-		f.recorder.checkTransactionError(f.id, err)
+	fetches.EachError(func(_ string, partition int32, err error) {
+		if !truncation.Harmless(err, f.next[partition]) {
+			f.recorder.checkTransactionError(f.id, err)
+		}
 	})
+	fetches.EachRecord(func(r *kgo.Record) { f.next[r.Partition] = r.Offset + 1 })
 	if fetches.NumRecords() == 0 {
 		return true
 	}

@@ -2,9 +2,12 @@ package live
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -29,6 +32,10 @@ const (
 	// plainSendsMax is how often a client without retries may send a record: kgo resends a request
 	// that it wrote to a dead connection.
 	plainSendsMax = 2
+	// dialTimeout is franz-go's default.
+	dialTimeout = 10 * time.Second
+	// lifetimePacesMax limits the bursts or transactions of a paced client before it is replaced.
+	lifetimePacesMax = 60
 )
 
 // topic identifies a workload topic.
@@ -42,16 +49,42 @@ func (t *topic) partition(number int32) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: t.id, Partition: kafka.Partition(number)}
 }
 
+// target describes how clients reach a cluster, and how hard they load it.
+type target struct {
+	seeds []string
+	// tls is nil for plaintext connections.
+	tls *tls.Config
+	// options override the defaults of clientOptions.
+	options []kgo.Opt
+	// pace is a client's delay between two bursts or transactions.
+	pace time.Duration
+	// kafka is set if some brokers may be Apache Kafka.
+	kafka bool
+}
+
+func (t target) dial(ctx context.Context, network, host string) (net.Conn, error) {
+	dialer := &net.Dialer{Timeout: dialTimeout}
+	if t.tls == nil {
+		return dialer.DialContext(ctx, network, host)
+	}
+	return (&tls.Dialer{NetDialer: dialer, Config: t.tls}).DialContext(ctx, network, host)
+}
+
+// lifetime returns a random time after which a client is replaced. Paced clients live longer.
+func (t target) lifetime(random *rand.Rand, longest time.Duration) time.Duration {
+	return time.Duration(random.Int64N(int64(max(longest, lifetimePacesMax*t.pace))))
+}
+
 // clientOptions returns the options shared by the workload's clients.
-func clientOptions(bootstrap []string, more ...kgo.Opt) []kgo.Opt {
-	return append([]kgo.Opt{
-		kgo.SeedBrokers(bootstrap...),
+func clientOptions(bootstrap target, more ...kgo.Opt) []kgo.Opt {
+	return slices.Concat([]kgo.Opt{
+		kgo.SeedBrokers(bootstrap.seeds...), kgo.Dialer(bootstrap.dial),
 		kgo.ClientID("odradek-jepsen"),
 		kgo.DisableClientMetrics(),
 		kgo.MetadataMinAge(retryBackoff),
 		kgo.RequestTimeoutOverhead(requestTimeout), kgo.ProduceRequestTimeout(requestTimeout),
 		kgo.RetryBackoffFn(func(int) time.Duration { return retryBackoff }),
-	}, more...)
+	}, bootstrap.options, more)
 }
 
 // producer writes bursts of records, each to a random partition, and waits for a
@@ -64,12 +97,13 @@ type producer struct {
 	client     *kgo.Client
 	producerID kafka.ProducerID
 	written    int
+	pace       time.Duration
 }
 
 // newProducer creates a producer. An idempotent one retries until it gets a response. Any other
 // never retries, which leaves records with an unknown outcome in the history.
 func newProducer(ctx context.Context, process int, t *topic, r *recorder, seed uint64,
-	bootstrap []string, idempotent bool) (*producer, error) {
+	bootstrap target, idempotent bool) (*producer, error) {
 	codecs := []kgo.CompressionCodec{kgo.NoCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()}
 	options := clientOptions(bootstrap,
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
@@ -84,7 +118,7 @@ func newProducer(ctx context.Context, process int, t *topic, r *recorder, seed u
 	if err != nil {
 		return nil, err
 	}
-	p := &producer{process: process, topic: t, recorder: r, client: client,
+	p := &producer{process: process, topic: t, recorder: r, client: client, pace: bootstrap.pace,
 		random:     rand.New(rand.NewPCG(seed, uint64(process))),
 		producerID: kafka.NoProducerID}
 	if idempotent {
@@ -111,6 +145,7 @@ func (p *producer) run(ctx context.Context, stop <-chan struct{}) {
 			return
 		default:
 			p.burst(ctx)
+			sleep(ctx, p.pace)
 		}
 	}
 }

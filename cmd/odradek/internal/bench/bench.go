@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/cmd/odradek/internal/clusterbench"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/gctune"
@@ -18,7 +19,10 @@ func Command(c *console.Console) *cobra.Command {
 		Use:   "bench",
 		Short: "Measure a broker's throughput and latency",
 		Long: `Measure the throughput and latency of any Kafka-compatible broker. To compare two brokers,
-alternate their runs on an otherwise idle machine, and rely on the ratio of the results.`,
+alternate their runs on an otherwise idle machine, and rely on the ratio of the results.
+
+idle, partitions, bulk and distance start their own three-node cluster. The other commands connect
+to a running broker.`,
 		Example: cmdline.Examples(
 			"odradek bench records",
 			"odradek bench commits --connections 64",
@@ -27,16 +31,14 @@ alternate their runs on an otherwise idle machine, and rely on the ratio of the 
 			"odradek bench committed --records 10",
 			"odradek bench quota --limit 10MB/s",
 			"odradek bench queue --workers 1,64",
+			"odradek bench idle --partitions 4000",
 		),
 	}
-	return cmdline.Group(command, recordsCommand(c), commitsCommand(c),
+	return cmdline.Group(command, append(clusterbench.Commands(c),
+		recordsCommand(c), commitsCommand(c),
 		transactionsCommand(c), committedCommand(c), compactionCommand(c),
-		quotaCommand(c), queueCommand(c))
+		quotaCommand(c), queueCommand(c))...)
 }
-
-// gcPercent makes garbage collection rare. With a small heap it would otherwise run many times per
-// second, and its pauses would count as broker latency.
-const gcPercent = 800
 
 // runBench returns a RunE function that validates the flags, measures and prints the result.
 func runBench(c *console.Console, check func() error,
@@ -46,7 +48,7 @@ func runBench(c *console.Console, check func() error,
 		if err := check(); err != nil {
 			return err
 		}
-		gctune.SetGCPercent(gcPercent)
+		gctune.SetGCPercent(gctune.BenchGCPercent)
 		rows, err := measure(command.Context())
 		if err != nil {
 			return err

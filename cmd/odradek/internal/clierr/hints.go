@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/core/env"
+	"odradek/internal/admin"
 )
 
 // hints maps error codes to remedies.
@@ -44,6 +45,9 @@ var hints = map[*kerr.Error]string{
 	kerr.CoordinatorNotAvailable:    "the coordinator is not ready; retry later",
 	kerr.CoordinatorLoadInProgress:  "the coordinator is loading its state; retry later",
 	kerr.UnsupportedCompressionType: "the broker does not support this --codec",
+
+	kerr.DelegationTokenAuthDisabled:      "set the same delegation.token.secret.key on all nodes",
+	kerr.DelegationTokenRequestNotAllowed: "authenticate with --user or --tls-cert",
 }
 
 func hintFor(err error) string {
@@ -55,6 +59,15 @@ func hintFor(err error) string {
 	var code *kerr.Error
 	if errors.As(err, &code) {
 		return hints[code]
+	}
+	switch {
+	case errors.Is(err, admin.ErrStaticQuorum):
+		return "make it dynamic with `odradek features upgrade kraft.version=1`"
+	case errors.Is(err, admin.ErrNotVoter):
+		return "`odradek voters describe` lists the voters"
+	case errors.Is(err, admin.ErrNotObserver):
+		return "start it with the controller role and controller.quorum.bootstrap.servers, and wait " +
+			"until `odradek voters describe` lists it"
 	}
 	if closedBeforeResponse(err) {
 		return "the broker may have stopped or the controller may have changed; the request may still " +

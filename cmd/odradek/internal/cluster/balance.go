@@ -129,7 +129,8 @@ func (o *reassignOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	m := &reassignment{reassignOptions: o, admin: adm, waiting: plan.moves, sizes: layout.sizes}
+	m := &reassignment{reassignOptions: o, client: client, admin: adm, waiting: plan.moves,
+		sizes: layout.sizes}
 	m.inheritThrottle(ctx, layout.metadata.Topics.Names(), plan.resumed > 0)
 	if len(plan.moves) == 0 {
 		if o.execute && m.inherited {

@@ -29,7 +29,7 @@ func Command(c *console.Console) *cobra.Command {
 		),
 	}
 	k := connection.Register(c, command)
-	cmdline.Group(command, describeCommand(k), healthCommand(k),
+	cmdline.Group(command, describeCommand(k), healthCommand(k), waitCommand(k),
 		versionsCommand(k), balanceCommand(k), drainCommand(k),
 		removeCommand(k), recoverCommand(k), startCommand(c))
 	unknown := command.RunE

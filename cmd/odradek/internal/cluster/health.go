@@ -36,8 +36,8 @@ For each broker, the table counts:
 On a terminal, a summary of the partitions and controllers follows.
 
 Every broker is contacted and must respond within 3 seconds, or within --timeout if set. The exit
-status is 1 if the quorum has no leader, a broker or voter is down or unreachable, a disk is full,
-or a partition has no leader. The disk and quorum checks need Describe permission on the cluster.
+status is 1 if the quorum has no leader, a broker or voter is down or unreachable, a disk is full or
+has failed, or a partition is offline. The disk and quorum checks need Describe on the cluster.
 
 Piped output is tab-separated: ID, up (true or false), host, port, the five counts, disk full, and
 the cluster-wide values quorum and healthy.`,
@@ -94,17 +94,21 @@ func printHealth(h *admin.Health, c *console.Console, asJSON bool) error {
 	if h.Quorum == (admin.QuorumProbe{}) {
 		fmt.Fprintln(c.Err, "odradek: note: checking the quorum and disks needs Describe on the cluster")
 	}
-	var problems []string
-	for _, p := range h.Problems() {
+	if problems := h.Problems(); len(problems) > 0 {
+		return &clierr.Error{Message: "the cluster is unhealthy:\n  " + joinProblems(problems, "\n  ")}
+	}
+	return nil
+}
+
+func joinProblems(problems []admin.Problem, separator string) string {
+	var texts []string
+	for _, p := range problems {
 		if p.Cause != nil {
 			p.Summary += " (" + clierr.RootCause(p.Cause) + ")"
 		}
-		problems = append(problems, p.Summary)
+		texts = append(texts, p.Summary)
 	}
-	if len(problems) > 0 {
-		return &clierr.Error{Message: "the cluster is unhealthy:\n  " + strings.Join(problems, "\n  ")}
-	}
-	return nil
+	return strings.Join(texts, separator)
 }
 
 func healthTable(h *admin.Health) *console.Table {
@@ -149,16 +153,7 @@ func partitionSummary(h *admin.Health) string {
 	return strings.Join(lines, "\n")
 }
 
-// namesMax is the number of partitions that a message lists by name.
-const namesMax = 5
-
-func abbreviate(names []string) string {
-	if len(names) <= namesMax {
-		return console.Escape(strings.Join(names, ", "))
-	}
-	return console.Escape(strings.Join(names[:namesMax], ", ")) + fmt.Sprintf(" and %d more",
-		len(names)-namesMax)
-}
+func abbreviate(names []string) string { return console.Escape(admin.Abbreviate(names)) }
 
 // quorumSummary lists the voters and states whether the quorum tolerates another failure.
 func quorumSummary(q *admin.QuorumState) string {

@@ -58,14 +58,14 @@ func TestResumedDrainShowsRemainingBytes(t *testing.T) {
 		reassigning: kadm.ListPartitionReassignmentsResponses{
 			"a": {0: {AddingReplicas: []int32{2}, RemovingReplicas: []int32{1}}}}}
 	var out strings.Builder
-	c := &console.Console{Out: &out, Err: &out, Now: time.Now}
+	c := &console.Console{Out: &out, Err: &out, ErrTerminal: true, Now: time.Now}
 	o := &reassignOptions{Connector: &connection.Connector{Console: c}, drained: 1, asJSON: new(false)}
 	plan, err := o.plan(layout)
 	if err != nil || plan.resumed != 1 || o.show(plan.moves, layout.sizes) != nil {
 		t.Fatal(plan, err)
 	}
 	(&reassignment{reassignOptions: o, moves: plan.moves,
-		sizes: layout.sizes}).report(console.NewProgress(c), 1)
+		sizes: layout.sizes}).report(console.NewStatus(c), 1)
 	clitest.ExpectText(t, out.String(), "a\t0\t1\t2\t700",
 		"0 of 1 partitions have moved, 700 B to copy")
 }

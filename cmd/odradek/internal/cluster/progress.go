@@ -10,12 +10,8 @@ import (
 	"odradek/internal/units"
 )
 
-const (
-	// sizesInterval is the pause between two requests for replica sizes, and their timeout.
-	sizesInterval = 2 * time.Second
-	// pipeProgressInterval is the time between progress lines when stderr is not a terminal.
-	pipeProgressInterval = 10 * time.Second
-)
+// sizesInterval is the pause between two requests for replica sizes, and their timeout.
+const sizesInterval = 2 * time.Second
 
 // replicaSizes holds sizes in bytes by partition name and broker ID.
 type replicaSizes map[string]map[int32]int64
@@ -50,16 +46,7 @@ func (m *reassignment) refreshSizes(ctx context.Context) {
 	m.sizedAt = m.Console.Now()
 }
 
-// report redraws the progress line at a terminal, and prints it periodically elsewhere.
-func (m *reassignment) report(line *console.Progress, all int) {
-	text := func() string {
-		return fmt.Sprintf("%d of %d partitions have moved, %s to copy", m.done, all,
-			units.ByteSize(m.sizes.remaining(m.moves...)+m.sizes.remaining(m.waiting...)))
-	}
-	if m.Console.ErrTerminal {
-		line.Show(text)
-	} else if now := m.Console.Now(); now.Sub(m.printedAt) >= pipeProgressInterval {
-		m.printedAt = now
-		fmt.Fprintln(m.Console.Err, text())
-	}
+func (m *reassignment) report(line *console.Status, all int) {
+	line.Set(fmt.Sprintf("%d of %d partitions have moved, %s to copy", m.done, all,
+		units.ByteSize(m.sizes.remaining(m.moves...)+m.sizes.remaining(m.waiting...))))
 }

@@ -7,25 +7,28 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/controller/balance"
+	"odradek/internal/admin"
 	"odradek/internal/units"
 )
 
 // reassignment executes a plan with a limited number of moves in flight.
 type reassignment struct {
 	*reassignOptions
+	client         *kgo.Client
 	admin          *kadm.Client
 	waiting, moves []balance.Move
 	done           int
 	// topics are the topics to throttle.
 	topics []string
 	// inherited is set if this run has taken over the throttle of an earlier run.
-	inherited          bool
-	sizes              replicaSizes
-	sizedAt, printedAt time.Time
+	inherited bool
+	sizes     replicaSizes
+	sizedAt   time.Time
 }
 
 func (m *reassignment) run(ctx context.Context) error {
@@ -37,10 +40,10 @@ func (m *reassignment) run(ctx context.Context) error {
 	if err := m.setThrottle(ctx); err != nil {
 		return err
 	}
-	progress := console.NewProgress(m.Console)
+	progress := console.NewStatus(m.Console)
 	defer progress.Clear()
 	all := len(m.waiting)
-	m.sizedAt, m.printedAt = m.Console.Now(), m.Console.Now()
+	m.sizedAt = m.Console.Now()
 	for m.done < all {
 		if err := m.submit(ctx); err != nil {
 			return m.interrupted(ctx, err)
@@ -88,23 +91,16 @@ func (m *reassignment) submit(ctx context.Context) error {
 	if len(next) == 0 {
 		return nil
 	}
-	var request kadm.AlterPartitionAssignmentsReq
+	var plan admin.ReassignmentPlan
 	for _, one := range next {
 		var to []int32
 		for _, id := range one.To {
 			to = append(to, int32(id))
 		}
-		request.Assign(one.Topic, one.Number, to)
+		plan = append(plan, admin.Placement{Topic: one.Topic, Partition: one.Number, Replicas: to})
 	}
-	responses, err := m.admin.AlterPartitionAssignments(ctx, request)
-	if err != nil {
-		return clierr.Wrap("reassign partitions", err)
-	}
-	for _, a := range responses.Sorted() {
-		if a.Err != nil {
-			return clierr.WrapResponse(fmt.Sprintf("reassign %s-%d",
-				a.Topic, a.Partition), a.Err, a.ErrMessage)
-		}
+	if _, err := plan.Start(ctx, m.client); err != nil {
+		return err
 	}
 	m.moves, m.waiting = append(m.moves, next...), m.waiting[len(next):]
 	return nil

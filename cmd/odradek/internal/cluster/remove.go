@@ -2,11 +2,11 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -87,7 +87,8 @@ func removeNode(
 	q.BrokerID = int32(id)
 	response, err := q.RequestWith(ctx, client)
 	if err == nil {
-		err = responseError(fmt.Sprintf("remove node %d", id), response.ErrorCode, response.ErrorMessage)
+		err = admin.ResponseError(fmt.Sprintf("remove node %d", id), response.ErrorCode,
+			response.ErrorMessage)
 	}
 	if err != nil {
 		return err
@@ -124,35 +125,15 @@ func checkRemovable(ctx context.Context, adm *kadm.Client, id kafka.BrokerID) er
 
 // removeVoter removes the node from a dynamic quorum and reports whether it was a voter.
 func removeVoter(ctx context.Context, client *kgo.Client, id kafka.BrokerID) (bool, error) {
-	quorum, err := admin.DescribeQuorum(ctx, client)
+	quorum, err := admin.ReadQuorum(ctx, client)
 	if err != nil {
 		return false, err
 	}
-	for _, v := range quorum.CurrentVoters {
-		if v.ReplicaID != int32(id) || v.ReplicaDirectoryID == [16]byte{} {
-			continue
-		}
-		remove := kmsg.NewPtrRemoveRaftVoterRequest()
-		remove.VoterID, remove.VoterDirectoryID = v.ReplicaID, v.ReplicaDirectoryID
-		response, err := remove.RequestWith(ctx, client)
-		if err != nil {
-			return false, clierr.Wrap("remove the node from the quorum", err)
-		}
-		return true,
-			responseError("remove the node from the quorum", response.ErrorCode, response.ErrorMessage)
+	change, err := quorum.PlanRemove(int32(id))
+	if errors.Is(err, admin.ErrNotVoter) || errors.Is(err, admin.ErrStaticQuorum) {
+		return false, nil
+	} else if err != nil {
+		return false, err
 	}
-	return false, nil
-}
-
-// responseError returns the error in a response, or nil.
-func responseError(op string, code int16, message *string) error {
-	cause := kerr.ErrorForCode(code)
-	if cause == nil {
-		return nil
-	}
-	text := ""
-	if message != nil {
-		text = *message
-	}
-	return clierr.WrapResponse(op, cause, text)
+	return true, change.Apply(ctx, client)
 }

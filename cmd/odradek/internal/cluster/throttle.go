@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
+	"odradek/internal/admin"
 	"odradek/internal/units"
 )
 
@@ -64,45 +64,16 @@ func (m *reassignment) setThrottle(ctx context.Context) error {
 	if m.limit <= 0 {
 		return m.removeThrottle(ctx)
 	}
-	rate, all := fmt.Sprint(int64(m.limit)), "*"
-	return m.alterThrottle(ctx, kadm.SetConfig, &rate, &all)
+	return m.throttle().Set(ctx, m.client)
 }
 
 func (m *reassignment) removeThrottle(ctx context.Context) error {
 	if m.limit <= 0 && !m.inherited {
 		return nil
 	}
-	return m.alterThrottle(ctx, kadm.DeleteConfig, nil, nil)
+	return m.throttle().Remove(ctx, m.client)
 }
 
-func (m *reassignment) alterThrottle(ctx context.Context, op kadm.IncrementalOp,
-	rate, replicas *string) error {
-	responses, err := m.admin.AlterBrokerConfigs(ctx, []kadm.AlterConfig{
-		{Op: op, Name: config.FollowerThrottledRate, Value: rate},
-		{Op: op, Name: config.LeaderThrottledRate, Value: rate}})
-	if err == nil {
-		err = firstError(responses)
-	}
-	if err != nil {
-		return clierr.Wrap("change the replication throttle of the brokers", err)
-	}
-	responses, err = m.admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{
-		{Op: op, Name: config.FollowerThrottledReplicas, Value: replicas},
-		{Op: op, Name: config.LeaderThrottledReplicas, Value: replicas}}, m.topics...)
-	if err == nil {
-		err = firstError(responses)
-	}
-	if err != nil {
-		return clierr.Wrap("change the replication throttle of the topics", err)
-	}
-	return nil
-}
-
-func firstError(responses kadm.AlterConfigsResponses) error {
-	for _, a := range responses {
-		if a.Err != nil {
-			return clierr.WrapResponse(a.Name, a.Err, a.ErrMessage)
-		}
-	}
-	return nil
+func (m *reassignment) throttle() admin.Throttle {
+	return admin.Throttle{Brokers: []string{""}, Rate: m.limit, Topics: m.topics}
 }

@@ -1,10 +1,12 @@
 package cmdline
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/kafka"
@@ -88,4 +90,12 @@ func ParseEnums(flag string, words, known []string) ([]string, error) {
 		out = append(out, known[i])
 	}
 	return out, nil
+}
+
+// WithTimeout applies the value of a timeout flag for which 0 means no limit.
+func WithTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	if timeout == 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, timeout)
 }

@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/settings"
+	"odradek/internal/admin"
 	"odradek/internal/units"
 )
 
@@ -28,14 +29,17 @@ type configsAlter struct {
 func alterCommand(k *connection.Connector) *cobra.Command {
 	o := &configsAlter{Connector: k}
 	command := &cobra.Command{
-		Use:   "alter (topic NAME | broker ID | brokers | broker-logger ID) [NAME=VALUE...] [flags]",
-		Short: "Change settings of a topic, a broker or all brokers",
-		Long: `Change settings of a topic, a broker or all brokers. The changes are applied atomically.
-Other settings keep their values.`,
+		Use:   "alter RESOURCE [NAME=VALUE...] [flags]",
+		Short: "Change settings of a topic, group, broker or other resource",
+		Long: `Change settings of a resource. The changes are applied atomically.
+Other settings keep their values.
+
+` + resourceHelp,
 		Example: cmdline.Examples(
 			"odradek configs alter topic orders retention.ms=3600000 segment.ms=600000",
 			"odradek configs alter topic orders --unset retention.ms",
 			"odradek configs alter topic orders --append cleanup.policy=compact",
+			"odradek configs alter group billing consumer.session.timeout.ms=50000",
 			"odradek configs alter brokers log.retention.ms=86400000",
 			"odradek configs alter broker-logger 1 root=DEBUG",
 		),
@@ -84,20 +88,18 @@ func (o *configsAlter) run(command *cobra.Command, args []string) error {
 		return err
 	}
 	return o.WithClients(command,
-		func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
-			if len(target.brokers) > 0 {
-				if err := brokerExists(ctx, client, target.brokers[0]); err != nil {
-					return err
-				}
+		func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
+			if err := target.checkBroker(ctx, client); err != nil {
+				return err
 			}
-			responses, err := o.alter(ctx, client, adm, target, changes)
-			if err != nil {
-				return clierr.Wrap("change the settings of "+target.String(), err)
-			}
-			for _, response := range responses {
-				if response.Err != nil {
-					return alterError(target, response)
-				}
+			kind := kinds[target.kind]
+			update := admin.ConfigUpdate{Kind: kind.code, Names: []string{target.name}, Changes: changes,
+				ValidateOnly: o.dryRun}
+			err := update.Apply(ctx, client, "change the settings of "+target.String())
+			if errors.Is(err, kerr.InvalidConfig) {
+				return &clierr.Error{Message: clierr.Message(err), Hint: kind.hint, Cause: err}
+			} else if err != nil {
+				return err
 			}
 			done := "changed"
 			if o.dryRun {
@@ -107,35 +109,4 @@ func (o *configsAlter) run(command *cobra.Command, args []string) error {
 				done)
 			return nil
 		})
-}
-
-func (o *configsAlter) alter(
-	ctx context.Context, client *kgo.Client, adm *kadm.Client, target resource,
-	changes []kadm.AlterConfig,
-) (kadm.AlterConfigsResponses, error) {
-	switch {
-	case target.kind == loggerKind:
-		return o.alterLogger(ctx, client, target.brokers[0], changes)
-	case target.kind == "topic" && o.dryRun:
-		return adm.ValidateAlterTopicConfigs(ctx, changes, target.topic)
-	case target.kind == "topic":
-		return adm.AlterTopicConfigs(ctx, changes, target.topic)
-	case o.dryRun:
-		return adm.ValidateAlterBrokerConfigs(ctx, changes, target.brokers...)
-	}
-	return adm.AlterBrokerConfigs(ctx, changes, target.brokers...)
-}
-
-// alterError wraps the broker's error with a hint for the resource type.
-func alterError(target resource, response kadm.AlterConfigsResponse) error {
-	err := clierr.WrapResponse("change the settings of "+target.String(), response.Err,
-		response.ErrMessage)
-	if target.kind == "topic" || !errors.Is(err, kerr.InvalidConfig) {
-		return err
-	}
-	hint := "`odradek serve --settings` lists the settings of a broker"
-	if target.kind == loggerKind {
-		hint = "set root to DEBUG, INFO, WARN or ERROR"
-	}
-	return &clierr.Error{Message: err.Error(), Hint: hint, Cause: response.Err}
 }

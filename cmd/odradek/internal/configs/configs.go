@@ -2,9 +2,6 @@ package configs
 
 import (
 	"context"
-	"fmt"
-	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,7 +14,6 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/core/order"
 	"odradek/internal/admin"
 )
 
@@ -25,7 +21,7 @@ import (
 func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "configs",
-		Short: "Show and change settings of topics and brokers",
+		Short: "Show and change settings of topics, groups and brokers",
 		Example: cmdline.Examples(
 			"odradek configs describe topic orders",
 			"odradek configs describe broker 1 --all",
@@ -36,60 +32,15 @@ func Command(c *console.Console) *cobra.Command {
 	return cmdline.Group(command, describeCommand(k), alterCommand(k))
 }
 
-// resource identifies a config resource.
-type resource struct {
-	kind    string // topic, broker, brokers or broker-logger
-	topic   string
-	brokers []int32 // empty for the cluster-wide default
-}
-
-// parseResource parses the resource at the start of args and returns the remaining arguments.
-func parseResource(args []string) (resource, []string, error) {
-	switch {
-	case len(args) == 0:
-		return resource{}, nil,
-			clierr.Usagef("specify a resource: topic NAME, broker ID, or brokers")
-	case args[0] == "brokers":
-		return resource{kind: "brokers"}, args[1:], nil
-	case args[0] != "topic" && args[0] != "broker" && args[0] != loggerKind:
-		return resource{}, nil, clierr.Usagef("unknown resource type %q: use topic NAME, broker ID, or "+
-			"brokers",
-			args[0])
-	case len(args) == 1 && args[0] == "broker":
-		return resource{}, nil, clierr.Usagef("missing broker ID: use broker ID, or brokers for the " +
-			"cluster-wide default")
-	case len(args) == 1 && args[0] == loggerKind:
-		return resource{}, nil, clierr.Usagef("missing broker ID: use broker-logger ID")
-	case len(args) == 1:
-		return resource{}, nil, clierr.Usagef("missing topic name: use topic NAME")
-	case args[0] == "topic":
-		return resource{kind: "topic", topic: args[1]}, args[2:], nil
-	}
-	id, err := strconv.ParseInt(args[1], 10, 32)
-	if err != nil || id < 0 {
-		return resource{}, nil,
-			clierr.Usagef("invalid broker ID %q: use a number listed by `odradek cluster describe`", args[1])
-	}
-	return resource{kind: args[0], brokers: []int32{int32(id)}}, args[2:], nil
-}
-
-func (r resource) String() string {
-	switch r.kind {
-	case "topic":
-		return "topic " + r.topic
-	case "broker", loggerKind:
-		return r.kind + " " + strconv.Itoa(int(r.brokers[0]))
-	}
-	return "all brokers"
-}
-
 func describeCommand(k *connection.Connector) *cobra.Command {
 	var all bool
 	command := &cobra.Command{
-		Use:   "describe (topic NAME | broker ID | brokers | broker-logger ID) [FILTER] [flags]",
-		Short: "Show the settings of a topic, a broker or all brokers",
-		Long: `Show the overridden settings of a topic, a broker or all brokers, and the source of each.
+		Use:   "describe RESOURCE [FILTER] [flags]",
+		Short: "Show the settings of a topic, group, broker or other resource",
+		Long: `Show the overridden settings of a resource, and the source of each.
 With --all or a name filter, settings with default values are included.
+
+` + resourceHelp + `
 
 Piped output is tab-separated: name, value, source.`,
 		Example: cmdline.Examples(
@@ -154,6 +105,10 @@ func sourceName(source kmsg.ConfigSource) string {
 		return "broker, at its start"
 	case kmsg.ConfigSourceDynamicBrokerLoggerConfig:
 		return "broker, until it restarts"
+	case kmsg.ConfigSourceGroupConfig:
+		return "group"
+	case kmsg.ConfigSourceClientMetricsConfig:
+		return "client-metrics"
 	case kmsg.ConfigSourceDefaultConfig:
 		return "default"
 	}
@@ -163,23 +118,15 @@ func sourceName(source kmsg.ConfigSource) string {
 func describeResource(
 	ctx context.Context, client *kgo.Client, adm *kadm.Client, target resource,
 ) ([]kadm.Config, error) {
-	if len(target.brokers) > 0 {
-		if err := brokerExists(ctx, client, target.brokers[0]); err != nil {
-			return nil, err
-		}
+	if err := target.checkBroker(ctx, client); err != nil {
+		return nil, err
 	}
-	var responses kadm.ResourceConfigs
-	var err error
 	if target.kind == "topic" {
-		if _, _, err := selection.Topics(ctx, adm, target.topic); err != nil {
+		if _, _, err := selection.Topics(ctx, adm, target.name); err != nil {
 			return nil, err
 		}
-		responses, err = adm.DescribeTopicConfigs(ctx, target.topic)
-	} else if target.kind == loggerKind {
-		responses, err = describeLogger(ctx, client, target.brokers[0])
-	} else {
-		responses, err = adm.DescribeBrokerConfigs(ctx, target.brokers...)
 	}
+	responses, err := admin.DescribeConfigs(ctx, client, kinds[target.kind].code, target.name)
 	if err != nil {
 		return nil, clierr.Wrap("describe the settings of "+target.String(), err)
 	}
@@ -191,22 +138,5 @@ func describeResource(
 		}
 		configs = append(configs, response.Configs...)
 	}
-	order.Sort(configs, func(a, b kadm.Config) int { return strings.Compare(a.Key, b.Key) })
 	return configs, nil
-}
-
-func brokerExists(ctx context.Context, client *kgo.Client, id int32) error {
-	metadata, err := kadm.NewClient(client).BrokerMetadata(ctx)
-	if err != nil {
-		return clierr.Wrap("list brokers", err)
-	}
-	if !slices.Contains(metadata.Brokers.NodeIDs(), id) {
-		if slices.Contains(admin.RegisteredBrokers(ctx, client).NodeIDs(), id) {
-			return &clierr.Error{Message: fmt.Sprintf("broker %d is registered, but down or fenced", id),
-				Hint: "`odradek cluster health` shows the state of each broker"}
-		}
-		return &clierr.Error{Message: fmt.Sprintf("broker %d does not exist", id),
-			Hint: "`odradek cluster describe` shows the brokers"}
-	}
-	return nil
 }

@@ -80,16 +80,20 @@ func (k *Connector) Seeds() ([]string, error) {
 	return seeds, nil
 }
 
-// NewClient creates a client and pings a broker, so that a wrong address or security setting fails
-// immediately with a clear error.
-func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Client, error) {
-	var err error
+// Load reads the security settings on first use and returns the bootstrap addresses.
+func (k *Connector) Load(ctx context.Context) (seeds []string, err error) {
 	if k.Security == nil {
 		if k.Security, err = k.flags.load(ctx, k.Console); err != nil {
 			return nil, err
 		}
 	}
-	seeds, err := k.Seeds()
+	return k.Seeds()
+}
+
+// NewClient creates a client and pings a broker, so that a wrong address or security setting fails
+// immediately with a clear error.
+func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Client, error) {
+	seeds, err := k.Load(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -159,10 +163,7 @@ func (k *Connector) WithClients(
 
 // FirstResponding returns a client whose only seed is the bootstrap broker that responded first.
 func (k *Connector) FirstResponding(ctx context.Context) (first *kgo.Client, err error) {
-	if k.Security, err = k.flags.load(ctx, k.Console); err != nil {
-		return nil, err
-	}
-	seeds, err := k.Seeds()
+	seeds, err := k.Load(ctx)
 	if err != nil {
 		return nil, err
 	}

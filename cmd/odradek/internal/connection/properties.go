@@ -2,26 +2,15 @@ package connection
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
+	"odradek/internal/clientconfig"
 )
-
-// clientProperties holds the bootstrap and security settings from a Kafka client's properties file.
-// Other settings are ignored.
-type clientProperties struct {
-	given       bool
-	bootstrap   string
-	protocol    config.Protocol
-	tls         config.TLS
-	credentials Credentials
-}
 
 // librdkafkaNames maps librdkafka's property names to those of the Java client.
 var librdkafkaNames = map[string]string{
@@ -32,19 +21,19 @@ var librdkafkaNames = map[string]string{
 
 // readClientProperties reads a Java or librdkafka properties file. An empty path yields the zero
 // value.
-func readClientProperties(path string) (clientProperties, error) {
+func readClientProperties(path string) (clientconfig.Properties, error) {
 	if path == "" {
-		return clientProperties{}, nil
+		return clientconfig.Properties{}, nil
 	}
 	text, _, err := textfile.Read(nil, path, textfile.ConfigBytesMax)
 	if err != nil {
-		return clientProperties{}, err
+		return clientconfig.Properties{}, err
 	}
 	p, err := parseClientProperties(text)
 	return p, clierr.Wrap(path, err)
 }
 
-func parseClientProperties(text string) (p clientProperties, err error) {
+func parseClientProperties(text string) (p clientconfig.Properties, err error) {
 	properties, err := config.ParseProperties(text)
 	if err != nil {
 		return p, err
@@ -57,16 +46,7 @@ func parseClientProperties(text string) (p clientProperties, err error) {
 	if err := resolveClientSettings(values); err != nil {
 		return p, err
 	}
-	if p.protocol, p.given = config.ParseProtocol(values["security.protocol"]); !p.given {
-		return p, errors.New("security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
-	}
-	p.bootstrap = values["bootstrap.servers"]
-	p.tls = config.ReadTLS(func(name string) string { return values[name] })
-	p.tls.AnyHost = p.tls.AnyHost || values[config.SSLEndpointIdentification] == "none"
-	if p.protocol.SASL() {
-		p.credentials, err = credentialsIn(values)
-	}
-	return p, err
+	return clientconfig.Parse(values, textfile.ReadSecret)
 }
 
 // resolveClientSettings replaces references to config providers in the settings that are used.
@@ -85,25 +65,4 @@ func resolveClientSettings(values map[string]string) error {
 		}
 	}
 	return nil
-}
-
-func credentialsIn(values map[string]string) (Credentials, error) {
-	creds := Credentials{Mechanism: values["sasl.mechanism"], User: values["sasl.username"],
-		Password: values["sasl.password"]}
-	if text := values["sasl.jaas.config"]; text != "" {
-		modules, err := config.ParseJAAS(text)
-		if err == nil && len(modules) != 1 {
-			err = errors.New("expected exactly one login module")
-		}
-		if err != nil {
-			return creds, fmt.Errorf("sasl.jaas.config: %w", err)
-		}
-		creds.User, creds.Password = modules[0].Option("username"), modules[0].Option("password")
-		creds.delegated = strings.EqualFold(modules[0].Option("tokenauth"), "true")
-	}
-	endpoint, err := url.Parse(values["sasl.oauthbearer.token.endpoint.url"])
-	if err == nil && endpoint.Scheme == "file" && creds.Mechanism == "OAUTHBEARER" {
-		creds.Password, err = textfile.ReadSecret(endpoint.Path)
-	}
-	return creds, err
 }

@@ -3,18 +3,17 @@ package connection
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/sasl"
-	"github.com/twmb/franz-go/pkg/sasl/oauth"
-	saslplain "github.com/twmb/franz-go/pkg/sasl/plain"
-	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/core/metadata/config"
+	"odradek/internal/clientconfig"
 	"odradek/netio/certs"
 )
 
@@ -25,9 +24,16 @@ const (
 	passwordVariable      = "ODRADEK_PASSWORD"
 )
 
+// Environment variables of the commands that call a Connect worker.
+const (
+	ConnectURLVariable      = "ODRADEK_CONNECT_URL"
+	ConnectUserVariable     = "ODRADEK_CONNECT_USER"
+	ConnectPasswordVariable = "ODRADEK_CONNECT_PASSWORD"
+)
+
 // ClientVariables lists the ODRADEK_ environment variables that are not broker configs.
 var ClientVariables = []string{BootstrapVariable, commandConfigVariable, userVariable,
-	passwordVariable}
+	passwordVariable, ConnectURLVariable, ConnectUserVariable, ConnectPasswordVariable}
 
 // securityFlags configure TLS and SASL. Flags override the properties file, which overrides the
 // environment.
@@ -62,38 +68,34 @@ type Security struct {
 	bootstrap string
 }
 
-// Credentials are SASL credentials. For OAUTHBEARER, Password is the token.
-type Credentials struct {
-	Mechanism, User, Password string
-	// delegated is set if User and Password are the ID and HMAC of a delegation token.
-	delegated bool
-}
-
 // load reads the files that the flags name, and prompts for a missing password.
 func (f *securityFlags) load(ctx context.Context, c *console.Console) (*Security, error) {
-	file, err := readClientProperties(cmp.Or(f.propertiesFile, c.Getenv(commandConfigVariable)))
+	path := cmp.Or(f.propertiesFile, c.Getenv(commandConfigVariable))
+	file, err := readClientProperties(path)
 	if err != nil {
 		return nil, err
 	}
-	s := &Security{bootstrap: file.bootstrap}
-	if f.tls || f.ca+f.certificate+f.key != "" || file.protocol.TLS() {
-		if s.TLS, err = certs.Load(f.overrideTLS(file.tls)); err != nil {
+	s := &Security{bootstrap: file.Bootstrap}
+	if f.tls || f.ca+f.certificate+f.key != "" || file.Protocol.TLS() {
+		if s.TLS, err = certs.Load(f.overrideTLS(file.TLS)); err != nil {
 			return nil, clierr.Wrap("set up TLS", err)
 		}
 	}
-	creds := file.credentials
+	creds := file.Credentials
 	if f.user != "" && f.user != creds.User {
-		creds = Credentials{Mechanism: creds.Mechanism, User: f.user}
+		creds = clientconfig.Credentials{Mechanism: creds.Mechanism, User: f.user}
 	}
-	if !file.given || file.protocol.SASL() {
+	if path == "" || file.Protocol.SASL() {
 		creds.User = cmp.Or(creds.User, c.Getenv(userVariable))
 	}
-	if creds.User+f.mechanism+f.passwordFile == "" && !file.protocol.SASL() {
+	if creds.User+f.mechanism+f.passwordFile == "" && !file.Protocol.SASL() {
 		return s, nil
 	}
 	creds.Mechanism = strings.ToUpper(cmp.Or(f.mechanism, creds.Mechanism, "SCRAM-SHA-256"))
-	if _, err := creds.SASL(); err != nil { // validate before prompting
-		return nil, err
+	if _, err := creds.SASL(); errors.Is(err, clientconfig.ErrNoUser) { // before prompting
+		return nil, clierr.Usagef("%s authentication requires --user NAME", creds.Mechanism)
+	} else if err != nil {
+		return nil, clierr.Usagef("%v", err)
 	}
 	if creds.Password, err = f.password(ctx, c, creds); err != nil {
 		return nil, err
@@ -116,7 +118,7 @@ func (f *securityFlags) overrideTLS(t config.TLS) config.TLS {
 }
 
 func (f *securityFlags) password(
-	ctx context.Context, c *console.Console, creds Credentials,
+	ctx context.Context, c *console.Console, creds clientconfig.Credentials,
 ) (string, error) {
 	if f.passwordFile != "" {
 		return textfile.ReadSecret(f.passwordFile)
@@ -130,26 +132,4 @@ func (f *securityFlags) password(
 			passwordVariable)
 	}
 	return console.PromptSecret(ctx, "Password for "+creds.User+": ")
-}
-
-// SASL returns the client mechanism for the credentials, or a usage error.
-func (creds Credentials) SASL() (mechanism sasl.Mechanism, err error) {
-	salted := scram.Auth{User: creds.User, Pass: creds.Password, IsToken: creds.delegated}
-	switch creds.Mechanism {
-	case "OAUTHBEARER":
-		return oauth.Auth{Token: creds.Password}.AsMechanism(), nil
-	case "PLAIN":
-		mechanism = saslplain.Auth{User: creds.User, Pass: creds.Password}.AsMechanism()
-	case "SCRAM-SHA-256":
-		mechanism = salted.AsSha256Mechanism()
-	case "SCRAM-SHA-512":
-		mechanism = salted.AsSha512Mechanism()
-	default:
-		return nil, clierr.Usagef("unsupported SASL mechanism %q: use SCRAM-SHA-256, SCRAM-SHA-512, "+
-			"PLAIN or OAUTHBEARER", creds.Mechanism)
-	}
-	if creds.User == "" {
-		return nil, clierr.Usagef("%s authentication requires --user NAME", creds.Mechanism)
-	}
-	return mechanism, nil
 }

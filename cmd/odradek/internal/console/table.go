@@ -163,7 +163,7 @@ func (t *Table) writeJSON(out io.Writer) error {
 
 func isNumber(value any) bool {
 	switch value.(type) {
-	case int, int16, int32, int64, units.ByteSize, nil:
+	case int, int16, int32, int64, float64, units.ByteSize, nil:
 		return true
 	}
 	return false

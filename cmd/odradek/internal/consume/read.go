@@ -12,6 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/truncation"
 	"odradek/internal/units"
 )
 
@@ -99,6 +100,9 @@ func (r *reader) poll(ctx context.Context) error {
 	var failed error
 	idle := true
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+		if part := r.byID[p.Partition]; part != nil && truncation.Harmless(p.Err, part.next) {
+			return
+		}
 		if isCorruptBatch(p.Err) {
 			r.emit(p.Partition, p.Records) // the records before the corrupt batch
 			if part := r.byID[p.Partition]; r.limitReached() || part != nil && part.done {

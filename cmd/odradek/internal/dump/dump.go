@@ -36,7 +36,7 @@ Piped output is tab-separated, and each line starts with its type: batch, record
 		Example: cmdline.Examples(
 			"odradek dump-log odradek-data/orders-0",
 			"odradek dump-log odradek-data/orders-0/00000000000000000000.log --records",
-			"odradek dump-log --verify odradek-data/*-*     # only problems and a summary",
+			"odradek dump-log --verify odradek-data/*-*/    # check without listing batches",
 			"odradek dump-log odradek-data/__cluster_metadata-0 --records --json",
 			"odradek dump-log odradek-data/__consumer_offsets-3 --records",
 		),

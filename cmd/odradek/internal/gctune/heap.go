@@ -10,6 +10,9 @@ const (
 	// SimulatorGCPercent lets the simulator's heap grow to three times its live size. A higher value
 	// costs memory and page faults without saving time.
 	SimulatorGCPercent = 200
+	// BenchGCPercent makes garbage collection rare in a load generator. With a small heap it would
+	// otherwise run many times per second, and its pauses would count as broker latency.
+	BenchGCPercent = 800
 	// ballastBytes is the ballast per concurrent run, roughly the live heap of one run.
 	ballastBytes = 32 << 20
 	// ballastBytesMax limits the total ballast on machines with many cores.

@@ -62,7 +62,7 @@ func unknownGroup(ctx context.Context, client *kgo.Client, name string) error {
 			f.Message = fmt.Sprintf("group %s uses the consumer protocol, which is disabled on the broker",
 				name)
 			f.Hint = "add consumer to group.coordinator.rebalance.protocols; Apache Kafka also requires " +
-				"group.version=1, which `kafka-features.sh upgrade` sets"
+				"group.version=1, which `odradek features upgrade` sets"
 			return f
 		}
 		if g.Name == name {
@@ -126,7 +126,7 @@ func describeExisting(ctx context.Context, client *kgo.Client, name string) (*ad
 	}
 	if described[name].Type == "Share" {
 		return nil, &clierr.Error{Message: name + " is a share group, which has no committed offsets",
-			Hint: "see `odradek queues --help`, or use kafka-share-groups.sh"}
+			Hint: "see `odradek queues --help`"}
 	}
 	return described[name], nil
 }

@@ -13,6 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cluster"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/settings"
 	"odradek/internal/units"
 	"odradek/jepsen/live"
 )
@@ -88,7 +89,7 @@ func (o *failoverOptions) prepare() (harms []live.Harm, err error) {
 	if harms == nil {
 		harms = live.Harms()
 	}
-	if o.Settings, err = serveArguments(o.settings); err == nil && o.Binary == "" {
+	if o.Settings, err = settings.ServeArguments(o.settings); err == nil && o.Binary == "" {
 		o.Binary, err = os.Executable()
 	}
 	return harms, err

@@ -5,10 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/settings"
 )
 
 // progressInterval is the number of rounds between progress lines when stderr is not a terminal.
@@ -23,19 +21,8 @@ func Command(c *console.Console) *cobra.Command {
 finds bugs faster; these tests verify the same guarantees on a real kernel and file system.`,
 		Example: cmdline.Examples("odradek jepsen kill --rounds 200", "odradek jepsen failover"),
 	}
-	return cmdline.Group(command, killCommand(c), failoverCommand(c), queueCommand(c))
-}
-
-// serveArguments converts the values of --set to arguments for odradek serve.
-func serveArguments(overrides []string) (arguments []string, err error) {
-	pairs, err := settings.ParsePairs(overrides)
-	if err != nil {
-		return nil, clierr.Usagef("--set: expected NAME=VALUE, for example num.partitions=4")
-	}
-	for _, pair := range pairs {
-		arguments = append(arguments, "--"+pair[0], pair[1])
-	}
-	return arguments, nil
+	return cmdline.Group(command, killCommand(c), failoverCommand(c), queueCommand(c),
+		streamsCommand(c), connectCommand(c))
 }
 
 // showRound reports progress: after every round on a terminal, and periodically otherwise.

@@ -12,6 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/cluster"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/settings"
 	"odradek/internal/units"
 	"odradek/jepsen/check"
 	"odradek/jepsen/live"
@@ -64,7 +65,7 @@ A failed run keeps its directory, which holds each broker's data and broker.log.
 	}
 	overrides := o.addFlags(command)
 	command.PreRunE = func(*cobra.Command, []string) (err error) {
-		if o.Settings, err = serveArguments(*overrides); err != nil {
+		if o.Settings, err = settings.ServeArguments(*overrides); err != nil {
 			return err
 		}
 		if err := o.validate(); err != nil {

@@ -13,6 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cluster"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/settings"
 	"odradek/internal/units"
 	"odradek/jepsen/live"
 )
@@ -58,7 +59,7 @@ func (o *queueOptions) run(ctx context.Context) (err error) {
 		return clierr.Usagef("--time, --interval, --rate and --workers must be positive, and --nodes "+
 			"between 1 and %d", cluster.NodesMax)
 	}
-	if o.Settings, err = serveArguments(o.settings); err != nil {
+	if o.Settings, err = settings.ServeArguments(o.settings); err != nil {
 		return err
 	}
 	if o.Binary, err = os.Executable(); err != nil {

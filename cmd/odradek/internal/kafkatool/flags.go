@@ -90,8 +90,13 @@ func (f *kafkaFlags) topics() kafkaToolLine {
 // --topic.
 func (f *kafkaFlags) configs() kafkaToolLine {
 	kind, name := strings.TrimSuffix(f.one("entity-type"), "s"), f.one("entity-name")
-	if topic := f.one("topic"); topic != "" {
-		kind, name = "topic", topic
+	if kind == "client-metric" {
+		kind = "client-metrics"
+	}
+	for _, flag := range []string{"topic", "group", "client-metrics"} {
+		if value := f.one(flag); value != "" {
+			kind, name = flag, value
+		}
 	}
 	if f.has("entity-default") || kind == "broker" && name == "" {
 		kind, name = "brokers", ""

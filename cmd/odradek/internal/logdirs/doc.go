@@ -1,2 +1,2 @@
-// Package logdirs implements `odradek log-dirs`: show the disk usage of partitions.
+// Package logdirs implements `odradek log-dirs`: show disk usage, and move replicas between disks.
 package logdirs

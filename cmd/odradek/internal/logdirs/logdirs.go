@@ -21,7 +21,8 @@ func Command(c *console.Console) *cobra.Command {
 		Use:   "log-dirs [TOPIC...] [flags]",
 		Short: "Show the disk usage of log directories and partitions",
 		Long: `Show the used and free space of each broker's log directories. With --partitions or topic
-names, show the size of each partition.
+names, show the size of each partition. A replica that is being moved also appears in its target
+directory, as a future replica.
 
 Piped output is tab-separated: broker, directory, partitions, bytes, free bytes, total bytes, error.
 With --partitions: broker, directory, topic, partition, bytes, lag.`,
@@ -34,6 +35,8 @@ With --partitions: broker, directory, topic, partition, bytes, lag.`,
 	asJSON := console.JSONFlag(command)
 	command.Flags().BoolVarP(&partitions, "partitions", "p", false, "show one row per partition")
 	k := connection.Register(c, command)
+	command.Args = cobra.ArbitraryArgs
+	command.AddCommand(moveCommand(k))
 	command.RunE = func(command *cobra.Command, topics []string) error {
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
 			var set kadm.TopicsSet // nil selects all topics
@@ -51,10 +54,14 @@ With --partitions: broker, directory, topic, partition, bytes, lag.`,
 			if err != nil {
 				return clierr.Wrap("describe log directories", err)
 			}
+			rows := directorySizes(dirs)
 			if partitions || len(topics) > 0 {
-				return c.Print(partitionSizes(dirs), *asJSON)
+				rows = partitionSizes(dirs)
 			}
-			return c.Print(directorySizes(dirs), *asJSON)
+			if !*asJSON && !c.OutTerminal {
+				rows.Drop("incoming", "future") // scripts rely on the piped columns
+			}
+			return c.Print(rows, *asJSON)
 		})
 	}
 	return command
@@ -62,16 +69,21 @@ With --partitions: broker, directory, topic, partition, bytes, lag.`,
 
 func directorySizes(dirs kadm.DescribedAllLogDirs) *console.Table {
 	rows := &console.Table{
-		Columns: []string{"broker", "directory", "partitions", "size", "free", "total", "error"},
-		Empty:   "no log directories",
+		Columns: []string{"broker", "directory", "partitions", "incoming", "size", "free", "total",
+			"error"},
+		Empty: "no log directories",
 	}
 	for _, dir := range dirs.Sorted() {
-		held, failed := 0, any(nil)
-		dir.Topics.Each(func(kadm.DescribedLogDirPartition) { held++ })
+		held, incoming, failed := 0, 0, any(nil)
+		dir.Topics.Each(func(p kadm.DescribedLogDirPartition) {
+			if held++; p.IsFuture {
+				incoming++
+			}
+		})
 		if dir.Err != nil {
 			failed = clierr.Message(dir.Err)
 		}
-		rows.Add(dir.Broker, dir.Dir, held, units.ByteSize(dir.Size()),
+		rows.Add(dir.Broker, dir.Dir, held, incoming, units.ByteSize(dir.Size()),
 			maybeSize(dir.UsableBytes), maybeSize(dir.TotalBytes), failed)
 	}
 	return rows
@@ -86,12 +98,12 @@ func maybeSize(n int64) any {
 
 func partitionSizes(dirs kadm.DescribedAllLogDirs) *console.Table {
 	rows := &console.Table{
-		Columns: []string{"broker", "directory", "topic", "partition", "size", "lag"},
+		Columns: []string{"broker", "directory", "topic", "partition", "size", "lag", "future"},
 		Empty:   "no partitions",
 	}
 	for _, dir := range dirs.Sorted() {
 		for _, p := range dir.Topics.Sorted() {
-			rows.Add(p.Broker, p.Dir, p.Topic, p.Partition, units.ByteSize(p.Size), p.OffsetLag)
+			rows.Add(p.Broker, p.Dir, p.Topic, p.Partition, units.ByteSize(p.Size), p.OffsetLag, p.IsFuture)
 		}
 	}
 	return rows

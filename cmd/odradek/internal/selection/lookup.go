@@ -19,6 +19,9 @@ import (
 func Expand(
 	ctx context.Context, adm *kadm.Client, selections []admin.TopicPartitions,
 ) ([]admin.TopicPartitions, error) {
+	if len(selections) == 0 {
+		return nil, nil
+	}
 	var names []string
 	for _, s := range selections {
 		names = append(names, s.Topic)

@@ -65,7 +65,9 @@ results in an odd number of voters, up to five. Pass --join again when you resta
 				return err
 			}
 			sources.Flags = given
-			return run(command.Context(), c, &o, sources)
+			return profiled(c, o.profileDir, func() error {
+				return run(command.Context(), c, &o, sources)
+			})
 		},
 	}
 	flags := command.Flags()
@@ -78,6 +80,8 @@ results in an odd number of voters, up to five. Pass --join again when you resta
 	flags.StringVar(&o.join, "join", "", "join the cluster of the node at `HOST:PORT`")
 	flags.StringSliceVar(&o.lost, "lost-voters", nil,
 		"remove these permanently lost `NODES` from the quorum; see odradek cluster recover")
+	flags.StringVar(&o.profileDir, "profile", "",
+		"write pprof CPU and heap profiles to `DIR` on SIGUSR1 and at shutdown")
 	for _, d := range config.Brokers() {
 		addSetting(flags, &d, &given)
 	}
@@ -88,10 +92,16 @@ results in an odd number of voters, up to five. Pass --join again when you resta
 
 // options are the flags that are not broker settings.
 type options struct {
-	clusterID string
-	container bool
-	join      string
-	lost      []string
+	clusterID  string
+	container  bool
+	join       string
+	lost       []string
+	profileDir string
+}
+
+// Sources returns the settings that `odradek serve` reads for these --config and --container flags.
+func Sources(c *console.Console, file string, container bool) (config.Sources, error) {
+	return (&options{container: container}).sources(c, file)
 }
 
 // sources reads the environment and the properties file, and applies $CLUSTER_ID.

@@ -17,6 +17,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/diskio"
+	"odradek/internal/memlimit"
 	"odradek/internal/nodeopts"
 	"odradek/netio"
 	"odradek/netio/certs"
@@ -35,12 +36,14 @@ func run(ctx context.Context, c *console.Console, o *options, sources config.Sou
 	}
 	log := &stderrLog{console: c}
 	defer func() { err = log.close(commandError(c, err)) }()
+	stopped := make(chan struct{})
+	defer close(stopped)
 	var settings *config.Node
 	n, err := node.Start(nodeopts.With(ctx, nodeopts.Options{
 		Sources: &sources, LostVoters: lost, OpenLog: log.open, Diagnose: diagnose,
 		Configured: func(final config.Node) {
 			settings = &final
-			tuneProcess(log.Log, final.Shards)
+			tuneProcess(stopped, log.Log, final.Shards)
 		},
 	}), nodeConfig)
 	if errors.Is(errors.Unwrap(err), context.Canceled) { // a signal, and no other failure
@@ -66,9 +69,8 @@ func run(ctx context.Context, c *console.Console, o *options, sources config.Sou
 }
 
 // tuneProcess makes the process-wide changes that package node leaves to its host.
-func tuneProcess(log env.Log, shards int) {
-	// Buffers are off-heap, so the heap is small and can grow a lot between collections.
-	gctune.SetGCPercent(400)
+func tuneProcess(stopped <-chan struct{}, log env.Log, shards int) {
+	go gctune.TuneBroker(stopped, log, memlimit.Detect().Bytes)
 	netio.RaiseGOMAXPROCS(shards)
 	metrics.ExposeMetadata(true)
 	if _, err := diskio.RaiseDescriptorLimit(); err != nil {

@@ -107,3 +107,15 @@ func RejectUnit(name, value string) error {
 func plainNumber(name, unit, value string, number int64) error {
 	return clierr.Usagef("%s is a number of %s: write %s=%d for %s", name, unit, name, number, value)
 }
+
+// ServeArguments converts the values of --set to arguments for odradek serve.
+func ServeArguments(overrides []string) (arguments []string, err error) {
+	pairs, err := ParsePairs(overrides)
+	if err != nil {
+		return nil, clierr.Usagef("--set: expected NAME=VALUE, for example num.partitions=4")
+	}
+	for _, pair := range pairs {
+		arguments = append(arguments, "--"+pair[0], pair[1])
+	}
+	return arguments, nil
+}

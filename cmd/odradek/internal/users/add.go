@@ -36,7 +36,8 @@ func addCommand(k *connection.Connector) *cobra.Command {
 authenticated with the old password stay open.
 
 If all listeners require SASL, the cluster needs a user before its first startup. Use --data to
-write the credentials directly to the log directory of each initial node.`,
+write the credentials directly to the log directory of each initial node: its
+metadata.log.dir, or else the first of log.dirs.`,
 		Example: cmdline.Examples(
 			"odradek users add alice                         # prompts for the password",
 			"cat password.txt | odradek users add alice --password-stdin",

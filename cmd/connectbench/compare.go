@@ -1,0 +1,116 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"odradek/cmd/internal/measure"
+)
+
+const (
+	changesName     = "changes"
+	snapshotName    = "snapshot"
+	mirrorName      = "mirror"
+	transactionName = "transaction"
+
+	// The names of the two sides, which also prefix their topics.
+	goSide   = "go"
+	javaSide = "java"
+)
+
+// workload generates the input of one worker.
+type workload interface {
+	// open starts the source system and the connector.
+	open(context.Context, *worker) error
+	// prepare adds input while the worker is paused, and adds the output it requires to want.
+	prepare(ctx context.Context, records int64, want *digest) error
+	// close is also called after open has failed.
+	close()
+}
+
+func newWorkload(name string) workload {
+	return map[string]workload{changesName: new(changes), snapshotName: new(snapshot),
+		mirrorName: new(mirror), transactionName: new(transaction)}[name]
+}
+
+// comparison is the measured round of one workload.
+type comparison struct {
+	Workload string        `json:"workload"`
+	Records  int64         `json:"records"`
+	Go       measure.Usage `json:"go"`
+	Java     measure.Usage `json:"java,omitzero"`
+}
+
+// compareAll continues after a failed workload, and reports the others.
+func (b *bench) compareAll(ctx context.Context) (all []comparison, failures error) {
+	for _, name := range b.workloads {
+		if c, err := b.compare(ctx, name); err == nil {
+			all = append(all, c)
+		} else if failures = errors.Join(failures, fmt.Errorf("%s: %w", name, err)); ctx.Err() != nil {
+			break
+		}
+	}
+	return all, failures
+}
+
+// compare runs one side after the other against the same broker.
+func (b *bench) compare(ctx context.Context, name string) (comparison, error) {
+	c, dir := comparison{Workload: name}, filepath.Join(b.dir, name)
+	defer os.RemoveAll(dir)
+	broker, err := measure.StartBroker(ctx, filepath.Join(dir, "broker"))
+	if err != nil {
+		return c, err
+	}
+	defer broker.Close()
+	if !b.goOnly && name != transactionName {
+		java := &worker{side: javaSide, broker: broker.Addrs()[0], dir: dir}
+		if c.Java, err = b.runSide(ctx, &c, java); err != nil {
+			return c, err
+		}
+	}
+	c.Go, err = b.runSide(ctx, &c, &worker{side: goSide, broker: broker.Addrs()[0], dir: dir})
+	return c, err
+}
+
+// runSide warms up a worker and measures one round. The first side to run sets c.Records.
+func (b *bench) runSide(
+	ctx context.Context, c *comparison, w *worker,
+) (u measure.Usage, err error) {
+	load := newWorkload(c.Workload)
+	defer load.close()
+	defer w.stop()
+	if err := w.start(ctx, b); err != nil {
+		return u, err
+	}
+	if err := load.open(ctx, w); err != nil {
+		return u, err
+	}
+	phase := "warm-up"
+	round := func(records int64) (u measure.Usage, err error) {
+		want := newDigest()
+		if err := load.prepare(ctx, records, want); err != nil {
+			return u, fmt.Errorf("generate input: %w", err)
+		}
+		if u, err = w.round(ctx, want); err == nil {
+			fmt.Fprintf(b.progress, "%4.0f s  %s, %s, %s: %d records; %v\n",
+				time.Since(b.started).Seconds(), c.Workload, w.side, phase, records, u)
+		}
+		return u, err
+	}
+	switch {
+	case c.Workload == transactionName:
+		c.Records = b.transactionRows
+	case c.Records == 0:
+		c.Records, err = measure.WarmUp(b.warmUpTime, b.measureTime, round)
+	default: // Go needs only to reach its steady heap size
+		_, err = round(c.Records)
+	}
+	if phase = "measured"; err != nil {
+		return u, err
+	}
+	return round(c.Records)
+}

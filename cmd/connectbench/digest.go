@@ -1,0 +1,83 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+var hashSeed = maphash.MakeSeed()
+
+// stream is a partition of a topic, whose name lacks the side's prefix.
+type stream struct {
+	topic     string
+	partition int32
+}
+
+// digest summarizes the contents and order of the records in each partition.
+type digest struct {
+	records int64
+	hashes  map[stream]uint64
+	// sample is the first record, for error messages.
+	sample string
+}
+
+func newDigest() *digest { return &digest{hashes: map[stream]uint64{}} }
+
+// add covers all of a mirrored record. Of a change event it covers the key, both rows and the
+// operation, since times and log positions differ between runs.
+func (d *digest) add(topic string, r *kgo.Record) {
+	if d.records++; d.records == 1 {
+		d.sample = fmt.Sprintf("%s %q", r.Key, r.Value)
+	}
+	s := stream{topic, r.Partition}
+	hash := d.hashes[s]
+	mix := func(a, b []byte) {
+		hash = maphash.Comparable(hashSeed,
+			[...]uint64{hash, maphash.Bytes(hashSeed, a), maphash.Bytes(hashSeed, b)})
+	}
+	if topic == mirrorTopic {
+		hash += uint64(r.Timestamp.UnixMilli())
+		mix(r.Key, r.Value)
+		for _, h := range r.Headers {
+			mix([]byte(h.Key), h.Value)
+		}
+	} else {
+		rows, rest, _ := bytes.Cut(r.Value, []byte(`"source":`))
+		_, operation, _ := bytes.Cut(rest, []byte(`"op":"`))
+		mix(r.Key, rows)
+		mix(operation[:min(1, len(operation))], nil)
+	}
+	d.hashes[s] = hash
+}
+
+// consume adds output until there are enough records, or for a second.
+func (d *digest) consume(ctx context.Context, client *kgo.Client, records int64) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	for d.records < records && ctx.Err() == nil {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil && ctx.Err() == nil {
+			return fmt.Errorf("read the output: %w", err)
+		}
+		for r := range fetches.RecordsAll() {
+			_, topic, _ := strings.Cut(r.Topic, ".")
+			d.add(topic, r)
+		}
+	}
+	return nil
+}
+
+func (d *digest) check(want *digest) error {
+	if maps.Equal(d.hashes, want.hashes) {
+		return nil
+	}
+	return fmt.Errorf("the output is wrong: got %d records such as %s, want %d such as %s",
+		d.records, d.sample, want.records, want.sample)
+}

@@ -1,0 +1,10 @@
+// Command connectbench compares `odradek connect` with Debezium and MirrorMaker 2, and measures
+// its memory during a million-row transaction. It runs in a checkout, starts its own brokers and
+// databases, and needs Linux, PostgreSQL, Java, and the jars of Apache Kafka and Debezium.
+//
+//	go run ./cmd/connectbench --kafka-classpath 'kafka/libs/*' --debezium-classpath 'debezium/*'
+//
+// It never reports a round whose output differs from what its input requires.
+//
+// Read compare.go first. The method is in docs/measurements.md.
+package main

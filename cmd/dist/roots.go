@@ -1,0 +1,19 @@
+package main
+
+import (
+	"encoding/pem"
+
+	"golang.org/x/crypto/x509roots/fallback/bundle"
+)
+
+// rootCertificates returns Mozilla's trust store in PEM, at the version that go.mod pins. It omits
+// partly distrusted roots, because PEM cannot express their constraints.
+func rootCertificates() (text []byte) {
+	for root := range bundle.Roots() {
+		if root.Constraint == nil {
+			block := &pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate}
+			text = append(text, pem.EncodeToMemory(block)...)
+		}
+	}
+	return text
+}

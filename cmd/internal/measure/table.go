@@ -1,0 +1,31 @@
+package measure
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// TableHeader returns the first two lines of a Markdown table whose rows start with labels.
+func TableHeader(labels ...string) string {
+	columns := slices.Concat(labels, []string{
+		"Go, 1,000 records per CPU second", "Go, peak RSS, MiB",
+		"Java, 1,000 records per CPU second", "Java, peak RSS, MiB", "JIT share of its CPU",
+		"Speedup", "Speedup without JIT", "Memory, Go/Java"})
+	return "| " + strings.Join(columns, " | ") + " |\n" + strings.Repeat("|---", len(columns)) + "|\n"
+}
+
+// TableRow compares one round of both sides. Java's usage is zero if it has not run.
+func TableRow(records int64, ours, java Usage, labels ...string) string {
+	thousands := float64(records) / 1000
+	row := fmt.Sprintf("| %s | %.0f | %d |",
+		strings.Join(labels, " | "), thousands/ours.CPUSeconds, ours.PeakRSSBytes>>20)
+	if java != (Usage{}) {
+		row += fmt.Sprintf(" %.0f | %d | %.0f%% | %.1f | %.1f | %.2f |",
+			thousands/java.CPUSeconds, java.PeakRSSBytes>>20,
+			100*java.JITSeconds/java.CPUSeconds, java.CPUSeconds/ours.CPUSeconds,
+			(java.CPUSeconds-java.JITSeconds)/ours.CPUSeconds,
+			float64(ours.PeakRSSBytes)/float64(java.PeakRSSBytes))
+	}
+	return row + "\n"
+}

@@ -1,0 +1,107 @@
+package main
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/clitest"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/core/assert/golden"
+)
+
+// startConnect runs a connect command against b until the test ends or it is cancelled. The result
+// is not a broker: only its log, cancel and status are set.
+func startConnect(t *testing.T, b *testBroker, args ...string) *testBroker {
+	ctx, cancel := context.WithCancel(t.Context())
+	p := &testBroker{cancel: cancel, log: newWatchedBuffer(), status: make(chan int, 1)}
+	c := &console.Console{Out: p.log, Err: p.log, Now: time.Now,
+		Getenv: func(string) string { return "" }}
+	args = slices.Concat([]string{"connect"}, args, []string{"-b", b.address})
+	go func() { p.status <- run(ctx, args, c) }() // exits on cancel
+	return p
+}
+
+func stopConnect(t *testing.T, p *testBroker) {
+	t.Helper()
+	p.cancel()
+	if status := <-p.status; status != clierr.ExitOK {
+		t.Errorf("exit status %d: %s", status, p.log)
+	}
+}
+
+// appendText appends to a file in dir, with DIR replaced, and returns its path.
+func appendText(t *testing.T, dir, name, text string) string {
+	file, err := os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	if _, err := file.WriteString(strings.ReplaceAll(text, "DIR", dir)); err != nil {
+		t.Fatal(err)
+	}
+	return file.Name()
+}
+
+func TestConnectRunContinuesWhereItStopped(t *testing.T) {
+	t.Parallel()
+	b, dir := startTestBroker(t), t.TempDir()
+	defer b.stop(t)
+	b.runLine(t, "odradek topics create lines")
+	appendText(t, dir, "secrets", "topic=lines")
+	source := appendText(t, dir, "in.json",
+		`{"name":"in","config":{"connector.class":"FileStreamSource","file":"DIR/in","topic":"lines"}}`)
+	sink := appendText(t, dir, "out.properties", "\ufeffname=out\r\nconnector.class=file-sink\r\n"+
+		"file=DIR/out \r\ntopics=${file:DIR/secrets:topic}")
+	for _, c := range []struct{ line, flag, progress string }{
+		{"one\n", "--json=false", `(out): 1 record`},
+		{"two\n", "--json", `"(out)",.*"records":1,`},
+	} {
+		appendText(t, dir, "in", c.line)
+		p := startConnect(t, b, "run", source, sink, c.flag)
+		p.awaitLog(t, c.progress)
+		stopConnect(t, p)
+	}
+	if got, err := os.ReadFile(filepath.Join(dir, "out")); string(got) != "one\ntwo\n" {
+		t.Errorf("the sink wrote %q: %v", got, err)
+	}
+	confined := startConnect(t, b, "run", source, "--allow-env", "X")
+	confined.awaitLog(t, `(--allow-dir)`)
+	stopConnect(t, confined)
+}
+
+// TestConnectWorker runs testdata/connect against a worker with TLS and a password. In a script,
+// API stands for the flags that reach it, and "await TEXT" repeats a command until it prints TEXT.
+func TestConnectWorker(t *testing.T) {
+	t.Parallel()
+	golden.Scripts(t, "testdata/connect/*.txt", func(t *testing.T, script string) string {
+		b, dir := startTestBroker(t), clitest.WriteCertificates(t)
+		defer b.stop(t)
+		appendText(t, dir, "password", "pw\n")
+		appendText(t, dir, "in", "one\ntwo\n")
+		appendText(t, dir, "in.properties", "name=in\nconnector.class=file-source\nfile=DIR/in\ntopic=t")
+		w := startConnect(t, b, "worker", "--listen", "127.0.0.1:0", "--id", "w1", "--allow-dir", dir,
+			"--api-cert", dir+"/node.pem", "--api-users", appendText(t, dir, "users", "ann: pw"))
+		address := w.awaitLog(t, `(https://[\d.:]+)`)
+		defer stopConnect(t, w)
+		expand := strings.NewReplacer("DIR", dir, "WORKER", address)
+		abbreviate := strings.NewReplacer(dir, "DIR", address, "WORKER")
+		return runScript(t, script, func(t *testing.T, line string) (output string) {
+			const flags = "--url WORKER --tls-ca DIR/ca.pem --user ann --password-file DIR/password"
+			line, awaited := expand.Replace(strings.ReplaceAll(line, "API", flags)), ""
+			if rest, ok := strings.CutPrefix(line, "await "); ok {
+				awaited, line, _ = strings.Cut(rest, " ")
+			}
+			for {
+				if output = abbreviate.Replace(b.runLine(t, line)); strings.Contains(output, awaited) {
+					return output
+				}
+			}
+		})
+	})
+}

@@ -1,0 +1,137 @@
+package clusterbench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/jepsen/live"
+)
+
+const (
+	// nodeCount is the size of a cluster, and the replication factor of its topics.
+	nodeCount = 3
+	// pollInterval is the time between retries, and the resolution of the times that await measures.
+	pollInterval = 50 * time.Millisecond
+	// attemptTimeout limits one attempt of await, so that it notices a node's exit.
+	attemptTimeout = time.Minute
+)
+
+// cluster is a running cluster and an admin client for it.
+type cluster struct {
+	run   *run
+	nodes []*live.Process
+	stop  func() error
+	// profileDir is empty unless the nodes are profiled.
+	profileDir string
+	client     *kgo.Client
+	admin      *kadm.Client
+	// idleTopics are the topics that growIdle has created, and idlePartitions their total size.
+	idleTopics     []topic
+	idlePartitions int
+}
+
+// start starts the cluster that the common flags describe. --set overrides arguments.
+func (r *run) start(ctx context.Context, roundTrip time.Duration,
+	arguments ...string) (*cluster, error) {
+	arguments = slices.Concat(arguments, r.arguments)
+	if r.profileDir != "" {
+		arguments = append(arguments, "--profile", r.profileDir)
+	}
+	c, err := r.startProgram(ctx, r.binary, roundTrip, arguments)
+	if err == nil {
+		c.profileDir = r.profileDir
+	}
+	return c, err
+}
+
+// startProgram starts a cluster of any broker. The run closes it.
+func (r *run) startProgram(ctx context.Context, program string, roundTrip time.Duration,
+	arguments []string) (_ *cluster, err error) {
+	r.progress("starting %d nodes of %s", nodeCount, program)
+	c := &cluster{run: r}
+	dir := filepath.Join(r.dir, fmt.Sprint("cluster-", len(r.clusters)+1))
+	c.nodes, c.stop, err = live.StartDistantCluster(ctx, program, dir, nodeCount, arguments, roundTrip)
+	if err != nil {
+		return nil, err
+	}
+	if c.client, err = c.newClient(kgo.MetadataMinAge(pollInterval)); err != nil {
+		return nil, errors.Join(err, c.stop())
+	}
+	c.admin = kadm.NewClient(c.client)
+	r.clusters = append(r.clusters, c)
+	return c, c.awaitBrokers(ctx)
+}
+
+func (c *cluster) newClient(options ...kgo.Opt) (*kgo.Client, error) {
+	var seeds []string
+	for _, node := range c.nodes {
+		seeds = append(seeds, node.Self.Clients)
+	}
+	return kgo.NewClient(append(options, kgo.SeedBrokers(seeds...))...)
+}
+
+// close kills the nodes and deletes their data.
+func (c *cluster) close() error {
+	c.client.Close()
+	return errors.Join(c.stop(), c.saveLogs(),
+		inParallel(nodeCount, func(i int) error { return os.RemoveAll(c.nodes[i].Dir) }))
+}
+
+// eachNode calls f for each node until it fails.
+func (c *cluster) eachNode(f func(*live.Process) error) error {
+	for _, node := range c.nodes {
+		if err := f(node); err != nil {
+			return fmt.Errorf("node %d: %w", node.Self.ID, err)
+		}
+	}
+	return nil
+}
+
+// exitError reports, once, that a node has exited unexpectedly.
+func (c *cluster) exitError() error { return c.eachNode((*live.Process).Ended) }
+
+// permanentError is an error that await does not retry.
+type permanentError struct{ error }
+
+// await retries an operation until it succeeds, a node exits, or --timeout expires.
+func (c *cluster) await(ctx context.Context, operation string,
+	try func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, c.run.timeout)
+	defer cancel()
+	for {
+		attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
+		err := try(attempt)
+		cancel()
+		if err == nil {
+			return nil
+		}
+		if exit := c.exitError(); exit != nil {
+			return exit
+		}
+		if _, ok := errors.AsType[permanentError](err); ok {
+			return fmt.Errorf("%s: %w", operation, err)
+		}
+		if sleep(ctx, pollInterval) != nil {
+			return fmt.Errorf("%s: exceeded --timeout of %v: %v", operation, c.run.timeout, err)
+		}
+	}
+}
+
+// awaitBrokers waits until all brokers are unfenced.
+func (c *cluster) awaitBrokers(ctx context.Context) error {
+	return c.await(ctx, "wait for the brokers", func(ctx context.Context) error {
+		metadata, err := c.admin.BrokerMetadata(ctx)
+		if err == nil && len(metadata.Brokers) < nodeCount {
+			return fmt.Errorf("%d of %d brokers are available", len(metadata.Brokers), nodeCount)
+		}
+		return err
+	})
+}

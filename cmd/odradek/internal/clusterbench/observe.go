@@ -1,0 +1,91 @@
+package clusterbench
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/cmd/internal/measure"
+	"odradek/internal/units"
+	"odradek/jepsen/live"
+)
+
+// cores calls work, and returns the average number of cores that all nodes used in the meantime.
+func (c *cluster) cores(work func() error) (float64, error) {
+	began := time.Now()
+	before, err := c.cpuTime()
+	if err != nil {
+		return 0, err
+	}
+	if err := work(); err != nil {
+		return 0, err
+	}
+	after, err := c.cpuTime()
+	return float64(after-before) / float64(time.Since(began)), err
+}
+
+func (c *cluster) cpuTime() (total time.Duration, err error) {
+	err = c.eachNode(func(node *live.Process) error {
+		used, err := measure.CPUTime(node.PID())
+		total += used
+		return err
+	})
+	return total, err
+}
+
+// memory returns the largest current and peak resident memory of any node.
+func (c *cluster) memory() (current, peak units.ByteSize, err error) {
+	err = c.eachNode(func(node *live.Process) error {
+		now, most, err := measure.RSS(node.PID())
+		current, peak = max(current, units.ByteSize(now)), max(peak, units.ByteSize(most))
+		return err
+	})
+	return current, peak, err
+}
+
+// quorum returns the active controller and its epoch, which every election increments.
+func (c *cluster) quorum(ctx context.Context) (leader, epoch int32, err error) {
+	err = c.await(ctx, "describe the quorum", func(ctx context.Context) error {
+		request := kmsg.NewPtrDescribeQuorumRequest()
+		request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata",
+			Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
+		response, err := request.RequestWith(ctx, c.client)
+		if err != nil {
+			return err
+		}
+		if len(response.Topics) == 0 || len(response.Topics[0].Partitions) == 0 {
+			return cmp.Or(kerr.ErrorForCode(response.ErrorCode), errors.New("empty response"))
+		}
+		p := response.Topics[0].Partitions[0]
+		leader, epoch = p.LeaderID, p.LeaderEpoch
+		return kerr.ErrorForCode(p.ErrorCode)
+	})
+	return leader, epoch, err
+}
+
+// fencings returns a table cell with the number of times that brokers have been fenced. Polling
+// would miss short episodes, so it reads the nodes' logs. The cell is empty if they do not have
+// Odradek's messages.
+func (c *cluster) fencings() (cell any, err error) {
+	most := 0
+	err = c.eachNode(func(node *live.Process) error {
+		log, err := readLog(node)
+		if bytes.Contains(log, []byte("broker unfenced broker=")) {
+			most = max(most, bytes.Count(log, []byte("broker fenced broker=")))
+			cell = most
+		}
+		return err
+	})
+	return cell, err
+}
+
+func readLog(node *live.Process) ([]byte, error) {
+	return os.ReadFile(filepath.Join(node.Dir, "broker.log"))
+}

@@ -1,0 +1,62 @@
+package clusterbench
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	// recordBytes is the size of every record's value.
+	recordBytes = 1024
+	// activePartitions is the size of the topic that idle and bulk produce to.
+	activePartitions = 12
+)
+
+// rampUp returns how long a load runs before a measurement of the given length begins.
+func rampUp(length time.Duration) time.Duration { return length / 4 }
+
+// producer is a franz-go client with default settings, but without lingering or compression.
+type producer struct {
+	*kgo.Client
+	value   []byte
+	failure atomic.Pointer[error]
+}
+
+func (c *cluster) newProducer(t topic, options ...kgo.Opt) (*producer, error) {
+	client, err := c.newClient(append([]kgo.Opt{kgo.DefaultProduceTopic(t.name),
+		kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression())}, options...)...)
+	return &producer{Client: client, value: randomBytes(recordBytes)}, err
+}
+
+// onResult is a callback for Produce that keeps the first error.
+func (p *producer) onResult(_ *kgo.Record, err error) {
+	if err != nil {
+		failure := fmt.Errorf("produce: %v", err)
+		p.failure.CompareAndSwap(nil, &failure)
+	}
+}
+
+// err returns the first error of any record.
+func (p *producer) err() error {
+	if failure := p.failure.Load(); failure != nil {
+		return *failure
+	}
+	return nil
+}
+
+// flush waits until all records of a producer are acknowledged.
+func (c *cluster) flush(ctx context.Context, p *producer) error {
+	return cmp.Or(c.await(ctx, "wait for acknowledgements", p.Flush), p.err())
+}
+
+func randomBytes(n int) []byte {
+	data := make([]byte, n)
+	_, _ = rand.Read(data) // never fails
+	return data
+}

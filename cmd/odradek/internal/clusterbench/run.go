@@ -1,0 +1,171 @@
+package clusterbench
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"os/exec"
+	"os/signal"
+	"runtime"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/gctune"
+	"odradek/cmd/odradek/internal/settings"
+)
+
+// Commands returns the subcommands of `odradek bench` that start a cluster.
+func Commands(c *console.Console) []*cobra.Command {
+	return []*cobra.Command{idleCommand(c), partitionsCommand(c), bulkCommand(c), distanceCommand(c)}
+}
+
+// benchmark is the part of a command that differs from the others.
+type benchmark interface {
+	// check validates the flags.
+	check() error
+	// measure runs the benchmark. After an error, the table may have the rows measured so far.
+	measure(context.Context, *run) (*console.Table, error)
+}
+
+// run holds the flags that all commands have, and owns the clusters of one invocation.
+type run struct {
+	console    *console.Console
+	binary     string
+	parentDir  string
+	profileDir string
+	overrides  []string
+	timeout    time.Duration
+	asJSON     *bool
+
+	// arguments are the overrides as arguments for odradek serve.
+	arguments []string
+	dir       string
+	began     time.Time
+	clusters  []*cluster
+}
+
+// newCommand adds the common flags to command, and makes it run b.
+func newCommand(c *console.Console, command *cobra.Command, b benchmark) *cobra.Command {
+	r := &run{console: c, asJSON: console.JSONFlag(command)}
+	flags := command.Flags()
+	flags.StringVar(&r.binary, "binary", "", "run this `PROGRAM` as each node (default: this one)")
+	flags.StringVar(&r.parentDir, "dir", "",
+		"store the nodes' data under `DIR` during the run (default: the temporary directory)")
+	flags.StringVar(&r.profileDir, "profile", "",
+		"save CPU and heap profiles of each node and phase, and the nodes' logs, in `DIR`")
+	flags.StringArrayVar(&r.overrides, "set", nil,
+		"apply the broker setting `NAME=VALUE`; may be repeated")
+	flags.DurationVar(&r.timeout, "timeout", 5*time.Minute,
+		"fail if one step, such as a restart, takes longer than this `TIME`")
+	command.Args = cmdline.Args(0, 0, "nothing")
+	command.RunE = func(command *cobra.Command, _ []string) error {
+		if err := cmp.Or(b.check(), r.prepare()); err != nil {
+			return err
+		}
+		return r.execute(command.Context(), b)
+	}
+	return command
+}
+
+// prepare validates the common flags and applies their defaults.
+func (r *run) prepare() (err error) {
+	if runtime.GOOS != "linux" {
+		return errors.New("cluster benchmarks require Linux")
+	}
+	if r.timeout <= 0 {
+		return clierr.Usagef("--timeout must be positive")
+	}
+	if r.arguments, err = settings.ServeArguments(r.overrides); err != nil {
+		return err
+	}
+	if r.binary == "" {
+		r.binary, err = os.Executable()
+		return err
+	}
+	return checkProgram("--binary", r.binary)
+}
+
+func checkProgram(flag, program string) error {
+	if _, err := exec.LookPath(program); err != nil {
+		return clierr.Usagef("%s: cannot run %s: %s", flag, program, clierr.RootCause(err))
+	}
+	return nil
+}
+
+// execute measures, prints the results and cleans up.
+func (r *run) execute(ctx context.Context, b benchmark) (err error) {
+	// Clean up when the terminal closes too, unless the command runs under nohup.
+	if !signal.Ignored(syscall.SIGHUP) {
+		var stop context.CancelFunc
+		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
+		defer stop()
+	}
+	if r.dir, err = os.MkdirTemp(r.parentDir, "odradek-bench-"); err != nil {
+		return clierr.File(err)
+	}
+	defer func() { err = cmp.Or(err, r.cleanUp()) }()
+	gctune.SetGCPercent(gctune.BenchGCPercent)
+	r.began = time.Now()
+	rows, err := b.measure(ctx, r)
+	for _, c := range r.clusters {
+		err = cmp.Or(c.exitError(), err) // a crash explains any other error
+	}
+	if ctx.Err() != nil {
+		err = clierr.ErrInterrupted
+	}
+	if rows != nil && len(rows.Rows) > 0 {
+		err = cmp.Or(err, r.console.Print(rows, *r.asJSON))
+	}
+	return err
+}
+
+func (r *run) cleanUp() (err error) {
+	r.progress("stopping the nodes and deleting their data")
+	for _, c := range r.clusters {
+		err = errors.Join(err, c.close())
+	}
+	return errors.Join(err, os.RemoveAll(r.dir))
+}
+
+// progress prints a line on stderr, with the time since the run began.
+func (r *run) progress(format string, args ...any) {
+	fmt.Fprintf(r.console.Err, "%6.1fs  %s\n", time.Since(r.began).Seconds(),
+		fmt.Sprintf(format, args...))
+}
+
+// sleep waits for d, or returns the error of ctx.
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err()
+}
+
+// inParallel calls f for 0 to n-1 concurrently, and returns one of the errors.
+func inParallel(n int, f func(i int) error) error {
+	errs := make([]error, n)
+	var group sync.WaitGroup
+	for i := range n {
+		group.Go(func() { errs[i] = f(i) })
+	}
+	group.Wait()
+	return cmp.Or(errs...)
+}
+
+// rounded returns a table cell with that many decimals, or an empty one after a division by zero.
+func rounded(x float64, decimals int) any {
+	if math.IsNaN(x) || math.IsInf(x, 0) {
+		return nil
+	}
+	return math.Round(x*math.Pow10(decimals)) / math.Pow10(decimals)
+}

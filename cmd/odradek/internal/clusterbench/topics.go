@@ -1,0 +1,144 @@
+package clusterbench
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/jepsen/live"
+)
+
+// topicPartitionsMax is the size of the topics that make up a large number of partitions.
+const topicPartitionsMax = 5000
+
+// topic is a topic with a replica on every node.
+type topic struct {
+	name       string
+	partitions int
+}
+
+// growIdle creates topics, one at a time, until they have total partitions.
+func (c *cluster) growIdle(ctx context.Context, total int) error {
+	for c.idlePartitions < total {
+		t := topic{fmt.Sprint("idle-", len(c.idleTopics)+1),
+			min(total-c.idlePartitions, topicPartitionsMax)}
+		if err := c.create(ctx, t); err != nil {
+			return err
+		}
+		c.idleTopics = append(c.idleTopics, t)
+		c.idlePartitions += t.partitions
+		c.run.progress("created %d of %d partitions", c.idlePartitions, total)
+	}
+	return c.awaitFullISR(ctx, c.idleTopics...)
+}
+
+// create creates a topic, and waits until its ISRs are full and its leaders serve requests.
+func (c *cluster) create(ctx context.Context, t topic) error {
+	err := c.await(ctx, "create topic "+t.name, func(ctx context.Context) error {
+		response, err := c.admin.CreateTopic(ctx, int32(t.partitions), nodeCount, nil, t.name)
+		switch {
+		case errors.Is(err, kerr.TopicAlreadyExists): // an earlier attempt succeeded
+			return nil
+		case errors.Is(err, kerr.PolicyViolation), errors.Is(err, kerr.InvalidPartitions):
+			return permanentError{fmt.Errorf("%w %s", err, response.ErrMessage)}
+		}
+		return err
+	})
+	if err == nil {
+		err = c.awaitFullISR(ctx, t)
+	}
+	if err == nil {
+		_, err = c.committed(ctx, t)
+	}
+	return err
+}
+
+// awaitFullISR waits until checkISR has succeeded for each topic.
+func (c *cluster) awaitFullISR(ctx context.Context, topics ...topic) error {
+	return c.await(ctx, "wait for full ISRs", func(ctx context.Context) error {
+		for ; len(topics) > 0; topics = topics[1:] {
+			if err := c.checkISR(ctx, topics[0]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// checkISR returns nil if every node reports a leader and a full ISR for every partition.
+func (c *cluster) checkISR(ctx context.Context, t topic) error {
+	for _, node := range c.client.SeedBrokers() {
+		request := kmsg.NewPtrMetadataRequest()
+		request.Topics = []kmsg.MetadataRequestTopic{{Topic: &t.name}}
+		response, err := request.RequestWith(ctx, node)
+		if err != nil {
+			return err
+		}
+		full := 0
+		for _, described := range response.Topics {
+			for _, p := range described.Partitions {
+				if p.Leader >= 0 && len(p.ISR) == nodeCount {
+					full++
+				}
+			}
+		}
+		if full < t.partitions {
+			return fmt.Errorf("%d of %d partitions of %s have a full ISR", full, t.partitions, t.name)
+		}
+	}
+	return nil
+}
+
+// committed returns the sum of a topic's high watermarks.
+func (c *cluster) committed(ctx context.Context, t topic) (records int64, err error) {
+	err = c.await(ctx, "list the offsets of "+t.name, func(ctx context.Context) error {
+		ends, err := c.admin.ListEndOffsets(ctx, t.name)
+		if err = cmp.Or(err, ends.Error()); err != nil {
+			return err
+		}
+		if len(ends[t.name]) < t.partitions {
+			return kerr.UnknownTopicOrPartition
+		}
+		ends.Each(func(end kadm.ListedOffset) { records += end.Offset })
+		return nil
+	})
+	return records, err
+}
+
+// promptDeletion is the argument for a cluster that discard is used on.
+const promptDeletion = "--log.segment.delete.delay.ms=500"
+
+// discard deletes a topic and waits for the disk, so that neither writeback nor deletion competes
+// with the next measurement.
+func (c *cluster) discard(ctx context.Context, t topic) error {
+	err := c.await(ctx, "delete topic "+t.name, func(ctx context.Context) error {
+		_, err := c.admin.DeleteTopic(ctx, t.name)
+		if errors.Is(err, kerr.UnknownTopicOrPartition) { // an earlier attempt succeeded
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	defer syscall.Sync()
+	isPartition := func(e os.DirEntry) bool { return strings.HasPrefix(e.Name(), t.name+"-") }
+	return c.await(ctx, "wait for the deletion of "+t.name, func(context.Context) error {
+		return c.eachNode(func(node *live.Process) error {
+			entries, err := os.ReadDir(node.DataDir())
+			if slices.ContainsFunc(entries, isPartition) {
+				return errors.New("its directories still exist")
+			}
+			return err
+		})
+	})
+}

@@ -1,0 +1,122 @@
+package connect
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"odradek/cmd/odradek/internal/console"
+	"odradek/connect/worker"
+	"odradek/internal/units"
+)
+
+// reportInterval is the minimum time between reports of a connector's counts without a terminal.
+const reportInterval = 5 * time.Second
+
+// display shows the progress of connectors among the lines of their log: as one redrawn line on a
+// terminal, and otherwise as a line for each change. It is safe for concurrent use.
+type display struct {
+	console *console.Console
+	asJSON  bool
+
+	mu       sync.Mutex
+	line     *console.Progress
+	latest   map[string]worker.Progress
+	reported map[string]report
+}
+
+type report struct {
+	worker.Progress
+	at time.Time
+}
+
+func newDisplay(c *console.Console, asJSON bool) *display {
+	return &display{console: c, asJSON: asJSON, line: console.NewProgress(c),
+		latest: map[string]worker.Progress{}, reported: map[string]report{}}
+}
+
+// Write prints log lines.
+func (d *display) Write(lines []byte) (int, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.line.Clear()
+	return d.console.Err.Write(lines)
+}
+
+func (d *display) update(p worker.Progress) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.latest[p.Connector] = p
+	if d.line.Enabled() && !d.asJSON {
+		d.line.Show(d.summary)
+		return
+	}
+	last := d.reported[p.Connector]
+	due := d.console.Now().Sub(last.at) >= reportInterval || last.Records == 0 && p.Records > 0
+	if p != last.Progress && (due || p.Running != last.Running) {
+		d.report(p, describe(p))
+	}
+}
+
+// summary returns the progress line. It shows totals if the line would otherwise wrap.
+func (d *display) summary() string {
+	const columnsMax = 79
+	var parts []string
+	total := worker.Progress{Connector: units.Plural(int64(len(d.latest)), "connector")}
+	for _, name := range slices.Sorted(maps.Keys(d.latest)) {
+		p := d.latest[name]
+		parts = append(parts, describe(p))
+		total.Tasks += p.Tasks
+		total.Running += p.Running
+		total.Records += p.Records
+		total.Rejected += p.Rejected
+	}
+	if line := strings.Join(parts, " | "); len(line) <= columnsMax {
+		return line
+	}
+	return describe(total)
+}
+
+// finish reports the final counts.
+func (d *display) finish() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.line.Clear()
+	for _, name := range slices.Sorted(maps.Keys(d.latest)) {
+		d.report(d.latest[name], name+": stopped after "+counts(d.latest[name]))
+	}
+}
+
+func (d *display) report(p worker.Progress, text string) {
+	d.reported[p.Connector] = report{p, d.console.Now()}
+	if !d.asJSON {
+		fmt.Fprintln(d.console.Err, text)
+		return
+	}
+	row := &console.Table{
+		Columns: []string{"connector", "tasks", "running", "records", "rejected", "failures", "error"}}
+	row.Add(p.Connector, p.Tasks, p.Running, p.Records, p.Rejected, p.Failures, optional(p.Error))
+	_ = d.console.Print(row, true) // a lost report must not stop the connectors
+}
+
+func describe(p worker.Progress) string {
+	text := p.Connector + ": " + counts(p)
+	if p.Running < p.Tasks {
+		text += fmt.Sprintf(", %d of %s running", p.Running, units.Plural(int64(p.Tasks), "task"))
+	}
+	return text
+}
+
+func counts(p worker.Progress) string {
+	text := units.Plural(p.Records, "record")
+	if p.Rejected > 0 {
+		text += ", " + units.Count(p.Rejected) + " rejected"
+	}
+	if p.Failures > 0 {
+		text += ", " + units.Plural(int64(p.Failures), "failure")
+	}
+	return text
+}

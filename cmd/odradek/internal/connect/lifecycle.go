@@ -1,0 +1,62 @@
+package connect
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/console"
+)
+
+func pauseCommand(c *console.Console) *cobra.Command {
+	return stateCommand(c, "pause", "Pause the tasks of a connector", (*remote).Pause)
+}
+
+func resumeCommand(c *console.Console) *cobra.Command {
+	return stateCommand(c, "resume", "Resume a paused or stopped connector", (*remote).Resume)
+}
+
+func stopCommand(c *console.Console) *cobra.Command {
+	return stateCommand(c, "stop", "Stop a connector, so that its offsets can be changed",
+		(*remote).Stop)
+}
+
+func stateCommand(
+	c *console.Console, verb, short string, request func(*remote, context.Context, string) error,
+) *cobra.Command {
+	return withRemote(c, &cobra.Command{
+		Use:     verb + " CONNECTOR [flags]",
+		Short:   short,
+		Long:    short + ".\n\nThe command returns once the request is stored; the tasks follow shortly.",
+		Example: cmdline.Examples("odradek connect " + verb + " orders"),
+		Args:    cmdline.Args(1, 1, "the connector"),
+	}, func(ctx context.Context, r *remote, args []string) error {
+		return r.confirm(args[0], verb+" requested", request(r, ctx, args[0]))
+	})
+}
+
+func restartCommand(c *console.Console) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "restart CONNECTOR [flags]",
+		Short: "Restart the tasks of a connector",
+		Long:  "Restart the tasks of a connector from their committed offsets.",
+		Example: cmdline.Examples("odradek connect restart orders --failed",
+			"odradek connect restart orders --task 0"),
+		Args: cmdline.Args(1, 1, "the connector"),
+	}
+	failed := command.Flags().Bool("failed", false, "restart only the failed tasks")
+	task := command.Flags().Uint16("task", 0, "restart only task `N`")
+	return withRemote(c, command, func(ctx context.Context, r *remote, args []string) (err error) {
+		switch {
+		case !command.Flags().Changed("task"):
+			err = r.Restart(ctx, args[0], *failed)
+		case *failed:
+			err = clierr.Usagef("pass either --task or --failed")
+		default:
+			err = r.RestartTask(ctx, args[0], int(*task))
+		}
+		return r.confirm(args[0], "restart requested", err)
+	})
+}

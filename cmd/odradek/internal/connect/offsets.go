@@ -1,0 +1,88 @@
+package connect
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/textfile"
+	"odradek/internal/connectapi"
+)
+
+func offsetsCommand(c *console.Console) *cobra.Command {
+	const (
+		showExample  = "odradek connect offsets show orders --json > offsets.json"
+		alterExample = "odradek connect offsets alter orders offsets.json"
+	)
+	show := withRemote(c, &cobra.Command{
+		Use:     "show CONNECTOR [flags]",
+		Short:   "Show the committed offsets of a connector",
+		Long:    `Show the committed offsets of a connector. --json prints the input of "alter".`,
+		Example: cmdline.Examples(showExample),
+		Args:    cmdline.Args(1, 1, "the connector"),
+	}, showOffsets)
+	alter := withRemote(c, &cobra.Command{
+		Use:   "alter CONNECTOR FILE [flags]",
+		Short: "Change offsets of a stopped connector",
+		Long: `Change offsets of a stopped connector. FILE, or - for standard input, has the format of
+"show --json". A null offset is deleted, and omitted partitions keep theirs.`,
+		Example: cmdline.Examples(alterExample),
+		Args:    cmdline.Args(2, 2, "the connector and a JSON file of offsets"),
+	}, alterOffsets)
+	reset := withRemote(c, &cobra.Command{
+		Use:     "reset CONNECTOR [flags]",
+		Short:   "Delete all offsets of a stopped connector",
+		Long:    "Delete all offsets of a stopped connector. Once resumed, it copies everything again.",
+		Example: cmdline.Examples("odradek connect offsets reset orders"),
+		Args:    cmdline.Args(1, 1, "the connector"),
+	}, func(ctx context.Context, r *remote, args []string) error {
+		return r.confirm(args[0], "offsets reset", r.ResetOffsets(ctx, args[0]))
+	})
+	return cmdline.Group(&cobra.Command{
+		Use:   "offsets",
+		Short: "Show, alter or reset the offsets of a connector",
+		Example: cmdline.Examples("odradek connect stop orders", showExample, alterExample,
+			"odradek connect resume orders"),
+	}, show, alter, reset)
+}
+
+func showOffsets(ctx context.Context, r *remote, args []string) error {
+	offsets, err := r.Offsets(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	if *r.asJSON {
+		return r.printJSON(offsets)
+	}
+	rows := &console.Table{Columns: []string{"partition", "offset"}, Empty: "no committed offsets"}
+	for _, o := range offsets.Offsets {
+		rows.Add(formatFields(o.Partition), formatFields(o.Offset))
+	}
+	return r.print(rows)
+}
+
+func formatFields(fields map[string]any) string {
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		pairs = append(pairs, fmt.Sprintf("%s=%v", name, fields[name]))
+	}
+	return strings.Join(pairs, " ")
+}
+
+func alterOffsets(ctx context.Context, r *remote, args []string) error {
+	text, file, err := textfile.Read(r.console.In, args[1], textfile.ConfigBytesMax)
+	if err != nil {
+		return err
+	}
+	var offsets connectapi.Offsets
+	if err := connectapi.Decode([]byte(text), &offsets); err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	return r.confirm(args[0], "offsets altered", r.AlterOffsets(ctx, args[0], offsets))
+}

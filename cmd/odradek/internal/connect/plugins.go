@@ -1,0 +1,84 @@
+package connect
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/connect/worker"
+	"odradek/internal/connectapi"
+)
+
+func pluginsCommand(c *console.Console) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "plugins [CLASS] [flags]",
+		Short: "List connector classes, or the settings of one",
+		Long: `List the connector classes in this binary, or the settings of one.
+
+With --url, list those of a worker instead, including its converters, transforms and predicates.`,
+		Example: cmdline.Examples("odradek connect plugins", "odradek connect plugins FileStreamSource"),
+		Args:    cmdline.Args(0, 1, "a class"),
+	}
+	return withRemote(c, command, func(ctx context.Context, r *remote, args []string) error {
+		classes, settings := builtinClasses, builtinSettings
+		if command.Flags().Changed("url") || c.Getenv(connection.ConnectURLVariable) != "" {
+			classes, settings = r.Plugins, r.Settings
+		}
+		if len(args) == 0 {
+			all, err := classes(ctx)
+			if err != nil {
+				return err
+			}
+			rows := &console.Table{Columns: []string{"class", "type"}}
+			for _, p := range all {
+				rows.Add(p.Class, p.Type)
+			}
+			return r.print(rows)
+		}
+		all, err := settings(ctx, args[0])
+		if err != nil {
+			return hintOn(err, http.StatusNotFound, "`odradek connect plugins` lists the classes")
+		}
+		rows := &console.Table{Columns: []string{"setting", "type", "required", "default", "description"}}
+		for _, s := range all {
+			rows.Add(s.Name, strings.ToLower(s.Type), s.Required, console.Optional(s.Default),
+				s.Documentation)
+		}
+		return r.print(rows)
+	})
+}
+
+func builtinClasses(context.Context) (all []connectapi.Plugin, _ error) {
+	for _, p := range builtinPlugins() {
+		kind := "sink"
+		if p.OpenSource != nil {
+			kind = "source"
+		}
+		all = append(all, connectapi.Plugin{Class: p.Name, Type: kind})
+	}
+	return all, nil
+}
+
+func builtinSettings(_ context.Context, class string) (all []connectapi.Setting, _ error) {
+	settings, err := worker.Settings(builtinPlugins(), class)
+	for _, s := range settings {
+		if s.Prefix {
+			s.Name += "*"
+		}
+		if len(s.Values) > 0 {
+			s.Doc = strings.TrimSpace(s.Doc + " Values: " + strings.Join(s.Values, ", ") + ".")
+		}
+		row := connectapi.Setting{Name: s.Name, Type: s.Type.String(), Required: s.Required,
+			Documentation: s.Doc}
+		if s.Default != "" {
+			row.Default = &s.Default
+		}
+		all = append(all, row)
+	}
+	return all, err
+}

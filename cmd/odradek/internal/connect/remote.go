@@ -1,0 +1,168 @@
+package connect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/textfile"
+	"odradek/core/metadata/config"
+	"odradek/internal/connectapi"
+	"odradek/netio/certs"
+)
+
+// remote holds the flags of a command that calls a worker's REST API, and then its client.
+type remote struct {
+	connectapi.Client
+	console          *console.Console
+	passwordFile, ca string
+	timeout          time.Duration
+	asJSON           *bool
+}
+
+// action is the body of such a command.
+type action func(ctx context.Context, r *remote, args []string) error
+
+// withRemote adds the flags to a command, and makes it run body.
+func withRemote(c *console.Console, command *cobra.Command, body action) *cobra.Command {
+	r := &remote{console: c, asJSON: console.JSONFlag(command)}
+	flags := command.Flags()
+	flags.StringVar(&r.URL, "url", "", "`URL` of any worker\n(default $"+
+		connection.ConnectURLVariable+", or http://"+listenDefault+")")
+	flags.StringVar(&r.User, "user", "",
+		"API user `NAME` (default $"+connection.ConnectUserVariable+")")
+	flags.StringVar(&r.passwordFile, "password-file", "", "`FILE` that contains the API password\n"+
+		"(default $"+connection.ConnectPasswordVariable+", or a prompt)")
+	flags.StringVar(&r.ca, "tls-ca", "", "CA certificate `FILE` to use instead of the system CAs")
+	flags.DurationVar(&r.timeout, "timeout", 40*time.Second, "maximum `TIME` to wait for the worker")
+	command.RunE = func(command *cobra.Command, args []string) error {
+		if slices.Contains(args, "") {
+			return clierr.Usagef("an argument is empty")
+		}
+		transport := &http.Transport{Proxy: http.ProxyFromEnvironment}
+		defer transport.CloseIdleConnections()
+		if err := r.configure(command.Context(), transport); err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(command.Context(), r.timeout)
+		defer cancel()
+		err := body(ctx, r, args)
+		if err != nil && command.Context().Err() != nil {
+			return clierr.ErrInterrupted
+		}
+		return r.explain(err)
+	}
+	return command
+}
+
+func (r *remote) configure(ctx context.Context, transport *http.Transport) error {
+	getenv, scheme := r.console.Getenv, "http://"
+	if r.ca != "" {
+		scheme = "https://"
+	}
+	r.URL = cmp.Or(r.URL, getenv(connection.ConnectURLVariable), listenDefault)
+	if !strings.Contains(r.URL, "://") {
+		r.URL = scheme + r.URL
+	}
+	u, err := url.Parse(r.URL)
+	switch {
+	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
+		return clierr.Usagef("invalid worker URL: expected one such as http://%s", listenDefault)
+	case u.User != nil:
+		return clierr.Usagef("pass credentials with --user and --password-file, not in the URL")
+	case r.ca != "" && u.Scheme != "https":
+		return clierr.Usagef("--tls-ca requires an https:// URL")
+	case r.ca != "":
+		profile, err := certs.Load(config.TLS{Truststore: r.ca})
+		if err != nil {
+			return clierr.Wrap("set up TLS", err)
+		}
+		transport.TLSClientConfig = profile.Client(u.Hostname())
+	}
+	r.Transport = transport
+	r.User = cmp.Or(r.User, getenv(connection.ConnectUserVariable))
+	r.Password = getenv(connection.ConnectPasswordVariable)
+	if r.passwordFile != "" {
+		r.Password, err = textfile.ReadSecret(r.passwordFile)
+	} else if r.User != "" && r.Password == "" && r.console.ErrTerminal {
+		r.Password, err = console.PromptSecret(ctx, "Password for "+r.User+": ")
+	}
+	return err
+}
+
+// explain adds a hint to the errors that all commands share.
+func (r *remote) explain(err error) error {
+	if failure, ok := errors.AsType[*url.Error](err); ok {
+		hint := "start one with `odradek connect worker`, or pass --url; " +
+			"connectors that run in the foreground have no API"
+		if failure.Timeout() {
+			hint = "check the worker's log; a requested change may still take effect"
+		} else if strings.Contains(failure.Err.Error(), "certificate") {
+			hint = "pass the worker's CA certificate with --tls-ca, and use a name that it certifies"
+		}
+		return &clierr.Error{Hint: hint,
+			Message: fmt.Sprintf("cannot reach a worker at %s: %v", r.URL, failure.Err)}
+	}
+	err = hintOn(err, http.StatusUnauthorized,
+		"pass --user, and --password-file or $"+connection.ConnectPasswordVariable)
+	return hintOn(err, http.StatusNotFound, "`odradek connect list` shows the connectors")
+}
+
+func hasStatus(err error, status int) bool {
+	failure, ok := errors.AsType[*connectapi.Error](err)
+	return ok && failure.Code == status
+}
+
+// hintOn gives its final hint to an error with an HTTP status.
+func hintOn(err error, status int, hint string) error {
+	if hasStatus(err, status) {
+		return &clierr.Error{Message: err.Error(), Hint: hint}
+	}
+	return err
+}
+
+func (r *remote) print(rows *console.Table) error {
+	if r.console.OutTerminal && !*r.asJSON && len(rows.Rows) > 0 {
+		rows.DropEmptyColumns()
+	}
+	return r.console.Print(rows, *r.asJSON)
+}
+
+func (r *remote) printJSON(value any) error {
+	text, err := console.EncodeJSON(value)
+	if err == nil {
+		_, err = fmt.Fprintln(r.console.Out, text)
+	}
+	return err
+}
+
+// confirm reports the result of a change, unless it failed with err.
+func (r *remote) confirm(name, result string, err error) error {
+	if err != nil {
+		return err
+	}
+	if *r.asJSON {
+		return r.printJSON(map[string]string{"connector": name, "result": result})
+	}
+	fmt.Fprintf(r.console.Err, "connector %s: %s\n", name, result)
+	return nil
+}
+
+// optional returns text as a table cell, or an empty cell.
+func optional(text string) any {
+	if text == "" {
+		return nil
+	}
+	return text
+}

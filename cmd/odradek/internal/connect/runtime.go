@@ -1,0 +1,80 @@
+package connect
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/connect"
+	"odradek/connect/worker"
+	"odradek/core/env"
+	"odradek/internal/logging"
+)
+
+// logCloseTimeout is how long an exiting process waits for a blocked stderr.
+const logCloseTimeout = 5 * time.Second
+
+// runtimeFlags are the flags that run and worker share.
+type runtimeFlags struct {
+	*connection.Connector
+	group                  string
+	dirs, hosts, variables []string
+	level                  slog.Level
+}
+
+func addRuntimeFlags(
+	c *console.Console, command *cobra.Command, group, usage string,
+) *runtimeFlags {
+	f := &runtimeFlags{Connector: connection.Register(c, command)}
+	flags := command.Flags()
+	flags.StringVar(&f.group, "group", group, usage)
+	flags.StringArrayVar(&f.dirs, "allow-dir", nil,
+		"let connectors and ${file:...} use the files below `DIR`;\nrepeatable")
+	flags.StringSliceVar(&f.hosts, "allow-host", nil,
+		"allow HTTP and S3 requests to `HOST`, HOST:PORT or\n*.DOMAIN; repeatable")
+	flags.StringSliceVar(&f.variables, "allow-env", nil,
+		"let ${env:...} read the variable `NAME`, in which *\nmatches anything; repeatable")
+	flags.TextVar(&f.level, "log-level", slog.LevelInfo, "log `LEVEL`: DEBUG, INFO, WARN or ERROR")
+	return f
+}
+
+// workerConfig returns a configuration that allows only what the flags name.
+func (f *runtimeFlags) workerConfig() (worker.Config, error) {
+	access, err := connect.NewAccess(f.dirs, f.hosts)
+	if err != nil {
+		return worker.Config{}, clierr.Usagef("%v", err)
+	}
+	return worker.Config{Plugins: builtinPlugins(), Group: f.group, Access: access,
+		SecretDirs: f.dirs, SecretVariables: f.variables}, nil
+}
+
+// clientOptions returns the options of a client that has reached the cluster.
+func (f *runtimeFlags) clientOptions(ctx context.Context) ([]kgo.Opt, error) {
+	client, err := f.NewClient(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	return slices.Clip(client.Opts()), nil
+}
+
+// openLog returns a log that never blocks a task, and a function that flushes and closes it.
+func (f *runtimeFlags) openLog(out io.Writer, asJSON bool) (log *logging.Handler, closeLog func()) {
+	queue := logging.NewQueue(out, func(lines int) {
+		log.Always(env.LevelWarn, "log lines dropped because stderr was blocked", "count", lines)
+	})
+	log = logging.New(queue, logging.Options{JSON: asJSON, Now: f.Console.Now})
+	log.SetLevel(env.Level(f.level))
+	return log, func() {
+		log.Flush()
+		queue.Close(logCloseTimeout)
+	}
+}

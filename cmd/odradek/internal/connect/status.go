@@ -1,0 +1,99 @@
+package connect
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/connectapi"
+)
+
+func listCommand(c *console.Console) *cobra.Command {
+	return withRemote(c, &cobra.Command{
+		Use:   "list [SUBSTRING] [flags]",
+		Short: "List the connectors of a worker group",
+		Long: `List the connectors of a worker group.
+
+Piped output is tab-separated: connector, type, state, tasks, running, failed, class.`,
+		Example: cmdline.Examples("odradek connect list", "odradek connect list orders --json"),
+		Args:    cmdline.Args(0, 1, "part of a name"),
+	}, list)
+}
+
+func list(ctx context.Context, r *remote, args []string) error {
+	connectors, err := r.Connectors(ctx)
+	if err != nil {
+		return hintOn(err, http.StatusNotFound, "check that --url is the base URL of a worker")
+	}
+	rows := &console.Table{Empty: "no connectors; create one with `odradek connect create FILE`",
+		Columns: []string{"connector", "type", "state", "tasks", "running", "failed", "class"}}
+	for _, name := range slices.Sorted(maps.Keys(connectors)) {
+		if !strings.Contains(name, strings.Join(args, "")) {
+			continue
+		}
+		s, tasks := connectors[name].Status, map[string]int{}
+		for _, task := range s.Tasks {
+			tasks[task.State.State]++
+		}
+		rows.Add(name, s.Type, s.Connector.State, len(s.Tasks), tasks[connectapi.Running],
+			tasks[connectapi.Failed], connectors[name].Info.Config["connector.class"])
+	}
+	return r.print(rows)
+}
+
+func statusCommand(c *console.Console) *cobra.Command {
+	return withRemote(c, &cobra.Command{
+		Use:   "status [CONNECTOR...] [flags]",
+		Short: "Show the tasks of connectors, with their last errors",
+		Long: `Show the tasks of some or all connectors. The exit status is 1 if any has failed.
+
+The counts start when a worker receives the task. Piped output is tab-separated: connector, task,
+state, worker, records, rejected, failures, last error.`,
+		Example: cmdline.Examples("odradek connect status orders"),
+		Args:    cmdline.Args(0, -1, "connectors"),
+	}, status)
+}
+
+func status(ctx context.Context, r *remote, names []string) (failed error) {
+	if len(names) == 0 {
+		connectors, err := r.Connectors(ctx)
+		if err != nil {
+			return err
+		}
+		names = slices.Sorted(maps.Keys(connectors))
+	}
+	rows := &console.Table{Empty: "no connectors", Columns: []string{
+		"connector", "task", "state", "worker", "records", "rejected", "failures", "last error"}}
+	add := func(name string, id any, t connectapi.TaskState) {
+		if !*r.asJSON {
+			t.Trace, _, _ = strings.Cut(t.Trace, "\n\tat ") // a Java worker appends its stack
+		}
+		rows.Add(name, id, t.State.State, optional(t.Worker), console.Optional(t.Records),
+			console.Optional(t.Rejected), console.Optional(t.Failures), optional(t.Trace))
+		if t.State.State == connectapi.Failed {
+			failed = &clierr.Error{Message: "connector " + name + " is failing",
+				Hint: "fix the cause; `odradek connect restart " + name + " --failed` retries at once"}
+		}
+	}
+	for _, name := range names {
+		s, err := r.Status(ctx, name)
+		if err != nil {
+			return err
+		}
+		if len(s.Tasks) == 0 || s.Connector.State == connectapi.Failed {
+			add(name, nil, connectapi.TaskState{State: s.Connector})
+		}
+		for _, task := range s.Tasks {
+			add(name, task.ID, task)
+		}
+	}
+	return cmp.Or(r.print(rows), failed)
+}

@@ -1,0 +1,114 @@
+package connect
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"log/slog"
+	"net"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/textfile"
+	"odradek/connect/worker"
+	"odradek/core/env"
+)
+
+const listenDefault = "127.0.0.1:8083"
+
+type workerFlags struct {
+	*runtimeFlags
+	listen, id              string
+	users, certificate, key string
+	sessionTimeout          time.Duration
+	replicationFactor       int16
+	asJSON                  bool
+}
+
+func workerCommand(c *console.Console) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "worker [flags]",
+		Short: "Run a worker with Kafka Connect's REST API",
+		Long: `Run a worker with Kafka Connect's REST API, until interrupted.
+
+Workers with the same --group share their connectors and take over each other's tasks. They keep
+all state in topics. Connectors can use only the directories, HTTP hosts and environment variables
+that the --allow flags name. Listening on an address other than loopback requires --api-users.`,
+		Example: cmdline.Examples(
+			"odradek connect worker --allow-dir /var/log/shop --allow-env 'SHOP_*'",
+			"odradek connect worker --listen :8083 --api-users users.properties --api-cert worker.pem",
+		),
+		Args: cmdline.Args(0, 0, ""),
+	}
+	f := workerFlags{runtimeFlags: addRuntimeFlags(c, command, "odradek-connect",
+		"`NAME` of the worker group, and prefix of its\ntopics")}
+	flags := command.Flags()
+	flags.StringVar(&f.listen, "listen", listenDefault, "`HOST:PORT` of the REST API")
+	flags.StringVar(&f.id, "id", "", "unique `NAME` of this worker (default HOSTNAME:PORT)")
+	flags.StringVar(&f.users, "api-users", "", "properties `FILE` of API users, as NAME=PASSWORD")
+	flags.StringVar(&f.certificate, "api-cert", "", "PEM certificate `FILE`; enables HTTPS")
+	flags.StringVar(&f.key, "api-key", "", "private key `FILE`, if not included in --api-cert")
+	flags.DurationVar(&f.sessionTimeout, "session-timeout", 10*time.Second,
+		"`TIME` after which a silent worker loses its\ntasks")
+	flags.Int16Var(&f.replicationFactor, "replication-factor", 0,
+		"create the group's topics with `N` replicas\n(default up to 3)")
+	flags.BoolVar(&f.asJSON, "json", false, "log one JSON object per line")
+	command.RunE = func(command *cobra.Command, _ []string) error { return f.serve(command.Context()) }
+	return command
+}
+
+func (f *workerFlags) serve(ctx context.Context) error {
+	config, err := f.workerConfig()
+	if err != nil {
+		return err
+	}
+	config.ID, config.SessionTimeout = f.id, f.sessionTimeout
+	config.ReplicationFactor = f.replicationFactor
+	api, err := f.loadAPI()
+	if err != nil {
+		return err
+	}
+	if config.ClientOptions, err = f.clientOptions(ctx); err != nil {
+		return err
+	}
+	listener, err := net.Listen("tcp", f.listen)
+	if err != nil {
+		return &clierr.Error{Message: err.Error(), Hint: "pass a free address with --listen HOST:PORT"}
+	}
+	log, closeLog := f.openLog(f.Console.Err, f.asJSON)
+	defer closeLog()
+	config.Logger = slog.New(log)
+	api.SetLogLevel = func(level slog.Level) { log.SetLevel(env.Level(level)) }
+	return worker.Serve(ctx, listener, config, api)
+}
+
+func (f *workerFlags) loadAPI() (api worker.API, _ error) {
+	if f.users != "" {
+		text, _, err := textfile.Read(nil, f.users, textfile.ConfigBytesMax)
+		if err != nil {
+			return api, err
+		}
+		if api.Users, err = parseProperties(text); err != nil {
+			return api, clierr.Wrap(f.users, err)
+		}
+		if len(api.Users) == 0 {
+			return api, fmt.Errorf("%s has no users; add a line NAME=PASSWORD", f.users)
+		}
+	}
+	if f.certificate == "" && f.key != "" {
+		return api, clierr.Usagef("--api-key requires --api-cert")
+	}
+	if f.certificate != "" {
+		pair, err := tls.LoadX509KeyPair(f.certificate, cmp.Or(f.key, f.certificate))
+		if err != nil {
+			return api, fmt.Errorf("load --api-cert and --api-key: %w", err)
+		}
+		api.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
+	}
+	return api, nil
+}

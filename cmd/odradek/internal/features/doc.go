@@ -1,0 +1,2 @@
+// Package features implements `odradek features`, which shows and changes feature levels.
+package features

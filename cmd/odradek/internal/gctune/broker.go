@@ -1,0 +1,63 @@
+package gctune
+
+import (
+	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+
+	"odradek/core/env"
+)
+
+const (
+	// A broker's heap grows by headroomBytes between collections, within these percentages of its live
+	// size. Buffers are off-heap, so the heap is small unless there are many partitions or groups.
+	headroomBytes    = 128 << 20
+	brokerPercentMin = 30
+	brokerPercentMax = 400
+	// runtimeBytes allows for the runtime's own memory, which counts towards the soft limit.
+	runtimeBytes = 16 << 20
+)
+
+// TuneBroker adapts the collector to the live heap after every collection, until done is closed.
+// memoryBytes is the memory limit of the process, or 0. GOGC and GOMEMLIMIT take precedence.
+func TuneBroker(done <-chan struct{}, log env.Log, memoryBytes int64) {
+	limited, warned := memoryBytes > 0 && os.Getenv("GOMEMLIMIT") == "", false
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"},
+		{Name: "/memory/classes/heap/stacks:bytes"}}
+	for percent, limit := 0, int64(0); ; {
+		collected := make(chan struct{})
+		runtime.AddCleanup(new(*byte), func(c chan struct{}) { close(c) }, collected)
+		metrics.Read(samples)
+		live := int64(samples[0].Value.Uint64() + samples[1].Value.Uint64())
+		// Both setters stop the world, so they are called only for a change.
+		if next := brokerPercent(live); next != percent {
+			percent = next
+			SetGCPercent(percent)
+		}
+		if next := softLimit(memoryBytes, live); limited && next != limit {
+			limit = next
+			debug.SetMemoryLimit(limit)
+		}
+		if limited && !warned && live > memoryBytes/2 {
+			warned = true
+			log.Warn("the heap uses more than half of the memory limit", "heap_bytes", live,
+				"limit_bytes", memoryBytes, "remedy", "raise the limit or move partitions to other nodes")
+		}
+		select {
+		case <-collected:
+		case <-done:
+			return
+		}
+	}
+}
+
+func brokerPercent(liveBytes int64) int {
+	return int(min(max(100*headroomBytes/max(liveBytes, 1), brokerPercentMin), brokerPercentMax))
+}
+
+// softLimit leaves most of the memory to off-heap buffers and the page cache. It stays above the
+// live heap, because the collector would otherwise run continuously without freeing anything.
+func softLimit(memoryBytes, liveBytes int64) int64 {
+	return max(memoryBytes/3, liveBytes+liveBytes/4+runtimeBytes)
+}

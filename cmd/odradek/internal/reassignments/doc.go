@@ -1,0 +1,2 @@
+// Package reassignments implements `odradek reassignments`, which moves replicas between brokers.
+package reassignments

@@ -1,0 +1,2 @@
+// Package tokens implements `odradek tokens`, which manages delegation tokens.
+package tokens

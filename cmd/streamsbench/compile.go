@@ -1,0 +1,55 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+
+	"odradek/cmd/internal/measure"
+	"odradek/cmd/streamsbench/internal/workload"
+)
+
+// compileGo sets appDir, unless a flag has.
+func (b *bench) compileGo(ctx context.Context) error {
+	if b.appDir != "" {
+		return nil
+	}
+	b.appDir = b.dir
+	build := exec.CommandContext(ctx, "go", "build", "-o", b.dir,
+		"odradek/cmd/streamsbench/internal/...")
+	if output, err := build.CombinedOutput(); err != nil {
+		return fmt.Errorf("build the Go applications; run in a checkout, or set --go-apps: %w\n%s",
+			err, output)
+	}
+	return nil
+}
+
+func (b *bench) goCommand(store string) []string {
+	name := "memoryapp"
+	if store == workload.DiskStore {
+		name = "diskapp"
+	}
+	return []string{b.appDir + "/" + name, b.profileDir}
+}
+
+// compileJava sets javaCommand. Compiling first keeps javac out of the measured JVM.
+func (b *bench) compileJava(ctx context.Context) error {
+	if b.classPath == "" {
+		return fmt.Errorf("no class path for Kafka Streams: set --kafka-classpath or $%s, "+
+			"or pass --go-only", measure.ClassPathVariable)
+	}
+	source := filepath.Join(b.dir, "Queries.java")
+	if err := os.WriteFile(source, workload.JavaSource, 0o600); err != nil {
+		return err
+	}
+	javac := exec.CommandContext(ctx, "javac", "-proc:none", "-cp", b.classPath, source)
+	if output, err := javac.CombinedOutput(); err != nil {
+		return fmt.Errorf("compile Queries.java, which needs JDK 17 and the jars of Kafka 4 "+
+			"on the class path: %w\n%.1000s", err, output)
+	}
+	b.javaCommand = measure.JavaCommand(b.javaOptions,
+		"-Djava.io.tmpdir="+b.dir, "-cp", b.dir+":"+b.classPath, "Queries")
+	return nil
+}

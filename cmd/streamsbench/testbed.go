@@ -1,0 +1,103 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/internal/measure"
+	"odradek/cmd/streamsbench/internal/workload"
+)
+
+// The application IDs, which also prefix their topics.
+const (
+	goID   = workload.ApplicationID
+	javaID = "java"
+)
+
+// testbed is a new broker, and the input of one query.
+type testbed struct {
+	query    workload.Query
+	store    string
+	dir      string
+	address  string
+	client   *kgo.Client
+	admin    *kadm.Client
+	input    func() *kgo.Record
+	produced int64
+}
+
+// withTestbed calls use with a testbed, and removes it afterwards.
+func (b *bench) withTestbed(
+	ctx context.Context, q workload.Query, store string, use func(*testbed) error,
+) error {
+	t := &testbed{
+		query: q, store: store, dir: filepath.Join(b.dir, "run"), input: q.Input(b.seed),
+	}
+	defer os.RemoveAll(t.dir)
+	broker, err := measure.StartBroker(ctx, filepath.Join(t.dir, "broker"))
+	if err != nil {
+		return err
+	}
+	defer broker.Close()
+	t.address = broker.Addrs()[0]
+	t.client, err = kgo.NewClient(kgo.SeedBrokers(t.address), kgo.ProducerBatchMaxBytes(256<<10),
+		kgo.ProducerBatchCompression(kgo.NoCompression()))
+	if err != nil {
+		return err
+	}
+	defer t.client.Close()
+	t.admin = kadm.NewClient(t.client)
+	created, err := t.admin.CreateTopics(ctx, 1, 1, nil,
+		workload.InputTopic, goID+workload.OutputSuffix, javaID+workload.OutputSuffix)
+	if err = errors.Join(err, created.Error()); err == nil {
+		err = use(t)
+	}
+	if err != nil {
+		return fmt.Errorf("%s, %s: %w", q.Name, store, err)
+	}
+	return nil
+}
+
+// start runs an application, which exits when its standard input closes.
+func (t *testbed) start(id string, command []string) (*measure.Process, error) {
+	arguments := []string{t.query.Name, t.store, t.address, filepath.Join(t.dir, id)}
+	return measure.Start(id, slices.Concat(command, arguments), 0)
+}
+
+// produce appends records to the input.
+func (t *testbed) produce(ctx context.Context, records int64) error {
+	batch := make([]*kgo.Record, 0, 8192)
+	for end := t.produced + records; t.produced < end; batch = batch[:0] {
+		for ; t.produced < end && len(batch) < cap(batch); t.produced++ {
+			batch = append(batch, t.input())
+		}
+		if err := t.client.ProduceSync(ctx, batch...).FirstErr(); err != nil {
+			return fmt.Errorf("produce input: %w", err)
+		}
+	}
+	return nil
+}
+
+// caughtUp reports whether an application has committed all of the input and of
+// its repartition topics.
+func (t *testbed) caughtUp(ctx context.Context, id string) (bool, error) {
+	committed, err := t.admin.FetchOffsets(ctx, id)
+	if err != nil || committed[workload.InputTopic][0].At < t.produced {
+		return false, err
+	}
+	if t.query.Repartition == "" {
+		return true, nil
+	}
+	topic := strings.Join([]string{id, t.query.Repartition, "repartition"}, "-")
+	ends, err := t.admin.ListEndOffsets(ctx, topic)
+	// The last offset is a transaction marker.
+	return committed[topic][0].At >= ends[topic][0].Offset-1, errors.Join(err, ends.Error())
+}

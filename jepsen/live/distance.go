@@ -1,0 +1,94 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"time"
+
+	"odradek/internal/loopback"
+)
+
+const (
+	// delayedChunkBytes is the largest read of a delaying relay.
+	delayedChunkBytes = 256 << 10
+	// delayedChunksMax bounds the reads in transit in one direction of a connection.
+	delayedChunksMax = 1024
+)
+
+// StartDistantCluster is like StartCluster, but adds a round-trip time to the connections between
+// nodes. Clients connect directly. After a successful start, the caller must call stop, which kills
+// the brokers.
+//
+// The delay comes from relays that terminate TCP, so it does not affect TCP's own windows.
+func StartDistantCluster(ctx context.Context, binary, dir string, nodes int, settings []string,
+	roundTrip time.Duration) (_ []*Process, stop func() error, err error) {
+	c, err := newCluster(nodes, binary, dir, settings)
+	if err != nil {
+		return nil, nil, err
+	}
+	if roundTrip > 0 && c.replicated() {
+		err = c.delay(roundTrip / 2)
+	}
+	if err == nil {
+		err = c.start(ctx)
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, c.close())
+	}
+	return c.processes, c.close, nil
+}
+
+// delay routes replication and quorum traffic through delaying relays. Call it before start.
+func (c *cluster) delay(oneWay time.Duration) (err error) {
+	c.relays = newRelays()
+	c.relays.delay = oneWay
+	for i, p := range c.processes {
+		m := &p.Self
+		if m.replicas, err = loopback.FreeAddress(); err != nil {
+			return err
+		}
+		if m.toReplicas, err = c.relays.add(m.ID, m.replicas); err != nil {
+			return err
+		}
+		if m.toPeers, err = c.relays.add(m.ID, m.Peers); err != nil {
+			return err
+		}
+		p.Cluster[i] = *m // all processes share this slice
+	}
+	return nil
+}
+
+// copyDelayed writes each byte one delay after reading it, and keeps reading in the meantime. When
+// either side ends, it closes both.
+func copyDelayed(to io.WriteCloser, from io.ReadCloser, delay time.Duration) {
+	type buffer [delayedChunkBytes]byte
+	type chunk struct {
+		data   *buffer
+		length int
+		due    time.Time
+	}
+	buffers := sync.Pool{New: func() any { return new(buffer) }}
+	inTransit := make(chan chunk, delayedChunksMax)
+	go func() { // exits when from is closed
+		defer close(inTransit)
+		for {
+			data := buffers.Get().(*buffer)
+			n, err := from.Read(data[:])
+			if inTransit <- (chunk{data, n, time.Now().Add(delay)}); err != nil {
+				return
+			}
+		}
+	}()
+	for c := range inTransit {
+		time.Sleep(time.Until(c.due))
+		if _, err := to.Write(c.data[:c.length]); err != nil {
+			break
+		}
+		buffers.Put(c.data)
+	}
+	_, _ = to.Close(), from.Close() // they may be closed already
+	for range inTransit {           // unblocks the reader
+	}
+}
