@@ -8,6 +8,7 @@
 # BYTES=1GiB      input size for `make real-input`
 # FUZZTIME=10s    how long each fuzz target runs
 # GIB=10          data size for `make restart`
+# CASES=static    the cases of `make migration`, as a regular expression (default: all)
 
 SEEDS    ?= 1-200
 SEED     ?= 42
@@ -24,12 +25,13 @@ GO      ?= go
 ODRADEK := $(GO) run ./cmd/odradek
 
 # Packages that need the race detector. All others are single-threaded, which cmd/tidy enforces.
-THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek)
+THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek internal/gateway \
+	connect/worker connect/mirror connect/internal/bridge connect/internal/rest)
 
 # Packages whose tests have golden files and the flag -rewrite.
 GOLDEN := $(sort $(dir $(shell grep -rlE 'Bool."rewrite"|core/assert/golden"' --include=*_test.go .)))
 
-.PHONY: all fmt lint api test race portable seeds cluster-seeds seed soak fuzz golden museum conformance embedding upgrade real-input restart full-disk power-loss bench docs ci size dist
+.PHONY: all fmt lint api test race portable seeds cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss bench docs ci size dist
 
 all: fmt lint test
 
@@ -59,7 +61,7 @@ test:
 	$(GO) test ./...
 
 race:
-	$(GO) test -race $(addprefix ./,$(addsuffix /...,$(THREADED)))
+	$(GO) test -race $(addprefix ./,$(addsuffix /...,$(THREADED))) ./streams
 
 # The portable backend on this machine, with real clients in node's tests. Then the macOS build.
 portable:
@@ -75,16 +77,21 @@ seeds:
 	@$(GO) build -o bin/odradek ./cmd/odradek
 	GOMAXPROCS=1 GOGC=400 bin/odradek sim run --seeds $(SEEDS) --json > bin/seeds-1.jsonl
 	GOMAXPROCS=4 GOGC=25 bin/odradek sim run --seeds $(SEEDS) --json > bin/seeds-2.jsonl
+	for n in 1 2; do \
+		bin/odradek sim run --seeds 1-40 --workload disks --json >> bin/seeds-$$n.jsonl || exit 1; done
 	@for n in 1 2; do sed 's/"wall_ms":[0-9.]*,*//' bin/seeds-$$n.jsonl | sort > bin/seeds-$$n.sorted; done
 	@cmp bin/seeds-1.sorted bin/seeds-2.sorted
 	@echo "seeds $(SEEDS): $$(wc -l < bin/seeds-1.sorted) passed twice with equal hashes"
+	$(GO) test ./sim/campaign -run '^TestRegressions$$' -regressions
+	ODRADEK_SEED=$(SEEDS) $(GO) test ./streams/streamstest/internal/simulation -run Campaign
+	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run Campaign
 
 # Clusters with every fault, in rounds of 2,000 seeds. All fifty take some hours on two cores.
 cluster-seeds:
 	@$(GO) build -o bin/odradek ./cmd/odradek
 	@for round in $$(seq $(subst -, ,$(ROUNDS))); do at=$$((round * 2000)); \
-		for part in "800 3 replication" "200 3 queues" "200 3 failover" "500 3 mixed" "100 3 transactions" \
-			"100 5 replication" "100 5 mixed"; do \
+		for part in "600 3 replication" "200 3 queues" "200 3 failover" "500 3 mixed" "100 3 transactions" \
+			"100 5 replication" "100 5 mixed" "200 3 disks"; do \
 			set -- $$part; seeds=$$((at + 1))-$$((at + $$1)); at=$$((at + $$1)); \
 			echo "seeds $$seeds: $$3 on $$2 nodes"; \
 			bin/odradek sim run --seeds $$seeds --nodes $$2 --workload $$3 || exit 1; \
@@ -139,6 +146,21 @@ museum:
 conformance:
 	$(GO) run ./cmd/conformance
 
+# Tests the connectors against real servers, and runs each fault of their kill test once. Needs
+# PostgreSQL and SeaweedFS, which .ci/servers installs.
+connectors:
+	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
+		$(GO) test ./internal/testserver ./connect/postgres/... ./connect/s3/... -count 1
+	@$(GO) build -o bin/odradek ./cmd/odradek
+	bin/odradek jepsen connect --time 1s --scale 2
+
+# Starts nodes from the Compose file and the Helm chart, and checks the alerts and the dashboard.
+# Needs helm, docker-compose, prometheus and promtool, which .ci/servers installs.
+deploy:
+	@$(GO) build -o bin/odradek ./cmd/odradek
+	PATH="$(CURDIR)/bin:$$PATH:$(CURDIR)/bin/_deploy/bin:$(CURDIR)/bin/_prometheus/usr/bin" \
+		ODRADEK_TEST_SERVERS=1 $(GO) test ./deploy -count 1 -parallel 2 -timeout 5m
+
 # A rolling upgrade from the released version under load, with crashes in each mix of versions.
 upgrade:
 	@$(GO) build -o bin/odradek ./cmd/odradek
@@ -146,6 +168,11 @@ upgrade:
 		$(GO) build -C "$$tree" -o "$(CURDIR)/bin/odradek-released" ./cmd/odradek
 	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
 		--upgrade-from bin/odradek-released
+
+# Replaces the nodes of an Apache Kafka cluster under load and puts them back. Needs Java, and Kafka's
+# libs/* in KAFKA_CLASSPATH.
+migration:
+	$(GO) run ./cmd/conformance -long migration -run '$(CASES)'
 
 # Transfers BYTES of text between all clients with every codec.
 real-input:
@@ -178,8 +205,8 @@ size:
 dist:
 	$(GO) run ./cmd/dist
 
-# Builds and tests the module of docs/embedding.md outside the checkout.
+# Builds and tests the modules of docs/embedding.md and docs/streams.md outside the checkout.
 embedding:
-	$(GO) test ./node -count 1 -run '^TestDocumentedModule$$' -external-module
+	$(GO) test ./node -count 1 -run '^TestDocumented.*Module$$' -external-module
 
-ci: lint api size test embedding race portable seeds museum conformance upgrade
+ci: lint api size test embedding race portable seeds museum conformance connectors deploy upgrade

@@ -1,0 +1,215 @@
+package deploy
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"odradek/internal/loopback"
+	"odradek/internal/testserver"
+)
+
+// cluster stands in for a container engine.
+type cluster struct {
+	t     *testing.T
+	nodes []*container
+	// addresses maps each host:port of the deployment to a loopback address.
+	addresses map[string]string
+}
+
+// container is a node as the deployment describes it.
+type container struct {
+	*cluster
+	host         string
+	command, env []string
+	// mounts alternates between paths in the container and local directories.
+	mounts []string
+	// live and ready are the URLs of the probes.
+	live, ready string
+	process     *testserver.Process
+}
+
+func newCluster(t *testing.T) *cluster {
+	return &cluster{t: t, addresses: map[string]string{}}
+}
+
+func (c *cluster) add(host string, ports ...string) *container {
+	for _, port := range ports {
+		c.addresses[host+":"+port] = freeAddress(c.t)
+	}
+	n := &container{cluster: c, host: host}
+	c.nodes = append(c.nodes, n)
+	return n
+}
+
+func (c *cluster) awaitReady() {
+	for _, n := range c.nodes {
+		n.awaitProbe(n.ready, "200")
+	}
+}
+
+// mount creates a volume and returns its directory.
+func (n *container) mount(path string) string {
+	dir := n.t.TempDir()
+	n.mounts = append(n.mounts, path, dir)
+	return dir
+}
+
+var hostPort = regexp.MustCompile(`([\w.-]*):(\d{4,5})\b`)
+
+// localize maps the addresses and paths in text. An address without a host is the container's own.
+func (n *container) localize(text string) string {
+	text = hostPort.ReplaceAllStringFunc(text, func(address string) string {
+		host, port, _ := strings.Cut(address, ":")
+		local, ok := n.addresses[cmp.Or(host, n.host)+":"+port]
+		if !ok {
+			n.t.Fatalf("%s uses %s, which the deployment does not provide", n.host, address)
+		}
+		return local
+	})
+	return strings.NewReplacer(n.mounts...).Replace(text)
+}
+
+// exec returns a command that has the container's environment.
+func (n *container) exec(line ...string) *exec.Cmd {
+	command := exec.Command(line[0])
+	command.Dir, command.Env = n.t.TempDir(), []string{"PATH=" + os.Getenv("PATH")}
+	for _, arg := range line[1:] {
+		command.Args = append(command.Args, n.localize(arg))
+	}
+	for _, variable := range n.env {
+		command.Env = append(command.Env, n.localize(variable))
+	}
+	return command
+}
+
+// shell repeats a script in the container until it succeeds, and returns its output.
+func (n *container) shell(script string) (out string) {
+	n.t.Helper()
+	eventually(n.t, func() (err error) {
+		out, err = output(n.exec("sh", "-ec", script))
+		return err
+	})
+	return out
+}
+
+func (n *container) start() { n.process = start(n.t, n.exec(n.command...)) }
+
+// awaitProbe waits for a response whose status code and body begin with want.
+func (n *container) awaitProbe(url, want string) {
+	n.t.Helper()
+	eventually(n.t, func() error {
+		check(n.t, n.process.Err())
+		status, body, err := get(n.localize(url))
+		if got := fmt.Sprintf("%d %s", status, body); !strings.HasPrefix(got, want) {
+			return fmt.Errorf("%s of %s: got %q (%v), want %q", url, n.host, got, err, want)
+		}
+		return nil
+	})
+}
+
+// start runs a server until the test ends, and prints its log if the test fails.
+func start(t *testing.T, command *exec.Cmd) *testserver.Process {
+	process, err := testserver.Start(command, filepath.Join(t.TempDir(), "log"))
+	check(t, err)
+	t.Cleanup(func() {
+		if process.Stop(syscall.SIGKILL); t.Failed() {
+			t.Log(process.Err())
+		}
+	})
+	return process
+}
+
+func needTools(t *testing.T) {
+	if !testserver.Enabled() {
+		t.Skip("needs helm, docker-compose, prometheus and promtool; run `make deploy`")
+	}
+	t.Parallel()
+}
+
+func run(t *testing.T, name string, args ...string) string {
+	t.Helper()
+	out, err := output(exec.Command(name, args...))
+	check(t, err)
+	return out
+}
+
+func output(command *exec.Cmd) (string, error) {
+	var stderr bytes.Buffer
+	command.Stderr = &stderr
+	out, err := command.Output()
+	if err != nil {
+		err = fmt.Errorf("%s: %w\n%s%s", command, err, out, &stderr)
+	}
+	return string(out), err
+}
+
+func get(url string) (status int, body []byte, _ error) {
+	response, err := (&http.Client{Timeout: 15 * time.Second}).Get(url)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer response.Body.Close()
+	body, err = io.ReadAll(response.Body)
+	return response.StatusCode, body, err
+}
+
+// eventually polls a condition. It fails shortly before the test binary would time out.
+func eventually(t *testing.T, condition func() error) {
+	t.Helper()
+	deadline, limited := t.Deadline()
+	//tidy:allow sleeping-test probes and Prometheus can only be polled
+	for tick := time.Tick(100 * time.Millisecond); ; <-tick {
+		err := condition()
+		if err == nil {
+			return
+		}
+		if limited && time.Until(deadline) < 20*time.Second {
+			t.Fatal(err)
+		}
+	}
+}
+
+func freeAddress(t *testing.T) string {
+	address, err := loopback.FreeAddress()
+	check(t, err)
+	return address
+}
+
+func readFile(t *testing.T, path string) string {
+	text, err := os.ReadFile(path)
+	check(t, err)
+	return string(text)
+}
+
+func writeFile(t *testing.T, dir, name, text string) string {
+	path := filepath.Join(dir, name)
+	check(t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func expectText(t *testing.T, got string, wants ...string) {
+	t.Helper()
+	for _, want := range wants {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is missing from:\n%s", want, got)
+		}
+	}
+}

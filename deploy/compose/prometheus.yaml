@@ -1,0 +1,10 @@
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+
+rule_files: [alerts.yaml]
+
+scrape_configs:
+  - job_name: odradek
+    static_configs:
+      - targets: ["odradek-1:9308", "odradek-2:9308", "odradek-3:9308"]

@@ -1,0 +1,78 @@
+package deploy
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {
+	needTools(t)
+	c := composeCluster(t)
+	for _, n := range c.nodes {
+		n.start()
+	}
+	first, last := c.nodes[0], c.nodes[2]
+	p := startPrometheus(t, first.localize(readFile(t, "compose/prometheus.yaml")),
+		readFile(t, "helm/monitoring/alerts.yaml"))
+	c.awaitReady()
+	first.shell("odradek topics create orders -p 3 --if-not-exists -b 127.0.0.1:19092")
+	first.shell("echo before | odradek produce orders -b odradek-2:9092")
+	const outage = `ALERTS{alertstate="firing",
+		alertname=~"Odradek(NodeDown|BrokerFenced|UnderReplicated)"}`
+	p.await("sum(odradek_ready) == 3 and on () absent(" + outage + ")")
+
+	last.process.Stop(syscall.SIGKILL)
+	p.await("count(count by (alertname) (" + outage + ")) == 3")
+	first.shell("echo during | odradek produce orders -b 127.0.0.1:29092")
+
+	last.start()
+	c.awaitReady()
+	p.await("absent(" + outage + ")")
+	expectText(t, first.shell("odradek consume orders --until-end -b 127.0.0.1:39092"),
+		"before", "during")
+}
+
+func composeCluster(t *testing.T) *cluster {
+	var project struct {
+		Services map[string]struct {
+			Environment map[string]string
+			Healthcheck struct{ Test []string }
+			Volumes     []struct{ Type, Source, Target string }
+			Ports       []struct {
+				HostIP    string `json:"host_ip"`
+				Published string
+				Target    int
+			}
+		}
+	}
+	check(t, json.Unmarshal([]byte(run(t, "docker-compose", "-f", "compose/compose.yaml",
+		"--profile", "monitoring", "config", "--format", "json")), &project))
+	for _, service := range project.Services {
+		for _, v := range service.Volumes {
+			if _, err := os.Stat(v.Source); v.Type == "bind" {
+				check(t, err)
+			}
+		}
+	}
+	c := newCluster(t)
+	for _, host := range []string{"odradek-1", "odradek-2", "odradek-3"} {
+		service, n := project.Services[host], c.add(host, "9092", "9093", "9094", "9308")
+		n.command = []string{"odradek", "serve", "--container"} // what the image runs
+		probe := service.Healthcheck.Test
+		n.ready = strings.Replace(probe[len(probe)-1], "127.0.0.1", host, 1)
+		for name, value := range service.Environment {
+			n.env = append(n.env, name+"="+value)
+		}
+		for _, v := range service.Volumes {
+			n.mount(v.Target)
+		}
+		for _, p := range service.Ports {
+			c.addresses[p.HostIP+":"+p.Published] = n.localize(fmt.Sprint(":", p.Target))
+		}
+	}
+	return c
+}

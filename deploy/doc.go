@@ -1,0 +1,10 @@
+// Package deploy tests the Compose file, the Helm chart, the alert rules and the dashboard.
+//
+// The tests render the files with docker-compose and helm, and run each container's command as a
+// local process, with its addresses mapped to loopback and its volumes to temporary directories.
+// They are skipped unless ODRADEK_TEST_SERVERS=1; `make deploy` runs them.
+//
+// What it must never do: contact a container engine or a Kubernetes cluster.
+//
+// Read cluster_test.go first. The page is docs/deployment.md.
+package deploy

@@ -1,0 +1,180 @@
+# Prometheus alert rules. Use one scrape job per cluster, with a name that starts with "odradek".
+# The delays outlast a normal restart. Unit tests: deploy/testdata/alerts_test.yaml.
+groups:
+  - name: odradek
+    rules:
+      - alert: OdradekNodeDown
+        expr: up{job=~"odradek.*"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped."
+          description: Check that the process is running, and read its log.
+
+      - alert: OdradekNoTargets
+        expr: absent(up{job=~"odradek.*"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus has no Odradek targets."
+          description: Check that the nodes exist and that the job name starts with odradek.
+
+      - alert: OdradekNodeNotReady
+        expr: odradek_ready{job=~"odradek.*"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is running but not ready."
+          description: Its /readyz endpoint returns the reason.
+
+      - alert: OdradekNodeRestarting
+        expr: changes(process_start_time_seconds{job=~"odradek.*"}[30m]) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps restarting."
+          description: Read its log, and check for out-of-memory kills.
+
+      - alert: OdradekBrokerFenced
+        expr: |-
+          max by (job) (kafka_controller_kafkacontroller_fencedbrokercount{job=~"odradek.*"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has a fenced broker."
+          description: Find it with `odradek cluster health`, and start or remove it.
+
+      - alert: OdradekNoActiveController
+        expr: |-
+          sum by (job) (kafka_controller_kafkacontroller_activecontrollercount{job=~"odradek.*"}) == 0
+          or max by (job) (up{job=~"odradek.*"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has no active controller."
+          description: Start a majority of the voters, and check the network between them.
+
+      - alert: OdradekQuorumUnstable
+        expr: |-
+          max by (job) (changes(kafka_server_raftmetrics_current_epoch{job=~"odradek.*"}[15m])) > 8
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has frequent controller elections."
+          description: Check the voters for CPU throttling, slow disks and packet loss.
+
+      - alert: OdradekOfflinePartitions
+        expr: |-
+          max by (job) (kafka_controller_kafkacontroller_offlinepartitionscount{job=~"odradek.*"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has partitions without a leader."
+          description: Start their replicas, or see `odradek cluster recover --help`.
+
+      - alert: OdradekUnderMinISR
+        expr: |-
+          sum by (job) (kafka_server_replicamanager_underminisrpartitioncount{job=~"odradek.*"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has partitions that reject acks=all writes."
+          description: Find the missing replicas with `odradek cluster health`.
+
+      - alert: OdradekUnderReplicated
+        expr: |-
+          sum by (job) (kafka_server_replicamanager_underreplicatedpartitions{job=~"odradek.*"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has under-replicated partitions."
+          description: Find the lagging broker with `odradek cluster health`. Restart no others.
+
+      - alert: OdradekUncleanElection
+        expr: |-
+          sum by (job) (increase(
+            kafka_controller_controllerstats_uncleanleaderelections_total{job=~"odradek.*"}[15m]
+          )) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} had an unclean leader election."
+          description: Acknowledged records may be lost. Read the active controller's log.
+
+      - alert: OdradekLogDirectoryOffline
+        expr: kafka_log_logmanager_offlinelogdirectorycount{job=~"odradek.*"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has an offline log directory."
+          description: Repair or replace the disk, and restart the node.
+
+      - alert: OdradekReplicasOffline
+        expr: kafka_server_replicamanager_offlinereplicacount{job=~"odradek.*"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has offline replicas."
+          description: Look for storage errors in its log.
+
+      - alert: OdradekDiskFull
+        expr: odradek_disk_full{job=~"odradek.*"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has a full disk and rejects writes."
+          description: Enlarge the volume, lower retention or delete topics.
+
+      - alert: OdradekDiskSpaceLow
+        expr: |-
+          odradek_disk_free_bytes{job=~"odradek.*"}
+          / odradek_disk_total_bytes{job=~"odradek.*"} < 0.15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has less than 15 percent free disk space."
+          description: Enlarge the volume, lower retention or delete topics.
+
+      - alert: OdradekDiskSlow
+        expr: |-
+          rate(odradek_journal_commit_time_ms_total{job=~"odradek.*"}[5m])
+          / rate(odradek_journal_commits_total{job=~"odradek.*"}[5m]) > 100
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} needs over 100 ms per journal commit."
+          description: Check the disk's health and its IOPS and throughput limits.
+
+      - alert: OdradekCorruption
+        expr: |-
+          increase(odradek_corruptions_total{job=~"odradek.*"}[1h]) > 0
+          or odradek_corrupt_replicas{job=~"odradek.*"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has detected corrupt data."
+          description: Check its disk, and confirm the repair in its log.
+
+      - alert: OdradekFileDescriptorsLow
+        expr: process_open_fds{job=~"odradek.*"} / process_max_fds{job=~"odradek.*"} > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is running out of file descriptors."
+          description: Raise the limit, or find the client that leaks connections.
+
+      - alert: OdradekCertificateExpiring
+        expr: |-
+          odradek_tls_certificate_expiry_timestamp_seconds{job=~"odradek.*"} - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a certificate that expires within 14 days."
+          description: Replace the certificate files. No restart is needed.
+
+      - alert: OdradekConsumerGroupStalled
+        expr: |-
+          count by (job, consumergroup) (
+            kafka_consumergroup_lag{job=~"odradek.*"} > 0
+            and changes(kafka_consumergroup_current_offset{job=~"odradek.*"}[5m]) == 0
+          )
+          and on (job, consumergroup) kafka_consumergroup_members{job=~"odradek.*"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.consumergroup }} has members and lag, but makes no progress."
+          description: Check its consumers with `odradek groups describe`.

@@ -1,0 +1,31 @@
+{{/* A StatefulSet's name has at most 52 characters, because a pod label appends a hash. */}}
+{{- define "odradek.name" -}}
+{{- $name := ternary .Release.Name (print .Release.Name "-odradek") (contains "odradek" .Release.Name) -}}
+{{- $name | replace "." "-" | trunc 52 | trimSuffix "-" -}}
+{{- end }}
+
+{{- define "odradek.domain" -}}
+{{ include "odradek.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "odradek.job" -}}
+odradek/{{ .Release.Namespace }}/{{ .Release.Name }}
+{{- end }}
+
+{{/* 16 bytes in base64 are 22 characters, of which the last has only two bits. */}}
+{{- define "odradek.clusterId" -}}
+{{ .Values.clusterId | default (print (print .Release.Namespace "/" .Release.Name | sha256sum | trunc 21) "A") }}
+{{- end }}
+
+{{- define "odradek.selector" -}}
+app.kubernetes.io/name: odradek
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* Ends with the labels, so that a caller can append more. */}}
+{{- define "odradek.metadata" -}}
+namespace: {{ .Release.Namespace | quote }}
+labels:
+  {{- include "odradek.selector" . | nindent 2 }}
+  app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}

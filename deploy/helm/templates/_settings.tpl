@@ -1,0 +1,57 @@
+{{- define "odradek.voters" -}}
+{{- range $id := until (int .Values.voters) -}}
+{{ if $id }},{{ end }}{{ $id }}@{{ include "odradek.name" $ }}-{{ $id }}.{{ include "odradek.domain" $ }}:9093
+{{- end -}}
+{{- end }}
+
+{{/* The key and certificates of a node, and of the CLI in its pod. */}}
+{{- define "odradek.keystore" -}}
+ssl.keystore.location: /etc/kafka/secrets/tls.crt
+ssl.key.location: /etc/kafka/secrets/tls.key
+ssl.truststore.location: /etc/kafka/secrets/ca.crt
+{{- end }}
+
+{{/* Settings that config cannot override. */}}
+{{- define "odradek.managed" -}}
+{{- $internal := ternary "PLAINTEXT" "SSL" (empty .Values.tls.secretName) -}}
+{{- $client := ternary "SASL_SSL" $internal .Values.sasl.enabled -}}
+controller.listener.names: CONTROLLER
+inter.broker.listener.name: INTERNAL
+listener.security.protocol.map: CLIENT:{{ $client }},CONTROLLER:{{ $internal }},INTERNAL:{{ $internal }}
+# A subdirectory, because the root of a volume may contain lost+found.
+log.dirs: /var/lib/kafka/data/log
+metrics.listener: ":9308"
+{{- if .Values.tls.secretName }}
+{{ include "odradek.keystore" . }}
+ssl.client.auth: required
+listener.name.client.ssl.client.auth: {{ .Values.tls.clientAuth }}
+{{- else if or .Values.sasl.enabled (ne .Values.tls.clientAuth "none") }}
+{{- fail "sasl.enabled and tls.clientAuth require tls.secretName" }}
+{{- end }}
+{{- end }}
+
+{{/* This must not depend on replicas, or scaling would restart every pod. */}}
+{{- define "odradek.serverProperties" -}}
+{{- $managed := include "odradek.managed" . | fromYaml -}}
+{{- $perPod := list "node.id" "broker.id" "process.roles" "listeners" "advertised.listeners" "controller.quorum.voters" -}}
+{{- $settings := dict "default.replication.factor" (min 3 .Values.voters) "min.insync.replicas" (min 2 .Values.voters) -}}
+{{- range $name, $value := .Values.config -}}
+  {{- if or (hasKey $managed $name) (has $name $perPod) -}}
+    {{- fail (printf "the chart sets %s; remove it from config" $name) -}}
+  {{- end -}}
+  {{- $_ := set $settings $name $value -}}
+{{- end -}}
+{{- $superUsers := or (get $settings "super.users") (contains "_SUPER_USERS" (toJson .Values.extraEnv)) -}}
+{{- if and (get $settings "authorizer.class.name") (not $superUsers) (gt (int .Values.replicas) 1) -}}
+  {{- fail "an authorizer requires the nodes' principal in super.users, or they cannot form a cluster" -}}
+{{- end -}}
+{{- include "odradek.properties" $managed -}}
+{{- include "odradek.properties" $settings -}}
+{{- end }}
+
+{{/* Formats a map as properties. toJson prints large numbers without an exponent. */}}
+{{- define "odradek.properties" -}}
+{{- range $name, $value := . }}
+{{ $name }}={{ if kindIs "string" $value }}{{ $value | replace "\\" "\\\\" | replace "\n" "\\n" }}{{ else }}{{ toJson $value }}{{ end }}
+{{- end }}
+{{- end }}

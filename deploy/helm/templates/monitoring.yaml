@@ -1,0 +1,48 @@
+{{- if .Values.monitoring.podMonitor }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ include "odradek.name" . }}
+  {{- include "odradek.metadata" . | nindent 2 }}
+    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "odradek.selector" . | nindent 6 }}
+  podMetricsEndpoints:
+    - port: metrics
+      relabelings:
+        - targetLabel: job
+          replacement: {{ include "odradek.job" . }}
+        # Unlike its address, a pod's name survives a restart.
+        - targetLabel: instance
+          sourceLabels: [__meta_kubernetes_pod_name]
+{{- end }}
+{{- if .Values.monitoring.rules }}
+{{- if not .Values.monitoring.podMonitor }}
+{{- fail "monitoring.rules requires monitoring.podMonitor, which sets the job label" }}
+{{- end }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ include "odradek.name" . }}
+  {{- include "odradek.metadata" . | nindent 2 }}
+    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+spec:
+  {{- $job := printf "job=%q" (include "odradek.job" .) }}
+  {{- .Files.Get "monitoring/alerts.yaml" | replace "job=~\"odradek.*\"" $job | nindent 2 }}
+{{- end }}
+{{- if .Values.monitoring.dashboard }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "odradek.name" . }}-dashboard
+  {{- include "odradek.metadata" . | nindent 2 }}
+    grafana_dashboard: "1"
+data:
+  odradek.json: |
+    {{- .Files.Get "monitoring/dashboard.json" | nindent 4 }}
+{{- end }}

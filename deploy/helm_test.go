@@ -1,0 +1,154 @@
+package deploy
+
+import (
+	"fmt"
+	"os/exec"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"go.yaml.in/yaml/v3"
+
+	"odradek/netio/certs"
+)
+
+func TestChartLintsAndRejectsInvalidValues(t *testing.T) {
+	needTools(t)
+	run(t, "helm", "lint", "--strict", "./helm")
+	run(t, "helm", "lint", "--strict", "./helm", "-f", "testdata/secure.yaml")
+	for value, want := range map[string]string{
+		"voters=2":                "schema",
+		"replicaCount=3":          "schema",
+		"config.num.partitions=3": "schema",
+		"replicas=2":              "at least voters",
+		"sasl.enabled=true":       "require tls.secretName",
+		"image.repository=a/b:1":  "repository",
+		"tls.clientAuth=required": "require tls.secretName",
+		"monitoring.rules=true":   "requires monitoring.podMonitor",
+		`config.log\.dirs=/a`:     "the chart sets log.dirs",
+
+		`config.authorizer\.class\.name=StandardAuthorizer`: "super.users",
+	} {
+		_, err := output(exec.Command("helm", "template", "./helm", "--set", value))
+		expectText(t, fmt.Sprint(err), want)
+	}
+}
+
+func TestSettingsRestartPodsButScalingDoesNot(t *testing.T) {
+	needTools(t)
+	pod := func(value string) any {
+		return render(t, "--set", value)["StatefulSet/odradek"].Spec.Template
+	}
+	base := pod("replicas=3")
+	if diff := cmp.Diff(base, pod("replicas=5")); diff != "" {
+		t.Errorf("scaling changes the pods: %s", diff)
+	}
+	if cmp.Equal(base, pod(`config.num\.partitions=2`)) {
+		t.Error("a new setting does not change the pods")
+	}
+}
+
+func TestSingleVoter(t *testing.T) {
+	needTools(t)
+	c := render(t, "--set", "voters=1,replicas=2").cluster(t)
+	for _, n := range c.nodes {
+		n.start()
+		n.awaitProbe(n.ready, "200")
+	}
+}
+
+func TestRollingRestartAndColdStart(t *testing.T) {
+	needTools(t)
+	r := render(t)
+	if r["StatefulSet/odradek"].Spec.PodManagementPolicy != "Parallel" ||
+		!r["Service/odradek"].Spec.PublishNotReadyAddresses {
+		t.Fatal("pods must start and resolve before they are ready")
+	}
+	if r["PodDisruptionBudget/odradek"].Spec.MaxUnavailable != 1 {
+		t.Fatal("evictions must take one pod at a time")
+	}
+	c := r.cluster(t)
+	first := c.nodes[0]
+	coldStart := func() {
+		first.start()
+		first.awaitProbe(first.ready, "503 starting")
+		first.awaitProbe(first.live, "200")
+		c.nodes[1].start()
+		c.nodes[2].start()
+		c.awaitReady()
+	}
+	coldStart()
+	first.shell("odradek topics create orders --if-not-exists")
+	for i, n := range c.nodes {
+		n.process.Stop(syscall.SIGTERM)
+		expectText(t, n.process.Err().Error(), "exit status 0")
+		c.nodes[(i+1)%3].shell(fmt.Sprintf("echo without-%d | odradek produce orders", i))
+		n.start()
+		n.awaitProbe(n.ready, "200")
+	}
+	for _, n := range c.nodes {
+		n.process.Stop(syscall.SIGKILL)
+	}
+	coldStart()
+	expectText(t, first.shell("odradek consume orders --until-end"),
+		"without-0", "without-1", "without-2")
+}
+
+func TestPodIsNotReadyUntilItHasCaughtUp(t *testing.T) {
+	needTools(t)
+	c := render(t).cluster(t)
+	for _, n := range c.nodes {
+		n.start()
+	}
+	c.awaitReady()
+	first, last := c.nodes[0], c.nodes[2]
+	first.shell("odradek topics create orders --if-not-exists " +
+		"-c 'follower.replication.throttled.replicas=*'")
+	first.shell("odradek configs alter broker 2 follower.replication.throttled.rate=1000")
+	last.process.Stop(syscall.SIGTERM)
+	first.shell(`yes "$(printf %01000d 0)" | head -n 30000 | odradek produce orders`)
+	last.start()
+	last.awaitProbe(last.ready, "503 replicas outside the ISR: 1")
+	last.awaitProbe("http://:9308/readyz", "200")
+	first.shell("odradek configs alter broker 2 follower.replication.throttled.rate=1000000000")
+	c.awaitReady()
+}
+
+func TestSecureClusterAnswersEveryQuery(t *testing.T) {
+	needTools(t)
+	r := render(t, "-f", "testdata/secure.yaml")
+	authority, err := certs.NewAuthority("test", time.Now().Add(24*time.Hour))
+	check(t, err)
+	issued, err := authority.Issue("node", "127.0.0.1")
+	check(t, err)
+	r["Secret/certificates"] = manifest{Data: map[string]string{
+		"ca.crt": authority.Certificate, "tls.crt": issued.Certificate, "tls.key": issued.Key}}
+	c, targets := r.cluster(t), ""
+	for _, n := range c.nodes {
+		n.start()
+		targets += n.localize(`":9308",`)
+	}
+	job := r["PodMonitor/odradek"].Spec.PodMetricsEndpoints[0].Relabelings[0].Replacement
+	rules, err := yaml.Marshal(map[string]any{"groups": r["PrometheusRule/odradek"].Spec.Groups})
+	check(t, err)
+	p := startPrometheus(t, fmt.Sprintf(scrapeConfig, job, targets), string(rules))
+	c.awaitReady()
+
+	n := c.nodes[3]
+	n.shell("echo correct-horse | odradek users add admin --password-stdin")
+	const client = "unset ODRADEK_COMMAND_CONFIG; export ODRADEK_PASSWORD=correct-horse; "
+	const tls = " --tls-ca /etc/kafka/secrets/ca.crt"
+	n.shell(client + "odradek topics create orders --if-not-exists -b :9092 --user admin" + tls)
+	for _, port := range []string{":9092", ":9094"} {
+		if n.exec("sh", "-c", client+"odradek topics list --timeout 1s -b "+port+tls).Run() == nil {
+			t.Errorf("%s serves a client without credentials", port)
+		}
+	}
+	n.shell("echo one | odradek produce orders; odradek consume orders --group mail --max 1")
+	n.shell("! odradek topics create orders") // for the error metric
+
+	p.checkRules(string(rules))
+	p.checkDashboard(r["ConfigMap/odradek-dashboard"].Data["odradek.json"], job)
+	p.await(`ALERTS{alertname="OdradekCertificateExpiring",alertstate="firing"}`)
+}

@@ -1,0 +1,348 @@
+# For `promtool test rules`. Samples are a minute apart. Each fault begins at minute 10, and its
+# alert must be silent a minute before it is due.
+rule_files: [../helm/monitoring/alerts.yaml]
+tests:
+  - name: NodeDown
+    interval: 1m
+    input_series:
+      - series: up{job="odradek",instance="a"}
+        values: 1x9 0x60
+    alert_rule_test:
+      - {alertname: OdradekNodeDown, eval_time: 11m}
+      - alertname: OdradekNodeDown
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a cannot be scraped.
+              description: Check that the process is running, and read its log.
+
+  - name: NoTargets
+    interval: 1m
+    input_series:
+      - series: up{job="odradek",instance="a"}
+        values: 1x9 stale
+    alert_rule_test:
+      - {alertname: OdradekNoTargets, eval_time: 14m}
+      - alertname: OdradekNoTargets
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: Prometheus has no Odradek targets.
+              description: Check that the nodes exist and that the job name starts with odradek.
+
+  - name: NodeNotReady
+    interval: 1m
+    input_series:
+      - series: odradek_ready{job="odradek",instance="a"}
+        values: 1x9 0x60
+    alert_rule_test:
+      - {alertname: OdradekNodeNotReady, eval_time: 14m}
+      - alertname: OdradekNodeNotReady
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a is running but not ready.
+              description: Its /readyz endpoint returns the reason.
+
+  - name: NodeRestarting
+    interval: 1m
+    input_series:
+      - series: process_start_time_seconds{job="odradek",instance="a"}
+        values: 1x6 2 3 4 5x60
+    alert_rule_test:
+      - {alertname: OdradekNodeRestarting, eval_time: 9m}
+      - alertname: OdradekNodeRestarting
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a keeps restarting.
+              description: Read its log, and check for out-of-memory kills.
+
+  - name: BrokerFenced
+    interval: 1m
+    input_series:
+      - series: kafka_controller_kafkacontroller_fencedbrokercount{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekBrokerFenced, eval_time: 14m}
+      - alertname: OdradekBrokerFenced
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek}
+            exp_annotations:
+              summary: odradek has a fenced broker.
+              description: Find it with `odradek cluster health`, and start or remove it.
+
+  - name: All nodes are down
+    interval: 1m
+    input_series:
+      - series: up{job="odradek",instance="a"}
+        values: 1x9 0x60
+      - series: up{job="odradek",instance="b"}
+        values: 0x70
+      - series: up{job="kafka"}
+        values: 0x70
+    alert_rule_test:
+      - {alertname: OdradekNoActiveController, eval_time: 10m}
+      - alertname: OdradekNoActiveController
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek}
+            exp_annotations:
+              summary: odradek has no active controller.
+              description: Start a majority of the voters, and check the network between them.
+
+  - name: NoActiveController
+    interval: 1m
+    input_series:
+      - series: kafka_controller_kafkacontroller_activecontrollercount{job="odradek",instance="a"}
+        values: 1x9 0x60
+      - series: kafka_controller_kafkacontroller_activecontrollercount{job="odradek",instance="b"}
+        values: 0x70
+      - series: kafka_controller_kafkacontroller_activecontrollercount{job="odradek-other",instance="c"}
+        values: 1x70
+    alert_rule_test:
+      - {alertname: OdradekNoActiveController, eval_time: 10m}
+      - alertname: OdradekNoActiveController
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek}
+            exp_annotations:
+              summary: odradek has no active controller.
+              description: Start a majority of the voters, and check the network between them.
+
+  - name: QuorumUnstable
+    interval: 1m
+    input_series:
+      - series: kafka_server_raftmetrics_current_epoch{job="odradek",instance="a"}
+        values: 1 1+1x60
+    alert_rule_test:
+      - {alertname: OdradekQuorumUnstable, eval_time: 9m}
+      - alertname: OdradekQuorumUnstable
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek}
+            exp_annotations:
+              summary: odradek has frequent controller elections.
+              description: Check the voters for CPU throttling, slow disks and packet loss.
+
+  - name: OfflinePartitions
+    interval: 1m
+    input_series:
+      - series: kafka_controller_kafkacontroller_offlinepartitionscount{job="odradek",instance="a"}
+        values: 0x9 2x60
+    alert_rule_test:
+      - {alertname: OdradekOfflinePartitions, eval_time: 10m}
+      - alertname: OdradekOfflinePartitions
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek}
+            exp_annotations:
+              summary: odradek has partitions without a leader.
+              description: Start their replicas, or see `odradek cluster recover --help`.
+
+  - name: UnderMinISR
+    interval: 1m
+    input_series:
+      - series: kafka_server_replicamanager_underminisrpartitioncount{job="odradek",instance="a"}
+        values: 0x9 2x60
+    alert_rule_test:
+      - {alertname: OdradekUnderMinISR, eval_time: 10m}
+      - alertname: OdradekUnderMinISR
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek}
+            exp_annotations:
+              summary: odradek has partitions that reject acks=all writes.
+              description: Find the missing replicas with `odradek cluster health`.
+
+  - name: UnderReplicated
+    interval: 1m
+    input_series:
+      - series: kafka_server_replicamanager_underreplicatedpartitions{job="odradek",instance="a"}
+        values: 0x9 2x60
+    alert_rule_test:
+      - {alertname: OdradekUnderReplicated, eval_time: 19m}
+      - alertname: OdradekUnderReplicated
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek}
+            exp_annotations:
+              summary: odradek has under-replicated partitions.
+              description: Find the lagging broker with `odradek cluster health`. Restart no others.
+
+  - name: UncleanElection
+    interval: 1m
+    input_series:
+      - series: kafka_controller_controllerstats_uncleanleaderelections_total{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekUncleanElection, eval_time: 9m}
+      - alertname: OdradekUncleanElection
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek}
+            exp_annotations:
+              summary: odradek had an unclean leader election.
+              description: Acknowledged records may be lost. Read the active controller's log.
+
+  - name: LogDirectoryOffline
+    interval: 1m
+    input_series:
+      - series: kafka_log_logmanager_offlinelogdirectorycount{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekLogDirectoryOffline, eval_time: 9m}
+      - alertname: OdradekLogDirectoryOffline
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has an offline log directory.
+              description: Repair or replace the disk, and restart the node.
+
+  - name: ReplicasOffline
+    interval: 1m
+    input_series:
+      - series: kafka_server_replicamanager_offlinereplicacount{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekReplicasOffline, eval_time: 14m}
+      - alertname: OdradekReplicasOffline
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has offline replicas.
+              description: Look for storage errors in its log.
+
+  - name: DiskFull
+    interval: 1m
+    input_series:
+      - series: odradek_disk_full{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekDiskFull, eval_time: 10m}
+      - alertname: OdradekDiskFull
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has a full disk and rejects writes.
+              description: Enlarge the volume, lower retention or delete topics.
+
+  - name: DiskSpaceLow
+    interval: 1m
+    input_series:
+      - series: odradek_disk_free_bytes{job="odradek",instance="a"}
+        values: 16x9 14x60
+      - series: odradek_disk_total_bytes{job="odradek",instance="a"}
+        values: 100x9 100x60
+    alert_rule_test:
+      - {alertname: OdradekDiskSpaceLow, eval_time: 19m}
+      - alertname: OdradekDiskSpaceLow
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has less than 15 percent free disk space.
+              description: Enlarge the volume, lower retention or delete topics.
+
+  - name: DiskSlow
+    interval: 1m
+    input_series:
+      - series: odradek_journal_commit_time_ms_total{job="odradek",instance="a"}
+        values: 0+90x9 1010+200x60
+      - series: odradek_journal_commits_total{job="odradek",instance="a"}
+        values: 0+1x70
+    alert_rule_test:
+      - {alertname: OdradekDiskSlow, eval_time: 19m}
+      - alertname: OdradekDiskSlow
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a needs over 100 ms per journal commit.
+              description: Check the disk's health and its IOPS and throughput limits.
+
+  - name: Corruption
+    interval: 1m
+    input_series:
+      - series: odradek_corruptions_total{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekCorruption, eval_time: 9m}
+      - alertname: OdradekCorruption
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has detected corrupt data.
+              description: Check its disk, and confirm the repair in its log.
+
+  - name: FileDescriptorsLow
+    interval: 1m
+    input_series:
+      - series: process_open_fds{job="odradek",instance="a"}
+        values: 89x9 91x60
+      - series: process_max_fds{job="odradek",instance="a"}
+        values: 100x9 100x60
+    alert_rule_test:
+      - {alertname: OdradekFileDescriptorsLow, eval_time: 14m}
+      - alertname: OdradekFileDescriptorsLow
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a is running out of file descriptors.
+              description: Raise the limit, or find the client that leaks connections.
+
+  - name: CertificateExpiring
+    interval: 1m
+    input_series:
+      - series: odradek_tls_certificate_expiry_timestamp_seconds{job="odradek",instance="a"}
+        values: 1210170x70
+    alert_rule_test:
+      - {alertname: OdradekCertificateExpiring, eval_time: 9m}
+      - alertname: OdradekCertificateExpiring
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has a certificate that expires within 14 days.
+              description: Replace the certificate files. No restart is needed.
+
+  - name: ConsumerGroupStalled
+    interval: 1m
+    input_series:
+      - series: kafka_consumergroup_lag{job="odradek",consumergroup="stuck",partition="0"}
+        values: 0x9 5x60
+      - series: kafka_consumergroup_current_offset{job="odradek",consumergroup="stuck",partition="0"}
+        values: 1x70
+      - series: kafka_consumergroup_members{job="odradek",consumergroup="stuck"}
+        values: 1x70
+      - series: kafka_consumergroup_lag{job="odradek",consumergroup="busy",partition="0"}
+        values: 0x9 5x60
+      - series: kafka_consumergroup_current_offset{job="odradek",consumergroup="busy",partition="0"}
+        values: 1+1x70
+      - series: kafka_consumergroup_members{job="odradek",consumergroup="busy"}
+        values: 1x70
+      - series: kafka_consumergroup_lag{job="odradek",consumergroup="empty",partition="0"}
+        values: 0x9 5x60
+      - series: kafka_consumergroup_current_offset{job="odradek",consumergroup="empty",partition="0"}
+        values: 1x70
+      - series: kafka_consumergroup_members{job="odradek",consumergroup="empty"}
+        values: 0x70
+    alert_rule_test:
+      - {alertname: OdradekConsumerGroupStalled, eval_time: 24m}
+      - alertname: OdradekConsumerGroupStalled
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, consumergroup: stuck}
+            exp_annotations:
+              summary: Group stuck has members and lag, but makes no progress.
+              description: Check its consumers with `odradek groups describe`.
