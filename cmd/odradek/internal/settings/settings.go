@@ -1,9 +1,7 @@
 package settings
 
 import (
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -74,37 +72,10 @@ func (s Flags) Values() (map[string]*string, error) {
 // such as 7d or 1GiB. The suffix of the config name determines the unit. Other invalid values are
 // left for the broker to reject.
 func RejectUnit(name, value string) error {
-	if _, err := strconv.ParseFloat(value, 64); err == nil {
+	number, unit, ok := units.ConfigNumber(name, value)
+	if !ok {
 		return nil
 	}
-	unit := name[strings.LastIndexByte(name, '.')+1:]
-	if unit == "bytes" {
-		var size units.ByteSize
-		if size.Set(value) != nil {
-			return nil
-		}
-		return plainNumber(name, "bytes", value, int64(size))
-	}
-	for _, u := range []struct {
-		ending, plural string
-		length         time.Duration
-	}{
-		{"ms", "milliseconds", time.Millisecond},
-		{"seconds", "seconds", time.Second},
-		{"minutes", "minutes", time.Minute},
-		{"hours", "hours", time.Hour},
-	} {
-		if unit != u.ending {
-			continue
-		}
-		if length, err := units.ParseDuration(value); err == nil && length%u.length == 0 {
-			return plainNumber(name, u.plural, value, int64(length/u.length))
-		}
-	}
-	return nil
-}
-
-func plainNumber(name, unit, value string, number int64) error {
 	return clierr.Usagef("%s is a number of %s: write %s=%d for %s", name, unit, name, number, value)
 }
 
