@@ -25,7 +25,7 @@ type Election struct {
 // an unclean election, and otherwise those not led by their preferred leader. Nil selects all.
 func PlanElections(ctx context.Context, client kmsg.Requestor, how kadm.ElectLeadersHow,
 	selected Assignment) (all []Election, err error) {
-	metadata, err := metadataFrom(ctx, client)
+	metadata, err := ReadMetadata(ctx, client)
 	if err != nil {
 		return nil, err
 	}

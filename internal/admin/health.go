@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -44,6 +45,11 @@ type BrokerHealth struct {
 	Quorum      QuorumProbe
 	// FailedDirs are the paths of the offline log directories.
 	FailedDirs []string
+	// Dirs is empty if the caller may not describe the cluster.
+	Dirs []LogDir
+	// Logs holds the partitions that the broker serves as leader, as of Sampled. Only Survey sets it.
+	Logs    map[PartitionID]LogExtent
+	Sampled time.Time
 
 	// failed and pending are the partitions that the broker should lead but does not serve, because
 	// of a storage error and for any other reason.
@@ -56,7 +62,7 @@ func (b *BrokerHealth) Up() bool { return b.Unfenced && b.Unreachable == nil }
 // ReadHealth returns the health of the cluster according to the metadata of one broker, including
 // fenced brokers. The metadata can be stale; Probe verifies it.
 func ReadHealth(ctx context.Context, broker kmsg.Requestor) (*Health, error) {
-	metadata, err := metadataFrom(ctx, broker)
+	metadata, err := ReadMetadata(ctx, broker)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +113,27 @@ type Problem struct {
 	Summary string
 	// Cause is the error of a failed probe, or nil.
 	Cause error
+	Kind  ProblemKind
+	// Node is the affected broker or voter, for the kinds that concern one node.
+	Node int32
 }
+
+// ProblemKind classifies the results of Problems, so that a front end can suggest a remedy.
+type ProblemKind int
+
+// The kinds of problem.
+const (
+	OtherProblem ProblemKind = iota
+	QuorumLost
+	BrokerDown
+	BrokerUnreachable
+	DiskFailed
+	DiskFull
+	StorageError
+	BrokerIsolated
+	VoterStale
+	PartitionsOffline
+)
 
 func problemf(format string, args ...any) Problem {
 	return Problem{Summary: fmt.Sprintf(format, args...)}
@@ -115,35 +141,37 @@ func problemf(format string, args ...any) Problem {
 
 // Problems returns the reasons why the cluster is unhealthy. A healthy cluster has none.
 func (h *Health) Problems() (all []Problem) {
-	add := func(cause error, format string, args ...any) {
-		all = append(all, Problem{fmt.Sprintf(format, args...), cause})
+	add := func(kind ProblemKind, node int32, format string, args ...any) {
+		all = append(all, Problem{Summary: fmt.Sprintf(format, args...), Kind: kind, Node: node})
 	}
 	if h.Quorum.Lost {
-		add(nil, "the quorum has no leader, so the partition counts may be stale")
+		add(QuorumLost, -1, "the quorum has no leader, so the partition counts may be stale")
 	}
 	for _, id := range h.BrokerIDs() {
 		switch b := h.Brokers[id]; {
 		case !b.Unfenced:
-			add(nil, "broker %d is down or fenced", id)
+			add(BrokerDown, id, "broker %d is down or fenced", id)
 		case b.Unreachable != nil:
-			add(b.Unreachable, "broker %d is unreachable", id)
+			add(BrokerUnreachable, id, "broker %d is unreachable", id)
+			all[len(all)-1].Cause = b.Unreachable
 		case len(b.FailedDirs) > 0:
-			add(nil, "broker %d has a failed log directory: %s", id, strings.Join(b.FailedDirs, ", "))
+			add(DiskFailed, id, "broker %d has a failed log directory: %s", id,
+				strings.Join(b.FailedDirs, ", "))
 		case b.hasFullDisk():
-			add(nil, "the disk of broker %d is full", id)
+			add(DiskFull, id, "the disk of broker %d is full", id)
 		case len(b.failed) > 0:
-			add(nil, "broker %d has a storage error for %s", id, Abbreviate(b.failed))
+			add(StorageError, id, "broker %d has a storage error for %s", id, Abbreviate(b.failed))
 		case b.Quorum.Lost && !h.Quorum.Lost:
-			add(nil, "broker %d cannot reach the quorum leader", id)
+			add(BrokerIsolated, id, "broker %d cannot reach the quorum leader", id)
 		}
 	}
 	if h.Quorum.State != nil {
 		for _, id := range StaleVoters(h.Quorum.State) {
-			add(nil, "voter %d is not fetching from the quorum leader", id)
+			add(VoterStale, id, "voter %d is not fetching from the quorum leader", id)
 		}
 	}
 	if n := len(h.Offline); n > 0 {
-		add(nil, "%s without a leader", units.Plural(int64(n), "partition"))
+		add(PartitionsOffline, -1, "%s without a leader", units.Plural(int64(n), "partition"))
 	}
 	return all
 }

@@ -61,10 +61,11 @@ func withBroker(ctx context.Context, client *kgo.Client, at *kadm.BrokerDetail,
 
 func (b *BrokerHealth) probe(ctx context.Context, client *kgo.Client, m *kadm.Metadata) error {
 	return withBroker(ctx, client, b.Endpoint, func(broker kmsg.Requestor) error {
-		if err := b.probeDirs(ctx, broker); err != nil {
+		if err := b.probeLeaders(ctx, broker, m); err != nil {
 			return err
 		}
-		if err := b.probeLeaders(ctx, broker, m); err != nil {
+		b.Sampled = time.Now()
+		if err := b.probeDirs(ctx, broker); err != nil {
 			return err
 		}
 		b.Quorum = probeQuorum(ctx, broker)
@@ -74,16 +75,25 @@ func (b *BrokerHealth) probe(ctx context.Context, client *kgo.Client, m *kadm.Me
 
 func (b *BrokerHealth) probeDirs(ctx context.Context, broker kmsg.Requestor) error {
 	q := kmsg.NewPtrDescribeLogDirsRequest()
-	q.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would list every partition
+	if b.Logs == nil {
+		q.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would list every partition
+	}
 	response, err := q.RequestWith(ctx, broker)
 	if err != nil {
 		return err
 	}
-	for _, dir := range response.Dirs {
-		if dir.ErrorCode != 0 {
-			b.FailedDirs = append(b.FailedDirs, dir.Dir)
+	b.Dirs = logDirsOf(response)
+	for _, dir := range b.Dirs {
+		if dir.Failed {
+			b.FailedDirs = append(b.FailedDirs, dir.Path)
 		} else if dir.TotalBytes > 0 {
-			b.DiskFull = new(b.hasFullDisk() || dir.UsableBytes == 0)
+			b.DiskFull = new(b.hasFullDisk() || dir.Full())
+		}
+	}
+	for id, size := range replicaSizes(response) {
+		if log, leads := b.Logs[id]; leads {
+			log.Bytes = size
+			b.Logs[id] = log
 		}
 	}
 	return nil
@@ -93,20 +103,7 @@ func (b *BrokerHealth) probeDirs(ctx context.Context, broker kmsg.Requestor) err
 // metadata still names a leader whose log is corrupt if no other replica can take over.
 func (b *BrokerHealth) probeLeaders(ctx context.Context, broker kmsg.Requestor,
 	m *kadm.Metadata) error {
-	q := kmsg.NewPtrListOffsetsRequest()
-	for _, t := range m.Topics.Sorted() {
-		topic := kmsg.ListOffsetsRequestTopic{Topic: t.Topic}
-		for _, p := range t.Partitions.Sorted() {
-			if p.Leader == b.Endpoint.NodeID {
-				one := kmsg.NewListOffsetsRequestTopicPartition()
-				one.Partition, one.Timestamp = p.Partition, int64(kafka.LatestTimestamp)
-				topic.Partitions = append(topic.Partitions, one)
-			}
-		}
-		if len(topic.Partitions) > 0 {
-			q.Topics = append(q.Topics, topic)
-		}
-	}
+	q := listOffsetsRequest(ledBy(m.Topics, b.Endpoint.NodeID), int64(kafka.LatestTimestamp))
 	if len(q.Topics) == 0 {
 		return nil
 	}
@@ -118,6 +115,9 @@ func (b *BrokerHealth) probeLeaders(ctx context.Context, broker kmsg.Requestor,
 		for _, p := range t.Partitions {
 			switch key := (partitionKey{t.Topic, p.Partition}); kafka.ErrorCode(p.ErrorCode) {
 			case kafka.None:
+				if b.Logs != nil {
+					b.Logs[PartitionID{t.Topic, p.Partition}] = LogExtent{-1, p.Offset, -1}
+				}
 			case kafka.ErrKafkaStorageError:
 				b.failed = append(b.failed, key)
 			default:

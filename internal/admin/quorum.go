@@ -60,3 +60,8 @@ func StaleVoters(q *QuorumState) (ids []int32) {
 	}
 	return ids
 }
+
+// SpareVoters returns how many more voters can fail before the quorum loses its majority.
+func SpareVoters(q *QuorumState) int {
+	return max(0, (len(q.CurrentVoters)-1)/2-len(StaleVoters(q)))
+}

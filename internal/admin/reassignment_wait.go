@@ -74,7 +74,7 @@ func (w ReassignmentWait) check(ctx context.Context, client *kgo.Client) (p Reas
 		}
 	}
 	if w.Plan != nil {
-		if metadata, p.Err = metadataFrom(ctx, client); p.Err != nil {
+		if metadata, p.Err = ReadMetadata(ctx, client); p.Err != nil {
 			return p
 		}
 	}

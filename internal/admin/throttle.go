@@ -35,7 +35,7 @@ func (t Throttle) IsSet() bool { return len(t.Brokers)+len(t.Topics) > 0 }
 // them. It skips the topics whose configs the caller may not describe.
 func ReadThrottle(ctx context.Context, client kmsg.Requestor) (t Throttle, err error) {
 	const op = "describe the replication throttle"
-	metadata, err := metadataFrom(ctx, client)
+	metadata, err := ReadMetadata(ctx, client)
 	if err != nil {
 		return t, err
 	}

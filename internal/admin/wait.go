@@ -74,14 +74,14 @@ func (w *HealthWait) Run(ctx context.Context) (*Health, error) {
 func (w *HealthWait) check(ctx context.Context) (*Health, []Problem) {
 	client, err := w.Connect(ctx)
 	if err != nil {
-		return nil, []Problem{{"cannot connect to a bootstrap broker", err}}
+		return nil, []Problem{{Summary: "cannot connect to a bootstrap broker", Cause: err}}
 	}
 	defer client.Close()
 	read, cancel := context.WithTimeout(ctx, w.RequestTimeout)
 	defer cancel()
 	h, err := ReadHealth(read, client.SeedBrokers()[0])
 	if err != nil {
-		return nil, []Problem{{"cannot fetch cluster metadata", err}}
+		return nil, []Problem{{Summary: "cannot fetch cluster metadata", Cause: err}}
 	}
 	h.Probe(ctx, client, w.RequestTimeout)
 	if problems := append(h.Problems(), h.Recovering(w.Nodes...)...); len(problems) > 0 {

@@ -165,7 +165,6 @@ func quorumSummary(q *admin.QuorumState) string {
 		return int(a.ReplicaID - b.ReplicaID)
 	})
 	var names []string
-	up := len(voters)
 	for _, v := range voters {
 		name := fmt.Sprint(v.ReplicaID)
 		switch {
@@ -173,12 +172,11 @@ func quorumSummary(q *admin.QuorumState) string {
 			name += " (active)"
 		case slices.Contains(admin.StaleVoters(q), v.ReplicaID):
 			name += " (not fetching)"
-			up--
 		}
 		names = append(names, name)
 	}
 	outlook := "the quorum tolerates the failure of any one"
-	if up-1 <= len(voters)/2 {
+	if admin.SpareVoters(q) == 0 {
 		outlook = "one more failure would stop leader elections and metadata changes"
 	}
 	return fmt.Sprintf("Controllers: %s; %s.", strings.Join(names, ", "), outlook)

@@ -15,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/position"
 	"odradek/cmd/odradek/internal/selection"
+	"odradek/internal/admin"
 )
 
 // DeleteRecordsCommand returns `odradek delete-records`.
@@ -66,24 +67,18 @@ func deleteRecords(
 	if err != nil {
 		return err
 	}
-	var byTime kadm.ListedOffsets
-	if before.Kind == position.Time {
-		if byTime, err = adm.ListOffsetsAfterMilli(ctx, before.Value, topic); err != nil {
-			return clierr.Wrap("list offsets by timestamp for "+topic, err)
-		}
-	}
 	targets := kadm.Offsets{}
 	for _, p := range numbers {
 		at := int64(-1) // -1 means the high watermark
-		switch before.Kind {
-		case position.Offset:
+		if before.Kind == position.Offset {
 			at = before.Value
-		case position.Time:
-			if found, ok := byTime.Lookup(topic, p); ok && found.Err == nil && found.Offset >= 0 {
-				at = found.Offset
-			}
 		}
 		targets.AddOffset(topic, p, at, -1)
+	}
+	if before.Kind == position.Time {
+		if targets, err = admin.OffsetsAtTime(ctx, adm, topic, numbers, before.Value); err != nil {
+			return err
+		}
 	}
 	responses, err := adm.DeleteRecords(ctx, targets)
 	if err != nil {

@@ -1,0 +1,30 @@
+package admin
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Survey is Probe for monitoring. It also records the end offset and size of each leader's log, and
+// it does not depend on a seed broker, which may have died since the client was created.
+func (h *Health) Survey(ctx context.Context, client *kgo.Client, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	var all sync.WaitGroup
+	for _, b := range h.Brokers {
+		if b.Unfenced {
+			b.Logs = make(map[PartitionID]LogExtent, b.Leaders)
+			all.Go(func() { b.Unreachable = b.probe(ctx, client, h.Metadata) })
+		}
+	}
+	all.Wait()
+	h.countPartitions()
+	for _, b := range h.Brokers {
+		if h.Quorum.State == nil && b.Quorum != (QuorumProbe{}) {
+			h.Quorum = b.Quorum
+		}
+	}
+}
