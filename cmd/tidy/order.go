@@ -57,7 +57,7 @@ const importOrder = `
 	diskio/providers, netio/certs, internal/gateway, internal/units
 		< connect < examples, jepsen/live;
 	core/metadata/config < internal/clientconfig < connect;
-	internal/connectapi < connect;
+	core/metadata/config < internal/connectapi < connect;
 	internal/testserver, netio/certs < deploy;
 	connect, sim < connect/internal/simulation;
 	internal/loopback < internal/testserver < jepsen/live;

@@ -11,7 +11,7 @@ import (
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/pipeline"
-	"odradek/connect/internal/secrets"
+	"odradek/internal/connectapi/redact"
 )
 
 const (
@@ -29,14 +29,14 @@ func validName(name string) bool {
 // parsed is a resolved and validated config.
 type parsed struct {
 	*pipeline.Spec
-	scrubber *secrets.Scrubber
+	scrubber *redact.Scrubber
 }
 
 // parse fails with a *control.Error that has no secrets.
 func (w *Worker) parse(settings map[string]string) (p parsed, err error) {
 	plugin, err := pipeline.Find(w.config.Plugins, settings["connector.class"])
 	if err != nil {
-		return p, invalidConfig(problems(err, &secrets.Scrubber{}))
+		return p, invalidConfig(problems(err, &redact.Scrubber{}))
 	}
 	var resolved map[string]string
 	resolved, p.scrubber, err = w.resolver.Resolve(settings,
@@ -78,7 +78,7 @@ func recovered(f func() error) (err error) {
 	return f()
 }
 
-func problems(err error, scrubber *secrets.Scrubber) (all []control.Problem) {
+func problems(err error, scrubber *redact.Scrubber) (all []control.Problem) {
 	for _, e := range pipeline.Problems(err) {
 		all = append(all, control.Problem{Setting: e.Name, Message: scrubber.Text(e.Message)})
 	}

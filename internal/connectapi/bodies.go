@@ -2,7 +2,10 @@ package connectapi
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
+	"strings"
 )
 
 // The states of connectors and tasks.
@@ -77,6 +80,12 @@ type State struct {
 	Version string `json:"version,omitempty"`
 }
 
+// Message returns the trace without the stack that a Java worker appends.
+func (s State) Message() string {
+	message, _, _ := strings.Cut(s.Trace, "\n\tat ")
+	return message
+}
+
 // TaskState is the state of a task.
 type TaskState struct {
 	ID int `json:"id"`
@@ -96,6 +105,15 @@ type Offsets struct {
 type Offset struct {
 	Partition map[string]any `json:"partition"`
 	Offset    map[string]any `json:"offset"`
+}
+
+// FormatFields returns a partition or an offset as sorted NAME=VALUE pairs.
+func FormatFields(fields map[string]any) string {
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		pairs = append(pairs, fmt.Sprintf("%s=%v", name, fields[name]))
+	}
+	return strings.Join(pairs, " ")
 }
 
 // Plugin is a connector, converter, transform or predicate that a worker can run.

@@ -105,6 +105,13 @@ func (c *Client) Settings(ctx context.Context, class string) ([]Setting, error) 
 	return get[[]Setting](ctx, c, "/connector-plugins/"+escape(class)+"/config")
 }
 
+// Validate checks a configuration without storing it. A plugin may connect to the hosts in it.
+func (c *Client) Validate(ctx context.Context, config Config) (result Validation, err error) {
+	path := "/connector-plugins/" + escape(config["connector.class"]) + "/config/validate"
+	err = c.do(ctx, http.MethodPut, path, config, &result)
+	return result, err
+}
+
 // Path returns the URL path of a connector.
 func Path(name string) string { return "/connectors/" + escape(name) }
 

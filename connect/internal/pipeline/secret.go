@@ -1,14 +1,11 @@
 package pipeline
 
 import (
-	"slices"
 	"strings"
 
 	"odradek/connect"
+	"odradek/internal/connectapi/redact"
 )
-
-var secretWords = []string{"password", "secret", "token", "credential", "jaas", "authorization",
-	"keystore.key", "api.key", "apikey", "api-key"}
 
 // Secret reports whether the value of a setting must be hidden: it is a Password, or the plugin
 // does not declare its exact name and the name suggests a secret.
@@ -17,8 +14,7 @@ func Secret(plugin connect.Plugin, name string) bool {
 	if s.Name == name || s.Type == connect.Password {
 		return s.Type == connect.Password
 	}
-	name = strings.ToLower(name)
-	return slices.ContainsFunc(secretWords, func(w string) bool { return strings.Contains(name, w) })
+	return redact.SuggestsSecret(name)
 }
 
 // declaration returns the setting with the name, or else with the longest prefix of it.

@@ -1,3 +1,3 @@
-// Package secrets resolves config providers within allow lists, and removes resolved values and
-// passwords from errors and logs. Read resolver.go first.
+// Package secrets resolves config providers within allow lists, and collects the resolved values
+// and passwords that errors and logs must not contain.
 package secrets

@@ -12,6 +12,7 @@ import (
 	"odradek/connect"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
+	"odradek/internal/connectapi/redact"
 )
 
 // resolvedBytesMax bounds what the references of one config expand to.
@@ -59,7 +60,7 @@ func NewResolver(dirs, variables []string) (*Resolver, error) {
 // The error joins a *connect.SettingError for each reference that failed.
 func (r *Resolver) Resolve(
 	settings map[string]string, isPassword func(name string) bool,
-) (map[string]string, *Scrubber, error) {
+) (map[string]string, *redact.Scrubber, error) {
 	resolved, size := map[string]string{}, 0
 	var hidden []string
 	var problems []error
@@ -82,9 +83,9 @@ func (r *Resolver) Resolve(
 		if resolved[name] = value; isPassword(name) {
 			hidden = append(hidden, value)
 		}
-		hidden = append(hidden, embeddedPasswords(value)...)
+		hidden = append(hidden, redact.EmbeddedPasswords(value)...)
 	}
-	return resolved, newScrubber(hidden), errors.Join(problems...)
+	return resolved, redact.NewScrubber(hidden), errors.Join(problems...)
 }
 
 func (r *Resolver) lookUp(ref config.Reference) (string, error) {

@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"odradek/internal/connectapi/redact"
 )
 
 func TestResolveStaysWithinTheAllowLists(t *testing.T) {
@@ -58,7 +60,7 @@ func TestScrubber(t *testing.T) {
 		{"headers", "Authorization: Bearer abcd", "bad abcd", "bad *"},
 	} {
 		_, s, _ := r.Resolve(map[string]string{c.name: c.value}, isPassword)
-		if got := strings.ReplaceAll(s.Text(c.text), placeholder, "*"); got != c.want {
+		if got := strings.ReplaceAll(s.Text(c.text), redact.Hidden, "*"); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}
@@ -66,10 +68,10 @@ func TestScrubber(t *testing.T) {
 
 func TestLoggerScrubsEveryValue(t *testing.T) {
 	var out strings.Builder
-	logger := newScrubber([]string{"s3cret"}).Logger(slog.New(slog.NewJSONHandler(&out, nil)))
+	logger := redact.NewScrubber([]string{"s3cret"}).Logger(slog.New(slog.NewJSONHandler(&out, nil)))
 	logger.With("a", "s3cret").WithGroup("g").Info("s3cret", "error", errors.New("s3cret"),
 		slog.Group("inner", "bytes", []byte("s3cret"), "struct", &struct{ X string }{"s3cret"}))
-	if strings.Count(out.String(), placeholder) != 5 {
+	if strings.Count(out.String(), redact.Hidden) != 5 {
 		t.Error(out.String())
 	}
 }

@@ -1,19 +1,12 @@
 package connect
 
 import (
-	"bytes"
-	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"odradek/cmd/odradek/internal/textfile"
-	"odradek/core/metadata/config"
 	"odradek/internal/connectapi"
 )
 
@@ -31,7 +24,7 @@ func readDefinitions(in io.Reader, paths []string) (all []definition, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		request, err := parseDefinition(text, strings.EqualFold(filepath.Ext(path), ".json"))
+		request, err := connectapi.ParseDefinition(text, strings.EqualFold(filepath.Ext(path), ".json"))
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
@@ -43,64 +36,4 @@ func readDefinitions(in io.Reader, paths []string) (all []definition, _ error) {
 		all = append(all, definition{request, file})
 	}
 	return all, nil
-}
-
-// parseDefinition parses properties, a JSON object of settings, or the body of POST /connectors.
-func parseDefinition(text string, isJSON bool) (d connectapi.CreateRequest, err error) {
-	start := strings.TrimSpace(text)
-	if isJSON || strings.HasPrefix(start, "{") || strings.HasPrefix(start, "[") {
-		d, err = parseJSON([]byte(text))
-	} else {
-		d.Config, err = parseProperties(text)
-	}
-	if err != nil {
-		return d, err
-	}
-	inner := strings.TrimSpace(d.Config["name"])
-	d.Name = cmp.Or(strings.TrimSpace(d.Name), inner)
-	switch hasClass := d.Config["connector.class"] != ""; {
-	case !hasClass && d.Config["bootstrap.servers"] != "":
-		return d, errors.New("this file configures a worker, not a connector; pass it with " +
-			"--command-config, and move its converter settings to the connector's file")
-	case !hasClass:
-		return d, errors.New("connector.class is required; `odradek connect plugins` lists the classes")
-	case strings.ContainsAny(d.Config["connector.class"], `"'`):
-		return d, errors.New("connector.class contains quotes; write properties without them")
-	case d.Name == "":
-		return d, errors.New(`"name" is required; the connector's offsets are stored under it`)
-	case inner != "" && inner != d.Name:
-		return d, fmt.Errorf("the connector has two names, %q and %q; remove one", d.Name, inner)
-	}
-	d.Config["name"] = d.Name
-	return d, nil
-}
-
-func parseJSON(text []byte) (d connectapi.CreateRequest, err error) {
-	var fields map[string]json.RawMessage
-	if err := connectapi.Decode(text, &fields); err != nil {
-		return d, err
-	}
-	if !bytes.HasPrefix(fields["config"], []byte("{")) {
-		err = connectapi.Decode(text, &d.Config)
-		return d, err
-	}
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		// The last two are in the response of GET /connectors/NAME.
-		if !slices.Contains([]string{"name", "config", "initial_state", "tasks", "type"}, name) {
-			return d, fmt.Errorf(`unknown field %q; settings belong inside "config"`, name)
-		}
-	}
-	err = connectapi.Decode(text, &d)
-	return d, err
-}
-
-// parseProperties drops the white space around values, as Kafka does, unless there is nothing
-// else: that can only come from an escape, such as a separator written as \n.
-func parseProperties(text string) (map[string]string, error) {
-	properties, err := config.ParseProperties(text)
-	values := map[string]string{}
-	for _, p := range properties {
-		values[p.Key] = cmp.Or(strings.Trim(p.Value, " \t"), p.Value)
-	}
-	return values, err
 }

@@ -3,9 +3,6 @@ package connect
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -62,17 +59,9 @@ func showOffsets(ctx context.Context, r *remote, args []string) error {
 	}
 	rows := &console.Table{Columns: []string{"partition", "offset"}, Empty: "no committed offsets"}
 	for _, o := range offsets.Offsets {
-		rows.Add(formatFields(o.Partition), formatFields(o.Offset))
+		rows.Add(connectapi.FormatFields(o.Partition), connectapi.FormatFields(o.Offset))
 	}
 	return r.print(rows)
-}
-
-func formatFields(fields map[string]any) string {
-	var pairs []string
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		pairs = append(pairs, fmt.Sprintf("%s=%v", name, fields[name]))
-	}
-	return strings.Join(pairs, " ")
 }
 
 func alterOffsets(ctx context.Context, r *remote, args []string) error {

@@ -74,7 +74,7 @@ func status(ctx context.Context, r *remote, names []string) (failed error) {
 		"connector", "task", "state", "worker", "records", "rejected", "failures", "last error"}}
 	add := func(name string, id any, t connectapi.TaskState) {
 		if !*r.asJSON {
-			t.Trace, _, _ = strings.Cut(t.Trace, "\n\tat ") // a Java worker appends its stack
+			t.Trace = t.Message()
 		}
 		rows.Add(name, id, t.State.State, optional(t.Worker), console.Optional(t.Records),
 			console.Optional(t.Rejected), console.Optional(t.Failures), optional(t.Trace))

@@ -17,6 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/connect/worker"
 	"odradek/core/env"
+	"odradek/internal/connectapi"
 )
 
 const listenDefault = "127.0.0.1:8083"
@@ -93,7 +94,7 @@ func (f *workerFlags) loadAPI() (api worker.API, _ error) {
 		if err != nil {
 			return api, err
 		}
-		if api.Users, err = parseProperties(text); err != nil {
+		if api.Users, err = connectapi.ParseProperties(text); err != nil {
 			return api, clierr.Wrap(f.users, err)
 		}
 		if len(api.Users) == 0 {

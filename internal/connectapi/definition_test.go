@@ -1,4 +1,4 @@
-package connect
+package connectapi
 
 import (
 	"encoding/json"
@@ -28,7 +28,7 @@ var definitionCases = []struct{ text, want string }{
 
 func TestParseDefinition(t *testing.T) {
 	for _, c := range definitionCases {
-		d, err := parseDefinition(c.text, false)
+		d, err := ParseDefinition(c.text, false)
 		got := fmt.Sprint(d.Config)
 		if err != nil {
 			got = err.Error()
@@ -45,12 +45,12 @@ func FuzzParseDefinition(f *testing.F) {
 		f.Add(c.text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		d, err := parseDefinition(strings.ToValidUTF8(text, "?"), false)
+		d, err := ParseDefinition(strings.ToValidUTF8(text, "?"), false)
 		if err != nil {
 			return
 		}
 		encoded, _ := json.Marshal(d)
-		again, err := parseDefinition(string(encoded), true)
+		again, err := ParseDefinition(string(encoded), true)
 		if err != nil || !reflect.DeepEqual(d, again) {
 			t.Errorf("%q became %q: %v", d, again, err)
 		}

@@ -1,4 +1,4 @@
-package secrets
+package redact
 
 import (
 	"net/url"
@@ -8,18 +8,16 @@ import (
 	"strings"
 )
 
-const (
-	placeholder = "[hidden]"
-	// A secret shorter than wordBytesMax is hidden only as a whole word, or no text would survive.
-	wordBytesMax = 4
-)
+// A secret shorter than wordBytesMax is hidden only as a whole word, or no text would survive.
+const wordBytesMax = 4
 
 // passwordPattern matches passwords in URLs, connection strings, JAAS configs and HTTP headers.
 var passwordPattern = regexp.MustCompile(`(?i)://[^:/\s]*:([^/\s]+)@` +
 	`|password\s*=\s*(?:"([^"]*)"|'([^']*)'|([^&;\s]+))|\b(?:bearer|basic) +([^,|\s]+)` +
 	`|[?&][\w-]*(?:auth|code|key|secret|sig|token)[\w-]*=([^&\s]+)`)
 
-func embeddedPasswords(value string) (found []string) {
+// EmbeddedPasswords returns the passwords within a value, both as written and URL-decoded.
+func EmbeddedPasswords(value string) (found []string) {
 	if !strings.ContainsAny(value, "@= ") {
 		return nil
 	}
@@ -34,7 +32,8 @@ func embeddedPasswords(value string) (found []string) {
 // Scrubber hides a set of secrets, also when they are quoted, URL-encoded or split at commas.
 type Scrubber struct{ forms []string }
 
-func newScrubber(secrets []string) *Scrubber {
+// NewScrubber returns a Scrubber for the given secrets.
+func NewScrubber(secrets []string) *Scrubber {
 	var forms []string
 	for _, secret := range secrets {
 		for _, part := range append(strings.Split(secret, ","), secret) {
@@ -49,7 +48,7 @@ func newScrubber(secrets []string) *Scrubber {
 	return &Scrubber{slices.Compact(forms)}
 }
 
-// Text replaces each secret, or run of overlapping secrets, with a placeholder.
+// Text replaces each secret, or run of overlapping secrets, with Hidden.
 func (s *Scrubber) Text(text string) string {
 	hidden := make([]bool, len(text))
 	for _, form := range s.forms {
@@ -72,7 +71,7 @@ func (s *Scrubber) Text(text string) string {
 		if !hidden[i] {
 			out.WriteByte(text[i])
 		} else if i == 0 || !hidden[i-1] {
-			out.WriteString(placeholder)
+			out.WriteString(Hidden)
 		}
 	}
 	return out.String()
