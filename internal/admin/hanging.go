@@ -5,10 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
+
+// TransactionTimeoutMax is Kafka's default transaction.max.timeout.ms. A coordinator aborts every
+// transaction that it tracks within this time.
+const TransactionTimeoutMax = 15 * time.Minute
+
+// IdleLongerThan selects the producers whose last write is older than idle, or all if idle is 0.
+func IdleLongerThan(idle time.Duration, now time.Time) func(kadm.DescribedProducer) bool {
+	return func(t kadm.DescribedProducer) bool {
+		return idle == 0 || now.UnixMilli()-t.LastTimestamp > idle.Milliseconds()
+	}
+}
 
 // FindHangingTransactions returns the transactions that satisfy wanted and are open in a partition
 // although no coordinator will complete them there. If partitions is empty, it searches all

@@ -23,6 +23,20 @@ type Reassignment struct {
 	Adding, Removing []int32
 }
 
+// Original returns the replicas from before the reassignment, possibly in a different order.
+func (r Reassignment) Original() []int32 { return without(r.Replicas, r.Adding) }
+
+// Target returns the replicas that remain after the reassignment.
+func (r Reassignment) Target() []int32 { return without(r.Replicas, r.Removing) }
+
+// PlanOf returns the current placements of ongoing reassignments.
+func PlanOf(ongoing []Reassignment) (plan ReassignmentPlan) {
+	for _, r := range ongoing {
+		plan = append(plan, r.Placement)
+	}
+	return plan
+}
+
 // ListReassignments returns all ongoing reassignments, sorted by topic and partition.
 func ListReassignments(ctx context.Context, client kmsg.Requestor) (all []Reassignment, err error) {
 	const op = "list reassignments"

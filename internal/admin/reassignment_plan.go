@@ -135,7 +135,7 @@ func (plan ReassignmentPlan) Review(ctx context.Context, client kmsg.Requestor) 
 	}
 	original := map[string][]int32{}
 	for _, one := range ongoing {
-		original[one.String()] = without(one.Replicas, one.Adding)
+		original[one.String()] = one.Original()
 	}
 	risks := map[string][]Placement{}
 	for _, p := range plan {

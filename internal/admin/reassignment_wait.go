@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -105,13 +106,20 @@ func (plan ReassignmentPlan) describeLogs(ctx context.Context,
 			brokers[id] = true
 		}
 	}
+	var mu sync.Mutex
+	var all sync.WaitGroup
 	for id := range brokers {
-		dirs, _ := kadm.NewClient(client).DescribeBrokerLogDirs(ctx, id, set) // nil after an error
-		dirs.EachPartition(func(log kadm.DescribedLogDirPartition) {
-			name := partitionKey{log.Topic, log.Partition}.String()
-			logs[name] = append(logs[name], log)
+		all.Go(func() {
+			dirs, _ := kadm.NewClient(client).DescribeBrokerLogDirs(ctx, id, set) // nil after an error
+			mu.Lock()
+			defer mu.Unlock()
+			dirs.EachPartition(func(log kadm.DescribedLogDirPartition) {
+				name := partitionKey{log.Topic, log.Partition}.String()
+				logs[name] = append(logs[name], log)
+			})
 		})
 	}
+	all.Wait()
 	return logs
 }
 

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"regexp"
 	"slices"
@@ -18,7 +19,8 @@ type TransactionFilter struct {
 	LongerThan time.Duration
 }
 
-// ListTransactions returns the matching transactional IDs of all coordinators, sorted.
+// ListTransactions returns the matching transactional IDs of all coordinators, sorted. With an
+// error, the result may be incomplete.
 func ListTransactions(
 	ctx context.Context, adm *kadm.Client, filter TransactionFilter, now time.Time,
 ) ([]kadm.ListedTransaction, error) {
@@ -27,15 +29,15 @@ func ListTransactions(
 		pattern = "(?s).*" + regexp.QuoteMeta(filter.IDContains) + ".*"
 	}
 	found, err := adm.ListTransactionsByTxPattern(ctx, nil, filter.States, pattern)
-	if err != nil {
-		return nil, wrap("list transactions", err)
-	}
 	// Before version 2, the request does not carry the pattern.
 	listed := slices.DeleteFunc(found.Sorted(), func(t kadm.ListedTransaction) bool {
 		return !strings.Contains(t.TxnID, filter.IDContains)
 	})
 	if filter.LongerThan == 0 {
-		return listed, nil
+		return listed, wrap("list transactions", err)
+	}
+	if err != nil {
+		return nil, wrap("list transactions", err)
 	}
 	return openLongerThan(ctx, adm, listed, now.Add(-filter.LongerThan).UnixMilli())
 }
@@ -45,7 +47,9 @@ func ListTransactions(
 func openLongerThan(
 	ctx context.Context, adm *kadm.Client, listed []kadm.ListedTransaction, before int64,
 ) ([]kadm.ListedTransaction, error) {
-	listed = slices.DeleteFunc(listed, func(t kadm.ListedTransaction) bool { return !isOpen(t.State) })
+	listed = slices.DeleteFunc(listed, func(t kadm.ListedTransaction) bool {
+		return !TransactionIsOpen(t.State)
+	})
 	if len(listed) == 0 {
 		return nil, nil
 	}
@@ -59,15 +63,28 @@ func openLongerThan(
 	}
 	return slices.DeleteFunc(listed, func(t kadm.ListedTransaction) bool {
 		d := described[t.TxnID]
-		return d.Err != nil || !isOpen(d.State) || d.StartTimestamp >= before
+		return d.Err != nil || !TransactionIsOpen(d.State) || d.StartTimestamp >= before
 	}), nil
 }
 
-// isOpen reports whether a transaction in this state has not yet completed in all its partitions.
-func isOpen(state string) bool {
+// TransactionIsOpen reports whether a transaction in this state has yet to complete.
+func TransactionIsOpen(state string) bool {
 	switch state {
 	case "Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence":
 		return true
 	}
 	return false
+}
+
+// DescribeTransaction describes one transactional ID. If the ID does not exist, the error wraps
+// kerr.TransactionalIDNotFound.
+func DescribeTransaction(
+	ctx context.Context, adm *kadm.Client, id string,
+) (kadm.DescribedTransaction, error) {
+	described, err := adm.DescribeTransactions(ctx, id)
+	t, present := described[id]
+	if err == nil && !present {
+		err = ErrMissingResult
+	}
+	return t, wrap("describe transactional ID "+id, cmp.Or(err, t.Err))
 }

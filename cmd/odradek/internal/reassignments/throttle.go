@@ -83,10 +83,7 @@ func setThrottle(ctx context.Context, c *console.Console, client *kgo.Client,
 		return &clierr.Error{Message: "no reassignments in progress",
 			Hint: "pass --limit to `odradek reassignments start`"}
 	}
-	var plan admin.ReassignmentPlan
-	for _, r := range ongoing {
-		plan = append(plan, r.Placement)
-	}
+	plan := admin.PlanOf(ongoing)
 	if err := admin.SetThrottle(ctx, client, limit, plan.Topics()); err != nil {
 		return err
 	}

@@ -1,15 +1,11 @@
 package transactions
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
@@ -84,16 +80,11 @@ func (o *abortOptions) writeMarker(ctx context.Context, adm *kadm.Client) error 
 	if _, err := selection.Expand(ctx, adm, target); err != nil {
 		return err
 	}
-	set := kadm.TopicsSet{}
-	set.Add(o.topic, o.partition)
-	open, err := admin.OpenTransactions(ctx, adm, set)
+	open, found, err := admin.OpenTransactionAt(ctx, adm, o.topic, o.partition, o.startOffset)
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(open, func(t kadm.DescribedProducer) bool {
-		return t.CurrentTxnStartOffset == o.startOffset
-	})
-	if i < 0 {
+	if !found {
 		return &clierr.Error{
 			Message: fmt.Sprintf("no open transaction begins at offset %d of %s partition %d",
 				o.startOffset, o.topic, o.partition),
@@ -102,27 +93,15 @@ func (o *abortOptions) writeMarker(ctx context.Context, adm *kadm.Client) error 
 		}
 	}
 	if !o.force {
-		if err := o.checkHanging(ctx, adm, open[i]); err != nil {
+		if err := o.checkHanging(ctx, adm, open); err != nil {
 			return err
 		}
 	}
-	responses, err := adm.WriteTxnMarkers(ctx, kadm.TxnMarkers{
-		ProducerID:    open[i].ProducerID,
-		ProducerEpoch: open[i].ProducerEpoch,
-		// The epoch is -1 until the producer's first transaction marker.
-		CoordinatorEpoch: max(0, open[i].CoordinatorEpoch),
-		Topics:           set,
-	})
-	op := fmt.Sprintf("abort the transaction in %s partition %d", o.topic, o.partition)
-	if err != nil {
-		return clierr.Wrap(op, err)
-	}
-	response, present := responses[open[i].ProducerID].Topics[o.topic].Partitions[o.partition]
-	if !present || response.Err != nil {
-		return clierr.Wrap(op, cmp.Or(response.Err, clierr.ErrMissingResult))
+	if err := admin.WriteAbortMarker(ctx, adm, open); err != nil {
+		return err
 	}
 	fmt.Fprintf(o.Console.Err, "aborted the transaction of producer %d in %s partition %d\n",
-		open[i].ProducerID, o.topic, o.partition)
+		open.ProducerID, o.topic, o.partition)
 	return nil
 }
 
@@ -130,13 +109,9 @@ func (o *abortOptions) writeMarker(ctx context.Context, adm *kadm.Client) error 
 func (o *abortOptions) checkHanging(
 	ctx context.Context, adm *kadm.Client, open kadm.DescribedProducer,
 ) error {
-	known, err := admin.TransactionsByProducer(ctx, adm, []kadm.DescribedProducer{open})
-	if err != nil {
+	t, tracked, err := admin.TrackedTransaction(ctx, adm, open)
+	if err != nil || !tracked {
 		return err
-	}
-	t := known[open.ProducerID]
-	if !t.Topics.Lookup(open.Topic, open.Partition) {
-		return nil
 	}
 	return &clierr.Error{
 		Message: fmt.Sprintf("the transaction is not hanging: it belongs to %s, is in state %s, and "+
@@ -146,8 +121,7 @@ func (o *abortOptions) checkHanging(
 	}
 }
 
-// fence aborts the ongoing transaction by initializing a new producer with the same transactional
-// ID. It reuses the transaction timeout, which the broker has already accepted.
+// fence aborts the ongoing transaction in all its partitions.
 func (o *abortOptions) fence(ctx context.Context, adm *kadm.Client) error {
 	t, err := describeTransaction(ctx, adm, o.id)
 	if err != nil {
@@ -160,14 +134,8 @@ func (o *abortOptions) fence(ctx context.Context, adm *kadm.Client) error {
 			Hint: "`odradek transactions list --state ongoing` lists the ongoing transactions",
 		}
 	}
-	successor, err := o.NewClient(ctx, kgo.TransactionalID(o.id),
-		kgo.TransactionTimeout(time.Duration(t.TimeoutMillis)*time.Millisecond))
-	if err != nil {
+	if err := admin.FenceProducer(ctx, t, o.NewClient); err != nil {
 		return err
-	}
-	defer successor.Close()
-	if _, _, err := successor.ProducerID(ctx); err != nil {
-		return clierr.Wrap("abort the transaction of "+o.id, err)
 	}
 	fmt.Fprintf(o.Console.Err, "aborted the transaction of %s\n", o.id)
 	return nil

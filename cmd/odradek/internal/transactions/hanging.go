@@ -17,10 +17,6 @@ import (
 	"odradek/internal/units"
 )
 
-// transactionTimeoutMax is Kafka's default transaction.max.timeout.ms. A coordinator aborts every
-// transaction that it tracks within this time.
-const transactionTimeoutMax = 15 * time.Minute
-
 func hangingCommand(k *connection.Connector) *cobra.Command {
 	var olderThan time.Duration
 	var topics []string
@@ -42,7 +38,7 @@ epoch, time of the last write.`,
 	}
 	asJSON := console.JSONFlag(command)
 	flags := command.Flags()
-	flags.DurationVar(&olderThan, "older-than", transactionTimeoutMax,
+	flags.DurationVar(&olderThan, "older-than", admin.TransactionTimeoutMax,
 		"minimum `TIME` since the last write, normally\ntransaction.max.timeout.ms; 0s shows all")
 	flags.StringArrayVarP(&topics, "topic", "t", nil,
 		"search only a `TOPIC` or some partitions, as in orders:0,2-4;\nmay be repeated")
@@ -64,9 +60,7 @@ epoch, time of the last write.`,
 			if err != nil {
 				return err
 			}
-			oldEnough := func(t kadm.DescribedProducer) bool {
-				return olderThan == 0 || k.Console.Now().UnixMilli()-t.LastTimestamp > olderThan.Milliseconds()
-			}
+			oldEnough := admin.IdleLongerThan(olderThan, k.Console.Now())
 			found, err := admin.FindHangingTransactions(ctx, adm, partitions, oldEnough)
 			for _, t := range found {
 				rows.Add(t.Topic, t.Partition, t.CurrentTxnStartOffset, t.ProducerID, t.ProducerEpoch,

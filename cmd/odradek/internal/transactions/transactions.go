@@ -13,6 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/admin"
 )
 
 // Command returns `odradek transactions`.
@@ -45,18 +46,11 @@ consumers cannot read past its first record in any of its partitions. To write a
 func describeTransaction(
 	ctx context.Context, adm *kadm.Client, id string,
 ) (kadm.DescribedTransaction, error) {
-	described, err := adm.DescribeTransactions(ctx, id)
-	if err != nil {
-		return kadm.DescribedTransaction{}, clierr.Wrap("describe transactional ID "+id, err)
-	}
-	t, present := described[id]
-	switch {
-	case !present:
-		return t, clierr.Wrap("describe transactional ID "+id, clierr.ErrMissingResult)
-	case errors.Is(t.Err, kerr.TransactionalIDNotFound):
+	t, err := admin.DescribeTransaction(ctx, adm, id)
+	if errors.Is(err, kerr.TransactionalIDNotFound) {
 		return t, unknownTransactionalID(ctx, adm, id)
 	}
-	return t, clierr.Wrap("describe transactional ID "+id, t.Err)
+	return t, err
 }
 
 // unknownTransactionalID returns the error for a missing ID, and suggests a similar ID if there is
