@@ -60,6 +60,18 @@ func (g *Group) Active() bool { return g.Err == nil && g.State != "Empty" }
 func DescribeGroups(
 	ctx context.Context, client *kgo.Client, names []string,
 ) (map[string]*Group, error) {
+	groups, err := DescribeCommitted(ctx, client, names)
+	if err != nil {
+		return groups, err
+	}
+	return groups, addLag(ctx, kadm.NewClient(client), groups)
+}
+
+// DescribeCommitted is like DescribeGroups, but queries only the coordinators. It does not set the
+// End of a partition, and sets its Lag only in a share group.
+func DescribeCommitted(
+	ctx context.Context, client *kgo.Client, names []string,
+) (map[string]*Group, error) {
 	adm, groups := kadm.NewClient(client), map[string]*Group{}
 	if len(names) == 0 {
 		return groups, nil // kadm would describe every group

@@ -60,7 +60,7 @@ func addShareOffsets(ctx context.Context, adm *kadm.Client, groups map[string]*G
 					g.lagUnknown = true
 				}
 				g.Partitions = append(g.Partitions, GroupPartition{Topic: o.Topic, Partition: o.Partition,
-					Committed: o.StartOffset, LeaderEpoch: o.LeaderEpoch, Lag: max(o.Lag, -1)})
+					Committed: o.StartOffset, LeaderEpoch: o.LeaderEpoch, Lag: max(o.Lag, -1), Err: o.Err})
 			}
 		}
 		slices.SortFunc(g.Partitions, compareGroupPartitions)

@@ -21,6 +21,8 @@ type GroupPartition struct {
 	End         int64   // -1 if unavailable
 	Lag         int64   // -1 if Committed or End is
 	Member      *Member // nil if unassigned
+	// Err is set if the state of a share partition is unavailable.
+	Err error
 }
 
 // Lag returns the total lag in records, or -1 if it is unknown. Partitions without a committed
@@ -61,7 +63,12 @@ func addOffsets(ctx context.Context, adm *kadm.Client, groups map[string]*Group)
 		groups[name].setPartitions(fetched[name].Fetched)
 	}
 	addShareOffsets(ctx, adm, groups)
-	names = groupsWhere(groups, func(g *Group) bool { return g.Err == nil })
+	return nil
+}
+
+// addLag sets the end offsets and the lag of the groups that have no error.
+func addLag(ctx context.Context, adm *kadm.Client, groups map[string]*Group) error {
+	names := groupsWhere(groups, func(g *Group) bool { return g.Err == nil })
 	topics := kadm.TopicsSet{}
 	for _, name := range names {
 		for _, p := range groups[name].Partitions {

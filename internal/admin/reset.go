@@ -69,6 +69,24 @@ func PlanReset(ctx context.Context, adm *kadm.Client, r ResetRequest) ([]OffsetR
 	return plan, nil
 }
 
+// CommitReset commits the offsets of a plan and returns the result for each partition, sorted. The
+// error is kerr.NonEmptyGroup if the group has members.
+func CommitReset(
+	ctx context.Context, adm *kadm.Client, group string, plan []OffsetReset,
+) ([]kadm.OffsetResponse, error) {
+	offsets := kadm.Offsets{}
+	for _, r := range plan {
+		offsets.AddOffset(r.Topic, r.Partition, r.Offset, -1)
+	}
+	responses, err := adm.CommitOffsets(ctx, group, offsets)
+	responses.Each(func(response kadm.OffsetResponse) {
+		if errors.Is(response.Err, kerr.UnknownMemberID) {
+			err = kerr.NonEmptyGroup
+		}
+	})
+	return responses.Sorted(), err
+}
+
 // ExistingPartitions returns the partitions of a group whose topics still exist, and the names of
 // the topics that have been deleted.
 func ExistingPartitions(

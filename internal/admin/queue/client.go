@@ -48,12 +48,15 @@ func NewClient(client *kgo.Client) *Client { return &Client{client, kadm.NewClie
 func (c *Client) Names(ctx context.Context) (names []string, err error) {
 	groups, err := admin.ListGroups(ctx, c.kafka, admin.GroupFilter{Types: []string{"Share"}})
 	for _, g := range groups {
-		if g.Type == "Share" && !strings.HasSuffix(g.Name, progressSuffix) {
+		if g.Type == "Share" && !IsProgressGroup(g.Name) {
 			names = append(names, g.Name)
 		}
 	}
 	return names, err
 }
+
+// IsProgressGroup reports whether a share group only stores the redrive progress of a queue.
+func IsProgressGroup(name string) bool { return strings.HasSuffix(name, progressSuffix) }
 
 // CheckSupport returns an error unless the cluster has share groups enabled.
 func (c *Client) CheckSupport(ctx context.Context) error {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -33,9 +35,9 @@ type Config struct {
 	Explicit bool
 }
 
-// configs returns the group configs. Odradek lists its extensions only if they are set or named,
+// Settings returns the group configs. Odradek lists its extensions only if they are set or named,
 // so a second request names them.
-func (c *Client) configs(ctx context.Context, name string) (map[string]Config, error) {
+func (c *Client) Settings(ctx context.Context, name string) (map[string]Config, error) {
 	configs, err := c.describeConfigs(ctx, name, nil)
 	if err != nil {
 		return nil, err
@@ -112,4 +114,20 @@ func configValue(resources kadm.ResourceConfigs, key string) string {
 		}
 	}
 	return ""
+}
+
+// LimitValue returns a clause with the value of the broker config that ends message, or "".
+func (c *Client) LimitValue(ctx context.Context, message string) string {
+	key := message[strings.LastIndex(message, " ")+1:]
+	if !strings.HasPrefix(key, "group.") {
+		return ""
+	}
+	value := c.BrokerConfig(ctx, key)
+	if value == "" {
+		return ""
+	}
+	if d, err := time.ParseDuration(value + "ms"); err == nil && strings.HasSuffix(key, ".ms") {
+		value += " (" + d.String() + ")"
+	}
+	return ", which is " + value
 }

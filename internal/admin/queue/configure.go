@@ -67,7 +67,7 @@ func (c *Client) Plan(ctx context.Context, spec Spec) ([]Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	current, err := c.configs(ctx, spec.Name)
+	current, err := c.Settings(ctx, spec.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -233,7 +233,7 @@ func (c *Client) Delete(ctx context.Context, name string) error {
 	if err = cmp.Or(err, requireIdle(op, group)); err != nil {
 		return err
 	}
-	configs, err := c.configs(ctx, name)
+	configs, err := c.Settings(ctx, name)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -34,12 +35,18 @@ const (
 type DeadLetter struct {
 	// Source is the location of the job.
 	Source Location
+	// At and Time are the location and the timestamp of the dead letter itself.
+	At   Location
+	Time time.Time
 	// Deliveries is -1 if unknown.
 	Deliveries int64
 	Reason     string
 	// job is the copy of the job without the broker's headers. It is nil if there is no copy.
 	job *kgo.Record
 }
+
+// Job returns the key, value and headers of the job, or nil if the dead letter has no copy.
+func (d DeadLetter) Job() *kgo.Record { return d.job }
 
 // parseDeadLetter decodes a record if it is a dead letter of the group.
 func parseDeadLetter(record *kgo.Record, group string) (letter DeadLetter, ok bool) {
@@ -57,7 +64,8 @@ func parseDeadLetter(record *kgo.Record, group string) (letter DeadLetter, ok bo
 		return letter, false
 	}
 	letter = DeadLetter{Source: Location{fields["topic"], int32(partition), int64(offset)},
-		Deliveries: -1, Reason: fields["message"]}
+		Deliveries: -1, Reason: fields["message"], Time: record.Timestamp,
+		At: Location{record.Topic, record.Partition, record.Offset}}
 	if count, err := strconv.ParseInt(fields["delivery.count"], 10, 16); err == nil {
 		letter.Deliveries = count
 	}
@@ -137,6 +145,11 @@ func (c *Client) scan(ctx context.Context, name, topic string,
 	if err != nil {
 		return err
 	}
+	return c.scanSpans(ctx, name, spans, visit)
+}
+
+func (c *Client) scanSpans(ctx context.Context, name string, spans []span,
+	visit func(letters []DeadLetter, next Location) error) error {
 	var seen duplicateFilter
 	for _, s := range spans {
 		for s.Offset < s.end {

@@ -144,10 +144,10 @@ func (c *Client) Describe(ctx context.Context, name string) (*Queue, error) {
 		return nil, err
 	}
 	q.addDetail(ctx, func(ctx context.Context) (err error) {
-		q.Configs, err = c.configs(ctx, name)
+		q.Configs, err = c.Settings(ctx, name)
 		return err
 	})
-	q.addDetail(ctx, func(ctx context.Context) error { return c.addLiveCounts(ctx, q) })
+	q.addDetail(ctx, func(ctx context.Context) error { return c.AddLiveCounts(ctx, q) })
 	q.addDetail(ctx, func(ctx context.Context) error { return c.addOldest(ctx, q) })
 	if topic := q.Configs[DeadLetterTopic].Value; topic != "" {
 		q.addDetail(ctx, func(ctx context.Context) error { return c.countDead(ctx, q, topic) })
@@ -164,9 +164,9 @@ func (q *Queue) addDetail(ctx context.Context, step func(context.Context) error)
 	}
 }
 
-// addLiveCounts queries the partition leaders. Apache Kafka ignores the tag, and the counts then
-// remain unknown.
-func (c *Client) addLiveCounts(ctx context.Context, q *Queue) (failed error) {
+// AddLiveCounts sets InFlight, Delayed and Archiving of q's partitions by querying their leaders.
+// Apache Kafka does not report these counts, which then remain unchanged.
+func (c *Client) AddLiveCounts(ctx context.Context, q *Queue) (failed error) {
 	for _, topic := range q.Topics {
 		detail, err := c.topic(ctx, topic)
 		failed = cmp.Or(failed, err)

@@ -33,7 +33,7 @@ func (c *Client) Archiving(ctx context.Context, name string, topics []string) (s
 	if err != nil {
 		return nil
 	}
-	q.addDetail(ctx, func(ctx context.Context) error { return c.addLiveCounts(ctx, q) })
+	q.addDetail(ctx, func(ctx context.Context) error { return c.AddLiveCounts(ctx, q) })
 	for _, p := range q.Partitions {
 		if p.Archiving > 0 && slices.Contains(topics, p.Topic) {
 			starts = append(starts, Location{p.Topic, p.Partition, p.Start})

@@ -1,13 +1,13 @@
 package queue
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/admin"
 )
 
 // The byte limits of a fetch. A broker returns the first batch even if it exceeds the limit.
@@ -46,26 +46,10 @@ func (c *Client) fetch(
 		if !found || metadata.Leader < 0 {
 			return kerr.LeaderNotAvailable
 		}
-		partition := kmsg.NewFetchRequestTopicPartition()
-		partition.Partition, partition.FetchOffset = at.Partition, at.Offset
-		partition.PartitionMaxBytes = bytesMax
-		request := kmsg.NewPtrFetchRequest()
-		request.ReplicaID, request.SessionEpoch = -1, -1
-		request.Topics = []kmsg.FetchRequestTopic{{Topic: at.Topic, TopicID: detail.ID,
-			Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
-		response, err := request.RequestWith(ctx, c.kafka.Broker(int(metadata.Leader)))
-		if err != nil {
-			return err
-		}
-		if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-			// A throttled response is empty.
-			return cmp.Or[error](kerr.ErrorForCode(response.ErrorCode), kerr.ThrottlingQuotaExceeded)
-		}
-		fetched, after := kgo.ProcessFetchPartition(
-			kgo.ProcessFetchPartitionOpts{Topic: at.Topic, Partition: at.Partition, Offset: at.Offset},
-			&response.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
-		records, next = fetched.Records, after
-		return fetched.Err
+		batch, err := admin.Peek{Leader: metadata.Leader, Topic: at.Topic, TopicID: detail.ID,
+			Partition: at.Partition, Offset: at.Offset, BytesMax: bytesMax}.Fetch(ctx, c.kafka)
+		records, next = batch.Records, batch.Next
+		return err
 	})
 	return records, next, wrap("read "+at.String(), err)
 }

@@ -54,7 +54,7 @@ func (c *Client) Redrive(
 	if _, err := c.group(ctx, name); err != nil {
 		return err
 	}
-	configs, err := c.configs(ctx, name)
+	configs, err := c.Settings(ctx, name)
 	topic := configs[DeadLetterTopic].Value
 	if err != nil || topic == "" {
 		return cmp.Or(err, ErrNoDeadLetterTopic)

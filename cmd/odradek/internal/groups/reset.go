@@ -201,23 +201,19 @@ func (o *resetOptions) commit(
 	if len(resets) == 0 {
 		return nil
 	}
-	offsets := kadm.Offsets{}
-	for _, r := range resets {
-		offsets.AddOffset(r.Topic, r.Partition, r.Offset, -1)
+	responses, err := admin.CommitReset(ctx, adm, o.group, resets)
+	if errors.Is(err, kerr.NonEmptyGroup) { // a member joined after the check
+		return o.notEmptyError("in use", 1)
 	}
-	responses, err := adm.CommitOffsets(ctx, o.group, offsets)
 	if err != nil {
 		return clierr.Wrap("commit offsets of group "+o.group, err)
 	}
 	var failed error
 	done := int64(0)
-	for _, response := range responses.Sorted() {
-		switch {
-		case response.Err == nil:
+	for _, response := range responses {
+		if response.Err == nil {
 			done++
-		case errors.Is(response.Err, kerr.UnknownMemberID): // a member joined after the check
-			return o.notEmptyError("in use", 1)
-		default:
+		} else {
 			failed = errors.Join(failed, clierr.Wrap(fmt.Sprintf("commit %s partition %d", response.Topic,
 				response.Partition), response.Err))
 		}

@@ -95,7 +95,7 @@ func (c clients) explain(ctx context.Context, name string, err error) error {
 			"them. A crashed worker is removed after its session timeout", name)
 	case errors.Is(err, kerr.InvalidConfig):
 		f.Message = clierr.Message(err)
-		f.Message += c.limitValue(ctx, f.Message)
+		f.Message += c.LimitValue(ctx, f.Message)
 		f.Hint = "`odradek queues create --help` shows the valid settings"
 	default:
 		return err
@@ -114,22 +114,6 @@ func (c clients) notFound(ctx context.Context, name, remedy string) error {
 		remedy = fmt.Sprintf("did you mean %s? Otherwise %s", best, remedy)
 	}
 	return &clierr.Error{Message: fmt.Sprintf("queue %q does not exist", name), Hint: remedy}
-}
-
-// limitValue returns a clause with the value of the broker config that ends message, or "".
-func (c clients) limitValue(ctx context.Context, message string) string {
-	key := message[strings.LastIndex(message, " ")+1:]
-	if !strings.HasPrefix(key, "group.") {
-		return ""
-	}
-	value := c.BrokerConfig(ctx, key)
-	if value == "" {
-		return ""
-	}
-	if d, err := time.ParseDuration(value + "ms"); err == nil && strings.HasSuffix(key, ".ms") {
-		value += " (" + d.String() + ")"
-	}
-	return ", which is " + value
 }
 
 // parsePosition parses the value of a flag that selects start offsets.

@@ -1,8 +1,8 @@
 package selection
 
 import (
+	"errors"
 	"slices"
-	"strconv"
 	"strings"
 
 	"odradek/cmd/odradek/internal/clierr"
@@ -45,25 +45,13 @@ func ParseTopicFlags(texts []string) ([]admin.TopicPartitions, error) {
 
 // parsePartitions parses a list such as 0,2-4.
 func parsePartitions(text, list string) ([]int32, error) {
-	var out []int32
-	for _, part := range strings.Split(list, ",") {
-		from, to, isRange := strings.Cut(part, "-")
-		if !isRange {
-			to = from
-		}
-		first, err := strconv.ParseUint(from, 10, 31)
-		last, errLast := strconv.ParseUint(to, 10, 31)
-		if err != nil || errLast != nil || last < first {
-			return nil, clierr.Usagef("--topic: invalid partition list in %q; example: orders:0,2-4", text)
-		}
-		if last-first+uint64(len(out)) >= partitionsMax {
-			return nil, clierr.Usagef("--topic: %q selects more than %s", text,
-				units.Plural(partitionsMax, "partition"))
-		}
-		for n := first; n <= last; n++ {
-			out = append(out, int32(n))
-		}
+	partitions, err := admin.ParsePartitions(list, partitionsMax)
+	if errors.Is(err, admin.ErrTooManyPartitions) {
+		return nil, clierr.Usagef("--topic: %q selects more than %s", text,
+			units.Plural(partitionsMax, "partition"))
 	}
-	slices.Sort(out)
-	return slices.Compact(out), nil
+	if err != nil {
+		return nil, clierr.Usagef("--topic: invalid partition list in %q; example: orders:0,2-4", text)
+	}
+	return partitions, nil
 }

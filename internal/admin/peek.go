@@ -1,0 +1,57 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Peek is a single read_uncommitted fetch from one partition. It neither waits nor retries.
+type Peek struct {
+	Leader    int32
+	Topic     string
+	TopicID   [16]byte
+	Partition int32
+	Offset    int64
+	// BytesMax limits the response, except that the first batch is always complete.
+	BytesMax int32
+}
+
+// Peeked is the result of a Peek.
+type Peeked struct {
+	// Records are at or after the requested offset, and exclude transaction markers.
+	Records []*kgo.Record
+	// Next is the offset at which to continue.
+	Next int64
+	// Bytes is the size of the batches as they are stored.
+	Bytes int
+}
+
+// Fetch sends the request to the leader.
+func (p Peek) Fetch(ctx context.Context, client *kgo.Client) (Peeked, error) {
+	partition := kmsg.NewFetchRequestTopicPartition()
+	partition.Partition, partition.FetchOffset = p.Partition, p.Offset
+	partition.PartitionMaxBytes = p.BytesMax
+	request := kmsg.NewPtrFetchRequest()
+	request.ReplicaID, request.SessionEpoch = -1, -1
+	request.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, TopicID: p.TopicID,
+		Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
+	response, err := request.RequestWith(ctx, client.Broker(int(p.Leader)))
+	if err != nil {
+		return Peeked{}, err
+	}
+	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+		// A throttled response is empty.
+		return Peeked{},
+			cmp.Or[error](kerr.ErrorForCode(response.ErrorCode), kerr.ThrottlingQuotaExceeded)
+	}
+	result := &response.Topics[0].Partitions[0]
+	// The client's decompressor enforces its MaxDecompressBatchBytes.
+	fetched, next := kgo.ProcessFetchPartition(
+		kgo.ProcessFetchPartitionOpts{Topic: p.Topic, Partition: p.Partition, Offset: p.Offset},
+		result, client.OptValue(kgo.WithDecompressor).(kgo.Decompressor), nil)
+	return Peeked{fetched.Records, next, len(result.RecordBatches)}, fetched.Err
+}
