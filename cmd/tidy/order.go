@@ -58,6 +58,9 @@ const importOrder = `
 		< connect < examples, jepsen/live;
 	core/metadata/config < internal/clientconfig < connect;
 	core/metadata/config < internal/connectapi < connect;
+	internal/connectapi < connect;
+	core/batch, netio/certs, internal/admin, internal/clientconfig, internal/connectapi,
+		internal/loopback, internal/truncation < internal/console < cmd;
 	internal/testserver, netio/certs < deploy;
 	connect, sim < connect/internal/simulation;
 	internal/loopback < internal/testserver < jepsen/live;
@@ -82,7 +85,7 @@ const testOrder = `
 	core/assert/golden < internal/admin/migration;
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
 	jepsen/live < streams;
-	node < internal/truncation;
+	node < internal/truncation, internal/console;
 	core/assert/golden, internal/testserver, node < connect, examples;
 `
 
@@ -91,15 +94,16 @@ const testOrder = `
 // file. It is not transitive.
 const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, internal/gateway,
-		streams/internal/assign, connect, tests;
+		streams/internal/assign, connect, internal/console, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kversion
 		< jepsen/live, internal/admin, internal/gateway, streams, connect, node, cmd,
-		internal/truncation, examples/connector, tests;
+		internal/console, internal/truncation, examples/connector, tests;
 	github.com/twmb/franz-go/pkg/kerr
-		< jepsen/live, internal/admin, internal/gateway, sim/gateway, connect, node, cmd, tests;
+		< jepsen/live, internal/admin, internal/gateway, sim/gateway, connect, node, cmd,
+		internal/console, tests;
 	github.com/twmb/franz-go/pkg/sasl
-		< core/sasl, internal/clientconfig, internal/nodeopts, connect, node, cmd, tests;
+		< core/sasl, internal/clientconfig, internal/console, internal/nodeopts, connect, node, cmd, tests;
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;
 	github.com/anishathalye/porcupine < jepsen/check;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp

@@ -1,0 +1,40 @@
+package web
+
+import "errors"
+
+// Confirmation describes a destructive action to the user.
+type Confirmation struct {
+	// Title is the question, such as "Delete topic orders?", and Text the consequence.
+	Title, Text string
+	// Items lists what the action affects.
+	Items []string
+	// Button labels the action, and Cancel is the path to return to without it.
+	Button, Cancel string
+	// Type, if set, is a name that the user must type. Use it when records would be lost.
+	Type string
+}
+
+// unconfirmed is the error that the router renders as a confirmation page.
+type unconfirmed struct{ Confirmation }
+
+func (u *unconfirmed) Error() string { return "not confirmed: " + u.Title }
+
+// Confirm returns nil if the user has confirmed this POST request. Otherwise the handler must
+// return the error, which renders a page that posts the same form again with a confirmation. The
+// form must not contain a secret.
+func (r *Request) Confirm(c Confirmation) error {
+	if r.PostForm.Has("confirm") && (c.Type == "" || r.Field("confirm") == c.Type) {
+		return nil
+	}
+	return &unconfirmed{c}
+}
+
+func isConfirmation(err error) bool { return errors.As(err, new(*unconfirmed)) }
+
+func (u *unconfirmed) page(r *Request) Page {
+	p := Page{Template: "confirm.html", Title: u.Title, Data: u.Confirmation}
+	if r.PostForm.Has("confirm") {
+		p.Err = Invalid("The name does not match. Nothing was changed.")
+	}
+	return p
+}

@@ -1,0 +1,29 @@
+// Package web is what the console's sections share: routing, the page layout, errors, lists,
+// confirmations, styles and scripts.
+//
+// A section embeds its templates and assets and registers its handlers:
+//
+//	//go:embed *.html
+//	var files embed.FS
+//
+//	func Register(router *web.Router) {
+//		section := router.Section("topics", files, nil)
+//		section.Handle("GET /topics", list)
+//	}
+//
+//	func list(r *web.Request) error {
+//		topics, err := r.Admin().ListTopics(r.Context())
+//		if err != nil {
+//			return web.Wrap("list topics", err)
+//		}
+//		return r.Render(web.Page{Template: "list.html", Title: "Topics", Data: topics})
+//	}
+//
+// A template receives a *View and writes the page from its <h1> on. It can use the functions in
+// format.go, the templates in parts.html and the classes in components.css. live.js refreshes
+// marked elements, and chart.js plots their values over time.
+//
+// The package must never use a Kafka client other than the session's, or treat data as markup.
+//
+// Start with router.go. See docs/console.md.
+package web

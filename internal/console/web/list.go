@@ -1,0 +1,70 @@
+package web
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// PageSize is the number of rows on a page of a list.
+const PageSize = 50
+
+// List is the page of a list that the URL selects. Pass it to the "pager" template.
+type List[T any] struct {
+	Items []T
+	// First and Last are the positions of Items, from 1 and inclusive, among Total items.
+	First, Last, Total int
+	// Previous and Next are URLs, or empty at the ends of the list.
+	Previous, Next string
+}
+
+// Search returns the items whose text contains every word of the parameter q, ignoring case.
+func Search[T any](r *Request, items []T, text func(T) string) []T {
+	words := strings.Fields(strings.ToLower(r.Field("q")))
+	return slices.DeleteFunc(slices.Clone(items), func(item T) bool {
+		lower := strings.ToLower(text(item))
+		return slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(lower, w) })
+	})
+}
+
+// Sort sorts items by the order that the parameter sort names, in reverse after a "-". Ties keep
+// their order, as do all items if the name is unknown.
+func Sort[T any](r *Request, items []T, orders map[string]func(a, b T) int) {
+	name, descending := strings.CutPrefix(r.Field("sort"), "-")
+	if compare := orders[name]; compare != nil && descending {
+		slices.SortStableFunc(items, func(a, b T) int { return compare(b, a) })
+	} else if compare != nil {
+		slices.SortStableFunc(items, compare)
+	}
+}
+
+// Paginate returns the page that the parameter page selects, or the nearest one.
+func Paginate[T any](r *Request, items []T) List[T] {
+	pages := max(1, (len(items)+PageSize-1)/PageSize)
+	page, _ := strconv.Atoi(r.Field("page")) // anything else selects the first
+	page = min(max(page, 1), pages)
+	start, end := (page-1)*PageSize, min(page*PageSize, len(items))
+	list := List[T]{Items: items[start:end], First: start + 1, Last: end, Total: len(items)}
+	if page > 1 {
+		list.Previous = r.With("page", page-1)
+	}
+	if page < pages {
+		list.Next = r.With("page", page+1)
+	}
+	return list
+}
+
+// Column is the heading of a sortable column. Pass it to the "sort" template.
+type Column struct{ Text, URL, Arrow string }
+
+// Column returns the heading for one of the orders of Sort.
+func (v *View) Column(order, text string) Column {
+	c := Column{Text: text, URL: v.With("sort", order, "page", "")}
+	switch v.Field("sort") {
+	case order:
+		c.Arrow, c.URL = "↑", v.With("sort", "-"+order, "page", "")
+	case "-" + order:
+		c.Arrow = "↓"
+	}
+	return c
+}

@@ -1,0 +1,87 @@
+// Keeps parts of a page current. While the tab is visible, the page's URL is fetched again and each
+// <div id="..." data-live="MILLISECONDS"> is updated from the element with the same ID. An empty
+// data-live is updated only on demand, and data-pending requests the first update at once.
+
+import { morph } from "./morph.js";
+
+const requestMillisMax = 60000;
+const retryMillis = 3000;
+
+let timer = 0;
+let inFlight = new AbortController();
+let updated = new Date();
+
+const regions = () => [...document.querySelectorAll("[data-live][id]")];
+
+/** Starts the periodic updates. */
+export function start() {
+  if (document.querySelector("[data-pending]")) refresh();
+  else schedule(interval());
+  document.addEventListener("visibilitychange", () => schedule(interval() < Infinity ? 0 : NaN));
+}
+
+function interval() {
+  return Math.min(...regions().map((r) => Number(r.getAttribute("data-live")) || Infinity));
+}
+
+/** @param {number} millis The delay, or a number that is not finite for no update. */
+function schedule(millis) {
+  clearTimeout(timer);
+  if (Number.isFinite(millis) && !document.hidden) timer = window.setTimeout(refresh, millis);
+}
+
+/**
+ * Updates the live elements now. After a failure they keep their content, under a notice.
+ * @param {boolean} [quick] Whether to get the page without its slow data first.
+ */
+export async function refresh(quick = false) {
+  clearTimeout(timer);
+  inFlight.abort();
+  inFlight = new AbortController();
+  const { signal } = inFlight;
+  const begin = performance.now();
+  const failure = await update(signal, quick).catch(() => "The console is not responding.");
+  if (signal.aborted) return;
+  report(failure);
+  const elapsed = performance.now() - begin;
+  if (failure) schedule(retryMillis);
+  else if (quick && document.querySelector("[data-pending]")) schedule(0);
+  else schedule(Math.max(interval(), elapsed)); // a slow cluster is polled less often
+}
+
+/**
+ * @param {AbortSignal} signal
+ * @param {boolean} quick
+ * @returns {Promise<string>} The reason for a failure, or "".
+ */
+async function update(signal, quick) {
+  const response = await fetch(location.href, {
+    headers: quick ? {} : { "X-Live": "1" },
+    signal: AbortSignal.any([signal, AbortSignal.timeout(requestMillisMax)]),
+  });
+  const fresh = new DOMParser().parseFromString(await response.text(), "text/html");
+  const recovered = document.getElementById("retry") && !fresh.getElementById("retry");
+  if (response.redirected || response.status === 401 || recovered) {
+    location.reload();
+    return "";
+  }
+  if (!response.ok) {
+    return fresh.querySelector("#failure p")?.textContent ?? `HTTP status ${response.status}.`;
+  }
+  for (const region of regions()) {
+    const replacement = fresh.getElementById(region.id);
+    if (replacement) morph(region, replacement);
+  }
+  updated = new Date();
+  document.dispatchEvent(new Event("live"));
+  return "";
+}
+
+/** @param {string} failure */
+function report(failure) {
+  const notice = document.getElementById("stale");
+  if (!notice || document.getElementById("retry")) return;
+  const text = failure && `Not updated since ${updated.toLocaleTimeString()}; retrying. ${failure}`;
+  notice.hidden = !failure;
+  if (notice.textContent !== text) notice.textContent = text;
+}

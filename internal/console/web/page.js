@@ -1,0 +1,71 @@
+// Behaviour that every page has: live updates, filters, progress and keyboard access.
+
+import { refresh, start } from "./live.js";
+
+const typingMillis = 150;
+let filterTimer = 0;
+
+/**
+ * Applies a <form data-filter> to the URL and to the live elements.
+ * @param {HTMLFormElement} form
+ */
+function filter(form) {
+  const url = new URL(location.href);
+  url.searchParams.delete("page");
+  for (const field of form.elements) url.searchParams.delete(field.getAttribute("name") ?? "");
+  for (const [name, value] of new FormData(form)) {
+    if (value !== "") url.searchParams.append(name, String(value));
+  }
+  history.replaceState(null, "", url);
+  refresh(true);
+}
+
+/** Lets the keyboard scroll tables that are wider than the window. */
+function markScrollingTables() {
+  for (const table of document.querySelectorAll(".table")) {
+    if (table.scrollWidth > table.clientWidth) table.setAttribute("tabindex", "0");
+  }
+}
+
+/** @param {boolean} busy */
+function setBusy(busy) {
+  document.body.classList.toggle("busy", busy);
+}
+
+document.addEventListener("input", ({ target }) => {
+  const form = target instanceof Element && target.closest("form[data-filter]");
+  if (!(form instanceof HTMLFormElement)) return;
+  clearTimeout(filterTimer);
+  filterTimer = window.setTimeout(() => filter(form), typingMillis);
+});
+
+document.addEventListener("submit", (event) => {
+  const form = event.target;
+  if (event.defaultPrevented || !(form instanceof HTMLFormElement)) return;
+  if (form.method !== "post") return;
+  if (document.body.classList.contains("busy")) event.preventDefault(); // a double click
+  setBusy(true);
+});
+
+document.addEventListener("click", ({ target }) => {
+  if (target instanceof Element && target.matches("[data-back]")) history.back();
+});
+
+document.addEventListener("keydown", (event) => {
+  const search = document.querySelector("input[type=search]");
+  if (event.key !== "/" || !(search instanceof HTMLInputElement)) return;
+  if (document.activeElement?.matches("input, textarea, select")) return;
+  event.preventDefault();
+  search.focus();
+  search.select();
+});
+
+// The bar's animation also ends if the user has stopped the navigation.
+document.body.addEventListener("animationend", () => setBusy(false));
+window.addEventListener("pageshow", () => setBusy(false));
+window.addEventListener("resize", markScrollingTables);
+document.addEventListener("live", markScrollingTables);
+markScrollingTables();
+const section = document.querySelector(".sidebar [aria-current]");
+if (section instanceof HTMLElement) section.closest("nav")?.scrollTo(section.offsetLeft - 100, 0);
+start();

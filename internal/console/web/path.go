@@ -1,0 +1,43 @@
+package web
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+)
+
+// nameMark precedes a name that cannot be a path segment: browsers resolve ".." even when it is
+// percent-encoded. Topic names never need it.
+const nameMark = "~"
+
+// Path returns the URL path with the given segments, each of which can be any name or number.
+func Path(segments ...any) string {
+	var path strings.Builder
+	for _, segment := range segments {
+		name := fmt.Sprint(segment)
+		if strings.Trim(name, "/") == "" || name == "." || name == ".." ||
+			strings.HasPrefix(name, nameMark) {
+			name = nameMark + name
+		}
+		path.WriteString("/" + url.PathEscape(name))
+	}
+	return path.String()
+}
+
+// Name returns the name that Path encoded at a wildcard of the route's pattern.
+func (r *Request) Name(wildcard string) string {
+	return strings.TrimPrefix(r.PathValue(wildcard), nameMark)
+}
+
+// With returns the request's URL with query parameters replaced, given as pairs of name and value.
+// An empty value removes the parameter.
+func (r *Request) With(pairs ...any) string {
+	query := r.URL.Query()
+	for i := 0; i+1 < len(pairs); i += 2 {
+		name, value := fmt.Sprint(pairs[i]), fmt.Sprint(pairs[i+1])
+		if query.Del(name); value != "" {
+			query.Set(name, value)
+		}
+	}
+	return strings.TrimSuffix(r.URL.EscapedPath()+"?"+query.Encode(), "?")
+}

@@ -1,0 +1,118 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"embed"
+	"html/template"
+	"io/fs"
+	"log/slog"
+	"net/http"
+	"strings"
+	"time"
+)
+
+// formBytesMax bounds a request body. It fits a 1 MiB record in any of the form's encodings.
+const formBytesMax = 4 << 20
+
+//go:embed *.html *.css *.js *.svg
+var files embed.FS
+
+// Options configures a Router.
+type Options struct {
+	// ReadOnly rejects all requests that change the cluster.
+	ReadOnly bool
+	// Cluster identifies the cluster on each page, for example by its bootstrap address.
+	Cluster string
+	// Timeout bounds the Kafka requests of one page. The default is 10 s.
+	Timeout time.Duration
+	Logger  *slog.Logger
+}
+
+// Router serves the sections that are registered with it.
+type Router struct {
+	options Options
+	mux     *http.ServeMux
+}
+
+// Handler serves a request. The router renders a returned error as a page.
+type Handler func(*Request) error
+
+// NewRouter returns a router that has only the shared assets and the "not found" page.
+func NewRouter(o Options) *Router {
+	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
+	router := &Router{options: o, mux: http.NewServeMux()}
+	router.Section("web", files, nil).Local("/", func(*Request) error {
+		return NotFound("The console has no page at this address.")
+	})
+	return router
+}
+
+// ServeHTTP implements http.Handler. The caller authenticates the request; see WithSession.
+func (router *Router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	router.mux.ServeHTTP(w, r)
+}
+
+// Section is a set of routes that share templates.
+type Section struct {
+	router    *Router
+	templates *template.Template
+}
+
+// Section parses the *.html files in own, with funcs in addition to the shared functions, and
+// serves the other files under /assets/NAME/.
+func (router *Router) Section(name string, own fs.FS, funcs template.FuncMap) *Section {
+	router.addAssets(name, own)
+	shared := template.Must(template.New("").Funcs(functions).ParseFS(files, "*.html"))
+	return &Section{router, template.Must(shared.Funcs(funcs).ParseFS(own, "*.html"))}
+}
+
+// Handle registers a handler for a pattern of http.ServeMux. Its context ends at the timeout.
+func (s *Section) Handle(pattern string, handler Handler) {
+	s.Stream(pattern, func(r *Request) error {
+		ctx, cancel := context.WithTimeout(r.Context(), r.Timeout())
+		defer cancel()
+		r.Request = r.WithContext(ctx)
+		return handler(r)
+	})
+}
+
+// Stream is like Handle without the timeout. The context ends with the connection or the session.
+func (s *Section) Stream(pattern string, handler Handler) {
+	changes := !strings.HasPrefix(pattern, "GET ")
+	s.Local(pattern, func(r *Request) error {
+		if r.Session == nil {
+			return Errorf(http.StatusUnauthorized, "Sign in to see this page.")
+		}
+		if changes && r.ReadOnly() {
+			return Errorf(http.StatusForbidden, "This console is read-only.")
+		}
+		ctx, cancel := context.WithCancel(r.Context())
+		defer cancel()
+		defer context.AfterFunc(r.Session.ctx, cancel)()
+		r.Request = r.WithContext(ctx)
+		err := handler(r)
+		if changes && !isConfirmation(err) {
+			s.router.options.Logger.Info("console action", "user", r.Session.User,
+				"client", r.RemoteAddr, "path", r.URL.EscapedPath(), "applied", r.applied)
+		}
+		return err
+	})
+}
+
+// Local registers a handler that does not change the cluster, such as signing in. It also runs on
+// a read-only console and without a session.
+func (s *Section) Local(pattern string, handler Handler) {
+	s.router.mux.HandleFunc(pattern, func(w http.ResponseWriter, raw *http.Request) {
+		r := &Request{Request: raw, Writer: w, Session: sessionOf(raw.Context()), section: s}
+		w.Header().Set("Cache-Control", "no-store")
+		err := r.parseForm()
+		if err == nil {
+			err = handler(r)
+		}
+		if err != nil && raw.Context().Err() == nil {
+			r.renderError(err)
+		}
+	})
+}
