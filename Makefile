@@ -9,6 +9,7 @@
 # FUZZTIME=10s    how long each fuzz target runs
 # GIB=10          data size for `make restart`
 # CASES=static    the cases of `make migration`, as a regular expression (default: all)
+# SPECS=topics    the test files of `make browser`, as a regular expression (default: all)
 
 SEEDS    ?= 1-200
 SEED     ?= 42
@@ -24,14 +25,18 @@ RELEASED ?= 5a57095
 GO      ?= go
 ODRADEK := $(GO) run ./cmd/odradek
 
+# .ci/servers installs Node.js here if the system has none that is recent enough.
+NPM := PATH="$(CURDIR)/bin/_node/bin:$$PATH" npm -s
+
 # Packages that need the race detector. All others are single-threaded, which cmd/tidy enforces.
-THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek internal/gateway \
+THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek internal/gateway internal/console \
 	connect/worker connect/mirror connect/internal/bridge connect/internal/rest)
 
 # Packages whose tests have golden files and the flag -rewrite.
 GOLDEN := $(sort $(dir $(shell grep -rlE 'Bool."rewrite"|core/assert/golden"' --include=*_test.go .)))
 
 .PHONY: all fmt lint api test race portable seeds cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss bench docs ci size dist
+.PHONY: fmt-js lint-js browser
 
 all: fmt lint test
 
@@ -44,6 +49,14 @@ lint:
 	$(GO) vet ./...
 	$(GO) tool -modfile=tools.mod staticcheck ./...
 	$(GO) run ./cmd/tidy
+
+# The JavaScript and CSS of the console and the simulator's timeline: Biome, and TypeScript on the
+# JSDoc types. Both targets need Node.js and `npm ci`.
+fmt-js:
+	$(NPM) run fmt
+
+lint-js:
+	$(NPM) run lint
 
 # Fails if the exported Go API has changed incompatibly since RELEASED, unless the change is listed
 # in docs/api-exceptions.txt. apidiff itself exits with 0 whatever it finds.
@@ -161,6 +174,12 @@ deploy:
 	PATH="$(CURDIR)/bin:$$PATH:$(CURDIR)/bin/_deploy/bin:$(CURDIR)/bin/_prometheus/usr/bin" \
 		ODRADEK_TEST_SERVERS=1 $(GO) test ./deploy -count 1 -parallel 2 -timeout 5m
 
+# Tests the console in a browser, against real nodes. Needs Chromium, Node.js and the npm packages,
+# which .ci/servers installs.
+browser:
+	@$(GO) build -o bin/odradek ./cmd/odradek
+	$(NPM) test -- '$(SPECS)'
+
 # A rolling upgrade from the released version under load, with crashes in each mix of versions.
 upgrade:
 	@$(GO) build -o bin/odradek ./cmd/odradek
@@ -209,4 +228,4 @@ dist:
 embedding:
 	$(GO) test ./node -count 1 -run '^TestDocumented.*Module$$' -external-module
 
-ci: lint api size test embedding race portable seeds museum conformance connectors deploy upgrade
+ci: lint lint-js api size test browser embedding race portable seeds museum conformance connectors deploy upgrade

@@ -5,6 +5,8 @@ go 1.26.8
 // Java accepts certificates with a negative serial number, and some authorities have one.
 godebug x509negativeserial=1
 
+ignore ./node_modules
+
 require (
 	github.com/VictoriaMetrics/easyproto v1.2.0
 	github.com/VictoriaMetrics/metrics v1.45.0

@@ -52,7 +52,9 @@ func open(root string) (*repository, error) {
 			return err
 		}
 		name := entry.Name()
-		if entry.IsDir() && path != root && (strings.HasPrefix(name, ".") || name == "testdata") {
+		ignored := strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_") ||
+			name == "testdata" || name == "node_modules"
+		if entry.IsDir() && path != root && ignored {
 			return fs.SkipDir
 		}
 		rel, _ := filepath.Rel(root, path)

@@ -63,7 +63,7 @@ func inBroker(dir string) bool {
 var generatedLine = regexp.MustCompile(`(?m)^// Code generated .* DO NOT EDIT\.$`)
 
 // readTree parses every Go file below root. Directories that the go command
-// ignores (testdata, vendor, names that begin with . or _) are ignored here too.
+// ignores (testdata, vendor, node_modules, names that begin with . or _) are ignored here too.
 func readTree(root, module string) (*tree, error) {
 	t := newTree(module)
 	return t, t.readDir(root, ".")
@@ -86,7 +86,7 @@ func (t *tree) readDir(root, dir string) error {
 		}
 		full := path.Join(dir, name)
 		switch {
-		case entry.IsDir() && name != "testdata" && name != "vendor":
+		case entry.IsDir() && name != "testdata" && name != "vendor" && name != "node_modules":
 			if err := t.readDir(root, full); err != nil {
 				return err
 			}
