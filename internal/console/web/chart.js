@@ -12,9 +12,25 @@ const left = 66;
 
 /** @type {Record<string, [size: number, name: string][]>} */
 const units = {
-  count: [[1, ""], [1e3, "k"], [1e6, "M"], [1e9, "G"]],
-  bytes: [[1, " B"], [2 ** 10, " KiB"], [2 ** 20, " MiB"], [2 ** 30, " GiB"]],
-  millis: [[1, " ms"], [1e3, " s"], [6e4, " min"], [36e5, " h"], [864e5, " d"]],
+  count: [
+    [1, ""],
+    [1e3, "k"],
+    [1e6, "M"],
+    [1e9, "G"],
+  ],
+  bytes: [
+    [1, " B"],
+    [2 ** 10, " KiB"],
+    [2 ** 20, " MiB"],
+    [2 ** 30, " GiB"],
+  ],
+  millis: [
+    [1, " ms"],
+    [1e3, " s"],
+    [6e4, " min"],
+    [36e5, " h"],
+    [864e5, " d"],
+  ],
 };
 
 /**
