@@ -58,7 +58,6 @@ const importOrder = `
 		< connect < examples, jepsen/live;
 	core/metadata/config < internal/clientconfig < connect;
 	core/metadata/config < internal/connectapi < connect;
-	internal/connectapi < connect;
 	core/batch, netio/certs, internal/admin, internal/clientconfig, internal/connectapi,
 		internal/loopback, internal/truncation < internal/console < cmd;
 	internal/testserver, netio/certs < deploy;
