@@ -3,6 +3,7 @@ package sink
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -50,7 +51,13 @@ type catalog struct {
 	*session
 	*options
 	tables map[tableName]*table
+	// locked reports whether the current transaction holds ddlLock.
+	locked bool
 }
+
+// errNeedsDDLLock restarts a transaction so that it takes ddlLock before any table lock. In the
+// other order, it would deadlock with a task that holds ddlLock and waits to alter that table.
+var errNeedsDDLLock = errors.New("the transaction needs the DDL lock")
 
 // bind returns the table of a change and sets the column of each cell. It returns nil for a delete
 // or truncate on a table that is yet to be created.
@@ -210,8 +217,11 @@ func (c *catalog) newColumnName(v cell) (string, error) {
 }
 
 func (c *catalog) define(ctx context.Context, t *table, format string, clauses []string) error {
+	if !c.locked {
+		return errNeedsDDLLock
+	}
 	ddl := fmt.Sprintf(format, t.name, strings.Join(clauses, ", "))
-	if err := c.exec(ctx, ddlLock+ddl); err != nil {
+	if err := c.exec(ctx, ddl); err != nil {
 		return fmt.Errorf("create or alter the table %s: %w", t.name, err)
 	}
 	return c.describe(ctx, t)

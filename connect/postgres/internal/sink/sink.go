@@ -2,6 +2,7 @@ package sink
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -78,9 +79,13 @@ func (s *sink) isolate(ctx context.Context, records []connect.SinkRecord) error 
 // cached could explain.
 func (s *sink) commit(ctx context.Context, records []connect.SinkRecord, next positions) error {
 	const rolledBack, noUniqueIndex = "40", "42P10"
+	s.writer.locked = false
 	for attempt := 1; ; attempt++ {
 		cached := len(s.writer.tables) > 0
 		err := s.offsets.begin(ctx, next)
+		if err == nil && s.writer.locked {
+			err = s.writer.exec(ctx, ddlLock)
+		}
 		if err == nil {
 			err = s.writer.commit(ctx, records)
 		}
@@ -94,9 +99,11 @@ func (s *sink) commit(ctx context.Context, records []connect.SinkRecord, next po
 		if hasState(err, noUniqueIndex) {
 			return fmt.Errorf("%w; upserts need a primary key or unique index on the key columns", err)
 		}
-		if !cached && (!hasState(err, rolledBack) || attempt == attemptsMax) {
+		conflict := errors.Is(err, errNeedsDDLLock) || hasState(err, rolledBack)
+		if !cached && (!conflict || attempt == attemptsMax) {
 			return err
 		}
+		s.writer.locked = conflict // retries run one at a time, so they cannot deadlock each other
 	}
 }
 

@@ -117,10 +117,10 @@ func TestTableAlteredWhileRunning(t *testing.T) {
 func TestTasksEvolveOneTableConcurrently(t *testing.T) {
 	d := newDatabase(t, "")
 	var tasks sync.WaitGroup
-	for i := range 3 {
+	for i := range 6 {
 		s := d.open(fmt.Sprint(replicate, "schema.evolution=basic name=task", i))
 		tasks.Go(func() {
-			for n := range 3 {
+			for n := range 10 {
 				if err := s.try(flat(i, "{}"), flat(i, fmt.Sprintf(`{"c%d":1}`, n))); err != nil {
 					t.Error(err)
 				}
@@ -128,7 +128,7 @@ func TestTasksEvolveOneTableConcurrently(t *testing.T) {
 		})
 	}
 	tasks.Wait()
-	d.expect("SELECT sum(c0 + c1 + c2) FROM t", "[9]")
+	d.expect("SELECT sum(c0 + c5 + c9) FROM t", "[18]")
 }
 
 func TestPreparedStatementsAreBounded(t *testing.T) {

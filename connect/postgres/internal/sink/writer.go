@@ -45,7 +45,8 @@ type queued struct {
 
 func newWriter(s *session, o *options, task *connect.Task) *writer {
 	// text is not nil, because a nil parameter is NULL rather than the empty string.
-	return &writer{catalog: catalog{s, o, map[tableName]*table{}}, task: task, text: []byte{}}
+	return &writer{catalog: catalog{session: s, options: o, tables: map[tableName]*table{}},
+		task: task, text: []byte{}}
 }
 
 // commit writes records in the open transaction and commits it.
