@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/cmd/odradek/internal/rawconn"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/rawconn"
 	"odradek/netio"
 )
 

@@ -15,8 +15,8 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/rawconn"
 	"odradek/core/batch"
+	"odradek/internal/rawconn"
 	"odradek/internal/units"
 )
 

@@ -15,9 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/rawconn"
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/internal/rawconn"
 )
 
 const (

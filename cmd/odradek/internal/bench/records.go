@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/rawconn"
+	"odradek/internal/rawconn"
 	"odradek/internal/units"
 )
 

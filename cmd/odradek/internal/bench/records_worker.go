@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/rawconn"
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/internal/rawconn"
 )
 
 // recordsWorker writes and reads one partition, in which every batch is identical.

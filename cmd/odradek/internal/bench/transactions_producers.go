@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/rawconn"
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/internal/rawconn"
 )
 
 // transactionalProducer is one producer of `odradek bench transactions`.

@@ -104,7 +104,7 @@ func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Cli
 		kgo.SeedBrokers(seeds...),
 		kgo.ClientID("odradek"),
 		kgo.SoftwareNameAndVersion("odradek", "1"),
-		kgo.Dialer(k.dialTransport),
+		kgo.Dialer(k.DialTransport),
 		kgo.RetryTimeout(k.Timeout),
 		kgo.DisableClientMetrics(),
 	}, options...)

@@ -13,13 +13,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/rawconn"
+	"odradek/internal/rawconn"
 )
 
 // Diagnose repeats a failed connection step by step to detect mismatched security settings, for
 // which a broker usually just closes the connection. It returns nil if it finds no mismatch.
 func (k *Connector) Diagnose(ctx context.Context, address string) error {
-	transport, err := k.dialTransport(ctx, "tcp", address)
+	transport, err := k.DialTransport(ctx, "tcp", address)
 	if err != nil {
 		return k.tlsError(address, err)
 	}
@@ -40,7 +40,7 @@ func (k *Connector) Diagnose(ctx context.Context, address string) error {
 		}
 		return nil
 	}
-	if handshake, err := saslHandshake(conn, ""); err == nil &&
+	if handshake, err := conn.Handshake(""); err == nil &&
 		len(handshake.SupportedMechanisms) > 0 {
 		return &clierr.Error{Message: address + " requires SASL authentication",
 			Hint: "pass --user NAME or --command-config FILE; enabled mechanisms: " +

@@ -8,10 +8,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/rawconn"
+	"odradek/internal/rawconn"
 )
 
 // Dialer is the type of Connector.Dial.
@@ -20,7 +19,7 @@ type Dialer func(ctx context.Context, address string) (*rawconn.Conn, error)
 // Dial opens an authenticated connection that is closed when ctx is done. NewClient must have
 // succeeded first, because it loads the security settings.
 func (k *Connector) Dial(ctx context.Context, address string) (*rawconn.Conn, error) {
-	transport, err := k.dialTransport(ctx, "tcp", address)
+	transport, err := k.DialTransport(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
@@ -36,8 +35,8 @@ func (k *Connector) Dial(ctx context.Context, address string) (*rawconn.Conn, er
 	return conn, transport.SetDeadline(time.Time{})
 }
 
-// dialTransport opens a TCP connection and performs the TLS handshake if TLS is enabled.
-func (k *Connector) dialTransport(ctx context.Context, network, address string) (net.Conn, error) {
+// DialTransport opens a TCP connection and performs the TLS handshake if TLS is enabled.
+func (k *Connector) DialTransport(ctx context.Context, network, address string) (net.Conn, error) {
 	tcp := &net.Dialer{Timeout: k.Timeout}
 	if k.Security.TLS == nil {
 		return tcp.DialContext(ctx, network, address)
@@ -58,7 +57,7 @@ func (k *Connector) dialTransport(ctx context.Context, network, address string) 
 // authenticate performs the SASL exchange. It returns a *clierr.Error if the broker rejects it.
 func (k *Connector) authenticate(ctx context.Context, conn *rawconn.Conn, address string) error {
 	mechanism := k.Security.SASL
-	handshake, err := saslHandshake(conn, mechanism.Name())
+	handshake, err := conn.Handshake(mechanism.Name())
 	if err != nil {
 		return err
 	}
@@ -71,31 +70,12 @@ func (k *Connector) authenticate(ctx context.Context, conn *rawconn.Conn, addres
 		return &clierr.Error{Message: address + " is not a SASL listener", Cause: err,
 			Hint: "omit --user, or select another listener with --bootstrap"}
 	}
-	session, message, err := mechanism.Authenticate(ctx, address)
-	for done := false; err == nil && !done; {
-		var response kmsg.SASLAuthenticateResponse
-		request := &kmsg.SASLAuthenticateRequest{Version: 1, SASLAuthBytes: message}
-		if err := conn.RoundTrip(request, &response); err != nil {
-			return err
-		}
-		if err = kerr.ErrorForCode(response.ErrorCode); err == nil {
-			done, message, err = session.Challenge(response.SASLAuthBytes)
-		} else if response.ErrorMessage != nil {
-			err = errors.New(*response.ErrorMessage)
-		}
-	}
-	if err != nil {
-		return &clierr.Error{Message: address + " rejected the credentials: " + clierr.Message(err),
-			Cause: err,
+	err = conn.Authenticate(ctx, mechanism, address)
+	if rejected, ok := errors.AsType[*rawconn.RejectedError](err); ok {
+		return &clierr.Error{Cause: rejected.Cause,
+			Message: address + " rejected the credentials: " + clierr.Message(rejected.Cause),
 			Hint: "check that the user name and the password or token are valid for " + mechanism.Name() +
 				" (--mechanism)"}
 	}
-	return nil
-}
-
-func saslHandshake(
-	conn *rawconn.Conn, wanted string,
-) (handshake kmsg.SASLHandshakeResponse, err error) {
-	err = conn.RoundTrip(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: wanted}, &handshake)
-	return handshake, err
+	return err
 }
