@@ -54,6 +54,9 @@ func (r *runner) configure(ctx context.Context) error {
 	if r.node.Shards == 0 {
 		r.node.Shards = r.defaultShards()
 	}
+	if r.options.Check != nil {
+		return r.options.Check(r.node, r.layers())
+	}
 	return nil
 }
 

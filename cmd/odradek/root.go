@@ -31,6 +31,7 @@ import (
 	"odradek/cmd/odradek/internal/transactions"
 	"odradek/cmd/odradek/internal/users"
 	"odradek/cmd/odradek/internal/voters"
+	"odradek/cmd/odradek/internal/webconsole"
 )
 
 // The groups of commands in the root's help.
@@ -68,6 +69,7 @@ against any Kafka-compatible broker.`,
 	)
 	cmdline.Group(root,
 		inGroup(groupBroker, serve.Command(c)),
+		inGroup(groupBroker, webconsole.Command(c)),
 		inGroup(groupBroker, security.Command(c)),
 		inGroup(groupBroker, users.Command(c)),
 		inGroup(groupBroker, tokens.Command(c)),

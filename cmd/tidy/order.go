@@ -59,7 +59,7 @@ const importOrder = `
 	core/metadata/config < internal/clientconfig < connect;
 	core/metadata/config < internal/connectapi < connect;
 	core/batch, netio/certs, internal/admin, internal/clientconfig, internal/connectapi,
-		internal/loopback, internal/truncation < internal/console < cmd;
+		internal/loopback, internal/rawconn, internal/truncation < internal/console < cmd;
 	internal/testserver, netio/certs < deploy;
 	connect, sim < connect/internal/simulation;
 	internal/loopback < internal/testserver < jepsen/live;
@@ -93,16 +93,17 @@ const testOrder = `
 // file. It is not transitive.
 const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, internal/gateway,
-		streams/internal/assign, connect, internal/console, tests;
+		streams/internal/assign, connect, internal/console, internal/rawconn, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kversion
 		< jepsen/live, internal/admin, internal/gateway, streams, connect, node, cmd,
 		internal/console, internal/truncation, examples/connector, tests;
 	github.com/twmb/franz-go/pkg/kerr
 		< jepsen/live, internal/admin, internal/gateway, sim/gateway, connect, node, cmd,
-		internal/console, tests;
+		internal/console, internal/rawconn, tests;
 	github.com/twmb/franz-go/pkg/sasl
-		< core/sasl, internal/clientconfig, internal/console, internal/nodeopts, connect, node, cmd, tests;
+		< core/sasl, internal/clientconfig, internal/console, internal/nodeopts, internal/rawconn,
+		connect, node, cmd, tests;
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;
 	github.com/anishathalye/porcupine < jepsen/check;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp

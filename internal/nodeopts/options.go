@@ -28,6 +28,8 @@ type Options struct {
 	// Diagnose looks for a security mismatch with a node that could not be joined, and returns nil if
 	// it finds none.
 	Diagnose func(ctx context.Context, address string, tls *certs.Profile, auth sasl.Mechanism) error
+	// Check may reject the final settings, before the node opens its data or listeners.
+	Check func(config.Node, config.Layers) error
 	// Configured is called with the final settings, before the node reads the open file limit.
 	Configured func(config.Node)
 	// Boot is called on each shard's thread before the broker boots, and may modify the world.

@@ -33,6 +33,7 @@ type Options struct {
 type Router struct {
 	options Options
 	mux     *http.ServeMux
+	shared  *Section
 }
 
 // Handler serves a request. The router renders a returned error as a page.
@@ -43,7 +44,8 @@ func NewRouter(o Options) *Router {
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	router := &Router{options: o, mux: http.NewServeMux()}
-	router.Section("web", files, nil).Local("/", func(*Request) error {
+	router.shared = router.Section("web", files, nil)
+	router.shared.Local("/", func(*Request) error {
 		return NotFound("The console has no page at this address.")
 	})
 	return router
@@ -52,6 +54,11 @@ func NewRouter(o Options) *Router {
 // ServeHTTP implements http.Handler. The caller authenticates the request; see WithSession.
 func (router *Router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	router.mux.ServeHTTP(w, r)
+}
+
+// ServeError responds with the page for an error that occurred before routing.
+func (router *Router) ServeError(w http.ResponseWriter, r *http.Request, err error) {
+	(&Request{Request: r, Writer: w, section: router.shared}).renderError(err)
 }
 
 // Section is a set of routes that share templates.

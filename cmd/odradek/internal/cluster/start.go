@@ -22,6 +22,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/webconsole"
 	"odradek/jepsen/live"
 )
 
@@ -37,6 +38,7 @@ type localCluster struct {
 	nodes   int
 	port    int
 	dir     string
+	web     *webconsole.Embedded
 }
 
 func startCommand(c *console.Console) *cobra.Command {
@@ -50,6 +52,7 @@ elect an active controller and replicate topics. Kill a node to watch a failover
 Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 		Example: cmdline.Examples(
 			"odradek cluster start",
+			"odradek cluster start --console 127.0.0.1:8080",
 			"odradek cluster start --nodes 5 --dir /tmp/cluster --port 19092",
 		),
 		Args: cmdline.Args(0, 0, "nothing"),
@@ -61,6 +64,13 @@ Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 			if s.port < 1 || s.port+controllerPortOffset+s.nodes > 65535 {
 				return clierr.Usagef("--port must be between 1 and %d", 65535-controllerPortOffset-s.nodes)
 			}
+			if err := s.web.Listen(command.Context()); err != nil {
+				return err
+			}
+			defer s.web.Close()
+			if err := s.web.CheckPlaintext(); err != nil {
+				return err
+			}
 			return s.run(command.Context())
 		},
 	}
@@ -68,6 +78,7 @@ Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 	flags.IntVar(&s.nodes, "nodes", 3, "run `N` nodes")
 	flags.IntVar(&s.port, "port", 9092, "`PORT` of the first node; the others use the following ports")
 	flags.StringVar(&s.dir, "dir", "odradek-cluster", "keep the data of all nodes in `DIRECTORY`")
+	s.web = webconsole.Embed(c, flags)
 	return command
 }
 
@@ -147,7 +158,13 @@ func (s *localCluster) run(ctx context.Context) error {
 			}
 		}()
 	}
-	go s.printInstructions(ctx, &lock) // exits when all nodes listen or ctx is done
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() { // exits with the last node
+		all.Wait()
+		stop()
+	}()
+	s.announce(running, &lock)
 	all.Wait()
 	if ctx.Err() == nil {
 		return clierr.Wrap("run the cluster", errors.Join(exitErrors...))
@@ -164,8 +181,8 @@ func (s *localCluster) relay(out io.Reader, node int, lock *sync.Mutex) {
 	}
 }
 
-// printInstructions explains how to connect, once all nodes accept connections.
-func (s *localCluster) printInstructions(ctx context.Context, lock *sync.Mutex) {
+// announce starts the console and explains how to connect, once all nodes accept connections.
+func (s *localCluster) announce(ctx context.Context, lock *sync.Mutex) {
 	var addresses []string
 	for n := 1; n <= s.nodes; n++ {
 		addresses = append(addresses, s.member(n).Clients)
@@ -183,6 +200,7 @@ func (s *localCluster) printInstructions(ctx context.Context, lock *sync.Mutex) 
 			up++
 		}
 	}
+	err := s.web.StartPlaintext(ctx, addresses)
 	lock.Lock()
 	defer lock.Unlock()
 	fmt.Fprintf(s.console.Out, `
@@ -193,4 +211,9 @@ Try:
   kill -9 a node (the PIDs are above), then describe the topic again
 
 `, s.nodes, strings.Join(addresses, ","))
+	if err != nil {
+		fmt.Fprintln(s.console.Err, "odradek:", clierr.Format(err))
+	} else if url := s.web.URL(); url != "" {
+		fmt.Fprintf(s.console.Out, "Console: %s\n\n", url)
+	}
 }

@@ -16,19 +16,16 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/textfile"
-	"odradek/core/metadata/config"
 	"odradek/internal/connectapi"
-	"odradek/netio/certs"
 )
 
 // remote holds the flags of a command that calls a worker's REST API, and then its client.
 type remote struct {
 	connectapi.Client
-	console          *console.Console
-	passwordFile, ca string
-	timeout          time.Duration
-	asJSON           *bool
+	console *console.Console
+	flags   connection.WorkerFlags
+	timeout time.Duration
+	asJSON  *bool
 }
 
 // action is the body of such a command.
@@ -38,13 +35,15 @@ type action func(ctx context.Context, r *remote, args []string) error
 func withRemote(c *console.Console, command *cobra.Command, body action) *cobra.Command {
 	r := &remote{console: c, asJSON: console.JSONFlag(command)}
 	flags := command.Flags()
-	flags.StringVar(&r.URL, "url", "", "`URL` of any worker\n(default $"+
+	flags.StringVar(&r.flags.URL, "url", "", "`URL` of any worker\n(default $"+
 		connection.ConnectURLVariable+", or http://"+listenDefault+")")
-	flags.StringVar(&r.User, "user", "",
+	flags.StringVar(&r.flags.User, "user", "",
 		"API user `NAME` (default $"+connection.ConnectUserVariable+")")
-	flags.StringVar(&r.passwordFile, "password-file", "", "`FILE` that contains the API password\n"+
-		"(default $"+connection.ConnectPasswordVariable+", or a prompt)")
-	flags.StringVar(&r.ca, "tls-ca", "", "CA certificate `FILE` to use instead of the system CAs")
+	flags.StringVar(&r.flags.PasswordFile, "password-file", "",
+		"`FILE` that contains the API password\n"+
+			"(default $"+connection.ConnectPasswordVariable+", or a prompt)")
+	flags.StringVar(&r.flags.CA, "tls-ca", "",
+		"CA certificate `FILE` to use instead of the system CAs")
 	flags.DurationVar(&r.timeout, "timeout", 40*time.Second, "maximum `TIME` to wait for the worker")
 	command.RunE = func(command *cobra.Command, args []string) error {
 		if slices.Contains(args, "") {
@@ -52,53 +51,20 @@ func withRemote(c *console.Console, command *cobra.Command, body action) *cobra.
 		}
 		transport := &http.Transport{Proxy: http.ProxyFromEnvironment}
 		defer transport.CloseIdleConnections()
-		if err := r.configure(command.Context(), transport); err != nil {
+		r.flags.URL = cmp.Or(r.flags.URL, c.Getenv(connection.ConnectURLVariable), listenDefault)
+		var err error
+		if r.Client, err = r.flags.Client(command.Context(), c, transport); err != nil {
 			return err
 		}
 		ctx, cancel := context.WithTimeout(command.Context(), r.timeout)
 		defer cancel()
-		err := body(ctx, r, args)
+		err = body(ctx, r, args)
 		if err != nil && command.Context().Err() != nil {
 			return clierr.ErrInterrupted
 		}
 		return r.explain(err)
 	}
 	return command
-}
-
-func (r *remote) configure(ctx context.Context, transport *http.Transport) error {
-	getenv, scheme := r.console.Getenv, "http://"
-	if r.ca != "" {
-		scheme = "https://"
-	}
-	r.URL = cmp.Or(r.URL, getenv(connection.ConnectURLVariable), listenDefault)
-	if !strings.Contains(r.URL, "://") {
-		r.URL = scheme + r.URL
-	}
-	u, err := url.Parse(r.URL)
-	switch {
-	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
-		return clierr.Usagef("invalid worker URL: expected one such as http://%s", listenDefault)
-	case u.User != nil:
-		return clierr.Usagef("pass credentials with --user and --password-file, not in the URL")
-	case r.ca != "" && u.Scheme != "https":
-		return clierr.Usagef("--tls-ca requires an https:// URL")
-	case r.ca != "":
-		profile, err := certs.Load(config.TLS{Truststore: r.ca})
-		if err != nil {
-			return clierr.Wrap("set up TLS", err)
-		}
-		transport.TLSClientConfig = profile.Client(u.Hostname())
-	}
-	r.Transport = transport
-	r.User = cmp.Or(r.User, getenv(connection.ConnectUserVariable))
-	r.Password = getenv(connection.ConnectPasswordVariable)
-	if r.passwordFile != "" {
-		r.Password, err = textfile.ReadSecret(r.passwordFile)
-	} else if r.User != "" && r.Password == "" && r.console.ErrTerminal {
-		r.Password, err = console.PromptSecret(ctx, "Password for "+r.User+": ")
-	}
-	return err
 }
 
 // explain adds a hint to the errors that all commands share.

@@ -13,6 +13,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/connect/worker"
@@ -20,7 +21,7 @@ import (
 	"odradek/internal/connectapi"
 )
 
-const listenDefault = "127.0.0.1:8083"
+const listenDefault = connection.WorkerDefault
 
 type workerFlags struct {
 	*runtimeFlags

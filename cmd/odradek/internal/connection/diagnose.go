@@ -16,6 +16,9 @@ import (
 	"odradek/internal/rawconn"
 )
 
+// ErrSASLRequired is the cause of a Diagnose error for a SASL listener and no credentials.
+var ErrSASLRequired = errors.New("SASL authentication is required")
+
 // Diagnose repeats a failed connection step by step to detect mismatched security settings, for
 // which a broker usually just closes the connection. It returns nil if it finds no mismatch.
 func (k *Connector) Diagnose(ctx context.Context, address string) error {
@@ -42,7 +45,7 @@ func (k *Connector) Diagnose(ctx context.Context, address string) error {
 	}
 	if handshake, err := conn.Handshake(""); err == nil &&
 		len(handshake.SupportedMechanisms) > 0 {
-		return &clierr.Error{Message: address + " requires SASL authentication",
+		return &clierr.Error{Message: address + " requires SASL authentication", Cause: ErrSASLRequired,
 			Hint: "pass --user NAME or --command-config FILE; enabled mechanisms: " +
 				strings.Join(handshake.SupportedMechanisms, ", ")}
 	}

@@ -15,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/textfile"
+	"odradek/cmd/odradek/internal/webconsole"
 	"odradek/core/metadata/config"
 )
 
@@ -47,6 +48,7 @@ address and replicates the metadata. Joined nodes become voters of the controlle
 results in an odd number of voters, up to five. Pass --join again when you restart a node.`,
 		Example: cmdline.Examples(
 			"odradek serve",
+			"odradek serve --console 127.0.0.1:8080         # with the web console",
 			"odradek serve --listeners PLAINTEXT://0.0.0.0:9092 --log.dirs /var/lib/odradek",
 			"odradek serve --config server.properties --num.partitions 4",
 			"odradek serve --metrics.listener 127.0.0.1:9308   # for Prometheus, at /metrics",
@@ -82,6 +84,7 @@ results in an odd number of voters, up to five. Pass --join again when you resta
 		"remove these permanently lost `NODES` from the quorum; see odradek cluster recover")
 	flags.StringVar(&o.profileDir, "profile", "",
 		"write pprof CPU and heap profiles to `DIR` on SIGUSR1 and at shutdown")
+	o.web = webconsole.Embed(c, flags)
 	for _, d := range config.Brokers() {
 		addSetting(flags, &d, &given)
 	}
@@ -97,6 +100,7 @@ type options struct {
 	join       string
 	lost       []string
 	profileDir string
+	web        *webconsole.Embedded
 }
 
 // Sources returns the settings that `odradek serve` reads for these --config and --container flags.

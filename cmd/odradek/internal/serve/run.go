@@ -3,6 +3,7 @@ package serve
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -36,11 +37,16 @@ func run(ctx context.Context, c *console.Console, o *options, sources config.Sou
 	}
 	log := &stderrLog{console: c}
 	defer func() { err = log.close(commandError(c, err)) }()
+	if err := o.web.Listen(ctx); err != nil {
+		return err
+	}
+	defer o.web.Close()
 	stopped := make(chan struct{})
 	defer close(stopped)
 	var settings *config.Node
 	n, err := node.Start(nodeopts.With(ctx, nodeopts.Options{
 		Sources: &sources, LostVoters: lost, OpenLog: log.open, Diagnose: diagnose,
+		Check: o.web.CheckNode,
 		Configured: func(final config.Node) {
 			settings = &final
 			tuneProcess(stopped, log.Log, final.Shards)
@@ -55,6 +61,12 @@ func run(ctx context.Context, c *console.Console, o *options, sources config.Sou
 	}
 	if err != nil {
 		return err
+	}
+	if err := o.web.StartForNode(ctx, n.Addrs(), slog.New(log.Handler)); err != nil {
+		return errors.Join(err, n.Close())
+	}
+	if url := o.web.URL(); url != "" {
+		log.Always(env.LevelInfo, "Console: "+url)
 	}
 	log.served = true
 	if o.container {

@@ -1,0 +1,96 @@
+package webconsole
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/core/metadata/config"
+	webserver "odradek/internal/console"
+	"odradek/internal/console/access"
+)
+
+// Embedded is the console of a command that runs brokers. Without --console, its methods do
+// nothing.
+type Embedded struct {
+	options options
+	server  *webserver.Server
+	target  *nodeListener
+}
+
+// Embed adds --console and the --console-* flags.
+func Embed(c *console.Console, flags *pflag.FlagSet) *Embedded {
+	e := &Embedded{options: options{console: c, addressFlag: "console", prefix: "console-"}}
+	flags.StringVar(&e.options.config.Address, "console", "", "serve the web console on `HOST:PORT`")
+	e.options.register(flags)
+	return e
+}
+
+// Listen binds the console's address. Call it before starting a node, and Close afterwards.
+func (e *Embedded) Listen(ctx context.Context) (err error) {
+	if e.options.config.Address != "" {
+		e.server, err = e.options.listen(ctx)
+		return err
+	}
+	e.options.flags.Visit(func(flag *pflag.Flag) {
+		if strings.HasPrefix(flag.Name, e.options.prefix) {
+			err = clierr.Usagef("--%s requires --console HOST:PORT", flag.Name)
+		}
+	})
+	return err
+}
+
+// URL returns the console's URL after Listen, or "" without --console.
+func (e *Embedded) URL() string {
+	if e.server == nil {
+		return ""
+	}
+	return e.server.URL()
+}
+
+// CheckNode selects the listener for StartForNode. It is nodeopts.Options.Check.
+func (e *Embedded) CheckNode(node config.Node, layers config.Layers) (err error) {
+	if e.server == nil {
+		return nil
+	}
+	if e.target, err = selectListener(&node, layers.TLS); err != nil {
+		return err
+	}
+	return e.options.explain(e.server.Exposure().Check(e.target.Protocol.SASL()))
+}
+
+// StartForNode serves the console for the node in this process, given its Addrs.
+func (e *Embedded) StartForNode(ctx context.Context, addrs []string, logger *slog.Logger) error {
+	if e.server == nil {
+		return nil
+	}
+	return e.options.explain(e.server.Start(ctx, e.target.cluster(addrs), logger))
+}
+
+// CheckPlaintext returns an error if the address is unsuitable for StartPlaintext.
+func (e *Embedded) CheckPlaintext() error {
+	if e.server == nil {
+		return nil
+	}
+	return e.options.explain(e.server.Exposure().Check(false))
+}
+
+// StartPlaintext serves the console for brokers without TLS or SASL.
+func (e *Embedded) StartPlaintext(ctx context.Context, seeds []string) error {
+	if e.server == nil {
+		return nil
+	}
+	cluster := &access.Cluster{Seeds: seeds, Timeout: brokerTimeout}
+	return e.options.explain(e.server.Start(ctx, cluster, newLogger(e.options.console)))
+}
+
+// Close stops the console.
+func (e *Embedded) Close() {
+	if e.server != nil {
+		e.server.Close()
+	}
+}

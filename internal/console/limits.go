@@ -1,0 +1,67 @@
+package console
+
+import (
+	"net"
+	"net/http"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// connectionsMax protects the file descriptors of a broker in the same process.
+	connectionsMax = 1024
+	// writeTimeout is how long a client may stall a response.
+	writeTimeout = time.Minute
+)
+
+// limitConnections returns an http.Server.ConnState hook that closes connections above a limit.
+func limitConnections(limit int64) func(net.Conn, http.ConnState) {
+	var open atomic.Int64
+	return func(conn net.Conn, state http.ConnState) {
+		switch state {
+		case http.StateNew:
+			if open.Add(1) > limit {
+				conn.Close()
+			}
+		case http.StateClosed, http.StateHijacked:
+			open.Add(-1)
+		}
+	}
+}
+
+// limitWrites gives each write its own deadline. http.Server.WriteTimeout covers a whole response,
+// so it would end live tails and long exports.
+func limitWrites(next http.Handler, timeout time.Duration) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		limited := &deadlineWriter{w, http.NewResponseController(w), timeout}
+		next.ServeHTTP(limited, r)
+		limited.setDeadline(time.Now().Add(timeout)) // for the server's final flush
+	})
+}
+
+// deadlineWriter clears the deadline between writes, because HTTP/2 enforces it on idle streams.
+type deadlineWriter struct {
+	http.ResponseWriter
+	controller *http.ResponseController
+	timeout    time.Duration
+}
+
+func (w *deadlineWriter) Write(data []byte) (int, error) {
+	w.setDeadline(time.Now().Add(w.timeout))
+	defer w.setDeadline(time.Time{})
+	return w.ResponseWriter.Write(data)
+}
+
+func (w *deadlineWriter) FlushError() error {
+	w.setDeadline(time.Now().Add(w.timeout))
+	defer w.setDeadline(time.Time{})
+	return w.controller.Flush()
+}
+
+func (w *deadlineWriter) Flush() { _ = w.FlushError() } // the next write returns the error
+
+func (w *deadlineWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+func (w *deadlineWriter) setDeadline(deadline time.Time) {
+	_ = w.controller.SetWriteDeadline(deadline) // fails only if the write does too
+}
