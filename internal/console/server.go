@@ -109,7 +109,28 @@ func (s *Server) Start(ctx context.Context, cluster *access.Cluster, logger *slo
 func (s *Server) pages(cluster *access.Cluster, logger *slog.Logger) http.Handler {
 	options := web.Options{ReadOnly: s.config.ReadOnly, Cluster: strings.Join(cluster.Seeds, ", "),
 		Timeout: cluster.Timeout, Logger: logger}
-	return routes(options)
+	if enable := s.config.EnableSimulator; enable != nil {
+		return s.router(options, *enable)
+	}
+	secured := s.router(options, false)
+	if cluster.Secured || cluster.SASL != nil {
+		return secured
+	}
+	// A cluster that is down may turn out to require sign-in, so each request chooses.
+	unsecured := s.router(options, true)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.gate.RequiresSignIn() {
+			secured.ServeHTTP(w, r)
+		} else {
+			unsecured.ServeHTTP(w, r)
+		}
+	})
+}
+
+// router adds the sections that depend on the configuration to the others.
+func (s *Server) router(options web.Options, enableSimulator bool) *web.Router {
+	router := routes(options)
+	return router
 }
 
 func (s *Server) serve(handler http.Handler, logger *slog.Logger) {
