@@ -1,11 +1,13 @@
 package console
 
 import (
+	"odradek/internal/console/groups"
 	"odradek/internal/console/web"
 )
 
 // routes returns a router with all sections.
 func routes(options web.Options) *web.Router {
 	router := web.NewRouter(options)
+	groups.Register(router)
 	return router
 }
