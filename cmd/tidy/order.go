@@ -68,6 +68,7 @@ const importOrder = `
 	core/metadata/config, internal/units < internal/admin < cmd;
 	diskio/providers, internal/admin, internal/logdir < internal/admin/migration < cmd;
 	internal/editdistance < core/metadata/config;
+	core/quota, core/sasl < internal/admin;
 	internal/loopback < jepsen/live;
 	internal/truncation < connect, jepsen/live;
 	core/env < core/env/envtest;

@@ -3,13 +3,11 @@ package acls
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
@@ -17,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
+	"odradek/internal/admin"
 )
 
 // Command returns `odradek acls`.
@@ -56,16 +55,16 @@ Piped output is tab-separated: principal, permission, operation, resource, patte
 	command.RunE = func(command *cobra.Command, args []string) error {
 		return k.WithClients(command,
 			func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
-				entries, err := listACLs(ctx, client)
+				entries, err := admin.ListACLs(ctx, client, nil)
 				if err != nil {
-					return err
+					return explain(err)
 				}
 				rows := &console.Table{Empty: "no ACLs; add one with `odradek acls allow USER read TOPIC`",
 					Columns: []string{"principal", "permission", "operation", "resource", "pattern", "name",
 						"host"}}
 				for _, e := range entries {
 					if len(args) == 0 || e.Principal == acl.EveryUser ||
-						e.Principal == principalOf(args[0]).String() {
+						e.Principal == admin.ParsePrincipal(args[0]).String() {
 						rows.Add(e.Principal, e.Permission.String(), e.Operation.String(), e.Resource.String(),
 							e.Type.String(), e.Name, e.Host)
 					}
@@ -76,37 +75,12 @@ Piped output is tab-separated: principal, permission, operation, resource, patte
 	return command
 }
 
-// listACLs returns all ACL entries, sorted.
-func listACLs(ctx context.Context, client *kgo.Client) (entries []acl.Entry, err error) {
-	all := kmsg.DescribeACLsRequest{ResourceType: kmsg.ACLResourceTypeAny,
-		ResourcePatternType: kmsg.ACLResourcePatternTypeAny, Operation: kmsg.ACLOperationAny,
-		PermissionType: kmsg.ACLPermissionTypeAny}
-	response, err := all.RequestWith(ctx, client)
-	if err != nil {
-		return nil, clierr.Wrap("list ACLs", err)
-	}
-	for _, r := range response.Resources {
-		pattern := acl.Pattern{Resource: acl.ResourceType(r.ResourceType),
-			Type: acl.PatternType(r.ResourcePatternType), Name: r.ResourceName}
-		for _, a := range r.ACLs {
-			entries = append(entries, acl.Entry{Pattern: pattern, Principal: a.Principal, Host: a.Host,
-				Operation: acl.Operation(a.Operation), Permission: acl.Permission(a.PermissionType)})
-		}
-	}
-	slices.SortFunc(entries, func(a, b acl.Entry) int { return a.Compare(&b) })
-	return entries, responseError("list ACLs", response.ErrorCode, response.ErrorMessage)
-}
-
-// responseError converts the error code of an ACL response to an error, or nil.
-func responseError(operation string, code int16, message *string) error {
-	switch err := kerr.ErrorForCode(code); {
-	case errors.Is(err, kerr.SecurityDisabled):
+// explain replaces the error of a broker without an authorizer with a message and a remedy.
+func explain(err error) error {
+	if errors.Is(err, kerr.SecurityDisabled) {
 		return &clierr.Error{Message: "the broker has no authorizer, so all operations are allowed",
 			Hint: "start it with --" + config.AuthorizerClass + " " + config.StandardAuthorizer +
 				" --" + config.SuperUsers + " User:NAME"}
-	case err != nil && message != nil:
-		return clierr.WrapResponse(operation, err, *message)
-	default:
-		return clierr.Wrap(operation, err)
 	}
+	return err
 }

@@ -1,8 +1,6 @@
 package acls
 
 import (
-	"net/netip"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,7 +8,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/core/acl"
-	"odradek/core/kafka"
+	"odradek/internal/admin"
 )
 
 // aclUse is the argument synopsis shared by allow, deny, remove and check.
@@ -36,53 +34,26 @@ func addACLFlags(command *cobra.Command) *aclFlags {
 
 // entries returns one ACL entry per operation and resource that supports it.
 func (f *aclFlags) entries(args []string, permission acl.Permission) (all []acl.Entry, err error) {
-	principal, patterns, host := principalOf(args[0]), f.patterns(args[2:]), f.host
-	if address, err := netip.ParseAddr(host); err == nil {
-		host = address.String()
-	} else if host != acl.Wildcard {
+	principal, patterns := admin.ParsePrincipal(args[0]), f.patterns(args[2:])
+	host, ok := admin.ParseACLHost(f.host)
+	if !ok {
 		return nil, clierr.Usagef("--host must be a single IP address, not %q", host)
 	}
 	if principal.Name == "" || len(patterns) == 0 {
 		return nil, clierr.Usagef("specify a user and a resource: a topic, --group, --transactional-id " +
 			"or --cluster")
 	}
-	for word := range strings.SplitSeq(args[1], ",") {
-		operation, err := acl.ParseOperation(word)
-		if err != nil {
-			return nil, clierr.Usagef("%v", err)
-		}
-		before := len(all)
-		for _, p := range patterns {
-			if operation == acl.All || slices.Contains(p.Resource.Operations(), operation) {
-				all = append(all, acl.Entry{Pattern: p, Principal: principal.String(), Host: host,
-					Operation: operation, Permission: permission})
-			}
-		}
-		if len(all) == before {
-			return nil, noSuchOperation(word, patterns[0].Resource)
-		}
-	}
-	for _, p := range patterns {
-		if !slices.ContainsFunc(all, func(e acl.Entry) bool { return e.Pattern == p }) {
-			return nil, noSuchOperation(args[1], p.Resource)
-		}
+	base := acl.Entry{Principal: principal.String(), Host: host, Permission: permission}
+	if all, err = admin.ExpandACLs(base, strings.Split(args[1], ","), patterns...); err != nil {
+		return nil, clierr.Usagef("%v", err)
 	}
 	return all, nil
-}
-
-func noSuchOperation(word string, resource acl.ResourceType) error {
-	return clierr.Usagef("invalid operation %s for resource type %v; valid operations: %v",
-		word, resource, resource.Operations())
 }
 
 func (f *aclFlags) patterns(topics []string) (all []acl.Pattern) {
 	add := func(resource acl.ResourceType, names ...string) {
 		for _, name := range names {
-			p := acl.Pattern{Resource: resource, Type: acl.Literal, Name: name}
-			if prefix, ok := strings.CutSuffix(name, acl.Wildcard); ok && prefix != "" {
-				p.Type, p.Name = acl.Prefixed, prefix
-			}
-			all = append(all, p)
+			all = append(all, admin.ParseACLPattern(resource, name))
 		}
 	}
 	add(acl.Topic, topics...)
@@ -92,9 +63,4 @@ func (f *aclFlags) patterns(topics []string) (all []acl.Pattern) {
 		add(acl.Cluster, acl.ClusterName)
 	}
 	return all
-}
-
-// principalOf parses a user name with an optional "User:" prefix.
-func principalOf(user string) kafka.Principal {
-	return kafka.User(strings.TrimPrefix(user, kafka.UserType+":"))
 }

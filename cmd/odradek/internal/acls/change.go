@@ -9,13 +9,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/acl"
+	"odradek/internal/admin"
 )
 
 // createCommand returns `acls allow` or `acls deny`.
@@ -46,20 +46,9 @@ func createCommand(k *connection.Connector, permission acl.Permission) *cobra.Co
 
 func createACLs(ctx context.Context, c *console.Console, client *kgo.Client,
 	entries []acl.Entry) error {
-	var q kmsg.CreateACLsRequest
-	for _, e := range entries {
-		q.Creations = append(q.Creations, kmsg.CreateACLsRequestCreation{
-			ResourceType: kmsg.ACLResourceType(e.Resource), ResourceName: e.Name,
-			ResourcePatternType: kmsg.ACLResourcePatternType(e.Type), Principal: e.Principal, Host: e.Host,
-			Operation: kmsg.ACLOperation(e.Operation), PermissionType: kmsg.ACLPermissionType(e.Permission)})
-	}
-	response, err := q.RequestWith(ctx, client)
+	errs, err := admin.CreateACLs(ctx, client, entries)
 	if err != nil {
-		return clierr.Wrap("add ACLs", err)
-	}
-	var errs []error
-	for _, r := range response.Results {
-		errs = append(errs, responseError("add ACLs", r.ErrorCode, r.ErrorMessage))
+		return err
 	}
 	return reportACLs(c, "added", entries, errs)
 }
@@ -94,40 +83,24 @@ func removeCommand(k *connection.Connector) *cobra.Command {
 
 func deleteACLs(ctx context.Context, c *console.Console, client *kgo.Client,
 	entries []acl.Entry) error {
-	var q kmsg.DeleteACLsRequest
-	for _, e := range entries {
-		q.Filters = append(q.Filters, kmsg.DeleteACLsRequestFilter{
-			ResourceType: kmsg.ACLResourceType(e.Resource), ResourceName: &e.Name,
-			ResourcePatternType: kmsg.ACLResourcePatternType(e.Type), Principal: &e.Principal, Host: &e.Host,
-			Operation: kmsg.ACLOperation(e.Operation), PermissionType: kmsg.ACLPermissionType(e.Permission)})
-	}
-	response, err := q.RequestWith(ctx, client)
+	errs, err := admin.DeleteACLs(ctx, client, entries)
 	if err != nil {
-		return clierr.Wrap("remove ACLs", err)
+		return err
 	}
-	var errs []error
-	for i, r := range response.Results {
-		err := responseError("remove ACLs", r.ErrorCode, r.ErrorMessage)
-		for _, match := range r.MatchingACLs {
-			err = errors.Join(err, responseError("remove ACLs", match.ErrorCode, match.ErrorMessage))
-		}
-		if err == nil && len(r.MatchingACLs) == 0 && i < len(entries) {
-			err = &clierr.Error{Message: "ACL not found: " + entries[i].String(),
+	for i, err := range errs {
+		if errors.Is(err, admin.ErrUnknownACL) {
+			errs[i] = &clierr.Error{Message: "ACL not found: " + entries[i].String(),
 				Hint: "list the ACLs with `odradek acls list`"}
 		}
-		errs = append(errs, err)
 	}
 	return reportACLs(c, "removed", entries, errs)
 }
 
 // reportACLs prints the entries that were changed and returns the distinct errors of the rest.
 func reportACLs(c *console.Console, done string, entries []acl.Entry, errs []error) (failed error) {
-	if len(errs) != len(entries) {
-		return clierr.Wrap("change ACLs", clierr.ErrMissingResult)
-	}
 	reported := map[string]bool{}
 	for i, err := range errs {
-		if err == nil {
+		if err = explain(err); err == nil {
 			fmt.Fprintln(c.Err, done, entries[i])
 		} else if !reported[err.Error()] {
 			reported[err.Error()], failed = true, errors.Join(failed, err)

@@ -1,6 +1,7 @@
 package acls
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -14,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
+	"odradek/internal/admin"
 	"odradek/internal/units"
 )
 
@@ -46,7 +48,8 @@ Piped output is tab-separated: operation, resource, name, allowed, reason.`,
 				if err != nil {
 					return err
 				}
-				principal, denied := acl.NewSubject(principalOf(args[0]), requested[0].Host), int64(0)
+				principal := acl.NewSubject(admin.ParsePrincipal(args[0]), requested[0].Host)
+				var denied int64
 				rows := &console.Table{Columns: []string{"operation", "resource", "name", "allowed", "reason"}}
 				for _, a := range actions {
 					decision := authorizer.Authorize(&principal, a)
@@ -83,31 +86,22 @@ func actionsOf(entries []acl.Entry) (actions []acl.Action, err error) {
 // because the protocol cannot query another principal's permissions.
 func copyAuthorizer(ctx context.Context, c *console.Console, client *kgo.Client,
 	adm *kadm.Client) (*acl.Authorizer, error) {
-	entries, err := listACLs(ctx, client)
+	entries, err := admin.ListACLs(ctx, client, nil)
+	if err != nil {
+		return nil, explain(err)
+	}
+	cluster, err := adm.BrokerMetadata(ctx)
+	if err != nil || len(cluster.Brokers) == 0 {
+		return nil, clierr.Wrap("list brokers", cmp.Or(err, clierr.ErrMissingResult))
+	}
+	settings, reported, err := admin.AuthorizerSettings(ctx, client, cluster.Brokers.NodeIDs()[0])
 	if err != nil {
 		return nil, err
 	}
-	cluster, err := adm.BrokerMetadata(ctx)
-	if err != nil {
-		return nil, clierr.Wrap("list brokers", err)
-	}
-	brokers := cluster.Brokers.NodeIDs()
-	described, err := adm.DescribeBrokerConfigs(ctx, brokers[:min(1, len(brokers))]...)
-	if err != nil {
-		return nil, clierr.Wrap("describe "+config.SuperUsers, err)
-	}
-	settings := map[string]string{}
-	for _, broker := range described {
-		for _, setting := range broker.Configs {
-			settings[setting.Key] = setting.MaybeValue()
-		}
-	}
-	if settings[config.AllowIfNoACL] == "" {
+	if !reported {
 		fmt.Fprintf(c.Err, "odradek: note: the broker does not report %s and %s; assuming they are "+
 			"unset\n",
 			config.SuperUsers, config.AllowIfNoACL)
 	}
-	return &acl.Authorizer{Entries: acl.List(entries), Settings: acl.Settings{
-		SuperUsers:   acl.ParseSuperUsers(settings[config.SuperUsers]),
-		AllowIfNoACL: settings[config.AllowIfNoACL] == "true"}}, nil
+	return &acl.Authorizer{Entries: acl.List(entries), Settings: settings}, nil
 }

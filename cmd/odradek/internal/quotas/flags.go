@@ -1,10 +1,6 @@
 package quotas
 
 import (
-	"encoding/json"
-	"fmt"
-	"math"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,6 +8,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/quota"
+	"odradek/internal/admin"
 )
 
 // defaultEntity is the command-line name of the default user, client ID or IP address.
@@ -67,86 +64,29 @@ func entityName(entity kadm.ClientQuotaEntity, kind string) any {
 	return nil
 }
 
-// entityText formats an entity, for example "user alice, client *".
-func entityText(entity kadm.ClientQuotaEntity) string {
-	var parts []string
-	for _, f := range entityFlags {
-		if name := entityName(entity, f.kind); name != nil {
-			parts = append(parts, fmt.Sprint(f.name, " ", name))
-		}
-	}
-	return strings.Join(parts, ", ")
-}
-
-// quotaFlag defines the flag and value format of one quota type.
+// quotaFlag defines the flag of one quota type.
 type quotaFlag struct {
-	name string
-	kind quota.Kind
-	// units is sorted by descending size; suffix follows the unit.
-	units         []quotaUnit
-	suffix, usage string
+	name  string
+	kind  quota.Kind
+	usage string
 }
-
-type quotaUnit struct {
-	name string
-	size float64
-}
-
-var byteUnits = []quotaUnit{{"GiB", 1 << 30}, {"GB", 1e9}, {"MiB", 1 << 20}, {"MB", 1e6},
-	{"KiB", 1 << 10}, {"kB", 1e3}, {"KB", 1e3}, {"B", 1}}
 
 var quotaFlags = []quotaFlag{
-	{"produce", quota.Produce, byteUnits, "/s", "producer byte `RATE`, such as 10MB/s or 512KiB/s"},
-	{"fetch", quota.Fetch, byteUnits, "/s", "consumer byte `RATE`, such as 10MB/s or 512KiB/s"},
-	{"request-time", quota.RequestTime, nil, "%", "request time as a `SHARE` of one core, such as " +
-		"50%"},
-	{"mutations", quota.Mutations, nil, "/s", "partition creation and deletion `RATE`, such as 5/s"},
-	{"connections", quota.Connections, nil, "/s", "connection creation `RATE`, such as 20/s"},
+	{"produce", quota.Produce, "producer byte `RATE`, such as 10MB/s or 512KiB/s"},
+	{"fetch", quota.Fetch, "consumer byte `RATE`, such as 10MB/s or 512KiB/s"},
+	{"request-time", quota.RequestTime, "request time as a `SHARE` of one core, such as 50%"},
+	{"mutations", quota.Mutations, "partition creation and deletion `RATE`, such as 5/s"},
+	{"connections", quota.Connections, "connection creation `RATE`, such as 20/s"},
 }
 
 // parse parses a quota value. The unit and suffix are optional.
 func (f quotaFlag) parse(text string) (float64, error) {
-	number, size := strings.TrimSuffix(text, f.suffix), 1.0
-	for _, unit := range f.units {
-		if rest, ok := strings.CutSuffix(number, unit.name); ok {
-			number, size = rest, unit.size
-			break
-		}
-	}
-	value, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
-	if f.units != nil {
-		value = math.Round(value * size)
-	}
-	if err != nil || !(value > 0) || math.IsInf(value, 0) {
+	value, ok := admin.ParseQuota(f.kind, text)
+	if !ok {
 		_, sample, _ := strings.Cut(f.usage, ", such as ")
 		return 0, clierr.Usagef("--%s must be a positive value, such as %s, not %q", f.name, sample, text)
 	}
 	return value, nil
-}
-
-// format formats a value in the largest unit that divides it evenly.
-func (f quotaFlag) format(value float64) string {
-	for _, unit := range f.units {
-		if math.Mod(value, unit.size) == 0 {
-			return string(decimal(value/unit.size)) + unit.name + f.suffix
-		}
-	}
-	return string(decimal(value)) + f.suffix
-}
-
-// valueIn returns the entity's value for this quota, or 0 if it is unset.
-func (f quotaFlag) valueIn(q kadm.DescribedClientQuota) float64 {
-	for _, v := range q.Values {
-		if v.Key == f.kind.String() {
-			return v.Value
-		}
-	}
-	return 0
-}
-
-// decimal formats a number without an exponent.
-func decimal(value float64) json.Number {
-	return json.Number(strconv.FormatFloat(min(value, math.MaxFloat64), 'f', -1, 64))
 }
 
 // ParseByteRate parses a rate such as 10MB/s. Errors name the given flag.

@@ -2,19 +2,21 @@ package quotas
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/quota"
+	"odradek/internal/admin"
 )
 
 // Command returns `odradek quotas`.
@@ -76,7 +78,7 @@ func setCommand(k *connection.Connector) *cobra.Command {
 				return err
 			}
 			ops = append(ops, kadm.AlterClientQuotaOp{Key: f.kind.String(), Value: value})
-			changes = append(changes, f.name+" "+f.format(value))
+			changes = append(changes, f.name+" "+admin.FormatQuota(f.kind, value, ""))
 		}
 		if len(ops) == 0 {
 			return clierr.Usagef("specify a quota to set, such as --produce 10MB/s")
@@ -112,8 +114,9 @@ The next most specific quota then applies.`,
 		some := slices.ContainsFunc(quotaFlags, func(f quotaFlag) bool {
 			return command.Flag(f.name).Changed
 		})
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			found, err := describeQuotas(ctx, adm, entity, true)
+		return k.WithClients(command, func(ctx context.Context, client *kgo.Client,
+			adm *kadm.Client) error {
+			found, err := admin.ListQuotas(ctx, client, entity, true)
 			if err != nil {
 				return err
 			}
@@ -121,13 +124,13 @@ The next most specific quota then applies.`,
 			var changes []string
 			for _, f := range quotaFlags {
 				wanted := !some || command.Flag(f.name).Value.String() == "true"
-				if wanted && len(found) > 0 && f.valueIn(found[0]) > 0 {
+				if wanted && len(found) > 0 && admin.QuotaValue(found[0], f.kind) > 0 {
 					ops = append(ops, kadm.AlterClientQuotaOp{Key: f.kind.String(), Remove: true})
 					changes = append(changes, f.name)
 				}
 			}
 			if len(ops) == 0 {
-				return &clierr.Error{Message: entityText(entity) + " has no such quota",
+				return &clierr.Error{Message: admin.FormatQuotaEntity(entity) + " has no such quota",
 					Hint: "`odradek quotas list` shows the quotas"}
 			}
 			return Alter(ctx, k.Console, adm, entity, ops, "removed "+strings.Join(changes, ", "))
@@ -154,8 +157,9 @@ in percent, mutations and connections per second.`,
 		if err != nil {
 			return err
 		}
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			found, err := describeQuotas(ctx, adm, filter, false)
+		return k.WithClients(command, func(ctx context.Context, client *kgo.Client,
+			_ *kadm.Client) error {
+			found, err := admin.ListQuotas(ctx, client, filter, false)
 			if err != nil {
 				return err
 			}
@@ -170,7 +174,7 @@ func quotaTable(found kadm.DescribedClientQuotas, withUnits bool) *console.Table
 		Columns: []string{"user",
 			"client", "ip", "produce", "fetch", "request time", "mutations", "connections"}}
 	slices.SortFunc(found, func(a, b kadm.DescribedClientQuota) int {
-		return strings.Compare(entityText(a.Entity), entityText(b.Entity))
+		return strings.Compare(admin.FormatQuotaEntity(a.Entity), admin.FormatQuotaEntity(b.Entity))
 	})
 	for _, q := range found {
 		var row []any
@@ -178,13 +182,13 @@ func quotaTable(found kadm.DescribedClientQuotas, withUnits bool) *console.Table
 			row = append(row, entityName(q.Entity, f.kind))
 		}
 		for _, f := range quotaFlags {
-			switch value := f.valueIn(q); {
+			switch value := admin.QuotaValue(q, f.kind); {
 			case value == 0:
 				row = append(row, nil)
 			case withUnits:
-				row = append(row, f.format(value))
+				row = append(row, admin.FormatQuota(f.kind, value, ""))
 			default:
-				row = append(row, decimal(value))
+				row = append(row, json.Number(admin.QuotaNumber(value)))
 			}
 		}
 		rows.Add(row...)
@@ -195,36 +199,12 @@ func quotaTable(found kadm.DescribedClientQuotas, withUnits bool) *console.Table
 	return rows
 }
 
-// describeQuotas returns the entities that match every component of filter. If strict is set,
-// entities with additional components are excluded.
-func describeQuotas(ctx context.Context, adm *kadm.Client, filter kadm.ClientQuotaEntity,
-	strict bool) (kadm.DescribedClientQuotas, error) {
-	var components []kadm.DescribeClientQuotaComponent
-	for _, part := range filter {
-		c := kadm.DescribeClientQuotaComponent{Type: part.Type, MatchName: part.Name}
-		if part.Name == nil {
-			c.MatchType = kmsg.QuotasMatchTypeDefault
-		}
-		components = append(components, c)
-	}
-	found, err := adm.DescribeClientQuotas(ctx, strict, components)
-	return found, clierr.Wrap("describe quotas", err)
-}
-
 // Alter applies ops to one entity and prints done on success.
 func Alter(ctx context.Context, c *console.Console, adm *kadm.Client, entity kadm.ClientQuotaEntity,
 	ops []kadm.AlterClientQuotaOp, done string) error {
-	operation := "change the quotas of " + entityText(entity)
-	entry := kadm.AlterClientQuotaEntry{Entity: entity, Ops: ops}
-	responses, err := adm.AlterClientQuotas(ctx, []kadm.AlterClientQuotaEntry{entry})
-	switch {
-	case err != nil:
-		return clierr.Wrap(operation, err)
-	case len(responses) == 0:
-		return clierr.Wrap(operation, clierr.ErrMissingResult)
-	case responses[0].Err != nil:
-		return clierr.WrapResponse(operation, responses[0].Err, responses[0].ErrMessage)
+	if err := admin.AlterQuotas(ctx, adm, entity, ops); err != nil {
+		return err
 	}
-	fmt.Fprintf(c.Err, "%s: %s\n", console.Escape(entityText(entity)), done)
+	fmt.Fprintf(c.Err, "%s: %s\n", console.Escape(admin.FormatQuotaEntity(entity)), done)
 	return nil
 }

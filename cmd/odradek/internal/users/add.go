@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -15,15 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/textfile"
-	"odradek/core/sasl"
-)
-
-const (
-	// passwordIterations is the SCRAM iteration count. Clients pay it at each authentication.
-	passwordIterations = 2 * sasl.IterationsMin
-	// Size limits for a password read from stdin and for a user name.
-	newPasswordBytesMax = 4096
-	userBytesMax        = 1024
+	"odradek/internal/admin"
 )
 
 func addCommand(k *connection.Connector) *cobra.Command {
@@ -51,8 +42,8 @@ metadata.log.dir, or else the first of log.dirs.`,
 		"write to this log `DIRECTORY` before the node's first startup")
 	command.RunE = func(command *cobra.Command, args []string) error {
 		user := args[0]
-		if user == "" || len(user) > userBytesMax || !utf8.ValidString(user) {
-			return clierr.Usagef("a user name must be 1 to %d bytes of UTF-8", userBytesMax)
+		if err := admin.CheckUserName(user); err != nil {
+			return clierr.Usagef("%v", err)
 		}
 		password, err := newPassword(command.Context(), k.Console, user, fromInput)
 		if err != nil {
@@ -62,7 +53,7 @@ metadata.log.dir, or else the first of log.dirs.`,
 			err = AddFirstUser(directory, user, password)
 		} else {
 			err = k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-				return addUser(ctx, adm, user, password)
+				return admin.SetPassword(ctx, adm, user, password)
 			})
 		}
 		if err == nil {
@@ -71,18 +62,6 @@ metadata.log.dir, or else the first of log.dirs.`,
 		return err
 	}
 	return command
-}
-
-// addUser sends one request per mechanism, because a request may list a user only once.
-func addUser(ctx context.Context, adm *kadm.Client, user, password string) error {
-	for _, mechanism := range []kadm.ScramMechanism{kadm.ScramSha256, kadm.ScramSha512} {
-		responses, err := adm.AlterUserSCRAMs(ctx, nil, []kadm.UpsertSCRAM{{User: user,
-			Mechanism: mechanism, Iterations: passwordIterations, Password: password}})
-		if err := alterError("add user "+user, responses[user], err); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // newPassword reads one line from stdin, or prompts twice on a terminal.
@@ -98,13 +77,13 @@ func newPassword(ctx context.Context, c *console.Console, user string, fromInput
 			err = errors.New("the passwords do not match")
 		}
 	case fromInput:
-		password, _, err = textfile.Read(c.In, "-", newPasswordBytesMax)
+		password, _, err = textfile.Read(c.In, "-", admin.PasswordBytesMax)
 		password = strings.TrimRight(password, "\r\n")
 	default:
 		err = clierr.Usagef("cannot prompt for a password without a terminal: use --password-stdin")
 	}
-	if err == nil && (password == "" || strings.ContainsAny(password, "\r\n")) {
-		err = clierr.Usagef("the password must be a single non-empty line")
+	if invalid := admin.CheckPassword(password); err == nil && invalid != nil {
+		err = clierr.Usagef("%v", invalid)
 	}
 	return password, err
 }

@@ -9,6 +9,7 @@ import (
 	"odradek/broker"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/sasl"
+	"odradek/internal/admin"
 	"odradek/internal/logdir"
 )
 
@@ -26,8 +27,8 @@ func AddFirstUser(directory, user, password string) error {
 	}
 	for _, m := range []sasl.SCRAM{sasl.SHA256, sasl.SHA512} {
 		salt := []byte(rand.Text())
-		users = append(users, m.Credential(user, m.SaltPassword(password, salt, passwordIterations),
-			salt, passwordIterations))
+		salted := m.SaltPassword(password, salt, admin.PasswordIterations)
+		users = append(users, m.Credential(user, salted, salt, admin.PasswordIterations))
 	}
 	if err := os.MkdirAll(directory, 0o750); err != nil {
 		return clierr.File(err)

@@ -7,12 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/admin"
 )
 
 // Command returns `odradek users`.
@@ -45,16 +46,17 @@ Piped output is tab-separated: user, mechanism, iterations.`,
 	}
 	asJSON := console.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, _ []string) error {
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			users, err := adm.DescribeUserSCRAMs(ctx)
+		return k.WithClients(command, func(ctx context.Context, client *kgo.Client,
+			_ *kadm.Client) error {
+			users, err := admin.ListUsers(ctx, client)
 			if err != nil {
-				return clierr.Wrap("list users", err)
+				return err
 			}
 			rows := &console.Table{Columns: []string{"user", "mechanism", "iterations"},
 				Empty: "no users; add one with `odradek users add NAME`"}
-			for _, user := range users.Sorted() {
-				for _, credential := range user.CredInfos {
-					rows.Add(user.User, credential.Mechanism.String(), credential.Iterations)
+			for _, user := range users {
+				for _, credential := range user.Credentials {
+					rows.Add(user.Name, credential.Mechanism.String(), credential.Iterations)
 				}
 			}
 			return k.Console.Print(rows, *asJSON)
@@ -87,29 +89,10 @@ quotas and delegation tokens are kept.`,
 }
 
 func removeUser(ctx context.Context, adm *kadm.Client, user string) error {
-	found := false
-	for _, mechanism := range []kadm.ScramMechanism{kadm.ScramSha256, kadm.ScramSha512} {
-		responses, err := adm.AlterUserSCRAMs(ctx,
-			[]kadm.DeleteSCRAM{{User: user, Mechanism: mechanism}}, nil)
-		if errors.Is(responses[user].Err, kerr.ResourceNotFound) {
-			continue
-		}
-		if err := alterError("remove user "+user, responses[user], err); err != nil {
-			return err
-		}
-		found = true
-	}
-	if !found {
+	err := admin.DeleteUser(ctx, adm, user)
+	if errors.Is(err, admin.ErrUnknownUser) {
 		return &clierr.Error{Message: fmt.Sprintf("user %q does not exist", user),
 			Hint: "`odradek users list` shows the users"}
 	}
-	return nil
-}
-
-// alterError returns the request-level or user-level error of a credential change, or nil.
-func alterError(operation string, response kadm.AlteredUserSCRAM, err error) error {
-	if err == nil && response.Err != nil {
-		return clierr.WrapResponse(operation, response.Err, response.ErrMessage)
-	}
-	return clierr.Wrap(operation, err)
+	return err
 }

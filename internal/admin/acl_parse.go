@@ -1,0 +1,65 @@
+package admin
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"odradek/core/acl"
+	"odradek/core/kafka"
+)
+
+// ParsePrincipal parses a user name with an optional "User:" prefix.
+func ParsePrincipal(user string) kafka.Principal {
+	return kafka.User(strings.TrimPrefix(user, kafka.UserType+":"))
+}
+
+// ParseACLHost returns the canonical form of an IP address or "*". ok is false for other text.
+func ParseACLHost(text string) (host string, ok bool) {
+	if address, err := netip.ParseAddr(text); err == nil {
+		return address.String(), true
+	}
+	return text, text == acl.Wildcard
+}
+
+// ParseACLPattern parses a literal name, a prefix followed by "*", or "*" for all resources.
+func ParseACLPattern(resource acl.ResourceType, name string) acl.Pattern {
+	if prefix, ok := strings.CutSuffix(name, acl.Wildcard); ok && prefix != "" {
+		return acl.Pattern{Resource: resource, Type: acl.Prefixed, Name: prefix}
+	}
+	return acl.Pattern{Resource: resource, Type: acl.Literal, Name: name}
+}
+
+// ExpandACLs returns a copy of base for each named operation and each pattern that supports it. It
+// fails if an operation or a pattern is left unused. patterns must not be empty.
+func ExpandACLs(base acl.Entry, operations []string, patterns ...acl.Pattern) ([]acl.Entry, error) {
+	var all []acl.Entry
+	for _, word := range operations {
+		operation, err := acl.ParseOperation(word)
+		if err != nil {
+			return nil, err
+		}
+		before := len(all)
+		for _, p := range patterns {
+			if operation == acl.All || slices.Contains(p.Resource.Operations(), operation) {
+				base.Pattern, base.Operation = p, operation
+				all = append(all, base)
+			}
+		}
+		if len(all) == before {
+			return nil, unsupportedOperation(word, patterns[0].Resource)
+		}
+	}
+	for _, p := range patterns {
+		if !slices.ContainsFunc(all, func(e acl.Entry) bool { return e.Pattern == p }) {
+			return nil, unsupportedOperation(strings.Join(operations, ","), p.Resource)
+		}
+	}
+	return all, nil
+}
+
+func unsupportedOperation(word string, resource acl.ResourceType) error {
+	return fmt.Errorf("invalid operation %s for resource type %v; valid operations: %v",
+		word, resource, resource.Operations())
+}
