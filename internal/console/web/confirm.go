@@ -15,7 +15,10 @@ type Confirmation struct {
 }
 
 // unconfirmed is the error that the router renders as a confirmation page.
-type unconfirmed struct{ Confirmation }
+type unconfirmed struct {
+	Confirmation
+	custom *Page
+}
 
 func (u *unconfirmed) Error() string { return "not confirmed: " + u.Title }
 
@@ -26,12 +29,18 @@ func (r *Request) Confirm(c Confirmation) error {
 	if r.PostForm.Has("confirm") && (c.Type == "" || r.Field("confirm") == c.Type) {
 		return nil
 	}
-	return &unconfirmed{c}
+	return &unconfirmed{Confirmation: c}
 }
+
+// ConfirmWith returns the error that asks for confirmation with a section's own page.
+func ConfirmWith(p Page) error { return &unconfirmed{Confirmation{Title: p.Title}, &p} }
 
 func isConfirmation(err error) bool { return errors.As(err, new(*unconfirmed)) }
 
 func (u *unconfirmed) page(r *Request) Page {
+	if u.custom != nil {
+		return *u.custom
+	}
 	p := Page{Template: "confirm.html", Title: u.Title, Data: u.Confirmation}
 	if r.PostForm.Has("confirm") {
 		p.Err = Invalid("The name does not match. Nothing was changed.")
