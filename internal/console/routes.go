@@ -2,6 +2,7 @@ package console
 
 import (
 	"odradek/internal/console/groups"
+	"odradek/internal/console/security"
 	"odradek/internal/console/web"
 )
 
@@ -9,5 +10,6 @@ import (
 func routes(options web.Options) *web.Router {
 	router := web.NewRouter(options)
 	groups.Register(router)
+	security.Register(router)
 	return router
 }
