@@ -12,6 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/admin/recordjson"
 	"odradek/internal/units"
 )
 
@@ -36,7 +37,7 @@ func (o *consume) sink() (*sink, error) {
 		encoder := json.NewEncoder(s.out)
 		encoder.SetEscapeHTML(false)
 		// bufio.Writer keeps write errors, and Flush returns them.
-		s.write = func(record *kgo.Record) { _ = encoder.Encode(asJSON(record)) }
+		s.write = func(record *kgo.Record) { _ = encoder.Encode(recordjson.From(record)) }
 	case o.format != "":
 		pieces, err := parseFormat(o.format)
 		if err != nil {
@@ -139,36 +140,4 @@ func fieldLength(field []byte) int64 {
 		return -1
 	}
 	return int64(len(field))
-}
-
-// jsonRecord is the --json form of a record. Keys and values use either the text or the base64
-// field; neither is set for null.
-type jsonRecord struct {
-	Topic         string               `json:"topic"`
-	Partition     int32                `json:"partition"`
-	Offset        int64                `json:"offset"`
-	LeaderEpoch   int32                `json:"leaderEpoch"`
-	Timestamp     int64                `json:"timestamp"`
-	TimestampType string               `json:"timestampType"`
-	Key           *string              `json:"key"`
-	KeyBase64     string               `json:"keyBase64,omitempty"`
-	Value         *string              `json:"value"`
-	ValueBase64   string               `json:"valueBase64,omitempty"`
-	Headers       []console.JSONHeader `json:"headers,omitempty"`
-}
-
-func asJSON(r *kgo.Record) jsonRecord {
-	out := jsonRecord{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset,
-		LeaderEpoch: r.LeaderEpoch, Timestamp: r.Timestamp.UnixMilli(), TimestampType: "CreateTime"}
-	if r.Attrs.TimestampType() == 1 {
-		out.TimestampType = "LogAppendTime"
-	}
-	out.Key, out.KeyBase64 = console.TextOrBase64(r.Key)
-	out.Value, out.ValueBase64 = console.TextOrBase64(r.Value)
-	for _, h := range r.Headers {
-		header := console.JSONHeader{Name: h.Key}
-		header.Value, header.ValueBase64 = console.TextOrBase64(h.Value)
-		out.Headers = append(out.Headers, header)
-	}
-	return out
 }

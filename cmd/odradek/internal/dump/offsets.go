@@ -16,6 +16,7 @@ import (
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/internal/admin"
+	"odradek/internal/admin/recordjson"
 	"odradek/internal/units"
 )
 
@@ -169,7 +170,7 @@ func displayValue(of reflect.Value) any {
 	case kafka.Timestamp:
 		return units.Timestamp(v)
 	case []byte:
-		text, encoded := console.TextOrBase64(v)
+		text, encoded := recordjson.TextOrBase64(v)
 		if encoded != "" {
 			return encoded
 		}

@@ -10,6 +10,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	"odradek/internal/admin/recordjson"
 	"odradek/internal/units"
 )
 
@@ -57,7 +58,7 @@ func (d *dump) recordJSON(b batch.Batch, r batch.Record, ofGroup *groupRecord) {
 		return
 	}
 	add := func(name string, bytes []byte) {
-		text, encoded := console.TextOrBase64(bytes)
+		text, encoded := recordjson.TextOrBase64(bytes)
 		fields = append(fields, field{name, text})
 		if encoded != "" {
 			fields = append(fields, field{name + " base64", encoded})
@@ -65,10 +66,10 @@ func (d *dump) recordJSON(b batch.Batch, r batch.Record, ofGroup *groupRecord) {
 	}
 	add("key", r.Key)
 	add("value", r.Value)
-	var headers []console.JSONHeader
+	var headers []recordjson.Header
 	for _, h := range r.Headers {
-		header := console.JSONHeader{Name: h.Key}
-		header.Value, header.ValueBase64 = console.TextOrBase64(h.Value)
+		header := recordjson.Header{Name: h.Key}
+		header.Value, header.ValueBase64 = recordjson.TextOrBase64(h.Value)
 		headers = append(headers, header)
 	}
 	if headers != nil {

@@ -1,0 +1,3 @@
+// Package recordjson defines the JSON form of a record, which the CLI prints and the web console
+// exports.
+package recordjson
