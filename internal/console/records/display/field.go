@@ -1,0 +1,163 @@
+package display
+
+import (
+	"bytes"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"unicode/utf8"
+)
+
+// Format selects a decoder. The zero value detects JSON, text or binary data.
+type Format string
+
+// The formats. Integers are big-endian and 1, 2, 4 or 8 bytes long, as Kafka's serializers write.
+const (
+	Auto     Format = ""
+	JSON     Format = "json"
+	Text     Format = "text"
+	Hex      Format = "hex"
+	Signed   Format = "int"
+	Unsigned Format = "uint"
+)
+
+// matchContextBytes is the amount of data that a preview keeps before a search match.
+const matchContextBytes = 24
+
+// Span is a run of text. Class is empty or one of absent, escape, match, binary, name, string and
+// literal.
+type Span struct{ Class, Text string }
+
+// Field is a decoded key, value or header.
+type Field struct {
+	Spans []Span
+	// Format is the decoder used. Note explains why it is not the requested one.
+	Format    Format
+	Note      string
+	Size      int64
+	Null      bool
+	Truncated bool
+}
+
+// Preview returns one line for at most bytesMax bytes: the first, or those around a match.
+func Preview(data []byte, format Format, bytesMax int, search *Search) Field {
+	from, to := search.find(data, format)
+	start := 0
+	if to > bytesMax/4 {
+		start = runeStart(data, max(0, from-matchContextBytes))
+	}
+	end := runeStart(data, start+bytesMax)
+	f := newField(data, data[start:end], format)
+	if f.Spans != nil {
+		return f
+	}
+	var out spans
+	if start > 0 {
+		out.add("absent", "…")
+	}
+	from, to = min(from, end), min(to, end)
+	for i, part := range [][]byte{data[start:from], data[from:to], data[to:end]} {
+		switch {
+		case len(part) == 0:
+		case f.Format == Hex && (i != 1 || format == Hex):
+			out.add([]string{"binary", "match"}[i%2], fmt.Sprintf("% x ", part))
+		default:
+			out.addText([]string{"", "match"}[i%2], part, false)
+		}
+	}
+	f.Spans, f.Truncated = out, end < len(data)
+	return f
+}
+
+// Full returns indented JSON, text or a hex dump for at most the first bytesMax bytes.
+func Full(data []byte, format Format, bytesMax int) Field {
+	shown := data[:runeStart(data, bytesMax)]
+	f := newField(data, shown, format)
+	if f.Spans != nil {
+		return f
+	}
+	if format == Auto && bytes.ContainsAny(shown, "{[") && isJSON(data) {
+		f.Format = JSON
+	}
+	var out spans
+	var used int
+	switch f.Format {
+	case JSON:
+		used = out.addJSON(shown)
+	case Hex:
+		used = min(len(data), bytesMax/4) // a dump is five times the size of its data
+		out.add("", hex.Dump(data[:used]))
+	default:
+		used = out.addText("", shown, true)
+	}
+	f.Spans, f.Truncated = out, used < len(data)
+	return f
+}
+
+// newField chooses the format, and sets the spans of null, empty and integer fields.
+func newField(data, sample []byte, format Format) Field {
+	f := Field{Format: format, Size: int64(len(data)), Null: data == nil}
+	switch {
+	case data == nil:
+		f.Spans = []Span{{"absent", "null"}}
+	case len(data) == 0:
+		f.Spans = []Span{{"absent", "empty"}}
+	case format == Signed || format == Unsigned:
+		if text := integer(data, format); text != "" {
+			f.Spans = []Span{{"literal", text}}
+		} else {
+			f.Format, f.Note = Auto, "not an integer"
+		}
+	case format == JSON && !isJSON(data):
+		f.Format, f.Note = Auto, "not JSON"
+	}
+	if f.Format == Auto {
+		if f.Format = Text; isBinary(sample) {
+			f.Format = Hex
+		}
+	}
+	return f
+}
+
+// integer returns the decimal form of data, or "" if no integer type has its length.
+func integer(data []byte, format Format) string {
+	if n := len(data); n != 1 && n != 2 && n != 4 && n != 8 {
+		return ""
+	}
+	var n uint64
+	for _, b := range data {
+		n = n<<8 | uint64(b)
+	}
+	if format == Unsigned {
+		return strconv.FormatUint(n, 10)
+	}
+	unused := 64 - 8*len(data)
+	return strconv.FormatInt(int64(n<<unused)>>unused, 10)
+}
+
+func isJSON(data []byte) bool { return json.Valid(data) && utf8.Valid(data) }
+
+// isBinary reports whether data is not UTF-8, or over 10% of it is unusual control characters.
+func isBinary(data []byte) bool {
+	controls := 0
+	for _, b := range data {
+		if b < ' ' && b != '\t' && b != '\n' && b != '\r' && b != '\x1b' {
+			controls++
+		}
+	}
+	return controls*10 > len(data) || !utf8.Valid(data)
+}
+
+// runeStart moves an index back so that slicing there does not split a character.
+func runeStart(data []byte, index int) int {
+	if index >= len(data) {
+		return len(data)
+	}
+	for i := index; i >= 0 && i > index-utf8.UTFMax; i-- {
+		if utf8.RuneStart(data[i]) {
+			return i
+		}
+	}
+	return index
+}

@@ -1,0 +1,99 @@
+package scan
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// roundBytesMax bounds the responses in memory, apart from one oversized batch per leader.
+	roundBytesMax = 16 << 20
+	fetchBytesMin = 16 << 10
+	fetchBytesMax = 4 << 20
+	fetchTimeout  = 8 * time.Second
+	// fetchWaitMillis rarely elapses, because only offsets below the end offset are fetched.
+	fetchWaitMillis = 500
+)
+
+var errNoData = errors.New("the leader returned no data below the end offset")
+
+// fetch is one partition's part of a Fetch request.
+type fetch struct {
+	partition *Partition
+	offset    int64
+	bytesMax  int
+	// result has no complete batch if the next one exceeds bytesMax, the client is throttled, or
+	// retention has moved Partition.Start past offset.
+	result kmsg.FetchResponseTopicPartition
+}
+
+// fetchAll sets either the result or Partition.Err of each fetch.
+func (t *Topic) fetchAll(ctx context.Context, fetches []*fetch) {
+	byID := map[int32]*fetch{}
+	var partitions []*Partition
+	for _, f := range fetches {
+		byID[f.partition.ID], partitions = f, append(partitions, f.partition)
+	}
+	t.onLeaders(ctx, partitions, func(leader kmsg.Requestor, led []*Partition) error {
+		return t.fetchFrom(ctx, leader, led, byID)
+	})
+	refreshed := false
+	for _, f := range fetches {
+		if f.result.ErrorCode != kerr.OffsetOutOfRange.Code {
+			continue
+		}
+		if !refreshed {
+			t.listOffsets(ctx, earliest, func(p *Partition, offset int64) { p.Start = offset })
+			refreshed = true
+		}
+		if f.offset >= f.partition.Start {
+			f.partition.Err = kerr.OffsetOutOfRange
+		}
+	}
+}
+
+func (t *Topic) fetchFrom(
+	ctx context.Context, leader kmsg.Requestor, partitions []*Partition, byID map[int32]*fetch,
+) error {
+	topic := kmsg.FetchRequestTopic{Topic: t.Name, TopicID: t.id}
+	asked := map[int32]*fetch{}
+	for _, p := range partitions {
+		f, one := byID[p.ID], kmsg.NewFetchRequestTopicPartition()
+		one.Partition, one.FetchOffset, one.PartitionMaxBytes = p.ID, f.offset, int32(f.bytesMax)
+		topic.Partitions, asked[p.ID] = append(topic.Partitions, one), f
+	}
+	request := kmsg.NewPtrFetchRequest()
+	request.ReplicaID, request.SessionEpoch, request.IsolationLevel = -1, -1, t.isolation
+	request.MinBytes, request.MaxBytes, request.MaxWaitMillis = 1, roundBytesMax, fetchWaitMillis
+	request.Topics = append(request.Topics, topic)
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	response, err := request.RequestWith(ctx, leader)
+	if err != nil {
+		return err
+	}
+	if err := kerr.ErrorForCode(response.ErrorCode); err != nil {
+		return err
+	}
+	stalled := response.ThrottleMillis == 0 // kgo delays the request after a throttled one
+	for _, topic := range response.Topics {
+		for _, result := range topic.Partitions {
+			f := asked[result.Partition]
+			if f == nil {
+				continue
+			}
+			if f.result = result; result.ErrorCode != kerr.OffsetOutOfRange.Code {
+				f.partition.Err = kerr.ErrorForCode(result.ErrorCode)
+			}
+			stalled = stalled && result.ErrorCode == 0 && batchSize(result.RecordBatches) == 0
+		}
+	}
+	if stalled {
+		return errNoData
+	}
+	return nil
+}

@@ -1,0 +1,187 @@
+package scan
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	// windowBytesMax is the decoded size after which a lane yields to the others.
+	windowBytesMax = 4 << 20
+	// growth is the factor by which windows and fetch sizes increase.
+	growth = 4
+)
+
+type entry[T any] struct {
+	offset, millis int64
+	item           T
+}
+
+// lane scans one partition. A log can only be read forwards, so a backward lane reads a window
+// below its frontier and keeps the last matches:
+//
+//	bound          window.base      window.next      frontier
+//	  |   unread        |      read      |    unread    |   in ready, or delivered
+//
+// Windows widen across compacted or non-matching ranges. A window that turns out to hold too much
+// data is abandoned, and the rest of it is bisected.
+type lane[T any] struct {
+	query     *Query[T]
+	index     int
+	partition *Partition
+	// Every match between Query.From and frontier has been delivered or is in ready.
+	frontier, bound int64
+	ready           []entry[T] // in scan order
+	readyMax        int
+	fetchBytes      int
+	turns           int
+
+	window *window[T]
+	width  int64 // of the next window, in offsets
+	// The last abandoned window had read [denseBase, denseEnd).
+	denseBase, denseEnd int64
+}
+
+type window[T any] struct {
+	base, next int64
+	bytes      int
+	entries    []entry[T] // the last matches in [base, next)
+}
+
+func newLane[T any](query *Query[T], index int, p *Partition) *lane[T] {
+	lanes := len(query.From)
+	readyMax := min(query.Limit, max(2, lookaheadItems/lanes))
+	return &lane[T]{query: query, index: index, partition: p,
+		frontier: p.clamp(query.From[index]), bound: p.clamp(query.To[index]),
+		readyMax: readyMax, width: int64(readyMax) + 1, // the last offset may be a marker
+		fetchBytes: max(fetchBytesMin, fetchBytesMax/growth/lanes)}
+}
+
+// position returns the cursor offset that separates delivered records from the rest.
+func (l *lane[T]) position() int64 {
+	switch {
+	case len(l.ready) == 0:
+		return l.frontier
+	case l.query.Backward:
+		return l.ready[0].offset + 1
+	}
+	return l.ready[0].offset
+}
+
+func (l *lane[T]) starved() bool {
+	switch {
+	case len(l.ready) > 0 || l.partition.Err != nil:
+		return false
+	case l.query.Backward:
+		return l.frontier > l.floor()
+	}
+	return max(l.frontier, l.partition.Start) < l.bound
+}
+
+// floor is the lowest offset of a backward scan. Retention can raise it at any time.
+func (l *lane[T]) floor() int64 { return max(l.bound, l.partition.Start) }
+
+func (l *lane[T]) nextFetch() *fetch {
+	offset := max(l.frontier, l.partition.Start)
+	if l.query.Backward {
+		if l.window == nil || l.window.next < l.floor() {
+			if l.denseEnd > 0 && l.frontier >= l.denseEnd {
+				l.width = min(l.width, max((l.frontier-l.denseEnd)/2, l.denseEnd-l.denseBase))
+			}
+			l.width = min(l.width, l.frontier-l.floor())
+			l.window = &window[T]{base: l.frontier - l.width, next: l.frontier - l.width}
+		}
+		offset = l.window.next
+	}
+	return &fetch{partition: l.partition, offset: offset, bytesMax: l.fetchBytes}
+}
+
+// consume processes the result of nextFetch and returns the number of bytes decoded.
+func (l *lane[T]) consume(batches iter.Seq[decoded]) (bytes int) {
+	add := l.addForward
+	if l.query.Backward {
+		add = l.addBackward
+	}
+	more := true
+	for b := range batches {
+		bytes += b.bytes
+		if more = add(b); !more || bytes >= windowBytesMax {
+			break
+		}
+	}
+	if more && bytes < windowBytesMax {
+		l.fetchBytes = min(l.fetchBytes*growth, fetchBytesMax)
+	}
+	if l.window == nil { // an open window keeps its turn, since its work is lost if the scan stops
+		l.turns++
+	}
+	if len(l.ready) > 0 {
+		l.readyMax = min(l.readyMax*growth, l.query.Limit)
+	}
+	return bytes
+}
+
+// addForward processes a batch and reports whether the lane needs the next one.
+func (l *lane[T]) addForward(b decoded) bool {
+	for _, r := range b.records {
+		if r.Offset < max(l.frontier, l.partition.Start) || r.Offset >= l.bound || !l.match(b, r) {
+			continue
+		}
+		if len(l.ready) == l.readyMax {
+			l.frontier = r.Offset
+			return false
+		}
+		l.ready = append(l.ready, l.entry(b, r))
+	}
+	l.frontier = min(max(l.frontier, b.end), l.bound)
+	return l.frontier < l.bound
+}
+
+// addBackward processes a batch and reports whether the window needs the next one.
+func (l *lane[T]) addBackward(b decoded) bool {
+	w := l.window
+	if w.bytes == 0 { // use all of the first batch, so that it is not fetched again
+		w.base = max(min(w.base, b.base), l.floor())
+		w.next = w.base
+	}
+	earlier := len(w.entries)
+	for _, r := range slices.Backward(b.records) {
+		if len(w.entries)-earlier == l.readyMax {
+			break
+		}
+		if r.Offset >= w.next && r.Offset < l.frontier && l.match(b, r) {
+			w.entries = append(w.entries, l.entry(b, r))
+		}
+	}
+	slices.Reverse(w.entries[earlier:])
+	w.entries = w.entries[max(0, len(w.entries)-l.readyMax):]
+	w.next, w.bytes = max(w.next, b.end), w.bytes+b.bytes
+	switch {
+	case w.next >= l.frontier:
+		l.closeWindow()
+	case w.bytes >= windowBytesMax && l.frontier-w.next > w.next-w.base:
+		l.denseBase, l.denseEnd, l.window = w.base, w.next, nil
+		l.turns-- // no progress yet
+	}
+	return l.window != nil
+}
+
+func (l *lane[T]) closeWindow() {
+	w := l.window
+	if w.bytes < windowBytesMax/growth {
+		l.width = max(l.width, l.width*growth) // the product may overflow
+	}
+	if l.frontier = w.base; len(w.entries) == l.readyMax {
+		l.frontier = w.entries[0].offset // earlier matches may have been dropped
+	}
+	slices.Reverse(w.entries)
+	l.ready, l.window = w.entries, nil
+}
+
+func (l *lane[T]) match(b decoded, r *kgo.Record) bool { return b.err != nil || l.query.Match(r) }
+
+func (l *lane[T]) entry(b decoded, r *kgo.Record) entry[T] {
+	return entry[T]{r.Offset, r.Timestamp.UnixMilli(), l.query.Summarize(r, b.err)}
+}

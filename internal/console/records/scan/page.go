@@ -1,0 +1,134 @@
+package scan
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// lookaheadItems is the number of items that all partitions together buffer at first.
+const lookaheadItems = 2000
+
+// Query describes a page of items of type T, each of which summarizes a record.
+type Query[T any] struct {
+	// The scan starts at From and moves towards To.
+	From, To Cursor
+	Backward bool
+	Limit    int
+	// BytesMax (after decompression) and Duration end the scan early, once it has made progress.
+	BytesMax int64
+	Duration time.Duration
+	// Match selects records.
+	Match func(*kgo.Record) bool
+	// Summarize must not retain the record or its bytes. If err is set, the record is a placeholder
+	// for a batch that cannot be decoded.
+	Summarize func(record *kgo.Record, err error) T
+}
+
+// Page holds the matching records in [Older, Newer).
+type Page[T any] struct {
+	// Items are in scan order.
+	Items        []T
+	Older, Newer Cursor
+	// Bytes is the amount of data decoded.
+	Bytes int64
+	// OverBudget means that Query.BytesMax or Query.Duration ended the scan.
+	OverBudget bool
+}
+
+// merge combines the lanes of a query by timestamp.
+type merge[T any] struct {
+	topic      *Topic
+	query      *Query[T]
+	lanes      []*lane[T]
+	decoder    decoder
+	page       Page[T]
+	deadline   time.Time
+	progressed bool
+}
+
+// Read returns one page. It fails only if ctx ends; other failures are in Partition.Err.
+func Read[T any](ctx context.Context, t *Topic, query Query[T]) (Page[T], error) {
+	m := &merge[T]{topic: t, query: &query, deadline: time.Now().Add(query.Duration)}
+	from, reached := slices.Clone(query.From), slices.Clone(query.From)
+	for i, p := range t.Partitions {
+		if p.Err == nil && from[i] != Unknown && query.To[i] != Unknown {
+			from[i] = p.clamp(from[i])
+			m.lanes = append(m.lanes, newLane(&query, i, p))
+		}
+	}
+	for len(m.page.Items) < query.Limit {
+		m.fill(ctx)
+		next := m.nextLane()
+		if next == nil {
+			break
+		}
+		m.page.Items = append(m.page.Items, next.ready[0].item)
+		next.ready = next.ready[1:]
+	}
+	for _, l := range m.lanes {
+		reached[l.index] = l.position()
+	}
+	if m.page.Older, m.page.Newer = from, reached; query.Backward {
+		m.page.Older, m.page.Newer = reached, from
+	}
+	return m.page, ctx.Err()
+}
+
+// fill fetches until every lane has an item or is exhausted, or the budget is spent.
+func (m *merge[T]) fill(ctx context.Context) {
+	for {
+		var starved []*lane[T]
+		for _, l := range m.lanes {
+			if l.starved() {
+				starved = append(starved, l)
+			}
+		}
+		if len(starved) == 0 || m.stop(ctx) {
+			return
+		}
+		slices.SortStableFunc(starved, func(a, b *lane[T]) int { return cmp.Compare(a.turns, b.turns) })
+		var fetches []*fetch
+		bytes := 0
+		for _, l := range starved {
+			if bytes += l.fetchBytes; bytes > roundBytesMax {
+				break
+			}
+			fetches = append(fetches, l.nextFetch())
+		}
+		m.topic.fetchAll(ctx, fetches)
+		for i, f := range fetches {
+			if f.partition.Err != nil {
+				continue
+			}
+			// Cheap results are used even after the deadline, which one slow leader may have spent.
+			if ctx.Err() != nil || m.page.Bytes > min(roundBytesMax, m.query.BytesMax) && m.stop(ctx) {
+				return
+			}
+			l := starved[i]
+			frontier := l.frontier
+			m.page.Bytes += int64(l.consume(m.decoder.batches(m.topic, f)))
+			m.progressed = m.progressed || l.frontier != frontier
+		}
+	}
+}
+
+func (m *merge[T]) stop(ctx context.Context) bool {
+	m.page.OverBudget = m.progressed &&
+		(m.page.Bytes >= m.query.BytesMax || time.Now().After(m.deadline))
+	return m.page.OverBudget || ctx.Err() != nil
+}
+
+// nextLane returns the lane whose item is next in (timestamp, partition) order, or nil.
+func (m *merge[T]) nextLane() (best *lane[T]) {
+	for _, l := range m.lanes {
+		if len(l.ready) > 0 &&
+			(best == nil || (l.ready[0].millis >= best.ready[0].millis) == m.query.Backward) {
+			best = l
+		}
+	}
+	return best
+}
