@@ -2,6 +2,7 @@ package console
 
 import (
 	"odradek/internal/console/groups"
+	"odradek/internal/console/records"
 	"odradek/internal/console/security"
 	"odradek/internal/console/web"
 )
@@ -11,5 +12,6 @@ func routes(options web.Options) *web.Router {
 	router := web.NewRouter(options)
 	groups.Register(router)
 	security.Register(router)
+	records.Register(router)
 	return router
 }

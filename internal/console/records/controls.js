@@ -1,0 +1,50 @@
+// Applies the form above the records as soon as an option is picked, and keeps its URL short.
+
+const form = /** @type {HTMLFormElement} */ (document.getElementById("controls"));
+let pointing = false;
+
+/** The parameters that determine which records a cursor refers to. */
+const positional = ["partition", "from", "offset", "time", "q", "in", "isolation"];
+
+function query() {
+  const data = new FormData(form);
+  for (const name of ["offset", "time"]) {
+    if (data.get("from") !== name) data.delete(name);
+  }
+  return new URLSearchParams(
+    [...data].flatMap(([name, value]) => (value ? [[name, `${value}`]] : [])),
+  );
+}
+
+const initial = query();
+
+form.addEventListener("submit", (event) => {
+  event.preventDefault();
+  const next = query();
+  const onlyDecoders =
+    `${next}` !== `${initial}` && positional.every((name) => next.get(name) === initial.get(name));
+  for (const [name, value] of new URLSearchParams(location.search)) {
+    const cursor = name === "before" || name === "after";
+    if ((cursor && onlyDecoders) || (name === "live" && !next.has("from"))) next.set(name, value);
+  }
+  document.body.classList.add("busy");
+  location.assign(location.pathname + (next.size ? `?${next}` : ""));
+});
+
+// Arrow keys change a <select> at each step, so keyboard users apply the form themselves.
+for (const type of ["pointerdown", "keydown"]) {
+  document.addEventListener(type, () => {
+    pointing = type === "pointerdown";
+  });
+}
+
+form.addEventListener("change", ({ target }) => {
+  if (!pointing || !(target instanceof HTMLSelectElement)) return;
+  const needed = target.name === "in" ? "q" : query().get("from");
+  const input = form.elements.namedItem(needed ?? "");
+  if (input instanceof HTMLInputElement && !input.value) input.focus();
+  else form.requestSubmit();
+});
+
+// After "Back", the browser restores the choices that led away from this page.
+window.addEventListener("pageshow", ({ persisted }) => persisted && form.reset());
