@@ -17,12 +17,18 @@ const configResourcesMax = 500
 // DescribeConfigs returns the configs of resources of any type. kadm supports only topics and
 // brokers, and fails entirely if one resource is not authorized.
 func DescribeConfigs(ctx context.Context, client kmsg.Requestor, kind kmsg.ConfigResourceType,
-	names ...string) (all kadm.ResourceConfigs, err error) {
+	names ...string) (kadm.ResourceConfigs, error) {
+	return describeConfigKeys(ctx, client, kind, nil, names...)
+}
+
+// describeConfigKeys returns only the configs in keys, unless keys is nil.
+func describeConfigKeys(ctx context.Context, client kmsg.Requestor, kind kmsg.ConfigResourceType,
+	keys []string, names ...string) (all kadm.ResourceConfigs, err error) {
 	for chunk := range slices.Chunk(names, configResourcesMax) {
 		q := kmsg.NewPtrDescribeConfigsRequest()
 		for _, name := range chunk {
 			q.Resources = append(q.Resources,
-				kmsg.DescribeConfigsRequestResource{ResourceType: kind, ResourceName: name})
+				kmsg.DescribeConfigsRequestResource{ResourceType: kind, ResourceName: name, ConfigNames: keys})
 		}
 		response, err := q.RequestWith(ctx, client)
 		if err != nil {

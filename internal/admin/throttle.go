@@ -60,7 +60,7 @@ func ReadThrottle(ctx context.Context, client kmsg.Requestor) (t Throttle, err e
 		}
 	}
 	t.Brokers = slices.Compact(t.Brokers)
-	topics, err := DescribeConfigs(ctx, client, kmsg.ConfigResourceTypeTopic,
+	topics, err := describeConfigKeys(ctx, client, kmsg.ConfigResourceTypeTopic, throttleReplicas,
 		metadata.Topics.Names()...)
 	for _, r := range topics {
 		if slices.ContainsFunc(r.Configs, func(c kadm.Config) bool {
