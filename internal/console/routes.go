@@ -2,8 +2,10 @@ package console
 
 import (
 	"odradek/internal/console/groups"
+	"odradek/internal/console/reassignments"
 	"odradek/internal/console/records"
 	"odradek/internal/console/security"
+	"odradek/internal/console/transactions"
 	"odradek/internal/console/web"
 )
 
@@ -13,5 +15,7 @@ func routes(options web.Options) *web.Router {
 	groups.Register(router)
 	security.Register(router)
 	records.Register(router)
+	transactions.Register(router)
+	reassignments.Register(router)
 	return router
 }

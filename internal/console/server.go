@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"odradek/internal/console/access"
+	"odradek/internal/console/connectors"
 	"odradek/internal/console/web"
 )
 
@@ -130,6 +131,7 @@ func (s *Server) pages(cluster *access.Cluster, logger *slog.Logger) http.Handle
 // router adds the sections that depend on the configuration to the others.
 func (s *Server) router(options web.Options, enableSimulator bool) *web.Router {
 	router := routes(options)
+	connectors.Register(router, connectors.Options{Worker: s.config.Connect})
 	return router
 }
 
