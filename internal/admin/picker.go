@@ -1,0 +1,79 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// pickStagger is how long a broker may be silent before the next one is tried as well.
+	pickStagger = 150 * time.Millisecond
+	// pingTimeout bounds a check that outlives the call to Pick.
+	pingTimeout = 30 * time.Second
+)
+
+// BrokerPicker selects a broker for requests that any broker can serve, where kgo might choose one
+// that hangs. It keeps to one broker while that responds, so that metadata does not go back in time.
+// The zero value is ready for concurrent use with one client.
+type BrokerPicker struct{ last atomic.Pointer[kgo.Broker] }
+
+// Prefer makes a broker the first choice.
+func (p *BrokerPicker) Prefer(broker *kgo.Broker) { p.last.Store(broker) }
+
+// Pick returns a broker that has just responded.
+func (p *BrokerPicker) Pick(ctx context.Context, client *kgo.Client) (kmsg.Requestor, error) {
+	const op = "reach a broker"
+	candidates := append(client.DiscoveredBrokers(), client.SeedBrokers()...)
+	if last := p.last.Load(); last != nil {
+		candidates = append([]*kgo.Broker{last}, candidates...)
+	}
+	type result struct {
+		broker *kgo.Broker
+		err    error
+	}
+	results := make(chan result, len(candidates))
+	var failure error
+	for remaining := len(candidates); remaining > 0; {
+		if len(candidates) > 0 {
+			go func(b *kgo.Broker) { results <- result{b, ping(client, b)} }(candidates[0])
+			candidates = candidates[1:]
+		}
+		select {
+		case r := <-results:
+			if r.err == nil {
+				p.Prefer(r.broker)
+				return retryingBroker{r.broker}, nil
+			}
+			failure, remaining = cmp.Or(failure, r.err), remaining-1
+		case <-time.After(pickStagger):
+		case <-ctx.Done():
+			return nil, wrap(op, ctx.Err())
+		}
+	}
+	return nil, wrap(op, failure)
+}
+
+// ping does not use the caller's context, because cancelling a request closes a shared connection.
+func ping(client *kgo.Client, broker *kgo.Broker) error {
+	ctx, cancel := context.WithTimeout(client.Context(), pingTimeout)
+	defer cancel()
+	q := kmsg.NewPtrMetadataRequest()
+	q.Topics = []kmsg.MetadataRequestTopic{} // nil would list every topic
+	response, err := q.RequestWith(ctx, broker)
+	if err == nil && len(response.Brokers) != len(client.DiscoveredBrokers()) {
+		client.ForceMetadataRefresh() // the client learns nothing from a direct request
+	}
+	return err
+}
+
+// retryingBroker repeats a request after a connection failure.
+type retryingBroker struct{ broker *kgo.Broker }
+
+func (b retryingBroker) Request(ctx context.Context, q kmsg.Request) (kmsg.Response, error) {
+	return b.broker.RetriableRequest(ctx, q)
+}
