@@ -1,0 +1,99 @@
+import { expect, markup, reloadUntil, signIn, test, unique } from "./fixtures.js";
+
+test("creates, configures, trims and deletes a topic", async ({ page, cluster }) => {
+  const topic = unique("orders");
+  const press = (name = "") => page.getByRole("button", { name }).click();
+  const follow = (name = "") => page.getByRole("link", { name, exact: true }).click();
+  await page.goto("/new/topic");
+  await page.getByLabel(/^Name/).fill(topic);
+  await page.getByLabel(/^Partitions/).fill("1");
+  await page.getByLabel("Other settings").fill(markup);
+  await press("Create topic");
+  await expect(page.getByRole("alert")).toContainText("<img src");
+  await page.getByLabel("Other settings").fill("max.message.bytes=2MiB");
+  await press("Create topic");
+  await expect(page.getByText(`Created topic ${topic}.`)).toBeVisible();
+  await cluster.run(["produce", topic], { input: "a\nb\nc\n" });
+
+  await page.goto("/topics");
+  await page.getByRole("searchbox").fill(markup);
+  await expect(page.getByText("No matching topics")).toBeVisible();
+  await page.getByRole("searchbox").fill(topic);
+  await follow("In sync");
+  await follow("Delete records");
+  await page.getByLabel("Records before an offset").check();
+  await page.getByLabel("First offset to keep").fill("2");
+  await press("Preview");
+  await page.getByLabel("to confirm").fill(topic);
+  await press("Delete records");
+  const first = page.getByTitle("Show the first record");
+  await expect(first).toHaveAttribute("href", `/topics/${topic}?partition=0&offset=2`);
+
+  await follow("Add partitions");
+  await page.getByLabel("New total").fill("3");
+  await press("Continue");
+  await press("Add 2 partitions");
+  await expect(page.locator("#partition-2")).toBeVisible();
+
+  await follow("Settings");
+  await follow("Edit retention.ms");
+  await page.getByLabel("New value").fill("1h");
+  await press("Save");
+  await page.getByLabel("to confirm").fill(topic);
+  await press("Change setting");
+  await expect(page.getByRole("row", { name: /3600000 1 h Topic override/ })).toBeVisible();
+  await follow("Edit max.message.bytes");
+  await press("Reset to default");
+  await expect(page.getByRole("row", { name: /^max.message.bytes.* Default/ })).toBeVisible();
+
+  await follow("Delete topic");
+  await page.getByLabel("to confirm").fill(topic);
+  await press("Delete topic");
+  await expect(page.getByText(`Deleted topic ${topic}.`)).toBeVisible();
+});
+
+test.describe("three nodes", () => {
+  test.use({
+    topology: "three",
+    settings: { "auto.leader.rebalance.enable": "false", "broker.rack": markup },
+  });
+
+  test("the overview follows traffic and a failure", async ({ page, cluster }) => {
+    await cluster.run(["topics", "create", "orders", "-p", "3", "-r", "3"]);
+    await page.goto("/");
+    await expect(async () => {
+      await cluster.run(["produce", "orders"], { input: "record\n" });
+      await expect(page.locator("#busy-orders")).toBeVisible({ timeout: 500 });
+    }).toPass();
+    await expect(page.locator("#node-1")).toContainText("<img src=x");
+
+    await cluster.kill(1);
+    await expect(page.getByText(/Broker 1 is (down|unreachable)/)).toBeVisible();
+    await cluster.restart(1);
+    await cluster.healthy();
+    await page.goto("/topics/orders/partitions");
+    await page.getByRole("button", { name: /Elect \d preferred leader/ }).click();
+    await expect(page.getByText("Elected the preferred leader")).toBeVisible();
+  });
+});
+
+test.describe("secured", () => {
+  test.use({ topology: "secured" });
+
+  test("a user without cluster ACLs sees what is allowed", async ({ page, cluster }) => {
+    const ann = { user: "ann", password: "ann-password" };
+    await cluster.run(["users", "add", ann.user, "--password-stdin"], { input: ann.password });
+    await cluster.run(["topics", "create", "open", "secret"]);
+    await cluster.run(["acls", "allow", ann.user, "describe", "open"]);
+    await page.goto("/");
+    await signIn(page, ann);
+    await expect(page.getByText("Partly checked")).toBeVisible();
+    await page.goto("/topics");
+    await reloadUntil(page, page.getByText("Sizes need Describe on the cluster"));
+    await expect(page.locator("tbody tr")).toHaveText([/open/]);
+    for (const path of ["/nodes/1", "/topics/open/settings", "/topics/secret/partitions"]) {
+      await page.goto(path);
+      await expect(page.getByText("Ask an administrator")).toBeVisible();
+    }
+  });
+});

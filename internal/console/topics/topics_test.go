@@ -1,0 +1,68 @@
+package topics
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+func TestRisk(t *testing.T) {
+	for change, want := range map[[3]string]bool{
+		{"retention.ms", "1000", "999"}:                     true,
+		{"retention.ms", "-1", "9223372036854775807"}:       true,
+		{"retention.ms", "1000", "1000"}:                    false,
+		{"retention.ms", "1000", "-1"}:                      false,
+		{"retention.bytes", "-1", "0"}:                      true,
+		{"cleanup.policy", "compact", "compact, delete"}:    true,
+		{"cleanup.policy", "delete", "compact"}:             true,
+		{"cleanup.policy", "compact,delete", "compact"}:     false,
+		{"unclean.leader.election.enable", "false", "TRUE"}: true,
+		{"unclean.leader.election.enable", "true", "false"}: false,
+		{"remote.storage.enable", "true", "false"}:          true,
+		{"max.message.bytes", "1000", "1"}:                  false,
+	} {
+		if got := riskOf(change[0], change[1], &change[2]); (got != "") != want {
+			t.Errorf("%q: got %q", change, got)
+		}
+	}
+	if riskOf("retention.ms", "-1", nil) == "" {
+		t.Error("a reset of retention.ms needs no confirmation")
+	}
+}
+
+func TestParseSettings(t *testing.T) {
+	got, err := parseSettings("# note\r\nretention.ms = 1h\r\n\r\na=b=c\nempty=")
+	want := map[string]*string{"retention.ms": new("3600000"), "a": new("b=c"), "empty": new("")}
+	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		t.Error(err, diff)
+	}
+	for _, text := range []string{"a", "=1", "a=1\na=2"} {
+		if _, err := parseSettings(text); err == nil {
+			t.Errorf("accepted %q", text)
+		}
+	}
+}
+
+func TestMalformedPlans(t *testing.T) {
+	for _, text := range []string{"", "0:0:-1", "0:-2:-1", "0:1:1", "0:0:5x", "0:0:5,", "-1:0:5"} {
+		if _, err := parsePlan(text); err == nil {
+			t.Errorf("accepted %q", text)
+		}
+	}
+}
+
+func TestSummary(t *testing.T) {
+	s := summarize(kadm.TopicDetail{Partitions: kadm.PartitionDetails{
+		0: {Leader: 2, Replicas: []int32{1, 2}, ISR: []int32{2, 1}},
+		1: {Leader: 2, Replicas: []int32{3, 2, 1}, ISR: []int32{2, 1}},
+		2: {Leader: -1, Replicas: []int32{3}, ISR: []int32{3}},
+	}})
+	s.Records.add(-1)
+	s.Records.add(5)
+	want := &summary{TopicDetail: s.TopicDetail, ReplicasMin: 1, ReplicasMax: 3, Offline: 1,
+		UnderReplicated: 1, Electable: 1, Records: total{5, true}, Bytes: total{Sum: -1}}
+	if diff := cmp.Diff(want, s); diff != "" {
+		t.Error(diff)
+	}
+}
