@@ -1,4 +1,4 @@
-// Adds and removes header rows in the produce form.
+// Header rows and dependent fields of the produce form.
 
 import { element } from "./table.js";
 
@@ -14,4 +14,15 @@ element("produce").addEventListener("click", ({ target }) => {
   if (!(target instanceof Element) || !target.matches(".remove")) return;
   target.parentElement?.remove();
   add.focus();
+});
+
+element("produce").addEventListener("input", ({ target }) => {
+  if (!(target instanceof Element) || !target.matches(".content")) return;
+  // These encodings would discard what the user is typing.
+  const encoding = target.closest(".encoded")?.querySelector("select");
+  if (encoding && ["null", "empty"].includes(encoding.value)) encoding.value = "";
+  // A copy with another key belongs in that key's partition. This keeps a typed partition.
+  if (target.matches("[name=key]") && new URLSearchParams(location.search).has("copy")) {
+    document.querySelector("[name=partition]")?.removeAttribute("value");
+  }
 });

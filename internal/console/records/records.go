@@ -25,6 +25,8 @@ const (
 //go:embed *.html *.css *.js
 var files embed.FS
 
+var functions = template.FuncMap{"choices": func(name string) []choice { return choices[name] }}
+
 // browser holds the concurrency limits, which all sessions share.
 type browser struct{ readers, exports, downloads, producers slots }
 
@@ -32,9 +34,7 @@ type browser struct{ readers, exports, downloads, producers slots }
 func Register(router *web.Router) {
 	b := &browser{make(slots, readersMax), make(slots, exportsMax),
 		make(slots, downloadsMax), make(slots, producersMax)}
-	section := router.Section("records", files, template.FuncMap{
-		"choices": func(name string) []choice { return choices[name] },
-	})
+	section := router.Section("records", files, functions)
 	section.Handle("GET /topics/{topic}", b.list)
 	section.Handle("GET /topics/{topic}/records/{partition}/{offset}", b.detail)
 	section.Handle("GET /topics/{topic}/records/{partition}/{offset}/{part}", b.download)
@@ -68,7 +68,7 @@ func openTopic(r *web.Request, partition int32, committed bool) (*scan.Topic, er
 	if name == "" || len(name) > nameBytesMax {
 		return nil, web.NotFound("The topic does not exist.")
 	}
-	cluster := scan.Cluster{Any: client,
+	cluster := scan.Cluster{Any: client, Timeout: r.Timeout(),
 		Broker: func(id int32) kmsg.Requestor { return client.Broker(int(id)) }}
 	topic, err := scan.Open(r.Context(), cluster, name, partition, committed)
 	if errors.Is(err, scan.ErrNoPartition) {

@@ -37,7 +37,10 @@ export async function load(url, ...signals) {
   if (response.ok) return page;
   const message =
     page.querySelector("#failure p")?.textContent ?? `HTTP status ${response.status}.`;
-  throw response.status < 500 ? new Rejected(message) : new Error(message);
+  // A broker that has just restarted may briefly report a topic as missing.
+  throw response.status < 500 && response.status !== 404
+    ? new Rejected(message)
+    : new Error(message);
 }
 
 /**

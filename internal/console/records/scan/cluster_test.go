@@ -6,10 +6,12 @@ import (
 	"hash/crc32"
 	"sort"
 	"sync/atomic"
+	"time"
 
-	"github.com/klauspost/compress/s2"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
 )
 
 // Batch attributes.
@@ -39,7 +41,7 @@ func (l *fakeLog) add(attributes int16, millis int64, count, step int, value []b
 		offsets = append(offsets, l.end+int64(i*step))
 	}
 	if attributes == snappy {
-		b.Records = s2.EncodeSnappy(nil, b.Records)
+		b.Records = new(batch.Codecs).Compress(nil, batch.Snappy, batch.DefaultLevel, b.Records)
 	}
 	b.Length = int32(49 + len(b.Records))
 	data := b.AppendTo(nil)
@@ -81,7 +83,7 @@ type fakeCluster struct {
 }
 
 func (c *fakeCluster) open() *Topic {
-	cluster := Cluster{Any: c, Broker: func(int32) kmsg.Requestor { return c }}
+	cluster := Cluster{Any: c, Timeout: time.Hour, Broker: func(int32) kmsg.Requestor { return c }}
 	topic, err := Open(context.Background(), cluster, "t", AllPartitions, true)
 	if err != nil {
 		panic(err)
@@ -110,7 +112,7 @@ func (c *fakeCluster) Request(_ context.Context, request kmsg.Request) (kmsg.Res
 		}
 		return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{topic}}, nil
 	}
-	var topic kmsg.MetadataResponseTopic
+	topic := kmsg.MetadataResponseTopic{Topic: new("t")}
 	for i, l := range c.logs {
 		p := kmsg.MetadataResponseTopicPartition{Partition: int32(i), Leader: int32(i % 2)}
 		if l.offline {

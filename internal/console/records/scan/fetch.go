@@ -3,7 +3,6 @@ package scan
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -14,7 +13,6 @@ const (
 	roundBytesMax = 16 << 20
 	fetchBytesMin = 16 << 10
 	fetchBytesMax = 4 << 20
-	fetchTimeout  = 8 * time.Second
 	// fetchWaitMillis rarely elapses, because only offsets below the end offset are fetched.
 	fetchWaitMillis = 500
 )
@@ -70,7 +68,7 @@ func (t *Topic) fetchFrom(
 	request.ReplicaID, request.SessionEpoch, request.IsolationLevel = -1, -1, t.isolation
 	request.MinBytes, request.MaxBytes, request.MaxWaitMillis = 1, roundBytesMax, fetchWaitMillis
 	request.Topics = append(request.Topics, topic)
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	ctx, cancel := context.WithTimeout(ctx, t.cluster.fetchTimeout())
 	defer cancel()
 	response, err := request.RequestWith(ctx, leader)
 	if err != nil {

@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,9 +20,8 @@ const (
 	AllPartitions = -1
 
 	// A user is waiting, so retries cover a leader change but not an election timeout.
-	attemptsMax   = 3
-	retryBackoff  = 50 * time.Millisecond
-	lookupTimeout = 3 * time.Second
+	attemptsMax  = 3
+	retryBackoff = 50 * time.Millisecond
 
 	// The special timestamps of ListOffsets.
 	latest   = -1
@@ -31,11 +31,17 @@ const (
 // ErrNoPartition means that the topic exists but the selected partition does not.
 var ErrNoPartition = errors.New("no such partition")
 
-// Cluster sends requests. Both fields must be safe for concurrent use.
+// Cluster sends requests. It must be safe for concurrent use.
 type Cluster struct {
 	Any    kmsg.Requestor
 	Broker func(id int32) kmsg.Requestor
+	// Timeout is the time that a page has. Each request gets a fraction, so that a leader that hangs
+	// fails only its own partitions.
+	Timeout time.Duration
 }
+
+func (c Cluster) lookupTimeout() time.Duration { return c.Timeout / 4 }
+func (c Cluster) fetchTimeout() time.Duration  { return c.Timeout * 2 / 3 }
 
 // Topic is a snapshot of the offset ranges of a topic. It is not safe for concurrent use.
 type Topic struct {
@@ -112,21 +118,22 @@ func (t *Topic) Err() error {
 }
 
 func (t *Topic) findLeaders(ctx context.Context) error {
-	request := kmsg.NewPtrMetadataRequest()
-	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &t.Name}}
-	response, err := request.RequestWith(ctx, t.cluster.Any)
+	// The client rotates through the brokers, so the second request avoids one that hangs.
+	brief, cancel := context.WithTimeout(ctx, t.cluster.Timeout/10)
+	defer cancel()
+	metadata, err := admin.ReadMetadata(brief, t.cluster.Any, t.Name)
+	if errors.Is(err, context.DeadlineExceeded) {
+		metadata, err = admin.ReadMetadata(ctx, t.cluster.Any, t.Name)
+	}
 	if err != nil {
 		return err
 	}
-	if len(response.Topics) != 1 {
-		return admin.ErrMissingResult
-	}
-	topic := response.Topics[0]
-	if err := kerr.ErrorForCode(topic.ErrorCode); err != nil {
-		return err
+	topic, found := metadata.Topics[t.Name]
+	if !found || topic.Err != nil {
+		return cmp.Or(topic.Err, admin.ErrMissingResult)
 	}
 	if t.leaders == nil {
-		t.id, t.leaders = topic.TopicID, map[int32]int32{}
+		t.id, t.leaders = topic.ID, map[int32]int32{}
 	}
 	for _, p := range topic.Partitions {
 		t.leaders[p.Partition] = p.Leader
@@ -147,9 +154,9 @@ func (t *Topic) listOffsets(ctx context.Context, timestamp int64, found func(*Pa
 		}
 		request := kmsg.NewPtrListOffsetsRequest()
 		request.IsolationLevel, request.Topics = t.isolation, append(request.Topics, topic)
-		timeout := lookupTimeout
+		timeout := t.cluster.lookupTimeout()
 		if timestamp >= 0 {
-			timeout = fetchTimeout // the broker reads the log
+			timeout = t.cluster.fetchTimeout() // the broker reads the log
 		}
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
@@ -202,7 +209,7 @@ func (t *Topic) onLeaders(
 
 // prepareRetry backs off and refreshes the leaders. It reports whether that succeeded.
 func (t *Topic) prepareRetry(ctx context.Context, attempt int) bool {
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	ctx, cancel := context.WithTimeout(ctx, t.cluster.lookupTimeout())
 	defer cancel()
 	select {
 	case <-ctx.Done():
