@@ -2,7 +2,8 @@
 // and trust stores (PEM, PKCS#12, JKS) and reloads them while a node runs.
 //
 // It must never include a key or password in an error, accept a certificate that does not chain to
-// the trust store, or replace a working configuration with one that failed validation.
+// the trust store (other than the node's own, in AnonymousClient), or replace a working
+// configuration with one that failed validation.
 //
 // Invariant: a configuration is immutable once it has been returned.
 //

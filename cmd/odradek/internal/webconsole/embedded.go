@@ -22,11 +22,16 @@ type Embedded struct {
 	target  *nodeListener
 }
 
-// Embed adds --console and the --console-* flags.
+// Embed adds --console and the --console-* flags. The latter would crowd the help and are hidden.
 func Embed(c *console.Console, flags *pflag.FlagSet) *Embedded {
 	e := &Embedded{options: options{console: c, addressFlag: "console", prefix: "console-"}}
-	flags.StringVar(&e.options.config.Address, "console", "", "serve the web console on `HOST:PORT`")
+	flags.StringVar(&e.options.config.Address, "console", "",
+		"serve the web console on `HOST:PORT`; the options of odradek console take the prefix "+
+			"--console-, as in --console-read-only")
 	e.options.register(flags)
+	flags.VisitAll(func(flag *pflag.Flag) {
+		flag.Hidden = flag.Hidden || strings.HasPrefix(flag.Name, e.options.prefix)
+	})
 	return e
 }
 
