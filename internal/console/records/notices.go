@@ -1,8 +1,11 @@
 package records
 
 import (
+	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/internal/console/records/scan"
 	"odradek/internal/console/web"
@@ -28,7 +31,11 @@ func partitionFailures(topic *scan.Topic) (failures []error) {
 		affected[cause] = append(affected[cause], fmt.Sprint(p.ID))
 	}
 	for i, err := range failures {
-		failures[i] = web.Wrap("read "+namePartitions(affected[err.Error()]), err)
+		message := ""
+		if errors.Is(err, kerr.LeaderNotAvailable) { // Kafka's description assumes an election
+			message = "No leader is available."
+		}
+		failures[i] = web.WrapResponse("read "+namePartitions(affected[err.Error()]), err, message)
 	}
 	return failures
 }
