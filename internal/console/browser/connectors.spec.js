@@ -58,5 +58,6 @@ test("manages a connector from creation to deletion", async ({ page, cluster, sa
   await press("Delete connector");
   await expect(main).toContainText("No connectors");
   await worker.kill();
+  await page.getByRole("searchbox").fill("x");
   await expect(main).toContainText("Cannot list connectors");
 });

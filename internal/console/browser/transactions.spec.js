@@ -39,8 +39,7 @@ test("finds and aborts a hanging transaction", async ({ page, cluster }) => {
   const topic = await begin(cluster, "lost");
   await cluster.run(["produce", topic], { input: "after\n" });
   await cluster.run(["topics", "delete", "__transaction_state"]);
-  await page.goto("/hanging-transactions");
-  await page.getByRole("link", { name: "Include recent transactions" }).click();
+  await page.goto("/hanging-transactions?idle=0s");
   await reloadUntil(page, page.getByRole("link", { name: topic }));
   await page.getByRole("button", { name: "Abort" }).click();
   await page.getByLabel("to confirm").fill(topic);

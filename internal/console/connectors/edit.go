@@ -2,7 +2,6 @@ package connectors
 
 import (
 	"cmp"
-	"context"
 	"net/http"
 	"slices"
 	"strings"
@@ -57,10 +56,7 @@ func create(r *request) error {
 	if err := r.worker.Create(r.Context(), d); err != nil {
 		return r.showEditor(e, settings{}.explain("create the connector", err))
 	}
-	r.Await(func(ctx context.Context) bool {
-		_, err := r.worker.Config(ctx, d.Name)
-		return err == nil
-	})
+	r.awaitState(d.Name, cmp.Or(strings.ToUpper(d.InitialState), connectapi.Running))
 	return r.Done(web.Path("connectors", d.Name), "Created connector %s.", d.Name)
 }
 
@@ -125,6 +121,7 @@ func (r *request) showEditor(e *editor, failure error) error {
 	var err error
 	if e.Class != "" {
 		e.Reference, err = r.worker.Settings(r.Context(), e.Class)
+		e.Reference = requiredFirst(e.Reference)
 	} else if r.name == "" {
 		e.Plugins, err = r.worker.Plugins(r.Context())
 		e.Plugins = connectorPlugins(e.Plugins)
@@ -151,6 +148,14 @@ func connectorPlugins(all []connectapi.Plugin) []connectapi.Plugin {
 		return cmp.Or(cmp.Compare(b.Type, a.Type), cmp.Compare(a.Class, b.Class))
 	})
 	return slices.CompactFunc(all, func(a, b connectapi.Plugin) bool { return a.Class == b.Class })
+}
+
+func requiredFirst(declared []connectapi.Setting) []connectapi.Setting {
+	byRequired := map[bool][]connectapi.Setting{}
+	for _, s := range declared {
+		byRequired[s.Required] = append(byRequired[s.Required], s)
+	}
+	return append(byRequired[true], byRequired[false]...)
 }
 
 // skeleton returns properties with the settings that a new connector needs.

@@ -3,23 +3,28 @@ package connectors
 import (
 	"context"
 	"math"
+	"slices"
 
+	"odradek/internal/connectapi"
 	"odradek/internal/console/web"
 )
 
 // action is a call to the worker that changes the named connector.
 type action func(ctx context.Context, name string) error
 
-func pause(r *request) error  { return r.requestState("pause", r.worker.Pause) }
-func resume(r *request) error { return r.requestState("resume", r.worker.Resume) }
-func stop(r *request) error   { return r.requestState("stop", r.worker.Stop) }
+func pause(r *request) error { return r.requestState("pause", connectapi.Paused, r.worker.Pause) }
+func resume(r *request) error {
+	return r.requestState("resume", connectapi.Running, r.worker.Resume)
+}
+
+func stop(r *request) error { return r.requestState("stop", connectapi.Stopped, r.worker.Stop) }
 
 func restart(r *request) error {
 	task, err := r.Int("task", -1, 0, math.MaxInt32)
 	if err != nil {
 		return err
 	}
-	return r.requestState("restart", func(ctx context.Context, name string) error {
+	return r.requestState("restart", "", func(ctx context.Context, name string) error {
 		if task >= 0 {
 			return r.worker.RestartTask(ctx, name, int(task))
 		}
@@ -27,11 +32,27 @@ func restart(r *request) error {
 	})
 }
 
-func (r *request) requestState(verb string, call action) error {
+// requestState applies an action. state is its expected result, if that is known.
+func (r *request) requestState(verb, state string, call action) error {
 	if err := r.apply(verb+" the connector", call); err != nil {
 		return err
 	}
+	if state != "" {
+		r.awaitState(r.name, state)
+	}
 	return r.Done(r.path, "%s requested.", label(verb))
+}
+
+// awaitState waits briefly, so that the next page offers the actions of the new state.
+func (r *request) awaitState(name, state string) {
+	pending := func(t connectapi.TaskState) bool {
+		return t.State.State != state && t.State.State != connectapi.Failed
+	}
+	r.Await(func(ctx context.Context) bool {
+		status, err := r.worker.Status(ctx, name)
+		all := append(status.Tasks, connectapi.TaskState{State: status.Connector})
+		return err == nil && !slices.ContainsFunc(all, pending)
+	})
 }
 
 func resetOffsets(r *request) error {
