@@ -36,7 +36,7 @@ THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek internal/gatewa
 GOLDEN := $(sort $(dir $(shell grep -rlE 'Bool."rewrite"|core/assert/golden"' --include=*_test.go .)))
 
 .PHONY: all fmt lint api test race portable seeds cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss bench docs ci size dist
-.PHONY: fmt-js lint-js browser
+.PHONY: fmt-js lint-js browser screenshots console-bench
 
 all: fmt lint test
 
@@ -179,6 +179,15 @@ deploy:
 browser:
 	@$(GO) build -o bin/odradek ./cmd/odradek
 	$(NPM) test -- '$(SPECS)'
+
+# Saves every console page in bin/screenshots: light, dark and narrow.
+screenshots:
+	SCREENSHOTS="$(CURDIR)/bin/screenshots" $(MAKE) browser SPECS=tour.spec
+
+# Measures the console's lists with 10,000 topics and groups, and its memory use during a live tail.
+console-bench:
+	@$(GO) build -o bin/odradek ./cmd/odradek
+	$(NPM) run bench
 
 # A rolling upgrade from the released version under load, with crashes in each mix of versions.
 upgrade:
