@@ -40,6 +40,8 @@ type Node struct {
 	Places []disk.Place
 	// OnTerminate, when set, asks the program to end in good order.
 	OnTerminate func()
+	// OnEnd, when set, is called when a process ends before the run does. It must only observe.
+	OnEnd func()
 	// Leading, when set, tells for how many things others follow the node.
 	Leading func() int
 	// KeepsCache, when set, reports whether a power loss now leaves the page cache intact.
@@ -199,6 +201,12 @@ func (n *Node) Spawn(shard int, name string, fn func(t *task.Task, w *env.World)
 	return true
 }
 
+// AfterTurn calls observe after each turn of a shard of the current process. The node must be up.
+func (n *Node) AfterTurn(shard int, observe func()) {
+	lane := n.process.shards[shard].lane
+	lane.AfterTurn = append(lane.AfterTurn, observe)
+}
+
 // startIn boots the node after a while, unless it is up by then. In a world that has healed it does
 // not wait for a start that was put off before.
 func (n *Node) startIn(d time.Duration) {
@@ -302,6 +310,9 @@ func (n *Node) end(host func(), disks func(*disk.Disk)) {
 		p.logger.Flush()
 	}
 	n.world.Trace().Recording.End(n.world.Now(), n.name)
+	if n.OnEnd != nil && !n.world.closed {
+		n.OnEnd()
+	}
 	for _, s := range p.shards {
 		s.lane.Kill()
 		assert.That(s.lane.Loop.Tasks() == 0, "no task outlives its process")

@@ -82,12 +82,12 @@ type Node struct {
 }
 
 // Add adds a machine to a world; its broker boots at once. An error is one of the settings.
-func Add(w *sim.World, c Config) (*Node, error) {
+func Add(world *sim.World, c Config) (*Node, error) {
 	n := &Node{ID: c.ID, config: c, address: env.Address(fmt.Sprint(hostOf(c.ID), ":", port))}
 	if err := n.MoveController(c.ControllerPort); err != nil {
 		return nil, err
 	}
-	n.Node = w.AddNode(n.host(), c.Shards, func(w *env.World) {
+	n.Node = world.AddNode(n.host(), c.Shards, func(w *env.World) {
 		first := w.Shards.Self() == 0
 		if first {
 			n.cutShort++
@@ -116,6 +116,7 @@ func Add(w *sim.World, c Config) (*Node, error) {
 				}
 			}})
 		n.monitor(w, shard)
+		n.samplePartitions(world, int(w.Shards.Self()), shard)
 		if n.shards = append(n.shards, shard); first {
 			n.first = shard
 		}

@@ -17,6 +17,8 @@ type Recording struct {
 	Processes []Process
 	// Stamps are the times of the calls and answers that clients number; see Stamp.
 	Stamps []kafka.Instant
+	// Partitions is the state of the brokers' partitions over time.
+	Partitions Partitions
 
 	// streams are the directions of the connections: two for each, that of the side that
 	// dialled first.
