@@ -40,6 +40,10 @@ type data struct {
 	// Failed lists the indexes of events that are errors.
 	Failed []int `json:"failed"`
 
+	Partitions []partition `json:"partitions"`
+	// SampledUntil is when the partition histories reached their size limit, or -1.
+	SampledUntil int64 `json:"sampledUntil"`
+
 	Story *told `json:"story,omitempty"`
 }
 
@@ -78,9 +82,14 @@ func newData(run *Run) *data {
 		d.add(&run.Events[i], i, before, &texts)
 		before = run.Events[i].From
 	}
+	d.Partitions, d.SampledUntil = newPartitions(&r.Recording.Partitions, &texts), -1
+	if p := &r.Recording.Partitions; p.Full {
+		d.SampledUntil = int64(p.FullAt)
+	}
 	d.Texts = texts.list
 	if s := run.Story; s != nil {
-		d.Story = &told{Rule: s.Rule, Expected: s.Expected, Came: s.Came, About: s.About}
+		d.Story = &told{Rule: s.Rule, Expected: s.Expected, Came: s.Came, About: s.About,
+			Lines: []toldLine{}}
 		for _, line := range s.Lines {
 			d.Story.Lines = append(d.Story.Lines,
 				toldLine{int64(line.At), line.Node, strings.ReplaceAll(line.Text, "->", "→"), line.Events})

@@ -1,13 +1,21 @@
 // Package page renders a recorded run as a self-contained HTML timeline with one lane per node,
-// which can be zoomed, panned and searched.
+// which can be zoomed, panned and searched, and a view of one partition's replicas at the cursor.
 //
-// Write combines page.html, page.css, the run's events as JSON, and four scripts that share a
-// scope:
+// Write combines page.html, the style sheets, the run as JSON, and these modules:
 //
-//	model.js    events, time index and search
-//	view.js     visible time range and layout
-//	draw.js     canvas rendering
-//	page.js     side panel; mouse, touch and keyboard input
+//	dom.js         element construction
+//	model.js       events, time index and search
+//	history.js     partition histories and the cursor
+//	view.js        visible time range and layout
+//	draw.js        canvas rendering
+//	replicas.js    the replicas' logs
+//	partition.js   partition panel, stepping and URL fragment
+//	page.js        side panel; mouse, touch and keyboard input
+//
+// The modules are joined into one script, so their top-level names must be unique and imports must
+// not rename. The page's content security policy allows that script and the style by their hashes.
+// The web console sends the same policy as a header, and puts a link in place of the navigation
+// comment.
 //
 // The page must not load external resources, and the package must not depend on the broker.
 //

@@ -1,21 +1,49 @@
 // The events of the run. data.go says what is in the JSON.
 
-const run = JSON.parse(document.getElementById("data").textContent);
-const count = run.from.length;
+import { find } from "./dom.js";
 
-// Kinds of events, as package story numbers them.
-const QUESTION = 0, ANSWER = 1, DISK = 2, NOTE = 3, FAULT = 4, PROCESS = 5, FAILURE = 6;
+/**
+ * @typedef {{at: number, node: string, text: string, events: number[]}} StoryLine
+ * @typedef {{rule: string, expected: string, came: string, about: string, lines: StoryLine[]}}
+ *   Story
+ * @typedef {"from" | "lasts" | "kind" | "node" | "to" | "text" | "detail" | "pair"} Column
+ * @typedef {{seed: string, verdict: string, hash: string, shape: string, end: number,
+ *   nodes: string[], brokers: number, texts: string[], failed: number[], story?: Story,
+ *   partitions: import("./history.js").Partition[], sampledUntil: number}} Run
+ */
+
+/** The recorded run. Times are in nanoseconds. @type {Run & Record<Column, number[]>} */
+export const run = JSON.parse(find("data").textContent ?? "");
+/** The number of events. */
+export const count = run.from.length;
+
+/** Kinds of events, as package story numbers them. */
+export const QUESTION = 0,
+  ANSWER = 1,
+  DISK = 2,
+  NOTE = 3,
+  FAULT = 4,
+  PROCESS = 5,
+  FAILURE = 6;
 const kindNames = ["request", "response", "disk", "trace event", "fault", "process", "failure"];
 
-const from = new Float64Array(count);
-const until = new Float64Array(count);
-const kind = Uint8Array.from(run.kind);
-const lost = new Uint8Array(count);
-const failed = new Uint8Array(count);
+/** When each event begins. */
+export const from = new Float64Array(count);
+/** When each event ends. */
+export const until = new Float64Array(count);
+/** The kind of each event. */
+export const kind = Uint8Array.from(run.kind);
+/** 1 for each message that never arrived. */
+export const lost = new Uint8Array(count);
+/** 1 for each event that is an error. */
+export const failed = new Uint8Array(count);
 
-// An event that lasts longer than this is in the list "long", which is looked through whenever
-// something is drawn; others are found by the time at which they begin.
-const SHORT = 100e6;
+/**
+ * An event that lasts longer than this is in the list "long", which is looked through whenever
+ * something is drawn; others are found by the time at which they begin.
+ */
+export const SHORT = 100e6;
+/** @type {number[]} */
 const long = [];
 
 function readEvents() {
@@ -32,24 +60,37 @@ function readEvents() {
 }
 readEvents();
 
-const textOf = i => run.texts[run.text[i]];
-const detailOf = i => run.texts[run.detail[i]];
-const nodeOf = i => run.nodes[run.node[i]];
-const isMessage = i => kind[i] <= ANSWER;
+/** Returns an event's summary. @param {number} i */
+export const textOf = (i) => run.texts[run.text[i]];
+/** Returns an event's details. @param {number} i */
+export const detailOf = (i) => run.texts[run.detail[i]];
+/** Returns the name of an event's node. @param {number} i */
+export const nodeOf = (i) => run.nodes[run.node[i]];
+/** Reports whether an event is a request or a response. @param {number} i */
+export const isMessage = (i) => kind[i] <= ANSWER;
 
-// firstAt is the index of the first event that begins at a time or later.
-function firstAt(time) {
-  let low = 0, high = count;
+/** firstAt is the index of the first event that begins at a time or later. @param {number} time */
+export function firstAt(time) {
+  let low = 0,
+    high = count;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (from[middle] < time) low = middle + 1; else high = middle;
+    if (from[middle] < time) low = middle + 1;
+    else high = middle;
   }
   return low;
 }
 
-// each calls a function with every event of a kind that is shown and touches [begin, end].
-const hidden = new Set();
-function each(begin, end, visit) {
+/** The groups that the legend has turned off. @type {Set<string>} */
+export const hidden = new Set();
+
+/**
+ * each calls a function with every event of a kind that is shown and touches [begin, end].
+ * @param {number} begin
+ * @param {number} end
+ * @param {(i: number) => void} visit
+ */
+export function each(begin, end, visit) {
   for (const i of long) {
     if (from[i] <= end && until[i] >= begin && !hidden.has(groupOf(i))) visit(i);
   }
@@ -58,26 +99,45 @@ function each(begin, end, visit) {
   }
 }
 
-// groupOf is what the legend calls an event; processes and failures are always shown.
-function groupOf(i) {
-  return isMessage(i) ? "messages" : kind[i] === DISK ? "disk" : kind[i] === NOTE ? "notes" :
-    kind[i] === FAULT ? "faults" : "";
+/**
+ * groupOf is what the legend calls an event; processes and failures are always shown.
+ * @param {number} i
+ */
+export function groupOf(i) {
+  return isMessage(i)
+    ? "messages"
+    : kind[i] === DISK
+      ? "disk"
+      : kind[i] === NOTE
+        ? "notes"
+        : kind[i] === FAULT
+          ? "faults"
+          : "";
 }
 
 // Search: an event matches if each word is in its texts, its nodes or its kind.
-const lower = run.texts.map(text => text.toLowerCase());
-const lowerNodes = run.nodes.map(name => name.toLowerCase());
-let matches = [];
-const matched = new Uint8Array(count);
+const lower = run.texts.map((text) => text.toLowerCase());
+const lowerNodes = run.nodes.map((name) => name.toLowerCase());
+/** The indexes of the events that match the search. @type {number[]} */
+export let matches = [];
+/** 1 for each event in matches. */
+export const matched = new Uint8Array(count);
 
-function search(text) {
-  const words = text.toLowerCase().split(/\s+/).filter(word => word);
+/** Sets matches and matched. @param {string} text */
+export function search(text) {
+  const words = text
+    .toLowerCase()
+    .split(/\s+/)
+    .filter((word) => word);
   matched.fill(0);
   matches = [];
   if (words.length === 0) return;
   for (let i = 0; i < count; i++) {
-    const has = word => lower[run.text[i]].includes(word) || lower[run.detail[i]].includes(word) ||
-      lowerNodes[run.node[i]].includes(word) || run.to[i] >= 0 && lowerNodes[run.to[i]].includes(word) ||
+    const has = (/** @type {string} */ word) =>
+      lower[run.text[i]].includes(word) ||
+      lower[run.detail[i]].includes(word) ||
+      lowerNodes[run.node[i]].includes(word) ||
+      (run.to[i] >= 0 && lowerNodes[run.to[i]].includes(word)) ||
       kindNames[kind[i]].includes(word);
     if (words.every(has)) {
       matched[i] = 1;
@@ -86,18 +146,27 @@ function search(text) {
   }
 }
 
-// The events that the story tells, with the number of their line.
-const storyLine = new Map();
+/** The events that the story tells, with the number of their line. */
+export const storyLine = new Map();
 if (run.story) {
-  run.story.lines.forEach((line, n) => line.events.forEach(i => storyLine.set(i, n + 1)));
+  run.story.lines.forEach((line, n) => {
+    for (const i of line.events ?? []) storyLine.set(i, n + 1);
+  });
 }
 
-// timeText writes a time, or a difference of times, with the digits that matter.
-function timeText(time, step = 1e3) {
+/**
+ * timeText writes a time, or a difference of times, with the digits that matter.
+ * @param {number} time
+ */
+export function timeText(time, step = 1e3) {
   const digits = Math.max(0, Math.min(9, Math.ceil(-Math.log10(step / 1e9) - 1e-9)));
-  return (time / 1e9).toFixed(digits) + " s";
+  return `${(time / 1e9).toFixed(digits)} s`;
 }
-function lengthText(time) {
-  return time >= 1e9 ? +(time / 1e9).toFixed(3) + " s" : time >= 1e6 ? +(time / 1e6).toFixed(2) + " ms" :
-    +(time / 1e3).toFixed(1) + " µs";
+/** Formats a duration. @param {number} time */
+export function lengthText(time) {
+  return time >= 1e9
+    ? `${+(time / 1e9).toFixed(3)} s`
+    : time >= 1e6
+      ? `${+(time / 1e6).toFixed(2)} ms`
+      : `${+(time / 1e3).toFixed(1)} µs`;
 }

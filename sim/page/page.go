@@ -1,17 +1,20 @@
 package page
 
 import (
+	"crypto/sha256"
 	"embed"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 
 	"odradek/sim"
 	"odradek/sim/story"
 )
 
-//go:embed page.html page.css model.js view.js draw.js page.js
+//go:embed page.html *.css *.js
 var files embed.FS
 
 // Marks in page.html that stand for the other files and the events.
@@ -19,6 +22,7 @@ const (
 	styleMark  = "/* page.css */"
 	scriptMark = "/* scripts */"
 	dataMark   = "{/* events */}"
+	policyMark = "{policy}"
 	titleMark  = "<!-- title -->"
 )
 
@@ -39,12 +43,31 @@ func Write(w io.Writer, run *Run) error {
 	if err != nil {
 		return fmt.Errorf("encode events of seed %d: %w", run.Report.Seed, err)
 	}
-	scripts := read("model.js") + read("view.js") + read("draw.js") + read("page.js")
+	style, script := read("page.css")+read("partition.css"), bundle()
+	policy := fmt.Sprintf("default-src 'none'; script-src %s; style-src %s; base-uri 'none'; "+
+		"form-action 'none'", hashSource(script), hashSource(style))
 	_, err = strings.NewReplacer(
 		titleMark, fmt.Sprintf("Seed %d: %s", run.Report.Seed, run.Report.Verdict()),
-		styleMark, read("page.css"), scriptMark, scripts, dataMark, string(events),
+		policyMark, policy, styleMark, style, scriptMark, script, dataMark, string(events),
 	).WriteString(w, read("page.html"))
 	return err
+}
+
+// bundle joins the modules, in dependency order, into one script without imports and exports.
+func bundle() string {
+	var script strings.Builder
+	for _, name := range []string{"dom.js", "model.js", "history.js", "view.js", "draw.js",
+		"replicas.js", "partition.js", "page.js"} {
+		script.WriteString(read(name))
+	}
+	linkage := regexp.MustCompile(`(?m)^import [^;]*;|^/\*\* @import .*|^export `)
+	return linkage.ReplaceAllString(script.String(), "")
+}
+
+// hashSource returns the content security policy source that allows an inline script or style.
+func hashSource(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 }
 
 // read returns an embedded file.

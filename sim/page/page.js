@@ -1,108 +1,203 @@
 // The panel beside the canvas, and what one does with mouse, fingers and keys.
 
-const find = id => document.getElementById(id);
+import { element, find } from "./dom.js";
+import { crowded, picked, readColours, redraw, setPicked } from "./draw.js";
+import { Kind } from "./history.js";
+import {
+  ANSWER,
+  count,
+  detailOf,
+  each,
+  firstAt,
+  from,
+  groupOf,
+  hidden,
+  isMessage,
+  kind,
+  lengthText,
+  lost,
+  matches,
+  nodeOf,
+  PROCESS,
+  run,
+  search,
+  textOf,
+  timeText,
+  until,
+} from "./model.js";
+import { moveCursor, startPartitions, stepCursor } from "./partition.js";
+import {
+  canvas,
+  endsOf,
+  GUTTER,
+  lanes,
+  pan,
+  place,
+  show,
+  showAll,
+  showEvent,
+  stage,
+  timeAt,
+  view,
+  xOf,
+  zoom,
+} from "./view.js";
 
-// element makes one with texts and elements in it; texts are never read as HTML.
-function element(name, ...inside) {
-  const made = document.createElement(name);
-  made.append(...inside);
-  return made;
-}
+const searchBox = /** @type {HTMLInputElement} */ (find("words"));
 
 function tellTitle() {
   const verdict = element("span", run.verdict === "pass" ? "passed" : "failed");
   verdict.className = run.verdict;
-  find("title").replaceChildren("Seed " + run.seed + " ", verdict);
-  find("about").textContent = count.toLocaleString("en") + " events in " + lengthText(run.end) +
-    " simulated\n" + run.shape.trim() + "\nhash " + run.hash.slice(0, 16);
+  find("title").replaceChildren(`Seed ${run.seed} `, verdict);
+  find("about").textContent =
+    count.toLocaleString("en") +
+    " events in " +
+    lengthText(run.end) +
+    " simulated\n" +
+    run.shape.trim() +
+    "\nhash " +
+    run.hash.slice(0, 16);
 }
 
 function tellStory() {
   if (!run.story) return;
   const { rule, expected, came, about, lines } = run.story;
-  const title = element("h2", "Rule violated: " + rule + (about ? " on " + about : ""));
+  const title = element("h2", `Rule violated: ${rule}${about ? ` on ${about}` : ""}`);
   title.className = "fail";
-  const list = element("ol", ...lines.map((line, n) => {
-    const when = element("small", timeText(line.at, 1e5) + "  " + (line.node || "world"));
-    const button = element("button", element("b", n + 1), element("span", when, element("span", line.text)));
-    button.type = "button";
-    button.onclick = () => pick(line.events.at(-1), true);
-    return element("li", button);
-  }));
-  find("story").replaceChildren(title, table([["Expected", expected], ["Observed", came]]), list);
+  const list = element(
+    "ol",
+    ...lines.map((line, n) => {
+      const when = element("small", `${timeText(line.at, 1e5)}  ${line.node || "world"}`);
+      const button = element(
+        "button",
+        element("b", String(n + 1)),
+        element("span", when, element("span", line.text)),
+      );
+      button.type = "button";
+      button.onclick = () => pick(line.events?.at(-1) ?? -1, true);
+      return element("li", button);
+    }),
+  );
+  find("story").replaceChildren(
+    title,
+    table([
+      ["Expected", expected],
+      ["Observed", came],
+    ]),
+    list,
+  );
   find("story").hidden = false;
 }
 
+/** @param {string[][]} rows */
 function table(rows) {
-  return element("dl", ...rows.flatMap(([name, value]) => [element("dt", name), element("dd", value)]));
+  return element(
+    "dl",
+    ...rows.flatMap(([name, value]) => [element("dt", name), element("dd", value)]),
+  );
 }
 
-// pick shows the details of an event, or of none for -1.
-function pick(i, bring) {
-  picked = i;
+/** pick shows the details of an event, or of none for -1. @param {number} i */
+function pick(i, bring = false) {
+  setPicked(i);
   find("hint").hidden = true;
   find("event").hidden = i < 0;
   if (i >= 0) {
     const rows = [["Time", timeText(from[i], 1e3)]];
     if (isMessage(i)) {
-      rows.push(["From", nodeOf(i)], ["To", run.nodes[run.to[i]]], ["Arrived", lost[i] ? "never" :
-        timeText(until[i], 1e3) + ", after " + lengthText(until[i] - from[i])]);
+      rows.push(
+        ["From", nodeOf(i)],
+        ["To", run.nodes[run.to[i]]],
+        [
+          "Arrived",
+          lost[i] ? "never" : `${timeText(until[i], 1e3)}, after ${lengthText(until[i] - from[i])}`,
+        ],
+      );
     } else {
       rows.push(["Node", nodeOf(i)]);
       if (until[i] > from[i]) rows.push(["Duration", lengthText(until[i] - from[i])]);
     }
+    /** @type {HTMLElement[]} */
     const parts = [element("h2", textOf(i)), table(rows)];
     if (detailOf(i)) parts.push(element("pre", detailOf(i)));
     if (run.pair[i]) parts.push(pairButton(i + run.pair[i]));
     find("event").replaceChildren(...parts);
-    find("event").parentNode.scrollTop = 0;
-    if (bring) showEvent(i);
+    find("event").parentElement?.scrollTo(0, 0);
+    if (bring) {
+      showEvent(i);
+      moveCursor(from[i]);
+    }
   }
   redraw();
 }
 
+/** @param {number} pair */
 function pairButton(pair) {
-  const button = element("button", kind[pair] === ANSWER ?
-    textOf(pair).replace("response to", "Response to") : "Request: " + textOf(pair));
+  const button = element(
+    "button",
+    kind[pair] === ANSWER
+      ? textOf(pair).replace("response to", "Response to")
+      : `Request: ${textOf(pair)}`,
+  );
   button.type = "button";
-  button.style = "margin-top: 8px; text-align: left";
   button.onclick = () => pick(pair, true);
   return button;
 }
 
 function tellLegend() {
-  const groups = [["messages", "question", "Requests"], ["messages", "answer", "Responses"],
-    ["disk", "sync", "Disk"], ["notes", "note", "Trace events"], ["faults", "fault", "Faults"]];
+  const groups = [
+    ["messages", "question", "Requests"],
+    ["messages", "answer", "Responses"],
+    ["disk", "sync", "Disk"],
+    ["notes", "note", "Trace events"],
+    ["faults", "fault", "Faults"],
+  ];
   const buttons = groups.map(([group, colour, name]) => {
     const line = element("i");
-    line.style.background = "var(--" + colour + ")";
+    line.style.background = `var(--${colour})`;
     const button = element("button", line, name);
     button.type = "button";
     button.title = "Show or hide";
     button.dataset.group = group;
     button.onclick = () => {
       if (!hidden.delete(group)) hidden.add(group);
-      buttons.forEach(one => one.setAttribute("aria-pressed", !hidden.has(one.dataset.group)));
+      for (const one of buttons) {
+        one.setAttribute("aria-pressed", String(!hidden.has(one.dataset.group ?? "")));
+      }
       redraw();
     };
-    button.setAttribute("aria-pressed", true);
+    button.setAttribute("aria-pressed", "true");
     return button;
   });
   find("legend").replaceChildren(...buttons);
 }
 
-// eventAt is the event next to a place of the canvas, or -1. Of equal ones the later drawn wins.
+/**
+ * eventAt is the event next to a place of the canvas, or -1. Of equal ones the later drawn wins.
+ * @param {number} x
+ * @param {number} y
+ */
 function eventAt(x, y) {
-  let best = -1, least = 7;
-  const reach = (view.end - view.begin) * 10 / view.width;
-  const near = (i, distance) => { if (distance <= least) { best = i; least = distance; } };
-  each(timeAt(x) - reach, timeAt(x) + reach, i => {
-    const lane = lanes[run.node[i]], away = Math.max(xOf(from[i]) - x, x - xOf(until[i]), 0);
+  let best = -1,
+    least = 7;
+  const reach = ((view.end - view.begin) * 10) / view.width;
+  /** @type {(i: number, distance: number) => void} */
+  const near = (i, distance) => {
+    if (distance <= least) {
+      best = i;
+      least = distance;
+    }
+  };
+  each(timeAt(x) - reach, timeAt(x) + reach, (i) => {
+    const lane = lanes[run.node[i]],
+      away = Math.max(xOf(from[i]) - x, x - xOf(until[i]), 0);
     const group = groupOf(i);
     if (crowded[group]) return;
     if (group === "messages") near(i, toLine(x, y, endsOf(i)) + 1);
-    else if (group === "disk") near(i, away + Math.max(lane.disk - y, y - lane.disk - lane.diskHeight, 0));
-    else if (group === "faults") near(i, away + Math.max(lane.fault - 4 - y, y - lane.fault - 8, 0));
+    else if (group === "disk")
+      near(i, away + Math.max(lane.disk - y, y - lane.disk - lane.diskHeight, 0));
+    else if (group === "faults")
+      near(i, away + Math.max(lane.fault - 4 - y, y - lane.fault - 8, 0));
     else if (group === "notes") near(i, Math.hypot(away, y - lane.line));
     else if (kind[i] === PROCESS) near(i, away + Math.abs(y - lane.line) + 3);
     else near(i, away + 4);
@@ -110,107 +205,152 @@ function eventAt(x, y) {
   return best;
 }
 
-// toLine is how far a place is from a line between two points.
-function toLine(x, y, [x1, y1, x2, y2]) {
+/**
+ * toLine is how far a place is from a line between two points.
+ * @param {number} x
+ * @param {number} y
+ * @param {number[]} ends
+ */
+function toLine(x, y, ends) {
+  const [x1, y1, x2, y2] = ends;
   const length = (x2 - x1) ** 2 + (y2 - y1) ** 2;
-  const part = length && Math.max(0, Math.min(1, ((x - x1) * (x2 - x1) + (y - y1) * (y2 - y1)) / length));
+  const part =
+    length && Math.max(0, Math.min(1, ((x - x1) * (x2 - x1) + (y - y1) * (y2 - y1)) / length));
   return Math.hypot(x - x1 - part * (x2 - x1), y - y1 - part * (y2 - y1));
 }
 
+/** @param {PointerEvent} e */
 function hint(e) {
   const i = eventAt(e.offsetX, e.offsetY);
   const box = find("hint");
   box.hidden = i < 0;
   if (i < 0) return;
-  box.textContent = timeText(from[i], 1e4) + "  " + textOf(i);
-  box.style.left = Math.max(0, Math.min(e.offsetX + 14, view.width - box.offsetWidth - 8)) + "px";
+  box.textContent = `${timeText(from[i], 1e4)}  ${textOf(i)}`;
+  box.style.left = `${Math.max(0, Math.min(e.offsetX + 14, view.width - box.offsetWidth - 8))}px`;
   const below = e.offsetY + 18;
   const room = below + box.offsetHeight < stage.scrollTop + stage.clientHeight;
-  box.style.top = (room ? below : e.offsetY - box.offsetHeight - 10) + "px";
+  box.style.top = `${room ? below : e.offsetY - box.offsetHeight - 10}px`;
 }
 
 // One pointer moves the run, two zoom it.
+/** @type {Map<number, {x: number, y: number}>} */
 const pointers = new Map();
 let moved = false;
 
+/** @param {PointerEvent} e */
 function press(e) {
   pointers.set(e.pointerId, { x: e.offsetX, y: e.clientY });
   canvas.setPointerCapture(e.pointerId);
   moved = pointers.size > 1;
 }
 
+/** @param {PointerEvent} e */
 function drag(e) {
   const last = pointers.get(e.pointerId);
-  if (!last) { hint(e); return; }
+  if (!last) {
+    hint(e);
+    return;
+  }
   const step = e.offsetX - last.x;
   if (!moved && Math.abs(step) + Math.abs(e.clientY - last.y) < 4) return;
   moved = true;
   find("hint").hidden = true;
   canvas.classList.add("drags");
   if (pointers.size === 2) {
-    const other = [...pointers].find(([id]) => id !== e.pointerId)[1];
-    const apart = Math.max(10, Math.abs(last.x - other.x)) / Math.max(10, Math.abs(e.offsetX - other.x));
+    const other = [...pointers].filter(([id]) => id !== e.pointerId)[0][1];
+    const apart =
+      Math.max(10, Math.abs(last.x - other.x)) / Math.max(10, Math.abs(e.offsetX - other.x));
     zoom(apart, other.x);
   } else {
     stage.scrollTop -= e.clientY - last.y;
-    pan(-step * (view.end - view.begin) / (view.width - GUTTER));
+    pan((-step * (view.end - view.begin)) / (view.width - GUTTER));
   }
   pointers.set(e.pointerId, { x: e.offsetX, y: e.clientY });
 }
 
+/** @param {PointerEvent} e */
 function release(e) {
   const was = pointers.delete(e.pointerId);
   canvas.classList.remove("drags");
-  if (was && !moved && e.type === "pointerup") pick(eventAt(e.offsetX, e.offsetY), false);
+  if (!was || moved || e.type !== "pointerup") return;
+  pick(eventAt(e.offsetX, e.offsetY));
+  if (e.offsetX >= GUTTER) moveCursor(timeAt(e.offsetX));
 }
 
+/** @param {WheelEvent} e */
 function wheel(e) {
   e.preventDefault();
   const pixels = e.deltaMode === 1 ? 20 : 1;
   if (e.shiftKey || Math.abs(e.deltaX) > Math.abs(e.deltaY)) {
-    pan((e.deltaX || e.deltaY) * pixels * (view.end - view.begin) / view.width);
+    pan(((e.deltaX || e.deltaY) * pixels * (view.end - view.begin)) / view.width);
     return;
   }
-  zoom(Math.exp(Math.max(-200, Math.min(200, e.deltaY * pixels)) * (e.ctrlKey ? 0.01 : 0.002)), e.offsetX);
+  zoom(
+    Math.exp(Math.max(-200, Math.min(200, e.deltaY * pixels)) * (e.ctrlKey ? 0.01 : 0.002)),
+    e.offsetX,
+  );
 }
 
-// step goes to the next event that is shown, or the one before.
+/** step goes to the next event that is shown, or the one before. @param {number} by */
 function step(by) {
   let i = picked < 0 ? firstAt(view.begin) - (by > 0 ? 1 : 0) : picked;
-  do i += by; while (i >= 0 && i < count && hidden.has(groupOf(i)));
+  do i += by;
+  while (i >= 0 && i < count && hidden.has(groupOf(i)));
   if (i >= 0 && i < count) pick(i, true);
 }
 
+/** @param {KeyboardEvent} e */
 function key(e) {
-  if (e.target === find("words") || e.ctrlKey || e.metaKey || e.altKey) return;
+  if (e.target === searchBox || e.ctrlKey || e.metaKey || e.altKey) return;
+  if (e.target instanceof HTMLSelectElement) return;
+  if (e.target instanceof HTMLInputElement && e.key.startsWith("Arrow")) return;
   const part = (view.end - view.begin) / 5;
+  const direction = e.shiftKey ? -1 : 1;
+  /** @type {Record<string, () => void>} */
   const actions = {
-    "+": () => zoom(0.5), "=": () => zoom(0.5), "-": () => zoom(2), "0": showAll,
-    ArrowLeft: () => pan(-part), ArrowRight: () => pan(part),
-    n: () => step(1), p: () => step(-1), Escape: () => pick(-1),
-    "/": () => find("words").focus(),
+    "+": () => zoom(0.5),
+    "=": () => zoom(0.5),
+    "-": () => zoom(2),
+    0: showAll,
+    ArrowLeft: () => pan(-part),
+    ArrowRight: () => pan(part),
+    n: () => step(1),
+    p: () => step(-1),
+    Escape: () => pick(-1),
+    c: () => stepCursor(direction, Kind.change),
+    e: () => stepCursor(direction, Kind.election),
+    t: () => stepCursor(direction, Kind.truncation),
+    "/": () => searchBox.focus(),
   };
-  const action = actions[e.key];
+  const action = actions[e.key] ?? actions[e.key.toLowerCase()];
   if (!action) return;
   e.preventDefault();
   action();
 }
 
-// nextMatch goes to the match after the picked event, or the one before it, and round.
+/**
+ * nextMatch goes to the match after the picked event, or the one before it, and round.
+ * @param {number} by
+ */
 function nextMatch(by) {
   if (matches.length === 0) return;
-  const at = matches.findIndex(i => i >= picked);
-  let next = by > 0 ? (at >= 0 && matches[at] === picked ? at + 1 : at) : (at < 0 ? matches.length : at) - 1;
+  const at = matches.findIndex((i) => i >= picked);
+  let next =
+    by > 0 ? (at >= 0 && matches[at] === picked ? at + 1 : at) : (at < 0 ? matches.length : at) - 1;
   if (picked < 0 && by > 0) next = 0;
   if (next < 0 || next >= matches.length) next = by > 0 ? 0 : matches.length - 1;
   pick(matches[next], true);
   tellMatches(next + 1);
 }
 
+/** @param {number} at */
 function tellMatches(at) {
-  const text = find("words").value.trim();
-  find("match-count").textContent = !text ? "" : !matches.length ? "no matches" :
-    (at ? at + " of " : "") + matches.length + (at ? "" : " found");
+  const text = searchBox.value.trim();
+  find("match-count").textContent = !text
+    ? ""
+    : !matches.length
+      ? "no matches"
+      : (at ? `${at} of ` : "") + matches.length + (at ? "" : " found");
 }
 
 function listen() {
@@ -218,28 +358,46 @@ function listen() {
   canvas.addEventListener("pointermove", drag);
   canvas.addEventListener("pointerup", release);
   canvas.addEventListener("pointercancel", release);
-  canvas.addEventListener("pointerleave", () => { find("hint").hidden = true; });
+  canvas.addEventListener("pointerleave", () => {
+    find("hint").hidden = true;
+  });
   canvas.addEventListener("wheel", wheel, { passive: false });
-  canvas.addEventListener("dblclick", e => zoom(0.25, e.offsetX));
+  canvas.addEventListener("dblclick", (e) => zoom(0.25, e.offsetX));
   stage.addEventListener("scroll", redraw);
   document.addEventListener("keydown", key);
   find("in").onclick = () => zoom(0.5);
   find("out").onclick = () => zoom(2);
   find("whole").onclick = showAll;
-  find("words").oninput = e => { search(e.target.value); tellMatches(0); redraw(); };
-  find("search").onsubmit = e => e.preventDefault();
-  find("words").onkeydown = e => { if (e.key === "Enter") nextMatch(e.shiftKey ? -1 : 1); };
+  searchBox.oninput = () => {
+    search(searchBox.value);
+    tellMatches(0);
+    redraw();
+  };
+  find("search").onsubmit = (e) => e.preventDefault();
+  searchBox.onkeydown = (e) => {
+    if (e.key === "Enter") nextMatch(e.shiftKey ? -1 : 1);
+  };
   find("match-before").onclick = () => nextMatch(-1);
   find("match-after").onclick = () => nextMatch(1);
-  new ResizeObserver(() => { place(); redraw(); }).observe(stage);
-  matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => { readColours(); redraw(); });
+  new ResizeObserver(() => {
+    place();
+    redraw();
+  }).observe(stage);
+  matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => {
+    readColours();
+    redraw();
+  });
 }
 
 // A failure is shown first: the part of the time that its story is about.
 function showFirst() {
   const lines = run.story ? run.story.lines : [];
-  if (lines.length === 0) { showAll(); return; }
-  const begin = lines[0].at, end = lines.at(-1).at;
+  if (lines.length === 0) {
+    showAll();
+    return;
+  }
+  const begin = lines[0].at,
+    end = lines[lines.length - 1].at;
   const margin = Math.max((end - begin) * 0.08, 2e6);
   show(begin - margin, end + margin);
 }
@@ -251,3 +409,4 @@ tellLegend();
 place();
 listen();
 showFirst();
+startPartitions();

@@ -2,6 +2,7 @@ package page
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -75,55 +76,29 @@ func TestPageIsOneFile(t *testing.T) {
 	}
 }
 
-// No JavaScript engine comes with go test. This finds what breaks a script as a whole: a string
-// without an end, and brackets that do not match.
-func TestScriptsAreWhole(t *testing.T) {
-	for _, name := range []string{"model.js", "view.js", "draw.js", "page.js"} {
-		if wrong := unbalanced(read(name)); wrong != "" {
-			t.Errorf("%s: %s", name, wrong)
-		}
-	}
-	for _, broken := range []string{"f(1", "f(1]", `"a`, "}", "'a\n'"} {
-		if unbalanced(broken) == "" {
-			t.Errorf("%q passes for a script", broken)
+// Browsers refuse to run the page unless its policy has the hashes of the exact inline texts.
+func TestPolicyAllowsScriptAndStyle(t *testing.T) {
+	_, page := written(t, 1)
+	policy := between(t, page, `"Content-Security-Policy" content="`, `"`)
+	for _, want := range []string{
+		"default-src 'none';",
+		"script-src " + hashSource(between(t, page, `<script type="module">`, "</script>")) + ";",
+		"style-src " + hashSource(between(t, page, "<style>", "</style>")) + ";",
+	} {
+		if !strings.Contains(policy, want) {
+			t.Errorf("policy %q lacks %q", policy, want)
 		}
 	}
 }
 
-// unbalanced reads a script's strings, comments, regular expressions after "(" and brackets, and
-// says what is wrong with them, or "".
-func unbalanced(script string) string {
-	closes := map[byte]byte{')': '(', ']': '[', '}': '{'}
-	var open []byte
-	for i := 0; i < len(script); i++ {
-		c := script[i]
-		line := script[i : i+strings.IndexByte(script[i:]+"\n", '\n')]
-		switch {
-		case strings.HasPrefix(line, "//"):
-			i += len(line) - 1
-		case c == '"' || c == '\'' || c == '`' || c == '/' && i > 0 && script[i-1] == '(':
-			length := 1
-			for length < len(line) && line[length] != c {
-				if line[length] == '\\' {
-					length++
-				}
-				length++
-			}
-			if length >= len(line) {
-				return "no end of " + line
-			}
-			i += length
-		case c == '(' || c == '[' || c == '{':
-			open = append(open, c)
-		case closes[c] != 0:
-			if len(open) == 0 || open[len(open)-1] != closes[c] {
-				return "nothing to close in " + line
-			}
-			open = open[:len(open)-1]
+// The linters check each module alone, so they miss a name that two modules declare.
+func TestBundleDeclaresEachNameOnce(t *testing.T) {
+	declared := map[string]bool{}
+	declaration := regexp.MustCompile(`(?m)^(?:const|let|function|class) (\w+)`)
+	for _, match := range declaration.FindAllStringSubmatch(bundle(), -1) {
+		if declared[match[1]] {
+			t.Errorf("%s is declared twice", match[1])
 		}
+		declared[match[1]] = true
 	}
-	if len(open) > 0 {
-		return "not closed: " + string(open)
-	}
-	return ""
 }
