@@ -122,7 +122,7 @@ const moduleOrder = `
 	github.com/zeebo/xxh3 < core/coordinator, streams/internal/foreignkey;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
 		github.com/youmark/pkcs8 < netio/certs;
-	golang.org/x/sys < netio, diskio, internal/rawconn, cmd;
+	golang.org/x/sys < netio, diskio, internal/console/simulator, internal/rawconn, cmd;
 	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag < cmd;
 	github.com/VictoriaMetrics/metrics < node/internal/metrics, cmd;
 	github.com/VictoriaMetrics/easyproto < internal/clientmetrics;

@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 
 	"odradek/internal/connectapi"
+	"odradek/internal/console/simulator"
 )
 
 // Config configures a Server. Only Address is required.
@@ -23,6 +24,8 @@ type Config struct {
 	ReadOnly bool
 	// Connect is a Kafka Connect worker, or nil.
 	Connect *connectapi.Client
+	// Simulator says how to run simulations. Its Enabled field is ignored; see EnableSimulator.
+	Simulator simulator.Options
 	// EnableSimulator overrides the default, which is to enable it only for an unsecured cluster.
 	EnableSimulator *bool
 }

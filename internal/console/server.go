@@ -13,6 +13,7 @@ import (
 
 	"odradek/internal/console/access"
 	"odradek/internal/console/connectors"
+	"odradek/internal/console/simulator"
 	"odradek/internal/console/web"
 )
 
@@ -132,6 +133,9 @@ func (s *Server) pages(cluster *access.Cluster, logger *slog.Logger) http.Handle
 func (s *Server) router(options web.Options, enableSimulator bool) *web.Router {
 	router := routes(options)
 	connectors.Register(router, connectors.Options{Worker: s.config.Connect})
+	simulations := s.config.Simulator
+	simulations.Enabled = enableSimulator
+	simulator.Register(router, simulations)
 	return router
 }
 

@@ -74,7 +74,8 @@ func (r *simRun) writePage(run *page.Run) error {
 	if r.html == "" {
 		return nil
 	}
-	file, err := os.Create(r.html)
+	// Write-only, so that writing to a pipe fails once its reader has exited.
+	file, err := os.OpenFile(r.html, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
 	if err != nil {
 		return clierr.File(err)
 	}

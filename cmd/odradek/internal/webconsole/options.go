@@ -63,6 +63,7 @@ func (o *options) listen(ctx context.Context) (*webserver.Server, error) {
 		return nil, err
 	}
 	config := o.config
+	config.Simulator = simulatorOptions()
 	if o.flags.Changed(o.prefix + "simulator") {
 		config.EnableSimulator = &o.simulator
 	}

@@ -1,0 +1,32 @@
+package webconsole
+
+import (
+	"os"
+
+	"odradek/internal/console/simulator"
+	"odradek/sim/campaign"
+)
+
+var workloadDescriptions = map[string]string{
+	campaign.Mixed:        "The seed chooses from all kinds of clients.",
+	campaign.Transactions: "Transactional producers and read_committed consumers.",
+	campaign.Model:        "Responses checked against a model of Kafka. For 1 node.",
+	campaign.Replication:  "A producer and a consumer during reassignments.",
+	campaign.Failover:     "Leader changes at critical moments.",
+	campaign.Queues:       "Share groups and streams groups.",
+	campaign.Disks:        "Failing disks, and replicas that move between them.",
+}
+
+// simulatorOptions lets the console run simulations with this binary.
+func simulatorOptions() simulator.Options {
+	executable, err := os.Executable()
+	if err != nil {
+		executable = os.Args[0]
+	}
+	options := simulator.Options{Executable: executable}
+	for _, name := range campaign.Workloads() {
+		options.Workloads = append(options.Workloads,
+			simulator.Workload{Name: name, Description: workloadDescriptions[name]})
+	}
+	return options
+}
