@@ -69,13 +69,13 @@ func DescribeLogs(ctx context.Context, client *kgo.Client, topics kadm.TopicDeta
 func (l *LogExtents) query(ctx context.Context, broker kmsg.Requestor, id int32, led Assignment) {
 	var ends *kmsg.ListOffsetsResponse
 	var dirs *kmsg.DescribeLogDirsResponse
-	earliest := listOffsetsRequest(led, int64(kafka.EarliestTimestamp))
+	earliest := ListOffsetsRequest(led, int64(kafka.EarliestTimestamp))
 	starts, err := earliest.RequestWith(ctx, broker)
 	if err != nil && ctx.Err() == nil { // the connection may predate a restart of the broker
 		starts, err = earliest.RequestWith(ctx, broker)
 	}
 	if err == nil {
-		ends, err = listOffsetsRequest(led, int64(kafka.LatestTimestamp)).RequestWith(ctx, broker)
+		ends, err = ListOffsetsRequest(led, int64(kafka.LatestTimestamp)).RequestWith(ctx, broker)
 	}
 	if err == nil {
 		q := kmsg.NewPtrDescribeLogDirsRequest()
@@ -159,7 +159,8 @@ func ledBy(topics kadm.TopicDetails, broker int32) (led Assignment) {
 	return led
 }
 
-func listOffsetsRequest(partitions Assignment, timestamp int64) *kmsg.ListOffsetsRequest {
+// ListOffsetsRequest returns a request for the same timestamp in each partition.
+func ListOffsetsRequest(partitions Assignment, timestamp int64) *kmsg.ListOffsetsRequest {
 	q := kmsg.NewPtrListOffsetsRequest()
 	for _, t := range partitions {
 		topic := kmsg.ListOffsetsRequestTopic{Topic: t.Topic}

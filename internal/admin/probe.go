@@ -103,7 +103,7 @@ func (b *BrokerHealth) probeDirs(ctx context.Context, broker kmsg.Requestor) err
 // metadata still names a leader whose log is corrupt if no other replica can take over.
 func (b *BrokerHealth) probeLeaders(ctx context.Context, broker kmsg.Requestor,
 	m *kadm.Metadata) error {
-	q := listOffsetsRequest(ledBy(m.Topics, b.Endpoint.NodeID), int64(kafka.LatestTimestamp))
+	q := ListOffsetsRequest(ledBy(m.Topics, b.Endpoint.NodeID), int64(kafka.LatestTimestamp))
 	if len(q.Topics) == 0 {
 		return nil
 	}

@@ -14,7 +14,7 @@ var ErrAgeSkipped = errors.New("too many lagging partitions to read a record fro
 // Group is a group with its lag.
 type Group struct {
 	*admin.Group
-	// Partitions replaces the field of admin.Group, and has the same order.
+	// Partitions replaces the field of admin.Group. It is sorted by topic and partition.
 	Partitions []*Partition
 }
 

@@ -13,13 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/kafka"
 	"odradek/internal/admin"
-)
-
-// The timestamps with which ListOffsets selects the bounds of a log.
-const (
-	latestTimestamp   = -1
-	earliestTimestamp = -2
 )
 
 type partitionKey struct {
@@ -79,6 +74,9 @@ func (m *Measurement) loadMetadata(ctx context.Context, groups []*admin.Group) e
 		return nil // the request would list every topic
 	}
 	response, err := request.RequestWith(ctx, m.client)
+	if err != nil && ctx.Err() == nil { // the client may have picked a broker that has just failed
+		response, err = request.RequestWith(ctx, m.client)
+	}
 	if err != nil {
 		return err
 	}
@@ -151,8 +149,8 @@ func (m *Measurement) addBounds(ctx context.Context, leader int32, partitions []
 		set.Add(p.Topic, p.Partition)
 	}
 	broker := m.client.Broker(int(leader))
-	starts, startsErr := listOffsets(ctx, broker, set, earliestTimestamp)
-	ends, endsErr := listOffsets(ctx, broker, set, latestTimestamp)
+	starts, startsErr := listOffsets(ctx, broker, set, kafka.EarliestTimestamp)
+	ends, endsErr := listOffsets(ctx, broker, set, kafka.LatestTimestamp)
 	for _, p := range partitions {
 		start, hasStart := starts[p.key()]
 		end, hasEnd := ends[p.key()]
@@ -168,18 +166,10 @@ func (m *Measurement) addBounds(ctx context.Context, leader int32, partitions []
 }
 
 // listOffsets queries one leader. kadm would retry a failed leader until the deadline.
-func listOffsets(ctx context.Context, leader kmsg.Requestor, set kadm.TopicsSet, timestamp int64,
+func listOffsets(
+	ctx context.Context, leader kmsg.Requestor, set kadm.TopicsSet, timestamp kafka.Timestamp,
 ) (map[partitionKey]kadm.ListedOffset, error) {
-	request := kmsg.NewPtrListOffsetsRequest()
-	for name, numbers := range set {
-		topic := kmsg.ListOffsetsRequestTopic{Topic: name}
-		for number := range numbers {
-			partition := kmsg.NewListOffsetsRequestTopicPartition()
-			partition.Partition, partition.Timestamp = number, timestamp
-			topic.Partitions = append(topic.Partitions, partition)
-		}
-		request.Topics = append(request.Topics, topic)
-	}
+	request := admin.ListOffsetsRequest(admin.AssignmentOf(set), int64(timestamp))
 	response, err := request.RequestWith(ctx, leader)
 	if err != nil {
 		return nil, err

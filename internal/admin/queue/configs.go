@@ -23,6 +23,8 @@ const (
 	DeadLetterTopic = "errors.deadletterqueue.topic.name"
 	copyRecord      = "errors.deadletterqueue.copy.record.enable"
 	autoOffsetReset = "share.auto.offset.reset"
+
+	backoffMultiplier = "share.redelivery.backoff.multiplier"
 )
 
 // deadLetterOptIn is the topic config that lets brokers write dead letters to a topic.
@@ -42,7 +44,8 @@ func (c *Client) Settings(ctx context.Context, name string) (map[string]Config, 
 	if err != nil {
 		return nil, err
 	}
-	extensions, err := c.describeConfigs(ctx, name, []string{Backoff, BackoffMax, DeadLetterTopic})
+	extensions, err := c.describeConfigs(ctx, name,
+		[]string{Backoff, BackoffMax, backoffMultiplier, DeadLetterTopic, copyRecord})
 	maps.Copy(configs, extensions)
 	return configs, err
 }
