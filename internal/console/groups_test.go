@@ -184,8 +184,8 @@ func TestQueuePages(t *testing.T) {
 		f.check(change.Apply(t.Context()))
 	}
 	const mail = "/queues/mail"
-	f.await("/queues", "mail Empty orders 0 10 10 d")
-	f.await("/topics/orders/consumers", "mail Empty Share 0 10")
+	f.await("/queues", "mail No workers orders 0 10 10 d")
+	f.await("/topics/orders/consumers", "mail No workers Share 0 10")
 	f.await(mail+"/dead-letters", "No dead-letter topic")
 	f.post(mail+"/settings", queue.MaxDeliveries, "99").expect(http.StatusBadRequest, "which is 10")
 	f.post(mail+"/settings", queue.Backoff, "2s", queue.DeadLetterTopic, "dlq.mail").

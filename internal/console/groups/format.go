@@ -36,6 +36,9 @@ func newFigures(total lag.Total, now time.Time) figures {
 		f.Lag = atLeast + units.Count(total.Lag)
 	}
 	age := max(0, now.Sub(total.Oldest)) // a producer's clock can be ahead
+	if age > time.Second {
+		age = age.Truncate(time.Second) // the text and the chart round differently
+	}
 	switch {
 	case f.Records == 0:
 		f.Age, f.Millis = web.Duration(0), 0
@@ -103,12 +106,18 @@ func typeName(groupType, protocol string) string {
 	switch {
 	case groupType != "Classic" && groupType != "":
 		return groupType
-	case protocol == "connect":
+	case isConnect(protocol):
 		return "Connect"
 	case protocol == "" || protocol == "consumer":
 		return "Classic"
 	}
 	return "Other"
+}
+
+// isConnect reports whether a protocol is that of Connect workers. Offsets that such a group
+// commits are not a consumer's position, so it has no lag.
+func isConnect(protocol string) bool {
+	return protocol == "connect" || protocol == "odradek-connect"
 }
 
 func recordURL(topic string, partition int32, offset int64) string {

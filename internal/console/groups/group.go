@@ -51,10 +51,11 @@ type subject struct {
 // Path returns the path of the subject's first page.
 func (s subject) Path() string { return web.Path(s.Kind.Segment, s.Group.Name) }
 
-// Consumes reports whether the group can have offsets, unlike one that coordinates Connect workers.
+// Consumes reports whether the group reads topics, unlike one that coordinates Connect workers.
 func (s subject) Consumes() bool {
 	g := s.Group
-	return g.Type != "Classic" || g.Protocol == "" || g.Protocol == "consumer" || len(g.Partitions) > 0
+	return !isConnect(g.Protocol) &&
+		(typeName(g.Type, g.Protocol) != "Other" || len(g.Partitions) > 0)
 }
 
 // String returns a form such as "queue mail".

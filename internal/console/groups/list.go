@@ -43,9 +43,6 @@ var groupOrders = map[string]func(a, b admin.ListedGroup) int{
 
 func (k kind) list(r *web.Request) error {
 	groups, err := listGroups(r)
-	if err != nil && len(groups) == 0 {
-		return err
-	}
 	groups = slices.DeleteFunc(groups, func(g admin.ListedGroup) bool { return kindOf(g.Type) != k })
 	page := &listPage{Kind: k, Incomplete: err}
 	page.fill(r, groups)
@@ -62,12 +59,10 @@ func listGroups(r *web.Request) ([]admin.ListedGroup, error) {
 	})
 	// Two brokers can list a group while its coordinator moves.
 	groups = slices.CompactFunc(groups, func(a, b admin.ListedGroup) bool { return a.Name == b.Name })
-	if len(groups) == 0 {
-		if failed, ok := errors.AsType[*admin.Error](err); ok {
-			return nil, web.Wrap("list groups", failed.Err) // the broker may not be known
-		}
+	if failed, ok := errors.AsType[*admin.Error](err); ok {
+		err = web.Wrap("list the groups of all brokers", failed.Err)
 	}
-	return groups, withVerb("list the groups of", err)
+	return groups, err
 }
 
 // fill sets the rows to the page of groups that the URL selects.
@@ -100,7 +95,7 @@ func (p *listPage) addLag(r *web.Request, groups []*admin.Group) {
 	const topicsMax = 3
 	for _, g := range groups {
 		g.Partitions = slices.DeleteFunc(g.Partitions, func(partition admin.GroupPartition) bool {
-			return p.Topic != "" && partition.Topic != p.Topic
+			return isConnect(g.Protocol) || p.Topic != "" && partition.Topic != p.Topic
 		})
 	}
 	m := lag.Measure(r.Context(), r.Client(), groups...)
