@@ -1,12 +1,16 @@
 package console
 
 import (
+	"net"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/admin"
 	"odradek/internal/console/web"
 	"odradek/node/nodetest"
 )
@@ -16,7 +20,7 @@ func TestTopicLifecycle(t *testing.T) {
 	v := visit(t, nodetest.Start(t).Addrs())
 	v.get("/topics/orders/partitions").expect(http.StatusNotFound, "does not exist")
 	v.await("/", "No topics yet", "Active controller Node")
-	v.await("/nodes/1?q=log.retention.hours", "Log directory", "168 7 d Default")
+	v.await("/nodes/1?q=log.retention.hours", "Log directory", "168 (7 d) Default")
 	v.post("/new/topic", "name", "a b").expect(http.StatusBadRequest, "Cannot create topic a b")
 	v.post("/new/topic", "name", "orders", "partitions", "2", "retention.ms", "2d").
 		expect(http.StatusSeeOther)
@@ -28,10 +32,10 @@ func TestTopicLifecycle(t *testing.T) {
 	v.post(retention, "value", "1h").expect(http.StatusOK, "From 172800000 (2 d) To 3600000 (1 h)")
 	v.await(retention, "172800000")
 	v.post(retention, "value", "30d").expect(http.StatusSeeOther)
-	v.await("/topics/orders/settings", "Actions retention.ms", "30 d Topic override")
+	v.await("/topics/orders/settings", "Actions retention.ms", "(30 d) Topic override")
 	v.post(retention, "reset", "yes").expect(http.StatusOK, "To its default")
 	v.post(retention, "reset", "yes", "confirm", "orders").expect(http.StatusSeeOther)
-	v.await(retention, "7 d Source Default")
+	v.await(retention, "(7 d) Source Default")
 
 	const grow = "/topics/orders/add-partitions"
 	v.post(grow, "partitions", "2").expect(http.StatusBadRequest, "above the current 2")
@@ -73,7 +77,23 @@ func TestTopicRecordDeletion(t *testing.T) {
 	v.post(path, "scope", "all", "plan", "0:0:3", "confirm", "logs").expect(http.StatusSeeOther)
 	v.await("/topics/logs/partitions", "1 1 3 6 3")
 
+	adm := kadm.NewClient(v.session.Client())
+	if got, err := admin.OffsetsAtTime(t.Context(), adm, "logs", []int32{0, 1}, 0); err == nil {
+		t.Errorf("a failed lookup resolved to %v", got)
+	}
+
 	v.router = routes(web.Options{ReadOnly: true})
 	v.get("/new/topic").expect(http.StatusForbidden, "read-only")
 	v.post("/topics/logs/delete", "confirm", "logs").expect(http.StatusForbidden, "read-only")
+}
+
+func TestTopicListSkipsAHungBroker(t *testing.T) {
+	t.Parallel()
+	hung, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer hung.Close()
+	addrs := append([]string{hung.Addr().String()}, nodetest.Start(t).Addrs()...)
+	visit(t, addrs, kgo.RequestTimeoutOverhead(10*time.Minute)).await("/topics", "No topics yet")
 }

@@ -41,7 +41,7 @@ test("creates, configures, trims and deletes a topic", async ({ page, cluster })
   await press("Save");
   await page.getByLabel("to confirm").fill(topic);
   await press("Change setting");
-  await expect(page.getByRole("row", { name: /3600000 1 h Topic override/ })).toBeVisible();
+  await expect(page.getByRole("row", { name: /3600000 \(1 h\) Topic override/ })).toBeVisible();
   await follow("Edit max.message.bytes");
   await press("Reset to default");
   await expect(page.getByRole("row", { name: /^max.message.bytes.* Default/ })).toBeVisible();

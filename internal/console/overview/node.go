@@ -119,6 +119,8 @@ type nodePage struct {
 	Findings    []finding
 	Settings    web.List[configs.Setting]
 	SettingsErr error
+	// Slow means that the settings are left to a live update.
+	Slow bool
 }
 
 func showNode(r *web.Request) error {
@@ -140,11 +142,15 @@ func showNode(r *web.Request) error {
 		}
 	}
 	if s.Probed && page.Broker != nil && page.Broker.Up() {
-		ctx, cancel := context.WithTimeout(r.Context(), probeTimeout)
+		timeout := firstWait
+		if r.Live() {
+			timeout = probeTimeout
+		}
+		ctx, cancel := context.WithTimeout(r.Context(), timeout)
 		defer cancel()
 		all, err := configs.Describe(ctx, r.Client(), kmsg.ConfigResourceTypeBroker, id)
 		page.Settings = web.Paginate(r, web.Search(r, all, configs.Setting.SearchText))
-		page.SettingsErr = err
+		page.SettingsErr, page.Slow = err, ctx.Err() != nil && !r.Live()
 	}
 	return r.Render(web.Page{Template: "node.html", Title: "Node " + id, Nav: "/", Data: page,
 		Assets: assets})
