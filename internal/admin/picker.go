@@ -18,7 +18,7 @@ const (
 )
 
 // BrokerPicker selects a broker for requests that any broker can serve, where kgo might choose one
-// that hangs. It keeps to one broker while that responds, so that metadata does not go back in time.
+// that hangs. It keeps to one broker while that responds, so that metadata only moves forward.
 // The zero value is ready for concurrent use with one client.
 type BrokerPicker struct{ last atomic.Pointer[kgo.Broker] }
 

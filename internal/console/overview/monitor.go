@@ -28,8 +28,10 @@ type snapshot struct {
 	// Probed is false if the snapshot has only metadata.
 	Probed  bool
 	Traffic traffic
-	samples samples
-	taken   time.Time
+	// Reassigning is set by checkReassignments.
+	Reassigning int
+	samples     samples
+	taken       time.Time
 }
 
 // interval is the minimum time until the next snapshot.
@@ -129,6 +131,7 @@ func (s *survey) run(session *web.Session, timeout time.Duration, previous *snap
 			break
 		}
 	}
+	next.checkReassignments(ctx, broker)
 	next.samples, next.taken = samplesOf(h), time.Now()
 	if previous != nil {
 		next.Traffic = measure(previous.samples, next.samples)

@@ -93,3 +93,16 @@ func TestPagesOfUnhealthyClusters(t *testing.T) {
 	expectPage(t, s, "/", "Voter 9 is not fetching", "The next voter failure")
 	expectPage(t, s, "/nodes/8", "Active", "only for brokers")
 }
+
+func TestAddingReplicasNeedNoAttention(t *testing.T) {
+	for want, isr := range map[string][]int32{"1 being reassigned": {1, 2}, "Needs attention": {1}} {
+		s := snapshot{Probed: true, Health: admin.HealthOf(&kadm.Metadata{
+			Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}, {NodeID: 3}},
+			Topics: kadm.TopicDetails{"a": {Partitions: kadm.PartitionDetails{
+				0: {Topic: "a", Leader: 1, Replicas: []int32{1, 2, 3}, ISR: isr}}}}})}
+		s.excludeAdding([]kmsg.ListPartitionReassignmentsResponseTopic{{Topic: "a",
+			Partitions: []kmsg.ListPartitionReassignmentsResponseTopicPartition{
+				{AddingReplicas: []int32{3}}}}})
+		expectPage(t, s, "/", want)
+	}
+}
