@@ -12,6 +12,17 @@ async function createTopic(cluster) {
 }
 
 /**
+ * Creates a group at offset 0. It retries, because a new cluster has no group coordinator yet.
+ * @param {import("./fixtures.js").Cluster} cluster
+ * @param {string} group
+ * @param {string} topic
+ */
+async function createGroup(cluster, group, topic) {
+  const args = ["groups", "reset-offsets", group, "-t", topic, "--to", "0", "--execute"];
+  await expect(() => cluster.run(args)).toPass({ timeout: 60_000 });
+}
+
+/**
  * Previews and applies a reset that skips two records.
  * @param {import("@playwright/test").Page} page
  */
@@ -28,7 +39,7 @@ async function skipTwo(page) {
 test("follows a group's lag, resets it and deletes it", async ({ page, cluster }) => {
   const topic = await createTopic(cluster);
   const group = `${unique("billing")}/../${markup}`;
-  await cluster.run(["groups", "reset-offsets", group, "-t", topic, "--to", "0", "--execute"]);
+  await createGroup(cluster, group, topic);
   await page.goto(`/topics/${topic}/consumers`);
   await expect(page.getByRole("link", { name: group })).toBeVisible();
   await page.goto("/groups");
@@ -40,6 +51,7 @@ test("follows a group's lag, resets it and deletes it", async ({ page, cluster }
   await expect(page.locator("#lag")).toHaveText("3");
   await cluster.run(["produce", topic], { input: "more\n" });
   await expect(page.locator("live-chart b").first()).toHaveText("4");
+  await expect(page.locator("live-chart b").last()).toHaveText(/^[1-9]/);
 
   await skipTwo(page);
   await expect(page.locator("#lag")).toHaveText("2");
@@ -53,7 +65,7 @@ test("follows a group's lag, resets it and deletes it", async ({ page, cluster }
 test("disables a previewed reset when a member joins", async ({ page, cluster }) => {
   const topic = await createTopic(cluster);
   const group = unique("billing");
-  await cluster.run(["groups", "reset-offsets", group, "-t", topic, "--to", "0", "--execute"]);
+  await createGroup(cluster, group, topic);
   await page.goto(`/groups/${group}/reset?to=latest`);
   const apply = page.getByRole("button", { name: "Apply these offsets" });
   await expect(apply).toBeEnabled();
