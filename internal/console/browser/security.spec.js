@@ -100,7 +100,8 @@ test.describe("on a secured cluster", () => {
     await page.goto(`/users/${admin.user}`);
     await follow(page, "Change password");
     await submit(page, "Change password", { New: password, Repeat: password });
-    await submit(page, "Sign in again");
+    // The console's periodic check of credentials may already have ended the session.
+    await page.getByRole("button", { name: /^Sign in/ }).click();
     await signIn(page, { ...admin, password });
   });
 });

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -41,7 +42,7 @@ func (v review) render(r *web.Request, title string) error {
 
 func newACLForm(r *web.Request, err error) error {
 	if err == nil {
-		_, err = admin.ListACLs(r.Context(), r.Client(), new(acl.EveryUser))
+		_, err = admin.ListACLs(r.Context(), anyBroker{r}, new(acl.EveryUser))
 	}
 	if errors.Is(err, kerr.SecurityDisabled) {
 		return noAuthorizer(r)
@@ -61,6 +62,9 @@ func createACLs(r *web.Request) error {
 		return newACLForm(r, err)
 	}
 	next := "/acls?q=" + url.QueryEscape(requested[0].Principal)
+	if p.mentions(requested[0].Principal)+len(requested) > web.PageSize {
+		next += url.QueryEscape(" " + requested[0].Name) // keeps the new ACLs on the first page
+	}
 	entries := slices.DeleteFunc(slices.Clone(requested), func(e acl.Entry) bool {
 		return slices.Contains(p.entries, e)
 	})
@@ -73,7 +77,7 @@ func createACLs(r *web.Request) error {
 	if !v.accepted(r) {
 		return v.render(r, "Add "+count+"?")
 	}
-	results, err := admin.CreateACLs(r.Context(), r.Client(), entries)
+	results, err := admin.CreateACLs(r.Context(), anyBroker{r}, entries)
 	if err != nil {
 		return err
 	}
@@ -102,7 +106,7 @@ func deleteACL(r *web.Request) error {
 	if !v.accepted(r) {
 		return v.render(r, "Delete this ACL?")
 	}
-	results, err := admin.DeleteACLs(r.Context(), r.Client(), v.Entries)
+	results, err := admin.DeleteACLs(r.Context(), anyBroker{r}, v.Entries)
 	if err = cmp.Or(err, cmp.Or(results...)); err != nil && !errors.Is(err, admin.ErrUnknownACL) {
 		return err
 	}
@@ -121,7 +125,7 @@ func origin(r *web.Request, list string) string {
 }
 
 func readPolicy(r *web.Request) (p policy, err error) {
-	if p.entries, err = admin.ListACLs(r.Context(), r.Client(), nil); err != nil {
+	if p.entries, err = admin.ListACLs(r.Context(), anyBroker{r}, nil); err != nil {
 		return p, err
 	}
 	if r.Session.User != "" {
@@ -131,22 +135,41 @@ func readPolicy(r *web.Request) (p policy, err error) {
 	return p, nil
 }
 
+// mentions returns the number of ACLs that a search for a principal finds.
+func (p policy) mentions(principal string) (count int) {
+	for _, e := range p.entries {
+		if strings.HasPrefix(e.Principal, principal) {
+			count++
+		}
+	}
+	return count
+}
+
 // authorizerSettings returns the settings of the first broker that responds. They only refine
 // warnings, so a failure counts as not reported.
 func authorizerSettings(r *web.Request) (settings acl.Settings, reported bool) {
-	ctx, cancel := context.WithTimeout(r.Context(), r.Timeout()/3)
-	defer cancel()
-	cluster, err := r.Admin().BrokerMetadata(ctx)
-	if err != nil {
-		return settings, false
+	brokers := admin.RegisteredBrokers(r.Context(), anyBroker{r}).NodeIDs()
+	brokers = brokers[:min(len(brokers), 3)] // enough to tolerate two failures
+	results := make(chan *policy, len(brokers))
+	for _, id := range brokers {
+		go func() {
+			// The request outlives the page, because cancelling it would close a shared connection.
+			ctx, cancel := context.WithTimeout(r.Client().Context(), r.Timeout()/2)
+			defer cancel()
+			found, complete, err := admin.AuthorizerSettings(ctx, r.Client().Broker(int(id)), id)
+			if err != nil && !errors.Is(err, kerr.ClusterAuthorizationFailed) {
+				results <- nil
+			} else {
+				results <- &policy{settings: found, reported: complete}
+			}
+		}()
 	}
-	for _, id := range cluster.Brokers.NodeIDs() {
-		settings, reported, err = admin.AuthorizerSettings(ctx, r.Client().Broker(int(id)), id)
-		if err == nil || errors.Is(err, kerr.ClusterAuthorizationFailed) {
-			break
+	for range brokers {
+		if p := <-results; p != nil {
+			return p.settings, p.reported
 		}
 	}
-	return settings, reported
+	return settings, false
 }
 
 // awaitACLs waits until ACLs of one principal are all present or all absent.

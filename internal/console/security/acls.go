@@ -20,7 +20,7 @@ type aclsPage struct {
 }
 
 func listACLs(r *web.Request) error {
-	entries, err := admin.ListACLs(r.Context(), r.Client(), nil)
+	entries, err := admin.ListACLs(r.Context(), anyBroker{r}, nil)
 	if errors.Is(err, kerr.SecurityDisabled) {
 		return noAuthorizer(r)
 	} else if err != nil {

@@ -42,7 +42,7 @@ func editQuotaForm(r *web.Request, failure error) error {
 		return invalid(err)
 	}
 	if failure == nil {
-		current, err := readQuotas(r.Context(), r.Client(), e)
+		current, err := readQuotas(r.Context(), anyBroker{r}, e)
 		if err != nil {
 			return err
 		}
@@ -100,7 +100,7 @@ func planQuotas(r *web.Request, current kadm.DescribedClientQuota, editing bool)
 
 func changeQuotas(r *web.Request, e entity, editing bool,
 	form func(*web.Request, error) error) error {
-	current, err := readQuotas(r.Context(), r.Client(), e)
+	current, err := readQuotas(r.Context(), anyBroker{r}, e)
 	if err != nil {
 		return form(r, err)
 	}
@@ -141,7 +141,7 @@ func removeQuotas(r *web.Request) error {
 	if err != nil {
 		return invalid(err)
 	}
-	current, err := readQuotas(r.Context(), r.Client(), e)
+	current, err := readQuotas(r.Context(), anyBroker{r}, e)
 	if err != nil {
 		return err
 	}

@@ -79,7 +79,7 @@ func userQuotas(r *web.Request, name string) (quotaTable, error) {
 
 // quotaRows returns all quotas in order of precedence.
 func quotaRows(r *web.Request) (rows []quotaRow, err error) {
-	found, err := admin.ListQuotas(r.Context(), r.Client(), nil, false)
+	found, err := admin.ListQuotas(r.Context(), anyBroker{r}, nil, false)
 	for _, q := range found {
 		rows = append(rows, quotaRow{entity(q.Entity), q, entity(q.Entity).String()})
 	}

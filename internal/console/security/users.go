@@ -14,7 +14,7 @@ import (
 )
 
 func listUsers(r *web.Request) error {
-	users, err := admin.ListUsers(r.Context(), r.Client())
+	users, err := admin.ListUsers(r.Context(), anyBroker{r})
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func showUser(r *web.Request) error {
 	})
 	var entries []acl.Entry
 	for _, p := range slices.Compact([]string{principal, acl.EveryUser}) {
-		found, err := admin.ListACLs(r.Context(), r.Client(), &p)
+		found, err := admin.ListACLs(r.Context(), anyBroker{r}, &p)
 		if entries = append(entries, found...); err != nil {
 			page.ACLErr, page.NoAuthorizer = err, errors.Is(err, kerr.SecurityDisabled)
 		}
@@ -61,7 +61,7 @@ func showUser(r *web.Request) error {
 
 // findUser returns a user, who has no credentials if the name is unknown.
 func findUser(r *web.Request, name string) (admin.User, error) {
-	users, err := admin.ListUsers(r.Context(), r.Client(), name)
+	users, err := admin.ListUsers(r.Context(), anyBroker{r}, name)
 	if len(users) == 0 {
 		return admin.User{Name: name}, err
 	}

@@ -10,6 +10,18 @@ import (
 	"odradek/internal/console/web"
 )
 
+// anyBroker sends each request to a broker that is responding.
+type anyBroker struct{ r *web.Request }
+
+// Request implements kmsg.Requestor.
+func (a anyBroker) Request(ctx context.Context, q kmsg.Request) (kmsg.Response, error) {
+	broker, err := a.r.AnyBroker()
+	if err != nil {
+		return nil, err
+	}
+	return broker.Request(ctx, q)
+}
+
 // awaitBrokers waits until every broker has applied a change, because any of them may serve the
 // next page. A broker that returns an error is skipped. The result is a sentence to append to the
 // success message, which is empty unless the wait timed out.
