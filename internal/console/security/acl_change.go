@@ -37,7 +37,8 @@ func (v review) accepted(r *web.Request) bool {
 func (v review) render(r *web.Request, title string) error {
 	r.PostForm.Del("confirm")
 	r.PostForm.Del("lockout")
-	return web.ConfirmWith(web.Page{Template: "acl_review.html", Title: title, Nav: "/acls", Data: v})
+	return web.ConfirmWith(web.Page{Template: "acl_review.html", Title: title, Nav: "/acls", Data: v,
+		Assets: styles})
 }
 
 func newACLForm(r *web.Request, err error) error {
@@ -49,7 +50,7 @@ func newACLForm(r *web.Request, err error) error {
 	}
 	return r.Render(web.Page{Template: "acl_new.html", Title: "Add ACLs", Nav: "/acls",
 		Data: readACLForm(r.Form), Err: err,
-		Assets: []string{"security/acl_new.js", "security/acl_new.css"}})
+		Assets: []string{"security/acl_new.js", "security/security.css"}})
 }
 
 func createACLs(r *web.Request) error {

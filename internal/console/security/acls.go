@@ -44,7 +44,7 @@ func listACLs(r *web.Request) error {
 	web.Sort(r, entries, map[string]func(a, b acl.Entry) int{"principal": byPrincipal,
 		"resource": func(a, b acl.Entry) int { return a.Compare(&b) }})
 	page.ACLs = web.Paginate(r, entries)
-	return r.Render(web.Page{Template: "acls.html", Title: "ACLs", Data: page})
+	return r.Render(web.Page{Template: "acls.html", Title: "ACLs", Data: page, Assets: styles})
 }
 
 func searchText(e acl.Entry) string {

@@ -61,7 +61,7 @@ func listQuotas(r *web.Request) error {
 		rows = slices.DeleteFunc(rows, func(q quotaRow) bool { return q.Entity.Part(kind) == nil })
 	}
 	rows = web.Search(r, rows, func(q quotaRow) string { return q.text })
-	return r.Render(web.Page{Template: "quotas.html", Title: "Quotas",
+	return r.Render(web.Page{Template: "quotas.html", Title: "Quotas", Assets: styles,
 		Data: quotaTable{web.Paginate(r, rows), quotaFields}})
 }
 

@@ -12,6 +12,9 @@ import (
 //go:embed *.html *.css *.js
 var files embed.FS
 
+// styles are the assets of the pages that list ACLs or quotas.
+var styles = []string{"security/security.css"}
+
 // Register adds /users, /acls and /quotas.
 func Register(router *web.Router) {
 	section := router.Section("security", files, template.FuncMap{

@@ -56,7 +56,7 @@ func showUser(r *web.Request) error {
 		return page.UserErr
 	}
 	page.ACLs = web.Paginate(r, entries)
-	return r.Render(web.Page{Template: "user.html", Title: name, Data: page})
+	return r.Render(web.Page{Template: "user.html", Title: name, Data: page, Assets: styles})
 }
 
 // findUser returns a user, who has no credentials if the name is unknown.
