@@ -90,6 +90,9 @@ func TransactionsByProducer(
 	if len(open) == 0 {
 		return nil, nil
 	}
+	if err := CheckTransactionLog(ctx, adm); err != nil {
+		return nil, err
+	}
 	var producers []int64
 	for _, t := range open {
 		producers = append(producers, t.ProducerID)

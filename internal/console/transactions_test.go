@@ -47,3 +47,27 @@ func TestOnlyTheSelectedTransactionIsAborted(t *testing.T) {
 		t.Error("the fenced producer committed")
 	}
 }
+
+func TestTransactionOfAnOfflineCoordinatorIsNotHanging(t *testing.T) {
+	t.Parallel()
+	cluster := nodetest.StartCluster(t, nodetest.Topic("ledger", 1),
+		nodetest.Setting("transaction.state.log.num.partitions", "1"),
+		nodetest.Setting("transaction.state.log.replication.factor", "1"),
+		nodetest.Setting("transaction.state.log.min.isr", "1"))
+	v := visit(t, cluster.Addrs())
+	producer, err := v.session.NewClient(kgo.TransactionalID("settlement"),
+		kgo.TransactionTimeout(10*time.Minute))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer producer.Close()
+	if err := producer.BeginTransaction(); err != nil {
+		t.Fatal(err)
+	}
+	if err := producer.ProduceSync(t.Context(), &kgo.Record{Topic: "ledger"}).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	cluster.Stop(cluster.Leader("__transaction_state", 0))
+	v.await("/hanging-transactions?idle=0s&topic=ledger",
+		"__transaction_state partition 0 has no leader")
+}

@@ -37,9 +37,6 @@ func listHanging(r *web.Request) error {
 }
 
 func findHanging(r *web.Request, idle time.Duration) ([]kadm.DescribedProducer, error) {
-	if err := checkCoordinators(r.Context(), r.Client()); err != nil {
-		return nil, err
-	}
 	metadata, err := admin.ReadMetadata(r.Context(), r.Client(), strings.Fields(r.Field("topic"))...)
 	if err != nil {
 		return nil, err
@@ -57,9 +54,6 @@ func findHanging(r *web.Request, idle time.Duration) ([]kadm.DescribedProducer, 
 }
 
 func abortHanging(r *web.Request) error {
-	if err := checkCoordinators(r.Context(), r.Client()); err != nil {
-		return err
-	}
 	open, err := selectedHanging(r)
 	if err != nil {
 		return err

@@ -11,7 +11,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/admin"
 	"odradek/internal/console/web"
@@ -50,7 +49,7 @@ func list(r *web.Request) error {
 	defer cancel()
 	all, err := admin.ListTransactions(ctx, r.Admin(), filter, time.Now())
 	if err == nil {
-		err = checkCoordinators(ctx, r.Client())
+		err = admin.CheckTransactionLog(ctx, r.Admin())
 	}
 	type row = kadm.ListedTransaction
 	all = web.Search(r, all, func(t row) string { return fmt.Sprint(t.TxnID, " ", t.ProducerID) })
@@ -81,24 +80,6 @@ func (p *listPage) describeOpen(r *web.Request) {
 		err = cmp.Or(err, t.Err)
 	}
 	p.Open, p.DescribeErr = open, web.Wrap("describe the open transactions", err)
-}
-
-// checkCoordinators fails if a partition of the transaction log is visibly offline. No broker then
-// lists its transactional IDs or reports an error, so their transactions would appear to hang.
-func checkCoordinators(ctx context.Context, broker kmsg.Requestor) error {
-	const stateTopic = "__transaction_state"
-	metadata, err := admin.ReadMetadata(ctx, broker, stateTopic)
-	if err != nil {
-		return err
-	}
-	for _, p := range metadata.Topics[stateTopic].Partitions.Sorted() {
-		if p.Leader < 0 {
-			return web.Errorf(http.StatusServiceUnavailable,
-				"A transaction coordinator is offline: %s partition %d has no leader.",
-				stateTopic, p.Partition)
-		}
-	}
-	return nil
 }
 
 type detailPage struct {
