@@ -61,6 +61,7 @@ func (v *visitor) send(r *http.Request) response {
 func (v *visitor) await(target string, texts ...string) response {
 	v.t.Helper()
 	deadline := time.Now().Add(time.Minute)
+	//tidy:allow sleeping-test a page can only be polled
 	for tick := time.Tick(50 * time.Millisecond); ; <-tick {
 		if r := v.get(target); r.shows(http.StatusOK, texts) || time.Now().After(deadline) {
 			return r.expect(http.StatusOK, texts...)

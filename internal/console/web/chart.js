@@ -48,6 +48,7 @@ function scaleOf(value, unit) {
  */
 function format(value, unit) {
   const [size, name] = scaleOf(value, unit);
+  if (name === " s") return Math.floor(value / 100) / 10 + name; // as the server formats it
   return Number((value / size).toPrecision(3)) + name;
 }
 

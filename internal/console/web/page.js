@@ -66,6 +66,4 @@ window.addEventListener("pageshow", () => setBusy(false));
 window.addEventListener("resize", markScrollingTables);
 document.addEventListener("live", markScrollingTables);
 markScrollingTables();
-const section = document.querySelector(".sidebar [aria-current]");
-if (section instanceof HTMLElement) section.closest("nav")?.scrollTo(section.offsetLeft - 100, 0);
 start();
