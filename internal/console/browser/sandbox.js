@@ -90,7 +90,8 @@ export class Process {
 
   /** Returns the command line and the end of its output. */
   log() {
-    return `$ ${this.command}\n${this.stdout.slice(-logCharsMax)}${this.stderr.slice(-logCharsMax)}`;
+    const ends = [this.stdout, this.stderr].map((text) => text.slice(-logCharsMax));
+    return `$ ${this.command}\n${ends.join("")}`;
   }
 }
 
