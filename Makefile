@@ -222,10 +222,9 @@ docs:
 	$(GO) run ./cmd/docs
 
 # Limits the download size of the stripped binary, which includes the simulator. Each API adds
-# about 50 kB, and security (TLS, key stores, bearer tokens) about 3 MB. As in cmd/dist, the build
-# omits HTTP/2, which the metrics endpoint does not need.
+# about 50 kB, and security (TLS, key stores, bearer tokens) about 3 MB.
 size:
-	@CGO_ENABLED=0 $(GO) build -tags nethttpomithttp2 -trimpath -ldflags "-s -w" -o bin/odradek ./cmd/odradek
+	@CGO_ENABLED=0 $(GO) build -trimpath -ldflags "-s -w" -o bin/odradek ./cmd/odradek
 	@bytes=$$(stat -c %s bin/odradek); echo "bin/odradek: $$bytes bytes"; \
 	test $$bytes -le 60000000 || { echo "over 60 MB"; exit 1; }
 

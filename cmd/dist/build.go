@@ -98,7 +98,7 @@ func build(work, arch string) (programs, error) {
 
 func buildBroker(binary string, environment []string) error {
 	return command("", environment, "go", "build", "-buildvcs=auto", "-trimpath",
-		"-tags=nethttpomithttp2", "-ldflags=-s -w", "-o", binary, "./cmd/odradek")
+		"-ldflags=-s -w", "-o", binary, "./cmd/odradek")
 }
 
 // completions are scripts for shells, which are the same for all architectures.
