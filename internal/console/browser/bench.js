@@ -16,6 +16,8 @@ import { Sandbox } from "./sandbox.js";
 const loadCount = 5;
 const sampleCount = 6;
 const recordsPerWrite = 1000;
+// Chromium spends about a second of CPU time on the address bar of each new window.
+const windowStartMillis = 2000;
 
 const { values: flags } = parseArgs({
   options: {
@@ -65,6 +67,7 @@ async function measureLists(browser, cluster) {
     const server = await cluster.console();
     const page = await browser.newPage();
     await page.addInitScript(markProgress);
+    await sleep(windowStartMillis);
     const loads = [];
     for (let i = 0; i < loadCount; i++) loads.push(await load(page, server.url + path));
     results[path] = {
