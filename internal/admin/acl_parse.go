@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -21,6 +22,23 @@ func ParseACLHost(text string) (host string, ok bool) {
 		return address.String(), true
 	}
 	return text, text == acl.Wildcard
+}
+
+// PortableACLHost writes an IPv6 address with all eight groups, because Apache Kafka compares the
+// host of an ACL with Java's text form of the client's address.
+func PortableACLHost(host string) string {
+	address, err := netip.ParseAddr(host)
+	if err != nil {
+		return host
+	}
+	if address = address.Unmap().WithZone(""); address.Is4() {
+		return address.String()
+	}
+	groups := strings.Split(address.StringExpanded(), ":")
+	for i, group := range groups {
+		groups[i] = cmp.Or(strings.TrimLeft(group, "0"), "0")
+	}
+	return strings.Join(groups, ":")
 }
 
 // ParseACLPattern parses a literal name, a prefix followed by "*", or "*" for all resources.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -88,7 +87,7 @@ func (f aclForm) grants() []grant {
 func (f aclForm) entries() (all []acl.Entry, err error) {
 	principal := admin.ParsePrincipal(f.Principal)
 	host, validHost := admin.ParseACLHost(f.Host)
-	base := acl.Entry{Principal: principal.String(), Host: portableHost(host),
+	base := acl.Entry{Principal: principal.String(), Host: admin.PortableACLHost(host),
 		Permission: named(permissions, f.Permission)}
 	switch {
 	case principal.Name == "" || len(base.Principal) > nameBytesMax:
@@ -118,23 +117,6 @@ func (f aclForm) entries() (all []acl.Entry, err error) {
 	}
 	slices.SortFunc(all, func(a, b acl.Entry) int { return a.Compare(&b) })
 	return slices.Compact(all), nil
-}
-
-// portableHost writes an IPv6 address with all eight groups, because Apache Kafka compares the host
-// of an ACL with Java's text form of the client's address.
-func portableHost(host string) string {
-	address, err := netip.ParseAddr(host)
-	if err != nil {
-		return host
-	}
-	if address = address.Unmap().WithZone(""); address.Is4() {
-		return address.String()
-	}
-	groups := strings.Split(address.StringExpanded(), ":")
-	for i, group := range groups {
-		groups[i] = cmp.Or(strings.TrimLeft(group, "0"), "0")
-	}
-	return strings.Join(groups, ":")
 }
 
 // bindingQuery returns the query string that identifies one ACL.

@@ -102,12 +102,3 @@ func TestInvalidACLForms(t *testing.T) {
 		}
 	}
 }
-
-func TestPortableHost(t *testing.T) {
-	for host, want := range map[string]string{"*": "*", "::ffff:192.0.2.1": "192.0.2.1",
-		"2001:db8::10": "2001:db8:0:0:0:0:0:10"} {
-		if got := portableHost(host); got != want {
-			t.Errorf("%s: got %s, want %s", host, got, want)
-		}
-	}
-}

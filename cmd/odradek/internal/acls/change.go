@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -46,6 +47,9 @@ func createCommand(k *connection.Connector, permission acl.Permission) *cobra.Co
 
 func createACLs(ctx context.Context, c *console.Console, client *kgo.Client,
 	entries []acl.Entry) error {
+	for i := range entries {
+		entries[i] = portable(entries[i])
+	}
 	errs, err := admin.CreateACLs(ctx, client, entries)
 	if err != nil {
 		return err
@@ -81,19 +85,39 @@ func removeCommand(k *connection.Connector) *cobra.Command {
 	return command
 }
 
+// deleteACLs deletes each entry with both forms of an IPv6 host, because brokers compare hosts as
+// text. An entry is missing only if neither form exists.
 func deleteACLs(ctx context.Context, c *console.Console, client *kgo.Client,
 	entries []acl.Entry) error {
-	errs, err := admin.DeleteACLs(ctx, client, entries)
+	var forms []acl.Entry
+	for _, e := range entries {
+		forms = append(forms, slices.Compact([]acl.Entry{e, portable(e)})...)
+	}
+	results, err := admin.DeleteACLs(ctx, client, forms)
 	if err != nil {
 		return err
 	}
-	for i, err := range errs {
-		if errors.Is(err, admin.ErrUnknownACL) {
-			errs[i] = &clierr.Error{Message: "ACL not found: " + entries[i].String(),
-				Hint: "list the ACLs with `odradek acls list`"}
+	var reported []acl.Entry
+	var errs []error
+	for i, err := range results {
+		if !errors.Is(err, admin.ErrUnknownACL) {
+			reported, errs = append(reported, forms[i]), append(errs, err)
 		}
 	}
-	return reportACLs(c, "removed", entries, errs)
+	for _, e := range entries {
+		if !slices.Contains(reported, e) && !slices.Contains(reported, portable(e)) {
+			reported = append(reported, e)
+			errs = append(errs, &clierr.Error{Message: "ACL not found: " + e.String(),
+				Hint: "list the ACLs with `odradek acls list`"})
+		}
+	}
+	return reportACLs(c, "removed", reported, errs)
+}
+
+// portable returns an entry with its host in the form that Apache Kafka enforces.
+func portable(e acl.Entry) acl.Entry {
+	e.Host = admin.PortableACLHost(e.Host)
+	return e
 }
 
 // reportACLs prints the entries that were changed and returns the distinct errors of the rest.
