@@ -12,14 +12,13 @@ async function createTopic(cluster) {
 }
 
 /**
- * Creates a group at offset 0. It retries, because a new cluster has no group coordinator yet.
+ * Creates a group at offset 0.
  * @param {import("./fixtures.js").Cluster} cluster
  * @param {string} group
  * @param {string} topic
  */
 async function createGroup(cluster, group, topic) {
-  const args = ["groups", "reset-offsets", group, "-t", topic, "--to", "0", "--execute"];
-  await expect(() => cluster.run(args)).toPass({ timeout: 60_000 });
+  await cluster.run(["groups", "reset-offsets", group, "-t", topic, "--to", "0", "--execute"]);
 }
 
 /**

@@ -117,6 +117,9 @@ func (s *selectionFlags) parse() ([]admin.TopicPartitions, error) {
 // describeExisting describes one group. It fails if the group does not exist or cannot have
 // committed offsets.
 func describeExisting(ctx context.Context, client *kgo.Client, name string) (*admin.Group, error) {
+	if err := admin.AwaitCoordinator(ctx, client, name); err != nil {
+		return nil, err
+	}
 	described, err := admin.DescribeGroups(ctx, client, []string{name})
 	if err != nil {
 		return nil, err
