@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/admin"
 	"odradek/internal/admin/queue"
 	"odradek/internal/console/web"
 	"odradek/node/nodetest"
@@ -222,4 +223,15 @@ func TestQueuePages(t *testing.T) {
 	f.await(mail, "Backlog 65 Oldest job 5 d")
 	f.post(mail+"/delete", "confirm", "yes").expect(http.StatusSeeOther)
 	f.await("/queues", "No queues")
+}
+
+func TestQueuesWithoutShareGroups(t *testing.T) {
+	f := newGroupsFixture(t)
+	f.await("/queues", "No queues")
+	disable := admin.FeatureUpdate{Levels: map[string]int16{"share.version": 0}, Downgrade: true}
+	if err := disable.Apply(t.Context(), f.client); err != nil {
+		t.Fatal(err)
+	}
+	f.await("/queues", "does not support queues", "share.version=1")
+	f.await("/groups", "No groups")
 }

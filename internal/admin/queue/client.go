@@ -20,6 +20,10 @@ import (
 // ErrNotFound means that there is no share group with the given name.
 var ErrNotFound = errors.New("the queue does not exist")
 
+// ErrUnsupported means that the cluster does not have share groups enabled.
+var ErrUnsupported = errors.New("the cluster does not support queues: the feature share.version " +
+	"is not enabled; upgrade every node")
+
 const (
 	// retryInterval is the pause before a request is retried.
 	retryInterval = 50 * time.Millisecond
@@ -58,7 +62,7 @@ func (c *Client) Names(ctx context.Context) (names []string, err error) {
 // IsProgressGroup reports whether a share group only stores the redrive progress of a queue.
 func IsProgressGroup(name string) bool { return strings.HasSuffix(name, progressSuffix) }
 
-// CheckSupport returns an error unless the cluster has share groups enabled.
+// CheckSupport returns ErrUnsupported unless the cluster has share groups enabled.
 func (c *Client) CheckSupport(ctx context.Context) error {
 	request := kmsg.NewPtrApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "odradek", "1"
@@ -71,8 +75,7 @@ func (c *Client) CheckSupport(ctx context.Context) error {
 			return nil
 		}
 	}
-	return errors.New("the cluster does not support queues: the feature share.version is not " +
-		"enabled; upgrade every node")
+	return ErrUnsupported
 }
 
 // group describes a share group, or returns ErrNotFound.

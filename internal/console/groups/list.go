@@ -24,6 +24,8 @@ type listPage struct {
 	List       web.List[admin.ListedGroup]
 	Rows       []listRow
 	Caveats    caveats
+	// Unsupported is set on the list of queues if the cluster cannot have any.
+	Unsupported bool
 }
 
 type listRow struct {
@@ -45,6 +47,11 @@ func (k kind) list(r *web.Request) error {
 	groups, err := listGroups(r)
 	groups = slices.DeleteFunc(groups, func(g admin.ListedGroup) bool { return kindOf(g.Type) != k })
 	page := &listPage{Kind: k, Incomplete: err}
+	if k.Queue && len(groups) == 0 && err == nil {
+		ctx, cancel := context.WithTimeout(r.Context(), partTimeout)
+		defer cancel()
+		page.Unsupported = errors.Is(queues(r).CheckSupport(ctx), queue.ErrUnsupported)
+	}
 	page.fill(r, groups)
 	return render(r, web.Page{Template: "list.html", Title: k.Title, Data: page})
 }
