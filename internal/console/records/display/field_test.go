@@ -86,3 +86,15 @@ func TestTruncatedJSON(t *testing.T) {
 		}
 	}
 }
+
+func TestSearchFindsFormattedJSON(t *testing.T) {
+	data := []byte(`{"n":49,"s":"a \" b","t":[1,2],"u":"xy"}`)
+	for term, want := range map[string]bool{
+		`"N": 49`: true, `n": 49,   "s": "a \" b`: true, `\" b", "t": [ 1, 2 ]`: true,
+		`"u": "x y"`: false, `x y`: false, `"n": 5`: false,
+	} {
+		if got := NewSearch(term).In(data, JSON); got != want {
+			t.Errorf("%s: got %t", term, got)
+		}
+	}
+}

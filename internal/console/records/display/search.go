@@ -15,6 +15,8 @@ import (
 type Search struct {
 	term                  string
 	folded, raw, haystack []byte
+	// compact is folded without the spacing of formatted JSON, or nil if it has none.
+	compact []byte
 }
 
 // NewSearch returns nil if the term is empty.
@@ -26,7 +28,31 @@ func NewSearch(term string) *Search {
 	if raw, err := ParseHex(term); err == nil {
 		s.raw = raw
 	}
+	if compact := compactJSON(s.folded); len(compact) < len(s.folded) {
+		s.compact = compact
+	}
 	return s
+}
+
+// compactJSON removes the white space between the tokens of a JSON fragment that includes the end
+// of a member's name. The fragment may start or end inside a string. Other text is unchanged.
+func compactJSON(fragment []byte) (compact []byte) {
+	before, _, found := bytes.Cut(fragment, []byte(`":`))
+	if !found {
+		return fragment
+	}
+	quotes := bytes.Count(before, []byte(`"`)) - bytes.Count(before, []byte(`\"`))
+	inString, escaped := quotes%2 == 0, false
+	for _, b := range fragment {
+		if b == '"' && !escaped {
+			inString = !inString
+		}
+		escaped = b == '\\' && !escaped
+		if inString || b > ' ' {
+			compact = append(compact, b)
+		}
+	}
+	return compact
 }
 
 // ParseHex decodes hexadecimal digits, ignoring white space and a leading 0x.
@@ -58,6 +84,9 @@ func (s *Search) find(data []byte, format Format) (from, to int) {
 	s.haystack = fold(s.haystack, data)
 	if at := bytes.Index(s.haystack, s.folded); at >= 0 {
 		return at, at + len(s.folded)
+	}
+	if at := bytes.Index(s.haystack, s.compact); s.compact != nil && at >= 0 {
+		return at, at + len(s.compact)
 	}
 	return 0, 0
 }
