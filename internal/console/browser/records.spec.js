@@ -92,6 +92,20 @@ test("a tail skips ahead and keeps a bounded table", async ({ page, cluster }) =
   await expect(page.locator("#rows > tr")).toHaveCount(500);
 });
 
+test("a tail can be resumed on a recreated topic", async ({ page, cluster }) => {
+  test.skip(cluster.external, "relies on immediate topic deletion");
+  const { produce, values, status } = await open(page, cluster);
+  const topic = await page.locator("h1").innerText();
+  await press(page, "Live tail");
+  await cluster.run(["topics", "delete", topic]);
+  await cluster.run(["topics", "create", topic]);
+  await produce(["again"]);
+  await expect(status).toContainText("Stopped");
+  await press(page, "Resume");
+  await expect(values).toHaveText(["again"]);
+  await expect(status).toHaveText("Live");
+});
+
 test("a tail survives the broker's crash", async ({ page, cluster }) => {
   test.skip(cluster.external, "kills a node");
   const { produce, values, status } = await open(page, cluster);

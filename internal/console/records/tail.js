@@ -7,6 +7,8 @@ const pollMillis = 700;
 
 /** @type {AbortController | undefined} */
 let running;
+// After a rejection the position may be invalid, for example because the topic was recreated.
+let rejected = false;
 
 /** Reports whether the tail is running. */
 export function following() {
@@ -18,6 +20,7 @@ export async function follow() {
   running = new AbortController();
   const { signal } = running;
   showState();
+  if (rejected) return location.reload();
   report("Live", "following");
   while (!signal.aborted) {
     const begin = performance.now();
@@ -59,7 +62,8 @@ async function poll(signal) {
     else report("Live", "following");
   } catch (error) {
     if (signal.aborted) return;
-    if (error instanceof Rejected) pause();
+    rejected = error instanceof Rejected;
+    if (rejected) pause();
     report(`${running ? "Reconnecting" : "Stopped"}. ${reason(error)}`, "warn");
   }
 }
