@@ -38,7 +38,7 @@ test.describe("three nodes", () => {
     const late = await open(context, "/topics/orders/settings");
     await expect(late.getByRole("alert")).toBeVisible();
     for (const page of [pages.overview, pages.partitions, pages.group]) {
-      await expect(page.getByText("Not updated since")).toBeVisible();
+      await expect(page.getByText(/Not updated since [\d:]+ UTC/)).toBeVisible();
     }
     await expect(pages.group.locator("#lag")).not.toHaveText("0");
     await expect(pages.tail.locator("#status")).toContainText(/reconnecting|retrying/i);

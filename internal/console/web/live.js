@@ -81,7 +81,8 @@ async function update(signal, quick) {
 function report(failure) {
   const notice = document.getElementById("stale");
   if (!notice || document.getElementById("retry")) return;
-  const text = failure && `Not updated since ${updated.toLocaleTimeString()}; retrying. ${failure}`;
+  const time = updated.toLocaleTimeString("en-GB", { timeZone: "UTC" });
+  const text = failure && `Not updated since ${time} UTC; retrying. ${failure}`;
   notice.hidden = !failure;
   if (notice.textContent !== text) notice.textContent = text;
 }
