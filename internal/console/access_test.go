@@ -111,6 +111,7 @@ func TestAccessSignIn(t *testing.T) {
 	for range 10 { // successes are not throttled
 		g.signIn("alice", "secret").expect(303)
 	}
+	g.signIn("alice ", "secret").expect(303)
 	g.get("/sign-out")
 	g.get("/who").expect(200, `user="alice"`)
 

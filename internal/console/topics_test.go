@@ -68,7 +68,7 @@ func TestTopicRecordDeletion(t *testing.T) {
 	v.post(path, "scope", "offset", "offset", "4").expect(http.StatusBadRequest, "ends at offset 3")
 	v.post(path, "scope", "offset", "offset", "2").expect(http.StatusOK, "offsets 0 to 1")
 	v.post(path, "scope", "time", "time", "1969-12-31T23:59:59.999Z").
-		expect(http.StatusBadRequest, "nothing to delete")
+		expect(http.StatusBadRequest, "since 1970")
 	v.post(path, "scope", "time", "time", "2200-01-01").expect(http.StatusOK, "offsets 0 to 2")
 	if page := v.post(path, "scope", "all").Body.String(); !strings.Contains(page, `"0:0:3"`) {
 		t.Fatalf("the confirmation lacks the plan: %s", page)

@@ -174,7 +174,8 @@ func (g *Gate) newForm(next string) *signInForm {
 
 // read returns an unverified session for the posted values, or nil and a message for the user.
 func (f *signInForm) read(values url.Values) (s *session, problem string) {
-	f.User, f.Mechanism = values.Get("user"), cmp.Or(values.Get("mechanism"), f.Mechanism)
+	f.User = strings.TrimSpace(values.Get("user"))
+	f.Mechanism = cmp.Or(values.Get("mechanism"), f.Mechanism)
 	given := clientconfig.Credentials{Mechanism: f.Mechanism, User: f.User,
 		Password: values.Get("password")}
 	problem = "Enter your user name and password."

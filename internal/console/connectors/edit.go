@@ -44,7 +44,7 @@ func showEdit(r *request) error {
 }
 
 func create(r *request) error {
-	e := &editor{Text: r.PostForm.Get("definition"), Class: r.Field("class")}
+	e := &editor{Text: web.CleanJSON(r.PostForm.Get("definition")), Class: r.Field("class")}
 	d, err := e.check(r, settings{})
 	if err != nil || r.Form.Has("validate") {
 		e.Valid = err == nil
@@ -61,7 +61,7 @@ func create(r *request) error {
 }
 
 func edit(r *request) error {
-	e := &editor{Text: r.PostForm.Get("definition"), Revision: r.Field("revision")}
+	e := &editor{Text: web.CleanJSON(r.PostForm.Get("definition")), Revision: r.Field("revision")}
 	s, err := r.settings()
 	if err != nil {
 		return r.showEditor(e, err)

@@ -100,11 +100,7 @@ func parseRule(r *web.Request, now time.Time) (rule admin.ResetRule, err error) 
 		rule.Value, err = r.Int(to, 0, -math.MaxInt64, math.MaxInt64)
 	case "time":
 		rule.Kind = admin.ResetToTime
-		// ListOffsets gives negative timestamps other meanings.
-		if rule.Value, err = units.ParseTime(r.Field(to), now); err != nil || rule.Value < 0 {
-			err = web.Invalid("Invalid time %.40q: expected a time since 1970, such as "+
-				"2026-01-31 18:00 or -2h.", r.Field(to))
-		}
+		rule.Value, err = web.ParseTime(r.Field(to), now)
 	default:
 		return rule, web.Invalid("Choose earliest, latest, time, offset or shift.")
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"odradek/internal/admin/queue"
+	"odradek/internal/console/configs"
 	"odradek/internal/console/web"
 	"odradek/internal/units"
 )
@@ -132,16 +133,14 @@ func editedSettings(r *web.Request) (map[string]*string, error) {
 	edits := map[string]*string{}
 	for key := range r.PostForm {
 		value := r.Field(key)
-		switch number, _, hasUnit := units.ConfigNumber(key, value); {
+		switch {
 		case !isQueueSetting(key) || value == r.Field("was."+key):
 		case len(value) > valueBytesMax:
 			return nil, web.Invalid("The value of %.100s is longer than %d bytes.", key, valueBytesMax)
 		case value == "":
 			edits[key] = nil
-		case hasUnit:
-			edits[key] = new(strconv.FormatInt(number, 10))
 		default:
-			edits[key] = &value
+			edits[key] = new(configs.PlainValue(key, value))
 		}
 	}
 	return edits, nil

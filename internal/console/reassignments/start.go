@@ -109,7 +109,7 @@ func parsePlan(r *web.Request) (admin.ReassignmentPlan, error) {
 		placement, err := parsePlacement(r)
 		return admin.ReassignmentPlan{placement}, err
 	}
-	plan, err := admin.ParseReassignmentPlan(r.Form.Get("plan"))
+	plan, err := admin.ParseReassignmentPlan(web.CleanJSON(r.Form.Get("plan")))
 	if err != nil {
 		return nil, web.Invalid("Invalid plan: %v.", err)
 	}
@@ -126,7 +126,8 @@ func parsePlacement(r *web.Request) (p admin.Placement, err error) {
 		return p, cmp.Or(err, web.Invalid("Enter a topic and a partition."))
 	}
 	p.Topic, p.Partition = r.Field("topic"), int32(partition)
-	for word := range strings.FieldsSeq(strings.ReplaceAll(r.Field("replicas"), ",", " ")) {
+	list := strings.Trim(r.Field("replicas"), "[]")
+	for word := range strings.FieldsSeq(strings.ReplaceAll(list, ",", " ")) {
 		id, err := strconv.ParseUint(word, 10, 31)
 		if err != nil {
 			return p, web.Invalid("Invalid replica %.40q: expected broker IDs such as 1, 2, 3.", word)

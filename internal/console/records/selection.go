@@ -14,7 +14,6 @@ import (
 	"odradek/internal/console/records/display"
 	"odradek/internal/console/records/scan"
 	"odradek/internal/console/web"
-	"odradek/internal/units"
 )
 
 const termCharactersMax = 500
@@ -75,9 +74,7 @@ func parseSelection(r *web.Request) (*selection, error) {
 	case "offset":
 		s.offset, err = r.Int("offset", 0, 0, math.MaxInt64)
 	case "time":
-		if s.millis, err = units.ParseTime(r.Field("time"), time.Now()); err != nil {
-			err = web.Invalid("%v.", err)
-		}
+		s.millis, err = web.ParseTime(r.Field("time"), time.Now())
 	}
 	return s, err
 }

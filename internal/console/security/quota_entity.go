@@ -28,6 +28,8 @@ func typedEntity(form url.Values) (entity, error) {
 		case name == "":
 		case name == "*":
 			exact.Add("default", kind)
+		case kind == quota.User && strings.HasPrefix(name, "User:"):
+			return nil, errors.New("enter the user's name without “User:”, which only ACLs use")
 		case kind == quota.IP:
 			if _, ok := quota.Address(name); !ok {
 				return nil, errors.New("enter a single IP address, or * for the default")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/internal/console/configs"
 	"odradek/internal/console/web"
 )
 
@@ -61,7 +62,7 @@ func parseSettings(text string) (map[string]*string, error) {
 		if settings[name] != nil {
 			return nil, web.Invalid("The setting %.80s is given twice.", name)
 		}
-		settings[name] = new(plainValue(name, strings.TrimSpace(value)))
+		settings[name] = new(configs.PlainValue(name, strings.TrimSpace(value)))
 	}
 	return settings, nil
 }

@@ -129,12 +129,11 @@ func deletionLimits(r *topicRequest, partitions []int32) (kadm.Offsets, error) {
 	case "all":
 		return nil, nil
 	case "time":
-		millis, err := units.ParseTime(r.Field("time"), time.Now())
+		millis, err := web.ParseTime(r.Field("time"), time.Now())
 		if err != nil {
-			return nil, web.Invalid("%v.", err)
+			return nil, err
 		}
-		// ListOffsets gives negative timestamps other meanings, such as the end of the log.
-		return admin.OffsetsAtTime(r.Context(), r.Admin(), r.name, partitions, max(millis, 0))
+		return admin.OffsetsAtTime(r.Context(), r.Admin(), r.name, partitions, millis)
 	case "offset":
 		offset, err := r.Int("offset", -1, 0, math.MaxInt64)
 		if err != nil || offset < 0 || len(partitions) != 1 {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -92,7 +91,7 @@ func changeSetting(r *topicRequest) error {
 	}
 	change, target := kadm.AlterConfig{Op: kadm.DeleteConfig, Name: old.Name}, "its default"
 	if !reset {
-		change.Op, change.Value = kadm.SetConfig, new(plainValue(old.Name, input))
+		change.Op, change.Value = kadm.SetConfig, new(configs.PlainValue(old.Name, input))
 		target = describeValue(configs.Setting{Name: old.Name, Value: *change.Value})
 	}
 	update := admin.ConfigUpdate{Kind: kmsg.ConfigResourceTypeTopic, Names: []string{r.name},
@@ -118,14 +117,6 @@ func changeSetting(r *topicRequest) error {
 			now.Override() != reset && (reset || now.Value == *change.Value)
 	})
 	return r.Done(r.path("settings"), "Set %s to %s.", old.Name, target)
-}
-
-// plainValue converts a value such as 7d to the number that brokers expect.
-func plainValue(name, value string) string {
-	if number, _, ok := units.ConfigNumber(name, value); ok {
-		return strconv.FormatInt(number, 10)
-	}
-	return value
 }
 
 func describeValue(s configs.Setting) string {

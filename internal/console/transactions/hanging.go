@@ -25,7 +25,8 @@ type hangingPage struct {
 // listHanging queries every partition, so the page loads first and does not refresh by itself.
 func listHanging(r *web.Request) error {
 	page := web.Page{Template: "hanging.html", Title: "Hanging transactions", Nav: "/transactions"}
-	idle, err := units.ParseDuration(cmp.Or(r.Field("idle"), admin.TransactionTimeoutMax.String()))
+	text := cmp.Or(r.Field("idle"), admin.TransactionTimeoutMax.String())
+	idle, err := units.ParseDuration(web.CompactDuration(text))
 	if err != nil || idle < 0 {
 		page.Err = web.Invalid("Invalid idle time %.40q: expected one such as 15m or 0s.",
 			r.Field("idle"))

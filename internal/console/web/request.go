@@ -52,8 +52,10 @@ func (r *Request) Timeout() time.Duration { return r.section.router.options.Time
 // ReadOnly returns Options.ReadOnly.
 func (r *Request) ReadOnly() bool { return r.section.router.options.ReadOnly }
 
-// Field returns a form or query value without surrounding white space.
-func (r *Request) Field(name string) string { return strings.TrimSpace(r.Form.Get(name)) }
+// Field returns a form or query value without a byte-order mark or surrounding white space.
+func (r *Request) Field(name string) string {
+	return strings.TrimSpace(strings.TrimPrefix(r.Form.Get(name), "\ufeff"))
+}
 
 // Int returns a field as an integer in [least, most], or fallback if the field is empty. It accepts
 // the thousands separators that pages display.
@@ -62,8 +64,8 @@ func (r *Request) Int(name string, fallback, least, most int64) (int64, error) {
 	if text == "" {
 		return fallback, nil
 	}
-	n, err := strconv.ParseInt(strings.ReplaceAll(text, ",", ""), 10, 64)
-	if err != nil || n < least || n > most || strings.Contains(text, ",") && text != units.Count(n) {
+	n, err := strconv.ParseInt(Ungroup(text), 10, 64)
+	if err != nil || n < least || n > most {
 		return 0, Invalid("Invalid %s %.40q: expected an integer from %s to %s.",
 			name, text, units.Count(least), units.Count(most))
 	}

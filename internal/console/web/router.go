@@ -45,10 +45,22 @@ func NewRouter(o Options) *Router {
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	router := &Router{options: o, mux: http.NewServeMux()}
 	router.shared = router.Section("web", files, nil)
-	router.shared.Local("/", func(*Request) error {
-		return NotFound("The console has no page at this address.")
-	})
+	router.shared.Local("/", unmatched)
 	return router
+}
+
+// unmatched redirects a path with a trailing slash. The mux has already cleaned the path, so the
+// target cannot name another host.
+func unmatched(r *Request) error {
+	target, slash := strings.CutSuffix(r.URL.EscapedPath(), "/")
+	if !slash || target == "" || r.Method != http.MethodGet {
+		return NotFound("The console has no page at this address.")
+	}
+	if r.URL.RawQuery != "" {
+		target += "?" + r.URL.RawQuery
+	}
+	http.Redirect(r.Writer, r.Request, target, http.StatusFound)
+	return nil
 }
 
 // ServeHTTP implements http.Handler. The caller authenticates the request; see WithSession.
