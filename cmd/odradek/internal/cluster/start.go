@@ -48,6 +48,7 @@ func startCommand(c *console.Console) *cobra.Command {
 		Short: "Run a local multi-node cluster for testing",
 		Long: `Run a local cluster for testing, with one process per node. The nodes share the CPU cores,
 elect an active controller and replicate topics. Kill a node to watch a failover.
+Each node's controller listens on the node's port plus 1000.
 
 Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 		Example: cmdline.Examples(

@@ -1,7 +1,6 @@
 package connect
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -106,7 +105,7 @@ func (f *workerFlags) loadAPI() (api worker.API, _ error) {
 		return api, clierr.Usagef("--api-key requires --api-cert")
 	}
 	if f.certificate != "" {
-		pair, err := tls.LoadX509KeyPair(f.certificate, cmp.Or(f.key, f.certificate))
+		pair, err := textfile.ReadKeyPair(f.certificate, f.key)
 		if err != nil {
 			return api, fmt.Errorf("load --api-cert and --api-key: %w", err)
 		}

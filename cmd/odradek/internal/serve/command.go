@@ -179,6 +179,9 @@ func flagError(command *cobra.Command, err error) error {
 		var names []string
 		command.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 		given := unknown.GetSpecifiedName()
+		if command.Flags().Lookup("console-"+given) != nil {
+			return clierr.Usagef("unknown setting --%[1]s; did you mean --console-%[1]s?", given)
+		}
 		if best, ok := config.Nearest(given, names); ok {
 			return clierr.Usagef("unknown setting --%s; did you mean --%s?", given, best)
 		}

@@ -1,6 +1,8 @@
 package textfile
 
 import (
+	"cmp"
+	"crypto/tls"
 	"fmt"
 	"io"
 	"os"
@@ -39,13 +41,24 @@ func Read(in io.Reader, path string, bytesMax int64) (text, name string, err err
 	return text, name, nil
 }
 
-// secretBytesMax limits the size of a password or token file.
+// secretBytesMax limits the size of a password, token or PEM file.
 const secretBytesMax = 512 << 10
 
 // ReadSecret reads a password or token and strips the trailing newline.
 func ReadSecret(path string) (string, error) {
 	text, _, err := Read(nil, path, secretBytesMax)
 	return strings.TrimRight(text, "\r\n"), err
+}
+
+// ReadKeyPair reads a certificate and its key from PEM files. keyPath is empty if one file has
+// both.
+func ReadKeyPair(certificatePath, keyPath string) (tls.Certificate, error) {
+	certificate, _, certificateErr := Read(nil, certificatePath, secretBytesMax)
+	key, _, keyErr := Read(nil, cmp.Or(keyPath, certificatePath), secretBytesMax)
+	if err := cmp.Or(certificateErr, keyErr); err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair([]byte(certificate), []byte(key))
 }
 
 // ConfigBytesMax limits the size of a properties file. It is four times the limit of

@@ -1,13 +1,13 @@
 package webconsole
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"net"
 	"net/http"
 	"regexp"
+	"strconv"
 	"syscall"
 
 	"github.com/spf13/pflag"
@@ -15,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/textfile"
 	webserver "odradek/internal/console"
 	"odradek/internal/console/access"
 )
@@ -59,6 +60,9 @@ func (o *options) register(flags *pflag.FlagSet) {
 
 // listen validates the flags, reads the files that they name, and binds the address.
 func (o *options) listen(ctx context.Context) (*webserver.Server, error) {
+	if _, err := strconv.ParseUint(o.config.Address, 10, 16); err == nil {
+		o.config.Address = "127.0.0.1:" + o.config.Address
+	}
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
@@ -68,7 +72,7 @@ func (o *options) listen(ctx context.Context) (*webserver.Server, error) {
 		config.EnableSimulator = &o.simulator
 	}
 	if o.certificate != "" {
-		pair, err := tls.LoadX509KeyPair(o.certificate, cmp.Or(o.key, o.certificate))
+		pair, err := textfile.ReadKeyPair(o.certificate, o.key)
 		if err != nil {
 			return nil, &clierr.Error{Message: "load the console's certificate: " + err.Error(),
 				Hint: "pass PEM files to --" + o.prefix + "https-cert and --" + o.prefix + "https-key"}

@@ -102,7 +102,7 @@ func TestInvalidFlags(t *testing.T) {
 	const listen = "--console 127.0.0.1:0 --console-"
 	taken := clitest.SilentListener(t).Addr().String()
 	for args, want := range map[string]string{
-		"--console 8080":                  "expected HOST:PORT",
+		"--console localhost":             "expected HOST:PORT",
 		"--console " + taken:              "address already in use",
 		"--console-read-only":             "requires --console HOST:PORT",
 		listen + "https-key k.pem":        "requires --console-https-cert",
@@ -119,4 +119,26 @@ func TestInvalidFlags(t *testing.T) {
 		clitest.ExpectText(t, fmt.Sprint(e.Listen(t.Context())), want)
 		e.Close()
 	}
+}
+
+func TestBarePortAndWindowsPEM(t *testing.T) {
+	path := filepath.Join(clitest.WriteCertificates(t), "node.pem")
+	pem, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pem = []byte("\ufeff" + strings.ReplaceAll(string(pem), "\n", "\r\n"))
+	if err := os.WriteFile(path, pem, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	e := Embed(&console.Console{}, flags)
+	if err := flags.Parse([]string{"--console", "0", "--console-https-cert", path}); err != nil {
+		t.Fatal(err)
+	}
+	if err := e.Listen(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	clitest.ExpectText(t, e.URL(), "https://127.0.0.1:")
 }
