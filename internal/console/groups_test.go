@@ -235,3 +235,12 @@ func TestQueuesWithoutShareGroups(t *testing.T) {
 	f.await("/queues", "does not support queues", "share.version=1")
 	f.await("/groups", "No groups")
 }
+
+func TestQueueShowsLiveCounts(t *testing.T) {
+	f := newGroupsFixture(t)
+	start := []admin.OffsetReset{{Topic: "orders"}}
+	if err := queue.NewClient(f.client).Reset(t.Context(), "mail", start); err != nil {
+		t.Fatal(err)
+	}
+	f.await("/queues/mail", "In flight 0", "Awaiting retry 0")
+}

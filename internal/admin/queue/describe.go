@@ -164,6 +164,14 @@ func (q *Queue) addDetail(ctx context.Context, step func(context.Context) error)
 	}
 }
 
+// LacksLiveCounts reports whether the cluster is known to lack Odradek's queue extensions. Apache
+// Kafka can take seconds to respond to AddLiveCounts, so a caller that polls should check first.
+func (c *Client) LacksLiveCounts(ctx context.Context, name string) bool {
+	configs, err := c.describeConfigs(ctx, name, []string{Backoff})
+	_, extended := configs[Backoff]
+	return err == nil && !extended
+}
+
 // AddLiveCounts sets InFlight, Delayed and Archiving of q's partitions by querying their leaders.
 // Apache Kafka does not report these counts, which then remain unchanged.
 func (c *Client) AddLiveCounts(ctx context.Context, q *Queue) (failed error) {

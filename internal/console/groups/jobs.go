@@ -35,7 +35,10 @@ func countJobs(r *web.Request, group *lag.Group) jobCounts {
 		}
 	}
 	q.Topics = slices.Compact(q.Topics)
-	liveErr := queues(r).AddLiveCounts(ctx, q)
+	var liveErr error
+	if !queues(r).LacksLiveCounts(ctx, q.Name) {
+		liveErr = queues(r).AddLiveCounts(ctx, q)
+	}
 	counts := jobCounts{Counts: q.Total(), Dead: "Off"}
 	dead, err := readDeadLetters(ctx, r,
 		queue.DeadLetterQuery{Queue: group.Name, FetchesMax: countFetchesMax})
