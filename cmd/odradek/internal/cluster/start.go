@@ -69,7 +69,7 @@ Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 				return err
 			}
 			defer s.web.Close()
-			if err := s.web.CheckPlaintext(); err != nil {
+			if err := s.checkConsole(); err != nil {
 				return err
 			}
 			return s.run(command.Context())
@@ -81,6 +81,18 @@ Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 	flags.StringVar(&s.dir, "dir", "odradek-cluster", "keep the data of all nodes in `DIRECTORY`")
 	s.web = webconsole.Embed(c, flags)
 	return command
+}
+
+// checkConsole rejects a console that is exposed or has taken a node's port.
+func (s *localCluster) checkConsole() error {
+	for node := range s.nodes {
+		for _, port := range []int{s.port + node, s.port + controllerPortOffset + node} {
+			if strings.HasSuffix(s.web.URL(), fmt.Sprint(":", port)) {
+				return clierr.Usagef("node %d needs port %d; choose another for --console", node+1, port)
+			}
+		}
+	}
+	return s.web.CheckPlaintext()
 }
 
 // member returns the ID and addresses of a node. IDs start at 1.
