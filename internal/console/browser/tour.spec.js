@@ -130,6 +130,7 @@ test("simulator", async ({ page }) => {
   await page.reload();
   await page.locator(".suggestions a").first().click();
   await expect(page.getByLabel("Partition at the cursor")).toBeVisible({ timeout: 120_000 });
+  await page.keyboard.press("t"); // the first truncation
   await audit(page, "simulator-run");
 });
 
