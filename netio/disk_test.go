@@ -137,7 +137,7 @@ type forgetful struct {
 
 func (f *forgetful) Resident(kafka.Position, int64) bool { return false }
 
-func (f *forgetful) ReadNow([]byte, kafka.Position) (int, error) { return 0, env.ErrWouldBlock }
+func (f *forgetful) ReadNow([]byte, kafka.Position) (int, error) { return 0, env.ErrCold }
 
 func (f *forgetful) Prefetch(t *task.Task, position kafka.Position, length int64) error {
 	at := int64(position)
