@@ -350,7 +350,7 @@ func (r *killRun) rounds(ctx context.Context) error {
 			})
 		}
 		if err != nil {
-			return fmt.Errorf("round %d: %w", number, err)
+			return fmt.Errorf("round %d: %w", number, errors.Join(err, r.cluster.exitError()))
 		}
 		round.Acknowledged, _ = r.recorder.counts()
 		r.result.Rounds = append(r.result.Rounds, round)
