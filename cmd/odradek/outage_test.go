@@ -80,7 +80,7 @@ func TestServeReportsAddressInUse(t *testing.T) {
 	b := startTestBroker(t)
 	defer b.stop(t)
 	_, output, status := runCommand(false, "", "serve", "--log.dirs", t.TempDir(),
-		"--listeners", "PLAINTEXT://"+b.address)
+		"--shards", "1", "--listeners", "PLAINTEXT://"+b.address)
 	want := "odradek: listener PLAINTEXT: listen on " + b.address + ": address in use\n" +
 		"hint: another process, possibly a broker, is using the address; " +
 		"choose a different one with --listeners\n"

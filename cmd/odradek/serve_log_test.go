@@ -74,7 +74,8 @@ func TestProbesAndMetricsWithoutAQuorum(t *testing.T) {
 		Now: time.Now}
 	args := []string{"serve", "--log.dirs", t.TempDir(), "--metrics.listener", "127.0.0.1:0",
 		"--listeners", fmt.Sprint("PLAINTEXT://127.0.0.1:0,CONTROLLER://", own.Addr()),
-		"--controller.quorum.voters", fmt.Sprintf("1@%s,2@%s", own.Addr(), other.Addr())}
+		"--controller.quorum.voters", fmt.Sprintf("1@%s,2@%s", own.Addr(), other.Addr()),
+		"--shards", "1"}
 	go func() { b.status <- run(ctx, args, c) }() // ends with cancel
 	url := b.awaitLog(t, `metrics at (\S+)/metrics`)
 	for ready := ""; !strings.Contains(ready, "quorum") && !t.Failed(); {

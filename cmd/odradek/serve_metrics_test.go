@@ -137,7 +137,7 @@ func TestMetricsListenerInUse(t *testing.T) {
 	defer taken.Close()
 	for _, address := range []string{taken.Addr().String(), "nowhere"} {
 		_, output, status := runCommand(false, "", "serve", "--log.dirs", t.TempDir()+"/data",
-			"--metrics.listener", address)
+			"--shards", "1", "--metrics.listener", address)
 		if status != clierr.ExitUsage || !strings.Contains(output, "metrics.listener: ") {
 			t.Errorf("%s: status %d, %s", address, status, output)
 		}
