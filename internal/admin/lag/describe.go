@@ -13,15 +13,8 @@ import (
 	"odradek/internal/admin"
 )
 
-const (
-	// stepTimeout limits the wait for one broker.
-	stepTimeout = 2 * time.Second
-	// searchChunk is the number of groups whose offsets Readers holds at a time.
-	searchChunk = 250
-	// searchedMax and searchTimeout limit Readers.
-	searchedMax   = 50_000
-	searchTimeout = 5 * time.Second
-)
+// stepTimeout limits the wait for one broker.
+const stepTimeout = 2 * time.Second
 
 // Describe returns the members and committed offsets of groups, in the order of names. A failure
 // sets the Err of the affected groups.
@@ -59,40 +52,6 @@ func Describe(ctx context.Context, client *kgo.Client, names ...string) []*admin
 	}
 	wait.Wait()
 	return groups
-}
-
-// Readers returns the candidates that subscribe to a topic or have offsets in it. Kafka has no such
-// index, so it describes each candidate, the active ones first. unchecked counts those that failed
-// or exceeded the limits of the search, and err is the first failure.
-func Readers(
-	ctx context.Context, client *kgo.Client, topic string, candidates []admin.ListedGroup,
-) (readers []admin.ListedGroup, unchecked int, err error) {
-	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
-	defer cancel()
-	var active, empty []string
-	for _, g := range candidates {
-		if g.State == "Empty" {
-			empty = append(empty, g.Name)
-		} else {
-			active = append(active, g.Name)
-		}
-	}
-	names, found := append(active, empty...), map[string]bool{}
-	unchecked = len(names)
-	for chunk := range slices.Chunk(names[:min(len(names), searchedMax)], searchChunk) {
-		if ctx.Err() != nil {
-			break
-		}
-		for _, g := range Describe(ctx, client, chunk...) {
-			if err = cmp.Or(err, g.Err); g.Err == nil {
-				unchecked--
-				found[g.Name] = slices.Contains(Topics(g), topic)
-			}
-		}
-	}
-	readers = slices.DeleteFunc(slices.Clone(candidates),
-		func(g admin.ListedGroup) bool { return !found[g.Name] })
-	return readers, unchecked, err
 }
 
 // Topics returns the topics that a group subscribes to by name or has partitions in, sorted.

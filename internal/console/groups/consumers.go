@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
 	"odradek/internal/admin"
 	"odradek/internal/admin/lag"
 	"odradek/internal/console/web"
@@ -47,7 +49,7 @@ func showConsumers(r *web.Request) error {
 		cache := web.State[searches](r.Session)
 		found, ok := cache.get(topic)
 		if !ok {
-			if found = findReaders(r, topic); r.Context().Err() == nil {
+			if found = findReaders(r, metadata.Topics[topic]); r.Context().Err() == nil {
 				cache.put(topic, found)
 			}
 		}
@@ -57,7 +59,7 @@ func showConsumers(r *web.Request) error {
 	return render(r, web.Page{Template: "consumers.html", Title: topic + " consumers", Data: page})
 }
 
-func findReaders(r *web.Request, topic string) search {
+func findReaders(r *web.Request, topic kadm.TopicDetail) search {
 	begin := time.Now()
 	candidates, listErr := listGroups(r)
 	readers, unchecked, err := lag.Readers(r.Context(), r.Client(), topic, candidates)
