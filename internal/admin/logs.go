@@ -126,7 +126,8 @@ func (l *LogExtents) addOffsets(response *kmsg.ListOffsetsResponse, set func(*Lo
 func OffsetsAtTime(ctx context.Context, adm *kadm.Client, topic string, partitions []int32,
 	millis int64) (kadm.Offsets, error) {
 	op := "list offsets by timestamp for " + topic
-	listed, err := adm.ListOffsetsAfterMilli(ctx, millis, topic)
+	// ListOffsets gives negative timestamps other meanings, such as the end of the log.
+	listed, err := adm.ListOffsetsAfterMilli(ctx, max(millis, 0), topic)
 	if err != nil {
 		return nil, wrap(op, err)
 	}
