@@ -20,7 +20,7 @@ BYTES    ?= 1GiB
 GIB      ?= 10
 
 # The last released commit, the baseline of `make api` and `make upgrade`.
-RELEASED ?= 5a57095
+RELEASED ?= 9c6af99
 
 GO      ?= go
 ODRADEK := $(GO) run ./cmd/odradek
