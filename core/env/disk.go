@@ -139,3 +139,10 @@ type PinnedFile interface {
 	// connection or by a pin on the whole file.
 	PinnedBehind(position kafka.Position) bool
 }
+
+// HangingDisk is implemented by a Disk that stops waiting for a call without a task if the file
+// system does not answer, so that the shard can serve its other disks.
+type HangingDisk interface {
+	// Hung reports whether such an abandoned call has not returned yet.
+	Hung() bool
+}
