@@ -24,6 +24,24 @@ var (
 	ErrClosed = errors.New("closed")
 )
 
+// Causes of ErrNoSpace other than a lack of bytes. Each also matches ErrNoSpace. The call has had
+// no effect, and may be retried.
+const (
+	// ErrNoDescriptors means that the process or the system is at its limit of open files. Create,
+	// Open and List may return it. The disk is not full.
+	ErrNoDescriptors = exhausted("out of file descriptors")
+	// ErrNoInodes means that the file system cannot hold another file or directory.
+	ErrNoInodes = exhausted("out of inodes")
+)
+
+type exhausted string
+
+// Error implements error.
+func (e exhausted) Error() string { return string(e) }
+
+// Unwrap returns ErrNoSpace.
+func (exhausted) Unwrap() error { return ErrNoSpace }
+
 // BlockSize is the alignment in bytes of the positions and lengths passed to File.WriteThrough.
 const BlockSize = 4096
 
@@ -55,9 +73,9 @@ type Disk interface {
 	Buffer(size int) []byte
 	// Space returns the free and total space in bytes, for DescribeLogDirs.
 	Space() (free, total int64)
-	// Full reports whether only the disk's emergency reserve is left. Preallocate and Reserve never
-	// use the reserve, but other calls may. Callers then skip nonessential writes, so that startup,
-	// deletions and commits can continue.
+	// Full reports whether only the disk's emergency reserve of bytes or of inodes is left.
+	// Preallocate and Reserve never use the reserve, but other calls may. Callers then skip
+	// nonessential writes, so that startup, deletions and commits can continue.
 	Full() bool
 }
 
