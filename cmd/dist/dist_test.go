@@ -10,12 +10,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"os/exec"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"odradek/core/metadata/config"
 )
 
 func sample() (release, programs) {
@@ -85,6 +90,29 @@ func TestDebianPackage(t *testing.T) {
 	}
 	if got := unpack(t, members["data.tar.gz"])["./usr/bin/odradek"]; got != "755 the broker" {
 		t.Errorf("the binary is %q", got)
+	}
+}
+
+// The unit's ExecStartPost must write an environment file that the unit reads and the node accepts.
+func TestUnitRequiresInitializedDirectoriesAfterTheFirstStart(t *testing.T) {
+	dir := t.TempDir()
+	unit := string(file("odradek.service"))
+	unit = strings.NewReplacer("/etc/odradek", dir, "$$", "$").Replace(unit)
+	script := regexp.MustCompile(`(?m)^ExecStartPost=-\+/bin/sh -c '(.*)'$`).FindStringSubmatch(unit)
+	environment := regexp.MustCompile(`(?m)^EnvironmentFile=-(.*)$`).FindStringSubmatch(unit)
+	if output, err := exec.Command("sh", "-c", script[1]).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, output)
+	}
+	text, err := os.ReadFile(environment[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	static, _, err := config.Load(config.Sources{Environment: strings.Fields(string(text))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if node, err := config.StaticLayers(static).Node(); err != nil || !node.RequireInitializedDirs {
+		t.Errorf("%q does not require initialized directories (error: %v)", text, err)
 	}
 }
 

@@ -69,6 +69,7 @@ against any Kafka-compatible broker.`,
 	)
 	cmdline.Group(root,
 		inGroup(groupBroker, serve.Command(c)),
+		inGroup(groupBroker, serve.InitCommand(c)),
 		inGroup(groupBroker, webconsole.Command(c)),
 		inGroup(groupBroker, security.Command(c)),
 		inGroup(groupBroker, users.Command(c)),

@@ -14,9 +14,11 @@ import (
 	"odradek/core/metadata/record"
 )
 
+const metaPropertiesName = "meta.properties"
+
 // Property returns a value from meta.properties, or "" if the file does not have the key.
 func Property(dir, key string) (value string, err error) {
-	text, err := os.ReadFile(filepath.Join(dir, "meta.properties"))
+	text, err := os.ReadFile(filepath.Join(dir, metaPropertiesName))
 	if err != nil {
 		return "", err
 	}

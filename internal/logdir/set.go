@@ -21,8 +21,8 @@ type Set struct {
 }
 
 // OpenAll creates and locks a node's directories. They share the limit on open files. A directory
-// that cannot be opened is left offline, unless it is locked, holds the metadata log, or is the
-// last of log.dirs.
+// that cannot be opened, or must not be initialized, is left offline, unless it is locked, holds
+// the metadata log, or is the last of log.dirs.
 func OpenAll(ctx context.Context, node *config.Node,
 	options func(path string) diskio.Options) (*Set, error) {
 	if err := CheckOverlap(node); err != nil {
@@ -32,7 +32,7 @@ func OpenAll(ctx context.Context, node *config.Node,
 	for _, path := range node.Directories() {
 		o := options(path)
 		o.OpenFiles = files
-		directory, err := Open(ctx, path, o)
+		directory, err := openInitialized(ctx, node, path, o)
 		if err == nil {
 			s.Opened = append(s.Opened, directory)
 			continue

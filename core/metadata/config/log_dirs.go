@@ -15,11 +15,18 @@ const (
 	AlterLogDirsRate = "replica.alter.log.dirs.io.max.bytes.per.second"
 )
 
+// AutoInitLogDirs permits a node to initialize an empty directory. Kafka has no such setting.
+const AutoInitLogDirs = "auto.init.log.dirs.enable"
+
 // logDirsMax limits the entries of log.dirs. Each has a journal per shard.
 const logDirsMax = 128
 
 func logDirDefinitions() []Definition {
 	return []Definition{
+		{Name: AutoInitLogDirs, Type: Boolean, Default: "true", Importance: High,
+			Doc: "Whether the node initializes a missing or empty log directory. Set it to false, so" +
+				" that an unmounted disk is not mistaken for a new one, and prepare new directories with" +
+				" `odradek init`."},
 		{Name: LogDirFailureTimeoutMs, Type: Long, Default: "30000", Importance: Low, check: least(1),
 			Doc: "How long in milliseconds a broker may try to report a failed log directory to the" +
 				" controller. It then stops, so that its partitions get new leaders."},

@@ -111,6 +111,8 @@ type Node struct {
 	// A node that is only a controller has just LogDir.
 	LogDirs                []string
 	LogDirFailureTimeoutMs int64
+	// RequireInitializedDirs is set if auto.init.log.dirs.enable is false.
+	RequireInitializedDirs bool
 	// Shards is 0 for as many as there are cores.
 	Shards int
 	// MetricsListener is host:port, "" for nowhere.
@@ -184,6 +186,7 @@ func (l Layers) Node() (Node, error) {
 		LogDir:                   directory,
 		LogDirs:                  directories,
 		LogDirFailureTimeoutMs:   long(LogDirFailureTimeoutMs),
+		RequireInitializedDirs:   text(AutoInitLogDirs) == "false",
 		Shards:                   int(long(Shards)),
 		MetricsListener:          text(MetricsListener),
 		FlushDurable:             text(FlushPolicy) == FlushDurable,

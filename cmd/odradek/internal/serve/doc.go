@@ -1,5 +1,6 @@
 // Package serve implements `odradek serve`. It gathers settings from flags, the environment and
-// files, tunes the process, and runs package node until a signal arrives.
+// files, tunes the process, and runs package node until a signal arrives. It also implements
+// `odradek init`, which prepares a log directory for it.
 //
 // What it must never do: assemble a broker. Behaviour that an embedded node also needs belongs in
 // package node.
