@@ -32,6 +32,8 @@ const (
 	ErrNoDescriptors = exhausted("out of file descriptors")
 	// ErrNoInodes means that the file system cannot hold another file or directory.
 	ErrNoInodes = exhausted("out of inodes")
+	// ErrHung means that the file system does not respond; see HangingDisk. A write may be partial.
+	ErrHung = exhausted("the file system does not respond")
 )
 
 type exhausted string
@@ -159,7 +161,9 @@ type PinnedFile interface {
 }
 
 // HangingDisk is implemented by a Disk that stops waiting for a call without a task if the file
-// system does not answer, so that the shard can serve its other disks.
+// system does not answer, so that the shard can serve its other disks. Until that call has
+// returned, Rename, Remove, Truncate and Close report success and take effect later, in order. The
+// other calls without a task fail with ErrHung, and syncs and durable writes wait.
 type HangingDisk interface {
 	// Hung reports whether such an abandoned call has not returned yet.
 	Hung() bool
