@@ -81,6 +81,19 @@ type Disk interface {
 	Full() bool
 }
 
+// InodeDisk is implemented by a Disk that keeps a reserve of inodes.
+type InodeDisk interface {
+	// OutOfInodes reports whether Full is true for lack of inodes. Create and MakeDir then use the
+	// reserve, and fail with ErrNoInodes once that is gone.
+	OutOfInodes() bool
+}
+
+// OutOfInodes reports whether a disk is full for lack of inodes.
+func OutOfInodes(d Disk) bool {
+	counted, ok := d.(InodeDisk)
+	return ok && counted.OutOfInodes()
+}
+
 // LogDir is one entry of log.dirs.
 type LogDir struct {
 	// Path is the entry as it was configured.
