@@ -62,6 +62,9 @@ type Options struct {
 	// NoReserve skips the reserve file that keeps metadata writable on a full disk. It is for
 	// short-lived directories.
 	NoReserve bool
+	// Guarded, if set, enables Disk.Guard, which abandons hung calls while the value is true. The
+	// goroutines of the shards must not be locked to their threads.
+	Guarded *atomic.Bool
 }
 
 // Directory is a log directory that this process has locked. Its methods may be
@@ -72,6 +75,8 @@ type Directory struct {
 	root    int
 	lock    int
 	workers *workers
+	// closers close the files of a guarded directory, without waiting behind its syncs.
+	closers *workers
 	// reclaimer frees the blocks of large deleted files.
 	reclaimer *reclaimer
 	aside     *aside
@@ -111,6 +116,7 @@ func Open(path string, options Options) (*Directory, error) {
 		workers: newWorkers(), reclaimer: newReclaimer(), aside: keepAside(root, options),
 		reactors: map[*task.Loop]Reactor{}, held: map[*File]bool{},
 		files: cmp.Or(options.OpenFiles, new(atomic.Int64)), created: created,
+		closers: newWorkers(),
 	}, nil
 }
 
@@ -165,6 +171,7 @@ func (d *Directory) Abandon() error { return d.closeAndRemove(d.created) }
 
 func (d *Directory) closeAndRemove(paths []string) error {
 	d.aside.close()
+	d.closers.close()
 	d.workers.close()
 	d.reclaimer.close()
 	for f := range d.held { // pinned by messages between shards that were never delivered

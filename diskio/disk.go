@@ -25,6 +25,8 @@ type Disk struct {
 	directory *Directory
 	reactor   Reactor
 	backend
+	// runner is nil unless the directory is guarded.
+	runner *runner
 	// commits is set by the first WriteThrough, and disables readahead.
 	commits bool
 	// files are the open handles, so that Close can close them.
@@ -34,6 +36,9 @@ type Disk struct {
 // Disk returns a shard's handle for the directory. Call it on the shard's thread.
 func (d *Directory) Disk(r Reactor) (*Disk, error) {
 	disk := &Disk{directory: d, reactor: r}
+	if d.guarded() {
+		disk.runner = &runner{reactor: r, enabled: d.options.Guarded, tick: watchTick}
+	}
 	if d.options.Way <= WayRing {
 		if err := disk.openRing(); err != nil {
 			return nil, err
@@ -46,6 +51,9 @@ func (d *Directory) Disk(r Reactor) (*Disk, error) {
 // Close waits for in-flight writes and closes the remaining files. The shard's tasks must have
 // exited.
 func (d *Disk) Close() {
+	if d.runner != nil {
+		d.runner.close()
+	}
 	d.closeRing()
 	for len(d.files) > 0 {
 		_ = d.files[len(d.files)-1].Close() // never fails
@@ -90,6 +98,9 @@ func (d *Disk) open(name, verb string, flags int) (env.File, error) {
 	if err := unix.Fstat(fd, &stat); err != nil {
 		_ = unix.Close(fd) // never used
 		return nil, fmt.Errorf("%s %s: %w", verb, name, classify(err))
+	}
+	if d.runner != nil {
+		skipAccessTimes(fd)
 	}
 	f := &File{disk: d, name: name, fd: fd, index: len(d.files)}
 	f.size.Store(stat.Size)
@@ -248,7 +259,9 @@ func (d *Disk) openDir(dir string) (int, error) {
 // SyncDir makes the entries of a directory durable. It has a fallback for when descriptors run out,
 // so that too many client connections do not look like a disk failure.
 func (d *Disk) SyncDir(t *task.Task, dir string) error {
-	fd, err := d.openDir(dir)
+	var fd int
+	var err error
+	d.runOrWait(t, func() { fd, err = d.openDir(dir) })
 	if errors.Is(err, env.ErrNoSpace) {
 		err = d.directory.onWorker(t, "a directory sync without a free descriptor", func(*worker) error {
 			return syncWithoutDescriptor(d.directory.root, dir)

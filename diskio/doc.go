@@ -18,6 +18,11 @@
 // deleted files are freed in steps (reclaim.go), new blocks are zeroed in steps (zero.go), and
 // readahead stops at a shard's first commit (read.go).
 //
+// # Hung file systems
+//
+// With Options.Guarded, a shard stops waiting for a call that does not return (runner.go), and
+// workers close its files. Package internal/diskguard defines what happens to such a call.
+//
 // # Portable backend
 //
 // On macOS, and with the build tag portable, the files *_portable.go replace these optimizations

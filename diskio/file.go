@@ -28,6 +28,8 @@ type File struct {
 	closed bool
 	// noNowait is set if RWF_NOWAIT is unsupported, as on tmpfs. Reads then use pread.
 	noNowait atomic.Bool
+	// changing is set in a guarded directory during a call that locks the inode.
+	changing atomic.Bool
 	through
 	zeroing
 	sequence
@@ -52,7 +54,15 @@ func (f *File) release() {
 	if f.holds.Add(-1) > 0 {
 		return
 	}
-	f.disk.directory.setHeld(f, false)
+	d := f.disk.directory
+	d.setHeld(f, false)
+	if !d.guarded() || !d.closers.submit(func(*worker) { f.closeDescriptors() }) {
+		f.closeDescriptors()
+	}
+}
+
+// closeDescriptors may block on a hung file system: XFS frees speculative allocations on close.
+func (f *File) closeDescriptors() {
 	if f.direct > 0 {
 		_ = unix.Close(f.direct) // direct I/O buffers nothing
 	}
@@ -95,7 +105,7 @@ func (f *File) WriteAt(p []byte, position kafka.Position) error {
 	f.stopZeroing()
 	tries := 0
 	for at := int64(position); len(p) > 0; {
-		n, errno := pageCacheWrite(f.fd, p, at)
+		n, errno := f.write(p, at)
 		if errno == unix.EINTR || errno != 0 && f.disk.directory.aside.again(errno, &tries) {
 			continue
 		}
@@ -173,6 +183,8 @@ func (f *File) Truncate(size int64) error {
 		return f.opError("truncate", kafka.Position(size), env.ErrClosed)
 	}
 	assert.That(f.pinnedEnd() <= size, "truncation removes no pinned range")
+	f.beginChange()
+	defer f.endChange()
 	f.stopZeroing()
 	err := f.disk.directory.aside.withRoom(func() error { return unix.Ftruncate(f.fd, size) })
 	if err != nil {
@@ -216,6 +228,8 @@ func (f *File) Reserve(position kafka.Position, length int64) error {
 		return f.opError("reserve", position, env.ErrClosed)
 	}
 	assert.That(int64(position) <= f.Size(), "a reservation starts at or before the end of the file")
+	f.beginChange()
+	defer f.endChange()
 	err := retry(func() error { return allocateKeepingSize(f.fd, int64(position), length) })
 	if errors.Is(err, errors.ErrUnsupported) {
 		err = fmt.Errorf("%w (%w)", env.ErrNoSpace, errors.ErrUnsupported)
@@ -230,7 +244,7 @@ func (f *File) Reserve(position kafka.Position, length int64) error {
 func (f *File) fillWithZeros(from, to int64) error {
 	zeros := make([]byte, min(to-from, 1<<20))
 	for from < to {
-		n, errno := pageCacheWrite(f.fd, zeros[:min(int64(len(zeros)), to-from)], from)
+		n, errno := f.write(zeros[:min(int64(len(zeros)), to-from)], from)
 		if errno != 0 && errno != unix.EINTR {
 			return errno
 		}

@@ -26,6 +26,7 @@ const (
 	offsetEntries      = 0x10000000 // mmap offset of the submission entries
 	featureSingleMmap  = 1
 	operationWrite     = 23
+	submitAsync        = 1 << 4
 	registerEventfd    = 4
 	registerProbe      = 8
 	enterGetEvents     = 1
@@ -230,6 +231,9 @@ func (r *ring) submit(w *ringWrite) {
 		length:    uint32(len(w.p)),
 		token:     uint64(w.slot),
 	}
+	if w.file.disk.runner != nil {
+		r.submissions[at].flags = submitAsync // older kernels block the submitter on a frozen file system
+	}
 	r.submitArray[at] = at
 	atomic.StoreUint32(r.submitTail, tail+1)
 	for {
@@ -263,7 +267,8 @@ func (r *ring) end(w *ringWrite, result int32) {
 		w.position += int64(result)
 		r.submit(w)
 		return
-	case result == -int32(unix.EINTR) || result == -int32(unix.EAGAIN):
+	case result == -int32(unix.EINTR) || result == -int32(unix.EAGAIN),
+		result == -int32(unix.ECANCELED): // the submitting thread has exited
 		r.submit(w)
 		return
 	case result < 0:

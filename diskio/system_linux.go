@@ -94,6 +94,11 @@ func disableCopyOnWrite(fd int) {
 	_ = unix.IoctlSetPointerInt(fd, unix.FS_IOC_SETFLAGS, noCopyOnWrite) // best effort
 }
 
+// skipAccessTimes keeps cached reads from updating the inode, which can wait for the device.
+func skipAccessTimes(fd int) {
+	_, _ = unix.FcntlInt(uintptr(fd), unix.F_SETFL, unix.O_NOATIME) // only the owner may
+}
+
 func adviseHugePages(memory []byte) {
 	_ = unix.Madvise(memory, unix.MADV_HUGEPAGE) // small pages work too
 }

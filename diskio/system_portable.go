@@ -79,3 +79,5 @@ func isBtrfs(int) bool { return false }
 func disableCopyOnWrite(int) {}
 
 func adviseHugePages([]byte) {}
+
+func skipAccessTimes(int) {}

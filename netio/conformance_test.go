@@ -4,6 +4,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,6 +22,8 @@ type harness struct {
 	on func(t testing.TB) string
 	// tls, when set, encrypts every connection.
 	tls netio.TLS
+	// guarded is diskio.Options.Guarded.
+	guarded *atomic.Bool
 }
 
 // Directory makes an empty log directory.
@@ -30,19 +33,22 @@ func (h harness) Directory(t testing.TB) envtest.Directory { return h.on(t) }
 func (h harness) Run(t testing.TB, on envtest.Directory, bodies ...envtest.Body) {
 	t.Helper()
 	// Allocating the reserve file would dominate each of these hundreds of starts.
-	directory, err := diskio.Open(on.(string), diskio.Options{Way: h.way, NoReserve: true})
+	directory, err := diskio.Open(on.(string),
+		diskio.Options{Way: h.way, NoReserve: true, Guarded: h.guarded})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var running sync.WaitGroup
 	running.Add(len(bodies))
 	node, err := netio.Start(netio.Config{
-		Shards: len(bodies),
-		TLS:    h.tls,
+		Shards:        len(bodies),
+		TLS:           h.tls,
+		SharedThreads: h.guarded != nil,
 		OpenDisk: func(s *netio.Shard) (netio.Disk, error) {
 			return directory.Disk(s)
 		},
 		Boot: func(w *env.World) {
+			w.Disk = w.Disk.(*diskio.Disk).Guard()
 			if h.tls != nil {
 				w.Network = encrypted{w.Network}
 			}
@@ -99,6 +105,12 @@ func TestTheConformanceSuite(t *testing.T) {
 	t.Run("best", func(t *testing.T) {
 		t.Parallel()
 		envtest.Suite(t, harness{on: temporary})
+	})
+	t.Run("guarded, in memory", func(t *testing.T) {
+		t.Parallel()
+		guarded := new(atomic.Bool)
+		guarded.Store(true)
+		envtest.Suite(t, harness{on: inMemory, guarded: guarded})
 	})
 	t.Run("no direct access, in memory", func(t *testing.T) {
 		t.Parallel()

@@ -30,6 +30,8 @@ type Config struct {
 	Shards int
 	// KeepGOMAXPROCS stops Start from calling RaiseGOMAXPROCS. The node works at any value.
 	KeepGOMAXPROCS bool
+	// SharedThreads lets the shards move between threads, as diskio.Options.Guarded requires.
+	SharedThreads bool
 	// ConnectionsMax is how many accepted connections the node has at once, whatever
 	// LimitConnections allows: the rest of the process needs descriptors, too. 0: any.
 	ConnectionsMax int
@@ -69,6 +71,8 @@ type Node struct {
 
 	handshakesSucceeded, handshakesFailed atomic.Int64
 
+	sharedThreads bool
+
 	mutex sync.Mutex
 	cause error
 }
@@ -88,6 +92,7 @@ func Start(c Config) (*Node, error) {
 	n := &Node{
 		count: c.Shards, start: time.Now(), seed: newRandom(freshSeed()), openDisk: c.OpenDisk,
 	}
+	n.sharedThreads = c.SharedThreads
 	n.listeners.nodeMax, n.refused = c.ConnectionsMax, c.Refused
 	n.resolver.lookup, n.resolver.names = systemLookup, map[env.Address]*resolvedName{}
 	n.resolver.ctx, n.resolver.cancel = context.WithCancel(context.Background())

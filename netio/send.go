@@ -9,6 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/diskguard"
 )
 
 // Limits of the send path.
@@ -77,6 +78,8 @@ type sending struct {
 type realFile interface {
 	env.File
 	Descriptor() int
+	// MayBlock reports whether sending a cached range could wait for a write.
+	MayBlock(position kafka.Position, length int64) bool
 	// PinRange keeps a range readable until UnpinRange. Any shard may call them.
 	PinRange(position kafka.Position, length int64)
 	UnpinRange(position kafka.Position, length int64)
@@ -135,7 +138,7 @@ func (c *conn) queueBytes(bytes []byte) bool {
 }
 
 func (c *conn) queueRange(chunk *env.Chunk) {
-	file, ok := chunk.File.(realFile)
+	file, ok := diskguard.Unwrap(chunk.File).(realFile)
 	assert.That(ok, "a real connection sends ranges of real files")
 	file.PinRange(chunk.Position, chunk.Length)
 	p := c.shard.allocPiece()
@@ -272,7 +275,8 @@ func (c *conn) consume(n int) {
 // sendRange sends the next part of a file range from the page cache.
 func (c *conn) sendRange(p *piece) (sent int64) {
 	step := min(p.left, rangeStepBytes)
-	if c.lagged && !p.isInMemory(step, c.shard.loop.Now()) {
+	if c.lagged && !p.isInMemory(step, c.shard.loop.Now()) ||
+		p.file.MayBlock(kafka.Position(p.position), step) {
 		c.warm(p, step)
 		return 0
 	}

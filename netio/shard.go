@@ -182,7 +182,9 @@ func (s *Shard) halt(reason error) {
 
 // run is the shard's main function. It returns when the node stops. A panic fails the node.
 func (s *Shard) run(boot func(w *env.World)) {
-	dedicateThread(s.index)
+	if !s.node.sharedThreads {
+		dedicateThread(s.index)
+	}
 	defer s.node.running.Done()
 	defer s.shutDown()
 	defer s.catch()

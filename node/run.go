@@ -156,6 +156,7 @@ func (r *runner) runShards(ctx context.Context) (err error) {
 	shards.Network, err = netio.Start(netio.Config{
 		Shards:          r.node.Shards,
 		KeepGOMAXPROCS:  true,
+		SharedThreads:   r.directories.Several(),
 		ConnectionsMax:  r.limits.connections,
 		PooledBytesMax:  r.pooledBytesMax(),
 		Refused:         r.logRejectedConnection,
@@ -238,6 +239,7 @@ func (r *runner) onReady(listeners []config.Listener, report broker.Report) {
 		host := cmp.Or(l.AdvertisedHost, "localhost") // empty for a standalone wildcard listener
 		r.addrs = append(r.addrs, config.JoinHostPort(host, l.AdvertisedPort))
 	}
+	r.directories.AbandonHungCalls()
 	r.metrics.SetServing()
 	r.certificates.Start()
 	r.logReady(listeners, report)

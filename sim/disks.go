@@ -1,7 +1,10 @@
 package sim
 
 import (
+	"slices"
+
 	"odradek/core/env"
+	"odradek/internal/diskguard"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
 	"odradek/sim/schedule"
@@ -46,6 +49,15 @@ func (n *Node) diskOf(value uint64) *disk.Disk {
 	return n.drawDisk(&pick)
 }
 
+// mount returns a shard's view of a disk, which is guarded if the node has several.
+func (n *Node) mount(d *disk.Disk, lane *schedule.Lane) env.Disk {
+	m := d.Mount(lane)
+	if !slices.ContainsFunc(n.LogDirs, func(dir LogDir) bool { return dir.Disk != n.disk }) {
+		return m
+	}
+	return diskguard.New(m, lane.Loop, m)
+}
+
 // mountLogDirs returns a shard's view of LogDirs. For every other process a broken disk cannot be
 // opened; for the rest it fails on first use.
 func (n *Node) mountLogDirs(lane *schedule.Lane, metadata env.Disk) (dirs []env.LogDir) {
@@ -57,7 +69,7 @@ func (n *Node) mountLogDirs(lane *schedule.Lane, metadata env.Disk) (dirs []env.
 		case d.Disk.Broken() && n.incarnations%2 == 0:
 			dir.Err = env.ErrIO
 		default:
-			dir.Disk = d.Disk.Mount(lane)
+			dir.Disk = n.mount(d.Disk, lane)
 		}
 		dirs = append(dirs, dir)
 	}

@@ -271,7 +271,7 @@ func (n *Node) newShard(index int) *shard {
 	s.stack = n.host.Stack(lane)
 	s.world = env.World{
 		Loop: lane.Loop, Clock: s, Random: &random{s.random}, Network: s.stack,
-		Disk: n.disk.Mount(lane), Shards: s, Trace: s, Halt: s.halt, Verifies: true, Log: s.log,
+		Disk: n.mount(n.disk, lane), Shards: s, Trace: s, Halt: s.halt, Verifies: true, Log: s.log,
 	}
 	s.world.LogDirs = n.mountLogDirs(lane, s.world.Disk)
 	another := life.Fork("beside")

@@ -32,7 +32,7 @@ const importOrder = `
 	# Real I/O implements core/env. Neither package imports the other or the broker.
 	core/env, core/wire < netio;
 	internal/admission < netio, sim;
-	core/env < diskio;
+	core/env < internal/diskguard < netio, diskio, sim;
 	core/metadata/config < netio/certs, diskio/providers;
 
 	# The simulator, and the checkers of simulated and real runs.

@@ -18,6 +18,8 @@ type Set struct {
 	Opened []*diskio.Directory
 	// data is log.dirs without the disks, or nil if the node has one directory.
 	data []env.LogDir
+	// guarded is diskio.Options.Guarded, if the node has several directories.
+	guarded atomic.Bool
 }
 
 // OpenAll creates and locks a node's directories. They share the limit on open files. A directory
@@ -32,6 +34,9 @@ func OpenAll(ctx context.Context, node *config.Node,
 	for _, path := range node.Directories() {
 		o := options(path)
 		o.OpenFiles = files
+		if len(node.Directories()) > 1 {
+			o.Guarded = &s.guarded
+		}
 		directory, err := openInitialized(ctx, node, path, o)
 		if err == nil {
 			s.Opened = append(s.Opened, directory)
@@ -66,6 +71,13 @@ func (s *Set) ImportStartOffsets() error {
 	return nil
 }
 
+// Several reports whether the node has several directories, whose disks are guarded.
+func (s *Set) Several() bool { return s.data != nil }
+
+// AbandonHungCalls makes guarded disks stop waiting for a hung file system. Startup needs every
+// directory and does not retry, so call it afterwards.
+func (s *Set) AbandonHungCalls() { s.guarded.Store(true) }
+
 // indexOf returns a directory's position in s.data, or -1.
 func (s *Set) indexOf(d *diskio.Directory) int {
 	return slices.IndexFunc(s.data, func(l env.LogDir) bool { return l.Path == d.Path() })
@@ -87,7 +99,7 @@ func (s *Set) Abandon() {
 
 // Disks are one shard's handles for a Set. The embedded one is that of the metadata log.
 type Disks struct {
-	*diskio.Disk
+	env.Disk
 	all  []*diskio.Disk
 	data []env.LogDir
 }
@@ -102,11 +114,14 @@ func (s *Set) Disks(r diskio.Reactor) (*Disks, error) {
 			return nil, err
 		}
 		disks.all = append(disks.all, disk)
+		guarded := disk.Guard()
 		if i := s.indexOf(d); i >= 0 && s.data[i].Err == nil {
-			disks.data[i].Disk = disk
+			disks.data[i].Disk = guarded
+		}
+		if disks.Disk == nil {
+			disks.Disk = guarded
 		}
 	}
-	disks.Disk = disks.all[0]
 	return disks, nil
 }
 

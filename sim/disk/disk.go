@@ -64,6 +64,7 @@ type Disk struct {
 	writeBehinds []*writeBehind
 	stallUntil   kafka.Instant
 	writeDelay   time.Duration
+	hang         *hang
 	aim          *aim
 	targets      []*target
 	failing      []failing
@@ -168,6 +169,7 @@ func (d *Disk) Unclean() bool {
 // Heal ends what is wrong with the device: no stall, all its room, every page
 // readable.
 func (d *Disk) Heal() {
+	d.Thaw()
 	if d.stallUntil > d.scheduler.Now() {
 		d.endStall()
 	}

@@ -42,6 +42,7 @@ func (d *Disk) Open() int {
 
 // closeAll closes what a dead process had open, and unpins what it had pinned.
 func (d *Disk) closeAll() {
+	d.Thaw()
 	for _, m := range d.mounts {
 		for len(m.files) > 0 {
 			m.files[len(m.files)-1].release()

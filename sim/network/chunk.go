@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/internal/diskguard"
 )
 
 // source is what the simulated disk's files offer beyond env.File.
@@ -45,12 +46,13 @@ func (q *chunks) add(c *env.Chunk, buffers *bufferPool) int64 {
 	if c.Length <= 0 {
 		return 0
 	}
-	if s, ok := c.File.(source); ok {
+	file := diskguard.Unwrap(c.File)
+	if s, ok := file.(source); ok {
 		s.PinRange(c.Position, c.Length)
 	} else {
-		c.File.Pin()
+		file.Pin()
 	}
-	q.list = append(q.list, chunk{file: c.File, position: c.Position, length: c.Length, whole: *c})
+	q.list = append(q.list, chunk{file: file, position: c.Position, length: c.Length, whole: *c})
 	return c.Length
 }
 

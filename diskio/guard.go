@@ -1,0 +1,76 @@
+package diskio
+
+import (
+	"golang.org/x/sys/unix"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/internal/diskguard"
+)
+
+// guardedDisk adds the optional methods of a Disk to its guard.
+type guardedDisk struct {
+	*diskguard.Disk
+	inner *Disk
+}
+
+// Inspect calls Disk.Inspect.
+func (g guardedDisk) Inspect(t *task.Task, dirs []string, file string) ([][]env.Entry, [][]byte) {
+	return g.inner.Inspect(t, dirs, file)
+}
+
+// Guard returns the disk as an env.HangingDisk, or d itself without Options.Guarded. Call it once,
+// and use only Close of d afterwards.
+func (d *Disk) Guard() env.Disk {
+	if d.runner == nil {
+		return d
+	}
+	return guardedDisk{diskguard.New(d, d.reactor.Loop(), d.runner), d}
+}
+
+// guarded reports whether a hung call must not block the shard.
+func (d *Directory) guarded() bool { return d.options.Guarded != nil }
+
+// runOrWait makes a call at once. If it hangs in a guarded directory, only the task waits.
+func (d *Disk) runOrWait(t *task.Task, call func()) {
+	if d.runner == nil {
+		call()
+		return
+	}
+	done := new(task.Future[struct{}])
+	if !d.runner.Run(call, func() { done.Resolve(struct{}{}, nil) }) {
+		_, _ = done.Await(t, kafka.Never, "a hung file system") // it has no deadline
+	}
+}
+
+// MayBlock reports whether sending a range could wait for a change of the file, which may hang
+// while it holds the inode's lock. Any shard may call it.
+func (f *File) MayBlock(position kafka.Position, length int64) bool {
+	return f.changing.Load() && !f.Resident(position, length)
+}
+
+// beginChange sets what MayBlock tests, in a guarded directory.
+func (f *File) beginChange() {
+	if f.disk.runner != nil {
+		f.changing.Store(true)
+	}
+}
+
+func (f *File) endChange() {
+	if f.disk.runner != nil {
+		f.changing.Store(false)
+	}
+}
+
+// write writes to the page cache.
+func (f *File) write(p []byte, position int64) (int, unix.Errno) {
+	if f.disk.runner == nil {
+		return pageCacheWrite(f.fd, p, position)
+	}
+	f.beginChange()
+	defer f.endChange()
+	n, err := unix.Pwrite(f.fd, p, position)
+	errno, _ := err.(unix.Errno) // Pwrite returns no other type
+	return n, errno
+}

@@ -1,0 +1,84 @@
+package diskio
+
+import (
+	"runtime"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"odradek/core/task"
+	"odradek/internal/diskguard"
+	"odradek/internal/diskguard/guardtest"
+)
+
+// gate makes the next call of a runner wait until open is closed.
+type gate struct {
+	*runner
+	shut bool
+	open chan struct{}
+}
+
+func (g *gate) Run(call, returned func()) bool {
+	if !g.shut {
+		return g.runner.Run(call, returned)
+	}
+	// Only this call gets the short timeout, so that a slow machine abandons no other.
+	hasty, open := &runner{reactor: g.reactor, enabled: g.enabled, tick: time.Millisecond}, g.open
+	g.shut = false
+	return hasty.Run(func() { <-open; call() }, returned)
+}
+
+func guardedOptions() Options {
+	o := Options{NoReserve: true, Guarded: new(atomic.Bool)}
+	o.Guarded.Store(true)
+	return o
+}
+
+func TestGuardContract(t *testing.T) {
+	guardtest.Suite(t, func(t *testing.T, body func(*task.Task, guardtest.Subject)) {
+		onDiskWith(t, t.TempDir(), guardedOptions(), func(tk *task.Task, d *Disk) {
+			d.runner.tick = time.Minute
+			g := &gate{runner: d.runner}
+			body(tk, guardtest.Subject{
+				Disk: diskguard.New(d, tk.Loop(), g),
+				Hang: func() { g.shut, g.open = true, make(chan struct{}) },
+				Thaw: func() { close(g.open) },
+			})
+		})
+	})
+}
+
+// Calls that end at about their timeout resume the shard once, and report each abandoned call once.
+func TestRunnerRacesWithItsTimer(t *testing.T) {
+	onDiskWith(t, t.TempDir(), guardedOptions(), func(tk *task.Task, d *Disk) {
+		d.runner.tick = time.Microsecond
+		for i := range 2000 {
+			d.runner.slowUntil.Store(nil)
+			ran := false
+			d.runOrWait(tk, func() {
+				for range i % 200 {
+					runtime.Gosched()
+				}
+				ran = true
+			})
+			if !ran {
+				t.Errorf("call %d was reported before it returned", i)
+			}
+		}
+	})
+}
+
+func TestSlowCallRaisesTheTimeout(t *testing.T) {
+	onDiskWith(t, t.TempDir(), guardedOptions(), func(_ *task.Task, d *Disk) {
+		r := d.runner
+		r.tick = time.Minute
+		r.Run(func() {}, nil)
+		if r.timeout() != hangTicks {
+			t.Errorf("the timeout is %d after a fast call", r.timeout())
+		}
+		r.Run(func() { r.current.ticks.Store(hangTicks) }, nil)
+		if r.timeout() != slowTicks {
+			t.Errorf("the timeout is %d after a slow call", r.timeout())
+		}
+	})
+}

@@ -1,0 +1,147 @@
+package diskio
+
+import (
+	"iter"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Handing each write to another thread would cost more than the write. A runner instead makes the
+// call in a coroutine on the shard's own thread. If the call hangs, a timer's goroutine yields in
+// the coroutine's place, so the shard continues on another thread:
+//
+//	shard      next ........................ continues
+//	coroutine       call ---------------------------------- returns, posts, exits
+//	timer             tick  tick  ...  yield ............................... exits
+//
+// The shard's goroutine must therefore not be locked to its thread, and the call must not use
+// RawSyscall, which keeps the P and blocks the garbage collector.
+
+const (
+	// Timeouts are counted in ticks, so that a pause of the process does not look like a hang.
+	watchTick = 100 * time.Millisecond
+	// hangTicks is the timeout of a call. It is below the default timeouts of fetches and elections.
+	hangTicks = 10
+	// slowTicks is the timeout for slowPeriod after a call that took at least half of hangTicks but
+	// returned within slowTicks. It is below the default timeout of a broker's session.
+	slowTicks  = 50
+	slowPeriod = time.Minute
+)
+
+// runner implements diskguard.Runner for one shard's Disk.
+type runner struct {
+	reactor Reactor
+	// enabled is Options.Guarded.
+	enabled *atomic.Bool
+	tick    time.Duration
+	// current is nil before the first call and after an abandoned one.
+	current *coroutine
+	// slowUntil is the end of slowPeriod, or nil.
+	slowUntil atomic.Pointer[time.Time]
+	abandoned sync.WaitGroup
+}
+
+// coroutine makes calls until one of them is abandoned.
+type coroutine struct {
+	runner         *runner
+	call, returned func()
+	next           func() (inTime, ok bool)
+	stop           func()
+	yield          func(inTime bool) bool
+	// ticks is the age of the running call plus one, or 0. Whoever sets it to 0 resumes the shard.
+	ticks atomic.Int64
+	// watched is set while the timer is pending.
+	watched atomic.Bool
+	timer   *time.Timer
+	// resumed is closed when the shard has continued without the call.
+	resumed chan struct{}
+}
+
+// Run implements diskguard.Runner.
+func (r *runner) Run(call, returned func()) bool {
+	if !r.enabled.Load() {
+		call()
+		return true
+	}
+	if r.current == nil {
+		r.current = r.newCoroutine()
+	}
+	c := r.current
+	c.call, c.returned = call, returned
+	inTime, _ := c.next()
+	if !inTime {
+		r.current = nil
+		r.abandoned.Add(1)
+		close(c.resumed)
+	}
+	return inTime
+}
+
+func (r *runner) newCoroutine() *coroutine {
+	c := &coroutine{runner: r, resumed: make(chan struct{})}
+	c.timer = time.AfterFunc(time.Hour, c.watch) // serve sets it
+	c.next, c.stop = iter.Pull(c.serve)
+	return c
+}
+
+func (c *coroutine) serve(yield func(bool) bool) {
+	c.yield = yield
+	for more := true; more; more = yield(true) {
+		c.ticks.Store(1)
+		c.setTimer()
+		c.call()
+		ticks := c.ticks.Swap(0)
+		if ticks == 0 {
+			<-c.resumed // only then does exiting wake the timer's goroutine, and not the shard
+			return
+		}
+		if ticks > hangTicks/2 {
+			c.runner.noteSlow()
+		}
+	}
+}
+
+func (c *coroutine) setTimer() {
+	if !c.watched.Load() && !c.watched.Swap(true) {
+		c.timer.Reset(c.runner.tick)
+	}
+}
+
+// watch counts a tick for the running call, if any, and abandons it at the timeout.
+func (c *coroutine) watch() {
+	c.watched.Store(false)
+	ticks, timeout := c.ticks.Load(), c.runner.timeout()
+	switch {
+	case ticks == 0:
+	case ticks > timeout && c.ticks.CompareAndSwap(ticks, 0):
+		slow := time.Now().Add(time.Duration(slowTicks-timeout) * c.runner.tick)
+		c.yield(false) // returns when the coroutine exits
+		if time.Now().Before(slow) {
+			c.runner.noteSlow()
+		}
+		c.runner.reactor.Post(c.returned)
+		c.runner.abandoned.Done()
+	default:
+		c.ticks.CompareAndSwap(ticks, ticks+1)
+		c.setTimer()
+	}
+}
+
+func (r *runner) noteSlow() { r.slowUntil.Store(new(time.Now().Add(slowPeriod))) }
+
+func (r *runner) timeout() int64 {
+	if until := r.slowUntil.Load(); until != nil && time.Now().Before(*until) {
+		return slowTicks
+	}
+	return hangTicks
+}
+
+// close waits for the abandoned calls, so that none takes effect after the directory is unlocked.
+func (r *runner) close() {
+	if r.current != nil {
+		r.current.timer.Stop()
+		r.current.stop()
+	}
+	r.abandoned.Wait()
+}

@@ -1,0 +1,112 @@
+package diskguard
+
+import (
+	"errors"
+	"fmt"
+
+	"odradek/core/env"
+	"odradek/core/task"
+)
+
+// Disk implements env.Disk and env.HangingDisk for one shard.
+type Disk struct {
+	env.Disk
+	queue
+	// free and total are the last result of Space.
+	free, total int64
+	write       write
+}
+
+// New guards a disk. The runner may make its calls, and those of its files, on another thread.
+func New(disk env.Disk, loop *task.Loop, runner Runner) *Disk {
+	d := &Disk{Disk: disk, queue: queue{loop: loop, runner: runner}}
+	d.onReturn, d.write.call = d.returned, d.write.run
+	return d
+}
+
+// Hung implements env.HangingDisk.
+func (d *Disk) Hung() bool { return d.hung }
+
+// OutOfInodes implements env.InodeDisk.
+func (d *Disk) OutOfInodes() bool { return env.OutOfInodes(d.Disk) }
+
+// Create implements env.Disk.
+func (d *Disk) Create(name string) (env.File, error) {
+	var inner env.File
+	err := d.try("create", name, func() (err error) {
+		inner, err = d.Disk.Create(name)
+		return err
+	}, func() error { return errors.Join(inner.Close(), d.Disk.Remove(name)) })
+	if err != nil {
+		return nil, err
+	}
+	return &file{File: inner, disk: d}, nil
+}
+
+// Open implements env.Disk.
+func (d *Disk) Open(name string) (env.File, error) {
+	var inner env.File
+	err := d.try("open", name, func() (err error) {
+		inner, err = d.Disk.Open(name)
+		return err
+	}, func() error { return inner.Close() })
+	if err != nil {
+		return nil, err
+	}
+	return &file{File: inner, disk: d}, nil
+}
+
+// MakeDir implements env.Disk.
+func (d *Disk) MakeDir(name string) error {
+	return d.try("create directory", name, func() error { return d.Disk.MakeDir(name) },
+		func() error { return d.Disk.Remove(name) })
+}
+
+// List implements env.Disk.
+func (d *Disk) List(dir string) ([]env.Entry, error) {
+	var entries []env.Entry
+	err := d.try("list", dir, func() (err error) {
+		entries, err = d.Disk.List(dir)
+		return err
+	}, nil)
+	if err != nil {
+		return nil, err
+	}
+	return entries, nil
+}
+
+// Space implements env.Disk. A hung disk returns its last result.
+func (d *Disk) Space() (free, total int64) {
+	var now struct{ free, total int64 }
+	if d.refusal() == nil && d.run(func() { now.free, now.total = d.Disk.Space() }) {
+		d.free, d.total = now.free, now.total
+	}
+	return d.free, d.total
+}
+
+// Rename implements env.Disk.
+func (d *Disk) Rename(from, to string) error {
+	clear(d.removed)
+	return d.complete(func() error { return d.Disk.Rename(from, to) }, nil)
+}
+
+// Remove implements env.Disk. A queued removal ignores a missing name and a directory with entries.
+func (d *Disk) Remove(name string) error {
+	if d.hung {
+		if d.removed[name] {
+			return d.failed
+		}
+		d.removed[name] = true
+	}
+	return d.complete(func() error { return d.Disk.Remove(name) }, func(err error) bool {
+		return errors.Is(err, env.ErrNotExist) || errors.Is(err, env.ErrExist)
+	})
+}
+
+// SyncDir implements env.Disk.
+func (d *Disk) SyncDir(t *task.Task, dir string) error {
+	if err := d.await(t); err != nil {
+		return fmt.Errorf("sync directory %s: %w", dir, err)
+	}
+	return d.Disk.SyncDir(t, dir)
+}

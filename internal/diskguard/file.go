@@ -1,0 +1,180 @@
+package diskguard
+
+import (
+	"errors"
+	"fmt"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// writeBytesMax is the most that one call writes, so that the copy stays in the processor's cache
+// and a throttled device has time to accept it.
+const writeBytesMax = 256 << 10
+
+// file is an open file of a Disk. The methods that other shards may call are those of env.File.
+type file struct {
+	env.File
+	disk *Disk
+	// behind counts the abandoned and queued calls that change the file. Meanwhile size is its size,
+	// and truncated is set if the last of them is a truncation.
+	behind    int
+	size      int64
+	truncated bool
+	closed    bool
+}
+
+// Unwrap returns the file that f guards, or f itself, for a connection to send from.
+func Unwrap(f env.File) env.File {
+	if guarded, ok := f.(*file); ok {
+		return guarded.File
+	}
+	return f
+}
+
+// Size implements env.File.
+func (f *file) Size() int64 {
+	if f.behind > 0 {
+		return f.size
+	}
+	return f.File.Size()
+}
+
+// fallBehind records the size that the file has for its user until the queued calls are complete.
+func (f *file) fallBehind(size int64, truncated bool) {
+	f.behind, f.size, f.truncated = f.behind+1, size, truncated
+	f.disk.steps = append(f.disk.steps, func(*task.Task) { f.behind-- })
+}
+
+// write is the state of a Disk's current write.
+type write struct {
+	// call is the method run, bound once.
+	call     func()
+	file     env.File
+	data     []byte
+	position kafka.Position
+	err      error
+}
+
+func (w *write) run() { w.err = w.file.WriteAt(w.data, w.position) }
+
+// WriteAt implements env.File.
+func (f *file) WriteAt(p []byte, position kafka.Position) error {
+	return f.WriteVector([][]byte{p}, position)
+}
+
+// WriteVector implements env.File. It writes a copy, because the caller reuses its buffers while an
+// abandoned write may still read them.
+func (f *file) WriteVector(pieces [][]byte, position kafka.Position) error {
+	if err := f.disk.refusal(); err != nil {
+		return f.describe("write", err)
+	}
+	w := &f.disk.write
+	w.file, w.data, w.position = f.File, w.data[:0], position
+	for _, p := range pieces {
+		for len(p) > 0 {
+			if len(w.data) == writeBytesMax {
+				if err := f.writeCopy(); err != nil {
+					return err
+				}
+				w.data, w.position = w.data[:0], w.position+writeBytesMax
+			}
+			n := min(len(p), writeBytesMax-len(w.data))
+			w.data, p = append(w.data, p[:n]...), p[n:]
+		}
+	}
+	return f.writeCopy()
+}
+
+func (f *file) writeCopy() error {
+	size := f.Size()
+	if f.disk.run(f.disk.write.call) {
+		return f.disk.write.err
+	}
+	f.fallBehind(size, false)
+	return f.describe("write", env.ErrHung)
+}
+
+// Reserve implements env.File.
+func (f *file) Reserve(position kafka.Position, length int64) error {
+	return f.allocate("reserve", func() error { return f.File.Reserve(position, length) })
+}
+
+// Preallocate implements env.File.
+func (f *file) Preallocate(size int64) error {
+	return f.allocate("preallocate", func() error { return f.File.Preallocate(size) })
+}
+
+func (f *file) allocate(verb string, call func() error) error {
+	size, hung := f.Size(), f.disk.hung
+	err := f.disk.try(verb, f.Name(), call, nil)
+	if !hung && errors.Is(err, env.ErrHung) {
+		f.fallBehind(size, false)
+	}
+	return err
+}
+
+// Truncate implements env.File.
+func (f *file) Truncate(size int64) error {
+	if f.closed {
+		return f.describe("truncate", env.ErrClosed)
+	}
+	if f.behind > 0 && f.truncated && f.size == size {
+		return f.disk.failed // retries must not grow the queue
+	}
+	err := f.disk.complete(func() error { return f.File.Truncate(size) }, nil)
+	if err == nil && f.disk.hung {
+		f.fallBehind(size, true)
+	}
+	return err
+}
+
+// Close implements env.File. The guarded file's Close must not block.
+func (f *file) Close() error {
+	if f.closed {
+		return nil
+	}
+	f.closed = true
+	if !f.disk.hung {
+		return f.File.Close()
+	}
+	f.disk.steps = append(f.disk.steps, func(*task.Task) { f.disk.check(f.File.Close(), nil) })
+	return nil
+}
+
+// ReadAt implements env.File.
+func (f *file) ReadAt(t *task.Task, p []byte, position kafka.Position) (int, error) {
+	if f.behind > 0 {
+		if err := f.disk.await(t); err != nil {
+			return 0, f.describe("read", err)
+		}
+	}
+	return f.File.ReadAt(t, p, position)
+}
+
+// Sync implements env.File.
+func (f *file) Sync(t *task.Task) error {
+	if err := f.disk.await(t); err != nil {
+		return f.describe("sync", err)
+	}
+	return f.File.Sync(t)
+}
+
+// WriteThrough implements env.File.
+func (f *file) WriteThrough(t *task.Task, p []byte, position kafka.Position) error {
+	if err := f.disk.await(t); err != nil {
+		return f.describe("write through", err)
+	}
+	return f.File.WriteThrough(t, p, position)
+}
+
+// PinnedBehind implements env.PinnedFile.
+func (f *file) PinnedBehind(position kafka.Position) bool {
+	pinned, ok := f.File.(env.PinnedFile)
+	return ok && pinned.PinnedBehind(position)
+}
+
+func (f *file) describe(verb string, err error) error {
+	return fmt.Errorf("%s %s: %w", verb, f.Name(), err)
+}

@@ -1,0 +1,153 @@
+package diskguard
+
+import (
+	"cmp"
+	"fmt"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// Runner makes calls that may never return.
+type Runner interface {
+	// Run reports whether call has returned in time. If not, call continues on another thread, and
+	// returned is called after it, on the shard's thread and between tasks.
+	Run(call, returned func()) bool
+}
+
+// queue orders the calls that follow an abandoned one.
+type queue struct {
+	loop   *task.Loop
+	runner Runner
+	// onReturn is the method returned, bound once so that a write does not allocate.
+	onReturn func()
+	// abandoned is set until the call returns, and hung until the steps have run, too.
+	abandoned, hung bool
+	changed         task.Signal
+	steps           []func(t *task.Task)
+	// removed has the names whose removal is queued, so that retries do not grow the queue.
+	removed map[string]bool
+	// failed is set when a call fails that was reported as a success.
+	failed error
+}
+
+// run reports whether call has returned. If not, the disk is hung.
+func (q *queue) run(call func()) bool {
+	if q.runner.Run(call, q.onReturn) {
+		return true
+	}
+	q.abandoned = true
+	if !q.hung {
+		q.hung, q.removed = true, map[string]bool{}
+		q.loop.Spawn("complete the calls to a hung disk", q.drain)
+	}
+	return false
+}
+
+func (q *queue) returned() {
+	q.abandoned = false
+	q.changed.Broadcast()
+}
+
+func (q *queue) awaitReturn(t *task.Task) {
+	for q.abandoned {
+		_ = q.changed.Wait(t, kafka.Never, "a hung file system") // it has no deadline
+	}
+}
+
+func (q *queue) drain(t *task.Task) {
+	q.awaitReturn(t)
+	for i := 0; i < len(q.steps); i++ {
+		q.steps[i](t)
+	}
+	q.hung, q.steps, q.removed = false, nil, nil
+}
+
+// refusal returns the error of a call that cannot be made now, or nil.
+func (q *queue) refusal() error {
+	if q.failed == nil && q.hung {
+		return env.ErrHung
+	}
+	return q.failed
+}
+
+// try makes a call that the caller can retry. If it is abandoned and then succeeds, undo follows,
+// unless that is nil.
+func (q *queue) try(verb, name string, call, undo func() error) error {
+	var err error
+	refused := q.refusal()
+	if refused == nil && q.run(func() { err = call() }) {
+		return err
+	}
+	if refused == nil && undo != nil {
+		q.steps = append(q.steps, func(t *task.Task) {
+			if err == nil {
+				q.finish(t, undo, nil)
+			}
+		})
+	}
+	return fmt.Errorf("%s %s: %w", verb, name, q.refusal())
+}
+
+// complete makes a call now or, on a hung disk, later. harmless, if set, selects the errors that
+// are ignored in the second case.
+func (q *queue) complete(call func() error, harmless func(error) bool) error {
+	var err error
+	switch {
+	case q.failed != nil:
+		return q.failed
+	case q.hung:
+		q.steps = append(q.steps, func(t *task.Task) { q.finish(t, call, harmless) })
+	case q.run(func() { err = call() }):
+		return err
+	default:
+		q.steps = append(q.steps, func(*task.Task) { q.check(err, harmless) })
+	}
+	return nil
+}
+
+// finish makes a queued call and waits for it.
+func (q *queue) finish(t *task.Task, call func() error, harmless func(error) bool) {
+	if q.failed != nil {
+		return
+	}
+	var err error
+	q.run(func() { err = call() })
+	q.awaitReturn(t)
+	q.check(err, harmless)
+}
+
+// check fails the disk for the error of a call whose caller has gone on.
+func (q *queue) check(err error, harmless func(error) bool) {
+	if err != nil && (harmless == nil || !harmless(err)) {
+		q.failed = cmp.Or(q.failed,
+			fmt.Errorf("%w: after the file system hung: %s", env.ErrIO, err.Error()))
+	}
+}
+
+// await blocks a task until the earlier calls have completed. Later ones are held until the task
+// blocks again, so they cannot close or rename what it is about to use.
+func (q *queue) await(t *task.Task) error {
+	if !q.hung {
+		return q.failed
+	}
+	var turn struct {
+		due, taken bool
+		changed    task.Signal
+	}
+	q.steps = append(q.steps, func(drain *task.Task) {
+		turn.due = true
+		for turn.changed.Broadcast(); !turn.taken; {
+			_ = turn.changed.Wait(drain, kafka.Never, "a queued call to start") // it has no deadline
+		}
+	})
+	defer func() {
+		turn.taken = true
+		turn.changed.Broadcast()
+	}()
+	for !turn.due {
+		_ = turn.changed.Wait(t, kafka.Never, "a hung file system") // it has no deadline
+	}
+	return q.failed
+}

@@ -1,0 +1,95 @@
+package disk
+
+import (
+	"time"
+
+	"odradek/sim/chance"
+)
+
+const (
+	// abandonAfter is how long a shard waits for a call that hangs.
+	abandonAfter = 5 * time.Millisecond
+	// hangMax is longer than any run.
+	hangMax = 24 * time.Hour
+)
+
+// hang is the state of a file system that does not respond.
+type hang struct {
+	pick chance.Stream
+	// spared is the number of calls that still return.
+	spared uint64
+	device bool
+	calls  []*hungCall
+}
+
+// hungCall is an abandoned call.
+type hungCall struct {
+	mount *Mount
+	// call is nil if it took effect before it hung.
+	call, returned func()
+}
+
+// Hang blocks the calls without a task, apart from the first spared ones, until Thaw or the end of
+// the process. In half of the cases the device stalls, too. It affects only the calls made through
+// Mount.Run.
+func (d *Disk) Hang(value, spared uint64) {
+	if d.hang != nil {
+		return
+	}
+	pick := chance.New(value, "hang")
+	d.hang = &hang{spared: spared, device: pick.OneIn(2), pick: pick}
+}
+
+// Hung reports whether a call has been abandoned since Hang.
+func (d *Disk) Hung() bool { return d.hang != nil && len(d.hang.calls) > 0 }
+
+// Thaw undoes Hang.
+func (d *Disk) Thaw() {
+	h := d.hang
+	if h == nil {
+		return
+	}
+	d.hang = nil
+	if h.device && len(h.calls) > 0 {
+		d.stallUntil = 0
+		d.endStall()
+	}
+	for _, c := range h.calls {
+		if !c.mount.lane.Gone() {
+			c.mount.lane.Post(c)
+		}
+	}
+}
+
+// Run implements diskguard.Runner. An abandoned call takes effect either at once or at Thaw.
+func (m *Mount) Run(call, returned func()) bool {
+	d, h := m.disk, m.disk.hang
+	if h == nil || m.lane.Gone() {
+		call()
+		return true
+	}
+	if h.spared > 0 {
+		h.spared--
+		call()
+		return true
+	}
+	c := &hungCall{mount: m, call: call, returned: returned}
+	h.calls = append(h.calls, c)
+	m.lane.Busy(d.after(abandonAfter))
+	if h.device {
+		d.StallUntil(d.after(hangMax))
+	}
+	if h.pick.OneIn(3) {
+		c.call = nil
+		call()
+	}
+	return false
+}
+
+// Deliver completes the call.
+func (c *hungCall) Deliver() {
+	if c.call != nil {
+		c.call()
+	}
+	c.returned()
+}

@@ -1,0 +1,25 @@
+package sim
+
+import (
+	"testing"
+
+	"odradek/core/env"
+	"odradek/core/task"
+	"odradek/internal/diskguard"
+	"odradek/internal/diskguard/guardtest"
+	"odradek/sim/disk"
+)
+
+func TestGuardContract(t *testing.T) {
+	h := &harness{}
+	for range 4 { // the seeds differ in when an abandoned call takes effect
+		guardtest.Suite(t, func(t *testing.T, body func(*task.Task, guardtest.Subject)) {
+			on := h.Directory(t).(*simulated)
+			h.Run(t, on, func(tk *task.Task, w *env.World) {
+				mount, d := w.Disk.(*disk.Mount), on.world.nodes[0].disk
+				body(tk, guardtest.Subject{Disk: diskguard.New(mount, w.Loop, mount),
+					Hang: func() { d.Hang(h.seed, 0) }, Thaw: d.Thaw})
+			})
+		})
+	}
+}
