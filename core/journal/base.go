@@ -23,6 +23,8 @@ type Run struct {
 const (
 	baseName    = directory + "/base"
 	baseNewName = directory + "/base.new"
+	// baseCopyName is the second copy of the base: see scrub.go.
+	baseCopyName = directory + "/base.copy"
 	// baseMagic begins the base.
 	baseMagic = 0x6c6e726a_65736162
 	// baseHeaderSize is the size of the base's header; doc.go draws it.
@@ -55,6 +57,9 @@ func begin(
 		return err
 	}
 	if err := disk.SyncDir(t, ""); err != nil {
+		return err
+	}
+	if err := removeIfThere(disk, baseCopyName); err != nil {
 		return err
 	}
 	err := env.ReplaceFile(t, disk, baseName, baseNewName, encodeBase(run, shards, states))
@@ -120,6 +125,8 @@ type base struct {
 	shards  int
 	entries []byte
 	count   uint32
+	// bytes is the whole file.
+	bytes []byte
 }
 
 // readBase reads the base; it is all zeros when there has been no run yet.
@@ -155,6 +162,6 @@ func readBase(t *task.Task, disk env.Disk, name string) (base, error) {
 		run: run, mark: markOf(run, bytes),
 		shards:  int(binary.LittleEndian.Uint32(bytes[32:])),
 		count:   binary.LittleEndian.Uint32(bytes[36:]),
-		entries: bytes[baseHeaderSize:],
+		entries: bytes[baseHeaderSize:], bytes: bytes,
 	}, nil
 }

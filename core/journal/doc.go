@@ -17,6 +17,8 @@
 // # Files
 //
 //	journal/base     the State of each log at the start of the run
+//	journal/base.copy
+//	                 a second copy, written by the scrub
 //	journal/0-1      shard 0's files, preallocated and recycled; ordered by the
 //	journal/0-2      generation stored inside, not by name
 //	journal/1-1      shard 1's files
@@ -80,6 +82,9 @@
 // never acknowledged, so replay discards it. A newer frame after an invalid one, or a gap in
 // generations or sequences, means that durable data is corrupt. Replay then returns ErrCorrupt
 // and truncates nothing.
+//
+// A running node finds corrupt frames with Scrub, and releases their files before a crash needs
+// them.
 //
 // Corruption of the last frame looks like a torn write. After one idle second, and on close,
 // the journal therefore seals that frame by appending another with a Nothing entry. Only

@@ -28,6 +28,8 @@ type journalFile struct {
 	generation uint64
 	// position is where the next frame goes.
 	position int64
+	// lost is set if the file was deleted or resized by another program, so it cannot be recycled.
+	lost bool
 }
 
 // left is what frames may still take. The last block is for the mark that says which file goes on:
@@ -163,6 +165,9 @@ func (j *Journal) use(f *journalFile) {
 	j.generation++
 	f.generation, f.position = j.generation, 0
 	j.current = f
+	if f.lost {
+		j.corruptUpTo = f.generation
+	}
 }
 
 // advance begins the next file, for a frame of size that begins with the entry
@@ -234,7 +239,7 @@ func (j *Journal) janitorLoop(t *task.Task) {
 			// Somebody waits for room, or soon will: logs that roll all the time and
 			// want a checkpoint each time must not come first.
 			err = j.giveUpOldest(t)
-		case j.mustBeginNext():
+		case j.mustBeginNext() || j.mustLeaveCurrent() && len(j.ready) > 0:
 			j.beginsNext = true
 			j.stage(&Entry{Kind: Nothing})
 		case len(j.wanted) > 0:
@@ -337,6 +342,9 @@ func (j *Journal) giveUpOldest(t *task.Task) error {
 // are too many. Its name may come back in a power loss: replay knows by its
 // generation that it is not needed.
 func (j *Journal) recycle(f *journalFile) error {
+	if f.lost {
+		return j.remove(f)
+	}
 	if f.size == j.options.FileBytes && j.filesTotal() < j.filesMax()+filesSpare {
 		f.generation, f.position = 0, 0
 		j.ready = append(j.ready, f)
@@ -349,7 +357,7 @@ func (j *Journal) recycle(f *journalFile) error {
 }
 
 func (j *Journal) remove(f *journalFile) error {
-	if err := errors.Join(f.file.Close(), j.disk.Remove(f.name)); err != nil {
+	if err := errors.Join(f.file.Close(), removeIfThere(j.disk, f.name)); err != nil {
 		return fmt.Errorf("remove %s: %w", f.name, err)
 	}
 	return nil

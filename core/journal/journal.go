@@ -25,7 +25,7 @@ var (
 // ErrNoRoom: a shard that has no journal yet can't have one, as the disk is full.
 var ErrNoRoom = errors.New("not enough disk space for the journal of another shard")
 
-// ErrCorrupt: the journal is not what was written. Nothing is repaired.
+// ErrCorrupt: the journal is not what was written. Replay repairs nothing.
 var ErrCorrupt = errors.New("corrupt journal")
 
 // Journal is the one durable order of events of a shard. All of its methods
@@ -78,6 +78,11 @@ type Journal struct {
 	// beginsNext is set when the next frame shall go into the next file, though the current one
 	// has room.
 	beginsNext bool
+	// corruptUpTo is the newest generation with a corrupt file, or 0: see scrub.go.
+	corruptUpTo uint64
+	// hasBaseCopy is set once ScrubBase has written the copy, and writesBase during its writes.
+	hasBaseCopy, writesBase bool
+	closed                  bool
 	// queue are the tickets of those who wait for room, oldest first. granted is the
 	// size of the entry that the last of them to leave is about to stage: it does not
 	// wait for those behind it.
@@ -339,6 +344,9 @@ func (j *Journal) Fail(reason error) {
 // Close waits until everything staged is durable and sealed, then ends the
 // journal's tasks. Logs are closed before it.
 func (j *Journal) Close(t *task.Task) error {
+	for j.closed = true; j.writesBase && j.failed == nil; {
+		_ = j.files.Wait(t, kafka.Never, "the repair of the journal's base") // it has no deadline
+	}
 	err := j.Await(t, j.appended, kafka.Never)
 	if err == nil && j.unsealed {
 		err = j.Await(t, j.stage(&Entry{Kind: Nothing}), kafka.Never)

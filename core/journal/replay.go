@@ -66,7 +66,7 @@ func Find(t *task.Task, disk env.Disk) (*Past, error) {
 	if p.note, err = readNote(t, disk); err != nil {
 		return nil, err
 	}
-	if p.base, err = readBase(t, disk, baseName); err != nil {
+	if err = p.findBase(t); err != nil {
 		return nil, err
 	}
 	if err = p.findStates(t); err == nil && !p.left {

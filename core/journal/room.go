@@ -93,7 +93,8 @@ func (j *Journal) filesMax() int {
 
 // mustGiveUp reports whether the oldest full file is due.
 func (j *Journal) mustGiveUp() bool {
-	return len(j.used) > j.usedMax() || len(j.used) > 0 && j.low()
+	return len(j.used) > j.usedMax() ||
+		len(j.used) > 0 && (j.low() || j.used[0].generation <= j.corruptUpTo)
 }
 
 // mustGrow reports whether another file is needed before one is given up.
@@ -104,7 +105,7 @@ func (j *Journal) mustGrow() bool {
 		return false
 	case len(j.used) > j.usedMax():
 		return j.current.left() < j.current.size/4 // one is being given up: it may be in time
-	case low:
+	case low || j.mustLeaveCurrent():
 		return true
 	}
 	return j.current.left() < j.current.size/2

@@ -1,0 +1,167 @@
+package journal
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// Only a crash makes the node read its journal, and a corrupt frame then prevents startup. While
+// the node runs, its logs still have everything that the frames hold. So a corrupt file needs no
+// repair: it is released early, which checkpoints the logs that need it.
+
+// Scrub verifies the frames that replay would need, and returns the names of corrupt or missing
+// files. These are released in the background. pace is called with the size of each read; it may
+// wait, and ends the scrub by returning false.
+func (j *Journal) Scrub(t *task.Task, pace func(bytes int64) bool) (corrupt []string, err error) {
+	for _, f := range slices.Concat(j.used, []*journalFile{j.current}, j.ready) {
+		if j.failed != nil || j.closed {
+			break
+		}
+		generation := f.generation
+		if generation > 0 && generation <= j.corruptUpTo {
+			continue // it is being released
+		}
+		err := j.verify(t, f, pace)
+		if !errors.Is(err, ErrCorrupt) && err != nil {
+			return corrupt, err
+		}
+		if err != nil && f.generation == generation && j.abandon(f) {
+			corrupt = append(corrupt, f.name)
+		}
+	}
+	return corrupt, nil
+}
+
+// verify checks that a file exists and has the frames that were committed to it.
+func (j *Journal) verify(t *task.Task, f *journalFile, pace func(bytes int64) bool) error {
+	file, err := j.disk.Open(f.name) // the journal's own handle would also read a deleted file
+	if errors.Is(err, env.ErrNotExist) {
+		f.lost = true
+		return ErrCorrupt
+	} else if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	if f.lost = file.Size() != f.size; f.lost {
+		return ErrCorrupt
+	}
+	generation, end := f.generation, f.position
+	var buffer, rest []byte
+	for at, need := int64(0), int64(env.BlockSize); at < end; {
+		if int64(len(rest)) < need {
+			size := min(max(need, replayBytes), end-at)
+			buffer = slices.Grow(buffer[:0], int(size))[:size]
+			if _, err := file.ReadAt(t, buffer, kafka.Position(at)); err != nil {
+				return fmt.Errorf("read %s at %d: %w", f.name, at, err)
+			}
+			if rest = buffer; !pace(size) || f.generation != generation || j.closed {
+				return nil
+			}
+		}
+		h, ok := parseFrameHeader(rest, j.options.Run.Salt)
+		if !ok || h.run != j.options.Run.Number || h.generation != generation || h.size() > end-at {
+			return ErrCorrupt
+		}
+		if need = h.size(); int64(len(rest)) < need {
+			continue
+		}
+		if crc32.Checksum(rest[frameHeaderSize:][:h.length], j.table) != h.payloadCRC {
+			return ErrCorrupt
+		}
+		at, rest, need = at+need, rest[need:], env.BlockSize
+	}
+	return nil
+}
+
+// abandon stops relying on a corrupt file. It reports false if the file was released meanwhile.
+func (j *Journal) abandon(f *journalFile) bool {
+	switch at := slices.Index(j.ready, f); {
+	case j.failed != nil || j.closed:
+		return false
+	case f == j.current || slices.Contains(j.used, f):
+		j.corruptUpTo = max(j.corruptUpTo, f.generation)
+	case at > 0 || at == 0 && j.stagedBytes == 0:
+		j.ready = slices.Delete(j.ready, at, at+1)
+		if err := j.remove(f); err != nil {
+			j.Fail(err)
+		}
+	case at < 0:
+		return false
+	} // otherwise a commit may have chosen the file already, and use deals with it
+	j.janitor.Broadcast()
+	return true
+}
+
+// mustLeaveCurrent reports whether the current file is corrupt, and the next frame has yet to be
+// directed to another.
+func (j *Journal) mustLeaveCurrent() bool {
+	return j.current.generation <= j.corruptUpTo && len(j.used) == 0 && !j.beginsNext
+}
+
+// The base is written once per run, and nothing in memory can replace it. So the scrub keeps a
+// second copy, and restores either file from the other. Replay uses the copy if the base is lost.
+
+// ScrubBase verifies the run's base and its copy, and writes the copy if there is none yet. It
+// returns the number of bytes read, and the name of the file that was corrupt, if any. Call it for
+// only one journal of a log directory. ErrCorrupt: both are lost.
+func (j *Journal) ScrubBase(t *task.Task) (read int64, repaired string, err error) {
+	var intact []byte
+	var lost []string
+	for _, name := range []string{baseName, baseCopyName} {
+		found, err := readBase(t, j.disk, name)
+		if err != nil && !errors.Is(err, ErrCorrupt) {
+			return read, "", err
+		}
+		if read += int64(len(found.bytes)); found.run == j.options.Run {
+			intact = found.bytes
+		} else {
+			lost = append(lost, name)
+		}
+	}
+	switch {
+	case j.failed != nil || j.closed || len(lost) == 0:
+		return read, "", nil
+	case intact == nil:
+		return read, "", fmt.Errorf("%w: %s is corrupt or missing, and has no intact copy", ErrCorrupt,
+			baseName)
+	case lost[0] == baseName || j.hasBaseCopy:
+		repaired = lost[0]
+	}
+	if lost[0] == baseCopyName && j.disk.Full() {
+		return read, "", nil
+	}
+	j.writesBase = true
+	defer func() {
+		j.writesBase = false
+		j.files.Broadcast()
+	}()
+	if err = env.ReplaceFile(t, j.disk, lost[0], baseNewName, intact); err == nil {
+		err = j.disk.SyncDir(t, directory)
+	}
+	if errors.Is(err, env.ErrIO) {
+		j.Fail(err)
+	}
+	if err != nil {
+		return read, "", fmt.Errorf("write %s: %w", lost[0], err)
+	}
+	j.hasBaseCopy = true
+	return read, repaired, nil
+}
+
+// findBase reads the base or, if that is lost, the copy of the run that did not shut down.
+func (p *Past) findBase(t *task.Task) (err error) {
+	p.base, err = readBase(t, p.disk, baseName)
+	if p.note == nil || p.base.run.Number > 0 || err != nil && !errors.Is(err, ErrCorrupt) {
+		return err
+	}
+	if second, _ := readBase(t, p.disk, baseCopyName); second.run.Number == p.note.run {
+		p.base, err = second, nil
+	}
+	return err
+}
