@@ -27,6 +27,7 @@ func (s *Shard) snapshotIntegrity(into *stats.Snapshot) {
 	r, indexes := s.replication.RepairCounts(), s.scrubber.IndexesRepaired()
 	snapshots := s.cluster.ReplacedSnapshots()
 	into.Add(r.Found+snapshots+indexes, "odradek_corruptions_total")
+	into.Add(s.scrubber.OtherFilesRepaired(), "odradek_corruptions_total")
 	into.Add(r.Pending, "odradek_corrupt_replicas")
 	into.Add(r.Patched, "odradek_repairs_total", "method", "batch")
 	into.Add(r.Replaced, "odradek_repairs_total", "method", "replica")

@@ -71,7 +71,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	ctx.Refuse = s.refuse
 	up := callbacks{s}
 	s.store = storage.New(ctx, c.Journal, c.SegmentsOpen)
-	s.scrubber = scrub.New(ctx, s.scrubLogs)
+	s.scrubber = scrub.New(ctx, s.store, s.scrubLogs)
 	s.access = access.New(ctx, up)
 	s.quotas = quotas.New(ctx)
 	s.sessions = session.New(ctx, s.access, s.quotas, up, c.SigningKeys)

@@ -111,8 +111,10 @@ func (l *Log) writeEpochs(t *task.Task) error {
 	if l.chain.status == dirAbsent {
 		return nil
 	}
-	if !l.epochs.changed && (l.hasEpochs || l.epochsAreStored(t)) {
-		l.hasEpochs = true
+	if !l.epochs.changed && !l.hasEpochs {
+		l.hasEpochs, _ = l.epochsAreStored(t) // an unreadable file is replaced
+	}
+	if !l.epochs.changed && l.hasEpochs {
 		return nil
 	}
 	l.epochs.changed, l.hasEpochs = false, true
@@ -127,14 +129,16 @@ func (l *Log) writeEpochs(t *task.Task) error {
 
 // epochsAreStored looks whether leader-epoch-checkpoint has all epochs of which there is a batch. A
 // crash may have come before it was written, and then only the journal knew them.
-func (l *Log) epochsAreStored(t *task.Task) bool {
+func (l *Log) epochsAreStored(t *task.Task) (bool, error) {
 	text, err := readWhole(t, l.home.Disk, l.chain.dir+"/"+epochsName, textBytesMax)
+	if err != nil && !errors.Is(err, env.ErrNotExist) {
+		return false, err
+	}
 	entries, ok := parseEpochs(string(text))
 	stored, known := epochs{entries: entries}, epochs{entries: slices.Clone(l.epochs.entries)}
 	stored.cutEnd(l.logEndOffset)
 	known.cutEnd(l.logEndOffset)
-	return (err == nil && ok || errors.Is(err, env.ErrNotExist)) &&
-		slices.Equal(stored.entries, known.entries)
+	return ok && slices.Equal(stored.entries, known.entries), nil
 }
 
 // syncsAtATime is how many files of a log are written and synced at a time: a log of small

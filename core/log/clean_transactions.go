@@ -16,8 +16,7 @@ import (
 func (p *pass) expectAborted(follower *compact.Transactions, from, end kafka.Offset) error {
 	found, err := p.log.AbortedTransactions(p.task, nil, from, end)
 	if errors.Is(err, ErrCorrupt) && p.log.failed == nil {
-		// Another pass begins anew with a good index.
-		return errors.Join(p.log.RepairTransactionIndex(p.task), ErrInterrupted)
+		return unreadOr(err) // the index cannot be rebuilt until a batch is repaired
 	}
 	list := make([]compact.Aborted, len(found))
 	for i, a := range found {

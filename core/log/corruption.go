@@ -46,6 +46,12 @@ type integrity struct {
 	epochsDiffer bool
 	// last is where the last call of Verify ended.
 	last cursor
+	// rebuilding is held while a transaction index is rebuilt. rebuildsSoon is set while the task of
+	// rebuildSoon exists.
+	rebuilding   lock
+	rebuildsSoon bool
+	// scanned counts the bytes that were read to check or rebuild files, for the scrub's rate limit.
+	scanned int64
 }
 
 // Corruptions lists the known corrupt ranges that affect undeleted records, in offset order.

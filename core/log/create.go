@@ -145,8 +145,9 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 	l.durable = l.pointNow()
 	l.allowBypass() // the run's base has the State
 	l.writer.Expect(found.stateBytes)
-	if known.policy != config.FlushPolicy {
-		// Recovery must know whether the journal has this log's entries.
+	l.takeOverRebuilds(found)
+	if known.policy != config.FlushPolicy || found.renamed {
+		// Recovery must know the log's ID, and whether the journal has its entries.
 		if err := home.Journal.Await(t, l.journalState(l.state()), kafka.Never); err != nil {
 			return nil, fmt.Errorf("open log %s: %w", l.chain.dir, err)
 		}

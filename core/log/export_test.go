@@ -25,3 +25,12 @@ func (l *Log) CloseIdleFiles() {
 
 // SyncFiles makes the segments durable, after which they can be closed.
 func (l *Log) SyncFiles(t *task.Task) error { return l.syncFiles(t) }
+
+// DropChecksums makes the transaction indexes like those of a version without checksums.
+func (l *Log) DropChecksums() {
+	for _, s := range l.chain.segments {
+		if s.aborted.count() > 0 {
+			s.aborted.trust = unverified
+		}
+	}
+}

@@ -37,6 +37,8 @@ type index struct {
 	optional, exists, created bool
 	// kept is set when the file is about to lose its name: it stays open until close.
 	kept bool
+	// suspect is set when the file was found to be missing, short or wrong: see rebuildSoon.
+	suspect bool
 	// stored is how many entries the file has, pending what follows them.
 	stored  int
 	pending []byte
@@ -87,7 +89,10 @@ func (x *index) rest() error {
 // gone or means another one.
 func (x *index) keep() error {
 	x.kept = true
-	return x.open()
+	if err := x.open(); !errors.Is(err, env.ErrNotExist) {
+		return err
+	}
+	return nil // readers get zeros
 }
 
 // store writes what is pending to the file. What a full disk has taken of it is cut off again:
@@ -96,7 +101,7 @@ func (x *index) store() error {
 	if len(x.pending) == 0 {
 		return nil
 	}
-	if err := x.open(); err != nil {
+	if err := x.openToWrite(); err != nil {
 		return err
 	}
 	at := int64(x.stored) * int64(x.entrySize)
@@ -115,12 +120,34 @@ func (x *index) open() (err error) {
 		return nil
 	}
 	x.file, err = x.disk.Open(x.name)
-	if x.optional && x.stored == 0 && errors.Is(err, env.ErrNotExist) {
-		x.file, err = x.disk.Create(x.name)
-		x.created = err == nil
-	}
 	x.exists = err == nil
 	return err
+}
+
+// openToWrite is like open, but creates a missing file. Lost entries then read as zeros.
+func (x *index) openToWrite() error {
+	err := x.open()
+	if errors.Is(err, env.ErrNotExist) {
+		x.file, err = x.disk.Create(x.name)
+		x.exists, x.created = err == nil, err == nil && x.optional
+		x.suspect = x.suspect || x.stored > 0
+	}
+	return err
+}
+
+// replace discards all entries, and writes the given ones. No task may be reading the file.
+func (x *index) replace(entries []byte) error {
+	_ = x.close() // the name may mean another file, or none
+	if err := x.openToWrite(); err != nil {
+		return err
+	}
+	x.stored, x.synced, x.pending, x.suspect = 0, -1, entries, false
+	x.dropCache()
+	if err := x.file.Truncate(0); err != nil {
+		return err
+	}
+	_ = x.store() // as in append
+	return nil
 }
 
 // sync makes every entry durable. Entries that a full disk has no room for stay
@@ -136,7 +163,7 @@ func (x *index) sync(t *task.Task) error {
 	if stored == x.synced {
 		return x.rest()
 	}
-	if err := x.open(); err != nil {
+	if err := x.openToWrite(); err != nil {
 		return err
 	}
 	if err := x.file.Sync(t); err != nil {
@@ -161,7 +188,7 @@ func (x *index) entry(t *task.Task, i int) ([]byte, error) {
 		at := (i - x.stored) * x.entrySize
 		return x.pending[at : at+x.entrySize], nil
 	}
-	if i < x.cachedFrom || i >= x.cachedFrom+x.cached {
+	if !x.isCached(i) {
 		if err := x.fill(t, i); err != nil {
 			return nil, err
 		}
@@ -170,9 +197,12 @@ func (x *index) entry(t *task.Task, i int) ([]byte, error) {
 	return x.cache[at : at+x.entrySize], nil
 }
 
-// fill reads the block that entry i is in.
+func (x *index) isCached(i int) bool { return i >= x.cachedFrom && i < x.cachedFrom+x.cached }
+
+// fill reads the block that entry i is in. What the file lacks reads as zeros, which are detected
+// like any other corrupt entry.
 func (x *index) fill(t *task.Task, i int) error {
-	if err := x.open(); err != nil {
+	if err := x.open(); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
 	perBlock := indexBlockBytes / x.entrySize
@@ -185,9 +215,9 @@ func (x *index) fill(t *task.Task, i int) error {
 	if err != nil {
 		return err
 	}
-	if n < want*x.entrySize {
-		return fmt.Errorf("%w: %s is %d bytes too short",
-			ErrCorrupt, x.name, want*x.entrySize-n)
+	if n < len(block) {
+		clear(block[n:])
+		x.suspect = true
 	}
 	x.cache, x.cachedFrom, x.cached = block, from, want
 	return nil
@@ -197,6 +227,9 @@ func (x *index) dropCache() { x.cache, x.cached = nil, 0 }
 
 // read reads from the file, which stays open meanwhile.
 func (x *index) read(t *task.Task, p []byte, at kafka.Position) (int, error) {
+	if x.file == nil {
+		return 0, nil
+	}
 	x.readers++
 	defer func() { x.readers-- }()
 	return readFile(t, x.file, p, at)
@@ -229,7 +262,7 @@ func (x *index) truncate(n int) error {
 	}
 	x.pending = x.pending[:0]
 	x.stored, x.synced, x.cached = n, -1, 0
-	if err := x.open(); err != nil {
+	if err := x.openToWrite(); err != nil {
 		return err
 	}
 	return x.file.Truncate(int64(n) * int64(x.entrySize))

@@ -2,8 +2,9 @@ package log
 
 import (
 	"errors"
-	"fmt"
+	"slices"
 
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 )
@@ -16,24 +17,48 @@ func (l *Log) loadSnapshot(t *task.Task, end kafka.Offset) (kafka.Offset, error)
 	if err != nil {
 		return 0, err
 	}
-	for i := len(entries) - 1; i >= 0; i-- {
-		offset, ok := parseName(entries[i].Name, snapshotSuffix)
+	for _, entry := range slices.Backward(entries) {
+		offset, ok := parseName(entry.Name, snapshotSuffix)
 		if !ok || offset > end {
 			continue
 		}
-		name := l.chain.dir + "/" + entries[i].Name
-		bytes, err := readWhole(t, l.home.Disk, name, snapshotBytesMax)
+		known, intact, err := l.readSnapshot(t, offset)
 		if err != nil {
 			return 0, err
 		}
-		err = l.producers.decodeSnapshot(bytes)
-		if err == nil {
+		// Only a replacement for the segment's own snapshot can predate the segment's compaction.
+		own := offset >= l.chain.segments[l.chain.find(end)].base
+		if intact && (own || l.canReplayFrom(offset, &known)) {
+			l.producers = known
 			return offset, nil
 		}
-		if !errors.Is(err, ErrSnapshot) {
-			return 0, fmt.Errorf("%s: %w", name, err)
-		}
-		l.producers.clear()
 	}
 	return l.chain.segments[0].base, nil
+}
+
+// canReplayFrom reports whether the batches after a snapshot end the transactions that are open in
+// it. Compaction may have removed their markers, and they would then stay open forever.
+func (l *Log) canReplayFrom(offset kafka.Offset, known *producers) bool {
+	return offset >= l.compaction.firstDirty || len(known.transactions.open) == 0
+}
+
+// readSnapshot returns the producers at an offset, if there is an intact snapshot of it.
+func (l *Log) readSnapshot(
+	t *task.Task, offset kafka.Offset,
+) (known producers, intact bool, err error) {
+	var bytes []byte
+	for _, pending := range l.snapshots {
+		if pending.offset == offset {
+			bytes = pending.bytes
+		}
+	}
+	if bytes == nil {
+		name := fileName(l.chain.dir, offset, snapshotSuffix)
+		bytes, err = readWhole(t, l.home.Disk, name, snapshotBytesMax)
+	}
+	if err != nil && !errors.Is(err, env.ErrNotExist) {
+		return producers{}, false, err
+	}
+	intact = known.decodeSnapshot(bytes) == nil
+	return known, intact, nil
 }

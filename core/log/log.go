@@ -50,6 +50,8 @@ type Home struct {
 	newDirectories int
 	// verifyBuffer is reused by verifications; nil while one has it.
 	verifyBuffer []byte
+	log          env.Log
+	rebuilt      RebuiltFiles
 }
 
 // limits are how much is done at once.
@@ -81,7 +83,7 @@ func NewHome(world *env.World, j *journal.Journal) *Home {
 		Random: world.Random.Fork("segment jitter"), Journal: j, Beside: world.Beside,
 		files: &openFiles{Disk: world.Disk,
 			scanBytes: world.Limit("scanned bytes", batch.HeaderSize, scanBytes)},
-		limits: limitsOf(world), trace: world.Trace,
+		limits: limitsOf(world), trace: world.Trace, log: world.Log,
 		dirty: dirtyLogs{kept: world.Limit("dirty logs", 1, dirtyLogsKept),
 			idleAfter: kafka.Milliseconds(int64(world.Limit("ms until a log is idle", 50, idleAfterMs)))},
 		writeback: writeback{since: world.Loop.Now(),
@@ -346,7 +348,7 @@ func (l *Log) state() state {
 	}
 	for i, one := range l.chain.segments {
 		known := one.state()
-		known.abortedEntries -= countAborted(s.aborted, one.base, l.chain.endOf(i))
+		known.exclude(s.aborted, one.base, l.chain.endOf(i))
 		s.segments = append(s.segments, known)
 	}
 	return s

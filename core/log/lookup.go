@@ -97,8 +97,9 @@ func (l *Log) searchSegment(t *task.Task, s *segment, match func(recordAt) bool,
 	atLeast kafka.Timestamp, start kafka.Offset) (Found, error) {
 	s.acquire()
 	defer s.release()
-	position, err := s.positionOlder(t, atLeast)
-	if err != nil {
+	w := walker{segment: s, task: t, scratch: make([]byte, scratchBytes)}
+	position, err := s.positionOlder(&w, atLeast)
+	if l.rebuildSoon(s); err != nil {
 		return nothingFound(), err
 	}
 	found := nothingFound()
@@ -119,27 +120,43 @@ func (l *Log) searchSegment(t *task.Task, s *segment, match func(recordAt) bool,
 	return found, err
 }
 
-// positionOlder is where a batch begins before which no record is as new as
-// timestamp. As positionBefore, it believes an entry of the index only if the batch
-// that it speaks of has the timestamp that it says.
-func (s *segment) positionOlder(t *task.Task, timestamp kafka.Timestamp) (int64, error) {
-	newest, offset, err := s.times.before(t, timestamp)
-	if err != nil || offset == s.base {
+// positionOlder is where a batch begins before which no record is as new as timestamp. A corrupt
+// entry of the time index can refer to a later batch that happens to have its timestamp. So the
+// last two entries that qualify must both match their batches, and the earlier position counts.
+func (s *segment) positionOlder(w *walker, timestamp kafka.Timestamp) (int64, error) {
+	n, err := s.times.countUpTo(w.task, timestamp)
+	if err != nil || n < 2 {
 		return 0, err
 	}
-	w := walker{segment: s, task: t, scratch: make([]byte, scratchBytes)}
-	position, err := s.positionBefore(&w, max(offset, s.base))
-	for err == nil && position < s.size {
-		var h header
-		if h, err = w.at(position); err == nil && h.next > offset {
-			if h.timestamp == newest {
-				return position, nil
-			}
-			return 0, nil
-		}
-		position += h.size
+	last, err := s.positionOfEntry(w, n-1)
+	if err != nil || last == 0 {
+		return 0, err
 	}
-	return 0, err
+	previous, err := s.positionOfEntry(w, n-2)
+	return min(previous, last), err
+}
+
+// positionOfEntry returns the position of the batch that an entry of the time index describes, or
+// 0 if there is no such batch.
+func (s *segment) positionOfEntry(w *walker, i int) (int64, error) {
+	if i >= s.times.count() {
+		return 0, nil // the index was truncated or rebuilt during a read
+	}
+	timestamp, offset, err := s.times.at(w.task, i)
+	if err != nil {
+		return 0, err
+	}
+	position, err := s.positionBefore(w, offset)
+	for h := (header{}); err == nil && position < s.size && h.next <= offset; position += h.size {
+		if h, err = w.at(position); err == nil && h.next-1 == offset && h.timestamp == timestamp {
+			return position, nil
+		}
+	}
+	if err != nil && !errors.Is(err, ErrCorrupt) {
+		return 0, err
+	}
+	s.times.suspect = true
+	return 0, nil
 }
 
 // searchBatch finds the first record of a batch that matches. Compressed records may be any

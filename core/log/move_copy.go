@@ -158,15 +158,15 @@ func (m *Move) copyContent(t *task.Task, from content, to env.File, at *int64,
 	file, err := m.source.Disk.Open(from.name)
 	if err == nil {
 		defer file.Close()
-	} else if *at < from.stored {
+	} else if *at < from.stored && (from.suffix == logSuffix || !errors.Is(err, env.ErrNotExist)) {
 		return err
 	}
 	for step := 1; *at < from.size(); step++ {
 		data := from.pending[max(*at-from.stored, 0):]
 		if *at < from.stored {
 			data = m.buffer[:min(int64(len(m.buffer)), from.stored-*at)]
-			if n, err := file.ReadAt(t, data, kafka.Position(*at)); err != nil || n < len(data) {
-				return fmt.Errorf("read %s at %d: %w", from.name, *at, cmp.Or(err, ErrCorrupt))
+			if err := from.read(t, file, data, *at); err != nil {
+				return err
 			}
 		}
 		if m.target.Disk.Full() {
@@ -185,6 +185,20 @@ func (m *Move) copyContent(t *task.Task, from content, to env.File, at *int64,
 			return err
 		}
 	}
+	return nil
+}
+
+// read reads stored bytes. What an index file lacks is copied as zeros, so the copy is found to be
+// corrupt and rebuilt, as the original would have been. file is nil if it is missing.
+func (c content) read(t *task.Task, file env.File, data []byte, at int64) (err error) {
+	n := 0
+	if file != nil {
+		n, err = file.ReadAt(t, data, kafka.Position(at))
+	}
+	if err != nil || n < len(data) && c.suffix == logSuffix {
+		return fmt.Errorf("read %s at %d: %w", c.name, at, cmp.Or(err, ErrCorrupt))
+	}
+	clear(data[n:])
 	return nil
 }
 

@@ -29,10 +29,14 @@ func newOffsetIndex(disk env.Disk, dir string, base kafka.Offset) offsetIndex {
 }
 
 func (x *offsetIndex) add(lastOffset kafka.Offset, position int64) {
-	var entry [offsetEntrySize]byte
-	binary.BigEndian.PutUint32(entry[0:], uint32(lastOffset-x.base))
-	binary.BigEndian.PutUint32(entry[4:], uint32(position))
+	entry := x.encode(lastOffset, position)
 	x.append(entry[:])
+}
+
+func (x *offsetIndex) encode(last kafka.Offset, position int64) (entry [offsetEntrySize]byte) {
+	binary.BigEndian.PutUint32(entry[0:], uint32(last-x.base))
+	binary.BigEndian.PutUint32(entry[4:], uint32(position))
+	return entry
 }
 
 func (x *offsetIndex) decode(entry []byte) (lastOffset kafka.Offset, position int64) {
@@ -67,15 +71,20 @@ func (x *offsetIndex) before(t *task.Task, offset kafka.Offset) (int64, error) {
 // floor returns the last batch start it knows that is not above limit and has
 // every batch before it below upTo; 0 when it knows none.
 func (x *offsetIndex) floor(t *task.Task, limit int64, upTo kafka.Offset) (int64, error) {
-	i, err := x.search(t, func(entry []byte) bool {
-		lastOffset, position := x.decode(entry)
-		return position > limit || lastOffset >= upTo
-	})
+	i, err := x.countWithin(t, limit, upTo)
 	if err != nil || i == 0 {
 		return 0, err
 	}
 	_, position, err := x.at(t, i-1)
 	return position, err
+}
+
+// countWithin is the number of entries up to the one that floor returns.
+func (x *offsetIndex) countWithin(t *task.Task, limit int64, upTo kafka.Offset) (int, error) {
+	return x.search(t, func(entry []byte) bool {
+		lastOffset, position := x.decode(entry)
+		return position > limit || lastOffset >= upTo
+	})
 }
 
 // countBelow is how many entries are of offsets below offset.

@@ -3,6 +3,7 @@ package log
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"odradek/core/assert"
 	"odradek/core/env"
@@ -129,6 +130,7 @@ func (l *Log) readSegments(q *query) (Range, error) {
 		if err != nil {
 			l.noteCold(s, err)
 		}
+		l.rebuildSoon(s)
 		return r, err
 	}
 	return q.nothing(), nil
@@ -179,31 +181,35 @@ func (l *Log) locate(s *segment, w *walker, offset kafka.Offset) (mark, header, 
 	}
 }
 
-// positionBefore is where a batch begins from which on an offset is found. Nothing
-// guards an index against rot, so what it says is held against the batch that it
-// points to; one that lies is not believed, and reading from the segment's start is
-// slow and right.
+// positionBefore is where a batch begins from which on an offset is found.
 func (s *segment) positionBefore(w *walker, offset kafka.Offset) (int64, error) {
-	position, err := s.offsets.before(w.task, offset)
-	intact := s.intactFrom(offset).position
-	if err != nil || position <= intact {
-		return intact, err
-	}
-	begins, err := s.beginsBefore(w, position, offset)
-	if err != nil || !begins {
-		return intact, err
-	}
-	return position, nil
+	return s.indexedBetween(w, s.intactFrom(offset).position, mark{offset + 1, math.MaxInt64})
 }
 
-// beginsBefore reports whether a batch begins at a position, and at or below an
-// offset.
-func (s *segment) beginsBefore(w *walker, position int64, offset kafka.Offset) (bool, error) {
-	h, err := w.at(position)
-	if errors.Is(err, ErrCorrupt) {
-		return false, nil
+// entriesTriedMax is the number of offset index entries that a lookup tries.
+const entriesTriedMax = 4
+
+// indexedBetween returns the last indexed batch that starts in (from, to.position] and ends below
+// to.base, or else from. The index has no checksum, so an entry counts only if the batch at its
+// position has its offset. Reading from an earlier position is slower, but gives the same result.
+func (s *segment) indexedBetween(w *walker, from int64, to mark) (int64, error) {
+	limit, upTo := to.position, to.base
+	n, err := s.offsets.countWithin(w.task, limit, upTo)
+	for i := n - 1; err == nil && i >= max(n-entriesTriedMax, 0) && i < s.offsets.count(); i-- {
+		last, position, err := s.offsets.at(w.task, i)
+		if err != nil || position > 0 && position <= from {
+			return from, err
+		}
+		h, err := w.at(position)
+		if err != nil && !errors.Is(err, ErrCorrupt) {
+			return from, err
+		}
+		if err == nil && position > from && position <= limit && h.next-1 == last && last < upTo {
+			return position, nil
+		}
+		s.offsets.suspect = true
 	}
-	return err == nil && h.base <= offset, err
+	return from, err
 }
 
 // reach finds the last boundary that is within the query's bounds.
@@ -223,18 +229,10 @@ func (l *Log) reach(s *segment, w *walker, first mark, q *query) (mark, error) {
 			return l.tail.boundary(k, end), nil
 		}
 	}
-	known, err := s.offsets.floor(w.task, limit, q.upTo)
+	var err error
+	at.position, err = s.indexedBetween(w, at.position, mark{q.upTo, min(limit, end.position-1)})
 	if err != nil {
 		return mark{}, err
-	}
-	if known > at.position && known < end.position {
-		begins, err := s.beginsBefore(w, known, q.upTo)
-		if err != nil {
-			return mark{}, err
-		}
-		if begins {
-			at.position = known
-		}
 	}
 	for at.position < end.position {
 		h, err := w.at(at.position)

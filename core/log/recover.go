@@ -94,8 +94,11 @@ type RecoveredLog struct {
 	listing files
 	// absent is set for a deferred log that has no directory and needs none.
 	absent bool
-	// retrace is set when a .txnindex does not have what it should.
-	retrace bool
+	// shortIndex is set when a .txnindex does not have what it should.
+	shortIndex bool
+	// rebuilt are the files that were rebuilt. renamed is set if the journal has another topic ID.
+	rebuilt []string
+	renamed bool
 	// passed are segments below the first one, from which its producers were learnt. They stay until
 	// the log is opened: before that, another recovery may need them again.
 	passed []kafka.Offset
@@ -167,8 +170,8 @@ type recovery struct {
 	// before is what a State that is not believed any more says of producers; see rememberProducers.
 	before map[kafka.TopicPartition]*producers
 	logs   *order.Map[kafka.TopicPartition, *RecoveredLog]
-	// deferred is the index of deferredOwner, built at its first call.
-	deferred map[string]*RecoveredLog
+	// byName is the index of namesakes, built at its first call.
+	byName map[string][]*RecoveredLog
 }
 
 func (r *recovery) run() (err error) {
@@ -446,7 +449,7 @@ func (r *recovery) open(l *RecoveredLog) (*chain, error) {
 		}
 		s := newSegment(r.files, l.Dir, known.base)
 		if known.base == at.base {
-			at.segment.abortedEntries = known.abortedEntries
+			at.segment.aborted = known.aborted
 			known = at.segment
 			if l.bypassed > l.state.syncedSequence {
 				s.bypassedTo = l.bypassedTo
@@ -454,14 +457,14 @@ func (r *recovery) open(l *RecoveredLog) (*chain, error) {
 		}
 		s.restore(known)
 		c.segments = append(c.segments, s)
-		if err := r.openSegment(s, at.recount && known.base == at.base); err != nil {
+		if err := r.openSegment(l, s, at.recount && known.base == at.base); err != nil {
 			return nil, errors.Join(err, c.close())
 		}
 		whole, err := openTransactionIndex(s)
 		if err != nil {
 			return nil, errors.Join(err, c.close())
 		}
-		l.retrace = l.retrace || !whole
+		l.shortIndex = l.shortIndex || !whole
 	}
 	if at.base < l.bases[0] {
 		// What was durable has gone since.

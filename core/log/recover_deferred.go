@@ -22,19 +22,6 @@ func unhide(e journal.Entry) journal.Entry {
 
 func (r *RecoveredLog) isDeferred() bool { return r.state.deferred && !r.deleted }
 
-// deferredOwner returns the deferred log that has a directory name, or nil.
-func (r *recovery) deferredOwner(dir string) *RecoveredLog {
-	if r.deferred == nil {
-		r.deferred = map[string]*RecoveredLog{}
-		for id, l := range r.logs.Entries() {
-			if l.isDeferred() {
-				r.deferred[DirName(l.state.topic, id.Partition)] = l
-			}
-		}
-	}
-	return r.deferred[dir]
-}
-
 // restoreDeferred prepares the deferred logs for replay. One that was never written needs no I/O.
 func (r *recovery) restoreDeferred() error {
 	for id, l := range r.logs.Entries() {

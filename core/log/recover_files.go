@@ -67,8 +67,8 @@ func (f files) needRepair(l *RecoveredLog) bool {
 		if f.size(fileName("", s.base, logSuffix)) != s.size ||
 			f.size(fileName("", s.base, indexSuffix)) != int64(s.offsetEntries*offsetEntrySize) ||
 			f.size(fileName("", s.base, timeIndexSuffix)) != int64(s.timeEntries*timeEntrySize) ||
-			s.abortedEntries > 0 && f.size(fileName("", s.base, transactionIndexSuffix)) !=
-				int64(s.abortedEntries*transactionEntrySize) {
+			s.aborted.entries > 0 && f.size(fileName("", s.base, transactionIndexSuffix)) !=
+				int64(s.aborted.entries*transactionEntrySize) {
 			return true
 		}
 	}
@@ -80,7 +80,7 @@ func (f files) needRepair(l *RecoveredLog) bool {
 // costs the file system less than if it had to find room for it again. settle
 // cuts off what is then left. Indexes that are missing or too short are made
 // again; recount has what is kept in memory worked out again.
-func (r *recovery) openSegment(s *segment, recount bool) (err error) {
+func (r *recovery) openSegment(l *RecoveredLog, s *segment, recount bool) (err error) {
 	s.file, err = r.disk.Open(s.name)
 	if errors.Is(err, env.ErrNotExist) {
 		return fmt.Errorf("%w: %s is missing", ErrCorrupt, s.name)
@@ -92,11 +92,14 @@ func (r *recovery) openSegment(s *segment, recount bool) (err error) {
 		return fmt.Errorf("%w: %s has %d bytes, but %d were durably written",
 			ErrCorrupt, s.name, s.file.Size(), s.size)
 	}
-	whole, err := openIndexes(s)
+	short, err := openIndexes(s)
 	if err != nil {
 		return err
 	}
-	if !whole {
+	if len(short) > 0 {
+		if r.stopped { // a crash can leave an index short, or a full disk before it
+			l.rebuilt = append(l.rebuilt, short...)
+		}
 		return s.rebuild(r.task)
 	}
 	if recount {
@@ -107,28 +110,27 @@ func (r *recovery) openSegment(s *segment, recount bool) (err error) {
 }
 
 // openIndexes opens a segment's indexes and cuts them to the entries they
-// should have. It reports whether both have them.
-func openIndexes(s *segment) (whole bool, err error) {
-	whole = true
+// should have. It returns the names of those that have fewer.
+func openIndexes(s *segment) (short []string, err error) {
 	for _, x := range []*index{&s.offsets.index, &s.times.index} {
 		x.file, err = x.disk.Open(x.name)
 		if errors.Is(err, env.ErrNotExist) {
 			x.file, err = x.disk.Create(x.name)
 		}
 		if err != nil {
-			return false, err
+			return nil, err
 		}
 		want := int64(x.stored) * int64(x.entrySize)
 		if x.file.Size() < want {
-			whole = false
+			short = append(short, x.name)
 		}
 		if x.file.Size() > want {
 			if err := x.file.Truncate(want); err != nil {
-				return false, err
+				return nil, err
 			}
 		}
 	}
-	return whole, nil
+	return short, nil
 }
 
 // mustEndAt refuses a batch of the journal that does not follow the last one of the files.

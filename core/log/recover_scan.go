@@ -76,17 +76,10 @@ func (r *recovery) readDeleted(dir string) error {
 func (r *recovery) readDirectory(
 	dir, topic string, partition kafka.Partition, seen inspection,
 ) (renamed bool, err error) {
-	id, err := parseMetadata(dir, seen.metadata)
-	if err != nil {
-		id, err = readMetadata(r.task, r.disk, dir)
-	}
+	id, corrupt, err := r.identify(dir, seen)
 	switch {
 	case err == nil:
-	case errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrTextFile):
-		if owner := r.deferredOwner(dir); owner != nil {
-			id = owner.Partition.Topic
-			break
-		}
+	case isLost(err):
 		empty, err := r.hasNoData(dir)
 		if errors.Is(err, env.ErrNotExist) {
 			empty, err = false, nil // a link, and what it leads to is not there
@@ -116,6 +109,9 @@ func (r *recovery) readDirectory(
 	}
 	l.Dir, l.Topic, l.listing = dir, topic, seen.listing
 	r.transactional = r.transactional || topic == transactionTopic
+	if corrupt {
+		return false, l.rewriteMetadata(r.task, r.disk)
+	}
 	return false, nil
 }
 
@@ -155,7 +151,7 @@ func (r *recovery) removeOthers(l *RecoveredLog, list files) error {
 		if l.owns(e.Name) {
 			continue
 		}
-		// A .txnindex that was too short has gone already: see retraceTransactions.
+		// A .txnindex may have gone already: see retraceTransactions.
 		if err := removeIfThere(r.disk, l.Dir+"/"+e.Name); err != nil {
 			return err
 		}

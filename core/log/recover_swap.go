@@ -3,11 +3,13 @@ package log
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/task"
 )
 
 // finishSwaps gives the files of segments that a State has put into logs their own
@@ -98,10 +100,36 @@ func (r *recovery) readEpochs(l *RecoveredLog) error {
 	entries, ok := parseEpochs(string(text))
 	known := epochs{entries: entries}
 	known.cutEnd(l.chain.end()) // a leader that has written nothing has left no batch of its epoch
-	if ok && coversEpochs(known.entries, l.live.epochs) {
-		l.live.epochs, l.hasEpochs = known.entries, true
+	if !ok || !coversEpochs(known.entries, l.live.epochs) {
+		return nil
 	}
+	for _, e := range known.entries {
+		if slices.Contains(l.live.epochs, e) {
+			continue
+		}
+		// The epoch claims to begin in a gap, so no batch of an earlier epoch may follow.
+		next, err := l.chain.epochFrom(r.task, e.Start)
+		if err != nil || next >= 0 && next < e.Epoch {
+			return err
+		}
+	}
+	l.live.epochs, l.hasEpochs = known.entries, true
 	return nil
+}
+
+// epochFrom returns the epoch of the first batch that ends after an offset, or NoLeaderEpoch.
+func (c *chain) epochFrom(t *task.Task, offset kafka.Offset) (kafka.LeaderEpoch, error) {
+	s := c.batchesFrom(offset)
+	if s == nil {
+		return kafka.NoLeaderEpoch, nil
+	}
+	w := walker{segment: s, task: t, scratch: make([]byte, scratchBytes)}
+	position, err := s.positionBefore(&w, offset)
+	var h header
+	for ; err == nil && h.next <= offset; position += h.size {
+		h, err = w.at(position)
+	}
+	return h.epoch, err
 }
 
 // parseEpochs reads what epochs.encode wrote.

@@ -1,8 +1,8 @@
 package log
 
 import (
+	"bytes"
 	"errors"
-	"fmt"
 	"slices"
 
 	"odradek/core/batch"
@@ -53,19 +53,23 @@ func openTransactionIndex(s *segment) (whole bool, err error) {
 func (l *RecoveredLog) hasTransactionIndex(base kafka.Offset) bool {
 	if l.chain == nil {
 		return slices.ContainsFunc(l.live.segments,
-			func(s segmentState) bool { return s.base == base && s.abortedEntries > 0 })
+			func(s segmentState) bool { return s.base == base && s.aborted.entries > 0 })
 	}
 	return slices.ContainsFunc(l.chain.segments,
 		func(s *segment) bool { return s.base == base && s.aborted.count() > 0 })
 }
 
 // retraceTransactions finds the transactions of a log by reading all of it, where an earlier
-// version of this program passed over them, or a .txnindex is missing.
+// version of this program passed over them.
 func (r *recovery) retraceTransactions(l *RecoveredLog) error {
-	ignored := l.state.version > 0 && l.state.version < firstTransactional && r.transactional
-	if !ignored && !l.retrace {
+	if l.state.version == 0 || l.state.version >= firstTransactional || !r.transactional {
 		return nil
 	}
+	return r.retrace(l)
+}
+
+//sim:unreached only an older version of this program has passed over transactions
+func (r *recovery) retrace(l *RecoveredLog) error {
 	c, err := r.open(l)
 	if err != nil {
 		return err
@@ -80,14 +84,14 @@ func (r *recovery) retraceTransactions(l *RecoveredLog) error {
 		}
 	}
 	l.live.aborted = found
-	if ignored { //sim:unreached only an older version of this program has passed over transactions
-		l.live.producers.replace(&known)
-	}
+	l.live.producers.replace(&known)
 	return nil
 }
 
 // traceTransactions reads some segments from a log's first one on. It returns the transactions
 // that were aborted in there, in the order of their end markers, and the producers at their end.
+//
+//sim:unreached only retrace calls it
 func traceTransactions(
 	t *task.Task, dir string, segments []*segment,
 ) (found []AbortedTransaction, known producers, err error) {
@@ -140,124 +144,38 @@ func (s *producers) replace(known *producers) {
 	s.transactions = known.transactions
 }
 
-// takeTransactionIndexes decides, for a log that Kafka has written and that was read as a
-// whole, what becomes of its .txnindex files: one that agrees with the log stays, since it may
-// know where a transaction began whose records were compacted. Others go, and are made again.
+// takeTransactionIndexes checks the .txnindex files of a log that no journal knows, and that was
+// read as a whole. One that has exactly the transactions of the log stays. Others are removed, and
+// written again at the first checkpoint.
 func (r *recovery) takeTransactionIndexes(l *RecoveredLog, list files) error {
+	rest := l.live.aborted
+	l.live.aborted = nil
 	for i, s := range l.chain.segments {
-		end := l.chain.endOf(i)
-		size := list.size(s.aborted.name)
-		if size < 0 {
+		var want []byte
+		n := 0
+		for ; n < len(rest) && rest[n].LastOffset < l.chain.endOf(i); n++ {
+			want = append(want, rest[n].encode()...)
+		}
+		x, found := &s.aborted, rest[:n]
+		rest = rest[n:]
+		var stored []byte
+		var err error
+		if n > 0 && list.size(x.name) == int64(len(want)) {
+			stored, err = readWhole(r.task, r.disk, x.name, int64(len(want)))
+		}
+		if err == nil && n > 0 && bytes.Equal(stored, want) {
+			x.restore(transactionsState{n, checksumOf(want), true})
+			x.synced = -1
 			continue
 		}
-		s.aborted.stored, s.aborted.synced = int(size/transactionEntrySize), -1
-		agrees := size > 0 && size%transactionEntrySize == 0
-		if agrees {
-			var err error
-			agrees, err = s.agreesWith(r.task, l.live.aborted, end)
-			if err != nil {
-				return err
-			}
+		if err == nil && list.size(x.name) >= 0 {
+			err = x.clear()
 		}
-		if agrees {
-			l.live.aborted = dropAborted(l.live.aborted, s.base, end)
-		} else if err := s.aborted.clear(); err != nil {
+		if err != nil {
 			return err
 		}
+		l.live.aborted = append(l.live.aborted, found...)
 	}
 	l.live.producers.transactions.ended = nil // the highWatermark begins at the log's end
-	return nil
-}
-
-// agreesWith reports whether a segment's .txnindex has every transaction that the log says was
-// aborted with an end marker in [base, end), and nothing but what an end marker has aborted.
-func (s *segment) agreesWith(
-	t *task.Task, found []AbortedTransaction, end kafka.Offset,
-) (bool, error) {
-	want, last := countAborted(found, s.base, end), s.base-1
-	for i := range s.aborted.count() {
-		a, err := s.aborted.at(t, i)
-		if errors.Is(err, ErrCorrupt) {
-			return false, nil
-		}
-		if err != nil {
-			return false, err
-		}
-		if a.LastOffset <= last || a.LastOffset >= s.next {
-			return false, nil
-		}
-		last = a.LastOffset
-		if known, ok := abortedAt(found, a.LastOffset); ok {
-			if known.ProducerID != a.ProducerID || known.FirstOffset < a.FirstOffset {
-				return false, nil
-			}
-			want--
-		} else if ok, err := s.aborts(t, a); err != nil || !ok {
-			return false, err
-		}
-	}
-	return want == 0, nil
-}
-
-// abortedAt finds the transaction whose end marker is at an offset.
-func abortedAt(list []AbortedTransaction, last kafka.Offset) (AbortedTransaction, bool) {
-	for _, a := range list {
-		if a.LastOffset == last {
-			return a, true
-		}
-	}
-	return AbortedTransaction{}, false
-}
-
-// aborts reports whether the end marker of a transaction is in the segment, and aborts it.
-func (s *segment) aborts(t *task.Task, a AbortedTransaction) (bool, error) {
-	w := walker{segment: s, task: t, scratch: make([]byte, scratchBytes)}
-	position, err := s.positionBefore(&w, a.LastOffset)
-	if err != nil {
-		return false, err
-	}
-	r := batchReader{file: s.file, end: s.size, task: t, step: scratchBytes}
-	for position < s.size {
-		b, err := r.at(position)
-		if err != nil {
-			return false, scanError(s.name, position, err)
-		}
-		if b.LastOffset() >= a.LastOffset {
-			_, kind, found := batch.ReadEnd(b)
-			return found && kind == batch.Abort && b.LastOffset() == a.LastOffset &&
-				b.ProducerID() == a.ProducerID, nil
-		}
-		position += int64(len(b))
-	}
-	return false, nil
-}
-
-// RepairTransactionIndex makes the .txnindex files anew from the log, when one turned out to be
-// damaged: see AbortedTransactions. Appends go on meanwhile.
-func (l *Log) RepairTransactionIndex(t *task.Task) error {
-	l.forbidSwaps(t)
-	defer l.allowSwaps()
-	l.maintenance.acquire(t)
-	defer l.maintenance.release()
-	if err := l.Failed(); err != nil || l.chain.status == dirAbsent {
-		return err
-	}
-	end := l.logEndOffset
-	found, _, err := traceTransactions(t, l.chain.dir, slices.Clone(l.chain.segments))
-	if err == nil {
-		err = l.Failed()
-	}
-	if err != nil {
-		return fmt.Errorf("repair the transaction index of %s: %w", l.chain.dir, err)
-	}
-	found = append(dropAborted(found, end, l.logEndOffset+1),
-		dropAborted(l.recentlyAborted, 0, end)...)
-	for _, s := range l.chain.segments {
-		if err := s.aborted.clear(); err != nil {
-			return err
-		}
-	}
-	l.recentlyAborted = nil
-	l.restoreAborted(found)
 	return nil
 }

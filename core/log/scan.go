@@ -50,27 +50,34 @@ func (s *segment) scan(t *task.Task, from int64, visit func(scanned) error) erro
 	return nil
 }
 
-// rebuild makes the segment's indexes again from its batches, all of which are
-// known to be durable.
+// rebuild makes the segment's indexes again from its batches, all of which are known to be durable.
+// They end at a corrupt batch, which does not take the log offline.
 func (s *segment) rebuild(t *task.Task) error {
 	if err := errors.Join(s.offsets.truncate(0), s.times.truncate(0)); err != nil {
 		return err
 	}
+	known := s.state()
 	s.times.last = kafka.NoTimestamp
 	s.maxTimestamp, s.maxTimestampOffset = kafka.NoTimestamp, s.base
-	end := s.size
 	interval := DefaultConfig().IndexIntervalBytes
-	r := batchReader{file: s.file, end: end, task: t, step: int64(s.disk.scanBytes)}
+	r := batchReader{file: s.file, end: known.size, task: t, step: int64(s.disk.scanBytes)}
 	s.size, s.next, s.sinceEntry = 0, s.base, 0
-	for s.size < end {
+	for s.size < known.size {
 		b, err := r.at(s.size)
 		if err == nil {
 			err = b.Check()
 		}
-		if err != nil {
-			return scanError(s.name, s.size, err)
+		if err == nil {
+			s.note(b, interval)
+		} else if err = scanError(s.name, s.size, err); !errors.Is(err, ErrCorrupt) {
+			return err
+		} else {
+			break
 		}
-		s.note(b, interval)
+	}
+	s.size, s.next = known.size, known.next
+	if known.maxTimestamp > s.maxTimestamp {
+		s.maxTimestamp, s.maxTimestampOffset = known.maxTimestamp, known.maxTimestampOffset
 	}
 	s.seal()
 	return nil

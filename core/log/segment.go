@@ -3,6 +3,7 @@ package log
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"odradek/core/assert"
 	"odradek/core/batch"
@@ -222,23 +223,17 @@ func (s *segment) reload(t *task.Task, position int64, next kafka.Offset, scratc
 	if err := s.times.reloadLast(t); err != nil {
 		return err
 	}
-	from, w := int64(0), walker{segment: s, task: t, scratch: scratch}
-	if n := s.times.count(); n > 0 {
-		timestamp, offset, err := s.times.at(t, n-1)
-		if err != nil {
-			return err
-		}
-		s.maxTimestamp, s.maxTimestampOffset = timestamp, offset
-		if from, err = s.positionBefore(&w, offset); err != nil {
-			return err
-		}
+	w := walker{segment: s, task: t, scratch: scratch}
+	from, err := s.positionOlder(&w, math.MaxInt64)
+	if err != nil {
+		return err
 	}
 	if n := s.offsets.count(); n > 0 {
 		_, last, err := s.offsets.at(t, n-1)
 		if err != nil {
 			return err
 		}
-		s.sinceEntry = position - last
+		s.sinceEntry = max(position-last, 0)
 	}
 	for at := from; at < position; {
 		if c := s.corruptionAt(at); c != nil {

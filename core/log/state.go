@@ -77,9 +77,8 @@ type segmentState struct {
 	// sinceEntry how many bytes follow the last entry of the offset index.
 	lastTimeEntry kafka.Timestamp
 	sinceEntry    int64
-	// abortedEntries is how many aborted transactions the .txnindex file durably has. In a
-	// point it says nothing.
-	abortedEntries int
+	// aborted is what the .txnindex file durably has. In a point it says nothing.
+	aborted transactionsState
 }
 
 func (s *segment) state() segmentState {
@@ -89,7 +88,7 @@ func (s *segment) state() segmentState {
 		maxTimestampOffset: s.maxTimestampOffset,
 		offsetEntries:      s.offsets.count(), timeEntries: s.times.count(),
 		lastTimeEntry: s.times.last, sinceEntry: s.sinceEntry,
-		abortedEntries: s.aborted.count(),
+		aborted: s.aborted.state(),
 	}
 }
 
@@ -102,7 +101,7 @@ func (s *segment) restore(known segmentState) {
 	s.offsets.stored, s.offsets.synced = known.offsetEntries, known.offsetEntries
 	s.times.stored, s.times.synced = known.timeEntries, known.timeEntries
 	s.times.last, s.sinceEntry = known.lastTimeEntry, known.sinceEntry
-	s.aborted.restore(known.abortedEntries)
+	s.aborted.restore(known.aborted)
 }
 
 // stateVersion begins an encoded state; firstCompacted is the version that added what is

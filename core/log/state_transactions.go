@@ -12,7 +12,12 @@ import (
 //	for each segment, in order: how many aborted transactions its .txnindex durably has
 //	how many aborted transactions follow; each: producerId, first, last, lastStableOffset
 //
-// Producers that never had a transaction are not among them.
+// Producers that never had a transaction are not among them. The last list starts with the
+// checksum of each verified .txnindex, as: entries, segment base, checksumMark, checksum. Versions
+// without checksums skip these, as they skip any transaction before the first segment.
+
+// checksumMark takes the place of a marker's offset in the record of a checksum.
+const checksumMark = -1
 
 func (w *writer) transactions(s *state) {
 	counted := len(w.bytes)
@@ -27,10 +32,22 @@ func (w *writer) transactions(s *state) {
 		}
 	}
 	binary.LittleEndian.PutUint64(w.bytes[counted:], uint64(n))
+	sums := 0
 	for i := range s.segments {
-		w.number(int64(s.segments[i].abortedEntries))
+		known := s.segments[i].aborted
+		if w.number(int64(known.entries)); known.entries > 0 && known.verified {
+			sums++
+		}
 	}
-	w.number(int64(len(s.aborted)))
+	w.number(int64(sums + len(s.aborted)))
+	for i := range s.segments {
+		if known := s.segments[i].aborted; known.entries > 0 && known.verified {
+			w.number(int64(known.entries))
+			w.number(int64(s.segments[i].base))
+			w.number(checksumMark)
+			w.number(int64(known.sum))
+		}
+	}
 	for _, a := range s.aborted {
 		w.number(int64(a.ProducerID))
 		w.number(int64(a.FirstOffset))
@@ -46,12 +63,23 @@ func (r *reader) transactions(s *state) {
 		s.producers.restoreTransaction(p, kafka.Offset(r.number()))
 	}
 	for i := range s.segments {
-		s.segments[i].abortedEntries = int(max(r.number(), 0))
+		s.segments[i].aborted.entries = int(max(r.number(), 0))
 	}
+	segments := s.segments
 	for range r.count(abortedStateSize) {
-		s.aborted = append(s.aborted, AbortedTransaction{
-			ProducerID: kafka.ProducerID(r.number()), FirstOffset: kafka.Offset(r.number()),
-			LastOffset: kafka.Offset(r.number()), lastStableOffset: kafka.Offset(r.number()),
-		})
+		first, second, third, fourth := r.number(), r.number(), r.number(), r.number()
+		if third != checksumMark {
+			s.aborted = append(s.aborted, AbortedTransaction{kafka.ProducerID(first),
+				kafka.Offset(second), kafka.Offset(third), kafka.Offset(fourth)})
+			continue
+		}
+		for len(segments) > 0 && segments[0].base < kafka.Offset(second) {
+			segments = segments[1:]
+		}
+		// An older version may have kept the record and changed the file.
+		if len(segments) > 0 && segments[0].base == kafka.Offset(second) &&
+			segments[0].aborted.entries == int(first) {
+			segments[0].aborted.sum, segments[0].aborted.verified = checksum(fourth), true
+		}
 	}
 }

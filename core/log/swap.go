@@ -191,6 +191,8 @@ func (l *Log) renameMade(group, made []*segment) error {
 			{&s.offsets.name, &plain.offsets.name}, {&s.name, &plain.name}}
 		if s.aborted.exists {
 			names = append(names, [2]*string{&s.aborted.name, &plain.aborted.name})
+		} else {
+			s.aborted.name = plain.aborted.name // a truncation can make the segment the active one
 		}
 		for _, name := range names {
 			if err := l.home.Disk.Rename(*name[0], *name[1]); err != nil {

@@ -37,10 +37,14 @@ func (x *timeIndex) add(timestamp kafka.Timestamp, offset kafka.Offset) {
 		return
 	}
 	x.last = timestamp
-	var entry [timeEntrySize]byte
-	binary.BigEndian.PutUint64(entry[0:], uint64(timestamp))
-	binary.BigEndian.PutUint32(entry[8:], uint32(offset-x.base))
+	entry := x.encode(timestamp, offset)
 	x.append(entry[:])
+}
+
+func (x *timeIndex) encode(at kafka.Timestamp, offset kafka.Offset) (entry [timeEntrySize]byte) {
+	binary.BigEndian.PutUint64(entry[0:], uint64(at))
+	binary.BigEndian.PutUint32(entry[8:], uint32(offset-x.base))
+	return entry
 }
 
 func (x *timeIndex) decode(entry []byte) (kafka.Timestamp, kafka.Offset) {
@@ -58,20 +62,12 @@ func (x *timeIndex) at(t *task.Task, i int) (kafka.Timestamp, kafka.Offset, erro
 	return timestamp, offset, nil
 }
 
-// before returns an offset such that no record before it is as new as
-// timestamp, and the newest timestamp up to it: the last entry's that is not newer,
-// or the segment's base and NoTimestamp.
-func (x *timeIndex) before(
-	t *task.Task, timestamp kafka.Timestamp,
-) (kafka.Timestamp, kafka.Offset, error) {
-	i, err := x.search(t, func(entry []byte) bool {
+// countUpTo is how many entries are not newer than timestamp.
+func (x *timeIndex) countUpTo(t *task.Task, timestamp kafka.Timestamp) (int, error) {
+	return x.search(t, func(entry []byte) bool {
 		at, _ := x.decode(entry)
 		return at > timestamp
 	})
-	if err != nil || i == 0 {
-		return kafka.NoTimestamp, x.base, err
-	}
-	return x.at(t, i-1)
 }
 
 // countBelow is how many entries are of offsets below offset.

@@ -3,7 +3,6 @@ package log
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"slices"
 
 	"odradek/core/env"
@@ -35,15 +34,35 @@ const transactionEntrySize = 34
 
 // transactionIndex tells the transactions that a segment's end markers have aborted. There is
 // a file only if it has an entry.
-type transactionIndex struct{ index }
+type transactionIndex struct {
+	index
+	trust trust
+	// sum is the checksum of all entries, and blocks has that of each block, pending entries included.
+	sum    checksum
+	blocks []checksum
+	// outdated is set if an unverified file may still have entries of truncated markers.
+	outdated bool
+	// appended collects the entries that are added during a rebuild.
+	appended *[]AbortedTransaction
+}
 
 func newTransactionIndex(disk env.Disk, dir string, base kafka.Offset) transactionIndex {
 	name := fileName(dir, base, transactionIndexSuffix)
-	return transactionIndex{index{disk: disk, name: name, entrySize: transactionEntrySize,
+	return transactionIndex{index: index{disk: disk, name: name, entrySize: transactionEntrySize,
 		optional: true}}
 }
 
-func (x *transactionIndex) add(a AbortedTransaction) { x.append(a.encode()) }
+func (x *transactionIndex) add(a AbortedTransaction) {
+	entry := a.encode()
+	sum := checksumOf(entry)
+	if x.sum += sum; x.trust == loaded {
+		x.blocks = addToBlocks(x.blocks, x.count(), sum)
+	}
+	if x.appended != nil {
+		*x.appended = append(*x.appended, a)
+	}
+	x.append(entry)
+}
 
 func (a AbortedTransaction) encode() []byte {
 	entry := make([]byte, 2, transactionEntrySize)
@@ -53,70 +72,63 @@ func (a AbortedTransaction) encode() []byte {
 	return binary.BigEndian.AppendUint64(entry, uint64(a.lastStableOffset))
 }
 
-// decodeAborted reads an entry; ok is false for one that cannot be true.
-func decodeAborted(entry []byte) (a AbortedTransaction, ok bool) {
-	a = AbortedTransaction{
+func decodeAborted(entry []byte) AbortedTransaction {
+	return AbortedTransaction{
 		ProducerID:       kafka.ProducerID(binary.BigEndian.Uint64(entry[2:])),
 		FirstOffset:      kafka.Offset(binary.BigEndian.Uint64(entry[10:])),
 		LastOffset:       kafka.Offset(binary.BigEndian.Uint64(entry[18:])),
 		lastStableOffset: kafka.Offset(binary.BigEndian.Uint64(entry[26:])),
 	}
-	return a, binary.BigEndian.Uint16(entry) == 0 && a.ProducerID >= 0 && a.FirstOffset >= 0 &&
-		a.FirstOffset < a.LastOffset && a.lastStableOffset >= 0
 }
 
 // at returns entry i. With a nil task it does not wait, as in index.entry.
 func (x *transactionIndex) at(t *task.Task, i int) (AbortedTransaction, error) {
-	entry, err := x.entry(t, i)
+	entry, err := x.checked(t, i)
 	if err != nil {
 		return AbortedTransaction{}, err
 	}
-	a, ok := decodeAborted(entry)
-	if !ok {
-		return a, fmt.Errorf("%w: %s: entry %d is invalid", ErrCorrupt, x.name, i)
-	}
-	return a, nil
+	return decodeAborted(entry), nil
 }
 
-// countBelow is how many entries are of end markers below offset.
-func (x *transactionIndex) countBelow(t *task.Task, offset kafka.Offset) (int, error) {
-	if x.count() == 0 {
-		return 0, nil
-	}
-	return x.search(t, func(entry []byte) bool {
-		a, _ := decodeAborted(entry)
-		return a.LastOffset >= offset
-	})
-}
-
-// firstFrom finds the first entry of an end marker from offset on. What makes no sense counts as
-// one: who reads on finds out, and would otherwise pass over it, and all before it.
+// firstFrom finds the first entry of an end marker from offset on.
 func (x *transactionIndex) firstFrom(t *task.Task, offset kafka.Offset) (int, error) {
-	if x.count() == 0 {
-		return 0, nil
+	low := 0
+	for high := x.count(); low < high; {
+		middle := (low + high) / 2
+		a, err := x.at(t, middle)
+		if err != nil {
+			return 0, err
+		}
+		if a.LastOffset >= offset {
+			high = middle
+		} else {
+			low = middle + 1
+		}
 	}
-	return x.search(t, func(entry []byte) bool {
-		a, ok := decodeAborted(entry)
-		return !ok || a.LastOffset >= offset
-	})
+	return low, nil
 }
 
 // cut removes the entries of end markers from offset on, and the file with the last one.
 func (x *transactionIndex) cut(t *task.Task, offset kafka.Offset) error {
-	n, err := x.countBelow(t, offset)
-	if err != nil || n == x.count() {
-		return err
+	p, err := x.below(t, offset)
+	if err != nil || p.entries == x.count() {
+		return errors.Join(err, x.rest())
 	}
-	if n > 0 {
-		return x.truncate(n)
+	if p.entries == 0 {
+		return x.clear()
 	}
-	return x.clear()
+	x.sum, x.blocks = p.sum, x.blocks[:p.entries/transactionsPerBlock]
+	if p.entries%transactionsPerBlock > 0 {
+		x.blocks = append(x.blocks, p.lastBlock)
+	}
+	return x.truncate(p.entries)
 }
 
 // clear removes all entries, and the file.
 func (x *transactionIndex) clear() error {
 	x.pending, x.stored, x.synced, x.cached = x.pending[:0], 0, 0, 0
-	x.exists, x.created = false, false
+	x.exists, x.created, x.suspect, x.outdated = false, false, false, false
+	x.trust, x.sum, x.blocks = loaded, 0, nil
 	err := x.close()
 	if err == nil {
 		err = x.disk.Remove(x.name)
@@ -127,8 +139,27 @@ func (x *transactionIndex) clear() error {
 	return err
 }
 
+// transactionsState is what a State records about a .txnindex file.
+type transactionsState struct {
+	entries int
+	// sum is their checksum, unless verified is false.
+	sum      checksum
+	verified bool
+}
+
+func (x *transactionIndex) state() transactionsState {
+	return transactionsState{x.count(), x.sum, x.trust != unverified}
+}
+
 // restore takes over that the file has so many entries, all of them durable.
-func (x *transactionIndex) restore(entries int) { x.stored, x.synced = entries, entries }
+func (x *transactionIndex) restore(known transactionsState) {
+	x.stored, x.synced = known.entries, known.entries
+	if known.entries > 0 && known.verified {
+		x.trust, x.sum = sealed, known.sum
+	} else if known.entries > 0 {
+		x.trust = unverified
+	}
+}
 
 // keep is index.keep where there is a file, and nothing where there is none.
 func (x *transactionIndex) keep() error {
@@ -142,6 +173,9 @@ func (x *transactionIndex) keep() error {
 // dst: who reads committed records in that range has to drop theirs. They come in the order
 // of their end markers. With a nil task it does not wait, and returns env.ErrCold if it would
 // have to. Source: Kafka, UnifiedLog.collectAbortedTransactions.
+//
+// It rebuilds an index that is corrupt. ErrCorrupt: a corrupt batch prevents that. ErrInterrupted:
+// the log was truncated, compacted or deleted during a wait.
 func (l *Log) AbortedTransactions(
 	t *task.Task, dst []AbortedTransaction, from, end kafka.Offset,
 ) ([]AbortedTransaction, error) {
@@ -153,10 +187,18 @@ func (l *Log) AbortedTransactions(
 		segments = slices.Clone(segments) // the chain may change while this waits
 	}
 	for _, s := range segments {
-		if s.aborted.count() == 0 || s.retired {
+		if s.aborted.count() == 0 {
 			continue
 		}
 		found, done, err := s.abortedIn(t, dst, from, end)
+		for errors.Is(err, errUnverified) {
+			if t == nil {
+				return dst, env.ErrCold
+			}
+			if err = l.rebuildTransactionIndex(t, s); err == nil {
+				found, done, err = s.abortedIn(t, dst, from, end)
+			}
+		}
 		if err != nil || done {
 			return found, err
 		}
@@ -170,6 +212,9 @@ func (l *Log) AbortedTransactions(
 func (s *segment) abortedIn(
 	t *task.Task, dst []AbortedTransaction, from, end kafka.Offset,
 ) (found []AbortedTransaction, done bool, err error) {
+	if s.retired {
+		return dst, false, ErrInterrupted
+	}
 	s.acquire()
 	defer s.release()
 	i, err := s.aborted.firstFrom(t, from)

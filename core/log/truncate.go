@@ -45,6 +45,11 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 		}
 		return err
 	}
+	active := l.chain.active()
+	if active.aborted.trust == unverified {
+		active.aborted.outdated = true
+	}
+	l.rebuildSoon(active)
 	return nil
 }
 
@@ -169,11 +174,12 @@ func (l *Log) cutState(t *task.Task, before state, to place) (state, error) {
 	last := &s.segments[len(s.segments)-1]
 	last.size, last.next = to.position, to.offset
 	active := l.chain.segments[l.chain.find(to.base)]
-	entries, err := active.aborted.countBelow(t, to.offset)
+	kept, err := active.aborted.below(t, to.offset)
 	if err != nil {
 		return s, err
 	}
-	last.abortedEntries = entries - countAborted(s.aborted, to.base, math.MaxInt64)
+	last.aborted = transactionsState{kept.entries, kept.sum, active.aborted.trust != unverified}
+	last.exclude(s.aborted, to.base, math.MaxInt64)
 	if to.offset >= s.durable.offset {
 		return s, nil
 	}

@@ -2,6 +2,7 @@ package fetch
 
 import (
 	"errors"
+	"time"
 
 	"odradek/broker/internal/storage"
 	"odradek/core/env"
@@ -222,17 +223,6 @@ func (h *partition) findAborted(t *task.Task, e *fetchEntry) error {
 	return err
 }
 
-// findAbortedCold is like findAborted, but rebuilds a corrupt transaction index.
-func (h *partition) findAbortedCold(t *task.Task, e *fetchEntry) error {
-	err := h.findAborted(t, e)
-	if errors.Is(err, log.ErrCorrupt) {
-		if err = h.Log.RepairTransactionIndex(t); err == nil {
-			err = h.findAborted(t, e)
-		}
-	}
-	return err
-}
-
 // readCold is like read, but waits for the disk.
 func (h *partition) readCold(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	bytesMax := int(min(int64(e.bytesMax), limits.bytesLeft))
@@ -251,8 +241,13 @@ func (h *partition) readCold(t *task.Task, e *fetchEntry, limits fetchLimits, at
 		}
 	}
 	if err == nil && limits.committed && records.Length > 0 {
-		if err = h.findAbortedCold(t, e); err != nil {
+		if err = h.findAborted(t, e); err != nil {
 			e.outcome.unpin()
+		}
+		if errors.Is(err, log.ErrInterrupted) && h.serves(&limits) {
+			t.Sleep(time.Millisecond) // the records may have been compacted or deleted
+			h.readCold(t, e, limits, atLeastOne)
+			return
 		}
 	}
 	e.outcome.cold = false

@@ -1,5 +1,6 @@
-// Package scrub reads logs in the background to find corruption before a client does. It limits its
-// rate and checkpoints its position, so that a pass survives restarts.
+// Package scrub reads logs and journals in the background to find corruption before a client or a
+// crash does. It limits its rate and checkpoints its position, so that a pass survives restarts.
 //
-// It reports what it finds; packages replication and cluster repair it. See docs/corruption.md.
+// It reports corrupt batches, which packages replication and cluster repair. Logs and journals
+// rebuild their other files themselves. See docs/corruption.md.
 package scrub

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/broker/internal/shard"
-	"odradek/broker/stats"
+	"odradek/broker/internal/storage"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -17,6 +17,7 @@ import (
 // Scrubber verifies the logs of a shard in the background, at a limited rate.
 type Scrubber struct {
 	*shard.Context
+	store *storage.Store
 
 	// scrubAll calls ScrubLog for each log, in partition order.
 	scrubAll func(*task.Task)
@@ -27,13 +28,13 @@ type Scrubber struct {
 	at      scrubPosition
 	saveAt  kafka.Instant
 	saveIn  time.Duration
-	// bytes, passes and indexes are counters for metrics.
-	bytes, passes, indexes int64
+	// bytes, passes and journalFiles, the corrupt ones, are counters for metrics.
+	bytes, passes, journalFiles int64
 }
 
 // New returns the Scrubber of a shard.
-func New(ctx *shard.Context, scrubAll func(*task.Task)) *Scrubber {
-	return &Scrubber{Context: ctx, scrubAll: scrubAll}
+func New(ctx *shard.Context, store *storage.Store, scrubAll func(*task.Task)) *Scrubber {
+	return &Scrubber{Context: ctx, store: store, scrubAll: scrubAll}
 }
 
 // The scrub reads every log of a shard at a limited rate, on leaders and followers, so that
@@ -84,6 +85,9 @@ func (s *Scrubber) scrubLoop(t *task.Task) {
 	t.Sleep(scrubDelay)
 	s.at = s.loadScrubPosition(t)
 	s.saveIn, s.saveAt = scrubSaveMin, t.Now().Plus(scrubSaveMin)
+	if !s.at.Active && s.at.Started != 0 {
+		s.scrubJournals(t) // the base of this run needs its copy before the next pass is due
+	}
 	for s.Enabled() {
 		now := s.World.Clock.Wall()
 		switch since := int64(now - s.at.Started); {
@@ -102,6 +106,7 @@ func (s *Scrubber) scrubLoop(t *task.Task) {
 // scrubPass continues the active pass until it ends or the scrub is disabled.
 func (s *Scrubber) scrubPass(t *task.Task) {
 	before := s.bytes
+	s.scrubJournals(t)
 	s.scrubAll(t)
 	if !s.Enabled() {
 		return
@@ -127,20 +132,28 @@ func (s *Scrubber) ScrubLog(t *task.Task, id kafka.TopicPartition, l *log.Log,
 		s.at.Topic, s.at.Partition, s.at.Offset = id.Topic, id.Partition, 0
 	}
 	for scrub := l.NewScrub(s.at.Offset); s.Enabled() && !scrub.Done(); {
-		rate := max(s.config.BytesPerSecond/int64(s.World.Shards.Count()), 1)
 		started := t.Now()
-		done, err := scrub.Step(t, int(min(max(rate, scrubCostMin), scrubStepBytes)))
+		done, err := scrub.Step(t, int(min(max(s.rate(), scrubCostMin), scrubStepBytes)))
 		report(s.at.Offset, scrub.Offset(), err)
-		s.at.Offset, s.bytes = scrub.Offset(), s.bytes+done.Bytes
-		for _, name := range done.Indexes {
-			s.indexes++
-			s.World.Log.Warn("repaired a corrupt index", "file", name)
-		}
+		s.at.Offset = scrub.Offset()
 		if t.Now() >= s.saveAt {
 			s.saveScrubPosition(t)
 		}
-		cost := time.Duration(max(done.Bytes, scrubCostMin)) * time.Second / time.Duration(rate)
-		until := max(started.Plus(cost), t.Now().Plus(time.Millisecond))
+		s.pace(t, started, done.Bytes)
+	}
+}
+
+// rate is the shard's share of the read rate, in bytes per second.
+func (s *Scrubber) rate() int64 {
+	return max(s.config.BytesPerSecond/int64(s.World.Shards.Count()), 1)
+}
+
+// pace counts the bytes of a step, and waits until they are within the rate.
+func (s *Scrubber) pace(t *task.Task, started kafka.Instant, bytes int64) {
+	s.bytes += bytes
+	cost := time.Duration(max(bytes, scrubCostMin)) * time.Millisecond / time.Duration(s.rate()) * 1000
+	until := max(started.Plus(cost), t.Now().Plus(time.Millisecond))
+	if s.Enabled() {
 		_ = s.changed.Wait(t, until, "the scrub's rate limit") // a new rate applies at once
 	}
 }
@@ -174,18 +187,6 @@ func (s *Scrubber) saveScrubPosition(t *task.Task) {
 		s.World.Log.Warn("cannot save the scrub position", "file", s.scrubFile(), "error", err)
 	}
 }
-
-// AddMetrics adds the progress of the scrub to a metrics snapshot.
-func (s *Scrubber) AddMetrics(into *stats.Snapshot) {
-	into.Add(s.bytes, "odradek_scrub_read_bytes_total")
-	shard := fmt.Sprint(s.Index())
-	into.Add(s.passes, "odradek_scrub_passes_total", "shard", shard)
-	into.Add(int64(s.at.Completed)/1000, "odradek_scrub_completed_timestamp_seconds",
-		"shard", shard)
-}
-
-// IndexesRepaired returns the number of corrupt indexes that the scrub has rebuilt.
-func (s *Scrubber) IndexesRepaired() int64 { return s.indexes }
 
 // CountScrubbed records bytes that a pass verified outside ScrubLog.
 func (s *Scrubber) CountScrubbed(bytes int) { s.bytes += int64(bytes) }

@@ -49,7 +49,8 @@ func (p *partition) acquire(t *task.Task, f *fetch, o *outcome) {
 			return
 		}
 		if err != nil {
-			if !errors.Is(err, log.ErrOutOfRange) { // the next refresh skips the deleted records
+			// The next refresh skips records that were deleted or compacted during the read.
+			if !errors.Is(err, log.ErrOutOfRange) && !errors.Is(err, log.ErrInterrupted) {
 				s.Replication.ReportVerified(p.hosted, q.First, q.First+1, err)
 				o.code = kafka.ErrKafkaStorageError
 			}

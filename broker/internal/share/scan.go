@@ -1,7 +1,6 @@
 package share
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"sort"
@@ -97,11 +96,6 @@ func (c *scan) add(b batch.Batch, end kafka.Position) {
 // hideAborted marks the batches of aborted transactions.
 func (c *scan) hideAborted(t *task.Task, l *log.Log, from, end kafka.Offset) error {
 	aborted, err := l.AbortedTransactions(t, nil, from, end)
-	if t != nil && errors.Is(err, log.ErrCorrupt) {
-		if err = l.RepairTransactionIndex(t); err == nil {
-			aborted, err = l.AbortedTransactions(t, nil, from, end)
-		}
-	}
 	if err == nil && from < l.LogStartOffset() && from < end {
 		return log.ErrOutOfRange // the index may have been deleted during a wait
 	}

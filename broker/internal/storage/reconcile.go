@@ -50,6 +50,9 @@ func (s *Store) ReconcileInCluster(t *task.Task, now *image.Image, removed []kaf
 func (s *Store) reconcile(t *task.Task, now *image.Image, removed []kafka.TopicID,
 	has func(*image.Partition) bool) (aside []string, err error) {
 	err = s.Setup(func() error {
+		if err := s.correctTopicIDs(t, now); err != nil {
+			return err
+		}
 		current := map[kafka.TopicPartition]*Dir{{Topic: kafka.MetadataTopicID()}: s.Metadata}
 		for d := range s.recovered() {
 			for _, known := range d.Recovered.Logs {

@@ -1,0 +1,26 @@
+package storage
+
+import (
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+)
+
+// correctTopicIDs keeps a log with a corrupt partition.metadata from being moved aside as unknown.
+func (s *Store) correctTopicIDs(t *task.Task, now *image.Image) error {
+	idOf := func(name string) kafka.TopicID {
+		if topic := now.Topic(name); topic != nil {
+			return topic.ID
+		}
+		return kafka.TopicID{}
+	}
+	for d := range s.recovered() {
+		if d.failed != nil {
+			continue
+		}
+		if err := d.Tolerate(d.Recovered.CorrectTopicIDs(t, d.Disk, idOf)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
