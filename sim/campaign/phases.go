@@ -62,6 +62,7 @@ func (r *Run) injectFaults() {
 	h.World.Unleash(machines...)
 	r.eachWorkload(harness.Workload.Start)
 	r.bitRot.Start()
+	r.fileRot.Start()
 	r.oldDisk.Start()
 	scenarios.LimitBandwidth(h)
 	scenarios.InjectStaleDNS(h)
@@ -124,6 +125,7 @@ func (r *Run) runIdleScenarios() {
 	h.World.RunFor(idleTime)
 	h.CheckLeaks()
 	h.Idled = true
+	r.fileRot.AfterHeal(r.scanner.Scan)
 	scenarios.CrashInShutdown(h)
 	scenarios.FailStartups(h)
 	corruption.CorruptFiles(h)

@@ -34,6 +34,7 @@ type Run struct {
 	takeover  *takeover.Workload
 	disks     *disks.Workload
 	bitRot    *corruption.BitRot
+	fileRot   *corruption.FileRot
 	oldDisk   *scenarios.DiskRollback
 	// checker is nil for a single node.
 	checker *invariants.Checker
@@ -49,6 +50,7 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	}
 	r := &Run{harness: h, bitRot: corruption.NewBitRot(h), oldDisk: scenarios.NewDiskRollback(h)}
 	h.Corruption = r.bitRot
+	r.fileRot = corruption.NewFileRot(h)
 	invariants.CheckSettings(h)
 	scenarios.MoveControllers(h)
 	r.addClients()

@@ -1,0 +1,262 @@
+package corruption
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/trace"
+)
+
+// A node rebuilds every file of a partition other than the segments by itself. So these files rot
+// on any replica at any time, no client error is exempted, and each file has to be rebuilt. Among
+// the other faults, bits flip and files vanish. After healing, files of all replicas are corrupted
+// at once, on running, crashed and stopped nodes, and then the journals.
+
+const (
+	transactionIndex = ".txnindex"
+	leaderEpochs     = "leader-epoch-checkpoint"
+	// scrubbedWithin is enough for two passes of the fast scrub.
+	scrubbedWithin = 4 * time.Second
+)
+
+// partitionFiles has the suffix of each kind of file.
+var partitionFiles = []string{transactionIndex, ".index", ".timeindex", ".snapshot", leaderEpochs,
+	"partition.metadata"}
+
+// FileRot corrupts the files of partitions and journals, and checks that they are rebuilt.
+type FileRot struct {
+	run  *harness.Run
+	draw chance.Stream
+	// rotten are the files that are not known to be rebuilt.
+	rotten []rottenFile
+}
+
+// NewFileRot returns the scenario for a run.
+func NewFileRot(r *harness.Run) *FileRot {
+	return &FileRot{run: r, draw: chance.New(r.Shape.Seed, "rotten files")}
+}
+
+// partitionFile is a file in the directory of a replica.
+type partitionFile struct {
+	on        *harness.Node
+	id        kafka.TopicPartition
+	dir, name string
+	kind      string
+}
+
+func (f partitionFile) path() string { return f.dir + "/" + f.name }
+
+func (f partitionFile) contents() ([]byte, bool) { return f.on.DiskOf(f.dir).Contents(f.path()) }
+
+// segment returns the batches that the file is derived from, if it belongs to a segment.
+func (f partitionFile) segment() []byte {
+	batches, _ := f.on.DiskOf(f.dir).Contents(strings.TrimSuffix(f.path(), f.kind) + ".log")
+	return batches
+}
+
+// rottenFile is a file with the contents that it must not keep.
+type rottenFile struct {
+	partitionFile
+	how string
+	// corrupt is nil for a deleted file. batches is the segment at the time.
+	corrupt, batches []byte
+}
+
+// remains reports whether the file is still corrupt, and still belongs to the same records.
+func (f *rottenFile) remains() bool {
+	l := logOf(f.on, f.id)
+	if l == nil || isDeleted(f.partitionFile, l) || !bytes.HasPrefix(f.segment(), f.batches) {
+		return false
+	}
+	now, exists := f.contents()
+	if f.corrupt == nil {
+		return !exists && f.kind != transactionIndex && f.kind != ".snapshot" // these are optional
+	}
+	return len(f.corrupt) > 0 && bytes.Equal(now, f.corrupt)
+}
+
+// isDeleted reports whether a file belongs to a segment below the log start offset.
+func isDeleted(f partitionFile, l *log.Log) bool {
+	own, err := strconv.ParseInt(strings.TrimSuffix(f.name, f.kind), 10, 64)
+	return err == nil && slices.ContainsFunc(f.on.DiskOf(f.dir).Names(f.dir), func(name string) bool {
+		base, err := strconv.ParseInt(strings.TrimSuffix(name, ".log"), 10, 64)
+		return err == nil && base > own && kafka.Offset(base) <= l.LogStartOffset()
+	})
+}
+
+// filesOf lists the files of one kind in a node's replicas. It omits new and empty logs,
+// whose directories may be incomplete.
+func filesOf(n *harness.Node, kind string) (all []partitionFile) {
+	if len(n.Shards()) == 0 {
+		return nil
+	}
+	for topic := range n.Shards()[0].Metadata().Topics() {
+		for i := range topic.Partitions() {
+			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+			l := logOf(n, id)
+			if l == nil || l.SyncedEndOffset() <= l.LogStartOffset() || len(n.Copies(l.Dir())) > 1 {
+				continue
+			}
+			for _, name := range n.DiskOf(l.Dir()).Names(l.Dir()) {
+				if strings.HasSuffix(name, kind) {
+					all = append(all, partitionFile{n, id, l.Dir(), name, kind})
+				}
+			}
+		}
+	}
+	return all
+}
+
+// Start corrupts files until the faults end.
+func (s *FileRot) Start() {
+	r := s.run
+	if !r.Shape.RotsFiles() || r.Healed {
+		return
+	}
+	n := oneOf(&s.draw, r.Cluster.Brokers)
+	if all := filesOf(n, oneOf(&s.draw, partitionFiles)); len(all) > 0 {
+		s.corrupt(oneOf(&s.draw, all), false)
+	}
+	r.World.RunAt(r.World.Now().Plus(20*time.Millisecond+s.draw.Tail(50*time.Millisecond)), s.Start)
+}
+
+// corrupt flips a bit of a file or deletes it. Only a stopped node's file may also be truncated.
+func (s *FileRot) corrupt(f partitionFile, stopped bool) {
+	disk := f.on.DiskOf(f.dir)
+	content, _ := f.contents()
+	if len(content) == 0 || slices.ContainsFunc(s.rotten, func(other rottenFile) bool {
+		return other.partitionFile == f && bytes.Equal(other.corrupt, content)
+	}) {
+		return
+	}
+	length := len(content)
+	if f.kind == leaderEpochs { // readers ignore the last epoch if it has no batch
+		length = bytes.LastIndexByte(content[:length-1], '\n') + 1
+	}
+	one, at := rottenFile{partitionFile: f, batches: f.segment()}, s.draw.Below(uint64(max(length, 1)))
+	switch how := s.draw.Below(8); {
+	case how == 0:
+		one.how = "deleted"
+		disk.RemoveAll(f.path())
+	case how == 1 && stopped:
+		one.how, one.corrupt = "emptied", []byte{}
+		disk.Put(f.path(), one.corrupt)
+	case how == 2 && stopped: // an index of odd length cannot be right
+		one.how, one.corrupt = "truncated", content[:len(content)/4*2+1]
+		disk.Put(f.path(), one.corrupt)
+	default:
+		mask := byte(1) << s.draw.Below(8)
+		if !disk.Corrupt(f.path(), int64(at), mask) {
+			return
+		}
+		content[at] ^= mask
+		one.how, one.corrupt = fmt.Sprint("flipped in byte ", at), content
+	}
+	s.rotten = append(s.rotten, one)
+	note(f.on, f.path(), one.how)
+}
+
+func note(n *harness.Node, file, how string) {
+	w := n.Run.World
+	w.Trace().Alarm(trace.Note{At: w.Now(), Who: n.Name(), Kind: "file rots",
+		Subject: file + " is " + how})
+}
+
+// AfterHeal corrupts files of all replicas, calls scan to read everything, and expects the files to
+// be rebuilt. It then does the same with the journals.
+func (s *FileRot) AfterHeal(scan func()) {
+	r := s.run
+	if !r.Shape.RotsFiles() || r.World.Failure() != nil {
+		return
+	}
+	s.awaitRebuilds()
+	chosen := map[*harness.Node][]partitionFile{}
+	for _, n := range r.Cluster.Brokers {
+		for _, kind := range partitionFiles {
+			all := filesOf(n, kind)
+			for i := 0; i < 4 && len(all) > 0; i++ {
+				chosen[n] = append(chosen[n], oneOf(&s.draw, all))
+			}
+		}
+	}
+	corruptAll := func(n *harness.Node, stopped bool) {
+		for _, f := range chosen[n] {
+			s.corrupt(f, stopped)
+		}
+	}
+	if s.draw.OneIn(3) {
+		for _, n := range r.Cluster.Brokers {
+			corruptAll(n, false)
+		}
+	} else {
+		r.RestartAll(oneOf(&s.draw, []shape.Shutdown{shape.Kill, shape.CleanShutdown}),
+			func(n *harness.Node) {
+				n.AwaitDown()
+				corruptAll(n, true)
+			})
+		r.AwaitReplicas()
+	}
+	scan()
+	s.awaitRebuilds()
+	if s.draw.OneIn(2) && r.World.Failure() == nil {
+		s.corruptJournals()
+		scan()
+	}
+}
+
+// awaitRebuilds expects every corrupt file to be rebuilt or deleted.
+func (s *FileRot) awaitRebuilds() {
+	r := s.run
+	for until := r.World.Now().Plus(harness.ConvergenceTimeout); r.World.Failure() == nil; {
+		s.rotten = slices.DeleteFunc(s.rotten, func(f rottenFile) bool { return !f.remains() })
+		if len(s.rotten) == 0 {
+			return
+		}
+		if f := s.rotten[0]; r.World.Now() >= until {
+			r.Violation("IL-FileRebuilt", "A corrupt file of a partition is rebuilt.", f.on.Name(),
+				"%s is still %s", f.path(), f.how)
+			return
+		}
+		r.World.RunFor(200 * time.Millisecond)
+	}
+}
+
+// corruptJournals corrupts a journal file of each node, and kills the nodes after a scrub. They
+// have to start again, with all records.
+func (s *FileRot) corruptJournals() {
+	r := s.run
+	r.World.RunFor(scrubbedWithin) // until the base has a copy
+	for _, n := range r.Cluster.All {
+		disk := n.Disk()
+		if len(n.LogDirs) > 0 {
+			disk = oneOf(&s.draw, n.LogDirs).Disk
+		}
+		names := disk.Names("journal")
+		if len(names) == 0 {
+			continue
+		}
+		name := "journal/" + oneOf(&s.draw, names)
+		at := int64(s.draw.Below(3)*env.BlockSize + s.draw.Below(128)) // near a frame header
+		if s.draw.OneIn(4) {
+			disk.RemoveAll(name)
+			note(n, name, "deleted")
+		} else if disk.Corrupt(name, at, 1<<s.draw.Below(8)) {
+			note(n, name, fmt.Sprint("flipped in byte ", at))
+		}
+	}
+	r.World.RunFor(scrubbedWithin)
+	r.RestartAll(shape.Kill, nil)
+	r.AwaitReplicas()
+}
+
+func oneOf[T any](draw *chance.Stream, list []T) T { return list[draw.Below(uint64(len(list)))] }

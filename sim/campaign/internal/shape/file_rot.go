@@ -1,0 +1,14 @@
+package shape
+
+import "odradek/sim/chance"
+
+// RotsFiles reports whether the run corrupts the files of partitions other than segments, and
+// journals. Such a run has a fast scrub.
+func (s *Shape) RotsFiles() bool {
+	if s.NoBitFlips || s.BitRot || s.ClusterRot() == RotUnscrubbed || s.Workload == Failover ||
+		s.ModelClients > 0 || s.MayLoseRecords() {
+		return false
+	}
+	draw := chance.New(s.Seed, "file rot")
+	return draw.OneIn(4)
+}
