@@ -82,6 +82,9 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 		offline[other.ctx.Index()] = other.partitions.TakeOffline()
 		other.serve()
 	})
+	s.ctx.World.Loop.Spawn("watch the log directories", func(t *task.Task) {
+		s.store.WatchProgress(t, s.cluster.CheckProgress)
+	})
 	if s.partitions.CheckpointsWatermarks() {
 		s.ctx.World.Loop.Spawn("high watermark checkpoint", s.partitions.WatermarksLoop)
 	}

@@ -49,6 +49,3 @@ func (c callbacks) UpdateFetchers() { c.shard.replication.UpdateFetchers() }
 func (c callbacks) ReportReadError(p *partitions.Hosted, err error) {
 	c.shard.replication.ReportReadError(p, err)
 }
-
-// ReportFullDir implements partitions.Observer.
-func (c callbacks) ReportFullDir(p *partitions.Hosted) { c.shard.replication.ReportFullDir(p) }

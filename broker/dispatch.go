@@ -22,6 +22,9 @@ func (s *Shard) addRoutes(administration *admin.Handler) {
 // dispatch routes a request to the component that serves its API.
 func (s *Shard) dispatch(k session.Ticket, r *session.RawRequest) {
 	switch key := r.Header.Key; {
+	case s.ctx.Withdrawn && !k.Session.ControllerListener && !isDiagnostic(key):
+		r.Frame.Release()
+		k.Disconnect()
 	case key == wire.KeyProduce:
 		s.produce.Begin(k, r)
 	case key == wire.KeyFetch && k.Session.ControllerListener:
@@ -39,6 +42,17 @@ func (s *Shard) dispatch(k session.Ticket, r *session.RawRequest) {
 	default:
 		s.sessions.BeginTask(k, *r, s.handlers[key])
 	}
+}
+
+// isDiagnostic reports whether a broker with stale metadata still serves an API, so that an
+// operator can find the cause.
+func isDiagnostic(key int16) bool {
+	switch key {
+	case wire.KeyAPIVersions, wire.KeySASLHandshake, wire.KeySASLAuthenticate,
+		wire.KeyDescribeLogDirs, wire.KeyDescribeQuorum:
+		return true
+	}
+	return false
 }
 
 // receive passes a message from another shard to its component, the busiest first.

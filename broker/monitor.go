@@ -1,11 +1,14 @@
 package broker
 
 import (
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/storage"
+	"odradek/broker/stats"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -74,17 +77,37 @@ func (m *Monitor) Check() {
 // for the monitor of shard 0.
 func (m *Monitor) NotReady() string {
 	s := m.shard
-	switch {
+	switch stalled := slices.IndexFunc(s.store.All, (*storage.Dir).IsStalled); {
 	case s.stopRequested:
 		return "shutting down: " + s.shutdownStage()
 	case !s.ctx.Serving:
 		return "starting: " + s.StartupStage()
+	case stalled >= 0:
+		d := s.store.All[stalled]
+		return fmt.Sprintf("log directory %s is %v", d.Path, d.State())
+	case s.ctx.MetadataStalled:
+		return "cannot apply metadata"
 	case m.quorum.logged && !s.cluster.Quorum().HasLeader():
 		return "no quorum leader"
 	case s.cluster.IsFenced():
 		return "fenced by the controller"
 	}
 	return ""
+}
+
+// Stalls returns the gauges of stalled directories and metadata. Unlike Shard.Snapshots it needs no
+// other shard. It is for the monitor of shard 0.
+func (m *Monitor) Stalls() (into stats.Snapshot) {
+	s := m.shard
+	for _, d := range s.store.All {
+		var labels []string
+		if len(s.store.All) > 1 {
+			labels = []string{"directory", d.Path}
+		}
+		into.Add(stats.One(d.IsStalled()), "odradek_disk_stalled", labels...)
+	}
+	into.Add(stats.One(s.ctx.MetadataStalled), "odradek_metadata_stalled")
+	return into
 }
 
 // StartupStage describes the current phase of startup. Call it on shard 0, between tasks.
@@ -140,7 +163,7 @@ func (m *Monitor) checkQuorum() {
 	}
 	if m.fenced.due(s.ctx.World, s.ctx.Serving && !s.stopRequested && s.cluster.IsFenced()) {
 		m.fenced.log(s.ctx.World, "this broker is fenced",
-			"cause", "the controller receives no heartbeats, or this broker's metadata lags")
+			"cause", "the controller receives no heartbeats, or this broker's metadata lags or stalls")
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 //   - NOT_CONTROLLER: the leader knows of epochs that this controller does not (KAFKA-14154);
 //   - FENCED_LEADER_EPOCH, INVALID_REQUEST for who does not lead, INVALID_UPDATE_VERSION;
 //   - INVALID_REQUEST for replicas that cannot be in sync;
-//   - INELIGIBLE_REPLICA for one that is fenced, stopping, out of space, or another process by now;
+//   - INELIGIBLE_REPLICA for one that is fenced, stopping, impaired, or another process by now;
 //   - NEW_LEADER_ELECTED: done, and with that another one leads.
 //
 // A leader that is not in its own list hands over, as it can't read its log. A replica that
@@ -115,7 +115,7 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 			return nil, kafka.ErrIneligibleReplica
 		}
 	}
-	if c.addsOffline() || c.rejectsFullJoiners() {
+	if c.addsOffline() || c.rejectsImpairedJoiners() {
 		return nil, kafka.ErrIneligibleReplica
 	}
 	c.recovered = !recovering

@@ -30,7 +30,7 @@ func CreatePartitions(v View, _ *kafka.Caller,
 		result.ErrorCode, result.ErrorMessage = problem.answer()
 		response.Topics = append(response.Topics, result)
 	}
-	g := growth{view: v, placer: newPlacer(v.Image, v.Random)}
+	g := growth{view: v, placer: newPlacer(v)}
 	for i := range request.Topics {
 		if topic := &request.Topics[i]; !names.isDuplicate(topic.Topic) {
 			answer(topic.Topic, g.grow(topic))
@@ -91,7 +91,7 @@ func (g *growth) grow(request *kmsg.CreatePartitionsRequestTopic) *fault {
 		return problem
 	}
 	for i, replicas := range assignments {
-		g.records = append(g.records, newPartition(g.view.Image, topic.ID,
+		g.records = append(g.records, newPartition(g.view, topic.ID,
 			kafka.Partition(count+i), replicas, inSync(g.view.Image, replicas)))
 	}
 	return nil

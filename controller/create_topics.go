@@ -33,7 +33,7 @@ func CreateTopics(v View, _ *kafka.Caller,
 	request *kmsg.CreateTopicsRequest) ([]record.Record, *kmsg.CreateTopicsResponse) {
 	response := request.ResponseKind().(*kmsg.CreateTopicsResponse)
 	c := topicCreation{view: v, version: request.Version,
-		placer: newPlacer(v.Image, v.Random)}
+		placer: newPlacer(v)}
 	names := newNames(len(request.Topics))
 	for i := range request.Topics {
 		names.add(request.Topics[i].Topic)
@@ -145,7 +145,7 @@ func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 			ResourceName: topic.Topic, Name: entry.Name, Value: &entry.Value})
 	}
 	for p, replicas := range assignments {
-		c.records = append(c.records, newPartition(c.view.Image, id, kafka.Partition(p), replicas,
+		c.records = append(c.records, newPartition(c.view, id, kafka.Partition(p), replicas,
 			inSync(c.view.Image, replicas)))
 	}
 	result.TopicID = id

@@ -31,8 +31,8 @@ type partitionChange struct {
 	// preferred has the first replica lead if it can; unclean anybody who is there if nobody in
 	// sync can.
 	preferred, unclean bool
-	// needsSpace keeps brokers with a full disk from leading.
-	needsSpace bool
+	// needsHealthy keeps replicas in full or stalled directories from leading.
+	needsHealthy bool
 	// directories, if not nil, are where the replicas are.
 	directories []record.UUID
 	// recovered: the leader has made up for what an unclean election may have lost.
@@ -58,7 +58,7 @@ func without(list []kafka.BrokerID, id kafka.BrokerID) []kafka.BrokerID {
 // mayLead reports whether a broker is active and its replica is in an online log directory.
 func (c *partitionChange) mayLead(id kafka.BrokerID) bool {
 	b := c.view.Image.Broker(id)
-	if b == nil || !b.Active() || id == c.gone || c.avoidsFull(id) {
+	if b == nil || !b.Active() || id == c.gone || c.avoidsImpaired(id) {
 		return false
 	}
 	return b.HasOnlineDir(c.directory(id))
@@ -166,12 +166,16 @@ func (c *partitionChange) elect() (leader kafka.BrokerID, unclean bool) {
 		}
 	}
 	can := func(id kafka.BrokerID) bool { return slices.Contains(inSync, id) && c.mayLead(id) }
+	healthy := slices.IndexFunc(c.replicas,
+		func(id kafka.BrokerID) bool { return can(id) && !c.isImpaired(id) })
 	leader = kafka.NoBroker
 	switch first := slices.IndexFunc(c.replicas, can); {
 	case c.preferred && can(c.replicas[0]):
 		leader = c.replicas[0]
 	case can(c.old.Leader):
 		leader = c.old.Leader
+	case healthy >= 0:
+		leader = c.replicas[healthy]
 	case first >= 0:
 		leader = c.replicas[first]
 	case c.electEligible():

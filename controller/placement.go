@@ -32,15 +32,16 @@ type rack struct {
 	nextFenced int
 }
 
-func newPlacer(img *image.Image, random Random) *placer {
-	p := &placer{}
-	for broker := range img.Brokers() {
+// newPlacer treats a broker without a healthy directory like a fenced one.
+func newPlacer(v View) *placer {
+	p, random, placeable := &placer{}, v.Random, v.placeable()
+	for broker := range v.Image.Brokers() {
 		if isCordoned(broker) {
 			continue
 		}
 		r := p.rackOf(broker)
 		p.total++
-		if broker.Active() {
+		if placeable(broker) {
 			r.active = append(r.active, broker.ID)
 			p.active++
 		} else {
@@ -181,19 +182,19 @@ func inSync(img *image.Image, replicas []kafka.BrokerID) []kafka.BrokerID {
 }
 
 // newPartition is the record of a partition that has never been led.
-func newPartition(img *image.Image, topic kafka.TopicID, partition kafka.Partition,
+func newPartition(v View, topic kafka.TopicID, partition kafka.Partition,
 	replicas, isr []kafka.BrokerID) *record.PartitionRecord {
 	assert.That(len(isr) > 0, "a new partition has a non-empty ISR")
 	directories := make([]record.UUID, len(replicas))
 	for i, id := range replicas {
-		directories[i] = defaultDirectory(img.Broker(id))
+		directories[i] = defaultDirectory(v.Image.Broker(id))
 	}
 	return &record.PartitionRecord{
 		PartitionID: partition,
 		TopicID:     topic,
 		Replicas:    replicas,
 		ISR:         isr,
-		Leader:      isr[0],
+		Leader:      v.firstLeader(isr),
 		Directories: directories,
 	}
 }

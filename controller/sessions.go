@@ -9,6 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/dirstate"
 )
 
 // Sessions are what the active controller knows of brokers beside the metadata: when it has heard
@@ -19,7 +20,7 @@ type Sessions struct {
 	slowTimeout time.Duration
 	brokers     []session
 	// These change only within a decision, so another decision may read them on a worker thread.
-	diskFull   map[kafka.BrokerID]bool
+	reports    map[kafka.BrokerID]dirstate.Report
 	recoveries map[kafka.TopicPartition]*recovery
 }
 
@@ -45,7 +46,8 @@ type session struct {
 // new controller at once, and the one who is silent may be the last controller, for which the
 // others have waited already. A broker with slow heartbeats gets a whole session.
 func NewSessions(now kafka.Instant, timeout time.Duration, img *image.Image) *Sessions {
-	s := &Sessions{timeout: timeout, slowTimeout: timeout, diskFull: map[kafka.BrokerID]bool{},
+	s := &Sessions{timeout: timeout, slowTimeout: timeout,
+		reports:    map[kafka.BrokerID]dirstate.Report{},
 		recoveries: map[kafka.TopicPartition]*recovery{}}
 	for b := range img.Brokers() {
 		if !b.Fenced {
@@ -191,7 +193,7 @@ func (v View) Heartbeat(s *Sessions, now kafka.Instant, request *kmsg.BrokerHear
 	case b.Fenced && !request.WantFence && response.IsCaughtUp:
 		response.IsFenced = false
 		return v.unfence(b), response
-	case !b.Fenced && request.WantFence:
+	case !b.Fenced && request.WantFence && !s.isLastResort(v.Image, b.ID):
 		response.IsFenced = true
 		return v.Fence(b.ID), response
 	case !b.Fenced && request.WantShutdown && !b.InControlledShutdown:
@@ -221,7 +223,7 @@ func (s *Sessions) Renew(now kafka.Instant, committed, proposed *image.Image,
 	if at == nil || q.WantFence || q.WantShutdown {
 		return nil
 	}
-	if full, known := s.diskFull[at.id]; !known || full != reportsFullDisk(q) {
+	if !s.hasReported(at.id) || !slices.Equal(s.reports[at.id], reportIn(q)) {
 		return nil
 	}
 	if changedDirs(committed, q) != nil || changedDirs(proposed, q) != nil {

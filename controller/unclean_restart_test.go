@@ -7,6 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
+	"odradek/internal/dirstate"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -117,7 +118,8 @@ func TestFullCoordinatorHandsOverAndKeepsMinISR(t *testing.T) {
 			Directories: c.partition().Directories},
 		&record.ConfigRecord{ResourceType: record.TopicResource, Value: kmsg.StringPtr("3"),
 			ResourceName: kafka.TransactionStateTopic, Name: config.MinInsyncReplicas})
-	c.view.Sessions = &Sessions{diskFull: map[kafka.BrokerID]bool{1: true, 2: true, 3: false}}
+	full := dirstate.Report{{Name: dirstate.AllDirs, State: dirstate.Full}}
+	c.view.Sessions = &Sessions{reports: map[kafka.BrokerID]dirstate.Report{1: full, 2: full, 3: nil}}
 	c.apply(c.view.RelieveFullBrokers()...)
 	c.apply(c.view.PreferLeaders()...)
 	p := c.view.Image.Partition(kafka.TopicPartition{Topic: id})

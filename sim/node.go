@@ -367,6 +367,13 @@ func (n *Node) Pause() (resume func()) {
 	return s.end
 }
 
+// PauseShard is like Pause for one shard of a running node, as if a system call did not return.
+func (n *Node) PauseShard(index int) (resume func()) {
+	s := &stall{shards: []*shard{n.process.shards[index]}}
+	s.begin()
+	return s.end
+}
+
 // Occupy queues tasks on a shard that each use the CPU for the given time.
 func (n *Node) Occupy(shard, tasks int, each time.Duration) {
 	for range tasks {

@@ -101,6 +101,8 @@ type Quorum struct {
 	stopped bool
 	// idle is set while there is nothing to do.
 	idle bool
+	// outOfSpace is set while a write is retried on a full disk.
+	outOfSpace bool
 }
 
 // question is a request of another node.
@@ -152,10 +154,11 @@ func (q *Quorum) Run(t *task.Task) error {
 		for _, effect := range q.node.Step(t.Now(), event) {
 			err := q.carryOut(t, effect)
 			for isFull(err) {
-				q.flushing = nil
+				q.flushing, q.outOfSpace = nil, true
 				t.Sleep(roomPause)
 				err = q.carryOut(t, effect)
 			}
+			q.outOfSpace = false
 			if err != nil {
 				return fmt.Errorf("metadata quorum: %w", err)
 			}

@@ -33,6 +33,7 @@ const importOrder = `
 	core/env, core/wire < netio;
 	internal/admission < netio, sim;
 	core/env < internal/diskguard < netio, diskio, sim;
+	internal/dirstate < controller, internal/admin;
 	core/metadata/config < netio/certs, diskio/providers;
 
 	# The simulator, and the checkers of simulated and real runs.
@@ -94,7 +95,8 @@ const testOrder = `
 // file. It is not transitive.
 const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, internal/gateway,
-		streams/internal/assign, connect, internal/console, internal/rawconn, tests;
+		streams/internal/assign, connect, internal/console, internal/rawconn,
+		internal/dirstate, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kversion
 		< jepsen/live, internal/admin, internal/gateway, streams, connect, node, cmd,

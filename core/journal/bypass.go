@@ -82,5 +82,6 @@ func (j *Journal) syncSegments(t *task.Task, f *frame) {
 		if err := f.syncs[i].Sync(t); err != nil {
 			j.Fail(err)
 		}
+		j.stats.Syncs++
 	})
 }

@@ -306,6 +306,7 @@ func (j *Journal) giveUpOldest(t *task.Task) error {
 		}
 		assert.That(j.writers.first != w || w.generation > f.generation,
 			"a checkpointed log needs no older journal file")
+		j.stats.Syncs++
 		if j.mustGrow() {
 			if err := j.grow(t); err != nil {
 				return err

@@ -7,6 +7,8 @@ type Stats struct {
 	// Commits counts the durable writes, Bytes their length and Writing the time that they took.
 	Commits, Bytes int64
 	Writing        time.Duration
+	// Syncs counts the segment syncs and log checkpoints that commits and appends may wait for.
+	Syncs int64
 	// StagedBytes wait for a commit now.
 	StagedBytes int64
 }

@@ -146,6 +146,9 @@ func (d *Disk) Squeeze(left int64) {
 // TakeAll hides all of the free room, until Unsqueeze, with what is kept aside.
 func (d *Disk) TakeAll() { d.squeezed = max(0, d.config.Total-d.used*pageSize) }
 
+// KeepFull is like TakeAll, and also takes all that is freed later, as a runaway program does.
+func (d *Disk) KeepFull() { d.squeezed = d.config.Total }
+
 // Unsqueeze gives the hidden room back.
 func (d *Disk) Unsqueeze() {
 	if d.squeezed > 0 && !d.HasAside() {
@@ -156,6 +159,20 @@ func (d *Disk) Unsqueeze() {
 
 // StallUntil has no operation finish before an instant.
 func (d *Disk) StallUntil(at kafka.Instant) { d.stallUntil = max(d.stallUntil, at) }
+
+// stallTime is longer than any run.
+const stallTime = 10_000 * time.Hour
+
+// Stall has no operation finish until Resume or Heal.
+func (d *Disk) Stall() { d.StallUntil(d.after(stallTime)) }
+
+// Resume ends a stall.
+func (d *Disk) Resume() {
+	if d.stallUntil > d.scheduler.Now() {
+		d.endStall()
+	}
+	d.stallUntil = 0
+}
 
 // DelayWrites adds a delay to each durable write and file sync, as a saturated device does. Zero
 // ends that.
@@ -170,12 +187,9 @@ func (d *Disk) Unclean() bool {
 // readable.
 func (d *Disk) Heal() {
 	d.Thaw()
-	if d.stallUntil > d.scheduler.Now() {
-		d.endStall()
-	}
+	d.Resume()
 	d.Unsqueeze()
 	d.Repair()
-	d.stallUntil = 0
 	d.DropAims()
 	d.eachFile(d.root, func(n *inode) {
 		for i := range n.flags {

@@ -80,14 +80,9 @@ func TestAReplicaOnTheFullOneOfTwoDisksLeavesTheISR(t *testing.T) {
 		full.LogDirs = []sim.LogDir{{Path: "/old", Disk: full.Disk()}, full.AddDisk("/new")}
 		s.steps(full.Kill, full.Start)
 		s.world.RunFor(twoRebalances)
-		s.steps(fillDisks(full))
-		s.expect(s.first, 3)
-		// A replica that is at the log end rejoins, so the writes must continue.
-		for range 30 {
-			s.commit()
-		}
-		s.world.RunFor(time.Second)
+		s.steps(fillDisks(full), s.commit)
 		s.expect(leader, 2)
+		s.expectStableLeaders()
 		full.Disk().Unsqueeze()
 		s.world.RunFor(twoRebalances)
 		s.expect(s.first, 3)

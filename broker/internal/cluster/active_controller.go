@@ -41,6 +41,10 @@ type activeController struct {
 	sessions *controller.Sessions
 	// balancedAt is the last offset of the image that preferLeaders has scanned.
 	balancedAt kafka.Offset
+	// impaired are the brokers that had a full or stalled log directory at the last relieveBrokers,
+	// which runs again at nextRelief.
+	impaired   []kafka.BrokerID
+	nextRelief kafka.Instant
 }
 
 func newActiveController(s *Manager) *activeController {
@@ -180,7 +184,7 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 		return errNotLeader
 	}
 	if err := c.log.appendAll(t, batches); err != nil {
-		c.manager.diskWatch.appendFailed = shard.IsFullDisk(err)
+		c.manager.resignation.appendFailed = shard.IsFullDisk(err)
 		return err
 	}
 	assert.That(c.log.end() == end, "only the active controller writes to the metadata log")

@@ -89,7 +89,7 @@ func (c *activeController) watchBrokers(t *task.Task) {
 			prefer = c.manager.View(c.image).NextLeaderRebalance(t.Now())
 			c.preferLeaders(t)
 		}
-		c.watchDisks(t)
+		c.relieveBrokers(t)
 		interval := kafka.Milliseconds(c.manager.Node.Cluster.SessionMs) / 16
 		at := t.Now().Plus(interval)
 		t.SleepUntil(at)
@@ -103,7 +103,7 @@ func (c *activeController) watchBrokers(t *task.Task) {
 // neither the metadata nor the state of a disk has changed since.
 func (c *activeController) preferLeaders(t *task.Task) {
 	at := c.image.Provenance().LastOffset
-	if at != c.balancedAt && c.runDecision(t, controller.View.PreferLeaders) && !c.anyDiskFull() {
+	if at != c.balancedAt && c.runDecision(t, controller.View.PreferLeaders) && c.impaired == nil {
 		c.balancedAt = at
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
@@ -16,17 +15,19 @@ import (
 var ErrUnregistered = errors.New("the broker's registration was removed or replaced; restart the " +
 	"node")
 
-// sendHeartbeat sends a BrokerHeartbeat, which requests a controlled shutdown if stop is set. It
-// returns nil on failure.
-func (s *Manager) sendHeartbeat(t *task.Task, stop bool) *kmsg.BrokerHeartbeatResponse {
+// heartbeat builds a BrokerHeartbeat, which requests a controlled shutdown if stop is set.
+func (s *Manager) heartbeat(stop bool) *kmsg.BrokerHeartbeatRequest {
 	q := kmsg.NewPtrBrokerHeartbeatRequest()
 	q.Version, q.BrokerID, q.BrokerEpoch = 1, int32(s.Node.NodeID), int64(s.registered)
 	q.CurrentMetadataOffset, q.WantShutdown = int64(s.metadataLoader.appliedEverywhere()), stop
-	if s.store.Full() {
-		controller.ReportFullDisk(q)
-	}
 	q.OfflineLogDirs = rawIDs(s.store.FailedIDs())
-	interval := kafka.Milliseconds(s.Node.Cluster.HeartbeatMs)
+	s.addProgress(q)
+	return q
+}
+
+// sendHeartbeat sends a heartbeat to the active controller. It returns nil on failure.
+func (s *Manager) sendHeartbeat(t *task.Task, stop bool) *kmsg.BrokerHeartbeatResponse {
+	q, interval := s.heartbeat(stop), kafka.Milliseconds(s.Node.Cluster.HeartbeatMs)
 	response, _ := s.callController(t, lifecycleChannel, q, t.Now().Plus(max(interval,
 		time.Second))).(*kmsg.BrokerHeartbeatResponse)
 	if response != nil && kafka.ErrorCode(response.ErrorCode) == kafka.ErrStaleBrokerEpoch && !stop {
@@ -35,6 +36,7 @@ func (s *Manager) sendHeartbeat(t *task.Task, stop bool) *kmsg.BrokerHeartbeatRe
 	if response != nil && response.ErrorCode != 0 {
 		return nil
 	}
+	s.withdrawIfFenced(response)
 	return response
 }
 
@@ -50,7 +52,7 @@ func (s *Manager) heartbeatLoop(t *task.Task, unfenced func()) {
 		case !response.IsFenced && unfenced != nil:
 			unfenced()
 			unfenced = nil
-		case response.IsFenced:
+		case response.IsFenced && !s.wantsFence():
 			t.Sleep(min(interval, retryBackoff))
 			continue
 		}

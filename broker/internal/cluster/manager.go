@@ -28,6 +28,7 @@ type Scrubber interface {
 // Listener is the part of session.Server that this package uses.
 type Listener interface {
 	ListenAsController() error
+	DisconnectClients()
 }
 
 // Host is the shard that acts on the metadata.
@@ -77,7 +78,8 @@ type Manager struct {
 	topicIDs   env.Random
 	// reservedIDs are the node IDs given to joining nodes.
 	reservedIDs []reservedID
-	diskWatch   diskWatch
+	resignation resignation
+	progress    metadataProgress
 }
 
 // Dependencies are the components that a Manager uses.

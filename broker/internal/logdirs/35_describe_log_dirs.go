@@ -10,6 +10,7 @@ import (
 	"odradek/broker/internal/storage"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/dirstate"
 )
 
 // describedLog is a current or future replica. dir is the Index of its directory.
@@ -20,7 +21,8 @@ type describedLog struct {
 }
 
 // DescribeLogDirs (key 35) returns the capacity of each log directory and the size of its replicas.
-// The copy of a move is a future replica, and a failed directory has KAFKA_STORAGE_ERROR.
+// The copy of a move is a future replica, and a failed directory has KAFKA_STORAGE_ERROR. A tagged
+// field lists the full and stalled directories, including that of the metadata log.
 //
 // Versions: 3 top-level error (KIP-784); 4 total and usable bytes (KIP-827); 5 cordoned directories
 // (KIP-1066), which are never reported.
@@ -28,7 +30,8 @@ func (s *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeLogDirsRequest) kmsg.Response {
 	ids := s.requestedReplicas(body)
 	logs := make([][]describedLog, len(ids))
-	s.shards.OnEach(t, s.ownersOf(ids), "DescribeLogDirs", func(_ *task.Task, owner *Manager) {
+	owners := slices.DeleteFunc(s.ownersOf(ids), s.store.IsShardBlocked)
+	s.shards.OnEach(t, owners, "DescribeLogDirs", func(_ *task.Task, owner *Manager) {
 		for i, id := range ids {
 			if h := owner.partitions.Get(id); h != nil && !h.Retired {
 				logs[i] = owner.describeReplica(h)
@@ -39,6 +42,14 @@ func (s *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 	for _, d := range s.store.Dirs {
 		response.Dirs = append(response.Dirs, describeDir(d, all))
 	}
+	var impaired dirstate.Report
+	for _, d := range s.store.All {
+		impaired.Add(d.Path, d.State())
+	}
+	if s.MetadataStalled {
+		impaired.Add(dirstate.Node, dirstate.Stalled)
+	}
+	impaired.Write(&response.UnknownTags)
 	return response
 }
 
@@ -83,7 +94,10 @@ func describeDir(d *storage.Dir, logs []describedLog) kmsg.DescribeLogDirsRespon
 		dir.ErrorCode = int16(kafka.ErrKafkaStorageError)
 		return dir
 	}
-	if dir.UsableBytes, dir.TotalBytes = d.Disk.Space(); d.Disk.Full() {
+	if d.State() != dirstate.Stalled { // the file system may not answer
+		dir.UsableBytes, dir.TotalBytes = d.Disk.Space()
+	}
+	if d.Disk.Full() {
 		dir.UsableBytes = 0 // the remaining space is reserved
 	}
 	topics := map[string]int{}

@@ -74,9 +74,6 @@ func (h *Hosted) isMaintainable() bool {
 // UnderMinISR reports whether the ISR is smaller than the effective min.insync.replicas.
 func (h *Hosted) UnderMinISR() bool { return len(h.ISR()) < min(h.minISR, h.ReplicaCount) }
 
-// AboveMinISR reports whether the ISR can lose a member without falling below that size.
-func (h *Hosted) AboveMinISR() bool { return len(h.ISR()) > min(h.minISR, h.ReplicaCount) }
-
 // FetchLimit returns the last stable offset if committed is set, and otherwise the high watermark.
 func (h *Hosted) FetchLimit(committed bool) kafka.Offset {
 	if committed {
@@ -115,6 +112,3 @@ func (h *Hosted) CheckEpoch(epoch kafka.LeaderEpoch) kafka.ErrorCode {
 
 // ReportReadError reports a failed read of the log, which starts a repair if it is corrupt.
 func (h *Hosted) ReportReadError(err error) { h.table.observer.ReportReadError(h, err) }
-
-// ReportFullDir reports that an append was rejected because the log directory is full.
-func (h *Hosted) ReportFullDir() { h.table.observer.ReportFullDir(h) }

@@ -21,8 +21,6 @@ type Observer interface {
 	UpdateFetchers()
 	// ReportReadError is called when reading a log has failed.
 	ReportReadError(p *Hosted, err error)
-	// ReportFullDir is called when a full log directory has rejected an append.
-	ReportFullDir(p *Hosted)
 }
 
 // Table holds the partitions that a shard hosts, and the routes to those of all shards.

@@ -101,7 +101,6 @@ func (h *partition) validate(s *Handler, e *produceEntry, version int16, verdict
 // rejectFull sets a retriable error. The remaining space is reserved for deletions and startup.
 func (h *partition) rejectFull(outcome *wire.ProduceResponsePartition) {
 	outcome.Error, outcome.ErrorMessage = kafka.ErrKafkaStorageError, "the broker's disk is full"
-	h.ReportFullDir()
 }
 
 // rejectAppend sets the outcome of a batch that Append has rejected.

@@ -97,7 +97,7 @@ func (f *fetcher) deadline() kafka.Instant {
 func (f *fetcher) awaitDurable(t *task.Task) {
 	if slices.ContainsFunc(f.session.changed, func(e *sessionEntry) bool {
 		h := f.partition(e.id)
-		return h != nil && h.Log.FlushedStartOffset() < h.Log.LogStartOffset()
+		return h != nil && h.Log.FlushedStartOffset() < h.Log.LogStartOffset() && !h.Dir.IsBlocked()
 	}) {
 		_ = f.manager.store.AwaitJournals(t) // a failed journal takes its partitions offline
 	}
@@ -112,13 +112,15 @@ func (f *fetcher) awaitDurable(t *task.Task) {
 	}
 }
 
-// awaitFlushed waits until the log is flushed or has failed, and reports whether it had to wait.
+// awaitFlushed waits until the log is flushed or has failed, or until its directory is blocked, and
+// reports whether it had to wait. skipsFetch leaves a blocked directory out of the request.
 func (h *partition) awaitFlushed(t *task.Task) bool {
 	end := h.Log.LogEndOffset()
-	if h.Log.FlushedEndOffset() >= end {
+	if h.Log.FlushedEndOffset() >= end || h.Dir.IsBlocked() {
 		return false
 	}
-	_ = h.Log.AwaitFlushed(t, end, kafka.Never) // the next user of the log sees the failure
+	// The next user of the log sees a failure.
+	_ = h.Dir.Await(t, func(until kafka.Instant) error { return h.Log.AwaitFlushed(t, end, until) })
 	return true
 }
 

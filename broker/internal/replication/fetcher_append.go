@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/journal"
@@ -74,7 +75,7 @@ func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool
 // takes the log directory offline.
 func (s *Manager) applyFailed(hosted *partition, err error) {
 	switch {
-	case hosted.Retired || errors.Is(err, log.ErrClosed):
+	case hosted.Retired || errors.Is(err, log.ErrClosed) || errors.Is(err, storage.ErrBlocked):
 	case errors.Is(err, errLeaderStorage):
 		hosted.pauseFetching()
 	case errors.Is(err, errBadResponse), errors.Is(err, log.ErrBadFollow),
@@ -156,9 +157,6 @@ func (f *fetched) append(t *task.Task) error {
 		f.requested.invalidate()
 		return nil
 	}
-	if len(f.response.RecordBatches) > 0 {
-		h.manager.ReportFullDir(h.Hosted)
-	}
 	for rest := f.response.RecordBatches[f.early.bytes:]; len(rest) > 0; {
 		b, more, err := batch.Next(rest)
 		if errors.Is(err, batch.ErrShort) {
@@ -183,7 +181,10 @@ func (f *fetched) append(t *task.Task) error {
 		}
 		for err = journal.ErrCongested; errors.Is(err, journal.ErrCongested); {
 			h.Dir.Logs.Pace(t)
-			if err = h.Log.AwaitReady(t, len(b), kafka.Never); err != nil {
+			err = h.Dir.Await(t, func(until kafka.Instant) error {
+				return h.Log.AwaitReady(t, len(b), until)
+			})
+			if err != nil {
 				return err
 			}
 			if !f.isCurrent() {

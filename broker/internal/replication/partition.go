@@ -22,12 +22,8 @@ type partition struct {
 	followed kafka.LeaderEpoch
 	// leaderStart is the leader's log start offset at the last resetLog.
 	leaderStart kafka.Offset
-	// nextFullFetch is when a follower with a full disk fetches again.
-	nextFullFetch kafka.Instant
-	// nextFullLeave is when a full log directory may next make the replica leave the ISR.
-	// handsOverFull is set until a leader has proposed that.
-	nextFullLeave kafka.Instant
-	handsOverFull bool
+	// nextImpairedFetch is when a follower in a full or stalled directory fetches again.
+	nextImpairedFetch kafka.Instant
 }
 
 // of returns this package's view of a hosted partition, or nil if hosted is nil.

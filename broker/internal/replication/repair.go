@@ -153,12 +153,6 @@ func (h *partition) propose(s *Manager, now kafka.Instant, lag time.Duration) *r
 			return p
 		}
 	}
-	if h.handsOverFull {
-		h.handsOverFull = false
-		if p := h.HandOver(); p != nil {
-			return p
-		}
-	}
 	return h.Propose(now, lag, s.mayJoin)
 }
 

@@ -36,6 +36,15 @@ func (l *sessionList) remove(s *Session) {
 	s.previous, s.following = nil, nil
 }
 
+// DisconnectClients closes all connections except those to the controller listener.
+func (s *Server) DisconnectClients() {
+	for c := s.sessions.first; c != nil; c = c.following {
+		if !c.ControllerListener {
+			c.Conn.Close()
+		}
+	}
+}
+
 // closeIdleLoop enforces connections.max.idle.ms. It scans all connections periodically, so the
 // request path needs no LRU list. A connection that awaits a response is not idle, but a closing
 // one whose client does not read is.

@@ -24,6 +24,9 @@ type Context struct {
 	DirectoryID kafka.TopicID
 	// Serving is set once the node is ready, and Stopping once it has stopped accepting connections.
 	Serving, Stopping bool
+	// MetadataStalled is set while the node cannot apply metadata. Withdrawn is set from when it is
+	// fenced for that reason until its image shows the fencing; it serves no clients meanwhile.
+	MetadataStalled, Withdrawn bool
 	// DiskError is the first disk failure, after which nothing is acknowledged; see DiskFailed.
 	DiskError error
 	// Refuse halts the node like World.Halt, on shard 0. During startup it first closes the log

@@ -31,6 +31,7 @@ type Dir struct {
 
 	store  *Store
 	failed error
+	watch  journalWatch
 	// run is set on shard 0 once startup may have created journal files.
 	run journal.Run
 }
@@ -139,11 +140,6 @@ func (s *Store) ids(failed bool) (ids []record.UUID) {
 	}
 	return ids
 }
-
-// Full reports whether every online entry of log.dirs is full.
-func (s *Store) Full() bool { return !slices.ContainsFunc(s.Dirs, (*Dir).hasSpace) }
-
-func (d *Dir) hasSpace() bool { return d.failed == nil && !d.Disk.Full() }
 
 // eachOnline calls fn concurrently for the online directories. It returns the errors that Tolerate
 // does not accept.

@@ -77,13 +77,15 @@ func (s *Store) OpenJournals(t *task.Task, runs Runs) error {
 	})
 }
 
-// AwaitJournals waits until everything that this shard has journaled is durable.
+// AwaitJournals waits until everything that this shard has journaled is durable. It returns
+// ErrBlocked for a blocked directory.
 func (s *Store) AwaitJournals(t *task.Task) error {
 	return s.eachOnline(t, "await a journal", func(t *task.Task, d *Dir) error {
 		if d.Journal == nil {
 			return nil
 		}
-		return d.Journal.Await(t, d.Journal.Appended(), kafka.Never)
+		end := d.Journal.Appended()
+		return d.Await(t, func(until kafka.Instant) error { return d.Journal.Await(t, end, until) })
 	})
 }
 

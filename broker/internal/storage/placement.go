@@ -9,25 +9,25 @@ import (
 )
 
 // choose returns the online directory for a new log: the one that an operator or the metadata
-// names, unless it is full, and otherwise one chosen by free space.
+// names, unless it is full or stalled, and otherwise one chosen by free space.
 func (s *Store) choose(topic string, id kafka.TopicPartition, assigned record.UUID) *Dir {
 	if len(s.Dirs) == 1 {
 		return s.Dirs[0]
 	}
 	if s.Prefer != nil {
-		if d := s.Prefer(topic, id.Partition); d != nil && d.hasSpace() {
+		if d := s.Prefer(topic, id.Partition); d != nil && d.isHealthy() {
 			return d
 		}
 	}
-	if d := s.DirByID(assigned); d != nil && d.hasSpace() {
+	if d := s.DirByID(assigned); d != nil && d.isHealthy() {
 		return d
 	}
 	weights := make([]uint64, len(s.Dirs))
 	for i, d := range s.Dirs {
 		if d.failed == nil {
-			weights[i] = 1 // counts only if all are full
+			weights[i] = 1 // counts only if all are impaired
 		}
-		if d.hasSpace() {
+		if d.isHealthy() {
 			free, _ := d.Disk.Space()
 			weights[i] += uint64(min(max(free, 0), freeBytesMax))
 		}

@@ -38,6 +38,7 @@ type Store struct {
 	dropped     map[kafka.TopicPartition]bool
 	onPlaced    []func(kafka.TopicPartition, *Dir)
 	onDirFailed []func(*Dir)
+	stalls      stalls
 
 	// The rest is used on shard 0.
 	metadataLog *log.Log

@@ -11,6 +11,8 @@ import (
 const (
 	MetadataLogDir         = "metadata.log.dir"
 	LogDirFailureTimeoutMs = "log.dir.failure.timeout.ms"
+	// LogDirStallTimeoutMs is how long I/O may take before its directory counts as stalled.
+	LogDirStallTimeoutMs = "log.dir.stall.timeout.ms"
 	// AlterLogDirsRate is read with Layers.DynamicNumber.
 	AlterLogDirsRate = "replica.alter.log.dirs.io.max.bytes.per.second"
 )
@@ -30,6 +32,9 @@ func logDirDefinitions() []Definition {
 		{Name: LogDirFailureTimeoutMs, Type: Long, Default: "30000", Importance: Low, check: least(1),
 			Doc: "How long in milliseconds a broker may try to report a failed log directory to the" +
 				" controller. It then stops, so that its partitions get new leaders."},
+		{Name: LogDirStallTimeoutMs, Type: Int, Default: "8000", Importance: Medium, check: least(100),
+			Doc: "How long in milliseconds a directory may complete no I/O before it counts as stalled." +
+				" Other nodes then take over its roles until it recovers."},
 		{Name: MetadataLogDir, Type: String, Unset: true, Importance: High,
 			Doc: "The directory of the metadata log. Defaults to the first of log.dirs. The node stops" +
 				" if this directory fails."},

@@ -113,6 +113,7 @@ type Node struct {
 	LogDirFailureTimeoutMs int64
 	// RequireInitializedDirs is set if auto.init.log.dirs.enable is false.
 	RequireInitializedDirs bool
+	LogDirStallTimeoutMs   int64
 	// Shards is 0 for as many as there are cores.
 	Shards int
 	// MetricsListener is host:port, "" for nowhere.
@@ -187,6 +188,7 @@ func (l Layers) Node() (Node, error) {
 		LogDirs:                  directories,
 		LogDirFailureTimeoutMs:   long(LogDirFailureTimeoutMs),
 		RequireInitializedDirs:   text(AutoInitLogDirs) == "false",
+		LogDirStallTimeoutMs:     long(LogDirStallTimeoutMs),
 		Shards:                   int(long(Shards)),
 		MetricsListener:          text(MetricsListener),
 		FlushDurable:             text(FlushPolicy) == FlushDurable,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"odradek/broker"
+	"odradek/broker/stats"
 	"odradek/core/env"
 	"odradek/netio"
 )
@@ -97,6 +98,27 @@ func (s *Shards) tick(log env.Log, post func(shard int, fn func())) {
 
 // Responsive reports whether the shards are running and none is stalled. s may be nil.
 func (s *Shards) Responsive() bool { return s != nil && s.stalled(stallTicksUnready) == "" }
+
+// Stalls returns the gauges of stalled shards and, if shard 0 responds, of stalled directories. s
+// may be nil.
+func (s *Shards) Stalls(ctx context.Context) (gauges stats.Snapshot) {
+	if s == nil {
+		return gauges
+	}
+	if s.watched[0].ticks.Load() <= stallTicksUnready {
+		ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+		defer cancel()
+		gauges, _ = Call(ctx, s, func(_ *broker.Shard, done func(stats.Snapshot)) { // empty on failure
+			done(s.watched[0].monitor.Stalls())
+		})
+	}
+	var count int64
+	for i := range s.watched {
+		count += stats.One(s.watched[i].ticks.Load() > stallTicksUnready)
+	}
+	gauges.Add(count, "odradek_unresponsive_shards")
+	return gauges
+}
 
 // NotLive returns why the node needs a restart, or "". A long recovery or a lost quorum is not a
 // reason, because a restart would not help. s is nil while no shards run.

@@ -31,6 +31,9 @@ func (s *Server) collect(ctx context.Context) (*metrics.Set, error) {
 				"listener", e.Listener)
 		}
 	}
+	for _, gauge := range shards.Stalls(ctx).Samples {
+		set.put(gauge.Value, gauge.Name, gauge.Labels...)
+	}
 	if !shards.Responsive() {
 		return set.Set, nil
 	}

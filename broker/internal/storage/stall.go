@@ -1,0 +1,100 @@
+package storage
+
+import (
+	"errors"
+
+	"odradek/core/env"
+	"odradek/core/journal"
+)
+
+// Stalls are counted in checks, not in time, so that a process that was paused as a whole does not
+// blame its disks.
+
+// sample is the result of one check of a directory or a shard.
+type sample struct {
+	// waited is for how many checks work was pending without progress, even if it has completed now.
+	waited int
+	// advanced is set if I/O has completed since the previous check.
+	advanced bool
+}
+
+// journalWatch follows the progress of one shard's journal in one directory.
+type journalWatch struct {
+	// steps and pending are from the previous check.
+	steps   int64
+	pending bool
+	// waited counts the checks since the last progress with work pending, and idle those without.
+	waited, idle int
+}
+
+// check samples the directory on this shard. With probeAfter > 0, it gives a journal that has been
+// idle for that many checks an empty entry to commit.
+func (d *Dir) check(probeAfter int) (result sample) {
+	w, j := &d.watch, d.Journal
+	if j == nil || d.failed != nil {
+		return result
+	}
+	stats := j.Stats()
+	result = sample{waited: w.waited, advanced: stats.Commits+stats.Syncs != w.steps}
+	pending := j.Committed() < j.Appended() || errors.Is(j.Ready(0), journal.ErrCongested)
+	w.steps, w.waited, w.idle = stats.Commits+stats.Syncs, w.waited+1, w.idle+1
+	if disk, hangs := d.Disk.(env.HangingDisk); hangs && disk.Hung() {
+		result.advanced, pending = false, true
+	}
+	if result.advanced || !pending || !w.pending {
+		w.waited = 0
+	}
+	if pending || result.advanced && probeAfter > 1 {
+		w.idle = 0
+	}
+	if probeAfter > 0 && w.idle >= probeAfter {
+		j.Append(journal.Entry{Kind: journal.Nothing})
+		w.idle, pending = 0, true
+	}
+	w.pending, result.waited = pending, max(result.waited, w.waited)
+	return result
+}
+
+const (
+	// promptChecksMin is how many checks must see prompt progress before a stall ends. The number
+	// doubles with each relapse, up to promptChecksMax.
+	promptChecksMin, promptChecksMax = 2, 64
+	// relapseChecks is for how long after its end another stall counts as a relapse.
+	relapseChecks = 600
+)
+
+// stallDetector decides from samples whether something is stalled. A stall begins when a wait
+// reaches the timeout, and ends only after waits of less than half of it, so that a disk whose
+// latency is near the timeout does not gain and lose its roles all the time.
+type stallDetector struct {
+	stalled bool
+	// prompt counts the checks with prompt progress, of which needed end the stall.
+	prompt, needed int
+	// probation counts down the checks in which a stall is a relapse.
+	probation int
+}
+
+// observe takes the sample of a check, and reports whether stalled has changed. timeout is in
+// checks.
+func (d *stallDetector) observe(s sample, timeout int) (changed bool) {
+	switch {
+	case !d.stalled && s.waited < timeout:
+		d.probation = max(0, d.probation-1)
+		return false
+	case !d.stalled:
+		d.stalled, d.prompt, d.needed = true, 0, min(2*d.needed, promptChecksMax)
+		if d.probation == 0 {
+			d.needed = promptChecksMin
+		}
+		return true
+	case 2*s.waited >= timeout:
+		d.prompt = 0
+	case s.advanced:
+		d.prompt++
+	}
+	if d.prompt < d.needed {
+		return false
+	}
+	d.stalled, d.probation = false, relapseChecks
+	return true
+}

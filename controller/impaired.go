@@ -1,0 +1,171 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/internal/dirstate"
+)
+
+// A broker reports its full and stalled directories in its heartbeats, and a replica in one of them
+// is impaired. Its partition gets a healthy leader, and it leaves the ISR so that writes do not
+// wait for it. Nothing changes unless the ISR has a healthy member: the impaired replica may still
+// serve reads and deletions. A broker that cannot apply metadata requests to be fenced.
+
+// diskFullTag is an empty tagged field of BrokerHeartbeat. Older versions have no dirstate.Report.
+const diskFullTag = 10_000
+
+// ReportFullDisk marks a heartbeat as that of a broker whose disk is full.
+func ReportFullDisk(q *kmsg.BrokerHeartbeatRequest) { q.UnknownTags.Set(diskFullTag, nil) }
+
+// noteDisk stores what a heartbeat reports about the directories.
+func (s *Sessions) noteDisk(q *kmsg.BrokerHeartbeatRequest) {
+	s.reports[kafka.BrokerID(q.BrokerID)] = reportIn(q)
+}
+
+func reportIn(q *kmsg.BrokerHeartbeatRequest) dirstate.Report {
+	report := dirstate.Read(&q.UnknownTags)
+	q.UnknownTags.Each(func(tag uint32, _ []byte) {
+		if tag == diskFullTag && report == nil {
+			report.Add(dirstate.AllDirs, dirstate.Full)
+			report.Add(dirstate.MetadataDir, dirstate.Full)
+		}
+	})
+	return report
+}
+
+// Impaired returns the report in a broker's last heartbeat. s may be nil.
+func (s *Sessions) Impaired(id kafka.BrokerID) dirstate.Report {
+	if s == nil {
+		return nil
+	}
+	return s.reports[id]
+}
+
+// IsFull reports whether a broker's last heartbeat reported all its log directories as full. s may
+// be nil.
+func (s *Sessions) IsFull(id kafka.BrokerID) bool {
+	return s.Impaired(id).Of(dirstate.AllDirs)&dirstate.Full != 0
+}
+
+// brokerState returns the impairment of all replicas of a broker. s may be nil.
+func (s *Sessions) brokerState(id kafka.BrokerID) dirstate.State {
+	report := s.Impaired(id)
+	return report.Of(dirstate.AllDirs) | report.Of(dirstate.Node)
+}
+
+// stateOf returns the impairment of a replica. s may be nil.
+func (s *Sessions) stateOf(p *image.Partition, id kafka.BrokerID) dirstate.State {
+	report := s.Impaired(id)
+	if report == nil {
+		return 0
+	}
+	dir := p.Directory(id)
+	return report.Of(string(dir[:])) | s.brokerState(id)
+}
+
+// hasReported reports whether a broker has sent this controller a heartbeat.
+func (s *Sessions) hasReported(id kafka.BrokerID) bool {
+	_, known := s.reports[id]
+	return known
+}
+
+// isLastResort reports whether a broker cannot apply metadata, and neither can any other active
+// one. Fencing it would move nothing.
+func (s *Sessions) isLastResort(img *image.Image, id kafka.BrokerID) bool {
+	for b := range img.Brokers() {
+		if b.Active() && s.Impaired(b.ID).Of(dirstate.Node) == 0 {
+			return false
+		}
+	}
+	return s.Impaired(id).Of(dirstate.Node) != 0
+}
+
+// RelieveFullBrokers returns the records that take leadership and ISR membership from replicas in
+// full or stalled directories, for a bounded number of partitions.
+func (v View) RelieveFullBrokers() (records []record.Record) {
+	s := v.Sessions
+	for topic := range v.Image.Topics() {
+		for p, old := range topic.Partitions() {
+			impaired := func(id kafka.BrokerID) bool { return s.stateOf(old, id) != 0 }
+			healthy := func(id kafka.BrokerID) bool { return s.hasReported(id) && !impaired(id) }
+			if old.Leader == kafka.NoBroker || !slices.ContainsFunc(old.ISR, impaired) ||
+				!slices.ContainsFunc(old.ISR, healthy) {
+				continue
+			}
+			c := v.changeOf(topic.ID, kafka.Partition(p), old)
+			c.needsHealthy = true
+			c.dropImpaired(nil)
+			if change := c.record(); change != nil && change.Leader != kafka.NoBroker {
+				records = append(records, change)
+			}
+			if len(records) == recordsPerRequestMax {
+				return records
+			}
+		}
+	}
+	return records
+}
+
+func (c *partitionChange) isImpaired(id kafka.BrokerID) bool {
+	return c.view.Sessions.stateOf(c.old, id) != 0
+}
+
+// dropImpaired removes impaired replicas from the ISR, except for those to keep. Records of an
+// internal topic may use the reserved space, so a replica that is only full stays if
+// min.insync.replicas needs it.
+func (c *partitionChange) dropImpaired(keep []kafka.BrokerID) {
+	drop := func(reason dirstate.State, needed func() bool) {
+		for _, id := range c.isr {
+			if c.view.Sessions.stateOf(c.old, id)&reason != 0 && !slices.Contains(keep, id) &&
+				!needed() {
+				c.isr = without(c.isr, id)
+			}
+		}
+	}
+	drop(dirstate.Stalled, func() bool { return false })
+	drop(dirstate.Full, func() bool {
+		return IsInternal(c.view.Image.TopicByID(c.topic).Name) && len(c.isr) <= c.minISR()
+	})
+}
+
+// rejectsImpairedJoiners removes impaired replicas from those that a healthy leader adds to the
+// ISR. It reports whether that leaves nothing of the request.
+func (c *partitionChange) rejectsImpairedJoiners() bool {
+	requested := len(c.isr)
+	if !c.isImpaired(c.old.Leader) {
+		c.dropImpaired(c.old.ISR)
+	}
+	joins := func(id kafka.BrokerID) bool { return !slices.Contains(c.old.ISR, id) }
+	return len(c.isr) < requested && len(c.isr) == len(c.old.ISR) &&
+		!slices.ContainsFunc(c.isr, joins)
+}
+
+// avoidsImpaired reports whether a replica's directory keeps this change from electing it.
+func (c *partitionChange) avoidsImpaired(id kafka.BrokerID) bool {
+	replacesLeader := c.preferred && c.old.Leader != kafka.NoBroker && id != c.old.Leader
+	return (c.needsHealthy || replacesLeader) && c.isImpaired(id)
+}
+
+// firstLeader returns the leader of a new partition: the first ISR member that has a healthy
+// directory, or else the first.
+func (v View) firstLeader(isr []kafka.BrokerID) kafka.BrokerID {
+	healthy := func(id kafka.BrokerID) bool { return v.Sessions.brokerState(id) == 0 }
+	return isr[max(0, slices.IndexFunc(isr, healthy))]
+}
+
+// placeable returns the test for brokers that new replicas prefer: the active ones that have a
+// healthy directory, or all active ones if there is none.
+func (v View) placeable() func(*image.Broker) bool {
+	healthy := func(b *image.Broker) bool { return b.Active() && v.Sessions.brokerState(b.ID) == 0 }
+	for b := range v.Image.Brokers() {
+		if healthy(b) && !isCordoned(b) {
+			return healthy
+		}
+	}
+	return (*image.Broker).Active
+}

@@ -1,0 +1,190 @@
+package server_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/internal/dirstate"
+	"odradek/sim"
+	"odradek/sim/client"
+	"odradek/sim/disk"
+	"odradek/sim/server"
+)
+
+// stallNoticed covers the default timeout twice, because an idle disk is probed first.
+const stallNoticed = 20 * time.Second
+
+// addDataDisk moves a node's replicas to a disk of their own, which it returns, and adds a spare.
+func (s *replicaSet) addDataDisk(n *server.Node) *disk.Disk {
+	data, spare := n.AddDisk("/data"), n.AddDisk("/spare")
+	n.LogDirs = []sim.LogDir{{Path: "/metadata", Disk: n.Disk()}, data, spare}
+	s.steps(n.Kill, n.Start)
+	s.call(n, &kmsg.AlterReplicaLogDirsRequest{Version: 2,
+		Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{Dir: "/data",
+			Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: "orders", Partitions: []int32{0}}}}}})
+	s.world.RunFor(twoRebalances)
+	if s.expect(s.first, 3); data.Disk.Names("orders-0") == nil {
+		s.t.Fatal("the replica has not moved")
+	}
+	return data.Disk
+}
+
+func (s *replicaSet) call(n *server.Node, q kmsg.Request) (response kmsg.Response) {
+	s.t.Helper()
+	s.do(func(on *task.Task, of *client.Client) {
+		_, response = reach(func() *client.Conn { return of.Broker(on, n.ID) }).Call(on, q)
+	})
+	return response
+}
+
+func (s *replicaSet) expectFenced(n *server.Node, want bool) {
+	s.t.Helper()
+	if s.controller().Shards()[0].Metadata().Broker(n.ID).Fenced != want {
+		s.t.Fatalf("node %d: fenced is not %v; readiness: %q", n.ID, want, n.NotReady())
+	}
+}
+
+// expectReturn checks that a node regains its roles in the same process.
+func (s *replicaSet) expectReturn(n *server.Node, heal func()) {
+	s.t.Helper()
+	process := n.Incarnations()
+	heal()
+	s.world.RunFor(twoRebalances)
+	s.expect(s.first, 3)
+	if n.NotReady() != "" || n.Incarnations() != process {
+		s.t.Errorf("readiness %q, %d restarts", n.NotReady(), n.Incarnations()-process)
+	}
+	s.commit()
+	s.do(s.readAll)
+}
+
+func TestStalledDataDiskLosesOnlyItsRoles(t *testing.T) {
+	for _, leads := range []bool{true, false} {
+		s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
+		n, leader := s.third, s.first
+		if leads {
+			n, leader = s.first, s.second
+		}
+		d := s.addDataDisk(n)
+		d.Stall()
+		s.world.RunFor(stallNoticed)
+		s.expect(leader, 2)
+		s.expectFenced(n, false)
+		s.commit()
+		s.expectStableLeaders()
+		described := s.call(n, &kmsg.DescribeLogDirsRequest{Version: 4}).(*kmsg.DescribeLogDirsResponse)
+		if got := dirstate.Read(&described.UnknownTags); len(got) != 1 ||
+			got.Of("/data") != dirstate.Stalled || !strings.Contains(n.NotReady(), "/data is stalled") {
+			t.Errorf("DescribeLogDirs reports %v, and readiness %q", got, n.NotReady())
+		}
+		s.expectReturn(n, d.Resume)
+	}
+}
+
+func TestStalledOnlyDisk(t *testing.T) {
+	for id := range 3 { // the leader and the followers, one of which is the active controller
+		s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
+		n, leader := s.nodes[id], s.first
+		if n == leader {
+			leader = s.second
+		}
+		n.Disk().Stall()
+		s.world.RunFor(stallNoticed)
+		if s.expect(leader, 2); s.controller() == n {
+			t.Errorf("node %d still leads the quorum", n.ID)
+		}
+		s.expectFenced(n, true)
+		s.commit() // hangs if the node serves its stale metadata
+		s.expectStableLeaders()
+		s.expectReturn(n, n.Disk().Resume)
+	}
+}
+
+func TestStalledDedicatedControllerResigns(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
+	n := s.controller()
+	n.Disk().Stall()
+	if s.world.RunFor(stallNoticed); s.controller() == n || n.NotReady() == "" {
+		t.Errorf("node %d leads the quorum or is ready", n.ID)
+	}
+	s.expectReturn(n, n.Disk().Resume)
+}
+
+func TestLastInSyncReplicaKeepsLeadingWhenStalled(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
+	s.steps(s.second.Stop, s.third.Stop, s.first.Disk().Stall)
+	s.world.RunFor(stallNoticed)
+	s.expect(s.first, 1)
+	s.do(s.readAll)
+}
+
+func TestBlockedShardGetsItsBrokerFenced(t *testing.T) {
+	s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
+	s.first.StartWith(2)
+	s.steps(s.first.Kill, s.first.Start)
+	s.world.RunFor(twoRebalances)
+	resume := s.first.PauseShard(1)
+	s.world.RunFor(stallNoticed)
+	s.expect(s.second, 2)
+	s.expectFenced(s.first, true)
+	s.expectReturn(s.first, resume)
+}
+
+func TestSlowDiskDoesNotFlap(t *testing.T) {
+	for delay, isr := range map[time.Duration]int{7 * time.Second: 3, 10 * time.Second: 2} {
+		s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
+		s.third.Disk().DelayWrites(delay)
+		s.world.RunFor(stallNoticed)
+		s.expect(s.first, isr)
+		for range 3 {
+			s.expectStableLeaders()
+		}
+		s.expectReturn(s.third, func() { s.steps(func() { s.third.Disk().DelayWrites(0) }) })
+	}
+}
+
+func TestBrokerThatCannotStoreMetadataIsFenced(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
+	s.addDataDisk(s.first)
+	s.first.Disk().KeepFull()
+	for i := range 40 { // these use up the space that the metadata log has reserved
+		value := strings.Repeat(" ", 30_000+i) + "1000000000"
+		s.call(s.second, &kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",
+			Configs: []kmsg.AlterConfigsRequestResourceConfig{{Name: config.RetentionMs, Value: &value}}}}})
+	}
+	s.world.RunFor(stallNoticed)
+	s.expectFenced(s.first, true)
+	s.expect(s.second, 2)
+	s.commit()
+	s.expectStableLeaders()
+	s.expectReturn(s.first, s.first.Disk().Unsqueeze)
+}
+
+func TestStalledLeaderRequestsFencingFromKafka(t *testing.T) {
+	s := newReplicaSetAmongKafka(t)
+	d := s.addDataDisk(s.first)
+	d.Stall()
+	s.world.RunFor(stallNoticed)
+	s.expectFenced(s.first, true)
+	s.expectReturn(s.first, d.Resume)
+}
+
+func TestNewPartitionsAvoidAFullBroker(t *testing.T) {
+	s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
+	s.first.Disk().KeepFull()
+	s.world.RunFor(twoRebalances)
+	s.call(s.second, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 1000,
+		Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "new", NumPartitions: 6, ReplicationFactor: 1}}})
+	for i, p := range s.second.Shards()[0].Metadata().Topic("new").Partitions() {
+		if p.Leader == s.first.ID || p.Leader == kafka.NoBroker {
+			t.Errorf("partition %d has leader %d", i, p.Leader)
+		}
+	}
+}
