@@ -128,15 +128,12 @@ func OffsetsAtTime(ctx context.Context, adm *kadm.Client, topic string, partitio
 	op := "list offsets by timestamp for " + topic
 	// ListOffsets gives negative timestamps other meanings, such as the end of the log.
 	listed, err := adm.ListOffsetsAfterMilli(ctx, max(millis, 0), topic)
-	if err != nil {
-		return nil, wrap(op, err)
-	}
 	offsets := kadm.Offsets{}
 	for _, p := range partitions {
 		at := ListedOffset(listed, topic, p)
 		if at < 0 {
 			return nil, wrap(fmt.Sprintf("%s partition %d", op, p),
-				cmp.Or(listed[topic][p].Err, ErrMissingResult))
+				cmp.Or(listed[topic][p].Err, err, ErrMissingResult))
 		}
 		offsets.AddOffset(topic, p, at, -1)
 	}

@@ -28,6 +28,8 @@ type Peeked struct {
 	Next int64
 	// Bytes is the size of the batches as they are stored.
 	Bytes int
+	// HighWatermark and LastStableOffset are the leader's.
+	HighWatermark, LastStableOffset int64
 }
 
 // Fetch sends the request to the leader.
@@ -53,5 +55,6 @@ func (p Peek) Fetch(ctx context.Context, client *kgo.Client) (Peeked, error) {
 	fetched, next := kgo.ProcessFetchPartition(
 		kgo.ProcessFetchPartitionOpts{Topic: p.Topic, Partition: p.Partition, Offset: p.Offset},
 		result, client.OptValue(kgo.WithDecompressor).(kgo.Decompressor), nil)
-	return Peeked{fetched.Records, next, len(result.RecordBatches)}, fetched.Err
+	return Peeked{fetched.Records, next, len(result.RecordBatches), result.HighWatermark,
+		result.LastStableOffset}, fetched.Err
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -39,10 +38,7 @@ func PlanReset(ctx context.Context, adm *kadm.Client, r ResetRequest) ([]OffsetR
 	if len(r.Partitions) == 0 {
 		return nil, nil // kadm would list every topic
 	}
-	logs, err := listLogOffsets(ctx, adm, r.Partitions.topics(), r.Rule)
-	if err != nil {
-		return nil, err
-	}
+	logs := listLogOffsets(ctx, adm, r.Partitions.topics(), r.Rule)
 	committed := map[partitionKey]int64{}
 	for _, p := range r.Group.Partitions {
 		committed[partitionKey{p.Topic, p.Partition}] = p.Committed
@@ -114,22 +110,24 @@ func ExistingPartitions(
 }
 
 // logOffsets holds the ListOffsets responses that a reset needs.
-type logOffsets struct{ start, end, byTime kadm.ListedOffsets }
+type logOffsets struct {
+	start, end, byTime kadm.ListedOffsets
+	// err explains the partitions that are missing. It matters only if the reset includes one.
+	err error
+}
 
 func listLogOffsets(
 	ctx context.Context, adm *kadm.Client, topics []string, rule ResetRule,
-) (l logOffsets, err error) {
-	if l.start, err = adm.ListStartOffsets(ctx, topics...); err != nil {
-		return l, wrap("list start offsets", err)
-	}
-	if l.end, err = adm.ListEndOffsets(ctx, topics...); err != nil {
-		return l, wrap("list end offsets", err)
-	}
+) (l logOffsets) {
+	var startErr, endErr error
+	l.start, startErr = adm.ListStartOffsets(ctx, topics...)
+	l.end, endErr = adm.ListEndOffsets(ctx, topics...)
 	l.byTime = l.end
 	if rule.Kind == ResetToTime {
-		l.byTime, err = adm.ListOffsetsAfterMilli(ctx, rule.Value, topics...)
+		l.byTime, l.err = adm.ListOffsetsAfterMilli(ctx, rule.Value, topics...)
 	}
-	return l, wrap("list offsets by timestamp", err)
+	l.err = cmp.Or(startErr, endErr, l.err)
+	return l
 }
 
 func (l logOffsets) lookup(topic string, partition int32) (partitionOffsets, error) {
@@ -137,8 +135,8 @@ func (l logOffsets) lookup(topic string, partition int32) (partitionOffsets, err
 	for i, listed := range []kadm.ListedOffsets{l.start, l.end, l.byTime} {
 		found, ok := listed.Lookup(topic, partition)
 		if !ok || found.Err != nil {
-			return partitionOffsets{}, wrap(fmt.Sprintf("%s partition %d", topic, partition),
-				cmp.Or(found.Err, ErrMissingResult))
+			return partitionOffsets{}, PartitionError(topic, partition,
+				cmp.Or(found.Err, l.err, ErrMissingResult))
 		}
 		at[i] = found.Offset
 	}

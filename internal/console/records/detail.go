@@ -105,7 +105,7 @@ func (b *browser) find(r *web.Request, partitionText, offsetText string) (*kgo.R
 		return nil, err
 	}
 	switch p := topic.Partitions[0]; {
-	case p.Err != nil:
+	case p.Err != nil, p.Unconfirmed && offset >= p.End:
 		return nil, partitionFailures(topic)[0]
 	case offset < p.Start:
 		return nil, web.NotFound(deletedFormat, offset, p.Start)

@@ -47,6 +47,9 @@ func (b *browser) export(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	if failures := partitionFailures(topic); len(failures) > 0 {
+		return exportError(failures[0])
+	}
 	file := &attachment{request: r, name: topic.Name + "." + format}
 	out := bufio.NewWriterSize(file, exportBufferBytes)
 	encode := newEncoder(out)

@@ -17,16 +17,22 @@ const (
 	unwrittenFormat = "Offset %d has not been written yet. The end offset is %d."
 )
 
+var errUnconfirmed = fmt.Errorf("unconfirmed end offset: %w", kerr.OffsetNotAvailable)
+
 // partitionFailures returns one error for each distinct cause.
 func partitionFailures(topic *scan.Topic) (failures []error) {
 	affected := map[string][]string{}
 	for _, p := range topic.Partitions {
-		if p.Err == nil {
+		err := p.Err
+		if err == nil && p.Unconfirmed {
+			err = errUnconfirmed
+		}
+		if err == nil {
 			continue
 		}
-		cause := p.Err.Error()
+		cause := err.Error()
 		if affected[cause] == nil {
-			failures = append(failures, p.Err)
+			failures = append(failures, err)
 		}
 		affected[cause] = append(affected[cause], fmt.Sprint(p.ID))
 	}
@@ -34,6 +40,8 @@ func partitionFailures(topic *scan.Topic) (failures []error) {
 		message := ""
 		if errors.Is(err, kerr.LeaderNotAvailable) { // Kafka's description assumes an election
 			message = "No leader is available."
+		} else if errors.Is(err, errUnconfirmed) {
+			message = "The newest records may be missing until more replicas are back."
 		}
 		failures[i] = web.WrapResponse("read "+namePartitions(affected[err.Error()]), err, message)
 	}
@@ -69,8 +77,8 @@ func (l *listing) addNotes(r *web.Request, topic *scan.Topic, overBudget bool) {
 			"The remaining records are on the following pages.")
 	}
 	p := topic.Partitions[0]
-	if l.From != "offset" || len(topic.Partitions) > 1 || p.Err != nil || l.Term != "" ||
-		r.Field("before")+r.Field("after") != "" {
+	if l.From != "offset" || len(topic.Partitions) > 1 || p.Err != nil || p.Unconfirmed ||
+		l.Term != "" || r.Field("before")+r.Field("after") != "" {
 		return
 	}
 	switch {

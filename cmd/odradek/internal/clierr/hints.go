@@ -27,13 +27,16 @@ var hints = map[*kerr.Error]string{
 		"values",
 	kerr.UnsupportedVersion: "the broker is too old or too new; see `odradek cluster api-versions`",
 	kerr.LeaderNotAvailable: "the partition currently has no leader; retry later",
+	kerr.OffsetNotAvailable: "the leader is waiting for replicas to confirm its end offset; see " +
+		"`odradek topics describe NAME`",
 	kerr.NotEnoughReplicas: "the ISR is smaller than min.insync.replicas; see `odradek topics " +
 		"describe NAME`",
 	kerr.KafkaStorageError: "the broker's disk is full or has failed, or a partition is corrupt; " +
 		"check the broker log",
-	kerr.ClusterAuthorizationFailed: "check the ACLs of this principal",
-	kerr.TopicAuthorizationFailed:   "check the ACLs of this principal",
-	kerr.GroupAuthorizationFailed:   "check the ACLs of this principal",
+	kerr.ClusterAuthorizationFailed:         "check the ACLs of this principal",
+	kerr.TopicAuthorizationFailed:           "check the ACLs of this principal",
+	kerr.GroupAuthorizationFailed:           "check the ACLs of this principal",
+	kerr.TransactionalIDAuthorizationFailed: "check the ACLs of this principal",
 	kerr.NonEmptyGroup: "stop the group's members first; " +
 		"`odradek groups describe GROUP --members` shows them",
 	kerr.GroupSubscribedToTopic: "stop the members that subscribe to the topic; `odradek groups " +

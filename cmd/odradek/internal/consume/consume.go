@@ -1,12 +1,11 @@
 package consume
 
 import (
-	"context"
+	"cmp"
 	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
@@ -14,7 +13,6 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/position"
-	"odradek/cmd/odradek/internal/selection"
 )
 
 const (
@@ -53,6 +51,9 @@ line.
 On a terminal, the command waits for new records until Ctrl-C. If stdout is a pipe or file, it exits
 at the end offsets seen at startup. --follow and --until-end override this. Values are printed
 unmodified. Records are ordered within a partition; partitions are interleaved.
+
+If a partition is unavailable, or its leader cannot confirm the end offset, the command warns and
+prints what is readable. It then exits with status 1, unless it follows or has reached --max.
 
 With --group, the command joins a consumer group and resumes from its committed offsets. Offsets of
 printed records are committed every second, at exit and on Ctrl-C. An interrupt loses no records;
@@ -130,7 +131,7 @@ func (o *consume) run(command *cobra.Command) error {
 		return err
 	}
 	defer client.Close()
-	ranges, err := o.ranges(ctx, kadm.NewClient(client), from)
+	ranges, err := o.ranges(ctx, client, from, o.partitions)
 	if err != nil {
 		if ctx.Err() != nil {
 			return clierr.ErrInterrupted
@@ -139,7 +140,7 @@ func (o *consume) run(command *cobra.Command) error {
 	}
 	r := &reader{consume: o, client: client, ranges: ranges, sink: sink, outage: monitor,
 		follow: o.follow || o.Console.OutTerminal && !o.untilEnd}
-	err = monitor.AuthErrorOr(r.run(ctx))
+	err = cmp.Or(monitor.AuthErrorOr(r.run(ctx)), r.incompleteError())
 	interrupted := errors.Is(err, clierr.ErrInterrupted)
 	if o.Console.ErrTerminal || interrupted {
 		fmt.Fprintln(o.Console.Err, r.summary(err))
@@ -148,58 +149,6 @@ func (o *consume) run(command *cobra.Command) error {
 		return nil // an interrupt is the normal way to stop following
 	}
 	return err
-}
-
-// ranges returns the offset range to read from each selected partition.
-func (o *consume) ranges(
-	ctx context.Context, adm *kadm.Client, from position.Position,
-) ([]*partitionRange, error) {
-	_, details, err := selection.Topics(ctx, adm, o.topic)
-	if err != nil {
-		return nil, err
-	}
-	numbers, err := selection.Partitions(details[0], o.partitions)
-	if err != nil {
-		return nil, err
-	}
-	listEnd := adm.ListEndOffsets
-	if o.committed {
-		listEnd = adm.ListCommittedOffsets
-	}
-	earliest, err := adm.ListStartOffsets(ctx, o.topic)
-	if err != nil {
-		return nil, clierr.Wrap("list start offsets for "+o.topic, err)
-	}
-	latest, err := listEnd(ctx, o.topic)
-	if err != nil {
-		return nil, clierr.Wrap("list end offsets for "+o.topic, err)
-	}
-	after := latest
-	if from.Kind == position.Time {
-		if after, err = adm.ListOffsetsAfterMilli(ctx, from.Value, o.topic); err != nil {
-			return nil, clierr.Wrap("list offsets by timestamp for "+o.topic, err)
-		}
-	}
-	var out []*partitionRange
-	for _, p := range numbers {
-		first, _ := earliest.Lookup(o.topic, p)
-		last, _ := latest.Lookup(o.topic, p)
-		byTime, _ := after.Lookup(o.topic, p)
-		for _, listed := range []kadm.ListedOffset{first, last, byTime} {
-			if listed.Err != nil {
-				return nil, clierr.Wrap(fmt.Sprintf("%s partition %d", o.topic, p), listed.Err)
-			}
-		}
-		begin, err := from.Resolve(first.Offset, last.Offset, byTime.Offset)
-		if err != nil {
-			return nil, &clierr.Error{Message: fmt.Sprintf("%s partition %d: %v", o.topic, p, err),
-				Hint: "`odradek offsets " + o.topic + "` shows the valid offsets"}
-		}
-		detail := details[0].Partitions[p]
-		out = append(out, &partitionRange{topicID: details[0].ID, partition: p, leader: detail.Leader,
-			next: begin, end: last.Offset})
-	}
-	return out, nil
 }
 
 // options returns the client options. Partitions are assigned later, once their offsets are known.

@@ -14,7 +14,7 @@ import (
 
 // skipGaps finishes idle partitions that have no records left before their end offset. Compaction
 // can leave empty batches at the end of a log. The client library hides them, so skipGaps inspects
-// the raw batches.
+// the raw batches. It also gives up the partitions that have become unavailable.
 func (r *reader) skipGaps(ctx context.Context) error {
 	for _, p := range r.ranges {
 		if p.done || r.byID[p.partition] == nil {
@@ -28,9 +28,11 @@ func (r *reader) skipGaps(ctx context.Context) error {
 			if ctx.Err() != nil {
 				return clierr.ErrInterrupted
 			}
-			return clierr.Wrap(fmt.Sprintf("read %s partition %d", r.topic, p.partition), err)
-		}
-		if empty {
+			p.incomplete = &clierr.Error{Cause: err,
+				Message: fmt.Sprintf("cannot be read from offset %d: %s", p.next, clierr.Message(err))}
+			r.warnIncomplete(p)
+			r.finish(p)
+		} else if empty {
 			p.next = p.end
 			r.finish(p)
 		}

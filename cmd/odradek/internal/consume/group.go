@@ -1,10 +1,13 @@
 package consume
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
@@ -69,7 +72,7 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 	defer monitor.Stop()
 	member := &membership{topic: o.topic, owned: map[int32]*partitionRange{},
 		begin: func(ctx context.Context, committed map[int32]kgo.Offset) ([]*partitionRange, error) {
-			return o.begin(ctx, adm, from, committed)
+			return o.begin(ctx, plain, from, committed)
 		}}
 	options := append(o.options(), kgo.WithHooks(monitor), kgo.ConsumeTopics(o.topic),
 		kgo.ConsumerGroup(o.group), kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()))
@@ -86,7 +89,7 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 	r.pause = func(partition int32) {
 		client.PauseFetchPartitions(map[string][]int32{o.topic: {partition}})
 	}
-	err = o.explainQueue(ctx, plain, monitor.AuthErrorOr(r.run(ctx)))
+	err = cmp.Or(o.explainQueue(ctx, plain, monitor.AuthErrorOr(r.run(ctx))), r.incompleteError())
 	interrupted := errors.Is(err, clierr.ErrInterrupted)
 	if leaveErr := r.leave(); leaveErr != nil && interrupted {
 		return leaveErr
@@ -165,25 +168,16 @@ func (o *consume) protocolOptions() []kgo.Opt {
 // begin returns the ranges of newly assigned partitions. Each starts at its committed offset, or at
 // --offset if it has none.
 func (o *consume) begin(
-	ctx context.Context, adm *kadm.Client, from position.Position, committed map[int32]kgo.Offset,
+	ctx context.Context, client *kgo.Client, from position.Position, committed map[int32]kgo.Offset,
 ) ([]*partitionRange, error) {
-	all, err := o.ranges(ctx, adm, from)
-	if err != nil {
-		return nil, err
-	}
-	var out []*partitionRange
-	for _, p := range all {
-		offset, assigned := committed[p.partition]
-		if !assigned {
-			continue
-		}
-		p.marked, p.epoch = -1, -1
-		if at := offset.EpochOffset(); at.Offset >= 0 {
+	ranges, err := o.ranges(ctx, client, from, slices.Sorted(maps.Keys(committed)))
+	for _, p := range ranges {
+		if at := committed[p.partition].EpochOffset(); at.Offset >= 0 {
 			p.next, p.marked, p.epoch = at.Offset, at.Offset, at.Epoch
+			p.notBefore = time.Time{}
 		}
-		out = append(out, p)
 	}
-	return out, nil
+	return ranges, err
 }
 
 // run reads all assigned partitions to their end offsets, or until cancelled when following.
@@ -258,12 +252,13 @@ func (r *groupReader) applyAssignment(ctx context.Context) {
 	begun := map[int32]kgo.EpochOffset{}
 	for partition, p := range r.byID {
 		if before[partition] != p {
+			r.warnIncomplete(p)
 			if p.done = !r.follow && p.next >= p.end; p.done {
 				r.pause(partition)
 			} else {
 				r.client.ResumeFetchPartitions(map[string][]int32{r.topic: {partition}})
 			}
-			if p.marked < 0 {
+			if p.marked < 0 && p.next >= 0 && p.notBefore.IsZero() {
 				begun[partition] = kgo.EpochOffset{Epoch: p.epoch, Offset: p.next}
 				p.marked = p.next
 			}
@@ -288,7 +283,7 @@ func (r *groupReader) applyAssignment(ctx context.Context) {
 func (r *groupReader) mark() {
 	marks := map[int32]kgo.EpochOffset{}
 	for partition, p := range r.byID {
-		if p.next != p.marked {
+		if p.next != p.marked && p.notBefore.IsZero() {
 			marks[partition] = kgo.EpochOffset{Epoch: p.epoch, Offset: p.next}
 			p.marked = p.next
 		}

@@ -86,7 +86,7 @@ func (m *membership) adjust(
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	for _, p := range ranges {
-		committed[p.partition] = kgo.NewOffset().At(p.next).WithEpoch(p.epoch)
+		committed[p.partition] = p.start()
 		m.owned[p.partition] = p
 	}
 	return offsets, nil

@@ -27,11 +27,25 @@ type partitionRange struct {
 	next      int64
 	end       int64
 	done      bool
+	// unresolved is the start position while next is -1, because the partition was unavailable.
+	unresolved kgo.Offset
+	// notBefore, if not zero, hides the records before the first one at or after that time.
+	notBefore time.Time
+	// incomplete is set if the partition may have records that the range lacks.
+	incomplete error
 
 	// Used in a group: epoch is the leader epoch at next, and marked is the last offset marked for
 	// commit. Each is -1 if unknown.
 	epoch  int32
 	marked int64
+}
+
+// start returns the offset at which the client begins to fetch.
+func (p *partitionRange) start() kgo.Offset {
+	if p.next < 0 {
+		return p.unresolved
+	}
+	return kgo.NewOffset().At(p.next).WithEpoch(p.epoch)
 }
 
 // reader holds the state of a running consume command.
@@ -49,6 +63,8 @@ type reader struct {
 	open    int // partitions that are not done
 	records int64
 	bytes   int64
+	// incomplete has the cause for each partition that cannot be read to its end.
+	incomplete map[int32]error
 }
 
 // run reads all partitions to their end offsets, or until cancelled when following.
@@ -57,9 +73,10 @@ func (r *reader) run(ctx context.Context) (err error) {
 	r.byID = map[int32]*partitionRange{}
 	offsets := map[int32]kgo.Offset{}
 	for _, p := range r.ranges {
+		r.warnIncomplete(p)
 		if p.next < p.end || r.follow {
 			r.byID[p.partition] = p
-			offsets[p.partition] = kgo.NewOffset().At(p.next)
+			offsets[p.partition] = p.start()
 		}
 	}
 	r.open = len(offsets)
@@ -172,7 +189,8 @@ func (r *reader) emit(partition int32, records []*kgo.Record) {
 			return
 		}
 		p.next, p.epoch = record.Offset+1, record.LeaderEpoch
-		if !record.Attrs.IsControl() {
+		if !record.Attrs.IsControl() && (p.notBefore.IsZero() || !record.Timestamp.Before(p.notBefore)) {
+			p.notBefore = time.Time{}
 			r.sink.record(record)
 			r.records++
 			r.bytes += int64(len(record.Key) + len(record.Value))

@@ -102,12 +102,27 @@ func (o *describeOptions) run(command *cobra.Command, names []string) error {
 				continue
 			}
 			groups = append(groups, described[name])
+			warnUnknownEnds(o.Console, described[name])
 		}
 		if len(groups) == 0 && failed != nil {
 			return failed
 		}
 		return errors.Join(o.print(groups), failed)
 	})
+}
+
+// warnUnknownEnds reports the partitions whose lag is missing for want of an end offset.
+func warnUnknownEnds(c *console.Console, g *admin.Group) {
+	unknown := kadm.TopicsSet{}
+	for _, p := range g.Partitions {
+		if p.End < 0 && p.Lag < 0 {
+			unknown.Add(p.Topic, p.Partition)
+		}
+	}
+	if len(unknown) > 0 {
+		fmt.Fprintf(c.Err, "warning: the lag of group %s is unknown in %s: no end offset is available\n",
+			console.Escape(g.Name), admin.AssignmentOf(unknown))
+	}
 }
 
 func (o *describeOptions) print(groups []*admin.Group) error {

@@ -113,6 +113,7 @@ func printLags(
 		var members, lag any
 		if d := described[g.Name]; d != nil && d.Err == nil {
 			members, lag = len(d.Members), console.NonNegative(d.Lag())
+			warnUnknownEnds(k.Console, d)
 		}
 		rows.Add(g.Name, g.Type, g.Protocol, g.State, g.Coordinator, members, lag)
 	}

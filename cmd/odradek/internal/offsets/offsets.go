@@ -1,17 +1,21 @@
 package offsets
 
 import (
+	"cmp"
 	"context"
-	"fmt"
+	"errors"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
+	"odradek/core/kafka"
+	"odradek/internal/admin"
 	"odradek/internal/units"
 )
 
@@ -31,6 +35,8 @@ func Command(c *console.Console) *cobra.Command {
 		Long: `Show each partition's log start offset, its end offset (the offset of the next record) and
 their difference. With --at, show one offset per partition, such as that of the first record at or
 after a timestamp. For committed offsets and consumer lag, use "odradek groups describe GROUP".
+
+An offset that is unavailable is left empty and reported on stderr, and the exit status is 1.
 
 Piped output is tab-separated: topic, partition, earliest, latest, records. With --at: topic,
 partition, offset, timestamp in milliseconds.`,
@@ -53,133 +59,100 @@ partition, offset, timestamp in milliseconds.`,
 	return command
 }
 
-// lister sends one kind of ListOffsets query.
-type lister func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error)
-
-func (o *offsets) lister(adm *kadm.Client) (lister, error) {
+// timestamp returns the ListOffsets timestamp that --at selects.
+func (o *offsets) timestamp() (kafka.Timestamp, error) {
 	switch o.at {
 	case "", "earliest":
-		return adm.ListStartOffsets, nil
-	case "latest":
-		return adm.ListEndOffsets, nil
-	case "committed":
-		return adm.ListCommittedOffsets, nil
+		return kafka.EarliestTimestamp, nil
+	case "latest", "committed":
+		return kafka.LatestTimestamp, nil
 	case "local":
-		return adm.ListLocalLogStartOffsets, nil
+		return kafka.EarliestLocalTimestamp, nil
 	case "max-timestamp":
-		return adm.ListMaxTimestampOffsets, nil
+		return kafka.MaxTimestamp, nil
 	}
 	when, err := units.ParseTime(o.at, o.Console.Now())
 	if err != nil {
-		return nil, clierr.Usagef("--at: %v; or earliest, latest, committed, local, max-timestamp", err)
+		return 0, clierr.Usagef("--at: %v; or earliest, latest, committed, local, max-timestamp", err)
 	}
-	return func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
-		return adm.ListOffsetsAfterMilli(ctx, when, topics...)
-	}, nil
+	return kafka.Timestamp(max(0, when)), nil
 }
 
 func (o *offsets) run(command *cobra.Command, topics []string) error {
-	if _, err := o.lister(&kadm.Client{}); err != nil {
+	timestamp, err := o.timestamp()
+	if err != nil {
 		return err
 	}
-	return o.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-		_, details, err := selection.Topics(ctx, adm, topics...)
+	return o.WithClients(command, func(
+		ctx context.Context, client *kgo.Client, adm *kadm.Client,
+	) error {
+		metadata, details, err := selection.Topics(ctx, adm, topics...)
 		if err != nil {
 			return err
 		}
-		var names []string
-		for _, d := range details {
-			if len(topics) > 0 || !d.IsInternal {
-				names = append(names, d.Topic)
+		selected, err := o.selected(details, len(topics) > 0)
+		if err != nil {
+			return err
+		}
+		query := admin.OffsetQuery{Client: client, Topics: metadata.Topics,
+			Committed: o.at == "committed", Timeout: o.Timeout}
+		first := query.List(ctx, selected, timestamp)
+		// The end offset is also the result for a time after the last record.
+		needEnd := kadm.TopicsSet{}
+		first.Each(func(l kadm.ListedOffset) {
+			if l.Err == nil && (o.at == "" || timestamp >= 0 && l.Offset < 0) {
+				needEnd.Add(l.Topic, l.Partition)
 			}
+		})
+		ends := query.List(ctx, admin.AssignmentOf(needEnd), kafka.LatestTimestamp)
+		if err := ctx.Err(); err != nil {
+			return err
 		}
-		empty := "no topics; create one with `odradek topics create NAME`"
-		if len(names) == 0 {
-			return o.Console.Print(&console.Table{Empty: empty}, *o.asJSON)
-		}
-		list, _ := o.lister(adm)
-		first, err := list(ctx, names...)
-		if err != nil {
-			return clierr.Wrap("list offsets", err)
-		}
-		if o.at != "" {
-			return o.printOne(details, names, first)
-		}
-		last, err := adm.ListEndOffsets(ctx, names...)
-		if err != nil {
-			return clierr.Wrap("list offsets", err)
-		}
-		return o.printBoth(details, names, first, last)
+		return o.print(selected, first, ends)
 	})
 }
 
-// each calls visit for every selected partition of the named topics.
-func (o *offsets) each(
-	details []kadm.TopicDetail, names []string, visit func(topic string, partition int32) error,
-) error {
-	named := map[string]bool{}
-	for _, name := range names {
-		named[name] = true
-	}
+// selected returns the selected partitions of the topics. Internal topics count only if named.
+func (o *offsets) selected(details []kadm.TopicDetail, named bool) (admin.Assignment, error) {
+	var selected admin.Assignment
 	for _, d := range details {
-		if !named[d.Topic] {
+		if !named && d.IsInternal {
 			continue
 		}
 		numbers, err := selection.Partitions(d, o.partitions)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		for _, p := range numbers {
-			if err := visit(d.Topic, p); err != nil {
-				return err
+		selected = append(selected, admin.TopicPartitions{Topic: d.Topic, Partitions: numbers})
+	}
+	return selected, nil
+}
+
+// print prints a row for every partition, and then returns the errors of those with unknown values.
+func (o *offsets) print(selected admin.Assignment, first, ends kadm.ListedOffsets) error {
+	rows := &console.Table{Columns: []string{"topic", "partition", "earliest", "latest", "records"},
+		Empty: "no topics; create one with `odradek topics create NAME`"}
+	if o.at != "" {
+		rows.Columns = []string{"topic", "partition", "offset", "timestamp"}
+	}
+	var failed []error
+	for _, t := range selected {
+		for _, p := range t.Partitions {
+			found := first[t.Topic][p]
+			failed = append(failed,
+				admin.PartitionError(t.Topic, p, cmp.Or(found.Err, ends[t.Topic][p].Err)))
+			log := admin.LogExtent{Start: admin.ListedOffset(first, t.Topic, p),
+				End: admin.ListedOffset(ends, t.Topic, p)}
+			switch {
+			case o.at == "":
+				rows.Add(t.Topic, p, console.NonNegative(log.Start), console.NonNegative(log.End),
+					console.NonNegative(log.Records()))
+			case found.Err == nil && found.Timestamp >= 0:
+				rows.Add(t.Topic, p, console.NonNegative(log.Start), units.Timestamp(found.Timestamp))
+			default:
+				rows.Add(t.Topic, p, console.NonNegative(max(log.Start, log.End)), nil)
 			}
 		}
 	}
-	return nil
-}
-
-func (o *offsets) printOne(
-	details []kadm.TopicDetail, names []string, listed kadm.ListedOffsets,
-) error {
-	rows := &console.Table{Columns: []string{"topic", "partition", "offset", "timestamp"}}
-	err := o.each(details, names, func(topic string, partition int32) error {
-		found, _ := listed.Lookup(topic, partition)
-		if found.Err != nil {
-			return clierr.Wrap(fmt.Sprintf("%s partition %d", topic, partition), found.Err)
-		}
-		var offset, when any
-		if found.Offset >= 0 {
-			offset = found.Offset
-		}
-		if found.Timestamp >= 0 {
-			when = units.Timestamp(found.Timestamp)
-		}
-		rows.Add(topic, partition, offset, when)
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	return o.Console.Print(rows, *o.asJSON)
-}
-
-func (o *offsets) printBoth(
-	details []kadm.TopicDetail, names []string, first, last kadm.ListedOffsets,
-) error {
-	rows := &console.Table{Columns: []string{"topic", "partition", "earliest", "latest", "records"}}
-	err := o.each(details, names, func(topic string, partition int32) error {
-		begin, _ := first.Lookup(topic, partition)
-		end, _ := last.Lookup(topic, partition)
-		for _, found := range []kadm.ListedOffset{begin, end} {
-			if found.Err != nil {
-				return clierr.Wrap(fmt.Sprintf("%s partition %d", topic, partition), found.Err)
-			}
-		}
-		rows.Add(topic, partition, begin.Offset, end.Offset, end.Offset-begin.Offset)
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	return o.Console.Print(rows, *o.asJSON)
+	return cmp.Or(o.Console.Print(rows, *o.asJSON), errors.Join(failed...))
 }

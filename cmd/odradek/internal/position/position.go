@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/internal/admin"
 	"odradek/internal/units"
@@ -79,6 +81,22 @@ func (s Position) Resolve(first, end, byTime int64) (int64, error) {
 		return s.Value, nil
 	}
 	return first, nil
+}
+
+// ClientOffset returns the position in a form that a consumer resolves when it reaches the leader.
+func (s Position) ClientOffset() kgo.Offset {
+	switch o := kgo.NewOffset(); s.Kind {
+	case Latest:
+		return o.AtEnd()
+	case Tail:
+		return o.AtEnd().Relative(-s.Value)
+	case Time:
+		return o.AfterMilli(max(0, s.Value))
+	case Offset:
+		return o.At(s.Value)
+	default:
+		return o.AtStart()
+	}
 }
 
 // ResetRule returns the rule that resets an offset to the position.

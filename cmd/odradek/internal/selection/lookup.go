@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -13,6 +14,9 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/internal/admin"
 )
+
+// firstAttemptTimeout is the time after which a metadata request is sent to another broker.
+const firstAttemptTimeout = 2 * time.Second
 
 // Expand checks that the selected topics and partitions exist, and lists every partition
 // explicitly.
@@ -50,7 +54,13 @@ func Expand(
 func Topics(
 	ctx context.Context, adm *kadm.Client, names ...string,
 ) (kadm.Metadata, []kadm.TopicDetail, error) {
-	metadata, err := adm.Metadata(ctx, names...)
+	// The client rotates through the brokers, so the second request avoids one that hangs.
+	brief, cancel := context.WithTimeout(ctx, firstAttemptTimeout)
+	defer cancel()
+	metadata, err := adm.Metadata(brief, names...)
+	if err != nil && brief.Err() != nil {
+		metadata, err = adm.Metadata(ctx, names...)
+	}
 	if err != nil {
 		return metadata, nil, clierr.Wrap("fetch topic metadata", err)
 	}

@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -44,7 +45,7 @@ Piped output is tab-separated: topic, partition, leader, leader epoch, replicas,
 				return err
 			}
 			for i, d := range details {
-				rows := describePartitions(ctx, adm, d)
+				rows := describePartitions(ctx, k.Console, adm, d)
 				if k.Console.OutTerminal && !*asJSON {
 					if i > 0 {
 						fmt.Fprintln(k.Console.Out)
@@ -93,10 +94,10 @@ func overriddenSettings(ctx context.Context, adm *kadm.Client, topic string) []s
 // describePartitions builds the partition table. Unavailable offsets and sizes are omitted, so that
 // the command still works when a partition has no leader.
 func describePartitions(
-	ctx context.Context, adm *kadm.Client, d kadm.TopicDetail,
+	ctx context.Context, c *console.Console, adm *kadm.Client, d kadm.TopicDetail,
 ) *console.Table {
 	earliest, _ := adm.ListStartOffsets(ctx, d.Topic)
-	latest, _ := adm.ListEndOffsets(ctx, d.Topic)
+	latest, err := adm.ListEndOffsets(ctx, d.Topic)
 	set := kadm.TopicsSet{}
 	set.Add(d.Topic, d.Partitions.Numbers()...)
 	dirs, _ := adm.DescribeAllLogDirs(ctx, set)
@@ -104,6 +105,11 @@ func describePartitions(
 		"topic", "partition", "leader", "epoch", "replicas", "in sync", "earliest", "latest", "size",
 	}}
 	for _, p := range d.Partitions.Sorted() {
+		if admin.ListedOffset(latest, d.Topic, p.Partition) < 0 {
+			cause := cmp.Or(latest[d.Topic][p.Partition].Err, p.Err, err, admin.ErrMissingResult)
+			fmt.Fprintf(c.Err, "warning: the end offset of %s partition %d is unknown: %s\n", d.Topic,
+				p.Partition, clierr.Message(cause))
+		}
 		rows.Add(d.Topic, p.Partition, p.Leader, p.LeaderEpoch, p.Replicas, p.ISR,
 			console.NonNegative(admin.ListedOffset(earliest, d.Topic, p.Partition)),
 			console.NonNegative(admin.ListedOffset(latest, d.Topic, p.Partition)),

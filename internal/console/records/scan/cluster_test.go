@@ -23,11 +23,12 @@ const (
 
 // fakeLog is a partition with at most one transactional producer.
 type fakeLog struct {
-	start, end int64
-	offline    bool
-	batches    [][]byte
-	ends       []int64
-	aborted    [][2]int64 // first offset and marker offset
+	start, end  int64
+	offline     bool
+	unconfirmed bool // ListOffsets has no end offset
+	batches     [][]byte
+	ends        []int64
+	aborted     [][2]int64 // first offset and marker offset
 }
 
 // add appends a batch of count records, step offsets apart, and returns their offsets.
@@ -55,14 +56,15 @@ func (l *fakeLog) add(attributes int16, millis int64, count, step int, value []b
 func (l *fakeLog) read(
 	p kmsg.FetchRequestTopicPartition, first bool,
 ) kmsg.FetchResponseTopicPartition {
-	out := kmsg.FetchResponseTopicPartition{Partition: p.Partition}
+	out := kmsg.FetchResponseTopicPartition{Partition: p.Partition, HighWatermark: l.end,
+		LastStableOffset: l.end}
 	if p.FetchOffset < l.start {
 		out.ErrorCode = kerr.OffsetOutOfRange.Code
 		return out
 	}
 	at := sort.Search(len(l.ends), func(i int) bool { return l.ends[i] > p.FetchOffset })
 	limit := int(p.PartitionMaxBytes)
-	if first {
+	if first && at < len(l.batches) {
 		limit = max(limit, len(l.batches[at]))
 	}
 	for _, b := range l.batches[at:] {
@@ -96,12 +98,14 @@ func (c *fakeCluster) Request(_ context.Context, request kmsg.Request) (kmsg.Res
 	case *kmsg.ListOffsetsRequest:
 		var topic kmsg.ListOffsetsResponseTopic
 		for _, p := range request.Topics[0].Partitions {
-			offset := c.logs[p.Partition].end
+			l := &c.logs[p.Partition]
+			result := kmsg.ListOffsetsResponseTopicPartition{Partition: p.Partition, Offset: l.end}
 			if p.Timestamp == earliest {
-				offset = c.logs[p.Partition].start
+				result.Offset = l.start
+			} else if l.unconfirmed {
+				result.Offset, result.ErrorCode = -1, kerr.OffsetNotAvailable.Code
 			}
-			topic.Partitions = append(topic.Partitions,
-				kmsg.ListOffsetsResponseTopicPartition{Partition: p.Partition, Offset: offset})
+			topic.Partitions = append(topic.Partitions, result)
 		}
 		return &kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{topic}}, nil
 	case *kmsg.FetchRequest:

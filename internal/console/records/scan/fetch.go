@@ -87,7 +87,8 @@ func (t *Topic) fetchFrom(
 			if f.result = result; result.ErrorCode != kerr.OffsetOutOfRange.Code {
 				f.partition.Err = kerr.ErrorForCode(result.ErrorCode)
 			}
-			stalled = stalled && result.ErrorCode == 0 && batchSize(result.RecordBatches) == 0
+			stalled = stalled && result.ErrorCode == 0 && batchSize(result.RecordBatches) == 0 &&
+				f.offset < f.partition.End
 		}
 	}
 	if stalled {

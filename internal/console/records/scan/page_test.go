@@ -166,6 +166,21 @@ func TestOfflinePartitionKeepsItsPosition(t *testing.T) {
 	}
 }
 
+func TestPartitionWithoutEndOffsetIsReadable(t *testing.T) {
+	c := &fakeCluster{logs: []fakeLog{{unconfirmed: true}, {unconfirmed: true}, {}}}
+	c.logs[0].add(0, 0, 3, 1, nil)
+	c.logs[2].add(0, 0, 2, 1, nil)
+	topic := c.open()
+	if page := read(topic, newest(topic, 50)); len(page.Items) != 5 || topic.Err() != nil {
+		t.Errorf("got %+v, %v", page, topic.Err())
+	}
+	for i, p := range topic.Partitions {
+		if p.Unconfirmed != c.logs[i].unconfirmed {
+			t.Errorf("partition %d: %+v", i, p)
+		}
+	}
+}
+
 func TestCancelStopsFetching(t *testing.T) {
 	c := &fakeCluster{logs: make([]fakeLog, 1)}
 	for range 100 {

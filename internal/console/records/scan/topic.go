@@ -63,6 +63,9 @@ type Partition struct {
 	Start, End, HighWatermark int64
 	// Err is the failure that excludes the partition from further requests.
 	Err error
+	// Unconfirmed means that the leader cannot confirm its high watermark yet, so the partition may
+	// have committed records after End.
+	Unconfirmed bool
 }
 
 func (p *Partition) clamp(offset int64) int64 { return max(p.Start, min(offset, p.End)) }
@@ -93,7 +96,27 @@ func Open(
 		t.isolation = 1
 		t.listOffsets(ctx, latest, func(p *Partition, offset int64) { p.End = max(p.Start, offset) })
 	}
+	t.findUnconfirmedEnds(ctx)
 	return t, ctx.Err()
+}
+
+// findUnconfirmedEnds takes the end from a fetch where the leader returned OFFSET_NOT_AVAILABLE.
+func (t *Topic) findUnconfirmedEnds(ctx context.Context) {
+	var fetches []*fetch
+	for _, p := range t.Partitions {
+		if errors.Is(p.Err, kerr.OffsetNotAvailable) {
+			p.Err, p.Unconfirmed, p.End = nil, true, p.Start
+			fetches = append(fetches, &fetch{partition: p, offset: p.Start, bytesMax: 1})
+		}
+	}
+	t.fetchAll(ctx, fetches)
+	for _, f := range fetches {
+		p := f.partition
+		p.HighWatermark = max(p.Start, f.result.HighWatermark)
+		if p.End = p.HighWatermark; t.isolation == 1 {
+			p.End = max(p.Start, f.result.LastStableOffset)
+		}
+	}
 }
 
 // AtTime returns the position before each partition's first record at or after a Unix time.
