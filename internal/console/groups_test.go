@@ -54,6 +54,7 @@ func (f groupsFixture) check(err error) {
 }
 
 func (f groupsFixture) newClient(options ...kgo.Opt) *kgo.Client {
+	options = append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	client, err := f.session.NewClient(append(queue.ClientOptions(), options...)...)
 	f.check(err)
 	f.t.Cleanup(client.Close)
@@ -215,12 +216,18 @@ func TestQueuePages(t *testing.T) {
 	f.await(mail, "Backlog 10", "Dead letters 60")
 	for range 2 {
 		f.post(mail+"/redrive", "confirm", "yes").expect(http.StatusSeeOther)
-		f.await(mail, "Backlog 70", "Dead letters 0")
+		f.await(mail, "Backlog 71", "Dead letters 0") // with the transaction marker
 	}
+	letters[0].Value = nil // without a copy, and orders has no offset 1000
+	letters[0].Headers = append(letters[0].Headers,
+		kgo.RecordHeader{Key: "__dlq.errors.offset", Value: []byte("1000")})
+	f.produce(letters[0])
+	f.post(mail+"/redrive", "confirm", "yes").expect(http.StatusUnprocessableEntity, "--retry 0:120")
 	f.await("/queues?q=redrive", "No matching queues")
+	f.await("/groups", "No groups")
 	f.post(mail+"/reset", "plan", f.preview(mail+"/reset?to=shift&shift=5")).
 		expect(http.StatusSeeOther)
-	f.await(mail, "Backlog 65 Oldest job 5 d")
+	f.await(mail, "Backlog 66 Oldest job 5 d")
 	f.post(mail+"/delete", "confirm", "yes").expect(http.StatusSeeOther)
 	f.await("/queues", "No queues")
 }

@@ -30,25 +30,25 @@ type DeadLetterPage struct {
 
 // DeadLetters returns a page of dead letters. After an error the page has those found so far.
 func (c *Client) DeadLetters(ctx context.Context, q DeadLetterQuery) (DeadLetterPage, error) {
-	spans, err := c.pendingSpans(ctx, q.Queue, q.From.Topic)
+	spans, err := c.pendingSpans(ctx, q.Queue, q.From.Topic, false)
 	if err != nil {
 		return DeadLetterPage{Partial: true}, err
 	}
 	spans = spansFrom(spans, q.From)
 	var page DeadLetterPage
 	fetches := 0
-	err = c.scanSpans(ctx, q.Queue, spans, func(letters []DeadLetter, next Location) error {
+	err = c.scanSpans(ctx, q.Queue, spans, func(letters []DeadLetter, rest span) error {
 		page.Found += int64(len(letters))
 		fits := min(len(letters), q.CountMax-len(page.Letters))
 		page.Letters = append(page.Letters, letters[:fits]...)
 		if fits < len(letters) && page.Next == nil {
 			page.Next = new(letters[fits].At)
 		}
-		if fetches++; fetches < q.FetchesMax || len(spansFrom(spans, next)) == 0 {
+		if fetches++; fetches < q.FetchesMax || len(spansFrom(spans, rest.Location)) == 0 {
 			return nil
 		}
 		if page.Next == nil {
-			page.Next = &next
+			page.Next = &rest.Location
 		}
 		return errScanLimit
 	})
@@ -58,7 +58,7 @@ func (c *Client) DeadLetters(ctx context.Context, q DeadLetterQuery) (DeadLetter
 	return page, err
 }
 
-// spansFrom returns the non-empty parts of spans at or after a location.
+// spansFrom returns the parts of spans at or after a location that are not known to be empty.
 func spansFrom(spans []span, from Location) []span {
 	spans = slices.Clone(spans)
 	for i, s := range spans {
@@ -67,6 +67,6 @@ func spansFrom(spans []span, from Location) []span {
 		}
 	}
 	return slices.DeleteFunc(spans, func(s span) bool {
-		return s.Partition < from.Partition || s.Offset >= s.end
+		return s.Partition < from.Partition || s.Offset >= s.end && s.err == nil
 	})
 }

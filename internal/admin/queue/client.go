@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -38,12 +37,8 @@ type Client struct {
 }
 
 // ClientOptions returns the options that the argument of NewClient must have. They keep franz-go
-// from caching the absence of a new topic, and let Redrive choose partitions and send large
-// records.
-func ClientOptions() []kgo.Opt {
-	return []kgo.Opt{kgo.MetadataMinAge(retryInterval),
-		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(recordBytesMax)}
-}
+// from caching the absence of a new topic.
+func ClientOptions() []kgo.Opt { return []kgo.Opt{kgo.MetadataMinAge(retryInterval)} }
 
 // NewClient wraps a client that was created with ClientOptions.
 func NewClient(client *kgo.Client) *Client { return &Client{client, kadm.NewClient(client)} }
@@ -59,23 +54,28 @@ func (c *Client) Names(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// IsProgressGroup reports whether a share group only stores the redrive progress of a queue.
-func IsProgressGroup(name string) bool { return strings.HasSuffix(name, progressSuffix) }
-
 // CheckSupport returns ErrUnsupported unless the cluster has share groups enabled.
 func (c *Client) CheckSupport(ctx context.Context) error {
+	level, err := c.featureLevel(ctx, "share.version")
+	if err == nil && level == 0 {
+		return ErrUnsupported
+	}
+	return err
+}
+
+func (c *Client) featureLevel(ctx context.Context, name string) (int16, error) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "odradek", "1"
 	response, err := request.RequestWith(ctx, c.kafka)
 	if err != nil {
-		return wrap("fetch API versions", err)
+		return 0, wrap("fetch API versions", err)
 	}
 	for _, feature := range response.FinalizedFeatures {
-		if feature.Name == "share.version" && feature.MaxVersionLevel > 0 {
-			return nil
+		if feature.Name == name {
+			return feature.MaxVersionLevel, nil
 		}
 	}
-	return ErrUnsupported
+	return 0, nil
 }
 
 // group describes a share group, or returns ErrNotFound.
@@ -113,13 +113,20 @@ func (c *Client) topic(ctx context.Context, name string) (kadm.TopicDetail, erro
 	return detail, wrap("topic "+name, cmp.Or(err, detail.Err))
 }
 
+func (c *Client) offsets(topic kadm.TopicDetail) admin.OffsetQuery {
+	return admin.OffsetQuery{Client: c.kafka, Topics: kadm.TopicDetails{topic.Topic: topic},
+		Timeout: retryTimeout}
+}
+
 // retry repeats an idempotent step while it fails with a retriable error code or a lost
 // connection, for at most retryTimeout.
-func retry(ctx context.Context, step func() error) error {
+func retry(ctx context.Context, step func() error) error { return retryIf(ctx, isTransient, step) }
+
+func retryIf(ctx context.Context, retriable func(error) bool, step func() error) error {
 	deadline := time.Now().Add(retryTimeout)
 	for {
 		err := step()
-		if err == nil || !isTransient(err) || time.Now().After(deadline) {
+		if err == nil || !retriable(err) || time.Now().After(deadline) {
 			return err
 		}
 		select {
@@ -135,7 +142,7 @@ func isTransient(err error) bool {
 		err = shards.Errs[0].Err
 	}
 	return kerr.IsRetriable(err) || kgo.IsRetryableBrokerErr(err) ||
-		errors.As(err, new(*net.OpError))
+		errors.As(err, new(*net.OpError)) || errors.Is(err, kerr.ConcurrentTransactions)
 }
 
 // wrap returns an *admin.Error, or nil if err is nil.

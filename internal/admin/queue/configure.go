@@ -246,6 +246,9 @@ func (c *Client) Delete(ctx context.Context, name string) error {
 	if err := c.alterConfigs(ctx, name, defaults, true); err != nil {
 		return err
 	}
+	if err := c.deleteCommits(ctx, name); err != nil {
+		return wrap(op, err)
+	}
 	groups := []string{name}
 	if _, err := c.group(ctx, name+progressSuffix); err == nil {
 		groups = append(groups, name+progressSuffix)

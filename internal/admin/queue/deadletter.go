@@ -4,26 +4,18 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"hash/crc32"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"odradek/internal/admin"
 )
 
 const (
 	// headerPrefix starts the names of the headers that a broker adds to a dead letter (KIP-1191).
 	headerPrefix = "__dlq.errors."
-	// progressSuffix names the share group whose start offsets record how far a queue's dead letters
-	// have been redriven. Committed offsets would not do, because they expire.
-	progressSuffix = ".odradek-redrive"
 	// duplicateWindow bounds the dead letters that a scan remembers to detect duplicates. A broker
 	// repeats only the writes that a failure interrupted, so duplicates are close together.
 	duplicateWindow = 100_000
@@ -100,87 +92,50 @@ func (f *duplicateFilter) add(letter DeadLetter) bool {
 	return true
 }
 
-// span is the offset range [Offset, end) of a partition.
-type span struct {
-	Location
-	end int64
-}
-
-// pendingSpans returns the parts of a dead-letter topic that the queue has not redriven.
-func (c *Client) pendingSpans(ctx context.Context, name, topic string) (spans []span, err error) {
-	detail, err := c.topic(ctx, topic)
-	if errors.Is(err, kerr.UnknownTopicOrPartition) {
-		return nil, fmt.Errorf("the dead-letter topic %s does not exist; creating queue %s again "+
-			"recreates it", topic, name)
-	}
-	if err != nil {
-		return nil, err
-	}
-	err = retry(ctx, func() error {
-		progress, err := c.startOffsets(ctx, name+progressSuffix)
-		if err != nil {
-			return err
-		}
-		numbers := slices.Sorted(maps.Keys(detail.Partitions))
-		logs, err := admin.PlanReset(ctx, c.adm, admin.ResetRequest{Group: &admin.Group{},
-			Rule:       admin.ResetRule{Kind: admin.ResetToEarliest},
-			Partitions: admin.Assignment{{Topic: topic, Partitions: numbers}}})
-		spans = nil
-		for _, log := range logs {
-			done := progress[topic][log.Partition]
-			err = cmp.Or(err, wrap("fetch the redrive progress of "+name, done.Err))
-			spans = append(spans,
-				span{Location{topic, log.Partition, max(log.Offset, done.StartOffset)}, log.End})
-		}
-		return err
-	})
-	return spans, err
-}
-
-// scan passes the queue's pending dead letters to visit in chunks, without duplicates. next is the
-// location after the chunk. It stops at the end offsets that it finds at the start.
-func (c *Client) scan(ctx context.Context, name, topic string,
-	visit func(letters []DeadLetter, next Location) error) error {
-	spans, err := c.pendingSpans(ctx, name, topic)
-	if err != nil {
-		return err
-	}
-	return c.scanSpans(ctx, name, spans, visit)
-}
-
+// scanSpans passes the queue's dead letters in the spans to visit in chunks, without duplicates.
+// rest is what remains of the span after the chunk. An unreadable span fails the scan only after
+// the others have been visited.
 func (c *Client) scanSpans(ctx context.Context, name string, spans []span,
-	visit func(letters []DeadLetter, next Location) error) error {
+	visit func(letters []DeadLetter, rest span) error) (unreadable error) {
 	var seen duplicateFilter
 	for _, s := range spans {
 		for s.Offset < s.end {
-			records, next, err := c.fetch(ctx, s.Location, chunkBytes)
-			if err != nil {
-				return err
+			got, err := c.fetch(ctx, s.Location, chunkBytes)
+			if err == nil && got.topicID != s.topicID {
+				err = errRecreated(s.Topic)
+			} else if err == nil && got.Next <= s.Offset {
+				err = wrap("read "+s.String(), kerr.OffsetNotAvailable)
 			}
-			if next <= s.Offset {
-				return wrap("read "+s.String(), kerr.OffsetNotAvailable)
+			if err != nil {
+				s.err = err
+				break
 			}
 			var letters []DeadLetter
-			for _, record := range records {
+			for _, record := range got.Records {
 				letter, ok := parseDeadLetter(record, name)
 				if ok && record.Offset < s.end && seen.add(letter) {
 					letters = append(letters, letter)
 				}
 			}
-			s.Offset = min(next, s.end)
-			if err := visit(letters, s.Location); err != nil {
+			s.Offset = min(got.Next, s.end)
+			if err := visit(letters, s); err != nil {
 				return err
 			}
 		}
+		unreadable = cmp.Or(unreadable, s.err)
 	}
-	return nil
+	return unreadable
 }
 
 var errScanLimit = errors.New("scan limit reached")
 
 func (c *Client) countDead(ctx context.Context, q *Queue, topic string) error {
+	spans, err := c.pendingSpans(ctx, q.Name, topic, false)
+	if err != nil {
+		return err
+	}
 	var dead, chunks int64
-	err := c.scan(ctx, q.Name, topic, func(letters []DeadLetter, _ Location) error {
+	err = c.scanSpans(ctx, q.Name, spans, func(letters []DeadLetter, _ span) error {
 		dead += int64(len(letters))
 		if chunks++; chunks > countedChunksMax {
 			return errScanLimit

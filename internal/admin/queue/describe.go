@@ -104,6 +104,9 @@ func (c *Client) Summarize(ctx context.Context, name string) (*Queue, error) {
 		return wrap("list end offsets", err)
 	})
 	ends.Each(func(end kadm.ListedOffset) {
+		if end.Err != nil && offsets[end.Topic][end.Partition].Err == nil {
+			q.Warnings = append(q.Warnings, admin.PartitionError(end.Topic, end.Partition, end.Err))
+		}
 		// A partition that was added while the queue had no workers has no state yet.
 		known := offsets[end.Topic]
 		if _, found := known[end.Partition]; !found && known != nil && end.Err == nil {
@@ -219,10 +222,11 @@ func (c *Counts) decodeTag(tag uint32, value []byte) {
 func (c *Client) addOldest(ctx context.Context, q *Queue) error {
 	for i, p := range q.Partitions {
 		for offset := p.Start; p.Backlog > 0 && offset < p.End; {
-			records, next, err := c.fetch(ctx, Location{p.Topic, p.Partition, offset}, oneBatch)
+			got, err := c.fetch(ctx, Location{p.Topic, p.Partition, offset}, oneBatch)
 			if err != nil {
 				return err
 			}
+			records, next := got.Records, got.Next
 			if len(records) > 0 && records[0].Timestamp.UnixMilli() >= 0 {
 				q.Partitions[i].Oldest = records[0].Timestamp
 			}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/admin"
 )
@@ -32,24 +32,34 @@ func partitionName(topic string, partition int32) string {
 	return fmt.Sprintf("%s partition %d", topic, partition)
 }
 
+// fetched is the result of a fetch.
+type fetched struct {
+	admin.Peeked
+	topicID kadm.TopicID
+}
+
 // fetch returns records at or after a location, and the offset at which to continue. Unlike a
 // consumer it does not wait for records, so the caller can tell a missing record from a slow one.
-func (c *Client) fetch(
-	ctx context.Context, at Location, bytesMax int32,
-) (records []*kgo.Record, next int64, err error) {
+func (c *Client) fetch(ctx context.Context, at Location, bytesMax int32) (got fetched, err error) {
 	err = retry(ctx, func() error {
-		detail, err := c.topic(ctx, at.Topic)
-		if err != nil {
-			return err
+		id, leader, err := c.leader(ctx, at.Topic, at.Partition)
+		if got.topicID = id; err == nil {
+			got.Peeked, err = admin.Peek{Leader: leader, Topic: at.Topic, TopicID: id,
+				Partition: at.Partition, Offset: at.Offset, BytesMax: bytesMax}.Fetch(ctx, c.kafka)
 		}
-		metadata, found := detail.Partitions[at.Partition]
-		if !found || metadata.Leader < 0 {
-			return kerr.LeaderNotAvailable
-		}
-		batch, err := admin.Peek{Leader: metadata.Leader, Topic: at.Topic, TopicID: detail.ID,
-			Partition: at.Partition, Offset: at.Offset, BytesMax: bytesMax}.Fetch(ctx, c.kafka)
-		records, next = batch.Records, batch.Next
 		return err
 	})
-	return records, next, wrap("read "+at.String(), err)
+	return got, wrap("read "+at.String(), err)
+}
+
+// leader returns the ID of a topic and the leader of one of its partitions.
+func (c *Client) leader(
+	ctx context.Context, topic string, partition int32,
+) (kadm.TopicID, int32, error) {
+	detail, err := c.topic(ctx, topic)
+	metadata, found := detail.Partitions[partition]
+	if err == nil && (!found || metadata.Leader < 0) {
+		err = kerr.LeaderNotAvailable
+	}
+	return detail.ID, metadata.Leader, err
 }

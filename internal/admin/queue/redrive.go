@@ -4,27 +4,36 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"odradek/internal/admin"
 )
 
 // ErrNoDeadLetterTopic means that a queue discards failed jobs.
 var ErrNoDeadLetterTopic = errors.New("the queue has no dead-letter topic")
 
+// A transaction is small, because read_uncommitted consumers receive its jobs twice if it aborts.
+// It ends with the job that reaches either limit.
 const (
-	// recordBytesMax is the size of the largest job that can be redriven.
-	recordBytesMax = 64 << 20
-	// publishBytes limits the jobs that are produced together, so that the client does not combine
-	// them into a batch that exceeds max.message.bytes.
-	publishBytes = 64 << 10
-	// recordOverhead is an upper bound for the framing of a record or a header.
-	recordOverhead = 32
+	transactionJobsMax  = 100
+	transactionBytesMax = 256 << 10
 )
+
+// RedriveRequest is the input of Redrive.
+type RedriveRequest struct {
+	Queue string
+	// DryRun writes nothing, and so does not find the jobs that a leader would reject.
+	DryRun bool
+	// Retry selects dead letters that an earlier redrive has passed, instead of the pending ones.
+	// Nothing records that they were retried.
+	Retry Selection
+	// Report receives the results in order: a job after its commit, and a skipped dead letter before
+	// the progress passes it.
+	Report func([]Redriven) error
+}
 
 // Redriven is the result for one dead letter.
 type Redriven struct {
@@ -38,19 +47,23 @@ type Redriven struct {
 // redrive holds the state of a call to Redrive.
 type redrive struct {
 	*Client
-	dryRun bool
+	RedriveRequest
+	// producer is nil in a dry run.
+	producer *producer
 	// partitions are the queue's share partitions. Headers must not direct a write anywhere else.
 	partitions kadm.ShareOffsets
+	// foreign has the reason to skip the jobs of each topic that was not found in partitions.
+	foreign map[string]string
 	// originals are the records that were last read from a source partition.
 	originals []*kgo.Record
 }
 
-// Redrive republishes a queue's pending dead letters to their source partitions, and calls report
-// for each chunk. It saves its progress after each chunk, so a failure can repeat one chunk but
-// skips nothing. Cancellation takes effect between chunks. A dry run writes nothing.
-func (c *Client) Redrive(
-	ctx context.Context, name string, dryRun bool, report func([]Redriven) error,
-) error {
+// Redrive republishes a queue's pending dead letters to their source partitions. Each job is
+// committed together with the progress, so no failure, repetition or concurrent call commits a job
+// twice. It skips a job that can never be republished as it is, and stops at any other error.
+// Cancellation takes effect between batches.
+func (c *Client) Redrive(ctx context.Context, request RedriveRequest) error {
+	name := request.Queue
 	if _, err := c.group(ctx, name); err != nil {
 		return err
 	}
@@ -59,104 +72,178 @@ func (c *Client) Redrive(
 	if err != nil || topic == "" {
 		return cmp.Or(err, ErrNoDeadLetterTopic)
 	}
-	r := &redrive{Client: c, dryRun: dryRun}
+	r := &redrive{Client: c, RedriveRequest: request, foreign: map[string]string{}}
 	if r.partitions, err = c.startOffsets(ctx, name); err != nil {
 		return err
 	}
-	return c.scan(ctx, name, topic, func(letters []DeadLetter, next Location) error {
-		chunk := context.WithoutCancel(ctx)
-		results, err := r.republish(chunk, letters)
-		if err == nil && !dryRun {
-			err = c.Reset(chunk, name+progressSuffix,
-				[]admin.OffsetReset{{Topic: topic, Partition: next.Partition, Offset: next.Offset}})
+	if !r.DryRun {
+		unlock, err := c.lock(ctx, name+commitsSuffix)
+		if err != nil {
+			return err
 		}
-		return cmp.Or(err, report(results), ctx.Err())
+		defer unlock()
+		// The progress is read after this, when no earlier producer can change it.
+		if r.producer, err = c.newProducer(ctx, name); err != nil {
+			return err
+		}
+		defer r.producer.kafka.Close()
+	}
+	spans, err := c.pendingSpans(ctx, name, topic, !r.DryRun)
+	if err == nil && len(r.Retry) > 0 {
+		spans, err = r.Retry.spans(spans)
+	}
+	for _, s := range spans {
+		if s.unsaved && err == nil {
+			err = r.save(ctx, s)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return c.scanSpans(ctx, name, spans, func(letters []DeadLetter, rest span) error {
+		done, err := r.republish(ctx, letters, rest.topicID)
+		if done < len(letters) {
+			rest.Offset = letters[done].At.Offset
+		}
+		if done > 0 || err == nil {
+			err = cmp.Or(err, r.save(ctx, rest))
+		}
+		return cmp.Or(err, ctx.Err())
 	})
 }
 
-// republish returns the results of the dead letters that it finished, even after an error.
-func (r *redrive) republish(ctx context.Context, letters []DeadLetter) ([]Redriven, error) {
-	var results []Redriven
-	published, pendingBytes := 0, 0
-	for _, letter := range letters {
-		result, err := r.resolve(ctx, letter)
-		if err != nil {
-			return results[:published], err
-		}
-		size := recordBytes(result.job)
-		if pendingBytes += size; pendingBytes > publishBytes {
-			if err := r.publish(ctx, results[published:]); err != nil {
-				return results[:published], err
-			}
-			published, pendingBytes = len(results), size
-		}
-		results = append(results, result)
+func (r *redrive) save(ctx context.Context, rest span) error {
+	if r.DryRun || len(r.Retry) > 0 {
+		return nil
 	}
-	if err := r.publish(ctx, results[published:]); err != nil {
-		return results[:published], err
-	}
-	return results, nil
+	return r.checkpoint(ctx, r.Queue, rest)
 }
 
-// resolve finds the job of a dead letter, in the source partition if the dead letter has no copy.
-func (r *redrive) resolve(ctx context.Context, letter DeadLetter) (Redriven, error) {
-	result, source := Redriven{DeadLetter: letter, NewOffset: -1}, letter.Source
+// republish returns the number of dead letters that it has committed or skipped.
+func (r *redrive) republish(
+	ctx context.Context, letters []DeadLetter, topicID kadm.TopicID,
+) (done int, err error) {
+	progressIn := &topicID
+	if len(r.Retry) > 0 {
+		progressIn = nil
+	}
+	for done < len(letters) && err == nil {
+		var jobs []Redriven
+		if jobs, err = r.gather(ctx, letters[done:]); err != nil {
+			break
+		}
+		committed := len(jobs)
+		if jobs[0].Skipped != "" {
+			committed = 0
+		} else if !r.DryRun {
+			committed, err = r.producer.publish(ctx, jobs, progressIn)
+		}
+		if done += committed; committed > 0 {
+			err = cmp.Or(err, r.Report(jobs[:committed]))
+		}
+		if err == nil && committed < len(jobs) && jobs[committed].Skipped != "" {
+			if err = r.Report(jobs[committed : committed+1]); err == nil {
+				done++
+			}
+		}
+	}
+	return done, err
+}
+
+// gather returns the leading dead letters that fit one transaction, or one that must be skipped.
+func (r *redrive) gather(ctx context.Context, letters []DeadLetter) (jobs []Redriven, err error) {
+	bytes := 0
+	for _, letter := range letters[:min(len(letters), transactionJobsMax)] {
+		job := Redriven{DeadLetter: letter, NewOffset: -1}
+		if err = ctx.Err(); err == nil {
+			job.Skipped, err = r.resolve(ctx, &job.DeadLetter)
+		}
+		if err != nil || job.Skipped != "" {
+			if len(jobs) > 0 {
+				break // the next call starts with this dead letter
+			}
+			return []Redriven{job}, err
+		}
+		jobs = append(jobs, job)
+		if bytes += recordBytes(job.job); bytes >= transactionBytesMax {
+			break
+		}
+	}
+	return jobs, nil
+}
+
+// resolve checks the partition of a dead letter, and reads its job there if it has no copy.
+func (r *redrive) resolve(ctx context.Context, letter *DeadLetter) (skipped string, err error) {
+	source := letter.Source
 	if _, found := r.partitions[source.Topic][source.Partition]; !found {
-		result.job, result.Skipped = nil, "the partition is not part of the queue"
-		return result, nil
+		return r.explainForeign(ctx, source.Topic)
 	}
 	if letter.job != nil {
-		return result, nil
+		return "", nil
 	}
 	isSource := func(o *kgo.Record) bool { return Location{o.Topic, o.Partition, o.Offset} == source }
 	if !slices.ContainsFunc(r.originals, isSource) {
-		var err error
-		r.originals, _, err = r.fetch(ctx, source, oneBatch)
-		if err != nil && !errors.Is(err, kerr.OffsetOutOfRange) {
-			return result, err
+		got, err := r.fetch(ctx, source, oneBatch)
+		if err == nil && got.Next <= source.Offset {
+			err = r.checkEnd(ctx, source)
+		}
+		if r.originals = got.Records; err != nil && !errors.Is(err, kerr.OffsetOutOfRange) {
+			return "", err
 		}
 	}
-	if i := slices.IndexFunc(r.originals, isSource); i >= 0 {
-		original := r.originals[i]
-		result.job = &kgo.Record{Key: original.Key, Value: original.Value, Headers: original.Headers}
-	} else {
-		result.Skipped = "the dead letter has no copy of the job, and the original was deleted"
+	i := slices.IndexFunc(r.originals, isSource)
+	if i < 0 {
+		return "the dead letter has no copy of the job, and the original was deleted", nil
 	}
-	return result, nil
+	original := r.originals[i]
+	if original.Timestamp.After(letter.Time) && len(r.Retry) == 0 {
+		return "the dead letter has no copy of the job, and the record at its offset is newer; " +
+			"retry it only if the topic was not recreated", nil
+	}
+	letter.job = &kgo.Record{Key: original.Key, Value: original.Value, Headers: original.Headers}
+	return "", nil
 }
 
-// publish produces the jobs of results, sets their new offsets and releases their memory.
-func (r *redrive) publish(ctx context.Context, results []Redriven) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*retryTimeout)
-	defer cancel()
-	var jobs []*kgo.Record
-	for _, result := range results {
-		if result.job != nil && !r.dryRun {
-			result.job.Topic, result.job.Partition = result.Source.Topic, result.Source.Partition
-			jobs = append(jobs, result.job)
-		}
+// checkEnd fails unless the log ends at a location for which a fetch returned nothing. The record
+// could also be above the high watermark of a new leader.
+func (c *Client) checkEnd(ctx context.Context, at Location) error {
+	topic, err := c.topic(ctx, at.Topic)
+	if err != nil {
+		return err
 	}
-	for _, produced := range r.kafka.ProduceSync(ctx, jobs...) {
-		if produced.Err != nil {
-			return wrap("republish to topic "+produced.Record.Topic, produced.Err)
-		}
+	log := c.offsets(topic).Readable(ctx, at.Topic, []int32{at.Partition})[at.Partition]
+	if log.Err == nil && log.End <= at.Offset {
+		return nil
 	}
-	for i, result := range results {
-		if result.job != nil && !r.dryRun {
-			results[i].NewOffset = result.job.Offset
-		}
-		results[i].job = nil
+	return wrap("read "+at.String(), cmp.Or[error](log.Err, kerr.OffsetNotAvailable))
+}
+
+// explainForeign returns why a job is skipped whose partition is not one of the queue's. It fails
+// if every job would be skipped, or if ACLs may be hiding the partition.
+func (r *redrive) explainForeign(ctx context.Context, topic string) (skipped string, err error) {
+	if r.foreign[topic] != "" {
+		return r.foreign[topic], nil
 	}
-	return nil
+	switch _, err := r.topic(ctx, topic); {
+	case errors.Is(err, kerr.UnknownTopicOrPartition):
+		skipped = "the topic does not exist"
+	case err == nil, errors.Is(err, kerr.InvalidTopicException):
+		skipped = "the partition is not part of the queue"
+	default:
+		return "", err
+	}
+	if len(r.partitions) == 0 {
+		return "", fmt.Errorf("republish to topic %s: queue %s has no topics, probably because they "+
+			"were deleted; create the queue again with its topics", topic, r.Queue)
+	}
+	r.foreign[topic] = skipped
+	return skipped, nil
 }
 
 func recordBytes(record *kgo.Record) int {
-	if record == nil {
-		return 0
-	}
-	size := recordOverhead + len(record.Key) + len(record.Value)
+	size := len(record.Key) + len(record.Value)
 	for _, header := range record.Headers {
-		size += recordOverhead + len(header.Key) + len(header.Value)
+		size += len(header.Key) + len(header.Value)
 	}
 	return size
 }

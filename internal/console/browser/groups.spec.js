@@ -107,6 +107,6 @@ test("redrives a dead letter", async ({ page, cluster }) => {
   await page.getByRole("button", { name: "Redrive", exact: true }).click();
   await expect(page.getByText("Republished 1 job.")).toBeVisible();
   await page.getByRole("link", { name: "Backlog" }).click();
-  await expect(page.locator("#lag")).toHaveText("1");
+  await expect(page.locator("#lag")).toHaveText("2"); // the job and its transaction marker
   await expect(page.locator("#dead")).toHaveText("0");
 });

@@ -111,7 +111,7 @@ func (s subject) failure(action string, err error) error {
 			"timeout, usually 45 s.", s.Kind.Member)}
 }
 
-// queues returns a client for every queue operation except Redrive, which needs producer options.
+// queues returns a client for every queue operation except Redrive, which needs fresh metadata.
 func queues(r *web.Request) *queue.Client { return queue.NewClient(r.Client()) }
 
 type tab struct{ Suffix, Template, Text string }

@@ -62,7 +62,7 @@ func listGroups(r *web.Request) ([]admin.ListedGroup, error) {
 	defer cancel()
 	groups, err := admin.ListGroups(ctx, r.Client(), admin.GroupFilter{})
 	groups = slices.DeleteFunc(groups, func(g admin.ListedGroup) bool {
-		return g.Type == "Share" && queue.IsProgressGroup(g.Name)
+		return queue.IsProgressGroup(g.Name)
 	})
 	// Two brokers can list a group while its coordinator moves.
 	groups = slices.CompactFunc(groups, func(a, b admin.ListedGroup) bool { return a.Name == b.Name })

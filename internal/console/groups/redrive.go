@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"sync"
 
 	"odradek/internal/admin"
 	"odradek/internal/admin/lag"
@@ -14,10 +13,7 @@ import (
 	"odradek/internal/units"
 )
 
-// redriver allows one redrive per queue, because two would both republish the same jobs.
-type redriver struct{ running sync.Map }
-
-func (d *redriver) redrive(r *web.Request, s subject) error {
+func redrive(r *web.Request, s subject) error {
 	path := s.Path() + "/dead-letters"
 	if err := r.Confirm(web.Confirmation{Title: "Redrive all dead letters of " + s.String() + "?",
 		Text: "Each job is appended to its original partition as a new record, so every other " +
@@ -26,28 +22,29 @@ func (d *redriver) redrive(r *web.Request, s subject) error {
 		Button: "Redrive", Cancel: path}); err != nil {
 		return err
 	}
-	if _, busy := d.running.LoadOrStore(s.Group.Name, true); busy {
-		return web.Errorf(http.StatusConflict, "A redrive of %s is already running.", s)
-	}
-	defer d.running.Delete(s.Group.Name)
 	client, err := r.Session.NewClient(queue.ClientOptions()...)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 	var result redriveResult
-	err = queue.NewClient(client).Redrive(r.Context(), s.Group.Name, false, result.add)
+	err = queue.NewClient(client).Redrive(r.Context(),
+		queue.RedriveRequest{Queue: s.Group.Name, Report: result.add})
 	switch {
-	case err == nil:
+	case err == nil && result.skipped == 0:
 		return r.Done(path, "%s", &result)
+	case err == nil: // a page, because the message of Done is shortened and shown once
+		return web.Errorf(http.StatusUnprocessableEntity, "%s", &result)
+	case errors.Is(err, queue.ErrRedriveRunning):
+		return web.Errorf(http.StatusConflict, "A redrive of %s is already running.", s)
 	case errors.Is(err, queue.ErrNoDeadLetterTopic):
 		return web.Invalid("The %s has no dead-letter topic.", s)
-	case errors.Is(err, context.DeadlineExceeded) && result.republished > 0:
+	case errors.Is(err, context.DeadlineExceeded) && result.republished > 0 && result.skipped == 0:
 		return r.Done(path, "The redrive reached its time limit; run it again for the rest. %s", &result)
 	}
 	failure := web.Explain(web.Wrap("redrive "+s.String(), err))
-	if result != (redriveResult{}) {
-		failure.Hint = result.String() + " Another redrive may repeat some of them. " + failure.Hint
+	if result.republished+result.skipped > 0 {
+		failure.Hint = result.String() + " Another redrive continues from there. " + failure.Hint
 	}
 	return failure
 }
@@ -56,6 +53,7 @@ type redriveResult struct {
 	republished, skipped int64
 	// reason is why the last skipped dead letter was not republished.
 	reason string
+	passed queue.Selection
 }
 
 func (t *redriveResult) add(chunk []queue.Redriven) error {
@@ -64,6 +62,7 @@ func (t *redriveResult) add(chunk []queue.Redriven) error {
 			t.republished++
 		} else {
 			t.skipped, t.reason = t.skipped+1, letter.Skipped
+			t.passed = t.passed.With(letter.At)
 		}
 	}
 	return nil
@@ -73,7 +72,8 @@ func (t *redriveResult) add(chunk []queue.Redriven) error {
 func (t *redriveResult) String() string {
 	text := "Republished " + units.Plural(t.republished, "job") + "."
 	if t.skipped > 0 {
-		text += fmt.Sprintf(" Skipped %s: %s.", units.Plural(t.skipped, "dead letter"), t.reason)
+		text += fmt.Sprintf(" Skipped %s: %s. To retry, run odradek queues redrive with --retry %s.",
+			units.Plural(t.skipped, "dead letter"), t.reason, t.passed)
 	}
 	return text
 }

@@ -29,7 +29,7 @@ func Register(router *web.Router) {
 	section.Handle("GET /queues/{group}/settings", queueKind.with(showSettings))
 	section.Handle("POST /queues/{group}/settings", queueKind.with(saveSettings))
 	section.Handle("GET /queues/{group}/dead-letters", queueKind.with(showDeadLetters))
-	section.Handle("POST /queues/{group}/redrive", queueKind.with(new(redriver).redrive))
+	section.Handle("POST /queues/{group}/redrive", queueKind.with(redrive))
 	section.Handle("GET /topics/{topic}/consumers", showConsumers)
 }
 

@@ -111,6 +111,7 @@ func (b *queueBench) run(ctx context.Context) (*console.Table, error) {
 func (b *queueBench) measure(ctx context.Context, workers int, rows *console.Table) (err error) {
 	k, name := b.connection, fmt.Sprintf("%s-%d", queueTopic, time.Now().UnixMilli())
 	client, err := k.NewClient(ctx, append(queue.ClientOptions(), kgo.ProducerLinger(0),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(64<<20),
 		kgo.ProducerBatchCompression(kgo.NoCompression()))...)
 	if err != nil {
 		return err

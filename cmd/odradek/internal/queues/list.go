@@ -3,10 +3,12 @@ package queues
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
@@ -36,6 +38,9 @@ Piped output is tab-separated: queue, topics, workers, backlog.`,
 				}
 				if q, err := c.Summarize(ctx, name); err == nil {
 					rows.Add(name, q.Topics, len(q.Workers), console.NonNegative(q.Total().Backlog))
+					for _, warning := range q.Warnings {
+						fmt.Fprintf(k.Console.Err, "warning: queue %s: %s\n", name, clierr.Message(warning))
+					}
 				} else if !errors.Is(err, queue.ErrNotFound) {
 					rows.Add(name, nil, nil, nil)
 					failed = errors.Join(failed, err)

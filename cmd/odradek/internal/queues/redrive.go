@@ -2,10 +2,13 @@ package queues
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
@@ -13,13 +16,19 @@ import (
 	"odradek/internal/units"
 )
 
+// lockRetryInterval is the pause between attempts to start while another redrive is running.
+const lockRetryInterval = 250 * time.Millisecond
+
 type redriveOptions struct {
 	*connection.Connector
 	dryRun bool
+	retry  string
 	asJSON *bool
 	// warned has the topics for which the warning has been printed.
 	warned               map[string]bool
 	republished, skipped int64
+	// passed has the skipped dead letters.
+	passed queue.Selection
 }
 
 func redriveCommand(k *connection.Connector) *cobra.Command {
@@ -30,52 +39,97 @@ func redriveCommand(k *connection.Connector) *cobra.Command {
 		Long: `Republish a queue's dead letters to their original partitions, with their keys, values and
 headers. They become new records, so EVERY OTHER GROUP that reads the topic sees them again.
 
-Dead letters of other queues, and those that arrive during the run, are left alone. The progress is
-stored in the cluster, so a later run repeats nothing. Do not run two at the same time.
+Dead letters of other queues, and those that arrive during the run, are left alone. Jobs are
+committed in transactions together with the progress, so each is republished exactly once, also
+after Ctrl-C or an error. A second redrive waits for the first. If a redrive is killed or loses a
+broker, up to 100 jobs are aborted; consumers with read_uncommitted, the default for queues, receive
+those twice.
 
-If a dead letter has no copy of its job, the original record is read. If that has been deleted, the
-dead letter is skipped and the exit status is 1.
+If a dead letter has no copy of its job, the original record is read. A job that cannot be
+republished, because it was deleted or its topic rejects it, is reported and skipped, and the exit
+status is 1. Later runs do not return to it. Remove the cause and pass it to --retry, which
+republishes the dead letters that it names each time it is used.
 
 --dry-run and --json list the jobs. Piped output is tab-separated: topic, partition, offset,
-deliveries, reason, new offset, why it was skipped.`,
-		Example: cmdline.Examples("odradek queues redrive mail --dry-run", "odradek queues redrive mail"),
-		Args:    cmdline.Args(1, 1, "the queue"),
+deliveries, reason, new offset, why it was skipped, the dead letter's PARTITION:OFFSET.`,
+		Example: cmdline.Examples("odradek queues redrive mail --dry-run", "odradek queues redrive mail",
+			"odradek queues redrive mail --retry 0:17,0:20-25"),
+		Args: cmdline.Args(1, 1, "the queue"),
 		RunE: func(command *cobra.Command, args []string) error {
-			return o.run(command.Context(), args[0])
+			request := queue.RedriveRequest{Queue: args[0], DryRun: o.dryRun, Report: o.report}
+			if command.Flags().Changed("retry") {
+				var err error
+				if request.Retry, err = queue.ParseSelection(o.retry); err != nil {
+					return clierr.Usagef("--retry: %v", err)
+				}
+			}
+			return o.run(command.Context(), request)
 		},
 	}
 	command.Flags().BoolVar(&o.dryRun, "dry-run", false, "list the jobs without republishing them")
+	command.Flags().StringVar(&o.retry, "retry", "",
+		"republish only these skipped dead letters, a `LIST` of\nPARTITION:OFFSET or "+
+			"PARTITION:FIRST-LAST")
 	o.asJSON = console.JSONFlag(command)
 	return command
 }
 
-func (o *redriveOptions) run(ctx context.Context, name string) error {
+func (o *redriveOptions) run(ctx context.Context, request queue.RedriveRequest) error {
+	name := request.Queue
 	return withQueue(ctx, o.Connector, name, func(c clients) error {
-		err := c.Redrive(ctx, name, o.dryRun, o.report)
+		err := o.redrive(ctx, c, request)
 		switch jobs := units.Plural(o.republished, "job"); {
 		case o.republished > 0 && o.dryRun:
 			fmt.Fprintf(o.Console.Err, "dry run: %s would be republished\n", jobs)
 		case o.republished > 0:
 			fmt.Fprintf(o.Console.Err, "republished %s\n", jobs)
+		case err == nil && o.skipped == 0 && len(request.Retry) > 0:
+			return fmt.Errorf("queue %s has no dead letters at %s", name, request.Retry)
 		case err == nil && o.skipped == 0:
 			fmt.Fprintf(o.Console.Err, "queue %s has no dead letters to redrive\n", name)
 		}
-		if err == nil && o.skipped > 0 {
-			err = fmt.Errorf("%s cannot be republished", units.Plural(o.skipped, "dead letter"))
+		if o.skipped == 0 {
+			return err
 		}
-		return err
+		skipped := &clierr.Error{
+			Message: units.Plural(o.skipped, "dead letter") + " cannot be republished"}
+		if !o.dryRun {
+			skipped.Hint = fmt.Sprintf("after removing the cause, run `odradek queues redrive %s "+
+				"--retry %s`", name, o.passed)
+		}
+		return errors.Join(skipped, err)
 	})
+}
+
+// redrive runs a redrive as soon as no other one is running.
+func (o *redriveOptions) redrive(
+	ctx context.Context, c clients, request queue.RedriveRequest,
+) error {
+	for first := true; ; first = false {
+		if err := c.Redrive(ctx, request); !errors.Is(err, queue.ErrRedriveRunning) {
+			return err
+		}
+		if first {
+			fmt.Fprintf(o.Console.Err, "waiting for another redrive of queue %s to end\n", request.Queue)
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(lockRetryInterval):
+		}
+	}
 }
 
 func (o *redriveOptions) report(results []queue.Redriven) error {
 	rows := &console.Table{Columns: []string{"topic", "partition", "offset", "deliveries", "reason",
-		"new offset", "skipped"}}
+		"new offset", "skipped", "dead letter"}}
 	for _, r := range results {
+		at := queue.Selection{}.With(r.At).String()
 		rows.Add(r.Source.Topic, r.Source.Partition, r.Source.Offset, console.NonNegative(r.Deliveries),
-			r.Reason, console.NonNegative(r.NewOffset), r.Skipped)
+			r.Reason, console.NonNegative(r.NewOffset), r.Skipped, at)
 		if r.Skipped != "" {
-			o.skipped++
-			fmt.Fprintf(o.Console.Err, "skipped %s: %s\n", r.Source, r.Skipped)
+			o.skipped, o.passed = o.skipped+1, o.passed.With(r.At)
+			fmt.Fprintf(o.Console.Err, "skipped %s (dead letter %s): %s\n", r.Source, at, r.Skipped)
 			continue
 		}
 		o.republished++

@@ -1,0 +1,129 @@
+package queue
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// ErrRedriveRunning means that another redrive of the queue is running, or was killed seconds ago.
+var ErrRedriveRunning = errors.New("another redrive of the queue is running")
+
+const (
+	// lockSession is how long the lock outlives a killed process. It is the shortest session that
+	// brokers accept by default. Where they do not, it is doubled up to lockSessionMax.
+	lockSession    = 6 * time.Second
+	lockSessionMax = 5 * time.Minute
+	// lockHeartbeat is the interval between heartbeats, and the timeout of releasing the lock.
+	lockHeartbeat = time.Second
+	lockProtocol  = "odradek-redrive"
+)
+
+// lock makes the caller the only member of a classic group, or returns ErrRedriveRunning. Each
+// caller offers a protocol of its own, and a coordinator rejects a member that shares no protocol
+// with the others.
+//
+// Exactly-once does not depend on the lock, so losing it is not an error. It keeps a second redrive
+// from fencing the first, whose aborted records read_uncommitted consumers would receive.
+func (c *Client) lock(ctx context.Context, group string) (unlock func(), err error) {
+	instance := rand.Text()
+	held, release := context.WithCancel(context.WithoutCancel(ctx))
+	joined, done := make(chan error, 1), make(chan struct{})
+	go func() { // exits on unlock
+		defer close(done)
+		member, err := c.join(held, group, instance)
+		if joined <- err; err == nil {
+			c.heartbeat(held, group, instance, member)
+		}
+	}()
+	unlock = func() {
+		release()
+		<-done
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockHeartbeat)
+		defer cancel()
+		request := kmsg.NewPtrLeaveGroupRequest()
+		request.Group, request.Members = group, []kmsg.LeaveGroupRequestMember{{InstanceID: &instance}}
+		_, _ = request.RequestWith(ctx, c.kafka) // otherwise the session expires
+	}
+	if err := c.awaitMember(ctx, group, instance, joined); err != nil {
+		unlock()
+		if errors.Is(err, kerr.InconsistentGroupProtocol) {
+			return nil, ErrRedriveRunning
+		}
+		return nil, wrap("join group "+group, err)
+	}
+	return unlock, nil
+}
+
+// awaitMember returns once the group has the member. It does not wait for the JoinGroup response,
+// which group.initial.rebalance.delay.ms holds back.
+func (c *Client) awaitMember(
+	ctx context.Context, group, instance string, joined <-chan error,
+) error {
+	isMember := func(m kadm.DescribedGroupMember) bool {
+		return m.InstanceID != nil && *m.InstanceID == instance
+	}
+	for {
+		select {
+		case err := <-joined:
+			return err
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(retryInterval):
+		}
+		groups, _ := c.adm.DescribeGroups(ctx, group) // the join reports errors
+		if slices.ContainsFunc(groups[group].Members, isMember) {
+			return nil
+		}
+	}
+}
+
+func (c *Client) join(
+	ctx context.Context, group, instance string,
+) (member *kmsg.JoinGroupResponse, err error) {
+	request := kmsg.NewPtrJoinGroupRequest()
+	request.Group, request.InstanceID, request.ProtocolType = group, &instance, lockProtocol
+	request.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: instance}}
+	for session := lockSession; session < lockSessionMax; session *= 2 {
+		request.SessionTimeoutMillis = int32(session.Milliseconds())
+		request.RebalanceTimeoutMillis = request.SessionTimeoutMillis
+		err = retry(ctx, func() (err error) {
+			if member, err = request.RequestWith(ctx, c.kafka); err != nil {
+				return err
+			}
+			return kerr.ErrorForCode(member.ErrorCode)
+		})
+		if !errors.Is(err, kerr.InvalidSessionTimeout) {
+			break
+		}
+	}
+	return member, err
+}
+
+// heartbeat keeps a member in its group until ctx ends. It ignores errors; see lock.
+func (c *Client) heartbeat(
+	ctx context.Context, group, instance string, member *kmsg.JoinGroupResponse,
+) {
+	sync := kmsg.NewPtrSyncGroupRequest()
+	sync.Group, sync.InstanceID = group, &instance
+	sync.MemberID, sync.Generation = member.MemberID, member.Generation
+	sync.ProtocolType, sync.Protocol = member.ProtocolType, member.Protocol
+	_, _ = sync.RequestWith(ctx, c.kafka)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(lockHeartbeat):
+		}
+		request := kmsg.NewPtrHeartbeatRequest()
+		request.Group, request.InstanceID = group, &instance
+		request.MemberID, request.Generation = member.MemberID, member.Generation
+		_, _ = request.RequestWith(ctx, c.kafka)
+	}
+}
