@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"odradek/broker/internal/cluster"
+	"odradek/broker/internal/lineage"
 	"odradek/broker/internal/membership"
 	"odradek/broker/internal/produce"
 	"odradek/broker/internal/replication"
@@ -41,6 +42,8 @@ var (
 	ErrLogDirectory = shard.ErrLogDirectory
 	// ErrMembership: the cluster settings contradict the log directory.
 	ErrMembership = membership.ErrMembership
+	// ErrMetadataHistory: the quorum has another metadata history than the log directory.
+	ErrMetadataHistory = lineage.ErrMetadataHistory
 	// ErrMetaProperties: meta.properties is missing, invalid or belongs to another node.
 	ErrMetaProperties = membership.ErrMetaProperties
 	// ErrMetadataLog: the metadata log is missing or corrupt.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/broker/peer"
 	"odradek/controller/raft"
 	"odradek/core/assert"
 	"odradek/core/batch"
@@ -104,7 +105,14 @@ func (q *Quorum) send(e *raft.Send) {
 		if fetch, is := e.Request.(*raft.Fetch); is {
 			wait = fetch.MaxWait + answerPatience
 		}
-		answer, err := q.exchangeWithin(t, to, e, t.Now().Plus(wait))
+		_, begins := e.Request.(*raft.Begin)
+		reused, deadline := to.Connected(), t.Now().Plus(wait)
+		answer, err := q.exchangeChecked(t, to, e, deadline)
+		if begins && reused && errors.Is(err, peer.ErrGone) && t.Now() < deadline {
+			// The connection may be that of a previous process. A voter on a new disk waits only
+			// briefly for this request before it founds a cluster.
+			answer, err = q.exchangeChecked(t, to, e, deadline)
+		}
 		if err != nil {
 			q.events.Put(&raft.Failed{To: e.To, Request: e.Request,
 				Refused: errors.Is(err, env.ErrRefused)})

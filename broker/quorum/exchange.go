@@ -39,6 +39,7 @@ func (q *Quorum) exchange(t *task.Task, to *peer.Peer, e *raft.Send, deadline ka
 		fetch.MaxBytes = int32(to.ResponseBytes(int(fetch.MaxBytes)))
 		fetch.Topics[0].Partitions[0].PartitionMaxBytes = fetch.MaxBytes
 	}
+	q.expireProbe(e.To, to)
 	response, err := to.Ask(t, request, deadline)
 	if vote, is := e.Request.(*raft.Vote); is && vote.Pre && errors.Is(err, peer.ErrUnsupported) {
 		return q.emulatePreVote(t, to, e.To, vote, deadline)
@@ -255,6 +256,7 @@ func (q *Quorum) fetchSnapshot(t *task.Task, e *raft.Install) (contents []byte, 
 		topic.Topic = kafka.MetadataTopic
 		topic.Partitions = append(topic.Partitions, p)
 		m.Topics = append(m.Topics, topic)
+		q.expireProbe(e.Leader, from)
 		response, err := from.Ask(t, m, t.Now().Plus(kafka.Milliseconds(q.Cluster.FetchMs)))
 		if err != nil {
 			return nil, err

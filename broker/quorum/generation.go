@@ -111,8 +111,8 @@ func (q *Quorum) exchangeWithin(t *task.Task, to *peer.Peer, e *raft.Send,
 	return nil, errOtherQuorum
 }
 
-// Outsider reports whether a leader may be of another cluster or generation: its last response
-// said so, or this process only knows it from quorum-state and has not fetched yet.
+// Outsider reports whether a leader may be of another cluster, generation or history: its last
+// response said so, or this process has not fetched from it yet.
 func (q *Quorum) Outsider(id kafka.BrokerID) bool {
-	return q.outsiders[id] || q.HighWatermark() == kafka.NoOffset
+	return q.outsiders[id] || q.HighWatermark() == kafka.NoOffset || q.isUnverifiedLeader(id)
 }

@@ -89,6 +89,9 @@ type Quorum struct {
 	// outsiders and misaddressed are as in Outsider and Misaddressed.
 	outsiders    map[kafka.BrokerID]bool
 	misaddressed int
+	// probes and conflict are what is known of the peers' histories; see conflict.go.
+	probes   map[kafka.BrokerID]probed
+	conflict conflictPeriod
 	// changing are nodes that are to become voters, or voters that listen elsewhere.
 	changing []record.VoterNode
 	// questions are the requests of other nodes that were not answered, by tag.
@@ -110,7 +113,7 @@ type question struct{ answer task.Future[*raft.Answer] }
 
 // Open makes the node's part of what is on its disk. Run begins it.
 func Open(t *task.Task, c Config) (*Quorum, error) {
-	q := &Quorum{Config: c, questions: map[int]*question{},
+	q := &Quorum{Config: c, questions: map[int]*question{}, probes: map[kafka.BrokerID]probed{},
 		fetched: t.Now(), stepped: t.Now(), outsiders: map[kafka.BrokerID]bool{},
 		directories: map[kafka.BrokerID]kafka.TopicID{c.Self.ID: c.Self.Directory}}
 	state, err := q.loadState(t)

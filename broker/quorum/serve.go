@@ -107,6 +107,7 @@ func (q *Quorum) BeginEpoch(t *task.Task, body *kmsg.BeginQuorumEpochRequest) km
 		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
 		return response
 	}
+	heard := q.hearsay
 	// The leader may have become a voter by a record that this node has yet to fetch from it.
 	for i := range body.LeaderEndpoints {
 		at := &body.LeaderEndpoints[i]
@@ -114,6 +115,10 @@ func (q *Quorum) BeginEpoch(t *task.Task, body *kmsg.BeginQuorumEpochRequest) km
 			q.hear(config.Voter{ID: kafka.BrokerID(asked.LeaderID), Host: at.Host, Port: at.Port},
 				kafka.LeaderEpoch(asked.LeaderEpoch), true)
 		}
+	}
+	if q.rejectsLeader(t, kafka.BrokerID(asked.LeaderID), kafka.LeaderEpoch(asked.LeaderEpoch)) {
+		q.hearsay, response.ErrorCode = heard, int16(kafka.ErrInconsistentClusterID)
+		return response
 	}
 	answer := q.ask(t, &raft.Begin{Epoch: kafka.LeaderEpoch(asked.LeaderEpoch),
 		Leader: kafka.BrokerID(asked.LeaderID)})
@@ -142,7 +147,8 @@ func (q *Quorum) EndEpoch(t *task.Task, body *kmsg.EndQuorumEpochRequest) kmsg.R
 		return response
 	}
 	asked := &body.Topics[0].Partitions[0]
-	if q.rejectsElection(asked.LeaderID, asked.LeaderEpoch) {
+	if q.rejectsElection(asked.LeaderID, asked.LeaderEpoch) ||
+		q.rejectsLeader(t, kafka.BrokerID(asked.LeaderID), kafka.LeaderEpoch(asked.LeaderEpoch)) {
 		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
 		return response
 	}
@@ -223,6 +229,9 @@ func (q *Quorum) Fetch(t *task.Task, asked *wire.FetchRequest) kmsg.Response {
 	topic.Topic, topic.TopicID = kafka.MetadataTopic, kafka.MetadataTopicID()
 	topic.Partitions = append(topic.Partitions, p)
 	response.Topics = append(response.Topics, topic)
+	if asked.ReplicaID < 0 {
+		q.completeProbe(response)
+	}
 	return response
 }
 

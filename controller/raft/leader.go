@@ -75,7 +75,9 @@ func (n *Node) Followers() (all []Progress) {
 		all = append(all, Progress{f.voter, false, f.end, f.heard, f.caughtUp})
 	}
 	for _, f := range l.observers {
-		all = append(all, Progress{f.voter, true, f.end, f.heard, f.caughtUp})
+		if f.voter.ID >= 0 { // otherwise it is not a replica
+			all = append(all, Progress{f.voter, true, f.end, f.heard, f.caughtUp})
+		}
 	}
 	return all
 }

@@ -61,7 +61,8 @@ type Manager struct {
 	snapshotsReplaced int64
 
 	// quorum is nil on a node without cluster settings.
-	quorum *quorum.Quorum
+	quorum  *quorum.Quorum
+	history quorumHistory
 	// voterLoopStarted is set once voterLoop runs.
 	voterLoopStarted bool
 	// registered is the broker epoch of this process, or -1.

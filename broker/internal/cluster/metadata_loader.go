@@ -127,6 +127,7 @@ func (s *Manager) metadataCommitted(b batch.Batch) {
 	}
 	l.advanced.Broadcast()
 	s.metadataSnapshots.addCommitted(len(b))
+	s.saveHistory()
 }
 
 // load applies the next committed batch and returns the changes, which are empty while a
@@ -216,6 +217,7 @@ func changesFromEmpty(whole *image.Image) image.Changes {
 func (s *Manager) FinishMetadata(t *task.Task) {
 	if s.metadataLog != nil {
 		s.metadataSnapshots.finish(t)
+		s.finishHistory(t)
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 
 // ScrubMetadata verifies the metadata log and the newest snapshot.
 func (s *Manager) ScrubMetadata(t *task.Task) {
+	s.scrubHistory(t)
 	m, l := metadataMachine{s}, s.MetadataLog()
 	// The zero ID sorts before all partitions.
 	s.scrubber.ScrubLog(t, kafka.TopicPartition{}, l, func(_, _ kafka.Offset, err error) {

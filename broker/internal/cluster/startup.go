@@ -37,6 +37,9 @@ func (s *Manager) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
 	if err := quorum.FinishInstall(t, s.World.Disk, l, metadataMachine{s}.Snapshot()); err != nil {
 		return err
 	}
+	if err := s.loadHistory(t, l, loader.image); err != nil {
+		return err
+	}
 	s.metadataLog.committedTo = loader.next
 	c := quorum.Config{World: s.World, Log: l, Journal: s.store.Metadata.Journal,
 		Machine: metadataMachine{s}, NewPeer: s.dialer.NewControllerPeer,
@@ -69,6 +72,9 @@ func (s *Manager) joinQuorum(t *task.Task) error {
 // joinCluster joins the quorum, registers this broker, and waits until its registration is loaded.
 func (s *Manager) joinCluster(t *task.Task, listeners []config.Listener) error {
 	if err := s.joinQuorum(t); err != nil {
+		return err
+	}
+	if err := s.checkDataHistory(t); err != nil {
 		return err
 	}
 	return s.registerWithEpoch(t, s.registration(listeners))

@@ -80,6 +80,7 @@ func (s *Manager) AddMetrics(t *task.Task, into *stats.Snapshot) {
 	if q := s.quorum; q != nil {
 		into.Add(int64(q.Leader()), "kafka_server_raftmetrics_current_leader")
 		into.Add(stats.One(q.HasLeader()), "odradek_quorum_has_leader")
+		into.Add(s.history.conflicts, "odradek_quorum_history_conflicts_total")
 		into.Add(int64(q.Epoch()), "kafka_server_raftmetrics_current_epoch")
 		into.Add(int64(q.HighWatermark()), "kafka_server_raftmetrics_high_watermark")
 	} else if s.Node.Cluster != nil {

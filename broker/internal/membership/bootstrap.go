@@ -70,8 +70,8 @@ func (s *Member) staticClusterID(t *task.Task) (string, error) {
 	return s.surveyVoters(t, id.String())
 }
 
-// awaitFormerCluster listens for longer than a leader's interval between two BeginQuorumEpoch
-// requests. It returns that leader's cluster and address, or nil if no quorum expects this node.
+// awaitFormerCluster listens for two of a leader's BeginQuorumEpoch requests, because one may be
+// lost. It returns that leader's cluster and address, or nil if no quorum expects this node.
 // Where peers have to authenticate, these requests cannot be trusted, and isDisplaced remains.
 func (s *Member) awaitFormerCluster(t *task.Task) (*discoveredCluster, string, error) {
 	c := s.Node.Cluster
@@ -84,7 +84,7 @@ func (s *Member) awaitFormerCluster(t *task.Task) (*discoveredCluster, string, e
 		return nil, "", err
 	}
 	defer own.Close()
-	for wait := kafka.Milliseconds(c.FetchMs) * 3 / 4; ; wait = 3 * kafka.Milliseconds(c.FetchMs) {
+	for wait := kafka.Milliseconds(c.FetchMs) * 5 / 4; ; wait = 3 * kafka.Milliseconds(c.FetchMs) {
 		door.expected = false
 		if t.Sleep(wait); door.negotiated && !door.expected {
 			t.Sleep(kafka.Milliseconds(c.FetchMs))

@@ -160,7 +160,9 @@ func Parse(contents []byte, id ID) (_ *image.Image, err error) {
 		if err := ApplyBatch(delta, b); err != nil {
 			return nil, err
 		}
-		complete, timestamp = EndsWithFooter(b), b.MaxTimestamp()
+		if complete = EndsWithFooter(b); b.BaseOffset() == 0 {
+			timestamp = lastTimestamp(b)
+		}
 	}
 	if !complete {
 		return nil, ErrTorn
@@ -168,6 +170,19 @@ func Parse(contents []byte, id ID) (_ *image.Image, err error) {
 	loaded, _, err := delta.Finish(image.Provenance{LastOffset: id.End - 1,
 		LeaderEpoch: id.Epoch, Timestamp: timestamp})
 	return loaded, err
+}
+
+// lastTimestamp returns the timestamp of the last log batch that a snapshot covers, if Batches has
+// written the header. Apache Kafka stamps its batches with the time of writing.
+func lastTimestamp(header batch.Batch) kafka.Timestamp {
+	if records := header.Records(batch.Limits{}); header.IsControl() && records.Next() {
+		control, _ := record.ParseControl(records.Record().Key, records.Record().Value) // nil if invalid
+		if h, ok := control.(*record.SnapshotHeader); ok &&
+			h.LastContainedLogTimestamp == header.MaxTimestamp() {
+			return h.LastContainedLogTimestamp
+		}
+	}
+	return kafka.NoTimestamp
 }
 
 // EndsWithFooter reports whether b is a snapshot's footer. IsControl is not enough, because the

@@ -25,8 +25,13 @@ func needSnapshot(r *harness.Run, n *harness.Node) {
 		func(other *harness.Node) bool { return other != n && other != leader })]
 	committed := q.HighWatermark()
 	lacks := func() bool { return n.Quorum() == nil || n.Quorum().HighWatermark() < committed }
-	r.Isolate(third)
 	r.World.Slow(leader.Node.Node, n.Node.Node, snapshotSlower)
+	// An empty voter can keep a leader in office, but cannot elect one.
+	r.World.RunWhile(r.World.Now().Plus(harness.ConvergenceTimeout),
+		func() bool { return n.Quorum() == nil || !n.Quorum().HasLeader() })
+	if r.QuorumLeader() == leader {
+		r.Isolate(third)
+	}
 	r.World.RunWhile(r.World.Now().Plus(harness.ConvergenceTimeout), lacks)
 	if lacks() && r.World.Failure() == nil {
 		leader.Violation("RL-CheckQuorum", "A voter that gets a snapshot counts as fetching.",

@@ -1,0 +1,199 @@
+package quorum
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/broker/internal/lineage"
+	"odradek/broker/peer"
+	"odradek/controller/raft"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+)
+
+// A majority that starts on empty directories begins a second history under the same cluster ID,
+// and Raft would take one for an outdated copy of the other. So a node probes a peer (probe.go)
+//
+//   - on each new connection and before each pre-vote,
+//   - before it accepts a new epoch from the peer, and
+//   - before it applies the first Fetch response of a leader's epoch.
+//
+// It exchanges nothing else with a peer of another history. If that peer leads, and this node's own
+// history has no leader, the node stops.
+
+// historian is a Machine that knows which history its log has.
+type historian interface {
+	Lineage() lineage.Lineage
+	LeaderCommitted(to kafka.Offset)
+	Conflict(fatal error)
+}
+
+// conflictTimeouts is for how many fetch timeouts only a leader of another history must be in
+// sight before the node stops. One that has lost its majority resigns sooner.
+const conflictTimeouts = 3
+
+const conflictRemedy = "if nodes run on empty directories because their disks are not mounted, " +
+	"stop them all, mount the disks and restart; otherwise keep one side, and restart the nodes of " +
+	"the other with empty log directories"
+
+var errUnverified = errors.New("the leader's history is not verified")
+
+// probed is the result of the last probe on the connection to a peer.
+type probed struct {
+	// epoch and leader are the peer's.
+	epoch  kafka.LeaderEpoch
+	leader kafka.BrokerID
+	// verified is set if the peer leads that epoch and has this node's history.
+	verified bool
+	// committed is the last batch that the peer knows to be committed, and empty is set if it
+	// reports that there is none.
+	committed image.Provenance
+	empty     bool
+}
+
+// conflictPeriod is a series of probes that found a leader of another history.
+type conflictPeriod struct{ first, last kafka.Instant }
+
+// exchangeChecked is exchangeWithin, and fails if the peer has another history.
+func (q *Quorum) exchangeChecked(t *task.Task, to *peer.Peer, e *raft.Send,
+	deadline kafka.Instant) (*raft.Answer, error) {
+	h, ok := q.Machine.(historian)
+	if !ok {
+		return q.exchangeWithin(t, to, e, deadline)
+	}
+	timeout := deadline.Since(t.Now())
+	vote, votes := e.Request.(*raft.Vote)
+	_, fetches := e.Request.(*raft.Fetch)
+	q.expireProbe(e.To, to)
+	// The recipient of a leader's announcement probes the leader instead.
+	if _, known := q.probes[e.To]; (votes || fetches) && !known || votes && vote.Pre {
+		if err := q.checkPeer(t, h, to, e.To, q.probeEpoch(), false); err != nil {
+			return nil, err
+		}
+	}
+	if p, known := q.probes[e.To]; known && votes && !q.mayRequestVote(h, e.To) {
+		return &raft.Answer{Epoch: p.epoch, Leader: p.leader}, nil
+	}
+	answer, err := q.exchangeWithin(t, to, e, t.Now().Plus(timeout))
+	switch {
+	case errors.Is(err, errOtherQuorum) && !votes && !fetches:
+		_ = q.checkPeer(t, h, to, e.To, q.probeEpoch(), false) // only to report a conflict
+	case err != nil:
+	case fetches && answer.Code == kafka.None:
+		if !q.isVerified(e.To, answer.Epoch) {
+			err = q.checkPeer(t, h, to, e.To, answer.Epoch, true)
+		}
+		if err == nil && !q.isVerified(e.To, answer.Epoch) {
+			err = errUnverified
+		}
+		if err == nil {
+			h.LeaderCommitted(answer.HighWatermark)
+		}
+	case answer.Epoch > max(q.Epoch(), q.probes[e.To].epoch):
+		err = q.checkPeer(t, h, to, e.To, answer.Epoch, false)
+	}
+	return answer, err
+}
+
+// expireProbe runs before each request, because a new connection may lead to another process.
+func (q *Quorum) expireProbe(id kafka.BrokerID, to *peer.Peer) {
+	if !to.Connected() {
+		delete(q.probes, id)
+	}
+}
+
+func (q *Quorum) isVerified(id kafka.BrokerID, epoch kafka.LeaderEpoch) bool {
+	return q.probes[id].verified && q.probes[id].epoch == epoch
+}
+
+// isUnverifiedLeader reports whether another node is the leader only by hearsay or quorum-state.
+func (q *Quorum) isUnverifiedLeader(id kafka.BrokerID) bool {
+	_, checks := q.Machine.(historian)
+	return checks && id != q.Self.ID && !q.isVerified(id, q.Epoch())
+}
+
+// mayRequestVote reports whether a voter's vote can be trusted. Raft assumes that no voter forgets,
+// and a static quorum has no directory IDs to notice it. These rules reject only elections that
+// could lose committed records.
+func (q *Quorum) mayRequestVote(h historian, id kafka.BrokerID) bool {
+	for _, v := range q.Voters() {
+		if p, known := q.probes[v.ID]; known && q.lacks(p.committed) {
+			return false
+		}
+	}
+	// Each of two voters has all committed records.
+	if q.probes[id].empty && len(q.Voters()) > 2 && !q.Reconfigurable() &&
+		slices.Contains(h.Lineage().Nodes, id) {
+		q.World.Log.Warn("a voter has lost its metadata log and cannot vote until it has caught up",
+			"broker", id, "remedy", "mount its disk or start the other voters; if a majority of the "+
+				"disks is permanently lost, stop those nodes and restart this one with --lost-voters")
+		return false
+	}
+	return true
+}
+
+// lacks reports whether the log is known to lack a batch that no --lost-voters has given up.
+func (q *Quorum) lacks(b image.Provenance) bool {
+	if b.LastOffset < q.Log.LogStartOffset() || q.Epoch()-b.LeaderEpoch >= generationGap {
+		return false
+	}
+	if b.LastOffset >= q.Log.LogEndOffset() {
+		return true
+	}
+	epoch := q.Log.EpochAt(b.LastOffset)
+	return epoch >= 0 && epoch != b.LeaderEpoch
+}
+
+// rejectsLeader probes the sender of a BeginQuorumEpoch or EndQuorumEpoch request that would change
+// the election state. An unreachable sender is accepted, and probed before its records are.
+func (q *Quorum) rejectsLeader(t *task.Task, id kafka.BrokerID, epoch kafka.LeaderEpoch) bool {
+	h, ok := q.Machine.(historian)
+	if !ok || id == q.Self.ID || epoch < q.Epoch() || epoch == q.Epoch() && id == q.Leader() ||
+		h.Lineage().IsEmpty() {
+		return false
+	}
+	to := q.contact(id)
+	return to != nil && errors.Is(q.checkPeer(t, h, to, id, epoch, false), lineage.ErrMetadataHistory)
+}
+
+// checkPeer probes a peer in an epoch that it has reached, and records the result. The error wraps
+// lineage.ErrMetadataHistory if the peer has another history.
+func (q *Quorum) checkPeer(t *task.Task, h historian, to *peer.Peer, id kafka.BrokerID,
+	epoch kafka.LeaderEpoch, mayDownload bool) error {
+	began := t.Now()
+	p := &probe{q: q, to: to, id: id, own: h.Lineage(), mayDownload: mayDownload}
+	if p.own.IsEmpty() && mayDownload { // the peer has just served a Fetch
+		q.probes[id] = probed{epoch: epoch, leader: id, verified: true, committed: p.own.Last}
+		return nil
+	}
+	err := p.run(t, epoch)
+	if err == nil && p.answer.Code != kafka.ErrInconsistentClusterID {
+		q.probes[id] = probed{epoch: p.answer.Epoch, leader: p.answer.Leader, verified: p.verified,
+			committed: p.theirs.Last, empty: p.reported && p.theirs.IsEmpty()}
+	}
+	if !errors.Is(err, lineage.ErrMetadataHistory) {
+		return err
+	}
+	delete(q.probes, id)
+	q.World.Log.Error("rejected a node with another metadata history", "broker", id,
+		"address", to.Address(), "error", err, "remedy", conflictRemedy)
+	var fatal error
+	if p.answer.Leader == id && q.conflictPersists(id, began) {
+		fatal = fmt.Errorf("%w (leader: node %d at %s). This node's metadata and partitions are "+
+			"unchanged; %s", err, id, to.Address(), conflictRemedy)
+	}
+	h.Conflict(fatal)
+	return err
+}
+
+// conflictPersists records that a probe has found a leader of another history.
+func (q *Quorum) conflictPersists(leader kafka.BrokerID, began kafka.Instant) bool {
+	c, timeout := &q.conflict, conflictTimeouts*q.node.Timing.Fetch
+	if c.last == 0 || began.Since(c.last) > timeout || q.HasLeader() && q.Leader() != leader {
+		c.first = began
+	}
+	c.last = q.World.Loop.Now()
+	return began.Since(c.first) >= timeout
+}

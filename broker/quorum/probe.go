@@ -1,0 +1,209 @@
+package quorum
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/lineage"
+	"odradek/broker/internal/snapshot"
+	"odradek/broker/peer"
+	"odradek/controller/raft"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+)
+
+// A probe is a Fetch, without a replica ID, of a batch that this node knows to be committed. Every
+// leader serves it, Apache Kafka included, and must have that batch or a snapshot that descends
+// from it. Only a leader serves records, so our nodes also respond with their lineage in any role.
+
+// lineageTag is the tagged field of a Fetch response that has the lineage.
+const lineageTag = 10_001
+
+// probe compares a peer's history with this node's.
+type probe struct {
+	q   *Quorum
+	to  *peer.Peer
+	id  kafka.BrokerID
+	own lineage.Lineage
+	// mayDownload allows fetching the snapshot of a leader that reports no lineage.
+	mayDownload bool
+
+	// answer is the last response. Theirs is empty unless reported is set.
+	answer   *raft.Answer
+	theirs   lineage.Lineage
+	reported bool
+	// verified is as in probed.
+	verified bool
+}
+
+// probeEpoch is an epoch of this node's generation that deposes no leader.
+func (q *Quorum) probeEpoch() kafka.LeaderEpoch { return max(q.Epoch()-generationGap/2, 0) }
+
+// run returns an error that wraps lineage.ErrMetadataHistory if the histories differ.
+func (p *probe) run(t *task.Task, epoch kafka.LeaderEpoch) error {
+	want := p.own.Last
+	if err := p.fetch(t, epoch, want, false); err != nil {
+		return err
+	}
+	leads := func() bool { return p.answer.Leader == p.id }
+	if p.own.IsEmpty() || !leads() || p.answer.Epoch-want.LeaderEpoch >= generationGap {
+		p.verified = leads()
+		return p.compareLineages()
+	}
+	// A deposed leader may lack recent commits, but has the same records below its high watermark.
+	deposed := p.answer.Epoch < max(p.q.Epoch(), want.LeaderEpoch)
+	if deposed {
+		want = p.q.firstBatch(t, want)
+	}
+	if leaderEpoch := p.answer.Epoch; deposed || leaderEpoch != epoch {
+		// An earlier release would list a fetcher without an ID as an observer.
+		named := !p.reported && p.to.Software() != peer.Kafka
+		if err := p.fetch(t, leaderEpoch, want, named); err != nil {
+			return err
+		}
+	}
+	if p.answer.Code != kafka.None || !leads() ||
+		deposed && p.answer.HighWatermark <= want.LastOffset {
+		return p.compareLineages()
+	}
+	if p.answer.Snapshot != nil {
+		return p.compareSnapshot(t, want)
+	}
+	if err := p.compareBatch(want); err != nil {
+		return err
+	}
+	if p.verified = true; deposed || want.Timestamp == kafka.NoTimestamp {
+		return p.compareLineages()
+	}
+	return nil
+}
+
+// fetch requests the batch that ends with want.
+func (p *probe) fetch(t *task.Task, epoch kafka.LeaderEpoch, want image.Provenance,
+	named bool) error {
+	fetch := &raft.Fetch{Epoch: epoch, From: raft.NoVoter(), HighWatermark: kafka.NoOffset,
+		Last: raft.Position{Epoch: max(min(want.LeaderEpoch, epoch), 0), End: max(want.LastOffset, 0)}}
+	if named {
+		fetch.From = p.q.Self
+	}
+	request := p.q.fetchMessage(fetch).(*kmsg.FetchRequest)
+	request.MaxBytes, request.Topics[0].Partitions[0].PartitionMaxBytes = 1, 1
+	p.q.expireProbe(p.id, p.to)
+	response, err := p.to.Ask(t, request, t.Now().Plus(p.q.node.Timing.Fetch))
+	if err != nil {
+		return err
+	}
+	r := response.(*kmsg.FetchResponse)
+	p.answer = &raft.Answer{Code: kafka.ErrorCode(r.ErrorCode), Epoch: kafka.NoLeaderEpoch,
+		Leader: kafka.NoBroker}
+	p.theirs, p.reported = lineage.Of(image.Empty()), false
+	r.UnknownTags.Each(func(tag uint32, value []byte) {
+		if theirs, err := lineage.Decode(value); tag == lineageTag && err == nil {
+			p.theirs, p.reported = theirs, true
+		}
+	})
+	if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
+		return takeFetched(p.answer, &r.Topics[0].Partitions[0])
+	}
+	if p.answer.Code == kafka.None {
+		return errForeignAnswer
+	}
+	return nil
+}
+
+// firstBatch returns the log's first batch if it precedes a committed one, and otherwise that one.
+func (q *Quorum) firstBatch(t *task.Task, committed image.Provenance) image.Provenance {
+	records, _ := q.read(t, q.Log.LogStartOffset(), 1) // empty on failure
+	if b, _, err := batch.Next(records); err == nil && b.LastOffset() < committed.LastOffset {
+		return provenanceOf(b)
+	}
+	return committed
+}
+
+func provenanceOf(b batch.Batch) image.Provenance {
+	return image.Provenance{LastOffset: b.LastOffset(), LeaderEpoch: b.LeaderEpoch(),
+		Timestamp: b.MaxTimestamp()}
+}
+
+func errLacks(want image.Provenance) error {
+	return fmt.Errorf("%w: it lacks the committed record at offset %d of epoch %d",
+		lineage.ErrMetadataHistory, want.LastOffset, want.LeaderEpoch)
+}
+
+func errUnrelated() error {
+	return fmt.Errorf("%w: it has none of the log directories and topics that this node knows",
+		lineage.ErrMetadataHistory)
+}
+
+// compareBatch checks the header of the first batch in a leader's response.
+func (p *probe) compareBatch(want image.Provenance) error {
+	a := p.answer
+	if a.Diverging != nil || len(a.Records) == 0 && a.HighWatermark <= want.LastOffset {
+		return errLacks(want)
+	}
+	if len(a.Records) < batch.HeaderSize {
+		return errUnverified
+	}
+	got := provenanceOf(a.Records)
+	if got.LastOffset = want.LastOffset; lineage.Contradict(got, want) {
+		return errLacks(want)
+	}
+	return nil
+}
+
+// compareSnapshot checks a leader whose snapshot has replaced the wanted batch.
+func (p *probe) compareSnapshot(t *task.Task, want image.Provenance) error {
+	at := *p.answer.Snapshot
+	if lineage.Contradict(want, image.Provenance{LastOffset: at.End - 1, LeaderEpoch: at.Epoch,
+		Timestamp: kafka.NoTimestamp}) {
+		return errLacks(want)
+	}
+	if !p.reported {
+		if !p.mayDownload {
+			return nil
+		}
+		contents, err := p.q.fetchSnapshot(t, &raft.Install{Leader: p.id, Snapshot: at})
+		if err != nil {
+			return err
+		}
+		var loaded *image.Image
+		id := snapshot.ID{End: at.End, Epoch: at.Epoch}
+		if p.q.World.Beside(t, func() { loaded, err = snapshot.Parse(contents, id) }); err != nil {
+			return err
+		}
+		p.theirs = lineage.Of(loaded)
+	}
+	if len(p.own.IDs) > 0 && len(p.theirs.IDs) == 0 && at.End > p.own.Last.LastOffset {
+		return errUnrelated()
+	}
+	p.verified = true
+	return p.compareLineages()
+}
+
+// compareLineages checks the lineage that the peer has reported, if any.
+func (p *probe) compareLineages() error {
+	own, theirs := p.own.Last, p.theirs.Last
+	switch apart := theirs.LeaderEpoch - own.LeaderEpoch; {
+	case p.own.Unrelated(p.theirs):
+		return errUnrelated()
+	case max(apart, -apart) >= generationGap:
+	case lineage.Contradict(own, theirs),
+		theirs.LastOffset < own.LastOffset && !p.q.lacks(own) && p.q.lacks(theirs):
+		return fmt.Errorf("%w: it has committed another record at offset %d, in epoch %d",
+			lineage.ErrMetadataHistory, theirs.LastOffset, theirs.LeaderEpoch)
+	}
+	return nil
+}
+
+// completeProbe adds this node's lineage to the response to a probe. It keeps only the header of
+// the batch, which may be too large to cross a slow link within the fetch timeout.
+func (q *Quorum) completeProbe(response *kmsg.FetchResponse) {
+	if h, ok := q.Machine.(historian); ok {
+		response.UnknownTags.Set(lineageTag, h.Lineage().Encode())
+	}
+	p := &response.Topics[0].Partitions[0]
+	p.RecordBatches = p.RecordBatches[:min(len(p.RecordBatches), batch.HeaderSize)]
+}
