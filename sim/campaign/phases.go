@@ -113,6 +113,7 @@ func (r *Run) runScenarios() {
 	scenarios.StartMisconfigured(h)
 	scenarios.IsolateVoter(h)
 	scenarios.CrashInSnapshotInstall(h)
+	scenarios.BootWithoutDisks(h)
 	h.AwaitQuorum()
 	if r.checker != nil && h.World.Failure() == nil {
 		r.checker.CheckEpochs()

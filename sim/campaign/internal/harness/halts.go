@@ -18,6 +18,8 @@ type HaltCauses struct {
 	Unregistered bool
 	// Misconfigured is set while a scenario starts the node in a way that it must reject.
 	Misconfigured bool
+	// SecondHistory is set while nodes without their disks may run a second quorum.
+	SecondHistory bool
 }
 
 // checkHaltCause fails the run unless an injected fault explains the halt.
@@ -35,6 +37,10 @@ func (n *Node) hasHaltCause(reason error) bool {
 		return n.WasStopped(n.Incarnations())
 	case n.HaltCauses.Misconfigured, n.logDirsJustify(reason):
 		return true
+	case errors.Is(reason, broker.ErrMetadataHistory):
+		return n.HaltCauses.SecondHistory
+	case n.unmounted != nil && errors.Is(reason, broker.ErrMembership):
+		return true // it has founded a cluster at the address of a voter
 	case broker.IsUnregistered(reason):
 		return n.HaltCauses.Unregistered
 	case errors.Is(reason, env.ErrNoSpace):

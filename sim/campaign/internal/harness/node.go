@@ -29,6 +29,8 @@ type Node struct {
 	HaltCauses HaltCauses
 	// mounted is empty for a node with one directory.
 	mounted []mountedDir
+	// unmounted holds the files of the node's disk while it is not mounted; see unmount.go.
+	unmounted map[string][]byte
 	// endCorrupt is set by recoveryBegins.
 	endCorrupt bool
 	// JournalRemoved is set once all journal files have been removed.

@@ -1,0 +1,44 @@
+package harness
+
+import (
+	"odradek/broker"
+	"odradek/broker/quorum"
+	"odradek/sim/trace"
+)
+
+// Unmount kills the node and leaves it an empty mount point in place of its metadata disk. It stays
+// down until ComeBack.
+func (n *Node) Unmount() {
+	n.KeepDown()
+	n.Kill()
+	n.unmounted = n.CopyFiles()
+	n.RestoreFiles(nil)
+	n.Run.World.Trace().Alarm(trace.Note{At: n.Run.World.Now(), Who: n.Name(), Kind: "loses",
+		Subject: "the mount of its disk"})
+}
+
+// Remount kills the node and mounts its disk over whatever it has written since Unmount.
+func (n *Node) Remount() {
+	n.Kill()
+	n.RestoreFiles(n.unmounted)
+	n.unmounted = nil
+	n.Run.World.Trace().Alarm(trace.Note{At: n.Run.World.Now(), Who: n.Name(), Kind: "gets back",
+		Subject: "its disk"})
+}
+
+// Quorum is that of server.Node. It is nil without the disk, because the invariants describe the
+// original history.
+func (n *Node) Quorum() *quorum.Quorum {
+	if n.unmounted != nil {
+		return nil
+	}
+	return n.Node.Quorum()
+}
+
+// Shards is that of server.Node, and likewise nil without the disk.
+func (n *Node) Shards() []*broker.Shard {
+	if n.unmounted != nil {
+		return nil
+	}
+	return n.Node.Shards()
+}

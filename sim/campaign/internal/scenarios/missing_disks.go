@@ -1,0 +1,74 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/chance"
+)
+
+// One cluster run in missingDisksOneIn boots nodes without their disks.
+const missingDisksOneIn = 4
+
+// BootWithoutDisks restarts any number of nodes on empty mount points, and later mounts their disks
+// one by one. A majority may found a second history with the same cluster ID, which the other nodes
+// then meet, running or restarting. The Checker keeps watching every node that has its disk, and
+// the final scan reads every acknowledged record.
+func BootWithoutDisks(r *harness.Run) {
+	draw := chance.New(r.Shape.Seed, "missing disks")
+	if r.Shape.Nodes < 2 || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
+		!draw.OneIn(missingDisksOneIn) {
+		return
+	}
+	if r.AwaitQuorum(); r.World.Failure() != nil {
+		return
+	}
+	before, real := r.NewestImage(), r.QuorumLeader().Quorum()
+	timeout := kafka.Milliseconds(real.Cluster.FetchMs)
+	var missing, others []*harness.Node
+	configured := map[*harness.Node]string{}
+	for _, n := range r.Cluster.All {
+		n.HaltCauses.SecondHistory, configured[n] = true, n.ClusterID
+		if draw.OneIn(3) {
+			others = append(others, n)
+		} else {
+			missing = slices.Insert(missing, int(draw.Below(uint64(len(missing)+1))), n)
+		}
+	}
+	for _, n := range others {
+		if r.Isolate(n); draw.OneIn(2) {
+			n.KeepDown()
+			n.Kill()
+		}
+	}
+	for _, n := range missing {
+		n.Unmount()
+		n.ClusterID = real.ClusterID
+	}
+	for _, n := range missing {
+		n.ComeBack()
+	}
+	r.World.RunFor(draw.Between(2*timeout, 5*timeout))
+	for _, n := range others {
+		r.Reconnect(n)
+		n.ComeBack()
+	}
+	for _, n := range missing {
+		r.World.RunFor(draw.Between(time.Millisecond, 4*timeout))
+		n.Remount()
+		n.ClusterID = configured[n]
+	}
+	r.AwaitReplicas()
+	r.AwaitQuorum()
+	for _, n := range r.Cluster.All {
+		n.HaltCauses.SecondHistory = false
+	}
+	for topic := range before.Topics() {
+		if r.World.Failure() == nil && r.NewestImage().TopicByID(topic.ID) == nil {
+			r.QuorumLeader().Violation("R-HistoryKept", "Empty voters never replace committed metadata.",
+				"topic %s is gone although all disks are mounted", topic.Name)
+		}
+	}
+}
