@@ -70,7 +70,10 @@ func TestHealthFindsAnOfflinePartitionOfAStandaloneNode(t *testing.T) {
 	b.runLine(t, "odradek topics create a --partitions 2")
 	b.runLine(t, `printf 'x\n' | odradek produce a --partition 1`)
 	b.stop(t)
-	// The broker does not open a partition whose topic ID is unreadable.
+	// The broker does not open a partition whose topic ID is unreadable and not in a saved state.
+	if err := os.Remove(filepath.Join(b.dir, "odradek.log-states")); err != nil {
+		t.Fatal(err)
+	}
 	file := filepath.Join(b.dir, "a-1", "partition.metadata")
 	if err := os.WriteFile(file, []byte("?"), 0); err != nil {
 		t.Fatal(err)

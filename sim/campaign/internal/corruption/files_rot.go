@@ -25,13 +25,14 @@ import (
 const (
 	transactionIndex = ".txnindex"
 	leaderEpochs     = "leader-epoch-checkpoint"
+	topicID          = "partition.metadata"
 	// scrubbedWithin is enough for two passes of the fast scrub.
 	scrubbedWithin = 4 * time.Second
 )
 
 // partitionFiles has the suffix of each kind of file.
 var partitionFiles = []string{transactionIndex, ".index", ".timeindex", ".snapshot", leaderEpochs,
-	"partition.metadata"}
+	topicID}
 
 // FileRot corrupts the files of partitions and journals, and checks that they are rebuilt.
 type FileRot struct {
@@ -144,7 +145,11 @@ func (s *FileRot) corrupt(f partitionFile, stopped bool) {
 		length = bytes.LastIndexByte(content[:length-1], '\n') + 1
 	}
 	one, at := rottenFile{partitionFile: f, batches: f.segment()}, s.draw.Below(uint64(max(length, 1)))
-	switch how := s.draw.Below(8); {
+	how := s.draw.Below(8)
+	if f.kind == topicID && s.run.Shape.Takeover != 0 {
+		how = 7 // a directory of Kafka may have no state, and then this file has the only ID
+	}
+	switch {
 	case how == 0:
 		one.how = "deleted"
 		disk.RemoveAll(f.path())
