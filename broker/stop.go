@@ -73,6 +73,7 @@ func (s *Shard) stopServing() {
 // only the journal has the state of that log.
 func (s *Shard) stop(t *task.Task) []storage.Closed {
 	// Wait until no task opens or writes a log.
+	s.store.AwaitChanges(t)
 	s.finishApplying(t)
 	s.cluster.FinishMetadata(t)
 	closed := s.store.CloseLogs(t, s.partitions.RetireAll(), s.partitions.Owns)

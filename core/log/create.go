@@ -55,8 +55,12 @@ func (l *Log) makeDirectory() error {
 // discardDirectory removes an incomplete directory.
 func (l *Log) discardDirectory() {
 	// Best effort: what remains has no data, and recovery handles it.
-	_ = removeFiles(l.home.Disk, l.chain.dir)
-	_ = l.home.Disk.Remove(l.chain.dir)
+	disk, dir := l.home.Disk, l.chain.dir
+	if err := removeFiles(disk, dir); errors.Is(err, env.ErrHung) { // it cannot list them
+		_ = newSegment(l.home.files, dir, 0).remove()
+		_ = disk.Remove(dir + "/" + metadataName)
+	}
+	_ = disk.Remove(dir)
 }
 
 func (l *Log) create(t *task.Task) error {

@@ -6,12 +6,8 @@ import (
 	"odradek/sim/chance"
 )
 
-const (
-	// abandonAfter is how long a shard waits for a call that hangs.
-	abandonAfter = 5 * time.Millisecond
-	// hangMax is longer than any run.
-	hangMax = 24 * time.Hour
-)
+// abandonAfter is how long a shard waits for a call that hangs.
+const abandonAfter = 5 * time.Millisecond
 
 // hang is the state of a file system that does not respond.
 type hang struct {
@@ -51,8 +47,7 @@ func (d *Disk) Thaw() {
 	}
 	d.hang = nil
 	if h.device && len(h.calls) > 0 {
-		d.stallUntil = 0
-		d.endStall()
+		d.Resume()
 	}
 	for _, c := range h.calls {
 		if !c.mount.lane.Gone() {
@@ -77,7 +72,7 @@ func (m *Mount) Run(call, returned func()) bool {
 	h.calls = append(h.calls, c)
 	m.lane.Busy(d.after(abandonAfter))
 	if h.device {
-		d.StallUntil(d.after(hangMax))
+		d.Stall()
 	}
 	if h.pick.OneIn(3) {
 		c.call = nil

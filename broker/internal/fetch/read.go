@@ -225,6 +225,11 @@ func (h *partition) findAborted(t *task.Task, e *fetchEntry) error {
 
 // readCold is like read, but waits for the disk.
 func (h *partition) readCold(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
+	if h.Dir.IsUnresponsive() { // waiting would hold up the request's other partitions
+		e.outcome.drop()
+		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
+		return
+	}
 	bytesMax := int(min(int64(e.bytesMax), limits.bytesLeft))
 	upTo := limits.end(h)
 	// Refresh the offsets from the first attempt, so that they match the records.

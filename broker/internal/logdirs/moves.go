@@ -7,6 +7,7 @@ import (
 
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/storage"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
@@ -36,11 +37,14 @@ type move struct {
 }
 
 // requestMove replaces any move of a replica by one to target, which may be its own directory. The
-// caller has called BeginChange, so the replica is not in the middle of a switch.
+// caller has called BeginChange, so only a detached switch can be running.
 func (s *Manager) requestMove(h *partitions.Hosted, target *storage.Dir) error {
 	if old, found := s.moves.Get(h.Partition); found {
 		if old.hosted == h && old.target == target {
 			return nil
+		}
+		if old.hosted.IsSwitching() {
+			return env.ErrHung
 		}
 		if s.moves.Delete(h.Partition); !old.running {
 			s.World.Loop.Spawn("cancel a move", old.End)
@@ -135,7 +139,7 @@ func (s *Manager) copyAndSwitch(t *task.Task, m *move) error {
 		if err == nil || s.obstacle(m) != nil {
 			continue
 		}
-		if !errors.Is(err, log.ErrInterrupted) {
+		if !errors.Is(err, log.ErrInterrupted) && !errors.Is(err, env.ErrHung) {
 			if failures++; failures == failuresMax {
 				return err
 			}
@@ -146,25 +150,47 @@ func (s *Manager) copyAndSwitch(t *task.Task, m *move) error {
 }
 
 // trySwitch switches the replica to its copy if the round has left little to copy.
+// A switch that is detached from an unresponsive directory is awaited without the lock.
 func (s *Manager) trySwitch(t *task.Task, m *move, roundBegan kafka.Instant) error {
+	var result task.Future[struct{}]
 	s.partitions.BeginChange(t)
-	defer s.partitions.EndChange()
+	if due, err := s.isSwitchDue(m, roundBegan); !due {
+		result.Resolve(struct{}{}, err)
+	} else {
+		m.hosted.Switch(t, m.target, func(t *task.Task) { result.Resolve(struct{}{}, s.doSwitch(t, m)) })
+	}
+	s.partitions.EndChange()
+	_, err := result.Await(t, kafka.Never, "a switch of directories")
+	return err
+}
+
+func (s *Manager) isSwitchDue(m *move, roundBegan kafka.Instant) (bool, error) {
 	h := m.hosted
 	if err := s.obstacle(m); err != nil {
-		return err
+		return false, err
+	}
+	if m.target.HasDetachedChanges() || m.target.IsUnresponsive() || h.Dir.IsUnresponsive() {
+		return false, log.ErrInterrupted
 	}
 	copied, _ := m.Progress()
 	left := h.Log.SizeBytes() - copied
 	if left > int64(s.World.Limit("bytes copied with appends paused", 64<<10, switchBytesMax)) &&
-		t.Now().Since(roundBegan) > switchRoundMax {
-		return nil
+		s.World.Loop.Now().Since(roundBegan) > switchRoundMax {
+		return false, nil
 	}
 	s.World.Trace.Sometimes("a replica switches directories under load", left > 0)
+	return true, nil
+}
+
+func (s *Manager) doSwitch(t *task.Task, m *move) error {
+	h := m.hosted
 	if err := m.Switch(t); err != nil {
 		return err
 	}
 	h.Dir = m.target
-	s.store.Place(h.Partition, m.target)
+	if !h.Retired {
+		s.store.Place(h.Partition, m.target)
+	}
 	s.moves.Delete(h.Partition)
 	s.World.Trace.Event("replica moved", h.Topic, int64(h.Partition.Partition), int64(h.Dir.Index))
 	return nil

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"odradek/broker/internal/shard"
+	"odradek/broker/internal/storage"
 	"odradek/core/compact"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -19,9 +20,11 @@ const cleanerBackoffMin = 10 * time.Millisecond
 // CompactionLoop repeatedly compacts the shard's dirtiest log, in small steps between requests.
 // Source: Kafka, LogCleaner.CleanerThread.
 func (s *Table) CompactionLoop(t *task.Task) {
-	s.cleaner = log.NewCleaner(&log.Home{Clock: s.World.Clock}, s.World.Random.Fork("cleaner"),
-		s.cleanerConfig())
+	random := s.World.Random.Fork("cleaner")
 	for s.DiskError == nil && !s.Stopping {
+		if s.cleaner == nil {
+			s.cleaner = log.NewCleaner(&log.Home{Clock: s.World.Clock}, random, s.cleanerConfig())
+		}
 		if !s.cleanDirtiest(t) {
 			s.cleaner.Rest()
 			backoff := kafka.Milliseconds(s.Node.Cleaner.BackoffMs)
@@ -63,8 +66,23 @@ func (s *Table) cleanDirtiest(t *task.Task) bool {
 	if !hosted.isMaintainable() || !dirt.Due() { // it changed while the search yielded
 		return false
 	}
+	cleaner, progress := s.cleaner, false
+	hosted.compacting = true
+	if !s.store.Attempt(t, storage.Step{Name: "compact a log", Dirs: hosted.dirs(),
+		Work: func(t *task.Task) {
+			progress = s.clean(t, cleaner, hosted, dirt)
+			hosted.compacting = false
+		}}) {
+		s.cleaner = nil // the detached pass keeps its buffers
+		return true
+	}
+	return progress
+}
+
+// clean runs one pass and reports whether it made progress.
+func (s *Table) clean(t *task.Task, cleaner *log.Cleaner, hosted *Hosted, dirt log.Dirt) bool {
 	size := hosted.Log.SizeBytes()
-	cleaned, err := s.cleaner.CleanReplica(t, hosted.Log, dirt, hosted.HoldsTombstones)
+	cleaned, err := cleaner.CleanReplica(t, hosted.Log, dirt, hosted.HoldsTombstones)
 	if err != nil {
 		hosted.ReportReadError(err)
 		s.cleaningFailed(hosted, err)
@@ -88,6 +106,9 @@ func (s *Table) dirtiest(t *task.Task) (found *Hosted, err error) {
 		if !hosted.isMaintainable() {
 			hosted.skipUntil(compactionSweep, log.NeverDue)
 			continue
+		}
+		if hosted.compacting || hosted.Dir.IsUnresponsive() {
+			continue // it stays due
 		}
 		now := s.World.Clock.Wall()
 		if hosted.Log.HoldsExpired() && !hosted.HoldsTombstones() {

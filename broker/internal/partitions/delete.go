@@ -43,15 +43,16 @@ func (s *Table) DropReassigned(t *task.Task, change image.TopicChange) {
 
 // Drop removes a partition from the shard and deletes its log.
 func (s *Table) Drop(t *task.Task, hosted *Hosted) {
-	s.retire(t, hosted)
-	if err := hosted.Log.Remove(t); err != nil {
-		hosted.Dir.Fail(err)
-	}
+	s.dispose(t, hosted, func(t *task.Task) {
+		if err := hosted.Log.Remove(t); err != nil {
+			hosted.Dir.Fail(err)
+		}
+	})
 }
 
 // retire removes a partition from the shard and ends its role.
 func (s *Table) retire(t *task.Task, hosted *Hosted) {
-	hosted.awaitTruncation(t)
+	hosted.tryAwaitIdle(t, nil) // a retired partition takes no appends, so it need not be idle
 	hosted.Retired = true
 	s.remove(hosted.Partition)
 	led := hosted.Leads()

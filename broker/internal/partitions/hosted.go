@@ -37,6 +37,10 @@ type Hosted struct {
 	// in between, because that could allow an append.
 	Truncating bool
 	truncated  task.Signal
+	// switchesTo is set during a Switch, which blocks role changes in the same way.
+	switchesTo *storage.Dir
+	// roleDeferred is set while the role lags behind the image, and compacting during a pass.
+	roleDeferred, compacting bool
 
 	// dueAt is when each sweep next visits the partition, and watch reports changes of the replica.
 	dueAt [sweepCount]kafka.Timestamp
@@ -55,14 +59,6 @@ func (h *Hosted) BeginTruncation() (end func()) {
 		h.Truncating = false
 		h.markChanged()
 		h.truncated.Broadcast()
-	}
-}
-
-// awaitTruncation waits until no truncation is in progress.
-func (h *Hosted) awaitTruncation(t *task.Task) {
-	for h.Truncating {
-		// Wait cannot fail without a deadline.
-		_ = h.truncated.Wait(t, kafka.Never, "a truncation")
 	}
 }
 

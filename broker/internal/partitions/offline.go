@@ -1,10 +1,13 @@
 package partitions
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
 	"odradek/broker/internal/shard"
+	"odradek/broker/internal/storage"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
@@ -35,6 +38,11 @@ func (s *Table) markOffline(topic *image.Topic, id kafka.TopicPartition, err err
 	s.offline = append(s.offline, fmt.Errorf("%s-%d: %w", topic.Name, id.Partition, err))
 	if shard.IsFullDisk(err) {
 		s.unopened = append(s.unopened, id)
+	}
+	if errors.Is(err, env.ErrHung) {
+		s.reopenLater()
+	} else if errors.Is(err, storage.ErrDetached) {
+		s.detached[id] = true
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/log"
-	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
@@ -35,7 +34,7 @@ func TestOpenErrors(t *testing.T) {
 		id := kafka.TopicPartition{Partition: 3}
 		s.World.Disk.(*disktest.Disk).Before = func(disktest.Op) error { return c.err }
 		node.Run(func(on *task.Task) error {
-			_, err := s.openPartition(on, "orders", id, record.UUID{}, config.TopicConfig{})
+			_, _, err := s.store.OpenLog(on, "orders", id, record.UUID{}, log.DefaultConfig())
 			s.markOffline(&image.Topic{Name: "orders"}, id, err)
 			return nil
 		})

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 
+	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
-	"odradek/core/metadata/record"
 	"odradek/core/task"
 	"odradek/replica"
 )
@@ -21,7 +21,7 @@ func (s *Table) OpenTopic(t *task.Task, next *image.Image, change image.TopicCha
 	var missing, led []kafka.TopicPartition
 	for i, p := range Changed(change) {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		if !s.HasReplica(id, p) || s.byID[id] != nil {
+		if !s.HasReplica(id, p) || s.byID[id] != nil || s.detached[id] {
 			continue
 		}
 		if s.offlineReported && s.store.IsUnavailable(id) {
@@ -41,11 +41,12 @@ func (s *Table) OpenTopic(t *task.Task, next *image.Image, change image.TopicCha
 		s.paceChange(t)
 		id := missing[i]
 		assigned := topic.Partition(id.Partition).Directory(s.Node.NodeID)
-		hosted, err := s.openPartition(t, topic.Name, id, assigned, settings)
+		l, dir, err := s.store.OpenLog(t, topic.Name, id, assigned, logConfig(s.Node, settings))
 		if err != nil {
 			s.markOffline(topic, id, err)
 			return
 		}
+		hosted := s.host(topic.Name, id, l, dir, settings)
 		if failed := hosted.Log.Failed(); errors.Is(failed, log.ErrCorrupt) || s.store.IsLost(id) {
 			s.markOffline(topic, id, failed) // it stays hosted and returns errors
 			hosted.ReportReadError(failed)
@@ -63,12 +64,9 @@ func (s *Table) OpenTopic(t *task.Task, next *image.Image, change image.TopicCha
 // for a journal commit, which they share.
 const concurrentOpensMax = 128
 
-func (s *Table) openPartition(t *task.Task, topic string, id kafka.TopicPartition,
-	assigned record.UUID, settings config.TopicConfig) (*Hosted, error) {
-	l, dir, err := s.store.OpenLog(t, topic, id, assigned, logConfig(s.Node, settings))
-	if err != nil {
-		return nil, err
-	}
+// host returns the partition for an open log.
+func (s *Table) host(topic string, id kafka.TopicPartition, l *log.Log, dir *storage.Dir,
+	settings config.TopicConfig) *Hosted {
 	h := &Hosted{Replica: replica.New(topic, l, id, s.Node.NodeID), Dir: dir, table: s}
 	if s.Node.Cluster != nil {
 		h.ForgetHighWatermark()
@@ -78,5 +76,5 @@ func (s *Table) openPartition(t *task.Task, topic string, id kafka.TopicPartitio
 	h.Rules.DecompressedMax, h.Rules.AtOnce = batch.DefaultDecompressedMax, true
 	h.Rules.Partition = fmt.Sprintf("%s-%d", topic, id.Partition)
 	h.configure(s.Node, settings)
-	return h, nil
+	return h
 }

@@ -43,7 +43,9 @@ func (s *Table) SetRoles(t *task.Task, change image.TopicChange) {
 			continue
 		}
 		s.paceChange(t)
-		hosted.awaitTruncation(t)
+		if !hosted.mayAssign(t) {
+			continue
+		}
 		if err := hosted.checkAssignment(s.assignmentOf(p)); err != nil {
 			s.World.Halt(err)
 			return

@@ -49,6 +49,10 @@ type Table struct {
 	offlineReported bool
 	// unopened are the partitions that failed on a full disk, and that retryUnopened retries.
 	unopened []kafka.TopicPartition
+	// detached has the partitions whose creation or removal waits for a directory. reopening is set
+	// while reopenLater waits.
+	detached  map[kafka.TopicPartition]bool
+	reopening bool
 	// deleting are the topics that are being deleted while the image still has them.
 	deleting []kafka.TopicID
 	// changingPartitions is set while a task opens or removes partitions.
@@ -61,7 +65,8 @@ type Table struct {
 // New returns the Table of a shard.
 func New(ctx *shard.Context, store *storage.Store, observer Observer) *Table {
 	s := &Table{Context: ctx, store: store, observer: observer, codecs: new(batch.Codecs),
-		byID: map[kafka.TopicPartition]*Hosted{}}
+		byID: map[kafka.TopicPartition]*Hosted{}, detached: map[kafka.TopicPartition]bool{}}
+	store.Adopt = s.adopt
 	s.shards = shard.Register(ctx, s)
 	store.OnDirFailed(s.dirFailed)
 	s.routes = routes{map[string]*TopicRoute{}, map[kafka.TopicID]*TopicRoute{}}

@@ -33,8 +33,7 @@ func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, qu
 		outcome.Error = kafka.ErrNotEnoughReplicas
 		return 0, true
 	}
-	if h.Dir.Disk.Full() {
-		h.rejectFull(outcome)
+	if h.rejectImpaired(outcome) {
 		return 0, true
 	}
 	var verdict batch.Verdict
@@ -96,6 +95,20 @@ func (h *partition) validate(s *Handler, e *produceEntry, version int16, verdict
 	}
 	h.Rules.Now, h.Rules.ProduceVersion = s.World.Clock.Wall(), version
 	verdict.Validate(e.records, &h.Rules)
+}
+
+// rejectImpaired sets a retriable error if the disk is full, or if waiting for it would hold up the
+// connection's other partitions. It reports whether it did.
+func (h *partition) rejectImpaired(outcome *wire.ProduceResponsePartition) bool {
+	switch {
+	case h.Dir.Disk.Full():
+		h.rejectFull(outcome)
+	case h.IsUnresponsive():
+		outcome.Error, outcome.ErrorMessage = kafka.ErrKafkaStorageError, "the broker's disk is stalled"
+	default:
+		return false
+	}
+	return true
 }
 
 // rejectFull sets a retriable error. The remaining space is reserved for deletions and startup.

@@ -95,11 +95,13 @@ func (f *fetcher) deadline() kafka.Instant {
 // Unflushed records can remain from a term as leader or a partly applied response. A DeleteRecords
 // request at the leader waits for the log start offset.
 func (f *fetcher) awaitDurable(t *task.Task) {
-	if slices.ContainsFunc(f.session.changed, func(e *sessionEntry) bool {
-		h := f.partition(e.id)
-		return h != nil && h.Log.FlushedStartOffset() < h.Log.LogStartOffset() && !h.Dir.IsBlocked()
-	}) {
-		_ = f.manager.store.AwaitJournals(t) // a failed journal takes its partitions offline
+	for _, e := range f.session.changed {
+		if h := f.partition(e.id); h != nil && h.Log.FlushedStartOffset() < h.Log.LogStartOffset() {
+			j := h.Dir.Journal
+			end := j.Appended()
+			// A failed journal takes its partitions offline.
+			_ = h.Dir.Await(t, func(until kafka.Instant) error { return j.Await(t, end, until) })
+		}
 	}
 	// Roles may change during a wait, so the last pass must be one without waiting.
 	for waited := true; waited; {

@@ -182,6 +182,9 @@ func (f *fetched) append(t *task.Task) error {
 		for err = journal.ErrCongested; errors.Is(err, journal.ErrCongested); {
 			h.Dir.Logs.Pace(t)
 			err = h.Dir.Await(t, func(until kafka.Instant) error {
+				if h.IsUnresponsive() {
+					return storage.ErrBlocked
+				}
 				return h.Log.AwaitReady(t, len(b), until)
 			})
 			if err != nil {
@@ -222,7 +225,30 @@ func (f *fetched) truncate(t *task.Task) error {
 	if f.cannotTruncate(to) {
 		return f.replicateAgain(t, "it diverges from the leader's log within compacted offsets")
 	}
-	defer h.BeginTruncation()()
+	return h.runTruncation(t, func(t *task.Task) error { return h.truncateTo(t, to) })
+}
+
+// runTruncation calls truncate while role changes are blocked. If the directory is unresponsive,
+// truncate continues without the fetcher, and the result is storage.ErrBlocked.
+func (h *partition) runTruncation(t *task.Task, truncate func(t *task.Task) error) error {
+	var err error
+	end := h.BeginTruncation()
+	if !h.manager.store.Attempt(t, storage.Step{Name: "truncate a log", Dirs: []*storage.Dir{h.Dir},
+		Work: func(t *task.Task) {
+			defer end()
+			err = truncate(t)
+		},
+		Late: func(*task.Task) {
+			if err != nil && !errors.Is(err, errLeaderBusy) {
+				h.manager.applyFailed(h, err)
+			}
+		}}) {
+		return storage.ErrBlocked
+	}
+	return err
+}
+
+func (h *partition) truncateTo(t *task.Task, to kafka.Offset) error {
 	// A corrupt base offset near the truncation point would remove too many records.
 	_, err := h.Log.Verify(t, to, 1)
 	h.verified(to, to+1, err)
@@ -230,7 +256,6 @@ func (f *fetched) truncate(t *task.Task) error {
 		return err
 	}
 	h.LogCut()
-	f.fetcher.manager.World.Trace.Event(TruncationEvent, h.Topic, int64(h.Partition.Partition),
-		int64(to))
+	h.manager.World.Trace.Event(TruncationEvent, h.Topic, int64(h.Partition.Partition), int64(to))
 	return nil
 }

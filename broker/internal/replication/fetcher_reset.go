@@ -31,7 +31,10 @@ func (f *fetched) resetLog(t *task.Task, start, from kafka.Offset) error {
 	}
 	h.leaderStart = 0
 	h.ForgetHighWatermark()
-	defer h.BeginTruncation()()
+	return h.runTruncation(t, func(t *task.Task) error { return h.startAt(t, start, from) })
+}
+
+func (h *partition) startAt(t *task.Task, start, from kafka.Offset) error {
 	err := h.Log.StartAt(t, start)
 	h.LogCut()
 	if shard.IsFullDisk(err) {

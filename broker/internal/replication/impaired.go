@@ -25,7 +25,7 @@ func (h *partition) isInISR() bool { return slices.Contains(h.ISR(), h.manager.N
 // skipsFetch reports whether a follower's directory keeps it out of the next fetch. The log end
 // offset in a blocked directory may not be durable, and its appends would delay other directories.
 func (h *partition) skipsFetch() bool {
-	if h.Dir.IsBlocked() {
+	if h.Dir.IsBlocked() || h.IsUnresponsive() || h.Truncating {
 		return true
 	}
 	if !h.savesSpace() && (!h.Dir.IsStalled() || h.isInISR()) {

@@ -31,7 +31,9 @@ type Dir struct {
 
 	store  *Store
 	failed error
-	watch  journalWatch
+	// changes counts the detached Changes of all shards.
+	changes int
+	watch   journalWatch
 	// run is set on shard 0 once startup may have created journal files.
 	run journal.Run
 }

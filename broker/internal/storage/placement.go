@@ -15,25 +15,27 @@ func (s *Store) choose(topic string, id kafka.TopicPartition, assigned record.UU
 		return s.Dirs[0]
 	}
 	if s.Prefer != nil {
-		if d := s.Prefer(topic, id.Partition); d != nil && d.isHealthy() {
+		if d := s.Prefer(topic, id.Partition); d != nil && d.isPreferred() {
 			return d
 		}
 	}
-	if d := s.DirByID(assigned); d != nil && d.isHealthy() {
+	if d := s.DirByID(assigned); d != nil && d.isPreferred() {
 		return d
 	}
 	weights := make([]uint64, len(s.Dirs))
 	for i, d := range s.Dirs {
-		if d.failed == nil {
+		if d.failed == nil && (d.acceptsLogs() || !s.AcceptsLogs()) {
 			weights[i] = 1 // counts only if all are impaired
 		}
-		if d.isHealthy() {
+		if d.isPreferred() {
 			free, _ := d.Disk.Space()
 			weights[i] += uint64(min(max(free, 0), freeBytesMax))
 		}
 	}
 	return s.Dirs[spread(id, weights)]
 }
+
+func (d *Dir) isPreferred() bool { return d.isHealthy() && d.acceptsLogs() }
 
 // freeBytesMax keeps the sum of the weights in range on file systems that report unlimited space.
 const freeBytesMax = 1 << 52

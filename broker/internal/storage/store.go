@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"odradek/broker/internal/shard"
+	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -39,6 +40,11 @@ type Store struct {
 	onPlaced    []func(kafka.TopicPartition, *Dir)
 	onDirFailed []func(*Dir)
 	stalls      stalls
+	// changesCounted is notified when Dir.changes is updated.
+	changesCounted task.Signal
+	// Adopt receives the result of a creation for which OpenLog has returned ErrDetached. The log is
+	// nil after an error.
+	Adopt func(t *task.Task, topic string, id kafka.TopicPartition, l *log.Log, d *Dir)
 
 	// The rest is used on shard 0.
 	metadataLog *log.Log
@@ -97,9 +103,13 @@ func (s *Store) OpenLog(t *task.Task, topic string, id kafka.TopicPartition, ass
 	} else if err = s.RecoveryError(id); err != nil {
 		return nil, nil, err
 	}
-	for retry := known == nil; retry; retry = d.failed != nil {
+	for retry := known == nil; retry; {
 		d = s.choose(topic, id, assigned)
-		l, err = d.create(t, topic, id, settings)
+		if l, err = d.tryCreate(t, topic, id, settings); errors.Is(err, ErrDetached) {
+			s.Place(id, d) // the controller then elects a leader whose directory responds
+			return nil, nil, err
+		}
+		retry = d.failed != nil || errors.Is(err, env.ErrHung) && s.AcceptsLogs()
 	}
 	if (err == nil || known != nil) && !s.IsLost(id) {
 		s.Place(id, d)

@@ -1,0 +1,142 @@
+package partitions
+
+import (
+	"time"
+
+	"odradek/broker/internal/storage"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+// Metadata is applied without waiting for an unresponsive directory. A partition there is opened,
+// removed or given its role later, and then catches up with the image of that time.
+
+// reopenInterval is how often partitions that no directory accepted check for one.
+const reopenInterval = 250 * time.Millisecond
+
+// dirs returns the directories that the partition's log may wait for.
+func (h *Hosted) dirs() []*storage.Dir {
+	if h.switchesTo != nil {
+		return []*storage.Dir{h.Dir, h.switchesTo}
+	}
+	return []*storage.Dir{h.Dir}
+}
+
+// IsUnresponsive reports whether storage.Dir.IsUnresponsive holds for any of dirs.
+func (h *Hosted) IsUnresponsive() bool {
+	return h.Dir.IsUnresponsive() || h.switchesTo != nil && h.switchesTo.IsUnresponsive()
+}
+
+// IsBusy reports whether a truncation or a switch of directories keeps the role from changing.
+func (h *Hosted) IsBusy() bool { return h.Truncating || h.switchesTo != nil }
+
+// awaitIdle waits until IsBusy is false.
+func (h *Hosted) awaitIdle(t *task.Task) {
+	for h.IsBusy() {
+		_ = h.truncated.Wait(t, kafka.Never, "a truncation") // it has no deadline
+	}
+}
+
+// tryAwaitIdle is awaitIdle, but returns false if a directory is unresponsive. It then calls late,
+// if set, once the partition is idle.
+func (h *Hosted) tryAwaitIdle(t *task.Task, late func(t *task.Task)) bool {
+	for h.IsBusy() {
+		if !h.table.store.Attempt(t, storage.Step{Name: "await a truncation", Dirs: h.dirs(),
+			Work: h.awaitIdle, Late: late}) {
+			return false
+		}
+	}
+	return true
+}
+
+// mayAssign waits until the partition's role may change. If it returns false, the role follows
+// later.
+func (h *Hosted) mayAssign(t *task.Task) bool {
+	if h.roleDeferred {
+		return false
+	}
+	if !h.IsBusy() {
+		return true
+	}
+	h.roleDeferred = !h.tryAwaitIdle(t, func(t *task.Task) {
+		h.table.catchUp(t, h.Partition.Topic, func() { h.roleDeferred = false })
+	})
+	return !h.roleDeferred
+}
+
+// catchUp takes the lock for changes, calls prepare, and applies the current image to a topic.
+func (s *Table) catchUp(t *task.Task, id kafka.TopicID, prepare func()) {
+	s.BeginChange(t)
+	defer s.EndChange()
+	prepare()
+	if topic := s.Image.TopicByID(id); topic != nil && !s.Stopping {
+		s.Reopen(t, topic)
+		s.observer.UpdateFetchers()
+	}
+}
+
+// dispose retires a partition and calls remove, which deletes its log or sets it aside.
+func (s *Table) dispose(t *task.Task, h *Hosted, remove func(t *task.Task)) {
+	s.retire(t, h)
+	id := h.Partition
+	s.detached[id] = true
+	if s.store.Change(t, storage.Step{Name: "remove a log", Dirs: h.dirs(),
+		Work: func(t *task.Task) {
+			h.awaitIdle(t)
+			remove(t)
+		},
+		Late: func(t *task.Task) { s.catchUp(t, id.Topic, func() { delete(s.detached, id) }) },
+	}) {
+		delete(s.detached, id)
+	}
+}
+
+// adopt receives the result of a detached creation. It hosts the log if that is still wanted, and
+// otherwise removes it.
+func (s *Table) adopt(t *task.Task, topic string, id kafka.TopicPartition, l *log.Log,
+	dir *storage.Dir) {
+	s.catchUp(t, id.Topic, func() {
+		delete(s.detached, id)
+		if l == nil || dir.Failed() != nil {
+			return
+		}
+		h := s.host(topic, id, l, dir, s.View(s.Image).TopicConfig(topic))
+		s.add(id, h)
+		s.store.Place(id, dir)
+		if p := s.Image.Partition(id); p == nil || !s.HasReplica(id, p) {
+			s.store.Forget(id)
+			s.Drop(t, h)
+		}
+	})
+}
+
+// reopenLater retries the unopened partitions as soon as a directory accepts logs.
+func (s *Table) reopenLater() {
+	if s.reopening {
+		return
+	}
+	s.reopening = true
+	s.World.Loop.Spawn("open partitions when a directory responds", func(t *task.Task) {
+		for t.Sleep(reopenInterval); !s.store.AcceptsLogs(); {
+			t.Sleep(reopenInterval)
+		}
+		s.reopening = false
+		s.retryUnopened(t)
+	})
+}
+
+// Switch runs the switch of a replica to another directory. If a directory is unresponsive, it
+// returns early, and work continues after the caller's EndChange.
+func (h *Hosted) Switch(t *task.Task, target *storage.Dir, work func(t *task.Task)) {
+	h.switchesTo = target
+	h.table.store.Change(t, storage.Step{Name: "switch directories", Dirs: h.dirs(),
+		Work: func(t *task.Task) {
+			work(t)
+			h.switchesTo = nil
+			h.truncated.Broadcast()
+		}})
+}
+
+// IsSwitching reports whether a Switch is running.
+func (h *Hosted) IsSwitching() bool { return h.switchesTo != nil }

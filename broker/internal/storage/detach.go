@@ -1,0 +1,136 @@
+package storage
+
+import (
+	"errors"
+	"slices"
+
+	"odradek/core/env"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+// Applying metadata, fetching from a leader and compaction each serve all directories of a shard in
+// one task. They pass their steps to Attempt or Change, which detach a step that a directory keeps
+// waiting: it continues in a task of its own, and the caller goes on with the other directories.
+
+// IsUnresponsive reports whether the directory is blocked or hung while the node has others.
+func (d *Dir) IsUnresponsive() bool {
+	if len(d.store.All) == 1 || d.failed != nil {
+		return false
+	}
+	disk, guarded := d.Disk.(env.HangingDisk)
+	return guarded && disk.Hung() || d.IsBlocked()
+}
+
+// acceptsLogs reports whether a log can be created. A detached change may concern the same name.
+func (d *Dir) acceptsLogs() bool { return d.changes == 0 && !d.IsUnresponsive() }
+
+// AcceptsLogs reports whether a log can be created in any online directory.
+func (s *Store) AcceptsLogs() bool {
+	return slices.ContainsFunc(s.Dirs, func(d *Dir) bool { return d.failed == nil && d.acceptsLogs() })
+}
+
+// HasDetachedChanges reports whether a Change in the directory is detached on any shard.
+func (d *Dir) HasDetachedChanges() bool { return d.changes > 0 }
+
+// Step is work that waits for disks.
+type Step struct {
+	Name string
+	// Dirs are the directories that Work may wait for.
+	Dirs []*Dir
+	Work func(t *task.Task)
+	// Late, if set, follows Work if the step was detached.
+	Late func(t *task.Task)
+}
+
+// Attempt runs a step and reports whether it has finished. Otherwise it is detached, because one of
+// its directories is unresponsive. Startup and shutdown always wait.
+func (s *Store) Attempt(t *task.Task, step Step) (finished bool) {
+	if len(s.All) == 1 || !s.Serving {
+		step.Work(t)
+		return true
+	}
+	var ended task.Signal
+	detached := false
+	s.World.Loop.Spawn(step.Name, func(t *task.Task) {
+		step.Work(t)
+		finished = true
+		if ended.Notify(); detached && step.Late != nil {
+			step.Late(t)
+		}
+	})
+	for !finished {
+		if !s.Stopping && slices.ContainsFunc(step.Dirs, (*Dir).IsUnresponsive) {
+			s.World.Trace.Sometimes("a step is detached from an unresponsive directory", true)
+			detached = true
+			return false
+		}
+		if ended.Wait(t, t.Now().Plus(s.checkInterval()), step.Name) != nil && !s.Stopping {
+			for _, d := range step.Dirs {
+				d.probe()
+			}
+		}
+	}
+	s.World.Trace.Sometimes("a step is detached from an unresponsive directory", false)
+	return true
+}
+
+// probe gives an idle journal an entry, because only its commits show that a device is stalled.
+func (d *Dir) probe() {
+	if j := d.Journal; d.failed == nil && j.Committed() == j.Appended() {
+		j.Append(journal.Entry{Kind: journal.Nothing})
+	}
+}
+
+// Change is Attempt for a step that creates, renames or removes the directory of a log. While it is
+// detached, no shard creates a log in step.Dirs, and a shutdown waits.
+func (s *Store) Change(t *task.Task, step Step) (finished bool) {
+	count := func(t *task.Task, delta int) {
+		s.shards.OnAll(t, "count detached changes", func(_ *task.Task, other *Store) {
+			for _, d := range step.Dirs {
+				other.All[d.Index].changes += delta
+			}
+			other.changesCounted.Broadcast()
+		})
+	}
+	counted := step
+	counted.Late = func(t *task.Task) {
+		if step.Late != nil {
+			step.Late(t)
+		}
+		count(t, -1)
+	}
+	if finished = s.Attempt(t, counted); !finished {
+		count(t, 1)
+	}
+	return finished
+}
+
+// ErrDetached means that the creation of a log continues, and ends with Store.Adopt.
+var ErrDetached = errors.New("the log directory does not respond")
+
+// tryCreate is create as a Change. It returns env.ErrHung if another directory may be tried.
+func (d *Dir) tryCreate(t *task.Task, topic string, id kafka.TopicPartition, settings log.Config) (
+	*log.Log, error) {
+	if !d.acceptsLogs() {
+		return nil, d.Describe(env.ErrHung)
+	}
+	var l *log.Log
+	var err error
+	if !d.store.Change(t, Step{Name: "create a log", Dirs: []*Dir{d},
+		Work: func(t *task.Task) { l, err = d.create(t, topic, id, settings) },
+		Late: func(t *task.Task) { d.store.Adopt(t, topic, id, l, d) },
+	}) {
+		return nil, d.Describe(ErrDetached)
+	}
+	return l, err
+}
+
+// AwaitChanges waits until no Change is detached.
+func (s *Store) AwaitChanges(t *task.Task) {
+	for slices.ContainsFunc(s.All, (*Dir).HasDetachedChanges) {
+		_ = s.changesCounted.Wait(t, kafka.Never, "a change in a stalled directory") // no deadline
+	}
+}

@@ -1,0 +1,117 @@
+package server_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/metadata/config"
+	"odradek/sim/disk"
+)
+
+// requestDir moves the first node's replica of a topic, or chooses the directory of a future one.
+func (s *replicaSet) requestDir(topic, dir string) {
+	s.call(s.first, &kmsg.AlterReplicaLogDirsRequest{Version: 2,
+		Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{Dir: dir,
+			Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: topic, Partitions: []int32{0}}}}}})
+}
+
+// createIn creates a topic whose only replica is in a directory of the first node, if possible.
+func (s *replicaSet) createIn(topic, dir string) {
+	s.requestDir(topic, dir)
+	s.call(s.second, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 1000,
+		Topics: []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: -1, ReplicationFactor: -1,
+			ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{
+				{Replicas: []int32{int32(s.first.ID)}}}}}})
+}
+
+func (s *replicaSet) deleteTopic(topic string) {
+	s.call(s.second, &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 1000,
+		TopicNames: []string{topic}})
+}
+
+// expectHosted checks that the first node leads exactly these topics besides orders, and has one
+// directory for each.
+func (s *replicaSet) expectHosted(topics ...string) {
+	s.t.Helper()
+	var found []string
+	for _, d := range s.first.Disks() {
+		for _, name := range d.Names("") {
+			if strings.HasPrefix(name, "t-") && !strings.HasSuffix(name, "-delete") {
+				found = append(found, strings.TrimSuffix(name, "-0"))
+			}
+		}
+	}
+	if slices.Sort(found); !slices.Equal(found, topics) {
+		s.t.Errorf("the disks have %q, want %q", found, topics)
+	}
+	for _, topic := range topics {
+		s.expectLeads(topic)
+	}
+}
+
+func (s *replicaSet) expectLeads(topic string) {
+	s.t.Helper()
+	if r := s.first.Replica(topic, 0); r == nil || !r.Leads() || r.Log.Failed() != nil {
+		s.t.Errorf("%s is not served", topic)
+	}
+}
+
+// Wherever a disk stops during a change of partitions, later changes reach the other disks, and the
+// change completes when the disk returns.
+func TestPartitionChangesPassAHungDisk(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		change func(s *replicaSet)
+		left   []string
+	}{
+		{"create", func(s *replicaSet) { s.createIn("t-new", "/data") }, []string{"t-new", "t-old"}},
+		{"create and delete", func(s *replicaSet) {
+			s.createIn("t-new", "/data")
+			s.deleteTopic("t-new")
+		}, []string{"t-old"}},
+		{"recreate", func(s *replicaSet) {
+			s.deleteTopic("t-old")
+			s.world.RunFor(time.Second)
+			s.createIn("t-old", "/data")
+		}, []string{"t-old"}},
+		{"move", func(s *replicaSet) { s.requestDir("t-old", "/spare") }, []string{"t-old"}},
+		{"move and delete", func(s *replicaSet) {
+			s.requestDir("t-old", "/spare")
+			s.deleteTopic("t-old")
+		}, nil},
+	} {
+		for _, spared := range []int{-1, 0, 2, 4, 6, 9} { // -1 stalls only the device
+			t.Run(fmt.Sprint(c.name, "/", spared), func(t *testing.T) {
+				t.Parallel()
+				s := newReplicaSet(t, config.FlushDurable, "2", 4)
+				d := s.addDataDisk(s.first)
+				s.steps(func() { s.createIn("t-old", "/data") })
+				thaw := stop(d, spared)
+				c.change(s)
+				s.world.RunWhile(s.world.Now().Plus(time.Minute),
+					func() bool { return spared >= 0 && !d.Hung() }) // probes use up the spared calls
+				s.world.RunFor(stallNoticed)
+				s.steps(func() { s.createIn("other", "/spare") })
+				s.expectFenced(s.first, false)
+				s.expectLeads("other")
+				s.commit()
+				s.expectReturn(s.first, thaw)
+				s.expectHosted(c.left...)
+			})
+		}
+	}
+}
+
+func stop(d *disk.Disk, spared int) (thaw func()) {
+	if spared < 0 {
+		d.Stall()
+		return d.Resume
+	}
+	d.Hang(uint64(spared), uint64(spared))
+	return d.Thaw
+}
