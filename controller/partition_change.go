@@ -181,11 +181,8 @@ func (c *partitionChange) elect() (leader kafka.BrokerID, unclean bool) {
 	case c.electEligible():
 		leader = c.isr[0]
 	case c.unclean:
-		if best := c.mostComplete(); best != kafka.NoBroker {
+		if best := c.bestUnclean(); best != kafka.NoBroker {
 			return best, true
-		}
-		if any := slices.IndexFunc(c.replicas, c.mayLead); any >= 0 {
-			return c.replicas[any], true
 		}
 	}
 	if leader != kafka.NoBroker && len(c.isr) == 0 {

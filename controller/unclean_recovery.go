@@ -18,6 +18,9 @@ import (
 // until there is a leader, and the controller elects the most complete one. It always waits for
 // the last candidate, and for the other replicas up to RecoveryTimeout.
 //
+// Replicas outside the ISR and the ELR also report for any other partition without a leader, so
+// that an unclean election does not prefer an empty log to a complete one.
+//
 // Source: KIP-966, "Unclean Recovery". Apache Kafka 4.3 elects the last candidate instead.
 
 // RecoveryTimeout is long enough for machines that boot together after a power outage.
@@ -67,7 +70,8 @@ func NeedsRecovery(p *image.Partition) bool {
 // recovery holds the reports for one partition. Logs do not grow while there is no leader, so a
 // report is valid until the leader epoch or its broker's epoch changes.
 type recovery struct {
-	epoch    kafka.LeaderEpoch
+	epoch kafka.LeaderEpoch
+	// deadline is Never until the partition needs recovery.
 	deadline kafka.Instant
 	reports  map[kafka.BrokerID]replicaReport
 }
@@ -82,16 +86,20 @@ type replicaReport struct {
 func (c *partitionChange) recoverPartition(from kafka.BrokerID,
 	report LogReport) *record.PartitionChangeRecord {
 	v, id := c.view, kafka.TopicPartition{Topic: c.topic, Partition: c.id}
-	if v.Sessions == nil || !NeedsRecovery(c.old) {
+	if v.Sessions == nil || c.old.Leader != kafka.NoBroker {
 		return nil
 	}
 	r := v.Sessions.recoveries[id]
 	if r == nil || r.epoch != c.old.LeaderEpoch {
-		r = &recovery{epoch: c.old.LeaderEpoch, deadline: v.Now.Plus(RecoveryTimeout),
+		r = &recovery{epoch: c.old.LeaderEpoch, deadline: kafka.Never,
 			reports: map[kafka.BrokerID]replicaReport{}}
 		v.Sessions.recoveries[id] = r
 	}
 	r.reports[from] = replicaReport{report, from, v.Image.Broker(from).Epoch}
+	if !NeedsRecovery(c.old) {
+		return nil
+	}
+	r.deadline = min(r.deadline, v.Now.Plus(RecoveryTimeout))
 	for _, replica := range c.replicas {
 		got, reported := c.reportOf(replica)
 		if slices.Contains(c.old.LastKnownELR, replica) && (!reported || got.End < 0) {
@@ -120,6 +128,24 @@ func (c *partitionChange) reportOf(id kafka.BrokerID) (replicaReport, bool) {
 	}
 	report, found := r.reports[id]
 	return report, found && report.process == c.view.Image.Broker(id).Epoch
+}
+
+// bestUnclean returns the replica for an unclean election, or NoBroker. One that has not reported
+// may have records, so it ranks above an empty or missing log.
+func (c *partitionChange) bestUnclean() kafka.BrokerID {
+	best := c.mostComplete()
+	if r, ok := c.reportOf(best); ok && (r.Start < r.End || NeedsRecovery(c.old)) {
+		return best
+	}
+	for _, id := range c.replicas {
+		if _, reported := c.reportOf(id); !reported && c.mayLead(id) {
+			return id
+		}
+	}
+	if any := slices.IndexFunc(c.replicas, c.mayLead); best == kafka.NoBroker && any >= 0 {
+		return c.replicas[any]
+	}
+	return best
 }
 
 // mostComplete is the replica with the best reported log, or NoBroker. The last candidate wins a
