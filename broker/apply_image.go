@@ -49,7 +49,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 		s.ctx.Counters.Changes.Count(changes.Topics, s.ctx.Node.NodeID, s.cluster.IsActiveController())
 	}
 
-	s.partitions.DropDeleted(t, changes.Topics)
+	s.partitions.DropDeleted(t, changes.Topics, cluster.IsFork(s.ctx.Image, next))
 	for _, change := range changes.Topics {
 		if change.New != nil {
 			s.replication.ReplaceMissing(t, change)

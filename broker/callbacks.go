@@ -42,6 +42,11 @@ func (c callbacks) AssignmentChanged(p *partitions.Hosted) {
 	c.shard.replication.AssignmentChanged(p)
 }
 
+// Reassigned implements partitions.Observer.
+func (c callbacks) Reassigned(p *partitions.Hosted, stray string) {
+	c.shard.replication.VerifyReassigned(p, stray)
+}
+
 // UpdateFetchers implements partitions.Observer.
 func (c callbacks) UpdateFetchers() { c.shard.replication.UpdateFetchers() }
 

@@ -24,11 +24,13 @@ func (s *Shard) scrubLogs(t *task.Task) {
 
 func (s *Shard) snapshotIntegrity(into *stats.Snapshot) {
 	s.scrubber.AddMetrics(into)
+	s.store.AddStrayMetrics(into)
 	r, indexes := s.replication.RepairCounts(), s.scrubber.IndexesRepaired()
 	snapshots := s.cluster.ReplacedSnapshots()
 	into.Add(r.Found+snapshots+indexes, "odradek_corruptions_total")
 	into.Add(s.scrubber.OtherFilesRepaired(), "odradek_corruptions_total")
 	into.Add(r.Pending, "odradek_corrupt_replicas")
+	into.Add(r.Unverified, "odradek_replicas_awaiting_verification")
 	into.Add(r.Patched, "odradek_repairs_total", "method", "batch")
 	into.Add(r.Replaced, "odradek_repairs_total", "method", "replica")
 	into.Add(indexes, "odradek_repairs_total", "method", "index")

@@ -96,7 +96,8 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.deadLetters = deadletter.New(ctx, deadletter.Dependencies{Produce: s.produce,
 		Replication: s.replication, Dialer: s.dialer, Cluster: s.cluster})
 	s.fetch = fetch.New(ctx, fetch.Dependencies{Partitions: s.partitions, Sessions: s.sessions,
-		Quotas: s.quotas, Cluster: s.cluster, Replication: s.replication, Scrubber: s.scrubber})
+		Quotas: s.quotas, Cluster: s.cluster, Replication: s.replication, Scrubber: s.scrubber,
+		Store: s.store})
 	s.share = share.New(ctx, share.Dependencies{Partitions: s.partitions, Sessions: s.sessions,
 		Quotas: s.quotas, Persister: s.persister, DeadLetters: s.deadLetters,
 		Replication: s.replication, Scrubber: s.scrubber})

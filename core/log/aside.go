@@ -1,17 +1,20 @@
 package log
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
+	"odradek/core/env"
+	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/task"
 )
 
-// SetAside gives a log up that nobody knows, and keeps its files: its directory becomes
-// <topic>-<partition>.<unique>-stray, as in Kafka, which no start looks into. Under its old
-// name it is a partition's again. It returns the new name, durably. A deferred log without a
-// directory is removed, and the name is empty.
+// SetAside closes the log and keeps its files: its directory becomes
+// <topic>-<partition>.<unique>-stray, as in Kafka, which recovery ignores. Under its old name it is
+// a partition's again. It returns the new name, durably. A deferred log without a directory is
+// removed, and the name is empty.
 func (l *Log) SetAside(t *task.Task) (dir string, err error) {
 	if l.chain.status == dirAbsent {
 		return "", l.Remove(t)
@@ -19,23 +22,43 @@ func (l *Log) SetAside(t *task.Task) (dir string, err error) {
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
 	dir = l.uniqueName(straySuffix)
-	err = l.home.Disk.Rename(l.chain.dir, dir)
+	deletion, err := l.renameAndDelete(t, dir)
 	if err == nil {
-		err = l.home.Disk.SyncDir(t, "")
+		err = l.home.Journal.Await(t, deletion, kafka.Never)
 	}
 	if err != nil {
 		return "", fmt.Errorf("move %s aside: %w", l.chain.dir, err)
 	}
-	// Only now: a directory that still has its name when its log was deleted goes at the
-	// next start. A crash before it leaves a log without a directory that nobody misses.
-	deletion, err := l.journalDeletion(t)
-	if err != nil {
-		return "", err
-	}
-	if err := l.home.Journal.Await(t, deletion, kafka.Never); err != nil {
-		return "", err
+	for _, one := range l.doomed {
+		_ = one.segment.retire() // its records are deleted
 	}
 	return dir, l.chain.close()
+}
+
+// renameAndDelete takes the log offline, renames its directory and appends its deletion.
+func (l *Log) renameAndDelete(t *task.Task, dir string) (journal.Sequence, error) {
+	l.maintenance.acquire(t)
+	defer l.maintenance.release()
+	err := l.home.Journal.Failed()
+	if err == nil && l.failed == nil {
+		l.goOffline(fmt.Errorf("%s was set aside: %w", l.chain.dir, ErrClosed))
+		// The journal will not restore what the files lack. A full disk must not block the rename.
+		if err = l.chain.sync(t); errors.Is(err, env.ErrNoSpace) {
+			err = nil
+		}
+	}
+	if err == nil {
+		err = l.home.Disk.Rename(l.chain.dir, dir)
+	}
+	if err == nil {
+		err = l.home.Disk.SyncDir(t, "")
+	}
+	if err != nil {
+		l.home.Journal.Fail(err)
+		return 0, err
+	}
+	// Only now: recovery deletes a directory that still has the name of a deleted log.
+	return l.appendDeletion(), nil
 }
 
 // isDeletedName reports whether a directory is that of a deleted partition, which has the name

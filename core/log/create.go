@@ -212,12 +212,17 @@ func (l *Log) journalDeletion(t *task.Task) (journal.Sequence, error) {
 		return 0, err
 	}
 	l.goOffline(fmt.Errorf("%s was deleted: %w", l.chain.dir, ErrClosed))
+	return l.appendDeletion(), nil
+}
+
+// appendDeletion closes a log that is offline. The maintenance lock is held.
+func (l *Log) appendDeletion() journal.Sequence {
 	// The incarnation keeps the entry from meaning a later log of the same name.
 	incarnation := kafka.Offset(l.incarnation)
 	deletion := l.writer.Append(journal.Delete, incarnation, 0, nil, l.logEndOffset)
 	l.closed = true
 	l.writer.Bury(incarnation)
-	return deletion, nil
+	return deletion
 }
 
 // uniqueName is a name that the log's directory never had, for one that is no longer a

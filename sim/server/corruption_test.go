@@ -189,13 +189,15 @@ func TestRepairKeepsTheLastCopy(t *testing.T) {
 	}
 }
 
-// The follower's log is offline after a restart, and has the only intact copy of batch 2.
-func TestOfflineLogStaysWhileTheLeaderIsCorrupt(t *testing.T) {
+// The follower's log is offline after a restart. It has the only intact copy of batch 2, and no
+// replica has one of batch 15.
+func TestOfflineLogRepairsTheLeaderAndStays(t *testing.T) {
 	r := newRotting(t)
 	follower, half := r.follower(), r.intact[:len(r.intact)/2]
 	follower.Kill()
 	for _, n := range r.nodes {
 		r.flip(n, 2, 100)
+		r.flip(n, 15, 100)
 	}
 	follower.Disk().Put(rottingSegment, half)
 	r.world.RunFor(15 * time.Second)
@@ -203,6 +205,9 @@ func TestOfflineLogStaysWhileTheLeaderIsCorrupt(t *testing.T) {
 		t.Fatal("the follower deleted its log")
 	}
 	restored := r.leader()
+	if stored, _ := restored.Disk().Contents(rottingSegment); !bytes.HasPrefix(stored, half) {
+		t.Fatal("the leader was not repaired from the offline log")
+	}
 	restored.Kill()
 	restored.Disk().Put(rottingSegment, r.intact)
 	r.await("the repair", r.converged)

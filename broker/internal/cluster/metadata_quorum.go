@@ -172,7 +172,9 @@ func (l *metadataLoader) replace(loaded *image.Image) {
 	}
 	before := l.image.Provenance().LastOffset
 	changes := image.Difference(l.image, loaded)
-	l.noteRemoved(changes)
+	if !IsFork(l.image, loaded) {
+		l.noteRemoved(changes)
+	}
 	l.image, l.delta = loaded, loaded.Begin()
 	l.next = loaded.Provenance().LastOffset + 1
 	if l.publishing {

@@ -6,6 +6,7 @@ import (
 	"odradek/broker/internal/quotas"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
+	"odradek/broker/internal/storage"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -36,6 +37,7 @@ type Scrubber interface {
 // Handler serves the Fetch and offset lookup requests of a shard.
 type Handler struct {
 	*shard.Context
+	store       *storage.Store
 	partitions  *partitions.Table
 	sessions    *session.Server
 	quotas      *quotas.Manager
@@ -67,6 +69,7 @@ type Handler struct {
 
 // Dependencies are the components that a Handler uses.
 type Dependencies struct {
+	Store       *storage.Store
 	Partitions  *partitions.Table
 	Sessions    *session.Server
 	Quotas      *quotas.Manager
@@ -77,7 +80,8 @@ type Dependencies struct {
 
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
-	s := &Handler{Context: ctx, partitions: d.Partitions, sessions: d.Sessions, quotas: d.Quotas,
+	s := &Handler{Context: ctx, store: d.Store, partitions: d.Partitions,
+		sessions: d.Sessions, quotas: d.Quotas,
 		cluster: d.Cluster, replication: d.Replication, scrubber: d.Scrubber,
 		sessionIDs: ctx.World.Random.Fork("fetch session ids"), remoteWaiters: map[uint64]*fetch{},
 		remoteWatches: map[unwatchRequest]*remoteWatch{}}

@@ -111,13 +111,14 @@ type fetchLimits struct {
 	// replica selection.
 	anyReplica bool
 	rack       string
-	// repairs is set for a peer that reads in order to repair its replica.
-	repairs bool
+	// repairs is set for a peer that reads in order to repair its replica, and salvages if it also
+	// accepts records above the high watermark; see repair.go.
+	repairs, salvages bool
 }
 
 // end returns the exclusive upper bound of the read. For a follower it is the log end offset.
 func (l *fetchLimits) end(h *partition) kafka.Offset {
-	if l.follower != kafka.NoBroker {
+	if l.follower != kafka.NoBroker || l.salvages {
 		return h.Log.LogEndOffset()
 	}
 	return h.FetchLimit(l.committed)
@@ -169,6 +170,10 @@ func (h *partition) validate(e *fetchEntry, limits fetchLimits) bool {
 // read fills an entry's outcome without blocking. With atLeastOne, the first batch may exceed the
 // limits.
 func (h *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
+	if limits.salvages {
+		e.outcome = fetchOutcome{cold: true}
+		return
+	}
 	if !h.validate(e, limits) {
 		return
 	}
@@ -230,6 +235,15 @@ func (h *partition) readCold(t *task.Task, e *fetchEntry, limits fetchLimits, at
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 		return
 	}
+	if limits.salvages {
+		h.readForRepair(t, e, limits)
+	} else {
+		h.readVerified(t, e, limits, atLeastOne)
+	}
+}
+
+// readVerified reads and verifies the records of an entry that is valid.
+func (h *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	bytesMax := int(min(int64(e.bytesMax), limits.bytesLeft))
 	upTo := limits.end(h)
 	// Refresh the offsets from the first attempt, so that they match the records.

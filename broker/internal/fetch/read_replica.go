@@ -24,6 +24,7 @@ func (f *fetch) allowFollowerReads(limits *fetchLimits) {
 		return
 	}
 	limits.repairs = f.request.ReplicaID == replication.RepairReplicaID
+	limits.salvages = limits.repairs && limits.brokerEpoch >= 0 && f.ticket.Session.MayActAsNode()
 	if limits.anyReplica = true; cluster.NearbyReads {
 		limits.rack = string(f.request.RackID)
 	}

@@ -105,7 +105,28 @@ func (s *Manager) run(t *task.Task, m *move) {
 		s.World.Log.Error("cannot move a replica", append(attrs, "error", err,
 			"remedy", "check both disks and the free space, and request the move again")...)
 	}
+	if err != nil && source.Failed() != nil && s.store.IsOnlyISRMember(h.Metadata()) {
+		s.keepCopy(t, m)
+	}
 	m.End(t)
+}
+
+// keepCopy sets the copy of a move aside, which may be all that is left of the replica.
+func (s *Manager) keepCopy(t *task.Task, m *move) {
+	if m.target.Failed() != nil {
+		return
+	}
+	h := m.hosted
+	entries, err := m.target.Disk.List("")
+	for _, e := range entries {
+		topic, partition, future, ok := log.ParseMoveDir(e.Name)
+		if ok && !future && topic == h.Topic && partition == h.Partition.Partition && err == nil {
+			_, err = m.target.KeepIncompleteCopy(t, e.Name, h.Partition)
+		}
+	}
+	if errors.Is(err, env.ErrIO) {
+		m.target.Fail(err)
+	}
 }
 
 func (s *Manager) isRequested(m *move) bool {

@@ -3,17 +3,20 @@ package partitions
 import (
 	"slices"
 
+	"odradek/broker/internal/storage"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
 )
 
-// dropTopic removes the partitions of a deleted topic.
-func (s *Table) dropTopic(t *task.Task, topic *image.Topic) {
+// dropTopic removes the partitions of a deleted topic. keep sets their logs aside.
+func (s *Table) dropTopic(t *task.Task, topic *image.Topic, keep bool) {
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		if hosted := s.byID[id]; hosted != nil {
+		if hosted := s.byID[id]; hosted != nil && !keep {
 			s.Drop(t, hosted)
+		} else if hosted != nil {
+			s.DropAndKeep(t, hosted, "the recovered quorum does not know the topic")
 		}
 		s.store.Forget(id)
 	}
@@ -36,9 +39,42 @@ func (s *Table) DropReassigned(t *task.Task, change image.TopicChange) {
 		}
 		s.World.Trace.Event("moved away", topic.Name, int64(i), int64(p.LeaderEpoch))
 		s.store.Discard(id)
-		s.Drop(t, hosted)
+		if hadAdditions(change.Old, id.Partition) || hosted.isEmpty() {
+			s.Drop(t, hosted)
+		} else if stray := s.setAside(t, hosted); stray != "" {
+			s.observer.Reassigned(hosted, stray)
+		}
 		s.routes.byID[topic.ID].Partitions[i].Hosted = nil
 	}
+}
+
+// hadAdditions reports whether a reassignment was adding replicas. If it has completed, they have
+// validated every batch. If it was cancelled, the original replicas remain.
+func hadAdditions(old *image.Topic, partition kafka.Partition) bool {
+	return old != nil && old.Partition(partition) != nil &&
+		len(old.Partition(partition).AddingReplicas) > 0
+}
+
+func (h *Hosted) isEmpty() bool {
+	return h.Log.Failed() == nil && h.Log.LogStartOffset() >= h.Log.LogEndOffset()
+}
+
+// DropAndKeep removes a partition from the shard, sets its log aside and logs the reason.
+func (s *Table) DropAndKeep(t *task.Task, hosted *Hosted, reason string) {
+	if stray := s.setAside(t, hosted); stray != "" {
+		s.World.Log.Warn("set a log aside", hosted.LogAttrs("reason", reason,
+			"directory", hosted.Dir.PathOf(stray), "remedy", storage.StrayRemedy)...)
+	}
+}
+
+// setAside removes a partition from the shard, and returns the stray with its files, if any.
+func (s *Table) setAside(t *task.Task, hosted *Hosted) (stray string) {
+	s.retire(t, hosted)
+	stray, err := hosted.Dir.SetAside(t, hosted.Log)
+	if err != nil {
+		hosted.Dir.Fail(err)
+	}
+	return stray
 }
 
 // Drop removes a partition from the shard and deletes its log.
@@ -68,7 +104,8 @@ func isDeletion(c image.TopicChange) bool {
 }
 
 // DropDeleted removes the partitions of deleted topics, before the shard switches to the new image.
-func (s *Table) DropDeleted(t *task.Task, changes []image.TopicChange) {
+// If that is of a forked quorum, a topic may be missing although it was never deleted.
+func (s *Table) DropDeleted(t *task.Task, changes []image.TopicChange, forked bool) {
 	for _, change := range changes {
 		if isDeletion(change) {
 			s.deleting = append(s.deleting, change.Old.ID)
@@ -76,7 +113,7 @@ func (s *Table) DropDeleted(t *task.Task, changes []image.TopicChange) {
 	}
 	for _, change := range changes {
 		if isDeletion(change) {
-			s.dropTopic(t, change.Old)
+			s.dropTopic(t, change.Old, forked)
 		}
 	}
 }

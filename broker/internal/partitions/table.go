@@ -17,6 +17,8 @@ type Observer interface {
 	LostLeadership(p *Hosted)
 	// AssignmentChanged is called after a replica is given its leader and ISR, or is retired.
 	AssignmentChanged(p *Hosted)
+	// Reassigned is called with the stray of a removed replica that no new replica has replaced.
+	Reassigned(p *Hosted, stray string)
 	// UpdateFetchers is called when partitions were opened outside a metadata update.
 	UpdateFetchers()
 	// ReportReadError is called when reading a log has failed.

@@ -3,6 +3,7 @@
 // repaired from their peers.
 //
 // Invariant: a follower fetches from its flushed end offset, so the high watermark covers only
-// records that the whole ISR has flushed. Package replica has the rules. Read fetcher.go and
-// isr.go, and see docs/replication.md.
+// records that the whole ISR has flushed. Package replica has the rules. No committed record
+// is discarded before its replacement is verified (replacement.go). Read fetcher.go and isr.go, and
+// see docs/replication.md.
 package replication

@@ -75,7 +75,8 @@ func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool
 // takes the log directory offline.
 func (s *Manager) applyFailed(hosted *partition, err error) {
 	switch {
-	case hosted.Retired || errors.Is(err, log.ErrClosed) || errors.Is(err, storage.ErrBlocked):
+	case hosted.Retired || errors.Is(err, log.ErrClosed) || errors.Is(err, storage.ErrBlocked),
+		errors.Is(err, errUnverified):
 	case errors.Is(err, errLeaderStorage):
 		hosted.pauseFetching()
 	case errors.Is(err, errBadResponse), errors.Is(err, log.ErrBadFollow),
@@ -132,6 +133,7 @@ func (f *fetched) apply(t *task.Task) error {
 		f.requested.invalidate() // fields such as the log start offset were not applied
 		return f.truncate(t)
 	}
+	h.matched = true
 	h.recordReceived(int64(len(f.response.RecordBatches)))
 	if err := f.append(t); err != nil || !f.isCurrent() {
 		f.requested.invalidate()
@@ -215,6 +217,9 @@ func (f *fetched) truncate(t *task.Task) error {
 	if _, end := h.Log.EndOffsetForEpoch(leaderEpoch); end != kafka.NoOffset {
 		to = min(to, end)
 	}
+	if err := f.mayTruncate(to); err != nil {
+		return err
+	}
 	h.manager.World.Log.Warn("truncating records that the leader does not have", "topic", h.Topic,
 		"partition", h.Partition.Partition, "leader", h.Leader(),
 		"from", h.Log.LogEndOffset(), "to", to,
@@ -256,6 +261,7 @@ func (h *partition) truncateTo(t *task.Task, to kafka.Offset) error {
 		return err
 	}
 	h.LogCut()
+	h.health.discard = nil
 	h.manager.World.Trace.Event(TruncationEvent, h.Topic, int64(h.Partition.Partition), int64(to))
 	return nil
 }

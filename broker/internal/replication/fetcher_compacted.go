@@ -81,10 +81,13 @@ func (f *fetched) leaderExpiredEnd(t *task.Task) (end kafka.Offset, ok bool) {
 	return end, true
 }
 
-// replicateAgain discards the log. It restarts at offset 0 and not at the leader's log start, where
-// it would keep the transactions that were open there.
+// replicateAgain discards the log once that is safe. It restarts at offset 0 and not at the
+// leader's log start, where it would keep the transactions that were open there.
 func (f *fetched) replicateAgain(t *task.Task, reason string) error {
 	h := f.hosted
+	if err := f.mayDiscard(0); err != nil {
+		return err
+	}
 	h.manager.World.Log.Warn("re-replicating a compacted log", "topic", h.Topic,
 		"partition", h.Partition.Partition, "leader", h.Leader(), "offset", h.Log.LogEndOffset(),
 		"reason", reason)

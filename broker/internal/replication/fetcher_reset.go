@@ -17,6 +17,9 @@ func (f *fetched) resetToLeaderStart(t *task.Task) error {
 	if !ok || !f.isCurrent() {
 		return errLeaderBusy
 	}
+	if err := f.mayDiscard(from); err != nil {
+		return err
+	}
 	return f.resetLog(t, start, from)
 }
 
@@ -29,7 +32,7 @@ func (f *fetched) resetLog(t *task.Task, start, from kafka.Offset) error {
 	if start < 0 {
 		return badResponse("the log starts at offset %d", start)
 	}
-	h.leaderStart = 0
+	h.leaderStart, h.health.discard = 0, nil
 	h.ForgetHighWatermark()
 	return h.runTruncation(t, func(t *task.Task) error { return h.startAt(t, start, from) })
 }

@@ -39,6 +39,9 @@ func (h *partition) pauseFetching() {
 
 // isPaused reports whether the follower must not fetch now.
 func (h *partition) isPaused() bool {
+	if d := h.currentDiscard(); d != nil && !d.safe {
+		return true
+	}
 	return h.health.resigning ||
 		h.manager.World.Loop.Now() < h.health.pausedUntil && h.health.pausedEpoch == h.Epoch()
 }

@@ -53,12 +53,15 @@ type Manager struct {
 	// followerThrottle and leaderThrottle are the follower and leader replication throttles.
 	followerThrottle, leaderThrottle throttle
 	repairs                          repairs
+	// verifications has its own slots, because a leader's repair may be what they wait for.
+	verifications slots
 	// disqualifying are the corrupt replicas that are being reported to the controller.
 	disqualifying []kafka.TopicPartition
 	// cannotDisqualify is set while the controller lacks that request.
 	cannotDisqualify bool
-	// reportsLogs is set while reportLogs runs.
+	// reportsLogs is set while reportLogs runs, and reportsDue signals a partition without a leader.
 	reportsLogs bool
+	reportsDue  task.Signal
 }
 
 // Dependencies are the components that a Manager uses.

@@ -20,6 +20,8 @@ type partition struct {
 	fetcher *fetcher
 	// followed is the leader epoch under which the partition is being fetched.
 	followed kafka.LeaderEpoch
+	// matched is set once a leader has found no divergence in the log.
+	matched bool
 	// leaderStart is the leader's log start offset at the last resetLog.
 	leaderStart kafka.Offset
 	// nextImpairedFetch is when a follower in a full or stalled directory fetches again.

@@ -20,7 +20,7 @@ import (
 // task repairs it:
 //
 //	a read error or the scrub -> locate the range -> a leader hands over to another ISR member
-//	  -> overwrite the range with any peer's copy                          (repair_peer.go)
+//	  -> overwrite the range with a copy from any peer or stray            (repair_patch.go)
 //	  -> if none fits: read the leader's whole log, then re-replicate it   (repair_replicate.go)
 //
 // Neither step discards an intact record that the leader could not return.
@@ -43,22 +43,23 @@ const (
 
 // repairs is the state and the counters of a shard's repairs.
 type repairs struct {
-	active int
-	free   task.Signal
-
+	slots
 	RepairCounts
 }
 
 // RepairCounts are the corruption metrics of a shard: corruptions found, replicas under repair,
-// ranges patched, replicas re-replicated, and fetch responses rejected.
+// ranges patched, replicas re-replicated, fetch responses rejected, and logs that are kept until
+// their replacement is verified.
 type RepairCounts struct {
-	Found, Pending, Patched, Replaced, Rejected int64
+	Found, Pending, Patched, Replaced, Rejected, Unverified int64
 }
 
 // health is what a replica knows about corruption, its own and its leader's.
 type health struct {
 	// repair is nil unless the repair task runs.
 	repair *repair
+	// discard is the follower's last request to discard records, or nil.
+	discard *discard
 	// resigning stops a follower from fetching while it leaves the ISR to re-replicate.
 	resigning   bool
 	pausedEpoch kafka.LeaderEpoch
@@ -76,8 +77,9 @@ type repair struct {
 	unreadable error
 	// logged are the corrupt ranges that were logged.
 	logged []*log.Corruption
-	// blockedAt is where the leader's log could not be read in the last attempt, or NoOffset.
-	blockedAt kafka.Offset
+	replacement
+	// unverified is set once the replica counts as waiting for a verified replacement.
+	unverified bool
 	// handOverEpoch is the last leader epoch in which the replica tried to hand over.
 	handOverEpoch kafka.LeaderEpoch
 	handOverAt    kafka.Instant
@@ -126,7 +128,7 @@ func (h *partition) verified(from, end kafka.Offset, err error) {
 	}
 	r := h.health.repair
 	if r == nil {
-		r = &repair{hosted: h, blockedAt: kafka.NoOffset, handOverEpoch: kafka.NoLeaderEpoch}
+		r = &repair{hosted: h, handOverEpoch: kafka.NoLeaderEpoch}
 		h.health.repair = r
 		h.manager.World.Loop.Spawn("repair a replica", r.run)
 	}
@@ -185,14 +187,7 @@ func (r *repair) run(t *task.Task) {
 		remindAt = remindAt.Plus(repairPauseMax)
 	}
 	for attempt := 0; ; attempt++ {
-		for s.repairs.active == concurrentRepairsMax {
-			// Wait cannot fail without a deadline.
-			_ = s.repairs.free.Wait(t, kafka.Never, "other repairs")
-		}
-		s.repairs.active++
-		err := r.attempt(t, attempt)
-		s.repairs.active--
-		s.repairs.free.Notify()
+		err := s.repairs.run(t, func() error { return r.attempt(t, attempt) })
 		if r.ended() || h.corruption() == nil && r.from >= r.end {
 			break
 		}
@@ -205,6 +200,9 @@ func (r *repair) run(t *task.Task) {
 		r.pause = min(2*r.pause, repairPauseMax)
 	}
 	s.repairs.Pending--
+	if r.unverified {
+		s.repairs.Unverified--
+	}
 	h.health.repair = nil
 }
 
@@ -218,15 +216,17 @@ func (r *repair) attempt(t *task.Task, number int) error {
 	if r.ended() || h.corruption() == nil {
 		return nil
 	}
-	if s.Node.Cluster == nil {
-		return errNoPeer
+	if s.Node.Cluster != nil {
+		s.ScheduleISRCheck(h.Hosted)
 	}
-	s.ScheduleISRCheck(h.Hosted)
 	var err error
 	for _, c := range h.Log.Corruptions() {
 		if failed := r.patch(t, c); failed != nil {
 			err = failed
 		}
+	}
+	if s.Node.Cluster == nil {
+		return errNoPeer
 	}
 	if h.Log.Failed() != nil || errors.Is(err, log.ErrDifferentCopy) ||
 		number >= patchAttempts && (err != nil || r.unreadable != nil) {
@@ -279,7 +279,10 @@ func (r *repair) logNew() {
 }
 
 func (r *repair) remedy() string {
-	h, text := r.hosted, "stop the node and restore the file from a backup"
+	h, text := r.hosted, "stop the node and restore the directory from a backup"
+	if len(h.Log.Corruptions()) > 0 {
+		text = fmt.Sprintf("copy a backup of the directory to %s.backup-stray", h.Dir.PathOf(h.Log.Dir()))
+	}
 	if h.ReplicaCount > 1 {
 		text = "start a broker that has an intact replica, or " + text
 	}

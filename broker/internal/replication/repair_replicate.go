@@ -3,6 +3,7 @@ package replication
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -80,62 +81,39 @@ func (s *Manager) corruptionOf(id kafka.TopicPartition) error {
 
 // replicateAgain replaces the replica by an empty one, if the leader's whole log is readable.
 func (r *repair) replicateAgain(t *task.Task) error {
-	h := r.hosted
-	leader := h.Leader()
-	from, ok := r.source(leader)
-	if !ok {
+	h, s := r.hosted, r.hosted.manager
+	if p := h.Metadata(); p == nil || p.Leader == s.Node.NodeID {
 		return errors.New("no other broker leads the partition")
 	}
-	defer from.Close()
-	start, end, err := r.probe(t, from)
-	if err != nil {
-		return fmt.Errorf("verify the log of leader %d: %w", leader, err)
+	if !r.unverified {
+		r.unverified = true
+		s.repairs.Unverified++
 	}
-	// The replica leaves the ISR first, so that it is not elected during a long verification.
-	h.health.resigning = true
-	h.markChanged()
-	defer func() { h.health.resigning = false }()
-	if !r.leaveISR(t) {
-		return errors.New("the controller did not remove the replica from the ISR")
-	}
-	if err := r.readAll(t, from, start, end); err != nil {
-		return fmt.Errorf("verify the log of leader %d: %w", leader, err)
-	}
-	r.replace(t, leader)
-	return nil
-}
-
-// probe returns the leader's committed offsets, if it can read the offset that is most likely to
-// fail. So a corrupt leader's log is not read again and again.
-func (r *repair) probe(t *task.Task, leader repairSource) (start, end kafka.Offset, err error) {
-	if start, err = leader.logStart(t); err != nil {
-		return 0, 0, err
-	}
-	if all := r.hosted.Log.Corruptions(); len(all) > 0 && r.blockedAt == kafka.NoOffset {
+	if all := h.Log.Corruptions(); len(all) > 0 && r.blockedAt == 0 {
 		r.blockedAt = all[0].Offset
 	}
-	_, end, err = leader.fetch(t, max(start, r.blockedAt), 1)
-	if errors.Is(err, kafka.ErrOffsetOutOfRange) {
-		r.blockedAt = start
-	} else if err == nil && end < r.hosted.HighWatermark() && r.hosted.Log.Failed() == nil {
-		err = fmt.Errorf("its high watermark is only %d", end)
-	}
-	return start, end, err
-}
-
-// readAll reads a range of the leader's log, which the leader verifies as it responds.
-func (r *repair) readAll(t *task.Task, leader repairSource, offset, end kafka.Offset) error {
-	for offset < end && !r.ended() {
-		r.blockedAt = offset
-		batches, _, err := leader.fetch(t, offset, repairStepBytes)
-		if err != nil {
+	return s.withLeader(h.Partition, func(leader repairSource) error {
+		if _, _, err := r.probe(t, leader); err != nil {
 			return err
-		} else if len(batches) == 0 {
-			return fmt.Errorf("no records at offset %d", offset)
 		}
-		offset = batches[len(batches)-1].NextOffset()
-	}
-	return nil
+		// The replica leaves the ISR first, so that it is not elected during a long verification.
+		h.health.resigning = true
+		h.markChanged()
+		defer func() { h.health.resigning = false }()
+		if !r.leaveISR(t) {
+			return errors.New("the controller did not remove the replica from the ISR")
+		}
+		p := h.Metadata()
+		if p == nil || p.Leader != leader.broker {
+			return errEnded
+		}
+		leader.epoch = p.LeaderEpoch // leaving the ISR has started a new one
+		covered, err := r.verify(t, leader, h.extent(t), math.MaxInt64, r.ended)
+		if err == nil {
+			r.replace(t, leader.broker, covered)
+		}
+		return err
+	})
 }
 
 // leaveISR waits until the replica, which has stopped fetching, cannot be elected. The leader
@@ -173,8 +151,9 @@ func (h *partition) resign(t *task.Task) bool {
 		kafka.ErrorCode(result.Topics[0].Partitions[0].ErrorCode) != kafka.ErrInvalidRequest
 }
 
-// replace deletes the log and opens an empty one, if the metadata allows that now.
-func (r *repair) replace(t *task.Task, leader kafka.BrokerID) {
+// replace opens an empty log, if the metadata allows that now. It deletes the old one if the leader
+// has all its committed records, and otherwise sets it aside.
+func (r *repair) replace(t *task.Task, leader kafka.BrokerID, covered bool) {
 	h, s := r.hosted, r.hosted.manager
 	s.partitions.BeginChange(t)
 	defer s.partitions.EndChange()
@@ -184,7 +163,11 @@ func (r *repair) replace(t *task.Task, leader kafka.BrokerID) {
 	}
 	topic := s.Image.TopicByID(h.Partition.Topic)
 	s.recordReplacement(topic, h.Partition, corruption)
-	s.partitions.Drop(t, h.Hosted)
+	if covered {
+		s.partitions.Drop(t, h.Hosted)
+	} else {
+		s.partitions.DropAndKeep(t, h.Hosted, "it is corrupt, and may have records that the leader lacks")
+	}
 	s.partitions.Reopen(t, topic)
 	s.UpdateFetchers()
 }

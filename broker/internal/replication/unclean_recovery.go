@@ -14,38 +14,53 @@ import (
 	"odradek/core/wire"
 )
 
-// A shard reports its logs of partitions with an empty ISR and ELR to the controller, which elects
-// the most complete one (controller/unclean_recovery.go). Reports are repeated until there is a
-// leader, because the controller keeps them in memory only.
+// A shard reports its logs of partitions without a leader to the controller, so that unclean
+// recovery and unclean elections choose the most complete one (controller/unclean_recovery.go).
+// Reports are repeated until there is a leader, because the controller keeps them in memory only.
 const (
-	logReportInterval = 100 * time.Millisecond
+	// logReportInterval applies during unclean recovery, and idleReportInterval while only an operator
+	// could elect one of the replicas.
+	logReportInterval, idleReportInterval = 100 * time.Millisecond, 2 * time.Second
 	// recoveryWarnAfter is how long recovery may take before the wait is logged.
 	recoveryWarnAfter = 5 * time.Second
 )
 
 // BeginUncleanRecovery starts reporting if a partition of the topic needs it.
 func (s *Manager) BeginUncleanRecovery(change image.TopicChange) {
-	for _, p := range partitions.Changed(change) {
-		if s.Node.Cluster != nil && !s.reportsLogs && controller.NeedsRecovery(p) {
+	for i, p := range partitions.Changed(change) {
+		if !s.mustReport(kafka.TopicPartition{Topic: change.New.ID, Partition: kafka.Partition(i)}, p) {
+			continue
+		}
+		if s.reportsDue.Notify(); !s.reportsLogs {
 			s.reportsLogs = true
 			s.World.Loop.Spawn("report logs for unclean recovery", s.reportLogs)
 		}
 	}
 }
 
+// mustReport reports whether only an unclean election can make a replica of this shard the leader.
+func (s *Manager) mustReport(id kafka.TopicPartition, p *image.Partition) bool {
+	self := s.Node.NodeID
+	return s.Node.Cluster != nil && p.Leader == kafka.NoBroker && s.partitions.HasReplica(id, p) &&
+		!slices.Contains(p.ISR, self) && !slices.Contains(p.ELR, self)
+}
+
 func (s *Manager) reportLogs(t *task.Task) {
 	defer func() { s.reportsLogs = false }()
 	for warnAt := t.Now().Plus(recoveryWarnAfter); !s.Stopping; t.Sleep(logReportInterval) {
-		reports := s.logReports()
+		reported := s.Image
+		reports, recovering := s.logReports()
 		if len(reports) == 0 {
 			return
 		}
-		if t.Now() >= warnAt {
+		if len(recovering) == 0 {
 			warnAt = t.Now().Plus(recoveryWarnAfter)
-			topic, id := s.Image.TopicByID(reports[0].TopicID), reports[0].Partitions[0].Partition
-			p := topic.Partition(kafka.Partition(id))
-			s.World.Log.Warn("unclean recovery is waiting for replicas", "partitions", len(reports),
-				"topic", topic.Name, "partition", id, "replicas", p.Replicas, "last_known_elr", p.LastKnownELR,
+		} else if id := recovering[0]; t.Now() >= warnAt {
+			warnAt = t.Now().Plus(recoveryWarnAfter)
+			p := s.Image.Partition(id)
+			s.World.Log.Warn("unclean recovery is waiting for replicas", "partitions", len(recovering),
+				"topic", s.Image.TopicByID(id.Topic).Name, "partition", id.Partition, "replicas", p.Replicas,
+				"last_known_elr", p.LastKnownELR,
 				"remedy", "start their brokers, or accept data loss with an unclean leader election")
 		}
 		for part := range slices.Chunk(reports, min(s.alterBatchSize(1), wire.UnknownTagsMax)) {
@@ -55,17 +70,24 @@ func (s *Manager) reportLogs(t *task.Task) {
 		}
 		if s.cluster.ControllerIsKafka(t) { // it elects the last known leader instead
 			t.Sleep(unsupportedBackoff)
+		} else if len(recovering) == 0 && s.Image == reported {
+			_ = s.reportsDue.Wait(t, t.Now().Plus(idleReportInterval), "a partition without a leader")
 		}
 	}
 }
 
-// logReports has one entry for each replica on this shard whose partition needs recovery.
-func (s *Manager) logReports() (reports []kmsg.AlterPartitionRequestTopic) {
+// logReports has one entry for each replica that must report. recovering lists those whose
+// partitions need unclean recovery.
+func (s *Manager) logReports() (reports []kmsg.AlterPartitionRequestTopic,
+	recovering []kafka.TopicPartition) {
 	for topic := range s.Image.Topics() {
 		for i, p := range topic.Partitions() {
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-			if !controller.NeedsRecovery(p) || !s.partitions.HasReplica(id, p) {
+			if !s.mustReport(id, p) {
 				continue
+			}
+			if controller.NeedsRecovery(p) {
+				recovering = append(recovering, id)
 			}
 			entry := kmsg.AlterPartitionRequestTopicPartition{Partition: int32(i),
 				LeaderEpoch: int32(p.LeaderEpoch), PartitionEpoch: int32(p.PartitionEpoch)}
@@ -74,7 +96,7 @@ func (s *Manager) logReports() (reports []kmsg.AlterPartitionRequestTopic) {
 				Partitions: []kmsg.AlterPartitionRequestTopicPartition{entry}})
 		}
 	}
-	return reports
+	return reports, recovering
 }
 
 func (s *Manager) logReport(id kafka.TopicPartition) controller.LogReport {

@@ -28,12 +28,15 @@ type Dir struct {
 	Recovered *log.Recovered
 	Journal   *journal.Journal
 	Logs      *log.Home
+	// Returned is set if the node has last run without the directory.
+	Returned bool
 
 	store  *Store
 	failed error
 	// changes counts the detached Changes of all shards.
-	changes int
-	watch   journalWatch
+	changes    int
+	watch      journalWatch
+	strayCount strayCount
 	// run is set on shard 0 once startup may have created journal files.
 	run journal.Run
 }

@@ -6,5 +6,5 @@
 // the deletion of its topic. A replica that may have had records never gets an empty log until
 // Discard is called for it.
 //
-// Read dir.go, store.go and locate.go. See docs/storage.md and docs/disks.md.
+// Read dir.go, store.go, locate.go and strays.go. See docs/storage.md and docs/disks.md.
 package storage

@@ -33,6 +33,7 @@ func (s *Store) BeginRuns(t *task.Task) (Runs, error) {
 	})
 	runs := Runs{lost: s.lost}
 	for _, d := range s.All {
+		d.Returned = d.hasReturned()
 		runs.dirs = append(runs.dirs, *d)
 	}
 	return runs, err
@@ -52,6 +53,7 @@ func (s *Store) OpenJournals(t *task.Task, runs Runs) error {
 	for i, d := range s.All {
 		first := &runs.dirs[i]
 		d.ID, d.Recovered, d.failed = first.ID, first.Recovered, cmp.Or(d.failed, first.failed)
+		d.Returned = first.Returned
 	}
 	memory := s.MemoryShare(shard.JournalMemoryDivisor*len(s.All), math.MaxInt)
 	return s.eachOnline(t, "open a journal", func(t *task.Task, d *Dir) error {

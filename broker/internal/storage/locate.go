@@ -36,8 +36,9 @@ func (s *Store) replicas(now *image.Image) iter.Seq[assignedReplica] {
 
 // currentCopy returns the directory with the log to use for a replica, or nil if there is none. A
 // second copy is left by an interrupted move, or on a disk that was unavailable for a while.
-func (s *Store) currentCopy(id kafka.TopicPartition, assigned record.UUID) (best *Dir) {
+func (s *Store) currentCopy(id kafka.TopicPartition, p *image.Partition) (best *Dir) {
 	var newest *log.RecoveredLog
+	assigned := p.Directory(s.Node.NodeID)
 	for d := range s.recovered() {
 		known, ok := d.Recovered.Find(id)
 		if !ok {
@@ -45,17 +46,30 @@ func (s *Store) currentCopy(id kafka.TopicPartition, assigned record.UUID) (best
 		}
 		if best != nil {
 			s.World.Trace.Sometimes("a partition is in two log directories", true)
-			if c := known.CompareProgress(newest); c < 0 || c == 0 && d.ID != assigned {
+			c := known.CompareProgress(newest)
+			if intact := known.Err == nil; c == 0 && intact != (newest.Err == nil) {
+				if !intact {
+					continue
+				}
+			} else if c < 0 || c == 0 && d.ID != assigned {
 				continue
 			}
 		}
 		best, newest = d, known
 	}
-	if best != nil && !newest.Adopted() && best.hasReturned() && assigned.IsAssigned() &&
-		!s.isRecovered(assigned) {
-		return nil // the replica was recreated while the disk was away
+	if best != nil && !newest.Adopted() && best.Returned && assigned.IsAssigned() &&
+		!s.isRecovered(assigned) && s.isCandidate(p) {
+		// The replica was recreated while this disk was away, and has caught up on one that is absent
+		// now. An election would mistake this copy for that one.
+		return nil
 	}
 	return best
+}
+
+// isCandidate reports whether the metadata expects this node to have all committed records.
+func (s *Store) isCandidate(p *image.Partition) bool {
+	return s.Node.Cluster == nil ||
+		slices.Contains(slices.Concat(p.ISR, p.ELR, p.LastKnownELR), s.Node.NodeID)
 }
 
 // findLost keeps the replicas offline whose records may be in a failed, removed or replaced

@@ -57,7 +57,7 @@ func (s *Store) reconcile(t *task.Task, now *image.Image, removed []kafka.TopicI
 		for d := range s.recovered() {
 			for _, known := range d.Recovered.Logs {
 				if p := now.Partition(known.Partition); has(p) {
-					current[known.Partition] = s.currentCopy(known.Partition, p.Directory(s.Node.NodeID))
+					current[known.Partition] = s.currentCopy(known.Partition, p)
 				}
 			}
 		}
@@ -90,9 +90,14 @@ func (d *Dir) dropOthers(t *task.Task, current map[kafka.TopicPartition]*Dir,
 		if err = d.Tolerate(err); err != nil {
 			return nil, err
 		}
-		if _, assigned := current[known.Partition]; assigned && dir != "" {
+		if used, assigned := current[known.Partition]; assigned && dir != "" {
+			remedy := StrayRemedy
+			if used == nil {
+				remedy = "mount the disk with the newer copy; if that is lost, stop the node and rename this " +
+					"directory to " + known.Dir + ", which accepts the loss of the newer records"
+			}
 			d.store.World.Log.Warn("moved an outdated copy of a partition aside", "directory", d.PathOf(dir),
-				"remedy", "delete it once the partition is online")
+				"remedy", remedy)
 		} else if dir != "" {
 			aside = append(aside, d.PathOf(dir))
 		}
@@ -121,7 +126,7 @@ func (d *Dir) dropUnknown(t *task.Task, known *log.RecoveredLog, removed bool) (
 		err = l.Remove(t)
 	} else if err == nil {
 		trace.Event("unknown log set aside", known.Dir, int64(known.LogEndOffset()), 0)
-		aside, err = l.SetAside(t)
+		aside, err = d.SetAside(t, l)
 	}
 	if err != nil {
 		return "", fmt.Errorf("remove or move aside a log that is not in the metadata: %w", err)
@@ -158,11 +163,26 @@ func (s *Store) RemoveLeftovers() {
 				if d.failed != nil {
 					return
 				}
-				if err := log.RemoveLeftover(t, d.Disk, dir); err != nil {
+				if err := d.removeLeftover(t, dir); err != nil {
 					d.Fail(err)
 					return
 				}
 			}
 		})
 	}
+}
+
+// removeLeftover deletes a directory, unless it is the copy of a move and may be all that is left.
+func (d *Dir) removeLeftover(t *task.Task, name string) error {
+	s := d.store
+	topic, partition, _, moved := log.ParseMoveDir(name)
+	if known := s.Image.Topic(topic); moved && known != nil {
+		id := kafka.TopicPartition{Topic: known.ID, Partition: partition}
+		if (s.IsLost(id) || s.RecoveryError(id) != nil) && s.IsOnlyISRMember(known.Partition(partition)) {
+			if kept, err := d.KeepIncompleteCopy(t, name, id); kept || err != nil {
+				return err
+			}
+		}
+	}
+	return log.RemoveLeftover(t, d.Disk, name)
 }

@@ -144,6 +144,11 @@ func (d *Dir) create(t *task.Task, topic string, id kafka.TopicPartition, settin
 	if err != nil {
 		d.openFailed(err)
 	}
+	if name := log.DirName(topic, id.Partition); slices.Contains(d.Recovered.Strays, name) {
+		w.Log.Warn("a directory without a topic ID is renamed to make way for a new log",
+			"directory", d.PathOf(name+".*"+straySuffix), "remedy", StrayRemedy)
+		d.straysChanged(t)
+	}
 	return l, err
 }
 

@@ -1,0 +1,151 @@
+package replication
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/broker/internal/salvage"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+const (
+	// patchBytesMax is the largest range that is overwritten in place; it is held in memory.
+	patchBytesMax = 32 << 20
+	// patchFetchBytesMin is the smallest fetch from a peer.
+	patchFetchBytesMin = 32 << 10
+)
+
+// A batchSource returns intact batches of another copy of a log from an offset on, valid until the
+// next call. Below the high watermark, they are committed and none is skipped.
+type batchSource func(t *task.Task, offset kafka.Offset, bytesMax int64) (
+	batches []batch.Batch, highWatermark kafka.Offset, _ error)
+
+// patch overwrites a corrupt range with the first copy that fits, from a peer or a local stray.
+func (r *repair) patch(t *task.Task, c *log.Corruption) error {
+	h, s := r.hosted, r.hosted.manager
+	p, err := s.Image.Partition(h.Partition), errNoPeer
+	if p == nil {
+		return err
+	} else if c.Length > patchBytesMax {
+		return fmt.Errorf("%d bytes are too many to overwrite in place", c.Length)
+	}
+	for _, id := range p.Replicas {
+		if id == s.Node.NodeID || r.ended() {
+			continue
+		}
+		from, ok := s.source(h.Partition, id)
+		if !ok {
+			continue
+		}
+		err = r.patchFrom(t, c, from.fetch, "broker", id)
+		if from.Close(); err == nil {
+			return nil
+		}
+		err = fmt.Errorf("copy from broker %d: %w", id, err)
+	}
+	for _, stray := range s.store.StraysOf(t, h.Partition) {
+		if !r.ended() && r.patchFrom(t, c, readerOf(stray), "directory", stray.Dir) == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+// patchFrom overwrites a corrupt range with the batches of one source, which attrs name.
+func (r *repair) patchFrom(t *task.Task, c *log.Corruption, source batchSource,
+	attrs ...any) error {
+	h, s := r.hosted, r.hosted.manager
+	copies, err := h.copiesOf(t, c, c.Offset, source)
+	if err == nil {
+		err = h.Log.Repair(t, c, copies)
+	}
+	if err != nil && !errors.Is(err, log.ErrInterrupted) && h.Log.Failed() == nil {
+		if copies = h.identify(t, c, copies, source); copies != nil {
+			err = h.Log.Repair(t, c, copies)
+			s.World.Trace.Sometimes("a batch is repaired from an incomplete copy", err == nil)
+		}
+	}
+	if errors.Is(err, log.ErrInterrupted) {
+		return nil
+	} else if err == nil {
+		s.repairs.Patched++
+		s.World.Log.Info("repaired a corrupt batch from a peer", append(h.LogAttrs("file", c.File,
+			"offset", c.Offset, "bytes", c.Length), attrs...)...)
+	} else if failed := h.Dir.Journal.Failed(); failed != nil {
+		h.Dir.Fail(failed)
+	}
+	return err
+}
+
+var errUnconfirmed = errors.New("its batches are not known to be the committed ones")
+
+// copiesOf returns a source's batches from an offset to the end of a corrupt range. With an error
+// they are incomplete, or may be of a diverging log.
+func (h *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offset,
+	source batchSource) (copies []batch.Batch, doubt error) {
+	size := 0
+	for offset = max(offset, h.Log.LogStartOffset()); offset < c.End; {
+		batches, highWatermark, err := source(t, offset, max(c.Length, patchFetchBytesMin))
+		if err != nil {
+			return copies, err
+		} else if len(batches) == 0 {
+			return copies, fmt.Errorf("it has no batch at offset %d", offset)
+		}
+		for _, b := range batches {
+			// Equal offsets in equal leader epochs hold equal records (KIP-101).
+			if offset < c.End && b.NextOffset() > highWatermark && (b.BaseOffset() > offset ||
+				b.LeaderEpoch() < 0 || b.LeaderEpoch() != h.Log.EpochAt(b.LastOffset())) {
+				doubt = errUnconfirmed
+			}
+			if offset = b.NextOffset(); b.BaseOffset() < c.End {
+				copies, size = append(copies, slices.Clone(b)), size+len(b)
+			}
+		}
+		if size > patchBytesMax {
+			return copies, log.ErrDifferentCopy
+		}
+	}
+	return copies, doubt
+}
+
+// identify returns the batches of a corrupt range if its bytes identify them, and otherwise nil.
+func (h *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Batch,
+	source batchSource) (found []batch.Batch) {
+	file, err := h.Dir.Disk.Open(c.File)
+	if err != nil {
+		return nil
+	}
+	stored := make(batch.Batch, c.Length)
+	_, err = file.ReadAt(t, stored, kafka.Position(c.Position))
+	if errors.Join(err, file.Close()) != nil || len(stored) < batch.HeaderSize {
+		return nil
+	}
+	// The range may start with a gap that the source has not compacted, or cannot read.
+	if base := stored.BaseOffset(); base > c.Offset && base < c.End &&
+		(len(copies) == 0 || copies[len(copies)-1].NextOffset() <= base) {
+		more, _ := h.copiesOf(t, c, base, source) // Identify needs no guarantees
+		copies = append(copies, more...)
+	}
+	if len(copies) > 0 {
+		h.manager.World.Beside(t, func() { found = salvage.Identify(stored, copies) })
+	}
+	return found
+}
+
+// readerOf returns a source that reads segment files.
+func readerOf(files salvage.Files) batchSource {
+	return func(t *task.Task, offset kafka.Offset, bytesMax int64) ([]batch.Batch, kafka.Offset,
+		error) {
+		found, err := files.Read(t, offset, min(bytesMax, repairStepBytes))
+		if err != nil {
+			return nil, 0, err
+		}
+		defer found.File.Close()
+		records, err := found.ReadAll(t)
+		return intactBatches(records, offset), kafka.NoOffset, err
+	}
+}

@@ -1,0 +1,179 @@
+package replication
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"odradek/broker/internal/salvage"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// A replica discards committed records only after it has read the same offsets from the leader,
+// which verifies them as it responds. A corrupt leader thereby finds its corruption, and repairs it
+// from the replica that waits. Records that the leader does not have are set aside instead.
+//
+//	fetcher_discard.go    a follower has to restart its log, or to truncate committed records
+//	repair_replicate.go   a replica cannot be repaired in place
+//	reassigned.go         a reassignment removes a replica and adds none
+
+// extent is the part of a local log that must not be lost.
+type extent struct {
+	// committed is the end of the records that may be committed, and epoch the leader epoch of the
+	// last of them. end is the end of the log.
+	committed, end kafka.Offset
+	epoch          kafka.LeaderEpoch
+	// unknown is set if the files do not show it.
+	unknown bool
+}
+
+// extent returns that of the replica's log.
+func (h *partition) extent(t *task.Task) extent {
+	if h.Log.Failed() != nil {
+		return extentOf(t, salvage.Files{Disk: h.Dir.Disk, Dir: h.Log.Dir()})
+	}
+	return h.openExtent(h.HighWatermark())
+}
+
+func (h *partition) openExtent(committed kafka.Offset) extent {
+	if committed <= h.Log.LogStartOffset() {
+		committed = 0
+	}
+	return extent{committed: committed, end: h.Log.LogEndOffset(), epoch: h.Log.EpochAt(committed - 1)}
+}
+
+// extentOf returns the extent of a log that has no high watermark.
+func extentOf(t *task.Task, files salvage.Files) extent {
+	end, epoch, err := files.End(t)
+	return extent{committed: end, end: end, epoch: epoch, unknown: err != nil}
+}
+
+// replacement is the verification of a leader's log, across attempts.
+type replacement struct {
+	// first is the lowest offset that matters.
+	first kafka.Offset
+	// blockedAt is where the leader's log could not be read in the last attempt.
+	blockedAt kafka.Offset
+}
+
+// probe checks that the leader can read the offset that is most likely to fail, so that a corrupt
+// log is not read again and again. It returns the offsets of the leader's log.
+func (r *replacement) probe(t *task.Task, leader repairSource) (start, end kafka.Offset,
+	err error) {
+	if start, err = leader.logStart(t); err != nil {
+		return 0, 0, err
+	}
+	if _, end, err = leader.epochEnd(t, leader.epoch); err != nil {
+		return 0, 0, err
+	}
+	if at := max(start, r.first, r.blockedAt); at < end {
+		_, _, err = leader.fetchFromLog(t, at, 1)
+	}
+	return start, end, err
+}
+
+// verify reads the leader's log below limit, and fails unless that is intact. It reports whether
+// the leader has, or has deleted, every committed record of the local log.
+func (r *replacement) verify(t *task.Task, leader repairSource, local extent, limit kafka.Offset,
+	ended func() bool) (covered bool, err error) {
+	start, end, err := r.probe(t, leader)
+	if errors.Is(err, kafka.ErrTopicAuthorizationFailed) {
+		return false, nil // Apache Kafka requires READ, which a broker need not have
+	} else if err != nil {
+		return false, err
+	}
+	offset := max(start, r.first)
+	for offset < min(end, limit) {
+		r.blockedAt = offset
+		batches, highWatermark, err := leader.fetchFromLog(t, offset, repairStepBytes)
+		if ended() {
+			return false, errEnded
+		} else if err != nil {
+			return false, err
+		} else if len(batches) == 0 && offset < highWatermark {
+			return false, fmt.Errorf("no records at offset %d", offset)
+		} else if len(batches) == 0 {
+			break // an older leader returns only committed records
+		}
+		offset = batches[len(batches)-1].NextOffset()
+	}
+	if local.unknown || local.committed <= start {
+		return !local.unknown, nil
+	}
+	epoch, end, err := leader.epochEnd(t, local.epoch)
+	return epoch == local.epoch && min(end, offset) >= local.committed, err
+}
+
+var (
+	errEnded    = errors.New("the replica has changed")
+	errNoLeader = errors.New("the partition has no leader")
+)
+
+// awaitReplacement calls attempt until it succeeds, and reports whether it did before ended. attrs
+// name the replica.
+func (s *Manager) awaitReplacement(t *task.Task, attrs []any, remedy string, ended func() bool,
+	attempt func(*task.Task) error) bool {
+	s.repairs.Unverified++
+	defer func() { s.repairs.Unverified-- }()
+	remindAt := t.Now().Plus(repairPauseMax)
+	for pause := repairPauseMin; !ended(); pause = min(2*pause, repairPauseMax) {
+		err := s.verifications.run(t, func() error {
+			if ended() {
+				return errEnded
+			}
+			return attempt(t)
+		})
+		if err == nil || ended() {
+			return !ended()
+		}
+		s.World.Trace.Sometimes("a replica is kept because the leader's log is unverified", true)
+		if t.Now() >= remindAt {
+			remindAt = t.Now().Plus(repairReminder)
+			s.World.Log.Error("keeping a log until its replacement is verified",
+				append(attrs, "error", err, "remedy", remedy)...)
+		}
+		for until := t.Now().Plus(pause); t.Now() < until && !ended(); {
+			t.Sleep(min(pause, endedPollInterval))
+		}
+	}
+	return false
+}
+
+// endedPollInterval is the longest that a waiting verification takes to notice a new leader.
+const endedPollInterval = 200 * time.Millisecond
+
+// withLeader calls fn with a connection to the partition's leader.
+func (s *Manager) withLeader(id kafka.TopicPartition, fn func(repairSource) error) error {
+	p := s.Image.Partition(id)
+	if p == nil {
+		return errEnded
+	}
+	leader, ok := s.source(id, p.Leader)
+	if !ok {
+		return errNoLeader
+	}
+	defer leader.Close()
+	if err := fn(leader); err != nil {
+		return fmt.Errorf("verify the log of leader %d: %w", p.Leader, err)
+	}
+	return nil
+}
+
+// slots bounds a shard's concurrent attempts, and so their memory and connections.
+type slots struct {
+	active int
+	free   task.Signal
+}
+
+func (s *slots) run(t *task.Task, attempt func() error) error {
+	for s.active == concurrentRepairsMax {
+		// Wait cannot fail without a deadline.
+		_ = s.free.Wait(t, kafka.Never, "other repairs")
+	}
+	s.active++
+	err := attempt()
+	s.active--
+	s.free.Notify()
+	return err
+}

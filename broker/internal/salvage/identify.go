@@ -1,0 +1,124 @@
+package salvage
+
+import (
+	"bytes"
+	"encoding/binary"
+	"hash/crc32"
+	"reflect"
+	"slices"
+
+	"odradek/core/batch"
+)
+
+// Positions in a batch. The CRC covers everything from bodyAt on.
+const lengthAt, crcAt, bodyAt = 8, 17, 21
+
+// Identify returns the batches that a corrupt range held, or nil. copies are another replica's
+// batches in offset order, of which any number may be missing or surplus. Equal offsets and sizes
+// prove nothing then, so what remains of the stored bytes must identify each batch.
+func Identify(stored []byte, copies []batch.Batch) (found []batch.Batch) {
+	rest := stored
+	for _, b := range copies {
+		if len(b) <= len(rest) && resembles(rest[:len(b)], b) {
+			found, rest = append(found, b), rest[len(b):]
+		}
+	}
+	if len(rest) == 0 {
+		return found
+	}
+	if b := restoreCompacted(stored, copies); b != nil {
+		return []batch.Batch{b}
+	}
+	return nil
+}
+
+// resembles reports whether stored is a corrupt version of a batch of the same size.
+func resembles(stored, b batch.Batch) bool {
+	if stored.BaseOffset() != b.BaseOffset() {
+		return bytes.Equal(stored[lengthAt:], b[lengthAt:])
+	}
+	return stored.CRC() == b.CRC() || bytes.Equal(stored[bodyAt:], b[bodyAt:])
+}
+
+// restoreCompacted restores a batch that compaction has rewritten here but not on the other
+// replica. That replica's version cannot take its place, because it could resurrect deleted keys.
+// If only one byte is wrong, the CRC locates it, and the other version confirms every record.
+func restoreCompacted(stored batch.Batch, copies []batch.Batch) batch.Batch {
+	if len(stored) < batch.HeaderSize {
+		return nil
+	}
+	for _, c := range corrections(stored) {
+		fixed := slices.Clone(stored)
+		fixed[c.at] ^= c.mask
+		for _, b := range copies {
+			if b.BaseOffset() != stored.BaseOffset() && (c.mask != 0 || stored.RecordCount() == 0) {
+				continue // the wrong byte is not in the base offset, or no record could confirm that
+			}
+			copy(fixed, b[:crcAt])
+			binary.BigEndian.PutUint32(fixed[lengthAt:], uint32(len(fixed)-batch.PrefixSize))
+			if fixed.Check() == nil && isSubset(fixed, b) {
+				return fixed
+			}
+		}
+	}
+	return nil
+}
+
+// correction is the bits to flip in one byte.
+type correction struct {
+	at   int
+	mask byte
+}
+
+// corrections lists the changes of at most one byte after which a batch matches its CRC. A CRC is
+// linear, so the difference between the stored and the computed one is the CRC of the error alone.
+// Running that backwards leaves a single byte at the position of the error.
+func corrections(b batch.Batch) (all []correction) {
+	table := crc32.MakeTable(crc32.Castagnoli)
+	difference := b.CRC() ^ crc32.Checksum(b[bodyAt:], table)
+	if difference == 0 {
+		return []correction{{}}
+	}
+	for i := range bodyAt - crcAt {
+		if shift := 24 - 8*i; difference&^(0xff<<shift) == 0 {
+			all = append(all, correction{crcAt + i, byte(difference >> shift)})
+		}
+	}
+	var byTop [256]byte
+	for i, entry := range table {
+		byTop[entry>>24] = byte(i)
+	}
+	for at := len(b) - 1; at >= bodyAt; at-- {
+		i := byTop[difference>>24]
+		if difference = (difference^table[i])<<8 | uint32(i); difference <= 0xff {
+			all = append(all, correction{at, byte(difference)})
+		}
+	}
+	return all
+}
+
+// isSubset reports whether compaction could have made one batch from another.
+func isSubset(part, whole batch.Batch) bool {
+	if part.LastOffset() != whole.LastOffset() || part.ProducerID() != whole.ProducerID() ||
+		part.ProducerEpoch() != whole.ProducerEpoch() || part.BaseSequence() != whole.BaseSequence() ||
+		part.IsTransactional() != whole.IsTransactional() || part.IsControl() != whole.IsControl() {
+		return false
+	}
+	some, all := part.Records(batch.Limits{}), whole.Records(batch.Limits{})
+	for some.Next() {
+		want, found := absolute(part, some.Record()), false
+		for !found && all.Next() {
+			found = reflect.DeepEqual(want, absolute(whole, all.Record()))
+		}
+		if !found {
+			return false
+		}
+	}
+	return some.Err() == nil
+}
+
+// absolute makes a record independent of its batch's base timestamp, which a delete horizon moves.
+func absolute(b batch.Batch, r batch.Record) batch.Record {
+	r.TimestampDelta = int64(b.Timestamp(r))
+	return r
+}

@@ -1,0 +1,111 @@
+package salvage
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"slices"
+	"testing"
+
+	"odradek/core/batch"
+	"odradek/core/journal/disktest"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+func batchAt(base kafka.Offset, values ...string) batch.Batch {
+	builder := batch.NewBuilder()
+	for _, value := range values {
+		builder.Append(1000, []byte("key"), []byte(value))
+	}
+	b := slices.Clone(builder.Build())
+	binary.BigEndian.PutUint64(b, uint64(base))
+	return b
+}
+
+// compacted returns a batch of two offsets that has only its first record.
+func compacted(base kafka.Offset, value string) batch.Batch {
+	b := batchAt(base, value)
+	binary.BigEndian.PutUint32(b[bodyAt+2:], 1)
+	sum := crc32.Checksum(b[bodyAt:], crc32.MakeTable(crc32.Castagnoli))
+	binary.BigEndian.PutUint32(b[crcAt:], sum)
+	return b
+}
+
+func TestIdentifyRestoresAnyWrongByte(t *testing.T) {
+	copies := []batch.Batch{batchAt(3, "one"), batchAt(4, "two"), batchAt(5, "one", "two")}
+	for _, want := range []batch.Batch{copies[1], compacted(5, "one")} {
+		for at := range want {
+			for _, mask := range []byte{1, 0x80, 0x5a} {
+				stored := slices.Clone(want)
+				stored[at] ^= mask
+				if got := slices.Concat(Identify(stored, copies)...); !bytes.Equal(got, want) {
+					t.Fatalf("offset %d, byte %d, mask %x: got %x", want.BaseOffset(), at, mask, got)
+				}
+			}
+		}
+	}
+}
+
+func TestIdentifyRejectsOtherBatches(t *testing.T) {
+	flip := func(b batch.Batch, positions ...int) batch.Batch {
+		for _, at := range positions {
+			b[at] ^= 1
+		}
+		return b
+	}
+	copies := []batch.Batch{batchAt(3, "one"), batchAt(5, "one", "two")}
+	for name, stored := range map[string]batch.Batch{
+		"a missing batch of the same size":    flip(batchAt(4, "two"), 70),
+		"a missing batch of the same content": flip(batchAt(4, "one"), 70),
+		"a diverging batch":                   flip(batchAt(3, "two"), 70),
+		"a diverging compacted batch":         flip(compacted(5, "six"), 70),
+		"two wrong bytes in a compacted one":  flip(compacted(5, "one"), 40, 70),
+		"zeros":                               make(batch.Batch, len(copies[0])),
+	} {
+		if found := Identify(stored, copies); found != nil {
+			t.Errorf("%s is identified as %x", name, found)
+		}
+	}
+}
+
+func TestFilesSkipCorruption(t *testing.T) {
+	var intact []byte
+	for base := range kafka.Offset(6) {
+		intact = append(intact, batchAt(10+base, "value")...)
+	}
+	size := len(intact) / 6
+	for name, at := range map[string]int{"base offset": 7, "length": 10, "magic": 16, "record": 70} {
+		t.Run(name, func(t *testing.T) {
+			stored := slices.Clone(intact[:len(intact)-1]) // the last batch is torn
+			stored[size+at] ^= 6                           // offset 11, which claims to be 13
+			loop, disk, done := task.NewLoop(1), disktest.New(), false
+			files := Files{Disk: disk, Dir: "orders-0"}
+			loop.Spawn("test", func(on *task.Task) {
+				err := errors.Join(disk.MakeDir("orders-0"), disk.MakeDir("copy"))
+				file, _ := disk.Create(fileName(files.Dir, 10, ".log"))
+				if err = errors.Join(err, file.WriteAt(stored, 0), files.Copy(on, 14, "copy")); err != nil {
+					t.Error(err)
+				}
+				found, err := files.Read(on, 13, 1<<20)
+				if err != nil || int(found.Position) != 3*size || int(found.Length) != 2*size {
+					t.Errorf("Read: %+v, %v", found, err)
+				}
+				if _, err := files.Read(on, 15, 1<<20); !errors.Is(err, ErrNoBatch) {
+					t.Errorf("Read of the torn batch: %v", err)
+				}
+				if end, _, err := files.End(on); end != 15 || err != nil {
+					t.Errorf("End: %d, %v", end, err)
+				}
+				done = true
+			})
+			for !done {
+				loop.Turn(loop.Now())
+			}
+			if got, _ := disk.Bytes(fileName("copy", 10, ".log")); !bytes.Equal(got, intact[4*size:5*size]) {
+				t.Errorf("Copy has written %x", got)
+			}
+		})
+	}
+}

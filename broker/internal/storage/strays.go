@@ -1,0 +1,174 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/broker/internal/salvage"
+	"odradek/broker/stats"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+)
+
+// A stray is a directory <topic>-<partition>.<unique>-stray with records for which no verified
+// replacement exists. Recovery ignores it, and a repair may read from it.
+const (
+	straySuffix = "-stray"
+	// StrayRemedy is the advice for a new stray.
+	StrayRemedy = "inspect it with odradek dump-log, and delete it if its records are not needed"
+	// strayCountInterval is how long the metric may miss that an operator has deleted a stray.
+	strayCountInterval = 30 * time.Second
+	topicIDFile        = "/partition.metadata"
+)
+
+// strayCount caches the number of strays in a directory, on shard 0.
+type strayCount struct {
+	strays int64
+	// due is when to list the directory again.
+	due kafka.Instant
+}
+
+// AddStrayMetrics adds the number of strays. Directories without any are not listed again.
+func (s *Store) AddStrayMetrics(into *stats.Snapshot) {
+	if s.Index() != 0 {
+		return
+	}
+	total, now := int64(0), s.World.Loop.Now()
+	for _, d := range s.Dirs {
+		if c := &d.strayCount; d.failed == nil && now >= c.due {
+			names, err := d.strays()
+			*c = strayCount{int64(len(names)), now.Plus(strayCountInterval)}
+			if err == nil && len(names) == 0 {
+				c.due = kafka.Never
+			}
+		}
+		total += d.strayCount.strays
+	}
+	into.Add(total, "odradek_stray_logs")
+}
+
+func (d *Dir) strays() (names []string, _ error) {
+	entries, err := d.Disk.List("")
+	for _, e := range entries {
+		if e.Dir && strings.HasSuffix(e.Name, straySuffix) {
+			names = append(names, e.Name)
+		}
+	}
+	return names, err
+}
+
+// straysChanged makes the next metrics count the directory's strays.
+func (d *Dir) straysChanged(t *task.Task) {
+	d.store.shards.On(t, 0, "count strays", func(_ *task.Task, first *Store) {
+		first.All[d.Index].strayCount.due = 0
+	})
+}
+
+// SetAside turns a log into a stray. The name is empty if the log had no directory.
+func (d *Dir) SetAside(t *task.Task, l *log.Log) (string, error) {
+	name, err := l.SetAside(t)
+	d.straysChanged(t)
+	return name, err
+}
+
+// CopyAside copies a log's batches from an offset on to a new stray, and returns its name.
+func (d *Dir) CopyAside(t *task.Task, l *log.Log, topic string, id kafka.TopicPartition,
+	from kafka.Offset) (string, error) {
+	name := d.strayName(topic, id.Partition)
+	if err := d.Disk.MakeDir(name); err != nil {
+		return "", err
+	}
+	err := salvage.Files{Disk: d.Disk, Dir: l.Dir()}.Copy(t, from, name)
+	if err == nil {
+		err = env.ReplaceFile(t, d.Disk, name+topicIDFile, name+topicIDFile+".tmp",
+			topicIDText(id.Topic))
+	}
+	for _, dir := range []string{name, ""} {
+		if err == nil {
+			err = d.Disk.SyncDir(t, dir)
+		}
+	}
+	if err != nil {
+		return "", errors.Join(err, d.RemoveStray(t, name))
+	}
+	d.straysChanged(t)
+	return name, nil
+}
+
+// RemoveStray deletes a stray.
+func (d *Dir) RemoveStray(t *task.Task, name string) error {
+	err := log.RemoveLeftover(t, d.Disk, name)
+	d.straysChanged(t)
+	return err
+}
+
+func (d *Dir) strayName(topic string, partition kafka.Partition) string {
+	suffix := fmt.Sprintf("-%d.%032x%s", partition, d.Journal.Unique(), straySuffix)
+	return topic[:min(len(topic), env.NameBytesMax-len(suffix))] + suffix
+}
+
+func topicIDText(id kafka.TopicID) []byte {
+	return fmt.Appendf(nil, "version: 0\ntopic_id: %s\n", id)
+}
+
+// StraysOf returns a partition's strays in the online directories.
+func (s *Store) StraysOf(t *task.Task, id kafka.TopicPartition) (all []salvage.Files) {
+	for _, d := range s.Dirs {
+		if d.failed != nil {
+			continue
+		}
+		names, _ := d.strays() // the repair retries
+		for _, name := range names {
+			dot := max(strings.LastIndexByte(name, '.'), 0)
+			if strings.HasSuffix(name[:dot], fmt.Sprint("-", id.Partition)) &&
+				d.hasTopicID(t, name, id.Topic) {
+				all = append(all, salvage.Files{Disk: d.Disk, Dir: name})
+			}
+		}
+	}
+	return all
+}
+
+func (d *Dir) hasTopicID(t *task.Task, dir string, id kafka.TopicID) bool {
+	file, err := d.Disk.Open(dir + topicIDFile)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	text := make([]byte, 2*len(topicIDText(id)))
+	n, _ := file.ReadAt(t, text, 0) // an unreadable file has no ID
+	return slices.Contains(strings.Fields(string(text[:n])), id.String())
+}
+
+// IsOnlyISRMember reports whether no other broker is known to have a partition's records.
+func (s *Store) IsOnlyISRMember(p *image.Partition) bool {
+	return p != nil && (s.Node.Cluster == nil ||
+		!slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool { return id != s.Node.NodeID }))
+}
+
+// KeepIncompleteCopy turns the copy that a move has left in this directory into a stray, if it has
+// records. Its source is unavailable.
+func (d *Dir) KeepIncompleteCopy(t *task.Task, name string, id kafka.TopicPartition) (
+	kept bool, _ error) {
+	topic, _, _, _ := log.ParseMoveDir(name)
+	if end, _, err := (salvage.Files{Disk: d.Disk, Dir: name}).End(t); end == 0 && err == nil {
+		return false, nil
+	}
+	stray := d.strayName(topic, id.Partition)
+	if err := d.Disk.Rename(name, stray); err != nil {
+		return false, err
+	}
+	d.straysChanged(t)
+	d.store.World.Trace.Sometimes("the copy of a move is kept because its source has failed", true)
+	d.store.World.Log.Warn("set the incomplete copy of a move aside, because its source is offline",
+		"directory", d.PathOf(stray), "remedy", "delete it once the partition is online")
+	err := env.ReplaceFile(t, d.Disk, stray+topicIDFile, stray+topicIDFile+".tmp",
+		topicIDText(id.Topic))
+	return true, errors.Join(err, d.Disk.SyncDir(t, ""))
+}
