@@ -95,6 +95,23 @@ func (o *TopicOwner) Create(t *task.Task, unclean bool, minISR int, replicas ...
 	}
 }
 
+// Reassign reassigns the partition to the given nodes.
+func (o *TopicOwner) Reassign(to ...*harness.Node) {
+	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	request.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: o.Topic.Name,
+		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
+			{Replicas: NodeIDs(to)}}}}
+	o.Do("the partition is assigned", func(t *task.Task) {
+		for ; ; t.Sleep(client.RetryPause) {
+			response := o.CallController(t, request).(*kmsg.AlterPartitionAssignmentsResponse)
+			if response.ErrorCode == 0 && response.Topics[0].Partitions[0].ErrorCode == 0 {
+				return
+			}
+		}
+	})
+}
+
 // NodeIDs returns the IDs of nodes as requests encode them.
 func NodeIDs(nodes []*harness.Node) (ids []int32) {
 	for _, n := range nodes {

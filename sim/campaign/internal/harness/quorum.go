@@ -131,3 +131,18 @@ func (n *Node) IsVoterFor(other *Node) bool {
 			return own.Self.Is(raft.Voter{ID: v.ID, Directory: kafka.TopicID(v.DirectoryID)})
 		})
 }
+
+// QuorumCanSpare reports whether the other voters are a majority.
+func (n *Node) QuorumCanSpare() bool {
+	q := n.Quorum()
+	if q == nil {
+		return false
+	}
+	voters, others := q.Voters(), 0
+	for _, v := range voters {
+		if v.ID != n.ID {
+			others++
+		}
+	}
+	return others > len(voters)/2
+}

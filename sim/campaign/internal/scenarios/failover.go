@@ -135,30 +135,13 @@ func (f *failover) writeTo(n *harness.Node, batches uint64) {
 	})
 }
 
-// assign reassigns the partition to the given nodes.
-func (f *failover) assign(to ...*harness.Node) {
-	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	request.TimeoutMillis = rpc.AdminTimeoutMillis
-	request.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: failoverTopic,
-		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
-			{Replicas: clients.NodeIDs(to)}}}}
-	f.Do("the partition is assigned", func(t *task.Task) {
-		for ; ; t.Sleep(client.RetryPause) {
-			response := f.CallController(t, request).(*kmsg.AlterPartitionAssignmentsResponse)
-			if response.ErrorCode == 0 && response.Topics[0].Partitions[0].ErrorCode == 0 {
-				return
-			}
-		}
-	})
-}
-
 // elect tries to make a node the leader and reports success. The next in line is random.
 func (f *failover) elect(n *harness.Node) bool {
 	others := slices.DeleteFunc([]*harness.Node{f.a, f.b, f.c}, func(other *harness.Node) bool {
 		return other == n
 	})
 	next := f.draw.Below(2)
-	f.assign(n, others[next], others[1-next])
+	f.Reassign(n, others[next], others[1-next])
 	f.Do("a leader is elected", func(t *task.Task) {
 		f.CallController(t, rpc.PreferredElection(&f.draw, f.Topic, 0))
 	})

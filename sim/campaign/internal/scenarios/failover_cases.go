@@ -83,10 +83,10 @@ func (f *failover) reassignWhileDown() {
 	f.takeDown(f.c)
 	f.commit()
 	if f.draw.OneIn(2) {
-		f.assign(f.a, f.c)
+		f.Reassign(f.a, f.c)
 		f.Run.World.RunFor(slowLatency)
 	} else {
-		f.assign(f.a, f.b)
+		f.Reassign(f.a, f.b)
 		if !f.within(harness.ConvergenceTimeout,
 			func() bool { return len(f.partition().Replicas) == 2 }) {
 			f.Run.Violation("IL-ReassignmentCompletes", "A partition can be moved off a node that is down.",
@@ -94,7 +94,7 @@ func (f *failover) reassignWhileDown() {
 		}
 	}
 	f.commit()
-	f.assign(f.a, f.b, f.c)
+	f.Reassign(f.a, f.b, f.c)
 }
 
 // loseEligibleLog restarts b without its log while it is in the ELR. Source: KAFKA-16234.

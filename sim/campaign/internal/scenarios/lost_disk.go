@@ -100,19 +100,7 @@ func beginsCluster(n *harness.Node) bool {
 
 // othersAreMajority reports whether the other voters are a majority. A new disk makes a node
 // another voter.
-func othersAreMajority(n *harness.Node) bool {
-	q := n.Quorum()
-	if q == nil {
-		return false
-	}
-	voters, others := q.Voters(), 0
-	for _, v := range voters {
-		if v.ID != n.ID {
-			others++
-		}
-	}
-	return others > len(voters)/2
-}
+func othersAreMajority(n *harness.Node) bool { return n.QuorumCanSpare() }
 
 // holdsUpMajority reports whether the node has metadata that a node with a static voter set lacks.
 // That node cannot distinguish the new disk from the old one and would get its vote (KIP-853).

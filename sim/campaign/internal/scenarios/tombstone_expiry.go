@@ -14,6 +14,7 @@ import (
 	"odradek/sim/campaign/internal/invariants"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
+	"odradek/sim/client"
 )
 
 // Half of the runs of the workload Failover continue with a compacted partition whose tombstones
@@ -105,9 +106,14 @@ func (e *expiry) stayDown() {
 // pauseAfterFill pauses c in the leader epoch in which it was filled: it relies on the leader.
 func (e *expiry) pauseAfterFill() {
 	e.loseLog(e.c)
-	resume := func() {}
+	resume, usual, options := func() {}, e.Client, e.Options()
+	// c may be the transaction coordinator. While it is paused, requests time out and are retried.
+	options.Healed = nil
+	e.Client = client.New(options, e.a.Address())
 	e.deleteDuring(func() { resume = e.c.Pause() })
 	resume()
+	e.Client.Close()
+	e.Client = usual
 }
 
 // leaveAndReturn unassigns c while it is down, so that nothing is held for it, and assigns it again
@@ -115,7 +121,7 @@ func (e *expiry) pauseAfterFill() {
 func (e *expiry) leaveAndReturn() {
 	e.deleteDuring(func() {
 		e.takeDown(e.c)
-		e.assign(e.a, e.b)
+		e.Reassign(e.a, e.b)
 	})
 	if e.draw.OneIn(2) {
 		e.takeDown(e.a)
