@@ -92,8 +92,8 @@ func (r *Run) drainClients() {
 func (r *Run) runScenarios() {
 	h := r.harness
 	h.AwaitReplicas()
-	r.disks.RunScenarios()
 	r.bitRot.AfterHeal()
+	r.disks.RunScenarios()
 	scenarios.CrashInVote(h, r.checker)
 	r.oldDisk.AfterHeal(r.checker)
 	scenarios.LoseDisk(h, r.checker)

@@ -3,6 +3,7 @@ package corruption
 import (
 	"bytes"
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,12 +15,14 @@ import (
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
+	"odradek/sim/disk"
 	"odradek/sim/trace"
 )
 
 // In a cluster, bits flip only where another replica has an intact copy. So nothing may be lost,
 // and every flip has to be repaired. Bits flip among all other faults, and again after healing
 // (bit_rot_repair.go), where they also hit base offsets, leader epochs and the metadata log.
+// bit_rot_last_copy.go makes the intact copy unavailable.
 
 // BitRot flips bits in the replicas of a cluster and checks that they are repaired.
 type BitRot struct {
@@ -77,13 +80,13 @@ func storedBatches(n *harness.Node, id kafka.TopicPartition) (all []storedBatch)
 	if l == nil {
 		return nil
 	}
-	for _, name := range n.Disk().Names(l.Dir()) {
+	for _, name := range n.DiskOf(l.Dir()).Names(l.Dir()) {
 		base, err := strconv.ParseInt(strings.TrimSuffix(name, ".log"), 10, 64)
 		if err != nil || kafka.Offset(base) >= l.LogEndOffset() {
 			continue
 		}
 		file := l.Dir() + "/" + name
-		content, _ := n.Disk().Contents(file)
+		content, _ := n.DiskOf(l.Dir()).Contents(file)
 		for at := 0; ; {
 			b, _, err := batch.Next(content[at:])
 			if err != nil || b.Check() != nil {
@@ -103,8 +106,15 @@ func (f *flip) remains() bool {
 	if l := logOf(f.on, f.id); l != nil && l.LogStartOffset() >= f.next {
 		return false
 	}
-	content, _ := f.on.Disk().Contents(f.file)
-	return len(content) > f.position && bytes.HasPrefix(content[f.position:], f.Batch)
+	return slices.ContainsFunc(f.on.Disks(), func(d *disk.Disk) bool { // it may be unmounted
+		content, _ := d.Contents(f.file)
+		return len(content) > f.position && bytes.HasPrefix(content[f.position:], f.Batch)
+	})
+}
+
+// toggle flips the bit, and reports whether that was possible.
+func (f *flip) toggle() bool {
+	return f.on.DiskOf(path.Dir(f.file)).Corrupt(f.file, f.at, f.mask)
 }
 
 // flipBit flips a bit of a batch, in half of the cases in its header. Unless anywhere is set, it
@@ -121,7 +131,7 @@ func (s *BitRot) flipBit(n *harness.Node, id kafka.TopicPartition, b storedBatch
 	f := flip{b, n, id, b.BaseOffset(), b.NextOffset(), int64(b.position) + int64(at), mask}
 	f.Batch = slices.Clone(b.Batch)
 	f.Batch[at] ^= mask
-	if f.movesWithinGap() || !n.Disk().Corrupt(b.file, f.at, mask) {
+	if f.movesWithinGap() || !f.toggle() {
 		return false
 	}
 	r := n.Run

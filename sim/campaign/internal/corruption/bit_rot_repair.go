@@ -24,6 +24,7 @@ func (s *BitRot) AfterHeal() {
 		return
 	}
 	s.awaitRepairs()
+	defer s.riskLastCopy()
 	draw := chance.New(r.Shape.Seed, "corrupt replicas")
 	for range 2 {
 		if r.Shape.ClusterRot() != shape.RotScrubbed {
@@ -79,10 +80,13 @@ func drawReplicated(r *harness.Run, draw *chance.Stream) (kafka.TopicPartition, 
 		func(b storedBatch) bool { return b.NextOffset() > committed })
 }
 
+// flipTriesMax bounds the attempts to flip a bit, which fail during a sync or in a gap.
+const flipTriesMax = 8
+
 // flipOneOf tries to flip a bit in one of some batches.
 func (s *BitRot) flipOneOf(n *harness.Node, id kafka.TopicPartition, all []storedBatch,
 	draw *chance.Stream) bool {
-	for range min(len(all), 8) {
+	for range min(len(all), flipTriesMax) {
 		if s.flipBit(n, id, all[draw.Below(uint64(len(all)))], true, draw) {
 			return true
 		}
@@ -133,14 +137,15 @@ func (s *BitRot) corruptLeader(id kafka.TopicPartition, before []storedBatch, dr
 		return
 	}
 	follower.Kill()
-	follower.Disk().RemoveAll(logOf(leader, id).Dir())
+	dir := logOf(leader, id).Dir()
+	follower.DiskOf(dir).RemoveAll(dir)
 	r.AwaitReplicas()
 	// If the leader has changed for another reason, nothing has read the batch, and nothing will.
 	f, now := s.flips[0], r.NewestImage().Partition(id)
 	if l := logOf(leader, id); l != nil && now != nil && now.LeaderEpoch > p.LeaderEpoch &&
 		f.remains() && len(l.Corruptions()) == 0 {
 		r.Await("the unread bit flips back", harness.StepTimeout, func() bool {
-			return !f.remains() || leader.Disk().Corrupt(f.file, f.at, f.mask)
+			return !f.remains() || f.toggle()
 		})
 	}
 }
@@ -183,9 +188,9 @@ func expectBatches(r *harness.Run, id kafka.TopicPartition, before []storedBatch
 			continue
 		}
 		var stored []byte
-		for _, name := range n.Disk().Names(l.Dir()) {
+		for _, name := range n.DiskOf(l.Dir()).Names(l.Dir()) {
 			if strings.HasSuffix(name, ".log") {
-				content, _ := n.Disk().Contents(l.Dir() + "/" + name)
+				content, _ := n.DiskOf(l.Dir()).Contents(l.Dir() + "/" + name)
 				stored = append(stored, content...)
 			}
 		}

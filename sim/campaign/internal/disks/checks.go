@@ -25,6 +25,7 @@ const (
 	ruleMove       = "D-MoveCompletes"
 	ruleIsolation  = "D-Isolation"
 	ruleFailover   = "D-Failover"
+	ruleReturned   = "D-ReturnedCopy"
 )
 
 // replica is a partition that the metadata assigns to a node.

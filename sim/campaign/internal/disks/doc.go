@@ -1,8 +1,9 @@
 // Package disks is the workload for brokers with several log directories.
 //
-// During the faults an operator moves replicas, and breaks, adds and reorders disks. A failed
-// directory stays offline until its node restarts, so a supervisor restarts such nodes. Afterwards
-// scripted scenarios fail, fill, replace and remove one disk at a time.
+// During the faults an operator moves replicas, and breaks, adds and reorders disks, and nodes boot
+// with empty mount points. A failed directory stays offline until its node restarts, so a
+// supervisor restarts such nodes. Afterwards scripted scenarios fail, fill, replace, remove and
+// remount one disk at a time.
 //
 // What it must never do: destroy the last copy of a committed record. The run's other checks apply
 // unchanged.

@@ -14,6 +14,7 @@ import (
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
 )
 
 // The coverage sites of the scenarios.
@@ -24,11 +25,14 @@ const (
 	siteReplaced  = "disks: a failed disk is replaced or removed"
 	siteDrained   = "disks: a disk is drained and removed"
 	siteFull      = "disks: one disk is full"
+	siteUnmounted = "disks: a node boots with an empty mount point"
+	siteRemounted = "disks: a disk returns with the last complete replica"
 )
 
 // Sites returns the coverage sites that a campaign of this workload must reach.
 func Sites() []string {
-	return []string{siteFails, siteFailsDown, siteReturns, siteReplaced, siteDrained, siteFull}
+	return []string{siteFails, siteFailsDown, siteReturns, siteReplaced, siteDrained, siteFull,
+		siteUnmounted, siteRemounted}
 }
 
 // scenario is a script about one disk of a healed cluster.
@@ -67,10 +71,15 @@ func (w *Workload) RunScenarios() {
 	})
 	s.settle()
 	for range 2 {
-		if s.chooseTarget(); r.World.Failure() == nil {
+		if s.chooseTarget() {
 			oneOf(&w.draw, []func(){s.fail, s.fail, s.drain, s.fill})()
 			s.settle()
 		}
+	}
+	if draw := chance.New(r.Shape.Seed, "remount"); len(nodes) > 1 && draw.OneIn(2) &&
+		s.chooseTarget() {
+		s.remount()
+		s.settle()
 	}
 	s.owner.Close()
 	r.AwaitReplicas()
@@ -85,14 +94,19 @@ func (s *scenario) settle() {
 }
 
 // chooseTarget sets target and others, and adds a disk if the node has only one log directory.
-func (s *scenario) chooseTarget() {
+// It returns false if the run has failed, which may have prevented that.
+func (s *scenario) chooseTarget() bool {
 	n := s.node
 	if len(n.LogDirs) == 1 {
 		s.restartWith(func() { setLogDirs(n, append(n.LogDirs, newDisk(n))) })
 		s.settle()
 	}
+	if s.run.World.Failure() != nil {
+		return false
+	}
 	s.target = oneOf(&s.draw, without(n.LogDirs, metadataPath))
 	s.others = without(n.LogDirs, s.target.Path)
+	return true
 }
 
 func without(dirs []sim.LogDir, path string) []sim.LogDir {

@@ -37,6 +37,8 @@ type Workload struct {
 	draw, restarts chance.Stream
 	// restartAt is when each node with a failed directory is restarted.
 	restartAt map[*harness.Node]kafka.Instant
+	// unmounted is the disk that each node with a MountPoint lacks.
+	unmounted map[*harness.Node]sim.LogDir
 	// scripted suspends the supervisor while a scenario controls the disks.
 	scripted bool
 }
@@ -45,7 +47,7 @@ type Workload struct {
 func Add(r *harness.Run) *Workload {
 	w := &Workload{run: r, draw: chance.New(r.Shape.Seed, "disks"),
 		restarts:  chance.New(r.Shape.Seed, "disk restarts"),
-		restartAt: map[*harness.Node]kafka.Instant{}}
+		restartAt: map[*harness.Node]kafka.Instant{}, unmounted: map[*harness.Node]sim.LogDir{}}
 	if r.Shape.Workload != shape.Disks {
 		return w
 	}
@@ -76,8 +78,8 @@ func refreshOnStorageError(a *harness.Actor, _ *client.Call, r kmsg.Response, _ 
 	}
 }
 
-// supervise restarts nodes with failed directories: after a while during the faults, and
-// immediately once they have ended.
+// supervise restarts nodes with failed or unmounted directories: after a while during the faults,
+// and immediately once they have ended.
 func (w *Workload) supervise() {
 	r, now := w.run, w.run.World.Now()
 	r.World.RunAt(now.Plus(superviseInterval), w.supervise)
@@ -87,6 +89,10 @@ func (w *Workload) supervise() {
 	for _, n := range r.Cluster.Brokers {
 		at, scheduled := w.restartAt[n]
 		switch {
+		case n.MountPoint != nil && (r.Healed || scheduled && at <= now && w.restarts.OneIn(2)):
+			delete(w.restartAt, n)
+			addDir(n, w.mount(n))
+			restart(n, shape.Kill)
 		case !n.Up() || !n.HasFailedLogDir():
 			delete(w.restartAt, n)
 		case r.Healed:

@@ -23,12 +23,13 @@ func (m mountedDir) failed() bool { return m.brokenAtBoot || m.disk.Harm().Error
 func (n *Node) noteLogDirs() {
 	n.mounted = nil
 	for _, d := range n.LogDirs {
-		n.mounted = append(n.mounted, mountedDir{d.Disk, d.Disk.Harm().Errors, d.Disk.Broken()})
+		n.mounted = append(n.mounted, mountedDir{d.Disk, d.Disk.Harm().Errors,
+			d.Disk.Broken() || d.Disk == n.MountPoint})
 	}
 }
 
 // HasFailedLogDir reports whether a node with several directories has had an I/O error in one of
-// them since it started. That directory may be offline until a restart.
+// them since it started, or has started without one. Its replicas may be offline until a restart.
 func (n *Node) HasFailedLogDir() bool { return slices.ContainsFunc(n.mounted, mountedDir.failed) }
 
 // logDirsJustify reports whether failed log directories explain a halt: either none is left, or the

@@ -14,6 +14,7 @@ import (
 	"odradek/sim/campaign/internal/crashpoints"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
+	"odradek/sim/disk"
 	"odradek/sim/server"
 	"odradek/sim/trace"
 )
@@ -31,6 +32,10 @@ type Node struct {
 	mounted []mountedDir
 	// unmounted holds the files of the node's disk while it is not mounted; see unmount.go.
 	unmounted map[string][]byte
+	// MountPoint is the empty directory that stands in for a data disk, or nil. LostLogDir is set
+	// once the node has started without a data disk, which makes that restart unclean.
+	MountPoint *disk.Disk
+	LostLogDir bool
 	// endCorrupt is set by recoveryBegins.
 	endCorrupt bool
 	// JournalRemoved is set once all journal files have been removed.

@@ -43,5 +43,6 @@ func (v *Checker) mayRecover(p *image.Partition) bool {
 		return false
 	}
 	return v.run.Shape.Durability.BackgroundFlush ||
+		v.run.Cluster.Node(p.LastKnownELR[0]).LostLogDir ||
 		v.rolledBack != nil && v.rolledBack.ID == p.LastKnownELR[0]
 }

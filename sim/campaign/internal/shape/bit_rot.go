@@ -18,7 +18,7 @@ const (
 
 // ClusterRot returns the kind of bit rot that a cluster run has.
 func (s *Shape) ClusterRot() Rot {
-	if s.Nodes < 2 || s.Workload == Failover || s.Workload == Disks || s.NoBitFlips {
+	if s.Nodes < 2 || s.Workload == Failover || s.NoBitFlips {
 		return NoRot
 	}
 	draw := chance.New(s.Seed, "cluster bit rot")

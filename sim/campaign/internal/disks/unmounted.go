@@ -1,0 +1,162 @@
+package disks
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// A node that boots without one of its data disks finds an empty mount point, formats it and may
+// re-replicate to it. Mounting the disk hides those files. They can be the last copy of new
+// records, so in the end the operator adds them to log.dirs under another path.
+
+const (
+	// unmountInterval is the typical time between two reboots without a disk during the faults.
+	unmountInterval = 1500 * time.Millisecond
+	// reactionTime bounds the wait for a state that a scenario only tries to create.
+	reactionTime = 3 * time.Second
+)
+
+// unmount configures an empty mount point in place of a data disk for the node's next process.
+func (w *Workload) unmount(n *harness.Node, dir sim.LogDir) {
+	note(n, "disk is not mounted", dir.Path)
+	empty := n.AddDisk(dir.Path)
+	w.unmounted[n], n.MountPoint, n.LostLogDir = dir, empty.Disk, true
+	replace(n, empty)
+}
+
+// mount undoes unmount, and returns the directory that the disk hides.
+func (w *Workload) mount(n *harness.Node) (hidden sim.LogDir) {
+	dir := w.unmounted[n]
+	note(n, "disk is mounted", dir.Path)
+	hidden = sim.LogDir{Path: fmt.Sprint(dir.Path, "-under-", len(n.Disks())), Disk: n.MountPoint}
+	delete(w.unmounted, n)
+	n.MountPoint = nil
+	replace(n, dir)
+	return hidden
+}
+
+// replace puts a disk in the place of the one with its path.
+func replace(n *harness.Node, dir sim.LogDir) {
+	dirs := slices.Clone(n.LogDirs)
+	dirs[slices.IndexFunc(dirs, func(d sim.LogDir) bool { return d.Path == dir.Path })] = dir
+	setLogDirs(n, dirs)
+}
+
+func addDir(n *harness.Node, dir sim.LogDir) {
+	setLogDirs(n, append(slices.Clone(n.LogDirs), dir))
+}
+
+// Start reboots any number of nodes without a data disk, in half of the runs, until the faults end.
+// The supervisor mounts the disks again.
+func (w *Workload) Start() {
+	r, draw := w.run, chance.New(w.run.Shape.Seed, "unmounted disks")
+	if r.Shape.Workload != shape.Disks || draw.OneIn(2) {
+		return
+	}
+	var later func()
+	later = func() {
+		r.World.RunAt(r.World.Now().Plus(draw.Tail(unmountInterval)), func() {
+			if r.Healed {
+				return
+			}
+			for _, n := range r.Cluster.Brokers {
+				if n.MountPoint == nil && len(n.LogDirs) <= logDirsMax && !draw.OneIn(3) {
+					r.Sometimes(siteUnmounted, true)
+					w.unmount(n, oneOf(&draw, without(n.LogDirs, metadataPath)))
+					restart(n, shape.Kill)
+				}
+			}
+			later()
+		})
+	}
+	later()
+}
+
+// remount loses a leader while its follower has an empty replica on a mount point. With the
+// follower's disk back, an unclean election must lose nothing.
+func (s *scenario) remount() {
+	r, follower := s.run, s.node
+	leader := oneOf(&s.draw, slices.DeleteFunc(slices.Clone(r.Cluster.Brokers),
+		func(n *harness.Node) bool { return n == follower }))
+	if r.AwaitQuorum(); r.World.Failure() != nil || !leader.QuorumCanSpare() {
+		return
+	}
+	o := clients.AddTopicOwner(r, "remounter", invariants.UncleanTopic)
+	o.Do("the topic is created", func(t *task.Task) { o.Create(t, false, 1, leader, follower) })
+	o.Await("the topic is known", func(*image.Partition) bool { return true })
+	s.move(replica{node: follower, topic: o.Topic.Name}, s.target)
+	o.Do("a batch is committed", func(t *task.Task) { o.WriteBatch(t, o.NextBatch(), check.AcksAll) })
+	if s.awaitPlacement(); r.World.Failure() != nil {
+		return
+	}
+	r.AwaitReplicas()
+	s.scripted = true
+	if one := leader.Replica(o.Topic.Name, 0); one != nil && one.Leads() {
+		s.loseLeader(o, leader, one.HighWatermark())
+	}
+	s.scripted = false
+	r.AwaitReplicas()
+	o.Close()
+}
+
+func (s *scenario) loseLeader(o *clients.TopicOwner, leader *harness.Node, end kafka.Offset) {
+	n, w, recreated := s.node, s.run.World, false
+	s.run.OnEvent(func(on *harness.Node, kind, subject string) {
+		recreated = recreated || on == n && kind == "fetched again" && subject == o.Topic.Name
+	})
+	s.unmount(n, s.target)
+	restart(n, shape.Kill)
+	w.RunWhile(w.Now().Plus(reactionTime), func() bool { return !recreated })
+	leader.KeepDown()
+	leader.Kill()
+	leaderless := func() bool {
+		p := s.run.NewestImage().Partition(o.Topic.Partition(0))
+		return p != nil && p.Leader == kafka.NoBroker && slices.Equal(p.ISR, []kafka.BrokerID{leader.ID})
+	}
+	w.RunWhile(w.Now().Plus(reactionTime), func() bool { return !leaderless() || !n.Serves() })
+	w.RunFor(harness.SettleTime)
+	hidden := s.mount(n)
+	if s.killAndAwait(); leaderless() {
+		s.run.Sometimes(siteRemounted, recreated)
+		s.await("a complete replica on a disk that has returned can be elected", func() harness.Blocker {
+			o.Do("an unclean election is requested", func(t *task.Task) {
+				o.CallController(t, &kmsg.ElectLeadersRequest{Version: 2, ElectionType: 1,
+					TimeoutMillis: rpc.AdminTimeoutMillis, Topics: []kmsg.ElectLeadersRequestTopic{
+						{Topic: o.Topic.Name, Partitions: []int32{0}}}})
+				t.Sleep(client.RetryPause)
+			})
+			if one := n.Replica(o.Topic.Name, 0); one == nil || !one.Leads() || one.HighWatermark() < end {
+				return harness.Blockerf(ruleReturned, "%s does not serve the %d records of %s-0 in %s",
+					n.Name(), end, o.Topic.Name, s.target.Path)
+			}
+			return harness.Blocker{}
+		})
+	}
+	leader.ComeBack()
+	addDir(n, hidden)
+	s.killAndAwait()
+}
+
+// killAndAwait restarts the node without losing its page cache.
+func (s *scenario) killAndAwait() {
+	n, before := s.node, s.node.Incarnations()
+	restart(n, shape.Kill)
+	s.run.Await("the broker serves again", harness.StepTimeout,
+		func() bool { return n.Incarnations() > before && len(n.Shards()) > 0 })
+}
