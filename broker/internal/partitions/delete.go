@@ -41,8 +41,8 @@ func (s *Table) DropReassigned(t *task.Task, change image.TopicChange) {
 		s.store.Discard(id)
 		if hadAdditions(change.Old, id.Partition) || hosted.isEmpty() {
 			s.Drop(t, hosted)
-		} else if stray := s.setAside(t, hosted); stray != "" {
-			s.observer.Reassigned(hosted, stray)
+		} else {
+			s.setAside(t, hosted, func(stray string) { s.observer.Reassigned(hosted, stray) })
 		}
 		s.routes.byID[topic.ID].Partitions[i].Hosted = nil
 	}
@@ -61,20 +61,21 @@ func (h *Hosted) isEmpty() bool {
 
 // DropAndKeep removes a partition from the shard, sets its log aside and logs the reason.
 func (s *Table) DropAndKeep(t *task.Task, hosted *Hosted, reason string) {
-	if stray := s.setAside(t, hosted); stray != "" {
+	s.setAside(t, hosted, func(stray string) {
 		s.World.Log.Warn("set a log aside", hosted.LogAttrs("reason", reason,
 			"directory", hosted.Dir.PathOf(stray), "remedy", storage.StrayRemedy)...)
-	}
+	})
 }
 
-// setAside removes a partition from the shard, and returns the stray with its files, if any.
-func (s *Table) setAside(t *task.Task, hosted *Hosted) (stray string) {
-	s.retire(t, hosted)
-	stray, err := hosted.Dir.SetAside(t, hosted.Log)
-	if err != nil {
-		hosted.Dir.Fail(err)
-	}
-	return stray
+// setAside removes a partition from the shard, and calls done with its stray, if it had files.
+func (s *Table) setAside(t *task.Task, hosted *Hosted, done func(stray string)) {
+	s.dispose(t, hosted, func(t *task.Task) {
+		if stray, err := hosted.Dir.SetAside(t, hosted.Log); err != nil {
+			hosted.Dir.Fail(err)
+		} else if stray != "" {
+			done(stray)
+		}
+	})
 }
 
 // Drop removes a partition from the shard and deletes its log.

@@ -41,7 +41,7 @@ func (s *Store) AddStrayMetrics(into *stats.Snapshot) {
 	}
 	total, now := int64(0), s.World.Loop.Now()
 	for _, d := range s.Dirs {
-		if c := &d.strayCount; d.failed == nil && now >= c.due {
+		if c := &d.strayCount; d.failed == nil && !d.IsUnresponsive() && now >= c.due {
 			names, err := d.strays()
 			*c = strayCount{int64(len(names)), now.Plus(strayCountInterval)}
 			if err == nil && len(names) == 0 {
@@ -120,7 +120,7 @@ func topicIDText(id kafka.TopicID) []byte {
 // StraysOf returns a partition's strays in the online directories.
 func (s *Store) StraysOf(t *task.Task, id kafka.TopicPartition) (all []salvage.Files) {
 	for _, d := range s.Dirs {
-		if d.failed != nil {
+		if d.failed != nil || d.IsUnresponsive() {
 			continue
 		}
 		names, _ := d.strays() // the repair retries
