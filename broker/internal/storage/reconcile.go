@@ -24,7 +24,9 @@ func (s *Store) Reconcile(t *task.Task, removed []kafka.TopicID) (aside []string
 		}
 		for d := range s.recovered() {
 			checkMissingLog(d.Recovered, r)
-			if s.RecoveryError(r.id) == nil && d.Recovered.ForgetNamesake(r.topic.Name, r.id.Partition) {
+			// Also if the replica may be on an absent disk: the next startup has a later leader epoch.
+			if d.Recovered.WhyMissing(r.id) == nil &&
+				d.Recovered.ForgetNamesake(r.topic.Name, r.id.Partition) {
 				namesakes[d.Index] = true
 			}
 		}
