@@ -102,6 +102,9 @@ func (r *Run) runScenarios() {
 		scenarios.FillDisk(h)
 		scenarios.FillLeaderDisk(h)
 	}
+	if h.Shape.IsMixed() || h.Shape.Workload == shape.Replication || h.Shape.Workload == shape.Disks {
+		scenarios.ImpairDisk(h)
+	}
 	if r.checker != nil {
 		r.checker.CompareReplicas()
 	}

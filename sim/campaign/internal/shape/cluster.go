@@ -24,12 +24,33 @@ func (s *Shape) SetNodes(nodes int) {
 		})
 	s.drawDurability()
 	s.Settings = append(s.Settings, drawClusterTimes(chance.New(s.Seed, "cluster"))...)
+	if short := chance.New(s.Seed, "stall timeout"); s.setting(config.QuorumFetchTimeout) != "" {
+		// Random disk and shard stalls then exceed the timeout, too.
+		s.Settings = append(s.Settings, config.Entry{Name: config.LogDirStallTimeoutMs,
+			Value: fmt.Sprint(200 + short.Below(800))})
+	}
 	if strange := chance.New(s.Seed, "stranger"); strange.OneIn(fakePeerOneIn) {
 		s.FakePeers = 1
 	}
 	joins := chance.New(s.Seed, "joins")
 	s.DynamicQuorum = joins.OneIn(3) && s.Workload != Failover
 	s.prepareExpiry()
+}
+
+// setting returns the value of an entry of Settings, or "".
+func (s *Shape) setting(name string) string {
+	if i := slices.IndexFunc(s.Settings, func(e config.Entry) bool { return e.Name == name }); i >= 0 {
+		return s.Settings[i].Value
+	}
+	return ""
+}
+
+// StallTimeout returns the nodes' log.dir.stall.timeout.ms.
+func (s *Shape) StallTimeout() time.Duration {
+	if d, err := time.ParseDuration(s.setting(config.LogDirStallTimeoutMs) + "ms"); err == nil {
+		return d
+	}
+	return 8 * time.Second
 }
 
 // drawClusterTimes chooses the inter-node timeouts. In half of the runs they are short, so ISRs

@@ -1,0 +1,260 @@
+package scenarios
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+	"odradek/sim/trace"
+)
+
+// In some cluster runs one disk or shard stops making progress after the other faults have ended,
+// for as long as the scenario needs. Its roles must move and stay away, other disks must keep
+// theirs, and the node must return without a restart.
+const (
+	impairedOneIn, impairedOfDisksOneIn = 6, 2
+
+	handOverRule = "IL-ImpairedHandsOver"
+	returnRule   = "IL-ImpairedReturns"
+	flapRule     = "IL-SlowDiskStable"
+
+	// staysAwayTime includes a preferred leader election.
+	staysAwayTime = 11 * time.Second
+)
+
+// impairment is one run of the scenario.
+type impairment struct {
+	run  *harness.Run
+	draw chance.Stream
+	node *harness.Node
+	// dir is the affected directory. Its path is empty if that is the disk of the metadata log and
+	// no entry of LogDirs. Its disk is nil if a shard is affected.
+	dir sim.LogDir
+	// full is set if the disk is full and not stalled.
+	full bool
+	// owners have two partitions with the same leader, which may be on different disks.
+	owners  []*clients.TopicOwner
+	timeout time.Duration
+	// epoch is the quorum's epoch before the fault.
+	epoch kafka.LeaderEpoch
+}
+
+// ImpairDisk stalls, fills or slows one disk, or blocks one shard.
+func ImpairDisk(r *harness.Run) {
+	m := &impairment{run: r, draw: chance.New(r.Shape.Seed, "impaired disk")}
+	oneIn := uint64(impairedOneIn)
+	if r.Shape.Workload == shape.Disks {
+		oneIn = impairedOfDisksOneIn
+	}
+	if len(r.Cluster.Brokers) < 3 || !m.draw.OneIn(oneIn) || !m.prepare() {
+		return
+	}
+	n, faults := m.node, []func(){m.stall, m.stall, m.keepFull, m.slow}
+	if len(n.Shards()) > 1 {
+		faults = append(faults, m.blockShard)
+	}
+	if len(n.LogDirs) > 1 {
+		faults = append(faults, m.hang)
+	}
+	process := n.Incarnations()
+	faults[m.draw.Below(uint64(len(faults)))]()
+	r.AwaitReplicas()
+	r.AwaitConvergence("a node whose disk has recovered is ready", func() harness.Blocker {
+		if why := n.NotReady(); why != "" || n.Incarnations() != process {
+			return harness.Blockerf(returnRule, "%s has restarted or is not ready: %s", n.Name(), why)
+		}
+		return harness.Blocker{}
+	})
+	m.write()
+	for _, o := range m.owners {
+		o.Close()
+	}
+	r.AwaitReplicas()
+}
+
+// prepare creates the topics and chooses the disk. It reports whether the cluster is healthy.
+func (m *impairment) prepare() bool {
+	r := m.run
+	if r.World.Failure() != nil || r.Cluster.RefusesToStart() {
+		return false
+	}
+	r.World.ResetSilentConnections()
+	for _, name := range []string{"impaired-a", "impaired-b"} {
+		o := clients.AddTopicOwner(r, name, name)
+		o.Do("the topic is created", func(t *task.Task) {
+			o.Create(t, false, 2, r.Cluster.Brokers[:3]...)
+		})
+		m.owners = append(m.owners, o)
+	}
+	m.write()
+	r.AwaitReplicas()
+	if r.AwaitQuorum(); r.World.Failure() != nil || r.QuorumLeader() == nil {
+		return false
+	}
+	m.node, m.epoch = r.Cluster.Brokers[m.draw.Below(3)], r.QuorumLeader().Quorum().Epoch()
+	if m.draw.OneIn(3) {
+		m.node = r.QuorumLeader()
+	}
+	for _, n := range r.Cluster.All { // no metadata can change without an indispensable voter
+		if !othersAreMajority(m.node) {
+			m.node = n
+		}
+	}
+	dirs := m.node.LogDirs
+	if !slices.ContainsFunc(dirs, func(d sim.LogDir) bool { return d.Disk == m.node.Disk() }) {
+		dirs = append(slices.Clone(dirs), sim.LogDir{Disk: m.node.Disk()})
+	}
+	m.dir, m.timeout = dirs[m.draw.Below(uint64(len(dirs)))], r.Shape.StallTimeout()
+	return true
+}
+
+func (m *impairment) begin(kind string) {
+	w := m.run.World
+	w.Trace().Alarm(trace.Note{At: w.Now(), Who: m.node.Name(), Kind: kind, Subject: m.dir.Path})
+}
+
+func (m *impairment) stall() {
+	m.begin("disk stalls indefinitely")
+	m.dir.Disk.Stall()
+	if m.draw.OneIn(2) { // otherwise the disk is idle
+		m.write()
+	}
+	m.checkHandOver()
+	m.dir.Disk.Resume()
+}
+
+func (m *impairment) hang() {
+	m.begin("file system hangs indefinitely")
+	m.dir.Disk.Hang(m.draw.Uint64(), 0)
+	m.checkHandOver()
+	m.dir.Disk.Thaw()
+}
+
+func (m *impairment) keepFull() {
+	m.begin("disk is kept full")
+	m.dir.Disk.KeepFull()
+	m.full = true
+	m.checkHandOver()
+	m.dir.Disk.Unsqueeze()
+}
+
+func (m *impairment) blockShard() {
+	m.dir = sim.LogDir{}
+	m.begin("shard blocks indefinitely")
+	resume := m.node.PauseShard(1 + int(m.draw.Below(uint64(len(m.node.Shards())-1))))
+	m.run.AwaitConvergence("a node with a blocked shard gives up its roles", m.keptRole)
+	resume()
+}
+
+// slow delays every write by a little less or more than the timeout. The first must not count as a
+// stall, and the second must do so without interruption.
+func (m *impairment) slow() {
+	n, w, tooSlow := m.node, m.run.World, m.draw.OneIn(2)
+	stalled := func() bool { return strings.Contains(n.NotReady(), "stalled") }
+	m.run.Await("earlier stalls have ended", harness.StepTimeout, func() bool { return !stalled() })
+	m.begin("disk slows down")
+	defer m.dir.Disk.DelayWrites(0)
+	if m.dir.Disk.DelayWrites(m.timeout * 3 / 4); tooSlow {
+		m.dir.Disk.DelayWrites(m.timeout * 5 / 4)
+		m.run.Await("a disk that is too slow counts as stalled", harness.StepTimeout, stalled)
+	}
+	w.RunWhile(w.Now().Plus(3*m.timeout), func() bool { return stalled() == tooSlow })
+	if stalled() != tooSlow && w.Failure() == nil {
+		n.Violation(flapRule, "A disk with a constant latency does not change its state.",
+			"stalled has changed to %v", !tooSlow)
+	}
+}
+
+// checkHandOver checks that the roles move, that writes succeed, and that the roles stay away.
+func (m *impairment) checkHandOver() {
+	const expected = "an impaired disk has no role that another can take, and others keep theirs"
+	r := m.run
+	r.AwaitConvergence(expected, m.keptRole)
+	// With short timeouts, healthy replicas may leave the ISR at any time.
+	if slices.ContainsFunc(r.Shape.Settings,
+		func(e config.Entry) bool { return e.Name == config.QuorumFetchTimeout }) {
+		r.World.RunFor(2 * m.timeout)
+	} else {
+		r.World.RunWhile(r.World.Now().Plus(staysAwayTime),
+			func() bool { return m.keptRole() == harness.Blocker{} })
+		if back := m.keptRole(); back != (harness.Blocker{}) && r.World.Failure() == nil {
+			r.Violation(back.Rule, "Roles stay away from an impaired disk.", "world", "%s", back.Reason)
+		}
+	}
+	m.write()
+	r.AwaitConvergence(expected, m.lostRole)
+}
+
+func (m *impairment) write() {
+	for _, o := range m.owners {
+		o.Do("a batch is committed", func(t *task.Task) {
+			for !o.WriteBatch(t, o.NextBatch(), check.AcksAll) {
+				t.Sleep(client.RetryPause)
+			}
+		})
+	}
+}
+
+// keptRole names a role that the node should have given up. Coordinators are the leaders of the
+// internal topics.
+func (m *impairment) keptRole() harness.Blocker {
+	n, newest := m.node, m.run.NewestImage()
+	whole := m.dir.Disk == nil || m.dir.Disk == n.Disk()
+	if q := n.Quorum(); whole && q != nil && q.Leads() && q.Epoch() == m.epoch {
+		return harness.Blocker{Rule: handOverRule, Reason: n.Name() + " still leads the quorum"}
+	}
+	if b := newest.Broker(n.ID); whole && !m.full && b != nil && !b.Fenced {
+		return harness.Blocker{Rule: handOverRule, Reason: n.Name() + " is not fenced"}
+	}
+	return m.findReplica(func(topic string, p *image.Partition, affected bool) bool {
+		mayStay := m.full && controller.IsInternal(topic) && p.Leader != n.ID
+		return affected && len(p.Replicas) > 1 && slices.Contains(p.ISR, n.ID) && !mayStay
+	}, "keeps its role in")
+}
+
+// lostRole names a replica on a healthy disk that is outside the ISR. A fenced broker has none.
+func (m *impairment) lostRole() harness.Blocker {
+	if b := m.run.NewestImage().Broker(m.node.ID); b == nil || b.Fenced {
+		return harness.Blocker{}
+	}
+	return m.findReplica(func(_ string, p *image.Partition, affected bool) bool {
+		return !affected && !slices.Contains(p.ISR, m.node.ID)
+	}, "has a healthy disk but no role in")
+}
+
+// findReplica returns a Blocker for the first replica of the node for which wrong holds.
+func (m *impairment) findReplica(wrong func(topic string, p *image.Partition, affected bool) bool,
+	what string) harness.Blocker {
+	n := m.node
+	for topic := range m.run.NewestImage().Topics() {
+		for i, p := range topic.Partitions() {
+			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+			if slices.Contains(p.Replicas, n.ID) && wrong(topic.Name, p, m.isAffected(id)) {
+				return harness.Blockerf(handOverRule, "%s %s %s-%d, with leader %d and ISR %v", n.Name(), what,
+					topic.Name, i, p.Leader, p.ISR)
+			}
+		}
+	}
+	return harness.Blocker{}
+}
+
+func (m *impairment) isAffected(id kafka.TopicPartition) bool {
+	for _, shard := range m.node.Shards() {
+		if path, ok := shard.LogDirOf(id); ok && m.node.LogDirs != nil && m.dir.Disk != nil {
+			return path == m.dir.Path
+		}
+	}
+	return m.node.LogDirs == nil || m.dir.Disk == nil
+}
