@@ -134,15 +134,19 @@ func (c *partitionChange) dropImpaired(keep []kafka.BrokerID) {
 }
 
 // rejectsImpairedJoiners removes impaired replicas from those that a healthy leader adds to the
-// ISR. It reports whether that leaves nothing of the request.
+// ISR. It reports whether that leaves nothing of the request, or whether this controller is too new
+// to know the state of a joining replica.
 func (c *partitionChange) rejectsImpairedJoiners() bool {
 	requested := len(c.isr)
 	if !c.isImpaired(c.old.Leader) {
 		c.dropImpaired(c.old.ISR)
 	}
 	joins := func(id kafka.BrokerID) bool { return !slices.Contains(c.old.ISR, id) }
-	return len(c.isr) < requested && len(c.isr) == len(c.old.ISR) &&
-		!slices.ContainsFunc(c.isr, joins)
+	unknown := func(id kafka.BrokerID) bool {
+		return joins(id) && c.view.Sessions != nil && !c.view.Sessions.hasReported(id)
+	}
+	return slices.ContainsFunc(c.isr, unknown) ||
+		len(c.isr) < requested && len(c.isr) == len(c.old.ISR) && !slices.ContainsFunc(c.isr, joins)
 }
 
 // avoidsImpaired reports whether a replica's directory keeps this change from electing it.
