@@ -87,7 +87,8 @@ func ImpairDisk(r *harness.Run) {
 // prepare creates the topics and chooses the disk. It reports whether the cluster is healthy.
 func (m *impairment) prepare() bool {
 	r := m.run
-	if r.World.Failure() != nil || r.Cluster.RefusesToStart() {
+	// With a lost voter, the impaired node may be needed for a majority.
+	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || r.LostVoter() != nil {
 		return false
 	}
 	r.World.ResetSilentConnections()
