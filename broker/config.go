@@ -30,8 +30,8 @@ type Config struct {
 	Certificates Certificates
 	// Journal sizes the journals; the zero value has the defaults.
 	Journal journal.Options
-	// SegmentsOpen limits the segments that a shard keeps open, in addition to those it needs; 0 means
-	// no limit.
+	// SegmentsOpen is the number of log files that a shard keeps open, or 0 for no limit. It may
+	// briefly have a quarter more.
 	SegmentsOpen int
 	// MemoryBytes is the memory available to the node, which lowers its buffer limits; 0 means no
 	// limit.

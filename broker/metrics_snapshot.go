@@ -20,6 +20,7 @@ func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 				other.partitions.AddMetrics(t, into)
 				other.store.AddMetrics(into)
 				into.Add(int64(other.produce.WaitingAppends()), "odradek_journal_waiting_appends")
+				into.Add(other.fetch.CopiedBytes(), "odradek_files_copied_fetch_bytes_total")
 				other.share.AddMetrics(into)
 				other.snapshotIntegrity(into)
 				other.persister.AddMetrics(into)

@@ -54,7 +54,7 @@ func (l *Log) Append(b batch.Batch, epoch kafka.LeaderEpoch) (Appended, kafka.Er
 	if int64(len(b)) > l.config.SegmentBytes {
 		return Appended{}, kafka.ErrRecordListTooLarge, nil
 	}
-	if l.move.paused { // a stamped batch would not pass validation again
+	if l.move.paused || !l.mayAppend() { // a stamped batch would not pass validation again
 		return Appended{}, kafka.None, journal.ErrCongested
 	}
 	b.SetBaseOffset(l.logEndOffset)
@@ -96,13 +96,18 @@ func (l *Log) AppendFetched(b batch.Batch) error {
 // can fail comes first; from the write on, nothing does.
 func (l *Log) put(b batch.Batch) error {
 	assert.That(!l.truncating, "nothing is appended during truncation")
-	if l.move.paused {
+	if l.move.paused || !l.mayAppend() {
 		return journal.ErrCongested
 	}
 	durable := l.config.FlushPolicy == Durable
 	if durable {
 		if err := l.home.Journal.Ready(len(b)); err != nil {
 			return err
+		}
+	}
+	if l.chain.status == dirAbsent && !b.IsControl() {
+		if err := l.checkInodes(); err != nil {
+			return l.writeFailed(err)
 		}
 	}
 	if err := l.ensureDirectory(); err != nil {

@@ -173,7 +173,11 @@ func (c *chain) truncate(
 			" of segment %d",
 			ErrCorrupt, c.dir, position, base, s.size, s.base)
 	}
-	return s.truncate(t, position, offset, make([]byte, scratchBytes))
+	scratch := make([]byte, scratchBytes)
+	if c.disk.loop == nil { // startup is retried as a whole
+		return s.truncate(t, position, offset, scratch)
+	}
+	return retry(t, func() error { return s.truncate(t, position, offset, scratch) })
 }
 
 // at is where a run of segments is in the chain; ok is false when they are not all

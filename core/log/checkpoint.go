@@ -82,6 +82,8 @@ func (l *Log) checkpoint(t *task.Task) error {
 func (l *Log) syncFiles(t *task.Task) error {
 	sequence := l.home.Journal.Appended()
 	reached := l.pointNow()
+	l.home.files.beginSync(t)
+	defer l.home.files.endSync()
 	if err := l.writeSnapshots(t); err != nil {
 		return err
 	}
@@ -118,7 +120,7 @@ func (l *Log) writeEpochs(t *task.Task) error {
 		return nil
 	}
 	l.epochs.changed, l.hasEpochs = false, true
-	err := replaceFile(t, l.home.Disk, l.chain.dir+"/"+epochsName, l.epochs.encode())
+	err := l.replaceDerived(t, l.chain.dir+"/"+epochsName, l.epochs.encode())
 	if errors.Is(err, env.ErrNoSpace) {
 		l.epochs.changed = true
 		return nil
@@ -156,7 +158,7 @@ func (l *Log) writeSnapshots(t *task.Task) error {
 		err := errLeaving
 		if !l.chain.leaving && failed == nil {
 			name := fileName(l.chain.dir, waiting[i].offset, snapshotSuffix)
-			err = replaceFile(t, l.home.Disk, name, waiting[i].bytes)
+			err = l.replaceDerived(t, name, waiting[i].bytes)
 		}
 		if err == nil {
 			l.chain.dirChanged, l.snapshotAt = true, max(l.snapshotAt, waiting[i].offset)
@@ -220,6 +222,9 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 	if err := l.Failed(); err != nil {
 		return 0, err
 	}
+	if s := l.chain.active(); s.reserved > s.size {
+		l.awaitFile(t, s) // seal opens it to release that space
+	}
 	opened := l.durable
 	for first := true; first || l.durable.offset < l.logEndOffset; first = false {
 		// Who had begun to append may come while the files are synced.
@@ -228,7 +233,7 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 			l.snapshots = append(l.snapshots, last)
 		}
 		l.chain.active().seal()
-		if err := l.syncFiles(t); err != nil {
+		if err := retry(t, func() error { return l.syncFiles(t) }); err != nil {
 			l.home.Journal.Fail(err)
 			return 0, fmt.Errorf("close %s: %w", l.chain.dir, err)
 		}

@@ -129,6 +129,9 @@ var errFull = errors.New("the key map is full")
 
 // unreadOr tells the two apart.
 func unreadOr(err error) error {
+	if isTransient(err) {
+		return err
+	}
 	if errors.Is(err, env.ErrIO) {
 		return fmt.Errorf("%w: %w", errUnread, err)
 	}
@@ -276,6 +279,7 @@ func (p *pass) scan(
 	}
 	s.acquire()
 	defer s.release()
+	s.disk.pace(p.task)
 	if err := s.open(); err != nil {
 		return err
 	}

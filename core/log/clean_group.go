@@ -181,7 +181,7 @@ func (p *pass) make(base kafka.Offset) error {
 	}
 	l := p.log
 	s := newSegment(l.home.files, l.chain.dir, base)
-	s.created = l.home.Clock.Wall()
+	s.created, s.compacting = l.home.Clock.Wall(), true
 	s.rename(l.compaction.swaps)
 	l.compaction.made = append(l.compaction.made, s)
 	err := s.create()

@@ -22,7 +22,10 @@ func Create(
 	dir := DirName(topic, partition.Partition)
 	l := newLog(home, dir, topic, partition, config)
 	l.incarnation = home.Journal.Unique()
-	err := l.makeDirectory()
+	err := l.checkInodes()
+	if err == nil {
+		err = l.makeDirectory()
+	}
 	if err != nil {
 		return nil, fmt.Errorf("create log %s: %w", dir, err)
 	}
@@ -64,6 +67,15 @@ func (l *Log) discardDirectory() {
 }
 
 func (l *Log) create(t *task.Task) error {
+	if err := l.createFiles(t); err != nil {
+		return err
+	}
+	return l.journalCreation(t)
+}
+
+func (l *Log) createFiles(t *task.Task) error {
+	l.home.files.beginSync(t)
+	defer l.home.files.endSync()
 	disk, dir := l.home.Disk, l.chain.dir
 	err := replaceFile(t, disk, dir+"/"+metadataName, encodeMetadata(l.partition.Topic))
 	if err != nil {
@@ -75,10 +87,7 @@ func (l *Log) create(t *task.Task) error {
 	if err := l.chain.sync(t); err != nil {
 		return err
 	}
-	if err := disk.SyncDir(t, ""); err != nil {
-		return err
-	}
-	return l.journalCreation(t)
+	return disk.SyncDir(t, "")
 }
 
 // journalCreation commits the first State of a log.
@@ -141,7 +150,7 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 	if found.absent {
 		l.chain.status = dirAbsent
 	} else if home.files.hasRoom() { // otherwise its first use opens it
-		if err := active.open(); err != nil {
+		if err := active.open(); err != nil && !errors.Is(err, env.ErrNoDescriptors) {
 			return nil, fmt.Errorf("open log %s: %w", l.chain.dir, err)
 		}
 	}
@@ -181,6 +190,7 @@ func (l *Log) Remove(t *task.Task) error {
 	if l.chain.status == dirAbsent {
 		return nil
 	}
+	l.abandonFiles()
 	doomed := l.uniqueName(deleteSuffix)
 	err = l.home.Disk.Rename(l.chain.dir, doomed)
 	if err == nil {
@@ -205,9 +215,8 @@ func (l *Log) journalDeletion(t *task.Task) (journal.Sequence, error) {
 	if err := l.home.Journal.Failed(); err != nil {
 		return 0, err
 	}
-	// Recovery identifies the directory of a deleted log by its partition.metadata. Without a file
-	// descriptor the deletion proceeds, and a power loss may leave a stray directory.
-	if err := l.chain.syncCreation(t); errors.Is(err, env.ErrIO) {
+	// Recovery identifies the directory of a deleted log by its partition.metadata.
+	if err := retry(t, func() error { return l.chain.syncCreation(t) }); errors.Is(err, env.ErrIO) {
 		l.home.Journal.Fail(err)
 		return 0, err
 	}
@@ -247,7 +256,7 @@ func (l *Log) removeLater(t *task.Task, dir string) {
 // RemoveLeftover removes a directory that Recover has listed among the
 // leftovers, file by file, with other work in between.
 func RemoveLeftover(t *task.Task, disk env.Disk, dir string) error {
-	entries, err := disk.List(dir)
+	entries, err := awaitList(t, disk, dir)
 	if err != nil {
 		return fmt.Errorf("remove %s: %w", dir, err)
 	}

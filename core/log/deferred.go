@@ -33,7 +33,8 @@ func CreateDeferred(
 	t *task.Task, home *Home, topic string, partition kafka.TopicPartition, config Config,
 ) (*Log, error) {
 	dir := DirName(topic, partition.Partition)
-	if _, err := home.Disk.List(dir); !errors.Is(err, env.ErrNotExist) || home.Disk.Full() {
+	lacksBytes := home.Disk.Full() && !env.OutOfInodes(home.Disk)
+	if _, err := home.Disk.List(dir); !errors.Is(err, env.ErrNotExist) || lacksBytes {
 		return Create(t, home, topic, partition, config) // it handles both cases
 	}
 	l := newLog(home, dir, topic, partition, config)

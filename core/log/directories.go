@@ -69,9 +69,10 @@ func (l *Log) Abandon() {
 	}
 }
 
-// Ready is journal.Journal.Ready for the log's journal. A move also makes it congested.
+// Ready is journal.Journal.Ready for the log's journal. A move, or the limit of open files, also
+// makes it congested.
 func (l *Log) Ready(dataBytes int) error {
-	if l.move.paused {
+	if l.move.paused || !l.mayAppend() {
 		return journal.ErrCongested
 	}
 	return l.home.Journal.Ready(dataBytes)
@@ -84,7 +85,13 @@ func (l *Log) AwaitReady(t *task.Task, dataBytes int, deadline kafka.Instant) er
 			return err
 		}
 		home := l.home
-		if err := home.Journal.AwaitReady(t, dataBytes, deadline); l.home == home && !l.move.paused {
+		err := home.Journal.AwaitReady(t, dataBytes, deadline)
+		if err == nil && l.home == home && !l.mayAppend() {
+			if err = home.files.await(t, l.chain.active(), deadline); err == nil {
+				continue // the journal may have filled up meanwhile
+			}
+		}
+		if l.home == home && !l.move.paused {
 			return err
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	"odradek/core/task"
 )
 
-// A log with appends after its last checkpoint is dirty: it keeps a file open, and recovery has to
-// rewrite and sync it. The journal asks for checkpoints by bytes, which does not bound the number
-// of such logs. A shard with many of them therefore checkpoints the least recently written.
+// A log with appends after its last checkpoint is dirty: its file is costly to close, and recovery
+// has to rewrite and sync it. The journal asks for checkpoints by bytes, which does not bound the
+// number of such logs. A shard with many of them therefore checkpoints the least recently written.
 
 const (
 	// dirtyLogsKept is the number of dirty logs that are left to the journal.
@@ -109,8 +109,5 @@ func (h *Home) checkpointEach(t *task.Task, logs []*Log, width int) (progress bo
 			h.Journal.Fail(err)
 		}
 	})
-	if progress {
-		h.files.looks = 2 * len(h.files.segments) // their files can now be closed
-	}
 	return progress
 }

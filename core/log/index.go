@@ -260,11 +260,11 @@ func (x *index) truncate(n int) error {
 		x.pending = x.pending[:(n-x.stored)*x.entrySize]
 		return nil
 	}
-	x.pending = x.pending[:0]
-	x.stored, x.synced, x.cached = n, -1, 0
 	if err := x.openToWrite(); err != nil {
 		return err
 	}
+	x.pending = x.pending[:0]
+	x.stored, x.synced, x.cached = n, -1, 0
 	return x.file.Truncate(int64(n) * int64(x.entrySize))
 }
 

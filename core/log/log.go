@@ -92,7 +92,6 @@ func NewHome(world *env.World, j *journal.Journal) *Home {
 	h.gathering.bytesMax = h.limits.gatheredBytes
 	h.gathering.batchMax = min(gatheredBatchMax, h.limits.bypassedBytes)
 	h.Loop.AtTurnEnd(h.endTurn)
-	h.Loop.AtTurnEnd(h.files.closeSome)
 	h.Loop.AtTurnEnd(func() { h.newDirectories = 0 })
 	return h
 }

@@ -97,6 +97,10 @@ func (l *Log) searchSegment(t *task.Task, s *segment, match func(recordAt) bool,
 	atLeast kafka.Timestamp, start kafka.Offset) (Found, error) {
 	s.acquire()
 	defer s.release()
+	l.awaitFile(t, s)
+	if err := s.open(); err != nil {
+		return nothingFound(), err
+	}
 	w := walker{segment: s, task: t, scratch: make([]byte, scratchBytes)}
 	position, err := s.positionOlder(&w, atLeast)
 	if l.rebuildSoon(s); err != nil {

@@ -59,7 +59,8 @@ func (m *Move) completeCopy(t *task.Task) error {
 	if err == nil {
 		err = replaceFile(t, disk, m.dir+"/"+metadataName, encodeMetadata(l.partition.Topic))
 	}
-	if _, absent := disk.List(l.chain.dir); err == nil && !errors.Is(absent, env.ErrNotExist) {
+	_, absent := awaitList(t, disk, l.chain.dir)
+	if err == nil && !errors.Is(absent, env.ErrNotExist) {
 		err = disk.Rename(l.chain.dir, l.uniqueName(straySuffix))
 	}
 	for _, dir := range []string{m.dir, ""} {

@@ -13,7 +13,7 @@ import (
 
 // Range is some whole batches of a log, one after the other in one file.
 type Range struct {
-	// File is where they are. It is open for the rest of the turn, and longer for those who pin it.
+	// File is where they are. It is open until the caller blocks, and longer if pinned; see Lend.
 	File     env.File
 	Position kafka.Position
 	// Length is in bytes; 0 when there is nothing to read.
@@ -25,6 +25,8 @@ type Range struct {
 	// SegmentEnd is the offset behind the last batch of the batches' segment: at or
 	// above NextOffset. What is there or above is in a later segment.
 	SegmentEnd kafka.Offset
+
+	segment *segment
 }
 
 // ReadAll reads the range, waiting for the disk. It returns less where the file was cut meanwhile.
@@ -46,9 +48,9 @@ func (r *Range) ReadAll(t *task.Task) ([]byte, error) {
 //
 // ErrOutOfRange: the offset is below what FlushedStartOffset says or above
 // logEndOffset.
-// env.ErrCold: it would have to wait; ReadCold does. env.ErrNoSpace: no more files may
-// be open just now, and nothing is wrong with the log. env.ErrIO: the disk did not let it read, and
-// may the next time. ErrCorrupt: a header is invalid, or the offset is in a known Corruption.
+// env.ErrCold: it would have to wait; ReadCold does. env.ErrNoDescriptors: nothing is wrong with
+// the log. env.ErrIO: the disk did not let it read, and may the next time. ErrCorrupt: a header is
+// invalid, or the offset is in a known Corruption.
 // Others: the log's failure.
 func (l *Log) Read(
 	offset, upTo kafka.Offset, maxBytes int, atLeastOne bool,
@@ -103,10 +105,17 @@ func (l *Log) readTail(i int, q *query) (Range, error) {
 	if last.base > q.upTo {
 		return q.nothing(), nil
 	}
-	if err := s.open(); err != nil {
+	if err := l.openToRead(s); err != nil {
 		return Range{}, err
 	}
 	return s.between(first, last), nil
+}
+
+func (l *Log) openToRead(s *segment) error {
+	if !l.mayOpen(s) {
+		return atBoundError{}
+	}
+	return s.open()
 }
 
 // between is the range of the batches from one boundary to another.
@@ -115,7 +124,7 @@ func (s *segment) between(first, last mark) Range {
 	return Range{
 		File: s.file, Position: kafka.Position(first.position),
 		Length: last.position - first.position, BaseOffset: first.base, NextOffset: last.base,
-		SegmentEnd: s.next,
+		SegmentEnd: s.next, segment: s,
 	}
 }
 
@@ -139,6 +148,9 @@ func (l *Log) readSegments(q *query) (Range, error) {
 func (l *Log) readSegment(s *segment, q *query) (Range, error) {
 	if c := s.corruptionFrom(q.offset); c != nil && c.Offset <= q.offset {
 		return Range{}, c
+	}
+	if err := l.openToRead(s); err != nil {
+		return Range{}, err
 	}
 	w := walker{segment: s, scratch: l.chain.buffer()}
 	first, size, err := l.locate(s, &w, q.offset)
@@ -255,10 +267,15 @@ func (l *Log) ReadCold(
 ) (Range, error) {
 	for range coldTriesMax {
 		r, err := l.Read(offset, upTo, maxBytes, atLeastOne)
+		if awaitShedding(t, err) {
+			r, err = l.Read(offset, upTo, maxBytes, atLeastOne)
+		}
 		if !isCold(err) {
 			return r, err
 		}
-		if err := l.warm(t); err != nil {
+		if errors.Is(err, atBoundError{}) {
+			l.awaitFile(t, l.chain.batchesFrom(offset))
+		} else if err := l.warm(t); err != nil {
 			return Range{}, fmt.Errorf("read %s at %d: %w", l.chain.dir, offset, err)
 		}
 	}

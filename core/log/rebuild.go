@@ -131,6 +131,7 @@ func (l *Log) rebuildSoon(s *segment) {
 		defer func() { l.integrity.rebuildsSoon = false }()
 		for _, s := range slices.Clone(l.chain.segments) {
 			if s.isSuspect() {
+				l.awaitFile(t, s)
 				l.warnNotRebuilt(l.rebuildSuspect(t, s))
 			}
 		}

@@ -143,9 +143,12 @@ func (r *Recovered) Find(partition kafka.TopicPartition) (*RecoveredLog, bool) {
 // A corrupted journal, and a log whose files are damaged while the journal has
 // records for it that can't be put anywhere, are errors: the node must not
 // start, or it would lose what it has acknowledged.
-func Recover(t *task.Task, disk env.Disk) (*Recovered, error) {
+func Recover(t *task.Task, disk env.Disk) (*Recovered, error) { return RecoverWithin(t, disk, 0) }
+
+// RecoverWithin is Recover with a limit on the open files of logs, or 0 for none.
+func RecoverWithin(t *task.Task, disk env.Disk, filesMax int) (*Recovered, error) {
 	r := &recovery{
-		disk: disk, files: &openFiles{Disk: disk}, task: t, found: &Recovered{},
+		disk: disk, files: &openFiles{Disk: disk, most: (filesMax + 1) / 2}, task: t, found: &Recovered{},
 		logs: order.NewMap[kafka.TopicPartition, *RecoveredLog](kafka.TopicPartition.Compare),
 	}
 	if err := r.run(); err != nil {
@@ -161,6 +164,8 @@ type recovery struct {
 	task  *task.Task
 	found *Recovered
 	last  lastCommits
+	// lastUsed is the segment of this task's last call of use.
+	lastUsed *segment
 	// stopped is set when the last run ended in good order: see checkLeft.
 	stopped bool
 	// known is the name of what the last run has left of the logs.
@@ -252,16 +257,12 @@ func (r *recovery) findLogs() (err error) {
 	return r.finishSwaps()
 }
 
-// finishedAtATime is how many logs are made durable at the same time: each waits
-// for a few syncs, and the file system does many of them together.
-const finishedAtATime = 128
-
 // finishAll finishes every log that was found.
 func (r *recovery) finishAll() error {
 	errs := make([]error, len(r.found.Logs))
-	task.Each(r.task, "recover a log", len(errs), finishedAtATime, func(t *task.Task, i int) {
+	task.Each(r.task, "recover a log", len(errs), r.finishedAtATime(), func(t *task.Task, i int) {
 		own := *r
-		own.task = t
+		own.task, own.lastUsed = t, nil
 		l := r.found.Logs[i]
 		errs[i] = own.finish(l)
 		l.live, l.listing = nil, nil
@@ -391,7 +392,7 @@ func (r *recovery) apply(e journal.Entry) error {
 	if l.Err != nil && isDisk(l.Err) {
 		return l.Err
 	}
-	return nil
+	return r.trimFiles()
 }
 
 // applyData puts a batch where it was.
@@ -436,7 +437,7 @@ func (r *recovery) applyTruncate(l *RecoveredLog, to place) error {
 // open opens the files of a log where they are durable.
 func (r *recovery) open(l *RecoveredLog) (*chain, error) {
 	if l.chain != nil {
-		return l.chain, nil
+		return l.chain, l.chain.active().open()
 	}
 	c := newChain(r.files, l.Dir)
 	if l.state.deferred {

@@ -81,7 +81,7 @@ func (f files) needRepair(l *RecoveredLog) bool {
 // cuts off what is then left. Indexes that are missing or too short are made
 // again; recount has what is kept in memory worked out again.
 func (r *recovery) openSegment(l *RecoveredLog, s *segment, recount bool) (err error) {
-	s.file, err = r.disk.Open(s.name)
+	err = r.use(s)
 	if errors.Is(err, env.ErrNotExist) {
 		return fmt.Errorf("%w: %s is missing", ErrCorrupt, s.name)
 	}

@@ -85,6 +85,9 @@ func (r *recovery) complete(l *RecoveredLog) error {
 func (r *recovery) settle(l *RecoveredLog) error {
 	c := l.chain
 	for _, s := range c.segments {
+		if err := r.use(s); err != nil {
+			return err
+		}
 		if s.file.Size() > s.size {
 			if err := s.file.Truncate(s.size); err != nil {
 				return err

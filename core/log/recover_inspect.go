@@ -44,7 +44,8 @@ func (r *recovery) inspect(entries []env.Entry) map[string]inspection {
 	}
 	found := make(map[string]inspection, len(dirs))
 	calls := (len(dirs) + perCall - 1) / perCall
-	task.Each(r.task, "inspect directories", calls, inspectionsMax, func(t *task.Task, call int) {
+	width := min(inspectionsMax, 2*r.finishedAtATime())
+	task.Each(r.task, "inspect directories", calls, width, func(t *task.Task, call int) {
 		part := dirs[call*perCall : min((call+1)*perCall, len(dirs))]
 		listings, contents := disk.Inspect(t, part, metadataName)
 		for i, dir := range part {

@@ -235,7 +235,7 @@ func (r *recovery) scanBeyond(l *RecoveredLog, list files) error {
 
 // openForScan opens a segment of which nothing is known, with empty indexes.
 func (r *recovery) openForScan(s *segment) (size int64, err error) {
-	if err := s.open(); err != nil {
+	if err := r.use(s); err != nil {
 		return 0, err
 	}
 	if _, err := openIndexes(s); err != nil {
@@ -247,6 +247,9 @@ func (r *recovery) openForScan(s *segment) (size int64, err error) {
 // scanSegment takes in the batches of a segment behind its size, and cuts off
 // what follows the last whole one. It reports whether nothing was cut.
 func (r *recovery) scanSegment(l *RecoveredLog, s *segment) (whole bool, err error) {
+	if err := r.use(s); err != nil {
+		return false, err
+	}
 	end := s.file.Size()
 	reader := batchReader{file: s.file, end: end, task: r.task}
 	for s.size < end {
@@ -300,7 +303,8 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 			return err
 		}
 		if size == 0 && len(c.segments) > 0 && base < c.end() {
-			continue // left over from a roll that found the disk full
+			_ = s.closeFiles() // they are empty
+			continue           // left over from a roll that found the disk full
 		}
 		c.segments = append(c.segments, s)
 		whole, err := r.scanSegmentKeeping(l, s, size, clean, i+1 < len(bases))

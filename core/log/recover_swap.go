@@ -123,6 +123,8 @@ func (c *chain) epochFrom(t *task.Task, offset kafka.Offset) (kafka.LeaderEpoch,
 	if s == nil {
 		return kafka.NoLeaderEpoch, nil
 	}
+	s.acquire()
+	defer s.release() // which closes it if too many files are open
 	w := walker{segment: s, task: t, scratch: make([]byte, scratchBytes)}
 	position, err := s.positionBefore(&w, offset)
 	var h header

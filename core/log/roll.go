@@ -16,6 +16,9 @@ func (l *Log) rollIfDue(b batch.Batch) error {
 	if !l.chain.mustRoll(b, b.LastOffset(), &l.config, l.home.Clock.Wall()) {
 		return nil
 	}
+	if err := l.checkInodes(); err != nil && !b.IsControl() {
+		return err
+	}
 	return l.rollTo(b.BaseOffset())
 }
 
@@ -28,7 +31,13 @@ func (l *Log) Roll() error {
 	if l.chain.active().size == 0 || l.move.frozen {
 		return nil
 	}
-	return l.rollTo(l.logEndOffset)
+	old := l.chain.active()
+	err := l.rollTo(l.logEndOffset)
+	if l.home.files.tooMany() { // retention may roll many logs in one turn
+		old.rest()
+		l.chain.active().rest()
+	}
+	return err
 }
 
 // rollTo begins a new segment at base. The one that ends is made durable soon,
@@ -40,6 +49,7 @@ func (l *Log) rollTo(base kafka.Offset) error {
 		return err
 	}
 	s.created, s.jitter = l.home.Clock.Wall(), l.drawJitter()
+	s.overBound = s.disk.atBound()
 	l.tail.clear()
 	l.notifyChange()
 	l.snapshots = append(l.snapshots, pendingSnapshot{base, l.producers.encodeSnapshot()})

@@ -24,6 +24,7 @@ type scanned struct {
 func (s *segment) scan(t *task.Task, from int64, visit func(scanned) error) error {
 	s.acquire()
 	defer s.release()
+	s.disk.pace(t)
 	if err := errors.Join(s.open(), s.writeOut()); err != nil {
 		return err
 	}

@@ -97,6 +97,10 @@ func (c *Scrub) verify(t *task.Task, maxBytes int) (Scrubbed, error) {
 		if errors.Is(err, ErrInterrupted) {
 			return done, nil
 		}
+		if isTransient(err) {
+			t.Sleep(descriptorRetryInterval)
+			return done, nil
+		}
 		c.next = max(c.next, s.next)
 		return done, err
 	}

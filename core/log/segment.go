@@ -29,7 +29,15 @@ type segment struct {
 	file       env.File
 	place      int
 	used, kept bool
-	size       int64
+	// draining is set while the files are synced in order to be closed, compacting while a
+	// compaction writes them, and obsolete once the segment was replaced or its log deleted.
+	draining, compacting, obsolete bool
+	// overBound is set for a segment that a roll has created at the bound, until it is admitted.
+	overBound bool
+	// lent is set if a response may hold the log file. lentAt is when it was last lent.
+	lent   bool
+	lentAt kafka.Instant
+	size   int64
 	// next is the offset behind the last batch; base when there is none.
 	next kafka.Offset
 	// reads decides which reads are verified.
@@ -88,11 +96,11 @@ func newSegment(disk *openFiles, dir string, base kafka.Offset) *segment {
 }
 
 // create makes the three files, empty.
-func (s *segment) create() (err error) {
-	if s.file, err = s.disk.Create(s.name); err != nil {
+func (s *segment) create() error {
+	file, err := s.disk.Disk.Create(s.name)
+	if err := s.disk.add(s, file, err); err != nil {
 		return err
 	}
-	s.disk.add(s)
 	if err := s.offsets.create(); err != nil {
 		return err
 	}
@@ -100,15 +108,13 @@ func (s *segment) create() (err error) {
 }
 
 // open opens the log file if it is not open.
-func (s *segment) open() (err error) {
+func (s *segment) open() error {
 	s.used = true
 	if s.file != nil {
 		return nil
 	}
-	if s.file, err = s.disk.Open(s.name); err == nil {
-		s.disk.add(s)
-	}
-	return err
+	file, err := s.disk.Disk.Open(s.name)
+	return s.disk.add(s, file, err)
 }
 
 // keepOpen has all files open until they are closed for good.
@@ -194,6 +200,8 @@ func (s *segment) truncate(
 	defer func() { s.rewrites++ }()
 	s.acquire()
 	defer s.release()
+	s.syncing.acquire(t) // a drain in flight must not count for the truncated files
+	s.syncing.release()
 	if err := errors.Join(s.open(), s.writeOut()); err != nil {
 		return err
 	}
@@ -288,6 +296,10 @@ func (s *segment) sync(t *task.Task) error {
 func (s *segment) syncBatches(t *task.Task) error {
 	s.syncing.acquire(t)
 	defer s.syncing.release()
+	return s.syncLocked(t)
+}
+
+func (s *segment) syncLocked(t *task.Task) error {
 	size := s.size - s.waiting
 	if s.syncFailed != nil || s.synced >= size {
 		return s.syncFailed
@@ -323,8 +335,14 @@ func (s *segment) acquire() { s.readers++ }
 func (s *segment) release() {
 	s.readers--
 	assert.That(s.readers >= 0, "a segment is released as often as it was acquired")
-	if s.readers == 0 && s.retired {
+	switch f := s.disk; {
+	case s.readers > 0:
+	case s.retired:
 		_ = s.closeFiles() // nothing is written to a retired segment
+	case f.loop == nil && f.tooMany():
+		s.rest() // recovery has no closer
+	default:
+		f.wakeCloser()
 	}
 }
 

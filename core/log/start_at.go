@@ -102,7 +102,8 @@ func (l *Log) removeAllDoomed(t *task.Task) error {
 // the new files and before the old ones go: what a crash leaves is the log before it, or after it.
 func (l *Log) startWith(t *task.Task, s *segment) error {
 	s.created, s.jitter = l.home.Clock.Wall(), l.drawJitter()
-	if err := l.chain.sync(t); err != nil {
+	sync := func() error { return l.chain.sync(t) }
+	if err := retry(t, sync); err != nil {
 		return err
 	}
 	before, back := l.chain.segments[:len(l.chain.segments)-1], s.base < l.logEndOffset
@@ -133,5 +134,5 @@ func (l *Log) startWith(t *task.Task, s *segment) error {
 		return err
 	}
 	l.chain.dirChanged = true
-	return l.chain.sync(t)
+	return retry(t, sync)
 }

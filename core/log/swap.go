@@ -35,7 +35,7 @@ import (
 // Readers are told of the new segments with the State, before it is committed: a crash
 // gives them back the old ones, which hold the same and more. Who has a range of an old
 // file reads it to its end, as with retention: the handles stay for
-// file.delete.delay.ms, and pinned ranges longer.
+// file.delete.delay.ms unless descriptors are short, and pinned ranges longer.
 //
 // Truncate, Close and Remove wait for a swap under way, and keep others from
 // beginning. A move of the logStartOffset does not: it lets go of old segments before
@@ -63,6 +63,9 @@ func (l *Log) swap(t *task.Task, p *pass, group []*segment, firstDirty kafka.Off
 	}
 	if err != nil {
 		l.home.Journal.Fail(err) // nothing may follow a swap that is not known to be durable
+	}
+	for _, s := range group {
+		s.obsolete = true
 	}
 	l.compaction.swapping = nil
 	l.compaction.swapped.Broadcast()
@@ -124,14 +127,13 @@ func (l *Log) beginSwap(
 	}
 	// From here on the names mean other files: whoever still reads the old ones has to
 	// have them open.
-	for _, s := range group {
-		if err := s.keepOpen(); err != nil {
-			return 0, err
-		}
+	if err := keepAllOpen(group); err != nil {
+		return 0, err
 	}
 	made := l.compaction.made
 	l.compaction.made = nil
 	for _, s := range made {
+		s.compacting = false
 		l.compaction.swapping = append(l.compaction.swapping, s.base)
 	}
 	l.compaction.firstDirty = firstDirty

@@ -117,6 +117,11 @@ func (x *transactionIndex) cut(t *task.Task, offset kafka.Offset) error {
 	if p.entries == 0 {
 		return x.clear()
 	}
+	if p.entries < x.stored {
+		if err := x.openToWrite(); err != nil {
+			return err // nothing has changed, so the caller may retry
+		}
+	}
 	x.sum, x.blocks = p.sum, x.blocks[:p.entries/transactionsPerBlock]
 	if p.entries%transactionsPerBlock > 0 {
 		x.blocks = append(x.blocks, p.lastBlock)
@@ -185,6 +190,9 @@ func (l *Log) AbortedTransactions(
 	segments := l.chain.segments[l.chain.find(from):]
 	if t != nil {
 		segments = slices.Clone(segments) // the chain may change while this waits
+		files := l.home.files
+		files.walks++
+		defer func() { files.walks-- }()
 	}
 	for _, s := range segments {
 		if s.aborted.count() == 0 {

@@ -22,6 +22,9 @@ import (
 //
 // Source: KIP-101, KIP-279; Kafka's UnifiedLog.truncateTo.
 func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
+	if l.failed == nil && offset < l.logEndOffset {
+		l.awaitFile(t, l.chain.segments[l.chain.find(offset)])
+	}
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
 	l.acquireToCut(t, max(offset, l.logStartOffset))
@@ -83,7 +86,7 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	if l.config.FlushPolicy == Background || l.bypass.last > l.syncedSequence {
 		// The state below must be that of the durable point: nothing else would
 		// tell what the producers were there, or give back a batch that has bypassed the journal.
-		if err := l.syncFiles(t); err != nil {
+		if err := retry(t, func() error { return l.syncFiles(t) }); err != nil {
 			return err
 		}
 	}
@@ -97,8 +100,14 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	// First the journal: were the files cut first, a crash would leave a log
 	// that lacks what its newest State says is durable.
 	before := l.state()
-	if err := l.rebuildProducers(t, to.offset); err != nil {
-		l.producers = before.producers
+	err = retry(t, func() error {
+		err := l.rebuildProducers(t, to.offset)
+		if err != nil {
+			l.producers = before.producers
+		}
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	if err := l.dropSnapshots(t, to.offset); err != nil {
@@ -112,7 +121,11 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	l.compaction.cut(to.offset)
 	l.recentlyAborted = dropAborted(l.recentlyAborted, to.offset, math.MaxInt64)
 	l.epochs.cutEnd(to.offset)
-	cut, err := l.cutState(t, before, to)
+	var cut state
+	err = retry(t, func() (err error) {
+		cut, err = l.cutState(t, before, to)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -128,13 +141,21 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	if l.config.FlushPolicy == Background {
 		// There are no entries to replay: without a sync the old bytes might
 		// come back behind the new end.
-		return l.syncFiles(t)
+		return retry(t, func() error { return l.syncFiles(t) })
 	}
 	return nil
 }
 
 // placeOf finds the batch that holds offset.
-func (l *Log) placeOf(t *task.Task, offset kafka.Offset) (place, error) {
+func (l *Log) placeOf(t *task.Task, offset kafka.Offset) (found place, err error) {
+	err = retry(t, func() (err error) {
+		found, err = l.findPlace(t, offset)
+		return err
+	})
+	return found, err
+}
+
+func (l *Log) findPlace(t *task.Task, offset kafka.Offset) (place, error) {
 	s := l.chain.segments[l.chain.find(offset)]
 	if c := s.corruptionFrom(offset); c != nil && c.Offset == offset {
 		return place{s.base, c.Position, offset}, nil
@@ -174,6 +195,8 @@ func (l *Log) cutState(t *task.Task, before state, to place) (state, error) {
 	last := &s.segments[len(s.segments)-1]
 	last.size, last.next = to.position, to.offset
 	active := l.chain.segments[l.chain.find(to.base)]
+	active.acquire()
+	defer active.release()
 	kept, err := active.aborted.below(t, to.offset)
 	if err != nil {
 		return s, err
@@ -253,7 +276,7 @@ func (l *Log) dropSnapshots(t *task.Task, end kafka.Offset) error {
 	if l.snapshotAt > end {
 		l.snapshotAt = kafka.NoOffset
 	}
-	entries, err := l.home.Disk.List(l.chain.dir)
+	entries, err := awaitList(t, l.home.Disk, l.chain.dir)
 	if err != nil {
 		return err
 	}

@@ -70,7 +70,12 @@ func (l *Log) holds(c *cursor) bool {
 // mean that the disk cannot be read.
 func (l *Log) Verify(t *task.Task, from kafka.Offset, maxBytes int) (kafka.Offset, error) {
 	v := verifier{log: l, task: t, cursor: l.integrity.last}
-	if err := v.run(from, int64(maxBytes)); err != nil {
+	err := v.run(from, int64(maxBytes))
+	if awaitShedding(t, err) {
+		v.cursor = cursor{}
+		err = v.run(from, int64(maxBytes))
+	}
+	if err != nil {
 		return from, err
 	}
 	l.integrity.last = v.cursor
@@ -93,6 +98,7 @@ type verifier struct {
 
 func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 	l := v.log
+	l.awaitFile(v.task, l.chain.batchesFrom(from))
 	if l.Failed() != nil || l.truncating {
 		return ErrInterrupted
 	}

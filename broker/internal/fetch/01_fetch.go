@@ -266,16 +266,20 @@ func (leg *fetchLeg) partitionOf(e *fetchEntry) *partition {
 // readCold loads the leg's records from disk and finishes the leg. After reread it covers only the
 // reread entries, none of which is first in the response.
 func (leg *fetchLeg) readCold(t *task.Task) {
-	left := leg.limits
-	for _, i := range leg.entries {
+	left, budget := leg.limits, leg.newCopyBudget()
+	for n, i := range leg.entries {
 		if i < leg.rereadFrom {
 			continue
 		}
 		e := &leg.fetch.entries[i]
-		if e.outcome.cold {
+		if e.outcome.cold && budget.skips(leg, leg.entries[n:]) {
+			e.outcome.drop()
+			e.outcome.cold, e.outcome.complete = false, true
+		} else if e.outcome.cold {
 			first := leg.rereadFrom == 0 && left.bytesLeft == leg.limits.bytesLeft
 			if hosted := leg.partitionOf(e); hosted != nil {
 				hosted.readCold(t, e, left, first)
+				budget.left -= int64(len(e.outcome.copied))
 			} else {
 				e.outcome.drop()
 				e.outcome = failedFetch(leg.handler.partitions.AbsentCode(e.id))
@@ -453,9 +457,9 @@ func (f *fetch) send() {
 	f.chunks = f.chunks[:0]
 	at := 0
 	for _, splice := range f.splices {
-		records := &f.entries[splice.Partition].outcome.records
-		f.chunks = append(f.chunks, env.Chunk{Bytes: s.sessions.Scratch[at:splice.At]},
-			env.Chunk{File: records.File, Position: records.Position, Length: records.Length})
+		o := &f.entries[splice.Partition].outcome
+		f.chunks = append(f.chunks, env.Chunk{Bytes: s.sessions.Scratch[at:splice.At]}, env.Chunk{
+			Bytes: o.copied, File: o.records.File, Position: o.records.Position, Length: o.records.Length})
 		at = splice.At
 	}
 	if at < len(s.sessions.Scratch) {
@@ -475,7 +479,7 @@ func (f *fetch) unpin() {
 }
 
 func (o *fetchOutcome) pin() {
-	if !o.pinned && o.records.Length > 0 {
+	if !o.pinned && o.records.File != nil {
 		o.records.File.Pin()
 		o.pinned = true
 	}
@@ -491,7 +495,7 @@ func (o *fetchOutcome) unpin() {
 // drop takes the records out of an outcome.
 func (o *fetchOutcome) drop() {
 	o.unpin()
-	o.records, o.aborted = log.Range{}, nil
+	o.records, o.copied, o.aborted = log.Range{}, nil, nil
 }
 
 // takeFetch returns a fetch from the pool, or a new one.

@@ -49,6 +49,10 @@ type Handler struct {
 	consumerSessions, followerSessions *fetchsession.Cache
 	sessionIDs                         env.Random
 	omissionsBeforeIdle                int
+	// copiedPerLeg, copyOrder and copiedBytes belong to copy.go.
+	copiedPerLeg int64
+	copyOrder    env.Random
+	copiedBytes  int64
 	// outbox holds the events of this turn for each shard: at most two per subscription, and the
 	// heartbeats.
 	outbox [][]event
@@ -90,6 +94,8 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	s.followerSessions = fetchsession.NewCache(ctx.Node.FetchSessionCacheSlots)
 	s.omissionsBeforeIdle = ctx.World.Limit("omissions before a fetched partition is idle", 1,
 		omissionsBeforeIdle)
+	s.copiedPerLeg = int64(max(copiedBytesMax/shards, copiedPerLegMin))
+	s.copyOrder = ctx.World.Random.Fork("order of copied partitions")
 	s.outbox = make([][]event, shards)
 	return s
 }

@@ -42,6 +42,8 @@ type fetchOutcome struct {
 	logStartOffset   kafka.Offset
 	// records are whole batches of one segment; none when its Length is 0.
 	records log.Range
+	// copied holds the records instead of records.File; see copy.go.
+	copied []byte
 	// aborted lists the transactions whose records a read_committed consumer must skip, in marker
 	// order.
 	aborted []wire.AbortedTransaction
@@ -199,7 +201,9 @@ func (h *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	}
 	records, err := h.Log.Read(e.offset, upTo, bytesMax, atLeastOne)
 	switch {
-	case errors.Is(err, env.ErrCold) || storage.IsUnlocated(err) && h.handler.scrubber.VerifiesReads():
+	case err == nil && !records.Lend(), errors.Is(err, env.ErrCold),
+		errors.Is(err, env.ErrNoDescriptors),
+		storage.IsUnlocated(err) && h.handler.scrubber.VerifiesReads():
 		e.outcome.cold = true
 	case err != nil:
 		h.handler.replication.ReportVerified(h.Hosted, e.offset, e.offset+1, err)
@@ -253,9 +257,7 @@ func (h *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits
 	records, err := h.handler.replication.ReadVerified(t, h.Hosted, e.offset, upTo, bytesMax,
 		atLeastOne)
 	if err == nil && records.Length > 0 {
-		e.outcome.records = records
-		e.outcome.pin()
-		if err = records.File.Prefetch(t, records.Position, records.Length); err != nil {
+		if records, err = h.load(t, e, records); err != nil {
 			e.outcome.unpin()
 		}
 	}

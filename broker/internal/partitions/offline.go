@@ -52,7 +52,12 @@ func (s *Table) reportOffline(topic string, errs []error) {
 		return
 	}
 	until := "the next restart"
-	if shard.IsFullDisk(errs[0]) {
+	switch {
+	case errors.Is(errs[0], env.ErrNoInodes):
+		until = "inodes are available"
+	case errors.Is(errs[0], env.ErrNoDescriptors):
+		until = "file descriptors are available"
+	case shard.IsFullDisk(errs[0]):
 		until = "disk space is available"
 	}
 	s.Notify(fmt.Errorf("%d partitions of topic %s are offline until %s; first error: %w",

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"odradek/core/batch"
+	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/wire"
@@ -114,6 +115,9 @@ func (h *partition) rejectImpaired(outcome *wire.ProduceResponsePartition) bool 
 // rejectFull sets a retriable error. The remaining space is reserved for deletions and startup.
 func (h *partition) rejectFull(outcome *wire.ProduceResponsePartition) {
 	outcome.Error, outcome.ErrorMessage = kafka.ErrKafkaStorageError, "the broker's disk is full"
+	if env.OutOfInodes(h.Dir.Disk) {
+		outcome.ErrorMessage = "the broker's disk is out of inodes"
+	}
 }
 
 // rejectAppend sets the outcome of a batch that Append has rejected.

@@ -2,6 +2,7 @@ package share
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"odradek/core/env"
@@ -15,6 +16,8 @@ const (
 	// partitionBytesMax limits the records of one partition in a response, and so the work of one
 	// acquisition. It is the default of max.partition.fetch.bytes, which ShareFetch lacks.
 	partitionBytesMax = 1 << 20
+	// copiedBytesMax ends a response whose records are copied; see log.Range.Lend.
+	copiedBytesMax = 1 << 20
 	// tailBytes is the size of a segment's tail that is assumed to be in the page cache.
 	tailBytes = 1 << 20
 	// verifyInterval bounds how often redeliveries verify their records.
@@ -62,7 +65,11 @@ func (p *partition) acquire(t *task.Task, f *fetch, o *outcome) {
 	o.acquired = p.state.Acquire(o.acquired, t.Now(), f.limits, q.First, found.batches)
 	if n := len(o.acquired); n > 0 {
 		o.records = found.chunk(o.acquired[0].First, o.acquired[n-1].End)
-		o.records.File.Pin()
+		if o.records.File != nil {
+			o.records.File.Pin()
+		} else {
+			f.bytesLeft = min(f.bytesLeft, copiedBytesMax)
+		}
 		f.hasRecords, f.bytesLeft = true, f.bytesLeft-o.records.Length
 		p.trace("share records acquired", int64(o.acquired[0].First))
 	}
@@ -79,7 +86,7 @@ func (p *partition) acquire(t *task.Task, f *fetch, o *outcome) {
 func (p *partition) readCached(found *scan, q *query) bool {
 	l := p.hosted.Log
 	records, err := l.Read(q.First, q.upTo, q.bytesMax, q.atLeastOne)
-	if err != nil || found.read(nil, l, records, q) != nil {
+	if err != nil || !records.Lend() || found.read(nil, l, records, q) != nil {
 		return false
 	}
 	if len(found.batches) == 0 {
@@ -114,7 +121,8 @@ func (p *partition) mustVerify(found *scan, q *query, end kafka.Offset) bool {
 	return found.hasGaps
 }
 
-// readCold verifies the batches and loads them into the page cache. It pins their file.
+// readCold verifies the batches and loads them into the page cache, or copies them if the response
+// may not hold their file. It pins the file.
 func (p *partition) readCold(t *task.Task, found *scan, q *query) error {
 	records, err := p.handler.Replication.ReadVerified(t, p.hosted, q.First, q.upTo, q.bytesMax,
 		q.atLeastOne)
@@ -123,10 +131,17 @@ func (p *partition) readCold(t *task.Task, found *scan, q *query) error {
 	}
 	found.file = records.File
 	found.file.Pin()
-	if err := records.File.Prefetch(t, records.Position, records.Length); err != nil {
-		return err
+	var copied []byte
+	if records.Lend() {
+		err = records.File.Prefetch(t, records.Position, records.Length)
+	} else if copied, err = records.ReadAll(t); err == nil && int64(len(copied)) < records.Length {
+		err = fmt.Errorf("%w: %s is too short", log.ErrCorrupt, records.File.Name())
 	}
-	return found.read(t, p.hosted.Log, records, q)
+	if err == nil {
+		err = found.read(t, p.hosted.Log, records, q)
+	}
+	found.copied = copied
+	return err
 }
 
 // availableBytes returns the size of the log from the next record on. It returns enough if there is

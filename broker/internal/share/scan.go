@@ -31,6 +31,8 @@ type scan struct {
 	// hasGaps is set if offsets are missing between the batches, or one of them is empty.
 	hasGaps bool
 	buffer  []byte
+	// copied, if set, has the bytes from the first position on, and is sent instead of the file.
+	copied []byte
 }
 
 // read scans the headers in records until it has the wanted offsets. With a nil task it fails
@@ -114,9 +116,13 @@ func (c *scan) find(offset kafka.Offset) int {
 	return sort.Search(len(c.batches), func(i int) bool { return c.batches[i].End > offset })
 }
 
-// chunk returns the file range of the batches with the offsets in [first, end).
+// chunk returns the batches with the offsets in [first, end).
 func (c *scan) chunk(first, end kafka.Offset) env.Chunk {
 	from, to := c.positions[c.find(first)], c.positions[c.find(end-1)+1]
+	if c.copied != nil {
+		records := c.copied[from-c.positions[0] : to-c.positions[0]]
+		return env.Chunk{Bytes: records, Length: int64(to - from)}
+	}
 	return env.Chunk{File: c.file, Position: from, Length: int64(to - from)}
 }
 

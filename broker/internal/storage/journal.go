@@ -74,10 +74,13 @@ func (s *Store) OpenJournals(t *task.Task, runs Runs) error {
 		world := *s.World
 		world.Disk = d.Disk
 		d.Logs = log.NewHome(&world, j)
-		d.Logs.LimitFiles((s.segmentsOpen + len(s.Dirs) - 1) / len(s.Dirs))
+		d.Logs.LimitFiles(s.filesPerDir())
 		return nil
 	})
 }
+
+// filesPerDir is the number of files that a shard keeps open in each directory, or 0 for any.
+func (s *Store) filesPerDir() int { return (s.segmentsOpen + len(s.Dirs) - 1) / len(s.Dirs) }
 
 // AwaitJournals waits until everything that this shard has journaled is durable. It returns
 // ErrBlocked for a blocked directory.

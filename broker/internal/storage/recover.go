@@ -47,7 +47,7 @@ func (s *Store) Recover(t *task.Task) error {
 }
 
 func (s *Store) recoverDir(t *task.Task, d *Dir) error {
-	found, err := log.Recover(t, d.Disk)
+	found, err := log.RecoverWithin(t, d.Disk, s.filesPerDir()*s.World.Shards.Count())
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,31 @@
+package log
+
+import (
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// A disk that is out of inodes still creates files, from its reserve. That is for startup,
+// deletions and commits, so logs do not spend it on records or on files that can be written later.
+
+// checkInodes returns env.ErrNoInodes if the log must not create files for new records.
+func (l *Log) checkInodes() error {
+	switch l.topic {
+	case kafka.MetadataTopic, kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic,
+		kafka.ShareGroupStateTopic:
+		return nil
+	}
+	if env.OutOfInodes(l.home.Disk) {
+		return env.ErrNoInodes
+	}
+	return nil
+}
+
+// replaceDerived is replaceFile for a file that can be rebuilt from the log or the journal.
+func (l *Log) replaceDerived(t *task.Task, name string, bytes []byte) error {
+	if env.OutOfInodes(l.home.Disk) {
+		return env.ErrNoInodes
+	}
+	return replaceFile(t, l.home.files, name, bytes)
+}

@@ -1,0 +1,245 @@
+package log_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/journal"
+	"odradek/core/journal/disktest"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+// scarceDisk records the peak of open log files, and can be out of descriptors or inodes.
+type scarceDisk struct {
+	*disktest.Disk
+	peak int
+	// refuse, if set, decides whether a call finds no descriptor.
+	refuse   func() bool
+	noInodes bool
+}
+
+func (d *scarceDisk) open() int {
+	return len(slices.DeleteFunc(d.Handles(), func(name string) bool {
+		return !strings.HasPrefix(name, "orders")
+	}))
+}
+
+func (d *scarceDisk) take(name string, open func(string) (env.File, error)) (env.File, error) {
+	if d.refuse != nil && d.refuse() {
+		return nil, env.ErrNoDescriptors
+	}
+	defer func() { d.peak = max(d.peak, d.open()) }()
+	return open(name)
+}
+
+func (d *scarceDisk) Open(name string) (env.File, error)   { return d.take(name, d.Disk.Open) }
+func (d *scarceDisk) Create(name string) (env.File, error) { return d.take(name, d.Disk.Create) }
+func (d *scarceDisk) OutOfInodes() bool                    { return d.noInodes }
+
+func (d *scarceDisk) List(dir string) ([]env.Entry, error) {
+	if d.refuse != nil && d.refuse() {
+		return nil, env.ErrNoDescriptors
+	}
+	return d.Disk.List(dir)
+}
+
+func (d *scarceDisk) checkPeak(t *testing.T, what string, most int) {
+	t.Helper()
+	if d.peak > most {
+		t.Errorf("%s had %d files open, want at most %d", what, d.peak, most)
+	}
+	d.peak = 0
+}
+
+// limit gives the node a home that keeps so many files open.
+func (n *node) limit(most int) *scarceDisk {
+	disk := &scarceDisk{Disk: n.disk}
+	n.home = log.NewHome(&env.World{Disk: disk, Loop: n.loop, Clock: n.clock,
+		Random: &counterRandom{}, Beside: atOnce}, n.home.Journal)
+	n.home.LimitFiles(most)
+	return disk
+}
+
+// appendWaiting appends a batch as a producer's request does.
+func appendWaiting(t *testing.T, tt *task.Task, l *log.Log, size int) {
+	t.Helper()
+	b := records(1, size, 1000)
+	for {
+		_, _, err := l.Append(b, 0)
+		if !errors.Is(err, journal.ErrCongested) {
+			noError(t, err)
+			return
+		}
+		noError(t, l.AwaitReady(tt, len(b), kafka.Never))
+	}
+}
+
+func writeToMany(t *testing.T, tt *task.Task, n *node, count int) []*log.Log {
+	logs, err := n.openAll(tt, count, tiny())
+	noError(t, err)
+	for _, l := range logs {
+		appendWaiting(t, tt, l, 100)
+	}
+	flush(t, tt, logs[count-1])
+	return logs
+}
+
+func TestReadersAndWritersShareOneBound(t *testing.T) {
+	const most = 8
+	withNode(t, disktest.New(), func(tt *task.Task, n *node) {
+		disk := n.limit(most)
+		logs := writeToMany(t, tt, n, 60)
+		disk.checkPeak(t, "one writer", 2*most)
+		n.disk.Cold = true
+		task.Each(tt, "client", 4*len(logs), 4*len(logs), func(tt *task.Task, i int) {
+			var err error
+			switch l := logs[i/4]; i % 4 {
+			case 0:
+				_, err = l.ReadCold(tt, 0, 1, 1000, true)
+			case 1:
+				_, err = l.Verify(tt, 0, 1000)
+			case 2:
+				_, err = l.OffsetForTimestamp(tt, 1000, 1)
+			case 3:
+				appendWaiting(t, tt, l, 100)
+			}
+			noError(t, err)
+		})
+		disk.checkPeak(t, "concurrent clients", 2*most)
+		noError(t, n.close(tt, logs...))
+	})
+}
+
+func TestPausedResponsesHoldHalfOfTheFiles(t *testing.T) {
+	const most = 8
+	withNode(t, disktest.New(), func(tt *task.Task, n *node) {
+		disk := n.limit(most)
+		logs := writeToMany(t, tt, n, 30)
+		lend := func(logs []*log.Log) (pinned []env.File) {
+			for _, l := range logs {
+				r, err := l.ReadCold(tt, 0, 1, 1000, true)
+				if noError(t, err); r.Lend() {
+					r.File.Pin()
+					pinned = append(pinned, r.File)
+				}
+			}
+			tt.Sleep(time.Millisecond)
+			return pinned
+		}
+		pinned := lend(logs)
+		if len(pinned) != most/2 {
+			t.Fatalf("%d files were lent", len(pinned))
+		}
+		noError(t, logs[0].Close(tt)) // a closed file keeps its descriptor while it is pinned
+		if more := lend(logs[most/2:]); len(more) > 0 {
+			t.Errorf("%d further files were lent", len(more))
+		}
+		pinned[0].Unpin()
+		pinned[1].Unpin()
+		if more := lend(logs[most/2:]); len(more) != 2 {
+			t.Errorf("%d files were lent after 2 were returned", len(more))
+		}
+		disk.checkPeak(t, "the node", 2*most)
+	})
+}
+
+func TestManySegmentsAreCompactedAndRecoveredWithinTheBound(t *testing.T) {
+	const most, generations = 16, 60
+	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
+		config, disk := compacted(), disktest.New()
+		config.FileDeleteDelayMs, config.FlushPolicy = 60_000, policy
+		withNode(t, disk, func(tt *task.Task, n *node) {
+			scarce := n.limit(most)
+			l, err := n.openOne(tt, 0, config)
+			noError(t, err)
+			for range generations {
+				noError(t, l.AwaitReady(tt, 4000, kafka.Never))
+				fillCompacted(t, tt, l, 1)
+				noError(t, l.Checkpoint(tt))
+			}
+			mustClean(t, tt, n, l)
+			scarce.checkPeak(t, "compaction", 2*most)
+			fillCompacted(t, tt, l, 3)
+			disk = disk.Kill()
+		})
+		for _, journaled := range []bool{true, false} {
+			scarce := &scarceDisk{Disk: disk.Kill()}
+			if !journaled {
+				removeJournal(t, scarce.Disk)
+			}
+			drive(task.NewLoop(0), 0, func(tt *task.Task) {
+				found, err := log.RecoverWithin(tt, scarce, most)
+				if noError(t, err); found.Logs[0].Err != nil ||
+					found.Logs[0].LogEndOffset() != 3*(generations+3) {
+					t.Errorf("recovered up to %d: %v", found.Logs[0].LogEndOffset(), found.Logs[0].Err)
+				}
+			})
+			scarce.checkPeak(t, "recovery", most)
+		}
+	}
+}
+
+// Every call that needs a descriptor fails in turn, with the few after it.
+func TestRunningOutOfDescriptorsIsTransient(t *testing.T) {
+	for first, calls := 0, 1; first < calls; first++ {
+		withNode(t, disktest.New(), func(tt *task.Task, n *node) {
+			disk := n.limit(2)
+			logs, err := n.openAll(tt, 2, compacted())
+			noError(t, err)
+			l := logs[0]
+			for range 12 {
+				appendWaiting(t, tt, l, 700)
+			}
+			flush(t, tt, l)
+			calls, disk.refuse = 0, func() bool { calls++; return calls > first && calls <= first+3 }
+			noError(t, l.Truncate(tt, 9))
+			_, err = newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+			if errors.Is(err, log.ErrUncleanable) || err != nil && !errors.Is(err, env.ErrNoSpace) {
+				t.Errorf("call %d: %v", first, err)
+			}
+			for scrub := l.NewScrub(0); !scrub.Done(); {
+				_, err := scrub.Step(tt, 1000)
+				noError(t, err)
+			}
+			noError(t, logs[1].Remove(tt))
+			tt.Sleep(time.Second)
+			noError(t, l.Close(tt))
+			if err := n.home.Journal.Failed(); err != nil || len(l.Corruptions()) > 0 {
+				t.Errorf("call %d: %v, %v", first, err, l.Corruptions())
+			}
+		})
+	}
+}
+
+func TestRecordsDoNotSpendTheLastInodes(t *testing.T) {
+	withNode(t, disktest.New(), func(tt *task.Task, n *node) {
+		disk := n.limit(0)
+		written := writeToMany(t, tt, n, 1)[0]
+		disk.noInodes = true
+		n.disk.Before = func(op disktest.Op) error {
+			if (op.Kind == "create" || op.Kind == "mkdir") && strings.HasPrefix(op.Name, "orders") {
+				t.Errorf("unexpected operation: %v", op)
+			}
+			return nil
+		}
+		deferred, err := log.CreateDeferred(tt, n.home, "orders", partition(1), tiny())
+		noError(t, err)
+		_, createErr := log.Create(tt, n.home, "orders", partition(2), tiny())
+		_, _, firstErr := deferred.Append(records(1, 100, 1000), 0)
+		_, _, rollErr := written.Append(records(1, int(tiny().SegmentBytes)-100, 1000), 0)
+		for _, err := range []error{createErr, firstErr, rollErr} {
+			if !errors.Is(err, env.ErrNoInodes) {
+				t.Errorf("got %v, want ErrNoInodes", err)
+			}
+		}
+		offsets, err := log.Create(tt, n.home, kafka.ConsumerOffsetsTopic, partition(3), tiny())
+		noError(t, err)
+		noError(t, n.close(tt, written, deferred, offsets))
+	})
+}
