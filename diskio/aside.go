@@ -46,15 +46,22 @@ type Room struct {
 	Free, Total int64
 	// Aside is how many bytes are kept aside now, 0 when they were given up.
 	Aside int64
-	// Full is set while new records are refused.
+	// Full is set while new records are refused, for lack of bytes or of inodes.
 	Full bool
+	// FreeInodes, TotalInodes and AsideInodes are the same for inodes. TotalInodes is 0 if the file
+	// system has no limit.
+	FreeInodes, TotalInodes, AsideInodes int64
+	// OutOfInodes is set while inodes are a reason for Full.
+	OutOfInodes bool
 }
 
 // aside keeps room for what must go on when the disk is full.
 type aside struct {
 	root int
 	tell func(Room)
-	full atomic.Bool
+	// full is set for lack of bytes.
+	full   atomic.Bool
+	inodes inodeReserve
 
 	// mutex guards held and released.
 	mutex    sync.Mutex
@@ -77,6 +84,7 @@ func keepAside(root int, options Options) *aside {
 // findAside finds what an earlier process kept aside.
 func findAside(root int, tell func(Room)) *aside {
 	a := &aside{root: root, tell: tell, over: make(chan struct{})}
+	a.inodes.find(root)
 	var stat unix.Stat_t
 	if err := unix.Fstatat(root, asideName, &stat, unix.AT_SYMLINK_NOFOLLOW); err == nil {
 		a.held = stat.Blocks * 512
@@ -108,19 +116,22 @@ func (a *aside) lookOnce() time.Duration {
 		return lookEveryMax
 	}
 	a.judge(room)
+	a.judgeInodes(room)
 	wait := time.Duration(float64(room.Free) / writersBytesPerSecond * float64(time.Second))
 	return min(max(wait, lookEveryMin), lookEveryMax)
 }
 
 // room is what the file system says; false if it doesn't.
 func (a *aside) room() (Room, bool) {
-	free, total := spaceOf(a.root)
-	if total == 0 {
+	r := spaceOf(a.root)
+	if r.Total == 0 {
 		return Room{}, false
 	}
+	r.AsideInodes, r.OutOfInodes = a.inodes.held.Load(), a.inodes.out.Load()
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
-	return Room{Free: free, Total: total, Aside: a.held, Full: a.full.Load()}, true
+	r.Aside, r.Full = a.held, a.full.Load() || r.OutOfInodes
+	return r, true
 }
 
 // wanted is how much is kept aside of a disk.
@@ -136,19 +147,22 @@ func (a *aside) judge(r Room) {
 		r.Aside, r.Free = wanted, r.Free-wanted
 	}
 	switch {
-	case !r.Full && r.Free < wanted:
+	case r.Free < wanted:
 		a.turn(true)
-	case r.Full && r.Free >= 2*wanted && r.Aside >= wanted/2:
+	case r.Free >= 2*wanted && r.Aside >= wanted/2:
 		a.turn(false)
 	}
 }
 
 // turn says that the disk is full, or no longer.
 func (a *aside) turn(full bool) {
-	if a.full.Swap(full) == full || a.tell == nil {
-		return
+	if a.full.Swap(full) != full {
+		a.report()
 	}
-	if room, ok := a.room(); ok {
+}
+
+func (a *aside) report() {
+	if room, ok := a.room(); ok && a.tell != nil {
 		a.tell(room)
 	}
 }
@@ -217,7 +231,7 @@ func (a *aside) release() bool {
 // aside, when the disk is full, and once more when the file system has noted that this is
 // free. tries counts the failures of the call.
 func (a *aside) again(err error, tries *int) bool {
-	if !IsFull(err) {
+	if !IsFull(err) || errors.Is(err, env.ErrNoInodes) {
 		return false
 	}
 	*tries++
@@ -243,6 +257,11 @@ func (a *aside) withRoom(call func() error) error {
 // String is for the log.
 func (r Room) String() string {
 	const mib = 1 << 20
+	if r.OutOfInodes {
+		return fmt.Sprintf("the disk is out of inodes: %d of %d free and %d reserved, with %d MiB "+
+			"free; new records are rejected until files are deleted",
+			r.FreeInodes, r.TotalInodes, r.AsideInodes, r.Free/mib)
+	}
 	if r.Full {
 		return fmt.Sprintf("the disk is full: %d MiB free and %d MiB reserved; new records are "+
 			"rejected until space is freed", r.Free/mib, r.Aside/mib)

@@ -59,7 +59,9 @@ type Options struct {
 	ShortReads bool
 	// Tell, if set, is called on any thread when the disk becomes full or is no longer full.
 	Tell func(Room)
-	// NoReserve skips the reserve file that keeps metadata writable on a full disk. It is for
+	// NoDescriptors, if set, is called on any thread for each call that fails for lack of one.
+	NoDescriptors func(error)
+	// NoReserve skips the reserve files that keep metadata writable on a full disk. It is for
 	// short-lived directories.
 	NoReserve bool
 	// Guarded, if set, enables Disk.Guard, which abandons hung calls while the value is true. The
@@ -84,6 +86,8 @@ type Directory struct {
 	copiesOnWrite bool
 	// files is the number of open files on all shards.
 	files *atomic.Int64
+	// exhaustions counts the calls that found no descriptor.
+	exhaustions atomic.Int64
 	// created are the paths that did not exist before Open, innermost first.
 	created []string
 
@@ -129,6 +133,11 @@ func missingPaths(dir string) (paths []string) {
 		}
 		return errors.Is(err, os.ErrNotExist)
 	}
+	if note(filepath.Join(dir, inodeName(0))) {
+		for n := int64(1); n < inodesAsideMax; n++ {
+			paths = append(paths, filepath.Join(dir, inodeName(n)))
+		}
+	}
 	note(filepath.Join(dir, asideName))
 	note(filepath.Join(dir, lockName))
 	for dir = filepath.Clean(dir); dir != filepath.Dir(dir) && note(dir); {
@@ -165,7 +174,7 @@ func (d *Directory) Path() string { return d.path }
 // Close waits for the workers and releases the lock. Every Disk must already be closed.
 func (d *Directory) Close() error { return d.closeAndRemove(nil) }
 
-// Abandon is Close after a failed startup. If Open created the lock file, the reserve file or a
+// Abandon is Close after a failed startup. If Open created the lock file, the reserve files or a
 // directory that is still empty, it removes them.
 func (d *Directory) Abandon() error { return d.closeAndRemove(d.created) }
 

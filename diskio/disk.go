@@ -63,11 +63,8 @@ func (d *Disk) Close() {
 
 // Create creates an empty file. It fails if the file exists.
 func (d *Disk) Create(name string) (env.File, error) {
-	most := d.directory.options.FilesMax
-	if open := d.directory.files.Load(); most > 0 && open >= most {
-		return nil, fmt.Errorf("create %s: %w (the limit of %d open files is reached; raise ulimit -n)",
-			name,
-			env.ErrNoSpace, open)
+	if err := d.directory.checkFilesMax(); err != nil {
+		return nil, fmt.Errorf("create %s: %w", name, err)
 	}
 	return d.open(name, "create", unix.O_RDWR|unix.O_CREAT|unix.O_EXCL)
 }
@@ -88,11 +85,15 @@ func (d *Disk) open(name, verb string, flags int) (env.File, error) {
 	}
 	var fd int
 	err := d.directory.aside.withRoom(func() (err error) {
-		fd, err = openBeneath(d.directory.root, name, flags)
+		if flags&unix.O_CREAT != 0 {
+			fd, err = d.directory.aside.create(name, flags)
+		} else {
+			fd, err = openBeneath(d.directory.root, name, flags)
+		}
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%s %s: %w", verb, name, classify(err))
+		return nil, fmt.Errorf("%s %s: %w", verb, name, d.directory.openError(err))
 	}
 	var stat unix.Stat_t
 	if err := unix.Fstat(fd, &stat); err != nil {
@@ -142,7 +143,10 @@ func (d *Disk) Remove(name string) error {
 		return fmt.Errorf("remove %q: %w", name, err)
 	}
 	root := d.directory.root
-	held, heldErr := openBeneath(root, name, openToHold|unix.O_NOFOLLOW)
+	held, heldErr := -1, error(env.ErrNoDescriptors)
+	if d.directory.mayHoldDeleted() {
+		held, heldErr = openBeneath(root, name, openToHold|unix.O_NOFOLLOW)
+	}
 	err := d.directory.aside.withRoom(func() error { return unlink(root, pathOf(name)) })
 	if heldErr == nil {
 		d.directory.closeOnWorker(held)
@@ -167,8 +171,9 @@ func unlink(root int, name string) error {
 
 // closeOnWorker closes a descriptor on a worker, because that may free a deleted file's blocks.
 func (d *Directory) closeOnWorker(fd int) {
+	d.reclaimer.open.Add(1)
 	if !d.workers.submit(func(*worker) { d.reclaimer.free(fd) }) {
-		_ = unix.Close(fd) // the directory is closing, so blocking is harmless
+		d.reclaimer.closeFile(fd) // the directory is closing, so blocking is harmless
 	}
 }
 
@@ -177,7 +182,7 @@ func (d *Disk) MakeDir(name string) error {
 	err := checkName(name)
 	if err == nil {
 		err = classify(d.directory.aside.withRoom(func() error {
-			return unix.Mkdirat(d.directory.root, pathOf(name), directoryMode)
+			return d.directory.aside.makeDir(name)
 		}))
 	}
 	if errors.Is(err, env.ErrExist) && name != "" {
@@ -220,7 +225,7 @@ func (d *Disk) listAndClose(fd int, dir string) ([]env.Entry, error) {
 			kind = linkedKind(fd, name)
 		}
 		switch {
-		case dir == "" && (name == lockName || name == asideName):
+		case dir == "" && isOwnName(name):
 		case kind == unix.S_IFREG:
 			entries = append(entries, env.Entry{Name: name, Size: stat.Size})
 		case kind == unix.S_IFDIR:
@@ -251,7 +256,7 @@ func (d *Disk) openDir(dir string) (int, error) {
 	}
 	fd, err := openBeneath(d.directory.root, dir, unix.O_RDONLY|unix.O_DIRECTORY)
 	if err != nil {
-		return -1, classify(err)
+		return -1, d.directory.openError(err)
 	}
 	return fd, nil
 }
@@ -292,18 +297,26 @@ func (d *Disk) Buffer(size int) []byte {
 }
 
 // Space returns the available and total bytes of the file system, or zeros if they are unknown.
-func (d *Disk) Space() (free, total int64) { return spaceOf(d.directory.root) }
-
-func spaceOf(fd int) (free, total int64) {
-	var stat unix.Statfs_t
-	if err := unix.Fstatfs(fd, &stat); err != nil {
-		return 0, 0
-	}
-	return int64(stat.Bavail) * int64(stat.Bsize), int64(stat.Blocks) * int64(stat.Bsize)
+func (d *Disk) Space() (free, total int64) {
+	r := spaceOf(d.directory.root)
+	return r.Free, r.Total
 }
 
-// Full reports whether only the reserved space is left.
-func (d *Disk) Full() bool { return d.directory.aside.full.Load() }
+func spaceOf(fd int) Room {
+	var stat unix.Statfs_t
+	if err := unix.Fstatfs(fd, &stat); err != nil {
+		return Room{}
+	}
+	block := int64(stat.Bsize)
+	r := Room{Free: int64(stat.Bavail) * block, Total: int64(stat.Blocks) * block}
+	if int64(stat.Files) > 0 { // some network file systems report the maximum for no limit
+		r.FreeInodes, r.TotalInodes = int64(stat.Ffree), int64(stat.Files)
+	}
+	return r
+}
+
+// Full reports whether only the reserved bytes or inodes are left.
+func (d *Disk) Full() bool { return d.directory.aside.full.Load() || d.OutOfInodes() }
 
 // onWorker runs fn on a worker while the task waits.
 func (d *Directory) onWorker(t *task.Task, reason string, fn func(w *worker) error) error {

@@ -12,7 +12,7 @@ import (
 // classify wraps an errno in the corresponding error of package env.
 func classify(err error) error {
 	var errno unix.Errno
-	if !errors.As(err, &errno) {
+	if !errors.As(err, &errno) || errors.Is(err, env.ErrNoInodes) {
 		return err
 	}
 	kind := env.ErrIO
@@ -21,9 +21,10 @@ func classify(err error) error {
 		kind = env.ErrNotExist
 	case unix.EEXIST, unix.ENOTEMPTY:
 		kind = env.ErrExist
-	case unix.ENOSPC, unix.EDQUOT, unix.EFBIG, unix.EMFILE, unix.ENFILE:
-		// Running out of descriptors is like running out of space: the disk has not failed.
+	case unix.ENOSPC, unix.EDQUOT, unix.EFBIG:
 		kind = env.ErrNoSpace
+	case unix.EMFILE, unix.ENFILE:
+		kind = env.ErrNoDescriptors
 	}
 	return fmt.Errorf("%w (%w)", kind, errno)
 }

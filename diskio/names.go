@@ -27,7 +27,7 @@ func checkName(name string) error {
 	if name == "" {
 		return nil
 	}
-	if name == lockName || name == asideName {
+	if isOwnName(name) {
 		return errName
 	}
 	for part := range strings.SplitSeq(name, "/") {
@@ -36,6 +36,11 @@ func checkName(name string) error {
 		}
 	}
 	return nil
+}
+
+// isOwnName reports whether an entry of the log directory is the lock or part of a reserve.
+func isOwnName(name string) bool {
+	return name == lockName || name == asideName || strings.HasPrefix(name, inodePrefix)
 }
 
 // pathOf converts a name to a path for openat and related calls.

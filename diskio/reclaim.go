@@ -2,6 +2,7 @@ package diskio
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -22,6 +23,8 @@ const (
 
 // reclaimer frees the blocks of large deleted files, one file at a time.
 type reclaimer struct {
+	// open counts the descriptors from closeOnWorker until they are closed.
+	open  atomic.Int64
 	mutex sync.Mutex
 	// waiting holds the last open descriptor of each queued file.
 	waiting []int
@@ -45,8 +48,13 @@ func (r *reclaimer) free(fd int) {
 		fd, large = soleOwner(fd)
 	}
 	if !large || !r.queue(fd) {
-		_ = unix.Close(fd) // nothing is written on close of a local file
+		r.closeFile(fd)
 	}
+}
+
+func (r *reclaimer) closeFile(fd int) {
+	_ = unix.Close(fd) // nothing is written on close of a local file
+	r.open.Add(-1)
 }
 
 // queue enqueues a descriptor. It returns false if the queue is full.
@@ -76,7 +84,7 @@ func (r *reclaimer) work() {
 		r.waiting = r.waiting[1:]
 		r.mutex.Unlock()
 		truncateInSteps(fd, r.pause)
-		_ = unix.Close(fd) // nothing is written on close of a local file
+		r.closeFile(fd)
 	}
 }
 

@@ -157,7 +157,8 @@ func TestPinsComeFromAnyThread(t *testing.T) {
 func TestWriteThroughHardlyAllocates(t *testing.T) {
 	const ofTheTestsReactor = 3 // its Watch and Post
 	for way, most := range map[Way]float64{WayRing: 0, WayDirect: 4} {
-		onDisk(t, t.TempDir(), way, func(tk *task.Task, d *Disk) {
+		options := Options{Way: way, NoReserve: true} // creating the reserve allocates
+		onDiskWith(t, t.TempDir(), options, func(tk *task.Task, d *Disk) {
 			f := create(t, d, "a", 16*env.BlockSize)
 			p := d.Buffer(env.BlockSize)
 			must(t, f.WriteThrough(tk, p, 0))

@@ -11,7 +11,7 @@ import (
 
 // Why a connection is refused: see Config.Refused.
 var (
-	// ErrNodeFull: there are Config.ConnectionsMax.
+	// ErrNodeFull: there are Config.ConnectionsMax, or the process has no descriptor left.
 	ErrNodeFull = errors.New("the open file limit allows no more connections")
 	// ErrTooMany and ErrTooManyOfHost: env.ConnectionLimits allow no more.
 	ErrTooMany       = errors.New("the connection limit is reached")

@@ -43,6 +43,14 @@ func (s *Shard) displace() bool {
 // have descriptors that no limit counts yet.
 const seekingMax = 32
 
+// seekingLimit is seekingMax, or less on a node with few descriptors.
+func (all *listeners) seekingLimit() int {
+	if all.nodeMax > 0 {
+		return min(seekingMax, max(all.nodeMax/8, 8))
+	}
+	return seekingMax
+}
+
 // take admits a connection that was just accepted, or refuses it.
 func (l *listener) take(fd socket, peer netip.AddrPort) {
 	g := l.group
@@ -50,7 +58,7 @@ func (l *listener) take(fd socket, peer netip.AddrPort) {
 	switch {
 	case full == nil:
 		l.assign(fd, peer)
-	case isOwnLimit(full) || g.seeking.Load() >= seekingMax:
+	case isOwnLimit(full) || int(g.seeking.Load()) >= g.owner.seekingLimit():
 		l.reject(fd, full)
 	default:
 		g.owner.mutex.Lock()

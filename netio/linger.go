@@ -27,8 +27,16 @@ type linger struct {
 	timer *task.Timer
 }
 
+// lingerLimit lets sockets that no longer count as connections add an eighth to the node's limit.
+func (s *Shard) lingerLimit() int {
+	if most := s.node.listeners.nodeMax; most > 0 {
+		return min(lingersMax, most/8/len(s.node.shards)+1)
+	}
+	return lingersMax
+}
+
 func (s *Shard) linger(fd socket) {
-	if s.lingers >= lingersMax || s.closing {
+	if s.lingers >= s.lingerLimit() || s.closing {
 		closeSocket(fd)
 		return
 	}

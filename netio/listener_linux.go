@@ -93,6 +93,7 @@ func (l *listener) ready(uint32) {
 		case errors.Is(err, unix.EAGAIN):
 			return
 		case errors.Is(err, unix.EMFILE) || errors.Is(err, unix.ENFILE):
+			l.shard.node.reportRefused(ErrNodeFull)
 			if !l.refuseOne() {
 				l.backOff()
 				return

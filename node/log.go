@@ -11,6 +11,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/diskio"
+	"odradek/internal/logdir"
 	"odradek/internal/logging"
 	"odradek/internal/units"
 	"odradek/netio"
@@ -99,11 +100,20 @@ func stoppedMessage(ready, clean bool) string {
 
 // logDiskSpace logs that the disk has become full or has free space again.
 func (r *runner) logDiskSpace(path string, space diskio.Room) {
-	level := env.LevelInfo
-	if space.Full {
-		level = env.LevelError
+	switch {
+	case space.OutOfInodes:
+		r.events().Error(space.String(), "directory", path, "remedy", logdir.InodesRemedy)
+	case space.Full:
+		r.events().Error(space.String(), "directory", path)
+	default:
+		r.events().Info(space.String(), "directory", path)
 	}
-	r.log.Log(level, space.String(), "directory", path)
+}
+
+// logNoDescriptors omits the file's name, so that the log shows repeats only once per interval.
+func (r *runner) logNoDescriptors(cause error) {
+	r.events().Error("cannot open a file; closing idle files and retrying", "error", cause,
+		"remedy", logdir.DescriptorsRemedy)
 }
 
 func (r *runner) logRejectedConnection(cause error) {

@@ -62,7 +62,7 @@ func (r *runner) run(ctx context.Context) (err error) {
 	if r.options.Configured != nil {
 		r.options.Configured(r.node)
 	}
-	if r.limits, err = readDescriptorLimits(); err != nil {
+	if r.limits, err = readDescriptorLimits(r.node.Shards * len(r.node.Directories())); err != nil {
 		return err
 	}
 	// This comes first, so that a wrong port fails startup before any data is touched.
@@ -89,7 +89,8 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 	watchers.Go(func() { r.certificates.Watch(ctx) })
 	r.directories, err = logdir.OpenAll(ctx, &r.node, func(path string) diskio.Options {
 		return diskio.Options{FilesMax: int64(r.limits.files), NoReserve: r.options.NoReserve,
-			Tell: func(space diskio.Room) { r.logDiskSpace(path, space) }}
+			Tell:          func(space diskio.Room) { r.logDiskSpace(path, space) },
+			NoDescriptors: r.logNoDescriptors}
 	})
 	if err != nil {
 		return err
@@ -140,7 +141,7 @@ func (r *runner) runWithSpace(ctx context.Context) error {
 		case r.isReady():
 			return err
 		case wait.Await(ctx, before, err):
-		case ctx.Err() != nil && diskio.IsFull(err):
+		case ctx.Err() != nil && (diskio.IsFull(err) || errors.Is(err, env.ErrNoDescriptors)):
 			r.stage = "waiting for disk space: " + err.Error()
 			r.milestone("stopped while waiting for disk space")
 			return nil
@@ -255,19 +256,21 @@ func (r *runner) isReady() bool {
 	}
 }
 
-// descriptorLimits divide the process's open file limit. Files get three quarters, of which idle
-// segments may take two, so that some are left for segments that cannot be closed.
+// descriptorLimits divide the process's open file limit. Files get three quarters, of which the
+// journals and the cache of segments take two. The third is for files in transit.
 type descriptorLimits struct{ files, segments, connections int }
 
-func readDescriptorLimits() (descriptorLimits, error) {
+func readDescriptorLimits(journals int) (descriptorLimits, error) {
 	const (
-		other     = 256     // listening sockets, journals and directories being synced
-		unlimited = 1 << 30 // stands in for RLIM_INFINITY
+		other      = 256     // listening sockets, connections to other nodes and directories being synced
+		perJournal = 20      // 8 files with 2 descriptors each, a ring and the shard's poller
+		unlimited  = 1 << 30 // stands in for RLIM_INFINITY
 	)
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return descriptorLimits{}, fmt.Errorf("read the open file limit: %w", err)
 	}
 	quarter := int(min(limit.Cur, unlimited) / 4)
-	return descriptorLimits{3 * quarter, 2 * quarter, max(quarter-other, quarter/2)}, nil
+	segments := max(2*quarter-journals*perJournal, quarter/2)
+	return descriptorLimits{3 * quarter, segments, max(quarter-other, quarter/2)}, nil
 }

@@ -2,6 +2,7 @@ package logdir
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,6 +19,13 @@ import (
 const (
 	spacePollInterval = time.Second
 	spaceLogInterval  = 30 * time.Second
+)
+
+// The remedies for a lack of inodes and of descriptors.
+const (
+	InodesRemedy      = "delete topics or unrelated files, or grow the file system; see df -i"
+	DescriptorsRemedy = "raise the limit on open files (ulimit -n, LimitNOFILE, fs.file-max), or " +
+		"find out what else holds descriptors"
 )
 
 // SpaceWait waits for free space between startup attempts.
@@ -41,8 +49,15 @@ func (w *SpaceWait) Available() (bytes []int64) {
 }
 
 // Await reports whether to retry a startup that failed with err. If a disk was full, it waits
-// until ctx is done or a directory has more space than before or after that attempt.
+// until ctx is done or a directory has more space than before or after that attempt. A lack of
+// inodes or descriptors is retried after a pause.
 func (w *SpaceWait) Await(ctx context.Context, before []int64, err error) bool {
+	switch {
+	case errors.Is(err, env.ErrNoInodes):
+		return w.pause(ctx, env.ErrNoInodes, InodesRemedy, err)
+	case errors.Is(err, env.ErrNoDescriptors):
+		return w.pause(ctx, env.ErrNoDescriptors, DescriptorsRemedy, err)
+	}
 	after := w.Available() // space may have been freed since the failure
 	if slices.Max(after) < 0 || !diskio.IsFull(err) {
 		return false
@@ -59,6 +74,21 @@ func (w *SpaceWait) Await(ctx context.Context, before []int64, err error) bool {
 				return true
 			}
 		}
+	}
+}
+
+// pause logs why startup is waiting, and reports whether ctx has outlasted the poll interval.
+func (w *SpaceWait) pause(ctx context.Context, cause error, remedy string, err error) bool {
+	if now := time.Now(); now.Sub(w.loggedAt) >= spaceLogInterval {
+		w.loggedAt = now
+		w.Log.Error("startup is waiting", "cause", cause, "remedy",
+			remedy+"; the node keeps trying, and nothing is lost", "error", err)
+	}
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(spacePollInterval):
+		return true
 	}
 }
 

@@ -65,3 +65,17 @@ func TestSpaceWaitRepeatsHowMuchIsNeeded(t *testing.T) {
 		}
 	}
 }
+
+func TestStartupRetriesWithoutInodesOrDescriptors(t *testing.T) {
+	for cause, remedy := range map[error]string{env.ErrNoInodes: "df -i",
+		env.ErrNoDescriptors: "ulimit -n"} {
+		var lines []string
+		w := newSpaceWait(t, &lines)
+		synctest.Test(t, func(t *testing.T) {
+			if !w.Await(t.Context(), w.Available(), fmt.Errorf("create: %w", cause)) ||
+				len(lines) != 1 || !strings.Contains(lines[0], remedy) {
+				t.Errorf("%v: logged %q", cause, lines)
+			}
+		})
+	}
+}

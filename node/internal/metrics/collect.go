@@ -24,6 +24,7 @@ func (s *Server) collect(ctx context.Context) (*metrics.Set, error) {
 	set.put(stats.One(shards.NotReady(ctx) == ""), "odradek_ready")
 	if directories := s.directories.Load(); directories != nil {
 		set.addDiskSpace(*directories)
+		set.addDescriptors(*directories)
 	}
 	if certificates := s.certificates.Load(); certificates != nil {
 		for _, e := range certificates.Expiries() {
@@ -94,6 +95,22 @@ func (g gauges) addDiskSpace(directories []*diskio.Directory) {
 		g.put(r.Total, "odradek_disk_total_bytes", labels...)
 		g.put(r.Aside, "odradek_disk_kept_aside_bytes", labels...)
 		g.put(stats.One(r.Full), "odradek_disk_full", labels...)
+		g.put(stats.One(r.OutOfInodes), "odradek_disk_out_of_inodes", labels...)
+		if r.TotalInodes > 0 {
+			g.put(r.FreeInodes, "odradek_disk_free_inodes", labels...)
+			g.put(r.TotalInodes, "odradek_disk_total_inodes", labels...)
+			g.put(r.AsideInodes, "odradek_disk_kept_aside_inodes", labels...)
+		}
+	}
+}
+
+// addDescriptors adds the open files of all directories, which share one limit.
+func (g gauges) addDescriptors(directories []*diskio.Directory) {
+	for _, d := range directories {
+		use := d.Descriptors()
+		g.put(use.Open, "odradek_files_open")
+		g.put(use.Limit, "odradek_files_limit")
+		g.GetOrCreateCounter("odradek_files_exhausted_total").AddInt64(use.Exhaustions)
 	}
 }
 

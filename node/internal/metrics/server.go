@@ -46,6 +46,8 @@ type Server struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
+	connections connections
+
 	// These are set as startup proceeds.
 	shards       atomic.Pointer[health.Shards]
 	directories  atomic.Pointer[[]*diskio.Directory]
@@ -133,7 +135,8 @@ func (s *Server) Close() {
 	}
 }
 
-func (s *Server) track(_ net.Conn, state http.ConnState) {
+func (s *Server) track(conn net.Conn, state http.ConnState) {
+	s.connections.update(conn, state)
 	switch state {
 	case http.StateNew:
 		s.running.Add(1)

@@ -1,0 +1,35 @@
+package metrics
+
+import (
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+)
+
+// connectionsMax protects the file descriptors that the logs need.
+const connectionsMax = 16
+
+// connections are the server's open connections, least recently active first.
+type connections struct {
+	mutex sync.Mutex
+	open  []net.Conn
+}
+
+// update records a change of state. Beyond the limit it closes the least recently active
+// connection, so that idle ones cannot keep out a probe.
+func (c *connections) update(conn net.Conn, state http.ConnState) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	at := slices.Index(c.open, conn)
+	if at >= 0 {
+		c.open = slices.Delete(c.open, at, at+1)
+	}
+	if state == http.StateNew || at >= 0 && state != http.StateClosed {
+		c.open = append(c.open, conn)
+	}
+	if len(c.open) > connectionsMax {
+		_ = c.open[0].Close() // its handler ends with an error
+		c.open = slices.Delete(c.open, 0, 1)
+	}
+}
