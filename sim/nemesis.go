@@ -190,6 +190,10 @@ func (m *nemesis) harmNode(k fault.Kind, n *Node, pick *chance.Stream) (bool, st
 		}
 		full.Squeeze(left)
 		return true, fmt.Sprintf("%d bytes free for %v", left, d)
+	case fault.NodeNoDescriptors:
+		return true, m.limitDescriptors(n, pick, d)
+	case fault.DiskNoInodes:
+		return true, m.limitInodes(n, pick, d)
 	case fault.DiskStall:
 		n.drawDisk(pick).StallUntil(m.world.Now().Plus(d))
 		return true, "for " + d.String()

@@ -112,6 +112,7 @@ func (r *Run) runScenarios() {
 	scenarios.RaceTombstoneExpiry(h, r.checker)
 	scenarios.SaturateLink(h)
 	scenarios.Overload(h)
+	scenarios.UseWideTopic(h)
 	scenarios.ChangeAddresses(h)
 	scenarios.StartMisconfigured(h)
 	scenarios.IsolateVoter(h)

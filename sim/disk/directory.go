@@ -158,6 +158,7 @@ func (d *Disk) directoryNamed(name string) (*directory, error) {
 // link gives a new file or directory its name.
 func (d *Disk) link(dir *directory, e entry) {
 	dir.visible = put(dir.visible, e)
+	d.inodes.take()
 	if e.file != nil {
 		e.file.names++
 	}
@@ -167,6 +168,7 @@ func (d *Disk) link(dir *directory, e entry) {
 func (d *Disk) unlink(dir *directory, i int) {
 	e := dir.visible[i]
 	dir.visible = slices.Delete(dir.visible, i, i+1)
+	d.inodes.give()
 	d.changed(change{from: dir, fromName: e.name, entry: e})
 	if e.file != nil {
 		e.file.names--
@@ -192,6 +194,7 @@ func (d *Disk) rename(from, to string) error {
 		if (old.dir != nil) != (e.dir != nil) || old.dir != nil && len(old.dir.visible) > 0 {
 			return env.ErrExist
 		}
+		d.inodes.give()
 		if old.file != nil {
 			old.file.names--
 			old.file.reclaim()

@@ -56,6 +56,9 @@ type Disk struct {
 	squeezed int64
 	// lacked is when what is kept aside was last found missing as hidden room came back.
 	lacked kafka.Instant
+	// descriptors is nil until it is asked for.
+	descriptors *Descriptors
+	inodes      inodes
 	// slowUntil is what SlowUntil returns.
 	slowUntil kafka.Instant
 
@@ -114,7 +117,7 @@ func (d *Disk) free() int64 {
 }
 
 // full reports whether only little is left but for what is kept aside.
-func (d *Disk) full() bool { return d.free() <= d.config.Aside/4 }
+func (d *Disk) full() bool { return d.free() <= d.config.Aside/4 || d.inodes.out }
 
 // losesReserve draws whether reserved room is not there, on a disk that has no other.
 func (d *Disk) losesReserve(n *inode) (value uint64, lost bool) {
@@ -130,7 +133,7 @@ func (d *Disk) losesReserve(n *inode) (value uint64, lost bool) {
 
 // HasAside reports whether what is kept aside is there.
 func (d *Disk) HasAside() bool {
-	return d.config.Aside > 0 && d.room(int(d.config.Aside/pageSize))
+	return d.config.Aside > 0 && d.room(int(d.config.Aside/pageSize)) && !d.inodes.lackReserve()
 }
 
 // HadAside reports whether what is kept aside is there, and was at all times since an instant.
@@ -189,6 +192,8 @@ func (d *Disk) Heal() {
 	d.Thaw()
 	d.Resume()
 	d.Unsqueeze()
+	d.UnlimitInodes()
+	d.Descriptors().Unlimit()
 	d.Repair()
 	d.DropAims()
 	d.eachFile(d.root, func(n *inode) {

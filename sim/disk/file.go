@@ -19,6 +19,8 @@ type file struct {
 	told   uint32
 	place  int // in mount.files
 	closed bool
+	// holds counts the handle and the pins.
+	holds int
 }
 
 var _ env.File = (*file)(nil)
@@ -340,6 +342,7 @@ func (f *file) Truncate(size int64) error {
 
 // Pin keeps the content through Close and Remove.
 func (f *file) Pin() {
+	f.hold(1)
 	f.node.pins++
 	f.mount.pinned = append(f.mount.pinned, f.node)
 }
@@ -355,6 +358,7 @@ func (f *file) Unpin() {
 	last := len(pinned) - 1
 	pinned[at], pinned[last] = pinned[last], nil
 	f.mount.pinned = pinned[:last]
+	f.hold(-1)
 	f.node.pins--
 	f.node.reclaim()
 }
@@ -379,6 +383,7 @@ func (f *file) release() {
 	files[f.place].place = f.place
 	files[last] = nil
 	f.mount.files = files[:last]
+	f.hold(-1)
 	f.node.handles--
 	f.node.reclaim()
 }

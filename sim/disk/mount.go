@@ -17,7 +17,9 @@ type Mount struct {
 	files []*file
 	// pinned has a file as often as the process has pinned it.
 	pinned []*inode
-	spare  []*operation
+	// descriptors counts the files that are open or pinned, and segments the log files among them.
+	descriptors, segments int
+	spare                 []*operation
 	// never is where tasks of a doomed program wait.
 	never task.Signal
 }
@@ -121,6 +123,9 @@ func (m *Mount) say(what Verb, name string) {
 
 // Create makes an empty file.
 func (m *Mount) Create(name string) (env.File, error) {
+	if err := m.needDescriptor(); err != nil {
+		return nil, err
+	}
 	dir, last, err := m.disk.walk(name)
 	if err != nil {
 		return nil, err
@@ -130,6 +135,9 @@ func (m *Mount) Create(name string) (env.File, error) {
 	}
 	if !m.disk.room(1) {
 		return nil, env.ErrNoSpace
+	}
+	if err := m.disk.inodes.need(); err != nil {
+		return nil, err
 	}
 	if err := m.refuses(Create, name); err != nil {
 		return nil, err
@@ -145,6 +153,9 @@ func (m *Mount) Create(name string) (env.File, error) {
 
 // Open opens a file.
 func (m *Mount) Open(name string) (env.File, error) {
+	if err := m.needDescriptor(); err != nil {
+		return nil, err
+	}
 	e, _, err := m.disk.lookup(name)
 	if err != nil {
 		return nil, err
@@ -208,6 +219,9 @@ func (m *Mount) MakeDir(name string) error {
 	if !m.disk.room(1) {
 		return env.ErrNoSpace
 	}
+	if err := m.disk.inodes.need(); err != nil {
+		return err
+	}
 	if err := m.refuses(MakeDir, name); err != nil {
 		return err
 	}
@@ -222,6 +236,9 @@ func (m *Mount) MakeDir(name string) error {
 
 // List returns a directory's entries.
 func (m *Mount) List(name string) ([]env.Entry, error) {
+	if err := m.needDescriptor(); err != nil {
+		return nil, err
+	}
 	dir, err := m.disk.directoryNamed(name)
 	if err != nil {
 		return nil, err
@@ -273,6 +290,7 @@ func (m *Mount) Full() bool { return m.disk.full() }
 func (m *Mount) handle(n *inode, name string) *file {
 	f := &file{mount: m, node: n, name: name, size: n.size, told: n.failures, place: len(m.files)}
 	n.handles++
+	f.hold(1)
 	m.files = append(m.files, f)
 	return f
 }

@@ -8,11 +8,13 @@ import (
 
 // PinRange notes a queued range, which Truncate must not cut.
 func (f *file) PinRange(position kafka.Position, length int64) {
+	f.hold(1)
 	f.node.pinRange(int64(position), length)
 }
 
 // UnpinRange undoes a PinRange.
 func (f *file) UnpinRange(position kafka.Position, length int64) {
+	f.hold(-1)
 	f.node.unpinRange(int64(position), length)
 }
 

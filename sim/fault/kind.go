@@ -54,6 +54,8 @@ const (
 	NetworkPartition
 	NodeRollingRestart
 	NodeAfterTransition
+	NodeNoDescriptors
+	DiskNoInodes
 	// Kinds is how many there are.
 	Kinds
 )
@@ -239,4 +241,8 @@ var catalogue = [Kinds]Entry{
 	NodeAfterTransition: {"node.after-transition",
 		"a crash, stall, partition or disk fault right after a state transition, such as a new epoch",
 		300_000, Called, false},
+	NodeNoDescriptors: {"node.no-descriptors",
+		"the process temporarily has few or no file descriptors left", 400_000, Scheduled, false},
+	DiskNoInodes: {"disk.no-inodes",
+		"the disk temporarily has few or no inodes left", 300_000, Scheduled, false},
 }

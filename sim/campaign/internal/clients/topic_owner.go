@@ -19,13 +19,15 @@ import (
 	"odradek/sim/client"
 )
 
-// TopicOwner is a scripted client with a private single-partition topic. It runs after the faults
-// have ended and records no history.
+// TopicOwner is a scripted client with a private topic. It runs after the faults have ended and
+// records no history.
 type TopicOwner struct {
 	*harness.Actor
 	Topic *history.Topic
 	// Settings are further settings of the topic, as name and value.
 	Settings [][2]string
+	// Partitions is the number of partitions, if more than one. Most methods use only the first.
+	Partitions int
 }
 
 // AddTopicOwner adds the client without creating its topic.
@@ -71,8 +73,10 @@ func (o *TopicOwner) Create(t *task.Task, unclean bool, minISR int, replicas ...
 	request.TimeoutMillis = rpc.AdminTimeoutMillis
 	one := kmsg.NewCreateTopicsRequestTopic()
 	one.Topic, one.NumPartitions, one.ReplicationFactor = o.Topic.Name, -1, -1
-	one.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{
-		{Replicas: NodeIDs(replicas)}}
+	for i := range int32(max(o.Partitions, 1)) {
+		one.ReplicaAssignment = append(one.ReplicaAssignment,
+			kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: i, Replicas: NodeIDs(replicas)})
+	}
 	for _, s := range append([][2]string{{config.UncleanLeaderElection, fmt.Sprint(unclean)},
 		{config.MinInsyncReplicas, fmt.Sprint(minISR)}, {config.RetentionMs, "-1"},
 		{"message.timestamp.type", "CreateTime"}, {config.CompressionType, config.CompressionProducer},

@@ -64,6 +64,7 @@ func newNode(r *Run, id kafka.BrokerID,
 		n.ClusterID = "formattedByKafkaTool0A"
 	}
 	n.Disk().Spare = OutsideChecksum
+	n.Disk().Descriptors().OnSegmentOpened = n.checkOpenSegments
 	n.Disk().FileKind, n.Places = crashpoints.FileKindOf, r.Shape.CrashPoints()
 	return n, nil
 }
@@ -95,9 +96,11 @@ func (n *Node) Fail(format string, args ...any) {
 
 // checkHalt fails the run if a broker exits because of a full disk, which should only reject
 // writes, or a missing or closed file. A full disk may fail a startup only if the shard count grew,
-// since a journal exceeds the reserved space, or if no space was reserved.
+// since a journal exceeds the reserved space, or if no space was reserved. A lack of
+// descriptors may fail any startup, which a real node retries.
 func (n *Node) checkHalt(reason error) {
-	starts := errors.Is(reason, journal.ErrNoRoom) || n.lackedReserve()
+	starts := errors.Is(reason, journal.ErrNoRoom) || n.lackedReserve() ||
+		errors.Is(reason, env.ErrNoDescriptors) && !n.Serves()
 	if errors.Is(reason, env.ErrNoSpace) && (errors.Is(reason, broker.ErrLogDirectory) || !starts) {
 		n.Fail("the broker exited because the disk is full: %v", reason)
 	}

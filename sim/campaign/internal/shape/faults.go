@@ -35,7 +35,8 @@ func (s *Shape) Faults(allowed fault.Set) fault.Set {
 func modelFaults(allowed fault.Set) fault.Set {
 	return allowed.Without(fault.DiskSyncError, fault.DiskWritebackError, fault.DiskSyncDirError,
 		fault.DiskThroughError, fault.DiskReadError, fault.DiskReadErrorLatent, fault.DiskWriteError,
-		fault.DiskFull, fault.DiskLostReserve, fault.DiskBitRot)
+		fault.DiskFull, fault.DiskLostReserve, fault.DiskBitRot, fault.NodeNoDescriptors,
+		fault.DiskNoInodes)
 }
 
 // transitionsOneIn is the share of single-node runs that may have faults after transitions.

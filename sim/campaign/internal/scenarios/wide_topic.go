@@ -1,0 +1,180 @@
+package scenarios
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// The usual workloads have few partitions. Some runs therefore add a topic with more partitions
+// than a shard may have files open, and than a small reserve has inodes.
+const (
+	wideTopicOneIn = 8
+	// widePartitionsPerShard exceeds harness.Node.SegmentsBound.
+	widePartitionsPerShard = 24
+	// wideBatchBytes makes a response for all partitions exceed the window of most connections.
+	wideBatchBytes = 6000
+	// wideInodesAside suffices for a restart, but not for a file in each partition.
+	wideInodesAside = 20
+	wideTopicRule   = "every-partition-served"
+)
+
+// wideTopic is a topic that one node leads.
+type wideTopic struct {
+	*clients.TopicOwner
+	leader *harness.Node
+	// written is the one batch of each partition.
+	written []batch.Batch
+}
+
+// UseWideTopic checks that all partitions are served next to paused consumers, while the harness
+// checks the number of open files. A single node then restarts without free inodes.
+func UseWideTopic(r *harness.Run) {
+	draw := chance.New(r.Shape.Seed, "wide topic")
+	if r.Shape.SegmentsOpen == 0 || r.Shape.BitRot || r.Shape.Traits.DeletionDisabled ||
+		r.Shape.RandomSettings || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
+		r.Cluster.Any((*harness.Node).HasFailedLogDir) || !draw.OneIn(wideTopicOneIn) {
+		return
+	}
+	w := &wideTopic{TopicOwner: clients.AddTopicOwner(r, "wide", "wide")}
+	w.leader = r.Cluster.Brokers[0]
+	w.Settings, w.ExpectsDelays = bulkSettings(), true
+	w.written = make([]batch.Batch, widePartitionsPerShard*len(w.leader.Shards()))
+	w.Partitions = len(w.written)
+	w.Do("the wide topic is created", func(t *task.Task) {
+		w.Create(t, false, 1, r.Cluster.Brokers[:min(len(r.Cluster.Brokers), 2)]...)
+	})
+	w.Await("the wide topic has a leader", func(p *image.Partition) bool { return p.Leader >= 0 })
+	w.Do("every partition is written", w.writeAll)
+	w.Do("every partition is read next to paused consumers", func(t *task.Task) {
+		for i := range int(draw.Below(4)) {
+			paused := w.NewClient()
+			defer paused.Close()
+			if conn := paused.Broker(t, w.leader.ID); conn != nil {
+				conn.Pause(true)
+				conn.Send(w.fetchRequest(w.all(), i*widePartitionsPerShard/2), true)
+			}
+		}
+		w.readAll(t)
+	})
+	if r.Shape.Nodes == 1 && !r.Shape.MayLoseRecords() && r.World.Failure() == nil {
+		w.restartWithoutInodes(&draw)
+	}
+	w.Close()
+	for _, d := range w.leader.Disks() {
+		d.UnlimitInodes()
+	}
+	r.AwaitReplicas()
+}
+
+func (w *wideTopic) all() (partitions []int32) {
+	for i := range w.written {
+		partitions = append(partitions, int32(i))
+	}
+	return partitions
+}
+
+// untilAllDone sends requests to the partitions' leaders until call has reported each as done.
+func (w *wideTopic) untilAllDone(t *task.Task, call func(*client.Conn, []int32) (done []int32)) {
+	left := w.all()
+	for ; len(left) > 0 && w.Run.World.Failure() == nil; t.Sleep(harness.PollInterval) {
+		if conn := w.Client.Leader(t, w.Topic.Partition(left[0])); conn != nil {
+			done := call(conn, left)
+			left = slices.DeleteFunc(left, func(p int32) bool { return slices.Contains(done, p) })
+		}
+	}
+}
+
+// succeeded fails the run for an error that a healthy node must not return.
+func (w *wideTopic) succeeded(partition int32, code int16) bool {
+	if code := kafka.ErrorCode(code); code == kafka.ErrKafkaStorageError ||
+		code != kafka.None && !w.Run.Tolerates(code) {
+		w.leader.Violation(wideTopicRule, "The limit on open files causes no errors.",
+			"partition %d of a wide topic returned %v", partition, code)
+	}
+	return code == 0
+}
+
+func (w *wideTopic) writeAll(t *task.Task) {
+	for i := range w.written {
+		w.Count++
+		b, _ := w.Run.Builder.Build(client.Origin{Client: uint32(w.Process), Operation: w.Count},
+			client.Shape{Records: 1, ValueBytes: wideBatchBytes, Timestamp: w.World.Clock.Wall()},
+			client.Anonymous())
+		w.written[i] = slices.Clone(b)
+	}
+	w.untilAllDone(t, func(conn *client.Conn, left []int32) (done []int32) {
+		request := rpc.NewProduce(-1)
+		for _, p := range left {
+			request.Add(w.Topic, p, w.written[p])
+		}
+		request.SetVersion(rpc.ProduceWithID)
+		if _, response := conn.Call(t, &request.ProduceRequest); response != nil {
+			for _, p := range response.(*kmsg.ProduceResponse).Topics[0].Partitions {
+				if w.succeeded(p.Partition, p.ErrorCode) {
+					done = append(done, p.Partition)
+				}
+			}
+		}
+		return done
+	})
+}
+
+// fetchRequest requests the partitions from their start, beginning with the one at an index.
+func (w *wideTopic) fetchRequest(partitions []int32, first int) *kmsg.FetchRequest {
+	request := kmsg.NewPtrFetchRequest()
+	request.SetVersion(13)
+	request.Topics = []kmsg.FetchRequestTopic{{TopicID: w.Topic.ID}}
+	for i := range partitions {
+		one := kmsg.NewFetchRequestTopicPartition()
+		one.Partition, one.PartitionMaxBytes = partitions[(first+i)%len(partitions)], 1<<20
+		request.Topics[0].Partitions = append(request.Topics[0].Partitions, one)
+	}
+	return request
+}
+
+func (w *wideTopic) readAll(t *task.Task) {
+	const checksummedFrom = 21 // the broker sets the bytes before it
+	w.untilAllDone(t, func(conn *client.Conn, left []int32) (done []int32) {
+		_, response := conn.Call(t, w.fetchRequest(left, 0))
+		if response == nil {
+			return nil
+		}
+		for _, topic := range response.(*kmsg.FetchResponse).Topics {
+			for _, p := range topic.Partitions {
+				if !w.succeeded(p.Partition, p.ErrorCode) || len(p.RecordBatches) == 0 {
+					continue
+				}
+				done = append(done, p.Partition)
+				want := w.written[p.Partition][checksummedFrom:]
+				if !bytes.HasPrefix(p.RecordBatches[checksummedFrom:], want) {
+					w.Fail("partition %d of the wide topic returned other records", p.Partition)
+				}
+			}
+		}
+		return done
+	})
+}
+
+// restartWithoutInodes leaves each disk only a small reserve. The harness fails the run if startup
+// halts for lack of inodes.
+func (w *wideTopic) restartWithoutInodes(draw *chance.Stream) {
+	for _, d := range w.leader.Disks() {
+		d.LimitInodes(0, wideInodesAside, true)
+	}
+	w.Run.RestartAll([]shape.Shutdown{shape.CleanShutdown, shape.Kill}[draw.Below(2)],
+		func(*harness.Node) {})
+	w.Do("every partition is read without free inodes", w.readAll)
+}

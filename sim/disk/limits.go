@@ -1,0 +1,131 @@
+package disk
+
+import (
+	"strings"
+
+	"odradek/core/env"
+)
+
+// Descriptors is the table of open files that the disks of a machine share. As on Linux, a closed
+// file keeps its descriptor while it is pinned, and listing a directory needs one.
+type Descriptors struct {
+	disks []*Disk
+	// limit applies while limited is set.
+	limit   int
+	limited bool
+	// Refusals counts the calls that have failed with env.ErrNoDescriptors.
+	Refusals int
+	// OnSegmentOpened, if set, is called with a shard's number of open segments on one disk.
+	OnSegmentOpened func(segments int)
+}
+
+// Descriptors returns the table that the disk counts in.
+func (d *Disk) Descriptors() *Descriptors {
+	if d.descriptors == nil {
+		d.descriptors = &Descriptors{disks: []*Disk{d}}
+	}
+	return d.descriptors
+}
+
+// Share makes a new disk count in the table.
+func (t *Descriptors) Share(d *Disk) { d.descriptors, t.disks = t, append(t.disks, d) }
+
+// Open returns the number of descriptors in use.
+func (t *Descriptors) Open() (open int) {
+	for _, d := range t.disks {
+		for _, m := range d.mounts {
+			open += m.descriptors
+		}
+	}
+	return open
+}
+
+// Limit makes calls fail while so many descriptors are in use, until Unlimit or Disk.Heal.
+func (t *Descriptors) Limit(most int) { t.limit, t.limited = most, true }
+
+// Unlimit undoes Limit.
+func (t *Descriptors) Unlimit() { t.limited = false }
+
+// needDescriptor fails if the process has no descriptor left.
+func (m *Mount) needDescriptor() error {
+	t := m.disk.descriptors
+	if t == nil || !t.limited || m.lane.Gone() || t.Open() < t.limit {
+		return nil
+	}
+	t.Refusals++
+	return env.ErrNoDescriptors
+}
+
+// hold changes the number of references to a file's descriptor: its handle and its pins.
+func (f *file) hold(change int) {
+	before, m := f.holds, f.mount
+	if f.holds += change; (before > 0) == (f.holds > 0) {
+		return
+	}
+	if m.descriptors += change; !strings.HasSuffix(f.name, ".log") {
+		return
+	}
+	m.segments += change
+	if t := m.disk.descriptors; change > 0 && t != nil && t.OnSegmentOpened != nil && !m.lane.Gone() {
+		t.OnSegmentOpened(m.segments)
+	}
+}
+
+const (
+	// InodesAside is the usual reserve of inodes, as in package diskio.
+	InodesAside = 512
+	// inodesToResume is how many free inodes end a shortage.
+	inodesToResume = 16
+)
+
+// inodes counts what is left while they are limited.
+type inodes struct {
+	limited, out bool
+	// aside is refilled up to asideMax before free grows.
+	free, aside, asideMax int
+}
+
+// LimitInodes leaves so many free inodes and so many in the reserve, until UnlimitInodes or Heal.
+// The disk is out of inodes once a call has needed the reserve, or at once if noticed is set.
+func (d *Disk) LimitInodes(free, aside int, noticed bool) {
+	d.UnlimitInodes()
+	d.inodes = inodes{limited: true, out: noticed, free: free, aside: aside, asideMax: aside}
+}
+
+// UnlimitInodes undoes LimitInodes.
+func (d *Disk) UnlimitInodes() {
+	if d.inodes.lackReserve() {
+		d.lacked = d.scheduler.Now()
+	}
+	d.inodes = inodes{}
+}
+
+func (n *inodes) lackReserve() bool { return n.limited && n.asideMax == 0 }
+
+// need fails if no inode is left, not even in the reserve.
+func (n *inodes) need() error {
+	if n.out = n.out || n.limited && n.free == 0; n.limited && n.free+n.aside == 0 {
+		return env.ErrNoInodes
+	}
+	return nil
+}
+
+func (n *inodes) take() {
+	if n.free > 0 {
+		n.free--
+	} else if n.aside > 0 {
+		n.aside--
+	}
+}
+
+func (n *inodes) give() {
+	if n.aside < n.asideMax {
+		n.aside++
+	} else if n.limited {
+		n.free++
+		n.out = n.out && n.free < inodesToResume
+	}
+}
+
+// OutOfInodes implements env.InodeDisk.
+func (m *Mount) OutOfInodes() bool { return m.disk.inodes.out }

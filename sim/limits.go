@@ -1,0 +1,32 @@
+package sim
+
+import (
+	"fmt"
+	"time"
+
+	"odradek/sim/chance"
+	"odradek/sim/disk"
+)
+
+// limitDescriptors leaves a process a few descriptors more or fewer than it has open.
+func (m *nemesis) limitDescriptors(n *Node, pick *chance.Stream, d time.Duration) string {
+	table := n.disk.Descriptors()
+	most := max(table.Open()+int(pick.Below(9))-4, 0)
+	if pick.OneIn(4) {
+		most = 0 // the whole system is out of them
+	}
+	table.Limit(most)
+	m.world.faultEnds(d, table.Unlimit)
+	return fmt.Sprintf("at most %d open files for %v", most, d)
+}
+
+// limitInodes leaves a disk a few inodes, and mostly its reserve.
+func (m *nemesis) limitInodes(n *Node, pick *chance.Stream, d time.Duration) string {
+	target, free, aside := n.drawDisk(pick), int(pick.Below(8)), disk.InodesAside
+	if pick.OneIn(4) {
+		aside = 0
+	}
+	target.LimitInodes(free, aside, pick.OneIn(2))
+	m.world.faultEnds(d, target.UnlimitInodes)
+	return fmt.Sprintf("%d free and %d reserved inodes for %v", free, aside, d)
+}
