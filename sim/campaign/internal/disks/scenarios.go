@@ -32,7 +32,7 @@ const (
 // Sites returns the coverage sites that a campaign of this workload must reach.
 func Sites() []string {
 	return []string{siteFails, siteFailsDown, siteReturns, siteReplaced, siteDrained, siteFull,
-		siteUnmounted, siteRemounted}
+		siteUnmounted, siteRemounted, siteHangs}
 }
 
 // scenario is a script about one disk of a healed cluster.
@@ -80,6 +80,9 @@ func (w *Workload) RunScenarios() {
 		s.chooseTarget() {
 		s.remount()
 		s.settle()
+	}
+	if w.hangs.OneIn(2) && s.chooseTarget() {
+		s.freeze()
 	}
 	s.owner.Close()
 	r.AwaitReplicas()
@@ -157,7 +160,7 @@ func (s *scenario) fail() {
 func (s *scenario) awaitIsolation() {
 	s.await("a failed disk takes only its replicas offline, and they get other leaders",
 		func() harness.Blocker {
-			s.send(1)
+			send(s.owner, 1)
 			return notIsolated(s.node, s.target)
 		})
 	s.awaitDescription()
@@ -244,16 +247,16 @@ func (s *scenario) awaitDescription() {
 // write retries until a batch is committed.
 func (s *scenario) write() {
 	s.await("a partition with enough healthy replicas accepts writes", func() harness.Blocker {
-		if code := s.send(check.AcksAll); code != kafka.None {
+		if code := send(s.owner, check.AcksAll); code != kafka.None {
 			return harness.Blockerf(ruleIsolation, "Produce to %s fails with %v", s.probe.name(), code)
 		}
 		return harness.Blocker{}
 	})
 }
 
-// send produces one batch to the probe.
-func (s *scenario) send(acks int16) kafka.ErrorCode {
-	o, code := s.owner, kafka.ErrNetworkException
+// send produces one batch to an owner's topic.
+func send(o *clients.TopicOwner, acks int16) kafka.ErrorCode {
+	code := kafka.ErrNetworkException
 	o.Do("a batch is sent", func(t *task.Task) {
 		request := rpc.NewProduce(acks)
 		request.Add(o.Topic, 0, o.NextBatch())

@@ -15,6 +15,7 @@ import (
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
+	"odradek/sim/fault"
 	"odradek/sim/trace"
 )
 
@@ -35,6 +36,7 @@ type Workload struct {
 	run *harness.Run
 	// draw chooses layouts and scenarios, which thus depend on the seed alone.
 	draw, restarts chance.Stream
+	hangs          chance.Stream
 	// restartAt is when each node with a failed directory is restarted.
 	restartAt map[*harness.Node]kafka.Instant
 	// unmounted is the disk that each node with a MountPoint lacks.
@@ -47,6 +49,7 @@ type Workload struct {
 func Add(r *harness.Run) *Workload {
 	w := &Workload{run: r, draw: chance.New(r.Shape.Seed, "disks"),
 		restarts:  chance.New(r.Shape.Seed, "disk restarts"),
+		hangs:     chance.New(r.Shape.Seed, "disk hangs"),
 		restartAt: map[*harness.Node]kafka.Instant{}, unmounted: map[*harness.Node]sim.LogDir{}}
 	if r.Shape.Workload != shape.Disks {
 		return w
@@ -67,6 +70,9 @@ func Add(r *harness.Run) *Workload {
 	r.AddActor("disk-operator", newOperator)
 	r.OnResponse(refreshOnStorageError)
 	w.supervise()
+	if r.World.Plan().On(fault.DiskStall) {
+		w.hangLater()
+	}
 	return w
 }
 
