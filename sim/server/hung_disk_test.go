@@ -115,3 +115,15 @@ func stop(d *disk.Disk, spared int) (thaw func()) {
 	d.Hang(uint64(spared), uint64(spared))
 	return d.Thaw
 }
+
+// The metadata already names the directory of a replica whose creation a crash then loses.
+func TestPowerLossDuringADetachedCreation(t *testing.T) {
+	s := newReplicaSet(t, config.FlushDurable, "2", 4)
+	d := s.addDataDisk(s.first)
+	d.Stall()
+	s.createIn("t-new", "/data")
+	s.world.RunFor(stallNoticed)
+	s.steps(s.first.PowerLoss, d.Resume, s.first.Start)
+	s.world.RunFor(twoRebalances)
+	s.expectHosted("t-new")
+}
