@@ -53,6 +53,8 @@ func (s *Table) reportOffline(topic string, errs []error) {
 	}
 	until := "the next restart"
 	switch {
+	case errors.Is(errs[0], env.ErrHung), errors.Is(errs[0], storage.ErrDetached):
+		until = "the log directory responds"
 	case errors.Is(errs[0], env.ErrNoInodes):
 		until = "inodes are available"
 	case errors.Is(errs[0], env.ErrNoDescriptors):
