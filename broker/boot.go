@@ -44,6 +44,9 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 	if err := s.store.Recover(t); err != nil {
 		return err
 	}
+	if err := s.cluster.CheckMetadata(t); err != nil {
+		return err
+	}
 	recovered := t.Now()
 	// Bind the listeners before creating journals. Until then Kafka can still start on the directory,
 	// so startup should fail as early as possible.
@@ -101,6 +104,7 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 // serve starts serving clients and starts the shard's background tasks.
 func (s *Shard) serve() {
 	s.logDirs.Resume()
+	s.store.RewriteOutdatedFiles()
 	s.sessions.Serve()
 	s.scrubber.Configure(s.ctx.View(s.ctx.Image).Layers())
 	s.ctx.World.Loop.Spawn("retention", s.partitions.RetentionLoop)

@@ -11,6 +11,7 @@ import (
 func (s *Shard) scrubLogs(t *task.Task) {
 	if s.ctx.Index() == 0 {
 		s.cluster.ScrubMetadata(t)
+		s.store.ScrubFiles(t)
 	}
 	for i, hosted := range s.partitions.All() {
 		if i%shard.PartitionsPerTurn == shard.PartitionsPerTurn-1 {
@@ -29,6 +30,10 @@ func (s *Shard) snapshotIntegrity(into *stats.Snapshot) {
 	snapshots := s.cluster.ReplacedSnapshots()
 	into.Add(r.Found+snapshots+indexes, "odradek_corruptions_total")
 	into.Add(s.scrubber.OtherFilesRepaired(), "odradek_corruptions_total")
+	nodeFiles, recoveries := s.store.RepairedFiles(), s.cluster.MetadataRecoveries()
+	into.Add(nodeFiles+recoveries, "odradek_corruptions_total")
+	into.Add(nodeFiles, "odradek_repairs_total", "method", "node-file")
+	into.Add(recoveries, "odradek_repairs_total", "method", "metadata")
 	into.Add(r.Pending, "odradek_corrupt_replicas")
 	into.Add(r.Unverified, "odradek_replicas_awaiting_verification")
 	into.Add(r.Patched, "odradek_repairs_total", "method", "batch")

@@ -31,10 +31,11 @@ func ForkEpoch(last kafka.LeaderEpoch, rank int) kafka.LeaderEpoch {
 }
 
 // isFork reports whether a peer's epoch is of another generation. An empty log has no history to
-// protect, and may enter a later one.
+// protect, and may enter a later one, unless it replaces a corrupt log whose epoch is known.
 func (q *Quorum) isFork(epoch kafka.LeaderEpoch) bool {
 	ahead := int64(epoch) - int64(q.Epoch())
-	return epoch >= 0 && ahead <= -generationGap || ahead >= generationGap && q.Log.LogEndOffset() > 0
+	hasHistory := q.Log.LogEndOffset() > 0 || q.Loss.Log.End > 0 && q.Epoch() > 0
+	return epoch >= 0 && ahead <= -generationGap || ahead >= generationGap && hasHistory
 }
 
 // rejectsFork is isFork, and logs a fork. A request from one gets INCONSISTENT_CLUSTER_ID, which

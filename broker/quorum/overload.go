@@ -36,7 +36,7 @@ func (q *Quorum) excuseStall(now kafka.Instant) {
 // keepAlive repeats the Fetch whose response is about to be stored, until q.flushing changes. It
 // has its own task, because the quorum's task may be waiting for journal space.
 func (q *Quorum) keepAlive() {
-	repeated := &raft.Fetch{Epoch: q.Epoch(), From: q.Self, Last: history{q}.Durable(),
+	repeated := &raft.Fetch{Epoch: q.Epoch(), From: q.node.Fetcher(), Last: history{q}.Durable(),
 		HighWatermark: q.HighWatermark()}
 	q.flushing = repeated
 	leader := q.Leader()

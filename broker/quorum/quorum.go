@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/broker/internal/nodefile"
 	"odradek/broker/peer"
 	"odradek/controller/raft"
 	"odradek/core/env"
@@ -59,6 +60,8 @@ type Config struct {
 	WithoutLost bool
 	// EpochMin is the ForkEpoch of this node's latest fork, or 0.
 	EpochMin kafka.LeaderEpoch
+	// Loss is what the node has lost of its log and its vote, and has yet to recover.
+	Loss raft.Loss
 	// FetchTimeout, if set, replaces Cluster.FetchMs as the time after which a silent leader or
 	// majority causes an election. It is called before each step.
 	FetchTimeout func() time.Duration
@@ -67,7 +70,8 @@ type Config struct {
 // Quorum is this node's part in the quorum. It belongs to one shard.
 type Quorum struct {
 	Config
-	node *raft.Node
+	node      *raft.Node
+	stateFile *nodefile.File
 	// events have happened and were not told to the node. Those ahead are told first: the node must
 	// not act on a log of which it does not know who votes by it.
 	events task.Queue[raft.Event]
@@ -134,7 +138,7 @@ func Open(t *task.Task, c Config) (*Quorum, error) {
 			Fetch:   kafka.Milliseconds(c.Cluster.FetchMs),
 			Backoff: kafka.Milliseconds(c.Cluster.BackoffMs),
 			Retry:   kafka.Milliseconds(c.Cluster.RetryMs)},
-		Log: history{q}, Random: c.World.Random.Fork("quorum"), State: state})
+		Log: history{q}, Random: c.World.Random.Fork("quorum"), State: state, Loss: c.Loss})
 	q.told = state
 	return q, nil
 }
@@ -166,7 +170,7 @@ func (q *Quorum) Run(t *task.Task) error {
 				return fmt.Errorf("metadata quorum: %w", err)
 			}
 		}
-		q.told = q.node.State()
+		q.told, q.Loss = q.node.State(), q.node.Loss
 		if q.told != before {
 			q.logElection(before)
 			q.moved.Broadcast()

@@ -229,7 +229,8 @@ func (q *Quorum) Fetch(t *task.Task, asked *wire.FetchRequest) kmsg.Response {
 	topic.Topic, topic.TopicID = kafka.MetadataTopic, kafka.MetadataTopicID()
 	topic.Partitions = append(topic.Partitions, p)
 	response.Topics = append(response.Topics, topic)
-	if asked.ReplicaID < 0 {
+	// A voter that has lost its vote also has no replica ID, but names its directory.
+	if asked.ReplicaID < 0 && from.ReplicaDirectoryID == [16]byte{} {
 		q.completeProbe(response)
 	}
 	return response

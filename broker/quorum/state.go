@@ -5,21 +5,26 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 
+	"odradek/broker/internal/nodefile"
 	"odradek/controller/raft"
+	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/textsum"
 )
 
-// stateName is the file that has what a node must not forget, beside its log, in Kafka's format:
+// StateName is the file that has what a node must not forget, beside its log, in Kafka's format:
 //
 //	{"clusterId":"","leaderId":1,"leaderEpoch":2,"votedId":-1,"appliedOffset":0,
 //	 "currentVoters":[{"voterId":1}],"data_version":0}
 //
-// Where the log says who votes it is of version 1, which has votedDirectoryId and no voters.
-const stateName = "quorum-state"
+// Where the log says who votes it is of version 1, which has votedDirectoryId and no voters. Kafka
+// ignores the field odradekChecksum.
+const StateName = "quorum-state"
 
 // stateBytesMax bounds what is read of it.
 const stateBytesMax = 64 << 10
@@ -35,17 +40,26 @@ type stateFile struct {
 	AppliedOffset *int64       `json:"appliedOffset,omitempty"`
 	CurrentVoters []stateVoter `json:"currentVoters,omitempty"`
 	DataVersion   int16        `json:"data_version"`
+	Checksum      string       `json:"odradekChecksum"`
 }
 
 type stateVoter struct {
 	VoterID int32 `json:"voterId"`
 }
 
-// ErrState: quorum-state can't be read. The node must not start: it might vote twice in an epoch.
+// ErrState: quorum-state can't be read. The node must not use it: it might vote twice in an epoch.
 var ErrState = errors.New("cannot read the quorum state")
 
+// ErrStateCorrupt accompanies ErrState unless the file is of a later version.
+var ErrStateCorrupt = errors.New("corrupt file")
+
+func corruptState(name string, cause any) error {
+	return fmt.Errorf("%w: %w %s: %v", ErrState, ErrStateCorrupt, name, cause)
+}
+
 func (q *Quorum) loadState(t *task.Task) (raft.State, error) {
-	name := q.Log.Dir() + "/" + stateName
+	name := q.Log.Dir() + "/" + StateName
+	q.stateFile = nodefile.New(q.World.Disk, name, ".tmp")
 	// The process before may have ended between the file's new name and the sync of its directory.
 	// Others must not hear of a vote that a loss of power would take back.
 	if err := q.World.Disk.SyncDir(t, q.Log.Dir()); err != nil {
@@ -54,6 +68,11 @@ func (q *Quorum) loadState(t *task.Task) (raft.State, error) {
 	saved, err := ReadSaved(t, q.World.Disk, q.Log.Dir())
 	if err != nil {
 		return raft.State{}, err
+	}
+	if saved.Text != nil {
+		q.stateFile.Expect(saved.Text, q.encodeState(saved.State))
+	} else if lost := q.Loss.Log; lost.End < math.MaxInt64 {
+		saved.State.Epoch = lost.Epoch
 	}
 	return saved.State, q.mayBegin(saved.State, saved.Voters)
 }
@@ -65,28 +84,34 @@ type Saved struct {
 	Voters []kafka.BrokerID
 	// Ours is set if Apache Kafka cannot have written it: in version 0 it puts clusterId first.
 	Ours bool
+	// Text is the file as it was read, or nil if it is missing.
+	Text []byte
 }
 
 // ReadSaved reads quorum-state in the directory of a metadata log. Without the file it returns the
 // state of a new node.
 func ReadSaved(t *task.Task, disk env.Disk, dir string) (Saved, error) {
-	name := dir + "/" + stateName
-	file, err := disk.Open(name)
+	name := dir + "/" + StateName
+	found, err := nodefile.Read(t, disk, name, stateBytesMax)
 	if errors.Is(err, env.ErrNotExist) {
 		return Saved{State: raft.StateOfNew()}, nil
 	}
 	if err != nil {
-		return Saved{}, fmt.Errorf("open %s: %w", name, err)
+		return Saved{}, err
 	}
-	defer file.Close()
-	text := make([]byte, min(file.Size(), stateBytesMax))
-	n, err := file.ReadAt(t, text, 0)
-	if err != nil {
-		return Saved{}, fmt.Errorf("read %s: %w", name, err)
-	}
-	var s stateFile
-	if err := json.Unmarshal(text[:n], &s); err != nil || s.DataVersion > 1 {
-		return Saved{}, fmt.Errorf("%w: %s has version %d: %w", ErrState, name, s.DataVersion, err)
+	text, status := textsum.Verify(found)
+	const absent = math.MinInt32
+	s := stateFile{LeaderID: absent, LeaderEpoch: absent, VotedID: absent}
+	switch err := json.Unmarshal(text, &s); {
+	case err != nil:
+		return Saved{}, corruptState(name, err)
+	case status == textsum.Mismatch:
+		return Saved{}, corruptState(name, "checksum mismatch")
+	case s.DataVersion > 1:
+		return Saved{}, fmt.Errorf("%w: %s has version %d; run the release that wrote it, or remove it "+
+			"to recover the epoch from the other voters", ErrState, name, s.DataVersion)
+	case min(s.LeaderID, s.LeaderEpoch, s.VotedID) < -1:
+		return Saved{}, corruptState(name, "a field is missing")
 	}
 	state := raft.State{Epoch: kafka.LeaderEpoch(s.LeaderEpoch), Leader: kafka.BrokerID(s.LeaderID),
 		Voted: raft.NoVoter()}
@@ -94,11 +119,11 @@ func ReadSaved(t *task.Task, disk env.Disk, dir string) (Saved, error) {
 		state.Voted = raft.Voter{ID: kafka.BrokerID(s.VotedID)}
 		if s.VotedDirectoryID != nil {
 			if state.Voted.Directory, err = kafka.ParseTopicID(*s.VotedDirectoryID); err != nil {
-				return Saved{}, fmt.Errorf("%w: votedDirectoryId in %s: %w", ErrState, name, err)
+				return Saved{}, corruptState(name, err)
 			}
 		}
 	}
-	saved := Saved{State: state,
+	saved := Saved{State: state, Text: found,
 		Ours: s.DataVersion == 0 && bytes.Contains(text, []byte(`,"clusterId"`))}
 	for _, v := range s.CurrentVoters {
 		saved.Voters = append(saved.Voters, kafka.BrokerID(v.VoterID))
@@ -123,8 +148,15 @@ func (q *Quorum) mayBegin(state raft.State, before []kafka.BrokerID) error {
 }
 
 func (q *Quorum) saveState(t *task.Task, s raft.State) error {
+	return q.stateFile.Write(t, q.encodeState(s))
+}
+
+// ScrubState verifies quorum-state, and rewrites it from memory if necessary.
+func (q *Quorum) ScrubState(t *task.Task) (corrupt bool, err error) { return q.stateFile.Scrub(t) }
+
+func (q *Quorum) encodeState(s raft.State) []byte {
 	file := stateFile{LeaderID: int32(s.Leader), LeaderEpoch: int32(s.Epoch),
-		VotedID: int32(s.Voted.ID)}
+		VotedID: int32(s.Voted.ID), Checksum: textsum.Placeholder}
 	if q.Dynamic() {
 		directory := s.Voted.Directory.String()
 		file.DataVersion, file.VotedDirectoryID = 1, &directory
@@ -135,13 +167,6 @@ func (q *Quorum) saveState(t *task.Task, s raft.State) error {
 		file.CurrentVoters = append(file.CurrentVoters, stateVoter{int32(v.ID)})
 	}
 	text, err := json.Marshal(&file)
-	if err != nil {
-		return err
-	}
-	dir := q.Log.Dir()
-	if err := env.ReplaceFile(t, q.World.Disk, dir+"/"+stateName, dir+"/"+stateName+".tmp",
-		text); err != nil {
-		return err
-	}
-	return q.World.Disk.SyncDir(t, dir)
+	assert.That(err == nil, "the quorum state has only plain fields")
+	return textsum.Seal(text)
 }

@@ -28,6 +28,7 @@ const importOrder = `
 		< controller;
 
 	replica, controller < broker;
+	internal/textsum < core/journal;
 
 	# Real I/O implements core/env. Neither package imports the other or the broker.
 	core/env, core/wire < netio;

@@ -47,7 +47,7 @@ func (f *follower) vote(n *Node, q *Vote) bool {
 // question is a Fetch from where the log ends. Its answer comes before the node would look for
 // another leader.
 func (n *Node) question() *Fetch {
-	return &Fetch{Epoch: n.state.Epoch, From: n.Self, Last: n.Log.Durable(),
+	return &Fetch{Epoch: n.state.Epoch, From: n.Fetcher(), Last: n.Log.Durable(),
 		HighWatermark: n.highWatermark, MaxWait: min(longPoll, n.Timing.Fetch/2)}
 }
 

@@ -75,7 +75,7 @@ func (w *world) act(t *rapid.T, voters int) {
 		m.start(voters)
 	case kind < 97:
 		m.step(Resign{})
-	case kind < 99:
+	case kind < 99 && !w.static:
 		other := w.machines[rapid.IntRange(0, len(w.machines)-1).Draw(t, "voter")].self
 		if m.node != nil && rapid.Bool().Draw(t, "add") {
 			m.step(&Change{Tag: -1, Add: other})

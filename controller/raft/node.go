@@ -57,6 +57,8 @@ type Config struct {
 	Random env.Random
 	// State is what the node saved last; StateOfNew for a new one.
 	State State
+	// Loss is what the node has lost. It clears each part in the Step in which that is recovered.
+	Loss Loss
 }
 
 // StateOfNew is the state of a node that has heard nothing yet.
@@ -81,6 +83,8 @@ type Node struct {
 	links   []link
 	now     kafka.Instant
 	effects []Effect
+
+	recovery lossRecovery
 }
 
 // link is how the requests to another node do: there is one under way at most.
@@ -113,7 +117,7 @@ func New(now kafka.Instant, c Config) *Node {
 	switch {
 	case n.state.Leader == c.Self.ID:
 		n.role = newResigned(n)
-	case n.state.Voted.Is(c.Self):
+	case n.state.Voted.Is(c.Self) && n.Loss == Loss{}:
 		n.role = newCandidate(n)
 	case n.state.Leader != kafka.NoBroker:
 		n.role = newFollower(n)
@@ -189,7 +193,9 @@ func (n *Node) Step(now kafka.Instant, event Event) []Effect {
 			l.resign(n)
 		}
 	}
+	n.recoverFromLoss()
 	n.role.due(n)
+	n.pollEpochs()
 	return n.effects
 }
 

@@ -18,7 +18,7 @@ func (n *Node) asked(e *Asked) {
 	}
 	switch q := e.Request.(type) {
 	case *Vote:
-		granted := n.role.vote(n, q)
+		granted := !n.Loss.forbids(q) && n.role.vote(n, q)
 		n.do(&Reply{e.Tag, &Answer{Epoch: n.state.Epoch, Leader: n.state.Leader, Granted: granted}})
 	case *Begin:
 		n.follow(q.Leader)
@@ -62,7 +62,7 @@ func (n *Node) answered(e *Answered) {
 		l.rests = n.now.Plus(n.Timing.Retry)
 		return
 	}
-	if e.Answer.Code != kafka.None {
+	if n.noteProgress(e); e.Answer.Code != kafka.None {
 		l.rests = n.now.Plus(n.Timing.Retry)
 	}
 	if e.Answer.Epoch > n.state.Epoch {

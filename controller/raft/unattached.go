@@ -34,7 +34,9 @@ func (u *unattached) vote(n *Node, q *Vote) bool {
 	if !n.grant(q) {
 		return false
 	}
-	u.electionAt = n.between(n.patience())
+	if n.Loss == (Loss{}) {
+		u.electionAt = n.between(n.patience())
+	}
 	return true
 }
 

@@ -33,6 +33,9 @@ func (n *Node) votes() bool { return slices.ContainsFunc(n.voters(), n.Self.Is) 
 // that may not be committed. It may be the only one that has the record, and then the others can't
 // elect a leader without its vote, nor by it.
 func (n *Node) stands() bool {
+	if n.Loss != (Loss{}) {
+		return false
+	}
 	if n.votes() {
 		return true
 	}

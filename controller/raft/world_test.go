@@ -55,6 +55,7 @@ type machine struct {
 	saved  State
 	saving []State
 	held   [][]Effect
+	loss   Loss
 	random counter
 	wake   kafka.Instant
 	// ahead is how far its clock is ahead of the world's.
@@ -96,6 +97,8 @@ type world struct {
 	cut   map[[2]kafka.BrokerID]bool
 	// speaker, if it is not 0, is the only one whose requests arrive.
 	speaker kafka.BrokerID
+	// static rules out changes of the voters.
+	static bool
 	// most is how many records an answer has at most.
 	most int
 	// leaders and committed are what the invariants are checked against.
@@ -146,7 +149,7 @@ func (m *machine) start(voters int) {
 		}
 	}
 	m.node = New(m.now(), Config{Self: m.self, Voters: all, Sets: sets, Timing: testTiming,
-		Log: &m.log, Random: &m.random, State: m.saved})
+		Log: &m.log, Random: &m.random, State: m.saved, Loss: m.loss})
 	m.step(nil)
 }
 
@@ -162,6 +165,9 @@ func (m *machine) skip() {
 
 // crash takes everything that is not on disk.
 func (m *machine) crash() {
+	if m.node != nil && len(m.saving) == 0 {
+		m.loss = m.node.Loss
+	}
 	m.node, m.saving, m.held, m.events = nil, nil, nil, nil
 	m.log.entries = m.log.entries[:m.log.flushed]
 	w := m.world

@@ -9,6 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/textsum"
 )
 
 // The note says that the journals of a run are needed: they hold what nothing else
@@ -44,13 +45,14 @@ var ErrMissing = errors.New("missing journal")
 // node comes to serve.
 func Need(t *task.Task, disk env.Disk, n Note) error {
 	text := fmt.Appendf(nil, noteFormat, n.Run.Number, n.Shards)
+	text = append(text, textsum.Placeholder+"\n"...)
 	if n.Begun {
 		text = append(text, noteBegun...)
 	}
 	if !n.Serves {
 		text = append(text, noteUnserved...)
 	}
-	err := env.ReplaceFile(t, disk, noteName, noteNewName, text)
+	err := env.ReplaceFile(t, disk, noteName, noteNewName, textsum.Seal(text))
 	if err == nil {
 		err = disk.SyncDir(t, "")
 	}
@@ -84,9 +86,11 @@ func readNote(t *task.Task, disk env.Disk) (*note, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &note{begun: strings.Contains(string(text[:length]), noteBegun),
-		unserved: strings.HasSuffix(string(text[:length]), noteUnserved)}
-	if _, err := fmt.Sscanf(string(text[:length]), noteFormat, &n.run, &n.shards); err != nil {
+	text, status := textsum.Verify(text[:length])
+	n := &note{begun: strings.Contains(string(text), noteBegun),
+		unserved: strings.HasSuffix(string(text), noteUnserved)}
+	_, err = fmt.Sscanf(string(text), noteFormat, &n.run, &n.shards)
+	if err != nil || status == textsum.Mismatch {
 		return &note{run: 1}, nil
 	}
 	return n, nil

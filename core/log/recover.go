@@ -43,6 +43,8 @@ type Recovered struct {
 	// BrokerEpoch is then that of the broker who did.
 	Clean       bool
 	BrokerEpoch kafka.BrokerEpoch
+	// Corrected names the checkpoint and marker files in which a flipped bit was corrected.
+	Corrected []string
 	// Restored counts the deferred logs whose directories were completed from the journal.
 	Restored int
 	// Spent is how long it took.
@@ -142,7 +144,8 @@ func (r *Recovered) Find(partition kafka.TopicPartition) (*RecoveredLog, bool) {
 //
 // A corrupted journal, and a log whose files are damaged while the journal has
 // records for it that can't be put anywhere, are errors: the node must not
-// start, or it would lose what it has acknowledged.
+// start, or it would lose what it has acknowledged. The metadata log is only left
+// offline: the caller must not call Begin unless it can fetch that log again.
 func Recover(t *task.Task, disk env.Disk) (*Recovered, error) { return RecoverWithin(t, disk, 0) }
 
 // RecoverWithin is Recover with a limit on the open files of logs, or 0 for none.
@@ -172,8 +175,8 @@ type recovery struct {
 	known string
 	// transactional is set when somebody may have written transactions to the directory.
 	transactional bool
-	// before is what a State that is not believed any more says of producers; see rememberProducers.
-	before map[kafka.TopicPartition]*producers
+	// before has the States that are not believed any more; see rememberProducers.
+	before map[kafka.TopicPartition]*state
 	logs   *order.Map[kafka.TopicPartition, *RecoveredLog]
 	// byName is the index of namesakes, built at its first call.
 	byName map[string][]*RecoveredLog

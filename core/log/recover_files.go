@@ -19,10 +19,13 @@ func isDisk(err error) bool {
 // one matters only to a directory that Kafka left: the journal knows better.
 func (r *recovery) readOffsets(name string) ([]PartitionOffset, error) {
 	offsets, err := readOffsets(r.task, r.disk, name)
-	if errors.Is(err, ErrTextFile) && r.logs.Len() > 0 {
+	if !errors.Is(err, ErrTextFile) {
+		return offsets, err
+	}
+	if r.logs.Len() > 0 || r.hadOnlyMetadata() {
 		return nil, nil
 	}
-	return offsets, err
+	return nil, fmt.Errorf("%w; correct the file, or delete it to do without its offsets", err)
 }
 
 // files is what a log's directory holds, by name.

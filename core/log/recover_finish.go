@@ -3,6 +3,8 @@ package log
 import (
 	"errors"
 	"fmt"
+
+	"odradek/core/kafka"
 )
 
 // finish makes a log's files durable and its state final.
@@ -19,7 +21,7 @@ func (r *recovery) finish(l *RecoveredLog) error {
 	if isDisk(l.Err) || errors.Is(l.Err, ErrForeign) {
 		return l.Err
 	}
-	if l.pending() {
+	if l.pending() && l.Partition.Topic != kafka.MetadataTopicID() {
 		return fmt.Errorf("%w; cannot replay the partition's acknowledged records from the journal:"+
 			" repair the directory, or move it away to discard the partition", l.Err)
 	}
@@ -27,6 +29,15 @@ func (r *recovery) finish(l *RecoveredLog) error {
 		l.state.logStartOffset = max(l.state.logStartOffset, l.live.logStartOffset)
 	}
 	return nil
+}
+
+// KnownEnd returns the end offset and last leader epoch that an offline log had. Either is negative
+// if the journal does not have it.
+func (r *RecoveredLog) KnownEnd() (kafka.Offset, kafka.LeaderEpoch) {
+	if !r.known || r.pending() {
+		return kafka.NoOffset, kafka.NoLeaderEpoch
+	}
+	return r.LogEndOffset(), r.lastEpoch()
 }
 
 // complete ends the recovery of a log that is well so far.

@@ -9,6 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/internal/textsum"
 )
 
 // ErrForeign: the journal was put back, or left, in a directory that something else, such as
@@ -22,7 +23,16 @@ func (r *recovery) readCleanShutdown(past *journal.Past) error {
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
+	text, status := textsum.Verify(text)
+	if status == textsum.Corrected {
+		r.found.Corrected = append(r.found.Corrected, shutdownName)
+	} else if status == textsum.Mismatch {
+		text = nil
+	}
 	r.found.Clean, r.found.BrokerEpoch = err == nil, cleanShutdownEpoch(string(text))
+	if err := r.correctCheckpoints(string(text)); err != nil {
+		return err
+	}
 	if mark := past.Mark(); mark != "" && !strings.Contains(string(text), `"`+mark+`"`) {
 		if err := r.rememberProducers(past); err != nil {
 			return err
@@ -35,10 +45,10 @@ func (r *recovery) readCleanShutdown(past *journal.Past) error {
 // rememberProducers keeps what producers have sent, of all that is to be forgotten: a log's files
 // may have only the last batch of each, and others may be sent again, too. See recall.
 func (r *recovery) rememberProducers(past *journal.Past) error {
-	r.before = map[kafka.TopicPartition]*producers{}
+	r.before = map[kafka.TopicPartition]*state{}
 	_, err := past.Visit(r.task, func(e journal.Entry) error {
 		if s, err := decodeState(e.Data); err == nil && e.Kind == journal.State {
-			r.before[e.Log] = &s.producers
+			r.before[e.Log] = &s
 		}
 		return nil
 	})

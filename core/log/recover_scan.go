@@ -275,6 +275,9 @@ func (r *recovery) scanSegment(l *RecoveredLog, s *segment) (whole bool, err err
 func (r *recovery) scanUnknown(l *RecoveredLog) error {
 	l.kafkaLeft = r.found.kafka.left(l.Topic, l.Partition)
 	l.kafkaLeft.unsure = !r.found.Clean
+	if s := r.formerMetadata(l.Partition); s != nil {
+		l.kafkaLeft.logStartOffset, l.kafkaLeft.recoveryPoint = s.logStartOffset, s.end.offset
+	}
 	start, clean := l.kafkaLeft.logStartOffset, l.kafkaLeft.recoveryPoint
 	list, err := r.listFiles(l.Dir)
 	if err != nil {
@@ -316,9 +319,12 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 		}
 	}
 	if known := r.before[l.Partition]; known != nil {
-		l.live.producers.recall(known)
+		l.live.producers.recall(&known.producers)
 	}
 	if err := r.readEpochs(l); err != nil {
+		return err
+	}
+	if err := r.checkScannedMetadata(l); err != nil {
 		return err
 	}
 	if err := r.takeTransactionIndexes(l, list); err != nil {
@@ -373,7 +379,8 @@ func (r *recovery) scanSegmentKeeping(
 		if err == nil {
 			err = b.Check()
 		}
-		if err == nil && b.BaseOffset() < s.next {
+		gapless := l.Partition.Topic == kafka.MetadataTopicID()
+		if err == nil && (b.BaseOffset() < s.next || gapless && b.BaseOffset() > s.next) {
 			err = fmt.Errorf("%w: offset %d after %d", batch.ErrCorrupt, b.BaseOffset(), s.next-1)
 		}
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/order"
 	"odradek/core/task"
+	"odradek/internal/textsum"
 )
 
 // Left is what a node that is stopped leaves of a log beside its files.
@@ -118,11 +119,12 @@ func (r *RecoveredLog) left() Left {
 func PutAway(t *task.Task, disk env.Disk, run journal.Run, brokerEpoch kafka.BrokerEpoch,
 	logs []Left) error {
 	mark, err := journal.WriteStates(t, disk, run, lastStates(logs))
+	var sums checkpointSums
 	if err == nil {
-		err = writeCheckpoints(t, disk, logs)
+		sums, err = writeCheckpoints(t, disk, logs)
 	}
 	if err == nil && !slices.ContainsFunc(logs, func(l Left) bool { return l.unsure }) {
-		err = writeCleanShutdown(t, disk, brokerEpoch, mark)
+		err = writeCleanShutdown(t, disk, brokerEpoch, mark, sums)
 	}
 	if err == nil {
 		err = journal.NeedNoMore(t, disk)
@@ -149,7 +151,7 @@ func lastStates(logs []Left) iter.Seq[journal.Entry] {
 }
 
 // writeCheckpoints writes the files by which Kafka knows how far each log goes.
-func writeCheckpoints(t *task.Task, disk env.Disk, logs []Left) error {
+func writeCheckpoints(t *task.Task, disk env.Disk, logs []Left) (sums checkpointSums, _ error) {
 	logs = slices.Clone(logs)
 	order.Sort(logs, func(a, b Left) int {
 		if a.topic != b.topic {
@@ -172,28 +174,26 @@ func writeCheckpoints(t *task.Task, disk env.Disk, logs []Left) error {
 			cleaned = append(cleaned, line(l.firstDirty))
 		}
 	}
-	err := writeOffsets(t, disk, recoveryName, recovery)
-	if err == nil {
-		err = writeOffsets(t, disk, startName, start)
+	for i, offsets := range [][]PartitionOffset{recovery, start, cleaned} {
+		text := encodeOffsets(offsets)
+		if err := replaceFile(t, disk, checkpointNames()[i], text); err != nil {
+			return sums, err
+		}
+		sums[i] = textsum.Sum(text)
 	}
-	if err == nil {
-		err = writeOffsets(t, disk, cleanedToName, cleaned)
-	}
-	if err == nil {
-		err = disk.SyncDir(t, "")
-	}
-	return err
+	return sums, disk.SyncDir(t, "")
 }
 
 // cleanShutdownFormat is the file by which Kafka knows that a log directory was left in order,
 // and need not look into its logs. Whoever starts on the directory removes it. It also has
-// the mark of the states that the run has left: Kafka passes that over, and does not write it.
-const cleanShutdownFormat = `{"version":0,"brokerEpoch":%d,"odradekStates":"%s"}`
+// the mark of the states that the run has left, and checksums: Kafka ignores those fields.
+const cleanShutdownFormat = `{"version":0,"brokerEpoch":%d,"odradekStates":"%s",%s,` +
+	`"odradekChecksum":"` + textsum.Placeholder + `"}`
 
 func writeCleanShutdown(
-	t *task.Task, disk env.Disk, brokerEpoch kafka.BrokerEpoch, mark string,
+	t *task.Task, disk env.Disk, brokerEpoch kafka.BrokerEpoch, mark string, sums checkpointSums,
 ) error {
-	text := fmt.Appendf(nil, cleanShutdownFormat, brokerEpoch, mark)
+	text := textsum.Seal(fmt.Appendf(nil, cleanShutdownFormat, brokerEpoch, mark, sums))
 	err := replaceFile(t, disk, shutdownName, text)
 	if err == nil {
 		err = disk.SyncDir(t, "")

@@ -100,11 +100,15 @@ func readOffsets(t *task.Task, disk env.Disk, name string) ([]PartitionOffset, e
 }
 
 func writeOffsets(t *task.Task, disk env.Disk, name string, offsets []PartitionOffset) error {
+	return replaceFile(t, disk, name, encodeOffsets(offsets))
+}
+
+func encodeOffsets(offsets []PartitionOffset) []byte {
 	text := fmt.Appendf(nil, "%s%d\n", checkpointHead, len(offsets))
 	for _, o := range offsets {
 		text = fmt.Appendf(text, "%s %d %d\n", o.Topic, o.Partition, o.Offset)
 	}
-	return replaceFile(t, disk, name, text)
+	return text
 }
 
 // encodeMetadata is the contents of partition.metadata.

@@ -12,6 +12,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
+	"odradek/internal/textsum"
 )
 
 const metaPropertiesName = "meta.properties"
@@ -22,6 +23,7 @@ func Property(dir, key string) (value string, err error) {
 	if err != nil {
 		return "", err
 	}
+	text, _ = textsum.Verify(text) // it corrects a flipped bit
 	properties, err := config.ParseProperties(string(text))
 	if err != nil {
 		return "", fmt.Errorf("read meta.properties: %w", err)
@@ -57,5 +59,6 @@ func InitialUsers(dir string) (users []*record.UserScramCredentialRecord, err er
 	if err == nil || errors.Is(err, fs.ErrNotExist) || HasMetadata(dir) {
 		return users, nil
 	}
-	return nil, fmt.Errorf("read the initial users from %s: %w", path, err)
+	return nil, fmt.Errorf("read the initial users from %s: %w; restore the file, or delete "+
+		"it and add the users again", path, err)
 }

@@ -63,6 +63,7 @@ func (r *Run) injectFaults() {
 	r.eachWorkload(harness.Workload.Start)
 	r.bitRot.Start()
 	r.fileRot.Start()
+	r.nodeRot.Start()
 	r.oldDisk.Start()
 	scenarios.LimitBandwidth(h)
 	scenarios.InjectStaleDNS(h)
@@ -92,6 +93,7 @@ func (r *Run) drainClients() {
 func (r *Run) runScenarios() {
 	h := r.harness
 	h.AwaitReplicas()
+	r.nodeRot.AfterHeal(r.checker)
 	r.bitRot.AfterHeal()
 	r.disks.RunScenarios()
 	scenarios.CrashInVote(h, r.checker)

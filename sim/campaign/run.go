@@ -35,6 +35,7 @@ type Run struct {
 	disks     *disks.Workload
 	bitRot    *corruption.BitRot
 	fileRot   *corruption.FileRot
+	nodeRot   *corruption.NodeFileRot
 	oldDisk   *scenarios.DiskRollback
 	// checker is nil for a single node.
 	checker *invariants.Checker
@@ -50,7 +51,7 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	}
 	r := &Run{harness: h, bitRot: corruption.NewBitRot(h), oldDisk: scenarios.NewDiskRollback(h)}
 	h.Corruption = r.bitRot
-	r.fileRot = corruption.NewFileRot(h)
+	r.fileRot, r.nodeRot = corruption.NewFileRot(h), corruption.NewNodeFileRot(h)
 	invariants.CheckSettings(h)
 	scenarios.MoveControllers(h)
 	r.addClients()

@@ -1,12 +1,14 @@
 package cluster
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"hash/crc32"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/nodefile"
 	"odradek/broker/internal/shard"
 	"odradek/controller"
 	"odradek/core/env"
@@ -41,21 +43,33 @@ func (f epochFile) encode() []byte {
 	return fmt.Appendf(text, "crc=%08x\n", crc32.ChecksumIEEE(text))
 }
 
-// decodeEpochFile treats a corrupt file as an unclean shutdown.
-func decodeEpochFile(text string) (f epochFile) {
-	var pending []byte
-	_, err := fmt.Sscanf(text, epochFileFormat, &f.epoch, &pending)
-	if copy(f.pending[:], pending); err != nil || string(f.encode()) != text {
+// decodeEpochFile corrects a flipped bit, and treats other corruption as an unclean shutdown.
+func decodeEpochFile(text []byte) epochFile {
+	f, ok := parseEpochFile(text)
+	for bit := 0; !ok && bit < 8*len(text); bit++ {
+		flipped := bytes.Clone(text)
+		flipped[bit/8] ^= 1 << (bit % 8)
+		f, ok = parseEpochFile(flipped)
+	}
+	if !ok {
 		return epochFile{epoch: controller.UncleanEpoch}
 	}
 	return f
 }
 
+func parseEpochFile(text []byte) (f epochFile, ok bool) {
+	var pending []byte
+	_, err := fmt.Sscanf(string(text), epochFileFormat, &f.epoch, &pending)
+	copy(f.pending[:], pending)
+	return f, err == nil && bytes.Equal(f.encode(), text)
+}
+
 // registerWithEpoch registers this process with its PreviousBrokerEpoch, and stores the new epoch.
 func (s *Manager) registerWithEpoch(t *task.Task, request *kmsg.BrokerRegistrationRequest) error {
+	s.epochFile = s.store.Metadata.NodeFile(epochFileName, ".new")
 	previous, err := s.previousEpoch(t)
 	if err != nil {
-		return fmt.Errorf("read %s: %w", epochFileName, err)
+		return err
 	}
 	if previous.pending != [16]byte{} {
 		repeated := *request
@@ -84,7 +98,7 @@ func (s *Manager) registerWithEpoch(t *task.Task, request *kmsg.BrokerRegistrati
 
 // previousEpoch combines the file with what recovery has found.
 func (s *Manager) previousEpoch(t *task.Task) (epochFile, error) {
-	stored, err := loadEpochFile(t, s.World.Disk)
+	stored, err := s.loadEpochFile(t)
 	switch clean, incomplete := s.store.LastShutdown(); {
 	case incomplete:
 		stored = epochFile{epoch: controller.UncleanEpoch}
@@ -94,27 +108,24 @@ func (s *Manager) previousEpoch(t *task.Task) (epochFile, error) {
 	return stored, err
 }
 
-func loadEpochFile(t *task.Task, disk env.Disk) (epochFile, error) {
-	file, err := disk.Open(epochFileName)
+func (s *Manager) loadEpochFile(t *task.Task) (epochFile, error) {
+	text, err := nodefile.Read(t, s.World.Disk, epochFileName, epochFileBytesMax)
 	if errors.Is(err, env.ErrNotExist) {
 		return epochFile{epoch: -1}, nil
 	}
-	if err != nil {
-		return epochFile{}, err
+	f := decodeEpochFile(text)
+	if err == nil && !bytes.Equal(f.encode(), text) {
+		s.World.Log.Warn("the stored broker epoch is corrupt",
+			"corrected", f != epochFile{epoch: controller.UncleanEpoch},
+			"file", s.store.Metadata.PathOf(epochFileName), "remedy", "check the disk")
 	}
-	defer file.Close()
-	text := make([]byte, min(file.Size(), epochFileBytesMax))
-	n, err := file.ReadAt(t, text, 0)
-	return decodeEpochFile(string(text[:n])), err
+	return f, err
 }
 
 // storeEpoch replaces the file durably. It waits while the disk is full.
 func (s *Manager) storeEpoch(t *task.Task, f epochFile) error {
 	for {
-		err := env.ReplaceFile(t, s.World.Disk, epochFileName, epochFileName+".new", f.encode())
-		if err == nil {
-			err = s.World.Disk.SyncDir(t, "")
-		}
+		err := s.epochFile.Write(t, f.encode())
 		if err == nil {
 			return nil
 		}

@@ -4,6 +4,7 @@ import (
 	"odradek/broker/internal/access"
 	"odradek/broker/internal/dial"
 	"odradek/broker/internal/membership"
+	"odradek/broker/internal/nodefile"
 	"odradek/broker/internal/quotas"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
@@ -59,6 +60,7 @@ type Manager struct {
 	// repairingMetadata is set while a snapshot replaces a corrupt part of the metadata log.
 	repairingMetadata bool
 	snapshotsReplaced int64
+	recovery          metadataRecovery
 
 	// quorum is nil on a node without cluster settings.
 	quorum  *quorum.Quorum
@@ -67,6 +69,7 @@ type Manager struct {
 	voterLoopStarted bool
 	// registered is the broker epoch of this process, or -1.
 	registered kafka.BrokerEpoch
+	epochFile  *nodefile.File
 	// leaving is set once a controlled shutdown has begun.
 	leaving bool
 	// activePeers are the connections to the active controller, or to a former one.

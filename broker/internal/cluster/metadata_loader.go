@@ -9,6 +9,7 @@ import (
 	"odradek/broker/internal/changelog"
 	"odradek/broker/internal/snapshot"
 	"odradek/broker/internal/storage"
+	"odradek/controller/raft"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -53,35 +54,14 @@ func newMetadataLoader(s *Manager, from *image.Image) *metadataLoader {
 // OpenMetadata opens and loads the metadata log. It returns the topics deleted since the last
 // snapshot. A topic that is in neither this list nor the image is unknown to the metadata.
 func (s *Manager) OpenMetadata(t *task.Task) (removed []kafka.TopicID, err error) {
-	id := kafka.TopicPartition{Topic: kafka.MetadataTopicID()}
-	if err := s.store.CheckMetadataLog(); err != nil {
-		return nil, fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, err)
-	}
-	// The metadata log is durable regardless of flush.policy. Only snapshots trim it, never retention.
-	settings := log.DefaultConfig()
-	settings.RetentionMs = -1
-	l, err := s.store.OpenMetadataLog(t, settings)
-	if err == nil {
-		err = l.Failed()
-	}
-	if err != nil {
-		return nil, fmt.Errorf("open the metadata log: %w", err)
-	}
-	newest, err := snapshot.Load(t, s.World.Disk, l.Dir())
-	if errors.Is(err, snapshot.ErrNotFound) {
-		newest, err = image.Empty(), nil
-	}
+	l, newest, err := s.openMetadataFiles(t)
 	if err != nil {
 		return nil, err
 	}
-	from := newest.Provenance().LastOffset + 1
-	if from < l.LogStartOffset() {
-		return nil, fmt.Errorf("%w: it begins at offset %d and the snapshot ends at %d",
-			snapshot.ErrMetadataLog, l.LogStartOffset(), from)
-	}
+	id, from := metadataLogID(), newest.Provenance().LastOffset+1
 	loader := newMetadataLoader(s, newest)
 	if s.Node.Cluster != nil {
-		if err := s.member.Check(t, l, newest); err != nil {
+		if err := s.member.Check(t, l, s.recovery.loss.withVoters(newest)); err != nil {
 			return nil, err
 		}
 		return nil, s.openAsVoter(t, loader, l, id)
@@ -90,7 +70,10 @@ func (s *Manager) OpenMetadata(t *task.Task) (removed []kafka.TopicID, err error
 		_, err := loader.load(b)
 		return err
 	})
-	if err != nil {
+	if errors.Is(err, log.ErrCorrupt) || errors.Is(err, batch.ErrCorrupt) ||
+		errors.Is(err, batch.ErrShort) {
+		return nil, s.giveUpLog(t, fmt.Errorf("%s: %w", l.Dir(), err), raft.Position{})
+	} else if err != nil {
 		return nil, fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, err)
 	}
 	if s.member.MayBeMember(loader.image) {
@@ -101,7 +84,7 @@ func (s *Manager) OpenMetadata(t *task.Task) (removed []kafka.TopicID, err error
 	epoch := 1 + max(l.LastLeaderEpoch(), loader.image.Provenance().LeaderEpoch,
 		s.member.ForkEpoch())
 	s.metadataLoader = loader
-	s.metadataSnapshots = &metadataSnapshots{manager: s, bytes: l.SizeBytes()}
+	s.metadataSnapshots = newMetadataSnapshots(s, l, newest)
 	s.metadataLog = &metadataLog{manager: s, committed: s.metadataCommitted,
 		leader: replica.New(kafka.MetadataTopic, l, id, s.Node.NodeID)}
 	s.metadataLog.leader.SetLeader(s.Node.NodeID, epoch)

@@ -3,10 +3,12 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"odradek/broker/internal/nodefile"
 	"odradek/broker/internal/snapshot"
-	"odradek/controller/raft"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -23,14 +25,24 @@ func (s *Manager) ScrubMetadata(t *task.Task) {
 	m, l := metadataMachine{s}, s.MetadataLog()
 	// The zero ID sorts before all partitions.
 	s.scrubber.ScrubLog(t, kafka.TopicPartition{}, l, func(_, _ kafka.Offset, err error) {
-		if errors.Is(err, env.ErrIO) {
+		if nodefile.IsLost(err) {
 			s.replaceSnapshot(err)
 		}
 		s.repairMetadataLog()
 	})
-	if all, _ := snapshot.List(s.World.Disk, l.Dir()); len(all) > 0 && s.scrubber.Enabled() {
-		// ReadSnapshot replaces a snapshot that is corrupt.
-		contents, _ := m.ReadSnapshot(t, raft.Position{Epoch: all[0].Epoch, End: all[0].End})
+	// The active segment stays readable through its open file after it has been removed. Only a
+	// node with other voters can wait for a restart to notice that.
+	entries, err := s.World.Disk.List(l.Dir())
+	isSegment := func(e env.Entry) bool { return strings.HasSuffix(e.Name, ".log") }
+	alone := s.quorum == nil || s.quorum.SoleVoter()
+	if err == nil && alone && s.scrubber.Enabled() && !slices.ContainsFunc(entries, isSegment) {
+		s.replaceLogBySnapshot(log.Missing("the segment of %s is missing", l.Dir()), l.Roll)
+	}
+	if at := m.Snapshot(); at.End > 0 && s.scrubber.Enabled() {
+		contents, err := m.ReadSnapshot(t, at) // it replaces a snapshot that is corrupt
+		if nodefile.IsLost(err) && at == m.Snapshot() {
+			s.replaceSnapshot(err)
+		}
 		s.scrubber.CountScrubbed(len(contents))
 	}
 }
@@ -52,22 +64,28 @@ func (s *Manager) repairMetadataLog() {
 	}
 	last := all[len(all)-1]
 	if last.End > s.metadataLoader.next {
-		s.DiskFailed(fmt.Errorf("%w: %w; restore the file from a backup or, if other nodes have "+
-			"all partitions, restart this node with an empty log directory", snapshot.ErrMetadataLog, last))
+		s.DiskFailed(fmt.Errorf("%w: %w; restart the node, which then fetches the log from the "+
+			"other voters", snapshot.ErrMetadataLog, last))
 		return
 	}
+	s.replaceLogBySnapshot(last, l.RollPastCorruption)
+}
+
+// replaceLogBySnapshot rolls the log, and writes snapshots until one covers the earlier segments.
+func (s *Manager) replaceLogBySnapshot(cause error, roll func() error) {
 	if s.repairingMetadata {
 		return
 	}
 	s.repairingMetadata = true
-	if err := l.RollPastCorruption(); err != nil {
+	l := s.MetadataLog()
+	if err := roll(); err != nil {
 		s.DiskFailed(err)
 	}
 	end := l.LogEndOffset()
 	s.World.Loop.Spawn("repair the metadata log", func(t *task.Task) {
 		for ; !s.Stopping && l.LogStartOffset() < min(end, l.LogEndOffset()); t.Sleep(time.Second) {
 			if s.metadataLoader.image.Provenance().LastOffset >= l.LogStartOffset() {
-				s.replaceSnapshot(last)
+				s.replaceSnapshot(cause)
 			}
 		}
 		s.repairingMetadata = false

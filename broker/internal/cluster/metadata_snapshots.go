@@ -7,6 +7,8 @@ import (
 	"odradek/broker/internal/snapshot"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/image"
 	"odradek/core/task"
 )
 
@@ -22,6 +24,15 @@ type metadataSnapshots struct {
 	// writing is set while a task writes a snapshot.
 	writing bool
 	written task.Signal
+}
+
+// newMetadataSnapshots takes the snapshot that startup has loaded, or the empty image.
+func newMetadataSnapshots(s *Manager, l *log.Log, loaded *image.Image) *metadataSnapshots {
+	m := &metadataSnapshots{manager: s, bytes: l.SizeBytes()}
+	if at := loaded.Provenance(); at.LastOffset >= 0 {
+		m.newest = snapshot.ID{End: at.LastOffset + 1, Epoch: at.LeaderEpoch}
+	}
+	return m
 }
 
 // addCommitted counts committed bytes and starts a snapshot if one is due.

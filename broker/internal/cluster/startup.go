@@ -3,7 +3,6 @@ package cluster
 import (
 	"fmt"
 
-	"odradek/broker/internal/snapshot"
 	"odradek/broker/quorum"
 	"odradek/controller"
 	"odradek/core/kafka"
@@ -25,13 +24,8 @@ import (
 // waits for the quorum to commit them.
 func (s *Manager) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
 	id kafka.TopicPartition) error {
-	provenance := loader.image.Provenance()
 	s.metadataLoader = loader
-	s.metadataSnapshots = &metadataSnapshots{manager: s, bytes: l.SizeBytes()}
-	if provenance.LastOffset >= 0 {
-		s.metadataSnapshots.newest = snapshot.ID{End: provenance.LastOffset + 1,
-			Epoch: provenance.LeaderEpoch}
-	}
+	s.metadataSnapshots = newMetadataSnapshots(s, l, loader.image)
 	s.metadataLog = &metadataLog{manager: s, committed: s.metadataCommitted,
 		leader: replica.New(kafka.MetadataTopic, l, id, s.Node.NodeID)}
 	if err := quorum.FinishInstall(t, s.World.Disk, l, metadataMachine{s}.Snapshot()); err != nil {
@@ -43,8 +37,8 @@ func (s *Manager) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
 	s.metadataLog.committedTo = loader.next
 	c := quorum.Config{World: s.World, Log: l, Journal: s.store.Metadata.Journal,
 		Machine: metadataMachine{s}, NewPeer: s.dialer.NewControllerPeer,
-		FetchTimeout: s.quorumFetchTimeout}
-	if err := s.member.ConfigureQuorum(t, &c, loader.image); err != nil {
+		FetchTimeout: s.quorumFetchTimeout, Loss: s.recovery.loss.Loss}
+	if err := s.member.ConfigureQuorum(t, &c, s.recovery.loss.withVoters(loader.image)); err != nil {
 		return err
 	}
 	q, err := quorum.Open(t, c)
@@ -65,6 +59,7 @@ func (s *Manager) joinQuorum(t *task.Task) error {
 		}
 	})
 	s.World.Loop.Spawn("follow the metadata", s.followMetadata)
+	s.watchMetadataFiles()
 	s.member.Watch(t, s)
 	return nil
 }

@@ -22,7 +22,7 @@ func (s *Member) Identify(t *task.Task, clusterID string, store *storage.Store) 
 	if err != nil {
 		return MetaProperties{}, err
 	}
-	m, err := readMetaProperties(t, s.World.Disk, s.Node.NodeID)
+	m, err := s.readMetaProperties(t, store.Metadata)
 	if errors.Is(err, env.ErrNotExist) {
 		m, err = s.formatMetadataDir(t, clusterID, store, others)
 	} else if err == nil && m.dataOnly {
@@ -65,7 +65,7 @@ func (s *Member) readDataDirs(t *task.Task, store *storage.Store) (all []formatt
 		if d == store.Metadata || d.Failed() != nil {
 			continue
 		}
-		m, err := readMetaProperties(t, d.Disk, s.Node.NodeID)
+		m, err := s.readMetaProperties(t, d)
 		formatted := err == nil
 		if formatted || errors.Is(err, env.ErrNotExist) {
 			err = checkDataDir(d, formatted)
@@ -148,7 +148,7 @@ func (s *Member) formatMetadataDir(t *task.Task, clusterID string, store *storag
 	id = cmp.Or(id, randomID(ids).String())
 	m = newMetaProperties(id, unusedID(ids, store), s.Node.NodeID)
 	m.member = member
-	return m, writeMetaProperties(t, s.World.Disk, m.text+member.String())
+	return m, writeMetaProperties(t, s.metaFile(store.Metadata), m.text+member.String())
 }
 
 // FormatNewDirs writes meta.properties to the directories that Identify has found empty.
@@ -160,7 +160,7 @@ func (s *Member) FormatNewDirs(t *task.Task, store *storage.Store) error {
 		id := unusedID(s.World.Random.Fork("directory id of "+d.Path), store)
 		m := newMetaProperties(s.identity.ClusterID, id, s.Node.NodeID)
 		m.text += dataOnlyProperty + "=true\n"
-		if err := d.Tolerate(writeMetaProperties(t, d.Disk, m.text)); err != nil {
+		if err := d.Tolerate(writeMetaProperties(t, s.metaFile(d), m.text)); err != nil {
 			return err
 		}
 		if d.Failed() == nil {

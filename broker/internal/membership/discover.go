@@ -111,12 +111,12 @@ func (s *Member) bootstrapServers() []string {
 
 // checkClusterID refuses to join a cluster with a directory of another one.
 func (s *Member) checkClusterID(id string) error {
-	if id == s.ClusterID {
+	if id == s.identity.ClusterID {
 		return nil
 	}
 	return fmt.Errorf("%w: it belongs to cluster %s, but --join (%s) leads to cluster %s. To join, "+
 		"start with an empty log directory; to keep this data, remove or correct the setting",
-		ErrMembership, s.ClusterID, config.QuorumBootstrap, id)
+		ErrMembership, s.identity.ClusterID, config.QuorumBootstrap, id)
 }
 
 // checkBootstrapCluster fails if all bootstrap servers that respond are of other clusters.

@@ -68,6 +68,8 @@ func (s *Member) readHistory(t *task.Task, l *log.Log, newest *image.Image) (*qu
 		ids = p.elected
 	case saved.State.Leader != kafka.NoBroker:
 		ids = []kafka.BrokerID{saved.State.Leader}
+	case len(s.listedVoters()) > 0 && len(m.peers)+len(p.brokers) > 0 && !p.registeredStandalone():
+		ids = voterIDs(s.listedVoters()) // quorum-state is lost, and nothing contradicts the settings
 	default:
 		ids = m.peers
 	}

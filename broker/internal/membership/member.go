@@ -2,8 +2,10 @@ package membership
 
 import (
 	"odradek/broker/internal/dial"
+	"odradek/broker/internal/nodefile"
 	"odradek/broker/internal/shard"
 	"odradek/broker/quorum"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 )
@@ -23,6 +25,8 @@ type Member struct {
 
 	// identity is the content of meta.properties.
 	identity MetaProperties
+	// metaFiles has that file for each directory.
+	metaFiles map[env.Disk]*nodefile.File
 	// joins is the cluster that a new node joins.
 	joins *discoveredCluster
 	// lost are the voters that the operator has declared permanently lost.
@@ -33,5 +37,6 @@ type Member struct {
 
 // New returns the Member of a shard.
 func New(ctx *shard.Context, dialer *dial.Dialer, lost []kafka.BrokerID) *Member {
-	return &Member{Context: ctx, dialer: dialer, lost: lost}
+	return &Member{Context: ctx, dialer: dialer, lost: lost,
+		metaFiles: map[env.Disk]*nodefile.File{}}
 }

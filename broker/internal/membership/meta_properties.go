@@ -6,11 +6,14 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/broker/internal/nodefile"
+	"odradek/broker/internal/storage"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/textsum"
 )
 
 // metaPropertiesName is the file that identifies a log directory. It has Kafka's name and format,
@@ -22,6 +25,10 @@ const metaPropertiesBytesMax = 64 << 10
 
 // dataOnlyProperty marks a directory that was formatted while another one held the metadata log.
 const dataOnlyProperty = membershipPrefix + "data.only"
+
+// checksumProperty is a key, not a comment, so that earlier releases drop it when they rewrite the
+// file.
+const checksumProperty = membershipPrefix + "checksum"
 
 // MetaProperties identify a log directory. Source: Kafka, MetaProperties v1.
 type MetaProperties struct {
@@ -44,25 +51,25 @@ var ErrMetaProperties = errors.New("cannot use the log directory's meta.properti
 
 // readMetaProperties reads the file of one of this node's directories. The error wraps
 // env.ErrNotExist if there is none.
-func readMetaProperties(t *task.Task, disk env.Disk, nodeID kafka.BrokerID) (MetaProperties,
-	error) {
-	file, err := disk.Open(metaPropertiesName)
+func (s *Member) readMetaProperties(t *task.Task, d *storage.Dir) (MetaProperties, error) {
+	found, err := nodefile.Read(t, d.Disk, metaPropertiesName, metaPropertiesBytesMax+1)
 	if err != nil {
-		return MetaProperties{}, fmt.Errorf("open %s: %w", metaPropertiesName, err)
+		return MetaProperties{}, err
 	}
-	defer file.Close()
-	if file.Size() > metaPropertiesBytesMax {
-		return MetaProperties{}, fmt.Errorf("%w: it is %d bytes long", ErrMetaProperties, file.Size())
+	nodeID := s.Node.NodeID
+	text, _ := textsum.Verify(found)
+	m, err := parseMetaProperties(string(text))
+	if edited, err := parseMetaProperties(string(found)); err == nil && edited.nodeID == nodeID &&
+		m.nodeID != nodeID {
+		m, text = edited, found // a new node.id, in the settings too, may differ in one bit
 	}
-	text := make([]byte, file.Size())
-	n, err := file.ReadAt(t, text, 0)
 	if err != nil {
-		return MetaProperties{}, fmt.Errorf("read %s: %w", metaPropertiesName, err)
+		return m, fmt.Errorf("%w; restore the file from a backup, or replace it with the lines "+
+			"version=1, node.id=%d, directory.id=%s and the cluster.id of another node or log directory "+
+			"(any value if there is none)", err, nodeID, randomID(s.World.Random.Fork("id of "+d.Path)))
 	}
-	m, err := parseMetaProperties(string(text[:n]))
-	if err != nil {
-		return m, err
-	}
+	d.NoteChecksum(metaPropertiesName, found)
+	s.metaFile(d).Expect(found, sealProperties(string(text)))
 	if m.nodeID != nodeID {
 		settings := ""
 		if len(m.member.peers) > 0 {
@@ -96,12 +103,30 @@ func newMetaProperties(clusterID string, id kafka.TopicID, nodeID kafka.BrokerID
 		"#\ncluster.id=%s\ndirectory.id=%s\nnode.id=%d\nversion=1\n", clusterID, id, nodeID)}
 }
 
-func writeMetaProperties(t *task.Task, disk env.Disk, text string) error {
-	err := env.ReplaceFile(t, disk, metaPropertiesName, metaPropertiesName+".tmp", []byte(text))
-	if err == nil {
-		err = disk.SyncDir(t, "")
+// metaFile returns the meta.properties of a directory.
+func (s *Member) metaFile(d *storage.Dir) *nodefile.File {
+	if s.metaFiles[d.Disk] == nil {
+		s.metaFiles[d.Disk] = d.NodeFile(metaPropertiesName, ".tmp")
 	}
-	if err != nil {
+	return s.metaFiles[d.Disk]
+}
+
+// sealProperties puts a new checksum before directory.id, where no valid truncation can remove it.
+func sealProperties(text string) []byte {
+	sealed, sum := "", checksumProperty+"="+textsum.Placeholder+"\n"
+	for line := range strings.Lines(text) {
+		if strings.HasPrefix(strings.TrimSpace(line), "directory.id") {
+			sealed, sum = sealed+sum, ""
+		}
+		if !strings.HasPrefix(line, checksumProperty) {
+			sealed += line
+		}
+	}
+	return textsum.Seal([]byte(sealed))
+}
+
+func writeMetaProperties(t *task.Task, file *nodefile.File, text string) error {
+	if err := file.Write(t, sealProperties(text)); err != nil {
 		return fmt.Errorf("write %s: %w", metaPropertiesName, err)
 	}
 	return nil
@@ -126,6 +151,9 @@ func randomID(random env.Random) kafka.TopicID {
 
 func parseMetaProperties(text string) (MetaProperties, error) {
 	m := MetaProperties{text: text}
+	if len(text) > metaPropertiesBytesMax {
+		return m, fmt.Errorf("%w: it exceeds %d bytes", ErrMetaProperties, metaPropertiesBytesMax)
+	}
 	properties, err := config.ParseProperties(text)
 	if err != nil {
 		return m, fmt.Errorf("%w: %w", ErrMetaProperties, err)

@@ -113,7 +113,7 @@ func (s *Member) saveMembership(t *task.Task, m membership) error {
 			text += strings.TrimSuffix(line, "\n") + "\n"
 		}
 	}
-	err := writeMetaProperties(t, s.World.Disk, text+m.String())
+	err := writeMetaProperties(t, s.metaFiles[s.World.Disk], text+m.String())
 	if err == nil {
 		s.identity.member = m
 	}

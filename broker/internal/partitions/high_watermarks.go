@@ -3,6 +3,7 @@ package partitions
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"slices"
 	"time"
@@ -59,6 +60,7 @@ func (s *Table) LoadWatermarks(t *task.Task) map[kafka.TopicPartition]replica.Ch
 	if !s.CheckpointsWatermarks() {
 		return nil
 	}
+	s.store.Metadata.Guard(watermarksFileName, s.scrubWatermarks)
 	loaded := map[kafka.TopicPartition]replica.Checkpoint{}
 	for _, name := range []string{watermarksFileName, recentFileName} {
 		entries, err := readWatermarks(t, s.World.Disk, name)
@@ -86,11 +88,39 @@ func readWatermarks(t *task.Task, disk env.Disk, name string) ([]watermarkEntry,
 	end, size := len(data)-crc32.Size, binary.Size(watermarkEntry{})
 	if end < 0 || end%size != 0 ||
 		crc32.ChecksumIEEE(data[:end]) != binary.BigEndian.Uint32(data[end:]) {
-		return nil, errors.New(name + " is corrupt")
+		return nil, fmt.Errorf("%w: %s", log.ErrCorrupt, name)
 	}
 	entries := make([]watermarkEntry, end/size)
 	_, err = binary.Decode(data[:end], binary.BigEndian, entries)
 	return entries, err
+}
+
+// scrubWatermarks verifies both files, and writes a full checkpoint if one is corrupt or missing.
+func (s *Table) scrubWatermarks(t *task.Task) (corrupt bool, _ error) {
+	w := &s.watermarks
+	for _, name := range []string{watermarksFileName, recentFileName} {
+		needed := name == watermarksFileName && w.stored > 0
+		switch _, err := readWatermarks(t, s.World.Disk, name); {
+		case errors.Is(err, env.ErrNotExist):
+			corrupt = corrupt || needed
+		case errors.Is(err, log.ErrCorrupt), errors.Is(err, env.ErrIO):
+			corrupt = true
+		case err != nil:
+			return false, err
+		}
+	}
+	if !corrupt {
+		return false, nil
+	}
+	w.awaitIdle(t)
+	w.stored, w.dirty = 0, true
+	return true, s.StoreWatermarks(t)
+}
+
+func (w *watermarks) awaitIdle(t *task.Task) {
+	for w.writing {
+		_ = w.written.Wait(t, kafka.Never, "the high watermark checkpoint") // it has no deadline
+	}
 }
 
 // WatermarksLoop runs on shard 0 until the shutdown, which writes the last checkpoint.
@@ -109,9 +139,7 @@ func (s *Table) StoreWatermarks(t *task.Task) error {
 		return nil
 	}
 	w := &s.watermarks
-	for w.writing {
-		_ = w.written.Wait(t, kafka.Never, "the high watermark checkpoint") // it has no deadline
-	}
+	w.awaitIdle(t)
 	w.writing = true
 	err := s.writeWatermarks(t)
 	w.writing = false

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/broker/internal/nodefile"
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/storage"
 	"odradek/core/env"
@@ -12,6 +13,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/textsum"
 )
 
 // Scrubber verifies the logs of a shard in the background, at a limited rate.
@@ -64,6 +66,7 @@ type scrubPosition struct {
 	Topic     [16]byte        `json:"topic"`
 	Partition kafka.Partition `json:"partition"`
 	Offset    kafka.Offset    `json:"offset"`
+	Checksum  string          `json:"checksum"`
 }
 
 // Configure applies the settings, and starts the scrub if it is enabled and the node serves.
@@ -161,13 +164,9 @@ func (s *Scrubber) pace(t *task.Task, started kafka.Instant, bytes int64) {
 func (s *Scrubber) scrubFile() string { return fmt.Sprint("odradek.scrub-", s.Index()) }
 
 func (s *Scrubber) loadScrubPosition(t *task.Task) (at scrubPosition) {
-	file, err := s.World.Disk.Open(s.scrubFile())
-	if err != nil {
-		return scrubPosition{}
-	}
-	defer file.Close()
-	text := make([]byte, min(file.Size(), env.BlockSize))
-	if n, err := file.ReadAt(t, text, 0); err != nil || json.Unmarshal(text[:n], &at) != nil {
+	text, _ := nodefile.Read(t, s.World.Disk, s.scrubFile(), env.BlockSize) // an error is no JSON
+	text, status := textsum.Verify(text)
+	if status == textsum.Mismatch || json.Unmarshal(text, &at) != nil {
 		return scrubPosition{}
 	}
 	return at
@@ -179,8 +178,10 @@ func (s *Scrubber) saveScrubPosition(t *task.Task) {
 	if s.Stopping || s.World.Disk.Full() {
 		return
 	}
+	s.at.Checksum = textsum.Placeholder
 	text, err := json.Marshal(s.at)
 	if err == nil {
+		text = textsum.Seal(text)
 		err = env.ReplaceFile(t, s.World.Disk, s.scrubFile(), s.scrubFile()+".tmp", text)
 	}
 	if err != nil {

@@ -104,25 +104,33 @@ func List(disk env.Disk, dir string) ([]ID, error) {
 	return found, nil
 }
 
-// ErrNotFound means that there is no snapshot, so the log must be replayed from the start.
-var ErrNotFound = errors.New("no snapshot")
+// Corruption is the error of a snapshot that is incomplete or has a corrupt batch.
+type Corruption struct {
+	File  string
+	Cause error
+}
 
-// Load reads the newest complete snapshot.
-func Load(t *task.Task, disk env.Disk, dir string) (*image.Image, error) {
+// Error implements error.
+func (c Corruption) Error() string { return fmt.Sprintf("snapshot %s: %v", c.File, c.Cause) }
+
+// Load reads the newest intact snapshot, or returns the empty image if there is none. It also
+// returns the corrupt ones that are newer.
+func Load(t *task.Task, disk env.Disk, dir string) (_ *image.Image, corrupt []Corruption, _ error) {
 	found, err := List(disk, dir)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	for _, id := range found {
-		loaded, err := readSnapshot(t, disk, dir, id)
-		if err == nil {
-			return loaded, nil
-		}
-		if !errors.Is(err, ErrTorn) {
-			return nil, fmt.Errorf("%w: snapshot %s: %w", ErrMetadataLog, id.Name(), err)
+		switch loaded, err := readSnapshot(t, disk, dir, id); {
+		case err == nil:
+			return loaded, corrupt, nil
+		case errors.Is(err, ErrTorn), errors.Is(err, batch.ErrCorrupt):
+			corrupt = append(corrupt, Corruption{dir + "/" + id.Name(), err})
+		default:
+			return nil, nil, fmt.Errorf("%w: snapshot %s: %w", ErrMetadataLog, id.Name(), err)
 		}
 	}
-	return nil, ErrNotFound
+	return image.Empty(), corrupt, nil
 }
 
 // ErrTorn means that a snapshot is incomplete, as after a crash.

@@ -6,10 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/broker/internal/nodefile"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/internal/textsum"
 )
 
 // The controller learns a replica's directory some time after its creation, so the metadata cannot
@@ -20,6 +22,8 @@ const (
 	// inventoryEntriesMax is the length from which retired directories are no longer listed.
 	inventoryEntriesMax = 1024
 	inventoryBytesMax   = 1 << 20
+	// inventoryChecksum is the first line. Earlier releases read it as a retired directory.
+	inventoryChecksum = textsum.Placeholder + "AAAAAAA " + dirRetired + "\n"
 )
 
 // States of a directory in the inventory.
@@ -43,22 +47,27 @@ type inventoryEntry struct {
 type inventory struct {
 	entries []inventoryEntry
 	text    string
+	file    *nodefile.File
 }
 
 func (s *Store) loadInventory(t *task.Task) error {
-	file, err := s.Metadata.Disk.Open(inventoryName)
+	found, err := nodefile.Read(t, s.Metadata.Disk, inventoryName, inventoryBytesMax)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	defer file.Close()
-	text := make([]byte, min(file.Size(), inventoryBytesMax))
-	if _, err := file.ReadAt(t, text, 0); err != nil {
-		return err
+	s.Metadata.NoteChecksum(inventoryName, found)
+	text, status := textsum.Verify(found)
+	s.inventoryFile().Expect(found, text)
+	s.inventory.text, s.inventory.entries = string(text), nil
+	if status == textsum.Mismatch || len(text) == 0 {
+		s.inventory.text = "corrupt\n" + s.inventory.text // an invalid line is an unknownEntry
 	}
-	s.inventory = inventory{text: string(text)}
 	for line := range strings.Lines(s.inventory.text) {
+		if strings.HasPrefix(line, textsum.Prefix) {
+			continue
+		}
 		name, state, _ := strings.Cut(strings.TrimSpace(line), " ")
 		id, err := kafka.ParseTopicID(name)
 		entry := inventoryEntry{record.UUID(id), state}
@@ -68,6 +77,13 @@ func (s *Store) loadInventory(t *task.Task) error {
 		s.inventory.entries = append(s.inventory.entries, entry)
 	}
 	return nil
+}
+
+func (s *Store) inventoryFile() *nodefile.File {
+	if s.inventory.file == nil {
+		s.inventory.file = s.Metadata.NodeFile(inventoryName, ".new")
+	}
+	return s.inventory.file
 }
 
 // unknownEntry stands for any directory that a lost or corrupt inventory may have listed.
@@ -104,18 +120,14 @@ func (s *Store) updateInventory(t *task.Task, settled bool) error {
 }
 
 func (s *Store) writeInventory(t *task.Task, entries []inventoryEntry) error {
-	var text []byte
+	text := []byte(inventoryChecksum)
 	for _, e := range entries {
 		text = fmt.Appendf(text, "%s %s\n", kafka.TopicID(e.id), e.state)
 	}
-	if string(text) == s.inventory.text {
+	if text = textsum.Seal(text); string(text) == s.inventory.text {
 		return nil
 	}
-	err := env.ReplaceFile(t, s.Metadata.Disk, inventoryName, inventoryName+".new", text)
-	if err == nil {
-		err = s.Metadata.Disk.SyncDir(t, "")
-	}
-	if err != nil {
+	if err := s.inventoryFile().Write(t, text); err != nil {
 		return fmt.Errorf("write %s: %w", inventoryName, err)
 	}
 	s.inventory.text = string(text)

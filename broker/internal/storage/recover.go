@@ -26,6 +26,9 @@ func (s *Store) FailUnopened() error {
 
 // Recover recovers all directories concurrently, on shard 0.
 func (s *Store) Recover(t *task.Task) error {
+	if err := s.restoreMetadataLogID(t); err != nil {
+		return err
+	}
 	if err := s.eachOnline(t, "recover a log directory", s.recoverDir); err != nil {
 		return err
 	}
@@ -57,6 +60,11 @@ func (s *Store) recoverDir(t *task.Task, d *Dir) error {
 		w.Log.Warn("discarded the last commit because a batch is incomplete", "file", d.PathOf(name),
 			"remedy", "none after a power loss or kernel crash; otherwise check the disk")
 	}
+	for _, name := range found.Corrected {
+		s.files.repaired++
+		w.Log.Warn("corrected a flipped bit", "file", d.PathOf(name), "remedy", "check the disk")
+	}
+	d.guardJournalNote()
 	found.CatchUp(w.Clock.Wall(), s.Node.ProducerIDExpirationMs)
 	w.Trace.Sometimes("a directory is restored from the journal", found.Restored > 0)
 	d.Recovered = found

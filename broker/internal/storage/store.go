@@ -49,6 +49,7 @@ type Store struct {
 	// The rest is used on shard 0.
 	metadataLog *log.Log
 	inventory   inventory
+	files       nodeFiles
 	// setups counts the running calls of Setup.
 	setups    int
 	setupDone task.Signal

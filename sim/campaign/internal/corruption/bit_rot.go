@@ -92,13 +92,21 @@ func storedBatches(n *harness.Node, id kafka.TopicPartition) (all []storedBatch)
 			if err != nil || b.Check() != nil {
 				break
 			}
-			if b.BaseOffset() >= l.LogStartOffset() {
-				all = append(all, storedBatch{b, file, at})
-			}
+			all = append(all, storedBatch{b, file, at})
 			at += len(b)
 		}
 	}
-	return all
+	// A flip may have raised the base offset of a batch that has since been deleted, and so is never
+	// repaired. It then overlaps its successor.
+	end := l.LogEndOffset()
+	for i, b := range slices.Backward(all) {
+		if b.BaseOffset() < l.LogStartOffset() || b.NextOffset() > end {
+			all[i].Batch = nil
+		} else {
+			end = b.BaseOffset()
+		}
+	}
+	return slices.DeleteFunc(all, func(b storedBatch) bool { return b.Batch == nil })
 }
 
 // remains reports whether the corrupt batch is still part of the node's log.

@@ -156,6 +156,14 @@ func (v *Checker) DiskLost(n *harness.Node) {
 	delete(v.logs, n.ID)
 }
 
+// QuorumStateLost records that a node has lost its election state. One that can vote has to recover
+// it, so the rules stay in force.
+func (v *Checker) QuorumStateLost(n *harness.Node) {
+	if v != nil && !n.IsController() {
+		delete(v.announced, n.ID)
+	}
+}
+
 func (v *Checker) schedulePoll() {
 	v.run.World.RunAt(v.run.World.Now().Plus(pollInterval), v.nextPoll)
 }
@@ -198,7 +206,9 @@ func (v *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
 	shards := 0
 	for _, n := range v.run.Cluster.All {
 		if q := n.Quorum(); q != nil {
-			v.checkQuorum(n, q.Told())
+			if !q.Loss.Vote { // until then, nothing depends on its epoch
+				v.checkQuorum(n, q.Told())
+			}
 			v.checkQuorumLeader(n, q)
 			v.checkMetadataLog(n, q)
 		}

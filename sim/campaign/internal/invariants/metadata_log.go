@@ -39,7 +39,7 @@ func (v *Checker) checkMetadataLog(n *harness.Node, q *quorum.Quorum) {
 	case committed < was.committed:
 		v.violation("R-CommitMonotonic", "A process's metadata high watermark never decreases.", n,
 			"it is %d, and was %d", committed, was.committed)
-	case max(end, snapshot) < was.kept:
+	case max(end, snapshot) < was.kept && !refetchesLog(n, q):
 		v.violation("R-NoTruncBelowHW", "A node never truncates metadata that it knows to be committed.",
 			n, "its log ends at %d, and it had committed records up to %d", end, was.kept)
 	case snapshot < start:
@@ -56,6 +56,11 @@ func (v *Checker) checkMetadataLog(n *harness.Node, q *quorum.Quorum) {
 		q.Log.EpochAt(q.Sets[last].From) == q.Epoch() {
 		v.checkVoters(n, q.Sets[last-1].Nodes, q.Sets[last].Nodes)
 	}
+}
+
+// refetchesLog reports whether a node is recovering a log that a fault may have corrupted.
+func refetchesLog(n *harness.Node, q *quorum.Quorum) bool {
+	return q.Loss.Log.End > 0 && n.Disk().Harm().Flips+n.Disk().Harm().Edits > 0
 }
 
 // checkIdentity is called when a node is first seen with a disk.
@@ -89,7 +94,8 @@ func (v *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka
 		// The log of a stopped node or a replaced disk cannot be inspected.
 		id := raft.Voter{ID: voter.ID, Directory: kafka.TopicID(voter.DirectoryID)}
 		other := v.run.Cluster.Node(voter.ID).Quorum()
-		if other == nil || !other.Self.Is(id) || other.Log.FlushedEndOffset() >= committed {
+		if other == nil || !other.Self.Is(id) || other.Log.FlushedEndOffset() >= committed ||
+			other.Loss.Log.End >= committed {
 			have++
 		}
 	}

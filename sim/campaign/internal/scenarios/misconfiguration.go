@@ -1,9 +1,8 @@
 package scenarios
 
 import (
-	"bytes"
 	"errors"
-	"slices"
+	"regexp"
 
 	"odradek/broker"
 	"odradek/core/kafka"
@@ -72,8 +71,7 @@ func StartMisconfigured(r *harness.Run) {
 // dropRecordedMembership leaves meta.properties as releases before the odradek.* keys wrote it.
 func dropRecordedMembership(n *harness.Node) {
 	text, _ := n.Disk().Contents("meta.properties")
-	text, _, _ = bytes.Cut(text, []byte("odradek."))
-	n.Disk().Put("meta.properties", slices.Clone(text))
+	n.Disk().Put("meta.properties", regexp.MustCompile(`(?m)^odradek\..*\n`).ReplaceAll(text, nil))
 }
 
 func mustRefuse(n *harness.Node, m misconfiguration) {

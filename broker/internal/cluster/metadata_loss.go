@@ -1,0 +1,122 @@
+package cluster
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+
+	"odradek/broker/internal/nodefile"
+	"odradek/controller/raft"
+	"odradek/core/assert"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+	"odradek/internal/textsum"
+)
+
+// The loss file exists from before a corrupt metadata log or quorum-state is set aside until the
+// node has recovered. Without it, a restart in between would vote with an incomplete log.
+const (
+	lossFileName     = "odradek.metadata-recovery"
+	lossFileBytesMax = 64 << 10
+)
+
+// metadataLoss is the content of the loss file.
+type metadataLoss struct {
+	raft.Loss
+	// voters are those to fetch from while the log has none, or nil if the settings list them.
+	voters []record.VoterNode
+}
+
+type lossJSON struct {
+	Epoch  kafka.LeaderEpoch `json:"logEpoch"`
+	End    kafka.Offset      `json:"logEndOffset"`
+	Vote   bool              `json:"voteLost"`
+	Voters []byte            `json:"voters,omitempty"`
+	Sum    string            `json:"checksum"`
+}
+
+// unknownEnd is the bound for a lost log whose records are at most of an epoch.
+func unknownEnd(epoch kafka.LeaderEpoch) raft.Position {
+	return raft.Position{Epoch: epoch, End: math.MaxInt64}
+}
+
+// unknownEpoch is the bound for a lost epoch.
+const unknownEpoch = kafka.LeaderEpoch(math.MaxInt32)
+
+// later returns the later of two log ends.
+func later(a, b raft.Position) raft.Position {
+	if a.Epoch > b.Epoch || a.Epoch == b.Epoch && a.End > b.End {
+		return a
+	}
+	return b
+}
+
+func (l metadataLoss) encode() []byte {
+	file := lossJSON{Epoch: l.Log.Epoch, End: l.Log.End, Vote: l.Vote, Sum: textsum.Placeholder}
+	if len(l.voters) > 0 {
+		file.Voters = record.AppendControl(nil, &record.Voters{Voters: l.voters})
+	}
+	text, err := json.Marshal(file)
+	assert.That(err == nil, "the loss file has only plain fields")
+	return textsum.Seal(text)
+}
+
+// decodeLoss assumes the worst of a corrupt file.
+func decodeLoss(text []byte) metadataLoss {
+	var file lossJSON
+	text, status := textsum.Verify(text)
+	if status == textsum.Mismatch || status == textsum.Absent || json.Unmarshal(text, &file) != nil {
+		return metadataLoss{Loss: raft.Loss{Log: unknownEnd(unknownEpoch), Vote: true}}
+	}
+	l := metadataLoss{Loss: raft.Loss{Log: raft.Position{Epoch: file.Epoch, End: file.End},
+		Vote: file.Vote}}
+	control, err := record.ParseControl(record.AppendControlKey(nil, &record.Voters{}), file.Voters)
+	if set, ok := control.(*record.Voters); ok && err == nil {
+		l.voters = set.Voters
+	}
+	return l
+}
+
+// withVoters returns the snapshot that determines the node's membership at startup. A log that is
+// being fetched again has no voter set at first, and the node must not take itself for a founder.
+func (l metadataLoss) withVoters(newest *image.Image) *image.Image {
+	if len(l.voters) == 0 || len(newest.Quorum().Voters) > 0 {
+		return newest
+	}
+	delta := newest.Begin()
+	delta.ApplyControl(&record.Voters{Voters: l.voters})
+	with, _, err := delta.Finish(newest.Provenance())
+	assert.That(err == nil, "a voter set is consistent with any image")
+	return with
+}
+
+func (s *Manager) loadLoss(t *task.Task) error {
+	s.recovery.file = s.store.Metadata.NodeFile(lossFileName, ".new")
+	text, err := nodefile.Read(t, s.World.Disk, lossFileName, lossFileBytesMax)
+	if errors.Is(err, env.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	s.recovery.loss = decodeLoss(text)
+	s.recovery.file.Expect(nil, s.recovery.loss.encode())
+	return s.World.Disk.SyncDir(t, "") // the last process may have been killed before that
+}
+
+// storeLoss makes a loss durable, or removes the file if nothing is lost.
+func (s *Manager) storeLoss(t *task.Task, l metadataLoss) (err error) {
+	if l.Loss == (raft.Loss{}) {
+		err = s.recovery.file.Remove(t)
+	} else {
+		err = s.recovery.file.Write(t, l.encode())
+	}
+	if err != nil {
+		return fmt.Errorf("update %s: %w", lossFileName, err)
+	}
+	s.recovery.loss = l
+	return nil
+}

@@ -1,0 +1,53 @@
+package membership
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+const backupRemedy = "replace the node's log directories with a backup"
+
+// HasBeenMember reports whether meta.properties records that the directory has been in a quorum.
+func (s *Member) HasBeenMember() bool { return s.identity.member.origin != "" }
+
+// RecoverySources returns the voters from which a node can fetch its corrupt metadata log again, or
+// nil if the settings list them. salvaged is the last voter set that is still readable, and may be
+// outdated. If there is no such voter, the error is the remedy.
+func (s *Member) RecoverySources(t *task.Task, salvaged []record.VoterNode) ([]record.VoterNode,
+	error) {
+	m, c, self := s.identity.member, s.Node.Cluster, s.Node.NodeID
+	hasOthers := func(voters []record.VoterNode) bool {
+		return len(s.otherIDs(voterIDs(m.remaining(voters)))) > 0
+	}
+	switch {
+	case len(s.lost) > 0:
+		return nil, errors.New("--lost-voters requires intact metadata: start without it, use it on " +
+			"another node, or " + backupRemedy)
+	case c == nil:
+	case len(salvaged) == 0 && hasOthers(s.listedVoters()):
+		return nil, nil
+	case hasOthers(salvaged) &&
+		(slices.Contains(voterIDs(salvaged), self) || len(s.bootstrapServers()) == 0):
+		return salvaged, nil
+	case len(m.peers) > 0 || m.origin == originJoined || !c.Roles.Controller || hasOthers(salvaged):
+		found, err := s.findCluster(t, s.bootstrapServers())
+		if err != nil {
+			return nil, err
+		} else if found != nil {
+			return found.voters, s.checkClusterID(found.id)
+		}
+		return nil, fmt.Errorf("if the cluster has other voters, start this node with --join (%s) and "+
+			"the address of one. If it is the only voter, %s, or restart another node that has the "+
+			"controller role once with --lost-voters %d and then start this one with empty log "+
+			"directories and --join", config.QuorumBootstrap, backupRemedy, self)
+	}
+	return nil, errors.New("no other node has the metadata; " + backupRemedy)
+}
+
+// KeepsVoters reports whether the settings leave the node among the voters that it has had.
+func (s *Member) KeepsVoters() bool { return s.Node.Cluster != nil && len(s.lost) == 0 }

@@ -1,0 +1,38 @@
+package log
+
+import (
+	"fmt"
+
+	"odradek/core/kafka"
+)
+
+// A directory that has only the metadata log gets no clean shutdown marker, so every startup scans
+// that log. A voter must notice if it has lost records, and Kafka keeps no checkpoint of this log.
+// The scan is therefore checked against the last State, which Kafka can only have continued.
+
+// formerMetadata returns the State that the last run has left of a metadata log, or nil.
+func (r *recovery) formerMetadata(partition kafka.TopicPartition) *state {
+	if partition.Topic != kafka.MetadataTopicID() {
+		return nil
+	}
+	return r.before[partition]
+}
+
+// hadOnlyMetadata reports whether the last run has left a metadata log and no other.
+func (r *recovery) hadOnlyMetadata() bool {
+	return len(r.before) == 1 && r.before[kafka.TopicPartition{Topic: kafka.MetadataTopicID()}] != nil
+}
+
+// checkScannedMetadata fails if a scanned metadata log is shorter than it was. An unchanged one
+// gets its former leader epochs, because the batch CRC does not cover them.
+func (r *recovery) checkScannedMetadata(l *RecoveredLog) error {
+	end, had := l.chain.end(), l.kafkaLeft.recoveryPoint
+	if l.Partition.Topic == kafka.MetadataTopicID() && end < had {
+		return fmt.Errorf("%w: %s ends at offset %d, but had records up to offset %d", ErrCorrupt,
+			l.Dir, end, had)
+	}
+	if former := r.formerMetadata(l.Partition); former != nil && end == had {
+		l.live.epochs, l.hasEpochs = former.epochs, false
+	}
+	return nil
+}

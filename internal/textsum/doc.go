@@ -1,0 +1,8 @@
+// Package textsum protects small text files whose formats other programs define or also read.
+//
+// The writer puts Placeholder where the format tolerates extra text, and Seal replaces it with the
+// CRC-32C of the file. Verify corrects a single flipped bit anywhere in the file, and distinguishes
+// that from a larger change, which may be an operator's edit.
+//
+// The package performs no I/O. See docs/corruption.md.
+package textsum

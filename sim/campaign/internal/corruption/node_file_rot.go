@@ -1,0 +1,235 @@
+package corruption
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/controller/raft"
+	"odradek/core/metadata/config"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/metadatalog"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+)
+
+// Among the other faults, bits flip in the small files of all nodes and in the metadata log of one,
+// the victim. After healing the victim's files are corrupted while it is stopped, with the other
+// voters arranged so that a wrong vote would lose committed metadata, and then while it runs.
+
+const (
+	// One cluster or disks run in nodeFileRotOneIn has this scenario.
+	nodeFileRotOneIn = 4
+	// voterOutage is enough for two elections with the default times.
+	voterOutage = 3 * time.Second
+)
+
+// NodeFileRot corrupts the metadata log and the other files outside the partitions.
+type NodeFileRot struct {
+	run  *harness.Run
+	draw chance.Stream
+	// victim is nil in a run without the scenario.
+	victim *harness.Node
+	// flips are those of the small files, and logFlipped is set once the metadata log has had one.
+	flips      []flippedFile
+	logFlipped bool
+}
+
+// NewNodeFileRot returns the scenario for a run.
+func NewNodeFileRot(r *harness.Run) *NodeFileRot {
+	s := &NodeFileRot{run: r, draw: chance.New(r.Shape.Seed, "node file rot")}
+	if (r.Shape.Nodes > 1 || r.Shape.Workload == shape.Disks) && !r.Shape.NoBitFlips &&
+		!r.Shape.BitRot && r.Shape.Workload != shape.Failover && s.draw.OneIn(nodeFileRotOneIn) {
+		s.victim = anyOf(&s.draw, r.Cluster.All)
+	}
+	return s
+}
+
+// Start flips bits until the faults end.
+func (s *NodeFileRot) Start() {
+	if s.victim == nil {
+		return
+	}
+	r, draw := s.run, chance.New(s.run.Shape.Seed, "node file flips")
+	var next func()
+	next = func() {
+		if !r.Healed {
+			s.flipOnce(&draw)
+			r.World.RunAt(r.World.Now().Plus(draw.Tail(150*time.Millisecond)), next)
+		}
+	}
+	next()
+}
+
+func (s *NodeFileRot) flipOnce(draw *chance.Stream) {
+	if segments := nodeFiles(s.victim, isMetadataSegment); draw.OneIn(4) && !s.logFlipped &&
+		len(segments) > 0 && hasOtherVoters(s.victim) {
+		_, s.logFlipped = segments[len(segments)-1].flip(s.victim, draw)
+	}
+	n := anyOf(draw, s.run.Cluster.All)
+	intact := slices.DeleteFunc(nodeFiles(n, isCorrectable), func(f nodeFile) bool {
+		return slices.ContainsFunc(s.flips, func(earlier flippedFile) bool {
+			return earlier.nodeFile == f && earlier.remains()
+		})
+	})
+	if len(intact) > 0 {
+		if f, ok := anyOf(draw, intact).flip(n, draw); ok {
+			s.flips = append(s.flips, f)
+		}
+	}
+}
+
+// hasOtherVoters reports whether the other voters can elect a leader for the node to recover from.
+func hasOtherVoters(n *harness.Node) bool {
+	q := n.Quorum()
+	return q != nil && n.Serves() && (len(q.Voters()) > 2 || !n.IsController())
+}
+
+// AfterHeal corrupts the victim's files and expects it to recover.
+func (s *NodeFileRot) AfterHeal(checker *invariants.Checker) {
+	r, n := s.run, s.victim
+	if n == nil {
+		return
+	}
+	for _, f := range s.flips { // the following faults and checks assume intact files
+		r.Await("an unread bit flips back", harness.StepTimeout, func() bool {
+			return !f.remains() || f.disk.Corrupt(f.name, f.at, f.mask)
+		})
+	}
+	scrubs := r.Shape.ClusterRot() != shape.RotUnscrubbed
+	if scrubs {
+		if err := n.AddFlags(config.Entry{Name: config.ScrubBytesPerSecond, Value: "1000000000"},
+			config.Entry{Name: config.ScrubIntervalMs, Value: "1000"}); err != nil {
+			n.Fail("%v", err)
+		}
+	}
+	for range 2 {
+		if s.awaitRecovered(); r.World.Failure() == nil {
+			s.corruptStopped(checker)
+		}
+	}
+	if all := nodeFiles(n, isScrubbed); scrubs && r.World.Failure() == nil {
+		if f, ok := anyOf(&s.draw, all).flip(n, &s.draw); ok {
+			expectRewritten(n, f)
+		}
+	}
+}
+
+// awaitRecovered waits until the victim serves and may lead the quorum.
+func (s *NodeFileRot) awaitRecovered() {
+	r, n := s.run, s.victim
+	r.AwaitReplicas()
+	r.Await("the node serves again", harness.StepTimeout, func() bool { return len(n.Shards()) > 0 })
+	r.AwaitConvergence("a node has recovered its metadata", func() harness.Blocker {
+		if q := n.Quorum(); q == nil || q.Loss != (raft.Loss{}) {
+			return harness.Blockerf("RL-MetadataRecovered", "%s is still recovering", n.Name())
+		}
+		return r.QuorumBlocker()
+	})
+}
+
+// corruptStopped stops the victim, corrupts its files and starts it during an outage.
+func (s *NodeFileRot) corruptStopped(checker *invariants.Checker) {
+	r, n := s.run, s.victim
+	recoverable, strays := hasOtherVoters(n), partitionsAside(n)
+	behind, ahead := s.leaveVotersBehind()
+	if n.KeepDown(); s.draw.OneIn(2) {
+		n.Kill()
+	} else {
+		n.Stop()
+		n.AwaitDown()
+	}
+	restored := s.corruptFiles(checker, recoverable)
+	for _, other := range behind {
+		r.Reconnect(other)
+	}
+	for _, other := range ahead {
+		r.Isolate(other)
+	}
+	if n.ComeBack(); s.draw.OneIn(2) { // it must not forget an unfinished recovery
+		r.World.RunWhile(r.World.Now().Plus(voterOutage), func() bool { return !n.Up() })
+		r.World.RunFor(s.draw.Tail(20 * time.Millisecond))
+		n.Kill()
+	}
+	if len(ahead) > 0 {
+		r.World.RunFor(voterOutage)
+	}
+	for _, other := range ahead {
+		r.Reconnect(other)
+	}
+	s.awaitRecovered()
+	for _, f := range restored {
+		expectRewritten(n, f)
+	}
+	if now := partitionsAside(n); len(now) > len(strays) && r.Shape.Workload != shape.Disks {
+		n.Violation("I-RecoveryKeepsPartitions", "Corrupt node files cost no partition.",
+			"it has moved aside %v", now)
+	}
+}
+
+// leaveVotersBehind isolates a minority of the voters, in half of the cases, until it lacks
+// metadata that the victim has. With the victim it is a majority. ahead are the remaining voters.
+func (s *NodeFileRot) leaveVotersBehind() (behind, ahead []*harness.Node) {
+	r, own := s.run, s.victim.Quorum()
+	if own == nil || !own.Votes() || len(own.Voters()) < 3 || s.draw.OneIn(2) {
+		return nil, nil
+	}
+	end := own.Log.LogEndOffset()
+	for _, v := range own.Voters() {
+		switch other := r.Cluster.Node(v.ID); {
+		case other == s.victim:
+		case len(behind) < (len(own.Voters())-1)/2 && other != r.QuorumLeader():
+			behind = append(behind, other)
+			r.Isolate(other)
+		default:
+			ahead = append(ahead, other)
+		}
+	}
+	r.World.RunWhile(r.World.Now().Plus(voterOutage),
+		func() bool { return own.HighWatermark() <= end })
+	return behind, ahead
+}
+
+// corruptFiles flips bits in up to two small files, and destroys quorum-state or corrupts the
+// metadata log. It returns the flips that the node must have corrected when it serves.
+func (s *NodeFileRot) corruptFiles(checker *invariants.Checker, recoverable bool) (
+	restored []flippedFile) {
+	n, draw := s.victim, &s.draw
+	// Without a clean shutdown marker, only these states protect Kafka's checkpoints.
+	small := slices.DeleteFunc(nodeFiles(n, isNodeFile), func(f nodeFile) bool {
+		return f.name == logStates && len(nodeFile{f.disk, cleanShutdown}.contents()) == 0
+	})
+	for range min(draw.Below(3), uint64(len(small))) {
+		i := int(draw.Below(uint64(len(small))))
+		if f, ok := small[i].flip(n, draw); ok && isCorrectable(f.name) {
+			restored = append(restored, f)
+		}
+		small = slices.Delete(small, i, i+1)
+	}
+	logs, state := nodeFiles(n, isMetadataLog), nodeFile{n.Disk(), quorumState}
+	// The first node has no setting that names the others, so it needs its log to find them.
+	findsVoters := !n.Run.Shape.DynamicQuorum || n != n.Run.Cluster.All[0]
+	switch kind := draw.Below(8); {
+	case kind < 2 && len(state.contents()) > 0:
+		state.destroy(n, draw)
+		checker.QuorumStateLost(n)
+	case !recoverable || len(logs) == 0:
+	case kind < 5 && findsVoters:
+		anyOf(draw, logs).flip(n, draw)
+	case kind < 7 && findsVoters:
+		anyOf(draw, logs).destroy(n, draw)
+	case findsVoters:
+		n.Disk().RemoveAll(metadatalog.Dir)
+		noteFault(n, "loses", metadatalog.Dir)
+		checker.QuorumStateLost(n)
+	}
+	return restored
+}
+
+// partitionsAside returns the partitions that the node has moved aside on its first disk.
+func partitionsAside(n *harness.Node) []string {
+	return slices.DeleteFunc(n.Disk().Names(""), func(name string) bool {
+		return !strings.HasSuffix(name, "-stray") || strings.HasPrefix(name, metadatalog.Dir)
+	})
+}

@@ -1,0 +1,136 @@
+package corruption
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/metadatalog"
+	"odradek/sim/chance"
+	"odradek/sim/disk"
+	"odradek/sim/trace"
+)
+
+const (
+	metaProperties = "meta.properties"
+	cleanShutdown  = ".kafka_cleanshutdown"
+	quorumState    = metadatalog.Dir + "/quorum-state"
+)
+
+// nodeFile is a file outside the data partitions and the journal.
+type nodeFile struct {
+	disk *disk.Disk
+	name string
+}
+
+// nodeFiles returns the node's files that are not empty and have a name that matches.
+func nodeFiles(n *harness.Node, matches func(name string) bool) (all []nodeFile) {
+	disks := []*disk.Disk{n.Disk()}
+	for _, d := range n.LogDirs {
+		if d.Disk != n.Disk() {
+			disks = append(disks, d.Disk)
+		}
+	}
+	for _, d := range disks {
+		names := d.Names("")
+		for _, name := range d.Names(metadatalog.Dir) {
+			names = append(names, metadatalog.Dir+"/"+name)
+		}
+		for _, name := range names {
+			if f := (nodeFile{d, name}); matches(name) && len(f.contents()) > 0 {
+				all = append(all, f)
+			}
+		}
+	}
+	return all
+}
+
+// isCorrectable matches the files of a running node in which startup corrects a flipped bit.
+func isCorrectable(name string) bool {
+	return slices.Contains([]string{metaProperties, quorumState, "odradek.broker-epoch",
+		"odradek.log-dirs", "odradek.journal-needed"}, name)
+}
+
+// isScrubbed matches the files that the scrub restores from memory.
+func isScrubbed(name string) bool {
+	return isCorrectable(name) || slices.Contains([]string{"odradek.high-watermarks",
+		"odradek.quorum-history", "odradek.scrub-0"}, name)
+}
+
+// isNodeFile matches all that a node reads back, apart from the metadata log and its snapshots.
+func isNodeFile(name string) bool {
+	return isScrubbed(name) || isKafkaCheckpoint(name) || slices.Contains([]string{
+		cleanShutdown, logStates, "odradek.high-watermarks-recent",
+		metadatalog.Dir + "/partition.metadata"}, name)
+}
+
+func isKafkaCheckpoint(name string) bool { return strings.HasSuffix(name, "-offset-checkpoint") }
+
+func isMetadataSegment(name string) bool { return strings.HasSuffix(name, ".log") }
+
+func isMetadataLog(name string) bool {
+	return isMetadataSegment(name) || strings.HasPrefix(name, metadatalog.Dir) &&
+		strings.HasSuffix(name, ".checkpoint")
+}
+
+func (f nodeFile) contents() []byte {
+	contents, _ := f.disk.Contents(f.name)
+	return contents
+}
+
+// flippedFile is a file with one flipped bit, and its corrupt contents.
+type flippedFile struct {
+	nodeFile
+	corrupt []byte
+	at      int64
+	mask    byte
+}
+
+func (f flippedFile) remains() bool { return bytes.Equal(f.contents(), f.corrupt) }
+
+// flip flips a random bit, unless the file is being synced.
+func (f nodeFile) flip(n *harness.Node, draw *chance.Stream) (flippedFile, bool) {
+	at, mask := int64(draw.Below(uint64(len(f.contents())))), byte(1)<<draw.Below(8)
+	if !f.disk.Corrupt(f.name, at, mask) {
+		return flippedFile{}, false
+	}
+	noteFault(n, "bit flips", fmt.Sprintf("%s, byte %d", f.name, at))
+	return flippedFile{f, f.contents(), at, mask}, true
+}
+
+// destroy empties, truncates or removes the file of a stopped node.
+func (f nodeFile) destroy(n *harness.Node, draw *chance.Stream) {
+	switch contents := f.contents(); draw.Below(3) {
+	case 0:
+		f.disk.Put(f.name, nil)
+		noteFault(n, "loses", "the contents of "+f.name)
+	case 1:
+		f.disk.Put(f.name, contents[:draw.Below(uint64(len(contents)))])
+		noteFault(n, "loses", "the end of "+f.name)
+	default:
+		f.disk.RemoveAll(f.name)
+		noteFault(n, "loses", f.name)
+	}
+}
+
+func noteFault(n *harness.Node, kind, subject string) {
+	w := n.Run.World
+	w.Trace().Alarm(trace.Note{At: w.Now(), Who: n.Name(), Kind: kind, Subject: subject})
+}
+
+// expectRewritten expects a running node to replace a corrupt file.
+func expectRewritten(n *harness.Node, f flippedFile) {
+	w := n.Run.World
+	for until := w.Now().Plus(harness.ConvergenceTimeout); f.remains() && w.Failure() == nil; {
+		if w.Now() >= until {
+			n.Violation("IL-NodeFileRepaired", "A node rewrites a corrupt file of its own state.",
+				"byte %d of %s is still corrupt", f.at, f.name)
+		}
+		w.RunFor(50 * time.Millisecond)
+	}
+}
+
+func anyOf[T any](draw *chance.Stream, all []T) T { return all[draw.Below(uint64(len(all)))] }

@@ -1,0 +1,383 @@
+package server_test
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/controller/raft"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/sim/disk"
+	"odradek/sim/server"
+)
+
+const (
+	metadataSegment = metadataDir + "/00000000000000000000.log"
+	quorumState     = metadataDir + "/quorum-state"
+	lossFile        = "odradek.metadata-recovery"
+)
+
+// spoil applies one of spoilKinds to a file.
+func spoil(d *disk.Disk, name, kind string) {
+	text, _ := d.Contents(name)
+	switch kind {
+	case "empty":
+		d.Put(name, nil)
+	case "truncated":
+		d.Put(name, text[:len(text)/2])
+	case "flipped":
+		text[len(text)-3] ^= 1
+		d.Put(name, text)
+	case "missing":
+		d.RemoveAll(name)
+	}
+}
+
+func spoilKinds() []string { return []string{"empty", "truncated", "flipped", "missing"} }
+
+func hasName(d *disk.Disk, dir, suffix string) bool {
+	return slices.ContainsFunc(d.Names(dir),
+		func(n string) bool { return strings.HasSuffix(n, suffix) })
+}
+
+func (m *members) expectRecovered(id kafka.BrokerID) {
+	m.Helper()
+	if n := m.node[id]; n.Quorum().Loss != (raft.Loss{}) || hasName(n.Disk(), "", lossFile) {
+		m.Fatalf("node %d has not recovered: %+v", id, n.Quorum().Loss)
+	}
+}
+
+func (m *members) shutDown(ids ...kafka.BrokerID) {
+	for _, id := range ids {
+		m.node[id].KeepDown()
+		m.node[id].Stop()
+		m.world.RunWhile(m.world.Now().Plus(time.Minute), m.node[id].Up)
+	}
+}
+
+// failsToStart starts a stopped node once, and returns its error.
+func (m *members) failsToStart(id kafka.BrokerID, remedy string) string {
+	m.Helper()
+	n := m.node[id]
+	n.Start()
+	m.world.RunWhile(m.world.Now().Plus(time.Minute), n.Up)
+	if n.Up() || !strings.Contains(fmt.Sprint(n.LastWord()), remedy) {
+		m.Fatalf("node %d: up %v, error %v; want %q", id, n.Up(), n.LastWord(), remedy)
+	}
+	return n.LastWord().Error()
+}
+
+func TestMembersRecoverTheirMetadataFiles(t *testing.T) {
+	eachQuorum(t, func(m *members, _ bool) {
+		for i, name := range []string{metadataSegment, quorumState, metadataDir + "/partition.metadata"} {
+			for j, kind := range spoilKinds() {
+				m.Log(kind, name)
+				id := kafka.BrokerID(2 + (i+j)%3) // voters and the observer
+				if m.shutDown(id); j%2 == 1 {     // after a crash, the journal has only the latest records
+					m.start(id)
+					m.world.RunFor(4 * time.Second)
+					m.stop(id)
+				}
+				spoil(m.node[id].Disk(), name, kind)
+				m.start(id)
+				m.agree(3, 1, 2, 3, 4)
+				m.expectRecovered(id)
+			}
+		}
+		m.stop(2)
+		m.node[2].Disk().RemoveAll(metadataDir)
+		m.start(2)
+		m.agree(3, 1, 2, 3, 4)
+		m.expectRecovered(2)
+		if d := m.node[3].Disk(); !hasName(d, "", "-stray") || !hasName(d, metadataDir, ".corrupt") {
+			m.Errorf("the corrupt files are gone: %v %v", d.Names(""), d.Names(metadataDir))
+		}
+	})
+}
+
+// Voter 3 misses committed records. Voter 2 loses them, and must not elect it, restart or not.
+func TestACorruptVoterElectsNoIncompleteLog(t *testing.T) {
+	for _, kind := range []string{"flipped", "missing"} {
+		eachQuorum(t, func(m *members, _ bool) {
+			m.stop(3)
+			m.world.RunFor(12 * time.Second)
+			committed := m.node[2].Quorum().HighWatermark()
+			m.stop(1)
+			m.shutDown(2)
+			spoil(m.node[2].Disk(), metadataSegment, kind)
+			for range 2 {
+				m.start(2, 3)
+				m.world.RunFor(10 * time.Second)
+				if q := m.node[3].Quorum(); q.HasLeader() || q.Log.LogEndOffset() >= committed {
+					m.Fatalf("voter 3 has leader %d with a log up to %d of %d", q.Leader(),
+						q.Log.LogEndOffset(), committed)
+				}
+				if q := m.node[2].Quorum(); q != nil && q.Loss.Log.End < committed {
+					m.Fatalf("voter 2 has forgotten its loss: %+v", q.Loss)
+				}
+				m.stop(2, 3)
+			}
+			m.start(1, 2, 3)
+			m.agree(3, 1, 2, 3, 4)
+			m.expectRecovered(2)
+		})
+	}
+}
+
+// The node knows where its log ended, so it can elect a voter that has all of it.
+func TestACorruptVoterCompletesAMajority(t *testing.T) {
+	eachQuorum(t, func(m *members, _ bool) {
+		m.shutDown(1)
+		m.start(1)
+		m.agree(3, 1, 2, 3, 4)
+		m.stop(1, 2, 3)
+		m.node[1].Disk().Corrupt(metadataSegment, batch.HeaderSize, 1)
+		m.start(1, 2)
+		m.agree(3, 1, 2, 4)
+		if m.expectRecovered(1); !hasName(m.node[1].Disk(), "", "-stray") {
+			m.Error("the log was not replaced")
+		}
+	})
+}
+
+func TestAllVotersLoseTheirQuorumState(t *testing.T) {
+	eachQuorum(t, func(m *members, _ bool) {
+		before := m.node[1].Quorum().Epoch()
+		m.stop(1, 2, 3, 4)
+		for _, id := range nodeIDs(1, 2, 3, 4) {
+			spoil(m.node[id].Disk(), quorumState, "empty")
+		}
+		m.start(1, 2, 3, 4)
+		if now := m.agree(3, 1, 2, 3, 4); now <= before {
+			m.Errorf("epoch %d follows %d", now, before)
+		}
+	})
+}
+
+func TestTheFirstNodeWithoutVotersNeedsJoin(t *testing.T) {
+	m := newMembers(t)
+	m.add(true, nodeIDs(1, 2, 3), 1, 2, 3)
+	m.agree(3, 1, 2, 3)
+	m.shutDown(1)
+	spoil(m.node[1].Disk(), metadataSegment, "empty")
+	m.failsToStart(1, "start this node with --join")
+	m.configure(1, true, 2, 1, 3)
+	m.start(1)
+	m.agree(3, 1, 2, 3)
+	m.expectRecovered(1)
+}
+
+func TestANodeWithoutOtherVotersNeedsABackup(t *testing.T) {
+	for _, voters := range [][]kafka.BrokerID{nil, {1}} {
+		m := newMembers(t)
+		m.add(voters != nil, voters, 1)
+		n := m.node[1]
+		serves := func(after string) {
+			t.Helper()
+			m.start(1)
+			if m.world.RunFor(5 * time.Second); !n.Up() || !n.Serves() {
+				t.Fatalf("voters %v, after %s: %v", voters, after, n.LastWord())
+			}
+			m.shutDown(1)
+		}
+		serves("the first start")
+		restore := backUpDisk(n)
+		for _, kind := range spoilKinds() {
+			spoil(n.Disk(), metadataSegment, kind)
+			m.failsToStart(1, "replace the node's log directories with a backup")
+			if hasName(n.Disk(), "", "-stray") || hasName(n.Disk(), "", lossFile) {
+				t.Errorf("%s: the node has changed its directory: %v", kind, n.Disk().Names(""))
+			}
+			restore()
+			serves("restoring the backup")
+			if voters != nil {
+				spoil(n.Disk(), quorumState, kind)
+				serves(kind + " quorum-state")
+			}
+			restore()
+		}
+	}
+}
+
+func TestTheOnlyVoterIsReplacedByAnObserver(t *testing.T) {
+	m := newMembers(t)
+	m.add(true, nodeIDs(1, 2), 1, 2)
+	m.agree(1, 1, 2)
+	m.shutDown(2, 1)
+	spoil(m.node[1].Disk(), metadataSegment, "flipped")
+	m.failsToStart(1, "--lost-voters 1")
+	m.node[2].Lost = nodeIDs(1)
+	m.start(2)
+	m.agree(1, 2)
+	m.wipe(1)
+	m.configure(1, true, 2, 1)
+	m.start(1)
+	m.agree(1, 2, 1)
+}
+
+func TestMetaPropertiesAreCorrectedOrRewritten(t *testing.T) {
+	eachQuorum(t, func(m *members, _ bool) {
+		d := m.node[2].Disk()
+		m.stop(2)
+		before, _ := d.Contents("meta.properties")
+		d.Corrupt("meta.properties", int64(len("#\ncluster.id=x")), 1)
+		m.start(2)
+		m.agree(3, 1, 2, 3, 4)
+		if now, _ := d.Contents("meta.properties"); !bytes.Equal(now, before) {
+			m.Fatalf("the file is %q, and was %q", now, before)
+		}
+		m.stop(2)
+		spoil(d, "meta.properties", "truncated")
+		lines := regexp.MustCompile(`[a-z.]+=[\w-]+`).FindAllString(m.failsToStart(2, "the lines"), -1)
+		lines = append(lines, "cluster.id="+m.node[1].Quorum().ClusterID)
+		d.Put("meta.properties", []byte(strings.Join(lines, "\n")))
+		m.start(2)
+		m.agree(3, 1, 2, 3, 4)
+	})
+}
+
+func TestACorruptSnapshotIsReplaced(t *testing.T) {
+	m := newMembers(t)
+	for _, id := range nodeIDs(1, 2, 3) {
+		n, err := server.Add(m.world, server.Config{ID: id, Cluster: nodeIDs(1, 2, 3), Joins: true,
+			Shards: 1, Settings: config.Sources{Flags: []config.Entry{
+				{Name: config.MetadataSnapshotBytes, Value: "1"},
+				{Name: config.ScrubIntervalMs, Value: "1000"}}}})
+		if m.node[id] = n; err != nil {
+			t.Fatal(err)
+		}
+	}
+	m.agree(3, 1, 2, 3)
+	d := m.node[2].Disk()
+	for _, kind := range spoilKinds() {
+		for _, running := range []bool{true, false} {
+			at := m.node[2].Quorum().Machine.Snapshot()
+			name := fmt.Sprintf("%s/%020d-%010d.checkpoint", metadataDir, at.End, at.Epoch)
+			before, _ := d.Contents(name)
+			if !running {
+				m.stop(2)
+			}
+			if spoil(d, name, kind); !running {
+				m.start(2)
+			}
+			m.agree(3, 1, 2, 3)
+			m.expectRecovered(2)
+			if now, _ := d.Contents(name); running && !bytes.Equal(now, before) {
+				t.Fatalf("the %s snapshot was not rewritten", kind)
+			}
+		}
+	}
+}
+
+func TestPartitionsSurviveTheMetadataLog(t *testing.T) {
+	s := newReplicaSet(t, "durable", "2", 1, 2, 3)
+	const segment = "orders-0/00000000000000000000.log"
+	s.steps(s.first.Stop)
+	before, _ := s.first.Disk().Contents(segment)
+	spoil(s.first.Disk(), metadataSegment, "truncated")
+	s.steps(s.first.ComeBack, func() {})
+	now, _ := s.first.Disk().Contents(segment)
+	if !bytes.Equal(now, before) || len(s.partition().ISR) != 3 ||
+		!hasName(s.first.Disk(), "", "-stray") ||
+		slices.ContainsFunc(s.first.Disk().Names(""),
+			func(name string) bool { return strings.HasPrefix(name, "orders-0.") }) {
+		t.Errorf("the ISR is %v, and the node has %v", s.partition().ISR, s.first.Disk().Names(""))
+	}
+}
+
+// A standalone node has no quorum to recover from, so the scrub has to act before a restart.
+func TestTheScrubRestoresNodeFiles(t *testing.T) {
+	m := newMembers(t)
+	n, err := server.Add(m.world, server.Config{ID: 1, Shards: 1, Settings: config.Sources{
+		Flags: []config.Entry{{Name: config.ScrubIntervalMs, Value: "1000"}}}})
+	if m.node[1] = n; err != nil {
+		t.Fatal(err)
+	}
+	m.world.RunFor(3 * time.Second)
+	for _, name := range []string{"meta.properties", "odradek.journal-needed"} {
+		for _, kind := range spoilKinds() {
+			before, _ := n.Disk().Contents(name)
+			spoil(n.Disk(), name, kind)
+			m.world.RunFor(2 * time.Second)
+			if now, _ := n.Disk().Contents(name); !bytes.Equal(now, before) {
+				t.Errorf("the %s %s is %q, and was %q", kind, name, now, before)
+			}
+		}
+	}
+	spoil(n.Disk(), metadataSegment, "missing")
+	m.world.RunFor(3 * time.Second)
+	m.shutDown(1)
+	m.start(1)
+	if m.world.RunFor(3 * time.Second); !n.Up() || !n.Serves() {
+		t.Error(n.LastWord())
+	}
+}
+
+// A controller's directory has no clean shutdown marker, so its log is scanned at every startup.
+func TestAControllerNoticesACorruptLog(t *testing.T) {
+	s := newReplicaSetWithControllers(t, "durable", "2")
+	n := s.all[3]
+	for i, corrupt := range []func(){
+		func() { spoil(n.Disk(), metadataSegment, "empty") },
+		func() { n.Disk().Corrupt(metadataSegment, lastBatchAt(n.Disk())+12, 1) }, // the leader epoch
+		func() { n.Disk().Corrupt(metadataSegment, lastBatchAt(n.Disk())+3, 1) },  // the base offset
+	} {
+		s.steps(n.Stop, corrupt, func() { spoil(n.Disk(), "cleaner-offset-checkpoint", "flipped") },
+			n.ComeBack)
+		n.KeepDown()
+		aside := strings.Count(fmt.Sprint(n.Disk().Names("")), "-stray")
+		if q := n.Quorum(); q == nil || q.Loss != (raft.Loss{}) || aside != i+1 || q.Epoch() > 99 {
+			t.Fatalf("case %d: %d logs are aside; last error %v", i, aside, n.LastWord())
+		}
+	}
+}
+
+func lastBatchAt(d *disk.Disk) int64 {
+	segment, _ := d.Contents(metadataSegment)
+	for rest := segment; ; {
+		b, more, _ := batch.Next(rest)
+		if rest = more; len(rest) == 0 {
+			return int64(len(segment) - len(b))
+		}
+	}
+}
+
+// Voters 1 and 3 start a second history on empty disks while voter 2 has no usable log.
+func TestARecoveringVoterKeepsItsHistory(t *testing.T) {
+	m := newMembers(t)
+	m.add(false, nodeIDs(1, 2, 3), 1, 2, 3)
+	m.agree(3, 1, 2, 3)
+	m.shutDown(2)
+	m.stop(1, 3)
+	spoil(m.node[2].Disk(), metadataSegment, "flipped")
+	m.wipe(1)
+	m.wipe(3)
+	m.start(1, 3)
+	m.agree(3, 1, 3)
+	for range 2 {
+		m.failsToStart(2, "history")
+	}
+}
+
+// The voters' epochs are not all known, so the node follows the leader without a vote.
+func TestANodeServesBeforeItRecoversItsVote(t *testing.T) {
+	m := newMembers(t)
+	all := nodeIDs(1, 2, 3, 4, 5)
+	m.add(false, all, all...)
+	m.agree(5, all...)
+	m.stop(4, 5)
+	spoil(m.node[4].Disk(), quorumState, "empty")
+	m.start(4)
+	if m.agree(5, 1, 2, 3, 4); !m.node[4].Quorum().Loss.Vote {
+		t.Error("the node votes without the epoch of voter 5")
+	}
+	m.start(5)
+	m.agree(5, all...)
+	m.expectRecovered(4)
+}
