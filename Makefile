@@ -8,7 +8,7 @@
 # BYTES=1GiB      input size for `make real-input`
 # FUZZTIME=10s    how long each fuzz target runs
 # GIB=10          data size for `make restart`
-# CASES=static    the cases of `make migration`, as a regular expression (default: all)
+# CASES=static    the cases of `make migration` or `make disk-faults`, as a regular expression (default: all)
 # SPECS=topics    the test files of `make browser`, as a regular expression (default: all)
 
 SEEDS    ?= 1-200
@@ -35,7 +35,7 @@ THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek internal/gatewa
 # Packages whose tests have golden files and the flag -rewrite.
 GOLDEN := $(sort $(dir $(shell grep -rlE 'Bool."rewrite"|core/assert/golden"' --include=*_test.go .)))
 
-.PHONY: all fmt lint api test race portable seeds cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss bench docs ci size dist
+.PHONY: all fmt lint api test race portable seeds cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
 .PHONY: fmt-js lint-js browser screenshots console-bench
 
 all: fmt lint test
@@ -137,6 +137,11 @@ power-loss:
 		mkfs.btrfs -q bin/power.img >/dev/null && mount -o loop bin/power.img bin/power || exit 1; \
 		$(GO) test ./jepsen/live -run TestPowerLoss -v -timeout 1h -power-disk $(CURDIR)/bin/power; \
 		code=$$?; umount bin/power; rm -f bin/power.img; exit $$code
+
+# Runs three nodes under load through missing, stalled, hung, full and corrupt disks, on ext4 images.
+# Requires root.
+disk-faults:
+	unshare -m $(GO) test ./jepsen/live -run TestDiskFaults -v -timeout 20m -disk-faults '$(or $(CASES),.)'
 
 # Runs all fuzz targets sequentially.
 fuzz:

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -19,6 +20,8 @@ type cluster struct {
 	processes []*Process
 	// relays is nil unless network partitions are enabled.
 	relays *relays
+	// pace is target.pace for the cluster's clients.
+	pace time.Duration
 }
 
 // newCluster configures a cluster whose brokers store their data under dir, without starting it.
@@ -127,7 +130,7 @@ func (c *cluster) bootstrap() target {
 	for _, p := range c.processes {
 		all = append(all, p.Self.Clients)
 	}
-	return target{seeds: all}
+	return target{seeds: all, pace: c.pace}
 }
 
 // chooseVictims returns one random broker, or occasionally several or all.

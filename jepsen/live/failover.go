@@ -184,7 +184,7 @@ func (r *failoverRun) inject(ctx context.Context, p *Process) (heal func() error
 func (r *failoverRun) victim(ctx context.Context, number int) (p *Process, err error) {
 	id := int32(1 + (number-1)%r.Nodes)
 	if r.Harm == ControllerKilled {
-		id, err = r.activeController(ctx)
+		id, err = activeController(ctx, r.admin)
 	} else if r.Harm != Restarted {
 		id, err = probeLeader(ctx, r.admin)
 	}
@@ -194,13 +194,14 @@ func (r *failoverRun) victim(ctx context.Context, number int) (p *Process, err e
 	return r.cluster.processes[id-1], nil
 }
 
-func (r *failoverRun) activeController(ctx context.Context) (int32, error) {
+// activeController waits until the quorum has a leader, and returns its ID.
+func activeController(ctx context.Context, admin *kgo.Client) (int32, error) {
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata",
 		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
 	var leader int32
 	err := until(ctx, "a controller is active", func(ctx context.Context) bool {
-		response, err := request.RequestWith(ctx, r.admin)
+		response, err := request.RequestWith(ctx, admin)
 		if err != nil || len(response.Topics) != 1 || response.Topics[0].Partitions[0].ErrorCode != 0 {
 			return false
 		}

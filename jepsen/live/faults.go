@@ -17,7 +17,7 @@ const (
 	severalOneIn, takeoverOneIn, freezeOneIn, stopOneIn, cutOneIn = 4, 2, 5, 4, 3
 )
 
-// injectFault applies a round's fault, and returns when all brokers respond again.
+// injectFault kills, pauses, isolates, restarts or upgrades brokers. It is a killRun.inject.
 func (r *killRun) injectFault(ctx context.Context, round *Round) error {
 	if p := r.dueForUpgrade(round.Number); p != nil {
 		return r.upgrade(ctx, p, round)

@@ -126,16 +126,26 @@ type killRun struct {
 	groups       *groupWorkload
 	transactions *transactionWorkload
 	probe        *probe
-	result       Killed
+	// inject applies a round's fault, and returns when all brokers respond again.
+	inject func(context.Context, *Round) error
+	result Killed
 }
 
 // Run runs the test. It returns an error if the run could not be completed. Violations are reported
 // in the verdict.
 func (k Kill) Run(ctx context.Context) (*Killed, error) {
+	r, err := k.newRun()
+	if err != nil {
+		return nil, err
+	}
+	return r.run(ctx)
+}
+
+// newRun configures a run without starting anything.
+func (k Kill) newRun() (*killRun, error) {
 	if k.UpgradeFrom != "" && (k.Nodes < 3 || k.Rounds < k.Nodes) {
 		return nil, errors.New("a rolling upgrade requires at least 3 nodes, and a round for each")
 	}
-	began := time.Now()
 	brokers, err := newCluster(max(k.Nodes, 1), cmp.Or(k.UpgradeFrom, k.Binary), k.Dir, k.settings())
 	if err != nil {
 		return nil, err
@@ -146,14 +156,19 @@ func (k Kill) Run(ctx context.Context) (*Killed, error) {
 	for _, p := range r.cluster.processes {
 		p.LosePower = k.LosePower
 	}
+	r.inject = r.injectFault
+	return r, nil
+}
+
+func (r *killRun) run(ctx context.Context) (*Killed, error) {
+	began := time.Now()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if err := r.setUp(ctx); err != nil {
 		return nil, errors.Join(err, r.cluster.close())
 	}
 	defer r.admin.Close()
-	err = errors.Join(r.underLoad(ctx), r.cluster.close())
-	if err != nil {
+	if err := errors.Join(r.underLoad(ctx), r.cluster.close()); err != nil {
 		return nil, err
 	}
 	r.result.Verdict = r.recorder.verdict()
@@ -343,7 +358,7 @@ func (r *killRun) rounds(ctx context.Context) error {
 			return fmt.Errorf("round %d: %w", number, err)
 		}
 		round := Round{Number: number}
-		err := r.injectFault(ctx, &round)
+		err := r.inject(ctx, &round)
 		if err == nil {
 			err = r.retry(ctx, func(ctx context.Context) error {
 				return listEndOffsets(ctx, r.Producers+2, r.topic, &r.recorder, r.admin)

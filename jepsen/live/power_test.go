@@ -38,14 +38,22 @@ func run(name string, arguments ...string) error {
 
 func newImageDisk(dir, mount string) (*imageDisk, error) {
 	d := &imageDisk{image: filepath.Join(dir, "image"), mount: mount}
-	err := run("truncate", "-s", imageBytes, d.image)
+	return d, d.format(imageBytes)
+}
+
+// format creates and mounts an ext4 image, with options for mkfs.
+func (d *imageDisk) format(size string, options ...string) error {
+	err := os.MkdirAll(d.mount, 0o755)
 	if err == nil {
-		err = run("mkfs.ext4", "-q", "-F", d.image)
+		err = run("truncate", "-s", size, d.image)
+	}
+	if err == nil {
+		err = run("mkfs.ext4", append(options, "-q", "-F", d.image)...)
 	}
 	if err == nil {
 		err = d.attach()
 	}
-	return d, err
+	return err
 }
 
 func (d *imageDisk) attach() error { return run("mount", "-o", "loop", d.image, d.mount) }
