@@ -284,6 +284,143 @@ tests:
               summary: a has detected corrupt data.
               description: Check its disk, and confirm the repair in its log.
 
+  - name: DiskStalled
+    interval: 1m
+    input_series:
+      - series: odradek_disk_stalled{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekDiskStalled, eval_time: 10m}
+      - alertname: OdradekDiskStalled
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has a disk that does not complete I/O.
+              description: Check the device or volume. The node resumes without a restart.
+
+  - name: MetadataStalled
+    interval: 1m
+    input_series:
+      - series: odradek_metadata_stalled{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekMetadataStalled, eval_time: 10m}
+      - alertname: OdradekMetadataStalled
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek, instance: a}
+            exp_annotations:
+              summary: a cannot apply metadata and has given up its roles.
+              description: Check its disks and their free space. Its log names the cause.
+
+  - name: MetadataRecovering
+    interval: 1m
+    input_series:
+      - series: odradek_metadata_recovering{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekMetadataRecovering, eval_time: 14m}
+      - alertname: OdradekMetadataRecovering
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has not recovered its corrupt metadata from the quorum.
+              description: Start all other voters, and check its disk.
+
+  - name: MetadataHistoryConflict
+    interval: 1m
+    input_series:
+      - series: odradek_quorum_history_conflicts_total{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekMetadataHistoryConflict, eval_time: 9m}
+      - alertname: OdradekMetadataHistoryConflict
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has met a node with another metadata history.
+              description: Stop the nodes that run on empty directories, and mount their disks.
+
+  - name: OutOfInodes
+    interval: 1m
+    input_series:
+      - series: odradek_disk_out_of_inodes{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekOutOfInodes, eval_time: 10m}
+      - alertname: OdradekOutOfInodes
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has a disk without free inodes and rejects writes.
+              description: Delete topics or unrelated files, or grow the file system.
+
+  - name: InodesLow
+    interval: 1m
+    input_series:
+      - series: odradek_disk_free_inodes{job="odradek",instance="a"}
+        values: 16x9 14x60
+      - series: odradek_disk_total_inodes{job="odradek",instance="a"}
+        values: 100x9 100x60
+    alert_rule_test:
+      - {alertname: OdradekInodesLow, eval_time: 19m}
+      - alertname: OdradekInodesLow
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has less than 15 percent free inodes.
+              description: Delete topics or unrelated files, or grow the file system.
+
+  - name: FileDescriptorsExhausted
+    interval: 1m
+    input_series:
+      - series: odradek_files_exhausted_total{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekFileDescriptorsExhausted, eval_time: 9m}
+      - alertname: OdradekFileDescriptorsExhausted
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a had no descriptor to open a file.
+              description: Raise the limit on open files.
+
+  - name: ReplacementUnverified
+    interval: 1m
+    input_series:
+      - series: odradek_replicas_awaiting_verification{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekReplacementUnverified, eval_time: 24m}
+      - alertname: OdradekReplacementUnverified
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a keeps a replica because it cannot verify the leader's log.
+              description: Read the leader's log. This replica may have the last intact copy.
+
+  - name: StrayLogs
+    interval: 1m
+    input_series:
+      - series: odradek_stray_logs{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekStrayLogs, eval_time: 39m}
+      - alertname: OdradekStrayLogs
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has logs that were set aside.
+              description: Inspect the *-stray directories, and delete those that are not needed.
+
   - name: FileDescriptorsLow
     interval: 1m
     input_series:

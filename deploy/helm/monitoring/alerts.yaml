@@ -150,6 +150,80 @@ groups:
           summary: "{{ $labels.instance }} has detected corrupt data."
           description: Check its disk, and confirm the repair in its log.
 
+      - alert: OdradekDiskStalled
+        expr: |-
+          odradek_disk_stalled{job=~"odradek.*"} == 1
+          or odradek_unresponsive_shards{job=~"odradek.*"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has a disk that does not complete I/O."
+          description: Check the device or volume. The node resumes without a restart.
+
+      - alert: OdradekMetadataStalled
+        expr: odradek_metadata_stalled{job=~"odradek.*"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot apply metadata and has given up its roles."
+          description: Check its disks and their free space. Its log names the cause.
+
+      - alert: OdradekMetadataRecovering
+        expr: odradek_metadata_recovering{job=~"odradek.*"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not recovered its corrupt metadata from the quorum."
+          description: Start all other voters, and check its disk.
+
+      - alert: OdradekMetadataHistoryConflict
+        expr: increase(odradek_quorum_history_conflicts_total{job=~"odradek.*"}[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has met a node with another metadata history."
+          description: Stop the nodes that run on empty directories, and mount their disks.
+
+      - alert: OdradekOutOfInodes
+        expr: odradek_disk_out_of_inodes{job=~"odradek.*"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has a disk without free inodes and rejects writes."
+          description: Delete topics or unrelated files, or grow the file system.
+
+      - alert: OdradekInodesLow
+        expr: |-
+          odradek_disk_free_inodes{job=~"odradek.*"}
+          / odradek_disk_total_inodes{job=~"odradek.*"} < 0.15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has less than 15 percent free inodes."
+          description: Delete topics or unrelated files, or grow the file system.
+
+      - alert: OdradekFileDescriptorsExhausted
+        expr: increase(odradek_files_exhausted_total{job=~"odradek.*"}[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} had no descriptor to open a file."
+          description: Raise the limit on open files.
+
+      - alert: OdradekReplacementUnverified
+        expr: odradek_replicas_awaiting_verification{job=~"odradek.*"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps a replica because it cannot verify the leader's log."
+          description: Read the leader's log. This replica may have the last intact copy.
+
+      - alert: OdradekStrayLogs
+        expr: odradek_stray_logs{job=~"odradek.*"} > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has logs that were set aside."
+          description: Inspect the *-stray directories, and delete those that are not needed.
+
       - alert: OdradekFileDescriptorsLow
         expr: process_open_fds{job=~"odradek.*"} / process_max_fds{job=~"odradek.*"} > 0.9
         for: 5m
